@@ -64,7 +64,7 @@ func newGossip(h *Hospital) (*pubsub.PubSub, error) {
 	router, err := pubsub.NewPubSub(h.life, h.Host, &straight{self: h.Host.ID()}, pubsub.WithMaxMessageSize(maxGossip),
 		pubsub.WithPeerOutboundQueueSize(gossipQueue), pubsub.WithValidateQueueSize(gossipQueue),
 		pubsub.WithMessageSignaturePolicy(pubsub.StrictNoSign), pubsub.WithMessageIdFn(messageID), pubsub.WithSeenMessagesTTL(seenFor),
-		pubsub.WithRawTracer(&tracer{&h.Traffic}),
+		pubsub.WithNoAuthor(), pubsub.WithRawTracer(&tracer{&h.Traffic}),
 	)
 	if err != nil {
 		return nil, fmt.Errorf("start gossip: %w", err)

@@ -1,6 +1,8 @@
 package node
 
 import (
+	"time"
+
 	pubsub "github.com/libp2p/go-libp2p-pubsub"
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/libp2p/go-libp2p/core/protocol"
@@ -39,3 +41,5 @@ func (t *tracer) DeliverMessage(*pubsub.Message)           {}
 func (t *tracer) DuplicateMessage(*pubsub.Message)         {}
 func (t *tracer) ThrottlePeer(peer.ID)                     {}
 func (t *tracer) RecvRPC(*pubsub.RPC)                      {}
+
+func (t *tracer) SendRPCCompleted(*pubsub.RPC, peer.ID, time.Duration) {}
