@@ -16,7 +16,7 @@ import (
 // The programs of examples/programs, and a client for each foreign interface, train at four nodes. `.ci/run programs` installs
 // what they need.
 func TestExamplePrograms(t *testing.T) {
-	library, err := filepath.Abs("../examples/python")
+	library, err := filepath.Abs("../clients/python")
 	require.NoError(t, err)
 	t.Setenv("PYTHONPATH", library)
 	t.Setenv("PYTHONDONTWRITEBYTECODE", "1")

@@ -10,7 +10,7 @@ import (
 
 // TestHelpersOfAPlayground: members that the study names as helpers run beside the hospitals that have tables.
 func TestHelpersOfAPlayground(t *testing.T) {
-	const ward = "../internal/cases/ward/"
+	const ward = "../examples/ward/"
 	dictionary, err := os.ReadFile(ward + "dictionary.toml")
 	require.NoError(t, err)
 	file := write(t, `name = "back"

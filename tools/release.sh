@@ -91,9 +91,9 @@ END
 # The R package is a tar of its folder: that needs no R.
 r_package() {
   local package_version
-  package_version=$(sed -n 's/^Version: //p' examples/r/DESCRIPTION)
+  package_version=$(sed -n 's/^Version: //p' clients/r/DESCRIPTION)
   mkdir -p "$work/r"
-  cp -r examples/r "$work/r/consilium"
+  cp -r clients/r "$work/r/consilium"
   echo "Packaged: $(date -u -d "@$SOURCE_DATE_EPOCH" '+%Y-%m-%d %H:%M:%S') UTC; consilium" >>"$work/r/consilium/DESCRIPTION"
   dated "$work/r"
   tar -C "$work/r" --sort=name --owner=0 --group=0 --numeric-owner -c consilium | gzip -n >"$out/consilium_$package_version.tar.gz"
@@ -107,7 +107,7 @@ for arch in amd64 arm64; do
   tarball $arch
   deb $arch
 done
-python3 examples/python/wheel_of_consilium.py "$out" >/dev/null
+python3 clients/python/wheel_of_consilium.py "$out" >/dev/null
 r_package
 say "$out has version $version:"
 (cd "$out" && sha256sum hospital-node* consilium-*.whl consilium_*.tar.gz | tee SHA256SUMS)

@@ -49,7 +49,7 @@ func TestClientsAskEachKind(t *testing.T) {
 	questions["A nnet"] = "nnet(died ~ age + sex, hidden = 2, rounds = 3)" // and not 300
 	asked, err := json.Marshal(questions)
 	require.NoError(t, err)
-	library, err := filepath.Abs("../../examples/python")
+	library, err := filepath.Abs("../../clients/python")
 	require.NoError(t, err)
 	t.Run("Python", func(t *testing.T) {
 		runClient(t, []string{"PYTHONPATH=" + library, "PYTHONDONTWRITEBYTECODE=1"}, "python3", "testdata/clients/ask.py", bern.Home,
@@ -60,7 +60,7 @@ func TestClientsAskEachKind(t *testing.T) {
 			t.Skip("no R with jsonlite here: Debian's packages are r-base-core and r-cran-jsonlite")
 		}
 		packages := t.TempDir()
-		out, err := exec.Command("R", "CMD", "INSTALL", "-l", packages, "../../examples/r").CombinedOutput()
+		out, err := exec.Command("R", "CMD", "INSTALL", "-l", packages, "../../clients/r").CombinedOutput()
 		if err != nil {
 			t.Fatalf("%v\n%s", err, out)
 		}

@@ -8,10 +8,12 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 
+	"consilium/internal/module"
 	"consilium/internal/require"
 )
 
@@ -77,7 +79,7 @@ var libp2pRooms = map[string]bool{"node": true, "node/bulk": true, "node/rounds"
 	"node/joining": true, "node/nodetest": true, "testnet": true}
 
 func TestImportDirections(t *testing.T) {
-	root := moduleRoot(t)
+	root := module.Root(t)
 	for file, imports := range shippedImports(t, root) {
 		room := path.Dir(file)
 		for _, imported := range imports {
@@ -102,25 +104,25 @@ func TestImportDirections(t *testing.T) {
 	}
 }
 
-// A new top-level folder needs a reason in docs/architecture.md, and then a
-// line here.
-func TestTopLevelFolders(t *testing.T) {
-	known := map[string]bool{
-		"cmd": true, "docs": true, "examples": true, "internal": true, "model": true, "node": true,
-		"paillier": true, "protocol": true, "sharing": true, "testnet": true, "tools": true,
-		"out": true, // what tools/release.sh and others have made; git ignores it
+// A new file or folder in the root needs a reason in docs/architecture.md, and then an entry here.
+func TestTopLevel(t *testing.T) {
+	known := []string{
+		"clients", "cmd", "docs", "examples", "internal", "model", "node", "paillier", "protocol", "sharing", "testnet", "tools",
+		"CHANGELOG.md", "CONTRIBUTING.md", "LICENSE", "README.md", "SECURITY.md", "go.mod", "go.sum",
+		"out", "hospital-node", // build products, which git ignores
 	}
-	entries, err := os.ReadDir(moduleRoot(t))
+
+	entries, err := os.ReadDir(module.Root(t))
 	require.NoError(t, err)
 	for _, e := range entries {
-		if e.IsDir() && !strings.HasPrefix(e.Name(), ".") && !known[e.Name()] {
-			t.Errorf("folder %s/ is not in the plan of the house", e.Name())
+		if !strings.HasPrefix(e.Name(), ".") && !slices.Contains(known, e.Name()) {
+			t.Errorf("%s does not belong in the root: move it, or give the reason in docs/architecture.md", e.Name())
 		}
 	}
 }
 
 func TestEveryPackageHasDoc(t *testing.T) {
-	root := moduleRoot(t)
+	root := module.Root(t)
 	seen := map[string]bool{}
 	for file := range shippedImports(t, root) {
 		seen[path.Dir(file)] = true
@@ -134,7 +136,7 @@ func TestEveryPackageHasDoc(t *testing.T) {
 
 // Cases that rapid draws are the same in each run: a test package that uses it imports internal/seeds.
 func TestSeedsAreFixed(t *testing.T) {
-	root := moduleRoot(t)
+	root := module.Root(t)
 	draws, fixed := map[string]bool{}, map[string]bool{}
 	require.NoError(t, filepath.WalkDir(root, func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || !strings.HasSuffix(name, "_test.go") {
@@ -226,20 +228,4 @@ func shippedImports(t *testing.T, root string) map[string][]string {
 	})
 	require.NoError(t, err)
 	return found
-}
-
-func moduleRoot(t *testing.T) string {
-	t.Helper()
-	dir, err := os.Getwd()
-	require.NoError(t, err)
-	for {
-		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
-			return dir
-		}
-		parent := filepath.Dir(dir)
-		if parent == dir {
-			t.Fatal("no go.mod above the working directory")
-		}
-		dir = parent
-	}
 }

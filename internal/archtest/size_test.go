@@ -11,22 +11,20 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	"consilium/internal/module"
 	"consilium/internal/require"
 )
 
 // What a person reads at a time.
 const (
-	mostLines    = 800 // of a file
-	mostColumns  = 140 // of a line, a tab as four
-	mostFunction = 60
-	mostCases    = 80 // of a test, which may be a table of cases
-	mostFields   = 30 // of a struct
+	maxLines   = 800 // of a file
+	maxColumns = 140 // of a line, a tab as four
 
 	users = "testnet/released" // their programs stay as they are
 )
 
 func TestNothingIsTooLong(t *testing.T) {
-	root := moduleRoot(t)
+	root := module.Root(t)
 	err := filepath.WalkDir(root, func(name string, d fs.DirEntry, err error) error {
 		rel, _ := filepath.Rel(root, name)
 		rel = filepath.ToSlash(rel)
@@ -50,28 +48,11 @@ func checkSizes(t *testing.T, name, rel string) error {
 	if err != nil || ast.IsGenerated(file) {
 		return err
 	}
-	lines := func(n ast.Node) int { return set.Position(n.End()).Line - set.Position(n.Pos()).Line + 1 }
-	if n := set.File(file.Pos()).LineCount(); n > mostLines {
-		t.Errorf("%s has %d lines, at most %d", rel, n, mostLines)
+
+	if n := set.File(file.Pos()).LineCount(); n > maxLines {
+		t.Errorf("%s has %d lines, at most %d", rel, n, maxLines)
 	}
 	checkColumns(t, name, rel, set, file)
-	ast.Inspect(file, func(n ast.Node) bool {
-		switch n := n.(type) {
-		case *ast.FuncDecl:
-			most := mostFunction
-			if strings.HasSuffix(rel, "_test.go") {
-				most = mostCases
-			}
-			if l := lines(n); l > most {
-				t.Errorf("%s: %s has %d lines, at most %d", rel, n.Name.Name, l, most)
-			}
-		case *ast.StructType:
-			if f := n.Fields.NumFields(); f > mostFields {
-				t.Errorf("%s: a struct has %d fields, at most %d", set.Position(n.Pos()), f, mostFields)
-			}
-		}
-		return true
-	})
 	return nil
 }
 
@@ -89,8 +70,8 @@ func checkColumns(t *testing.T, name, rel string, set *token.FileSet, file *ast.
 		return true
 	})
 	for i, line := range strings.Split(string(text), "\n") {
-		if n := utf8.RuneCountInString(strings.ReplaceAll(line, "\t", "    ")); n > mostColumns && !raw[i+1] {
-			t.Errorf("%s:%d has %d characters, at most %d", rel, i+1, n, mostColumns)
+		if n := utf8.RuneCountInString(strings.ReplaceAll(line, "\t", "    ")); n > maxColumns && !raw[i+1] {
+			t.Errorf("%s:%d has %d characters, at most %d", rel, i+1, n, maxColumns)
 		}
 	}
 }

@@ -9,10 +9,11 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/module"
 	"consilium/internal/require"
 )
 
-//go:embed expected ward transplant
+//go:embed expected transplant
 var files embed.FS
 
 // Case is what to ask, and what R answers.
@@ -58,6 +59,10 @@ func Invented(t testing.TB, data, dir string) (dictionary string, tables []strin
 	t.Helper()
 	folder, err := fs.Sub(files, data)
 	require.NoError(t, err)
+	if data == "ward" { // lies among the examples, beyond the reach of go:embed
+		folder = os.DirFS(filepath.Join(module.Root(t), "examples", "ward"))
+	}
+
 	require.NoError(t, os.CopyFS(dir, folder))
 	tables, err = filepath.Glob(filepath.Join(dir, "*.csv"))
 	require.NoError(t, err)

@@ -17,18 +17,22 @@ import (
 )
 
 const (
-	root = "../.."
-	most = 20 // words in a sentence
+	root     = "../.."
+	maxWords = 20 // words in a sentence
 )
 
-// read by hospitals are the messages and pages of these folders; protocols and arithmetic speak to developers.
-var folders = []string{"cmd/hospital-node", "internal/page", "model/plain", "model/report", "model/table", "node"}
+// layTexts are the folders and files that hold the text of the page and of `study show`. Only those two speak to lay readers;
+// everything else uses the field's terms, in sentences as long as the thought.
+var layTexts = []string{
+	"internal/page", "model/plain", "node/page", "node/service/describe.go", "node/service/show.go", "node/study/brief.go",
+	"node/study/words.go",
+}
 
-// texts are what hospitals read, by the place where it stands: pages, and the strings of errors and of what commands print.
+// texts returns the templates and messages of [layTexts] by their position.
 func texts(t *testing.T) map[string]string {
 	t.Helper()
 	all := map[string]string{}
-	for _, folder := range folders {
+	for _, folder := range layTexts {
 		require.NoError(t, filepath.WalkDir(filepath.Join(root, folder), func(name string, d fs.DirEntry, err error) error {
 			if err != nil || d.IsDir() || strings.HasSuffix(name, "_test.go") {
 				return err
@@ -113,25 +117,12 @@ func literal(e ast.Expr) string {
 	return ""
 }
 
-// TestSentencesAreShort: whoever reads between two meetings reads no sentence of more than 20 words. Those of today that are longer
-// stand in a list, which only becomes shorter.
 func TestSentencesAreShort(t *testing.T) {
-	known := lines(t, "testdata/long.txt")
-	found := map[string]bool{}
 	for place, text := range texts(t) {
 		for _, sentence := range ends.Split(code.ReplaceAllString(text, "X"), -1) {
-			sentence = strings.Join(strings.Fields(sentence), " ")
-			if n := len(word.FindAllString(sentence, -1)); n > most {
-				found[sentence] = true
-				if !slices.Contains(known, sentence) {
-					t.Errorf("%s: %d words, at most %d: %s", place, n, most, sentence)
-				}
+			if n := len(word.FindAllString(sentence, -1)); n > maxWords {
+				t.Errorf("%s: %d words, at most %d: %s", place, n, maxWords, strings.Join(strings.Fields(sentence), " "))
 			}
-		}
-	}
-	for _, sentence := range known {
-		if !found[sentence] {
-			t.Errorf("testdata/long.txt: this sentence is gone, take it out: %s", sentence)
 		}
 	}
 }
