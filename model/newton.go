@@ -47,6 +47,11 @@ type Regression interface {
 type Newton struct {
 	Model  Regression
 	Rounds int // most training rounds
+
+	// Deprecated: ignored. The trainer derives this bound from its plan.
+	MaxRows float64
+	// Deprecated: ignored. The trainer derives this bound from its codec.
+	SumError float64
 }
 
 var _ Trainer = Newton{}
@@ -70,7 +75,7 @@ func newNewton(p Plan, m Model) (Newton, error) {
 		return Newton{}, fmt.Errorf("newton: %d weights have a Hessian of %d values; the limit is %d weights", k,
 			cholesky.TriangleLength(k), maxNewtonWeights)
 	}
-	return Newton{regression, p.Rounds}, nil
+	return Newton{Model: regression, Rounds: p.Rounds}, nil
 }
 
 // Length counts two whole numbers for each value. These are the rows, the loss, the gradient of k weights, and the k(k+1)/2

@@ -36,6 +36,9 @@ type Equations struct {
 	Figures []float64
 	// Combinations are those of the weights whose variances open.
 	Combinations [][]float64
+
+	// Deprecated: always false, since every step has its own Factor.
+	Kept bool
 }
 
 // Solution is what opens of a step: the sum's solution H⁻¹g, for H times Scale.

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"consilium/node"
+	"consilium/node/internal/recorder"
 	"consilium/node/programs"
 	"consilium/node/record"
 	"consilium/node/rounds"
@@ -60,7 +61,7 @@ type run struct {
 	*Job
 	Options
 	hospital  *node.Hospital
-	recording *recording
+	recording *recorder.Recorder
 	over      bool
 }
 
@@ -76,12 +77,22 @@ func (j *Job) Run(ctx context.Context, h *node.Hospital, o Options) (*Outcome, e
 		return nil, err
 	}
 	if o.Record != nil {
-		r.recording = newRecording(r)
-		if err := r.recording.begin(); err != nil {
+		r.recording = recorder.New(o.Record, h, j.Study, r.Hash)
+		in := recorder.Input{Table: j.Table.Hash, Rows: j.Rows, Used: j.Used, Columns: j.Columns, Policy: j.Policy}
+		if err := r.recording.Begin(in, o.Person); err != nil {
 			return nil, err
 		}
 	}
 	return j.kind.run(ctx, r)
+}
+
+// StartWork returns the job's Work for a caller that drives a [rounds.Node] itself. If the study has a program of the
+// hospitals' own, StartWork starts it, and it runs until ctx ends.
+func (j *Job) StartWork(ctx context.Context) (rounds.Work, error) {
+	if j.Work != nil {
+		return j.Work, nil
+	}
+	return (&run{Job: j}).startProgram(ctx)
 }
 
 func (r *run) ready() {
@@ -103,7 +114,11 @@ func (r *run) end(state []byte, end *node.AbortedError) {
 	}
 	r.over = true
 	if r.Person != "" { // else the hospital states it, and that is recorded
-		r.note(r.recording.end(state, end))
+		var why error
+		if end != nil {
+			why = end
+		}
+		r.note(r.recording.End(state, why))
 	}
 	if r.Person != "" && end == nil { // at once: a node that stays for others may be killed before it ends
 		if err := r.Write(r.Folder(), r.Study, state); err != nil {

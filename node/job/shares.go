@@ -130,7 +130,7 @@ func (sharedTask) run(ctx context.Context, r *run) (*Outcome, error) {
 		part.Tell = func(p learning.Progress) {
 			s.step(func(at *Progress) { at.Step, at.Round, at.Sent = p.Step, uint64(p.Epoch), p.Cost.Bytes })
 		}
-		if err := r.recording.shared(); err != nil {
+		if err := r.recording.Shared(r.Used * r.Columns); err != nil {
 			return nil, err
 		}
 		if learned, cost, err = s.mesh.LearnOnShares(ctx, r.Study.Hash(), part); err != nil {
@@ -179,7 +179,7 @@ func (sharedQuestions) run(ctx context.Context, r *run) (*Outcome, error) {
 	o, err := r.onShares(ctx, func(ctx context.Context, s *onShares) (_ []byte, err error) {
 		part.Tell = func(p asked.Progress) {
 			s.step(func(at *Progress) { at.Step, at.Round, at.Sent = p.Step, uint64(p.Number), p.Cost.Bytes })
-			r.note(r.recording.answering(p))
+			r.note(r.recording.Answering(p))
 		}
 		if answered, cost, err = s.mesh.AnswerOnShares(ctx, r.Study.Hash(), part); err != nil {
 			return nil, err

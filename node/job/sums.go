@@ -38,7 +38,7 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 	cfg.Progress = func(p rounds.Progress) {
 		o.Rounds = int(p.Round)
 		if p.Finished != nil {
-			r.note(r.recording.round(p.Finished))
+			r.note(r.recording.Round(p.Finished))
 		}
 		r.tell(Progress{Progress: p, Last: last, Early: early})
 		if p.Ended != nil || p.Complete {

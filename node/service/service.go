@@ -37,7 +37,7 @@ type Service struct {
 	tasks    node.Tasks
 	presence presence
 	counts   counts
-	// writeResults is Place.Write, but in tests.
+	// writeResults writes the results of a finished study into a folder.
 	writeResults func(place job.Place, folder string, s *study.Study, state []byte) error
 	// compare begins an exchange with a hospital, in the background.
 	compare   func(protocol.Party)
@@ -73,6 +73,11 @@ type Options struct {
 	Together bool
 	// Rounds is called with each study before it begins here, and may change it. It may be nil.
 	Rounds func(ctx context.Context, study string, cfg *rounds.Config) context.Context
+
+	// Write, if set, writes the results of a finished study in place of [job.Place.Write].
+	//
+	// Deprecated: leave it nil, and read the results from the study's folder.
+	Write func(folder string, s *study.Study, state []byte) error
 }
 
 // trouble says why this hospital does not take part in a study that it approved.
@@ -97,7 +102,7 @@ func New(h *node.Hospital, o Options) (*Service, error) {
 		kept:     map[protocol.Hash]bool{},
 		heads:    map[protocol.Party]int{},
 	}
-	s.writeResults = job.Place.Write
+	s.writeResults = o.resultWriter()
 	s.documents = documents.Open(h.Home)
 	r := h.Roster.Settled()
 	s.book = proposal.NewBook(r.Thresholds(), r.Hash(), r.Keys())

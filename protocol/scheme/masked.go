@@ -29,7 +29,8 @@ type Masked struct {
 	ring        sharing.Ring
 	description protocol.Hash
 	chunk       int // bytes in every chunk of a masked update but the last
-	shape       []protocol.PartShape
+
+	shape *[]protocol.PartShape // behind a pointer, so that Masked stays comparable
 }
 
 var _ protocol.OpeningChecker = (*Masked)(nil)
@@ -61,13 +62,14 @@ func newMasked(self protocol.Party, d protocol.Description) (*Masked, error) {
 		chunk:       d.MaskedChunk(),
 	}
 	commitments := 2 * s.k * sharing.GroupSize
-	s.shape = []protocol.PartShape{{
+	shape := []protocol.PartShape{{
 		Chunks: (commitments + protocol.ChunkSize - 1) / protocol.ChunkSize,
 		Size:   uint64(commitments),
 	}}
 	for p := range s.n {
-		s.shape = append(s.shape, protocol.PartShape{For: protocol.Party(p + 1), Chunks: 1, Size: 2 * sharing.GroupSize})
+		shape = append(shape, protocol.PartShape{For: protocol.Party(p + 1), Chunks: 1, Size: 2 * sharing.GroupSize})
 	}
+	s.shape = &shape
 	return s, nil
 }
 
@@ -78,7 +80,7 @@ func (s *Masked) Name() string { return protocol.SchemeMasked }
 func (s *Masked) PartSize() uint64 { return sharing.GroupSize * uint64(s.n) }
 
 // Shape lists the commitments for all hospitals, and two shares for each.
-func (s *Masked) Shape(protocol.Party) []protocol.PartShape { return s.shape }
+func (s *Masked) Shape(protocol.Party) []protocol.PartShape { return *s.shape }
 
 // Streams of a deal's seed.
 const (

@@ -28,7 +28,7 @@ type Shamir struct {
 	blinds int // values that are dealt behind the update, to hide it in the degree check
 	packed int // values in one polynomial
 	dealer *sharing.Dealer
-	shapes [][]protocol.PartShape // by dealer
+	shapes *[][]protocol.PartShape // by dealer; behind a pointer, so that Shamir stays comparable
 }
 
 var _ protocol.OpeningsChecker = (*Shamir)(nil)
@@ -68,9 +68,13 @@ func newShamir(self protocol.Party, t protocol.Thresholds, length, packed int) (
 	if s.f > 0 {
 		s.blinds = repetitions
 	}
-	for dealer := range s.n + 1 {
-		s.shapes = append(s.shapes, s.shape(protocol.Party(dealer)))
+
+	shapes := make([][]protocol.PartShape, s.n+1)
+	for dealer := range shapes {
+		shapes[dealer] = s.shape(protocol.Party(dealer))
 	}
+	s.shapes = &shapes
+
 	var err error
 	s.dealer, err = sharing.NewDealer(s.n, s.k, packed, int(self))
 	return s, err
@@ -110,7 +114,7 @@ func (s *Shamir) PartSize() uint64 {
 }
 
 // Shape lists a part for each hospital: a seed, or a share of each polynomial.
-func (s *Shamir) Shape(dealer protocol.Party) []protocol.PartShape { return s.shapes[dealer] }
+func (s *Shamir) Shape(dealer protocol.Party) []protocol.PartShape { return (*s.shapes)[dealer] }
 
 func (s *Shamir) shape(dealer protocol.Party) []protocol.PartShape {
 	shape := make([]protocol.PartShape, s.n)

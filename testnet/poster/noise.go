@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"time"
 
 	"consilium/internal/figure"
 	"consilium/model"
 	"consilium/model/privacy"
 	"consilium/testnet"
+	"consilium/testnet/internal/noisecost"
 )
 
 // noiseExhibit shows how much accuracy noise costs.
@@ -78,45 +78,12 @@ func runNoise(ctx context.Context, opt Options) (Exhibit, error) {
 	return n, nil
 }
 
-// learnWithNoise trains a task in the clear, with the noise of real hospitals, once for each seed. Seeds divide the rows and draw
-// the noise.
+// learnWithNoise measures the accuracy of a task at one privacy level, on a share of its training rows.
 func learnWithNoise(task, folder string, epsilon, share float64, seeds int) (NoisePoint, error) {
-	p := NoisePoint{Epsilon: epsilon}
-	var squares float64
-	for seed := range uint64(seeds) {
-		program, splits, err := testnet.Rehearsal(testnet.DemoOptions{Task: task, Data: folder, Privacy: epsilon, Seed: seed + 1})
-		if err != nil {
-			return p, err
-		}
-		var tests []*model.Dataset
-		for i := range splits {
-			if splits[i].Train, _, err = splits[i].Train.SplitAlone(1-share, seed+1000); err != nil {
-				return p, err
-			}
-			p.Patients += float64(splits[i].Train.Rows()) / float64(seeds)
-			tests = append(tests, splits[i].Test)
-		}
-		test, err := model.Pool(tests...)
-		if err != nil {
-			return p, err
-		}
-		learn := func() (model.State, error) { return model.Replay(program, splits, nil) }
-		if epsilon > 0 {
-			learn = func() (model.State, error) { return model.Rehearse(program, splits, seed) }
-		}
-		state, err := learn()
-		if err != nil {
-			return p, err
-		}
-		m, err := program.Evaluate(state, test)
-		if err != nil {
-			return p, err
-		}
-		p.Accuracy += *m.Accuracy / float64(seeds)
-		squares += *m.Accuracy * *m.Accuracy / float64(seeds)
-	}
-	p.Deviation = math.Sqrt(max(0, squares-p.Accuracy*p.Accuracy))
-	return p, nil
+	p, err := noisecost.Measure(func(seed uint64) (*model.Program, []model.Split, error) {
+		return testnet.Rehearsal(testnet.DemoOptions{Task: task, Data: folder, Privacy: epsilon, Seed: seed})
+	}, epsilon, share, seeds)
+	return NoisePoint(p), err
 }
 
 func (n *noiseExhibit) Section() Section {

@@ -1,0 +1,3 @@
+// Package recorder writes the events of one study into a hospital's record: which rows it uses, who was in each aggregate, how
+// many bytes went to whom, and how it ended.
+package recorder

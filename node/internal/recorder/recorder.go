@@ -1,0 +1,196 @@
+package recorder
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"slices"
+
+	"consilium/model"
+	"consilium/node"
+	"consilium/node/policy"
+	"consilium/node/record"
+	"consilium/node/rounds"
+	"consilium/node/study"
+	"consilium/node/trainer"
+	"consilium/protocol"
+	"consilium/protocol/spdz/questions"
+)
+
+// Recorder records what leaves a hospital for one study. A nil Recorder records nothing.
+type Recorder struct {
+	record   *record.Record
+	hospital *node.Hospital
+	study    *study.Study
+	event    record.Event     // the fields that all events of the study share
+	sent     map[string]int64 // bytes to each hospital up to the last event
+}
+
+// New returns a Recorder that counts bytes from now on. hash names the study as people approved it.
+func New(r *record.Record, h *node.Hospital, s *study.Study, hash protocol.Hash) *Recorder {
+	rec := &Recorder{record: r, hospital: h, study: s, event: record.Event{Study: s.Name, Hash: hash.String()}}
+	rec.sent = rec.counters()
+	return rec
+}
+
+// Input describes the data that a study reads at this hospital.
+type Input struct {
+	Table   string // hash of the snapshot
+	Rows    int    // of the table
+	Used    int    // rows that the study uses
+	Columns int
+	Policy  *policy.Policy // nil where no disclosure rules apply
+}
+
+// Begin records the input before any data leave the hospital, unless the record has it from before a restart. person is who
+// started the study by hand and thereby approved it; it is empty for a proposed study.
+func (r *Recorder) Begin(in Input, person string) error {
+	if r == nil {
+		return nil
+	}
+
+	all, err := record.Read(r.hospital.Home)
+	if err != nil {
+		return err
+	}
+	if slices.ContainsFunc(all, func(e record.Event) bool { return e.Kind == record.Began && e.Hash == r.event.Hash }) {
+		return nil
+	}
+
+	if person != "" {
+		e := r.event
+		e.Kind, e.Answer, e.Hospital = record.Answered, "yes", r.hospital.Name(r.hospital.Self)
+		e.Person, e.Reveals = person, r.study.Reveals
+		if err := r.record.Append(e); err != nil {
+			return err
+		}
+	}
+	if err := r.lifted(in.Policy); err != nil {
+		return err
+	}
+
+	e := r.event
+	e.Kind, e.Table, e.Rows, e.RowsUsed, e.Columns = record.Began, in.Table, in.Rows, in.Used, in.Columns
+	return r.record.Append(e)
+}
+
+// lifted records which disclosure rules were switched off, by whom, and why.
+func (r *Recorder) lifted(p *policy.Policy) error {
+	if p == nil {
+		return nil
+	}
+
+	for _, limit := range slices.Sorted(maps.Keys(p.Lift)) {
+		e := r.event
+		e.Kind, e.What, e.Person, e.Reason = record.Lifted, limit, p.Lift[limit].Name, p.Lift[limit].Reason
+		if err := r.record.Append(e); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Shared records that this many values of patients left the hospital as secret shares.
+func (r *Recorder) Shared(values int) error {
+	if r == nil {
+		return nil
+	}
+
+	e := r.event
+	e.Kind, e.Round, e.What, e.Values = record.Round, new(uint64), "its patients' records, in secret shares", values
+	e.Sent = r.newlySent()
+	return r.record.Append(e)
+}
+
+// whatIsShared describes the steps of questions on shares to the record's readers.
+var whatIsShared = map[string]string{
+	questions.StepCheck: "how many patients each group has, in shares that are not opened",
+	questions.StepSum:   "counts and sums that the questions need",
+	questions.StepSolve: "derivatives, in shares of which only the coefficients are opened",
+	questions.StepFit:   "patients' values, in shares of which only the last coefficients are opened",
+}
+
+// Answering records that a step of questions on shares begins.
+func (r *Recorder) Answering(p questions.Progress) error {
+	if r == nil {
+		return nil
+	}
+
+	e, number := r.event, uint64(p.Number)
+	e.Kind, e.Round, e.What, e.Values, e.Sent = record.Round, &number, whatIsShared[p.Step], p.Values, r.newlySent()
+	r.include(&e, protocol.AllOf(r.hospital.Parties()).Parties())
+	return r.record.Append(e)
+}
+
+// whatIsSummed describes the aggregate of each step to the record's readers.
+var whatIsSummed = map[string]string{
+	"ask":                 "counts and sums that the questions need",
+	model.StepStandardise: "row count, means and spreads",
+	trainer.StepCount:     "number of examples",
+	model.StepTrain:       "a step of the model",
+	model.StepEvaluate:    "how good the model is",
+}
+
+// Round records an aggregate: its hospitals, its subject, and the bytes that went to each hospital.
+func (r *Recorder) Round(done *rounds.RoundReport) error {
+	if r == nil {
+		return nil
+	}
+
+	e := r.event
+	e.Kind, e.Round, e.Reason = record.Round, &done.Round, done.Unopened
+	r.include(&e, done.Included)
+	e.What, e.Values = whatIsSummed[done.Step], len(done.Sum)
+	if r.study.Asks() {
+		e.Values /= 2 // two integers for each
+	}
+	e.Sent = r.newlySent()
+	return r.record.Append(e)
+}
+
+// End records the hash of the study's last state or, if why is not nil, the reason why there is none.
+func (r *Recorder) End(state []byte, why error) error {
+	if r == nil {
+		return nil
+	}
+
+	e := r.event
+	e.Kind = record.Ended
+	if why != nil {
+		e.Reason = why.Error()
+	} else {
+		e.Result = fmt.Sprintf("%x", sha256.Sum256(state))
+	}
+	return r.record.Append(e)
+}
+
+// include sorts parties into those whose patients are in an aggregate and those who helped without any.
+func (r *Recorder) include(e *record.Event, parties []protocol.Party) {
+	for _, name := range r.hospital.Roster.Names(parties) {
+		if r.study.Helps(name) {
+			e.Helpers = append(e.Helpers, name)
+		} else {
+			e.Included = append(e.Included, name)
+		}
+	}
+}
+
+func (r *Recorder) counters() map[string]int64 {
+	sent := map[string]int64{}
+	for _, party := range r.hospital.Others() {
+		sent[r.hospital.Name(party)] = r.hospital.SentTo(party)
+	}
+	return sent
+}
+
+// newlySent returns the bytes sent to each hospital since the last call.
+func (r *Recorder) newlySent() map[string]int64 {
+	now, fresh := r.counters(), map[string]int64{}
+	for name, sent := range now {
+		if sent > r.sent[name] {
+			fresh[name] = sent - r.sent[name]
+		}
+	}
+	r.sent = now
+	return fresh
+}

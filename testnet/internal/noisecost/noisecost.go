@@ -1,0 +1,61 @@
+package noisecost
+
+import (
+	"math"
+
+	"consilium/model"
+)
+
+// Point is the test accuracy at one privacy level, over several seeds.
+type Point struct {
+	Epsilon   float64 // 0: without noise
+	Patients  float64 // mean number of training patients
+	Accuracy  float64 // mean over the seeds
+	Deviation float64 // standard deviation between the seeds
+}
+
+// Measure trains once for each seed, with the noise that real hospitals would add. prepare returns the program for epsilon and
+// the hospitals' rows as a seed divides them; share is the fraction of the training rows that is used.
+func Measure(prepare func(seed uint64) (*model.Program, []model.Split, error), epsilon, share float64, seeds int) (Point, error) {
+	p := Point{Epsilon: epsilon}
+	var squares float64
+	for seed := range uint64(seeds) {
+		program, splits, err := prepare(seed + 1)
+		if err != nil {
+			return p, err
+		}
+
+		var tests []*model.Dataset
+		for i := range splits {
+			if splits[i].Train, _, err = splits[i].Train.SplitAlone(1-share, seed+1000); err != nil {
+				return p, err
+			}
+			p.Patients += float64(splits[i].Train.Rows()) / float64(seeds)
+			tests = append(tests, splits[i].Test)
+		}
+		test, err := model.Pool(tests...)
+		if err != nil {
+			return p, err
+		}
+
+		var state model.State
+		if epsilon > 0 {
+			state, err = model.Rehearse(program, splits, seed)
+		} else {
+			state, err = model.Replay(program, splits, nil)
+		}
+		if err != nil {
+			return p, err
+		}
+
+		m, err := program.Evaluate(state, test)
+		if err != nil {
+			return p, err
+		}
+		p.Accuracy += *m.Accuracy / float64(seeds)
+		squares += *m.Accuracy * *m.Accuracy / float64(seeds)
+	}
+
+	p.Deviation = math.Sqrt(max(0, squares-p.Accuracy*p.Accuracy))
+	return p, nil
+}
