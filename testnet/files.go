@@ -123,6 +123,9 @@ func (c *Cohort) name(asked []string, left []table.LeftOut, reports []*table.Rep
 		}
 		for _, t := range c.Tables {
 			t.Columns[name] = t.Columns[v.Name]
+			if v.File != nil {
+				t.Files[name] = t.Files[v.Name]
+			}
 		}
 		if slices.Contains(asked, v.Name) { // both are asked about
 			also := *v
@@ -164,6 +167,8 @@ func describe(d *table.Dictionary) string {
 	var list []string
 	for _, v := range d.Variables {
 		switch {
+		case v.File != nil:
+			list = append(list, v.Name+" (files: "+strings.Join(v.File, ", ")+")")
 		case v.Levels != nil:
 			list = append(list, v.Name+" ("+strings.Join(v.Levels, ", ")+")")
 		case v.Date:

@@ -68,6 +68,10 @@ func (c *Cohort) deal(hospitals int) {
 			Dictionary: all.Dictionary,
 			Rows:       (all.Rows - h + hospitals - 1) / hospitals,
 			Columns:    map[string][]float64{},
+			Files:      all.Files,
+		}
+		for i := h; i < len(all.Subjects); i += hospitals {
+			t.Subjects = append(t.Subjects, all.Subjects[i])
 		}
 		for name, values := range all.Columns {
 			for i := h; i < len(values); i += hospitals {

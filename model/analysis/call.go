@@ -42,7 +42,9 @@ func (c call) variable(e formula.Expr) (*table.Variable, error) {
 	if e.Kind != formula.Name {
 		return nil, e.Errorf("here stands the name of a variable; make %s one in the dictionary: value = \"…\"", e)
 	}
-	if v := c.Dictionary.Find(e.Text); v != nil {
+	if v := c.Dictionary.Find(e.Text); v != nil && v.File != nil {
+		return nil, e.Errorf("%s names files, which only a program can read: see [program] in docs/training.md", v.Name)
+	} else if v != nil {
 		return v, nil
 	}
 	if e.Text == "hospital" {

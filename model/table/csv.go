@@ -9,7 +9,7 @@ import (
 )
 
 // CSV writes variables of the table for other programs, below a header with their names. Numbers are in the dictionary's units,
-// categories are their levels, and dates look like 2006-01-02. Missing values are empty.
+// categories are their levels, dates look like 2006-01-02, and files are absolute paths. Missing values are empty.
 func (t *Table) CSV(variables []string) []byte {
 	var out bytes.Buffer
 	w := csv.NewWriter(&out)
@@ -17,7 +17,11 @@ func (t *Table) CSV(variables []string) []byte {
 	cells := make([]string, len(variables))
 	for row := range t.Rows {
 		for i, name := range variables {
-			cells[i] = t.Dictionary.Find(name).text(t.Columns[name][row])
+			if v, value := t.Dictionary.Find(name), t.Columns[name][row]; v.File != nil && !math.IsNaN(value) {
+				cells[i] = t.Files[name][int(value)]
+			} else {
+				cells[i] = v.text(value)
+			}
 		}
 		_ = w.Write(cells)
 	}

@@ -96,6 +96,8 @@ func (d *Dictionary) text(source string, questions map[string]string) string {
 			fields = append(fields, "unit = "+tomlText(v.Unit))
 		}
 		switch {
+		case v.File != nil:
+			fields = append(fields, "file = "+tomlList(v.File))
 		case v.Levels != nil:
 			fields = append(fields, "levels = "+tomlList(v.Levels))
 		case v.Date:
@@ -138,8 +140,11 @@ func (m *Mapping) text(d *Dictionary, r *Report) string {
 	b.WriteString("# How this hospital's table is read. It stays here. Read each line: they are proposals.\n")
 	if len(m.Command) > 0 {
 		fmt.Fprintf(&b, "command = %s\n", tomlList(m.Command))
-	} else {
+	} else if !m.listsFolder() {
 		fmt.Fprintf(&b, "file = %s\n", tomlText(filepath.ToSlash(m.File)))
+	}
+	if m.Files != "" || m.listsFolder() {
+		fmt.Fprintf(&b, "folder = %s\n", tomlText(filepath.ToSlash(m.FileRoot())))
 	}
 	if m.Columns != nil {
 		fmt.Fprintf(&b, "columns = %s\n", tomlList(m.Columns))

@@ -24,6 +24,9 @@ type Entry struct {
 
 // Values describes the possible values: "18 to 110 years".
 func (e Entry) Values() string {
+	if e.File != nil {
+		return "files: " + strings.Join(e.File, ", ")
+	}
 	if e.Levels != nil {
 		return strings.Join(e.Levels, ", ")
 	}
@@ -57,10 +60,11 @@ func (v *Variable) file() variableFile {
 		Label:   v.Label,
 		Unit:    v.Unit,
 		Levels:  v.Levels,
+		File:    v.File,
 		Codes:   anyOf(v.Codes),
 		Missing: anyOf(v.Missing),
 	}
-	if v.Levels == nil {
+	if v.Levels == nil && v.File == nil {
 		f.Range = []any{v.Range[0], v.Range[1]}
 		if v.Date {
 			f.Range = []any{dayText(v.Range[0]), dayText(v.Range[1])}

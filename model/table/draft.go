@@ -102,7 +102,9 @@ func (d *drafting) draft() (tables []*Table, reports []*Report, err error) {
 	d.dictionary, d.questions = &Dictionary{Missing: []string{""}}, map[string]string{}
 	d.kept = map[string][]string{}
 	for _, c := range all {
-		d.variable(c)
+		if !d.draftFromFiles(c) {
+			d.variable(c)
+		}
 	}
 	var opened []*opening
 	for i, s := range d.sheets {
@@ -114,7 +116,7 @@ func (d *drafting) draft() (tables []*Table, reports []*Report, err error) {
 	}
 	var empty []string
 	for i := range d.dictionary.Variables {
-		if v := &d.dictionary.Variables[i]; v.Levels == nil && !d.setRange(v, opened) {
+		if v := &d.dictionary.Variables[i]; v.Levels == nil && v.File == nil && !d.setRange(v, opened) {
 			empty = append(empty, v.Name)
 		}
 	}

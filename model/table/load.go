@@ -29,8 +29,11 @@ func (m *Mapping) Load(ctx context.Context) ([]byte, error) {
 	if len(m.Command) > 0 {
 		return m.run(ctx)
 	}
+	if m.listsFolder() {
+		return m.list(ctx)
+	}
 	if m.File == "" {
-		return nil, errors.New("table.toml names neither file nor command")
+		return nil, errors.New("table.toml names no file, command or folder")
 	}
 	file, err := os.Open(m.Path())
 	if err != nil {
@@ -41,8 +44,6 @@ func (m *Mapping) Load(ctx context.Context) ([]byte, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case info.IsDir():
-		return nil, fmt.Errorf("%s is a folder: name the file with the table", m.Source())
 	case info.Size() > MostBytes:
 		return nil, fmt.Errorf("%s: %w", m.Source(), tooLong(info.Size()))
 	}

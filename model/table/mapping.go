@@ -21,6 +21,10 @@ type Mapping struct {
 	Command []string `toml:"command"` // instead of File: writes CSV to its standard output
 	Columns []string `toml:"columns"` // names, for a file without them
 
+	// Files is the folder, relative to Folder, in which the paths of file variables begin. Without File and Command, the images in
+	// it are the table. File may name such a folder, too.
+	Files string `toml:"folder"`
+
 	// These fields are guessed where they are empty.
 	Separator string `toml:"separator"`
 	Decimal   string `toml:"decimal"`  // "." or ","
@@ -70,7 +74,10 @@ func MappingOf(path string) (*Mapping, error) {
 
 // In makes the path of a mapping's file relative to another folder, in which the table.toml will be.
 func (m *Mapping) In(folder string) error {
-	if len(m.Command) > 0 {
+	if m.Files != "" {
+		m.Files = m.FileRoot()
+	}
+	if len(m.Command) > 0 || m.File == "" {
 		m.Folder = folder
 		return nil
 	}
@@ -191,6 +198,9 @@ func (m *Mapping) Path() string {
 func (m *Mapping) Source() string {
 	if len(m.Command) > 0 {
 		return "command " + m.Command[0]
+	}
+	if m.listsFolder() {
+		return filepath.Base(m.FileRoot())
 	}
 	return filepath.Base(m.File)
 }

@@ -49,6 +49,7 @@ const (
 
 // newSheet finds out how a file is written, as far as the mapping does not say it.
 func newSheet(data []byte, m *Mapping) (*sheet, error) {
+	m = m.forListing()
 	data, err := unpack(data)
 	if err != nil {
 		return nil, err

@@ -19,6 +19,10 @@ type Table struct {
 	// Patients identifies the patient of each row, whatever the row's place, and whichever columns are read:
 	// [disclosure.Patient].
 	Patients []uint64
+	// Subjects is equal in all rows of one patient. It is nil if no column identifies patients.
+	Subjects []uint64
+	// Files maps a file variable's name to absolute paths. The variable's column holds indices into them.
+	Files map[string][]string
 	// HeldBack marks the patients on whom models are tested. If it is nil, a study may choose them.
 	HeldBack []bool
 	// Secrets draws the values that replace missing ones.
@@ -34,7 +38,7 @@ type Dictionary struct {
 	Populations []Population
 }
 
-// Variable is a number, a date or a category.
+// Variable is a number, a date, a category or a file.
 type Variable struct {
 	Name    string
 	Label   string
@@ -44,6 +48,7 @@ type Variable struct {
 	Step    float64    // to which a number is rounded; 0: no rounding
 	Levels  []string   // of a category; the first is the reference
 	Codes   []string   // that stand for the levels in a table; nil: the levels themselves
+	File    []string   // extensions of a file variable, such as "png"
 	Missing []string   // texts and numbers that mean missing here
 	Value   *formula.Expr
 }
@@ -109,10 +114,16 @@ func (t *Table) Select(in func(row int) bool) *Table {
 		Dictionary: t.Dictionary,
 		Rows:       len(rows),
 		Columns:    pick(t.Columns),
+		Files:      t.Files,
 		Secrets:    t.Secrets,
 		within:     pick(t.within),
 	}
 	some.Patients, some.HeldBack = t.Identities(rows)
+	if t.Subjects != nil {
+		for _, row := range rows {
+			some.Subjects = append(some.Subjects, t.Subjects[row])
+		}
+	}
 	return some
 }
 

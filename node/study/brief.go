@@ -242,6 +242,8 @@ func definition(v *table.Variable) string {
 		name = v.Label
 	}
 	switch {
+	case v.File != nil:
+		name += ": a file (" + strings.Join(v.File, ", ") + ")"
 	case len(v.Levels) > 0:
 		name += ": " + strings.Join(v.Levels, ", ")
 	case v.Date:

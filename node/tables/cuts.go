@@ -28,6 +28,7 @@ type Cut struct {
 	Export  string            `json:"export"`            // SHA-256 of the file that it was taken from
 	Before  string            `json:"before,omitempty"`  // the last snapshot of which something may have been opened
 	Changed int               `json:"changed,omitempty"` // patients that differ from Before, if they are few
+	Files   string            `json:"files,omitempty"`   // folder in which the paths of file variables begin
 	Known   map[uint64]uint64 `json:"known,omitempty"`   // numbers of patients from earlier snapshots, by those of their rows
 }
 
@@ -104,6 +105,9 @@ func takeIn(ctx context.Context, home, file string, current bool) (a Added, err 
 	if err != nil {
 		return a, err
 	}
+	if err := a.Table.locateFiles(export.files); err != nil {
+		return a, err
+	}
 	if all.Latest[name] = a.Table.Hash; current {
 		all.Current = name
 	}
@@ -111,6 +115,15 @@ func takeIn(ctx context.Context, home, file string, current bool) (a Added, err 
 		return a, err
 	}
 	return a, removeUnused(home, all)
+}
+
+// locateFiles records the folder of a snapshot's files. The files are not copied, so the folder may move while the rows stay.
+func (t *Table) locateFiles(folder string) error {
+	if t.Cut.Files == folder {
+		return nil
+	}
+	t.Cut.Files = folder
+	return durable.WriteJSON(filepath.Join(t.Folder, cutFile), t.Cut)
 }
 
 // nameOf returns the name of a table that comes from source. An export that continues another table gets that table's name.
@@ -144,6 +157,7 @@ type export struct {
 	rows  []byte
 	lines *table.Lines
 	hash  string
+	files string         // folder in which the paths of file variables begin
 	seen  *table.Mapping // the table is only checked, and no copy is kept
 }
 
@@ -170,8 +184,11 @@ func loadFrom(ctx context.Context, m *table.Mapping, how []byte) (*export, error
 		rows:  rows,
 		lines: lines,
 		hash:  hashOf(how, rows),
+		files: m.FileRoot(),
 	}
-	if len(m.Command) == 0 {
+	if m.IsListing() {
+		e.file = table.ListingFile
+	} else if len(m.Command) == 0 {
 		e.file = filepath.Base(m.File)
 	}
 	return e, nil

@@ -34,12 +34,12 @@ type Table struct {
 	seen *table.Mapping // of a table that is only checked, of which there is no copy
 }
 
-// Rows returns the file with the rows, as they came. It returns "" for the output of a command of which no copy is kept.
+// Rows returns the file with the rows, as they came. It returns "" for the output of a command or a folder of which no copy is kept.
 func (t Table) Rows() string {
 	switch {
 	case t.seen == nil:
 		return filepath.Join(t.Folder, t.File)
-	case len(t.seen.Command) > 0:
+	case len(t.seen.Command) > 0 || t.seen.IsListing():
 		return ""
 	}
 	return t.seen.Path()
@@ -55,6 +55,7 @@ func (t Table) Mapping() (*table.Mapping, error) {
 	if err != nil {
 		return nil, err
 	}
+	m.Files = t.Cut.Files
 	if m.File, m.Command = t.File, nil; t.File == cutRows {
 		m.Encoding = "utf-8"
 	}
