@@ -1,6 +1,8 @@
 package await
 
 import (
+	"fmt"
+	"runtime"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -23,4 +25,30 @@ func TestContext(t *testing.T) {
 		began := time.Now()
 		Until(t, "a second has passed", func() bool { return time.Since(began) >= time.Second })
 	})
+}
+
+// overdue is a test whose deadline has passed, and which records how it fails.
+type overdue struct {
+	testing.TB
+	failure string
+}
+
+func (*overdue) Deadline() (time.Time, bool) { return time.Now(), true }
+
+func (o *overdue) Fatalf(format string, args ...any) {
+	o.failure = fmt.Sprintf(format, args...)
+	runtime.Goexit()
+}
+
+func TestStateFailsWithWhatItSawLast(t *testing.T) {
+	test, done := &overdue{TB: t}, make(chan struct{})
+	go func() {
+		defer close(done)
+		State(test, "the study is asked", func() (string, bool) { return "finished", false })
+	}()
+	<-done
+
+	if want := "waiting until the study is asked: timeout; last seen: finished"; test.failure != want {
+		t.Errorf("got %q, want %q", test.failure, want)
+	}
 }

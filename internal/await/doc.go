@@ -1,3 +1,2 @@
-// Package await has limits of time for tests that only end a hang. A busy machine breaks none of them: they follow
-// from the -timeout of go test.
+// Package await bounds the waits of tests. Its limits are minutes long, so they end a hang and no busy machine reaches them.
 package await

@@ -139,12 +139,12 @@ func TestMessagesAreHeldUntilItBegins(t *testing.T) {
 	}
 	require.NoError(t, <-sent)
 	in := p.meshes[2].links[1].in
-	in.mu.Lock()
-	for in.held < maxHeld {
-		in.mu.Unlock()
-		time.Sleep(time.Millisecond)
+	await.Until(t, "the receiver holds all that it may", func() bool {
 		in.mu.Lock()
-	}
+		defer in.mu.Unlock()
+		return in.held >= maxHeld
+	})
+	in.mu.Lock()
 	if in.held > maxHeld+size+heldItem {
 		t.Errorf("%d bytes are held", in.held)
 	}
@@ -274,9 +274,7 @@ func TestComputationsEndWithTheHospital(t *testing.T) {
 			})
 			ended <- err
 		}()
-		for len(m.Waiting()) != awaited {
-			time.Sleep(time.Millisecond)
-		}
+		await.Until(t, "the program waits", func() bool { return len(m.Waiting()) == awaited })
 		if err := m.hospital.Close(); err != nil {
 			t.Error(err)
 		}

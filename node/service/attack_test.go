@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"consilium/internal/await"
 	"consilium/internal/require"
 	"consilium/model"
 	"consilium/node"
@@ -56,9 +57,7 @@ func (f *federation) badMember(i int) *stranger {
 
 // send hands notices to hospital to, whatever they are.
 func (b *stranger) send(to protocol.Party, notices ...[]byte) error {
-	for !b.s.hospital.IsConnected(to) {
-		time.Sleep(10 * time.Millisecond)
-	}
+	await.Until(b.f.t, "the bad member is connected", func() bool { return b.s.hospital.IsConnected(to) })
 	stream, err := b.s.hospital.NewStream(b.f.t.Context(), to, noticesProtocol)
 	if err != nil {
 		return err

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"consilium/internal/require"
 	"consilium/model/table"
@@ -199,9 +198,8 @@ func (k *kindOfStudy) proposed(t *testing.T, files map[string][]byte) string {
 	}
 	furnish(t, f.Homes[3])
 	f.answerAll(k.name, 1, 2, 3)
-	for f.wait(0, k.name, proposal.Finished).Results == "" { // others have it before
-		time.Sleep(10 * time.Millisecond)
-	}
+	f.wait(0, k.name, proposal.Finished)
+	f.until(0, k.name, "has results", func(l Listed) bool { return l.Results != "" }) // others have them before
 	return left(t, f.Homes[0], filepath.Join(f.Homes[0], "results", k.name))
 }
 

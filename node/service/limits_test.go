@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"consilium/internal/require"
 	"consilium/node/job"
@@ -49,11 +48,6 @@ func TestNobodyLearnsWhoIsHere(t *testing.T) {
 		}
 		if !strings.Contains(shown.Text, "about 10") {
 			t.Errorf("it does not say how long it takes:\n%s", shown.Text)
-		}
-		_, err = NewClient(f.Homes[3]).Show(t.Context(), "ages", "")
-		for err != nil { // it has not come there yet
-			time.Sleep(20 * time.Millisecond)
-			_, err = NewClient(f.Homes[3]).Show(t.Context(), "ages", "")
 		}
 		f.answerAll("ages", 1, 2, 3)
 		f.wait(0, "ages", proposal.Finished)

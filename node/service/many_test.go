@@ -55,8 +55,7 @@ func TestManyStudies(t *testing.T) {
 		name := f.propose(i%3, fmt.Sprintf("name = \"study-%d\"\nneeds = 3\nwait = \"1s\"\n%s", i, strings.Replace(small, "3", "1", 1)))
 		for _, h := range hospitals {
 			if h != i%3 {
-				f.wait(h, name, proposal.Asked)
-				f.answer(h, name, true)
+				f.answerAll(name, h)
 			}
 		}
 		return name
@@ -67,7 +66,7 @@ func TestManyStudies(t *testing.T) {
 		f.end(3)
 		for h := range 3 {
 			if h != i%3 {
-				f.answer(h, name, true)
+				f.answerAll(name, h)
 			}
 		}
 		return name

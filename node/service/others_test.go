@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"consilium/internal/await"
 	"consilium/internal/cases"
 	"consilium/internal/require"
 	"consilium/node/identity"
@@ -39,9 +40,7 @@ func TestANewcomerIsToldWhatOthersRemember(t *testing.T) {
 		return err
 	}
 	s, name := f.services[3], f.Roster.Members[3].Name
-	for s.here().Len() < 4 {
-		time.Sleep(time.Millisecond)
-	}
+	await.Until(t, "all four are connected", func() bool { return s.here().Len() == 4 })
 	err = propose("")
 	if err == nil {
 		t.Fatal("it is proposed")

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -30,9 +31,9 @@ type federation struct {
 	t        testing.TB
 	services []*Service
 	stop     []func()
-	hook     func(round uint64, phase protocol.Phase) error // of the next that is started
-	written  func(i int, crash func())                      // by it, when it writes a result
-	older    bool                                           // the next that is started is version 0.1.0, as far as others see
+	hook     func(context.Context, uint64, protocol.Phase) error // of the next that is started
+	written  func(i int, crash func())                           // by it, when it writes a result
+	older    bool                                                // the next that is started is version 0.1.0, as far as others see
 }
 
 func newFederation(t testing.TB, n int) *federation {
@@ -64,9 +65,7 @@ func (f *federation) start(i int) {
 	hook := f.hook
 	s, err := New(h, Options{
 		Rounds: func(ctx context.Context, _ string, cfg *rounds.Config) context.Context {
-			if hook != nil {
-				cfg.Hooks.BeforePhase = func(_ context.Context, round uint64, phase protocol.Phase) error { return hook(round, phase) }
-			}
+			cfg.Hooks.BeforePhase = hook
 			return ctx
 		},
 	})
@@ -77,11 +76,10 @@ func (f *federation) start(i int) {
 	}
 	done := make(chan error, 1)
 	go func() { done <- errors.Join(s.Run(ctx), h.Close()) }()
-	for client := NewClient(f.Homes[i]); err == nil; time.Sleep(time.Millisecond) { // until it takes commands
-		if _, unheard := client.List(ctx); unheard == nil {
-			break
-		}
-	}
+	await.State(f.t, "the service takes commands", func() (any, bool) {
+		_, err := NewClient(f.Homes[i]).List(ctx)
+		return err, err == nil
+	})
 	f.services[i] = s
 	f.stop[i] = func() {
 		cancel()
@@ -109,20 +107,47 @@ func (f *federation) propose(i int, text string) string {
 	return shown.Name
 }
 
-// wait waits until a study is in a state at a hospital.
+// wait waits until a study is in a state at a hospital. It fails at once if the study has ended in another state.
 func (f *federation) wait(i int, name string, state proposal.State) Listed {
 	f.t.Helper()
-	var found Listed
-	await.Until(f.t, fmt.Sprintf("hospital %d has %s as %s", i+1, name, state), func() bool {
+	found := f.until(i, name, "is "+string(state), func(l Listed) bool { return l.State == state || l.State.Closed() })
+	if found.State != state {
+		f.t.Fatalf("hospital %d: %s cannot become %s any more: %+v", i+1, name, state, found)
+	}
+	return found
+}
+
+// until waits until a hospital lists a study for which ok is true.
+func (f *federation) until(i int, name, what string, ok func(Listed) bool) Listed {
+	f.t.Helper()
+	return await.State(f.t, fmt.Sprintf("%s %s at hospital %d", name, what, i+1), func() (Listed, bool) {
 		all, err := f.services[i].List(f.t.Context())
 		require.NoError(f.t, err)
+
 		at := slices.IndexFunc(all, func(l Listed) bool { return l.Name == name })
-		if at >= 0 {
-			found = all[at]
+		if at < 0 {
+			return Listed{}, false
 		}
-		return at >= 0 && found.State == state
+		return all[at], ok(all[at])
 	})
-	return found
+}
+
+// stall restarts a hospital so that it hangs in a round until it is ended. The returned function waits until it hangs.
+func (f *federation) stall(i int, round uint64) (wait func()) {
+	f.t.Helper()
+	var stalled atomic.Bool
+	f.hook = func(ctx context.Context, at uint64, _ protocol.Phase) error {
+		if at >= round {
+			stalled.Store(true)
+			<-ctx.Done()
+		}
+		return ctx.Err()
+	}
+	f.end(i)
+	f.start(i)
+	f.hook = nil
+
+	return func() { await.Until(f.t, fmt.Sprintf("hospital %d reaches round %d", i+1, round), stalled.Load) }
 }
 
 func (f *federation) answer(i int, name string, yes bool) {
@@ -160,13 +185,13 @@ func TestAStudyIsProposedApprovedAndRun(t *testing.T) {
 		t.Error(now)
 	}
 	for i, home := range f.Homes {
-		v, err := record.Verify(home)
-		for ; err == nil && len(v.Confirmed) < 3; v, err = record.Verify(home) { // the others do so behind the result
-			time.Sleep(10 * time.Millisecond)
-		}
-		if err != nil || v.FirstBad != 0 || v.Lines < 8 {
-			t.Errorf("hospital %d: %+v, %v", i+1, v, err)
-		}
+		await.State(t, "the others have confirmed the record", func() (any, bool) {
+			v, err := record.Verify(home)
+			if err != nil || v.FirstBad != 0 {
+				t.Fatalf("hospital %d: %+v, %v", i+1, v, err)
+			}
+			return v, len(v.Confirmed) == 3 && v.Lines >= 8
+		})
 	}
 }
 
@@ -236,7 +261,7 @@ func TestACrashInAnyPhaseChangesNothing(t *testing.T) {
 			name := fmt.Sprintf("round-%d-%s", round, phase)
 			crashed := make(chan bool)
 			f.end(3)
-			f.hook = func(at uint64, in protocol.Phase) error {
+			f.hook = func(_ context.Context, at uint64, in protocol.Phase) error {
 				if at != round || in < phase { // not every scheme commits
 					return nil
 				}
@@ -265,11 +290,10 @@ func TestACrashInAnyPhaseChangesNothing(t *testing.T) {
 // been started again since, and so has one that had only approved.
 func TestWhoWasAwayGetsTheResult(t *testing.T) {
 	f := newFederation(t, 4)
-	name := f.propose(0, "name = \"long\"\nwait = \"2s\"\nneeds = 3\n"+strings.Replace(small, "3", "12", 1))
+	stalled := f.stall(3, 5)
+	name := f.propose(0, "name = \"long\"\n"+strings.Replace(small, "3", "12", 1))
 	f.answerAll(name, 1, 2, 3)
-	for f.services[3].rounds() < 5 {
-		time.Sleep(5 * time.Millisecond)
-	}
+	stalled()
 	f.end(3)
 	for i := range 3 {
 		f.wait(i, name, proposal.Finished)
@@ -287,7 +311,7 @@ func TestWhoWasAwayGetsTheResult(t *testing.T) {
 func (f *federation) answerAll(name string, hospitals ...int) {
 	f.t.Helper()
 	for _, i := range hospitals {
-		f.wait(i, name, proposal.Asked)
+		f.until(i, name, "is known", func(Listed) bool { return true }) // others' approvals may have moved it beyond Asked
 		f.answer(i, name, true)
 	}
 }
@@ -301,29 +325,17 @@ func TestAResultThatNobodyHeardOf(t *testing.T) {
 		crash()
 	}
 	f.start(1)
-	name := f.propose(0, "name = \"long\"\nwait = \"2s\"\nneeds = 3\n"+strings.Replace(small, "3", "12", 1))
+	f.written = nil
+	stalled := f.stall(3, 2)
+	name := f.propose(0, "name = \"long\"\n"+strings.Replace(small, "3", "12", 1))
 	f.answerAll(name, 1, 2, 3)
-	for f.services[3].rounds() < 2 {
-		time.Sleep(5 * time.Millisecond)
-	}
+	stalled()
 	f.end(3)
 	f.sameResults(name, 0, 1, 2)
 	for i := range 3 {
 		f.end(i)
 	}
-	f.written = nil
 	f.start(1)
 	f.start(3)
 	f.sameResults(name, 1, 3)
-}
-
-// rounds is the round that runs, 0 when none does.
-func (s *Service) rounds() (round uint64) {
-	_ = s.ask(s.hospital.Life(), func() error {
-		if r := s.running; r != nil && r.at.Load() != nil {
-			round = r.at.Load().Round
-		}
-		return nil
-	})
-	return round
 }
