@@ -3,6 +3,7 @@ package docs
 import (
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -66,6 +67,31 @@ func TestGeneratedKindsOfQuestions(t *testing.T) {
 		rows = append(rows, "| "+strings.Join(cells, " | ")+" |\n")
 	}
 	generated(t, "questions.md", "kinds", "| question | answer | as in R | exact or near | refused if |", rows)
+}
+
+func TestGeneratedModesOfQuestions(t *testing.T) {
+	var rows []string
+	for _, k := range analysis.Kinds() {
+		cells := []string{"`" + k.Name + "`"}
+		for _, mode := range []string{"sums", "noise", "coefficients", "two hospitals"} {
+			options, stated := k.Modes[mode]
+			switch {
+			case !stated:
+				cells = append(cells, "no")
+			case len(options) == 0:
+				cells = append(cells, "yes")
+			case mode == "two hospitals" && slices.Equal(options, k.Modes["coefficients"]):
+				cells = append(cells, "as with `reveal`")
+			default:
+				cells = append(cells, "`"+strings.Join(options, "` `")+"`")
+			}
+		}
+		if !slices.Equal(k.Modes["coefficients"], k.Modes["answer"]) {
+			t.Errorf("%s: the two values of reveal differ, and share a column", k.Name)
+		}
+		rows = append(rows, "| "+strings.Join(cells, " | ")+" |\n")
+	}
+	generated(t, "questions.md", "modes", "| question | by sums | with noise | with `reveal` | two hospitals |", rows)
 }
 
 // Every example of the manual is a question.

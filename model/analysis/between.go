@@ -34,7 +34,7 @@ func (t Together) CheckBetweenTwo() error {
 // Regressions tells whether all questions are regressions that two hospitals can answer.
 func (t Together) Regressions() bool {
 	for _, q := range t {
-		if !q.solvable {
+		if q.checkMode(modePair) != nil {
 			return false
 		}
 	}

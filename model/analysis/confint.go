@@ -21,6 +21,7 @@ var confintKind = Kind{
 	Exact:    "all; R's own ends are off by up to 0.001 standard errors",
 	Refused:  "as the regression in it",
 	read:     confint,
+	Modes:    modes{modeSums: plus(lmOptions, optionPoisson, optionStrata)},
 }
 
 // confint reads confint(glm(…)). R's confint gives other questions the intervals that they have here anyway.

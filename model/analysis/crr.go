@@ -18,6 +18,7 @@ var crrKind = Kind{
 	Asks:    "How strongly {are} {of} related to the time until {outcome}?",
 	Title:   "What {outcome} is related to",
 	read:    crr,
+	Modes:   modes{modeSums: plus(allTerms, optionHospitalStrata, optionStrata, optionCluster)},
 }
 
 // crr reads crr(Surv(time, outcome) ~ … + strata(hospital), failcode = "relapse").

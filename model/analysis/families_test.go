@@ -149,21 +149,21 @@ func TestRandomIntercepts(t *testing.T) {
 func TestFamilyErrors(t *testing.T) {
 	for text, want := range map[string]string{
 		"polr(died ~ age)":                                                "column 6: died has two levels: ask glm(died ~ …, binomial)",
-		"multinom(pain ~ age + strata(hospital))":                         "column 21: multinom has one intercept for all hospitals",
-		"polr(pain ~ age + offset(log(months)))":                          "column 17: an offset has no place in polr",
+		"multinom(pain ~ age + strata(hospital))":                         "column 23: multinom does not take strata(hospital)",
+		"polr(pain ~ age + offset(log(months)))":                          "column 19: polr does not take offset()",
 		"glm.nb(bmi ~ age)":                                               "column 8: bmi is no count in the dictionary",
-		"glm.nb(visits ~ age, weights = weight)":                          "column 22: weights does not belong here",
+		"glm.nb(visits ~ age, weights = weight)":                          "column 30: glm.nb does not take weights",
 		"glmnet(died ~ age, alpha = 0, lambda = 1)":                       "column 8: died is a category",
 		"glmnet(died ~ age, binomial)":                                    "column 1: only ridge regression is answered: add alpha = 0",
 		"glmnet(died ~ age, binomial, alpha = 0)":                         "column 1: say how strong the penalty is: lambda = 0.1",
-		"logistf(died ~ age + strata(hospital))":                          "column 20: logistf has one intercept for all hospitals",
+		"logistf(died ~ age + strata(hospital))":                          "column 22: logistf does not take strata(hospital)",
 		"confint(died ~ age)":                                             "column 1: confint is asked about a regression",
 		"glmer(died ~ age, binomial)":                                     "column 1: one random intercept is asked for",
 		"glmer(died ~ (1 | months) + (1 | hospital), binomial)":           "column 1: one random intercept is asked for",
-		"glmer(died ~ age + (1 | hospital) + strata(hospital), binomial)": "column 1: hospitals have (1 | hospital) or strata(hospital)",
+		"glmer(died ~ age + (1 | hospital) + strata(hospital), binomial)": "column 37: glmer does not take strata(hospital)",
 		"glmer(died ~ age + (age | hospital), binomial)":                  "column 25: \"|\" is not known here: write or",
 		"glm(died ~ age + (1 | hospital), binomial)":                      "column 21: (1 | hospital) is for glmer and lmer",
-		"glmer(died ~ age + (1 | hospital), binomial, robust = TRUE)":     "column 1: glmer has neither weights nor robust errors",
+		"glmer(died ~ age + (1 | hospital), binomial, robust = TRUE)":     "column 53: glmer does not take robust",
 	} {
 		if _, err := Ask(text, Context{Dictionary: ward}); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", text, err, want)

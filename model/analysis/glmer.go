@@ -40,6 +40,7 @@ var glmerKind = Kind{
 	Exact:    "all",
 	Refused:  "`(1 | hospital)` has fewer than four hospitals",
 	read:     glmer,
+	Modes:    modes{modeSums: plus(allTerms, optionOffset, optionPoisson)},
 }
 
 // glmer reads glmer(y ~ … + (1 | group), binomial).
@@ -75,16 +76,12 @@ func (c call) mixed(instead, example string, of func(regression, clusters) Analy
 	if err != nil {
 		return nil, err
 	}
-	r, err := c.unweighted(q)
-	if err == nil && r.design.strata {
-		err = c.Errorf("hospitals have (1 | hospital) or strata(hospital), and not both")
-	}
-	if q.analysis = of(r, by); by.by != nil {
+	if q.analysis = of(q.analysis.(regression), by); by.by != nil {
 		q.needs = union(q.needs, []string{by.by.Name})
 		q.groups = append(q.groups, (&robust{by.by}).groups()...)
 	}
 	q.parameters++
-	return q, err
+	return q, nil
 }
 
 // rows returns those of each group, in the order of the table.

@@ -28,6 +28,7 @@ var glmnetKind = Kind{
 	Exact:    "all; there is no p and no interval, because nobody knows by how much an estimate is drawn",
 	Refused:  "`lambda` is missing, or `alpha` is not 0",
 	read:     glmnet,
+	Modes:    modes{modeSums: plus(allTerms, optionOffset, optionPoisson)},
 }
 
 // glmnet reads glmnet(y ~ …, binomial, alpha = 0, lambda = 0.1).
@@ -46,11 +47,7 @@ func glmnet(c call) (*Question, error) {
 	if err != nil {
 		return nil, err
 	}
-	r, err := c.unweighted(q)
-	if err != nil {
-		return nil, err
-	}
-	g := ridge{r, o.number("lambda", math.NaN(), 0, 1e6, 0)}
+	g := ridge{q.analysis.(regression), o.number("lambda", math.NaN(), 0, 1e6, 0)}
 	switch alpha := o.number("alpha", 1, 0, 1, 0); {
 	case o.err != nil:
 		return nil, o.err
@@ -58,8 +55,8 @@ func glmnet(c call) (*Question, error) {
 		return nil, c.Errorf("only ridge regression is answered: add alpha = 0, as in %s", glmnetExample)
 	case math.IsNaN(g.lambda):
 		return nil, c.Errorf("say how strong the penalty is: lambda = 0.1, as in %s", glmnetExample)
-	case g.design.strata || len(g.design.columns) == 0:
-		return nil, c.Errorf("ridge regression has variables, and one intercept for all hospitals, as in %s", glmnetExample)
+	case len(g.design.columns) == 0:
+		return nil, c.Errorf("ridge regression needs variables, as in %s", glmnetExample)
 	}
 	q.analysis = g
 	return q, nil

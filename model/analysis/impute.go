@@ -55,6 +55,7 @@ var imputedKind = Kind{
 	Near:     "differs from R as two seeds there do",
 	Refused:  "more than half of the patients lack a variable",
 	read:     pool,
+	Modes:    modes{modeSums: plus(fixedTerms, optionHospitalStrata, optionStrata, optionOffset, optionPoisson, optionRobust)},
 }
 
 // pool reads pool(with(mice(m = 20, seed = 1), glm(…))).
@@ -68,12 +69,6 @@ func pool(c call) (*Question, error) {
 	if asked.Kind != formula.Call || !slices.Contains(imputable, asked.Text) {
 		return nil, asked.Errorf("%s is not answered from filled-in values: only lm, glm and coxph are, as in %s", asked.Text,
 			imputedExample)
-	}
-	for _, e := range asked.Args {
-		if e.Text == "=" && (e.Args[0].Text == "weights" || e.Args[0].Text == "cluster") {
-			return nil, e.Args[0].Errorf("%s do not go together with filled-in values: ask without them", map[string]string{
-				"weights": "weights", "cluster": "clusters"}[e.Args[0].Text])
-		}
 	}
 	m, err := c.tables(c.Args[0].Args[0])
 	if err != nil {
@@ -100,7 +95,7 @@ func pool(c call) (*Question, error) {
 		}
 	}
 	q.needs = slices.DeleteFunc(q.needs, func(name string) bool { return slices.Contains(q.fills, name) })
-	q.analysis, q.solvable = a, false
+	q.analysis = a
 	return q, nil
 }
 

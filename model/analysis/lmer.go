@@ -28,6 +28,7 @@ var lmerKind = Kind{
 	Exact:    "all; p and intervals are those of the normal distribution",
 	Refused:  "`(1 | hospital)` has fewer than four hospitals",
 	read:     lmer,
+	Modes:    modes{modeSums: plus(allTerms, optionOffset)},
 }
 
 // lmer reads lmer(y ~ … + (1 | group)).

@@ -22,6 +22,7 @@ var logistfKind = Kind{
 	Exact:    "all",
 	Refused:  "a variable follows from others",
 	read:     logistf,
+	Modes:    modes{modeSums: plus(allTerms, optionOffset)},
 }
 
 // logistf reads logistf(y ~ …).
@@ -38,11 +39,7 @@ func logistf(c call) (*Question, error) {
 	if err != nil {
 		return nil, err
 	}
-	f = q.analysis.(regression).fit
-	if f.design.strata {
-		return nil, right.Errorf("logistf has one intercept for all hospitals: leave strata(hospital) out")
-	}
-	q.analysis = firth{f}
+	q.analysis = firth{q.analysis.(regression).fit}
 	return q, nil
 }
 

@@ -39,12 +39,7 @@ func (c call) maximise(example string, of func(*design, *table.Variable) (family
 		return nil, err
 	}
 	f, weights := of(d, outcome)
-	switch {
-	case d.strata:
-		return nil, right.Errorf("%s has one intercept for all hospitals: leave strata(hospital) out", c.Text)
-	case d.offset != nil:
-		return nil, right.Errorf("an offset has no place in %s", c.Text)
-	case weights*(1+len(d.columns)) > mostColumns:
+	if weights*(1+len(d.columns)) > mostColumns {
 		return nil, right.Errorf("these are more than %d coefficients: leave out variables, or join levels", mostColumns)
 	}
 	return &Question{

@@ -91,9 +91,9 @@ var scaleOf = map[string]fitted.Scale{
 }
 
 // describe adds the question and its patients to a model.
-func (q *Question) describe(m *fitted.Model, known Known) {
+func (q *Question) describe(m *fitted.Model, patients, hospitals int) {
 	m.Title, m.Question, m.Dictionary = q.Title, q.Text, q.dictionary
-	m.Patients, m.Hospitals = int(known.one("rows")), int(known.one("strata"))
+	m.Patients, m.Hospitals = patients, hospitals
 	m.Dictionary = q.dictionary.Only(m.Variables())
 	m.Describe()
 }

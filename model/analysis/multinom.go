@@ -24,6 +24,7 @@ var multinomKind = Kind{
 	Exact:    "all",
 	Refused:  "a level of the outcome has fewer than 10 patients: join it with another one",
 	read:     multinom,
+	Modes:    modes{modeSums: allTerms},
 }
 
 const multinomExample = "multinom(pain ~ age + sex + smoker)"

@@ -23,6 +23,7 @@ var negativeBinomialKind = Kind{
 	Exact:    "all",
 	Refused:  "the fit is not unique; the variables are named",
 	read:     readNegativeBinomial,
+	Modes:    modes{modeSums: plus(allTerms, optionOffset)},
 }
 
 // readNegativeBinomial reads glm.nb(y ~ …). The Poisson regression is fitted beside it, to compare.
@@ -45,9 +46,6 @@ func readNegativeBinomial(c call) (*Question, error) {
 		return nil, err
 	}
 	d := q.analysis.(regression).design
-	if d.strata {
-		return nil, right.Errorf("glm.nb has one intercept for all hospitals: leave strata(hospital) out")
-	}
 	q.parameters++
 	q.analysis = overdispersed{besides{{"", maximum{negativeBinomial{d, outcome}, d}}, {"poisson", q.analysis}}}
 	return q, nil

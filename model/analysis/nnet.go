@@ -35,6 +35,7 @@ var nnetKind = Kind{
 	Title:    "A network that predicts {outcome}",
 	Results:  []string{"a neural network", "how well it predicts"},
 	read:     nnet,
+	Modes:    modes{modeSums: fixedTerms},
 }
 
 const nnetExample = "nnet(readmitted ~ age + sex, hidden = c(8, 4), rounds = 300)"

@@ -47,6 +47,9 @@ type boundedSum struct {
 // WithNoise asks the same questions with noise. It refuses those that have no bounded sums.
 func (t Together) WithNoise(n Noise) (*Noisy, error) {
 	for _, q := range t {
+		if err := q.checkMode(modeNoise); err != nil {
+			return nil, err
+		}
 		if _, err := q.bounded(); err != nil {
 			return nil, err
 		}
@@ -61,7 +64,7 @@ func (q *Question) bounded() (boundedQuestion, error) {
 	}); ok {
 		return a.withNoise()
 	}
-	return nil, fmt.Errorf("%s has no answer with noise: [privacy] is for table1, table, survfit, lm and glm(…, binomial)", q.Text)
+	return nil, fmt.Errorf("%s has no answer %s, which is for %s", q.Text, modeNames[modeNoise], kindsWith(modeNoise))
 }
 
 // Hidden is the part of a sum that belongs to one question. Equal parts get equal noise.
@@ -186,8 +189,7 @@ func (n *Noisy) Answer(known Known) (answers []Answer) {
 		if err != nil {
 			continue
 		}
-		a := b.result(known.part(strconv.Itoa(i)))
-		a.Title, a.Question = q.Title, q.Text
+		a := q.finish(b.result(known.part(strconv.Itoa(i))), n.Hospitals)
 		if a.Refused == "" {
 			a.Note = joinSentences("Noise protects each patient.", a.Note)
 		}

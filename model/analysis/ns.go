@@ -17,7 +17,7 @@ type curved struct {
 	call    call
 	read    func(call) (*Question, error)
 	splines []natural
-	alone   bool // with weights or robust errors a likelihood says nothing: no other model stands beside it
+	alone   bool // there is no likelihood ratio test, so no other model stands beside it
 }
 
 // natural is ns(age, 3) or ns(age, knots = c(58, 70), Boundary.knots = c(40, 85)), as in R. Where places are not given, knots
@@ -94,9 +94,6 @@ func rising(places []float64) bool {
 // name returns that of the term.
 func (n natural) name() string { return "ns(" + n.bent.name + ")" }
 
-// found reports whether all its places are given.
-func (n natural) found() bool { return n.ends != nil && (n.knots != nil || n.df == 1) }
-
 // places returns the ends with the knots between them. Until they are found they stand evenly in the range.
 func (n natural) places() []float64 {
 	ends, knots := n.ends, n.knots
@@ -153,20 +150,29 @@ func (c call) bends(read func(call) (*Question, error), q *Question) (Analysis, 
 		if slices.ContainsFunc(a.splines, func(other natural) bool { return other.name() == n.name() }) {
 			err = e.Errorf("%s is there twice", n.name())
 		}
-		if !n.found() && (q.network != nil || c.Coefficients) {
-			err = e.Errorf("say where the knots are: ns(%s, knots = c(…), Boundary.knots = c(…)). To find them, counts would open",
-				n.bent.name)
-		}
 		a.splines = append(a.splines, n)
 		return e
 	})
-	if r, ok := q.analysis.(regression); ok {
-		a.alone = r.weighted || r.robust != nil
-	}
-	if a.splines == nil || q.network != nil || c.Coefficients {
+	a.alone = !hasLikelihood(q.analysis)
+	if a.splines == nil || q.network != nil || q.Only() || q.fills != nil {
 		return q.analysis, err
 	}
 	return a, err
+}
+
+// hasLikelihood reports whether nested models of an analysis can be compared by their likelihoods. Those with weights, robust
+// standard errors, a penalty or a restricted likelihood cannot: their splines have Wald tests only.
+func hasLikelihood(a Analysis) bool {
+	switch a := a.(type) {
+	case regression:
+		return a.robust == nil
+	case proportionalHazards:
+		return a.robust == nil
+	case profiled, maximum, overdispersed, mixed:
+		return true
+	}
+
+	return false
 }
 
 // search finds the places that are not given, by two patients for each.
@@ -382,12 +388,17 @@ func (n natural) draw(told *Spline, a *Answer, mean float64) {
 	told.Reference = tidy(unit * math.Round(mean/unit))
 	var terms []int
 	for i, t := range a.Terms {
-		if strings.HasPrefix(t.Term, n.name()) && !strings.Contains(t.Term, ":") {
+		if strings.HasPrefix(t.Term, n.name()) && !strings.Contains(t.Term, ":") && t.Estimate == t.Estimate {
 			terms = append(terms, i)
 		}
 	}
-	if len(terms) < len(s.columns) {
-		return // it has a curve for each level of another variable
+	if len(terms) < len(s.columns) || a.Covariance == nil {
+		return // it has a curve for each level of another variable, a column without an estimate, or no confidence intervals
+	}
+
+	times := Number(1.96)
+	if df, ok := a.Glance["df.residual"]; ok && a.Terms[0].Ratio == "" {
+		times = Number(t95(float64(df)))
 	}
 	for at := math.Ceil(low / unit); at <= math.Floor(high/unit); at++ {
 		e, variance := Effect{At: tidy(at * unit)}, Number(0)
@@ -400,8 +411,6 @@ func (n natural) draw(told *Spline, a *Answer, mean float64) {
 				variance += difference(i) * difference(j) * a.Covariance[term][other]
 			}
 		}
-		first := a.Terms[terms[0]]
-		times := max(1.96, (first.ConfHigh-first.Estimate)/first.StdError) // more in lm
 		e.StdError = Number(math.Sqrt(max(0, float64(variance))))
 		e.ConfLow, e.ConfHigh = e.Estimate-times*e.StdError, e.Estimate+times*e.StdError
 		told.Curve = append(told.Curve, e)

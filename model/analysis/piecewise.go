@@ -278,7 +278,7 @@ func (p piecewise) Next(known Known) int {
 	if n := p.search(known).length(known); n > 0 {
 		return n
 	}
-	if p.robust != nil && known["varied"] == nil && known.one("outcome") == found {
+	if p.robust != nil && known["varied"] == nil && hasEstimates(known) {
 		return p.robust.length(len(known["weights"]))
 	}
 	return 0

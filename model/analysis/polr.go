@@ -23,6 +23,7 @@ var polrKind = Kind{
 	Exact:    "all",
 	Refused:  "a level of the outcome has fewer than 10 patients: join it with the next one",
 	read:     polr,
+	Modes:    modes{modeSums: allTerms},
 }
 
 const polrExample = "polr(pain ~ age + sex + smoker)"

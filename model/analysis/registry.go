@@ -23,9 +23,12 @@ type Kind struct {
 	Title   string
 	Results []string // what all hospitals see of the answer
 
+	// Modes has an entry for each way of computing that answers this kind ("sums", "noise", "coefficients", "answer", "two
+	// hospitals"), which lists the options that it takes there, such as "strata(hospital)" or "weights". There is no default:
+	// what is not listed is refused.
+	Modes map[string][]string
+
 	read func(call) (*Question, error)
-	// beside says that it may stand in a study with reveal = "coefficients".
-	beside bool
 }
 
 // registry lists all kinds in the order of the manual. It is filled by init, since a question can be about another one, which

@@ -20,15 +20,6 @@ type regression struct {
 	compared bool    // its likelihood is enough
 }
 
-// unweighted returns the regression that another question is built on, without weights or robust errors.
-func (c call) unweighted(q *Question) (regression, error) {
-	r, ok := q.analysis.(regression)
-	if !ok || r.robust != nil {
-		return r, c.Errorf("%s has neither weights nor robust errors", c.Text)
-	}
-	return r, nil
-}
-
 // Next asks for the scales first, so that the steps are those of centred columns.
 func (r regression) Next(known Known) int {
 	if known["moments"] == nil {
@@ -55,7 +46,7 @@ func (r regression) searching(known Known) (length int) {
 
 // varies reports whether the searches are at the optimum, so that it is time to sum how patients' scores vary.
 func (r regression) varies(known Known) bool {
-	return r.robust != nil && known["varied"] == nil && r.searching(known) == 0 && known.part("model").one("outcome") == found
+	return r.robust != nil && known["varied"] == nil && r.searching(known) == 0 && hasEstimates(known.part("model"))
 }
 
 // scaled takes the scales from the moments.
@@ -161,6 +152,10 @@ func (r regression) Answer(known Known) []Answer {
 		e.varied = known["varied"][1:]
 	}
 	e.markEndless(own, r.design, s.columns, len(e.names)-len(s.columns))
+	if r.ratio == "risk" && known.one("events") == known.one("rows") {
+		e.refused = "the outcome is the same in all patients"
+	}
+
 	a := s.answer(known, e)
 	if a.Refused != "" {
 		return []Answer{a}
@@ -168,7 +163,7 @@ func (r regression) Answer(known Known) []Answer {
 	if r.outcome.Levels != nil {
 		a.Glance["nevent"] = Number(known.one("events"))
 	}
-	if r.robust != nil {
+	if known["varied"] != nil {
 		delete(a.Glance, "statistic") // its F test trusts the model
 		delete(a.Glance, "p.value")
 		r.robust.tell(&a, known)

@@ -54,6 +54,12 @@ func (r *robust) tell(a *Answer, known Known) {
 	}
 }
 
+// hasEstimates reports whether a search has ended with estimates that need robust standard errors. That includes separation: the
+// scores of the separated patients vanish, and the sandwich of the finite coefficients is that of the other patients.
+func hasEstimates(search Known) bool {
+	return search.one("outcome") == found || search.one("outcome") == endless
+}
+
 // variables returns what a patient needs for it.
 func (r *robust) variables() []string {
 	if r == nil || r.cluster == nil {

@@ -131,7 +131,7 @@ func TestErrorsOfRegressions(t *testing.T) {
 	}
 	for _, text := range []string{"lm(bmi ~ age, robust = TRUE)", "glm(died ~ arm, binomial, weights = ps(arm ~ age))"} {
 		_, err := Ask(text, Context{Dictionary: ward, Coefficients: true})
-		if err == nil || !strings.Contains(err.Error(), "leave reveal out") {
+		if err == nil || !strings.Contains(err.Error(), "has no answer with reveal") {
 			t.Errorf("%s with reveal: %v", text, err)
 		}
 	}

@@ -90,14 +90,25 @@ func (r sharedRegression) Next(known Known) int {
 	return 0
 }
 
-// values are those of the columns, and of the outcome in a linear model, with their ranges as −1…1.
+// spans are those of the columns. In a linear model that of the outcome less its offset follows: scaled by its spread, the
+// residuals and the gradient fit the range of the shares.
+func (r sharedRegression) spans() []span {
+	spans := r.fit.spans()
+	if o := r.design.offset; o != nil && r.linear {
+		spans[len(spans)-1].half += (o.high - o.low) / 2
+	}
+
+	return spans
+}
+
+// values are those of the spans, with their ranges as −1…1.
 func (r sharedRegression) values(rows *table.Table) [][]float64 {
-	x := r.design.matrix(rows, len(r.design.columns))
+	x, offsets, spans := r.design.matrix(rows, len(r.design.columns)), r.design.offsets(rows), r.spans()
 	for i, y := range rows.Columns[r.outcome.Name] {
 		if r.linear {
-			x[i] = append(x[i], y)
+			x[i] = append(x[i], y-offsets[i])
 		}
-		for j, s := range r.spans() {
+		for j, s := range spans {
 			x[i][j] = (x[i][j] - s.middle) / s.half
 		}
 	}
@@ -282,9 +293,10 @@ func (r sharedRegression) figures(known Known, rows *table.Table, loss float64) 
 	n := known.one("rows")
 	figures := []float64{loss / n / 2}
 	if r.linear && !r.design.strata {
-		_, outcomes, _ := r.scaled(known).patients(rows, 0)
+		_, outcomes, offsets := r.scaled(known).patients(rows, 0)
 		figures = append(figures, 0, 0)
-		for _, y := range outcomes {
+		for i, y := range outcomes {
+			y -= offsets[i]
 			figures[1] += y / n
 			figures[2] += y * y / n / 2
 		}
@@ -392,12 +404,6 @@ func (q *Question) orNone(i int) string {
 
 // named is the group that place i of the check is about.
 func (q *Question) named(i int) string { return q.groups[i].String() }
-
-// onlySums refuses a question that is answered from sums of derivatives.
-func (c call) onlySums() error {
-	return c.Errorf("reveal = \"coefficients\" is for lm(…) and glm(…, binomial), and this opens sums of derivatives in each step: " +
-		"leave reveal out, or make two studies")
-}
 
 // Answer is the coefficients, and how well the model fits.
 func (r sharedRegression) Answer(known Known) []Answer {

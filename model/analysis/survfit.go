@@ -25,7 +25,12 @@ var survfitKind = Kind{
 	Title:   "Patients without {outcome} over time",
 	Results: []string{"how many patients are without the event after some time"},
 	read:    survfit,
-	beside:  true,
+	Modes: modes{
+		modeSums:         {optionHospitalStrata},
+		modeNoise:        nil,
+		modeCoefficients: {optionHospitalStrata},
+		modeAnswer:       {optionHospitalStrata},
+	},
 }
 
 // survfit reads survfit(Surv(time, event) ~ group).
@@ -43,12 +48,10 @@ func survfit(c call) (*Question, error) {
 	}
 	needs := s.lifetime.variables()
 	for _, e := range summands(right) {
-		strata, within, err := c.strata(e)
+		strata, _, err := c.strata(e)
 		switch {
 		case err != nil:
 			return nil, err
-		case within != nil:
-			return nil, e.Errorf("curves are compared within hospitals only: write strata(hospital)")
 		case strata:
 			s.strata = true
 		case e.Kind == formula.Number && e.Text == "1":

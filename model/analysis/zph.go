@@ -3,8 +3,8 @@ package analysis
 import (
 	"math"
 	"slices"
-	"strings"
 
+	"consilium/internal/words"
 	"consilium/model/cholesky"
 )
 
@@ -87,23 +87,16 @@ func (p proportionalHazards) proportional(information, sums []float64) (tests []
 					columns = append(columns, j)
 				}
 			}
-			tests = append(tests, ZPH{name, *scoreTest(k, columns, information, score, beside, own), transform})
+			if t := scoreTest(k, columns, information, score, beside, own); t.DF > 0 {
+				tests = append(tests, ZPH{name, *t, transform})
+			}
 		}
-		for _, t := range d.terms {
-			name := d.termName(t)
+		for _, name := range words.Add(nil, terms...) { // the columns of a spline are one term
 			test(name, func(column int) bool { return terms[column] == name })
 		}
 		test("GLOBAL", func(int) bool { return true })
 	}
 	return tests
-}
-
-func (d *design) termName(term []int) string {
-	var names []string
-	for _, f := range term {
-		names = append(names, d.factors[f].name)
-	}
-	return strings.Join(names, ":")
 }
 
 // scoreTest returns that of the interactions of some columns, beside all columns of the model, at whose optimum their own score

@@ -86,7 +86,7 @@ func TestReveal(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
 		{"reveal = \"weights\"\n" + ask, "line 1: reveal = \"weights\": it is \"answer\", \"coefficients\", or left out"},
 		{"reveal = \"coefficients\"\nscheme = \"masked\"\n" + ask, "line 2: reveal = \"coefficients\" computes on shares"},
-		{"reveal = \"coefficients\"\n" + ask + "N = \"nnet(sex ~ age)\"\n", "reveal = \"coefficients\" is for lm(…) and glm(…, binomial)"},
+		{"reveal = \"coefficients\"\n" + ask + "N = \"nnet(sex ~ age)\"\n", "nnet has no answer with reveal = \"coefficients\""},
 		{"reveal = \"coefficients\"\ntask = \"heart\"\n", "is about the regressions of [analysis]"},
 		{"scheme = \"spdz\"\n" + ask, "reveal = \"coefficients\" is for regressions"},
 	} {
