@@ -152,7 +152,7 @@ func (x *external) config(p protocol.Party, logger *slog.Logger) trainer.Config 
 		Place:    trainer.Place{Command: x.Command, Folder: "."},
 	}
 	if len(x.Tables) > 0 {
-		cfg.Rows = x.CSV(int(p) - 1)
+		x.HandTo(&cfg, int(p)-1, x.Seed)
 	}
 	if log, err := trainer.OpenLog(x.log(p)); err == nil {
 		cfg.Log = log

@@ -4,13 +4,17 @@ import (
 	"cmp"
 	"context"
 	"embed"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
 	"slices"
 
 	"consilium/model"
+	"consilium/model/disclosure"
 	"consilium/model/table"
+	"consilium/node/study"
+	"consilium/node/trainer"
 )
 
 //go:embed dictionaries/*.toml
@@ -82,13 +86,20 @@ func (c *Cohort) deal(hospitals int) {
 	}
 }
 
+// HandTo gives a hospital's rows to a program, with all variables of the dictionary. The seed draws the test patients.
+func (c *Cohort) HandTo(cfg *trainer.Config, hospital int, seed uint64) {
+	t, secrets := c.Tables[hospital], disclosure.Secrets{Key: binary.BigEndian.AppendUint64(nil, seed)}
+	cfg.SetTable(t, c.variables(), t.TestRows(study.DefaultTestFraction, secrets))
+}
+
 // CSV returns a hospital's rows for a program, with all variables of the dictionary.
-func (c *Cohort) CSV(hospital int) []byte {
-	var variables []string
+func (c *Cohort) CSV(hospital int) []byte { return c.Tables[hospital].CSV(c.variables()) }
+
+func (c *Cohort) variables() (names []string) {
 	for _, v := range c.Dictionary.Variables {
-		variables = append(variables, v.Name)
+		names = append(names, v.Name)
 	}
-	return c.Tables[hospital].CSV(variables)
+	return names
 }
 
 // TaskTables returns the rows of a built-in task, from its files in a folder.

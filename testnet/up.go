@@ -20,6 +20,8 @@ type Playground struct {
 	Study     string // a file to propose; empty: of invented hospitals, one that fits them
 	Hospitals int    // with invented patients; 0: four
 	Tables    []string
+
+	Interpreter string // that runs the study's program; empty: the one with which it was checked
 }
 
 // Found makes the federation, or reopens the one in the folder. study is a file to propose, if any.
@@ -32,6 +34,9 @@ func (f Playground) Found(ctx context.Context, program string) (federation *Fede
 		if err == nil && (len(f.Tables) > 0 || f.Hospitals > 0) {
 			err = &InputError{fmt.Errorf("%s has a testnet from before, which goes on as it was: leave tables and --hospitals out, or "+
 				"name another folder with --dir", f.Dir)}
+		}
+		if err == nil {
+			err = f.allowPrograms(federation)
 		}
 		return federation, f.Study, err
 	}
@@ -60,7 +65,7 @@ func (f Playground) Found(ctx context.Context, program string) (federation *Fede
 		federation, err = Found(ctx, f.Dir, program, tables, 0, -1)
 	}
 	if err == nil {
-		err = federation.Keep()
+		err = errors.Join(f.allowPrograms(federation), federation.Keep())
 	}
 	return federation, f.Study, err
 }
@@ -122,6 +127,9 @@ func (f *Federation) ProposeHalf(ctx context.Context, file string) (name string,
 		return "", &InputError{err}
 	}
 	all := f.Members()
+	if _, err := all[0].Client().SendDocuments(ctx, file); err != nil {
+		return "", err
+	}
 	shown, err := all[0].Client().Propose(ctx, service.Wanted{Person: "testnet", Files: files})
 	if err != nil {
 		return "", err

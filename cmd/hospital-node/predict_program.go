@@ -59,12 +59,13 @@ func predictByProgram(ctx context.Context, a *app, f *predictFlags, folder strin
 		return nil, nil, err
 	}
 	defer os.RemoveAll(scratch)
-	predictions, err := trainer.Predict(ctx, m.Plan, trainer.Config{
-		Place:    trainer.Place{Command: strings.Fields(settings.Program), Folder: scratch, Log: a.stderr},
+	cfg := trainer.Config{
+		Place:    trainer.Place{Command: strings.Fields(settings.Program), Folder: scratch, Blobs: f.home, Log: a.stderr},
 		Hospital: settings.Name,
 		Number:   1,
-		Rows:     patients.CSV(m.Variables),
-	}, m.Values, patients.Rows)
+	}
+	cfg.SetTable(patients, m.Variables, nil)
+	predictions, err := trainer.Predict(ctx, m.Plan, cfg, m.Values, patients.Rows)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -69,9 +69,10 @@ func newProgramCheck(a *app) *cobra.Command {
 		}),
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.table, "table", "", "a table that the program gets: a CSV file, or a table.toml")
+	flags.StringVar(&f.table, "table", "", "a table that the program gets: a CSV file, a table.toml, or a folder of images")
 	flags.StringVar(&f.dictionary, "dictionary", "", "what its variables are (default: what it suggests)")
-	flags.StringArrayVar(&f.files, "file", nil, "a file or folder of the program; repeatable (default: the files that the command names)")
+	flags.StringArrayVar(&f.files, "file", nil,
+		"a file or folder of the program, text or binary; repeatable (default: the files that the command names)")
 	flags.StringArrayVar(&f.settings, "setting", nil, "a setting that the program gets, such as lr=0.01; repeatable")
 	flags.StringVar(&f.out, "out", "program.toml", "where the program goes")
 	return cmd
@@ -89,8 +90,13 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 	if err != nil {
 		return nil, &usageError{err}
 	}
-	b := &trainer.Bundle{Run: f.command[1:]}
-	if b.Files, err = trainer.ReadFiles(".", f.files); err != nil {
+	b := &trainer.Bundle{Run: f.command[1:], CheckedWith: f.command[0]}
+	if strings.ContainsRune(b.CheckedWith, filepath.Separator) { // programs start in another folder
+		if b.CheckedWith, err = filepath.Abs(b.CheckedWith); err != nil {
+			return nil, err
+		}
+	}
+	if err := b.AddFiles(".", f.files); err != nil {
 		return nil, &usageError{err}
 	}
 	folder, err := os.MkdirTemp("", "consilium-program-*")
@@ -102,14 +108,14 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 		Hospital: "check",
 		Number:   1,
 		Logger:   a.logger(),
-		Place:    trainer.Place{Command: f.command[:1], Folder: folder, Log: a.stderr},
+		Place:    trainer.Place{Command: []string{b.CheckedWith}, Folder: folder, Blobs: ".", Log: a.stderr},
 	}
 	if f.table != "" {
 		cohort, err := testnet.FileTables(ctx, f.dictionary, []string{f.table}, 1)
 		if err != nil {
 			return nil, err
 		}
-		cfg.Rows = cohort.CSV(0)
+		cohort.HandTo(&cfg, 0, 0)
 	}
 	r := &programCheckReport{}
 	start := trainer.Start{
@@ -125,6 +131,9 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 		return nil, err
 	}
 	r.File = f.out
+	if err := b.CopyBlobs(filepath.Dir(f.out), "."); err != nil {
+		return nil, err
+	}
 	if err := durable.WriteFile(f.out, b.Encode(), 0o644); err != nil {
 		return nil, err
 	}
@@ -132,6 +141,10 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 		"The largest change of a value is %.2g (range), the length of the whole change %.2g (norm).\n",
 		study.Thousands(r.Values), r.Tensors, cmp.Or(strings.Join(r.Metrics, ", "), "none"), r.Seconds, words.Bytes(int64(r.Bytes)),
 		r.Change, r.Norm)
+	for _, binary := range b.Blobs {
+		a.printf("%s (%s) stays beside %s. Hospitals fetch it when they have approved the study.\n", binary.Name, words.Bytes(binary.Size),
+			filepath.Base(f.out))
+	}
 	a.printf("%s has the program and its model. A study beside it names it:\n\n  [program]\n  file = %q\n", f.out, filepath.Base(f.out))
 	return r, nil
 }

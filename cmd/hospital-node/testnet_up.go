@@ -40,6 +40,8 @@ func newTestnetUp(a *app) *cobra.Command {
 	dirFlag(cmd, &f.Dir)
 	cmd.Flags().IntVar(&f.Hospitals, "hospitals", 0, "how many, with invented patients (default: 4)")
 	cmd.Flags().StringVar(&f.Study, "study", "", "a study to propose; the last two hospitals have still to approve it")
+	cmd.Flags().StringVar(&f.Interpreter, "interpreter", "",
+		"what runs the study's program, such as python3 (default: the one that program check ran)")
 	return cmd
 }
 

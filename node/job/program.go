@@ -3,6 +3,7 @@ package job
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math"
 	"os"
 	"path/filepath"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"consilium/node"
+	"consilium/node/policy"
 	"consilium/node/rounds"
 	"consilium/node/trainer"
 )
@@ -46,24 +48,45 @@ func (r *run) startProgram(ctx context.Context) (rounds.Work, error) {
 		return nil, err
 	}
 	context.AfterFunc(ctx, func() { log.Close() })
-	var rows []byte
-	if r.Patients != nil {
-		rows = r.Patients.CSV(r.Study.ExternalVariables())
+
+	if err := r.importBlobs(); err != nil {
+		return nil, err
 	}
-	return rounds.External{
-		Trainer: trainer.New(ctx, plan, trainer.Config{
-			Place: trainer.Place{
-				Command: strings.Fields(settings.Program),
-				Folder:  filepath.Join(r.dir(), programFolder),
-				Log:     log,
-			},
-			Hospital: r.Roster.Name(r.Self),
-			Number:   int(r.Self),
-			Rows:     rows,
-			Logger:   r.Logger,
-			Limit:    r.Study.TickLength() * time.Duration(r.Study.Deadlines.Training),
-		}),
-	}, nil
+	cfg := trainer.Config{
+		Place: trainer.Place{
+			Command: strings.Fields(settings.Program),
+			Folder:  filepath.Join(r.dir(), programFolder),
+			Blobs:   r.Home,
+			Log:     log,
+		},
+		Hospital: r.Roster.Name(r.Self),
+		Number:   int(r.Self),
+		Logger:   r.Logger,
+		Limit:    r.Study.TickLength() * time.Duration(r.Study.Deadlines.Training),
+	}
+
+	if r.Patients != nil {
+		secrets, err := policy.Secrets(r.Home)
+		if err != nil {
+			return nil, err
+		}
+		cfg.SetTable(r.Patients, r.Study.ExternalVariables(), r.Patients.TestRows(*r.Study.TestFraction, secrets))
+	}
+	return rounds.External{Trainer: trainer.New(ctx, plan, cfg)}, nil
+}
+
+// importBlobs copies the binary files of a study that a person runs by hand into the home, from beside the study's file. The
+// service has fetched those of a proposed study.
+func (r *run) importBlobs() error {
+	for _, ref := range r.Study.Blobs() {
+		if ref.IsIn(r.Home) {
+			continue
+		}
+		if err := ref.Copy(ref.In(r.Home), filepath.Join(r.Study.Folder(), filepath.FromSlash(ref.Name))); err != nil {
+			return fmt.Errorf("a file of the study has to lie beside it: %w", err)
+		}
+	}
+	return nil
 }
 
 // spareMemoryOf limits the memory of a study with a large model to what a round needs. That is about 28 bytes a value. GOMEMLIMIT

@@ -123,6 +123,7 @@ func (s *Service) api() http.Handler {
 		}
 		return s.Propose(r.Context(), w)
 	}))
+	all.HandleFunc("POST /binaries", answer(s.addBlob))
 	all.HandleFunc("POST /documents", answer(s.addDocument))
 	all.HandleFunc("POST /studies/{name}/answer", answer(func(r *http.Request) (any, error) {
 		var reply Reply
@@ -320,7 +321,7 @@ func (s *Service) Propose(ctx context.Context, w Wanted) (*Shown, error) {
 		return nil, fmt.Errorf("no hospital of this federation could run %s: %w", spec.Name, err)
 	}
 	documents, err := p.Documents()
-	if err := errors.Join(err, s.hasDocuments(documents), s.knowsRevealed(spec)); err != nil {
+	if err := errors.Join(err, s.hasDocuments(documents), s.hasBlobs(spec), s.knowsRevealed(spec)); err != nil {
 		return nil, err
 	}
 	waits := (*ConsentError)(nil) // then the study waits for a yes that accepts all

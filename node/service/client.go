@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"net/http"
 	"net/url"
@@ -105,13 +106,17 @@ func (c *Client) do(ctx context.Context, method, path string, body, result any) 
 	waits, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	data, raw := body.([]byte)
-	if !raw {
+	content, streamed := body.(io.Reader)
+	if !raw && !streamed {
 		var err error
 		if data, err = json.Marshal(body); err != nil {
 			return err
 		}
 	}
-	r, err := http.NewRequestWithContext(waits, method, "http://node"+path, bytes.NewReader(data))
+	if !streamed {
+		content = bytes.NewReader(data)
+	}
+	r, err := http.NewRequestWithContext(waits, method, "http://node"+path, content)
 	if err != nil {
 		return err
 	}

@@ -50,8 +50,9 @@ func (s *Service) Document(d Document) (io.ReadSeekCloser, error) {
 	return s.documents.Read(d.Document)
 }
 
-// fetchDocuments fetches documents of open studies that are not here.
+// fetchDocuments fetches documents of open studies that are not here, and then the binary files of approved ones.
 func (s *Service) fetchDocuments(ctx context.Context) {
+	defer s.fetchBlobs(ctx)
 	for _, study := range s.book.Studies() {
 		if study.State().Closed() || s.fetching[study.ID] {
 			continue
@@ -139,8 +140,8 @@ func (s *Service) addDocument(r *http.Request) (any, error) {
 	return s.documents.Add(r.URL.Query().Get("title"), r.Body)
 }
 
-// SendDocuments gives the node the documents that a study file names, before it is proposed. It returns what people who decide
-// will miss in the study.
+// SendDocuments gives the node the documents and binary files that a study file names, before it is proposed. It returns what
+// people who decide will miss in the study.
 func (c *Client) SendDocuments(ctx context.Context, file string) (lacks []string, err error) {
 	s, err := study.Read(file)
 	if err != nil {
@@ -154,7 +155,7 @@ func (c *Client) SendDocuments(ctx context.Context, file string) (lacks []string
 		}
 		err = errors.Join(err, wrong)
 	}
-	return s.Lacks(), err
+	return s.Lacks(), errors.Join(err, c.sendBlobs(ctx, s.Folder(), s.Blobs()))
 }
 
 // understood refuses a study with keys that some hospitals' programs do not know: these would ignore the study.

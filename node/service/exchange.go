@@ -93,6 +93,7 @@ func (s *Service) open(ctx context.Context) (close func(), err error) {
 	h.Host.SetStreamHandlerMatch(headsHere, func(id libp2p.ID) bool { return id == headProtocol || id == headsHere }, serve(s.serveHead))
 	h.Host.SetStreamHandler(historyProtocol, serve(s.serveHistory))
 	h.Host.SetStreamHandler(documentProtocol, serve(s.serveDocument))
+	h.Host.SetStreamHandler(blobProtocol, serve(s.serveBlob))
 	h.Host.SetStreamHandler(setsProtocol, serve(s.serveSets))
 	unwatch := h.OnConnect(func(party protocol.Party) {
 		s.compare(party)
@@ -101,7 +102,8 @@ func (s *Service) open(ctx context.Context) (close func(), err error) {
 		}
 	})
 	close = func() {
-		for _, each := range []libp2p.ID{noticesProtocol, resultProtocol, headsHere, historyProtocol, documentProtocol, setsProtocol} {
+		for _, each := range []libp2p.ID{noticesProtocol, resultProtocol, headsHere, historyProtocol, documentProtocol, setsProtocol,
+			blobProtocol} {
 			h.Host.RemoveStreamHandler(each)
 		}
 		unwatch()

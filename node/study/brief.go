@@ -214,6 +214,16 @@ func (program) brief(s *Study, m Members) Brief {
 	run, files := s.ExternalFiles()
 	b.Exact = append(b.Exact, Fact{"Program", []string{run, "Files: " + words.And(files),
 		fmt.Sprintf("To read it: `hospital-node study show %s --files DIR`", s.Name)}})
+
+	var binaries []string
+	for _, ref := range s.external.bundle.Blobs {
+		binaries = append(binaries, fmt.Sprintf("%s, %s, checksum %s", ref.Name, words.Bytes(ref.Size), ref.SHA256[:16]))
+	}
+	if binaries != nil {
+		b.Exact = append(b.Exact, Fact{"Binary files", binaries})
+		b.Possible = append(b.Possible, "The program brings binary files, which arrive after your approval. Nobody can read them as "+
+			"text, and they could contain code.")
+	}
 	return b
 }
 

@@ -12,6 +12,7 @@ import (
 	"consilium/internal/strict"
 	"consilium/model"
 	"consilium/model/table"
+	"consilium/node/internal/blob"
 	"consilium/node/trainer"
 	"consilium/protocol"
 )
@@ -31,7 +32,14 @@ func (s *Study) findExternal(text []byte, read func(name string) ([]byte, error)
 	if s.Analysis != nil {
 		return at(errors.New("a study asks questions, or has a program that trains: make two studies"), "analysis")
 	}
-	if key := s.forTraining(); key != "" && key != "rounds" && key != "seed" {
+	others := *s
+	others.Rounds, others.Seed = 0, 0
+	if s.Dictionary != "" {
+		others.TestFraction = nil
+	} else if s.TestFraction != nil {
+		return at(errors.New("test_fraction divides a table: name its dictionary, too"), "test_fraction")
+	}
+	if key := others.forTraining(); key != "" {
 		return at(fmt.Errorf("%s is about training the model of a task, and here a program trains: its own settings stand below "+
 			"[program.settings]", key), key)
 	}
@@ -107,4 +115,12 @@ func (s *Study) ExternalFiles() (run string, files []string) {
 		files = append(files, f.Name)
 	}
 	return strings.Join(s.external.bundle.Run, " "), files
+}
+
+// Blobs returns the binary files that travel with the study, in a new slice.
+func (s *Study) Blobs() []blob.Ref {
+	if s.external == nil {
+		return nil
+	}
+	return slices.Clone(s.external.bundle.Blobs)
 }

@@ -35,8 +35,12 @@ func Read(file string) (*Study, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
+	s.file.folder = filepath.Dir(file)
 	return s, nil
 }
+
+// Folder returns the folder in which Read found the study, or "" if the study did not come from a file.
+func (s *Study) Folder() string { return s.file.folder }
 
 // Parse decodes a study. readFile reads the task file or dictionary that the study names.
 func Parse(data []byte, readFile func(name string) ([]byte, error)) (*Study, error) {

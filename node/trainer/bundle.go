@@ -12,9 +12,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
 	"consilium/internal/strict"
+	"consilium/node/internal/blob"
 )
 
 // Bundle is a file beside a study: the program that trains, and the model that it trains. `program check` writes it, and
@@ -29,6 +29,11 @@ type Bundle struct {
 	Values    string   `toml:"values"`
 	Tensors   []Tensor `toml:"tensor"`
 	Files     []File   `toml:"file"`
+
+	// Blobs name the program's binary files, such as pretrained weights. They lie beside the bundle.
+	Blobs []blob.Ref `toml:"binary"`
+	// CheckedWith is the interpreter that `program check` ran. A testnet uses it, and a hospital never does.
+	CheckedWith string `toml:"checked_with"`
 }
 
 // Tensor is an array of the model, row-major, of little-endian float32.
@@ -80,7 +85,7 @@ func (b *Bundle) check() error {
 			return fmt.Errorf("a file named %q: its path begins in the program's folder, and has letters, digits, '_', '-' and '.'", f.Name)
 		}
 	}
-	if err := checkTensors(b.Tensors); err != nil {
+	if err := errors.Join(b.checkBlobs(), checkTensors(b.Tensors)); err != nil {
 		return err
 	}
 	if len(b.Metrics) > 100 {
@@ -154,35 +159,6 @@ func (b *Bundle) Unpack(folder string) error {
 	return nil
 }
 
-// ReadFiles reads a program's files below a folder. For a folder it reads all files in it.
-func ReadFiles(folder string, names []string) (files []File, err error) {
-	for _, name := range names {
-		err := filepath.WalkDir(filepath.Join(folder, name), func(path string, d os.DirEntry, err error) error {
-			hidden := strings.HasPrefix(d.Name(), ".") || d.Name() == "__pycache__"
-			if err != nil || hidden && d.IsDir() && path != folder {
-				return errors.Join(err, filepath.SkipDir)
-			}
-			if d.IsDir() || hidden {
-				return nil
-			}
-			text, err := os.ReadFile(path)
-			if err != nil {
-				return err
-			}
-			if !utf8.Valid(text) {
-				return fmt.Errorf("%s is no text: install it at the hospitals beside the interpreter", path)
-			}
-			relative, err := filepath.Rel(folder, path)
-			files = append(files, File{filepath.ToSlash(relative), strings.ReplaceAll(string(text), "\r\n", "\n")})
-			return err
-		})
-		if err != nil {
-			return nil, err
-		}
-	}
-	return files, nil
-}
-
 // Encode writes the bundle so that people can read the program in it.
 func (b *Bundle) Encode() []byte {
 	var out bytes.Buffer
@@ -195,6 +171,9 @@ func (b *Bundle) Encode() []byte {
 	}
 	out.WriteString("# The program of a study, and the model that it trains. Written by `hospital-node program check`.\n")
 	list("run", b.Run)
+	if b.CheckedWith != "" {
+		fmt.Fprintf(&out, "checked_with = %s\n", quote(b.CheckedWith))
+	}
 	list("metrics", b.Metrics)
 	fmt.Fprintf(&out, "untrained = %s\n", quote(b.Untrained))
 	if b.Values != "" {
@@ -205,6 +184,7 @@ func (b *Bundle) Encode() []byte {
 		fmt.Fprintf(&out, "\n[[tensor]]\nname = %s\ndtype = %s\nshape = %s\nrange = %s\n", quote(t.Name), quote(t.DType), shape,
 			strconv.FormatFloat(t.Range, 'f', -1, 64))
 	}
+	b.encodeBlobs(&out)
 	for _, f := range b.Files {
 		text := quote(f.Text)
 		if readable(f.Text) {

@@ -21,6 +21,7 @@ type Place struct {
 	// alone the program runs behind that socket, where Serve starts it.
 	Command []string
 	Folder  string    // private: the node puts the program's files there, and starts it in it
+	Blobs   string    // has the program's binary files: a home, or the folder in which they were packed
 	Log     io.Writer // takes the program's standard error, except behind a socket; may have patients' values
 }
 
@@ -49,6 +50,9 @@ func (p Place) launch(b *Bundle) (*process, error) {
 		return nil, errors.New("this hospital runs no programs")
 	}
 	if err := b.Unpack(p.Folder); err != nil {
+		return nil, err
+	}
+	if err := b.CopyBlobs(p.Folder, p.Blobs); err != nil {
 		return nil, err
 	}
 	cmd := started(p.Command, b)
@@ -107,6 +111,9 @@ func (p Place) dial(path string, b *Bundle) (*process, error) {
 	}
 	text := b.Encode()
 	if err := say(conn, served{"program", len(text)}, text); err != nil {
+		return nil, errors.Join(err, conn.Close())
+	}
+	if err := b.sendBlobs(conn, p.Blobs); err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
 	gone := make(chan struct{})

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// served is the frame with which a node sends a program to Serve. The bundle follows.
+// served is the frame with which a node sends a program to Serve. The bundle follows, and then its binary files.
 type served struct {
 	Type  string `json:"type"` // program
 	Bytes int    `json:"bytes"`
@@ -30,6 +30,9 @@ func Serve(interpreter []string, folder string) error {
 	}
 	folder = filepath.Join(folder, digest(text))
 	if err := bundle.Unpack(folder); err != nil {
+		return err
+	}
+	if err := bundle.receiveBlobs(folder, os.Stdin); err != nil {
 		return err
 	}
 	runtime.LockOSThread() // the kernel kills the program when the thread that started it ends

@@ -22,6 +22,7 @@ type Config struct {
 	Hospital string
 	Number   int           // of the hospital, from 1
 	Rows     []byte        // CSV with a header, or nil
+	Layout   Layout        // of the rows
 	Limit    time.Duration // for a round of the program; 0: an hour
 	Logger   *slog.Logger
 	// Trained is called with every answer, before it is weighted and rounded. Demonstrations use it to compare the joint model
@@ -132,6 +133,7 @@ func (cfg Config) greet(ctx context.Context, b *Bundle, s Start) (p *process, mo
 		return nil, model, nil, err
 	}
 	s.Type, s.Protocol, s.Hospital, s.Number, s.Bytes = "start", 1, cfg.Hospital, cfg.Number, len(cfg.Rows)
+	s.Layout = cfg.Layout
 	if s.Settings == nil {
 		s.Settings = map[string]any{}
 	}

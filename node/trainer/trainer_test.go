@@ -325,9 +325,9 @@ func TestBundle(t *testing.T) {
 	}
 	dir := t.TempDir()
 	require.NoError(t, read.Unpack(dir))
-	files, err := ReadFiles(dir, []string{"."})
-	if err != nil || len(files) != 3 {
-		t.Fatalf("%v, %v", files, err)
+	var again Bundle
+	if err := again.AddFiles(dir, []string{"."}); err != nil || len(again.Files) != 3 {
+		t.Fatalf("%v, %v", again.Files, err)
 	}
 	for text, want := range map[string]string{
 		"[[file]]\nname = \"../x.py\"":                                         "its path begins in the program's folder",

@@ -1,0 +1,152 @@
+package trainer
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"consilium/internal/words"
+	"consilium/node/internal/blob"
+)
+
+// maxText is the size of the largest file that a bundle holds as text. A proposal has no room for more.
+const maxText = 1 << 20
+
+// AddFiles adds the named files below a folder, and all files of the named folders. Text goes into the bundle, where people read
+// it. Any other file is named by its hash, and travels separately.
+func (b *Bundle) AddFiles(folder string, names []string) error {
+	for _, name := range names {
+		err := filepath.WalkDir(filepath.Join(folder, name), func(path string, d os.DirEntry, err error) error {
+			if err != nil {
+				return err
+			}
+
+			hidden := strings.HasPrefix(d.Name(), ".") || d.Name() == "__pycache__"
+			switch {
+			case hidden && d.IsDir() && path != folder:
+				return filepath.SkipDir
+			case hidden || d.IsDir():
+				return nil
+			}
+
+			relative, err := filepath.Rel(folder, path)
+			if err != nil {
+				return err
+			}
+			return b.addFile(filepath.ToSlash(relative), path)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return b.checkBlobs()
+}
+
+func (b *Bundle) addFile(name, path string) error {
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+
+	text, err := io.ReadAll(io.LimitReader(file, maxText+1))
+	if err != nil {
+		return err
+	}
+	if len(text) <= maxText && utf8.Valid(text) && !bytes.Contains(text, []byte{0}) {
+		b.Files = append(b.Files, File{name, strings.ReplaceAll(string(text), "\r\n", "\n")})
+		return nil
+	}
+
+	ref, err := blob.Describe(name, path)
+	if !slices.Contains(b.Blobs, ref) {
+		b.Blobs = append(b.Blobs, ref)
+	}
+	return err
+}
+
+// checkBlobs refuses binary files that are too many or too large, or that would replace a file which people have read.
+func (b *Bundle) checkBlobs() error {
+	if len(b.Blobs) > maxFiles {
+		return fmt.Errorf("%d binary files: a program has at most %d", len(b.Blobs), maxFiles)
+	}
+
+	taken, total := map[string]bool{}, int64(0)
+	for _, f := range b.Files {
+		taken[strings.ToLower(f.Name)] = true
+	}
+	for _, ref := range b.Blobs {
+		if !pathName.MatchString(ref.Name) {
+			return fmt.Errorf("a file named %q: its path begins in the program's folder, and has letters, digits, '_', '-' and '.'", ref.Name)
+		}
+		if taken[strings.ToLower(ref.Name)] {
+			return fmt.Errorf("two files are named %q", ref.Name)
+		}
+		if err := ref.Check(); err != nil {
+			return err
+		}
+		taken[strings.ToLower(ref.Name)], total = true, total+ref.Size
+	}
+
+	if total > blob.MaxSize {
+		return fmt.Errorf("the binary files have %s together, and %s can travel with a study: install the others at the hospitals",
+			words.Bytes(total), words.Bytes(blob.MaxSize))
+	}
+	return nil
+}
+
+// encodeBlobs writes the entries of the binary files.
+func (b *Bundle) encodeBlobs(out io.Writer) {
+	for _, ref := range b.Blobs {
+		fmt.Fprintf(out, "\n[[binary]]\nname = %s\nsize = %d\nsha256 = %s\n", quote(ref.Name), ref.Size, quote(ref.SHA256))
+	}
+}
+
+// CopyBlobs copies the bundle's binary files into a folder, under their names, and verifies them. from is a home, or a folder that
+// has them under their names.
+func (b *Bundle) CopyBlobs(folder, from string) error {
+	for _, ref := range b.Blobs {
+		if err := ref.Copy(filepath.Join(folder, filepath.FromSlash(ref.Name)), blobPath(ref, from)); err != nil {
+			return fmt.Errorf("copy a binary file of the program: %w", err)
+		}
+	}
+	return nil
+}
+
+func blobPath(ref blob.Ref, from string) string {
+	if ref.IsIn(from) {
+		return ref.In(from)
+	}
+	return filepath.Join(from, filepath.FromSlash(ref.Name))
+}
+
+// sendBlobs streams the binary files to Serve, in their order.
+func (b *Bundle) sendBlobs(w io.Writer, from string) error {
+	for _, ref := range b.Blobs {
+		file, err := os.Open(blobPath(ref, from))
+		if err != nil {
+			return err
+		}
+		_, err = io.CopyN(w, file, ref.Size)
+		if err := errors.Join(err, file.Close()); err != nil {
+			return fmt.Errorf("send %s to the sandbox: %w", ref.Name, err)
+		}
+	}
+	return nil
+}
+
+// receiveBlobs stores what sendBlobs has sent, and reads nothing beyond it.
+func (b *Bundle) receiveBlobs(folder string, r io.Reader) error {
+	for _, ref := range b.Blobs {
+		if err := ref.Write(filepath.Join(folder, filepath.FromSlash(ref.Name)), r); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,48 @@
+package trainer
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"consilium/internal/require"
+)
+
+func TestBinaryFilesReachTheProgramUnchanged(t *testing.T) {
+	source, weights := t.TempDir(), "\x00\x00\r\n\x00" // valid UTF-8, and not text
+	require.NoError(t, os.WriteFile(filepath.Join(source, "train.py"), []byte("print()\r\n"), 0o600))
+	require.NoError(t, os.WriteFile(filepath.Join(source, "w.bin"), []byte(weights), 0o600))
+
+	packed := &Bundle{Tensors: []Tensor{{Name: "w", DType: "F32", Shape: []int{1}}}}
+	require.NoError(t, packed.AddFiles(source, []string{"."}))
+	b, err := ParseBundle(packed.Encode())
+	require.NoError(t, err)
+	if len(b.Files) != 1 || len(b.Blobs) != 1 {
+		t.Fatalf("texts %v, binary files %v", b.Files, b.Blobs)
+	}
+
+	direct, sandbox, socket := t.TempDir(), t.TempDir(), &bytes.Buffer{}
+	require.NoError(t, b.CopyBlobs(direct, source))
+	require.NoError(t, b.sendBlobs(socket, source))
+	socket.WriteString("first frame")
+	require.NoError(t, b.receiveBlobs(sandbox, socket))
+	for _, folder := range []string{direct, sandbox} {
+		if got, _ := os.ReadFile(filepath.Join(folder, "w.bin")); string(got) != weights || socket.String() != "first frame" {
+			t.Errorf("the program finds %q, and reads %q", got, socket)
+		}
+	}
+
+	require.NoError(t, os.WriteFile(filepath.Join(source, "w.bin"), []byte("other"), 0o600))
+	if err := b.CopyBlobs(t.TempDir(), source); err == nil {
+		t.Error("a file that has changed since it was packed is accepted")
+	}
+
+	for name, want := range map[string]string{"Train.py": "two files", "../x": "its path begins"} {
+		b.Blobs[0].Name = name
+		if _, err := ParseBundle(b.Encode()); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("a binary file named %s: %v", name, err)
+		}
+	}
+}

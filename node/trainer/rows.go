@@ -1,0 +1,39 @@
+package trainer
+
+import "consilium/model/table"
+
+// Layout describes the rows that a program gets. Its fields are part of the frame start.
+type Layout struct {
+	// Levels lists the levels of each category in the order of the dictionary. A label's number is its index, which is the same at
+	// every hospital, whichever classes occur there.
+	Levels map[string][]string `json:"levels,omitempty"`
+	// Ranges has the dictionary's range of each number.
+	Ranges map[string][2]float64 `json:"ranges,omitempty"`
+	// Files names the variables whose cells are absolute paths.
+	Files []string `json:"files,omitempty"`
+	// Test has a character for each row: 1 for a test row, 0 for a training row.
+	Test string `json:"test,omitempty"`
+}
+
+// SetTable hands variables of a table to the program. test marks the test rows, and is nil for a prediction.
+func (cfg *Config) SetTable(t *table.Table, variables []string, test []bool) {
+	cfg.Rows, cfg.Layout = t.CSV(variables), Layout{Levels: map[string][]string{}, Ranges: map[string][2]float64{}}
+	for _, name := range variables {
+		switch v := t.Dictionary.Find(name); {
+		case v.File != nil:
+			cfg.Layout.Files = append(cfg.Layout.Files, name)
+		case v.Levels != nil:
+			cfg.Layout.Levels[name] = v.Levels
+		case !v.Date:
+			cfg.Layout.Ranges[name] = v.Range
+		}
+	}
+
+	marks := make([]byte, len(test))
+	for row, tested := range test {
+		if marks[row] = '0'; tested {
+			marks[row] = '1'
+		}
+	}
+	cfg.Layout.Test = string(marks)
+}

@@ -1,0 +1,70 @@
+package testnet
+
+import (
+	"cmp"
+	"errors"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"consilium/node"
+	"consilium/node/study"
+	"consilium/protocol"
+)
+
+// allowPrograms lets the hospitals of a testnet run the program of the study to propose. They all belong to the person who names
+// the study. A hospital whose config.toml has an interpreter keeps it, unless the person names another one.
+func (f Playground) allowPrograms(federation *Federation) error {
+	if f.Study == "" {
+		return nil
+	}
+	s, err := study.Read(f.Study)
+	if err != nil {
+		return &InputError{err}
+	}
+	if s.Kind() != study.Program {
+		return nil
+	}
+	plan, err := s.ExternalPlan(protocol.Thresholds{Parties: len(federation.members)})
+	if err != nil {
+		return &InputError{err}
+	}
+
+	for _, m := range federation.members {
+		settings, err := node.ReadSettings(m.Home)
+		if err != nil {
+			return err
+		}
+		interpreter := cmp.Or(f.Interpreter, settings.Program, findInterpreter(plan.CheckedWith, plan.Run))
+		if interpreter == "" {
+			return &InputError{errors.New("the study has a program, and its interpreter is not known: name it, as in --interpreter python3")}
+		}
+		if interpreter != settings.Program {
+			settings.Program = interpreter
+			if err := settings.Write(m.Home); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// findInterpreter returns the interpreter with which a program was checked, if this machine has it. Otherwise it guesses one from
+// the program's arguments, or returns "".
+func findInterpreter(checkedWith string, run []string) string {
+	if _, err := exec.LookPath(checkedWith); err == nil {
+		return checkedWith
+	}
+
+	has := func(extension string) bool {
+		return slices.ContainsFunc(run, func(word string) bool { return strings.EqualFold(filepath.Ext(word), extension) })
+	}
+	switch {
+	case has(".py") || slices.Contains(run, "-m"):
+		return "python3"
+	case has(".r"):
+		return "Rscript"
+	}
+	return ""
+}
