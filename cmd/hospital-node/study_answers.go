@@ -71,6 +71,8 @@ func studyResults(ctx context.Context, a *app, f *studyFlags, name string, exact
 // unfinished says why a study has no results, or not yet.
 func unfinished(study *service.Listed) error {
 	switch {
+	case study.Unwritten:
+		return errors.New(study.Now)
 	case study.State == proposal.Finished:
 		return nil
 	case study.State != proposal.Over:

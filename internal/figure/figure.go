@@ -282,7 +282,7 @@ func roundTicks(low, high float64) []plot.Tick {
 func (f Figure) add(p *plot.Plot, legend *plot.Legend, c Curve, colour color.RGBA) error {
 	var last plotter.XYs
 	if c.Low != nil {
-		band, err := c.band(colour)
+		band, err := c.band(colour, f.LogY)
 		if err != nil {
 			return err
 		}

@@ -3,6 +3,7 @@ package figure
 import (
 	"fmt"
 	"image/color"
+	"math"
 	"regexp"
 	"slices"
 	"strconv"
@@ -123,16 +124,27 @@ func (c Curve) colour(place int) color.RGBA {
 	return palette[place%len(palette)]
 }
 
-// band is the area between Low and High.
-func (c Curve) band(colour color.RGBA) (*plotter.Polygon, error) {
-	var edge plotter.XYs
+// band returns the area between Low and High. It leaves out the points at which an end does not exist or has no place on the axis.
+func (c Curve) band(colour color.RGBA, logY bool) (*plotter.Polygon, error) {
+	var rings []plotter.XYer
+	var low, high plotter.XYs
+	closeRing := func() {
+		if slices.Reverse(high); len(low) > 0 {
+			rings = append(rings, append(low, high...))
+		}
+		low, high = nil, nil
+	}
+
 	for i, x := range c.X {
-		edge = append(edge, plotter.XY{X: x, Y: c.Low[i]})
+		if sum := x + c.Low[i] + c.High[i]; math.IsNaN(sum) || math.IsInf(sum, 0) || logY && c.Low[i] <= 0 {
+			closeRing()
+			continue
+		}
+		low, high = append(low, plotter.XY{X: x, Y: c.Low[i]}), append(high, plotter.XY{X: x, Y: c.High[i]})
 	}
-	for i, x := range slices.Backward(c.X) {
-		edge = append(edge, plotter.XY{X: x, Y: c.High[i]})
-	}
-	band, err := plotter.NewPolygon(edge)
+	closeRing()
+
+	band, err := plotter.NewPolygon(rings...)
 	if err != nil {
 		return nil, err
 	}

@@ -1,10 +1,12 @@
 package analysis
 
 import (
+	"cmp"
 	"runtime"
 	"sync"
 	"sync/atomic"
 
+	"consilium/internal/panics"
 	"consilium/model/table"
 )
 
@@ -25,18 +27,26 @@ func inBlocks(n int, sums func(from, to int) []float64) []float64 {
 	return total
 }
 
-// each calls do for 0 to n−1, on all processors.
+// each calls do for 0 to n−1, on all processors. A panic in do is raised in the caller's goroutine, where it can be recovered.
 func each(n int, do func(i int)) {
 	var next atomic.Int64
 	var all sync.WaitGroup
-	for range min(n, runtime.GOMAXPROCS(0)) {
+	failures := make([]error, min(n, runtime.GOMAXPROCS(0)))
+	for worker := range failures {
 		all.Go(func() {
-			for i := int(next.Add(1)) - 1; i < n; i = int(next.Add(1)) - 1 {
-				do(i)
-			}
+			failures[worker] = panics.Catch(func() error {
+				for i := int(next.Add(1)) - 1; i < n; i = int(next.Add(1)) - 1 {
+					do(i)
+				}
+				return nil
+			})
 		})
 	}
 	all.Wait()
+
+	if err := cmp.Or(failures...); err != nil {
+		panic(err)
+	}
 }
 
 // between selects consecutive rows of a table.

@@ -37,9 +37,6 @@ func survivalFigure(a analysis.Answer, d *table.Dictionary) (*drawn, error) {
 		before := analysis.Point{Estimate: start, ConfLow: start, ConfHigh: start}
 		add(0, before)
 		for _, p := range group {
-			if math.IsNaN(float64(p.ConfLow)) { // no patient is left
-				p.ConfLow, p.ConfHigh = before.ConfLow, before.ConfHigh
-			}
 			if !a.Intervals {
 				add(float64(p.Time), before)
 			}

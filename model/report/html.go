@@ -4,12 +4,15 @@ import (
 	"bytes"
 	"cmp"
 	_ "embed"
+	"errors"
 	"fmt"
 	"html/template"
+	"slices"
 	"strings"
 	"time"
 
 	"consilium/internal/page"
+	"consilium/internal/panics"
 	"consilium/internal/words"
 	"consilium/model/analysis"
 	"consilium/model/plain"
@@ -24,6 +27,7 @@ type Page struct {
 	When       time.Time
 	Dictionary *table.Dictionary
 	Answers    []analysis.Answer
+	Attendance *Attendance // nil: no hospital was missing from any round
 }
 
 //go:embed results.html.tmpl
@@ -61,10 +65,7 @@ func (p Page) write(with *template.Template) ([]byte, error) {
 	}
 	spread := spreads(shown)
 	for i, a := range shown {
-		s, err := newSection(a, p.Dictionary, spread)
-		if err != nil {
-			return nil, fmt.Errorf("show answer %d: %w", i+1, err)
-		}
+		s := newSection(a, p.Dictionary, spread)
 		s.ID = fmt.Sprintf("answer-%d", i+1)
 		view.Sections = append(view.Sections, s)
 	}
@@ -112,16 +113,16 @@ type drawn struct {
 	Says, How string // what it shows, for people who cannot see it; and how to read it
 }
 
-func newSection(a analysis.Answer, d *table.Dictionary, spread map[string]float64) (section, error) {
+func newSection(a analysis.Answer, d *table.Dictionary, spread map[string]float64) section {
 	kind := kindOf(a)
 	s := section{Title: words.Capital(plain.Title(a.Question, d)), Author: a.Title, Question: a.Question, Refused: a.Refused}
 	if plain.Read(a.Question, d).Kind == "" || a.Refused != "" {
 		s.Title, s.Author = titleOf(a), ""
 	}
 	if a.Refused != "" {
-		return s, nil
+		return s
 	}
-	s.Explained = kind.explained
+	s.Explained = slices.Clone(kind.explained)
 	for _, text := range remarks(a, d) {
 		s.Remarks = append(s.Remarks, strings.FieldsFunc(text, func(r rune) bool { return r == '\n' })...)
 	}
@@ -129,18 +130,31 @@ func newSection(a analysis.Answer, d *table.Dictionary, spread map[string]float6
 		s.Patients = patients(a, d)
 	}
 	s.Tables = append(tables(a, d, spread), followUps(a, d)...)
-	figure, err := survivalFigure(a, d)
+	s.addFigures(a, d)
+	return s
+}
+
+// addFigures draws the figures of an answer. A figure that cannot be drawn is left out with a note, since the tables have its numbers.
+func (s *section) addFigures(a analysis.Answer, d *table.Dictionary) {
+	err := errors.Join(
+		panics.Catch(func() error {
+			curve, err := survivalFigure(a, d)
+			if curve != nil {
+				s.Figures = append(s.Figures, *curve)
+			}
+			return err
+		}),
+		panics.Catch(func() error {
+			curves, err := splineFigures(a, d)
+			s.Figures = append(s.Figures, curves...)
+			return err
+		}),
+		panics.Catch(func() (err error) {
+			s.Check, err = calibrationFigure(a)
+			return err
+		}),
+	)
 	if err != nil {
-		return s, err
+		s.Explained = append(s.Explained, "A figure could not be drawn. The tables have its numbers.")
 	}
-	if figure != nil {
-		s.Figures = append(s.Figures, *figure)
-	}
-	curves, err := splineFigures(a, d)
-	if err != nil {
-		return s, err
-	}
-	s.Figures = append(s.Figures, curves...)
-	s.Check, err = calibrationFigure(a)
-	return s, err
 }

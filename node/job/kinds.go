@@ -223,6 +223,9 @@ func (questions) write(p Place, folder string, s *study.Study, state []byte) err
 	for _, m := range p.Roster.Members {
 		page.Hospitals = append(page.Hospitals, m.Name)
 	}
+	if page.Attendance, err = ReadAttendance(p.Home, s); err != nil {
+		return err
+	}
 	return results.Answers(folder, page)
 }
 

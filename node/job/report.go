@@ -204,7 +204,10 @@ func (questions) report(j *Job, h *node.Hospital, o *Outcome) (Report, error) {
 	for _, answer := range r.Answers {
 		r.texts = append(r.texts, report.Text(answer, j.Study.Variables()))
 	}
-	return r, Unanswered(r.Answers)
+
+	attendance, err := ReadAttendance(j.Home, j.Study)
+	r.texts = append(r.texts, attendance.Sentences()...)
+	return r, errors.Join(err, Unanswered(r.Answers))
 }
 
 // Unanswered returns an error that names the questions without an answer, or nil.

@@ -3,6 +3,7 @@ package job
 import (
 	"context"
 
+	"consilium/model/report"
 	"consilium/node"
 	"consilium/node/internal/recorder"
 	"consilium/node/programs"
@@ -43,6 +44,8 @@ type Progress struct {
 	Early           bool   // it may end before Last
 	OnShares        bool
 	Sent            int64 // bytes, on shares
+
+	Attendance *report.Attendance // once the study is complete, if a hospital was missing from a round
 }
 
 // Outcome holds the results of a job.

@@ -40,7 +40,11 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 		if p.Finished != nil {
 			r.note(r.recording.Round(p.Finished))
 		}
-		r.tell(Progress{Progress: p, Last: last, Early: early})
+		attendance := r.attendance(p)
+		if err := SaveAttendance(r.Home, r.Study, attendance); err != nil {
+			r.hospital.Logger.Error("save who was missing from which rounds", "error", err)
+		}
+		r.tell(Progress{Progress: p, Last: last, Early: early, Attendance: attendance})
 		if p.Ended != nil || p.Complete {
 			o.Finished, ended = p.Complete, p.Ended
 			r.end(p.State, p.Ended)

@@ -11,6 +11,7 @@ import (
 
 	"consilium/internal/words"
 	"consilium/model/report"
+	"consilium/node/job"
 	"consilium/node/service"
 	"consilium/node/study"
 )
@@ -80,8 +81,13 @@ func (p *Server) answers(s *study.Study, folder string, hospitals []string, when
 	if err != nil || answers == nil {
 		return "", nil //nolint:nilerr // of a study that stopped, or of an earlier version: people read the files
 	}
+
+	attendance, err := job.ReadAttendance(p.hospital.Home, s)
+	if err != nil {
+		return "", err
+	}
 	return report.Within(report.Page{Name: s.Called(), Population: s.Population, Hospitals: hospitals, When: when,
-		Dictionary: s.Variables(), Answers: answers})
+		Dictionary: s.Variables(), Answers: answers, Attendance: attendance})
 }
 
 // files lists those that people may want.

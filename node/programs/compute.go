@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"consilium/internal/panics"
 	"consilium/node/frame"
 	"consilium/protocol"
 	"consilium/protocol/interactive"
@@ -63,7 +64,8 @@ func (m *Mesh) Compute(ctx context.Context, name string, program interactive.Pro
 	if err := frame.CheckName(name); err != nil {
 		return Report{}, err
 	}
-	machine, err := interactive.New(int(m.hospital.Self), m.hospital.Parties(), program)
+	guarded := func(c *interactive.Channel) error { return panics.Catch(func() error { return program(c) }) }
+	machine, err := interactive.New(int(m.hospital.Self), m.hospital.Parties(), guarded)
 	if err != nil {
 		return Report{}, err
 	}

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"consilium/internal/panics"
 	"consilium/node/identity"
 	"consilium/node/study"
 	"consilium/protocol"
@@ -127,7 +128,7 @@ func (b *Book) propose(id protocol.Hash, n *Notice) error {
 	if err != nil {
 		return fmt.Errorf("a study that cannot be run: %w", err)
 	}
-	if _, err := s.Settle(b.t); err != nil {
+	if err := panics.Catch(func() error { _, err := s.Settle(b.t); return err }); err != nil {
 		return fmt.Errorf("a study that this federation cannot run: %w", err)
 	}
 	wait, err := s.WaitFor()

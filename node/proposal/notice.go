@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"consilium/internal/panics"
 	"consilium/node/study"
 	"consilium/protocol"
 )
@@ -175,7 +176,8 @@ func (s *Statement) Check() error {
 // Parse reads the proposed study, with the same result at all hospitals. Two proposals of one text are two studies.
 func (p *Proposal) Parse(id protocol.Hash) (*study.Study, error) {
 	if p.parsed == nil {
-		parsed, err := p.parse()
+		var parsed *study.Study
+		err := panics.Catch(func() (err error) { parsed, err = p.parse(); return err })
 		if err == nil {
 			err = p.checkDocuments(parsed)
 		}

@@ -171,7 +171,8 @@ func (s *Study) ends(mine *Statement, sight Sight) string {
 		return "stopped by " + sight.Name(s.By) + ", which proposed it"
 	}
 	begun := mine != nil && mine.hasBegun()
-	if s.State() == Over || s.Whole || !begun && !s.Begun() && s.t.Parties-len(refused) < s.Needs {
+	tooFew := s.t.Parties-len(refused) < max(s.t.SmallestSet(), s.Spec.SmallestSet) // no further aggregate can be opened
+	if s.State() == Over || s.Whole || tooFew || !begun && !s.Begun() && s.t.Parties-len(refused) < s.Needs {
 		return s.refusal(sight)
 	}
 	return ""

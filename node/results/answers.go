@@ -7,9 +7,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"consilium/internal/durable"
+	"consilium/internal/panics"
 	"consilium/model/analysis"
 	"consilium/model/fitted"
 	"consilium/model/report"
@@ -18,23 +20,52 @@ import (
 
 // summary is results.json: the same at all hospitals.
 type summary struct {
-	Study      string            `json:"study"`
-	Population string            `json:"population,omitempty"`
-	Answers    []analysis.Answer `json:"answers"`
+	Study      string             `json:"study"`
+	Population string             `json:"population,omitempty"`
+	Attendance *report.Attendance `json:"attendance,omitempty"`
+	Answers    []analysis.Answer  `json:"answers"`
 }
 
-// Answers writes the answers of a study: index.html for people, answer-1.csv, answer-2.csv, …,
-// beside each that is a formula the model, as model-2.json, and results.json, in which small counts are not hidden.
+// Files in the folder of a study with questions.
+const (
+	summaryFile = "results.json"
+	pageFile    = "index.html"
+	errorsFile  = "errors.txt"
+)
+
+// Answers writes the answers of a study. results.json, in which small counts are not hidden, comes first. Then follow
+// answer-1.csv, answer-2.csv, …, the model of each answer that is a formula, as model-2.json, and last index.html for people.
+// A file that cannot be made from its answer costs no other file: errors.txt names it.
 func Answers(dir string, p report.Page) error {
-	text, err := json.MarshalIndent(summary{Study: p.Name, Population: p.Population, Answers: p.Answers}, "", "  ")
+	all := summary{Study: p.Name, Population: p.Population, Attendance: p.Attendance, Answers: p.Answers}
+	text, err := json.MarshalIndent(all, "", "  ")
 	if err != nil {
 		return err
 	}
-	text, last := append(text, '\n'), filepath.Join(dir, "results.json")
-	if old, err := os.ReadFile(last); err == nil && bytes.Equal(old, text) {
+	text = append(text, '\n')
+
+	old, _ := os.ReadFile(filepath.Join(dir, summaryFile))
+	if _, err := os.Stat(filepath.Join(dir, pageFile)); err == nil && bytes.Equal(old, text) {
 		return nil // a node that was started again; everything keeps its date
 	}
-	for _, pattern := range []string{"answer-*.csv", "model-*.json"} { // of another study of that name, which may have asked more
+
+	if err := removeDerived(dir); err != nil {
+		return err
+	}
+	if err := durable.WriteFile(filepath.Join(dir, summaryFile), text, 0o600); err != nil {
+		return err
+	}
+	for _, f := range derive(p) {
+		if err := durable.WriteFile(filepath.Join(dir, f.name), f.data, 0o600); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// removeDerived removes the files of an earlier study of the same name, which may have asked more questions.
+func removeDerived(dir string) error {
+	for _, pattern := range []string{pageFile, errorsFile, "answer-*.csv", "model-*.json"} {
 		old, err := fs.Glob(os.DirFS(dir), pattern)
 		if err != nil {
 			return err
@@ -45,34 +76,38 @@ func Answers(dir string, p report.Page) error {
 			}
 		}
 	}
-	all, err := files(p)
-	if err != nil {
-		return err
-	}
-	for name, data := range all {
-		if err := durable.WriteFile(filepath.Join(dir, name), data, 0o600); err != nil {
-			return err
-		}
-	}
-	return durable.WriteFile(last, text, 0o600) // then the others are there
+	return nil
 }
 
-// files are those that people open, and that other programs read.
-func files(p report.Page) (map[string][]byte, error) {
-	page, err := report.HTML(p)
-	if err != nil {
-		return nil, err
+type derivedFile struct {
+	name string
+	data []byte
+}
+
+// derive makes the files that people open and that other programs read, in the order in which they are written.
+func derive(p report.Page) (files []derivedFile) {
+	var failures bytes.Buffer
+	add := func(name string, render func() ([]byte, error)) {
+		var data []byte
+		if err := panics.Catch(func() (err error) { data, err = render(); return err }); err != nil {
+			fmt.Fprintf(&failures, "%s could not be made: %v. %s has all answers.\n", name, err, summaryFile)
+			return
+		}
+		files = append(files, derivedFile{name, data})
 	}
-	all := map[string][]byte{"index.html": page}
+
 	for i, answer := range p.Answers {
-		all[fmt.Sprintf("answer-%d.csv", i+1)] = []byte(report.CSV(answer))
-		if m := modelOf(answer, p); m == nil {
-			continue
-		} else if all[fmt.Sprintf("model-%d.json", i+1)], err = m.Text(); err != nil {
-			return nil, err
+		add(fmt.Sprintf("answer-%d.csv", i+1), func() ([]byte, error) { return []byte(report.CSV(answer)), nil })
+		if answer.Model != nil {
+			add(fmt.Sprintf("model-%d.json", i+1), func() ([]byte, error) { return modelOf(answer, p).Text() })
 		}
 	}
-	return all, nil
+	add(pageFile, func() ([]byte, error) { return report.HTML(p) })
+
+	if failures.Len() > 0 {
+		files = slices.Insert(files, 0, derivedFile{errorsFile, failures.Bytes()})
+	}
+	return files
 }
 
 // ForProgram is an answer with all that a program needs to show it and to use it.

@@ -61,6 +61,7 @@ type Progress struct {
 	Finished *RoundReport       // the round is over
 	Complete bool               // the study is finished, and the node stays for slower hospitals
 	State    []byte             // the last one, when the study is finished
+	Absences []Absence          // of the whole study, when it is finished
 	Ended    *node.AbortedError // why the study was aborted, and the node stays for slower hospitals
 	NoUpdate string             // why this hospital has no update in this round
 }

@@ -13,6 +13,7 @@ import (
 	"consilium/internal/durable"
 	"consilium/node"
 	"consilium/node/store"
+	"consilium/node/study"
 	"consilium/protocol"
 )
 
@@ -85,7 +86,16 @@ func (n *Node) apply(o protocol.Outcome) (position, error) {
 	if n.applied.err != nil {
 		return position{}, node.Unusable(n.round, included, n.applied.err)
 	}
-	return n.position.after(n.applied.state), nil
+	return n.position.after(n.applied.state, n.missingFrom(o)), nil
+}
+
+// missingFrom returns the hospitals whose updates a round lacks. A study of a task tracks none, because release 0.2.0 may run at
+// another hospital and has to reach the same position.
+func (n *Node) missingFrom(o protocol.Outcome) protocol.Set {
+	if n.cfg.Study.Kind() == study.Task {
+		return protocol.Set{}
+	}
+	return protocol.AllOf(n.hospital.Parties()).Minus(protocol.NewSet(o.Included...))
 }
 
 // applied is what the work makes of a sum.
@@ -191,6 +201,7 @@ func (n *Node) endStudy() {
 		Phase:    protocol.Done,
 		Complete: true,
 		State:    n.state,
+		Absences: n.absences,
 	})
 }
 

@@ -13,30 +13,48 @@ import (
 // position is where a study stands before a round. It is the same at all hospitals, byte for byte: one that was offline fetches
 // it from any other.
 type position struct {
-	round uint64
-	tries uint32 // rounds just before it that have no sum
-	state []byte // of the work
+	round    uint64
+	tries    uint32    // rounds just before it that have no sum
+	state    []byte    // of the work
+	absences []Absence // in all earlier rounds
 }
 
-const positionHead = 8 + 4
+const (
+	positionHead = 8 + 4
+	hasAbsences  = 1 << 31 // flag in the encoding of tries; a position without absences is encoded as in release 0.2.0
+)
 
 func (p position) encode() []byte {
 	b := binary.BigEndian.AppendUint64(make([]byte, 0, positionHead+len(p.state)), p.round)
-	return append(binary.BigEndian.AppendUint32(b, p.tries), p.state...)
+	if len(p.absences) == 0 {
+		b = binary.BigEndian.AppendUint32(b, p.tries)
+	} else {
+		b = appendAbsences(binary.BigEndian.AppendUint32(b, p.tries|hasAbsences), p.absences)
+	}
+	return append(b, p.state...)
 }
 
 func decodePosition(data []byte) (position, error) {
 	if len(data) < positionHead {
 		return position{}, errors.New("a state that ends early")
 	}
-	return position{binary.BigEndian.Uint64(data), binary.BigEndian.Uint32(data[8:]), data[positionHead:]}, nil
+
+	tries := binary.BigEndian.Uint32(data[8:])
+	p := position{round: binary.BigEndian.Uint64(data), tries: tries &^ hasAbsences, state: data[positionHead:]}
+	var err error
+	if tries&hasAbsences != 0 {
+		p.absences, p.state, err = cutAbsences(p.state)
+	}
+	return p, err
 }
 
-// after returns the position after a round that led to a state.
-func (p position) after(state []byte) position { return position{round: p.round + 1, state: state} }
+// after returns the position after a round that led to a state, without the updates of the missing hospitals.
+func (p position) after(state []byte, missing protocol.Set) position {
+	return position{round: p.round + 1, state: state, absences: p.absencesAfter(missing)}
+}
 
 // again returns the position after a round without a sum: the next round repeats its step.
-func (p position) again() position { return position{p.round + 1, p.tries + 1, p.state} }
+func (p position) again() position { return position{p.round + 1, p.tries + 1, p.state, p.absences} }
 
 // fetched is the position from which a quorum has begun a round.
 type fetched struct {

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"consilium/internal/panics"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/store"
@@ -152,16 +153,24 @@ func (n *Node) train() {
 	updates, state, noisy := make(chan update, 1), n.state, n.step.Noisy
 	n.updates = updates
 	n.tasks.Go(func() {
-		values, err := n.cfg.Work.Update(state)
-		if err == nil && noisy {
-			err = n.hide(state, values)
-		}
+		var values protocol.Vector
+		err := panics.Catch(func() (err error) {
+			if values, err = n.cfg.Work.Update(state); err == nil && noisy {
+				err = n.hide(state, values)
+			}
+			return err
+		})
 		updates <- update{values, err}
 	})
 }
 
 // deal gives the round this hospital's update. Without one the hospital takes part all the same, and its operator reads why.
+// After a panic it leaves the study.
 func (n *Node) deal(ctx context.Context, u update) error {
+	if bug := (*panics.Error)(nil); errors.As(u.err, &bug) {
+		return u.err
+	}
+
 	if u.err != nil {
 		u.values = nil
 		n.hospital.Logger.Error("no update in this round: taking part without one", "round", n.round, "error", u.err)

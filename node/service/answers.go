@@ -14,6 +14,7 @@ import (
 
 	"github.com/BurntSushi/toml"
 
+	"consilium/internal/panics"
 	"consilium/model/analysis"
 	"consilium/model/report"
 	"consilium/model/table"
@@ -31,6 +32,8 @@ type Results struct {
 	Hospitals []string        `json:"hospitals"`
 	Answers   json.RawMessage `json:"answers"` // those of [results.ForPrograms]
 	Text      string          `json:"text"`    // the same for people
+
+	Attendance *report.Attendance `json:"attendance,omitempty"` // nil: no hospital was missing from any round
 }
 
 // Results returns the answers of a study, computed anew from its last total. With exact, small counts are not hidden.
@@ -56,10 +59,13 @@ func (s *Service) Results(ctx context.Context, name string, exact bool) (*Result
 	if err != nil {
 		return nil, fmt.Errorf("%w: read the files in %s", err, now.Results)
 	}
-	r := &Results{Study: now.Name, Hash: now.Hash, Hospitals: page.Hospitals}
+	r := &Results{Study: now.Name, Hash: now.Hash, Hospitals: page.Hospitals, Attendance: page.Attendance}
 	var text strings.Builder
 	for _, answer := range page.Answers {
 		text.WriteString(report.Text(answer, page.Dictionary) + "\n")
+	}
+	for _, sentence := range page.Attendance.Sentences() {
+		text.WriteString(sentence + "\n")
 	}
 	r.Text = text.String()
 	r.Answers, err = json.Marshal(results.ForPrograms(page, exact))
@@ -78,6 +84,9 @@ func (s *Service) page(p *proposal.Study, members *roster.Roster, folder string)
 		return page, err
 	}
 	page.When = about.Ended
+	if page.Attendance, err = job.ReadAttendance(s.hospital.Home, p.Spec); err != nil {
+		return page, err
+	}
 	page.Answers, err = s.Answers(p.Spec, folder)
 	return page, err
 }
@@ -90,7 +99,9 @@ func (s *Service) Answers(spec *study.Study, folder string) ([]analysis.Answer, 
 	if err := errors.Join(err, json.Unmarshal(text, &r)); err != nil || len(r.State) == 0 {
 		return nil, err
 	}
-	answers, err := job.Answers(spec, r.State)
+
+	var answers []analysis.Answer
+	err = panics.Catch(func() (err error) { answers, err = job.Answers(spec, r.State); return err })
 	return results.Checked(folder, answers), err
 }
 

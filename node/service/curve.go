@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"consilium/internal/panics"
 	"consilium/model/analysis"
 	"consilium/node/rounds"
 )
@@ -29,13 +30,14 @@ func (t *trial) watch(ctx context.Context, work rounds.Work) rounds.Work {
 		return work
 	}
 	rows := q.Rows
-	go func() {
+	go panics.Catch(func() error { // the study does not depend on this baseline
 		if share, ok := q.Ask.RightAlone(ctx, rows); ok {
 			t.mu.Lock()
 			defer t.mu.Unlock()
 			t.curve.Alone = &share
 		}
-	}()
+		return nil
+	})
 	q.Seen = func(known analysis.Known) {
 		if share, ok := q.Ask.Right(known, rows); ok {
 			t.mu.Lock()

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -17,7 +16,9 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 
 	"consilium/internal/durable"
+	"consilium/internal/panics"
 	"consilium/node/budget"
+	"consilium/node/job"
 	"consilium/node/proposal"
 	"consilium/node/roster"
 	"consilium/protocol"
@@ -70,6 +71,9 @@ func (s *Service) keep(p *proposal.Study, of *roster.Roster, r result, data []by
 	if err := durable.WriteFile(filepath.Join(dir, ResultFile), data, 0o600); err != nil {
 		return err
 	}
+	if err := job.SaveAttendance(s.hospital.Home, p.Spec, r.Attendance); err != nil {
+		return err
+	}
 	there, folder := findResults(s.hospital.Home, p.Name, about.Study)
 	if there != "" {
 		return nil
@@ -86,7 +90,7 @@ func (s *Service) keep(p *proposal.Study, of *roster.Roster, r result, data []by
 	if r.Ended == nil {
 		place := s.place()
 		place.Roster = of
-		if err := s.writeResults(place, half, p.Spec, r.State); err != nil {
+		if err := panics.Catch(func() error { return s.writeResults(place, half, p.Spec, r.State) }); err != nil {
 			return err
 		}
 	}
@@ -113,7 +117,7 @@ func findResults(home, name, study string) (found, free string) {
 		if i > 1 {
 			folder += "-" + strconv.Itoa(i)
 		}
-		if _, err := os.Stat(folder); errors.Is(err, fs.ErrNotExist) {
+		if _, err := os.Stat(folder); err != nil { // whoever writes there gets any other error again
 			return "", folder
 		}
 		text, err := os.ReadFile(filepath.Join(folder, AboutFile))
@@ -131,6 +135,9 @@ func (s *Service) fetchResults(ctx context.Context) {
 		end, ended := study.End()
 		mine := study.Said(s.hospital.Self)
 		if !ended || !study.MayRead(s.hospital.Self) || mine.Stage == proposal.Ended && s.isKept(study) || s.fetching[study.ID] {
+			continue
+		}
+		if t := s.trouble[study.ID]; t.unwritten && time.Since(t.since) < retryAfter {
 			continue
 		}
 		from := study.Have(end.Result).And(protocol.NewSet(s.hospital.Connected()...)).Parties()

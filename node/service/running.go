@@ -8,9 +8,10 @@ import (
 	"sync/atomic"
 	"time"
 
+	"consilium/internal/panics"
+	"consilium/model/report"
 	"consilium/node"
 	"consilium/node/job"
-	"consilium/node/policy"
 	"consilium/node/proposal"
 	"consilium/node/rounds"
 	"consilium/node/study"
@@ -27,6 +28,8 @@ type running struct {
 	at     atomic.Pointer[job.Progress] // nil before the first step
 	summed atomic.Pointer[protocol.Set] // who was in the last sum
 	trial  trial
+
+	failures int // attempts before this one that have failed
 }
 
 // begin takes part in a study, also after a restart.
@@ -37,6 +40,8 @@ func (s *Service) begin(ctx context.Context, study *proposal.Study) {
 		since: time.Now(),
 		stop:  cancel,
 		done:  make(chan struct{}),
+
+		failures: s.trouble[study.ID].attempts,
 	}
 	r.others.Store(new(study.TakePart()))
 	s.running = r
@@ -44,33 +49,17 @@ func (s *Service) begin(ctx context.Context, study *proposal.Study) {
 	go func() {
 		defer close(r.done)
 		defer cancel() // what hangs on it goes, also after an error
-		err := s.compute(ctx, r)
+		err := panics.Catch(func() error { return s.compute(ctx, r) })
 		if ctx.Err() != nil {
 			return
 		}
-		s.post(ctx, func() { // it goes on when the reason is gone
+		s.post(ctx, func() {
 			if s.running == r {
 				s.running = nil
 			}
-			if beyond := (*policy.LimitError)(nil); errors.As(err, &beyond) {
-				s.refuse(study, beyond)
-				return
-			}
-			s.trouble[study.ID] = trouble{why: err.Error(), since: time.Now()}
-			s.hospital.Logger.Error("this hospital cannot take part yet", "study", study.Name, "error", err)
+			s.fail(r, err)
 		})
 	}()
-}
-
-// refuse rejects a study that this hospital's limits do not allow, so that no hospital waits for this one. The others read
-// which limit it is, and people here read the rest.
-func (s *Service) refuse(study *proposal.Study, beyond *policy.LimitError) {
-	s.hospital.Logger.Error("a limit of this hospital does not allow a study", "study", study.Name, "error", beyond)
-	s.trouble[study.ID] = trouble{why: beyond.Error(), since: time.Now()}
-	reason := "it is beyond a limit of this hospital: " + beyond.Limit
-	if err := s.declare(proposal.Statement{Study: study.ID, Stage: proposal.No, Reason: reason}, ""); err != nil {
-		s.hospital.Logger.Error("reject a study", "study", study.Name, "error", err)
-	}
 }
 
 // leave ends this hospital's part in the study that runs. When it returns, nothing more of it is sent.
@@ -119,7 +108,11 @@ func (s *Service) compute(ctx context.Context, r *running) error {
 		TakesPart: func(p protocol.Party) bool { return r.others.Load().Has(p) },
 		Progress:  r.note,
 		Over: func(state []byte, end *node.AbortedError) {
-			s.conclude(ctx, r.study, result{state, end})
+			outcome := result{State: state, Ended: end}
+			if at := r.at.Load(); at != nil {
+				outcome.Attendance = at.Attendance
+			}
+			s.conclude(ctx, r.study, outcome)
 		},
 		Rounds: func(ctx context.Context, cfg *rounds.Config) context.Context {
 			cfg.Work = r.trial.watch(ctx, cfg.Work)
@@ -147,23 +140,24 @@ func (r *running) note(p job.Progress) {
 type result struct {
 	State []byte             `json:"state,omitempty"` // the last one
 	Ended *node.AbortedError `json:"ended,omitempty"` // why there is no answer
+
+	Attendance *report.Attendance `json:"attendance,omitempty"`
 }
 
-// conclude keeps the result of a study, and then says that this hospital has it.
+// conclude keeps the result of a study, and then says that the study has ended. It says so even if the results cannot be written,
+// so that the next study begins; fetchResults writes them later.
 func (s *Service) conclude(ctx context.Context, study *proposal.Study, r result) {
-	data, err := json.Marshal(r)
-	if err == nil {
-		err = s.keep(study, s.hospital.Roster, r, data)
+	data, unwritten := json.Marshal(r)
+	if unwritten == nil {
+		unwritten = s.keep(study, s.hospital.Roster, r, data)
 	}
-	if err != nil {
-		s.hospital.Logger.Error("keep the result", "study", study.Name, "error", err)
-		return
-	}
+
 	statement := proposal.Statement{Study: study.ID, Stage: proposal.Ended, Result: sha256.Sum256(data)}
 	if r.Ended != nil {
 		statement.Broken, statement.Reason = true, line(r.Ended.Error())
 	}
 	s.post(ctx, func() {
+		s.noteWritten(study, unwritten)
 		if err := s.declare(statement, ""); err != nil {
 			s.hospital.Logger.Error("say that a study has ended", "study", study.Name, "error", err)
 		}

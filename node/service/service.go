@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"consilium/internal/panics"
 	"consilium/internal/words"
 	"consilium/node"
 	"consilium/node/documents"
@@ -78,12 +79,6 @@ type Options struct {
 	//
 	// Deprecated: leave it nil, and read the results from the study's folder.
 	Write func(folder string, s *study.Study, state []byte) error
-}
-
-// trouble says why this hospital does not take part in a study that it approved.
-type trouble struct {
-	why   string
-	since time.Time
 }
 
 // New makes the service of an open hospital that does not listen yet. Close the hospital after Run has ended.
@@ -173,7 +168,7 @@ func (s *Service) loop(ctx context.Context) error {
 func (s *Service) ask(ctx context.Context, f func() error) error {
 	done := make(chan error, 1)
 	select {
-	case s.calls <- func() { done <- f() }:
+	case s.calls <- func() { done <- panics.Catch(f) }:
 	case <-ctx.Done():
 		return ctx.Err()
 	}

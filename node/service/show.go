@@ -53,7 +53,8 @@ type Listed struct {
 
 	Started time.Time `json:"started,omitzero"` // here, or when it went on after a restart; while it runs
 
-	Troubled bool `json:"troubled,omitempty"` // this hospital cannot take part yet, and Now says why
+	Troubled  bool `json:"troubled,omitempty"`  // this hospital cannot take part yet, and Now says why
+	Unwritten bool `json:"unwritten,omitempty"` // it has finished, but its results could not be written here; Now says why
 }
 
 // Ended says why a study is over without results.
@@ -96,7 +97,7 @@ func (l Listed) Called() string { return cmp.Or(l.Title, l.Name) }
 
 // Arriving reports whether others have finished a study whose results this hospital will have, too, and does not have yet.
 func (l Listed) Arriving() bool {
-	return l.State == proposal.Finished && l.Mine == "yes" && l.Results == ""
+	return l.State == proposal.Finished && l.Mine == "yes" && l.Results == "" && !l.Unwritten
 }
 
 // list is a study as it stands.
@@ -143,6 +144,7 @@ func (s *Service) list(study *proposal.Study) Listed {
 		l.Ended = s.over(study)
 	}
 	l.Now, l.Troubled = s.now(study, l), s.troubles(study, l)
+	l.Unwritten = l.Troubled && s.trouble[study.ID].unwritten
 	if d := s.draftOf(study.ID); d != nil {
 		s.describeDraft(d, &l)
 	}
@@ -169,8 +171,11 @@ func (s *Service) troubles(study *proposal.Study, l Listed) bool {
 // now says in one sentence where a study stands.
 func (s *Service) now(study *proposal.Study, l Listed) string {
 	self := words.Name(s.hospital.Name(s.hospital.Self))
-	if s.troubles(study, l) {
-		return self + " cannot take part yet: " + s.trouble[study.ID].why
+	if t := s.trouble[study.ID]; s.troubles(study, l) {
+		if t.unwritten {
+			return "Finished, but " + self + " could not write the results: " + t.why
+		}
+		return self + " cannot take part yet: " + t.why
 	}
 	end, _ := study.End()
 	switch {
@@ -258,7 +263,7 @@ func (s *Service) over(study *proposal.Study) *Ended {
 		case said == nil || said.Stage != proposal.No:
 		case !said.Follows:
 			return &Ended{s.hospital.Name(party + 1), said.Person, said.Reason, said.Begun}
-		case others.Reason == "":
+		case others.Reason == "" || strings.Contains(said.Reason, couldNotCompute):
 			others.Reason = said.Reason
 		}
 	}

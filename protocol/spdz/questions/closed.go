@@ -110,10 +110,11 @@ func slopes(columns int) []int {
 	return list
 }
 
-// hospital returns this one's place among the hospitals with patients, and how many there are.
+// hospital returns this one's place among the hospitals with patients, and how many there are. A helper takes no place: it
+// gets 0, for the width of the rows, and shares none.
 func (r *run) hospital() (at, of int) {
 	for party := 1; party <= r.engine.Parties(); party++ {
-		if party == r.engine.Self() {
+		if party == r.engine.Self() && !r.helps(party) {
 			at = of
 		}
 		if !r.helps(party) {

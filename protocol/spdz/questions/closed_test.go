@@ -194,6 +194,32 @@ func TestAnswerBesideAHelper(t *testing.T) {
 	}
 }
 
+// TestStrataBesideAHelper checks that a helper gets no intercept of its own, even as the last member of the roster.
+func TestStrataBesideAHelper(t *testing.T) {
+	if testing.Short() {
+		t.Skip("fits a logistic regression on shares")
+	}
+	const text = "glm(disease ~ age + strata(hospital), binomial)"
+	_, two := heartOfTwo(t)
+	d := two[0].Dictionary
+	all := ask(t, analysis.Context{Dictionary: d, Coefficients: true, Closed: true}, text)
+	members := append(two[:2:2], table.Empty(d))
+	results, programs := make([]*questions.Result, 3), make([]interactive.Program, 3)
+	for i, rows := range members {
+		study := &questions.Study{Ask: all, Rows: rows, Helpers: []int{3}, Seed: [32]byte{byte(i)}}
+		programs[i] = func(c *interactive.Channel) (err error) {
+			results[i], err = study.Run(c)
+			return err
+		}
+	}
+	require.NoError(t, interactivetest.Run(interactivetest.Options{Seed: 1}, programs...).Err())
+
+	steps := ask(t, analysis.Context{Dictionary: d, Coefficients: true}, text)
+	want, report := helped(steps, two, table.Empty(d))
+	require.NoError(t, report.Err())
+	near(t, "beside a helper", all.Answer(results[0].Known)[0].Terms, steps.Answer(want[0].Known)[0].Terms)
+}
+
 // TestStrataWithoutAHospital checks two special hospitals. One without patients changes nothing, and does not appear in the
 // answer. One whose patients all have the same outcome reveals nothing about the others' coefficients.
 func TestStrataWithoutAHospital(t *testing.T) {

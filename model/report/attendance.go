@@ -1,0 +1,69 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+
+	"consilium/internal/words"
+)
+
+// Attendance says which hospitals were missing from which rounds of a study. Rounds are numbered from 0, as in the record.
+type Attendance struct {
+	Rounds  uint64    `json:"rounds"` // of the whole study
+	Missing []Absence `json:"missing"`
+}
+
+// Absence is a run of consecutive rounds whose aggregates lack one hospital's patients.
+type Absence struct {
+	Hospital string `json:"hospital"`
+	From     uint64 `json:"from"` // the first of these rounds
+	To       uint64 `json:"to"`   // the last
+}
+
+// maxRunsListed limits the runs of rounds that one sentence lists. results.json has all of them.
+const maxRunsListed = 4
+
+// Sentences describes each hospital's absences for readers. It returns nothing for a nil Attendance.
+func (a *Attendance) Sentences() (sentences []string) {
+	if a == nil {
+		return nil
+	}
+
+	var described []string
+	for _, absence := range a.Missing {
+		if !slices.Contains(described, absence.Hospital) {
+			described = append(described, absence.Hospital)
+			sentences = append(sentences, a.describe(absence.Hospital))
+		}
+	}
+	return sentences
+}
+
+func (a *Attendance) describe(hospital string) string {
+	var runs []string
+	var missed uint64
+	atEnd := false
+	for _, run := range a.Missing {
+		if run.Hospital != hospital {
+			continue
+		}
+		missed, atEnd = missed+run.To-run.From+1, run.To+1 >= a.Rounds
+		switch {
+		case run.From == run.To:
+			runs = append(runs, fmt.Sprintf("in round %d", run.From))
+		case atEnd:
+			runs = append(runs, fmt.Sprintf("from round %d on", run.From))
+		default:
+			runs = append(runs, fmt.Sprintf("in rounds %d to %d", run.From, run.To))
+		}
+	}
+	if len(runs) > maxRunsListed {
+		runs = []string{runs[0], fmt.Sprintf("%d more times", len(runs)-1)}
+	}
+
+	text := fmt.Sprintf("%s was missing %s (%d of %d rounds).", words.Name(hospital), words.And(runs), missed, a.Rounds)
+	if atEnd {
+		text += " Its patients are not in the last totals, such as those that test the model."
+	}
+	return text
+}

@@ -1,0 +1,27 @@
+package results
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"consilium/internal/require"
+	"consilium/model/analysis"
+	"consilium/model/fitted"
+	"consilium/model/report"
+)
+
+func TestAFileThatCannotBeMadeCostsNoResult(t *testing.T) {
+	dir := t.TempDir()
+	// Without a dictionary, writing the model panics.
+	page := report.Page{Name: "s", Answers: []analysis.Answer{{Question: "lm(y ~ x)", Model: &fitted.Model{}}}}
+	require.NoError(t, Answers(dir, page))
+
+	for file, want := range map[string]string{summaryFile: "lm(y ~ x)", errorsFile: "model-1.json could not be made: internal error"} {
+		data, err := os.ReadFile(filepath.Join(dir, file))
+		if err != nil || !strings.Contains(string(data), want) {
+			t.Errorf("%s has %q: %v", file, data, err)
+		}
+	}
+}

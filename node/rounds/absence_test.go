@@ -1,0 +1,36 @@
+package rounds
+
+import (
+	"bytes"
+	"reflect"
+	"testing"
+
+	"consilium/internal/require"
+	"consilium/protocol"
+)
+
+func TestAPositionCarriesAbsences(t *testing.T) {
+	state := []byte("state")
+	p := position{}.after(state, protocol.Set{})
+	if released := append([]byte{0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0}, state...); !bytes.Equal(p.encode(), released) {
+		t.Errorf("without absences it is encoded as %x", p.encode())
+	}
+
+	p = p.after(state, protocol.NewSet(2)).again().after(state, protocol.NewSet(2, 3))
+	p = p.after(state, protocol.Set{}).after(state, protocol.NewSet(2)).again()
+	if want := []Absence{{2, 1, 3}, {3, 3, 3}, {2, 5, 5}}; !reflect.DeepEqual(p.absences, want) {
+		t.Errorf("absences %v, want %v", p.absences, want)
+	}
+
+	encoded := p.encode()
+	decoded, err := decodePosition(encoded)
+	require.NoError(t, err)
+	if !reflect.DeepEqual(decoded, p) {
+		t.Errorf("decoded %+v, want %+v", decoded, p)
+	}
+	for length := range len(encoded) - len(state) {
+		if _, err := decodePosition(encoded[:length]); err == nil {
+			t.Errorf("%d bytes are accepted", length)
+		}
+	}
+}

@@ -1,0 +1,208 @@
+package service
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"consilium/internal/await"
+	"consilium/internal/require"
+	"consilium/node/job"
+	"consilium/node/proposal"
+	"consilium/node/rounds"
+	"consilium/node/study"
+	"consilium/protocol"
+)
+
+// buggy is a Work that panics in one of its methods.
+type buggy struct {
+	rounds.Work
+	in string
+}
+
+func (w buggy) Update(state []byte) (protocol.Vector, error) {
+	if w.in == "update" {
+		panic("a patient of 98765")
+	}
+	return w.Work.Update(state)
+}
+
+func (w buggy) Apply(state []byte, sum protocol.Vector) ([]byte, error) {
+	if w.in == "apply" {
+		panic("a patient of 98765")
+	}
+	return w.Work.Apply(state, sum)
+}
+
+// alter changes the service of a hospital in its own goroutine.
+func (f *federation) alter(i int, change func(*Service)) {
+	f.t.Helper()
+	require.NoError(f.t, f.services[i].ask(f.t.Context(), func() error { change(f.services[i]); return nil }))
+}
+
+// approved proposes a small study at the first hospital and approves it at all others.
+func (f *federation) approved(name, more string) string {
+	f.t.Helper()
+	f.propose(0, "name = \""+name+"\"\n"+more+small)
+	for i := 1; i < len(f.services); i++ {
+		f.answerAll(name, i)
+	}
+	return name
+}
+
+func TestAPanicEndsTheStudyAndTheNextOneRuns(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs nodes in real time")
+	}
+	f := newFederation(t, 4)
+	for i := range 4 {
+		f.alter(i, func(s *Service) {
+			s.options.Rounds = func(ctx context.Context, name string, cfg *rounds.Config) context.Context {
+				if name == "at-the-proposer" && i == 0 {
+					name = "update"
+				}
+				cfg.Work = buggy{cfg.Work, name}
+				return ctx
+			}
+		})
+	}
+
+	for _, name := range []string{"update", "apply"} {
+		f.approved(name, "")
+		for i := range 4 {
+			now := f.wait(i, name, proposal.Over).Now
+			if !strings.Contains(now, "could not compute it: internal error in service.buggy.") || strings.Contains(now, "98765") {
+				t.Errorf("%s, hospital %d: %s", name, i+1, now)
+			}
+		}
+	}
+
+	// Three hospitals suffice for this study, so they continue, and the fourth gets the result.
+	f.sameResults(f.approved("at-the-proposer", ""), 0, 1, 2, 3)
+}
+
+func TestResultsThatCannotBeWrittenHoldUpNoStudy(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs nodes in real time")
+	}
+	f := newFederation(t, 3)
+	var repaired atomic.Bool
+	for i := range 3 {
+		f.alter(i, func(s *Service) {
+			write := s.writeResults
+			s.writeResults = func(p job.Place, folder string, spec *study.Study, state []byte) error {
+				if spec.Name == "first" && !repaired.Load() {
+					panic("NaN data point")
+				}
+				return write(p, folder, spec, state)
+			}
+		})
+	}
+
+	f.approved("first", "")
+	f.sameResults(f.approved("second", ""), 0, 1, 2)
+	var first Listed
+	await.Until(t, "the first study says why it has no results", func() bool {
+		first = f.wait(0, "first", proposal.Finished)
+		return first.Unwritten
+	})
+	if first.Arriving() || !strings.Contains(first.Now, "could not write the results: internal error") {
+		t.Errorf("%+v", first)
+	}
+
+	repaired.Store(true)
+	f.alter(0, forgetWhenItFailed)
+	f.sameResults("first", 0)
+}
+
+// forgetWhenItFailed makes the next attempt due.
+func forgetWhenItFailed(s *Service) {
+	for id, t := range s.trouble {
+		t.since = time.Time{}
+		s.trouble[id] = t
+	}
+}
+
+func TestAStudyThatKeepsFailingGivesWay(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs nodes in real time")
+	}
+	f := newFederation(t, 3)
+	var failures atomic.Int32
+	f.alter(2, func(s *Service) {
+		s.options.Rounds = func(ctx context.Context, name string, cfg *rounds.Config) context.Context {
+			if name == "stuck" {
+				cfg.Hooks.BeforeRound = func(context.Context, uint64) error { failures.Add(1); return errors.New("the table of Ms X is odd") }
+			}
+			return ctx
+		}
+	})
+	retry := func() { f.alter(2, forgetWhenItFailed) }
+
+	f.approved("stuck", "smallest_set = 3\n")
+	await.Until(t, "it is retried while it holds up nothing", func() bool { retry(); return failures.Load() > maxAttempts })
+	f.wait(0, "stuck", proposal.Running)
+
+	f.approved("next", "")
+	await.Until(t, "the next study finishes", func() bool {
+		retry()
+		_, err := os.Stat(filepath.Join(f.Homes[0], "results", "next"))
+		return err == nil
+	})
+	if now := f.wait(0, "stuck", proposal.Over).Now; !strings.Contains(now, "it failed repeatedly") || strings.Contains(now, "Ms X") {
+		t.Error(now)
+	}
+}
+
+// The hospital that was offline gets the same account as those that saw it leave.
+func TestResultsSayWhoWasMissing(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs nodes in real time")
+	}
+	f := newFederation(t, 4)
+	f.end(3)
+	gone := make(chan struct{})
+	f.hook = func(_ context.Context, round uint64, _ protocol.Phase) error {
+		if round < 8 {
+			return nil
+		}
+		close(gone)
+		return errors.New("a crash")
+	}
+	f.start(3)
+	f.hook = nil
+	furnish(t, f.Homes...)
+	for i := range 3 {
+		f.alter(i, func(s *Service) { s.writeResults = job.Place.Write })
+	}
+
+	text := "name = \"net\"\ndictionary = \"d.toml\"\ntick = \"20ms\"\n[analysis]\nQ = \"nnet(sex ~ age, hidden = c(2), rounds = 8)\"\n"
+	files := map[string][]byte{proposal.StudyFile: []byte(text), "d.toml": []byte(askedDictionary)}
+	_, err := NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Files: files})
+	require.NoError(t, err)
+	f.answerAll("net", 1, 2, 3)
+	<-gone
+	f.end(3)
+	f.wait(0, "net", proposal.Finished)
+	f.start(3)
+
+	for _, i := range []int{0, 3} {
+		await.Until(t, "the results are there", func() bool { return f.wait(i, "net", proposal.Finished).Results != "" })
+		r, err := f.services[i].Results(t.Context(), "net", false)
+		require.NoError(t, err)
+		if !strings.Contains(r.Text, "H4 was missing from round 8 on") {
+			t.Errorf("hospital %d: %s", i+1, r.Text)
+		}
+	}
+	for file, want := range map[string]string{"results.json": `"hospital": "h4"`, "index.html": "H4 was missing from round 8 on"} {
+		data, err := os.ReadFile(filepath.Join(f.Homes[0], "results", "net", file))
+		if err != nil || !strings.Contains(string(data), want) {
+			t.Errorf("%s lacks %s: %v", file, want, err)
+		}
+	}
+}
