@@ -20,8 +20,8 @@ const (
 	seenFor     = time.Minute // several hospitals may pass on the same message within it
 )
 
-// messageID names a gossip message. The signature in a post proves who wrote it, and TLS who sent it. So gossip needs no author
-// or signature of its own.
+// messageID names a gossip message by its content. The signature in a post proves who wrote it, and TLS who sent it, so pubsub
+// signs nothing and its author field is never read.
 func messageID(m *pb.Message) string {
 	d := sha256.New()
 	d.Write([]byte(m.GetTopic()))
@@ -60,11 +60,13 @@ func (h *Hospital) Greet(p protocol.Party) {
 }
 
 // newGossip makes the router for all studies. Each study has its own topics.
+//
+// pubsub.WithNoAuthor must stay out: it also rejects every message that names an author, as those of releases 0.1.0 and 0.2.0 do.
 func newGossip(h *Hospital) (*pubsub.PubSub, error) {
 	router, err := pubsub.NewPubSub(h.life, h.Host, &straight{self: h.Host.ID()}, pubsub.WithMaxMessageSize(maxGossip),
 		pubsub.WithPeerOutboundQueueSize(gossipQueue), pubsub.WithValidateQueueSize(gossipQueue),
 		pubsub.WithMessageSignaturePolicy(pubsub.StrictNoSign), pubsub.WithMessageIdFn(messageID), pubsub.WithSeenMessagesTTL(seenFor),
-		pubsub.WithNoAuthor(), pubsub.WithRawTracer(&tracer{&h.Traffic}),
+		pubsub.WithRawTracer(&tracer{&h.Traffic}),
 	)
 	if err != nil {
 		return nil, fmt.Errorf("start gossip: %w", err)
