@@ -54,6 +54,10 @@ func (r rules) accept(m Message, content any) error {
 		return r.attested(m.Slot, p)
 	case maskedPayload:
 		return p.fits(d)
+	case presumPayload, holdsSumPayload:
+		if !d.mayPresum() {
+			return fmt.Errorf("a masked sum in a round that does not add before it opens")
+		}
 	case sumPayload:
 		return p.fits(d.slicing(), m)
 	case openPayload:

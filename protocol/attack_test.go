@@ -177,7 +177,7 @@ func TestDealMustFitItsCommitment(t *testing.T) {
 // TestDescriptionIsBoundEverywhere: the description's hash is in every signature, sealed box, mask label and proof.
 func TestDescriptionIsBoundEverywhere(t *testing.T) {
 	a, b := Hash{1}, Hash{2}
-	sum, c := Vector{1}, choice{NewSet(1, 2, 3), []named{{1, a}, {2, a}, {3, a}}}
+	sum, c := Vector{1}, choice{Holders: NewSet(1, 2, 3), Included: []named{{1, a}, {2, a}, {3, a}}}
 	d := c
 	d.Included = []named{{1, b}, {2, a}, {3, a}}
 	m := Message{Description: a}

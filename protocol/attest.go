@@ -177,7 +177,7 @@ func (a *attestations) candidateOf(dealers Set) (choice, bool) {
 			holders = a.concise(holders)
 		}
 		if holders.Len() >= a.r.t.LeastHolders() {
-			return choice{holders, included}, true
+			return choice{Holders: holders, Included: included}, true
 		}
 		included = a.withoutLeastHeld(included)
 	}

@@ -166,7 +166,7 @@ func (b *ballot) mayStart() bool {
 	if begun > b.r.t.Liars {
 		return true
 	}
-	if b.stalled() {
+	if _, presummed := b.presumProposal(); presummed || b.stalled() {
 		return true
 	}
 	deadline := uint64(b.r.cfg.Description.Deadlines.Attest)
@@ -248,6 +248,9 @@ func (b *ballot) propose(v *ballotView) error {
 		p.ValidView = uint32(b.validView) + 1
 		return b.r.say(slot, p.encode())
 	}
+	if p, ok := b.presumProposal(); ok {
+		return b.r.say(slot, p.encode())
+	}
 	if b.awaitsAnswer() && b.r.tick-b.since < uint64(b.r.cfg.Description.Deadlines.View)/2 {
 		return nil
 	}
@@ -284,6 +287,8 @@ func (b *ballot) prevoteFor(p *proposalState) error {
 			return nil // L28 waits for the prevotes that the proposal refers to
 		}
 		free = free || b.lockedView <= leans
+	} else if c := p.payload.Choice; c.presummed() { // it leaves out no hospital that joined, so only a proved liar speaks against it
+		free = free && (b.locked == p.id || c.set().And(b.r.liars) == (Set{}))
 	} else if b.hasty(p.payload.Choice) {
 		return nil // objections may still arrive
 	} else if b.locked != p.id && b.excludes(p.payload.Choice) {

@@ -3,6 +3,7 @@ package protocol
 import (
 	"fmt"
 	"io"
+	"math"
 	"slices"
 )
 
@@ -33,6 +34,10 @@ type Config struct {
 	Longest int
 	// Spool stores the large parts of this hospital's own posts; nil keeps them in memory.
 	Spool Spool
+	// AddFirst adds up the masked updates of a sliced round before the opening, so that they need no spare copies unless a
+	// hospital drops out. It has no effect where liars are tolerated, or unless all hospitals set it. Releases up to 0.2.0 take
+	// its messages for malformed, so it must not be set where they can take part.
+	AddFirst bool
 }
 
 // maxLimit limits the values of an update, so that every scheme can add them up.
@@ -55,6 +60,8 @@ func (c Config) Validate() error {
 		return fmt.Errorf("an update of %d values", c.Description.Length)
 	case c.Description.Limit < 1 || c.Description.Limit > maxLimit:
 		return fmt.Errorf("values of up to %d; at least 1 and at most 2⁶⁰", c.Description.Limit)
+	case c.Description.Wraps && (c.Description.Limit > math.MaxInt32 || c.Description.Modulus > 32):
+		return fmt.Errorf("words that wrap have 32 bits, not a limit of %d and a modulus of %d", c.Description.Limit, c.Description.Modulus)
 	case c.Description.Sliced && c.Description.Scheme != SchemeMasked:
 		return fmt.Errorf("scheme %s has no slices", c.Description.Scheme)
 	}

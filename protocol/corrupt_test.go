@@ -68,6 +68,9 @@ func (c corruptedWorld) start(t *testing.T) *world {
 	w := newWorldOf(t, c.description())
 	for p, r := range w.rounds[1:] {
 		r.cfg.Signer = quickSigner{Party(p + 1)}
+		if r.masking != nil && r.masking.presum != nil {
+			r.masking.presum.adder = r.scheme.(Adder)
+		}
 	}
 	w.quick = true
 	for p := 1; p < len(w.rounds); p++ {
@@ -156,6 +159,7 @@ func TestEveryFieldOfEveryMessage(t *testing.T) {
 	for name, c := range map[string]corruptedWorld{
 		"shamir": {shamir, false}, "masked": {masked(1), false}, "sliced": {sliced, false}, "lost boxes": {shamir, true},
 		"shamir, f=0": {func() Description { return testDescription(4) }, false}, "masked, f=0": {masked(0), false},
+		"add first": {func() Description { return slicedDescription(4, 0, 1, 40, 64) }, false},
 	} {
 		description := c.description
 		c.description = func() Description {

@@ -28,6 +28,33 @@ type Description struct {
 	Packing      uint32 // values in one polynomial of scheme shamir; 0 means 1
 	Sliced       bool   // scheme masked: each hospital adds up some slices of the vectors, see Slicing
 	Deadlines    Deadlines
+	// Wraps says that values are words of 32 bits, which every scheme sums modulo 2³². Limit is below 2³¹, and a sum is returned
+	// as signed words. The caller must know by other means that a sum has not overflowed.
+	Wraps bool
+}
+
+// Flags in the encoding of a description.
+const (
+	flagSliced = 1 << iota
+	flagWraps
+)
+
+func (d Description) flags() (flags uint8) {
+	if d.Sliced {
+		flags |= flagSliced
+	}
+	if d.Wraps {
+		flags |= flagWraps
+	}
+	return flags
+}
+
+func (r *reader) flags(d *Description) {
+	flags := r.uint8()
+	if flags > flagSliced|flagWraps {
+		r.fail("unknown flags %#x", flags)
+	}
+	d.Sliced, d.Wraps = flags&flagSliced != 0, flags&flagWraps != 0
 }
 
 // Deadlines says how many ticks a hospital waits in a phase for hospitals that may be missing. Each is at least 1, except for
@@ -88,7 +115,7 @@ func (d Description) Encode() []byte {
 	b = binary.BigEndian.AppendUint32(b, d.FractionBits)
 	b = binary.BigEndian.AppendUint32(b, d.Modulus)
 	b = binary.BigEndian.AppendUint32(b, d.Packing)
-	b = appendBool(b, d.Sliced)
+	b = append(b, d.flags())
 	for _, v := range []uint32{d.Deadlines.Commit, d.Deadlines.Training, d.Deadlines.Deal, d.Deadlines.Attest, d.Deadlines.View,
 		d.Deadlines.Stall} {
 		b = binary.BigEndian.AppendUint32(b, v)
@@ -116,16 +143,16 @@ func DecodeDescription(data []byte) (Description, error) {
 		FractionBits: r.uint32(),
 		Modulus:      r.uint32(),
 		Packing:      r.uint32(),
-		Sliced:       r.bool(),
-		Deadlines: Deadlines{
-			Commit:   r.uint32(),
-			Training: r.uint32(),
-			Deal:     r.uint32(),
-			Attest:   r.uint32(),
-			View:     r.uint32(),
-			Stall:    r.uint32(),
-			Patient:  r.bool(),
-		},
+	}
+	r.flags(&d)
+	d.Deadlines = Deadlines{
+		Commit:   r.uint32(),
+		Training: r.uint32(),
+		Deal:     r.uint32(),
+		Attest:   r.uint32(),
+		View:     r.uint32(),
+		Stall:    r.uint32(),
+		Patient:  r.bool(),
 	}
 	if err := r.end(); err != nil {
 		return Description{}, fmt.Errorf("decode round description: %w", err)
@@ -164,6 +191,7 @@ func (d Description) Differences(other Description) string {
 	note("the modulus", d.Modulus, other.Modulus)
 	note("the packing", d.Packing, other.Packing)
 	note("the slicing", d.Sliced, other.Sliced)
+	note("the wrap-around", d.Wraps, other.Wraps)
 	note("the deadline setting", d.Deadlines, other.Deadlines)
 	return strings.Join(diffs, "; ")
 }

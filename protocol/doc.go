@@ -17,6 +17,7 @@
 //   - view: one try of the agreement on a choice, under one leader; a "round" in papers.
 //   - opening: what a hospital posts so that the sum of the certified set can be computed.
 //   - slice: the piece of a long sum that a few hospitals add up for all.
+//   - masked sum: the sum of all masked updates, which is still hidden until the opening.
 //   - missing: a hospital from which a phase has nothing yet, for any reason.
 //   - liar: a dishonest hospital. Evidence is the messages that prove it to others.
 //

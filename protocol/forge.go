@@ -54,6 +54,12 @@ func Forge(m Message, d Description, signer Signer, pick uint64, vote Hash) (Mes
 		p.Roots = slices.Clone(p.Roots)
 		p.Roots[int(pick/2)%len(p.Roots)][0] ^= 1
 		content = p
+	case presumPayload:
+		p.Roots = slices.Clone(p.Roots)
+		p.Roots[int(pick/2)%len(p.Roots)][0] ^= 1
+		content = p
+	case holdsSumPayload:
+		content = holdsSumPayload{flip(p.Choice)}
 	case resultPayload:
 		if pick%2 == 0 {
 			content = resultPayload{Reason: "the others are to blame"}

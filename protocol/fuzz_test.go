@@ -142,7 +142,7 @@ func standsGarbage(t *testing.T, d Description, slot Slot, payload []byte) {
 
 func FuzzMaskedPayload(f *testing.F) {
 	h := header{Part: Ref{Chunks: 1, Size: 3}}
-	f.Add(maskedPayload{Hash{1}, h}.encode())
+	f.Add(maskedPayload{Joined: Hash{1}, Body: h}.encode())
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if p, err := decodeMasked(data); err == nil && !bytes.Equal(p.encode(), data) {
 			t.Fatalf("%x decodes and encodes to %x", data, p.encode())

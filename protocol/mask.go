@@ -17,6 +17,7 @@ type masking struct {
 	made    bool             // this hospital's own update is masked, and served if necessary
 	slicing *slicing         // nil: all hospitals hold all of every update
 	duty    *duty
+	presum  *presum // nil unless the round may add before it opens
 }
 
 // maskedState holds a masked update, and which of its parts are here.
@@ -38,6 +39,9 @@ func newMasking(r *Round) *masking {
 	}
 	if m.slicing != nil {
 		m.duty = m.slicing.newDuty(r.cfg.Self)
+	}
+	if r.cfg.Description.mayPresum() {
+		m.presum = newPresum(m)
 	}
 	return m
 }
@@ -65,6 +69,10 @@ func (m *masking) advance() error {
 	if err := m.post(*m.join.decided); err != nil {
 		return err
 	}
+	if err := m.presum.advance(m.join.decided.set()); err != nil || m.presum.sparesCopies() {
+		return err
+	}
+
 	m.hold(*m.join.decided)
 	if r.ballot.decided != nil {
 		return nil
@@ -78,7 +86,18 @@ func (m *masking) advance() error {
 
 // attest says which masked updates this hospital holds.
 func (m *masking) attest(p attestPayload, missing Set) error {
-	return m.attests.attest(p, missing, m.r.waited(missing, m.began, m.r.cfg.Description.Deadlines.Deal))
+	deadline := m.r.cfg.Description.Deadlines.Deal
+	overdue := m.r.waited(missing, m.began, deadline)
+	if s := m.presum; s != nil { // copies of the posted updates were only requested at the fallback
+		var posted Set
+		for _, from := range missing.Parties() {
+			if s.update(from) != nil {
+				posted.Add(from)
+			}
+		}
+		overdue = overdue && m.r.waited(posted, s.fellBackAt, deadline)
+	}
+	return m.attests.attest(p, missing, overdue)
 }
 
 // post masks this hospital's update over the hospitals that joined. If others have agreed without this one, because it was late,
@@ -110,7 +129,10 @@ func (m *masking) post(c choice) error {
 	if m.slicing != nil { // no hospital needs the whole update
 		h.Inline = nil
 	}
-	mine := maskedPayload{m.join.decidedID, h}
+	mine := maskedPayload{Joined: m.join.decidedID, Body: h}
+	if mine.Checksum, err = m.presum.checksum(body.Parts[0]); err != nil {
+		return fmt.Errorf("compute the checksum of the masked update: %w", err)
+	}
 	if said && m.posts[r.cfg.Self][0].name != mine.name() {
 		return fmt.Errorf("the update masked after the restart is not the one that was posted")
 	}
@@ -256,15 +278,19 @@ func (r *Round) dealOf(e named) (post Post, public, held bool) {
 
 // maskedPayload announces an update that is masked for the hospitals that joined.
 type maskedPayload struct {
-	Joined Hash // identifies them and their deals
-	Body   header
+	Joined   Hash // identifies them and their deals
+	Body     header
+	Checksum []byte // lets all check a masked sum; nil if the sender does not add before the opening
 }
 
-func (p maskedPayload) encode() []byte { return p.Body.append(p.Joined[:]) }
+func (p maskedPayload) encode() []byte { return append(p.Body.append(p.Joined[:]), p.Checksum...) }
 
 func decodeMasked(data []byte) (p maskedPayload, err error) {
 	r := reader{data: data}
-	p = maskedPayload{r.hash(), r.header()}
+	p = maskedPayload{Joined: r.hash(), Body: r.header()}
+	if r.err == nil && len(r.data) > 0 {
+		p.Checksum = r.take(min(len(r.data), maxChecksum))
+	}
 	return p, r.end()
 }
 
@@ -281,6 +307,8 @@ func (p maskedPayload) fits(d Description) error {
 	switch {
 	case chunk == 0:
 		return fmt.Errorf("a masked update of %d bytes in slices", size)
+	case p.Checksum != nil && !d.mayPresum():
+		return fmt.Errorf("a checksum in a round that does not add before it opens")
 	case d.Sliced && p.Body.Inline != nil:
 		return fmt.Errorf("a masked update inside its announcement, of which everybody takes some slices only")
 	}

@@ -122,7 +122,7 @@ func modelBallot(t *testing.T, th Thresholds, view, lock int) (*ballot, [2]*prop
 	b := r.ballot
 	var values [2]*proposalState
 	for i := range values {
-		c := choice{NewSet(1), []named{{Party(i + 1), Hash{1}}}}
+		c := choice{Holders: NewSet(1), Included: []named{{Party(i + 1), Hash{1}}}}
 		values[i] = &proposalState{payload: proposalPayload{Choice: c}, id: c.id(r.hash), checked: true, ok: true}
 	}
 	if lock > 0 {

@@ -120,8 +120,19 @@ func (r *Round) combine() error {
 		if err != nil {
 			return err
 		}
-		return r.postResult(sum, sum.plausible(len(c.Included), r.cfg.Description.Limit))
+		return r.postSum(sum, *c)
 	})
+}
+
+// postSum posts the opened sum of a choice, or that honest updates cannot have it.
+func (r *Round) postSum(sum Vector, c choice) error {
+	spoiled := sum.plausible(len(c.Included), r.cfg.Description.Limit)
+	if r.cfg.Description.Wraps {
+		for i, x := range sum {
+			sum[i] = int64(int32(x))
+		}
+	}
+	return r.postResult(sum, spoiled)
 }
 
 // withOpenings passes the openings that are here to use, as soon as there may be enough. After a failure it tries again when more
@@ -256,7 +267,8 @@ func (b *ballot) stalled() bool {
 		return false
 	}
 	_, ok := b.attests.candidate()
-	return !ok
+	_, presummed := b.presumProposal()
+	return !ok && !presummed
 }
 
 // forget drops secrets and large content of the round. Only the posts stay, for slower hospitals. Overwriting is best effort: the
@@ -281,6 +293,7 @@ func (r *Round) forget() {
 	}
 	if r.masking != nil {
 		clear(r.masking.posts)
+		r.masking.presum = nil
 	}
 	r.sums = nil
 }

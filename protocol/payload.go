@@ -30,6 +30,8 @@ const (
 
 	stepMasked       uint8 = 3 // Mask: an update, masked for the hospitals that joined
 	stepAttestMasked uint8 = 4 // Mask: the masked updates that the sender holds
+	stepPresum       uint8 = 5 // Mask: the sender's slices of the masked sum
+	stepHoldsSum     uint8 = 6 // Mask: the masked sum that the sender holds
 )
 
 // payload is the content of a message.
@@ -68,6 +70,8 @@ var messageTypes = []messageType{
 	{Mask, stepPrecommit, true, aboutNobody, decoder(decodeVote)},
 	{Mask, stepMasked, false, aboutNobody, decoder(decodeMasked)},
 	{Mask, stepAttestMasked, true, aboutNobody, decoder(decodeAttest)},
+	{Mask, stepPresum, false, aboutNobody, decoder(decodePresum)},
+	{Mask, stepHoldsSum, false, aboutNobody, decoder(decodeHoldsSum)},
 	{Agree, stepPropose, true, aboutNobody, decoder(decodeProposal)},
 	{Agree, stepPrevote, true, aboutNobody, decoder(decodeVote)},
 	{Agree, stepPrecommit, true, aboutNobody, decoder(decodeVote)},

@@ -10,7 +10,11 @@ import (
 type choice struct {
 	Holders  Set     // in an empty choice: hospitals without an update, if that is why
 	Included []named // ascending by party
+	Sums     []Hash  // roots of the slices of their masked sum, if the holders hold that instead of the updates
 }
+
+// presummed reports whether the included updates were added up before the agreement.
+func (c choice) presummed() bool { return len(c.Sums) > 0 }
 
 // aborts reports whether the choice ends the round without a set. Then no hospital has opened one, and none ever will.
 func (c choice) aborts() bool { return len(c.Included) == 0 }
@@ -21,7 +25,11 @@ func (c choice) encode() []byte {
 	for _, p := range holders {
 		b = p.Append(b)
 	}
-	return appendNamed(b, c.Included)
+	b = appendNamed(b, c.Included)
+	if c.presummed() {
+		b = appendHashes(b, c.Sums)
+	}
+	return b
 }
 
 func decodeChoice(data []byte) (c choice, err error) {
@@ -39,6 +47,9 @@ func decodeChoice(data []byte) (c choice, err error) {
 		last = p
 	}
 	c.Included = r.named()
+	if r.err == nil && len(r.data) > 0 {
+		c.Sums = r.roots()
+	}
 	return c, r.end()
 }
 
@@ -171,12 +182,16 @@ func (p proposalPayload) justified(d Description, hash Hash, phase Phase, signed
 	all := AllOf(t.Parties)
 	if c.aborts() {
 		idle := c.Holders == Set{} || c.Holders.Within(all) && t.Parties-c.Holders.Len() < d.SmallestSet()
-		return len(p.Attests) == 0 && len(p.Roots) == 0 && idle
+		return len(p.Attests) == 0 && len(p.Roots) == 0 && !c.presummed() && idle
 	}
 	if c.Holders.Len() < t.LeastHolders() || !c.Holders.Within(all) ||
 		len(c.Included) < d.SmallestSet() || !c.set().Within(all) {
 		return false
 	}
+	if c.presummed() {
+		return p.justifiesPresum(d, hash, phase, signed)
+	}
+
 	slicing, claims := d.slicingAt(d.attestSlot(phase)), make([]claim, t.Parties+1)
 	var attesting Set
 	for _, row := range p.Attests {

@@ -176,6 +176,10 @@ func (r *Round) file(m Message, content any) {
 		r.ballotOf(m.Slot.Phase).keep(m, content)
 	case maskedPayload:
 		r.masking.keep(from, p)
+	case presumPayload:
+		r.masking.presum.roots[from] = p.Roots
+	case holdsSumPayload:
+		r.masking.presum.holding[from] = &m
 	case openPayload:
 		peer.opening = &openingState{payload: p}
 	case sumPayload:

@@ -1,7 +1,6 @@
 package protocol
 
 import (
-	"encoding/binary"
 	"fmt"
 	"slices"
 )
@@ -58,6 +57,30 @@ func (s *slicing) length(chunk int) int { return min(s.chunk, s.size-chunk*s.chu
 func (s *slicing) bytes(slice int) int {
 	first, count := s.span(slice)
 	return min(s.size, (first+count)*s.chunk) - first*s.chunk
+}
+
+// sumRef returns the name of the sum of a slice.
+func (s *slicing) sumRef(slice int, root Hash) Ref {
+	_, count := s.span(slice)
+	return Ref{Root: root, Chunks: uint32(count), Size: uint64(s.bytes(slice))}
+}
+
+// slicedVector is a Source of a whole vector, read from a part for each slice. A chunk of the wrong length is *Invalid.
+type slicedVector struct {
+	slicing *slicing
+	slices  []Source
+}
+
+func (v slicedVector) Chunks() int { return v.slicing.chunks() }
+
+func (v slicedVector) Chunk(i int) ([]byte, error) { return v.ChunkInto(i, nil) }
+
+func (v slicedVector) ChunkInto(i int, room []byte) ([]byte, error) {
+	chunk, err := ReadChunk(v.slices[i/v.slicing.per], i%v.slicing.per, room)
+	if err == nil && len(chunk) != v.slicing.length(i) {
+		return nil, &Invalid{fmt.Sprintf("%d bytes instead of %d", len(chunk), v.slicing.length(i))}
+	}
+	return chunk, err
 }
 
 // at returns the hospital at a place of a slice's order, from 0. The orders begin evenly spread over the roster, and move on with
@@ -171,13 +194,7 @@ func sumSlot(subject Party) Slot { return Slot{Phase: Combine, Step: stepSum, Su
 // sumPayload has the roots of sums of slices, in ascending order.
 type sumPayload struct{ Roots []Hash }
 
-func (p sumPayload) encode() []byte {
-	b := binary.BigEndian.AppendUint16(nil, uint16(len(p.Roots)))
-	for _, root := range p.Roots {
-		b = append(b, root[:]...)
-	}
-	return b
-}
+func (p sumPayload) encode() []byte { return appendHashes(nil, p.Roots) }
 
 func decodeSum(data []byte) (p sumPayload, err error) {
 	r := reader{data: data}

@@ -111,7 +111,11 @@ func (s *sums) combine(c choice) error {
 			return err
 		}
 	}
-	missing := 0
+	if c.presummed() {
+		return s.unmask(c)
+	}
+
+	contents := make([]Source, len(s.slices))
 	for i, sum := range s.slices {
 		if s.addUp != nil && sum.mine == nil && s.turn(i) {
 			if err := s.add(i, c); err != nil {
@@ -121,17 +125,15 @@ func (s *sums) combine(c choice) error {
 		if err := s.settle(i); err != nil {
 			return err
 		}
-		if sum.content == nil {
-			missing++
-		}
+		contents[i] = sum.content
 	}
 	if err := s.post(); err != nil {
 		return err
 	}
-	if missing > 0 {
+	if lacking(contents) {
 		return r.giveUp(r.openers().Len())
 	}
-	return s.finish(c)
+	return s.finish(c, slicedVector{s.slicing, contents})
 }
 
 // turn reports whether this hospital has to add up a slice. Enough hospitals must have their turn for f+1 to agree. Missing
@@ -239,40 +241,44 @@ func (s *sums) settle(i int) error {
 	case agreed:
 		sum.root, sum.settled = sum.best, true
 		from := sum.by.Parties()
-		_, count := s.slicing.span(i)
-		ref := Ref{Root: sum.root, Chunks: uint32(count), Size: uint64(s.slicing.bytes(i))}
-		sum.content = r.content(from[(int(r.cfg.Self)+i)%len(from)], ref, nil)
+		sum.content = r.content(from[(int(r.cfg.Self)+i)%len(from)], s.slicing.sumRef(i, sum.root), nil)
 	}
 	return nil
 }
 
-// finish puts the slices together.
-func (s *sums) finish(c choice) error {
+// unmask removes the masks from a sum that was added up before the opening.
+func (s *sums) unmask(c choice) error {
+	masked := s.r.masking.presum.certifiedSum(c)
+	if masked == nil || s.addUp == nil {
+		return s.r.giveUp(s.r.openers().Len())
+	}
+	return s.finish(c, s.addUp([]Source{masked}, 0, masked.Chunks()))
+}
+
+// finish decodes the sum of the certified set, and posts the result.
+func (s *sums) finish(c choice, vector Source) error {
 	r := s.r
 	sum := r.own.deal.roomFor(r.cfg.Description.Length)
 	rest, room := sum, make([]byte, 0, s.slicing.chunk)
-	for i, slice := range s.slices {
-		first, count := s.slicing.span(i)
-		for j := range count {
-			lanes, err := ReadChunk(slice.content, j, room)
-			if err == nil && len(lanes) != s.slicing.length(first+j) {
-				err = fmt.Errorf("%d bytes", len(lanes))
-			}
-			if err != nil {
-				return fmt.Errorf("read chunk %d of the sum of slice %d: %w", j, i, err)
-			}
-			values := rest[:len(lanes)*8/int(r.cfg.Description.Modulus)]
-			s.slicer.Values(values, lanes)
-			rest = rest[len(values):]
+	for i := range vector.Chunks() {
+		lanes, err := ReadChunk(vector, i, room)
+		if err != nil {
+			return fmt.Errorf("read chunk %d of the sum: %w", i, err)
 		}
+		values := rest[:len(lanes)*8/int(r.cfg.Description.Modulus)]
+		s.slicer.Values(values, lanes)
+		rest = rest[len(values):]
 	}
-	return r.postResult(sum, sum.plausible(len(c.Included), r.cfg.Description.Limit))
+	return r.postSum(sum, c)
 }
 
 // waiting returns hospitals of which at least one is needed to continue. They have posted the sum of a missing slice, or hold the
 // slice.
 func (s *sums) waiting() Set {
 	r := s.r
+	if c := r.ballot.decided; c != nil && c.presummed() {
+		return c.Holders.Minus(NewSet(r.cfg.Self))
+	}
 	for i, sum := range s.slices {
 		if sum.content != nil {
 			continue

@@ -15,7 +15,7 @@ func (r *Round) Phase() Phase {
 	switch {
 	case r.outcome != nil:
 		return Done
-	case r.said(Slot{Phase: Combine}), r.sums != nil && r.said(sumSlot(0)):
+	case r.said(Slot{Phase: Combine}), r.sums != nil && (r.said(sumSlot(0)) || r.sums.addUp != nil && r.ballot.decided.presummed()):
 		return Combine
 	case r.ballot.decided != nil:
 		return Open
@@ -79,6 +79,9 @@ func (r *Round) Status() Status {
 			waiting(r.all, r.masking.join.voters(), q)
 		} else {
 			_, held := r.masking.held()
+			if r.masking.presum.sparesCopies() {
+				held = r.masking.presum.delivered(c.set())
+			}
 			waiting(c.set(), held, max(r.smallest, c.set().Len()-r.t.Missing()))
 		}
 	case Agree:

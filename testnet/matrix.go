@@ -25,7 +25,7 @@ type MatrixRow struct {
 // StrikeAll runs the smallest federation that tolerates each fault, once for each seed. With an error it still returns the
 // finished rows.
 func StrikeAll(ctx context.Context, cells []protocoltest.Cell, seeds int, tell func(string, ...any)) ([]MatrixRow, error) {
-	m, rows, bad, shown := protocoltest.Matrix{Large: 16}, []MatrixRow{}, 0, time.Now()
+	m, rows, bad, shown := protocoltest.Matrix{Large: 16, AddFirst: true}, []MatrixRow{}, 0, time.Now()
 	for i, c := range cells {
 		s, err := protocoltest.BatchOf(1, seeds, func(seed uint64) protocoltest.Options {
 			opt := m.Options(c, seed)

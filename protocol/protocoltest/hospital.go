@@ -3,6 +3,7 @@ package protocoltest
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	"consilium/protocol"
@@ -175,6 +176,7 @@ func (h *hospital) round() (*protocol.Round, error) {
 		Modulus:    h.sim.opt.modulus(limit),
 		Deadlines:  h.sim.deadlines(h.disk.state),
 		Packing:    uint32(h.sim.opt.Packing),
+		Wraps:      h.sim.opt.Wraps,
 	}
 	d.Sliced = h.sim.opt.Sliced != nil && h.sim.opt.Sliced(values, limit)
 	var key *scheme.PaillierKey
@@ -193,7 +195,11 @@ func (h *hospital) round() (*protocol.Round, error) {
 		Sealer:      h.sealer(),
 		Random:      h.random,
 		Longest:     1, // some thousand values are fetched
+		AddFirst:    h.sim.opt.AddFirst,
 		GoesOn:      func(protocol.Vector) bool { return !h.sim.over(d.Round+1, h.disk.state) },
+	}
+	if h.sim.opt.WrongAdders.Has(h.party) {
+		scheme = miscomputing(scheme)
 	}
 	scheme = Lying(&cfg, scheme, h.lies(d.Round), h.sim.opt.Seed)
 	return protocol.Restore(cfg, scheme, h.disk.records)
@@ -213,6 +219,9 @@ const limit = 1 << 50
 // Limit returns the largest value in the updates of a run. If there are false updates, it leaves room in the ring to recognise
 // them.
 func (o Options) Limit() int64 {
+	if o.Wraps {
+		return math.MaxInt32
+	}
 	if o.Modulus == 32 && o.Scheme == protocol.SchemeMasked {
 		room := int64(1<<31 - 1)
 		if slices.ContainsFunc(o.Faults, func(f Fault) bool { return f.Kind == FalseUpdate }) {
@@ -225,6 +234,9 @@ func (o Options) Limit() int64 {
 
 // modulus returns the modulus of a description for values up to a limit.
 func (o Options) modulus(limit int64) uint32 {
+	if o.Scheme == protocol.SchemeMasked && o.Wraps {
+		return 32
+	}
 	if o.Scheme == protocol.SchemeMasked && o.Modulus > 0 {
 		return uint32(o.Modulus)
 	}

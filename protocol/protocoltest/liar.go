@@ -39,6 +39,9 @@ func Lying(cfg *protocol.Config, scheme protocol.Scheme, kinds map[string]protoc
 		cfg.Sealer = badSealer{cfg.Sealer, newRandom(seed, 6000+uint64(cfg.Self))}
 	}
 	liar := schemer{scheme, cfg.Self, cfg.Description, kinds}
+	if adder, ok := scheme.(addingScheme); ok {
+		return addingSchemer{slicedSchemer{liar, adder}, adder}
+	}
 	if slicer, ok := scheme.(protocol.Slicer); ok {
 		return slicedSchemer{liar, slicer}
 	}
@@ -59,6 +62,34 @@ func (s slicedSchemer) Unmask(set protocol.Certified, openings []protocol.Post) 
 		}, nil
 	}
 	return addUp, err
+}
+
+// addingScheme is a scheme that can add before it opens.
+type addingScheme interface {
+	protocol.Scheme
+	protocol.OpeningChecker
+	protocol.Slicer
+	protocol.Adder
+}
+
+// addingSchemer keeps a liar in rounds that add before they open.
+type addingSchemer struct {
+	slicedSchemer
+	protocol.Adder
+}
+
+// miscomputing returns a scheme whose slices of the masked sum are wrong.
+func miscomputing(s protocol.Scheme) protocol.Scheme {
+	if adder, ok := s.(addingScheme); ok {
+		return wrongAdder{adder}
+	}
+	return s
+}
+
+type wrongAdder struct{ addingScheme }
+
+func (a wrongAdder) AddMasked(updates []protocol.Source, first, count int) protocol.Source {
+	return wrong{a.addingScheme.AddMasked(updates, first, count)}
 }
 
 func (h *hospital) lies(round uint64) map[string]protocol.Phase {

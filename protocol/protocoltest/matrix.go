@@ -12,7 +12,10 @@ type Matrix struct {
 	Beside    string // a kind of fault that hits another hospital besides, in a phase drawn from the seed
 	Large     int    // one run in this many has bodies too large for messages; 0 for none
 	Sliced    bool   // rounds of scheme masked
-	Spite     int64  // ms by which an adversary delays important messages for a minute; 0: 450 in a fourth of the lies
+	// AddFirst slices half the runs of scheme masked without liars, and adds before opening in them. In a quarter of these an adder
+	// miscomputes as well.
+	AddFirst bool
+	Spite    int64 // ms by which an adversary delays important messages for a minute; 0: 450 in a fourth of the lies
 }
 
 // Cell is a fault in a phase of a scheme.
@@ -83,7 +86,10 @@ func (m Matrix) Options(c Cell, seed uint64) Options {
 	}
 	if c.Scheme == protocol.SchemeMasked {
 		opt.Modulus = []int{32, 64}[seed%2]
-		if m.Sliced { // as many slices as hospitals
+		if opt.AddFirst = m.AddFirst && t.Liars == 0 && seed/8%2 == 1; opt.AddFirst && seed/16%4 == 3 {
+			opt.WrongAdders.Add(protocol.Party(1 + seed/64%n))
+		}
+		if m.Sliced || opt.AddFirst { // as many slices as hospitals
 			opt.Sliced, opt.Values = func(int, int64) bool { return true }, max(opt.Values, 4*t.Parties)
 		}
 	}

@@ -139,6 +139,9 @@ func (s *sim) judge(round uint64, o protocol.Outcome) error {
 		}
 	}
 	for i := range plain {
+		if s.opt.Wraps {
+			plain[i] = int64(int32(plain[i]))
+		}
 		if plain[i] != o.Sum[i] {
 			s.res.Wrong = true
 		}

@@ -128,6 +128,10 @@ func (h *hospital) blackout() {
 }
 
 func (h *hospital) restartAfter(delay int64) {
+	if delay < 0 {
+		h.forGood = true
+		return
+	}
 	h.sim.after(delay, "restart", h.party, [32]byte{}, func() error {
 		if h.alive {
 			return nil

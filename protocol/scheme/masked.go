@@ -45,7 +45,7 @@ func newMasked(self protocol.Party, d protocol.Description) (*Masked, error) {
 		return nil, fmt.Errorf("hospital %d is not in 1…%d", self, t.Parties)
 	case ring != sharing.Ring32 && ring != sharing.Ring64:
 		return nil, fmt.Errorf("scheme masked adds up modulo 2^32 or 2^64, not 2^%d", d.Modulus)
-	case !ring.Fits(t.Parties, d.Limit):
+	case !d.Wraps && !ring.Fits(t.Parties, d.Limit):
 		return nil, fmt.Errorf("sums of %d values of up to %d do not fit %d bits: take a wider modulus, or fewer fraction bits",
 			t.Parties, d.Limit, ring)
 	case d.MaskedChunk() == 0:

@@ -7,7 +7,10 @@ import (
 	"consilium/sharing"
 )
 
-var _ protocol.Slicer = (*Masked)(nil)
+var (
+	_ protocol.Slicer = (*Masked)(nil)
+	_ protocol.Adder  = (*Masked)(nil)
+)
 
 // Unmask returns how to add up slices. It needs the commitments of all who joined, and no masked update.
 func (s *Masked) Unmask(set protocol.Certified, openings []protocol.Post) (protocol.AddUp, error) {
@@ -34,6 +37,44 @@ func (s *Masked) Unmask(set protocol.Certified, openings []protocol.Post) (proto
 	}, nil
 }
 
+// AddMasked adds up chunks of masked updates, and leaves the masks in the sum.
+func (s *Masked) AddMasked(updates []protocol.Source, first, count int) protocol.Source {
+	return &sliceSum{s: s, updates: updates, first: first, count: count}
+}
+
+// checksumSize is the length of a checksum in bytes.
+const checksumSize = 256
+
+// Checksum folds a vector into checksumSize bytes by adding its lanes. Each chunk is shifted by one more lane, so that swapped
+// chunks, or the same fault in every chunk, do not cancel. It detects a faulty machine, and not an adversary.
+func (s *Masked) Checksum(vector protocol.Source) ([]byte, error) {
+	sum, room := make([]byte, checksumSize), make([]byte, 0, s.chunk)
+	for i := range vector.Chunks() {
+		lanes, err := protocol.ReadChunk(vector, i, room)
+		if err != nil {
+			return nil, err
+		}
+		for at := i * s.ring.Size() % checksumSize; len(lanes) > 0; at = 0 {
+			n := min(len(lanes), checksumSize-at)
+			s.ring.AddTo(sum[at:at+n], lanes[:n], false)
+			lanes = lanes[n:]
+		}
+	}
+	return sum, nil
+}
+
+// AddChecksums returns the checksum of a sum, or nil if a term has the wrong length.
+func (s *Masked) AddChecksums(checksums [][]byte) []byte {
+	sum := make([]byte, checksumSize)
+	for _, term := range checksums {
+		if len(term) != checksumSize {
+			return nil
+		}
+		s.ring.AddTo(sum, term, false)
+	}
+	return sum
+}
+
 // Values decodes lanes of the ring.
 func (s *Masked) Values(into protocol.Vector, lanes []byte) { s.ring.Values(into, lanes) }
 
@@ -50,12 +91,14 @@ type sliceSum struct {
 
 func (a *sliceSum) Chunks() int { return a.count }
 
-func (a *sliceSum) Chunk(i int) ([]byte, error) {
+func (a *sliceSum) Chunk(i int) ([]byte, error) { return a.ChunkInto(i, nil) }
+
+func (a *sliceSum) ChunkInto(i int, room []byte) ([]byte, error) {
 	if i < 0 || i >= a.count {
 		return nil, fmt.Errorf("add up chunk %d of %d", i, a.count)
 	}
 	at := a.first + i
-	lanes := make([]byte, min(a.s.chunk, a.s.length*a.s.ring.Size()-at*a.s.chunk))
+	lanes := append(room[:0], make([]byte, min(a.s.chunk, a.s.length*a.s.ring.Size()-at*a.s.chunk))...)
 	if a.room == nil {
 		a.room = make([]byte, 0, a.s.chunk)
 	}
