@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -176,11 +177,17 @@ func (s Settings) Write(home string) error {
 	return durable.WriteFile(filepath.Join(home, SettingsFile), []byte(text), 0o600)
 }
 
+var listenable = regexp.MustCompile(`^(/ip6zone/[^/]+)?/ip[46]/[^/]+/(tcp/\d+|udp/\d+/quic-v1)/?$`)
+
 // CheckListen refuses addresses on which a program cannot listen.
 func CheckListen(addresses []string) error {
 	for _, address := range addresses {
 		if err := roster.CheckAddress(address); err != nil {
 			return fmt.Errorf("listen: %w", err)
+		}
+		if !listenable.MatchString(address) {
+			return fmt.Errorf("listen: address %q: a node listens with TCP or QUIC, at an IP address and a port; a form is "+
+				"/ip4/0.0.0.0/tcp/443 or /ip4/0.0.0.0/udp/443/quic-v1", address)
 		}
 	}
 	return nil

@@ -21,12 +21,14 @@ type Status struct {
 	Ended       string               `json:"ended"`    // why it ended without results, or empty
 	Name        string               `json:"name"`
 	Federation  string               `json:"federation"`
+	Epoch       uint64               `json:"epoch"` // of the roster
 	Study       string               `json:"study"`
 	Round       uint64               `json:"round"`
 	Step        string               `json:"step"`
 	Phase       string               `json:"phase"`
 	Waiting     []string             `json:"waiting"` // hospitals whose messages are missing
 	Connected   []string             `json:"connected"`
+	Links       map[string]Link      `json:"links"`       // to connected hospitals, by name
 	Refused     map[string]int       `json:"refused"`     // messages, by hospital
 	Unreachable map[string]string    `json:"unreachable"` // why, by hospital
 	Clocks      map[string]float64   `json:"clocks"`      // of connected hospitals: seconds ahead of this one's
@@ -52,7 +54,7 @@ type studying struct {
 }
 
 // ErrStudying says that a hospital takes part in another study.
-var ErrStudying = errors.New("this hospital takes part in another study")
+var ErrStudying = errors.New("this hospital takes part in another study, or makes a key")
 
 // Study begins a study. tell adds its state to the status. One study runs at a time, until EndStudy. Otherwise Study returns
 // ErrStudying.
@@ -86,8 +88,10 @@ func (h *Hospital) Status() Status {
 		Running:     true,
 		Name:        h.Name(h.Self),
 		Federation:  h.Roster.Federation,
+		Epoch:       h.Roster.Epoch,
 		Waiting:     []string{},
 		Connected:   h.Roster.Names(h.Connected()),
+		Links:       h.links(),
 		Refused:     h.Refusals(),
 		Traffic:     h.Traffic.Read(),
 		Updated:     time.Now().UTC(),
@@ -161,6 +165,7 @@ func ReadStatus(home string) (Status, error) {
 	s.Running, err = IsRunning(home)
 	if !s.Running {
 		s.Connected, s.Unreachable, s.Clocks, s.Versions = []string{}, map[string]string{}, map[string]float64{}, map[string]string{}
+		s.Links = map[string]Link{}
 	}
 	return s, err
 }

@@ -35,7 +35,7 @@ func newAddress(a *app) *cobra.Command {
 		Long: "Writes the address into config.toml, signs it, and has the node tell the others, also in the middle\n" +
 			"of a study. Nobody else has to do anything. With `none` the others dial no more, and this hospital\n" +
 			"connects to them.",
-		Example: "  hospital-node address /dns4/node.example.org/tcp/443 --home dresden",
+		Example: "  hospital-node address node.example.org:443 --home dresden",
 		RunE: a.reports(func(_ *cobra.Command, args []string) (any, error) {
 			f.addresses = args
 			return changeAddress(a, f)
@@ -101,8 +101,11 @@ func (f *addressFlags) change(s node.Settings) (node.Settings, error) {
 		return s, nil
 	}
 	given := initFlags{home: f.home, name: s.Name, listen: f.listen, addresses: f.addresses}
+	if err := given.parseAddresses(); err != nil {
+		return s, err
+	}
 	if len(given.listen) == 0 {
-		given.listen = listenFor(s, f.addresses)
+		given.listen = listenFor(s, given.addresses)
 	}
 	after, err := given.settings()
 	s.Listen, s.Addresses = after.Listen, after.Addresses

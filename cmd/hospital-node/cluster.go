@@ -244,9 +244,9 @@ func keyOrigin(a *app, r *roster.Roster) {
 
 func standsLiars(a *app, t protocol.Thresholds) {
 	if err := scheme.CheckCorrection(t); err != nil {
-		a.printf("With liars the scheme is masked, or paillier with a key (`hospital-node cluster keygen`).\n(%v.)\n", err)
+		a.printf("With liars the scheme is masked, or paillier with a key (`hospital-node keys make`).\n(%v.)\n", err)
 	} else {
-		a.printf("Schemes shamir and masked tolerate them, and paillier with a key (`hospital-node cluster keygen`).\n")
+		a.printf("Schemes shamir and masked tolerate them, and paillier with a key (`hospital-node keys make`).\n")
 	}
 	if scheme.MostDropouts(protocol.SchemePaillier, t.Parties, t.Liars) < t.Dropouts {
 		a.printf("But not paillier: at most %d hospitals hold a share of its key.\n", paillier.MaxHolders)

@@ -13,11 +13,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"consilium/internal/keyrequest"
 	"consilium/node"
 	"consilium/node/ceremony"
-	"consilium/node/identity"
+	"consilium/node/invitation"
 	"consilium/node/programs"
 	"consilium/node/roster"
+	"consilium/node/store"
 	"consilium/paillier"
 	"consilium/protocol/keygen"
 )
@@ -33,20 +35,13 @@ type keygenFlags struct {
 }
 
 type keygenReport struct {
-	File          string    `json:"file"` // the next epoch's roster
-	Epoch         uint64    `json:"epoch"`
-	Hash          string    `json:"hash"`
-	Key           keyReport `json:"key"`
-	Share         string    `json:"share"`      // file, secret
-	Record        string    `json:"record"`     // file: what was signed
-	Candidates    int       `json:"candidates"` // tested in all attempts
-	Tested        int       `json:"tested"`     // of them
-	Attempts      int       `json:"attempts"`
-	Rounds        int       `json:"rounds"`
-	BytesSent     int64     `json:"bytes_sent"`
-	BytesReceived int64     `json:"bytes_received"`
-	Seconds       float64   `json:"seconds"`
-	Computing     float64   `json:"computing"` // of those, seconds in which this hospital did not wait
+	File   string    `json:"file"` // the next epoch's roster
+	Epoch  uint64    `json:"epoch"`
+	Hash   string    `json:"hash"`
+	Key    keyReport `json:"key"`
+	Share  string    `json:"share"`  // file, secret
+	Record string    `json:"record"` // file: what was signed
+	keyrequest.Cost
 }
 
 func newClusterKeygen(a *app) *cobra.Command {
@@ -59,17 +54,40 @@ func newClusterKeygen(a *app) *cobra.Command {
 			"the hospitals that put together what they know; half of them could compute the factors (two of four,\n" +
 			"and of five three). The result is the signed roster of the next epoch, and a share of the key in\n" +
 			"every home, in the place of the share of the epoch before. Hospitals may come late; started again,\n" +
-			"the ceremony goes on where it was.",
-		Example: "  hospital-node cluster keygen --home north roster.toml\n" +
-			"  hospital-node run --home north --roster north/roster-2.toml",
+			"the ceremony goes on where it was. A node that starts afterwards adopts the new roster.\n\n" +
+			"Beside a running node it does the same as `keys make`: it consents, and the node takes part.",
+		Example: "  hospital-node cluster keygen --home north\n  hospital-node run --home north",
 		RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
-			if len(args) > 1 {
-				return nil, oneFile(cmd, args)
+			if err := f.takeRoster(cmd, args); err != nil {
+				return nil, err
 			}
-			f.roster = append(args, "")[0]
 			return runKeygen(cmd.Context(), a, f)
 		}),
 	}
+	f.define(cmd)
+	return cmd
+}
+
+// takeRoster reads the optional argument.
+func (f *keygenFlags) takeRoster(cmd *cobra.Command, args []string) error {
+	if len(args) > 1 {
+		return oneFile(cmd, args)
+	}
+	f.roster = append(args, "")[0]
+	return nil
+}
+
+// rosterFile returns the roster that a person means: the home's by default. A bare name is also looked for in the home.
+func rosterFile(home, named string) string {
+	inHome := filepath.Join(home, cmp.Or(named, node.RosterFile))
+	if named == "" || named == filepath.Base(named) && !exists(named) && exists(inHome) {
+		return inHome
+	}
+	return named
+}
+
+// define defines the flags of `keys make` and `cluster keygen`.
+func (f *keygenFlags) define(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	homeFlag(cmd, &f.home)
 	flags.IntVar(&f.bits, "bits", paillier.DefaultBits, fmt.Sprintf("length of the modulus, at least %d", paillier.MinBits))
@@ -78,7 +96,6 @@ func newClusterKeygen(a *app) *cobra.Command {
 	flags.BoolVar(&f.insecure, "insecure-test-key", false,
 		fmt.Sprintf("allow lengths from %d bits, which protect nothing", paillier.InsecureTestBits))
 	flags.DurationVar(&f.timeout, "timeout", 0, "give up when a hospital is waited for longer, such as 10m (default: wait for ever)")
-	return cmd
 }
 
 func runKeygen(ctx context.Context, a *app, f *keygenFlags) (*keygenReport, error) {
@@ -105,7 +122,10 @@ func makeKey(ctx context.Context, a *app, f *keygenFlags) (*keygenReport, error)
 	if err != nil {
 		return nil, err
 	}
-	r, err := roster.Read(cmp.Or(f.roster, filepath.Join(f.home, "roster.toml")))
+	if err := awaitFounding(ctx, a, f); err != nil {
+		return nil, err
+	}
+	r, err := roster.Read(rosterFile(f.home, f.roster))
 	if err != nil {
 		return nil, &usageError{err}
 	}
@@ -113,7 +133,10 @@ func makeKey(ctx context.Context, a *app, f *keygenFlags) (*keygenReport, error)
 	if err != nil {
 		return nil, &usageError{err}
 	}
-	listen := f.listen
+	listen, err := parseListen(f.listen)
+	if err != nil {
+		return nil, err
+	}
 	if len(listen) == 0 {
 		listen = settings.Listen
 	}
@@ -130,6 +153,9 @@ func makeKey(ctx context.Context, a *app, f *keygenFlags) (*keygenReport, error)
 		Relay:  settings.Relay,
 		Logger: a.logger(),
 	})
+	if errors.Is(err, store.ErrInUse) {
+		return makeKeyByNode(ctx, a, f, r)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -140,6 +166,35 @@ func makeKey(ctx context.Context, a *app, f *keygenFlags) (*keygenReport, error)
 	}
 	report, err := takePart(ctx, a, f, mesh, c)
 	return report, errors.Join(err, mesh.Close())
+}
+
+// awaitFounding waits while the home's running node still collects the confirmations of the first roster.
+func awaitFounding(ctx context.Context, a *app, f *keygenFlags) error {
+	shown := ""
+	for begun := time.Now(); f.roster == "" && invitation.Begun(f.home) && !exists(rosterFile(f.home, "")); {
+		stand, err := standOf(f.home)
+		if err != nil {
+			return err
+		}
+		if stand != shown && stand != "" {
+			shown = stand
+			a.progressf("%s", stand)
+		}
+
+		running, err := node.IsRunning(f.home)
+		if err != nil {
+			return err
+		}
+		late := f.timeout > 0 && time.Since(begun) >= f.timeout
+		if (!running || late || !pause(ctx)) && !exists(rosterFile(f.home, "")) {
+			return &node.NotAdmittedError{Why: "no roster is in force yet: let the node run until all hospitals have confirmed the members"}
+		}
+	}
+
+	if shown != "" {
+		awaitService(ctx, f.home)
+	}
+	return nil
 }
 
 // checkOut refuses a file that cannot be written, or that holds anything but the next roster. It runs before the ceremony, which
@@ -190,14 +245,7 @@ func takePart(ctx context.Context, a *app, f *keygenFlags, mesh *programs.Mesh, 
 	if err := writeRoster(f.out, next); err != nil {
 		return nil, err
 	}
-	key := made.Result.Key
-	return &keygenReport{
-		File:          f.out,
-		Epoch:         next.Epoch,
-		Hash:          next.Hash().String(),
-		Key:           keyReport{key.Bits(), key.Holders(), key.Threshold(), next.InsecureTestKey, true},
-		Share:         filepath.Join(f.home, identity.ShareFile),
-		Record:        filepath.Join(f.home, ceremony.RecordFile),
+	return reportKey(f, next, keyrequest.Cost{
 		Candidates:    made.Result.Products,
 		Tested:        made.Result.Tested,
 		Attempts:      made.Attempts,
@@ -206,7 +254,7 @@ func takePart(ctx context.Context, a *app, f *keygenFlags, mesh *programs.Mesh, 
 		BytesReceived: made.Cost.BytesReceived,
 		Seconds:       made.Cost.Elapsed.Seconds(),
 		Computing:     made.Cost.Computing.Seconds(),
-	}, nil
+	})
 }
 
 // awayError says that a hospital stayed away for too long.

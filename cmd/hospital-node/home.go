@@ -61,7 +61,7 @@ func newInit(a *app) *cobra.Command {
 	flags.StringArrayVar(&f.listen, "listen", []string{"/ip4/0.0.0.0/tcp/4001", "/ip4/0.0.0.0/udp/4001/quic-v1"},
 		"multiaddress to listen on; repeatable; one for TCP stands for QUIC at that port, too")
 	flags.StringArrayVar(&f.addresses, "address", nil,
-		"multiaddress at which others reach this hospital; repeatable (default: the specific ones of --listen)")
+		"HOST:PORT or multiaddress at which others reach this hospital; repeatable (default: the specific ones of --listen)")
 	flags.BoolVar(&f.outbound, "outbound", false, "the firewall lets nobody in: this hospital connects to the others, and needs no address")
 	flags.BoolVar(&f.relay, "relay", false, "connect hospitals with each other that let nobody in")
 	flags.StringVar(&f.data, "data", "", "this hospital's table, for run")
@@ -147,8 +147,21 @@ func initHome(f *initFlags) (*initReport, error) {
 	return &initReport{f.home, c.Name, identity.Fingerprint(id.Public()), c.Listen, c.Addresses}, nil
 }
 
+// parseAddresses replaces the addresses as they were typed by multiaddresses.
+func (f *initFlags) parseAddresses() (err error) {
+	if f.addresses, err = parseAddresses(f.addresses); err != nil {
+		return err
+	}
+	f.listen, err = parseListen(f.listen)
+	return err
+}
+
 // settings returns the settings that the flags describe.
 func (f *initFlags) settings() (node.Settings, error) {
+	if err := f.parseAddresses(); err != nil {
+		return node.Settings{}, err
+	}
+
 	c := node.Settings{
 		Name:      f.name,
 		Listen:    f.listen,
@@ -170,16 +183,7 @@ func (f *initFlags) settings() (node.Settings, error) {
 	if c.Addresses == nil {
 		c.Addresses = specific(c.Listen)
 	}
-	for _, address := range c.Addresses {
-		if len(specific([]string{address})) == 0 && strings.HasPrefix(address, "/ip") {
-			return c, &usageError{fmt.Errorf("address %s: nobody can reach this hospital there: name the machine as the others see it, "+
-				"such as /dns4/node.example.org/tcp/443", address)}
-		}
-	}
 	c.Addresses = node.BothKinds(c.Addresses)
-	if err := node.CheckListen(c.Listen); err != nil {
-		return c, &usageError{err}
-	}
 	return c, nil
 }
 

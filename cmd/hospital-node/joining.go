@@ -22,12 +22,15 @@ import (
 	"consilium/node/store"
 	"consilium/node/study"
 	"consilium/node/tables"
+	"consilium/protocol"
 )
 
 type foundFlags struct {
 	initFlags
 	federation string
 	invite     []string
+	liars      int
+	dropouts   int
 }
 
 type invitedReport struct {
@@ -48,12 +51,18 @@ func newFound(a *app) *cobra.Command {
 		Short: "Begin a federation: make this hospital's home, and an invitation for each other one",
 		Long: "Makes the home, copies the table into it, and prints an invitation for each hospital: one line, to\n" +
 			"be sent in any way. Then `run` lets them join. When all have, `code` shows a code that everybody\n" +
-			"confirms in one call; docs/operations.md has the whole way.",
-		Example: "  hospital-node found heart --home bern --data bern.csv --address /dns4/node.bern.example/tcp/443 --invite " +
+			"confirms in one call; docs/guide.md has the whole way.",
+		Example: "  hospital-node found heart --home bern --data bern.csv --address node.bern.example:443 --invite " +
 			"aachen,chur,dresden",
 		Args: oneArg("the federation, such as heart"),
 		RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
 			f.federation = args[0]
+			if f.dropouts < 0 {
+				return nil, &usageError{fmt.Errorf("--tolerate-dropouts %d: it must not be negative", f.dropouts)}
+			}
+			if !cmd.Flags().Changed("tolerate-dropouts") {
+				f.dropouts = -1 // as many as the final number of members allows
+			}
 			return found(cmd.Context(), a, f)
 		}),
 	}
@@ -65,6 +74,8 @@ func newFound(a *app) *cobra.Command {
 		nil,
 		"names of the other hospitals; with one alone, cluster new says what two can do",
 	)
+	cmd.Flags().IntVar(&f.liars, "tolerate-liars", 0, "how many hospitals may deviate from the protocol in any way (Byzantine)")
+	cmd.Flags().IntVar(&f.dropouts, "tolerate-dropouts", 0, "how many more may be offline (default: as many as possible)")
 	return cmd
 }
 
@@ -74,7 +85,7 @@ func homeFlags(cmd *cobra.Command, f *initFlags) {
 	flags := cmd.Flags()
 	flags.StringVar(&f.data, "data", "", "this hospital's table: a CSV file, or a table.toml that says how one is read")
 	flags.StringArrayVar(&f.addresses, "address", nil,
-		"multiaddress at which others reach this hospital; repeatable (default: none: the firewall lets nobody in)")
+		"HOST:PORT or multiaddress at which others reach this hospital; repeatable (default: none: the firewall lets nobody in)")
 	flags.StringArrayVar(&f.listen, "listen", nil, "multiaddress to listen on; repeatable (default: the port of --address)")
 }
 
@@ -84,6 +95,10 @@ func found(ctx context.Context, a *app, f *foundFlags) (_ *foundReport, err erro
 			"folder", packageHome)}
 	}
 	if err := invitation.Founders(f.federation, f.name, f.invite); err != nil {
+		return nil, &usageError{err}
+	}
+	tolerated := protocol.Thresholds{Parties: 1 + len(f.invite), Liars: f.liars, Dropouts: max(0, f.dropouts)}
+	if err := tolerated.ValidateFederation(); err != nil {
 		return nil, &usageError{err}
 	}
 	if len(f.addresses) == 0 {
@@ -100,8 +115,11 @@ func found(ctx context.Context, a *app, f *foundFlags) (_ *foundReport, err erro
 	err = change(f.home, settings, func(s *invitation.State) error {
 		replaced = len(s.Invited) > 0
 		list, err := s.Found(f.federation, f.invite)
+		if err != nil {
+			return err
+		}
 		r.Invitations = reportInvitations(list)
-		return err
+		return s.Tolerate(f.liars, f.dropouts)
 	})
 	if err != nil {
 		return nil, err
@@ -120,6 +138,10 @@ func found(ctx context.Context, a *app, f *foundFlags) (_ *foundReport, err erro
 // prepareHome makes a home, or takes one that belongs to no federation yet. It keeps nodes from running there until the caller
 // calls end with the command's error. After an error, end restores the home.
 func prepareHome(ctx context.Context, f *initFlags) (s node.Settings, end func(error) error, err error) {
+	if err := f.parseAddresses(); err != nil {
+		return s, nil, err
+	}
+
 	table := f.data
 	if strings.EqualFold(filepath.Ext(table), ".toml") {
 		f.data = "" // config.toml names rows
@@ -206,17 +228,6 @@ func (f *initFlags) changeHome() error {
 		after.Listen, after.Addresses, after.Relay = c.Listen, c.Addresses, c.Relay
 	}
 	return after.Write(f.home)
-}
-
-// portsOf returns all addresses of this machine, with the ports at which other hospitals reach it.
-func portsOf(addresses []string) []string {
-	var all []string
-	for _, address := range addresses {
-		if parts := strings.SplitN(address, "/", 4); len(parts) == 4 {
-			all = append(all, "/ip4/0.0.0.0/"+parts[3])
-		}
-	}
-	return all
 }
 
 func reportInvitations(list []*invitation.Invitation) []invitedReport {

@@ -34,7 +34,8 @@ type keysReport struct {
 }
 
 func newKeys(a *app) *cobra.Command {
-	return a.group("keys", "Back up a hospital's share of the Paillier key, encrypted, and restore it", newKeysBackup(a), newKeysRestore(a))
+	return a.group("keys", "Make a Paillier key together; back up and restore this hospital's share",
+		newKeysMake(a), newKeysBackup(a), newKeysRestore(a))
 }
 
 func newKeysBackup(a *app) *cobra.Command {
@@ -92,7 +93,7 @@ func tellShare(a *app, r *keysReport, err error, done string) (*keysReport, erro
 	}
 	a.printf(done, r.File, r.Holder)
 	a.printf("If a share is lost: any %d of the %d holders still decrypt, so %d may be lost. With more,\n"+
-		"nobody can open a sum any more, and a new key is made with `hospital-node cluster keygen`; models are not lost.\n"+
+		"nobody can open a sum any more, and a new key is made with `hospital-node keys make`; models are not lost.\n"+
 		"If %d shares of this key are stolen, the thief reads every update that was encrypted under it: make a new key.\n",
 		r.Threshold, r.Holders, r.Holders-r.Threshold, r.Threshold)
 	return r, nil
@@ -100,14 +101,15 @@ func tellShare(a *app, r *keysReport, err error, done string) (*keysReport, erro
 
 // sharesKey returns the roster and its key, to which the share belongs.
 func sharesKey(f *keysFlags) (*roster.Roster, *paillier.ThresholdKey, error) {
-	file := cmp.Or(f.roster, filepath.Join(f.home, "roster.toml"))
+	file := rosterFile(f.home, f.roster)
 	r, err := roster.Read(file)
 	if err != nil {
 		return nil, nil, err
 	}
 	key, err := r.PaillierKey()
 	if err == nil && key == nil {
-		err = fmt.Errorf("%s has no Paillier key: name the roster of the epoch with the key with --roster", file)
+		err = fmt.Errorf("%s has no Paillier key: make one with `hospital-node keys make`, or name the roster of the epoch with the key "+
+			"with --roster", file)
 	}
 	return r, key, err
 }

@@ -17,6 +17,7 @@ import (
 	"consilium/node/roster"
 	"consilium/node/store"
 	"consilium/node/study"
+	"consilium/protocol"
 )
 
 type codeReport struct {
@@ -92,6 +93,11 @@ func showCode(a *app, home string) (*codeReport, error) {
 	if err != nil {
 		return nil, err
 	}
+	if own == nil && s.Current != nil {
+		if r, err := showKeyCode(a, home, s.Current); r != nil || err != nil {
+			return r, err
+		}
+	}
 	if own == nil && s.Current != nil && s.Current.Before != nil { // in force, and a member that missed the call has still to confirm it
 		own = s.Current
 	}
@@ -103,9 +109,9 @@ func showCode(a *app, home string) (*codeReport, error) {
 	if r.Code, err = invitation.Code(own.Hash()); err != nil {
 		return nil, err
 	}
-	a.printf("%s\n\n%s. Call all of them, in ONE call. Each says its name; then read the code out. Everybody types it, here too:\n"+
+	a.printf("%s\n\n%s.%s Call all of them, in ONE call. Each says its name; then read the code out. Everybody types it, here too:\n"+
 		"hospital-node confirm %s --home %s\n",
-		r.Code, whoIsWho(own), strings.ReplaceAll(r.Code, " ", "-"), quoted(home))
+		r.Code, whoIsWho(own), chosenTolerance(own), strings.ReplaceAll(r.Code, " ", "-"), quoted(home))
 	if len(own.Members) == 2 {
 		a.printf("\n%s", study.BetweenTwo)
 	}
@@ -146,10 +152,10 @@ func newConfirm(a *app) *cobra.Command {
 	var home string
 	cmd := &cobra.Command{
 		Use:   "confirm CODE",
-		Short: "Confirm the hospitals of a federation, with the code that is read out in a call",
+		Short: "Confirm the members, or a new key, with the code that is read out",
 		Long: "Compares the code with the hospitals that were proposed to this home, and signs when you say yes. A\n" +
 			"federation begins when all have confirmed it; later a change of its members does when most of the\n" +
-			"members before and of those after it have.",
+			"members before and of those after it have. The code of `keys make` agrees to a Paillier key.",
 		Example: "  hospital-node confirm k7mq-2f4d-x3za-9w5t --home dresden",
 		RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
 			return confirm(cmd.Context(), a, home, strings.Join(args, ""))
@@ -169,17 +175,27 @@ func confirm(ctx context.Context, a *app, home, typed string) (*confirmReport, e
 		return nil, &usageError{err}
 	}
 	r, others, err := s.Find(code)
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, err
+	}
+
+	if r == nil && s.Current != nil {
+		by, terms, err := proposedKey(ctx, home, s.Current, code, len(others) == 0)
+		if err != nil {
+			return nil, err
+		}
+		if terms != nil {
+			return confirmKey(a, home, s.Current, by, *terms)
+		}
+	}
+
+	switch {
 	case r == nil && len(others) == 0:
 		return nil, &usageError{errors.New("nothing was proposed to this home yet: let its node run until everybody has joined")}
 	case r == nil:
 		return nil, &wrongCodeError{others}
 	}
-	fmt.Fprintf(a.stderr, "%s. If you did not hear all %d in ONE call, answer n. [y/N] ", whoIsWho(r), len(r.Members))
-	answer, _ := bufio.NewReader(os.Stdin).ReadString('\n') // its end is a no
-	if answer = strings.ToLower(strings.TrimSpace(answer)); answer != "y" && answer != "yes" {
+	if !a.askYes(fmt.Sprintf("%s.%s If you did not hear all %d in ONE call, answer n.", whoIsWho(r), chosenTolerance(r), len(r.Members))) {
 		return nil, errors.New("nothing was confirmed")
 	}
 	hash := r.Hash().String()
@@ -199,6 +215,22 @@ func confirm(ctx context.Context, a *app, home, typed string) (*confirmReport, e
 		a.printf("Signed. %d of %d have confirmed.\n", report.Confirmed, report.Of)
 	}
 	return report, nil
+}
+
+// askYes asks a question on the terminal. The end of the input is a no.
+func (a *app) askYes(question string) bool {
+	fmt.Fprintf(a.stderr, "%s [y/N] ", question)
+	answer, _ := bufio.NewReader(os.Stdin).ReadString('\n')
+	answer = strings.ToLower(strings.TrimSpace(answer))
+	return answer == "y" || answer == "yes"
+}
+
+// chosenTolerance returns a sentence about the faults that a roster tolerates, unless those are the default.
+func chosenTolerance(r *roster.Roster) string {
+	if r.Liars == 0 && r.Dropouts == max(0, protocol.MostDropouts(len(r.Members), 0)) {
+		return ""
+	}
+	return fmt.Sprintf(" It tolerates %s and %s.", words.Count(r.Liars, "dishonest hospital"), words.Count(r.Dropouts, "dropout"))
 }
 
 const signsWithin = 10 * time.Second

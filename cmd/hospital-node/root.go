@@ -45,11 +45,12 @@ func execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 }
 
 func newRoot(a *app) *cobra.Command {
+	version := false
 	root := &cobra.Command{
 		Use:   "hospital-node",
-		Short: "Hospitals train one model together, without a server",
-		Long: "Hospitals train one model together: no server, and nobody sees anybody's data or update. Start with\n" +
-			"`hospital-node demo`.",
+		Short: "Federated learning and statistics by secure aggregation, without a server",
+		Long: "Federated learning and statistics for hospitals, by secure aggregation among libp2p nodes and without\n" +
+			"a central server. Start with `hospital-node demo`.",
 		SilenceErrors: true,
 		SilenceUsage:  true,
 		Args:          cobra.ArbitraryArgs,
@@ -63,12 +64,18 @@ func newRoot(a *app) *cobra.Command {
 			actAsOwner(cmd)
 			return nil
 		},
-		RunE: a.helpOrFail,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if version && len(args) == 0 {
+				return a.finish("version", showVersion(a), nil)
+			}
+			return a.helpOrFail(cmd, args)
+		},
 	}
 	root.SetOut(a.stdout)
 	root.SetErr(a.stderr)
 	root.CompletionOptions.HiddenDefaultCmd = true
-	root.SetHelpCommand(newHelp())
+	groupHelp(root)
+	root.Flags().BoolVar(&version, "version", false, "print the version")
 	root.PersistentFlags().BoolVar(&a.json, "json", false, "one JSON document on standard output, diagnostics on standard error")
 	root.PersistentFlags().BoolVar(&a.quiet, "quiet", false, "results only, no progress")
 	root.PersistentFlags().BoolVar(&a.verbose, "verbose", false, "tell more on standard error")
@@ -80,21 +87,6 @@ func newRoot(a *app) *cobra.Command {
 		newClient(a), newProgram(a), newPage(a), newPredict(a), newStatus(a), newDoctor(a), newVersion(a),
 	)
 	return root
-}
-
-// newHelp returns cobra's help command, which here fails on an unknown command.
-func newHelp() *cobra.Command {
-	return &cobra.Command{
-		Use:   "help [COMMAND]",
-		Short: "Help about any command",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			of, rest, err := cmd.Root().Find(args)
-			if err != nil || len(rest) > 0 {
-				return unknownCommand(of, rest[0])
-			}
-			return of.Help()
-		},
-	}
 }
 
 // group returns a command that only has others below it.
@@ -127,8 +119,10 @@ func commandNames(cmd *cobra.Command) []string {
 
 func unknownCommand(cmd *cobra.Command, name string) error {
 	known := commandNames(cmd)
-	return &usageError{fmt.Errorf("unknown command %q%s; the commands are %s", name, strict.DidYouMean(name, known),
-		strings.Join(known, ", "))}
+	if guess := strict.DidYouMean(name, known); guess != "" {
+		return &usageError{fmt.Errorf("unknown command %q%s", name, guess)}
+	}
+	return &usageError{fmt.Errorf("unknown command %q; the commands are %s", name, strings.Join(known, ", "))}
 }
 
 // noArgs refuses arguments and says which.
@@ -180,7 +174,7 @@ func fromEnvironment(flags *pflag.FlagSet, lookup func(string) (string, bool)) e
 	flags.VisitAll(func(f *pflag.Flag) {
 		name := "HOSPITAL_NODE_" + strings.ToUpper(strings.ReplaceAll(f.Name, "-", "_"))
 		value, set := lookup(name)
-		if f.Changed || !set || f.Name == "help" {
+		if f.Changed || !set || f.Name == "help" || f.Name == "version" { // images often define a variable with their version
 			return
 		}
 		values := []string{value}

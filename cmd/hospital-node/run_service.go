@@ -91,7 +91,12 @@ func (d *daemon) roster(ctx context.Context) (*roster.Roster, error) {
 	home := d.flags.home
 	file := filepath.Join(home, node.RosterFile)
 	if d.flags.roster == "" && !exists(file) && invitation.Begun(home) {
-		if err := joining.Wait(ctx, home, d.joining()); err != nil || ctx.Err() != nil {
+		if err := retryWhileInUse(ctx, func() error { return joining.Wait(ctx, home, d.joining()) }); err != nil || ctx.Err() != nil {
+			return nil, err
+		}
+	}
+	if d.flags.roster == "" {
+		if err := retryWhileInUse(ctx, func() error { return adoptSuccessor(d.app, home) }); err != nil {
 			return nil, err
 		}
 	}
@@ -112,14 +117,15 @@ func (d *daemon) joining() joining.Options {
 
 // serve takes part in studies under one roster, until the node is stopped or the home has another roster.
 func (d *daemon) serve(ctx context.Context, r *roster.Roster) (_ *serviceReport, changed bool, err error) {
-	home, err := node.Open(d.flags.home, node.Options{
+	options := node.Options{
 		Roster:  r,
 		Listen:  d.settings.Listen,
 		Relay:   d.settings.Relay,
 		Metrics: d.settings.Metrics,
 		Logger:  d.app.logger(),
-	})
-	if err != nil {
+	}
+	var home *node.Hospital
+	if err := retryWhileInUse(ctx, func() (err error) { home, err = node.Open(d.flags.home, options); return err }); err != nil {
 		return nil, false, err
 	}
 	defer func() { err = errors.Join(err, home.Close()) }()

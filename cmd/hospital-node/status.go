@@ -5,18 +5,23 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
+	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"consilium/internal/keyrequest"
+	"consilium/internal/words"
 	"consilium/node"
 	"consilium/node/invitation"
+	"consilium/node/roster"
 )
 
 // statusReport says what a hospital does and waits for.
 type statusReport struct {
 	node.Status
 	Members string `json:"members"` // what a new or changing federation waits for, or empty
+	Key     string `json:"key"`     // how far the making of a Paillier key is, or empty
 }
 
 // standOf says what a home waits for that has founded or joined a federation, or has to confirm a change of its members. It is
@@ -91,6 +96,14 @@ func showStatus(a *app, home string) (*statusReport, error) {
 		}
 		a.printf("connected to %s\n", cmp.Or(strings.Join(s.Connected, ", "), "nobody"))
 	}
+	key := ""
+	if r, err := homeRoster(home); err == nil && s.Running && r.Epoch == s.Epoch {
+		a.printf("\n%s\n", memberTable(r, s))
+		if progress, err := keyrequest.ReadProgress(home, r.Hash().String()); err == nil && progress.Line != "" {
+			key = progress.Line
+			a.printf("%s\n", key)
+		}
+	}
 	if s.Running {
 		for _, problem := range problemsOf(s) {
 			a.printf("%s\n", problem)
@@ -102,5 +115,31 @@ func showStatus(a *app, home string) (*statusReport, error) {
 	for _, name := range sortedKeys(s.Refused) {
 		a.printf("refused %d messages of %s\n", s.Refused[name], name)
 	}
-	return &statusReport{s, stand}, nil
+	return &statusReport{s, stand, key}, nil
+}
+
+// memberTable lists the members of a roster, one a line, as a running node sees them.
+func memberTable(r *roster.Roster, s node.Status) string {
+	var text strings.Builder
+	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
+	local := func(t time.Time) string { return t.Local().Format(time.DateTime) }
+
+	fmt.Fprintln(table, "  MEMBER\tCONNECTION\tSINCE\tVERSION\tSENT")
+	for _, m := range r.Members {
+		connection, since, version, sent := "offline", "-", cmp.Or(s.Versions[m.Name], "-"), "-"
+		if link, connected := s.Links[m.Name]; connected {
+			connection, since, sent = "direct", local(link.Since), words.Bytes(link.Sent)
+			if len(link.Via) > 0 {
+				connection = "relayed by " + strings.Join(link.Via, ", ")
+			}
+		} else if m.Name == s.Name {
+			connection, version = "this hospital", s.Version
+		} else if away, known := s.Away[m.Name]; known {
+			since = local(away)
+		}
+		fmt.Fprintf(table, "  %s\t%s\t%s\t%s\t%s\n", m.Name, connection, since, version, sent)
+	}
+
+	_ = table.Flush() // into memory
+	return text.String()
 }

@@ -217,6 +217,25 @@ func cut(endorsement []byte) (roster, record []byte, err error) {
 	return endorsement[:at], endorsement[at:], nil
 }
 
+// Successor returns the next epoch's roster, without signatures, if the home's checkpoint holds a key made under r. It returns nil
+// otherwise, also for a damaged checkpoint, which Open reports.
+func Successor(home string, id *identity.Identity, r *roster.Roster) *roster.Roster {
+	saved, err := readCheckpoint(home, id)
+	if err != nil || saved.Roster != r.Hash().String() || saved.State.Made == nil {
+		return nil
+	}
+
+	key, err := paillier.DecodeThresholdKey(saved.State.Made.Key, paillier.InsecureTestBits)
+	if err != nil {
+		return nil
+	}
+	next, err := r.Rekeyed(key)
+	if err != nil {
+		return nil
+	}
+	return next
+}
+
 // Adopt keeps the share of a roster's key from a ceremony that could not finish in this home. That happens when an endorsement
 // reached only the others. Adopt reports whether there was such a share.
 func Adopt(home string, id *identity.Identity, key *paillier.ThresholdKey) (bool, error) {

@@ -28,6 +28,21 @@ func (s *State) Found(federation string, names []string) ([]*Invitation, error) 
 	return s.Invite(names)
 }
 
+// Tolerate sets how many dishonest and how many offline members the federation tolerates that this home is founding. A negative
+// number of dropouts stands for as many as possible.
+func (s *State) Tolerate(liars, dropouts int) error {
+	if s.Federation == "" {
+		return errors.New("this home is not founding a federation")
+	}
+
+	chosen := &faults{liars, dropouts}
+	if err := chosen.thresholds(1 + len(s.Invited)).ValidateFederation(); err != nil {
+		return err
+	}
+	s.Faults = chosen
+	return s.propose()
+}
+
 // Join keeps an invitation until this home is a member.
 func (s *State) Join(i *Invitation) error {
 	if s.Current != nil {
@@ -97,19 +112,11 @@ func (s *State) Remove(name string) (member bool, err error) {
 	case !s.withdraw(name):
 		return false, fmt.Errorf("nobody is called %s: it is neither a member nor invited by this hospital", name)
 	case s.Current == nil:
-		if err := Founders(s.Federation, s.Name, s.names()); err != nil {
+		if err := s.Faults.thresholds(1 + len(s.Invited)).ValidateFederation(); err != nil {
 			return false, fmt.Errorf("%w; invite another one first", err)
 		}
 	}
 	return member, s.propose()
-}
-
-func (s *State) names() []string {
-	var names []string
-	for _, i := range s.Invited {
-		names = append(names, i.Name)
-	}
-	return names
 }
 
 func (s *State) withdraw(name string) bool {
@@ -168,13 +175,21 @@ func (s *State) next(joined []roster.Card) (*roster.Roster, error) {
 	if s.Current == nil {
 		cards := append(joined, s.card)
 		slices.SortFunc(cards, func(a, b roster.Card) int { return cmp.Compare(a.Name, b.Name) })
-		return roster.New(s.Federation, cards, 0, protocol.MostDropouts(len(cards), 0))
+		t := s.Faults.thresholds(len(cards))
+		return roster.New(s.Federation, cards, t.Liars, t.Dropouts)
 	}
 	members := slices.DeleteFunc(slices.Clone(s.Current.Members), func(m roster.Member) bool { return slices.Contains(s.Removed, m.Name) })
 	for _, c := range joined {
 		members = append(members, memberOf(c))
 	}
-	return s.Current.SuccessorOf(members, s.Current.Liars, max(0, protocol.MostDropouts(len(members), s.Current.Liars)))
+
+	// A federation that has chosen to tolerate fewer dropouts than it could keeps that choice.
+	now := s.Current.Thresholds()
+	dropouts := max(0, protocol.MostDropouts(len(members), now.Liars))
+	if now.Dropouts < protocol.MostDropouts(now.Parties, now.Liars) {
+		dropouts = min(dropouts, now.Dropouts)
+	}
+	return s.Current.SuccessorOf(members, now.Liars, dropouts)
 }
 
 // hearGuest lets a hospital use an invitation, or says why it may not.

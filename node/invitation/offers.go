@@ -44,6 +44,9 @@ func (s *State) Find(code string) (r *roster.Roster, others []*roster.Roster, er
 		if err != nil {
 			return nil, nil, err
 		}
+		if bringsKey(r) {
+			continue
+		}
 		of, err := Code(r.Hash())
 		if err != nil {
 			return nil, nil, err
@@ -253,6 +256,13 @@ func (s *State) Settle(studying bool) (*roster.Roster, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := s.offerKey(consented, studying); err != nil {
+		return nil, err
+	}
+	if consented, err = s.consented(); err != nil {
+		return nil, err
+	}
+
 	for _, by := range slices.Sorted(maps.Keys(s.Offers)) {
 		r, err := s.offer(by)
 		if err != nil {
@@ -317,6 +327,10 @@ func (s *State) sign(r *roster.Roster) error {
 // Adopt puts a roster into force in this home, and removes the state that led to it. The invitations stay until their hospitals
 // have connected as members.
 func (s *State) Adopt(r *roster.Roster) error {
+	if err := s.keepShare(r); err != nil {
+		return err
+	}
+
 	text, err := r.Encode()
 	if err != nil {
 		return err
@@ -334,7 +348,7 @@ func (s *State) forget() {
 	if s.Current == nil {
 		return
 	}
-	s.Invitation, s.Federation, s.Refused, s.Waiting = "", "", nil, nil
+	s.Invitation, s.Federation, s.Faults, s.Refused, s.Waiting = "", "", nil, nil, nil
 	maps.DeleteFunc(s.Offers, func(by, _ string) bool {
 		r, err := s.offer(by)
 		return err != nil || !s.follows(r)

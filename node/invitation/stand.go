@@ -19,7 +19,7 @@ func (s *State) Stand() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if own != nil && own.Hash().String() != s.Confirmed {
+	if own != nil && !bringsKey(own) && own.Hash().String() != s.Confirmed {
 		return fmt.Sprintf("%s: %s. Call all of them together, and read them the code: hospital-node code", own.Federation,
 			words.And(Names(own))), nil
 	}
@@ -28,6 +28,12 @@ func (s *State) Stand() (string, error) {
 		switch {
 		case err != nil:
 			return "", err
+		case bringsKey(r):
+			missing, err := r.Unsigned()
+			if err != nil || len(missing) == 0 {
+				return "", err
+			}
+			return fmt.Sprintf("A Paillier key is made. Its roster waits for the nodes of %s.", words.And(missing)), nil
 		case r.Hash().String() != s.Confirmed:
 			return fmt.Sprintf("%s proposes %s: %s. It reads out a code in a call with everybody: hospital-node confirm CODE", by,
 				r.Federation, words.And(Names(r))), nil

@@ -15,6 +15,7 @@ import (
 	"consilium/internal/durable"
 	"consilium/node/identity"
 	"consilium/node/roster"
+	"consilium/protocol"
 )
 
 // File, in a home, has what its people have requested and other hospitals have proposed. It is used until a roster is in force.
@@ -39,11 +40,31 @@ type saved struct {
 	Refused    *Refused   `json:"refused,omitempty"`    // and why it is not accepted
 	Waiting    []string   `json:"waiting,omitempty"`    // hospitals that the inviting hospital waits for
 	Federation string     `json:"federation,omitempty"` // federation that this home founds
+	Faults     *faults    `json:"faults,omitempty"`     // that it is to tolerate; nil: no liars, and as many dropouts as possible
 	Invited    []*Invited `json:"invited,omitempty"`    // by this hospital
 	Removed    []string   `json:"removed,omitempty"`    // members that are to leave
 	// Offers are rosters that are not in force here, by the hospital that proposes them.
 	Offers    map[string]string `json:"offers,omitempty"`
 	Confirmed string            `json:"confirmed,omitempty"` // hash of the offer that people here have confirmed
+}
+
+// faults are the founder's choice of what a federation tolerates.
+type faults struct {
+	Liars    int `json:"liars"`
+	Dropouts int `json:"dropouts"` // negative: as many as possible
+}
+
+// thresholds applies the choice to a number of hospitals.
+func (f *faults) thresholds(parties int) protocol.Thresholds {
+	if f == nil {
+		f = &faults{Dropouts: -1}
+	}
+
+	t := protocol.Thresholds{Parties: parties, Liars: f.Liars, Dropouts: f.Dropouts}
+	if t.Dropouts < 0 {
+		t.Dropouts = max(0, protocol.MostDropouts(parties, t.Liars))
+	}
+	return t
 }
 
 // Invited is a hospital that this one has invited.

@@ -230,7 +230,8 @@ func (j *Job) findKey() error {
 		return err
 	}
 	if public == nil {
-		return errors.New("the study's scheme is paillier and the roster has no Paillier key: make one with `hospital-node cluster keygen`")
+		return errors.New("the study's scheme is paillier and the roster has no Paillier key: make one with `hospital-node keys make`, " +
+			"or with `hospital-node cluster keygen` at every hospital")
 	}
 	share, err := identity.LoadShare(j.Home, public)
 	if err == nil && share == nil && int(j.Self) <= public.Holders() {

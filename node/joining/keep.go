@@ -25,10 +25,12 @@ const (
 	talkAtOnce = 8
 )
 
-// Members lets hospitals join, and agrees with the members on the next roster, while studies run.
+// Members lets hospitals join, makes a Paillier key when all members ask for one, and agrees with the members on the next roster,
+// while studies run.
 type Members struct {
 	*desk
 	hospital *node.Hospital
+	keys     *keyMaker
 	heard    map[protocol.Party]*word // the last message to each hospital
 	arrived  newcomers
 	complete time.Time // when the next roster was complete
@@ -68,10 +70,13 @@ func Open(h *node.Hospital, o Options) (*Members, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &Members{desk: d, hospital: h, heard: map[protocol.Party]*word{}}
+	m := &Members{desk: d, hospital: h, keys: newKeyMaker(d, h), heard: map[protocol.Party]*word{}}
 	h.Host.SetStreamHandler(node.JoinProtocol, d.serve)
 	h.OnConnect(m.arrived.add)
 	return m, m.update(func(s *invitation.State) error {
+		if _, err := s.Settle(true); err != nil { // offers a key that this hospital endorsed before it stopped
+			return err
+		}
 		if expected, err := s.Consented(); err != nil {
 			return err
 		} else if !expected {
@@ -86,6 +91,12 @@ func Open(h *node.Hospital, o Options) (*Members, error) {
 // Run returns true when this home has another roster, and false when the context has ended. It waits until no study runs. The
 // error is a *node.NotAdmittedError if the others continue without this hospital.
 func (m *Members) Run(ctx context.Context) (changed bool, err error) {
+	var making sync.WaitGroup
+	ctx, cancel := context.WithCancel(ctx)
+	defer making.Wait()
+	defer cancel()
+	making.Go(func() { m.keys.run(ctx) })
+
 	for wait(ctx, keepingUp) {
 		if changed, err = m.look(ctx); changed || err != nil {
 			return changed, err
@@ -137,6 +148,7 @@ func (m *Members) look(ctx context.Context) (changed bool, err error) {
 	}
 	if m.complete.IsZero() {
 		m.complete = time.Now()
+		m.keys.complete.Store(true)
 	}
 	if m.hospital.Studying() || !told && time.Since(m.complete) < lastWord {
 		return false, nil
@@ -144,14 +156,15 @@ func (m *Members) look(ctx context.Context) (changed bool, err error) {
 	return m.adopt(next)
 }
 
-// stamp returns a text that changes with File and with the connected hospitals. Commands and messages of other hospitals change
-// the file.
+// stamp returns a text that changes with File, with this hospital's consent to a successor, and with the connected hospitals.
+// Commands and messages of other hospitals change the file.
 func (m *Members) stamp(connected []protocol.Party) string {
+	consented, _ := roster.Consented(m.home, m.hospital.Roster) // Settle reports the error
 	info, err := os.Stat(filepath.Join(m.home, invitation.File))
 	if err != nil {
-		return fmt.Sprint("none ", connected)
+		return fmt.Sprint("none ", consented, connected)
 	}
-	return fmt.Sprint(info.ModTime().UnixNano(), info.Size(), connected)
+	return fmt.Sprint(info.ModTime().UnixNano(), info.Size(), consented, connected)
 }
 
 func (m *Members) key(p protocol.Party) ed25519.PublicKey {
@@ -164,7 +177,11 @@ func (m *Members) adopt(next *roster.Roster) (changed bool, err error) {
 			words.And(invitation.Names(next)))
 		return false, &node.RemovedError{NotAdmittedError: node.NotAdmittedError{Why: why}}
 	}
-	m.tell(fmt.Sprintf("%s is %s now.", next.Federation, words.And(invitation.Names(next))))
+	if next.JointKey && next.Paillier != m.hospital.Roster.Paillier {
+		m.tell(fmt.Sprintf("%s has a new Paillier key. Back up this hospital's share: hospital-node keys backup", next.Federation))
+	} else {
+		m.tell(fmt.Sprintf("%s is %s now.", next.Federation, words.And(invitation.Names(next))))
+	}
 	return true, m.update(func(s *invitation.State) error { return s.Adopt(next) })
 }
 

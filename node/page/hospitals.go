@@ -17,6 +17,7 @@ type hospitalsView struct {
 
 type memberView struct {
 	Name, Full, Connection, Clock string
+	Since, Route, Version         string
 	Away                          bool
 	Contact                       *contact
 }
@@ -37,6 +38,14 @@ func (p *Server) hospitals(w http.ResponseWriter, r *http.Request, who visitor) 
 			m.Away, away = true, append(away, m.Name)
 			m.Connection = "Not connected."
 		}
+		if link, connected := status.Links[name]; connected {
+			m.Since, m.Route, m.Version = sinceText(link.Since), "Direct", status.Versions[name]
+			if len(link.Via) > 0 {
+				m.Route = "Through " + words.And(words.Names(link.Via))
+			}
+		} else if since, known := status.Away[name]; known && m.Away {
+			m.Since = sinceText(since)
+		}
 		if why := status.Unreachable[name]; why != "" {
 			m.Connection += " " + sentence(why)
 		}
@@ -55,6 +64,8 @@ func (p *Server) hospitals(w http.ResponseWriter, r *http.Request, who visitor) 
 	}
 	return p.write(w, "hospitals", frame{Title: title, Tab: "hospitals", Who: who}, v)
 }
+
+func sinceText(t time.Time) string { return t.Local().Format("2 January, 15:04") }
 
 // withoutThem says which studies go on without some hospitals, and which wait.
 func (p *Server) withoutThem(r *http.Request, away []string) (lines []string, err error) {

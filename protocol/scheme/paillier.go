@@ -61,7 +61,7 @@ func newPaillier(self protocol.Party, d protocol.Description, key *PaillierKey) 
 	switch {
 	case key == nil:
 		return nil, fmt.Errorf("scheme paillier needs the federation's key, and the roster has none: make one with `hospital-node " +
-			"cluster keygen`")
+			"keys make`")
 	case key.Digest() != d.Key:
 		return nil, fmt.Errorf("the key here is not the one that the round is described with")
 	case int(self) < 1 || int(self) > t.Parties:

@@ -1,0 +1,198 @@
+package main
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"consilium/internal/await"
+	"consilium/internal/keyrequest"
+	"consilium/internal/require"
+	"consilium/node/service"
+)
+
+// reader types commands into a terminal, as a person who follows the guide does.
+type reader struct {
+	t       *testing.T
+	dir     string
+	host    string               // replaces 127.0.0.1, so that the ports are free
+	printed map[string]string    // file with the output of the last command of each kind, such as "found"
+	jobs    map[string]*exec.Cmd // in the background, by kind and home
+	code    string               // file with the last code that was read out
+}
+
+var (
+	codeBlock   = regexp.MustCompile("(?s)```(sh|toml)\n(.*?)```")
+	commandKind = regexp.MustCompile(`^hospital-node ((?:study|keys) \w+|\w+) .*--home (\w+)`)
+	backgrounds = regexp.MustCompile(`( 2>>?\S+)? &( \w+=\$!)?$`)
+)
+
+// TestGuide types the commands of docs/guide.md against four processes. The environment asks for a short key. Beyond what the guide
+// says, Dresden's node is killed in the middle of the key ceremony.
+func TestGuide(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts four processes")
+	}
+	t.Parallel()
+
+	guide, err := os.ReadFile(filepath.Join("..", "..", "docs", "guide.md"))
+	require.NoError(t, err)
+	r := &reader{t: t, dir: t.TempDir(), host: loopback(), printed: map[string]string{}, jobs: map[string]*exec.Cmd{}}
+	require.NoError(t, os.CopyFS(r.dir, os.DirFS(filepath.Join("..", "..", "examples", "ward"))))
+
+	typed := map[string]int{} // until the network is trained, by hospital
+	for _, block := range codeBlock.FindAllStringSubmatch(string(guide), -1) {
+		if block[1] == "toml" {
+			require.NoError(t, os.WriteFile(r.path("readmission.toml"), []byte(block[2]), 0o600))
+			continue
+		}
+		for line := range strings.Lines(block[2]) {
+			trained := r.printed["study watch"] != ""
+			if home := r.follow(strings.TrimSpace(line)); !trained {
+				typed[home]++
+			}
+		}
+	}
+
+	if typed["bern"] > 8 || max(typed["aachen"], typed["chur"], typed["dresden"]) > 6 {
+		t.Errorf("commands until the network is trained: %v", typed)
+	}
+	r.expect(r.printed["keys make"], `epoch 2 with a Paillier key of 512 bits that nobody holds`)
+	r.expect(r.printed["study results"], `(?i)accuracy`)
+	r.expect(r.path("scored.csv"), `prediction\n.*,0\.\d+\n`)
+	for _, home := range []string{"aachen", "chur", "dresden"} {
+		results := filepath.Join("results", "readmission", "results.json")
+		await.Until(t, home+" has the results", func() bool { return exists(r.path(home, results)) })
+		if r.read(r.path(home, results)) != r.read(r.path("bern", results)) {
+			t.Errorf("%s has other results than bern", home)
+		}
+	}
+	status := typeCommand(t, exitOK, "status", "--home", r.path("bern"))
+	if !regexp.MustCompile(`(?m)^connected to aachen(.|\n)*^  aachen +direct +20\d\d-.* \d+\.\d+\.\d+ `).MatchString(status) {
+		t.Errorf("status has no table of members:\n%s", status)
+	}
+}
+
+// follow waits until a line of the guide is due, types it, and returns the hospital that it belongs to.
+func (r *reader) follow(line string) (home string) {
+	if line == "kill -9 $chur" {
+		await.Until(r.t, "the training has begun", func() bool { return r.study("bern").Round >= 8 || r.study("bern").State.Closed() })
+		r.kill("run chur")
+		return ""
+	}
+	parts := commandKind.FindStringSubmatch(line)
+	if parts == nil {
+		r.t.Fatalf("the guide has a line that this test cannot type: %s", line)
+	}
+	kind, home := parts[1], parts[2]
+
+	switch kind {
+	case "join":
+		await.Until(r.t, "bern's node listens", func() bool { return strings.Contains(r.read(r.printed["run"]), "to join") })
+		line = strings.Replace(line, "INVITATION", r.find(r.printed["found"], home+`:\n.* join (hn1-\w+)`), 1)
+	case "confirm":
+		line = strings.Replace(line, "CODE", r.find(r.code, `confirm ([\w-]{19})`), 1)
+		await.Until(r.t, home+" has the proposal", func() bool {
+			return home == "bern" || strings.Contains(typeCommand(r.t, exitOK, "status", "--home", r.path(home)), " propose")
+		})
+	case "study propose":
+		r.interruptCeremony()
+		require.NoError(r.t, r.jobs["keys make bern"].Wait())
+	case "study approve":
+		await.Until(r.t, home+" has the study", func() bool { return r.study(home).Name != "" })
+	case "study results":
+		await.Until(r.t, home+" has the results", func() bool { return r.study(home).Results != "" })
+	}
+
+	r.run(kind, home, line)
+	if kind == "code" || kind == "keys make" {
+		r.code = r.printed[kind]
+	}
+	return home
+}
+
+// run starts a command, and waits for its success unless the line sends it into the background.
+func (r *reader) run(kind, home, line string) {
+	out, err := os.CreateTemp(r.dir, "output")
+	require.NoError(r.t, err)
+	defer out.Close()
+	r.printed[kind] = out.Name()
+
+	ctx, cancel := await.Context(r.t)
+	args := strings.Fields(strings.ReplaceAll(backgrounds.ReplaceAllString(line, ""), "127.0.0.1", r.host))
+	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
+	cmd.Dir, cmd.Stdin, cmd.Stdout, cmd.Stderr = r.dir, strings.NewReader("y\n"), out, out
+	cmd.Env = append(slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "HOSPITAL_NODE_") }),
+		"HOSPITAL_NODE_BITS=512", "HOSPITAL_NODE_INSECURE_TEST_KEY=true")
+	require.NoError(r.t, cmd.Start())
+	r.t.Cleanup(func() {
+		cancel()
+		_ = cmd.Wait() // ended by now
+		if r.t.Failed() {
+			r.t.Logf("%s\n%s", line, r.read(out.Name()))
+		}
+	})
+
+	if backgrounds.MatchString(line) {
+		r.jobs[kind+" "+home] = cmd
+	} else if err := cmd.Wait(); err != nil {
+		r.t.Fatalf("%s: %v", line, err)
+	}
+}
+
+// interruptCeremony kills Dresden's node once it takes part in the ceremony, and starts it again.
+func (r *reader) interruptCeremony() {
+	home := r.path("dresden")
+	await.Until(r.t, "dresden makes the key", func() bool {
+		current, err := homeRoster(home)
+		require.NoError(r.t, err)
+		progress, err := keyrequest.ReadProgress(home, current.Hash().String())
+		require.NoError(r.t, err)
+		return current.JointKey || strings.HasPrefix(progress.Line, "Making") && exists(filepath.Join(home, "keygen.checkpoint"))
+	})
+
+	r.kill("run dresden")
+	r.run("run", "dresden", "hospital-node run --home dresden &")
+}
+
+func (r *reader) kill(job string) {
+	require.NoError(r.t, r.jobs[job].Process.Kill())
+	_ = r.jobs[job].Wait() // reports the signal
+}
+
+// study returns the guide's study as a hospital's node lists it, or the zero value if that does not know it yet.
+func (r *reader) study(home string) service.Listed {
+	listed, err := service.NewClient(r.path(home)).Look(r.t.Context(), "readmission")
+	if err != nil {
+		return service.Listed{}
+	}
+	return *listed
+}
+
+// find waits until a command has printed something, and returns the pattern's group.
+func (r *reader) find(file, pattern string) string {
+	var found []string
+	await.Until(r.t, "a command prints "+pattern, func() bool {
+		found = regexp.MustCompile(pattern).FindStringSubmatch(r.read(file))
+		return found != nil
+	})
+	return found[1]
+}
+
+func (r *reader) expect(file, pattern string) {
+	if text := r.read(file); !regexp.MustCompile(pattern).MatchString(text) {
+		r.t.Errorf("%s is not in:\n%s", pattern, text)
+	}
+}
+
+func (r *reader) path(names ...string) string { return filepath.Join(r.dir, filepath.Join(names...)) }
+
+func (r *reader) read(file string) string {
+	data, err := os.ReadFile(file)
+	require.NoError(r.t, err)
+	return string(data)
+}

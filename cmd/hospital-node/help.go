@@ -1,0 +1,83 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/spf13/cobra"
+)
+
+// commandGroup is a heading of the help, with its commands in the order in which people need them.
+type commandGroup struct {
+	title    string
+	commands []string
+}
+
+// commandGroups are what the help shows. All other commands appear in `help all`, under Advanced.
+var commandGroups = []commandGroup{
+	{"Try it on this machine", []string{"demo", "testnet"}},
+	{"Set up a hospital", []string{"found", "join", "run", "code", "confirm", "data", "keys"}},
+	{"Studies", []string{"study", "page", "predict", "record"}},
+	{"Keep it running", []string{"status", "doctor", "backup", "restore", "invite", "remove", "address"}},
+}
+
+// newHelp returns cobra's help command, which here knows `help all` and fails on an unknown command.
+func newHelp() *cobra.Command {
+	return &cobra.Command{
+		Use:   "help [COMMAND | all]",
+		Short: "Help about any command",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if slices.Equal(args, []string{"all"}) {
+				printRootHelp(cmd.OutOrStdout(), cmd.Root(), true)
+				return nil
+			}
+
+			of, rest, err := cmd.Root().Find(args)
+			if err != nil || len(rest) > 0 {
+				return unknownCommand(of, rest[0])
+			}
+			return of.Help()
+		},
+	}
+}
+
+// groupHelp replaces the help of the root. Cobra's own groups would sort the commands by alphabet and could not fold a group away.
+func groupHelp(root *cobra.Command) {
+	standard := root.HelpFunc()
+	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
+		if cmd.HasParent() {
+			standard(cmd, args)
+			return
+		}
+		printRootHelp(cmd.OutOrStdout(), cmd, false)
+	})
+	root.SetHelpCommand(newHelp())
+}
+
+func printRootHelp(w io.Writer, root *cobra.Command, all bool) {
+	groups := slices.Clone(commandGroups)
+	if all {
+		advanced := commandNames(root)
+		for _, g := range groups {
+			advanced = slices.DeleteFunc(advanced, func(name string) bool { return slices.Contains(g.commands, name) })
+		}
+		groups = append(groups, commandGroup{"Advanced", advanced})
+	}
+
+	fmt.Fprintf(w, "%s\n\nUsage:\n  hospital-node COMMAND [flags]\n", root.Long)
+	for _, g := range groups {
+		fmt.Fprintf(w, "\n%s:\n", g.title)
+		for _, name := range g.commands {
+			cmd, _, _ := root.Find([]string{name})
+			fmt.Fprintf(w, "  %-10s %s\n", name, cmd.Short)
+		}
+	}
+
+	root.InitDefaultHelpFlag()
+	fmt.Fprintf(w, "\nFlags:\n%s\n`hospital-node help COMMAND` explains a command.", root.LocalFlags().FlagUsages())
+	if !all {
+		fmt.Fprint(w, " `hospital-node help all` adds the advanced ones.")
+	}
+	fmt.Fprintln(w)
+}

@@ -1,0 +1,420 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"consilium/internal/keyrequest"
+	"consilium/node"
+	"consilium/node/ceremony"
+	"consilium/node/identity"
+	"consilium/node/invitation"
+	"consilium/node/roster"
+	"consilium/node/service"
+	"consilium/node/store"
+)
+
+const (
+	pollEvery       = 200 * time.Millisecond // how often a command reads what its node has written
+	nodeAnswersIn   = 30 * time.Second       // a node that has not read a request by then makes no keys
+	proposalComesIn = 5 * time.Second        // a proposal may still be on its way when its code is typed
+	showSearchEvery = 5 * time.Second
+)
+
+func newKeysMake(a *app) *cobra.Command {
+	f := &keygenFlags{}
+	cancel := false
+	cmd := &cobra.Command{
+		Use:   "make [ROSTER]",
+		Short: "Make a threshold Paillier key with the other hospitals",
+		Long: "Proposes a key for scheme paillier and prints a code. Every other member agrees with `confirm CODE`,\n" +
+			"or by typing this command. The running nodes then generate the key together, without a dealer, adopt\n" +
+			"the roster that contains it, and go on. The command shows the progress and ends when the key is in\n" +
+			"force; the nodes continue if it is interrupted, and resume after a restart.\n\n" +
+			"A running study ends first. Studies that have not started have to be proposed again afterwards.\n" +
+			"Where no node runs, the command takes part in the ceremony itself, like `cluster keygen`.",
+		Example: "  hospital-node keys make --home bern\n  hospital-node keys make --home bern --cancel",
+		RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
+			if err := f.takeRoster(cmd, args); err != nil {
+				return nil, err
+			}
+			if cancel {
+				return nil, cancelKey(cmd.Context(), a, f.home)
+			}
+			return runKeygen(cmd.Context(), a, f)
+		}),
+	}
+	f.define(cmd)
+	cmd.Flags().BoolVar(&cancel, "cancel", false, "withdraw or reject the proposal of a key, which ends it at all hospitals")
+	return cmd
+}
+
+// makeKeyByNode consents to a key, and follows the home's running node until that key is in force.
+func makeKeyByNode(ctx context.Context, a *app, f *keygenFlags, r *roster.Roster) (*keygenReport, error) {
+	if current, err := homeRoster(f.home); err != nil || current.Hash() != r.Hash() {
+		return nil, &usageError{fmt.Errorf("%s: %w, or leave out the roster: a running node makes a key for the one in its home",
+			f.home, store.ErrInUse)}
+	}
+	if len(f.listen) > 0 {
+		a.progressf("--listen has no effect: the running node makes the key at its own addresses.")
+	}
+
+	terms := keyrequest.Terms{Bits: f.bits, Insecure: f.insecure}
+	request, first, err := requestKey(f.home, r, terms)
+	if err != nil {
+		return nil, err
+	}
+	if first {
+		code, err := keyCode(r, terms)
+		if err != nil {
+			return nil, err
+		}
+		a.instructf("Proposed %s%s. Every other hospital agrees with:\nhospital-node confirm %s\n", terms, replacing(r),
+			strings.ReplaceAll(code, " ", "-"))
+	}
+
+	watch := &keyWatch{app: a, home: f.home, roster: r, request: request, timeout: f.timeout, begun: time.Now()}
+	next, err := watch.follow(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := writeRoster(f.out, next); err != nil {
+		return nil, err
+	}
+
+	progress, err := keyrequest.ReadProgress(f.home, request.Roster)
+	if err != nil {
+		return nil, err
+	}
+	return reportKey(f, next, progress.Cost)
+}
+
+// instructf prints what the person has to pass on before the command can end, and so also with --json or --quiet.
+func (a *app) instructf(format string, args ...any) {
+	out := a.stdout
+	if a.json {
+		out = a.stderr
+	}
+	fmt.Fprintf(out, format, args...)
+}
+
+func homeRoster(home string) (*roster.Roster, error) {
+	return roster.Read(filepath.Join(home, node.RosterFile))
+}
+
+func keyCode(r *roster.Roster, terms keyrequest.Terms) (string, error) {
+	return invitation.Code(terms.Digest(r.Hash().String()))
+}
+
+func replacing(r *roster.Roster) string {
+	if r.Paillier == "" {
+		return ""
+	}
+	return " that replaces the present one"
+}
+
+// openKeyRequest returns this hospital's consent to a key, or nil if there is none or it has ended, and the node's last report.
+func openKeyRequest(home string, r *roster.Roster) (*keyrequest.Request, keyrequest.Progress, error) {
+	progress, err := keyrequest.ReadProgress(home, r.Hash().String())
+	if err != nil {
+		return nil, progress, &usageError{err}
+	}
+	request, err := keyrequest.Read(home, r.Hash().String())
+	if err != nil {
+		return nil, progress, &usageError{err}
+	}
+
+	if request == nil || request.Withdrawn != "" || request.ID == progress.Request && progress.Failure != nil {
+		return nil, progress, nil
+	}
+	return request, progress, nil
+}
+
+// requestKey records this hospital's consent, unless it stands already. first means that no other member is known to propose a key.
+func requestKey(home string, r *roster.Roster, terms keyrequest.Terms) (request *keyrequest.Request, first bool, err error) {
+	request, progress, err := openKeyRequest(home, r)
+	if err != nil {
+		return nil, false, err
+	}
+	first = len(progress.Proposals) == 0
+	if request != nil && request.Terms == terms {
+		return request, first, nil
+	}
+
+	if !first && !slices.Contains(slices.Collect(maps.Values(progress.Proposals)), terms) {
+		by := sortedKeys(progress.Proposals)[0]
+		return nil, false, &usageError{fmt.Errorf("%s proposes %s, not %s: agree with `%s`, or reject it with `hospital-node keys make "+
+			"--cancel`", by, progress.Proposals[by], terms, progress.Proposals[by].Command())}
+	}
+
+	request = keyrequest.New(r.Hash().String(), terms)
+	return request, first, request.Write(home)
+}
+
+// keyWatch follows a node that makes a key.
+type keyWatch struct {
+	app     *app
+	home    string
+	roster  *roster.Roster // under which the key is made
+	request *keyrequest.Request
+	timeout time.Duration // 0: none
+	begun   time.Time
+
+	shown   string
+	shownAt time.Time
+}
+
+// follow returns the roster with the new key once the node serves studies under it.
+func (w *keyWatch) follow(ctx context.Context) (*roster.Roster, error) {
+	for {
+		current, err := homeRoster(w.home)
+		if err != nil {
+			return nil, err
+		}
+		if current.Hash() != w.roster.Hash() {
+			if !current.JointKey || current.Paillier == w.roster.Paillier {
+				return nil, errors.New("the roster has changed before the key was made: propose the key again")
+			}
+			awaitService(ctx, w.home)
+			return current, nil
+		}
+
+		if err := w.check(); err != nil {
+			return nil, err
+		}
+		if !pause(ctx) {
+			return nil, errors.New("interrupted; the nodes go on with the key: `hospital-node status` shows the progress, and " +
+				"`hospital-node keys make --cancel` ends it")
+		}
+	}
+}
+
+// check shows the node's progress, and returns an error if the request has ended or has to be given up.
+func (w *keyWatch) check() error {
+	p, err := keyrequest.ReadProgress(w.home, w.request.Roster)
+	if err != nil {
+		return err
+	}
+	running, err := node.IsRunning(w.home)
+	if err != nil {
+		return err
+	}
+
+	if latest, err := keyrequest.Read(w.home, w.request.Roster); err != nil || latest == nil || latest.ID != w.request.ID {
+		return cmp.Or(err, errors.New("another command at this hospital has replaced the request for a key"))
+	}
+
+	switch {
+	case p.Request == w.request.ID && p.Failure != nil:
+		return fmt.Errorf("no key was made: %s. %s", p.Failure.Why, afterFailure(w.home, w.roster))
+	case !running:
+		w.show("This hospital's node is not running. The ceremony resumes when it is started.")
+		p.Waiting = map[string]time.Time{"this hospital's node": w.shownAt}
+	case p.Request != w.request.ID && time.Since(w.begun) > nodeAnswersIn:
+		return errors.Join(fmt.Errorf("%s: %w: only a node of this version that runs without --study and --roster makes keys", w.home,
+			store.ErrInUse), w.withdraw("its node makes no keys"))
+	case p.Request != w.request.ID:
+		return nil
+	default:
+		w.show(p.Line)
+	}
+
+	var late []string
+	for _, name := range sortedKeys(p.Waiting) {
+		if w.timeout > 0 && min(time.Since(p.Waiting[name]), time.Since(w.begun)) >= w.timeout {
+			late = append(late, name)
+		}
+	}
+	if len(late) > 0 {
+		away := &awayError{late, w.timeout}
+		return errors.Join(away, w.withdraw(fmt.Sprintf("waited for %s longer than %v", strings.Join(late, ", "), w.timeout)))
+	}
+	return nil
+}
+
+// show prints a new line. Lines that differ only in a count come at a slower pace.
+func (w *keyWatch) show(line string) {
+	withoutDigits := strings.NewReplacer("0", "", "1", "", "2", "", "3", "", "4", "", "5", "", "6", "", "7", "", "8", "", "9", "").Replace
+	if line == "" || line == w.shown || withoutDigits(line) == withoutDigits(w.shown) && time.Since(w.shownAt) < showSearchEvery {
+		return
+	}
+	w.shown, w.shownAt = line, time.Now()
+	w.app.progressf("%s", line)
+}
+
+func (w *keyWatch) withdraw(why string) error {
+	w.request.Withdrawn = why
+	return w.request.Write(w.home)
+}
+
+// afterFailure says what a request that has ended leaves behind.
+func afterFailure(home string, r *roster.Roster) string {
+	if consented, _ := roster.Consented(home, r); consented != "" {
+		return "This hospital has already signed a successor of the roster: `hospital-node status` says what that waits for"
+	}
+	return "The federation is as it was"
+}
+
+// cancelKey withdraws this hospital's request, or rejects those of the others.
+func cancelKey(ctx context.Context, a *app, home string) error {
+	r, err := homeRoster(home)
+	if err != nil {
+		return &usageError{err}
+	}
+	request, progress, err := openKeyRequest(home, r)
+	if err != nil {
+		return err
+	}
+	if request == nil && len(progress.Proposals) == 0 {
+		return &usageError{errors.New("no key is proposed")}
+	}
+
+	request = cmp.Or(request, keyrequest.New(r.Hash().String(), keyrequest.Terms{}))
+	request.Withdrawn = "it was cancelled"
+	if err := request.Write(home); err != nil {
+		return err
+	}
+
+	awaitNode(ctx, home, nodeAnswersIn, func() bool {
+		p, err := keyrequest.ReadProgress(home, request.Roster)
+		return err != nil || p.Request == request.ID && p.Failure != nil
+	})
+	a.printf("Cancelled. %s.\n", afterFailure(home, r))
+	return nil
+}
+
+// proposedKey returns the terms that another member proposes under a code, or nil. It waits a moment if wait is set.
+func proposedKey(ctx context.Context, home string, r *roster.Roster, code string, wait bool) (by string, terms *keyrequest.Terms,
+	err error) {
+	var p keyrequest.Progress
+	awaitNode(ctx, home, proposalComesIn, func() bool {
+		p, err = keyrequest.ReadProgress(home, r.Hash().String())
+		return err != nil || len(p.Proposals) > 0 || !wait
+	})
+	if err != nil {
+		return "", nil, &usageError{err}
+	}
+
+	var tried []keyrequest.Terms // a code is expensive on purpose
+	for _, by := range sortedKeys(p.Proposals) {
+		terms := p.Proposals[by]
+		if slices.Contains(tried, terms) {
+			continue
+		}
+		tried = append(tried, terms)
+		if own, err := keyCode(r, terms); err != nil || own == code {
+			return by, &terms, err
+		}
+	}
+
+	if len(tried) > 0 && wait {
+		return "", nil, &usageError{fmt.Errorf("this is not the code of what was proposed to this home: %s. Nothing was confirmed. "+
+			"Have the code read out again", tried[0])}
+	}
+	return "", nil, nil
+}
+
+// confirmKey asks the person, and consents to a key that another member proposes.
+func confirmKey(a *app, home string, r *roster.Roster, by string, terms keyrequest.Terms) (*confirmReport, error) {
+	if !a.askYes(fmt.Sprintf("%s proposes %s%s. Make it together?", by, terms, replacing(r))) {
+		return nil, errors.New("nothing was confirmed")
+	}
+	if _, _, err := requestKey(home, r, terms); err != nil {
+		return nil, err
+	}
+
+	_, progress, err := openKeyRequest(home, r)
+	if err != nil {
+		return nil, err
+	}
+	report := &confirmReport{Federation: r.Federation, Members: invitation.Names(r), Confirmed: 1, Of: len(r.Members)}
+	for _, theirs := range progress.Proposals {
+		if theirs == terms {
+			report.Confirmed++
+		}
+	}
+	a.printf("Agreed. The nodes make the key when all %d have agreed; `hospital-node status` shows the progress.\n", report.Of)
+	return report, nil
+}
+
+// showKeyCode prints the code of the key that this hospital asks for. It returns nil if there is none.
+func showKeyCode(a *app, home string, r *roster.Roster) (*codeReport, error) {
+	request, _, err := openKeyRequest(home, r)
+	if request == nil || err != nil {
+		return nil, err
+	}
+	code, err := keyCode(r, request.Terms)
+	if err != nil {
+		return nil, err
+	}
+
+	a.printf("%s\n\n%s: %s%s. Every other hospital agrees with:\nhospital-node confirm %s\n", code, r.Federation, request.Terms,
+		replacing(r), strings.ReplaceAll(code, " ", "-"))
+	return &codeReport{Code: code, Federation: r.Federation, Members: invitation.Names(r)}, nil
+}
+
+// reportKey describes the key of a roster that a ceremony has produced.
+func reportKey(f *keygenFlags, next *roster.Roster, cost keyrequest.Cost) (*keygenReport, error) {
+	key, err := next.PaillierKey()
+	if err != nil {
+		return nil, err
+	}
+
+	return &keygenReport{
+		File:   f.out,
+		Epoch:  next.Epoch,
+		Hash:   next.Hash().String(),
+		Key:    keyReport{key.Bits(), key.Holders(), key.Threshold(), next.InsecureTestKey, true},
+		Share:  filepath.Join(f.home, identity.ShareFile),
+		Record: filepath.Join(f.home, ceremony.RecordFile),
+		Cost:   cost,
+	}, nil
+}
+
+// awaitService waits until the node answers commands again after it has adopted a roster.
+func awaitService(ctx context.Context, home string) {
+	current, err := homeRoster(home)
+	if err != nil {
+		return
+	}
+
+	client := service.NewClient(home)
+	for end := time.Now().Add(nodeAnswersIn); time.Now().Before(end); {
+		if s, err := node.ReadStatus(home); err == nil && s.Epoch == current.Epoch {
+			if _, err := client.List(ctx); err == nil {
+				return
+			}
+		}
+		if !pause(ctx) {
+			return
+		}
+	}
+}
+
+// awaitNode polls done until it is true, the limit has passed, or no node runs on the home.
+func awaitNode(ctx context.Context, home string, limit time.Duration, done func() bool) {
+	for end := time.Now().Add(limit); !done() && time.Now().Before(end); {
+		if running, _ := node.IsRunning(home); !running || !pause(ctx) {
+			return
+		}
+	}
+}
+
+// pause waits for the next poll, and reports whether the context is still valid.
+func pause(ctx context.Context) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(pollEvery):
+		return true
+	}
+}

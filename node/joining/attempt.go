@@ -1,0 +1,172 @@
+package joining
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"consilium/internal/durable"
+	"consilium/internal/keyrequest"
+	"consilium/node"
+	"consilium/node/ceremony"
+	"consilium/node/identity"
+	"consilium/node/invitation"
+	"consilium/node/programs"
+	"consilium/node/roster"
+	"consilium/protocol/keygen"
+)
+
+// attempt is one run of the key ceremony. It occupies the hospital as a study does, because a hospital that has endorsed the key
+// can neither start nor resume a study under the old roster.
+type attempt struct {
+	terms  keyrequest.Terms
+	mesh   *programs.Mesh
+	cancel context.CancelFunc
+	done   chan struct{}
+	report *programs.KeyReport // valid once done is closed
+	err    error               // likewise
+
+	mu       sync.Mutex
+	progress keygen.Progress
+	since    time.Time // of the current stage
+}
+
+// startAttempt returns nil if a study has just started.
+func (k *keyMaker) startAttempt(ctx context.Context, terms keyrequest.Terms) *attempt {
+	if k.hospital.Study(func(*node.Status) {}) != nil {
+		return nil
+	}
+
+	ctx, cancel := context.WithCancel(ctx)
+	a := &attempt{terms: terms, mesh: programs.New(k.hospital), cancel: cancel, done: make(chan struct{})}
+	go func() {
+		defer close(a.done)
+		defer a.mesh.Close() // delivers this hospital's last messages
+
+		a.err = k.takePart(ctx, a)
+		if errors.Is(a.err, context.Canceled) || errors.Is(a.err, programs.ErrMeshClosed) {
+			a.err = nil
+		}
+	}()
+	return a
+}
+
+// takePart runs the ceremony, and hands the signed roster to the code that adopts any successor.
+func (k *keyMaker) takePart(ctx context.Context, a *attempt) error {
+	id, err := identity.Load(k.home)
+	if err != nil {
+		return err
+	}
+	c, err := ceremony.Open(k.home, id, k.hospital.Roster, a.terms.Bits, a.terms.Insecure)
+	if err != nil {
+		return err
+	}
+
+	var next *roster.Roster
+	next, a.report, err = a.mesh.MakeKey(ctx, c, a.note, func(err error) { k.Logger.Info("resume the key ceremony", "after", err) })
+	if err != nil {
+		return err
+	}
+
+	text, err := next.Encode()
+	if err != nil {
+		return err
+	}
+	if err := durable.WriteFile(filepath.Join(k.home, fmt.Sprintf("roster-%d.toml", next.Epoch)), text, 0o644); err != nil {
+		return err
+	}
+	k.complete.Store(true)
+	return k.update(func(s *invitation.State) error {
+		_, err := s.Hear(id.Public(), &invitation.Message{Rosters: []string{string(text)}})
+		return err
+	})
+}
+
+// stopAttempt ends the attempt, if there is one, and returns the error with which the ceremony has failed. It records the cost
+// before it frees the hospital, which may then adopt the new roster at once.
+func (k *keyMaker) stopAttempt() error {
+	a := k.attempt
+	if a == nil {
+		return nil
+	}
+	a.cancel()
+	<-a.done
+	k.attempt = nil
+	defer k.hospital.EndStudy()
+
+	if r, cost := a.report, &k.progress.Cost; r != nil {
+		cost.Candidates, cost.Tested = a.progress.Products, a.progress.Tested
+		cost.Attempts += r.Attempts
+		cost.Rounds += r.Cost.Rounds
+		cost.BytesSent += r.Cost.BytesSent
+		cost.BytesReceived += r.Cost.BytesReceived
+		cost.Seconds += r.Cost.Elapsed.Seconds()
+		cost.Computing += r.Cost.Computing.Seconds()
+		if err := k.progress.Write(k.home); err != nil {
+			k.Logger.Warn("record the cost of the key ceremony", "error", err)
+		}
+	}
+	return a.err
+}
+
+func (a *attempt) note(p keygen.Progress) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+
+	if p.Stage != a.progress.Stage {
+		a.since = time.Now()
+	}
+	a.progress = p
+}
+
+func (a *attempt) ended() bool {
+	select {
+	case <-a.done:
+		return true
+	default:
+		return false
+	}
+}
+
+// finishing reports whether the attempt has just reached its last messages. The first member to finish stops being ready, and that
+// must not interrupt the others.
+func (a *attempt) finishing() bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+
+	last := a.progress.Stage == keygen.StageEndorse || a.progress.Stage == keygen.StageDone
+	return last && time.Since(a.since) < lastWord && !a.ended()
+}
+
+// describe returns a line for people, and whether it is one of the many lines of the search for a modulus.
+func (a *attempt) describe() (line string, searching bool) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+
+	stage := "meeting the other hospitals"
+	switch p := a.progress; p.Stage {
+	case keygen.StageSearch:
+		stage, searching = fmt.Sprintf("%d candidates so far; one in %.0f is a modulus on average", p.Products, p.ExpectedProducts), true
+	case keygen.StageShare:
+		stage = "a modulus is found; sharing the key"
+	case keygen.StageTrial:
+		stage = "testing every share with a decryption"
+	case keygen.StageEndorse, keygen.StageDone:
+		stage = "signing the roster with the key"
+	}
+	return fmt.Sprintf("Making %s: %s.", a.terms, stage), searching
+}
+
+// waiting returns the members whose messages are overdue.
+func (a *attempt) waiting() map[string]time.Time {
+	all := map[string]time.Time{}
+	for _, w := range a.mesh.Waiting() {
+		if time.Since(w.Since) >= keepingUp {
+			all[w.Hospital] = w.Since
+		}
+	}
+	return all
+}

@@ -1,0 +1,378 @@
+package joining
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/network"
+	libp2p "github.com/libp2p/go-libp2p/core/protocol"
+
+	"consilium/internal/keyrequest"
+	"consilium/internal/words"
+	"consilium/node"
+	"consilium/node/frame"
+	"consilium/node/record"
+	"consilium/paillier"
+	"consilium/protocol"
+)
+
+const (
+	keyProtocol     = "/consilium/key/1"
+	computeProtocol = "/consilium/compute/1" // carries the ceremony itself
+	maxKeyNotice    = 16 << 10
+	logSearchEvery  = 30 * time.Second
+)
+
+// keyNotice is a member's position on making a key. While either of two members has an open request, they exchange notices at
+// every tick, so a lost message or a restart needs no special care.
+type keyNotice struct {
+	Roster  string              `json:"roster"`
+	Request *keyrequest.Request `json:"request,omitempty"` // nil without consent
+	Ready   bool                `json:"ready,omitempty"`   // no study runs there, and no successor of the roster is complete
+	Failure *keyrequest.Failure `json:"failure,omitempty"`
+}
+
+// keyMaker runs the key ceremony inside a running node. An attempt runs only while every member consents to the same terms, is
+// connected and has no study running. Otherwise studies go on, and the next attempt resumes from the checkpoint.
+type keyMaker struct {
+	*desk
+	hospital *node.Hospital
+	roster   string      // hash
+	complete atomic.Bool // a successor of the roster has enough signatures
+
+	mu      sync.Mutex
+	own     keyNotice
+	notices map[protocol.Party]keyNotice
+	calling protocol.Set // members with which an exchange is under way
+
+	// Only the goroutine of run touches these.
+	progress keyrequest.Progress
+	saved    keyrequest.Progress
+	attempt  *attempt // nil between attempts
+	logged   time.Time
+}
+
+func newKeyMaker(d *desk, h *node.Hospital) *keyMaker {
+	k := &keyMaker{desk: d, hospital: h, roster: h.Roster.Hash().String(), notices: map[protocol.Party]keyNotice{}}
+	k.own.Roster = k.roster
+
+	var err error
+	if k.progress, err = keyrequest.ReadProgress(h.Home, k.roster); err != nil {
+		d.Logger.Warn("read how far the making of a key was", "error", err)
+	}
+	k.saved = k.progress
+
+	h.Host.SetStreamHandler(keyProtocol, k.answer)
+	return k
+}
+
+// run follows the requests of this hospital and the others until ctx ends.
+func (k *keyMaker) run(ctx context.Context) {
+	var calls sync.WaitGroup
+	defer calls.Wait()
+	defer k.stopAttempt()
+
+	reported := ""
+	for wait(ctx, tick) {
+		err := k.step(ctx)
+		if err != nil && err.Error() != reported {
+			reported = err.Error()
+			k.Logger.Warn("make a Paillier key", "error", err)
+		}
+
+		for _, party := range k.partiesToCall() {
+			calls.Go(func() { k.call(ctx, party) })
+		}
+	}
+}
+
+// step starts, stops or concludes an attempt, and publishes the new state.
+func (k *keyMaker) step(ctx context.Context) error {
+	request, err := keyrequest.Read(k.home, k.roster)
+	if err != nil {
+		return err
+	}
+	k.mu.Lock()
+	notices := maps.Clone(k.notices)
+	k.mu.Unlock()
+
+	if request != nil && request.ID != k.progress.Request {
+		k.stopAttempt()
+		k.progress = keyrequest.Progress{Roster: k.roster, Request: request.ID}
+	}
+	if request != nil && k.progress.Failure == nil {
+		k.progress.Failure = k.failureOf(request, notices)
+	}
+	if k.progress.Failure != nil {
+		request = nil
+	}
+
+	blockers := k.blockers(request, notices)
+	ready := request != nil && !k.complete.Load() && (k.attempt != nil || !k.hospital.Studying())
+	proceed := ready && len(blockers) == 0
+	switch {
+	case k.attempt == nil && proceed:
+		k.attempt = k.startAttempt(ctx, request.Terms)
+	case k.attempt != nil && !proceed && !k.attempt.finishing():
+		k.stopAttempt()
+	}
+
+	k.mu.Lock()
+	k.own = keyNotice{Roster: k.roster, Request: request, Ready: ready, Failure: k.progress.Failure}
+	k.mu.Unlock()
+
+	return k.report(request, notices, blockers)
+}
+
+// failureOf reports why a request has ended: it was withdrawn, the ceremony has failed here, or another member has ended it.
+func (k *keyMaker) failureOf(request *keyrequest.Request, notices map[protocol.Party]keyNotice) *keyrequest.Failure {
+	why := request.Withdrawn
+	if k.attempt != nil && k.attempt.ended() {
+		if err := k.stopAttempt(); err != nil {
+			why = err.Error()
+		}
+	}
+
+	all := []string{request.ID}
+	for _, party := range slices.Sorted(maps.Keys(notices)) {
+		n := notices[party]
+		if n.Request != nil {
+			all = append(all, n.Request.ID)
+		}
+		if why == "" && n.Failure != nil && slices.Contains(n.Failure.Requests, request.ID) {
+			why := fmt.Sprintf("%s has ended the ceremony: %s", k.hospital.Name(party), n.Failure.Why)
+			return &keyrequest.Failure{Why: why, Requests: []string{request.ID}}
+		}
+	}
+
+	if why == "" {
+		return nil
+	}
+	return &keyrequest.Failure{Why: why, Requests: all}
+}
+
+// blockers returns, by name, why other members cannot take part in a ceremony now.
+func (k *keyMaker) blockers(request *keyrequest.Request, notices map[protocol.Party]keyNotice) map[string]string {
+	if request == nil {
+		return nil
+	}
+
+	all := map[string]string{}
+	for _, party := range k.hospital.Others() {
+		name, n := k.hospital.Name(party), notices[party]
+		switch {
+		case !k.hospital.IsConnected(party):
+			all[name] = "is not connected"
+		case k.runsCeremonyAlone(party):
+		case k.speaks(party, node.JoinProtocol) && !k.speaks(party, keyProtocol):
+			all[name] = "runs an older version, whose node has to be stopped for `hospital-node cluster keygen`"
+		case n.Request == nil:
+			all[name] = "has not agreed"
+		case n.Request.Terms != request.Terms:
+			all[name] = fmt.Sprintf("asks for %s instead", n.Request.Terms)
+		case !n.Ready:
+			all[name] = "finishes a study first"
+		}
+	}
+	return all
+}
+
+// runsCeremonyAlone reports whether a member runs `cluster keygen` in place of its node. Such a process sends no notices: typing the
+// command is the consent, and the first message of the ceremony compares the terms.
+func (k *keyMaker) runsCeremonyAlone(party protocol.Party) bool {
+	return k.speaks(party, computeProtocol) && !k.speaks(party, node.JoinProtocol)
+}
+
+// speaks reports whether a member has announced a protocol.
+func (k *keyMaker) speaks(party protocol.Party, id libp2p.ID) bool {
+	supported, _ := k.hospital.Host.Peerstore().SupportsProtocols(k.hospital.PeerID(party), id)
+	return len(supported) > 0
+}
+
+// report writes the progress file and the log, if there is news.
+func (k *keyMaker) report(request *keyrequest.Request, notices map[protocol.Party]keyNotice, blockers map[string]string) error {
+	p := &k.progress
+	p.Proposals = nil
+	for party, n := range notices {
+		if n.Request != nil {
+			if p.Proposals == nil {
+				p.Proposals = map[string]keyrequest.Terms{}
+			}
+			p.Proposals[k.hospital.Name(party)] = n.Request.Terms
+		}
+	}
+
+	searching := false
+	switch {
+	case k.attempt != nil:
+		p.Line, searching = k.attempt.describe()
+		p.Waiting = k.attempt.waiting()
+	case request != nil:
+		p.Line, p.Waiting = k.describeWait(request.Terms, blockers), waitingSince(p.Waiting, blockers)
+	default:
+		p.Line, p.Waiting = describeIdle(p), nil
+	}
+
+	unused := p.Request == "" && p.Line == "" && k.saved.Line == ""
+	if unused || reflect.DeepEqual(*p, k.saved) {
+		return nil
+	}
+	if p.Line != "" && p.Line != k.saved.Line && (!searching || time.Since(k.logged) >= logSearchEvery) {
+		k.Tell(p.Line)
+		if searching {
+			k.logged = time.Now()
+		}
+	}
+	if err := p.Write(k.home); err != nil {
+		return err
+	}
+	k.saved = *p
+	return nil
+}
+
+// waitingSince keeps the time at which each member first held up the ceremony.
+func waitingSince(before map[string]time.Time, blockers map[string]string) map[string]time.Time {
+	all := map[string]time.Time{}
+	for name := range blockers {
+		since, known := before[name]
+		if !known {
+			since = time.Now()
+		}
+		all[name] = since
+	}
+	return all
+}
+
+func (k *keyMaker) describeWait(terms keyrequest.Terms, blockers map[string]string) string {
+	if k.complete.Load() {
+		return "The next roster is signed, and the node is about to adopt it."
+	}
+
+	var reasons []string
+	for _, name := range slices.Sorted(maps.Keys(blockers)) {
+		reasons = append(reasons, name+" "+blockers[name])
+	}
+	if len(reasons) == 0 {
+		reasons = []string{"this hospital finishes a study first"}
+	}
+	return fmt.Sprintf("Waiting to make %s: %s.", terms, words.And(reasons))
+}
+
+// describeIdle reports the first proposal of another member, or else why this hospital's request has ended.
+func describeIdle(p *keyrequest.Progress) string {
+	if names := slices.Sorted(maps.Keys(p.Proposals)); len(names) > 0 {
+		terms := p.Proposals[names[0]]
+		names = slices.DeleteFunc(names, func(name string) bool { return p.Proposals[name] != terms })
+		return fmt.Sprintf("%s %s %s. To agree: `hospital-node confirm CODE`, or `%s`", words.And(names),
+			words.Plural(len(names), "proposes", "propose"), terms, terms.Command())
+	}
+	if p.Failure != nil {
+		return fmt.Sprintf("No Paillier key was made: %s.", p.Failure.Why)
+	}
+	return ""
+}
+
+// partiesToCall returns the connected members with which a request is open on either side, and marks them as being called.
+func (k *keyMaker) partiesToCall() (parties []protocol.Party) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+
+	for _, party := range k.hospital.Others() {
+		switch {
+		case !k.hospital.IsConnected(party):
+			delete(k.notices, party)
+		case k.calling.Has(party) || !k.speaks(party, keyProtocol):
+		case k.own.Request != nil || k.notices[party].Request != nil:
+			k.calling.Add(party)
+			parties = append(parties, party)
+		}
+	}
+	return parties
+}
+
+// call exchanges notices with a member. Failures are normal, and the next tick repeats the exchange.
+func (k *keyMaker) call(ctx context.Context, party protocol.Party) {
+	defer func() {
+		k.mu.Lock()
+		defer k.mu.Unlock()
+		k.calling = k.calling.Minus(protocol.NewSet(party))
+	}()
+
+	ctx, cancel := context.WithTimeout(ctx, talkTimeout)
+	defer cancel()
+	stream, err := k.hospital.NewStream(ctx, party, keyProtocol)
+	if err == nil {
+		defer context.AfterFunc(ctx, func() { _ = stream.Reset() })()
+		err = k.exchange(stream)
+	}
+	if err != nil {
+		k.Logger.Debug("exchange notices about a key", "hospital", k.hospital.Name(party), "error", err)
+	}
+}
+
+func (k *keyMaker) answer(stream network.Stream) {
+	if err := k.exchange(stream); err != nil {
+		k.Logger.Debug("answer a notice about a key", "error", err)
+	}
+}
+
+// exchange sends this hospital's notice and keeps that of the other end. Both ends do the same.
+func (k *keyMaker) exchange(stream network.Stream) error {
+	defer stream.Close()
+	party := k.hospital.PartyOf(stream.Conn().RemotePeer())
+	if party == 0 {
+		return errors.New("not in the roster")
+	}
+	_ = stream.SetDeadline(time.Now().Add(talkTimeout))
+
+	k.mu.Lock()
+	data, err := json.Marshal(k.own)
+	k.mu.Unlock()
+	if err != nil {
+		return err
+	}
+	if err := frame.Write(stream, data); err != nil {
+		return err
+	}
+
+	if data, err = frame.Read(stream, maxKeyNotice); err != nil {
+		return err
+	}
+	n, err := decodeKeyNotice(data)
+	if err != nil {
+		k.hospital.Refused(party, err.Error())
+		return err
+	}
+	if n.Roster != k.roster { // members adopt a roster one after the other
+		n = keyNotice{}
+	}
+
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.notices[party] = n
+	return nil
+}
+
+// decodeKeyNotice bounds everything in a notice that is stored, shown or passed on.
+func decodeKeyNotice(data []byte) (n keyNotice, err error) {
+	const maxID = 64
+	if err := json.Unmarshal(data, &n); err != nil {
+		return keyNotice{}, errors.New("a malformed notice about a key")
+	}
+
+	if r := n.Request; r != nil && (len(r.ID) > maxID || r.Bits < paillier.InsecureTestBits || r.Bits > paillier.MaxBits) {
+		return keyNotice{}, errors.New("an invalid request for a key")
+	}
+	if n.Failure != nil {
+		n.Failure.Why = record.Line(n.Failure.Why)
+	}
+	return n, nil
+}
