@@ -1,0 +1,109 @@
+package curve
+
+import "slices"
+
+// Report is all that a hospital knows about one training. Its JSON form is a contract of the command line.
+type Report struct {
+	Title    string `json:"title,omitempty"`    // of the question, for nnet
+	Question int    `json:"question,omitempty"` // its number in the study, from 1; 0 for a program
+
+	Curve
+	Chosen int    `json:"chosen"` // the round whose model is the result
+	End    End    `json:"end"`
+	Why    string `json:"why,omitempty"` // it was stopped
+
+	Hospitals []string  `json:"hospitals"`
+	Absences  []Absence `json:"absences"`
+	Untested  []string  `json:"untested,omitempty"` // hospitals that were missing from the final evaluation
+
+	// Own holds the curve on this hospital's test examples. In a demonstration it holds those of all hospitals.
+	Own []Own `json:"here"`
+	// Reasons says why hospitals were missing, as this hospital last observed it.
+	Reasons map[string]string `json:"reasons,omitempty"`
+}
+
+// End says how a training ended.
+type End string
+
+// The ways in which a training ends.
+const (
+	Running  End = ""
+	Finished End = "finished" // after all planned rounds
+	Early    End = "early"    // by early stopping
+	Stopped  End = "stopped"  // by a person, or by a failure
+)
+
+// Absence is a run of training rounds whose sums lack one hospital's update.
+type Absence struct {
+	Hospital string `json:"hospital"`
+	From     int    `json:"from"`
+	To       int    `json:"to"` // inclusive
+}
+
+// Own is the joint model's curve on one hospital's test examples. It lacks the rounds in which the hospital was offline.
+type Own struct {
+	Hospital string  `json:"hospital"`
+	Points   []Point `json:"points"`
+
+	// Alone holds the metrics, on the same test examples, of a model that has learned from this hospital's patients only.
+	Alone map[string]float64 `json:"alone,omitempty"`
+}
+
+// Joint returns the report without anything that depends on one hospital's patients.
+func (r Report) Joint() Report {
+	r.Own, r.Reasons = []Own{}, nil
+	return r
+}
+
+// Since returns the report without the points before a round.
+func (r Report) Since(round int) Report {
+	r.Points, r.Own = from(r.Points, round), slices.Clone(r.Own)
+	for i := range r.Own {
+		r.Own[i].Points = from(r.Own[i].Points, round)
+	}
+	return r
+}
+
+// Missing returns the hospitals whose updates the sum of a round lacks.
+func (r Report) Missing(round int) (hospitals []string) {
+	for _, a := range r.absences() {
+		if a.From <= round && round <= a.To {
+			hospitals = append(hospitals, a.Hospital)
+		}
+	}
+	return hospitals
+}
+
+// absences returns the absences within this training's rounds. Those of a study with several networks may reach further.
+func (r Report) absences() (all []Absence) {
+	for _, a := range r.Absences {
+		if a.To = min(a.To, r.Round()); a.From <= a.To {
+			all = append(all, a)
+		}
+	}
+	return all
+}
+
+// shown returns the point whose figures describe the result: that of the chosen round or, if the training stopped before that
+// model was evaluated, the latest one with metrics.
+func (r Report) shown() (Point, bool) {
+	for _, p := range slices.Backward(r.Points) {
+		if p.Round <= r.Chosen && len(p.Metrics) > 0 {
+			return p, true
+		}
+	}
+	return Point{}, false
+}
+
+func from(points []Point, round int) []Point {
+	at, _ := slices.BinarySearchFunc(points, round, func(p Point, round int) int { return p.Round - round })
+	return points[at:]
+}
+
+// At returns the point of a round, or a point without metrics.
+func At(points []Point, round int) Point {
+	if rest := from(points, round); len(rest) > 0 && rest[0].Round == round {
+		return rest[0]
+	}
+	return Point{Round: round}
+}
