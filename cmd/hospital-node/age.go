@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"filippo.io/age"
@@ -55,11 +56,16 @@ func (f *ageFlags) keepers() (recipients []age.Recipient, err error) {
 			return nil, errors.New("--recipient: this is a private key of age, and your shell remembers it now: " +
 				"make another, and give its public key, age1…")
 		}
-		own, err := age.ParseX25519Recipient(text)
+		own, err := age.ParseRecipients(strings.NewReader(text))
 		if err != nil {
-			return nil, errors.New("--recipient: this is no public key of age: they begin with age1")
+			return nil, errors.New("--recipient: this is no public key of age: they begin with age1, or with age1pq1 if post-quantum")
 		}
-		recipients = append(recipients, own)
+		recipients = append(recipients, own...)
+	}
+
+	postQuantum := func(r age.Recipient) bool { _, is := r.(*age.HybridRecipient); return is }
+	if slices.ContainsFunc(recipients, postQuantum) && len(slices.DeleteFunc(slices.Clone(recipients), postQuantum)) > 0 {
+		return nil, errors.New("--recipient: a classic key beside a post-quantum one would undo its protection: give keys of one kind")
 	}
 	return recipients, nil
 }

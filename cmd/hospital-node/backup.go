@@ -10,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"consilium/internal/durable"
 	"consilium/internal/words"
 	"consilium/node"
 	"consilium/node/backup"
@@ -28,6 +27,8 @@ type backupReport struct {
 	Files int          `json:"files"` // of the home
 	Bytes int64        `json:"bytes"`
 	Of    backup.About `json:"of"`
+
+	Previous string `json:"previous,omitempty"` // where a file that this home did not write is kept
 }
 
 func newBackup(a *app) *cobra.Command {
@@ -37,8 +38,8 @@ func newBackup(a *app) *cobra.Command {
 		Short: "Copy a hospital's whole home into one encrypted file, while its node runs",
 		Long: "Writes everything that a new machine needs: the key, the settings, the members, the record, the\n" +
 			"results and the copies of the table. Only the private key of age (age-encryption.org) or the\n" +
-			"passphrase opens the file: keep that elsewhere. A backup that is there already is replaced when the\n" +
-			"new one is complete.",
+			"passphrase opens the file: keep that elsewhere. Symbolic links are followed. This home's earlier\n" +
+			"backup is replaced once the new one has been checked; any other file of age is kept as FILE.previous.",
 		Example: "  hospital-node backup /mnt/backup/dresden.age --home dresden --recipient age1…\n" +
 			"  hospital-node backup /mnt/backup/dresden.age --home dresden --passphrase-file phrase.txt",
 		Args:        oneArg("the file to write"),
@@ -74,49 +75,50 @@ func runBackup(a *app, f *backupFlags) (*backupReport, error) {
 	if members, err := roster.Read(filepath.Join(f.home, node.RosterFile)); err == nil {
 		about.Federation = members.Federation
 	}
-	r := &backupReport{File: f.file, Of: about}
-	to, err := os.CreateTemp(filepath.Dir(f.file), "."+filepath.Base(f.file)+".*")
+
+	saved, err := backup.Save(f.file, f.home, about, keepers...)
 	if err != nil {
-		return nil, &usageError{noRoom(filepath.Dir(f.file), err)}
-	}
-	defer os.Remove(to.Name()) // if it was not renamed
-	r.Files, err = backup.Write(to, f.home, about, keepers...)
-	if info, statErr := to.Stat(); statErr == nil {
-		r.Bytes = info.Size()
-	}
-	if err = errors.Join(err, to.Sync(), to.Close()); err != nil {
 		return nil, noRoom(filepath.Dir(f.file), err)
 	}
-	if err := errors.Join(os.Rename(to.Name(), f.file), durable.SyncDir(filepath.Dir(f.file))); err != nil {
-		return nil, err
+
+	a.printf("%s: %s of %s, %s. Keep what opens it elsewhere.\n", f.file, words.Count(saved.Files, "file"), settings.Name,
+		words.Bytes(saved.Bytes))
+	if saved.Previous != "" {
+		a.printf("This home has no note of writing the file that was there. It is kept as %s.\n", saved.Previous)
 	}
-	a.printf(
-		"%s: %s of %s, %s. Keep what opens it elsewhere.\n",
-		f.file,
-		words.Count(r.Files, "file"),
-		settings.Name,
-		words.Bytes(r.Bytes),
-	)
-	return r, nil
+	if saved.Unrecorded != nil {
+		a.progressf("The home could not note this backup, so the next one will not replace it: %v", saved.Unrecorded)
+	}
+	return &backupReport{File: f.file, Files: saved.Files, Bytes: saved.Bytes, Of: about, Previous: saved.Previous}, nil
 }
 
 // mayWrite refuses to replace any file but a backup, and to write a backup to the disk that it protects against losing.
 func (f *backupFlags) mayWrite() error {
-	home, err := filepath.Abs(f.home)
+	home, err := resolvePath(f.home)
 	if err != nil {
 		return err
 	}
-	file, err := filepath.Abs(f.file)
+	folder, err := resolvePath(filepath.Dir(f.file))
 	if err != nil {
 		return err
 	}
-	if inside, err := filepath.Rel(home, file); err == nil && filepath.IsLocal(inside) {
+	if inside, err := filepath.Rel(home, folder); err == nil && filepath.IsLocal(inside) {
 		return fmt.Errorf("%s is in the home itself, and would be lost with it: name a file on another disk", f.file)
 	}
+
 	if _, err := os.Stat(f.file); errors.Is(err, fs.ErrNotExist) || backup.IsBackup(f.file) {
 		return nil
 	}
 	return fmt.Errorf("%s exists and is no backup: name another file", f.file)
+}
+
+// resolvePath returns an absolute path without symbolic links.
+func resolvePath(name string) (string, error) {
+	absolute, err := filepath.Abs(name)
+	if err != nil {
+		return "", err
+	}
+	return filepath.EvalSymlinks(absolute)
 }
 
 func newRestore(a *app) *cobra.Command {
@@ -155,6 +157,9 @@ func runRestore(a *app, f *backupFlags) (*backupReport, error) {
 		r.Bytes = info.Size()
 	}
 	made, uid, gid := landlord(f.home)
+	if target, err := resolvePath(made); err == nil { // the home may be a link to another disk
+		made = target
+	}
 	r.Of, r.Files, err = backup.Restore(from, f.home, openers...)
 	if !errors.Is(err, backup.ErrNotEmpty) { // after a wrong passphrase, too, the folder stays
 		err = errors.Join(err, giveTo(made, uid, gid))

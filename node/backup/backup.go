@@ -2,7 +2,9 @@ package backup
 
 import (
 	"archive/tar"
+	"bufio"
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"encoding/json"
 	"errors"
@@ -10,12 +12,12 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"path"
 	"path/filepath"
 	"strings"
 	"time"
 
 	"filippo.io/age"
+	"filippo.io/age/armor"
 
 	"consilium/node/identity"
 	"consilium/node/store"
@@ -35,9 +37,20 @@ const (
 	magic     = "age-encryption.org/" // the first bytes of every file that age has encrypted
 )
 
-// Write encrypts a copy of a home for the recipients, and returns how many files it has. The home's node may run: files are
-// replaced in one go or grow at their end, and a line that is being written is left out.
+// Write encrypts a copy of a home for the recipients, and returns how many files it has. It follows symbolic links, and fails
+// unless Restore would accept the archive. The home's node may run: files are replaced in one go or grow at their end, and a line
+// that is being written is left out.
 func Write(to io.Writer, home string, about About, recipients ...age.Recipient) (files int, err error) {
+	all, err := listHome(home, nil)
+	if err != nil {
+		return 0, fmt.Errorf("back up %s: %w", home, err)
+	}
+	return encrypt(to, home, all, about, recipients)
+}
+
+// encrypt writes the encrypted archive. The recipients' private keys are elsewhere, so the archive is checked on its way into
+// the encryption.
+func encrypt(to io.Writer, home string, all []member, about About, recipients []age.Recipient) (files int, err error) {
 	out := &outlet{Writer: to}
 	defer func() {
 		if out.err != nil { // age does not pass on what it was
@@ -48,40 +61,41 @@ func Write(to io.Writer, home string, about About, recipients ...age.Recipient) 
 	if err != nil {
 		return 0, fmt.Errorf("encrypt the backup: %w", err)
 	}
-	packed := gzip.NewWriter(sealed)
+
+	checker, checked := io.Pipe()
+	packed := make(chan error, 1)
+	go func() {
+		err := pack(io.MultiWriter(sealed, checked), home, all, about)
+		checked.CloseWithError(err)
+		packed <- err
+	}()
+	_, files, invalid := scan(checker, func(*tar.Header, io.Reader) error { return nil })
+	checker.CloseWithError(invalid)
+
+	if err := cmp.Or(<-packed, invalid); err != nil {
+		return files, fmt.Errorf("back up %s: %w", home, err)
+	}
+	return files, sealed.Close()
+}
+
+// pack writes the files of a home as a compressed archive.
+func pack(to io.Writer, home string, all []member, about About) error {
+	packed := gzip.NewWriter(to)
 	archive := tar.NewWriter(packed)
 	text, err := json.MarshalIndent(about, "", "  ")
 	if err != nil {
-		return 0, err
+		return err
 	}
 	if err := add(archive, aboutFile, about.Time, int64(len(text)), bytes.NewReader(text)); err != nil {
-		return 0, err
+		return err
 	}
-	// The record comes last, so it has every event that the other files rest on.
-	for _, last := range []bool{false, true} {
-		err := filepath.WalkDir(home, func(name string, entry fs.DirEntry, err error) error {
-			inside, relErr := filepath.Rel(home, name)
-			switch {
-			case err != nil && !errors.Is(err, fs.ErrNotExist), relErr != nil:
-				return errors.Join(err, relErr)
-			case err != nil || inside == ".": // gone since the folder was read
-				return nil
-			case isTransient(inside, entry) && entry.IsDir():
-				return fs.SkipDir
-			case entry.IsDir() || isTransient(inside, entry) || last != (inside == recordFile):
-				return nil
-			}
-			added, err := addFile(archive, home, inside)
-			if added {
-				files++
-			}
+
+	for _, m := range all {
+		if err := addFile(archive, home, m); err != nil {
 			return err
-		})
-		if err != nil {
-			return files, fmt.Errorf("back up %s: %w", home, err)
 		}
 	}
-	return files, errors.Join(archive.Close(), packed.Close(), sealed.Close())
+	return errors.Join(archive.Close(), packed.Close())
 }
 
 // outlet keeps the first error of a writer.
@@ -100,42 +114,34 @@ func (o *outlet) Write(data []byte) (n int, err error) {
 
 const recordFile = "record.jsonl"
 
-// isTransient reports whether a home needs no copy of a file: locks, sockets, files that are being written, and the secrets of
-// the round that a study is in. These secrets are erased when the round ends, and no copy may outlive them.
-func isTransient(inside string, entry fs.DirEntry) bool {
-	name := entry.Name()
-	if strings.HasPrefix(name, ".") || strings.HasSuffix(name, ".half") || !entry.IsDir() && !entry.Type().IsRegular() {
-		return true
-	}
-	switch inside {
-	case "lock", "joining.lock", "status.json", "doctor.tmp", "lost+found", aboutFile:
-		return true
-	}
-	ofStudy, _ := path.Match("studies/*/*", filepath.ToSlash(inside))
-	return ofStudy && (name == "parts" || strings.HasPrefix(name, "round-"))
-}
-
-// addFile adds what is in a file now. It returns false when the file has gone.
-func addFile(archive *tar.Writer, home, inside string) (bool, error) {
-	f, err := os.Open(filepath.Join(home, inside))
+// addFile adds what is in a file now, or nothing if the file has gone.
+func addFile(archive *tar.Writer, home string, m member) error {
+	f, err := os.Open(filepath.Join(home, filepath.FromSlash(m.name)))
 	if errors.Is(err, fs.ErrNotExist) {
-		return false, nil
+		return nil
 	}
 	if err != nil {
-		return false, err
+		return err
 	}
 	defer f.Close()
+
 	info, err := f.Stat()
 	if err != nil {
-		return false, err
+		return err
 	}
-	size := info.Size()
-	if strings.HasSuffix(inside, ".jsonl") {
-		if size, err = wholeLines(f, size); err != nil {
-			return false, err
+	if m.linked {
+		if folder, err := os.Stat(home); err != nil || !readableByOwner(folder, info) {
+			return cmp.Or(err, fmt.Errorf("a symbolic link leads to %s, which the owner of the home may not read: remove the link", f.Name()))
 		}
 	}
-	return true, add(archive, filepath.ToSlash(inside), info.ModTime(), size, f)
+
+	size := info.Size()
+	if strings.HasSuffix(m.name, ".jsonl") {
+		if size, err = wholeLines(f, size); err != nil {
+			return err
+		}
+	}
+	return add(archive, m.name, info.ModTime(), size, f)
 }
 
 func add(archive *tar.Writer, name string, changed time.Time, size int64, content io.Reader) error {
@@ -181,8 +187,17 @@ func IsBackup(file string) bool {
 	}
 	defer f.Close()
 	head := make([]byte, len(magic))
-	_, err = io.ReadFull(f, head)
+	_, err = io.ReadFull(dearmor(f), head)
 	return err == nil && string(head) == magic
+}
+
+// dearmor returns the binary form of a file of age, which may have been converted to ASCII armor on its way.
+func dearmor(from io.Reader) io.Reader {
+	r := bufio.NewReader(from)
+	if start, _ := r.Peek(1024); bytes.HasPrefix(bytes.TrimSpace(start), []byte(armor.Header)) {
+		return armor.NewReader(r)
+	}
+	return r
 }
 
 // halfway is where files wait, in a home that is being restored, until all are there.
@@ -197,7 +212,7 @@ func Restore(from io.Reader, home string, identities ...age.Identity) (about Abo
 	if err := prepare(home); err != nil {
 		return about, 0, err
 	}
-	opened, err := age.Decrypt(from, identities...)
+	opened, err := age.Decrypt(dearmor(from), identities...)
 	if wrong := (*age.NoIdentityMatchError)(nil); errors.As(err, &wrong) {
 		return about, 0, errors.New("it is encrypted for another key or passphrase")
 	}
@@ -206,7 +221,10 @@ func Restore(from io.Reader, home string, identities ...age.Identity) (about Abo
 	}
 	half := filepath.Join(home, halfway)
 	defer func() { err = errors.Join(err, os.RemoveAll(half)) }()
-	if about, files, err = unpack(opened, half); err != nil {
+	about, files, err = scan(opened, func(head *tar.Header, content io.Reader) error {
+		return extract(content, filepath.Join(half, filepath.FromSlash(head.Name)), head.ModTime)
+	})
+	if err != nil {
 		return about, 0, err
 	}
 	lock, err := store.LockHome(home)
@@ -240,14 +258,16 @@ func prepare(home string) error {
 	return os.Mkdir(half, 0o700)
 }
 
-// unpack reads the archive to its end, which shows that nothing is missing.
-func unpack(opened io.Reader, to string) (about About, files int, err error) {
+// scan hands each file of an archive to visit. It reads the archive to its end, which shows that nothing is missing, and refuses
+// one without a key.
+func scan(opened io.Reader, visit func(*tar.Header, io.Reader) error) (about About, files int, err error) {
 	damaged := func(err error) error { return fmt.Errorf("the backup is damaged, or cut short: %w", err) }
 	packed, err := gzip.NewReader(opened)
 	if err != nil {
 		return about, 0, damaged(err)
 	}
-	archive := tar.NewReader(packed)
+
+	archive, keySize := tar.NewReader(packed), int64(-1)
 	for {
 		head, err := archive.Next()
 		if errors.Is(err, io.EOF) {
@@ -265,15 +285,22 @@ func unpack(opened io.Reader, to string) (about About, files int, err error) {
 			}
 			continue
 		}
-		if err := extract(archive, filepath.Join(to, filepath.FromSlash(head.Name)), head.ModTime); err != nil {
+		if head.Name == identity.KeyFile {
+			keySize = head.Size
+		}
+		if err := visit(head, archive); err != nil {
 			return about, files, err
 		}
 		files++
 	}
+
 	if _, err := io.Copy(io.Discard, packed); err != nil {
 		return about, files, damaged(err)
 	}
-	if _, err := os.Stat(filepath.Join(to, identity.KeyFile)); err != nil {
+	if keySize == 0 {
+		return about, files, fmt.Errorf("the backup has no home: %s is empty", identity.KeyFile)
+	}
+	if keySize < 0 {
 		return about, files, fmt.Errorf("the backup has no home: %s is missing", identity.KeyFile)
 	}
 	return about, files, nil
