@@ -12,13 +12,14 @@ import (
 // WriteFile replaces a file in one go: a reader, or a restart, finds the old
 // content or the new and nothing in between.
 func WriteFile(name string, data []byte, mode fs.FileMode) error {
-	return WriteFiles(mode, File{name, data})
+	return WriteFiles(mode, File{Name: name, Data: data})
 }
 
 // File is what is to be in a file.
 type File struct {
 	Name string
 	Data []byte
+	More [][]byte // follows Data, so that large content need not be copied together
 }
 
 // WriteFiles replaces files of one folder, in this order. It waits for the disk twice,
@@ -55,8 +56,10 @@ func writeTemporary(file File, mode fs.FileMode) (name string, err error) {
 		return "", err
 	}
 	err = f.Chmod(mode)
-	if err == nil {
-		_, err = f.Write(file.Data)
+	for _, piece := range append([][]byte{file.Data}, file.More...) {
+		if err == nil {
+			_, err = f.Write(piece)
+		}
 	}
 	if err == nil {
 		err = Sync(f)

@@ -12,8 +12,8 @@ import (
 func TestAPositionCarriesAbsences(t *testing.T) {
 	state := []byte("state")
 	p := position{}.after(state, protocol.Set{})
-	if released := append([]byte{0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0}, state...); !bytes.Equal(p.encode(), released) {
-		t.Errorf("without absences it is encoded as %x", p.encode())
+	if released := append([]byte{0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0}, state...); !bytes.Equal(bytesOf(p), released) {
+		t.Errorf("without absences it is encoded as %x", bytesOf(p))
 	}
 
 	p = p.after(state, protocol.NewSet(2)).again().after(state, protocol.NewSet(2, 3))
@@ -22,7 +22,7 @@ func TestAPositionCarriesAbsences(t *testing.T) {
 		t.Errorf("absences %v, want %v", p.absences, want)
 	}
 
-	encoded := p.encode()
+	encoded := bytesOf(p)
 	decoded, err := decodePosition(encoded)
 	require.NoError(t, err)
 	if !reflect.DeepEqual(decoded, p) {
@@ -33,4 +33,9 @@ func TestAPositionCarriesAbsences(t *testing.T) {
 			t.Errorf("%d bytes are accepted", length)
 		}
 	}
+}
+
+func bytesOf(p position) []byte {
+	s := p.encode()
+	return append(s.Head, s.Body...)
 }

@@ -162,15 +162,17 @@ var patient = study.Deadlines{Commit: 3000, Deal: 3000, Attest: 3000, View: 500}
 // measuring runs rounds of real nodes and looks at what they cost. Round 0
 // connects everybody and does not count.
 type measuring struct {
-	tb     testing.TB
-	f      *federation
-	way    way
-	length int
-	limit  int64 // of a value; 0: that of numbers, or of 32 bits
-	bits   int   // of a Paillier key that was made together; 0: dealt
-	rounds int
-	begin  func()
-	end    func()
+	tb       testing.TB
+	f        *federation
+	way      way
+	length   int
+	limit    int64 // of a value; 0: that of numbers, or of 32 bits
+	bits     int   // of a Paillier key that was made together; 0: dealt
+	rounds   int
+	wraps    bool
+	addFirst bool
+	begin    func()
+	end      func()
 
 	nodes   []*Node
 	watch   stopwatch
@@ -230,13 +232,17 @@ func (m *measuring) run(ctx context.Context) error {
 
 // setup is that of hospital i, which tells when it comes to round 1, and when it is done.
 func (m *measuring) setup(i int, ready, done func()) setup {
-	w := numbers{party: i + 1, rounds: m.rounds + 1, length: m.length, limit: m.limit, vary: true}
+	w := numbers{party: i + 1, rounds: m.rounds + 1, length: m.length, limit: m.limit, vary: true, wraps: m.wraps}
 	if m.way.bits == 32 {
 		w.limit = 1 << 20 // sums in 32 bits
 	}
 	m.f.work[i] = w
 	cfg := m.f.config(i)
 	cfg.Linger, cfg.Logger = time.Minute, slog.New(slog.DiscardHandler)
+	cfg.Hooks.Round = func(c *protocol.Config, s protocol.Scheme) protocol.Scheme {
+		c.AddFirst = m.addFirst
+		return s
+	}
 	cfg.Hooks.BeforeRound = func(_ context.Context, round uint64) error {
 		if round == 1 {
 			ready()

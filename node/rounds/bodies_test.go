@@ -25,7 +25,8 @@ type numbers struct {
 	length int
 	sums   *sync.Map // by round
 	limit  int64     // of a value; 0: 2⁵⁰
-	vary   bool      // from round to round: else a round's sum is that of the round before, and is here
+	wraps  bool
+	vary   bool // from round to round: else a round's sum is that of the round before, and is here
 }
 
 func (w numbers) Start() ([]byte, error) { return make([]byte, 8), nil }
@@ -39,7 +40,7 @@ func (w numbers) Next(state []byte) (Step, bool, error) {
 	if limit == 0 {
 		limit = 1 << 50
 	}
-	return Step{Name: "sum", Length: w.length, Limit: limit}, round < uint64(w.rounds), nil
+	return Step{Name: "sum", Length: w.length, Limit: limit, Wraps: w.wraps}, round < uint64(w.rounds), nil
 }
 
 func (w numbers) Update(state []byte) (protocol.Vector, error) {

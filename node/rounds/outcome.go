@@ -125,7 +125,7 @@ func (n *Node) turnTo(next position, files ...durable.File) error {
 		files = append(files, begins...)
 	}
 	if err == nil {
-		err = durable.WriteFiles(0o600, append(files, store.StateFile(n.dir, next.round, next.encode()))...)
+		err = durable.WriteFiles(0o600, append(files, next.encode().File(n.dir, next.round))...)
 	}
 	if err != nil {
 		return err

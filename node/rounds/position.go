@@ -24,14 +24,14 @@ const (
 	hasAbsences  = 1 << 31 // flag in the encoding of tries; a position without absences is encoded as in release 0.2.0
 )
 
-func (p position) encode() []byte {
-	b := binary.BigEndian.AppendUint64(make([]byte, 0, positionHead+len(p.state)), p.round)
+func (p position) encode() store.State {
+	b := binary.BigEndian.AppendUint64(nil, p.round)
 	if len(p.absences) == 0 {
 		b = binary.BigEndian.AppendUint32(b, p.tries)
 	} else {
 		b = appendAbsences(binary.BigEndian.AppendUint32(b, p.tries|hasAbsences), p.absences)
 	}
-	return append(b, p.state...)
+	return store.State{Head: b, Body: p.state}
 }
 
 func decodePosition(data []byte) (position, error) {
@@ -107,9 +107,9 @@ func (n *Node) fetchPosition(ctx context.Context, d protocol.Description) (posit
 
 // readPosition decodes a position, which has to be that before a round.
 func readPosition(part *store.Part, round uint64) (position, error) {
-	var encoded []byte
+	encoded, room := make([]byte, 0, part.Chunks()*protocol.ChunkSize), make([]byte, protocol.ChunkSize)
 	for i := range part.Chunks() {
-		chunk, err := part.Chunk(i)
+		chunk, err := part.ChunkInto(i, room)
 		if err != nil {
 			return position{}, err
 		}

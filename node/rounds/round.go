@@ -236,10 +236,12 @@ func (n *Node) takeContent(ctx context.Context, c content) error {
 
 // describe returns the round as this hospital sees it, and serves the state that it names to hospitals that are behind.
 func (n *Node) describe() (protocol.Description, error) {
-	ref, err := n.serveState()
+	ref, err := n.parts.PutState(n.dir, n.position.encode())
 	if err != nil {
 		return protocol.Description{}, err
 	}
+	n.kept[ref.Root] = n.round
+
 	r, s := n.hospital.Roster.Settled(), n.cfg.Study
 	d := protocol.Description{
 		Federation:   r.Federation,
@@ -255,10 +257,14 @@ func (n *Node) describe() (protocol.Description, error) {
 		Limit:        uint64(n.step.Limit),
 		FractionBits: uint32(n.step.FractionBits),
 		Deadlines:    s.RoundDeadlines().Again(int(n.tries), r.Thresholds()),
+		Wraps:        n.step.Wraps,
 	}
 	d.Packing, d.Smallest = s.Packing, uint32(n.smallestSet())
 	d.Modulus = scheme.Modulus(d.Scheme, d.Thresholds, d.Limit)
 	d.Sliced, _ = s.Slices(d.Thresholds, d.Length, d.Limit)
+	if d.Scheme == protocol.SchemeMasked && (d.Wraps || s.Kind() == study.Program && d.Modulus == 32) {
+		d.Modulus, d.Sliced = 32, slicesWords(s, d.Thresholds, d.Length)
+	}
 	if key := n.cfg.Paillier; key != nil && s.Scheme == protocol.SchemePaillier {
 		d.Key = key.Digest()
 	}
@@ -268,12 +274,21 @@ func (n *Node) describe() (protocol.Description, error) {
 // smallestSet is how many hospitals the coming sum needs. The federation may ask for more.
 func (n *Node) smallestSet() int { return max(n.cfg.Study.SmallestSet, n.step.Smallest) }
 
-func (n *Node) serveState() (protocol.Ref, error) {
-	var chunks protocol.Chunks
-	for shared := n.position.encode(); len(shared) > 0; shared = shared[min(protocol.ChunkSize, len(shared)):] {
-		chunks = append(chunks, shared[:min(protocol.ChunkSize, len(shared))])
+// minSaving is how many bytes slices must spare each hospital to be worth their further round trips.
+const minSaving = 1 << 20
+
+// slicesWords reports whether to slice a masked sum of 32-bit words that is added before the opening. scheme.Sliced cannot
+// decide that, because it has to keep the choice of the first release.
+func slicesWords(s *study.Study, t protocol.Thresholds, length uint64) bool {
+	if s.Sliced != nil {
+		return *s.Sliced
 	}
-	return n.putPart(chunks, n.round)
+
+	vectors := scheme.Vectors(t, true)
+	if t.Liars == 0 {
+		vectors = 2 * float64(t.Parties-1) / float64(t.Parties)
+	}
+	return (scheme.Vectors(t, false)-vectors)*4*float64(length) >= minSaving
 }
 
 // putPart serves a small part, until the round after the one that it belongs to is over.
@@ -329,6 +344,7 @@ func (n *Node) roundConfig(d protocol.Description, scheme protocol.Scheme) (prot
 		Sealer:      identity.NewSealer(),
 		Random:      rand.Reader,
 		Spool:       n.spool,
+		AddFirst:    d.Wraps || n.cfg.Study.Kind() != study.Task, // a task is still computed together with release 0.2.0
 	}
 	if n.cfg.Study.Computation() == study.FirstComputation { // release 0.1.0 may run at another hospital
 		cfg.Longest = protocol.ShortMessage

@@ -133,6 +133,59 @@ func TestSlicedRoundWithoutOne(t *testing.T) {
 	}
 }
 
+// addsFirst makes the sums of a sliced federation wrap, so that they are added before the opening.
+func (f *federation) addsFirst() {
+	for i := range f.work {
+		w := f.work[i].(numbers)
+		w.wraps = true
+		f.work[i] = w
+	}
+}
+
+// Without a dropout each slice of an update travels once, and then the masked sum: 2(n−1)/n vectors from each hospital.
+func TestAddFirstTraffic(t *testing.T) {
+	if testing.Short() {
+		t.Skip("real nodes")
+	}
+	const n, length = 5, 400_000
+	f, check := slicedFederation(t, n, 0, 2, 1, length)
+	f.addsFirst()
+	f.runAll(f.once)
+	check(everybody(n)...)
+
+	total := int64(0)
+	for i := range n {
+		total += f.Hospital(i).Traffic.Read().PartBytes
+	}
+	if vectors := float64(total) / (n * 4 * length); vectors > 2 {
+		t.Errorf("a hospital sent %.2f vectors on average; 1.6 are needed, and with copies 3", vectors)
+	}
+}
+
+// A hospital crashes before it masks, after it has attested the masked sum, and before it opens.
+func TestAddFirstAfterACrash(t *testing.T) {
+	if testing.Short() {
+		t.Skip("real nodes")
+	}
+	for _, phase := range nodetest.Sample(t, protocol.Agree, protocol.Mask, protocol.Open) {
+		t.Run(phase.String(), func(t *testing.T) {
+			f, check := slicedFederation(t, 4, 0, 1, 1, 300_000)
+			f.addsFirst()
+			f.runAll(func(ctx context.Context, i int) ([]byte, error) {
+				if i == 1 {
+					cfg := f.config(i)
+					cfg.Hooks.BeforePhase = crashAt(0, phase)
+					if _, err := f.run(ctx, cfg, i); !errors.Is(err, errCrash) {
+						return nil, fmt.Errorf("it did not crash: %v", err)
+					}
+				}
+				return f.once(ctx, i)
+			})
+			check()
+		})
+	}
+}
+
 // "Slicing costs 2·S", here f+c+2 vectors: with twenty hospitals of which one may
 // lie and two drop out, five and not nineteen. By default they are eight.
 func TestSlicedTraffic(t *testing.T) {

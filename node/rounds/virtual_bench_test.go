@@ -9,6 +9,7 @@ import (
 
 	"consilium/internal/durable"
 	"consilium/internal/require"
+	"consilium/node/internal/quantise"
 	"consilium/node/study"
 	"consilium/protocol"
 )
@@ -28,6 +29,26 @@ func BenchmarkVirtualRound(b *testing.B) {
 						b.Skip("too large for this machine")
 					}
 					benchmarkVirtualRound(b, n, length, way)
+				})
+			}
+		}
+	}
+}
+
+// BenchmarkModelRound is such a round for the update of a model, as a program sums it: with masks, and with the most dropouts
+// tolerated. With 8 bits a word holds four values. "copies" adds after the opening, as a round does after a dropout.
+func BenchmarkModelRound(b *testing.B) {
+	for _, values := range []int{1_000_000, 10_000_000} {
+		for _, n := range []int{4, 10} {
+			for _, name := range []string{"copies", "bits=32", "bits=8"} {
+				b.Run(fmt.Sprintf("d=%d/n=%d/%s", values, n, name), func(b *testing.B) {
+					m := &measuring{way: ways[0], length: values, addFirst: name != "copies", wraps: name == "bits=8"}
+					if m.wraps {
+						m.length = quantise.Words(values)
+					}
+					m.runVirtual(b, n)
+					b.ReportMetric(m.elapsed.Seconds()/float64(m.rounds), "virtual-s")
+					b.ReportMetric(float64(m.sent)/float64(n*m.rounds)/1e6, "MB-sent/hospital")
 				})
 			}
 		}
@@ -55,7 +76,14 @@ func benchmarkVirtualRound(b *testing.B, n, length int, w way) {
 }
 
 func virtualRounds(b *testing.B, n, length int, w way) *measuring {
-	m := &measuring{tb: b, way: w, length: length, rounds: b.N, begin: b.ResetTimer, end: b.StopTimer}
+	m := &measuring{way: w, length: length}
+	m.runVirtual(b, n)
+	return m
+}
+
+func (m *measuring) runVirtual(b *testing.B, n int) {
+	w := m.way
+	m.tb, m.rounds, m.begin, m.end = b, b.N, b.ResetTimer, b.StopTimer
 	var err error
 	// synctest.Test needs nothing of its *testing.T but that it is there; see
 	// testnet/virtual.go.
@@ -68,7 +96,6 @@ func virtualRounds(b *testing.B, n, length int, w way) *measuring {
 		err = m.run(context.Background())
 	})
 	require.NoError(b, err)
-	return m
 }
 
 // BenchmarkSequence counts what a round has to wait for one after the other, whichever

@@ -7,10 +7,20 @@ import (
 	"encoding/json"
 	"errors"
 	"path/filepath"
+	"slices"
 	"time"
 
+	"consilium/internal/durable"
 	"consilium/model/disclosure"
 )
+
+// StateFile returns the file with the state that a round starts from.
+//
+// Deprecated: use State.File.
+func StateFile(dir string, round uint64, state []byte) durable.File {
+	f := State{Body: state}.File(dir, round)
+	return durable.File{Name: f.Name, Data: slices.Concat(f.Data, f.More[0], f.More[1])}
+}
 
 // askedFile is where a home of release 0.1.0 lists the columns of its studies.
 const askedFile = "asked.jsonl"

@@ -95,6 +95,7 @@ type Part struct {
 	index   Index
 	content protocol.Chunks // of a small part
 	file    *os.File        // of a large one
+	suffix  string          // of the file's name, after the root
 	offsets []int64         // in the file
 	sums    []atomic.Uint64 // by chunk, see intact
 }
@@ -228,7 +229,7 @@ func (s *Parts) Open(root protocol.Hash) (*Part, error) {
 	if ok {
 		return p, nil
 	}
-	f, err := os.Open(s.name(root))
+	f, err := os.Open(s.name(root) + known.suffix)
 	if err != nil {
 		return nil, err
 	}
@@ -249,7 +250,7 @@ func (s *Parts) Open(root protocol.Hash) (*Part, error) {
 func (s *Parts) remember(root protocol.Hash, p *Part) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.known[root] = Part{index: p.index, offsets: p.offsets, sums: p.sums}
+	s.known[root] = Part{index: p.index, suffix: p.suffix, offsets: p.offsets, sums: p.sums}
 }
 
 func readPart(f *os.File, root protocol.Hash) (*Part, error) {
@@ -293,7 +294,9 @@ func readIndex(f *os.File, root protocol.Hash, size int64) (*Part, error) {
 func (s *Parts) Clear(keep map[protocol.Hash]bool) error {
 	kept := map[string]bool{}
 	for root := range keep {
-		kept[root.String()], kept[root.String()+sparseSuffix] = true, true
+		for _, suffix := range []string{"", sparseSuffix, linkSuffix} {
+			kept[root.String()+suffix] = true
+		}
 	}
 	s.mu.Lock()
 	maps.DeleteFunc(s.small, func(root protocol.Hash, _ *Part) bool { return !keep[root] })

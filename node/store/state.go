@@ -3,11 +3,16 @@ package store
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"hash/crc32"
+	"io/fs"
+	"os"
 	"path/filepath"
+	"slices"
 
 	"consilium/internal/durable"
+	"consilium/protocol"
 )
 
 const (
@@ -15,17 +20,58 @@ const (
 	stateMagicOld = "consilium state 1\n"
 )
 
-// StateFile returns the file with the state that a round starts from. It replaces that of the round before.
-func StateFile(dir string, round uint64, state []byte) durable.File {
-	b := binary.BigEndian.AppendUint64([]byte(stateMagic), round)
-	b = append(b, state...)
-	b = binary.BigEndian.AppendUint32(b, crc32.Checksum(b, castagnoli))
-	return durable.File{Name: filepath.Join(dir, "state"), Data: b}
+// State is what a round starts from. Its bytes are Head and then Body, which may be a large model and is never copied.
+type State struct{ Head, Body []byte }
+
+// File returns the file for the state of a round, in the folder of a study. It replaces that of the round before.
+func (s State) File(dir string, round uint64) durable.File {
+	head := append(binary.BigEndian.AppendUint64([]byte(stateMagic), round), s.Head...)
+	sum := crc32.Update(crc32.Checksum(head, castagnoli), castagnoli, s.Body)
+	return durable.File{Name: stateName(dir), Data: head, More: [][]byte{s.Body, binary.BigEndian.AppendUint32(nil, sum)}}
 }
+
+func stateName(dir string) string { return filepath.Join(dir, "state") }
+
+// chunks cuts the state into chunks. It copies only those that contain some of Head.
+func (s State) chunks() protocol.Chunks {
+	shared := min(len(s.Body), protocol.ChunkSize-len(s.Head)%protocol.ChunkSize)
+	chunks := slices.Collect(slices.Chunk(slices.Concat(s.Head, s.Body[:shared]), protocol.ChunkSize))
+	return slices.AppendSeq(chunks, slices.Chunk(s.Body[shared:], protocol.ChunkSize))
+}
+
+// PutState serves a state as a part, and returns its name. If the study's folder dir has a state file, that must hold this state.
+// A large state is then served from a hard link to the file, which outlives its replacement in the next round.
+func (s *Parts) PutState(dir string, state State) (protocol.Ref, error) {
+	chunks := state.chunks()
+	var x Index
+	for _, chunk := range chunks {
+		x.Lengths, x.Leaves = append(x.Lengths, uint32(len(chunk))), append(x.Leaves, protocol.Leaf(chunk))
+	}
+	ref := protocol.Ref{Root: protocol.Root(x.Leaves), Chunks: uint32(len(chunks)), Size: uint64(len(state.Head) + len(state.Body))}
+
+	link := s.name(ref.Root) + linkSuffix
+	if ref.Size <= smallPart {
+		return ref, s.Put(ref, chunks)
+	}
+	if err := os.Link(stateName(dir), link); err != nil && !errors.Is(err, fs.ErrExist) { // before the first round, or no hard links
+		return ref, s.Put(ref, chunks)
+	}
+
+	p := newPart(nil, x)
+	for i := range p.offsets {
+		p.offsets[i] = int64(len(stateMagic) + 8 + i*protocol.ChunkSize)
+	}
+	p.suffix = linkSuffix
+	s.remember(ref.Root, p)
+	return ref, nil
+}
+
+// linkSuffix follows the root in the name of a link to a state file.
+const linkSuffix = ".state"
 
 // ReadState returns the round to run and the state that it starts from. found is false when there is no file.
 func ReadState(dir string) (round uint64, state []byte, found bool, err error) {
-	name := filepath.Join(dir, "state")
+	name := stateName(dir)
 	b, err := durable.ReadFile(name)
 	if b == nil || err != nil {
 		return 0, nil, false, err

@@ -212,7 +212,7 @@ func TestStateRoundTripAndDamage(t *testing.T) {
 	if _, _, found, err := ReadState(dir); found || err != nil {
 		t.Fatalf("an empty folder: %v, %v", found, err)
 	}
-	require.NoError(t, durable.WriteFiles(0o600, StateFile(dir, 7, []byte("weights"))))
+	require.NoError(t, durable.WriteFiles(0o600, State{Head: []byte("wei"), Body: []byte("ghts")}.File(dir, 7)))
 	round, state, found, err := ReadState(dir)
 	if err != nil || !found || round != 7 || string(state) != "weights" {
 		t.Fatalf("round %d, %q, %v, %v", round, state, found, err)

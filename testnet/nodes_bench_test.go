@@ -1,0 +1,142 @@
+package testnet
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"consilium/internal/require"
+	"consilium/node"
+	"consilium/node/trainer/trainertest"
+	"consilium/protocol"
+)
+
+// BenchmarkNodeProcesses measures what a round of training costs a whole node: processor time and peak memory, without the
+// program that trains. Each hospital is a process on the loopback interface, and tolerates the most dropouts. It needs Linux.
+//
+// HOSPITAL_NODE lists the builds of hospital-node to measure, separated by colons, so that releases can be compared in one run.
+func BenchmarkNodeProcesses(b *testing.B) {
+	builds := filepath.SplitList(os.Getenv("HOSPITAL_NODE"))
+	if len(builds) == 0 {
+		b.Skip("HOSPITAL_NODE names no build")
+	}
+
+	for _, c := range []nodeCost{
+		{4, 1_000_000, "quic"}, {10, 1_000_000, "quic"}, {4, 1_000_000, "tcp"}, {10, 1_000_000, "tcp"},
+		{4, 10_000_000, "quic"}, {4, 100_000_000, "tcp"},
+	} {
+		for _, bits := range []int{32, 8} {
+			for _, build := range builds {
+				b.Run(fmt.Sprintf("n=%d/d=%d/%s/bits=%d/%s", c.hospitals, c.values, c.transport, bits, filepath.Base(build)), func(b *testing.B) {
+					c.measure(b, build, bits)
+				})
+			}
+		}
+	}
+}
+
+type nodeCost struct {
+	hospitals int
+	values    int
+	transport string
+}
+
+func (c nodeCost) measure(b *testing.B, build string, bits int) {
+	const warmUp = 2 // rounds: the count, and one of training
+	rounds := min(8, max(1, 30_000_000/c.values))
+	dir := b.TempDir()
+	members := c.prepare(b, dir, build, bits, rounds+1)
+
+	var all sync.WaitGroup
+	costs, peaks := make([]time.Duration, len(members)), make([]int, len(members))
+	for i, m := range members {
+		cmd := exec.Command(build, "run", "--quiet", "--serve", "--home", m.Home, "--roster", "roster.toml", "--study", "study.toml")
+		cmd.Dir, cmd.Env, cmd.Stderr = dir, []string{"PATH=" + os.Getenv("PATH")}, os.Stderr
+		require.NoError(b, cmd.Start())
+		defer func() { _, _ = cmd.Process.Kill(), cmd.Wait() }()
+
+		all.Go(func() {
+			before, _ := usageAfter(cmd.Process.Pid, m.Home, warmUp)
+			costs[i], peaks[i] = usageAfter(cmd.Process.Pid, m.Home, warmUp+rounds)
+			costs[i] -= before
+		})
+	}
+	all.Wait()
+
+	var cost time.Duration
+	peak := 0
+	for i := range members {
+		cost, peak = cost+costs[i], max(peak, peaks[i])
+	}
+	if peak == 0 {
+		b.Skip("this build does not run the study")
+	}
+	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(cost.Seconds()*1000/float64(rounds*len(members)), "cpu-ms/round")
+	b.ReportMetric(float64(peak)/1e6, "MB-peak")
+}
+
+// prepare writes the homes, the roster, the program and the study.
+func (c nodeCost) prepare(b *testing.B, dir, build string, bits, rounds int) []Member {
+	ports, err := freePorts(c.hospitals)
+	require.NoError(b, err)
+	program := trainertest.Command()
+	var settings []node.Settings
+	for i, port := range ports {
+		format := map[string]string{"tcp": "/ip4/127.0.0.1/tcp/%d", "quic": "/ip4/127.0.0.1/udp/%d/quic-v1"}[c.transport]
+		addresses := []string{fmt.Sprintf(format, port)}
+		settings = append(settings, node.Settings{Name: fmt.Sprint("h", i), Listen: addresses, Addresses: addresses, Program: program[0]})
+	}
+	members, err := MakeHomes(dir, settings)
+	require.NoError(b, err)
+
+	roster, err := SignedRoster("bench", members, protocol.Thresholds{Parties: c.hospitals, Dropouts: protocol.MostDropouts(c.hospitals, 0)}, nil)
+	require.NoError(b, err)
+	text, err := roster.Encode()
+	require.NoError(b, err)
+	require.NoError(b, os.WriteFile(filepath.Join(dir, "roster.toml"), text, 0o600))
+
+	key := map[int]string{8: "bits = 8"}[bits]
+	study := fmt.Sprintf("name = \"bench\"\nrounds = %d\nscheme = \"masked\"\n[deadlines]\ncommit = 3000\ndeal = 3000\nattest = 3000\nview = 500\n"+
+		"[program]\nfile = \"program.toml\"\n%s\n[program.settings]\nValues = %d\n", rounds, key, c.values)
+	require.NoError(b, os.WriteFile(filepath.Join(dir, "study.toml"), []byte(study), 0o600))
+
+	check := exec.Command(build, append([]string{"program", "check", "--setting", fmt.Sprint("Values=", c.values), "--"}, program...)...)
+	check.Dir = dir
+	if out, err := check.CombinedOutput(); err != nil {
+		b.Fatalf("program check: %v\n%s", err, out)
+	}
+	return members
+}
+
+// usageAfter waits until a node has finished some rounds. It returns the processor time and the peak resident bytes of its process,
+// or zeros if that has ended.
+func usageAfter(pid int, home string, rounds int) (time.Duration, int) {
+	const tick = 10 * time.Millisecond // USER_HZ
+	for poll := time.Tick(tick); ; <-poll {
+		status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+		_, peak, runs := strings.Cut(string(status), "VmHWM:")
+		if !runs {
+			return 0, 0
+		}
+		files, _ := filepath.Glob(filepath.Join(home, "studies", "*", "history.jsonl"))
+		if history, _ := os.ReadFile(cmp.Or(files...)); bytes.Count(history, []byte("\n")) < rounds {
+			continue
+		}
+
+		stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+		fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
+		user, _ := strconv.Atoi(fields[11])
+		system, _ := strconv.Atoi(fields[12])
+		kilobytes, _ := strconv.Atoi(strings.Fields(peak)[0])
+		return time.Duration(user+system) * tick, 1024 * kilobytes
+	}
+}
