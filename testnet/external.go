@@ -3,6 +3,8 @@ package testnet
 import (
 	"cmp"
 	"context"
+	"crypto/ed25519"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -109,6 +111,9 @@ func (x *external) prepare(ctx context.Context) (*scenario, error) {
 		return nil, fmt.Errorf("%w%s", err, x.lastWords())
 	}
 	x.Program.File = "program.toml"
+	if x.Program.Norm != 0 {
+		x.Program.NormKey = x.Program.Norm
+	}
 	if err := s.agree(len(x.Names), x.study(), func(string) ([]byte, error) { return bundle.Encode(), nil }); err != nil {
 		return nil, err
 	}
@@ -118,7 +123,7 @@ func (x *external) prepare(ctx context.Context) (*scenario, error) {
 	if x.plan, err = s.study.ExternalPlan(s.t); err != nil {
 		return nil, err
 	}
-	x.plan.Smallest = 1 // all tables are here
+	x.packed = bundle
 	if err := errors.Join(s.dealKey(), s.checkScheme()); err != nil {
 		return nil, err
 	}
@@ -149,7 +154,8 @@ func (x *external) config(p protocol.Party, logger *slog.Logger) trainer.Config 
 		Number:   int(p),
 		Logger:   logger,
 		Limit:    x.Wait,
-		Place:    trainer.Place{Command: x.Command, Folder: "."},
+		Place:    trainer.Place{Command: x.Command, Folder: ".", Library: x.private(p)},
+		Keep:     x.private(p),
 	}
 	if len(x.Tables) > 0 {
 		x.HandTo(&cfg, int(p)-1, x.Seed)
@@ -158,6 +164,23 @@ func (x *external) config(p protocol.Party, logger *slog.Logger) trainer.Config 
 		cfg.Log = log
 	}
 	return cfg
+}
+
+// private returns the folder that stands for a hospital's home.
+func (x *external) private(p protocol.Party) string { return filepath.Join(x.dir, fmt.Sprint(p)) }
+
+// secrets derives a hospital's secrets from the seed, so that the demonstration can be repeated.
+func (x *external) secrets(p protocol.Party) *trainer.Secrets {
+	var identities []ed25519.PrivateKey
+	var members []ed25519.PublicKey
+	for i := range x.Names {
+		seed := sha256.Sum256(fmt.Append(nil, "consilium/demo ", x.Seed, i))
+		identities = append(identities, ed25519.NewKeyFromSeed(seed[:]))
+		members = append(members, identities[i].Public().(ed25519.PublicKey))
+	}
+
+	secrets, _ := trainer.NewSecrets(identities[p-1], members, nil) // these keys are valid
+	return secrets
 }
 
 func (x *external) log(p protocol.Party) string { return filepath.Join(x.dir, x.Names[p-1]+".log") }
@@ -181,7 +204,7 @@ func (n *network) trained() *TrainReport {
 		Hospitals: x.Names,
 		Threshold: s.openings(),
 		Values:    x.plan.Size(),
-		Bundle:    x.plan.Bundle,
+		Bundle:    x.packed,
 		Metrics:   x.metrics,
 		Tested:    x.tested,
 	}
@@ -202,6 +225,7 @@ func (n *network) trained() *TrainReport {
 // work returns a hospital's work in each round, and records it.
 func (x *external) work(p protocol.Party, logger *slog.Logger) rounds.Work {
 	cfg := x.config(p, logger)
+	cfg.Secrets = x.secrets(p)
 	cfg.Trained = func(step int, examples int64, values []byte) { x.heard(step, p, answered{examples, values}) }
 	return watched{rounds.External{Trainer: trainer.New(context.Background(), x.plan, cfg)}, x, p}
 }

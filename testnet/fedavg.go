@@ -16,8 +16,9 @@ import (
 // the clear.
 type external struct {
 	TrainOptions
-	plan *trainer.Plan
-	dir  string // of the logs
+	plan   *trainer.Plan
+	packed *trainer.Bundle // as the program made it, with its fixed tensors
+	dir    string          // of the logs
 
 	mu      sync.Mutex
 	answers map[int]map[protocol.Party]answered // by the number of the step
@@ -85,13 +86,15 @@ func (x *external) compare(p protocol.Party, included []protocol.Party) {
 	if err != nil {
 		return
 	}
-	if before.Step > 0 && len(after.Metrics) > 0 {
+	if after.Evaluated {
 		x.metrics, x.tested = append(x.metrics, after.Metrics), after.Tested
 	}
 	if after.Round > before.Round && x.plan.Optimiser == trainer.Average {
 		x.away = max(x.away, x.fromFedAvg(before, after, included))
 	}
-	delete(x.answers, before.Step)
+	if after.Step > before.Step {
+		delete(x.answers, before.Step)
+	}
 	x.last[p] = step{}
 }
 
@@ -106,12 +109,25 @@ func (x *external) fromFedAvg(before, after *trainer.Result, included []protocol
 		list[i] = answers[p]
 		all += float64(answers[p].examples)
 	}
-	for i := range len(before.Model) / 4 {
-		was, change := at(before.Model, i), 0.0
-		for _, a := range list {
-			change += float64(a.examples) / all * (at(a.values, i) - was)
+
+	i := 0
+	for _, tensor := range x.plan.Tensors {
+		rate := 1.0
+		if tensor.IsWeight() {
+			rate = x.plan.JointRate()
 		}
-		away = max(away, math.Abs(at(after.Model, i)-was-x.plan.Rate*change))
+
+		for end := i + tensor.Size(); i < end; i++ {
+			was, change := at(before.Model, i), 0.0
+			for _, a := range list {
+				change += float64(a.examples) / all * (at(a.values, i) - was)
+			}
+			want := was + rate*change
+			if tensor.DType == "I64" {
+				want = math.RoundToEven(want)
+			}
+			away = max(away, math.Abs(at(after.Model, i)-want))
+		}
 	}
 	return away
 }

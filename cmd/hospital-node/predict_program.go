@@ -10,6 +10,7 @@ import (
 	"consilium/model/analysis"
 	"consilium/model/table"
 	"consilium/node"
+	"consilium/node/job"
 	"consilium/node/results"
 	"consilium/node/trainer"
 )
@@ -62,7 +63,11 @@ func predictByProgram(ctx context.Context, a *app, f *predictFlags, folder strin
 	cfg := trainer.Config{
 		Place:    trainer.Place{Command: strings.Fields(settings.Program), Folder: scratch, Blobs: f.home, Log: a.stderr},
 		Hospital: settings.Name,
-		Number:   1,
+		Number:   max(m.Number, 1),
+		Keep:     folder,
+	}
+	if trained := job.ProgramFolder(f.home, m.Folder); trained != "" { // the program may have kept layers there
+		cfg.Folder = trained
 	}
 	cfg.SetTable(patients, m.Variables, nil)
 	predictions, err := trainer.Predict(ctx, m.Plan, cfg, m.Values, patients.Rows)

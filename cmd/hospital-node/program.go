@@ -3,12 +3,12 @@ package main
 import (
 	"cmp"
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -44,6 +44,9 @@ type programCheckReport struct {
 	Norm    float64  `json:"norm"`           // the length of the whole change
 	Bytes   int      `json:"bytes"`          // that a hospital posts in a round, about
 	File    string   `json:"file"`
+
+	Local    int `json:"local_values"` // that are frozen or a hospital's own, and are never sent
+	Examples int `json:"examples"`     // that the program learnt from
 }
 
 func newProgramCheck(a *app) *cobra.Command {
@@ -141,18 +144,52 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 		"The largest change of a value is %.2g (range), the length of the whole change %.2g (norm).\n",
 		study.Thousands(r.Values), r.Tensors, cmp.Or(strings.Join(r.Metrics, ", "), "none"), r.Seconds, words.Bytes(int64(r.Bytes)),
 		r.Change, r.Norm)
+	r.advise(a, b)
 	for _, binary := range b.Blobs {
 		a.printf("%s (%s) stays beside %s. Hospitals fetch it when they have approved the study.\n", binary.Name, words.Bytes(binary.Size),
 			filepath.Base(f.out))
 	}
-	a.printf("%s has the program and its model. A study beside it names it:\n\n  [program]\n  file = %q\n", f.out, filepath.Base(f.out))
+	a.printf("%s has the program and its model. A study beside it names it:\n\n  [program]\n  file = %q\n  norm = \"auto\"\n", f.out,
+		filepath.Base(f.out))
 	return r, nil
+}
+
+// The cost of a round of consilium.fit is estimated for its default batch, and a line of 100 Mbit/s.
+const (
+	fitBatch       = 256
+	bytesPerSecond = 100e6 / 8
+)
+
+// advise prints what stays at the hospitals, and what would make the training better.
+func (r *programCheckReport) advise(a *app, b *trainer.Bundle) {
+	if r.Local > 0 {
+		a.printf("Another %s are frozen or each hospital's own, and are never sent.\n", study.Thousands(r.Local))
+	}
+
+	if b.Fit() {
+		rounds := (r.Examples + fitBatch - 1) / fitBatch
+		a.printf("A pass over these %s examples takes %s: %.1f s of computing, and %s to post.\n", study.Thousands(r.Examples),
+			words.Count(rounds, "round", "rounds"), float64(rounds)*r.Seconds, words.Bytes(int64(rounds)*int64(r.Bytes)))
+		if sending := float64(r.Bytes) / bytesPerSecond; sending > max(r.Seconds, 0.1) {
+			a.printf("At 100 Mbit/s a round would send for longer than it computes: consider local_steps = %.0f in [program].\n",
+				math.Ceil(sending/max(r.Seconds, 0.01)))
+		}
+	}
+
+	if slices.ContainsFunc(b.Tensors, func(t trainer.Tensor) bool { return strings.HasSuffix(t.Name, "running_var") }) {
+		a.printf("The model has BatchNorm, which learns worse than GroupNorm where the hospitals' patients differ. " +
+			"consilium.fit(…, norm=\"group\") replaces it.\n")
+	}
 }
 
 // train lets the program train for two rounds, and measures it.
 func (r *programCheckReport) train(ctx context.Context, cfg trainer.Config, b *trainer.Bundle, settings map[string]any) error {
+	every := 1
+	if b.Fit() { // it evaluates once a pass, so the round that is timed does not
+		every = 2
+	}
 	plan, err := trainer.NewPlan(trainer.Plan{
-		Settings: trainer.Settings{Settings: settings},
+		Settings: trainer.Settings{Settings: settings, EvaluateEvery: every},
 		Bundle:   b,
 		Study:    "check",
 		Parties:  1,
@@ -166,34 +203,34 @@ func (r *programCheckReport) train(ctx context.Context, cfg trainer.Config, b *t
 	t := trainer.New(ctx, plan, cfg)
 	defer t.Close()
 	r.Values, r.Tensors, r.Metrics, r.Bytes = b.Size(), len(b.Tensors), b.Metrics, 4*plan.Longest()
+	for _, tensor := range b.Local {
+		r.Local += tensor.Size()
+	}
+
 	state, err := t.Start()
-	for step := 0; err == nil && step <= plan.Rounds; step++ {
+	for err == nil {
 		before, _ := plan.Result(state)
+		if before.Round == plan.Rounds {
+			break
+		}
+
+		answer = nil
 		began := time.Now()
 		update, failed := t.Update(state)
 		if failed != nil {
 			return failed
 		}
-		if step != 1 { // that one uses what the program made in step 0
+		if before.Step == plan.Rounds && before.Phase == 0 { // the first round's time includes the program's start
 			r.Seconds = time.Since(began).Seconds()
 		}
-		if step > 0 {
-			r.measure(before.Model, answer)
+
+		if answer != nil {
+			most, length := b.WeightChange(before.Model, answer)
+			r.Change, r.Norm, r.Examples = max(r.Change, most), max(r.Norm, length), before.Examples
 		}
 		state, err = t.Apply(state, update)
 	}
 	return err
-}
-
-func (r *programCheckReport) measure(before, after []byte) {
-	square := 0.0
-	for i := 0; i < len(before); i += 4 {
-		was := math.Float32frombits(binary.LittleEndian.Uint32(before[i:]))
-		is := math.Float32frombits(binary.LittleEndian.Uint32(after[i:]))
-		change := math.Abs(float64(is) - float64(was))
-		r.Change, square = max(r.Change, change), square+change*change
-	}
-	r.Norm = max(r.Norm, math.Sqrt(square))
 }
 
 func newProgramServe() *cobra.Command {

@@ -277,6 +277,6 @@ func (program) last(j *Job) (number uint64, early bool) {
 
 func (program) folder(home string, s *study.Study) string { return results.Folder(home, s.Name) }
 
-func (program) write(_ Place, folder string, s *study.Study, state []byte) error {
-	return results.Program(folder, s, state)
+func (program) write(p Place, folder string, s *study.Study, state []byte) error {
+	return results.Site{Dir: node.StudyDir(p.Home, s.Hash()), Number: int(p.Self)}.Program(folder, s, state)
 }

@@ -2,6 +2,7 @@ package job
 
 import (
 	"context"
+	"crypto/ed25519"
 	"errors"
 	"fmt"
 	"math"
@@ -12,9 +13,11 @@ import (
 	"time"
 
 	"consilium/node"
+	"consilium/node/identity"
 	"consilium/node/policy"
 	"consilium/node/rounds"
 	"consilium/node/trainer"
+	"consilium/protocol"
 )
 
 // programFolder and programLog lie in the folder of a study.
@@ -33,8 +36,9 @@ func (r *run) startProgram(ctx context.Context) (rounds.Work, error) {
 	if err != nil {
 		return nil, err
 	}
-	if r.Together {
-		plan.Smallest = 1
+	secrets, err := r.programSecrets()
+	if err != nil {
+		return nil, err
 	}
 	settings, err := node.ReadSettings(r.Home)
 	if err != nil {
@@ -62,6 +66,8 @@ func (r *run) startProgram(ctx context.Context) (rounds.Work, error) {
 		Hospital: r.Roster.Name(r.Self),
 		Number:   int(r.Self),
 		Logger:   r.Logger,
+		Secrets:  secrets,
+		Keep:     r.dir(),
 		Limit:    r.Study.TickLength() * time.Duration(r.Study.Deadlines.Training),
 	}
 
@@ -73,6 +79,32 @@ func (r *run) startProgram(ctx context.Context) (rounds.Work, error) {
 		cfg.SetTable(r.Patients, r.Study.ExternalVariables(), r.Patients.TestRows(*r.Study.TestFraction, secrets))
 	}
 	return rounds.External{Trainer: trainer.New(ctx, plan, cfg)}, nil
+}
+
+// ProgramFolder returns the folder in which the program of a study ran, or nothing if the home has none. studyFolder is the name
+// of the study's folder.
+func ProgramFolder(home, studyFolder string) string {
+	studies := filepath.Dir(node.StudyDir(home, protocol.Hash{}))
+	folder := filepath.Join(studies, filepath.Base(studyFolder), programFolder)
+	if _, err := os.Stat(folder); studyFolder == "" || err != nil {
+		return ""
+	}
+	return folder
+}
+
+// programSecrets derives this hospital's secrets for the study from its identity.
+func (r *run) programSecrets() (*trainer.Secrets, error) {
+	id, err := identity.Load(r.Home)
+	if err != nil {
+		return nil, err
+	}
+
+	var members []ed25519.PublicKey
+	for _, m := range r.Roster.Members {
+		members = append(members, m.PublicKey())
+	}
+	hash := r.Study.Hash()
+	return trainer.NewSecrets(id.Private(), members, hash[:])
 }
 
 // importBlobs copies the binary files of a study that a person runs by hand into the home, from beside the study's file. The

@@ -71,6 +71,8 @@ type trained struct {
 	Settings   trainer.Settings  `json:"settings"`
 	Variables  []string          `json:"variables"`
 	Dictionary *table.Dictionary `json:"dictionary"`
+	Folder     string            `json:"folder,omitempty"` // of the study, below the home's folder of studies
+	Number     int               `json:"number,omitempty"` // of this hospital
 }
 
 // Trained is a model that a program trained, with the program.
@@ -80,10 +82,24 @@ type Trained struct {
 	Dictionary *table.Dictionary // nil: it gets no table
 	Plan       *trainer.Plan
 	Values     []byte // of the model
+
+	Folder string // name of the study's folder in the home; empty in results of release 0.2.0
+	Number int    // of the hospital, or 0
+}
+
+// Site says where a program trained.
+type Site struct {
+	Dir    string // the study's folder in the home, with the tensors that stayed there
+	Number int    // of the hospital
 }
 
 // Program writes the model that a program trained, and the program.
 func Program(folder string, s *study.Study, state []byte) error {
+	return Site{}.Program(folder, s, state)
+}
+
+// Program writes the model that a program trained, with the tensors that stayed at the hospital, and the program.
+func (site Site) Program(folder string, s *study.Study, state []byte) error {
 	plan, err := s.ExternalPlan(protocol.Thresholds{Parties: 1})
 	if err != nil {
 		return err
@@ -92,12 +108,34 @@ func Program(folder string, s *study.Study, state []byte) error {
 	if err != nil {
 		return err
 	}
-	about := trained{s.Name, plan.Rounds, plan.Seed, plan.Settings, s.ExternalVariables(), s.Variables()}
+	whole, err := plan.WithFixed(site.Dir)
+	if err != nil {
+		return err
+	}
+
+	about := trained{s.Name, plan.Rounds, plan.Seed, plan.Settings, s.ExternalVariables(), s.Variables(), "", site.Number}
+	if site.Dir != "" {
+		about.Folder = filepath.Base(site.Dir)
+	}
 	return errors.Join(
 		writeJSON(filepath.Join(folder, trainedFile), about),
-		Tensors(folder, plan.Bundle, result),
+		Tensors(folder, whole, result),
+		site.copyOwn(folder),
 		durable.WriteFile(filepath.Join(folder, programFile), plan.Encode(), 0o600),
 	)
+}
+
+// copyOwn copies the tensors that the hospital trained for itself into a folder, if there are any.
+func (site Site) copyOwn(folder string) error {
+	if site.Dir == "" {
+		return nil
+	}
+
+	own, err := durable.ReadFile(filepath.Join(site.Dir, trainer.OwnFile))
+	if own == nil {
+		return err
+	}
+	return durable.WriteFile(filepath.Join(folder, trainer.OwnFile), own, 0o600)
 }
 
 // Tensors writes the model that a program trained for other programs.
@@ -133,7 +171,7 @@ func ReadTrained(folder string) (*Trained, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &Trained{Study: about.Study, Variables: about.Variables, Dictionary: about.Dictionary}
+	t := &Trained{Study: about.Study, Variables: about.Variables, Dictionary: about.Dictionary, Folder: about.Folder, Number: about.Number}
 	t.Plan, err = trainer.NewPlan(trainer.Plan{
 		Settings: about.Settings,
 		Bundle:   bundle,

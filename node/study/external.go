@@ -81,20 +81,25 @@ func (s *Study) findExternal(text []byte, read func(name string) ([]byte, error)
 	bundle := sha256.Sum256(data)
 	found.hash = sha256.Sum256(slices.Concat(bundle[:], dictionary[:]))
 	s.external = found
-	_, err = s.ExternalPlan(protocol.Thresholds{Parties: 1})
+
+	plan, err := s.ExternalPlan(protocol.Thresholds{Parties: 1})
+	if err == nil {
+		s.External.Norm = plan.Norm
+	}
 	return err
 }
 
 // ExternalPlan returns what the programs of all hospitals train together.
 func (s *Study) ExternalPlan(t protocol.Thresholds) (*trainer.Plan, error) {
 	return trainer.NewPlan(trainer.Plan{
-		Settings: *s.External,
-		Bundle:   s.external.bundle,
-		Study:    s.Name,
-		Parties:  t.Parties,
-		Rounds:   s.Rounds,
-		Seed:     s.Seed,
-		Smallest: model.SmallestGroup,
+		Settings:    *s.External,
+		Bundle:      s.external.bundle,
+		Study:       s.Name,
+		Parties:     t.Parties,
+		Rounds:      s.Rounds,
+		Seed:        s.Seed,
+		Smallest:    model.SmallestGroup,
+		SmallestSet: max(t.SmallestSet(), s.SmallestSet),
 	})
 }
 

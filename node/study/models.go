@@ -50,7 +50,11 @@ func (program) computedAt(s *Study, _ protocol.Thresholds) (func(state []byte) s
 		if err != nil || result.Examples == 0 {
 			return AtFirst
 		}
-		return fmt.Sprintf("%x", sha256.Sum256(result.Model))
+		at := fmt.Sprintf("%x", sha256.Sum256(result.Model))
+		if result.Phase > 0 { // the rounds that rank scores sum other numbers than the step's last, so their sets may differ
+			at += fmt.Sprint("/", result.Phase)
+		}
+		return at
 	}, nil
 }
 

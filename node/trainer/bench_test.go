@@ -11,7 +11,7 @@ import (
 // BenchmarkRound measures what ten million values cost a hospital in a round, without the program and the sum.
 func BenchmarkRound(b *testing.B) {
 	const n = 10_000_000
-	plan, err := NewPlan(Plan{Parties: 4, Bundle: &Bundle{Tensors: []Tensor{{"w", "F32", []int{n}, 0}}}})
+	plan, err := NewPlan(Plan{Parties: 4, Bundle: &Bundle{Tensors: []Tensor{{Name: "w", DType: "F32", Shape: []int{n}}}}})
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -23,10 +23,7 @@ func BenchmarkRound(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	answer, err := plan.read(answer{Examples: 25}, values)
-	if err != nil {
-		b.Fatal(err)
-	}
+	answer := &trained{examples: 25, values: values}
 	var v protocol.Vector
 	b.Run("read", func(b *testing.B) {
 		for b.Loop() {
@@ -36,7 +33,7 @@ func BenchmarkRound(b *testing.B) {
 	b.Run("encode", func(b *testing.B) {
 		for b.Loop() {
 			s, _ := plan.open(state)
-			if v, err = plan.encode(s, StepTrain, answer); err != nil {
+			if v, err = plan.encode(s, answer); err != nil {
 				b.Fatal(err)
 			}
 		}

@@ -27,14 +27,30 @@ type Bundle struct {
 	// out, and each hospital's program makes them.
 	Untrained string   `toml:"untrained"`
 	Values    string   `toml:"values"`
-	Tensors   []Tensor `toml:"tensor"`
+	Tensors   []Tensor `toml:"tensor"` // that hospitals share
 	Files     []File   `toml:"file"`
+
+	// Local lists the tensors that never leave a hospital. Fixed is the SHA-256 of those that never change, as the program made
+	// them from the seed FixedSeed.
+	Local     []Tensor `toml:"local"`
+	Fixed     string   `toml:"fixed"`
+	FixedSeed uint64   `toml:"fixed_seed"`
+
+	Method string `toml:"method"` // "fit" if the program calls consilium.fit
+	Scores bool   `toml:"scores"` // it reports scores of its test examples, from which the metric auc is computed
 
 	// Blobs name the program's binary files, such as pretrained weights. They lie beside the bundle.
 	Blobs []blob.Ref `toml:"binary"`
 	// CheckedWith is the interpreter that `program check` ran. A testnet uses it, and a hospital never does.
 	CheckedWith string `toml:"checked_with"`
+
+	fixed []byte // values of the fixed tensors, if they are known
 }
+
+const methodFit = "fit"
+
+// Fit reports whether the program calls consilium.fit, whose study has other defaults.
+func (b *Bundle) Fit() bool { return b.Method == methodFit }
 
 // Tensor is an array of the model, row-major, of little-endian float32.
 type Tensor struct {
@@ -42,6 +58,9 @@ type Tensor struct {
 	DType string  `toml:"dtype" json:"dtype"` // F32, or I64: integers, rounded after averaging
 	Shape []int   `toml:"shape" json:"shape"` // empty: one value
 	Range float64 `toml:"range" json:"range"` // the largest change of a value in a round; 0: the study's
+
+	Kind   string `toml:"kind" json:"kind"`     // weight, statistic, fixed or own; see IsWeight for a tensor without one
+	Stored string `toml:"stored" json:"stored"` // its type in files, such as BF16, where that is not DType
 }
 
 // File is one of the program's files, in UTF-8.
@@ -85,8 +104,17 @@ func (b *Bundle) check() error {
 			return fmt.Errorf("a file named %q: its path begins in the program's folder, and has letters, digits, '_', '-' and '.'", f.Name)
 		}
 	}
-	if err := errors.Join(b.checkBlobs(), checkTensors(b.Tensors)); err != nil {
+	if err := errors.Join(b.checkBlobs(), checkTensors(slices.Concat(b.Tensors, b.Local))); err != nil {
 		return err
+	}
+	if len(filter(b.Tensors, Tensor.isShared)) != len(b.Tensors) || slices.ContainsFunc(b.Local, Tensor.isShared) {
+		return errors.New("tensors of the kinds fixed and own, and no others, are listed as [[local]]")
+	}
+	if b.Method != "" && !b.Fit() {
+		return fmt.Errorf("method %q: this version knows %q", b.Method, methodFit)
+	}
+	if b.Scores && !slices.Contains(b.Metrics, metricAUC) {
+		return fmt.Errorf("a program that reports scores has the metric %s", metricAUC)
 	}
 	if len(b.Metrics) > 100 {
 		return fmt.Errorf("%d metrics: at most 100", len(b.Metrics))
@@ -120,27 +148,21 @@ func checkTensors(tensors []Tensor) error {
 		if !(t.Range >= 0 && t.Range <= math.MaxFloat32) {
 			return fmt.Errorf("tensor %q: range %v: a positive number", t.Name, t.Range)
 		}
+		if !slices.Contains(kinds, t.Kind) {
+			return fmt.Errorf("tensor %q: kind %q: one of %s", t.Name, t.Kind, strings.Join(kinds[1:], ", "))
+		}
+		if _, known := elementTypes[t.storedType()]; !known {
+			return fmt.Errorf("tensor %q: stored %q: a type of safetensors, such as F16 or BOOL", t.Name, t.Stored)
+		}
 	}
-	if total == 0 {
-		return errors.New("a model without values")
+	if size(filter(tensors, Tensor.isShared)) == 0 {
+		return errors.New("a model without values that hospitals share")
 	}
 	return nil
 }
 
-// Size returns the number of the model's values.
-func (b *Bundle) Size() (n int) {
-	for _, t := range b.Tensors {
-		n += t.Size()
-	}
-	return n
-}
-
-// same reports whether a program's model is that of the bundle.
-func (b *Bundle) same(tensors []Tensor, metrics []string) bool {
-	return slices.Equal(b.Metrics, metrics) && slices.EqualFunc(b.Tensors, tensors, func(a, b Tensor) bool {
-		return a.Name == b.Name && a.DType == b.DType && slices.Equal(a.Shape, b.Shape)
-	})
-}
+// Size returns the number of the values that hospitals share.
+func (b *Bundle) Size() int { return size(b.Tensors) }
 
 // Unpack writes the program's files into a folder.
 func (b *Bundle) Unpack(folder string) error {
@@ -179,10 +201,21 @@ func (b *Bundle) Encode() []byte {
 	if b.Values != "" {
 		fmt.Fprintf(&out, "values = %s\n", quote(b.Values))
 	}
+	if b.Fixed != "" {
+		fmt.Fprintf(&out, "fixed = %s\nfixed_seed = %d\n", quote(b.Fixed), b.FixedSeed)
+	}
+	if b.Method != "" {
+		fmt.Fprintf(&out, "method = %s\n", quote(b.Method))
+	}
+	if b.Scores {
+		out.WriteString("scores = true\n")
+	}
+
 	for _, t := range b.Tensors {
-		shape := strings.Join(strings.Fields(fmt.Sprint(t.Shape)), ", ")
-		fmt.Fprintf(&out, "\n[[tensor]]\nname = %s\ndtype = %s\nshape = %s\nrange = %s\n", quote(t.Name), quote(t.DType), shape,
-			strconv.FormatFloat(t.Range, 'f', -1, 64))
+		t.encode(&out, "tensor")
+	}
+	for _, t := range b.Local {
+		t.encode(&out, "local")
 	}
 	b.encodeBlobs(&out)
 	for _, f := range b.Files {
@@ -193,6 +226,20 @@ func (b *Bundle) Encode() []byte {
 		fmt.Fprintf(&out, "\n[[file]]\nname = %s\ntext = %s\n", quote(f.Name), text)
 	}
 	return out.Bytes()
+}
+
+// encode writes the tensor as an entry of a list.
+func (t Tensor) encode(out *bytes.Buffer, list string) {
+	shape := strings.Join(strings.Fields(fmt.Sprint(t.Shape)), ", ")
+	fmt.Fprintf(out, "\n[[%s]]\nname = %s\ndtype = %s\nshape = %s\nrange = %s\n", list, quote(t.Name), quote(t.DType), shape,
+		strconv.FormatFloat(t.Range, 'f', -1, 64))
+
+	if t.Kind != "" {
+		fmt.Fprintf(out, "kind = %s\n", quote(t.Kind))
+	}
+	if t.Stored != "" {
+		fmt.Fprintf(out, "stored = %s\n", quote(t.Stored))
+	}
 }
 
 // readable reports whether a text can stand as it is between three apostrophes.

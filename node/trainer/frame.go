@@ -24,9 +24,27 @@ type Start struct {
 	Settings map[string]any `json:"settings"`
 	Bytes    int            `json:"bytes"`
 	Layout
+	announcement
 }
 
-// task is the frame of a round. The joint model follows.
+// announcement tells a program's library how to describe its model. A study that was packed by an earlier release has no kinds
+// and no scores, and a later library must keep to that.
+type announcement struct {
+	Inspect bool     `json:"inspect,omitempty"` // the program is being packed, and decides on the rest itself
+	Kinds   bool     `json:"kinds,omitempty"`   // tensors have kinds
+	Scores  bool     `json:"scores,omitempty"`  // updates have scores
+	Metrics []string `json:"metrics,omitempty"`
+}
+
+// fitting holds the settings of consilium.fit in a round.
+type fitting struct {
+	Batch      int     `json:"batch"`
+	Examples   int     `json:"examples"` // of all hospitals in the last round; 0 before they are counted
+	LocalSteps int     `json:"local_steps"`
+	Rate       float64 `json:"rate"`
+}
+
+// task is the frame of a round. The joint model follows, and then the hospital's own tensors.
 type task struct {
 	Type     string             `json:"type"` // round
 	Round    int                `json:"round"`
@@ -34,6 +52,8 @@ type task struct {
 	Evaluate bool               `json:"evaluate"`
 	Predict  bool               `json:"predict,omitempty"` // the program predicts for each row of the table instead
 	Seed     uint64             `json:"seed"`
+	Entropy  string             `json:"entropy,omitempty"` // a seed of 256 bits
+	Fit      *fitting           `json:"fit,omitempty"`
 	Joint    map[string]float64 `json:"joint"` // the latest joint metrics
 	Bytes    int                `json:"bytes"`
 }
@@ -43,13 +63,17 @@ type answer struct {
 	Type string `json:"type"` // model, progress, update, prediction, error
 
 	Tensors []Tensor `json:"tensors"` // of model
+	Method  string   `json:"method"`
+	Scored  bool     `json:"scored"` // its updates have scores
 	// Metrics are names in a model, and values in an update.
 	Metrics json.RawMessage `json:"metrics"`
 
 	Round    int    `json:"round"` // of an update
 	Examples int64  `json:"examples"`
+	Steps    bool   `json:"steps"` // examples counts steps of the optimiser
 	Tested   int64  `json:"tested"`
-	Why      string `json:"why"` // of an error
+	Scores   int    `json:"scores"` // so many probabilities follow the tensors, and then their labels
+	Why      string `json:"why"`    // of an error
 	Bytes    int    `json:"bytes"`
 }
 

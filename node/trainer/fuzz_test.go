@@ -16,7 +16,7 @@ func FuzzAnswer(f *testing.F) {
 	plan, err := NewPlan(Plan{
 		Settings: Settings{Norm: 3},
 		Parties:  4,
-		Bundle:   &Bundle{Metrics: []string{"loss"}, Tensors: []Tensor{{"w", "F32", []int{2}, 0}}},
+		Bundle:   &Bundle{Metrics: []string{"loss"}, Tensors: []Tensor{{Name: "w", DType: "F32", Shape: []int{2}}}},
 	})
 	if err != nil {
 		f.Fatal(err)
@@ -28,16 +28,12 @@ func FuzzAnswer(f *testing.F) {
 		if err != nil {
 			return
 		}
-		values, err := body(r, a, 8)
-		if err != nil {
-			return
-		}
-		answer, err := plan.read(a, values)
-		if err != nil {
+		answer, err := plan.readUpdate(r, a, true)
+		if err != nil || answer.examples == 0 {
 			return
 		}
 		s, _ := plan.open(state)
-		v, err := plan.encode(s, StepTrain, answer)
+		v, err := plan.encode(s, answer)
 		if err != nil {
 			t.Fatalf("%+v: %v", answer, err)
 		}
@@ -46,7 +42,7 @@ func FuzzAnswer(f *testing.F) {
 				t.Fatalf("value %d is %d, beyond %d", i, x, plan.Limit())
 			}
 		}
-		if _, err := plan.Apply(state, v); err != nil && answer.examples > 0 {
+		if _, err := plan.Apply(state, v); err != nil {
 			t.Fatal(err)
 		}
 	})

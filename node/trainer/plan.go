@@ -19,57 +19,122 @@ type Settings struct {
 	// Overflow says what happens to a tensor with a larger change: "shorten", the default, or "refuse".
 	Range    float64 `toml:"range"`
 	Overflow string  `toml:"overflow"`
-	// Norm limits the Euclidean length of a hospital's whole change in a round. A longer one is shortened to it. 0 means no
-	// limit.
-	Norm      float64        `toml:"norm"`
-	Optimiser string         `toml:"optimiser"` // the joint step: "average", the default, "momentum" or "adam"
-	Rate      float64        `toml:"rate"`      // of the joint step; default 1, and 0.01 for adam
-	Settings  map[string]any `toml:"settings"`  // of the program, which gets them as they are
+	// Norm limits the Euclidean length of a hospital's change of the weights in a round. A longer one is shortened to it. 0 means no
+	// limit. NormKey is the key norm as a study has it: a number, which sets Norm, or "auto".
+	Norm    float64 `toml:"-"`
+	NormKey any     `toml:"norm,omitempty" json:",omitempty"`
+
+	Optimiser   string  `toml:"optimiser"`                               // the joint step: "average", "momentum" or "adam"
+	Rate        float64 `toml:"rate"`                                    // of the joint step; with LocalSteps, of these steps
+	Momentum    float64 `toml:"momentum,omitzero" json:",omitempty"`     // the factor of "momentum", and β₁ of "adam"
+	AdamEpsilon float64 `toml:"adam_epsilon,omitzero" json:",omitempty"` // added to the denominator of "adam"
+
+	EvaluateEvery int `toml:"evaluate_every,omitzero" json:",omitempty"` // rounds; 0: each round, or once a pass for consilium.fit
+	Batch         int `toml:"batch,omitzero" json:",omitempty"`          // of consilium.fit: examples of a step, of all hospitals
+	LocalSteps    int `toml:"local_steps,omitzero" json:",omitempty"`    // of consilium.fit: steps of a hospital in a round
+
+	Settings map[string]any `toml:"settings"` // of the program, which gets them as they are
 }
 
 // Plan holds what all hospitals of a study have in common.
 type Plan struct {
 	Settings
 	*Bundle
-	Study    string
-	Parties  int
-	Rounds   int // of training
-	Seed     uint64
-	Smallest int // fewest examples of all hospitals together in a round
+	Study   string
+	Parties int
+	Rounds  int // of training
+	Seed    uint64
+	// Smallest is the fewest examples that a hospital must learn from to have an update, and test on to have a metric.
+	Smallest int
+	// SmallestSet is the fewest hospitals in a sum that must have a metric for it to be revealed.
+	SmallestSet int
 }
 
 const (
-	defaultRange  = 16
-	defaultRounds = 10
+	defaultRange    = 16
+	defaultRounds   = 10
+	defaultMomentum = 0.9
+	defaultAdamRate = 0.01
+	maxRounds       = 1_000_000
 )
 
 // NewPlan checks the settings, and completes them.
 func NewPlan(p Plan) (*Plan, error) {
-	p.Rounds = cmp.Or(p.Rounds, defaultRounds)
-	p.Range, p.Overflow, p.Optimiser = cmp.Or(p.Range, defaultRange), cmp.Or(p.Overflow, "shorten"), cmp.Or(p.Optimiser, Average)
-	if p.Rate == 0 {
-		p.Rate = 1
-		if p.Optimiser == Adam {
-			p.Rate = 0.01
-		}
-	}
-	switch {
-	case p.Rounds < 1 || p.Rounds > 1_000_000:
-		return nil, fmt.Errorf("rounds %d: from 1 to 1000000", p.Rounds)
-	case !slices.Contains(Optimisers, p.Optimiser):
-		return nil, fmt.Errorf("optimiser %q: this version knows %s", p.Optimiser, strings.Join(Optimisers, ", "))
-	case p.Overflow != "shorten" && p.Overflow != "refuse":
-		return nil, fmt.Errorf(`overflow %q: "shorten" or "refuse"`, p.Overflow)
-	case !(p.Range > 0 && p.Range <= math.MaxFloat32):
-		return nil, fmt.Errorf("range %v: the largest change of a value in a round, a positive number", p.Range)
-	case !(p.Norm >= 0 && p.Norm <= math.MaxFloat32):
-		return nil, fmt.Errorf("norm %v: the largest length of a change, or 0 for no bound", p.Norm)
-	case !(p.Rate > 0 && p.Rate <= 1000):
-		return nil, fmt.Errorf("rate %v: above 0, and at most 1000", p.Rate)
-	case p.Bundle == nil:
+	if p.Bundle == nil {
 		return nil, errors.New("no program")
 	}
+	if !p.Fit() && (p.Batch != 0 || p.LocalSteps != 0) {
+		return nil, errors.New("batch and local_steps are for consilium.fit; this program's own settings stand below [program.settings]")
+	}
+
+	if p.Fit() {
+		p.setFitDefaults()
+	}
+	p.Rounds = cmp.Or(p.Rounds, defaultRounds)
+	p.Range, p.Overflow, p.Optimiser = cmp.Or(p.Range, defaultRange), cmp.Or(p.Overflow, "shorten"), cmp.Or(p.Optimiser, Average)
+	p.Rate = cmp.Or(p.Rate, p.defaultRate())
+	p.Settings.Momentum, p.AdamEpsilon = cmp.Or(p.Settings.Momentum, defaultMomentum), cmp.Or(p.AdamEpsilon, 1e-3)
+
+	if err := cmp.Or(p.checkKeys(), p.settleNorm()); err != nil {
+		return nil, err
+	}
 	return &p, checkSettings(p.Settings.Settings)
+}
+
+// setFitDefaults completes the settings for consilium.fit. Gradients are smaller than changes of weights, so Adam needs a smaller ε.
+func (p *Plan) setFitDefaults() {
+	p.Rounds, p.Rate = cmp.Or(p.Rounds, 200), cmp.Or(p.Rate, 0.001)
+	p.Batch, p.LocalSteps = cmp.Or(p.Batch, 256), cmp.Or(p.LocalSteps, 1)
+
+	if p.SumsGradients() {
+		p.Optimiser, p.AdamEpsilon = cmp.Or(p.Optimiser, Adam), cmp.Or(p.AdamEpsilon, 1e-6)
+	} else if p.Optimiser = cmp.Or(p.Optimiser, Momentum); p.Optimiser == Momentum {
+		p.Settings.Momentum = cmp.Or(p.Settings.Momentum, 0.5)
+	}
+}
+
+func (p *Plan) defaultRate() float64 {
+	if p.Optimiser == Adam {
+		return defaultAdamRate
+	}
+	return 1
+}
+
+func (p *Plan) checkKeys() error {
+	switch {
+	case p.Rounds < 1 || p.Rounds > maxRounds:
+		return fmt.Errorf("rounds %d: from 1 to %d", p.Rounds, maxRounds)
+	case !slices.Contains(Optimisers, p.Optimiser):
+		return fmt.Errorf("optimiser %q: this version knows %s", p.Optimiser, strings.Join(Optimisers, ", "))
+	case p.Overflow != "shorten" && p.Overflow != "refuse":
+		return fmt.Errorf(`overflow %q: "shorten" or "refuse"`, p.Overflow)
+	case !(p.Range > 0 && p.Range <= math.MaxFloat32):
+		return fmt.Errorf("range %v: the largest change of a value in a round, a positive number", p.Range)
+	case !(p.Rate > 0 && p.Rate <= 1000):
+		return fmt.Errorf("rate %v: above 0, and at most 1000", p.Rate)
+	case !(p.Settings.Momentum > 0 && p.Settings.Momentum < 1):
+		return fmt.Errorf("momentum %v: between 0 and 1", p.Settings.Momentum)
+	case !(p.AdamEpsilon >= 1e-12 && p.AdamEpsilon <= 1):
+		return fmt.Errorf("adam_epsilon %v: from 1e-12 to 1", p.AdamEpsilon)
+	case p.EvaluateEvery < 0:
+		return fmt.Errorf("evaluate_every %d: a number of rounds", p.EvaluateEvery)
+	case p.Batch < 0 || p.Batch > 1<<24:
+		return fmt.Errorf("batch %d: from 1 to %d examples, of all hospitals together", p.Batch, 1<<24)
+	case p.LocalSteps < 0 || p.LocalSteps > maxRounds:
+		return fmt.Errorf("local_steps %d: from 1 to %d", p.LocalSteps, maxRounds)
+	}
+	return nil
+}
+
+// SumsGradients reports whether a hospital's change is the negative gradient of one batch.
+func (p *Plan) SumsGradients() bool { return p.Fit() && p.LocalSteps == 1 }
+
+// JointRate returns the rate of the joint step. Where consilium.fit takes local steps, the key rate is theirs.
+func (p *Plan) JointRate() float64 {
+	if p.LocalSteps > 1 {
+		return p.defaultRate()
+	}
+	return p.Rate
 }
 
 // checkSettings refuses values that no frame can carry: TOML has nan and inf, and JSON has not.
@@ -85,43 +150,14 @@ func checkSettings(settings map[string]any) error {
 // Limit returns the largest |value| of one hospital. The sum of all fits 32 bits.
 func (p *Plan) Limit() int64 { return (1<<31 - 1) / int64(p.Parties) }
 
-// The rounds of a study count the examples, train, and evaluate the last model.
-const (
-	StepCount    = "count"
-	StepTrain    = "train"
-	StepEvaluate = "evaluate"
-)
-
-// Next says what the round after a state sums, and how many values. The name is empty when the study has ended.
-func (p *Plan) Next(state []byte) (step string, length int, err error) {
-	s, err := p.open(state)
-	if err != nil {
-		return "", 0, err
-	}
-	step, length = p.step(s.step())
-	return step, length, nil
-}
-
-// step returns the name and the length of step n.
-func (p *Plan) step(n int) (string, int) {
-	switch {
-	case n == 0:
-		return StepCount, 1
-	case n <= p.Rounds:
-		return StepTrain, p.counted() + p.Size()
-	case n == p.Rounds+1 && len(p.Metrics) > 0:
-		return StepEvaluate, p.counted()
-	}
-	return "", 0
-}
-
-// LastRound returns the number of the last round, if none has to be repeated.
+// LastRound returns the number of the last round, if none has to be repeated. For a program that reports scores it is an upper
+// bound, since not every step needs the rounds that rank them.
 func (p *Plan) LastRound() int {
-	if len(p.Metrics) > 0 {
+	switch {
+	case p.Scores:
+		return (1 + rankPhases) * (p.Rounds + 1)
+	case len(p.Metrics) > 0:
 		return p.Rounds + 1
 	}
 	return p.Rounds
 }
-
-// Longest returns how many values the longest update has.
-func (p *Plan) Longest() int { return p.counted() + p.Size() }

@@ -2,6 +2,7 @@ package trainer
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -22,6 +23,7 @@ type Place struct {
 	Command []string
 	Folder  string    // private: the node puts the program's files there, and starts it in it
 	Blobs   string    // has the program's binary files: a home, or the folder in which they were packed
+	Library string    // where the node puts its Python library; default: a hidden folder in Folder
 	Log     io.Writer // takes the program's standard error, except behind a socket; may have patients' values
 }
 
@@ -56,6 +58,9 @@ func (p Place) launch(b *Bundle) (*process, error) {
 		return nil, err
 	}
 	cmd := started(p.Command, b)
+	if err := provideLibrary(cmd, cmp.Or(p.Library, filepath.Join(p.Folder, libraryFolder))); err != nil {
+		return nil, err
+	}
 	cmd.Dir, cmd.Stderr, cmd.SysProcAttr, cmd.WaitDelay = p.Folder, p.Log, apart(), time.Second
 	cmd.Env = slices.DeleteFunc(cmd.Environ(), func(v string) bool { return strings.HasPrefix(v, "HOSPITAL_NODE_") })
 	in, err := cmd.StdinPipe()

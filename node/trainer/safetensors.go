@@ -1,34 +1,172 @@
 package trainer
 
 import (
+	"bufio"
+	"cmp"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
+	"math"
+	"slices"
 )
 
-// ReadModel reads the values that WriteModel wrote.
-func (b *Bundle) ReadModel(file []byte) ([]byte, error) {
-	size := 4 * b.Size()
-	if len(file) < 8+size || binary.LittleEndian.Uint64(file) != uint64(len(file)-8-size) {
-		return nil, errors.New("no model of this program")
-	}
-	return file[len(file)-size:], checkValues(b.Tensors, file[len(file)-size:])
+// entry describes a tensor in the header of a safetensors file.
+type entry struct {
+	DType   string `json:"dtype"`
+	Shape   []int  `json:"shape"`
+	Offsets [2]int `json:"data_offsets"`
 }
 
-// WriteModel writes a model in the format safetensors, which PyTorch, NumPy, R and others read. Integers are written as float32,
-// as in a round.
-func (b *Bundle) WriteModel(w io.Writer, values []byte) error {
-	type entry struct {
-		DType   string `json:"dtype"`
-		Shape   []int  `json:"shape"`
-		Offsets [2]int `json:"data_offsets"`
+// elementType converts between a value and the little-endian bits that a file stores.
+type elementType struct {
+	width  int // bytes
+	encode func(float64) uint64
+	decode func(uint64) float64
+}
+
+var elementTypes = map[string]elementType{
+	"F64": {8, math.Float64bits, math.Float64frombits},
+	"F32": {4,
+		func(x float64) uint64 { return uint64(math.Float32bits(float32(x))) },
+		func(bits uint64) float64 { return float64(math.Float32frombits(uint32(bits))) }},
+	"F16":  shortFloat(10),
+	"BF16": shortFloat(7),
+	"I64":  integer(8, true),
+	"I32":  integer(4, true),
+	"I16":  integer(2, true),
+	"I8":   integer(1, true),
+	"U8":   integer(1, false),
+	"BOOL": integer(1, false),
+}
+
+func integer(width int, signed bool) elementType {
+	unused := 64 - 8*width
+	return elementType{width, func(x float64) uint64 { return uint64(int64(x)) }, func(bits uint64) float64 {
+		if signed {
+			return float64(int64(bits<<unused) >> unused)
+		}
+		return float64(bits)
+	}}
+}
+
+// shortFloat returns the IEEE 754 type of 16 bits with a mantissa of so many. It rounds to nearest, ties to even.
+func shortFloat(mantissa int) elementType {
+	const sign = 1 << 15
+	infinity := uint64(sign - 1<<mantissa)
+	minExponent := 2 - 1<<(14-mantissa) // of normal numbers
+
+	encode := func(x float64) uint64 {
+		bits := infinity
+		if magnitude := math.Abs(x); math.IsNaN(x) {
+			bits++
+		} else if !math.IsInf(x, 0) {
+			exponent := max(math.Ilogb(magnitude), minExponent)
+			significand := uint64(math.RoundToEven(math.Ldexp(magnitude, mantissa-exponent))) // its leading bit carries over
+			bits = min(uint64(exponent-minExponent)<<mantissa+significand, infinity)
+		}
+		return bits | math.Float64bits(x)>>63*sign
 	}
+
+	decode := func(bits uint64) float64 {
+		magnitude, x := bits&^sign, math.Inf(1)
+		if magnitude > infinity {
+			return math.NaN()
+		}
+		if magnitude < infinity {
+			above := max(magnitude>>mantissa, 1) - 1
+			x = math.Ldexp(float64(magnitude-above<<mantissa), int(above)+minExponent-mantissa)
+		}
+		if bits&sign != 0 {
+			return -x
+		}
+		return x
+	}
+	return elementType{2, encode, decode}
+}
+
+// storedType returns the name of the type that files store the tensor in.
+func (t Tensor) storedType() string { return cmp.Or(t.Stored, t.DType) }
+
+// ReadModel reads the shared tensors from a safetensors file, by their names and in any type of numbers. It ignores other tensors.
+func (b *Bundle) ReadModel(file []byte) ([]byte, error) {
+	values, err := readTensors(file, b.Tensors)
+	if err != nil {
+		return nil, fmt.Errorf("no model of this program: %w", err)
+	}
+	return values, checkValues(b.Tensors, values)
+}
+
+func readTensors(file []byte, tensors []Tensor) ([]byte, error) {
+	if len(file) < 8 || binary.LittleEndian.Uint64(file) > uint64(len(file)-8) {
+		return nil, errors.New("the file is not in the format safetensors")
+	}
+	length := binary.LittleEndian.Uint64(file)
+	data := file[8+length:]
+	var header map[string]json.RawMessage
+	if json.Unmarshal(file[8:][:length], &header) != nil {
+		return nil, errors.New("the file's header is damaged")
+	}
+
+	values, at := make([]byte, 4*size(tensors)), 0
+	for _, t := range tensors {
+		var e entry
+		if json.Unmarshal(header[t.Name], &e) != nil {
+			return nil, fmt.Errorf("the file has no tensor %q", t.Name)
+		}
+		element, known := elementTypes[e.DType]
+		from, to := e.Offsets[0], e.Offsets[1]
+		switch {
+		case !slices.Equal(e.Shape, t.Shape):
+			return nil, fmt.Errorf("tensor %q has shape %v in the file, and %v in the program", t.Name, e.Shape, t.Shape)
+		case !known:
+			return nil, fmt.Errorf("tensor %q has the unknown type %q", t.Name, e.DType)
+		case from < 0 || to < from || to > len(data) || to-from != element.width*t.Size():
+			return nil, fmt.Errorf("tensor %q is cut off", t.Name)
+		}
+
+		for stored := range slices.Chunk(data[from:to], element.width) {
+			var bits [8]byte
+			copy(bits[:], stored)
+			putFloat(values, at, element.decode(binary.LittleEndian.Uint64(bits[:])))
+			at++
+		}
+	}
+	return values, nil
+}
+
+// WriteModel writes a model in the format safetensors, which PyTorch, NumPy, R and others read. Each tensor has the type that it
+// has in the program. The fixed tensors are included if the bundle comes from Inspect or WithFixed.
+func (b *Bundle) WriteModel(w io.Writer, values []byte) error {
+	all := withValues(b.Tensors, values)
+	if b.fixed != nil {
+		all = append(all, withValues(filter(b.Local, Tensor.isFixed), b.fixed)...)
+	}
+	return writeTensors(w, all)
+}
+
+// filled is a tensor with its float32 values.
+type filled struct {
+	Tensor
+	values []byte
+}
+
+func withValues(tensors []Tensor, values []byte) (all []filled) {
+	for _, t := range tensors {
+		all, values = append(all, filled{t, values[:4*t.Size()]}), values[4*t.Size():]
+	}
+	return all
+}
+
+func writeTensors(w io.Writer, tensors []filled) error {
+	width := func(t filled) int { return elementTypes[t.storedType()].width }
+	slices.SortStableFunc(tensors, func(a, b filled) int { return width(b) - width(a) }) // so that every tensor is aligned
+
 	header, at := map[string]entry{}, 0
-	for _, t := range b.Tensors {
-		size := 4 * t.Size()
-		header[t.Name] = entry{"F32", append([]int{}, t.Shape...), [2]int{at, at + size}}
-		at += size
+	for _, t := range tensors {
+		end := at + width(t)*t.Size()
+		header[t.Name], at = entry{t.storedType(), append([]int{}, t.Shape...), [2]int{at, end}}, end
 	}
 	text, err := json.Marshal(header)
 	if err != nil {
@@ -37,9 +175,19 @@ func (b *Bundle) WriteModel(w io.Writer, values []byte) error {
 	for len(text)%8 != 0 {
 		text = append(text, ' ')
 	}
-	if _, err := w.Write(append(binary.LittleEndian.AppendUint64(nil, uint64(len(text))), text...)); err != nil {
-		return err
+
+	out := bufio.NewWriter(w) // it keeps the first error for Flush
+	out.Write(append(binary.LittleEndian.AppendUint64(nil, uint64(len(text))), text...))
+	for _, t := range tensors {
+		if t.storedType() == "F32" {
+			out.Write(t.values)
+			continue
+		}
+		element, bits := elementTypes[t.storedType()], make([]byte, 8)
+		for i := range t.Size() {
+			binary.LittleEndian.PutUint64(bits, element.encode(float(t.values, i)))
+			out.Write(bits[:element.width])
+		}
 	}
-	_, err = w.Write(values)
-	return err
+	return out.Flush()
 }

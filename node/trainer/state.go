@@ -2,36 +2,118 @@ package trainer
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
+	"maps"
 	"math"
+	"slices"
+
+	"consilium/model/ranking"
 )
 
-// state is what all hospitals share between two rounds, byte for byte, little-endian. It has 8 bytes for the step's number, and
-// for the examples and the test examples of the latest sum. Each metric has 8 bytes, too. The weights and the optimiser's moments
-// follow as float32.
+// state is what all hospitals share between two rounds, byte for byte, little-endian. Its head has 8 bytes each for the step's
+// number, the examples and the test examples of the latest sums, and every metric. The model and the optimiser's moments follow as
+// float32, and then named sections in the order of their names. A state of release 0.2.0 is one without sections.
 type state struct {
-	head  []byte
-	model []byte // the weights, 4 bytes each
-	more  []byte // the optimiser's moments
+	head     []byte
+	model    []byte // the shared tensors, 4 bytes a value
+	more     []byte // the optimiser's moments
+	sections map[string][]byte
 }
+
+// Names of sections. Each of these is a list of float64.
+const (
+	sectionHospitals   = "hospitals"   // in the latest sum
+	sectionShortened   = "shortened"   // how many of them shortened their change
+	sectionEvaluated   = "evaluated"   // 1 if the latest sum evaluated a model
+	sectionPass        = "pass"        // examples of all hospitals, as they were counted before the training
+	sectionLogLength   = "log length"  // mean logarithm of the lengths of the latest changes
+	sectionPhase       = "phase"       // how many rounds of this step have ranked scores
+	sectionScale       = "scale"       // mean and standard deviation of the scores
+	sectionSizes       = "sizes"       // of the groups of scores
+	sectionRankers     = "rankers"     // numbers of the hospitals behind these sizes
+	sectionCalibration = "calibration" // the sums from which the latest AUC came
+)
 
 func (p *Plan) head() int { return 8 * (3 + len(p.Metrics)) }
 
+// fixedLength returns the length of a state without its sections.
+func (p *Plan) fixedLength() int { return p.head() + 4*p.Size()*(1+slots[p.Optimiser]) }
+
 // open decodes a state without a copy.
 func (p *Plan) open(encoded []byte) (state, error) {
-	head, size := p.head(), 4*p.Size()
-	if want := head + size*(1+slots[p.Optimiser]); len(encoded) != want {
-		return state{}, fmt.Errorf("a state of %d bytes, and the study's model has %d", len(encoded), want)
+	head, size, end := p.head(), 4*p.Size(), p.fixedLength()
+	if len(encoded) < end {
+		return state{}, fmt.Errorf("a state of %d bytes, and the study's model has %d", len(encoded), end)
 	}
-	return state{encoded[:head], encoded[head:][:size], encoded[head+size:]}, nil
+	s := state{encoded[:head], encoded[head:][:size], encoded[head+size : end], map[string][]byte{}}
+
+	for rest := encoded[end:]; len(rest) > 0; {
+		var fields [2][]byte // name and content
+		for i := range fields {
+			length, n := binary.Uvarint(rest)
+			if n <= 0 || length > uint64(len(rest)-n) {
+				return state{}, errors.New("a state whose last section is cut off")
+			}
+			fields[i], rest = rest[n:][:length:length], rest[n:][length:]
+		}
+		s.sections[string(fields[0])] = fields[1]
+	}
+	return s, nil
 }
 
 // begin returns the state before the first round.
 func (p *Plan) begin(values []byte) []byte {
-	encoded := make([]byte, p.head()+len(values)*(1+slots[p.Optimiser]))
+	encoded := make([]byte, p.fixedLength())
 	copy(encoded[p.head():], values)
 	return encoded
 }
+
+// successor returns a copy of a state to change, and a function that encodes the copy.
+func (p *Plan) successor(encoded []byte, s state) (next state, encode func() []byte) {
+	const growth = 4 << 10 // of the sections, so that appending them rarely copies a large model
+	out := append(make([]byte, 0, len(encoded)+growth), encoded[:p.fixedLength()]...)
+	next, _ = p.open(out)
+	maps.Copy(next.sections, s.sections)
+
+	return next, func() []byte {
+		for _, name := range slices.Sorted(maps.Keys(next.sections)) {
+			content := next.sections[name]
+			out = append(binary.AppendUvarint(out, uint64(len(name))), name...)
+			out = append(binary.AppendUvarint(out, uint64(len(content))), content...)
+		}
+		return out
+	}
+}
+
+// section returns the content of a section, which must not be changed, or nil.
+func (s state) section(name string) []byte { return s.sections[name] }
+
+// set replaces a section. Without content it removes the section.
+func (s state) set(name string, content []byte) {
+	if s.sections[name] = content; len(content) == 0 {
+		delete(s.sections, name)
+	}
+}
+
+// numbers returns a section that setNumbers wrote, or nil.
+func (s state) numbers(name string) (all []float64) {
+	for content := s.section(name); len(content) >= 8; content = content[8:] {
+		all = append(all, math.Float64frombits(binary.LittleEndian.Uint64(content)))
+	}
+	return all
+}
+
+func (s state) setNumbers(name string, all ...float64) {
+	var content []byte
+	for _, x := range all {
+		content = binary.LittleEndian.AppendUint64(content, math.Float64bits(x))
+	}
+	s.set(name, content)
+}
+
+// count returns the first number of a section, or 0.
+func (s state) count(name string) int { return int(append(s.numbers(name), 0)[0]) }
 
 func (s state) word(i int) uint64       { return binary.LittleEndian.Uint64(s.head[8*i:]) }
 func (s state) put(i int, value uint64) { binary.LittleEndian.PutUint64(s.head[8*i:], value) }
@@ -40,11 +122,15 @@ func (s state) step() int     { return int(s.word(0)) }
 func (s state) examples() int { return int(s.word(1)) }
 func (s state) tested() int   { return int(s.word(2)) }
 
+// putMetric sets metric i. NaN stands for a metric that was not revealed.
+func (s state) putMetric(i int, value float64) { s.put(3+i, math.Float64bits(value)) }
+
+// metrics returns the metrics that the latest evaluation revealed.
 func (s state) metrics(names []string) map[string]float64 {
 	all := map[string]float64{}
 	for i, name := range names {
-		if s.tested() > 0 {
-			all[name] = math.Float64frombits(s.word(3 + i))
+		if value := math.Float64frombits(s.word(3 + i)); s.tested() > 0 && !math.IsNaN(value) {
+			all[name] = value
 		}
 	}
 	return all
@@ -63,9 +149,15 @@ type Result struct {
 	Step     int                // number of the next step: 0 counts examples
 	Round    int                // finished rounds of training
 	Examples int                // of all hospitals, in the latest round
-	Tested   int                // test examples behind the metrics
-	Metrics  map[string]float64 // of the joint model before the latest round
-	Model    []byte             // the weights, as float32 in the order of the tensors
+	Tested   int                // test examples behind the metrics; the most, where the metrics differ in that
+	Metrics  map[string]float64 // of the latest evaluation; a metric that too few hospitals had is missing
+	Model    []byte             // the shared tensors, as float32 in their order
+
+	Evaluated   bool            // the latest sum evaluated the model that its round began with
+	Hospitals   int             // in the latest sum
+	Shortened   int             // how many of them shortened their change in the latest round of training
+	Phase       int             // rounds of the next step that have ranked scores
+	Calibration []ranking.Group // of the latest evaluation, if the program reports scores
 }
 
 // Result reads a state.
@@ -74,5 +166,21 @@ func (p *Plan) Result(encoded []byte) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Result{s.step(), min(max(s.step()-1, 0), p.Rounds), s.examples(), s.tested(), s.metrics(p.Metrics), s.model}, nil
+
+	r := &Result{
+		Step:      s.step(),
+		Round:     min(max(s.step()-1, 0), p.Rounds),
+		Examples:  s.examples(),
+		Tested:    s.tested(),
+		Metrics:   s.metrics(p.Metrics),
+		Model:     s.model,
+		Evaluated: s.count(sectionEvaluated) == 1,
+		Hospitals: s.count(sectionHospitals),
+		Shortened: s.count(sectionShortened),
+		Phase:     s.count(sectionPhase),
+	}
+	if lots := s.numbers(sectionCalibration); len(lots)%ranking.LotLength == 0 {
+		r.Calibration = ranking.Groups(lots)
+	}
+	return r, nil
 }

@@ -1,161 +1,124 @@
 package trainer
 
 import (
-	"encoding/json"
-	"errors"
 	"fmt"
-	"math"
 
 	"consilium/model"
+	"consilium/node/internal/gate"
 	"consilium/protocol"
 )
 
-// An update is a vector of integers. It has the examples, the test examples, and whether a change was shortened. Three digits for
-// each metric follow, and then the weighted change of each value of the model.
-const counts = 3
-
+// The steps of a study count the examples, train, and evaluate the last model. A training step also evaluates the model that it
+// begins with. If the program reports scores, two short rounds rank them before each evaluation.
 const (
-	digits    = 3
-	digitBits = 20 // less than Limit of 256 hospitals
-	fraction  = 20 // bits of a metric's sum after the point
+	StepCount    = "count"
+	StepTrain    = "train"
+	StepEvaluate = "evaluate"
+	StepRank     = "rank"
 )
 
-func (p *Plan) counted() int { return counts + digits*len(p.Metrics) }
+// block is a stretch of the vector that a round sums.
+type block struct {
+	length int
+	// encode writes this hospital's words into v, which is zero.
+	encode func(t *trained, v protocol.Vector) error
+	// apply changes the next state by the sum of all hospitals' words. It sees what the blocks before it changed.
+	apply func(next state, sum protocol.Vector) error
+}
 
 // trained is a program's answer in a round.
 type trained struct {
 	examples int64
+	steps    bool // examples counts steps of the optimiser
 	tested   int64
-	metrics  []float64
-	values   []byte // the new weights; nil if it did not train
+	metrics  []float64 // in the order of the bundle; NaN where the program has none
+	values   []byte    // the new shared tensors; empty if it did not train
+	own      []byte    // the new tensors that stay at the hospital
+	scores   []float64 // log-odds of the test examples
+	labels   []float64
+
+	number    int        // of the hospital
+	keys      *gate.Keys // nil: it contributes no metrics
+	length    float64    // Euclidean, of the change of the weights; set by encode if the study bounds it
+	shortened bool       // set by encode
 }
 
-// read decodes an update, and refuses what cannot be summed.
-func (p *Plan) read(a answer, values []byte) (t trained, err error) {
-	t = trained{examples: a.Examples, tested: a.Tested, values: values}
-	if t.examples < 0 || t.tested < 0 || t.examples > p.Limit() || t.tested > p.Limit() {
-		return t, fmt.Errorf("examples and tested: from 0 to %d", p.Limit())
+// layout returns the name and the blocks of the round after a state. The name is empty when the study has ended.
+func (p *Plan) layout(s state) (step string, blocks []block) {
+	switch n := s.step(); {
+	case n == 0:
+		return StepCount, []block{p.examplesBlock(s), p.normBlock(s)}
+	case n > p.Rounds+1, !p.trains(s) && len(p.Metrics) == 0:
+		return "", nil
+	case p.Scores && p.evaluates(s) && s.count(sectionPhase) < rankPhases:
+		return StepRank, []block{p.rankBlock(s)}
+	case !p.trains(s):
+		return StepEvaluate, append([]block{p.hospitalsBlock()}, p.metricBlocks(s)...)
 	}
-	given := map[string]*float64{}
-	if len(a.Metrics) > 0 {
-		if err := json.Unmarshal(a.Metrics, &given); err != nil {
-			return t, errors.New("metrics are names with numbers")
-		}
-	}
-	for _, name := range p.Metrics {
-		value := given[name]
-		if t.tested > 0 && (value == nil || !(math.Abs(*value)*float64(t.tested) < 1<<(digits*digitBits-fraction-1))) {
-			return t, fmt.Errorf("metric %q is missing, no number, or too large: where it cannot be said, tested is 0", name)
-		}
-		if t.tested == 0 {
-			value = new(float64)
-		}
-		t.metrics = append(t.metrics, *value)
-	}
-	return t, checkValues(p.Tensors, values)
+
+	shortened := p.flagBlock(sectionShortened, func(t *trained) bool { return t.shortened }) // encoding the change finds that out
+	blocks = []block{p.examplesBlock(s), p.hospitalsBlock(), p.changeBlock(s), shortened, p.normBlock(s)}
+	return StepTrain, append(blocks, p.metricBlocks(s)...)
 }
 
-// checkValues refuses NaN and infinity.
-func checkValues(tensors []Tensor, values []byte) error {
-	at := 0
-	for _, t := range tensors {
-		for end := at + t.Size(); at < end && len(values) > 0; at++ {
-			if x := float(values, at); x-x != 0 {
-				return fmt.Errorf("tensor %q has a value that is no number", t.Name)
+// trains reports whether the program trains in the step after a state. It does when it is asked for its examples, too.
+func (p *Plan) trains(s state) bool { return s.step() <= p.Rounds }
+
+func totalLength(blocks []block) (n int) {
+	for _, b := range blocks {
+		n += b.length
+	}
+	return n
+}
+
+// Next says what the round after a state sums, and how many values. The name is empty when the study has ended.
+func (p *Plan) Next(state []byte) (step string, length int, err error) {
+	s, err := p.open(state)
+	if err != nil {
+		return "", 0, err
+	}
+	step, blocks := p.layout(s)
+	return step, totalLength(blocks), nil
+}
+
+// Longest returns how many values the update of a training round has, with its metrics.
+func (p *Plan) Longest() int {
+	s := state{head: make([]byte, p.head()), sections: map[string][]byte{}}
+	s.put(0, 1)
+	s.setNumbers(sectionPhase, rankPhases)
+
+	_, blocks := p.layout(s)
+	return totalLength(blocks)
+}
+
+// encode makes the vector of a round. A hospital with too few examples has none: it must not count as one of the hospitals that
+// hide each other in the sum.
+func (p *Plan) encode(s state, t *trained) (protocol.Vector, error) {
+	if p.trains(s) {
+		fewest := int64(max(p.Smallest, 1))
+		if t.steps {
+			fewest = 1
+		}
+		if t.examples < fewest {
+			return nil, fmt.Errorf("the program learns from fewer than %d examples at this hospital", fewest)
+		}
+		if p.isBounded() {
+			t.length = p.weightDistance(s.model, t.values)
+		}
+	}
+
+	_, blocks := p.layout(s)
+	v := make(protocol.Vector, totalLength(blocks))
+	rest := v
+	for _, b := range blocks {
+		if b.length > 0 {
+			if err := b.encode(t, rest[:b.length]); err != nil {
+				return nil, err
 			}
 		}
-	}
-	return nil
-}
-
-// encode makes the vector of a round.
-func (p *Plan) encode(s state, step string, t trained) (protocol.Vector, error) {
-	if step == StepCount {
-		return protocol.Vector{t.examples}, nil
-	}
-	_, length := p.step(s.step())
-	v := make(protocol.Vector, length)
-	if v[1] = t.tested; step == StepTrain {
-		v[0] = t.examples
-	}
-	for i, m := range t.metrics {
-		scaled := int64(math.RoundToEven(m * float64(t.tested) * (1 << fraction)))
-		for j := range digits - 1 {
-			v[counts+digits*i+j] = scaled & (1<<digitBits - 1)
-			scaled >>= digitBits
-		}
-		v[counts+digits*i+digits-1] = scaled
-	}
-	if step == StepTrain && t.examples > 0 {
-		return v, p.encodeChange(s, t, v)
+		rest = rest[b.length:]
 	}
 	return v, nil
-}
-
-// encodeChange writes the weighted change of the model.
-func (p *Plan) encodeChange(s state, t trained, v protocol.Vector) error {
-	weight, at, out := float64(t.examples)/float64(s.examples()), 0, v[p.counted():]
-	if p.Norm > 0 {
-		if length := distance(s.model, t.values); length > p.Norm {
-			weight *= p.Norm / length
-			v[2] = 1
-		}
-	}
-	for _, tensor := range p.Tensors {
-		end, most := at+tensor.Size(), largest(s.model, t.values, at, tensor)
-		scale := weight * float64(p.Limit()) / p.rangeOf(tensor)
-		if most*weight > p.rangeOf(tensor) {
-			if p.Overflow == "refuse" {
-				return fmt.Errorf("tensor %q changes by more than the study's range of %v", tensor.Name, p.rangeOf(tensor))
-			}
-			scale = float64(p.Limit()) / most
-			v[2] = 1
-		}
-		for ; at < end; at++ {
-			out[at] = int64(math.RoundToEven((float(t.values, at) - float(s.model, at)) * scale))
-		}
-	}
-	return nil
-}
-
-// largest returns the largest change of a value in tensor t, which begins at value at.
-func largest(before, after []byte, at int, t Tensor) (most float64) {
-	for i := at; i < at+t.Size(); i++ {
-		most = max(most, math.Abs(float(after, i)-float(before, i)))
-	}
-	return most
-}
-
-// beyondRange names the tensors whose changes are shortened, each with the range that it needs.
-func (p *Plan) beyondRange(s state, t trained) (list []string) {
-	weight, at := float64(t.examples)/float64(s.examples()), 0
-	for _, tensor := range p.Tensors {
-		if most := weight * largest(s.model, t.values, at, tensor); most > p.rangeOf(tensor) {
-			list = append(list, fmt.Sprintf("%s changes by %.3g, and its range is %g", tensor.Name, most, p.rangeOf(tensor)))
-		}
-		at += tensor.Size()
-	}
-	return list
-}
-
-// distance returns the Euclidean length of a change.
-func distance(before, after []byte) float64 {
-	sum := 0.0
-	for i := range len(before) / 4 {
-		d := float(after, i) - float(before, i)
-		sum += d * d
-	}
-	return math.Sqrt(sum)
-}
-
-func (p *Plan) rangeOf(t Tensor) float64 {
-	if t.Range > 0 {
-		return t.Range
-	}
-	if t.DType == "I64" {
-		return 1 << 20
-	}
-	return p.Range
 }
 
 // Apply returns the state after a round, with the same bits at every hospital.
@@ -164,39 +127,72 @@ func (p *Plan) Apply(encoded []byte, sum protocol.Vector) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	step, length := p.step(s.step())
-	if len(sum) != length {
+	step, blocks := p.layout(s)
+	if length := totalLength(blocks); len(sum) != length {
 		return nil, fmt.Errorf("a sum of %d values for step %s of %d", len(sum), step, length)
 	}
-	out := make([]byte, len(encoded))
-	next, _ := p.open(out)
-	copy(next.head, s.head)
-	next.put(0, s.word(0)+1)
-	if step != StepEvaluate {
-		if sum[0] < int64(max(p.Smallest, 1)) {
-			return nil, fmt.Errorf("all hospitals together learn from fewer than %d examples", max(p.Smallest, 1))
+
+	next, encode := p.successor(encoded, s)
+	next.set(sectionEvaluated, nil)
+	for _, b := range blocks {
+		if b.apply != nil {
+			if err := b.apply(next, sum[:b.length]); err != nil {
+				return nil, err
+			}
 		}
-		next.put(1, uint64(sum[0]))
+		sum = sum[b.length:]
 	}
-	if step == StepCount {
-		copy(out[p.head():], encoded[p.head():])
-		return out, nil
+
+	if step != StepRank {
+		next.put(0, s.word(0)+1)
+		next.set(sectionPhase, nil)
 	}
-	if sum[1] < 0 || sum[2] < 0 || sum[2] > int64(p.Parties) {
-		return nil, model.ErrFalseUpdate
+	return encode(), nil
+}
+
+// examplesBlock sums the examples that the hospitals learn from.
+func (p *Plan) examplesBlock(s state) block {
+	return block{
+		length: 1,
+		encode: func(t *trained, v protocol.Vector) error {
+			v[0] = t.examples
+			return nil
+		},
+		apply: func(next state, sum protocol.Vector) error {
+			if sum[0] < 1 {
+				return model.ErrFalseUpdate
+			}
+
+			next.put(1, uint64(sum[0]))
+			if s.step() == 0 {
+				next.setNumbers(sectionPass, float64(sum[0]))
+			}
+			return nil
+		},
 	}
-	next.put(2, uint64(sum[1]))
-	for i := range p.Metrics {
-		value := 0.0
-		for j := range digits {
-			value += float64(sum[counts+digits*i+j]) * math.Ldexp(1, j*digitBits-fraction)
-		}
-		next.put(3+i, math.Float64bits(value/float64(max(sum[1], 1))))
+}
+
+// hospitalsBlock counts the hospitals in the sum.
+func (p *Plan) hospitalsBlock() block {
+	return p.flagBlock(sectionHospitals, func(*trained) bool { return true })
+}
+
+// flagBlock counts, in a section, the hospitals for which a condition holds.
+func (p *Plan) flagBlock(section string, holds func(*trained) bool) block {
+	return block{
+		length: 1,
+		encode: func(t *trained, v protocol.Vector) error {
+			if holds(t) {
+				v[0] = 1
+			}
+			return nil
+		},
+		apply: func(next state, sum protocol.Vector) error {
+			if sum[0] < 0 || sum[0] > int64(p.Parties) {
+				return model.ErrFalseUpdate
+			}
+			next.setNumbers(section, float64(sum[0]))
+			return nil
+		},
 	}
-	if step == StepEvaluate {
-		copy(out[p.head():], encoded[p.head():])
-		return out, nil
-	}
-	p.learn(s, next, sum[p.counted():])
-	return out, nil
 }

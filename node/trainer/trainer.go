@@ -1,18 +1,22 @@
 package trainer
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/base64"
-	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
+	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"consilium/internal/durable"
 	"consilium/protocol"
 )
 
@@ -25,6 +29,13 @@ type Config struct {
 	Layout   Layout        // of the rows
 	Limit    time.Duration // for a round of the program; 0: an hour
 	Logger   *slog.Logger
+
+	// Secrets seed the program's random numbers and protect its metrics. With nil a restart draws other numbers, and a metric that
+	// too few hospitals have is withheld but not hidden.
+	Secrets *Secrets
+	// Keep is a private folder for the tensors that stay at the hospital. Without one, a restart loses its own tensors.
+	Keep string
+
 	// Trained is called with every answer, before it is weighted and rounded. Demonstrations use it to compare the joint model
 	// with the same computation in the clear.
 	Trained func(round int, examples int64, values []byte)
@@ -33,14 +44,17 @@ type Config struct {
 // Trainer is a hospital's program during a study.
 type Trainer struct {
 	*Plan
-	cfg Config
-	ctx context.Context
-	end context.CancelFunc
+	cfg     Config
+	secrets Secrets
+	ctx     context.Context
+	end     context.CancelFunc
 
 	mu      sync.Mutex
 	running *process
 	ending  *process // its study has ended, and the program may finish
-	first   *trained // the first round's answer: its examples are summed before its values
+	own     []byte   // the hospital's own tensors
+	early   *trained // an answer of which rounds before the training's have summed a part: its examples, or its scores
+	earlyIn int      // the round of training that it belongs to
 	failed  int      // rounds in a row
 	resting time.Time
 }
@@ -51,7 +65,7 @@ func New(ctx context.Context, p *Plan, cfg Config) *Trainer {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
-	t := &Trainer{Plan: p, cfg: cfg}
+	t := &Trainer{Plan: p, cfg: cfg, secrets: cfg.secrets(p.Parties)}
 	t.ctx, t.end = context.WithCancel(ctx)
 	context.AfterFunc(t.ctx, t.Close)
 	return t
@@ -91,15 +105,15 @@ func (t *Trainer) Start() ([]byte, error) {
 	defer t.mu.Unlock()
 	ctx, cancel := context.WithTimeoutCause(t.ctx, t.cfg.Limit, errLate)
 	defer cancel()
-	model, values, err := t.launch(ctx)
+	model, err := t.launch(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("the program cannot make the untrained model: %w", err)
 	}
-	if digest(values) != t.Untrained {
+	if digest(model.shared) != t.Untrained {
 		return nil, fmt.Errorf("this hospital's program makes another untrained model than the study's (%d tensors): its libraries, or "+
 			"their versions, differ from those of who proposed the study", len(model.Tensors))
 	}
-	return t.begin(values), nil
+	return t.begin(model.shared), nil
 }
 
 func digest(data []byte) string { return fmt.Sprintf("%x", sha256.Sum256(data)) }
@@ -107,58 +121,98 @@ func digest(data []byte) string { return fmt.Sprintf("%x", sha256.Sum256(data)) 
 var errLate = errors.New("it takes longer than a round may (deadlines.training of the study)")
 
 // launch starts the program, and compares its model with the study's.
-func (t *Trainer) launch(ctx context.Context) (model answer, values []byte, err error) {
-	p, model, values, err := t.cfg.greet(ctx, t.Bundle, Start{
-		Study:    t.Study,
-		Parties:  t.Parties,
-		Rounds:   t.Rounds,
-		Seed:     t.Seed,
-		Settings: t.Settings.Settings,
-	})
+func (t *Trainer) launch(ctx context.Context) (*untrained, error) {
+	start := Start{
+		Study:        t.Study,
+		Parties:      t.Parties,
+		Rounds:       t.Rounds,
+		Seed:         t.Seed,
+		Settings:     t.Settings.Settings,
+		announcement: announcement{Kinds: t.hasKinds(), Scores: t.Scores, Metrics: t.Metrics},
+	}
+	if t.Fixed != "" { // frozen tensors may be random, and have to be those that were approved
+		start.Seed = t.FixedSeed
+	}
+
+	p, model, err := t.cfg.greet(ctx, t.Bundle, start)
 	if err != nil {
-		return model, nil, err
+		return nil, err
 	}
-	var metrics []string
-	if err := json.Unmarshal(model.Metrics, &metrics); err != nil || !t.same(model.Tensors, metrics) {
+	if err = t.matches(model); err == nil {
+		err = t.restoreLocal(model)
+	}
+	if err != nil {
 		p.kill()
-		return model, nil, errors.New("it trains another model, or measures something else, than the study says")
+		return nil, err
 	}
+
 	t.running = p
-	return model, values, nil
+	return model, nil
+}
+
+// restoreLocal finds the hospital's own tensors, which begin as the program makes them. It saves the fixed ones for the results.
+func (t *Trainer) restoreLocal(model *untrained) (err error) {
+	if t.own == nil {
+		if t.own, err = readKept(t.cfg.Keep, OwnFile, filter(t.Local, Tensor.isOwn)); err != nil {
+			return err
+		}
+	}
+	if t.own == nil {
+		t.own = model.own
+	}
+	return t.keep(fixedFile, Tensor.isFixed, model.fixed)
+}
+
+// keep saves the values of some local tensors.
+func (t *Trainer) keep(name string, selects func(Tensor) bool, values []byte) error {
+	if t.cfg.Keep == "" || len(values) == 0 {
+		return nil
+	}
+
+	var file bytes.Buffer
+	if err := writeTensors(&file, withValues(filter(t.Local, selects), values)); err != nil {
+		return err
+	}
+	return durable.WriteFile(filepath.Join(t.cfg.Keep, name), file.Bytes(), 0o600)
 }
 
 // greet starts a program, and reads the model that it trains.
-func (cfg Config) greet(ctx context.Context, b *Bundle, s Start) (p *process, model answer, values []byte, err error) {
+func (cfg Config) greet(ctx context.Context, b *Bundle, s Start) (p *process, model *untrained, err error) {
 	if p, err = cfg.Place.launch(b); err != nil {
-		return nil, model, nil, err
+		return nil, nil, err
 	}
+
 	s.Type, s.Protocol, s.Hospital, s.Number, s.Bytes = "start", 1, cfg.Hospital, cfg.Number, len(cfg.Rows)
 	s.Layout = cfg.Layout
 	if s.Settings == nil {
 		s.Settings = map[string]any{}
 	}
-	err = p.within(ctx, func() (err error) {
-		if err = say(p.in, s, cfg.Rows); err != nil {
+
+	err = p.within(ctx, func() error {
+		if err := say(p.in, s, cfg.Rows); err != nil {
 			return errGone
 		}
-		if model, err = hearFirst(p.out); err != nil {
+		heard, err := hearFirst(p.out)
+		if err != nil {
 			return err
 		}
-		if model.Type != "model" {
-			return cfg.refused(model, "model")
+		if heard.Type != "model" {
+			return cfg.refused(heard, "model")
 		}
-		if err := checkTensors(model.Tensors); err != nil {
+
+		if err := checkTensors(heard.Tensors); err != nil {
 			return err
 		}
-		if values, err = body(p.out, model, 4*(&Bundle{Tensors: model.Tensors}).Size()); err != nil {
-			return err
+		values, err := body(p.out, heard, 4*size(heard.Tensors))
+		if err == nil {
+			model, err = readUntrained(heard, values)
 		}
-		return checkValues(model.Tensors, values)
+		return err
 	})
 	if err != nil {
 		p.kill()
 	}
-	return p, model, values, err
+	return p, model, err
 }
 
 // refused returns the error for an unexpected frame. The program's own text can contain patients' values, so it goes only into
@@ -183,7 +237,8 @@ func (t *Trainer) Update(encoded []byte) (protocol.Vector, error) {
 	if err != nil {
 		return nil, err
 	}
-	step, _ := t.step(s.step())
+	step, _ := t.layout(s)
+
 	answer, err := t.answer(s, step)
 	if err != nil {
 		return nil, t.rest(err)
@@ -192,13 +247,28 @@ func (t *Trainer) Update(encoded []byte) (protocol.Vector, error) {
 	if t.cfg.Trained != nil && step == StepTrain {
 		t.cfg.Trained(s.step(), answer.examples, answer.values)
 	}
-	v, err := t.encode(s, step, *answer)
-	if err == nil && len(v) > counts && v[2] > 0 {
-		t.cfg.Logger.Warn("the program's change is shortened to what the study allows", "round", s.step(),
-			"tensors", strings.Join(t.beyondRange(s, *answer), "; "), "help", "give a tensor a range of its own, where the program "+
-				"describes its model")
+
+	v, err := t.encode(s, answer)
+	if err == nil && answer.shortened {
+		t.warnShortened(s, answer)
 	}
 	return v, err
+}
+
+// warnShortened tells the operator which bound has acted.
+func (t *Trainer) warnShortened(s state, answer *trained) {
+	const message = "the program's change is shortened to what the study allows"
+	if beyond := t.beyondRange(s, answer); beyond != nil {
+		t.cfg.Logger.Warn(message, "round", s.step(), "tensors", strings.Join(beyond, "; "),
+			"help", "give a tensor a range of its own, where the program describes its model")
+		return
+	}
+
+	level := slog.LevelWarn
+	if t.AutoNorm() && answer.length < autoFactor*t.bound(s) { // hospitals differ by so much without a fault
+		level = slog.LevelDebug
+	}
+	t.cfg.Logger.Log(t.ctx, level, message, "round", s.step(), "help", "its length is beyond the study's norm")
 }
 
 // rest waits longer and longer before it restarts a program that fails in every round.
@@ -219,47 +289,64 @@ func (t *Trainer) where() string {
 
 // answer lets the program train, or returns its earlier answer for the same model.
 func (t *Trainer) answer(s state, step string) (*trained, error) {
-	if first := t.first; first != nil && s.step() == 1 {
-		t.first = nil
-		return first, nil
+	round, early := max(s.step(), 1), step == StepCount || step == StepRank
+	if kept := t.early; kept != nil && t.earlyIn == round {
+		if !early {
+			t.early = nil
+		}
+		return kept, nil
 	}
-	if t.first != nil && step == StepCount { // the round had no result, and is repeated
-		return t.first, nil
-	}
+	t.early = nil
+
 	if time.Now().Before(t.resting) {
 		return nil, errors.New("it failed in several rounds, and is started again later")
 	}
 	ctx, cancel := context.WithTimeoutCause(t.ctx, t.cfg.Limit, errLate)
 	defer cancel()
-	answer, err := t.ask(ctx, s, step)
+	answer, err := t.ask(ctx, s)
 	if err != nil && ctx.Err() == nil && !errors.Is(err, errSaysSo) {
 		t.cfg.Logger.Warn("the program that trains is started again", "round", s.step(), "why", err)
-		answer, err = t.ask(ctx, s, step)
+		answer, err = t.ask(ctx, s)
 	}
-	if err == nil && step == StepCount {
-		t.first = answer
+	if err != nil {
+		return nil, err
 	}
-	return answer, err
+
+	if len(answer.own) > 0 {
+		if err := t.keep(OwnFile, Tensor.isOwn, answer.own); err != nil {
+			return nil, err
+		}
+		t.own = answer.own
+	}
+	if early {
+		t.early, t.earlyIn = answer, round
+	}
+	return answer, nil
 }
 
 // ask runs one round of the program.
-func (t *Trainer) ask(ctx context.Context, s state, step string) (a *trained, err error) {
+func (t *Trainer) ask(ctx context.Context, s state) (a *trained, err error) {
 	if t.running == nil {
-		if _, _, err := t.launch(ctx); err != nil {
+		if _, err := t.launch(ctx); err != nil {
 			return nil, err
 		}
 	}
-	p, round := t.running, max(s.step(), 1)
+
+	round := task{
+		Type:     "round",
+		Round:    max(s.step(), 1),
+		Train:    t.trains(s),
+		Evaluate: t.evaluates(s),
+		Joint:    s.metrics(t.Metrics),
+	}
+	round.Seed, round.Entropy = t.secrets.roundSeeds(round.Round)
+	if t.Fit() {
+		round.Fit = &fitting{Batch: t.Batch, Examples: s.examples(), LocalSteps: t.LocalSteps, Rate: t.Rate}
+	}
+
+	p := t.running
 	err = p.within(ctx, func() error {
-		a, err = t.exchange(p, s, task{
-			Type:     "round",
-			Round:    round,
-			Train:    step != StepEvaluate,
-			Evaluate: len(t.Metrics) > 0,
-			Seed:     t.Seed + uint64(round),
-			Joint:    s.metrics(t.Metrics),
-			Bytes:    len(s.model),
-		})
+		a, err = t.exchange(p, s.model, round)
 		return err
 	})
 	if err != nil && !errors.Is(err, errSaysSo) {
@@ -269,9 +356,22 @@ func (t *Trainer) ask(ctx context.Context, s state, step string) (a *trained, er
 	return a, err
 }
 
-func (t *Trainer) exchange(p *process, s state, round task) (*trained, error) {
-	if err := say(p.in, round, s.model); err != nil {
-		return nil, errGone
+// send writes the frame of a round, with the joint model and the hospital's own tensors.
+func (t *Trainer) send(p *process, round task, model []byte) error {
+	round.Bytes = len(model) + len(t.own)
+	err := say(p.in, round, model)
+	if err == nil && len(t.own) > 0 {
+		_, err = p.in.Write(t.own)
+	}
+	if err != nil {
+		return errGone
+	}
+	return nil
+}
+
+func (t *Trainer) exchange(p *process, model []byte, round task) (*trained, error) {
+	if err := t.send(p, round, model); err != nil {
+		return nil, err
 	}
 	heard, err := hear(p.out)
 	if err != nil {
@@ -283,16 +383,43 @@ func (t *Trainer) exchange(p *process, s state, round task) (*trained, error) {
 	if heard.Round != round.Round {
 		return nil, fmt.Errorf("an update of round %d, and this is %d", heard.Round, round.Round)
 	}
-	want := 0
-	if round.Train {
-		want = len(s.model)
-	}
-	values, err := body(p.out, heard, want)
+
+	a, err := t.readUpdate(p.out, heard, round.Train)
 	if err != nil {
 		return nil, err
 	}
-	a, err := t.read(heard, values)
-	return &a, err
+	a.number, a.keys = t.cfg.Number, t.secrets.keys
+	a.steps = a.steps || slices.Contains(slices.Concat(t.cfg.Command, t.Run), "consilium.nvflare") // release 0.2.0's does not say so
+	return a, nil
+}
+
+// readUpdate reads the body of an update, and refuses what cannot be summed.
+func (p *Plan) readUpdate(r io.Reader, a answer, train bool) (*trained, error) {
+	t := &trained{examples: a.Examples, steps: a.Steps, tested: a.Tested}
+	if t.examples < 0 || t.tested < 0 || t.examples > p.Limit() || t.tested > p.Limit() {
+		return nil, fmt.Errorf("examples and tested: from 0 to %d", p.Limit())
+	}
+	if a.Scores < 0 || a.Scores > maxScores {
+		return nil, fmt.Errorf("scores: from 0 to %d", maxScores)
+	}
+
+	own, shared, tensors := filter(p.Local, Tensor.isOwn), 0, 0
+	if train {
+		shared, tensors = 4*p.Size(), 4*(p.Size()+size(own))
+	}
+	values, err := body(r, a, tensors+8*a.Scores)
+	if err != nil {
+		return nil, err
+	}
+	t.values, t.own = values[:shared], bytes.Clone(values[shared:tensors])
+
+	if t.metrics, err = p.readMetrics(a.Metrics, t.tested); err != nil {
+		return nil, err
+	}
+	if t.scores, t.labels, err = readScores(values[tensors:], a.Scores); err != nil {
+		return nil, err
+	}
+	return t, cmp.Or(checkValues(p.Tensors, t.values), checkValues(own, t.own))
 }
 
 // Apply returns the state after a round. After the last one the program may end.
@@ -308,20 +435,26 @@ func (t *Trainer) Apply(encoded []byte, sum protocol.Vector) ([]byte, error) {
 
 // Predict lets a program predict for each row of its table, with a model that hospitals trained.
 func Predict(ctx context.Context, p *Plan, cfg Config, model []byte, rows int) ([]float64, error) {
+	own, err := readKept(cfg.Keep, OwnFile, filter(p.Local, Tensor.isOwn))
+	if err != nil {
+		return nil, err
+	}
+	if own == nil && slices.ContainsFunc(p.Local, Tensor.isOwn) {
+		return nil, fmt.Errorf("the model has tensors that each hospital trains for itself, and this one's %s is missing", OwnFile)
+	}
+
+	cfg.Keep = "" // a prediction writes nothing
 	t := New(ctx, p, cfg)
 	defer t.Close()
-	if _, _, err := t.launch(t.ctx); err != nil {
+	t.own = own
+	if _, err := t.launch(t.ctx); err != nil {
 		return nil, fmt.Errorf("the program: %w", err)
 	}
+
 	var values []byte
-	err := t.running.within(t.ctx, func() error {
-		if err := say(t.running.in, task{
-			Type:    "round",
-			Predict: true,
-			Seed:    p.Seed,
-			Bytes:   len(model),
-		}, model); err != nil {
-			return errGone
+	err = t.running.within(t.ctx, func() error {
+		if err := t.send(t.running, task{Type: "round", Predict: true, Seed: p.Seed}, model); err != nil {
+			return err
 		}
 		heard, err := hear(t.running.out)
 		if err == nil && heard.Type != "prediction" {
@@ -347,17 +480,18 @@ func Inspect(ctx context.Context, cfg Config, b *Bundle, s Start) error {
 	if err := checkSettings(s.Settings); err != nil {
 		return err
 	}
-	p, model, values, err := cfg.greet(ctx, b, s)
+	s.announcement = announcement{Inspect: true, Kinds: true}
+	p, model, err := cfg.greet(ctx, b, s)
 	if err != nil {
 		return fmt.Errorf("the program: %w", err)
 	}
 	defer p.end()
-	if err := json.Unmarshal(model.Metrics, &b.Metrics); err != nil && len(model.Metrics) > 0 {
-		return errors.New("the program: the metrics of a model are a list of names")
+
+	b.Metrics, b.Method, b.Scores = model.metrics, model.Method, model.Scored
+	b.Tensors, b.Untrained, b.Values = model.sharedTensors(), digest(model.shared), ""
+	if len(model.shared) <= embedded {
+		b.Values = base64.StdEncoding.EncodeToString(model.shared)
 	}
-	b.Tensors, b.Untrained, b.Values = model.Tensors, digest(values), ""
-	if len(values) <= embedded {
-		b.Values = base64.StdEncoding.EncodeToString(values)
-	}
+	b.Local, b.Fixed, b.FixedSeed, b.fixed = model.localTensors(), model.fixedDigest(), s.Seed, model.fixed
 	return b.check()
 }

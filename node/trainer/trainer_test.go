@@ -176,7 +176,7 @@ func TestPrograms(t *testing.T) {
 	for how, want := range map[string]string{
 		"dies": "it ended", "sleeps": "longer than a round may", "prints": "no frame", "garbage": "a header of more than",
 		"shape": "bytes of values",
-		"much":  "bytes of values", "nan": "no number", "metric": `metric "loss"`, "fails": "says that it failed", "model": "another model",
+		"much":  "bytes of values", "nan": "no number", "fails": "says that it failed", "model": "another model",
 	} {
 		t.Run(how, func(t *testing.T) {
 			t.Parallel()
@@ -256,7 +256,7 @@ func TestBounds(t *testing.T) {
 		state, err = h.Apply(state, v)
 		require.NoError(t, err)
 		r, _ := plan.Result(state)
-		if got := float(r.Model, 0); math.Abs(got-c.first) > 1e-5 || v[2] != 1 {
+		if got := float(r.Model, 0); math.Abs(got-c.first) > 1e-5 || r.Shortened != 1 {
 			t.Errorf("%+v: %v, want %v", c.settings, got, c.first)
 		}
 		if said := log.String(); c.settings.Range > 0 && !strings.Contains(said, plan.Tensors[0].Name+" changes by") {
@@ -290,7 +290,7 @@ func TestOptimisers(t *testing.T) {
 		m, v, w := 0.0, 0.0, 0.0
 		for i := range 2 {
 			change := int64(math.Round(0.25 / defaultRange * float64(plan.Limit())))
-			state, err = plan.Apply(state, protocol.Vector{10, 0, 0, change})
+			state, err = plan.Apply(state, protocol.Vector{10, 1, change, 0})
 			require.NoError(t, err)
 			m, v = 0.9*m+0.1*0.25, 0.99*v+0.01*0.25*0.25
 			w += 0.01 * m / (math.Sqrt(v) + 1e-3)
@@ -313,7 +313,7 @@ func TestBundle(t *testing.T) {
 		Run:       []string{"train.py", `a "b" \c`},
 		Metrics:   []string{"loss"},
 		Untrained: digest(values),
-		Tensors:   []Tensor{{"w", "F32", []int{2}, 0.5}, {"n", "I64", []int{}, 0}}[:1],
+		Tensors:   []Tensor{{Name: "w", DType: "F32", Shape: []int{2}, Range: 0.5}},
 		Files: []File{{"train.py", "print('a')\n\ttab \\ \"\"\"doc\"\"\"\n"}, {"pkg/odd.py", "x = '''y'''\n\x01"},
 			{"end.txt", "it's'"}},
 	}

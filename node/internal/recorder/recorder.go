@@ -126,6 +126,7 @@ func (r *Recorder) Answering(p questions.Progress) error {
 var whatIsSummed = map[string]string{
 	"ask":                 "counts and sums that the questions need",
 	model.StepStandardise: "row count, means and spreads",
+	trainer.StepRank:      "how the test patients' predictions are spread",
 	trainer.StepCount:     "number of examples",
 	model.StepTrain:       "a step of the model",
 	model.StepEvaluate:    "how good the model is",

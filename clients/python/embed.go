@@ -1,0 +1,8 @@
+package python
+
+import "embed"
+
+// Library has the folder consilium with the package's source files.
+//
+//go:embed consilium/*.py
+var Library embed.FS

@@ -1,0 +1,170 @@
+package trainer
+
+import (
+	"fmt"
+	"math"
+
+	"consilium/protocol"
+)
+
+// A running statistic has the scale of the data, which no range of a study foresees: a variance may be 10⁻⁴ or 10⁶. Its change
+// takes two words, the low one with lowBits bits, and has fineBits fractional bits.
+const (
+	lowBits  = 22
+	fineBits = 24
+)
+
+// isWide reports whether a value of the tensor takes two words.
+func (t Tensor) isWide() bool { return !t.IsWeight() && t.DType == "F32" && t.Range == 0 }
+
+// words returns how many words the change of a tensor takes in the sum.
+func (p *Plan) words(t Tensor) int {
+	if t.isWide() {
+		return 2 * t.Size()
+	}
+	return t.Size()
+}
+
+// limitOf returns the largest integer that encodes a change in the tensor, and stands for rangeOf.
+func (p *Plan) limitOf(t Tensor) float64 {
+	if t.isWide() {
+		return float64(p.Limit() << lowBits)
+	}
+	return float64(p.Limit())
+}
+
+// rangeOf returns the largest weighted change of a value in the tensor.
+func (p *Plan) rangeOf(t Tensor) float64 {
+	switch {
+	case t.Range > 0:
+		return t.Range
+	case t.DType == "I64":
+		return 1 << 20
+	case t.isWide():
+		return math.Ldexp(p.limitOf(t), -fineBits)
+	}
+	return p.Range
+}
+
+// changeBlock sums the changes of the shared tensors, each weighted by its hospital's examples, and takes the joint step.
+func (p *Plan) changeBlock(s state) block {
+	length := 0
+	for _, tensor := range p.Tensors {
+		length += p.words(tensor)
+	}
+
+	return block{
+		length: length,
+		encode: func(t *trained, v protocol.Vector) error {
+			at := 0
+			for _, tensor := range p.Tensors {
+				if err := p.encodeTensor(s, t, tensor, at, v[:p.words(tensor)]); err != nil {
+					return err
+				}
+				at, v = at+tensor.Size(), v[p.words(tensor):]
+			}
+			return nil
+		},
+		apply: func(next state, sum protocol.Vector) error {
+			at, o := 0, p.optimiser(s)
+			for _, tensor := range p.Tensors {
+				o.update(next, tensor, at, p.meanChange(s, next, tensor, sum[:p.words(tensor)]))
+				at, sum = at+tensor.Size(), sum[p.words(tensor):]
+			}
+			return nil
+		},
+	}
+}
+
+// factor returns what a hospital's change of a tensor is multiplied by: its share of the examples of the last round, and less if
+// the change of the weights is longer than the bound.
+func (p *Plan) factor(s state, t *trained, tensor Tensor) (factor float64, shortened bool) {
+	factor = float64(t.examples) / float64(s.examples())
+	if bound := p.bound(s); tensor.IsWeight() && t.length > bound {
+		return factor * (bound / t.length), true
+	}
+	return factor, false
+}
+
+// encodeTensor writes the weighted change of the tensor that begins at value at.
+func (p *Plan) encodeTensor(s state, t *trained, tensor Tensor, at int, out protocol.Vector) error {
+	factor, shortened := p.factor(s, t, tensor)
+	scale := factor * p.limitOf(tensor) / p.rangeOf(tensor)
+	if most := largest(s.model, t.values, at, tensor); most*factor > p.rangeOf(tensor) {
+		if p.Overflow == "refuse" {
+			return fmt.Errorf("tensor %q changes by more than the study's range of %v", tensor.Name, p.rangeOf(tensor))
+		}
+		scale, shortened = p.limitOf(tensor)/most, true
+	}
+	t.shortened = t.shortened || shortened
+
+	wide := tensor.isWide()
+	for i := range tensor.Size() {
+		change := int64(math.RoundToEven((float(t.values, at+i) - float(s.model, at+i)) * scale))
+		if wide {
+			out[2*i], out[2*i+1] = change%(1<<lowBits), change/(1<<lowBits)
+		} else {
+			out[i] = change
+		}
+	}
+	return nil
+}
+
+// meanChange decodes the sum of a tensor. The function returns the hospitals' weighted mean change of value i.
+func (p *Plan) meanChange(s, next state, tensor Tensor, sum protocol.Vector) func(i int) float64 {
+	unit := p.rangeOf(tensor) / p.limitOf(tensor) * (float64(s.examples()) / float64(next.examples()))
+	if tensor.isWide() {
+		return func(i int) float64 { return float64(float64(sum[2*i]+sum[2*i+1]<<lowBits) * unit) }
+	}
+	return func(i int) float64 { return float64(float64(sum[i]) * unit) }
+}
+
+// largest returns the largest change of a value in tensor t, which begins at value at.
+func largest(before, after []byte, at int, t Tensor) (most float64) {
+	for i, end := at, at+t.Size(); i < end; i++ {
+		most = max(most, math.Abs(float(after, i)-float(before, i)))
+	}
+	return most
+}
+
+// beyondRange names the tensors whose changes exceed their range, each with the range that it needs.
+func (p *Plan) beyondRange(s state, t *trained) (list []string) {
+	at := 0
+	for _, tensor := range p.Tensors {
+		factor, _ := p.factor(s, t, tensor)
+		if most := factor * largest(s.model, t.values, at, tensor); most > p.rangeOf(tensor) {
+			list = append(list, fmt.Sprintf("%s changes by %.3g, and its range is %g", tensor.Name, most, p.rangeOf(tensor)))
+		}
+		at += tensor.Size()
+	}
+	return list
+}
+
+// WeightChange measures how two models differ in their weights: the largest difference of a value, which a study's range bounds,
+// and the Euclidean length, which its norm bounds.
+func (b *Bundle) WeightChange(before, after []byte) (most, length float64) {
+	at := 0
+	for _, t := range b.Tensors {
+		if t.IsWeight() {
+			most = max(most, largest(before, after, at, t))
+		}
+		at += t.Size()
+	}
+	return most, b.weightDistance(before, after)
+}
+
+// weightDistance returns the Euclidean length of the change of the weights.
+func (b *Bundle) weightDistance(before, after []byte) float64 {
+	sum, at := 0.0, 0
+	for _, t := range b.Tensors {
+		end := at + t.Size()
+		if t.IsWeight() {
+			for i := at; i < end; i++ {
+				d := float(after, i) - float(before, i)
+				sum += d * d
+			}
+		}
+		at = end
+	}
+	return math.Sqrt(sum)
+}

@@ -1,0 +1,129 @@
+package trainer
+
+import (
+	"errors"
+	"math"
+	"slices"
+
+	"consilium/model/ranking"
+	"consilium/node/internal/gate"
+)
+
+// The mean of the hospitals' AUCs is not the AUC of all patients. A program that reports scores gets the joint AUC from the three
+// sums of package ranking: the scale of the scores and the sizes of their groups, in rounds of their own, and then the counts
+// of groups that are large enough, together with the other metrics.
+const (
+	metricAUC  = "auc"
+	rankPhases = 2
+	maxScores  = 1 << 24 // of one hospital
+	minOdds    = 1e-7    // probabilities are kept so far from 0 and 1
+)
+
+// readScores decodes n probabilities and their n labels. It returns the probabilities as log-odds, and nothing if one is no number.
+func readScores(values []byte, n int) (scores, labels []float64, err error) {
+	for i := range n {
+		probability, label := float(values, i), float(values, n+i)
+		if math.IsNaN(probability) {
+			return nil, nil, nil
+		}
+		if probability < 0 || probability > 1 || label != 0 && label != 1 {
+			return nil, nil, errors.New("scores are probabilities, and labels are 0 or 1")
+		}
+
+		probability = min(max(probability, minOdds), 1-minOdds)
+		scores, labels = append(scores, math.Log(probability/(1-probability))), append(labels, label)
+	}
+	return scores, labels, nil
+}
+
+func (p *Plan) hasScores(t *trained) bool { return len(t.scores) >= max(p.Smallest, 1) }
+
+// scale returns the scale of the scores that the step after a state evaluates.
+func (s state) scale() ranking.Scale {
+	numbers := append(s.numbers(sectionScale), 0, 0)
+	return ranking.Scale{Middle: numbers[0], Spread: numbers[1]}
+}
+
+// rankBlock returns the block of the next round that ranks scores.
+func (p *Plan) rankBlock(s state) block {
+	if s.count(sectionPhase) == 0 {
+		return p.scaleBlock(s)
+	}
+	return p.sizesBlock(s)
+}
+
+// scaleBlock finds the mean and the standard deviation of the scores. Without them the step has no AUC, and goes on at once.
+func (p *Plan) scaleBlock(s state) block {
+	g := gate.Gate{Parties: p.Parties, Threshold: p.SmallestSet, Values: 3}
+	part := func(t *trained) []float64 {
+		if !p.hasScores(t) {
+			return nil
+		}
+		moments := make([]float64, 3)
+		for _, x := range t.scores {
+			moments[0], moments[1], moments[2] = moments[0]+1, moments[1]+x, moments[2]+x*x
+		}
+		return moments
+	}
+
+	return gatedBlock(s, g, sectionScale, part, func(next state, moments []float64, _ []int) {
+		next.set(sectionSizes, nil)
+		if moments == nil || moments[0] < 1 {
+			next.setNumbers(sectionPhase, rankPhases)
+			return
+		}
+
+		mean := moments[1] / moments[0]
+		next.setNumbers(sectionScale, mean, math.Sqrt(max(moments[2]/moments[0]-float64(mean*mean), 0)))
+		next.setNumbers(sectionPhase, 1)
+	})
+}
+
+// sizesBlock finds which groups of scores have enough patients to be counted.
+func (p *Plan) sizesBlock(s state) block {
+	g := gate.Gate{Parties: p.Parties, Threshold: p.SmallestSet, Values: ranking.SizesLength}
+	part := func(t *trained) []float64 {
+		if !p.hasScores(t) {
+			return nil
+		}
+		return s.scale().Add(nil, t.scores, t.labels)
+	}
+
+	return gatedBlock(s, g, sectionSizes, part, func(next state, sizes []float64, contributors []int) {
+		var rankers []float64
+		for _, number := range contributors {
+			rankers = append(rankers, float64(number))
+		}
+		next.setNumbers(sectionRankers, rankers...)
+		next.setNumbers(sectionSizes, sizes...)
+		next.setNumbers(sectionPhase, rankPhases)
+	})
+}
+
+// aucBlock counts the groups of scores, for metric i. The groups are large enough only with the hospitals that reported their
+// sizes, so the gate opens only if all of these contribute again.
+func (p *Plan) aucBlock(s state, i int) block {
+	sizes, rankers := s.numbers(sectionSizes), s.numbers(sectionRankers)
+	if len(sizes) != ranking.SizesLength || s.scale().Length(sizes) == 0 {
+		return block{}
+	}
+
+	g := gate.Gate{Parties: p.Parties, Threshold: len(rankers), Values: s.scale().Length(sizes)}
+	part := func(t *trained) []float64 {
+		if !p.hasScores(t) || rankers != nil && !slices.Contains(rankers, float64(t.number)) {
+			return nil
+		}
+		return s.scale().Add(sizes, t.scores, t.labels)
+	}
+
+	return gatedBlock(s, g, metricAUC, part, func(next state, lots []float64, _ []int) {
+		tested := 0.0
+		for _, group := range ranking.Groups(lots) {
+			tested += group.Patients
+		}
+		if area := ranking.Area(lots); !math.IsNaN(area) {
+			next.reveal(i, area, tested)
+			next.setNumbers(sectionCalibration, lots...)
+		}
+	})
+}
