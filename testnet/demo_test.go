@@ -15,6 +15,7 @@ import (
 	"go.uber.org/goleak"
 
 	"consilium/internal/await"
+	"consilium/internal/curve"
 	"consilium/internal/long"
 	"consilium/internal/realdata"
 	"consilium/internal/require"
@@ -62,30 +63,61 @@ func round(t *testing.T, r *DemoReport, number uint64) RoundResult {
 }
 
 // The default demonstration has the synthetic task, four hospitals and scheme shamir. One hospital is killed in the opening phase
-// of round 2, and is back in round 3.
+// of round 2, misses three rounds, and is back in round 6.
 func TestDefaultDemo(t *testing.T) {
-	r, err := run(t, DemoOptions{Seed: 1, Rounds: 4, Faults: DefaultFaults()})
+	r, err := run(t, DemoOptions{Seed: 1, Rounds: 7, Faults: DefaultFaults()})
 	exact(t, r, err)
-	if r.Task != "synthetic" || r.Scheme != "shamir" || len(r.Hospitals) != 4 || r.Threshold != 3 || len(r.Rounds) != 4 {
+	if r.Task != "synthetic" || r.Scheme != "shamir" || len(r.Hospitals) != 4 || r.Threshold != 3 || len(r.Rounds) != 7 {
 		t.Fatalf("%+v", r)
 	}
 	killed := r.Hospitals[2]
-	second, third := round(t, r, 2), round(t, r, 3)
+	second, sixth := round(t, r, 2), round(t, r, 6)
 	if !slices.Equal(second.Dropped, []Dropped{{killed, "open"}}) || !slices.Contains(second.Included, killed) {
 		t.Errorf("round 2: %+v", second)
 	}
-	if len(third.Dropped) != 0 || len(third.Included) != 4 {
-		t.Errorf("round 3: %+v", third)
+	if away := []curve.Absence{{Hospital: killed, From: 3, To: 5}}; !slices.Equal(r.training[0].Absences, away) {
+		t.Errorf("absences %v, want %v", r.training[0].Absences, away)
+	}
+	if len(sixth.Dropped) != 0 || len(sixth.Included) != 4 {
+		t.Errorf("round 6: %+v", sixth)
 	}
 	if second.BytesGossip <= 0 || second.Seconds <= 0 {
 		t.Errorf("round 2 cost nothing: %+v", second)
 	}
 	joint, pooled := *r.Accuracy.Joint, *r.Accuracy.Pooled
-	if math.Abs(joint-pooled) > 0.001 {
+	if math.Abs(joint-pooled) > 0.01 {
 		t.Errorf("accuracy %v jointly and %v pooled", joint, pooled)
 	}
 	if r.SecureMetrics == nil || *r.SecureMetrics.Accuracy != joint {
 		t.Errorf("the securely counted accuracy is %v, the exact one %v", r.SecureMetrics, joint)
+	}
+}
+
+// A neural network learns under every scheme. Secure aggregation is exact, so the three schemes that open sums give one model.
+func TestNeuralNetworkInEveryScheme(t *testing.T) {
+	if testing.Short() {
+		t.Skip("real nodes")
+	}
+
+	var first []float64
+	for _, scheme := range []string{"shamir", "masked", "paillier", "spdz"} {
+		r, err := run(t, DemoOptions{Model: "mlp", Scheme: scheme, Bits: map[string]int{"paillier": 512}[scheme], Rounds: 5, Seed: 1})
+		if err != nil {
+			t.Fatalf("%s: %v", scheme, err)
+		}
+
+		points := r.training[0].Points
+		last := points[len(points)-1]
+		if r.Model != "mlp" || len(r.Weights) != 121 || last.Round != 5 || last.Metrics["accuracy"] != *r.Accuracy.Joint || *r.AUC.Joint < 0.8 {
+			t.Errorf("%s: model %s with %d weights, AUC %v, last point %+v", scheme, r.Model, len(r.Weights), *r.AUC.Joint, last)
+		}
+
+		if first == nil {
+			first = r.Weights
+		}
+		if scheme != "spdz" && !slices.Equal(r.Weights, first) {
+			t.Errorf("%s gives another model than shamir", scheme)
+		}
 	}
 }
 

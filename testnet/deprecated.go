@@ -24,3 +24,8 @@ func NoiseAccuracy(task, folder string, epsilon, share float64, seeds int) (Nois
 	}, epsilon, share, seeds)
 	return NoisePoint(p), err
 }
+
+// Skips reports whether a long training may leave out the line of a round that has the same hospitals as the last.
+//
+// Deprecated: [Progress] chooses the rounds that it prints.
+func Skips(round, rounds uint64) bool { return rounds > 100 && (round+1)%25 != 0 }

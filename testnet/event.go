@@ -23,6 +23,9 @@ type Event struct {
 	Rounds   uint64 // the last round of the study
 	AtMost   bool   // the study may end before that
 	For      uint64 // rounds that a fault lasts; 0 for good, or for Seconds
+
+	// Loss is that of the joint model on all test patients, after a training round of a demonstration. Otherwise it is nil.
+	Loss *float64
 }
 
 // Kinds of events. Hospital, Round and Phase say where it happened.

@@ -252,10 +252,16 @@ func (n *network) firstToFinish(number uint64, r *roundView, report *rounds.Roun
 			r.dropped[h.party] = protocol.Describe // it was away from the start
 		}
 	}
+
+	var loss *float64
+	if report.Unopened == "" {
+		loss = n.scenario.curve.apply(report.Step, report.Sum, n.names(report.Included))
+	}
 	n.emit(Event{
 		Round:    number,
 		Step:     report.Step,
 		What:     RoundDone,
+		Loss:     loss,
 		Included: n.names(report.Included),
 		Detail:   report.Unopened,
 		Seconds:  r.seconds,

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"math"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -18,8 +19,8 @@ import (
 	"consilium/protocol/scheme"
 )
 
-// DemoOptions say what a demonstration shows. The zero value is the default: the synthetic task and four hospitals. One of them
-// is killed in the opening phase of round 2, and is back in round 3.
+// DemoOptions say what a demonstration shows. With the zero value four hospitals train the model of the synthetic task, without
+// faults; the command adds [DefaultFaults].
 type DemoOptions struct {
 	Task         string   // empty: synthetic
 	Data         string   // folder with the task's files
@@ -39,6 +40,9 @@ type DemoOptions struct {
 
 	// Passive runs scheme spdz without the checks that catch a hospital that deviates from the protocol.
 	Passive bool
+
+	// Model is "mlp" for a neural network in place of the task's regression. Empty, or the kind of the task's model, keeps that.
+	Model string
 
 	patience time.Duration // for a quorum to come back; 0: quorumWait
 }
@@ -65,7 +69,10 @@ func prepare(opt DemoOptions) (*scenario, error) {
 			return nil, &InputError{err}
 		}
 	}
-	return s, nil
+
+	var err error
+	s.curve, err = newLearningCurve(s)
+	return s, err
 }
 
 func (opt DemoOptions) check() error {
@@ -171,20 +178,57 @@ func (s *scenario) agreeDemo(opt DemoOptions) error {
 	if opt.Privacy != 0 {
 		private = &study.Privacy{Epsilon: opt.Privacy}
 	}
+	task, taskText, err := opt.taskFile()
+	if err != nil {
+		return err
+	}
+
 	return s.agree(opt.Hospitals, study.Study{
 		Shares:       shares,
 		Privacy:      private,
 		Name:         "demo",
-		Task:         opt.Task,
+		Task:         task,
 		Scheme:       opt.Scheme,
 		Trainer:      opt.Trainer,
 		Rounds:       opt.Rounds,
 		TestFraction: opt.TestFraction,
 		Seed:         opt.Seed,
 		Deadlines:    demoDeadlines,
-	}, func(name string) ([]byte, error) { return nil, fmt.Errorf("task %q is not embedded", name) })
+	}, func(string) ([]byte, error) { return taskText, nil })
 }
 
+// taskFile returns the name under which the study refers to its task and, unless that task is embedded, the text of its file.
+func (opt DemoOptions) taskFile() (name string, text []byte, err error) {
+	task, _ := model.Embedded(opt.Task)
+	switch opt.Model {
+	case "", task.Model.Kind:
+		return opt.Task, nil, nil
+	case "mlp":
+	default:
+		return "", nil, choice("model", opt.Model, []string{task.Model.Kind, "mlp"})
+	}
+
+	activation := "tanh"
+	if opt.Scheme == study.SchemeShares {
+		activation = "polynomial" // secret shares can only be added and multiplied
+	}
+	rate := 1.0
+	if !task.Label.Binary() {
+		rate = 0.1 // the squared error has a larger curvature than the log loss
+	}
+
+	text, _ = model.EmbeddedFile(opt.Task)
+	text = modelKind.ReplaceAll(text, fmt.Appendf(nil, "[model]\nkind = \"mlp\"\nhidden = [8]\nactivation = %q", activation))
+	text = learningRate.ReplaceAll(text, fmt.Appendf(nil, "rate = %.1f", rate))
+	return opt.Task + "-mlp.toml", text, nil
+}
+
+// modelKind and learningRate match the settings of an embedded task that a neural network replaces.
+var (
+	modelKind    = regexp.MustCompile(`(?m)^\[model\]\nkind = "\w+"`)
+	learningRate = regexp.MustCompile(`(?m)^rate = [0-9.]+`)
+)
+
 // DefaultFaults returns the faults of a demonstration that names no task, scheme or fault. The third hospital is killed in the
-// opening phase of round 2, and is back in round 3.
-func DefaultFaults() []string { return []string{"kill:3@2:open+1"} }
+// opening phase of round 2, misses rounds 3 to 5, and is back in round 6.
+func DefaultFaults() []string { return []string{"kill:3@2:open+4"} }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"consilium/internal/curve"
 	"consilium/model"
 	"consilium/model/privacy"
 	"consilium/node"
@@ -15,6 +16,7 @@ type DemoReport struct {
 	Scheme         string              `json:"scheme"`
 	Trainer        string              `json:"trainer"`
 	Task           string              `json:"task"`
+	Model          string              `json:"model"` // logistic, linear or mlp
 	Hospitals      []string            `json:"hospitals"`
 	Threshold      int                 `json:"threshold"`
 	Bits           int                 `json:"bits"`            // of the Paillier key; 0 without one
@@ -42,7 +44,13 @@ type DemoReport struct {
 	Ended          *node.AbortedError  `json:"ended"`   // how the study ended before its end, or null
 	Seed           uint64              `json:"seed"`
 	Seconds        float64             `json:"seconds"`
+
+	training []curve.Report // of a demonstration that ended with a model
 }
+
+// WritePage writes report.html into a folder, with the learning curves and who was in which round, and the curves as CSV files.
+// It writes nothing for a run that ended without a model.
+func (r *DemoReport) WritePage(folder string) error { return curve.Write(folder, "demo", r.training) }
 
 // Privacy says how noise hides each patient, and how well.
 type Privacy struct {
@@ -152,6 +160,7 @@ func (n *network) report(v *verdict) *Report {
 			Scheme:    s.study.Scheme,
 			Trainer:   plan.Trainer,
 			Task:      s.study.Task,
+			Model:     plan.Task.Model.Kind,
 			Hospitals: s.names(),
 			Threshold: s.openings(),
 			Liars:     s.t.Liars,
@@ -196,6 +205,7 @@ func (n *network) addVerdict(r *Report, v *verdict) {
 	r.Features, r.Weights = s.program.WeightNames(), v.joint.Weights
 	r.WeightsMaxDiff, r.WeightsBound, r.ReplayMaxDiff = v.weightsMaxDiff, v.bound, v.replayMaxDiff
 	r.Coefficients = s.program.Coefficients(v.joint)
+	r.training = s.curve.finish(v.joint)
 	if r.Evaluate != nil && v.joint.Metrics != nil {
 		r.SecureMetrics = &Secure{r.Evaluate.Included, *v.joint.Metrics}
 	}

@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/BurntSushi/toml"
@@ -55,6 +54,7 @@ type scenario struct {
 	asked      *asked         // instead of a program, splits and files
 	external   *external      // likewise: a program at each hospital
 	works      []rounds.Work  // likewise: what each hospital adds
+	curve      *learningCurve // of a demonstration; nil elsewhere
 	why        string         // how the scheme was chosen, empty when it was given
 	takes      string         // what scheme spdz takes between two hospitals
 }
@@ -312,25 +312,6 @@ func (s *scenario) names() []string {
 		names[i] = h.Name
 	}
 	return names
-}
-
-func (s *scenario) summary() string {
-	if s.shares != nil {
-		return s.sharesSummary()
-	}
-	if s.asked != nil && s.asked.Coefficients {
-		return s.asked.summary()
-	}
-	dropouts := study.Dropouts(s.t)
-	if s.asked != nil {
-		dropouts = "A question sums the same hospitals in all its rounds: one that is away is waited for."
-	}
-	text := fmt.Sprintf("%d hospitals: %s.\n%s\n%s", s.t.Parties, strings.Join(s.names(), ", "),
-		s.study.Secrecy(s.t, s.openings(), s.openings()-1), dropouts)
-	if s.key != nil {
-		text += "\n" + s.key.describe()
-	}
-	return text
 }
 
 // openings returns how many hospitals open a sum.

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math"
 	"reflect"
-	"strings"
 
 	"consilium/model"
 	"consilium/node/study"
@@ -44,13 +43,6 @@ func (s *scenario) planShares() (err error) {
 		return fmt.Errorf("reveal = %q: here models are compared, so weights open", s.shares.Reveal)
 	}
 	return nil
-}
-
-func (s *scenario) sharesSummary() string {
-	text := fmt.Sprintf("%d hospitals (%s), scheme %s, %s: rows are shared, any %s nothing, %s open in the end",
-		len(s.hospitals), strings.Join(s.names(), ", "), s.study.Scheme, SecurityOf(s.shares.Config()),
-		LearnTogether(s.shares.Threshold), s.shares.Reveal)
-	return strings.TrimSpace(text + "\n" + s.takes)
 }
 
 // LearnTogether returns the subject of a sentence about what that many hospitals learn.

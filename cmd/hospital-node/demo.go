@@ -32,10 +32,11 @@ func newDemo(a *app) *cobra.Command {
 	f := &demoFlags{}
 	cmd := &cobra.Command{
 		Use:   "demo [TABLE...]",
-		Short: "Hospitals on this machine train one model, and one drops out; or they answer questions",
-		Long: "Real nodes, each with its own key, store and connections, train one model; what comes out is\n" +
-			"compared with the same computation in the clear. Without --task, --scheme, --drop and --fault: four\n" +
-			"invented hospitals, and one of them is killed in the opening phase of round 2 and back in round 3.\n\n" +
+		Short: "Train a model among libp2p nodes on this machine while one drops out, or ask them questions",
+		Long: "Real libp2p nodes, each with its own key, store and connections, train one model by secure\n" +
+			"aggregation, and the result is compared with the same computation in the clear. Without --task,\n" +
+			"--drop and --fault there are four invented hospitals; one is killed in the opening phase of round 2,\n" +
+			"misses three rounds and comes back (with --scheme, only if --model is given as well).\n\n" +
 			"With --scheme spdz a round is a step of the training on shares, with phases open and combine; round\n" +
 			"0, in which rows are shared, has deal. No step passes without all: a fault with +N is over when the\n" +
 			"others have noticed it, and they go on from a checkpoint; without hospitals that are gone for good\n" +
@@ -48,7 +49,8 @@ func newDemo(a *app) *cobra.Command {
 			"(docs/programs.md).\n\n" +
 			"--study asks the tables what a study file does, with the same limits. No question is answered\n" +
 			"without all hospitals: a fault needs +N, and is over when the others have noticed it.",
-		Example: "  hospital-node demo\n  hospital-node demo patients.csv --program 'python3 train.py'\n" +
+		Example: "  hospital-node demo\n  hospital-node demo --model mlp --scheme paillier\n" +
+			"  hospital-node demo patients.csv --program 'python3 train.py'\n" +
 			"  hospital-node demo --task heart --data data/heart --drop cleveland@3:open\n" +
 			"  hospital-node demo aachen.csv bern.csv chur.csv --dictionary dictionary.toml --ask 'table1(age + sex ~ arm)'",
 		Args: cobra.ArbitraryArgs,
@@ -61,6 +63,7 @@ func newDemo(a *app) *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&f.Task, "task", "", "what to train on: heart, pima, diabetes442 or synthetic (default synthetic)")
+	flags.StringVar(&f.Model, "model", "", "mlp trains a neural network with 8 hidden units (default: the task's regression)")
 	flags.StringVar(&f.Data, "data", "", "folder with the task's files")
 	flags.IntVar(&f.Hospitals, "hospitals", 0, "how many hospitals (default: the task's); 2 fit a regression, or train with --scheme spdz")
 	f.ask.define(flags)
@@ -81,7 +84,7 @@ func newDemo(a *app) *cobra.Command {
 	flags.IntVar(&f.Bits, "bits", 0,
 		fmt.Sprintf("length of the Paillier key (default: the built-in insecure test key of %d)", testnet.TestKeyBits))
 	flags.BoolVar(&f.FreshKey, "fresh-key", false, "deal a fresh Paillier key, of 3072 bits unless --bits says otherwise")
-	flags.StringVar(&f.out, "out", "", "folder for the report, the roster and the hospitals' homes")
+	flags.StringVar(&f.out, "out", "", "folder for report.html, report.json, the roster and the hospitals' homes")
 	return cmd
 }
 
@@ -113,10 +116,24 @@ func (f *demoFlags) read(cmd *cobra.Command, tables []string) error {
 	if cmd.Flags().Changed("hospitals") && f.Hospitals < 1 {
 		return &usageError{fmt.Errorf("--hospitals %d: at least 2", f.Hospitals)}
 	}
-	if !cmd.Flags().Changed("task") && !cmd.Flags().Changed("scheme") && len(f.Faults) == 0 {
-		f.Faults = testnet.DefaultFaults()
+	if len(f.Faults) == 0 {
+		f.Faults = f.defaultFaults(cmd)
 	}
 	return nil
+}
+
+// defaultFaults returns the dropout of a command that names no fault. --task and --scheme alone run undisturbed, as scripts
+// written against earlier releases expect.
+func (f *demoFlags) defaultFaults(cmd *cobra.Command) []string {
+	given := cmd.Flags().Changed
+	switch {
+	case given("task"), given("scheme") && (!given("model") || f.Scheme == study.SchemeShares):
+		return nil
+	case f.Hospitals == 3, f.Trainer == "newton":
+		// The hospital misses no sum: two hospitals cannot form one, and Newton's method could converge before its return.
+		return []string{"kill:3@2:open+1"}
+	}
+	return testnet.DefaultFaults()
 }
 
 // questionOfInvented is asked of invented hospitals if the command names no question and reveals only coefficients.
@@ -126,7 +143,7 @@ const questionOfInvented = "glm(disease ~ age + sex + chol + thalach, binomial)"
 // train no model, since they open no sum.
 func (f *demoFlags) twoAlone(cmd *cobra.Command) bool {
 	return f.Hospitals == 2 && len(f.ask.Tables) == 0 && !f.ask.given() && !cmd.Flags().Changed("program") &&
-		!cmd.Flags().Changed("task") && !cmd.Flags().Changed("scheme") && len(f.Faults) == 0
+		!cmd.Flags().Changed("task") && !cmd.Flags().Changed("scheme") && f.Model == "" && len(f.Faults) == 0
 }
 
 // typed repeats the flags that were set, without some.
@@ -140,14 +157,19 @@ func runDemo(ctx context.Context, a *app, f *demoFlags) (any, error) {
 	if f.program.command != "" {
 		return runProgramDemo(ctx, a, f)
 	}
-	if f.ask.Study == "" { // that asks as run does
-		a.tellNoLimits()
-	}
 	if f.ask.given() {
+		if f.ask.Study == "" { // a study file is asked under the disclosure rules
+			a.tellNoLimits()
+		}
 		return runAsk(ctx, a, f)
 	}
+
 	show := &testnet.Progress{Tell: a.progressf}
-	opt, err := a.testnetOptions(f.out, show.Event)
+	opt, err := a.testnetOptions(f.out, func(e testnet.Event) {
+		if show.Event(e); e.What == testnet.Start {
+			a.tellNoLimits()
+		}
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -159,7 +181,7 @@ func runDemo(ctx context.Context, a *app, f *demoFlags) (any, error) {
 		report.Replay = strings.Join(append([]string{"hospital-node demo"}, f.chosen...), " ")
 	}
 	if err == nil && f.out != "" {
-		err = durable.WriteJSON(filepath.Join(f.out, "report.json"), report)
+		err = errors.Join(durable.WriteJSON(filepath.Join(f.out, "report.json"), report), report.WritePage(f.out))
 	}
 	if err == nil {
 		a.printf("%s", report.Text())

@@ -38,7 +38,7 @@ func (f *programFlags) define(flags *pflag.FlagSet) {
 func (f *demoFlags) checkProgram(cmd *cobra.Command) error {
 	var err error
 	cmd.Flags().Visit(func(flag *pflag.Flag) {
-		if slices.Contains([]string{"passive", "trainer", "test-fraction", "mode", "ask", "study"}, flag.Name) {
+		if slices.Contains([]string{"model", "passive", "trainer", "test-fraction", "mode", "ask", "study"}, flag.Name) {
 			err = fmt.Errorf("--%s does not go with --program: leave one of them out", flag.Name)
 		}
 	})

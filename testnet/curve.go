@@ -1,0 +1,121 @@
+package testnet
+
+import (
+	"slices"
+
+	"consilium/internal/curve"
+	"consilium/model"
+	"consilium/protocol"
+)
+
+// learningCurve follows the joint model of a task from sum to sum, and evaluates it on the test patients. Only a testnet can do
+// that, since it holds all tables: the hospitals reveal no metric in these rounds. A nil learningCurve follows nothing.
+type learningCurve struct {
+	program *model.Program
+	splits  []model.Split
+	pooled  *model.Dataset // the test patients of all hospitals
+	state   model.State
+	stopped bool // a sum could not be applied, which the judge will report
+	report  curve.Report
+}
+
+func newLearningCurve(s *scenario) (*learningCurve, error) {
+	c := &learningCurve{program: s.program, splits: s.splits, state: s.program.Start()}
+	c.report.Hospitals, c.report.Rounds = s.names(), s.program.Plan().Rounds
+	c.report.Metrics = []string{"loss"}
+	if s.study.ModelTask().Label.Binary() {
+		c.report.Metrics = append(c.report.Metrics, "accuracy")
+	}
+
+	var tests []*model.Dataset
+	for i, split := range s.splits {
+		tests = append(tests, split.Test)
+		c.report.Own = append(c.report.Own, curve.Own{Hospital: s.hospitals[i].Name})
+	}
+
+	var err error
+	c.pooled, err = model.Pool(tests...)
+	return c, err
+}
+
+// apply takes the next sum, over the included hospitals. After a training step it returns the test loss, and otherwise nil.
+func (c *learningCurve) apply(step string, sum protocol.Vector, included []string) *float64 {
+	if c == nil || c.stopped || step == model.StepEvaluate {
+		return nil
+	}
+
+	var err error
+	if c.state, err = c.program.Open(c.state, sum); err != nil {
+		c.stopped = true
+		return nil
+	}
+
+	round := len(c.report.Points)
+	joint := c.record(round)
+	if step != model.StepTrain {
+		return nil
+	}
+
+	joint.Examples, joint.Hospitals = int(c.state.TrainRows), len(included)
+	for _, name := range c.report.Hospitals {
+		if !slices.Contains(included, name) {
+			c.absent(name, round)
+		}
+	}
+
+	if loss, ok := joint.Metrics["loss"]; ok {
+		return &loss
+	}
+	return nil
+}
+
+// record evaluates the present model on each hospital's test patients and on all of them, and returns the joint point.
+func (c *learningCurve) record(round int) *curve.Point {
+	for i, split := range c.splits {
+		c.report.Own[i].Points = append(c.report.Own[i].Points, c.evaluate(round, split.Test))
+	}
+
+	c.report.Points, c.report.Chosen = append(c.report.Points, c.evaluate(round, c.pooled)), round
+	return &c.report.Points[len(c.report.Points)-1]
+}
+
+func (c *learningCurve) evaluate(round int, test *model.Dataset) curve.Point {
+	p := curve.Point{Round: round, Metrics: map[string]float64{}, Tested: test.Rows()}
+	m, err := c.program.Evaluate(c.state, test)
+	if err != nil { // the point stays without metrics
+		return p
+	}
+
+	switch {
+	case m.LogLoss != nil:
+		p.Metrics["loss"], p.Metrics["accuracy"] = *m.LogLoss, *m.Accuracy
+	case m.MSE != nil:
+		p.Metrics["loss"] = *m.MSE
+	}
+	return p
+}
+
+// absent extends a hospital's absence to this round, or begins a new one.
+func (c *learningCurve) absent(hospital string, round int) {
+	for i, a := range c.report.Absences {
+		if a.Hospital == hospital && a.To == round-1 {
+			c.report.Absences[i].To = round
+			return
+		}
+	}
+	c.report.Absences = append(c.report.Absences, curve.Absence{Hospital: hospital, From: round, To: round})
+}
+
+// finish returns the report of a training that ended with this model. On secret shares no sum opens, so its curve is one point.
+func (c *learningCurve) finish(joint model.State) []curve.Report {
+	if c == nil {
+		return nil
+	}
+
+	if len(c.report.Points) == 0 {
+		c.state = joint
+		c.record(c.report.Rounds)
+	}
+	c.report.End = curve.Finished
+	return []curve.Report{c.report}
+}
