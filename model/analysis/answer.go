@@ -28,6 +28,8 @@ type Answer struct {
 	Model *fitted.Model `json:"-"`
 
 	Terms []Term `json:"terms,omitempty"`
+	// Reference has the reference level of each category whose first level has no patients.
+	Reference map[string]string `json:"reference,omitempty"`
 	// Covariance is that of the terms' estimates, as R's vcov gives it.
 	Covariance [][]Number `json:"covariance,omitempty"`
 	FollowUp

@@ -11,8 +11,15 @@ import (
 type call struct {
 	formula.Expr
 	Context
-	made     *[]*table.Variable // conditions of the question; shared with calls inside
-	compared bool               // it is only asked how likely the model is, to compare it with another one
+	*reading      // shared with calls inside
+	compared bool // it is only asked how likely the model is, to compare it with another one
+}
+
+// reading is what the calls of one question have in common.
+type reading struct {
+	made  []*derivation     // variables that the question defines itself, such as outcome == 'relapse'
+	coded []*table.Variable // categories that have columns in a design
+	empty map[string][]int  // their levels without patients, by their names
 }
 
 // inside returns a call within this one, such as ps(arm ~ age) in weights = ps(arm ~ age).

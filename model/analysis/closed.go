@@ -11,15 +11,19 @@ import (
 
 // closedRegression is a regression of which nothing opens but its end. Hospitals put their patients on shares, or of a
 // linear model averages, and all steps are taken there. Before that, only hospitals and patients are counted.
-type closedRegression struct{ fit }
+type closedRegression struct {
+	fit
+	inputs *design // the centred columns, which are put on shares
+}
 
 // Patients are those of this hospital for a logistic regression.
 type Patients struct {
-	Columns  int       // the first is 1 in all patients
-	Values   []float64 // of the columns, patient by patient, within ±1
-	Outcomes []float64 // 0 or 1
-	Offsets  []float64 // known parts of the scores, within ±20; nil: none
-	Strata   bool      // each hospital has an intercept of its own: see Within
+	Columns  int         // the first is 1 in all patients
+	Values   []float64   // of the columns, patient by patient, within ±1
+	Outcomes []float64   // 0 or 1
+	Offsets  []float64   // known parts of the scores, within ±20; nil: none
+	Strata   bool        // each hospital has an intercept of its own: see Within
+	Combine  [][]float64 // turns the coefficients of these columns into those of the formula; nil: they are the same
 }
 
 // Within gives each hospital but the first a column of its own, which is 1 in its patients. Nobody sees who has none. A hospital without
@@ -58,11 +62,12 @@ func (p Patients) Within(hospital, hospitals int) Patients {
 
 // Moments are this hospital's part of a linear model.
 type Moments struct {
-	Size    int       // columns: the first is 1 in all patients, and the last the outcome
-	Factor  []float64 // L of the products L·Lᵀ of these columns, the lower triangle row by row
-	Sums    []int64   // of the products of the first column and each but the last; as integers with MomentBits behind the point
-	Squares []int64   // and of the squares of these
-	Strata  bool      // all columns but the first have a mean of 0 in each hospital, which has an intercept of its own
+	Size    int         // columns: the first is 1 in all patients, and the last the outcome
+	Factor  []float64   // L of the products L·Lᵀ of these columns, the lower triangle row by row
+	Sums    []int64     // of the products of the first column and each but the last; as integers with MomentBits behind the point
+	Squares []int64     // and of the squares of these
+	Strata  bool        // all columns but the first have a mean of 0 in each hospital, which has an intercept of its own
+	Combine [][]float64 // as in Patients
 }
 
 // Fitted is what opens: of each column that is not the same in all patients its coefficient, and the square of its error. In a
@@ -95,13 +100,69 @@ func (q *Question) Patients(rows *table.Table) Patients {
 // Fitted is what is known after the fit; nil: there is none.
 func (q *Question) Fitted(known Known, f *Fitted) Known {
 	own := Known{"outcome": {endless}}
-	if f != nil {
+	if f != nil && q.closed.linear && f.Residuals < minResidual*minResidual*known.one("rows") {
+		own = Known{"outcome": {unfinished}}
+	} else if f != nil {
+		f = q.closed.inOwnUnit(*f)
 		own = Known{"outcome": {found}, "estimates": f.Estimates, "variances": f.Variances, "residuals": {f.Residuals}}
 		for _, j := range f.Varying {
 			own["varying"] = append(own["varying"], float64(j))
 		}
 	}
 	return known.join("model", own)
+}
+
+// minResidual is the smallest standard deviation of the residuals, as a share of the outcome's range, for which the fixed point
+// gives standard errors to a hundredth.
+const minResidual = 1e-3
+
+// inOwnUnit converts a fit of the centred outcome into one of the outcome divided by unit.
+func (r closedRegression) inOwnUnit(f Fitted) *Fitted {
+	s := r.outcomeScale()
+	if s.center == 0 {
+		return &f
+	}
+
+	times := s.spread / r.unit()
+	f.Estimates, f.Residuals = slices.Clone(f.Estimates), f.Residuals*times*times
+	for i, j := range f.Varying {
+		if f.Estimates[i] = float64(f.Estimates[i] * times); j == 0 {
+			f.Estimates[i] += s.center / r.unit()
+		}
+	}
+
+	return &f
+}
+
+// outcomeScale brings the outcome of a linear model, less its offset, within ±1.
+func (r closedRegression) outcomeScale() scale {
+	s := spanOf(r.outcome.Range[0], r.outcome.Range[1])
+	if !r.linear || !farFromZero(s) {
+		return scale{0, r.unit()}
+	}
+
+	return scale{s.middle, r.unit() - math.Abs(s.middle)}
+}
+
+// combine returns the matrix that turns the coefficients of the inputs into those of the formula's columns, both divided by their
+// largest values. It is nil if no input is centred.
+func (r closedRegression) combine() [][]float64 {
+	rows := make([][]float64, 1+len(r.design.columns))
+	for j, s := range append([]span{{half: 1}}, r.inputs.spans()...) {
+		rows[j] = make([]float64, len(rows))
+		rows[j][j] = 1 / largest(s)
+	}
+	if !r.inputs.uncentre(rows) {
+		return nil
+	}
+
+	for j, s := range r.design.spans() {
+		for i := range rows {
+			rows[1+j][i] *= largest(s)
+		}
+	}
+
+	return rows
 }
 
 // mostClosed is how many values of patients are put on shares: then each hospital of four sends 250 MB.
@@ -132,12 +193,12 @@ func (t Together) CheckClosed() error {
 
 // close makes the question one of which nothing opens but its end.
 func (q *Question) close(f fit) *Question {
-	q.closed = &closedRegression{f}
+	q.closed = &closedRegression{f, f.design.centred(false)}
 	q.analysis = q.closed
 	return q
 }
 
-// largest is the largest value that a column can have. Columns are divided by it and not centred, so that the intercept is the model's.
+// largest is the largest value that a column can have. Columns are divided by it.
 func largest(s span) float64 {
 	if top := math.Abs(s.middle) + s.half; top > 0 {
 		return top
@@ -163,6 +224,7 @@ func (r closedRegression) patients(rows *table.Table) Patients {
 		Values:   r.values(rows),
 		Outcomes: rows.Columns[r.outcome.Name],
 		Strata:   r.design.strata,
+		Combine:  r.combine(),
 	}
 	if r.design.offset != nil {
 		p.Offsets = r.design.offsets(rows)
@@ -172,8 +234,8 @@ func (r closedRegression) patients(rows *table.Table) Patients {
 
 // values are those of the columns, patient by patient.
 func (r closedRegression) values(rows *table.Table) (values []float64) {
-	spans := r.design.spans()
-	for _, row := range r.design.matrix(rows, len(spans)) {
+	spans := r.inputs.spans()
+	for _, row := range r.inputs.matrix(rows, len(spans)) {
 		values = append(values, 1)
 		for j, v := range row {
 			values = append(values, within(v/largest(spans[j])))
@@ -190,8 +252,9 @@ const momentUnit = 1 << MomentBits
 // each calls do with the columns and the outcome of each patient.
 func (r closedRegression) each(rows *table.Table, do func(x []float64)) {
 	k, values, offsets := 1+len(r.design.columns), r.values(rows), r.design.offsets(rows)
+	unit := r.outcomeScale()
 	for i, y := range rows.Columns[r.outcome.Name] {
-		do(append(values[i*k:(i+1)*k:(i+1)*k], within((y-offsets[i])/r.unit())))
+		do(append(values[i*k:(i+1)*k:(i+1)*k], within(unit.of(y-offsets[i]))))
 	}
 }
 
@@ -229,7 +292,7 @@ func (r closedRegression) moments(rows *table.Table, scale float64) Moments {
 		})
 		return part
 	})
-	m := Moments{Size: size, Strata: r.design.strata}
+	m := Moments{Size: size, Strata: r.design.strata, Combine: r.combine()}
 	for i := range size * size {
 		sums[i] *= scale
 	}
@@ -272,9 +335,12 @@ func (r closedRegression) Answer(known Known) []Answer {
 		parameters, first = parameters+known.one("strata"), 1
 	}
 	switch {
+	case own.one("outcome") == unfinished:
+		return []Answer{{Refused: fmt.Sprintf("the residuals of %s are less than a thousandth of its range in the dictionary, which is "+
+			"below the precision of reveal = \"answer\": narrow the range, or take reveal = \"coefficients\"", r.outcome.Name)}}
 	case own.one("outcome") != found:
 		return []Answer{{Refused: "there is no unique fit, or a variable tells some patients' outcomes with near certainty: leave " +
-			"variables out. With reveal = \"coefficients\" the answer names them"}}
+			"variables out. With reveal = \"coefficients\" the answer names them" + r.design.imprecise()}}
 	case r.linear && parameters >= n:
 		return []Answer{{Refused: fmt.Sprintf("too few patients: %v, for %v coefficients", n, parameters)}}
 	}

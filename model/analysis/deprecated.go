@@ -30,9 +30,9 @@ func (t Together) Columns(rows *table.Table) []Asked {
 		usable := q.usable(rows)
 		a := Asked{Names: []string{"(Intercept)"}, Patients: usable.Patients, Values: [][]float64{slices.Repeat([]float64{1}, usable.Rows)}}
 		for _, name := range q.names() {
-			v := q.condition(name)
-			if v == nil {
-				v = rows.Dictionary.Find(name)
+			v := rows.Dictionary.Find(name)
+			if made := q.derivation(name); made != nil {
+				v = made.Variable
 			}
 			a.add(v, usable.Columns[name])
 		}

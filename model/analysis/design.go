@@ -32,6 +32,8 @@ type factor struct {
 	applied  string // its name
 	low      float64
 	high     float64
+	origin   float64 // is subtracted from the values, and from low and high: see [design.centred]
+	empty    []int   // levels that have no column, since no patient has them
 }
 
 // column is a product of factors. A number is its own value, and a category is 1 at one level and 0 elsewhere.
@@ -191,9 +193,13 @@ func (c call) factor(e formula.Expr) (factor, error) {
 		if err != nil {
 			return factor{}, err
 		}
+		if v.Levels != nil && !slices.Contains(c.coded, v) {
+			c.coded = append(c.coded, v)
+		}
 		return factor{
 			name:     v.Name,
 			variable: v,
+			empty:    c.empty[v.Name],
 			low:      v.Range[0],
 			high:     v.Range[1],
 		}, nil
@@ -241,7 +247,7 @@ func (d *design) code(term []int, terms [][]int) {
 			first, all = 1, false
 		}
 		var more []column
-		for level := first; level < len(v.Levels); level++ {
+		for _, level := range d.factors[f].usedLevels()[first:] {
 			for _, c := range columns {
 				more = append(more, c.times(d, f, level))
 			}
@@ -357,12 +363,12 @@ func (d *design) matrix(t *table.Table, count int) [][]float64 {
 }
 
 func (f factor) values(t *table.Table) []float64 {
-	if f.function == nil {
+	if f.function == nil && f.origin == 0 {
 		return t.Columns[f.variable.Name]
 	}
 	values := make([]float64, t.Rows)
 	for i, x := range t.Columns[f.variable.Name] {
-		values[i] = f.function(x)
+		values[i] = f.at(x) - f.origin
 	}
 	return values
 }

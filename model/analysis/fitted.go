@@ -40,9 +40,15 @@ func (s scaledFit) answer(known Known, e estimates) Answer {
 // combinations returns the weights of each term.
 func (s scaledFit) combinations(weights int) [][]float64 {
 	if s.design.strata {
-		return slopes(weights, 0, s.columns, s.unit.spread)
+		all := append([][]float64{make([]float64, weights)}, slopes(weights, 0, s.columns, s.unit.spread)...)
+		s.design.uncentre(all)
+		return all[1:]
 	}
-	return combinations(weights, 0, s.columns, s.unit.spread)
+
+	all := combinations(weights, 0, s.columns, s.unit.spread)
+	s.design.uncentre(all)
+
+	return all
 }
 
 // shifted moves an estimate by a constant.

@@ -63,14 +63,6 @@ func (c call) items(q *Question, asked formula.Expr) (items []covariate, strata 
 	return items, strata
 }
 
-// named finds a condition that the question has made, or a variable of the dictionary.
-func (c call) named(name string) *table.Variable {
-	if i := slices.IndexFunc(*c.made, func(v *table.Variable) bool { return v.Name == name }); i >= 0 {
-		return (*c.made)[i]
-	}
-	return c.Dictionary.Find(name)
-}
-
 func itemOf(v *table.Variable, scale string) covariate {
 	i := covariate{name: v.Name, variable: v, levels: len(v.Levels)}
 	if v.Levels == nil && v.Range == [2]float64{0, 1} && v.Step == 1 { // a yes or no

@@ -24,6 +24,12 @@ func (d *design) model(scale fitted.Scale, outcome *table.Variable, terms []Term
 		}
 		m.Coefficients = append(m.Coefficients, c)
 	}
+	for _, f := range d.factors {
+		for _, l := range f.empty { // nothing is predicted for such patients
+			column := fitted.Column{Name: f.name + f.variable.Levels[l], Factors: []fitted.Factor{f.fitted(l)}}
+			m.Coefficients = append(m.Coefficients, fitted.Coefficient{Column: column})
+		}
+	}
 	if d.offset != nil {
 		offset := d.offset.fitted(-1)
 		m.Offset = &offset
@@ -71,10 +77,14 @@ func (d *design) fitted() (columns []fitted.Column) {
 func (d *design) factorsOf(count int) []string {
 	all := make([]string, count)
 	for i, c := range d.fitted() {
-		text, _ := json.Marshal(c.Factors) // of texts alone
-		all[count-len(d.columns)+i] = string(text)
+		all[count-len(d.columns)+i] = factorsText(c.Factors...)
 	}
 	return all
+}
+
+func factorsText(factors ...fitted.Factor) string {
+	text, _ := json.Marshal(factors) // of texts alone
+	return string(text)
 }
 
 func (f factor) fitted(level int) fitted.Factor {
@@ -96,4 +106,27 @@ func (q *Question) describe(m *fitted.Model, patients, hospitals int) {
 	m.Patients, m.Hospitals = patients, hospitals
 	m.Dictionary = q.dictionary.Only(m.Variables())
 	m.Describe()
+}
+
+// modelFactors returns all factors of a model, to be changed in place.
+func modelFactors(m *fitted.Model) (factors []*fitted.Factor) {
+	add := func(c fitted.Column) {
+		for i := range c.Factors {
+			factors = append(factors, &c.Factors[i])
+		}
+	}
+
+	for _, c := range m.Coefficients {
+		add(c.Column)
+	}
+	if m.Network != nil {
+		for _, c := range m.Network.Columns {
+			add(c.Column)
+		}
+	}
+	if m.Offset != nil {
+		factors = append(factors, m.Offset)
+	}
+
+	return factors
 }

@@ -51,7 +51,7 @@ func (c call) natural(e formula.Expr) (n natural, err error) {
 	if n.bent.variable.Levels != nil {
 		return n, e.Errorf("%s is a category, and only a number can have a bent effect", n.bent.name)
 	}
-	o := options{call: call{Expr: e, Context: c.Context}}
+	o := options{call: c.inside(e)}
 	for i, a := range e.Args[1:] {
 		switch {
 		case a.Kind == formula.Number && i == 0:

@@ -155,6 +155,9 @@ func (r regression) Answer(known Known) []Answer {
 	if r.ratio == "risk" && known.one("events") == known.one("rows") {
 		e.refused = "the outcome is the same in all patients"
 	}
+	if r.robust != nil && e.varied == nil && e.refused == "" {
+		e.refused = "an earlier release left out the sums for robust standard errors here: ask again"
+	}
 
 	a := s.answer(known, e)
 	if a.Refused != "" {

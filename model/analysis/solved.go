@@ -14,7 +14,11 @@ import (
 // sharedRegression is a regression whose coefficients alone open. It is not answered from sums: hospitals put
 // their derivatives on shares, the step is computed there, and only the step opens. Before that, sums of rounded
 // numbers tell where the columns are and how far they spread, so that the steps are those of columns of one size.
-type sharedRegression struct{ fit }
+type sharedRegression struct {
+	fit
+	formula  *design // before it was centred
+	released bool    // the state is of release 0.2.0 or earlier, which centred nothing and scaled the outcome with its offset in it
+}
 
 // Equations are this hospital's part of a step of Newton's method: derivatives of the loss by the
 // weights, divided by the number of all patients.
@@ -94,7 +98,7 @@ func (r sharedRegression) Next(known Known) int {
 // residuals and the gradient fit the range of the shares.
 func (r sharedRegression) spans() []span {
 	spans := r.fit.spans()
-	if o := r.design.offset; o != nil && r.linear {
+	if o := r.design.offset; o != nil && r.linear && !r.released {
 		spans[len(spans)-1].half += (o.high - o.low) / 2
 	}
 
@@ -158,6 +162,10 @@ func center(x [][]float64, column int) float64 {
 // Take keeps the sums for the scales, and begins the search when there are both.
 func (r sharedRegression) Take(known Known, sum []float64) (Known, error) {
 	if known["centers"] == nil {
+		if r.linear && r.design.offset != nil || slices.ContainsFunc(r.design.factors, func(f factor) bool { return f.origin != 0 }) {
+			known = known.with("centred", 1)
+		}
+
 		centers := slices.Clone(sum[1:])
 		for j := range centers {
 			centers[j] /= max(known.one("strata"), 1)
@@ -304,20 +312,16 @@ func (r sharedRegression) figures(known Known, rows *table.Table, loss float64) 
 	return figures
 }
 
-// combinations are each weight by itself; the intercept is that of columns that are not centred.
+// combinations are those of the varying weights that make the formula's coefficients, each divided by the factor of its own weight.
 func (r sharedRegression) combinations(known Known, places []int) [][]float64 {
-	columns := r.scaled(known).columns
+	all := r.scaled(known).combinations(len(r.names()))
 	list := make([][]float64, len(places))
 	for i, p := range places {
-		list[i] = make([]float64, len(places))
-		list[i][i] = 1
-		if p > 0 || r.design.strata {
-			continue
-		}
-		for j, q := range places[1:] {
-			list[i][1+j] = -columns[q-1].center / columns[q-1].spread
+		for _, q := range places {
+			list[i] = append(list[i], all[p][q]/all[p][p])
 		}
 	}
+
 	return list
 }
 
@@ -407,8 +411,19 @@ func (q *Question) named(i int) string { return q.groups[i].String() }
 
 // Answer is the coefficients, and how well the model fits.
 func (r sharedRegression) Answer(known Known) []Answer {
+	if known["centred"] == nil {
+		r.design, r.released = r.formula, true
+	}
+
 	known = r.compared(known)
-	return []Answer{r.scaled(known).answer(known, r.estimates(known))}
+	a := r.scaled(known).answer(known, r.estimates(known))
+	if r.released && r.design.offset != nil { // its null model lacked the offset
+		for _, name := range []string{"r.squared", "adj.r.squared", "statistic", "p.value"} {
+			delete(a.Glance, name)
+		}
+	}
+
+	return []Answer{a}
 }
 
 // Opens names what is known in the end.
@@ -451,7 +466,7 @@ func (r sharedRegression) estimates(known Known) estimates {
 			follows = terms[0] + " follows"
 		}
 		e.refused = fmt.Sprintf("there is no unique fit: %s from the others, or tells some patients' outcomes with certainty; leave "+
-			"it out", follows)
+			"it out%s", follows, r.design.imprecise())
 	case own.one("outcome") == unfinished:
 		e.refused = fmt.Sprintf("no optimum was found in %d steps", most(known))
 	}

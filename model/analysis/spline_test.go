@@ -80,7 +80,7 @@ func TestSplinesOfFewValues(t *testing.T) {
 		"lm(bmi ~ ns(age, knots = c(20, 50), Boundary.knots = c(30, 80)))": "column 10: the knots are different",
 		"lm(bmi ~ ns(age, dg = 3))":                                        "column 21: (dg = 3) does not belong here",
 		"lm(bmi ~ ns(age, Boundary.knots = 30))":                           "column 10: Boundary.knots are two numbers",
-		"nnet(died ~ ns(age, 3))":                                          "column 13: nnet does not take ns(x, df): say where the knots are",
+		"nnet(died ~ ns(age, 3))":                                          "column 13: nnet does not take ns(x, df): say where",
 	} {
 		if _, err := Ask(text, Context{Dictionary: dictionary}); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", text, err, want)

@@ -1,6 +1,9 @@
 package analysis
 
-import "math"
+import (
+	"math"
+	"strconv"
+)
 
 // Point is a time of a survival curve.
 type Point struct {
@@ -123,7 +126,14 @@ func kaplanMeier(strata string, table []period) (curve []Point) {
 }
 
 // tidy removes the rounding error of a multiplication by a step like 0.1.
-func tidy(x float64) Number { return Number(math.Round(x*1e9) / 1e9) }
+func tidy(x float64) Number {
+	if size := math.Abs(x); size > 1e-13 && size < 1e-4 { // of a variable with a tiny unit
+		x, _ = strconv.ParseFloat(strconv.FormatFloat(x, 'e', 8, 64), 64)
+		return Number(x)
+	}
+
+	return Number(math.Round(x*1e9) / 1e9)
+}
 
 func median(strata string, curve []Point, intervals bool) Median {
 	when := func(height func(Point) Number) Number { return half(curve, intervals, height) }

@@ -123,20 +123,18 @@ func (b coefficientsOf) effects(d *design) (list []SubgroupEffect) {
 		if partners == nil || own.of != "" || slices.ContainsFunc(partners, func(v *table.Variable) bool { return v.Levels == nil }) {
 			continue
 		}
-		among := crossedGroups(partners...)
+		among := slices.DeleteFunc(crossedGroups(partners...), d.isEmpty)
 		if len(among) > mostEffects {
 			continue
 		}
 		levels := []int{-1}
 		if own.variable.Levels != nil {
-			levels = levels[:0]
-			for i := range own.variable.Levels[1:] {
-				levels = append(levels, 1+i)
-			}
+			levels = own.usedLevels()[1:]
 		}
 		for _, at := range levels {
 			for _, g := range among {
 				if t := b.combined(column{}.times(d, f, at).name, d.contrast(f, at, g)); t.Estimate == t.Estimate {
+					t.Factors = factorsText(own.fitted(at))
 					list = append(list, SubgroupEffect{t, g.String()})
 				}
 			}
@@ -151,7 +149,7 @@ func (d *design) contrast(f, at int, among group) []float64 {
 	times := make([]float64, len(d.columns))
 	for i, c := range d.columns {
 		own := slices.Index(c.factors, f)
-		if own < 0 || c.levels[own] != at && c.levels[own] != 0 {
+		if own < 0 || c.levels[own] != at && (at < 0 || c.levels[own] != d.factors[f].usedLevels()[0]) {
 			continue
 		}
 		times[i] = 1

@@ -108,7 +108,7 @@ func digitsBehind(cells []analysis.Cell) (behind int, whole bool) {
 	if spread >= 100 {
 		return 0, whole
 	}
-	return min(max(1, 1-int(math.Floor(math.Log10(spread)))), 8), whole
+	return max(1, 1-int(math.Floor(math.Log10(spread)))), whole
 }
 
 // day returns a date. Tables count dates in days since 1970-01-01.

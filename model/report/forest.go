@@ -32,6 +32,11 @@ func (t *tableView) addForest(terms []analysis.Term) {
 	values := make([][3]float64, len(terms))
 	for i, term := range terms {
 		values[i] = [3]float64{float64(term.Estimate), float64(term.ConfLow), float64(term.ConfHigh)}
+		for _, end := range []int{1, 2} { // an estimate without a confidence interval is drawn as a point
+			if x := values[i][end]; math.IsNaN(x) || math.IsInf(x, 0) {
+				values[i][end] = values[i][0]
+			}
+		}
 		if x := values[i]; term.Term != interceptTerm && !math.IsNaN(x[0]) {
 			f.low, f.high = min(f.low, x[1]), max(f.high, x[2])
 		}

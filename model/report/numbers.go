@@ -10,6 +10,9 @@ import (
 
 const none = "–"
 
+// maxPlain is the size from which numbers are written with an exponent.
+const maxPlain = 1e10
+
 // digits writes a number with n significant digits, and at least its whole part.
 func digits(x analysis.Number, n int) string {
 	v := float64(x)
@@ -20,7 +23,7 @@ func digits(x analysis.Number, n int) string {
 		return "0"
 	}
 	behind := max(0, n-1-int(math.Floor(math.Log10(math.Abs(v)))))
-	if behind > 8 {
+	if behind > 8 || math.Abs(v) >= maxPlain {
 		return strconv.FormatFloat(v, 'e', n-1, 64)
 	}
 	return strconv.FormatFloat(v, 'f', behind, 64)
@@ -35,8 +38,11 @@ func short(x analysis.Number, n int) string {
 	return text
 }
 
-// fixed writes a number with a fixed count of decimals.
+// fixed writes a number with a fixed count of decimals, or with an exponent where that would take too many digits.
 func fixed(x analysis.Number, behind int) string {
+	if behind > 8 || math.Abs(float64(x)) >= maxPlain {
+		return digits(x, 3)
+	}
 	if v := float64(x); !math.IsNaN(v) && !math.IsInf(v, 0) {
 		return strconv.FormatFloat(v, 'f', behind, 64)
 	}

@@ -70,6 +70,10 @@ func subgroups(a analysis.Answer) grid {
 		g[0][1] = ratio + " ratio"
 	}
 	for _, e := range a.Effects {
+		if times := readableUnits(e.Term); times != 1 {
+			e.Term = scaled(e.Term, times)
+			e.Term.Term += " per " + units(times, "")
+		}
 		x := told(e.Term)
 		g = append(g, []string{e.Term.Term + " where " + e.Where, digits(x[0], 3), interval(x[1], x[2], 3), probability(e.PValue)})
 	}

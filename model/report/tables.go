@@ -188,7 +188,7 @@ func termsTable(a analysis.Answer, d *table.Dictionary, spread map[string]float6
 		if term == interceptTerm && len(a.Terms) > 1 || isBent(x.Term, a) || x.Ratio != ratio {
 			continue
 		}
-		name, times := termRow(term, d, spread)
+		name, times := termRow(term, x, a.Reference, d, spread)
 		if x.Level != "" {
 			name = words.Capital(x.Level) + ": " + name
 		}
@@ -222,27 +222,47 @@ func between(low, high analysis.Number) string {
 }
 
 // termRow returns the label of a coefficient and its number of units: "Sex: male, compared with female", or "Age, per 10 years".
-func termRow(name string, d *table.Dictionary, spread map[string]float64) (text string, times float64) {
+func termRow(name string, t analysis.Term, references map[string]string, d *table.Dictionary,
+	spread map[string]float64) (text string, times float64) {
 	if d == nil {
 		return name, 1
 	}
+
+	times = readableUnits(t)
 	if v := d.Find(name); v != nil && len(v.Levels) == 0 {
-		times = perUnits(spread[name])
+		if spread[name] > 0 {
+			times = perUnits(spread[name])
+		}
 		return words.Capital(plain.Label(name, d)) + ", per " + units(times, v.Unit), times
 	}
+
 	for _, v := range d.Variables {
 		if level, ok := strings.CutPrefix(name, v.Name); ok && slices.Contains(v.Levels, level) {
-			return fmt.Sprintf("%s: %s, compared with %s", words.Capital(plain.Label(v.Name, d)), level, v.Levels[0]), 1
+			reference := cmp.Or(references[v.Name], v.Levels[0])
+			return fmt.Sprintf("%s: %s, compared with %s", words.Capital(plain.Label(v.Name, d)), level, reference), 1
 		}
+	}
+
+	if times != 1 {
+		return termName(name, d) + ", per " + units(times, ""), times
 	}
 	return termName(name, d), 1
 }
 
-// perUnits returns the power of ten nearest to a variable's standard deviation, or 1 where that is not known.
-func perUnits(sd float64) float64 {
-	if !(sd > 0) {
+// readableUnits returns the power of ten per which the ratio of a number is shown. It is 1 unless the ratio per unit would be
+// printed as 1.00 from end to end, or as an astronomical number.
+func readableUnits(t analysis.Term) float64 {
+	size := math.Abs(float64(t.Estimate)) + 2*float64(t.StdError)
+	isNumber := strings.Count(t.Factors, `"variable"`) > strings.Count(t.Factors, `"level"`)
+	if t.Ratio == "" || !isNumber || strings.Contains(t.Term, "ns(") || !(size > 0 && size < 0.005 || size > 20) {
 		return 1
 	}
+
+	return math.Pow(10, -math.Ceil(math.Log10(size)))
+}
+
+// perUnits returns the power of ten nearest to a variable's standard deviation.
+func perUnits(sd float64) float64 {
 	return math.Pow(10, math.Round(math.Log10(sd)))
 }
 

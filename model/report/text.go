@@ -166,6 +166,10 @@ func terms(a analysis.Answer) grid {
 	}
 	g := grid{{"", a.Terms[0].Ratio + " ratio", "95 % interval", "estimate", "std. error", "p"}}
 	for _, t := range a.Terms {
+		if times := readableUnits(t); times != 1 {
+			t = scaled(t, times)
+			t.Term += ", per " + units(times, "")
+		}
 		ratio := t.Ratios()
 		told := []string{digits(ratio[0], 3), interval(ratio[1], ratio[2], 3)}
 		if t.Ratio == "" { // such as a threshold

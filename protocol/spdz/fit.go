@@ -15,13 +15,14 @@ import (
 // computed with them. If a promise is broken, all that opens is random, and the fit ends without an answer.
 
 const (
-	fitSteps    = 8  // of a logistic regression; then one patient in 50 may have the event
-	columnBits  = 18 // fraction bits of columns with an average square of 1
-	weightBits  = 20 // of their weights
-	weightReach = 5  // these are below 2⁵
-	scoreReach  = 4  // scores are below 2⁴: see sigmoidReach
-	finalBits   = 12
-	leastBits   = 9 // of a score that is promised to be small
+	fitSteps     = 8  // of a logistic regression; then one patient in 50 may have the event
+	columnBits   = 18 // fraction bits of columns with an average square of 1
+	weightBits   = 20 // of their weights
+	weightReach  = 5  // these are below 2⁵
+	scoreReach   = 4  // scores are below 2⁴: see sigmoidReach
+	finalBits    = 12
+	estimateBits = 25 // of a linear regression, whose standard errors can be tiny beside the range of the outcome
+	leastBits    = 9  // of a score that is promised to be small
 )
 
 // ErrNoFit ends a fit that is not unique, or too far away. Nothing of it has opened.
@@ -233,7 +234,7 @@ func (f *fitting) open(residuals *Product) (*Fit, error) {
 	products := []*Product{
 		f.MatMul(f.second, f.inverse).bounded(1.1).Keep(restBits),
 		f.linear(f.Scale(f.moved, 2, 0).over(-f.scale / 2)).Keep(f.squareBits(2 * math.Ldexp(f.moved.Reach, f.scale/2))),
-		f.MatMul(f.back, f.weights).Keep(weightBits),
+		f.MatMul(f.back, f.weights).Keep(max(weightBits, min(estimateBits, f.weights.Bits))),
 		f.MatMul(f.inverse, f.Transpose(f.back)).Keep(finalBits),
 	}
 	if residuals != nil {
@@ -252,9 +253,15 @@ func (f *fitting) open(residuals *Product) (*Fit, error) {
 		return nil, err
 	}
 	f.Name("errors")
-	open := []*Secret{list[2], nil}
+	open, back, half, combine := []*Secret{list[2], nil}, f.back, list[3], newCombination(f.Combine)
+	if f.Combine != nil {
+		if open[0], back, half, err = f.combined(combine, list[2], list[3]); err != nil {
+			return nil, err
+		}
+	}
+
 	open = append(open, list[4:]...)
-	if open[1], err = f.one(f.groupDots(f.column(f.back), f.column(f.Transpose(list[3])), k).Keep(finalBits)); err != nil {
+	if open[1], err = f.one(f.groupDots(f.column(back), f.column(f.Transpose(half)), k).Keep(finalBits)); err != nil {
 		return nil, err
 	}
 	if broken, err := f.Broken(); err != nil {
@@ -273,6 +280,9 @@ func (f *fitting) open(residuals *Product) (*Fit, error) {
 	fit := &Fit{Estimates: opened[:k], Variances: opened[k : 2*k]}
 	for j := range fit.Variances {
 		fit.Variances[j] = math.Ldexp(fit.Variances[j], -f.scale-f.shrink)
+	}
+	if f.Combine != nil {
+		combine.rescale(fit, f.Told)
 	}
 	if residuals != nil {
 		fit.Residuals = math.Ldexp(opened[2*k], f.scale)

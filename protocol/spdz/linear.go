@@ -13,11 +13,12 @@ const linearReach = 2
 
 // Moments are averages of products of columns. The first column is 1 for all patients, and the last is the outcome.
 type Moments struct {
-	Size     int       // columns
-	Factors  []*Secret // L of each party's part L·Lᵀ by party from 1, the lower triangle row by row in a column; nil: it has none
-	Own      []float64 // this party's
-	Patients int       // of all hospitals: public
-	Told     []int     // as in Rows
+	Size     int         // columns
+	Factors  []*Secret   // L of each party's part L·Lᵀ by party from 1, the lower triangle row by row in a column; nil: it has none
+	Own      []float64   // this party's
+	Patients int         // of all hospitals: public
+	Told     []int       // as in Rows
+	Combine  [][]float64 // as in Rows
 }
 
 // MomentScale returns the factor for sums over that many patients.
@@ -31,7 +32,8 @@ func (e *Engine) Linear(m Moments, columns []int) (*Fit, error) {
 		return nil, err
 	}
 	k := len(columns)
-	f := &fitting{Engine: e, Rows: Rows{Told: m.Told}, scale: e.rowScale(m.Patients), shrink: int(math.Ceil(math.Log2(1.1 * float64(k))))}
+	rows := Rows{Told: m.Told, Combine: m.Combine}
+	f := &fitting{Engine: e, Rows: rows, scale: e.rowScale(m.Patients), shrink: int(math.Ceil(math.Log2(1.1 * float64(k))))}
 	both := e.FirstColumns(squares[0], k)
 	if f.back, err = e.standard(e.FirstColumns(squares[1].Part(0, k), k).Within(1), m.Patients); err != nil {
 		return nil, err

@@ -18,6 +18,10 @@ type Rows struct {
 	Offsets  *Secret // known parts of the scores of a logistic regression, divided by OffsetUnit; nil: none
 	Patients int     // rows that are not empty, of all hospitals: public
 	Told     []int   // columns whose coefficients open; nil: all
+
+	// Combine is a public square matrix. What opens is its product with the coefficients, and the variances of that product. Nil is
+	// the identity.
+	Combine [][]float64
 }
 
 // OffsetUnit is 2⁵.

@@ -67,6 +67,7 @@ func (r *run) linear(q *analysis.Question, patients int) (varying []int, fit *sp
 		}
 	}
 	moments, told := spdz.Moments{Size: own.Size, Factors: list, Own: own.Factor, Patients: patients}, varying
+	moments.Combine = among(own.Combine, varying)
 	if own.Strata {
 		moments.Told, told = slopes(len(varying)), varying[1:]
 	}
@@ -91,13 +92,34 @@ func (r *run) logistic(q *analysis.Question, patients int) (varying []int, fit *
 	if varying, err = r.engine.Varying(rows); err != nil {
 		return nil, nil, err
 	}
-	rows.X = r.engine.Columns(rows.X, varying)
+	rows.X, rows.Combine = r.engine.Columns(rows.X, varying), among(own.Combine, varying)
 	if own.Strata {
 		varying = slices.DeleteFunc(varying[1:], func(j int) bool { return j >= columns })
 		rows.Told = slopes(1 + len(varying))
 	}
 	fit, err = r.engine.Logistic(rows)
 	return varying, fit, err
+}
+
+// among restricts a square matrix to some columns and their rows. Columns beyond it, the hospitals' own intercepts, are left as
+// they are.
+func among(matrix [][]float64, columns []int) [][]float64 {
+	if matrix == nil {
+		return nil
+	}
+
+	part := make([][]float64, len(columns))
+	for i, row := range columns {
+		part[i] = make([]float64, len(columns))
+		part[i][i] = 1
+		for j, column := range columns {
+			if row < len(matrix) && column < len(matrix) {
+				part[i][j] = matrix[row][column]
+			}
+		}
+	}
+
+	return part
 }
 
 // slopes returns all columns but the first, since hospitals' own intercepts do not open. The list is never nil, which would mean
