@@ -11,7 +11,6 @@ import (
 	"consilium/model"
 	"consilium/node"
 	"consilium/node/identity"
-	"consilium/node/rounds"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
 )
@@ -184,11 +183,7 @@ func (s *scenario) update(p protocol.Party, state []byte) (protocol.Vector, erro
 		return nil, err
 	}
 	update, err := work.Update(state)
-	switch q, asks := work.(rounds.NoisyQuestions); {
-	case err != nil || !step.Noisy:
-	case asks:
-		_, err = q.Hide(s.identity(p).DrawNoise, state, update)
-	default:
+	if err == nil && step.Noisy {
 		err = s.identity(p).AddNoise(s.study.Hash(), state, update)
 	}
 	return update, err

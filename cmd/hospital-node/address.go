@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"consilium/node"
+	"consilium/node/identity"
 	"consilium/node/invitation"
 	"consilium/node/roster"
 )
@@ -66,17 +67,24 @@ func changeAddress(a *app, f *addressFlags) (*addressReport, error) {
 		return nil, &usageError{errors.New("this federation has not begun yet, and its invitations name the old address: " +
 			"`found` it again with the new one, or `join` again with a new invitation")}
 	}
+
+	members, err := checkMove(f.home, after.Addresses)
+	if err != nil {
+		return nil, err
+	}
+	if after.Data != "" { // ReadSettings has put the home before a relative path
+		if after.Data, err = filepath.Abs(after.Data); err != nil {
+			return nil, err
+		}
+	}
 	if err := after.Write(f.home); err != nil {
 		return nil, err
 	}
-	if !exists(file) {
+
+	if members == nil {
 		a.printf("%s: %s. This home belongs to no federation yet.\n", after.Name, cmp.Or(strings.Join(after.Addresses, ", "),
 			"no address"))
 		return r, nil
-	}
-	members, err := roster.Read(file)
-	if err != nil {
-		return nil, &usageError{err}
 	}
 	if err := node.KeepMove(f.home, members, after.Addresses); err != nil {
 		return nil, err
@@ -92,6 +100,35 @@ func changeAddress(a *app, f *addressFlags) (*addressReport, error) {
 		a.printf("Its node tells the others when it runs: hospital-node run --home %s\n", quoted(f.home))
 	}
 	return r, nil
+}
+
+// checkMove refuses addresses that the other members would refuse. It returns the home's roster, or nil if it has none.
+func checkMove(home string, addresses []string) (*roster.Roster, error) {
+	for _, address := range addresses {
+		if err := roster.CheckAddress(address); err != nil {
+			return nil, &usageError{err}
+		}
+	}
+	file := filepath.Join(home, node.RosterFile)
+	if !exists(file) {
+		return nil, nil
+	}
+
+	members, err := roster.Read(file)
+	if err != nil {
+		return nil, &usageError{err}
+	}
+	id, err := identity.Load(home)
+	if err != nil {
+		return nil, err
+	}
+	if _, member := members.Find(id.Public()); !member {
+		return nil, &node.NotAdmittedError{Why: fmt.Sprintf("the key of %s is not in the roster of %s", home, members.Federation)}
+	}
+	if _, err := members.NewMove(id, 1, addresses); err != nil {
+		return nil, &usageError{err}
+	}
+	return members, nil
 }
 
 // change returns the settings with the new addresses.

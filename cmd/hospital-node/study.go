@@ -119,19 +119,17 @@ func newStudyPropose(a *app) *cobra.Command {
 		Long: "Sends the study, with the dictionary or task file that lies beside it. Each hospital answers it\n" +
 			"once; whoever proposes it has approved it.\n\n" +
 			"With - in place of FILE a program writes the files to standard input, as JSON by their names. An open\n" +
-			"or finished study with the same files is then the answer, and nobody is asked again.",
+			"or finished study with the same files is then the answer, and nobody is asked again. So is a\n" +
+			"finished study with [privacy] and the same files, because a new one would spend the budget again.",
 		Example: "  hospital-node study propose --home bern readmission.toml",
 		Args:    oneArg("the study file"),
 		RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
-			if args[0] != fromInput && f.again {
-				return nil, &usageError{errors.New("--again is about a study on standard input: leave it out")}
-			}
 			return proposeStudy(cmd.Context(), a, f, args[0])
 		}),
 	}
 	homeFlag(cmd, &f.home)
 	cmd.Flags().StringVar(&f.as, "as", "", "who proposes it, for the record and the other hospitals (default: the account)")
-	cmd.Flags().BoolVar(&f.again, "again", false, "with -: ask anew what has an answer already")
+	cmd.Flags().BoolVar(&f.again, "again", false, "with -, or with [privacy]: ask anew what has an answer already")
 	cmd.Flags().BoolVar(&f.draft, "draft", false, "keep it here until somebody else of this hospital approves it")
 	f.defineReveals(cmd)
 	return cmd
@@ -158,12 +156,16 @@ func proposeStudy(ctx context.Context, a *app, f *studyFlags, file string) (*stu
 		Person: cmp.Or(f.as, account()),
 		Files:  files,
 		Accept: f.accepts(),
+		Again:  f.again,
 		Draft:  f.draft,
 	})
 	if err != nil {
 		return nil, err
 	}
 	a.printf("%s%s", shown.Text, howToApprove(&shown.Listed))
+	if shown.Known && shown.State.Closed() {
+		a.progressf("These files have been answered already. With --again a new study draws new noise and spends the budget again.")
+	}
 	return &studyReport{Listed: shown.Listed, Text: shown.Text, Proposed: new(!shown.Known)}, nil
 }
 

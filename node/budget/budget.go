@@ -48,7 +48,7 @@ func Sentence(home string, rho float64) (string, error) {
 		return (&SpentError{"This study", rho, spent, limit}).Error() + ".", nil
 	}
 	if rho == 0 {
-		return "The same questions were asked before, of the same patients. They have the same answers and cost nothing.", nil
+		return "This study uses none of the budget.", nil
 	}
 	return fmt.Sprintf("%s\nEarlier studies have used %.0f %% of the budget, this one uses %.0f %%. After it there is enough for %d more "+
 		"like it.", privacy.Sentence(rho, limit), 100*spent/limit, 100*rho/limit, int((limit-spent)/rho+1e-9)-1), nil
@@ -65,7 +65,7 @@ type Cost struct {
 	Rho   float64 // for each patient
 }
 
-// Sum is one sum of a study that pays for each. The same sum with the same noise costs nothing again.
+// Sum is one sum of a study that pays for each. A restart repeats a sum with the same noise, which costs nothing again.
 type Sum struct {
 	Name string // of its noise
 	Rho  float64
@@ -141,39 +141,61 @@ func Afford(home, study string, rho float64) error {
 func Pay(home string, c Cost) error { return pay(home, c, nil) }
 
 func pay(home string, c Cost, sums []string) error {
+	if _, recalled, err := charged(home, c.Hash); err != nil || recalled {
+		return err
+	}
 	if err := Afford(home, c.Study, c.Rho); err != nil {
 		return err
 	}
-	return note(home, c, sums)
+	return note(home, c, sums, "")
 }
 
-func note(home string, c Cost, sums []string) error {
+func note(home string, c Cost, sums []string, reason string) error {
 	r, err := record.Open(home)
 	if err != nil {
 		return err
 	}
 	return errors.Join(r.Append(record.Event{
-		Kind:  record.Cost,
-		Study: c.Study,
-		Hash:  c.Hash,
-		Rho:   c.Rho,
-		Sums:  sums,
+		Kind:   record.Cost,
+		Study:  c.Study,
+		Hash:   c.Hash,
+		Rho:    c.Rho,
+		Sums:   sums,
+		Reason: reason,
 	}), r.Close())
 }
 
-// Recall writes into the record of a restored home the cost of a study that it has forgotten.
-func Recall(home string, c Cost) error {
+// afterRestore is the reason in the record's line that Recall writes.
+const afterRestore = "charged in full after a restore"
+
+// charged returns what the record has charged for a study, and whether Recall has charged it in full.
+func charged(home, hash string) (rho float64, recalled bool, err error) {
 	all, err := record.Read(home)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
+		return 0, false, err
 	}
-	if slices.ContainsFunc(all, func(e record.Event) bool { return e.Kind == record.Cost && e.Hash == c.Hash }) {
-		return nil
+
+	for _, e := range all {
+		if e.Kind == record.Cost && e.Hash == hash {
+			rho, recalled = rho+e.Rho, recalled || e.Reason == afterRestore
+		}
 	}
-	return note(home, c, nil)
+	return rho, recalled, nil
 }
 
-// Fresh returns those sums that no study has paid for yet.
+// Recall charges a restored home for the part of a study's full cost, c.Rho, that its record lacks, even beyond the budget. If
+// the study continues, Pay and PayFor charge nothing more for it.
+func Recall(home string, c Cost) error {
+	paid, recalled, err := charged(home, c.Hash)
+	if err != nil || recalled || paid >= c.Rho*(1-1e-9) {
+		return err
+	}
+
+	c.Rho -= paid
+	return note(home, c, nil, afterRestore)
+}
+
+// Fresh returns the sums that have not been paid for yet.
 func Fresh(home string, sums []Sum) (fresh []Sum, err error) {
 	all, err := record.Read(home)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

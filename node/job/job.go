@@ -63,7 +63,7 @@ type Job struct {
 	Work   rounds.Work    // nil for a program, before it runs
 	Sums   *rounds.Sums   // what the hospital remembers of earlier sums over its table; nil for generated rows
 	Policy *policy.Policy // this hospital's disclosure rules; nil where none apply
-	Cost   float64        // ρ for each of its patients, where the study has noise; 0 for questions that have been charged already
+	Cost   float64        // ρ for each of its patients, where the study has noise
 
 	kind    kind
 	key     *scheme.PaillierKey
@@ -208,12 +208,6 @@ func (j *Job) afford() error {
 		return nil
 	}
 	j.Cost = j.Study.Cost()
-	if q, asks := j.Work.(rounds.NoisyQuestions); asks {
-		var err error
-		if j.Cost, err = q.Unpaid(j.Home, j.Cost); err != nil {
-			return err
-		}
-	}
 	if _, err := os.Stat(filepath.Join(j.dir(), budget.PaidFile)); err == nil {
 		return nil
 	}

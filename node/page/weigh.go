@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"consilium/internal/words"
 	"consilium/model/plain"
@@ -31,6 +32,9 @@ func (p *Server) weigh(f *service.Shown) (points []string) {
 			title = c.Title
 		}
 		points = append(points, near(n, title, by))
+	}
+	if f.Repeats != nil {
+		points = append(points, strings.Join(f.Repeats, " "))
 	}
 	if f.Spec.SharesRecords() && !f.Spec.Helps(p.hospital.Name(p.hospital.Self)) {
 		points = append(points, fmt.Sprintf("Your patients' records leave %s, split into secret shares. One hospital alone cannot "+

@@ -2,7 +2,6 @@ package rounds
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"os"
 	"path/filepath"
 
@@ -10,7 +9,6 @@ import (
 	"consilium/model/analysis"
 	"consilium/model/table"
 	"consilium/node/budget"
-	"consilium/node/identity"
 	"consilium/protocol"
 )
 
@@ -63,66 +61,34 @@ func (q NoisyQuestions) parts(state []byte) ([]analysis.Hidden, error) {
 	return q.Ask.Next(known), nil
 }
 
-// Unpaid returns what a study of these questions will cost this hospital's patients. That is nothing where all were asked
-// before, of the same patients.
-func (q NoisyQuestions) Unpaid(home string, cost float64) (float64, error) {
-	id, err := identity.Load(home)
-	if err != nil {
-		return 0, err
-	}
-	state, err := q.Start()
-	if err != nil {
-		return 0, err
-	}
-	update, err := q.Update(state)
-	if err != nil {
-		return 0, err
-	}
-	hidden, err := q.Hide(id.DrawNoise, state, update)
-	if err != nil {
-		return 0, err
-	}
-	fresh, err := budget.Fresh(home, hidden)
-	if err != nil || len(fresh) > 0 {
-		return cost, err
-	}
-	return 0, nil
-}
-
-// drawNoise is the signature of identity.DrawNoise.
-type drawNoise = func(question protocol.Hash, state []byte, part protocol.Vector) (name string, err error)
-
-// Hide adds noise to each question's part of an update, and names the noise. Noise that was drawn before has the same name.
-func (q NoisyQuestions) Hide(draw drawNoise, state []byte, update protocol.Vector) (sums []budget.Sum, err error) {
-	parts, err := q.parts(state)
-	if err != nil {
-		return nil, err
-	}
-	for _, p := range parts {
-		own, err := p.Known.MarshalBinary()
-		if err != nil {
-			return nil, err
-		}
-		name, err := draw(sha256.Sum256([]byte(p.Question)), own, update[:p.Length])
-		if err != nil {
-			return nil, err
-		}
-		sums, update = append(sums, budget.Sum{Name: name, Rho: p.Cost}), update[p.Length:]
-	}
-	return sums, nil
-}
-
-// hide adds this hospital's noise to its update, and charges the budget for noise that is new.
+// hide adds this hospital's noise to its update. The seed depends on the study, so no two studies share noise, and only a restart
+// within one study repeats it. Questions pay for each sum before it leaves; a training has paid when it began.
 func (n *Node) hide(state []byte, update protocol.Vector) error {
 	q, asks := n.cfg.Work.(NoisyQuestions)
-	if !asks { // a training was paid for when it began
-		return n.hospital.AddNoise(n.cfg.Study.Hash(), state, update)
+	study := n.cfg.Study.Hash()
+	if !asks || n.cfg.Sums == nil {
+		return n.hospital.AddNoise(study, state, update)
 	}
-	sums, err := q.Hide(n.hospital.DrawNoise, state, update)
-	if err != nil || n.cfg.Sums == nil {
+
+	// A study that is started by hand can begin anew on another table. Equal answers must not show that the same patients are in it.
+	table, err := n.cfg.Sums.content()
+	if err != nil {
 		return err
 	}
-	fresh, err := budget.Fresh(n.hospital.Home, sums)
+	var sum budget.Sum
+	purpose := protocol.Digest("consilium/noise of a table/1", study[:], []byte(table))
+	if sum.Name, err = n.hospital.DrawNoise(purpose, state, update); err != nil {
+		return err
+	}
+
+	parts, err := q.parts(state)
+	if err != nil {
+		return err
+	}
+	for _, p := range parts {
+		sum.Rho += p.Cost
+	}
+	fresh, err := budget.Fresh(n.hospital.Home, []budget.Sum{sum})
 	if err != nil || len(fresh) == 0 {
 		return err
 	}
@@ -131,11 +97,22 @@ func (n *Node) hide(state []byte, update protocol.Vector) error {
 
 // chargeBudget takes the cost of a training with noise from the budget of this home, before it computes anything. It does so
 // once, unless the study begins anew or goes on with another table. Invented rows, and those of a testnet, cost nothing.
-// Questions pay for each sum: see hide.
+// Questions pay for each sum (see hide), but a restored home that resumes them cannot know for which, and pays for all.
 func (n *Node) chargeBudget() error {
-	if _, asks := n.cfg.Work.(NoisyQuestions); asks || n.cfg.Study.Privacy == nil || n.cfg.Sums == nil || !n.more || n.aborted != nil {
+	if n.cfg.Study.Privacy == nil || n.cfg.Sums == nil || !n.more || n.aborted != nil {
 		return nil
 	}
+
+	if _, asks := n.cfg.Work.(NoisyQuestions); asks {
+		if _, err := os.Stat(n.paidFile()); err != nil || n.recall == nil {
+			return nil
+		}
+		return n.paying(func(c budget.Cost) error {
+			c.Rho = n.cfg.Study.Cost()
+			return budget.Recall(n.hospital.Home, c)
+		})
+	}
+
 	return n.paying(func(c budget.Cost) error {
 		c.Rho = n.cfg.Study.Cost()
 		if paid, err := os.ReadFile(n.paidFile()); err == nil && string(paid) == c.Hash+" "+c.Table {

@@ -9,7 +9,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/BurntSushi/toml"
@@ -23,6 +22,7 @@ import (
 	"consilium/node/results"
 	"consilium/node/roster"
 	"consilium/node/study"
+	"consilium/protocol"
 )
 
 // Results are the answers of a finished study, for programs and people elsewhere. The home holds them as files.
@@ -105,8 +105,8 @@ func (s *Service) Answers(spec *study.Study, folder string) ([]analysis.Answer, 
 	return results.Checked(folder, answers), err
 }
 
-// Dictionary says what people can ask about: the home's dictionary.toml, or that of its latest study. It is empty where there
-// is neither.
+// Dictionary says what people can ask about: the home's dictionary.toml, or that of the latest study that it approved. It is empty
+// where there is neither.
 func (s *Service) Dictionary(ctx context.Context) (text []byte, err error) {
 	if text, err = os.ReadFile(filepath.Join(s.hospital.Home, table.DictionaryFile)); err == nil {
 		return text, nil
@@ -118,17 +118,23 @@ func (s *Service) Dictionary(ctx context.Context) (text []byte, err error) {
 	return text, err
 }
 
-func (s *Service) latestDictionary() []byte {
-	var all []*proposal.Study
-	for _, e := range s.history {
-		all = append(all, e.book.Studies()...)
-	}
-	for _, p := range slices.Backward(append(all, s.studies()...)) {
-		if text := p.Proposal.Files[p.Spec.Dictionary]; text != nil {
-			return text
+// latestDictionary returns the dictionary of the latest study that this hospital approved and did not withdraw from. Drafts and
+// other hospitals' proposals do not count, because no person here has accepted their definitions.
+func (s *Service) latestDictionary() (text []byte) {
+	search := func(book *proposal.Book, self protocol.Party) {
+		for _, p := range book.Studies() {
+			mine, dictionary := p.Said(self), p.Proposal.Files[p.Spec.Dictionary]
+			if dictionary != nil && mine != nil && mine.Approved() && (mine.Stage != proposal.No || mine.Follows) {
+				text = dictionary
+			}
 		}
 	}
-	return nil
+
+	for _, e := range s.history {
+		search(e.book, e.self)
+	}
+	search(s.book, s.hospital.Self)
+	return text
 }
 
 // askedBefore finds an earlier study with the same files, so a notebook's cell that runs again proposes no new one. Where there

@@ -44,6 +44,8 @@ type Shown struct {
 	Earlier []memory.Earlier `json:"-"` // studies of the same patients, the latest first
 	Unknown string           `json:"-"` // why some are not known, or empty
 
+	Repeats []string `json:"repeats,omitempty"` // sentences about earlier studies that asked what this one with noise asks
+
 	Documents []Document `json:"documents"` // that belong to the study
 
 	Known bool `json:"known,omitempty"` // it had been proposed already
@@ -85,7 +87,7 @@ type Wanted struct {
 	// Ask wants the answer, and no new study: one with the same files is returned if it waits, runs or has finished. Without a
 	// dictionary among the files, the home's is added.
 	Ask   bool `json:"ask,omitempty"`
-	Again bool `json:"again,omitempty"` // with Ask: also if it has finished
+	Again bool `json:"again,omitempty"` // with Ask, or of a study with noise: a new study, even if one has finished
 	Draft bool `json:"draft,omitempty"` // the person may not decide: another one here has to approve it first
 }
 
@@ -283,7 +285,7 @@ func (s *Service) Read(ctx context.Context, name, since string) (*Shown, error) 
 // read does what Read does, for a job that is known.
 func (s *Service) read(ctx context.Context, p *proposal.Study, since string, j *job.Job, why error) (*Shown, error) {
 	shown := &Shown{}
-	if err := s.ask(ctx, func() error { shown.Listed = s.list(p); return nil }); err != nil {
+	if err := s.ask(ctx, func() error { shown.Listed, shown.Repeats = s.list(p), s.describeRepeats(p); return nil }); err != nil {
 		return nil, err
 	}
 	s.describe(p, j, why, shown)
@@ -316,6 +318,11 @@ func (s *Service) Propose(ctx context.Context, w Wanted) (*Shown, error) {
 	spec, err := p.Parse(protocol.Hash{})
 	if err != nil {
 		return nil, wrong(err)
+	}
+	if spec.Privacy != nil && !w.Again { // sending the files twice must not spend the budget twice
+		if shown, err := s.readAnswered(ctx, w.Files); shown != nil || err != nil {
+			return shown, err
+		}
 	}
 	if _, err := spec.Settle(s.hospital.Roster.Thresholds()); err != nil {
 		return nil, fmt.Errorf("no hospital of this federation could run %s: %w", spec.Name, err)

@@ -148,3 +148,29 @@ func TestNoDictionaryYet(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestOnlyAnApprovedStudyLendsItsDictionary(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs nodes in real time")
+	}
+	f := newFederation(t, 3)
+	furnish(t, f.Homes[:2]...)
+	propose := func(i int, name string, draft bool) {
+		t.Helper()
+		text, dictionary := strings.Replace(askedStudy, "ages", name, 1), "# "+name+"\n"+askedDictionary
+		files := map[string][]byte{proposal.StudyFile: []byte(text), "d.toml": []byte(dictionary)}
+		_, err := NewClient(f.Homes[i]).Propose(t.Context(), Wanted{Files: files, Draft: draft})
+		require.NoError(t, err)
+	}
+
+	propose(0, "approved", false)
+	propose(1, "undecided", false)
+	f.wait(0, "undecided", proposal.Asked)
+	propose(0, "rejected", true)
+	f.answer(0, "rejected", false)
+	propose(0, "waiting", true)
+
+	if text, err := f.services[0].Dictionary(t.Context()); err != nil || !strings.HasPrefix(string(text), "# approved") {
+		t.Errorf("the dictionary is %.20q: %v", text, err)
+	}
+}

@@ -174,6 +174,9 @@ func (s *Service) askHistory(ctx context.Context, party protocol.Party, e *epoch
 			for _, err := range errs {
 				s.hospital.Refused(party, err.Error())
 			}
+			if err := s.chargeForgotten(e.book, e.self, news); err != nil {
+				return err
+			}
 			return e.notices.append(news)
 		})
 	})

@@ -1,12 +1,20 @@
 package service
 
 import (
+	"bytes"
+	"math"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"filippo.io/age"
+
+	"consilium/internal/await"
 	"consilium/internal/require"
+	"consilium/model/privacy"
+	"consilium/node/backup"
+	"consilium/node/budget"
 	"consilium/node/policy"
 	"consilium/node/proposal"
 	"consilium/node/tables"
@@ -45,8 +53,8 @@ func TestAStudyWithNoiseIsProposed(t *testing.T) {
 	f.sameResults(name, 0, 1, 2, 3)
 }
 
-// TestQuestionsWithNoise: hospitals that require noise refuse exact questions, answer those with noise, and tell what
-// the same questions cost again: nothing.
+// Hospitals that require noise refuse exact questions. Each study with noise pays and has noise of its own, but the same files
+// remain the same study. A restored home charges what it has forgotten.
 func TestQuestionsWithNoise(t *testing.T) {
 	f := newFederation(t, 4)
 	for _, home := range f.Homes {
@@ -58,6 +66,12 @@ func TestQuestionsWithNoise(t *testing.T) {
 		_, err := tables.Add(t.Context(), home, file)
 		require.NoError(t, err)
 	}
+	var before bytes.Buffer
+	key, err := age.GenerateX25519Identity()
+	require.NoError(t, err)
+	_, err = backup.Write(&before, f.Homes[3], backup.About{}, key.Recipient())
+	require.NoError(t, err)
+
 	client := NewClient(f.Homes[0])
 	asked := func(name, more string) Wanted {
 		return Wanted{Files: map[string][]byte{
@@ -77,7 +91,7 @@ func TestQuestionsWithNoise(t *testing.T) {
 		}
 		shown, err := NewClient(f.Homes[1]).Show(t.Context(), name, "")
 		require.NoError(t, err)
-		if says := []string{"After it there is enough for", "cost nothing"}[i]; !strings.Contains(shown.Text, says) {
+		if says := []string{"After it there is enough for", "Its results are in results/first"}[i]; !strings.Contains(shown.Text, says) {
 			t.Errorf("%s: nothing says %q in:\n%s", name, says, shown.Text)
 		}
 		f.answerAll(name, 1, 2, 3)
@@ -86,4 +100,29 @@ func TestQuestionsWithNoise(t *testing.T) {
 		}
 		f.sameResults(name, 0, 1, 2, 3)
 	}
+
+	one := privacy.Rho(4, budget.Delta)
+	checkSpent := func(i int, when string) {
+		t.Helper()
+		await.State(t, when, func() (float64, bool) {
+			spent, err := budget.Spent(f.Homes[i])
+			return spent, err == nil && math.Abs(spent-2*one) < 1e-9
+		})
+	}
+	checkSpent(1, "both studies are paid for")
+	first, err := os.ReadFile(filepath.Join(f.Homes[0], "results", "first", "state"))
+	require.NoError(t, err)
+	if again, _ := os.ReadFile(filepath.Join(f.Homes[0], "results", "again", "state")); bytes.Equal(first, again) {
+		t.Error("two studies have the same noise")
+	}
+	if shown, err := client.Propose(t.Context(), asked("first", "[privacy]\nepsilon = 4\n")); err != nil || !shown.Known {
+		t.Errorf("the same files are a new study: %v", err)
+	}
+
+	f.end(3)
+	require.NoError(t, os.RemoveAll(f.Homes[3]))
+	_, _, err = backup.Restore(&before, f.Homes[3], key)
+	require.NoError(t, err)
+	f.start(3)
+	checkSpent(3, "the restored home has charged both studies")
 }

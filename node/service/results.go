@@ -17,7 +17,6 @@ import (
 
 	"consilium/internal/durable"
 	"consilium/internal/panics"
-	"consilium/node/budget"
 	"consilium/node/job"
 	"consilium/node/proposal"
 	"consilium/node/roster"
@@ -193,12 +192,6 @@ func (s *Service) getResult(ctx context.Context, party protocol.Party, p *propos
 			s.hospital.Refused(party, "a result that is not the one that was signed")
 		}
 		return r, nil, errors.New("it is not the result that was signed")
-	}
-	if party != s.hospital.Self && p.Spec.Privacy != nil { // a restored home may have forgotten what it has spent
-		cost := budget.Cost{Study: p.Name, Hash: p.ID.String(), Rho: p.Spec.Cost()}
-		if err := budget.Recall(s.hospital.Home, cost); err != nil {
-			return r, nil, err
-		}
 	}
 	if err := json.Unmarshal(data, &r); err != nil {
 		return r, nil, fmt.Errorf("a result that cannot be read: %w", err)

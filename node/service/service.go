@@ -128,6 +128,10 @@ func (s *Service) Run(ctx context.Context) (err error) {
 	}); err != nil {
 		return err
 	}
+	if err := s.chargeInterrupted(); err != nil {
+		return err
+	}
+
 	ctx, cancel := context.WithCancel(ctx)
 	defer func() { cancel(); s.tasks.Close(); s.tasks.Wait() }()
 	close, err := s.open(ctx)
@@ -320,6 +324,9 @@ func (s *Service) receive(from protocol.Party, notices []*proposal.Notice) error
 	news = slices.DeleteFunc(news, func(n *proposal.Notice) bool { return !s.book.Holds(n) }) // replaced since
 	if len(news) == 0 {
 		return nil
+	}
+	if err := s.chargeForgotten(s.book, s.hospital.Self, news); err != nil {
+		return err
 	}
 	if err := s.notices.append(news); err != nil {
 		return err

@@ -388,6 +388,7 @@ func (s *Service) describe(p *proposal.Study, j *job.Job, why error, shown *Show
 	}
 	for _, line := range append(lines,
 		Line{"Noise", describeNoise(j)},
+		Line{"Asked before", strings.Join(shown.Repeats, "\n")},
 		Line{"So far", s.describeSoFar()},
 		Line{"Reveals", describeConsents(shown.Consents)},
 		Line{"Answers", answersText(shown.Decisions)}) {
@@ -426,6 +427,9 @@ func (s *Service) Members() study.Members {
 	m := study.Members{Self: words.Name(s.hospital.Name(s.hospital.Self)), Thresholds: s.hospital.Roster.Thresholds()}
 	for _, party := range s.hospital.Others() {
 		m.Others = append(m.Others, words.Name(s.hospital.Name(party)))
+	}
+	if key, err := s.hospital.Roster.PaillierKey(); err == nil && key != nil {
+		m.KeyHolders, m.DealtKey = key.Holders(), !s.hospital.Roster.JointKey
 	}
 	return m
 }

@@ -11,7 +11,6 @@ import (
 	"consilium/model/plain"
 	"consilium/model/table"
 	"consilium/protocol"
-	"consilium/protocol/scheme"
 )
 
 // Members names the hospitals of a federation from the view of the reader's hospital. All names are as people write them.
@@ -19,6 +18,8 @@ type Members struct {
 	Self       string
 	Others     []string
 	Thresholds protocol.Thresholds
+	KeyHolders int  // of the federation's Paillier key; 0: as many as make one together
+	DealtKey   bool // one party made that key
 }
 
 // Brief describes in sentences what a study does, for the people who decide about it.
@@ -43,6 +44,9 @@ func (f Fact) Code() bool { return f.Name == "Questions" }
 // Brief describes the study to the people of m.Self. It needs no patients' data.
 func (s *Study) Brief(m Members) Brief {
 	b := kinds[s.Kind()].brief(s, m)
+	if s.Scheme == protocol.SchemePaillier && m.DealtKey {
+		b.Possible = append(b.Possible, fmt.Sprintf("One party made the encryption key. If it kept a copy, it can read %s's totals.", m.Self))
+	}
 	b.Possible = append(b.Possible, "The results may be published. The printed results show counts below 5 as “<5”.")
 	for _, hospital := range s.Reveals {
 		b.Seen = append(b.Seen, fmt.Sprintf("%s's own totals, which follow from this study and an earlier one.", words.Name(hospital)))
@@ -56,10 +60,9 @@ const noiseSeen = "All of these numbers contain noise (differential privacy). It
 func (questions) brief(s *Study, m Members) Brief {
 	asked := s.Questions()
 	b := Brief{
-		Leaves: fmt.Sprintf("Only numbers that go into totals over all %s hospitals. No patient's record leaves %s.",
-			words.Number(s.WithPatients(len(m.Others)+1)), m.Self),
+		Leaves:   fmt.Sprintf("Only numbers that go into totals over %s. No patient's record leaves %s.", s.covered(m), m.Self),
 		Seen:     []string{"The totals that lead to these results."},
-		Possible: []string{s.coalition(m, s.WithPatients(m.Thresholds.Parties))},
+		Possible: s.coalition(m),
 	}
 	s.briefHelpers(m, "totals", &b)
 	return s.briefQuestions(m, b, fmt.Sprintf("%s in the first of about %d steps.", words.Count(asked.Next(nil), "number"), asked.Rounds()))
@@ -71,7 +74,11 @@ func (sharedQuestions) brief(s *Study, m Members) Brief {
 	if s.SharesRecords() {
 		what, b.Leaves = "records", recordsLeave(m)
 	}
-	b.Possible = []string{sharesRead(m, (m.Thresholds.Parties-1)/2+1, m.Self+"'s "+what)}
+	e := s.exposure(m)
+	b.Possible = []string{sharesRead(m, e.Threshold, m.Self+"'s "+what)}
+	if e.Coalition < e.Threshold {
+		b.Possible = append(b.Possible, s.coalition(m)...)
+	}
 	steps := []string{"One computation on secret shares, in which every hospital has to be connected."}
 	if s.briefHelpers(m, what, &b); len(m.Others) == 1 {
 		steps = append(steps, s.fitOfTwo()...)
@@ -89,7 +96,7 @@ func (s *Study) briefQuestions(m Members, b Brief, steps ...string) Brief {
 		kind, _ := analysis.KindNamed(plain.Read(q.Text, d).Kind)
 		results = words.Add(results, kind.Results...)
 	}
-	b.Items = plain.Labels(asked.Variables(), d)
+	b.Items = plain.Labels(s.VariablesRead(), d)
 	b.Seen = append([]string{"The results: " + words.And(results) + "."}, b.Seen...)
 	b.Seen = append(b.Seen, s.over(m))
 	if s.Privacy != nil {
@@ -98,28 +105,42 @@ func (s *Study) briefQuestions(m Members, b Brief, steps ...string) Brief {
 		b.Possible = append(b.Possible, "A partner who compares the exact results of several studies could learn something about "+
 			"single patients.")
 	}
-	b.Exact = append([]Fact{{"Questions", exact}}, s.definitions(asked.Variables())...)
+	b.Exact = append([]Fact{{"Questions", exact}}, s.definitions()...)
 	opens := strings.Split(asked.Opens(), "\n")
 	slices.Sort(opens)
 	b.Exact = append(b.Exact, Fact{"Numbers sent", steps}, Fact{"Shown to all", slices.Compact(opens)})
 	return b
 }
 
+func (s *Study) exposure(m Members) Exposure { return s.Exposure(m.Thresholds, m.KeyHolders) }
+
+// covered says how many hospitals each total of a study with questions covers.
+func (s *Study) covered(m Members) string {
+	smallest := s.exposure(m).Aggregate
+	if smallest < s.WithPatients(m.Thresholds.Parties) {
+		return fmt.Sprintf("%d or more hospitals", smallest)
+	}
+	return fmt.Sprintf("all %s hospitals", words.Number(smallest))
+}
+
 // over says which hospitals' patients the results are about.
 func (s *Study) over(m Members) string {
-	if helpers, others := s.helpersOf(append(slices.Clone(m.Others), m.Self)); len(helpers) > 0 {
+	helpers, others := s.helpersOf(append(slices.Clone(m.Others), m.Self))
+	if len(helpers) > 0 && s.exposure(m).Aggregate == len(others) {
 		slices.Sort(others)
 		return fmt.Sprintf("All of this over the patients of %s together.", words.And(others))
 	}
-	return fmt.Sprintf("All of this over the patients of all %s hospitals together, never over %s alone.",
-		words.Number(len(m.Others)+1), m.Self)
+	return fmt.Sprintf("All of this over the patients of %s together, never over %s alone.", s.covered(m), m.Self)
 }
 
-// coalition says how many hospitals together could work out another one's totals. Every total covers at least smallest hospitals.
-func (s *Study) coalition(m Members, smallest int) string {
-	openings := m.Thresholds.Openings()
-	n := 1 + max(0, min(openings-1, scheme.Colluders(openings, int(s.Packing), smallest)))
-	return together(m, n, "combine their own numbers", m.Self+"'s totals")
+// coalition says how many hospitals together could work out this one's totals.
+func (s *Study) coalition(m Members) []string {
+	n := s.exposure(m).Coalition
+	sentences := []string{together(m, n, "combine their own numbers", m.Self+"'s totals")}
+	if n >= analysis.FewestHospitals && s.Asks() {
+		sentences = append(sentences, "Fewer can be enough for a group of patients that some hospitals do not have.")
+	}
+	return sentences
 }
 
 func sharesRead(m Members, n int, what string) string {
@@ -143,13 +164,13 @@ func cheats(m Members, other string) string {
 }
 
 func (task) brief(s *Study, m Members) Brief {
-	smallest := max(m.Thresholds.SmallestSet(), s.SmallestSet)
+	smallest := s.exposure(m).Aggregate
 	b := Brief{
 		Leaves: fmt.Sprintf("Only numbers that go into totals over %d or more hospitals. No patient's record leaves %s.", smallest, m.Self),
 		Seen: []string{"The number of patients, and the average and spread of each item.",
 			"The model after each step, and how well it predicts.",
 			fmt.Sprintf("All of this over the patients of %d or more hospitals together, never over %s alone.", smallest, m.Self)},
-		Possible: []string{s.coalition(m, smallest)},
+		Possible: s.coalition(m),
 	}
 	if s.Privacy != nil {
 		b.Seen = append(b.Seen, noiseSeen)
@@ -162,21 +183,20 @@ func recordsLeave(m Members) string {
 }
 
 func (sharedTask) brief(s *Study, m Members) Brief {
-	n := (m.Thresholds.Parties-1)/2 + 1
-	if s.Shares != nil && s.Shares.Threshold > 0 {
-		n = s.Shares.Threshold + 1
-	}
 	return s.briefTraining(m, Brief{
 		Leaves:   recordsLeave(m),
 		Seen:     []string{"The model, in the end.", "How many patients each hospital has."},
-		Possible: []string{sharesRead(m, n, "the records of "+m.Self+"'s patients")},
+		Possible: []string{sharesRead(m, s.exposure(m).Threshold, "the records of "+m.Self+"'s patients")},
 	})
 }
 
 // briefTraining adds to b what holds for all studies that train a model.
 func (s *Study) briefTraining(m Members, b Brief) Brief {
 	outcome, items := outcomeOf(s.task)
-	b.Items = items
+	b.Items = slices.Clone(items)
+	for _, name := range s.VariablesRead() { // those of the outcome, too
+		b.Items = words.Add(b.Items, name)
+	}
 	b.Questions = []string{fmt.Sprintf("How well can a model predict %s from %s?", outcome, words.And(items))}
 	if program, err := s.Program(m.Thresholds); err == nil {
 		b.Exact = append(b.Exact, Fact{"Numbers sent", []string{fmt.Sprintf("%s in each of at most %d steps.",
@@ -197,19 +217,18 @@ func outcomeOf(t *model.Task) (outcome string, items []string) {
 }
 
 func (program) brief(s *Study, m Members) Brief {
-	smallest := max(m.Thresholds.SmallestSet(), s.SmallestSet)
+	smallest := s.exposure(m).Aggregate
 	b := Brief{
 		Questions: []string{"The hospitals train a model with a program of their own."},
 		Leaves: fmt.Sprintf("Only numbers that go into totals over %d or more hospitals. The program decides what these numbers are.",
 			smallest),
 		Seen: []string{"The model after each step, and how well it predicts.", "How many examples the hospitals have together."},
-		Possible: []string{"A malicious program could hide patients' data in the model. Have somebody read the program, or know its " +
-			"author.",
-			s.coalition(m, smallest)},
+		Possible: append([]string{"A malicious program could hide patients' data in the model. Have somebody read the program, or know " +
+			"its author."}, s.coalition(m)...),
 	}
 	if d := s.Variables(); d != nil {
-		b.Items = plain.Labels(s.ExternalVariables(), d)
-		b.Exact = s.definitions(s.ExternalVariables())
+		b.Items = plain.Labels(s.VariablesRead(), d)
+		b.Exact = s.definitions()
 	}
 	run, files := s.ExternalFiles()
 	b.Exact = append(b.Exact, Fact{"Program", []string{run, "Files: " + words.And(files),
@@ -227,15 +246,30 @@ func (program) brief(s *Study, m Members) Brief {
 	return b
 }
 
-// definitions returns the items and the population, as the dictionary has them.
-func (s *Study) definitions(names []string) (facts []Fact) {
+// definitions returns the population and every variable that the study reads, as the dictionary has them. A variable that a
+// formula refers to gets its name beside its label.
+func (s *Study) definitions() (facts []Fact) {
 	d := s.Variables()
-	var items []string
-	for _, name := range names {
-		if v := d.Find(name); v != nil {
-			items = append(items, definition(v))
+	referred := s.populationNames(d)
+	for _, v := range d.Only(s.VariablesRead()).Variables {
+		if v.Value != nil {
+			referred = append(referred, v.Value.Names()...)
 		}
 	}
+
+	var items []string
+	for _, name := range s.VariablesRead() {
+		v := d.Find(name)
+		if v == nil {
+			continue
+		}
+		shown := *v
+		if v.Label != "" && !strings.EqualFold(v.Label, name) && slices.Contains(referred, name) {
+			shown.Label += " (" + name + ")"
+		}
+		items = append(items, definition(&shown))
+	}
+
 	facts = []Fact{{"Items", items}}
 	for _, p := range d.Populations {
 		if p.Name == s.Population {

@@ -74,11 +74,8 @@ func (s *Study) Slices(t protocol.Thresholds, length, limit uint64) (sliced bool
 // protects the rest. openings is how many hospitals open a sum. The key tolerates most colluders, which is openings−1 where there
 // is no key.
 func (s *Study) Secrecy(t protocol.Thresholds, openings, most int) string {
-	smallest := max(t.SmallestSet(), s.SmallestSet)
-	if s.Asks() && s.Questions().Weights() == 0 { // each round sums the same hospitals, and waits for missing ones
-		smallest = t.Parties
-	}
-	text := Readers(smallest, min(most, scheme.Colluders(openings, int(s.Packing), smallest)))
+	e := s.Exposure(t, 0)
+	text := Readers(e.Aggregate, min(most, openings-1, e.Coalition-1))
 	switch s.Scheme {
 	case protocol.SchemeMasked:
 		text += " This rests on discrete logarithms: a quantum computer could undo it."

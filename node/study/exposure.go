@@ -1,0 +1,124 @@
+package study
+
+import (
+	"reflect"
+	"slices"
+
+	"consilium/model/analysis"
+	"consilium/model/table"
+	"consilium/protocol"
+	"consilium/protocol/scheme"
+)
+
+// Exposure says how well a study hides one hospital from members that follow the protocol and pool all they know. It assumes
+// that every hospital in an aggregate has patients in it.
+type Exposure struct {
+	// Aggregate is the smallest number of hospitals with patients that any revealed aggregate covers.
+	Aggregate int
+	// Threshold is the smallest number of members who can reconstruct what the scheme hides: every hospital's update or, on
+	// shares, its inputs.
+	Threshold int
+	// Coalition is the smallest number of other members who can compute one hospital's own totals, either by reconstruction or by
+	// subtracting their own updates from the smallest aggregate.
+	Coalition int
+}
+
+// Exposure returns the exposure of a settled study in a federation. keyHolders is the number of holders of the federation's
+// Paillier key; 0 means as many as make a key together.
+func (s *Study) Exposure(t protocol.Thresholds, keyHolders int) Exposure {
+	e := Exposure{Aggregate: s.smallestAggregate(t), Threshold: s.reconstructionThreshold(t, keyHolders)}
+	e.Coalition = min(e.Threshold, e.Aggregate-1)
+	if e.Aggregate == 2 { // no total of two is revealed
+		e.Coalition = e.Threshold
+	}
+	return e
+}
+
+func (s *Study) smallestAggregate(t protocol.Thresholds) int {
+	waitsForAll := s.Kind().OnShares() || s.Asks() && (s.Privacy != nil || s.Questions().Weights() == 0)
+	if waitsForAll {
+		return s.WithPatients(t.Parties)
+	}
+
+	// The hospitals that remain online may include all helpers.
+	return max(max(t.SmallestSet(), s.SmallestSet)-len(s.Helpers), analysis.FewestHospitals)
+}
+
+func (s *Study) reconstructionThreshold(t protocol.Thresholds, keyHolders int) int {
+	switch {
+	case s.Kind().OnShares():
+		tolerated := (t.Parties - 1) / 2
+		if s.Shares != nil && s.Shares.Threshold > 0 {
+			tolerated = min(tolerated, s.Shares.Threshold)
+		}
+		return tolerated + 1
+	case s.Scheme == protocol.SchemePaillier:
+		// Decryption takes a majority of the holders, but half of them can factor the modulus if they kept what they drew for it.
+		if keyHolders == 0 {
+			keyHolders = scheme.Holders(t)
+		}
+		return (keyHolders-1)/2 + 1
+	}
+	return t.Openings() - max(1, int(s.Packing)) + 1
+}
+
+// VariablesRead returns every variable of a patient that the study reads: first those that it names, then those on which its
+// population and their definitions depend, through all levels.
+func (s *Study) VariablesRead() []string {
+	d, named := s.Reads()
+	if d == nil {
+		return nil
+	}
+
+	all := slices.Clone(named)
+	for _, v := range d.Only(append(slices.Clone(named), s.populationNames(d)...)).Variables {
+		if !slices.Contains(all, v.Name) {
+			all = append(all, v.Name)
+		}
+	}
+	return all
+}
+
+func (s *Study) populationNames(d *table.Dictionary) []string {
+	for _, p := range d.Populations {
+		if p.Name == s.Population {
+			return p.Condition.Names()
+		}
+	}
+	return nil
+}
+
+// Repeats returns what a study asks that an earlier one asked too: the same questions about the same population with the same
+// definitions, or the model of the same task.
+func (s *Study) Repeats(earlier *Study) (same []string) {
+	if s.task != nil && reflect.DeepEqual(s.task, earlier.task) {
+		return []string{"a model of " + s.task.Name}
+	}
+	if !s.Asks() || !earlier.Asks() {
+		return nil
+	}
+
+	for _, q := range s.Questions() {
+		if slices.ContainsFunc(earlier.Questions(), func(other *analysis.Question) bool {
+			return other.Text == q.Text && slices.Equal(s.meaning(q), earlier.meaning(other))
+		}) {
+			same = append(same, q.Text)
+		}
+	}
+	return same
+}
+
+// meaning lists the population's condition and the definitions on which a question depends.
+func (s *Study) meaning(q *analysis.Question) (lines []string) {
+	d := s.Variables()
+	for _, p := range d.Populations {
+		if p.Name == s.Population {
+			lines = append(lines, p.Condition.String())
+		}
+	}
+	for _, v := range d.Only(append(slices.Clone(q.Variables()), s.populationNames(d)...)).Variables {
+		v.Label = ""
+		lines = append(lines, definition(&v))
+	}
+	return lines
+}

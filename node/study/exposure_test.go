@@ -1,0 +1,131 @@
+package study
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"consilium/internal/module"
+	"consilium/internal/require"
+	"consilium/protocol"
+	"consilium/protocol/scheme"
+)
+
+const layered = `[variable]
+age = { range = [18, 110], step = 1 }
+sex = { levels = ["f", "m"] }
+weight = { range = [30, 300], step = 1 }
+unused = { levels = ["no", "yes"] }
+hiv = { label = "Ward", levels = ["no", "yes"] }
+spared = { levels = ["no", "yes"], value = "age != 41 or hiv == 'no'" }
+eligible = { levels = ["no", "yes"], value = "spared == 'yes'" }
+[population]
+cohort = "eligible == 'yes'"
+`
+
+func asks(keys, question string) string {
+	return fmt.Sprintf("name = \"s\"\ndictionary = \"dictionary.toml\"\n%s\n[analysis]\nQ = %q\n", keys, question)
+}
+
+// settled parses a study for a federation of n hospitals with the default tolerance.
+func settled(t *testing.T, text, dictionary string, n int) (*Study, protocol.Thresholds) {
+	t.Helper()
+	s, err := Parse([]byte(text), func(string) ([]byte, error) { return []byte(dictionary), nil })
+	require.NoError(t, err)
+	thresholds := protocol.Thresholds{Parties: n, Dropouts: max(0, scheme.MostDropouts(protocol.SchemeShamir, n, 0))}
+	_, err = s.Settle(thresholds)
+	require.NoError(t, err)
+	return s, thresholds
+}
+
+const aNetwork = "nnet(sex ~ age, hidden = c(2))"
+
+func TestExposure(t *testing.T) {
+	for _, c := range []struct {
+		text string
+		n    int
+		want Exposure
+	}{
+		{asks("", "table1(age)"), 4, Exposure{Aggregate: 4, Threshold: 3, Coalition: 3}},
+		{asks("", aNetwork), 4, Exposure{Aggregate: 3, Threshold: 3, Coalition: 2}},
+		{asks("smallest_set = 4", aNetwork), 4, Exposure{Aggregate: 4, Threshold: 3, Coalition: 3}},
+		{asks(`scheme = "paillier"`, "table1(age)"), 4, Exposure{Aggregate: 4, Threshold: 2, Coalition: 2}},
+		{asks(`helpers = ["a"]`, "table1(age)"), 4, Exposure{Aggregate: 3, Threshold: 3, Coalition: 2}},
+		{asks(`helpers = ["a", "b"]`, aNetwork), 8, Exposure{Aggregate: 3, Threshold: 5, Coalition: 2}},
+		{asks("scheme = \"shamir\"\ncolluders = 3", "table1(age)"), 12, Exposure{Aggregate: 12, Threshold: 4, Coalition: 4}},
+		{asks("reveal = \"coefficients\"\nhelpers = [\"a\"]", "lm(age ~ sex)"), 3, Exposure{Aggregate: 2, Threshold: 2, Coalition: 2}},
+		{"name = \"s\"\ntask = \"heart\"\nscheme = \"spdz\"\n[spdz]\nthreshold = 3\n", 5, Exposure{Aggregate: 5, Threshold: 3, Coalition: 3}},
+	} {
+		if s, thresholds := settled(t, c.text, layered, c.n); s.Exposure(thresholds, 0) != c.want {
+			t.Errorf("%d hospitals: %+v, want %+v for\n%s", c.n, s.Exposure(thresholds, 0), c.want, c.text)
+		}
+	}
+}
+
+func briefAmongFour(t *testing.T, text string) (b Brief, all string) {
+	s, four := settled(t, text, layered, 4)
+	b = s.Brief(Members{Self: "Dresden", Others: []string{"Aachen", "Bern", "Chur"}, Thresholds: four})
+	return b, fmt.Sprint(b)
+}
+
+func TestTheBriefPromisesNoMoreThanTheExposure(t *testing.T) {
+	_, all := briefAmongFour(t, asks("", aNetwork))
+	if strings.Contains(all, "all four") || !strings.Contains(all, "3 or more hospitals") || !strings.Contains(all, "any two other") {
+		t.Errorf("a network continues without one hospital: %s", all)
+	}
+	if _, all = briefAmongFour(t, asks(`scheme = "paillier"`, "table1(age)")); !strings.Contains(all, "any two other") {
+		t.Errorf("two hospitals can factor the key: %s", all)
+	}
+}
+
+func TestTheBriefNamesEveryVariableRead(t *testing.T) {
+	b, all := briefAmongFour(t, asks("population = \"cohort\"\ncomplete = [\"weight\"]", "table1(sex)"))
+	if slices.Sort(b.Items); !slices.Equal(b.Items, []string{"age", "eligible", "sex", "spared", "ward", "weight"}) {
+		t.Errorf("it uses %q", b.Items)
+	}
+	for _, want := range []string{"Ward (hiv): no, yes", "age != 41"} {
+		if !strings.Contains(all, want) {
+			t.Errorf("%q is missing in %s", want, all)
+		}
+	}
+}
+
+func TestRepeatsComparesDefinitions(t *testing.T) {
+	text := asks(`population = "cohort"`, "table1(sex)")
+	s, _ := settled(t, text, layered, 4)
+	for dictionary, same := range map[string]bool{
+		strings.NewReplacer("[30, 300]", "[20, 300]", "Ward", "HIV").Replace(layered): true,
+		strings.Replace(layered, "41", "42", 1):                                       false,
+	} {
+		if earlier, _ := settled(t, text, dictionary, 4); (s.Repeats(earlier) != nil) != same {
+			t.Errorf("repeats %q with\n%s", s.Repeats(earlier), dictionary)
+		}
+	}
+}
+
+// The table in SECURITY.md has "smallest aggregate / smallest coalition" for each kind of study and number of hospitals.
+func TestSecurityPageStatesTheExposure(t *testing.T) {
+	page, err := os.ReadFile(filepath.Join(module.Root(t), "SECURITY.md"))
+	require.NoError(t, err)
+
+	for name, text := range map[string]string{
+		"statistics, `shamir` or `masked`": asks("", "table1(age)"),
+		"statistics, `paillier`":           asks(`scheme = "paillier"`, "table1(age)"),
+		"training, `shamir` or `masked`":   asks("", aNetwork),
+		"training, `paillier`":             asks(`scheme = "paillier"`, aNetwork),
+		"on shares (`spdz`, `reveal`)":     asks(`reveal = "coefficients"`, "lm(age ~ sex)"),
+	} {
+		row := "| " + name + " |"
+		for _, n := range []int{3, 4, 5, 6, 7, 8, 10, 16} {
+			s, thresholds := settled(t, text, layered, n)
+			e := s.Exposure(thresholds, 0)
+			row += fmt.Sprintf(" %d / %d |", e.Aggregate, e.Coalition)
+		}
+		if !strings.Contains(string(page), row+"\n") {
+			t.Errorf("SECURITY.md lacks the row\n%s", row)
+		}
+	}
+}
