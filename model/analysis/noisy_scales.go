@@ -1,0 +1,169 @@
+package analysis
+
+import (
+	"math"
+	"slices"
+
+	"consilium/model/cholesky"
+	"consilium/model/table"
+)
+
+// Noise is the same in every direction, so a noisy regression first standardises and whitens its columns. Errors in these scales
+// cost precision and cause no bias.
+
+const (
+	maxScalings = 3 // sums of means and variances
+	windowWidth = 4 // standard deviations on either side of the mean that the next of these sums resolves
+)
+
+// windows returns the interval to which each column is clipped in the coming sum of scales, with the outcome of a linear model
+// last. The first time these are the declared ranges.
+func (f noisyFit) windows(known Known) []span {
+	windows := f.spans()
+	if known["scalings"] == nil {
+		return windows
+	}
+
+	for j, w := range windows {
+		if half := windowWidth * known["scales"][2*j+1]; half < w.half && !f.isLevel(j) {
+			windows[j] = span{known["scales"][2*j], half}
+		}
+	}
+	return windows
+}
+
+func (f noisyFit) isLevel(column int) bool {
+	return column < len(f.design.columns) && f.design.columns[column].isLevel()
+}
+
+// position returns where a value is in its range, from −1 to 1.
+func (s span) position(x float64) float64 { return min(1, max(-1, (x-s.middle)/s.half)) }
+
+// scalesSum adds up 1, each column's position in its window, and the squared position of those that are no indicators.
+func (f noisyFit) scalesSum(known Known) *boundedSum {
+	windows, length := f.windows(known), 1
+	for j := range windows {
+		if length++; !f.isLevel(j) {
+			length++
+		}
+	}
+
+	each := func(rows *table.Table, add func([]float64)) {
+		vector := make([]float64, 0, length)
+		for i, x := range f.design.matrix(rows, len(f.design.columns)) {
+			vector = append(vector[:0], 1)
+			for j, w := range windows {
+				value := rows.Columns[f.outcome.Name][i]
+				if j < len(x) {
+					value = x[j]
+				}
+				u := w.position(value)
+				if vector = append(vector, u); !f.isLevel(j) {
+					vector = append(vector, 2*u*u-1)
+				}
+			}
+			add(vector)
+		}
+	}
+	return &boundedSum{length: length, share: scalesShare, limit: math.Sqrt(float64(length)), each: each}
+}
+
+// learnScales stores the mean and standard deviation of each column. A variance that noise hides is replaced by the size of that
+// noise, and the sum is repeated with a narrower window.
+func (f noisyFit) learnScales(known Known, values []float64, sd float64) Known {
+	n := max(values[0], known.one("count")/2)
+	blur, rest, resolved := sd/n, values[1:], true
+
+	var scales []float64
+	for j, w := range f.windows(known) {
+		mean := min(1, max(-1, rest[0]/n))
+		variance := max(1-float64(mean*mean), 2*blur, 0.01)
+		if rest = rest[1:]; !f.isLevel(j) {
+			variance = float64((rest[0]/n+1)/2) - float64(mean*mean)
+			rest = rest[1:]
+
+			// The noise of the mean enters its square, and that of n both.
+			floor := float64(blur * (1 + float64(2*math.Abs(mean))))
+			variance = max(variance, floor)
+			resolved = resolved && (variance > 2*floor || variance > 1.0/(windowWidth*windowWidth))
+		}
+		scales = append(scales, w.middle+float64(w.half*mean), w.half*math.Sqrt(variance))
+	}
+
+	scalings := known.one("scalings") + 1
+	if known = known.with("scales", scales...).with("scalings", scalings); resolved || scalings == maxScalings {
+		known = known.with("scaled", 1)
+	}
+	return known
+}
+
+// scaledBy returns the model with the stored scales.
+func (f noisyFit) scaledBy(known Known) scaledFit {
+	var scales []scale
+	for pair := range slices.Chunk(known["scales"], 2) {
+		scales = append(scales, scale{pair[0], pair[1]})
+	}
+	return f.scaled(scales)
+}
+
+// centred returns an outcome minus its mean, within ±1, and the unit in which that is measured.
+func (f noisyFit) centred(known Known, outcome float64) (value, unit float64) {
+	if !f.linear {
+		return outcome - known.one("rate"), 1
+	}
+	return min(1, max(-1, outcome/usualClip)), usualClip
+}
+
+// momentsSum adds up the weighted products of the standardised columns with each other and with the outcome.
+func (f noisyFit) momentsSum(known Known) *boundedSum {
+	k, bound := f.size(), known.one("row bound")
+	length := k + cholesky.TriangleLength(k)
+
+	each := func(rows *table.Table, add func([]float64)) {
+		vector := make([]float64, 0, length)
+		f.eachRow(known, rows, func(x []float64, weight, outcome float64) {
+			y, _ := f.centred(known, outcome)
+			add(appendOuter(appendMultiple(vector, weight*y*math.Sqrt(bound), x), weight, x))
+		})
+	}
+	return &boundedSum{length: length, share: momentsShare, limit: math.Sqrt2 * bound, each: each}
+}
+
+// learnMoments stores the matrix that whitens rows, and the starting weights: those of least squares, or one Newton step from
+// the logistic model with an intercept alone.
+func (f noisyFit) learnMoments(known Known, values []float64, sd float64) Known {
+	k := f.size()
+	moments := symmetric(values[k:], k, 1)
+	n := max(moments[0], known.one("count")/4)
+	moments[0] = n
+
+	// Shrinking towards the identity by the size of the noise keeps the matrix positive definite.
+	whitening := make([]float64, len(moments))
+	for ridge := math.Sqrt(float64(k)) * sd; ; ridge *= 2 {
+		for i, m := range f.withRidge(moments, ridge) {
+			whitening[i] = m / (n + ridge)
+		}
+		if c := f.factor(whitening); c.Dependent == nil {
+			if _, frobenius := inverseNorms(c); frobenius*ridge < 2*math.Sqrt(float64(k))*(n+ridge) {
+				break
+			}
+		}
+	}
+
+	_, unit := f.centred(known, 0)
+	weights := multiple(unit/math.Sqrt(known.one("row bound"))/n, f.factor(whitening).Forward(values[:k]))
+	if rate := known.one("rate"); !f.linear {
+		weights = damped(multiple(1/(rate*(1-rate)), weights))
+		weights[0] += roughLog(rate) - roughLog(1-rate)
+	}
+	return known.with("whitening", whitening...).with("weights", weights...)
+}
+
+// withRidge returns a symmetric matrix plus a multiple of the identity.
+func (f noisyFit) withRidge(upper []float64, ridge float64) []float64 {
+	upper = slices.Clone(upper)
+	for i := range f.size() {
+		upper[cholesky.Triangle(f.size(), i, i)] += ridge
+	}
+	return upper
+}
