@@ -41,7 +41,7 @@ func (b balanced) items(known Known) (told baseline, list []item) {
 	told = b.shown(known)
 	weak := b.question.heavy(known, b.exact)
 	for i, v := range told.variables {
-		if told.overall[v.Name] || slices.ContainsFunc(weak, func(g group) bool { return g.levels != nil && g.variable().Name == v.Name }) {
+		if told.overall[v.Name] || slices.ContainsFunc(weak, func(g group) bool { return g.isOf(v) }) {
 			continue
 		}
 		if v.Levels == nil {

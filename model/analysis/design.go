@@ -34,6 +34,8 @@ type factor struct {
 	high     float64
 	origin   float64 // is subtracted from the values, and from low and high: see [design.centred]
 	empty    []int   // levels that have no column, since no patient has them
+
+	intervals []*knotInterval // of a spline, with its first column
 }
 
 // column is a product of factors. A number is its own value, and a category is 1 at one level and 0 elsewhere.

@@ -92,7 +92,7 @@ func (n *Noisy) Next(known Known) (parts []Hidden) {
 }
 
 // NoisyRounds is how many sums questions with noise take at most.
-const NoisyRounds = 4
+const NoisyRounds = 11
 
 // Length estimates that of the longest sum.
 func (n *Noisy) Length() (length int) {

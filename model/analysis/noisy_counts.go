@@ -266,11 +266,11 @@ func (b noisyBaseline) result(known Known) Answer {
 		}
 		var lines []sample
 		for g, own := range append(groups, together) {
-			name, size := "", n
+			name, size, noise := "", n, sd*math.Sqrt(float64(b.groups()))
 			if g < len(groups) {
-				name, size = b.by.Levels[g], sizes[g]
+				name, size, noise = b.by.Levels[g], sizes[g], sd
 			}
-			lines = append(lines, b.line(&a, v, name, own, size, sd))
+			lines = append(lines, b.line(&a, v, name, own, size, noise))
 		}
 		if len(groups) == 2 {
 			a.Tests = append(a.Tests, Comparison{Variable: v.Name, SMD: b.apart(v, groups, lines)})
@@ -301,7 +301,11 @@ func (b noisyBaseline) line(a *Answer, v *table.Variable, group string, own []fl
 		within := spanOf(v.Range[0], v.Range[1])
 		at := own[1] / s.n
 		s.mean = within.middle + within.half*at
-		s.variance = within.half * within.half * max(0, own[2]/s.n-at*at)
+		variance := own[2]/s.n - at*at
+		if variance < 2*sd/s.n*(1+at*at) { // within two standard deviations of its noise
+			variance = math.NaN()
+		}
+		s.variance = within.half * within.half * variance
 		mean, spread = Number(s.mean), Number(math.Sqrt(s.variance))
 	}
 	a.Table = append(a.Table, Cell{

@@ -127,6 +127,7 @@ func (c call) splined(e formula.Expr) (columns []factor, err error) {
 			high:     most,
 		})
 	}
+	columns[0].intervals = n.intervals()
 	return columns, nil
 }
 
@@ -252,23 +253,28 @@ const (
 	straight = "straight"
 )
 
+// withKnots returns the call with the places of all splines written out. If other is not −1, that spline is replaced by instead.
+func (c curved) withKnots(splines []natural, other int, instead formula.Expr) call {
+	asked := c.call
+	asked.compared = c.call.compared || other >= 0
+	asked.Expr = c.call.Replace(func(e formula.Expr) formula.Expr {
+		i := slices.IndexFunc(splines, func(s natural) bool { return isSpline(e) && s.At == e.At })
+		switch {
+		case i < 0:
+			return e
+		case i == other:
+			return instead
+		}
+		return splines[i].written()
+	})
+	return asked
+}
+
 // models returns the question itself, and for each spline the models that it is compared with.
 func (c curved) models(known Known) besides {
 	splines := c.placed(known)
 	ask := func(name string, other int, instead formula.Expr) (m besides) {
-		asked := c.call
-		asked.compared = c.call.compared || other >= 0
-		asked.Expr = c.call.Replace(func(e formula.Expr) formula.Expr {
-			i := slices.IndexFunc(splines, func(s natural) bool { return isSpline(e) && s.At == e.At })
-			switch {
-			case i < 0:
-				return e
-			case i == other:
-				return instead
-			}
-			return splines[i].written()
-		})
-		if q, err := c.read(asked); err == nil { // an interaction has no model without its variable
+		if q, err := c.read(c.withKnots(splines, other, instead)); err == nil { // an interaction has no model without its variable
 			m = besides{{name, q.analysis}}
 		}
 		return m
@@ -283,12 +289,15 @@ func (c curved) models(known Known) besides {
 	return all
 }
 
-// Next asks for the variables' means, then for the search for places, and then for the models.
+// Next asks for the variables' means, the search for the knots, the numbers of patients between them, and then the models.
 func (c curved) Next(known Known) int {
 	if known["means"] == nil {
 		return len(c.splines)
 	}
 	if n := c.search(known.one("rows")).length(known); n > 0 {
+		return n
+	}
+	if n := c.intervalsLength(known); n > 0 || c.sparseInterval(known) != "" {
 		return n
 	}
 	return c.models(known).Next(known)
@@ -308,6 +317,9 @@ func (c curved) Add(known Known, rows *table.Table) (part []float64) {
 	if q := c.search(known.one("rows")); q.length(known) > 0 {
 		return q.add(known, rows)
 	}
+	if c.intervalsLength(known) > 0 {
+		return c.countIntervals(known, rows)
+	}
 	return c.models(known).Add(known, rows)
 }
 
@@ -318,6 +330,9 @@ func (c curved) Take(known Known, sum []float64) (Known, error) {
 	}
 	if q.length(known) > 0 {
 		return q.take(known, sum)
+	}
+	if c.intervalsLength(known) > 0 {
+		return known.with("knot intervals", sum...), counts(sum)
 	}
 	return c.models(known).Take(known, sum)
 }
@@ -349,6 +364,10 @@ type Effect struct {
 
 // Answer adds a curve and two likelihood ratio tests for each spline.
 func (c curved) Answer(known Known) []Answer {
+	if why := c.sparseInterval(known); why != "" {
+		return []Answer{{Refused: why}}
+	}
+
 	models := c.models(known)
 	answers := models[0].Answer(known)
 	a := &answers[0]

@@ -31,7 +31,9 @@ func (a Answer) Protected() Answer {
 	if i := a.Imputation; i != nil {
 		a.Imputation = &Imputation{i.M, i.Complete, map[string]Count{}}
 		for name, n := range i.Filled {
-			a.Filled[name] = n.protected()
+			if a.Filled[name] = n.protected(); a.Filled[name] == below {
+				a.Complete = related // all patients minus the complete ones would give the count away
+			}
 		}
 	}
 	if a.Intervals {
@@ -80,6 +82,9 @@ func (n Count) protected() Count {
 	return n
 }
 
+// isSmall reports whether a count is known to be below 5. One that is withheld for another reason may be of any size.
+func (n Count) isSmall() bool { return n < smallest && n != related }
+
 // protectVariable hides the figures of a variable of Table 1. The levels of a category are the rows of a crosstab with the
 // groups, whose last column is all patients.
 func protectVariable(cells []Cell) {
@@ -89,7 +94,7 @@ func protectVariable(cells []Cell) {
 		if c.Level != "" {
 			continue
 		}
-		if c.N < smallest {
+		if c.N.isSmall() {
 			*c = Cell{
 				Variable: c.Variable,
 				Group:    c.Group,
@@ -155,7 +160,7 @@ func hidden(counts [][]Count) [][]Count {
 	for i, row := range counts {
 		shown[i] = slices.Clone(row)
 		for j, n := range row {
-			if n < smallest {
+			if n.isSmall() {
 				shown[i][j] = below
 			}
 		}

@@ -25,7 +25,7 @@ const mostOrder = 64
 // scattered returns those groups.
 func (q *Question) scattered(known Known) (list []scattered) {
 	for i, g := range q.groups {
-		s := disclosure.SizeAt(known["groups"], i)
+		s := reportedSize(known, i)
 		if !g.derived() || s.Left() >= FewestPatients {
 			continue
 		}

@@ -59,40 +59,18 @@ func (w weighted) own(known Known) Known {
 	return known.part("weighting").with("rows", known["rows"]...).with("strata", known["strata"]...)
 }
 
-// weighed returns the groups whose weights are checked: all patients, and those at each level.
-func (q *Question) weighed(exact bool) []group {
-	all := []group{{}}
-	for _, g := range q.groups {
-		if g.number == nil && !exact {
-			all = append(all, g)
-		}
-	}
-	return all
-}
-
-// heavy returns those in which one patient has more than a tenth of the weight.
-func (q *Question) heavy(known Known, exact bool) (groups []group) {
-	own := known.part("weighting")
-	for i, g := range q.weighed(exact) {
-		if own["sizes"] != nil && own["largest"][i] > 0 && total(disclosure.SizeAt(own["sizes"], i)) < FewestPatients {
-			groups = append(groups, g)
-		}
-	}
-	return groups
-}
-
-func (w weighted) groups() []group { return w.question.weighed(w.exact) }
+func (w weighted) groups(known Known) []weightedGroup { return w.question.weighed(known, w.exact) }
 
 func (w weighted) Next(known Known) int {
 	switch w.phase(known) {
 	case modelling:
 		return w.propensity.model.Next(w.own(known))
 	case bounding:
-		return bounds * len(w.groups())
+		return bounds * len(w.groups(known))
 	case refining:
 		return parts
 	case sizing:
-		return disclosure.Steps * len(w.groups())
+		return disclosure.Steps * len(w.groups(known))
 	case refusing:
 		return 0
 	case totalling:
@@ -118,8 +96,8 @@ func (w weighted) Add(known Known, rows *table.Table) (part []float64) {
 	case analysing:
 		return w.Analysis.Add(known, rows)
 	}
-	for i, g := range w.groups() {
-		some := rows.Select(func(row int) bool { return g.has(rows, row) })
+	for i, g := range w.groups(known) {
+		some := g.patients(rows)
 		if now == sizing {
 			patients := 0
 			if some.Rows > 0 {
@@ -208,11 +186,11 @@ func (w weighted) refused(known Known) string {
 		}
 	}
 	for _, g := range w.question.heavy(known, w.exact) {
-		if g.levels != nil && slices.Contains(w.question.each, g.variable().Name) {
+		if !g.isEverybody() && g.between == nil && slices.Contains(w.question.each, g.variable().Name) {
 			continue // it is left out of a table
 		}
 		where, why := "", "make the largest weights smaller in the dictionary"
-		if g.levels != nil {
+		if !g.isEverybody() {
 			where = " where " + g.String()
 		}
 		if w.propensity != nil {

@@ -1,0 +1,133 @@
+package analysis
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"consilium/model/disclosure"
+	"consilium/model/formula"
+	"consilium/model/table"
+)
+
+// A natural spline has one coefficient more than it has intervals between and beyond its inner knots, so it can follow a single
+// patient who is alone in one. Each interval is therefore a group of the disclosure rules. The two outer ones also need patients
+// who differ from their commonest value, which determines the remaining coefficient.
+
+// knotInterval is the range between two neighbouring inner knots, or beyond the first or the last.
+type knotInterval struct {
+	of        factor  // the variable, or the function of it, on whose scale the knots are
+	low, high float64 // infinite beyond the outer knots
+}
+
+const knotAdvice = "take fewer knots, or move them to where more patients are"
+
+func (k *knotInterval) isInner() bool { return !math.IsInf(k.low, 0) && !math.IsInf(k.high, 0) }
+
+// contains reports whether a value of the variable is in the interval. Patients at a knot belong to the interval below it, and
+// those at the last knot to both sides.
+func (k *knotInterval) contains(value float64) bool {
+	x := k.of.at(value)
+	return x <= k.high && (x > k.low || x == k.low && !k.isInner())
+}
+
+func (k *knotInterval) String() string {
+	switch {
+	case k.isInner():
+		return fmt.Sprintf("%s between the knots %v and %v", k.of.name, k.low, k.high)
+	case math.IsInf(k.low, 0):
+		return fmt.Sprintf("%s below the knot %v", k.of.name, k.high)
+	}
+	return fmt.Sprintf("%s above the knot %v", k.of.name, k.low)
+}
+
+// intervals returns those of the spline's inner knots. There are none until the knots are known.
+func (n natural) intervals() (list []*knotInterval) {
+	if len(n.knots) == 0 {
+		return nil
+	}
+
+	edges := slices.Concat([]float64{math.Inf(-1)}, n.knots, []float64{math.Inf(1)})
+	for i, high := range edges[1:] {
+		list = append(list, &knotInterval{of: n.bent, low: edges[i], high: high})
+	}
+	return list
+}
+
+// knotCells returns the intervals of each spline, within each combination of the levels that it interacts with.
+func (d *design) knotCells() (groups []group) {
+	for _, term := range d.terms {
+		var categories []*table.Variable
+		for _, f := range term {
+			if v := d.factors[f].variable; v.Levels != nil {
+				categories = append(categories, v)
+			}
+		}
+
+		for _, f := range term {
+			for _, interval := range d.factors[f].intervals {
+				for _, g := range crossedGroups(categories...) {
+					groups = append(groups, group{levels: g.levels, number: interval.of.variable, between: interval})
+				}
+			}
+		}
+	}
+	return groups
+}
+
+// splitIntervals separates the intervals of splines from the other groups.
+func splitIntervals(groups []group) (others, intervals []group) {
+	for _, g := range groups {
+		if g.between == nil {
+			others = append(others, g)
+		} else {
+			intervals = append(intervals, g)
+		}
+	}
+	return others, intervals
+}
+
+// foundIntervals returns the groups that have to be counted once the knots were placed at percentiles, which is after the
+// question's other groups were counted.
+func (c curved) foundIntervals(known Known) []group {
+	if c.call.Exact || !slices.ContainsFunc(c.splines, func(n natural) bool { return n.knots == nil && n.df > 1 }) {
+		return nil
+	}
+
+	q, err := c.read(c.withKnots(c.placed(known), -1, formula.Expr{}))
+	if err != nil {
+		return nil
+	}
+	_, intervals := splitIntervals(q.groups)
+	return intervals
+}
+
+// intervalsLength returns the length of the sum that counts those groups, or 0 if there is none to come.
+func (c curved) intervalsLength(known Known) int {
+	if known["knot intervals"] != nil {
+		return 0
+	}
+	return disclosure.Steps * len(c.foundIntervals(known))
+}
+
+func (c curved) countIntervals(known Known, rows *table.Table) (part []float64) {
+	for _, g := range c.foundIntervals(known) {
+		part = append(part, disclosure.SizeOf(g.count(rows), true)...)
+	}
+	return part
+}
+
+// sparseInterval returns the reason to refuse a spline with too few patients between the knots that were found, or "".
+func (c curved) sparseInterval(known Known) string {
+	if known["knot intervals"] == nil {
+		return ""
+	}
+
+	for i, g := range c.foundIntervals(known) {
+		if disclosure.SizeAt(known["knot intervals"], i).Shows(true) {
+			return fmt.Sprintf("%s concerns too few patients: whichever hospital's are taken away, %d must be left at %d others; %s", g,
+				FewestPatients, FewestHospitals-1, knotAdvice)
+		}
+	}
+	return ""
+}
