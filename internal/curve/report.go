@@ -16,6 +16,9 @@ type Report struct {
 	Absences  []Absence `json:"absences"`
 	Untested  []string  `json:"untested,omitempty"` // hospitals that were missing from the final evaluation
 
+	// Calibration has the groups from which the latest joint AUC was computed, if a program reports scores.
+	Calibration any `json:"calibration,omitempty"`
+
 	// Own holds the curve on this hospital's test examples. In a demonstration it holds those of all hospitals.
 	Own []Own `json:"here"`
 	// Reasons says why hospitals were missing, as this hospital last observed it.

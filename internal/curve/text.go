@@ -193,3 +193,16 @@ func Format(metrics map[string]float64, name string) string {
 	}
 	return fmt.Sprintf("%.3g", value)
 }
+
+// Texts joins the Text of a study's trainings. Several have their titles above them.
+func Texts(reports []Report) string {
+	var texts []string
+	for _, r := range reports {
+		if len(reports) > 1 {
+			texts = append(texts, r.Title+"\n"+r.Text())
+		} else {
+			texts = append(texts, r.Text())
+		}
+	}
+	return strings.Join(texts, "\n")
+}

@@ -18,6 +18,10 @@ type Absence struct {
 	Hospital string `json:"hospital"`
 	From     uint64 `json:"from"` // the first of these rounds
 	To       uint64 `json:"to"`   // the last
+
+	// FirstTrained and LastTrained are the rounds of a training among them, as curve.csv numbers them. They are 0 if there are none.
+	FirstTrained int `json:"first_trained,omitempty"`
+	LastTrained  int `json:"last_trained,omitempty"`
 }
 
 // maxRunsListed limits the runs of rounds that one sentence lists. results.json has all of them.

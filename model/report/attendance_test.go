@@ -6,9 +6,11 @@ import (
 )
 
 func TestAttendanceInSentences(t *testing.T) {
-	a := &Attendance{Rounds: 306, Missing: []Absence{{"bern", 3, 3}, {"chur", 87, 305}, {"bern", 90, 99}}}
+	a := &Attendance{Rounds: 306, Missing: []Absence{
+		{Hospital: "bern", From: 3, To: 3}, {Hospital: "chur", From: 87, To: 305}, {Hospital: "bern", From: 90, To: 99},
+	}}
 	for round := range uint64(5) {
-		a.Missing = append(a.Missing, Absence{"dresden", 100 + 2*round, 100 + 2*round})
+		a.Missing = append(a.Missing, Absence{Hospital: "dresden", From: 100 + 2*round, To: 100 + 2*round})
 	}
 
 	want := []string{

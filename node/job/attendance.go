@@ -8,7 +8,7 @@ import (
 	"consilium/internal/durable"
 	"consilium/model/report"
 	"consilium/node"
-	"consilium/node/rounds"
+	"consilium/node/internal/training"
 	"consilium/node/study"
 )
 
@@ -44,15 +44,12 @@ func SaveAttendance(home string, s *study.Study, a *report.Attendance) error {
 	return durable.WriteFile(filepath.Join(node.StudyDir(home, s.Hash()), attendanceFile), data, 0o600)
 }
 
-// attendance names the absences of a study that is complete, or returns nil if there are none.
-func (j *Job) attendance(p rounds.Progress) *report.Attendance {
-	if len(p.Absences) == 0 {
-		return nil
+// writeTraining writes the models and learning curves of a finished study that trains.
+func (p Place) writeTraining(folder string, s *study.Study, state []byte) error {
+	attendance, err := ReadAttendance(p.Home, s)
+	if err != nil {
+		return err
 	}
-
-	a := &report.Attendance{Rounds: p.Round}
-	for _, absence := range p.Absences {
-		a.Missing = append(a.Missing, report.Absence{Hospital: j.Roster.Name(absence.Party), From: absence.From, To: absence.To})
-	}
-	return a
+	source := training.Source{Home: p.Home, Roster: p.Roster, Self: p.Self, Study: s}
+	return source.Write(folder, training.Snapshot{State: state, Attendance: attendance, Finished: true})
 }

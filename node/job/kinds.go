@@ -260,6 +260,9 @@ func (program) read(ctx context.Context, j *Job, file string) error {
 	if runs == nil && settings.Program == "" {
 		runs = ErrNoPrograms
 	}
+	if _, err := j.startModel(); err != nil {
+		runs = errors.Join(runs, err)
+	}
 	if j.Study.Variables() == nil {
 		return runs
 	}
@@ -278,5 +281,5 @@ func (program) last(j *Job) (number uint64, early bool) {
 func (program) folder(home string, s *study.Study) string { return results.Folder(home, s.Name) }
 
 func (program) write(p Place, folder string, s *study.Study, state []byte) error {
-	return results.Site{Dir: node.StudyDir(p.Home, s.Hash()), Number: int(p.Self)}.Program(folder, s, state)
+	return p.writeTraining(folder, s, state)
 }

@@ -15,6 +15,7 @@ import (
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/policy"
+	"consilium/node/results"
 	"consilium/node/rounds"
 	"consilium/node/trainer"
 	"consilium/protocol"
@@ -71,6 +72,9 @@ func (r *run) startProgram(ctx context.Context) (rounds.Work, error) {
 		Limit:    r.Study.TickLength() * time.Duration(r.Study.Deadlines.Training),
 	}
 
+	if cfg.Start, err = r.startModel(); err != nil {
+		return nil, err
+	}
 	if r.Patients != nil {
 		secrets, err := policy.Secrets(r.Home)
 		if err != nil {
@@ -105,6 +109,20 @@ func (r *run) programSecrets() (*trainer.Secrets, error) {
 	}
 	hash := r.Study.Hash()
 	return trainer.NewSecrets(id.Private(), members, hash[:])
+}
+
+// startModel returns the file from which the training starts, or "". A proposal has to name the model of an earlier study by its
+// hash. Otherwise it could make this hospital load, and share, a model that the proposer has never had.
+func (j *Job) startModel() (string, error) {
+	switch ref := j.Study.StartModel(); {
+	case j.Study.Start == "":
+		return "", nil
+	case ref != nil:
+		return ref.In(j.Home), nil
+	case j.Study.Folder() == "":
+		return "", fmt.Errorf("start %q: the proposal does not say which model that is; propose the study again", j.Study.Start)
+	}
+	return filepath.Join(results.Folder(j.Home, j.Study.Start), results.TensorsFile), nil
 }
 
 // importBlobs copies the binary files of a study that a person runs by hand into the home, from beside the study's file. The

@@ -3,9 +3,11 @@ package job
 import (
 	"context"
 	"errors"
+	"os"
 	"path/filepath"
 
 	"consilium/node"
+	"consilium/node/internal/training"
 	"consilium/node/rounds"
 	"consilium/node/study"
 	"consilium/node/tables"
@@ -35,20 +37,26 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 	o := &Outcome{}
 	last, early := r.kind.last(r.Job)
 	var ended *node.AbortedError
+	var tracker *training.Tracker // of a training that a person runs by hand
 	cfg.Progress = func(p rounds.Progress) {
 		o.Rounds = int(p.Round)
 		if p.Finished != nil {
 			r.note(r.recording.Round(p.Finished))
 		}
-		attendance := r.attendance(p)
+		attendance := training.Attendance(r.Roster, p.Round, p.Absences)
 		if err := SaveAttendance(r.Home, r.Study, attendance); err != nil {
 			r.hospital.Logger.Error("save who was missing from which rounds", "error", err)
 		}
 		r.tell(Progress{Progress: p, Last: last, Early: early, Attendance: attendance})
 		if p.Ended != nil || p.Complete {
 			o.Finished, ended = p.Complete, p.Ended
+			r.stopTracking(tracker, p.Complete, p.Ended)
 			r.end(p.State, p.Ended)
 		}
+	}
+	if r.Person != "" && training.Trains(r.Study) {
+		tracker = training.Track(r.hospital, cfg, r.writePartial)
+		defer func() { r.stopTracking(tracker, o.Finished, ended) }()
 	}
 	if r.Rounds != nil {
 		ctx = r.Rounds(ctx, cfg)
@@ -68,6 +76,40 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 	}
 	o.Finished = o.Finished || err == nil
 	return o, nil
+}
+
+// writePartial writes the results of a training that has not finished into the job's folder.
+func (r *run) writePartial(at training.Snapshot) error {
+	source := training.Source{Home: r.Home, Roster: r.Roster, Self: r.Self, Study: r.Study}
+	if reports, err := source.Reports(at); len(reports) == 0 || err != nil {
+		return err
+	}
+	if err := os.MkdirAll(r.Folder(), 0o700); err != nil {
+		return err
+	}
+	return source.Write(r.Folder(), at)
+}
+
+// stopTracking closes a tracker, if there is one. Unless the study has finished, it writes the last round that was reached.
+func (r *run) stopTracking(t *training.Tracker, finished bool, aborted *node.AbortedError) {
+	if t == nil {
+		return
+	}
+	if t.Close(); finished {
+		return
+	}
+
+	why := "the node was stopped, and the same command resumes the study"
+	if aborted != nil {
+		why = aborted.Error()
+	}
+	at, found, err := t.Stopped(why)
+	if found {
+		err = r.writePartial(at)
+	}
+	if err != nil {
+		r.hospital.Logger.Error("write the results of a stopped training", "error", err)
+	}
 }
 
 // EarlierSets returns the sets of hospitals in the first sums of earlier studies of the home's table. own selects the studies

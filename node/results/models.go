@@ -17,7 +17,8 @@ import (
 // Files in the folder of a study that trained a model.
 const (
 	ModelFile       = "model.json"        // of a task
-	TensorsFile     = "model.safetensors" // of a program
+	TensorsFile     = "model.safetensors" // of a program or a network: the chosen one
+	LastFile        = "last.safetensors"  // the last one, where another was chosen
 	PredictionsFile = "predictions.json"  // where no model is shown
 
 	programFile = "program.toml" // that trained the model
@@ -104,7 +105,7 @@ func (site Site) Program(folder string, s *study.Study, state []byte) error {
 	if err != nil {
 		return err
 	}
-	result, err := plan.Result(state)
+	course, err := plan.Course(state)
 	if err != nil {
 		return err
 	}
@@ -119,32 +120,59 @@ func (site Site) Program(folder string, s *study.Study, state []byte) error {
 	}
 	return errors.Join(
 		writeJSON(filepath.Join(folder, trainedFile), about),
-		Tensors(folder, whole, result),
-		site.copyOwn(folder),
+		Models(folder, whole, course),
+		site.copyOwn(folder, course.Chosen),
 		durable.WriteFile(filepath.Join(folder, programFile), plan.Encode(), 0o600),
 	)
 }
 
-// copyOwn copies the tensors that the hospital trained for itself into a folder, if there are any.
-func (site Site) copyOwn(folder string) error {
+// copyOwn copies the tensors that the hospital trained for itself into a folder, if there are any. It takes those
+// that were evaluated with the model of a round, or else the latest.
+func (site Site) copyOwn(folder string, round int) error {
 	if site.Dir == "" {
 		return nil
 	}
 
-	own, err := durable.ReadFile(filepath.Join(site.Dir, trainer.OwnFile))
+	own, err := durable.ReadFile(filepath.Join(site.Dir, trainer.OwnFileOf(round)))
+	if own == nil && err == nil {
+		own, err = durable.ReadFile(filepath.Join(site.Dir, trainer.OwnFile))
+	}
 	if own == nil {
 		return err
 	}
 	return durable.WriteFile(filepath.Join(folder, trainer.OwnFile), own, 0o600)
 }
 
+// Models writes the chosen model of a training and, if that is not the last one, the last.
+func Models(folder string, b *trainer.Bundle, c *trainer.Course) error {
+	if err := Tensors(folder, b, &trainer.Result{Model: c.Best}); err != nil {
+		return err
+	}
+
+	last := filepath.Join(folder, LastFile)
+	if c.Chosen != c.Round() {
+		return writeModel(last, b, c.Last)
+	}
+	return os.RemoveAll(last)
+}
+
 // Tensors writes the model that a program trained for other programs.
 func Tensors(folder string, b *trainer.Bundle, r *trainer.Result) error {
-	file, err := os.Create(filepath.Join(folder, TensorsFile))
+	return writeModel(filepath.Join(folder, TensorsFile), b, r.Model)
+}
+
+// writeModel replaces a file as a whole, since people may read it while the training continues. The model is not copied in memory.
+func writeModel(name string, b *trainer.Bundle, values []byte) error {
+	partial := filepath.Join(filepath.Dir(name), "."+filepath.Base(name)+".partial")
+	file, err := os.OpenFile(partial, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}
-	return errors.Join(b.WriteModel(file, r.Model), file.Sync(), file.Close())
+
+	if err := errors.Join(b.WriteModel(file, values), durable.Sync(file), file.Close()); err != nil {
+		return errors.Join(err, os.Remove(partial))
+	}
+	return os.Rename(partial, name)
 }
 
 // HasTrained tells whether a program trained the model in a folder.

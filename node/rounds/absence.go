@@ -1,6 +1,7 @@
 package rounds
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"slices"
@@ -14,30 +15,35 @@ type Absence struct {
 	Party protocol.Party
 	From  uint64 // the first of these rounds
 	To    uint64 // the last
+
+	// FirstTrained and LastTrained are the rounds of a training among them, in its own numbering. They are 0 if there are none.
+	FirstTrained, LastTrained int
 }
 
 // absencesAfter returns the absences once the position's round has been aggregated without the missing hospitals. Rounds
-// without an aggregate do not interrupt a run.
-func (p position) absencesAfter(missing protocol.Set) []Absence {
+// without an aggregate do not interrupt a run. trained is Step.Trains of the round.
+func (p position) absencesAfter(missing protocol.Set, trained int) []Absence {
 	all := slices.Clone(p.absences)
 	for _, party := range missing.Parties() {
 		continued := slices.IndexFunc(all, func(a Absence) bool { return a.Party == party && a.To+uint64(p.tries)+1 == p.round })
-		if continued >= 0 {
-			all[continued].To = p.round
-		} else {
-			all = append(all, Absence{Party: party, From: p.round, To: p.round})
+		if continued < 0 {
+			continued, all = len(all), append(all, Absence{Party: party, From: p.round})
 		}
+
+		run := &all[continued]
+		run.To, run.FirstTrained, run.LastTrained = p.round, cmp.Or(run.FirstTrained, trained), max(run.LastTrained, trained)
 	}
 	return all
 }
 
-const absenceSize = 2 + 8 + 8
+const absenceSize = 2 + 8 + 8 + 4 + 4
 
 func appendAbsences(b []byte, all []Absence) []byte {
 	b = binary.BigEndian.AppendUint32(b, uint32(len(all)))
 	for _, a := range all {
 		b = binary.BigEndian.AppendUint16(b, uint16(a.Party))
 		b = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(b, a.From), a.To)
+		b = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(b, uint32(a.FirstTrained)), uint32(a.LastTrained))
 	}
 	return b
 }
@@ -54,8 +60,13 @@ func cutAbsences(data []byte) (all []Absence, rest []byte, err error) {
 	}
 
 	for ; count > 0; count, rest = count-1, rest[absenceSize:] {
-		party := protocol.Party(binary.BigEndian.Uint16(rest))
-		all = append(all, Absence{Party: party, From: binary.BigEndian.Uint64(rest[2:]), To: binary.BigEndian.Uint64(rest[10:])})
+		all = append(all, Absence{
+			Party:        protocol.Party(binary.BigEndian.Uint16(rest)),
+			From:         binary.BigEndian.Uint64(rest[2:]),
+			To:           binary.BigEndian.Uint64(rest[10:]),
+			FirstTrained: int(binary.BigEndian.Uint32(rest[18:])),
+			LastTrained:  int(binary.BigEndian.Uint32(rest[22:])),
+		})
 	}
 	return all, rest, nil
 }

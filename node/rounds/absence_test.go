@@ -11,14 +11,14 @@ import (
 
 func TestAPositionCarriesAbsences(t *testing.T) {
 	state := []byte("state")
-	p := position{}.after(state, protocol.Set{})
+	p := position{}.after(state, protocol.Set{}, 0)
 	if released := append([]byte{0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0}, state...); !bytes.Equal(bytesOf(p), released) {
 		t.Errorf("without absences it is encoded as %x", bytesOf(p))
 	}
 
-	p = p.after(state, protocol.NewSet(2)).again().after(state, protocol.NewSet(2, 3))
-	p = p.after(state, protocol.Set{}).after(state, protocol.NewSet(2)).again()
-	if want := []Absence{{2, 1, 3}, {3, 3, 3}, {2, 5, 5}}; !reflect.DeepEqual(p.absences, want) {
+	p = p.after(state, protocol.NewSet(2), 1).again().after(state, protocol.NewSet(2, 3), 2)
+	p = p.after(state, protocol.Set{}, 3).after(state, protocol.NewSet(2), 0).again()
+	if want := []Absence{{2, 1, 3, 1, 2}, {3, 3, 3, 2, 2}, {2, 5, 5, 0, 0}}; !reflect.DeepEqual(p.absences, want) {
 		t.Errorf("absences %v, want %v", p.absences, want)
 	}
 

@@ -34,6 +34,8 @@ type Config struct {
 	TakesPart func(protocol.Party) bool
 	// Progress is called with every step, in the driver's goroutine.
 	Progress func(Progress)
+	// Reached is called when the node starts and whenever it comes to another round, in the driver's goroutine. It may be nil.
+	Reached func(Reached)
 	// Hooks let a testnet interfere. Zero in production.
 	Hooks Hooks
 }

@@ -12,5 +12,5 @@ var _ Work = External{}
 // Next returns the plan's next step.
 func (e External) Next(state []byte) (Step, bool, error) {
 	name, length, err := e.Trainer.Next(state)
-	return Step{Name: name, Length: length, Limit: e.Limit()}, name != "", err
+	return Step{Name: name, Length: length, Limit: e.Limit(), Trains: e.TrainingRound(state)}, name != "", err
 }

@@ -144,6 +144,7 @@ func (n *Node) Run(ctx context.Context) (state []byte, err error) {
 		n.compare(ctx, party)
 	}
 	n.hospital.Watch(ctx, "rounds", func(ctx context.Context) error { _, err := n.askQuery(ctx); return err })
+	n.tellReached()
 	err = n.drive(ctx)
 	cancel()
 	return n.state, err

@@ -86,7 +86,7 @@ func (n *Node) apply(o protocol.Outcome) (position, error) {
 	if n.applied.err != nil {
 		return position{}, node.Unusable(n.round, included, n.applied.err)
 	}
-	return n.position.after(n.applied.state, n.missingFrom(o)), nil
+	return n.position.after(n.applied.state, n.missingFrom(o), n.step.Trains), nil
 }
 
 // missingFrom returns the hospitals whose updates a round lacks. A study of a task tracks none, because release 0.2.0 may run at
@@ -145,6 +145,7 @@ func (n *Node) turnTo(next position, files ...durable.File) error {
 	}
 	errs = append(errs, n.parts.Clear(keep))
 	n.position, n.step, n.more, n.due = next, step, more, true
+	n.tellReached()
 	return errors.Join(errs...)
 }
 

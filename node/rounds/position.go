@@ -49,8 +49,8 @@ func decodePosition(data []byte) (position, error) {
 }
 
 // after returns the position after a round that led to a state, without the updates of the missing hospitals.
-func (p position) after(state []byte, missing protocol.Set) position {
-	return position{round: p.round + 1, state: state, absences: p.absencesAfter(missing)}
+func (p position) after(state []byte, missing protocol.Set, trained int) position {
+	return position{round: p.round + 1, state: state, absences: p.absencesAfter(missing, trained)}
 }
 
 // again returns the position after a round without a sum: the next round repeats its step.

@@ -234,6 +234,11 @@ func (program) brief(s *Study, m Members) Brief {
 	b.Exact = append(b.Exact, Fact{"Program", []string{run, "Files: " + words.And(files),
 		fmt.Sprintf("To read it: `hospital-node study show %s --files DIR`", s.Name)}})
 
+	if start := s.StartModel(); start != nil {
+		b.Questions = append(b.Questions, fmt.Sprintf("The training starts from the model “%s”. Every hospital that approves gets it.", s.Start))
+		b.Exact = append(b.Exact, Fact{"First model", []string{fmt.Sprintf("%s, checksum %s", words.Bytes(start.Size), start.SHA256[:16])}})
+	}
+
 	var binaries []string
 	for _, ref := range s.external.bundle.Blobs {
 		binaries = append(binaries, fmt.Sprintf("%s, %s, checksum %s", ref.Name, words.Bytes(ref.Size), ref.SHA256[:16]))

@@ -21,7 +21,8 @@ import (
 type external struct {
 	bundle     *trainer.Bundle
 	dictionary *table.Dictionary // nil: the program gets no table
-	hash       protocol.Hash     // of the bundle and the dictionary
+	start      *blob.Ref         // see StartModel
+	hash       protocol.Hash     // of the bundle, the dictionary and the first model
 }
 
 // findExternal reads the program and the dictionary. Errors begin with the line.
@@ -80,6 +81,12 @@ func (s *Study) findExternal(text []byte, read func(name string) ([]byte, error)
 	}
 	bundle := sha256.Sum256(data)
 	found.hash = sha256.Sum256(slices.Concat(bundle[:], dictionary[:]))
+	if found.start, err = s.findStart(read); err != nil {
+		return at(err, "start")
+	}
+	if found.start != nil {
+		found.hash = sha256.Sum256(append(found.hash[:], found.start.SHA256...))
+	}
 	s.external = found
 
 	plan, err := s.ExternalPlan(protocol.Thresholds{Parties: 1})
@@ -91,7 +98,12 @@ func (s *Study) findExternal(text []byte, read func(name string) ([]byte, error)
 
 // ExternalPlan returns what the programs of all hospitals train together.
 func (s *Study) ExternalPlan(t protocol.Thresholds) (*trainer.Plan, error) {
+	rule, err := s.rule()
+	if err != nil {
+		return nil, err
+	}
 	return trainer.NewPlan(trainer.Plan{
+		Rule:        rule,
 		Settings:    *s.External,
 		Bundle:      s.external.bundle,
 		Study:       s.Name,
@@ -127,5 +139,9 @@ func (s *Study) Blobs() []blob.Ref {
 	if s.external == nil {
 		return nil
 	}
-	return slices.Clone(s.external.bundle.Blobs)
+	all := slices.Clone(s.external.bundle.Blobs)
+	if start := s.external.start; start != nil {
+		all = append(all, *start)
+	}
+	return all
 }

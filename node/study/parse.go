@@ -29,9 +29,7 @@ func Read(file string) (*Study, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, err := Parse(data, func(name string) ([]byte, error) {
-		return os.ReadFile(filepath.Join(filepath.Dir(file), name))
-	})
+	s, err := Parse(data, Beside(filepath.Dir(file)))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
@@ -52,6 +50,7 @@ func Parse(data []byte, readFile func(name string) ([]byte, error)) (*Study, err
 	if err := strict.TOML(data, s); err != nil {
 		return nil, err
 	}
+	s.file.text = data
 	beside, err := kinds[s.Kind()].find(s, data, readFile)
 	if err != nil {
 		return nil, err
@@ -60,7 +59,7 @@ func Parse(data []byte, readFile func(name string) ([]byte, error)) (*Study, err
 	digest := sha256.New()
 	fmt.Fprintf(digest, "consilium/study/1\n%x\n%d\n", beside, len(data))
 	digest.Write(data)
-	s.hash, s.file.text = protocol.Hash(digest.Sum(nil)), data
+	s.hash = protocol.Hash(digest.Sum(nil))
 	return s, s.validate()
 }
 
@@ -142,7 +141,7 @@ func (s *Study) validate() error {
 	if f := *s.TestFraction; !(f >= 0 && f < 1) {
 		return fmt.Errorf("test_fraction %v: it is in [0, 1)", f)
 	}
-	if err := errors.Join(s.checkPrivacy(), s.checkProposal(), s.checkAbout(), s.checkHelpers()); err != nil {
+	if err := errors.Join(s.checkPrivacy(), s.checkProposal(), s.checkAbout(), s.checkHelpers(), s.checkTraining()); err != nil {
 		return err
 	}
 	tick, err := time.ParseDuration(s.Tick)

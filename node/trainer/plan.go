@@ -9,6 +9,8 @@ import (
 	"math"
 	"slices"
 	"strings"
+
+	"consilium/internal/curve"
 )
 
 // Settings holds the keys below [program] in a study.
@@ -48,6 +50,8 @@ type Plan struct {
 	Smallest int
 	// SmallestSet is the fewest hospitals in a sum that must have a metric for it to be revealed.
 	SmallestSet int
+	// Rule chooses the best model, and ends the training early.
+	Rule curve.Rule
 }
 
 const (

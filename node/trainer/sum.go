@@ -48,7 +48,7 @@ func (p *Plan) layout(s state) (step string, blocks []block) {
 	switch n := s.step(); {
 	case n == 0:
 		return StepCount, []block{p.examplesBlock(s), p.normBlock(s)}
-	case n > p.Rounds+1, !p.trains(s) && len(p.Metrics) == 0:
+	case n > p.Rounds+1, s.count(sectionStopped) == 1, !p.trains(s) && len(p.Metrics) == 0:
 		return "", nil
 	case p.Scores && p.evaluates(s) && s.count(sectionPhase) < rankPhases:
 		return StepRank, []block{p.rankBlock(s)}
@@ -147,6 +147,7 @@ func (p *Plan) Apply(encoded []byte, sum protocol.Vector) ([]byte, error) {
 		next.put(0, s.word(0)+1)
 		next.set(sectionPhase, nil)
 	}
+	p.extendCurve(s, next, step)
 	return encode(), nil
 }
 

@@ -16,6 +16,7 @@ import (
 	"sync"
 	"time"
 
+	"consilium/internal/curve"
 	"consilium/internal/durable"
 	"consilium/protocol"
 )
@@ -35,6 +36,8 @@ type Config struct {
 	Secrets *Secrets
 	// Keep is a private folder for the tensors that stay at the hospital. Without one, a restart loses its own tensors.
 	Keep string
+	// Start is a safetensors file with the model from which the training starts. Without one it starts from the untrained model.
+	Start string
 
 	// Trained is called with every answer, before it is weighted and rounded. Demonstrations use it to compare the joint model
 	// with the same computation in the clear.
@@ -48,6 +51,8 @@ type Trainer struct {
 	secrets Secrets
 	ctx     context.Context
 	end     context.CancelFunc
+
+	onEvaluation func(curve.Point) // may be nil
 
 	mu      sync.Mutex
 	running *process
@@ -95,8 +100,12 @@ func (t *Trainer) finish() {
 	}
 }
 
-// Start returns the state before the first round: the untrained model, which the bundle names.
+// Start returns the state before the first round: the model of Config.Start, or the untrained one, which the bundle names.
 func (t *Trainer) Start() ([]byte, error) {
+	if t.cfg.Start != "" {
+		values, err := t.ReadStart(t.cfg.Start)
+		return t.begin(values), err
+	}
 	if t.Values != "" {
 		values, err := base64.StdEncoding.DecodeString(t.Values)
 		return t.begin(values), err
@@ -244,6 +253,7 @@ func (t *Trainer) Update(encoded []byte) (protocol.Vector, error) {
 		return nil, t.rest(err)
 	}
 	t.failed = 0
+	t.reportEvaluation(s, answer)
 	if t.cfg.Trained != nil && step == StepTrain {
 		t.cfg.Trained(s.step(), answer.examples, answer.values)
 	}
@@ -313,7 +323,7 @@ func (t *Trainer) answer(s state, step string) (*trained, error) {
 	}
 
 	if len(answer.own) > 0 {
-		if err := t.keep(OwnFile, Tensor.isOwn, answer.own); err != nil {
+		if err := cmp.Or(t.keepEvaluatedOwn(s), t.keep(OwnFile, Tensor.isOwn, answer.own)); err != nil {
 			return nil, err
 		}
 		t.own = answer.own

@@ -1,0 +1,104 @@
+package training
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"consilium/internal/curve"
+	"consilium/internal/durable"
+)
+
+// journalFile, in the folder of a study, has a line for each entry. It is not synced: a crash may cost the last points of this
+// hospital's own curve, on which nothing depends.
+const journalFile = "here.jsonl"
+
+// entry is one thing that a hospital has observed.
+type entry struct {
+	Hospital string `json:"hospital"`
+	Question int    `json:"question,omitempty"`
+
+	Point  *curve.Point       `json:"point,omitempty"`  // of the joint model on the hospital's own test examples
+	Alone  map[string]float64 `json:"alone,omitempty"`  // of a model that learned at the hospital alone
+	Reason string             `json:"reason,omitempty"` // why the hospital was missing from a round
+}
+
+// journal holds what only this hospital knows about the trainings of a study.
+type journal struct {
+	own     map[int]curve.Own // by question
+	reasons map[string]string // by hospital
+}
+
+// readJournal skips lines that a crash has torn.
+func readJournal(dir string) (*journal, error) {
+	j := &journal{own: map[int]curve.Own{}, reasons: map[string]string{}}
+	text, err := durable.ReadFile(filepath.Join(dir, journalFile))
+	for line := range bytes.Lines(text) {
+		var e entry
+		if json.Unmarshal(line, &e) == nil {
+			j.add(e)
+		}
+	}
+	return j, err
+}
+
+// add reports whether an entry is new. A round that is repeated evaluates the same model again.
+func (j *journal) add(e entry) bool {
+	own := j.own[e.Question]
+	switch {
+	case e.Reason != "":
+		known := j.reasons[e.Hospital] == e.Reason
+		j.reasons[e.Hospital] = e.Reason
+		return !known
+	case e.Alone != nil:
+		own.Alone = e.Alone
+	case e.Point != nil && (len(own.Points) == 0 || own.Points[len(own.Points)-1].Round < e.Point.Round):
+		own.Points = append(own.Points, *e.Point)
+	default:
+		return false
+	}
+
+	own.Hospital = e.Hospital
+	j.own[e.Question] = own
+	return true
+}
+
+// clone returns a journal that later entries do not change.
+func (j *journal) clone() *journal { return &journal{maps.Clone(j.own), maps.Clone(j.reasons)} }
+
+// complete adds to a report what this hospital knows.
+func (j *journal) complete(r *curve.Report) {
+	r.Own = []curve.Own{}
+	if own, known := j.own[r.Question]; known {
+		own.Points = slices.DeleteFunc(slices.Clone(own.Points), func(p curve.Point) bool { return p.Round > r.Round() })
+		r.Own = append(r.Own, own)
+	}
+
+	for _, a := range r.Absences {
+		if reason := j.reasons[a.Hospital]; reason != "" {
+			if r.Reasons == nil {
+				r.Reasons = map[string]string{}
+			}
+			r.Reasons[a.Hospital] = reason
+		}
+	}
+}
+
+// appendEntry begins its line with a line end, which closes a line that a crash has torn.
+func appendEntry(dir string, e entry) error {
+	line, err := json.Marshal(e)
+	if err != nil {
+		return err
+	}
+
+	file, err := os.OpenFile(filepath.Join(dir, journalFile), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = file.Write(append([]byte{'\n'}, line...))
+	return errors.Join(err, file.Close())
+}

@@ -1,0 +1,123 @@
+package training
+
+import (
+	"consilium/internal/curve"
+	"consilium/model/report"
+	"consilium/node"
+	"consilium/node/roster"
+	"consilium/node/rounds"
+	"consilium/node/study"
+	"consilium/protocol"
+)
+
+// Trains reports whether a study has a learning curve: it has a program.
+func Trains(s *study.Study) bool {
+	return s.Kind() == study.Program
+}
+
+// Source is a study that trains, in a home.
+type Source struct {
+	Home   string
+	Roster *roster.Roster
+	Self   protocol.Party
+	Study  *study.Study
+}
+
+func (s Source) dir() string { return node.StudyDir(s.Home, s.Study.Hash()) }
+
+// Snapshot is a study after some round.
+type Snapshot struct {
+	State      []byte
+	Attendance *report.Attendance // nil: no hospital was missing
+	Finished   bool
+	Why        string // the study was stopped; empty while it runs, and when it has finished
+
+	journal *journal // nil: it is read from the study's folder
+}
+
+// Attendance names the absences of a study after so many rounds, or returns nil if there are none.
+func Attendance(r *roster.Roster, rounds uint64, absences []rounds.Absence) *report.Attendance {
+	if len(absences) == 0 {
+		return nil
+	}
+
+	a := &report.Attendance{Rounds: rounds}
+	for _, run := range absences {
+		a.Missing = append(a.Missing, report.Absence{
+			Hospital:     r.Name(run.Party),
+			From:         run.From,
+			To:           run.To,
+			FirstTrained: run.FirstTrained,
+			LastTrained:  run.LastTrained,
+		})
+	}
+	return a
+}
+
+func (s Source) snapshot(r rounds.Reached) Snapshot {
+	return Snapshot{State: r.State, Attendance: Attendance(s.Roster, r.Round, r.Absences)}
+}
+
+// Stopped returns the last state that this hospital reached in a study that ended without finishing. found is false if there is
+// none.
+func (s Source) Stopped(why string) (snapshot Snapshot, found bool, err error) {
+	reached, found, err := rounds.ReadReached(s.dir())
+	snapshot = s.snapshot(reached)
+	snapshot.Why = why
+	return snapshot, found, err
+}
+
+// Reports describes each training of the study. It returns none before the first round of training has ended.
+func (s Source) Reports(at Snapshot) (reports []curve.Report, err error) {
+	reports, err = s.programReports(at.State)
+	if err == nil && at.journal == nil {
+		at.journal, err = readJournal(s.dir())
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	for i := range reports {
+		r := &reports[i]
+		for _, m := range s.Roster.Members {
+			r.Hospitals = append(r.Hospitals, m.Name)
+		}
+		at.setAttendance(r)
+		at.journal.complete(r)
+
+		if r.End == curve.Running && at.Why != "" {
+			r.End, r.Why = curve.Stopped, at.Why
+		}
+	}
+	return reports, nil
+}
+
+// setAttendance translates the absences from rounds of the protocol, some of which count or test, to rounds of the training.
+func (at Snapshot) setAttendance(r *curve.Report) {
+	r.Absences = []curve.Absence{}
+	if at.Attendance == nil {
+		return
+	}
+
+	for _, run := range at.Attendance.Missing {
+		if last := min(run.LastTrained, r.Round()); run.FirstTrained > 0 && run.FirstTrained <= last {
+			r.Absences = append(r.Absences, curve.Absence{Hospital: run.Hospital, From: run.FirstTrained, To: last})
+		}
+		if at.Finished && len(r.Metrics) > 0 && run.To+1 >= at.Attendance.Rounds {
+			r.Untested = append(r.Untested, run.Hospital)
+		}
+	}
+}
+
+// Write writes the models and the curves into a folder. Each file is replaced as a whole.
+func (s Source) Write(folder string, at Snapshot) error {
+	reports, err := s.Reports(at)
+	if err != nil {
+		return err
+	}
+
+	if err := s.writeProgram(folder, at.State); err != nil {
+		return err
+	}
+	return curve.Write(folder, s.Study.Called(), reports)
+}

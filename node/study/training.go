@@ -1,0 +1,121 @@
+package study
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/BurntSushi/toml"
+
+	"consilium/internal/curve"
+	"consilium/internal/strict"
+	"consilium/node/internal/blob"
+)
+
+// The model from which a training starts is a binary file of the study. A small file among those of the proposal names it by its
+// hash, so that hospitals approve one model, and not whatever a name means at each of them.
+const (
+	tensorsExtension = ".safetensors"
+	refExtension     = ".toml"
+	startOfStudy     = "start-model" + refExtension // names the model of a finished study
+)
+
+// Beside returns the function with which Parse reads the files that lie in a folder beside a study.
+func Beside(folder string) func(name string) ([]byte, error) {
+	return func(name string) ([]byte, error) {
+		if !strings.HasSuffix(name, tensorsExtension+refExtension) {
+			return os.ReadFile(filepath.Join(folder, name))
+		}
+
+		name = strings.TrimSuffix(name, refExtension)
+		ref, err := blob.Describe(name, filepath.Join(folder, name))
+		if err != nil {
+			return nil, err
+		}
+		return encodeRef(ref), nil
+	}
+}
+
+func encodeRef(ref blob.Ref) []byte {
+	var text bytes.Buffer
+	_ = toml.NewEncoder(&text).Encode(ref) // texts and a number, into memory
+	return text.Bytes()
+}
+
+// findStart reads which file start names. It returns nil for a finished study whose model the proposer's node has yet to look up.
+func (s *Study) findStart(read func(name string) ([]byte, error)) (*blob.Ref, error) {
+	var text []byte
+	var err error
+	switch {
+	case s.Start == "":
+		return nil, nil
+	case ProposedName.MatchString(s.Start):
+		if text, err = read(startOfStudy); err != nil {
+			return nil, nil
+		}
+	case filepath.Ext(s.Start) == tensorsExtension && filepath.Base(s.Start) == s.Start:
+		text, err = read(s.Start + refExtension)
+	default:
+		err = errors.New("name a finished study, or a file beside this study that ends in " + tensorsExtension)
+	}
+
+	ref := &blob.Ref{}
+	if err == nil {
+		err = strict.TOML(text, ref)
+	}
+	ref.Name = s.Start
+	if err := cmp.Or(err, ref.Check()); err != nil {
+		return nil, fmt.Errorf("start %q: %w", s.Start, err)
+	}
+	return ref, nil
+}
+
+// StartModel returns the file from which the study's training starts. It returns nil without start, and if start names a study
+// whose model has not been looked up.
+func (s *Study) StartModel() *blob.Ref {
+	if s.external == nil {
+		return nil
+	}
+	return s.external.start
+}
+
+// NameStart adds to the files of a proposal which model its start means.
+func NameStart(files map[string][]byte, ref blob.Ref) { files[startOfStudy] = encodeRef(ref) }
+
+// rule returns how the training of the study's program chooses its model.
+func (s *Study) rule() (curve.Rule, error) {
+	best, metrics := s.Best, s.external.bundle.Metrics
+	switch {
+	case best == "" && s.external.bundle.Fit() && slices.Contains(metrics, "loss"):
+		best = "loss"
+	case best == "last" && !slices.Contains(metrics, best):
+		best = ""
+	}
+
+	rule, err := curve.ParseRule(best, s.Patience, metrics)
+	if err != nil {
+		return rule, fmt.Errorf("line %d: %w", max(1, cmp.Or(s.lineOf("best"), s.lineOf("patience"))), err)
+	}
+	return rule, nil
+}
+
+func (s *Study) lineOf(key string) int { return strict.Line(string(s.file.text), key) }
+
+// checkTraining refuses best, patience and start in a study without a program.
+func (s *Study) checkTraining() error {
+	switch {
+	case s.Kind() == Program:
+		return nil
+	case s.Start != "":
+		return fmt.Errorf("line %d: start is for a [program]; any other model is fitted from the beginning", max(1, s.lineOf("start")))
+	case s.Best != "" || s.Patience != 0:
+		return fmt.Errorf(`line %d: best and patience stand here for a [program]; a network has them in its question, as in `+
+			`nnet(…, best = "loss", patience = 10)`, max(1, cmp.Or(s.lineOf("best"), s.lineOf("patience"))))
+	}
+	return nil
+}

@@ -1,0 +1,236 @@
+package trainer
+
+import (
+	"encoding/binary"
+	"fmt"
+	"io/fs"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"consilium/internal/curve"
+)
+
+// The learning curve and the best model are sections of the shared state. So every hospital chooses the same round and stops
+// after the same one, and a hospital that was offline has them, too.
+const (
+	sectionCurve     = "curve"      // a row of float64 for each model: see rowOf
+	sectionBest      = "best"       // its round, its value of the rule's metric, and the evaluations since
+	sectionBestModel = "best model" // its shared tensors
+	sectionStopped   = "stopped"    // 1 once patience has run out
+)
+
+// maxPoints bounds what the curve adds to the state. A longer curve loses every second point.
+const maxPoints = 10_000
+
+// countsInRow is the number of values before the metrics in a row of the curve.
+const countsInRow = 5
+
+func (p *Plan) rowLength() int { return 8 * (countsInRow + len(p.Metrics)) }
+
+// rowOf encodes a point, with NaN for the metrics that it lacks.
+func (p *Plan) rowOf(point curve.Point) (row []byte) {
+	for _, n := range []int{point.Round, point.Tested, point.Examples, point.Hospitals, point.Shortened} {
+		row = binary.LittleEndian.AppendUint64(row, math.Float64bits(float64(n)))
+	}
+	for _, name := range p.Metrics {
+		value, measured := point.Metrics[name]
+		if !measured {
+			value = math.NaN()
+		}
+		row = binary.LittleEndian.AppendUint64(row, math.Float64bits(value))
+	}
+	return row
+}
+
+func (p *Plan) pointOf(row []byte) curve.Point {
+	at := func(i int) float64 { return math.Float64frombits(binary.LittleEndian.Uint64(row[8*i:])) }
+	point := curve.Point{Round: int(at(0)), Tested: int(at(1)), Examples: int(at(2)), Hospitals: int(at(3)), Shortened: int(at(4))}
+
+	point.Metrics = map[string]float64{}
+	for i, name := range p.Metrics {
+		if value := at(countsInRow + i); !math.IsNaN(value) {
+			point.Metrics[name] = value
+		}
+	}
+	return point
+}
+
+// rows returns the encoded curve of a state. Its last row is that of the state's model, even if the study began under a release
+// that kept no curve.
+func (p *Plan) rows(s state) []byte {
+	if rows := s.section(sectionCurve); len(rows) > 0 && len(rows)%p.rowLength() == 0 {
+		return rows
+	}
+	return p.rowOf(curve.Point{Round: min(max(s.step()-1, 0), p.Rounds)})
+}
+
+// extendCurve records a round that has evaluated the model of s, trained that of next, or both. If patience runs out, the training
+// ends with the evaluated model, and the round's step is discarded.
+func (p *Plan) extendCurve(s, next state, step string) {
+	if step != StepTrain && step != StepEvaluate {
+		return
+	}
+
+	rows := p.rows(s)
+	earlier := len(rows) - p.rowLength()
+	evaluated := p.pointOf(rows[earlier:])
+	if next.count(sectionEvaluated) == 1 {
+		evaluated.Metrics, evaluated.Tested = next.metrics(p.Metrics), next.tested()
+	}
+	rows = slices.Concat(rows[:earlier], p.rowOf(evaluated))
+
+	if exhausted := p.judge(s, next, evaluated); exhausted && step == StepTrain {
+		next.setNumbers(sectionStopped, 1)
+		next.put(0, s.word(0))
+		copy(next.model, s.model)
+	} else if step == StepTrain {
+		rows = append(p.thin(rows, next.count(sectionBest)), p.rowOf(curve.Point{
+			Round:     evaluated.Round + 1,
+			Examples:  next.examples(),
+			Hospitals: next.count(sectionHospitals),
+			Shortened: next.count(sectionShortened),
+		})...)
+	}
+	next.set(sectionCurve, rows)
+}
+
+// judge applies the rule to the model of s, and reports whether patience has run out.
+func (p *Plan) judge(s, next state, evaluated curve.Point) (exhausted bool) {
+	value, measured := evaluated.Metrics[p.Rule.Metric]
+	if p.Rule.Metric == "" || !measured {
+		return false
+	}
+
+	best := s.numbers(sectionBest)
+	if len(best) != 3 || p.Rule.Better(value, best[1]) {
+		next.setNumbers(sectionBest, float64(evaluated.Round), value, 0)
+		next.set(sectionBestModel, s.model)
+		return false
+	}
+
+	next.setNumbers(sectionBest, best[0], best[1], best[2]+1)
+	return p.Rule.Patience > 0 && int(best[2])+1 >= p.Rule.Patience
+}
+
+// thin halves a curve of maxPoints. It keeps the best round, and prefers the evaluated one of two neighbours.
+func (p *Plan) thin(rows []byte, best int) (kept []byte) {
+	length := p.rowLength()
+	if len(rows) < maxPoints*length {
+		return rows
+	}
+
+	for pair := range slices.Chunk(rows, 2*length) {
+		first, second := p.pointOf(pair), p.pointOf(pair[len(pair)-length:])
+		if second.Round == best || first.Round != best && len(first.Metrics) == 0 {
+			pair = pair[len(pair)-length:]
+		}
+		kept = append(kept, pair[:length]...)
+	}
+	return kept
+}
+
+// Course is how a training has gone up to some state.
+type Course struct {
+	curve.Curve
+	Chosen int       // the round whose model is the result
+	End    curve.End // never Stopped, which a state does not show
+	Best   []byte    // the shared tensors of that model, as float32
+	Last   []byte    // those of the latest one
+}
+
+// Course reads the learning curve and the models from a state, without copying the models.
+func (p *Plan) Course(encoded []byte) (*Course, error) {
+	s, err := p.open(encoded)
+	if err != nil {
+		return nil, err
+	}
+
+	c := &Course{Curve: curve.Curve{Metrics: append([]string{}, p.Metrics...), Rounds: p.Rounds, Rule: p.Rule}, Best: s.model, Last: s.model}
+	for row := range slices.Chunk(p.rows(s), p.rowLength()) {
+		c.Points = append(c.Points, p.pointOf(row))
+	}
+
+	c.Chosen = c.Round()
+	if model := s.section(sectionBestModel); len(model) == len(s.model) {
+		c.Chosen, c.Best = s.count(sectionBest), model
+	}
+
+	if s.count(sectionStopped) == 1 {
+		c.End = curve.Early
+	} else if step, _ := p.layout(s); step == "" {
+		c.End = curve.Finished
+	}
+	return c, nil
+}
+
+// Report returns the part of a training's report that a state holds. The caller adds who took part, and the hospital's own curve.
+func (p *Plan) Report(encoded []byte) (curve.Report, error) {
+	c, err := p.Course(encoded)
+	if err != nil {
+		return curve.Report{}, err
+	}
+
+	r := curve.Report{Curve: c.Curve, Chosen: c.Chosen, End: c.End}
+	if result, err := p.Result(encoded); err == nil && len(result.Calibration) > 0 {
+		r.Calibration = result.Calibration
+	}
+	return r, nil
+}
+
+// OnEvaluation has f called whenever the program has evaluated the joint model on this hospital's own test examples. It has to be
+// set before the first round.
+func (t *Trainer) OnEvaluation(f func(curve.Point)) { t.onEvaluation = f }
+
+// reportEvaluation passes on what the program has measured for the model of s.
+func (t *Trainer) reportEvaluation(s state, answer *trained) {
+	if t.onEvaluation == nil || answer.tested == 0 || !t.evaluates(s) {
+		return
+	}
+
+	rows := t.rows(s)
+	point := t.pointOf(rows[len(rows)-t.rowLength():])
+	point.Metrics, point.Tested = map[string]float64{}, int(answer.tested)
+	for i, value := range answer.metrics {
+		if !math.IsNaN(value) && !math.IsInf(value, 0) {
+			point.Metrics[t.Metrics[i]] = value
+		}
+	}
+	t.onEvaluation(point)
+}
+
+// OwnFileOf returns the file in Config.Keep that has a hospital's own tensors as they were when the model of a round was evaluated.
+// It exists for the best round of a training that has a rule.
+func OwnFileOf(round int) string { return fmt.Sprintf("own-%d.safetensors", round) }
+
+// keepEvaluatedOwn saves the own tensors that belong to the model of s, in case that turns out to be the best one. It removes those
+// of rounds that did not.
+func (t *Trainer) keepEvaluatedOwn(s state) error {
+	if t.Rule.Metric == "" || t.cfg.Keep == "" || !t.evaluates(s) {
+		return nil
+	}
+
+	evaluated, best := OwnFileOf(max(s.step()-1, 0)), OwnFileOf(s.count(sectionBest))
+	saved, _ := fs.Glob(os.DirFS(t.cfg.Keep), "own-*.safetensors") // only a wrong pattern is an error
+	for _, name := range saved {
+		if name != evaluated && name != best {
+			_ = os.Remove(filepath.Join(t.cfg.Keep, name)) // the next evaluation tries again
+		}
+	}
+
+	if slices.Contains(saved, evaluated) { // the round is repeated
+		return nil
+	}
+	return t.keep(evaluated, Tensor.isOwn, t.own)
+}
+
+// TrainingRound returns the number of the training round that the step after a state completes, or 0 for any other step.
+func (p *Plan) TrainingRound(encoded []byte) int {
+	if s, err := p.open(encoded); err == nil {
+		if step, _ := p.layout(s); step == StepTrain {
+			return s.step()
+		}
+	}
+	return 0
+}
