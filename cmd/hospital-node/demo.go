@@ -157,6 +157,9 @@ func runDemo(ctx context.Context, a *app, f *demoFlags) (any, error) {
 	if f.program.command != "" {
 		return runProgramDemo(ctx, a, f)
 	}
+	if f.program.bits != 0 {
+		return nil, &usageError{errors.New("--update-bits is for the updates of a program: name one with --program")}
+	}
 	if f.ask.given() {
 		if f.ask.Study == "" { // a study file is asked under the disclosure rules
 			a.tellNoLimits()

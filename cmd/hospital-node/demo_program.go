@@ -25,12 +25,14 @@ type programFlags struct {
 	settings  []string
 	optimiser string
 	rate      float64
+	bits      int
 }
 
 func (f *programFlags) define(flags *pflag.FlagSet) {
 	flags.StringVar(&f.command, "program", "", "your own program trains at each hospital, such as 'python3 train.py' (docs/programs.md)")
 	flags.StringArrayVar(&f.settings, "setting", nil, "a setting that the program gets, such as lr=0.01; repeatable")
 	flags.StringVar(&f.optimiser, "optimiser", "", "with --program: the joint step, average, momentum or adam (default average)")
+	flags.IntVar(&f.bits, "update-bits", 0, "with --program: 8 quantises the changes of large tensors, to a quarter of the bytes (default 32)")
 	flags.Float64Var(&f.rate, "rate", 0, "with --program: of the joint step (default 1, for adam 0.01)")
 }
 
@@ -83,7 +85,7 @@ func (f *demoFlags) training(ctx context.Context, a *app) (o testnet.TrainOption
 		Faults:  f.Faults,
 		Seed:    f.Seed,
 	}
-	o.Program = trainer.Settings{Optimiser: f.program.optimiser, Rate: f.program.rate}
+	o.Program = trainer.Settings{Optimiser: f.program.optimiser, Rate: f.program.rate, Bits: f.program.bits}
 	if o.Program.Settings, err = parseSettings(f.program.settings); err != nil {
 		return o, &usageError{err}
 	}

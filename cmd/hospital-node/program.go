@@ -145,6 +145,9 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 		study.Thousands(r.Values), r.Tensors, cmp.Or(strings.Join(r.Metrics, ", "), "none"), r.Seconds, words.Bytes(int64(r.Bytes)),
 		r.Change, r.Norm)
 	r.advise(a, b)
+	if r.Values >= 100_000 {
+		a.printf("With bits = 8 below [program], up to 16 hospitals send about a quarter of the bytes (docs/programs.md).\n")
+	}
 	for _, binary := range b.Blobs {
 		a.printf("%s (%s) stays beside %s. Hospitals fetch it when they have approved the study.\n", binary.Name, words.Bytes(binary.Size),
 			filepath.Base(f.out))

@@ -1,6 +1,8 @@
 package rounds
 
 import (
+	"math"
+
 	"consilium/node/trainer"
 )
 
@@ -12,5 +14,9 @@ var _ Work = External{}
 // Next returns the plan's next step.
 func (e External) Next(state []byte) (Step, bool, error) {
 	name, length, err := e.Trainer.Next(state)
-	return Step{Name: name, Length: length, Limit: e.Limit(), Trains: e.TrainingRound(state)}, name != "", err
+	step := Step{Name: name, Length: length, Limit: e.Limit(), Trains: e.TrainingRound(state)}
+	if name == trainer.StepTrain && e.Quantises() {
+		step.Limit, step.Wraps = math.MaxInt32, true
+	}
+	return step, name != "", err
 }

@@ -234,6 +234,9 @@ func (program) brief(s *Study, m Members) Brief {
 	b.Exact = append(b.Exact, Fact{"Program", []string{run, "Files: " + words.And(files),
 		fmt.Sprintf("To read it: `hospital-node study show %s --files DIR`", s.Name)}})
 
+	if s.External.Bits == 8 {
+		b.Seen = append(b.Seen, "How far the hospitals change each large part of the model, on average. This shows how much they disagree.")
+	}
 	if start := s.StartModel(); start != nil {
 		b.Questions = append(b.Questions, fmt.Sprintf("The training starts from the model “%s”. Every hospital that approves gets it.", s.Start))
 		b.Exact = append(b.Exact, Fact{"First model", []string{fmt.Sprintf("%s, checksum %s", words.Bytes(start.Size), start.SHA256[:16])}})

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 
+	"consilium/node/internal/quantise"
 	"consilium/protocol"
 )
 
@@ -19,7 +20,10 @@ func (t Tensor) isWide() bool { return !t.IsWeight() && t.DType == "F32" && t.Ra
 
 // words returns how many words the change of a tensor takes in the sum.
 func (p *Plan) words(t Tensor) int {
-	if t.isWide() {
+	switch {
+	case p.isQuantised(t):
+		return quantise.Words(t.Size())
+	case t.isWide():
 		return 2 * t.Size()
 	}
 	return t.Size()
@@ -57,8 +61,8 @@ func (p *Plan) changeBlock(s state) block {
 		length: length,
 		encode: func(t *trained, v protocol.Vector) error {
 			at := 0
-			for _, tensor := range p.Tensors {
-				if err := p.encodeTensor(s, t, tensor, at, v[:p.words(tensor)]); err != nil {
+			for i, tensor := range p.Tensors {
+				if err := p.encodeTensor(s, t, i, at, v[:p.words(tensor)]); err != nil {
 					return err
 				}
 				at, v = at+tensor.Size(), v[p.words(tensor):]
@@ -66,9 +70,13 @@ func (p *Plan) changeBlock(s state) block {
 			return nil
 		},
 		apply: func(next state, sum protocol.Vector) error {
+			if p.mayOverflow(s, next) {
+				return nil
+			}
+
 			at, o := 0, p.optimiser(s)
-			for _, tensor := range p.Tensors {
-				o.update(next, tensor, at, p.meanChange(s, next, tensor, sum[:p.words(tensor)]))
+			for i, tensor := range p.Tensors {
+				o.update(s, next, tensor, at, p.meanChange(s, next, i, at, sum[:p.words(tensor)]))
 				at, sum = at+tensor.Size(), sum[p.words(tensor):]
 			}
 			return nil
@@ -86,17 +94,23 @@ func (p *Plan) factor(s state, t *trained, tensor Tensor) (factor float64, short
 	return factor, false
 }
 
-// encodeTensor writes the weighted change of the tensor that begins at value at.
-func (p *Plan) encodeTensor(s state, t *trained, tensor Tensor, at int, out protocol.Vector) error {
+// encodeTensor writes the weighted change of the tensor with that index, which begins at value at.
+func (p *Plan) encodeTensor(s state, t *trained, index, at int, out protocol.Vector) error {
+	tensor := p.Tensors[index]
 	factor, shortened := p.factor(s, t, tensor)
-	scale := factor * p.limitOf(tensor) / p.rangeOf(tensor)
+	scale, shrink := factor*p.limitOf(tensor)/p.rangeOf(tensor), p.shrink(s, t)
 	if most := largest(s.model, t.values, at, tensor); most*factor > p.rangeOf(tensor) {
 		if p.Overflow == "refuse" {
 			return fmt.Errorf("tensor %q changes by more than the study's range of %v", tensor.Name, p.rangeOf(tensor))
 		}
-		scale, shortened = p.limitOf(tensor)/most, true
+		scale, shrink, shortened = p.limitOf(tensor)/most, shrink*p.rangeOf(tensor)/(most*factor), true
 	}
 	t.shortened = t.shortened || shortened
+
+	if p.isQuantised(tensor) {
+		p.encodeQuantised(s, t, index, at, shrink, out)
+		return nil
+	}
 
 	wide := tensor.isWide()
 	for i := range tensor.Size() {
@@ -111,7 +125,12 @@ func (p *Plan) encodeTensor(s state, t *trained, tensor Tensor, at int, out prot
 }
 
 // meanChange decodes the sum of a tensor. The function returns the hospitals' weighted mean change of value i.
-func (p *Plan) meanChange(s, next state, tensor Tensor, sum protocol.Vector) func(i int) float64 {
+func (p *Plan) meanChange(s, next state, index, at int, sum protocol.Vector) func(i int) float64 {
+	tensor := p.Tensors[index]
+	if p.isQuantised(tensor) {
+		return p.quantisedMean(s, next, index, at, sum)
+	}
+
 	unit := p.rangeOf(tensor) / p.limitOf(tensor) * (float64(s.examples()) / float64(next.examples()))
 	if tensor.isWide() {
 		return func(i int) float64 { return float64(float64(sum[2*i]+sum[2*i+1]<<lowBits) * unit) }
@@ -122,7 +141,9 @@ func (p *Plan) meanChange(s, next state, tensor Tensor, sum protocol.Vector) fun
 // largest returns the largest change of a value in tensor t, which begins at value at.
 func largest(before, after []byte, at int, t Tensor) (most float64) {
 	for i, end := at, at+t.Size(); i < end; i++ {
-		most = max(most, math.Abs(float(after, i)-float(before, i)))
+		if d := math.Abs(float(after, i) - float(before, i)); d > most { // faster than max, which looks for NaN
+			most = d
+		}
 	}
 	return most
 }

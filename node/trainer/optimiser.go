@@ -63,7 +63,7 @@ func power(x float64, n int) float64 {
 }
 
 // update changes the tensor that begins at value first. Weights take the joint step, and statistics become the hospitals' mean.
-func (o optimiser) update(next state, t Tensor, first int, meanChange func(i int) float64) {
+func (o optimiser) update(s, next state, t Tensor, first int, meanChange func(i int) float64) {
 	weight, integer := t.IsWeight(), t.DType == "I64"
 	for i := range t.Size() {
 		change := meanChange(i)
@@ -71,7 +71,7 @@ func (o optimiser) update(next state, t Tensor, first int, meanChange func(i int
 			change = o.step(next.more, first+i, change)
 		}
 
-		value := float(next.model, first+i) + change
+		value := float(s.model, first+i) + change
 		if integer {
 			value = math.RoundToEven(value)
 		}

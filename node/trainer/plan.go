@@ -26,6 +26,9 @@ type Settings struct {
 	Norm    float64 `toml:"-"`
 	NormKey any     `toml:"norm,omitempty" json:",omitempty"`
 
+	// Bits is 8 to quantise the changes of large weight tensors, or 32, the default.
+	Bits int `toml:"bits,omitzero" json:",omitempty"`
+
 	Optimiser   string  `toml:"optimiser"`                               // the joint step: "average", "momentum" or "adam"
 	Rate        float64 `toml:"rate"`                                    // of the joint step; with LocalSteps, of these steps
 	Momentum    float64 `toml:"momentum,omitzero" json:",omitempty"`     // the factor of "momentum", and β₁ of "adam"
@@ -79,7 +82,7 @@ func NewPlan(p Plan) (*Plan, error) {
 	p.Rate = cmp.Or(p.Rate, p.defaultRate())
 	p.Settings.Momentum, p.AdamEpsilon = cmp.Or(p.Settings.Momentum, defaultMomentum), cmp.Or(p.AdamEpsilon, 1e-3)
 
-	if err := cmp.Or(p.checkKeys(), p.settleNorm()); err != nil {
+	if err := cmp.Or(p.checkKeys(), p.checkBits(), p.settleNorm()); err != nil {
 		return nil, err
 	}
 	return &p, checkSettings(p.Settings.Settings)

@@ -62,7 +62,11 @@ func (f *federation) round(answer func(number int, model []byte) *trained) *Resu
 	f.Helper()
 	s, err := f.plan.open(f.state)
 	require.NoError(f.T, err)
-	_, length, _ := f.plan.Next(f.state)
+	step, length, _ := f.plan.Next(f.state)
+	limit := f.plan.Limit()
+	if step == StepTrain && f.plan.Quantises() {
+		limit = 1<<31 - 1
+	}
 
 	sum := make(protocol.Vector, length)
 	for i, secrets := range f.secrets {
@@ -70,12 +74,12 @@ func (f *federation) round(answer func(number int, model []byte) *trained) *Resu
 		if a == nil {
 			continue
 		}
-		a.number, a.keys = i+1, secrets.keys
+		a.number, a.keys, a.secret = i+1, secrets.keys, secrets.seed
 		v, err := f.plan.encode(s, a)
 		require.NoError(f.T, err)
 		for j, x := range v {
-			if max(x, -x) > f.plan.Limit() {
-				f.Fatalf("value %d is %d, beyond %d", j, x, f.plan.Limit())
+			if max(x, -x) > limit {
+				f.Fatalf("value %d is %d, beyond %d", j, x, limit)
 			}
 			sum[j] += x
 		}

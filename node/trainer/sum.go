@@ -41,13 +41,16 @@ type trained struct {
 	keys      *gate.Keys // nil: it contributes no metrics
 	length    float64    // Euclidean, of the change of the weights; set by encode if the study bounds it
 	shortened bool       // set by encode
+	secret    []byte     // seeds the rounding of quantised tensors
+	rms       []float64  // of the change of each quantised tensor; set by encode
+	clipped   []string   // names of those whose change outgrew their scale; set by encode
 }
 
 // layout returns the name and the blocks of the round after a state. The name is empty when the study has ended.
 func (p *Plan) layout(s state) (step string, blocks []block) {
 	switch n := s.step(); {
 	case n == 0:
-		return StepCount, []block{p.examplesBlock(s), p.normBlock(s)}
+		return StepCount, []block{p.examplesBlock(s), p.normBlock(s), p.rmsBlock(s)}
 	case n > p.Rounds+1, s.count(sectionStopped) == 1, !p.trains(s) && len(p.Metrics) == 0:
 		return "", nil
 	case p.Scores && p.evaluates(s) && s.count(sectionPhase) < rankPhases:
@@ -57,7 +60,7 @@ func (p *Plan) layout(s state) (step string, blocks []block) {
 	}
 
 	shortened := p.flagBlock(sectionShortened, func(t *trained) bool { return t.shortened }) // encoding the change finds that out
-	blocks = []block{p.examplesBlock(s), p.hospitalsBlock(), p.changeBlock(s), shortened, p.normBlock(s)}
+	blocks = []block{p.examplesBlock(s), p.hospitalsBlock(), p.changeBlock(s), shortened, p.normBlock(s), p.rmsBlock(s)}
 	return StepTrain, append(blocks, p.metricBlocks(s)...)
 }
 
@@ -107,6 +110,7 @@ func (p *Plan) encode(s state, t *trained) (protocol.Vector, error) {
 		}
 	}
 
+	t.rms, t.clipped = nil, nil
 	_, blocks := p.layout(s)
 	v := make(protocol.Vector, totalLength(blocks))
 	rest := v

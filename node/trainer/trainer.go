@@ -274,6 +274,12 @@ func (t *Trainer) warnShortened(s state, answer *trained) {
 		return
 	}
 
+	if answer.clipped != nil {
+		t.cfg.Logger.Info("the change outgrew the 8-bit scale of the round before, and is clipped", "round", s.step(),
+			"tensors", strings.Join(answer.clipped, ", "))
+		return
+	}
+
 	level := slog.LevelWarn
 	if t.AutoNorm() && answer.length < autoFactor*t.bound(s) { // hospitals differ by so much without a fault
 		level = slog.LevelDebug
@@ -398,7 +404,7 @@ func (t *Trainer) exchange(p *process, model []byte, round task) (*trained, erro
 	if err != nil {
 		return nil, err
 	}
-	a.number, a.keys = t.cfg.Number, t.secrets.keys
+	a.number, a.keys, a.secret = t.cfg.Number, t.secrets.keys, t.secrets.seed
 	a.steps = a.steps || slices.Contains(slices.Concat(t.cfg.Command, t.Run), "consilium.nvflare") // release 0.2.0's does not say so
 	return a, nil
 }
@@ -436,6 +442,7 @@ func (p *Plan) readUpdate(r io.Reader, a answer, train bool) (*trained, error) {
 func (t *Trainer) Apply(encoded []byte, sum protocol.Vector) ([]byte, error) {
 	next, err := t.Plan.Apply(encoded, sum)
 	if err == nil {
+		t.warnOverflow(encoded, next)
 		if step, _, _ := t.Next(next); step == "" {
 			go t.finish() // it may still compute a round that ended without it
 		}
