@@ -1,5 +1,33 @@
-// Package model computes a hospital's part over its own rows, and the next state from the sum over all hospitals. It knows no
-// network and no cryptography.
+// Package model and the packages below it hold the statistics and the machine learning, written so that hospitals need nothing
+// from each other but sums. Each computes a vector from its own rows, and the next state from the sum of all vectors. Nothing
+// here knows the network or the cryptography.
+//
+// # Where to start
+//
+//   - Package table reads a hospital's CSV file or workbook against the data dictionary that all hospitals share.
+//   - Package analysis fits what is asked in R's notation: glm, coxph, table1, nnet and more. Package report prints its answers,
+//     and package fitted predicts from them.
+//   - This package trains regressions and multilayer perceptrons on a [Task], by [FedSGD], [FedAvg] or [Newton]. [Replay] runs
+//     such a training in the clear.
+//
+// A regression over several tables, with secure aggregation in place of the inner loop:
+//
+//	dictionary, err := table.ReadDictionary("dictionary.toml")
+//	rows, report, err := table.Open(ctx, &table.Mapping{File: "aachen.csv"}, dictionary) // at each hospital; check report.Err()
+//	question, err := analysis.Ask("glm(readmitted ~ age + sex, binomial)", analysis.Context{Dictionary: dictionary})
+//	known := analysis.Known{}
+//	for question.Next(known) > 0 {
+//		sum := make([]float64, question.Next(known))
+//		for _, rows := range hospitals {
+//			floats.Add(sum, question.Add(known, rows))
+//		}
+//		known, err = question.Take(known, sum)
+//	}
+//	terms := question.Answer(known)[0].Terms
+//
+// The remaining packages (cholesky, cut, disclosure, formula, newton, onnx, plain, privacy, ranking) are parts of these.
+//
+// # Training a task
 //
 // A [Task] is a TOML file that all hospitals agree on by its hash. It says how a table is laid out, which columns are features,
 // what the label is, and which model is trained. [Task.ReadTable] turns a table into a [Dataset]. [Task.Load] and [Generate]
@@ -44,7 +72,7 @@
 // differ between hospitals. Compilers do so on arm64, ppc64le, riscv64 and s390x, and on amd64 with GOAMD64=v3. [Program.Update]
 // needs none of this. Each hospital computes its own vector, so it may use gonum's kernels and math.Exp.
 //
-// # What the sums show
+// # What the sums reveal
 //
 // No other hospital sees a hospital's vector. All see the sum over the included hospitals, and everything that follows from it.
 // Each step documents that: round 0 at [Standardiser], training at [FedSGD], [FedAvg] and [Newton], the evaluation at [Metrics].

@@ -1,6 +1,26 @@
-// Package paillier implements the threshold Paillier cryptosystem: keys, encryption, addition of ciphertexts, packing of many
-// numbers into one plaintext, and decryption by k of n key holders with proofs. It contains only arithmetic. The round that uses
-// it is in package protocol. docs/paillier.md says what is proved, with which sizes and under which assumptions.
+// Package paillier implements the additively homomorphic Paillier cryptosystem and its threshold variant, in which k of n key
+// holders decrypt together and prove their partial decryptions. It contains the arithmetic only; the secure aggregation that
+// uses it is in package protocol. docs/paillier.md says what is proved, with which sizes and under which assumptions.
+//
+// Start with [GenerateKey], [PublicKey.Encrypt] and [PrivateKey.Decrypt]:
+//
+//	key, err := paillier.GenerateKey(rand.Reader, paillier.DefaultBits, paillier.MinBits)
+//	a, err := key.Public().Encrypt(rand.Reader, []*big.Int{big.NewInt(1200)})
+//	b, err := key.Public().Encrypt(rand.Reader, []*big.Int{big.NewInt(800)})
+//	sum, err := a.Add(b)
+//	messages, err := key.Decrypt(sum) // [2000]
+//
+// [Deal] turns a private key into a [ThresholdKey] and its shares, [Packing] puts a vector of small signed values into one
+// plaintext, and an [Encryptor] encrypts faster and proves knowledge of its plaintexts. The names that begin with Join, and
+// [PowersModulo], serve package protocol/keygen, which makes a key without a dealer.
+//
+// # The caller's duties
+//
+// Ciphertexts are malleable by design, so authenticate them, and demand a [PlaintextProof] from a sender who might copy
+// another's. A key holder decrypts the agreed sum and nothing else, because any ciphertext that k holders decrypt is revealed.
+// Never use the same random bytes for two encryptions.
+//
+// # Conventions
 //
 // N = p·q with p ≡ q ≡ 3 mod 4. A ciphertext of m ∈ [0, N) is (1+m·N)·(N-th power) mod N². All lists of numbers mod N² are
 // batches, and all arithmetic on them is in arithmetic.go and powers.go.

@@ -110,19 +110,6 @@ func (k *PublicKey) times(a, b *big.Int) *big.Int {
 	return product.Mod(product, k.modulus.square)
 }
 
-// Decrypt opens ciphertexts with the factors, by the textbook's formula.
-func (k *PrivateKey) Decrypt(c *Ciphertexts) (messages []*big.Int, err error) {
-	n, square := k.public.n, k.public.modulus.square
-	phi := new(big.Int).Mul(new(big.Int).Sub(k.p, one), new(big.Int).Sub(k.q, one))
-	inverse := new(big.Int).ModInverse(phi, n)
-	for _, x := range c.ints() {
-		m := new(big.Int).Exp(x, phi, square)
-		m.Mul(m.Div(m.Sub(m, one), n), inverse)
-		messages = append(messages, m.Mod(m, n))
-	}
-	return messages, nil
-}
-
 // MulSmallVarTime returns encryptions of w times what c encrypts, as an attacker would.
 func (c *Ciphertexts) MulSmallVarTime(w uint64) (*Ciphertexts, error) {
 	return &Ciphertexts{c.key, c.key.modulus.expVarTime(c.values, new(big.Int).SetUint64(w))}, nil

@@ -111,6 +111,39 @@ func (k *PrivateKey) Factors() (p, q *big.Int) {
 	return new(big.Int).Set(k.p), new(big.Int).Set(k.q)
 }
 
+// Decrypt returns the messages of c, each in [0, N): L(c^φ mod N²)·φ⁻¹ mod N, with L(u) = (u−1)/N (Paillier 1999, section 4).
+//
+// The arithmetic takes the same time for all keys and messages of one size, until the messages become big.Ints. It is portable
+// and unhurried: a federation decrypts by [ThresholdKey.PartialDecrypt], which uses the fast kernels.
+func (k *PrivateKey) Decrypt(c *Ciphertexts) (messages []*big.Int, err error) {
+	if !k.public.Equal(c.key) {
+		return nil, errors.New("decrypt: the ciphertexts are under another key")
+	}
+
+	n, unit := k.public.n, []byte{1}
+	square := modulusOf(new(big.Int).Mul(n, n))
+
+	// φ = (p−1)(q−1) is below N. By Euler's theorem its inverse is φ^(φ−1), which needs no variable-time gcd.
+	less := func(x *big.Int) *bigmod.Nat { return natOf(x.Bytes(), k.n).Sub(natOf(unit, k.n), k.n) }
+	phi := less(k.p).Mul(less(k.q), k.n)
+	exponent := phi.Bytes(k.n)
+	inverse := bigmod.NewNat().Exp(phi, natOf(exponent, k.n).Sub(natOf(unit, k.n), k.n).Bytes(k.n), k.n)
+
+	// The exact division by N is a multiplication modulo N+2, where N ≡ −2 has the inverse (N+1)/2.
+	wider := modulusOf(new(big.Int).Add(n, big.NewInt(2)))
+	overN := natOf(new(big.Int).Rsh(new(big.Int).Add(n, one), 1).Bytes(), wider)
+
+	ciphertexts := c.key.modulus.ints(c.values)
+	messages = make([]*big.Int, len(ciphertexts))
+	parallel(len(ciphertexts), func(i int) {
+		u := bigmod.NewNat().Exp(natOf(ciphertexts[i].Bytes(), square), exponent, square).Sub(natOf(unit, square), square)
+		l := bigmod.NewNat().Mod(u, wider).Mul(overN, wider)
+		m := bigmod.NewNat().Mod(l, k.n).Mul(inverse, k.n)
+		messages[i] = new(big.Int).SetBytes(m.Bytes(k.n))
+	})
+	return messages, nil
+}
+
 const redacted = "paillier: a secret, not printed"
 
 // Format hides the key from every verb of fmt.

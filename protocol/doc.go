@@ -1,10 +1,16 @@
-// Package protocol sums updates in rounds without a server, as a pure state machine: events in, effects out. It imports no
-// network, disk, clock or random source. So every delay, loss and crash can be replayed from a seed (package protocoltest).
+// Package protocol implements secure aggregation without a server, as a pure state machine: events in, effects out. The parties
+// hide their updates, run Byzantine agreement on the set of updates that count, and reconstruct the sum of that set only. The
+// package imports no network, disk, clock or random source, so every delay, loss and crash can be replayed from a seed (package
+// protocoltest). To sum over libp2p, use package node/rounds, which drives this one.
 //
-// A Round sums the updates of one round. A Session leads a hospital through the rounds of a study. Both change only in Step, and
-// one goroutine uses them. docs/protocol.md says what a round protects, and explains its phases.
+// Start with [NewRound] and [Round.Step], and a [Scheme] from package scheme. A [Round] sums the updates of one round, and a
+// [Session] leads a hospital through the rounds of a study. Both change only in Step, and one goroutine uses them.
+// docs/protocol.md says what a round protects, and explains its phases.
 //
-// # Words
+// [Forge], [Resigned], [WithoutHospital], [FalseUpdate] and [Corruptions] build the messages of malicious parties. They are for
+// simulators, and no honest node calls them.
+//
+// # Terms
 //
 //   - deal: what a hospital posts for its update. In scheme paillier a commitment binds it.
 //     Its part for one hospital travels in a box, which only that hospital can open.
@@ -19,7 +25,7 @@
 //   - slice: the piece of a long sum that a few hospitals add up for all.
 //   - masked sum: the sum of all masked updates, which is still hidden until the opening.
 //   - missing: a hospital from which a phase has nothing yet, for any reason.
-//   - liar: a dishonest hospital. Evidence is the messages that prove it to others.
+//   - liar: a malicious (Byzantine) hospital. Evidence is the messages that prove it to others.
 //
 // # Duties of the caller
 //

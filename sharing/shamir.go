@@ -46,6 +46,9 @@ func Seeded(n, k, l, behind, x int) bool { return (x-1-behind%n+n)%n < k-l }
 
 // Extend computes the shares of the parties that are not seeded. shares has a block for every party, and those of the seeded
 // parties are filled. secrets has the l blocks of secrets. All blocks have the same length.
+//
+// The caller must fill the seeded parties' blocks with uniform elements: if they are left at zero, the other shares are public
+// multiples of the secret. [Split] does that.
 func (d *Dealer) Extend(shares, secrets [][]Element) {
 	given := append(make([][]Element, 0, len(secrets)+d.seeded), secrets...)
 	for i := range d.seeded {

@@ -1,4 +1,9 @@
-// Package rounds takes a hospital through a study that is computed by sums: gossip for
-// posts, streams for what was missed, and the driver that lets events, disk and network
-// meet in the pure machine of package protocol. Work says what each round computes.
+// Package rounds runs secure aggregation over libp2p. It drives the state machine of package protocol, posts its messages over
+// pubsub, fetches over streams what gossip lost, and logs every message before it leaves, so that a restarted node resumes.
+//
+// [Sum] adds one vector to those of the other members. For an iterative computation, implement [Work], which says what each round
+// sums and what follows from the sum, and run it with [New] and [Node.Run].
+//
+// The protocol reveals exactly one sum in each round. Whether that sum, or the difference of two sums, reveals too much about a
+// patient is for the Work to decide: only [Training] and [Questions], as package job sets them up, apply disclosure rules.
 package rounds

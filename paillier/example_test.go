@@ -1,0 +1,69 @@
+package paillier_test
+
+import (
+	"crypto/rand"
+	"fmt"
+	"math/big"
+
+	"consilium/paillier"
+	"consilium/paillier/testkey"
+)
+
+// The product of two ciphertexts decrypts to the sum of their messages.
+func Example() {
+	key := must(testkey.Private(2048)) // a published key; real ones come from paillier.GenerateKey
+
+	a := must(key.Public().Encrypt(rand.Reader, []*big.Int{big.NewInt(1200), big.NewInt(3)}))
+	b := must(key.Public().Encrypt(rand.Reader, []*big.Int{big.NewInt(800), big.NewInt(4)}))
+
+	fmt.Println(must(key.Decrypt(must(a.Add(b)))))
+	// Output: [2000 7]
+}
+
+// Any two of three holders decrypt together, and each proves that its partial decryption is correct.
+func ExampleDeal() {
+	private := must(testkey.Private(2048))
+	key, shares, err := paillier.Deal(rand.Reader, private, 3, 2)
+	check(err)
+
+	c := must(private.Public().Encrypt(rand.Reader, []*big.Int{big.NewInt(42)}))
+	round, set := []byte("round 1"), []byte("all three") // bind the proofs to their purpose
+
+	var partials []*paillier.Partials
+	for _, share := range shares[1:] {
+		p, proof, err := key.PartialDecrypt(rand.Reader, share, c, round, set)
+		check(err)
+		check(key.VerifyPartials(c, p, proof, round, set))
+		partials = append(partials, p)
+	}
+
+	fmt.Println(must(key.Combine(partials)))
+	// Output: [42]
+}
+
+// Packing puts many small signed values into one plaintext, so three vectors are added as three ciphertexts.
+func ExamplePacking() {
+	key := must(testkey.Private(2048))
+	packing := must(paillier.NewPacking(key.Public().Bits(), 1000, 3, 4)) // three vectors of four values within ±1000
+
+	encrypt := func(vector ...int64) *paillier.Ciphertexts {
+		return must(key.Public().Encrypt(rand.Reader, must(packing.Pack(vector))))
+	}
+	sum := encrypt(1, 2, 3, -4)
+	check(sum.AddTo(encrypt(10, 20, 30, -40)))
+	check(sum.AddTo(encrypt(100, 200, 300, -400)))
+
+	fmt.Println(sum.Len(), must(packing.Unpack(must(key.Decrypt(sum)), 3)))
+	// Output: 1 [111 222 333 -444]
+}
+
+func check(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
+
+func must[T any](value T, err error) T {
+	check(err)
+	return value
+}

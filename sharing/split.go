@@ -1,0 +1,126 @@
+package sharing
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+)
+
+// Share is one party's Shamir share of a vector of secrets.
+type Share struct {
+	Party     int       // from 1; the point at which the polynomials are evaluated
+	Threshold int       // how many shares determine the secrets
+	Values    []Element // one for each secret
+}
+
+// Split shares a vector of secrets among n parties, so that any k shares determine it and fewer reveal nothing but its length.
+// Each secret must lie within ±[MaxInt]. Split reads [SeedSize] bytes from random, which should be crypto/rand.Reader, and
+// expands them into the coefficients, so secrecy rests on that expansion (see [Expander]).
+func Split(random io.Reader, secrets []int64, n, k int) ([]Share, error) {
+	if k < 2 {
+		return nil, fmt.Errorf("split: a threshold of %d would make every share the secret itself; it is at least 2", k)
+	}
+	dealer, err := NewDealer(n, k, 1, n)
+	if err != nil {
+		return nil, fmt.Errorf("split: %w", err)
+	}
+
+	elements := make([]Element, len(secrets))
+	for i, secret := range secrets {
+		if elements[i], err = FromInt(secret); err != nil {
+			return nil, fmt.Errorf("split: secret %d is beyond ±MaxInt", i)
+		}
+	}
+
+	var seed [SeedSize]byte
+	if _, err := io.ReadFull(random, seed[:]); err != nil {
+		return nil, fmt.Errorf("split: read randomness: %w", err)
+	}
+
+	// Parties 1 to k−1 get uniform shares, which together with the secrets determine all others.
+	blocks, shares := make([][]Element, n), make([]Share, n)
+	for i := range blocks {
+		blocks[i] = make([]Element, len(secrets))
+		if i < k-1 {
+			NewExpander(seed, uint64(i)).Fill(blocks[i])
+		}
+		shares[i] = Share{Party: i + 1, Threshold: k, Values: blocks[i]}
+	}
+	dealer.Extend(blocks, [][]Element{elements})
+	return shares, nil
+}
+
+// Add returns the same party's share of the element-wise sum of two secret vectors. The sum must lie within ±[MaxInt], or it
+// wraps around.
+func (s Share) Add(other Share) (Share, error) {
+	if s.Party != other.Party {
+		return Share{}, fmt.Errorf("add shares: they belong to parties %d and %d", s.Party, other.Party)
+	}
+	if err := s.matches(other); err != nil {
+		return Share{}, fmt.Errorf("add shares: %w", err)
+	}
+
+	s.Values = slices.Clone(s.Values)
+	AddTo(s.Values, other.Values)
+	return s, nil
+}
+
+func (s Share) matches(other Share) error {
+	if s.Threshold != other.Threshold || len(s.Values) != len(other.Values) {
+		return fmt.Errorf("one has %d values at threshold %d, another %d at threshold %d",
+			len(s.Values), s.Threshold, len(other.Values), other.Threshold)
+	}
+	return nil
+}
+
+// Combine reconstructs the secrets from the shares of different parties, and refuses fewer than their threshold. Shares beyond
+// the threshold are checked against the others. With exactly the threshold, a wrong share goes unnoticed; [Correct] finds one.
+func Combine(shares []Share) ([]int64, error) {
+	if len(shares) == 0 || shares[0].Threshold < 2 {
+		return nil, errors.New("combine: there is no share that Split has made")
+	}
+	k := shares[0].Threshold
+	if len(shares) < k {
+		return nil, fmt.Errorf("combine: %d of the %d shares that are needed", len(shares), k)
+	}
+
+	parties, rows := make([]int, len(shares)), make([][]Element, len(shares))
+	for i, s := range shares {
+		if err := shares[0].matches(s); err != nil {
+			return nil, fmt.Errorf("combine: %w", err)
+		}
+		if s.Party < 1 || s.Party > MaxParties || slices.Contains(parties[:i], s.Party) {
+			return nil, fmt.Errorf("combine: party %d is repeated, or not from 1 to %d", s.Party, MaxParties)
+		}
+		parties[i], rows[i] = s.Party, s.Values
+	}
+
+	values := make([]Element, len(rows[0]))
+	interpolate := func(at int) error {
+		weights, err := Lagrange(parties[:k], at)
+		if err != nil {
+			return fmt.Errorf("combine: %w", err)
+		}
+		Weigh(values, weights, rows[:k])
+		return nil
+	}
+
+	for _, extra := range shares[k:] {
+		if err := interpolate(extra.Party); err != nil {
+			return nil, err
+		}
+		if !slices.Equal(values, extra.Values) {
+			return nil, errors.New("combine: the shares lie on no common polynomial: one is damaged, or of another secret")
+		}
+	}
+
+	if err := interpolate(0); err != nil {
+		return nil, err
+	}
+	secrets := make([]int64, len(values))
+	for i, v := range values {
+		secrets[i] = v.Int()
+	}
+	return secrets, nil
+}
