@@ -108,7 +108,8 @@ func TestNeuralNetworkInEveryScheme(t *testing.T) {
 
 		points := r.training[0].Points
 		last := points[len(points)-1]
-		if r.Model != "mlp" || len(r.Weights) != 121 || last.Round != 5 || last.Metrics["accuracy"] != *r.Accuracy.Joint || *r.AUC.Joint < 0.8 {
+		if r.Model != "mlp" || len(r.Weights) != 121 || *r.AUC.Joint < 0.8 || last.Round != 5 ||
+			last.Metrics["accuracy"] != *r.Accuracy.Joint {
 			t.Errorf("%s: model %s with %d weights, AUC %v, last point %+v", scheme, r.Model, len(r.Weights), *r.AUC.Joint, last)
 		}
 

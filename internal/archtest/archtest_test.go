@@ -204,7 +204,7 @@ func shippedImports(t *testing.T, root string) map[string][]string {
 		}
 		rel = filepath.ToSlash(rel)
 		if d.IsDir() {
-			if strings.HasPrefix(d.Name(), ".") && rel != "." || d.Name() == "testdata" || rel == "tools" {
+			if strings.HasPrefix(d.Name(), ".") && rel != "." || d.Name() == "testdata" || rel == "tools" || rel == releaseKits {
 				return filepath.SkipDir
 			}
 			return nil

@@ -20,7 +20,7 @@ const (
 	maxLines   = 800 // of a file
 	maxColumns = 140 // of a line, a tab as four
 
-	users = "testnet/released" // their programs stay as they are
+	releaseKits = "testnet/released" // programs written against releases, which stay as they are
 )
 
 func TestNothingIsTooLong(t *testing.T) {
@@ -29,7 +29,7 @@ func TestNothingIsTooLong(t *testing.T) {
 		rel, _ := filepath.Rel(root, name)
 		rel = filepath.ToSlash(rel)
 		if err != nil || d.IsDir() {
-			if rel != "." && (strings.HasPrefix(d.Name(), ".") || rel == "tools" || rel == users) {
+			if rel != "." && (strings.HasPrefix(d.Name(), ".") || rel == "tools" || rel == releaseKits) {
 				return filepath.SkipDir
 			}
 			return err
