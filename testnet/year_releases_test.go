@@ -1,7 +1,6 @@
 package testnet
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"os"
@@ -9,14 +8,12 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/node"
 	"consilium/node/proposal"
 	"consilium/node/service"
-	"consilium/node/trainer"
 )
 
 // A year may begin with hospitals on an earlier release, which upgrade one after the other. Until the last one has done so, the
-// federation runs only what both releases compute alike: users' programs.
+// federation runs only what both releases compute alike: the training of a task.
 
 // isOld reports whether a hospital still runs the earlier release.
 func (y *year) isOld(r *Resident) bool { return r.program != "" }
@@ -29,55 +26,16 @@ func (y *year) old() *Resident {
 	return nil
 }
 
-// prepare makes the files for studies with a program, if there are any.
-func (y *year) prepare(ctx context.Context) error {
-	if y.Trainer == nil {
-		return nil
+// draft writes a study: a question, or the training of a task.
+func (y *year) draft(name string, number int, task bool) (map[string][]byte, error) {
+	head := fmt.Sprintf("name = %q\ntick = \"20ms\"\n", name)
+	if task {
+		return map[string][]byte{"study.toml": []byte(head + "task = \"synthetic\"\nrounds = 2\n")}, nil
 	}
-	bundle, place := &trainer.Bundle{}, trainer.Place{Command: y.Trainer, Folder: y.dir}
-	if err := trainer.Inspect(ctx, trainer.Config{Place: place}, bundle, trainer.Start{}); err != nil {
-		return err
-	}
-	y.bundle = bundle.Encode()
-	for _, r := range y.federation.members {
-		if err := y.letTrain(r); err != nil {
-			return err
-		}
-	}
-	return nil
-}
 
-// letTrain lets a hospital run programs.
-func (y *year) letTrain(r *Resident) error {
-	if y.Trainer == nil {
-		return nil
-	}
-	f, err := os.OpenFile(filepath.Join(r.Home, node.SettingsFile), os.O_APPEND|os.O_WRONLY, 0)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	_, err = fmt.Fprintf(f, "\nprogram = %q\n", strings.Join(y.Trainer, " "))
-	return err
-}
-
-// draft writes a study: a question, or a training by a program.
-func (y *year) draft(name string, number int, byProgram bool) (map[string][]byte, error) {
 	dictionary, err := os.ReadFile(filepath.Join(y.dir, "dictionary.toml"))
-	if err != nil {
-		return nil, err
-	}
-	var text bytes.Buffer
-	fmt.Fprintf(&text, "name = %q\ndictionary = \"dictionary.toml\"\ntick = \"20ms\"\n", name)
-	files := map[string][]byte{"dictionary.toml": dictionary}
-	if byProgram {
-		text.WriteString("rounds = 2\n[program]\nfile = \"program.toml\"\n")
-		files["program.toml"] = y.bundle
-	} else {
-		fmt.Fprintf(&text, "[analysis]\n%s\n", yearStudies[number%len(yearStudies)])
-	}
-	files["study.toml"] = text.Bytes()
-	return files, nil
+	text := fmt.Sprintf("%sdictionary = \"dictionary.toml\"\n[analysis]\n%s\n", head, yearStudies[number%len(yearStudies)])
+	return map[string][]byte{"study.toml": []byte(text), "dictionary.toml": dictionary}, err
 }
 
 // upgrades installs this release at a hospital. Before the last one upgrades, a hospital asks a question, which waits for the

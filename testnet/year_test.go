@@ -22,7 +22,6 @@ import (
 	"consilium/internal/require"
 	"consilium/node"
 	"consilium/node/roster"
-	"consilium/node/trainer/trainertest"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
 )
@@ -37,7 +36,6 @@ type yearPlan struct {
 	Kills    int // while a study waits, begins or runs
 	Seed     uint64
 	Before   string       // an earlier release; empty: upgrades are restarts
-	Trainer  []string     // starts a program of package trainertest, for the studies that releases compute alike
 	Tell     func(string) // receives events
 }
 
@@ -80,7 +78,6 @@ type year struct {
 	federation *Federation
 	random     *rand.Rand
 	tables     []Table             // of hospitals that have still to join
-	bundle     []byte              // a program that trains, for studies in a federation of two releases
 	homes      map[string]string   // of all hospitals that there ever were
 	taken      map[string][]string // hospitals of a finished study
 	report     *yearReport
@@ -106,9 +103,6 @@ func (y yearPlan) live(ctx context.Context, dir, program string) (*yearReport, e
 		if i < y.Upgrades {
 			r.program = y.Before
 		}
-	}
-	if err := l.prepare(ctx); err != nil {
-		return nil, err
 	}
 	if err := l.federation.Start(ctx); err != nil {
 		return nil, err
@@ -273,9 +267,6 @@ func (y *year) joins(ctx context.Context) error {
 		federation: f,
 	}
 	_, err = r.command(ctx, "", "join", invited.Invitations[0].Invitation, "--data", t.File, "--address", r.Address, "--listen", r.Address)
-	if err == nil {
-		err = y.letTrain(r)
-	}
 	if err != nil {
 		return err
 	}
@@ -424,7 +415,7 @@ func TestYear(t *testing.T) {
 	if long.Run() {
 		y = yearPlan{
 			Studies: 50, Members: 5, Moves: 3, Disks: 4, Upgrades: 2, Kills: 20, Seed: 1, Tell: y.Tell,
-			Before: released(t), Trainer: trainertest.Command(),
+			Before: released(t),
 		}
 	}
 	r, err := y.live(t.Context(), t.TempDir(), program)
@@ -443,13 +434,13 @@ func TestYear(t *testing.T) {
 	}
 }
 
-// released builds the first release from the history, or uses the program that CONSILIUM_BEFORE names.
+// released builds the latest release from the history, or uses the program that CONSILIUM_BEFORE names.
 func released(t *testing.T) string {
 	t.Helper()
 	if program := os.Getenv("CONSILIUM_BEFORE"); program != "" {
 		return program
 	}
-	const release = "7e290bb"
+	const release = "f3743021"
 	if exec.Command("git", "cat-file", "-e", release+"^{commit}").Run() != nil {
 		t.Skipf("this clone lacks the history with release %s: git fetch --unshallow", release)
 	}

@@ -346,9 +346,6 @@ func (n *Node) roundConfig(d protocol.Description, scheme protocol.Scheme) (prot
 		Spool:       n.spool,
 		AddFirst:    d.Wraps || n.cfg.Study.Kind() != study.Task, // a task is still computed together with release 0.2.0
 	}
-	if n.cfg.Study.Computation() == study.FirstComputation { // release 0.1.0 may run at another hospital
-		cfg.Longest = protocol.ShortMessage
-	}
 	cfg.GoesOn = func(sum protocol.Vector) bool {
 		n.applied = n.applySum(sum)
 		return n.applied.more

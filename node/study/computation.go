@@ -15,11 +15,11 @@ const (
 // Computations numbers the messages that hospitals exchange in each kind of study. Raise the number when a release changes them.
 // Hospitals with different numbers do not compute a study of that kind together.
 var Computations = map[Kind]int{
-	Task:              2, // no intervals for AUC and calibration
-	Questions:         2, // groups are counted in steps, and no patients are left out
-	Program:           1,
-	TaskOnShares:      2, // groups are counted in steps
-	QuestionsOnShares: 2, // groups are counted in steps
+	Task:              2, // since 0.2.0
+	Questions:         3, // since 0.3.0
+	Program:           2, // since 0.3.0
+	TaskOnShares:      2, // since 0.2.0
+	QuestionsOnShares: 3, // since 0.3.0
 }
 
 // FirstComputation is the number for versions that name none.

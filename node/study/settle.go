@@ -42,7 +42,7 @@ func (s *Study) Settle(t protocol.Thresholds) (why string, err error) {
 			return "", err
 		}
 		choose := scheme.Choose
-		if s.Computation() == FirstComputation {
+		if s.Kind() == Program { // the choice is not stored, and a training that 0.1.0 or 0.2.0 began must keep its scheme
 			choose = scheme.ChooseFirst
 		}
 		choice, err := choose(t, length, limit, s.Colluders)

@@ -22,7 +22,7 @@ func Choose(t protocol.Thresholds, length, limit uint64, colluders int) (Choice,
 	return choose(t, length, limit, colluders, today)
 }
 
-// ChooseFirst chooses as release 0.1.0 does, which may run at other hospitals of the study: all have to choose the same.
+// ChooseFirst chooses as release 0.1.0 does, for studies that must resume under the scheme with which they began.
 func ChooseFirst(t protocol.Thresholds, length, limit uint64, colluders int) (Choice, error) {
 	return choose(t, length, limit, colluders, first)
 }

@@ -1,6 +1,6 @@
-"""Four hospitals, of which two run release 7e290bb: what they do together, and what waits until all have upgraded.
+"""Four hospitals, of which two run an earlier release: what they do together, and what waits until all have upgraded.
 
-    python3 versions.py OLD-PROGRAM NEW-PROGRAM        in an empty folder
+    python3 versions.py OLD-PROGRAM NEW-PROGRAM OLD-VERSION        in an empty folder
 """
 import atexit
 import json
@@ -14,6 +14,7 @@ from collections.abc import Callable, Iterable
 from typing import Any
 
 OLD, NEW = (os.path.abspath(p) for p in sys.argv[1:3])
+VERSION = sys.argv[3]
 PATIENCE = float(os.environ.get("PATIENCE", "1"))  # multiplies every limit of time; each only ends a hang
 ENV = {k: v for k, v in os.environ.items() if not k.startswith("HOSPITAL_NODE_")}
 NAMES = ["aachen", "bern", "chur", "dresden"]
@@ -60,10 +61,10 @@ file = "visits.csv"
 hospitals = 4
 """
 STUDIES = {  # a study of each kind: its text, and whether both versions compute it alike
-    "own-program": ('dictionary = "dictionary.toml"\nrounds = 2\n[program]\nfile = "program.toml"\n', True),
-    "task": ('task = "visits.toml"\nscheme = "shamir"\n', False),
+    "own-program": ('dictionary = "dictionary.toml"\nrounds = 2\n[program]\nfile = "program.toml"\n', False),
+    "task": ('task = "visits.toml"\nscheme = "shamir"\n', VERSION == "0.2.0"),
     "questions": ('dictionary = "dictionary.toml"\n[analysis]\n"Odds" = "glm(readmitted ~ age + sex, binomial)"\n', False),
-    "task-on-shares": ('task = "visits.toml"\nscheme = "spdz"\nrounds = 2\n', False),
+    "task-on-shares": ('task = "visits.toml"\nscheme = "spdz"\nrounds = 2\n', VERSION == "0.2.0"),
     "questions-on-shares": ('dictionary = "dictionary.toml"\nreveal = "coefficients"\n[analysis]\n"Age" = "lm(age ~ sex)"\n', False),
 }
 TRAINER = '''"""The mean age, found in steps."""
@@ -241,15 +242,15 @@ for study in STUDIES:
 for study in changed:
     for name in ["chur", "dresden"]:
         now = until(f"{name} says why {study} waits", lambda: studies(name)[study]["now"])
-        expect(f"{study}: waits at {name}, and says for which version", "0.1.0" in now and "aachen" in now.lower(), now)
+        expect(f"{study}: waits at {name}, and says for which version", VERSION in now and "aachen" in now.lower(), now)
     for name in NAMES:
         expect(f"{study}: {name} has sent nothing", not sent(name, study), sent(name, study))
 for name in ["chur", "dresden"]:
     said = document(name, "status")
-    expect(f"{name} names the versions of the others", said.get("versions", {}).get("aachen") == "0.1.0", said)
+    expect(f"{name} names the versions of the others", said.get("versions", {}).get("aachen") == VERSION, said)
 for name in ["aachen", "bern"]:
-    said = document(name, "status")
-    expect(f"{name}, of the old version, is told", "version" in said["unreachable"].get("chur", ""), said)
+    told = document(name, "status")["unreachable"].get("chur", "") if VERSION == "0.1.0" else studies(name)["questions"]["now"]
+    expect(f"{name}, of the old version, is told", "version" in told, told)
 stop(["aachen", "bern"])
 PROGRAM.update(aachen=NEW, bern=NEW)
 start(["aachen", "bern"])
