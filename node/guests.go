@@ -37,8 +37,16 @@ type Lobby struct {
 }
 
 // NewLobby makes a lobby with a key. It does not listen yet.
-func NewLobby(key ed25519.PrivateKey) (*Lobby, error) {
-	l := &Lobby{gate: &gate{members: &members{}}}
+func NewLobby(key ed25519.PrivateKey) (*Lobby, error) { return Settings{}.NewLobby(key) }
+
+// NewLobby makes a lobby that dials through the proxy of these settings.
+func (s Settings) NewLobby(key ed25519.PrivateKey) (*Lobby, error) {
+	proxy, err := newWebProxy(s.Proxy)
+	if err != nil {
+		return nil, err
+	}
+
+	l := &Lobby{gate: &gate{members: &members{}, proxy: proxy}}
 	private, err := crypto.UnmarshalEd25519PrivateKey(key)
 	if err != nil {
 		return nil, err

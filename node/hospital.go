@@ -120,18 +120,23 @@ func Open(home string, o Options) (_ *Hospital, err error) {
 			return nil, err
 		}
 	}
+
+	settings, err := ReadSettings(home)
 	if o.Listen == nil {
-		settings, err := ReadSettings(home)
 		if err != nil {
 			return nil, err
 		}
 		h.options.Listen, h.options.Relay = settings.Listen, settings.Relay
 	}
-	return h, h.join()
+	proxy, err := newWebProxy(settings.Proxy)
+	if err != nil {
+		return nil, err
+	}
+	return h, h.join(proxy)
 }
 
 // join finds this hospital in the roster, and makes its libp2p host.
-func (h *Hospital) join() error {
+func (h *Hospital) join(proxy *webProxy) error {
 	missing, err := h.Roster.Unsigned()
 	if err != nil {
 		return &NotAdmittedError{err.Error()}
@@ -152,7 +157,7 @@ func (h *Hospital) join() error {
 	if err := h.loadMoves(); err != nil {
 		return err
 	}
-	h.gate, h.refusals.count = &gate{members: h.members}, make([]int, h.Parties()+1)
+	h.gate, h.refusals.count = &gate{members: h.members, proxy: proxy}, make([]int, h.Parties()+1)
 	h.peers = newPeers(h)
 	key, err := crypto.UnmarshalEd25519PrivateKey(h.identity.Private())
 	if err != nil {

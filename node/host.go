@@ -23,6 +23,7 @@ import (
 	quic "github.com/libp2p/go-libp2p/p2p/transport/quic"
 	"github.com/libp2p/go-libp2p/p2p/transport/tcp"
 	"github.com/multiformats/go-multiaddr"
+	madns "github.com/multiformats/go-multiaddr-dns"
 
 	"consilium/node/roster"
 	"consilium/protocol"
@@ -59,6 +60,7 @@ func peerID(key ed25519.PublicKey) (peer.ID, error) {
 // shown who is calling.
 type gate struct {
 	members *members
+	proxy   *webProxy // nil: none
 	guests  atomic.Pointer[map[peer.ID]bool]
 	apart   atomic.Pointer[protocol.Set] // hospitals from which a testnet has disconnected this one
 }
@@ -89,7 +91,9 @@ func (g *gate) letsIn(p peer.ID) bool { return g.admits(p) || g.isGuest(p) && !g
 func (g *gate) InterceptPeerDial(p peer.ID) bool { return g.letsIn(p) }
 
 // InterceptAddrDial is called before an address is dialled.
-func (g *gate) InterceptAddrDial(p peer.ID, _ multiaddr.Multiaddr) bool { return g.letsIn(p) }
+func (g *gate) InterceptAddrDial(p peer.ID, a multiaddr.Multiaddr) bool {
+	return g.letsIn(p) && !g.proxy.bypassedBy(a)
+}
 
 // InterceptAccept is called before it is known who is calling.
 func (g *gate) InterceptAccept(network.ConnMultiaddrs) bool { return !g.isAlone() }
@@ -113,12 +117,24 @@ func newHost(key crypto.PrivKey, g coreconnmgr.ConnectionGater, relays bool, sen
 	if err != nil {
 		return nil, err
 	}
+
+	var proxy *webProxy
+	resolver := libp2p.ChainOptions()
+	if gate, ok := g.(*gate); ok && gate.proxy != nil {
+		proxy = gate.proxy
+		resolver = libp2p.MultiaddrResolver(impatientResolver{swarm.ResolverFromMaDNS{Resolver: madns.DefaultResolver}})
+	}
+
 	return libp2p.New(
-		libp2p.Identity(key), libp2p.NoListenAddrs,
+		libp2p.Identity(key), libp2p.NoListenAddrs, resolver,
 		libp2p.Security(libp2ptls.ID, newSecurity),
-		libp2p.Transport(func(u transport.Upgrader, r network.ResourceManager) (*tcp.TcpTransport, error) {
+		libp2p.Transport(func(u transport.Upgrader, r network.ResourceManager) (transport.Transport, error) {
 			guard.upgrader = guardedUpgrader{u, guard}
-			return tcp.NewTCPTransport(guard.upgrader, r, nil, tcp.DisableReuseport(), tcp.WithConnectionTimeout(dialTimeout))
+			direct, err := tcp.NewTCPTransport(guard.upgrader, r, nil, tcp.DisableReuseport(), tcp.WithConnectionTimeout(dialTimeout))
+			if err != nil || proxy == nil {
+				return direct, err
+			}
+			return &proxyTransport{direct, proxy, guard.upgrader, r}, nil
 		}), libp2p.Transport(quic.NewTransport, quic.WithTLSIdentityOption(timeless())),
 		libp2p.WithDialTimeout(dialTimeout), libp2p.SwarmOpts(swarm.WithDialTimeoutLocal(dialTimeout)),
 		// After failures with some hospitals, these filters would block whole kinds of addresses for all.

@@ -9,9 +9,10 @@ import (
 
 // Link describes the connection with another hospital.
 type Link struct {
-	Since time.Time `json:"since"`         // when the oldest open connection was made
-	Via   []string  `json:"via,omitempty"` // the members that relay it; empty if there is a direct connection
-	Sent  int64     `json:"sent"`          // bytes since this node started, without encryption
+	Since time.Time `json:"since"`           // when the oldest open connection was made
+	Via   []string  `json:"via,omitempty"`   // the members that relay it; empty if there is a direct connection
+	Proxy bool      `json:"proxy,omitempty"` // this hospital has dialled it through its web proxy
+	Sent  int64     `json:"sent"`            // bytes since this node started, without encryption
 }
 
 // links returns the link to each connected hospital, by name.
@@ -24,7 +25,7 @@ func (h *Hospital) links() map[string]Link {
 				link.Since = opened
 			}
 			if relay := relayOf(c); relay == "" {
-				direct = true
+				direct, link.Proxy = true, link.Proxy || c.Stat().Extra[tunnelled{}] != nil
 			} else {
 				link.Via = words.Add(link.Via, h.Name(h.PartyOf(relay)))
 			}

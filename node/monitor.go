@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"consilium/node/backup"
 	"consilium/protocol"
 )
 
@@ -93,7 +95,7 @@ func (h *Hospital) SentTo(party protocol.Party) int64 { return h.monitor.sent.re
 var (
 	upMetric      = prometheus.NewDesc("consilium_up", "1 while the hospital is connected.", []string{"hospital"}, nil)
 	studiesMetric = prometheus.NewDesc("consilium_studies",
-		"Studies of this node, by state: running, finished, or over before their end.", []string{"state"}, nil)
+		"Studies by state: asked, waiting to start, running, finished, or over before their end.", []string{"state"}, nil)
 	roundMetric   = prometheus.NewDesc("consilium_round", "Round of the study.", nil, nil)
 	secondsMetric = prometheus.NewDesc("consilium_round_seconds", "How long this round has taken so far; 0 when no study runs.", nil, nil)
 	waitingMetric = prometheus.NewDesc("consilium_waiting_seconds", "How long the hospital has been waited for; 0 when it is not.",
@@ -102,14 +104,50 @@ var (
 		[]string{"to"}, nil)
 	refusedMetric = prometheus.NewDesc("consilium_refused_total", "Messages of the hospital that were of no use and refused.",
 		[]string{"from"}, nil)
+	undecidedMetric = prometheus.NewDesc("consilium_studies_undecided", "Studies that wait for this hospital's decision.", nil, nil)
+	versionMetric   = prometheus.NewDesc("consilium_member_info", "1 for the version of a connected hospital.",
+		[]string{"hospital", "version"}, nil)
+	backupMetric = prometheus.NewDesc("consilium_last_backup_timestamp_seconds", "Unix time of the last backup; 0 if there is none.",
+		nil, nil)
+	buildMetric = prometheus.NewDesc("consilium_build_info", "1 for the version of this node.", []string{"version"}, nil)
+	startMetric = prometheus.NewDesc("consilium_start_timestamp_seconds", "Unix time at which this process started.", nil, nil)
 )
+
+var processStart = time.Now()
+
+// collectProcess returns the metrics that exist before a hospital does.
+func collectProcess(all chan<- prometheus.Metric) {
+	all <- prometheus.MustNewConstMetric(buildMetric, prometheus.GaugeValue, 1, Version)
+	all <- prometheus.MustNewConstMetric(startMetric, prometheus.GaugeValue, float64(processStart.Unix()))
+}
+
+// metricsRoutes returns routes that have GET /metrics.
+func metricsRoutes(collectors ...prometheus.Collector) *http.ServeMux {
+	registry := prometheus.NewRegistry()
+	registry.MustRegister(collectors...)
+
+	routes := http.NewServeMux()
+	routes.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{MaxRequestsInFlight: 4, Timeout: scrapeLimit}))
+	return routes
+}
+
+func newMonitorServer(routes http.Handler) *http.Server {
+	return &http.Server{
+		Handler:        routes,
+		ReadTimeout:    5 * time.Second,
+		WriteTimeout:   2 * scrapeLimit,
+		IdleTimeout:    time.Minute,
+		MaxHeaderBytes: 8 << 10,
+	}
+}
 
 // collector takes the metrics from the status when Prometheus asks for them.
 type collector struct{ hospital *Hospital }
 
 // Describe lists the metrics.
 func (collector) Describe(all chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{upMetric, studiesMetric, roundMetric, secondsMetric, waitingMetric, sentMetric, refusedMetric} {
+	for _, d := range []*prometheus.Desc{upMetric, studiesMetric, roundMetric, secondsMetric, waitingMetric, sentMetric, refusedMetric,
+		undecidedMetric, versionMetric, backupMetric} {
 		all <- d
 	}
 }
@@ -121,10 +159,19 @@ func (c collector) Collect(all chan<- prometheus.Metric) {
 		all <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, labels...)
 	}
 	s := h.Status()
-	state := s.state()
-	for _, each := range []string{"running", "finished", "over"} {
-		gauge(studiesMetric, one(each == state), each)
+	state, counts := s.state(), s.Studies
+	if counts == nil {
+		counts = map[string]int{state: 1}
 	}
+	for _, each := range []string{"asked", "waiting", "running", "finished", "over"} {
+		gauge(studiesMetric, float64(counts[each]), each)
+	}
+	gauge(undecidedMetric, float64(len(s.Undecided)))
+	gauge(backupMetric, float64(max(0, backup.Latest(h.Home).Unix())))
+	for name, version := range s.Versions {
+		gauge(versionMetric, 1, name, version)
+	}
+
 	m := &h.monitor
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -137,7 +184,7 @@ func (c collector) Collect(all chan<- prometheus.Metric) {
 	refused := h.Refusals()
 	for _, party := range h.Others() {
 		name, waited := h.Name(party), 0.0
-		if since, waiting := m.waiting[name]; waiting {
+		if since, waiting := m.waiting[name]; waiting && slices.Contains(s.Waiting, name) {
 			waited = time.Since(since).Seconds()
 		}
 		gauge(upMetric, one(h.IsConnected(party)), name)
@@ -167,13 +214,18 @@ func (s *Status) state() string {
 	return "running"
 }
 
-// Monitor answers GET /metrics, for Prometheus, and GET /healthz. /healthz fails only if the node itself is stuck: a restart
-// would not bring missing hospitals back.
+// Monitor answers GET /metrics, for Prometheus, GET /healthz and GET /readyz. /healthz fails only if the node itself is stuck: a
+// restart would not bring missing hospitals back. /readyz fails while no quorum is connected.
 func (h *Hospital) Monitor() http.Handler {
-	registry := prometheus.NewRegistry()
-	registry.MustRegister(collector{h})
-	all := http.NewServeMux()
-	all.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{MaxRequestsInFlight: 4, Timeout: scrapeLimit}))
+	all := metricsRoutes(collector{h}, prometheus.CollectorFunc(collectProcess))
+	all.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
+		if here, quorum := 1+len(h.Connected()), h.Roster.Thresholds().Quorum(); here < quorum {
+			http.Error(w, fmt.Sprintf("%d of %d hospitals are connected, and a quorum is %d", here, h.Parties(), quorum),
+				http.StatusServiceUnavailable)
+			return
+		}
+		fmt.Fprintln(w, "ok")
+	})
 	all.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) {
 		if beat := h.monitor.beat.Load(); beat != nil && time.Since(*beat) >= stuckAfter {
 			http.Error(w, fmt.Sprintf("the node is stuck: no status for %.0f s", time.Since(*beat).Seconds()),
@@ -192,13 +244,7 @@ func (h *Hospital) Monitor() http.Handler {
 // serveMonitor serves Monitor at an address until the hospital is closed. If the address is in use, studies run without metrics,
 // and serveMonitor retries.
 func (h *Hospital) serveMonitor(address string) {
-	server := &http.Server{
-		Handler:        h.Monitor(),
-		ReadTimeout:    5 * time.Second,
-		WriteTimeout:   2 * scrapeLimit,
-		IdleTimeout:    time.Minute,
-		MaxHeaderBytes: 8 << 10,
-	}
+	server := newMonitorServer(h.Monitor())
 	h.Go(func() { <-h.life.Done(); _ = server.Close() })
 	l, err := net.Listen("tcp", address)
 	h.warnings.noMetrics(address, err)

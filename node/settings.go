@@ -34,6 +34,7 @@ type Settings struct {
 	Listen    []string `toml:"listen"`
 	Addresses []string `toml:"addresses"`
 	Relay     bool     `toml:"relay,omitempty"`
+	Proxy     string   `toml:"proxy,omitempty"`
 	Data      string   `toml:"data,omitempty"`
 	Metrics   string   `toml:"metrics,omitempty"`
 
@@ -67,6 +68,8 @@ var explanations = []Explanation{
 	{Key: "addresses", Meaning: "multiaddresses at which the others reach this hospital, as its card has them", Default: "none",
 		Example: `["/dns4/node.dresden.example/tcp/443"]`},
 	{Key: "relay", Meaning: "connect hospitals with each other that let nobody in", Default: "no", Example: "true"},
+	{Key: "proxy", Meaning: "web proxy through which this hospital dials the others, with USER:PASSWORD@ if it needs that; \"off\": none",
+		Default: "HTTPS_PROXY, beside direct connections", Example: `"http://proxy.dresden.example:3128"`},
 	{Key: "data", Meaning: "this hospital's table, for `data add` and for studies that are started by hand; a relative path begins " +
 		"at the home", Default: "file in table.toml", Example: `"/srv/export.csv"`},
 	{Key: "metrics", Meaning: "HOST:PORT at which Prometheus asks; who reaches it reads it", Default: "nowhere",
@@ -90,8 +93,15 @@ var explanations = []Explanation{
 		Example: `"IT on duty, +49 351 555 0100"`},
 }
 
-// Explain returns the meaning and the value of each setting, in the order of config.toml.
+// Explain returns the meaning and the value of each setting, in the order of config.toml. It hides the password of the proxy.
 func (s Settings) Explain() ([]Explanation, error) {
+	if u, err := parseProxy(s.Proxy); err == nil && u.User != nil {
+		s.Proxy = u.Redacted()
+	}
+	return s.explain()
+}
+
+func (s Settings) explain() ([]Explanation, error) {
 	var text bytes.Buffer
 	if err := toml.NewEncoder(&text).Encode(s); err != nil {
 		return nil, err
@@ -149,10 +159,19 @@ func ReadSettings(home string) (s Settings, err error) {
 	if _, port, err := net.SplitHostPort(s.Metrics); s.Metrics != "" && (err != nil || !isPort(port)) {
 		return s, fmt.Errorf("%s: line %d: metrics = %q: a form is 127.0.0.1:9100", file, strict.Line(string(data), "metrics"), s.Metrics)
 	}
+	if err := s.CheckProxy(); err != nil {
+		return s, fmt.Errorf("%s: line %d: %w", file, strict.Line(string(data), "proxy"), err)
+	}
 	if s.Data != "" && !filepath.IsAbs(s.Data) {
 		s.Data = filepath.Join(home, s.Data)
 	}
 	return s, nil
+}
+
+// CheckProxy refuses a proxy through which no node can dial. The error does not show its password.
+func (s Settings) CheckProxy() error {
+	_, err := newWebProxy(s.Proxy)
+	return err
 }
 
 func isPort(text string) bool {
@@ -162,7 +181,7 @@ func isPort(text string) bool {
 
 // Write writes the settings into a home, with a comment for each. Those that are not set become examples.
 func (s Settings) Write(home string) error {
-	all, err := s.Explain()
+	all, err := s.explain()
 	if err != nil {
 		return err
 	}

@@ -33,11 +33,14 @@ type Status struct {
 	Unreachable map[string]string    `json:"unreachable"` // why, by hospital
 	Clocks      map[string]float64   `json:"clocks"`      // of connected hospitals: seconds ahead of this one's
 	Traffic     Traffic              `json:"traffic"`
-	Version     string               `json:"version"`  // of the program
-	Versions    map[string]string    `json:"versions"` // of connected hospitals, by name; see OtherVersions
-	Away        map[string]time.Time `json:"away"`     // since when a hospital is not connected
-	Stuck       string               `json:"stuck"`    // what is stuck in this node, or empty
-	Warnings    []string             `json:"warnings"` // about this home, with the next command
+	Version     string               `json:"version"`   // of the program
+	Versions    map[string]string    `json:"versions"`  // of connected hospitals, by name; see OtherVersions
+	Away        map[string]time.Time `json:"away"`      // since when a hospital is not connected
+	Stuck       string               `json:"stuck"`     // what is stuck in this node, or empty
+	Warnings    []string             `json:"warnings"`  // about this home, with the next command
+	Proxy       string               `json:"proxy"`     // HOST:PORT of the web proxy and where it is configured, or empty
+	Studies     map[string]int       `json:"studies"`   // how many there are in each state of `study list`; nil for a single study
+	Undecided   []string             `json:"undecided"` // studies that wait for this hospital's decision
 	Updated     time.Time            `json:"updated"`
 }
 
@@ -49,8 +52,9 @@ const (
 // studying holds the running study, as far as the status describes it.
 type studying struct {
 	sync.Mutex
-	busy bool
-	tell func(*Status) // describes the last study
+	busy     bool
+	tell     func(*Status) // describes the last study
+	overview func(*Status, bool)
 }
 
 // ErrStudying says that a hospital takes part in another study.
@@ -73,6 +77,14 @@ func (h *Hospital) EndStudy() {
 	h.study.Lock()
 	defer h.study.Unlock()
 	h.study.busy = false
+}
+
+// Overview lets whoever knows all studies complete each status, after the last study has described itself. studying is false if
+// that study no longer runs here. complete must not block.
+func (h *Hospital) Overview(complete func(s *Status, studying bool)) {
+	h.study.Lock()
+	defer h.study.Unlock()
+	h.study.overview = complete
 }
 
 // Studying reports whether a study runs.
@@ -101,6 +113,8 @@ func (h *Hospital) Status() Status {
 		Stuck:       h.stuck(time.Now(), processorTime()),
 		Warnings:    h.Warnings(),
 		Version:     Version,
+		Proxy:       h.gate.proxy.describe(),
+		Undecided:   []string{},
 		Versions:    h.versionsOf(),
 	}
 	if differ := s.OtherVersions(); differ != "" {
@@ -110,6 +124,9 @@ func (h *Hospital) Status() Status {
 	defer h.study.Unlock()
 	if h.study.tell != nil {
 		h.study.tell(&s)
+	}
+	if h.study.overview != nil {
+		h.study.overview(&s, h.study.busy)
 	}
 	return s
 }

@@ -69,14 +69,18 @@ func explain(addresses []multiaddr.Multiaddr, err error, who func(peer.ID) strin
 	if errors.Is(err, errTurnedAway) {
 		return refusesUs
 	}
-	best, text := -1, ""
+	best, text, proxied := -1, "", false
 	if failed := (*swarm.DialError)(nil); errors.As(err, &failed) {
 		for _, e := range failed.DialErrors {
 			if tells, why := explainAddress(e.Address, e.Cause, who); tells > best {
-				best, text = tells, why
+				best, text, proxied = tells, why, errors.As(e.Cause, new(*proxiedDialError))
 			}
 		}
 	}
+	if proxied { // this machine's name server has no part in it
+		return text
+	}
+
 	var names, places []string // TCP and QUIC share them
 	for _, a := range addresses {
 		places = add(places, place(a))
@@ -135,7 +139,15 @@ const (
 
 // explainAddress explains the failure at one address. tells is higher for a more specific reason.
 func explainAddress(a multiaddr.Multiaddr, err error, who func(peer.ID) string) (tells int, why string) {
-	where, text := place(a), err.Error()
+	if proxied := (*proxiedDialError)(nil); errors.As(err, &proxied) {
+		return proxied.explain(a, who)
+	}
+	return explainAt(place(a), err, who)
+}
+
+// explainAt does the same for HOST:PORT.
+func explainAt(where string, err error, who func(peer.ID) string) (tells int, why string) {
+	text := err.Error()
 	other, timeout := sec.ErrPeerIDMismatch{}, net.Error(nil)
 	late := errors.As(err, &timeout) && timeout.Timeout() || errors.Is(err, context.DeadlineExceeded)
 	switch {

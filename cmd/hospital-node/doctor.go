@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"math"
 	"net"
@@ -19,6 +18,7 @@ import (
 	"consilium/internal/words"
 	"consilium/node"
 	"consilium/node/identity"
+	"consilium/node/invitation"
 	"consilium/node/policy"
 	"consilium/node/roster"
 	"consilium/node/tables"
@@ -96,10 +96,8 @@ func examine(ctx context.Context, f *doctorFlags) (*doctorReport, error) {
 		return nil, &usageError{err}
 	}
 	file := cmp.Or(f.roster, filepath.Join(f.home, node.RosterFile))
-	if !exists(file) {
-		if stand, err := standOf(f.home); err == nil && stand != "" {
-			return nil, &usageError{errors.New(stand)}
-		}
+	if f.roster == "" && !exists(file) && invitation.Begun(f.home) {
+		return examineJoining(ctx, f, home)
 	}
 	members, err := roster.Read(file)
 	if err != nil {
@@ -134,6 +132,9 @@ func examine(ctx context.Context, f *doctorFlags) (*doctorReport, error) {
 		return r, err
 	}
 	r.Running = s.Running
+	if s.Proxy != "" {
+		r.Notes = append(r.Notes, "This hospital dials through the proxy "+s.Proxy+".")
+	}
 	r.examineNode(s, home)
 	switch unreached := r.examineOthers(s); {
 	case len(unreached) > 0:

@@ -20,6 +20,7 @@ type initFlags struct {
 	home      string
 	name      string
 	data      string
+	proxy     string
 	listen    []string
 	addresses []string
 	outbound  bool
@@ -65,7 +66,13 @@ func newInit(a *app) *cobra.Command {
 	flags.BoolVar(&f.outbound, "outbound", false, "the firewall lets nobody in: this hospital connects to the others, and needs no address")
 	flags.BoolVar(&f.relay, "relay", false, "connect hospitals with each other that let nobody in")
 	flags.StringVar(&f.data, "data", "", "this hospital's table, for run")
+	proxyFlag(cmd, &f.proxy)
 	return cmd
+}
+
+func proxyFlag(cmd *cobra.Command, proxy *string) {
+	cmd.Flags().StringVar(proxy, "proxy", "",
+		"web proxy through which to dial the others, such as http://proxy.example:3128; it is kept in config.toml (default: HTTPS_PROXY)")
 }
 
 // needed is the annotation of a flag without which a command does nothing.
@@ -167,7 +174,11 @@ func (f *initFlags) settings() (node.Settings, error) {
 		Listen:    f.listen,
 		Addresses: f.addresses,
 		Relay:     f.relay,
+		Proxy:     f.proxy,
 		Data:      f.data,
+	}
+	if err := c.CheckProxy(); err != nil {
+		return c, &usageError{err}
 	}
 	if f.outbound {
 		c.Listen, c.Addresses = []string{}, []string{}

@@ -87,6 +87,7 @@ func homeFlags(cmd *cobra.Command, f *initFlags) {
 	flags.StringArrayVar(&f.addresses, "address", nil,
 		"HOST:PORT or multiaddress at which others reach this hospital; repeatable (default: none: the firewall lets nobody in)")
 	flags.StringArrayVar(&f.listen, "listen", nil, "multiaddress to listen on; repeatable (default: the port of --address)")
+	proxyFlag(cmd, &f.proxy)
 }
 
 func found(ctx context.Context, a *app, f *foundFlags) (_ *foundReport, err error) {
@@ -223,7 +224,7 @@ func (f *initFlags) changeHome() error {
 		return err
 	}
 	after := before // keep settings without a flag
-	after.Name, after.Data = c.Name, cmp.Or(c.Data, before.Data)
+	after.Name, after.Data, after.Proxy = c.Name, cmp.Or(c.Data, before.Data), cmp.Or(c.Proxy, before.Proxy)
 	if !f.outbound {
 		after.Listen, after.Addresses, after.Relay = c.Listen, c.Addresses, c.Relay
 	}

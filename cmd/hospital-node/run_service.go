@@ -46,15 +46,18 @@ func runService(ctx context.Context, a *app, f *runFlags) (*serviceReport, error
 	if err != nil {
 		return nil, err
 	}
+	d := &daemon{app: a, flags: f, settings: settings, stopMonitor: node.MonitorStart(settings.Metrics)}
+	defer func() { d.stopMonitor() }()
+
 	if f.data != "" {
 		if _, err := tables.Add(ctx, f.home, f.data); err != nil {
 			return nil, &usageError{err}
 		}
 	}
 	if len(f.listen) > 0 {
-		settings.Listen = f.listen
+		d.settings.Listen = f.listen
 	}
-	if err := node.CheckListen(settings.Listen); err != nil {
+	if err := node.CheckListen(d.settings.Listen); err != nil {
 		return nil, &usageError{err}
 	}
 	control, err := testnet.JoinControl(f.control)
@@ -64,7 +67,7 @@ func runService(ctx context.Context, a *app, f *runFlags) (*serviceReport, error
 	ctx = control.Follow(ctx)
 	defer control.Close(nil)
 	spareMemory()
-	d := &daemon{a, f, settings, control}
+	d.control = control
 	for {
 		r, err := d.roster(ctx)
 		if r == nil || err != nil {
@@ -74,6 +77,7 @@ func runService(ctx context.Context, a *app, f *runFlags) (*serviceReport, error
 		if !changed || err != nil {
 			return report, err
 		}
+		d.stopMonitor = node.MonitorStart(settings.Metrics)
 	}
 }
 
@@ -83,6 +87,8 @@ type daemon struct {
 	flags    *runFlags
 	settings node.Settings
 	control  *testnet.Control
+
+	stopMonitor func() // frees the address of the metrics for the hospital
 }
 
 // roster returns the roster to run under. A home that has founded or joined a federation waits here until all members have
@@ -166,6 +172,7 @@ func (d *daemon) serve(ctx context.Context, r *roster.Roster) (_ *serviceReport,
 	if d.settings.Notify != "" {
 		home.Go(func() { notify(ctx, home.Logger, d.settings.Notify, waiting, pages.URL()) })
 	}
+	d.stopMonitor()
 	err = s.Run(ctx)
 	over := (*rosterOver)(nil)
 	if errors.As(context.Cause(ctx), &over) {

@@ -94,6 +94,9 @@ func showStatus(a *app, home string) (*statusReport, error) {
 		if len(s.Waiting) > 0 {
 			a.printf("waiting for %s\n", strings.Join(s.Waiting, ", "))
 		}
+		if len(s.Undecided) > 0 {
+			a.printf("to decide here: %s\n", strings.Join(s.Undecided, ", "))
+		}
 		a.printf("connected to %s\n", cmp.Or(strings.Join(s.Connected, ", "), "nobody"))
 	}
 	key := ""
@@ -131,6 +134,8 @@ func memberTable(r *roster.Roster, s node.Status) string {
 			connection, since, sent = "direct", local(link.Since), words.Bytes(link.Sent)
 			if len(link.Via) > 0 {
 				connection = "relayed by " + strings.Join(link.Via, ", ")
+			} else if link.Proxy {
+				connection = "through the proxy"
 			}
 		} else if m.Name == s.Name {
 			connection, version = "this hospital", s.Version

@@ -173,7 +173,7 @@ type inviter struct {
 }
 
 func (d *desk) inviter(i *invitation.Invitation) (*inviter, error) {
-	lobby, err := node.NewLobby(i.Secret)
+	lobby, err := d.settings.NewLobby(i.Secret)
 	if err != nil {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 package nodetest
 
 import (
+	"os"
 	"testing"
 
 	"consilium/internal/long"
@@ -18,8 +19,11 @@ func Sample[T any](t testing.TB, cases ...T) []T {
 	return cases[i : i+1]
 }
 
-// Main is the TestMain of a package that opens hospitals: no goroutine may be left.
+// Main is the TestMain of a package that opens hospitals: no goroutine may be left, and none dials through the machine's proxy.
 func Main(m *testing.M) {
+	_ = os.Unsetenv("HTTPS_PROXY")
+	_ = os.Unsetenv("https_proxy")
+
 	goleak.VerifyTestMain(m,
 		goleak.IgnoreTopFunction("github.com/libp2p/go-libp2p-pubsub/timecache.background"), // ends with its context, a moment later
 		goleak.IgnoreTopFunction("go.opencensus.io/stats/view.(*worker).start"))

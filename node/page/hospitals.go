@@ -42,6 +42,8 @@ func (p *Server) hospitals(w http.ResponseWriter, r *http.Request, who visitor) 
 			m.Since, m.Route, m.Version = sinceText(link.Since), "Direct", status.Versions[name]
 			if len(link.Via) > 0 {
 				m.Route = "Through " + words.And(words.Names(link.Via))
+			} else if link.Proxy {
+				m.Route = "Through the web proxy"
 			}
 		} else if since, known := status.Away[name]; known && m.Away {
 			m.Since = sinceText(since)

@@ -216,6 +216,7 @@ func (s *Service) decide(ctx context.Context) error {
 		s.begin(ctx, move.Run)
 	}
 	s.logStudies(time.Now())
+	s.publishOverview()
 	s.fetchResults(ctx)
 	s.fetchDocuments(ctx)
 	if s.ended {

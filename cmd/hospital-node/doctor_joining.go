@@ -1,0 +1,75 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"consilium/node"
+	"consilium/node/identity"
+	"consilium/node/invitation"
+	"consilium/node/joining"
+)
+
+// examineJoining checks a home whose federation is still being founded: the machine, the ports, and the hospital that has invited
+// it. If all that is well, the error says what the home waits for.
+func examineJoining(ctx context.Context, f *doctorFlags, home node.Settings) (*doctorReport, error) {
+	_, state, err := stateOf(f.home)
+	if err != nil {
+		return nil, err
+	}
+	stand, err := state.Stand()
+	if err != nil {
+		return nil, &usageError{err}
+	}
+	invited, err := state.Invitee()
+	if err != nil {
+		return nil, &usageError{err}
+	}
+
+	r := &doctorReport{Name: home.Name, Federation: cmp.Or(state.Federation, "a new federation"), Hospitals: []doctorHospital{},
+		Notes: []string{}}
+	if r.Settings, err = settingsOf(f, home); err != nil {
+		return nil, err
+	}
+	if r.Running, err = node.IsRunning(f.home); err != nil {
+		return nil, err
+	}
+	stand = cmp.Or(stand, "No roster is in force yet: let the node run until all hospitals have joined.")
+	r.examineMachine(f.home, []string{stand})
+
+	if !r.Running {
+		if err := tryListening(f.home, home.Listen); err != nil {
+			r.Problems = append(r.Problems, err.Error())
+		}
+	}
+
+	if invited != nil {
+		err := joining.Join(ctx, f.home) // repeats what `join` has sent
+		inviter := doctorHospital{Name: invited.By, Connected: err == nil || as[*invitation.RefusedError](err)}
+		if err != nil {
+			inviter.Why = err.Error()
+			r.Problems = append(r.Problems, err.Error())
+		}
+		r.Hospitals = append(r.Hospitals, inviter)
+		if !inviter.Connected {
+			return r, &unreachedError{[]string{invited.By}}
+		}
+	}
+	return r, &usageError{errors.New(stand)}
+}
+
+// tryListening opens a home's addresses for a moment.
+func tryListening(home string, listen []string) error {
+	id, err := identity.Load(home)
+	if err != nil {
+		return err
+	}
+	lobby, err := node.NewLobby(id.Private())
+	if err != nil {
+		return err
+	}
+	defer lobby.Close()
+
+	return lobby.Listen(listen)
+}
