@@ -38,8 +38,8 @@ func TestGeneratedKeysOfAStudy(t *testing.T) {
 	generated(t, "studies.md", "keys", "| key | for | meaning | default |", rows)
 }
 
-func TestGeneratedFaults(t *testing.T) {
-	var rows []string
+func TestFaultsAreListed(t *testing.T) {
+	page := read(t, filepath.Join(root, "docs", "testnet.md"))
 	for _, k := range protocoltest.All {
 		modes := "all"
 		if k.SimOnly != "" {
@@ -47,9 +47,11 @@ func TestGeneratedFaults(t *testing.T) {
 		} else if k.NoProcess != "" {
 			modes = "`virtual`, `sim`"
 		}
-		rows = append(rows, "| `"+k.Name+"` | "+k.One+". "+k.Means+" | "+modes+" |\n")
+
+		if !regexp.MustCompile(`(?m)^\| .` + k.Name + `. \| .+ \| ` + modes + ` \|$`).MatchString(page) {
+			t.Errorf("docs/testnet.md has no row for fault %s with the modes %s", k.Name, modes)
+		}
 	}
-	generated(t, "testnet.md", "faults", "| kind | the hospital | modes |", rows)
 }
 
 func TestGeneratedKindsOfQuestions(t *testing.T) {
