@@ -139,12 +139,19 @@ func (r *run) importBlobs() error {
 	return nil
 }
 
-// spareMemoryOf limits the memory of a study with a large model to what a round needs. That is about 28 bytes a value. GOMEMLIMIT
+// spareMemoryOf sets a soft limit on the memory of a study with a large model, a quarter above what a round needs. GOMEMLIMIT
 // overrides it.
 func spareMemoryOf(w rounds.Work) {
 	limit := int64(math.MaxInt64)
 	if work, trained := w.(rounds.External); trained && work.Size() > 5_000_000 {
-		limit = 64<<20 + 28*int64(work.Size())
+		models := 1 + map[string]int{trainer.Momentum: 1, trainer.Adam: 2}[work.Optimiser] // in a state
+		if work.Rule.Metric != "" {
+			models++
+		}
+
+		// Two states, the program's answer, and the update in memory and in the log.
+		need := 4*int64(work.Size())*int64(2*models+1) + 12*int64(work.Longest())
+		limit = 32<<20 + need + need/4
 	}
 	if os.Getenv("GOMEMLIMIT") == "" {
 		debug.SetMemoryLimit(limit)

@@ -12,6 +12,7 @@ import (
 	"hash/crc32"
 	"io"
 	"os"
+	"slices"
 	"strings"
 
 	"consilium/internal/durable"
@@ -27,9 +28,9 @@ import (
 const (
 	logMagic    = "consilium round log 1\n"
 	headerSize  = len(logMagic) + 32
-	frameSize   = 8       // length and checksum
-	maxRecord   = 1 << 30 // an update of 10⁸ values
-	writeAtOnce = 1 << 20 // bytes
+	frameSize   = 8         // length and checksum
+	maxRecord   = 1 << 30   // an update of 10⁸ values
+	writeAtOnce = 256 << 10 // bytes
 	kindMessage = 1
 	kindSecret  = 2
 	kindPart    = 3
@@ -300,6 +301,7 @@ func (l *Log) encode(dst []byte, rec protocol.Record) ([]byte, error) {
 		if _, err := rand.Read(nonce); err != nil {
 			return nil, err
 		}
+		b = slices.Grow(b, len(nonce)+len(rec.Secret)+l.aead.Overhead()) // Seal would copy all of b for every record
 		return l.aead.Seal(append(b, nonce...), nonce, rec.Secret, nil), nil
 	})
 }
@@ -310,11 +312,20 @@ func (l *Log) Keep(part protocol.Chunks) error {
 	if l.broken != nil {
 		return l.broken
 	}
-	data, err := l.encodePart(nil, part)
+	data, err := l.encodePart(slices.Grow(l.room[:0], partRecordSize(part)), part)
 	if err != nil {
 		return err
 	}
+	l.room = data[:0]
 	return l.write(data, false)
+}
+
+func partRecordSize(part protocol.Chunks) int {
+	size := frameSize + 1
+	for _, chunk := range part {
+		size += 4 + len(chunk)
+	}
+	return size
 }
 
 func (l *Log) encodePart(dst []byte, part protocol.Chunks) ([]byte, error) {

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"consilium/internal/durable"
 	"consilium/protocol"
@@ -36,6 +37,12 @@ func PostsFile(dir string, round uint64, p Posts) (durable.File, error) {
 			return durable.File{}, err
 		}
 	}
+
+	size := 0
+	for _, part := range p.Parts {
+		size += partRecordSize(part)
+	}
+	data = slices.Grow(data, size)
 	for _, part := range p.Parts {
 		var err error
 		if data, err = l.encodePart(data, part); err != nil {

@@ -140,8 +140,9 @@ func (p *Plan) meanChange(s, next state, index, at int, sum protocol.Vector) fun
 
 // largest returns the largest change of a value in tensor t, which begins at value at.
 func largest(before, after []byte, at int, t Tensor) (most float64) {
-	for i, end := at, at+t.Size(); i < end; i++ {
-		if d := math.Abs(float(after, i) - float(before, i)); d > most { // faster than max, which looks for NaN
+	before, after = before[4*at:][:4*t.Size()], after[4*at:][:4*t.Size()]
+	for ; len(before) >= 4 && len(after) >= 4; before, after = before[4:], after[4:] {
+		if d := math.Abs(float(after, 0) - float(before, 0)); d > most { // faster than max, which looks for NaN
 			most = d
 		}
 	}

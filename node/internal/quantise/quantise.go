@@ -90,30 +90,46 @@ func (c *Codec) Encode(words []int64, change Change) (rms float64, clipped bool)
 	return change.Factor * math.Sqrt(squares/float64(c.Length)), clipped
 }
 
-// gather fills a tile with the signed change, and returns its sum of squares.
+// gather fills a tile with the signed change, and returns its sum of squares. Rows lie far apart in the tensor, so it first copies
+// a batch of them, in a loop short enough for the processor to overlap their cache misses.
 func (c *Codec) gather(t *tile[float32], rotation *rotation, first, width int, change Change) (squares float64) {
-	before, after := change.Before[:4*c.Length], change.After[:4*c.Length]
-	for i := range t {
-		at, end, signs := rotation.row(i, first)
-		row := t[i][:width]
-		for j := range row {
-			var x float32
-			if at < c.Length {
-				x = float32At(after, at) - float32At(before, at)
-			}
-			squares += float64(x) * float64(x)
-			row[j] = math.Float32frombits(math.Float32bits(x) ^ signs<<31)
+	const batch = 64
+	var before, after [batch][4 * tileWidth]byte
+	var signs [batch]uint32
 
-			if at, signs = at+1, signs>>1; at == end {
-				at -= c.blocks
+	for start := 0; start < BlockSize; start += batch {
+		for i := range batch {
+			var at, end int
+			if at, end, signs[i] = rotation.row(start+i, first); at+tileWidth <= min(end, c.Length) {
+				before[i], after[i] = [4 * tileWidth]byte(change.Before[4*at:]), [4 * tileWidth]byte(change.After[4*at:])
+			} else {
+				c.copyRow(&before[i], change.Before, at, end, width)
+				c.copyRow(&after[i], change.After, at, end, width)
+			}
+		}
+
+		for i := range batch {
+			row, sign := &t[start+i], signs[i]
+			for j := range min(width, tileWidth) {
+				x := float32At(&after[i], j) - float32At(&before[i], j)
+				squares += float64(x) * float64(x)
+				row[j], sign = math.Float32frombits(math.Float32bits(x)^sign<<31), sign>>1
 			}
 		}
 	}
 	return squares
 }
 
-func float32At(b []byte, i int) float32 {
-	return math.Float32frombits(binary.LittleEndian.Uint32(b[4*i : 4*i+4]))
+// copyRow copies a row that wraps around or reaches into the padding.
+func (c *Codec) copyRow(row *[4 * tileWidth]byte, tensor []byte, at, end, width int) {
+	clear(row[:])
+	unwrapped := min(width, end-at)
+	copy(row[:4*unwrapped], tensor[4*min(at, c.Length):4*c.Length])
+	copy(row[4*unwrapped:4*width], tensor[4*min(end-c.blocks, c.Length):4*c.Length])
+}
+
+func float32At(row *[4 * tileWidth]byte, i int) float32 {
+	return math.Float32frombits(binary.LittleEndian.Uint32(row[4*i : 4*i+4]))
 }
 
 // rounder turns rotated values into digits.
