@@ -75,6 +75,10 @@ type FollowUp struct {
 // Survival has further figures about lifetimes.
 type Survival struct {
 	LogRankStrata *Test `json:"logrank.strata.hospital,omitempty"`
+	// Groups has the size of each curve. Summary has the curves' values at Times, those that the question asks for.
+	Groups  []GroupSize `json:"groups,omitempty"`
+	Times   []Number    `json:"-"`
+	Summary []Estimate  `json:"summary,omitempty"`
 	// Events counts the events of each cause, and Gray has a test for each.
 	Events     map[string]Count `json:"events,omitempty"`
 	Gray       []CauseTest      `json:"gray,omitempty"`
@@ -107,7 +111,9 @@ type Rows struct {
 	Used int `json:"used"`
 	// LeftOut counts the patients in whom a variable was missing, by its name. One patient can lack several.
 	LeftOut map[string]int `json:"left_out"`
-	// About says that readers see rounded counts, which do not show one patient more or less.
+	// Flow is nil with noise and on shares.
+	Flow *Flow `json:"flow,omitempty"`
+	// About says that Used contains noise, so that readers see it rounded.
 	About bool `json:"-"`
 	// Hides says that readers do not see in how few patients a variable is missing.
 	Hides bool `json:"-"`
@@ -116,16 +122,15 @@ type Rows struct {
 // MarshalJSON adds the number of patients that readers see.
 func (r Rows) MarshalJSON() ([]byte, error) {
 	leftOut := map[string]Count{}
-	for name, n := range r.LeftOut {
-		if leftOut[name] = Count(n); r.Hides {
-			leftOut[name] = Count(n).protected()
-		}
+	for name := range r.LeftOut {
+		leftOut[name] = r.Missing(name)
 	}
 	return json.Marshal(struct {
 		Used    int              `json:"used"`
 		Told    int              `json:"told"`
 		LeftOut map[string]Count `json:"left_out"`
-	}{r.Used, r.Told(), leftOut})
+		Flow    *Flow            `json:"flow,omitempty"`
+	}{r.Used, r.Told(), leftOut, r.Flow})
 }
 
 // String returns the number of patients, for readers.

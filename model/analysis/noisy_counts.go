@@ -147,8 +147,8 @@ func (s noisySurvival) result(known Known) Answer {
 	if len(a.Curve) == 0 {
 		return Answer{Refused: tooNoisy}
 	}
-	a.Glance["nevent"] = Number(math.Round(events))
-	return a
+	a.Glance["nevent"], a.Times = Number(math.Round(events)), s.times
+	return a.summarised()
 }
 
 // noisyCurve returns that of a group, from pairs of censored patients and events.

@@ -10,7 +10,7 @@ import (
 func (a Answer) Protected() Answer {
 	if a.Rows != nil {
 		rows := *a.Rows
-		rows.Hides, a.Rows = true, &rows
+		rows.Hides, rows.Flow, a.Rows = true, rows.Flow.protected(), &rows
 	}
 	if hide(a.Counts) {
 		a = a.withoutCells()
@@ -37,14 +37,15 @@ func (a Answer) Protected() Answer {
 		}
 	}
 	if a.Intervals {
-		return a.withoutSmallSteps()
+		return a.withoutSmallSteps().summarised()
 	}
 	a.Curve = slices.Clone(a.Curve)
 	for i := range a.Curve {
 		p := &a.Curve[i]
 		p.Risk, p.Event, p.Censor = p.Risk.protected(), p.Event.protected(), p.Censor.protected()
 	}
-	return a
+	a.Groups = protectedGroups(a.Groups, nil)
+	return a.summarised()
 }
 
 // withoutCells returns a table with hidden cells. These would follow from a statistic or an odds ratio, but not from a

@@ -15,6 +15,7 @@ import (
 func (a Answer) withoutSmallSteps() Answer {
 	all, events, few := a.Curve, 0., []string(nil)
 	a.Curve, a.Median = nil, nil
+	shown := map[string]float64{} // events by group
 	for from := 0; from < len(all); {
 		to := from
 		for to < len(all) && all[to].Strata == all[from].Strata {
@@ -33,11 +34,12 @@ func (a Answer) withoutSmallSteps() Answer {
 				a.Median = append(a.Median, median(strata, curve, true))
 			}
 			for _, t := range table {
-				events += t.events()
+				events, shown[strata] = events+t.events(), shown[strata]+t.events()
 			}
 		}
 		from = to
 	}
+	a.Groups = protectedGroups(a.Groups, shown)
 	if rest := Count(float64(a.Glance["nevent"]) - events); rest.protected() < 0 {
 		a.Glance = maps.Clone(a.Glance)
 		delete(a.Glance, "nevent")

@@ -3,6 +3,7 @@ package analysis
 import (
 	"consilium/model/formula"
 	"consilium/model/table"
+	"slices"
 )
 
 // survival is Kaplan and Meier's estimate (1958, Journal of the American Statistical Association 53, 457) from the number of
@@ -10,14 +11,16 @@ import (
 // compared by each hospital's own expected events, so the test is exact where the times of the curve are not.
 type survival struct {
 	lifeTable
-	strata bool // groups are compared within hospitals only
+	strata bool     // groups are compared within hospitals only
+	times  []Number // at which the answer evaluates the curves
 }
 
 var survfitKind = Kind{
 	Name:     "survfit",
 	Examples: []string{"survfit(Surv(days, died) ~ arm)"},
 	Answers: "Kaplan–Meier curves, medians, log-rank tests. Of an outcome with several causes, the first value being none, " +
-		"cumulative incidence with Gray's tests: `survfit(Surv(days, outcome) ~ arm)`. `+ strata(hospital)` compares within hospitals only",
+		"cumulative incidence with Gray's tests: `survfit(Surv(days, outcome) ~ arm)`. `+ strata(hospital)` compares within hospitals only. " +
+		"`times = c(365, 730)` gives survival at these times",
 	InR:     "`survfit`, `survdiff`, `cuminc`",
 	Exact:   "the tests within hospitals",
 	Near:    "curves, medians and Gray's test over all, told in intervals",
@@ -35,7 +38,7 @@ var survfitKind = Kind{
 
 // survfit reads survfit(Surv(time, event) ~ group).
 func survfit(c call) (*Question, error) {
-	left, right, err := c.formula("survfit(Surv(days, died) ~ arm)")
+	left, right, err := c.formula("survfit(Surv(days, died) ~ arm)", "times")
 	if err != nil {
 		return nil, err
 	}
@@ -45,6 +48,9 @@ func survfit(c call) (*Question, error) {
 	}
 	if s.from != nil {
 		return nil, left.Errorf("Surv(from, to, event) is for coxph, and survfit takes Surv(%s, %s)", s.time.Name, s.event.Name)
+	}
+	if s.times, err = c.times(s.time); err != nil {
+		return nil, err
 	}
 	needs := s.lifetime.variables()
 	for _, e := range summands(right) {
@@ -69,6 +75,20 @@ func survfit(c call) (*Question, error) {
 			mostCells)
 	}
 	return &Question{needs: needs, useless: s.lifetime.useless(), analysis: s}, nil
+}
+
+// times reads times = c(…), in ascending order.
+func (c call) times(of *table.Variable) (times []Number, err error) {
+	o := options{call: c, example: "survfit(Surv(days, died) ~ arm, times = c(365, 730))"}
+	for _, time := range o.numbers("times", 0, of.Range[1], 0) {
+		times = append(times, Number(time))
+	}
+	if len(times) > maxTimes {
+		o.fail(c.Expr, "%d times, at most %d: the answer has the whole curve, too", len(times), maxTimes)
+	}
+
+	slices.Sort(times)
+	return slices.Compact(times), o.err
 }
 
 // tests compares the groups: by the log-rank test, or by Gray's for each cause.

@@ -53,18 +53,22 @@ func (s survival) Answer(known Known) []Answer {
 		if a.Curve = append(a.Curve, curve...); s.causes() == nil {
 			a.Median = append(a.Median, median(strata, curve, a.Intervals))
 		}
+		group := GroupSize{Strata: strata, N: Count(table[0].risk)}
 		for _, t := range table {
-			events += t.events()
+			events, group.Events = events+t.events(), group.Events+Count(t.events())
 			for c, cause := range s.causes() {
 				a.Events[cause] += Count(t.ended[1+c])
 			}
 		}
+		a.Groups = append(a.Groups, group)
 	}
 	a.Glance["nevent"] = Number(events)
 	if s.by != nil {
 		s.compare(&a, known, moments)
 	}
-	return []Answer{a}
+
+	a.Times = s.times
+	return []Answer{a.summarised()}
 }
 
 // compare adds the tests: within hospitals, and of all patients together where their curves are known.

@@ -8,24 +8,56 @@ import (
 	"consilium/model/table"
 )
 
-// curve shows survival at some round times, or how many patients have had an event, by its cause. It also shows how many are
-// still at risk.
+// curve shows survival, or the incidence of each cause, and the number at risk. The times are the same for all groups: those that
+// the question asks for, or round ones.
 func curve(a analysis.Answer, d *table.Dictionary) grid {
+	at := a.Times
+	if at == nil {
+		at = times(a.Curve)
+	}
+
 	g := grid{{"", "time", "at risk", curveKind(a).share, "95 % interval"}}
 	for _, group := range groups(a.Curve) {
-		told := a.Curve
-		if a.Intervals { // of its own: those of others are not the same
-			told = group
+		values := valuesOf(a, group, at)
+		for _, e := range values {
+			g = append(g, []string{curveName(group[0], d), short(e.Time, 6), e.Risk.String(), fixed(e.Estimate, 3),
+				fixed(e.ConfLow, 3) + " to " + fixed(e.ConfHigh, 3)})
 		}
-		for _, time := range times(told) {
-			if p, ok := at(group, time, a.Intervals); ok {
-				g = append(g,
-					[]string{curveName(p, d), digits(time, 1), p.Risk.String(), fixed(p.Estimate, 3),
-						fixed(p.ConfLow, 3) + " to " + fixed(p.ConfHigh, 3)})
-			}
+		for _, late := range a.Times[min(len(values), len(a.Times)):] {
+			g = append(g, []string{curveName(group[0], d), short(late, 6), none, none, "after the curve ends"})
 		}
 	}
 	return g
+}
+
+// valuesOf evaluates one curve of an answer.
+func valuesOf(a analysis.Answer, curve []analysis.Point, at []analysis.Number) []analysis.Estimate {
+	return slices.DeleteFunc(a.CurveAt(at), func(e analysis.Estimate) bool { return e.Strata != curve[0].Strata || e.Cause != curve[0].Cause })
+}
+
+// medians shows each group's patients, events and median time to the event.
+func medians(a analysis.Answer, d *table.Dictionary) grid {
+	g := grid{{"", "median", "95 % interval"}}
+	if a.Groups != nil {
+		g[0] = slices.Insert(g[0], 1, "patients", "events")
+	}
+
+	for _, m := range a.Median {
+		row := []string{termName(m.Strata, d), digits(m.Estimate, 3), interval(m.ConfLow, m.ConfHigh, 3)}
+		if i := slices.IndexFunc(a.Groups, func(g analysis.GroupSize) bool { return g.Strata == m.Strata }); i >= 0 {
+			row = slices.Insert(row, 1, a.Groups[i].N.String(), a.Groups[i].Events.String())
+		}
+		g = append(g, row)
+	}
+	return g
+}
+
+// interpolation says which figures of a curve of intervals are approximate.
+func interpolation(a analysis.Answer) string {
+	if len(a.Curve) == 0 || !a.Intervals {
+		return ""
+	}
+	return "The curves are known at the ends of intervals. Values between them, numbers at risk and medians are approximate."
 }
 
 // curveName says whose curve it is, and for which cause.
@@ -49,58 +81,26 @@ func groups(all []analysis.Point) (list [][]analysis.Point) {
 	return list
 }
 
-// times returns about eight times. They are round, or ends of intervals where the curve has few points.
+// times returns five to twelve round times, up to the end of the longest curve.
 func times(curve []analysis.Point) (list []analysis.Number) {
-	var all []analysis.Number
+	last := 0.0
 	for _, p := range curve {
-		all = append(all, p.Time)
+		last = max(last, float64(p.Time))
 	}
-	slices.Sort(all)
-	all = slices.Compact(all)
-	const few, wanted = 40, 8
-	if len(all) <= few {
-		every := (len(all) + wanted - 1) / wanted
-		for i := every - 1; i < len(all); i += every {
-			list = append(list, all[i])
-		}
-		return list
+	if last == 0 {
+		return []analysis.Number{0}
 	}
-	last := float64(all[len(all)-1])
-	step := math.Pow(10, math.Floor(math.Log10(last/wanted)))
-	for _, times := range []float64{5, 2} {
-		if last/(step*times) >= wanted/2 {
-			step *= times
+
+	const fewest = 5
+	step := math.Pow(10, math.Floor(math.Log10(last/fewest)))
+	for _, factor := range []float64{5, 2} {
+		if last/(step*factor) >= fewest {
+			step *= factor
 			break
 		}
 	}
-	for time := step; time <= last; time += step {
-		list = append(list, analysis.Number(time))
+	for i := 1.0; i*step <= last*(1+1e-9); i++ {
+		list = append(list, analysis.Number(min(i*step, last)))
 	}
 	return list
-}
-
-// at returns the value of a curve at a time, and how many patients are at risk there. A curve by day has the estimate of the
-// point before, and none where no patient is left. A curve of intervals has values only at their ends.
-func at(curve []analysis.Point, time analysis.Number, intervals bool) (p analysis.Point, ok bool) {
-	next := slices.IndexFunc(curve, func(p analysis.Point) bool { return p.Time >= time })
-	if next < 0 {
-		return p, false
-	}
-	p = curve[next]
-	if intervals {
-		p.Risk -= p.Event + p.Censor
-		return p, p.Time == time
-	}
-	if p.Time > time {
-		risk := p.Risk
-		p.Estimate, p.ConfLow, p.ConfHigh = 1, 1, 1
-		if p.Cause != "" {
-			p.Estimate, p.ConfLow, p.ConfHigh = 0, 0, 0
-		}
-		if next > 0 {
-			p = curve[next-1]
-		}
-		p.Risk = risk
-	}
-	return p, true
 }

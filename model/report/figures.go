@@ -43,15 +43,16 @@ func survivalFigure(a analysis.Answer, d *table.Dictionary) (*drawn, error) {
 			add(float64(p.Time), p)
 			before = p
 		}
-		row := []string{group[0].Risk.String()}
-		for _, time := range f.XTicks[1:] {
-			cell := ""
-			if p, ok := at(group, analysis.Number(time), a.Intervals); ok {
-				cell = p.Risk.String()
-			} else if !a.Intervals {
-				cell = "0"
+		row, values := []string{group[0].Risk.String()}, valuesOf(a, group, times(a.Curve))
+		for tick := range f.XTicks[1:] {
+			switch {
+			case tick < len(values):
+				row = append(row, values[tick].Risk.String())
+			case a.Intervals: // the curve may end where few patients are left
+				row = append(row, none)
+			default:
+				row = append(row, "0")
 			}
-			row = append(row, cell)
 		}
 		f.Curves, f.Below.Rows = append(f.Curves, c), append(f.Below.Rows, row)
 	}

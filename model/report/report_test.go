@@ -42,7 +42,7 @@ func TestTable1(t *testing.T) {
 	}
 	compare(t, Text(a, ward), `
 Table 1: table1(age + sex ~ arm)
-100 patients. Arm is missing for 2.
+100 patients. Arm is missing for fewer than 5.
 
                                         new                old                 all        p     SMD
 Age, years, mean (SD)            61.2 (9.9)          7.0 (0.5)         30.0 (20.0)   <0.001   -1.23

@@ -91,7 +91,7 @@ func remarks(a analysis.Answer, d *table.Dictionary) (list []string) {
 	if a.Refused != "" {
 		return []string{"Not answered: " + a.Refused + "."}
 	}
-	for _, text := range []string{tests(a), splineTests(a, d), glance(a), a.Note} {
+	for _, text := range []string{tests(a), splineTests(a, d), glance(a), interpolation(a), a.Note} {
 		if text != "" {
 			list = append(list, text)
 		}
@@ -121,19 +121,51 @@ func people(r *analysis.Rows) string {
 
 // patients says which patients the answer covers, and which it leaves out.
 func patients(a analysis.Answer, d *table.Dictionary) string {
-	text := words.Capital(people(a.Rows)) + "."
+	text := words.Capital(people(a.Rows)) + "." + flow(a.Rows.Flow)
+
 	var missing []string
 	for _, name := range slices.Sorted(maps.Keys(a.Rows.LeftOut)) {
-		some := fmt.Sprint(a.Rows.LeftOut[name])
-		if a.Rows.About {
-			some = "some"
-		}
-		missing = append(missing, fmt.Sprintf("%s is missing for %s", plain.Label(name, d), some))
+		missing = append(missing, fmt.Sprintf("%s is missing for %s", plain.Label(name, d), countText(a.Rows.Missing(name))))
 	}
 	if missing != nil {
 		text += " " + words.Capital(words.And(missing)) + "."
 	}
 	return text + filledIn(a, d)
+}
+
+// flow says how many patients of the tables an answer leaves out, and why. It says nothing if all are analysed.
+func flow(f *analysis.Flow) string {
+	if f == nil || f.Outside == 0 && f.Incomplete == 0 && !f.AtLeast {
+		return ""
+	}
+
+	bound := ""
+	if f.AtLeast {
+		bound = "at least "
+	}
+	var reasons []string
+	switch {
+	case f.Outside != 0:
+		reasons = append(reasons, bound+countText(f.Outside)+" outside the population")
+	case f.AtLeast:
+		reasons = append(reasons, "fewer than 5 at each hospital outside the population")
+	}
+	if f.Incomplete != 0 {
+		reasons = append(reasons, countText(f.Incomplete)+" with missing values")
+	}
+
+	if f.Tables < 0 {
+		return fmt.Sprintf(" Left out: %s.", words.And(reasons))
+	}
+	return fmt.Sprintf(" Left out of %s%s in the tables: %s.", bound, countText(f.Tables), words.And(reasons))
+}
+
+// countText writes a count that may be hidden, for a sentence.
+func countText(n analysis.Count) string {
+	if n < 0 {
+		return "fewer than 5"
+	}
+	return words.Thousands(int(n))
 }
 
 // filledIn says how many values were filled in, and for which variables.
@@ -146,11 +178,7 @@ func filledIn(a analysis.Answer, d *table.Dictionary) string {
 	}
 	var filled []string
 	for _, name := range slices.Sorted(maps.Keys(a.Filled)) {
-		some := a.Filled[name].String()
-		if a.Rows.About {
-			some = "some"
-		}
-		filled = append(filled, fmt.Sprintf("%s for %s", plain.Label(name, d), some))
+		filled = append(filled, fmt.Sprintf("%s for %s", plain.Label(name, d), countText(a.Filled[name])))
 	}
 	return fmt.Sprintf(" Missing values were filled in %d times: %s.", a.M, words.And(filled))
 }
@@ -198,14 +226,6 @@ func crosstab(a analysis.Answer) grid {
 			line = append(line, n.String())
 		}
 		g = append(g, line)
-	}
-	return g
-}
-
-func medians(a analysis.Answer, d *table.Dictionary) grid {
-	g := grid{{"", "median", "95 % interval"}}
-	for _, m := range a.Median {
-		g = append(g, []string{termName(m.Strata, d), digits(m.Estimate, 3), interval(m.ConfLow, m.ConfHigh, 3)})
 	}
 	return g
 }

@@ -27,6 +27,8 @@ type Table struct {
 	HeldBack []bool
 	// Secrets draws the values that replace missing ones.
 	Secrets disclosure.Secrets
+	// Excluded counts the rows that Restrict has left out.
+	Excluded int
 
 	within map[string][]float64 // by population: 1 for a row that belongs to it
 }
@@ -88,7 +90,10 @@ func (t *Table) Restrict(population string) (*Table, error) {
 		known := slices.Sorted(maps.Keys(t.within))
 		return nil, fmt.Errorf("the dictionary has no population %s%s", population, didYouMean(population, known))
 	}
-	return t.Select(func(row int) bool { return within[row] == 1 }), nil
+
+	some := t.Select(func(row int) bool { return within[row] == 1 })
+	some.Excluded = t.Excluded + t.Rows - some.Rows
+	return some, nil
 }
 
 // Select returns a table of some rows, with their populations.

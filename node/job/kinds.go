@@ -245,13 +245,7 @@ func Answers(s *study.Study, state []byte) ([]analysis.Answer, error) {
 		}
 		return noisy.Answer(known), nil
 	}
-	answers := s.Questions().Answer(known)
-	for _, a := range answers {
-		if a.Rows != nil {
-			a.Rows.About = true
-		}
-	}
-	return answers, nil
+	return s.Questions().Answer(known), nil
 }
 
 // read finds the rows that the program gets, if any. It checks that this hospital runs programs.

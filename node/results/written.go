@@ -44,6 +44,9 @@ func contradicts(a, b any) bool {
 	case map[string]any:
 		a, ok := a.(map[string]any)
 		for name, value := range b {
+			if name == "told" { // release 0.2.0 rounded the number of patients for readers
+				continue
+			}
 			if there, has := a[name]; has && contradicts(there, value) {
 				return true
 			}

@@ -59,7 +59,7 @@ model.json
 		left: `
 began 80 of 80, 2
 round 0: 31 counts and sums that the questions need, of 4
-round 1: 12 counts and sums that the questions need, of 4
+round 1: 13 counts and sums that the questions need, of 4
 round 2: 13 counts and sums that the questions need, of 4
 round 3: 8 counts and sums that the questions need, of 4
 ended

@@ -1,0 +1,53 @@
+package analysis
+
+import (
+	"math"
+	"testing"
+
+	"consilium/internal/require"
+	"consilium/model/formula"
+	"consilium/model/table"
+)
+
+// flowAmong asks three hospitals of 40 patients each in the population, of whom some lack a value.
+func flowAmong(t *testing.T, outside, incomplete [3]int) Answer {
+	d := &table.Dictionary{Variables: []table.Variable{numeric("x", 0, 100, 1), numeric("y", 0, 100, 1)}}
+	var tables []*table.Table
+	for h := range 3 {
+		x, y := make([]float64, 40), make([]float64, 40)
+		for i := range x {
+			if x[i], y[i] = float64(i+h), float64(i*i%37); i < incomplete[h] {
+				x[i], y[i] = math.NaN(), math.NaN()
+			}
+		}
+		tables = append(tables, &table.Table{Dictionary: d, Rows: 40, Excluded: outside[h], Columns: map[string][]float64{"x": x, "y": y}})
+	}
+
+	population, err := formula.Parse("x >= 0")
+	require.NoError(t, err)
+	return ask(t, question(t, "lm(y ~ x)", Context{Dictionary: d, Population: &population}), tables)[0]
+}
+
+func TestFlowOfPatients(t *testing.T) {
+	for name, c := range map[string]struct {
+		outside, incomplete [3]int
+		exact, shown        Flow
+	}{
+		"all large":      {[3]int{5, 6, 7}, [3]int{2, 2, 3}, Flow{138, 18, 7, false}, Flow{138, 18, 7, false}},
+		"few incomplete": {[3]int{5, 6, 7}, [3]int{1, 0, 1}, Flow{138, 18, 2, false}, Flow{related, 18, below, false}},
+		"few outside":    {[3]int{9, 4, 8}, [3]int{}, Flow{137, 17, 0, true}, Flow{137, 17, 0, true}},
+	} {
+		a := flowAmong(t, c.outside, c.incomplete)
+		if shown := a.Protected().Rows.Flow; *a.Rows.Flow != c.exact || *shown != c.shown {
+			t.Errorf("%s: %+v, and for readers %+v", name, a.Rows.Flow, shown)
+		}
+	}
+}
+
+// A population that excludes one described patient must not show whether a hospital has that patient.
+func TestTheFlowHidesOneExcludedPatient(t *testing.T) {
+	with, without := flowAmong(t, [3]int{0, 1, 0}, [3]int{}), flowAmong(t, [3]int{}, [3]int{})
+	if *with.Rows.Flow != *without.Rows.Flow {
+		t.Errorf("%+v with the patient, %+v without", with.Rows.Flow, without.Rows.Flow)
+	}
+}
