@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"consilium/internal/curve"
 	"consilium/node/rounds"
 	"consilium/node/study"
 	"consilium/node/trainer"
@@ -46,6 +47,9 @@ type TrainReport struct {
 	Replay  string   `json:"replay"`          // the command that repeats it
 	Seconds float64  `json:"seconds"`
 
+	Training []curve.Report `json:"training,omitempty"` // one, with the own curve of every hospital
+
+	Course *trainer.Course `json:"-"`
 	Bundle *trainer.Bundle `json:"-"`
 	Result *trainer.Result `json:"-"`
 }
@@ -218,6 +222,12 @@ func (n *network) trained() *TrainReport {
 		if result, err := x.plan.Result(h.state); err == nil && (r.Result == nil || result.Step > r.Result.Step) {
 			r.Result = result
 		}
+	}
+
+	if report, err := x.plan.Report(n.trainings.reached.State); err == nil && report.Round() > 0 {
+		n.trainings.complete(&report, x.Names)
+		r.Training = []curve.Report{report}
+		r.Course, _ = x.plan.Course(n.trainings.reached.State) // Report has read the same state
 	}
 	return r
 }

@@ -32,6 +32,8 @@ func tickFor(hospitals int) time.Duration { return demoTick * crowded(hospitals)
 
 // network has the hospitals of a testnet while it runs.
 type network struct {
+	trainings trainings
+
 	scenario *scenario
 	roster   *roster.Roster
 	homes    []string

@@ -38,7 +38,7 @@ func (f Playground) allowPrograms(federation *Federation) error {
 		}
 		interpreter := cmp.Or(f.Interpreter, settings.Program, findInterpreter(plan.CheckedWith, plan.Run))
 		if interpreter == "" {
-			return &InputError{errors.New("the study has a program, and its interpreter is not known: name it, as in --interpreter python3")}
+			return &InputError{errors.New("the interpreter of the study's program is not known: name it, as in --interpreter python3")}
 		}
 		if interpreter != settings.Program {
 			settings.Program = interpreter

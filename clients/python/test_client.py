@@ -34,7 +34,26 @@ def records(found: Any) -> Any:
     return found if isinstance(found, list) else found.reset_index().to_dict("records")
 
 
+def point(number: int, loss: Any) -> dict[str, Any]:
+    return {"round": number, "metrics": loss and {"loss": loss}, "tested": 200, "examples": 400, "hospitals": 4, "shortened": 0}
+
+
+TRAINING = {"metrics": ["loss"], "points": [point(0, 0.75), point(1, 0.25), point(2, None)], "chosen": 1, "text": "Stopped after round 2.\n",
+            "here": [{"hospital": "bern", "points": [point(1, 0.5)]}], "absences": [{"hospital": "chur", "from": 2, "to": 2}]}
+
+
 class Client(unittest.TestCase):
+    def test_training_of_a_stopped_study(self) -> None:
+        stopped = {**OPEN, "state": "over", "trains": True}
+        study = consilium.Study(consilium.client._Program(fails("refused", "Bern withdrew.", training=[TRAINING])), stopped)
+        training = study.training
+        self.assertEqual((training.best_round, training.figures), (1, {"loss": 0.25}))
+        self.assertEqual([row["loss"] for row in records(training.curve)][:2], [0.75, 0.25])
+        self.assertEqual([(row["hospital"], row["loss"]) for row in records(training.here)], [("bern", 0.5)])
+        self.assertEqual(records(training.missing)[0]["hospital"], "chur")
+        self.assertIn("Stopped after round 2.", repr(study))
+        self.assertRaises(consilium.NoAnswer, lambda: consilium.Federation(program=says(studies=[FINISHED])).study("pilot").training)
+
     def test_answers(self) -> None:
         study = consilium.Federation(program=says(studies=[FINISHED], answers=ANSWERS)).study("pilot").wait()
         self.assertEqual(list(study), ["Odds", "Few", "Counts"])

@@ -94,7 +94,8 @@ func newStudy(a *app) *cobra.Command {
 		one("stop", "Leave a study that runs, or withdraw one that this hospital proposed",
 			"Nothing leaves this hospital any more. The others go on if they can; a study that this hospital proposed ends everywhere.",
 			refuseStudy),
-		one("watch", "Follow a study until it has ended", "", watchStudy))
+		one("watch", "Follow a study until it has ended",
+			"Prints a line for each round: who was in it and, for a training, the joint metrics and this hospital's own.", watchStudy))
 	cmd.Long = "A running node (`hospital-node run --home DIR`) takes part in the studies that its people have\n" +
 		"approved. A study begins by itself when enough hospitals have approved it and are there. A no is\n" +
 		"final."
@@ -302,51 +303,18 @@ func approveStudy(ctx context.Context, a *app, f *studyFlags, name string) (*stu
 }
 
 func refuseStudy(ctx context.Context, a *app, f *studyFlags, name string) (*studyReport, error) {
-	listed, err := service.NewClient(f.home).Answer(ctx, name, service.Reply{Person: cmp.Or(f.as, account()), Reason: f.reason})
+	client := service.NewClient(f.home)
+	listed, err := client.Answer(ctx, name, service.Reply{Person: cmp.Or(f.as, account()), Reason: f.reason})
+	if err == nil {
+		listed, err = awaitResults(ctx, client, listed)
+	}
 	if err != nil {
 		return nil, err
 	}
-	a.printf("%s: %s\n", listed.Name, listed.Now)
-	return &studyReport{Listed: *listed}, nil
-}
 
-// watchStudy prints what changes until the study has ended. Others may have finished before this hospital has written its results.
-func watchStudy(ctx context.Context, a *app, f *studyFlags, name string) (*studyReport, error) {
-	client, enough := service.NewClient(f.home), f.patience()
-	waits := 10 // of half a second, for results
-	for said := ""; ; {
-		shown, err := client.Look(ctx, name)
-		if err != nil {
-			return nil, err
-		}
-		ended := shown.State.Closed()
-		if shown.Arriving() && waits > 0 {
-			waits, ended = waits-1, false
-		}
-		if a.remote {
-			*shown = shown.Outside()
-		}
-		name = shown.Hash                               // later studies may have the same name
-		if shown.Now != said && !shown.State.Closed() { // its end is said below
-			said = shown.Now
-			a.progressf("%s: %s", shown.Name, said)
-		}
-		if ended {
-			a.printf("%s: %s\n", shown.Name, shown.Now)
-			if err = unfinished(shown); err == nil && shown.Results != "" {
-				a.printf("The results are in %s.\n", shown.Results)
-			}
-			return &studyReport{Listed: *shown}, err
-		}
-		select {
-		case <-ctx.Done():
-			return nil, errors.New("stopped watching; the study goes on")
-		case <-enough:
-			if !shown.State.Closed() {
-				return &studyReport{Listed: *shown}, &stillOpenError{shown.Now}
-			}
-			waits = 0
-		case <-time.After(500 * time.Millisecond):
-		}
+	a.printf("%s: %s\n", listed.Name, listed.Now)
+	if listed.StoppedAfter > 0 {
+		a.printf("The model and the learning curve up to round %d are in %s.\n", listed.StoppedAfter, listed.Results)
 	}
+	return &studyReport{Listed: *listed}, nil
 }

@@ -7,11 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"consilium/internal/curve"
 	"consilium/model/analysis"
 	"consilium/model/table"
 	"consilium/node/proposal"
@@ -25,6 +27,8 @@ const fromInput = "-"
 type resultsReport struct {
 	service.Results
 	Text string `json:"text,omitempty"` // people read it without --json
+
+	Training []curve.Report `json:"training,omitempty"` // also of a study that runs or was stopped
 }
 
 func newStudyResults(a *app) *cobra.Command {
@@ -33,7 +37,9 @@ func newStudyResults(a *app) *cobra.Command {
 		Use:   "results NAME",
 		Short: "Print the answers of a finished study",
 		Long: "Prints what readers see: counts below 5 are hidden. With --json each answer has its model, too. The same\n" +
-			"answers are files in the folder of the home that `study watch` names.",
+			"answers are files in the folder of the home that `study watch` names.\n\n" +
+			"Of a training it prints the chosen round, its joint figures and this hospital's own, and who was\n" +
+			"missing. It does so for a running or stopped training, too, and then ends with an error.",
 		Example: "  hospital-node study results readmission-30d --home bern",
 		Args:    oneArg("the study: its name, or the beginning of its hash"),
 		RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
@@ -47,25 +53,42 @@ func newStudyResults(a *app) *cobra.Command {
 }
 
 func studyResults(ctx context.Context, a *app, f *studyFlags, name string, exact bool) (*resultsReport, error) {
+	client := service.NewClient(f.home)
 	study, err := findListed(ctx, f, name)
+	if err == nil {
+		study, err = awaitResults(ctx, client, study)
+	}
 	if err != nil {
 		return nil, err
 	}
 	if a.remote {
 		*study = study.Outside()
 	}
-	if err := unfinished(study); err != nil {
-		return nil, err
+
+	r := &resultsReport{Results: service.Results{Study: study.Name, Hash: study.Hash, Answers: json.RawMessage("[]")}}
+	if study.Trains {
+		if r.Training, err = readTraining(ctx, a, client, study.Hash, 0); err != nil {
+			return nil, err
+		}
 	}
-	found, err := service.NewClient(f.home).Results(ctx, study.Hash, exact)
+	if err := unfinished(study); err != nil && len(r.Training) == 0 {
+		return nil, err
+	} else if err != nil {
+		a.printf("%s", curve.Texts(r.Training))
+		return r, err
+	}
+
+	found, err := client.Results(ctx, study.Hash, exact)
 	if err != nil {
 		return nil, err
 	}
+	r.Results = *found
+	a.printf("%s%s", found.Text, curve.Texts(r.Training))
 	if found.Text == "" {
-		a.printf("%s asks no questions: its results are files, in results/%[1]s of the home.\n", study.Name)
+		a.printf("%s asks no questions: its results are files, in results/%s of the home.\n", study.Name,
+			filepath.Base(cmp.Or(study.Results, study.Name)))
 	}
-	a.printf("%s", found.Text)
-	return &resultsReport{Results: *found}, nil
+	return r, nil
 }
 
 // unfinished says why a study has no results, or not yet.

@@ -116,5 +116,6 @@ func (r Report) cells(p Point) []string {
 		return strconv.Itoa(n)
 	}
 	trained := p.Hospitals > 0
-	return append(cells, count(p.Tested, p.Tested > 0), count(p.Examples, trained), count(p.Hospitals, trained), count(p.Shortened, trained))
+	cells = append(cells, count(p.Tested, p.Tested > 0))
+	return append(cells, count(p.Examples, trained), count(p.Hospitals, trained), count(p.Shortened, trained))
 }

@@ -1,6 +1,9 @@
 package curve
 
-import "slices"
+import (
+	"encoding/json"
+	"slices"
+)
 
 // Report is all that a hospital knows about one training. Its JSON form is a contract of the command line.
 type Report struct {
@@ -52,6 +55,15 @@ type Own struct {
 	Alone map[string]float64 `json:"alone,omitempty"`
 }
 
+// MarshalJSON adds the report's Text, so that clients show it in the same words.
+func (r Report) MarshalJSON() ([]byte, error) {
+	type fields Report
+	return json.Marshal(struct {
+		fields
+		Text string `json:"text"`
+	}{fields(r), r.Text()})
+}
+
 // Joint returns the report without anything that depends on one hospital's patients.
 func (r Report) Joint() Report {
 	r.Own, r.Reasons = []Own{}, nil
@@ -65,6 +77,17 @@ func (r Report) Since(round int) Report {
 		r.Own[i].Points = from(r.Own[i].Points, round)
 	}
 	return r
+}
+
+// AddAbsence notes a run of rounds without a hospital. first and last are the rounds of training among them, or 0 if there are
+// none. toEnd says that the run includes the latest round of the study, which in a complete training is the test.
+func (r *Report) AddAbsence(hospital string, first, last int, toEnd bool) {
+	if last = min(last, r.Round()); first > 0 && first <= last {
+		r.Absences = append(r.Absences, Absence{Hospital: hospital, From: first, To: last})
+	}
+	if toEnd && len(r.Metrics) > 0 && (r.End == Finished || r.End == Early) {
+		r.Untested = append(r.Untested, hospital)
+	}
 }
 
 // Missing returns the hospitals whose updates the sum of a round lacks.

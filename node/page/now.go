@@ -1,12 +1,14 @@
 package page
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"strings"
 	"sync"
 	"time"
 
+	"consilium/internal/curve"
 	"consilium/internal/words"
 	"consilium/node/proposal"
 	"consilium/node/service"
@@ -58,7 +60,7 @@ func (p *Server) now(w http.ResponseWriter, r *http.Request, who visitor) error 
 			if err != nil {
 				return err
 			}
-			v.Running = append(v.Running, runningLine{l.Hash, line.Title, p.progress(f.Listed)})
+			v.Running = append(v.Running, runningLine{l.Hash, line.Title, p.progress(f.Listed, p.training(r.Context(), f.Listed))})
 		case l.State == proposal.Finished:
 			if ended := endOf(l.Results); sameMonth(ended, time.Now()) {
 				line.Day = day(ended)
@@ -113,17 +115,40 @@ func (v nowView) sentence() string {
 // progress is how far a study is.
 type progress struct {
 	Step, Steps uint64
-	Text        string // "Step 216 of 304."
+	Text        string // "Round 216 of 304."
 	Left        string // "About 1 minute left."
 }
 
-func (p *Server) progress(l service.Listed) progress {
-	v := progress{Step: l.Round + 1, Steps: l.Rounds, Text: sentence(l.Now)}
-	if l.Rounds == 0 || l.Round == 0 && l.Included == nil {
-		return v
+// training returns the learning curves of a study, or none. A page without them still says where the study stands.
+func (p *Server) training(ctx context.Context, l service.Listed) []curve.Report {
+	if !l.Trains {
+		return nil
 	}
+
+	reports, err := p.service.Training(ctx, l.Hash, 0)
+	if err != nil && ctx.Err() == nil {
+		p.hospital.Logger.Warn("read the learning curve", "study", l.Name, "error", err)
+	}
+	return reports
+}
+
+// progress counts the rounds of a training as its curve does, without those that prepare or test it.
+func (p *Server) progress(l service.Listed, trainings []curve.Report) progress {
+	v := progress{Step: l.Round + 1, Steps: l.Rounds, Text: sentence(l.Now)}
+	switch {
+	case l.Rounds == 0 || l.Round == 0 && l.Included == nil && trainings == nil:
+		return v
+	case l.Trains && len(trainings) == 0:
+		return progress{Text: "The training begins."}
+	case l.Trains:
+		v.Step, v.Steps = 0, 0
+		for _, t := range trainings {
+			v.Step, v.Steps = max(v.Step, uint64(min(t.Round()+1, t.Rounds))), max(v.Steps, uint64(t.Rounds))
+		}
+	}
+
 	v.Steps = max(v.Step, v.Steps)
-	v.Text, v.Left = fmt.Sprintf("Step %d of %d.", v.Step, v.Steps), p.pace.left(l.Hash, v.Step, v.Steps, time.Now())
+	v.Text, v.Left = fmt.Sprintf("Round %d of %d.", v.Step, v.Steps), p.pace.left(l.Hash, v.Step, v.Steps, time.Now())
 	return v
 }
 
@@ -139,7 +164,7 @@ type pace struct {
 func (p *pace) left(study string, step, steps uint64, now time.Time) string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	const enough = 3 // steps
+	const enough = 3 // rounds
 	if p.study != study || step < p.step {
 		p.study, p.step, p.at = study, step, now
 	}

@@ -54,7 +54,7 @@ func (p *Server) past() ([]*course, error) {
 		c.State = c.state(p.hospital.Name(p.hospital.Self))
 		if f, err := p.found(c.ID); err == nil {
 			c.Title = f.Called()
-			if f.Why == "" {
+			if f.Why == "" || f.Round > 0 {
 				c.Results = "/studies/" + c.ID + "/results"
 			}
 		}
@@ -140,7 +140,7 @@ func sent(own string, steps, numbers int, among []string) string {
 	if numbers == 0 {
 		return ""
 	}
-	text := fmt.Sprintf(" %s sent %s in %s.", words.Name(own), words.Count(numbers, "protected number"), words.Count(steps, "step"))
+	text := fmt.Sprintf(" %s sent %s in %s.", words.Name(own), words.Count(numbers, "protected number"), words.Count(steps, "round"))
 	if len(among) > 0 {
 		text += fmt.Sprintf(" The hospitals saw only totals over %d or more hospitals.", len(among))
 	}

@@ -9,17 +9,21 @@ import (
 	"strings"
 	"time"
 
+	"consilium/internal/curve"
 	"consilium/internal/words"
 	"consilium/model/report"
 	"consilium/node/job"
+	"consilium/node/results"
 	"consilium/node/service"
 	"consilium/node/study"
+	"consilium/node/trainer"
 )
 
 type resultsView struct {
 	ID                           string
 	Why                          string // there are none, or not on this page
-	Answers                      template.HTML
+	Answers, Training            template.HTML
+	Stopped                      bool
 	Finished, Hospitals, Contact string
 	About                        string // where the study can be read
 	Files                        []fileView
@@ -55,28 +59,43 @@ func (p *Server) results(w http.ResponseWriter, r *http.Request, who visitor) er
 	if err != nil {
 		return err
 	}
-	v := resultsView{ID: id, Finished: day(f.Ended)}
+	v := resultsView{ID: id, Stopped: f.Why != ""}
+	if !f.Ended.IsZero() {
+		v.Finished = day(f.Ended)
+	}
+
+	trainings, err := curve.Read(f.folder)
+	if err == nil {
+		v.Training, err = curve.HTML(trainings)
+	}
+	if err != nil {
+		return err
+	}
+
 	if facts, err := p.service.Read(r.Context(), id, ""); err == nil {
 		v.About, v.Contact = "/studies/"+id, contactOf(facts.Spec, facts.Person, words.Name(facts.AskedBy)).Name
 		hospitals := hospitalsOf(facts)
 		v.Hospitals = words.And(words.Names(hospitals))
-		if v.Answers, err = p.answers(facts.Spec, f.folder, hospitals, f.Ended); err != nil {
+		if v.Answers, err = p.answers(facts.Spec, f.folder, hospitals, f.Ended, trainings != nil); err != nil {
 			return err
 		}
 	}
 	v.Files = f.files()
 	switch {
+	case f.Why != "" && trainings != nil:
+		v.Why = "The study did not finish. " + sentence(f.Why)
 	case f.Why != "":
 		v.Why = "The study stopped without results: " + sentence(f.Why)
-	case v.Answers == "" && len(v.Files) > 0:
+	case v.Answers == "" && trainings == nil && len(v.Files) > 0:
 		v.Why = "The results of this study are in the files beside this text."
 	}
 	return p.write(w, "results", frame{Title: f.Called() + ": results", Tab: "studies", Who: who, Kicker: &place{"All studies",
 		"/studies"}}, v)
 }
 
-// answers returns those of a study that asks questions, computed anew from its last total. Other kinds have files.
-func (p *Server) answers(s *study.Study, folder string, hospitals []string, when time.Time) (template.HTML, error) {
+// answers returns those of a study that asks questions, computed anew from its last total. Other kinds have files. If the study
+// trains, its learning curve says who was missing.
+func (p *Server) answers(s *study.Study, folder string, hospitals []string, when time.Time, trains bool) (template.HTML, error) {
 	answers, err := p.service.Answers(s, folder)
 	if err != nil || answers == nil {
 		return "", nil //nolint:nilerr // of a study that stopped, or of an earlier version: people read the files
@@ -86,8 +105,24 @@ func (p *Server) answers(s *study.Study, folder string, hospitals []string, when
 	if err != nil {
 		return "", err
 	}
+	if trains {
+		attendance = nil
+	}
 	return report.Within(report.Page{Name: s.Called(), Population: s.Population, Hospitals: hospitals, When: when,
 		Dictionary: s.Variables(), Answers: answers, Attendance: attendance})
+}
+
+// trainingFiles describes the files that a training leaves.
+var trainingFiles = map[string]fileView{
+	results.TensorsFile: {Title: "Model", What: "The result, as safetensors"},
+	results.LastFile:    {Title: "Last model", What: "Of the last round, which was not the best"},
+	trainer.OwnFile:     {Title: "Your own layers", What: "They never left your hospital"},
+	curve.JointFile:     {Title: "Learning curve", What: "CSV, all hospitals"},
+	curve.OwnFile:       {Title: "Your learning curve", What: "CSV, your test examples only"},
+	curve.PageFile:      {Title: "Training as one page", What: "With your hospital's own figures"},
+	curve.ReportFile:    {Title: "Training, for programs", What: "JSON, with your hospital's own figures"},
+	"program.toml":      {Title: "Program", What: "As all hospitals approved it"},
+	"trained.json":      {Title: "Settings of the program", What: "Needed to predict"},
 }
 
 // files lists those that people may want.
@@ -100,8 +135,10 @@ func (f found) files() (all []fileView) {
 		name := e.Name()
 		v := fileView{Title: name, Href: "/studies/" + f.Study + "/results/" + name, What: "File"}
 		switch {
-		case name == service.AboutFile:
+		case name == service.AboutFile || strings.HasPrefix(name, "."):
 			continue
+		case trainingFiles[name].Title != "":
+			v.Title, v.What = trainingFiles[name].Title, trainingFiles[name].What
 		case name == "index.html":
 			v.Title, v.What = "Results as one page", "To send or print"
 		case name == "results.json":

@@ -2,12 +2,15 @@ package page
 
 import (
 	"cmp"
+	"context"
 	"fmt"
+	"html/template"
 	"net/http"
 	"slices"
 	"strings"
 	"time"
 
+	"consilium/internal/curve"
 	"consilium/internal/words"
 	"consilium/model/plain"
 	"consilium/node/proposal"
@@ -71,7 +74,10 @@ func (p *Server) study(w http.ResponseWriter, r *http.Request, who visitor) erro
 		v.MayDecide, v.State = !who.ReadOnly, ""
 	case f.State == proposal.Running && r.URL.Query().Get("all") == "":
 		fr.Title += " is running."
-		v.Running, v.State = p.running(f), ""
+		v.State = ""
+		if v.Running, err = p.running(r.Context(), f); err != nil {
+			return err
+		}
 	}
 	v.MayWithdraw = !who.ReadOnly && f.Mine == "yes" && !f.State.Closed()
 	return p.write(w, "study", fr, v)
@@ -122,7 +128,7 @@ func (p *Server) view(f *service.Shown) studyView {
 	if v.Earlier, v.NoEarlier = p.earlier(f); !f.State.Closed() && f.State != proposal.Running {
 		v.Compared = true
 	}
-	if f.State == proposal.Finished && f.Results != "" {
+	if f.Results != "" && (f.State == proposal.Finished || f.StoppedAfter > 0) {
 		v.Results = "/studies/" + f.Hash + "/results"
 	}
 	return v
@@ -174,11 +180,13 @@ type runningView struct {
 	Progress progress
 	Started  string
 	Curve    *chart
+	Training template.HTML
 	Parties  []saidView
 }
 
-func (p *Server) running(f *service.Shown) *runningView {
-	v := &runningView{Hospital: p.own(), Progress: p.progress(f.Listed), Curve: newChart(f.Curve, f.Round)}
+func (p *Server) running(ctx context.Context, f *service.Shown) (v *runningView, err error) {
+	trainings := p.training(ctx, f.Listed)
+	v = &runningView{Hospital: p.own(), Progress: p.progress(f.Listed, trainings), Curve: newChart(f.Curve, f.Round)}
 	if c, err := p.courseOf(f.Hash); err == nil && c.has(record.Began) {
 		v.Started = fmt.Sprintf("Started at %s UTC.", c.event(record.Began).Time.Format("15:04"))
 	}
@@ -190,7 +198,9 @@ func (p *Server) running(f *service.Shown) *runningView {
 			line = saidView{Text: name + " does not take part", Class: "no"}
 		case !d.Connected && f.Whole && f.Included == nil:
 			line = saidView{Text: name + " is not connected. The study waits for it.", Class: "away"}
-		case !d.Connected || f.Included != nil && !slices.Contains(f.Included, d.Hospital): // it was not in the last total
+		case d.Connected && f.Included != nil && !slices.Contains(f.Included, d.Hospital):
+			line = saidView{Text: name + " is connected, but was not in the last round. The others go on.", Class: "away"}
+		case !d.Connected:
 			line = saidView{Text: fmt.Sprintf("%s is not connected. The others go on. %[1]s joins again when it is back.", name),
 				Class: "away"}
 		case d.Hospital == p.hospital.Name(p.hospital.Self) && f.Used > 0:
@@ -198,7 +208,9 @@ func (p *Server) running(f *service.Shown) *runningView {
 		}
 		v.Parties = append(v.Parties, line)
 	}
-	return v
+
+	v.Training, err = curve.HTML(trainings)
+	return v, err
 }
 
 // document sends a file of another hospital. A browser saves it, and never shows it as a page of ours.

@@ -1,6 +1,7 @@
 package rounds
 
 import (
+	"consilium/internal/curve"
 	"consilium/node/store"
 )
 
@@ -31,4 +32,13 @@ func (n *Node) tellReached() {
 	if n.cfg.Reached != nil {
 		n.cfg.Reached(n.position.public())
 	}
+}
+
+// Evaluating returns work that calls f whenever this hospital has evaluated a joint model on its own test examples. question is the
+// number of a network's question, from 1, or 0 for a program. Nothing of it is sent. Work that does not train is returned as it is.
+func Evaluating(w Work, f func(question int, p curve.Point)) Work {
+	if program, trains := w.(interface{ OnEvaluation(func(curve.Point)) }); trains {
+		program.OnEvaluation(func(p curve.Point) { f(0, p) })
+	}
+	return w
 }

@@ -52,7 +52,7 @@ func (s *Service) Results(ctx context.Context, name string, exact bool) (*Result
 	if err != nil {
 		return nil, err
 	}
-	if now.Results == "" {
+	if now.Results == "" || now.StoppedAfter > 0 && now.State != proposal.Finished {
 		return nil, fmt.Errorf("%s has no results here: %s", now.Name, now.Now)
 	}
 	page, err := s.page(p, members, now.Results)
@@ -63,6 +63,9 @@ func (s *Service) Results(ctx context.Context, name string, exact bool) (*Result
 	var text strings.Builder
 	for _, answer := range page.Answers {
 		text.WriteString(report.Text(answer, page.Dictionary) + "\n")
+	}
+	if now.Trains { // its report says who was missing, in the rounds of its curve
+		page.Attendance = nil
 	}
 	for _, sentence := range page.Attendance.Sentences() {
 		text.WriteString(sentence + "\n")

@@ -117,6 +117,7 @@ func (s *Service) api() http.Handler {
 	all.HandleFunc("GET /studies/{name}/results", answer(func(r *http.Request) (any, error) {
 		return s.Results(r.Context(), r.PathValue("name"), r.URL.Query().Has("exact"))
 	}))
+	all.HandleFunc("GET /studies/{name}/training", answer(s.serveTraining))
 	all.HandleFunc("GET /dictionary", answer(func(r *http.Request) (any, error) { return s.Dictionary(r.Context()) }))
 	all.HandleFunc("POST /studies", answer(func(r *http.Request) (any, error) {
 		var w Wanted
@@ -309,6 +310,9 @@ func (s *Service) named(ctx context.Context, name string) (p *proposal.Study, er
 
 // Propose proposes a study to the other hospitals, and approves it here: the person who proposes it has read it.
 func (s *Service) Propose(ctx context.Context, w Wanted) (*Shown, error) {
+	if err := s.settleStart(ctx, w.Files); err != nil {
+		return nil, wrong(err)
+	}
 	if w.Ask {
 		if shown, err := s.askedBefore(ctx, &w); shown != nil || err != nil {
 			return shown, err

@@ -50,9 +50,8 @@ func (s *Service) Document(d Document) (io.ReadSeekCloser, error) {
 	return s.documents.Read(d.Document)
 }
 
-// fetchDocuments fetches documents of open studies that are not here, and then the binary files of approved ones.
+// fetchDocuments fetches documents of open studies that are not here.
 func (s *Service) fetchDocuments(ctx context.Context) {
-	defer s.fetchBlobs(ctx)
 	for _, study := range s.book.Studies() {
 		if study.State().Closed() || s.fetching[study.ID] {
 			continue

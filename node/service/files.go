@@ -36,8 +36,10 @@ func ReadStudy(file string) (map[string][]byte, error) {
 	}
 	files := map[string][]byte{proposal.StudyFile: text}
 	s, err := study.Parse(text, func(name string) ([]byte, error) {
-		data, err := os.ReadFile(filepath.Join(filepath.Dir(file), name))
-		files[name] = data
+		data, err := study.Beside(filepath.Dir(file))(name)
+		if err == nil {
+			files[name] = data
+		}
 		return data, err
 	})
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 
 	"consilium/internal/words"
 	"consilium/node/frame"
+	"consilium/node/internal/training"
 	"consilium/node/proposal"
 	"consilium/node/roster"
 	"consilium/node/study"
@@ -88,6 +89,7 @@ func (e *epoch) list(home string, study *proposal.Study) Listed {
 		Purpose: study.Purpose,
 		Answers: map[string]*string{},
 		Results: resultsOf(home, study),
+		Trains:  training.Trains(study.Spec),
 	}
 	for p := range e.roster.Members {
 		l.Answers[e.roster.Name(protocol.Party(p+1))] = answerOf(study.Said(protocol.Party(p + 1)))

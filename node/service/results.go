@@ -16,7 +16,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 
 	"consilium/internal/durable"
-	"consilium/internal/panics"
+	"consilium/node/internal/training"
 	"consilium/node/job"
 	"consilium/node/proposal"
 	"consilium/node/roster"
@@ -44,6 +44,10 @@ type About struct {
 	Asked   time.Time `json:"asked"`
 	Ended   time.Time `json:"ended"`         // here
 	Why     string    `json:"why,omitempty"` // it has no answer
+
+	// Partial says that a training has not finished: it runs, or Why says what stopped it. Round is the last one that its files have.
+	Partial bool `json:"partial,omitempty"`
+	Round   int  `json:"round,omitempty"`
 }
 
 // Called returns the study's title, or its name.
@@ -55,7 +59,31 @@ func (s *Service) keep(p *proposal.Study, of *roster.Roster, r result, data []by
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	about := About{
+	if err := durable.WriteFile(filepath.Join(dir, ResultFile), data, 0o600); err != nil {
+		return err
+	}
+	if err := job.SaveAttendance(s.hospital.Home, p.Spec, r.Attendance); err != nil {
+		return err
+	}
+
+	about := aboutOf(p, of)
+	return s.writeFolder(p, &about, func(folder string) (err error) {
+		if r.Ended == nil {
+			place := s.place()
+			place.Roster = of
+			return s.writeResults(place, folder, p.Spec, r.State)
+		}
+
+		if about.Why = r.Ended.Error(); training.Trains(p.Spec) {
+			about.Round, err = s.writeAborted(folder, p, of, about.Why)
+		}
+		return err
+	})
+}
+
+// aboutOf describes a study that ends now.
+func aboutOf(p *proposal.Study, of *roster.Roster) About {
+	return About{
 		Name:    p.Name,
 		Title:   p.Spec.Title,
 		Study:   p.ID.String(),
@@ -64,64 +92,41 @@ func (s *Service) keep(p *proposal.Study, of *roster.Roster, r result, data []by
 		Asked:   p.Proposal.Time,
 		Ended:   time.Now().UTC().Truncate(time.Second),
 	}
-	if r.Ended != nil {
-		about.Why = r.Ended.Error()
-	}
-	if err := durable.WriteFile(filepath.Join(dir, ResultFile), data, 0o600); err != nil {
-		return err
-	}
-	if err := job.SaveAttendance(s.hospital.Home, p.Spec, r.Attendance); err != nil {
-		return err
-	}
-	there, folder := findResults(s.hospital.Home, p.Name, about.Study)
-	if there != "" {
-		return nil
-	}
-	text, err := json.MarshalIndent(about, "", "  ")
-	if err != nil {
-		return err
-	}
-	// half is where the result is written, so that all of it appears at once, also after a crash.
-	half := filepath.Join(s.hospital.Home, "results", "."+about.Study)
-	if err := errors.Join(os.RemoveAll(half), os.MkdirAll(half, 0o700)); err != nil {
-		return err
-	}
-	if r.Ended == nil {
-		place := s.place()
-		place.Roster = of
-		if err := panics.Catch(func() error { return s.writeResults(place, half, p.Spec, r.State) }); err != nil {
-			return err
-		}
-	}
-	if err := durable.WriteFile(filepath.Join(half, AboutFile), append(text, '\n'), 0o600); err != nil {
-		return err
-	}
-	if err := os.Rename(half, folder); err != nil {
-		return err
-	}
-	return durable.SyncDir(filepath.Dir(folder))
 }
 
-// resultsOf returns the folder of a study's results, or nothing.
+// readAbout returns the zero value for a folder without results.
+func readAbout(folder string) (about About) {
+	if text, err := os.ReadFile(filepath.Join(folder, AboutFile)); folder == "" || err != nil || json.Unmarshal(text, &about) != nil {
+		return About{}
+	}
+	return about
+}
+
+// resultsOf returns the folder of a study's complete results, or nothing.
 func resultsOf(home string, p *proposal.Study) string {
-	folder, _ := findResults(home, p.Name, p.ID.String())
-	return folder
+	if folder, about := partialResultsOf(home, p); !about.Partial {
+		return folder
+	}
+	return ""
+}
+
+// resultsFolder returns the folder of the first, second, … study of a name.
+func resultsFolder(home, name string, number int) string {
+	if number > 1 {
+		name += "-" + strconv.Itoa(number)
+	}
+	return filepath.Join(home, "results", name)
 }
 
 // findResults finds the folder of a study: results/NAME, or results/NAME-2 for a second one of that name. Without one it
 // returns a name that is free.
 func findResults(home, name, study string) (found, free string) {
 	for i := 1; ; i++ {
-		folder := filepath.Join(home, "results", name)
-		if i > 1 {
-			folder += "-" + strconv.Itoa(i)
-		}
+		folder := resultsFolder(home, name, i)
 		if _, err := os.Stat(folder); err != nil { // whoever writes there gets any other error again
 			return "", folder
 		}
-		text, err := os.ReadFile(filepath.Join(folder, AboutFile))
-		var there About
-		if err == nil && json.Unmarshal(text, &there) == nil && there.Study == study {
+		if study != "" && readAbout(folder).Study == study {
 			return folder, ""
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"consilium/internal/panics"
 	"consilium/model/report"
 	"consilium/node"
+	"consilium/node/internal/training"
 	"consilium/node/job"
 	"consilium/node/proposal"
 	"consilium/node/rounds"
@@ -28,6 +29,8 @@ type running struct {
 	at     atomic.Pointer[job.Progress] // nil before the first step
 	summed atomic.Pointer[protocol.Set] // who was in the last sum
 	trial  trial
+
+	tracker atomic.Pointer[training.Tracker] // nil unless the study trains
 
 	failures int // attempts before this one that have failed
 }
@@ -93,6 +96,15 @@ func (s *Service) place() job.Place {
 
 // compute runs the study until ctx is done. An earlier return is always a local error.
 func (s *Service) compute(ctx context.Context, r *running) error {
+	defer func() {
+		if tracker := r.tracker.Load(); tracker != nil {
+			tracker.Close()
+		}
+	}()
+	if err := s.awaitBlobs(ctx, r.study.Spec); err != nil {
+		return err
+	}
+
 	j, err := job.New(ctx, s.place(), r.study.Spec, "")
 	if err != nil {
 		return err
@@ -116,6 +128,7 @@ func (s *Service) compute(ctx context.Context, r *running) error {
 		},
 		Rounds: func(ctx context.Context, cfg *rounds.Config) context.Context {
 			cfg.Work = r.trial.watch(ctx, cfg.Work)
+			s.track(r, cfg)
 			if s.options.Rounds != nil {
 				ctx = s.options.Rounds(ctx, r.study.Name, cfg)
 			}

@@ -38,6 +38,8 @@ type Service struct {
 	tasks    node.Tasks
 	presence presence
 	counts   counts
+
+	trainings trainings
 	// writeResults writes the results of a finished study into a folder.
 	writeResults func(place job.Place, folder string, s *study.Study, state []byte) error
 	// compare begins an exchange with a hospital, in the background.
@@ -98,6 +100,7 @@ func New(h *node.Hospital, o Options) (*Service, error) {
 		heads:    map[protocol.Party]int{},
 	}
 	s.writeResults = o.resultWriter()
+	s.trainings.stopped = map[protocol.Hash]bool{}
 	s.documents = documents.Open(h.Home)
 	r := h.Roster.Settled()
 	s.book = proposal.NewBook(r.Thresholds(), r.Hash(), r.Keys())
@@ -219,6 +222,8 @@ func (s *Service) decide(ctx context.Context) error {
 	s.publishOverview()
 	s.fetchResults(ctx)
 	s.fetchDocuments(ctx)
+	s.fetchBlobs(ctx)
+	s.keepStopped(ctx)
 	if s.ended {
 		s.ended = false
 		s.confirmRecord(ctx)

@@ -53,6 +53,10 @@ type Listed struct {
 
 	Started time.Time `json:"started,omitzero"` // here, or when it went on after a restart; while it runs
 
+	Trains       bool `json:"trains,omitempty"`        // it has a learning curve: see [Service.Training]
+	StoppedAfter int  `json:"stopped_after,omitempty"` // the last round of a stopped training, whose model is in Results
+	Saving       bool `json:"saving,omitempty"`        // the results of a stopped training are being written
+
 	Troubled  bool `json:"troubled,omitempty"`  // this hospital cannot take part yet, and Now says why
 	Unwritten bool `json:"unwritten,omitempty"` // it has finished, but its results could not be written here; Now says why
 }
@@ -145,6 +149,7 @@ func (s *Service) list(study *proposal.Study) Listed {
 	}
 	l.Now, l.Troubled = s.now(study, l), s.troubles(study, l)
 	l.Unwritten = l.Troubled && s.trouble[study.ID].unwritten
+	s.listTraining(study, &l)
 	if d := s.draftOf(study.ID); d != nil {
 		s.describeDraft(d, &l)
 	}
@@ -239,13 +244,16 @@ func (s *Service) progress(study *proposal.Study) string {
 		}
 	}
 	switch {
+	case at == nil && len(s.missingBlobs(study.Spec)) > 0:
+		return "Fetching the program's files from the other hospitals."
 	case at == nil:
 		return "Running."
 	case at.OnShares && !at.Early && at.Round > 0:
 		return fmt.Sprintf("Step %d of %d is done.", at.Round, at.Last)
 	}
 	text := fmt.Sprintf("Round %d", at.Round) // programs wait for these words
-	if waiting := s.capitals(protocol.NewSet(at.Status.Waiting...), func(protocol.Party) bool { return true }); len(waiting) > 0 {
+	another := func(p protocol.Party) bool { return p != s.hospital.Self }
+	if waiting := s.capitals(protocol.NewSet(at.Status.Waiting...), another); len(waiting) > 0 {
 		text += ", waiting for " + words.And(waiting)
 	}
 	return text + "."

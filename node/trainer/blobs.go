@@ -83,7 +83,8 @@ func (b *Bundle) checkBlobs() error {
 	}
 	for _, ref := range b.Blobs {
 		if !pathName.MatchString(ref.Name) {
-			return fmt.Errorf("a file named %q: its path begins in the program's folder, and has letters, digits, '_', '-' and '.'", ref.Name)
+			return fmt.Errorf("a file named %q: its path begins in the program's folder, and has letters, digits, '_', '-' and '.'",
+				ref.Name)
 		}
 		if taken[strings.ToLower(ref.Name)] {
 			return fmt.Errorf("two files are named %q", ref.Name)

@@ -147,7 +147,8 @@ func (p *Plan) Course(encoded []byte) (*Course, error) {
 		return nil, err
 	}
 
-	c := &Course{Curve: curve.Curve{Metrics: append([]string{}, p.Metrics...), Rounds: p.Rounds, Rule: p.Rule}, Best: s.model, Last: s.model}
+	c := &Course{Best: s.model, Last: s.model}
+	c.Curve = curve.Curve{Metrics: append([]string{}, p.Metrics...), Rounds: p.Rounds, Rule: p.Rule}
 	for row := range slices.Chunk(p.rows(s), p.rowLength()) {
 		c.Points = append(c.Points, p.pointOf(row))
 	}

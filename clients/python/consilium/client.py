@@ -134,6 +134,26 @@ class Study(Mapping[str, "Answer"]):
         _tell("")
         return self
 
+    @property
+    def trainings(self) -> list[Training]:
+        """The learning curves: one for a program, and one for each nnet. A study that runs or was stopped has them, too."""
+        if "hash" not in self._now:  # a rehearsal
+            return [Training(raw) for raw in self._now.get("training") or ()]
+        try:
+            found = self._program.here("study", "results", self._now["hash"])
+        except ConsiliumError as error:
+            if error.kind not in ("unfinished", "over", "refused"):
+                raise
+            found = error.answer
+        return [Training(raw) for raw in found.get("training") or ()]
+
+    @property
+    def training(self) -> Training:
+        """The first of `trainings`."""
+        for training in self.trainings:
+            return training
+        raise NoAnswer(f"{self.name} has no learning curve: it trains no model, or has not finished a round of training")
+
     def _answers(self) -> dict[str, Answer]:
         if self._found is None:
             found = self._program.here("study", "results", self._now["hash"])
@@ -154,11 +174,15 @@ class Study(Mapping[str, "Answer"]):
         return True
 
     def __repr__(self) -> str:
-        return "\n\n".join([f"{self.name}: {self._now.get('now') or self.state}", *map(repr, self.values())])
+        return "\n\n".join([f"{self.name}: {self._now.get('now') or self.state}", *map(repr, self.values()), *map(repr, self._shown())])
 
     def _repr_html_(self) -> str:
         head = f"<p><b>{html.escape(self.name)}</b>: {html.escape(self._now.get('now') or self.state)}</p>"
-        return head + "".join(a._repr_html_() for a in self.values())
+        return head + "".join(a._repr_html_() for a in self.values()) + "".join(
+            f"<pre>{html.escape(repr(training))}</pre>" for training in self._shown())
+
+    def _shown(self) -> list[Training]:
+        return self.trainings if self._now.get("trains") or self._now.get("training") else []
 
 
 class Answer:
@@ -228,6 +252,42 @@ class Answer:
         return first + "".join(map(_html, self.raw["shown"])) + "".join(lines)
 
 
+class Training:
+    """How a model learned. `raw` has all of it, under the names of training.json."""
+
+    def __init__(self, raw: dict[str, Any]) -> None:
+        self.raw = raw
+        self.best_round: int = raw["chosen"]  # whose model is the result; without `best` the last
+
+    def _rows(self, points: list[dict[str, Any]], **more: str) -> list[dict[str, Any]]:
+        counts = ("tested", "examples", "hospitals", "shortened")
+        return [{"round": p["round"], **{name: (p["metrics"] or {}).get(name) for name in self.raw["metrics"]},
+                 **{name: p[name] for name in counts}, **more} for p in points]
+
+    @property
+    def curve(self) -> Any:
+        """A row for each round, as in curve.csv: the joint model on the test examples of all hospitals."""
+        return _frame(self._rows(self.raw["points"]))
+
+    @property
+    def here(self) -> Any:
+        """The same on this hospital's own test examples, and in a rehearsal on each hospital's. Over ssh it is empty."""
+        return _frame([row for own in self.raw["here"] for row in self._rows(own["points"] or [], hospital=own["hospital"])])
+
+    @property
+    def figures(self) -> dict[str, float]:
+        """The joint metrics of the best round. They are empty if the training stopped before that model was evaluated."""
+        return next((p["metrics"] or {} for p in self.raw["points"] if p["round"] == self.best_round), {})
+
+    @property
+    def missing(self) -> Any:
+        """A row for each run of rounds without a hospital: hospital, from, to."""
+        return _frame(self.raw["absences"])
+
+    def __repr__(self) -> str:
+        return self.raw["text"].rstrip()
+
+
 def rehearse(tables: Mapping[str, Any], questions: Questions, *, dictionary: Optional[str] = None, population: Optional[str] = None,
              program: str = "hospital-node") -> Study:
     """Asks tables of one's own, a DataFrame or a file for each hospital. With a dictionary the limits are those of hospitals; without
@@ -245,7 +305,7 @@ def rehearse(tables: Mapping[str, Any], questions: Questions, *, dictionary: Opt
         else:
             found = run("demo", *files, *(word for q in asked.values() for word in ("--ask", q)))
     answers = {title: Answer(raw, run, []) for title, raw in zip(asked, found["answers"])}
-    return Study(run, {"name": "rehearsal", "state": "finished"}, answers)
+    return Study(run, {"name": "rehearsal", "state": "finished", "training": found.get("training")}, answers)
 
 
 def _titled(questions: Questions) -> Mapping[str, str]:

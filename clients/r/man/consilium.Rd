@@ -5,6 +5,7 @@
 \alias{studies}
 \alias{study}
 \alias{rehearse}
+\alias{training}
 \title{Ask hospitals questions that they answer together}
 \description{
   \code{ask} proposes a study to all hospitals of a federation. People there decide about it. The answer is that of
@@ -17,6 +18,7 @@ studies(federation)
 ask(federation, ..., purpose, name = NULL, population = NULL, reveal = NULL, helpers = NULL,
     wait = TRUE, again = FALSE)
 study(federation, name, wait = FALSE)
+training(federation, name, which = 1)
 rehearse(tables, ..., program = "hospital-node", dictionary = NULL, population = NULL)
 }
 \arguments{
@@ -33,6 +35,7 @@ rehearse(tables, ..., program = "hospital-node", dictionary = NULL, population =
   \item{helpers}{names of members without patients, who only help to compute.}
   \item{reveal}{\code{"coefficients"}: of regressions the hospitals open nothing else.}
   \item{wait}{for the answer: \code{TRUE}, \code{FALSE}, or at most so many seconds.}
+  \item{which}{of the study's networks, by number or title.}
   \item{again}{ask anew. Otherwise the same questions have the answer that is there.}
   \item{tables}{a data frame or a CSV file for each hospital. A single one is dealt out to four.}
 }
@@ -41,6 +44,9 @@ rehearse(tables, ..., program = "hospital-node", dictionary = NULL, population =
 
   All answers have \code{as.data.frame} and \code{nobs}. Regressions have \code{coef}, \code{vcov}, \code{confint} (Wald's),
   \code{logLik}, and \code{tidy} and \code{glance} of package broom. Formulas for new patients have \code{predict}.
+
+  \code{training} returns the learning curve of a program or a network, also while it runs and after it was stopped: the data
+  frames \code{curve}, \code{here} and \code{missing}, the \code{best_round} and its \code{figures}. It has \code{plot}.
 
   Errors are conditions of class \code{consilium_error}. A study that a hospital has rejected also has \code{consilium_refused},
   one that takes too long \code{consilium_timeout}, a wrong question \code{consilium_input}, and the use of an answer that does

@@ -100,12 +100,7 @@ func (at Snapshot) setAttendance(r *curve.Report) {
 	}
 
 	for _, run := range at.Attendance.Missing {
-		if last := min(run.LastTrained, r.Round()); run.FirstTrained > 0 && run.FirstTrained <= last {
-			r.Absences = append(r.Absences, curve.Absence{Hospital: run.Hospital, From: run.FirstTrained, To: last})
-		}
-		if at.Finished && len(r.Metrics) > 0 && run.To+1 >= at.Attendance.Rounds {
-			r.Untested = append(r.Untested, run.Hospital)
-		}
+		r.AddAbsence(run.Hospital, run.FirstTrained, run.LastTrained, run.To+1 >= at.Attendance.Rounds)
 	}
 }
 

@@ -58,10 +58,7 @@ func Track(h *node.Hospital, cfg *rounds.Config, write func(Snapshot) error) *Tr
 		t.observe(p)
 		progress(p)
 	}
-	switch work := cfg.Work.(type) {
-	case rounds.External:
-		work.OnEvaluation(func(p curve.Point) { t.note(entry{Point: &p}) })
-	}
+	cfg.Work = rounds.Evaluating(cfg.Work, func(question int, p curve.Point) { t.note(entry{Question: question, Point: &p}) })
 
 	go func() {
 		defer close(t.done)

@@ -1,0 +1,236 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"consilium/internal/curve"
+	"consilium/internal/words"
+	"consilium/node/service"
+)
+
+const (
+	watchEvery = 500 * time.Millisecond
+
+	// slowRound is how long a round lasts before watch names the hospitals that it waits for. Every healthy round waits for some.
+	slowRound = 5 * time.Second
+
+	maxWatchedMetrics = 4
+)
+
+// watchStudy prints a line for each round until the study has ended. Others may have finished before this hospital has written its
+// results.
+func watchStudy(ctx context.Context, a *app, f *studyFlags, name string) (*studyReport, error) {
+	client, enough := service.NewClient(f.home), f.patience()
+	w := &watcher{tell: a.progressf}
+	waits := 10 // for results
+	for {
+		shown, err := client.Look(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		name = shown.Hash // later studies may have the same name
+
+		ended := shown.State.Closed() && !shown.Saving
+		if shown.Arriving() && waits > 0 {
+			waits, ended = waits-1, false
+		}
+		if a.remote {
+			*shown = shown.Outside()
+		}
+
+		var trainings []curve.Report
+		if shown.Trains && (w.following || !shown.State.Closed()) {
+			if trainings, err = readTraining(ctx, a, client, name, w.next); err != nil {
+				return nil, err
+			}
+		}
+		w.show(shown, trainings, time.Now())
+		if ended {
+			return &studyReport{Listed: *shown}, printEnd(ctx, a, client, shown)
+		}
+
+		select {
+		case <-ctx.Done():
+			return nil, errors.New("stopped watching; the study goes on")
+		case <-enough:
+			if !shown.State.Closed() {
+				return &studyReport{Listed: *shown}, &stillOpenError{shown.Now}
+			}
+			waits = 0
+		case <-time.After(watchEvery):
+		}
+	}
+}
+
+// awaitResults waits while the node writes the results of a study that has just ended, and for a moment if they have yet to arrive
+// from other hospitals.
+func awaitResults(ctx context.Context, client *service.Client, l *service.Listed) (_ *service.Listed, err error) {
+	const pause, tries = 100 * time.Millisecond, 50
+	for try := 0; err == nil && (l.Saving || l.Arriving() && try < tries); try++ {
+		select {
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		case <-time.After(pause):
+			l, err = client.Look(ctx, l.Hash)
+		}
+	}
+	return l, err
+}
+
+// readTraining returns the learning curves of a study. Somebody who may only ask gets the joint ones.
+func readTraining(ctx context.Context, a *app, client *service.Client, name string, since int) ([]curve.Report, error) {
+	reports, err := client.Training(ctx, name, since)
+	for i := range reports {
+		if a.remote {
+			reports[i] = reports[i].Joint()
+		}
+	}
+	return reports, err
+}
+
+// printEnd prints how a study has ended, and returns an error unless it has finished.
+func printEnd(ctx context.Context, a *app, client *service.Client, l *service.Listed) error {
+	a.printf("%s: %s\n", l.Name, l.Now)
+	if l.Trains {
+		reports, err := readTraining(ctx, a, client, l.Hash, 0)
+		if err != nil {
+			return err
+		}
+		if len(reports) > 0 {
+			a.printf("%s\n", curve.Texts(reports))
+		}
+	}
+
+	err := unfinished(l)
+	if l.Results != "" && (err == nil || l.StoppedAfter > 0) {
+		a.printf("The results are in %s.\n", l.Results)
+	}
+	return err
+}
+
+// watcher decides which lines a person sees while a study runs.
+type watcher struct {
+	tell func(format string, args ...any)
+
+	said  string    // the last sentence
+	round uint64    // of the protocol
+	since time.Time // when that round was first seen
+
+	following bool // a training, from its round next on
+	next      int
+	pace      []mark // the latest rounds of the training that were seen to end
+}
+
+// mark is a number of finished rounds, and when it was first seen.
+type mark struct {
+	rounds int
+	at     time.Time
+}
+
+// show prints what is new. Of several networks it follows the one that has come furthest.
+func (w *watcher) show(l *service.Listed, trainings []curve.Report, now time.Time) {
+	if len(trainings) > 0 {
+		w.showRounds(slices.MaxFunc(trainings, func(a, b curve.Report) int { return a.Round() - b.Round() }), l.State.Closed(), now)
+	}
+	if l.State.Closed() {
+		return
+	}
+
+	if l.Round != w.round || w.since.IsZero() {
+		w.round, w.since = l.Round, now
+	}
+	sentence := l.Now
+	round, awaited, _ := strings.Cut(strings.TrimSuffix(sentence, "."), ", waiting for ")
+	switch slow := awaited != "" && now.Sub(w.since) >= slowRound; {
+	case !strings.HasPrefix(sentence, "Round "):
+	case l.Trains && slow:
+		sentence = "Waiting for " + awaited + "."
+	case l.Trains && w.following:
+		w.said = ""
+		return
+	case l.Trains:
+		sentence = "The training begins."
+	case !slow:
+		sentence = round + "."
+	}
+
+	if sentence != w.said {
+		w.said = sentence
+		w.tell("%s: %s", l.Name, sentence)
+	}
+}
+
+// showRounds prints a line for each new round. A round's model is evaluated in the next round, and its line waits for that.
+func (w *watcher) showRounds(r curve.Report, closed bool, now time.Time) {
+	last := r.Round()
+	if n := len(w.pace); n == 0 || w.pace[n-1].rounds < last {
+		const remembered = 20
+		w.pace = append(w.pace[max(0, n-remembered):], mark{last, now})
+	}
+	if len(r.Metrics) > 0 && !closed {
+		last--
+	}
+	if !w.following { // of a training that is under way, only the latest round
+		w.following, w.next = true, max(last, 0)
+		if !w.since.IsZero() {
+			w.next = 0
+		}
+	}
+
+	for _, p := range r.Points {
+		if p.Round >= w.next && p.Round <= last && (p.Round > 0 || len(p.Metrics) > 0) {
+			w.tell("%s", w.roundLine(r, p))
+			w.next = p.Round + 1
+		}
+	}
+}
+
+// roundLine writes "round  4 of 24   all four   loss 0.412 (here 0.398)   2.1 s   42 s left".
+func (w *watcher) roundLine(r curve.Report, p curve.Point) string {
+	who := "all " + words.Number(len(r.Hospitals))
+	if missing := r.Missing(p.Round); p.Round == 0 {
+		who = "at the start"
+	} else if missing != nil {
+		who = "without " + words.And(words.Names(missing))
+	}
+	parts := []string{fmt.Sprintf("round %*d of %d", len(fmt.Sprint(r.Rounds)), p.Round, r.Rounds), fmt.Sprintf("%-14s", who)}
+
+	for _, name := range r.Metrics[:min(len(r.Metrics), maxWatchedMetrics)] {
+		if _, measured := p.Metrics[name]; !measured {
+			continue
+		}
+		text := name + " " + curve.Format(p.Metrics, name)
+		if len(r.Own) > 0 {
+			text += " (here " + curve.Format(curve.At(r.Own[0].Points, p.Round).Metrics, name) + ")"
+		}
+		parts = append(parts, text)
+	}
+
+	if first, latest := w.pace[0], w.pace[len(w.pace)-1]; latest.rounds > first.rounds && p.Round > 0 {
+		each := latest.at.Sub(first.at) / time.Duration(latest.rounds-first.rounds)
+		parts = append(parts, fmt.Sprintf("%.1f s", each.Seconds()))
+		if left := each * time.Duration(r.Rounds-r.Round()); left >= time.Second && r.End == curve.Running {
+			parts = append(parts, timeLeft(left, r.Rule.Patience > 0))
+		}
+	}
+	return strings.TrimRight(strings.Join(parts, "   "), " ")
+}
+
+func timeLeft(left time.Duration, mayEndEarly bool) string {
+	text := fmt.Sprintf("%.0f s left", left.Seconds())
+	if left >= 100*time.Minute {
+		text = fmt.Sprintf("%.1f h left", left.Hours())
+	} else if left >= 100*time.Second {
+		text = fmt.Sprintf("%.0f min left", left.Minutes())
+	}
+
+	if mayEndEarly {
+		return "at most " + text
+	}
+	return text
+}

@@ -1,0 +1,64 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"consilium/internal/curve"
+	"consilium/node/proposal"
+	"consilium/node/service"
+)
+
+func TestWatchPrintsALineForEachRound(t *testing.T) {
+	var out strings.Builder
+	w := &watcher{tell: func(format string, args ...any) { fmt.Fprintf(&out, format+"\n", args...) }}
+	r := curve.Report{
+		Curve:     curve.Curve{Metrics: []string{"loss"}, Rounds: 24, Points: []curve.Point{{}}},
+		Hospitals: []string{"aachen", "bern", "chur", "dresden"},
+		Absences:  []curve.Absence{{Hospital: "chur", From: 2, To: 2}},
+		Own:       []curve.Own{{Hospital: "bern"}},
+	}
+	look := func(second int, now string, trainings ...curve.Report) {
+		l := &service.Listed{Name: "net", State: proposal.Running, Trains: true, Round: uint64(r.Round()), Now: now}
+		w.show(l, trainings, time.Unix(int64(second), 0))
+	}
+
+	look(0, "Round 0, waiting for Chur.")
+	for round := range 3 {
+		r.Points[round].Metrics = map[string]float64{"loss": 1 / float64(round+1)}
+		r.Own[0].Points = append(r.Own[0].Points, curve.Point{Round: round, Metrics: map[string]float64{"loss": 0.25}})
+		r.Points = append(r.Points, curve.Point{Round: round + 1})
+
+		look(2*round, "Round 1, waiting for Aachen, Chur and Dresden.", r.Since(w.next))
+		look(2*round+1, "Round 1, waiting for Chur.", r.Since(w.next))
+	}
+	look(10, "Round 4, waiting for Chur.", r.Since(w.next))
+	look(11, "Round 4, waiting for Chur.", r.Since(w.next))
+
+	want := `net: The training begins.
+round  0 of 24   at the start     loss 1.000 (here 0.250)
+round  1 of 24   all four         loss 0.500 (here 0.250)   2.0 s   44 s left
+round  2 of 24   without Chur     loss 0.333 (here 0.250)   2.0 s   42 s left
+net: Waiting for Chur.
+`
+	if out.String() != want {
+		t.Errorf("watch prints\n%s", out.String())
+	}
+}
+
+func TestWatchNamesHospitalsOnlyInASlowRound(t *testing.T) {
+	var lines []string
+	w := &watcher{tell: func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }}
+	bySecond := []string{"Round 1, waiting for Bern and Chur.", "Round 1, waiting for Chur.", 7: "Round 1, waiting for Chur."}
+	for second, now := range bySecond {
+		if now != "" {
+			w.show(&service.Listed{Name: "glm", State: proposal.Running, Round: 1, Now: now}, nil, time.Unix(int64(second), 0))
+		}
+	}
+
+	if got := strings.Join(lines, "|"); got != "glm: Round 1.|glm: Round 1, waiting for Chur." {
+		t.Error(got)
+	}
+}

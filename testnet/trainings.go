@@ -1,0 +1,70 @@
+package testnet
+
+import (
+	"maps"
+	"slices"
+	"sync"
+
+	"consilium/internal/curve"
+	"consilium/node/rounds"
+	"consilium/protocol"
+)
+
+// trainings collects what a demonstration shows of a training by a program or by nnet. One person holds all tables here, so she
+// sees the own curve of every hospital.
+type trainings struct {
+	mu      sync.Mutex
+	reached rounds.Reached // the furthest position of any hospital
+	own     map[ownCurve]map[int]curve.Point
+}
+
+// ownCurve names one hospital's curve in one training.
+type ownCurve struct {
+	party    protocol.Party
+	question int
+}
+
+// watch hooks into a hospital's configuration, each time it starts.
+func (t *trainings) watch(party protocol.Party, cfg *rounds.Config) {
+	cfg.Reached = func(r rounds.Reached) {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		if r.Round >= t.reached.Round {
+			t.reached = r
+		}
+	}
+
+	cfg.Work = rounds.Evaluating(cfg.Work, func(question int, p curve.Point) {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+
+		key := ownCurve{party, question}
+		if t.own == nil {
+			t.own = map[ownCurve]map[int]curve.Point{}
+		}
+		if t.own[key] == nil {
+			t.own[key] = map[int]curve.Point{}
+		}
+		if _, known := t.own[key][p.Round]; !known {
+			t.own[key][p.Round] = p
+		}
+	})
+}
+
+// complete adds to a report who took part, and each hospital's own curve. All hospitals have ended.
+func (t *trainings) complete(r *curve.Report, hospitals []string) {
+	r.Hospitals, r.Absences, r.Own = hospitals, []curve.Absence{}, []curve.Own{}
+	if r.End == curve.Running {
+		r.End = curve.Stopped
+	}
+	for _, a := range t.reached.Absences {
+		r.AddAbsence(hospitals[a.Party-1], a.FirstTrained, a.LastTrained, a.To+1 >= t.reached.Round)
+	}
+
+	for i, name := range hospitals {
+		if points := t.own[ownCurve{protocol.Party(i + 1), r.Question}]; points != nil {
+			byRound := func(a, b curve.Point) int { return a.Round - b.Round }
+			r.Own = append(r.Own, curve.Own{Hospital: name, Points: slices.SortedFunc(maps.Values(points), byRound)})
+		}
+	}
+}
