@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"math"
 	"path/filepath"
@@ -31,7 +32,7 @@ type predictReport struct {
 	Predicted   int               `json:"predicted"`   // patients who have a prediction
 	Missing     []table.Missing   `json:"missing"`     // patients with a variable missing or out of range
 	Outside     int               `json:"outside"`     // patients who do not belong to the study's population
-	Predictions []analysis.Number `json:"predictions"` // in the order of the rows; null: none
+	Predictions []analysis.Number `json:"predictions"` // one for each row of the file, in order; null: none
 	File        string            `json:"file,omitempty"`
 }
 
@@ -89,7 +90,7 @@ func predict(ctx context.Context, a *app, f *predictFlags) (*predictReport, []by
 	if err != nil {
 		return nil, nil, &usageError{err}
 	}
-	patients, read, err := table.Read(data, mapping, m.Dictionary)
+	patients, read, layout, err := table.ReadWithLayout(data, mapping, m.Dictionary)
 	if err == nil {
 		err = read.Err()
 	}
@@ -98,18 +99,16 @@ func predict(ctx context.Context, a *app, f *predictFlags) (*predictReport, []by
 	}
 	values := m.Predict(patients)
 	r := &predictReport{
-		Predicts:    m.Predicts,
-		Formula:     m.Formula,
-		Patients:    patients.Rows,
-		Missing:     read.Missing,
-		Predictions: make([]analysis.Number, len(values)),
+		Predicts: m.Predicts,
+		Formula:  m.Formula,
+		Patients: patients.Rows,
+		Missing:  read.Missing,
 	}
-	for i, x := range values {
-		r.Predictions[i] = analysis.Number(x)
-		if !math.IsNaN(x) {
-			r.Predicted++
-		}
+	rows, err := r.fill(layout, values)
+	if err != nil {
+		return nil, nil, err
 	}
+
 	outside := m.Outside(patients)
 	for _, is := range outside {
 		if is {
@@ -117,16 +116,39 @@ func predict(ctx context.Context, a *app, f *predictFlags) (*predictReport, []by
 		}
 	}
 	r.tell(a, m, read, outside != nil)
-	rows, err := table.Extend(data, mapping, "prediction", values)
-	return r, rows, err
+	return r, rows, nil
+}
+
+// fill takes a prediction for each patient. It lists one for each row of the file, and returns the rows with them.
+func (r *predictReport) fill(layout *table.Layout, values []float64) ([]byte, error) {
+	for _, x := range values {
+		if !math.IsNaN(x) {
+			r.Predicted++
+		}
+	}
+
+	byRow, err := layout.Spread(values)
+	if err != nil {
+		return nil, err
+	}
+	r.Predictions = make([]analysis.Number, len(byRow))
+	for i, x := range byRow {
+		r.Predictions[i] = analysis.Number(x)
+	}
+
+	return layout.Extend("prediction", values)
 }
 
 // load reads the file of the new patients. On standard input the columns have the dictionary's names, whatever the home's own
 // table calls them.
 func (f *predictFlags) load(ctx context.Context, in io.Reader) (*table.Mapping, []byte, error) {
 	if f.patients == fromInput {
-		data, err := io.ReadAll(io.LimitReader(in, table.MostBytes))
-		return &table.Mapping{File: "standard input", Lenient: true}, data, err
+		data, err := table.LoadFrom(in)
+		if err != nil {
+			return nil, nil, fmt.Errorf("standard input: %w", err)
+		}
+		// A client often asks about a patient with average values, who must not be taken for a row of means.
+		return &table.Mapping{File: "standard input", Lenient: true, Totals: "keep"}, data, nil
 	}
 	m, err := f.mapping()
 	if err != nil {

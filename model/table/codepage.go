@@ -1,6 +1,8 @@
 package table
 
 import (
+	"bytes"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -113,4 +115,47 @@ func (p *codePage) score(r rune) float64 {
 		return 0.9
 	}
 	return 1
+}
+
+// expectedTexts returns texts with letters beyond ASCII that the dictionary and table.toml expect in the file. d may be nil.
+func expectedTexts(m *Mapping, d *Dictionary) []string {
+	if d == nil {
+		return nil
+	}
+
+	var texts []string
+	for _, v := range d.Variables {
+		texts = append(append(append(texts, v.Name, m.Column[v.Name]), v.Levels...), v.Codes...)
+		texts = append(texts, sortedKeys(m.Recode[v.Name])...)
+	}
+	texts = slices.DeleteFunc(texts, func(text string) bool {
+		return !strings.ContainsFunc(text, func(r rune) bool { return r > unicode.MaxASCII })
+	})
+	return texts[:min(len(texts), 200)]
+}
+
+// matchingCodePage returns the code page in which the most texts occur near the beginning of the file. The guess wins a tie.
+func matchingCodePage(data []byte, guess string, texts []string) string {
+	data = data[:min(len(data), 1<<18)]
+	occurs, matches := map[string]bool{}, map[string]int{}
+	for _, p := range codePages {
+		matches[p.name] = 0
+		for _, text := range texts {
+			encoded, err := p.page.NewEncoder().String(text)
+			if _, searched := occurs[encoded]; err == nil && !searched {
+				occurs[encoded] = bytes.Contains(data, []byte(encoded))
+			}
+			if err == nil && occurs[encoded] {
+				matches[p.name]++
+			}
+		}
+	}
+
+	best := guess
+	for _, p := range codePages {
+		if matches[p.name] > matches[best] {
+			best = p.name
+		}
+	}
+	return best
 }

@@ -9,12 +9,11 @@ import (
 // Condition makes a variable of a condition that is not in the dictionary, such as outcome == 'relapse'. It uses the dictionary's
 // variables.
 func (d *Dictionary) Condition(e formula.Expr) (*Variable, error) {
-	names := make([]string, len(d.Variables))
-	for i, v := range d.Variables {
-		names[i] = v.Name
-	}
 	if unknown := e.Find(func(part formula.Expr) bool { return part.Kind == formula.Name && d.Find(part.Text) == nil }); unknown != nil {
-		return nil, unknown.Unknown("variable", names)
+		return nil, unknown.Unknown("variable", d.names())
+	}
+	if err := d.refuseFiles(e); err != nil {
+		return nil, err
 	}
 	if _, err := e.Condition(0, d.columns(e)); err != nil {
 		return nil, err

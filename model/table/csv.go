@@ -14,10 +14,16 @@ func (t *Table) CSV(variables []string) []byte {
 	var out bytes.Buffer
 	w := csv.NewWriter(&out)
 	_ = w.Write(variables) // a buffer takes everything
+
+	byName := make(map[string]*Variable, len(t.Dictionary.Variables))
+	for i, v := range t.Dictionary.Variables {
+		byName[v.Name] = &t.Dictionary.Variables[i]
+	}
+
 	cells := make([]string, len(variables))
 	for row := range t.Rows {
 		for i, name := range variables {
-			if v, value := t.Dictionary.Find(name), t.Columns[name][row]; v.File != nil && !math.IsNaN(value) {
+			if v, value := byName[name], t.Columns[name][row]; v.File != nil && !math.IsNaN(value) {
 				cells[i] = t.Files[name][int(value)]
 			} else {
 				cells[i] = v.text(value)

@@ -3,6 +3,7 @@ package table
 //lint:file-ignore SA1019 these forms are built on those of package formula
 
 import (
+	"fmt"
 	"strconv"
 
 	"consilium/model/formula"
@@ -58,4 +59,15 @@ func (d *Dictionary) Clauses(name string) (all []Variable, err error) {
 		}
 	}
 	return all, err
+}
+
+// Extend returns the rows that Read finds in a file, with one more column.
+//
+// Deprecated: use [Layout.Extend], which keeps every row of the file.
+func Extend(data []byte, m *Mapping, name string, values []float64) ([]byte, error) {
+	s, err := newSheet(data, m)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", m.Source(), err)
+	}
+	return newLayout(data, s, m, notARow, func(visited int) int { return visited }).Extend(name, values)
 }

@@ -1,6 +1,7 @@
 package table
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -20,9 +21,9 @@ type Draft struct {
 }
 
 // Describe drafts a dictionary and a table.toml for the table that a mapping names. If there is a dictionary already, it drafts
-// only a table.toml. Of the cells it prints only levels that at least 5 rows share.
+// only a table.toml. Of the cells it prints only levels that at least 5 patients share.
 func Describe(ctx context.Context, m *Mapping, d *Dictionary) (*Draft, error) {
-	s, err := m.sheet(ctx)
+	s, err := m.sheet(ctx, d)
 	if err != nil {
 		return nil, err
 	}
@@ -41,30 +42,64 @@ func Describe(ctx context.Context, m *Mapping, d *Dictionary) (*Draft, error) {
 	}
 	// Each reading can propose more: first the columns, then their units and words.
 	for range 3 {
-		if draft.Report != nil && !own.adopt(draft.Report) {
+		if draft.Report != nil && !own.adopt(draft.Report, d) {
 			break
 		}
 		if _, draft.Report, err = s.read(own, d); err != nil {
 			return nil, fmt.Errorf("%s: %w", m.Source(), err)
 		}
 	}
+
 	draft.Table = own.text(d, draft.Report)
+	draft.Report.askOrder(d)
 	return draft, nil
+}
+
+// askOrder asks a person to check the levels that a draft could only sort by the alphabet. Once they stand in a file, their order counts
+// as known.
+func (r *Report) askOrder(d *Dictionary) {
+	var names []string
+	for _, v := range d.Variables {
+		if v.Guessed {
+			names = append(names, v.Name)
+		}
+	}
+
+	if names != nil {
+		r.add(Finding{
+			Decide:  true,
+			Message: "the levels of " + words.And(names) + " are in the order of the alphabet",
+			Hint:    "in dictionary.toml, put the reference first and the event last",
+		})
+	}
 }
 
 // only drops the columns that are not variables.
 func (m *Mapping) only(d *Dictionary) {
-	maps.DeleteFunc(m.Column, func(name, _ string) bool { return d.Find(name) == nil })
+	variables := asSet(d.names())
+	maps.DeleteFunc(m.Column, func(name, _ string) bool { return !variables[name] })
+}
+
+func (d *Dictionary) names() []string {
+	names := make([]string, len(d.Variables))
+	for i, v := range d.Variables {
+		names[i] = v.Name
+	}
+	return names
 }
 
 // adopt writes the proposals of a report into the mapping, and reports whether any was new.
-func (m *Mapping) adopt(r *Report) bool {
+func (m *Mapping) adopt(r *Report, d *Dictionary) bool {
 	changed := false
 	for _, f := range r.Findings {
+		m.Sheet, m.Encoding = cmp.Or(m.Sheet, f.proposed.sheet), cmp.Or(m.Encoding, f.proposed.encoding) // the sheet is read so already
 		if f.proposed.column != "" && m.Column[f.Variable] != f.proposed.column {
 			m.Column[f.Variable], changed = f.proposed.column, true
 		}
 		for from, to := range f.proposed.recode {
+			if v := d.Find(f.Variable); to == "…" && (v == nil || v.Levels == nil) {
+				continue // the report asks for the number
+			}
 			if m.Recode[f.Variable] == nil {
 				m.Recode[f.Variable] = map[string]any{}
 			}
@@ -150,7 +185,8 @@ func (m *Mapping) text(d *Dictionary, r *Report) string {
 		fmt.Fprintf(&b, "columns = %s\n", tomlList(m.Columns))
 	}
 	for _, set := range [][2]string{{"separator", m.Separator}, {"decimal", m.Decimal}, {"encoding", m.Encoding}, {"dates", m.Dates},
-		{"sheet", m.Sheet}, {"patient", m.Patient}, {"row", m.Row}} {
+		{"sheet", m.Sheet}, {"patient", m.Patient}, {"row", m.Row}, {"totals", m.Totals}, {"hidden", m.Hidden}, {"merged", m.Merged},
+		{"runs_in", filepath.ToSlash(m.RunsIn)}} {
 		if set[1] != "" {
 			fmt.Fprintf(&b, "%s = %s\n", set[0], tomlText(set[1]))
 		}
@@ -159,11 +195,11 @@ func (m *Mapping) text(d *Dictionary, r *Report) string {
 		fmt.Fprintf(&b, "missing = %s\n", tomlList(m.Missing))
 	}
 	fmt.Fprintf(&b, "# guessed: %s\n\n", strings.Join(r.Reading, ", "))
-	var names []string
-	for _, v := range d.Variables {
-		names = append(names, v.Name)
-	}
-	for _, name := range words.Add(names, slices.Concat(sortedKeys(m.Column), sortedKeys(m.Recode))...) {
+
+	names := d.names()
+	variables := asSet(names)
+	others := slices.DeleteFunc(sortedKeys(m.Column), func(name string) bool { return variables[name] })
+	for _, name := range slices.Concat(names, others) {
 		if column, ok := m.Column[name]; ok {
 			fmt.Fprintf(&b, "column.%s = %s\n", tomlKey(name), tomlText(column))
 		}

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -24,6 +25,9 @@ type Entry struct {
 
 // Values describes the possible values: "18 to 110 years".
 func (e Entry) Values() string {
+	if e.Identifier {
+		return "an identifier, whose values stay in the hospital"
+	}
 	if e.File != nil {
 		return "files: " + strings.Join(e.File, ", ")
 	}
@@ -35,8 +39,9 @@ func (e Entry) Values() string {
 
 // Entries returns variables as people ask about them, without how a table is read. It returns all if names is empty.
 func (d *Dictionary) Entries(names []string) (all []Entry) {
+	wanted := asSet(names)
 	for _, v := range d.Variables {
-		if names == nil || slices.Contains(names, v.Name) {
+		if names == nil || wanted[v.Name] {
 			f := v.file()
 			f.Codes, f.Missing, f.Value = nil, nil, ""
 			all = append(all, Entry{v.Name, f})
@@ -64,7 +69,7 @@ func (v *Variable) file() variableFile {
 		Codes:   anyOf(v.Codes),
 		Missing: anyOf(v.Missing),
 	}
-	if v.Levels == nil && v.File == nil {
+	if f.Identifier = v.Identifier; v.Levels == nil && v.File == nil && !v.Identifier {
 		f.Range = []any{v.Range[0], v.Range[1]}
 		if v.Date {
 			f.Range = []any{dayText(v.Range[0]), dayText(v.Range[1])}
@@ -96,9 +101,12 @@ func (d *Dictionary) UnmarshalJSON(data []byte) error {
 	if !slices.Contains(d.Missing, "") {
 		d.Missing = append(d.Missing, "")
 	}
+
+	seen := map[string]bool{}
 	for i, v := range in.Variables {
 		err := errors.New("it is there twice")
-		if d.Find(v.Name) == nil {
+		if !seen[v.Name] {
+			seen[v.Name] = true
 			err = d.addVariable(v.Name, v.variableFile)
 		}
 		if err == nil && v.Value != "" {
@@ -113,14 +121,14 @@ func (d *Dictionary) UnmarshalJSON(data []byte) error {
 
 // Only returns a dictionary of some variables, and of those from which they are computed.
 func (d *Dictionary) Only(names []string) *Dictionary {
-	names = slices.Clone(names)
+	wanted := asSet(names)
 	some := &Dictionary{Missing: d.Missing}
 	for _, v := range slices.Backward(d.Variables) { // a value is computed from variables above it
-		if !slices.Contains(names, v.Name) {
+		if !wanted[v.Name] {
 			continue
 		}
 		if v.Value != nil {
-			names = append(names, v.Value.Names()...)
+			maps.Copy(wanted, asSet(v.Value.Names()))
 		}
 		some.Variables = append(some.Variables, v)
 	}

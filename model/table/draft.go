@@ -25,9 +25,12 @@ type drafting struct {
 	keeps bool
 
 	dictionary *Dictionary
-	questions  map[string]string   // about variables, for readers of the draft
-	kept       map[string][]string // values of variables that may mean missing
+	questions  map[string]string    // about variables, for readers of the draft
+	kept       map[string][]string  // values of variables that may mean missing
+	notes      map[string]string    // about variables, for the reports
+	limits     map[string][]float64 // of measurement, which the ranges of variables include
 	left       []LeftOut
+	isLeft     map[LeftOut]bool
 }
 
 // candidate is a column that may become a variable. It has the column of that name in each table, or nil if a table has none.
@@ -40,7 +43,7 @@ type candidate struct {
 func (d *drafting) columns() (all []*candidate, err error) {
 	byName := map[string]*candidate{}
 	for i, s := range d.sheets {
-		profiles, err := s.profiles()
+		profiles, err := s.profiles(d.mappings[i])
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", d.mappings[i].Source(), err)
 		}
@@ -88,13 +91,14 @@ func (d *drafting) assign(c *candidate) {
 }
 
 func (d *drafting) leave(column, why string) {
-	if l := (LeftOut{Column: column, Why: why}); !slices.Contains(d.left, l) {
-		d.left = append(d.left, l)
+	if l := (LeftOut{Column: column, Why: why}); !d.isLeft[l] {
+		d.left, d.isLeft[l] = append(d.left, l), true
 	}
 }
 
 // draft drafts the variables and their ranges, and reads the tables with them.
 func (d *drafting) draft() (tables []*Table, reports []*Report, err error) {
+	d.isLeft, d.notes, d.limits = map[LeftOut]bool{}, map[string]string{}, map[string][]float64{}
 	all, err := d.columns()
 	if err != nil {
 		return nil, nil, err
@@ -116,7 +120,7 @@ func (d *drafting) draft() (tables []*Table, reports []*Report, err error) {
 	}
 	var empty []string
 	for i := range d.dictionary.Variables {
-		if v := &d.dictionary.Variables[i]; v.Levels == nil && v.File == nil && !d.setRange(v, opened) {
+		if v := &d.dictionary.Variables[i]; v.Levels == nil && v.File == nil && !v.Identifier && !d.setRange(v, opened) {
 			empty = append(empty, v.Name)
 		}
 	}
@@ -126,6 +130,9 @@ func (d *drafting) draft() (tables []*Table, reports []*Report, err error) {
 				o.report.note(name, fmt.Sprintf("%s counts as a value; if it means missing, a dictionary says so: missing = %s",
 					words.And(d.kept[name]), tomlValues(d.kept[name])))
 			}
+		}
+		for _, name := range sortedKeys(d.notes) {
+			o.report.note(name, d.notes[name])
 		}
 		tables, reports = append(tables, o.finish()), append(reports, o.report)
 	}
@@ -145,7 +152,9 @@ func (d *drafting) drop(names []string, tables []*Table, reports []*Report) {
 	if names == nil {
 		return
 	}
-	d.dictionary.Variables = slices.DeleteFunc(d.dictionary.Variables, func(v Variable) bool { return slices.Contains(names, v.Name) })
+
+	dropped := asSet(names)
+	d.dictionary.Variables = slices.DeleteFunc(d.dictionary.Variables, func(v Variable) bool { return dropped[v.Name] })
 	for i, t := range tables {
 		for _, name := range names {
 			d.leave(cmp.Or(d.mappings[i].Column[name], name), "no value in it can be read")
@@ -153,8 +162,8 @@ func (d *drafting) drop(names []string, tables []*Table, reports []*Report) {
 			delete(d.mappings[i].Column, name)
 		}
 		r := reports[i]
-		r.Findings = slices.DeleteFunc(r.Findings, func(f Finding) bool { return slices.Contains(names, f.Variable) })
-		r.Missing = slices.DeleteFunc(r.Missing, func(m Missing) bool { return slices.Contains(names, m.Variable) })
+		r.Findings = slices.DeleteFunc(r.Findings, func(f Finding) bool { return dropped[f.Variable] })
+		r.Missing = slices.DeleteFunc(r.Missing, func(m Missing) bool { return dropped[m.Variable] })
 	}
 }
 
@@ -166,7 +175,11 @@ func (d *drafting) variable(c *candidate) {
 			d.leave(c.column(), "there is no such column in "+d.mappings[i].Source())
 			return
 		}
-		if _, why := p.variable(); why == isEmpty {
+		if p.uncomputed {
+			d.leave(p.name, "its formulas were never computed: "+computeFormulas)
+			return
+		}
+		if p.isEmpty() {
 			continue
 		}
 		if all == nil {
@@ -175,7 +188,7 @@ func (d *drafting) variable(c *candidate) {
 			d.leave(p.name, why+" in "+d.mappings[i].Source()+": a dictionary and a table.toml say what is meant")
 			return
 		} else {
-			all.merge(p)
+			all.merge(p, uint64(i)<<40)
 		}
 	}
 	if all == nil {
@@ -183,7 +196,11 @@ func (d *drafting) variable(c *candidate) {
 		d.leave(c.column(), isEmpty)
 		return
 	}
+
 	v, why := all.variable()
+	if why == "" && v.Levels == nil && !d.keeps {
+		why = all.privateNumbers()
+	}
 	if why != "" {
 		d.leave(all.name, why)
 		return
@@ -198,9 +215,12 @@ func (d *drafting) variable(c *candidate) {
 			d.dictionary.Missing = append(d.dictionary.Missing, text)
 		}
 	}
-	if v.Levels == nil {
-		v.Range = [2]float64{-math.MaxFloat64 / 4, math.MaxFloat64 / 4}
-	} else {
+
+	switch {
+	case v.Identifier:
+	case v.Levels == nil:
+		v.Range, d.limits[v.Name] = [2]float64{-math.MaxFloat64 / 4, math.MaxFloat64 / 4}, all.limits()
+	default:
 		d.askLevels(&v)
 	}
 	d.assign(c)
@@ -220,7 +240,11 @@ func (d *drafting) askLevels(v *Variable) {
 		}
 		levels = append(levels, level)
 	}
-	if v.Levels = levels; perhaps != nil {
+
+	if v.Levels, v.Guessed = levels, !isKnownOrder(levels); v.Guessed {
+		d.questions[v.Name] = "is this the order? The first level is the reference, and of two the second is the event"
+	}
+	if perhaps != nil {
 		d.kept[v.Name] = perhaps
 		d.questions[v.Name] = fmt.Sprintf("does %s mean missing? Then it is no level, but missing = %s", words.And(tomlTexts(perhaps)),
 			tomlList(perhaps))
@@ -228,162 +252,4 @@ func (d *drafting) askLevels(v *Variable) {
 	if v.Missing != nil {
 		d.questions[v.Name] = "does " + strings.Join(v.Missing, ", ") + " mean missing?"
 	}
-}
-
-// setRange sets the range over all tables. It returns false if there is no value.
-func (d *drafting) setRange(v *Variable, opened []*opening) bool {
-	var values []float64
-	for _, o := range opened {
-		switch in := o.byName[v.Name].plain; {
-		case in == nil:
-		case values == nil:
-			values = slices.Clip(in.values)
-		default:
-			values = append(values, in.values...)
-		}
-	}
-	if !slices.ContainsFunc(values, func(x float64) bool { return x == x }) {
-		return false
-	}
-	gone, asked := v.setRangeOf(values, d.keeps)
-	for _, o := range opened {
-		for i, in := 0, o.byName[v.Name].plain; len(gone) > 0 && in != nil && i < len(in.values); i++ {
-			if slices.Contains(gone, in.values[i]) {
-				in.values[i] = math.NaN()
-			}
-		}
-	}
-	switch {
-	case len(gone) > 0:
-		d.questions[v.Name] = "does " + strings.Join(v.Missing[len(v.Missing)-len(gone):], ", ") +
-			" mean missing? It stands apart from all others"
-	case len(asked) > 0:
-		d.kept[v.Name] = asked
-		d.questions[v.Name] = "does " + strings.Join(asked, ", ") + " mean missing? It stands apart from all others. If so, write " +
-			"missing = [" + strings.Join(asked, ", ") + "]"
-	}
-	return true
-}
-
-// missingCodes are numbers that often mean missing, and probably do so where they are far from all other values.
-var missingCodes = []float64{-1, -7, -8, -9, -99, -999, -9999, 99, 99.9, 888, 999, 999.9, 9999, 99999, 999999}
-
-// endOfTime is the year from which on a date stands for "without end".
-const endOfTime = 2200
-
-// spread has the figures from which the range of numbers is computed. It keeps codes apart: dates without an end, 0 and
-// missingCodes.
-type spread struct {
-	least, most float64
-	decimals    int
-	some        []float64 // for the median
-	codes       map[float64]int
-}
-
-func (s *spread) add(x float64) {
-	s.least, s.most = min(s.least, x), max(s.most, x)
-	for s.decimals < 7 && math.Abs(x*exact[s.decimals]-math.Round(x*exact[s.decimals])) > 1e-6 {
-		s.decimals++
-	}
-}
-
-func (v *Variable) spread(values []float64) *spread {
-	s := &spread{least: math.Inf(1), most: math.Inf(-1), codes: map[float64]int{}}
-	every := 1 + len(values)/10_000
-	for i, x := range values {
-		switch {
-		case x != x:
-		case v.Date && x >= endOfTime*365.2425-719528, !v.Date && (x == 0 || slices.Contains(missingCodes, x)):
-			s.codes[x]++
-		default:
-			if s.add(x); i%every == 0 {
-				s.some = append(s.some, x)
-			}
-		}
-	}
-	if s.least > s.most { // all are codes, which makes them values
-		s.some = sortedKeys(s.codes)
-		for _, x := range s.some {
-			s.add(x)
-		}
-	}
-	slices.Sort(s.some)
-	return s
-}
-
-// setRangeOf sets a variable's range and step from its values. The range ends at round numbers beyond them, since the greatest
-// value belongs to a patient.
-//
-// gone has the codes that are far from all other values and so mean missing. With keeps there are none. asked has codes, such as
-// 0 and -1, that a person has to decide about.
-func (v *Variable) setRangeOf(values []float64, keeps bool) (gone []float64, asked []string) {
-	s := v.spread(values)
-	least, most, decimals, codes := s.least, s.most, s.decimals, s.codes
-	if v.Date {
-		for _, day := range sortedKeys(codes) {
-			if day > most {
-				gone, v.Missing = append(gone, day), append(v.Missing, dayText(day))
-			}
-		}
-		v.Range = [2]float64{startOfYear(least, 0), startOfYear(most, 1)}
-		return gone, nil
-	}
-	median := least
-	if len(s.some) > 0 {
-		median = s.some[len(s.some)/2]
-	}
-	for _, code := range sortedKeys(codes) {
-		apart := code > 1.5*most && most > 0
-		switch {
-		case code < 0:
-			apart = s.least >= 0
-		case code == 0: // a body-mass index, but not a number of children
-			apart = s.least > median/4 && s.least*exact[decimals] >= 20
-		}
-		apart = apart && (codes[code] >= sharedRows || math.Abs(code) >= 888 || code < 0)
-		if apart && !keeps && code != 0 && code != -1 {
-			gone, v.Missing = append(gone, code), append(v.Missing, plainNumber(code))
-			continue
-		}
-		if least, most = min(least, code), max(most, code); apart {
-			asked = append(asked, plainNumber(code))
-		}
-	}
-	v.Range = widen(least, most, 1/exact[decimals])
-	if least > 0 && v.Range[0] == 0 && (decimals > 0 || keeps) {
-		v.Range[0] = min(least, 1/exact[decimals]) // log(x) is defined
-	}
-	if decimals < 7 {
-		v.Step = 1 / exact[decimals]
-	}
-	return gone, asked
-}
-
-// widen returns the next round numbers outside a range. It stays at 0 or above for values that are never negative.
-func widen(least, most, step float64) [2]float64 {
-	size := math.Floor(math.Log10(max(most-least, step)) + 1e-9)
-	round := func(x float64, up float64) float64 {
-		if size < 0 {
-			perUnit := math.Pow(10, -size)
-			return (math.Floor(x*perUnit) + up) / perUnit
-		}
-		unit := math.Pow(10, size)
-		return (math.Floor(x/unit) + up) * unit
-	}
-	low, high := round(least, 0), round(most, 1)
-	if low == least {
-		low = round(least, -1)
-	}
-	if least >= 0 {
-		low = max(low, 0)
-	}
-	return [2]float64{low, high}
-}
-
-func startOfYear(day float64, later int) float64 {
-	year := dayText(day)[:4]
-	d, _ := parts([]byte(year + "-01-01"))
-	d.part[0] += later
-	start, _ := d.days(yearFirst)
-	return start
 }

@@ -2,6 +2,7 @@ package table
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/csv"
 	"fmt"
 	"math"
@@ -13,52 +14,122 @@ import (
 	"consilium/internal/words"
 )
 
-// Extend returns the text of a table with one more column, for the person who sent the table. Rows keep their order, cells,
-// separator and decimal mark. values belong to the rows that Read finds; NaN makes an empty cell.
-//
-// The result is UTF-8. It has a byte order mark if the file had another encoding, so that a spreadsheet reads it correctly. If a
-// column has that name already, the new name gets a number.
-func Extend(data []byte, m *Mapping, name string, values []float64) ([]byte, error) {
-	s, err := newSheet(data, m)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", m.Source(), err)
+// Layout relates the rows of a table to the rows of its file, for results that a person lays beside that file.
+type Layout struct {
+	sheet     *sheet
+	mapping   *Mapping
+	rowOf     []int // by row below the names: its row in the table, notInTable or notARow
+	tableRows int
+
+	byteOrderMark, crlf bool
+}
+
+const (
+	notInTable = -1 // an empty row, units or a total
+	notARow    = -2 // an empty line in a text with several columns, which R and pandas skip too
+)
+
+// ReadWithLayout is Read for a file of which every row gets a result, so it also reads the rows of a patient that row = "first" or
+// "last" would leave out.
+func ReadWithLayout(data []byte, m *Mapping, d *Dictionary) (*Table, *Report, *Layout, error) {
+	own := *m
+	if own.Row == rowFirst || own.Row == rowLast {
+		own.Row = rowAll
 	}
-	mark, err := s.decimalMark(m)
+
+	s, err := newSheetFor(data, &own, d)
+	var o *opening
+	if err == nil {
+		o, err = s.open(&own, d, false)
+	}
+	if err != nil {
+		return nil, nil, nil, fmt.Errorf("%s: %w", m.Source(), err)
+	}
+	t := o.finish()
+
+	l := newLayout(data, s, m, notInTable, o.tableRow)
+	return t, o.report, l, nil
+}
+
+// newLayout marks the rows that do not count as others. tableRow is the table's row for each one that does.
+func newLayout(data []byte, s *sheet, m *Mapping, others int, tableRow func(visited int) int) *Layout {
+	l := &Layout{sheet: s, mapping: m, rowOf: make([]int, len(s.roles))}
+	l.byteOrderMark, l.crlf = !utf8.Valid(data) || bytes.HasPrefix(data, []byte("\ufeff")), bytes.Contains(data, []byte("\r\n"))
+
+	visited := 0
+	for index, role := range s.roles {
+		switch role {
+		case roleCounted, roleMerged:
+			l.rowOf[index] = tableRow(visited)
+			visited, l.tableRows = visited+1, max(l.tableRows, l.rowOf[index]+1)
+		case roleEmptyLine:
+			l.rowOf[index] = notARow
+		default:
+			l.rowOf[index] = others
+		}
+	}
+	return l
+}
+
+// Spread takes a value for each row of the table, and returns one for each row of the file below the names, in order. A row that is
+// not a patient's gets NaN.
+func (l *Layout) Spread(values []float64) ([]float64, error) {
+	if len(values) != l.tableRows {
+		return nil, fmt.Errorf("%d values for %s", len(values), words.Count(l.tableRows, "row"))
+	}
+
+	spread := make([]float64, 0, len(l.rowOf))
+	for _, row := range l.rowOf {
+		if row >= 0 {
+			spread = append(spread, values[row])
+		} else if row == notInTable {
+			spread = append(spread, math.NaN())
+		}
+	}
+	return spread, nil
+}
+
+// Extend returns the rows of the file with one more column, which has a value for each row of the table. Rows keep their order, cells,
+// separator and decimal mark, and NaN makes an empty cell. If a column has that name already, the new name gets a number.
+//
+// The result is UTF-8. It has a byte order mark if the file had another encoding, so that a spreadsheet reads it correctly.
+func (l *Layout) Extend(name string, values []float64) ([]byte, error) {
+	s := l.sheet
+	spread, err := l.Spread(values)
 	if err != nil {
 		return nil, err
 	}
+	mark, err := s.decimalMark(l.mapping)
+	if err != nil {
+		return nil, err
+	}
+	for base, n := name, 2; s.columns[name] != nil; n++ {
+		name = base + "_" + strconv.Itoa(n)
+	}
+
 	var out bytes.Buffer
-	if !utf8.Valid(data) || bytes.HasPrefix(data, []byte("\ufeff")) {
+	if l.byteOrderMark {
 		out.WriteString("\ufeff")
 	}
 	w := csv.NewWriter(&out)
-	w.Comma, w.UseCRLF = rune(s.separator), bytes.Contains(data, []byte("\r\n"))
-	for base, n := name, 2; slices.Contains(s.names, name); n++ {
-		name = base + "_" + strconv.Itoa(n)
-	}
+	w.Comma, w.UseCRLF = rune(s.separator), l.crlf
 	if err := w.Write(append(slices.Clone(s.names), name)); err != nil {
 		return nil, err
 	}
-	row := 0
-	rows, err := s.each(func(_ int, cells [][]byte) {
-		record := make([]string, len(s.names)+1)
-		for i := range s.names {
-			record[i] = string(cells[i])
+
+	err = s.walk(func(index, _ int, cells [][]byte) {
+		if l.rowOf[index] == notARow {
+			return
 		}
-		if row < len(values) && !math.IsNaN(values[row]) {
-			record[len(s.names)] = strings.Replace(sixDigits(values[row]), ".", mark, 1)
+		cell := ""
+		if !math.IsNaN(spread[0]) {
+			cell = strings.Replace(sixDigits(spread[0]), ".", mark, 1)
 		}
-		row++
-		_ = w.Write(record) // an error stays, and Flush leaves it in Error
-	}, nil)
-	if err == nil && rows != len(values) {
-		err = fmt.Errorf("%d values for %s", len(values), words.Count(rows, "row"))
-	}
+		spread = spread[1:]
+		_ = w.Write(append(recordOf(cells, len(s.names)), cell)) // an error stays, and Flush leaves it in Error
+	})
 	w.Flush()
-	if err == nil {
-		err = w.Error()
-	}
-	return out.Bytes(), err
+	return out.Bytes(), cmp.Or(err, w.Error())
 }
 
 // decimalMark returns the decimal mark of the table's numbers.

@@ -40,11 +40,13 @@ func (v *Variable) setFile(f variableFile) error {
 	return nil
 }
 
-// refuseFiles returns an error if an expression computes with a file variable.
+// refuseFiles returns an error if an expression computes with a file variable or an identifier.
 func (d *Dictionary) refuseFiles(e formula.Expr) error {
 	for _, name := range e.Names() {
 		if v := d.Find(name); v != nil && v.File != nil {
 			return fmt.Errorf("%s names files, which only a program can read: use another variable", name)
+		} else if v != nil && v.Identifier {
+			return fmt.Errorf("%s is an identifier, which only groups rows, as in cluster = %[1]s: use another variable", name)
 		}
 	}
 	return nil
@@ -64,7 +66,7 @@ func extensionOf(name string, extensions []string) string {
 // FileRoot returns the absolute path of the folder to which the paths in file variables are relative. That is folder of table.toml
 // or, without it, the folder in which the table lies.
 func (m *Mapping) FileRoot() string {
-	root := m.Folder
+	root := m.commandFolder()
 	switch {
 	case m.listsFolder() && m.File != "":
 		root = m.Path()
@@ -98,11 +100,11 @@ func (o *opening) findFiles(t *target, rows int) {
 	// The cells are read again because paths must keep their bytes, and inputs normalise Unicode.
 	var paths []string
 	var absent, foreign misfits
-	row := -1
+	visited := -1
 	_, _ = o.sheet.each(func(line int, cells [][]byte) { // has been read without an error before
-		row++
-		name := string(trim(cells[t.plain.at]))
-		if means, known := t.plain.rules.of(name, '.'); name == "" || known && math.IsNaN(means) {
+		visited++
+		row, name := o.tableRow(visited), string(trim(cells[t.plain.at]))
+		if means, known := t.plain.rules.of(name, '.'); name == "" || known && math.IsNaN(means) || !math.IsNaN(values[row]) {
 			return
 		}
 
@@ -163,44 +165,6 @@ func (r *Report) absentFiles(v *Variable, root string, found int, absent, foreig
 		f.Hint = `folder = "…", to which the paths are relative`
 	}
 	r.add(f)
-}
-
-// patientColumn returns the column that identifies patients, or -1.
-func (s *sheet) patientColumn(m *Mapping) int {
-	if at, count := s.find(m.Patient); m.Patient != "" && count > 0 {
-		return at
-	}
-	return slices.IndexFunc(s.names, numbersPatients.MatchString)
-}
-
-// identify returns the function that notes the identity of each row, and of its patient.
-func (o *opening) identify() func(cells [][]byte) {
-	at := o.sheet.patientColumn(o.mapping)
-	return func(cells [][]byte) {
-		if !o.drafting { // else no question uses them
-			o.patients = append(o.patients, disclosure.Patient(cells))
-		}
-
-		switch {
-		case at < 0:
-		case len(trim(cells[at])) == 0:
-			o.subjects = append(o.subjects, disclosure.Patient(cells))
-		default:
-			o.subjects = append(o.subjects, disclosure.Patient([][]byte{trim(cells[at])}))
-		}
-	}
-}
-
-// plausibleSubjects returns the patients of the rows. It returns nil if their column was only guessed from its name and has too
-// few values to identify patients.
-func (o *opening) plausibleSubjects() []uint64 {
-	distinct := map[uint64]bool{}
-	for _, subject := range o.subjects {
-		if distinct[subject] = true; len(distinct) >= fewestPatients || o.mapping.Patient != "" {
-			return o.subjects
-		}
-	}
-	return nil
 }
 
 // TestRows marks about a fraction of the patients as test patients. All rows of one patient get the same mark, and under the same

@@ -9,8 +9,15 @@ import (
 	"consilium/internal/words"
 )
 
+// maxComparisons limits the names of columns that are compared with those of variables in search of a suggestion.
+const maxComparisons = 200_000
+
 // missingColumn reports that a variable has no column, and suggests one.
 func (r *Report) missingColumn(t *target, names []string) {
+	if r.suggested += len(names); r.suggested > maxComparisons {
+		names = nil
+	}
+
 	f := Finding{
 		Decide:   true,
 		Variable: t.name,
@@ -50,6 +57,17 @@ func (r *Report) wrongRecode(t *target, from, to string) {
 // inputTold reports the cells of a column that did not fit.
 func (r *Report) inputTold(t *target, in *input) {
 	r.misfits(t, in)
+	r.censored(t, in)
+	if in.serials.rows > 0 {
+		r.add(Finding{
+			Decide:   !r.lenient,
+			Variable: t.name,
+			Message:  "has Excel's number of a day, such as 45840, instead of a date in " + words.Count(in.serials.rows, "row"),
+			Hint:     "give the column a date format in Excel, and save the file again",
+			Rows:     in.serials.rows,
+			Lines:    in.serials.lines,
+		})
+	}
 	if in.clock {
 		r.note(t.name, "has times of the day, which are not used")
 	}
@@ -60,25 +78,60 @@ func (r *Report) inputTold(t *target, in *input) {
 	}
 }
 
-// misfits lists the texts of a column that mean nothing. It hides those of fewer than 5 rows, which belong to single patients,
-// unless they are common words for missing.
+// misfits reports the texts of a column that mean nothing.
 func (r *Report) misfits(t *target, in *input) {
-	m := &in.misfits
-	if m.rows == 0 {
+	if in.misfits.rows == 0 {
 		return
 	}
+
+	f, texts := r.listMisfits(t, &in.misfits, map[kind]string{numbers: "number", dates: "date", categories: "level"}[in.kind])
+	f.proposed = propose(t.variable, texts)
+	hidden := f.unnamed
+	if r.lenient { // no decision is needed, and --show belongs to data check
+		hidden = 0
+	}
+	f.Hint = f.proposed.hint(t.name, texts, hidden)
+	r.add(f)
+}
+
+// censored reports values beyond a limit of measurement. Which number stands for them is a statistical choice, so no draft makes it.
+func (r *Report) censored(t *target, in *input) {
+	if in.censored.rows == 0 {
+		return
+	}
+
+	f, texts := r.listMisfits(t, &in.censored, "number")
+	if f.Message += ", but beyond a limit of measurement"; r.lenient {
+		f.Message += ", and missing"
+	}
+
+	var pairs []string
+	for _, one := range texts {
+		limit, _ := censoringLimit(one.text)
+		pairs = append(pairs, tomlKey(one.text)+" = "+plainNumber(limit))
+	}
+	if f.unnamed > 0 {
+		pairs = append(pairs, `"…" = …`)
+	}
+	f.Hint = fmt.Sprintf("choose a number in table.toml, such as the limit: recode.%s = { %s }", tomlKey(t.name), strings.Join(pairs, ", "))
+	r.add(f)
+}
+
+// listMisfits returns a finding that lists texts, and the texts that it shows. It hides those that fewer than 5 patients share, unless
+// they are common words for missing.
+func (r *Report) listMisfits(t *target, m *misfits, what string) (Finding, []*misfit) {
 	slices.SortStableFunc(m.texts, func(a, b *misfit) int { return b.rows - a.rows })
 	f := Finding{Decide: !r.lenient, Variable: t.name, Rows: m.rows}
 	var shown []string
 	var texts []*misfit
 	hidden := misfits{rows: m.rows}
 	for _, one := range m.texts {
-		if (one.rows >= sharedRows || meansMissing(one.text)) && len(texts) < 12 {
+		if (one.enough() || meansMissing(one.text)) && len(texts) < 12 {
 			rows := "in " + words.Thousands(one.rows)
 			if len(texts) == 0 {
 				rows = "in " + words.Count(one.rows, "row")
 			}
-			if one.rows < sharedRows {
+			if one.rows < minSharers {
 				rows += " (" + linesText(one.lines, one.rows) + ")"
 			}
 			texts, shown = append(texts, one), append(shown, tomlText(one.text)+" "+rows)
@@ -100,17 +153,13 @@ func (r *Report) misfits(t *target, in *input) {
 		}
 		shown = append(shown, text)
 	}
-	what := map[kind]string{numbers: "number", dates: "date", categories: "level"}[in.kind]
+
 	f.Message = words.And(shown) + " are no " + what + "s"
 	if len(m.texts) == 1 {
 		f.Message = words.And(shown) + " is no " + what
 	}
-	f.proposed, f.unnamed = propose(t.variable, texts), hidden.rows
-	if r.lenient { // no decision is needed, and --show belongs to data check
-		hidden.rows = 0
-	}
-	f.Hint = f.proposed.hint(t.name, texts, hidden.rows)
-	r.add(f)
+	f.unnamed = hidden.rows
+	return f, texts
 }
 
 // proposal is a change of table.toml that would settle a finding.
@@ -118,6 +167,8 @@ type proposal struct {
 	column  string            // of the variable
 	recode  map[string]string // its texts
 	missing []string
+
+	sheet, encoding string
 }
 
 // propose suggests the meaning of texts that may be shown.
@@ -153,7 +204,7 @@ func (p proposal) hint(variable string, texts []*misfit, hidden int) string {
 		hints = append(hints, "missing = "+tomlList(p.missing))
 	}
 	if hidden > 0 {
-		hints = append(hints, "data check --show prints the texts that fewer than 5 rows share")
+		hints = append(hints, "data check --show prints the texts that fewer than 5 patients share")
 	}
 	return strings.Join(hints, "; ")
 }
@@ -207,7 +258,7 @@ type outliers struct {
 }
 
 func (o *outliers) add(x float64, above bool, line int) {
-	if o.misfits.add("", line); above {
+	if o.addLine(line); above {
 		o.above++
 	}
 	if len(o.some) < 1000 {

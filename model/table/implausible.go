@@ -13,7 +13,7 @@ const minToJudge = 20
 
 // Implausible returns a note for each of the named variables, or for each of all if names is nil, whose numbers are within range
 // and yet look like a code for "not measured": one value in all rows, or a heap at one end that is far from all other values.
-// Such values bias every estimate without any error. A note quotes only a value that at least sharedRows rows have.
+// Such values bias every estimate without any error. A note quotes only a value that at least minSharers rows have.
 func (t *Table) Implausible(names []string) (notes []Finding) {
 	for _, v := range t.Dictionary.Variables {
 		if v.Levels != nil || v.File != nil || v.Date || v.Value != nil || names != nil && !slices.Contains(names, v.Name) {
@@ -54,7 +54,7 @@ func heap(column []float64) (value float64, rows int, all bool) {
 		value float64
 		rows  int
 	}{{low, atLow}, {high, atHigh}} {
-		if end.rows >= max(sharedRows, present/100) && standsApart(end.value, column) {
+		if end.rows >= max(minSharers, present/100) && standsApart(end.value, column) {
 			return end.value, end.rows, false
 		}
 	}

@@ -37,6 +37,8 @@ type input struct {
 	folded   []string // texts that differ from a level only in capitals
 	noDates  []string // 0000-00-00 and the like
 	misfits  misfits
+	censored misfits // numbers beyond a limit of measurement: ">90"
+	serials  misfits // numbers in a column of dates, as Excel counts days
 	doubtful misfits // numbers that mean missing at the variable, but are in another unit here
 	doubts   []float64
 }
@@ -135,13 +137,34 @@ func (in *input) read(line int, cell []byte) float64 {
 	}
 	x, ok := in.meaning(cell)
 	if !ok {
-		in.misfits.add(string(cell), line)
+		in.misfitsFor(cell).add(string(cell), line)
 		return math.NaN()
 	}
 	if in.kind == texts || len(in.known) < mostKnown {
 		in.known[string(cell)] = x
 	}
 	return x
+}
+
+// readStored reads a cell that a workbook stores as a number.
+func (in *input) readStored(line int, cell []byte) float64 {
+	if x, ok := number(cell, '.'); ok && in.kind == numbers {
+		return in.number(line, x)
+	}
+	return in.read(line, cell)
+}
+
+// misfitsFor returns where a cell without a meaning is counted.
+func (in *input) misfitsFor(cell []byte) *misfits {
+	if in.kind == numbers && isCensored(string(cell)) {
+		return &in.censored
+	}
+	if in.kind == dates {
+		if x, ok := anyNumber(cell, '.'); ok && isExcelDay(x) {
+			return &in.serials
+		}
+	}
+	return &in.misfits
 }
 
 func (in *input) number(line int, x float64) float64 {
@@ -204,24 +227,32 @@ type misfits struct {
 	lines []int // the first ones
 	texts []*misfit
 	index map[string]*misfit
+
+	patients *patientIndex // nil if each line is a patient
 }
 
 type misfit struct {
 	text  string
 	rows  int
 	lines []int
+	sharers
 }
 
 const (
-	mostLines  = 5    // that are named
-	mostTexts  = 1000 // that are counted separately
-	sharedRows = 5    // a text may be printed if this many rows share it
+	mostLines = 5    // that are named
+	mostTexts = 1000 // that are counted separately
 )
 
-func (m *misfits) add(text string, line int) {
+// addLine counts a row, without its text.
+func (m *misfits) addLine(line int) {
 	if m.rows++; len(m.lines) < mostLines {
 		m.lines = append(m.lines, line)
 	}
+}
+
+func (m *misfits) add(text string, line int) {
+	m.addLine(line)
+
 	one := m.index[text]
 	if one == nil {
 		if len(m.texts) == mostTexts {
@@ -233,6 +264,7 @@ func (m *misfits) add(text string, line int) {
 		one = &misfit{text: text}
 		m.texts, m.index[text] = append(m.texts, one), one
 	}
+	one.sharers.add(m.patients.patientAt(line))
 	if one.rows++; len(one.lines) < mostLines {
 		one.lines = append(one.lines, line)
 	}

@@ -1,19 +1,19 @@
 package table
 
 import (
-	"bytes"
 	"fmt"
 	"strings"
 
 	"consilium/internal/words"
 )
 
-// lengths collects the rows with more or fewer cells than there are columns. Excel leaves out empty cells at the end of a row.
-// But two short rows can also be one row, broken by a line end within a text. A single cell can be a remark below the table.
+// lengths collects the rows with more or fewer cells than there are columns. Some programs leave out the empty cells at the end
+// of a line, but two short lines can also be one row that a line end within a cell has broken.
 type lengths struct {
 	columns int
 	odd     misfits
 	short   misfits
+	beside  misfits // rows of a workbook with values to the right of the names
 
 	last  int
 	cells int // the last short row, and how many it has
@@ -32,9 +32,19 @@ func (l *lengths) add(row, line, cells int) {
 	}
 }
 
-// tell reports them at the end of the data, which has that many rows.
-func (l *lengths) tell(r *Report, rows int, data []byte) {
-	if l.cells > 0 && l.last == rows-1 && !bytes.HasSuffix(data, []byte("\n")) {
+// addOfWorkbook notes a row of a workbook, which cannot be broken: it ends with its last value.
+func (l *lengths) addOfWorkbook(_, line, cells int) {
+	if cells > l.columns {
+		l.beside.addLine(line)
+	}
+}
+
+// tell reports the rows of unusual length.
+func (l *lengths) tell(r *Report, s *sheet) {
+	if l.beside.rows > 0 {
+		r.noteRows("", &l.beside, "cells to the right of the named columns are left out in "+words.Count(l.beside.rows, "row"))
+	}
+	if l.cells > 0 && l.last == s.rows-1 && s.endsInRow() {
 		r.decide("", "the table ends within a row: is the file complete?")
 	}
 	if l.short.rows > 0 {

@@ -1,14 +1,16 @@
 package table
 
 import (
+	"bytes"
+	"encoding/csv"
 	"errors"
-	"fmt"
-	"io"
+	"slices"
+	"strconv"
 
 	"consilium/model/disclosure"
 )
 
-// Lines are the rows of a table as the file has them, for callers that keep some of them.
+// Lines are the patients' rows of a table as the file has them, for callers that keep some of them. Head and Text of a workbook are CSV.
 type Lines struct {
 	Head      []byte // what stands above the rows, in UTF-8
 	Separator byte
@@ -16,54 +18,63 @@ type Lines struct {
 	Rows      []Line
 }
 
+// Line is a row of a file.
 type Line struct {
 	Text    []byte   // with its end, in UTF-8
 	Cells   [][]byte // of each name
 	Patient uint64   // [disclosure.Patient]
 }
 
-// ReadLines splits a table's text. m says how it is written; ReadLines guesses the rest. Columns need no names.
+// ReadLines splits a table into the rows of its patients, including those that row in table.toml leaves out. m says how the file is
+// written, and ReadLines guesses the rest. Columns need no names.
 func ReadLines(data []byte, m *Mapping) (*Lines, error) {
 	s, err := newSheet(data, m)
-	if err != nil && m.Columns == nil {
-		if s, err = unnamed(data, m); err != nil {
-			return nil, err
+	if nameless := (*namelessError)(nil); errors.As(err, &nameless) {
+		numbered := *m
+		for i := range nameless.columns {
+			numbered.Columns = append(numbered.Columns, strconv.Itoa(i+1))
 		}
+		s, err = newSheet(data, &numbered)
 	}
 	if err != nil {
 		return nil, err
 	}
-	l := &Lines{Head: s.data[:s.start], Separator: s.separator, Names: s.names}
-	for scan := s.scan(); ; {
-		from := scan.at
-		if _, err := scan.next(); errors.Is(err, io.EOF) {
-			return l, nil
-		} else if err != nil {
+
+	l := &Lines{Head: s.textBetween(position{line: 1}, s.start), Separator: s.separator, Names: s.names}
+	reader := s.readFrom(s.body)
+	for _, role := range s.roles {
+		from := reader.position()
+		if _, err := reader.next(); err != nil {
 			return nil, err
 		}
-		if isBlank(scan.cells) || isHeader(scan.cells, s.names) {
-			continue
+		if role.isPatient() {
+			cells := pad(slices.Clone(reader.row()), len(s.names))
+			l.Rows = append(l.Rows, Line{s.textBetween(from, reader.position()), cells, disclosure.Patient(cells)})
 		}
-		cells := make([][]byte, max(len(scan.cells), len(s.names)))
-		copy(cells, scan.cells)
-		l.Rows = append(l.Rows, Line{s.data[from:min(scan.at, len(s.data))], cells, disclosure.Patient(cells)})
 	}
+	return l, nil
 }
 
-// unnamed reads a file that does not name its columns. A task or a table.toml names them.
-func unnamed(data []byte, m *Mapping) (*sheet, error) {
-	text, _, err := decode(data, m.Encoding)
-	if err != nil {
-		return nil, err
+// textBetween returns the rows from one position up to another as text.
+func (s *sheet) textBetween(from, to position) []byte {
+	if s.grid == nil {
+		return s.text[from.at:to.at]
 	}
-	separator := guessSeparator(text, 0)
-	own := *m
-	own.Separator = string(separator)
-	for i := range cutRows(text, separator).cells {
-		own.Columns = append(own.Columns, fmt.Sprint(i+1))
+
+	var out bytes.Buffer
+	w := csv.NewWriter(&out)
+	s.sample(from, to.at-from.at, func(cells [][]byte) {
+		_ = w.Write(recordOf(cells, len(cells))) // a buffer takes everything
+	})
+	w.Flush()
+	return out.Bytes()
+}
+
+// recordOf returns the first n cells as texts. Those that the row lacks are empty.
+func recordOf(cells [][]byte, n int) []string {
+	record := make([]string, n, n+1)
+	for i, cell := range cells[:min(len(cells), n)] {
+		record[i] = string(cell)
 	}
-	if own.Columns == nil {
-		return nil, errors.New("it has no columns")
-	}
-	return newSheet(data, &own)
+	return record
 }

@@ -58,7 +58,7 @@ func (m *Mapping) run(ctx context.Context) ([]byte, error) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	cmd := exec.CommandContext(ctx, m.Command[0], m.Command[1:]...)
-	cmd.Dir, cmd.Stderr = m.Folder, os.Stderr
+	cmd.Dir, cmd.Stderr = m.commandFolder(), os.Stderr
 	out, err := cmd.StdoutPipe()
 	if err != nil {
 		return nil, err
@@ -85,6 +85,9 @@ func tooLong(bytes int64) error {
 	}
 	return fmt.Errorf("it has more than %d GB, which is the limit: export only the rows and columns of the study", MostBytes>>30)
 }
+
+// LoadFrom reads a table from a stream, with the limits that [Mapping.Load] applies to a file.
+func LoadFrom(r io.Reader) ([]byte, error) { return readAll(r, 0) }
 
 // readAll reads to the end, or fails at the first limit. size is the expected size, or 0.
 func readAll(r io.Reader, size int) ([]byte, error) {
@@ -125,21 +128,26 @@ func (l *lineLimits) check(data []byte) error {
 	if l.notText {
 		return nil
 	}
-	for l.seen < len(data) {
-		end := bytes.IndexByte(data[l.seen:], '\n')
-		if end < 0 {
-			if end = bytes.IndexByte(data[l.seen:], '\r'); end < 0 { // of old Macs
-				l.seen = len(data)
-				break
-			}
+
+	end := byte('\n')
+	if bytes.IndexByte(data[l.seen:], '\n') < 0 {
+		end = '\r' // of old Macs
+	}
+	for {
+		length := bytes.IndexByte(data[l.seen:], end)
+		if length < 0 {
+			break
 		}
-		l.seen += end + 1
+		if l.seen += length + 1; l.seen-1-l.start > MostLine {
+			return longLine(l.lines+1, data[l.start:l.seen])
+		}
 		l.start = l.seen
 		if l.lines++; l.lines > MostRows+1 {
 			return fmt.Errorf("it has more than %s lines, which is the limit", words.Thousands(MostRows))
 		}
 	}
-	if len(data)-l.start > MostLine {
+
+	if l.seen = len(data); l.seen-l.start > MostLine {
 		return longLine(l.lines+1, data[l.start:])
 	}
 	return nil

@@ -15,6 +15,8 @@ type look struct {
 	compact               int // numbers such as 20260531 that are dates
 	short                 int // dates whose years have two digits
 	codes                 int // 0042 and 2E1: texts rather than numbers
+	absent                int // words for a missing value, which say nothing about the column
+	storedFractions       int // numbers with decimals that a workbook stores, which say nothing about the mark in texts
 
 	eitherMark    byte      // of those with either mark
 	eitherSome    []float64 // the first of them, as decimals
@@ -41,6 +43,8 @@ func (l *look) add(cell []byte) {
 	case marks == 0:
 		l.whole(cell)
 	case max(l.comma+l.point, l.sure, l.texts) >= enough:
+	case isMissingWord(cell):
+		l.absent++
 	case marks == 1 && (cell[at] == '.' || cell[at] == ',') && (len(cell)-at != 4 || at > 3 || cell[0] == '0'):
 		if l.numbers++; cell[at] == '.' {
 			l.point++
@@ -51,6 +55,27 @@ func (l *look) add(cell []byte) {
 		l.other(cell)
 	}
 }
+
+// addCells adds cells of a column, with their lines.
+func (l *look) addCells(s *sheet, column int, lines []int, cells [][]byte) {
+	for i, cell := range cells {
+		l.addCell(cell, s.isStored(lines[i], column))
+	}
+}
+
+// addCell adds a cell, which a workbook may store as a number.
+func (l *look) addCell(cell []byte, stored bool) {
+	if stored && bytes.IndexByte(cell, '.') >= 0 {
+		if _, ok := number(cell, '.'); ok {
+			l.numbers, l.storedFractions = l.numbers+1, l.storedFractions+1
+			return
+		}
+	}
+	l.add(cell)
+}
+
+// fractions counts the numbers that certainly have decimals.
+func (l *look) fractions() int { return l.comma + l.point + l.storedFractions }
 
 func (l *look) whole(cell []byte) {
 	l.numbers++
@@ -205,10 +230,11 @@ func (l *look) merge(other *look) {
 	l.sum(other)
 	l.numbers, l.dates, l.texts = l.numbers+other.numbers, l.dates+other.dates, l.texts+other.texts
 	l.sure, l.compact, l.short, l.codes = l.sure+other.sure, l.compact+other.compact, l.short+other.short, l.codes+other.codes
+	l.absent, l.storedFractions = l.absent+other.absent, l.storedFractions+other.storedFractions
 	l.belowThousand, l.eitherSome = l.belowThousand+other.belowThousand, append(slices.Clip(l.eitherSome), other.eitherSome...)
 }
 
 // isDate reports whether a column holds dates, also dates written without separators.
 func (l *look) isDate() bool {
-	return l.dates > max(l.numbers, l.texts) || l.compact > 0 && l.compact == l.numbers && l.dates+l.texts == 0
+	return l.dates > max(l.numbers, l.texts) || l.compact > 0 && l.compact == min(l.numbers, enough) && l.dates+l.texts == 0
 }

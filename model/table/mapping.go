@@ -19,6 +19,7 @@ import (
 type Mapping struct {
 	File    string   `toml:"file"`    // relative to Folder
 	Command []string `toml:"command"` // instead of File: writes CSV to its standard output
+	RunsIn  string   `toml:"runs_in"` // the folder in which Command runs, relative to Folder
 	Columns []string `toml:"columns"` // names, for a file without them
 
 	// Files is the folder, relative to Folder, in which the paths of file variables begin. Without File and Command, the images in
@@ -32,8 +33,11 @@ type Mapping struct {
 	Dates     string `toml:"dates"`    // dd/mm/yyyy or mm/dd/yyyy, or with yy
 	Sheet     string `toml:"sheet"`    // of an Excel workbook
 
-	Patient string `toml:"patient"` // the column that numbers patients
-	Row     string `toml:"row"`     // which of a patient's rows counts: first or last; or all, where each is one, such as an admission
+	Patient string `toml:"patient"` // the column that identifies patients, or none
+	Row     string `toml:"row"`     // which of a patient's rows counts: first, last, merge, or all where each is one, such as an admission
+	Totals  string `toml:"totals"`  // keep: rows that look like totals, means or headings are patients
+	Hidden  string `toml:"hidden"`  // keep or skip the hidden rows of a workbook
+	Merged  string `toml:"merged"`  // fill the rows that a merged cell covers with its value, or keep them empty
 
 	Missing []string                  `toml:"missing"` // texts that mean missing here, besides the dictionary's
 	Column  map[string]string         `toml:"column"`  // by variable: a column's name, or an expression over several
@@ -43,7 +47,29 @@ type Mapping struct {
 	Strict  bool     `toml:"-"` // a person has to decide about values out of range
 	Unnamed []string `toml:"-"` // names for the columns of a file that has none, where Columns says nothing
 	Lenient bool     `toml:"-"` // what does not fit is missing, and only noted: for a dictionary that was drafted, or for predictions
+	Stored  Storage  `toml:"-"`
+
+	// For [Together] without a dictionary: Asked has the columns that questions use, which are variables even if they look like
+	// identifiers. Clusters has those that they use only to group rows, which become identifiers.
+	Asked, Clusters []string `toml:"-"`
 }
+
+// Storage says whether a table is a snapshot in a hospital's home, and which release took it.
+type Storage int
+
+const (
+	// NotStored is a file or a command's output.
+	NotStored Storage = iota
+	// Snapshot is compared with other snapshots without a dictionary, so table.toml has to name a sheet or an encoding that only the
+	// dictionary would suggest.
+	Snapshot
+	// StoredEarlier is a snapshot of a release up to 0.2.0. Doubts that those releases did not raise are notes.
+	StoredEarlier
+	// BegunEarlier is such a snapshot for a study that such a release began. It has exactly the rows and values that it had then.
+	BegunEarlier
+)
+
+func (s Storage) isEarlier() bool { return s == StoredEarlier || s == BegunEarlier }
 
 // clone returns a copy with its own Column and Recode.
 func (m *Mapping) clone() *Mapping {
@@ -72,28 +98,47 @@ func MappingOf(path string) (*Mapping, error) {
 	return &Mapping{File: path}, nil
 }
 
-// In makes the path of a mapping's file relative to another folder, in which the table.toml will be.
+// In makes the path of a mapping's file, or of the folder in which its command runs, relative to another folder, in which the
+// table.toml will be.
 func (m *Mapping) In(folder string) error {
 	if m.Files != "" {
 		m.Files = m.FileRoot()
 	}
-	if len(m.Command) > 0 || m.File == "" {
-		m.Folder = folder
-		return nil
-	}
-	from, err := filepath.Abs(folder)
-	if err != nil {
-		return err
-	}
-	to, err := filepath.Abs(m.Path())
-	if err != nil {
-		return err
-	}
-	if m.File, err = filepath.Rel(from, to); err != nil {
-		m.File = to // on another drive
+
+	var err error
+	switch {
+	case len(m.Command) > 0:
+		if m.RunsIn, err = relativeTo(folder, m.commandFolder()); m.RunsIn == "." {
+			m.RunsIn = ""
+		}
+	case m.File != "":
+		m.File, err = relativeTo(folder, m.Path())
 	}
 	m.Folder = folder
-	return nil
+	return err
+}
+
+func relativeTo(folder, path string) (string, error) {
+	from, err := filepath.Abs(folder)
+	if err != nil {
+		return "", err
+	}
+	to, err := filepath.Abs(path)
+	if err != nil {
+		return "", err
+	}
+
+	if relative, err := filepath.Rel(from, to); err == nil {
+		return relative, nil
+	}
+	return to, nil // on another drive
+}
+
+func (m *Mapping) commandFolder() string {
+	if m.RunsIn == "" {
+		return m.Folder
+	}
+	return resolve(m.Folder, m.RunsIn)
 }
 
 // ReadMapping reads a table.toml. An error names the file and the line, and says what to do.
@@ -135,7 +180,10 @@ func ParseMapping(text []byte) (*Mapping, error) {
 		{"dates", check(order == "" || orderOf(order) != 0, `write "dd/mm/yyyy" or "mm/dd/yyyy", whatever stands between the parts; `+
 			`with yy, `+
 			`years have two digits`)},
-		{"row", check(slices.Contains([]string{"", rowFirst, rowLast, rowAll}, m.Row), `write "first", "last" or "all"`)},
+		{"row", check(slices.Contains([]string{"", rowFirst, rowLast, rowMerge, rowAll}, m.Row), `write "first", "last", "merge" or "all"`)},
+		{"totals", check(m.Totals == "" || m.Totals == keepRows, `write "keep", or leave the line out`)},
+		{"hidden", check(m.Hidden == "" || m.Hidden == keepRows || m.Hidden == skipRows, `write "keep" or "skip"`)},
+		{"merged", check(m.Merged == "" || m.Merged == fillCells || m.Merged == keepCells, `write "fill" or "keep"`)},
 		{"columns", check(twiceSame(m.Columns) == "", "two have the name "+twiceSame(m.Columns))},
 		{"command", check(m.Command == nil || len(m.Command) > 0 && m.File == "",
 			"write file = \"…\" or command = [\"program\", \"argument\"], not both")},
@@ -162,10 +210,12 @@ func check(right bool, advice string) error {
 }
 
 func twiceSame(names []string) string {
-	for i, name := range names {
-		if name != "" && slices.Contains(names[:i], name) {
+	seen := map[string]bool{}
+	for _, name := range names {
+		if name != "" && seen[name] {
 			return name
 		}
+		seen[name] = true
 	}
 	return ""
 }

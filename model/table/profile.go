@@ -1,8 +1,11 @@
 package table
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
+	"math"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -13,111 +16,184 @@ import (
 // profile describes the cells of a column, at one hospital or at several. A draft is made from it.
 type profile struct {
 	look
-	name  string // of the column
-	rows  int    // with a value
-	texts map[string]int
-	count []int // rows that have each text, up to mostDistinct texts
-	more  bool  // there are further ones
+	name   string // of the column
+	rows   int    // with a value
+	texts  map[string]int
+	count  []int     // rows that have each text, up to mostDistinct texts
+	who    []sharers // of each text
+	more   bool      // there are further ones
+	coded  bool      // a text is a code such as 3a or V45.81
+	owners sharers   // of any value
 
-	last    int  // whole number
-	falling bool // not each is greater than the one before
-	counts  bool // it numbers the rows
+	last, step int // the last whole number, and by how much it exceeded the one before
+	first      int
+	falling    bool // not each is greater than the one before
+	uneven     bool // they grow by different steps
+	counts     bool // it numbers the rows
+
+	patients   int  // of the table
+	identifies bool // it is the column that identifies patients
+	repeats    bool // patients have several rows
+	uncomputed bool // it has formulas without results
+	wanted     bool // a question of a demonstration uses it
+	cluster    bool // such questions use it only to group rows
 }
 
 // mostDistinct limits the texts of a column that are counted. A column with more is no category.
 const mostDistinct = 10_000
 
-func (p *profile) add(cell []byte) {
+func (p *profile) add(cell []byte, stored bool, patient uint64) {
 	if cell = trim(cell); len(cell) == 0 {
 		return
 	}
 	p.rows++
-	p.look.add(cell)
-	if (p.comma+p.point >= enough || p.sure >= enough || p.more) && (cell[0] <= '9' || p.look.texts == 0) {
+	p.addCell(cell, stored)
+	if !p.owners.enough() && !isMissingWord(cell) {
+		p.owners.add(patient)
+	}
+
+	last := cell[len(cell)-1]
+	isNumeric := last >= '0' && max(cell[0], last) <= '9'
+	if (p.fractions() >= enough && !p.coded || p.sure >= enough || p.more) && isNumeric {
 		return // a number or date among many: they are no levels
 	}
 	if slices.ContainsFunc(cell, func(c byte) bool { return c >= utf8.RuneSelf }) {
 		cell = norm.NFC.Bytes(cell)
 	}
 	if !p.falling {
-		x := digits(cell[:min(len(cell), 18)])
-		p.falling, p.last = x <= p.last, x
+		p.follow(digits(cell[:min(len(cell), 18)]))
 	}
-	if at, ok := p.texts[string(cell)]; ok {
-		p.count[at]++
-	} else if len(p.count) < mostDistinct {
-		p.texts[string(cell)] = len(p.count)
-		p.count = append(p.count, 1)
-	} else {
-		p.more = true
+
+	at, known := p.texts[string(cell)]
+	if !known {
+		if p.more = len(p.count) == mostDistinct; p.more {
+			return
+		}
+		at, p.texts[string(cell)] = len(p.count), len(p.count)
+		p.count, p.who = append(p.count, 0), append(p.who, sharers{})
+		p.coded = p.coded || isAlphanumericCode(string(cell))
 	}
+	p.count[at]++
+	p.who[at].add(patient)
+}
+
+// follow notes the next whole number of a column that has been rising so far.
+func (p *profile) follow(x int) {
+	if p.rows == 1 {
+		p.first = x
+	}
+	p.uneven = p.uneven || p.rows > 2 && x-p.last != p.step
+	p.falling, p.step, p.last = x <= p.last, x-p.last, x
 }
 
 // profiles describes all columns of a sheet.
-func (s *sheet) profiles() ([]*profile, error) {
+func (s *sheet) profiles(m *Mapping) ([]*profile, error) {
+	called := func(names []string) map[string]bool {
+		set := map[string]bool{}
+		for _, name := range names {
+			set[variableName(name)] = true
+		}
+		return set
+	}
+	asked, clusters, uncomputed := called(m.Asked), called(m.Clusters), s.uncomputedFormulas()
+
 	all, columns := make([]*profile, len(s.names)), make([]int, len(s.names))
 	for i, name := range s.names {
-		all[i], columns[i] = &profile{name: name, texts: map[string]int{}, last: -1}, i
+		p := &profile{name: name, texts: map[string]int{}, last: -1, patients: s.rows, uncomputed: uncomputed[i] != nil}
+		p.wanted, p.cluster = asked[variableName(name)], clusters[variableName(name)]
+		if s.patients != nil {
+			p.patients, p.identifies, p.repeats = s.patients.patients, s.patients.at == i, s.patients.repeats()
+		}
+		all[i], columns[i] = p, i
 	}
-	err := s.look(columns, func(i int, cell []byte) { all[i].add(cell) })
+
+	err := s.look(columns, func(i int, lines []int, cells [][]byte) {
+		patients := s.patients
+		if all[i].wanted { // by the person who holds the table, so a level needs no protection from being printed
+			patients = nil
+		}
+		for j, cell := range cells {
+			all[i].add(cell, s.isStored(lines[j], i), patients.patientAt(lines[j]))
+		}
+	})
+
 	for i, p := range all {
 		s.looked[i], p.counts = &p.look, p.numbersRows()
 	}
 	return all, err
 }
 
-// merge adds the cells of another hospital's column.
-func (p *profile) merge(other *profile) {
+// merge adds the cells of another hospital's column. offset distinguishes that hospital's patients.
+func (p *profile) merge(other *profile, offset uint64) {
 	p.rows, p.more, p.counts = p.rows+other.rows, p.more || other.more, p.counts && other.counts
+	p.coded, p.identifies, p.patients = p.coded || other.coded, p.identifies || other.identifies, p.patients+other.patients
 	p.look.merge(&other.look)
-	for text, at := range other.texts {
-		if mine, ok := p.texts[text]; ok {
-			p.count[mine] += other.count[at]
-		} else {
-			p.texts[text] = len(p.count)
-			p.count = append(p.count, other.count[at])
+	p.owners.merge(other.owners, offset)
+
+	for text, theirs := range other.texts {
+		mine, ok := p.texts[text]
+		if !ok {
+			mine, p.texts[text] = len(p.count), len(p.count)
+			p.count, p.who = append(p.count, 0), append(p.who, sharers{})
 		}
+		p.count[mine] += other.count[theirs]
+		p.who[mine].merge(other.who[theirs], offset)
 	}
 }
 
 func (p *profile) clone() *profile {
 	own := *p
-	own.texts, own.count = maps.Clone(p.texts), slices.Clone(p.count)
+	own.texts, own.count, own.who = maps.Clone(p.texts), slices.Clone(p.count), slices.Clone(p.who)
 	return &own
 }
 
 func (p *profile) of(text string) int { return p.count[p.texts[text]] }
 
-// shared returns the texts that at least 5 rows have, the most frequent first, without those that mean missing. If several differ
-// only in capitals, the most frequent stands for all.
+// shared returns the texts that at least 5 patients share, without those that mean missing, and the rows that have them. Of texts
+// that are read as one level, such as Yes and yes or 1 and 1.0, the most frequent stands for all.
 func (p *profile) shared() (levels []string, rows int) {
-	all := map[string]int{}
-	most := map[string]string{}
-	for _, text := range slices.Sorted(maps.Keys(p.texts)) {
+	type level struct {
+		text string
+		rows int
+		sharers
+	}
+	byKey := map[string]*level{}
+	for text, at := range p.texts {
 		if surelyMissing(text) || strings.ContainsFunc(text, isControl) {
 			continue
 		}
-		small := strings.ToLower(text)
-		all[small] += p.of(text)
-		if before, ok := most[small]; !ok || p.of(text) > p.of(before) {
-			most[small] = text
+
+		key := strings.ToLower(text)
+		if plain, ok := plainDecimal(text, '.'); ok && !isCode(text) {
+			key = plain
+		}
+		l := byKey[key]
+		if l == nil {
+			l = &level{text: text}
+			byKey[key] = l
+		}
+		if cmp.Or(p.count[at]-p.of(l.text), strings.Compare(l.text, text)) > 0 {
+			l.text = text
+		}
+		l.rows += p.count[at]
+		l.merge(p.who[at], 0)
+	}
+
+	keepsRare := p.wanted && p.holdsCodes()
+	for _, l := range byKey {
+		if l.enough() || keepsRare {
+			levels, rows = append(levels, l.text), rows+l.rows
 		}
 	}
-	for _, small := range slices.Sorted(maps.Keys(all)) {
-		if all[small] >= sharedRows {
-			levels, rows = append(levels, most[small]), rows+all[small]
-		}
-	}
-	slices.SortStableFunc(levels, func(a, b string) int { return all[strings.ToLower(b)] - all[strings.ToLower(a)] })
 	return levels, rows
 }
 
 // missingTexts returns the words of the column that mean missing. sure mean it everywhere. perhaps may be values if the other
 // cells are words, too. rows counts the rows of both.
 func (p *profile) missingTexts() (sure, perhaps []string, rows int) {
-	for _, text := range slices.Sorted(maps.Keys(p.texts)) {
-		switch _, isNumber := plainDecimal(text, '.'); {
-		case isNumber || !meansMissing(text):
+	for text := range p.texts {
+		switch {
+		case !isMissingWord([]byte(text)):
 			continue
 		case surelyMissing(text):
 			sure = append(sure, text)
@@ -126,65 +202,163 @@ func (p *profile) missingTexts() (sure, perhaps []string, rows int) {
 		}
 		rows += p.of(text)
 	}
+
+	slices.Sort(sure)
+	slices.Sort(perhaps)
 	return sure, perhaps, rows
 }
 
 const isEmpty = "it is empty"
 
-// mostLevels limits the levels of a drafted category. Names that many patients share are not levels.
-const mostLevels = 30
+func (p *profile) isEmpty() bool {
+	sure, _, _ := p.missingTexts()
+	rows := p.rows
+	for _, text := range sure {
+		rows -= p.of(text)
+	}
+	return rows == 0
+}
 
-// variable drafts a variable, or says why the column is left out. The range of numbers and dates is set later. Texts that may
-// mean missing become levels, and a person is asked about them.
+// Limits on the levels of a drafted category. Names that many patients share are not levels.
+const (
+	mostLevels = 30
+	maxCodes   = 500
+)
+
+// variable drafts a variable, or says why the column is left out. The range of numbers and dates is set later. Texts that may mean
+// missing become levels, and a person is asked about them.
 func (p *profile) variable() (v Variable, why string) {
 	v.Label = oneLine(p.name)
 	if found := bracketed.FindStringSubmatch(v.Label); found != nil {
 		v.Label, v.Unit = strings.TrimSpace(found[1]), found[2]
 	}
+	if p.cluster {
+		v.makeIdentifier()
+		return v, ""
+	}
+
 	sure, perhaps, missing := p.missingTexts()
 	levels, shared := p.shared()
-	rows, texts, distinct := p.rows, p.look.texts-min(missing, p.look.texts), len(p.count)-len(sure)-len(perhaps)
+	rows, texts, distinct := p.rows, p.look.texts, len(p.count)-len(sure)-len(perhaps)
 	for _, text := range sure {
 		rows -= p.of(text)
 	}
-	for text := range p.texts {
+	numbers := p.numbers
+	for text, at := range p.texts {
 		if isMissingCode(text) {
 			distinct--
+		} else if p.numbers > 0 && isCensored(text) {
+			numbers, texts = numbers+p.count[at], max(0, texts-p.count[at])
 		}
 	}
-	isCategory := len(levels) > 1 && len(levels) <= mostLevels && 10*shared >= 9*rows
-	switch {
+
+	covered := len(levels) > 1 && 10*shared >= 9*rows
+	isCategory := covered && len(levels) <= mostLevels
+	switch codes := p.holdsCodes(); {
 	case rows == 0:
 		return v, isEmpty
 	case p.short > 0 && 2*p.short > p.dates && p.dates > max(p.numbers, texts):
 		return v, `its years have two digits, and 24 may be 1924: write them with four, or dates = "dd/mm/yy" in table.toml`
 	case p.isDate():
 		v.Date, v.Missing = true, perhaps
-	case p.codes > 0 && p.comma+p.point == 0 && isCategory:
+	case codes && covered && len(levels) <= maxCodes, p.codes > 0 && p.fractions() == 0 && isCategory:
 		v.Levels = inOrder(levels)
+	case codes && len(levels) != 1:
+		return v, "it holds codes, too many of which fewer than 5 patients share: list those that matter as levels in a dictionary"
 	case p.unit(p.rows-missing) != "":
 		v.Unit, v.Missing = p.unit(p.rows-missing), perhaps
-	case p.numbers > 3*texts && (distinct > 2 || distinct > 1 && p.comma+p.point > 0):
+	case numbers > 3*texts && (distinct > 2 || distinct > 1 && p.fractions() > 0) && !(isCategory && slices.ContainsFunc(levels, isGrade)):
 		if v.Missing = perhaps; p.counts {
 			return v, "it numbers the rows, as an identifier does"
 		}
-	case len(levels) == 1 && shared == rows:
+	case len(levels) == 1 && shared == rows && !p.holdsIdentifiers():
 		return v, fmt.Sprintf("all rows have %q", levels[0])
 	case isCategory:
 		v.Levels = inOrder(levels)
+	case p.identifies && p.repeats:
+		return v, isIdentifier
 	default:
-		return v, "it is free text, or an identifier: few rows share a value"
+		return v, "it is free text, or an identifier: few patients share a value"
+	}
+
+	if v.Levels != nil && !p.wanted && p.holdsIdentifiers() {
+		return Variable{}, isIdentifier
 	}
 	return v, ""
 }
 
-// inOrder sorts levels, the reference first.
+var (
+	alphanumericCode = regexp.MustCompile(`^([A-Za-z]{1,2}\d[\d.]*[A-Za-z]?|\d{1,2}[A-Ea-e]\d?)$`)
+	codeName         = regexp.MustCompile(`(?i)(^|[^a-z])icd`)
+)
+
+// isAlphanumericCode reports whether a text is a code with letters and digits: a stage such as 3a, or a diagnosis such as V45.81.
+func isAlphanumericCode(text string) bool {
+	return strings.ContainsFunc(text, func(r rune) bool { return r >= 'A' }) && alphanumericCode.MatchString(text)
+}
+
+// isGrade reports whether a level is a number with a qualifier, such as 3+ or 1-2, so that the numbers beside it are levels too.
+func isGrade(level string) bool {
+	return hasDigit([]byte(level)) && !strings.Contains(level, " ") && !isValue(level) && !isCensored(level) && !meansMissing(level)
+}
+
+// holdsCodes reports whether the numbers of a column are codes, as its name shows or the alphanumeric codes among them do. One such
+// cell among many different numbers is a typing mistake.
+func (p *profile) holdsCodes() bool {
+	if p.numbers == 0 || codeName.MatchString(p.name) && len(p.count) > 2 && (p.coded || p.fractions() > 0 || p.codes > 0) {
+		return p.numbers > 0
+	}
+
+	rows := 0
+	for text, at := range p.texts {
+		if p.coded && isAlphanumericCode(text) && !isValue(text) {
+			rows += p.count[at]
+		}
+	}
+	return rows > 1 && (len(p.count) <= 12 || rows > 2 && 50*rows >= p.rows)
+}
+
+// limits returns the limits of measurement that at least 5 patients exceed. A range includes them, since table.toml will put a number
+// near the limit in their place.
+func (p *profile) limits() (limits []float64) {
+	for text, at := range p.texts {
+		if limit, ok := censoringLimit(text); ok && p.who[at].enough() {
+			limits = append(limits, limit)
+		}
+	}
+	slices.Sort(limits)
+	return limits
+}
+
+var leadingNumber = regexp.MustCompile(`^-?\d+([.,]\d+)?`)
+
+// inOrder sorts levels, the reference first. Those that begin with a number come first, in the order of the numbers.
 func inOrder(levels []string) []string {
-	slices.Sort(levels)
-	if means(levels[1], "no", sameWords) {
+	numberOf := func(level string) float64 {
+		if x, ok := number([]byte(strings.Replace(leadingNumber.FindString(level), ",", ".", 1)), '.'); ok {
+			return x
+		}
+		return math.Inf(1)
+	}
+	slices.SortFunc(levels, func(a, b string) int { return cmp.Or(cmp.Compare(numberOf(a), numberOf(b)), strings.Compare(a, b)) })
+
+	if means(levels[1], "no", sameWords) || means(levels[1], "alive", sameWords) && means(levels[0], "dead", sameWords) {
 		levels[0], levels[1] = levels[1], levels[0]
 	}
 	return levels
+}
+
+// isKnownOrder reports whether the order that inOrder gives levels follows from their meaning: they begin with numbers, or they are a
+// pair such as no and yes. The order of the sexes is arbitrary, but nobody mistakes one for the other.
+func isKnownOrder(levels []string) bool {
+	if !slices.ContainsFunc(levels, func(level string) bool { return !leadingNumber.MatchString(level) }) {
+		return true
+	}
+
+	pairs := [][2]string{{"no", "yes"}, {"alive", "dead"}, {"female", "male"}, {"male", "female"}}
+	return len(levels) == 2 && slices.ContainsFunc(pairs, func(pair [2]string) bool {
+		return means(levels[0], pair[0], sameWords) && means(levels[1], pair[1], sameWords)
+	})
 }
 
 // unit returns the text behind the numbers of nine in ten rows, as in "72 kg", or "".
@@ -205,20 +379,38 @@ func (p *profile) unit(rows int) string {
 	return ""
 }
 
-// numbersRows reports whether whole numbers are all different, and either grow from row to row or have the name of an identifier.
+// numbersRows reports whether whole numbers are all different and either have the name of an identifier or count upwards. A measurement
+// by which the table is sorted grows too, but in uneven steps and over a wide range.
 func (p *profile) numbersRows() bool {
-	if p.comma+p.point+p.either+p.look.texts+p.dates > 0 || p.rows < 20 || slices.Max(p.count) > 1 || !p.more && len(p.count) < p.rows {
+	others := p.fractions() + p.either + p.look.texts + p.absent + p.dates
+	if others > 0 || p.rows < 20 || slices.Max(p.count) > 1 || !p.more && len(p.count) < p.rows {
 		return false
 	}
-	return !p.falling || identifying.MatchString(p.name)
+	if identifying.MatchString(p.name) || p.identifies {
+		return true
+	}
+
+	dense := p.last-p.first < 3*len(p.count)/2
+	long := p.first >= 100_000 && p.last < 2*p.first
+	return !p.falling && !p.wanted && (!p.uneven || dense || long)
 }
 
-// kind returns the kind of most cells.
+// kind returns the kind of most cells that have a value, or "" if all have words for missing.
 func (p *profile) kind() string {
+	_, _, missing := p.missingTexts()
+	censored := 0
+	for text, at := range p.texts {
+		if p.numbers > 0 && isCensored(text) {
+			censored += p.count[at]
+		}
+	}
+
 	switch {
+	case missing == p.rows:
+		return ""
 	case p.isDate():
 		return "dates"
-	case p.numbers > p.look.texts || p.unit(p.rows) != "":
+	case p.numbers+censored > p.look.texts-censored || p.unit(p.rows-missing) != "":
 		return "numbers"
 	}
 	return "texts"
@@ -226,9 +418,14 @@ func (p *profile) kind() string {
 
 // unlike says why another hospital's column of the same name is a different variable. It returns "" if it may be the same.
 func (p *profile) unlike(other *profile) string {
-	if p.kind() != other.kind() {
-		return fmt.Sprintf("it holds %s, and %s", p.kind(), other.kind())
+	mine, theirs := p.kind(), other.kind()
+	if p.cluster || mine == "" || theirs == "" || p.coded && other.coded {
+		return ""
 	}
+	if mine != theirs {
+		return fmt.Sprintf("it holds %s, and %s", mine, theirs)
+	}
+
 	v, _ := p.variable()
 	o, _ := other.variable()
 	if v.Unit != "" && o.Unit != "" && v.Unit != o.Unit {

@@ -14,8 +14,9 @@ import (
 
 // Report says how a table was read, and what a person should know about it.
 type Report struct {
-	Source   string    `json:"source"`   // the file, or the command
-	Rows     int       `json:"rows"`     // with at least one value
+	Source   string    `json:"source"` // the file, or the command
+	Rows     int       `json:"rows"`   // with at least one value
+	Account  *Account  `json:"account,omitempty"`
 	Reading  []string  `json:"reading"`  // what was guessed or set: encoding, separator, decimal mark
 	Findings []Finding `json:"findings"` // in the order of the dictionary
 	Missing  []Missing `json:"missing"`  // variables that are missing in some rows
@@ -27,6 +28,8 @@ type Report struct {
 
 	lenient bool
 	strict  bool
+	// suggested counts the names of columns that were searched for variables without one.
+	suggested int
 }
 
 // Missing counts the rows in which a variable has no value, for whatever reason.
@@ -53,7 +56,7 @@ type Members struct {
 type Finding struct {
 	Decide   bool   `json:"decide"` // a person has to decide before anything is computed
 	Variable string `json:"variable,omitempty"`
-	Message  string `json:"message"` // with no cell's text but those of sharedRows rows
+	Message  string `json:"message"` // with no cell's text but those that 5 patients share
 	Hint     string `json:"hint,omitempty"`
 	Rows     int    `json:"rows,omitempty"`
 	Lines    []int  `json:"lines,omitempty"` // the first ones; of texts that are not in Message
@@ -125,14 +128,17 @@ func (r *Report) About(d *Dictionary, variables []string, population string) {
 			variables = append(slices.Clone(variables), p.Condition.Names()...)
 		}
 	}
-	asked := append(slices.Clone(variables), "", population)
+
+	names := append(slices.Clone(variables), "", population)
 	for _, v := range d.Only(variables).Variables {
-		if asked = append(asked, v.Name); v.Value != nil {
-			asked = append(asked, v.Value.Names()...)
+		if names = append(names, v.Name); v.Value != nil {
+			names = append(names, v.Value.Names()...)
 		}
 	}
+
+	asked := asSet(names)
 	for i := range r.Findings {
-		if f := &r.Findings[i]; !slices.Contains(asked, f.Variable) {
+		if f := &r.Findings[i]; !asked[f.Variable] {
 			f.Decide = false
 		}
 	}
@@ -141,7 +147,7 @@ func (r *Report) About(d *Dictionary, variables []string, population string) {
 // Overlook turns mistakes in fewer than 5 rows into notes, and their values are missing. It serves a first look at a table.
 func (r *Report) Overlook() {
 	for i := range r.Findings {
-		if f := &r.Findings[i]; f.Decide && f.Variable != "" && f.Rows > 0 && f.Rows < sharedRows {
+		if f := &r.Findings[i]; f.Decide && f.Variable != "" && f.Rows > 0 && f.Rows < minSharers {
 			f.Decide = false
 			f.Message += ", and missing"
 		}
@@ -184,7 +190,7 @@ func (r *Report) WithoutColumn() (names []string) {
 	return names
 }
 
-// Text returns the report for people. show adds the texts of cells that fewer than 5 rows share.
+// Text returns the report for people. show adds the texts of cells that fewer than 5 patients share.
 func (r *Report) Text(show bool) string {
 	width := 0
 	for _, f := range r.Findings {
@@ -198,6 +204,9 @@ func (r *Report) Text(show bool) string {
 				fmt.Fprintf(&b, "%-8s %-*s  %s\n", map[bool]string{true: "decide", false: "noted"}[decide], width, f.Variable, f.text(show))
 			}
 		}
+	}
+	if r.Account != nil {
+		fmt.Fprintf(&b, "%s\n", r.Account)
 	}
 	for _, p := range r.Populations {
 		fmt.Fprintf(&b, "population %s: %s\n", p.Population, words.Count(p.Rows, "row"))
@@ -308,7 +317,7 @@ func (o *opening) tellReading() {
 	r, s := o.report, o.sheet
 	r.Rows = len(o.lines)
 	r.Reading = []string{s.encoding}
-	if len(s.names) > 1 {
+	if len(s.names) > 1 && s.grid == nil {
 		r.Reading = append(r.Reading, separatorName(s.separator))
 	}
 	var comma, point []string
@@ -342,21 +351,14 @@ func (o *opening) tellReading() {
 			r.Unused = append(r.Unused, name)
 		}
 	}
-	for _, note := range s.notes {
-		r.note("", note)
-	}
+
+	r.Findings = append(r.Findings, s.findings...)
 	if warning := o.mapping.psqlWarning(); warning != "" {
 		r.note("", warning)
 	}
-	if p := s.patients; p != nil && (o.drafting || o.mapping.Patient != "" || o.looks[p.at] == nil) { // else it is a variable
-		p.tell(r)
-	}
-	if s.repeated > 0 {
-		r.note("", fmt.Sprintf("the columns' names are repeated in %s, which are left out", words.Count(s.repeated, "row")))
-	}
-	if s.blank > 0 {
-		r.note("", fmt.Sprintf("%s without any value left out, between others", words.Count(s.blank, "row")))
-	}
+	o.tellWorkbook()
+	o.tellPatients()
+	o.tellRows()
 	if s.damaged > 0 {
 		r.note("", fmt.Sprintf("%s characters could not be read and are �", words.Thousands(s.damaged)))
 	}

@@ -87,3 +87,7 @@ func (s *scanner) quoted(start, quote int) ([]byte, int, error) {
 		return piece, from, nil
 	}
 }
+
+func (s *scanner) row() [][]byte { return s.cells }
+
+func (s *scanner) position() position { return position{at: min(s.at, len(s.data)), line: s.line} }

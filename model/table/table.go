@@ -21,6 +21,8 @@ type Table struct {
 	Patients []uint64
 	// Subjects is equal in all rows of one patient. It is nil if no column identifies patients.
 	Subjects []uint64
+	// Repeats says that a patient may have several rows. See CountPatients.
+	Repeats bool
 	// Files maps a file variable's name to absolute paths. The variable's column holds indices into them.
 	Files map[string][]string
 	// HeldBack marks the patients on whom models are tested. If it is nil, a study may choose them.
@@ -40,7 +42,7 @@ type Dictionary struct {
 	Populations []Population
 }
 
-// Variable is a number, a date, a category or a file.
+// Variable is a number, a date, a category, a file or an identifier.
 type Variable struct {
 	Name    string
 	Label   string
@@ -53,6 +55,11 @@ type Variable struct {
 	File    []string   // extensions of a file variable, such as "png"
 	Missing []string   // texts and numbers that mean missing here
 	Value   *formula.Expr
+
+	// Identifier says that the variable only groups rows. Each hospital replaces its values by serial numbers of its own.
+	Identifier bool
+	// Guessed says that a draft has ordered the levels by the alphabet, so the order means nothing. No dictionary's file has it.
+	Guessed bool
 }
 
 // Population is a condition that chooses patients.
@@ -124,6 +131,7 @@ func (t *Table) Select(in func(row int) bool) *Table {
 		within:     pick(t.within),
 	}
 	some.Patients, some.HeldBack = t.Identities(rows)
+	some.Repeats = t.Repeats
 	if t.Subjects != nil {
 		for _, row := range rows {
 			some.Subjects = append(some.Subjects, t.Subjects[row])

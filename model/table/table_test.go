@@ -36,7 +36,7 @@ func TestFindings(t *testing.T) {
 		"levels": {category, "", many("x", "w", 902) + many("", "m", 874),
 			`decide   x  "w" in 902 rows and "m" in 874 are no levels: recode.x = { w = "female", m = "male" }`},
 		"a rare text": {category, "", many("x", "male", 9) + "\nMeier",
-			"decide   x  a text in 1 row is no level (line 11): data check --show prints the texts that fewer than 5 rows share"},
+			"decide   x  a text in 1 row is no level (line 11): data check --show prints the texts that fewer than 5 patients share"},
 		"words for missing": {number, "", "x\n1\nN/A\nn.d.\nnan\n-\n2",
 			`"N/A" in 1 row (line 3), "n.d." in 1 (line 4), "nan" in 1 (line 5) and "-" in 1 (line 6) are no numbers: missing = ["N/A", ` +
 				`"n.d.", ` +
@@ -291,7 +291,7 @@ func TestDescribeColumns(t *testing.T) {
 		"case": {func(i int) string { return fmt.Sprint(7000 + i) }, "it numbers the rows, as an identifier does"},
 		"leucocytes": {func(i int) string { return fmt.Sprintf("%d.%03d", 3+i%9, 7*i) },
 			`leucocytes = { label = "leucocytes", range = [2000, 12000], step = 1 }`},
-		"Patient-ID": {func(i int) string { return fmt.Sprint(i % 9) }, `patient_id = { label = "Patient-ID", range = [0, 9], step = 1 }`},
+		"Patient-ID": {func(i int) string { return fmt.Sprint(i % 9) }, "it identifies patients or cases"},
 		"remark":     {func(i int) string { return fmt.Sprint("seen by ", i) }, "it is free text, or an identifier"},
 		"unit":       {func(int) string { return "ICU" }, `all rows have "ICU"`},
 		"nothing":    {func(int) string { return "" }, "it is empty"},

@@ -12,7 +12,7 @@ func Together(ctx context.Context, mappings []*Mapping, d *Dictionary) (*Diction
 	var reports []*Report
 	draft := &drafting{keeps: true}
 	for _, m := range mappings {
-		s, err := m.sheet(ctx)
+		s, err := m.sheet(ctx, d)
 		if err != nil {
 			return nil, nil, nil, nil, err
 		}
@@ -33,12 +33,12 @@ func Together(ctx context.Context, mappings []*Mapping, d *Dictionary) (*Diction
 	return draft.dictionary, tables, reports, draft.left, err
 }
 
-func (m *Mapping) sheet(ctx context.Context) (*sheet, error) {
+func (m *Mapping) sheet(ctx context.Context, d *Dictionary) (*sheet, error) {
 	data, err := m.Load(ctx)
 	if err != nil {
 		return nil, err
 	}
-	s, err := newSheet(data, m)
+	s, err := newSheetFor(data, m, d)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", m.Source(), err)
 	}
@@ -57,7 +57,7 @@ func (d *drafting) add(s *sheet, m *Mapping) {
 func DescribeAll(ctx context.Context, tables []*Mapping) (*Dictionary, []*Mapping, []LeftOut, error) {
 	draft := &drafting{keeps: true}
 	for _, m := range tables {
-		s, err := m.sheet(ctx)
+		s, err := m.sheet(ctx, nil)
 		if err != nil {
 			return nil, nil, nil, err
 		}

@@ -3,35 +3,40 @@ package table
 import (
 	"archive/zip"
 	"bytes"
+	"compress/flate"
 	"compress/gzip"
 	"errors"
 	"fmt"
 	"io"
 	"path"
+	"slices"
 	"strings"
+
+	"consilium/internal/words"
 )
 
-// otherFiles has the first bytes of files that are not tables as text, and how people export a table from them.
+// otherFiles has the first bytes of files that are not tables as text, and how people export a table from them. See
+// withFileName for the words in braces.
 var otherFiles = []struct{ begins, what string }{
 	{"\xd0\xcf\x11\xe0", "an old Excel workbook (.xls), or one with a password: open it in Excel or LibreOffice, and save it as an Excel " +
 		"workbook (.xlsx) without a password, or as CSV"},
-	{"PAR1", "a Parquet file: read it with command = [\"duckdb\", \"-csv\", \"-c\", \"from 'FILE'\"] in table.toml"},
-	{"ARROW1", "an Arrow or Feather file: write it as CSV, in R by write.csv(arrow::read_feather(\"FILE\"), \"table.csv\", row.names " +
+	{"PAR1", "a Parquet file: read it with " + duckdb + " in table.toml"},
+	{"ARROW1", "an Arrow or Feather file: write it as CSV, in R by write.csv(arrow::read_feather({text}), \"table.csv\", row.names " +
 		"= FALSE)"},
 	{"$FL2", spss}, {"$FL3", spss},
 	{"<stata_dta>", stata}, {"\x71\x01\x01", stata}, {"\x71\x02\x01", stata}, {"\x72\x01\x01", stata}, {"\x72\x02\x01", stata},
 	{"\x73\x01\x01", stata}, {"\x73\x02\x01", stata},
 	{strings.Repeat("\x00", 12) + "\xc2\xea\x81\x60", sas}, {"HEADER RECORD*******LIB", sas},
 	{"RDX2\n", rdata}, {"RDX3\n", rdata}, {"X\n\x00\x00\x00", rdata}, {"RDA2\n", rdata}, {"RDA3\n", rdata},
-	{"SQLite format 3", "a SQLite database: read it with command = [\"sqlite3\", \"-csv\", \"-header\", \"FILE\", \"select …\"] in " +
+	{"SQLite format 3", "a SQLite database: read it with command = [\"sqlite3\", \"-csv\", \"-header\", {beside}, \"select …\"] in " +
 		"table.toml"},
 	{"\x00\x01\x00\x00Standard ", "a Microsoft Access database: open it, and export the table as a text file with the names in its " +
 		"first line"},
 	{"%PDF", "a PDF document: export the table from the program that made it, as CSV"},
 	{"{\\rtf", "a text document (RTF): export the table from the program that made it, as CSV"},
-	{"BZh", "compressed by bzip2: unpack it with `bunzip2 FILE`"},
-	{"\xfd7zXZ\x00", "compressed by xz: unpack it with `unxz FILE`"},
-	{"\x28\xb5\x2f\xfd", "compressed by Zstandard: unpack it with `unzstd FILE`"},
+	{"BZh", "compressed by bzip2: unpack it with `bunzip2 {word}`"},
+	{"\xfd7zXZ\x00", "compressed by xz: unpack it with `unxz {word}`"},
+	{"\x28\xb5\x2f\xfd", "compressed by Zstandard: unpack it with `unzstd {word}`"},
 	{"7z\xbc\xaf\x27\x1c", "a compressed 7z archive: unpack it"},
 	{"Rar!", "a compressed RAR archive: unpack it"},
 }
@@ -41,7 +46,9 @@ const (
 		"/CELLS=LABELS."
 	stata = "a Stata file: in Stata, run export delimited using table.csv"
 	sas   = "a SAS file: in SAS, run proc export data=… outfile=\"table.csv\" dbms=csv; run;"
-	rdata = "a file of R: in R, run write.csv(readRDS(\"FILE\"), \"table.csv\", row.names = FALSE); for .RData, load(\"FILE\") comes first"
+	rdata = "a file of R: in R, run write.csv(readRDS({text}), \"table.csv\", row.names = FALSE); for .RData, load({text}) comes first"
+	// Without -nullvalue, duckdb writes NULL into empty cells.
+	duckdb = `command = ["duckdb", "-csv", "-nullvalue", "", "-c", {query}]`
 )
 
 const (
@@ -54,24 +61,43 @@ func isPacked(data []byte) bool {
 	if bytes.HasPrefix(data, []byte(gzipMark)) || bytes.HasPrefix(data, []byte(zipMark)) {
 		return true
 	}
-	return notTable(data) != nil
+	return notTable(data, &Mapping{}) != nil
 }
 
 // notTable names the program to which a file belongs, and how to export a table from it. It returns nil for text.
-func notTable(data []byte) error {
+func notTable(data []byte, m *Mapping) error {
+	isOfR := slices.Contains([]string{".rds", ".rda", ".rdata"}, strings.ToLower(path.Ext(m.File)))
 	for _, other := range otherFiles {
-		if bytes.HasPrefix(data, []byte(other.begins)) {
-			return fmt.Errorf("it is %s", other.what)
+		if !bytes.HasPrefix(data, []byte(other.begins)) {
+			continue
 		}
+		if isOfR && strings.HasPrefix(other.what, "compressed by") { // R unpacks it itself
+			other.what = rdata
+		}
+		return fmt.Errorf("it is %s", withFileName(other.what, m))
 	}
+
 	if len(data) > 262 && string(data[257:262]) == "ustar" {
 		return errors.New("it is a tar archive: unpack it, and name the file with the table")
 	}
 	return nil
 }
 
+// withFileName puts the file's name into advice: {word} for a shell, {text} as a string of R, and {beside} and {query} for a command in
+// table.toml, which runs in that file's folder.
+func withFileName(advice string, m *Mapping) string {
+	file, beside := m.Path(), m.File
+	if m.File == "" || len(m.Command) > 0 {
+		file, beside = "FILE", "FILE"
+	}
+
+	query := "from '" + strings.ReplaceAll(beside, "'", "''") + "'"
+	return strings.NewReplacer("{word}", words.Shell(file), "{text}", tomlText(file), "{beside}", tomlText(beside), "{query}",
+		tomlText(query)).Replace(advice)
+}
+
 // notRows does the same for texts that are not tables.
-func notRows(text []byte) error {
+func notRows(text []byte, m *Mapping) error {
 	start := bytes.ToLower(bytes.TrimLeft(text[:min(len(text), 1000)], " \t\r\n"))
 	for _, tag := range []string{"<!doctype", "<html", "<head", "<table", "<meta", "<style", "<body", "<div"} {
 		if bytes.HasPrefix(start, []byte(tag)) {
@@ -84,8 +110,7 @@ func notRows(text []byte) error {
 		return errors.New("it is an XML file. Open it in Excel or LibreOffice, and save it as an Excel workbook (.xlsx) or as CSV. " +
 			"Or export the table as CSV")
 	case isJSON(start):
-		return errors.New("it is a JSON file: read it with command = [\"duckdb\", \"-csv\", \"-c\", \"from 'FILE'\"] in table.toml, " +
-			"or export the table as CSV")
+		return errors.New(withFileName("it is a JSON file: read it with "+duckdb+" in table.toml, or export the table as CSV", m))
 	}
 	return nil
 }
@@ -103,7 +128,7 @@ func isJSON(start []byte) bool {
 }
 
 // unpack decompresses a file, until it has the text or the workbook.
-func unpack(data []byte) ([]byte, error) {
+func unpack(data []byte, m *Mapping) ([]byte, error) {
 	for range 3 { // a table.csv.gz in a zip archive
 		var err error
 		switch {
@@ -112,7 +137,7 @@ func unpack(data []byte) ([]byte, error) {
 		case bytes.HasPrefix(data, []byte(zipMark)) && !isWorkbook(data):
 			data, err = unzip(data)
 		default:
-			return data, notTable(data)
+			return data, notTable(data, m)
 		}
 		if err != nil {
 			return nil, err
@@ -122,17 +147,40 @@ func unpack(data []byte) ([]byte, error) {
 }
 
 func ungzip(data []byte) ([]byte, error) {
-	r, err := gzip.NewReader(bytes.NewReader(data))
-	if err == nil {
-		data, err = readAll(r, 0)
-	}
-	if errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, gzip.ErrChecksum) || errors.Is(err, gzip.ErrHeader) {
+	data, err := readAll(&gzipMembers{data: data, source: bytes.NewReader(data)}, 0)
+	if corrupt := flate.CorruptInputError(0); errors.As(err, &corrupt) || errors.Is(err, io.ErrUnexpectedEOF) ||
+		errors.Is(err, gzip.ErrChecksum) || errors.Is(err, gzip.ErrHeader) {
 		return nil, errors.New("it is compressed by gzip, and damaged or incomplete: copy it again")
 	}
 	if err != nil {
 		return nil, fmt.Errorf("unpacked by gzip, %w", err)
 	}
 	return data, nil
+}
+
+// gzipMembers reads the members of a gzip file one after the other. Like gzip itself it ignores zeros behind the last one, with which
+// tapes and some transfers pad a file.
+type gzipMembers struct {
+	data   []byte
+	source *bytes.Reader
+	member *gzip.Reader
+}
+
+func (g *gzipMembers) Read(p []byte) (n int, err error) {
+	if g.member == nil {
+		if rest := g.data[len(g.data)-g.source.Len():]; len(bytes.TrimLeft(rest, "\x00")) == 0 {
+			return 0, io.EOF
+		}
+		if g.member, err = gzip.NewReader(g.source); err != nil {
+			return 0, err
+		}
+		g.member.Multistream(false)
+	}
+
+	if n, err = g.member.Read(p); errors.Is(err, io.EOF) {
+		g.member, err = nil, nil
+	}
+	return n, err
 }
 
 // archives are zip files that belong to a program. holds is a file by which they are recognised.

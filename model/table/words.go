@@ -5,29 +5,74 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"consilium/internal/strict"
 	"consilium/model/formula"
 )
 
-// Everything below only makes proposals, which a person reads and decides about. No table is read by them.
+// The lists below make proposals and drafts, which a person reads. No value of a variable is read by them.
 
 // missingWords are ways to write that a value was not measured. Some are also values, such as pain "none".
-var missingWords = strings.Fields(`none - -- --- ? ?? n.d. nd n.b. k.a. unknown unbekannt unbek.
+var missingWords = setOf(`none - -- --- ? ?? n.d. nd n.b. k.a. unknown unbekannt unbek.
 	inconnu ignoto sconosciuto onbekend -9 -99 -999 9999 99999`)
 
 // surelyMissingWords are written by programs, and are never a value.
-var surelyMissingWords = strings.Fields(`na n/a n.a. nan nil null . missing fehlt #n/a #nv #null! #div/0! #value! #wert! #ref! #bezug! ` +
+var surelyMissingWords = setOf(`na n/a n.a. nan nil null . missing fehlt #n/a #nv #null! #div/0! #value! #wert! #ref! #bezug! ` +
 	`#name? #num! #zahl!
 	(null) <na> \n`)
 
 func meansMissing(text string) bool {
-	return slices.Contains(missingWords, strings.ToLower(text)) || surelyMissing(text)
+	return missingWords[strings.ToLower(text)] || surelyMissing(text)
 }
 
 func surelyMissing(text string) bool {
-	return slices.Contains(surelyMissingWords, strings.ToLower(text))
+	return surelyMissingWords[strings.ToLower(text)]
 }
+
+// isMissingWord reports whether a cell is one of the words for a missing value, other than a number. It is quick enough for every cell.
+func isMissingWord(cell []byte) bool {
+	if last := cell[len(cell)-1]; last >= '0' && last <= '9' {
+		return false
+	}
+	return isWordOf(surelyMissingWords, cell) || isWordOf(missingWords, cell)
+}
+
+// isWordOf looks up a cell in a set of short words in lower case. It allocates nothing for ASCII.
+func isWordOf(set map[string]bool, cell []byte) bool {
+	var lower [24]byte
+	if len(cell) > len(lower) {
+		return false
+	}
+
+	for i, c := range cell {
+		switch {
+		case c >= utf8.RuneSelf:
+			return set[strings.ToLower(string(cell))]
+		case c >= 'A' && c <= 'Z':
+			c += 'a' - 'A'
+		}
+		lower[i] = c
+	}
+	return set[string(lower[:len(cell)])]
+}
+
+// censoringLimit returns the limit of a value such as ">90" or "<0,5", which is known only to lie beyond it.
+func censoringLimit(text string) (limit float64, ok bool) {
+	rest := strings.TrimLeft(text, "<>≤≥")
+	if rest == text {
+		return 0, false
+	}
+	return anyNumber([]byte(strings.TrimLeft(rest, "= ")), '.')
+}
+
+func isCensored(text string) bool {
+	_, ok := censoringLimit(text)
+	return ok
+}
+
+// isExcelDay reports whether a number is one by which Excel counts the days from 1927 to 2119.
+func isExcelDay(x float64) bool { return x >= 10_000 && x <= 80_000 }
 
 // isMissingCode reports whether a number hardly means anything but missing.
 func isMissingCode(text string) bool {

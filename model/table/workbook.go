@@ -1,198 +1,292 @@
 package table
 
 import (
-	"archive/zip"
 	"bytes"
-	"encoding/csv"
 	"errors"
 	"fmt"
-	"regexp"
+	"io"
 	"slices"
 	"strings"
 
 	"github.com/xuri/excelize/v2"
+
+	"consilium/internal/words"
 )
 
-// isWorkbook distinguishes an Excel workbook from other zip archives.
-func isWorkbook(data []byte) bool {
-	archive, err := zip.NewReader(bytes.NewReader(data), int64(len(data)))
-	return err == nil && slices.ContainsFunc(archive.File, func(f *zip.File) bool { return f.Name == "xl/workbook.xml" })
+// Parts that excelize looks for under these names only.
+const (
+	stylesPart  = "xl/styles.xml"
+	stringsPart = "xl/sharedStrings.xml"
+)
+
+// workbook is an open Excel workbook.
+type workbook struct {
+	*workbookPackage
+	file          *excelize.File
+	sharedStrings int
 }
 
-// workbook returns the text of one sheet: the named one, or the first that looks like a table. Dates look like 2026-05-31 and
-// numbers have a decimal point, whatever Excel shows.
-func workbook(data []byte, sheet string) (text []byte, from string, err error) {
-	book, err := excelize.OpenReader(bytes.NewReader(data), excelize.Options{UnzipSizeLimit: MostBytes, UnzipXMLSizeLimit: MostBytes})
+// openWorkbook reads a sheet of a workbook as far as the names of its columns. Dates look like 2026-05-31 and numbers have a decimal
+// point, whatever Excel shows.
+func openWorkbook(data []byte, m *Mapping, d *Dictionary) (s *sheet, err error) {
+	defer func() {
+		if recover() != nil { // in excelize; the value may quote a cell
+			s, err = nil, errUnreadableWorkbook
+		}
+	}()
+
+	book, err := loadWorkbook(data)
 	if err != nil {
-		return nil, "", fmt.Errorf("the Excel workbook cannot be read: %w; open it in Excel, and save it again or as CSV", err)
+		return nil, err
 	}
-	defer book.Close()
-	if err := plainFormats(book); err != nil {
-		return nil, "", fmt.Errorf("the Excel workbook cannot be read: %w", err)
-	}
-	names := book.GetSheetList()
-	if sheet == "" {
-		if sheet, err = likelySheet(book, names); err != nil {
-			return nil, "", err
-		}
-	} else if at := slices.IndexFunc(names, func(n string) bool { return strings.EqualFold(n, sheet) }); at >= 0 {
-		sheet = names[at]
-	} else {
-		return nil, "", fmt.Errorf("sheet = %q: the workbook has no such sheet%s", sheet, didYouMean(sheet, names))
-	}
-	var out bytes.Buffer
-	w := csv.NewWriter(&out)
-	err = sheetRows(book, sheet, func(cells []string) error {
-		if len(cells) == 0 {
-			cells = []string{""}
-		}
-		_ = w.Write(cells) // a buffer takes everything
-		if out.Len() > MostBytes {
-			return tooLong(0)
-		}
-		return nil
-	})
-	w.Flush()
-	return out.Bytes(), sheet, err
-}
+	defer book.file.Close()
 
-// likelySheet returns the first sheet that has at its beginning at least half as many cells as the fullest.
-func likelySheet(book *excelize.File, names []string) (string, error) {
-	errEnough := errors.New("enough")
-	filled := make([]int, len(names))
-	for i, name := range names {
-		if visible, err := book.GetSheetVisible(name); err == nil && !visible {
-			continue
-		}
-		rows := 0
-		err := sheetRows(book, name, func(cells []string) error {
-			several := 0
-			for _, cell := range cells {
-				if cell != "" {
-					several++
-				}
-			}
-			if several > 1 {
-				filled[i] += several
-			}
-			if rows++; rows == 200 {
-				return errEnough
-			}
-			return nil
-		})
-		if err != nil && !errors.Is(err, errEnough) {
-			continue // a sheet with a chart
-		}
-	}
-	most := slices.Max(append(filled, 0))
-	for i, name := range names {
-		if filled[i] > 0 && 2*filled[i] >= most {
-			return name, nil
-		}
-	}
-	if len(names) > 0 { // a table of one column, or nothing
-		return names[0], nil
-	}
-	return "", errors.New("the Excel workbook has no sheet")
-}
-
-func sheetRows(book *excelize.File, sheet string, visit func(cells []string) error) error {
-	rows, err := book.Rows(sheet)
+	name, findings, err := book.chooseSheet(m, d)
 	if err != nil {
-		return fmt.Errorf("sheet %s of the Excel workbook cannot be read: %w", sheet, err)
+		return nil, err
+	}
+	g, err := book.read(name, 0)
+	if err != nil {
+		return nil, err
+	}
+	g.exactTexts = m.Stored == BegunEarlier
+
+	s = g.sheet()
+	s.encoding, s.findings = "Excel workbook, sheet "+oneLine(name), findings
+	if err := s.readNames(m); err != nil && len(g.uncomputed) > 0 {
+		return nil, fmt.Errorf("%w; its formulas were never computed: %s", err, computeFormulas)
+	} else if err != nil {
+		return nil, err
+	}
+
+	if m.Merged == fillCells {
+		return s, s.fillMerged()
+	}
+	return s, nil
+}
+
+var errUnreadableWorkbook = errors.New("the Excel workbook cannot be read: open it in Excel, and save it again or as CSV")
+
+func (g *grid) sheet() *sheet { return &sheet{grid: g, separator: ',', body: position{line: 1}} }
+
+func loadWorkbook(data []byte) (*workbook, error) {
+	p, err := openPackage(data)
+	if err != nil {
+		return nil, err
+	}
+	book := &workbook{workbookPackage: p}
+	if book.sharedStrings, err = p.countStrings(); err != nil {
+		return nil, err
+	}
+	styles, err := p.plainStyles()
+	if err != nil {
+		return nil, err
+	}
+
+	book.file, err = excelize.OpenReader(bytes.NewReader(data), excelize.Options{UnzipSizeLimit: MostBytes, UnzipXMLSizeLimit: MostBytes})
+	if err != nil {
+		return nil, errUnreadableWorkbook
+	}
+	book.file.Pkg.Store(stylesPart, styles)
+	book.file.Styles = nil // so that it reads them again
+
+	if p.strings != "" && p.strings != stringsPart {
+		r, err := p.open(p.strings)
+		if err != nil {
+			return nil, err
+		}
+		defer r.Close()
+		text, err := io.ReadAll(r)
+		if err != nil {
+			return nil, errUnreadableWorkbook
+		}
+		book.file.Pkg.Store(stringsPart, text)
+	}
+	return book, nil
+}
+
+// read returns the cells of a sheet. With a limit above 0 it reads only that many rows.
+func (b *workbook) read(sheet string, limit int) (*grid, error) {
+	g, err := b.inspect(sheet, b.sharedStrings, limit)
+	if err != nil {
+		return nil, err
+	}
+	if limit > 0 {
+		g.rows = g.rows[:min(len(g.rows), limit)]
+	}
+	if len(g.rows) == 0 { // a chart, for example
+		return g, nil
+	}
+
+	rows, err := b.file.Rows(sheet)
+	if err != nil {
+		return nil, errUnreadableWorkbook
 	}
 	defer rows.Close()
-	for rows.Next() {
-		cells, err := rows.Columns()
+
+	size, end := 0, 0
+	for i := range g.rows {
+		var cells []string
+		more := rows.Next()
+		if more {
+			cells, err = rows.Columns()
+		}
+		if !more || err != nil || len(cells) < len(g.rows[i].stored) {
+			return nil, damagedWorkbook("sheet %s cannot be read from row %d on", tomlText(sheet), i+1)
+		}
+
+		for j, cell := range cells {
+			cells[j] = strings.TrimSuffix(cell, " 00:00:00")
+			size += len(cell)
+		}
+		if size > MostBytes {
+			return nil, tooLong(0)
+		}
+		if g.rows[i].set(cells); len(cells) > 0 {
+			g.width, end = max(g.width, len(cells)), i+1
+		}
+	}
+
+	g.rows = g.rows[:end]
+	return g, nil
+}
+
+// preview describes a visible sheet by its first rows.
+type preview struct {
+	name    string
+	cells   int             // with a value, in rows that have several
+	columns map[string]bool // names, in lower case; nil unless it has a table with rows
+}
+
+func (b *workbook) previews() (all []preview, err error) {
+	for _, name := range b.file.GetSheetList() {
+		if visible, err := b.file.GetSheetVisible(name); err == nil && !visible || b.sheets[name] == "" {
+			continue
+		}
+		g, err := b.read(name, sampled)
 		if err != nil {
-			return fmt.Errorf("sheet %s of the Excel workbook cannot be read: %w", sheet, err)
+			return nil, err
 		}
-		for i, cell := range cells {
-			cells[i] = strings.TrimSuffix(cell, " 00:00:00")
+		if len(g.rows) == 0 {
+			continue
 		}
-		if err := visit(cells); err != nil {
-			return err
+
+		p, s := preview{name: name}, g.sheet()
+		s.sample(s.body, sampled, func(cells [][]byte) {
+			if filled := countFilled(cells); filled > 1 {
+				p.cells += filled
+			}
+		})
+		if s.readNames(&Mapping{}) == nil && s.start.at < len(g.rows) {
+			p.columns = map[string]bool{}
+			for _, column := range s.names {
+				p.columns[strings.ToLower(column)] = true
+			}
+			delete(p.columns, "")
 		}
+		all = append(all, p)
 	}
-	return rows.Error()
+	return all, nil
 }
 
-// plainFormats makes dates look like 2026-05-31, and gives numbers all their digits. Without a format, a date is a number.
-func plainFormats(book *excelize.File) error {
-	date, err := formatID(book, "yyyy-mm-dd")
-	if err != nil {
-		return err
-	}
-	moment, err := formatID(book, "yyyy-mm-dd hh:mm:ss")
-	if err != nil {
-		return err
-	}
-	s, codes := book.Styles, map[int]string{}
-	for _, f := range s.NumFmts.NumFmt {
-		codes[f.NumFmtID] = f.FormatCode
-	}
-	for i := range s.CellXfs.Xf {
-		id := 0
-		if s.CellXfs.Xf[i].NumFmtID != nil {
-			id = *s.CellXfs.Xf[i].NumFmtID
+// has counts the names that are columns of the sheet.
+func (p preview) has(names map[string]bool) (count int) {
+	for name := range names {
+		if p.columns[name] {
+			count++
 		}
-		switch shownAs(id, codes[id]) {
-		case asDate:
-			id = date
-		case asMoment:
-			id = moment
-		case asNumber:
-			id = noFormat
-		}
-		s.CellXfs.Xf[i].NumFmtID = &id
 	}
-	return nil
+	return count
 }
 
-// noFormat is the number of a format that no workbook has. It leaves cells as they are stored.
-const noFormat = 1_000_000
-
-func formatID(book *excelize.File, code string) (int, error) {
-	style, err := book.NewStyle(&excelize.Style{CustomNumFmt: &code})
-	if err != nil {
-		return 0, err
+// chooseSheet returns the sheet that the mapping names. Otherwise it takes the first that looks like a table, unless another one has
+// more of the columns that the dictionary needs.
+func (b *workbook) chooseSheet(m *Mapping, d *Dictionary) (string, []Finding, error) {
+	names := b.file.GetSheetList()
+	if m.Sheet != "" {
+		at := slices.IndexFunc(names, func(name string) bool { return strings.EqualFold(name, m.Sheet) })
+		if at < 0 {
+			return "", nil, fmt.Errorf("sheet = %q: the workbook has no such sheet%s", m.Sheet, didYouMean(m.Sheet, names))
+		}
+		return names[at], nil, nil
 	}
-	return *book.Styles.CellXfs.Xf[style].NumFmtID, nil
+
+	if len(names) == 0 {
+		return "", nil, errors.New("the Excel workbook has no sheet")
+	}
+	if len(names) == 1 {
+		return names[0], nil, nil
+	}
+	all, err := b.previews()
+	if err != nil || len(all) == 0 {
+		return names[0], nil, err
+	}
+
+	most := slices.MaxFunc(all, func(a, b preview) int { return a.cells - b.cells }).cells
+	likely := all[slices.IndexFunc(all, func(p preview) bool { return 2*p.cells >= most })]
+	wanted := expectedColumns(m, d)
+	best := slices.MaxFunc(all, func(a, b preview) int { return a.has(wanted) - b.has(wanted) })
+
+	// Tables that were stored earlier keep their sheet as long as it has any of the columns.
+	if best.has(wanted) <= likely.has(wanted) || m.Stored.isEarlier() && likely.has(wanted) > 0 {
+		return likely.name, otherSheets(m, likely, all, nil), nil
+	}
+	chosen := Finding{
+		Decide:  m.Stored == Snapshot, // snapshots are compared without a dictionary
+		Message: fmt.Sprintf("sheet %s is read, since it has the dictionary's columns", tomlText(best.name)),
+		Hint:    "sheet = " + tomlText(best.name),
+
+		proposed: proposal{sheet: best.name},
+	}
+	findings := otherSheets(m, best, all, []Finding{chosen})
+	if findings[len(findings)-1].Decide && len(findings) > 1 { // a draft must not answer that question
+		findings[0].proposed = proposal{}
+	}
+	return best.name, findings, nil
 }
 
-// shown says how a format shows a number.
-type shown int
-
-const (
-	asNumber shown = iota
-	asDate
-	asMoment // a date with a time
-	asTime   // of the day, or a duration: these stay as they look
-)
-
-var (
-	literal = regexp.MustCompile(`"[^"]*"|\\.|_.|\*.|\[[^\]]*\]`) // parts of a format that stand for themselves, colours and languages
-	elapsed = regexp.MustCompile(`(?i)\[[hms]+\]`)
-)
-
-func shownAs(id int, code string) shown {
-	switch {
-	case code == "" && (id >= 14 && id <= 17 || id >= 27 && id <= 31 || id == 36 || id >= 50 && id <= 58):
-		return asDate
-	case code == "" && id == 22:
-		return asMoment
-	case code == "" && (id >= 18 && id <= 21 || id >= 45 && id <= 47), elapsed.MatchString(code):
-		return asTime
+// expectedColumns returns the names, in lower case, under which a table would have the dictionary's variables. d may be nil.
+func expectedColumns(m *Mapping, d *Dictionary) map[string]bool {
+	names := map[string]bool{}
+	if d == nil {
+		return names
 	}
-	code, _, _ = strings.Cut(strings.ToLower(literal.ReplaceAllString(code, "")), ";")
-	date, clock := strings.ContainsAny(code, "yd") || strings.Contains(code, "mmm"), strings.ContainsAny(code, "hs")
-	switch {
-	case strings.Contains(code, "general"), strings.ContainsAny(code, "0#?@"), !date && !clock:
-		return asNumber
-	case date && clock:
-		return asMoment
-	case date:
-		return asDate
+
+	for _, v := range d.Variables {
+		column, mapped := m.Column[v.Name]
+		if !mapped {
+			column = v.Name
+		}
+		names[strings.ToLower(column)] = true
 	}
-	return asTime
+	return names
+}
+
+// otherSheets appends findings about the sheets that are not read. Those with the same columns may hold further patients.
+func otherSheets(m *Mapping, chosen preview, all []preview, findings []Finding) []Finding {
+	var same, other []string
+	for _, p := range all {
+		switch common := p.has(chosen.columns); {
+		case p.name == chosen.name:
+		case common > 0 && 4*common >= 3*min(len(p.columns), len(chosen.columns)):
+			same = append(same, p.name)
+		default:
+			other = append(other, p.name)
+		}
+	}
+
+	list := func(names []string) string {
+		return words.Plural(len(names), "sheet") + " " + words.And(tomlTexts(names))
+	}
+	if other != nil {
+		findings = append(findings, Finding{Message: list(other) + " left out"})
+	}
+	if same != nil {
+		findings = append(findings, Finding{
+			Decide:  m.asksAboutWorkbook(),
+			Message: fmt.Sprintf("only sheet %s is read, and %s with the same columns left out", tomlText(chosen.name), list(same)),
+			Hint:    fmt.Sprintf("sheet = %s if that one alone counts; otherwise copy all patients into one sheet", tomlText(chosen.name)),
+		})
+	}
+	return findings
 }

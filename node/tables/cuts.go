@@ -29,8 +29,12 @@ type Cut struct {
 	Before  string            `json:"before,omitempty"`  // the last snapshot of which something may have been opened
 	Changed int               `json:"changed,omitempty"` // patients that differ from Before, if they are few
 	Files   string            `json:"files,omitempty"`   // folder in which the paths of file variables begin
+	Reader  int               `json:"reader,omitempty"`  // version of the rules by which the rows are read; 0 up to release 0.2.0
 	Known   map[uint64]uint64 `json:"known,omitempty"`   // numbers of patients from earlier snapshots, by those of their rows
 }
+
+// currentReader is the version of the rules by which this release finds the patients in a file.
+const currentReader = 1
 
 // Renumber gives patients the numbers that they had in earlier snapshots.
 func (c *Cut) Renumber(patients []uint64) {
@@ -196,7 +200,7 @@ func loadFrom(ctx context.Context, m *table.Mapping, how []byte) (*export, error
 
 // cut finds or makes the snapshot that studies use after this export. latest is the hash of the last snapshot, or empty.
 func (e *export) cut(home, name, latest string) (a Added, err error) {
-	first := Cut{Date: time.Now().UTC().Truncate(time.Second), Name: name, Export: e.hash}
+	first := Cut{Date: time.Now().UTC().Truncate(time.Second), Name: name, Export: e.hash, Reader: currentReader}
 	if latest == "" {
 		a.New = true
 		a.Table, err = e.keep(home, first)

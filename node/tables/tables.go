@@ -32,6 +32,8 @@ type Table struct {
 	Cut    Cut
 
 	seen *table.Mapping // of a table that is only checked, of which there is no copy
+	// begunEarlier says that the table was found for a study that a release up to 0.2.0 began.
+	begunEarlier bool
 }
 
 // Rows returns the file with the rows, as they came. It returns "" for the output of a command or a folder of which no copy is kept.
@@ -49,17 +51,28 @@ func (t Table) Rows() string {
 func (t Table) Mapping() (*table.Mapping, error) {
 	if t.seen != nil {
 		m := *t.seen
+		m.Stored = t.storage()
 		return &m, nil
 	}
 	m, err := table.ReadMapping(filepath.Join(t.Folder, table.MappingFile))
 	if err != nil {
 		return nil, err
 	}
-	m.Files = t.Cut.Files
+	m.Files, m.Stored = t.Cut.Files, t.storage()
 	if m.File, m.Command = t.File, nil; t.File == cutRows {
 		m.Encoding = "utf-8"
 	}
 	return m, nil
+}
+
+func (t Table) storage() table.Storage {
+	switch {
+	case t.Cut.Reader > 0:
+		return table.Snapshot
+	case t.begunEarlier:
+		return table.BegunEarlier
+	}
+	return table.StoredEarlier
 }
 
 func hashOf(how, rows []byte) string {
@@ -217,6 +230,9 @@ func tableOf(home, hash string) (Table, error) {
 // tableFile, in the folder of a study, has the hash of the table that it began with.
 const tableFile = "table"
 
+// readerFile, beside it, exists if a release after 0.2.0 began the study.
+const readerFile = "table-reader"
+
 // For returns the snapshot that a study began with. A study that has not begun gets the latest snapshot of file, or of the home's
 // table.
 func For(ctx context.Context, home, study, file string) (t Table, began bool, err error) {
@@ -227,6 +243,8 @@ func For(ctx context.Context, home, study, file string) (t Table, began bool, er
 		if err != nil {
 			err = fmt.Errorf("the copy of the table that this study began with: %w", err)
 		}
+		_, absent := os.Stat(filepath.Join(study, readerFile))
+		t.begunEarlier = absent != nil
 		return t, true, err
 	case !errors.Is(err, fs.ErrNotExist):
 		return t, false, err
@@ -254,15 +272,30 @@ func Look(ctx context.Context, home, study string, m *table.Mapping) (t Table, b
 		name = all.nameOf(home, sourceOf(home, ""), e)
 	}
 	a, err := e.cut(home, name, all.Latest[name])
+	if latest, wrong := tableOf(home, all.Latest[name]); wrong == nil && latest.holds(e.rows) {
+		a.Table.Cut.Reader = latest.Cut.Reader
+	}
 	a.Table.seen, a.Table.File = m, m.Source()
 	_, before := os.Stat(filepath.Join(study, tableFile))
 	return a.Table, before == nil, err
+}
+
+// holds reports whether a snapshot has these rows.
+func (t Table) holds(rows []byte) bool {
+	how, err := os.ReadFile(filepath.Join(t.Folder, table.MappingFile))
+	return err == nil && hashOf(how, rows) == t.Hash
 }
 
 // Begin binds a study to this table until its end.
 func (t Table) Begin(study string) error {
 	if err := os.MkdirAll(study, 0o700); err != nil {
 		return err
+	}
+
+	if _, err := os.Stat(filepath.Join(study, tableFile)); errors.Is(err, fs.ErrNotExist) {
+		if err := durable.WriteFile(filepath.Join(study, readerFile), fmt.Append(nil, currentReader), 0o600); err != nil {
+			return err
+		}
 	}
 	return durable.WriteFile(filepath.Join(study, tableFile), []byte(t.Hash), 0o600)
 }

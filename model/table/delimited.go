@@ -1,0 +1,132 @@
+package table
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// separators are in the order of preference. Others are tried if none of these fits.
+const (
+	separators      = "\t;|,"
+	otherSeparators = "^~ "
+)
+
+// openDelimited reads a text table as far as the names of its columns.
+func openDelimited(data []byte, m *Mapping, d *Dictionary) (*sheet, error) {
+	s := &sheet{body: position{line: 1}}
+	if err := s.decode(data, m, d); err != nil {
+		return nil, err
+	}
+	if err := notRows(s.text, m); err != nil {
+		return nil, err
+	}
+	s.text, s.damaged = withoutEnd(s.text), bytes.Count(s.text, []byte("\ufffd"))
+
+	s.readSeparatorLine()
+	switch {
+	case m.Separator != "":
+		s.separator = m.Separator[0]
+	case s.separator == 0:
+		s.separator = guessSeparator(s.text[s.body.at:], len(m.Columns))
+	}
+
+	return s, s.readNames(m)
+}
+
+// decode turns the file into UTF-8. Code pages differ in few letters, so a guess yields to a page in which more of the dictionary's
+// texts occur in the file.
+func (s *sheet) decode(data []byte, m *Mapping, d *Dictionary) (err error) {
+	if s.text, s.encoding, err = decode(data, m.Encoding); err != nil {
+		return err
+	}
+	if m.Encoding != "" || s.encoding == "UTF-8" || s.encoding == "UTF-16" {
+		return nil
+	}
+
+	if better := matchingCodePage(data, s.encoding, expectedTexts(m, d)); better != s.encoding && m.Stored != BegunEarlier {
+		s.findings = append(s.findings, Finding{
+			Decide:  m.Stored == Snapshot, // snapshots are compared without a dictionary
+			Message: fmt.Sprintf("letters are read as %s, in which they match the dictionary", better),
+			Hint:    "encoding = " + tomlText(better),
+
+			proposed: proposal{encoding: better},
+		})
+		s.text, s.encoding, err = decode(data, better)
+	} else if s.encoding != "windows-1252" {
+		s.note(fmt.Sprintf("letters are read as %s; encoding = \"…\" in table.toml says otherwise", s.encoding))
+	}
+	return err
+}
+
+// withoutEnd drops the mark that ends a text in DOS.
+func withoutEnd(text []byte) []byte {
+	rest := text[len(bytes.TrimRight(text, "\r\n\x00\x1a")):]
+	if at := bytes.IndexAny(rest, "\x00\x1a"); at >= 0 {
+		return text[:len(text)-len(rest)+at]
+	}
+	return text
+}
+
+// readSeparatorLine reads the line "sep=;", which tells Excel the separator.
+func (s *sheet) readSeparatorLine() {
+	line, _, _ := bytes.Cut(s.text, []byte("\n"))
+	text := strings.Trim(strings.TrimRight(string(line), "\r"), `"`)
+	if rest, ok := strings.CutPrefix(strings.ToLower(text), "sep="); ok && len(rest) == 1 {
+		s.separator, s.body = rest[0], position{at: min(len(line)+1, len(s.text)), line: 2}
+	}
+}
+
+// guessSeparator returns the separator that splits the most rows into equally many cells. These are at least two, or as many as
+// the known columns. A comma comes last: it may be the decimal mark, or part of names.
+func guessSeparator(data []byte, columns int) byte {
+	best, most := separators[0], 0
+	for _, separator := range []byte(separators) {
+		c := cutRows(data, separator)
+		if columns > 1 && c.cells == columns {
+			return separator
+		}
+		if c.rows > most && (c.named || c.first) {
+			best, most = separator, c.rows
+		}
+	}
+	for _, separator := range []byte(otherSeparators) {
+		if c := cutRows(data, separator); most == 0 && c.rows > 0 && c.first && 10*c.rows >= 9*c.all {
+			return separator
+		}
+	}
+	return best
+}
+
+// cut says how a separator splits the first rows of a file.
+type cut struct {
+	cells, rows int  // the most common number of cells, at least 2, and how many rows have it
+	all         int  // rows that were looked at
+	first       bool // the first row has that many, apart from a separator at its end, or the rows' names
+	named       bool // the first of them are names: not the halves of 6,5
+}
+
+func cutRows(data []byte, separator byte) cut {
+	scan := &scanner{data: data, separator: separator}
+	rows, named, open := map[int]int{}, map[int]bool{}, map[int]bool{}
+	c, first := cut{}, 0
+	for range 200 {
+		if _, err := scan.next(); err != nil {
+			break
+		}
+		cells := len(scan.cells)
+		if c.all++; first == 0 {
+			first = cells
+		}
+		if rows[cells]++; rows[cells] == 1 {
+			open[cells] = len(scan.cells[cells-1]) == 0
+			named[cells] = !slices.ContainsFunc(scan.cells, func(cell []byte) bool { _, ok := number(trim(cell), '.'); return ok })
+		}
+		if cells > 1 && rows[cells] > c.rows {
+			c.cells, c.rows = cells, rows[cells]
+		}
+	}
+	c.first, c.named = first == c.cells || first == c.cells-1 && (open[c.cells] || first > 1), named[c.cells]
+	return c
+}

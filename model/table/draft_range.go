@@ -1,0 +1,221 @@
+package table
+
+import (
+	"math"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// setRange sets the range over all tables. It returns false if there is no value.
+func (d *drafting) setRange(v *Variable, opened []*opening) bool {
+	if v.Date {
+		return d.setDateRange(v, opened)
+	}
+
+	var values []float64
+	for _, o := range opened {
+		switch in := o.byName[v.Name].plain; {
+		case in == nil:
+		case values == nil:
+			values = slices.Clip(in.values)
+		default:
+			values = append(values, in.values...)
+		}
+	}
+	if !slices.ContainsFunc(values, func(x float64) bool { return x == x }) {
+		return false
+	}
+
+	gone, asked := v.setRangeOf(append(values, d.limits[v.Name]...), d.keeps)
+	for _, o := range opened {
+		for i, in := 0, o.byName[v.Name].plain; len(gone) > 0 && in != nil && i < len(in.values); i++ {
+			if slices.Contains(gone, in.values[i]) {
+				in.values[i] = math.NaN()
+			}
+		}
+	}
+
+	switch {
+	case dateName.MatchString(v.Label) && isExcelDay(v.Range[0]) && isExcelDay(v.Range[1]):
+		d.notes[v.Name] = "may hold Excel's numbers of days, in which 45840 is 2025-07-02: if so, give the column a date format in Excel"
+		d.questions[v.Name] = "are these dates, as Excel numbers days?"
+	case len(gone) > 0:
+		d.questions[v.Name] = "does " + strings.Join(v.Missing[len(v.Missing)-len(gone):], ", ") +
+			" mean missing? It stands apart from all others"
+	case len(asked) > 0:
+		d.kept[v.Name] = asked
+		d.questions[v.Name] = "does " + strings.Join(asked, ", ") + " mean missing? It stands apart from all others. If so, write " +
+			"missing = [" + strings.Join(asked, ", ") + "]"
+	}
+	return true
+}
+
+// missingCodes are numbers that often mean missing, and probably do so where they are far from all other values.
+var missingCodes = []float64{-1, -7, -8, -9, -99, -999, -9999, 99, 99.9, 888, 999, 999.9, 9999, 99999, 999999}
+
+var dateName = regexp.MustCompile(`(?i)date|datum|fecha|admi[st]|discharg|birth|dob|aufnahme|entlass|geburt|onset|visit|start|_dt$`)
+
+const (
+	daysOfYear = 365.2425
+	// lateDay, in 2200, is the first that may stand for "no end". Dates that were shifted to protect patients are that late, too.
+	lateDay = (2200 - 1970) * daysOfYear
+	// endlessDay, in 9000, is the first that always does.
+	endlessDay = (9000 - 1970) * daysOfYear
+)
+
+// setDateRange is setRange for dates. A late date is left outside the range if a century separates it from the others. It means missing
+// if it is no patient's own: 5 share it, or it is in the year 9999.
+func (d *drafting) setDateRange(v *Variable, opened []*opening) bool {
+	least, most, late := math.Inf(1), math.Inf(-1), map[float64]*sharers{}
+	each := func(visit func(day *float64, patient uint64)) {
+		for i, o := range opened {
+			for row, in := 0, o.byName[v.Name].plain; in != nil && row < len(in.values); row++ {
+				visit(&in.values[row], o.sheet.patients.patientAt(o.lines[row])+uint64(i)<<40)
+			}
+		}
+	}
+	each(func(day *float64, patient uint64) {
+		if *day < lateDay {
+			least, most = min(least, *day), max(most, *day)
+		} else if *day >= lateDay {
+			if late[*day] == nil {
+				late[*day] = &sharers{}
+			}
+			late[*day].add(patient)
+		}
+	})
+
+	endless, texts := map[float64]bool{}, []string(nil)
+	for _, day := range sortedKeys(late) {
+		switch {
+		case day < endlessDay && (least > most || day-most < 100*daysOfYear):
+			least, most = min(least, day), day
+		case late[day].enough() || strings.HasPrefix(dayText(day), "9999"):
+			endless[day], texts = true, append(texts, dayText(day))
+		}
+	}
+	if least > most {
+		return false
+	}
+	v.Range = [2]float64{startOfYear(least, 0), startOfYear(most, 1)}
+
+	if texts != nil {
+		each(func(day *float64, _ uint64) {
+			if endless[*day] {
+				*day = math.NaN()
+			}
+		})
+		v.Missing = append(v.Missing, texts...)
+		d.questions[v.Name] = "does " + strings.Join(texts, ", ") + " mean missing? It stands apart from all others"
+		d.notes[v.Name] = strings.Join(texts, ", ") + " stands far apart from all other dates, and is missing"
+	}
+	return true
+}
+
+// spread has the figures from which the range of numbers is computed. It keeps 0 and missingCodes apart.
+type spread struct {
+	least, most float64
+	decimals    int
+	some        []float64 // for the median
+	codes       map[float64]int
+}
+
+func (s *spread) add(x float64) {
+	s.least, s.most = min(s.least, x), max(s.most, x)
+	for s.decimals < 7 && math.Abs(x*exact[s.decimals]-math.Round(x*exact[s.decimals])) > 1e-6 {
+		s.decimals++
+	}
+}
+
+func spreadOf(values []float64) *spread {
+	s := &spread{least: math.Inf(1), most: math.Inf(-1), codes: map[float64]int{}}
+	every := 1 + len(values)/10_000
+	for i, x := range values {
+		switch {
+		case x != x:
+		case x == 0 || slices.Contains(missingCodes, x):
+			s.codes[x]++
+		default:
+			if s.add(x); i%every == 0 {
+				s.some = append(s.some, x)
+			}
+		}
+	}
+	if s.least > s.most { // all are codes, which makes them values
+		s.some = sortedKeys(s.codes)
+		for _, x := range s.some {
+			s.add(x)
+		}
+	}
+	slices.Sort(s.some)
+	return s
+}
+
+// setRangeOf sets a variable's range and step from its values. The range ends at round numbers beyond them, since the greatest
+// value belongs to a patient.
+//
+// gone has the codes that are far from all other values and so mean missing. With keeps there are none. asked has codes, such as
+// 0 and -1, that a person has to decide about.
+func (v *Variable) setRangeOf(values []float64, keeps bool) (gone []float64, asked []string) {
+	s := spreadOf(values)
+	least, most, decimals, codes := s.least, s.most, s.decimals, s.codes
+	median := least
+	if len(s.some) > 0 {
+		median = s.some[len(s.some)/2]
+	}
+	for _, code := range sortedKeys(codes) {
+		apart := code > 1.5*most && most > 0
+		switch {
+		case code < 0:
+			apart = s.least >= 0
+		case code == 0: // a body-mass index, but not a number of children
+			apart = s.least > median/4 && s.least*exact[decimals] >= 20
+		}
+		apart = apart && (codes[code] >= minSharers || math.Abs(code) >= 888 || code < 0)
+		if apart && !keeps && code != 0 && code != -1 {
+			gone, v.Missing = append(gone, code), append(v.Missing, plainNumber(code))
+			continue
+		}
+		if least, most = min(least, code), max(most, code); apart {
+			asked = append(asked, plainNumber(code))
+		}
+	}
+	v.Range = widen(least, most, 1/exact[decimals])
+	if least > 0 && v.Range[0] == 0 && (decimals > 0 || keeps) {
+		v.Range[0] = min(least, 1/exact[decimals]) // log(x) is defined
+	}
+	if decimals < 7 {
+		v.Step = 1 / exact[decimals]
+	}
+	return gone, asked
+}
+
+// widen returns the next round numbers outside a range. It stays at 0 or above for values that are never negative.
+func widen(least, most, step float64) [2]float64 {
+	size := math.Floor(math.Log10(max(most-least, step)) + 1e-9)
+	round := func(x float64, up float64) float64 {
+		if size < 0 {
+			perUnit := math.Pow(10, -size)
+			return (math.Floor(x*perUnit) + up) / perUnit
+		}
+		unit := math.Pow(10, size)
+		return (math.Floor(x/unit) + up) * unit
+	}
+	low, high := round(least, 0), round(most, 1)
+	if low == least {
+		low = round(least, -1)
+	}
+	if least >= 0 {
+		low = max(low, 0)
+	}
+	return [2]float64{low, high}
+}
+
+func startOfYear(day float64, later int) float64 {
+	year := dayText(day)[:4]
+	d, _ := parts([]byte(year + "-01-01"))
+	d.part[0] += later
+	start, _ := d.days(yearFirst)
+	return start
+}

@@ -1,0 +1,93 @@
+package table
+
+import "io"
+
+// grid holds the cells of a workbook's sheet, and what the workbook knows about them beyond their texts. Row i is line i+1.
+type grid struct {
+	rows  []gridRow
+	width int // of the longest row
+	// filled has the values that merged cells lend to the cells that they cover.
+	filled map[cellPlace]cellPlace
+
+	merged     []cellRange
+	uncomputed []cellPlace // formulas without a result
+	filtered   bool        // the sheet has a filter, which may be what hides rows
+	// exactTexts reads all cells as releases up to 0.2.0 did, which took a text such as 124.300 for a decimal.
+	exactTexts bool
+}
+
+// gridRow ends with its last cell that has a value or a formula.
+type gridRow struct {
+	text   []byte   // of all cells
+	ends   []uint32 // of each cell in text
+	stored []bool   // by column: the cell is stored as a number
+	hidden bool
+}
+
+type cellPlace struct{ line, column int }
+
+type cellRange struct{ first, last cellPlace }
+
+func (r *gridRow) set(cells []string) {
+	size := 0
+	for _, cell := range cells {
+		size += len(cell)
+	}
+
+	r.text, r.ends = make([]byte, 0, size), make([]uint32, len(cells))
+	for i, cell := range cells {
+		r.text = append(r.text, cell...)
+		r.ends[i] = uint32(len(r.text))
+	}
+}
+
+func (r *gridRow) cell(column int) []byte {
+	switch {
+	case column >= len(r.ends):
+		return nil
+	case column == 0:
+		return r.text[:r.ends[0]]
+	}
+	return r.text[r.ends[column-1]:r.ends[column]]
+}
+
+func (g *grid) isStored(line, column int) bool {
+	if from, ok := g.filled[cellPlace{line, column}]; ok {
+		line, column = from.line, from.column
+	}
+	stored := g.rows[line-1].stored
+	return !g.exactTexts && column < len(stored) && stored[column]
+}
+
+// gridReader is the rowReader of a workbook.
+type gridReader struct {
+	grid  *grid
+	at    int
+	cells [][]byte
+}
+
+func (r *gridReader) next() (int, error) {
+	g := r.grid
+	if r.at >= len(g.rows) {
+		return 0, io.EOF
+	}
+	row := &g.rows[r.at]
+	r.at++
+
+	r.cells = r.cells[:0]
+	for column := range row.ends {
+		r.cells = append(r.cells, row.cell(column))
+	}
+
+	for column := 0; len(g.filled) > 0 && column < g.width; column++ {
+		if from, ok := g.filled[cellPlace{r.at, column}]; ok {
+			r.cells = pad(r.cells, column+1)
+			r.cells[column] = g.rows[from.line-1].cell(from.column)
+		}
+	}
+	return r.at, nil
+}
+
+func (r *gridReader) row() [][]byte { return r.cells }
+
+func (r *gridReader) position() position { return position{at: r.at, line: r.at + 1} }

@@ -1,0 +1,86 @@
+package table
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"regexp"
+	"slices"
+
+	"consilium/model/formula"
+)
+
+// setIdentifier makes v an identifier from a dictionary's entry.
+func (v *Variable) setIdentifier(f variableFile) error {
+	if f.Range != nil || f.Levels != nil || f.Codes != nil || f.Step != nil || f.File != nil || f.Value != "" {
+		return errors.New("identifier: it has no range, levels, codes, step, file or value")
+	}
+	v.makeIdentifier()
+	return nil
+}
+
+func (v *Variable) makeIdentifier() { v.Identifier, v.Range = true, [2]float64{0, MostRows} }
+
+// numberIdentifiers fills the column of an identifier with serial numbers, in the order in which its texts first appear. The texts
+// themselves are not part of the table.
+func (o *opening) numberIdentifiers(t *target, rows int) {
+	t.column = formula.Column{Values: slices.Repeat([]float64{math.NaN()}, rows)}
+	if t.expr != nil {
+		o.report.decide(t.name, fmt.Sprintf("is an identifier, so column.%s in table.toml has to be the name of a column", t.name))
+	}
+	if t.plain == nil {
+		return
+	}
+
+	for row, serial := range t.plain.values {
+		if !math.IsNaN(serial) && !isMissingWord([]byte(t.plain.levels[int(serial)])) {
+			t.column.Values[row] = serial
+		}
+	}
+	o.report.missing(t.name, t.column.Values)
+}
+
+// isIdentifier is why a draft leaves out a column that identifies.
+const isIdentifier = "it identifies patients or cases; to group rows by it, give it identifier = true in the dictionary"
+
+var (
+	// personalName matches names, in lower case and without punctuation, of columns that hold a person's details.
+	personalName = regexp.MustCompile(`^(patient|pat|full|first|last|given|family|maiden)?(name|surname|vorname|nachname)$|` +
+		`^(tele|mobile|cell)?(phone|fon)(no|nr|number|nummer)?$|^(street|address|adresse|strasse|anschrift|initials)$`)
+	// personalText matches a mail address, and letters with a number of at least five digits.
+	personalText = regexp.MustCompile(`^\S+@\S+\.\pL+$|^\pL+[-_./ ]?\d{5,}\pL?$`)
+	// numberedText is a text with a long number in it.
+	numberedText = regexp.MustCompile(`\d{4}`)
+)
+
+// isNamedIdentifier reports whether a column identifies patients or cases by table.toml or by its name alone.
+func (p *profile) isNamedIdentifier() bool {
+	plain := PlainName(p.name, "")
+	return p.identifies || patientName.MatchString(plain) || ambiguousName.MatchString(plain) && len(p.count) >= fewPatients ||
+		personalName.MatchString(plain) && len(p.count) > 2
+}
+
+// holdsIdentifiers reports whether a column's texts identify people, however many rows share each. The rule that 5 patients share a
+// level does not cover this where no column is known to identify patients.
+func (p *profile) holdsIdentifiers() bool {
+	rows, named := 0, identifying.MatchString(p.name)
+	for text, at := range p.texts {
+		if personalText.MatchString(text) || named && numberedText.MatchString(text) {
+			rows += p.count[at]
+		}
+	}
+	return p.isNamedIdentifier() || 2*rows > p.rows && !p.repeats && !codeName.MatchString(p.name)
+}
+
+// privateNumbers says why the range of a column's numbers or dates must not be in a dictionary that goes to other hospitals, or "".
+func (p *profile) privateNumbers() string {
+	whole := p.fractions()+p.either == 0 && !p.isDate()
+	onePerPatient := p.repeats && 10*len(p.count) >= 9*p.patients && len(p.count) <= p.patients && p.belowThousand == 0
+	switch {
+	case whole && (p.isNamedIdentifier() || onePerPatient && identifying.MatchString(p.name)):
+		return isIdentifier
+	case !p.owners.enough() && p.patients >= fewPatients:
+		return "fewer than 5 patients have a value, and a range would reveal theirs"
+	}
+	return ""
+}

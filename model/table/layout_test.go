@@ -1,0 +1,77 @@
+package table
+
+import (
+	"bytes"
+	"compress/gzip"
+	"fmt"
+	"strings"
+	"testing"
+
+	"consilium/internal/require"
+)
+
+// TestOneResultPerRow spreads a table's own column over the rows of its file.
+func TestOneResultPerRow(t *testing.T) {
+	for _, c := range []struct{ mapping, text, want string }{
+		{"", "crp,y\n1,1\n,\n3,1\n,\n", "[1 NaN 3 NaN]"},
+		{"", "crp,y\n,\n2,1\n\n3,1\n\n", "[NaN 2 3]"},
+		{"", "crp\n1\n\n3\n\"\"\n", "[1 NaN 3 NaN]"},
+		{"", "id,crp\nP1,1\nP2,2\nid,crp\nP3,3\nP4,4\nTotal,10\n", "[1 2 NaN 3 4 NaN]"},
+		{"row = 'first'", "patient_id,crp\n7,1\n7,2\n8,3\n", "[1 2 3]"},
+		{"row = 'merge'", "patient_id,crp\n7,\n8,3\n7,2\n", "[2 3 2]"},
+	} {
+		d, m := parse(t, crpOnly, c.mapping)
+		m.Lenient = true
+		table, _, layout, err := ReadWithLayout([]byte(c.text), m, d)
+		require.NoError(t, err)
+		spread, err := layout.Spread(table.Columns["crp"])
+		require.NoError(t, err)
+		extended, err := layout.Extend("p", table.Columns["crp"])
+		require.NoError(t, err)
+
+		if fmt.Sprint(spread) != c.want || bytes.Count(extended, []byte("\n")) != 1+len(spread) {
+			t.Errorf("%q: %v\n%s", c.text, spread, extended)
+		}
+	}
+}
+
+func TestLimitsOfAStream(t *testing.T) {
+	long := "a,b\n1," + strings.Repeat("x", MostLine) + "\n2,y\n"
+	if _, err := LoadFrom(strings.NewReader(long)); err == nil || !strings.Contains(err.Error(), "line 2 has more than") {
+		t.Errorf("a long line that ends: %v", err)
+	}
+
+	wide := strings.Repeat("a,", MostColumns) + "a\n"
+	if _, err := newSheet([]byte(wide), &Mapping{}); err == nil || !strings.Contains(err.Error(), "10,000 columns") {
+		t.Errorf("a short line with many columns: %v", err)
+	}
+}
+
+func TestGzipWithPadding(t *testing.T) {
+	var packed bytes.Buffer
+	for _, member := range []string{"crp\n1\n", "2\n"} {
+		w := gzip.NewWriter(&packed)
+		_, err := w.Write([]byte(member))
+		require.NoError(t, err)
+		require.NoError(t, w.Close())
+	}
+
+	if table, _ := readText(t, crpOnly, "", packed.String()+strings.Repeat("\x00", 512)); table.Rows != 2 {
+		t.Errorf("%d rows", table.Rows)
+	}
+	if _, err := ungzip(append(packed.Bytes(), "\x00rest of a file"...)); err == nil {
+		t.Error("bytes other than zeros are ignored")
+	}
+}
+
+func TestAdviceNamesTheFile(t *testing.T) {
+	for _, c := range []struct{ file, begins, want string }{
+		{"my export.csv.xz", "\xfd7zXZ\x00", "`unxz 'my export.csv.xz'`"},
+		{"cohort.rds", "\xfd7zXZ\x00", `readRDS("cohort.rds")`},
+		{"o'brien.parquet", "PAR1", `"-nullvalue", "", "-c", "from 'o''brien.parquet'"]`},
+	} {
+		if _, err := newSheet([]byte(c.begins), &Mapping{File: c.file}); err == nil || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%s: %v", c.file, err)
+		}
+	}
+}
