@@ -117,13 +117,16 @@ type ForProgram struct {
 	Text    string        `json:"text"`            // for a terminal
 	Shown   [][][]string  `json:"shown"`           // tables for people; the first row of each is the header
 	Remarks []string      `json:"remarks"`         // below them
+
+	// Interpolated says that a survival curve has points at the ends of intervals and is linear between them, not a step function.
+	Interpolated bool `json:"interpolated,omitempty"`
 }
 
 // ForPrograms are the answers of a study as readers see them; with exact, small counts are not hidden.
 func ForPrograms(p report.Page, exact bool) []ForProgram {
 	all := []ForProgram{}
 	for _, answer := range p.Answers {
-		one := ForProgram{Answer: answer, Model: modelOf(answer, p), Text: report.Text(answer, p.Dictionary)}
+		one := ForProgram{Answer: answer, Model: modelOf(answer, p), Text: report.Text(answer, p.Dictionary), Interpolated: answer.Intervals}
 		one.Shown, one.Remarks = report.Shown(answer, p.Dictionary)
 		if !exact {
 			one.Answer = answer.Protected()

@@ -47,7 +47,7 @@ class _Program:
     def __call__(self, *words: str, text: str = "") -> dict[str, Any]:
         """Runs one command. Its answer is one JSON document, also when it fails."""
         words = (*words, "--json")
-        if os.path.basename(self.command[0]) == "ssh":  # which hands them to a shell
+        if os.path.basename(self.command[0]).lower() in ("ssh", "ssh.exe"):  # which hands them to a shell
             words = tuple(shlex.quote(w) for w in words)
         try:
             done = subprocess.run([*self.command, *words], input=text, capture_output=True, encoding="utf-8", errors="replace")

@@ -1,7 +1,7 @@
 # The answers of a study by title, and where the study stands. models says for each where the program finds its model.
 answers <- function(found, now, program, models) {
   list <- Map(function(a, where) {
-    kind <- if (length(a$terms)) "consilium_fit"
+    kind <- if (length(a$terms)) "consilium_fit" else if (length(a$curve)) "consilium_curve"
     structure(c(a, list(hospitals = unlist(found$hospitals), program = program, where = where)), class = c(kind, "consilium_answer"))
   }, found$answers, models)
   names(list) <- vapply(found$answers, `[[`, "", "title")
@@ -26,10 +26,7 @@ print.consilium_answer <- function(x, ...) {
 print.consilium_fit <- function(x, digits = max(3, getOption("digits") - 3), ...) {
   d <- as.data.frame(x)
   cat(x$question, "\n", format(x$rows$told, big.mark = ","), " patients of ", paste(x$hospitals, collapse = ", "), "\n", sep = "")
-  letter <- if (is_t(x)) "t" else "z"
-  table <- as.matrix(d[c("estimate", "std.error", "statistic", "p.value")])
-  dimnames(table) <- list(d$term, c("Estimate", "Std. Error", paste(letter, "value"), paste0("Pr(>|", letter, "|)")))
-  printCoefmat(table, digits = digits, signif.legend = FALSE, ...)
+  printCoefmat(coefficient_table(x), digits = digits, signif.legend = FALSE, ...)
   ratio <- grep("[.]ratio$", names(d), value = TRUE)
   if (length(ratio)) {
     table <- as.matrix(d[d$term != "(Intercept)", c(ratio, "ratio.low", "ratio.high")])
@@ -38,6 +35,32 @@ print.consilium_fit <- function(x, digits = max(3, getOption("digits") - 3), ...
   }
   cat(strwrap(unlist(x$remarks)), sep = "\n")
   invisible(x)
+}
+
+coefficient_table <- function(x) {
+  d <- as.data.frame(x)
+  letter <- if (any(is.finite(degrees_of_freedom(x)))) "t" else "z"
+  table <- as.matrix(d[c("estimate", "std.error", "statistic", "p.value")])
+  dimnames(table) <- list(d$term, c("Estimate", "Std. Error", paste(letter, "value"), paste0("Pr(>|", letter, "|)")))
+  table
+}
+
+# coef(summary(fit)) is the table of coefficients, as in R.
+summary.consilium_fit <- function(object, ...) {
+  no_other_arguments(...)
+  structure(list(coefficients = coefficient_table(object), fit = object), class = "consilium_summary")
+}
+
+print.consilium_summary <- function(x, ...) {
+  print(x$fit, ...)
+  invisible(x)
+}
+
+# An argument that R's own method has and this one lacks would change the result, so it is an error.
+no_other_arguments <- function(...) {
+  if (!...length()) return(invisible())
+  given <- names(match.call(expand.dots = FALSE)$...)
+  fail("input", paste("not supported here:", if (any(nzchar(given))) paste(given[nzchar(given)], collapse = ", ") else "further arguments"))
 }
 
 # The main table under R's names. Counts that readers do not see are NA here, and <5 where they are printed.
@@ -62,16 +85,48 @@ column <- function(x, name) {
   stats::setNames(as.numeric(d[[name]]), d$term)
 }
 
-is_t <- function(x) !is.null(x$glance$df.residual) && x$kind == "lm"
+# Those of each term's t statistic; Inf where the statistic is normal.
+degrees_of_freedom <- function(x) {
+  if (identical(x$kind, "pool")) return(vapply(x$terms, function(term) if (is.null(term$df)) Inf else term$df, 0))
+  if (is_linear(x) && !is.null(x$glance$df.residual)) x$glance$df.residual else Inf
+}
+
+is_linear <- function(x) identical(x$kind, "lm") || identical(x$kind, "confint") && !is.null(x$glance$sigma)
 
 coef.consilium_fit <- function(object, ...) column(object, "estimate")
 
-nobs.consilium_answer <- function(object, ...) object$rows$used
+# As in package survival, the observations of a Cox model are its events.
+nobs.consilium_answer <- function(object, ...) {
+  if (identical(object$kind, "coxph") && !is.null(object$glance$nevent)) object$glance$nevent else object$rows$used
+}
 
+# That of an lmer is restricted, with two variances among its parameters. That of a logistf is penalised.
 logLik.consilium_fit <- function(object, ...) {
+  no_other_arguments(...)
   g <- object$glance
-  if (is.null(g$logLik)) fail("no_answer", "this fit has no likelihood")
-  structure(g$logLik, df = round(g$AIC / 2 + g$logLik), nobs = nobs(object), class = "logLik")
+  value <- if (is.null(g[["logLik"]])) g[["logLik.REML"]] else g[["logLik"]]
+  if (is.null(value)) fail("no_answer", "this fit has no likelihood")
+
+  variances <- switch(c(object$kind, "")[1], lmer = 2, glmer = 1, 0)
+  df <- if (is.null(g$AIC)) sum(!is.na(coef(object))) + variances else round(g$AIC / 2 + value)
+  structure(value, df = df, nobs = nobs(object), class = "logLik")
+}
+
+deviance.consilium_fit <- function(object, ...) {
+  if (is.null(object$glance[["deviance"]])) fail("no_answer", "this fit has no deviance")
+  object$glance[["deviance"]]
+}
+
+# The first formula in the question, also inside confint() or pool().
+formula.consilium_answer <- function(x, ...) {
+  find <- function(e) {
+    if (!is.call(e)) return(NULL)
+    if (identical(e[[1]], quote(`~`))) return(e)
+    for (part in as.list(e)[-1]) if (!is.null(found <- find(part))) return(found)
+  }
+  found <- find(str2lang(x$question))
+  if (is.null(found)) fail("no_answer", paste(x$question, "has no formula"))
+  eval(found, globalenv())
 }
 
 # Where the hospitals have opened variances alone, NA stands beside the diagonal: a contrast is then NA, and not wrong.
@@ -82,33 +137,45 @@ vcov.consilium_fit <- function(object, ...) {
   v
 }
 
-# Wald's, as in the results of the study.
+# At 95 % these are the study's intervals. At another level they are Wald's, so profile likelihood intervals have no other level.
 confint.consilium_fit <- function(object, parm, level = 0.95, ...) {
+  no_other_arguments(...)
   half <- (1 - level) / 2
   if (level == 0.95) {
     ci <- cbind(column(object, "conf.low"), column(object, "conf.high"))
+  } else if (any(object$kind %in% c("confint", "logistf", "glmnet")) && !is_linear(object)) {
+    fail("no_answer", paste("the intervals of", object$question, "are not Wald's, and the study has computed no other level than 0.95"))
   } else {
-    q <- if (is_t(object)) qt(1 - half, object$glance$df.residual) else qnorm(1 - half)
-    ci <- coef(object) + outer(column(object, "std.error"), c(-q, q))
+    width <- qt(1 - half, degrees_of_freedom(object)) * column(object, "std.error")
+    ci <- cbind(coef(object) - width, coef(object) + width)
   }
   colnames(ci) <- paste(format(100 * c(half, 1 - half), trim = TRUE, digits = 3), "%")
   if (missing(parm)) ci else ci[parm, , drop = FALSE]
 }
 
-# Types and their defaults are R's: the link of a glm, the linear predictor of a coxph.
-predict.consilium_answer <- function(object, newdata, type = c("link", "response", "lp", "risk"), ...) {
+# Types and their defaults are R's: the linear predictor of a regression, the response of a network. A hazard is relative to the mean
+# of all columns or, with reference = "zero", to a patient whose columns are all 0. R's own default does not centre 0/1 columns.
+predict.consilium_answer <- function(object, newdata, type = c("link", "response", "lp", "risk"), reference = "mean", ...) {
+  no_other_arguments(...)
   if (!is.null(object$refused)) fail("no_answer", object$refused)
   if (is.null(object$model)) fail("no_model", paste("the answer to", object$question, "is no formula for new patients"))
-  type <- if (missing(type)) { if (object$kind %in% c("glm", "coxph")) "link" else "response" } else match.arg(type)
+  type <- if (missing(type)) { if (object$kind %in% c("nnet", "multinom", "polr")) "response" else "link" } else match.arg(type)
+  if (!identical(reference, "mean") && !(identical(reference, "zero") && object$model$scale == "hazard ratio")) {
+    fail("input", "reference is \"mean\" or, for hazards, \"zero\"")
+  }
+
   text <- utils::capture.output(write.csv(newdata, row.names = FALSE, na = ""))
   found <- run(object$program, c("predict", "-", object$where), text)
   p <- vapply(found$predictions, or_na, 0)
   if (anyNA(p)) warning(sum(is.na(p)), " of ", length(p), " patients have no prediction: the study had nobody like them", call. = FALSE)
+
+  if (reference == "zero") p <- p / exp(object$model$coefficients[[1]]$estimate)
   if (type %in% c("response", "risk") || object$model$scale == "value") return(p)
   if (object$model$scale == "probability") qlogis(p) else log(p)
 }
 
 tidy.consilium_fit <- function(x, conf.int = FALSE, conf.level = 0.95, exponentiate = FALSE, ...) {
+  no_other_arguments(...)
   d <- as.data.frame(x)[c("term", "estimate", "std.error", "statistic", "p.value")]
   if (conf.int) d[c("conf.low", "conf.high")] <- confint(x, level = conf.level)
   if (exponentiate) for (name in intersect(names(d), c("estimate", "conf.low", "conf.high"))) d[[name]] <- exp(d[[name]])

@@ -1,7 +1,7 @@
 # The only way to the program: one command, whose answer is one JSON document.
 run <- function(program, words, text = NULL) {
   words <- c(words, "--json")
-  if (basename(program[1]) == "ssh") words <- shQuote(words) # ssh hands them to a shell
+  if (tolower(basename(program[1])) %in% c("ssh", "ssh.exe")) words <- shQuote(words, type = "sh") # ssh hands them to a shell
   if (!nzchar(Sys.which(program[1]))) fail("failed", paste("there is no program", program[1], "here: install it, or name it with program ="))
   said <- tempfile()
   sent <- tempfile()

@@ -16,7 +16,7 @@ federation(home = NULL, program = "hospital-node", dictionary = NULL)
 variables(federation)
 studies(federation)
 ask(federation, ..., purpose, name = NULL, population = NULL, reveal = NULL, helpers = NULL,
-    wait = TRUE, again = FALSE)
+    wait = TRUE, again = FALSE, privacy = NULL, complete = NULL)
 study(federation, name, wait = FALSE)
 training(federation, name, which = 1)
 rehearse(tables, ..., program = "hospital-node", dictionary = NULL, population = NULL)
@@ -37,13 +37,16 @@ rehearse(tables, ..., program = "hospital-node", dictionary = NULL, population =
   \item{wait}{for the answer: \code{TRUE}, \code{FALSE}, or at most so many seconds.}
   \item{which}{of the study's networks, by number or title.}
   \item{again}{ask anew. Otherwise the same questions have the answer that is there.}
+  \item{privacy}{the epsilon of differential privacy for the whole study. Without it the answers are exact.}
+  \item{complete}{\code{TRUE}, or names of variables: all questions use the patients who have all of these.}
   \item{tables}{a data frame or a CSV file for each hospital. A single one is dealt out to four.}
 }
 \value{
   One question without a title has its answer as value. Everything else has a study, which is a list of answers by title.
 
-  All answers have \code{as.data.frame} and \code{nobs}. Regressions have \code{coef}, \code{vcov}, \code{confint} (Wald's),
-  \code{logLik}, and \code{tidy} and \code{glance} of package broom. Formulas for new patients have \code{predict}.
+  All answers have \code{as.data.frame} and \code{nobs}. Regressions have \code{coef}, \code{vcov}, \code{confint},
+  \code{summary}, \code{formula}, \code{deviance}, \code{logLik}, and \code{tidy} and \code{glance} of package broom. Formulas for new patients have \code{predict}.
+  Survival curves have \code{summary(fit, times =)}, \code{plot} and \code{tidy}.
 
   \code{training} returns the learning curve of a program or a network, also while it runs and after it was stopped: the data
   frames \code{curve}, \code{here} and \code{missing}, the \code{best_round} and its \code{figures}. It has \code{plot}.

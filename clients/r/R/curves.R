@@ -1,0 +1,76 @@
+# Methods for the answer to survfit(). They work on the curve that readers see, in which small counts are NA.
+
+curve_points <- function(x) {
+  if (!is.null(x$refused)) fail("no_answer", x$refused)
+  if (!length(x$curve)) fail("no_answer", paste("the answer to", x$question, "has no curve"))
+  d <- as.data.frame(x)
+  for (name in c("time", "estimate", "std.error", "conf.low", "conf.high")) d[[name]] <- as.numeric(d[[name]])
+  d
+}
+
+# One data frame for each group and cause, in the order of the answer.
+each_curve <- function(d) {
+  name <- if (is.null(d$cause)) d$strata else paste0(d$cause, ", ", d$strata)
+  split(d, factor(name, unique(name)))
+}
+
+# The row that a curve has before its first point.
+origin <- function(curve) {
+  first <- curve[1, ]
+  start <- if (is.null(curve$cause)) 1 else 0
+  first[c("time", "estimate", "std.error", "conf.low", "conf.high")] <- list(0, start, 0, start, start)
+  first
+}
+
+# As summary.survfit, in a data frame. A curve of intervals is interpolated, and so is its number at risk.
+summary.consilium_curve <- function(object, times = unlist(unique(lapply(object$summary, `[[`, "time"))), ...) {
+  no_other_arguments(...)
+  d <- curve_points(object)
+  if (is.null(times)) return(tidy.consilium_curve(object))
+  if (!is.numeric(times) || anyNA(times) || any(times < 0)) fail("input", "times are numbers from 0 on, such as c(365, 730)")
+
+  figures <- c("estimate", "std.error", "conf.low", "conf.high")
+  leaving <- d$n.censor + stats::ave(d$n.event, d$strata, d$time, FUN = sum)
+  found <- lapply(each_curve(cbind(d, leaving)), function(curve) {
+    at <- sort(times[times <= max(curve$time)])
+    following <- findInterval(at, curve$time, left.open = TRUE) + 1
+    after <- curve[following, ]
+    before <- rbind(origin(curve), curve)[following, ]
+    passed <- ifelse(at == after$time, 1, if (isTRUE(object$interpolated)) (at - before$time) / (after$time - before$time) else 0)
+
+    for (name in figures) {
+      after[[name]] <- ifelse(passed == 0, before[[name]], before[[name]] + passed * (after[[name]] - before[[name]]))
+    }
+    if (isTRUE(object$interpolated)) after$n.risk <- pmax(0, after$n.risk - floor(ifelse(at > 0, passed, 0) * after$leaving + 0.5))
+    after$n.risk[after$n.risk %in% 1:4] <- NA
+    after$time <- at
+    after[intersect(c("strata", "cause", "time", "n.risk", figures), names(after))]
+  })
+  do.call(rbind, c(unname(found), make.row.names = FALSE))
+}
+
+tidy.consilium_curve <- function(x, ...) {
+  no_other_arguments(...)
+  d <- curve_points(x)
+  d[intersect(c("time", "n.risk", "n.event", "n.censor", "estimate", "std.error", "conf.high", "conf.low", "strata", "cause"), names(d))]
+}
+
+# As plot.survfit: confidence intervals are drawn for a single curve. Further arguments go to plot().
+plot.consilium_curve <- function(x, conf.int = length(curves) == 1, col = seq_along(curves), lty = 1, xlab = "time",
+                                 ylab = if (is.null(d$cause)) "survival" else "cumulative incidence",
+                                 xlim = c(0, max(d$time)), ylim = c(0, 1), ...) {
+  d <- curve_points(x)
+  curves <- each_curve(d)
+  col <- rep_len(col, length(curves))
+  lty <- rep_len(lty, length(curves))
+  type <- if (isTRUE(x$interpolated)) "l" else "s"
+
+  plot(NA, xlim = xlim, ylim = ylim, xlab = xlab, ylab = ylab, ...)
+  for (i in seq_along(curves)) {
+    curve <- rbind(origin(curves[[i]]), curves[[i]])
+    graphics::lines(curve$time, curve$estimate, type = type, col = col[i], lty = lty[i])
+    if (conf.int) graphics::matlines(curve$time, curve[c("conf.low", "conf.high")], type = type, col = col[i], lty = 2)
+  }
+  if (length(curves) > 1) graphics::legend(if (is.null(d$cause)) "bottomleft" else "topleft", names(curves), col = col, lty = lty, bty = "n")
+  invisible(x)
+}
