@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/BurntSushi/toml"
@@ -21,19 +22,25 @@ import (
 
 // programFlags are the arguments of demo that are about a program that trains.
 type programFlags struct {
-	command   string
-	settings  []string
-	optimiser string
-	rate      float64
-	bits      int
+	command    string
+	settings   []string
+	optimiser  string
+	rate       float64
+	bits       int
+	norm       string
+	batch      int
+	localSteps int
 }
 
 func (f *programFlags) define(flags *pflag.FlagSet) {
 	flags.StringVar(&f.command, "program", "", "your own program trains at each hospital, such as 'python3 train.py' (docs/programs.md)")
 	flags.StringArrayVar(&f.settings, "setting", nil, "a setting that the program gets, such as lr=0.01; repeatable")
-	flags.StringVar(&f.optimiser, "optimiser", "", "with --program: the joint step, average, momentum or adam (default average)")
+	flags.StringVar(&f.optimiser, "optimiser", "", "with --program: the joint step, average, momentum or adam (default average; fit: adam)")
 	flags.IntVar(&f.bits, "update-bits", 0, "with --program: 8 quantises the changes of large tensors, to a quarter of the bytes (default 32)")
-	flags.Float64Var(&f.rate, "rate", 0, "with --program: of the joint step (default 1, for adam 0.01)")
+	flags.Float64Var(&f.rate, "rate", 0, "with --program: of the joint step (default 1, for adam 0.01; fit: 0.001)")
+	flags.StringVar(&f.norm, "norm", "", "with --program: the largest length of a hospital's change, auto, or 0 for none (fit: auto)")
+	flags.IntVar(&f.batch, "batch", 0, "with consilium.fit: examples of a step, of all hospitals together (default 256)")
+	flags.IntVar(&f.localSteps, "local-steps", 0, "with consilium.fit: steps that each hospital takes alone in a round (default 1)")
 }
 
 // checkProgram refuses arguments that do not go together.
@@ -86,6 +93,12 @@ func (f *demoFlags) training(ctx context.Context, a *app) (o testnet.TrainOption
 		Seed:    f.Seed,
 	}
 	o.Program = trainer.Settings{Optimiser: f.program.optimiser, Rate: f.program.rate, Bits: f.program.bits}
+	o.Program.Batch, o.Program.LocalSteps = f.program.batch, f.program.localSteps
+	if bound, err := strconv.ParseFloat(f.program.norm, 64); err == nil {
+		o.Program.NormKey = bound
+	} else if f.program.norm != "" {
+		o.Program.NormKey = f.program.norm
+	}
 	if o.Program.Settings, err = parseSettings(f.program.settings); err != nil {
 		return o, &usageError{err}
 	}

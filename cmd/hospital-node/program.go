@@ -47,6 +47,8 @@ type programCheckReport struct {
 
 	Local    int `json:"local_values"` // that are frozen or a hospital's own, and are never sent
 	Examples int `json:"examples"`     // that the program learnt from
+
+	measured map[string]float64 // the metrics that had a value
 }
 
 func newProgramCheck(a *app) *cobra.Command {
@@ -169,6 +171,12 @@ func (r *programCheckReport) advise(a *app, b *trainer.Bundle) {
 		a.printf("Another %s are frozen or each hospital's own, and are never sent.\n", study.Thousands(r.Local))
 	}
 
+	for _, name := range b.Metrics {
+		if _, has := r.measured[name]; !has {
+			a.printf("The metric %s had no value here. Check its name, and that there are test examples.\n", name)
+		}
+	}
+
 	if b.Fit() {
 		rounds := (r.Examples + fitBatch - 1) / fitBatch
 		a.printf("A pass over these %s examples takes %s: %.1f s of computing, and %s to post.\n", study.Thousands(r.Examples),
@@ -213,7 +221,7 @@ func (r *programCheckReport) train(ctx context.Context, cfg trainer.Config, b *t
 	state, err := t.Start()
 	for err == nil {
 		before, _ := plan.Result(state)
-		if before.Round == plan.Rounds {
+		if r.measured = before.Metrics; before.Round == plan.Rounds {
 			break
 		}
 

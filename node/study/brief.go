@@ -234,6 +234,7 @@ func (program) brief(s *Study, m Members) Brief {
 	b.Exact = append(b.Exact, Fact{"Program", []string{run, "Files: " + words.And(files),
 		fmt.Sprintf("To read it: `hospital-node study show %s --files DIR`", s.Name)}})
 
+	b.Seen = append(b.Seen, s.revealedByProgram(smallest)...)
 	if s.External.Bits == 8 {
 		b.Seen = append(b.Seen, "How far the hospitals change each large part of the model, on average. This shows how much they disagree.")
 	}
@@ -252,6 +253,29 @@ func (program) brief(s *Study, m Members) Brief {
 			"text, and they could contain code.")
 	}
 	return b
+}
+
+// revealedByProgram says what the rounds of a program reveal beside the model.
+func (s *Study) revealedByProgram(smallest int) (seen []string) {
+	plan, err := s.ExternalPlan(protocol.Thresholds{Parties: 1})
+	if err != nil {
+		return nil
+	}
+
+	if len(plan.Metrics) > 0 {
+		seen = append(seen, fmt.Sprintf("Which hospitals can measure how well it predicts. A figure appears only if %d or more can.", smallest))
+	}
+	if plan.SumsGradients() {
+		seen = append(seen, fmt.Sprintf("Each step comes from about %s examples. It shows more about them than a step from all would.",
+			Thousands(plan.Batch)))
+	}
+	if plan.Scores {
+		seen = append(seen, "How many test patients have the outcome, in up to ten groups of similar predictions.")
+	}
+	if plan.AutoNorm() {
+		seen = append(seen, "How large the hospitals' changes to the model are on average, and how many were cut back.")
+	}
+	return seen
 }
 
 // definitions returns the population and every variable that the study reads, as the dictionary has them. A variable that a

@@ -68,13 +68,14 @@ type answer struct {
 	// Metrics are names in a model, and values in an update.
 	Metrics json.RawMessage `json:"metrics"`
 
-	Round    int    `json:"round"` // of an update
-	Examples int64  `json:"examples"`
-	Steps    bool   `json:"steps"` // examples counts steps of the optimiser
-	Tested   int64  `json:"tested"`
-	Scores   int    `json:"scores"` // so many probabilities follow the tensors, and then their labels
-	Why      string `json:"why"`    // of an error
-	Bytes    int    `json:"bytes"`
+	Round    int      `json:"round"` // of an update
+	Examples int64    `json:"examples"`
+	Steps    bool     `json:"steps"` // examples counts steps of the optimiser
+	Tested   int64    `json:"tested"`
+	Scores   int      `json:"scores"`  // so many probabilities follow the tensors, and then their labels
+	Classes  []string `json:"classes"` // of a prediction that has a probability for each
+	Why      string   `json:"why"`     // of an error
+	Bytes    int      `json:"bytes"`
 }
 
 // say writes a frame. It puts the length of the body into the header.

@@ -34,6 +34,14 @@ func (p *Plan) readMetrics(text json.RawMessage, tested int64) ([]float64, error
 	return all, nil
 }
 
+// fewest returns how many examples an update or a metric must rest on. A program that counts steps does not say, and needs one.
+func (p *Plan) fewest(t *trained) int64 {
+	if t.steps {
+		return 1
+	}
+	return int64(max(p.Smallest, 1))
+}
+
 // evaluates reports whether the step after a state evaluates the model that it begins with.
 func (p *Plan) evaluates(s state) bool {
 	every := max(p.EvaluateEvery, 1)
@@ -73,7 +81,7 @@ func (p *Plan) metricBlocks(s state) []block {
 func (p *Plan) meanBlock(s state, i int) block {
 	g := gate.Gate{Parties: p.Parties, Threshold: p.SmallestSet, Values: 2}
 	part := func(t *trained) []float64 {
-		if t.tested < int64(max(p.Smallest, 1)) {
+		if t.tested < p.fewest(t) {
 			return nil
 		}
 		return []float64{float64(t.tested), t.metrics[i] * float64(t.tested)}

@@ -38,10 +38,11 @@ func readScores(values []byte, n int) (scores, labels []float64, err error) {
 
 func (p *Plan) hasScores(t *trained) bool { return len(t.scores) >= max(p.Smallest, 1) }
 
-// scale returns the scale of the scores that the step after a state evaluates.
-func (s state) scale() ranking.Scale {
+// scale returns the scale of the scores that the step after a state evaluates. No group is too small where a hospital is alone,
+// as when a program is checked.
+func (p *Plan) scale(s state) ranking.Scale {
 	numbers := append(s.numbers(sectionScale), 0, 0)
-	return ranking.Scale{Middle: numbers[0], Spread: numbers[1]}
+	return ranking.Scale{Middle: numbers[0], Spread: numbers[1], Open: p.Parties == 1}
 }
 
 // rankBlock returns the block of the next round that ranks scores.
@@ -86,7 +87,7 @@ func (p *Plan) sizesBlock(s state) block {
 		if !p.hasScores(t) {
 			return nil
 		}
-		return s.scale().Add(nil, t.scores, t.labels)
+		return p.scale(s).Add(nil, t.scores, t.labels)
 	}
 
 	return gatedBlock(s, g, sectionSizes, part, func(next state, sizes []float64, contributors []int) {
@@ -104,16 +105,16 @@ func (p *Plan) sizesBlock(s state) block {
 // sizes, so the gate opens only if all of these contribute again.
 func (p *Plan) aucBlock(s state, i int) block {
 	sizes, rankers := s.numbers(sectionSizes), s.numbers(sectionRankers)
-	if len(sizes) != ranking.SizesLength || s.scale().Length(sizes) == 0 {
+	if len(sizes) != ranking.SizesLength || p.scale(s).Length(sizes) == 0 {
 		return block{}
 	}
 
-	g := gate.Gate{Parties: p.Parties, Threshold: len(rankers), Values: s.scale().Length(sizes)}
+	g := gate.Gate{Parties: p.Parties, Threshold: len(rankers), Values: p.scale(s).Length(sizes)}
 	part := func(t *trained) []float64 {
 		if !p.hasScores(t) || rankers != nil && !slices.Contains(rankers, float64(t.number)) {
 			return nil
 		}
-		return s.scale().Add(sizes, t.scores, t.labels)
+		return p.scale(s).Add(sizes, t.scores, t.labels)
 	}
 
 	return gatedBlock(s, g, metricAUC, part, func(next state, lots []float64, _ []int) {

@@ -98,11 +98,7 @@ func (p *Plan) Longest() int {
 // hide each other in the sum.
 func (p *Plan) encode(s state, t *trained) (protocol.Vector, error) {
 	if p.trains(s) {
-		fewest := int64(max(p.Smallest, 1))
-		if t.steps {
-			fewest = 1
-		}
-		if t.examples < fewest {
+		if fewest := p.fewest(t); t.examples < fewest {
 			return nil, fmt.Errorf("the program learns from fewer than %d examples at this hospital", fewest)
 		}
 		if p.isBounded() {

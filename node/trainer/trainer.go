@@ -450,48 +450,6 @@ func (t *Trainer) Apply(encoded []byte, sum protocol.Vector) ([]byte, error) {
 	return next, err
 }
 
-// Predict lets a program predict for each row of its table, with a model that hospitals trained.
-func Predict(ctx context.Context, p *Plan, cfg Config, model []byte, rows int) ([]float64, error) {
-	own, err := readKept(cfg.Keep, OwnFile, filter(p.Local, Tensor.isOwn))
-	if err != nil {
-		return nil, err
-	}
-	if own == nil && slices.ContainsFunc(p.Local, Tensor.isOwn) {
-		return nil, fmt.Errorf("the model has tensors that each hospital trains for itself, and this one's %s is missing", OwnFile)
-	}
-
-	cfg.Keep = "" // a prediction writes nothing
-	t := New(ctx, p, cfg)
-	defer t.Close()
-	t.own = own
-	if _, err := t.launch(t.ctx); err != nil {
-		return nil, fmt.Errorf("the program: %w", err)
-	}
-
-	var values []byte
-	err = t.running.within(t.ctx, func() error {
-		if err := t.send(t.running, task{Type: "round", Predict: true, Seed: p.Seed}, model); err != nil {
-			return err
-		}
-		heard, err := hear(t.running.out)
-		if err == nil && heard.Type != "prediction" {
-			err = cfg.refused(heard, "prediction")
-		}
-		if err == nil {
-			values, err = body(t.running.out, heard, 4*rows)
-		}
-		return err
-	})
-	if err != nil {
-		return nil, fmt.Errorf("the program predicts nothing: %w", err)
-	}
-	predictions := make([]float64, rows)
-	for i := range predictions {
-		predictions[i] = float(values, i)
-	}
-	return predictions, nil
-}
-
 // Inspect starts a program to see what it trains. It completes the bundle.
 func Inspect(ctx context.Context, cfg Config, b *Bundle, s Start) error {
 	if err := checkSettings(s.Settings); err != nil {

@@ -6,11 +6,14 @@
 
 The frames that go to and fro are in docs/programs.md.
 """
-import csv, importlib.util, io, json, math, os, random, sys
-from collections.abc import Callable, Iterator
-from typing import Any
+import csv, hashlib, importlib.util, io, json, math, os, random, sys
+from collections.abc import Callable, Iterator, Sequence
+from typing import Any, NamedTuple, Optional
 
 import numpy as np
+
+from . import pytorch
+from .pytorch import array
 
 # What the program prints goes to its log; the channel to the node is kept apart.
 _in = os.fdopen(os.dup(0), "rb", 1 << 20)
@@ -18,7 +21,7 @@ _out = os.fdopen(os.dup(1), "wb", 0)
 os.dup2(2, 1)
 os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
 _study: Any = None
-_latest = 0  # seed
+_torch_seed = 0
 
 
 def _hear() -> tuple[dict[str, Any], bytes]:
@@ -44,9 +47,11 @@ def _say(head: dict[str, Any], arrays: Any = ()) -> None:
 def start() -> dict[str, Any]:
     """What the study says: a dict with study, hospital, parties, rounds, seed, settings, and rows: the
     hospital's table as CSV text, or "". The random numbers of Python, numpy and torch begin at the seed,
-    so that all hospitals make the same untrained model."""
+    so that all hospitals make the same untrained model. Each round seeds them anew, with a secret."""
     global _study
     if _study is None:
+        if _in.isatty():
+            raise SystemExit("a node starts this program: try `hospital-node demo --program 'python3 FILE'`")
         _study, rows = _hear()
         _study["rows"] = rows.decode()
         _seed(_study["seed"])
@@ -54,12 +59,23 @@ def start() -> dict[str, Any]:
 
 
 def _seed(seed: int) -> None:
-    global _latest
-    _latest = seed
-    random.seed(seed)
-    np.random.seed(seed % 2**32)
+    _seed_each(seed, seed % 2**32, seed)
+
+
+def _seed_secretly(entropy: int) -> None:
+    """Gives each generator as many bits as it takes. Their seeds are independent, so that finding torch's short one reveals no
+    other."""
+    python, numpy, torch = (hashlib.sha256(f"{name} {entropy}".encode()).digest() for name in ("python", "numpy", "torch"))
+    _seed_each(int.from_bytes(python, "little"), np.frombuffer(numpy, "<u4"), int.from_bytes(torch[:8], "little") >> 1)
+
+
+def _seed_each(python: int, numpy: Any, torch: int) -> None:
+    global _torch_seed
+    _torch_seed = torch
+    random.seed(python)
+    np.random.seed(numpy)
     if "torch" in sys.modules:
-        sys.modules["torch"].manual_seed(seed)
+        sys.modules["torch"].manual_seed(torch)
 
 
 class _SeedTorch:
@@ -73,99 +89,179 @@ class _SeedTorch:
         loader: Any = spec and spec.loader
         if loader:
             execute = loader.exec_module
-            loader.exec_module = lambda module: (execute(module), module.manual_seed(_latest))
+            loader.exec_module = lambda module: (execute(module), module.manual_seed(_torch_seed))
         return spec
 
 
 sys.meta_path.insert(0, _SeedTorch())
 
 
+def cells() -> dict[str, list[str]]:
+    """The hospital's table as text: {variable: cells}. A missing value is ""."""
+    lines = [line or [""] for line in csv.reader(io.StringIO(start()["rows"]))]  # a table of one column has empty lines
+    return {name: list(column) for name, *column in zip(*lines)}
+
+
 def table() -> dict[str, np.ndarray]:
     """The hospital's table: {variable: array}. Numbers are float64, and NaN where they are missing; other
     columns are text."""
-    lines = list(csv.reader(io.StringIO(start()["rows"])))
     columns = {}
-    for name, *cells in zip(*lines):
+    for name, column in cells().items():
         try:
-            columns[name] = np.array([float(c) if c else math.nan for c in cells])
+            columns[name] = np.array([float(c) if c else math.nan for c in column])
         except ValueError:
-            columns[name] = np.array(cells)
+            columns[name] = np.array(column)
     return columns
 
 
 _seed(0)  # for a model that is made before start is called
 
 
+class _Tensor(NamedTuple):
+    name: str
+    dtype: str  # F32 or I64
+    shape: list[int]
+    kind: str  # weight, statistic, fixed or own; "" leaves it to the node
+    fixed: Optional[np.ndarray]  # its values, if they never change
+
+
+def _in_frame_order(tensors: list[_Tensor]) -> list[int]:
+    """The indices of the tensors that travel in a round: the shared ones, then the hospital's own."""
+    return sorted((i for i, t in enumerate(tensors) if t.kind != "fixed"), key=lambda i: tensors[i].kind == "own")
+
+
+def _floats(values: Any) -> np.ndarray:
+    return np.ascontiguousarray(array(values), "<f4").reshape(-1)
+
+
 class Task:
     """A round: the joint model comes in, this hospital's answer goes out."""
 
-    def __init__(self, head: dict[str, Any], body: bytes, tensors: list[tuple[str, str, list[int]]]) -> None:
+    def __init__(self, head: dict[str, Any], body: bytes, tensors: list[_Tensor], scored: bool = False) -> None:
         self.number, self.train, self.evaluate = head["round"], head["train"], head["evaluate"]
         self.predict = head.get("predict", False)  # for each row of the table: answer with predictions
-        self.seed, self.joint = head["seed"], head["joint"]  # joint: the latest joint metrics
-        self._tensors, self._body = tensors, body
+        self.joint = head["joint"]  # the latest joint metrics
+        self.seed = head["seed"]  # this hospital's own for the round, below 2**31
+        self.entropy = int(head["entropy"], 16) if "entropy" in head else self.seed  # the same with 256 bits
+        self.fit: Any = head.get("fit")  # the study's settings for consilium.fit
+        self._tensors, self._body, self._scored = tensors, body, scored
 
     def arrays(self) -> list[np.ndarray]:
         """The joint model: arrays in the order and with the shapes that rounds was given."""
-        flat, arrays, at = np.frombuffer(self._body, "<f4"), [], 0
-        for _, dtype, shape in self._tensors:
-            size = int(np.prod(shape, dtype=np.int64))
-            array = flat[at:at + size].reshape(shape)
-            arrays.append(array.copy() if dtype == "F32" else np.rint(array).astype("i8"))
+        received = self.received()
+        return [np.array(t.fixed) if t.kind == "fixed" else received[t.name] for t in self._tensors]
+
+    def received(self) -> dict[str, np.ndarray]:
+        """The joint model without its fixed tensors, by name."""
+        flat, found, at = np.frombuffer(self._body, "<f4"), {}, 0
+        for t in (self._tensors[i] for i in _in_frame_order(self._tensors)):
+            size = math.prod(t.shape)
+            values = flat[at:at + size].reshape(t.shape)
+            found[t.name] = values.copy() if t.dtype == "F32" else np.rint(values).astype("i8")
             at += size
-        return arrays
+        return found
 
-    def answer(self, arrays: Any = None, examples: float = 0, tested: float = 0, metrics: Any = None) -> None:
-        """arrays: the new model, if it trained; examples: how many it learnt from. metrics: {name: value} of
-        the joint model as it came, on so many examples as tested says; 0 where they cannot be said."""
-        values = []
-        if self.train:
-            if arrays is None or len(arrays) != len(self._tensors):
-                raise ValueError(f"{0 if arrays is None else len(arrays)} arrays for a model of {len(self._tensors)}")
-            for array, (name, _, shape) in zip(arrays, self._tensors):
-                array = np.asarray(array)
-                if list(array.shape) != shape:
-                    raise ValueError(f"{name} has shape {list(array.shape)}, and the model {shape}")
-                values.append(np.ascontiguousarray(array, "<f4").reshape(-1))
-        metrics = {name: float(value) for name, value in (metrics or {}).items()}
+    def answer(self, arrays: Any = None, examples: float = 0, tested: float = 0, metrics: Any = None, steps: bool = False) -> None:
+        """arrays: the new model, if it trained; examples: how many it learnt from. metrics: {name: value} of the joint model as it
+        came, on so many examples as tested says; NaN or None where a metric is undefined. With rounds(scores=True), metrics has
+        "scores", the probabilities of label 1, and "labels". steps says that the two counts are of the optimiser's steps."""
+        values = self._changed(arrays) if self.train else []
+
+        metrics = dict(metrics or {})
+        scores, labels = metrics.pop("scores", ()), metrics.pop("labels", ())
+        scores, labels = (_floats(scores), _floats(labels)) if self._scored else ((), ())
+        if len(scores) != len(labels):
+            raise ValueError(f"{len(scores)} scores and {len(labels)} labels: a score is the probability of label 1")
+        if len(scores):
+            metrics["auc"] = _auc(scores, labels)  # of this hospital; the node computes the joint one from the scores
+            values += [scores, labels]
+
+        numbers = {name: float(value) for name, value in metrics.items() if value is not None}
         _say({"type": "update", "round": self.number, "examples": int(examples) if self.train else 0, "tested": int(tested),
-              "metrics": {name: value if math.isfinite(value) else None for name, value in metrics.items()}}, values)
+              "steps": steps, "scores": len(scores), "metrics": {name: x for name, x in numbers.items() if math.isfinite(x)}}, values)
 
-    def predictions(self, values: Any) -> None:
-        """A number for each row of the table."""
-        _say({"type": "prediction"}, [np.ascontiguousarray(values, "<f4").reshape(-1)])
+    def _changed(self, arrays: Any) -> list[np.ndarray]:
+        """Checks a trained model, and returns the values that go to the node."""
+        if arrays is None or len(arrays) != len(self._tensors):
+            raise ValueError(f"{0 if arrays is None else len(arrays)} arrays for a model of {len(self._tensors)}")
+
+        arrays = [array(a) for a in arrays]
+        for values, t in zip(arrays, self._tensors):
+            if list(values.shape) != t.shape:
+                raise ValueError(f"{t.name} has shape {list(values.shape)}, and the model {t.shape}")
+            if t.fixed is not None and not np.array_equal(values, t.fixed, equal_nan=values.dtype.kind == "f"):
+                raise ValueError(f"{t.name} was frozen when the program began, and has changed: let it require a gradient from the "
+                                 "beginning, or name it in run(averaged=[…])")
+        return [_floats(arrays[i]) for i in _in_frame_order(self._tensors)]
+
+    def predictions(self, values: Any, classes: Sequence[str] = ()) -> None:
+        """A number for each row of the table; with classes, a row of their probabilities."""
+        _say({"type": "prediction", "classes": list(classes)}, [_floats(values)])
 
     def fail(self, why: object) -> None:
         """This hospital has no update in this round; why goes to the program's log."""
         _say({"type": "error", "why": str(why)})
 
 
-def rounds(named: Any, metrics: Any = ()) -> Iterator[Task]:
-    """Yields a Task for each round. named: [(name, array)], the untrained model; metrics: names."""
-    start()
-    named = [(name, np.asarray(array)) for name, array in named]
-    tensors = [(name, "F32" if a.dtype.kind == "f" else "I64", list(a.shape)) for name, a in named]
-    _say({"type": "model", "metrics": list(metrics), "tensors": [dict(name=n, dtype=d, shape=s) for n, d, s in tensors]},
-         [np.ascontiguousarray(a, "<f4").reshape(-1) for _, a in named])
+def _auc(scores: np.ndarray, labels: np.ndarray) -> float:
+    """The Mann-Whitney statistic, with ties counted half."""
+    negative, positive = np.sort(scores[labels == 0]), scores[labels == 1]
+    if not len(negative) or not len(positive) or np.isnan(scores).any():
+        return math.nan
+    below = np.searchsorted(negative, positive, "left") + np.searchsorted(negative, positive, "right")
+    return float(below.mean() / 2 / len(negative))
+
+
+def rounds(named: Any, metrics: Any = (), kinds: Optional[dict[str, str]] = None, scores: bool = False,
+           method: str = "") -> Iterator[Task]:
+    """Yields a Task for each round. named: [(name, array)], the untrained model; metrics: names. kinds says of a tensor that it is
+    a "weight", a "statistic", "fixed" or the hospital's "own". With scores, the metric auc is that of all hospitals' scores."""
+    has_kinds = start().get("kinds", False)  # a study that was packed without kinds shares all tensors
+    metrics = list(metrics) + (["auc"] if scores and "auc" not in metrics else [])
+
+    tensors, described, untrained = [], [], []
+    for name, value in named:
+        values, kind = array(value), (kinds or {}).get(name, "") if has_kinds else ""
+        t = _Tensor(name, "F32" if values.dtype.kind == "f" else "I64", list(values.shape), kind,
+                    values.copy() if kind == "fixed" else None)
+        stored = pytorch.stored_type(value)
+        tensors.append(t)
+        described.append(dict(name=name, dtype=t.dtype, shape=t.shape, kind=kind, stored="" if stored == t.dtype else stored))
+        untrained.append(_floats(values))
+
+    _say({"type": "model", "metrics": metrics, "tensors": described, "scored": scores, "method": method}, untrained)
+    del untrained
+
     while True:
-        yield Task(*_hear(), tensors)
+        task = Task(*_hear(), tensors, scores)
+        _seed_secretly(task.entropy)
+        yield task
 
 
-def run(model: Any, train: Callable[..., Any], evaluate: Any = None, metrics: Any = ("loss",),
-        predict: Any = None) -> None:
-    """A PyTorch model. train(model, task) learns, and returns from how many examples; evaluate(model)
-    returns (examples, {metric: value}); predict(model) a number for each row of the table."""
-    import torch
-    state = model.state_dict()
-    for task in rounds([(name, value.detach().cpu().numpy()) for name, value in state.items()], metrics if evaluate else ()):
-        model.load_state_dict({name: torch.from_numpy(np.array(a)) for name, a in zip(state, task.arrays())})
-        _seed(task.seed)
+def run(model: Any, train: Callable[..., Any], evaluate: Any = None, metrics: Any = ("loss",), predict: Any = None,
+        own: Sequence[str] = (), averaged: Sequence[str] = ()) -> None:
+    """Trains a PyTorch model by a loop of your own. train(model, task) learns, and returns from how many examples. evaluate(model)
+    returns (examples, {metric: value}); with "scores" and "labels" among these, the study has the AUC of all hospitals' patients.
+    predict(model) returns a number for each row of the table.
+
+    Frozen parameters are never sent. own has patterns, such as "head.*", of tensors that each hospital trains for itself; averaged
+    has those of tensors that change without a gradient, such as a moving average of the weights."""
+    study, kinds = start(), pytorch.kinds(model, own, averaged)
+    scores = study.get("scores", False)
+    if evaluate and study.get("inspect"):  # only an evaluation shows whether there are scores
+        with pytorch.unchanged(model):
+            scores = "scores" in evaluate(model)[1]
+
+    for task in rounds(pytorch.tensors(model).items(), metrics if evaluate else (), kinds, scores):
+        joint = task.received()
+        pytorch.assign(model, joint)
         if task.predict:
-            task.predictions(array(predict(model)))
+            task.predictions(predict(model)) if predict else task.fail("consilium.run was given no function predict")
             continue
-        tested, values = evaluate(model) if evaluate else (0, {})
+
+        tested, values = evaluate(model) if evaluate and task.evaluate else (0, {})
         examples = train(model, task) if task.train else 0
-        task.answer([value.detach().cpu().numpy() for value in model.state_dict().values()], examples, tested, values)
+        task.answer(list(pytorch.trained(model, joint).values()), examples, tested, values)
 
 
 # What the adapters for other people's clients share.
@@ -197,12 +293,15 @@ def named(text: str) -> Any:
 
 def untrained(text: str) -> Any:
     """The model that MODULE:NAME makes: {name: array} or a list of arrays."""
+    return untrained_with_kinds(text)[0]
+
+
+def untrained_with_kinds(text: str) -> tuple[Any, dict[str, str]]:
+    """The same, and the kinds of its tensors if it is a PyTorch module."""
     model = named(text)()
-    return model.state_dict() if hasattr(model, "state_dict") else model
-
-
-def array(value: Any) -> np.ndarray:
-    return value.detach().cpu().numpy() if hasattr(value, "detach") else np.asarray(value)
+    if not hasattr(model, "state_dict"):
+        return model, {}
+    return model.state_dict(), pytorch.kinds(model) if hasattr(model, "named_parameters") else {}
 
 
 def modules(found: dict[str, dict[str, Any]]) -> None:

@@ -1,0 +1,54 @@
+"""Reads the model that a study has trained, in the format safetensors. It needs numpy, and no node."""
+import json, pathlib
+from typing import Any, Optional
+
+import numpy as np
+
+from . import pytorch
+
+
+def load(model: Any, results: Any, norm: Optional[str] = None) -> Any:
+    """Puts the result of a study into a PyTorch module, and returns the module in evaluation mode. results is the study's folder of
+    results, or a safetensors file in it; the hospital's own tensors are taken from the same folder. norm is as it was for fit.
+    With None for the module, it returns {name: array}."""
+    file = pathlib.Path(results)
+    file = file / "model.safetensors" if file.is_dir() else file
+    own = file.with_name("own.safetensors")
+    arrays = {**read(file), **(read(own) if own.exists() else {})}
+    if model is None:
+        return arrays
+
+    pytorch.replace_norm(model, norm)
+    kinds = pytorch.kinds(model)
+    missing = [name for name, kind in kinds.items() if name not in arrays and kind != "fixed"]
+    unknown = [name for name in arrays if name not in kinds]
+    if missing:
+        hint = 'pass norm="group" as to fit' if "running_" in missing[0] else "a hospital's own tensors are in its own.safetensors"
+        raise ValueError(f"{file} has no tensor {missing[0]}: it is of another model, or {hint}")
+    if unknown:
+        raise ValueError(f"{file} has a tensor {unknown[0]}, and the model has none")
+
+    pytorch.assign(model, arrays)
+    return model.eval()
+
+
+def read(file: pathlib.Path) -> dict[str, np.ndarray]:
+    """The tensors of a file. bfloat16 becomes float32."""
+    data = file.read_bytes()
+    end = 8 + int.from_bytes(data[:8], "little")
+    numpy_types = {stored: name for name, stored in pytorch.TYPES.items()}
+
+    arrays = {}
+    try:
+        for name, entry in json.loads(data[8:end]).items():
+            if name == "__metadata__":
+                continue
+            part = memoryview(data)[end:][slice(*entry["data_offsets"])]
+            if entry["dtype"] == "BF16":
+                values = (np.frombuffer(part, "<u2").astype("<u4") << 16).view("<f4")
+            else:
+                values = np.frombuffer(part, np.dtype(numpy_types[entry["dtype"]]).newbyteorder("<")).copy()
+            arrays[name] = values.reshape(entry["shape"])
+    except (ValueError, KeyError, TypeError, AttributeError) as error:
+        raise ValueError(f"{file} is damaged, or not in the format safetensors") from error
+    return arrays

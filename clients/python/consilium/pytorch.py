@@ -1,0 +1,104 @@
+"""Moves tensors in and out of PyTorch modules. torch is imported only by the functions that need it."""
+import contextlib, fnmatch, math
+from collections.abc import Iterator, Sequence
+from typing import Any
+
+import numpy as np
+
+# The names of types in safetensors, by those in numpy and torch.
+TYPES = {"float64": "F64", "float32": "F32", "float16": "F16", "bfloat16": "BF16", "int64": "I64", "int32": "I32", "int16": "I16",
+         "int8": "I8", "uint8": "U8", "bool": "BOOL"}
+
+
+def stored_type(value: Any) -> str:
+    """The type of an array or a tensor in safetensors, or "" if there is none."""
+    return TYPES.get(str(getattr(value, "dtype", "")).removeprefix("torch."), "")
+
+
+def array(value: Any) -> np.ndarray:
+    """A tensor, or anything else, as an array. numpy has no bfloat16, which becomes float32."""
+    if not hasattr(value, "detach"):
+        return np.asarray(value)
+    value = value.detach().cpu()
+    return (value.float() if stored_type(value) == "BF16" else value).numpy()
+
+
+def tensors(model: Any) -> dict[str, Any]:
+    """A module's parameters and buffers themselves, by their names in its state_dict."""
+    return {name: value for name, value in model.state_dict(keep_vars=True).items() if hasattr(value, "detach")}
+
+
+def kinds(model: Any, own: Sequence[str] = (), averaged: Sequence[str] = ()) -> dict[str, str]:
+    """The kind of each tensor of a module. own and averaged are patterns of names, as in a shell."""
+    import torch
+    state = tensors(model)
+    learns = any(value.requires_grad for value in state.values())  # if nothing does, the program trains without autograd
+
+    def kind(value: Any) -> str:
+        if isinstance(value, torch.nn.Parameter):
+            return "weight" if value.requires_grad or not learns else "fixed"
+        return "fixed" if value.is_floating_point() and not value.isfinite().all() else "statistic"
+
+    found = {name: kind(value) for name, value in state.items()}
+    found.update((name, "statistic") for name in _matching(state, averaged))
+    found.update((name, "own") for name in _matching(state, own) if found[name] != "fixed")
+    return found
+
+
+def _matching(state: dict[str, Any], patterns: Sequence[str]) -> list[str]:
+    """The names that patterns select, and other names of the same tensors. A pattern that selects nothing is an error: a layer that
+    was meant to stay at the hospital would be sent."""
+    selected: set[int] = set()
+    for pattern in [patterns] if isinstance(patterns, str) else patterns:
+        names = [name for name in state if fnmatch.fnmatchcase(name, pattern)]
+        if not names:
+            raise ValueError(f"no tensor is named {pattern!r}; the model has {', '.join(list(state)[:8])}, …")
+        selected.update(id(state[name]) for name in names)
+    return [name for name, value in state.items() if id(value) in selected]
+
+
+def assign(model: Any, arrays: dict[str, np.ndarray]) -> None:
+    """Copies arrays into the module's tensors of the same names, which keep their types and devices."""
+    import torch
+    state = model.state_dict()
+    state.update((name, torch.from_numpy(np.array(values))) for name, values in arrays.items())
+    model.load_state_dict(state)
+
+
+def trained(model: Any, joint: dict[str, np.ndarray]) -> dict[str, np.ndarray]:
+    """A module's tensors after it has trained from the joint model. One of 16 bits holds only a rounded copy of the joint values, so
+    its change is added to these: the rounding must not count as training."""
+    import torch
+    found = {}
+    for name, value in tensors(model).items():
+        found[name] = array(value)
+        if name in joint and stored_type(value) in ("F16", "BF16"):
+            rounded = torch.from_numpy(np.array(joint[name])).to(value.dtype).float().numpy()
+            found[name] = joint[name] + (found[name] - rounded)
+    return found
+
+
+@contextlib.contextmanager
+def unchanged(model: Any) -> Iterator[None]:
+    """Restores a module's tensors afterwards."""
+    before = {name: array(value).copy() for name, value in tensors(model).items()}
+    yield
+    assign(model, before)
+
+
+def replace_norm(model: Any, norm: Any) -> None:
+    """With norm="group", replaces each BatchNorm in a module by a GroupNorm with the same scale and shift."""
+    import torch
+    if norm not in (None, "group"):
+        raise ValueError(f'norm={norm!r}: "group" replaces BatchNorm, and None keeps it')
+
+    for name, layer in model.named_children() if norm else ():
+        if not isinstance(layer, torch.nn.modules.batchnorm._BatchNorm):
+            replace_norm(layer, norm)
+            continue
+
+        channels = layer.num_features  # a group has at least four, since one value cannot be normalised
+        group = torch.nn.GroupNorm(math.gcd(32, channels // 4) if channels % 4 == 0 else 1, channels, layer.eps, layer.affine)
+        if layer.affine:
+            group.weight, group.bias = layer.weight, layer.bias
+        setattr(model, name, group)

@@ -1,0 +1,99 @@
+package trainer
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"slices"
+)
+
+const maxClasses = 10_000
+
+// Predictions holds what a program says of each row of its table.
+type Predictions struct {
+	// Values has a number for each row, or NaN. With Classes it is the index of the most probable class.
+	Values        []float64
+	Classes       []string    // empty unless the program predicts one of several classes
+	Probabilities [][]float64 // by class, then by row
+}
+
+// Predict lets a program predict a number for each row of its table, with a model that hospitals trained.
+func Predict(ctx context.Context, p *Plan, cfg Config, model []byte, rows int) ([]float64, error) {
+	predictions, err := PredictClasses(ctx, p, cfg, model, rows)
+	return predictions.Values, err
+}
+
+// PredictClasses is Predict, with the probabilities of the classes if the program gives them. The hospital's own tensors are read
+// from cfg.Keep.
+func PredictClasses(ctx context.Context, p *Plan, cfg Config, model []byte, rows int) (Predictions, error) {
+	own, err := readKept(cfg.Keep, OwnFile, filter(p.Local, Tensor.isOwn))
+	if err != nil {
+		return Predictions{}, err
+	}
+	if own == nil && slices.ContainsFunc(p.Local, Tensor.isOwn) {
+		return Predictions{}, fmt.Errorf("the model has tensors that each hospital trains for itself, and this one's %s is missing", OwnFile)
+	}
+
+	cfg.Keep = "" // a prediction writes nothing
+	t := New(ctx, p, cfg)
+	defer t.Close()
+	t.own = own
+	if _, err := t.launch(t.ctx); err != nil {
+		return Predictions{}, fmt.Errorf("the program: %w", err)
+	}
+
+	var predictions Predictions
+	err = t.running.within(t.ctx, func() (err error) {
+		predictions, err = t.askPredictions(model, rows)
+		return err
+	})
+	if err != nil {
+		return Predictions{}, fmt.Errorf("the program predicts nothing: %w", err)
+	}
+	return predictions, nil
+}
+
+func (t *Trainer) askPredictions(model []byte, rows int) (Predictions, error) {
+	if err := t.send(t.running, task{Type: "round", Predict: true, Seed: t.Seed}, model); err != nil {
+		return Predictions{}, err
+	}
+	heard, err := hear(t.running.out)
+	switch {
+	case err != nil:
+		return Predictions{}, err
+	case heard.Type != "prediction":
+		return Predictions{}, t.cfg.refused(heard, "prediction")
+	case len(heard.Classes) > maxClasses:
+		return Predictions{}, fmt.Errorf("%d classes: at most %d", len(heard.Classes), maxClasses)
+	}
+
+	width := max(len(heard.Classes), 1)
+	values, err := body(t.running.out, heard, 4*rows*width)
+	if err != nil {
+		return Predictions{}, err
+	}
+	columns := make([][]float64, width)
+	for i := range rows * width {
+		columns[i%width] = append(columns[i%width], float(values, i))
+	}
+
+	if len(heard.Classes) == 0 {
+		return Predictions{Values: columns[0]}, nil
+	}
+	return Predictions{mostProbable(columns), heard.Classes, columns}, nil
+}
+
+// mostProbable returns for each row the index of the column with the largest value, or NaN if the row has no number.
+func mostProbable(columns [][]float64) []float64 {
+	best := make([]float64, len(columns[0]))
+	for row := range best {
+		best[row] = math.NaN()
+		largest := math.Inf(-1)
+		for class, column := range columns {
+			if column[row] > largest {
+				best[row], largest = float64(class), column[row]
+			}
+		}
+	}
+	return best
+}
