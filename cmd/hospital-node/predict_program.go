@@ -7,7 +7,6 @@ import (
 	"os"
 	"strings"
 
-	"consilium/model/analysis"
 	"consilium/model/table"
 	"consilium/node"
 	"consilium/node/job"
@@ -35,7 +34,7 @@ func predictByProgram(ctx context.Context, a *app, f *predictFlags, folder strin
 	if err != nil {
 		return nil, nil, &usageError{err}
 	}
-	patients, read, err := table.Read(data, mapping, m.Dictionary)
+	patients, read, layout, err := table.ReadWithLayout(data, mapping, m.Dictionary)
 	if err == nil && len(read.WithoutColumn()) > 0 { // such as the outcome: the program finds all of them missing
 		columns := map[string]string{}
 		maps.Copy(columns, mapping.Column)
@@ -43,7 +42,7 @@ func predictByProgram(ctx context.Context, a *app, f *predictFlags, folder strin
 			columns[name] = ""
 		}
 		mapping.Column = columns
-		patients, read, err = table.Read(data, mapping, m.Dictionary)
+		patients, read, layout, err = table.ReadWithLayout(data, mapping, m.Dictionary)
 	}
 	if err == nil {
 		err = read.Err()
@@ -70,7 +69,7 @@ func predictByProgram(ctx context.Context, a *app, f *predictFlags, folder strin
 		cfg.Folder = trained
 	}
 	cfg.SetTable(patients, m.Variables, nil)
-	predictions, err := trainer.Predict(ctx, m.Plan, cfg, m.Values, patients.Rows)
+	predictions, err := trainer.PredictClasses(ctx, m.Plan, cfg, m.Values, patients.Rows)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -79,12 +78,16 @@ func predictByProgram(ctx context.Context, a *app, f *predictFlags, folder strin
 		Patients: patients.Rows,
 		Missing:  read.Missing,
 	}
-	for _, x := range predictions {
-		r.Predictions = append(r.Predictions, analysis.Number(x))
-		if x == x {
-			r.Predicted++
-		}
+	rows, err := r.fill(layout, predictions.Values)
+	if err != nil || predictions.Classes == nil {
+		return r, rows, err
 	}
-	rows, err := table.Extend(data, mapping, "prediction", predictions)
+
+	r.Predicts = "the most probable class, numbered from 0: " + strings.Join(predictions.Classes, ", ")
+	columns := []table.NewColumn{{Name: "prediction", Values: predictions.Values, Levels: predictions.Classes}}
+	for i, class := range predictions.Classes {
+		columns = append(columns, table.NewColumn{Name: "probability_" + class, Values: predictions.Probabilities[i]})
+	}
+	rows, err = layout.ExtendBy(columns...)
 	return r, rows, err
 }

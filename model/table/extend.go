@@ -71,11 +71,18 @@ func newLayout(data []byte, s *sheet, m *Mapping, others int, tableRow func(visi
 	return l
 }
 
+func (l *Layout) checkLength(values []float64) error {
+	if len(values) != l.tableRows {
+		return fmt.Errorf("%d values for %s", len(values), words.Count(l.tableRows, "row"))
+	}
+	return nil
+}
+
 // Spread takes a value for each row of the table, and returns one for each row of the file below the names, in order. A row that is
 // not a patient's gets NaN.
 func (l *Layout) Spread(values []float64) ([]float64, error) {
-	if len(values) != l.tableRows {
-		return nil, fmt.Errorf("%d values for %s", len(values), words.Count(l.tableRows, "row"))
+	if err := l.checkLength(values); err != nil {
+		return nil, err
 	}
 
 	spread := make([]float64, 0, len(l.rowOf))
@@ -94,17 +101,44 @@ func (l *Layout) Spread(values []float64) ([]float64, error) {
 //
 // The result is UTF-8. It has a byte order mark if the file had another encoding, so that a spreadsheet reads it correctly.
 func (l *Layout) Extend(name string, values []float64) ([]byte, error) {
-	s := l.sheet
-	spread, err := l.Spread(values)
-	if err != nil {
-		return nil, err
+	return l.ExtendBy(NewColumn{Name: name, Values: values})
+}
+
+// NewColumn is a column to add to a file. With Levels, each value is the index of the text to write.
+type NewColumn struct {
+	Name   string
+	Values []float64
+	Levels []string
+}
+
+func (c NewColumn) cell(row int, decimalMark string) string {
+	switch {
+	case row < 0 || math.IsNaN(c.Values[row]):
+		return ""
+	case c.Levels != nil:
+		return c.Levels[int(c.Values[row])]
 	}
+	return strings.Replace(sixDigits(c.Values[row]), ".", decimalMark, 1)
+}
+
+// ExtendBy is Extend for several columns.
+func (l *Layout) ExtendBy(columns ...NewColumn) ([]byte, error) {
+	s := l.sheet
 	mark, err := s.decimalMark(l.mapping)
 	if err != nil {
 		return nil, err
 	}
-	for base, n := name, 2; s.columns[name] != nil; n++ {
-		name = base + "_" + strconv.Itoa(n)
+
+	names := slices.Clone(s.names)
+	for _, c := range columns {
+		if err := l.checkLength(c.Values); err != nil {
+			return nil, err
+		}
+		name := c.Name
+		for n := 2; s.columns[name] != nil; n++ {
+			name = c.Name + "_" + strconv.Itoa(n)
+		}
+		names = append(names, name)
 	}
 
 	var out bytes.Buffer
@@ -113,7 +147,7 @@ func (l *Layout) Extend(name string, values []float64) ([]byte, error) {
 	}
 	w := csv.NewWriter(&out)
 	w.Comma, w.UseCRLF = rune(s.separator), l.crlf
-	if err := w.Write(append(slices.Clone(s.names), name)); err != nil {
+	if err := w.Write(names); err != nil {
 		return nil, err
 	}
 
@@ -121,12 +155,11 @@ func (l *Layout) Extend(name string, values []float64) ([]byte, error) {
 		if l.rowOf[index] == notARow {
 			return
 		}
-		cell := ""
-		if !math.IsNaN(spread[0]) {
-			cell = strings.Replace(sixDigits(spread[0]), ".", mark, 1)
+		record := recordOf(cells, len(s.names))
+		for _, c := range columns {
+			record = append(record, c.cell(l.rowOf[index], mark))
 		}
-		spread = spread[1:]
-		_ = w.Write(append(recordOf(cells, len(s.names)), cell)) // an error stays, and Flush leaves it in Error
+		_ = w.Write(record) // an error stays, and Flush leaves it in Error
 	})
 	w.Flush()
 	return out.Bytes(), cmp.Or(err, w.Error())

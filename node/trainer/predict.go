@@ -13,7 +13,7 @@ const maxClasses = 10_000
 type Predictions struct {
 	// Values has a number for each row, or NaN. With Classes it is the index of the most probable class.
 	Values        []float64
-	Classes       []string    // empty unless the program predicts one of several classes
+	Classes       []string    // nil unless the program predicts one of several classes
 	Probabilities [][]float64 // by class, then by row
 }
 
@@ -31,7 +31,7 @@ func PredictClasses(ctx context.Context, p *Plan, cfg Config, model []byte, rows
 		return Predictions{}, err
 	}
 	if own == nil && slices.ContainsFunc(p.Local, Tensor.isOwn) {
-		return Predictions{}, fmt.Errorf("the model has tensors that each hospital trains for itself, and this one's %s is missing", OwnFile)
+		return Predictions{}, fmt.Errorf("%s is missing, which has the tensors that this hospital trained for itself", OwnFile)
 	}
 
 	cfg.Keep = "" // a prediction writes nothing
