@@ -11,8 +11,8 @@ import (
 	"consilium/model/privacy"
 	"consilium/node/budget"
 	"consilium/node/results"
+	"consilium/node/study"
 	"consilium/protocol"
-	"consilium/protocol/scheme"
 )
 
 // Unlimited is the notice for people who ask tables that are all on one machine.
@@ -151,21 +151,26 @@ func (b *demoText) dropouts() {
 
 // visibility says what each hospital could see.
 func (b *demoText) visibility() {
-	t := protocol.Thresholds{Parties: len(b.Hospitals), Liars: b.Liars}
+	e := b.exposure
+	if e == (study.Exposure{}) { // the report was read from JSON
+		defaults := study.Study{}
+		defaults.Scheme = b.Scheme
+		e = defaults.Exposure(protocol.Thresholds{Parties: len(b.Hospitals), Liars: b.Liars}, 0)
+	}
+
 	if b.Key != "" {
 		b.line("\n%s.", b.Key)
 	}
-	smallest, together := t.SmallestSet(), scheme.Colluders(b.Threshold, 1, t.SmallestSet())+1
 	b.line(
 		"\nEach hospital saw its own patients, the totals over %d or more hospitals, and the model. It could not read the others' "+
 			"numbers.",
-		smallest,
+		e.Aggregate,
 	)
-	if together < b.Threshold {
+	if e.Coalition < e.Threshold {
 		b.line("%s hospitals that combine their numbers could work out another one's, where a total covers only %d.",
-			words.Capital(words.Number(together)), smallest)
+			words.Capital(words.Number(e.Coalition)), e.Aggregate)
 	}
-	b.line("Any %s together could read everybody's.", words.Number(b.Threshold))
+	b.line("Any %s together could read everybody's.", words.Number(e.Threshold))
 	if b.Liars > 0 {
 		b.line("This federation tolerates %s that may do anything at all. They can still contribute false numbers (SECURITY.md).",
 			words.Count(b.Liars, "hospital"))

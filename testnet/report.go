@@ -9,6 +9,7 @@ import (
 	"consilium/model"
 	"consilium/model/privacy"
 	"consilium/node"
+	"consilium/node/study"
 )
 
 // DemoReport has the results of a demonstration. Its fields are a contract of the command line.
@@ -45,6 +46,7 @@ type DemoReport struct {
 	Seed           uint64              `json:"seed"`
 	Seconds        float64             `json:"seconds"`
 
+	exposure study.Exposure
 	training []curve.Report // of a demonstration that ended with a model
 }
 
@@ -163,6 +165,7 @@ func (n *network) report(v *verdict) *Report {
 			Model:     plan.Task.Model.Kind,
 			Hospitals: s.names(),
 			Threshold: s.openings(),
+			exposure:  s.study.Exposure(s.t, 0),
 			Liars:     s.t.Liars,
 			Named:     n.named,
 			Rounds:    []RoundResult{},

@@ -81,7 +81,10 @@ func checkData(ctx context.Context, f *dataCheckFlags) (r *table.Report, err err
 	} else if d, wrong := findDictionary(f.dictionary, m.Folder); wrong != nil {
 		err = wrong
 	} else {
-		_, r, err = table.Open(ctx, m, d)
+		var rows *table.Table
+		if rows, r, err = table.Open(ctx, m, d); err == nil {
+			r.Findings = append(r.Findings, rows.Implausible(nil)...)
+		}
 	}
 	if err != nil && r == nil && ctx.Err() == nil {
 		err = &usageError{err}

@@ -30,9 +30,10 @@ func (t *Table) Implausible(names []string) (notes []Finding) {
 				message = fmt.Sprintf("is %s in all %s that have a value", text, words.Count(rows, "row"))
 			}
 			notes = append(notes, Finding{
-				Variable: v.Name,
-				Message:  message,
-				Hint:     fmt.Sprintf("if %s means \"not measured\", add missing = [%[1]s] to this variable in the dictionary", text),
+				Variable:    v.Name,
+				Message:     message,
+				Implausible: true,
+				Hint:        fmt.Sprintf("if %s means \"not measured\", add missing = [%[1]s] to this variable in the dictionary", text),
 			})
 		}
 	}

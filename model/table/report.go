@@ -60,6 +60,8 @@ type Finding struct {
 	Hint     string `json:"hint,omitempty"`
 	Rows     int    `json:"rows,omitempty"`
 	Lines    []int  `json:"lines,omitempty"` // the first ones; of texts that are not in Message
+	// Implausible marks a note of [Table.Implausible].
+	Implausible bool `json:"implausible,omitempty"`
 
 	cells    []string // what --show adds
 	unnamed  int      // rows that Lines are of; 0: all

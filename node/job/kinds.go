@@ -93,6 +93,8 @@ func Read(ctx context.Context, m *table.Mapping, s *study.Study) (*table.Table, 
 	if err != nil {
 		return nil, nil, err
 	}
+
+	r.Findings = append(r.Findings, rows.Implausible(s.VariablesRead())...)
 	if r.About(d, variables, s.Population); s.Asks() {
 		r.Questions, err = s.Uses(rows)
 	}

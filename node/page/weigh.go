@@ -33,6 +33,9 @@ func (p *Server) weigh(f *service.Shown) (points []string) {
 		}
 		points = append(points, near(n, title, by))
 	}
+	if f.Implausible != nil {
+		points = append(points, strings.Join(f.Implausible, " "))
+	}
 	if f.Repeats != nil {
 		points = append(points, strings.Join(f.Repeats, " "))
 	}

@@ -45,6 +45,8 @@ type Shown struct {
 	Unknown string           `json:"-"` // why some are not known, or empty
 
 	Repeats []string `json:"repeats,omitempty"` // sentences about earlier studies that asked what this one with noise asks
+	// Implausible has sentences about values in this hospital's table that may be codes for "not measured".
+	Implausible []string `json:"implausible,omitempty"`
 
 	Documents []Document `json:"documents"` // that belong to the study
 

@@ -33,8 +33,26 @@ func describePatients(j *job.Job) string {
 	return text
 }
 
+// describeImplausible names values in this hospital's table that look like a code for "not measured".
+func describeImplausible(j *job.Job) (sentences []string) {
+	if j.Fit == nil {
+		return nil
+	}
+
+	for _, f := range j.Fit.Findings {
+		if f.Implausible {
+			sentences = append(sentences, fmt.Sprintf("%s %s.", words.Capital(labelOf(j.Study, f.Variable)), f.Message))
+		}
+	}
+	if sentences != nil {
+		sentences = append(sentences, "If that means “not measured”, the results will be wrong. Ask your data team before you approve.")
+	}
+	return sentences
+}
+
 func labelOf(s *study.Study, variable string) string {
-	if v := s.Variables().Find(variable); v != nil && v.Label != "" {
+	d, _ := s.Reads()
+	if v := d.Find(variable); v != nil && v.Label != "" {
 		return v.Label
 	}
 	return variable

@@ -373,6 +373,7 @@ func (s *Service) describe(p *proposal.Study, j *job.Job, why error, shown *Show
 	} else if j.Together {
 		shown.Unknown = "One person holds all tables here. So this study is not compared with earlier ones."
 	}
+	shown.Implausible = describeImplausible(j)
 	brief := p.Spec.Brief(s.Members())
 	lines := []Line{
 		{"Cannot run", strings.Join(shown.Reasons, "\n")},
@@ -381,6 +382,7 @@ func (s *Service) describe(p *proposal.Study, j *job.Job, why error, shown *Show
 		{"Legal basis", p.Spec.LegalBasis},
 		{"Documents", documentsText(shown.Documents)},
 		{"Patients", describePatients(j)},
+		{"Your table", strings.Join(shown.Implausible, "\n")},
 		{"Limits", strings.Join(j.Limits(), "\n")},
 		{"Earlier", strings.Join(j.Earlier(), "\n")},
 		{"Wants to know", strings.Join(brief.Questions, "\n")},

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -68,5 +69,27 @@ func TestWhatWasReadIsReadAgain(t *testing.T) {
 	require.NoError(t, err)
 	if all == nil {
 		t.Error("nothing can be noted there")
+	}
+}
+
+func TestApproversAreToldOfImplausibleValues(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs nodes in real time")
+	}
+	f := newFederation(t, 3)
+	file := filepath.Join(t.TempDir(), "table.csv")
+	rows := "number,age,sex\n"
+	for i := range 40 {
+		rows += fmt.Sprintf("%d,0,f\n", i)
+	}
+	require.NoError(t, os.WriteFile(file, []byte(rows), 0o600))
+	_, err := tables.Add(t.Context(), f.Homes[0], file)
+	require.NoError(t, err)
+
+	files := map[string][]byte{proposal.StudyFile: []byte(askedStudy), "d.toml": []byte(askedDictionary)}
+	shown, err := NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Files: files})
+	require.NoError(t, err)
+	if !strings.Contains(shown.Text, "Age is 0 in all 40 rows") {
+		t.Error(shown.Text)
 	}
 }
