@@ -175,12 +175,12 @@ func (q *Question) tooLarge(patients float64) bool {
 
 // Closed tells whether there is a regression of which nothing opens but its end.
 func (t Together) Closed() bool {
-	return slices.ContainsFunc(t, func(q *Question) bool { return q.closed != nil })
+	return slices.ContainsFunc(t, func(q *Question) bool { return q.closed != nil || q.trainsOnShares() })
 }
 
 // SharesRecords tells whether patients' records leave the hospitals, split into secret shares. Linear models take averages.
 func (t Together) SharesRecords() bool {
-	return slices.ContainsFunc(t, func(q *Question) bool { return q.closed != nil && !q.closed.linear })
+	return slices.ContainsFunc(t, func(q *Question) bool { return q.closed != nil && !q.closed.linear || q.trainsOnShares() })
 }
 
 // CheckClosed refuses it where there are only two to compute it.

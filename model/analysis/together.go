@@ -67,8 +67,14 @@ func (t Together) Networks(known Known) (models []string, spare int) {
 		if n == nil || own.one("trained") == 0 {
 			return nil, 0
 		}
-		_, learns := n.program.Next(n.state(own))
-		models, spare = append(models, n.name(own)), min(spare, q.spare(own, !learns))
+
+		models = append(models, n.name(own))
+		if n.phase(own) == phaseStep {
+			spare = min(spare, q.spare(own, false))
+		}
+		if n.test > 0 {
+			spare = min(spare, q.spare(own, true))
+		}
 	}
 	if models == nil {
 		return nil, 0
@@ -81,7 +87,7 @@ func (t Together) Rounds() int {
 	rounds := 10
 	for _, q := range t {
 		if n := q.network; n != nil {
-			rounds = max(rounds, n.program.Plan().Rounds+4)
+			rounds = max(rounds, n.rounds+4)
 		}
 		if a, ok := q.analysis.(imputed); ok {
 			rounds = max(rounds, a.rounds())
@@ -94,7 +100,7 @@ func (t Together) Rounds() int {
 func (t Together) Weights() (weights int) {
 	for _, q := range t {
 		if n := q.network; n != nil {
-			weights += n.program.Values()
+			weights += n.stepLength()
 		}
 	}
 	return weights

@@ -47,6 +47,7 @@ const (
 	Count       Scale = "count"        // the score is the logarithm of the expected one
 	Value       Scale = "value"        // the score is the expected value itself
 	Hazard      Scale = "hazard ratio" // the score is the logarithm; the average patient has 1
+	Class       Scale = "class"        // a network has a score for each level, and their softmax are the probabilities
 )
 
 // Outcome is the predicted variable, with its unit, or the level whose probability is predicted.
@@ -112,7 +113,7 @@ func (m *Model) Text() ([]byte, error) {
 
 // check refuses a model whose parts do not fit together.
 func (m *Model) check() error {
-	scales := []string{string(Probability), string(Count), string(Value), string(Hazard)}
+	scales := []string{string(Probability), string(Count), string(Value), string(Hazard), string(Class)}
 	switch {
 	case !slices.Contains(scales, string(m.Scale)):
 		return unknown("scale", string(m.Scale), scales)
@@ -120,6 +121,8 @@ func (m *Model) check() error {
 		return errors.New("its dictionary is missing")
 	case (len(m.Coefficients) > 0) == (m.Network != nil):
 		return errors.New("it has coefficients or a network, one of them")
+	case (m.Scale == Class) != (m.Network != nil && len(m.Network.Levels) > 0):
+		return fmt.Errorf("the scale %q and a network with levels belong together", Class)
 	}
 	if m.Network != nil {
 		if err := m.Network.check(); err != nil {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"consilium/model"
+	"consilium/model/internal/neural"
 )
 
 // Network is a multilayer perceptron over standardised columns. Its output is the score. The weights are in the order of the
@@ -15,6 +16,8 @@ type Network struct {
 	Hidden     []int          `json:"hidden"`     // units of each hidden layer
 	Activation string         `json:"activation"` // of the hidden units: sigmoid, tanh or relu
 	Weights    []float64      `json:"weights"`
+	// Levels are those of an outcome with more than two. The network then has one output for each.
+	Levels []string `json:"levels,omitempty"`
 }
 
 // Standardised is a column minus its mean, in standard deviations.
@@ -45,8 +48,13 @@ func (n *Network) check() error {
 	return nil
 }
 
-func (n *Network) perceptron() model.MLP {
-	return model.MLP{Features: len(n.Columns), Hidden: n.Hidden, Activation: model.NewActivation(n.Activation), Binary: true}
+func (n *Network) perceptron() neural.Network {
+	return neural.Network{
+		Inputs:     len(n.Columns),
+		Hidden:     n.Hidden,
+		Outputs:    max(1, len(n.Levels)),
+		Activation: model.NewActivation(n.Activation),
+	}
 }
 
 // Layer holds the weights of some units.
@@ -58,7 +66,7 @@ type Layer struct {
 // Layers returns the hidden layers and the output.
 func (n *Network) Layers() (layers []Layer) {
 	inputs, rest := len(n.Columns), n.Weights
-	for _, units := range append(slices.Clone(n.Hidden), 1) {
+	for _, units := range append(slices.Clone(n.Hidden), max(1, len(n.Levels))) {
 		l := Layer{}
 		for range units {
 			l.Bias, l.Weights = append(l.Bias, rest[0]), append(l.Weights, rest[1:1+inputs])
@@ -69,7 +77,7 @@ func (n *Network) Layers() (layers []Layer) {
 	return layers
 }
 
-// scores returns the outputs for patients. columns has their columns one after the other.
+// scores returns the outputs, patient by patient. columns holds one slice for each input.
 func (n *Network) scores(columns [][]float64, rows int) []float64 {
 	patients, z := &model.Dataset{Features: make([]string, len(columns)), Y: make([]float64, rows)}, model.Standardiser{}
 	for row := range rows {
@@ -80,7 +88,5 @@ func (n *Network) scores(columns [][]float64, rows int) []float64 {
 	for _, c := range n.Columns {
 		z.Mean, z.SD = append(z.Mean, c.Mean), append(z.SD, c.SD)
 	}
-	scores := make([]float64, rows)
-	n.perceptron().Score(scores, n.Weights, z.Design(patients))
-	return scores
+	return n.perceptron().Scores(n.Weights, z.Design(patients).X).Data
 }

@@ -6,19 +6,22 @@ import (
 
 	"consilium/model"
 	"consilium/model/formula"
+	"consilium/model/internal/neural"
 	"consilium/model/table"
 )
 
 // Predict returns the expected outcome of each patient in a table that was read with the model's dictionary. It is a probability,
-// a number in the outcome's unit, or a hazard in multiples of the average patient's.
+// a number in the outcome's unit, a hazard in multiples of the average patient's, or for the scale [Class] the index of the most
+// probable of the network's levels.
 //
 // It is NaN where a variable is missing, as a value out of range is. It is also NaN where the study had no such patients, and for
 // patients outside its population.
 func (m *Model) Predict(t *table.Table) []float64 {
-	var columns [][]float64
-	for _, c := range m.columns() {
-		columns = append(columns, c.values(t))
+	if m.Scale == Class {
+		return m.classify(t)
 	}
+
+	columns := m.values(t)
 	var scores []float64
 	if m.Network != nil {
 		scores = m.Network.scores(columns, t.Rows)
@@ -41,6 +44,42 @@ func (m *Model) Predict(t *table.Table) []float64 {
 		}
 	}
 	return scores
+}
+
+// Probabilities returns, for each patient, the probability of each of the network's levels. They are NaN where [Model.Predict]
+// is. It returns nil unless the scale is [Class].
+func (m *Model) Probabilities(t *table.Table) [][]float64 {
+	if m.Scale != Class {
+		return nil
+	}
+
+	all := slices.Collect(slices.Chunk(m.Network.scores(m.values(t), t.Rows), len(m.Network.Levels)))
+	outside := m.Outside(t)
+	for i, scores := range all {
+		if outside != nil && outside[i] {
+			scores[0] = math.NaN()
+		}
+		neural.Softmax(scores)
+	}
+	return all
+}
+
+func (m *Model) classify(t *table.Table) []float64 {
+	classes := slices.Repeat([]float64{math.NaN()}, t.Rows)
+	for i, p := range m.Probabilities(t) {
+		if at := slices.Index(p, slices.Max(p)); at >= 0 {
+			classes[i] = float64(at)
+		}
+	}
+	return classes
+}
+
+// values returns the values of each column.
+func (m *Model) values(t *table.Table) (columns [][]float64) {
+	for _, c := range m.columns() {
+		columns = append(columns, c.values(t))
+	}
+	return columns
 }
 
 func (s Scale) of(score float64) float64 {

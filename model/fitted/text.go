@@ -40,6 +40,8 @@ func (m *Model) predicts() string {
 	switch m.Scale {
 	case Probability:
 		return fmt.Sprintf("probability p of %s", m.Outcome)
+	case Class:
+		return fmt.Sprintf("probability p of each level of %s (%s)", m.Outcome, strings.Join(m.Network.Levels, ", "))
 	case Hazard:
 		return fmt.Sprintf("hazard of %s, as a multiple of that of the average patient", m.Outcome)
 	}
@@ -52,7 +54,7 @@ func (m *Model) predicts() string {
 // formula returns the model as people write it, with six digits. [sex = male] is 1 for men and 0 for others.
 func (m *Model) formula() string {
 	left := map[Scale]string{Probability: "logit(p)", Count: "log(expected " + m.Outcome.String() + ")",
-		Value: "expected " + m.Outcome.String(), Hazard: "log(hazard ratio)"}[m.Scale]
+		Value: "expected " + m.Outcome.String(), Hazard: "log(hazard ratio)", Class: "log(p) + constant"}[m.Scale]
 	if m.Network != nil {
 		var inputs []string
 		for _, c := range m.Network.Columns {

@@ -12,11 +12,14 @@ import (
 // Marshal is a model as an ONNX file. Its inputs are the model's variables by their names: a number in the
 // variable's unit (double; a date in days since 1970-01-01) or a level (string), one for each patient. Its
 // output is "prediction" (double), NaN where a value is out of its range or no level. A model without any
-// variable is refused.
+// variable is refused, and so is a network for more than two classes.
 func Marshal(m *fitted.Model) ([]byte, error) {
 	b := &builder{values: map[fitted.Factor]string{}}
 	if len(m.Variables()) == 0 {
 		return nil, errors.New("it has no variable: the prediction is the same for all patients")
+	}
+	if m.Scale == fitted.Class {
+		return nil, errors.New("a network for more than two classes has no ONNX form here: use predict, or the weights in its JSON file")
 	}
 	for _, name := range m.Variables() {
 		b.input(m.Dictionary.Find(name))

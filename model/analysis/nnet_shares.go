@@ -1,0 +1,86 @@
+package analysis
+
+import (
+	"fmt"
+
+	"consilium/model"
+	"consilium/model/table"
+)
+
+// With reveal = "answer", a network's columns are standardised from sums, and its steps are taken on secret shares of the rows.
+
+const (
+	// maxSharedWork limits patients × units × rounds, to which the traffic on shares is roughly proportional.
+	maxSharedWork = 5_000_000
+	// outcomeReach is how many mean absolute deviations from its mean a numeric outcome can have on shares. Values beyond are
+	// clipped, because the declared range can be so wide that gradient descent would hardly move.
+	outcomeReach = 8
+)
+
+// SharedTraining is a network that is to be trained on secret shares.
+type SharedTraining struct {
+	Program      *model.Program     // its task has the ranges of the columns
+	Standardiser model.Standardiser // of all hospitals
+	Rows         *model.Dataset     // of this hospital
+}
+
+// Trains reports whether the question waits for a training on secret shares.
+func (q *Question) Trains(known Known) bool {
+	return q.network != nil && known["rows"] != nil && q.refused(known) == "" && q.network.phase(known) == phaseShares
+}
+
+// SharedTraining returns this hospital's part of that training.
+func (q *Question) SharedTraining(known Known, rows *table.Table) (SharedTraining, error) {
+	n := q.network
+	train, _ := n.split(q.usable(q.brought(rows)))
+	s := SharedTraining{Standardiser: *n.state(known).Standardiser, Rows: n.dataset(known, train)}
+	s.Standardiser.Rows = int64(known.one("moments"))
+
+	task, scales := n.task(), n.scales(known)
+	task.Training.L2 = 2 * n.decay / known.one("moments")
+	for j, w := range n.design.spans() {
+		task.Features[j].Min, task.Features[j].Max = scales[j].of(w.middle-w.half), scales[j].of(w.middle+w.half)
+	}
+	if n.linear {
+		for i, y := range s.Rows.Y {
+			s.Rows.Y[i] = min(1, max(-1, y/outcomeReach))
+		}
+	}
+
+	var err error
+	s.Program, err = model.NewProgram(model.Plan{Task: task})
+	return s, err
+}
+
+// Trained returns what is known after the training. Without weights, it left the range of the fixed-point numbers.
+func (q *Question) Trained(known Known, weights []float64) Known {
+	n := q.network
+	if weights == nil {
+		return known.with("diverged", 0)
+	}
+
+	if output := n.shape.Layers()[len(n.shape.Hidden)].At; n.linear {
+		weights = append(weights[:output:output], multiple(outcomeReach, weights[output:])...)
+	}
+	return withNextRound(known.with("weights", weights...), float64(n.rounds), known.one("moments"), known.one("strata"))
+}
+
+// trainsOnShares reports whether the question puts patients' rows on secret shares to train a network.
+func (q *Question) trainsOnShares() bool { return q.network != nil && q.network.onShares }
+
+func (n network) refusalOnShares(known Known) string {
+	units := 1
+	for _, hidden := range n.shape.Hidden {
+		units += hidden
+	}
+
+	switch patients := known.one("moments"); {
+	case known["diverged"] != nil:
+		return fmt.Sprintf("the network does not stay within the fixed-point range on secret shares: take rate = %v, add decay, take "+
+			"fewer units, or narrow the ranges in the dictionary", n.rate/5)
+	case patients*float64(units*n.rounds) > maxSharedWork || patients*float64(n.shape.Inputs) > mostClosed:
+		return fmt.Sprintf(`too large for reveal = "answer": patients × units × rounds is at most %d, and patients × columns at most %d; `+
+			"take fewer rounds or units, or ask without reveal", maxSharedWork, mostClosed)
+	}
+	return ""
+}

@@ -1,0 +1,19 @@
+package learning
+
+import (
+	"consilium/model"
+	"consilium/protocol/spdz"
+)
+
+// TrainOn trains on an engine that another program has begun, and reveals the weights. z standardises the rows of all hospitals.
+// There are no checkpoints: after a restart the other program begins anew. The error is [spdz.ErrOutOfRange] if the training
+// leaves its range at every learning rate.
+func (p *Plan) TrainOn(e *spdz.Engine, z model.Standardiser, rows *model.Dataset) ([]float64, error) {
+	r := &run{Study: &Study{Plan: p, Train: rows}, engine: e, result: &Result{State: model.State{Round: 1, Standardiser: &z}}}
+	for _, step := range []func() error{r.share, r.train, r.open} {
+		if err := step(); err != nil {
+			return nil, err
+		}
+	}
+	return r.result.State.Weights, nil
+}
