@@ -34,7 +34,7 @@ type Training struct {
 	BestRound    int    // of Model
 	StoppedEarly bool
 
-	Model *fitted.Model
+	Model *fitted.Model // nil with splines, which a model file cannot hold
 	Last  *fitted.Model // nil if that is Model
 }
 
@@ -47,8 +47,11 @@ func (t Together) Trainings(known Known) (all []Training) {
 			continue
 		}
 		model := func(weights []float64) *fitted.Model {
+			if slices.ContainsFunc(n.design.factors, func(f factor) bool { return f.applied == "ns" }) {
+				return nil
+			}
 			m := n.fittedModel(n.fitted(own, weights))
-			q.describe(m, own)
+			q.describe(m, int(own.one("rows")), int(own.one("strata")))
 			return m
 		}
 

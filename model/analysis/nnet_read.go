@@ -1,13 +1,10 @@
 package analysis
 
 import (
-	"slices"
-
 	"consilium/internal/curve"
 	"consilium/model"
 	"consilium/model/formula"
 	"consilium/model/internal/neural"
-	"consilium/model/table"
 )
 
 var nnetKind = Kind{
@@ -46,9 +43,6 @@ func nnet(c call) (*Question, error) {
 	n := network{exact: c.Exact, onShares: c.Closed}
 	outcomes, err := n.readOutcome(c, left)
 	if err != nil {
-		return nil, err
-	}
-	if right, err = c.expandDot(right, left.Names()); err != nil {
 		return nil, err
 	}
 	if n.design, err = c.design(right); err != nil {
@@ -92,63 +86,6 @@ func (n *network) readOutcome(c call, left formula.Expr) (names []string, err er
 		n.linear = err != nil
 	}
 	return []string{n.outcome.Name}, nil
-}
-
-// expandDot replaces ".", and ". - x", by the sum of all other variables of the dictionary.
-func (c call) expandDot(right formula.Expr, outcomes []string) (formula.Expr, error) {
-	isDot := func(e formula.Expr) bool { return e.Kind == formula.Name && e.Text == "." }
-	if right.Find(isDot) == nil {
-		return right, nil
-	}
-
-	var removed []string
-	for right.Kind == formula.Operator && right.Text == "-" && len(right.Args) == 2 {
-		v, err := c.variable(right.Args[1])
-		if err != nil {
-			return right, err
-		}
-		right, removed = right.Args[0], append(removed, v.Name)
-	}
-
-	// A variable that shares a source with the outcome would give the outcome away.
-	sources := c.sources(outcomes)
-	var all formula.Expr
-	for _, v := range c.Dictionary.Variables {
-		if !isPredictor(v) || slices.Contains(removed, v.Name) ||
-			slices.ContainsFunc(c.sources([]string{v.Name}), func(name string) bool { return slices.Contains(sources, name) }) {
-			continue
-		}
-
-		term := formula.Expr{Kind: formula.Name, Text: v.Name, At: right.At}
-		if all.Kind != formula.End {
-			term = formula.Expr{Kind: formula.Operator, Text: "+", At: right.At, Args: []formula.Expr{all, term}}
-		}
-		all = term
-	}
-	if all.Kind == formula.End {
-		return right, right.Errorf("the dictionary has no other variable that . could stand for")
-	}
-
-	return right.Replace(func(e formula.Expr) formula.Expr {
-		if isDot(e) {
-			return all
-		}
-		return e
-	}), nil
-}
-
-// isPredictor reports whether "." includes a variable.
-func isPredictor(v table.Variable) bool { return v.File == nil && !v.Date }
-
-// sources returns the names of some variables, and of all that their definitions read.
-func (c call) sources(names []string) []string {
-	names = slices.Clone(names)
-	for i := 0; i < len(names); i++ {
-		if v := c.Dictionary.Find(names[i]); v != nil && v.Value != nil {
-			names = union(names, v.Value.Names())
-		}
-	}
-	return names
 }
 
 // readOptions sets the shape of the network and how it is trained.

@@ -10,8 +10,8 @@ import (
 // With reveal = "answer", a network's columns are standardised from sums, and its steps are taken on secret shares of the rows.
 
 const (
-	// maxSharedWork limits patients × units × rounds, to which the traffic on shares is roughly proportional.
-	maxSharedWork = 5_000_000
+	// maxSharedWork limits patients × units × rounds, for each of which a hospital sends roughly 700 bytes.
+	maxSharedWork = 3_000_000
 	// outcomeReach is how many mean absolute deviations from its mean a numeric outcome can have on shares. Values beyond are
 	// clipped, because the declared range can be so wide that gradient descent would hardly move.
 	outcomeReach = 8

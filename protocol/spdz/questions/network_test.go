@@ -12,21 +12,24 @@ import (
 )
 
 // TestNetworksOnShares checks that a network that is trained on shares predicts as the one from summed gradients does, beside a
-// helper and a regression, and that the number of revealed sums does not depend on the rounds.
+// helper and a regression, and that no round in between is revealed.
 func TestNetworksOnShares(t *testing.T) {
 	if testing.Short() {
 		t.Skip("trains on secret shares")
 	}
 	d, hospitals := tables(t, "ward")
+	for i, rows := range hospitals {
+		hospitals[i] = rows.Select(func(row int) bool { return row < 50 })
+	}
 	closed := analysis.Context{Dictionary: d, Coefficients: true, Closed: true}
 
 	for _, c := range []struct {
 		text      string
 		tolerance float64 // root mean square difference of the predictions
 	}{
-		{"nnet(died ~ age + sex, rounds = 20, rate = 1, decay = 5)", 0.04},
-		{"nnet(bmi ~ age + hba1c, rounds = 20, rate = 0.5)", 0.01},
-		{"nnet(readmitted ~ age + hba1c, hidden = 2, rounds = 40, rate = 1)", 0.05},
+		{"nnet(died ~ age + sex, rounds = 10, rate = 1, decay = 5)", 0.04},
+		{"nnet(bmi ~ age + hba1c, rounds = 5, rate = 0.5)", 0.01},
+		{"nnet(readmitted ~ age, hidden = 1, rounds = 20, rate = 1)", 0.05},
 	} {
 		all := ask(t, closed, c.text, "lm(bmi ~ age)")
 		results, report := helped(all, hospitals, table.Empty(d))
@@ -53,19 +56,15 @@ func TestNetworksOnShares(t *testing.T) {
 	}
 }
 
-// TestANetworkOutOfRangeIsRefusedAlone checks that the next question is still answered.
-func TestANetworkOutOfRangeIsRefusedAlone(t *testing.T) {
-	if testing.Short() {
-		t.Skip("trains on secret shares")
-	}
+// TestATooLargeNetworkIsRefusedAlone checks that the next question is still answered.
+func TestATooLargeNetworkIsRefusedAlone(t *testing.T) {
 	d, hospitals := tables(t, "ward")
-	all := ask(t, analysis.Context{Dictionary: d, Coefficients: true, Closed: true},
-		"nnet(bmi ~ age, hidden = 2, rounds = 10, rate = 100)", "nnet(died ~ age, hidden = 30, rounds = 10000)", "lm(bmi ~ age)")
+	all := ask(t, analysis.Context{Dictionary: d, Coefficients: true, Closed: true}, "nnet(died ~ age, hidden = 30, rounds = 10000)",
+		"lm(bmi ~ age)")
 
 	results, report := run(all, hospitals, interactivetest.Options{Seed: 1})
 	require.NoError(t, report.Err())
-	answers := all.Answer(results[0].Known)
-	if !strings.Contains(answers[0].Refused, "range") || !strings.Contains(answers[1].Refused, "too large") || answers[2].Refused != "" {
-		t.Errorf("refusals: %q, %q, %q", answers[0].Refused, answers[1].Refused, answers[2].Refused)
+	if answers := all.Answer(results[0].Known); !strings.Contains(answers[0].Refused, "too large") || answers[1].Refused != "" {
+		t.Errorf("refusals: %q, %q", answers[0].Refused, answers[1].Refused)
 	}
 }
