@@ -68,6 +68,11 @@ func (m mode) answer(asked analysis.Together, c cohort, seed uint64) (a analysis
 	switch {
 	case m.stated == "noise":
 		return answerWithNoise(asked, c, seed)
+	case m.context.Coefficients && asked.Weights() > 0:
+		// A network on shares starts from other weights, so only its converged predictions compare: see TestNetworksOnShares.
+		a, err = m.answerOnShares(asked, c, seed)
+		a.Network, a.Calibration, a.Glance = nil, nil, map[string]analysis.Number{"nobs": a.Glance["nobs"]}
+		return a, err
 	case m.context.Coefficients:
 		return m.answerOnShares(asked, c, seed)
 	}
