@@ -84,9 +84,10 @@ func studyResults(ctx context.Context, a *app, f *studyFlags, name string, exact
 	}
 	r.Results = *found
 	a.printf("%s%s", found.Text, curve.Texts(r.Training))
-	if found.Text == "" {
-		a.printf("%s asks no questions: its results are files, in results/%s of the home.\n", study.Name,
-			filepath.Base(cmp.Or(study.Results, study.Name)))
+	if folder := filepath.Base(cmp.Or(study.Results, study.Name)); r.Training != nil {
+		a.printf("\nThe model and the curves are in results/%s of the home.\n", folder)
+	} else if found.Text == "" {
+		a.printf("%s asks no questions: its results are files, in results/%s of the home.\n", study.Name, folder)
 	}
 	return r, nil
 }

@@ -42,15 +42,34 @@ func TestParseRule(t *testing.T) {
 	}
 }
 
-func TestPatienceCountsEvaluationsAndNotRounds(t *testing.T) {
-	rule := Rule{Metric: "loss", Least: true, Patience: 2}
-	points := losses(0.9, 0.5, -1, -1, 0.5, -1, 0.7)
+func TestADropoutDoesNotChooseTheModel(t *testing.T) {
+	// The true loss is least in round 20. The test examples of the hospital that is away shift the measured one.
+	loss := func(round int) float64 { return 0.5 + float64((round-20)*(round-20))/4000 }
+	for name, away := range map[string]func(round int) bool{
+		"never":            func(int) bool { return false },
+		"early":            func(round int) bool { return round >= 5 && round < 12 },
+		"late":             func(round int) bool { return round >= 23 && round < 26 },
+		"from the start":   func(round int) bool { return round < 12 },
+		"for good":         func(round int) bool { return round >= 5 },
+		"for good, late":   func(round int) bool { return round >= 24 },
+		"around the best":  func(round int) bool { return round >= 18 && round < 24 },
+		"every second one": func(round int) bool { return round%2 == 1 },
+	} {
+		for _, shift := range []float64{-0.25, 0.25} {
+			rule, search, round := Rule{Metric: "loss", Least: true, Patience: 8}, Search{}, 0
+			for ; round < 100 && !rule.Exhausted(search); round++ {
+				value, hospitals := loss(round), 4
+				if away(round) {
+					value, hospitals = value+shift, 3
+				}
+				rule.Judge(&search, round, value, hospitals)
+				search = SearchOf(search.Numbers())
+			}
 
-	if best, _ := rule.Best(points); best.Round != 1 {
-		t.Errorf("the best round is %d, and the earliest among equals is 1", best.Round)
-	}
-	if rule.Exhausted(points[:6]) || !rule.Exhausted(points) {
-		t.Error("patience does not end with the second evaluation after the best one")
+			if loss(search.Round) > loss(20)+0.005 || round < 28 || round > 40 {
+				t.Errorf("%s, shifted by %v: round %d is chosen after %d evaluations", name, shift, search.Round, round)
+			}
+		}
 	}
 }
 
@@ -69,7 +88,7 @@ func stoppedReport() Report {
 }
 
 func TestText(t *testing.T) {
-	want := `The training was stopped after round 5 of 30. The result is the model of round 2, which has the lowest loss.
+	want := `The training was stopped after round 5 of 30. The result is the model of round 2, the best by its loss.
 
 The joint model of round 2, on test examples
                   all hospitals   at South
@@ -78,6 +97,7 @@ The joint model of round 2, on test examples
   test examples   200             200
 
 The round was chosen on the same test examples, so its loss is a little too good.
+Rounds without a hospital lack its test examples. The choice corrects for the jump that this causes.
 An update was too long, and was shortened, in round 4.
 North was in 2 of 5 rounds, and missing in rounds 2 to 3 and 5.
 West was in 0 of 5 rounds: its program takes longer than 5 minutes.

@@ -41,22 +41,6 @@ func ParseRule(best string, patience int, metrics []string) (Rule, error) {
 	return r, nil
 }
 
-// Best returns the point with the best value of the rule's metric, the earliest among equals. It reports false if no point has
-// that metric.
-func (r Rule) Best(points []Point) (best Point, ok bool) {
-	at, _ := r.scan(points)
-	if at < 0 {
-		return Point{}, false
-	}
-	return points[at], true
-}
-
-// Exhausted reports whether Patience evaluations have followed the best one.
-func (r Rule) Exhausted(points []Point) bool {
-	_, since := r.scan(points)
-	return r.Patience > 0 && since >= r.Patience
-}
-
 // Better reports whether value a is strictly better than b.
 func (r Rule) Better(a, b float64) bool {
 	if r.Least {
@@ -65,18 +49,59 @@ func (r Rule) Better(a, b float64) bool {
 	return a > b
 }
 
-// scan returns the index of the best point, or -1, and the number of evaluations after it.
-func (r Rule) scan(points []Point) (at, since int) {
-	at = -1
-	for i, p := range points {
-		value, measured := p.Metrics[r.Metric]
-		switch {
-		case !measured || r.Metric == "":
-		case at < 0 || r.Better(value, points[at].Metrics[r.Metric]):
-			at, since = i, 0
-		default:
-			since++
-		}
+// Search is the state of the search for the best round. The zero value has seen no evaluation.
+//
+// While a hospital is away, its test examples are, too, and the metric jumps although the model has not changed. Compared as they
+// are, the rounds without a hospital that has difficult patients would win, and its return would exhaust the patience. So the
+// values are chain-linked, as an index is when its basket changes: at each change to an incomplete test set, the difference between
+// the two consecutive evaluations is attributed to the set, and is added to later values on that set. Values on the complete set
+// are never adjusted.
+type Search struct {
+	Round int // the best one
+	Since int // evaluations after it
+
+	value          float64 // of the best round, adjusted
+	previous       float64 // of the latest evaluation, adjusted
+	offset         float64 // that adjusts values on the present test set
+	size, complete int     // of the present test set, and of the largest one so far
+}
+
+// Judge takes an evaluation into a search, and reports whether it is the best so far. size is positive and tells test sets apart:
+// it is the number of hospitals or of test examples.
+func (r Rule) Judge(s *Search, round int, value float64, size int) (best bool) {
+	first, linked := s.complete == 0, size != s.size && size != s.complete
+	switch {
+	case size > s.complete: // earlier values move to the scale of this set
+		s.value, s.offset, s.complete = s.value+(value-s.previous), 0, size
+	case size == s.complete:
+		s.offset = 0
+	case linked:
+		s.offset = s.previous - value
 	}
-	return at, since
+	s.size, s.previous = size, value+s.offset
+
+	switch {
+	case first, linked && s.Since == 0, !linked && r.Better(s.previous, s.value): // a linked value ties with the one before it
+		s.Round, s.Since, s.value = round, 0, s.previous
+		return true
+	case !linked:
+		s.Since++
+	}
+	return false
+}
+
+// Exhausted reports whether Patience evaluations have followed the best one.
+func (r Rule) Exhausted(s Search) bool { return r.Patience > 0 && s.Since >= r.Patience }
+
+// Numbers encodes a search for the state that hospitals share. The first number is the best round.
+func (s Search) Numbers() []float64 {
+	return []float64{float64(s.Round), float64(s.Since), s.value, s.previous, s.offset, float64(s.size), float64(s.complete)}
+}
+
+// SearchOf decodes Numbers. Anything else is a search that has not begun.
+func SearchOf(n []float64) Search {
+	if len(n) != 7 {
+		return Search{}
+	}
+	return Search{Round: int(n[0]), Since: int(n[1]), value: n[2], previous: n[3], offset: n[4], size: int(n[5]), complete: int(n[6])}
 }

@@ -48,21 +48,23 @@ func (r Report) summary() []string {
 		sentences = append(sentences, fmt.Sprintf("The training finished after %s.", words.Count(r.Round(), "round")))
 	}
 
-	if _, chosen := r.Rule.Best(r.Points); !chosen {
+	if !r.isChosen() {
 		if r.End == Stopped {
 			sentences = append(sentences, "The model of that round is kept.")
 		}
 		return sentences
 	}
 
-	extreme := "highest"
-	if r.Rule.Least {
-		extreme = "lowest"
-	}
 	if r.End == Running {
-		return append(sentences, fmt.Sprintf("So far round %d has the %s %s.", r.Chosen, extreme, r.Rule.Metric))
+		return append(sentences, fmt.Sprintf("So far round %d is the best, judged by the %s.", r.Chosen, r.Rule.Metric))
 	}
-	return append(sentences, fmt.Sprintf("The result is the model of round %d, which has the %s %s.", r.Chosen, extreme, r.Rule.Metric))
+	return append(sentences, fmt.Sprintf("The result is the model of round %d, the best by its %s.", r.Chosen, r.Rule.Metric))
+}
+
+// isChosen reports whether a metric has chosen the model.
+func (r Report) isChosen() bool {
+	_, measured := At(r.Points, r.Chosen).Metrics[r.Rule.Metric]
+	return r.Rule.Metric != "" && measured
 }
 
 // figures returns a table of the result's metrics, with a column for all hospitals and one for each hospital's own test examples.
@@ -104,9 +106,12 @@ func (r Report) figures() (caption string, rows [][]string) {
 
 // cautions lists what a reader has to know to judge the figures.
 func (r Report) cautions() (sentences []string) {
-	if _, chosen := r.Rule.Best(r.Points); chosen && r.End != Running {
+	if r.isChosen() && r.End != Running {
 		sentences = append(sentences, fmt.Sprintf("The round was chosen on the same test examples, so its %s is a little too good.",
 			r.Rule.Metric))
+	}
+	if r.isChosen() && len(r.absences()) > 0 {
+		sentences = append(sentences, "Rounds without a hospital lack its test examples. The choice corrects for the jump that this causes.")
 	}
 
 	var shortened [][2]int

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -112,17 +113,22 @@ func (p *Server) answers(s *study.Study, folder string, hospitals []string, when
 		Dictionary: s.Variables(), Answers: answers, Attendance: attendance})
 }
 
-// trainingFiles describes the files that a training leaves.
-var trainingFiles = map[string]fileView{
-	results.TensorsFile: {Title: "Model", What: "The result, as safetensors"},
-	results.LastFile:    {Title: "Last model", What: "Of the last round, which was not the best"},
-	trainer.OwnFile:     {Title: "Your own layers", What: "They never left your hospital"},
-	curve.JointFile:     {Title: "Learning curve", What: "CSV, all hospitals"},
-	curve.OwnFile:       {Title: "Your learning curve", What: "CSV, your test examples only"},
-	curve.PageFile:      {Title: "Training as one page", What: "With your hospital's own figures"},
-	curve.ReportFile:    {Title: "Training, for programs", What: "JSON, with your hospital's own figures"},
-	"program.toml":      {Title: "Program", What: "As all hospitals approved it"},
-	"trained.json":      {Title: "Settings of the program", What: "Needed to predict"},
+// trainingFiles describes the files that a training leaves, in the order in which they are listed. Href is the file's name.
+var trainingFiles = []fileView{
+	{Href: results.TensorsFile, Title: "Model", What: "The result, as safetensors"},
+	{Href: results.LastFile, Title: "Last model", What: "Of the last round, which was not the best"},
+	{Href: trainer.OwnFile, Title: "Your own layers", What: "They never left your hospital"},
+	{Href: curve.JointFile, Title: "Learning curve", What: "CSV, all hospitals"},
+	{Href: curve.OwnFile, Title: "Your learning curve", What: "CSV, your test examples only"},
+	{Href: curve.PageFile, Title: "Training as one page", What: "With your hospital's own figures"},
+	{Href: curve.ReportFile, Title: "Training, for programs", What: "JSON, with your hospital's own figures"},
+	{Href: "program.toml", Title: "Program", What: "As all hospitals approved it"},
+	{Href: "trained.json", Title: "Settings of the program", What: "Needed to predict"},
+}
+
+// trainingFile returns the place of a file in trainingFiles, or -1.
+func trainingFile(name string) int {
+	return slices.IndexFunc(trainingFiles, func(v fileView) bool { return v.Href == name })
 }
 
 // files lists those that people may want.
@@ -131,14 +137,15 @@ func (f found) files() (all []fileView) {
 	if err != nil {
 		return nil
 	}
+	slices.SortStableFunc(entries, func(a, b os.DirEntry) int { return trainingFile(a.Name()) - trainingFile(b.Name()) })
 	for _, e := range entries {
 		name := e.Name()
 		v := fileView{Title: name, Href: "/studies/" + f.Study + "/results/" + name, What: "File"}
 		switch {
 		case name == service.AboutFile || strings.HasPrefix(name, "."):
 			continue
-		case trainingFiles[name].Title != "":
-			v.Title, v.What = trainingFiles[name].Title, trainingFiles[name].What
+		case trainingFile(name) >= 0:
+			v.Title, v.What = trainingFiles[trainingFile(name)].Title, trainingFiles[trainingFile(name)].What
 		case name == "index.html":
 			v.Title, v.What = "Results as one page", "To send or print"
 		case name == "results.json":

@@ -239,8 +239,8 @@ func (program) brief(s *Study, m Members) Brief {
 		b.Seen = append(b.Seen, "How far the hospitals change each large part of the model, on average. This shows how much they disagree.")
 	}
 	if start := s.StartModel(); start != nil {
-		b.Questions = append(b.Questions, fmt.Sprintf("The training starts from the model “%s”. Every hospital that approves gets it.", s.Start))
-		b.Exact = append(b.Exact, Fact{"First model", []string{fmt.Sprintf("%s, checksum %s", words.Bytes(start.Size), start.SHA256[:16])}})
+		b.Questions = append(b.Questions, "The training starts from the model “"+s.Start+"”. Every hospital that approves gets it.")
+		b.Exact = append(b.Exact, Fact{"First model", []string{words.Bytes(start.Size) + ", checksum " + start.SHA256[:16]}})
 	}
 
 	var binaries []string

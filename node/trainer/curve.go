@@ -16,8 +16,8 @@ import (
 // after the same one, and a hospital that was offline has them, too.
 const (
 	sectionCurve     = "curve"      // a row of float64 for each model: see rowOf
-	sectionBest      = "best"       // its round, its value of the rule's metric, and the evaluations since
-	sectionBestModel = "best model" // its shared tensors
+	sectionBest      = "best"       // the numbers of a curve.Search
+	sectionBestModel = "best model" // the shared tensors of the best round
 	sectionStopped   = "stopped"    // 1 once patience has run out
 )
 
@@ -103,15 +103,12 @@ func (p *Plan) judge(s, next state, evaluated curve.Point) (exhausted bool) {
 		return false
 	}
 
-	best := s.numbers(sectionBest)
-	if len(best) != 3 || p.Rule.Better(value, best[1]) {
-		next.setNumbers(sectionBest, float64(evaluated.Round), value, 0)
+	search := curve.SearchOf(s.numbers(sectionBest))
+	if p.Rule.Judge(&search, evaluated.Round, value, max(next.count(sectionHospitals), 1)) {
 		next.set(sectionBestModel, s.model)
-		return false
 	}
-
-	next.setNumbers(sectionBest, best[0], best[1], best[2]+1)
-	return p.Rule.Patience > 0 && int(best[2])+1 >= p.Rule.Patience
+	next.setNumbers(sectionBest, search.Numbers()...)
+	return p.Rule.Exhausted(search)
 }
 
 // thin halves a curve of maxPoints. It keeps the best round, and prefers the evaluated one of two neighbours.
