@@ -43,7 +43,7 @@ type TableFormat struct {
 	// Header says that the first line names the columns, in any order. Columns that the task does not use are ignored.
 	Header bool `toml:"header"`
 
-	// Separator is one character: "," ";" "|" or a tab.
+	// Separator is one character: "," ";" "|" or a tab. The default is a comma.
 	Separator string `toml:"separator"`
 
 	// Columns names all columns in order. It is set only if there is no header line.
@@ -110,7 +110,7 @@ type Training struct {
 	Trainer     string  `toml:"trainer"`      // "fedsgd", "fedavg" or "newton"
 	Rounds      int     `toml:"rounds"`       // training rounds, at least 1
 	Rate        float64 `toml:"rate"`         // step length on standardised features, > 0
-	LocalEpochs int     `toml:"local_epochs"` // steps of a hospital within one round of fedavg, at least 1
+	LocalEpochs int     `toml:"local_epochs"` // steps of a hospital within one round of fedavg; the default is 1
 	L2          float64 `toml:"l2"`           // penalty l2/2·Σw² on the mean loss, intercept excepted, at least 0
 }
 
@@ -144,7 +144,7 @@ func ParseTask(name string, data []byte) (*Task, error) {
 		return nil, fmt.Errorf("parse task %s: the file has %d bytes, the limit is %d", name, len(data), maxTaskBytes)
 	}
 	data = bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n"))
-	var t Task
+	t := Task{Table: TableFormat{Separator: ","}, Training: Training{LocalEpochs: 1}} // for keys that the file leaves out
 	if err := strict.TOML(data, &t); err != nil {
 		return nil, fmt.Errorf("parse task %s: %w", name, err)
 	}

@@ -17,6 +17,7 @@ import (
 	libp2p "github.com/libp2p/go-libp2p/core/protocol"
 
 	"consilium/internal/durable"
+	"consilium/internal/words"
 	"consilium/node/frame"
 	"consilium/node/identity"
 	"consilium/node/roster"
@@ -296,10 +297,10 @@ func AddressWarning(home string, s Settings, r *roster.Roster, self protocol.Par
 	if len(s.Addresses) == 0 {
 		return fmt.Sprintf("the others dial this hospital at %s, and addresses in %s is empty: write them there again, "+
 			"or have the others dial no more with `hospital-node address none --home %s`",
-			strings.Join(known, ", "), filepath.Join(home, SettingsFile), home)
+			strings.Join(known, ", "), filepath.Join(home, SettingsFile), words.Shell(home))
 	}
 	where := cmp.Or(strings.Join(known, ", "), "no address")
 	return fmt.Sprintf("%s says that this hospital is reached at %s, and the others know %s: `hospital-node address %s --home %s` "+
 		"tells them",
-		filepath.Join(home, SettingsFile), strings.Join(s.Addresses, ", "), where, strings.Join(s.Addresses, " "), home)
+		filepath.Join(home, SettingsFile), strings.Join(s.Addresses, ", "), where, strings.Join(s.Addresses, " "), words.Shell(home))
 }

@@ -10,26 +10,60 @@ import (
 
 	"github.com/mozillazg/go-unidecode"
 
+	"consilium/internal/words"
+	"consilium/model/formula"
 	"consilium/model/table"
 )
 
 // Asked names what a person asks about. Mistakes in other columns do not stop the answer.
 type Asked struct {
 	Variables  []string // as they are called in the questions; nil: all
+	Questions  []string // as they are written, for the variables that group rows
 	Population string
 	Strict     bool // what a hospital would have to decide stops the answer, also where few patients have it
+}
+
+// clustersOf returns the variables by which questions group rows, in cluster = id, cluster(id) and (1 | id). only has those that they
+// use nowhere else.
+func clustersOf(questions []string) (all, only []string) {
+	var elsewhere []string
+	var visit func(e formula.Expr)
+	visit = func(e formula.Expr) {
+		last := len(e.Args) - 1
+		groups := last == 1 && (e.Text == "|" && e.Args[0].Kind == formula.Number || e.Text == "=" && e.Args[0].Text == "cluster") ||
+			last == 0 && e.Kind == formula.Call && e.Text == "cluster"
+		switch {
+		case groups && e.Args[last].Kind == formula.Name:
+			all = words.Add(all, e.Args[last].Text)
+		case e.Kind == formula.Name:
+			elsewhere = append(elsewhere, e.Text)
+		default:
+			for _, argument := range e.Args {
+				visit(argument)
+			}
+		}
+	}
+
+	for _, text := range questions {
+		if e, err := formula.Parse(text); err == nil { // else the question says what is wrong
+			visit(e)
+		}
+	}
+	return all, slices.DeleteFunc(slices.Clone(all), func(name string) bool { return slices.Contains(elsewhere, name) })
 }
 
 // FileTables reads a person's own tables: files, or a table.toml for each. Each of several tables becomes a hospital, named by
 // its file. A single one is dealt to that many hospitals (0 stands for 4). Without the name of a dictionary it drafts one.
 func FileTables(ctx context.Context, dictionary string, files []string, hospitals int, asked ...Asked) (*Cohort, error) {
-	c, err := readFiles(ctx, dictionary, files, append(asked, Asked{})[0])
+	about := append(asked, Asked{})[0]
+	c, err := readFiles(ctx, dictionary, files, about)
 	if err != nil {
 		return nil, &InputError{err}
 	}
 	switch {
 	case len(files) == 1:
-		c.deal(hospitals)
+		clusters, _ := clustersOf(about.Questions)
+		c.deal(hospitals, clusters...)
 	case hospitals != 0 && hospitals != len(files):
 		return nil, &InputError{fmt.Errorf("--hospitals %d, and there are %d tables: each is a hospital, only a single one is dealt out",
 			hospitals, len(files))}
@@ -51,12 +85,15 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 			return nil, err
 		}
 	}
+
 	c := &Cohort{}
+	_, clusters := clustersOf(asked.Questions)
 	for _, file := range files {
 		m, err := table.MappingOf(file)
 		if err != nil {
 			return nil, err
 		}
+		m.Asked, m.Clusters = asked.Variables, clusters
 		mappings, c.Names = append(mappings, m), append(c.Names, hospitalName(file))
 	}
 	var reports []*table.Report
@@ -89,7 +126,7 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 func notes(reports []*table.Report, variables []string) (lines []string) {
 	of := map[string][]string{}
 	for _, r := range reports {
-		for _, note := range r.Notes(variables) {
+		for _, note := range append([]string{r.Account.String()}, r.Notes(variables)...) {
 			if of[note] == nil {
 				lines = append(lines, note)
 			}
@@ -167,6 +204,8 @@ func describe(d *table.Dictionary) string {
 	var list []string
 	for _, v := range d.Variables {
 		switch {
+		case v.Identifier:
+			list = append(list, v.Name+" (identifier)")
 		case v.File != nil:
 			list = append(list, v.Name+" (files: "+strings.Join(v.File, ", ")+")")
 		case v.Levels != nil:

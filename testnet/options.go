@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io/fs"
 	"math"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -22,7 +24,7 @@ import (
 // DemoOptions say what a demonstration shows. With the zero value four hospitals train the model of the synthetic task, without
 // faults; the command adds [DefaultFaults].
 type DemoOptions struct {
-	Task         string   // empty: synthetic
+	Task         string   // built in, or a task's file; empty: synthetic
 	Data         string   // folder with the task's files
 	Hospitals    int      // 0: the task's
 	Scheme       string   // empty or "auto": shamir
@@ -51,6 +53,10 @@ type DemoOptions struct {
 func prepare(opt DemoOptions) (*scenario, error) {
 	opt.Task = cmp.Or(opt.Task, "synthetic")
 	opt.Mode = cmp.Or(opt.Mode, InProcess)
+	if opt.hasOwnTask() {
+		opt.Data = cmp.Or(opt.Data, filepath.Dir(opt.Task))
+	}
+
 	s := &scenario{
 		name:     "demo",
 		mode:     opt.Mode,
@@ -75,8 +81,11 @@ func prepare(opt DemoOptions) (*scenario, error) {
 	return s, err
 }
 
+// hasOwnTask reports whether Task names a file.
+func (opt DemoOptions) hasOwnTask() bool { return strings.EqualFold(filepath.Ext(opt.Task), ".toml") }
+
 func (opt DemoOptions) check() error {
-	if !slices.Contains(model.EmbeddedNames(), opt.Task) {
+	if !opt.hasOwnTask() && !slices.Contains(model.EmbeddedNames(), opt.Task) {
 		return choice("task", opt.Task, model.EmbeddedNames())
 	}
 	if opt.Scheme != "" && opt.Scheme != "auto" && !slices.Contains(study.Schemes, opt.Scheme) {
@@ -124,6 +133,9 @@ func (s *scenario) load(opt DemoOptions) error {
 	}
 	var err error
 	s.hospitals, err = task.Load(opt.Data, opt.Hospitals, opt.Seed)
+	if errors.Is(err, fs.ErrNotExist) && opt.hasOwnTask() {
+		return fmt.Errorf("%w: name the folder of the task's tables with --data DIR", err)
+	}
 	if errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%w: name the folder with --data DIR; `hospital-node data get %s` gets the files", err, task.Name)
 	}
@@ -199,6 +211,14 @@ func (s *scenario) agreeDemo(opt DemoOptions) error {
 
 // taskFile returns the name under which the study refers to its task and, unless that task is embedded, the text of its file.
 func (opt DemoOptions) taskFile() (name string, text []byte, err error) {
+	if opt.hasOwnTask() {
+		if opt.Model != "" {
+			return "", nil, fmt.Errorf("--model %s: %s names its model below [model]", opt.Model, opt.Task)
+		}
+		text, err = os.ReadFile(opt.Task)
+		return filepath.Base(opt.Task), text, err
+	}
+
 	task, _ := model.Embedded(opt.Task)
 	switch opt.Model {
 	case "", task.Model.Kind:

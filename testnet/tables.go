@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
 	"slices"
 
 	"consilium/model"
@@ -62,26 +63,34 @@ func (c *Cohort) add(ctx context.Context, name string, m *table.Mapping) error {
 	return nil
 }
 
-// deal gives each row of the only table to the next hospital.
-func (c *Cohort) deal(hospitals int) {
+// deal gives each row of the only table to the next hospital. The rows of a cluster, or else those of a patient, stay together, since
+// hospitals never share either.
+func (c *Cohort) deal(hospitals int, clusters ...string) {
 	hospitals = cmp.Or(hospitals, dealtTo)
 	all := c.Tables[0]
+
+	groupOf := func(row int) uint64 { return uint64(row) }
+	if at := slices.IndexFunc(clusters, func(name string) bool { return all.Columns[name] != nil }); at >= 0 {
+		column := all.Columns[clusters[at]]
+		groupOf = func(row int) uint64 { return math.Float64bits(column[row]) }
+	} else if all.Repeats && all.CountPatients(nil) >= hospitals {
+		groupOf = func(row int) uint64 { return all.Subjects[row] }
+	}
+
+	owners, ownerOfGroup := make([]int, all.Rows), map[uint64]int{}
+	for row := range owners {
+		owner, dealt := ownerOfGroup[groupOf(row)]
+		if !dealt {
+			owner = len(ownerOfGroup) % hospitals
+			ownerOfGroup[groupOf(row)] = owner
+		}
+		owners[row] = owner
+	}
+
 	c.Names, c.Tables = nil, nil
 	for h := range hospitals {
-		t := &table.Table{
-			Dictionary: all.Dictionary,
-			Rows:       (all.Rows - h + hospitals - 1) / hospitals,
-			Columns:    map[string][]float64{},
-			Files:      all.Files,
-		}
-		for i := h; i < len(all.Subjects); i += hospitals {
-			t.Subjects = append(t.Subjects, all.Subjects[i])
-		}
-		for name, values := range all.Columns {
-			for i := h; i < len(values); i += hospitals {
-				t.Columns[name] = append(t.Columns[name], values[i])
-			}
-		}
+		t := all.Select(func(row int) bool { return owners[row] == h })
+		t.Patients = nil // so the seed alone chooses the patients for tests
 		c.Names, c.Tables = append(c.Names, fmt.Sprintf("hospital-%d", h+1)), append(c.Tables, t)
 	}
 }

@@ -70,6 +70,14 @@ class Client(unittest.TestCase):
         with self.assertRaises(AttributeError):
             study["Counts"].coefficients
 
+    def test_one_prediction_for_each_row(self) -> None:
+        def predict(*found: Any) -> Any:
+            answer = consilium.Answer({**ANSWERS[0], "model": {}}, consilium.client._Program(says(predictions=found)), [])
+            return answer.predict({"age": age} for age in (40, None, 60))
+
+        self.assertEqual(predict(0.25, None, 0.5), [0.25, None, 0.5])
+        self.assertRaisesRegex(consilium.ConsiliumError, "2 predictions for 3 rows", predict, 0.25, 0.5)
+
     def test_errors(self) -> None:
         for kind, error in {"refused": consilium.Refused, "input": consilium.ConsiliumError, "not-running": consilium.ConsiliumError}.items():
             with self.assertRaisesRegex(error, "the program's own sentence") as raised:

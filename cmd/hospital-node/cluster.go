@@ -111,7 +111,7 @@ func makeRoster(a *app, f *clusterNewFlags) (*clusterReport, error) {
 	}
 	a.printf("%s: federation %s of %d hospitals\n", f.out, r.Federation, len(r.Members))
 	stands(a, r)
-	a.printf("Every member signs it now: hospital-node cluster sign --home DIR %s\n", f.out)
+	a.printf("Every member signs it now: hospital-node cluster sign --home DIR %s\n", quoted(f.out))
 	return reportOf(r, f.out), nil
 }
 

@@ -105,7 +105,7 @@ func runKeygen(ctx context.Context, a *app, f *keygenFlags) (*keygenReport, erro
 			report.Key.Bits)
 		a.printf("Any %d of the %d hospitals decrypt. This hospital's share is in %s: back it up with\n"+
 			"`hospital-node keys backup --home %s --roster %s`. The share of the epoch before is erased, if there was one.\n",
-			report.Key.Threshold, report.Key.Holders, report.Share, f.home, report.File)
+			report.Key.Threshold, report.Key.Holders, report.Share, quoted(f.home), quoted(report.File))
 		if report.Key.InsecureTest {
 			a.printf("THE KEY IS A TEST KEY AND PROTECTS NOTHING.\n")
 		}

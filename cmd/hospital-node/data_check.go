@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 
 	"github.com/spf13/cobra"
@@ -36,8 +35,8 @@ func newDataCheck(a *app) *cobra.Command {
 		Long: "Reads the table as table.toml says and names everything at once: how the file was read, what\n" +
 			"somebody has to decide, what is missing. Nothing leaves this machine. Exit code 0 when the table can\n" +
 			"be used, 1 when something is to be decided. A hospital that has joined a federation also reads why\n" +
-			"the study cannot run here, with exit code 1. The text of a cell is printed only when 5 rows share\n" +
-			"it; --show prints the others, too.",
+			"the study cannot run here, with exit code 1. The text of a cell is printed only when 5 patients\n" +
+			"share it; --show prints the others, too.",
 		Example: "  hospital-node data check --home north --study study.toml\n  hospital-node data check --data export.csv",
 		RunE:    a.reports(func(cmd *cobra.Command, _ []string) (any, error) { return runDataCheck(cmd.Context(), a, f) }),
 	}
@@ -48,7 +47,7 @@ func newDataCheck(a *app) *cobra.Command {
 	flags.StringVar(&f.study, "study", "",
 		"a study that was proposed, or its file: say whether it can run here, and which rows its questions use")
 	flags.StringVar(&f.data, "data", "", "a CSV file, instead of the one that table.toml names")
-	flags.BoolVar(&f.show, "show", false, "print texts that fewer than 5 rows share: they are patients'")
+	flags.BoolVar(&f.show, "show", false, "print texts that fewer than 5 patients share")
 	return cmd
 }
 
@@ -66,7 +65,10 @@ func runDataCheck(ctx context.Context, a *app, f *dataCheckFlags) (*table.Report
 		}
 	}
 	if err == nil {
-		a.printf("The table fits the dictionary.\nNext: %s\n", f.nextAfterCheck())
+		a.printf("The table fits the dictionary.\n")
+		if next := f.nextAfterCheck(); next != "" {
+			a.printf("Next: %s\n", next)
+		}
 	}
 	return r, err
 }
@@ -172,13 +174,22 @@ func withoutMapping(f *dataCheckFlags) (*table.Mapping, error) {
 }
 
 func findDictionary(path, folder string) (*table.Dictionary, error) {
-	if path != "" {
+	if path = dictionaryFile(path, folder); path != "" {
 		return table.ReadDictionary(path)
 	}
+	return nil, errors.New("name the study's dictionary: --dictionary FILE; without one, `hospital-node data describe FILE` drafts it")
+}
+
+// dictionaryFile returns the dictionary that is named, or the one in the folder of table.toml, or the one here. It returns "" if there
+// is none.
+func dictionaryFile(named, folder string) string {
+	if named != "" {
+		return named
+	}
 	for _, path := range []string{filepath.Join(folder, table.DictionaryFile), table.DictionaryFile} {
-		if _, err := os.Stat(path); err == nil {
-			return table.ReadDictionary(path)
+		if exists(path) {
+			return path
 		}
 	}
-	return nil, errors.New("name the study's dictionary: --dictionary FILE; without one, `hospital-node data describe FILE` drafts it")
+	return ""
 }

@@ -35,7 +35,7 @@ func newDataDescribe(a *app) *cobra.Command {
 		Long: "Reads a CSV file, or what a table.toml names, and drafts two files for people to read and mend:\n" +
 			"dictionary.toml, which is the same at all hospitals, and table.toml, which says how this one is read\n" +
 			"and stays here. With --dictionary only the second. Ranges end at round numbers, and levels are those\n" +
-			"of at least 5 rows: no patient's value is in the drafts.\n\n" +
+			"of at least 5 patients: no patient's value is in the drafts.\n\n" +
 			"With --study, it makes the hospital's own table fit a study: it adds to the home's table.toml what\n" +
 			"the study needs, and names what only a person can know.",
 		Example: "  hospital-node data describe export.csv\n" +
@@ -87,7 +87,8 @@ func runDataDescribe(ctx context.Context, a *app, f *dataDescribeFlags) (*dataDe
 			check = &dataCheckFlags{home: f.home, dictionary: f.dictionary, study: f.study}
 		}
 		if n := r.Report.Undecided(); n > 0 {
-			a.printf("Only a person can know what is meant in %s: write it into %s.\n", words.Count(n, "place", "places"), r.Files[0])
+			a.printf("Only a person can know what is meant in %s: write it into %s.\n", words.Count(n, "place", "places"),
+				words.Or(r.Files))
 		}
 		a.printf("Then: %s\n", check.again())
 	}
@@ -119,7 +120,7 @@ func describeData(ctx context.Context, _ *app, f *dataDescribeFlags) (*dataDescr
 		return nil, err
 	}
 	isNew := !exists(f.out)
-	if err := os.MkdirAll(f.out, 0o700); err != nil { // in which a command runs
+	if err := os.MkdirAll(f.out, 0o700); err != nil { // the mapping's paths lead through it
 		return nil, &usageError{err}
 	}
 	draft, err := table.Describe(ctx, m, d)

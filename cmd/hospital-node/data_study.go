@@ -81,19 +81,61 @@ func describeForStudy(ctx context.Context, a *app, f *dataDescribeFlags) (*dataD
 	return &dataDescribeReport{Files: []string{file}, Draft: draft}, durable.WriteFile(file, []byte(draft.Table), 0o600)
 }
 
-// nextAfterCheck returns the command to type when a table fits.
+// nextAfterCheck returns the command to type when a table fits, or "" if there is none.
 func (f *dataCheckFlags) nextAfterCheck() string {
-	switch {
-	case f.home != "" && f.study != "" && !exists(f.study):
-		return fmt.Sprintf("hospital-node data add --home %s, and then hospital-node study approve %s --home %[1]s", quoted(f.home),
-			quoted(f.study))
-	case f.home != "":
-		return "hospital-node data add --home " + quoted(f.home)
-	case f.study != "":
-		return fmt.Sprintf("hospital-node demo %s --study %s", quoted(f.source()), quoted(f.study))
+	if f.home != "" {
+		next := "hospital-node data add --home " + quoted(f.home)
+		if file := cmp.Or(f.data, f.table); file != "" {
+			next += " " + quoted(file)
+		}
+		if f.study != "" && !exists(f.study) {
+			next += fmt.Sprintf(" && hospital-node study approve %s --home %s", quoted(f.study), quoted(f.home))
+		}
+		return next
 	}
-	return fmt.Sprintf("hospital-node demo %s --dictionary %s --ask 'table1(…)'", quoted(f.source()),
-		quoted(cmp.Or(f.dictionary, table.DictionaryFile)))
+
+	m, err := findMapping(f)
+	if err != nil {
+		return ""
+	}
+	if f.study != "" {
+		return f.rehearsal(m)
+	}
+
+	file := dictionaryFile(f.dictionary, m.Folder)
+	d, err := table.ReadDictionary(file)
+	if err != nil {
+		return ""
+	}
+	at := slices.IndexFunc(d.Variables, func(v table.Variable) bool { return v.File == nil && !v.Identifier })
+	if at < 0 {
+		return ""
+	}
+	return fmt.Sprintf("hospital-node demo %s --dictionary %s --ask %s", quoted(f.source()), quoted(file),
+		quoted("table1("+d.Variables[at].Name+")"))
+}
+
+// rehearsal returns the command that tries a study's file on this machine, or "". A task names its own tables, which have to lie beside
+// the one that was checked.
+func (f *dataCheckFlags) rehearsal(m *table.Mapping) string {
+	s, err := study.Read(f.study)
+	switch {
+	case err != nil:
+		return ""
+	case s.Asks():
+		return fmt.Sprintf("hospital-node demo %s --study %s", quoted(f.source()), quoted(f.study))
+	case s.ModelTask() == nil || len(m.Command) > 0:
+		return ""
+	}
+
+	folder, task := filepath.Dir(cmp.Or(f.data, m.Path())), s.Task
+	if _, err := s.ModelTask().Load(folder, 0, s.Seed); err != nil || s.ModelTask().Generator != nil {
+		return ""
+	}
+	if strings.EqualFold(filepath.Ext(task), ".toml") {
+		task = filepath.Join(s.Folder(), task)
+	}
+	return fmt.Sprintf("hospital-node demo --task %s --data %s", quoted(task), quoted(folder))
 }
 
 // source returns the table as an argument of demo.

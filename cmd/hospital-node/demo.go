@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"consilium/internal/durable"
+	"consilium/internal/words"
 	"consilium/node/study"
 	"consilium/testnet"
 )
@@ -62,9 +63,9 @@ func newDemo(a *app) *cobra.Command {
 		}),
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.Task, "task", "", "what to train on: heart, pima, diabetes442 or synthetic (default synthetic)")
+	flags.StringVar(&f.Task, "task", "", "what to train on: heart, pima, diabetes442, synthetic, or a task's file (default synthetic)")
 	flags.StringVar(&f.Model, "model", "", "mlp trains a neural network with 8 hidden units (default: the task's regression)")
-	flags.StringVar(&f.Data, "data", "", "folder with the task's files")
+	flags.StringVar(&f.Data, "data", "", "folder with the task's files (default for a task's file: its folder)")
 	flags.IntVar(&f.Hospitals, "hospitals", 0, "how many hospitals (default: the task's); 2 fit a regression, or train with --scheme spdz")
 	f.ask.define(flags)
 	f.program.define(flags)
@@ -229,11 +230,5 @@ func visitor(list *[]string, except []string) func(*pflag.Flag) {
 
 // quoted makes a word safe to paste into a shell.
 func quoted(word string) string {
-	plain := func(r rune) bool {
-		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("-_./:@+,=", r)
-	}
-	if word != "" && strings.IndexFunc(word, func(r rune) bool { return !plain(r) }) < 0 {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+	return words.Shell(word)
 }

@@ -53,7 +53,7 @@ func (f *demoFlags) checkProgram(cmd *cobra.Command) error {
 	})
 	switch {
 	case err != nil:
-	case len(strings.Fields(f.program.command)) == 0:
+	case len(words.SplitCommand(f.program.command)) == 0:
 		err = errors.New("--program: a command, such as 'python3 train.py'")
 	case len(f.ask.Tables) == 0 && f.ask.Dictionary != "":
 		err = errors.New("--dictionary is about one's own tables: name them, too")
@@ -86,7 +86,7 @@ func parseSettings(list []string) (map[string]any, error) {
 // training reads the tables that the program gets.
 func (f *demoFlags) training(ctx context.Context, a *app) (o testnet.TrainOptions, err error) {
 	o = testnet.TrainOptions{
-		Command: strings.Fields(f.program.command),
+		Command: words.SplitCommand(f.program.command),
 		Rounds:  f.Rounds,
 		Scheme:  f.Scheme,
 		Faults:  f.Faults,

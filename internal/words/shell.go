@@ -1,6 +1,10 @@
 package words
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/mattn/go-shellwords"
+)
 
 // Shell returns a word as a POSIX shell needs it in a command that people copy: in quotes, unless all its characters are plain.
 func Shell(word string) string {
@@ -11,4 +15,19 @@ func Shell(word string) string {
 		return word
 	}
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+}
+
+// SplitCommand splits a command into words as a shell does, without expanding anything. A command that a shell would not read as one
+// list of words is split at its blanks, and so is one without quotes, whose backslashes may be those of a path.
+func SplitCommand(command string) []string {
+	if !strings.ContainsAny(command, `'"`) && !strings.Contains(command, `\ `) {
+		return strings.Fields(command)
+	}
+
+	parser := &shellwords.Parser{}
+	split, err := parser.Parse(command)
+	if err != nil || parser.Position >= 0 {
+		return strings.Fields(command)
+	}
+	return split
 }

@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"consilium/internal/durable"
+	"consilium/internal/words"
 	"consilium/protocol"
 )
 
@@ -63,7 +64,7 @@ func Load(home string) (*Identity, error) {
 			"`invite` it again, with a new home", file)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s is missing: run `hospital-node init --home %s` first", file, home)
+		return nil, fmt.Errorf("%s is missing: run `hospital-node init --home %s` first", file, words.Shell(home))
 	}
 	if err != nil {
 		return nil, err

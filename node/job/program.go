@@ -9,9 +9,9 @@ import (
 	"os"
 	"path/filepath"
 	"runtime/debug"
-	"strings"
 	"time"
 
+	"consilium/internal/words"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/policy"
@@ -59,7 +59,7 @@ func (r *run) startProgram(ctx context.Context) (rounds.Work, error) {
 	}
 	cfg := trainer.Config{
 		Place: trainer.Place{
-			Command: strings.Fields(settings.Program),
+			Command: words.SplitCommand(settings.Program),
 			Folder:  filepath.Join(r.dir(), programFolder),
 			Blobs:   r.Home,
 			Log:     log,

@@ -45,8 +45,8 @@ func Wait(ctx context.Context, home string, o Options) (err error) {
 	case state.Federation != "":
 		return d.receive(ctx)
 	}
-	return fmt.Errorf("%s belongs to no federation: join one with `hospital-node join INVITATION --home %[1]s`, or begin one with "+
-		"`hospital-node found`", home)
+	return fmt.Errorf("%s belongs to no federation: join one with `hospital-node join INVITATION --home %s`, or begin one with "+
+		"`hospital-node found`", home, words.Shell(home))
 }
 
 // receive lets invited hospitals join.

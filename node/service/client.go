@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"consilium/internal/socket"
+	"consilium/internal/words"
 	"consilium/node"
 )
 
@@ -132,12 +133,12 @@ func (c *Client) do(ctx context.Context, method, path string, body, result any) 
 			return err
 		}
 		return &node.NotAdmittedError{
-			Why: fmt.Sprintf("no roster is in force on %s yet: `hospital-node status --home %[1]s` says who "+
-				"has to join or to confirm", c.home),
+			Why: fmt.Sprintf("no roster is in force on %s yet: `hospital-node status --home %s` says who "+
+				"has to join or to confirm", c.home, words.Shell(c.home)),
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("%w on %s: start it with `hospital-node run --home %[2]s`", ErrNotRunning, c.home)
+		return fmt.Errorf("%w on %s: start it with `hospital-node run --home %s`", ErrNotRunning, c.home, words.Shell(c.home))
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {

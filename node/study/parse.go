@@ -30,6 +30,9 @@ func Read(file string) (*Study, error) {
 		return nil, err
 	}
 	s, err := Parse(data, Beside(filepath.Dir(file)))
+	if err == nil {
+		err = s.checkTitles()
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}

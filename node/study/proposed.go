@@ -3,7 +3,10 @@ package study
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"regexp"
+	"slices"
+	"strings"
 	"time"
 	"unicode"
 	"unicode/utf8"
@@ -20,14 +23,33 @@ var ProposedName = regexp.MustCompile(`^[a-z0-9-]{1,40}$`)
 // MaxLine limits a line that people write to other hospitals, in characters.
 const MaxLine = 200
 
-// CheckLine refuses text that is not one printable line. Other hospitals show it in terminals and on pages.
+// CheckLine refuses text that is not one printable line, since other hospitals show it in terminals and on pages. It accepts the spaces
+// that word processors insert, and the joiners that Persian and Indic scripts need.
 func CheckLine(what, text string) error {
 	if !utf8.ValidString(text) || utf8.RuneCountInString(text) > MaxLine {
 		return fmt.Errorf("%s: one line of at most %d characters", what, MaxLine)
 	}
 	for _, r := range text {
-		if !unicode.IsPrint(r) {
+		if printable(r) != r {
 			return fmt.Errorf("%s: one printable line, without %q", what, r)
+		}
+	}
+	return nil
+}
+
+// printable returns r if it may stand in a line, and otherwise a blank.
+func printable(r rune) rune {
+	if unicode.IsGraphic(r) || unicode.Is(unicode.Join_Control, r) {
+		return r
+	}
+	return ' '
+}
+
+// checkTitles refuses a question whose title has a character that CheckLine refuses.
+func (s *Study) checkTitles() error {
+	for _, title := range slices.Sorted(maps.Keys(s.Analysis)) {
+		if strings.Map(printable, title) != title {
+			return fmt.Errorf("the question's title %q: write one printable line", title)
 		}
 	}
 	return nil

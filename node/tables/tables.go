@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"consilium/internal/durable"
+	"consilium/internal/words"
 	"consilium/model/table"
 	"consilium/node"
 )
@@ -132,7 +133,7 @@ func findTable(home, file string) (m *table.Mapping, how []byte, err error) {
 		settings, wrong := node.ReadSettings(home)
 		if m, err = (&table.Mapping{File: settings.Data}), wrong; err == nil && settings.Data == "" {
 			err = fmt.Errorf("this hospital has no table: `hospital-node data describe FILE --out %s` drafts how one is read, and `data "+
-				"add` takes it in", home)
+				"add` takes it in", words.Shell(home))
 		}
 	}
 	if err != nil || file == "" {

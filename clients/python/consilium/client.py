@@ -230,6 +230,7 @@ class Answer:
         if "refused" in self.raw or "model" not in self.raw:
             raise NoAnswer(self.raw.get("refused", f"the answer to {self.raw['question']} is no formula for new patients"))
         is_frame = hasattr(patients, "to_csv")
+        patients = patients if is_frame else list(patients)
         text = patients.to_csv(index=False) if is_frame else _csv(patients)
         model = self._model
         with tempfile.TemporaryDirectory() as folder:
@@ -238,6 +239,8 @@ class Answer:
                 with open(model[1], "w", encoding="utf-8") as file:
                     json.dump(self.raw["model"], file)
             found = self._program("predict", "-", *model, text=text)["predictions"]
+        if len(found) != len(patients):  # an older node skips rows without values
+            raise ConsiliumError(f"the node returned {len(found)} predictions for {len(patients)} rows: remove the rows without any value")
         if not is_frame:
             return found
         import pandas

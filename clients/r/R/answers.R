@@ -167,6 +167,9 @@ predict.consilium_answer <- function(object, newdata, type = c("link", "response
   text <- utils::capture.output(write.csv(newdata, row.names = FALSE, na = ""))
   found <- run(object$program, c("predict", "-", object$where), text)
   p <- vapply(found$predictions, or_na, 0)
+  if (length(p) != NROW(newdata)) { # an older node skips rows without values
+    fail("failed", sprintf("the node returned %d predictions for %d rows: remove the rows without any value", length(p), NROW(newdata)))
+  }
   if (anyNA(p)) warning(sum(is.na(p)), " of ", length(p), " patients have no prediction: the study had nobody like them", call. = FALSE)
 
   if (reference == "zero") p <- p / exp(object$model$coefficients[[1]]$estimate)

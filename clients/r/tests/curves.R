@@ -32,6 +32,7 @@ hazards <- fit("coxph", model = list(scale = "hazard ratio", coefficients = data
 new <- data.frame(age = 1)
 stopifnot(near(predict(counts, new), 1.04), near(predict(counts, new, type = "response"), exp(1.04)),
           near(predict(hazards, new), 0.5), near(predict(hazards, new, type = "risk", reference = "zero"), exp(2.5)),
+          class_of(predict(counts, data.frame(age = c(1, NA)))) == "consilium_failed",
           class_of(predict(counts, new, se.fit = TRUE)) == "consilium_input",
           class_of(predict(hazards, new, reference = "sample")) == "consilium_input")
 
