@@ -17,7 +17,8 @@
 //
 // A new Modulus uses the first kernel of [Kernels]. Everything that leaves a Batch is canonical, so every kernel gives the same
 // bytes. The order depends only on the processor's type and the environment. If it were measured at the start, a busy machine
-// could choose another kernel. So fma comes before adx only where measurements showed it to be faster: on AMD's Zen 3.
+// could choose another kernel. So fma comes before adx only where measurements showed it to be faster: on AMD's Zen 3. A kernel
+// in assembly is left out if it gets a known product wrong, as fma does under valgrind.
 //
 // # Time
 //

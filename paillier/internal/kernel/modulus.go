@@ -42,12 +42,12 @@ type Modulus struct {
 	alone *Modulus
 }
 
-// Kernels lists the kernels that this machine can run, the preferred one first. The environment can change the list.
+// Kernels lists the kernels that compute correctly here, the preferred one first. The environment can change the list.
 // CONSILIUM_KERNEL=NAME puts one first, CONSILIUM_NOSIMD=1 removes ifma and fma, and CONSILIUM_NOASM=1 all but portable.
 func Kernels() []string {
 	var names []string
 	add := func(name string, runs bool) {
-		if runs && !slices.Contains(names, name) {
+		if runs && !slices.Contains(names, name) && (name == Portable || passesSelfTest(name)) {
 			names = append(names, name)
 		}
 	}
@@ -83,17 +83,19 @@ func NewModulusOn(kernel string, n *big.Int) (*Modulus, error) {
 	if !slices.Contains(Kernels(), kernel) {
 		return nil, fmt.Errorf("prepare modulus: this machine cannot run kernel %q, it has %v", kernel, Kernels())
 	}
+	return newModulus(kernel, n), nil
+}
+
+// newModulus does the work of NewModulusOn, for arguments that have been checked.
+func newModulus(kernel string, n *big.Int) *Modulus {
 	m := &Modulus{n: new(big.Int).Set(n), square: new(big.Int).Mul(n, n), name: kernel}
 	switch kernel {
 	case IFMA:
 		m.core = newIFMA(n)
 	case FMA:
 		m.core = newFMA(n)
-		if hasADX() {
-			var err error
-			if m.alone, err = NewModulusOn(ADX, n); err != nil {
-				return nil, err
-			}
+		if hasADX() && passesSelfTest(ADX) {
+			m.alone = newModulus(ADX, n)
 		}
 	case ADX:
 		m.core = newPortable(n, true)
@@ -112,7 +114,7 @@ func NewModulusOn(kernel string, n *big.Int) (*Modulus, error) {
 		power.Mul(power, r).Mod(power, m.square)
 		*group = m.constant(power)
 	}
-	return m, nil
+	return m
 }
 
 // Kernel returns the name of the kernel that computes.
