@@ -3,10 +3,10 @@
 # In a copy of this machine's files that is gone afterwards. It needs Debian, root and the right to mount.
 set -euo pipefail
 if [ -z "${APART:-}" ]; then
-  { command -v dpkg && command -v systemd-analyze && unshare --mount mount -t tmpfs none /mnt; } >/dev/null 2>&1 ||
+  { command -v dpkg && command -v systemd-analyze && unshare --mount --net mount -t tmpfs none /mnt; } >/dev/null 2>&1 ||
     { echo "left out: the .deb is installed by root, on Debian with systemd"; exit 77; }
   echo "installing $(basename "$1") in a copy of this machine's files; that takes half a minute"
-  APART=yes exec unshare --mount "$0" "$(realpath "$1")"
+  APART=yes exec unshare --mount --net "$0" "$(realpath "$1")"
 fi
 mount -t tmpfs none /mnt
 mkdir /mnt/changed /mnt/work /mnt/all
@@ -14,6 +14,9 @@ mount -t overlay -o lowerdir=/,upperdir=/mnt/changed,workdir=/mnt/work none /mnt
 mount --rbind /proc /mnt/all/proc
 mount --rbind /dev /mnt/all/dev
 cp "$1" /mnt/all/tmp/package.deb
+mkdir /mnt/all/tmp/checkout
+mount --bind "$(dirname "$0")/../.." /mnt/all/tmp/checkout
+ip link set lo up
 
 chroot /mnt/all bash -euo pipefail <<'END'
 fail() { echo "$*" >&2; exit 1; }
@@ -30,6 +33,12 @@ ln $unit /tmp/hospital-node@dresden.service
 said=$(systemd-analyze verify --man=no /tmp/hospital-node@dresden.service 2>&1) && [ -z "$said" ] || fail "systemd: $said"
 [ -e /usr/lib/systemd/system/hospital-node@.service ] || fail "there is no service for another home"
 systemd-analyze security --offline=true --threshold=20 --no-pager $unit | tail -n 1
+ln ${unit%/*}/consilium-program@.service /tmp/consilium-program@1.service
+said=$(systemd-analyze verify --man=no /tmp/consilium-program@1.service 2>&1) && [ -z "$said" ] || fail "systemd: $said"
+
+/tmp/checkout/tools/package/over-ssh.sh /tmp/checkout </dev/null
+find $home -mindepth 1 -delete
+
 as_node init --outbound --quiet >/dev/null
 key=$(sha256sum $home/identity.key)
 
