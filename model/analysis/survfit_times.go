@@ -13,6 +13,8 @@ type GroupSize struct {
 	Strata string `json:"strata"`
 	N      Count  `json:"n"`
 	Events Count  `json:"n.event"`
+	// AtLeast says that Events counts only those in the curve that readers see, because the rest are few.
+	AtLeast bool `json:"at_least,omitempty"`
 }
 
 // Estimate is the value of a survival or incidence curve at a chosen time.
@@ -21,6 +23,8 @@ type Estimate struct {
 	Cause    string `json:"cause,omitempty"`
 	Time     Number `json:"time"`
 	Risk     Count  `json:"n.risk"`
+	RiskLow  Count  `json:"n.risk.low"` // the numbers at risk between which Risk is interpolated
+	RiskHigh Count  `json:"n.risk.high"`
 	Estimate Number `json:"estimate"`
 	StdError Number `json:"std.error"`
 	ConfLow  Number `json:"conf.low"`
@@ -74,18 +78,25 @@ func (a Answer) evaluate(curve []Point, time Number) Estimate {
 		return from + passed*(to-from)
 	}
 
-	risk := next.Risk
+	risk, low, high := next.Risk, next.Risk, next.Risk
 	if a.Intervals && time > 0 {
-		risk = max(0, risk-Count(math.Round(float64(passed)*float64(a.leaving(next)))))
+		leaving := a.leaving(next)
+		risk, low = max(0, high-Count(math.Round(float64(passed)*float64(leaving)))), max(0, high-leaving)
+		if passed == 1 {
+			high = low
+		}
 	}
 	if a.Rows != nil && a.Rows.Hides {
-		risk = risk.protected()
+		risk, low, high = risk.protected(), low.protected(), high.protected()
 	}
+
 	return Estimate{
 		Strata:   next.Strata,
 		Cause:    next.Cause,
 		Time:     time,
 		Risk:     risk,
+		RiskLow:  low,
+		RiskHigh: high,
 		Estimate: between(before.Estimate, next.Estimate),
 		StdError: between(before.StdError, next.StdError),
 		ConfLow:  between(before.ConfLow, next.ConfLow),
@@ -110,8 +121,8 @@ func (a Answer) summarised() Answer {
 	return a
 }
 
-// protectedGroups hides the events of all groups if one of them is below 5, or differs by fewer than 5 from those in the curve
-// that readers see. shown has these by group, and is nil if the curves are complete.
+// protectedGroups withholds the events of all groups if those of one are below 5, or differ by fewer than 5 from those in the
+// curve that readers see. Readers then get the latter, which shown has by group. It is nil if the curves are complete.
 func protectedGroups(all []GroupSize, shown map[string]float64) []GroupSize {
 	revealing := slices.ContainsFunc(all, func(g GroupSize) bool {
 		return g.Events.protected() < 0 || (g.N-g.Events).protected() < 0 || shown != nil && (g.Events-Count(shown[g.Strata])).protected() < 0
@@ -119,8 +130,12 @@ func protectedGroups(all []GroupSize, shown map[string]float64) []GroupSize {
 
 	all = slices.Clone(all)
 	for i := range all {
-		if all[i].N = all[i].N.protected(); revealing {
-			all[i].Events = related
+		g := &all[i]
+		g.N = g.N.protected()
+		if visible := Count(shown[g.Strata]); revealing && visible > 0 {
+			g.Events, g.AtLeast = visible, true
+		} else if revealing {
+			g.Events = related
 		}
 	}
 	return all

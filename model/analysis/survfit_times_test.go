@@ -41,12 +41,13 @@ func TestSurvivalAtAskedTimes(t *testing.T) {
 		errors, atRisk float64 // how many standard errors and patients the answer may be off
 	}{{true, 1e-5, 0}, {false, 0.25, 3}} {
 		a := ask(t, question(t, askedAtTimes, Context{Dictionary: d, Exact: c.exact}), tables)[0]
-		if want := []GroupSize{{"arm=a", 300, 180}, {"arm=b", 300, 180}}; !slices.Equal(a.Groups, want) {
+		if want := []GroupSize{{"arm=a", 300, 180, false}, {"arm=b", 300, 180, false}}; !slices.Equal(a.Groups, want) {
 			t.Errorf("groups %v", a.Groups)
 		}
 		if !slices.EqualFunc(a.Summary, inR, func(got, want Estimate) bool {
 			near := func(x, y Number) bool { return math.Abs(float64(x-y)) <= c.errors*float64(want.StdError) }
 			return got.Strata == want.Strata && got.Time == want.Time && math.Abs(float64(got.Risk-want.Risk)) <= c.atRisk &&
+				got.RiskLow <= want.Risk && want.Risk <= got.RiskHigh &&
 				near(got.Estimate, want.Estimate) && near(got.StdError, want.StdError) && near(got.ConfLow, want.ConfLow)
 		}) {
 			t.Errorf("exact %v: %+v", c.exact, a.Summary)
@@ -77,11 +78,12 @@ func TestAskedTimesRevealNothingMore(t *testing.T) {
 }
 
 func TestEventsByGroupGiveNoSmallCountAway(t *testing.T) {
-	groups := []GroupSize{{"a", 100, 40}, {"b", 100, 30}}
+	groups := []GroupSize{{"a", 100, 40, false}, {"b", 100, 30, false}}
 	if shown := protectedGroups(groups, map[string]float64{"a": 40, "b": 24}); !slices.Equal(shown, groups) {
 		t.Errorf("nothing is small: %v", shown)
 	}
-	if shown := protectedGroups(groups, map[string]float64{"a": 40, "b": 28}); shown[0].Events >= 0 || shown[1].Events >= 0 {
+	want := []GroupSize{{"a", 100, 34, true}, {"b", 100, 28, true}}
+	if shown := protectedGroups(groups, map[string]float64{"a": 34, "b": 28}); !slices.Equal(shown, want) {
 		t.Errorf("two events follow the end of the curve: %v", shown)
 	}
 }

@@ -20,7 +20,7 @@ func curve(a analysis.Answer, d *table.Dictionary) grid {
 	for _, group := range groups(a.Curve) {
 		values := valuesOf(a, group, at)
 		for _, e := range values {
-			g = append(g, []string{curveName(group[0], d), short(e.Time, 6), e.Risk.String(), fixed(e.Estimate, 3),
+			g = append(g, []string{curveName(group[0], d), short(e.Time, 6), atRisk(e), fixed(e.Estimate, 3),
 				fixed(e.ConfLow, 3) + " to " + fixed(e.ConfHigh, 3)})
 		}
 		for _, late := range a.Times[min(len(values), len(a.Times)):] {
@@ -30,9 +30,19 @@ func curve(a analysis.Answer, d *table.Dictionary) grid {
 	return g
 }
 
+// atRisk writes a number at risk, or its bounds where so many patients leave within one interval that interpolation is a guess.
+func atRisk(e analysis.Estimate) string {
+	low := max(0, e.RiskLow)
+	if leaving := e.RiskHigh - low; leaving > 10 && leaving > e.Risk {
+		return low.String() + "–" + e.RiskHigh.String()
+	}
+	return e.Risk.String()
+}
+
 // valuesOf evaluates one curve of an answer.
 func valuesOf(a analysis.Answer, curve []analysis.Point, at []analysis.Number) []analysis.Estimate {
-	return slices.DeleteFunc(a.CurveAt(at), func(e analysis.Estimate) bool { return e.Strata != curve[0].Strata || e.Cause != curve[0].Cause })
+	ofAnother := func(e analysis.Estimate) bool { return e.Strata != curve[0].Strata || e.Cause != curve[0].Cause }
+	return slices.DeleteFunc(a.CurveAt(at), ofAnother)
 }
 
 // medians shows each group's patients, events and median time to the event.
@@ -45,7 +55,11 @@ func medians(a analysis.Answer, d *table.Dictionary) grid {
 	for _, m := range a.Median {
 		row := []string{termName(m.Strata, d), digits(m.Estimate, 3), interval(m.ConfLow, m.ConfHigh, 3)}
 		if i := slices.IndexFunc(a.Groups, func(g analysis.GroupSize) bool { return g.Strata == m.Strata }); i >= 0 {
-			row = slices.Insert(row, 1, a.Groups[i].N.String(), a.Groups[i].Events.String())
+			events := a.Groups[i].Events.String()
+			if a.Groups[i].AtLeast {
+				events = "≥ " + events
+			}
+			row = slices.Insert(row, 1, a.Groups[i].N.String(), events)
 		}
 		g = append(g, row)
 	}

@@ -47,7 +47,7 @@ func survivalFigure(a analysis.Answer, d *table.Dictionary) (*drawn, error) {
 		for tick := range f.XTicks[1:] {
 			switch {
 			case tick < len(values):
-				row = append(row, values[tick].Risk.String())
+				row = append(row, atRisk(values[tick]))
 			case a.Intervals: // the curve may end where few patients are left
 				row = append(row, none)
 			default:
