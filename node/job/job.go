@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"consilium/internal/panics"
 	"consilium/internal/words"
 	"consilium/model/table"
 	"consilium/node"
@@ -110,10 +111,12 @@ func Check(ctx context.Context, p Place, s *study.Study, m *table.Mapping) (*Job
 }
 
 func (j *Job) prepare(ctx context.Context, file string) error {
-	err := j.kind.read(ctx, j, file)
-	if err == nil {
-		err = j.limit()
-	}
+	err := panics.Catch(func() error { // a study that cannot be read can still be listed and rejected
+		if err := j.kind.read(ctx, j, file); err != nil {
+			return err
+		}
+		return j.limit()
+	})
 	return errors.Join(err, j.findKey(), j.afford())
 }
 

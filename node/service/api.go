@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"consilium/internal/panics"
 	"consilium/internal/socket"
 	"consilium/internal/words"
 	"consilium/model/table"
@@ -206,7 +207,8 @@ func (e *UnreadError) Error() string {
 
 func answer(f func(*http.Request) (any, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		result, err := f(r)
+		var result any
+		err := panics.Catch(func() (err error) { result, err = f(r); return err })
 		w.Header().Set("Content-Type", "application/json")
 		if err != nil {
 			w.WriteHeader(http.StatusUnprocessableEntity)
