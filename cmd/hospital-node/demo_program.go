@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"consilium/internal/curve"
 	"consilium/internal/durable"
 	"consilium/internal/words"
 	"consilium/node/results"
@@ -130,11 +132,13 @@ func runProgramDemo(ctx context.Context, a *app, f *demoFlags) (*testnet.TrainRe
 	if r != nil {
 		r.Replay = strings.Join(append(append([]string{"hospital-node demo"}, quotedAll(f.ask.Tables)...), f.chosen...), " ")
 	}
-	if err == nil && f.out != "" {
+	if r != nil && r.Course != nil && f.out != "" { // also if it failed or was interrupted
 		r.Model = filepath.Join(f.out, results.TensorsFile)
-		if err = results.Tensors(f.out, r.Bundle, r.Result); err == nil {
-			err = durable.WriteJSON(filepath.Join(f.out, "report.json"), r)
-		}
+		err = cmp.Or(err, errors.Join(
+			results.Models(f.out, r.Bundle, r.Course),
+			curve.Write(f.out, "demo", r.Training),
+			durable.WriteJSON(filepath.Join(f.out, "report.json"), r),
+		))
 	}
 	if err == nil && !a.json {
 		printTraining(a, r)
@@ -156,18 +160,25 @@ func trainProgram(ctx context.Context, a *app, f *demoFlags) (*testnet.TrainRepo
 }
 
 func printTraining(a *app, r *testnet.TrainReport) {
-	for i, metrics := range r.Metrics {
-		when := fmt.Sprintf("after round %d", i)
-		if i == 0 {
-			when = "untrained"
+	for _, training := range r.Training {
+		evaluated := slices.DeleteFunc(slices.Clone(training.Points), func(p curve.Point) bool { return len(p.Metrics) == 0 })
+		const lines = 10
+		for i, p := range evaluated {
+			when := fmt.Sprintf("after round %d", p.Round)
+			if p.Round == 0 {
+				when = "untrained"
+			}
+			if every := max(1, (len(evaluated)-2+lines)/lines); i == len(evaluated)-1 || i%every == 0 {
+				a.printf("%-15s %s\n", when, results.Metrics(p.Metrics))
+			}
 		}
-		a.printf("%-15s %s\n", when, results.Metrics(metrics))
+		a.printf("\n%s", training.Text())
 	}
 	if r.FedAvg != nil {
 		a.printf("\nThe joint model of a round differs from plain FedAvg in the clear by at most %.1g.\n", *r.FedAvg)
 	}
 	if r.Model != "" {
-		a.printf("The model is %s.\n", r.Model)
+		a.printf("The model is %s. %s beside it shows the learning curves.\n", r.Model, curve.PageFile)
 	}
 	a.printf("%d values, %s in %.1f s.\n\nAgain: %s\n", r.Values, words.Count(len(r.Rounds), "round", "rounds"), r.Seconds, r.Replay)
 }

@@ -19,6 +19,8 @@ type Report struct {
 	Absences  []Absence `json:"absences"`
 	Untested  []string  `json:"untested,omitempty"` // hospitals that were missing from the final evaluation
 
+	// Final holds joint metrics that were measured for the chosen model only, such as the AUC of a network.
+	Final map[string]float64 `json:"final,omitempty"`
 	// Calibration has the groups from which the latest joint AUC was computed, if a program reports scores.
 	Calibration any `json:"calibration,omitempty"`
 

@@ -2,6 +2,7 @@ package curve
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -91,6 +92,10 @@ func (r Report) figures() (caption string, rows [][]string) {
 			row = append(row, Format(p.Metrics, name))
 		}
 		rows = append(rows, row)
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(r.Final)) {
+		rows = append(rows, append([]string{name, Format(r.Final, name)}, slices.Repeat([]string{none}, len(columns)-1)...))
 	}
 
 	counts := []string{"test examples"}

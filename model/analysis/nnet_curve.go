@@ -3,6 +3,7 @@ package analysis
 import (
 	"slices"
 
+	"consilium/internal/curve"
 	"consilium/model/fitted"
 	"consilium/model/table"
 )
@@ -34,6 +35,9 @@ type Training struct {
 	BestRound    int    // of Model
 	StoppedEarly bool
 
+	refused, done bool
+	auc           Number // of Model, once the network is done; else 0
+
 	Model *fitted.Model // nil with splines, which a model file cannot hold
 	Last  *fitted.Model // nil if that is Model
 }
@@ -61,6 +65,10 @@ func (t Together) Trainings(known Known) (all []Training) {
 			BestRound: int(n.chosenRecord(own).round), StoppedEarly: own["stopped"] != nil,
 			Model: model(n.chosen(own)),
 		}
+		training.refused, training.done = n.refusal(own) != "", n.phase(own) == phaseDone
+		if training.done && !training.refused {
+			training.auc = n.Answer(own)[0].Glance["auc"]
+		}
 		if n.test > 0 {
 			training.Metrics = n.metricNames()
 		}
@@ -73,6 +81,46 @@ func (t Together) Trainings(known Known) (all []Training) {
 		all = append(all, training)
 	}
 	return all
+}
+
+// Report returns the part of a training's report that all hospitals share. It reports false before the first round, and for a
+// network that is refused, whose models must not be used.
+func (t Training) Report() (curve.Report, bool) {
+	r := curve.Report{Title: t.Title, Question: t.Question + 1, Chosen: t.BestRound}
+	r.Metrics, r.Rounds = append([]string{}, t.Metrics...), t.Rounds
+	r.Rule = curve.Rule{Metric: t.Best, Least: t.Least, Patience: t.Patience}
+	for _, e := range t.Curve {
+		r.Points = append(r.Points, e.Point())
+	}
+
+	switch {
+	case t.done && t.StoppedEarly:
+		r.End = curve.Early
+	case t.done:
+		r.End = curve.Finished
+	}
+	if t.auc > 0 {
+		r.Final = map[string]float64{"auc": float64(t.auc)}
+	}
+	return r, r.Round() > 0 && !t.refused
+}
+
+// Point returns the evaluation as a point of a learning curve.
+func (e Evaluation) Point() curve.Point {
+	return curve.Point{Round: e.Round, Metrics: e.Metrics, Tested: e.Tested, Examples: e.Examples, Hospitals: e.Hospitals}
+}
+
+// TrainingRound returns the number of the round of training that the next sum completes, or 0 if no network takes a step in it.
+func (t Together) TrainingRound(known Known) (round int) {
+	for i, q := range t {
+		if q.network == nil {
+			continue
+		}
+		if own := t.Of(known, i); q.network.phase(own) == phaseStep {
+			round = max(round, int(own.one("round")))
+		}
+	}
+	return round
 }
 
 // EvaluateHere evaluates the latest weights of each network on this hospital's own test patients, by the index of its question.
@@ -119,8 +167,8 @@ func roundRecords(known Known) (all []roundRecord) {
 
 // withNextRound appends the record of the model after a round.
 func withNextRound(known Known, round, examples, hospitals float64) Known {
-	curve := slices.Concat(storedCurve(known), []float64{round, examples, hospitals}, make([]float64, evalLength))
-	return known.with("curve", curve...).with("round", round+1).with("trained", examples)
+	records := slices.Concat(storedCurve(known), []float64{round, examples, hospitals}, make([]float64, evalLength))
+	return known.with("curve", records...).with("round", round+1).with("trained", examples)
 }
 
 // chosenRecord returns the record of the best round, or of the latest if no metric chooses.
@@ -153,13 +201,17 @@ func (n network) takeEvaluation(known Known, sums []float64) (Known, error) {
 		return nil, err
 	}
 
-	curve := slices.Clone(storedCurve(known))
-	copy(curve[len(curve)-evalLength:], sums)
-	known = known.with("curve", curve...).with("evaluated", known.one("round"))
+	records := slices.Clone(storedCurve(known))
+	copy(records[len(records)-evalLength:], sums)
+	known = known.with("curve", records...).with("evaluated", known.one("round"))
 
 	value, measured := n.metrics(known, sums)[n.rule.Metric]
-	if measured && (known["best value"] == nil || n.rule.Better(value, known.one("best value"))) {
-		known = known.with("best value", value).with("best round", known.one("round")-1).with("best weights", known["weights"]...)
+	if !measured {
+		return known, nil
 	}
-	return known, nil
+	search := curve.SearchOf(known["search"])
+	if n.rule.Judge(&search, int(known.one("round"))-1, value, int(sums[evalPatients])) {
+		known = known.with("best round", float64(search.Round)).with("best weights", known["weights"]...)
+	}
+	return known.with("search", search.Numbers()...), nil
 }

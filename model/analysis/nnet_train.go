@@ -6,6 +6,7 @@ import (
 
 	"gonum.org/v1/gonum/blas/blas64"
 
+	"consilium/internal/curve"
 	"consilium/model/internal/neural"
 	"consilium/model/table"
 )
@@ -183,7 +184,7 @@ func (n network) takeStep(known Known, sum []float64) (Known, error) {
 	if err != nil {
 		return nil, err
 	}
-	if n.rule.Patience > 0 && known["best round"] != nil && known.one("round")-1-known.one("best round") >= float64(n.rule.Patience) {
+	if n.rule.Exhausted(curve.SearchOf(known["search"])) {
 		return known.with("stopped", 1), nil
 	}
 

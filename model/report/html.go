@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	learning "consilium/internal/curve"
 	"consilium/internal/page"
 	"consilium/internal/panics"
 	"consilium/internal/words"
@@ -28,6 +29,9 @@ type Page struct {
 	Dictionary *table.Dictionary
 	Answers    []analysis.Answer
 	Attendance *Attendance // nil: no hospital was missing from any round
+
+	// Trainings are the learning curves of the study's networks. The page shows their joint part, which says who was missing.
+	Trainings []learning.Report
 }
 
 //go:embed results.html.tmpl
@@ -45,6 +49,7 @@ type resultsView struct {
 	About    string
 	Short    []string
 	Sections []section
+	Curves   template.HTML
 }
 
 // HTML returns one file that needs no other, with a table for each answer, and figures. It shows readers what Text shows, and
@@ -70,6 +75,16 @@ func (p Page) write(with *template.Template) ([]byte, error) {
 		view.Sections = append(view.Sections, s)
 	}
 	view.Short = inShort(shown, p.Dictionary)
+
+	var joint []learning.Report
+	for _, r := range p.Trainings {
+		joint, view.Attendance = append(joint, r.Joint()), nil
+	}
+	var err error
+	if view.Curves, err = learning.HTML(joint); err != nil {
+		return nil, err
+	}
+
 	var b bytes.Buffer
 	if err := with.Execute(&b, view); err != nil {
 		return nil, fmt.Errorf("write the page of %s: %w", p.Name, err)
@@ -131,6 +146,9 @@ func newSection(a analysis.Answer, d *table.Dictionary, spread map[string]float6
 	}
 	s.Tables = append(tables(a, d, spread), followUps(a, d)...)
 	s.addFigures(a, d)
+	if a.Network != nil { // it has no table, so how well it predicts is the answer
+		s.Explained, s.Remarks = append(s.Remarks, s.Explained...), nil
+	}
 	return s
 }
 
@@ -138,9 +156,9 @@ func newSection(a analysis.Answer, d *table.Dictionary, spread map[string]float6
 func (s *section) addFigures(a analysis.Answer, d *table.Dictionary) {
 	err := errors.Join(
 		panics.Catch(func() error {
-			curve, err := survivalFigure(a, d)
-			if curve != nil {
-				s.Figures = append(s.Figures, *curve)
+			figure, err := survivalFigure(a, d)
+			if figure != nil {
+				s.Figures = append(s.Figures, *figure)
 			}
 			return err
 		}),

@@ -12,6 +12,7 @@ import (
 	"consilium/model/report"
 	"consilium/model/table"
 	"consilium/node"
+	"consilium/node/internal/training"
 	"consilium/node/results"
 	"consilium/node/rounds"
 	"consilium/node/study"
@@ -228,7 +229,14 @@ func (questions) write(p Place, folder string, s *study.Study, state []byte) err
 	if page.Attendance, err = ReadAttendance(p.Home, s); err != nil {
 		return err
 	}
-	return results.Answers(folder, page)
+	if !training.Trains(s) {
+		return results.Answers(folder, page)
+	}
+
+	source := training.Source{Home: p.Home, Roster: p.Roster, Self: p.Self, Study: s}
+	end := training.Snapshot{State: state, Attendance: page.Attendance, Finished: true}
+	page.Trainings, err = source.Reports(end)
+	return errors.Join(results.Answers(folder, page), err, source.Write(folder, end))
 }
 
 // Answers returns the answers in a state. It returns none if the study asks no questions.

@@ -179,14 +179,13 @@ type runningView struct {
 	Hospital string
 	Progress progress
 	Started  string
-	Curve    *chart
 	Training template.HTML
 	Parties  []saidView
 }
 
 func (p *Server) running(ctx context.Context, f *service.Shown) (v *runningView, err error) {
 	trainings := p.training(ctx, f.Listed)
-	v = &runningView{Hospital: p.own(), Progress: p.progress(f.Listed, trainings), Curve: newChart(f.Curve, f.Round)}
+	v = &runningView{Hospital: p.own(), Progress: p.progress(f.Listed, trainings)}
 	if c, err := p.courseOf(f.Hash); err == nil && c.has(record.Began) {
 		v.Started = fmt.Sprintf("Started at %s UTC.", c.event(record.Began).Time.Format("15:04"))
 	}

@@ -2,6 +2,7 @@ package rounds
 
 import (
 	"consilium/internal/curve"
+	"consilium/model/analysis"
 	"consilium/node/store"
 )
 
@@ -40,5 +41,23 @@ func Evaluating(w Work, f func(question int, p curve.Point)) Work {
 	if program, trains := w.(interface{ OnEvaluation(func(curve.Point)) }); trains {
 		program.OnEvaluation(func(p curve.Point) { f(0, p) })
 	}
-	return w
+
+	q, asks := w.(Questions)
+	if !asks || q.Ask.Weights() == 0 {
+		return w
+	}
+	seen := q.Seen
+	q.Seen = func(known analysis.Known) {
+		for index, e := range q.Ask.EvaluateHere(known, q.Rows) {
+			p := e.Point()
+			if p.Round == 0 { // no sum has led to it
+				p.Examples, p.Hospitals = 0, 0
+			}
+			f(index+1, p)
+		}
+		if seen != nil {
+			seen(known)
+		}
+	}
+	return q
 }

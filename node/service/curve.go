@@ -7,6 +7,7 @@ import (
 
 	"consilium/internal/panics"
 	"consilium/model/analysis"
+	"consilium/node/internal/training"
 	"consilium/node/rounds"
 )
 
@@ -23,8 +24,9 @@ type trial struct {
 	curve Curve
 }
 
-// watch has each round of a study with a network add to the curve.
-func (t *trial) watch(ctx context.Context, work rounds.Work) rounds.Work {
+// watch has each round of a study with a network add to the curve. It also gives the tracker, if there is one, the accuracy of
+// this hospital alone.
+func (t *trial) watch(ctx context.Context, work rounds.Work, tracker *training.Tracker) rounds.Work {
 	q, asks := work.(rounds.Questions)
 	if !asks || q.Ask.Weights() == 0 {
 		return work
@@ -32,13 +34,20 @@ func (t *trial) watch(ctx context.Context, work rounds.Work) rounds.Work {
 	rows := q.Rows
 	go panics.Catch(func() error { // the study does not depend on this baseline
 		if share, ok := q.Ask.RightAlone(ctx, rows); ok {
+			if tracker != nil {
+				tracker.NoteAlone(share)
+			}
 			t.mu.Lock()
 			defer t.mu.Unlock()
 			t.curve.Alone = &share
 		}
 		return nil
 	})
+	seen := q.Seen
 	q.Seen = func(known analysis.Known) {
+		if seen != nil {
+			seen(known)
+		}
 		if share, ok := q.Ask.Right(known, rows); ok {
 			t.mu.Lock()
 			defer t.mu.Unlock()

@@ -127,8 +127,8 @@ func (s *Service) compute(ctx context.Context, r *running) error {
 			s.conclude(ctx, r.study, outcome)
 		},
 		Rounds: func(ctx context.Context, cfg *rounds.Config) context.Context {
-			cfg.Work = r.trial.watch(ctx, cfg.Work)
 			s.track(r, cfg)
+			cfg.Work = r.trial.watch(ctx, cfg.Work, r.tracker.Load())
 			if s.options.Rounds != nil {
 				ctx = s.options.Rounds(ctx, r.study.Name, cfg)
 			}

@@ -155,7 +155,7 @@ func (f *federation) cutOff(propose func(string) (string, error), anna context.C
 	do(f.t, anna, "sees it run", chromedp.Navigate(dresden+"/"), says("is running."), chromedp.Click("h2 a", chromedp.ByQuery), says("Who takes part"))
 	f.until("(Step|Round) [1-9][0-9]", "study", "list", "--home", f.home("dresden"))
 	f.must("testnet", "strike", "disconnect:chur", "--dir", f.dir)
-	do(f.t, anna, "sees who is away", says("Chur is not connected. The others go on."), says("Share of Dresden's test patients"))
+	do(f.t, anna, "sees who is away", says("Chur is not connected. The others go on."), says("Dresden's own test examples"))
 	look(f.t, anna, "running", "")
 	look(f.t, anna, "hospitals", dresden+"/hospitals")
 	f.must("testnet", "heal", "chur", "--dir", f.dir)

@@ -42,7 +42,7 @@ func TestAPulledPlug(t *testing.T) {
 	f.must("testnet", "strike", "disconnect:south", "--dir", f.dir)
 	do(t, anna, "sees the others go on", says("South is not connected. The others go on."))
 	do(t, ben, "sees who is away", click("nav a[href='/hospitals']"), says("South cannot be reached"))
-	do(t, anna, "sees what it brings her", says("Share of East's test patients"), says("East alone: "))
+	do(t, anna, "sees what it brings her", says("East's own test examples"), says("East alone"))
 	look(t, anna, "running", "")
 	f.must("testnet", "heal", "south", "--dir", f.dir)
 	do(t, ben, "sees it come back", says("All other hospitals are connected."))

@@ -280,7 +280,8 @@ class Training:
     @property
     def figures(self) -> dict[str, float]:
         """The joint metrics of the best round. They are empty if the training stopped before that model was evaluated."""
-        return next((p["metrics"] or {} for p in self.raw["points"] if p["round"] == self.best_round), {})
+        measured: dict[str, float] = next((p["metrics"] or {} for p in self.raw["points"] if p["round"] == self.best_round), {})
+        return {**measured, **self.raw.get("final", {})}
 
     @property
     def missing(self) -> Any:

@@ -29,8 +29,9 @@ type entry struct {
 
 // journal holds what only this hospital knows about the trainings of a study.
 type journal struct {
-	own     map[int]curve.Own // by question
-	reasons map[string]string // by hospital
+	own     map[int]curve.Own  // by question
+	reasons map[string]string  // by hospital
+	alone   map[string]float64 // of the first network that has these metrics
 }
 
 // readJournal skips lines that a crash has torn.
@@ -48,33 +49,37 @@ func readJournal(dir string) (*journal, error) {
 
 // add reports whether an entry is new. A round that is repeated evaluates the same model again.
 func (j *journal) add(e entry) bool {
-	own := j.own[e.Question]
-	switch {
+	switch own := j.own[e.Question]; {
 	case e.Reason != "":
 		known := j.reasons[e.Hospital] == e.Reason
 		j.reasons[e.Hospital] = e.Reason
 		return !known
 	case e.Alone != nil:
-		own.Alone = e.Alone
+		j.alone = e.Alone
 	case e.Point != nil && (len(own.Points) == 0 || own.Points[len(own.Points)-1].Round < e.Point.Round):
-		own.Points = append(own.Points, *e.Point)
+		j.own[e.Question] = curve.Own{Hospital: e.Hospital, Points: append(own.Points, *e.Point)}
 	default:
 		return false
 	}
-
-	own.Hospital = e.Hospital
-	j.own[e.Question] = own
 	return true
 }
 
 // clone returns a journal that later entries do not change.
-func (j *journal) clone() *journal { return &journal{maps.Clone(j.own), maps.Clone(j.reasons)} }
+func (j *journal) clone() *journal {
+	return &journal{maps.Clone(j.own), maps.Clone(j.reasons), j.alone}
+}
 
-// complete adds to a report what this hospital knows.
+// complete adds to a report what this hospital knows. It is called once for each training, in their order.
 func (j *journal) complete(r *curve.Report) {
 	r.Own = []curve.Own{}
 	if own, known := j.own[r.Question]; known {
 		own.Points = slices.DeleteFunc(slices.Clone(own.Points), func(p curve.Point) bool { return p.Round > r.Round() })
+		for name := range j.alone {
+			if slices.Contains(r.Metrics, name) {
+				own.Alone, j.alone = j.alone, nil
+				break
+			}
+		}
 		r.Own = append(r.Own, own)
 	}
 

@@ -10,9 +10,9 @@ import (
 	"consilium/protocol"
 )
 
-// Trains reports whether a study has a learning curve: it has a program.
+// Trains reports whether a study has a learning curve: it has a program, or a network that is trained by sums without noise.
 func Trains(s *study.Study) bool {
-	return s.Kind() == study.Program
+	return s.Kind() == study.Program || s.Kind() == study.Questions && s.Privacy == nil && s.Questions().Weights() > 0
 }
 
 // Source is a study that trains, in a home.
@@ -69,7 +69,11 @@ func (s Source) Stopped(why string) (snapshot Snapshot, found bool, err error) {
 
 // Reports describes each training of the study. It returns none before the first round of training has ended.
 func (s Source) Reports(at Snapshot) (reports []curve.Report, err error) {
-	reports, err = s.programReports(at.State)
+	if s.Study.Kind() == study.Program {
+		reports, err = s.programReports(at.State)
+	} else {
+		reports, err = s.networkReports(at.State)
+	}
 	if err == nil && at.journal == nil {
 		at.journal, err = readJournal(s.dir())
 	}
@@ -77,13 +81,14 @@ func (s Source) Reports(at Snapshot) (reports []curve.Report, err error) {
 		return nil, err
 	}
 
+	journal := at.journal.clone()
 	for i := range reports {
 		r := &reports[i]
 		for _, m := range s.Roster.Members {
 			r.Hospitals = append(r.Hospitals, m.Name)
 		}
 		at.setAttendance(r)
-		at.journal.complete(r)
+		journal.complete(r)
 
 		if r.End == curve.Running && at.Why != "" {
 			r.End, r.Why = curve.Stopped, at.Why
@@ -111,7 +116,12 @@ func (s Source) Write(folder string, at Snapshot) error {
 		return err
 	}
 
-	if err := s.writeProgram(folder, at.State); err != nil {
+	if s.Study.Kind() == study.Program {
+		err = s.writeProgram(folder, at.State)
+	} else {
+		err = s.writeNetworks(folder, at)
+	}
+	if err != nil {
 		return err
 	}
 	return curve.Write(folder, s.Study.Called(), reports)

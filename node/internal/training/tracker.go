@@ -81,9 +81,9 @@ func (t *Tracker) Live() ([]curve.Report, error) {
 	return nil, nil
 }
 
-// NoteAlone records the metrics of a network that has learned from this hospital's patients only.
-func (t *Tracker) NoteAlone(question int, metrics map[string]float64) {
-	t.note(entry{Question: question, Alone: metrics})
+// NoteAlone records the accuracy of the study's first classifier when it learns from this hospital's patients only.
+func (t *Tracker) NoteAlone(accuracy float64) {
+	t.note(entry{Alone: map[string]float64{"accuracy": accuracy}})
 }
 
 func (t *Tracker) now() Snapshot {

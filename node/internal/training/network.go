@@ -1,0 +1,60 @@
+package training
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"consilium/internal/curve"
+	"consilium/model/analysis"
+	"consilium/model/report"
+	"consilium/node/results"
+)
+
+func (s Source) networks(state []byte) ([]analysis.Training, error) {
+	var known analysis.Known
+	if err := known.UnmarshalBinary(state); err != nil {
+		return nil, err
+	}
+	return s.Study.Questions().Trainings(known), nil
+}
+
+func (s Source) networkReports(state []byte) (reports []curve.Report, err error) {
+	networks, err := s.networks(state)
+	for _, network := range networks {
+		if r, trained := network.Report(); trained {
+			reports = append(reports, r)
+		}
+	}
+	return reports, err
+}
+
+// writeNetworks writes the models. A finished study has model-N.json among its answers.
+func (s Source) writeNetworks(folder string, at Snapshot) error {
+	networks, err := s.networks(at.State)
+	if err != nil {
+		return err
+	}
+
+	if at.Finished {
+		err = removeEarlierRounds(folder)
+	} else {
+		page := report.Page{Name: s.Study.Name, Population: s.Study.Population, Dictionary: s.Study.Variables(), When: time.Now()}
+		err = results.NetworksSoFar(folder, page, networks)
+	}
+	return errors.Join(err, results.Networks(folder, networks))
+}
+
+// removeEarlierRounds removes what was written while the study ran. A network that has diverged since must leave no model.
+func removeEarlierRounds(folder string) (err error) {
+	for _, name := range []string{results.TensorsFile, results.LastFile, curve.JointFile, curve.OwnFile, curve.ReportFile, curve.PageFile} {
+		files, _ := fs.Glob(os.DirFS(folder), strings.Replace(name, ".", "*.", 1)) // only a wrong pattern is an error
+		for _, file := range files {
+			err = errors.Join(err, os.Remove(filepath.Join(folder, file)))
+		}
+	}
+	return err
+}
