@@ -2,6 +2,7 @@ package node
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -185,6 +186,12 @@ func (s Settings) Write(home string) error {
 	if err != nil {
 		return err
 	}
+	if present, err := ReadSettings(home); err == nil {
+		if same, _ := present.explain(); slices.Equal(same, all) {
+			return nil // also if the file cannot be replaced
+		}
+	}
+
 	text := "# Settings of this hospital's node, which reads them when it starts.\n"
 	for _, e := range all {
 		line := e.Key + " = " + e.Value
@@ -193,7 +200,23 @@ func (s Settings) Write(home string) error {
 		}
 		text += fmt.Sprintf("\n# %s (default: %s)\n%s\n", e.Meaning, e.Default, line)
 	}
-	return durable.WriteFile(filepath.Join(home, SettingsFile), []byte(text), 0o600)
+
+	// Configuration management may keep the file elsewhere, behind a link or a mount.
+	file := filepath.Join(home, SettingsFile)
+	if target, err := filepath.EvalSymlinks(file); err == nil {
+		file = target
+	}
+	err = durable.WriteFile(file, []byte(text), 0o600)
+	if errors.Is(err, syscall.EBUSY) || errors.Is(err, syscall.EROFS) {
+		return fmt.Errorf("%w. The file is mounted or read-only: where it is managed, set %s and %s, and repeat the command", err,
+			settingLine(all, "listen"), settingLine(all, "addresses"))
+	}
+	return err
+}
+
+func settingLine(all []Explanation, key string) string {
+	e := all[slices.IndexFunc(all, func(e Explanation) bool { return e.Key == key })]
+	return fmt.Sprintf("`%s = %s`", key, cmp.Or(e.Value, "[]"))
 }
 
 var listenable = regexp.MustCompile(`^(/ip6zone/[^/]+)?/ip[46]/[^/]+/(tcp/\d+|udp/\d+/quic-v1)/?$`)

@@ -2,7 +2,9 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 	"strings"
 	"syscall"
@@ -27,6 +29,14 @@ func (r *doctorReport) examineMachine(home string, wrong []string) {
 			r.Problems = append(r.Problems, fmt.Sprintf("a process may open only %d files: raise that to 1024 (ulimit -n)", r.OpenFiles))
 		}
 	}
+}
+
+// lacksLocksOrSync reports whether an error is that of a network share without file locks or fsync.
+func lacksLocksOrSync(err error) bool {
+	if path := (*fs.PathError)(nil); errors.As(err, &path) && path.Op == "sync" {
+		return errors.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported)
+	}
+	return errors.Is(err, syscall.ENOLCK) || errors.Is(err, errors.ErrUnsupported) && strings.Contains(err.Error(), "lock ")
 }
 
 // print writes the report for people, with the problems first.

@@ -169,6 +169,8 @@ func describe(err error) *errorInfo {
 		info.Hint = info.Message[at:]
 	} else if why := denied(err); why != "" {
 		info.Hint = why
+	} else if lacksLocksOrSync(err) {
+		info.Hint = "the home needs a local disk: this file system cannot lock files or make them durable"
 	} else if info.Code == exitQuorum {
 		info.Hint = "start the missing hospitals again, or wait for them"
 	}

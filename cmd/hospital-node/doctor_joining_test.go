@@ -1,0 +1,47 @@
+package main
+
+import (
+	"fmt"
+	"io/fs"
+	"net"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+
+	"consilium/internal/require"
+)
+
+// Before there is a roster, doctor still tests the port and the hospital that has invited this one.
+func TestDoctorWhileJoining(t *testing.T) {
+	if testing.Short() {
+		t.Skip("dials in real time")
+	}
+	taken, err := net.Listen("tcp", loopback()+":0")
+	require.NoError(t, err)
+	bern, chur := filepath.Join(t.TempDir(), "bern"), filepath.Join(t.TempDir(), "chur")
+	invitations := typeCommand(t, exitOK, "found", "heart", "--home", bern, "--address", taken.Addr().String(), "--invite", "chur,aachen")
+
+	if out := typeCommand(t, exitInput, "doctor", "--home", bern); !strings.Contains(out, "the port is in use") ||
+		!strings.Contains(out, "Waiting for chur and aachen to join") {
+		t.Errorf("at the founder: %s", out)
+	}
+	require.NoError(t, taken.Close())
+
+	typeCommand(t, exitOK, "join", regexp.MustCompile(`hn1-\w+`).FindString(invitations), "--home", chur)
+	if out := typeCommand(t, exitRefused, "doctor", "--home", chur); !strings.Contains(out, "bern cannot be reached: connection refused") {
+		t.Errorf("at the invited hospital: %s", out)
+	}
+}
+
+func TestANetworkShareIsNamed(t *testing.T) {
+	for _, err := range []error{
+		fmt.Errorf("lock home/lock: %w", syscall.EOPNOTSUPP),
+		fmt.Errorf("write home/config.toml: %w", &fs.PathError{Op: "sync", Path: "home", Err: syscall.EINVAL}),
+	} {
+		if hint := describe(err).Hint; !strings.Contains(hint, "local disk") {
+			t.Errorf("%v: hint %q", err, hint)
+		}
+	}
+}
