@@ -35,6 +35,7 @@ type Asking struct {
 	Reveal     string   // study.RevealAnswer or study.RevealCoefficients; empty: totals
 	Helpers    []string // further members without patients: see AskOptions
 	Complete   []string // ask about patients who lack none of these variables; AllComplete: none of any question
+	Levels     []string // of drafted variables, in their order: stage=["I", "II"]
 }
 
 // AllComplete stands for the variables of all questions.
@@ -65,6 +66,12 @@ func (a Asking) Read(ctx context.Context, from DemoOptions, tell func(format str
 	}
 	if err != nil {
 		return o, page, err
+	}
+	if a.Levels != nil {
+		if err := o.setLevels(a.Levels); err != nil {
+			return o, page, &InputError{err}
+		}
+		o.Drafted = describe(o.Dictionary)
 	}
 	if o.Drafted != "" {
 		tell(

@@ -52,6 +52,8 @@ type Answer struct {
 
 	Table []Cell       `json:"table,omitempty"`
 	Tests []Comparison `json:"tests,omitempty"`
+	// TwoSample is the test that t.test or wilcox.test asks for.
+	TwoSample *TwoSample `json:"two.sample,omitempty"`
 	// Balance compares the groups without weights and with them.
 	Balance []Balance `json:"balance,omitempty"`
 

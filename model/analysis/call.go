@@ -2,6 +2,7 @@ package analysis
 
 import (
 	"slices"
+	"strings"
 
 	"consilium/model/formula"
 	"consilium/model/table"
@@ -17,9 +18,13 @@ type call struct {
 
 // reading is what the calls of one question have in common.
 type reading struct {
-	made  []*derivation     // variables that the question defines itself, such as outcome == 'relapse'
-	coded []*table.Variable // categories that have columns in a design
-	empty map[string][]int  // their levels without patients, by their names
+	made      []*derivation     // variables that the question defines itself, such as outcome == 'relapse'
+	coded     []*table.Variable // categories that have columns in a design
+	groupedBy *table.Variable   // of a Table 1
+	empty     map[string][]int  // their levels without patients, by their names
+
+	positive []string // variables whose logarithm is taken: a value that is not positive counts as missing
+	happened string   // the event of a binary outcome, such as "status = recurred"
 }
 
 // inside returns a call within this one, such as ps(arm ~ age) in weights = ps(arm ~ age).
@@ -44,10 +49,10 @@ func (c call) formula(example string, options ...string) (left, right formula.Ex
 	return c.Args[0].Args[0], c.Args[0].Args[1], nil
 }
 
-// variable finds a name in the dictionary.
+// variable finds a name in the dictionary, or derives a variable from another term.
 func (c call) variable(e formula.Expr) (*table.Variable, error) {
 	if e.Kind != formula.Name {
-		return nil, e.Errorf("here stands the name of a variable; make %s one in the dictionary: value = \"…\"", e)
+		return c.derive(e)
 	}
 	if v := c.Dictionary.Find(e.Text); v != nil && v.File != nil {
 		return nil, e.Errorf("%s names files, which only a program can read: see [program] in docs/training.md", v.Name)
@@ -65,20 +70,22 @@ func (c call) variable(e formula.Expr) (*table.Variable, error) {
 	return nil, e.Unknown("variable", names)
 }
 
-// category finds a variable that has levels.
+// category finds a variable that has levels. A number with few values is taken as factor(…).
 func (c call) category(e formula.Expr) (*table.Variable, error) {
 	v, err := c.variable(e)
-	if err == nil && len(v.Levels) < 2 {
-		return nil, e.Errorf("%s is a number, and here a category is needed; its cut-offs belong into the dictionary", v.Name)
+	if err == nil && v.Levels == nil {
+		return c.asFactor(formula.Expr{Kind: formula.Call, Text: "factor", At: e.At, Args: []formula.Expr{e}})
 	}
+
 	return v, err
 }
 
-// event finds a variable that is 0 or 1, or makes one of a condition such as outcome == "relapse".
-func (c call) event(e formula.Expr) (*table.Variable, error) {
+// binary finds a variable that is 0 or 1, or makes one of a condition such as outcome == "relapse".
+func (c call) binary(e formula.Expr) (*table.Variable, error) {
 	if e.Kind == formula.Operator && slices.Contains(conditions, e.Text) {
 		return c.condition(e)
 	}
+
 	v, err := c.variable(e)
 	switch {
 	case err != nil:
@@ -86,9 +93,40 @@ func (c call) event(e formula.Expr) (*table.Variable, error) {
 	case len(v.Levels) == 2 || v.Levels == nil && v.Range == [2]float64{0, 1} && v.Step == 1:
 		return v, nil
 	case v.Levels != nil:
-		return nil, e.Errorf("%s has %d levels, and here a yes or no is needed", v.Name, len(v.Levels))
+		return nil, e.Errorf("%s has %d levels, and here a yes or no is needed, such as %[1]s == %[3]q", v.Name, len(v.Levels), v.Levels[1])
 	}
-	return nil, e.Errorf("%s is a number, and here a yes or no is needed", v.Name)
+
+	return nil, e.Errorf("%s is a number, and here a yes or no is needed, such as %[1]s == 1", v.Name)
+}
+
+// event reads a binary outcome, whose second level is the event, and notes its name for the answer.
+func (c call) event(e formula.Expr) (*table.Variable, error) {
+	v, err := c.binary(e)
+	if err != nil {
+		return nil, err
+	}
+	if c.guessed(v) {
+		return nil, e.Errorf("say which value of %s is the event, as in %[1]s == %q or %[1]s == %[3]q: only the alphabet orders its levels",
+			e.Names()[0], v.Levels[0], v.Levels[1])
+	}
+
+	if c.happened == "" && v.Levels == nil {
+		c.happened = v.Name + " = 1"
+	} else if c.happened == "" {
+		c.happened = level{v, 1}.String()
+	}
+
+	return v, nil
+}
+
+// ordered refuses a category whose order decides the answer, and is a guess. needed says what the order is for.
+func (c call) ordered(e formula.Expr, v *table.Variable, needed string) error {
+	if !c.guessed(v) {
+		return nil
+	}
+
+	return e.Errorf("only the alphabet orders the levels of %s, and %s: write them in their order, as in factor(%[1]s, levels = c(\"%[3]s\")), "+
+		"or in a dictionary", e.Names()[0], needed, strings.Join(v.Levels, `", "`))
 }
 
 // several finds a category with more than two levels.

@@ -86,7 +86,7 @@ func TestFamilies(t *testing.T) {
 		"glm(died ~ age, family = binomial)": "", "glm(died ~ age, family = 'binomial')": "", "glm(died ~ age, binomial())": "",
 		"glm(died ~ age, family = binomial(link = \"logit\"))": "",
 		"glm(died ~ age, binomial(log))":                       "column 26: binomial has the link logit here",
-		"glm(died ~ age, family = gaussian)":                   "column 1: say what the outcome is",
+		"glm(died ~ age, family = gaussian)":                   "column 5: died is a category",
 	} {
 		_, err := Ask(text, Context{Dictionary: ward})
 		if want == "" && err != nil || want != "" && (err == nil || !strings.HasPrefix(err.Error(), want)) {

@@ -3,6 +3,7 @@ package analysis
 import (
 	"math"
 	"slices"
+	"strings"
 
 	"consilium/model/formula"
 	"consilium/model/table"
@@ -14,16 +15,41 @@ type derivation struct {
 	*table.Variable
 	reads   []string // variables of the dictionary
 	compute func(rows *table.Table) []float64
+
+	// definitions say the same in terms of the dictionary, for model files: the value of a number, or a condition for each level.
+	// They are nil where that is not possible.
+	definitions []formula.Expr
+	sparse      bool // its levels are all possible values, and answers leave out those without patients
+	guessed     bool // the order of its levels is a guess
 }
 
 // condition makes a binary variable of an expression, such as outcome == 'relapse'.
 func (c call) condition(e formula.Expr) (*table.Variable, error) {
 	v, err := c.Dictionary.Condition(e)
-	if err != nil {
-		return nil, err
+	if err == nil {
+		compute := func(rows *table.Table) []float64 { return c.Dictionary.Compute(v, rows) }
+		return c.define(&derivation{Variable: v, reads: e.Names(), compute: compute}), nil
 	}
 
-	return c.define(&derivation{v, e.Names(), func(rows *table.Table) []float64 { return c.Dictionary.Compute(v, rows) }}), nil
+	if v, other := c.computed(e); other == nil && v.Levels != nil { // such as status > 0 of a category with numeric codes
+		return v, nil
+	}
+
+	return nil, err
+}
+
+// indicator makes the condition that a category, which may be derived, is at one level.
+func (c call) indicator(v *table.Variable, index int) *table.Variable {
+	is := operator("==", formula.Expr{Kind: formula.Name, Text: v.Name}, formula.Expr{Kind: formula.Text, Text: v.Levels[index]})
+	values, reads := c.valuesOf(v)
+	by := make([]float64, len(v.Levels))
+	by[index] = 1
+
+	return c.define(&derivation{
+		Variable: &table.Variable{Name: strings.TrimSuffix(strings.TrimPrefix(is.String(), "("), ")"), Levels: formula.Truth, Value: &is},
+		reads:    reads,
+		compute:  func(rows *table.Table) []float64 { return recode(values(rows), by) },
+	})
 }
 
 // define adds a derived variable, unless the question has one of that name already.
@@ -45,6 +71,21 @@ func (r *reading) derivation(name string) *derivation {
 	return nil
 }
 
+// isSparse reports whether a variable is a derived category whose empty levels are left out of answers.
+func (r *reading) isSparse(v *table.Variable) bool {
+	d := r.derivation(v.Name)
+	return d != nil && d.sparse
+}
+
+// guessed reports whether the order of a category's levels comes from the alphabet, and from no person.
+func (r *reading) guessed(v *table.Variable) bool {
+	if d := r.derivation(v.Name); d != nil {
+		return d.guessed
+	}
+
+	return v.Guessed
+}
+
 // named finds a derived variable, or one of the dictionary.
 func (c call) named(name string) *table.Variable {
 	if d := c.derivation(name); d != nil {
@@ -59,6 +100,14 @@ func (q *Question) column(rows *table.Table, name string) []float64 {
 	values, useless := rows.Columns[name], q.useless[name]
 	if made := q.derivation(name); made != nil {
 		values = made.compute(rows)
+	}
+	if slices.Contains(q.positive, name) {
+		values = slices.Clone(values)
+		for i, x := range values {
+			if x <= 0 {
+				values[i] = math.NaN()
+			}
+		}
 	}
 	if useless == nil {
 		return values

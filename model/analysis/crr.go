@@ -2,8 +2,6 @@ package analysis
 
 import (
 	"slices"
-
-	"consilium/model/formula"
 )
 
 var crrKind = Kind{
@@ -41,11 +39,10 @@ func crr(c call) (*Question, error) {
 	o := options{call: c, example: example}
 	cause := o.text("failcode", p.causes()[0], p.causes()...)
 	p.outcome, p.cause = p.event, slices.Index(p.event.Levels, cause)
-	is := left.Args[1]
-	is.Kind, is.Text = formula.Operator, "=="
-	is.Args = []formula.Expr{left.Args[1], {Kind: formula.Text, Text: cause}}
-	if p.event, err = c.condition(is); err != nil {
-		return nil, err
+	if c.happened == "" {
+		c.happened = p.event.Name + " = " + cause
 	}
+	p.event = c.indicator(p.outcome, p.cause)
+
 	return p.question(o, right)
 }

@@ -20,6 +20,9 @@ type design struct {
 	strata  bool              // each hospital has an intercept of its own
 	within  []*table.Variable // further strata of coxph
 
+	noIntercept bool
+	cellMeans   *int // then the factor that has a coefficient for each level
+
 	compared []string // columns of interactions without main effects that the others are compared with
 }
 
@@ -48,17 +51,13 @@ type column struct {
 // mostColumns keeps the second derivatives within some ten thousand values.
 const mostColumns = 200
 
-// functions are those that a formula can apply, with the value from which they are defined.
-var functions = map[string]struct {
-	apply func(float64) float64
-	from  float64
-	open  bool // from itself is not allowed
-}{"log": {math.Log, 0, true}, "sqrt": {math.Sqrt, 0, false}}
+// functions are those that a factor can apply.
+var functions = map[string]func(float64) float64{"log": math.Log, "sqrt": math.Sqrt}
 
 // design reads the right side.
 func (c call) design(right formula.Expr) (*design, error) {
 	d := &design{}
-	terms, err := d.expand(c, right)
+	terms, err := d.expand(c, c.expandDot(right))
 	if err != nil {
 		return nil, err
 	}
@@ -70,7 +69,90 @@ func (c call) design(right formula.Expr) (*design, error) {
 			return nil, right.Errorf("these are more than %d columns: leave out interactions, or join levels", mostColumns)
 		}
 	}
+	if d.noIntercept {
+		return d, d.findCellMeans(right)
+	}
 	return d, nil
+}
+
+// expandDot replaces . by all variables of the dictionary but files, identifiers, and those that share a source with the outcome.
+func (c call) expandDot(right formula.Expr) formula.Expr {
+	return right.Replace(func(e formula.Expr) formula.Expr {
+		if e.Kind != formula.Name || e.Text != "." {
+			return e
+		}
+
+		all, outcome := formula.Expr{Kind: formula.Number, Text: "1", At: e.At}, c.sources(c.Args[0].Args[0].Names()...)
+		for _, v := range c.Dictionary.Variables {
+			name := formula.Expr{Kind: formula.Name, Text: v.Name, At: e.At}
+			switch {
+			case v.File != nil || v.Identifier:
+			case slices.ContainsFunc(c.sources(v.Name), func(name string) bool { return slices.Contains(outcome, name) }):
+			case all.Kind == formula.Number:
+				all = name
+			default:
+				all = operator("+", all, name)
+			}
+		}
+		return all
+	})
+}
+
+// sources returns some names, and all from which the dictionary computes them.
+func (c call) sources(names ...string) []string {
+	for i := 0; i < len(names); i++ {
+		if v := c.Dictionary.Find(names[i]); v != nil && v.Value != nil {
+			names = union(names, v.Value.Names())
+		}
+	}
+
+	return names
+}
+
+// dropsIntercept reports whether a part of a formula is 0 or ends in - 1.
+func dropsIntercept(e formula.Expr) bool {
+	if e.Kind == formula.Operator && e.Text == "-" {
+		last := e.Args[len(e.Args)-1]
+		return last.Kind == formula.Number && last.Text == "1"
+	}
+
+	return e.Kind == formula.Number && e.Text == "0"
+}
+
+// remove expands a - b: the terms of a that are not in b.
+func (d *design) remove(c call, e formula.Expr) (terms [][]int, err error) {
+	if len(e.Args) == 2 {
+		if terms, err = d.expand(c, e.Args[0]); err != nil {
+			return nil, err
+		}
+	}
+	if dropsIntercept(e) {
+		d.noIntercept = true
+		return terms, nil
+	}
+
+	last := e.Args[len(e.Args)-1]
+	if alone := noFactor(last); alone != nil {
+		return nil, alone.Errorf("%s cannot be taken out of a formula: leave it out, or write I(…) for arithmetic", alone)
+	}
+	removed, err := d.expand(c, last)
+
+	return slices.DeleteFunc(terms, func(t []int) bool { return contains(removed, t) }), err
+}
+
+// crossed expands (a + b)^2: the terms, and their interactions up to that order.
+func (d *design) crossed(c call, e formula.Expr) ([][]int, error) {
+	order, ok := constant(e.Args[1])
+	if !ok || order < 2 || order > 9 || order != math.Trunc(order) || e.Args[0].Kind != formula.Operator {
+		return nil, e.Errorf("in a formula ^ makes interactions, as in (age + sex + arm)^2: for a power write I(%s)", deparse(e))
+	}
+
+	all := e.Args[0]
+	for range int(order) - 1 {
+		all = operator("*", all, e.Args[0])
+	}
+
+	return d.expand(c, all)
 }
 
 // expand returns the terms: sets of factors, each once.
@@ -78,7 +160,7 @@ func (d *design) expand(c call, e formula.Expr) ([][]int, error) {
 	if e.Kind == formula.Number && e.Text == "1" {
 		return nil, nil
 	}
-	if strata, within, err := c.strata(e); strata || err != nil {
+	if strata, within, err := c.strata(e); strata || within != nil || err != nil {
 		d.strata, d.within = d.strata || strata, append(d.within, within...)
 		return nil, err
 	}
@@ -90,14 +172,21 @@ func (d *design) expand(c call, e formula.Expr) ([][]int, error) {
 		d.offset = &f
 		return nil, err
 	}
-	if e.Kind != formula.Operator {
+	switch {
+	case e.Kind == formula.Operator && e.Text == "-", dropsIntercept(e):
+		return d.remove(c, e)
+	case e.Kind != formula.Operator:
 		return d.alone(c, e)
-	}
-	if e.Text == "|" {
+	case e.Text == "^":
+		return d.crossed(c, e)
+	case e.Text == "|":
 		return nil, e.Errorf("(1 | %s) is for glmer and lmer, as in %s", e.Args[1], glmerExample)
-	}
-	if !slices.Contains([]string{"+", "*", ":"}, e.Text) {
-		return nil, e.Errorf("a formula joins variables by +, * and :; make %s a variable in the dictionary: value = \"…\"", e)
+	case e.Text == "or":
+		return nil, e.Errorf("random slopes are not offered, and (1 | group) in glmer or lmer comes nearest; for a condition write I(…)")
+	case e.Text == "/" && e.Args[1].Kind == formula.Number:
+		return nil, e.Errorf("in a formula / nests one term in another: for arithmetic write I(%s)", deparse(e))
+	case !slices.Contains([]string{"+", "*", ":", "/"}, e.Text):
+		return d.alone(c, e)
 	}
 	if e.Text != "+" {
 		if alone := noFactor(e); alone != nil {
@@ -116,7 +205,10 @@ func (d *design) expand(c call, e formula.Expr) ([][]int, error) {
 		return nil, e.Errorf("these are more than %d terms", mostColumns)
 	}
 	var found [][]int
-	if e.Text != ":" {
+	if e.Text == "/" { // a/b is a + a:b
+		found, left = left, [][]int{product(slices.Concat(left...), nil)}
+	}
+	if e.Text == "+" || e.Text == "*" {
 		found = append(append(found, left...), right...)
 	}
 	if e.Text != "+" {
@@ -188,46 +280,44 @@ func (d *design) add(f factor) int {
 	return at
 }
 
-// factor reads a variable, or log or sqrt of one where its range allows that.
+// factor reads a variable, which may be derived. log and sqrt of a variable of the dictionary stay functions of it, so that it is
+// imputed and predicted from on its own scale.
 func (c call) factor(e formula.Expr) (factor, error) {
-	if e.Kind != formula.Call {
-		v, err := c.variable(e)
+	if f, ok := functions[e.Text]; ok && e.Kind == formula.Call && len(e.Args) == 1 && e.Args[0].Kind == formula.Name {
+		v, err := c.measure(e.Args[0])
 		if err != nil {
 			return factor{}, err
 		}
-		if v.Levels != nil && !slices.Contains(c.coded, v) {
-			c.coded = append(c.coded, v)
+		if v.Range[1] <= 0 {
+			return factor{}, e.Errorf("%s is never positive in the dictionary, so %s is not defined", v.Name, e)
 		}
-		return factor{
-			name:     v.Name,
-			variable: v,
-			empty:    c.empty[v.Name],
-			low:      v.Range[0],
-			high:     v.Range[1],
-		}, nil
+
+		if low := definedFrom(v, e.Text); v.Range[0] >= 0 || e.Text == "log" {
+			if low > v.Range[0] && !slices.Contains(c.positive, v.Name) {
+				c.positive = append(c.positive, v.Name)
+			}
+			return factor{name: e.String(), variable: v, function: f, applied: e.Text, low: f(low), high: f(v.Range[1])}, nil
+		}
 	}
-	f, ok := functions[e.Text]
-	if instead := transformed[e.Text]; instead != "" {
-		return factor{}, e.Errorf("%s cannot stand in a formula: %s", e, instead)
-	}
-	if !ok || len(e.Args) != 1 {
-		return factor{}, e.Errorf("%s cannot stand in a formula; make it a variable in the dictionary: value = \"…\"", e)
-	}
-	v, err := c.measure(e.Args[0])
+
+	v, err := c.variable(e)
 	if err != nil {
 		return factor{}, err
 	}
-	if v.Range[0] < f.from || f.open && v.Range[0] == f.from {
-		return factor{}, e.Errorf("%s is from %v on in the dictionary, and %s is not defined there: set its range", v.Name, v.Range[0], e)
+	if v.Levels != nil && !slices.Contains(c.coded, v) {
+		c.coded = append(c.coded, v)
 	}
-	return factor{
-		name:     e.String(),
-		variable: v,
-		function: f.apply,
-		applied:  e.Text,
-		low:      f.apply(v.Range[0]),
-		high:     f.apply(v.Range[1]),
-	}, nil
+
+	return factor{name: v.Name, variable: v, empty: c.empty[v.Name], low: v.Range[0], high: v.Range[1]}, nil
+}
+
+// definedFrom returns the lower end of the range in which a function is applied to a number.
+func definedFrom(v *table.Variable, function string) float64 {
+	if function != "log" {
+		return v.Range[0]
+	}
+
+	return extent{v.Range[0], v.Range[1], v.Step}.positive().low
 }
 
 // code appends the columns of a term. A category leaves out its first level if the term without it is in the formula, too. For

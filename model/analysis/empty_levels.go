@@ -21,7 +21,12 @@ func (q *Question) findEmpty(sizes []float64) (empty []float64) {
 		return nil
 	}
 
-	for _, v := range q.coded {
+	variables := q.coded
+	if q.groupedBy != nil {
+		variables = append(slices.Clone(variables), q.groupedBy)
+	}
+
+	for _, v := range variables {
 		var own []float64
 		for i := range v.Levels {
 			if at := q.at(level{v, i}); at >= 0 && v.Value == nil && disclosure.SizeAt(sizes, at).Hospitals() == 0 {
@@ -29,7 +34,7 @@ func (q *Question) findEmpty(sizes []float64) (empty []float64) {
 			}
 		}
 
-		needed := slices.Contains(own, float64(q.at(level{v, 0}))) || q.derivation(v.Name) != nil
+		needed := slices.Contains(own, float64(q.at(level{v, 0}))) || q.isSparse(v) || v == q.groupedBy
 		if needed && len(v.Levels)-len(own) >= 2 {
 			empty = append(empty, own...)
 		}

@@ -161,7 +161,7 @@ func TestFamilyErrors(t *testing.T) {
 		"glmer(died ~ age, binomial)":                                     "column 1: one random intercept is asked for",
 		"glmer(died ~ (1 | months) + (1 | hospital), binomial)":           "column 1: one random intercept is asked for",
 		"glmer(died ~ age + (1 | hospital) + strata(hospital), binomial)": "column 37: glmer does not take strata(hospital)",
-		"glmer(died ~ age + (age | hospital), binomial)":                  "column 25: \"|\" is not known here: write or",
+		"glmer(died ~ age + (age | hospital), binomial)":                  "column 25: random slopes are not offered",
 		"glm(died ~ age + (1 | hospital), binomial)":                      "column 21: (1 | hospital) is for glmer and lmer",
 		"glmer(died ~ age + (1 | hospital), binomial, robust = TRUE)":     "column 53: glmer does not take robust",
 	} {

@@ -18,7 +18,7 @@ func (q *Question) flowLength() int {
 	switch {
 	case q.context.Coefficients:
 		return 0
-	case q.population == nil:
+	case q.population == nil && q.subset == nil:
 		return 1
 	}
 	return 3
@@ -26,11 +26,12 @@ func (q *Question) flowLength() int {
 
 // flowPart returns this hospital's incomplete patients, its patients outside the population, and 1 if it withholds that number.
 func (q *Question) flowPart(rows, usable *table.Table) []float64 {
-	outside, withheld := rows.Excluded, 0.0
-	if hasTable := rows.Rows+outside > 0; hasTable && outside < smallest && !q.together {
+	chosen := q.chosen(rows)
+	outside, withheld := rows.Excluded+rows.Rows-chosen.Rows, 0.0
+	if hasTable := chosen.Rows+outside > 0; hasTable && outside < smallest && !q.together {
 		outside, withheld = 0, 1
 	}
-	return []float64{float64(rows.Rows - usable.Rows), float64(outside), withheld}[:q.flowLength()]
+	return []float64{float64(chosen.Rows - usable.Rows), float64(outside), withheld}[:q.flowLength()]
 }
 
 // flowOf returns nil for a study on shares, and for one that an earlier release computed.

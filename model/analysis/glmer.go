@@ -56,11 +56,17 @@ func (c call) mixed(instead, example string, of func(regression, clusters) Analy
 		if e.Kind != formula.Operator || e.Text != "|" {
 			return e
 		}
-		if found++; err == nil && e.Args[1].Text != "hospital" {
+		if found++; e.Args[1].Kind != formula.Name {
+			err = e.Errorf("nested and crossed groups are not offered: name one variable, as in %s", example)
+		}
+		if err == nil && e.Args[1].Text != "hospital" {
 			by.by, err = c.variable(e.Args[1])
 		}
 		return e.Args[0]
 	})
+	if slope := c.Find(func(e formula.Expr) bool { return e.Kind == formula.Operator && e.Text == "or" }); found == 0 && slope != nil {
+		err = slope.Errorf("random slopes are not offered: (1 | %s) comes nearest", deparse(slope.Args[1]))
+	}
 	if err == nil && found != 1 {
 		err = c.Errorf("one random intercept is asked for, as in %s", example)
 	}

@@ -43,7 +43,7 @@ func (c call) items(q *Question, asked formula.Expr) (items []covariate, strata 
 	var look func(e formula.Expr)
 	look = func(e formula.Expr) {
 		switch {
-		case e.Kind == formula.Call && len(e.Args) == 1 && functions[e.Text].apply != nil:
+		case e.Kind == formula.Call && len(e.Args) == 1 && functions[e.Text] != nil:
 			applied[e.Args[0].Text] = e.Text
 		case e.Kind == formula.Call && e.Text == "strata":
 			strata = true
@@ -57,7 +57,11 @@ func (c call) items(q *Question, asked formula.Expr) (items []covariate, strata 
 	look(asked)
 	for _, name := range needs {
 		if !slices.ContainsFunc(items, func(i covariate) bool { return i.name == name }) {
-			items = append(items, itemOf(c.named(name), applied[name]))
+			v, scale := c.named(name), applied[name]
+			if v.Range[0] <= 0 && !slices.Contains(c.positive, name) && (scale == "log" || v.Range[0] < 0) {
+				scale = "" // the function is part of a derived variable
+			}
+			items = append(items, itemOf(v, scale))
 		}
 	}
 	return items, strata
@@ -70,7 +74,7 @@ func itemOf(v *table.Variable, scale string) covariate {
 	}
 	if i.levels == 0 {
 		i.to, i.from, i.whole = scalesOf[scale][0], scalesOf[scale][1], scale == "count"
-		i.span = spanOf(i.to(v.Range[0]), i.to(v.Range[1]))
+		i.span = spanOf(i.to(definedFrom(v, scale)), i.to(v.Range[1]))
 	}
 	return i
 }

@@ -28,11 +28,18 @@ func (c call) causes(e formula.Expr) (l lifetime, err error) {
 	if e.Kind != formula.Call || e.Text != "Surv" || len(e.Args) != 2 && len(e.Args) != 3 {
 		return l, e.Errorf("here stands how long patients were observed and whether it happened, as in Surv(days, died)")
 	}
+	if e, err = positionalSurv(e); err != nil {
+		return l, err
+	}
+
 	ends := e.Args[:len(e.Args)-1]
 	times := make([]*table.Variable, len(ends))
 	for i, a := range ends {
 		if times[i], err = c.measure(a); err != nil {
 			return l, err
+		}
+		if d := c.derivation(times[i].Name); d != nil && d.Range[0] < 0 && d.Range[1] > 0 {
+			d.Range[0] = 0 // a negative difference of two times is missing
 		}
 		if times[i].Range[0] < 0 {
 			return l, a.Errorf("%s can be negative in the dictionary; a time begins at 0", times[i].Name)
@@ -42,12 +49,39 @@ func (c call) causes(e formula.Expr) (l lifetime, err error) {
 		l.from = times[0]
 	}
 	last := e.Args[len(ends)]
-	if v := c.Dictionary.Find(last.Text); last.Kind == formula.Name && v != nil && len(v.Levels) > 2 {
-		l.event = v
-		return l, nil
+	if last.Kind != formula.Operator {
+		v, err := c.variable(last)
+		switch {
+		case err != nil:
+			return l, err
+		case len(v.Levels) > 2:
+			l.event = v
+			return l, c.ordered(last, v, "the first one has to be censoring")
+		case v.Levels == nil && v.Range == [2]float64{1, 2} && v.Step == 1: // R's other coding
+			last = operator("==", last, numberExpr(2, last.At))
+		}
 	}
+
 	l.event, err = c.event(last)
 	return l, err
+}
+
+// positionalSurv puts the named arguments of Surv(time = …, event = …) in their places.
+func positionalSurv(e formula.Expr) (formula.Expr, error) {
+	parameters := []string{"time", "time2", "event"}
+	args, err := bindArguments(e, parameters...)
+
+	e.Args = nil
+	for _, name := range parameters {
+		if a, ok := args[name]; ok {
+			e.Args = append(e.Args, a)
+		}
+	}
+	if err == nil && len(e.Args) < 2 {
+		err = e.Errorf("Surv needs a time and an event, as in Surv(days, died)")
+	}
+
+	return e, err
 }
 
 // causes returns those of the event, or nil if there is only one. The first level of several is none.

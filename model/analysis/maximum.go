@@ -34,6 +34,11 @@ func (c call) maximise(example string, of func(*design, *table.Variable) (family
 	if err != nil {
 		return nil, err
 	}
+	if c.Text == "polr" {
+		if err := c.ordered(left, outcome, "polr needs their order"); err != nil {
+			return nil, err
+		}
+	}
 	d, err := c.design(right)
 	if err != nil {
 		return nil, err

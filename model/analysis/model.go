@@ -37,22 +37,6 @@ func (d *design) model(scale fitted.Scale, outcome *table.Variable, terms []Term
 	return m
 }
 
-// model returns the network of an answer, for new patients.
-func (n network) model(f *Network) *fitted.Model {
-	m := &fitted.Model{
-		Scale:   fitted.Value,
-		Outcome: outcomeOf(n.outcome),
-		Network: &fitted.Network{Hidden: f.Hidden, Activation: f.Activation, Weights: f.Weights},
-	}
-	if !n.linear {
-		m.Scale = fitted.Probability
-	}
-	for j, c := range n.design.fitted() {
-		m.Network.Columns = append(m.Network.Columns, fitted.Standardised{Column: c, Mean: f.Mean[j], SD: f.SD[j]})
-	}
-	return m
-}
-
 func outcomeOf(v *table.Variable) fitted.Outcome {
 	o := fitted.Outcome{Variable: v.Name, Unit: v.Unit}
 	if len(v.Levels) == 2 {
@@ -102,9 +86,9 @@ var scaleOf = map[string]fitted.Scale{
 
 // describe adds the question and its patients to a model.
 func (q *Question) describe(m *fitted.Model, patients, hospitals int) {
-	m.Title, m.Question, m.Dictionary = q.Title, q.Text, q.dictionary
+	m.Title, m.Question = q.Title, q.Text
 	m.Patients, m.Hospitals = patients, hospitals
-	m.Dictionary = q.dictionary.Only(m.Variables())
+	m.Dictionary = m.Dictionary.Only(m.Variables())
 	m.Describe()
 }
 

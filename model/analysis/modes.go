@@ -26,6 +26,7 @@ const (
 	optionSpline         = "ns(x, df)"
 	optionGivenKnots     = "ns(x, knots)"
 	optionOffset         = "offset()"
+	optionNoIntercept    = "- 1"
 	optionPoisson        = "poisson"
 	optionRobust         = "robust"
 	optionCluster        = "cluster"
@@ -75,7 +76,7 @@ func (c Context) mode() string {
 
 // checkMode refuses a question unless its kind, and the kind of each question inside it, states the mode and all its options.
 func checkMode(e formula.Expr, mode string) error {
-	if e.Text == confintKind.Name && len(e.Args) == 1 && e.Args[0].Text == lmKind.Name {
+	if e.Text == confintKind.Name && len(e.Args) > 0 && e.Args[0].Text == lmKind.Name {
 		e = e.Args[0] // the intervals of a linear model are exact as they are
 	}
 
@@ -86,7 +87,7 @@ func checkMode(e formula.Expr, mode string) error {
 	}
 
 	for _, inner := range e.Args {
-		if inner.Kind != formula.Call {
+		if inner.Kind != formula.Call || !isCall(e, "confint", "pool", "with") {
 			continue
 		}
 		if err := checkMode(inner, mode); err != nil {
@@ -150,10 +151,18 @@ func optionsOf(e formula.Expr) (used []usedOption) {
 		used = append(used, usedOption{name, e})
 	}
 
-	if e.Kind == formula.Operator && e.Text == "=" && e.Args[0].Text != "family" {
+	parts := e.Args
+	_, isKind := KindNamed(e.Text)
+	switch {
+	case isFormula(e):
+		parts = parts[1:]
+	case isArgument(e) && e.Args[0].Text != "family", e.Kind == formula.Call && !isKind && e.Text != "with":
 		return used
+	case e.Kind == formula.Operator && slices.Contains(conditions, e.Text), e.Text == "table", e.Text == "table1":
+		parts = slices.DeleteFunc(slices.Clone(parts), func(a formula.Expr) bool { return !isArgument(a) && !isCall(a, "strata") })
 	}
-	for _, a := range e.Args {
+
+	for _, a := range parts {
 		used = append(used, optionsOf(a)...)
 	}
 
@@ -163,10 +172,12 @@ func optionsOf(e formula.Expr) (used []usedOption) {
 // optionNames returns the options that one node of a question stands for.
 func optionNames(e formula.Expr) (names []string) {
 	switch {
-	case e.Kind == formula.Operator && (e.Text == "*" || e.Text == ":"):
+	case e.Kind == formula.Operator && slices.Contains([]string{"*", ":", "/", "^"}, e.Text):
 		return []string{optionInteraction}
 	case e.Kind == formula.Operator && e.Text == "=":
 		return argumentOption(e.Args[0].Text, e.Args[1])
+	case dropsIntercept(e):
+		return []string{optionNoIntercept}
 	case e.Text == "poisson":
 		return []string{optionPoisson}
 	case e.Kind != formula.Call:

@@ -213,6 +213,7 @@ func (f noisyFit) result(known Known) Answer {
 		sampling, variance := known["sampling"][i], known["variances"][i]
 		wider += math.Sqrt(variance/sampling) - 1
 		a.Terms = append(a.Terms, newTerm(names[i], f.ratio, estimate, math.Sqrt(variance), 0))
+		a.Terms[i].Factors = f.design.factorsOf(len(names))[i]
 	}
 
 	a.Note = fmt.Sprintf("It makes the intervals %.0f %% wider. Patients with extreme values count less, so where the model fits them "+

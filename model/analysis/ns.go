@@ -48,6 +48,9 @@ func (c call) natural(e formula.Expr) (n natural, err error) {
 	if n.bent, err = c.factor(e.Args[0]); err != nil {
 		return n, err
 	}
+	if c.derivation(n.bent.variable.Name) != nil {
+		return n, e.Errorf("a spline is of a variable, or of its log or sqrt: make %s a variable of the dictionary", n.bent.name)
+	}
 	if n.bent.variable.Levels != nil {
 		return n, e.Errorf("%s is a category, and only a number can have a bent effect", n.bent.name)
 	}

@@ -1,12 +1,13 @@
 package analysis
 
 import (
+	"cmp"
 	"fmt"
 	"iter"
 	"math"
 	"slices"
-	"strings"
 
+	"consilium/internal/words"
 	"consilium/model/cholesky"
 	"consilium/model/table"
 )
@@ -16,16 +17,25 @@ import (
 // Within an interval the hazard follows the life table of all patients, and the model finds its height. Sums over those at risk
 // on a single day would show patients. So an interval holds fewestEvents events, and no patient has more than about a tenth of
 // the weight of its sums.
-type piecewise struct{ proportionalHazards }
+type piecewise struct {
+	proportionalHazards
+	by      *table.Variable // strata, each with a baseline hazard and intervals of its own; nil: there is one
+	stratum int             // that periods, ends and baseline are about
+}
 
 const (
 	fewestEvents  = FewestPatients // in an interval
 	mostIntervals = 50
+
+	// With fewer than minIntervals the hazard is nearly taken as constant, which can move an estimate by most of a standard error.
+	minIntervals = 3
+	// Where one person has all tables, fewer than fewEvents get an interval for each event or two.
+	fewEvents = 100
 )
 
 // table returns when patients were last seen.
 func (p piecewise) table() lifeTable {
-	l := lifeTable{lifetime: p.lifetime, exact: p.exact && p.byDay()}
+	l := lifeTable{lifetime: p.lifetime, by: p.by, exact: p.exact && p.byDay()}
 	if p.outcome != nil {
 		l.event = p.outcome
 	}
@@ -43,7 +53,7 @@ func (p piecewise) events(t period) float64 {
 // periods returns those of the life table, up to the last event. In studies it joins the last ones until the patient who is
 // observed for longest has a tenth of their time. There are none where that needs all.
 func (p piecewise) periods(known Known) []period {
-	list := p.table().of(p.table().ofAll(known), 0)
+	list := p.table().of(p.table().ofAll(known), p.stratum)
 	for len(list) > 0 && p.events(list[len(list)-1]) == 0 {
 		list = list[:len(list)-1]
 	}
@@ -73,6 +83,14 @@ func (t period) joined(next period) period {
 
 // observed returns for how long all patients together were observed, at least, between two times.
 func (p piecewise) observed(known Known, from, to float64) (time float64) {
+	if p.by != nil {
+		begins := 0.
+		for _, m := range p.table().ofAll(known) {
+			time, begins = time+float64(total(m.ended[p.stratum])*max(0, min(begins, to)-from)), m.time
+		}
+		return time
+	}
+
 	for step, patients := range known["times"] {
 		begins := float64(max(0, step-1)) * p.table().width(known)
 		time += float64(patients * max(0, min(begins, to)-from))
@@ -83,6 +101,10 @@ func (p piecewise) observed(known Known, from, to float64) (time float64) {
 // ends returns the end of each interval. The last one is at the last event.
 func (p piecewise) ends(known Known) (ends []float64) {
 	least, held, last := max(fewestEvents, known.one("events")/mostIntervals), 0., 0.
+	if p.table().exact && known.one("events") < fewEvents {
+		least = max(1, known.one("events")/mostIntervals)
+	}
+
 	for _, t := range p.periods(known) {
 		held, last = held+p.events(t), t.time
 		if held >= least {
@@ -93,6 +115,45 @@ func (p piecewise) ends(known Known) (ends []float64) {
 		ends[len(ends)-1] = last
 	}
 	return ends
+}
+
+// in returns the model with one stratum chosen.
+func (p piecewise) in(stratum int) piecewise {
+	p.stratum = stratum
+	return p
+}
+
+// allEnds returns those of all strata, one after the other. It is nil if a stratum has events and no interval.
+func (p piecewise) allEnds(known Known) (all []float64) {
+	for s := range p.table().groups() {
+		ends := p.in(s).ends(known)
+		if ends == nil && slices.ContainsFunc(p.table().of(p.table().ofAll(known), s), func(t period) bool { return p.events(t) > 0 }) {
+			return nil
+		}
+		all = append(all, ends...)
+	}
+
+	return all
+}
+
+// tooCoarse reports whether a stratum with events has too few intervals. Where one person has all tables, times are exact.
+func (p piecewise) tooCoarse(known Known) bool {
+	for s := range p.table().groups() {
+		if n := len(p.in(s).ends(known)); n > 0 && n < minIntervals && !p.table().exact {
+			return true
+		}
+	}
+
+	return false
+}
+
+// timeOf returns a patient's time. One at the end of a step gets the same bits as that end, whatever the rounding of decimals.
+func timeOf(time, width float64) float64 {
+	if end := float64(stepOf(time, width)) * width; math.Abs(time-end) < 1e-9*width {
+		return end
+	}
+
+	return time
 }
 
 // baselineHazard is that of all patients over time, from their life table: sums up to the end of each period.
@@ -151,9 +212,9 @@ type spell struct {
 	expected float64
 }
 
-// spells returns those of a patient.
-func (p piecewise) spells(ends []float64, b baselineHazard, rows *table.Table, row int) (list []spell) {
-	to, begin := rows.Columns[p.time.Name][row], 0.
+// spells returns those of a patient who was observed until a time.
+func (p piecewise) spells(ends []float64, b baselineHazard, rows *table.Table, row int, to float64) (list []spell) {
+	begin := 0.
 	died := rows.Columns[p.event.Name][row] == 1
 	other := p.outcome != nil && !died && rows.Columns[p.outcome.Name][row] != 0
 	day, _ := slices.BinarySearch(b.time, to)
@@ -184,20 +245,35 @@ type patient struct {
 
 // patients returns those of this hospital.
 func (p piecewise) patients(known Known, weights []float64, rows *table.Table) iter.Seq2[int, patient] {
-	ends, x, count := p.ends(known), p.design.matrix(rows, len(p.design.columns)), weightsOf(rows)
-	columns, hazard := p.scales(known), p.baseline(known)
+	x, count, columns := p.design.matrix(rows, len(p.design.columns)), weightsOf(rows), p.scales(known)
+	life := p.table()
+	width := life.width(known)
+
+	var ends [][]float64
+	var hazards []baselineHazard
+	firsts := []int{0} // the weight of each stratum's first interval, and of the first column
+	for s := range life.groups() {
+		ends, hazards = append(ends, p.in(s).ends(known)), append(hazards, p.in(s).baseline(known))
+		firsts = append(firsts, firsts[s]+len(ends[s]))
+	}
+
 	return func(yield func(int, patient) bool) {
 		for i := range x {
 			for j, s := range columns {
 				x[i][j] = s.of(x[i][j])
 			}
-			own := patient{x: x[i], weight: count[i], score: cholesky.Dot(weights[len(ends):], x[i]), event: -1}
+
+			stratum, time := life.group(rows, i), timeOf(rows.Columns[p.time.Name][i], width)
+			own := patient{x: x[i], weight: count[i], score: cholesky.Dot(weights[firsts[len(ends)]:], x[i]), event: -1}
 			if rows.Columns[p.event.Name][i] == 1 { // at the latest in the last interval
-				own.event, _ = slices.BinarySearch(ends, rows.Columns[p.time.Name][i])
+				own.event, _ = slices.BinarySearch(ends[stratum], time)
+				own.event += firsts[stratum]
 			}
-			own.expected = p.spells(ends, hazard, rows, i)
+
+			own.expected = p.spells(ends[stratum], hazards[stratum], rows, i, time)
 			for at, s := range own.expected {
-				own.expected[at].expected *= own.weight * math.Exp(weights[s.interval]+own.score)
+				s.interval += firsts[stratum]
+				own.expected[at] = spell{s.interval, s.expected * (own.weight * math.Exp(weights[s.interval]+own.score))}
 			}
 			if !yield(i, own) {
 				return
@@ -209,7 +285,7 @@ func (p piecewise) patients(known Known, weights []float64, rows *table.Table) i
 // search looks for the logarithm of the hazard in each interval, and the coefficients.
 func (p piecewise) search(known Known) objective {
 	var names []string
-	for _, end := range p.ends(known) {
+	for _, end := range p.allEnds(known) {
 		names = append(names, fmt.Sprint("until ", end))
 	}
 	intervals := len(names)
@@ -245,7 +321,7 @@ func (p piecewise) search(known Known) objective {
 
 // influences returns the patients' scores.
 func (p piecewise) influences(known Known, rows *table.Table) iter.Seq2[int, []float64] {
-	weights, intervals := known["weights"], len(p.ends(known))
+	weights, intervals := known["weights"], len(p.allEnds(known))
 	return func(yield func(int, []float64) bool) {
 		for i, own := range p.patients(known, weights, rows) {
 			score, all := make([]float64, len(weights)), 0.
@@ -272,13 +348,13 @@ func (p piecewise) Next(known Known) int {
 	if known["moments"] == nil {
 		return p.proportionalHazards.Next(known)
 	}
-	if n := p.table().next(known); n > 0 || p.ends(known) == nil {
+	if n := p.table().next(known); n > 0 || p.allEnds(known) == nil || known["coarse"] != nil {
 		return n
 	}
 	if n := p.search(known).length(known); n > 0 {
 		return n
 	}
-	if p.robust != nil && known["varied"] == nil && hasEstimates(known) {
+	if p.robust != nil && known["varied"] == nil && hasEstimates(known) && p.diverges(known) == "" {
 		return p.robust.length(len(known["weights"]))
 	}
 	return 0
@@ -304,7 +380,10 @@ func (p piecewise) Take(known Known, sum []float64) (Known, error) {
 	if p.table().next(known) > 0 {
 		known, err := p.table().take(known, sum)
 		if p.table().next(known) == 0 {
-			known = known.with("weights", make([]float64, len(p.ends(known))+len(p.design.columns))...)
+			known = known.with("weights", make([]float64, len(p.allEnds(known))+len(p.design.columns))...)
+			if p.tooCoarse(known) {
+				known = known.with("coarse", 1)
+			}
 		}
 		return known, err
 	}
@@ -316,7 +395,11 @@ func (p piecewise) Take(known Known, sum []float64) (Known, error) {
 
 // Answer returns hazard ratios, and the intervals.
 func (p piecewise) Answer(known Known) []Answer {
-	names, ends := p.search(known).columns, p.ends(known)
+	names, ends := p.search(known).columns, p.allEnds(known)
+	if known["coarse"] != nil {
+		return []Answer{{Refused: fmt.Sprintf("the events fill fewer than %d intervals of time, which is too coarse for one baseline hazard "+
+			"of all hospitals: add + strata(hospital), which is exact", minIntervals)}}
+	}
 	if ends == nil {
 		return []Answer{{Refused: "too few patients have the event, or a few are observed for far longer than all others: " +
 			"add + strata(hospital)"}}
@@ -324,16 +407,16 @@ func (p piecewise) Answer(known Known) []Answer {
 	e := newEstimates(known, names, p.design)
 	e.ratio = "hazard"
 	e.markEndless(known, p.design, p.scales(known), len(ends))
-	if e.refused != "" {
-		return []Answer{{Refused: e.refused}}
+	if why := cmp.Or(p.diverges(known), e.refused); why != "" {
+		return []Answer{{Refused: why}}
 	}
 	a := Answer{Glance: map[string]Number{"nobs": Number(known.one("rows")), "nevent": Number(known.one("events"))}}
 	for _, end := range ends {
 		a.Ends = append(a.Ends, tidy(end))
 	}
-	a.Note = strings.TrimSpace(fmt.Sprintf("%s These figures are near: one baseline hazard for all hospitals is fitted in %d intervals of "+
-		"time, the first until %v and the last until %v. With + strata(hospital) they are exact.", e.note(p.design), len(ends),
-		a.Ends[0], a.Ends[len(ends)-1]))
+	a.Note = e.note(p.design)
+	a.noted(fmt.Sprintf("These figures are near: one baseline hazard for all hospitals is fitted in %s of time, the first until %v and the "+
+		"last until %v. With + strata(hospital) they are exact.", words.Count(len(ends), "interval"), slices.Min(a.Ends), slices.Max(a.Ends)))
 	e.tell(&a, len(ends), slopes(len(names), len(ends), p.scales(known), 1))
 	a.followUp(p.design, 0)
 	if known["varied"] != nil {

@@ -43,7 +43,7 @@ func (o *options) propensity(e formula.Expr) *propensity {
 		p.stabilized = own.yes("stabilized")
 		p.trim = own.number("trim", math.MaxFloat64, 1, math.MaxFloat64, 0)
 		p.model = regression{fit: fit{likelihood: binomial}, exact: c.Exact, compared: true}
-		if p.model.outcome, err = c.event(left); err == nil {
+		if p.model.outcome, err = c.binary(left); err == nil {
 			p.model.design, err = c.design(right)
 		}
 	}

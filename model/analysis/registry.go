@@ -37,8 +37,8 @@ var registry []Kind
 
 func init() {
 	registry = []Kind{
-		table1Kind, crosstabKind, survfitKind, coxphKind, crrKind, glmKind, lmKind, confintKind, logistfKind,
-		polrKind, multinomKind, negativeBinomialKind, glmnetKind, glmerKind, lmerKind, nnetKind,
+		table1Kind, tTestKind, wilcoxKind, crosstabKind, survfitKind, coxphKind, crrKind, glmKind, lmKind,
+		confintKind, logistfKind, polrKind, multinomKind, negativeBinomialKind, glmnetKind, glmerKind, lmerKind, nnetKind,
 	}
 	registry = append(registry, imputedKind)
 	for i := range registry {
@@ -84,29 +84,36 @@ const (
 	curves   = "survfit(Surv(days, died) ~ arm) has the curves and the log-rank tests"
 	relates  = "lm(bmi ~ age) says how a number is related to another"
 	hazards  = "coxph(Surv(days, died) ~ age + strata(hospital)) has the hazard ratios"
-	bent     = "ns(age, 3) is an effect that may be bent"
+	bent     = "ns(age, 3) is a natural cubic spline"
 	odds     = "glm(died ~ age + sex, binomial) has the odds ratios"
 )
 
 // elsewhere lists functions of R that have another name here, or are part of another answer.
 var elsewhere = map[string]string{
-	"t.test": compares, "wilcox.test": compares, "kruskal.test": compares, "oneway.test": compares, "aov": compares, "anova": compares,
-	"CreateTableOne": compares, "tbl_summary": compares, "summary": compares, "mean": compares, "median": compares, "quantile": compares,
-	"chisq.test": crosses, "fisher.test": crosses, "mcnemar.test": crosses, "prop.test": crosses, "xtabs": crosses, "prop.table": crosses,
+	"aov": compares, "anova": compares, "CreateTableOne": compares, "tbl_summary": compares,
+	"summary": compares, "mean": compares, "median": compares, "quantile": compares,
+	"mcnemar.test": crosses, "prop.test": crosses, "xtabs": crosses, "prop.table": crosses,
 	"mantelhaen.test": "table(sex, died, strata(hospital)) has Mantel and Haenszel's odds ratio",
-	"survdiff":        curves, "npsurv": curves, "ggsurvplot": curves,
+	"npsurv":          curves, "ggsurvplot": curves,
 	"cor": relates, "cor.test": relates, "ols": relates,
-	"cph": hazards, "coxreg": hazards,
-	"lrm": odds, "logit": odds,
+	"cph": hazards, "coxreg": hazards, "survreg": hazards, "aareg": hazards,
+	"cox.zph": "coxph(Surv(days, died) ~ age + strata(hospital)) has the tests of proportional hazards",
+	"clogit":  "glm(died ~ age + strata(hospital), binomial) comes nearest, with an intercept for each hospital",
+	"rlm":     "lm(bmi ~ age, robust = TRUE) comes nearest, with robust standard errors",
+	"lrm":     odds, "logit": odds,
 	"poisson.test": "glm(visits ~ age + offset(log(months)), poisson) has the rate ratios",
 	"neuralnet":    "nnet(died ~ age + sex, hidden = 4) trains a network",
 }
 
-// transformed lists the same for what stands in a formula.
-var transformed = map[string]string{
-	"factor":    "categories have their levels in the dictionary; write the variable's name alone",
-	"as.factor": "categories have their levels in the dictionary; write the variable's name alone",
-	"rcs":       bent, "bs": bent, "cr": bent, "poly": bent, "pspline": bent, "s": bent,
-	"cut": "make the cut-offs a variable in the dictionary: value = \"age >= 65\"",
-	"I":   "make it a variable in the dictionary: value = \"…\"",
+// nearest lists what can stand in a formula of R and not here, with what comes nearest.
+var nearest = map[string]string{
+	"rcs": bent, "bs": bent, "cr": bent, "pspline": bent, "s": bent,
+	"poly":    "write age + I(age^2), or ns(age, 3)",
+	"scale":   "choose the unit yourself, as in I((age - 60)/10)",
+	"cbind":   "a row is one patient, and the outcome one variable",
+	"frailty": "cluster = gives standard errors for patients who are alike",
+	"tt":      "coxph with strata(hospital) tests whether hazards are proportional",
+	"ridge":   "glmnet has ridge regression",
+	"ifelse":  "a condition is a term by itself, as in I(age > 60)",
+	"ns":      "a spline is a term of a regression, and stands in no other function",
 }

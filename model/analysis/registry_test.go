@@ -23,9 +23,9 @@ func TestNamesOfRLeadToQuestions(t *testing.T) {
 			t.Errorf("%s leads to %s: %v", name, question, err)
 		}
 	}
-	for _, name := range []string{"factor", "cut", "I"} {
-		_, err := Ask("lm(bmi ~ "+name+"(smoker))", Context{Dictionary: ward})
-		if err == nil || !strings.Contains(err.Error(), "cannot stand in a formula: ") || !strings.Contains(err.Error(), "dictionary") {
+	for name := range nearest {
+		_, err := Ask("lm(bmi ~ I("+name+"(age)))", Context{Dictionary: ward})
+		if err == nil || !strings.Contains(err.Error(), name+"(…) is not offered: ") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

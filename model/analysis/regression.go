@@ -182,5 +182,8 @@ func (r regression) Answer(known Known) []Answer {
 	if !r.linear {
 		a.tellRanks(known)
 	}
+	if r.design.cellMeans != nil {
+		a.withoutIntercept(r.design, number(r.linear)*float64(a.Glance["df.residual"]))
+	}
 	return []Answer{a}
 }

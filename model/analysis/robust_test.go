@@ -114,7 +114,7 @@ func TestClusters(t *testing.T) {
 func TestErrorsOfRegressions(t *testing.T) {
 	for text, want := range map[string]string{
 		"glm(died ~ age, binomial, cluster = hospital)":           "column 37: so few clusters say nothing about errors",
-		"glm(died ~ age, poisson)":                                "column 5: died is a yes or no: add robust = TRUE",
+		"glm(died ~ age, poisson)":                                "column 5: died is a yes or no: take binomial",
 		"glm(died ~ age, binomial, weights = sex)":                "column 37: sex is a category, and here a number is needed",
 		"glm(died ~ age, binomial, weights = psm(arm ~ age))":     "column 37: weights are those of a variable, or of ps(arm ~ age + sex)",
 		"glm(died ~ arm, binomial, weights = ps(arm ~ agee))":     `column 46: unknown variable "agee"; did you mean "age"?`,

@@ -2,7 +2,6 @@ package analysis
 
 import (
 	"math"
-	"slices"
 
 	"consilium/model/cholesky"
 	"consilium/model/formula"
@@ -87,16 +86,17 @@ func (f fit) intercept(scores, outcomes, offsets, counts []float64) float64 {
 	return intercept
 }
 
-// strata reads strata(hospital), and further categories behind it, as in strata(hospital, sex).
+// strata reads strata(hospital), strata(sex) or strata(hospital, sex). found says whether the hospital is among them.
 func (c call) strata(e formula.Expr) (found bool, within []*table.Variable, err error) {
 	if e.Kind != formula.Call || e.Text != "strata" {
 		return false, nil, nil
 	}
-	if !slices.ContainsFunc(e.Args, func(a formula.Expr) bool { return a.Text == "hospital" }) {
-		return false, nil, e.Errorf("only strata(hospital) can be asked for, with other variables behind it: strata(hospital, sex)")
+	if len(e.Args) == 0 {
+		return false, nil, e.Errorf("say what the strata are, as in strata(hospital)")
 	}
 	for _, a := range e.Args {
 		if a.Text == "hospital" {
+			found = true
 			continue
 		}
 		v, err := c.category(a)
@@ -105,7 +105,7 @@ func (c call) strata(e formula.Expr) (found bool, within []*table.Variable, err 
 		}
 		within = append(within, v)
 	}
-	return true, within, nil
+	return found, within, nil
 }
 
 // strataCells returns the groups that several further strata make together.

@@ -1,10 +1,8 @@
 package analysis
 
 import (
-	"slices"
 	"strings"
 
-	"consilium/model/formula"
 	"consilium/model/table"
 )
 
@@ -13,20 +11,18 @@ type Subject struct {
 	Kind      string        `json:"kind,omitempty"`      // R's function: glm
 	Family    string        `json:"family,omitempty"`    // of a glm: binomial
 	Outcome   string        `json:"outcome,omitempty"`   // a variable
+	Event     string        `json:"event,omitempty"`     // what a binary outcome or a survival time counts: status = recurred
 	Names     []string      `json:"names,omitempty"`     // of a table: the variables of its rows and of its columns
 	Variables []table.Entry `json:"variables,omitempty"` // that the question uses
 }
 
-// subject finds the parts of the question's text, which Ask has read without an error.
+// subject finds the parts of the question.
 func (q *Question) subject() Subject {
-	e, err := formula.Parse(q.Text)
-	if err != nil || e.Kind != formula.Call {
-		return Subject{}
-	}
-	a := Subject{Kind: e.Text, Variables: q.dictionary.Entries(q.Variables())}
+	e := q.parsed
+	a := Subject{Kind: e.Text, Event: q.happened, Variables: q.dictionary.Entries(q.Variables())}
 	switch {
 	case len(e.Args) > 1 && e.Text == "table":
-		a.Names = []string{e.Args[0].Text, e.Args[1].Text}
+		a.Names = []string{deparse(e.Args[0]), deparse(e.Args[1])}
 	case len(e.Args) > 0 && e.Args[0].Text == "~" && hasOutcome(e.Text):
 		outcome := e.Args[0].Args[0]
 		if outcome.Text == "Surv" && len(outcome.Args) > 0 {
@@ -37,9 +33,7 @@ func (q *Question) subject() Subject {
 		}
 	}
 	if e.Text == "glm" {
-		if at := slices.IndexFunc(e.Args, func(a formula.Expr) bool { return a.Kind != formula.Operator }); at > 0 {
-			a.Family = e.Args[at].Text
-		}
+		a.Family = (&options{call: call{Expr: e}}).family()
 	}
 	return a
 }

@@ -11,6 +11,7 @@ import (
 // compared by each hospital's own expected events, so the test is exact where the times of the curve are not.
 type survival struct {
 	lifeTable
+	labels []string // of the groups
 	strata bool     // groups are compared within hospitals only
 	times  []Number // at which the answer evaluates the curves
 }
@@ -52,7 +53,7 @@ func survfit(c call) (*Question, error) {
 	if s.times, err = c.times(s.time); err != nil {
 		return nil, err
 	}
-	needs := s.lifetime.variables()
+	needs, groups := s.lifetime.variables(), []*table.Variable(nil)
 	for _, e := range summands(right) {
 		strata, _, err := c.strata(e)
 		switch {
@@ -61,20 +62,31 @@ func survfit(c call) (*Question, error) {
 		case strata:
 			s.strata = true
 		case e.Kind == formula.Number && e.Text == "1":
-		case s.by != nil:
-			return nil, e.Errorf("curves are of one category: make one of %s and %s in the dictionary", s.by.Name, e)
 		default:
-			if s.by, err = c.category(e); err != nil {
+			v, err := c.category(e)
+			if err != nil {
 				return nil, err
 			}
-			needs = append(needs, s.by.Name)
+			needs, groups = union(needs, []string{v.Name}), append(groups, v)
 		}
 	}
+
+	var cells []group
+	if groups != nil {
+		if s.by, err = c.crossing(groups); err != nil {
+			return nil, err
+		}
+		needs, s.labels = union(needs, []string{s.by.Name}), c.groupLabels(s.by)
+	}
+	if len(groups) > 1 {
+		s.labels, cells = s.by.Levels, crossedGroups(groups...)
+	}
+
 	if s.exact && !s.byDay() {
 		return nil, left.Errorf("%s needs a step in the dictionary, such as 1 for days, of which its range has at most %d", s.time.Name,
 			mostCells)
 	}
-	return &Question{needs: needs, useless: s.lifetime.useless(), analysis: s}, nil
+	return &Question{needs: needs, groups: cells, useless: s.lifetime.useless(), analysis: s}, nil
 }
 
 // times reads times = c(…), in ascending order.

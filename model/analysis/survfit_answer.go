@@ -43,7 +43,7 @@ func (s survival) Answer(known Known) []Answer {
 	for g := range s.groups() {
 		strata := "all"
 		if s.by != nil {
-			strata = s.by.Name + "=" + s.by.Levels[g]
+			strata = s.labels[g]
 		}
 		table := s.of(moments, g)
 		if len(table) == 0 {

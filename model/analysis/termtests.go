@@ -167,17 +167,25 @@ func (d *design) contrast(f, at int, among group) []float64 {
 
 // combined returns the sum of so many times each coefficient.
 func (b coefficientsOf) combined(name string, times []float64) Term {
-	estimate, square := 0., 0.
+	estimate := 0.
 	for i, x := range times {
-		if x == 0 {
-			continue
+		if x != 0 {
+			estimate += x * float64(b.terms[i].Estimate)
 		}
-		estimate += x * float64(b.terms[i].Estimate)
-		for j, y := range times {
-			if y != 0 {
-				square += x * y * float64(b.covariance[i][j])
+	}
+
+	return newTerm(name, b.terms[0].Ratio, estimate, math.Sqrt(b.covarianceOf(times, times)), b.df)
+}
+
+// covarianceOf returns that of two linear combinations of the coefficients.
+func (b coefficientsOf) covarianceOf(left, right []float64) (sum float64) {
+	for i, x := range left {
+		for j, y := range right {
+			if x != 0 && y != 0 {
+				sum += x * y * float64(b.covariance[i][j])
 			}
 		}
 	}
-	return newTerm(name, b.terms[0].Ratio, estimate, math.Sqrt(square), b.df)
+
+	return sum
 }

@@ -114,6 +114,10 @@ var functions = map[string]func(float64) float64{
 }
 
 func (e Expr) call(rows int, columns map[string]Column) (Column, error) {
+	if e.Text == "is.na" && len(e.Args) == 1 {
+		return e.isMissing(rows, columns)
+	}
+
 	f, ok := functions[e.Text]
 	if !ok {
 		return Column{}, e.Unknown("function", slices.Sorted(maps.Keys(functions)))

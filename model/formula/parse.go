@@ -35,28 +35,30 @@ const Longest = 10_000
 // binding says how strongly each operator binds, as in R.
 var binding = map[string]int{
 	"=": 1, "~": 2, "|": 3, "or": 4, "and": 5, "==": 7, "!=": 7, "<": 7, "<=": 7, ">": 7, ">=": 7,
-	"+": 8, "-": 8, "*": 9, "/": 9, ":": 10, "^": 12,
+	"+": 8, "-": 8, "*": 9, "/": 9, "%in%": 10, ":": 11, "^": 13,
 }
 
 const (
 	notBinds   = 6  // between and and ==
 	comparison = 7  // a < b < c is no condition in R either
-	minusBinds = 11 // -a^2 is -(a^2)
-	powerBinds = 12
+	minusBinds = 12 // -a^2 is -(a^2)
+	powerBinds = 13
 )
 
 // instead maps what people write from habit to the form that this package reads.
 var instead = map[string]string{
-	"&": "and", "|": "or", "!": "not", "<-": "=", ";": ",", ".": "the names of the variables",
-	"%": "a function or and, or", "[": "(", "]": ")", "$": "the variable's name alone",
+	";": ",", "%": "%in%, or a function", "[": "(", "]": ")",
 }
+
+// logical maps R's logical operators to the words that expressions have.
+var logical = map[string]string{"&": "and", "&&": "and", "||": "or", "!": "not"}
 
 var (
 	name   = `[\pL_][\pL\pM\pN_.]*`
 	tokens = regexp.MustCompile("^(?:(" + name + "|`[^`]+`)" +
 		`|((?:[0-9]+\.?[0-9]*|\.[0-9]+)(?:[eE][+-]?[0-9]+)?)` +
 		`|('[^']*'|"[^"]*")` +
-		`|(==|!=|<=|>=|[-+*/:^~=<>(),|]))`)
+		`|(==|!=|<=|>=|&&|\|\||::|%in%|[-+*/:^~=<>(),|&!$]))`)
 	plainName = regexp.MustCompile("^" + name + "$")
 	date      = regexp.MustCompile(`^[0-9]{4}-[0-9]{2}-[0-9]{2}\b`)
 )
@@ -126,6 +128,11 @@ func (p *parser) advance() {
 		return
 	}
 	found := tokens.FindStringSubmatch(p.rest)
+	if found == nil && p.rest[0] == '.' { // all other variables, in a formula
+		p.Kind, p.Text, p.rest = Name, ".", p.rest[1:]
+		p.next++
+		return
+	}
 	if found == nil {
 		p.strange()
 		return
@@ -138,6 +145,8 @@ func (p *parser) advance() {
 		p.Text = p.Text[1 : len(p.Text)-1]
 	case p.Text == "and" || p.Text == "or" || p.Text == "not":
 		p.Kind = Operator
+	case p.Kind == Operator && logical[p.Text] != "":
+		p.Text = logical[p.Text]
 	case p.Kind == Number:
 		if _, err := strconv.ParseFloat(p.Text, 64); err != nil {
 			p.fail("%s is too large", p.Text)
@@ -167,8 +176,7 @@ func (p *parser) expression(least int) Expr {
 	for p.Kind == Operator && binding[p.Text] >= least && p.err == nil {
 		e, binds := p.Expr, binding[p.Text]
 		if e.Text == "|" && (left.Kind != Number || left.Text != "1") { // but for (1 | hospital)
-			p.fail("%q is not known here: write %s", e.Text, instead[e.Text])
-			break
+			e.Text = "or"
 		}
 		if binds == comparison && compared {
 			p.fail("compare two at a time, as in 18 <= age and age < 65")
@@ -181,7 +189,9 @@ func (p *parser) expression(least int) Expr {
 			right = binds // 2^3^2 is 2^9
 		}
 		e.Args = []Expr{left, p.expression(right)}
-		left = e
+		if left = e; e.Text == "%in%" && p.err == nil {
+			left = p.membership(e)
+		}
 	}
 	return left
 }
@@ -203,6 +213,10 @@ func (p *parser) operand() Expr {
 	case p.Kind == Name || p.Kind == Number || p.Kind == Text:
 		if p.advance(); e.Kind == Name && p.is("(") {
 			return p.call(e)
+		}
+		if e.Kind == Name && (p.is("::") || p.is("$")) { // the name of a package or of a data frame says nothing here
+			p.advance()
+			return p.operand()
 		}
 	case p.Kind == End:
 		p.fail("here the text ends, and a name, a number or a text is missing")

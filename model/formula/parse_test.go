@@ -47,7 +47,6 @@ func TestParseErrors(t *testing.T) {
 		"f(a,)":                        "column 5: behind the comma something is missing",
 		"a = = 1":                      `column 5: a name, a number or a text is missing before "="`,
 		"18 <= age < 65":               "column 11: compare two at a time, as in 18 <= age and age < 65",
-		"a > 1 & b":                    `column 7: "&" is not known here: write and`,
 		"a ; b":                        `column 3: ";" is not known here: write ,`,
 		"1e999":                        "column 1: 1e999 is too large",
 		"2,5 * x":                      `column 2: "," does not belong here`,

@@ -14,6 +14,14 @@ import (
 // version does not know stands as it was written.
 func Question(text string, d *table.Dictionary) string {
 	a := Read(text, d)
+	if a.Subset != "" {
+		return a.question(text) + " Only patients with " + a.Subset + " count."
+	}
+
+	return a.question(text)
+}
+
+func (a Asked) question(text string) string {
 	kind, known := analysis.KindNamed(a.Kind)
 	each := "combination"
 	if len(a.Of) == 1 {
@@ -68,14 +76,23 @@ type Asked struct {
 	Of      []string // what is described, or related to the outcome
 	Outcome string
 	By      string // what divides the patients into groups
+	Subset  string // the condition for the patients of this question
 	HaveIt  bool   // By is something that patients have or do not have
 }
 
 // Read finds the parts of a question. Without a dictionary, or where the text is no question, there are none.
 func Read(text string, d *table.Dictionary) (a Asked) {
-	e, err := formula.Parse(text)
+	e, err := analysis.Parse(text)
 	if err != nil || e.Kind != formula.Call || len(e.Args) == 0 || d == nil {
 		return a
+	}
+	if last := e.Args[len(e.Args)-1]; last.Kind == formula.Operator && last.Text == "=" && last.Args[0].Text == "subset" {
+		if e.Args, a.Subset = e.Args[:len(e.Args)-1], last.Args[1].String(); last.Args[1].Kind == formula.Operator {
+			a.Subset = a.Subset[1 : len(a.Subset)-1]
+		}
+		if len(e.Args) == 0 {
+			return Asked{}
+		}
 	}
 	formulas := func(part formula.Expr) bool {
 		return part.Kind == formula.Call && len(part.Args) > 0 && part.Args[0].Text == "~"
@@ -89,7 +106,9 @@ func Read(text string, d *table.Dictionary) (a Asked) {
 		}
 		return part
 	})
-	a.Kind = e.Text
+	if a.Kind = e.Text; a.Kind == "t.test" || a.Kind == "wilcox.test" {
+		a.Kind = "table1"
+	}
 	variables := func(side ...formula.Expr) (names []string) {
 		for _, part := range side {
 			for _, name := range part.Names() {
@@ -117,6 +136,15 @@ func Read(text string, d *table.Dictionary) (a Asked) {
 			outcome = outcome.Args[len(outcome.Args)-1] // the event; before it stands the time
 		}
 		a.Outcome, a.Of = words.And(Labels(variables(outcome), d)), Labels(variables(first.Args[1]), d)
+		if slices.Contains(first.Args[1].Names(), ".") {
+			var others []string
+			for _, v := range d.Variables {
+				if v.File == nil && !v.Identifier && !slices.Contains(first.Args[0].Names(), v.Name) {
+					others = append(others, v.Name)
+				}
+			}
+			a.Of = Labels(others, d)
+		}
 		if outcome.Text == "==" && outcome.Args[1].Kind == formula.Text { // first event: relapse
 			a.Outcome += ": " + outcome.Args[1].Text
 		}

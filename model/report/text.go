@@ -91,7 +91,7 @@ func remarks(a analysis.Answer, d *table.Dictionary) (list []string) {
 	if a.Refused != "" {
 		return []string{"Not answered: " + a.Refused + "."}
 	}
-	for _, text := range []string{tests(a), splineTests(a, d), glance(a), interpolation(a), a.Note} {
+	for _, text := range []string{event(a), tests(a), splineTests(a, d), glance(a), interpolation(a), a.Note} {
 		if text != "" {
 			list = append(list, text)
 		}
@@ -234,13 +234,16 @@ func crosstab(a analysis.Answer) grid {
 func tests(a analysis.Answer) string {
 	var lines []string
 	add := func(name string, t *analysis.Test) {
+		if t != nil && t.DF == 0 {
+			return // there is one group
+		}
 		if t != nil && t.Statistic != t.Statistic { // it would show cells that are hidden
 			lines = append(lines, fmt.Sprintf("%s: p = %s.", name, probability(t.PValue)))
 		} else if t != nil {
 			lines = append(lines, fmt.Sprintf("%s: χ² = %s, df = %d, p = %s.", name, digits(t.Statistic, 4), t.DF, probability(t.PValue)))
 		}
 	}
-	if a.Counts != nil {
+	if _, tested := a.Glance["p.value"]; tested && a.Counts != nil {
 		statistic, told := a.Glance["statistic"]
 		if !told {
 			statistic = analysis.Number(math.NaN())
@@ -282,8 +285,30 @@ func tests(a analysis.Answer) string {
 	if m := a.MantelHaenszel; m != nil {
 		ratio("Mantel–Haenszel, within hospitals", m.Estimate, m.Conf[0], m.Conf[1], m.PValue)
 	}
-	lines = slices.Concat(lines, wholeTerms(a), howErrors(a))
+	lines = slices.Concat(lines, twoSample(a), wholeTerms(a), howErrors(a))
 	return strings.ReplaceAll(strings.Join(lines, "\n"), "= <", "< ")
+}
+
+// twoSample returns the line of a t test or a rank sum test.
+func twoSample(a analysis.Answer) []string {
+	switch t := a.TwoSample; {
+	case t == nil:
+		return nil
+	case t.Estimate == nil:
+		return []string{fmt.Sprintf("%s: W = %s, p = %s.", t.Method, short(t.Statistic, 8), probability(t.PValue))}
+	default:
+		return []string{fmt.Sprintf("%s: t = %s, df = %s, p = %s. First group less second: %s, 95 %% interval %s.", t.Method,
+			digits(t.Statistic, 4), short(*t.DF, 5), probability(t.PValue), digits(*t.Estimate, 4), interval(*t.ConfLow, *t.ConfHigh, 4))}
+	}
+}
+
+// event names what a binary outcome or a survival time counts.
+func event(a analysis.Answer) string {
+	if a.Event == "" {
+		return ""
+	}
+
+	return "The event is " + a.Event + "."
 }
 
 // glances are the single figures that are shown, with their labels for people.

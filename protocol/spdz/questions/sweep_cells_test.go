@@ -29,6 +29,13 @@ var edits = []edit{
 	{name: "spline", option: "ns(x, df)", term: "ns(hba1c, 3)"},
 	{name: "knots", option: "ns(x, knots)", term: "ns(hba1c, knots = 7, Boundary.knots = c(5, 10))"},
 	{name: "offset", option: "offset()", term: "offset(log(months))", unless: "offset("},
+	{name: "no intercept", option: "- 1", term: "0 + readmitted"},
+	{name: "strata alone", option: "strata(x)", term: "strata(readmitted)"},
+	{name: "arithmetic", term: "I(hba1c^2/10) + log(weight)"},
+	{name: "factor", term: "factor(stage)"},
+	{name: "cut", term: "cut(hba1c, c(0, 7, Inf))"},
+	{name: "relevel", term: `relevel(readmitted, "yes")`},
+	{name: "subset", arg: "data = ward, subset = stage %in% 1:2 & !is.na(hba1c)"},
 	{name: "robust", option: "robust", arg: "robust = TRUE", unless: "robust"},
 	{name: "cluster", option: "cluster", arg: "cluster = physician"},
 	{name: "weights", option: "weights", arg: "weights = weight"},
@@ -59,11 +66,15 @@ func (e edit) apply(example string) string {
 }
 
 // examplesOf returns those of a kind, with less work where they ask for much. The wrappers get an example of every kind that
-// they take, and each kind that states the Poisson family an example with it.
+// they take, and each kind that states the Poisson family an example with it. A model with strata(hospital) is also asked without.
 func examplesOf(k analysis.Kind, d *table.Dictionary) []string {
 	var examples []string
 	for _, e := range k.Examples {
 		examples = append(examples, strings.NewReplacer("m = 20", "m = 2", "hidden = c(8, 4)", "hidden = 2, rounds = 3").Replace(e))
+	}
+
+	if pooled := strings.Replace(examples[0], " + strata(hospital)", "", 1); pooled != examples[0] {
+		examples = append(examples, pooled)
 	}
 
 	if wrapper, _, wraps := strings.Cut(examples[0], "glm("); wraps && wrapper != "" {
@@ -104,7 +115,7 @@ func sweptWard(t *testing.T) cohort {
 	c.dictionary.Variables = append(c.dictionary.Variables,
 		table.Variable{Name: "physician", Range: [2]float64{1, 99}, Step: 1},
 		table.Variable{Name: "ten", Range: [2]float64{0, 10}},
-		table.Variable{Name: "stage", Range: [2]float64{1, 3}, Step: 1})
+		table.Variable{Name: "stage", Range: [2]float64{1, 4}, Step: 1})
 
 	return c
 }

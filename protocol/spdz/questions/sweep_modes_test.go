@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 
 	"consilium/model/analysis"
 	"consilium/model/privacy"
@@ -170,18 +171,21 @@ func (m mode) answerOnShares(asked analysis.Together, c cohort, seed uint64) (an
 
 	results := make([]*questions.Result, len(members))
 	var programs []interactive.Program
+	var steered atomic.Bool
 	for i, rows := range members {
 		s := &questions.Study{Ask: asked, Rows: rows, Helpers: helpers, Seed: [32]byte{byte(i), byte(seed), byte(seed >> 8)}}
 		programs = append(programs, func(channel *interactive.Channel) (err error) {
 			defer recoverAs(&err)
-			results[i], err = s.Run(channel)
+			if results[i], err = s.Run(channel); errors.Is(err, questions.ErrSteered) {
+				steered.Store(true)
+			}
 			return err
 		})
 	}
 
 	err := interactivetest.Run(interactivetest.Options{Seed: 1}, programs...).Err()
 	switch {
-	case errors.Is(err, questions.ErrSteered): // separation ends a study of two hospitals, with that reason
+	case steered.Load(): // separation ends a study of two hospitals, with that reason
 		return asked.Answer(analysis.Known{})[0], nil
 	case err != nil:
 		return analysis.Answer{}, err

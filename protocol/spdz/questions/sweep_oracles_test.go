@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"regexp"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"consilium/model/analysis"
 	"consilium/model/fitted"
 	"consilium/model/report"
+	"consilium/model/table"
 )
 
 var unreadable = regexp.MustCompile(`.{0,40}(\bNaN\b|[+-]Inf\b|%!|df = 0,|\d{20}|\b1\.00 +1\.00 to 1\.00|\b0\.0{8}\b).{0,20}`)
@@ -88,9 +90,18 @@ func checkModel(a analysis.Answer, c cohort) (err error) {
 		}
 	}
 
-	rows := c.hospitals[1]
-	if got, want := fmt.Sprint(m.Predict(rows)), fmt.Sprint(a.Model.Predict(rows)); got != want {
+	patients := c.hospitals[1].CSV(slices.Sorted(maps.Keys(c.hospitals[1].Columns)))
+	rows, _, err := table.Read(patients, &table.Mapping{}, m.Dictionary)
+	if err != nil {
+		return err
+	}
+
+	predicted := m.Predict(rows)
+	if fmt.Sprint(predicted) != fmt.Sprint(a.Model.Predict(rows)) {
 		return errors.New("the model predicts something else after it was written")
+	}
+	if a.Note == "" && !slices.ContainsFunc(predicted, func(x float64) bool { return !math.IsNaN(x) }) {
+		return errors.New("the model predicts nothing")
 	}
 
 	return nil
@@ -99,6 +110,10 @@ func checkModel(a analysis.Answer, c cohort) (err error) {
 // sameFigures compares every number that two answers both have. Estimates may differ by a share of their standard error, and other
 // figures by that share of themselves.
 func sameFigures(got, want analysis.Answer, tolerance float64) error {
+	got.Terms = slices.DeleteFunc(slices.Clone(got.Terms), func(g analysis.Term) bool { // empty levels are dropped only by sums
+		return math.IsNaN(float64(g.Estimate)) && !slices.ContainsFunc(want.Terms, func(w analysis.Term) bool { return w.Term == g.Term })
+	})
+
 	var trees [2]any
 	for i, a := range []analysis.Answer{got, want} {
 		text, err := json.Marshal(a)

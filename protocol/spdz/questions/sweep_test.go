@@ -119,14 +119,16 @@ func cellsOf(text string, ward cohort) (cells []cell) {
 
 // share is the probability with which a cell is run. A fit on shares costs ten times as much as one by sums.
 func (c cell) share() float64 {
-	share := 0.1
+	share := 0.04
 	switch ordinary := c.table.name == "ordinary"; {
 	case long.Run():
 		return 1
-	case ordinary && c.mode.name != "exact" && c.mode.members == 0:
+	case ordinary && !c.mode.context.Exact && !c.mode.context.Coefficients:
 		share = 1
+	case ordinary && c.mode.members == 0:
+		share = 0.3
 	case c.mode.context.Coefficients || c.mode.context.Exact:
-		share = 0.04
+		share = 0.015
 	}
 
 	if testing.Short() {

@@ -1,0 +1,188 @@
+package analysis
+
+import (
+	"encoding/json"
+	"math"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"consilium/internal/require"
+	"consilium/model/table"
+)
+
+// codedWard is the ward, with the codes by which R's data frame has died.
+func codedWard(t *testing.T) (*table.Dictionary, []*table.Table) {
+	d, tables := hospitals(t, "ward")
+	own := &table.Dictionary{Variables: slices.Clone(d.Variables)}
+	own.Find("died").Codes = []string{"0", "1"}
+
+	return own, tables
+}
+
+// Calls as people type them have the answers of R, which testdata/calls.R has written down, under R's names.
+func TestCallsAsTypedInR(t *testing.T) {
+	var calls []struct {
+		Call                    string
+		Tolerance               float64 // in standard errors
+		Terms                   []string
+		Estimates, Errors, Test []float64
+	}
+	text, err := os.ReadFile("testdata/calls.json")
+	require.NoError(t, err)
+	require.NoError(t, json.Unmarshal(text, &calls))
+
+	d, tables := codedWard(t)
+	for _, c := range calls {
+		a := ask(t, question(t, c.Call, Context{Dictionary: d, Exact: true}), tables)[0]
+		if a.Refused != "" || len(a.Terms) != len(c.Terms) {
+			t.Errorf("%s: %q, %d terms; R has %q", c.Call, a.Refused, len(a.Terms), c.Terms)
+			continue
+		}
+
+		for i, term := range a.Terms {
+			if term.Term != c.Terms[i] {
+				t.Errorf("%s: term %d is %s, and in R %s", c.Call, i, term.Term, c.Terms[i])
+			}
+			near(t, c.Call+": "+term.Term, term.Estimate, c.Estimates[i], c.Tolerance*c.Errors[i])
+			near(t, c.Call+": standard error of "+term.Term, term.StdError, c.Errors[i], c.Tolerance*c.Errors[i])
+		}
+
+		if c.Test != nil {
+			got := Test{Statistic: a.Glance["statistic"], PValue: a.Glance["p.value"]}
+			if a.LogRank != nil {
+				got = *a.LogRank
+			} else if a.TwoSample != nil {
+				got = Test{Statistic: a.TwoSample.Statistic, PValue: a.TwoSample.PValue}
+			}
+			near(t, c.Call, got.Statistic, c.Test[0], 1e-6*math.Abs(c.Test[0]))
+			near(t, c.Call+": p", got.PValue, c.Test[1], 1e-6*c.Test[1])
+		}
+	}
+}
+
+// An argument or a term that is not supported is never ignored.
+func TestCallsThatAreNotOffered(t *testing.T) {
+	for text, want := range map[string]string{
+		"lm(bmi ~ age, ward, na.action = na.fail)":               "na.action = na.fail is not offered",
+		"lm(bmi ~ age, data = na.omit(ward))":                    "data = na.omit(ward) is not offered",
+		"lm(bmi ~ age, ward, age > 50)":                          "does not belong here",
+		"lm(bmi ~ age - 1)":                                      "regression through the origin is not offered",
+		"lm(bmi ~ age^2)":                                        "for a power write I(age^2)",
+		"lm(bmi ~ poly(age, 2))":                                 "poly(…) is not offered",
+		"lm(bmi ~ I(1/(age - 60)))":                              "has no finite range",
+		"lm(bmi ~ cut(age, 3))":                                  "cut needs at least three different breaks",
+		"lm(bmi ~ factor(hba1c))":                                "write cut(hba1c, c(…))",
+		"glm(cbind(visits, days) ~ age, binomial)":               "cbind(…) is not offered",
+		"polr(pain ~ age, method = 'probit')":                    "is not offered",
+		"lmer(bmi ~ age + (age | visits))":                       "random slopes are not offered",
+		"lmer(bmi ~ age + (1 | hospital), REML = FALSE)":         "REML = FALSE is not offered",
+		"survdiff(Surv(days, died) ~ arm, rho = 1)":              "rho = 1 is not offered",
+		"t.test(bmi ~ sex, alternative = 'less')":                "is not offered",
+		"t.test(bmi ~ sex, mu = 1)":                              "mu does not belong here",
+		"coxph(Surv(days, died) ~ age + frailty(sex))":           "frailty(…) is not offered",
+		"coxph(Surv(days, died, type = 'left') ~ age)":           "unknown argument of Surv",
+		"coxph(Surv(days, died) ~ age, ward, subset = agee > 3)": `unknown variable "agee"`,
+	} {
+		if _, err := Ask(text, Context{Dictionary: ward}); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want %s", text, err, want)
+		}
+	}
+}
+
+// The disclosure rules cover derived terms and subsets as they cover variables and populations of the dictionary.
+func TestDerivedTermsCannotSingleOutPatients(t *testing.T) {
+	d, tables := codedWard(t)
+	for _, text := range []string{
+		"lm(bmi ~ I(age == 28))",
+		"lm(bmi ~ I(age == 109))", // nobody
+		"lm(bmi ~ as.numeric(age == 28))",
+		"lm(I(bmi * (age == 28)) ~ sex)",
+		"lm(bmi ~ I((111 - age)^20))",
+		"lm(bmi ~ cut(age, c(0, 28, 110)))",
+		"lm(bmi ~ factor(age))",
+		"lm(bmi ~ 1, subset = age == 28)",
+		"survfit(Surv(days, died) ~ age)",
+		"t.test(bmi ~ I(age < 29))",
+	} {
+		if a := ask(t, question(t, text, Context{Dictionary: d}), tables)[0]; !strings.Contains(a.Refused, "too few") {
+			t.Errorf("%s: refused with %q", text, a.Refused)
+		}
+	}
+
+	q := question(t, "lm(log(bmi) ~ cut(age, c(0, 60, 110)), subset = sex == 'male')", Context{Dictionary: d})
+	if got := q.Variables(); !slices.Equal(got, []string{"bmi", "age", "sex"}) {
+		t.Errorf("the question reads %q", got)
+	}
+	if used := (Together{q}).Used(tables[0])[0][0]; len(used.Patients) >= tables[0].Rows {
+		t.Errorf("%d of %d patients are recorded as used", len(used.Patients), tables[0].Rows)
+	}
+}
+
+func TestAnswersNameTheirEvent(t *testing.T) {
+	d, tables := codedWard(t)
+	for text, want := range map[string]string{
+		"glm(readmitted ~ age, binomial, weights = ps(arm ~ age))": "readmitted = yes",
+		"survfit(Surv(days, died == 0) ~ 1)":                       "died == 0",
+		"crr(Surv(days, pain) ~ age, failcode = 'mild')":           "pain = mild",
+		"lm(bmi ~ age, weights = ps(arm ~ age))":                   "",
+	} {
+		if a := ask(t, question(t, text, Context{Dictionary: d}), tables)[0]; a.Event != want {
+			t.Errorf("%s: the event is %q, want %q", text, a.Event, want)
+		}
+	}
+}
+
+// A study refuses to approximate a baseline hazard by one or two intervals.
+func TestCoxOfFewEventsIsRefused(t *testing.T) {
+	d, tables := codedWard(t)
+	a := ask(t, question(t, "coxph(Surv(days, died) ~ age, subset = days < 170)", Context{Dictionary: d}), tables)[0]
+	if !strings.Contains(a.Refused, "strata(hospital)") {
+		t.Errorf("%q, with the intervals %v", a.Refused, a.Ends)
+	}
+}
+
+// A spline is one term in the tests of proportional hazards.
+func TestProportionalHazardsOfASpline(t *testing.T) {
+	d, tables := codedWard(t)
+	a := ask(t, question(t, "coxph(Surv(days, died) ~ ns(age, 3) + strata(hospital))", Context{Dictionary: d}), tables)[0]
+	if z := a.ZPH; len(z) != 6 || z[0].Term != "ns(age)" || z[0].DF != 3 || z[0].Statistic != z[1].Statistic {
+		t.Errorf("%+v", z)
+	}
+}
+
+// A number that orders the events makes every coefficient meaningless.
+func TestCoxModelThatDiverges(t *testing.T) {
+	d, tables := codedWard(t)
+	for _, options := range []string{"", ", robust = TRUE"} {
+		text := "coxph(Surv(days, died) ~ log(days) + age + strata(hospital)" + options + ")"
+		if a := ask(t, question(t, text, Context{Dictionary: d}), tables)[0]; !strings.Contains(a.Refused, "does not converge") {
+			t.Errorf("%s: %q, %+v", text, a.Refused, a.Terms)
+		}
+	}
+}
+
+// Levels that only the alphabet has ordered decide no outcome, and the advice of the refusal can be followed.
+func TestGuessedOrderDecidesNoOutcome(t *testing.T) {
+	d, _ := codedWard(t)
+	d.Find("arm").Guessed, d.Find("pain").Guessed = true, true
+
+	const ordered = `factor(pain, levels = c("none", "mild", "moderate", "severe"))`
+	for _, c := range [][3]string{
+		{"glm(arm ~ age, binomial)", "arm", `arm == "new"`},
+		{"coxph(Surv(days, arm) ~ age)", "arm", `arm == "new"`},
+		{"glm(factor(arm) ~ age, binomial)", "factor(arm)", `arm == "new"`},
+		{"polr(pain ~ age)", "pain", ordered},
+		{"survfit(Surv(days, pain) ~ 1)", "pain", ordered},
+		{"crr(Surv(days, pain) ~ age)", "pain", ordered},
+	} {
+		advice := c[2]
+		if _, err := Ask(c[0], Context{Dictionary: d}); err == nil || !strings.Contains(err.Error(), advice) {
+			t.Errorf("%s: %v, want the advice %s", c[0], err, advice)
+		}
+		question(t, strings.Replace(c[0], c[1], advice, 1), Context{Dictionary: d})
+	}
+
+	question(t, "glm(died ~ arm + pain, binomial)", Context{Dictionary: d}) // a covariate names its levels
+}

@@ -1,0 +1,38 @@
+package analysis
+
+import (
+	"consilium/model/formula"
+	"consilium/model/table"
+)
+
+// takeSubset removes subset = … from the call, and returns its condition, or nil. A subset is a population of one question: all
+// that the question counts and sums, its check for small groups included, is about these patients.
+func (c *call) takeSubset() (*derivation, error) {
+	last := len(c.Args) - 1
+	if last < 0 || !isArgument(c.Args[last]) || c.Args[last].Args[0].Text != "subset" {
+		return nil, nil
+	}
+
+	condition := c.Args[last].Args[1]
+	c.Args = c.Args[:last]
+	if condition.Kind == formula.Name {
+		condition = operator("==", condition, formula.Expr{Kind: formula.Text, Text: formula.Truth[1], At: condition.At})
+	}
+
+	v, err := c.condition(condition)
+	if err != nil {
+		return nil, err
+	}
+
+	return c.derivation(v.Name), nil
+}
+
+// chosen returns the rows of the subset. As in R, a patient for whom the condition is missing is not in it.
+func (q *Question) chosen(rows *table.Table) *table.Table {
+	if q.subset == nil {
+		return rows
+	}
+
+	holds := q.subset.compute(rows)
+	return rows.Select(func(row int) bool { return holds[row] == 1 })
+}

@@ -1,0 +1,53 @@
+# Writes calls.json: R's answers to calls as people type them, on the invented ward. Run it in this folder.
+library(survival)
+library(MASS)
+files <- file.path("../../../internal/cases/ward", paste0(c("aachen", "bern", "chur", "dresden"), ".csv"))
+ward <- do.call(rbind, lapply(files, function(f) cbind(read.csv(f, na.strings = c("", "NA")), hospital = f)))
+ward$smoker <- factor(ward$smoker, c("never", "former", "current"))
+ward$arm <- factor(ward$arm, c("usual", "new"))
+ward$pain <- factor(ward$pain, c("none", "mild", "moderate", "severe"))
+ward$readmitted <- factor(ward$readmitted)
+
+exact <- c(
+  'glm(formula = readmitted ~ age + sex, data = ward, family = "binomial", na.action = na.omit)',
+  'summary(stats::glm(bmi ~ age, gaussian, ward))',
+  'lm(log(hba1c) ~ I(age/10) + I((age - 60)^2) + I(bmi > 30), ward)',
+  'lm(bmi ~ log(days) + sqrt(age), data = subset(ward, age >= 50))',
+  'lm(bmi ~ (age + sex + arm)^2 - sex:arm, ward)',
+  'lm(bmi ~ arm/age, ward)',
+  'lm(bmi ~ age + smoker - 1, ward)',
+  'glm(readmitted ~ 0 + arm*age, binomial, ward)',
+  'glm(readmitted ~ cut(age, c(0, 60, 75, Inf)) + relevel(smoker, ref = "former"), binomial, ward)',
+  'lm(bmi ~ cut(hba1c, breaks = c(3, 6.5, 8, 20), right = FALSE, include.lowest = TRUE), ward)',
+  'lm(bmi ~ factor(visits) + sex, ward, subset = visits %in% 1:3)',
+  'lm(bmi ~ factor(visits, levels = 3:1)*sex, ward)',
+  'lm(bmi ~ smoker, ward, subset = smoker != "never" & (sex == "male" | age > 50))',
+  'glm(died ~ arm, poisson, ward, offset = log(days))',
+  'coxph(Surv(time = days/365.25, event = died) ~ I(age/10) + arm + strata(hospital), ward, method = "breslow")',
+  'polr(pain ~ age + factor(sex), data = ward, Hess = TRUE)')
+approximate <- c(
+  'coxph(Surv(days, died) ~ age + arm + strata(sex), ward)',
+  'coxph(Surv(days/30.4, died) ~ age + strata(sex, arm), ward)',
+  'coxph(Surv(days, died) ~ age, ward, subset = bmi > 33)')
+tests <- c(
+  't.test(bmi ~ sex, data = ward)',
+  't.test(hba1c ~ arm, ward, var.equal = TRUE)',
+  't.test(age ~ visits, ward, subset = visits %in% c(1, 3))',
+  'wilcox.test(bmi ~ sex, data = ward)',
+  'wilcox.test(age ~ arm, ward, correct = FALSE)',
+  'survdiff(Surv(days, died) ~ arm + sex, ward)',
+  'survdiff(Surv(days, died) ~ visits, ward, subset = visits < 3 & visits > 0)',
+  'with(ward, chisq.test(table(smoker, readmitted)))')
+
+fit <- function(call, tolerance) {
+  k <- eval(str2lang(call))
+  k <- if (inherits(k, "summary.glm")) coef(k) else coef(summary(k))
+  se <- k[, grep("^(Std. Error|se\\(coef\\))$", colnames(k))]
+  list(call = call, tolerance = tolerance, terms = I(rownames(k)), estimates = I(unname(k[, 1])), errors = I(unname(se)))
+}
+test <- function(call) {
+  r <- eval(str2lang(call))
+  list(call = call, test = if (inherits(r, "survdiff")) c(r$chisq, r$pvalue) else unname(c(r$statistic, r$p.value)))
+}
+all <- c(lapply(exact, fit, 1e-3), lapply(approximate, fit, 0.25), lapply(tests, test))
+writeLines(c("[", paste(sapply(all, jsonlite::toJSON, auto_unbox = TRUE, digits = I(9)), collapse = ",\n"), "]"), "calls.json")

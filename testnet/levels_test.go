@@ -1,0 +1,29 @@
+package testnet
+
+import (
+	"fmt"
+	"math"
+	"testing"
+
+	"consilium/internal/require"
+	"consilium/model/table"
+)
+
+// The levels of a factor in R or pandas replace what a draft has guessed, of texts and of numbers.
+func TestSetLevels(t *testing.T) {
+	rows := &table.Table{Rows: 3, Columns: map[string][]float64{"pain": {0, 1, 2}, "race": {3, math.NaN(), 1}}}
+	c := &Cohort{Tables: []*table.Table{rows}, Dictionary: &table.Dictionary{Variables: []table.Variable{
+		{Name: "pain", Levels: []string{"mild", "none", "severe"}}, {Name: "race", Range: [2]float64{0, 5}, Step: 1},
+	}}}
+
+	require.NoError(t, c.setLevels([]string{`pain=["none", "mild", "severe"]`, `race=["1", "2", "3"]`, `other=["a", "b"]`}))
+	if got := fmt.Sprint(rows.Columns, c.Dictionary.Find("race").Levels); got != "map[pain:[1 0 2] race:[2 NaN 0]] [1 2 3]" {
+		t.Error(got)
+	}
+
+	for _, wrong := range []string{"pain", `pain=["none"]`, `pain=["none", "none"]`, `pain=["none", "mild"]`} {
+		if c.setLevels([]string{wrong}) == nil {
+			t.Errorf("%s is accepted", wrong)
+		}
+	}
+}
