@@ -26,6 +26,9 @@ func (ask AskOptions) summary() string {
 	if ask.Questions.Closed() {
 		opens = "the last coefficients and their errors"
 	}
+	if ask.Questions.Weights() > 0 {
+		opens += "; of networks the scales of their columns, the last weights and the test"
+	}
 	if ask.Questions.SharesRecords() {
 		shared = "patients"
 	}

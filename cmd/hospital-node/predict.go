@@ -33,7 +33,10 @@ type predictReport struct {
 	Missing     []table.Missing   `json:"missing"`     // patients with a variable missing or out of range
 	Outside     int               `json:"outside"`     // patients who do not belong to the study's population
 	Predictions []analysis.Number `json:"predictions"` // one for each row of the file, in order; null: none
-	File        string            `json:"file,omitempty"`
+	// With more than two classes, a prediction is the index of the most probable of the Levels, from 0.
+	Levels        []string            `json:"levels,omitempty"`
+	Probabilities [][]analysis.Number `json:"probabilities,omitempty"` // for each level, of each row
+	File          string              `json:"file,omitempty"`
 }
 
 func newPredict(a *app) *cobra.Command {
@@ -105,6 +108,9 @@ func predict(ctx context.Context, a *app, f *predictFlags) (*predictReport, []by
 		Missing:  read.Missing,
 	}
 	rows, err := r.fill(layout, values)
+	if err == nil && m.Scale == fitted.Class {
+		rows, err = r.fillClasses(layout, m.Network.Levels, values, m.Probabilities(patients))
+	}
 	if err != nil {
 		return nil, nil, err
 	}
@@ -137,6 +143,31 @@ func (r *predictReport) fill(layout *table.Layout, values []float64) ([]byte, er
 	}
 
 	return layout.Extend("prediction", values)
+}
+
+// fillClasses lists each patient's probabilities of the levels, and returns the rows with them and the most probable level.
+func (r *predictReport) fillClasses(layout *table.Layout, levels []string, classes []float64, byPatient [][]float64) ([]byte, error) {
+	r.Levels = levels
+	columns := []table.NewColumn{{Name: "prediction", Values: classes, Levels: levels}}
+
+	for j, level := range levels {
+		column := table.NewColumn{Name: "probability_" + level}
+		for _, p := range byPatient {
+			column.Values = append(column.Values, p[j])
+		}
+		byRow, err := layout.Spread(column.Values)
+		if err != nil {
+			return nil, err
+		}
+
+		listed := make([]analysis.Number, len(byRow))
+		for i, x := range byRow {
+			listed[i] = analysis.Number(x)
+		}
+		columns, r.Probabilities = append(columns, column), append(r.Probabilities, listed)
+	}
+
+	return layout.ExtendBy(columns...)
 }
 
 // load reads the file of the new patients. On standard input the columns have the dictionary's names, whatever the home's own

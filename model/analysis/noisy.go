@@ -107,6 +107,21 @@ func (n *Noisy) Length() (length int) {
 	return length
 }
 
+// MinPatients returns, for each question, about how many patients all hospitals together need for an answer. It follows from the
+// columns and the budget alone, so people can read it before anything is spent. It is 0 for a question that is no regression.
+func (n *Noisy) MinPatients() []int {
+	unitNoise := math.Sqrt(float64(n.Hospitals) / float64(n.Certain) / (2 * n.cost()))
+
+	least := make([]int, len(n.questions))
+	for i, q := range n.questions {
+		b, _ := q.bounded()
+		if f, fits := b.(noisyFit); fits {
+			least[i] = roundCount(f.minPatients(unitNoise))
+		}
+	}
+	return least
+}
+
 // sum returns the next one of a question.
 func (n *Noisy) sum(question int, own Known) *boundedSum {
 	b, err := n.questions[question].bounded()

@@ -100,7 +100,7 @@ func (s *Study) briefQuestions(m Members, b Brief, steps ...string) Brief {
 	b.Seen = append([]string{"The results: " + words.And(results) + "."}, b.Seen...)
 	b.Seen = append(b.Seen, s.over(m))
 	if s.Privacy != nil {
-		b.Seen = append(b.Seen, noiseSeen)
+		b.Seen = append(append(b.Seen, noiseSeen), s.patientsNeeded(m)...)
 	} else {
 		b.Possible = append(b.Possible, "A partner who compares the exact results of several studies could learn something about "+
 			"single patients.")
@@ -110,6 +110,22 @@ func (s *Study) briefQuestions(m Members, b Brief, steps ...string) Brief {
 	slices.Sort(opens)
 	b.Exact = append(b.Exact, Fact{"Numbers sent", steps}, Fact{"Shown to all", slices.Compact(opens)})
 	return b
+}
+
+// patientsNeeded says which questions with noise are refused unless the hospitals have enough patients.
+func (s *Study) patientsNeeded(m Members) (sentences []string) {
+	noisy, err := s.Noisy(m.Thresholds)
+	if err != nil {
+		return nil
+	}
+
+	for i, least := range noisy.MinPatients() {
+		if least > 0 {
+			sentences = append(sentences, fmt.Sprintf("With this noise, %q is refused below about %d patients in all. "+
+				"A rare outcome needs more.", s.Questions()[i].Title, least))
+		}
+	}
+	return sentences
 }
 
 func (s *Study) exposure(m Members) Exposure { return s.Exposure(m.Thresholds, m.KeyHolders) }

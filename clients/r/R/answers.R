@@ -172,6 +172,10 @@ predict.consilium_answer <- function(object, newdata, type = c("link", "response
   }
   if (anyNA(p)) warning(sum(is.na(p)), " of ", length(p), " patients have no prediction: the study had nobody like them", call. = FALSE)
 
+  if (object$model$scale == "class") { # a matrix of probabilities, as nnet gives
+    by_level <- unlist(lapply(found$probabilities, function(level) vapply(level, or_na, 0)))
+    return(matrix(by_level, nrow = length(p), dimnames = list(NULL, unlist(found$levels))))
+  }
   if (reference == "zero") p <- p / exp(object$model$coefficients[[1]]$estimate)
   if (type %in% c("response", "risk") || object$model$scale == "value") return(p)
   if (object$model$scale == "probability") qlogis(p) else log(p)

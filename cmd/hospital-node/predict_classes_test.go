@@ -1,0 +1,45 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"consilium/internal/require"
+	"consilium/model/fitted"
+	"consilium/model/table"
+)
+
+func TestPredictWritesTheProbabilityOfEachClass(t *testing.T) {
+	age := fitted.Column{Name: "age", Factors: []fitted.Factor{{Variable: "age"}}}
+	m := &fitted.Model{
+		Scale:      fitted.Class,
+		Outcome:    fitted.Outcome{Variable: "stage"},
+		Dictionary: &table.Dictionary{Variables: []table.Variable{{Name: "age", Range: [2]float64{0, 120}, Step: 1}}},
+		Network: &fitted.Network{
+			Columns: []fitted.Standardised{{Column: age, Mean: 60, SD: 10}},
+			Levels:  []string{"early", "middle", "late"},
+			Weights: []float64{0, -2, 1, 0, 0, 2},
+		},
+	}
+	text, err := m.Text()
+	require.NoError(t, err)
+
+	dir := t.TempDir()
+	model, patients := filepath.Join(dir, "model.json"), filepath.Join(dir, "new.csv")
+	require.NoError(t, os.WriteFile(model, text, 0o600))
+	require.NoError(t, os.WriteFile(patients, []byte("id,age\na,60\nb,90\nc,\n"), 0o600))
+
+	out := typeCommand(t, 0, "predict", "--model", model, patients)
+	for _, want := range []string{"prediction,probability_early,probability_middle,probability_late", "a,60,middle,0.211942,0.576117",
+		"b,90,late,", "c,,,,,"} {
+		if !strings.Contains(out, want) {
+			t.Errorf("%q is missing in %s", want, out)
+		}
+	}
+	if out := typeCommand(t, exitInput, "model", "export", "--model", model, "--out", filepath.Join(dir, "m.onnx")); !strings.Contains(out,
+		"no ONNX form") {
+		t.Errorf("the export says %s", out)
+	}
+}
