@@ -38,8 +38,9 @@ func TestPredictWritesTheProbabilityOfEachClass(t *testing.T) {
 			t.Errorf("%q is missing in %s", want, out)
 		}
 	}
-	if out := typeCommand(t, exitInput, "model", "export", "--model", model, "--out", filepath.Join(dir, "m.onnx")); !strings.Contains(out,
-		"no ONNX form") {
+
+	out = typeCommand(t, exitInput, "model", "export", "--model", model, "--format", "onnx", "--out", filepath.Join(dir, "m.onnx"))
+	if !strings.Contains(out, "no ONNX form") {
 		t.Errorf("the export says %s", out)
 	}
 }

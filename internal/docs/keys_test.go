@@ -77,7 +77,9 @@ func TestGeneratedModesOfQuestions(t *testing.T) {
 		cells := []string{"`" + k.Name + "`"}
 		for _, mode := range []string{"sums", "noise", "coefficients", "two hospitals"} {
 			options, stated := k.Modes[mode]
-			switch {
+			switch closed, closes := k.Modes["answer"]; {
+			case !stated && mode == "coefficients" && closes:
+				cells = append(cells, "`\"answer\"` only: `"+strings.Join(closed, "` `")+"`")
 			case !stated:
 				cells = append(cells, "no")
 			case len(options) == 0:
@@ -88,7 +90,7 @@ func TestGeneratedModesOfQuestions(t *testing.T) {
 				cells = append(cells, "`"+strings.Join(options, "` `")+"`")
 			}
 		}
-		if !slices.Equal(k.Modes["coefficients"], k.Modes["answer"]) {
+		if options, stated := k.Modes["coefficients"]; stated && !slices.Equal(options, k.Modes["answer"]) {
 			t.Errorf("%s: the two values of reveal differ, and share a column", k.Name)
 		}
 		rows = append(rows, "| "+strings.Join(cells, " | ")+" |\n")

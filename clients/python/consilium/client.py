@@ -226,7 +226,7 @@ class Answer:
 
     def predict(self, patients: Any) -> Any:
         """For new patients, in a DataFrame or a list of dicts: a probability, an expected number, or the hazard as a multiple of the
-        average patient's. None or NaN where the study had no such patients."""
+        average patient's, or the most probable of several levels. None or NaN where the study had no such patients."""
         if "refused" in self.raw or "model" not in self.raw:
             raise NoAnswer(self.raw.get("refused", f"the answer to {self.raw['question']} is no formula for new patients"))
         is_frame = hasattr(patients, "to_csv")
@@ -238,13 +238,16 @@ class Answer:
                 model = ["--model", os.path.join(folder, "model.json")]
                 with open(model[1], "w", encoding="utf-8") as file:
                     json.dump(self.raw["model"], file)
-            found = self._program("predict", "-", *model, text=text)["predictions"]
+            report = self._program("predict", "-", *model, text=text)
+        found, levels = report["predictions"], report.get("levels")
+        if levels:
+            found = [None if index is None else levels[int(index)] for index in found]
         if len(found) != len(patients):  # an older node skips rows without values
             raise ConsiliumError(f"the node returned {len(found)} predictions for {len(patients)} rows: remove the rows without any value")
         if not is_frame:
             return found
         import pandas
-        return pandas.Series(found, index=patients.index, name="prediction", dtype=float)
+        return pandas.Series(found, index=patients.index, name="prediction", dtype=object if levels else float)
 
     def __repr__(self) -> str:
         return self.raw["text"].rstrip()
