@@ -22,11 +22,11 @@ func (s *scenario) summary() string {
 		return s.asked.summary()
 	}
 
-	nodes := "libp2p nodes"
+	nodes := "each a libp2p node"
 	if s.mode == Sim {
-		nodes = "simulated hospitals"
+		nodes = "simulated"
 	}
-	lines := []string{fmt.Sprintf("%s, %d %s: %s.", s.subject(), s.t.Parties, nodes, strings.Join(s.names(), ", "))}
+	lines := []string{fmt.Sprintf("%s; %d hospitals, %s: %s.", s.subject(), s.t.Parties, nodes, strings.Join(s.names(), ", "))}
 
 	if s.shares != nil {
 		lines = append(lines, fmt.Sprintf("Scheme %s, %s: rows are secret-shared, any %s nothing, %s open in the end.", s.study.Scheme,
