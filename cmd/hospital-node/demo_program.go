@@ -38,7 +38,8 @@ func (f *programFlags) define(flags *pflag.FlagSet) {
 	flags.StringVar(&f.command, "program", "", "your own program trains at each hospital, such as 'python3 train.py' (docs/programs.md)")
 	flags.StringArrayVar(&f.settings, "setting", nil, "a setting that the program gets, such as lr=0.01; repeatable")
 	flags.StringVar(&f.optimiser, "optimiser", "", "with --program: the joint step, average, momentum or adam (default average; fit: adam)")
-	flags.IntVar(&f.bits, "update-bits", 0, "with --program: 8 quantises the changes of large tensors, to a quarter of the bytes (default 32)")
+	flags.IntVar(&f.bits, "update-bits", 0,
+		"with --program: 8 quantises the changes of large tensors, to a quarter of the bytes (default 32)")
 	flags.Float64Var(&f.rate, "rate", 0, "with --program: of the joint step (default 1, for adam 0.01; fit: 0.001)")
 	flags.StringVar(&f.norm, "norm", "", "with --program: the largest length of a hospital's change, auto, or 0 for none (fit: auto)")
 	flags.IntVar(&f.batch, "batch", 0, "with consilium.fit: examples of a step, of all hospitals together (default 256)")

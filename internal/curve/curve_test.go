@@ -97,7 +97,7 @@ The joint model of round 2, on test examples
   test examples   200             200
 
 The round was chosen on the same test examples, so its loss is a little too good.
-Rounds without a hospital lack its test examples. The choice corrects for the jump that this causes.
+Rounds without a hospital lack its test examples. The choice corrects for the resulting jump.
 An update was too long, and was shortened, in round 4.
 North was in 2 of 5 rounds, and missing in rounds 2 to 3 and 5.
 West was in 0 of 5 rounds: its program takes longer than 5 minutes.

@@ -116,7 +116,7 @@ func (r Report) cautions() (sentences []string) {
 			r.Rule.Metric))
 	}
 	if r.isChosen() && len(r.absences()) > 0 {
-		sentences = append(sentences, "Rounds without a hospital lack its test examples. The choice corrects for the jump that this causes.")
+		sentences = append(sentences, "Rounds without a hospital lack its test examples. The choice corrects for the resulting jump.")
 	}
 
 	var shortened [][2]int

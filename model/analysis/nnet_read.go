@@ -1,6 +1,10 @@
 package analysis
 
 import (
+	"cmp"
+	"slices"
+	"strings"
+
 	"consilium/internal/curve"
 	"consilium/model"
 	"consilium/model/formula"
@@ -132,14 +136,18 @@ func (n *network) readOptions(c call) error {
 func (n *network) readRule(o *options) {
 	const last = "last"
 	best, patience := last, 0.0
-	if _, stops := o.value("patience"); stops || n.adam && n.test > 0 {
+	if _, stops := o.value("patience"); stops || o.Patience != 0 || n.adam && n.test > 0 {
 		best = metricLoss
 	}
-	best = o.text("best", best, append(n.metricNames(), last)...)
+	choices := append(n.metricNames(), last)
+	if _, own := o.value("best"); o.Best != "" && !own && !slices.Contains(choices, o.Best) {
+		o.fail(o.Expr, "the study's best = %q is not one of this network's choices: %s", o.Best, strings.Join(choices, ", "))
+	}
+	best = o.text("best", cmp.Or(o.Best, best), choices...)
 	if _, fixed := o.value("rounds"); n.adam && !fixed && best != last {
 		patience = defaultPatience
 	}
-	patience = o.number("patience", patience, 1, 10_000, 1)
+	patience = o.number("patience", cmp.Or(float64(o.Patience), patience), 1, 10_000, 1)
 
 	switch {
 	case best == last && patience > 0:

@@ -333,6 +333,9 @@ func glance(a analysis.Answer) string {
 	for _, g := range glances {
 		if x, ok := a.Glance[g.name]; ok {
 			value := short(x, 5)
+			if a.Network != nil && g.name == "accuracy" { // like the AUC beside it
+				value = short(x, 2)
+			}
 			if g.name == "p.value" {
 				value = probability(x)
 			}

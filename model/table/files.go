@@ -145,9 +145,10 @@ func (r *Report) absentFiles(v *Variable, root string, found int, absent, foreig
 		r.add(Finding{
 			Decide:   found == 0 && absent.rows == 0,
 			Variable: v.Name,
-			Message:  fmt.Sprintf("names a file that does not end in %s in %s: missing there", words.Or(v.File), words.Count(foreign.rows, "row")),
-			Rows:     foreign.rows,
-			Lines:    foreign.lines,
+			Message: fmt.Sprintf("names a file that does not end in %s in %s: missing there", words.Or(v.File),
+				words.Count(foreign.rows, "row")),
+			Rows:  foreign.rows,
+			Lines: foreign.lines,
 		})
 	}
 	if absent.rows == 0 {

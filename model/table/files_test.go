@@ -23,7 +23,8 @@ func imageFolder(t *testing.T, names ...string) string {
 	return root
 }
 
-const imageDictionary = "[variable]\nscan = { file = [\"png\", \".NII.gz\"] }\nlabel = { levels = [\"normal\", \"pneumonia\", \"effusion\"] }\n"
+const imageDictionary = "[variable]\nscan = { file = [\"png\", \".NII.gz\"] }\n" +
+	"label = { levels = [\"normal\", \"pneumonia\", \"effusion\"] }\n"
 
 func TestFoldersAreDraftedWithTheLevelsOfAll(t *testing.T) {
 	north := imageFolder(t, "normal/1.png", "pneumonia/1.PNG", "pneumonia/notes.txt", "normal/.hidden.png")

@@ -106,16 +106,23 @@ func (s *Study) rule() (curve.Rule, error) {
 
 func (s *Study) lineOf(key string) int { return strict.Line(string(s.file.text), key) }
 
-// checkTraining refuses best, patience and start in a study without a program.
+// checkTraining refuses best and patience in a study that has no learning curve, and start in one without a program.
 func (s *Study) checkTraining() error {
+	line := max(1, cmp.Or(s.lineOf("best"), s.lineOf("patience")))
 	switch {
 	case s.Kind() == Program:
 		return nil
 	case s.Start != "":
 		return fmt.Errorf("line %d: start is for a [program]; any other model is fitted from the beginning", max(1, s.lineOf("start")))
-	case s.Best != "" || s.Patience != 0:
-		return fmt.Errorf(`line %d: best and patience stand here for a [program]; a network has them in its question, as in `+
-			`nnet(…, best = "loss", patience = 10)`, max(1, cmp.Or(s.lineOf("best"), s.lineOf("patience"))))
+	case s.Patience < 0:
+		return fmt.Errorf("line %d: patience %d: write a number of rounds, or leave it out", max(1, s.lineOf("patience")), s.Patience)
+	case (s.Best != "" || s.Patience != 0) && !s.HasCurve():
+		return fmt.Errorf("line %d: best and patience need a learning curve: a [program], or nnet without reveal and [privacy]", line)
 	}
 	return nil
+}
+
+// HasCurve reports whether the study has a learning curve: it has a program, or a network that is trained by sums without noise.
+func (s *Study) HasCurve() bool {
+	return s.Kind() == Program || s.Kind() == Questions && s.Privacy == nil && s.Questions().Weights() > 0
 }

@@ -20,7 +20,7 @@ training <- function(federation, name, which = 1) {
     here = points(if (length(raw$here)) raw$here[[1]]$points),
     missing = rows(raw$absences, c("hospital", "from", "to")),
     best_round = raw$chosen,
-    figures = unlist(curve[curve$round == raw$chosen, metrics, drop = FALSE]),
+    figures = unlist(c(curve[curve$round == raw$chosen, metrics, drop = FALSE], raw$final)),
     metrics = metrics,
     text = raw$text
   ))

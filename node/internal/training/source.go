@@ -10,10 +10,8 @@ import (
 	"consilium/protocol"
 )
 
-// Trains reports whether a study has a learning curve: it has a program, or a network that is trained by sums without noise.
-func Trains(s *study.Study) bool {
-	return s.Kind() == study.Program || s.Kind() == study.Questions && s.Privacy == nil && s.Questions().Weights() > 0
-}
+// Trains reports whether a study has the results that this package writes.
+func Trains(s *study.Study) bool { return s.HasCurve() }
 
 // Source is a study that trains, in a home.
 type Source struct {
