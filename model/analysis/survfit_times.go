@@ -125,7 +125,8 @@ func (a Answer) summarised() Answer {
 // curve that readers see. Readers then get the latter, which shown has by group. It is nil if the curves are complete.
 func protectedGroups(all []GroupSize, shown map[string]float64) []GroupSize {
 	revealing := slices.ContainsFunc(all, func(g GroupSize) bool {
-		return g.Events.protected() < 0 || (g.N-g.Events).protected() < 0 || shown != nil && (g.Events-Count(shown[g.Strata])).protected() < 0
+		beyondCurve := g.Events - Count(shown[g.Strata])
+		return g.Events.protected() < 0 || (g.N-g.Events).protected() < 0 || shown != nil && beyondCurve.protected() < 0
 	})
 
 	all = slices.Clone(all)

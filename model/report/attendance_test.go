@@ -15,7 +15,8 @@ func TestAttendanceInSentences(t *testing.T) {
 
 	want := []string{
 		"Bern was missing in round 3 and in rounds 90 to 99 (11 of 306 rounds).",
-		"Chur was missing from round 87 on (219 of 306 rounds). Its patients are not in the last totals, such as those that test the model.",
+		"Chur was missing from round 87 on (219 of 306 rounds). " +
+			"Its patients are not in the last totals, such as those that test the model.",
 		"Dresden was missing in round 100 and 4 more times (5 of 306 rounds).",
 	}
 	if got := a.Sentences(); !slices.Equal(got, want) {

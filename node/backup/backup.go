@@ -130,8 +130,12 @@ func addFile(archive *tar.Writer, home string, m member) error {
 		return err
 	}
 	if m.linked {
-		if folder, err := os.Stat(home); err != nil || !readableByOwner(folder, info) {
-			return cmp.Or(err, fmt.Errorf("a symbolic link leads to %s, which the owner of the home may not read: remove the link", f.Name()))
+		folder, err := os.Stat(home)
+		if err != nil {
+			return err
+		}
+		if !readableByOwner(folder, info) {
+			return fmt.Errorf("a symbolic link leads to %s, which the owner of the home may not read: remove the link", f.Name())
 		}
 	}
 

@@ -59,7 +59,7 @@ func Save(file, home string, about About, recipients ...age.Recipient) (saved Sa
 		return saved, err
 	}
 	if saved.Bytes = size; hash != hex.EncodeToString(digest.Sum(nil)) {
-		return saved, fmt.Errorf("%s does not return the bytes that were written: check that disk. Nothing was replaced", filepath.Dir(file))
+		return saved, fmt.Errorf("%s returns other bytes than were written: check that disk. Nothing was replaced", filepath.Dir(file))
 	}
 
 	own := readOwn(home)

@@ -122,7 +122,8 @@ func TestRootFollowsNoLinkToWhatTheServiceMayNotRead(t *testing.T) {
 	write(t, elsewhere, "secret", "of root")
 	require.NoError(t, os.Symlink(filepath.Join(elsewhere, "secret"), filepath.Join(home, "table.toml")))
 
-	if _, err := Write(&bytes.Buffer{}, home, About{}, newKey(t).Recipient()); err == nil || !strings.Contains(err.Error(), "may not read") {
+	_, err := Write(&bytes.Buffer{}, home, About{}, newKey(t).Recipient())
+	if err == nil || !strings.Contains(err.Error(), "may not read") {
 		t.Error(err)
 	}
 }

@@ -70,6 +70,7 @@ type Job struct {
 	key     *scheme.PaillierKey
 	began   bool           // the study has begun here, with this table
 	seen    *table.Mapping // a table that is checked and not taken in
+	repeats bool           // a patient has several rows
 	helpers []int          // members without patients in the study
 }
 
@@ -204,6 +205,9 @@ func (j *Job) limit() (err error) {
 	return j.Sums.Allowed(j.Work)
 }
 
+var errRepeatedPatients = errors.New(`noise hides one row, and some patients of this table have several: ` +
+	`choose one row for each patient with row = "first" or "last" in table.toml`)
+
 // afford refuses noise that would cost this hospital's patients more than their budget allows. A study that has been charged
 // already passes.
 func (j *Job) afford() error {
@@ -211,6 +215,9 @@ func (j *Job) afford() error {
 		return nil
 	}
 	j.Cost = j.Study.Cost()
+	if j.repeats && !j.began {
+		return errRepeatedPatients
+	}
 	if _, err := os.Stat(filepath.Join(j.dir(), budget.PaidFile)); err == nil {
 		return nil
 	}

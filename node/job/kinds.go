@@ -73,7 +73,7 @@ func (task) read(ctx context.Context, j *Job, file string) error {
 func (j *Job) readExamples(ctx context.Context, m *table.Mapping) (data *model.Dataset, r model.Report, err error) {
 	var rows *table.Table
 	if rows, j.Fit, err = Read(ctx, m, j.Study); err == nil {
-		err = j.Fit.Err()
+		err, j.repeats = j.Fit.Err(), rows.CountPatients(nil) < rows.Rows
 	}
 	if err == nil {
 		data, r, err = j.Study.ModelTask().Encode(rows, m.Source())
@@ -177,7 +177,7 @@ func (j *Job) readPatients(ctx context.Context, file string) error {
 			return err
 		}
 	}
-	j.Patients, j.Used = all, all.Rows
+	j.Patients, j.Used, j.repeats = all, all.Rows, all.CountPatients(nil) < all.Rows
 	return nil
 }
 

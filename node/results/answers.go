@@ -126,7 +126,8 @@ type ForProgram struct {
 func ForPrograms(p report.Page, exact bool) []ForProgram {
 	all := []ForProgram{}
 	for _, answer := range p.Answers {
-		one := ForProgram{Answer: answer, Model: modelOf(answer, p), Text: report.Text(answer, p.Dictionary), Interpolated: answer.Intervals}
+		one := ForProgram{Answer: answer, Model: modelOf(answer, p), Text: report.Text(answer, p.Dictionary)}
+		one.Interpolated = answer.Intervals
 		one.Shown, one.Remarks = report.Shown(answer, p.Dictionary)
 		if !exact {
 			one.Answer = answer.Protected()

@@ -12,13 +12,14 @@ import (
 // An old study never gets figures that it did not have.
 func TestAnswersAreThoseOfTheStudy(t *testing.T) {
 	answer := func(accuracy, auc float64) []analysis.Answer {
-		return []analysis.Answer{{Question: "nnet(died ~ age)", Rows: &analysis.Rows{Used: 90},
+		return []analysis.Answer{{Question: "nnet(died ~ age)", Rows: &analysis.Rows{Used: 94}, Note: "Near.",
 			Glance: map[string]analysis.Number{"accuracy": analysis.Number(accuracy), "auc": analysis.Number(auc)}}}
 	}
 	folder := t.TempDir()
 	require.NoError(t, Answers(folder, report.Page{Name: "old", Dictionary: &table.Dictionary{}, Answers: answer(0.7, 0.8)}))
 	without := answer(0.7+1e-15, 0) // an earlier version told more
 	delete(without[0].Glance, "auc")
+	without[0].Note, without[0].Rows.About = "Worded anew.", true
 	for _, c := range []struct {
 		answers []analysis.Answer
 		refused bool

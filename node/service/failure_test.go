@@ -137,7 +137,10 @@ func TestAStudyThatKeepsFailingGivesWay(t *testing.T) {
 	f.alter(2, func(s *Service) {
 		s.options.Rounds = func(ctx context.Context, name string, cfg *rounds.Config) context.Context {
 			if name == "stuck" {
-				cfg.Hooks.BeforeRound = func(context.Context, uint64) error { failures.Add(1); return errors.New("the table of Ms X is odd") }
+				cfg.Hooks.BeforeRound = func(context.Context, uint64) error {
+					failures.Add(1)
+					return errors.New("the table of Ms X is odd")
+				}
 			}
 			return ctx
 		}

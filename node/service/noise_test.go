@@ -2,6 +2,7 @@ package service
 
 import (
 	"bytes"
+	"fmt"
 	"math"
 	"os"
 	"path/filepath"
@@ -125,4 +126,28 @@ func TestQuestionsWithNoise(t *testing.T) {
 	require.NoError(t, err)
 	f.start(3)
 	checkSpent(3, "the restored home has charged both studies")
+}
+
+// The bound on one row's contribution is no bound for a patient with several rows.
+func TestNoiseIsRefusedForRepeatedRows(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs nodes in real time")
+	}
+	f := newFederation(t, 3)
+	rows := "number,age,sex\n"
+	for i := range 90 {
+		rows += fmt.Sprintf("p%d,%d,f\n", i/3, 20+i)
+	}
+	require.NoError(t, os.WriteFile(filepath.Join(f.Homes[0], "visits.csv"), []byte(rows), 0o600))
+	mapping := "file = \"visits.csv\"\npatient = \"number\"\nrow = \"all\"\n"
+	require.NoError(t, os.WriteFile(filepath.Join(f.Homes[0], "table.toml"), []byte(mapping), 0o600))
+	_, err := tables.Add(t.Context(), f.Homes[0], filepath.Join(f.Homes[0], "visits.csv"))
+	require.NoError(t, err)
+
+	text := "name = \"visits\"\ndictionary = \"d.toml\"\n[privacy]\nepsilon = 1\n[analysis]\nAge = \"table1(age)\"\n"
+	files := map[string][]byte{proposal.StudyFile: []byte(text), "d.toml": []byte(askedDictionary)}
+	_, err = NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Files: files})
+	if err == nil || !strings.Contains(err.Error(), "have several") {
+		t.Error(err)
+	}
 }

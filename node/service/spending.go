@@ -114,8 +114,8 @@ func (s *Service) describeRepeats(p *proposal.Study) (lines []string) {
 			continue
 		}
 		if folder := resultsOf(s.hospital.Home, earlier); folder != "" {
-			lines = append(lines, fmt.Sprintf("The study %s asked the same: %s. Its results are in results/%s.", earlier.Name, words.And(same),
-				filepath.Base(folder)))
+			lines = append(lines, fmt.Sprintf("The study %s asked the same: %s. Its results are in results/%s.", earlier.Name,
+				words.And(same), filepath.Base(folder)))
 		}
 	}
 

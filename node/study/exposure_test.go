@@ -57,7 +57,8 @@ func TestExposure(t *testing.T) {
 		{asks(`helpers = ["a", "b"]`, aNetwork), 8, Exposure{Aggregate: 3, Threshold: 5, Coalition: 2}},
 		{asks("scheme = \"shamir\"\ncolluders = 3", "table1(age)"), 12, Exposure{Aggregate: 12, Threshold: 4, Coalition: 4}},
 		{asks("reveal = \"coefficients\"\nhelpers = [\"a\"]", "lm(age ~ sex)"), 3, Exposure{Aggregate: 2, Threshold: 2, Coalition: 2}},
-		{"name = \"s\"\ntask = \"heart\"\nscheme = \"spdz\"\n[spdz]\nthreshold = 3\n", 5, Exposure{Aggregate: 5, Threshold: 3, Coalition: 3}},
+		{"name = \"s\"\ntask = \"heart\"\nscheme = \"spdz\"\n[spdz]\nthreshold = 3\n", 5,
+			Exposure{Aggregate: 5, Threshold: 3, Coalition: 3}},
 	} {
 		if s, thresholds := settled(t, c.text, layered, c.n); s.Exposure(thresholds, 0) != c.want {
 			t.Errorf("%d hospitals: %+v, want %+v for\n%s", c.n, s.Exposure(thresholds, 0), c.want, c.text)
