@@ -106,7 +106,7 @@ func (e *epoch) list(home string, study *proposal.Study) Listed {
 	case l.State == proposal.Over:
 		l.Now = "Stopped without results."
 	default:
-		l.State, l.Now = proposal.Over, "The members changed before it ended. Propose it again."
+		l.State, l.Now = proposal.Over, "The members or their key changed before it ended. Propose it again."
 	}
 	if l.State == proposal.Over {
 		l.Ended = &Ended{Reason: cmp.Or(end.Reason, l.Now)}
