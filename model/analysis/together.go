@@ -17,17 +17,17 @@ var _ Analysis = Together{}
 
 // Next returns the length of all sums that are still needed.
 func (t Together) Next(known Known) (length int) {
-	for i, a := range t {
-		length += a.Next(known.part(strconv.Itoa(i)))
+	for i, own := range t.parts(known) {
+		length += t[i].Next(own)
 	}
 	return length
 }
 
 // Add joins this hospital's parts of all questions.
 func (t Together) Add(known Known, rows *table.Table) (parts []float64) {
-	for i, a := range t {
-		if own := known.part(strconv.Itoa(i)); a.Next(own) > 0 {
-			parts = append(parts, a.Add(own, rows)...)
+	for i, own := range t.parts(known) {
+		if t[i].Next(own) > 0 {
+			parts = append(parts, t[i].Add(own, rows)...)
 		}
 	}
 	return parts
@@ -35,8 +35,9 @@ func (t Together) Add(known Known, rows *table.Table) (parts []float64) {
 
 // Take gives each question its part of the sum.
 func (t Together) Take(known Known, sum []float64) (Known, error) {
+	parts := t.parts(known)
 	for i, a := range t {
-		own := known.part(strconv.Itoa(i))
+		own := parts[i]
 		n := a.Next(own)
 		if n == 0 {
 			continue
@@ -48,9 +49,9 @@ func (t Together) Take(known Known, sum []float64) (Known, error) {
 		if err != nil {
 			return nil, fmt.Errorf("question %d: %w", i+1, err)
 		}
-		known, sum = known.join(strconv.Itoa(i), next), sum[n:]
+		parts[i], sum = next, sum[n:]
 	}
-	return known, nil
+	return t.joined(known, parts), nil
 }
 
 // Networks reports whether only networks are left that go on learning. They do not need the same hospitals in each sum, since
@@ -58,8 +59,8 @@ func (t Together) Take(known Known, sum []float64) (Known, error) {
 // missing in it. Otherwise models is nil, and none may.
 func (t Together) Networks(known Known) (models []string, spare int) {
 	spare = math.MaxInt
-	for i, q := range t {
-		own := known.part(strconv.Itoa(i))
+	for i, own := range t.parts(known) {
+		q := t[i]
 		if q.Next(own) == 0 {
 			continue
 		}
@@ -106,6 +107,46 @@ func (t Together) Weights() (weights int) {
 	return weights
 }
 
+// locate returns the question to which a key of the joint state belongs, and the key within that question.
+func (t Together) locate(key string) (question int, rest string, ok bool) {
+	prefix, rest, found := strings.Cut(key, "/")
+	question, err := strconv.Atoi(prefix)
+	return question, rest, found && err == nil && question >= 0 && question < len(t)
+}
+
+// parts returns what is known of each question. Unlike a call of Of for each, it takes time linear in their number.
+func (t Together) parts(known Known) []Known {
+	parts := make([]Known, len(t))
+	for i := range parts {
+		parts[i] = Known{}
+	}
+
+	for key, values := range known {
+		if i, rest, ok := t.locate(key); ok {
+			parts[i][rest] = values
+		}
+	}
+	return parts
+}
+
+// joined is the inverse of parts. It keeps the entries of known that belong to no question.
+func (t Together) joined(known Known, parts []Known) Known {
+	next := make(Known, len(known))
+	for key, values := range known {
+		if _, _, ok := t.locate(key); !ok {
+			next[key] = values
+		}
+	}
+
+	for i, own := range parts {
+		prefix := strconv.Itoa(i) + "/"
+		for key, values := range own {
+			next[prefix+key] = values
+		}
+	}
+	return next
+}
+
 // Of returns what is known of question i.
 func (t Together) Of(known Known, i int) Known { return known.part(strconv.Itoa(i)) }
 
@@ -114,8 +155,8 @@ func (t Together) With(known Known, i int, own Known) Known { return known.join(
 
 // Answer returns those of all questions, in their order.
 func (t Together) Answer(known Known) (answers []Answer) {
-	for i, a := range t {
-		answers = append(answers, a.Answer(known.part(strconv.Itoa(i)))...)
+	for i, own := range t.parts(known) {
+		answers = append(answers, t[i].Answer(own)...)
 	}
 	return answers
 }
