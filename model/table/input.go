@@ -31,6 +31,7 @@ type input struct {
 
 	empty    float64            // what an empty cell means
 	known    map[string]float64 // what texts mean that have been found among the rules
+	common   []rule             // the first of them, which a category finds sooner than by a hash
 	levels   []string           // of texts
 	values   []float64
 	clock    bool     // there are dates with a time
@@ -132,9 +133,16 @@ func (in *input) read(line int, cell []byte) float64 {
 			return x
 		}
 	}
+
+	for i := range in.common {
+		if in.common[i].text == string(cell) {
+			return in.common[i].means
+		}
+	}
 	if x, ok := in.known[string(cell)]; ok {
 		return x
 	}
+
 	x, ok := in.meaning(cell)
 	if !ok {
 		in.misfitsFor(cell).add(string(cell), line)
@@ -142,6 +150,9 @@ func (in *input) read(line int, cell []byte) float64 {
 	}
 	if in.kind == texts || len(in.known) < mostKnown {
 		in.known[string(cell)] = x
+	}
+	if len(in.common) < 4 {
+		in.common = append(in.common, rule{text: string(cell), means: x})
 	}
 	return x
 }

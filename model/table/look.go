@@ -42,7 +42,7 @@ func (l *look) add(cell []byte) {
 	switch {
 	case marks == 0:
 		l.whole(cell)
-	case max(l.comma+l.point, l.sure, l.texts) >= enough:
+	case l.isSettled():
 	case isMissingWord(cell):
 		l.absent++
 	case marks == 1 && (cell[at] == '.' || cell[at] == ',') && (len(cell)-at != 4 || at > 3 || cell[0] == '0'):
@@ -56,8 +56,14 @@ func (l *look) add(cell []byte) {
 	}
 }
 
-// addCells adds cells of a column, with their lines.
+// isSettled reports whether enough cells have shown how the column is written.
+func (l *look) isSettled() bool { return max(l.comma+l.point, l.sure, l.texts) >= enough }
+
+// addCells adds cells of a column with their lines, until it is settled.
 func (l *look) addCells(s *sheet, column int, lines []int, cells [][]byte) {
+	if l.isSettled() {
+		return
+	}
 	for i, cell := range cells {
 		l.addCell(cell, s.isStored(lines[i], column))
 	}

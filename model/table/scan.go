@@ -22,14 +22,13 @@ func (s *scanner) next() (int, error) {
 	if s.at >= len(s.data) {
 		return 0, io.EOF
 	}
-	s.cells = s.cells[:0]
 	s.ends[s.separator], s.ends['\n'], s.ends['\r'], s.ends['"'] = true, true, true, true
-	line := s.line
-	for {
-		start := s.at
+
+	// Local variables keep the loop in registers.
+	line, data, separator, ends, cells := s.line, s.data, s.separator, &s.ends, s.cells[:0]
+	for start := s.at; ; {
 		i := start
-		data, separator := s.data, s.separator
-		for i < len(data) && !s.ends[data[i]] {
+		for i < len(data) && !ends[data[i]] {
 			i++
 		}
 		cell := data[start:i]
@@ -39,14 +38,16 @@ func (s *scanner) next() (int, error) {
 				return line, err
 			}
 		}
-		s.cells = append(s.cells, cell)
-		if s.at = i + 1; i >= len(data) || data[i] != separator {
-			if i < len(data)-1 && data[i] == '\r' && data[i+1] == '\n' {
-				s.at++
-			}
-			s.line++
-			return line, nil
+
+		cells, start = append(cells, cell), i+1
+		if i < len(data) && data[i] == separator {
+			continue
 		}
+		if i < len(data)-1 && data[i] == '\r' && data[i+1] == '\n' {
+			start++
+		}
+		s.cells, s.at, s.line = cells, start, s.line+1
+		return line, nil
 	}
 }
 

@@ -216,6 +216,8 @@ func TestSamePatientsInEveryForm(t *testing.T) {
 	seeds := uint64(120)
 	if long.Run() {
 		seeds = 5000
+	} else if testing.Short() {
+		seeds = 25
 	}
 
 	for seed := range seeds {

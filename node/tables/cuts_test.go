@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/durable"
 	"consilium/internal/require"
 	"consilium/model/table"
 )
@@ -92,6 +93,45 @@ func TestAMixedCutIsTakenInAnew(t *testing.T) {
 		require.NoError(t, err)
 		if got, want := strings.Count(string(rows), "\n")-1, map[bool]int{true: 304, false: 300}[there]; got != want {
 			t.Errorf("the table is there: %v; studies read %d patients, not %d", there, got, want)
+		}
+	}
+}
+
+// TestSnapshotOfEarlierRelease removes from a home what releases up to 0.2.0 did not write. A study that such a release began keeps its
+// row of totals, and one that begins now does not, even after a restart.
+func TestSnapshotOfEarlierRelease(t *testing.T) {
+	home, file := t.TempDir(), filepath.Join(t.TempDir(), "export.csv")
+	require.NoError(t, os.WriteFile(file, []byte("SUBJID,age\n1,50\n1,51\n2,60\n2,61\n3,70\n3,71\nTotal,363\n"), 0o600))
+	d, err := table.ParseDictionary([]byte("variable.age = { range = [0, 999] }"))
+	require.NoError(t, err)
+	open := func(study string) (rows, undecided int) {
+		t.Helper()
+		found, _, err := For(t.Context(), home, filepath.Join(home, "studies", study), "")
+		require.NoError(t, err)
+		m, err := found.Mapping()
+		require.NoError(t, err)
+		_, report, err := table.Open(t.Context(), m, d)
+		require.NoError(t, err)
+		return report.Rows, report.Undecided()
+	}
+
+	added, err := Add(t.Context(), home, file)
+	require.NoError(t, err)
+	if rows, undecided := open("new"); rows != 6 || undecided != 1 {
+		t.Errorf("a snapshot of this release has %d rows, and %d questions", rows, undecided)
+	}
+
+	earlier := added.Table
+	earlier.Cut.Reader = 0
+	require.NoError(t, durable.WriteJSON(filepath.Join(earlier.Folder, cutFile), earlier.Cut))
+	require.NoError(t, earlier.Begin(filepath.Join(home, "studies", "new")))
+	require.NoError(t, earlier.Begin(filepath.Join(home, "studies", "old")))
+	require.NoError(t, os.Remove(filepath.Join(home, "studies", "old", readerFile)))
+	require.NoError(t, earlier.Begin(filepath.Join(home, "studies", "old"))) // as after a restart
+
+	for study, want := range map[string]int{"old": 7, "new": 6, "future": 6} {
+		if rows, undecided := open(study); rows != want || undecided != 0 {
+			t.Errorf("study %s has %d rows, and %d questions", study, rows, undecided)
 		}
 	}
 }
