@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -60,7 +61,7 @@ func (a Asking) Read(ctx context.Context, from DemoOptions, tell func(format str
 	}
 	var err error
 	if len(a.Tables) > 0 {
-		o.Cohort, err = FileTables(ctx, a.Dictionary, a.Tables, from.Hospitals, Asked{Variables: a.names()})
+		o.Cohort, err = FileTables(ctx, a.Dictionary, a.Tables, from.Hospitals, Asked{Variables: a.names(), Questions: a.Questions})
 	} else {
 		o.Cohort, err = TaskTables(ctx, from.Task, from.Data, from.Hospitals, from.Seed)
 	}
@@ -162,7 +163,8 @@ func (a Asking) rehearse(ctx context.Context, o AskOptions, hospitals int) (AskO
 		o.Epsilon, o.Delta = s.Privacy.Epsilon, s.Privacy.Delta
 	}
 	o.Cohort, err = FileTables(ctx, filepath.Join(filepath.Dir(a.Study), s.Dictionary), a.Tables, hospitals,
-		Asked{Variables: s.Questions().Variables(), Population: s.Population, Strict: true})
+		Asked{Variables: s.Questions().Variables(), Questions: slices.Sorted(maps.Values(s.Analysis)), Population: s.Population,
+			Strict: true})
 	if err != nil {
 		return o, page, err
 	}

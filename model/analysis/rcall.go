@@ -28,7 +28,10 @@ func parse(text string, d *table.Dictionary) (formula.Expr, error) {
 		e.Args = append(e.Args, argument("subset", *r.subset))
 	}
 
-	return e, r.err
+	if r.err != nil {
+		return e, r.err
+	}
+	return e, checkIdentifiers(e, d)
 }
 
 // rewriter collects what the calls of one question contribute to all of it.
