@@ -28,10 +28,30 @@ func (q *Question) flowLength() int {
 func (q *Question) flowPart(rows, usable *table.Table) []float64 {
 	chosen := q.chosen(rows)
 	outside, withheld := rows.Excluded+rows.Rows-chosen.Rows, 0.0
-	if hasTable := chosen.Rows+outside > 0; hasTable && outside < smallest && !q.together {
+	patients := outside
+	if rows.Repeats {
+		patients = max(rows.ExcludedPatients, patientsWithFewerRows(rows, chosen))
+	}
+	if hasTable := chosen.Rows+outside > 0; hasTable && patients < smallest && !q.together {
 		outside, withheld = 0, 1
 	}
 	return []float64{float64(chosen.Rows - usable.Rows), float64(outside), withheld}[:q.flowLength()]
+}
+
+// patientsWithFewerRows counts the patients of a table of whom a selection lacks at least one row.
+func patientsWithFewerRows(all, selected *table.Table) (patients int) {
+	lacking := map[uint64]int{}
+	for _, patient := range all.Subjects {
+		lacking[patient]++
+	}
+	for _, patient := range selected.Subjects {
+		lacking[patient]--
+	}
+
+	for _, rows := range lacking {
+		patients += min(rows, 1)
+	}
+	return patients
 }
 
 // flowOf returns nil for a study on shares, and for one that an earlier release computed.

@@ -51,3 +51,19 @@ func TestTheFlowHidesOneExcludedPatient(t *testing.T) {
 		t.Errorf("%+v with the patient, %+v without", with.Rows.Flow, without.Rows.Flow)
 	}
 }
+
+func TestTheFlowHidesOnePatientWithManyRows(t *testing.T) {
+	d := &table.Dictionary{Variables: []table.Variable{numeric("x", 0, 100, 1), numeric("y", 0, 100, 1)}}
+	rows := &table.Table{Dictionary: d, Rows: 200, Repeats: true, Columns: map[string][]float64{}}
+	for i := range rows.Rows {
+		rows.Subjects = append(rows.Subjects, uint64(i/10))
+		rows.Columns["x"], rows.Columns["y"] = append(rows.Columns["x"], float64(i/10)), append(rows.Columns["y"], float64(i%7))
+	}
+
+	for subset, want := range map[string]float64{"x >= 1": 0, "x >= 5": 50} {
+		q := question(t, "lm(y ~ x, subset = "+subset+")", Context{Dictionary: d})
+		if outside := q.flowPart(rows, q.usable(rows))[1]; outside != want {
+			t.Errorf("%s: the hospital counts %v rows outside", subset, outside)
+		}
+	}
+}

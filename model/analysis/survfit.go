@@ -20,8 +20,8 @@ var survfitKind = Kind{
 	Name:     "survfit",
 	Examples: []string{"survfit(Surv(days, died) ~ arm)"},
 	Answers: "Kaplan–Meier curves, medians, log-rank tests. Of an outcome with several causes, the first value being none, " +
-		"cumulative incidence with Gray's tests: `survfit(Surv(days, outcome) ~ arm)`. `+ strata(hospital)` compares within hospitals only. " +
-		"`times = c(365, 730)` gives survival at these times",
+		"cumulative incidence with Gray's tests: `survfit(Surv(days, outcome) ~ arm)`. " +
+		"`+ strata(hospital)` compares within hospitals only. `times = c(365, 730)` gives survival at these times",
 	InR:     "`survfit`, `survdiff`, `cuminc`",
 	Exact:   "the tests within hospitals",
 	Near:    "curves, medians and Gray's test over all, told in intervals",

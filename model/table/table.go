@@ -29,8 +29,8 @@ type Table struct {
 	HeldBack []bool
 	// Secrets draws the values that replace missing ones.
 	Secrets disclosure.Secrets
-	// Excluded counts the rows that Restrict has left out.
-	Excluded int
+	// Excluded counts the rows that Restrict has left out, and ExcludedPatients the patients to whom they belong.
+	Excluded, ExcludedPatients int
 
 	within map[string][]float64 // by population: 1 for a row that belongs to it
 }
@@ -99,7 +99,7 @@ func (t *Table) Restrict(population string) (*Table, error) {
 	}
 
 	some := t.Select(func(row int) bool { return within[row] == 1 })
-	some.Excluded = t.Excluded + t.Rows - some.Rows
+	some.Excluded, some.ExcludedPatients = t.Rows-some.Rows, t.CountPatients(func(row int) bool { return within[row] != 1 })
 	return some, nil
 }
 

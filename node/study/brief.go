@@ -45,7 +45,7 @@ func (f Fact) Code() bool { return f.Name == "Questions" }
 func (s *Study) Brief(m Members) Brief {
 	b := kinds[s.Kind()].brief(s, m)
 	if s.Scheme == protocol.SchemePaillier && m.DealtKey {
-		b.Possible = append(b.Possible, fmt.Sprintf("One party made the encryption key. If it kept a copy, it can read %s's totals.", m.Self))
+		b.Possible = append(b.Possible, "One party made the encryption key. If it kept a copy, it can read "+m.Self+"'s totals.")
 	}
 	b.Possible = append(b.Possible, "The results may be published. The printed results show counts below 5 as “<5”.")
 	for _, hospital := range s.Reveals {
