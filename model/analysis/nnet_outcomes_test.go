@@ -36,7 +36,7 @@ func tumourTables(spread float64) (tables []*table.Table) {
 
 func TestNetworkLearnsManyClasses(t *testing.T) {
 	tables := tumourTables(0.8)
-	a := ask(t, question(t, "nnet(kind ~ a + b, hidden = 8, rounds = 60)", Context{Dictionary: tumours, Exact: true}), tables)[0]
+	a := ask(t, question(t, "nnet(kind ~ ., hidden = 8, rounds = 60)", Context{Dictionary: tumours, Exact: true}), tables)[0]
 	if a.Refused != "" || a.Glance["accuracy"] < 0.93 {
 		t.Fatalf("%q, %v", a.Refused, a.Glance)
 	}
