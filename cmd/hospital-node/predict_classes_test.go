@@ -39,7 +39,7 @@ func TestPredictWritesTheProbabilityOfEachClass(t *testing.T) {
 		}
 	}
 
-	out = typeCommand(t, 1, "model", "export", "--model", model, "--format", "onnx", "--out", filepath.Join(dir, "m.onnx"))
+	out = typeCommand(t, exitFailed, "model", "export", "--model", model, "--format", "onnx", "--out", filepath.Join(dir, "m.onnx"))
 	if !strings.Contains(out, "no ONNX form") {
 		t.Errorf("the export says %s", out)
 	}

@@ -38,7 +38,7 @@ type Training struct {
 	refused, done bool
 	auc           Number // of Model, once the network is done; else 0
 
-	Model *fitted.Model // nil with splines, which a model file cannot hold
+	Model *fitted.Model // nil if a model file cannot hold a term, such as a spline
 	Last  *fitted.Model // nil if that is Model
 }
 
@@ -51,12 +51,8 @@ func (t Together) Trainings(known Known) (all []Training) {
 			continue
 		}
 		model := func(weights []float64) *fitted.Model {
-			if slices.ContainsFunc(n.design.factors, func(f factor) bool { return f.applied == "ns" }) {
-				return nil
-			}
-			m := n.fittedModel(n.fitted(own, weights))
-			q.describe(m, int(own.one("rows")), int(own.one("strata")))
-			return m
+			a := Answer{Model: n.fittedModel(n.fitted(own, weights)), Rows: &Rows{Used: int(own.one("rows"))}}
+			return q.finish(a, int(own.one("strata"))).Model
 		}
 
 		training := Training{
