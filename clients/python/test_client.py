@@ -1,5 +1,5 @@
 """Without a hospital: the program is a command that prints a document, whatever it is asked. python3 -m unittest"""
-import importlib.util, json, os, subprocess, sys, tempfile, unittest
+import importlib.util, json, os, subprocess, sys, tempfile, types, unittest
 from typing import Any
 
 import consilium
@@ -99,6 +99,10 @@ class Client(unittest.TestCase):
         text = consilium.client._study_file({'Ä "b"': "lm(bmi ~ age)"}, None, "Who comes\nback?", "adults", None)
         self.assertIn('name = "who-comes-back"\npurpose = "Who comes\\nback?"', text)
         self.assertIn('population = "adults"\n[analysis]\n"Ä \\"b\\"" = "lm(bmi ~ age)"', text)
+
+    def test_categories_are_handed_over(self) -> None:
+        frame = types.SimpleNamespace(dtypes={"age": float, "pain": types.SimpleNamespace(categories=["none", "mild"])})
+        self.assertEqual(consilium.client._level_flags({"a": frame, "b": "b.csv"}), ["--levels", 'pain=["none", "mild"]'])
 
     def test_standard_output_is_left_alone(self) -> None:
         """Whatever a notebook looks for in the module, it can print. A program that a node has started cannot: its words go to the log."""

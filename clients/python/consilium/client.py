@@ -310,9 +310,19 @@ def rehearse(tables: Mapping[str, Any], questions: Questions, *, dictionary: Opt
             sent = {"study.toml": _study_file(asked, "rehearsal", "", population, None), "dictionary.toml": _read(dictionary)}
             found = run("demo", *files, "--study", "-", text=json.dumps(sent))
         else:
-            found = run("demo", *files, *(word for q in asked.values() for word in ("--ask", q)))
+            found = run("demo", *files, *(word for q in asked.values() for word in ("--ask", q)), *_level_flags(tables))
     answers = {title: Answer(raw, run, []) for title, raw in zip(asked, found["answers"])}
     return Study(run, {"name": "rehearsal", "state": "finished", "training": found.get("training")}, answers)
+
+
+def _level_flags(tables: Mapping[str, Any]) -> Iterable[str]:
+    """Hands over which columns are categorical, and the order of their categories: a CSV file loses both."""
+    found: Any = {}
+    for table in tables.values():
+        for name, dtype in getattr(table, "dtypes", {}).items():
+            found.setdefault(name, {}).update(dict.fromkeys(map(str, getattr(dtype, "categories", ()))))
+
+    return [word for name, levels in found.items() if len(levels) > 1 for word in ("--levels", f"{name}={_text(list(levels))}")]
 
 
 def _titled(questions: Questions) -> Mapping[str, str]:

@@ -69,7 +69,7 @@ rehearse <- function(tables, ..., program = "hospital-node", dictionary = NULL, 
     file
   }, "")
   if (is.null(dictionary)) {
-    found <- run(program, c("demo", files, "--out", out, rbind("--ask", unname(asked))))
+    found <- run(program, c("demo", files, "--out", out, rbind("--ask", unname(asked)), level_flags(tables)))
   } else {
     sent <- list(study.toml = study_file(asked, "rehearsal", "", population, NULL), dictionary.toml = file_text(dictionary))
     found <- run(program, c("demo", files, "--out", out, "--study", "-"), jsonlite::toJSON(sent, auto_unbox = TRUE))
@@ -80,13 +80,37 @@ rehearse <- function(tables, ..., program = "hospital-node", dictionary = NULL, 
   if (attr(asked, "single")) s[[1]] else s
 }
 
-# What was asked, as text by title. A call to one of the program's questions is taken as it was written. Everything else is
-# evaluated, and gives such calls or their texts.
+# A CSV file loses that a column is a factor, and the order of its levels. These flags hand both over.
+level_flags <- function(tables) {
+  found <- list()
+  for (table in Filter(is.data.frame, tables)) {
+    for (name in names(Filter(is.factor, table))) found[[name]] <- union(found[[name]], levels(table[[name]]))
+  }
+  found <- Filter(function(levels) length(levels) > 1, found)
+
+  unlist(lapply(names(found), function(name) c("--levels", paste0(name, "=", jsonlite::toJSON(found[[name]])))))
+}
+
+# Whether an expression is for the program: a call to one of its questions or with a formula, also inside summary() or with().
+# The program answers it, or says what comes nearest.
+is_question <- function(q, known) {
+  if (!is.call(q)) return(FALSE)
+  name <- sub(".*::", "", deparse(q[[1]])[1])
+  arguments <- as.list(q)[-1]
+
+  if (name %in% c(known, "chisq.test", "fisher.test")) return(TRUE)
+  if (name %in% c("summary", "print", "tidy", "with", "cox.zph", "anova")) return(any(vapply(arguments, is_question, NA, known)))
+  has_formula <- any(vapply(arguments, function(a) is.call(a) && identical(a[[1]], quote(`~`)), NA))
+  has_formula && !name %in% c("call", "substitute", "sprintf", "paste", "paste0")
+}
+
+# What was asked, as text by title. A question is taken as it was written. Everything else is evaluated, and gives questions or
+# their texts.
 questions <- function(call, where, known) {
   asked <- as.list(call)[-1]
   titles <- if (is.null(names(asked))) rep("", length(asked)) else names(asked)
   found <- unlist(Map(function(q, title) {
-    if (!is.call(q) || !deparse(q[[1]])[1] %in% known) q <- eval(q, where)
+    if (!is_question(q, known)) q <- eval(q, where)
     q <- if (is.call(q)) list(q) else as.list(q)
     text <- vapply(q, function(x) if (is.call(x)) gsub("\\s+", " ", paste(deparse(x, 500L), collapse = " ")) else as.character(x), "")
     if (nzchar(title)) names(text) <- if (length(text) == 1) title else paste(title, seq_along(text))

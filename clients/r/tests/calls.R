@@ -1,0 +1,13 @@
+# Calls go to the program as they are written, and a rehearsal keeps the levels of factors.
+library(consilium)
+sent <- function(...) as.vector(consilium:::questions(substitute(list(...)), parent.frame(), c("glm", "table")))
+
+y <- quote(died)
+stopifnot(identical(sent(survival::survdiff(Surv(days, died) ~ arm, data = trial)), "survival::survdiff(Surv(days, died) ~ arm, data = trial)"),
+          identical(sent(summary(glm(died ~ age, binomial))), "summary(glm(died ~ age, binomial))"),
+          identical(sent(chisq.test(table(sex, died))), "chisq.test(table(sex, died))"),
+          identical(sent(bquote(glm(.(y) ~ age, binomial))), "glm(died ~ age, binomial)"),
+          identical(sent(paste0("glm(", y, " ~ age)")), "glm(died ~ age)"))
+
+a <- data.frame(age = 1:2, race = factor(c(3, 1)), pain = ordered(c("none", "mild"), c("none", "mild")))
+stopifnot(identical(consilium:::level_flags(list(a, "b.csv")), c("--levels", 'race=["1","3"]', "--levels", 'pain=["none","mild"]')))
