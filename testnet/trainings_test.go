@@ -18,7 +18,7 @@ func TestADemoOfAProgramHasAllCurves(t *testing.T) {
 		t.Skip("real nodes and programs")
 	}
 	o := TrainOptions{Cohort: NoTables(4), Command: trainertest.Command(), Rounds: 3, Faults: []string{"kill:hospital-4@2:commit"}}
-	report, err := Train(t.Context(), o, Options{})
+	report, err := Train(t.Context(), o, unheard())
 	require.NoError(t, err)
 
 	r := report.Training[0]
