@@ -3,6 +3,7 @@ package rounds
 import (
 	"context"
 	"fmt"
+	"math"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -42,8 +43,8 @@ func BenchmarkModelRound(b *testing.B) {
 		for _, n := range []int{4, 10} {
 			for _, name := range []string{"copies", "bits=32", "bits=8"} {
 				b.Run(fmt.Sprintf("d=%d/n=%d/%s", values, n, name), func(b *testing.B) {
-					m := &measuring{way: ways[0], length: values, addFirst: name != "copies", wraps: name == "bits=8"}
-					if m.wraps {
+					m := &measuring{way: ways[0], length: values, addFirst: name != "copies", wraps: true} // sliced as a program's
+					if name == "bits=8" {
 						m.length = quantise.Words(values)
 					}
 					m.runVirtual(b, n)
@@ -52,6 +53,22 @@ func BenchmarkModelRound(b *testing.B) {
 				})
 			}
 		}
+	}
+}
+
+// BenchmarkPaillierModelRound compares 32 and 8 bits a value under a Paillier key of 2048 bits, among four hospitals.
+func BenchmarkPaillierModelRound(b *testing.B) {
+	const n, values = 4, 20 * quantise.BlockSize
+	paillier := way{scheme: protocol.SchemePaillier}
+	for bits, m := range map[int]*measuring{
+		32: {way: paillier, length: values, limit: math.MaxInt32 / n},
+		8:  {way: paillier, length: quantise.Words(values), limit: math.MaxInt32, wraps: true},
+	} {
+		b.Run(fmt.Sprint("bits=", bits), func(b *testing.B) {
+			m.runVirtual(b, n)
+			b.ReportMetric(m.cpu.Seconds()/float64(n*m.rounds), "cpu-s/hospital")
+			b.ReportMetric(float64(m.sent)/float64(n*m.rounds)/1e6, "MB-sent/hospital")
+		})
 	}
 }
 
