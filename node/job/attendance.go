@@ -15,8 +15,8 @@ import (
 // attendanceFile, in the folder of a finished study, exists if a hospital was missing from a round.
 const attendanceFile = "attendance.json"
 
-// ReadAttendance returns which hospitals were missing from which rounds of a finished study. It returns nil if none was, and for
-// a study of a task, whose record alone says so.
+// ReadAttendance returns which hospitals were missing from which rounds of a finished study. It returns nil if none was. Of a
+// task it has only the absences that this hospital witnessed.
 func ReadAttendance(home string, s *study.Study) (*report.Attendance, error) {
 	file := filepath.Join(node.StudyDir(home, s.Hash()), attendanceFile)
 	data, err := durable.ReadFile(file)

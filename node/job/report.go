@@ -45,6 +45,8 @@ type taskReport struct {
 	Traffic      node.Traffic        `json:"traffic"`
 	Shares       *sharesReport       `json:"spdz"` // of scheme spdz
 
+	Attendance *report.Attendance `json:"attendance,omitempty"`
+
 	name        string // of the study
 	binary      bool   // what the model predicts
 	predictions int    // of this hospital's patients, where the model is not shown
@@ -73,6 +75,9 @@ func (task) report(j *Job, h *node.Hospital, o *Outcome) (Report, error) {
 		return r, nil
 	}
 	r.Rounds = p.Rounds(state)
+	if r.Attendance, err = ReadAttendance(j.Home, j.Study); err != nil {
+		return r, err
+	}
 	if err := p.FitError(state); err != nil {
 		return r, err
 	}
@@ -164,6 +169,9 @@ func (r *taskReport) Text() string {
 	}
 	show("this hospital's rows", r.Local)
 	show("all hospitals' rows, from securely summed counts", r.Metrics)
+	for _, sentence := range r.Attendance.Sentences() {
+		b.WriteString(sentence + "\n")
+	}
 	return b.String()
 }
 

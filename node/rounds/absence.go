@@ -1,16 +1,21 @@
 package rounds
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/binary"
+	"encoding/json"
 	"errors"
+	"path/filepath"
 	"slices"
 
+	"consilium/internal/durable"
+	"consilium/node/study"
 	"consilium/protocol"
 )
 
 // Absence is a run of consecutive rounds whose aggregates lack one hospital's update. All hospitals agree on the absences of a
-// study, including the hospital that was offline.
+// study, including the hospital that was offline. Only in a study of a task does each know just what it has witnessed.
 type Absence struct {
 	Party protocol.Party
 	From  uint64 // the first of these rounds
@@ -34,6 +39,44 @@ func (p position) absencesAfter(missing protocol.Set, trained int) []Absence {
 		run.To, run.FirstTrained, run.LastTrained = p.round, cmp.Or(run.FirstTrained, trained), max(run.LastTrained, trained)
 	}
 	return all
+}
+
+// finalAbsences returns those of a study that has finished.
+func (n *Node) finalAbsences() []Absence {
+	if n.cfg.Study.Kind() != study.Task {
+		return n.absences
+	}
+
+	history, err := durable.ReadFile(filepath.Join(n.dir, historyFile))
+	if err != nil {
+		n.hospital.Logger.Error("read who was in which round", "error", err)
+	}
+	return witnessedAbsences(history, n.hospital.Self, n.hospital.Parties())
+}
+
+// witnessedAbsences reads absences from the history of the rounds that this hospital finished. It was itself missing from the
+// rounds that it skipped, except perhaps from the first, in which it may have posted its update before it went offline.
+func witnessedAbsences(history []byte, self protocol.Party, parties int) []Absence {
+	var p position
+	for line := range bytes.Lines(history) {
+		var r RoundReport
+		if json.Unmarshal(line, &r) != nil || r.Round < p.round { // torn by a crash, or repeated after one
+			continue
+		}
+
+		if r.Round > p.round+1 {
+			p.absences = append(p.absences, Absence{Party: self, From: p.round + 1, To: r.Round - 1})
+		}
+		if r.Round > p.round {
+			p.round, p.tries = r.Round, 0
+		}
+		if r.Unopened != "" {
+			p = p.again()
+		} else {
+			p = p.after(nil, protocol.AllOf(parties).Minus(protocol.NewSet(r.Included...)), 0)
+		}
+	}
+	return p.absences
 }
 
 const absenceSize = 2 + 8 + 8 + 4 + 4

@@ -39,3 +39,19 @@ func bytesOf(p position) []byte {
 	s := p.encode()
 	return append(s.Head, s.Body...)
 }
+
+func TestWitnessedAbsences(t *testing.T) {
+	history := `{"round":0,"included":[1,2,3,4]}
+{"round":1,"included":[1,2,3]}
+{"round":1,"included":[1,2,3]}
+{"round":2,"unopened":"too few"}
+{"round":3,"included":[1,2,3]}
+{"round":4,"incl
+{"round":8,"included":[2,3,4]}
+{"round":9,"included":[1,2,3,4]}
+`
+	want := []Absence{{Party: 4, From: 1, To: 3}, {Party: 1, From: 5, To: 8}}
+	if got := witnessedAbsences([]byte(history), 1, 4); !reflect.DeepEqual(got, want) {
+		t.Errorf("absences %v, want %v", got, want)
+	}
+}

@@ -84,6 +84,10 @@ func TestAPanicEndsTheStudyAndTheNextOneRuns(t *testing.T) {
 
 	// Three hospitals suffice for this study, so they continue, and the fourth gets the result.
 	f.sameResults(f.approved("at-the-proposer", ""), 0, 1, 2, 3)
+	f.until(1, "at-the-proposer", "has results", func(l Listed) bool { return l.Results != "" })
+	if r, err := f.services[1].Results(t.Context(), "at-the-proposer", false); err != nil || !strings.Contains(r.Text, "H1 was missing") {
+		t.Errorf("the results are %+v: %v", r, err)
+	}
 }
 
 func TestResultsThatCannotBeWrittenHoldUpNoStudy(t *testing.T) {

@@ -121,7 +121,7 @@ func (s *Service) compute(ctx context.Context, r *running) error {
 		Progress:  r.note,
 		Over: func(state []byte, end *node.AbortedError) {
 			outcome := result{State: state, Ended: end}
-			if at := r.at.Load(); at != nil {
+			if at := r.at.Load(); at != nil && r.study.Spec.Kind() != study.Task { // that of a task differs between hospitals
 				outcome.Attendance = at.Attendance
 			}
 			s.conclude(ctx, r.study, outcome)

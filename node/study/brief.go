@@ -279,7 +279,8 @@ func (s *Study) revealedByProgram(smallest int) (seen []string) {
 	}
 
 	if len(plan.Metrics) > 0 {
-		seen = append(seen, fmt.Sprintf("Which hospitals can measure how well it predicts. A figure appears only if %d or more can.", smallest))
+		seen = append(seen, fmt.Sprintf("Which hospitals can measure how well it predicts. A figure appears only if %d or more can.",
+			smallest))
 	}
 	if plan.SumsGradients() {
 		seen = append(seen, fmt.Sprintf("Each step comes from about %s examples. It shows more about them than a step from all would.",
