@@ -125,8 +125,8 @@ func (c call) ordered(e formula.Expr, v *table.Variable, needed string) error {
 		return nil
 	}
 
-	return e.Errorf("only the alphabet orders the levels of %s, and %s: write them in their order, as in factor(%[1]s, levels = c(\"%[3]s\")), "+
-		"or in a dictionary", e.Names()[0], needed, strings.Join(v.Levels, `", "`))
+	return e.Errorf("only the alphabet orders the levels of %s, and %s: write them in their order, in a dictionary or as in "+
+		"factor(%[1]s, levels = c(\"%[3]s\"))", e.Names()[0], needed, strings.Join(v.Levels, `", "`))
 }
 
 // several finds a category with more than two levels.

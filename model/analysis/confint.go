@@ -16,9 +16,9 @@ const confintExample = "confint(glm(died ~ age + sex, binomial))"
 var confintKind = Kind{
 	Name:     "confint",
 	Examples: []string{confintExample},
-	Answers:  "a regression whose intervals are by profile likelihood: better where events are few",
+	Answers:  "profile likelihood confidence intervals",
 	InR:      "`confint`",
-	Exact:    "all; R's own ends are off by up to 0.001 standard errors",
+	Exact:    "all; R's own limits are off by up to 0.001 standard errors",
 	Refused:  "as the regression in it",
 	read:     confint,
 	Modes:    modes{modeSums: plus(lmOptions, optionPoisson, optionStrata)},

@@ -7,8 +7,8 @@ import (
 var crrKind = Kind{
 	Name:     "crr",
 	Examples: []string{`crr(Surv(days, pain) ~ age + arm + strata(hospital), failcode = "severe")`},
-	Answers: "Fine and Gray's model of one of several causes: hazard ratios that go with its cumulative incidence, with robust " +
-		"errors. The first value of the outcome is no event",
+	Answers: "Fine and Gray's subdistribution hazard ratios, with robust standard errors. The first level of the outcome is " +
+		"censoring",
 	InR:     "`finegray` with `coxph`; `cmprsk::crr` has one censoring curve, as here without `strata(hospital)`",
 	Exact:   "all with `strata(hospital)`",
 	Near:    "without it, as `coxph`",

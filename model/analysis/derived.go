@@ -1,6 +1,7 @@
 package analysis
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strconv"
@@ -71,10 +72,21 @@ func (c call) computed(e formula.Expr) (*table.Variable, error) {
 	return c.define(d), nil
 }
 
+func isUnknownFunction(e formula.Expr) bool {
+	if e.Kind != formula.Call || isCall(e, "I", "as.numeric", "log1p") {
+		return false
+	}
+
+	e.Args = []formula.Expr{numberExpr(1, e.At)}
+	_, err := e.Evaluate(0, nil)
+	return err != nil
+}
+
 // arithmetic returns a term as package formula evaluates it, and checks its names.
 func (c call) arithmetic(e formula.Expr) (value formula.Expr, err error) {
-	if unknown := e.Find(func(part formula.Expr) bool { return part.Kind == formula.Call && nearest[part.Text] != "" }); unknown != nil {
-		return e, unknown.Errorf("%s(…) is not offered: %s", unknown.Text, nearest[unknown.Text])
+	if unknown := e.Find(isUnknownFunction); unknown != nil {
+		advice := cmp.Or(nearest[unknown.Text], "a term can use arithmetic, comparisons, log, sqrt, exp, factor, relevel and cut")
+		return e, unknown.Errorf("%s(…) is not offered: %s", unknown.Text, advice)
 	}
 	if e.Names() == nil {
 		return e, e.Errorf("here stands a variable, and not %s", deparse(e))

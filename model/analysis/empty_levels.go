@@ -94,7 +94,8 @@ func (q *Question) noteReferences(a *Answer) {
 		}
 		a.Reference[v.Name] = v.Levels[first]
 		if q.derivation(v.Name) == nil {
-			a.noted(fmt.Sprintf("No patient has %s = %s, so the reference level is %s.", v.Name, words.Or(v.Levels[:first]), v.Levels[first]))
+			a.noted(fmt.Sprintf("No patient has %s = %s, so the reference level is %s.",
+				v.Name, words.Or(v.Levels[:first]), v.Levels[first]))
 		}
 	}
 }

@@ -35,8 +35,8 @@ const (
 var glmerKind = Kind{
 	Name:     "glmer",
 	Examples: []string{glmerExample},
-	Answers:  "odds or rate ratios, where the patients of a physician or of a hospital are alike; how much these differ",
-	InR:      "`lme4::glmer` with many points",
+	Answers:  "logistic or Poisson regression with a random intercept",
+	InR:      "`lme4::glmer` with a large `nAGQ`",
 	Exact:    "all",
 	Refused:  "`(1 | hospital)` has fewer than four hospitals",
 	read:     glmer,

@@ -23,9 +23,9 @@ const glmnetExample = "glmnet(died ~ age + bmi + smoker, binomial, alpha = 0, la
 var glmnetKind = Kind{
 	Name:     "glmnet",
 	Examples: []string{glmnetExample},
-	Answers:  "ridge regression: coefficients that are drawn towards 0, to predict better from many variables",
+	Answers:  "ridge regression",
 	InR:      "`glmnet` with `alpha = 0`",
-	Exact:    "all; there is no p and no interval, because nobody knows by how much an estimate is drawn",
+	Exact:    "all; the estimates are biased, so there are no p values or confidence intervals",
 	Refused:  "`lambda` is missing, or `alpha` is not 0",
 	read:     glmnet,
 	Modes:    modes{modeSums: plus(allTerms, optionOffset, optionPoisson)},

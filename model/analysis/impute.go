@@ -49,10 +49,10 @@ const imputedExample = "pool(with(mice(m = 20, seed = 1), glm(died ~ age + smoke
 var imputedKind = Kind{
 	Name:     "pool",
 	Examples: []string{imputedExample},
-	Answers:  "`glm`, `lm` or `coxph` about all patients: what some lack is filled in `m` times, and the answers are pooled",
+	Answers:  "`glm`, `lm` or `coxph` with multiple imputation, pooled by Rubin's rules",
 	InR:      "`mice`, `pool`",
-	Exact:    "if nobody lacks a value",
-	Near:     "differs from R as two seeds there do",
+	Exact:    "without missing values",
+	Near:     "otherwise it differs from R as two seeds do there",
 	Refused:  "more than half of the patients lack a variable",
 	read:     pool,
 	Modes:    modes{modeSums: plus(fixedTerms, optionHospitalStrata, optionStrata, optionOffset, optionPoisson, optionRobust)},

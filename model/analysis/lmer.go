@@ -23,9 +23,9 @@ const lmerExample = "lmer(bmi ~ age + sex + (1 | hospital))"
 var lmerKind = Kind{
 	Name:     "lmer",
 	Examples: []string{lmerExample},
-	Answers:  "differences, where the patients of a physician or of a hospital are alike; how much these differ",
+	Answers:  "linear regression with a random intercept, by REML",
 	InR:      "`lme4::lmer`",
-	Exact:    "all; p and intervals are those of the normal distribution",
+	Exact:    "all; p values and confidence intervals are Wald's",
 	Refused:  "`(1 | hospital)` has fewer than four hospitals",
 	read:     lmer,
 	Modes:    modes{modeSums: plus(allTerms, optionOffset)},

@@ -17,10 +17,10 @@ const logistfExample = "logistf(died ~ age + smoker)"
 var logistfKind = Kind{
 	Name:     "logistf",
 	Examples: []string{logistfExample},
-	Answers:  "odds ratios that exist where all patients with a level have the event, or none",
+	Answers:  "Firth's penalised logistic regression, which is finite under separation",
 	InR:      "`logistf`; `std.error` as in `brglm2`",
 	Exact:    "all",
-	Refused:  "a variable follows from others",
+	Refused:  "variables are collinear",
 	read:     logistf,
 	Modes:    modes{modeSums: plus(allTerms, optionOffset)},
 }

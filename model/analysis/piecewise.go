@@ -31,6 +31,8 @@ const (
 	minIntervals = 3
 	// Where one person has all tables, fewer than fewEvents get an interval for each event or two.
 	fewEvents = 100
+	// A stratum has at least intervalsPerStratum where its events suffice.
+	intervalsPerStratum = 6
 )
 
 // table returns when patients were last seen.
@@ -98,13 +100,28 @@ func (p piecewise) observed(known Known, from, to float64) (time float64) {
 	return time
 }
 
-// ends returns the end of each interval. The last one is at the last event.
-func (p piecewise) ends(known Known) (ends []float64) {
-	least, held, last := max(fewestEvents, known.one("events")/mostIntervals), 0., 0.
-	if p.table().exact && known.one("events") < fewEvents {
-		least = max(1, known.one("events")/mostIntervals)
+// eventsPerInterval returns how many events an interval holds at least. A small stratum gets shorter intervals than the others, as
+// far as the disclosure rules allow.
+func (p piecewise) eventsPerInterval(known Known) float64 {
+	events, own, fewest := known.one("events"), 0., float64(fewestEvents)
+	for _, t := range p.periods(known) {
+		own += p.events(t)
 	}
 
+	least := events / mostIntervals
+	if p.by != nil {
+		least = min(least, own/intervalsPerStratum)
+	}
+	if p.table().exact && (events < fewEvents || p.by != nil) {
+		fewest = 1
+	}
+
+	return max(fewest, least)
+}
+
+// ends returns the end of each interval. The last one is at the last event.
+func (p piecewise) ends(known Known) (ends []float64) {
+	least, held, last := p.eventsPerInterval(known), 0., 0.
 	for _, t := range p.periods(known) {
 		held, last = held+p.events(t), t.time
 		if held >= least {
@@ -397,8 +414,8 @@ func (p piecewise) Take(known Known, sum []float64) (Known, error) {
 func (p piecewise) Answer(known Known) []Answer {
 	names, ends := p.search(known).columns, p.allEnds(known)
 	if known["coarse"] != nil {
-		return []Answer{{Refused: fmt.Sprintf("the events fill fewer than %d intervals of time, which is too coarse for one baseline hazard "+
-			"of all hospitals: add + strata(hospital), which is exact", minIntervals)}}
+		return []Answer{{Refused: fmt.Sprintf("the events fill fewer than %d intervals of time, which is too coarse for one baseline "+
+			"hazard of all hospitals: add + strata(hospital), which is exact", minIntervals)}}
 	}
 	if ends == nil {
 		return []Answer{{Refused: "too few patients have the event, or a few are observed for far longer than all others: " +
@@ -415,8 +432,9 @@ func (p piecewise) Answer(known Known) []Answer {
 		a.Ends = append(a.Ends, tidy(end))
 	}
 	a.Note = e.note(p.design)
-	a.noted(fmt.Sprintf("These figures are near: one baseline hazard for all hospitals is fitted in %s of time, the first until %v and the "+
-		"last until %v. With + strata(hospital) they are exact.", words.Count(len(ends), "interval"), slices.Min(a.Ends), slices.Max(a.Ends)))
+	a.noted(fmt.Sprintf("These figures are near: one baseline hazard for all hospitals is fitted in %s of time, the first until %v "+
+		"and the last until %v. With + strata(hospital) they are exact.",
+		words.Count(len(ends), "interval"), slices.Min(a.Ends), slices.Max(a.Ends)))
 	e.tell(&a, len(ends), slopes(len(names), len(ends), p.scales(known), 1))
 	a.followUp(p.design, 0)
 	if known["varied"] != nil {

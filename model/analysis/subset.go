@@ -15,6 +15,9 @@ func (c *call) takeSubset() (*derivation, error) {
 
 	condition := c.Args[last].Args[1]
 	c.Args = c.Args[:last]
+	if condition.Names() == nil {
+		return nil, condition.Errorf("rows have no numbers across hospitals: a subset is a condition, as in subset = age >= 18")
+	}
 	if condition.Kind == formula.Name {
 		condition = operator("==", condition, formula.Expr{Kind: formula.Text, Text: formula.Truth[1], At: condition.At})
 	}

@@ -11,6 +11,7 @@ import (
 // compared by each hospital's own expected events, so the test is exact where the times of the curve are not.
 type survival struct {
 	lifeTable
+	layers int      // further strata, or 0: the groups of the table are each compared group in each of them
 	labels []string // of the groups
 	strata bool     // groups are compared within hospitals only
 	times  []Number // at which the answer evaluates the curves
@@ -19,18 +20,17 @@ type survival struct {
 var survfitKind = Kind{
 	Name:     "survfit",
 	Examples: []string{"survfit(Surv(days, died) ~ arm)"},
-	Answers: "Kaplan–Meier curves, medians, log-rank tests. Of an outcome with several causes, the first value being none, " +
-		"cumulative incidence with Gray's tests: `survfit(Surv(days, outcome) ~ arm)`. " +
-		"`+ strata(hospital)` compares within hospitals only. `times = c(365, 730)` gives survival at these times",
+	Answers: "Kaplan–Meier curves, medians, log-rank tests, also stratified; survival at `times = c(365, 1826)`. With " +
+		"competing risks (the first level is censoring): cumulative incidence and Gray's test",
 	InR:     "`survfit`, `survdiff`, `cuminc`",
-	Exact:   "the tests within hospitals",
-	Near:    "curves, medians and Gray's test over all, told in intervals",
+	Exact:   "tests stratified by hospital",
+	Near:    "curves, medians and the unstratified Gray's test, from intervals of time",
 	Refused: "a group has fewer than 10 patients",
 	Title:   "Patients without {outcome} over time",
 	Results: []string{"how many patients are without the event after some time"},
 	read:    survfit,
 	Modes: modes{
-		modeSums:         {optionHospitalStrata},
+		modeSums:         {optionHospitalStrata, optionStrata},
 		modeNoise:        nil,
 		modeCoefficients: {optionHospitalStrata},
 		modeAnswer:       {optionHospitalStrata},
@@ -53,14 +53,15 @@ func survfit(c call) (*Question, error) {
 	if s.times, err = c.times(s.time); err != nil {
 		return nil, err
 	}
-	needs, groups := s.lifetime.variables(), []*table.Variable(nil)
+	var layers, groups []*table.Variable
+	needs := s.lifetime.variables()
 	for _, e := range summands(right) {
-		strata, _, err := c.strata(e)
+		strata, within, err := c.strata(e)
 		switch {
 		case err != nil:
 			return nil, err
-		case strata:
-			s.strata = true
+		case strata || within != nil:
+			s.strata, layers = s.strata || strata, append(layers, within...)
 		case e.Kind == formula.Number && e.Text == "1":
 		default:
 			v, err := c.category(e)
@@ -70,6 +71,11 @@ func survfit(c call) (*Question, error) {
 			needs, groups = union(needs, []string{v.Name}), append(groups, v)
 		}
 	}
+
+	for _, v := range layers {
+		s.layers, needs = max(1, s.layers)*len(v.Levels), union(needs, []string{v.Name})
+	}
+	groups = append(layers, groups...)
 
 	var cells []group
 	if groups != nil {
@@ -103,21 +109,38 @@ func (c call) times(of *table.Variable) (times []Number, err error) {
 	return slices.Compact(times), o.err
 }
 
-// tests compares the groups: by the log-rank test, or by Gray's for each cause.
+// compared returns how many groups a test compares.
+func (s survival) compared() int { return s.groups() / max(1, s.layers) }
+
+// tests compares the groups within each stratum: by the log-rank test, or by Gray's for each cause.
 func (s survival) tests(moments []moment) (list []logRankSums) {
-	if s.causes() == nil {
-		return []logRankSums{logRank(moments, s.groups())}
+	n := s.compared()
+	for cause := range max(1, len(s.causes())) {
+		sums := newLogRank(n).values()
+		for first := 0; first < s.groups(); first += n {
+			own := make([]moment, len(moments))
+			for i, m := range moments {
+				own[i] = moment{m.time, m.risk[first : first+n], m.entered[first : first+n], m.ended[first : first+n]}
+			}
+
+			test := logRank
+			if s.causes() != nil {
+				test = func(moments []moment, groups int) logRankSums { return gray(moments, groups, 1+cause) }
+			}
+			for i, x := range test(own, n).values() {
+				sums[i] += x
+			}
+		}
+		list = append(list, logRankOf(sums, n))
 	}
-	for cause := range s.causes() {
-		list = append(list, gray(moments, s.groups(), 1+cause))
-	}
+
 	return list
 }
 
 // within reads the tests again from their sums over hospitals.
 func (s survival) within(sums []float64) (list []logRankSums) {
-	for length := newLogRank(s.groups()).length(); len(sums) > 0; sums = sums[length:] {
-		list = append(list, logRankOf(sums[:length], s.groups()))
+	for length := newLogRank(s.compared()).length(); len(sums) > 0; sums = sums[length:] {
+		list = append(list, logRankOf(sums[:length], s.compared()))
 	}
 	return list
 }
@@ -125,7 +148,7 @@ func (s survival) within(sums []float64) (list []logRankSums) {
 // Next asks for the tests within hospitals, which also give the number of patients, and then for the table.
 func (s survival) Next(known Known) int {
 	if known["logrank"] == nil {
-		return max(1, len(s.causes())) * newLogRank(s.groups()).length()
+		return max(1, len(s.causes())) * newLogRank(s.compared()).length()
 	}
 	return s.next(known)
 }

@@ -63,7 +63,7 @@ func (s survival) Answer(known Known) []Answer {
 		a.Groups = append(a.Groups, group)
 	}
 	a.Glance["nevent"] = Number(events)
-	if s.by != nil {
+	if s.compared() > 1 {
 		s.compare(&a, known, moments)
 	}
 

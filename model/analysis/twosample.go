@@ -95,7 +95,8 @@ func (t twoSample) Answer(known Known) []Answer {
 	groups := withPatients(all)
 	switch {
 	case len(groups) != 2 || groups[0].n < 2 || groups[1].n < 2:
-		return []Answer{{Refused: "the test needs two groups of " + b.by.Name + " with patients: choose them with subset = …, or ask table1"}}
+		return []Answer{{Refused: "the test needs two groups of " + b.by.Name + " with patients: choose them with subset = …, " +
+			"or ask table1"}}
 	case joined(groups).variance < 1e-20*groups[0].mean*groups[0].mean || joined(groups).variance == 0:
 		return []Answer{{Refused: b.variables[0].Name + " is the same in all patients"}}
 	case t.byRanks:

@@ -28,6 +28,7 @@ exact <- c(
 approximate <- c(
   'coxph(Surv(days, died) ~ age + arm + strata(sex), ward)',
   'coxph(Surv(days/30.4, died) ~ age + strata(sex, arm), ward)',
+  'coxph(Surv(days, died) ~ age + strata(pain), ward)',
   'coxph(Surv(days, died) ~ age, ward, subset = bmi > 33)')
 tests <- c(
   't.test(bmi ~ sex, data = ward)',
@@ -37,6 +38,7 @@ tests <- c(
   'wilcox.test(age ~ arm, ward, correct = FALSE)',
   'survdiff(Surv(days, died) ~ arm + sex, ward)',
   'survdiff(Surv(days, died) ~ visits, ward, subset = visits < 3 & visits > 0)',
+  'survdiff(Surv(days, died) ~ arm + strata(sex), ward)',
   'with(ward, chisq.test(table(smoker, readmitted)))')
 
 fit <- function(call, tolerance) {
