@@ -47,7 +47,7 @@ func newDemo(a *app) *cobra.Command {
 			"or a table.toml; a single one is dealt out. Two hospitals fit regressions and see only the\n" +
 			"coefficients. With --scheme spdz they train. They answer nothing else. With --program your own\n" +
 			"program trains: PyTorch, scikit-learn, R or a client written for Flower or NVFlare\n" +
-			"(docs/programs.md).\n\n" +
+			"(docs/programs.md). Its TABLE may be a folder with a subfolder of images for each finding.\n\n" +
 			"--study asks the tables what a study file does, with the same limits. No question is answered\n" +
 			"without all hospitals: a fault needs +N, and is over when the others have noticed it.",
 		Example: "  hospital-node demo\n  hospital-node demo --model mlp --scheme paillier\n" +

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"consilium/internal/curve"
 	"consilium/internal/strict"
 	"consilium/model/fitted"
 	"consilium/node/service"
@@ -70,6 +71,22 @@ func (c *modelChoice) resolve() {
 		text, err := os.ReadFile(file)
 		if err == nil && json.Unmarshal(text, &about) == nil && strings.HasPrefix(about.Study, c.study) {
 			c.study = filepath.Base(filepath.Dir(file))
+			return
+		}
+	}
+}
+
+// warnIfUnfinished says so if the model is that of a training which still runs, or was stopped.
+func (c *modelChoice) warnIfUnfinished(a *app) {
+	if c.resolve(); c.home == "" || c.study == "" {
+		return
+	}
+
+	reports, _ := curve.Read(filepath.Join(c.home, "results", c.study)) // whoever reads the model reports a damaged folder
+	for _, r := range reports {
+		if r.End == curve.Running || r.End == curve.Stopped {
+			a.progressf("The training of %s has not finished: this is its model of round %d, of %d that were planned.", c.study, r.Chosen,
+				r.Rounds)
 			return
 		}
 	}

@@ -80,6 +80,7 @@ func runPredict(ctx context.Context, a *app, f *predictFlags) (*predictReport, e
 
 // predict returns the report, and the rows with their predictions.
 func predict(ctx context.Context, a *app, f *predictFlags) (*predictReport, []byte, error) {
+	f.warnIfUnfinished(a)
 	if folder, trained := f.trainedFolder(); trained && a.remote {
 		return nil, nil, &notAllowedError{"Whoever asks", "predict", errors.New("a program of the hospitals' own trained this model")}
 	} else if trained {
