@@ -123,7 +123,7 @@ func TestKeysAreExplained(t *testing.T) {
 		{"node/policy/*.go", []string{"docs/privacy.md", "docs/noise.md"}},
 		{"model/table/*.go", []string{"docs/tables.md"}},
 		{"testnet/manifest*.go", []string{"docs/testnet.md"}},
-		{"model/task*.go", []string{"docs/training.md", "examples/task.toml"}},
+		{"model/task*.go", []string{"docs/tasks.md", "examples/task.toml"}},
 	} {
 		files, err := filepath.Glob(filepath.Join(root, of.code))
 		require.NoError(t, err)

@@ -281,7 +281,7 @@ func (t *Trainer) warnShortened(s state, answer *trained) {
 	}
 
 	level := slog.LevelWarn
-	if t.AutoNorm() && answer.length < autoFactor*t.bound(s) { // hospitals differ by so much without a fault
+	if t.AutoNorm() && answer.length < 10*t.bound(s) { // sound hospitals with unusual patients differ by less
 		level = slog.LevelDebug
 	}
 	t.cfg.Logger.Log(t.ctx, level, message, "round", s.step(), "help", "its length is beyond the study's norm")
