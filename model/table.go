@@ -53,7 +53,7 @@ func (t *Task) ReadTableFile(path string) (*Dataset, Report, error) {
 
 // ReadTable reads a table that has the task's own format.
 func (t *Task) ReadTable(r io.Reader, name string) (*Dataset, Report, error) {
-	data, err := io.ReadAll(io.LimitReader(r, table.MostBytes+1))
+	data, err := table.LoadFrom(r)
 	if err != nil {
 		return nil, Report{}, fmt.Errorf("read table %s: %w", name, err)
 	}

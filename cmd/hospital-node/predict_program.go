@@ -7,6 +7,7 @@ import (
 	"os"
 	"strings"
 
+	"consilium/internal/words"
 	"consilium/model/table"
 	"consilium/node"
 	"consilium/node/job"
@@ -60,7 +61,7 @@ func predictByProgram(ctx context.Context, a *app, f *predictFlags, folder strin
 	}
 	defer os.RemoveAll(scratch)
 	cfg := trainer.Config{
-		Place:    trainer.Place{Command: strings.Fields(settings.Program), Folder: scratch, Blobs: f.home, Log: a.stderr},
+		Place:    trainer.Place{Command: words.SplitCommand(settings.Program), Folder: scratch, Blobs: f.home, Log: a.stderr},
 		Hospital: settings.Name,
 		Number:   max(m.Number, 1),
 		Keep:     folder,

@@ -61,7 +61,7 @@ func TestPrintedCommandsRun(t *testing.T) {
 		shell := exec.CommandContext(t.Context(), "sh", "-c", command)
 		shell.Dir, shell.Env = work, append(os.Environ(), "HOME="+work)
 		out, err := shell.CombinedOutput()
-		if err != nil && printed {
+		if err != nil && printed || strings.Contains(string(out), "--home my home") {
 			t.Errorf("%s: %v\n%s", command, err, out)
 		}
 
@@ -86,7 +86,7 @@ func TestPrintedCommandsRun(t *testing.T) {
 		run("hospital-node "+command, false)
 	}
 
-	for _, want := range []string{"data check --table", "--ask", "demo --task", "--study", "status --home", "data add"} {
+	for _, want := range []string{"data check --table", "--ask", "demo --task", "--study", "data add"} {
 		if !strings.Contains(fmt.Sprint(seen), want) {
 			t.Errorf("no command with %s was printed: %v", want, seen)
 		}

@@ -3,7 +3,6 @@ package analysis
 import (
 	"fmt"
 	"math"
-	"strconv"
 
 	"consilium/model/formula"
 	"consilium/model/privacy"
@@ -77,8 +76,8 @@ type Hidden struct {
 
 // Next lists the parts of the coming sum. There are none when all answers are known.
 func (n *Noisy) Next(known Known) (parts []Hidden) {
-	for i, q := range n.questions {
-		own := known.part(strconv.Itoa(i))
+	for i, own := range n.questions.parts(known) {
+		q := n.questions[i]
 		if s := n.sum(i, own); s != nil {
 			parts = append(parts, Hidden{
 				Question: fmt.Sprintf("%s, ρ = %g, %d of %d", q.canonical(), n.cost(), n.Certain, n.Hospitals),
@@ -157,8 +156,9 @@ func (q *Question) canonical() string {
 
 // Add returns this hospital's part of the coming sum, exact and without noise.
 func (n *Noisy) Add(known Known, rows *table.Table) (part []int64) {
+	parts := n.questions.parts(known)
 	for i, q := range n.questions {
-		s := n.sum(i, known.part(strconv.Itoa(i)))
+		s := n.sum(i, parts[i])
 		if s == nil {
 			continue
 		}
@@ -171,8 +171,8 @@ func (n *Noisy) Add(known Known, rows *table.Table) (part []int64) {
 
 // Take returns what is known after a sum.
 func (n *Noisy) Take(known Known, sum []int64) (Known, error) {
-	for i := range n.questions {
-		own := known.part(strconv.Itoa(i))
+	parts := n.questions.parts(known)
+	for i, own := range parts {
 		s := n.sum(i, own)
 		if s == nil {
 			continue
@@ -189,22 +189,23 @@ func (n *Noisy) Take(known Known, sum []int64) (Known, error) {
 			return nil, err
 		}
 		sd := math.Sqrt(float64(n.Hospitals)) * privacy.Width * unit
-		known, sum = known.join(strconv.Itoa(i), b.learn(own, values, sd)), sum[s.length:]
+		parts[i], sum = b.learn(own, values, sd), sum[s.length:]
 	}
 	if len(sum) > 0 {
 		return nil, errSum
 	}
-	return known, nil
+	return n.questions.joined(known, parts), nil
 }
 
 // Answer returns what people read, when no further sum is needed.
 func (n *Noisy) Answer(known Known) (answers []Answer) {
+	parts := n.questions.parts(known)
 	for i, q := range n.questions {
 		b, err := q.bounded()
 		if err != nil {
 			continue
 		}
-		a := q.finish(b.result(known.part(strconv.Itoa(i))), n.Hospitals)
+		a := q.finish(b.result(parts[i]), n.Hospitals)
 		if a.Refused == "" {
 			a.Note = joinSentences("Noise protects each patient.", a.Note)
 		}

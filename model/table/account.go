@@ -40,7 +40,7 @@ var reasons = [...]string{
 func (a *Account) String() string {
 	used := words.Count(a.Patients, "patient")
 	if a.Used > a.Patients {
-		used = words.Thousands(a.Used) + " of " + used
+		used = words.Count(a.Used, "row") + " of " + used
 	}
 	if a.Column != "" {
 		used += " (by column " + oneLine(a.Column) + ")"

@@ -40,7 +40,7 @@ func (s *sheet) readNames(m *Mapping) error {
 	if err != nil {
 		return err
 	}
-	if len(reader.row()) > MostColumns {
+	if len(reader.row()) > MostColumns && !m.Stored.isEarlier() {
 		return tooManyColumns(line)
 	}
 

@@ -132,10 +132,12 @@ func (c *Client) do(ctx context.Context, method, path string, body, result any) 
 		if _, err := node.ReadSettings(c.home); err != nil { // a slip in --home
 			return err
 		}
-		return &node.NotAdmittedError{
-			Why: fmt.Sprintf("no roster is in force on %s yet: `hospital-node status --home %s` says who "+
-				"has to join or to confirm", c.home, words.Shell(c.home)),
+
+		next := "`hospital-node status --home %s` says who has to join or to confirm"
+		if _, err := node.ReadStatus(c.home); err != nil {
+			next = "found a federation, or join one with `hospital-node join INVITATION --home %s`, and let the node run"
 		}
+		return &node.NotAdmittedError{Why: fmt.Sprintf("no roster is in force on %s yet: "+next, c.home, words.Shell(c.home))}
 	}
 	if err != nil {
 		return fmt.Errorf("%w on %s: start it with `hospital-node run --home %s`", ErrNotRunning, c.home, words.Shell(c.home))

@@ -219,6 +219,12 @@ func (e *export) cut(home, name, latest string) (a Added, err error) {
 		}
 	}
 	before, err := last.lines()
+	if err != nil && last.Cut.Reader == 0 && !errors.Is(err, fs.ErrNotExist) {
+		// An earlier release took in a damaged workbook. It cannot be compared, and must not keep its replacement out.
+		a.New, a.Changes, first.Before = true, cut.Changes{All: len(e.lines.Rows)}, last.Hash
+		a.Table, err = e.keep(home, first)
+		return a, err
+	}
 	if err != nil {
 		return a, err
 	}

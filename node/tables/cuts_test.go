@@ -135,3 +135,22 @@ func TestSnapshotOfEarlierRelease(t *testing.T) {
 		}
 	}
 }
+
+func TestDamagedSnapshotOfEarlierReleaseIsReplaced(t *testing.T) {
+	home, file := t.TempDir(), filepath.Join(t.TempDir(), "export.csv")
+	exportOf(t, file, 30)
+	first, err := Add(t.Context(), home, file)
+	require.NoError(t, err)
+	require.NoError(t, first.Table.Begin(filepath.Join(home, "studies", "old")))
+
+	first.Table.Cut.Reader = 0
+	require.NoError(t, durable.WriteJSON(filepath.Join(first.Table.Folder, cutFile), first.Table.Cut))
+	require.NoError(t, os.WriteFile(first.Table.Rows(), []byte("PK\x03\x04 and nothing of a workbook"), 0o600))
+
+	exportOf(t, file, 50)
+	second, err := Add(t.Context(), home, file)
+	require.NoError(t, err)
+	if !second.New || second.Table.Cut.Before != first.Table.Hash {
+		t.Errorf("%+v", second)
+	}
+}
