@@ -202,11 +202,11 @@ func TestResultsSayWhoWasMissing(t *testing.T) {
 		await.Until(t, "the results are there", func() bool { return f.wait(i, "net", proposal.Finished).Results != "" })
 		r, err := f.services[i].Results(t.Context(), "net", false)
 		require.NoError(t, err)
-		if !strings.Contains(r.Text, "H4 was missing from round 8 on") {
-			t.Errorf("hospital %d: %s", i+1, r.Text)
+		if said := r.Attendance.Sentences(); len(said) != 1 || !strings.HasPrefix(said[0], "H4 was missing from round 8 on") {
+			t.Errorf("hospital %d: %q", i+1, said)
 		}
 	}
-	for file, want := range map[string]string{"results.json": `"hospital": "h4"`, "index.html": "H4 was missing from round 8 on"} {
+	for file, want := range map[string]string{"results.json": `"hospital": "h4"`, "index.html": "H4 was missing from the final test"} {
 		data, err := os.ReadFile(filepath.Join(f.Homes[0], "results", "net", file))
 		if err != nil || !strings.Contains(string(data), want) {
 			t.Errorf("%s lacks %s: %v", file, want, err)
