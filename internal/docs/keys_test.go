@@ -59,7 +59,7 @@ func TestGeneratedKindsOfQuestions(t *testing.T) {
 	for _, k := range analysis.Kinds() {
 		right := k.Exact
 		if k.Near != "" {
-			right += "; near: " + k.Near
+			right += "; approximate: " + k.Near
 		}
 		examples := strings.Join(k.Examples, "`<br>`")
 		cells := []string{"`" + examples + "`", k.Answers, k.InR, right, k.Refused}
@@ -68,7 +68,7 @@ func TestGeneratedKindsOfQuestions(t *testing.T) {
 		}
 		rows = append(rows, "| "+strings.Join(cells, " | ")+" |\n")
 	}
-	generated(t, "questions.md", "kinds", "| question | answer | as in R | exact or near | refused if |", rows)
+	generated(t, "questions.md", "kinds", "| question | answer | as in R | exact or approximate | refused if |", rows)
 }
 
 func TestGeneratedModesOfQuestions(t *testing.T) {

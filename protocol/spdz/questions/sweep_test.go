@@ -213,7 +213,7 @@ func (s sweep) checkInvariance(c cell, a analysis.Answer) error {
 		return nil
 	case strings.Contains(c.text, "weights = ten") && !strings.Contains(c.text, "robust") && len(a.Terms) > 0:
 		other = cell{strings.Replace(c.text, "weights = ten", "robust = TRUE", 1), c.mode, c.table}
-	case !c.table.equivalent:
+	case !c.table.equivalent, strings.Contains(c.text, "~ 0 +") && c.table.name != "empty reference": // cell means are intercepts
 		return nil
 	}
 
