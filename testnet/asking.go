@@ -146,7 +146,8 @@ func (a Asking) rehearse(ctx context.Context, o AskOptions, hospitals int) (AskO
 	s, err := study.Read(a.Study)
 	if err == nil && !s.Asks() {
 		err = fmt.Errorf(
-			"%s trains a model, and here are tables for questions: give it [analysis], or train its task with `hospital-node demo --task FILE`",
+			"%s trains a model, and here are tables for questions: give it [analysis], or train its task with "+
+				"`hospital-node demo --task FILE`",
 			a.Study,
 		)
 	}

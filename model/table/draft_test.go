@@ -66,14 +66,18 @@ func TestGuessKeepsValues(t *testing.T) {
 		cell          func(i int) string
 		want, without string
 	}{
-		"stages":            {cycle("1", "2", "1", "2", "4", "4", "1", "2", "3a", "3b"), `levels = ["1", "2", "3a", "3b", "4"] }`, "decide"},
-		"grades":            {cycle("0", "1", "2", "0", "1", "3+"), `levels = ["0", "1", "2", "3+"]`, "decide"},
-		"diagnoses":         {cycle("428.0", "250.00", "401.9", "38.9", "V45.81"), `["38.9", "250.00", "401.9", "428.0", "V45.81"]`, "x = { label = \"x\", range"},
-		"many diagnoses":    {func(i int) string { return []string{fmt.Sprint(400+i, ".1"), fmt.Sprint("V", i)}[i%10/9] }, "it holds codes", "x = {"},
+		"stages": {cycle("1", "2", "1", "2", "4", "4", "1", "2", "3a", "3b"),
+			`levels = ["1", "2", "3a", "3b", "4"] }`, "decide"},
+		"grades": {cycle("0", "1", "2", "0", "1", "3+"), `levels = ["0", "1", "2", "3+"]`, "decide"},
+		"diagnoses": {cycle("428.0", "250.00", "401.9", "38.9", "V45.81"),
+			`["38.9", "250.00", "401.9", "428.0", "V45.81"]`, "x = { label = \"x\", range"},
+		"many diagnoses": {func(i int) string { return []string{fmt.Sprint(400+i, ".1"), fmt.Sprint("V", i)}[i%10/9] },
+			"it holds codes", "x = {"},
 		"numbers as levels": {cycle("10 mg", "5 mg", "20 mg"), `levels = ["5 mg", "10 mg", "20 mg"]`, "decide"},
 		"a typing mistake":  {func(i int) string { return []string{"6a", fmt.Sprint(20 + i%50)}[min(i, 1)] }, "range = [10, 70]", "levels"},
-		"shifted dates":     {func(i int) string { return fmt.Sprint(2100+2*i, "-05-06") }, "range = [2100-01-01, 2219-01-01] }", "is missing"},
-		"no end":            {cycle("2024-01-05", "2999-12-31"), `missing = ["2999-12-31"]`, "decide"},
+		"shifted dates": {func(i int) string { return fmt.Sprint(2100+2*i, "-05-06") },
+			"range = [2100-01-01, 2219-01-01] }", "is missing"},
+		"no end": {cycle("2024-01-05", "2999-12-31"), `missing = ["2999-12-31"]`, "decide"},
 		"beyond a limit": {func(i int) string { return []string{fmt.Sprint(30 + i), ">90"}[i%2] },
 			`">90" in 30 rows is no number, but beyond a limit of measurement: choose a number in table.toml, such as the limit: ` +
 				`recode.x = { ">90" = 90 }`, "…"},

@@ -180,7 +180,8 @@ func ParseMapping(text []byte) (*Mapping, error) {
 		{"dates", check(order == "" || orderOf(order) != 0, `write "dd/mm/yyyy" or "mm/dd/yyyy", whatever stands between the parts; `+
 			`with yy, `+
 			`years have two digits`)},
-		{"row", check(slices.Contains([]string{"", rowFirst, rowLast, rowMerge, rowAll}, m.Row), `write "first", "last", "merge" or "all"`)},
+		{"row", check(slices.Contains([]string{"", rowFirst, rowLast, rowMerge, rowAll}, m.Row),
+			`write "first", "last", "merge" or "all"`)},
 		{"totals", check(m.Totals == "" || m.Totals == keepRows, `write "keep", or leave the line out`)},
 		{"hidden", check(m.Hidden == "" || m.Hidden == keepRows || m.Hidden == skipRows, `write "keep" or "skip"`)},
 		{"merged", check(m.Merged == "" || m.Merged == fillCells || m.Merged == keepCells, `write "fill" or "keep"`)},

@@ -78,7 +78,3 @@ func (d *Dictionary) Called(name string) *Variable {
 
 // identifying matches columns that may number or name patients or cases. Their values decide.
 var identifying = regexp.MustCompile(`(?i)(^|[^\pL])(id|nr|no|num|mrn|ahv|ssn|pid)($|[^\pL])|nummer|number|versicher|insurance|surname|vorname|nachname|^name$|[a-z]ID$`)
-
-// numbersPatients matches columns with a number for each patient.
-var numbersPatients = regexp.MustCompile(`(?i)^(patient|patienten|pat|record|subject|person|participant|proband|usubj|case|fall)` +
-	`[ _.-]*(id|nr|no|num|number|nummer)$|^(id|mrn|pid|ahv|usubjid|patient)$`)

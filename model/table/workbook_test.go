@@ -297,7 +297,8 @@ func TestWorkbookDoubts(t *testing.T) {
 		rows          int // after the answer
 	}{
 		"a bare ampersand": {book: testBook{sheets: one, inline: true, edit: replace("P-11", "P&11")}, said: "from row 13", refused: true},
-		"a control code":   {book: testBook{sheets: one, inline: true, edit: replace("P-11", "P\x0111")}, said: "from row 13", refused: true},
+		"a control code": {book: testBook{sheets: one, inline: true, edit: replace("P-11", "P\x0111")},
+			said: "from row 13", refused: true},
 		"a sheet cut off": {book: testBook{sheets: one, edit: func(xml string) string { return xml[:strings.Index(xml, `<row r="9"`)] }},
 			said: "from row 8", refused: true},
 		"a lost text": {book: testBook{sheets: one, edit: replace("<v>7</v>", "<v>7000</v>")}, said: "from row 2", refused: true},
@@ -327,15 +328,16 @@ func TestWorkbookDoubts(t *testing.T) {
 				}
 
 				require.NoError(t, err)
-				asks := report.Err() != nil
-				if text := report.Text(false); report.Rows != 20 || asks != (c.asks && stored == NotStored) || !strings.Contains(text, c.said) {
+				asks, text := report.Err() != nil, report.Text(false)
+				if report.Rows != 20 || asks != (c.asks && stored == NotStored) || !strings.Contains(text, c.said) {
 					t.Error(text)
 				}
 			}
 
 			if c.answer != "" {
 				table, report := readText(t, wardDictionary, c.answer, string(data))
-				if ages := table.Columns["age"]; report.Err() != nil || table.Rows != c.rows || name == "merged cells" && ages[2] != ages[0] {
+				ages := table.Columns["age"]
+				if report.Err() != nil || table.Rows != c.rows || name == "merged cells" && ages[2] != ages[0] {
 					t.Error(report.Text(false))
 				}
 			}
