@@ -35,9 +35,8 @@ func BenchmarkNodeProcesses(b *testing.B) {
 	} {
 		for _, bits := range []int{32, 8} {
 			for _, build := range builds {
-				b.Run(fmt.Sprintf("n=%d/d=%d/%s/bits=%d/%s", c.hospitals, c.values, c.transport, bits, filepath.Base(build)), func(b *testing.B) {
-					c.measure(b, build, bits)
-				})
+				name := fmt.Sprintf("n=%d/d=%d/%s/bits=%d/%s", c.hospitals, c.values, c.transport, bits, filepath.Base(build))
+				b.Run(name, func(b *testing.B) { c.measure(b, build, bits) })
 			}
 		}
 	}
@@ -98,14 +97,16 @@ func (c nodeCost) prepare(b *testing.B, dir, build string, bits, rounds int) []M
 	members, err := MakeHomes(dir, settings)
 	require.NoError(b, err)
 
-	roster, err := SignedRoster("bench", members, protocol.Thresholds{Parties: c.hospitals, Dropouts: protocol.MostDropouts(c.hospitals, 0)}, nil)
+	t := protocol.Thresholds{Parties: c.hospitals, Dropouts: protocol.MostDropouts(c.hospitals, 0)}
+	roster, err := SignedRoster("bench", members, t, nil)
 	require.NoError(b, err)
 	text, err := roster.Encode()
 	require.NoError(b, err)
 	require.NoError(b, os.WriteFile(filepath.Join(dir, "roster.toml"), text, 0o600))
 
 	key := map[int]string{8: "bits = 8"}[bits]
-	study := fmt.Sprintf("name = \"bench\"\nrounds = %d\nscheme = \"masked\"\n[deadlines]\ncommit = 3000\ndeal = 3000\nattest = 3000\nview = 500\n"+
+	study := fmt.Sprintf("name = \"bench\"\nrounds = %d\nscheme = \"masked\"\n"+
+		"[deadlines]\ncommit = 3000\ndeal = 3000\nattest = 3000\nview = 500\n"+
 		"[program]\nfile = \"program.toml\"\n%s\n[program.settings]\nValues = %d\n", rounds, key, c.values)
 	require.NoError(b, os.WriteFile(filepath.Join(dir, "study.toml"), []byte(study), 0o600))
 

@@ -203,6 +203,9 @@ func stands(a *app, r *roster.Roster) {
 		a.printf("That costs traffic: in a round of a million values a hospital sends %.0f MB. With --tolerate-dropouts 1 it sends "+
 			"%.0f MB.\n",
 			scheme.Sent(t, values)/1e6, scheme.Sent(few, values)/1e6)
+		if t.Liars == 0 {
+			a.printf("A program pays that only in a round in which a hospital drops out.\n")
+		}
 	}
 	keyOrigin(a, r)
 	outbound(a, r)

@@ -25,7 +25,7 @@ func TestAddFirstNeedsNoCopies(t *testing.T) {
 	for seed, n := range []int{3, 4, 4, 7, 10} {
 		opt := addFirstOptions(n, uint64(seed))
 		if res := mustComplete(t, opt); res.Fetched > onceFetched(opt) || res.Included[0].Len() != n {
-			t.Errorf("%d hospitals fetched %d bytes of updates, at most %d, for the sum of %v", n, res.Fetched, onceFetched(opt), res.Included)
+			t.Errorf("%d hospitals fetched %d bytes, at most %d, for the sum of %v", n, res.Fetched, onceFetched(opt), res.Included)
 		}
 	}
 }
