@@ -83,6 +83,19 @@ func TestWordsOfWhoFailed(t *testing.T) {
 	}
 }
 
+// Hospitals without examples do not hide the update of the only one that has any.
+func TestOnlyOneHospitalHasExamples(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it runs real nodes")
+	}
+	t.Setenv("TMPDIR", t.TempDir())
+
+	r, err := Train(t.Context(), programAt("", map[string]any{"alone": true}), unheard())
+	if err == nil || !strings.Contains(err.Error(), "have no update") || r.Result != nil && r.Result.Examples > 0 {
+		t.Fatalf("%v, %+v", err, r.Result)
+	}
+}
+
 // When all programs fail the study ends, and gives the reason.
 func TestAllProgramsFail(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir())

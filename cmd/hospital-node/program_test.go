@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"consilium/internal/require"
+	"consilium/node"
 	"consilium/node/job"
 	"consilium/node/results"
 	"consilium/node/study"
@@ -40,14 +41,19 @@ func TestPredictByProgram(t *testing.T) {
 	require.NoError(t, err)
 	state, err := trainer.New(t.Context(), plan, trainer.Config{}).Start()
 	require.NoError(t, err)
-	require.NoError(t, job.Place{}.Write(results.Folder(home, "pilot"), s, state))
+	require.NoError(t, job.Place{Home: home}.Write(results.Folder(home, "pilot"), s, state))
 	write("config.toml", "name = \"north\"\nprogram = \""+strings.Join(trainertest.Command(), " ")+"\"\n")
+	trained := filepath.Join(node.StudyDir(home, s.Hash()), "program")
+	require.NoError(t, os.MkdirAll(trained, 0o700))
 	out, errOut := &strings.Builder{}, &strings.Builder{}
 	a := &app{stdout: out, stderr: errOut}
 	f := &predictFlags{modelChoice: modelChoice{home: home, study: "pilot"}, patients: write("new.csv", "age\n40\n70\n")}
 	_, err = runPredict(t.Context(), a, f)
 	if err != nil || strings.ReplaceAll(out.String(), "\t", ",") != "age,prediction\n40,1\n70,2\n" {
 		t.Fatalf("%v\n%s%s", err, out, errOut)
+	}
+	if files, _ := os.ReadDir(trained); len(files) == 0 {
+		t.Error("the program predicts in another folder than it trained in, where it may have kept layers")
 	}
 }
 

@@ -28,6 +28,7 @@ type start struct {
 		Everywhere     bool // not only at At
 		Train          int  // how long, in ms
 		WithoutMetrics bool
+		Alone          bool // only At has examples
 	}
 }
 
@@ -130,7 +131,7 @@ func (s start) answer(r round, metrics string, model []byte) {
 	examples := 0
 	if !r.Train {
 		model = nil
-	} else {
+	} else if !s.Settings.Alone || s.Hospital == s.Settings.At {
 		examples = Examples(s.Hospital)
 	}
 	fmt.Printf(`{"type":"update","round":%d,"examples":%d,"tested":10,"metrics":%s,"bytes":%d}`+"\n", r.Round, examples, metrics,
