@@ -3,10 +3,11 @@ package training
 import (
 	"consilium/internal/curve"
 	"consilium/node/results"
+	"consilium/protocol"
 )
 
 func (s Source) programReports(state []byte) ([]curve.Report, error) {
-	plan, err := s.Study.ExternalPlan(s.Roster.Thresholds())
+	plan, err := s.Study.ExternalPlan(protocol.Thresholds{Parties: 1}) // a state reads the same in any federation
 	if err != nil {
 		return nil, err
 	}

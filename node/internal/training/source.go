@@ -79,12 +79,17 @@ func (s Source) Reports(at Snapshot) (reports []curve.Report, err error) {
 		return nil, err
 	}
 
+	var hospitals []string
+	if s.Roster != nil { // the model of a program can be written without one
+		for _, m := range s.Roster.Members {
+			hospitals = append(hospitals, m.Name)
+		}
+	}
+
 	journal := at.journal.clone()
 	for i := range reports {
 		r := &reports[i]
-		for _, m := range s.Roster.Members {
-			r.Hospitals = append(r.Hospitals, m.Name)
-		}
+		r.Hospitals = hospitals
 		at.setAttendance(r)
 		journal.complete(r)
 
