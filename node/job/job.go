@@ -112,6 +112,10 @@ func Check(ctx context.Context, p Place, s *study.Study, m *table.Mapping) (*Job
 }
 
 func (j *Job) prepare(ctx context.Context, file string) error {
+	if err := j.Study.Refusal(); err != nil {
+		return err
+	}
+
 	err := panics.Catch(func() error { // a study that cannot be read can still be listed and rejected
 		if err := j.kind.read(ctx, j, file); err != nil {
 			return err
@@ -257,6 +261,9 @@ func (j *Job) Begin() error {
 
 // Write writes the results of a finished study into a folder. state is the study's last one.
 func (p Place) Write(folder string, s *study.Study, state []byte) error {
+	if err := s.Refusal(); err != nil {
+		return err
+	}
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return err
 	}

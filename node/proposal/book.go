@@ -85,6 +85,17 @@ func (b *Book) Add(notices ...*Notice) (news []*Notice, errs []error) {
 	return news, errs
 }
 
+// Restore is Add for the notices that this hospital has stored. It keeps a study that an earlier release accepted even if this one
+// would refuse its questions.
+func (b *Book) Restore(notices ...*Notice) (news []*Notice, errs []error) {
+	for _, n := range notices {
+		if n.Proposal != nil {
+			n.Proposal.stored = true
+		}
+	}
+	return b.Add(notices...)
+}
+
 func (b *Book) add(n *Notice) (isNew bool, err error) {
 	if n.Statement != nil && b.studies[n.Statement.Study] == nil {
 		return false, nil

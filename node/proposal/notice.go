@@ -48,6 +48,7 @@ type Proposal struct {
 	Files  map[string][]byte `json:"files"`  // the study, and the files beside it
 
 	parsed *study.Study // parsed Files, after the first Parse
+	stored bool         // it comes from this hospital's disk
 }
 
 // Stage says how far a hospital is in a study. A later stage replaces an earlier one.
@@ -195,7 +196,12 @@ func (p *Proposal) parse() (*study.Study, error) {
 	if !ok {
 		return nil, fmt.Errorf("a proposal without %s", StudyFile)
 	}
-	return study.Parse(text, func(name string) ([]byte, error) {
+
+	parse := study.Parse
+	if p.stored {
+		parse = study.ParseStored
+	}
+	return parse(text, func(name string) ([]byte, error) {
 		if data, ok := p.Files[name]; ok {
 			return data, nil
 		}

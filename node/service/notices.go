@@ -21,9 +21,8 @@ func openNotices(name string, book *proposal.Book) (*noticeFile, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, errs := book.Add(held...); len(errs) > 0 { // such as those of an earlier roster
-		held = nil
-	}
+	book.Restore(held...) // it drops those of an earlier roster
+
 	var live bytes.Buffer
 	for _, n := range book.Notices() {
 		live.Write(append(n.Encode(), '\n'))

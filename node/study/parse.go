@@ -45,6 +45,17 @@ func (s *Study) Folder() string { return s.file.folder }
 
 // Parse decodes a study. readFile reads the task file or dictionary that the study names.
 func Parse(data []byte, readFile func(name string) ([]byte, error)) (*Study, error) {
+	return parse(data, readFile, false)
+}
+
+// ParseStored is Parse for a study that this hospital has accepted before. An earlier release may have taken a question that this
+// one refuses. Such a study still opens, so that its decisions and results stay visible, but it has no questions and cannot
+// run: see [Study.Refusal].
+func ParseStored(data []byte, readFile func(name string) ([]byte, error)) (*Study, error) {
+	return parse(data, readFile, true)
+}
+
+func parse(data []byte, readFile func(name string) ([]byte, error), stored bool) (*Study, error) {
 	if len(data) > MaxFile {
 		return nil, fmt.Errorf("a study of %d bytes, at most %d", len(data), MaxFile)
 	}
@@ -53,7 +64,7 @@ func Parse(data []byte, readFile func(name string) ([]byte, error)) (*Study, err
 	if err := strict.TOML(data, s); err != nil {
 		return nil, err
 	}
-	s.file.text = data
+	s.file.text, s.file.stored = data, stored
 	beside, err := kinds[s.Kind()].find(s, data, readFile)
 	if err != nil {
 		return nil, err

@@ -13,6 +13,9 @@ import (
 // Settle chooses the scheme and the packing for a federation with these thresholds, where the file leaves them open. It says why
 // if it chose. All hospitals choose the same.
 func (s *Study) Settle(t protocol.Thresholds) (why string, err error) {
+	if s.Refusal() != nil { // it never runs
+		return "", nil
+	}
 	if err := s.fits(t); err != nil {
 		return "", err
 	}
