@@ -41,7 +41,8 @@ func TestSumOfVectors(t *testing.T) {
 		sum("second", 10)
 		sum("first", 1) // the stored result
 
-		for want, vector := range map[string][]int64{"choose a new name": {2, -100}, "value 1 is beyond": {1, -101}, "at least one value": nil} {
+		refused := map[string][]int64{"choose a new name": {2, -100}, "value 1 is beyond": {1, -101}, "at least one value": nil}
+		for want, vector := range refused {
 			if _, _, err := Sum(t.Context(), online[0], "first", vector, 100); err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%v: got %v, want an error with %q", vector, err, want)
 			}
