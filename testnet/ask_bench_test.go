@@ -59,7 +59,7 @@ func askVirtually(b *testing.B, ask AskOptions, links Links) (seconds float64, r
 		n, err := s.perform(b.Context(), opt)
 		require.NoError(b, err)
 		r := &AskReport{}
-		require.NoError(b, n.answered(r))
+		require.NoError(b, s.report(n, r))
 		for _, sum := range r.sums {
 			opened += len(sum) / 2
 		}

@@ -73,7 +73,7 @@ func TestEachSumIsComputedOnce(t *testing.T) {
 	require.NoError(t, err)
 	s, err := AskOptions{Cohort: c, Questions: analysis.Together{q}}.prepare()
 	require.NoError(t, err)
-	if computed := len(s.asked.updates); computed > 0 {
+	if computed := len(s.updates); computed > 0 {
 		t.Errorf("%d updates are computed before the hospitals begin", computed)
 	}
 	ctx, cancel := await.Context(t)
@@ -84,9 +84,9 @@ func TestEachSumIsComputedOnce(t *testing.T) {
 		c.Tables[i] = &table.Table{Dictionary: c.Dictionary}
 	}
 	r := &AskReport{}
-	require.NoError(t, n.answered(r))
-	if r.AggregateError != 0 || r.Rows == nil || r.Rows.Used == 0 || len(s.asked.updates) != 4*len(r.Rounds) {
-		t.Errorf("%d updates for %d rounds, and %+v", len(s.asked.updates), len(r.Rounds), r)
+	require.NoError(t, s.report(n, r))
+	if r.AggregateError != 0 || r.Rows == nil || r.Rows.Used == 0 || len(s.updates) != 4*len(r.Rounds) {
+		t.Errorf("%d updates for %d rounds, and %+v", len(s.updates), len(r.Rounds), r)
 	}
 }
 

@@ -21,7 +21,30 @@ type AskShares struct {
 	Bytes        int64 `json:"bytes_sent"`          // by a hospital, mean
 }
 
-func (ask AskOptions) summary() string {
+// sharedQuestions is the workload of questions whose regressions are solved on secret shares.
+type sharedQuestions struct{ *questions }
+
+func (q sharedQuestions) traits() traits {
+	t := q.questions.traits()
+	t.solvesOnShares = true
+	return t
+}
+
+func (q sharedQuestions) threshold() int { return q.curious() + 1 }
+
+// judge checks that all hospitals end in the same state. There are no rounds of sums to recompute.
+func (sharedQuestions) judge(n *network) (*verdict, error) {
+	first := n.hospitals[1]
+	for _, h := range n.hospitals[2:] {
+		if !bytes.Equal(h.state, first.state) {
+			return &verdict{}, fmt.Errorf("%s knows something else in the end than %s", h.name, first.name)
+		}
+	}
+	return &verdict{state: first.state}, nil
+}
+
+func (q sharedQuestions) summary() string {
+	ask := q.AskOptions
 	shared, opens := "sums", "the coefficients of each step"
 	if ask.Questions.Closed() {
 		opens = "the last coefficients and their errors"
@@ -53,30 +76,32 @@ func askOnShares(ctx context.Context, ask AskOptions, opt Options, where here) (
 	}
 	ask.Scheme = protocol.SchemeShamir // of the roster's thresholds
 	ask.Cohort = ask.Cohort.with(ask.Helpers)
-	s, err := ask.scenario()
+	q, err := newQuestions(ask)
 	if err != nil {
 		return nil, &InputError{err}
 	}
-	n, err := s.performOn(ctx, opt, where)
+	q.workload = sharedQuestions{q}
+
+	n, err := q.performOn(ctx, opt, where)
 	if err != nil {
 		return nil, err
 	}
+	if _, err := q.workload.judge(n); err != nil {
+		return nil, err
+	}
+
 	r := &AskReport{
 		Scheme:    study.SchemeShares,
 		Hospitals: ask.Names,
-		Threshold: ask.curious() + 1,
+		Threshold: q.workload.threshold(),
 		Rounds:    []RoundResult{},
 		Shares:    &AskShares{},
 	}
-	first := n.hospitals[1]
 	for _, h := range n.hospitals[1:] {
-		if !bytes.Equal(h.state, first.state) {
-			return nil, fmt.Errorf("%s knows something else in the end than %s", h.name, first.name)
-		}
 		r.Shares.Rounds = max(r.Shares.Rounds, h.outcome.Cost.Rounds)
 		r.Shares.Bytes += h.outcome.Cost.BytesSent / int64(len(ask.Names))
 	}
-	answered := first.outcome.Answered
+	answered := n.hospitals[1].outcome.Answered
 	r.Shares.Sums, r.Shares.Coefficients, r.Shares.Steps = answered.Sums, answered.Solved, answered.Steps
 	r.answer(ask.Questions, answered.Known)
 	r.Seconds = time.Since(started).Seconds()

@@ -51,7 +51,7 @@ const (
 
 // emit reports an event, and keeps it for the timeline. The caller holds the network's lock.
 func (n *network) emit(e Event) {
-	e.Time, e.Rounds, e.AtMost = n.now(), n.scenario.lastRound(), n.scenario.mayEndEarlier()
+	e.Time, e.Rounds, e.AtMost = n.now(), n.scenario.workload.lastRound(), n.scenario.workload.traits().mayEndEarly
 	n.timeline = append(n.timeline, e)
 	n.tell(e)
 }

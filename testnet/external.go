@@ -83,10 +83,10 @@ func Train(ctx context.Context, o TrainOptions, opt Options) (*TrainReport, erro
 	if n == nil {
 		return nil, err
 	}
-	r := n.trained()
+	r := x.report(n)
 	r.Seconds = time.Since(started).Seconds()
-	if end := n.ended(); err == nil && end != nil {
-		err = end
+	if err == nil {
+		_, err = x.judge(n)
 	}
 	if err != nil {
 		err = fmt.Errorf("%w%s", err, x.lastWords())
@@ -97,7 +97,7 @@ func Train(ctx context.Context, o TrainOptions, opt Options) (*TrainReport, erro
 // prepare starts the program once, to learn what it trains.
 func (x *external) prepare(ctx context.Context) (*scenario, error) {
 	s := among(x.Names, x.Scheme)
-	s.name, s.external = "demo", x
+	s.name, s.workload, x.scenario = "demo", x, s
 	if err := s.t.Validate(); err != nil {
 		return nil, err
 	}
@@ -118,7 +118,7 @@ func (x *external) prepare(ctx context.Context) (*scenario, error) {
 	if x.Program.Norm != 0 {
 		x.Program.NormKey = x.Program.Norm
 	}
-	if err := s.agree(len(x.Names), x.study(), func(string) ([]byte, error) { return bundle.Encode(), nil }); err != nil {
+	if err := s.agree(len(x.Names), x.settings(), func(string) ([]byte, error) { return bundle.Encode(), nil }); err != nil {
 		return nil, err
 	}
 	if s.why, err = s.study.Settle(s.t); err != nil {
@@ -139,7 +139,7 @@ func (x *external) prepare(ctx context.Context) (*scenario, error) {
 	return s, nil
 }
 
-func (x *external) study() study.Study {
+func (x *external) settings() study.Study {
 	deadlines := demoDeadlines
 	deadlines.Training = uint32(x.Wait / tickFor(len(x.Names)))
 	return study.Study{
@@ -200,13 +200,13 @@ func (x *external) lastWords() string {
 	return ""
 }
 
-// trained returns the report, after the network's hospitals have ended.
-func (n *network) trained() *TrainReport {
-	s, x := n.scenario, n.scenario.external
+// report returns the report, after the network's hospitals have ended.
+func (x *external) report(n *network) *TrainReport {
+	s := n.scenario
 	r := &TrainReport{
 		Scheme:    s.study.Scheme,
 		Hospitals: x.Names,
-		Threshold: s.openings(),
+		Threshold: s.workload.threshold(),
 		Values:    x.plan.Size(),
 		Bundle:    x.packed,
 		Metrics:   x.metrics,
@@ -238,6 +238,26 @@ func (x *external) work(p protocol.Party, logger *slog.Logger) rounds.Work {
 	cfg.Secrets = x.secrets(p)
 	cfg.Trained = func(step int, examples int64, values []byte) { x.heard(step, p, answered{examples, values}) }
 	return watched{rounds.External{Trainer: trainer.New(context.Background(), x.plan, cfg)}, x, p}
+}
+
+func (x *external) lastRound() uint64 { return uint64(x.plan.LastRound()) }
+
+func (x *external) traits() traits { return traits{computeTime: x.Wait} }
+
+func (x *external) summary() string {
+	return x.describeRounds("A training program", study.Dropouts(x.t))
+}
+
+func (x *external) observe(p protocol.Party, report *rounds.RoundReport) {
+	x.compare(p, report.Included)
+}
+
+// judge only reports an aborted study, since observe has compared each round with federated averaging in the clear.
+func (x *external) judge(n *network) (*verdict, error) {
+	if end := n.ended(); end != nil {
+		return &verdict{ended: end}, end
+	}
+	return &verdict{}, nil
 }
 
 // NoTables returns hospitals whose programs find their data themselves. 0 stands for four.

@@ -15,6 +15,7 @@ import (
 // external is a program at all hospitals of a scenario. It sees their answers, which no hospital does, and repeats each round in
 // the clear.
 type external struct {
+	aggregation
 	TrainOptions
 	plan   *trainer.Plan
 	packed *trainer.Bundle // as the program made it, with its fixed tensors

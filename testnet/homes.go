@@ -58,7 +58,7 @@ func (s *scenario) furnish(dir string) (*folder, error) {
 	files := map[string][]byte{f.rosterFile(): text, f.studyFile(): s.studyText}
 	if s.taskText != nil {
 		name := s.study.Task
-		if s.external != nil {
+		if s.study.External != nil {
 			name = s.study.External.File
 		}
 		files[filepath.Join(dir, name)] = s.taskText

@@ -187,8 +187,8 @@ func (h *hospital) progress(p rounds.Progress) {
 	r.sums, r.sets = append(r.sums, p.Finished.Sum), append(r.sets, p.Finished.Set)
 	if r.ended.IsZero() {
 		n.firstToFinish(p.Round, r, p.Finished)
-		if x := n.scenario.external; x != nil && r.unopened == "" {
-			x.compare(h.party, p.Finished.Included)
+		if !r.cameToNothing() {
+			n.scenario.workload.observe(h.party, p.Finished)
 		}
 	}
 }

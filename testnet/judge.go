@@ -18,10 +18,12 @@ import (
 // verdict has the findings of the judge. The judge knows all hospitals' rows, which no hospital does.
 type verdict struct {
 	checks         []Check
-	aggregateError int64    // largest difference between an opened sum and the plain one
-	weightsMaxDiff float64  // joint weights against a replay in the clear
-	bound          *float64 // bound of that difference by fixed point, if known
-	replayMaxDiff  *float64 // and to a replay with the same roundings, where the judge knows them
+	sums           []protocol.Vector // that were opened, unless a task was trained
+	state          []byte            // that follows from them
+	aggregateError int64             // largest difference between an opened sum and the plain one
+	weightsMaxDiff float64           // joint weights against a replay in the clear
+	bound          *float64          // bound of that difference by fixed point, if known
+	replayMaxDiff  *float64          // and to a replay with the same roundings, where the judge knows them
 	joint          model.State
 	jointMetrics   *model.Metrics // on all test rows; nil when there is no joint model to compare
 	pooled         model.Metrics
@@ -89,7 +91,7 @@ func (n *network) studyRounds() uint64 {
 	if n.scenario.program.EndsByItself() || n.scenario.program.Evaluations() > 1 {
 		return n.furthest + 1
 	}
-	rounds := n.scenario.lastRound() + 1
+	rounds := n.scenario.workload.lastRound() + 1
 	for _, r := range n.rounds {
 		if r.cameToNothing() {
 			rounds++
@@ -177,7 +179,7 @@ func (s *scenario) plainSum(state []byte, included []protocol.Party) (protocol.V
 
 // update returns what a hospital adds, with its noise.
 func (s *scenario) update(p protocol.Party, state []byte) (protocol.Vector, error) {
-	work := s.work(p)
+	work := s.workload.work(p, nil)
 	step, _, err := work.Next(state)
 	if err != nil {
 		return nil, err

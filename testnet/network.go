@@ -79,7 +79,7 @@ func newNetwork(s *scenario, opt Options) *network {
 	if s.why != "" && n.logger != nil {
 		n.logger.Info(s.why)
 	}
-	n.emit(Event{What: Start, Detail: s.summary()})
+	n.emit(Event{What: Start, Detail: s.workload.summary()})
 	return n
 }
 
@@ -220,7 +220,7 @@ func (n *network) stuck() error {
 			What:   Waiting,
 			Detail: strings.Join(missing.Missing, ", "),
 		})
-	case n.scenario.asked != nil: // no round passes without all: a fault is over when the others have noticed it
+	case n.scenario.workload.traits().waitsForAll: // a fault is over when the others have noticed it
 		n.bringBack(n.furthest, true)
 		n.signal()
 	case n.shares != nil && n.now().Sub(n.lacking) < n.scenario.patience:
@@ -228,10 +228,7 @@ func (n *network) stuck() error {
 	case n.now().Sub(n.lacking) >= n.scenario.patience:
 		return n.quorumError(phase)
 	}
-	limit := overallWait * crowded(len(n.scenario.hospitals))
-	if n.scenario.external != nil {
-		limit += n.scenario.external.Wait
-	}
+	limit := overallWait*crowded(len(n.scenario.hospitals)) + n.scenario.workload.traits().computeTime
 	if n.now().Sub(n.news) >= limit {
 		return fmt.Errorf("%w: round %d, %v", ErrTimeout, n.furthest, limit)
 	}

@@ -26,15 +26,11 @@ func play(ctx context.Context, s *scenario, opt Options) (*Report, error) {
 		return nil, err
 	}
 	var v *verdict
-	switch {
-	case err != nil:
-	case s.shares != nil:
-		v, err = n.judgeShares()
-	default:
-		v, err = n.judge()
+	if err == nil {
+		v, err = s.workload.judge(n)
 	}
 	report := n.report(v)
-	if s.shares != nil {
+	if n.shares != nil {
 		report.Shares = n.shares.result()
 	}
 	report.Started, report.Seconds = started.UTC().Truncate(time.Second), time.Since(started).Seconds()
@@ -76,9 +72,7 @@ func (s *scenario) performOn(ctx context.Context, opt Options, where runner) (*n
 	}
 	n := newNetwork(s, opt)
 	n.roster, n.homes, n.runner = f.roster, f.homes, where
-	if s.shares != nil {
-		n.newSharesRun(f)
-	}
+	s.workload.attach(n, f)
 	if s.mode == Process {
 		n.runner = &processes{program: opt.Program, folder: f}
 	}

@@ -164,7 +164,7 @@ func (n *network) report(v *verdict) *Report {
 			Task:      s.study.Task,
 			Model:     plan.Task.Model.Kind,
 			Hospitals: s.names(),
-			Threshold: s.openings(),
+			Threshold: s.workload.threshold(),
 			exposure:  s.study.Exposure(s.t, 0),
 			Liars:     s.t.Liars,
 			Named:     n.named,

@@ -75,7 +75,7 @@ func (r here) live(ctx context.Context, h *hospital, members *roster.Roster, dia
 	defer home.Close()
 	l := &localLife{Hospital: home, onShares: h.network.shares != nil}
 	place := job.Place{Home: h.network.homes[h.party-1], Roster: members, Self: home.Self, Logger: home.Logger, Together: true}
-	j := job.With(place, s.study, s.workOf(h.party, home.Logger), s.asked != nil && s.asked.Coefficients)
+	j := job.With(place, s.study, s.workload.work(h.party, home.Logger), s.workload.traits().solvesOnShares)
 	o, err := j.Run(ctx, home, job.Options{
 		Ready:    func() { h.up(l) },
 		Progress: h.answering,

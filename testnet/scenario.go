@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"log/slog"
 	"path/filepath"
 	"slices"
 	"time"
@@ -14,12 +13,10 @@ import (
 
 	"consilium/model"
 	"consilium/node/identity"
-	"consilium/node/rounds"
 	"consilium/node/study"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
 	"consilium/protocol/scheme"
-	"consilium/protocol/spdz/learning"
 )
 
 // Modes in which the hospitals run.
@@ -35,6 +32,7 @@ type scenario struct {
 	name       string
 	mode       string
 	study      *study.Study
+	workload   workload
 	studyText  []byte // the text of the study's file
 	taskText   []byte // of a task that is not embedded
 	program    *model.Program
@@ -50,13 +48,8 @@ type scenario struct {
 	keyBits    int            // of the Paillier key; 0: the default
 	freshKey   bool           // not the published one
 	key        *dealtKey      // of scheme paillier
-	shares     *learning.Plan // of scheme spdz
-	asked      *asked         // instead of a program, splits and files
-	external   *external      // likewise: a program at each hospital
-	works      []rounds.Work  // likewise: what each hospital adds
 	curve      *learningCurve // of a demonstration; nil elsewhere
 	why        string         // how the scheme was chosen, empty when it was given
-	takes      string         // what scheme spdz takes between two hospitals
 }
 
 // demoDeadlines are in ticks, for hospitals on one machine.
@@ -112,9 +105,16 @@ func (s *scenario) plan() (err error) {
 		return err
 	}
 	s.program = s.program.Unlimited() // all tables are here
-	if err := s.planShares(); err != nil {
-		return err
+	s.workload = taskTraining{aggregation{s}}
+
+	var shared *sharedTraining
+	if s.study.Scheme == study.SchemeShares {
+		if shared, err = newSharedTraining(s); err != nil {
+			return err
+		}
+		s.workload = shared
 	}
+
 	rows := 0
 	for _, h := range s.hospitals {
 		train, test, err := s.study.Split(h.Data)
@@ -127,8 +127,8 @@ func (s *scenario) plan() (err error) {
 	if rows == 0 {
 		return fmt.Errorf("no hospital has a complete row to train on, with a test fraction of %v", *s.study.TestFraction)
 	}
-	if s.shares != nil && s.shares.BetweenTwo() {
-		s.takes, err = study.Takes(s.shares, rows)
+	if shared != nil && shared.plan.BetweenTwo() {
+		shared.cost, err = study.Takes(shared.plan, rows)
 	}
 	return err
 }
@@ -136,7 +136,7 @@ func (s *scenario) plan() (err error) {
 // checkScheme refuses thresholds that the scheme does not tolerate.
 func (s *scenario) checkScheme() error {
 	if s.study.Scheme == study.SchemeShares {
-		return nil // planShares does
+		return nil // newSharedTraining does
 	}
 	d := protocol.Description{
 		Scheme:     s.study.Scheme,
@@ -161,7 +161,7 @@ func (s *scenario) tables(dir string) ([]string, error) {
 	switch {
 	case s.files != nil:
 		return s.files, nil
-	case task.Generator != nil && s.shares == nil: // on shares, remaining hospitals get new numbers, and must keep their rows
+	case task.Generator != nil && s.study.Scheme != study.SchemeShares: // resharing renumbers hospitals, which must keep their rows
 		return make([]string, len(s.hospitals)), nil
 	case task.Hospitals == nil:
 		return s.dealTables(dir)
@@ -183,20 +183,7 @@ func (s *scenario) addFault(text string) error {
 	if err != nil {
 		return err
 	}
-	check := func() error { return protocoltest.CheckFault(f, s.study.Scheme) }
-	switch {
-	case s.shares != nil:
-		check = func() error { return s.checkSharesFault(f) }
-	case s.asked != nil:
-		check = func() error { return s.checkAskedFault(f) }
-	}
-	if f.Round > s.lastRound() && s.asked != nil {
-		return fmt.Errorf("fault %s: the questions have rounds 0 to %d", f, s.lastRound())
-	}
-	if f.Round > s.lastRound() {
-		return fmt.Errorf("fault %s: the study has rounds 0 (standardisation) to %d", f, s.lastRound())
-	}
-	if err := check(); err != nil {
+	if err := s.workload.checkFault(f); err != nil {
 		return err
 	}
 	if err := checkKind(f, s.mode); err != nil {
@@ -251,76 +238,10 @@ func checkKind(f protocoltest.Fault, mode string) error {
 	return nil
 }
 
-// workOf returns a hospital's work in each round, also if a user's program does it.
-func (s *scenario) workOf(p protocol.Party, logger *slog.Logger) rounds.Work {
-	if s.external != nil {
-		return s.external.work(p, logger)
-	}
-	return s.work(p)
-}
-
-// work returns a hospital's work in each round.
-func (s *scenario) work(p protocol.Party) rounds.Work {
-	if s.asked != nil {
-		once := func(state []byte, compute func() (protocol.Vector, error)) (protocol.Vector, error) {
-			return s.asked.once(p, state, compute)
-		}
-		if s.asked.noisy != nil {
-			return rounds.NoisyQuestions{Ask: s.asked.noisy, Rows: s.asked.Tables[p-1], Hospitals: s.t.Parties}
-		}
-		return rounds.Questions{
-			Ask:       s.asked.Questions,
-			Rows:      s.asked.Tables[p-1],
-			Hospitals: s.t.Parties,
-			Helpers:   s.asked.last(len(s.asked.Helpers)),
-			Once:      once,
-		}
-	}
-	if s.works != nil {
-		return s.works[p-1]
-	}
-	split := s.splits[p-1]
-	return rounds.Training{Program: s.program, Train: split.Train, Test: split.Test}
-}
-
-// lastRound returns the highest possible number of the study's last round.
-func (s *scenario) lastRound() uint64 {
-	if s.asked != nil {
-		return uint64(s.asked.rounds) - 1
-	}
-	if s.external != nil {
-		return uint64(s.external.plan.LastRound())
-	}
-	if s.works != nil {
-		return uint64(s.study.Rounds)
-	}
-	last := uint64(s.program.Plan().Rounds)
-	if s.shares != nil { // the model opens in a round of its own, and all of its evaluation
-		return last + 1
-	}
-	return last + uint64(s.program.Evaluations())
-}
-
-// mayEndEarlier reports whether there may be fewer rounds than lastRound says.
-func (s *scenario) mayEndEarlier() bool {
-	return s.program != nil && s.program.EndsByItself() || s.asked != nil && !s.asked.counted
-}
-
 func (s *scenario) names() []string {
 	names := make([]string, len(s.hospitals))
 	for i, h := range s.hospitals {
 		names[i] = h.Name
 	}
 	return names
-}
-
-// openings returns how many hospitals open a sum.
-func (s *scenario) openings() int {
-	if s.shares != nil {
-		return s.shares.Threshold + 1
-	}
-	if s.key != nil {
-		return s.key.public.Threshold()
-	}
-	return s.t.Openings()
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"reflect"
+	"strings"
 
 	"consilium/model"
 	"consilium/node/study"
@@ -27,22 +28,37 @@ type SharesResult struct {
 	Ranges         []spdz.Range `json:"ranges"`
 }
 
-// planShares makes the plan of a study of scheme spdz.
-func (s *scenario) planShares() (err error) {
-	if s.study.Scheme != study.SchemeShares {
-		return nil
-	}
+// sharedTraining trains the model of a task on secret-shared rows, by scheme spdz.
+type sharedTraining struct {
+	taskTraining
+	plan *learning.Plan
+	cost string // the estimated time and traffic, between two hospitals
+}
+
+func newSharedTraining(s *scenario) (*sharedTraining, error) {
 	if s.mode == Sim {
-		return fmt.Errorf("scheme %s has no rounds of package protocol to simulate; modes %s and %s run it, and its schedules are in "+
-			"the tests of protocol/spdz", study.SchemeShares, Process, Virtual)
+		return nil, fmt.Errorf("scheme %s has no rounds of package protocol to simulate; modes %s and %s run it, and its schedules "+
+			"are in the tests of protocol/spdz", study.SchemeShares, Process, Virtual)
 	}
-	if s.shares, err = s.study.SharesPlan(s.program, len(s.hospitals)); err != nil {
-		return err
+
+	plan, err := s.study.SharesPlan(s.program, len(s.hospitals))
+	if err != nil {
+		return nil, err
 	}
-	if s.shares.Reveal != learning.RevealWeights {
-		return fmt.Errorf("reveal = %q: here models are compared, so weights open", s.shares.Reveal)
+	if plan.Reveal != learning.RevealWeights {
+		return nil, fmt.Errorf("reveal = %q: here models are compared, so weights open", plan.Reveal)
 	}
-	return nil
+	return &sharedTraining{taskTraining: taskTraining{aggregation{s}}, plan: plan}, nil
+}
+
+// lastRound counts one round after the training, in which the model and all of its evaluation are opened.
+func (t *sharedTraining) lastRound() uint64 { return uint64(t.program.Plan().Rounds) + 1 }
+
+func (t *sharedTraining) threshold() int { return t.plan.Threshold + 1 }
+
+func (t *sharedTraining) summary() string {
+	return strings.TrimSpace(fmt.Sprintf("%s\nScheme %s, %s: rows are secret-shared, any %s nothing, %s open in the end.\n%s",
+		t.headline(t.describeModel()), t.study.Scheme, SecurityOf(t.plan.Config()), LearnTogether(t.plan.Threshold), t.plan.Reveal, t.cost))
 }
 
 // LearnTogether returns the subject of a sentence about what that many hospitals learn.
@@ -61,8 +77,7 @@ func SecurityOf(c spdz.Config) string {
 	return "malicious, with abort"
 }
 
-// judgeShares compares a study on shares with the same in the clear.
-func (n *network) judgeShares() (*verdict, error) {
+func (t *sharedTraining) judge(n *network) (*verdict, error) {
 	v := &verdict{}
 	var first *hospital
 	for _, h := range n.hospitals[1:] {
@@ -75,18 +90,18 @@ func (n *network) judgeShares() (*verdict, error) {
 		return v, err
 	}
 	n.checkModels(v)
-	if err := n.checkSharedSums(v); err != nil {
+	if err := t.checkSums(n, v); err != nil {
 		return v, err
 	}
-	if err := n.replayShares(v); err != nil {
+	if err := t.replay(n, v); err != nil {
 		return v, err
 	}
 	return v, n.compare(v)
 }
 
-// checkSharedSums checks that the joint means and spreads, and the joint metrics, equal those from plain fixed-point sums.
-func (n *network) checkSharedSums(v *verdict) error {
-	if n.scenario.shares.BetweenTwo() {
+// checkSums checks that the joint means and spreads, and the joint metrics, equal those from plain fixed-point sums.
+func (t *sharedTraining) checkSums(n *network, v *verdict) error {
+	if t.plan.BetweenTwo() {
 		return nil // there are rounded ones, and no metrics
 	}
 	program := n.scenario.program
@@ -100,7 +115,7 @@ func (n *network) checkSharedSums(v *verdict) error {
 	}{
 		{program.Start(), n.rounds[0].included,
 			func(s model.State) bool { return reflect.DeepEqual(s.Standardiser, v.joint.Standardiser) }},
-		{before, n.rounds[n.scenario.lastRound()].included,
+		{before, n.rounds[n.scenario.workload.lastRound()].included,
 			func(s model.State) bool { return reflect.DeepEqual(s.Metrics, v.joint.Metrics) }},
 	} {
 		step, more := program.Next(c.state)
@@ -135,15 +150,15 @@ func (s *scenario) plainStep(state model.State, who []protocol.Party) (model.Sta
 	}
 }
 
-// replayShares trains on the pooled rows in the clear, rounded to the nearest. If all seeds are known, it also trains with the
+// replay trains on the pooled rows in the clear, rounded to the nearest. If all seeds are known, it also trains with the
 // roundings of the shares.
-func (n *network) replayShares(v *verdict) error {
+func (t *sharedTraining) replay(n *network, v *verdict) error {
 	s := n.scenario
 	var rows []*model.Dataset
 	for _, split := range s.splits {
 		rows = append(rows, split.Train)
 	}
-	weights, bound, err := s.shares.Clear(*v.joint.Standardiser, rows)
+	weights, bound, err := t.plan.Clear(*v.joint.Standardiser, rows)
 	if err != nil {
 		return fmt.Errorf("replay in the clear: %w", err)
 	}
@@ -156,10 +171,10 @@ func (n *network) replayShares(v *verdict) error {
 		wrong = []string{fmt.Sprintf("weights differ by %.3g, truncation makes at most %.3g", v.weightsMaxDiff, bound)}
 	}
 	v.check("the model is that of the same training in the clear", wrong, fmt.Sprintf("up to %.1e", v.weightsMaxDiff))
-	if len(n.shares.drawn) == 0 || s.shares.BetweenTwo() {
+	if len(n.shares.drawn) == 0 || t.plan.BetweenTwo() {
 		return nil // the seeds are in processes of their own, or say nothing of masks from oblivious transfer
 	}
-	exact, err := s.shares.Replay(*v.joint.Standardiser, rows, n.shares.replayed())
+	exact, err := t.plan.Replay(*v.joint.Standardiser, rows, n.shares.replayed())
 	if err != nil {
 		return fmt.Errorf("replay: %w", err)
 	}

@@ -84,9 +84,8 @@ type sharesOutcome struct {
 	Ranges   []spdz.Range `json:"ranges"`
 }
 
-// newSharesRun begins with all hospitals.
-func (n *network) newSharesRun(f *folder) {
-	s := n.scenario
+// attach makes the first cohort, which has all hospitals.
+func (t *sharedTraining) attach(n *network, f *folder) {
 	n.shares = &sharesRun{
 		network: n,
 		folder:  f,
@@ -95,7 +94,7 @@ func (n *network) newSharesRun(f *folder) {
 	}
 	n.shares.cohort = &cohort{
 		members: n.hospitals,
-		plan:    s.shares,
+		plan:    t.plan,
 		roster:  f.roster,
 		file:    f.rosterFile(),
 	}
@@ -178,7 +177,7 @@ func (r *sharesRun) note(h *hospital, m learning.Moment) {
 	party := a.cohort.partyOf(h)
 	a.seeds[party] = r.drawn[h]
 	if party == 1 {
-		a.note(m, n.scenario.lastRound())
+		a.note(m, n.scenario.workload.lastRound())
 	}
 	if m.Phase != learning.PhaseCombine {
 		r.begin(round)
@@ -230,7 +229,7 @@ func (r *sharesRun) stepOf(round uint64) string {
 	switch round {
 	case 0:
 		return model.StepStandardise
-	case r.network.scenario.lastRound():
+	case r.network.scenario.workload.lastRound():
 		return model.StepEvaluate
 	}
 	return model.StepTrain
@@ -259,7 +258,7 @@ const showEvery = 5
 
 func (r *sharesRun) show(m learning.Moment) {
 	e := Event{What: Shared, Round: uint64(m.Round)}
-	last := int(r.network.scenario.lastRound())
+	last := int(r.network.scenario.workload.lastRound())
 	switch {
 	case m.Round == 0:
 		e.Step = "standardise"
@@ -282,7 +281,7 @@ func (r *sharesRun) show(m learning.Moment) {
 // finished notes that a hospital holds the model. The caller holds the lock.
 func (r *sharesRun) finished(h *hospital) {
 	h.finished = true
-	last := r.network.scenario.lastRound()
+	last := r.network.scenario.workload.lastRound()
 	r.end(last)
 	r.network.emit(Event{Hospital: h.name, Round: last, What: Complete})
 }
@@ -294,19 +293,22 @@ func (r *sharesRun) say(o sharesOutcome) {
 	r.outcome = o
 }
 
-// checkSharesFault refuses faults that a study on shares does not support here.
-func (s *scenario) checkSharesFault(f protocoltest.Fault) error {
-	phases, where := []protocol.Phase{protocol.Open, protocol.Combine}, fmt.Sprintf("rounds 1 to %d have", s.lastRound())
+func (t *sharedTraining) checkFault(f protocoltest.Fault) error {
+	if err := t.checkRound(f); err != nil {
+		return err
+	}
+
+	phases, where := []protocol.Phase{protocol.Open, protocol.Combine}, fmt.Sprintf("rounds 1 to %d have", t.lastRound())
 	if f.Round == 0 {
 		phases, where = []protocol.Phase{protocol.Deal}, "round 0, in which rows are shared, has"
 	}
 	switch {
 	case !slices.Contains(phases, f.Phase):
-		return fmt.Errorf("fault %s: scheme %s has no phase %s there; %s %s", f, s.study.Scheme, f.Phase, where, phaseList(phases))
+		return fmt.Errorf("fault %s: scheme %s has no phase %s there; %s %s", f, t.study.Scheme, f.Phase, where, phaseList(phases))
 	case f.Kind != protocoltest.Kill && f.Kind != protocoltest.Pause && f.Kind != protocoltest.Disconnect:
 		return fmt.Errorf("fault %s: a hospital of scheme %s suffers kill, pause and disconnect; what a liar does is in the tests of "+
-			"protocol/spdz", f, s.study.Scheme)
-	case s.t.Parties == 2 && f.For == 0:
+			"protocol/spdz", f, t.study.Scheme)
+	case t.t.Parties == 2 && f.For == 0:
 		return fmt.Errorf("fault %s: two hospitals cannot go on without one of them; give it a return, as in %s+1", f, f)
 	case f.Round == 0 && f.For == 0:
 		return fmt.Errorf("fault %s: before its rows are shared nobody goes on without a hospital; give it a return, as in %s+1", f, f)

@@ -162,7 +162,7 @@ type simWork struct {
 var _ protocoltest.Work = (*simWork)(nil)
 
 // Last returns the study's last round.
-func (w *simWork) Last() uint64 { return w.scenario.lastRound() }
+func (w *simWork) Last() uint64 { return w.scenario.workload.lastRound() }
 
 // Over reports whether the program needs no further round, or has failed before it.
 func (w *simWork) Over(round uint64) bool {

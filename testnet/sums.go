@@ -3,7 +3,7 @@ package testnet
 import (
 	"context"
 	"errors"
-	"fmt"
+	"log/slog"
 
 	"consilium/node/rounds"
 	"consilium/node/study"
@@ -23,7 +23,7 @@ type Sums struct {
 // Run returns the last state, which all hospitals must reach, and the largest difference between an opened sum and the plain one.
 func (s Sums) Run(ctx context.Context, opt Options) (state []byte, largest int64, err error) {
 	sc := among(NoTables(len(s.Works)).Names, s.Study.Scheme)
-	sc.name, sc.works = s.Study.Name, s.Works
+	sc.name, sc.workload = s.Study.Name, givenWorks{aggregation{sc}, s.Works}
 	if err := sc.agree(len(s.Works), s.Study, func(string) ([]byte, error) { return nil, errors.New("no task file") }); err != nil {
 		return nil, 0, &InputError{err}
 	}
@@ -37,27 +37,17 @@ func (s Sums) Run(ctx context.Context, opt Options) (state []byte, largest int64
 	if err != nil {
 		return nil, 0, err
 	}
-	_, state, largest, err = n.compared()
-	return state, largest, err
+
+	v, err := sc.workload.judge(n)
+	return v.state, v.aggregateError, err
 }
 
-// compared follows the study from sum to sum in the clear. largest is the largest difference from an opened sum.
-func (n *network) compared() (opened []protocol.Vector, state []byte, largest int64, err error) {
-	state, err = n.scenario.work(1).Start()
-	for number := range n.furthest + 1 {
-		view := n.rounds[number]
-		if err != nil || view.cameToNothing() || len(view.sums) == 0 {
-			continue
-		}
-		opened = append(opened, view.sums[0])
-		state, err = n.scenario.follow(state, view.included, func(plain protocol.Vector) {
-			largest = max(largest, view.difference(plain))
-		})
-	}
-	for _, h := range n.hospitals[1:] {
-		if err == nil && largest == 0 && string(h.state) != string(state) {
-			err = fmt.Errorf("%s knows something else in the end than the sums tell", h.name)
-		}
-	}
-	return opened, state, largest, err
+// givenWorks is the workload of [Sums]: the caller supplies each hospital's work.
+type givenWorks struct {
+	aggregation
+	works []rounds.Work
 }
+
+func (g givenWorks) work(p protocol.Party, _ *slog.Logger) rounds.Work { return g.works[p-1] }
+
+func (g givenWorks) lastRound() uint64 { return uint64(g.study.Rounds) }

@@ -1,0 +1,130 @@
+package testnet
+
+import (
+	"bytes"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"consilium/node/rounds"
+	"consilium/node/study"
+	"consilium/protocol"
+	"consilium/protocol/protocoltest"
+)
+
+// workload is one kind of study: what the hospitals compute, which faults that admits, and how the result is verified. A new kind
+// embeds [aggregation], supplies work and lastRound, and overrides whatever else differs.
+type workload interface {
+	// work returns a hospital's part in each round. logger is nil when the judge recomputes that part.
+	work(p protocol.Party, logger *slog.Logger) rounds.Work
+	// lastRound returns the highest number that the last round can have.
+	lastRound() uint64
+	// traits says how the network has to run the study.
+	traits() traits
+	// threshold returns how many hospitals can reconstruct a secret together.
+	threshold() int
+	// summary returns the first lines of a run: who computes what, how inputs are hidden, and what is tolerated.
+	summary() string
+	// checkFault refuses a fault that has no meaning in this study.
+	checkFault(f protocoltest.Fault) error
+	// attach is called once the homes exist, before any node starts.
+	attach(n *network, f *folder)
+	// observe is called under the network's lock when the first hospital, p, has opened the sum of a round.
+	observe(p protocol.Party, report *rounds.RoundReport)
+	// judge compares a finished run with the same computation in the clear.
+	judge(n *network) (*verdict, error)
+}
+
+// traits are the ways in which a workload departs from plain rounds of secure aggregation.
+type traits struct {
+	mayEndEarly    bool          // before lastRound
+	waitsForAll    bool          // no round passes while a hospital is away
+	solvesOnShares bool          // the nodes solve regressions on secret shares, without rounds
+	computeTime    time.Duration // that a hospital may spend on an update, beyond the usual timeouts
+}
+
+// aggregation has the defaults of a workload: rounds of secure aggregation that tolerate dropouts.
+type aggregation struct{ *scenario }
+
+func (aggregation) traits() traits { return traits{} }
+
+func (a aggregation) threshold() int {
+	if a.key != nil {
+		return a.key.public.Threshold()
+	}
+	return a.t.Openings()
+}
+
+func (a aggregation) summary() string {
+	return a.describeRounds("Secure aggregation", study.Dropouts(a.t))
+}
+
+func (a aggregation) checkFault(f protocoltest.Fault) error {
+	if err := a.checkRound(f); err != nil {
+		return err
+	}
+	return protocoltest.CheckFault(f, a.study.Scheme)
+}
+
+// checkRound refuses a fault after the last round.
+func (a aggregation) checkRound(f protocoltest.Fault) error {
+	if last := a.workload.lastRound(); f.Round > last {
+		return fmt.Errorf("fault %s: the study has rounds 0 (standardisation) to %d", f, last)
+	}
+	return nil
+}
+
+func (aggregation) attach(*network, *folder) {}
+
+func (aggregation) observe(protocol.Party, *rounds.RoundReport) {}
+
+// judge recomputes every sum in the clear, and checks that all hospitals end in the state that follows from them.
+func (a aggregation) judge(n *network) (*verdict, error) {
+	v := &verdict{}
+	var err error
+	if v.state, err = a.workload.work(1, nil).Start(); err != nil {
+		return v, err
+	}
+
+	for number := range n.furthest + 1 {
+		view := n.rounds[number]
+		if view.cameToNothing() || len(view.sums) == 0 {
+			continue
+		}
+
+		v.sums = append(v.sums, view.sums[0])
+		v.state, err = a.follow(v.state, view.included, func(plain protocol.Vector) {
+			v.aggregateError = max(v.aggregateError, view.difference(plain))
+		})
+		if err != nil {
+			return v, err
+		}
+	}
+
+	for _, h := range n.hospitals[1:] {
+		if v.aggregateError == 0 && !bytes.Equal(h.state, v.state) {
+			return v, fmt.Errorf("%s knows something else in the end than the sums tell", h.name)
+		}
+	}
+	return v, nil
+}
+
+// taskTraining trains the model of a task by secure aggregation of its updates.
+type taskTraining struct{ aggregation }
+
+func (t taskTraining) work(p protocol.Party, _ *slog.Logger) rounds.Work {
+	split := t.splits[p-1]
+	return rounds.Training{Program: t.program, Train: split.Train, Test: split.Test}
+}
+
+func (t taskTraining) lastRound() uint64 {
+	return uint64(t.program.Plan().Rounds + t.program.Evaluations())
+}
+
+func (t taskTraining) traits() traits { return traits{mayEndEarly: t.program.EndsByItself()} }
+
+func (t taskTraining) summary() string {
+	return t.describeRounds(t.describeModel(), study.Dropouts(t.t))
+}
+
+func (taskTraining) judge(n *network) (*verdict, error) { return n.judge() }

@@ -1,0 +1,58 @@
+package testnet
+
+import (
+	"bytes"
+	"log/slog"
+	"slices"
+	"testing"
+
+	"consilium/internal/require"
+	"consilium/node/rounds"
+	"consilium/node/study"
+	"consilium/protocol"
+)
+
+// counting is a kind of study that only this test knows. In each of its rounds every hospital adds its own number.
+type counting struct {
+	aggregation
+	observed int
+}
+
+func (*counting) work(p protocol.Party, _ *slog.Logger) rounds.Work { return countingWork(p) }
+func (*counting) lastRound() uint64                                 { return 2 }
+func (c *counting) observe(protocol.Party, *rounds.RoundReport)     { c.observed++ }
+
+// countingWork appends each sum to its state.
+type countingWork int64
+
+func (countingWork) Start() ([]byte, error)                   { return []byte{0}, nil }
+func (w countingWork) Update([]byte) (protocol.Vector, error) { return protocol.Vector{int64(w)}, nil }
+
+func (countingWork) Next(state []byte) (rounds.Step, bool, error) {
+	return rounds.Step{Name: "count", Length: 1, Limit: 100}, len(state) <= 3, nil
+}
+
+func (countingWork) Apply(state []byte, sum protocol.Vector) ([]byte, error) {
+	return append(slices.Clone(state), byte(sum[0])), nil
+}
+
+// One implementation of workload is enough to run a new kind of study on real nodes, with a fault, and to have it judged.
+func TestNewKindOfWorkload(t *testing.T) {
+	s := among(NoTables(4).Names, protocol.SchemeShamir)
+	c := &counting{aggregation: aggregation{s}}
+	s.mode, s.workload = Virtual, c
+	require.NoError(t, s.agree(4, study.Study{Name: "count", Task: "synthetic", Scheme: protocol.SchemeShamir, Deadlines: demoDeadlines}, nil))
+
+	if s.addFault("kill:4@3:describe") == nil {
+		t.Error("a fault after the last round is accepted")
+	}
+	require.NoError(t, s.addFault("kill:4@1:describe+1"))
+
+	n, err := s.perform(t.Context(), silent())
+	require.NoError(t, err)
+	v, err := c.judge(n)
+	require.NoError(t, err)
+	if want := []byte{0, 10, 6, 10}; !bytes.Equal(v.state, want) || v.aggregateError != 0 || c.observed != 3 {
+		t.Errorf("state %v, want %v; error %d; %d rounds observed", v.state, want, v.aggregateError, c.observed)
+	}
+}
