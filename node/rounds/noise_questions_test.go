@@ -14,9 +14,9 @@ import (
 	"consilium/node/study"
 )
 
-// TestTheSameQuestionCostsOnce: whoever asks the same again, in another study or after a restart, gets the same bytes,
-// and pays nothing. One word in a definition makes it another question. The account ends at the budget.
-func TestTheSameQuestionCostsOnce(t *testing.T) {
+// A second study that asks the same question draws fresh noise and pays again. If it repeated the bytes, equal answers would
+// show that the same patients are in both. The account ends at the budget.
+func TestEveryStudyDrawsFreshNoiseAndPays(t *testing.T) {
 	file, files := cases.Ward(t, t.TempDir())
 	dictionary, err := os.ReadFile(file)
 	require.NoError(t, err)
@@ -55,13 +55,15 @@ func TestTheSameQuestionCostsOnce(t *testing.T) {
 	if want := f.study.Cost(); cost < 0.999*want || cost > 1.001*want {
 		t.Fatalf("it cost %v, not %v", cost, want)
 	}
-	if again := ask("B", "table( sex,died )", dictionary); !bytes.Equal(again, first) || spent() != cost {
-		t.Errorf("the same question again cost %v; the same answer: %v", spent()-cost, bytes.Equal(again, first))
+
+	again := ask("B", "table(sex, died)", dictionary)
+	if bytes.Equal(again, first) {
+		t.Error("the second study has the noise of the first")
 	}
-	changed := bytes.Replace(dictionary, []byte(`"Died"`), []byte(`"Deceased"`), 1)
-	if other := ask("C", "table(sex, died)", changed); bytes.Equal(other, first) || spent() <= cost {
-		t.Errorf("another definition has the same noise, and cost %v", spent()-cost)
+	if second := spent() - cost; second < 0.999*cost || second > 1.001*cost {
+		t.Errorf("the second study cost %v, the first %v", second, cost)
 	}
+
 	over := (*budget.SpentError)(nil)
 	if err := budget.Afford(f.Homes[0], "D", f.study.Cost()*10); !errors.As(err, &over) {
 		t.Errorf("beyond the budget: %v", err)

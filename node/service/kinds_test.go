@@ -76,12 +76,16 @@ results.json
 		left: `
 began 80 of 80, 3
 round 0: 1 number of examples, of 4
-round 1: 10 a step of the model, of 4
-round 2: 6 how good the model is, of 4
+round 1: 113 a step of the model, of 4
+round 2: 107 how good the model is, of 4
 ended
+curve.csv
+here.csv
 model.safetensors
 program.toml
+report.html
 trained.json
+training.json
 `,
 		refused: []string{noTable, noPrograms},
 	},
