@@ -12,7 +12,7 @@ import (
 )
 
 func newModel(a *app) *cobra.Command {
-	return a.group("model", "Hand on a fitted model, or find an activation for a network", newModelExport(a), newActivation(a))
+	return a.group("model", "Export a fitted model, or approximate an activation function", newModelExport(a), newActivation(a))
 }
 
 type activationFlags struct {
@@ -24,13 +24,13 @@ func newActivation(a *app) *cobra.Command {
 	f := &activationFlags{}
 	cmd := &cobra.Command{
 		Use:   "activation",
-		Short: "Find a polynomial for an activation function, and what it costs on shares",
-		Long: "On shares a network computes sums and products, so its activations are polynomials. This finds one,\n" +
-			"in powers of t = x/B (B is the larger end of the interval), in which the coefficients are of order\n" +
-			"one and survive fixed point; a task takes them as `interval` and `coefficients` of its [model].\n" +
-			"Methods: taylor (about 0), interpolation (at Chebyshev's points), chebyshev (its series, cut off:\n" +
-			"mean square that counts the ends for more), least-squares (mean square over the interval), minimax\n" +
-			"(least largest error, by Remez).",
+		Short: "Approximate an activation function by a polynomial",
+		Long: "On secret shares an activation function must be a polynomial. This command fits one and prints its\n" +
+			"error and cost. The coefficients are in powers of x/B, where B is the larger end of the interval, so\n" +
+			"that they survive fixed-point rounding; a task takes them as `interval` and `coefficients` in\n" +
+			"[model].\n\n" +
+			"The methods are taylor (at 0), interpolation (at the Chebyshev nodes), chebyshev (the truncated\n" +
+			"series), least-squares, and minimax (by the Remez algorithm).",
 		Example: "  hospital-node model activation --function sigmoid --interval -8,8 --degree 7\n" +
 			"  hospital-node model activation --function relu --method least-squares --interval -4,4 --degree 6 --out relu",
 		Args: noArgs,
@@ -39,11 +39,11 @@ func newActivation(a *app) *cobra.Command {
 	flags := cmd.Flags()
 	flags.StringVar(&f.Function, "function", "sigmoid", strings.Join(model.CurveNames(), ", "))
 	flags.StringVar(&f.Method, "method", "minimax", strings.Join(model.ApproximationMethods(), ", "))
-	flags.StringVar(&f.interval, "interval", "-8,8", "lower and upper end, parted by a comma")
+	flags.StringVar(&f.interval, "interval", "-8,8", "lower and upper end, separated by a comma")
 	flags.IntVar(&f.Degree, "degree", 7, fmt.Sprintf("of the polynomial, 1 to %d", model.MaxDegree))
-	flags.IntVar(&f.Parties, "parties", 3, "hospitals that evaluate it on shares")
-	flags.IntVar(&f.Threshold, "threshold", 1, "so many hospitals together learn nothing")
-	flags.IntVar(&f.Values, "values", 1, "values evaluated side by side: units of a layer times rows")
+	flags.IntVar(&f.Parties, "parties", 3, "number of parties, for the cost on shares")
+	flags.IntVar(&f.Threshold, "threshold", 1, "privacy threshold t of the sharing")
+	flags.IntVar(&f.Values, "values", 1, "values evaluated in parallel: a layer's units times the rows")
 	flags.StringVar(&f.Out, "out", "", "folder for report.json, the curves and the error (SVG and PNG)")
 	return cmd
 }

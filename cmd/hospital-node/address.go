@@ -32,10 +32,10 @@ func newAddress(a *app) *cobra.Command {
 	f := &addressFlags{}
 	cmd := &cobra.Command{
 		Use:   "address NEW...",
-		Short: "Give this hospital another address; the others take it over by themselves",
-		Long: "Writes the address into config.toml, signs it, and has the node tell the others, also in the middle\n" +
-			"of a study. Nobody else has to do anything. With `none` the others dial no more, and this hospital\n" +
-			"connects to them.",
+		Short: "Change this hospital's address and announce it to the others",
+		Long: "Writes the address to config.toml, signs it, and has the node announce it. The other hospitals adopt\n" +
+			"it automatically, even during a study. With `none` they stop dialling this hospital, and it connects\n" +
+			"to them.",
 		Example: "  hospital-node address node.example.org:443 --home dresden",
 		RunE: a.reports(func(_ *cobra.Command, args []string) (any, error) {
 			f.addresses = args
@@ -44,7 +44,7 @@ func newAddress(a *app) *cobra.Command {
 	}
 	homeFlag(cmd, &f.home)
 	cmd.Flags().StringArrayVar(&f.listen, "listen", nil,
-		"multiaddress to listen on; repeatable (default: as before, at the port of the new address)")
+		"multiaddress to listen on; repeatable (default: the current ones, at the new address's port)")
 	return cmd
 }
 

@@ -21,13 +21,13 @@ type ageFlags struct {
 }
 
 func (f *ageFlags) sealing(cmd *cobra.Command) {
-	cmd.Flags().StringArrayVar(&f.recipients, "recipient", nil, "age public key that may open it; repeatable")
-	cmd.Flags().StringVar(&f.passphraseFile, "passphrase-file", "", "file with a passphrase instead of a key")
+	cmd.Flags().StringArrayVar(&f.recipients, "recipient", nil, "age public key to encrypt to; repeatable")
+	cmd.Flags().StringVar(&f.passphraseFile, "passphrase-file", "", "file with a passphrase, to use instead of an age key")
 }
 
 func (f *ageFlags) opening(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.identities, "identity", "", "file with the age private key")
-	cmd.Flags().StringVar(&f.passphraseFile, "passphrase-file", "", "file with a passphrase instead of a key")
+	cmd.Flags().StringVar(&f.passphraseFile, "passphrase-file", "", "file with a passphrase, to use instead of an age key")
 }
 
 // passphrase reads the file of --passphrase-file.

@@ -35,11 +35,12 @@ func newBackup(a *app) *cobra.Command {
 	f := &backupFlags{}
 	cmd := &cobra.Command{
 		Use:   "backup FILE",
-		Short: "Copy a hospital's whole home into one encrypted file, while its node runs",
-		Long: "Writes everything that a new machine needs: the key, the settings, the members, the record, the\n" +
-			"results and the copies of the table. Only the private key of age (age-encryption.org) or the\n" +
-			"passphrase opens the file: keep that elsewhere. Symbolic links are followed. This home's earlier\n" +
-			"backup is replaced once the new one has been checked; any other file of age is kept as FILE.previous.",
+		Short: "Back up a home to one encrypted file",
+		Long: "Saves everything that a new machine needs: the key, settings, roster, record, results and table\n" +
+			"snapshots. The node may be running, and symbolic links are followed. The file is encrypted with age\n" +
+			"(age-encryption.org); keep the private key or passphrase elsewhere. This home's previous backup is\n" +
+			"replaced once the new one has been verified, and any other age file of that name is kept as\n" +
+			"FILE.previous.",
 		Example: "  hospital-node backup /mnt/backup/dresden.age --home dresden --recipient age1…\n" +
 			"  hospital-node backup /mnt/backup/dresden.age --home dresden --passphrase-file phrase.txt",
 		Args:        oneArg("the file to write"),
@@ -125,10 +126,10 @@ func newRestore(a *app) *cobra.Command {
 	f := &backupFlags{}
 	cmd := &cobra.Command{
 		Use:   "restore FILE",
-		Short: "Put a hospital's home back from its backup",
-		Long: "Fills a folder that is empty or missing. Then `run`: results of studies that ended since the backup\n" +
-			"come back from the other hospitals. Never let the old home run again beside it: two nodes with one\n" +
-			"key contradict each other.",
+		Short: "Restore a home from a backup",
+		Long: "Restores into an empty or missing directory. After `run`, the node fetches newer results from the\n" +
+			"other hospitals. Never run the old home beside it, because two nodes with one key sign contradictory\n" +
+			"messages.",
 		Example:     "  hospital-node restore /mnt/backup/dresden.age --home dresden --identity key.txt",
 		Args:        oneArg("the backup"),
 		Annotations: map[string]string{keepsRoot: "yes"},

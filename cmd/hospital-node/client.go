@@ -31,11 +31,11 @@ func newClient(a *app) *cobra.Command {
 	var home, person string
 	cmd := &cobra.Command{
 		Use:   "client",
-		Short: "Let somebody ask over ssh, and nothing else",
-		Long: "For sshd, which starts it for one person's key. It carries out what she has typed behind `ssh HOST`:\n" +
-			"study list, study variables, study propose -, study watch, study results and predict -. It refuses\n" +
-			"everything else. What she proposes is a draft: other hospitals hear of it when somebody else here\n" +
-			"approves it. docs/clients.md has the line for authorized_keys.",
+		Short: "Serve a restricted set of commands over ssh",
+		Long: "Runs as the forced command of one person's ssh key, and accepts only study list, study variables,\n" +
+			"study propose -, study watch, study results and predict -. A study proposed this way is a draft,\n" +
+			"which the other hospitals do not see until somebody else here approves it. docs/clients.md explains\n" +
+			"the line for authorized_keys.",
 		Example: "  restrict,command=\"hospital-node client --home /var/lib/hospital-node --as 'Anna Weber'\" ssh-ed25519 AAAA…",
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -46,7 +46,7 @@ func newClient(a *app) *cobra.Command {
 		},
 	}
 	homeFlag(cmd, &home)
-	cmd.Flags().StringVar(&person, "as", "", "who asks")
+	cmd.Flags().StringVar(&person, "as", "", "name of the person who owns the key")
 	return cmd
 }
 

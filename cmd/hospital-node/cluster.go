@@ -48,7 +48,7 @@ type memberReport struct {
 }
 
 func newCluster(a *app) *cobra.Command {
-	return a.group("cluster", "Put a federation's roster together, sign it, look at it",
+	return a.group("cluster", "Create, sign and inspect rosters by exchanging files",
 		newClusterNew(a), newClusterKeygen(a), newClusterSign(a), newClusterVerify(a), newClusterShow(a))
 }
 
@@ -66,11 +66,11 @@ func newClusterNew(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "new CARD...",
 		Short: "Make a roster from the hospitals' cards",
-		Long: "Makes a roster from signed cards, in the order of the arguments, computes the threshold and says how\n" +
-			"many hospitals may be offline or dishonest. Every member signs the file then (cluster sign).\n\n" +
-			"With --previous it is the next epoch of a federation: a quorum of the members before and a quorum of\n" +
-			"its own sign it, and an epoch has one successor. Studies go on where only addresses change; finish\n" +
-			"them first where anything else does.",
+		Long: "Makes a roster from signed cards, in the order of the arguments, and prints its thresholds and how\n" +
+			"many hospitals may be offline or Byzantine. Every member then signs it with `cluster sign`.\n\n" +
+			"With --previous it drafts the next epoch, which a quorum of the old members and a quorum of the new\n" +
+			"must sign. An epoch has only one successor. Finish running studies first, unless only addresses\n" +
+			"change.",
 		Example: "  hospital-node cluster new --federation heart --out roster.toml north.card south.card east.card west.card\n" +
 			"  hospital-node cluster new --previous roster.toml --out next.toml north.card south.card east.card centre.card",
 		RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
@@ -83,10 +83,10 @@ func newClusterNew(a *app) *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&f.federation, "federation", "federation", "name of the federation")
-	flags.StringVar(&f.previous, "previous", "", "the signed roster of the epoch before, for the next one")
+	flags.StringVar(&f.previous, "previous", "", "the current signed roster, to draft its successor")
 	flags.StringVar(&f.out, "out", "roster.toml", "file to write")
-	flags.IntVar(&f.liars, "tolerate-liars", 0, "how many hospitals may do anything at all")
-	flags.IntVar(&f.dropouts, "tolerate-dropouts", 0, "how many more may be away (default: the most)")
+	flags.IntVar(&f.liars, "tolerate-liars", 0, "how many hospitals may deviate from the protocol in any way (Byzantine)")
+	flags.IntVar(&f.dropouts, "tolerate-dropouts", 0, "how many further hospitals may be offline (default: as many as possible)")
 	return cmd
 }
 
@@ -322,7 +322,7 @@ func verifyRoster(a *app, file string) (*clusterReport, error) {
 func newClusterShow(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "show ROSTER",
-		Short: "Show who is in a roster, and how many may be offline or dishonest",
+		Short: "Show a roster's members and the faults that it tolerates",
 		Args:  oneFile,
 		RunE:  a.reports(func(_ *cobra.Command, args []string) (any, error) { return showRoster(a, args[0]) }),
 	}

@@ -48,14 +48,13 @@ func newClusterKeygen(a *app) *cobra.Command {
 	f := &keygenFlags{}
 	cmd := &cobra.Command{
 		Use:   "keygen [ROSTER]",
-		Short: "Make a Paillier key together, which nobody ever holds",
-		Long: "Makes a Paillier key for scheme paillier among all members of a signed roster: each starts this\n" +
-			"command, and they find the key together. Nobody ever knows its factors, nor do fewer than half of\n" +
-			"the hospitals that put together what they know; half of them could compute the factors (two of four,\n" +
-			"and of five three). The result is the signed roster of the next epoch, and a share of the key in\n" +
-			"every home, in the place of the share of the epoch before. Hospitals may come late; started again,\n" +
-			"the ceremony goes on where it was. A node that starts afterwards adopts the new roster.\n\n" +
-			"Beside a running node it does the same as `keys make`: it consents, and the node takes part.",
+		Short: "Generate a threshold Paillier key without a dealer",
+		Long: "Runs distributed key generation among all members of a signed roster, each of which starts this\n" +
+			"command. Fewer than half of the hospitals learn nothing about the key's factors; half of them\n" +
+			"together (two of four, three of five) could compute them. The result is the signed roster of the\n" +
+			"next epoch, and a key share in every home that replaces the previous one. Hospitals may join late,\n" +
+			"and a restarted ceremony resumes. A node adopts the new roster when it next starts.\n\n" +
+			"Beside a running node, the command only gives this hospital's consent, like `keys make`.",
 		Example: "  hospital-node cluster keygen --home north\n  hospital-node run --home north",
 		RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
 			if err := f.takeRoster(cmd, args); err != nil {
@@ -95,7 +94,7 @@ func (f *keygenFlags) define(cmd *cobra.Command) {
 	flags.StringArrayVar(&f.listen, "listen", nil, "multiaddress to listen on; repeatable (default: listen in config.toml)")
 	flags.BoolVar(&f.insecure, "insecure-test-key", false,
 		fmt.Sprintf("allow lengths from %d bits, which protect nothing", paillier.InsecureTestBits))
-	flags.DurationVar(&f.timeout, "timeout", 0, "give up when a hospital is waited for longer, such as 10m (default: wait for ever)")
+	flags.DurationVar(&f.timeout, "timeout", 0, "give up after waiting this long for a hospital, such as 10m (default: no limit)")
 }
 
 func runKeygen(ctx context.Context, a *app, f *keygenFlags) (*keygenReport, error) {

@@ -23,8 +23,8 @@ func newClusterSign(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "sign ROSTER [COPY...]",
 		Short: "Sign a roster as a member",
-		Long: "Adds this hospital's signature to the file. Signatures of further copies of the same roster are\n" +
-			"added too, so that the members can sign at the same time.",
+		Long: "Adds this hospital's signature to the file, and merges the signatures of any further copies of the\n" +
+			"same roster, so that the members can sign in parallel.",
 		Example: "  hospital-node cluster sign --home north roster.toml",
 		RunE: a.reports(func(_ *cobra.Command, args []string) (any, error) {
 			f.files = args

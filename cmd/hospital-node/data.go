@@ -20,7 +20,8 @@ import (
 )
 
 func newData(a *app) *cobra.Command {
-	return a.group("data", "A hospital's table, and public data sets", newDataDescribe(a), newDataCheck(a), newDataAdd(a), newDataGet(a))
+	return a.group("data", "Import and check a hospital's table, or "+
+		"download public data", newDataDescribe(a), newDataCheck(a), newDataAdd(a), newDataGet(a))
 }
 
 type dataGetFlags struct {
@@ -40,11 +41,9 @@ func newDataGet(a *app) *cobra.Command {
 	f := &dataGetFlags{}
 	cmd := &cobra.Command{
 		Use:   "get " + strings.Join(fetch.Names(), "|"),
-		Short: "Download a public data set, and check it",
-		Long: "Downloads the files of a data set from where they are published, and puts a file in its place only\n" +
-			"when its SHA-256 is the one that the task was written for. A file that is there already and right is\n" +
-			"left alone. --mirror takes the files from another web address, at which they lie as this command\n" +
-			"leaves them: NAME/FILE.",
+		Short: "Download and verify a public data set",
+		Long: "Downloads a data set from its publisher and verifies the SHA-256 of each file. Files that are\n" +
+			"already correct are skipped. A mirror must serve them as NAME/FILE.",
 		Example: "  hospital-node data get heart\n  hospital-node demo --task heart --data data/heart",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
@@ -59,8 +58,8 @@ func newDataGet(a *app) *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&f.out, "out", "", "folder for the files (default: data/NAME)")
-	flags.StringVar(&f.mirror, "mirror", "", "web address to take the files from, instead of where they are published")
-	flags.DurationVar(&f.timeout, "timeout", 30*time.Second, "longest wait for a file")
+	flags.StringVar(&f.mirror, "mirror", "", "base URL of a mirror")
+	flags.DurationVar(&f.timeout, "timeout", 30*time.Second, "timeout for each file")
 	return cmd
 }
 

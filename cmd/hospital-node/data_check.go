@@ -30,22 +30,21 @@ func newDataCheck(a *app) *cobra.Command {
 	f := &dataCheckFlags{}
 	cmd := &cobra.Command{
 		Use:   "check",
-		Short: "Say what of a hospital's table does not fit the dictionary",
+		Short: "Check a hospital's table against the dictionary",
 		Args:  noArgs,
-		Long: "Reads the table as table.toml says and names everything at once: how the file was read, what\n" +
-			"somebody has to decide, what is missing. Nothing leaves this machine. Exit code 0 when the table can\n" +
-			"be used, 1 when something is to be decided. A hospital that has joined a federation also reads why\n" +
-			"the study cannot run here, with exit code 1. The text of a cell is printed only when 5 patients\n" +
-			"share it; --show prints the others, too.",
+		Long: "Reads the table as table.toml describes it, and reports how it was parsed, what needs a decision and\n" +
+			"what is missing. In a federation it also reports why the study cannot run here. The exit code is 0\n" +
+			"if the table is usable, and 1 if a decision is needed or the study cannot run. Nothing leaves this\n" +
+			"machine, and a cell's text is printed only if 5 patients share it, or with --show.",
 		Example: "  hospital-node data check --home north --study study.toml\n  hospital-node data check --data export.csv",
 		RunE:    a.reports(func(cmd *cobra.Command, _ []string) (any, error) { return runDataCheck(cmd.Context(), a, f) }),
 	}
 	flags := cmd.Flags()
 	homeIfAny(cmd, &f.home)
-	flags.StringVar(&f.table, "table", "", "the file that says how the table is read (default: table.toml in the home, or here)")
+	flags.StringVar(&f.table, "table", "", "the table.toml to use (default: the one in the home or the current directory)")
 	flags.StringVar(&f.dictionary, "dictionary", "", "the study's dictionary (default: dictionary.toml beside table.toml, or here)")
 	flags.StringVar(&f.study, "study", "",
-		"a study that was proposed, or its file: say whether it can run here, and which rows its questions use")
+		"a proposed study or a study file: check that it can run here, and which rows it uses")
 	flags.StringVar(&f.data, "data", "", "a CSV file, instead of the one that table.toml names")
 	flags.BoolVar(&f.show, "show", false, "print texts that fewer than 5 patients share")
 	return cmd

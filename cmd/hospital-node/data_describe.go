@@ -32,12 +32,11 @@ func newDataDescribe(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "describe FILE",
 		Short: "Draft a dictionary and a table.toml from a table",
-		Long: "Reads a CSV file, or what a table.toml names, and drafts two files for people to read and mend:\n" +
-			"dictionary.toml, which is the same at all hospitals, and table.toml, which says how this one is read\n" +
-			"and stays here. With --dictionary only the second. Ranges end at round numbers, and levels are those\n" +
-			"of at least 5 patients: no patient's value is in the drafts.\n\n" +
-			"With --study, it makes the hospital's own table fit a study: it adds to the home's table.toml what\n" +
-			"the study needs, and names what only a person can know.",
+		Long: "Drafts two files for review: dictionary.toml, which all hospitals share, and table.toml, which maps\n" +
+			"this table to the dictionary and stays here. With --dictionary it drafts only the second. Ranges are\n" +
+			"rounded and a level needs 5 patients, so the drafts contain no single patient's value.\n\n" +
+			"With --study it extends the home's table.toml by what that study needs, and lists what a person has\n" +
+			"to decide.",
 		Example: "  hospital-node data describe export.csv\n" +
 			"  hospital-node data describe export.csv --dictionary dictionary.toml --out north\n" +
 			"  hospital-node data describe --study readmission-30d --home north",
@@ -61,8 +60,8 @@ func newDataDescribe(a *app) *cobra.Command {
 		}),
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.dictionary, "dictionary", "", "the study's dictionary, when there is one")
-	flags.StringVar(&f.study, "study", "", "a study that was proposed, or its file: draft how the hospital's table is read for it")
+	flags.StringVar(&f.dictionary, "dictionary", "", "an existing dictionary to map the table to")
+	flags.StringVar(&f.study, "study", "", "a proposed study or a study file to map the table to")
 	homeIfAny(cmd, &f.home)
 	flags.StringVar(&f.out, "out", ".", "folder for the drafts (default: the home, or here)")
 	return cmd

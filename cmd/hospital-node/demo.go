@@ -34,22 +34,19 @@ func newDemo(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "demo [TABLE...]",
 		Short: "Train a model among libp2p nodes on this machine while one drops out, or ask them questions",
-		Long: "Real libp2p nodes, each with its own key, store and connections, train one model by secure\n" +
-			"aggregation, and the result is compared with the same computation in the clear. Without --task,\n" +
-			"--drop and --fault there are four invented hospitals; one is killed in the opening phase of round 2,\n" +
-			"misses three rounds and comes back (with --scheme, only if --model is given as well).\n\n" +
-			"With --scheme spdz a round is a step of the training on shares, with phases open and combine; round\n" +
-			"0, in which rows are shared, has deal. No step passes without all: a fault with +N is over when the\n" +
-			"others have noticed it, and they go on from a checkpoint; without hospitals that are gone for good\n" +
-			"the others share again, if they are enough (docs/spdz.md).\n\n" +
-			"With --ask they answer questions, written as in R, from sums over all of them: to the data set of\n" +
-			"--task, or to one's own tables, which --dictionary describes. Each TABLE is a hospital, a CSV file\n" +
-			"or a table.toml; a single one is dealt out. Two hospitals fit regressions and see only the\n" +
-			"coefficients. With --scheme spdz they train. They answer nothing else. With --program your own\n" +
-			"program trains: PyTorch, scikit-learn, R or a client written for Flower or NVFlare\n" +
-			"(docs/programs.md). Its TABLE may be a folder with a subfolder of images for each finding.\n\n" +
-			"--study asks the tables what a study file does, with the same limits. No question is answered\n" +
-			"without all hospitals: a fault needs +N, and is over when the others have noticed it.",
+		Long: "Starts real libp2p nodes, each with its own key, store and connections, trains a model by secure\n" +
+			"aggregation, and compares it with the same computation in the clear. Without --task, --drop and\n" +
+			"--fault there are four hospitals with synthetic patients, one of which is killed in the opening\n" +
+			"phase of round 2 and returns three rounds later (with --scheme, only if --model is given as well).\n\n" +
+			"Each TABLE is one hospital's CSV file, table.toml or folder of images; a single one is split among\n" +
+			"the hospitals. --program trains your own PyTorch, scikit-learn, R, Flower or NVFlare code on them\n" +
+			"(docs/programs.md). --ask answers statistical questions, written as in R, and --study rehearses a\n" +
+			"study file under the disclosure rules. Two hospitals can only fit regressions, or train with\n" +
+			"--scheme spdz (docs/two-hospitals.md).\n\n" +
+			"Questions and --scheme spdz need all hospitals, so a fault with +N ends as soon as the others have\n" +
+			"noticed it. With spdz a round is one training step with the phases open and combine, and round 0\n" +
+			"shares the rows in phase deal. If a hospital is lost for good, the others reshare if enough remain\n" +
+			"(docs/spdz.md).",
 		Example: "  hospital-node demo\n  hospital-node demo --model mlp --scheme paillier\n" +
 			"  hospital-node demo patients.csv --program 'python3 train.py'\n" +
 			"  hospital-node demo --task heart --data data/heart --drop cleveland@3:open\n" +
@@ -63,25 +60,25 @@ func newDemo(a *app) *cobra.Command {
 		}),
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.Task, "task", "", "what to train on: heart, pima, diabetes442, synthetic, or a task's file (default synthetic)")
+	flags.StringVar(&f.Task, "task", "", "task to train: heart, pima, diabetes442, synthetic, or a task file (default synthetic)")
 	flags.StringVar(&f.Model, "model", "", "mlp trains a neural network with 8 hidden units (default: the task's regression)")
 	flags.StringVar(&f.Data, "data", "", "folder with the task's files (default for a task's file: its folder)")
-	flags.IntVar(&f.Hospitals, "hospitals", 0, "how many hospitals (default: the task's); 2 fit a regression, or train with --scheme spdz")
+	flags.IntVar(&f.Hospitals, "hospitals", 0, "number of hospitals (default: the task's)")
 	f.ask.define(flags)
 	f.program.define(flags)
 	flags.StringVar(&f.Scheme, "scheme", "",
-		"how updates are hidden: shamir, masked, paillier or auto; spdz trains on secret shares of the rows (default auto)")
-	flags.BoolVar(&f.Passive, "passive", false, "scheme spdz: trust that all follow the protocol, instead of checking it")
+		"aggregation scheme: shamir, masked, paillier or auto; spdz trains on secret shares of the rows (default auto)")
+	flags.BoolVar(&f.Passive, "passive", false, "with --scheme spdz: assume semi-honest hospitals, which is cheaper")
 	flags.Float64Var(&f.Privacy, "privacy", 0,
-		"hide each patient by noise, within this epsilon of differential privacy, such as 1; says what it costs")
+		"epsilon of differential privacy for each patient, such as 1")
 	flags.StringVar(&f.Trainer, "trainer", "", "fedsgd, fedavg or newton (default: the task's)")
 	flags.IntVar(&f.Rounds, "rounds", 0, "training rounds; newton ends by itself (default: the task's)")
-	flags.Float64Var(&f.testFraction, "test-fraction", 0.34, "share of each hospital's rows to test on, in [0, 1)")
+	flags.Float64Var(&f.testFraction, "test-fraction", 0.34, "fraction of each hospital's rows held out for testing, in [0, 1)")
 	flags.StringArrayVar(&f.drops, "drop", nil, "NAME@ROUND:PHASE[+N]: kill a hospital, for N rounds or for good; repeatable")
-	flags.StringArrayVar(&f.Faults, "fault", nil, "KIND:NAME@ROUND:PHASE[+N]: another fault; repeatable")
+	flags.StringArrayVar(&f.Faults, "fault", nil, "KIND:NAME@ROUND:PHASE[+N]: inject a fault (docs/testnet.md); repeatable")
 	flags.StringVar(&f.Mode, "mode", "",
-		"inprocess, process (each hospital a process of its own) or virtual (in virtual time) (default inprocess)")
-	flags.Uint64Var(&f.Seed, "seed", 1, "of the split and of invented rows")
+		"inprocess, process (one for each hospital) or virtual (simulated time and network) (default inprocess)")
+	flags.Uint64Var(&f.Seed, "seed", 1, "seed of the train/test split and of synthetic rows")
 	flags.IntVar(&f.Bits, "bits", 0,
 		fmt.Sprintf("length of the Paillier key (default: the built-in insecure test key of %d)", testnet.TestKeyBits))
 	flags.BoolVar(&f.FreshKey, "fresh-key", false, "deal a fresh Paillier key, of 3072 bits unless --bits says otherwise")

@@ -35,15 +35,16 @@ type programFlags struct {
 }
 
 func (f *programFlags) define(flags *pflag.FlagSet) {
-	flags.StringVar(&f.command, "program", "", "your own program trains at each hospital, such as 'python3 train.py' (docs/programs.md)")
-	flags.StringArrayVar(&f.settings, "setting", nil, "a setting that the program gets, such as lr=0.01; repeatable")
-	flags.StringVar(&f.optimiser, "optimiser", "", "with --program: the joint step, average, momentum or adam (default average; fit: adam)")
+	flags.StringVar(&f.command, "program", "", "command of a training program, such as 'python3 train.py' (docs/programs.md)")
+	flags.StringArrayVar(&f.settings, "setting", nil, "a setting for the program, such as lr=0.01; repeatable")
+	flags.StringVar(&f.optimiser, "optimiser", "",
+		"with --program: the joint optimiser, average, momentum or adam (default average; fit: adam)")
 	flags.IntVar(&f.bits, "update-bits", 0,
-		"with --program: 8 quantises the changes of large tensors, to a quarter of the bytes (default 32)")
-	flags.Float64Var(&f.rate, "rate", 0, "with --program: of the joint step (default 1, for adam 0.01; fit: 0.001)")
-	flags.StringVar(&f.norm, "norm", "", "with --program: the largest length of a hospital's change, auto, or 0 for none (fit: auto)")
-	flags.IntVar(&f.batch, "batch", 0, "with consilium.fit: examples of a step, of all hospitals together (default 256)")
-	flags.IntVar(&f.localSteps, "local-steps", 0, "with consilium.fit: steps that each hospital takes alone in a round (default 1)")
+		"with --program: 8 quantises the updates of large tensors, to a quarter of the bytes (default 32)")
+	flags.Float64Var(&f.rate, "rate", 0, "with --program: learning rate of the joint step (default 1, for adam 0.01; fit: 0.001)")
+	flags.StringVar(&f.norm, "norm", "", "with --program: bound on the L2 norm of an update, auto, or 0 for none (fit: auto)")
+	flags.IntVar(&f.batch, "batch", 0, "with consilium.fit: batch size, over all hospitals (default 256)")
+	flags.IntVar(&f.localSteps, "local-steps", 0, "with consilium.fit: local steps in each round (default 1)")
 }
 
 // checkProgram refuses arguments that do not go together.

@@ -68,12 +68,12 @@ func newDoctor(a *app) *cobra.Command {
 	f := &doctorFlags{}
 	cmd := &cobra.Command{
 		Use:   "doctor",
-		Short: "Find out why a hospital is not connected",
+		Short: "Diagnose connections, clock, disk and settings",
 		Args:  noArgs,
-		Long: "Says of each other hospital whether it is connected, or why not; looks at the clock, the disk and\n" +
-			"the limit on open files; and lists each setting with its origin. The home's node may run meanwhile.\n" +
-			"Exit code 0 when all is well, 2 when a hospital cannot be reached, 1 for other problems, 4 for a bad\n" +
-			"file.",
+		Long: "Reports whether each member is reachable and, if not, why. It also checks the clock, the disk and\n" +
+			"the limit on open files, and lists every setting with its origin. The node may be running. The exit\n" +
+			"code is 0 if all is well, 2 if a hospital is unreachable, 4 for an invalid file, and 1 for any other\n" +
+			"problem.",
 		Example: "  hospital-node doctor --home north",
 		RunE: a.reports(func(cmd *cobra.Command, _ []string) (any, error) {
 			f.given = cmd.Flags()

@@ -29,7 +29,7 @@ type evidenceReport struct {
 type evidenceFlags struct{ roster, file string }
 
 func newEvidence(a *app) *cobra.Command {
-	return a.group("evidence", "Look at proof that a hospital lied", newEvidenceVerify(a))
+	return a.group("evidence", "Inspect signed evidence of misbehaviour", newEvidenceVerify(a))
 }
 
 func newEvidenceVerify(a *app) *cobra.Command {
@@ -37,9 +37,9 @@ func newEvidenceVerify(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "verify FILE",
 		Short: "Check evidence against a roster, offline",
-		Long: "Checks that a file from a home's evidence folder proves that a hospital of the roster lied: that it\n" +
-			"signed two messages for one place, or something that no honest hospital signs. It takes the roster\n" +
-			"and the file, and asks nobody.",
+		Long: "Checks that a file from a home's evidence folder proves misbehaviour by a member: two signed\n" +
+			"messages for one slot, or a message that no honest hospital signs. It needs only the roster and the\n" +
+			"file.",
 		Example: "  hospital-node evidence verify --roster roster.toml north/evidence/0123456789abcdef-round-3-west.evidence",
 		Args:    oneFile,
 		RunE: a.reports(func(_ *cobra.Command, args []string) (any, error) {

@@ -39,11 +39,10 @@ func newInit(a *app) *cobra.Command {
 	f := &initFlags{}
 	cmd := &cobra.Command{
 		Use:   "init",
-		Short: "Make a hospital's home: its key and its settings",
+		Short: "Create a home with a key and settings",
 		Args:  noArgs,
-		Long: "Makes the folder of one hospital: a private key, which never leaves it, and config.toml. Two\n" +
-			"hospitals can fit regressions together, and train small models; for everything else it takes three\n" +
-			"(`cluster new` says more).",
+		Long: "Creates one hospital's home directory with a private key and config.toml, for a federation that is\n" +
+			"set up by files (`cluster new`). `found` and `join` do this by themselves.",
 		Example: "  hospital-node init --home north --listen /ip4/0.0.0.0/tcp/443 --address /dns4/node.north.example/tcp/443\n" +
 			"  hospital-node init --home south --outbound",
 		RunE: a.reports(func(cmd *cobra.Command, _ []string) (any, error) {
@@ -60,11 +59,11 @@ func newInit(a *app) *cobra.Command {
 	homeFlag(cmd, &f.home)
 	flags.StringVar(&f.name, "name", "", "the hospital's name in rosters (default: the folder's name)")
 	flags.StringArrayVar(&f.listen, "listen", []string{"/ip4/0.0.0.0/tcp/4001", "/ip4/0.0.0.0/udp/4001/quic-v1"},
-		"multiaddress to listen on; repeatable; one for TCP stands for QUIC at that port, too")
+		"multiaddress to listen on; repeatable; a TCP address implies QUIC on the same port")
 	flags.StringArrayVar(&f.addresses, "address", nil,
 		"HOST:PORT or multiaddress at which others reach this hospital; repeatable (default: the specific ones of --listen)")
-	flags.BoolVar(&f.outbound, "outbound", false, "the firewall lets nobody in: this hospital connects to the others, and needs no address")
-	flags.BoolVar(&f.relay, "relay", false, "connect hospitals with each other that let nobody in")
+	flags.BoolVar(&f.outbound, "outbound", false, "accept no inbound connections: this hospital dials the others and needs no address")
+	flags.BoolVar(&f.relay, "relay", false, "relay connections between members that accept no inbound connections")
 	flags.StringVar(&f.data, "data", "", "this hospital's table, for run")
 	proxyFlag(cmd, &f.proxy)
 	return cmd
@@ -86,7 +85,7 @@ func homeFlag(cmd *cobra.Command, home *string) {
 
 // homeIfAny defines --home for commands that also work without one.
 func homeIfAny(cmd *cobra.Command, home *string) {
-	cmd.Flags().StringVar(home, "home", "", "the hospital's folder")
+	cmd.Flags().StringVar(home, "home", "", "the node's home directory")
 }
 
 // checkHome refuses a command without the home that it needs.
@@ -237,8 +236,8 @@ func newID(a *app) *cobra.Command {
 		Use:   "id",
 		Short: "Print a hospital's signed card",
 		Args:  noArgs,
-		Long: "Prints the signed card of a home, to give to whoever puts the roster together. The comment holds the\n" +
-			"key's fingerprint: read it out over the telephone.",
+		Long: "Prints the home's signed card, for whoever assembles the roster. Its comment has the key's\n" +
+			"fingerprint, which you should compare by telephone.",
 		Example: "  hospital-node id --home north > north.card",
 		RunE:    a.reports(func(*cobra.Command, []string) (any, error) { return makeID(a, home) }),
 	}

@@ -48,10 +48,10 @@ func newFound(a *app) *cobra.Command {
 	f := &foundFlags{}
 	cmd := &cobra.Command{
 		Use:   "found FEDERATION",
-		Short: "Begin a federation: make this hospital's home, and an invitation for each other one",
-		Long: "Makes the home, copies the table into it, and prints an invitation for each hospital: one line, to\n" +
-			"be sent in any way. Then `run` lets them join. When all have, `code` shows a code that everybody\n" +
-			"confirms in one call; docs/guide.md has the whole way.",
+		Short: "Found a federation and invite the other hospitals",
+		Long: "Creates the home, imports the table, and prints a one-line invitation for each other hospital. Start\n" +
+			"the node with `run` so that they can join. When all have joined, `code` shows a code that everybody\n" +
+			"confirms in one call. docs/guide.md walks through these steps.",
 		Example: "  hospital-node found heart --home bern --data bern.csv --address node.bern.example:443 --invite " +
 			"aachen,chur,dresden",
 		Args: oneArg("the federation, such as heart"),
@@ -72,10 +72,10 @@ func newFound(a *app) *cobra.Command {
 		&f.invite,
 		"invite",
 		nil,
-		"names of the other hospitals; with one alone, cluster new says what two can do",
+		"names of the other hospitals; docs/two-hospitals.md says what only two can do",
 	)
 	cmd.Flags().IntVar(&f.liars, "tolerate-liars", 0, "how many hospitals may deviate from the protocol in any way (Byzantine)")
-	cmd.Flags().IntVar(&f.dropouts, "tolerate-dropouts", 0, "how many more may be offline (default: as many as possible)")
+	cmd.Flags().IntVar(&f.dropouts, "tolerate-dropouts", 0, "how many further hospitals may be offline (default: as many as possible)")
 	return cmd
 }
 
@@ -83,9 +83,9 @@ func newFound(a *app) *cobra.Command {
 func homeFlags(cmd *cobra.Command, f *initFlags) {
 	homeFlag(cmd, &f.home)
 	flags := cmd.Flags()
-	flags.StringVar(&f.data, "data", "", "this hospital's table: a CSV file, or a table.toml that says how one is read")
+	flags.StringVar(&f.data, "data", "", "this hospital's table: a CSV file, a workbook or a table.toml")
 	flags.StringArrayVar(&f.addresses, "address", nil,
-		"HOST:PORT or multiaddress at which others reach this hospital; repeatable (default: none: the firewall lets nobody in)")
+		"HOST:PORT or multiaddress at which others reach this hospital; repeatable (default: outbound connections only)")
 	flags.StringArrayVar(&f.listen, "listen", nil, "multiaddress to listen on; repeatable (default: the port of --address)")
 	proxyFlag(cmd, &f.proxy)
 }
@@ -258,9 +258,9 @@ func newJoin(a *app) *cobra.Command {
 	f := &initFlags{}
 	cmd := &cobra.Command{
 		Use:   "join INVITATION",
-		Short: "Join a federation with an invitation: make this hospital's home",
-		Long: "Makes the home, copies the table into it, and tells the hospital that has sent the invitation. Then\n" +
-			"`run`. The node begins to work when all have confirmed the code that is read out in a call\n" +
+		Short: "Join a federation with an invitation",
+		Long: "Creates the home, imports the table, and contacts the hospital that sent the invitation. Then start\n" +
+			"the node with `run`. It takes part in studies once all members have confirmed the roster\n" +
 			"(`confirm`).",
 		Example: "  hospital-node join hn1-… --home dresden --data dresden.csv",
 		RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {

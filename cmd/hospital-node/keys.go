@@ -34,7 +34,7 @@ type keysReport struct {
 }
 
 func newKeys(a *app) *cobra.Command {
-	return a.group("keys", "Make a Paillier key together; back up and restore this hospital's share",
+	return a.group("keys", "Generate a Paillier key; back up and restore this hospital's share",
 		newKeysMake(a), newKeysBackup(a), newKeysRestore(a))
 }
 
@@ -42,11 +42,11 @@ func newKeysBackup(a *app) *cobra.Command {
 	f := &keysFlags{}
 	cmd := &cobra.Command{
 		Use:   "backup",
-		Short: "Encrypt this hospital's share for whoever keeps it",
+		Short: "Back up this hospital's key share",
 		Args:  noArgs,
-		Long: "Writes this hospital's share of the Paillier key to a file that only a key of age\n" +
-			"(age-encryption.org) or a passphrase opens. The share alone decrypts nothing; a threshold of shares\n" +
-			"of one key read every update encrypted under it.",
+		Long: "Encrypts this hospital's share of the Paillier key with age (age-encryption.org), to a public key or\n" +
+			"a passphrase. One share decrypts nothing, but a threshold of shares decrypts every update under that\n" +
+			"key.",
 		Example: "  hospital-node keys backup --home north --recipient age1… --out north.share.age\n" +
 			"  hospital-node keys backup --home north --passphrase-file phrase.txt --out north.share.age",
 		RunE: a.reports(func(*cobra.Command, []string) (any, error) {
@@ -65,9 +65,9 @@ func newKeysRestore(a *app) *cobra.Command {
 	f := &keysFlags{}
 	cmd := &cobra.Command{
 		Use:     "restore FILE",
-		Short:   "Put a share from its backup back into the home",
+		Short:   "Restore this hospital's key share",
 		Args:    oneFile,
-		Long:    "Decrypts a backup, compares the share with the roster's key, and keeps it in the home.",
+		Long:    "Decrypts a backup, verifies the share against the roster's key, and stores it in the home.",
 		Example: "  hospital-node keys restore --home north --identity key.txt north.share.age",
 		RunE: a.reports(func(_ *cobra.Command, args []string) (any, error) {
 			f.file = args[0]

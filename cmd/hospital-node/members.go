@@ -57,11 +57,11 @@ func newCode(a *app) *cobra.Command {
 	var home string
 	cmd := &cobra.Command{
 		Use:   "code",
-		Short: "Show the code that everybody confirms, when all have joined",
+		Short: "Show the code with which all members confirm the roster",
 		Args:  noArgs,
-		Long: "Shows the code of the hospitals that belong to the federation from now on. Call all of them in ONE\n" +
-			"call; each says its name, as people there know each other; then read the code out. Only the hospital\n" +
-			"that has invited shows it.",
+		Long: "Shows a short code derived from the proposed members' keys, at the hospital that invited them. Read\n" +
+			"it out in ONE call with all members, in which people recognise each other by voice. That detects an\n" +
+			"intercepted invitation.",
 		RunE: a.reports(func(*cobra.Command, []string) (any, error) { return showCode(a, home) }),
 	}
 	homeFlag(cmd, &home)
@@ -153,9 +153,10 @@ func newConfirm(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "confirm CODE",
 		Short: "Confirm the members, or a new key, with the code that is read out",
-		Long: "Compares the code with the hospitals that were proposed to this home, and signs when you say yes. A\n" +
-			"federation begins when all have confirmed it; later a change of its members does when most of the\n" +
-			"members before and of those after it have. The code of `keys make` agrees to a Paillier key.",
+		Long: "Checks the code against the roster that was proposed to this home, asks for confirmation, and signs\n" +
+			"it. A new federation needs all members' confirmations; a later change needs a quorum of the old\n" +
+			"members and a quorum of the new. With the code of `keys make`, it consents to generating a Paillier\n" +
+			"key.",
 		Example: "  hospital-node confirm k7mq-2f4d-x3za-9w5t --home dresden",
 		RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
 			return confirm(cmd.Context(), a, home, strings.Join(args, ""))
@@ -266,9 +267,9 @@ func newInvite(a *app) *cobra.Command {
 	var home string
 	cmd := &cobra.Command{
 		Use:   "invite NAME...",
-		Short: "Invite further hospitals, or one again whose invitation was lost",
-		Long: "Prints an invitation for each. When they have joined, everybody confirms the new list of members\n" +
-			"with the code that this hospital reads out (`code`). Studies that run end under the old one.",
+		Short: "Invite further hospitals, or replace a lost invitation",
+		Long: "Prints an invitation for each hospital. When they have joined, everybody confirms the new roster\n" +
+			"with the code that this hospital reads out (`code`). Running studies finish under the old roster.",
 		Example: "  hospital-node invite erfurt --home bern",
 		RunE:    a.reports(func(_ *cobra.Command, args []string) (any, error) { return invite(a, home, args) }),
 	}
@@ -309,9 +310,9 @@ func newRemove(a *app) *cobra.Command {
 	var home string
 	cmd := &cobra.Command{
 		Use:   "remove NAME",
-		Short: "Go on without a member, or withdraw an invitation",
-		Long: "Proposes the members without that one. The others confirm it with the code that this hospital reads\n" +
-			"out (`code`). Studies that run end under the old list.",
+		Short: "Remove a member, or withdraw an invitation",
+		Long: "Proposes a roster without that member. The others confirm it with the code that this hospital reads\n" +
+			"out (`code`). Running studies finish under the old roster.",
 		Example: "  hospital-node remove chur --home bern",
 		Args:    oneArg("the hospital that leaves"),
 		RunE:    a.reports(func(_ *cobra.Command, args []string) (any, error) { return remove(a, home, args[0]) }),

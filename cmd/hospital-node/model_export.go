@@ -27,12 +27,11 @@ func newModelExport(a *app) *cobra.Command {
 	f := &modelExportFlags{}
 	cmd := &cobra.Command{
 		Use:   "export",
-		Short: "Write a model that hospitals fitted together, for other people and programs",
+		Short: "Export a fitted model as JSON or ONNX",
 		Args:  noArgs,
-		Long: "json: the formula, the variables with their units and ranges, the coefficients; `predict --model`\n" +
-			"reads it anywhere. onnx: for onnxruntime and other programs that run models. Each variable is an\n" +
-			"input of its name, with a value for each patient: a number (double), or a level (string). The output\n" +
-			"is called prediction (double); it is NaN where a value is out of the variable's range.",
+		Long: "The JSON file has the formula, the variables with their units and ranges, and the coefficients;\n" +
+			"`predict --model` reads it on any machine. The ONNX model has one input for each variable, a double\n" +
+			"or a string for each patient. Its output, prediction, is NaN where a value is out of range.",
 		Example: "  hospital-node model export --home north --study readmission-30d\n" +
 			"  hospital-node model export --home north --study readmission-30d --title Readmission --format onnx --out readmission.onnx",
 		RunE: a.reports(func(*cobra.Command, []string) (any, error) { return exportModel(a, f) }),

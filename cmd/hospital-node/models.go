@@ -29,10 +29,10 @@ type modelChoice struct {
 func (c *modelChoice) define(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	homeIfAny(cmd, &c.home)
-	flags.StringVar(&c.study, "study", "", "a finished study of this home, or the beginning of its hash")
-	flags.StringVar(&c.title, "title", "", "the question whose answer is the model, if the study has several")
+	flags.StringVar(&c.study, "study", "", "name or hash prefix of a study in this home")
+	flags.StringVar(&c.title, "title", "", "title of the question, if the study has several models")
 	flags.StringVar(&c.file, "model", "",
-		"a model's JSON file, instead of --study: from model export, or from the folder of demo --out")
+		"a model's JSON file from model export or demo --out, instead of --study")
 }
 
 func (c *modelChoice) read() (*fitted.Model, error) {

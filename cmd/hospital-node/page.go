@@ -33,11 +33,10 @@ func newPage(a *app) *cobra.Command {
 	home, link := "", page.Link{}
 	cmd := &cobra.Command{
 		Use:   "page",
-		Short: "Let somebody decide about studies in a browser",
+		Short: "Give a person access to the web page for approving studies",
 		Args:  noArgs,
-		Long: "Prints a link for one person. Who opens it chooses a passphrase, and signs in with it from then on.\n" +
-			"The link works once, within a week. Without page_url in config.toml the page is for this machine\n" +
-			"only.",
+		Long: "Prints a single-use link that is valid for a week. The person who opens it chooses a passphrase for\n" +
+			"later visits. Without page_url in config.toml the page is reachable only from this machine.",
 		Example: "  hospital-node page --for \"Anna Weber\" --home dresden",
 		RunE: a.reports(func(cmd *cobra.Command, _ []string) (any, error) {
 			if link.Person == "" {
@@ -55,8 +54,8 @@ func newPage(a *app) *cobra.Command {
 		}),
 	}
 	homeFlag(cmd, &home)
-	cmd.Flags().StringVar(&link.Person, "for", "", "the person's name, as the other hospitals read it")
-	cmd.Flags().BoolVar(&link.Remove, "remove", false, "let this person in no more")
-	cmd.Flags().BoolVar(&link.ReadOnly, "read-only", false, "she may read everything and decide nothing")
+	cmd.Flags().StringVar(&link.Person, "for", "", "the person's name, which the other hospitals will see")
+	cmd.Flags().BoolVar(&link.Remove, "remove", false, "revoke this person's access")
+	cmd.Flags().BoolVar(&link.ReadOnly, "read-only", false, "allow reading, but no decisions")
 	return cmd
 }

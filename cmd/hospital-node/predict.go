@@ -43,12 +43,12 @@ func newPredict(a *app) *cobra.Command {
 	f := &predictFlags{}
 	cmd := &cobra.Command{
 		Use:   "predict FILE",
-		Short: "Use a model that hospitals fitted together, for new patients",
-		Long: "Reads new patients and writes their rows with one more column, prediction: a probability, an\n" +
-			"expected number, or the hazard as a multiple of the average patient's. The file is read as\n" +
-			"table.toml in the home says, and needs the model's variables only. A patient gets no prediction\n" +
-			"where one of them is missing, or out of the range that the study had: those are counted. Nothing\n" +
-			"leaves this machine. With - in place of FILE they come on standard input, under the dictionary's names.",
+		Short: "Apply a fitted model to new patients",
+		Long: "Writes the rows of FILE with a further column, prediction: a probability, an expected value, a\n" +
+			"hazard ratio against the average patient, or a class with the probability of each. The file is read\n" +
+			"as the home's table.toml describes, and needs only the model's variables. Rows with a missing or\n" +
+			"out-of-range value get no prediction, and are counted. Nothing leaves this machine. With - as FILE,\n" +
+			"the rows come from standard input under the dictionary's names.",
 		Example: "  hospital-node predict --home north --study readmission-30d new.csv --out scored.csv\n" +
 			"  hospital-node predict --model readmission.json new.csv",
 		Args: func(_ *cobra.Command, args []string) error {

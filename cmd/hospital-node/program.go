@@ -22,7 +22,7 @@ import (
 )
 
 func newProgram(a *app) *cobra.Command {
-	return a.group("program", "Programs of one's own that train in studies", newProgramCheck(a), newProgramServe())
+	return a.group("program", "Check, pack and serve training programs", newProgramCheck(a), newProgramServe())
 }
 
 type programCheckFlags struct {
@@ -55,11 +55,11 @@ func newProgramCheck(a *app) *cobra.Command {
 	f := &programCheckFlags{}
 	cmd := &cobra.Command{
 		Use:   "check [flags] -- COMMAND...",
-		Short: "Try a program that trains, and pack it for a study",
-		Long: "Puts the program's files into an empty folder and takes it through two rounds there, as a hospital\n" +
-			"would. Then it writes the program and its model into one file, which stands beside the study and\n" +
-			"which all hospitals approve. Its first word is the interpreter, which each hospital names itself:\n" +
-			"program in config.toml.",
+		Short: "Test a training program and pack it for a study",
+		Long: "Copies the program's files to an empty folder and runs two rounds there, as a hospital would. It\n" +
+			"then packs the program and its model into one file, which accompanies the study for all hospitals to\n" +
+			"approve. The command's first word, the interpreter, is not packed: each hospital sets its own as\n" +
+			"`program` in config.toml.",
 		Example: "  hospital-node program check --table patients.csv -- python3 train.py",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
@@ -74,12 +74,12 @@ func newProgramCheck(a *app) *cobra.Command {
 		}),
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.table, "table", "", "a table that the program gets: a CSV file, a table.toml, or a folder of images")
-	flags.StringVar(&f.dictionary, "dictionary", "", "what its variables are (default: what it suggests)")
+	flags.StringVar(&f.table, "table", "", "table for the program: a CSV file, a table.toml, or a folder of images")
+	flags.StringVar(&f.dictionary, "dictionary", "", "dictionary of the table's variables (default: drafted from it)")
 	flags.StringArrayVar(&f.files, "file", nil,
 		"a file or folder of the program, text or binary; repeatable (default: the files that the command names)")
-	flags.StringArrayVar(&f.settings, "setting", nil, "a setting that the program gets, such as lr=0.01; repeatable")
-	flags.StringVar(&f.out, "out", "program.toml", "where the program goes")
+	flags.StringArrayVar(&f.settings, "setting", nil, "a setting for the program, such as lr=0.01; repeatable")
+	flags.StringVar(&f.out, "out", "program.toml", "file for the packed program")
 	return cmd
 }
 
@@ -248,10 +248,10 @@ func newProgramServe() *cobra.Command {
 	folder := ""
 	cmd := &cobra.Command{
 		Use:   "serve [flags] -- INTERPRETER...",
-		Short: "Run the program that a node hands over, apart from its home",
-		Long: "For a service manager that starts it for each connection to a socket, which is its standard input\n" +
-			"and output (docs/programs.md has the unit). It puts the program's files below --folder, runs them,\n" +
-			"and kills them when the node hangs up.",
+		Short: "Run a node's training programs in a sandbox",
+		Long: "Is started by a service manager for each connection to a socket, which becomes its standard input\n" +
+			"and output (docs/programs.md has the systemd units). It unpacks the program below --folder, runs it,\n" +
+			"and kills it when the node disconnects.",
 		Example: "  hospital-node program serve --folder /tmp/program -- python3",
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
@@ -261,6 +261,6 @@ func newProgramServe() *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&folder, "folder", os.TempDir(), "where programs may write")
+	cmd.Flags().StringVar(&folder, "folder", os.TempDir(), "working directory for programs")
 	return cmd
 }

@@ -25,19 +25,19 @@ type recordFlags struct {
 }
 
 func newRecord(a *app) *cobra.Command {
-	return a.group("record", "Tell what a hospital took part in, and prove it", newRecordShow(a), newRecordVerify(a), newRecordExport(a))
+	return a.group("record", "Show, verify and export the audit record", newRecordShow(a), newRecordVerify(a), newRecordExport(a))
 }
 
 func newRecordShow(a *app) *cobra.Command {
 	f := &recordFlags{}
 	cmd := &cobra.Command{
 		Use:   "show",
-		Short: "Tell what happened, a sentence a line",
+		Short: "Print the record, one sentence for each event",
 		Args:  noArgs,
 		RunE:  a.reports(func(*cobra.Command, []string) (any, error) { return showRecord(a, f) }),
 	}
 	homeFlag(cmd, &f.home)
-	cmd.Flags().StringVar(&f.study, "study", "", "only what is about this study")
+	cmd.Flags().StringVar(&f.study, "study", "", "show only this study's events")
 	return cmd
 }
 
@@ -87,11 +87,11 @@ func newRecordVerify(a *app) *cobra.Command {
 	f := &recordFlags{}
 	cmd := &cobra.Command{
 		Use:   "verify",
-		Short: "Tell whether a line of the record was changed",
+		Short: "Verify the record's hash chain",
 		Args:  noArgs,
-		Long: "Names the first line that is not as the node wrote it. Lines that are gone from the end, and a\n" +
-			"record that was written anew, show by what other hospitals have confirmed; --against asks for what\n" +
-			"another one keeps (docs/record.md).",
+		Long: "Reports the first line that was altered. A truncated or rewritten record is detected by the heads\n" +
+			"that other hospitals have signed; --against compares it with another hospital's copy of them\n" +
+			"(docs/record.md).",
 		Example: "  hospital-node record verify --home dresden\n" +
 			"  hospital-node record verify --home dresden --against aachen/record-heads.jsonl",
 		RunE: a.reports(func(*cobra.Command, []string) (any, error) { return verifyRecord(a, f) }),
@@ -132,10 +132,10 @@ func newRecordExport(a *app) *cobra.Command {
 	f := &recordFlags{}
 	cmd := &cobra.Command{
 		Use:   "export STUDY",
-		Short: "Write a receipt of a study for the data-protection officer",
-		Long: "Writes a zip file with a receipt in plain English, what the record says about the study, the means\n" +
-			"to check that, and the study's results. Of other studies it has nothing but digests of lines. The\n" +
-			"record says who took it.",
+		Short: "Export a study's record for the data-protection officer",
+		Long: "Writes a ZIP file with a receipt in plain English, the study's lines of the record, a script that\n" +
+			"verifies them, and the results. Lines about other studies appear only as hashes. The export is\n" +
+			"itself recorded.",
 		Example: "  hospital-node record export readmission-2 --home dresden",
 		RunE: a.reports(func(_ *cobra.Command, args []string) (any, error) {
 			if len(args) != 1 {
@@ -147,7 +147,7 @@ func newRecordExport(a *app) *cobra.Command {
 	}
 	homeFlag(cmd, &f.home)
 	cmd.Flags().StringVar(&f.out, "out", "", "file to write (default: the study's name with .zip)")
-	cmd.Flags().StringVar(&f.as, "as", "", "who takes it (default: the name of your account)")
+	cmd.Flags().StringVar(&f.as, "as", "", "who exports it, for the record (default: your account's name)")
 	return cmd
 }
 

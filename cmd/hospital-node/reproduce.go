@@ -18,22 +18,15 @@ type reproduceFlags struct {
 	name string
 }
 
-const reproduceLong = `table1, table2: three real nodes train linear regression on diabetes442, each hospital alone, then from its own weights
-on with summed gradients that are Paillier-encrypted. The poster's tables print the difference of the two errors on 50
-test rows. Without --as-published each hospital counts once in the sums; the authors' code counted hospital 1 twice.
+const reproduceLong = `Repeats one of the experiments that docs/poster.md describes:
 
-xor: a network whose weights stay encrypted under the hospitals' threshold key from the first iteration to the last.
-
-figure2, figure3: a network on Pima with a polynomial for the sigmoid; the approximation, or the degree and the depth,
-varied; when and why each explodes; and 20,000 iterations on secret shares that cannot. It takes a while.
-
-garbled: one hospital's model answers about another's patient by a garbled circuit, and on shares; the poster did not
-explore it. reference1: the encryption of the poster's first reference, broken.
-
-noise: what hiding each patient by noise costs in accuracy, over epsilon and patients, beside the published figures of FLamby;
-it is no experiment of the poster, and not in all (docs/noise.md).
-
-all: everything else on one page, report.html in --out.`
+  table1, table2    linear regression on diabetes442 at three nodes, first alone and then with Paillier-encrypted gradients
+  xor               a network whose weights stay encrypted under a threshold key throughout its training
+  figure2, figure3  polynomial approximations of the sigmoid that diverge on Pima, and a clipped one on shares that does not (slow)
+  garbled           a private prediction by a garbled circuit, compared with secret sharing
+  reference1        a key-recovery attack on the encryption of the poster's first reference
+  all               all of the above, collected in report.html in --out
+  noise             accuracy under differential privacy, beside FLamby's figures (docs/noise.md); not from the poster`
 
 func newReproduce(a *app) *cobra.Command {
 	f := &reproduceFlags{}
@@ -63,23 +56,23 @@ func newReproduce(a *app) *cobra.Command {
 		&f.Bits,
 		"bits",
 		testnet.TestKeyBits,
-		"length of the Paillier key; below 2048 a published one, which protects nothing; xor takes 3072 unless said",
+		"length of the Paillier key; below 2048 it is a published, insecure one; xor defaults to 3072",
 	)
-	flags.Float64Var(&f.Eta, "eta", 0, "step length, for another column than the table's")
+	flags.Float64Var(&f.Eta, "eta", 0, "learning rate, instead of the table's")
 	flags.IntVar(
 		&f.Iterations,
 		"iterations",
 		0,
-		"steps of each part, for another column than the table's; of the training in xor and the figures",
+		"iterations of each part in the tables, or of the training in xor and the figures",
 	)
 	flags.Uint64Var(
 		&f.Seed,
 		"seed",
 		1,
-		"of the first weights in xor and the figures, of the figures' test rows, and of the keys in reference1",
+		"seed of the initial weights, the figures' test rows, and the keys in reference1",
 	)
 	flags.BoolVar(&f.AsPublished, "as-published", false, "count hospital 1 twice, as the authors' code did")
-	flags.BoolVar(&f.Quick, "quick", false, "with the shortest test key unless --bits is given, and short trainings: to see that it works")
+	flags.BoolVar(&f.Quick, "quick", false, "a smoke test: short trainings and, without --bits, the shortest test key")
 	return cmd
 }
 

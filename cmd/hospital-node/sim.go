@@ -14,10 +14,10 @@ func newSim(a *app) *cobra.Command {
 	f := &testnet.Simulation{}
 	cmd := &cobra.Command{
 		Use:   "sim",
-		Short: "The pure machine in simulated time: hundreds of schedules a second",
-		Long: "Runs rounds of the pure state machine with seeded delays, losses, crashes and restarts, and checks\n" +
-			"that all hospitals that finish hold the same sum over the same set, that it is exactly the sum of\n" +
-			"that set, and that no run hangs. Equal seeds give equal runs.",
+		Short: "Simulate the protocol with random faults",
+		Long: "Runs the protocol's state machine in simulated time with seeded delays, losses, crashes and\n" +
+			"restarts. It checks that all hospitals that finish hold the exact sum over the same set, and that no\n" +
+			"run hangs. With the default --crypto, a seed always gives the same run.",
 		Example: "  hospital-node sim --hospitals 4 --tolerate-dropouts 1 --random-faults 0.3 --runs 1000\n" +
 			"  hospital-node sim --hospitals 7 --fault kill:3@1:open --fault pause:5@1:deal+1",
 		Args: noArgs,
@@ -34,23 +34,23 @@ func newSim(a *app) *cobra.Command {
 		}),
 	}
 	flags := cmd.Flags()
-	flags.IntVar(&f.Hospitals, "hospitals", 4, "how many hospitals")
+	flags.IntVar(&f.Hospitals, "hospitals", 4, "number of hospitals")
 	flags.IntVar(&f.Values, "values", 8, "values in an update")
-	flags.StringVar(&f.Scheme, "scheme", "shamir", "how updates are hidden: shamir, masked, paillier or auto")
+	flags.StringVar(&f.Scheme, "scheme", "shamir", "aggregation scheme: shamir, masked, paillier or auto")
 	flags.IntVar(&f.Modulus, "modulus", 64, "ring of scheme masked, 32 or 64 bits")
-	flags.StringVar(&f.Sliced, "sliced", "auto", "whether rounds of scheme masked are sliced: true, false, or auto: where it is cheaper")
+	flags.StringVar(&f.Sliced, "sliced", "auto", "slice the rounds of scheme masked: true, false, or auto (where it is cheaper)")
 	flags.Lookup("sliced").NoOptDefVal = "true"
-	flags.IntVar(&f.Liars, "tolerate-liars", 0, "how many hospitals may lie")
-	flags.IntVar(&f.Dropouts, "tolerate-dropouts", 0, "how many more may drop out (default: the most)")
+	flags.IntVar(&f.Liars, "tolerate-liars", 0, "how many hospitals may be Byzantine")
+	flags.IntVar(&f.Dropouts, "tolerate-dropouts", 0, "how many further hospitals may be offline (default: as many as possible)")
 	flags.IntVar(&f.Colluders, "colluders", 0,
-		"how many that combine all they know must learn nothing; 0 takes the most, fewer let scheme shamir pack")
+		"privacy threshold; 0 is the largest, and a lower one lets scheme shamir pack")
 	flags.StringArrayVar(&f.Faults, "fault", nil, "KIND:NUMBER@ROUND:PHASE[+N]; rounds count from 1; repeatable")
 	flags.StringArrayVar(&f.Drops, "drop", nil, "NUMBER@ROUND:PHASE[+N]: short for --fault kill:…; repeatable")
-	flags.Float64Var(&f.RandomFaults, "random-faults", 0, "probability that a hospital is hit by a random fault")
-	flags.Uint64Var(&f.Seed, "seed", 1, "of the first run")
-	flags.IntVar(&f.Runs, "runs", 100, "how many runs, each with the next seed")
-	flags.BoolVar(&f.Adaptive, "adaptive", false, "an adversary delays what hurts most, for the first virtual minute")
-	flags.StringVar(&f.Crypto, "crypto", "fast", "fast (stand-ins of the same size; equal seeds give equal runs) or real")
+	flags.Float64Var(&f.RandomFaults, "random-faults", 0, "probability that a hospital suffers a random fault")
+	flags.Uint64Var(&f.Seed, "seed", 1, "seed of the first run")
+	flags.IntVar(&f.Runs, "runs", 100, "number of runs, with consecutive seeds")
+	flags.BoolVar(&f.Adaptive, "adaptive", false, "let an adaptive adversary delay messages during the first virtual minute")
+	flags.StringVar(&f.Crypto, "crypto", "fast", "fast (deterministic stand-ins of the same size) or real")
 	return cmd
 }
 

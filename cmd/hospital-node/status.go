@@ -41,7 +41,7 @@ func newStatus(a *app) *cobra.Command {
 	var home string
 	cmd := &cobra.Command{
 		Use:   "status",
-		Short: "Tell what a hospital's node is doing",
+		Short: "Show the node's studies and connections",
 		Args:  noArgs,
 		RunE:  a.reports(func(*cobra.Command, []string) (any, error) { return showStatus(a, home) }),
 	}

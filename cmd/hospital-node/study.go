@@ -30,8 +30,7 @@ type studyFlags struct {
 }
 
 func (f *studyFlags) defineReveals(c *cobra.Command) {
-	c.Flags().StringArrayVar(&f.reveals, "reveals", nil, "agree that all hospitals see this hospital's own totals, which the study "+
-		"shows; repeatable")
+	c.Flags().StringArrayVar(&f.reveals, "reveals", nil, "consent to the study's revealing the named hospital's own totals; repeatable")
 }
 
 // accepts returns the codes of what an approval accepts.
@@ -69,36 +68,39 @@ func newStudy(a *app) *cobra.Command {
 		homeFlag(c, &f.home)
 		switch use {
 		case "show":
-			c.Flags().StringVar(&f.since, "since", "", "say what has changed since this earlier study")
+			c.Flags().StringVar(&f.since, "since", "", "show the differences from this earlier study")
 			c.Flags().StringVar(&f.files, "files", "",
-				"write the study's files into this new folder, to be read: its settings, and the program that it runs")
+				"write the study's files, including its program, to this new folder for review")
 		case "approve", "reject", "stop":
-			c.Flags().StringVar(&f.as, "as", "", "who answers, for the record and the other hospitals (default: the account)")
-			c.Flags().StringVar(&f.reason, "reason", "", "why, in one line, for the other hospitals")
+			c.Flags().StringVar(&f.as, "as", "", "who decides, for the record and the other hospitals (default: your account's name)")
+			c.Flags().StringVar(&f.reason, "reason", "", "a one-line reason, which the other hospitals see")
 		}
 		switch use {
 		case "approve":
 			f.defineReveals(c)
 		case "watch":
 			c.Flags().DurationVar(&f.timeout, "timeout", 0,
-				"stop watching after this time, such as 20s, with exit code 3; the study goes on")
+				"stop watching after this time, such as 20s, with exit code 3; the study continues")
 		}
 		return c
 	}
-	cmd := a.group("study", "Propose studies to the other hospitals, and answer theirs",
+	cmd := a.group("study", "Propose, approve and follow studies",
 		newStudyPropose(a), newStudyList(a), newStudyResults(a), newStudyVariables(a),
 		one("show", "Show what a study asks, what leaves the hospital, and who sees it", "", showStudy),
-		one("approve", "Let this hospital take part in a study", "Shows the study unless it was shown before. It begins when enough "+
-			"hospitals have approved it and are there.", approveStudy),
-		one("reject", "Refuse a study, for good", "", refuseStudy),
-		one("stop", "Leave a study that runs, or withdraw one that this hospital proposed",
-			"Nothing leaves this hospital any more. The others go on if they can; a study that this hospital proposed ends everywhere.",
+		one("approve", "Approve a study for this hospital",
+			"Shows the study unless you have seen it, and approves it. It starts when enough hospitals have\n"+
+				"approved it and are connected.", approveStudy),
+		one("reject", "Reject a study; this is final", "", refuseStudy),
+		one("stop", "Withdraw from a study, or cancel one that this hospital proposed",
+			"This hospital sends nothing further. The others continue if they can, but a study that this hospital\n"+
+				"proposed ends everywhere.",
 			refuseStudy),
 		one("watch", "Follow a study until it has ended",
-			"Prints a line for each round: who was in it and, for a training, the joint metrics and this hospital's own.", watchStudy))
-	cmd.Long = "A running node (`hospital-node run --home DIR`) takes part in the studies that its people have\n" +
-		"approved. A study begins by itself when enough hospitals have approved it and are there. A no is\n" +
-		"final."
+			"Prints a line for each round, with its contributors and, for a training, the joint and local\n"+
+				"metrics.", watchStudy))
+	cmd.Long = "A running node (`hospital-node run --home DIR`) takes part in the studies that its hospital has\n" +
+		"approved. A study starts automatically when enough hospitals have approved it and are connected. A\n" +
+		"rejection is final."
 	return cmd
 }
 
@@ -117,11 +119,11 @@ func newStudyPropose(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "propose FILE",
 		Short: "Propose a study to the other hospitals, and approve it here",
-		Long: "Sends the study, with the dictionary or task file that lies beside it. Each hospital answers it\n" +
-			"once; whoever proposes it has approved it.\n\n" +
-			"With - in place of FILE a program writes the files to standard input, as JSON by their names. An open\n" +
-			"or finished study with the same files is then the answer, and nobody is asked again. So is a\n" +
-			"finished study with [privacy] and the same files, because a new one would spend the budget again.",
+		Long: "Sends the study, with its dictionary, task or program, to the other hospitals, each of which decides\n" +
+			"once. Proposing a study also approves it here.\n\n" +
+			"With - as FILE, the files come from standard input as a JSON object keyed by their names. If an open\n" +
+			"or finished study has the same files, that study is returned and nobody is asked again. The same\n" +
+			"holds for a finished study with [privacy], because a new one would spend the budget again.",
 		Example: "  hospital-node study propose --home bern readmission.toml",
 		Args:    oneArg("the study file"),
 		RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
@@ -129,9 +131,9 @@ func newStudyPropose(a *app) *cobra.Command {
 		}),
 	}
 	homeFlag(cmd, &f.home)
-	cmd.Flags().StringVar(&f.as, "as", "", "who proposes it, for the record and the other hospitals (default: the account)")
-	cmd.Flags().BoolVar(&f.again, "again", false, "with -, or with [privacy]: ask anew what has an answer already")
-	cmd.Flags().BoolVar(&f.draft, "draft", false, "keep it here until somebody else of this hospital approves it")
+	cmd.Flags().StringVar(&f.as, "as", "", "who proposes it, for the record and the other hospitals (default: your account's name)")
+	cmd.Flags().BoolVar(&f.again, "again", false, "with - or [privacy]: propose a new study even if the same one exists")
+	cmd.Flags().BoolVar(&f.draft, "draft", false, "keep it local until somebody else at this hospital approves it")
 	f.defineReveals(cmd)
 	return cmd
 }
@@ -183,9 +185,9 @@ func newStudyList(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "list [NAME]",
 		Short: "List the studies of the federation, or one of them",
-		Long: "With NAME, or the beginning of a hash, it is one study: an open or finished one before one that is\n" +
-			"over, and the latest first. Programs look with this command. `study show` notes that a person has read\n" +
-			"the study.",
+		Long: "With a name or hash prefix, lists that study alone. Among studies of one name it prefers an open or\n" +
+			"finished one, and then the latest. Scripts should use this command, because `study show` records\n" +
+			"that a person has read the study.",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 1 {
 				return noArgs(cmd, args[1:])

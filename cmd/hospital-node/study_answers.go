@@ -36,10 +36,10 @@ func newStudyResults(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "results NAME",
 		Short: "Print the answers of a finished study",
-		Long: "Prints what readers see: counts below 5 are hidden. With --json each answer has its model, too. The same\n" +
-			"answers are files in the folder of the home that `study watch` names.\n\n" +
-			"Of a training it prints the chosen round, its joint figures and this hospital's own, and who was\n" +
-			"missing. It does so for a running or stopped training, too, and then ends with an error.",
+		Long: "Prints the answers with counts below 5 suppressed; --json adds each answer's model. The same results\n" +
+			"are files in the home's results folder.\n\n" +
+			"For a training it prints the chosen round, the joint and local metrics, and who was absent. It does\n" +
+			"so for a running or stopped training, too, but then exits with an error.",
 		Example: "  hospital-node study results readmission-30d --home bern",
 		Args:    oneArg("the study: its name, or the beginning of its hash"),
 		RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
@@ -48,7 +48,7 @@ func newStudyResults(a *app) *cobra.Command {
 	}
 	homeFlag(cmd, &f.home)
 	cmd.Flags().BoolVar(&exact, "exact", false,
-		"with counts below 5, as in results.json: for the hospitals that took part, and nobody else")
+		"include counts below 5, as in results.json; only for the hospitals that took part")
 	return cmd
 }
 
@@ -141,7 +141,7 @@ func newStudyVariables(a *app) *cobra.Command {
 	f := &studyFlags{}
 	cmd := &cobra.Command{
 		Use:   "variables",
-		Short: "List what studies can ask about",
+		Short: "List the variables that studies can use",
 		Long:  "Lists the variables of the home's dictionary.toml, or of the latest study.",
 		Args:  noArgs,
 		RunE:  a.reports(func(cmd *cobra.Command, _ []string) (any, error) { return studyVariables(cmd.Context(), a, f) }),

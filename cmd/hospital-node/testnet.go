@@ -14,7 +14,7 @@ import (
 )
 
 func newTestnet(a *app) *cobra.Command {
-	return a.group("testnet", "A federation on this machine, with faults, from a file",
+	return a.group("testnet", "Run a federation on this machine and inject faults",
 		append(newTestnetActions(a), newTestnetUp(a), newTestnetStatus(a), newTestnetExec(a), newTestnetLogs(a),
 			newTestnetRun(a), newTestnetMatrix(a), newTestnetExplore(a))...)
 }
@@ -30,13 +30,13 @@ func newTestnetRun(a *app) *cobra.Command {
 	f := &testnetFlags{}
 	cmd := &cobra.Command{
 		Use:   "run MANIFEST",
-		Short: "Run the hospitals of a manifest, strike them, and check what comes out",
-		Long: "Runs the hospitals that a manifest describes. In mode process each is a process of its own on\n" +
-			"loopback, killed with SIGKILL, stopped with SIGSTOP or cut off at the round and phase that the\n" +
-			"manifest says; in mode virtual they are real nodes on a simulated network in virtual time; in mode\n" +
-			"sim they are the pure machine. At the end every sum is compared with the sum in the clear, and every\n" +
-			"hospital's set and model with the others'. Nothing that was started is left. In every mode the\n" +
-			"updates are those of the trainer on the hospitals' rows.",
+		Short: "Run a manifest's hospitals and faults, and check the outcome",
+		Long: "Runs the hospitals of a manifest and injects its faults at the given rounds and phases. In mode\n" +
+			"process each hospital is a process on loopback, which is killed with SIGKILL, paused with SIGSTOP or\n" +
+			"disconnected. Mode virtual runs real nodes on a simulated network in virtual time, and mode sim only\n" +
+			"the protocol's state machine. All modes train on the hospitals' rows. At the end every sum is\n" +
+			"compared with the sum in the clear, and every hospital's sets and model with the others'. No process\n" +
+			"is left running.",
 		Example: "  hospital-node testnet run examples/testnet-4.toml\n" +
 			"  hospital-node testnet run examples/testnet-7.toml --mode virtual --out seven",
 		Args: oneFile,
@@ -47,8 +47,8 @@ func newTestnetRun(a *app) *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&f.mode, "mode", testnet.Process, "process, virtual or sim")
-	flags.StringVar(&f.out, "out", "", "folder for report.html, report.json, timeline.json, the hospitals' homes and what they wrote")
-	flags.DurationVar(&f.timeout, "timeout", 10*time.Minute, "give up after so long")
+	flags.StringVar(&f.out, "out", "", "folder for report.html, report.json, timeline.json, and the hospitals' homes and logs")
+	flags.DurationVar(&f.timeout, "timeout", 10*time.Minute, "time limit for the whole run")
 	return cmd
 }
 

@@ -27,10 +27,9 @@ func newTestnetExplore(a *app) *cobra.Command {
 	e, minutes := &testnet.Exploration{}, 0.0
 	cmd := &cobra.Command{
 		Use:   "explore",
-		Short: "Look for runs that break something, though no more is wrong than the federation tolerates",
-		Long: "Strikes federations at random in simulated time: hospitals lie, fall, restart in the middle, hear\n" +
-			"each other badly. A run that breaks something is made as small as it gets, and kept as a manifest\n" +
-			"that `testnet run` plays again.",
+		Short: "Search for protocol violations within the tolerated faults",
+		Long: "Simulates random federations with Byzantine hospitals, crashes, restarts and lossy links. A run that\n" +
+			"violates a check is shrunk and saved as a manifest, which `testnet run` replays.",
 		Example: "  hospital-node testnet explore --minutes 10",
 		Args:    noArgs,
 		RunE: a.reports(func(cmd *cobra.Command, _ []string) (any, error) {
@@ -42,9 +41,9 @@ func newTestnetExplore(a *app) *cobra.Command {
 		}),
 	}
 	flags := cmd.Flags()
-	flags.Uint64Var(&e.Seed, "seed", 1, "of the first run")
-	flags.Float64Var(&minutes, "minutes", 1, "how long")
-	flags.StringVar(&e.Dir, "out", "found", "folder for what is found")
+	flags.Uint64Var(&e.Seed, "seed", 1, "seed of the first run")
+	flags.Float64Var(&minutes, "minutes", 1, "duration of the search")
+	flags.StringVar(&e.Dir, "out", "found", "folder for the manifests of failing runs")
 	return cmd
 }
 
@@ -98,10 +97,10 @@ func newTestnetMatrix(a *app) *cobra.Command {
 	schemes, seeds := "", 0
 	cmd := &cobra.Command{
 		Use:   "matrix",
-		Short: "Strike with every fault in every phase, and count what comes of it",
+		Short: "Simulate every fault in every phase and count the outcomes",
 		Args:  noArgs,
-		Long: "Runs the smallest federation that tolerates a fault in simulated time, for each fault, phase and\n" +
-			"scheme. None may end wrong, split or hung.",
+		Long: "For each scheme, fault and phase, simulates the smallest federation that tolerates the fault. No run\n" +
+			"may end with a wrong sum, a disagreement or a hang.",
 		Example: "  hospital-node testnet matrix --scheme shamir --seeds 100",
 		RunE: a.reports(func(cmd *cobra.Command, _ []string) (any, error) {
 			names := slices.DeleteFunc(slices.Clone(study.Schemes), func(s string) bool { return s == study.SchemeShares })
@@ -121,7 +120,7 @@ func newTestnetMatrix(a *app) *cobra.Command {
 	cmd.Flags().StringVar(&schemes, "scheme", "",
 		"one or more of "+strings.Join([]string{protocol.SchemeShamir, protocol.SchemeMasked, protocol.SchemePaillier},
 			",")+" (default: all)")
-	cmd.Flags().IntVar(&seeds, "seeds", 10, "runs of each")
+	cmd.Flags().IntVar(&seeds, "seeds", 10, "runs of each combination")
 	return cmd
 }
 

@@ -18,18 +18,17 @@ import (
 const defaultTestnet = "testnet"
 
 func dirFlag(cmd *cobra.Command, dir *string) {
-	cmd.Flags().StringVar(dir, "dir", defaultTestnet, "the testnet's folder")
+	cmd.Flags().StringVar(dir, "dir", defaultTestnet, "the testnet's directory")
 }
 
 func newTestnetUp(a *app) *cobra.Command {
 	f := &testnet.Playground{}
 	cmd := &cobra.Command{
 		Use:   "up [TABLE...]",
-		Short: "Run a federation on this machine that stays, to play with",
-		Long: "Starts a node for each hospital, with one's own tables or invented patients, and proposes a study\n" +
-			"that waits for approval. It stays until Ctrl-C or `testnet down`; other commands of testnet strike\n" +
-			"its hospitals, heal them and look at them. The homes stay in the folder: `up` there again goes on\n" +
-			"with them.",
+		Short: "Start an interactive federation on this machine",
+		Long: "Starts a node for each hospital, with your tables or synthetic patients, and proposes a study that\n" +
+			"waits for approval. It runs until Ctrl-C or `testnet down`, while the other testnet commands inject\n" +
+			"faults and inspect it. The homes remain in the directory, and a later `up` resumes from them.",
 		Example: "  hospital-node testnet up\n  hospital-node testnet up aachen.csv bern.csv chur.csv --study study.toml",
 		Args:    cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -38,10 +37,10 @@ func newTestnetUp(a *app) *cobra.Command {
 		},
 	}
 	dirFlag(cmd, &f.Dir)
-	cmd.Flags().IntVar(&f.Hospitals, "hospitals", 0, "how many, with invented patients (default: 4)")
-	cmd.Flags().StringVar(&f.Study, "study", "", "a study to propose; the last two hospitals have still to approve it")
+	cmd.Flags().IntVar(&f.Hospitals, "hospitals", 0, "number of hospitals with synthetic patients (default: 4)")
+	cmd.Flags().StringVar(&f.Study, "study", "", "a study to propose, which the last two hospitals still have to approve")
 	cmd.Flags().StringVar(&f.Interpreter, "interpreter", "",
-		"what runs the study's program, such as python3 (default: the one that program check ran)")
+		"interpreter for the study's program, such as python3 (default: the one that program check used)")
 	return cmd
 }
 
@@ -143,12 +142,12 @@ func aligned(lines [][]string) string {
 
 // actions are what another terminal can tell a running testnet to do.
 var actions = []struct{ use, short string }{
-	{"stop NAME", "Stop a hospital's node, as its administrator would"},
-	{"start NAME", "Start it again"},
-	{"strike KIND:NAME", "Have something happen to a hospital, until it is healed: kill, pause, disconnect, slow, lossy, corrupt, " +
-		"duplicate; or partition:NAME,NAME"},
-	{"heal NAME", "End what has struck a hospital"},
-	{"down", "End the testnet; its folder stays"},
+	{"stop NAME", "Shut a hospital's node down cleanly"},
+	{"start NAME", "Restart a stopped node"},
+	{"strike KIND:NAME",
+		"Inject a fault until it is healed: kill, pause, disconnect, slow, lossy, corrupt, duplicate, or partition:NAME,NAME"},
+	{"heal NAME", "End the fault injected at a hospital"},
+	{"down", "Stop the testnet and keep its directory"},
 }
 
 func newTestnetActions(a *app) (all []*cobra.Command) {
@@ -198,7 +197,7 @@ func newTestnetStatus(a *app) *cobra.Command {
 	dir := ""
 	cmd := &cobra.Command{
 		Use:   "status",
-		Short: "Tell how the hospitals of a testnet are",
+		Short: "Show the state of a testnet's hospitals",
 		Args:  noArgs,
 		RunE:  a.reports(func(cmd *cobra.Command, _ []string) (any, error) { return tellUp(cmd.Context(), a, dir, "", "", "") }),
 	}
@@ -210,7 +209,7 @@ func newTestnetLogs(a *app) *cobra.Command {
 	dir := ""
 	cmd := &cobra.Command{
 		Use:   "logs NAME",
-		Short: "Show what a hospital's node has written",
+		Short: "Show a node's log",
 		Args:  cobra.ExactArgs(1),
 		RunE: a.reports(func(_ *cobra.Command, args []string) (any, error) {
 			r, err := residentOf(dir, args[0])
@@ -230,7 +229,7 @@ func newTestnetExec(a *app) *cobra.Command {
 	dir := ""
 	cmd := &cobra.Command{
 		Use:     "exec NAME -- COMMAND...",
-		Short:   "Run a command as somebody at a hospital: its home is that of all hospital-node commands",
+		Short:   "Run a command with a hospital's home as the default --home",
 		Example: "  hospital-node testnet exec east -- hospital-node study list",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) < 2 {
