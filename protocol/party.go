@@ -101,7 +101,7 @@ func (s Set) String() string {
 	return "{" + strings.Join(names, " ") + "}"
 }
 
-// Thresholds holds the numbers that a federation fixes when it is founded (docs/protocol.md, thresholds that intersect).
+// Thresholds holds the numbers that a federation fixes when it is founded (docs/protocol.md, Thresholds).
 type Thresholds struct {
 	Parties  int // n: hospitals in the roster
 	Liars    int // f: hospitals that may deviate in any way

@@ -309,7 +309,6 @@ func TestRestoredHospitalOpensNoOtherSet(t *testing.T) {
 }
 
 func TestThresholds(t *testing.T) {
-	// The cases are the table of docs/protocol.md.
 	for _, c := range []struct {
 		n int
 		f int

@@ -5,7 +5,7 @@ import "slices"
 // The first attestations of all hospitals may name the deals of all, and the same ones. Then there is nothing left to agree on. A
 // hospital that holds these attestations opens at once, which saves the three steps of a vote. This is consensus in one step, as
 // in Brasileiro, Greve, Mostefaoui and Raynal 2001, "Consensus in one communication step". Here all hospitals are needed, and not
-// n−f. docs/protocol.md explains under "Without a vote" why no other set is certified then.
+// n−f. docs/protocol.md explains under "The fast path" why no other set is certified then.
 
 // firstList holds a hospital's first attestation. A hospital that contradicts itself has two.
 type firstList struct {

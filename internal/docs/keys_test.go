@@ -32,10 +32,16 @@ func generated(t *testing.T, page, name, head string, rows []string) {
 
 func TestGeneratedKeysOfAStudy(t *testing.T) {
 	var rows []string
+	group := ""
 	for _, k := range study.Keys() {
-		rows = append(rows, "| `"+k.Name+"` | "+k.For+" | "+k.Meaning+" | "+k.Default+" |\n")
+		if k.For != group {
+			group = k.For
+			rows = append(rows, "| **For "+group+"** | | |\n")
+		}
+		rows = append(rows, "| `"+k.Name+"` | "+k.Meaning+" | "+k.Default+" |\n")
 	}
-	generated(t, "studies.md", "keys", "| key | for | meaning | default |", rows)
+
+	generated(t, "studies.md", "keys", "| key | meaning | default |", rows)
 }
 
 func TestFaultsAreListed(t *testing.T) {
