@@ -11,6 +11,7 @@ import (
 	"consilium/internal/require"
 	"consilium/model/analysis"
 	"consilium/node/study"
+	"consilium/testnet/internal/rig"
 )
 
 // BenchmarkAsk answers heart's regression by sums, with only the coefficients of each step opened, and with only the last ones.
@@ -19,8 +20,8 @@ func BenchmarkAsk(b *testing.B) {
 	const text = "glm(disease ~ age + sex + cp + trestbps + chol + fbs + restecg + thalach + exang + oldpeak, binomial)"
 	cohort := cohortOf(b, "heart")
 	for _, latency := range []time.Duration{10 * time.Millisecond, 20 * time.Millisecond} {
-		links := profiles[defaultProfile]
-		links.latency = latency
+		links, err := rig.Links{Latency: latency.String()}.Parse()
+		require.NoError(b, err)
 		for _, opens := range []string{"sums", study.RevealCoefficients, study.RevealAnswer, "helper", "helper-answer"} {
 			b.Run(opens+"/"+latency.String(), func(b *testing.B) {
 				ask := AskOptions{Cohort: cohort, Coefficients: opens != "sums"}
@@ -49,7 +50,7 @@ func BenchmarkAsk(b *testing.B) {
 }
 
 // askVirtually returns how long hospitals took once they ran, how many rounds, and how many numbers opened.
-func askVirtually(b *testing.B, ask AskOptions, links Links) (seconds float64, rounds, opened int) {
+func askVirtually(b *testing.B, ask AskOptions, links rig.Links) (seconds float64, rounds, opened int) {
 	b.Helper()
 	opt := Options{Logger: slog.New(slog.DiscardHandler), Tell: func(Event) {}}
 	if !ask.Coefficients {
@@ -65,12 +66,12 @@ func askVirtually(b *testing.B, ask AskOptions, links Links) (seconds float64, r
 		}
 		return n.timeline[len(n.timeline)-1].Time.Sub(n.timeline[0].Time).Seconds(), len(r.Rounds), opened
 	}
-	require.NoError(b, virtually(b.Context(), func(ctx context.Context) error {
-		net := newVirtualNet(&links)
+	require.NoError(b, rig.InVirtualTime(b.Context(), func(ctx context.Context) error {
+		net := rig.NewVirtualNet(&links)
 		net.Start()
 		defer net.Close()
 		began := time.Now()
-		r, err := askOnShares(ctx, ask, opt, here{listen: virtualAddress, newHost: virtualHost(net, &links)})
+		r, err := askOnShares(ctx, ask, opt, here{listen: rig.VirtualAddress, newHost: rig.VirtualHost(net, &links)})
 		if err == nil {
 			seconds, rounds, opened = time.Since(began).Seconds(), r.Shares.Rounds, r.Shares.Sums+r.Shares.Coefficients
 		}

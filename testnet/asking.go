@@ -25,6 +25,7 @@ import (
 	"consilium/paillier"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
+	"consilium/testnet/internal/rig"
 )
 
 // Asking has the questions and settings of `hospital-node demo`, in the form of its flags.
@@ -228,7 +229,7 @@ func refusals(ctx context.Context, s *study.Study, names, tables []string) error
 
 // rehearsalRoster returns a roster, with a Paillier key if the scheme needs one.
 func rehearsalRoster(members []Member, name string) (*roster.Roster, error) {
-	t := mostDropouts(len(members), "")
+	t := rig.MaxDropouts(len(members), "")
 	if name != protocol.SchemePaillier {
 		return SignedRoster("rehearsal", members, t, nil)
 	}

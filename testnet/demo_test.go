@@ -24,9 +24,7 @@ import (
 	"consilium/protocol/scheme"
 )
 
-func TestMain(m *testing.M) {
-	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("consilium/testnet.standStill"))
-}
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 func quiet(Event) {}
 

@@ -8,16 +8,16 @@ import (
 	"net"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 
 	"consilium/internal/durable"
-	"consilium/internal/strict"
 	"consilium/model"
 	"consilium/node"
 	"consilium/node/roster"
 	snapshots "consilium/node/tables"
 	"consilium/protocol/protocoltest"
+	"consilium/testnet/internal/input"
+	"consilium/testnet/internal/rig"
 )
 
 // Federation has hospitals on this machine that keep running. Each is a process with a home, a table and a log in one folder.
@@ -66,7 +66,7 @@ func InventTables(dir string, hospitals int, seed uint64) (tables []Table, err e
 // Found makes the homes of a federation in a folder: keys, a roster that all have signed, and a copy of each table. The
 // federation tolerates that many liars and dropouts. dropouts < 0 stands for the most.
 func Found(ctx context.Context, dir, program string, tables []Table, liars, dropouts int) (*Federation, error) {
-	ports, err := freePorts(2 * len(tables))
+	ports, err := rig.FreePorts(2 * len(tables))
 	if err != nil {
 		return nil, err
 	}
@@ -106,7 +106,7 @@ func Found(ctx context.Context, dir, program string, tables []Table, liars, drop
 }
 
 func (f *Federation) sign(members []Member, liars, dropouts int) error {
-	t := mostDropouts(len(members), "")
+	t := rig.MaxDropouts(len(members), "")
 	if t.Liars = liars; dropouts >= 0 {
 		t.Dropouts = dropouts
 	}
@@ -141,15 +141,7 @@ func (f *Federation) Find(name string) (*Resident, error) {
 		}
 		names = append(names, m.Name)
 	}
-	return nil, unknown("hospital", name, names)
-}
-
-func unknown(what, name string, known []string) error {
-	message := fmt.Sprintf("unknown %s %q: there are %s", what, name, strings.Join(known, ", "))
-	if nearest := strict.Nearest(name, known); nearest != "" {
-		message = fmt.Sprintf("unknown %s %q; did you mean %q?", what, name, nearest)
-	}
-	return &InputError{errors.New(message)}
+	return nil, publicError(input.Unknown("hospital", name, names))
 }
 
 // Start starts all nodes, and returns when each can be reached.

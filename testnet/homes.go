@@ -2,9 +2,6 @@ package testnet
 
 import (
 	"fmt"
-	"math/rand/v2"
-	"net"
-	"os"
 	"path/filepath"
 
 	"consilium/internal/durable"
@@ -13,13 +10,14 @@ import (
 	"consilium/node/roster"
 	"consilium/paillier"
 	"consilium/protocol"
+	"consilium/testnet/internal/rig"
 )
 
 // folder has the files of a testnet's hospitals: a home each, beside the roster and the study. In mode process these are all
 // files that `hospital-node run` needs. In other modes they are those of a node.
 type folder struct {
 	dir     string
-	members []Member
+	members []rig.Member
 	homes   []string
 	roster  *roster.Roster
 }
@@ -34,7 +32,7 @@ func (s *scenario) furnish(dir string) (*folder, error) {
 	if err != nil {
 		return nil, err
 	}
-	if f.members, err = MakeHomes(dir, settings); err != nil {
+	if f.members, err = rig.MakeHomes(dir, settings); err != nil {
 		return nil, err
 	}
 	s.identities = nil
@@ -43,10 +41,10 @@ func (s *scenario) furnish(dir string) (*folder, error) {
 	}
 	var key *paillier.ThresholdKey
 	if s.key != nil {
-		key, err = s.key.public, s.key.furnish(f)
+		key, err = s.key.Public, s.key.WriteShares(f.homes)
 	}
 	if err == nil {
-		f.roster, err = SignedRoster("testnet", f.members, s.t, key)
+		f.roster, err = rig.SignedRoster("testnet", f.members, s.t, key)
 	}
 	if err != nil {
 		return nil, err
@@ -79,46 +77,6 @@ type Member struct {
 	Addresses []string
 }
 
-// MakeHomes makes a home for each hospital in a folder, with its key and its settings.
-func MakeHomes(dir string, settings []node.Settings) (members []Member, err error) {
-	for _, s := range settings {
-		m := Member{Name: s.Name, Home: filepath.Join(dir, s.Name), Addresses: s.Addresses}
-		if err := os.MkdirAll(m.Home, 0o700); err != nil {
-			return nil, err
-		}
-		if m.ID, err = identity.Generate(m.Home); err != nil {
-			return nil, err
-		}
-		if err := s.Write(m.Home); err != nil {
-			return nil, err
-		}
-		members = append(members, m)
-	}
-	return members, nil
-}
-
-// SignedRoster returns a roster that all its members have signed. key may be nil.
-func SignedRoster(federation string, members []Member, t protocol.Thresholds, key *paillier.ThresholdKey) (*roster.Roster, error) {
-	var cards []roster.Card
-	for _, m := range members {
-		card, err := roster.NewCard(m.ID, m.Name, m.Addresses)
-		if err != nil {
-			return nil, err
-		}
-		cards = append(cards, card)
-	}
-	r, err := roster.New(federation, cards, t.Liars, t.Dropouts)
-	if err == nil && key != nil {
-		err = r.SetPaillierKey(key)
-	}
-	for _, m := range members {
-		if err == nil {
-			err = r.Sign(m.ID)
-		}
-	}
-	return r, err
-}
-
 // homeSettings returns the settings of every home. If nodes run in this process, addresses are found at run time, and rows are in
 // memory.
 func (s *scenario) homeSettings(dir string) ([]node.Settings, error) {
@@ -133,7 +91,7 @@ func (s *scenario) homeSettings(dir string) ([]node.Settings, error) {
 	if err != nil {
 		return nil, err
 	}
-	ports, err := freePorts(len(settings))
+	ports, err := rig.FreePorts(len(settings))
 	if err != nil {
 		return nil, err
 	}
@@ -163,28 +121,13 @@ func (s *scenario) dealTables(dir string) (files []string, err error) {
 	return files, nil
 }
 
-// These ports are below those that systems use for outgoing connections (32768 and above). So a port that is free now stays free
-// while its hospital is down.
-const firstPort, lastPort = 15000, 30000
+// MakeHomes makes a home for each hospital in a folder, with its key and its settings.
+func MakeHomes(dir string, settings []node.Settings) (members []Member, err error) {
+	made, err := rig.MakeHomes(dir, settings)
+	return convert(made, func(m rig.Member) Member { return Member(m) }), err
+}
 
-// freePorts returns unused loopback ports.
-func freePorts(count int) ([]int, error) {
-	var ports []int
-	for _, offset := range rand.Perm(lastPort - firstPort) {
-		if len(ports) == count {
-			break
-		}
-		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", firstPort+offset))
-		if err != nil {
-			continue
-		}
-		if err := l.Close(); err != nil {
-			return nil, err
-		}
-		ports = append(ports, firstPort+offset)
-	}
-	if len(ports) < count {
-		return nil, fmt.Errorf("fewer than %d free ports on 127.0.0.1 between %d and %d", count, firstPort, lastPort)
-	}
-	return ports, nil
+// SignedRoster returns a roster that all its members have signed. key may be nil.
+func SignedRoster(federation string, members []Member, t protocol.Thresholds, key *paillier.ThresholdKey) (*roster.Roster, error) {
+	return rig.SignedRoster(federation, convert(members, func(m Member) rig.Member { return rig.Member(m) }), t, key)
 }

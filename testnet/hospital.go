@@ -12,6 +12,7 @@ import (
 	"consilium/node/rounds"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
+	"consilium/testnet/internal/rig"
 )
 
 // hospital is one node with its faults, over all its lives. The network's lock guards its fields.
@@ -90,12 +91,12 @@ func (h *hospital) live(ctx context.Context) {
 		case err == nil && n.shares != nil && state != nil:
 			n.shares.finished(h)
 		case err == nil || h.finished:
-		case ctx.Err() == nil && !errors.Is(err, errStruck) && !h.lies():
+		case ctx.Err() == nil && !errors.Is(err, rig.ErrCrash) && !h.lies():
 			n.fatal = fmt.Errorf("hospital %s: %w", h.name, err)
 		}
 		n.signal()
 		n.mu.Unlock()
-		if !errors.Is(err, errStruck) {
+		if !errors.Is(err, rig.ErrCrash) {
 			return
 		}
 		if err := n.wait(ctx, 1<<62, func() bool { return !h.down }); err != nil {
@@ -111,7 +112,7 @@ func (h *hospital) up(l life) {
 	defer n.mu.Unlock()
 	h.node, h.status, h.at, h.off = l, protocol.Status{}, nowhere, protocol.Set{}
 	n.partWays()
-	l.mangles(h.mangles())
+	l.SetMessageFaults(h.mangles())
 	h.turn(protocol.Done)
 	n.emit(Event{
 		Hospital: h.name,

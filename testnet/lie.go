@@ -3,12 +3,12 @@ package testnet
 import (
 	"context"
 	"log/slog"
-	"math/rand/v2"
 	"slices"
 
 	"consilium/node/rounds"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
+	"consilium/testnet/internal/rig"
 )
 
 // A hospital that lies is a real node whose scheme lies (protocoltest.Lying), and which also publishes a second version of its
@@ -23,32 +23,16 @@ func (h *hospital) lying(cfg *protocol.Config, scheme protocol.Scheme) protocol.
 	return protocoltest.Lying(cfg, scheme, protocoltest.Lies(s.faults, h.party, cfg.Description.Round), s.study.Seed)
 }
 
-// told returns what the hospital publishes in place of data. Gossip carries all of it to every hospital, to each in a different
-// order.
+// told returns what the hospital publishes in place of data.
 func (h *hospital) told(data []byte) [][]byte {
-	m, err := protocol.DecodeMessage(data)
 	h.network.mu.Lock()
 	cfg := h.config
 	h.network.mu.Unlock()
-	if err != nil || cfg == nil || cfg.Description.Round != m.Round {
+
+	if cfg == nil {
 		return [][]byte{data}
 	}
-	kinds := protocoltest.Lies(h.network.scenario.faults, h.party, m.Round)
-	on := func(kind string) bool { phase, lies := kinds[kind]; return lies && m.Slot.Phase >= phase }
-	switch {
-	case on(protocoltest.LeaveOut):
-		victim := protocoltest.Victim(h.party, cfg.Description.Thresholds.Parties)
-		return [][]byte{protocol.WithoutHospital(m, cfg.Description, cfg.Signer, victim).Encode()}
-	case on(protocoltest.Malformed):
-		if list := protocol.Corruptions(m); len(list) > 0 {
-			return [][]byte{protocol.Resigned(m, list[rand.IntN(len(list))], cfg.Description, cfg.Signer).Encode(), data}
-		}
-	case on(protocoltest.Equivocate):
-		if other, ok := protocol.Forge(m, cfg.Description, cfg.Signer, rand.Uint64(), protocol.Hash{}); ok {
-			return [][]byte{data, other.Encode()}
-		}
-	}
-	return [][]byte{data}
+	return rig.Lie(data, h.party, cfg, protocoltest.Lies(h.network.scenario.faults, h.party, cfg.Description.Round))
 }
 
 // hasLied reports whether a hospital has told all its lies before this round, or has begun to lie for good.

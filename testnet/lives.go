@@ -15,6 +15,7 @@ import (
 	"consilium/node"
 	"consilium/node/service"
 	"consilium/protocol/protocoltest"
+	"consilium/testnet/internal/input"
 )
 
 // LivesReport has the outcome of each study in a manifest.
@@ -72,7 +73,7 @@ func (l *Lives) check() error {
 		return l.at(errors.New("[study] is run by itself, and [[studies]] are proposed: one of them"), "study")
 	case len(l.Faults) > 0:
 		return l.at(errors.New("faults strike a round: those of [[studies]] stand there, as in kill:east@runs+3"), "faults")
-	case l.Links.set():
+	case l.Links.settings().IsSet():
 		return l.at(fmt.Errorf("links: %w", errNoLinks), "links")
 	}
 	for _, m := range l.Members {
@@ -90,7 +91,7 @@ func (l *Lives) check() error {
 		}
 		if s.By != "" {
 			if !slices.Contains(names, s.By) {
-				return l.at(unknown("hospital", s.By, names), "studies")
+				return l.at(input.Unknown("hospital", s.By, names), "studies")
 			}
 		}
 		var faults []protocoltest.Fault

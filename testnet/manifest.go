@@ -17,6 +17,8 @@ import (
 	"consilium/node/study"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
+	"consilium/testnet/internal/input"
+	"consilium/testnet/internal/rig"
 )
 
 // Manifest describes a testnet. Names of files are relative to its own folder.
@@ -60,7 +62,7 @@ type reading struct {
 // readManifest checks everything that can be checked before hospitals start.
 func readManifest(file, mode string) (*scenario, error) {
 	if modes := []string{Process, Virtual, Sim}; !slices.Contains(modes, mode) {
-		return nil, choice("mode", mode, modes)
+		return nil, input.Choice("mode", mode, modes)
 	}
 	data, err := os.ReadFile(file)
 	if err != nil {
@@ -117,11 +119,11 @@ func (r *reading) wait(s *scenario) error {
 }
 
 func (r *reading) links(s *scenario) error {
-	if r.Links.set() && s.mode == Process {
+	if r.Links.settings().IsSet() && s.mode == Process {
 		return r.at(fmt.Errorf("links in mode %s: %w", s.mode, errNoLinks), "links")
 	}
 	var err error
-	if s.links, err = r.Links.parse(); err != nil {
+	if s.links, err = r.Links.settings().Parse(); err != nil {
 		return r.at(fmt.Errorf("links: %w", err), "links")
 	}
 	return nil
@@ -129,7 +131,7 @@ func (r *reading) links(s *scenario) error {
 
 // pairs reads which hospitals have other connections than the rest.
 func (r *reading) pairs(s *scenario) error {
-	if err := s.links.pair(s.names()); err != nil {
+	if err := s.links.ParsePairs(s.names()); err != nil {
 		return r.at(fmt.Errorf("links: %w", err), "links", "pair")
 	}
 	return nil
@@ -273,3 +275,29 @@ func (r *reading) lineWith(text string) int {
 	}
 	return strict.Line(r.text, "faults")
 }
+
+// Links describe the connections between any two hospitals, which are the same in both directions. Modes that use this machine's
+// own network cannot change them.
+type Links struct {
+	Profile   string     `toml:"profile"`   // lan, wan or dsl, for what is not said below
+	Latency   string     `toml:"latency"`   // of a packet, such as "20ms"
+	Bandwidth string     `toml:"bandwidth"` // of one hospital, in and out: "100mbit", "1gbit", "512kbit" a second
+	Loss      *float64   `toml:"loss"`      // share of packets that are lost, in [0, 0.5]
+	Pairs     []LinkPair `toml:"pair"`      // that differ from the rest
+}
+
+// LinkPair is the connection of two hospitals.
+type LinkPair struct {
+	Between []string `toml:"between"`
+	Profile string   `toml:"profile"`
+	Latency string   `toml:"latency"`
+	Loss    *float64 `toml:"loss"`
+}
+
+func (l Links) settings() rig.Links {
+	pairs := convert(l.Pairs, func(p LinkPair) rig.LinkPair { return rig.LinkPair(p) })
+	return rig.Links{Profile: l.Profile, Latency: l.Latency, Bandwidth: l.Bandwidth, Loss: l.Loss, Pairs: pairs}
+}
+
+var errNoLinks = errors.New("this machine's own network is used as it is; " +
+	"modes " + Virtual + " and " + Sim + " can do latency, bandwidth and loss")

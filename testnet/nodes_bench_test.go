@@ -17,6 +17,7 @@ import (
 	"consilium/node"
 	"consilium/node/trainer/trainertest"
 	"consilium/protocol"
+	"consilium/testnet/internal/rig"
 )
 
 // BenchmarkNodeProcesses measures what a round of training costs a whole node: processor time and peak memory, without the
@@ -85,7 +86,7 @@ func (c nodeCost) measure(b *testing.B, build string, bits int) {
 
 // prepare writes the homes, the roster, the program and the study.
 func (c nodeCost) prepare(b *testing.B, dir, build string, bits, rounds int) []Member {
-	ports, err := freePorts(c.hospitals)
+	ports, err := rig.FreePorts(c.hospitals)
 	require.NoError(b, err)
 	program := trainertest.Command()
 	var settings []node.Settings

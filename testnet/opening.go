@@ -33,7 +33,7 @@ func (s *scenario) describeRounds(subject, dropouts string) string {
 		s.study.Secrecy(s.t, threshold, threshold-1),
 	}
 	if s.key != nil {
-		lines = append(lines, s.key.describe()+".")
+		lines = append(lines, s.key.Describe()+".")
 	}
 	return strings.Join(lines, "\n")
 }

@@ -13,12 +13,13 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/strict"
 	"consilium/model"
 	"consilium/node/study"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
 	"consilium/protocol/scheme"
+	"consilium/testnet/internal/input"
+	"consilium/testnet/internal/rig"
 )
 
 // DemoOptions say what a demonstration shows. With the zero value four hospitals train the model of the synthetic task, without
@@ -86,16 +87,16 @@ func (opt DemoOptions) hasOwnTask() bool { return strings.EqualFold(filepath.Ext
 
 func (opt DemoOptions) check() error {
 	if !opt.hasOwnTask() && !slices.Contains(model.EmbeddedNames(), opt.Task) {
-		return choice("task", opt.Task, model.EmbeddedNames())
+		return input.Choice("task", opt.Task, model.EmbeddedNames())
 	}
 	if opt.Scheme != "" && opt.Scheme != "auto" && !slices.Contains(study.Schemes, opt.Scheme) {
-		return choice("scheme", opt.Scheme, append([]string{"auto"}, study.Schemes...))
+		return input.Choice("scheme", opt.Scheme, append([]string{"auto"}, study.Schemes...))
 	}
 	if opt.Trainer != "" && !slices.Contains(model.TrainerNames(), opt.Trainer) {
-		return choice("trainer", opt.Trainer, model.TrainerNames())
+		return input.Choice("trainer", opt.Trainer, model.TrainerNames())
 	}
 	if modes := []string{InProcess, Process, Virtual}; !slices.Contains(modes, opt.Mode) {
-		return choice("mode", opt.Mode, modes)
+		return input.Choice("mode", opt.Mode, modes)
 	}
 	if opt.Rounds < 0 {
 		return fmt.Errorf("--rounds %d: at least 1", opt.Rounds)
@@ -110,18 +111,9 @@ func (opt DemoOptions) check() error {
 		return fmt.Errorf("--passive is about scheme %s", study.SchemeShares)
 	}
 	if n := opt.Hospitals; n != 0 {
-		return checkThresholds(mostDropouts(n, opt.Scheme), opt.Scheme)
+		return checkThresholds(rig.MaxDropouts(n, opt.Scheme), opt.Scheme)
 	}
 	return nil
-}
-
-// mostDropouts returns the thresholds of n honest hospitals with the most dropouts.
-func mostDropouts(n int, name string) protocol.Thresholds {
-	return protocol.Thresholds{Parties: n, Dropouts: max(0, scheme.MostDropouts(name, n, 0))}
-}
-
-func choice(flag, got string, known []string) error {
-	return fmt.Errorf("--%s %s: this version knows %s%s", flag, got, strings.Join(known, ", "), strict.DidYouMean(got, known))
 }
 
 // load reads the hospitals' tables.
@@ -225,7 +217,7 @@ func (opt DemoOptions) taskFile() (name string, text []byte, err error) {
 		return opt.Task, nil, nil
 	case "mlp":
 	default:
-		return "", nil, choice("model", opt.Model, []string{task.Model.Kind, "mlp"})
+		return "", nil, input.Choice("model", opt.Model, []string{task.Model.Kind, "mlp"})
 	}
 
 	activation := "tanh"

@@ -176,7 +176,7 @@ func (n *network) report(v *verdict) *Report {
 		r.Privacy = &Privacy{p.Epsilon, p.Delta, p.Cost(), p.Noises, privacy.Recognised(p.Cost())}
 	}
 	if s.key != nil {
-		r.Bits, r.Key = s.key.public.Bits(), s.key.describe()
+		r.Bits, r.Key = s.key.Public.Bits(), s.key.Describe()
 	}
 	for number := range n.furthest + 1 {
 		view := n.rounds[number]

@@ -13,6 +13,8 @@ import (
 	"consilium/node/service"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
+	"consilium/testnet/internal/input"
+	"consilium/testnet/internal/rig"
 )
 
 // Resident is a hospital of a federation that keeps running.
@@ -25,8 +27,8 @@ type Resident struct {
 	program    string // instead of the federation's
 
 	mu      sync.Mutex
-	process *process // nil while it is stopped
-	struck  string   // by what, until it is healed
+	process *rig.Process // nil while it is stopped
+	struck  string       // by what, until it is healed
 }
 
 const running = "running"
@@ -54,7 +56,7 @@ func (r *Resident) State() string {
 	switch {
 	case r.struck != "":
 		return r.struck
-	case r.process == nil || !r.process.runs():
+	case r.process == nil || !r.process.Running():
 		return "stopped"
 	}
 	return running
@@ -64,12 +66,12 @@ func (r *Resident) State() string {
 func (r *Resident) Start(ctx context.Context) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.process != nil && r.process.runs() {
+	if r.process != nil && r.process.Running() {
 		return nil
 	}
-	p, listening := &process{}, make(chan struct{})
+	p, listening := &rig.Process{}, make(chan struct{})
 	told := sync.OnceFunc(func() { close(listening) })
-	err := p.start(cmp.Or(r.program, r.federation.program), r.Log(), func(w word) {
+	err := p.Start(cmp.Or(r.program, r.federation.program), r.Log(), func(w rig.Message) {
 		if w.Listening != nil {
 			told()
 		}
@@ -81,29 +83,29 @@ func (r *Resident) Start(ctx context.Context) error {
 	select {
 	case <-listening:
 		return nil
-	case <-p.gone:
+	case <-p.Done:
 		r.process = nil
-		return fmt.Errorf("the node of %s ended at once%s", r.Name, lastLines(r.Log()))
+		return fmt.Errorf("the node of %s ended at once%s", r.Name, rig.LastLines(r.Log()))
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 }
 
 // do calls f with the process, if there is one.
-func (r *Resident) do(f func(*process)) {
+func (r *Resident) do(f func(*rig.Process)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.process != nil && r.process.runs() {
+	if r.process != nil && r.process.Running() {
 		f(r.process)
 	}
 }
 
 // end ends the process by a signal, and returns when it is gone.
 func (r *Resident) end(by syscall.Signal) {
-	r.do(func(p *process) {
-		p.signal(syscall.SIGCONT)
-		p.signal(by)
-		p.ends(lastWords)
+	r.do(func(p *rig.Process) {
+		p.Signal(syscall.SIGCONT)
+		p.Signal(by)
+		p.Await(rig.ExitTimeout)
 	})
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -116,7 +118,7 @@ func (r *Resident) Stop() { r.end(syscall.SIGTERM) }
 // Strike begins a fault of the hospital, which lasts until Heal.
 func (r *Resident) Strike(kind string) error {
 	if kinds := protocoltest.ProcessKinds(); !slices.Contains(kinds, kind) {
-		return unknown("fault", kind, kinds)
+		return publicError(input.Unknown("fault", kind, kinds))
 	}
 	if state := r.State(); state != running {
 		return fmt.Errorf("%s is not running: %s", r.Name, state)
@@ -125,11 +127,11 @@ func (r *Resident) Strike(kind string) error {
 	case protocoltest.Kill:
 		r.end(syscall.SIGKILL)
 	case protocoltest.Pause:
-		r.do(func(p *process) { p.freeze(true) })
+		r.do(func(p *rig.Process) { p.Freeze(true) })
 	case protocoltest.Disconnect:
-		r.order(order{CutOff: &node.Everybody})
+		r.order(rig.Order{CutOff: &node.Everybody})
 	default:
-		r.order(order{Mangle: &mangle{kind}})
+		r.order(rig.Order{Mangle: &rig.MessageFaults{kind}})
 	}
 	r.is(kind)
 	return nil
@@ -162,7 +164,7 @@ func (f *Federation) Part(names []string) error {
 			"a partition is between some of the hospitals and the others: as in `testnet strike partition:north,south`")}
 	}
 	for _, r := range members {
-		r.order(order{CutOff: &rest})
+		r.order(rig.Order{CutOff: &rest})
 		r.is(protocoltest.Partition)
 	}
 	return nil
@@ -176,7 +178,7 @@ func (r *Resident) Heal(ctx context.Context) error {
 	case protocoltest.Kill, "stopped":
 		return r.Start(ctx)
 	case protocoltest.Pause:
-		r.do(func(p *process) { p.freeze(false) })
+		r.do(func(p *rig.Process) { p.Freeze(false) })
 	case protocoltest.Partition:
 		for _, other := range r.federation.members {
 			if other != r && other.State() == protocoltest.Partition {
@@ -190,8 +192,8 @@ func (r *Resident) Heal(ctx context.Context) error {
 
 // isBack reconnects the hospital to all others, and stops corrupting its messages.
 func (r *Resident) isBack() {
-	r.order(order{CutOff: &protocol.Set{}, Mangle: &mangle{}})
+	r.order(rig.Order{CutOff: &protocol.Set{}, Mangle: &rig.MessageFaults{}})
 	r.is("")
 }
 
-func (r *Resident) order(o order) { r.do(func(p *process) { p.order(o) }) }
+func (r *Resident) order(o rig.Order) { r.do(func(p *rig.Process) { p.Send(o) }) }

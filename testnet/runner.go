@@ -16,6 +16,7 @@ import (
 	"consilium/protocol"
 	"consilium/protocol/spdz/learning"
 	"consilium/sharing/wide"
+	"consilium/testnet/internal/rig"
 )
 
 // runner decides where hospitals run: in this process, in separate processes, or in virtual time.
@@ -31,10 +32,10 @@ type life interface {
 	Traffic() node.Traffic
 	// CutOff cuts the node off from these hospitals, and reconnects it to the others.
 	CutOff(others protocol.Set)
-	// mangles corrupts everything that the node sends from now on, unless its hooks do that.
-	mangles(mangle)
-	// freeze stops the node where it is, or lets it continue. The testnet holds its driver already.
-	freeze(frozen bool)
+	// SetMessageFaults corrupts everything that the node sends from now on, unless its hooks do that.
+	SetMessageFaults(rig.MessageFaults)
+	// Freeze stops the node where it is, or lets it continue. The testnet holds its driver already.
+	Freeze(frozen bool)
 }
 
 // here runs nodes in this process.
@@ -80,7 +81,7 @@ func (r here) live(ctx context.Context, h *hospital, members *roster.Roster, dia
 		Ready:    func() { h.up(l) },
 		Progress: h.answering,
 		Rounds: func(ctx context.Context, cfg *rounds.Config) context.Context {
-			cfg.Paillier, cfg.Linger, cfg.Progress = s.key.of(h.party), linger, h.progress
+			cfg.Paillier, cfg.Linger, cfg.Progress = s.key.Of(h.party), linger, h.progress
 			h.network.trainings.watch(h.party, cfg)
 			cfg.Hooks = rounds.Hooks{BeforeRound: h.beforeRound, BeforePhase: h.beforePhase, Outgoing: h.outgoing, Round: h.lying}
 			return ctx
@@ -90,7 +91,7 @@ func (r here) live(ctx context.Context, h *hospital, members *roster.Roster, dia
 			part.Before = func(at learning.Moment) error {
 				l.sent.Store(at.Cost.Bytes)
 				err := h.network.moment(ctx, h, at)
-				if errors.Is(err, errStruck) {
+				if errors.Is(err, rig.ErrCrash) {
 					abandon()
 				}
 				return err
@@ -102,7 +103,7 @@ func (r here) live(ctx context.Context, h *hospital, members *roster.Roster, dia
 		return nil, err
 	}
 	if o.Learned != nil {
-		h.network.shares.say(sharesOutcome{o.Learned.Halvings, o.Learned.Ranges})
+		h.network.shares.say(rig.SharesOutcome{Halvings: o.Learned.Halvings, Ranges: o.Learned.Ranges})
 	}
 	h.network.mu.Lock()
 	defer h.network.mu.Unlock()
@@ -153,8 +154,65 @@ func (l *localLife) Traffic() node.Traffic {
 	return l.Hospital.Traffic.Read()
 }
 
-// mangles does nothing, since hospital.outgoing corrupts the messages.
-func (*localLife) mangles(mangle) {}
+// SetMessageFaults does nothing, since hospital.outgoing corrupts the messages.
+func (*localLife) SetMessageFaults(rig.MessageFaults) {}
 
-// freeze does nothing, since holding the driver stops everything that others see of a node.
-func (*localLife) freeze(bool) {}
+// Freeze does nothing, since holding the driver stops everything that others see of a node.
+func (*localLife) Freeze(bool) {}
+
+// processes runs each node in a child process.
+type processes struct {
+	program string
+	folder  *folder
+}
+
+func (p *processes) run(ctx context.Context, h *hospital) ([]byte, error) {
+	if s := h.network.shares; s != nil {
+		return s.live(ctx, h, func(ctx context.Context, c *cohort) ([]byte, error) { return p.life(ctx, h, c.file) })
+	}
+	return p.life(ctx, h, p.folder.rosterFile())
+}
+
+// life runs the hospital's node with a roster file, until its process has ended.
+func (p *processes) life(ctx context.Context, h *hospital, roster string) ([]byte, error) {
+	n := h.network
+	hooks := rig.Hooks{
+		Up:           func(c *rig.Child) { h.up(c) },
+		Connected:    h.connected,
+		Progress:     h.progress,
+		Shares:       func(o rig.SharesOutcome) { n.shares.say(o) },
+		BeforeRound:  h.beforeRound,
+		BeforePhase:  h.beforePhase,
+		BeforeMoment: func(ctx context.Context, m learning.Moment) error { return n.moment(ctx, h, m) },
+		Finished: func() bool {
+			n.mu.Lock()
+			defer n.mu.Unlock()
+			return h.finished && !h.away()
+		},
+	}
+
+	return rig.RunChild(ctx, p.program, p.folder.logFile(h.name), hooks,
+		"--home", p.folder.homes[h.party-1], "--roster", roster, "--study", p.folder.studyFile())
+}
+
+func (s *scenario) performVirtually(ctx context.Context, opt Options) (n *network, err error) {
+	failed := rig.InVirtualTime(ctx, func(ctx context.Context) error {
+		if s.links.Bits == 0 { // no manifest sets it
+			if s.links, err = (rig.Links{}).Parse(); err != nil {
+				return err
+			}
+		}
+		links := &s.links
+		net := rig.NewVirtualNet(links)
+		net.Start()
+		defer net.Close()
+		// The simulated network has no lock for new members. A channel does the same without stopping the clock.
+		n, err = s.performOn(ctx, opt, here{
+			listen:  rig.VirtualAddress,
+			newHost: rig.VirtualHost(net, links),
+			alone:   make(chan struct{}, 1),
+		})
+		return err
+	})
+	return n, failed
+}

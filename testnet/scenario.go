@@ -17,6 +17,8 @@ import (
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
 	"consilium/protocol/scheme"
+	"consilium/testnet/internal/input"
+	"consilium/testnet/internal/rig"
 )
 
 // Modes in which the hospitals run.
@@ -43,11 +45,11 @@ type scenario struct {
 	identities []*identity.Identity // of each hospital, once there are homes
 	faults     []protocoltest.Fault
 	t          protocol.Thresholds
-	links      Links
+	links      rig.Links
 	patience   time.Duration  // for a quorum to come back
 	keyBits    int            // of the Paillier key; 0: the default
 	freshKey   bool           // not the published one
-	key        *dealtKey      // of scheme paillier
+	key        *rig.Key       // of scheme paillier
 	curve      *learningCurve // of a demonstration; nil elsewhere
 	why        string         // how the scheme was chosen, empty when it was given
 }
@@ -57,7 +59,7 @@ var demoDeadlines = study.Deadlines{Commit: 75, Deal: 75, Attest: 50, View: 25}
 
 // among returns a scenario of hospitals in this process, without the rows of a task.
 func among(names []string, scheme string) *scenario {
-	s := &scenario{mode: InProcess, patience: quorumWait, t: mostDropouts(len(names), scheme)}
+	s := &scenario{mode: InProcess, patience: quorumWait, t: rig.MaxDropouts(len(names), scheme)}
 	for _, name := range names {
 		s.hospitals = append(s.hospitals, model.Hospital{Name: name})
 	}
@@ -69,6 +71,31 @@ type InputError struct{ Cause error }
 
 func (e *InputError) Error() string { return e.Cause.Error() }
 func (e *InputError) Unwrap() error { return e.Cause }
+
+// publicError turns an input error of the internal packages into an [InputError]. Other errors pass unchanged.
+func publicError(err error) error {
+	var mistake *input.Error
+	switch {
+	case !errors.As(err, &mistake):
+		return err
+	case err == error(mistake):
+		return &InputError{mistake.Cause}
+	}
+	return &InputError{err}
+}
+
+// convert applies f to each element. A nil slice stays nil.
+func convert[From, To any](all []From, f func(From) To) []To {
+	if all == nil {
+		return nil
+	}
+
+	converted := make([]To, len(all))
+	for i, x := range all {
+		converted[i] = f(x)
+	}
+	return converted
+}
 
 // agree makes the study that so many hospitals would agree on. Its ticks suit hospitals on one machine, unless it says how long
 // they are. readTask reads a task file that the study names.
@@ -146,7 +173,7 @@ func (s *scenario) checkScheme() error {
 		Modulus:    scheme.Modulus(s.study.Scheme, s.t, 1),
 		Packing:    s.study.Packing,
 	}
-	key := s.key.of(1)
+	key := s.key.Of(1)
 	if key != nil {
 		d.Key = key.Digest()
 	}

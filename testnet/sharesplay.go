@@ -18,6 +18,7 @@ import (
 	"consilium/protocol/spdz"
 	"consilium/protocol/spdz/learning"
 	"consilium/sharing/wide"
+	"consilium/testnet/internal/rig"
 )
 
 // A study on shares waits for all its hospitals. A hospital that returns continues with the others from a checkpoint. If one is
@@ -75,13 +76,7 @@ type sharesRun struct {
 	attempts []*attempt
 	drawn    map[*hospital][wide.SeedSize]byte // the last seed
 	told     map[string]bool                   // what was shown
-	outcome  sharesOutcome
-}
-
-// sharesOutcome is what a hospital reports at the end, beside the model.
-type sharesOutcome struct {
-	Halvings int          `json:"halvings"`
-	Ranges   []spdz.Range `json:"ranges"`
+	outcome  rig.SharesOutcome
 }
 
 // attach makes the first cohort, which has all hospitals.
@@ -124,7 +119,7 @@ func (r *sharesRun) live(ctx context.Context, h *hospital, life func(context.Con
 		stop()
 		cancel()
 		r.leave(c)
-		if c.over.Err() == nil || ctx.Err() != nil || errors.Is(err, errStruck) {
+		if c.over.Err() == nil || ctx.Err() != nil || errors.Is(err, rig.ErrCrash) {
 			return state, err
 		}
 	}
@@ -287,7 +282,7 @@ func (r *sharesRun) finished(h *hospital) {
 }
 
 // say notes what a hospital reports at the end.
-func (r *sharesRun) say(o sharesOutcome) {
+func (r *sharesRun) say(o rig.SharesOutcome) {
 	r.network.mu.Lock()
 	defer r.network.mu.Unlock()
 	r.outcome = o
@@ -402,11 +397,11 @@ func (r *sharesRun) regroup() error {
 
 // rosterOf returns a signed roster of some of the hospitals, which is also in a file.
 func (f *folder) rosterOf(some []*hospital, file string) (*roster.Roster, error) {
-	var members []Member
+	var members []rig.Member
 	for _, h := range some {
 		members = append(members, f.members[h.party-1])
 	}
-	made, err := SignedRoster("testnet", members, protocol.Thresholds{Dropouts: protocol.MostDropouts(len(some), 0)}, nil)
+	made, err := rig.SignedRoster("testnet", members, protocol.Thresholds{Dropouts: protocol.MostDropouts(len(some), 0)}, nil)
 	if err != nil {
 		return nil, err
 	}

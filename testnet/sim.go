@@ -28,7 +28,7 @@ func (n *network) simulate(ctx context.Context) error {
 		Stall:      s.study.Deadlines.Stall,
 	}
 	if s.key != nil {
-		opt.Key = s.key.of
+		opt.Key = s.key.Of
 	}
 	if s.study.Scheme == protocol.SchemeMasked {
 		opt.Sliced = func(values int, limit int64) bool {
@@ -71,13 +71,13 @@ func (n *network) simulate(ctx context.Context) error {
 
 // simulatedLinks returns the links of the scenario, or nil if links take no time.
 func (s *scenario) simulatedLinks() *protocoltest.Links {
-	if !s.links.set() {
+	if !s.links.IsSet() {
 		return nil
 	}
 	return &protocoltest.Links{
-		Bits: s.links.bits,
+		Bits: s.links.Bits,
 		Between: func(a, b protocol.Party) (int64, float64) {
-			latency, loss := s.links.of(a, b)
+			latency, loss := s.links.Between(a, b)
 			return latency.Milliseconds(), loss
 		},
 	}

@@ -4,21 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"time"
 
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
+	"consilium/testnet/internal/rig"
 )
 
-// errStruck stops a node as a crash would.
-var errStruck = errors.New("struck by a fault")
-
-const (
-	slowness = 300 * time.Millisecond
-	settle   = 100 * time.Millisecond // gossip writes in the background, and does not report when it is done
-)
+const settle = 100 * time.Millisecond // gossip writes in the background, and does not report when it is done
 
 // beforeRound is the gate of a round. Hospitals that are due to return by then do so first. So a fault that ends after N rounds
 // is over for the whole next round, on fast and slow machines.
@@ -80,7 +74,7 @@ func (n *network) bringBack(round uint64, complete bool) {
 			if on && h.over(kind, round) {
 				h.mangle[kind] = false
 				if h.node != nil {
-					h.node.mangles(h.mangles())
+					h.node.SetMessageFaults(h.mangles())
 				}
 			}
 		}
@@ -168,7 +162,7 @@ func (h *hospital) strike(f *protocoltest.Fault, round uint64) {
 	default:
 		h.mangle[f.Kind] = true
 		if h.node != nil {
-			h.node.mangles(h.mangles())
+			h.node.SetMessageFaults(h.mangles())
 		}
 		return
 	}
@@ -188,9 +182,9 @@ func (h *hospital) carryThrough(ctx context.Context, f *protocoltest.Fault) erro
 	}
 	switch f.Kind {
 	case protocoltest.Kill:
-		return errStruck
+		return rig.ErrCrash
 	case protocoltest.DiskFull:
-		return fmt.Errorf("append to the log: no space left on device: %w", errStruck)
+		return fmt.Errorf("append to the log: no space left on device: %w", rig.ErrCrash)
 	case protocoltest.Pause:
 		return h.pause(ctx)
 	}
@@ -251,8 +245,8 @@ func (h *hospital) pause(ctx context.Context) error {
 	h.network.mu.Lock()
 	running := h.node
 	h.network.mu.Unlock()
-	running.freeze(true)
-	defer running.freeze(false)
+	running.Freeze(true)
+	defer running.Freeze(false)
 	return h.network.wait(ctx, 1<<62, func() bool { return !h.paused })
 }
 
@@ -264,53 +258,19 @@ func (h *hospital) outgoing(data []byte) [][]byte {
 	m := h.mangles()
 	n.mu.Unlock()
 	var all [][]byte
-	for _, one := range m.apply(data) {
+	for _, one := range m.Apply(data) {
 		all = append(all, h.told(one)...)
 	}
 	return all
 }
 
 // mangles returns the hospital's faults of that kind. The caller holds the network's lock.
-func (h *hospital) mangles() mangle {
-	m := mangle{}
+func (h *hospital) mangles() rig.MessageFaults {
+	m := rig.MessageFaults{}
 	for _, kind := range protocoltest.Kinds() {
-		if h.mangle[kind] && manglers[kind] != nil {
+		if h.mangle[kind] && rig.IsMessageFault(kind) {
 			m = append(m, kind)
 		}
 	}
 	return m
-}
-
-// manglers return what leaves a hospital in place of a message, by kind of fault.
-var manglers = map[string]func(data []byte) [][]byte{
-	protocoltest.Slow: func(data []byte) [][]byte {
-		<-time.After(slowness)
-		return [][]byte{data}
-	},
-	protocoltest.Lossy: func(data []byte) [][]byte { return [][]byte{data}[rand.IntN(2):] },
-	protocoltest.Corrupt: func(data []byte) [][]byte {
-		data = slices.Clone(data)
-		data[rand.IntN(len(data))] ^= 1
-		return [][]byte{data}
-	},
-	protocoltest.Duplicate: func(data []byte) [][]byte { return [][]byte{data, data, data} },
-}
-
-// mangle lists the faults that corrupt all messages of a hospital.
-type mangle []string
-
-// apply returns what is left of a message. A nil mangle changes nothing.
-func (m *mangle) apply(data []byte) [][]byte {
-	all := [][]byte{data}
-	if m == nil {
-		return all
-	}
-	for _, kind := range *m {
-		var next [][]byte
-		for _, one := range all {
-			next = append(next, manglers[kind](one)...)
-		}
-		all = next
-	}
-	return all
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"consilium/protocol"
+	"consilium/testnet/internal/rig"
 )
 
 // TestLateStrikeEndsInTime: a fault can strike when the others have finished its round and wait at the gate of the next, in which
@@ -17,7 +18,7 @@ func TestLateStrikeEndsInTime(t *testing.T) {
 	n := newNetwork(s, Options{Tell: quiet})
 	east := n.hospitals[3]
 	n.furthest = 2
-	if err := east.beforePhase(t.Context(), 1, protocol.Open); !errors.Is(err, errStruck) {
+	if err := east.beforePhase(t.Context(), 1, protocol.Open); !errors.Is(err, rig.ErrCrash) {
 		t.Fatalf("the hospital goes on: %v", err)
 	}
 	if east.away() || n.complete(2) {

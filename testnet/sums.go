@@ -9,7 +9,7 @@ import (
 	"consilium/node/study"
 	"consilium/paillier"
 	"consilium/protocol"
-	"consilium/protocol/scheme"
+	"consilium/testnet/internal/rig"
 )
 
 // Sums are rounds of real nodes in this process, each with its own work.
@@ -28,8 +28,7 @@ func (s Sums) Run(ctx context.Context, opt Options) (state []byte, largest int64
 		return nil, 0, &InputError{err}
 	}
 	if s.Key != nil {
-		sc.key = &dealtKey{public: s.Key, shares: s.Shares}
-		if sc.key.first, err = scheme.NewPaillierKey(s.Key, nil); err != nil {
+		if sc.key, err = rig.NewKey(s.Key, s.Shares, false); err != nil {
 			return nil, 0, err
 		}
 	}

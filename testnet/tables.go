@@ -16,6 +16,7 @@ import (
 	"consilium/model/table"
 	"consilium/node/study"
 	"consilium/node/trainer"
+	"consilium/testnet/internal/input"
 )
 
 //go:embed dictionaries/*.toml
@@ -116,7 +117,7 @@ func TaskTables(ctx context.Context, name, folder string, hospitals int, seed ui
 	name = cmp.Or(name, "synthetic")
 	task, ok := model.Embedded(name)
 	if !ok {
-		return nil, &InputError{choice("task", name, model.EmbeddedNames())}
+		return nil, &InputError{input.Choice("task", name, model.EmbeddedNames())}
 	}
 	if task.Generator == nil && folder == "" {
 		return nil, &InputError{fmt.Errorf("task %s needs its files: name their folder with --data DIR; `hospital-node data get "+

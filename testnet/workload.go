@@ -50,7 +50,7 @@ func (aggregation) traits() traits { return traits{} }
 
 func (a aggregation) threshold() int {
 	if a.key != nil {
-		return a.key.public.Threshold()
+		return a.key.Public.Threshold()
 	}
 	return a.t.Openings()
 }

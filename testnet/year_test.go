@@ -24,6 +24,7 @@ import (
 	"consilium/node/roster"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
+	"consilium/testnet/internal/rig"
 )
 
 // yearPlan describes a year of a federation: its studies, and the events between and during them. Equal seeds give equal years.
@@ -209,7 +210,7 @@ func (y *year) happen(ctx context.Context, event string, number int) error {
 		}
 		return y.joins(ctx)
 	case moves:
-		port, err := freePorts(1)
+		port, err := rig.FreePorts(1)
 		if err != nil {
 			return err
 		}
@@ -256,7 +257,7 @@ func (y *year) joins(ctx context.Context) error {
 	if err := host.ask(ctx, &invited, "invite", t.Name); err != nil {
 		return err
 	}
-	ports, err := freePorts(1)
+	ports, err := rig.FreePorts(1)
 	if err != nil {
 		return err
 	}
@@ -339,7 +340,7 @@ func until(ctx context.Context, try func() error) error {
 func (r *Resident) command(ctx context.Context, answer string, args ...string) ([]byte, error) {
 	cmd := exec.CommandContext(ctx, cmp.Or(r.program, r.federation.program), append(args, "--home", r.Home)...)
 	var said bytes.Buffer
-	cmd.Env, cmd.Stdin, cmd.Stderr = plainEnvironment(), strings.NewReader(answer), &said
+	cmd.Env, cmd.Stdin, cmd.Stderr = rig.Environment(), strings.NewReader(answer), &said
 	out, err := cmd.Output()
 	if err != nil {
 		err = fmt.Errorf("hospital-node %s: %w: %s", args[0], err, strings.TrimSpace(said.String()))
@@ -359,8 +360,8 @@ func (r *Resident) ask(ctx context.Context, answer any, args ...string) error {
 // measure measures the nodes.
 func (y *year) measure() (l load, err error) {
 	for _, r := range y.federation.members {
-		r.do(func(p *process) {
-			at := fmt.Sprintf("/proc/%d/", p.cmd.Process.Pid)
+		r.do(func(p *rig.Process) {
+			at := fmt.Sprintf("/proc/%d/", p.Cmd.Process.Pid)
 			files, _ := os.ReadDir(at + "fd")
 			l.Descriptors = max(l.Descriptors, len(files))
 			status, _ := os.ReadFile(at + "status")

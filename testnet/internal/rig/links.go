@@ -1,8 +1,7 @@
-package testnet
+package rig
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"maps"
 	"regexp"
@@ -11,36 +10,37 @@ import (
 	"time"
 
 	"consilium/protocol"
+	"consilium/testnet/internal/input"
 )
 
 // Links describe the connections between any two hospitals, which are the same in both directions. Modes that use this machine's
 // own network cannot change them.
 type Links struct {
-	Profile   string     `toml:"profile"`   // lan, wan or dsl, for what is not said below
-	Latency   string     `toml:"latency"`   // of a packet, such as "20ms"
-	Bandwidth string     `toml:"bandwidth"` // of one hospital, in and out: "100mbit", "1gbit", "512kbit" a second
-	Loss      *float64   `toml:"loss"`      // share of packets that are lost, in [0, 0.5]
-	Pairs     []LinkPair `toml:"pair"`      // that differ from the rest
+	Profile   string     // lan, wan or dsl, for what is not said below
+	Latency   string     // of a packet, such as "20ms"
+	Bandwidth string     // of one hospital, in and out: "100mbit", "1gbit", "512kbit" a second
+	Loss      *float64   // share of packets that are lost, in [0, 0.5]
+	Pairs     []LinkPair // that differ from the rest
 
 	latency time.Duration
 	loss    float64
-	bits    int64 // a second
+	Bits    int64 // a second
 	between map[[2]protocol.Party]Links
 }
 
 // LinkPair is the connection of two hospitals.
 type LinkPair struct {
-	Between []string `toml:"between"`
-	Profile string   `toml:"profile"`
-	Latency string   `toml:"latency"`
-	Loss    *float64 `toml:"loss"`
+	Between []string
+	Profile string
+	Latency string
+	Loss    *float64
 }
 
 // profiles of links: within one hospital, between good lines of two towns, and over the line of a practice.
 var profiles = map[string]Links{
-	"lan": {latency: time.Millisecond, bits: 1_000_000_000},
-	"wan": {latency: 20 * time.Millisecond, bits: 100_000_000},
-	"dsl": {latency: 35 * time.Millisecond, bits: 10_000_000, loss: 0.002},
+	"lan": {latency: time.Millisecond, Bits: 1_000_000_000},
+	"wan": {latency: 20 * time.Millisecond, Bits: 100_000_000},
+	"dsl": {latency: 35 * time.Millisecond, Bits: 10_000_000, loss: 0.002},
 }
 
 const defaultProfile = "wan"
@@ -52,13 +52,13 @@ const (
 
 var bandwidthForm = regexp.MustCompile(`^([0-9]{1,6})(k|m|g)bit$`)
 
-// parse reads the texts. Missing ones come from the profile.
-func (l Links) parse() (Links, error) {
+// Parse reads the texts. Missing ones come from the profile.
+func (l Links) Parse() (Links, error) {
 	p, known := profiles[cmp.Or(l.Profile, defaultProfile)]
 	if !known {
-		return l, choice("profile", l.Profile, slices.Sorted(maps.Keys(profiles)))
+		return l, input.Choice("profile", l.Profile, slices.Sorted(maps.Keys(profiles)))
 	}
-	l.latency, l.bits, l.loss = p.latency, p.bits, p.loss
+	l.latency, l.Bits, l.loss = p.latency, p.Bits, p.loss
 	if l.Latency != "" {
 		var err error
 		if l.latency, err = time.ParseDuration(l.Latency); err != nil || l.latency < 0 || l.latency > maxLatency {
@@ -71,8 +71,8 @@ func (l Links) parse() (Links, error) {
 			return l, fmt.Errorf("bandwidth %q: a form is \"100mbit\"; kbit, mbit and gbit are known", l.Bandwidth)
 		}
 		number, _ := strconv.ParseInt(form[1], 10, 64) // six digits
-		l.bits = number * map[string]int64{"k": 1e3, "m": 1e6, "g": 1e9}[form[2]]
-		if l.bits < minBits {
+		l.Bits = number * map[string]int64{"k": 1e3, "m": 1e6, "g": 1e9}[form[2]]
+		if l.Bits < minBits {
 			return l, fmt.Errorf("bandwidth %q: at least %dkbit", l.Bandwidth, minBits/1000)
 		}
 	}
@@ -85,8 +85,8 @@ func (l Links) parse() (Links, error) {
 	return l, nil
 }
 
-// pair reads the connections that differ from the others.
-func (l *Links) pair(names []string) error {
+// ParsePairs reads the connections that differ from the others.
+func (l *Links) ParsePairs(names []string) error {
 	l.between = map[[2]protocol.Party]Links{}
 	for _, pair := range l.Pairs {
 		if len(pair.Between) != 2 || pair.Between[0] == pair.Between[1] {
@@ -96,7 +96,7 @@ func (l *Links) pair(names []string) error {
 		for i, name := range pair.Between {
 			at := slices.Index(names, name)
 			if at < 0 {
-				return fmt.Errorf("between: %w", choice("hospital", name, names))
+				return fmt.Errorf("between: %w", input.Choice("hospital", name, names))
 			}
 			ends[i] = protocol.Party(at + 1)
 		}
@@ -105,7 +105,7 @@ func (l *Links) pair(names []string) error {
 			one.Latency = cmp.Or(one.Latency, l.latency.String())
 			one.Loss = cmp.Or(one.Loss, &l.loss)
 		}
-		one, err := one.parse()
+		one, err := one.Parse()
 		if err != nil {
 			return fmt.Errorf("between %s and %s: %w", pair.Between[0], pair.Between[1], err)
 		}
@@ -114,8 +114,8 @@ func (l *Links) pair(names []string) error {
 	return nil
 }
 
-// of returns the connection of two hospitals.
-func (l *Links) of(a, b protocol.Party) (latency time.Duration, loss float64) {
+// Between returns the connection of two hospitals.
+func (l *Links) Between(a, b protocol.Party) (latency time.Duration, loss float64) {
 	if one, differs := l.between[[2]protocol.Party{a, b}]; differs {
 		return one.latency, one.loss
 	}
@@ -124,10 +124,7 @@ func (l *Links) of(a, b protocol.Party) (latency time.Duration, loss float64) {
 
 const minBits = 64_000
 
-// set reports whether a manifest has any setting of links.
-func (l Links) set() bool {
+// IsSet reports whether a manifest has any setting of links.
+func (l Links) IsSet() bool {
 	return l.Profile != "" || l.Latency != "" || l.Bandwidth != "" || l.Loss != nil || l.Pairs != nil
 }
-
-var errNoLinks = errors.New("this machine's own network is used as it is; " +
-	"modes " + Virtual + " and " + Sim + " can do latency, bandwidth and loss")

@@ -1,4 +1,4 @@
-package testnet
+package rig
 
 import (
 	"context"
@@ -23,14 +23,14 @@ import (
 	"consilium/protocol"
 )
 
-// virtually runs f in virtual time: whenever everything that f started waits, the clock jumps to the next event. f's context ends
+// InVirtualTime runs f in virtual time: whenever everything that f started waits, the clock jumps to the next event. f's context ends
 // with ctx. f must start everything itself, since channels and timers from outside stop the clock.
 //
 // The standard library has such a clock only in package testing/synctest, and only for tests. synctest.Test needs a *testing.T
 // only to exist, as long as no code fails it, so an empty one is enough. That was measured with Go 1.26, and TestVirtualTime
 // watches it. testing.RunTests, the official way to a *testing.T, runs nothing in a program that `go test` has not built. It goes
 // through a list of processor counts that only testing.M.Run fills, and that one parses the command line and prints PASS.
-func virtually(ctx context.Context, f func(ctx context.Context) error) (err error) {
+func InVirtualTime(ctx context.Context, f func(ctx context.Context) error) (err error) {
 	defer func() {
 		if standstill := recover(); standstill != nil {
 			err = fmt.Errorf("virtual time came to a standstill: %v", standstill)
@@ -50,7 +50,7 @@ func virtually(ctx context.Context, f func(ctx context.Context) error) (err erro
 
 // watchOutside carries the end of a context into virtual time.
 func watchOutside(outside, inside context.Context, cancel context.CancelCauseFunc) {
-	tick := time.NewTicker(demoTick)
+	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	for {
 		select {
@@ -64,30 +64,8 @@ func watchOutside(outside, inside context.Context, cancel context.CancelCauseFun
 	}
 }
 
-func (s *scenario) performVirtually(ctx context.Context, opt Options) (n *network, err error) {
-	failed := virtually(ctx, func(ctx context.Context) error {
-		if s.links.bits == 0 { // no manifest sets it
-			if s.links, err = (Links{}).parse(); err != nil {
-				return err
-			}
-		}
-		links := &s.links
-		net := newVirtualNet(links)
-		net.Start()
-		defer net.Close()
-		// The simulated network has no lock for new members. A channel does the same without stopping the clock.
-		n, err = s.performOn(ctx, opt, here{
-			listen:  virtualAddress,
-			newHost: virtualHost(net, links),
-			alone:   make(chan struct{}, 1),
-		})
-		return err
-	})
-	return n, failed
-}
-
-// newVirtualNet returns a network on which every packet takes the same time, or is lost.
-func newVirtualNet(links *Links) *simnet.Simnet {
+// NewVirtualNet returns a network on which every packet takes the same time, or is lost.
+func NewVirtualNet(links *Links) *simnet.Simnet {
 	parties := map[string]protocol.Party{}
 	for p := range protocol.Party(protocol.MaxParties) {
 		parties[simnet.IntToPublicIPv4(int(p)+1).String()] = p + 1
@@ -102,7 +80,7 @@ func newVirtualNet(links *Links) *simnet.Simnet {
 	return &simnet.Simnet{
 		Logger: slog.New(slog.DiscardHandler),
 		LatencyFunc: func(p *simnet.Packet) time.Duration {
-			latency, loss := links.of(at(p.From), at(p.To))
+			latency, loss := links.Between(at(p.From), at(p.To))
 			if loss > 0 && rand.Float64() < loss {
 				p.To = &net.UDPAddr{} // the network only loses packets without a recipient
 			}
@@ -111,14 +89,14 @@ func newVirtualNet(links *Links) *simnet.Simnet {
 	}
 }
 
-func virtualAddress(p protocol.Party) string {
+func VirtualAddress(p protocol.Party) string {
 	return fmt.Sprintf("/ip4/%s/udp/8000/quic-v1", simnet.IntToPublicIPv4(int(p)))
 }
 
-// virtualHost makes libp2p hosts on a simulated network. They use QUIC, whose packet connection can be replaced, and no resource
+// VirtualHost makes libp2p hosts on a simulated network. They use QUIC, whose packet connection can be replaced, and no resource
 // manager, whose clock is the real one.
-func virtualHost(net *simnet.Simnet, links *Links) func(crypto.PrivKey, connmgr.ConnectionGater) (host.Host, error) {
-	side := simnet.LinkSettings{BitsPerSecond: int(links.bits)}
+func VirtualHost(net *simnet.Simnet, links *Links) func(crypto.PrivKey, connmgr.ConnectionGater) (host.Host, error) {
+	side := simnet.LinkSettings{BitsPerSecond: int(links.Bits)}
 	return func(key crypto.PrivKey, gate connmgr.ConnectionGater) (host.Host, error) {
 		return libp2p.New(libp2p.Identity(key), libp2p.UserAgent(node.UserAgent()), libp2p.NoListenAddrs, libp2p.ConnectionGater(gate),
 			simlibp2p.QUICSimnet(net, simnet.NodeBiDiLinkSettings{Downlink: side, Uplink: side}),

@@ -1,0 +1,75 @@
+package rig
+
+import (
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"consilium/protocol"
+	"consilium/protocol/protocoltest"
+)
+
+// MessageFaults lists the faults that corrupt all messages of a hospital.
+type MessageFaults []string
+
+// Apply returns what is left of a message. A nil mangle changes nothing.
+func (m *MessageFaults) Apply(data []byte) [][]byte {
+	all := [][]byte{data}
+	if m == nil {
+		return all
+	}
+	for _, kind := range *m {
+		var next [][]byte
+		for _, one := range all {
+			next = append(next, manglers[kind](one)...)
+		}
+		all = next
+	}
+	return all
+}
+
+// manglers return what leaves a hospital in place of a message, by kind of fault.
+var manglers = map[string]func(data []byte) [][]byte{
+	protocoltest.Slow: func(data []byte) [][]byte {
+		<-time.After(slowness)
+		return [][]byte{data}
+	},
+	protocoltest.Lossy: func(data []byte) [][]byte { return [][]byte{data}[rand.IntN(2):] },
+	protocoltest.Corrupt: func(data []byte) [][]byte {
+		data = slices.Clone(data)
+		data[rand.IntN(len(data))] ^= 1
+		return [][]byte{data}
+	},
+	protocoltest.Duplicate: func(data []byte) [][]byte { return [][]byte{data, data, data} },
+}
+
+// slowness is the delay of each message of a slow hospital.
+const slowness = 300 * time.Millisecond
+
+// IsMessageFault reports whether a kind of fault may be listed in [MessageFaults].
+func IsMessageFault(kind string) bool { return manglers[kind] != nil }
+
+// Lie returns what a Byzantine hospital publishes in place of data. lies has the phase from which it tells each kind of lie in the
+// round that cfg describes. Gossip carries all versions to every hospital, in no fixed order.
+func Lie(data []byte, self protocol.Party, cfg *protocol.Config, lies map[string]protocol.Phase) [][]byte {
+	m, err := protocol.DecodeMessage(data)
+	if err != nil || cfg.Description.Round != m.Round {
+		return [][]byte{data}
+	}
+
+	on := func(kind string) bool { phase, ok := lies[kind]; return ok && m.Slot.Phase >= phase }
+	switch {
+	case on(protocoltest.LeaveOut):
+		victim := protocoltest.Victim(self, cfg.Description.Thresholds.Parties)
+		return [][]byte{protocol.WithoutHospital(m, cfg.Description, cfg.Signer, victim).Encode()}
+	case on(protocoltest.Malformed):
+		if list := protocol.Corruptions(m); len(list) > 0 {
+			return [][]byte{protocol.Resigned(m, list[rand.IntN(len(list))], cfg.Description, cfg.Signer).Encode(), data}
+		}
+	case on(protocoltest.Equivocate):
+		if other, ok := protocol.Forge(m, cfg.Description, cfg.Signer, rand.Uint64(), protocol.Hash{}); ok {
+			return [][]byte{data, other.Encode()}
+		}
+	}
+	return [][]byte{data}
+}

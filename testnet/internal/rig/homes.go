@@ -1,0 +1,95 @@
+package rig
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"os"
+	"path/filepath"
+
+	"consilium/node"
+	"consilium/node/identity"
+	"consilium/node/roster"
+	"consilium/paillier"
+	"consilium/protocol"
+	"consilium/protocol/scheme"
+)
+
+// Member is a hospital with a home on this machine.
+type Member struct {
+	ID        *identity.Identity
+	Name      string
+	Home      string
+	Addresses []string
+}
+
+// MakeHomes makes a home for each hospital in a folder, with its key and its settings.
+func MakeHomes(dir string, settings []node.Settings) (members []Member, err error) {
+	for _, s := range settings {
+		m := Member{Name: s.Name, Home: filepath.Join(dir, s.Name), Addresses: s.Addresses}
+		if err := os.MkdirAll(m.Home, 0o700); err != nil {
+			return nil, err
+		}
+		if m.ID, err = identity.Generate(m.Home); err != nil {
+			return nil, err
+		}
+		if err := s.Write(m.Home); err != nil {
+			return nil, err
+		}
+		members = append(members, m)
+	}
+	return members, nil
+}
+
+// SignedRoster returns a roster that all its members have signed. key may be nil.
+func SignedRoster(federation string, members []Member, t protocol.Thresholds, key *paillier.ThresholdKey) (*roster.Roster, error) {
+	var cards []roster.Card
+	for _, m := range members {
+		card, err := roster.NewCard(m.ID, m.Name, m.Addresses)
+		if err != nil {
+			return nil, err
+		}
+		cards = append(cards, card)
+	}
+	r, err := roster.New(federation, cards, t.Liars, t.Dropouts)
+	if err == nil && key != nil {
+		err = r.SetPaillierKey(key)
+	}
+	for _, m := range members {
+		if err == nil {
+			err = r.Sign(m.ID)
+		}
+	}
+	return r, err
+}
+
+// These ports are below those that systems use for outgoing connections (32768 and above). So a port that is free now stays free
+// while its hospital is down.
+const firstPort, lastPort = 15000, 30000
+
+// FreePorts returns unused loopback ports.
+func FreePorts(count int) ([]int, error) {
+	var ports []int
+	for _, offset := range rand.Perm(lastPort - firstPort) {
+		if len(ports) == count {
+			break
+		}
+		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", firstPort+offset))
+		if err != nil {
+			continue
+		}
+		if err := l.Close(); err != nil {
+			return nil, err
+		}
+		ports = append(ports, firstPort+offset)
+	}
+	if len(ports) < count {
+		return nil, fmt.Errorf("fewer than %d free ports on 127.0.0.1 between %d and %d", count, firstPort, lastPort)
+	}
+	return ports, nil
+}
+
+// MaxDropouts returns the thresholds of n honest hospitals with the most dropouts.
+func MaxDropouts(n int, name string) protocol.Thresholds {
+	return protocol.Thresholds{Parties: n, Dropouts: max(0, scheme.MostDropouts(name, n, 0))}
+}

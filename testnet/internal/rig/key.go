@@ -1,0 +1,76 @@
+package rig
+
+import (
+	"crypto/rand"
+	"fmt"
+	"slices"
+
+	"consilium/node/identity"
+	"consilium/paillier"
+	"consilium/paillier/testkey"
+	"consilium/protocol"
+	"consilium/protocol/scheme"
+	"consilium/testnet/internal/input"
+)
+
+// Key is the Paillier key of a testnet. This process holds all parts of it. A testnet shows how hospitals work, and hides
+// nothing from the person who runs it.
+type Key struct {
+	Public *paillier.ThresholdKey
+	shares []*paillier.KeyShare
+	first  *scheme.PaillierKey // without a share
+	test   bool                // the published one
+}
+
+// NewKey wraps a dealt key. published says that it is one of the test keys.
+func NewKey(public *paillier.ThresholdKey, shares []*paillier.KeyShare, published bool) (*Key, error) {
+	first, err := scheme.NewPaillierKey(public, nil)
+	return &Key{Public: public, shares: shares, first: first, test: published}, err
+}
+
+// DealKey deals the published key of that length, or a fresh one, of at least least bits.
+func DealKey(bits int, fresh bool, least, holders, k int) (*paillier.ThresholdKey, []*paillier.KeyShare, error) {
+	if !fresh {
+		if !slices.Contains(testkey.Lengths(), bits) {
+			return nil, nil, &input.Error{Cause: fmt.Errorf("--bits %d: the published keys have %v bits; --fresh-key of demo, and reproduce "+
+				"from %d bits on, deal others", bits, testkey.Lengths(), paillier.MinBits)}
+		}
+		return testkey.Deal(bits, holders, k)
+	}
+	private, err := paillier.GenerateKey(rand.Reader, bits, least)
+	if err != nil {
+		return nil, nil, &input.Error{Cause: err}
+	}
+	return paillier.Deal(rand.Reader, private, holders, k)
+}
+
+// Of returns one hospital's part, or nil without a key.
+func (k *Key) Of(p protocol.Party) *scheme.PaillierKey {
+	if k == nil {
+		return nil
+	}
+	own := *k.first
+	if int(p) <= len(k.shares) {
+		own.Share = k.shares[p-1]
+	}
+	return &own
+}
+
+// WriteShares writes the shares into the homes.
+func (k *Key) WriteShares(homes []string) error {
+	for i, share := range k.shares {
+		if err := identity.KeepShare(homes[i], share); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Describe says how much protection the key gives.
+func (k *Key) Describe() string {
+	if k.test {
+		return fmt.Sprintf("The Paillier key is the built-in test key of %d bits, whose factors everybody knows: it protects nothing",
+			k.Public.Bits())
+	}
+	return fmt.Sprintf("The Paillier key of %d bits was dealt in this process, which knows its factors", k.Public.Bits())
+}

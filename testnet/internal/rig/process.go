@@ -1,0 +1,161 @@
+package rig
+
+import (
+	"encoding/json"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+)
+
+const (
+	controlFD   = 3               // of a process's end of the socket
+	ExitTimeout = 5 * time.Second // for a process that is asked to end
+	quoted      = 8               // lines of a failed process's log
+)
+
+// Process is a running hospital-node, and this process's end of a socket to it. It ends with this process, however that ends.
+type Process struct {
+	Cmd   *exec.Cmd
+	conn  net.Conn
+	write sync.Mutex
+	Done  chan struct{} // closed when it has ended
+	err   error         // how; for after that
+}
+
+// Start starts `hospital-node run` with a log file. It passes each word of the process to hear, one at a time.
+func (p *Process) Start(program, log string, hear func(Message), args ...string) error {
+	started := make(chan error, 1)
+	p.Done = make(chan struct{})
+	go func() {
+		// The kernel kills the process when the thread that started it ends.
+		runtime.LockOSThread()
+		defer runtime.UnlockOSThread()
+		defer close(p.Done)
+		file, err := os.OpenFile(log, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
+		if err == nil {
+			defer file.Close()
+			err = p.launch(program, file, args)
+		}
+		if started <- err; err != nil {
+			return
+		}
+		words := json.NewDecoder(p.conn)
+		for {
+			var w Message
+			if words.Decode(&w) != nil {
+				break
+			}
+			hear(w)
+		}
+		p.conn.Close()
+		p.err = p.Cmd.Wait()
+	}()
+	return <-started
+}
+
+func (p *Process) launch(program string, log *os.File, args []string) error {
+	ours, theirs, err := socketPair()
+	if err != nil {
+		return err
+	}
+	defer theirs.Close()
+	p.conn, p.Cmd = ours, exec.Command(program, append([]string{"run", "--control", fmt.Sprint(controlFD)}, args...)...)
+	p.Cmd.Env, p.Cmd.Stdout, p.Cmd.Stderr = Environment(), log, log
+	p.Cmd.ExtraFiles = []*os.File{theirs} // becomes controlFD
+	p.Cmd.SysProcAttr = apart()
+	if err := p.Cmd.Start(); err != nil {
+		ours.Close()
+		return err
+	}
+	return nil
+}
+
+// Running reports whether the process exists.
+func (p *Process) Running() bool {
+	select {
+	case <-p.Done:
+		return false
+	default:
+		return true
+	}
+}
+
+// Send sends an order to the process. It ignores errors: the reading side notices when the process is gone.
+func (p *Process) Send(o Order) {
+	p.write.Lock()
+	defer p.write.Unlock()
+	_ = json.NewEncoder(p.conn).Encode(o)
+}
+
+func (p *Process) Signal(s syscall.Signal) { _ = p.Cmd.Process.Signal(s) }
+
+// Freeze stops the whole process, or lets it continue.
+func (p *Process) Freeze(frozen bool) {
+	if frozen {
+		p.Signal(syscall.SIGSTOP)
+	} else {
+		p.Signal(syscall.SIGCONT)
+	}
+}
+
+// Await waits until the process is gone, and kills it if that takes too long.
+func (p *Process) Await(patience time.Duration) {
+	select {
+	case <-p.Done:
+	case <-time.After(patience):
+		p.Signal(syscall.SIGKILL)
+		<-p.Done
+	}
+}
+
+// killedBy returns the signal that ended the process, or −1.
+func (p *Process) killedBy() syscall.Signal {
+	if status, ok := p.Cmd.ProcessState.Sys().(syscall.WaitStatus); ok && status.Signaled() {
+		return status.Signal()
+	}
+	return -1
+}
+
+// Environment returns the environment without settings of hospital-node, which are meant for this process.
+func Environment() []string {
+	return slices.DeleteFunc(os.Environ(), func(variable string) bool { return strings.HasPrefix(variable, "HOSPITAL_NODE_") })
+}
+
+// socketPair makes a socket with two ends: one for this process, and one to inherit.
+func socketPair() (ours net.Conn, theirs *os.File, err error) {
+	// Nothing may start between the two calls, or it would inherit this process's end.
+	syscall.ForkLock.RLock()
+	ends, err := syscall.Socketpair(syscall.AF_UNIX, syscall.SOCK_STREAM, 0)
+	if err == nil {
+		syscall.CloseOnExec(ends[0])
+		syscall.CloseOnExec(ends[1])
+	}
+	syscall.ForkLock.RUnlock()
+	if err != nil {
+		return nil, nil, err
+	}
+	file := os.NewFile(uintptr(ends[0]), "control")
+	defer file.Close() // FileConn has a copy
+	theirs = os.NewFile(uintptr(ends[1]), "control")
+	if ours, err = net.FileConn(file); err != nil {
+		theirs.Close()
+	}
+	return ours, theirs, err
+}
+
+// LastLines quotes the end of a log.
+func LastLines(file string) string {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return ""
+	}
+	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
+	return "; its last words:\n  " + strings.Join(lines[max(0, len(lines)-quoted):], "\n  ")
+}
