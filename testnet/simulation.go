@@ -2,22 +2,19 @@ package testnet
 
 import (
 	"context"
-	"encoding/hex"
-	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
-	"runtime/debug"
+	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
+	"consilium/internal/strict"
 	"consilium/internal/words"
-	"consilium/node/study"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
-	"consilium/protocol/scheme"
+	"consilium/testnet/internal/sim"
 )
 
 // Simulation has runs of the pure machine, in the form of the flags of `hospital-node sim`.
@@ -37,7 +34,6 @@ type Simulation struct {
 	Crypto       string
 	Adaptive     bool
 	Sliced       string
-	chosen       string // the scheme, and why
 }
 
 // SimulationReport has their results. Its fields are a contract.
@@ -60,35 +56,11 @@ type SimulationReport struct {
 	Trace     string         `json:"trace"`
 }
 
-// Run runs all of them. It reports progress from time to time.
+// Run runs the simulations, and reports progress about once a second. If any violates an invariant, it returns the report with
+// an error.
 func (f *Simulation) Run(ctx context.Context, tell func(format string, args ...any), logger *slog.Logger) (*SimulationReport, error) {
-	opt, err := f.options()
-	if err != nil {
-		return nil, &InputError{err}
-	}
-	if f.chosen != "" {
-		logger.Info(f.chosen)
-	}
-	defer debug.SetGCPercent(debug.SetGCPercent(400)) // many small short-lived messages
-	opt.Stop = ctx.Err
-	started, shown := time.Now(), time.Now()
-	summary, err := protocoltest.Batch(opt, f.Runs, func(done int) {
-		if time.Since(shown) >= time.Second {
-			shown = time.Now()
-			tell("%d of %d runs, %.0f a second", done, f.Runs, float64(done)/time.Since(started).Seconds())
-		}
-	})
-	if ctx.Err() != nil {
-		err = errors.New("interrupted")
-	}
-	if err != nil {
-		return nil, err
-	}
-	report := f.report(opt, summary, time.Since(started))
-	if n := len(report.BadSeeds); n > 0 {
-		err = fmt.Errorf("%d runs broke an invariant; the seeds are %v", n, report.BadSeeds)
-	}
-	return report, err
+	report, err := sim.Run(ctx, (*sim.Settings)(f), tell, logger)
+	return (*SimulationReport)(report), publicError(err)
 }
 
 // Text returns the report for people.
@@ -104,196 +76,74 @@ func (r *SimulationReport) Text() string {
 	return b.String()
 }
 
-// check refuses settings that no simulation supports.
-func (f *Simulation) check() error {
-	switch {
-	case f.Scheme == study.SchemeShares:
-		return fmt.Errorf("--scheme %s: sim runs rounds that sum updates; see demo", f.Scheme)
-	case f.Scheme != "auto" && !slices.Contains(study.Schemes, f.Scheme):
-		return fmt.Errorf("--scheme %s: this version knows auto, %s", f.Scheme, strings.Join(study.Schemes, ", "))
-	case f.Modulus != 32 && f.Modulus != 64:
-		return fmt.Errorf("--modulus %d: 32 or 64", f.Modulus)
-	case f.Values < 1 || f.Values > 1<<24:
-		return fmt.Errorf("--values %d: from 1 to %d", f.Values, 1<<24)
-	case f.Runs < 1:
-		return fmt.Errorf("--runs %d: at least 1", f.Runs)
-	case !(f.RandomFaults >= 0 && f.RandomFaults <= 1):
-		return fmt.Errorf("--random-faults %v: a probability in [0, 1]", f.RandomFaults)
-	}
-	return nil
+// MatrixRow is the result of one fault in one phase and scheme. Its fields are a contract.
+type MatrixRow struct {
+	Fault     string `json:"fault"`
+	Phase     string `json:"phase"`
+	Scheme    string `json:"scheme"`
+	Runs      int    `json:"runs"`
+	Completed int    `json:"completed"`
+	Aborted   int    `json:"aborted"`
+	Wrong     int    `json:"wrong"`
+	Split     int    `json:"split"`
+	Hung      int    `json:"hung"`
 }
 
-func (f *Simulation) options() (protocoltest.Options, error) {
-	t := protocol.Thresholds{Parties: f.Hospitals, Liars: f.Liars, Dropouts: f.Dropouts}
-	opt := protocoltest.Options{
-		Thresholds:   t,
-		Values:       f.Values,
-		RandomFaults: f.RandomFaults,
-		Seed:         f.Seed,
-		Adaptive:     f.Adaptive,
-	}
-	if err := errors.Join(t.Validate(), f.check()); err != nil {
-		return opt, err
-	}
-	if f.Scheme == "auto" {
-		choice, err := scheme.Choose(t, uint64(f.Values), uint64(protocoltest.Options{
-			Thresholds: t,
-			Scheme:     protocol.SchemeMasked,
-			Modulus:    f.Modulus,
-		}.Limit()), f.Colluders)
-		if err != nil {
-			return opt, fmt.Errorf("--colluders: %w", err)
-		}
-		f.Scheme = choice.Scheme
-		f.chosen = fmt.Sprintf("Scheme %s, chosen automatically: %s.", f.Scheme, choice.Why)
-	}
-	opt.Scheme, opt.Modulus = f.Scheme, f.Modulus
-	if err := f.slice(&opt); err != nil {
-		return opt, err
-	}
-	if f.Scheme == protocol.SchemeShamir {
-		var err error
-		if opt.Packing, err = scheme.Packing(t, f.Colluders); err != nil {
-			return opt, fmt.Errorf("--colluders: %w", err)
-		}
-	} else if f.Colluders != 0 && f.Scheme != protocol.SchemeMasked {
-		return opt, fmt.Errorf("--colluders is for schemes shamir, masked and auto; the scheme is %s", f.Scheme)
-	}
-	switch f.Crypto {
-	case "fast": // scheme paillier without its arithmetic
-	case "real":
-		var err error
-		if opt.Signer, opt.Sealer, err = RealCrypto(f.Hospitals); err != nil {
-			return opt, err
-		}
-	default:
-		return opt, fmt.Errorf("--crypto %s: fast or real", f.Crypto)
-	}
-	if err := f.testKeys(&opt); err != nil {
-		return opt, err
-	}
-	return opt, f.parseFaults(&opt)
+// StrikeAll injects each fault into the smallest federation that tolerates it, once for each seed. With an error it still returns
+// the finished rows.
+func StrikeAll(ctx context.Context, cells []protocoltest.Cell, seeds int, tell func(string, ...any)) ([]MatrixRow, error) {
+	rows, err := sim.RunMatrix(ctx, cells, seeds, tell)
+	return convert(rows, func(r sim.MatrixRow) MatrixRow { return MatrixRow(r) }), err
 }
 
-// slice decides whether rounds are sliced.
-func (f *Simulation) slice(opt *protocoltest.Options) error {
-	var sliced bool
-	switch f.Sliced {
-	case "auto", "":
-		var why string
-		if f.Scheme == protocol.SchemeMasked {
-			sliced, why = scheme.Sliced(opt.Thresholds, uint64(f.Values), uint32(f.Modulus))
-		}
-		if sliced {
-			f.chosen = strings.TrimSpace(f.chosen + " " + why)
-		}
-	case "true", "false":
-		sliced = f.Sliced == "true"
-	default:
-		return fmt.Errorf("--sliced %s: true, false or auto", f.Sliced)
-	}
-	if sliced && f.Scheme != protocol.SchemeMasked {
-		return fmt.Errorf("--sliced is about scheme %s; the scheme is %s", protocol.SchemeMasked, f.Scheme)
-	}
-	if sliced {
-		opt.Sliced = func(int, int64) bool { return true }
-	}
-	return nil
+// Finding is a run with a failure, made as small as possible.
+type Finding struct {
+	Manifest string `json:"manifest"` // plays it again
+	Kind     string `json:"kind"`     // what broke: see package protocoltest
+	Strikes  int    `json:"strikes"`
 }
 
-// realKeyBits is the length of the published keys that simulations of scheme paillier use with --crypto real.
-const realKeyBits = 2048
+// Exploration searches for runs of the pure machine that fail although the federation tolerates their faults.
+type Exploration struct {
+	Seed uint64
+	Time time.Duration
+	Dir  string // for the manifests of what is found; made when something is
+	// Tell is called from time to time with the number of runs, and with each finding. Calls do not overlap.
+	Tell func(runs int, found *Finding)
+}
 
-// testKeys deals the keys that the scheme needs, and refuses thresholds that it does not tolerate.
-func (f *Simulation) testKeys(opt *protocoltest.Options) error {
-	d := protocol.Description{
-		Scheme:     f.Scheme,
-		Thresholds: opt.Thresholds,
-		Length:     uint64(f.Values),
-		Limit:      uint64(opt.Limit()),
+// Run explores until the time is over, or there are enough findings. An error concerns the context or the disk.
+func (e *Exploration) Run(ctx context.Context) (found []Finding, runs int, err error) {
+	search := sim.Search{Seed: e.Seed, Time: e.Time, Dir: e.Dir}
+	if e.Tell != nil {
+		search.Progress = func(runs int, found *sim.Finding) { e.Tell(runs, (*Finding)(found)) }
 	}
-	if f.Scheme == protocol.SchemeMasked {
-		d.Modulus, d.Sliced = uint32(f.Modulus), opt.Sliced != nil
-	}
-	if f.Scheme != protocol.SchemePaillier {
-		_, err := scheme.New(1, d, nil)
-		return err
-	}
-	if t := opt.Thresholds; f.Crypto == "fast" { // stand-ins
-		return scheme.CheckHolders(t, scheme.Holders(t), scheme.HolderThreshold(t))
-	}
-	keys, err := protocoltest.TestKeys(realKeyBits, opt.Thresholds)
+
+	all, runs, err := search.Run(ctx)
+	return convert(all, func(f sim.Finding) Finding { return Finding(f) }), runs, err
+}
+
+// ReadSchedule reads a manifest with [simulation]. It returns nil for a manifest without it, which is for Run.
+func ReadSchedule(file string) (*protocoltest.Schedule, error) {
+	data, err := os.ReadFile(file)
 	if err != nil {
-		return err
+		return nil, &InputError{err}
 	}
-	opt.Key = func(self protocol.Party) *scheme.PaillierKey { return keys[self] }
-	d.Key = keys[1].Digest()
-	_, err = scheme.New(1, d, keys[1])
-	return err
+	if !strings.Contains(string(data), "\n[simulation]") {
+		return nil, nil
+	}
+	s := &protocoltest.Schedule{}
+	if err := strict.TOML(data, s); err != nil {
+		return nil, &InputError{fmt.Errorf("%s: %w", file, err)}
+	}
+	if _, err := s.Options(); err != nil {
+		return nil, &InputError{fmt.Errorf("%s: %w", file, err)}
+	}
+	return s, nil
 }
 
-func (f *Simulation) parseFaults(opt *protocoltest.Options) error {
-	names := make([]string, f.Hospitals)
-	for i := range names {
-		names[i] = strconv.Itoa(i + 1)
-	}
-	texts := slices.Clone(f.Faults)
-	for _, drop := range f.Drops {
-		texts = append(texts, "kill:"+drop)
-	}
-	for _, text := range texts {
-		fault, err := protocoltest.ParseFault(text, names)
-		if err != nil {
-			return err
-		}
-		if err := protocoltest.CheckFault(fault, opt.Scheme); err != nil {
-			return err
-		}
-		if fault.NeedsTolerance() && opt.Thresholds.Liars == 0 {
-			return fmt.Errorf("fault %s makes a hospital lie: say with --tolerate-liars how many the federation tolerates", fault)
-		}
-		if err := protocoltest.CheckLie(fault, opt.Scheme); err != nil {
-			return err
-		}
-		if err := protocoltest.CheckSums(fault, opt.Sliced != nil); err != nil {
-			return err
-		}
-		if fault.Round < 1 {
-			return fmt.Errorf("fault %s: rounds count from 1 here", fault)
-		}
-		opt.Faults = append(opt.Faults, fault)
-	}
-	return nil
-}
-
-func (f *Simulation) report(opt protocoltest.Options, s protocoltest.Summary, took time.Duration) *SimulationReport {
-	each := float64(f.Hospitals) * float64(s.Runs)
-	r := &SimulationReport{
-		Runs:      s.Runs,
-		Completed: s.Completed,
-		Aborted:   s.Aborted,
-		Wrong:     s.Wrong,
-		Split:     s.Split,
-		Hung:      s.Hung,
-		LeftOut:   s.LeftOut,
-		Named:     map[string]int{},
-		Bytes:     float64(s.Bytes) / each,
-		Messages:  float64(s.Messages) / each,
-		Virtual:   float64(s.Virtual) / float64(s.Runs),
-		Threshold: opt.Thresholds.Openings(),
-		Seed:      f.Seed,
-		BadSeeds:  s.Bad,
-		Seconds:   took.Seconds(),
-		Trace:     hex.EncodeToString(s.Trace[:]),
-	}
-	if r.BadSeeds == nil {
-		r.BadSeeds = []uint64{}
-	}
-	if opt.Scheme == protocol.SchemePaillier {
-		r.Threshold = scheme.HolderThreshold(opt.Thresholds)
-	}
-	for p, count := range s.Named {
-		r.Named[p.String()] = count
-	}
-	return r
+// RealCrypto returns the signers and sealers of real nodes, for simulated hospitals. Such runs cannot be repeated bit for bit,
+// since boxes take their randomness from the system.
+func RealCrypto(hospitals int) (signer func(protocol.Party) protocol.Signer, sealer func(protocol.Party) protocol.Sealer, err error) {
+	return sim.RealCrypto(hospitals)
 }

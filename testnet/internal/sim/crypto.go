@@ -1,4 +1,4 @@
-package testnet
+package sim
 
 import (
 	"crypto/ed25519"

@@ -1,4 +1,4 @@
-package testnet
+package sim
 
 import (
 	"bytes"
@@ -8,31 +8,29 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/BurntSushi/toml"
 
 	"consilium/internal/durable"
-	"consilium/internal/strict"
 	"consilium/protocol/protocoltest"
 )
 
 // Finding is a run with a failure, made as small as possible.
 type Finding struct {
-	Manifest string `json:"manifest"` // plays it again
-	Kind     string `json:"kind"`     // what broke: see package protocoltest
-	Strikes  int    `json:"strikes"`
+	Manifest string // plays it again
+	Kind     string // what broke: see package protocoltest
+	Strikes  int
 }
 
-// Exploration searches for runs of the pure machine that fail although the federation tolerates their faults.
-type Exploration struct {
+// Search searches for runs of the pure machine that fail although the federation tolerates their faults.
+type Search struct {
 	Seed uint64
 	Time time.Duration
 	Dir  string // for the manifests of what is found; made when something is
-	// Tell is called from time to time with the number of runs, and with each finding. Calls do not overlap.
-	Tell func(runs int, found *Finding)
+	// Progress is called from time to time with the number of runs, and with each finding. Calls do not overlap.
+	Progress func(runs int, found *Finding)
 
 	mu    sync.Mutex
 	next  uint64
@@ -45,7 +43,7 @@ type Exploration struct {
 const enoughFound = 10 // different ones
 
 // Run explores until the time is over, or there are enough findings. The error is about the context or the disk.
-func (e *Exploration) Run(ctx context.Context) (found []Finding, runs int, err error) {
+func (e *Search) Run(ctx context.Context) (found []Finding, runs int, err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, e.Time, errTimeUp)
 	defer cancel()
 	e.next, e.least, e.told = e.Seed, map[string]int{}, time.Now()
@@ -60,7 +58,7 @@ func (e *Exploration) Run(ctx context.Context) (found []Finding, runs int, err e
 
 var errTimeUp = errors.New("the time is over")
 
-func (e *Exploration) work(ctx context.Context) error {
+func (e *Search) work(ctx context.Context) error {
 	stop := func() error { return context.Cause(ctx) }
 	for {
 		seed, more := e.take()
@@ -85,12 +83,12 @@ func (e *Exploration) work(ctx context.Context) error {
 }
 
 // take returns the next seed.
-func (e *Exploration) take() (seed uint64, more bool) {
+func (e *Search) take() (seed uint64, more bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if time.Since(e.told) >= time.Second && e.Tell != nil {
+	if time.Since(e.told) >= time.Second && e.Progress != nil {
 		e.told = time.Now()
-		e.Tell(e.runs, nil)
+		e.Progress(e.runs, nil)
 	}
 	e.next, e.runs = e.next+1, e.runs+1
 	return e.next - 1, len(e.found) < enoughFound
@@ -98,7 +96,7 @@ func (e *Exploration) take() (seed uint64, more bool) {
 
 // isNew reports whether a finding differs from all earlier ones. One that only adds strikes is not new, since one mistake causes
 // many failures.
-func (e *Exploration) isNew(what string, s protocoltest.Schedule) bool {
+func (e *Search) isNew(what string, s protocoltest.Schedule) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	least, found := e.least[alike(what, s)]
@@ -111,7 +109,7 @@ func (e *Exploration) isNew(what string, s protocoltest.Schedule) bool {
 
 func alike(what string, s protocoltest.Schedule) string { return what + " " + s.Simulation.Scheme }
 
-func (e *Exploration) keep(s protocoltest.Schedule, what string) error {
+func (e *Search) keep(s protocoltest.Schedule, what string) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	f := Finding{
@@ -131,27 +129,8 @@ func (e *Exploration) keep(s protocoltest.Schedule, what string) error {
 		return err
 	}
 	e.found, e.least[alike(what, s)] = append(e.found, f), f.Strikes
-	if e.Tell != nil {
-		e.Tell(e.runs, &f)
+	if e.Progress != nil {
+		e.Progress(e.runs, &f)
 	}
 	return nil
-}
-
-// ReadSchedule reads a manifest with [simulation]. It returns nil for a manifest without it, which is for Run.
-func ReadSchedule(file string) (*protocoltest.Schedule, error) {
-	data, err := os.ReadFile(file)
-	if err != nil {
-		return nil, &InputError{err}
-	}
-	if !strings.Contains(string(data), "\n[simulation]") {
-		return nil, nil
-	}
-	s := &protocoltest.Schedule{}
-	if err := strict.TOML(data, s); err != nil {
-		return nil, &InputError{fmt.Errorf("%s: %w", file, err)}
-	}
-	if _, err := s.Options(); err != nil {
-		return nil, &InputError{fmt.Errorf("%s: %w", file, err)}
-	}
-	return s, nil
 }

@@ -1,4 +1,4 @@
-package testnet
+package sim
 
 import (
 	"context"
@@ -14,10 +14,10 @@ import (
 // If there are more hospitals than holders of the key, the key says how many open a sum: 9 of 18, and not a quorum of 10.
 func TestSimulationCountsHoldersOfTheKey(t *testing.T) {
 	const n = 18
-	f := &Simulation{Hospitals: n, Scheme: protocol.SchemePaillier, Crypto: "fast", Values: 1}
+	f := &Settings{Hospitals: n, Scheme: protocol.SchemePaillier, Crypto: "fast", Values: 1}
 	opt := protocoltest.Options{Thresholds: protocol.Thresholds{Parties: n, Dropouts: 7}, Scheme: f.Scheme}
-	require.NoError(t, f.testKeys(&opt))
-	if k := f.report(opt, protocoltest.Summary{}, 0).Threshold; k != 9 {
+	require.NoError(t, (&batch{Settings: f}).testKeys(&opt))
+	if k := (&batch{Settings: f}).report(opt, protocoltest.Summary{}, 0).Threshold; k != 9 {
 		t.Errorf("sim reports %d", k)
 	}
 }
@@ -26,8 +26,8 @@ func TestSimulationCountsHoldersOfTheKey(t *testing.T) {
 func TestInterruptEndsRuns(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	f := &Simulation{Hospitals: 4, Dropouts: 1, Values: 1, Runs: 1000, Modulus: 64, Scheme: protocol.SchemeShamir, Crypto: "fast"}
-	_, err := f.Run(ctx, func(string, ...any) {}, slog.New(slog.DiscardHandler))
+	f := &Settings{Hospitals: 4, Dropouts: 1, Values: 1, Runs: 1000, Modulus: 64, Scheme: protocol.SchemeShamir, Crypto: "fast"}
+	_, err := Run(ctx, f, func(string, ...any) {}, slog.New(slog.DiscardHandler))
 	if err == nil || !strings.Contains(err.Error(), "interrupted") {
 		t.Fatal(err)
 	}
@@ -46,11 +46,11 @@ func TestSimulationSlices(t *testing.T) {
 		{"masked", "auto", 1_000_000, true, false}, {"shamir", "auto", 8, false, false}, {"shamir", "false", 8, false, false},
 		{"shamir", "true", 8, false, true}, {"masked", "perhaps", 8, false, true},
 	} {
-		f := &Simulation{
+		f := &Settings{
 			Hospitals: 20, Liars: 1, Dropouts: 2, Values: c.values, Modulus: 32, Runs: 1,
 			Scheme: c.scheme, Sliced: c.sliced, Crypto: "fast",
 		}
-		opt, err := f.options()
+		opt, err := (&batch{Settings: f}).options()
 		if (err != nil) != c.fails || (opt.Sliced != nil) != c.want || c.want && !opt.Sliced(c.values, 1) {
 			t.Errorf("%+v: sliced %v, %v", c, opt.Sliced != nil, err)
 		}

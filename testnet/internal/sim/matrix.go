@@ -1,4 +1,4 @@
-package testnet
+package sim
 
 import (
 	"context"
@@ -11,20 +11,20 @@ import (
 
 // MatrixRow is the result of one fault in one phase and scheme. Its fields are a contract.
 type MatrixRow struct {
-	Fault     string `json:"fault"`
-	Phase     string `json:"phase"`
-	Scheme    string `json:"scheme"`
-	Runs      int    `json:"runs"`
-	Completed int    `json:"completed"`
-	Aborted   int    `json:"aborted"`
-	Wrong     int    `json:"wrong"`
-	Split     int    `json:"split"`
-	Hung      int    `json:"hung"`
+	Fault     string
+	Phase     string
+	Scheme    string
+	Runs      int
+	Completed int
+	Aborted   int
+	Wrong     int
+	Split     int
+	Hung      int
 }
 
-// StrikeAll runs the smallest federation that tolerates each fault, once for each seed. With an error it still returns the
+// RunMatrix runs the smallest federation that tolerates each fault, once for each seed. With an error it still returns the
 // finished rows.
-func StrikeAll(ctx context.Context, cells []protocoltest.Cell, seeds int, tell func(string, ...any)) ([]MatrixRow, error) {
+func RunMatrix(ctx context.Context, cells []protocoltest.Cell, seeds int, tell func(string, ...any)) ([]MatrixRow, error) {
 	m, rows, bad, shown := protocoltest.Matrix{Large: 16, AddFirst: true}, []MatrixRow{}, 0, time.Now()
 	for i, c := range cells {
 		s, err := protocoltest.BatchOf(1, seeds, func(seed uint64) protocoltest.Options {

@@ -1,0 +1,291 @@
+package sim
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"log/slog"
+	"runtime/debug"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"consilium/node/study"
+	"consilium/protocol"
+	"consilium/protocol/protocoltest"
+	"consilium/protocol/scheme"
+	"consilium/testnet/internal/input"
+)
+
+// Settings has runs of the pure machine, in the form of the flags of `hospital-node sim`.
+type Settings struct {
+	Hospitals    int
+	Values       int
+	Modulus      int
+	Scheme       string
+	Liars        int
+	Dropouts     int
+	Colluders    int
+	Faults       []string
+	Drops        []string
+	RandomFaults float64
+	Seed         uint64
+	Runs         int
+	Crypto       string
+	Adaptive     bool
+	Sliced       string
+}
+
+// Report has their results. Its fields are a contract.
+type Report struct {
+	Runs      int
+	Completed int
+	Aborted   map[string]int
+	Wrong     int
+	Split     int
+	Hung      int
+	LeftOut   int // runs in which an honest hospital that was there in every phase is not in the sum
+	Named     map[string]int
+	Bytes     float64
+	Messages  float64
+	Virtual   float64 // mean of a run
+	Threshold int
+	Seed      uint64
+	BadSeeds  []uint64
+	Seconds   float64
+	Trace     string
+}
+
+// batch is a series of runs while it is being set up.
+type batch struct {
+	*Settings
+	chosen string // what was chosen automatically, and why
+}
+
+// Run runs all of them. It reports progress from time to time.
+func Run(ctx context.Context, settings *Settings, tell func(format string, args ...any), logger *slog.Logger) (*Report, error) {
+	f := &batch{Settings: settings}
+	opt, err := f.options()
+	if err != nil {
+		return nil, &input.Error{Cause: err}
+	}
+	if f.chosen != "" {
+		logger.Info(f.chosen)
+	}
+	defer debug.SetGCPercent(debug.SetGCPercent(400)) // many small short-lived messages
+	opt.Stop = ctx.Err
+	started, shown := time.Now(), time.Now()
+	summary, err := protocoltest.Batch(opt, f.Runs, func(done int) {
+		if time.Since(shown) >= time.Second {
+			shown = time.Now()
+			tell("%d of %d runs, %.0f a second", done, f.Runs, float64(done)/time.Since(started).Seconds())
+		}
+	})
+	if ctx.Err() != nil {
+		err = errors.New("interrupted")
+	}
+	if err != nil {
+		return nil, err
+	}
+	report := f.report(opt, summary, time.Since(started))
+	if n := len(report.BadSeeds); n > 0 {
+		err = fmt.Errorf("%d runs broke an invariant; the seeds are %v", n, report.BadSeeds)
+	}
+	return report, err
+}
+
+// check refuses settings that no simulation supports.
+func (f *batch) check() error {
+	switch {
+	case f.Scheme == study.SchemeShares:
+		return fmt.Errorf("--scheme %s: sim runs rounds that sum updates; see demo", f.Scheme)
+	case f.Scheme != "auto" && !slices.Contains(study.Schemes, f.Scheme):
+		return fmt.Errorf("--scheme %s: this version knows auto, %s", f.Scheme, strings.Join(study.Schemes, ", "))
+	case f.Modulus != 32 && f.Modulus != 64:
+		return fmt.Errorf("--modulus %d: 32 or 64", f.Modulus)
+	case f.Values < 1 || f.Values > 1<<24:
+		return fmt.Errorf("--values %d: from 1 to %d", f.Values, 1<<24)
+	case f.Runs < 1:
+		return fmt.Errorf("--runs %d: at least 1", f.Runs)
+	case !(f.RandomFaults >= 0 && f.RandomFaults <= 1):
+		return fmt.Errorf("--random-faults %v: a probability in [0, 1]", f.RandomFaults)
+	}
+	return nil
+}
+
+func (f *batch) options() (protocoltest.Options, error) {
+	t := protocol.Thresholds{Parties: f.Hospitals, Liars: f.Liars, Dropouts: f.Dropouts}
+	opt := protocoltest.Options{
+		Thresholds:   t,
+		Values:       f.Values,
+		RandomFaults: f.RandomFaults,
+		Seed:         f.Seed,
+		Adaptive:     f.Adaptive,
+	}
+	if err := errors.Join(t.Validate(), f.check()); err != nil {
+		return opt, err
+	}
+	if f.Scheme == "auto" {
+		choice, err := scheme.Choose(t, uint64(f.Values), uint64(protocoltest.Options{
+			Thresholds: t,
+			Scheme:     protocol.SchemeMasked,
+			Modulus:    f.Modulus,
+		}.Limit()), f.Colluders)
+		if err != nil {
+			return opt, fmt.Errorf("--colluders: %w", err)
+		}
+		f.Scheme = choice.Scheme
+		f.chosen = fmt.Sprintf("Scheme %s, chosen automatically: %s.", f.Scheme, choice.Why)
+	}
+	opt.Scheme, opt.Modulus = f.Scheme, f.Modulus
+	if err := f.slice(&opt); err != nil {
+		return opt, err
+	}
+	if f.Scheme == protocol.SchemeShamir {
+		var err error
+		if opt.Packing, err = scheme.Packing(t, f.Colluders); err != nil {
+			return opt, fmt.Errorf("--colluders: %w", err)
+		}
+	} else if f.Colluders != 0 && f.Scheme != protocol.SchemeMasked {
+		return opt, fmt.Errorf("--colluders is for schemes shamir, masked and auto; the scheme is %s", f.Scheme)
+	}
+	switch f.Crypto {
+	case "fast": // scheme paillier without its arithmetic
+	case "real":
+		var err error
+		if opt.Signer, opt.Sealer, err = RealCrypto(f.Hospitals); err != nil {
+			return opt, err
+		}
+	default:
+		return opt, fmt.Errorf("--crypto %s: fast or real", f.Crypto)
+	}
+	if err := f.testKeys(&opt); err != nil {
+		return opt, err
+	}
+	return opt, f.parseFaults(&opt)
+}
+
+// slice decides whether rounds are sliced.
+func (f *batch) slice(opt *protocoltest.Options) error {
+	var sliced bool
+	switch f.Sliced {
+	case "auto", "":
+		var why string
+		if f.Scheme == protocol.SchemeMasked {
+			sliced, why = scheme.Sliced(opt.Thresholds, uint64(f.Values), uint32(f.Modulus))
+		}
+		if sliced {
+			f.chosen = strings.TrimSpace(f.chosen + " " + why)
+		}
+	case "true", "false":
+		sliced = f.Sliced == "true"
+	default:
+		return fmt.Errorf("--sliced %s: true, false or auto", f.Sliced)
+	}
+	if sliced && f.Scheme != protocol.SchemeMasked {
+		return fmt.Errorf("--sliced is about scheme %s; the scheme is %s", protocol.SchemeMasked, f.Scheme)
+	}
+	if sliced {
+		opt.Sliced = func(int, int64) bool { return true }
+	}
+	return nil
+}
+
+// realKeyBits is the length of the published keys that simulations of scheme paillier use with --crypto real.
+const realKeyBits = 2048
+
+// testKeys deals the keys that the scheme needs, and refuses thresholds that it does not tolerate.
+func (f *batch) testKeys(opt *protocoltest.Options) error {
+	d := protocol.Description{
+		Scheme:     f.Scheme,
+		Thresholds: opt.Thresholds,
+		Length:     uint64(f.Values),
+		Limit:      uint64(opt.Limit()),
+	}
+	if f.Scheme == protocol.SchemeMasked {
+		d.Modulus, d.Sliced = uint32(f.Modulus), opt.Sliced != nil
+	}
+	if f.Scheme != protocol.SchemePaillier {
+		_, err := scheme.New(1, d, nil)
+		return err
+	}
+	if t := opt.Thresholds; f.Crypto == "fast" { // stand-ins
+		return scheme.CheckHolders(t, scheme.Holders(t), scheme.HolderThreshold(t))
+	}
+	keys, err := protocoltest.TestKeys(realKeyBits, opt.Thresholds)
+	if err != nil {
+		return err
+	}
+	opt.Key = func(self protocol.Party) *scheme.PaillierKey { return keys[self] }
+	d.Key = keys[1].Digest()
+	_, err = scheme.New(1, d, keys[1])
+	return err
+}
+
+func (f *batch) parseFaults(opt *protocoltest.Options) error {
+	names := make([]string, f.Hospitals)
+	for i := range names {
+		names[i] = strconv.Itoa(i + 1)
+	}
+	texts := slices.Clone(f.Faults)
+	for _, drop := range f.Drops {
+		texts = append(texts, "kill:"+drop)
+	}
+	for _, text := range texts {
+		fault, err := protocoltest.ParseFault(text, names)
+		if err != nil {
+			return err
+		}
+		if err := protocoltest.CheckFault(fault, opt.Scheme); err != nil {
+			return err
+		}
+		if fault.NeedsTolerance() && opt.Thresholds.Liars == 0 {
+			return fmt.Errorf("fault %s makes a hospital lie: say with --tolerate-liars how many the federation tolerates", fault)
+		}
+		if err := protocoltest.CheckLie(fault, opt.Scheme); err != nil {
+			return err
+		}
+		if err := protocoltest.CheckSums(fault, opt.Sliced != nil); err != nil {
+			return err
+		}
+		if fault.Round < 1 {
+			return fmt.Errorf("fault %s: rounds count from 1 here", fault)
+		}
+		opt.Faults = append(opt.Faults, fault)
+	}
+	return nil
+}
+
+func (f *batch) report(opt protocoltest.Options, s protocoltest.Summary, took time.Duration) *Report {
+	each := float64(f.Hospitals) * float64(s.Runs)
+	r := &Report{
+		Runs:      s.Runs,
+		Completed: s.Completed,
+		Aborted:   s.Aborted,
+		Wrong:     s.Wrong,
+		Split:     s.Split,
+		Hung:      s.Hung,
+		LeftOut:   s.LeftOut,
+		Named:     map[string]int{},
+		Bytes:     float64(s.Bytes) / each,
+		Messages:  float64(s.Messages) / each,
+		Virtual:   float64(s.Virtual) / float64(s.Runs),
+		Threshold: opt.Thresholds.Openings(),
+		Seed:      f.Seed,
+		BadSeeds:  s.Bad,
+		Seconds:   took.Seconds(),
+		Trace:     hex.EncodeToString(s.Trace[:]),
+	}
+	if r.BadSeeds == nil {
+		r.BadSeeds = []uint64{}
+	}
+	if opt.Scheme == protocol.SchemePaillier {
+		r.Threshold = scheme.HolderThreshold(opt.Thresholds)
+	}
+	for p, count := range s.Named {
+		r.Named[p.String()] = count
+	}
+	return r
+}
