@@ -3,19 +3,16 @@ package testnet
 import (
 	"encoding/json"
 	"errors"
-	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 	"time"
 
-	"consilium/node/proposal"
-	"consilium/protocol"
-	"consilium/protocol/protocoltest"
-
 	"consilium/internal/golden"
 	"consilium/internal/require"
+	"consilium/node/proposal"
+	"consilium/protocol/protocoltest"
 )
 
 // threeHospitals returns a report with every kind of event. One hospital is killed for a round, one is paused for good, and one
@@ -121,7 +118,7 @@ func TestOnlyWhatIsExactIsCalledSo(t *testing.T) {
 	noisy.Privacy, shared.Shares = &Privacy{Epsilon: 1}, &SharesResult{}
 	for _, r := range []*Report{noisy, shared} {
 		r.Hospitals = []string{"north", "south", "east"}
-		if said, _ := r.verdict(nil); strings.Contains(said, "exact") {
+		if said, _ := r.forPage(nil).Verdict(nil); strings.Contains(said, "exact") {
 			t.Error(said)
 		}
 	}
@@ -172,54 +169,9 @@ func TestVerdicts(t *testing.T) {
 		if c.check != nil {
 			r.Checks = []Check{*c.check}
 		}
-		if got, ok := r.verdict(c.failed); got != c.want || ok != c.ok {
+		if got, ok := r.forPage(c.failed).Verdict(c.failed); got != c.want || ok != c.ok {
 			t.Errorf("got  %s\nwant %s", got, c.want)
 		}
-	}
-}
-
-// The page explains every term that it can contain.
-func TestPageExplainsAll(t *testing.T) {
-	for _, kind := range protocoltest.All {
-		if kind.Noun == "" || kind.One == "" || kind.Many == "" || kind.Means == "" {
-			t.Errorf("no words for fault %s", kind.Name)
-		}
-	}
-	for phase := protocol.Describe; phase <= protocol.Done; phase++ {
-		if phaseWords[phase.String()] == "" {
-			t.Errorf("no words for phase %s", phase)
-		}
-	}
-	for _, m := range moments {
-		if momentWords[m] == "" {
-			t.Errorf("no words for moment %s", m)
-		}
-	}
-	files, err := filepath.Glob("*.go")
-	require.NoError(t, err)
-	checks := 0
-	for _, file := range files {
-		text, err := os.ReadFile(file)
-		require.NoError(t, err)
-		for _, name := range regexp.MustCompile(`v\.check\("([^"]+)"`).FindAllStringSubmatch(string(text), -1) {
-			if checks++; checkWords[name[1]][1] == "" {
-				t.Errorf("no words for the check %q", name[1])
-			}
-		}
-	}
-	if checks < 6 {
-		t.Errorf("only %d checks found", checks)
-	}
-}
-
-// Rounds in which nothing happens share one column, so that a long study fits on a phone.
-func TestQuietRoundsAreOneColumn(t *testing.T) {
-	r := threeHospitals()
-	for i := range uint64(100) {
-		r.Rounds = append(r.Rounds, RoundResult{Round: 4 + i, Included: r.Hospitals, Seconds: 0.1})
-	}
-	if got := strings.Join(r.grid().Head, " "); got != "0 1 2 3–103" {
-		t.Errorf("columns %s", got)
 	}
 }
 

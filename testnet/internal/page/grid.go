@@ -1,4 +1,4 @@
-package testnet
+package page
 
 import (
 	"fmt"
@@ -26,10 +26,10 @@ type cell struct{ Class, Sign, Means string }
 var cellIn = cell{"in", "✓", "its numbers count"}
 
 // grid returns nil if no round has ended.
-func (r *Report) grid() *grid {
-	rounds := r.results()
+func (r *Run) grid() *grid {
+	rounds := slices.Clone(r.Rounds)
 	if all := r.incidents(); len(all) > 0 && len(rounds) > 0 && all[len(all)-1].Round > rounds[len(rounds)-1].Round {
-		rounds = append(rounds, RoundResult{Round: all[len(all)-1].Round}) // it had no result
+		rounds = append(rounds, Round{Round: all[len(all)-1].Round}) // it had no result
 	}
 	if len(rounds) == 0 {
 		return nil
@@ -67,11 +67,11 @@ func (r *Report) grid() *grid {
 }
 
 // quiet reports whether all hospitals were there in a round, and nothing happened.
-func (r *Report) quiet(round RoundResult) bool {
+func (r *Run) quiet(round Round) bool {
 	return !slices.ContainsFunc(r.Hospitals, func(name string) bool { return r.cell(round, name) != cellIn })
 }
 
-func (r *Report) cell(round RoundResult, name string) cell {
+func (r *Run) cell(round Round, name string) cell {
 	counts, none := slices.Contains(round.Included, name), len(round.Included) == 0 || round.Unopened != ""
 	var fell, odd bool
 	for _, i := range r.incidents() {
@@ -92,7 +92,7 @@ func (r *Report) cell(round RoundResult, name string) cell {
 		return cell{"in", "!", "lied or had a bad line; its numbers count"}
 	case counts:
 		return cellIn
-	case r.Shares != nil:
+	case r.OnShares:
 		return cell{"in", "–", "away; what it had shared before counts"}
 	case fell:
 		return cell{"fell", "✕", "dropped out; the total is that of the others"}

@@ -1,7 +1,6 @@
-package testnet
+package page
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,18 +11,15 @@ import (
 
 // incident is a fault that struck some hospitals at the same place.
 type incident struct {
-	Happening
+	Fault
 	Names []string
 }
 
 // incidents returns them in order of time.
-func (r *Report) incidents() []incident {
+func (r *Run) incidents() []incident {
 	var all []incident
-	for _, h := range r.Timeline {
-		if h.What != Strike {
-			continue
-		}
-		if last := len(all) - 1; last >= 0 && all[last].Round == h.Round && all[last].Phase == h.Phase && all[last].Detail == h.Detail &&
+	for _, h := range r.Faults {
+		if last := len(all) - 1; last >= 0 && all[last].Round == h.Round && all[last].Phase == h.Phase && all[last].Kind == h.Kind &&
 			all[last].For == h.For {
 			all[last].Names = append(all[last].Names, h.Hospital)
 			continue
@@ -34,21 +30,18 @@ func (r *Report) incidents() []incident {
 }
 
 // away reports whether the others had to continue without the hospitals.
-func (i incident) away() bool { return protocoltest.KindOf(i.Kind()).Away }
+func (i incident) away() bool { return protocoltest.KindOf(i.Kind).Away }
 
-// Kind returns the kind of the fault.
-func (i incident) Kind() string { return i.Detail }
-
-// verdict sums the report up in one sentence, and reports whether it is good news.
-func (r *Report) verdict(failed error) (string, bool) {
+// Verdict sums the report up in one sentence, and reports whether it is good news.
+func (r *Run) Verdict(failed error) (string, bool) {
 	for _, c := range r.Checks {
 		if !c.OK {
 			return "The hospitals failed this test: " + explain(c).Detail + ".", false
 		}
 	}
-	var few *QuorumError
-	switch {
-	case errors.As(failed, &few):
+
+	switch few := r.NoQuorum; {
+	case few != nil:
 		return fmt.Sprintf(
 			"Too many hospitals were away in round %d: without %s the study stopped, and nobody has a result.",
 			few.Round,
@@ -66,8 +59,8 @@ func (r *Report) verdict(failed error) (string, bool) {
 }
 
 // good returns the verdict on a run that ended normally.
-func (r *Report) good(all []incident) string {
-	waited := r.Shares != nil || slices.ContainsFunc(r.Timeline, func(h Happening) bool { return h.What == Waiting || h.Lasts > 0 })
+func (r *Run) good(all []incident) string {
+	waited := r.OnShares || len(r.Waits) > 0 || slices.ContainsFunc(r.Faults, func(f Fault) bool { return f.Lasts > 0 })
 	others := words.Plural(len(all), "the others went on", "the others went on each time")
 	switch {
 	case len(all) == 0:
@@ -85,25 +78,25 @@ func (r *Report) good(all []incident) string {
 }
 
 // outcome describes a result that passed all checks.
-func (r *Report) outcome() string {
+func (r *Run) outcome() string {
 	switch {
-	case r.Privacy != nil:
+	case r.Private:
 		return "all have the same result, with the noise that hides patients"
-	case r.Shares != nil:
+	case r.OnShares:
 		return "the result is that of ordinary training on all patients"
 	}
 	return "the result is exact"
 }
 
 // many says how often hospitals were struck.
-func (r *Report) many(all []incident) string {
+func (r *Run) many(all []incident) string {
 	fell, lied, heard := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	for _, i := range all {
 		for _, name := range i.Names {
 			switch {
 			case i.away():
 				fell[name] = true
-			case protocoltest.Fault{Kind: i.Kind()}.Lie():
+			case protocoltest.Fault{Kind: i.Kind}.Lie():
 				lied[name] = true
 			default:
 				heard[name] = true
@@ -151,7 +144,7 @@ func (i incident) forGood() bool { return i.For == 0 && i.Lasts == 0 }
 
 // subject says which hospitals suffered what.
 func (i incident) subject() string {
-	kind := protocoltest.KindOf(i.Kind())
+	kind := protocoltest.KindOf(i.Kind)
 	return words.And(i.Names) + " " + words.Plural(len(i.Names), kind.One, kind.Many)
 }
 
@@ -175,8 +168,8 @@ func (i incident) end() string {
 }
 
 // without returns the hospitals of an incident whose numbers are missing from the total of its round.
-func (r *Report) without(i incident) (missing []string) {
-	for _, round := range r.results() {
+func (r *Run) without(i incident) (missing []string) {
+	for _, round := range r.Rounds {
 		if round.Round == i.Round {
 			for _, name := range i.Names {
 				if !slices.Contains(round.Included, name) {
@@ -189,7 +182,7 @@ func (r *Report) without(i incident) (missing []string) {
 }
 
 // story has an entry for each round in which something happened.
-func (r *Report) story() (entries []fact) {
+func (r *Run) story() (entries []fact) {
 	all := r.incidents()
 	for len(all) > 0 {
 		these := slices.IndexFunc(all, func(i incident) bool { return i.Round != all[0].Round })
@@ -203,12 +196,12 @@ func (r *Report) story() (entries []fact) {
 }
 
 // tell says what happened in a round, and what the others did.
-func (r *Report) tell(all []incident) string {
+func (r *Run) tell(all []incident) string {
 	var said, missing, counted []string
 	away, back := false, false
 	for _, i := range all {
 		text := i.subject()
-		if i.Phase != "" && r.Shares == nil {
+		if i.Phase != "" && !r.OnShares {
 			text += fmt.Sprintf(" at the step “%s”", i.Phase)
 		}
 		said = append(said, text+i.end()+".")
@@ -223,9 +216,8 @@ func (r *Report) tell(all []incident) string {
 		}
 	}
 	round := all[0].Round
-	at := slices.IndexFunc(r.results(), func(result RoundResult) bool { return result.Round == round && len(result.Included) > 0 })
-	if away && r.Shares == nil &&
-		slices.ContainsFunc(r.Timeline, func(h Happening) bool { return h.What == Waiting && h.Round == round }) {
+	at := slices.IndexFunc(r.Rounds, func(result Round) bool { return result.Round == round && len(result.Included) > 0 })
+	if away && !r.OnShares && slices.Contains(r.Waits, round) {
 		waited := "until they were enough"
 		if at < 0 {
 			waited = "in vain"
@@ -237,16 +229,16 @@ func (r *Report) tell(all []incident) string {
 		said = append(said, "The study ended at all hospitals alike, before anybody had a false result.")
 	case at < 0:
 		said = append(said, "This round came to no total.")
-	case r.Shares != nil && back:
+	case r.OnShares && back:
 		said = append(said, "The others waited.")
-	case r.Shares != nil:
+	case r.OnShares:
 		said = append(said, "The others went on with what all had shared.")
 	case len(missing) > 0:
-		said = append(said, fmt.Sprintf("The others went on: the total of this round is that of %s.", words.And(r.results()[at].Included)))
+		said = append(said, fmt.Sprintf("The others went on: the total of this round is that of %s.", words.And(r.Rounds[at].Included)))
 	case !away:
 		said = append(said, "The numbers of all count.")
 	}
-	if at >= 0 && r.Shares == nil && len(counted) > 0 {
+	if at >= 0 && !r.OnShares && len(counted) > 0 {
 		said = append(
 			said,
 			"What "+words.And(counted)+" had computed was already with the others, who cannot read it but can add it up: it counts.",
@@ -256,11 +248,11 @@ func (r *Report) tell(all []incident) string {
 }
 
 // proved says against which hospitals the others hold proof.
-func (r *Report) proved(all []incident) []string {
+func (r *Run) proved(all []incident) []string {
 	var liars []string
 	for _, i := range all {
 		for _, name := range i.Names {
-			if r.Named[name] > 0 && (protocoltest.Fault{Kind: i.Kind()}).Lie() && !slices.Contains(liars, name) {
+			if r.Named[name] > 0 && (protocoltest.Fault{Kind: i.Kind}).Lie() && !slices.Contains(liars, name) {
 				liars = append(liars, name)
 			}
 		}
@@ -272,7 +264,7 @@ func (r *Report) proved(all []incident) []string {
 }
 
 // returned says how long the hospitals that dropped out in a round took to catch up with the others.
-func (r *Report) returned(round uint64) []string {
+func (r *Run) returned(round uint64) []string {
 	var all []float64
 	for _, back := range r.Recoveries {
 		if back.Round == round {

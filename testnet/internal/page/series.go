@@ -1,4 +1,4 @@
-package testnet
+package page
 
 import (
 	"cmp"
@@ -9,6 +9,20 @@ import (
 	"consilium/protocol/protocoltest"
 )
 
+// Series has what the page shows of several studies in a standing federation.
+type Series struct {
+	Header
+	Studies []Study
+}
+
+// Study is the outcome of one study of a [Series].
+type Study struct {
+	Name, State string
+	OK          bool // finished everywhere, with one result
+	Seconds     float64
+	Faults      []protocoltest.Fault
+}
+
 // momentWords say in which part of a study a hospital was struck.
 var momentWords = map[string]string{
 	"waits":  "while the study waited for answers",
@@ -17,8 +31,8 @@ var momentWords = map[string]string{
 	"ended":  "after it had ended",
 }
 
-// Page returns the report as one page, like that of a [Report].
-func (r *LivesReport) Page(failed error) ([]byte, error) {
+// Page returns the report as one page, like that of a [Run].
+func (r *Series) Page(failed error) ([]byte, error) {
 	s := &sheet{Name: r.Name, Replay: r.Replay, By: r.Version, Made: r.Started.Format("2 January 2006, 15:04 UTC"), OK: failed == nil,
 		Lead: fmt.Sprintf(
 			"%d hospitals, %s, each a program of its own on one machine. Their people proposed and approved studies; meanwhile "+
@@ -34,7 +48,7 @@ func (r *LivesReport) Page(failed error) ([]byte, error) {
 	}
 	for _, study := range r.Studies {
 		var said []string
-		for _, m := range study.strikes {
+		for _, m := range study.Faults {
 			if kinds[m.Kind] = true; protocoltest.KindOf(m.Kind).Away {
 				strikes++
 			}
@@ -47,10 +61,10 @@ func (r *LivesReport) Page(failed error) ([]byte, error) {
 		s.Checks = append(
 			s.Checks,
 			finding{
-				study.OK(),
+				study.OK,
 				"All have the same result of " + study.Name,
 				"The files of all hospitals that were there in the end were compared.",
-				string(study.State),
+				study.State,
 			},
 		)
 		times.Rows = append(times.Rows, []string{study.Name, seconds(study.Seconds)})
@@ -78,8 +92,8 @@ func (r *LivesReport) Page(failed error) ([]byte, error) {
 }
 
 // tell says which hospital suffered what.
-func (r *LivesReport) tell(f protocoltest.Fault) string {
-	i := incident{Happening: Happening{Detail: f.Kind}}
+func (r *Series) tell(f protocoltest.Fault) string {
+	i := incident{Fault: Fault{Kind: f.Kind}}
 	for _, p := range f.Parties() {
 		i.Names = append(i.Names, r.Hospitals[p-1])
 	}

@@ -1,4 +1,4 @@
-package testnet
+package page
 
 import (
 	"fmt"
@@ -7,12 +7,14 @@ import (
 	"consilium/protocol/protocoltest"
 )
 
+const modeSim = "sim"
+
 // modes say what was real in a test.
 var modes = map[string]string{
-	InProcess: "All ran in one program on one machine, and talked over real connections.",
-	Process:   "Each ran as a program of its own on one machine, and was really killed, frozen or cut off.",
-	Virtual:   "The real program ran at each; the network between them and its times were simulated.",
-	Sim:       "Only the rules by which they work together ran, in simulated time, without a network.",
+	"inprocess": "All ran in one program on one machine, and talked over real connections.",
+	"process":   "Each ran as a program of its own on one machine, and was really killed, frozen or cut off.",
+	"virtual":   "The real program ran at each; the network between them and its times were simulated.",
+	modeSim:     "Only the rules by which they work together ran, in simulated time, without a network.",
 }
 
 // faultTerms explains the kinds of faults that occurred.
@@ -42,7 +44,7 @@ var phaseWords = map[string]string{
 // checkWords say what a check of the judge means: when it holds, and its purpose.
 var checkWords = map[string][2]string{
 	"one set in every round": {"All agreed whose numbers count", "In each round every hospital opened a total over the same hospitals."},
-	sumsName: {
+	"every sum is the plain sum of its set": {
 		"Every total is exact",
 		"The test knows all numbers, which no hospital does. It added them up itself and compared.",
 	},

@@ -1,0 +1,89 @@
+package page
+
+import (
+	"time"
+
+	"consilium/node"
+)
+
+// Run has what the page shows of a run of one study.
+type Run struct {
+	Header
+	Mode            string // inprocess, process, virtual or sim
+	Dropouts, Liars int    // that the federation tolerates
+	Seconds         float64
+	Private         bool  // with differential privacy
+	OnShares        bool  // trained on secret shares
+	SharesBytes     int64 // sent by a hospital in such a training
+
+	Rounds     []Round
+	Faults     []Fault  // in order of time
+	Waits      []uint64 // rounds in which a quorum was missing
+	Recoveries []Recovery
+	Phases     []PhaseCost
+	Checks     []Check
+	Named      map[string]int // proofs of misbehaviour, by hospital
+	Ended      *node.AbortedError
+	NoQuorum   *NoQuorum // set if the run failed for that reason
+
+	TestRows           int
+	Accuracy, AUC, MSE *Comparison
+}
+
+// Header identifies a testnet.
+type Header struct {
+	Name, Replay, Version string
+	Hospitals             []string
+	Started               time.Time
+}
+
+// Round is one sum.
+type Round struct {
+	Round    uint64
+	Included []string
+	Unopened string // why it had no result
+	Seconds  float64
+}
+
+// Fault is a fault at one hospital. It is permanent if it has neither duration.
+type Fault struct {
+	Hospital, Kind, Phase string
+	Round                 uint64
+	For                   uint64  // rounds
+	Lasts                 float64 // seconds
+}
+
+// Recovery is the time that a hospital took to catch up after a fault in a round.
+type Recovery struct {
+	Round   uint64
+	Seconds float64
+}
+
+// NoQuorum says where a run stopped for lack of a quorum.
+type NoQuorum struct {
+	Round   uint64
+	Missing []string
+}
+
+// PhaseCost is the cost of a phase, over all rounds together.
+type PhaseCost struct {
+	Phase   string  // "done" is between rounds
+	Seconds float64 // of a hospital that was there, mean; 0 between rounds
+	Bytes   int64   // sent by a hospital, mean; 0 in mode sim, which has no network
+}
+
+// Check is a condition that must hold at the end.
+type Check struct {
+	Name   string
+	OK     bool
+	Detail string
+}
+
+// Comparison has one metric of the joint model, of the pooled one, and of what each hospital learns alone.
+type Comparison struct {
+	Joint  *float64
+	Pooled *float64
+	// Whole is the joint value if no hospital had been missing from a sum. It is null if none was, or with noise.
+	Whole *float64
+	Local map[string]*float64
+}
