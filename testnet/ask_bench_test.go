@@ -18,18 +18,18 @@ import (
 // Real nodes run on a simulated network, whose packets have a given latency.
 func BenchmarkAsk(b *testing.B) {
 	const text = "glm(disease ~ age + sex + cp + trestbps + chol + fbs + restecg + thalach + exang + oldpeak, binomial)"
-	cohort := cohortOf(b, "heart")
+	committee := cohortOf(b, "heart")
 	for _, latency := range []time.Duration{10 * time.Millisecond, 20 * time.Millisecond} {
 		links, err := rig.Links{Latency: latency.String()}.Parse()
 		require.NoError(b, err)
 		for _, opens := range []string{"sums", study.RevealCoefficients, study.RevealAnswer, "helper", "helper-answer"} {
 			b.Run(opens+"/"+latency.String(), func(b *testing.B) {
-				ask := AskOptions{Cohort: cohort, Coefficients: opens != "sums"}
+				ask := AskOptions{Cohort: committee, Coefficients: opens != "sums"}
 				if strings.HasPrefix(opens, "helper") { // beside two hospitals, with the same patients
-					ask.Cohort, ask.Helpers = twoOf(cohort), []string{"university"}
+					ask.Cohort, ask.Helpers = twoOf(committee), []string{"university"}
 				}
 				q, err := analysis.Ask(text, analysis.Context{
-					Dictionary:   cohort.Dictionary,
+					Dictionary:   committee.Dictionary,
 					Exact:        true,
 					Coefficients: ask.Coefficients,
 					Closed:       strings.HasSuffix(opens, study.RevealAnswer),

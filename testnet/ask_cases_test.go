@@ -21,20 +21,20 @@ func TestNodesAnswerAsR(t *testing.T) {
 	takes := long.Some(t, 11) // other schemes add up the same parts
 	for _, c := range cases.All(t, "") {
 		t.Run(c.Name, func(t *testing.T) {
-			cohort := cohortOf(t, c.Data)
+			committee := cohortOf(t, c.Data)
 			for _, scheme := range []string{protocol.SchemeShamir, protocol.SchemeMasked, protocol.SchemePaillier} {
 				many := strings.Contains(c.Name, "imputed") && !long.Run() // steps, and totals in each
 				if scheme != protocol.SchemeShamir && (many || !takes()) {
 					continue
 				}
 				t.Run(scheme, func(t *testing.T) {
-					r, err := askAll(t, cohort, scheme, nil, c.Ask...)
+					r, err := askAll(t, committee, scheme, nil, c.Ask...)
 					require.NoError(t, err)
 					if r.AggregateError != 0 || r.Scheme != scheme {
 						t.Errorf("sums of scheme %s are off by %d", r.Scheme, r.AggregateError)
 					}
 					c.Check(t, r.Answers, false)
-					c.Check(t, fromSums(t, cohort, r.sums, c.Ask), false)
+					c.Check(t, fromSums(t, committee, r.sums, c.Ask), false)
 				})
 			}
 		})
@@ -104,10 +104,10 @@ func TestNodesAnswerWithCoefficientsAlone(t *testing.T) {
 	for _, name := range []string{"heart-odds-ratios", "diabetes442-linear", "ward-logistic-by-hospital"} {
 		t.Run(name, func(t *testing.T) {
 			c := cases.Read(t, name)
-			cohort := cohortOf(t, c.Data)
-			ask := AskOptions{Cohort: cohort, Coefficients: true}
+			committee := cohortOf(t, c.Data)
+			ask := AskOptions{Cohort: committee, Coefficients: true}
 			for _, text := range c.Ask {
-				q, err := analysis.Ask(text, analysis.Context{Dictionary: cohort.Dictionary, Exact: true, Coefficients: true})
+				q, err := analysis.Ask(text, analysis.Context{Dictionary: committee.Dictionary, Exact: true, Coefficients: true})
 				require.NoError(t, err)
 				ask.Questions = append(ask.Questions, q)
 			}

@@ -3,11 +3,8 @@ package testnet
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"log/slog"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,15 +14,8 @@ import (
 	"consilium/model/formula"
 	"consilium/model/report"
 	"consilium/model/table"
-	"consilium/node"
-	"consilium/node/identity"
-	"consilium/node/job"
-	"consilium/node/roster"
 	"consilium/node/study"
-	"consilium/paillier"
-	"consilium/protocol"
-	"consilium/protocol/scheme"
-	"consilium/testnet/internal/rig"
+	"consilium/testnet/internal/cohort"
 )
 
 // Asking has the questions and settings of `hospital-node demo`, in the form of its flags.
@@ -70,10 +60,10 @@ func (a Asking) Read(ctx context.Context, from DemoOptions, tell func(format str
 		return o, page, err
 	}
 	if a.Levels != nil {
-		if err := o.setLevels(a.Levels); err != nil {
+		if err := (*cohort.Cohort)(o.Cohort).SetLevels(a.Levels); err != nil {
 			return o, page, &InputError{err}
 		}
-		o.Drafted = describe(o.Dictionary)
+		o.Drafted = cohort.Describe(o.Dictionary)
 	}
 	if o.Drafted != "" {
 		tell(
@@ -171,8 +161,8 @@ func (a Asking) rehearse(ctx context.Context, o AskOptions, hospitals int) (AskO
 		return o, page, err
 	}
 	if len(a.Tables) == len(o.Names) { // else one table is dealt out, and no hospital has a file
-		if err := refusals(ctx, s, o.with(s.Helpers).Names, a.Tables); err != nil {
-			return o, page, err
+		if err := cohort.Refusals(ctx, s, o.with(s.Helpers).Names, a.Tables); err != nil {
+			return o, page, publicError(err)
 		}
 	}
 	for i, rows := range o.Tables {
@@ -185,64 +175,6 @@ func (a Asking) rehearse(ctx context.Context, o AskOptions, hospitals int) (AskO
 	}
 	o.Questions, err = a.complete(o.Questions, s.Variables())
 	return o, page, err
-}
-
-// refusals returns all reasons why hospitals with these tables could not take part in a study.
-func refusals(ctx context.Context, s *study.Study, names, tables []string) error {
-	dir, err := os.MkdirTemp("", "consilium-rehearsal-*")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
-	var settings []node.Settings
-	for _, name := range names {
-		settings = append(settings, node.Settings{Name: name, Listen: []string{loopback(0)}})
-	}
-	members, err := MakeHomes(dir, settings)
-	if err != nil {
-		return err
-	}
-	r, err := rehearsalRoster(members, s.Scheme)
-	if err != nil {
-		return &InputError{err}
-	}
-	if _, err := s.Settle(r.Thresholds()); err != nil {
-		return &InputError{err}
-	}
-	var all []error
-	for i, m := range members {
-		place := job.Place{Home: m.Home, Roster: r, Self: protocol.Party(i + 1), Logger: slog.New(slog.DiscardHandler)}
-		table := ""
-		if i < len(tables) { // behind them are helpers
-			table = tables[i]
-		}
-		_, err := job.New(ctx, place, s, table)
-		for _, reason := range job.Reasons(err) {
-			all = append(all, fmt.Errorf("%s: %w", m.Name, reason))
-		}
-	}
-	if all != nil {
-		return &InputError{fmt.Errorf("hospitals with these tables would refuse %s:\n%w", s.Name, errors.Join(all...))}
-	}
-	return nil
-}
-
-// rehearsalRoster returns a roster, with a Paillier key if the scheme needs one.
-func rehearsalRoster(members []Member, name string) (*roster.Roster, error) {
-	t := rig.MaxDropouts(len(members), "")
-	if name != protocol.SchemePaillier {
-		return SignedRoster("rehearsal", members, t, nil)
-	}
-	key, shares, err := DealKey(TestKeyBits, false, paillier.InsecureTestBits, scheme.Holders(t), scheme.HolderThreshold(t))
-	if err != nil {
-		return nil, err
-	}
-	for i, share := range shares {
-		if err := identity.KeepShare(members[i].Home, share); err != nil {
-			return nil, err
-		}
-	}
-	return SignedRoster("rehearsal", members, t, key)
 }
 
 // Text returns the answers for people.

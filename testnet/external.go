@@ -259,12 +259,3 @@ func (x *external) judge(n *network) (*verdict, error) {
 	}
 	return &verdict{}, nil
 }
-
-// NoTables returns hospitals whose programs find their data themselves. 0 stands for four.
-func NoTables(hospitals int) *Cohort {
-	c := &Cohort{}
-	for i := range cmp.Or(hospitals, dealtTo) {
-		c.Names = append(c.Names, fmt.Sprintf("hospital-%d", i+1))
-	}
-	return c
-}

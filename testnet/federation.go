@@ -16,6 +16,7 @@ import (
 	"consilium/node/roster"
 	snapshots "consilium/node/tables"
 	"consilium/protocol/protocoltest"
+	"consilium/testnet/internal/cohort"
 	"consilium/testnet/internal/input"
 	"consilium/testnet/internal/rig"
 )
@@ -36,14 +37,14 @@ type Table struct{ Name, File string }
 // Tables returns hospitals named by their files.
 func Tables(files []string) (tables []Table) {
 	for _, file := range files {
-		tables = append(tables, Table{hospitalName(file), file})
+		tables = append(tables, Table{cohort.HospitalName(file), file})
 	}
 	return tables
 }
 
 // InventTables writes a table for each hospital, with the patients of task synthetic, and the dictionary that describes them.
 func InventTables(dir string, hospitals int, seed uint64) (tables []Table, err error) {
-	hospitals = cmp.Or(hospitals, dealtTo)
+	hospitals = cmp.Or(hospitals, cohort.DefaultHospitals)
 	for i := range hospitals {
 		text, err := model.SyntheticTable(seed, i, hospitals)
 		if err != nil {
@@ -56,7 +57,7 @@ func InventTables(dir string, hospitals int, seed uint64) (tables []Table, err e
 		}
 		tables = append(tables, t)
 	}
-	text, err := dictionaries.ReadFile("dictionaries/synthetic.toml")
+	text, err := cohort.SyntheticDictionary()
 	if err != nil {
 		return nil, err
 	}

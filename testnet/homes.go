@@ -82,7 +82,7 @@ type Member struct {
 func (s *scenario) homeSettings(dir string) ([]node.Settings, error) {
 	settings := make([]node.Settings, len(s.hospitals))
 	for i, name := range s.names() {
-		settings[i] = node.Settings{Name: name, Listen: []string{loopback(0)}}
+		settings[i] = node.Settings{Name: name, Listen: []string{rig.Loopback}}
 	}
 	if s.mode != Process {
 		return settings, nil

@@ -11,7 +11,7 @@ import (
 
 // TestKeyBits is the length of a testnet's built-in Paillier key, if no other is chosen. The key is short and its factors are
 // published, so it protects nothing.
-const TestKeyBits = 1024
+const TestKeyBits = rig.TestKeyBits
 
 // dealKey deals the key that the scheme needs: the published one of that length, or a fresh one.
 func (s *scenario) dealKey() (err error) {

@@ -15,6 +15,7 @@ import (
 	"consilium/node"
 	"consilium/node/service"
 	"consilium/protocol/protocoltest"
+	"consilium/testnet/internal/cohort"
 	"consilium/testnet/internal/input"
 )
 
@@ -112,7 +113,7 @@ func (l *Lives) names() (names []string) {
 	for _, t := range l.tables {
 		names = append(names, t.Name)
 	}
-	for i := 0; l.tables == nil && i < cmp.Or(l.Hospitals, dealtTo); i++ {
+	for i := 0; l.tables == nil && i < cmp.Or(l.Hospitals, cohort.DefaultHospitals); i++ {
 		names = append(names, model.HospitalName(i))
 	}
 	return names

@@ -253,7 +253,7 @@ func (n *network) noUpdates() error {
 func (n *network) quorumError(phase protocol.Phase) *QuorumError {
 	e := &QuorumError{Round: n.furthest, Phase: phase}
 	for _, h := range n.hospitals[1:] {
-		if h.away() && (n.shares == nil || n.shares.cohort.partyOf(h) > 0) {
+		if h.away() && (n.shares == nil || n.shares.committee.partyOf(h) > 0) {
 			e.Missing = append(e.Missing, h.name)
 		}
 	}

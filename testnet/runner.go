@@ -54,14 +54,14 @@ var _ runner = here{}
 // onLoopback runs nodes that connect over this machine's loopback interface.
 func onLoopback() here { return here{listen: loopback, dials: node.NewDials()} }
 
-func loopback(protocol.Party) string { return "/ip4/127.0.0.1/tcp/0" }
+func loopback(protocol.Party) string { return rig.Loopback }
 
 func (r here) run(ctx context.Context, h *hospital) ([]byte, error) {
 	n := h.network
 	if n.shares == nil {
 		return r.live(ctx, h, n.roster, n.addresses)
 	}
-	return n.shares.live(ctx, h, func(ctx context.Context, c *cohort) ([]byte, error) {
+	return n.shares.live(ctx, h, func(ctx context.Context, c *committee) ([]byte, error) {
 		return r.live(ctx, h, c.roster, func(p protocol.Party) []string { return n.addresses(c.members[p].party) })
 	})
 }
@@ -168,7 +168,7 @@ type processes struct {
 
 func (p *processes) run(ctx context.Context, h *hospital) ([]byte, error) {
 	if s := h.network.shares; s != nil {
-		return s.live(ctx, h, func(ctx context.Context, c *cohort) ([]byte, error) { return p.life(ctx, h, c.file) })
+		return s.live(ctx, h, func(ctx context.Context, c *committee) ([]byte, error) { return p.life(ctx, h, c.file) })
 	}
 	return p.life(ctx, h, p.folder.rosterFile())
 }

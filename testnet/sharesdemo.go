@@ -195,14 +195,14 @@ func (r *sharesRun) replayed() []learning.Replayed {
 	var list []learning.Replayed
 	for _, a := range r.attempts {
 		if a.first >= 0 {
-			list = append(list, learning.Replayed{Plan: a.cohort.plan, Seeds: a.seeds, First: a.first})
+			list = append(list, learning.Replayed{Plan: a.committee.plan, Seeds: a.seeds, First: a.first})
 		}
 	}
 	return list
 }
 
 func (r *sharesRun) result() *SharesResult {
-	c := r.cohort
+	c := r.committee
 	s := &SharesResult{
 		Security:     SecurityOf(c.plan.Config()),
 		Reveal:       c.plan.Reveal,

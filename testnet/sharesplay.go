@@ -24,20 +24,20 @@ import (
 // A study on shares waits for all its hospitals. A hospital that returns continues with the others from a checkpoint. If one is
 // gone for good, the others share their shares again, if they are enough. They then form their own cohort, with its own roster.
 
-// cohort has the hospitals that compute together.
-type cohort struct {
+// committee has the hospitals that compute together.
+type committee struct {
 	members []*hospital // by party of now; 0 is nil
 	plan    *learning.Plan
 	roster  *roster.Roster
 	file    string          // of the roster
 	over    context.Context // ends when another takes its place
 	end     context.CancelFunc
-	running int     // lives
-	before  *cohort // whose place it took
+	running int        // lives
+	before  *committee // whose place it took
 }
 
 // partyOf returns a hospital's number in the cohort, or 0.
-func (c *cohort) partyOf(h *hospital) int {
+func (c *committee) partyOf(h *hospital) int {
 	for party, m := range c.members {
 		if m == h {
 			return party
@@ -46,7 +46,7 @@ func (c *cohort) partyOf(h *hospital) int {
 	return 0
 }
 
-func (c *cohort) names() []string {
+func (c *committee) names() []string {
 	var names []string
 	for _, h := range c.members[1:] {
 		names = append(names, h.name)
@@ -57,10 +57,10 @@ func (c *cohort) names() []string {
 // attempt is one computation of a cohort, from the beginning or from a checkpoint. Its seeds are known if the hospitals run in
 // this process.
 type attempt struct {
-	name   [32]byte
-	cohort *cohort
-	seeds  [][wide.SeedSize]byte // by party
-	first  int                   // rounds finished when its training began; −1: it has not
+	name      [32]byte
+	committee *committee
+	seeds     [][wide.SeedSize]byte // by party
+	first     int                   // rounds finished when its training began; −1: it has not
 
 	// These are party 1's costs when the training began, before the model opened, and at the end.
 	before spdz.Cost
@@ -70,13 +70,13 @@ type attempt struct {
 
 // sharesRun has what is seen of a study on shares. The network's lock guards it.
 type sharesRun struct {
-	network  *network
-	folder   *folder
-	cohort   *cohort
-	attempts []*attempt
-	drawn    map[*hospital][wide.SeedSize]byte // the last seed
-	told     map[string]bool                   // what was shown
-	outcome  rig.SharesOutcome
+	network   *network
+	folder    *folder
+	committee *committee
+	attempts  []*attempt
+	drawn     map[*hospital][wide.SeedSize]byte // the last seed
+	told      map[string]bool                   // what was shown
+	outcome   rig.SharesOutcome
 }
 
 // attach makes the first cohort, which has all hospitals.
@@ -87,23 +87,23 @@ func (t *sharedTraining) attach(n *network, f *folder) {
 		drawn:   map[*hospital][wide.SeedSize]byte{},
 		told:    map[string]bool{},
 	}
-	n.shares.cohort = &cohort{
+	n.shares.committee = &committee{
 		members: n.hospitals,
 		plan:    t.plan,
 		roster:  f.roster,
 		file:    f.rosterFile(),
 	}
-	n.shares.cohort.over, n.shares.cohort.end = context.WithCancel(context.Background())
+	n.shares.committee.over, n.shares.committee.end = context.WithCancel(context.Background())
 }
 
-func (r *sharesRun) current() *cohort {
+func (r *sharesRun) current() *committee {
 	r.network.mu.Lock()
 	defer r.network.mu.Unlock()
-	return r.cohort
+	return r.committee
 }
 
 // live runs a hospital in one cohort after the other, as long as it belongs to one.
-func (r *sharesRun) live(ctx context.Context, h *hospital, life func(context.Context, *cohort) ([]byte, error)) ([]byte, error) {
+func (r *sharesRun) live(ctx context.Context, h *hospital, life func(context.Context, *committee) ([]byte, error)) ([]byte, error) {
 	for {
 		c := r.current()
 		if c.partyOf(h) == 0 {
@@ -126,7 +126,7 @@ func (r *sharesRun) live(ctx context.Context, h *hospital, life func(context.Con
 }
 
 // enter waits until all lives in the earlier cohort have ended.
-func (r *sharesRun) enter(ctx context.Context, c *cohort) error {
+func (r *sharesRun) enter(ctx context.Context, c *committee) error {
 	n := r.network
 	return n.wait(ctx, 1<<62, func() bool {
 		if c.before != nil && c.before.running > 0 {
@@ -137,7 +137,7 @@ func (r *sharesRun) enter(ctx context.Context, c *cohort) error {
 	})
 }
 
-func (r *sharesRun) leave(c *cohort) {
+func (r *sharesRun) leave(c *committee) {
 	r.network.mu.Lock()
 	defer r.network.mu.Unlock()
 	c.running--
@@ -161,15 +161,15 @@ func (r *sharesRun) note(h *hospital, m learning.Moment) {
 	n, round := r.network, uint64(m.Round)
 	h.round = round
 	n.furthest = max(n.furthest, round)
-	h.status = protocol.Status{Phase: protocol.Open, Needed: len(r.cohort.members) - 2}
-	for _, other := range r.cohort.members[1:] {
+	h.status = protocol.Status{Phase: protocol.Open, Needed: len(r.committee.members) - 2}
+	for _, other := range r.committee.members[1:] {
 		if other != h {
 			h.status.Waiting = append(h.status.Waiting, other.party)
 		}
 	}
 	h.recovered(round)
 	a := r.attempt(m)
-	party := a.cohort.partyOf(h)
+	party := a.committee.partyOf(h)
 	a.seeds[party] = r.drawn[h]
 	if party == 1 {
 		a.note(m, n.scenario.workload.lastRound())
@@ -199,13 +199,13 @@ func (r *sharesRun) attempt(m learning.Moment) *attempt {
 		}
 	}
 	a := &attempt{
-		name:   m.Run,
-		cohort: r.cohort,
-		seeds:  make([][wide.SeedSize]byte, len(r.cohort.members)),
-		first:  -1,
+		name:      m.Run,
+		committee: r.committee,
+		seeds:     make([][wide.SeedSize]byte, len(r.committee.members)),
+		first:     -1,
 	}
 	if len(r.attempts) > 0 {
-		r.network.emit(Event{Round: uint64(m.Round), What: Resumed, Detail: strings.Join(r.cohort.names(), ", ")})
+		r.network.emit(Event{Round: uint64(m.Round), What: Resumed, Detail: strings.Join(r.committee.names(), ", ")})
 	}
 	r.attempts = append(r.attempts, a)
 	return a
@@ -240,7 +240,7 @@ func (r *sharesRun) end(round uint64) {
 	view.ended, view.traffic = n.now(), n.traffic()
 	view.seconds = view.ended.Sub(view.begun).Seconds()
 	for _, h := range n.hospitals[1:] {
-		if r.cohort.partyOf(h) > 0 {
+		if r.committee.partyOf(h) > 0 {
 			view.included = append(view.included, h.party)
 		} else if _, struck := view.dropped[h.party]; !struck {
 			view.dropped[h.party] = protocol.Open // it was away from the start
@@ -331,8 +331,8 @@ func (r *sharesRun) draw(h *hospital) [wide.SeedSize]byte {
 
 // waitedFor reports whether all present hospitals have finished while others are away.
 func (r *sharesRun) waitedFor() bool {
-	return !slices.ContainsFunc(r.cohort.members[1:], func(h *hospital) bool { return !h.away() && !h.finished }) &&
-		slices.ContainsFunc(r.cohort.members[1:], func(h *hospital) bool { return h.away() })
+	return !slices.ContainsFunc(r.committee.members[1:], func(h *hospital) bool { return !h.away() && !h.finished }) &&
+		slices.ContainsFunc(r.committee.members[1:], func(h *hospital) bool { return h.away() })
 }
 
 // settle runs when all others wait for hospitals that are away. It lets those return that can. If others are gone for good, the
@@ -357,21 +357,21 @@ func (r *sharesRun) settle() error {
 func (r *sharesRun) regroup() error {
 	n, s := r.network, r.network.scenario
 	left := []*hospital{nil}
-	for _, h := range r.cohort.members[1:] {
+	for _, h := range r.committee.members[1:] {
 		if !h.goneForGood() {
 			left = append(left, h)
 		}
 	}
-	if len(left) == len(r.cohort.members) {
+	if len(left) == len(r.committee.members) {
 		return nil
 	}
-	threshold, err := spdz.ThresholdAfter(len(left)-1, r.cohort.plan.Threshold, r.cohort.plan.Least, r.cohort.plan.Passive)
+	threshold, err := spdz.ThresholdAfter(len(left)-1, r.committee.plan.Threshold, r.committee.plan.Least, r.committee.plan.Passive)
 	if paused := (*spdz.PausedError)(nil); errors.As(err, &paused) {
 		return nil // until enough are back, or patience ends
 	}
-	c := &cohort{
+	c := &committee{
 		members: left,
-		before:  r.cohort,
+		before:  r.committee,
 		file:    filepath.Join(r.folder.dir, fmt.Sprintf("roster-%d.toml", len(left)-1)),
 	}
 	if c.plan, err = s.study.SharesPlan(s.program, len(left)-1); err != nil {
@@ -380,9 +380,9 @@ func (r *sharesRun) regroup() error {
 	if c.roster, err = r.folder.rosterOf(left[1:], c.file); err != nil {
 		return fmt.Errorf("make a roster of those who are left: %w", err)
 	}
-	r.cohort.end()
+	r.committee.end()
 	c.over, c.end = context.WithCancel(context.Background())
-	r.cohort, n.lacking = c, time.Time{}
+	r.committee, n.lacking = c, time.Time{}
 	for _, h := range n.hospitals[1:] {
 		h.status = protocol.Status{} // it is not yet known for which hospitals it waits
 	}

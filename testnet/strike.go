@@ -216,7 +216,7 @@ func (n *network) part(f *protocoltest.Fault, round uint64) {
 func (n *network) partWays() {
 	members := n.hospitals
 	if n.shares != nil {
-		members = n.shares.cohort.members
+		members = n.shares.committee.members
 	}
 	for _, h := range members[1:] {
 		if h.node == nil {

@@ -3,24 +3,16 @@ package testnet
 import (
 	"cmp"
 	"context"
-	"embed"
 	"encoding/binary"
-	"errors"
 	"fmt"
-	"io/fs"
-	"math"
 	"slices"
 
-	"consilium/model"
 	"consilium/model/disclosure"
 	"consilium/model/table"
 	"consilium/node/study"
 	"consilium/node/trainer"
-	"consilium/testnet/internal/input"
+	"consilium/testnet/internal/cohort"
 )
-
-//go:embed dictionaries/*.toml
-var dictionaries embed.FS
 
 // Cohort has the hospitals of a demonstration and their rows.
 type Cohort struct {
@@ -29,6 +21,36 @@ type Cohort struct {
 	Notes      []string // how the tables were read, and what could not be used
 	Names      []string
 	Tables     []*table.Table
+}
+
+// Asked names what a person asks about. Mistakes in other columns do not stop the answer.
+type Asked struct {
+	Variables  []string // as they are called in the questions; nil: all
+	Questions  []string // as they are written, for the variables that group rows
+	Population string
+	Strict     bool // what a hospital would have to decide stops the answer, also where few patients have it
+}
+
+// FileTables reads a person's own tables: files, or a table.toml for each. Each of several tables becomes a hospital, named by
+// its file. A single one is dealt to that many hospitals (0 stands for 4). Without the name of a dictionary it drafts one.
+func FileTables(ctx context.Context, dictionary string, files []string, hospitals int, asked ...Asked) (*Cohort, error) {
+	c, err := cohort.FromFiles(ctx, dictionary, files, hospitals, cohort.Asked(append(asked, Asked{})[0]))
+	return (*Cohort)(c), publicError(err)
+}
+
+// TaskTables returns the rows of a built-in task, from its files in a folder.
+func TaskTables(ctx context.Context, name, folder string, hospitals int, seed uint64) (*Cohort, error) {
+	c, err := cohort.FromTask(ctx, name, folder, hospitals, seed)
+	return (*Cohort)(c), publicError(err)
+}
+
+// NoTables returns hospitals whose programs find their data themselves. 0 stands for four.
+func NoTables(hospitals int) *Cohort {
+	c := &Cohort{}
+	for i := range cmp.Or(hospitals, cohort.DefaultHospitals) {
+		c.Names = append(c.Names, fmt.Sprintf("hospital-%d", i+1))
+	}
+	return c
 }
 
 // with returns these hospitals with further members, who have no patients.
@@ -49,53 +71,6 @@ func (c *Cohort) last(count int) (parties []int) {
 	return parties
 }
 
-// dealtTo is the default number of hospitals in a demonstration.
-const dealtTo = 4
-
-func (c *Cohort) add(ctx context.Context, name string, m *table.Mapping) error {
-	t, report, err := table.Open(ctx, m, c.Dictionary)
-	if err == nil {
-		err = report.Err()
-	}
-	if err != nil {
-		return &InputError{err}
-	}
-	c.Names, c.Tables = append(c.Names, name), append(c.Tables, t)
-	return nil
-}
-
-// deal gives each row of the only table to the next hospital. The rows of a cluster, or else those of a patient, stay together, since
-// hospitals never share either.
-func (c *Cohort) deal(hospitals int, clusters ...string) {
-	hospitals = cmp.Or(hospitals, dealtTo)
-	all := c.Tables[0]
-
-	groupOf := func(row int) uint64 { return uint64(row) }
-	if at := slices.IndexFunc(clusters, func(name string) bool { return all.Columns[name] != nil }); at >= 0 {
-		column := all.Columns[clusters[at]]
-		groupOf = func(row int) uint64 { return math.Float64bits(column[row]) }
-	} else if all.Repeats && all.CountPatients(nil) >= hospitals {
-		groupOf = func(row int) uint64 { return all.Subjects[row] }
-	}
-
-	owners, ownerOfGroup := make([]int, all.Rows), map[uint64]int{}
-	for row := range owners {
-		owner, dealt := ownerOfGroup[groupOf(row)]
-		if !dealt {
-			owner = len(ownerOfGroup) % hospitals
-			ownerOfGroup[groupOf(row)] = owner
-		}
-		owners[row] = owner
-	}
-
-	c.Names, c.Tables = nil, nil
-	for h := range hospitals {
-		t := all.Select(func(row int) bool { return owners[row] == h })
-		t.Patients = nil // so the seed alone chooses the patients for tests
-		c.Names, c.Tables = append(c.Names, fmt.Sprintf("hospital-%d", h+1)), append(c.Tables, t)
-	}
-}
-
 // HandTo gives a hospital's rows to a program, with all variables of the dictionary. The seed draws the test patients.
 func (c *Cohort) HandTo(cfg *trainer.Config, hospital int, seed uint64) {
 	t, secrets := c.Tables[hospital], disclosure.Secrets{Key: binary.BigEndian.AppendUint64(nil, seed)}
@@ -110,74 +85,4 @@ func (c *Cohort) variables() (names []string) {
 		names = append(names, v.Name)
 	}
 	return names
-}
-
-// TaskTables returns the rows of a built-in task, from its files in a folder.
-func TaskTables(ctx context.Context, name, folder string, hospitals int, seed uint64) (*Cohort, error) {
-	name = cmp.Or(name, "synthetic")
-	task, ok := model.Embedded(name)
-	if !ok {
-		return nil, &InputError{input.Choice("task", name, model.EmbeddedNames())}
-	}
-	if task.Generator == nil && folder == "" {
-		return nil, &InputError{fmt.Errorf("task %s needs its files: name their folder with --data DIR; `hospital-node data get "+
-			"%[1]s` gets them", name)}
-	}
-	text, err := dictionaries.ReadFile("dictionaries/" + name + ".toml")
-	if err != nil {
-		return nil, err
-	}
-	c := &Cohort{}
-	if c.Dictionary, err = table.ParseDictionary(text); err != nil {
-		return nil, err
-	}
-	m := &table.Mapping{}
-	if text, err := dictionaries.ReadFile("dictionaries/" + name + ".table.toml"); err == nil {
-		if m, err = table.ParseMapping(text); err != nil {
-			return nil, err
-		}
-	} else if !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
-	}
-	m.Folder = folder
-	switch {
-	case task.Generator != nil:
-		return c, c.invent(cmp.Or(hospitals, dealtTo), seed, m)
-	case task.SingleFile != nil:
-		m.File = task.SingleFile.File
-		if err := c.add(ctx, "all", m); err != nil {
-			return nil, err
-		}
-		c.deal(hospitals)
-		return c, nil
-	}
-	if hospitals > len(task.Hospitals) {
-		return nil, &InputError{fmt.Errorf("--hospitals %d: task %s has %d", hospitals, name, len(task.Hospitals))}
-	}
-	for i, h := range task.Hospitals {
-		own := *m
-		own.File = h.File
-		if hospitals > 0 && i >= hospitals {
-			break
-		}
-		if err := c.add(ctx, h.Name, &own); err != nil {
-			return nil, err
-		}
-	}
-	return c, nil
-}
-
-func (c *Cohort) invent(hospitals int, seed uint64, m *table.Mapping) error {
-	for i := range hospitals {
-		text, err := model.SyntheticTable(seed, i, hospitals)
-		if err != nil {
-			return &InputError{err}
-		}
-		t, _, err := table.Read(text, m, c.Dictionary)
-		if err != nil {
-			return err
-		}
-		c.Names, c.Tables = append(c.Names, model.HospitalName(i)), append(c.Tables, t)
-	}
-	return nil
 }

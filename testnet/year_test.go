@@ -24,6 +24,7 @@ import (
 	"consilium/node/roster"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
+	"consilium/testnet/internal/cohort"
 	"consilium/testnet/internal/rig"
 )
 
@@ -87,15 +88,15 @@ type year struct {
 // live runs the year with the program in a folder. Four hospitals found a federation, and people decide by its commands. At the
 // end, the results of each study are read at each of its members.
 func (y yearPlan) live(ctx context.Context, dir, program string) (*yearReport, error) {
-	all, err := InventTables(dir, dealtTo+y.Members, y.Seed)
+	all, err := InventTables(dir, cohort.DefaultHospitals+y.Members, y.Seed)
 	if err != nil {
 		return nil, err
 	}
 	l := &year{
-		yearPlan: y, dir: dir, random: rand.New(rand.NewPCG(y.Seed, 1)), tables: all[dealtTo:], report: &yearReport{},
+		yearPlan: y, dir: dir, random: rand.New(rand.NewPCG(y.Seed, 1)), tables: all[cohort.DefaultHospitals:], report: &yearReport{},
 		homes: map[string]string{}, taken: map[string][]string{},
 	}
-	if l.federation, err = Found(ctx, dir, program, all[:dealtTo], 0, -1); err != nil {
+	if l.federation, err = Found(ctx, dir, program, all[:cohort.DefaultHospitals], 0, -1); err != nil {
 		return nil, err
 	}
 	defer l.federation.Close()
@@ -205,7 +206,7 @@ func (y *year) happen(ctx context.Context, event string, number int) error {
 	who := members[y.random.IntN(len(members))]
 	switch event {
 	case memberChanges:
-		if len(y.federation.members) > dealtTo {
+		if len(y.federation.members) > cohort.DefaultHospitals {
 			return y.leaves(ctx, who)
 		}
 		return y.joins(ctx)

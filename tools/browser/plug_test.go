@@ -22,7 +22,7 @@ tick = "20ms"
 func TestAPulledPlug(t *testing.T) {
 	folder := t.TempDir()
 	study := filepath.Join(folder, "network.toml")
-	dictionary, err := os.ReadFile("../../testnet/dictionaries/synthetic.toml")
+	dictionary, err := os.ReadFile("../../testnet/internal/cohort/dictionaries/synthetic.toml")
 	if err != nil {
 		t.Fatal(err)
 	}

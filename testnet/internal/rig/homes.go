@@ -93,3 +93,6 @@ func FreePorts(count int) ([]int, error) {
 func MaxDropouts(n int, name string) protocol.Thresholds {
 	return protocol.Thresholds{Parties: n, Dropouts: max(0, scheme.MostDropouts(name, n, 0))}
 }
+
+// Loopback is the listen address of a node that takes any free port.
+const Loopback = "/ip4/127.0.0.1/tcp/0"

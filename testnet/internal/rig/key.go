@@ -13,6 +13,9 @@ import (
 	"consilium/testnet/internal/input"
 )
 
+// TestKeyBits is the default length of the published Paillier key.
+const TestKeyBits = 1024
+
 // Key is the Paillier key of a testnet. This process holds all parts of it. A testnet shows how hospitals work, and hides
 // nothing from the person who runs it.
 type Key struct {

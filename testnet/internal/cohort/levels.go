@@ -1,4 +1,4 @@
-package testnet
+package cohort
 
 import (
 	"encoding/json"
@@ -10,9 +10,9 @@ import (
 	"consilium/model/table"
 )
 
-// setLevels gives drafted variables the levels that their user knows, such as those of a factor in R. Each entry is a name and a
+// SetLevels gives drafted variables the levels that their user knows, such as those of a factor in R. Each entry is a name and a
 // JSON list: stage=["I", "II"]. Variables that the draft has left out are passed over.
-func (c *Cohort) setLevels(entries []string) error {
+func (c *Cohort) SetLevels(entries []string) error {
 	for _, entry := range entries {
 		name, list, _ := strings.Cut(entry, "=")
 		var levels []string

@@ -1,4 +1,4 @@
-package testnet
+package cohort
 
 import (
 	"fmt"
@@ -16,13 +16,13 @@ func TestSetLevels(t *testing.T) {
 		{Name: "pain", Levels: []string{"mild", "none", "severe"}}, {Name: "race", Range: [2]float64{0, 5}, Step: 1},
 	}}}
 
-	require.NoError(t, c.setLevels([]string{`pain=["none", "mild", "severe"]`, `race=["1", "2", "3"]`, `other=["a", "b"]`}))
+	require.NoError(t, c.SetLevels([]string{`pain=["none", "mild", "severe"]`, `race=["1", "2", "3"]`, `other=["a", "b"]`}))
 	if got := fmt.Sprint(rows.Columns, c.Dictionary.Find("race").Levels); got != "map[pain:[1 0 2] race:[2 NaN 0]] [1 2 3]" {
 		t.Error(got)
 	}
 
 	for _, wrong := range []string{"pain", `pain=["none"]`, `pain=["none", "none"]`, `pain=["none", "mild"]`} {
-		if c.setLevels([]string{wrong}) == nil {
+		if c.SetLevels([]string{wrong}) == nil {
 			t.Errorf("%s is accepted", wrong)
 		}
 	}

@@ -1,4 +1,4 @@
-package testnet
+package cohort
 
 import (
 	"context"
@@ -13,6 +13,7 @@ import (
 	"consilium/internal/words"
 	"consilium/model/formula"
 	"consilium/model/table"
+	"consilium/testnet/internal/input"
 )
 
 // Asked names what a person asks about. Mistakes in other columns do not stop the answer.
@@ -52,25 +53,24 @@ func clustersOf(questions []string) (all, only []string) {
 	return all, slices.DeleteFunc(slices.Clone(all), func(name string) bool { return slices.Contains(elsewhere, name) })
 }
 
-// FileTables reads a person's own tables: files, or a table.toml for each. Each of several tables becomes a hospital, named by
+// FromFiles reads a person's own tables: files, or a table.toml for each. Each of several tables becomes a hospital, named by
 // its file. A single one is dealt to that many hospitals (0 stands for 4). Without the name of a dictionary it drafts one.
-func FileTables(ctx context.Context, dictionary string, files []string, hospitals int, asked ...Asked) (*Cohort, error) {
-	about := append(asked, Asked{})[0]
+func FromFiles(ctx context.Context, dictionary string, files []string, hospitals int, about Asked) (*Cohort, error) {
 	c, err := readFiles(ctx, dictionary, files, about)
 	if err != nil {
-		return nil, &InputError{err}
+		return nil, &input.Error{Cause: err}
 	}
 	switch {
 	case len(files) == 1:
 		clusters, _ := clustersOf(about.Questions)
 		c.deal(hospitals, clusters...)
 	case hospitals != 0 && hospitals != len(files):
-		return nil, &InputError{fmt.Errorf("--hospitals %d, and there are %d tables: each is a hospital, only a single one is dealt out",
+		return nil, &input.Error{Cause: fmt.Errorf("--hospitals %d, and there are %d tables: each is a hospital, only a single one is dealt out",
 			hospitals, len(files))}
 	}
 	for i, name := range c.Names {
 		if slices.Contains(c.Names[:i], name) {
-			return nil, &InputError{fmt.Errorf("two tables are those of hospital %q: hospitals are named by their files", name)}
+			return nil, &input.Error{Cause: fmt.Errorf("two tables are those of hospital %q: hospitals are named by their files", name)}
 		}
 	}
 	return c, nil
@@ -94,7 +94,7 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 			return nil, err
 		}
 		m.Asked, m.Clusters = asked.Variables, clusters
-		mappings, c.Names = append(mappings, m), append(c.Names, hospitalName(file))
+		mappings, c.Names = append(mappings, m), append(c.Names, HospitalName(file))
 	}
 	var reports []*table.Report
 	var left []table.LeftOut
@@ -102,7 +102,7 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 		return nil, err
 	}
 	if d == nil {
-		c.Drafted = describe(c.Dictionary)
+		c.Drafted = Describe(c.Dictionary)
 		if err := c.name(asked.Variables, left, reports); err != nil {
 			return nil, err
 		}
@@ -178,8 +178,8 @@ func (c *Cohort) name(asked []string, left []table.LeftOut, reports []*table.Rep
 	return nil
 }
 
-// hospitalName turns a file's name into a hospital's.
-func hospitalName(file string) string {
+// HospitalName turns a file's name into a hospital's.
+func HospitalName(file string) string {
 	name := filepath.Base(file)
 	for _, ending := range []string{".gz", ".zip"} {
 		name = strings.TrimSuffix(name, ending)
@@ -199,8 +199,8 @@ func latinName(text string) string {
 	return table.PlainName(unidecode.Unidecode(table.PlainName(text, "-")), "-")
 }
 
-// describe lists the variables in a line.
-func describe(d *table.Dictionary) string {
+// Describe lists the variables in a line.
+func Describe(d *table.Dictionary) string {
 	var list []string
 	for _, v := range d.Variables {
 		switch {

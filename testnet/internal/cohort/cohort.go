@@ -1,0 +1,150 @@
+package cohort
+
+import (
+	"cmp"
+	"context"
+	"embed"
+	"errors"
+	"fmt"
+	"io/fs"
+	"math"
+	"slices"
+
+	"consilium/model"
+	"consilium/model/table"
+	"consilium/testnet/internal/input"
+)
+
+//go:embed dictionaries/*.toml
+var dictionaries embed.FS
+
+// Cohort has the hospitals of a demonstration and their rows.
+type Cohort struct {
+	Dictionary *table.Dictionary
+	Drafted    string   // what the dictionary says, if it was drafted from the tables
+	Notes      []string // how the tables were read, and what could not be used
+	Names      []string
+	Tables     []*table.Table
+}
+
+// DefaultHospitals is the default number of hospitals in a demonstration.
+const DefaultHospitals = 4
+
+func (c *Cohort) add(ctx context.Context, name string, m *table.Mapping) error {
+	t, report, err := table.Open(ctx, m, c.Dictionary)
+	if err == nil {
+		err = report.Err()
+	}
+	if err != nil {
+		return &input.Error{Cause: err}
+	}
+	c.Names, c.Tables = append(c.Names, name), append(c.Tables, t)
+	return nil
+}
+
+// deal gives each row of the only table to the next hospital. The rows of a cluster, or else those of a patient, stay together, since
+// hospitals never share either.
+func (c *Cohort) deal(hospitals int, clusters ...string) {
+	hospitals = cmp.Or(hospitals, DefaultHospitals)
+	all := c.Tables[0]
+
+	groupOf := func(row int) uint64 { return uint64(row) }
+	if at := slices.IndexFunc(clusters, func(name string) bool { return all.Columns[name] != nil }); at >= 0 {
+		column := all.Columns[clusters[at]]
+		groupOf = func(row int) uint64 { return math.Float64bits(column[row]) }
+	} else if all.Repeats && all.CountPatients(nil) >= hospitals {
+		groupOf = func(row int) uint64 { return all.Subjects[row] }
+	}
+
+	owners, ownerOfGroup := make([]int, all.Rows), map[uint64]int{}
+	for row := range owners {
+		owner, dealt := ownerOfGroup[groupOf(row)]
+		if !dealt {
+			owner = len(ownerOfGroup) % hospitals
+			ownerOfGroup[groupOf(row)] = owner
+		}
+		owners[row] = owner
+	}
+
+	c.Names, c.Tables = nil, nil
+	for h := range hospitals {
+		t := all.Select(func(row int) bool { return owners[row] == h })
+		t.Patients = nil // so the seed alone chooses the patients for tests
+		c.Names, c.Tables = append(c.Names, fmt.Sprintf("hospital-%d", h+1)), append(c.Tables, t)
+	}
+}
+
+// FromTask returns the rows of a built-in task, from its files in a folder.
+func FromTask(ctx context.Context, name, folder string, hospitals int, seed uint64) (*Cohort, error) {
+	name = cmp.Or(name, "synthetic")
+	task, ok := model.Embedded(name)
+	if !ok {
+		return nil, &input.Error{Cause: input.Choice("task", name, model.EmbeddedNames())}
+	}
+	if task.Generator == nil && folder == "" {
+		return nil, &input.Error{Cause: fmt.Errorf("task %s needs its files: name their folder with --data DIR; `hospital-node data get "+
+			"%[1]s` gets them", name)}
+	}
+	text, err := dictionaries.ReadFile("dictionaries/" + name + ".toml")
+	if err != nil {
+		return nil, err
+	}
+	c := &Cohort{}
+	if c.Dictionary, err = table.ParseDictionary(text); err != nil {
+		return nil, err
+	}
+	m := &table.Mapping{}
+	if text, err := dictionaries.ReadFile("dictionaries/" + name + ".table.toml"); err == nil {
+		if m, err = table.ParseMapping(text); err != nil {
+			return nil, err
+		}
+	} else if !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	m.Folder = folder
+	switch {
+	case task.Generator != nil:
+		return c, c.invent(cmp.Or(hospitals, DefaultHospitals), seed, m)
+	case task.SingleFile != nil:
+		m.File = task.SingleFile.File
+		if err := c.add(ctx, "all", m); err != nil {
+			return nil, err
+		}
+		c.deal(hospitals)
+		return c, nil
+	}
+	if hospitals > len(task.Hospitals) {
+		return nil, &input.Error{Cause: fmt.Errorf("--hospitals %d: task %s has %d", hospitals, name, len(task.Hospitals))}
+	}
+	for i, h := range task.Hospitals {
+		own := *m
+		own.File = h.File
+		if hospitals > 0 && i >= hospitals {
+			break
+		}
+		if err := c.add(ctx, h.Name, &own); err != nil {
+			return nil, err
+		}
+	}
+	return c, nil
+}
+
+func (c *Cohort) invent(hospitals int, seed uint64, m *table.Mapping) error {
+	for i := range hospitals {
+		text, err := model.SyntheticTable(seed, i, hospitals)
+		if err != nil {
+			return &input.Error{Cause: err}
+		}
+		t, _, err := table.Read(text, m, c.Dictionary)
+		if err != nil {
+			return err
+		}
+		c.Names, c.Tables = append(c.Names, model.HospitalName(i)), append(c.Tables, t)
+	}
+	return nil
+}
+
+// SyntheticDictionary returns the text of the dictionary of task synthetic.
+func SyntheticDictionary() ([]byte, error) {
+	return dictionaries.ReadFile("dictionaries/synthetic.toml")
+}

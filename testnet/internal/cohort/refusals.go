@@ -1,0 +1,78 @@
+package cohort
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+
+	"consilium/node"
+	"consilium/node/identity"
+	"consilium/node/job"
+	"consilium/node/roster"
+	"consilium/node/study"
+	"consilium/paillier"
+	"consilium/protocol"
+	"consilium/protocol/scheme"
+	"consilium/testnet/internal/input"
+	"consilium/testnet/internal/rig"
+)
+
+// Refusals returns all reasons why hospitals with these tables could not take part in a study.
+func Refusals(ctx context.Context, s *study.Study, names, tables []string) error {
+	dir, err := os.MkdirTemp("", "consilium-rehearsal-*")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	var settings []node.Settings
+	for _, name := range names {
+		settings = append(settings, node.Settings{Name: name, Listen: []string{rig.Loopback}})
+	}
+	members, err := rig.MakeHomes(dir, settings)
+	if err != nil {
+		return err
+	}
+	r, err := rehearsalRoster(members, s.Scheme)
+	if err != nil {
+		return &input.Error{Cause: err}
+	}
+	if _, err := s.Settle(r.Thresholds()); err != nil {
+		return &input.Error{Cause: err}
+	}
+	var all []error
+	for i, m := range members {
+		place := job.Place{Home: m.Home, Roster: r, Self: protocol.Party(i + 1), Logger: slog.New(slog.DiscardHandler)}
+		table := ""
+		if i < len(tables) { // behind them are helpers
+			table = tables[i]
+		}
+		_, err := job.New(ctx, place, s, table)
+		for _, reason := range job.Reasons(err) {
+			all = append(all, fmt.Errorf("%s: %w", m.Name, reason))
+		}
+	}
+	if all != nil {
+		return &input.Error{Cause: fmt.Errorf("hospitals with these tables would refuse %s:\n%w", s.Name, errors.Join(all...))}
+	}
+	return nil
+}
+
+// rehearsalRoster returns a roster, with a Paillier key if the scheme needs one.
+func rehearsalRoster(members []rig.Member, name string) (*roster.Roster, error) {
+	t := rig.MaxDropouts(len(members), "")
+	if name != protocol.SchemePaillier {
+		return rig.SignedRoster("rehearsal", members, t, nil)
+	}
+	key, shares, err := rig.DealKey(rig.TestKeyBits, false, paillier.InsecureTestBits, scheme.Holders(t), scheme.HolderThreshold(t))
+	if err != nil {
+		return nil, err
+	}
+	for i, share := range shares {
+		if err := identity.KeepShare(members[i].Home, share); err != nil {
+			return nil, err
+		}
+	}
+	return rig.SignedRoster("rehearsal", members, t, key)
+}
