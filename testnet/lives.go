@@ -13,10 +13,12 @@ import (
 	"consilium/internal/strict"
 	"consilium/model"
 	"consilium/node"
+	"consilium/node/proposal"
 	"consilium/node/service"
 	"consilium/protocol/protocoltest"
 	"consilium/testnet/internal/cohort"
 	"consilium/testnet/internal/input"
+	"consilium/testnet/internal/standing"
 )
 
 // LivesReport has the outcome of each study in a manifest.
@@ -97,7 +99,7 @@ func (l *Lives) check() error {
 		}
 		var faults []protocoltest.Fault
 		for _, text := range s.Faults {
-			m, err := parseMoment(text, names)
+			m, err := standing.ParseFault(text, names)
 			if err != nil {
 				return l.at(err, "studies")
 			}
@@ -159,3 +161,25 @@ func (l *Lives) Play(ctx context.Context, dir, program string, tell func(string)
 	r.Seconds = time.Since(started).Seconds()
 	return r, r.Err()
 }
+
+// ManifestStudy is a study that hospitals of a testnet propose and approve, as people would.
+type ManifestStudy struct {
+	File   string   `toml:"file"`   // as `study propose` takes it
+	By     string   `toml:"by"`     // the hospital that proposes it; by default the first
+	Faults []string `toml:"faults"` // KIND:NAME@MOMENT[+SECONDS]; MOMENT is waits, begins, runs or ended
+}
+
+// StudyReport has the outcome of a study in a testnet.
+type StudyReport struct {
+	Name    string            `json:"name"`
+	State   proposal.State    `json:"state"`
+	Why     string            `json:"why"` // one sentence
+	Struck  []string          `json:"struck"`
+	States  map[string]string `json:"states"` // by hospital; those that are gone for good are missing
+	Same    bool              `json:"same"`   // all of them hold the same files of results
+	Seconds float64           `json:"seconds"`
+	strikes []protocoltest.Fault
+}
+
+// OK reports whether the study is finished everywhere, with one result.
+func (r *StudyReport) OK() bool { return r.State == proposal.Finished && r.Same }

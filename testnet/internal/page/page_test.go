@@ -10,6 +10,7 @@ import (
 	"consilium/internal/require"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
+	"consilium/testnet/internal/standing"
 )
 
 // The page explains every term that it can contain.
@@ -24,7 +25,7 @@ func TestPageExplainsAll(t *testing.T) {
 			t.Errorf("no words for phase %s", phase)
 		}
 	}
-	for _, m := range []string{"waits", "begins", "runs", "ended"} {
+	for _, m := range standing.Moments {
 		if momentWords[m] == "" {
 			t.Errorf("no words for moment %s", m)
 		}

@@ -1,4 +1,4 @@
-package testnet
+package standing
 
 import (
 	"cmp"
@@ -115,10 +115,10 @@ func (r *Resident) end(by syscall.Signal) {
 // Stop stops the node as its administrator would.
 func (r *Resident) Stop() { r.end(syscall.SIGTERM) }
 
-// Strike begins a fault of the hospital, which lasts until Heal.
-func (r *Resident) Strike(kind string) error {
+// InjectFault begins a fault of the hospital, which lasts until Heal.
+func (r *Resident) InjectFault(kind string) error {
 	if kinds := protocoltest.ProcessKinds(); !slices.Contains(kinds, kind) {
-		return publicError(input.Unknown("fault", kind, kinds))
+		return input.Unknown("fault", kind, kinds)
 	}
 	if state := r.State(); state != running {
 		return fmt.Errorf("%s is not running: %s", r.Name, state)
@@ -144,8 +144,8 @@ func (r *Resident) is(struck string) {
 	r.struck = struck
 }
 
-// Part splits the network, so that these hospitals and the others only reach their own side. Healing one of these ends it.
-func (f *Federation) Part(names []string) error {
+// Partition splits the network, so that these hospitals and the others only reach their own side. Healing one of these ends it.
+func (f *Federation) Partition(names []string) error {
 	var side, rest protocol.Set
 	var members []*Resident
 	for i, r := range f.members {
@@ -160,7 +160,7 @@ func (f *Federation) Part(names []string) error {
 		members = append(members, r)
 	}
 	if side.Len() < len(names) || rest == (protocol.Set{}) {
-		return &InputError{errors.New(
+		return &input.Error{Cause: errors.New(
 			"a partition is between some of the hospitals and the others: as in `testnet strike partition:north,south`")}
 	}
 	for _, r := range members {

@@ -1,4 +1,4 @@
-package testnet
+package standing
 
 import (
 	"cmp"
@@ -12,6 +12,7 @@ import (
 	"consilium/node/invitation"
 	"consilium/node/service"
 	"consilium/node/study"
+	"consilium/testnet/internal/input"
 )
 
 // Playground describes a federation that keeps running on this machine.
@@ -26,13 +27,13 @@ type Playground struct {
 
 // Found makes the federation, or reopens the one in the folder. study is a file to propose, if any.
 func (f Playground) Found(ctx context.Context, program string) (federation *Federation, study string, err error) {
-	if _, err := AskUp(ctx, f.Dir, "", "", ""); err == nil {
-		return nil, "", &InputError{fmt.Errorf("a testnet runs in %s: `hospital-node testnet down` ends it, and --dir names another "+
+	if _, err := Send(ctx, f.Dir, "", "", ""); err == nil {
+		return nil, "", &input.Error{Cause: fmt.Errorf("a testnet runs in %s: `hospital-node testnet down` ends it, and --dir names another "+
 			"folder", f.Dir)}
 	}
 	if federation, err = Reopen(f.Dir, program); federation != nil || err != nil {
 		if err == nil && (len(f.Tables) > 0 || f.Hospitals > 0) {
-			err = &InputError{fmt.Errorf("%s has a testnet from before, which goes on as it was: leave tables and --hospitals out, or "+
+			err = &input.Error{Cause: fmt.Errorf("%s has a testnet from before, which goes on as it was: leave tables and --hospitals out, or "+
 				"name another folder with --dir", f.Dir)}
 		}
 		if err == nil {
@@ -41,7 +42,7 @@ func (f Playground) Found(ctx context.Context, program string) (federation *Fede
 		return federation, f.Study, err
 	}
 	if err := f.check(); err != nil {
-		return nil, "", &InputError{err}
+		return nil, "", &input.Error{Cause: err}
 	}
 	defer func() {
 		if err != nil { // the folder was empty, so the corrected command can use it again
@@ -50,7 +51,7 @@ func (f Playground) Found(ctx context.Context, program string) (federation *Fede
 	}()
 	tables, err := f.members()
 	if err != nil {
-		return nil, "", &InputError{err}
+		return nil, "", &input.Error{Cause: err}
 	}
 	if len(tables) == 0 {
 		if tables, err = InventTables(f.Dir, f.Hospitals, 1); err != nil {
@@ -65,7 +66,7 @@ func (f Playground) Found(ctx context.Context, program string) (federation *Fede
 		federation, err = Found(ctx, f.Dir, program, tables, 0, -1)
 	}
 	if err == nil {
-		err = errors.Join(f.allowPrograms(federation), federation.Keep())
+		err = errors.Join(f.allowPrograms(federation), federation.Save())
 	}
 	return federation, f.Study, err
 }
@@ -124,7 +125,7 @@ tick = "20ms"
 func (f *Federation) ProposeHalf(ctx context.Context, file string) (name string, err error) {
 	files, err := service.ReadStudy(file)
 	if err != nil {
-		return "", &InputError{err}
+		return "", &input.Error{Cause: err}
 	}
 	all := f.Members()
 	if _, err := all[0].Client().SendDocuments(ctx, file); err != nil {

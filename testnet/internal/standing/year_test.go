@@ -1,4 +1,4 @@
-package testnet
+package standing
 
 import (
 	"bytes"
@@ -43,7 +43,7 @@ type yearPlan struct {
 
 // yearReport has the results of a year.
 type yearReport struct {
-	Studies []*StudyReport
+	Studies []*Outcome
 	Events  []string
 	Load    []load // after each study
 }
@@ -120,7 +120,7 @@ func (y yearPlan) live(ctx context.Context, dir, program string) (*yearReport, e
 
 // month runs the events before a study, and the study.
 func (y *year) month(ctx context.Context, number int, events []string, kills int) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, yearPatience, ErrTimeout)
+	ctx, cancel := context.WithTimeout(ctx, yearPatience)
 	defer cancel()
 	for _, event := range events {
 		if err := y.happen(ctx, event, number); err != nil {
@@ -169,11 +169,11 @@ func (y *year) study(ctx context.Context, number, kills int) error {
 	var faults []protocoltest.Fault
 	for _, i := range y.random.Perm(len(members))[:min(kills, len(members)-1)] {
 		faults = append(faults, protocoltest.Fault{
-			Kind: protocoltest.Kill, Party: protocol.Party(i + 1), Moment: moments[y.random.IntN(3)], Lasts: 500,
+			Kind: protocoltest.Kill, Party: protocol.Party(i + 1), Moment: Moments[y.random.IntN(3)], Lasts: 500,
 		})
 	}
 	by := members[y.random.IntN(len(members))].Name
-	r, err := y.federation.Live(ctx, files, by, faults, y.Tell)
+	r, err := y.federation.RunStudy(ctx, files, by, faults, y.Tell)
 	if err := y.note(r, err); err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
@@ -183,7 +183,7 @@ func (y *year) study(ctx context.Context, number, kills int) error {
 }
 
 // note stores the outcome of a study, and which hospitals should have its result.
-func (y *year) note(r *StudyReport, err error) error {
+func (y *year) note(r *Outcome, err error) error {
 	if r != nil {
 		y.report.Studies = append(y.report.Studies, r)
 	}
@@ -412,7 +412,7 @@ func (y *year) check(ctx context.Context) error {
 // beginning.
 func TestYear(t *testing.T) {
 	program := filepath.Join(t.TempDir(), "hospital-node")
-	execute(t, "go", "build", "-o", program, "../cmd/hospital-node")
+	execute(t, "go", "build", "-o", program, "../../../cmd/hospital-node")
 	y := yearPlan{Studies: 4, Members: 1, Kills: 2, Seed: 1, Tell: func(text string) { t.Log(text) }}
 	if long.Run() {
 		y = yearPlan{
@@ -448,7 +448,7 @@ func released(t *testing.T) string {
 	}
 	source, program := t.TempDir(), filepath.Join(t.TempDir(), "hospital-node")
 	archive := filepath.Join(source, "source.tar")
-	execute(t, "git", "-C", "..", "archive", "--output", archive, release)
+	execute(t, "git", "-C", "../../..", "archive", "--output", archive, release)
 	execute(t, "tar", "-x", "-f", archive, "-C", source)
 	execute(t, "go", "-C", source, "build", "-buildvcs=false", "-o", program, "./cmd/hospital-node")
 	return program

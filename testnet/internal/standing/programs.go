@@ -1,4 +1,4 @@
-package testnet
+package standing
 
 import (
 	"cmp"
@@ -11,6 +11,7 @@ import (
 	"consilium/node"
 	"consilium/node/study"
 	"consilium/protocol"
+	"consilium/testnet/internal/input"
 )
 
 // allowPrograms lets the hospitals of a testnet run the program of the study to propose. They all belong to the person who names
@@ -21,14 +22,14 @@ func (f Playground) allowPrograms(federation *Federation) error {
 	}
 	s, err := study.Read(f.Study)
 	if err != nil {
-		return &InputError{err}
+		return &input.Error{Cause: err}
 	}
 	if s.Kind() != study.Program {
 		return nil
 	}
 	plan, err := s.ExternalPlan(protocol.Thresholds{Parties: len(federation.members)})
 	if err != nil {
-		return &InputError{err}
+		return &input.Error{Cause: err}
 	}
 
 	for _, m := range federation.members {
@@ -38,7 +39,7 @@ func (f Playground) allowPrograms(federation *Federation) error {
 		}
 		interpreter := cmp.Or(f.Interpreter, settings.Program, findInterpreter(plan.CheckedWith, plan.Run))
 		if interpreter == "" {
-			return &InputError{errors.New("the interpreter of the study's program is not known: name it, as in --interpreter python3")}
+			return &input.Error{Cause: errors.New("the interpreter of the study's program is not known: name it, as in --interpreter python3")}
 		}
 		if interpreter != settings.Program {
 			settings.Program = interpreter

@@ -1,4 +1,4 @@
-package testnet
+package standing
 
 import (
 	"context"
@@ -15,6 +15,7 @@ import (
 	"consilium/internal/durable"
 	"consilium/internal/socket"
 	"consilium/protocol/protocoltest"
+	"consilium/testnet/internal/input"
 )
 
 // The process that started a federation manages it. Other commands send it orders over a socket in the federation's folder.
@@ -23,8 +24,8 @@ const (
 	upFile   = "testnet.json" // its hospitals
 )
 
-// Standing describes the state of a hospital.
-type Standing struct {
+// Status describes the state of a hospital.
+type Status struct {
 	Name    string `json:"name"`
 	Home    string `json:"home"`
 	Address string `json:"address"`
@@ -33,10 +34,10 @@ type Standing struct {
 	State   string `json:"state"` // running, stopped, or its fault
 }
 
-// Standing returns that of all hospitals, in their order.
-func (f *Federation) Standing() (all []Standing) {
+// Status returns that of all hospitals, in their order.
+func (f *Federation) Status() (all []Status) {
 	for _, r := range f.members {
-		all = append(all, Standing{
+		all = append(all, Status{
 			Name:    r.Name,
 			Home:    r.Home,
 			Address: r.Address,
@@ -48,9 +49,9 @@ func (f *Federation) Standing() (all []Standing) {
 	return all
 }
 
-// Keep writes down which hospitals there are, for Reopen.
-func (f *Federation) Keep() error {
-	text, err := json.MarshalIndent(f.Standing(), "", "  ")
+// Save writes down which hospitals there are, for Reopen.
+func (f *Federation) Save() error {
+	text, err := json.MarshalIndent(f.Status(), "", "  ")
 	if err != nil {
 		return err
 	}
@@ -63,7 +64,7 @@ func Reopen(dir, program string) (*Federation, error) {
 	if text == nil || err != nil {
 		return nil, err
 	}
-	var all []Standing
+	var all []Status
 	if err := json.Unmarshal(text, &all); err != nil {
 		return nil, fmt.Errorf("%s: %w", filepath.Join(dir, upFile), err)
 	}
@@ -117,7 +118,7 @@ func (f *Federation) Serve(ctx context.Context) error {
 
 func (f *Federation) act(ctx context.Context, name, action, kind string) error {
 	if action == "strike" && kind == protocoltest.Partition {
-		return f.Part(strings.Split(name, ","))
+		return f.Partition(strings.Split(name, ","))
 	}
 	r, err := f.Find(name)
 	if err != nil {
@@ -129,7 +130,7 @@ func (f *Federation) act(ctx context.Context, name, action, kind string) error {
 	case "stop":
 		r.Stop()
 	case "strike":
-		return r.Strike(kind)
+		return r.InjectFault(kind)
 	case "heal":
 		return r.Heal(ctx)
 	}
@@ -137,15 +138,15 @@ func (f *Federation) act(ctx context.Context, name, action, kind string) error {
 }
 
 type upAnswer struct {
-	Error     string     `json:"error,omitempty"`
-	Wrong     bool       `json:"wrong,omitempty"` // the order was wrong, not its execution
-	Hospitals []Standing `json:"hospitals"`
+	Error     string   `json:"error,omitempty"`
+	Wrong     bool     `json:"wrong,omitempty"` // the order was wrong, not its execution
+	Hospitals []Status `json:"hospitals"`
 }
 
 func (f *Federation) reply(w http.ResponseWriter, err error) {
-	a := upAnswer{Hospitals: f.Standing()}
+	a := upAnswer{Hospitals: f.Status()}
 	if err != nil {
-		a.Error, a.Wrong = err.Error(), errors.As(err, new(*InputError))
+		a.Error, a.Wrong = err.Error(), errors.As(err, new(*input.Error))
 	}
 	_ = json.NewEncoder(w).Encode(a)
 }
@@ -153,10 +154,10 @@ func (f *Federation) reply(w http.ResponseWriter, err error) {
 // ErrNotUp says that no federation runs in a folder.
 var ErrNotUp = errors.New("no testnet runs")
 
-// AskUp sends an order to the process that manages a federation. action is "" for none, "down", or start, stop, heal or strike
+// Send sends an order to the process that manages a federation. action is "" for none, "down", or start, stop, heal or strike
 // with a hospital's name. strike also needs a kind of fault, and a partition has several names. It returns the state of all
 // hospitals afterwards.
-func AskUp(ctx context.Context, dir, action, name, kind string) ([]Standing, error) {
+func Send(ctx context.Context, dir, action, name, kind string) ([]Status, error) {
 	method, path := http.MethodPost, "/hospitals/"+url.PathEscape(name)+"/"+action+"?kind="+url.QueryEscape(kind)
 	switch action {
 	case "":
@@ -183,7 +184,7 @@ func AskUp(ctx context.Context, dir, action, name, kind string) ([]Standing, err
 	}
 	switch {
 	case a.Wrong:
-		return a.Hospitals, &InputError{errors.New(a.Error)}
+		return a.Hospitals, &input.Error{Cause: errors.New(a.Error)}
 	case a.Error != "":
 		return a.Hospitals, errors.New(a.Error)
 	}

@@ -1,4 +1,4 @@
-package testnet
+package standing
 
 import (
 	"bytes"
@@ -19,48 +19,41 @@ import (
 	"consilium/protocol/protocoltest"
 )
 
-// ManifestStudy is a study that hospitals of a testnet propose and approve, as people would.
-type ManifestStudy struct {
-	File   string   `toml:"file"`   // as `study propose` takes it
-	By     string   `toml:"by"`     // the hospital that proposes it; by default the first
-	Faults []string `toml:"faults"` // KIND:NAME@MOMENT[+SECONDS], see moments
-}
+// Moments are the parts of a study in which hospitals can be struck.
+var Moments = []string{"waits", "begins", "runs", "ended"}
 
-// moments are the parts of a study in which hospitals can be struck.
-var moments = []string{"waits", "begins", "runs", "ended"}
-
-// parseMoment parses a fault at such a moment.
-func parseMoment(text string, hospitals []string) (protocoltest.Fault, error) {
-	f, err := protocoltest.Grammar{Kinds: protocoltest.ProcessKinds(), Names: hospitals, Moments: moments}.Parse(text)
+// ParseFault parses a fault at such a moment.
+func ParseFault(text string, hospitals []string) (protocoltest.Fault, error) {
+	f, err := protocoltest.Grammar{Kinds: protocoltest.ProcessKinds(), Names: hospitals, Moments: Moments}.Parse(text)
 	if err == nil && f.ForGood() && f.Moment != "ended" {
 		err = fmt.Errorf("fault %s: say for how many seconds, as in %[1]s+3: a study waits for each hospital that has approved it", f)
 	}
 	return f, err
 }
 
-// StudyReport has the outcome of a study in a testnet.
-type StudyReport struct {
-	Name    string            `json:"name"`
-	State   proposal.State    `json:"state"`
-	Why     string            `json:"why"` // one sentence
-	Struck  []string          `json:"struck"`
-	States  map[string]string `json:"states"` // by hospital; those that are gone for good are missing
-	Same    bool              `json:"same"`   // all of them hold the same files of results
-	Seconds float64           `json:"seconds"`
-	strikes []protocoltest.Fault
+// Outcome has the outcome of a study in a testnet.
+type Outcome struct {
+	Name     string
+	State    proposal.State
+	Why      string // one sentence
+	Injected []string
+	States   map[string]string // by hospital; those that are gone for good are missing
+	Same     bool              // all of them hold the same files of results
+	Seconds  float64
+	Faults   []protocoltest.Fault
 }
 
 // OK reports whether the study is finished everywhere, with one result.
-func (r *StudyReport) OK() bool { return r.State == proposal.Finished && r.Same }
+func (r *Outcome) OK() bool { return r.State == proposal.Finished && r.Same }
 
-// Live runs a study from its proposal to the end, and strikes hospitals on the way.
-func (f *Federation) Live(
+// RunStudy runs a study from its proposal to the end, and strikes hospitals on the way.
+func (f *Federation) RunStudy(
 	ctx context.Context,
 	files map[string][]byte,
 	by string,
 	faults []protocoltest.Fault,
 	tell func(string),
-) (*StudyReport,
+) (*Outcome,
 	error) {
 	l, err := f.propose(ctx, files, by, faults, tell)
 	if err != nil {
@@ -86,7 +79,7 @@ func (f *Federation) propose(
 		federation: f,
 		faults:     faults,
 		tell:       tell,
-		report:     &StudyReport{Struck: []string{}, States: map[string]string{}},
+		report:     &Outcome{Injected: []string{}, States: map[string]string{}},
 		started:    time.Now(),
 	}
 	shown, err := proposer.Client().Propose(ctx, service.Wanted{Person: "testnet", Files: files})
@@ -103,7 +96,7 @@ type studyLife struct {
 	federation *Federation
 	hash       string
 	faults     []protocoltest.Fault
-	report     *StudyReport
+	report     *Outcome
 	tell       func(string)
 	started    time.Time
 	healing    sync.WaitGroup
@@ -119,7 +112,7 @@ func (l *studyLife) lead(ctx context.Context) error {
 		"runs":  func(all []service.Listed) bool { return slices.ContainsFunc(all, isOver) },
 		"ended": func(all []service.Listed) bool { return !slices.ContainsFunc(all, lacksResult) },
 	}
-	for _, moment := range moments {
+	for _, moment := range Moments {
 		err := l.strike(ctx, moment)
 		if moment == "ended" {
 			l.healing.Wait()
@@ -146,9 +139,9 @@ func (l *studyLife) strike(ctx context.Context, when string) error {
 		names := l.federation.names(fault)
 		r, err := l.federation.Find(names[0])
 		if err == nil && fault.Kind == protocoltest.Partition {
-			err = l.federation.Part(names)
+			err = l.federation.Partition(names)
 		} else if err == nil {
-			err = r.Strike(fault.Kind)
+			err = r.InjectFault(fault.Kind)
 		}
 		if err != nil {
 			return err
@@ -157,7 +150,7 @@ func (l *studyLife) strike(ctx context.Context, when string) error {
 		if when == "ended" {
 			text = fmt.Sprintf("%s: %s after %s ended", words.And(names), fault.Kind, l.report.Name)
 		}
-		l.report.Struck, l.report.strikes = append(l.report.Struck, text), append(l.report.strikes, fault)
+		l.report.Injected, l.report.Faults = append(l.report.Injected, text), append(l.report.Faults, fault)
 		l.tell("  ! " + text)
 		if fault.ForGood() {
 			continue

@@ -1,4 +1,4 @@
-package testnet
+package standing
 
 import (
 	"context"
@@ -13,12 +13,12 @@ func TestCommandsWaitForTheTestnet(t *testing.T) {
 		t.Fatal(err)
 	}
 	type answer struct {
-		all []Standing
+		all []Status
 		err error
 	}
 	asked := make(chan answer, 1)
 	go func() {
-		all, err := AskUp(t.Context(), f.Dir, "", "", "")
+		all, err := Send(t.Context(), f.Dir, "", "", "")
 		asked <- answer{all, err}
 	}()
 	ctx, down := context.WithCancel(t.Context())

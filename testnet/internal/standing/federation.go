@@ -1,0 +1,171 @@
+package standing
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"path/filepath"
+	"slices"
+	"sync"
+
+	"consilium/internal/durable"
+	"consilium/model"
+	"consilium/node"
+	"consilium/node/roster"
+	snapshots "consilium/node/tables"
+	"consilium/protocol/protocoltest"
+	"consilium/testnet/internal/cohort"
+	"consilium/testnet/internal/input"
+	"consilium/testnet/internal/rig"
+)
+
+// Federation has hospitals on this machine that keep running. Each is a process with a home, a table and a log in one folder.
+// They end with this process, however it ends.
+type Federation struct {
+	Dir     string
+	members []*Resident
+	program string
+
+	commands net.Listener // where other commands ask for something
+}
+
+// Table is a hospital of a federation: its name, and the source of its rows. A member without patients has no file.
+type Table struct{ Name, File string }
+
+// Tables returns hospitals named by their files.
+func Tables(files []string) (tables []Table) {
+	for _, file := range files {
+		tables = append(tables, Table{cohort.HospitalName(file), file})
+	}
+	return tables
+}
+
+// InventTables writes a table for each hospital, with the patients of task synthetic, and the dictionary that describes them.
+func InventTables(dir string, hospitals int, seed uint64) (tables []Table, err error) {
+	hospitals = cmp.Or(hospitals, cohort.DefaultHospitals)
+	for i := range hospitals {
+		text, err := model.SyntheticTable(seed, i, hospitals)
+		if err != nil {
+			return nil, &input.Error{Cause: err}
+		}
+		name := model.HospitalName(i)
+		t := Table{name, filepath.Join(dir, name+".csv")}
+		if err := durable.WriteFile(t.File, text, 0o600); err != nil {
+			return nil, err
+		}
+		tables = append(tables, t)
+	}
+	text, err := cohort.SyntheticDictionary()
+	if err != nil {
+		return nil, err
+	}
+	return tables, durable.WriteFile(filepath.Join(dir, "dictionary.toml"), text, 0o600)
+}
+
+// Found makes the homes of a federation in a folder: keys, a roster that all have signed, and a copy of each table. The
+// federation tolerates that many liars and dropouts. dropouts < 0 stands for the most.
+func Found(ctx context.Context, dir, program string, tables []Table, liars, dropouts int) (*Federation, error) {
+	ports, err := rig.FreePorts(2 * len(tables))
+	if err != nil {
+		return nil, err
+	}
+	var settings []node.Settings
+	for i, t := range tables {
+		if slices.ContainsFunc(tables[:i], func(o Table) bool { return o.Name == t.Name }) {
+			return nil, &input.Error{Cause: fmt.Errorf("two tables are those of hospital %q: hospitals are named by their files", t.Name)}
+		}
+		address := []string{fmt.Sprintf("/ip4/127.0.0.1/tcp/%d", ports[i])}
+		settings = append(settings, node.Settings{
+			Name:      t.Name,
+			Listen:    address,
+			Addresses: address,
+			Page:      fmt.Sprintf("127.0.0.1:%d", ports[len(tables)+i]),
+		})
+	}
+	members, err := rig.MakeHomes(dir, settings)
+	if err != nil {
+		return nil, err
+	}
+	f := &Federation{Dir: dir, program: program}
+	for i, m := range members {
+		if file := tables[i].File; file != "" {
+			if _, err := snapshots.Add(ctx, m.Home, file); err != nil {
+				return nil, &input.Error{Cause: err}
+			}
+		}
+		f.members = append(f.members, &Resident{
+			Name:       m.Name,
+			Home:       m.Home,
+			Address:    m.Addresses[0],
+			federation: f,
+			Page:       fmt.Sprintf("http://%s.localhost:%d", m.Name, ports[len(tables)+i]),
+		})
+	}
+	return f, f.sign(members, liars, dropouts)
+}
+
+func (f *Federation) sign(members []rig.Member, liars, dropouts int) error {
+	t := rig.MaxDropouts(len(members), "")
+	if t.Liars = liars; dropouts >= 0 {
+		t.Dropouts = dropouts
+	}
+	r, err := rig.SignedRoster("testnet", members, t, nil)
+	if err != nil {
+		return &input.Error{Cause: err}
+	}
+	text, err := r.Encode()
+	for _, m := range f.members {
+		err = errors.Join(err, durable.WriteFile(filepath.Join(m.Home, node.RosterFile), text, 0o600))
+	}
+	return err
+}
+
+// Members returns the hospitals, in the order of the tables.
+func (f *Federation) Members() []*Resident { return f.members }
+
+// names lists the hospitals that suffer a fault.
+func (f *Federation) names(fault protocoltest.Fault) (names []string) {
+	for _, p := range fault.Parties() {
+		names = append(names, f.members[p-1].Name)
+	}
+	return names
+}
+
+// Find returns the hospital of that name.
+func (f *Federation) Find(name string) (*Resident, error) {
+	var names []string
+	for _, m := range f.members {
+		if m.Name == name {
+			return m, nil
+		}
+		names = append(names, m.Name)
+	}
+	return nil, input.Unknown("hospital", name, names)
+}
+
+// Start starts all nodes, and returns when each can be reached.
+func (f *Federation) Start(ctx context.Context) error {
+	errs := make([]error, len(f.members))
+	var all sync.WaitGroup
+	for i, m := range f.members {
+		all.Go(func() { errs[i] = m.Start(ctx) })
+	}
+	all.Wait()
+	return errors.Join(errs...)
+}
+
+// Close ends all nodes, and returns when they are gone.
+func (f *Federation) Close() {
+	var all sync.WaitGroup
+	for _, m := range f.members {
+		all.Go(m.Stop)
+	}
+	all.Wait()
+}
+
+// Roster returns the roster that all have signed.
+func (f *Federation) Roster() (*roster.Roster, error) {
+	return roster.Read(filepath.Join(f.members[0].Home, node.RosterFile))
+}
