@@ -17,6 +17,7 @@ import (
 	"consilium/node/study"
 	"consilium/node/trainer"
 	"consilium/protocol"
+	"consilium/testnet/internal/reference"
 )
 
 // TrainOptions describe a program that trains at some hospitals.
@@ -56,6 +57,16 @@ type TrainReport struct {
 
 const programWait = 10 * time.Minute
 
+// external is the workload of a user's training program.
+type external struct {
+	aggregation
+	TrainOptions
+	plan   *trainer.Plan
+	packed *trainer.Bundle // as the program made it, with its fixed tensors
+	dir    string          // of the logs
+	plain  reference.FedAvg
+}
+
 // Train lets a program train at real nodes in this process.
 func Train(ctx context.Context, o TrainOptions, opt Options) (*TrainReport, error) {
 	started := time.Now()
@@ -64,14 +75,9 @@ func Train(ctx context.Context, o TrainOptions, opt Options) (*TrainReport, erro
 		return nil, err
 	}
 	o.Wait = cmp.Or(o.Wait, programWait)
-	x := &external{
-		TrainOptions: o,
-		dir:          dir,
-		answers:      map[int]map[protocol.Party]answered{},
-		last:         make([]step, len(o.Names)+1),
-	}
+	x := &external{TrainOptions: o, dir: dir}
 	defer func() {
-		if len(x.failed) == 0 { // otherwise people were told to read on there
+		if len(x.plain.Failed) == 0 { // otherwise people were told to read on there
 			os.RemoveAll(dir)
 		}
 	}()
@@ -128,6 +134,7 @@ func (x *external) prepare(ctx context.Context) (*scenario, error) {
 		return nil, err
 	}
 	x.packed = bundle
+	x.plain.Follow(x.plan)
 	if err := errors.Join(s.dealKey(), s.checkScheme()); err != nil {
 		return nil, err
 	}
@@ -192,7 +199,7 @@ func (x *external) log(p protocol.Party) string { return filepath.Join(x.dir, x.
 // lastWords returns the last output of the program at the first hospital where it failed. Before any round, that is the trial
 // run. Here one person may see all output.
 func (x *external) lastWords() string {
-	for _, p := range append(x.failed, 1) {
+	for _, p := range append(x.plain.Failed, 1) {
 		if text := trainer.Last(x.log(p), 12); text != "" {
 			return fmt.Sprintf("\nWhat the program of %s wrote last:\n%s", x.Names[p-1], text)
 		}
@@ -209,11 +216,11 @@ func (x *external) report(n *network) *TrainReport {
 		Threshold: s.workload.threshold(),
 		Values:    x.plan.Size(),
 		Bundle:    x.packed,
-		Metrics:   x.metrics,
-		Tested:    x.tested,
+		Metrics:   x.plain.Metrics,
+		Tested:    x.plain.Tested,
 	}
 	if x.plan.Optimiser == trainer.Average {
-		r.FedAvg = &x.away
+		r.FedAvg = &x.plain.MaxDiff
 	}
 	for number := range n.furthest + 1 {
 		r.Rounds = append(r.Rounds, n.roundResult(number))
@@ -224,10 +231,10 @@ func (x *external) report(n *network) *TrainReport {
 		}
 	}
 
-	if report, err := x.plan.Report(n.trainings.reached.State); err == nil && report.Round() > 0 {
-		n.trainings.complete(&report, x.Names)
+	if report, err := x.plan.Report(n.trainings.Reached.State); err == nil && report.Round() > 0 {
+		n.trainings.Complete(&report, x.Names)
 		r.Training = []curve.Report{report}
-		r.Course, _ = x.plan.Course(n.trainings.reached.State) // Report has read the same state
+		r.Course, _ = x.plan.Course(n.trainings.Reached.State) // Report has read the same state
 	}
 	return r
 }
@@ -236,8 +243,7 @@ func (x *external) report(n *network) *TrainReport {
 func (x *external) work(p protocol.Party, logger *slog.Logger) rounds.Work {
 	cfg := x.config(p, logger)
 	cfg.Secrets = x.secrets(p)
-	cfg.Trained = func(step int, examples int64, values []byte) { x.heard(step, p, answered{examples, values}) }
-	return watched{rounds.External{Trainer: trainer.New(context.Background(), x.plan, cfg)}, x, p}
+	return x.plain.Work(p, cfg)
 }
 
 func (x *external) lastRound() uint64 { return uint64(x.plan.LastRound()) }
@@ -249,7 +255,7 @@ func (x *external) summary() string {
 }
 
 func (x *external) observe(p protocol.Party, report *rounds.RoundReport) {
-	x.compare(p, report.Included)
+	x.plain.Compare(p, report.Included)
 }
 
 // judge only reports an aborted study, since observe has compared each round with federated averaging in the clear.

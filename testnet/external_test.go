@@ -15,6 +15,7 @@ import (
 	"consilium/node/trainer"
 	"consilium/node/trainer/trainertest"
 	"consilium/protocol"
+	"consilium/testnet/internal/reference"
 )
 
 func init() { trainertest.Serve() }
@@ -74,7 +75,7 @@ func TestWordsOfWhoFailed(t *testing.T) {
 			t.Errorf("%q: %d logs are left, want %d", how, len(logs), left)
 		}
 	}
-	x := &external{TrainOptions: programAt("", nil), dir: t.TempDir(), failed: []protocol.Party{4}}
+	x := &external{TrainOptions: programAt("", nil), dir: t.TempDir(), plain: reference.FedAvg{Failed: []protocol.Party{4}}}
 	for p := range x.Names {
 		require.NoError(t, os.WriteFile(x.log(protocol.Party(p+1)), []byte(x.Names[p]+" wrote"), 0o600))
 	}

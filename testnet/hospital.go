@@ -256,7 +256,7 @@ func (n *network) firstToFinish(number uint64, r *roundView, report *rounds.Roun
 
 	var loss *float64
 	if report.Unopened == "" {
-		loss = n.scenario.curve.apply(report.Step, report.Sum, n.names(report.Included))
+		loss = n.scenario.curve.Apply(report.Step, report.Sum, n.names(report.Included))
 	}
 	n.emit(Event{
 		Round:    number,

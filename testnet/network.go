@@ -13,6 +13,7 @@ import (
 	"consilium/node"
 	"consilium/node/roster"
 	"consilium/protocol"
+	"consilium/testnet/internal/reference"
 )
 
 const (
@@ -32,7 +33,7 @@ func tickFor(hospitals int) time.Duration { return demoTick * crowded(hospitals)
 
 // network has the hospitals of a testnet while it runs.
 type network struct {
-	trainings trainings
+	trainings reference.Trainings
 
 	scenario *scenario
 	roster   *roster.Roster

@@ -19,6 +19,7 @@ import (
 	"consilium/protocol/protocoltest"
 	"consilium/protocol/scheme"
 	"consilium/testnet/internal/input"
+	"consilium/testnet/internal/reference"
 	"consilium/testnet/internal/rig"
 )
 
@@ -78,7 +79,7 @@ func prepare(opt DemoOptions) (*scenario, error) {
 	}
 
 	var err error
-	s.curve, err = newLearningCurve(s)
+	s.curve, err = reference.NewLearningCurve(s.program, s.names(), s.splits)
 	return s, err
 }
 

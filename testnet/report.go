@@ -208,7 +208,7 @@ func (n *network) addVerdict(r *Report, v *verdict) {
 	r.Features, r.Weights = s.program.WeightNames(), v.joint.Weights
 	r.WeightsMaxDiff, r.WeightsBound, r.ReplayMaxDiff = v.weightsMaxDiff, v.bound, v.replayMaxDiff
 	r.Coefficients = s.program.Coefficients(v.joint)
-	r.training = s.curve.finish(v.joint)
+	r.training = s.curve.Finish(v.joint)
 	if r.Evaluate != nil && v.joint.Metrics != nil {
 		r.SecureMetrics = &Secure{r.Evaluate.Included, *v.joint.Metrics}
 	}

@@ -82,7 +82,7 @@ func (r here) live(ctx context.Context, h *hospital, members *roster.Roster, dia
 		Progress: h.answering,
 		Rounds: func(ctx context.Context, cfg *rounds.Config) context.Context {
 			cfg.Paillier, cfg.Linger, cfg.Progress = s.key.Of(h.party), linger, h.progress
-			h.network.trainings.watch(h.party, cfg)
+			h.network.trainings.Watch(h.party, cfg)
 			cfg.Hooks = rounds.Hooks{BeforeRound: h.beforeRound, BeforePhase: h.beforePhase, Outgoing: h.outgoing, Round: h.lying}
 			return ctx
 		},

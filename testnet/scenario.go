@@ -18,6 +18,7 @@ import (
 	"consilium/protocol/protocoltest"
 	"consilium/protocol/scheme"
 	"consilium/testnet/internal/input"
+	"consilium/testnet/internal/reference"
 	"consilium/testnet/internal/rig"
 )
 
@@ -46,12 +47,12 @@ type scenario struct {
 	faults     []protocoltest.Fault
 	t          protocol.Thresholds
 	links      rig.Links
-	patience   time.Duration  // for a quorum to come back
-	keyBits    int            // of the Paillier key; 0: the default
-	freshKey   bool           // not the published one
-	key        *rig.Key       // of scheme paillier
-	curve      *learningCurve // of a demonstration; nil elsewhere
-	why        string         // how the scheme was chosen, empty when it was given
+	patience   time.Duration            // for a quorum to come back
+	keyBits    int                      // of the Paillier key; 0: the default
+	freshKey   bool                     // not the published one
+	key        *rig.Key                 // of scheme paillier
+	curve      *reference.LearningCurve // of a demonstration; nil elsewhere
+	why        string                   // how the scheme was chosen, empty when it was given
 }
 
 // demoDeadlines are in ticks, for hospitals on one machine.

@@ -1,4 +1,4 @@
-package testnet
+package reference
 
 import (
 	"context"
@@ -12,22 +12,29 @@ import (
 	"consilium/protocol"
 )
 
-// external is a program at all hospitals of a scenario. It sees their answers, which no hospital does, and repeats each round in
-// the clear.
-type external struct {
-	aggregation
-	TrainOptions
-	plan   *trainer.Plan
-	packed *trainer.Bundle // as the program made it, with its fixed tensors
-	dir    string          // of the logs
+// FedAvg sees the answers of a user's training program at all hospitals, and repeats each round in the clear. Its results may be
+// read once the hospitals have ended.
+type FedAvg struct {
+	Metrics []map[string]float64 // of the joint model, at each evaluation
+	Tested  int                  // examples of the last evaluation
+	MaxDiff float64              // between any joint model and plain federated averaging
+	Failed  []protocol.Party     // whose program had no update in some round, in order of time
 
 	mu      sync.Mutex
+	plan    *trainer.Plan
 	answers map[int]map[protocol.Party]answered // by the number of the step
-	last    []step                              // by party
-	metrics []map[string]float64
-	tested  int
-	away    float64          // largest difference from plain FedAvg
-	failed  []protocol.Party // whose program had no update in some round, as they came
+	last    map[protocol.Party]step
+}
+
+// Follow sets the plan of the training, before any hospital starts.
+func (x *FedAvg) Follow(plan *trainer.Plan) {
+	x.plan, x.answers, x.last = plan, map[int]map[protocol.Party]answered{}, map[protocol.Party]step{}
+}
+
+// Work starts a hospital's trainer, and returns its work with every answer and state recorded.
+func (x *FedAvg) Work(p protocol.Party, cfg trainer.Config) rounds.Work {
+	cfg.Trained = func(step int, examples int64, values []byte) { x.heard(step, p, answered{examples, values}) }
+	return watched{rounds.External{Trainer: trainer.New(context.Background(), x.plan, cfg)}, x, p}
 }
 
 // answered is the answer of a program to the joint model.
@@ -39,7 +46,7 @@ type answered struct {
 // step has the states before and after a round.
 type step struct{ before, after []byte }
 
-func (x *external) heard(step int, p protocol.Party, a answered) {
+func (x *FedAvg) heard(step int, p protocol.Party, a answered) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if x.answers[step] == nil {
@@ -51,7 +58,7 @@ func (x *external) heard(step int, p protocol.Party, a answered) {
 // watched is a Work that also shows each state to the demonstration.
 type watched struct {
 	rounds.External
-	seen  *external
+	seen  *FedAvg
 	party protocol.Party
 }
 
@@ -61,7 +68,7 @@ func (w watched) Update(state []byte) (protocol.Vector, error) {
 	if err != nil && !errors.Is(err, context.Canceled) { // as from a killed hospital
 		w.seen.mu.Lock()
 		defer w.seen.mu.Unlock()
-		w.seen.failed = append(w.seen.failed, w.party)
+		w.seen.Failed = append(w.seen.Failed, w.party)
 	}
 	return v, err
 }
@@ -75,8 +82,8 @@ func (w watched) Apply(state []byte, sum protocol.Vector) ([]byte, error) {
 	return next, err
 }
 
-// compare repeats a round in the clear, for the first hospital that has ended it.
-func (x *external) compare(p protocol.Party, included []protocol.Party) {
+// Compare repeats a round in the clear, for the first hospital that has ended it.
+func (x *FedAvg) Compare(p protocol.Party, included []protocol.Party) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	before, err := x.plan.Result(x.last[p].before)
@@ -88,10 +95,10 @@ func (x *external) compare(p protocol.Party, included []protocol.Party) {
 		return
 	}
 	if after.Evaluated {
-		x.metrics, x.tested = append(x.metrics, after.Metrics), after.Tested
+		x.Metrics, x.Tested = append(x.Metrics, after.Metrics), after.Tested
 	}
 	if after.Round > before.Round && x.plan.Optimiser == trainer.Average {
-		x.away = max(x.away, x.fromFedAvg(before, after, included))
+		x.MaxDiff = max(x.MaxDiff, x.fromFedAvg(before, after, included))
 	}
 	if after.Step > before.Step {
 		delete(x.answers, before.Step)
@@ -100,7 +107,7 @@ func (x *external) compare(p protocol.Party, included []protocol.Party) {
 }
 
 // fromFedAvg returns how far the joint model is from FedAvg in the clear: the average of the answers, weighted by examples.
-func (x *external) fromFedAvg(before, after *trainer.Result, included []protocol.Party) (away float64) {
+func (x *FedAvg) fromFedAvg(before, after *trainer.Result, included []protocol.Party) (away float64) {
 	answers := x.answers[before.Step]
 	at := func(b []byte, i int) float64 {
 		return float64(math.Float32frombits(binary.LittleEndian.Uint32(b[4*i:])))

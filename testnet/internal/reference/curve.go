@@ -1,4 +1,4 @@
-package testnet
+package reference
 
 import (
 	"slices"
@@ -8,9 +8,9 @@ import (
 	"consilium/protocol"
 )
 
-// learningCurve follows the joint model of a task from sum to sum, and evaluates it on the test patients. Only a testnet can do
+// LearningCurve follows the joint model of a task from sum to sum, and evaluates it on the test patients. Only a testnet can do
 // that, since it holds all tables: the hospitals reveal no metric in these rounds. A nil learningCurve follows nothing.
-type learningCurve struct {
+type LearningCurve struct {
 	program *model.Program
 	splits  []model.Split
 	pooled  *model.Dataset // the test patients of all hospitals
@@ -19,18 +19,19 @@ type learningCurve struct {
 	report  curve.Report
 }
 
-func newLearningCurve(s *scenario) (*learningCurve, error) {
-	c := &learningCurve{program: s.program, splits: s.splits, state: s.program.Start()}
-	c.report.Hospitals, c.report.Rounds = s.names(), s.program.Plan().Rounds
+// NewLearningCurve begins at the untrained model. splits has the rows of each hospital.
+func NewLearningCurve(program *model.Program, hospitals []string, splits []model.Split) (*LearningCurve, error) {
+	c := &LearningCurve{program: program, splits: splits, state: program.Start()}
+	c.report.Hospitals, c.report.Rounds = hospitals, program.Plan().Rounds
 	c.report.Metrics = []string{"loss"}
-	if s.study.ModelTask().Label.Binary() {
+	if program.Plan().Task.Label.Binary() {
 		c.report.Metrics = append(c.report.Metrics, "accuracy")
 	}
 
 	var tests []*model.Dataset
-	for i, split := range s.splits {
+	for i, split := range splits {
 		tests = append(tests, split.Test)
-		c.report.Own = append(c.report.Own, curve.Own{Hospital: s.hospitals[i].Name})
+		c.report.Own = append(c.report.Own, curve.Own{Hospital: hospitals[i]})
 	}
 
 	var err error
@@ -38,8 +39,8 @@ func newLearningCurve(s *scenario) (*learningCurve, error) {
 	return c, err
 }
 
-// apply takes the next sum, over the included hospitals. After a training step it returns the test loss, and otherwise nil.
-func (c *learningCurve) apply(step string, sum protocol.Vector, included []string) *float64 {
+// Apply takes the next sum, over the included hospitals. After a training step it returns the test loss, and otherwise nil.
+func (c *LearningCurve) Apply(step string, sum protocol.Vector, included []string) *float64 {
 	if c == nil || c.stopped || step == model.StepEvaluate {
 		return nil
 	}
@@ -70,7 +71,7 @@ func (c *learningCurve) apply(step string, sum protocol.Vector, included []strin
 }
 
 // record evaluates the present model on each hospital's test patients and on all of them, and returns the joint point.
-func (c *learningCurve) record(round int) *curve.Point {
+func (c *LearningCurve) record(round int) *curve.Point {
 	for i, split := range c.splits {
 		c.report.Own[i].Points = append(c.report.Own[i].Points, c.evaluate(round, split.Test))
 	}
@@ -79,7 +80,7 @@ func (c *learningCurve) record(round int) *curve.Point {
 	return &c.report.Points[len(c.report.Points)-1]
 }
 
-func (c *learningCurve) evaluate(round int, test *model.Dataset) curve.Point {
+func (c *LearningCurve) evaluate(round int, test *model.Dataset) curve.Point {
 	p := curve.Point{Round: round, Metrics: map[string]float64{}, Tested: test.Rows()}
 	m, err := c.program.Evaluate(c.state, test)
 	if err != nil { // the point stays without metrics
@@ -96,7 +97,7 @@ func (c *learningCurve) evaluate(round int, test *model.Dataset) curve.Point {
 }
 
 // absent extends a hospital's absence to this round, or begins a new one.
-func (c *learningCurve) absent(hospital string, round int) {
+func (c *LearningCurve) absent(hospital string, round int) {
 	for i, a := range c.report.Absences {
 		if a.Hospital == hospital && a.To == round-1 {
 			c.report.Absences[i].To = round
@@ -106,8 +107,8 @@ func (c *learningCurve) absent(hospital string, round int) {
 	c.report.Absences = append(c.report.Absences, curve.Absence{Hospital: hospital, From: round, To: round})
 }
 
-// finish returns the report of a training that ended with this model. On secret shares no sum opens, so its curve is one point.
-func (c *learningCurve) finish(joint model.State) []curve.Report {
+// Finish returns the report of a training that ended with this model. On secret shares no sum opens, so its curve is one point.
+func (c *LearningCurve) Finish(joint model.State) []curve.Report {
 	if c == nil {
 		return nil
 	}

@@ -1,4 +1,4 @@
-package testnet
+package reference
 
 import (
 	"maps"
@@ -10,11 +10,11 @@ import (
 	"consilium/protocol"
 )
 
-// trainings collects what a demonstration shows of a training by a program or by nnet. One person holds all tables here, so she
+// Trainings collects what a demonstration shows of a training by a program or by nnet. One person holds all tables here, so she
 // sees the own curve of every hospital.
-type trainings struct {
+type Trainings struct {
 	mu      sync.Mutex
-	reached rounds.Reached // the furthest position of any hospital
+	Reached rounds.Reached // the furthest position of any hospital
 	own     map[ownCurve]map[int]curve.Point
 }
 
@@ -24,13 +24,13 @@ type ownCurve struct {
 	question int
 }
 
-// watch hooks into a hospital's configuration, each time it starts.
-func (t *trainings) watch(party protocol.Party, cfg *rounds.Config) {
+// Watch hooks into a hospital's configuration, each time it starts.
+func (t *Trainings) Watch(party protocol.Party, cfg *rounds.Config) {
 	cfg.Reached = func(r rounds.Reached) {
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		if r.Round >= t.reached.Round {
-			t.reached = r
+		if r.Round >= t.Reached.Round {
+			t.Reached = r
 		}
 	}
 
@@ -51,14 +51,14 @@ func (t *trainings) watch(party protocol.Party, cfg *rounds.Config) {
 	})
 }
 
-// complete adds to a report who took part, and each hospital's own curve. All hospitals have ended.
-func (t *trainings) complete(r *curve.Report, hospitals []string) {
+// Complete adds to a report who took part, and each hospital's own curve. All hospitals have ended.
+func (t *Trainings) Complete(r *curve.Report, hospitals []string) {
 	r.Hospitals, r.Absences, r.Own = hospitals, []curve.Absence{}, []curve.Own{}
 	if r.End == curve.Running {
 		r.End = curve.Stopped
 	}
-	for _, a := range t.reached.Absences {
-		r.AddAbsence(hospitals[a.Party-1], a.FirstTrained, a.LastTrained, a.To+1 >= t.reached.Round)
+	for _, a := range t.Reached.Absences {
+		r.AddAbsence(hospitals[a.Party-1], a.FirstTrained, a.LastTrained, a.To+1 >= t.Reached.Round)
 	}
 
 	for i, name := range hospitals {
