@@ -10,6 +10,7 @@ import (
 	"consilium/node/roster"
 	"consilium/paillier"
 	"consilium/protocol"
+	"consilium/testnet/internal/cohort"
 	"consilium/testnet/internal/rig"
 )
 
@@ -87,10 +88,15 @@ func (s *scenario) homeSettings(dir string) ([]node.Settings, error) {
 	if s.mode != Process {
 		return settings, nil
 	}
-	tables, err := s.tables(dir)
-	if err != nil {
-		return nil, err
+
+	tables := s.files
+	if tables == nil {
+		var err error
+		if tables, err = cohort.TaskFiles(s.study, s.names(), s.folder, dir); err != nil {
+			return nil, err
+		}
 	}
+
 	ports, err := rig.FreePorts(len(settings))
 	if err != nil {
 		return nil, err
@@ -100,25 +106,6 @@ func (s *scenario) homeSettings(dir string) ([]node.Settings, error) {
 		settings[i].Listen, settings[i].Addresses, settings[i].Data = []string{address}, []string{address}, tables[i]
 	}
 	return settings, nil
-}
-
-// dealTables writes each hospital's rows of a table that is dealt out or invented.
-func (s *scenario) dealTables(dir string) (files []string, err error) {
-	tables, err := s.study.ModelTask().DealTables(s.folder, len(s.hospitals), s.study.Seed)
-	if err != nil {
-		return nil, err
-	}
-	for i, h := range s.hospitals {
-		file, err := filepath.Abs(filepath.Join(dir, h.Name+".table"))
-		if err != nil {
-			return nil, err
-		}
-		if err := durable.WriteFile(file, tables[i], 0o600); err != nil {
-			return nil, err
-		}
-		files = append(files, file)
-	}
-	return files, nil
 }
 
 // MakeHomes makes a home for each hospital in a folder, with its key and its settings.

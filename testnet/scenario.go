@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -180,29 +179,6 @@ func (s *scenario) checkScheme() error {
 	}
 	_, err := scheme.New(1, d, key)
 	return err
-}
-
-// tables returns the files with the hospitals' rows, for separate processes. It returns empty names for invented rows, which each
-// hospital invents itself.
-func (s *scenario) tables(dir string) ([]string, error) {
-	task := s.study.ModelTask()
-	switch {
-	case s.files != nil:
-		return s.files, nil
-	case task.Generator != nil && s.study.Scheme != study.SchemeShares: // resharing renumbers hospitals, which must keep their rows
-		return make([]string, len(s.hospitals)), nil
-	case task.Hospitals == nil:
-		return s.dealTables(dir)
-	}
-	var files []string
-	for _, h := range task.Hospitals[:len(s.hospitals)] {
-		file, err := filepath.Abs(filepath.Join(s.folder, h.File))
-		if err != nil {
-			return nil, err
-		}
-		files = append(files, file)
-	}
-	return files, nil
 }
 
 // addFault adds a fault, or refuses one that is impossible here.

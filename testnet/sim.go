@@ -10,13 +10,16 @@ import (
 	"consilium/node/rounds"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
+	"consilium/testnet/internal/sim"
 )
 
 // simulate runs the hospitals as pure machines of package protocoltest. Equal seeds give equal runs, bit for bit. As in every
 // mode, the study's trainer makes the updates from the hospitals' rows.
 func (n *network) simulate(ctx context.Context) error {
 	s := n.scenario
-	work := &simWork{scenario: s, states: []model.State{s.program.Start()}}
+	work := sim.NewTraining(s.program, s.workload.lastRound(), func(state model.State, p protocol.Party) (protocol.Vector, error) {
+		return s.sumAt(state, []protocol.Party{p})
+	})
 	opt := protocoltest.Options{
 		Thresholds: s.t,
 		Scheme:     s.study.Scheme,
@@ -84,7 +87,7 @@ func (s *scenario) simulatedLinks() *protocoltest.Links {
 }
 
 // watch handles the notes of the simulator.
-func (n *network) watch(work *simWork, note protocoltest.Note) error {
+func (n *network) watch(work *sim.Training, note protocoltest.Note) error {
 	h := n.hospitals[note.Hospital]
 	switch note.What {
 	case protocoltest.Arrived:
@@ -97,22 +100,26 @@ func (n *network) watch(work *simWork, note protocoltest.Note) error {
 	case protocoltest.Stepped:
 		h.progress(rounds.Progress{
 			Round:  note.Round,
-			Step:   work.name(note.Round),
+			Step:   work.StepName(note.Round),
 			Phase:  note.Status.Phase,
 			Status: note.Status,
 		})
 	case protocoltest.Summed:
 		o := note.Outcome
-		if err := work.apply(h, note.Round, *o); err != nil {
+		next, err := work.Apply(note.Round, *o)
+		if err != nil {
+			return node.Unusable(note.Round, n.names(o.Included), err)
+		}
+		if h.state, err = next.MarshalBinary(); err != nil {
 			return err
 		}
 		h.progress(rounds.Progress{
 			Round: note.Round,
-			Step:  work.name(note.Round),
+			Step:  work.StepName(note.Round),
 			Phase: protocol.Done,
 			Finished: &rounds.RoundReport{
 				Round:    note.Round,
-				Step:     work.name(note.Round),
+				Step:     work.StepName(note.Round),
 				Included: o.Included,
 				Sum:      o.Sum,
 				Set:      o.Set,
@@ -151,63 +158,4 @@ func (n *network) simBegan(h *hospital, round uint64) {
 		r.opened = true
 		n.emit(Event{Round: round, What: Begin})
 	}
-}
-
-// simWork is the study's work for the simulator. It knows a state once any hospital has reached it.
-type simWork struct {
-	scenario *scenario
-	states   []model.State // before each round
-}
-
-var _ protocoltest.Work = (*simWork)(nil)
-
-// Last returns the study's last round.
-func (w *simWork) Last() uint64 { return w.scenario.workload.lastRound() }
-
-// Over reports whether the program needs no further round, or has failed before it.
-func (w *simWork) Over(round uint64) bool {
-	if round >= uint64(len(w.states)) {
-		return true
-	}
-	_, more := w.scenario.program.Next(w.states[round])
-	return !more
-}
-
-func (w *simWork) step(round uint64) model.Step {
-	step, _ := w.scenario.program.Next(w.states[round])
-	return step
-}
-
-func (w *simWork) name(round uint64) string { return w.step(round).Name }
-
-// Shape returns the shape of the study's updates.
-func (w *simWork) Shape(round uint64) (values int, limit int64) {
-	step := w.step(round)
-	return step.Length, step.Codec.Limit()
-}
-
-// Update returns the trainer's update.
-func (w *simWork) Update(p protocol.Party, round uint64) (protocol.Vector, error) {
-	return w.scenario.sumAt(w.states[round], []protocol.Party{p})
-}
-
-// apply takes the step that follows from a hospital's sum.
-func (w *simWork) apply(h *hospital, round uint64, o protocol.Outcome) error {
-	if o.Unopened != "" {
-		return w.keep(h, round, w.states[round])
-	}
-	next, err := w.scenario.program.Open(w.states[round], o.Sum)
-	if err != nil {
-		return node.Unusable(round, h.network.names(o.Included), err)
-	}
-	return w.keep(h, round, next)
-}
-
-// keep stores the state that a hospital reaches after a round.
-func (w *simWork) keep(h *hospital, round uint64, next model.State) (err error) {
-	if uint64(len(w.states)) == round+1 {
-		w.states = append(w.states, next)
-	}
-	h.state, err = next.MarshalBinary()
-	return err
 }
