@@ -41,7 +41,8 @@ func TestNewKindOfWorkload(t *testing.T) {
 	s := among(NoTables(4).Names, protocol.SchemeShamir)
 	c := &counting{aggregation: aggregation{s}}
 	s.mode, s.workload = Virtual, c
-	require.NoError(t, s.agree(4, study.Study{Name: "count", Task: "synthetic", Scheme: protocol.SchemeShamir, Deadlines: demoDeadlines}, nil))
+	settings := study.Study{Name: "count", Task: "synthetic", Scheme: protocol.SchemeShamir, Deadlines: demoDeadlines}
+	require.NoError(t, s.agree(4, settings, nil))
 
 	if s.addFault("kill:4@3:describe") == nil {
 		t.Error("a fault after the last round is accepted")

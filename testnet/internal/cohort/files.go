@@ -65,8 +65,8 @@ func FromFiles(ctx context.Context, dictionary string, files []string, hospitals
 		clusters, _ := clustersOf(about.Questions)
 		c.deal(hospitals, clusters...)
 	case hospitals != 0 && hospitals != len(files):
-		return nil, &input.Error{Cause: fmt.Errorf("--hospitals %d, and there are %d tables: each is a hospital, only a single one is dealt out",
-			hospitals, len(files))}
+		return nil, &input.Error{Cause: fmt.Errorf(
+			"--hospitals %d, and there are %d tables: each is a hospital, only a single one is dealt out", hospitals, len(files))}
 	}
 	for i, name := range c.Names {
 		if slices.Contains(c.Names[:i], name) {

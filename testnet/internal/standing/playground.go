@@ -28,13 +28,13 @@ type Playground struct {
 // Found makes the federation, or reopens the one in the folder. study is a file to propose, if any.
 func (f Playground) Found(ctx context.Context, program string) (federation *Federation, study string, err error) {
 	if _, err := Send(ctx, f.Dir, "", "", ""); err == nil {
-		return nil, "", &input.Error{Cause: fmt.Errorf("a testnet runs in %s: `hospital-node testnet down` ends it, and --dir names another "+
-			"folder", f.Dir)}
+		return nil, "", &input.Error{Cause: fmt.Errorf("a testnet runs in %s: `hospital-node testnet down` ends it, and --dir "+
+			"names another folder", f.Dir)}
 	}
 	if federation, err = Reopen(f.Dir, program); federation != nil || err != nil {
 		if err == nil && (len(f.Tables) > 0 || f.Hospitals > 0) {
-			err = &input.Error{Cause: fmt.Errorf("%s has a testnet from before, which goes on as it was: leave tables and --hospitals out, or "+
-				"name another folder with --dir", f.Dir)}
+			err = &input.Error{Cause: fmt.Errorf("%s has a testnet from before, which goes on as it was: leave tables and --hospitals "+
+				"out, or name another folder with --dir", f.Dir)}
 		}
 		if err == nil {
 			err = f.allowPrograms(federation)

@@ -39,7 +39,8 @@ func (f Playground) allowPrograms(federation *Federation) error {
 		}
 		interpreter := cmp.Or(f.Interpreter, settings.Program, findInterpreter(plan.CheckedWith, plan.Run))
 		if interpreter == "" {
-			return &input.Error{Cause: errors.New("the interpreter of the study's program is not known: name it, as in --interpreter python3")}
+			return &input.Error{Cause: errors.New(
+				"the interpreter of the study's program is not known: name it, as in --interpreter python3")}
 		}
 		if interpreter != settings.Program {
 			settings.Program = interpreter
