@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 )
 
@@ -48,6 +49,8 @@ func TestKnownPolynomialsOfTheSigmoid(t *testing.T) {
 // No polynomial has a smaller mean square than least squares, and none a smaller largest error than minimax. The error of minimax
 // has the same size at degree+2 places, which proves that it is the best (Chebyshev's theorem).
 func TestEachMethodIsBestAtWhatItSays(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, name := range CurveNames() {
 		for _, interval := range [][2]float64{{-8, 8}, {-1, 1}, {-2, 7}, {1, 5}} {
 			for _, degree := range []int{1, 2, 3, 7, 8, 13} {

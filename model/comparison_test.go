@@ -3,11 +3,15 @@ package model
 import (
 	"math"
 	"testing"
+
+	"consilium/internal/long"
 )
 
 // These are the project's claims about the four real hospitals. fedsgd is within 0.1 points of the accuracy of pooled training,
 // and 30 rounds of it come close to the converged fit. -v prints the figures.
 func TestHeartComparison(t *testing.T) {
+	long.SkipIfShort(t)
+
 	task := embedded(t, "heart")
 	const seeds = 5
 	mean := map[string]*[3]float64{} // accuracy, AUC, log-loss

@@ -5,6 +5,7 @@ import (
 
 	"gonum.org/v1/gonum/mat"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 )
 
@@ -23,6 +24,8 @@ func largestCurvature(t *testing.T, p *Program, s State, rows *Dataset) float64 
 // The run lies within WeightErrorBound of the replay, and the bound within 1e-4. Both hold also with few fraction bits, and with
 // hospitals that come and go.
 func TestWeightErrorBound(t *testing.T) {
+	long.SkipIfShort(t)
+
 	comeAndGo := func(round int) []int {
 		if round%3 == 1 {
 			return []int{0, 1, 2}

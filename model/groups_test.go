@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/model/disclosure"
 )
@@ -106,6 +107,8 @@ func TestRareGroupsEndTheStudy(t *testing.T) {
 // A number's commonest value is not known before the sum, so each hospital counts the patients who differ from its own. The sum
 // is small whenever few differ from the joint one.
 func TestUncommonValuesAddUp(t *testing.T) {
+	long.SkipIfShort(t)
+
 	random := rand.New(rand.NewPCG(1, 2))
 	task, found := parseSmall(t), 0
 	for range 20_000 {
@@ -194,6 +197,8 @@ func TestLateHospitalBringsNoRareGroup(t *testing.T) {
 
 // The real tables have no rare level, however their rows are split.
 func TestRealTablesMayBeAsked(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, name := range []string{"heart", "pima", "diabetes442"} {
 		t.Run(name, func(t *testing.T) {
 			task := embedded(t, name)

@@ -13,6 +13,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 )
 
@@ -231,6 +232,8 @@ func TestNetworkNames(t *testing.T) {
 // Networks train in fixed point as with real numbers, with every activation, number of layers, label and trainer. They improve by
 // it, and no value exceeds its reach.
 func TestNetworksTrain(t *testing.T) {
+	long.SkipIfShort(t)
+
 	cases := []struct {
 		task       string
 		hidden     []int
@@ -283,6 +286,8 @@ func TestNetworksTrain(t *testing.T) {
 
 // A network learns exclusive or, which a regression cannot.
 func TestNetworkLearnsExclusiveOr(t *testing.T) {
+	long.SkipIfShort(t)
+
 	splits := patients(t, func(i int, row []float64, y *float64) {
 		row[0] = 50 + float64(i%11)
 		row[1], row[2] = float64(i%2), float64(i/2%2)

@@ -6,6 +6,8 @@ import (
 
 	"gonum.org/v1/gonum/blas/blas64"
 	"pgregory.net/rapid"
+
+	"consilium/internal/long"
 )
 
 // textbookLoss returns the summed loss, computed in plain loops.
@@ -156,6 +158,8 @@ func TestLogisticFitOfAFourfoldTable(t *testing.T) {
 // The test fits ordinary least squares to the diabetes data. Coefficients and mean squared error are those published with
 // scikit-learn's copy (columns scaled to length 1).
 func TestLinearFitOfDiabetes442(t *testing.T) {
+	long.SkipIfShort(t)
+
 	task := embedded(t, "diabetes442")
 	split := pooled(t, studySplits(t, task, 0, 0))
 	p := newProgram(t, Plan{Task: task, Rounds: 20_000, Rate: 0.49, Hospitals: 1})
@@ -175,6 +179,8 @@ func TestLinearFitOfDiabetes442(t *testing.T) {
 
 // Gradient descent over many rounds ends at the same weights as Newton's method. There the gradient of the mean loss is zero.
 func TestLogisticFitOfHeart(t *testing.T) {
+	long.SkipIfShort(t)
+
 	task := embedded(t, "heart")
 	split := pooled(t, studySplits(t, task, 0, 0))
 	p := newProgram(t, Plan{Task: task, Rounds: 3000, Hospitals: 1})

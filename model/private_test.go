@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/realdata"
 	"consilium/internal/require"
 	"consilium/model/privacy"
@@ -32,6 +33,8 @@ func heartSplits(t *testing.T, seed uint64) (task *Task, splits []Split, test *D
 
 // Over 20 divisions of heart's rows, noise at ε = 1 costs less than two of 100 right answers.
 func TestNoiseCostsLittle(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const seeds = 20
 	var exact, private, told float64
 	for seed := range uint64(seeds) {
@@ -156,6 +159,8 @@ func TestPrivatePlansThatAreRefused(t *testing.T) {
 // but that of the hospitals that surely add theirs. The best possible test, by the ratio of the likelihoods of all that a study
 // opens, is right no more often than the budget allows.
 func TestMembershipIsHidden(t *testing.T) {
+	long.SkipIfShort(t)
+
 	task, splits, _ := heartSplits(t, 1)
 	noise := make([][]int64, 20_000)
 	opened := newProgram(t, Plan{Task: task, Rounds: 1, Private: &Private{Epsilon: 1, Delta: 1e-5, Noises: 2}})

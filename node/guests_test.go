@@ -14,6 +14,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/protocol"
 
 	"consilium/internal/await"
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node"
 	"consilium/node/nodetest"
@@ -83,6 +84,8 @@ func TestAGuestSpeaksOneProtocol(t *testing.T) {
 
 // TestALobbyIsForTheInvited: the founder's port refuses strangers also while there is no roster.
 func TestALobbyIsForTheInvited(t *testing.T) {
+	long.SkipIfShort(t)
+
 	_, own, err := ed25519.GenerateKey(nil)
 	require.NoError(t, err)
 	lobby, err := node.NewLobby(own)

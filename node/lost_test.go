@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node/nodetest"
 )
@@ -13,6 +14,8 @@ import (
 // TestAHomeIsTakenAway: a disk is removed from a running node, or its folder is emptied. The node notices. It writes nothing into
 // the mount point, which people would take for a damaged home.
 func TestAHomeIsTakenAway(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := nodetest.Honest(t, 3)
 	h, err := f.Open(0, f.Options(0))
 	require.NoError(t, err)

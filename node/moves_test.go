@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"consilium/internal/await"
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node"
 	"consilium/node/frame"
@@ -18,6 +19,8 @@ import (
 // TestAddressesArePassedOn: hospital 1 learns the address of each other hospital, and passes it on. The others can then connect
 // without hospital 1, and still know the addresses after a restart.
 func TestAddressesArePassedOn(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := nodetest.Honest(t, 3)
 	open := func(i int) *node.Hospital {
 		o := f.Options(i)

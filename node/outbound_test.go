@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 
 	"github.com/libp2p/go-libp2p"
@@ -112,6 +113,8 @@ func TestHospitalsThatLetNobodyIn(t *testing.T) {
 // TestASilentRelayIsGoneAround: a stream goes through another relay when one is silent, even if libp2p would choose the silent
 // one.
 func TestASilentRelayIsGoneAround(t *testing.T) {
+	long.SkipIfShort(t)
+
 	silent, fall := context.WithCancel(t.Context())
 	defer fall()
 	all := behindFirewalls(t, nodetest.Honest(t, 4), 2, func(i int, o *node.Options) { o.Relay = i == 1 })

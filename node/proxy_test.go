@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"consilium/internal/await"
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node"
 	"consilium/node/nodetest"
@@ -124,6 +125,8 @@ func dialVia(t *testing.T, setting, host string) (h1 *node.Hospital) {
 }
 
 func TestDialThroughAProxy(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, origin := range []string{"config.toml", "HTTPS_PROXY"} {
 		t.Run(origin, func(t *testing.T) {
 			proxy := newConnectProxy(t)
@@ -144,6 +147,8 @@ func TestDialThroughAProxy(t *testing.T) {
 }
 
 func TestTheProxysAnswerIsNamed(t *testing.T) {
+	long.SkipIfShort(t)
+
 	t.Setenv("NO_PROXY", "other.example")
 	for login, want := range map[string]string{"bern:hunter3": "answers 407", proxyLogin: "answers 403 Forbidden to CONNECT h3.invalid:"} {
 		proxy := newConnectProxy(t)
@@ -158,6 +163,8 @@ func TestTheProxysAnswerIsNamed(t *testing.T) {
 }
 
 func TestWhatAvoidsTheProxy(t *testing.T) {
+	long.SkipIfShort(t)
+
 	proxy := newConnectProxy(t)
 	setting := "http://" + proxyLogin + "@" + proxy.Addr().String()
 

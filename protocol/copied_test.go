@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 )
 
@@ -20,6 +21,8 @@ func (w *world) describeTwice() {
 
 // TestACopiedHomeAndALateHospital: only one hospital has received that all attest the same, and opens. Its messages come late.
 func TestACopiedHomeAndALateHospital(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, d := range []Description{testDescription(4), testDescription(5), maskedDescription(4, 0, 2, 64)} {
 		for _, late := range []int{5, 12, 15, 25, 60} {
 			w := newWorldOf(t, d)

@@ -144,6 +144,8 @@ func (w *world) check() error {
 // hospitals. Or some get it before the right message, and others after it. The others finish with the right sum over all of them,
 // and accuse no other hospital.
 func TestEveryFieldOfEveryMessage(t *testing.T) {
+	long.SkipIfShort(t)
+
 	sliced := func() Description {
 		d := maskedDescription(4, 1, 40, 64)
 		d.Sliced = true

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 )
 
@@ -62,6 +63,8 @@ func TestGarbageKeyStopsNobody(t *testing.T) {
 // TestJunkAttestationsStopNoLeader: liars attest invented deals, each with its own roots. A proposal with all attestations would
 // not fit into a message, and would stop one leader after another.
 func TestJunkAttestationsStopNoLeader(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, parties := range []struct{ n, f, absent int }{{10, 3, 0}, {100, 33, 0}, {100, 20, 19}, {256, 85, 0}} {
 		d := testDescription(parties.n)
 		d.Scheme = "model"

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 )
 
@@ -23,6 +24,8 @@ func (x blind) Check(from Party, deal Body) error {
 // TestNobodyIsLeftOutByOneHospital: one hospital's attestations do not decide who is in the sum. This holds for any leader and
 // every scheme, with and without a tolerated liar. All other hospitals are connected.
 func TestNobodyIsLeftOutByOneHospital(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const deviates, victim = 1, 3
 	for name, d := range map[string]Description{
 		"shamir": testDescription(4), "masked": maskedDescription(4, 0, 2, 64), "masked, f=1": maskedDescription(4, 1, 2, 64),
@@ -119,6 +122,8 @@ func (x excluder) Deal(update Vector, seed Seed) (Body, error) {
 
 // TestAPartThatThereIsNot: an additional part convicts its dealer, and keeps no other hospital out.
 func TestAPartThatThereIsNot(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for round := uint64(4); round < 8; round++ {
 		for liar := Party(1); liar <= 4; liar++ {
 			victim := liar%4 + 1

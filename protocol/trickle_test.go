@@ -1,10 +1,16 @@
 package protocol
 
-import "testing"
+import (
+	"testing"
+
+	"consilium/internal/long"
+)
 
 // TestLateDealsAreAttestedTogether: the others verify each attestation. Where deals trickle in after the deadline, as on a busy
 // machine, a hospital does not attest each of them anew.
 func TestLateDealsAreAttestedTogether(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const parties, late = 24, 11
 	w := newWorld(t, parties)
 	w.train()

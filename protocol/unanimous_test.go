@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 )
 
@@ -27,6 +28,8 @@ func (w *world) compare() {
 // TestTwoFirstAttestationsSplitNobody: a hospital attests different deals to different hospitals. All open the same set, although
 // some do so without a vote and others have voted.
 func TestTwoFirstAttestationsSplitNobody(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const liar = 2
 	lies := map[string]func([]named) []named{
 		"without one":  func(l []named) []named { return slices.DeleteFunc(l, func(e named) bool { return e.Party == 1 }) },

@@ -3,6 +3,7 @@ package protocol
 import (
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 )
 
@@ -41,6 +42,8 @@ func largeWorld(t *testing.T, round uint64) *world {
 // even if the dealer leads or does not attest the victim's deal. Hospitals do not vote for a set with such a dealer. An empty box
 // counts as none, and so does a large one that no hospital serves.
 func TestAWithheldBoxHangsNobody(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const liar, victim = 2, 1 // the victim's shares are not sent as a seed
 	for what, withheld := range map[string]func(w *world, m *Message) bool{
 		"nothing": func(*world, *Message) bool { return false },

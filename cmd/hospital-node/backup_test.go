@@ -8,11 +8,14 @@ import (
 	"syscall"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 )
 
 // The account that runs the service has to be able to read what root restores.
 func TestRootRestoresForTheService(t *testing.T) {
+	long.SkipIfShort(t)
+
 	if os.Geteuid() != 0 {
 		t.Skip("only root gives files away")
 	}

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/model/analysis"
 	"consilium/model/table"
@@ -18,6 +19,8 @@ import (
 
 // People who work with Python or R ask three hospitals questions of each kind. Every value is that of results.json.
 func TestClientsAskEachKind(t *testing.T) {
+	long.SkipIfShort(t)
+
 	program, err := exec.LookPath("hospital-node") // this test, as testscript calls it
 	require.NoError(t, err)
 	var tables []string

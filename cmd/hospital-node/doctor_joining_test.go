@@ -10,14 +10,14 @@ import (
 	"syscall"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 )
 
 // Before there is a roster, doctor still tests the port and the hospital that has invited this one.
 func TestDoctorWhileJoining(t *testing.T) {
-	if testing.Short() {
-		t.Skip("dials in real time")
-	}
+	long.SkipIfShort(t)
+
 	taken, err := net.Listen("tcp", loopback()+":0")
 	require.NoError(t, err)
 	bern, chur := filepath.Join(t.TempDir(), "bern"), filepath.Join(t.TempDir(), "chur")

@@ -11,6 +11,7 @@ import (
 
 	"consilium/internal/await"
 	"consilium/internal/keyrequest"
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node/service"
 )
@@ -34,9 +35,8 @@ var (
 // TestGuide types the commands of docs/guide.md against four processes. The environment asks for a short key. Beyond what the guide
 // says, Dresden's node is killed in the middle of the key ceremony.
 func TestGuide(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts four processes")
-	}
+	long.SkipIfShort(t)
+
 	t.Parallel()
 
 	guide, err := os.ReadFile(filepath.Join("..", "..", "docs", "guide.md"))

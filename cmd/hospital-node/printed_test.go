@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 )
 
@@ -34,9 +35,7 @@ single_file = { file = "my export.csv", hospitals = 3 }
 // TestPrintedCommandsRun starts from commands whose paths have blanks and an apostrophe, and lets a shell run every command that they
 // print, and every command that those print.
 func TestPrintedCommandsRun(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs real processes")
-	}
+	long.SkipIfShort(t)
 
 	export := "age,died\n"
 	for i := range 60 {

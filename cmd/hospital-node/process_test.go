@@ -101,6 +101,8 @@ func freePort(t *testing.T) string {
 // TestKillMinusNine kills a process again and again, at moments spread over the whole study. Whatever was on the disk, the
 // hospital comes back and ends with the same model.
 func TestKillMinusNine(t *testing.T) {
+	long.SkipIfShort(t)
+
 	rounds, kills := 15, 2
 	if long.Run() {
 		rounds, kills = 150, 7
@@ -187,6 +189,8 @@ func TestTerminate(t *testing.T) {
 // Writes fail beyond a size, as on a full disk. The node stops with an error that names the file, and leaves no file
 // half-written. With free space it resumes.
 func TestFullDisk(t *testing.T) {
+	long.SkipIfShort(t)
+
 	in := newInstitution(t, "task = \"synthetic\"\nrounds = 2\ntick = \"20ms\"\n[deadlines]\ncommit = 100\n")
 	ctx, cancel := await.Context(t)
 	defer cancel()

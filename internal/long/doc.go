@@ -1,4 +1,3 @@
-// Package long says whether the tests that take long are to run: all seeds, all
-// key sizes, every fault. `go test ./...` runs a sample of each, CONSILIUM_LONG=1
-// all of them.
+// Package long scales tests to the time at hand. `go test -short` skips the slow ones, plain `go test` runs a sample of the
+// seeds, key sizes and faults of each, and CONSILIUM_LONG=1 runs all of them.
 package long

@@ -55,3 +55,12 @@ func Some(t testing.TB, every uint64) (takes func() bool) {
 	number := Seed(t)
 	return func() bool { number++; return number%every == 0 }
 }
+
+// SkipIfShort leaves a test out of `go test -short`. It is for tests that start processes, wait for real nodes, or compute for
+// more than a fraction of a second.
+func SkipIfShort(t testing.TB) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
+}

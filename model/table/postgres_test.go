@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"syscall"
 	"testing"
+
+	"consilium/internal/long"
 )
 
 // postgres starts a server that listens on a socket in its own folder, and returns the folder. It skips the test if PostgreSQL is
@@ -61,6 +63,8 @@ func postgres(t *testing.T) string {
 
 // TestPostgres reads a database through psql, with its own dates, truth values and missing values.
 func TestPostgres(t *testing.T) {
+	long.SkipIfShort(t)
+
 	dir := postgres(t)
 	psql := func(args ...string) []string {
 		return append([]string{"psql", "-X", "-h", dir, "-U", "ward", "-d", "postgres", "-v", "ON_ERROR_STOP=1"}, args...)

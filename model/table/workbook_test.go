@@ -213,6 +213,8 @@ var forms = []struct {
 
 // TestSamePatientsInEveryForm writes random tables in random combinations of forms, as CSV and as workbooks.
 func TestSamePatientsInEveryForm(t *testing.T) {
+	long.SkipIfShort(t)
+
 	seeds := uint64(120)
 	if long.Run() {
 		seeds = 5000
@@ -247,6 +249,8 @@ func TestSamePatientsInEveryForm(t *testing.T) {
 
 // TestDamagedWorkbook changes each byte of a workbook, and cuts it off at each length.
 func TestDamagedWorkbook(t *testing.T) {
+	long.SkipIfShort(t)
+
 	random := rand.New(rand.NewPCG(1, 52))
 	whole := testBook{sheets: [][][]testCell{ward(random, 12)}}.bytes(t)
 	want, err := patientsOf(t, whole, &Mapping{})

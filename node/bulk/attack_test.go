@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 
 	"github.com/libp2p/go-libp2p/core/network"
@@ -82,6 +83,8 @@ func TestAnotherSizeKeepsNothingFromComing(t *testing.T) {
 
 // TestSlowBodiesBlockNobody: bodies that come almost too slowly do not block others either.
 func TestSlowBodiesBlockNobody(t *testing.T) {
+	long.SkipIfShort(t)
+
 	virtually(t, 4, func(ctx context.Context, t *testing.T, all []*Exchange) {
 		_, ref := has(t, 20, all[1])
 		all[0].answers(slowly(all[0], chunkTimeout-time.Second))
@@ -99,6 +102,8 @@ func TestSlowBodiesBlockNobody(t *testing.T) {
 // TestSlowAnnouncerIsGoneAround: a hospital announces a body and sends it slowly, or only to some. The others get it from each
 // other.
 func TestSlowAnnouncerIsGoneAround(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for name, handler := range map[string]func(x *Exchange) network.StreamHandler{
 		"a chunk at a time": func(x *Exchange) network.StreamHandler { return slowly(x, chunkTimeout-time.Second) },
 		"silent":            func(*Exchange) network.StreamHandler { return func(s network.Stream) { _, _ = io.Copy(io.Discard, s) } },
@@ -173,6 +178,8 @@ func TestFetchLeavesALiar(t *testing.T) {
 
 // TestLiarIsNotAskedAgain: a liar that sends wrong chunks is asked only once for each part.
 func TestLiarIsNotAskedAgain(t *testing.T) {
+	long.SkipIfShort(t)
+
 	virtually(t, 3, func(ctx context.Context, t *testing.T, all []*Exchange) {
 		content, ref := chunks(t, 100)
 		all[1].holding(t, content, ref, func(i int) bool { return i != 70 }) // the last chunk does not come
@@ -210,6 +217,8 @@ func TestWhoDoesNotReadIsNotSentTo(t *testing.T) {
 // TestFetchRefusesOddChunks: a part whose chunks have another length than the round's is not fetched, because it could not be
 // added up.
 func TestFetchRefusesOddChunks(t *testing.T) {
+	long.SkipIfShort(t)
+
 	ctx, all := listening(t, 2)
 	odd := protocol.Chunks{make([]byte, protocol.ChunkSize-1), make([]byte, protocol.ChunkSize), make([]byte, 1)}
 	ref, err := protocol.RefOf(odd)

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 
 	"github.com/libp2p/go-libp2p/core/network"
@@ -20,6 +21,8 @@ import (
 // TestFetchGoesOnBehindACut: a broken connection in the middle of a body costs only the chunks in flight. Received chunks are not
 // requested again.
 func TestFetchGoesOnBehindACut(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, count := range []int{20, 100} { // from one hospital, and from several
 		ctx, all := listening(t, 2)
 		_, ref := has(t, count, all[0])
@@ -41,6 +44,8 @@ func TestFetchGoesOnBehindACut(t *testing.T) {
 // TestFetchFromSeveralHospitals: a large part comes from several hospitals at once, none of which has all of it. No chunk comes
 // twice.
 func TestFetchFromSeveralHospitals(t *testing.T) {
+	long.SkipIfShort(t)
+
 	ctx, all := listening(t, 4)
 	content, ref := chunks(t, 120)
 	for i, x := range all[:3] {
@@ -123,6 +128,8 @@ func some(ref protocol.Ref, from protocol.Party, first, count uint32) protocol.W
 // TestFetchSomeChunks: some chunks come from the owner or, if it is gone, from hospitals that have some of them. Other chunks are
 // not sent, and none is sent again after a broken connection.
 func TestFetchSomeChunks(t *testing.T) {
+	long.SkipIfShort(t)
+
 	ctx, all := listening(t, 4)
 	content, ref := has(t, 40, all[0])
 	mustRead := func(x *Exchange, want protocol.Want) {
@@ -163,6 +170,8 @@ func TestFetchSomeChunks(t *testing.T) {
 // chunks, so the part crosses that line 1.4 times instead of three times. It is more than once because the first requests are
 // sent without knowing those of the others.
 func TestSlowLineIsSpared(t *testing.T) {
+	long.SkipIfShort(t)
+
 	virtually(t, 4, func(ctx context.Context, t *testing.T, all []*Exchange) {
 		_, ref := has(t, 100, all[0])
 		line := make(chan struct{}, 1)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/protocol"
 )
@@ -84,6 +85,8 @@ func TestAnAlteredInvitationSaysSo(t *testing.T) {
 
 // TestTheCode: the code of a roster never changes, because hospitals with two versions of the program compare it.
 func TestTheCode(t *testing.T) {
+	long.SkipIfShort(t)
+
 	codeWork = fullWork
 	defer func() { codeWork = littleWork }()
 	code, err := Code(protocol.Hash{1, 2, 3})

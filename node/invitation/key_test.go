@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node/ceremony"
 	"consilium/node/identity"
@@ -57,9 +58,8 @@ func interruptCeremony(t *testing.T, all []*hospital) {
 // One hospital has endorsed a key, which binds it, and the others were killed before they could. The nodes complete the roster
 // without another ceremony. A home that has only the signed file adopts it when it starts.
 func TestAnEndorsedKeyComesIntoForce(t *testing.T) {
-	if testing.Short() {
-		t.Skip("makes a key")
-	}
+	long.SkipIfShort(t)
+
 	all := inForce(t, "bern", "aachen", "chur")
 	bern, aachen, chur := all[0], all[1], all[2]
 	interruptCeremony(t, all)

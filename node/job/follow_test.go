@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node"
 	"consilium/node/nodetest"
@@ -30,6 +31,8 @@ func TestFinishedStudyIsNotSlow(t *testing.T) {
 
 // TestWaitingSaysWhyForEach: for each missing hospital people read why it cannot be reached.
 func TestWaitingSaysWhyForEach(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := nodetest.Honest(t, 3)
 	o := f.Options(0)
 	o.Dial = func(protocol.Party) []string { return []string{"/ip4/127.0.0.1/tcp/" + fmt.Sprint(closedPort(t))} }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"consilium/internal/await"
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node"
 	"consilium/node/identity"
@@ -201,6 +202,8 @@ func member(t *testing.T, h *hospital) *running {
 // TestHospitalsJoinAndLeave covers everything over real connections: three hospitals join, all confirm, a fourth comes, and one
 // leaves.
 func TestHospitalsJoinAndLeave(t *testing.T) {
+	long.SkipIfShort(t)
+
 	all := begin(t, "bern", "aachen", "chur", "dresden")
 	for _, h := range all {
 		if h.roster().Hash() != all[0].roster().Hash() {
@@ -273,6 +276,8 @@ func (h *hospital) receive() (stop func()) {
 // TestWithdrawnAfterJoining: a hospital has joined, and waits for days. Meanwhile its invitation was withdrawn. Its people read
 // that once.
 func TestWithdrawnAfterJoining(t *testing.T) {
+	long.SkipIfShort(t)
+
 	bern := newHospital(t, "bern", true)
 	bern.settings.Listen = node.BothKinds(bern.settings.Listen) // it refuses at once on both
 	require.NoError(t, bern.settings.Write(bern.home))

@@ -8,6 +8,7 @@ import (
 
 	"consilium/internal/await"
 	"consilium/internal/keyrequest"
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node"
 	"consilium/node/ceremony"
@@ -40,9 +41,8 @@ func (h *hospital) awaitKeyLine(want string) {
 // TestRunningNodesMakeAKey: no ceremony starts without everybody's consent or during a study. One that is cancelled or fails ends
 // everywhere and changes nothing. The next one succeeds, also with a member that runs the ceremony in place of its node.
 func TestRunningNodesMakeAKey(t *testing.T) {
-	if testing.Short() {
-		t.Skip("makes a key in real time")
-	}
+	long.SkipIfShort(t)
+
 	all := begin(t, "bern", "aachen", "chur")
 	bern, aachen, chur := all[0], all[1], all[2]
 	nodes := []*running{member(t, bern), member(t, aachen), member(t, chur)}

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"consilium/internal/await"
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node/documents"
 	"consilium/node/proposal"
@@ -62,6 +63,8 @@ func TestSignInOverHTTP(t *testing.T) {
 
 // A link from web mail leads to the study after signing in, and to no other place.
 func TestALinkReachesTheStudy(t *testing.T) {
+	long.SkipIfShort(t)
+
 	h := newHouse(t, Settings{})
 	h.signIn(h.invite("Anna Weber", false))
 	study := "/studies/" + h.study

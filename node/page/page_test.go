@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node/nodetest"
 	"consilium/node/proposal"
@@ -207,6 +208,8 @@ func TestNobodyElseDecides(t *testing.T) {
 
 // Guessing a passphrase ends soon, and a study's author writes no script into the page.
 func TestGuessesAndForeignText(t *testing.T) {
+	long.SkipIfShort(t)
+
 	h := newHouse(t, Settings{})
 	anna := h.signIn(h.invite("Anna Weber", false))
 	text, err := io.ReadAll(h.ask("/studies/"+h.study, nil, func(r *http.Request) { r.AddCookie(anna) }).Body)

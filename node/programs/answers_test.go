@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"consilium/internal/await"
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/model/analysis"
 	"consilium/model/table"
@@ -35,6 +36,8 @@ func asked(t *testing.T) (analysis.Together, []*table.Table) {
 // TestAnswersSurviveARestart: a hospital's process dies in the middle and restarts, and all begin anew. Another dies when all
 // have the answers. It restarts when the others are gone, and reads them from its own disk.
 func TestAnswersSurviveARestart(t *testing.T) {
+	long.SkipIfShort(t)
+
 	all, tables := asked(t)
 	p := newParties(t, 3)
 	ctx, cancel := await.Context(t)

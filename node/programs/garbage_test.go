@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 
 	"github.com/libp2p/go-libp2p"
@@ -42,6 +43,8 @@ func TestStrangersGetNoLink(t *testing.T) {
 // TestGarbageIsAttributed: garbage is refused, and its sender is named. Runs with that sender end, because they would wait
 // forever.
 func TestGarbageIsAttributed(t *testing.T) {
+	long.SkipIfShort(t)
+
 	message := frame.Item{Kind: frame.Message, ID: 1, Body: []byte("body")}
 	begin := frame.Item{Kind: frame.Begin, ID: 1, Run: 1, Name: "other"}.AppendHead(nil)
 	hello := func(p *parties) []byte { return frame.Hello{Roster: p.Roster.Hash(), Incarnation: 7}.Encode() }

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 
 	"consilium/internal/await"
@@ -24,6 +25,8 @@ import (
 // home's checkpoint. The others begin again with it. All end with shares of one key, and a roster that all have signed. Until the
 // key is shared out, they continue with the modulus that they have found. After that they look for another one.
 func TestHospitalsMakeAKeyAndOneIsKilled(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, at := range nodetest.Sample(t, keygen.StageShare, keygen.StageTrial) {
 		t.Run(string(at), func(t *testing.T) { makeAKeyAndKillOne(t, at, at == keygen.StageShare) })
 	}
@@ -107,6 +110,8 @@ func checkNext(t *testing.T, p *parties, party int, next []*roster.Roster) {
 // TestVirtualHospitalsMakeAKey makes a key on a simulated network, in virtual time, where a message takes 20 ms.
 // CONSILIUM_KEY_BITS sets the size of the key, and then there are ten hospitals.
 func TestVirtualHospitalsMakeAKey(t *testing.T) {
+	long.SkipIfShort(t)
+
 	n, bits := 4, paillier.InsecureTestBits
 	if s := os.Getenv("CONSILIUM_KEY_BITS"); s != "" {
 		parsed, err := strconv.Atoi(s)

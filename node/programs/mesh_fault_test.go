@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 
 	"consilium/internal/await"
@@ -33,6 +34,8 @@ func (m *Mesh) cutStreams() {
 }
 
 func TestCutsLoseAndRepeatNothing(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, size := range []int{4, 100 << 10} {
 		p := all(t, 3)
 		cuts := 0
@@ -80,6 +83,8 @@ func again(ctx context.Context, m *Mesh, name string, program interactive.Progra
 // TestRestartIsNoticed: a hospital's process dies in the middle and restarts. The others notice, and all begin the same
 // computation again. No message of the first run reaches the second.
 func TestRestartIsNoticed(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for range 3 {
 		p := all(t, 3)
 		ctx, cancel := await.Context(t)
@@ -121,6 +126,8 @@ func nothing(*interactive.Channel) error { return nil }
 // TestMessagesAreHeldUntilItBegins: messages of a computation that has not begun here are held, up to a limit. The sender then
 // waits.
 func TestMessagesAreHeldUntilItBegins(t *testing.T) {
+	long.SkipIfShort(t)
+
 	p := all(t, 3)
 	const messages, size = 100, 1 << 20
 	sent := make(chan error, 1)

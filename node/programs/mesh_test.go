@@ -7,6 +7,7 @@ import (
 	"sync"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 
 	"consilium/internal/await"
@@ -129,6 +130,8 @@ func counting(rounds, size int, each func(round int)) interactive.Program {
 }
 
 func TestComputations(t *testing.T) {
+	long.SkipIfShort(t)
+
 	p := all(t, 4)
 	for _, size := range []int{4, 1 << 10, 300 << 10} {
 		reports, errs := p.run("count", func(int) interactive.Program { return counting(20, size, nil) })

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 
 	"consilium/internal/await"
@@ -111,6 +112,8 @@ func checkShared(t *testing.T, results []*learning.Result, dirs []string) {
 // TestSharesSurviveARestartInTheEnd: a hospital dies when all have the result, and restarts when the others are gone. It reads
 // the result from its own disk. One that dies earlier gets it together with the others.
 func TestSharesSurviveARestartInTheEnd(t *testing.T) {
+	long.SkipIfShort(t)
+
 	plan := sharesPlan(t, 5, learning.Settings{})
 	for _, phase := range []string{learning.PhaseOpen, learning.PhaseCombine} {
 		t.Run(phase, func(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"consilium/internal/await"
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/model"
 	"consilium/node"
@@ -15,6 +16,8 @@ import (
 // TestTwoBeginAnew: two hospitals keep no shares. When one restarts they begin anew, and end with one model. A hospital could
 // break off to see what other rows give, so the third break ends the study.
 func TestTwoBeginAnew(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const most = learning.MostBegunBetweenTwo
 	for _, breaks := range []int{1, most} {
 		plan := sharesPlanOf(t, 2, 2, learning.Settings{})

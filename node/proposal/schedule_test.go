@@ -255,6 +255,8 @@ func (w *world) quiet() bool {
 // TestEveryScheduleComesToOneState: all hospitals compute the same state of every study, and it is the right one. No hospital
 // takes part after its no, and no study hangs.
 func TestEveryScheduleComesToOneState(t *testing.T) {
+	long.SkipIfShort(t)
+
 	seeds, first := 60, long.Seed(t)
 	if long.Run() {
 		seeds = 300

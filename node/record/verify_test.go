@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node/identity"
 )
@@ -16,6 +17,8 @@ import (
 // TestEveryChangedByteIsFound changes and removes every byte of a record of 200 lines, and inserts another one before it. Verify
 // names the line with the first different byte.
 func TestEveryChangedByteIsFound(t *testing.T) {
+	long.SkipIfShort(t)
+
 	home := t.TempDir()
 	fill(t, home, 200)
 	text, err := os.ReadFile(filepath.Join(home, File))

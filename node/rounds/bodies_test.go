@@ -92,6 +92,8 @@ func (f *federation) checkNumbers(sums *sync.Map, length int, included ...int) {
 
 // Vectors that do not fit into messages travel over streams, in several chunks.
 func TestLargeBodies(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 4, study.Study{})
 	const length = 50_000 // 7 chunks
 	sums := f.sumNumbers(1, length)
@@ -102,6 +104,8 @@ func TestLargeBodies(t *testing.T) {
 // A hospital that crashes after it has posted large boxes, and comes back,
 // serves the very same ones.
 func TestLargeBodiesAfterACrash(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, phase := range nodetest.Sample(t, protocol.Attest, protocol.Open, protocol.Combine) {
 		t.Run(phase.String(), func(t *testing.T) {
 			f := newFederation(t, 3, study.Study{})

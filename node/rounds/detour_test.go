@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node/study"
 	"consilium/protocol"
@@ -63,6 +64,8 @@ func seenBy(self protocol.Party, apart []protocol.Set) *heard {
 // While hospitals start and connect, nobody asks others to pass on: each request would go to everybody. It is made for one that
 // cannot be reached.
 func TestNoDetoursAtTheStart(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const n = 12
 	virtually(t, n, study.Study{Rounds: 1, Tick: "100ms"}, func(t *testing.T, f *federation) {
 		ctx, cancel := context.WithCancel(t.Context())

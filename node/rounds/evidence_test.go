@@ -19,6 +19,8 @@ import (
 // A hospital that says two things in one slot: the others finish without a
 // difference, and each keeps a file that convinces whoever has the roster.
 func TestEvidenceIsKept(t *testing.T) {
+	long.SkipIfShort(t)
+
 	rounds := 1
 	if long.Run() {
 		rounds = mostEvidence + 2
@@ -67,6 +69,8 @@ func TestEvidenceIsKept(t *testing.T) {
 // A round in which too few deal comes to nothing, and its step is taken again: two
 // of three are there until the third comes, and then all have the same model.
 func TestRoundThatComesToNothingIsTakenAgain(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 3, study.Study{
 		Rounds: 2,
 		Deadlines: study.Deadlines{

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"consilium/internal/long"
 	"consilium/model"
 	"consilium/node"
 	"consilium/node/identity"
@@ -92,6 +93,8 @@ func (f *federation) allEnd(round uint64, life func(ctx context.Context, cfg set
 // updates were in the sum; also at one that crashes when it is about to say what it
 // saw, and comes back. Started again, all say the same and begin nothing.
 func TestFalseUpdateEndsTheStudy(t *testing.T) {
+	long.SkipIfShort(t)
+
 	type round struct {
 		scheme string
 		liars  int
@@ -140,6 +143,8 @@ func TestFalseUpdateEndsTheStudy(t *testing.T) {
 // A hospital that comes when the others have ended the study, two rounds later, ends it
 // as they did.
 func TestLateHospitalLearnsOfTheEnd(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 4, study.Study{Rounds: 4, Trainer: "fedsgd", Scheme: protocol.SchemeShamir})
 	over := make(chan struct{})
 	end := f.allEnd(2, func(ctx context.Context, cfg setup, i int) ([]byte, error) {
@@ -173,6 +178,8 @@ func (useless) Apply([]byte, protocol.Vector) ([]byte, error) { return nil, mode
 // A sum that honest hospitals come to and that is of no use ends the study, too, by
 // its own reason.
 func TestHonestFailureEndsTheStudy(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 4, study.Study{})
 	for i := range f.work {
 		f.work[i] = useless{numbers{party: i + 1, rounds: 2, length: 3}}
@@ -199,6 +206,8 @@ func (w watched) Deal(update protocol.Vector, seed protocol.Seed) (protocol.Body
 // propose a set without its victim: the difference of the two sums is the victim's
 // exact update. There is no next round.
 func TestNobodyReadsAnUpdateOffTheNextSum(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const liar, victim, spoils, leads = 4, 3, 2, 3 // hospital 4 leads round 3
 	f := newFederation(t, 4, study.Study{Rounds: 4, Trainer: "fedsgd", Scheme: protocol.SchemeShamir})
 	signer := identity.NewSigner(f.Identities[liar-1], f.Roster.Keys())

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 
 	"consilium/internal/await"
@@ -23,6 +24,8 @@ import (
 )
 
 func TestHospitalsTrain(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, listen := range nodetest.Sample(t, "/ip4/127.0.0.1/tcp/0", "/ip4/127.0.0.1/udp/0/quic-v1", "/ip6/::1/tcp/0") {
 		t.Run(listen, func(t *testing.T) {
 			f := newFederation(t, 4, study.Study{Rounds: 2, TestFraction: new(study.DefaultTestFraction)})
@@ -39,6 +42,8 @@ func TestHospitalsTrain(t *testing.T) {
 // A hospital that was away for rounds fetches the model that a quorum signed
 // for, and goes on from there.
 func TestLateHospitalFollows(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 4, study.Study{Rounds: 6})
 	reached, there := make(chan struct{}), make(chan struct{})
 	var once sync.Once
@@ -85,6 +90,8 @@ func TestLateHospitalFollows(t *testing.T) {
 // "run waits and goes on by itself when they return": two of four are not there
 // for a while.
 func TestQuorumReturns(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 4, study.Study{Rounds: 1})
 	waiting := make(chan struct{})
 	var once sync.Once
@@ -107,6 +114,8 @@ func TestQuorumReturns(t *testing.T) {
 // A hospital whose rows do not fit the fixed point takes part without dealing,
 // and nothing of it is clipped.
 func TestUpdateThatDoesNotFitIsLeftOut(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 4, study.Study{Rounds: 1})
 	f.work[3] = refusing{f.work[3]}
 	var mu sync.Mutex
@@ -136,6 +145,8 @@ func (r refusing) Update([]byte) (protocol.Vector, error) {
 
 // A hospital without rows and one with a single class train like the others.
 func TestNoRowsAndOneClass(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 4, study.Study{Rounds: 2})
 	for i, w := range f.work { // what is left has rare levels
 		own := w.(Training)
@@ -158,6 +169,8 @@ func TestNoRowsAndOneClass(t *testing.T) {
 // A hospital whose study differs from that of a quorum stops and says what
 // differs; the others go on without it.
 func TestAnotherStudyIsFoundOut(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 4, study.Study{Rounds: 1})
 	odd, err := study.New(study.Study{Task: "synthetic", Rounds: 7, Tick: "20ms"})
 	require.NoError(t, err)
@@ -241,6 +254,8 @@ func TestHospitalsComputeBesideTheirRounds(t *testing.T) {
 
 // One study after the other runs on hospitals that stay open.
 func TestStudiesFollowEachOther(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 3, study.Study{Rounds: 1})
 	for i := range f.Homes {
 		h, err := f.Open(i, f.Options(i))

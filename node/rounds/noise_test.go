@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node/budget"
 	"consilium/node/nodetest"
@@ -27,6 +28,8 @@ type crash struct {
 // Attack 8 of docs/noise.md: a hospital is killed at any point of a private round, and starts again. Its
 // noise is the same as before: every sum is that of the parts that follow from keys, rows and state.
 func TestARestartRepeatsTheNoise(t *testing.T) {
+	long.SkipIfShort(t)
+
 	var moments []crash
 	for round := range uint64(3) {
 		for _, phase := range []protocol.Phase{protocol.Describe, protocol.Commit, protocol.Deal, protocol.Attest, protocol.Agree,

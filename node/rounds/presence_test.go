@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"consilium/internal/long"
 	"consilium/node"
 	"consilium/node/study"
 	"consilium/protocol"
@@ -53,6 +54,8 @@ func included(t *testing.T, f *federation, takes time.Duration) (sets []protocol
 }
 
 func TestSlowTrainingIsWaitedFor(t *testing.T) {
+	long.SkipIfShort(t)
+
 	virtually(t, 4, study.Study{Rounds: 3, Tick: "100ms"}, func(t *testing.T, f *federation) {
 		sets, _, log := included(t, f, 30*time.Second)
 		for round, set := range sets {
@@ -68,6 +71,8 @@ func TestSlowTrainingIsWaitedFor(t *testing.T) {
 
 // Training that hangs costs the others two rounds' wait, once.
 func TestTrainingThatHangsIsWaitedForTwice(t *testing.T) {
+	long.SkipIfShort(t)
+
 	deadlines := study.Deadlines{Commit: 50, Training: 300, Deal: 100, Attest: 50, View: 25}
 	virtually(t, 4, study.Study{Rounds: 8, Tick: "100ms", Deadlines: deadlines}, func(t *testing.T, f *federation) {
 		sets, ends, log := included(t, f, 3*time.Minute)
@@ -110,6 +115,8 @@ func TestPresence(t *testing.T) {
 
 // When too few have an update the study ends after three rounds, everywhere alike.
 func TestStudyWithoutUpdatesEnds(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 4, study.Study{Rounds: 5})
 	f.work[2], f.work[3] = refusing{f.work[2]}, refusing{f.work[3]}
 	f.runAll(func(ctx context.Context, i int) ([]byte, error) {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"consilium/internal/cases"
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/model/analysis"
 	"consilium/model/table"
@@ -59,6 +60,8 @@ func (f *federation) answered(state []byte) []analysis.Answer {
 // TestAStudyAnswersAsR: hospitals that each have their own rows only come to the figures that R
 // has on all of them.
 func TestAStudyAnswersAsR(t *testing.T) {
+	long.SkipIfShort(t)
+
 	file, files := cases.Ward(t, t.TempDir())
 	dictionary, err := os.ReadFile(file)
 	require.NoError(t, err)
@@ -71,6 +74,8 @@ func TestAStudyAnswersAsR(t *testing.T) {
 // Questions count patients in each round, so that who is in one sum and not in another would be read
 // off the difference: whoever is away is waited for, and all of their sums are first ones.
 func TestQuestionsSumTheSameHospitals(t *testing.T) {
+	long.SkipIfShort(t)
+
 	file := filepath.Join(t.TempDir(), "table.csv")
 	require.NoError(t, os.WriteFile(file, []byte("age\n41\n52\n63\n74\n85\n46\n31\n32\n43\n64\n55\n76\n"), 0o600))
 	f := asking(t, "name = \"ages\"\ndictionary = \"d.toml\"\ntick = \"20ms\"\ndeadlines.commit = 5\n[analysis]\nAge = \"lm(age ~ 1)\"\n",

@@ -102,6 +102,8 @@ func (f *federation) askRounds(t *testing.T, program *model.Program, work []Work
 // are rows. Those without any are not counted among the hospitals of a sum: else, with
 // three in it, everybody would read the totals of the only one that has some.
 func TestHospitalsWithoutRowsHideNobody(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 5, study.Study{Rounds: 1})
 	for i := range f.work {
 		own := f.work[i].(Training)

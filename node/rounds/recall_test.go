@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 
 	"consilium/node/store"
@@ -20,6 +21,8 @@ import (
 // nothing there that it may have said otherwise before, nobody takes it for a liar, and the study comes to its end although no
 // round goes on without anybody.
 func TestARestoredHomeContradictsNobody(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, phase := range []protocol.Phase{protocol.Deal, protocol.Attest, protocol.Open} {
 		t.Run(phase.String(), func(t *testing.T) { restoreWithin(t, 1, phase) })
 	}
@@ -81,6 +84,8 @@ func loseDisk(ctx context.Context, f *federation, cfg setup, i int, round uint64
 // The same in a round that must not sum without the hospital, because an earlier study has: the round comes to nothing, and its
 // step is taken again with everybody.
 func TestASumThatNeedsARestoredHome(t *testing.T) {
+	long.SkipIfShort(t)
+
 	rememberingSums(t, func(t *testing.T, k *keepers) {
 		require.NoError(t, errors.Join(k.train("first", "fedsgd", never, false)...))
 		var err error

@@ -4,6 +4,7 @@ import (
 	"context"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/node/nodetest"
 	"consilium/node/study"
 	"consilium/protocol"
@@ -21,6 +22,8 @@ func (f *federation) behindFirewalls(relays, i int) setup {
 // Hospitals that let nobody in fetch large bodies from each other through the only one
 // that has an address.
 func TestLargeBodiesThroughARelay(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 4, study.Study{Deadlines: patient})
 	const length = 50_000
 	sums := f.sumNumbers(1, length)
@@ -31,6 +34,8 @@ func TestLargeBodiesThroughARelay(t *testing.T) {
 // One of two relays suddenly carries nothing more between hospitals, and does not say so.
 // Nobody is left out of a sum: there is the other one.
 func TestARelayKeepsNobodyOut(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 4, study.Study{Deadlines: study.Deadlines{Commit: 500, Deal: 500, Attest: 500, View: 100}})
 	const length, cut = 20_000, 2
 	sums := f.sumNumbers(cut+3, length)

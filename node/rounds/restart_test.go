@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 
 	"consilium/model"
@@ -26,6 +27,8 @@ import (
 // and starts again on what its disk holds. With n−k gone the others go on;
 // whoever comes back ends with the same model.
 func TestCrashInEveryPhase(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, phase := range nodetest.Sample(t,
 		protocol.Deal, protocol.Describe, protocol.Commit, protocol.Attest, protocol.Agree, protocol.Open, protocol.Combine,
 	) {
@@ -48,6 +51,8 @@ func TestCrashInEveryPhase(t *testing.T) {
 // All crash in the opening phase, one after the other has come back: nobody is
 // ever missing for good, and the round goes on with the same set.
 func TestEverybodyCrashesInTheOpening(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 3, study.Study{Rounds: 1})
 	f.runAll(func(ctx context.Context, i int) ([]byte, error) {
 		cfg := f.config(i)
@@ -62,6 +67,8 @@ func TestEverybodyCrashesInTheOpening(t *testing.T) {
 // Two of three finish the last round without the third, and stop. Started again,
 // they still hold on disk what the third needs to finish it, too.
 func TestWhatWasPostedOutlivesItsRound(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 3, study.Study{Rounds: 1})
 	var both sync.WaitGroup
 	both.Add(2)
@@ -108,6 +115,8 @@ func TestWhatWasPostedOutlivesItsRound(t *testing.T) {
 // SIGTERM in the opening phase: the node stops, nothing is lost, and it goes on
 // when it is started again.
 func TestStoppedInTheOpening(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 3, study.Study{Rounds: 1})
 	f.runAll(func(ctx context.Context, i int) ([]byte, error) {
 		if i == 2 {
@@ -132,6 +141,8 @@ func TestStoppedInTheOpening(t *testing.T) {
 // A truncated log stops the node; with SitOut it misses that round and goes on
 // with the next.
 func TestTruncatedLog(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 4, study.Study{Rounds: 2})
 	f.runAll(func(ctx context.Context, i int) ([]byte, error) {
 		if i != 1 {
@@ -170,6 +181,8 @@ func crashAndTruncate(ctx context.Context, f *federation, i int) error {
 
 // Whoever asks sees how far the study is, and one that is finished is not run again.
 func TestFinishedStudyIsNotRunAgain(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 3, study.Study{Rounds: 1})
 	f.runAll(f.once)
 	if s, err := node.ReadStatus(f.Homes[0]); err != nil || s.Running || !s.Finished || s.Study != f.study.Name {
@@ -183,6 +196,8 @@ func TestFinishedStudyIsNotRunAgain(t *testing.T) {
 // What a quorum signed in an earlier study stops nobody in a later one, whoever sends it
 // again: a hospital that still serves the earlier one does so in good faith.
 func TestMessagesOfAnEarlierStudyStopNobody(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 4, study.Study{Rounds: 2})
 	var mu sync.Mutex
 	var said [][]byte
@@ -222,6 +237,8 @@ func TestMessagesOfAnEarlierStudyStopNobody(t *testing.T) {
 // A study that is stopped in a round goes on under a roster in which somebody has moved,
 // and under no other.
 func TestStudyGoesOnAfterAMove(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 3, study.Study{Rounds: 1})
 	stopped := make([]error, len(f.Homes))
 	var all sync.WaitGroup
@@ -265,6 +282,8 @@ func successor(t *testing.T, f *federation, dropouts int) *roster.Roster {
 
 // A home was copied, and both copies run: they hear it, and stop. The others go on.
 func TestCopiedHomeIsTold(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 4, study.Study{Rounds: 8})
 	copied := t.TempDir()
 	require.NoError(t, os.CopyFS(copied, os.DirFS(f.Homes[3])))
@@ -313,6 +332,8 @@ func (r renamed) Next(state []byte) (Step, bool, error) {
 
 // A study whose round an earlier version has begun, and computed otherwise, begins that round anew and comes to its end.
 func TestRoundOfAnEarlierVersionBeginsAnew(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 3, study.Study{Rounds: 2})
 	stopped, stop := context.WithCancel(t.Context())
 	f.runAll(func(_ context.Context, i int) ([]byte, error) {
@@ -337,6 +358,8 @@ func TestRoundOfAnEarlierVersionBeginsAnew(t *testing.T) {
 // One hospital has ended the first sum when all upgrade to a version that computes it otherwise. The others take it again, and
 // that one goes back to what they come to, also where nobody may sum without it.
 func TestOneHospitalWasAheadOfAnUpgrade(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, remembered := range []bool{false, true} {
 		t.Run(fmt.Sprint("remembered ", remembered), func(t *testing.T) {
 			rememberingSums(t, func(t *testing.T, k *keepers) {

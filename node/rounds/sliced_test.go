@@ -85,6 +85,8 @@ func TestSlicedRounds(t *testing.T) {
 // A hospital that crashes in a sliced round, and comes back on what its disk
 // holds: its slices of the others' updates among it.
 func TestSlicedRoundAfterACrash(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, phase := range nodetest.Sample(t, protocol.Mask, protocol.Agree, protocol.Open, protocol.Combine) {
 		t.Run(phase.String(), func(t *testing.T) {
 			f, check := slicedFederation(t, 5, 0, 1, 1, 30_000)
@@ -106,6 +108,8 @@ func TestSlicedRoundAfterACrash(t *testing.T) {
 // A hospital is gone until the others have finished the round: they step in for
 // it, and it comes to the same sum by what they still hold.
 func TestSlicedRoundWithoutOne(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, phase := range nodetest.Sample(t, protocol.Agree, protocol.Mask, protocol.Combine) {
 		t.Run(phase.String(), func(t *testing.T) {
 			f, check := slicedFederation(t, 6, 0, 1, 2, 30_000)
@@ -144,9 +148,8 @@ func (f *federation) addsFirst() {
 
 // Without a dropout each slice of an update travels once, and then the masked sum: 2(n−1)/n vectors from each hospital.
 func TestAddFirstTraffic(t *testing.T) {
-	if testing.Short() {
-		t.Skip("real nodes")
-	}
+	long.SkipIfShort(t)
+
 	const n, length = 5, 400_000
 	f, check := slicedFederation(t, n, 0, 2, 1, length)
 	f.addsFirst()
@@ -164,9 +167,8 @@ func TestAddFirstTraffic(t *testing.T) {
 
 // A hospital crashes before it masks, after it has attested the masked sum, and before it opens.
 func TestAddFirstAfterACrash(t *testing.T) {
-	if testing.Short() {
-		t.Skip("real nodes")
-	}
+	long.SkipIfShort(t)
+
 	for _, phase := range nodetest.Sample(t, protocol.Agree, protocol.Mask, protocol.Open) {
 		t.Run(phase.String(), func(t *testing.T) {
 			f, check := slicedFederation(t, 4, 0, 1, 1, 300_000)
@@ -189,6 +191,8 @@ func TestAddFirstAfterACrash(t *testing.T) {
 // "Slicing costs 2·S", here f+c+2 vectors: with twenty hospitals of which one may
 // lie and two drop out, five and not nineteen. By default they are eight.
 func TestSlicedTraffic(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const length, vector = 200_000, 4 * 200_000
 	n := 8
 	if long.Run() {

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 
 	"github.com/multiformats/go-multiaddr"
@@ -58,6 +59,8 @@ func hold(ctx context.Context, c net.Conn, say string) {
 // Strangers without a key hold 1,000 connections to each hospital, from the address
 // that the hospitals have themselves.
 func TestStrangersDoNotStopAStudy(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const unfinished = "\x13/multistream/1.0.0\n\x0b/tls/1.0.0\n\x16\x03\x01"
 	for _, say := range nodetest.Sample(t, "", unfinished) {
 		t.Run(fmt.Sprintf("%q", say), func(t *testing.T) {

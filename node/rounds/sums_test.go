@@ -116,6 +116,8 @@ func remembers(home string) bool {
 // Two studies come to the same model in round 2, one with a hospital and one without:
 // the difference of the two sums would be its gradient.
 func TestARoundIsNotRepeatedOverAnotherSet(t *testing.T) {
+	long.SkipIfShort(t)
+
 	t.Run("missing", func(t *testing.T) {
 		rememberingSums(t, func(t *testing.T, k *keepers) {
 			require.NoError(t, errors.Join(k.train("first", "fedsgd", never, false)...))

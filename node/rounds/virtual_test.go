@@ -49,6 +49,8 @@ func TestVirtualRound(t *testing.T) {
 
 // A hospital that waits for the others is well. One whose driver stands still is not, and whoever watches it is told.
 func TestHealthOfTheDriver(t *testing.T) {
+	long.SkipIfShort(t)
+
 	virtually(t, 3, study.Study{Rounds: 1, Tick: "1s"}, func(t *testing.T, f *federation) {
 		n, err := f.start(f.config(0), 0)
 		require.NoError(t, err)
@@ -161,6 +163,8 @@ func TestWatchdogCuresOneWaySilence(t *testing.T) {
 // computes is the next round's, which has another length here, and must not be
 // handed to the round that is over.
 func TestRoundThatIsOverWhenItBegins(t *testing.T) {
+	long.SkipIfShort(t)
+
 	virtually(t, 4, study.Study{Rounds: 1, Tick: "100ms"}, func(t *testing.T, f *federation) {
 		waits := func(seconds time.Duration) func(context.Context, uint64) error {
 			return func(_ context.Context, round uint64) error {
@@ -190,6 +194,8 @@ func TestRoundThatIsOverWhenItBegins(t *testing.T) {
 // As many hospitals die as the federation tolerates, each when it has announced its
 // body and before anybody has it: the others' round goes on.
 func TestDeathBeforeTheBodiesCame(t *testing.T) {
+	long.SkipIfShort(t)
+
 	s := study.Study{
 		Scheme:    protocol.SchemeMasked,
 		Tick:      "100ms",
@@ -239,6 +245,8 @@ func withholdParts(t *testing.T, h host.Host) {
 // Two hospitals that cannot reach each other hear each other by way of the others, as
 // fast as gossip goes: nobody waits for a comparison.
 func TestTwoThatCannotConnectHearEachOther(t *testing.T) {
+	long.SkipIfShort(t)
+
 	virtually(t, 4, study.Study{Rounds: 20, Tick: "100ms"}, func(t *testing.T, f *federation) {
 		var began time.Time
 		f.runAll(func(ctx context.Context, i int) ([]byte, error) {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"consilium/internal/await"
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/model"
 	"consilium/node"
@@ -163,6 +164,8 @@ func (f *federation) refused(i int, name string) int { return f.Hospital(i).Refu
 // Ten thousand proposals of one member cost the others next to nothing, and a study that
 // runs goes on.
 func TestAFloodOfProposals(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 4)
 	bad := f.badMember(3)
 	name := f.propose(0, "name = \"calm\"\nneeds = 3\nwait = \"1s\"\n"+strings.Replace(small, "3", "40", 1))

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/internal/words"
 	"consilium/node/proposal"
@@ -15,6 +16,8 @@ import (
 // TestAYesNamesWhatItAccepts: a study that shows one hospital's own totals takes a yes that says so, at every hospital,
 // also at the one that proposes it and at the one that it is about. All records have everybody's yes.
 func TestAYesNamesWhatItAccepts(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 4)
 	revealed := f.Roster.Members[2].Name
 	name := f.propose(1, "name = \"baseline\"\nreveals = [\""+revealed+"\"]\n"+small)

@@ -6,12 +6,15 @@ import (
 	"testing"
 
 	"consilium/internal/await"
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node/proposal"
 )
 
 // The others hear of a draft when a person here has approved it, and not before; its hash stays.
 func TestADraftWaitsForAPersonHere(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 4)
 	client := NewClient(f.Homes[0])
 	draft := func(name string) *Shown {
@@ -150,9 +153,8 @@ func TestNoDictionaryYet(t *testing.T) {
 }
 
 func TestOnlyAnApprovedStudyLendsItsDictionary(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs nodes in real time")
-	}
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 3)
 	furnish(t, f.Homes[:2]...)
 	propose := func(i int, name string, draft bool) {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node/proposal"
 	"consilium/node/trainer"
@@ -18,6 +19,8 @@ func init() { trainertest.Serve() }
 // A program comes with a study: it runs where people have approved it, and where the hospital
 // runs programs at all.
 func TestAProgramIsProposed(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 4)
 	command := strings.Join(trainertest.Command(), " ")
 	bundle := &trainer.Bundle{Files: []trainer.File{{Name: "train.py", Text: "pass\n"}}}

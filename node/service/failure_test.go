@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"consilium/internal/await"
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node/job"
 	"consilium/node/proposal"
@@ -56,9 +57,8 @@ func (f *federation) approved(name, more string) string {
 }
 
 func TestAPanicEndsTheStudyAndTheNextOneRuns(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs nodes in real time")
-	}
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 4)
 	for i := range 4 {
 		f.alter(i, func(s *Service) {
@@ -91,9 +91,8 @@ func TestAPanicEndsTheStudyAndTheNextOneRuns(t *testing.T) {
 }
 
 func TestResultsThatCannotBeWrittenHoldUpNoStudy(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs nodes in real time")
-	}
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 3)
 	var repaired atomic.Bool
 	for i := range 3 {
@@ -133,9 +132,8 @@ func forgetWhenItFailed(s *Service) {
 }
 
 func TestAStudyThatKeepsFailingGivesWay(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs nodes in real time")
-	}
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 3)
 	var failures atomic.Int32
 	f.alter(2, func(s *Service) {
@@ -168,9 +166,8 @@ func TestAStudyThatKeepsFailingGivesWay(t *testing.T) {
 
 // The hospital that was offline gets the same account as those that saw it leave.
 func TestResultsSayWhoWasMissing(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs nodes in real time")
-	}
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 4)
 	f.end(3)
 	gone := make(chan struct{})

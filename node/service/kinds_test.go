@@ -10,6 +10,7 @@ import (
 	"sync"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/model/table"
 	"consilium/node"
@@ -133,6 +134,8 @@ results.json
 // TestEveryHostSaysTheSame: a study that people propose and approve, and one that they start by hand, have one record and
 // one result, and are refused for the same reasons.
 func TestEveryHostSaysTheSame(t *testing.T) {
+	long.SkipIfShort(t)
+
 	program := &trainer.Bundle{Files: []trainer.File{{Name: "train.py", Text: "pass\n"}}}
 	cfg := trainer.Config{Place: trainer.Place{Command: trainertest.Command(), Folder: t.TempDir()}}
 	require.NoError(t, trainer.Inspect(t.Context(), cfg, program, trainer.Start{}))

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node/job"
 	"consilium/node/policy"
@@ -24,6 +25,8 @@ const (
 // TestNobodyLearnsWhoIsHere: a study describes one patient of a hospital, who is there or not. The others come to the same bytes, and
 // hear nothing else. In a study of many he is one of them, however few his hospital has.
 func TestNobodyLearnsWhoIsHere(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const dictionary = askedDictionary + "[population]\nadults = \"age >= 18\"\nhim = \"age == 95\"\n"
 	answer := func(age int, population string) string {
 		f := newFederation(t, 4)

@@ -46,6 +46,8 @@ func checkLeftovers(t *testing.T, before use, studies int) {
 // One study after the other in one process takes no more and more of the machine, and after a
 // restart of all, who was away from the first and the last has their results.
 func TestManyStudies(t *testing.T) {
+	long.SkipIfShort(t)
+
 	studies := 12
 	if long.Run() {
 		studies = 200 // a second each
@@ -101,6 +103,8 @@ func TestManyStudies(t *testing.T) {
 // A hospital that was away while another one proposed more studies than it may replace in an hour, all of which are
 // over, comes to know them all at once.
 func TestManyStudiesAreNoFlood(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 4)
 	f.end(3)
 	for i := range mostProposals + 10 {

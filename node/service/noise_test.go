@@ -12,6 +12,7 @@ import (
 	"filippo.io/age"
 
 	"consilium/internal/await"
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/model/privacy"
 	"consilium/node/backup"
@@ -23,6 +24,8 @@ import (
 
 // A study with noise is proposed like any other. Where it costs more than is left it cannot be approved.
 func TestAStudyWithNoiseIsProposed(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 4)
 	name := f.propose(1, "name = \"noise\"\n"+small+"[privacy]\nepsilon = 1\n")
 	for _, i := range []int{0, 2, 3} {
@@ -57,6 +60,8 @@ func TestAStudyWithNoiseIsProposed(t *testing.T) {
 // Hospitals that require noise refuse exact questions. Each study with noise pays and has noise of its own, but the same files
 // remain the same study. A restored home charges what it has forgotten.
 func TestQuestionsWithNoise(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 4)
 	for _, home := range f.Homes {
 		require.NoError(t, os.WriteFile(filepath.Join(home, policy.File), []byte("[require]\nnoise = true\n"), 0o600))
@@ -130,9 +135,8 @@ func TestQuestionsWithNoise(t *testing.T) {
 
 // The bound on one row's contribution is no bound for a patient with several rows.
 func TestNoiseIsRefusedForRepeatedRows(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs nodes in real time")
-	}
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 3)
 	rows := "number,age,sex\n"
 	for i := range 90 {

@@ -8,14 +8,14 @@ import (
 	"testing"
 
 	"consilium/internal/await"
+	"consilium/internal/long"
 	"consilium/node/proposal"
 )
 
 // The status and the metrics say what the list of studies says, also at a hospital that was away when a study ended.
 func TestStatusAgreesWithTheList(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs nodes in real time")
-	}
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 4)
 	hasMetrics := func(lines ...string) {
 		t.Helper()

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"consilium/internal/await"
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node/job"
 	"consilium/node/nodetest"
@@ -197,6 +198,8 @@ func TestAStudyIsProposedApprovedAndRun(t *testing.T) {
 
 // A study on shares is proposed like any other, also between two.
 func TestAStudyOnSharesIsProposed(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for n, few := range map[int]string{2: "test_fraction = 0.9\n", 4: ""} {
 		f := newFederation(t, n)
 		name := f.propose(0, "name = \"shares\"\nscheme = \"spdz\"\n"+few+small)
@@ -253,6 +256,8 @@ func (f *federation) sameResults(name string, hospitals ...int) {
 
 // A hospital that crashes in any phase, and comes back, has the result that all have.
 func TestACrashInAnyPhaseChangesNothing(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 4)
 	phases := []protocol.Phase{protocol.Describe, protocol.Commit, protocol.Deal, protocol.Attest, protocol.Agree, protocol.Open,
 		protocol.Combine}
@@ -289,6 +294,8 @@ func TestACrashInAnyPhaseChangesNothing(t *testing.T) {
 // One that was away for the last half of a study has its result, also when the others have
 // been started again since, and so has one that had only approved.
 func TestWhoWasAwayGetsTheResult(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 4)
 	stalled := f.stall(3, 5)
 	name := f.propose(0, "name = \"long\"\n"+strings.Replace(small, "3", "12", 1))
@@ -318,6 +325,8 @@ func (f *federation) answerAll(name string, hospitals ...int) {
 
 // One that has crashed between keeping the result and saying so says it when it comes back, and may be the only one that is there.
 func TestAResultThatNobodyHeardOf(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 4)
 	f.end(1)
 	f.written = func(i int, crash func()) {

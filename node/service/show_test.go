@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node/proposal"
 	"consilium/node/tables"
@@ -73,9 +74,8 @@ func TestWhatWasReadIsReadAgain(t *testing.T) {
 }
 
 func TestApproversAreToldOfImplausibleValues(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs nodes in real time")
-	}
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 3)
 	file := filepath.Join(t.TempDir(), "table.csv")
 	rows := "number,age,sex\n"

@@ -8,6 +8,7 @@ import (
 
 	"consilium/internal/await"
 	"consilium/internal/curve"
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node/internal/blob"
 	"consilium/node/job"
@@ -78,9 +79,8 @@ func readResult(t *testing.T, folder, name string) string {
 
 // A training loses a hospital and is stopped. A second one of the same name starts from its model, and ends early.
 func TestATrainingIsStoppedAndContinued(t *testing.T) {
-	if testing.Short() {
-		t.Skip("real nodes and programs")
-	}
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 4)
 	folder, stalled := f.packProgram(), f.stall(3, 3)
 

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"consilium/internal/cases"
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/model/analysis"
 	"consilium/node/policy"
@@ -62,6 +63,8 @@ func (f *federation) answersOf(i int, s *study.Study) []analysis.Answer {
 // Two hospitals answer a regression. What opens sums is refused before the other sees it, and where a question tells
 // a few patients of one hospital apart, that hospital reads it, and the other does not.
 func TestTwoHospitals(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 2)
 	dictionary, files := wardOfTwo(t)
 	for i, file := range files {
@@ -112,6 +115,8 @@ func TestTwoHospitals(t *testing.T) {
 // Two hospitals fit a regression with the help of a member that has no table, and nothing else. Where it is not named as a helper,
 // and where a hospital with patients is, the study is refused.
 func TestTwoHospitalsAndAHelper(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 3)
 	dictionary, files := wardOfTwo(t)
 	for i, file := range files {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"consilium/internal/await"
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node/proposal"
 	"consilium/node/record"
@@ -15,6 +16,8 @@ import (
 // A hospital of a version that computes a study differently, and says nothing of that, as 0.1.0 does, hears of no
 // approval. So it sends nothing, and the others say for which version they wait. All begin when it has upgraded.
 func TestAStudyWaitsForVersions(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 4)
 	f.end(0)
 	f.older = true

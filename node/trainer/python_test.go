@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 )
 
@@ -24,9 +25,8 @@ type pythonStudy struct {
 
 func packPython(t *testing.T, needs, text string, cfg Config, run ...string) (*pythonStudy, error) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("it starts Python")
-	}
+	long.SkipIfShort(t)
+
 	t.Setenv("PYTHONPATH", "")
 	t.Setenv("OMP_NUM_THREADS", "1")
 
@@ -91,6 +91,8 @@ func (s *pythonStudy) train(cfg Config, state []byte, rounds int) ([]byte, *Resu
 }
 
 func TestNoiseOfAProgramIsTheHospitalsOwn(t *testing.T) {
+	long.SkipIfShort(t)
+
 	s, err := packPython(t, "numpy", `
 import consilium, random, numpy as np
 for task in consilium.rounds([("w", np.zeros(2, "f4"))]):
@@ -142,6 +144,8 @@ older = ClientApp(lambda context: Client().to_client(), mods=[double, clip])
 `
 
 func TestFlowerModsAreAppliedOrRefused(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, app := range []string{"train:app", "train:older"} {
 		s, err := packPython(t, "numpy", flowerMods, Config{}, "-m", "consilium.flower", app, "--model", "train:untrained")
 		require.NoError(t, err)
@@ -158,6 +162,8 @@ func TestFlowerModsAreAppliedOrRefused(t *testing.T) {
 }
 
 func TestKindsOfAModule(t *testing.T) {
+	long.SkipIfShort(t)
+
 	s, err := packPython(t, "torch", `
 import sys, consilium, torch
 from torch import nn
@@ -230,6 +236,8 @@ for task in consilium.rounds([("a", np.zeros(1, "f4")), ("b", np.zeros(1, "f4"))
 }
 
 func TestFitLearnsFromTheTable(t *testing.T) {
+	long.SkipIfShort(t)
+
 	rows, marks := []byte("age,stage,ill\n,I,no\n"), "0"
 	for i := range 400 {
 		stage, ill := []string{"I", "II", "III"}[i*3/400], []string{"no", "yes"}[(i+i*37%101)/250]

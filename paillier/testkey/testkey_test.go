@@ -8,12 +8,15 @@ import (
 	"testing"
 
 	"consilium/internal/golden"
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/paillier"
 )
 
 // Key generation finds these primes in the published bytes, so no person has chosen them.
 func TestPrimesComeFromTheSeed(t *testing.T) {
+	long.SkipIfShort(t)
+
 	var text strings.Builder
 	for _, bits := range lengths {
 		key, err := paillier.GenerateKey(seed(fmt.Sprintf("primes %d", bits)), bits, paillier.InsecureTestBits)

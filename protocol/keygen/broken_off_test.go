@@ -5,6 +5,7 @@ import (
 	"math/big"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/protocol/protocoltest/interactivetest"
 )
@@ -77,6 +78,8 @@ func TestBrokenOffSharingsGiveTheFactorsAway(t *testing.T) {
 // TestACandidateIsSharedOnce: that is why a candidate is shared only once. If a hospital falls silent after any part of its
 // sharing was dealt, the others look for another candidate. Before that, they keep it.
 func TestACandidateIsSharedOnce(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const silent = 3
 	for step, kept := range map[string]bool{
 		"share":                        true, // no party has dealt

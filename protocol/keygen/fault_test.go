@@ -168,6 +168,8 @@ func checkKey(t testing.TB, p *parties, k, bits int) error {
 // TestSeededCeremonies: with any fault there is a right key, and the views of t' parties do not contain its factors. Otherwise
 // the ceremony ends and names a party. Then all begin again with their checkpoints and without faults, and get such a key.
 func TestSeededCeremonies(t *testing.T) {
+	long.SkipIfShort(t)
+
 	ends := map[string]int{}
 	for seed := range long.Seeds(t, 6, 100) {
 		r := rand.New(rand.NewPCG(seed, 1))

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/paillier"
 	"consilium/protocol/interactive"
@@ -93,6 +94,8 @@ func (p *parties) found(party int) *Found {
 }
 
 func TestCeremony(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, c := range []struct{ n, k, bits int }{{3, 2, 256}, {4, 3, 256}, {5, 3, 256}, {3, 2, 512}, {7, 5, 256}} {
 		p := newParties(c.n, c.k, c.bits, 1, nil)
 		report := interactivetest.Run(interactivetest.Options{Seed: 1}, p.programs...)
@@ -136,6 +139,8 @@ func TestDamagedCheckpointsAreRefused(t *testing.T) {
 
 // TestCeremonyResumes: an interrupted ceremony resumes with the found candidate, or with the signatures of the finished key.
 func TestCeremonyResumes(t *testing.T) {
+	long.SkipIfShort(t)
+
 	whole := newParties(3, 2, 256, 1, nil)
 	interactivetest.Run(interactivetest.Options{}, whole.programs...)
 	for name, c := range map[string]struct {

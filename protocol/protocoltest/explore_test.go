@@ -11,6 +11,8 @@ import (
 
 // Schedules that a federation tolerates break nothing.
 func TestDrawnSchedulesBreakNothing(t *testing.T) {
+	long.SkipIfShort(t)
+
 	seeds := uint64(300)
 	if long.Run() {
 		seeds = 3_000

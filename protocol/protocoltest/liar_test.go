@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
@@ -158,6 +159,8 @@ func TestHonestMessagesConvictNobody(t *testing.T) {
 // One hospital calls all boxes of another useless. That keeps the other out of no sum, and delays no hospital. It holds even if
 // parts are too large for a message, and take longer than a view. Of 60 such rounds, 5 once left the hospital out, and 2 hung.
 func TestOneHospitalThatCallsBoxesUseless(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for seed := range uint64(24) {
 		for _, values := range []int{3, 5000} {
 			n := 4 + int(seed%3)

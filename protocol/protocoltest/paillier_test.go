@@ -22,6 +22,8 @@ func paillierOptions(t *testing.T, n int, seed uint64) Options {
 
 // Rounds on ciphertexts survive the same dropouts as rounds on shares.
 func TestPaillierDropoutsInEveryPhase(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, n := range []int{3, 4, 5} {
 		for _, phase := range shamirPhases {
 			dropOut(t, paillierOptions(t, n, uint64(phase)), phase)

@@ -3,6 +3,7 @@ package protocoltest_test
 import (
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
@@ -12,6 +13,8 @@ import (
 // The network is split into halves for 90 seconds, in any phase. Neither half completes a sum, and all hospitals have the same
 // one within 30 seconds after it.
 func TestAPartitionInHalvesHeals(t *testing.T) {
+	long.SkipIfShort(t)
+
 	names := []string{"north", "south", "east", "west"}
 	for _, name := range []string{protocol.SchemeShamir, protocol.SchemeMasked, protocol.SchemePaillier} {
 		phases, err := scheme.Phases(name)

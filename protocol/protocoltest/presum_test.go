@@ -47,6 +47,8 @@ func savePoints(n int) int { return 14*n + 8 }
 // c hospitals die for good, at every point at which one of them saves something: before and after they mask, add, attest the masked
 // sum, vote and open. The others open one set and finish with its sum.
 func TestAddFirstSurvivesDropoutsAtEveryStep(t *testing.T) {
+	long.SkipIfShort(t)
+
 	takes := long.Some(t, 11)
 	for _, n := range []int{4, 5, 7} {
 		for at := 1; at <= savePoints(n); at++ {
@@ -69,6 +71,8 @@ func TestAddFirstSurvivesDropoutsAtEveryStep(t *testing.T) {
 
 // One hospital or all restart at every save point, so also after attesting, when the slices that they added up are lost.
 func TestAddFirstSurvivesRestartsAtEveryStep(t *testing.T) {
+	long.SkipIfShort(t)
+
 	takes := long.Some(t, 7)
 	for at := 1; at <= savePoints(4); at++ {
 		for seed := range uint64(8) {
@@ -100,6 +104,8 @@ func TestAddFirstDetectsAWrongAdder(t *testing.T) {
 
 // A hospital posts corrupted and contradicting messages from the phase mask on, among them two roots for one slice.
 func TestAddFirstWithstandsADeviatingHospital(t *testing.T) {
+	long.SkipIfShort(t)
+
 	takes := long.Some(t, 9)
 	for seed := range uint64(300) {
 		if !takes() {
@@ -113,6 +119,8 @@ func TestAddFirstWithstandsADeviatingHospital(t *testing.T) {
 
 // Delays let the masked sum and the fallback race each other. Only one of them may be opened.
 func TestAddFirstRacesItsFallback(t *testing.T) {
+	long.SkipIfShort(t)
+
 	takes := long.Some(t, 13)
 	for seed := range uint64(400) {
 		if !takes() {
@@ -130,6 +138,8 @@ func TestAddFirstRacesItsFallback(t *testing.T) {
 }
 
 func TestAddFirstUnderEveryFault(t *testing.T) {
+	long.SkipIfShort(t)
+
 	m := Matrix{AddFirst: true}
 	cells, err := m.Cells([]string{protocol.SchemeMasked}, Kinds())
 	if err != nil {

@@ -29,6 +29,8 @@ func TestShamirLiarsThatHung(t *testing.T) {
 // A liar complains about a dealer to the others, but not to the dealer. That keeps the dealer out of no sum: the others ask it,
 // and wait for its answer. In these runs they once did not.
 func TestAComplaintThatItsDealerDoesNotHear(t *testing.T) {
+	long.SkipIfShort(t)
+
 	check := func(seed uint64) {
 		opt := options(6, 1, 0, seed)
 		opt.Scheme, opt.Modulus, opt.Values = protocol.SchemeShamir, 64, 8
@@ -49,6 +51,8 @@ func TestAComplaintThatItsDealerDoesNotHear(t *testing.T) {
 // is gone before it dealt, for good or until a later round. When all are present, a deadline that passes too early ends no round
 // that has a set to agree on.
 func TestStalledRounds(t *testing.T) {
+	long.SkipIfShort(t)
+
 	takes := long.Some(t, 11)
 	for seed := range uint64(20) {
 		if !takes() {

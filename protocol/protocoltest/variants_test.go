@@ -71,6 +71,8 @@ func forSome(t *testing.T, seeds, every uint64, test func(t *testing.T, v varian
 }
 
 func TestEverybodyThere(t *testing.T) {
+	long.SkipIfShort(t)
+
 	forSome(t, 30, 5, func(t *testing.T, v variant, seed uint64) {
 		opt := v.most(v.sizes[seed%uint64(len(v.sizes))], seed)
 		opt.Rounds = 2
@@ -107,6 +109,8 @@ func dropOut(t *testing.T, opt Options, phase protocol.Phase) {
 // If any n−k hospitals drop out in any phase, the round completes with the sum of exactly the agreed set. With n = 3 this holds
 // only after deal.
 func TestDropoutsInEveryPhase(t *testing.T) {
+	long.SkipIfShort(t)
+
 	forSome(t, 10, 2, func(t *testing.T, v variant, seed uint64) {
 		takes := long.Some(t, 5)
 		for _, n := range v.sizes {
@@ -121,6 +125,8 @@ func TestDropoutsInEveryPhase(t *testing.T) {
 
 // The test runs every kind of fault that is not a lie, in every phase, for good and for one round.
 func TestEveryFaultInEveryPhase(t *testing.T) {
+	long.SkipIfShort(t)
+
 	forSome(t, 4, 1, func(t *testing.T, v variant, seed uint64) {
 		takes := long.Some(t, 37)
 		for _, kind := range Kinds() {
@@ -141,6 +147,8 @@ func TestEveryFaultInEveryPhase(t *testing.T) {
 }
 
 func TestRandomFaults(t *testing.T) {
+	long.SkipIfShort(t)
+
 	forSome(t, 200, 19, func(t *testing.T, v variant, seed uint64) {
 		opt := v.most(v.sizes[seed%uint64(len(v.sizes))], seed)
 		opt.Rounds, opt.RandomFaults = 2, 0.3
@@ -150,6 +158,8 @@ func TestRandomFaults(t *testing.T) {
 
 // One hospital crashes after each record that it ever saves, before it sends anything of that step, and restarts.
 func TestCrashAtEverySavePoint(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, v := range variants {
 		takes := long.Some(t, 23)
 		for p := 1; p <= v.sizes[1]; p++ {
@@ -175,6 +185,8 @@ func TestCrashAtEverySavePoint(t *testing.T) {
 // round continues all the same. If a hospital fell before it described the round, no other has its key, and it has no boxes. It
 // counts as missing until the dealers have heard from it, and then two are missing.
 func TestARestartBesideADropout(t *testing.T) {
+	long.SkipIfShort(t)
+
 	forSome(t, 10, 1, func(t *testing.T, v variant, seed uint64) {
 		takes := long.Some(t, 41)
 		for _, phase := range v.most(4, seed).phases() {

@@ -43,6 +43,8 @@ func small(e *Engine) ([]float64, error) {
 // openings. The honest parties open the right numbers or nothing, and at least one reports an error. Of four parties, the fourth
 // sends no sums.
 func TestEveryCorruptedMessageIsCaught(t *testing.T) {
+	long.SkipIfShort(t)
+
 	some := long.Some(t, 19)
 	for _, c := range []struct{ n, t, liar int }{{3, 1, 3}, {4, 1, 2}, {4, 1, 4}, {5, 2, 4}} {
 		cfg := Config{Threshold: c.t}
@@ -114,6 +116,8 @@ var corruptions = map[string]func([]byte) []byte{
 // of them as possible. Its coefficient is zero once in q, and so is the one that joins its proof. In each step of the proof, six
 // or eight of q places hide the error, as many as the degree of what is published. With all elements that is below 2⁻¹²⁰.
 func TestWrongProductsPassAsSeldomAsStated(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, c := range []struct {
 		q       uint64
 		cols    int
@@ -268,6 +272,8 @@ func TestInputsOutOfRangeAreNoticed(t *testing.T) {
 // A large number that is added to a product makes the next product larger than its mask, and shows its other factor. Without the
 // guard the liar can distinguish two values of that factor. With it the liar has to guess.
 func TestNothingOpensOverAWrongFactor(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, size := range [][2]int{{3, 1}, {4, 1}, {5, 2}} {
 		for _, guarded := range []bool{false, true} {
 			right, runs := 0, 0

@@ -3,10 +3,14 @@ package spdz
 import (
 	"math"
 	"testing"
+
+	"consilium/internal/long"
 )
 
 // TestSigmoid compares the curve on shares with the logistic one, over its whole interval.
 func TestSigmoid(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, parties := range []int{3, 4, 10} {
 		values := make([]float64, 201)
 		for i := range values {

@@ -7,11 +7,14 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/protocol/protocoltest/interactivetest"
 )
 
 func TestComparisonsAgainstTheClear(t *testing.T) {
+	long.SkipIfShort(t)
+
 	random := rand.New(rand.NewPCG(1, 2))
 	for _, c := range []struct {
 		n       int

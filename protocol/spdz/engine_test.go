@@ -9,11 +9,14 @@ import (
 
 	_ "consilium/internal/seeds"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/protocol/protocoltest/interactivetest"
 )
 
 func TestMatrixProductsAgainstTheClear(t *testing.T) {
+	long.SkipIfShort(t)
+
 	sizes := [][2]int{{3, 1}, {4, 1}, {5, 2}, {7, 3}}
 	rapid.Check(t, func(rt *rapid.T) {
 		size := rapid.SampledFrom(sizes).Draw(rt, "parties, threshold")

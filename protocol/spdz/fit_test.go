@@ -110,6 +110,8 @@ func factorOf(x, y []float64, k int, scale float64) (packed []float64) {
 }
 
 func TestLogistic(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, c := range []struct {
 		name      string
 		parties   int

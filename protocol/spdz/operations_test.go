@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/protocol/protocoltest/interactivetest"
 	"consilium/sharing/wide"
@@ -111,6 +112,8 @@ func perform(e *Engine, steps []step, a, b *Secret, count map[string]int) ([]flo
 
 // In random programs, every operation gives the same bits on shares and in the clear with the same roundings.
 func TestRandomProgramsAgainstTheClear(t *testing.T) {
+	long.SkipIfShort(t)
+
 	done := map[string]int{}
 	rapid.Check(t, func(rt *rapid.T) {
 		size := rapid.SampledFrom([][2]int{{3, 1}, {3, 1}, {4, 1}, {5, 2}}).Draw(rt, "parties, threshold")

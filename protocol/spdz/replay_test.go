@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/sharing/wide"
 )
@@ -12,6 +13,8 @@ import (
 // A caller that knows the seeds computes the same weights in the clear, bit for bit. That holds with hidden layers, comparisons,
 // batches and halved rates, and for passive and active engines.
 func TestReplaysAreExact(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const count = 40
 	cases := trainings()
 	wild := cases["logistic"]

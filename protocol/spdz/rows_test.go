@@ -4,6 +4,8 @@ import (
 	"math"
 	"math/rand/v2"
 	"testing"
+
+	"consilium/internal/long"
 )
 
 // patients invents patients. It returns a column of ones, and columns with different means and spreads. The last is constant.
@@ -19,6 +21,8 @@ func patients(count int, spreads []float64, seed uint64) (x []float64) {
 }
 
 func TestStandard(t *testing.T) {
+	long.SkipIfShort(t)
+
 	spreads := []float64{0.3, 0.1, 0.01, 0.005, 0}
 	const count = 300
 	x := patients(count, spreads, 1)

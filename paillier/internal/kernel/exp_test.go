@@ -5,10 +5,13 @@ import (
 	"math/big"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 )
 
 func TestExponents(t *testing.T) {
+	long.SkipIfShort(t)
+
 	onEveryKernel(t, func(t *testing.T, kernel string) {
 		s := &stream{seed: "exponents"}
 		m := mustModulus(t, kernel, s.odd(521))
@@ -74,6 +77,8 @@ func TestWindows(t *testing.T) {
 }
 
 func TestFixedBase(t *testing.T) {
+	long.SkipIfShort(t)
+
 	onEveryKernel(t, func(t *testing.T, kernel string) {
 		s := &stream{seed: "fixed base"}
 		m := mustModulus(t, kernel, s.odd(512))

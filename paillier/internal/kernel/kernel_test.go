@@ -8,6 +8,7 @@ import (
 	"sync"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 )
 
@@ -16,6 +17,8 @@ var sizes = []int{64, 65, 104, 127, 128, 255, 256, 257, 510, 512, 513, 514, 516,
 	2048}
 
 func TestMulAndSquareAreThoseOfMathBig(t *testing.T) {
+	long.SkipIfShort(t)
+
 	onEveryKernel(t, func(t *testing.T, kernel string) {
 		for _, bits := range sizes {
 			for shape, n := range moduli(bits) {
@@ -40,6 +43,8 @@ func TestMulAndSquareAreThoseOfMathBig(t *testing.T) {
 
 // Halves grow and shrink. The result of each operation is a valid operand for the next one.
 func TestLongChains(t *testing.T) {
+	long.SkipIfShort(t)
+
 	onEveryKernel(t, func(t *testing.T, kernel string) {
 		for _, bits := range []int{64, 512, 514, 520, 1024, 3072} {
 			for _, n := range moduli(bits) {

@@ -80,6 +80,8 @@ func table(rows, cols int) []float64 {
 // The networks of the poster train on oblivious transfer, and end with the weights of the same training in the clear. If a party
 // changes any message, the other opens no other weights.
 func TestNetworks(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for name, c := range map[string]spdz.Training{
 		"logistic": {Network: spdz.Network{Inputs: 2, Output: cubic}, Rate: 0.5, L2: 0.01, Epochs: 2, Limit: 4, Guard: spdz.Halve},
 		"hidden": {Network: spdz.Network{

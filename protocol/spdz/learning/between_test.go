@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/sharing/wide"
 
 	"consilium/internal/require"
@@ -136,6 +137,8 @@ func TestNothingElseOpensBetweenTwo(t *testing.T) {
 
 // TestForecast compares the forecast before a training with its cost, also where only few fraction bits fit.
 func TestForecast(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, units := range [][]int{nil, {12, 8}} {
 		c := ofTwo(t, "")
 		plan := c.program.Plan()

@@ -188,6 +188,8 @@ func FuzzKept(f *testing.F) {
 // Hospitals crash again and again, at any message, also while they resume and share again. As long as all keep two checkpoints,
 // they always have one in common. They end with the model of the training in the clear.
 func TestManyCrashes(t *testing.T) {
+	long.SkipIfShort(t)
+
 	resumed := 0
 	for seed := range long.Seeds(t, 8, 300) {
 		n := 3 + int(seed%2)

@@ -3,6 +3,7 @@ package questions_test
 import (
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/model/analysis"
 	"consilium/model/table"
@@ -10,9 +11,7 @@ import (
 
 // A year that interacts is fitted on shares also among seven hospitals, whose field has less room than that of four.
 func TestYearAmongSevenHospitals(t *testing.T) {
-	if testing.Short() {
-		t.Skip("seven hospitals compute on shares")
-	}
+	long.SkipIfShort(t)
 
 	c := sweptWard(t)
 	c.rescale("age", 0.1, 2015)

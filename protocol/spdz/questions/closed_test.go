@@ -57,6 +57,8 @@ func near(t *testing.T, name string, got, want []analysis.Term) {
 
 // TestAnswerAlone compares estimates and errors with R's, also where one patient in eleven has the event.
 func TestAnswerAlone(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, name := range []string{"heart-odds-ratios", "diabetes442-linear", "transplant-rare", "ward-logistic-by-hospital"} {
 		c := cases.Read(t, name)
 		dictionary, hospitals := tables(t, c.Data)
@@ -79,6 +81,8 @@ func TestAnswerAlone(t *testing.T) {
 
 // TestAnswerAloneAsBySums compares, for other tables, with the answers from sums.
 func TestAnswerAloneAsBySums(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, c := range []struct {
 		name   string
 		text   string
@@ -125,6 +129,8 @@ func TestAnswerAloneAsBySums(t *testing.T) {
 
 // TestNoAnswerAlone checks that without a unique fit only this fact opens, and no coefficient.
 func TestNoAnswerAlone(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for name, change := range map[string]func(h *table.Table, i int){
 		"one follows from the other": func(h *table.Table, i int) { h.Columns["hba1c"][i] = 3 + h.Columns["age"][i]/10 },
 		"certain outcomes":           func(h *table.Table, i int) { h.Columns["readmitted"][i] = h.Columns["sex"][i] },
@@ -175,6 +181,8 @@ func TestOtherPatientsThanCounted(t *testing.T) {
 
 // TestAnswerBesideAHelper checks that two hospitals open no step either, if a third member helps to compute.
 func TestAnswerBesideAHelper(t *testing.T) {
+	long.SkipIfShort(t)
+
 	withDealer(t)
 	_, two := heartOfTwo(t)
 	c := cases.Read(t, "heart-odds-ratios")
@@ -196,9 +204,8 @@ func TestAnswerBesideAHelper(t *testing.T) {
 
 // TestStrataBesideAHelper checks that a helper gets no intercept of its own, even as the last member of the roster.
 func TestStrataBesideAHelper(t *testing.T) {
-	if testing.Short() {
-		t.Skip("fits a logistic regression on shares")
-	}
+	long.SkipIfShort(t)
+
 	const text = "glm(disease ~ age + strata(hospital), binomial)"
 	_, two := heartOfTwo(t)
 	d := two[0].Dictionary
@@ -223,6 +230,8 @@ func TestStrataBesideAHelper(t *testing.T) {
 // TestStrataWithoutAHospital checks two special hospitals. One without patients changes nothing, and does not appear in the
 // answer. One whose patients all have the same outcome reveals nothing about the others' coefficients.
 func TestStrataWithoutAHospital(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const text = "glm(readmitted ~ age + hba1c + strata(hospital), binomial)"
 	for out := range 2 {
 		for _, absent := range []bool{true, false} {

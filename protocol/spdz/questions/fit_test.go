@@ -48,6 +48,8 @@ func alone(t *testing.T, c analysis.Context, hospitals []*table.Table, text stri
 // TestAsBySums fits Pima among 3 to 10 hospitals, and compares the coefficients with those from sums. More hospitals leave fewer
 // bits of the field.
 func TestAsBySums(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const text = "glm(outcome ~ pregnancies + glucose + blood_pressure + bmi + pedigree + age, binomial)"
 	all := []int{3, 4, 7}
 	if long.Run() {

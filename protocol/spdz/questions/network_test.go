@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/model/analysis"
 	"consilium/model/table"
@@ -14,9 +15,8 @@ import (
 // TestNetworksOnShares checks that a network that is trained on shares predicts as the one from summed gradients does, beside a
 // helper and a regression, and that no round in between is revealed.
 func TestNetworksOnShares(t *testing.T) {
-	if testing.Short() {
-		t.Skip("trains on secret shares")
-	}
+	long.SkipIfShort(t)
+
 	d, hospitals := tables(t, "ward")
 	for i, rows := range hospitals {
 		hospitals[i] = rows.Select(func(row int) bool { return row < 50 })

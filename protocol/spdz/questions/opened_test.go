@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/model/analysis"
 	"consilium/protocol/protocoltest/interactivetest"
@@ -91,6 +92,8 @@ func TestNothingElseOpens(t *testing.T) {
 // as two integers, and at the end 14 coefficients and their errors. All other openings answer yes or no, by zero or a random
 // number.
 func TestOpenedOfAnAnswer(t *testing.T) {
+	long.SkipIfShort(t)
+
 	dictionary, hospitals := tables(t, "heart")
 	all := ask(t, analysis.Context{Dictionary: dictionary, Exact: true, Coefficients: true, Closed: true},
 		"glm(disease ~ age + sex + cp + trestbps + chol + fbs + restecg + thalach + exang + oldpeak, binomial)")

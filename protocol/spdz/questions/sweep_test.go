@@ -75,6 +75,8 @@ type cell struct {
 }
 
 func TestSweep(t *testing.T) {
+	long.SkipIfShort(t)
+
 	withDealer(t)
 	ward := sweptWard(t)
 	s := sweep{long.Seed(t), map[string]cohort{}, map[[3]string]analysis.Answer{}}
