@@ -57,7 +57,7 @@ func askVirtually(b *testing.B, ask AskOptions, links rig.Links) (seconds float6
 		s, err := ask.prepare()
 		require.NoError(b, err)
 		s.mode, s.links = Virtual, links
-		n, err := s.perform(b.Context(), opt)
+		n, err := s.run(b.Context(), opt)
 		require.NoError(b, err)
 		r := &AskReport{}
 		require.NoError(b, s.report(n, r))
@@ -71,7 +71,7 @@ func askVirtually(b *testing.B, ask AskOptions, links rig.Links) (seconds float6
 		net.Start()
 		defer net.Close()
 		began := time.Now()
-		r, err := askOnShares(ctx, ask, opt, here{listen: rig.VirtualAddress, newHost: rig.VirtualHost(net, &links)})
+		r, err := askOnShares(ctx, ask, opt, inProcessRunner{listen: rig.VirtualAddress, newHost: rig.VirtualHost(net, &links)})
 		if err == nil {
 			seconds, rounds, opened = time.Since(began).Seconds(), r.Shares.Rounds, r.Shares.Sums+r.Shares.Coefficients
 		}

@@ -14,16 +14,16 @@ func TestImputationWaitsForWhoIsAway(t *testing.T) {
 	const question = "pool(with(mice(m = 2, seed = 1), lm(age ~ hba1c)))"
 	plain, err := askAll(t, c, "", nil, question)
 	require.NoError(t, err)
-	struck, err := askAll(t, c, "", []string{"kill:bern@3:commit+1", "kill:chur@6:open+1", "disconnect:dresden@8:deal+1"}, question)
+	faulted, err := askAll(t, c, "", []string{"kill:bern@3:commit+1", "kill:chur@6:open+1", "disconnect:dresden@8:deal+1"}, question)
 	require.NoError(t, err)
-	if a := plain.Answers[0]; a.Refused != "" || a.Filled["hba1c"] != 19 || !reflect.DeepEqual(struck.Answers, plain.Answers) {
-		t.Errorf("%+v\nwithout faults %+v", struck.Answers, plain.Answers)
+	if a := plain.Answers[0]; a.Refused != "" || a.Filled["hba1c"] != 19 || !reflect.DeepEqual(faulted.Answers, plain.Answers) {
+		t.Errorf("%+v\nwithout faults %+v", faulted.Answers, plain.Answers)
 	}
 	away := 0
-	for _, r := range struck.Rounds {
+	for _, r := range faulted.Rounds {
 		away += len(r.Dropped)
 	}
 	if away < 2 {
-		t.Errorf("nobody was away: %+v", struck.Rounds)
+		t.Errorf("nobody was away: %+v", faulted.Rounds)
 	}
 }

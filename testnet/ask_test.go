@@ -78,7 +78,7 @@ func TestEachSumIsComputedOnce(t *testing.T) {
 	}
 	ctx, cancel := await.Context(t)
 	defer cancel()
-	n, err := s.perform(ctx, Options{Logger: slog.New(slog.DiscardHandler), Tell: quiet})
+	n, err := s.run(ctx, Options{Logger: slog.New(slog.DiscardHandler), Tell: quiet})
 	require.NoError(t, err)
 	for i := range c.Tables {
 		c.Tables[i] = &table.Table{Dictionary: c.Dictionary}
@@ -101,23 +101,23 @@ func TestAskWithFaults(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	struck, err := askAll(t, c, "",
+	faulted, err := askAll(t, c, "",
 		[]string{"kill:south@1:commit+1", "kill:east@2:open+1", "disconnect:west@3:deal+1", "duplicate:north@0:commit"}, question)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if struck.AggregateError != 0 || !reflect.DeepEqual(struck.Answers, plain.Answers) || len(struck.Rounds) < len(plain.Rounds) {
-		t.Errorf("%+v\nwithout faults %+v", struck, plain)
+	if faulted.AggregateError != 0 || !reflect.DeepEqual(faulted.Answers, plain.Answers) || len(faulted.Rounds) < len(plain.Rounds) {
+		t.Errorf("%+v\nwithout faults %+v", faulted, plain)
 	}
 	dropped := 0
-	for _, r := range struck.Rounds {
+	for _, r := range faulted.Rounds {
 		if r.Unopened == "" && len(r.Included) != 4 {
 			t.Errorf("a sum without all: %+v", r)
 		}
 		dropped += len(r.Dropped)
 	}
 	if dropped < 3 {
-		t.Errorf("%d hospitals dropped out, want 3: %+v", dropped, struck.Rounds)
+		t.Errorf("%d hospitals dropped out, want 3: %+v", dropped, faulted.Rounds)
 	}
 	for fault, want := range map[string]string{
 		"kill:south@1:open":           "a question waits for whoever is missing, and south would not come back",

@@ -35,7 +35,7 @@ const AllComplete = "true"
 
 // Read reads the tables and the questions, and begins the page of their answers. from has the task, the number of hospitals and
 // the scheme.
-func (a Asking) Read(ctx context.Context, from DemoOptions, tell func(format string, args ...any)) (AskOptions, report.Page, error) {
+func (a Asking) Read(ctx context.Context, from DemoOptions, progress func(format string, args ...any)) (AskOptions, report.Page, error) {
 	o, page := AskOptions{
 		Scheme:       from.Scheme,
 		Faults:       from.Faults,
@@ -45,7 +45,7 @@ func (a Asking) Read(ctx context.Context, from DemoOptions, tell func(format str
 		Seed:         from.Seed,
 	}, report.Page{Name: "Demonstration"}
 	if len(a.Tables) > 0 {
-		tell("Reading %s.", strings.Join(a.Tables, ", "))
+		progress("Reading %s.", strings.Join(a.Tables, ", "))
 	}
 	if a.Study != "" {
 		return a.rehearse(ctx, o, from.Hospitals)
@@ -66,7 +66,7 @@ func (a Asking) Read(ctx context.Context, from DemoOptions, tell func(format str
 		o.Drafted = cohort.Describe(o.Dictionary)
 	}
 	if o.Drafted != "" {
-		tell(
+		progress(
 			"Without --dictionary, the variables are what the tables suggest: %s.\n`hospital-node data describe` drafts a file to mend.",
 			o.Drafted,
 		)
@@ -78,7 +78,7 @@ func (a Asking) Read(ctx context.Context, from DemoOptions, tell func(format str
 		if err != nil {
 			return o, page, err
 		}
-		tell(
+		progress(
 			"Two hospitals see only coefficients: a total would show each the other's numbers. So this is as with --reveal " +
 				"coefficients.",
 		)

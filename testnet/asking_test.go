@@ -30,8 +30,8 @@ func TestRehearsalRefusesWhatHospitalsDo(t *testing.T) {
 			"name = \"pilot\"\ndictionary = \"dictionary.toml\"\n"+setting+"\n[analysis]\n\"Age\" = \"lm(age ~ sex)\"\n",
 		)
 		var told []string
-		tell := func(format string, args ...any) { told = append(told, fmt.Sprintf(format, args...)) }
-		_, _, err := Asking{Tables: tables, Study: study}.Read(t.Context(), DemoOptions{}, tell)
+		progress := func(format string, args ...any) { told = append(told, fmt.Sprintf(format, args...)) }
+		_, _, err := Asking{Tables: tables, Study: study}.Read(t.Context(), DemoOptions{}, progress)
 		if len(told) == 0 || told[0] != "Reading "+strings.Join(tables, ", ")+"." { // large tables take long
 			t.Errorf("told %q", told)
 		}

@@ -65,7 +65,7 @@ func (q sharedQuestions) summary() string {
 func (ask AskOptions) curious() int { return max(1, (len(ask.Names)-1)/2) }
 
 // askOnShares asks questions of real nodes. Only the coefficients of regressions open.
-func askOnShares(ctx context.Context, ask AskOptions, opt Options, where here) (*AskReport, error) {
+func askOnShares(ctx context.Context, ask AskOptions, opt Options, where inProcessRunner) (*AskReport, error) {
 	started := time.Now()
 	switch {
 	case len(ask.Faults) > 0:
@@ -82,7 +82,7 @@ func askOnShares(ctx context.Context, ask AskOptions, opt Options, where here) (
 	}
 	q.workload = sharedQuestions{q}
 
-	n, err := q.performOn(ctx, opt, where)
+	n, err := q.runOn(ctx, opt, where)
 	if err != nil {
 		return nil, err
 	}

@@ -39,7 +39,7 @@ func (c *Control) Follow(ctx context.Context) context.Context { return (*rig.Con
 
 // Mangle lets the testnet inject faults into the messages of a study, at a node that keeps running.
 func (c *Control) Mangle(ctx context.Context, _ string, cfg *rounds.Config) context.Context {
-	return (*rig.Control)(c).Mangle(ctx, cfg)
+	return (*rig.Control)(c).InjectMessageFaults(ctx, cfg)
 }
 
 // Up reports to the testnet that the node is listening.

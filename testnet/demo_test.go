@@ -32,7 +32,7 @@ func run(t *testing.T, opt DemoOptions) (*DemoReport, error) {
 	t.Helper()
 	ctx, cancel := await.Context(t)
 	defer cancel()
-	opt.patience = time.Second
+	opt.quorumTimeout = time.Second
 	return Demo(ctx, opt, Options{Logger: slog.New(slog.DiscardHandler), Tell: quiet})
 }
 

@@ -34,7 +34,7 @@ const (
 	Up        = "up"        // a hospital has started, for the first time or again
 	Begin     = "begin"     // all present hospitals begin a round
 	Enter     = "enter"     // a hospital enters a phase
-	Strike    = "fault"     // a fault strikes; Detail is its kind
+	Strike    = "fault"     // a fault is injected; Detail is its kind
 	Miss      = "miss"      // a hospital waits for others that are away; Detail names them
 	Certify   = "certify"   // a hospital is the first to know the certified set
 	Finish    = "finish"    // a hospital holds the round's sum
@@ -53,7 +53,7 @@ const (
 func (n *network) emit(e Event) {
 	e.Time, e.Rounds, e.AtMost = n.now(), n.scenario.workload.lastRound(), n.scenario.workload.traits().mayEndEarly
 	n.timeline = append(n.timeline, e)
-	n.tell(e)
+	n.onEvent(e)
 }
 
 // QuorumError says that too few hospitals are left to continue.

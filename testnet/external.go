@@ -57,8 +57,8 @@ type TrainReport struct {
 
 const programWait = 10 * time.Minute
 
-// external is the workload of a user's training program.
-type external struct {
+// programTraining is the workload of a user's training program.
+type programTraining struct {
 	aggregation
 	TrainOptions
 	plan   *trainer.Plan
@@ -75,7 +75,7 @@ func Train(ctx context.Context, o TrainOptions, opt Options) (*TrainReport, erro
 		return nil, err
 	}
 	o.Wait = cmp.Or(o.Wait, programWait)
-	x := &external{TrainOptions: o, dir: dir}
+	x := &programTraining{TrainOptions: o, dir: dir}
 	defer func() {
 		if len(x.plain.Failed) == 0 { // otherwise people were told to read on there
 			os.RemoveAll(dir)
@@ -85,7 +85,7 @@ func Train(ctx context.Context, o TrainOptions, opt Options) (*TrainReport, erro
 	if err != nil {
 		return nil, &InputError{err}
 	}
-	n, err := s.perform(ctx, opt)
+	n, err := s.run(ctx, opt)
 	if n == nil {
 		return nil, err
 	}
@@ -95,14 +95,14 @@ func Train(ctx context.Context, o TrainOptions, opt Options) (*TrainReport, erro
 		_, err = x.judge(n)
 	}
 	if err != nil {
-		err = fmt.Errorf("%w%s", err, x.lastWords())
+		err = fmt.Errorf("%w%s", err, x.lastOutput())
 	}
 	return r, err
 }
 
 // prepare starts the program once, to learn what it trains.
-func (x *external) prepare(ctx context.Context) (*scenario, error) {
-	s := among(x.Names, x.Scheme)
+func (x *programTraining) prepare(ctx context.Context) (*scenario, error) {
+	s := newScenario(x.Names, x.Scheme)
 	s.name, s.workload, x.scenario = "demo", x, s
 	if err := s.t.Validate(); err != nil {
 		return nil, err
@@ -118,13 +118,13 @@ func (x *external) prepare(ctx context.Context) (*scenario, error) {
 		Settings: x.Program.Settings,
 	})
 	if err != nil {
-		return nil, fmt.Errorf("%w%s", err, x.lastWords())
+		return nil, fmt.Errorf("%w%s", err, x.lastOutput())
 	}
 	x.Program.File = "program.toml"
 	if x.Program.Norm != 0 {
 		x.Program.NormKey = x.Program.Norm
 	}
-	if err := s.agree(len(x.Names), x.settings(), func(string) ([]byte, error) { return bundle.Encode(), nil }); err != nil {
+	if err := s.makeStudy(len(x.Names), x.settings(), func(string) ([]byte, error) { return bundle.Encode(), nil }); err != nil {
 		return nil, err
 	}
 	if s.why, err = s.study.Settle(s.t); err != nil {
@@ -146,7 +146,7 @@ func (x *external) prepare(ctx context.Context) (*scenario, error) {
 	return s, nil
 }
 
-func (x *external) settings() study.Study {
+func (x *programTraining) settings() study.Study {
 	deadlines := demoDeadlines
 	deadlines.Training = uint32(x.Wait / tickFor(len(x.Names)))
 	return study.Study{
@@ -159,14 +159,14 @@ func (x *external) settings() study.Study {
 	}
 }
 
-func (x *external) config(p protocol.Party, logger *slog.Logger) trainer.Config {
+func (x *programTraining) config(p protocol.Party, logger *slog.Logger) trainer.Config {
 	cfg := trainer.Config{
 		Hospital: x.Names[p-1],
 		Number:   int(p),
 		Logger:   logger,
 		Limit:    x.Wait,
-		Place:    trainer.Place{Command: x.Command, Folder: ".", Library: x.private(p)},
-		Keep:     x.private(p),
+		Place:    trainer.Place{Command: x.Command, Folder: ".", Library: x.privateDir(p)},
+		Keep:     x.privateDir(p),
 	}
 	if len(x.Tables) > 0 {
 		x.HandTo(&cfg, int(p)-1, x.Seed)
@@ -177,11 +177,13 @@ func (x *external) config(p protocol.Party, logger *slog.Logger) trainer.Config 
 	return cfg
 }
 
-// private returns the folder that stands for a hospital's home.
-func (x *external) private(p protocol.Party) string { return filepath.Join(x.dir, fmt.Sprint(p)) }
+// privateDir returns the folder that stands for a hospital's home.
+func (x *programTraining) privateDir(p protocol.Party) string {
+	return filepath.Join(x.dir, fmt.Sprint(p))
+}
 
 // secrets derives a hospital's secrets from the seed, so that the demonstration can be repeated.
-func (x *external) secrets(p protocol.Party) *trainer.Secrets {
+func (x *programTraining) secrets(p protocol.Party) *trainer.Secrets {
 	var identities []ed25519.PrivateKey
 	var members []ed25519.PublicKey
 	for i := range x.Names {
@@ -194,11 +196,13 @@ func (x *external) secrets(p protocol.Party) *trainer.Secrets {
 	return secrets
 }
 
-func (x *external) log(p protocol.Party) string { return filepath.Join(x.dir, x.Names[p-1]+".log") }
+func (x *programTraining) log(p protocol.Party) string {
+	return filepath.Join(x.dir, x.Names[p-1]+".log")
+}
 
-// lastWords returns the last output of the program at the first hospital where it failed. Before any round, that is the trial
+// lastOutput returns the last output of the program at the first hospital where it failed. Before any round, that is the trial
 // run. Here one person may see all output.
-func (x *external) lastWords() string {
+func (x *programTraining) lastOutput() string {
 	for _, p := range append(x.plain.Failed, 1) {
 		if text := trainer.Last(x.log(p), 12); text != "" {
 			return fmt.Sprintf("\nWhat the program of %s wrote last:\n%s", x.Names[p-1], text)
@@ -208,7 +212,7 @@ func (x *external) lastWords() string {
 }
 
 // report returns the report, after the network's hospitals have ended.
-func (x *external) report(n *network) *TrainReport {
+func (x *programTraining) report(n *network) *TrainReport {
 	s := n.scenario
 	r := &TrainReport{
 		Scheme:    s.study.Scheme,
@@ -240,26 +244,26 @@ func (x *external) report(n *network) *TrainReport {
 }
 
 // work returns a hospital's work in each round, and records it.
-func (x *external) work(p protocol.Party, logger *slog.Logger) rounds.Work {
+func (x *programTraining) work(p protocol.Party, logger *slog.Logger) rounds.Work {
 	cfg := x.config(p, logger)
 	cfg.Secrets = x.secrets(p)
 	return x.plain.Work(p, cfg)
 }
 
-func (x *external) lastRound() uint64 { return uint64(x.plan.LastRound()) }
+func (x *programTraining) lastRound() uint64 { return uint64(x.plan.LastRound()) }
 
-func (x *external) traits() traits { return traits{computeTime: x.Wait} }
+func (x *programTraining) traits() traits { return traits{computeTime: x.Wait} }
 
-func (x *external) summary() string {
+func (x *programTraining) summary() string {
 	return x.describeRounds("A training program", study.Dropouts(x.t))
 }
 
-func (x *external) observe(p protocol.Party, report *rounds.RoundReport) {
+func (x *programTraining) observe(p protocol.Party, report *rounds.RoundReport) {
 	x.plain.Compare(p, report.Included)
 }
 
 // judge only reports an aborted study, since observe has compared each round with federated averaging in the clear.
-func (x *external) judge(n *network) (*verdict, error) {
+func (x *programTraining) judge(n *network) (*verdict, error) {
 	if end := n.ended(); end != nil {
 		return &verdict{ended: end}, end
 	}

@@ -75,11 +75,11 @@ func TestWordsOfWhoFailed(t *testing.T) {
 			t.Errorf("%q: %d logs are left, want %d", how, len(logs), left)
 		}
 	}
-	x := &external{TrainOptions: programAt("", nil), dir: t.TempDir(), plain: reference.FedAvg{Failed: []protocol.Party{4}}}
+	x := &programTraining{TrainOptions: programAt("", nil), dir: t.TempDir(), plain: reference.FedAvg{Failed: []protocol.Party{4}}}
 	for p := range x.Names {
 		require.NoError(t, os.WriteFile(x.log(protocol.Party(p+1)), []byte(x.Names[p]+" wrote"), 0o600))
 	}
-	if words := x.lastWords(); !strings.Contains(words, "hospital-4 wrote") {
+	if words := x.lastOutput(); !strings.Contains(words, "hospital-4 wrote") {
 		t.Error(words)
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"consilium/testnet/internal/standing"
 )
 
-// Federation has hospitals on this machine that keep running. Each is a process with a home, a table and a log in one folder.
-// They end with this process, however it ends.
+// Federation is a set of long-running hospitals on this machine. Each is a process with a home, a table and a log in one folder,
+// and ends with this process.
 type Federation struct {
 	Dir string
 
@@ -83,14 +83,14 @@ func wrapStatus(s standing.Status) Standing { return Standing(s) }
 // Tables returns hospitals named by their files.
 func Tables(files []string) (tables []Table) { return convert(standing.Tables(files), wrapTable) }
 
-// InventTables writes a table for each hospital, with the patients of task synthetic, and the dictionary that describes them.
+// InventTables writes synthetic patients for each hospital, and the dictionary that describes them.
 func InventTables(dir string, hospitals int, seed uint64) (tables []Table, err error) {
 	made, err := standing.InventTables(dir, hospitals, seed)
 	return convert(made, wrapTable), publicError(err)
 }
 
-// Found makes the homes of a federation in a folder: keys, a roster that all have signed, and a copy of each table. The
-// federation tolerates that many liars and dropouts. dropouts < 0 stands for the most.
+// Found creates a federation in a folder: keys, a signed roster and a copy of each table. It tolerates that many Byzantine members
+// (liars) and dropouts; dropouts < 0 stands for the maximum.
 func Found(ctx context.Context, dir, program string, tables []Table, liars, dropouts int) (*Federation, error) {
 	own := convert(tables, func(t Table) standing.Table { return standing.Table(t) })
 	return wrapFederation(standing.Found(ctx, dir, program, own, liars, dropouts))
@@ -143,10 +143,10 @@ func (f *Federation) Close() { f.unwrap().Close() }
 // Roster returns the roster that all have signed.
 func (f *Federation) Roster() (*roster.Roster, error) { return f.unwrap().Roster() }
 
-// Standing returns that of all hospitals, in their order.
+// Standing returns the state of all hospitals, in their order.
 func (f *Federation) Standing() (all []Standing) { return convert(f.unwrap().Status(), wrapStatus) }
 
-// Keep writes down which hospitals there are, for Reopen.
+// Keep saves the list of hospitals for Reopen.
 func (f *Federation) Keep() error { return f.unwrap().Save() }
 
 // Listen accepts commands, which wait until Serve answers them. So a hospital can be stopped as soon as its node runs. The nodes
@@ -156,7 +156,7 @@ func (f *Federation) Listen() (err error) { return f.unwrap().Listen() }
 // Serve answers commands until one of them, or the context, ends the federation.
 func (f *Federation) Serve(ctx context.Context) error { return f.unwrap().Serve(ctx) }
 
-// Part splits the network, so that these hospitals and the others only reach their own side. Healing one of these ends it.
+// Part partitions the network between these hospitals and the rest. Healing one of them ends the partition.
 func (f *Federation) Part(names []string) error { return publicError(f.unwrap().Partition(names)) }
 
 // ProposeHalf proposes a study at the first hospital, and lets all but the last two approve it.
@@ -165,11 +165,12 @@ func (f *Federation) ProposeHalf(ctx context.Context, file string) (name string,
 	return name, publicError(err)
 }
 
-// Live runs a study from its proposal to the end, and strikes hospitals on the way.
+// Live proposes a study at the hospital named by, has it approved everywhere and waits for its end, injecting the faults on the
+// way.
 func (f *Federation) Live(
-	ctx context.Context, files map[string][]byte, by string, faults []protocoltest.Fault, tell func(string),
+	ctx context.Context, files map[string][]byte, by string, faults []protocoltest.Fault, progress func(string),
 ) (*StudyReport, error) {
-	o, err := f.unwrap().RunStudy(ctx, files, by, faults, tell)
+	o, err := f.unwrap().RunStudy(ctx, files, by, faults, progress)
 	if o == nil {
 		return nil, publicError(err)
 	}
@@ -201,7 +202,7 @@ func (r *Resident) Start(ctx context.Context) error { return r.unwrap().Start(ct
 // Stop stops the node as its administrator would.
 func (r *Resident) Stop() { r.unwrap().Stop() }
 
-// Strike begins a fault of the hospital, which lasts until Heal.
+// Strike injects a fault, which lasts until Heal.
 func (r *Resident) Strike(kind string) error { return publicError(r.unwrap().InjectFault(kind)) }
 
 // Heal ends the hospital's fault. For a partition it does so for all on its side.

@@ -26,8 +26,8 @@ type folder struct {
 func (f *folder) rosterFile() string { return filepath.Join(f.dir, "roster.toml") }
 func (f *folder) studyFile() string  { return filepath.Join(f.dir, "study.toml") }
 
-// furnish makes the homes with their keys, and the roster that all of them sign.
-func (s *scenario) furnish(dir string) (*folder, error) {
+// writeHomes makes the homes with their keys, and the roster that all of them sign.
+func (s *scenario) writeHomes(dir string) (*folder, error) {
 	f := &folder{dir: dir}
 	settings, err := s.homeSettings(dir)
 	if err != nil {

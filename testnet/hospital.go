@@ -15,17 +15,17 @@ import (
 	"consilium/testnet/internal/rig"
 )
 
-// hospital is one node with its faults, over all its lives. The network's lock guards its fields.
+// hospital is one node with its faults, across restarts. The network's lock guards its fields.
 type hospital struct {
 	network   *network
 	party     protocol.Party
 	name      string
-	node      life         // nil while it is down
+	node      runningNode  // nil while it is down
 	reaches   protocol.Set // the hospitals that it is connected to
 	before    node.Traffic
 	counted   int64          // bytes, of which a phase was the cause
-	phase     protocol.Phase // for what it spends now, since turned
-	turned    time.Time
+	phase     protocol.Phase // for what it spends now, since enteredAt
+	enteredAt time.Time
 	status    protocol.Status
 	at        place  // that it was last seen to enter
 	missing   string // hospitals that it waits for and that are away
@@ -33,20 +33,20 @@ type hospital struct {
 	why       string
 	round     uint64 // that it is in
 
-	state    []byte
-	outcome  *job.Outcome // in this process
-	finished bool
-	ended    *node.AbortedError // the study, before its end
-	down     bool               // killed
-	paused   bool
-	cut      bool
-	off      protocol.Set        // the hospitals from which it is cut off
-	current  *protocoltest.Fault // why it is away
-	mangle   map[string]bool     // slow, lossy, corrupt, duplicate, and lies
-	config   *protocol.Config    // of the round that it is in
-	faults   []*protocoltest.Fault
-	returned *protocoltest.Fault // what it recovers from
-	since    time.Time           // when that was over
+	state        []byte
+	outcome      *job.Outcome // in this process
+	finished     bool
+	ended        *node.AbortedError // the study, before its end
+	down         bool               // killed
+	paused       bool
+	cut          bool
+	off          protocol.Set        // the hospitals from which it is cut off
+	current      *protocoltest.Fault // why it is away
+	activeFaults map[string]bool     // slow, lossy, corrupt, duplicate, and lies
+	config       *protocol.Config    // of the round that it is in
+	faults       []*protocoltest.Fault
+	returned     *protocoltest.Fault // what it recovers from
+	since        time.Time           // when that was over
 }
 
 type place struct {
@@ -58,12 +58,12 @@ var nowhere = place{phase: protocol.Done}
 
 func newHospital(n *network, p protocol.Party, name string) *hospital {
 	h := &hospital{
-		network: n,
-		party:   p,
-		name:    name,
-		at:      nowhere,
-		phase:   protocol.Done,
-		mangle:  map[string]bool{},
+		network:      n,
+		party:        p,
+		name:         name,
+		at:           nowhere,
+		phase:        protocol.Done,
+		activeFaults: map[string]bool{},
 	}
 	for i := range n.scenario.faults {
 		if f := &n.scenario.faults[i]; f.Party == p {
@@ -77,14 +77,14 @@ func (h *hospital) away() bool { return h.down || h.paused || h.cut }
 
 func (h *hospital) goneForGood() bool { return h.away() && h.current != nil && h.current.ForGood() }
 
-// live runs the hospital's node, and restarts it after each crash that is not for good.
-func (h *hospital) live(ctx context.Context) {
+// runWithRestarts runs the hospital's node, and restarts it after each crash that is not for good.
+func (h *hospital) runWithRestarts(ctx context.Context) {
 	for ctx.Err() == nil {
 		state, err := h.network.runner.run(ctx, h)
 		n := h.network
 		n.mu.Lock()
 		if h.node != nil {
-			h.before = add(h.before, h.node.Traffic())
+			h.before = addTraffic(h.before, h.node.Traffic())
 		}
 		h.node, h.state, h.reaches = nil, state, protocol.Set{}
 		switch {
@@ -105,15 +105,15 @@ func (h *hospital) live(ctx context.Context) {
 	}
 }
 
-// up notes that a life has begun.
-func (h *hospital) up(l life) {
+// up notes that the hospital's node has started.
+func (h *hospital) up(l runningNode) {
 	n := h.network
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	h.node, h.status, h.at, h.off = l, protocol.Status{}, nowhere, protocol.Set{}
-	n.partWays()
-	l.SetMessageFaults(h.mangles())
-	h.turn(protocol.Done)
+	n.applyPartitions()
+	l.SetMessageFaults(h.messageFaults())
+	h.enterPhase(protocol.Done)
 	n.emit(Event{
 		Hospital: h.name,
 		Round:    h.round,
@@ -153,7 +153,7 @@ func (h *hospital) progress(p rounds.Progress) {
 	}
 	if p.Complete || p.Ended != nil { // hospitals due back after the last round return for the model
 		h.finished, h.ended, h.status = true, p.Ended, p.Status
-		h.turn(protocol.Done)
+		h.enterPhase(protocol.Done)
 		h.recovered(p.Round)
 		if p.Complete {
 			n.emit(Event{Hospital: h.name, Round: p.Round, What: Complete})
@@ -165,7 +165,7 @@ func (h *hospital) progress(p rounds.Progress) {
 				Detail:   p.Ended.Error(),
 			})
 		}
-		n.bringBack(p.Round, true)
+		n.endExpiredFaults(p.Round, true)
 		return
 	}
 	if p.Finished == nil {
@@ -173,7 +173,7 @@ func (h *hospital) progress(p rounds.Progress) {
 		return
 	}
 	h.status = p.Status
-	h.turn(protocol.Done)
+	h.enterPhase(protocol.Done)
 	n.emit(Event{
 		Hospital: h.name,
 		Round:    p.Round,
@@ -188,7 +188,7 @@ func (h *hospital) progress(p rounds.Progress) {
 	r.sums, r.sets = append(r.sums, p.Finished.Sum), append(r.sets, p.Finished.Set)
 	if r.ended.IsZero() {
 		n.firstToFinish(p.Round, r, p.Finished)
-		if !r.cameToNothing() {
+		if !r.aborted() {
 			n.scenario.workload.observe(h.party, p.Finished)
 		}
 	}
@@ -200,7 +200,7 @@ func (h *hospital) note(p rounds.Progress) {
 	r := n.round(p.Round)
 	if at := (place{p.Round, p.Phase}); at != h.at {
 		h.at = at
-		h.turn(p.Phase)
+		h.enterPhase(p.Phase)
 		n.emit(Event{
 			Hospital: h.name,
 			Round:    p.Round,
@@ -249,7 +249,7 @@ func (n *network) firstToFinish(number uint64, r *roundView, report *rounds.Roun
 	}
 	r.traffic = n.traffic()
 	for _, h := range n.hospitals[1:] {
-		if _, struck := r.dropped[h.party]; h.away() && !struck {
+		if _, faulted := r.dropped[h.party]; h.away() && !faulted {
 			r.dropped[h.party] = protocol.Describe // it was away from the start
 		}
 	}
@@ -293,20 +293,20 @@ func (h *hospital) recovered(round uint64) {
 	})
 }
 
-// traffic adds up what all hospitals have sent, in all their lives.
+// traffic adds up what all hospitals have sent, across restarts.
 func (n *network) traffic() node.Traffic {
 	var sum node.Traffic
 	for _, h := range n.hospitals[1:] {
 		t := h.before
 		if h.node != nil {
-			t = add(t, h.node.Traffic())
+			t = addTraffic(t, h.node.Traffic())
 		}
-		sum = add(sum, t)
+		sum = addTraffic(sum, t)
 	}
 	return sum
 }
 
-func add(a, b node.Traffic) node.Traffic {
+func addTraffic(a, b node.Traffic) node.Traffic {
 	return node.Traffic{
 		GossipBytes: a.GossipBytes + b.GossipBytes,
 		StreamBytes: a.StreamBytes + b.StreamBytes,

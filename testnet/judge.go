@@ -93,15 +93,15 @@ func (n *network) studyRounds() uint64 {
 	}
 	rounds := n.scenario.workload.lastRound() + 1
 	for _, r := range n.rounds {
-		if r.cameToNothing() {
+		if r.aborted() {
 			rounds++
 		}
 	}
 	return rounds
 }
 
-// cameToNothing reports whether a round ended before any sum of it opened.
-func (r *roundView) cameToNothing() bool { return r.unopened != "" }
+// aborted reports whether a round ended before any sum of it opened.
+func (r *roundView) aborted() bool { return r.unopened != "" }
 
 // checkSums follows the study from sum to sum. Each hospital's sum must equal the plain sum of the included fixed-point updates.
 // It returns the state after each round, or nil if a round has no sum.
@@ -117,7 +117,7 @@ func (n *network) checkSums(v *verdict) ([]model.State, error) {
 			break
 		}
 		r := n.rounds[number]
-		if r != nil && r.cameToNothing() {
+		if r != nil && r.aborted() {
 			continue
 		}
 		n.steps[step.Round] = r

@@ -69,7 +69,7 @@ func damages(n *network) []damage {
 func TestJudgeFindsDifferences(t *testing.T) {
 	s, err := prepare(DemoOptions{Seed: 1, Rounds: 2})
 	require.NoError(t, err)
-	n, err := s.perform(t.Context(), Options{Logger: slog.New(slog.DiscardHandler), Tell: quiet})
+	n, err := s.run(t.Context(), Options{Logger: slog.New(slog.DiscardHandler), Tell: quiet})
 	require.NoError(t, err)
 	for _, c := range damages(n) {
 		t.Run(c.name, func(t *testing.T) {
@@ -94,7 +94,7 @@ func TestJudgeFindsDifferences(t *testing.T) {
 func TestJudgeFindsOtherEnds(t *testing.T) {
 	s, err := prepare(DemoOptions{Seed: 1, Rounds: 2, Faults: []string{"false-update:north@1:deal"}})
 	require.NoError(t, err)
-	n, err := s.perform(t.Context(), Options{Logger: slog.New(slog.DiscardHandler), Tell: quiet})
+	n, err := s.run(t.Context(), Options{Logger: slog.New(slog.DiscardHandler), Tell: quiet})
 	require.NoError(t, err)
 	other, end := n.hospitals[3], *n.ended()
 	damaged := end

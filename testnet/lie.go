@@ -14,8 +14,8 @@ import (
 // A hospital that lies is a real node whose scheme lies (protocoltest.Lying), and which also publishes a second version of its
 // messages. Gossip carries both versions to all.
 
-// lying is the hook that replaces a round's scheme.
-func (h *hospital) lying(cfg *protocol.Config, scheme protocol.Scheme) protocol.Scheme {
+// wrapScheme is the hook that replaces a round's scheme.
+func (h *hospital) wrapScheme(cfg *protocol.Config, scheme protocol.Scheme) protocol.Scheme {
 	s := h.network.scenario
 	h.network.mu.Lock()
 	h.config = cfg
@@ -23,8 +23,8 @@ func (h *hospital) lying(cfg *protocol.Config, scheme protocol.Scheme) protocol.
 	return protocoltest.Lying(cfg, scheme, protocoltest.Lies(s.faults, h.party, cfg.Description.Round), s.study.Seed)
 }
 
-// told returns what the hospital publishes in place of data.
-func (h *hospital) told(data []byte) [][]byte {
+// applyLies returns what the hospital publishes in place of data.
+func (h *hospital) applyLies(data []byte) [][]byte {
 	h.network.mu.Lock()
 	cfg := h.config
 	h.network.mu.Unlock()
@@ -67,9 +67,9 @@ func (n *network) collectEvidence(homes []string) error {
 func (n *network) convict(liar protocol.Party, err error) {
 	switch {
 	case err != nil:
-		n.slander = append(n.slander, "evidence that proves nothing: "+err.Error())
+		n.falseEvidence = append(n.falseEvidence, "evidence that proves nothing: "+err.Error())
 	case !n.hospitals[liar].lies():
-		n.slander = append(n.slander, n.hospitals[liar].name+" is named a liar")
+		n.falseEvidence = append(n.falseEvidence, n.hospitals[liar].name+" is named a liar")
 	default:
 		n.named[n.hospitals[liar].name]++
 	}
@@ -77,14 +77,14 @@ func (n *network) convict(liar protocol.Party, err error) {
 
 // checkNames checks that all named hospitals have lied.
 func (n *network) checkNames(v *verdict) {
-	if n.scenario.t.Liars == 0 && n.slander == nil {
+	if n.scenario.t.Liars == 0 && n.falseEvidence == nil {
 		return
 	}
 	fine := "nobody"
 	if len(n.named) > 0 {
 		fine = "the hospitals that lied, and nobody else"
 	}
-	v.check("whoever is named has lied", n.slander, fine)
+	v.check("whoever is named has lied", n.falseEvidence, fine)
 }
 
 // loggerOf returns a hospital's logger. It drops complaints about a liar's refused messages, which would fill the screen. The

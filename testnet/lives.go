@@ -48,7 +48,7 @@ func (r *LivesReport) Err() error {
 
 // Lives is a manifest with [[studies]].
 type Lives struct {
-	reading
+	manifestReader
 	tables []Table
 	faults [][]protocoltest.Fault
 	files  []map[string][]byte
@@ -60,7 +60,7 @@ func ReadLives(file string) (*Lives, error) {
 	if err != nil {
 		return nil, &InputError{err}
 	}
-	l := &Lives{reading: reading{file: file, text: strings.ReplaceAll(string(data), "\r\n", "\n")}}
+	l := &Lives{manifestReader: manifestReader{file: file, text: strings.ReplaceAll(string(data), "\r\n", "\n")}}
 	if err := strict.TOML([]byte(l.text), &l.Manifest); err != nil || len(l.Studies) == 0 {
 		return nil, nil // Run says what is wrong
 	}
@@ -122,7 +122,7 @@ func (l *Lives) names() (names []string) {
 }
 
 // Play runs the hospitals, each in a process, and one study after the other. When it returns all processes have ended.
-func (l *Lives) Play(ctx context.Context, dir, program string, tell func(string)) (*LivesReport, error) {
+func (l *Lives) Play(ctx context.Context, dir, program string, progress func(string)) (*LivesReport, error) {
 	started := time.Now()
 	var err error
 	if len(l.tables) == 0 {
@@ -150,7 +150,7 @@ func (l *Lives) Play(ctx context.Context, dir, program string, tell func(string)
 		Version:   node.Version,
 	}
 	for i, s := range l.Studies {
-		report, err := f.Live(ctx, l.files[i], cmp.Or(s.By, r.Hospitals[0]), l.faults[i], tell)
+		report, err := f.Live(ctx, l.files[i], cmp.Or(s.By, r.Hospitals[0]), l.faults[i], progress)
 		if report != nil {
 			r.Studies = append(r.Studies, report)
 		}
@@ -178,7 +178,7 @@ type StudyReport struct {
 	States  map[string]string `json:"states"` // by hospital; those that are gone for good are missing
 	Same    bool              `json:"same"`   // all of them hold the same files of results
 	Seconds float64           `json:"seconds"`
-	strikes []protocoltest.Fault
+	faults  []protocoltest.Fault
 }
 
 // OK reports whether the study is finished everywhere, with one result.

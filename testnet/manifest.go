@@ -49,11 +49,11 @@ func Run(ctx context.Context, manifest, mode string, opt Options) (*Report, erro
 	if err != nil {
 		return nil, &InputError{err}
 	}
-	return play(ctx, s, opt)
+	return runAndJudge(ctx, s, opt)
 }
 
-// reading is the state while a manifest is read. It adds the manifest's lines to errors.
-type reading struct {
+// manifestReader is the state while a manifest is read. It adds the manifest's lines to errors.
+type manifestReader struct {
 	Manifest
 	file string
 	text string
@@ -68,17 +68,17 @@ func readManifest(file, mode string) (*scenario, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &reading{file: file, text: strings.ReplaceAll(string(data), "\r\n", "\n")}
+	r := &manifestReader{file: file, text: strings.ReplaceAll(string(data), "\r\n", "\n")}
 	if err := strict.TOML([]byte(r.text), &r.Manifest); err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
 	s := &scenario{
-		name:     r.Name,
-		mode:     mode,
-		patience: quorumWait,
-		folder:   r.path(r.Data),
+		name:          r.Name,
+		mode:          mode,
+		quorumTimeout: quorumWait,
+		folder:        r.path(r.Data),
 	}
-	for _, step := range []func(*scenario) error{r.wait, r.links, r.agree, r.load, r.pairs, r.thresholds, r.plan, r.faults} {
+	for _, step := range []func(*scenario) error{r.wait, r.links, r.makeStudy, r.load, r.pairs, r.thresholds, r.plan, r.faults} {
 		if err := step(s); err != nil {
 			return nil, err
 		}
@@ -88,11 +88,11 @@ func readManifest(file, mode string) (*scenario, error) {
 }
 
 // at adds to an error where in the manifest the mistake is.
-func (r *reading) at(err error, key ...string) error {
+func (r *manifestReader) at(err error, key ...string) error {
 	return r.line(err, strict.Line(r.text, key...))
 }
 
-func (r *reading) line(err error, line int) error {
+func (r *manifestReader) line(err error, line int) error {
 	if line == 0 {
 		return fmt.Errorf("%s: %w", r.file, err)
 	}
@@ -100,25 +100,25 @@ func (r *reading) line(err error, line int) error {
 }
 
 // path returns the path of a file that the manifest names.
-func (r *reading) path(name string) string {
+func (r *manifestReader) path(name string) string {
 	if name == "" || filepath.IsAbs(name) {
 		return name
 	}
 	return filepath.Join(filepath.Dir(r.file), name)
 }
 
-func (r *reading) wait(s *scenario) error {
+func (r *manifestReader) wait(s *scenario) error {
 	if r.QuorumWait == "" {
 		return nil
 	}
 	var err error
-	if s.patience, err = time.ParseDuration(r.QuorumWait); err != nil || s.patience <= 0 {
+	if s.quorumTimeout, err = time.ParseDuration(r.QuorumWait); err != nil || s.quorumTimeout <= 0 {
 		return r.at(fmt.Errorf("quorum_wait %q: a duration, such as \"10s\"", r.QuorumWait), "quorum_wait")
 	}
 	return nil
 }
 
-func (r *reading) links(s *scenario) error {
+func (r *manifestReader) links(s *scenario) error {
 	if r.Links.settings().IsSet() && s.mode == Process {
 		return r.at(fmt.Errorf("links in mode %s: %w", s.mode, errNoLinks), "links")
 	}
@@ -130,20 +130,20 @@ func (r *reading) links(s *scenario) error {
 }
 
 // pairs reads which hospitals have other connections than the rest.
-func (r *reading) pairs(s *scenario) error {
+func (r *manifestReader) pairs(s *scenario) error {
 	if err := s.links.ParsePairs(s.names()); err != nil {
 		return r.at(fmt.Errorf("links: %w", err), "links", "pair")
 	}
 	return nil
 }
 
-// agree makes the study. Hospitals on one machine need shorter deadlines than between towns.
-func (r *reading) agree(s *scenario) error {
+// makeStudy makes the study. Hospitals on one machine need shorter deadlines than between towns.
+func (r *manifestReader) makeStudy(s *scenario) error {
 	settings := r.Study
 	settings.Name = cmp.Or(settings.Name, r.Name)
 	d := &settings.Deadlines
 	d.Commit, d.Deal, d.Attest, d.View = cmp.Or(d.Commit, 150), cmp.Or(d.Deal, 150), cmp.Or(d.Attest, 75), cmp.Or(d.View, 25)
-	err := s.agree(max(r.Hospitals, len(r.Members)), settings, func(name string) ([]byte, error) { return os.ReadFile(r.path(name)) })
+	err := s.makeStudy(max(r.Hospitals, len(r.Members)), settings, func(name string) ([]byte, error) { return os.ReadFile(r.path(name)) })
 	if err != nil {
 		return r.at(fmt.Errorf("study: %w", err), "study")
 	}
@@ -151,7 +151,7 @@ func (r *reading) agree(s *scenario) error {
 }
 
 // load reads all hospitals' rows.
-func (r *reading) load(s *scenario) (err error) {
+func (r *manifestReader) load(s *scenario) (err error) {
 	task := s.study.ModelTask()
 	if r.Members == nil {
 		if task.Generator == nil && r.Data == "" {
@@ -184,7 +184,7 @@ func (r *reading) load(s *scenario) (err error) {
 	return nil
 }
 
-func (r *reading) checkMembers() error {
+func (r *manifestReader) checkMembers() error {
 	seen := map[string]bool{}
 	for i, m := range r.Members {
 		if err := roster.CheckName(m.Name); err != nil {
@@ -202,7 +202,7 @@ func (r *reading) checkMembers() error {
 }
 
 // readTables reads each hospital's own table.
-func (r *reading) readTables(s *scenario) error {
+func (r *manifestReader) readTables(s *scenario) error {
 	for i, m := range r.Members {
 		file, err := filepath.Abs(r.path(m.Data))
 		if err != nil {
@@ -219,7 +219,7 @@ func (r *reading) readTables(s *scenario) error {
 }
 
 // atMember says that the mistake is in the i-th [[hospital]].
-func (r *reading) atMember(i int, err error) error {
+func (r *manifestReader) atMember(i int, err error) error {
 	for number, text := range strings.Split(r.text, "\n") {
 		if strings.HasPrefix(strings.TrimSpace(text), "[[hospital]]") {
 			if i--; i < 0 {
@@ -230,7 +230,7 @@ func (r *reading) atMember(i int, err error) error {
 	return r.line(err, 0)
 }
 
-func (r *reading) thresholds(s *scenario) error {
+func (r *manifestReader) thresholds(s *scenario) error {
 	s.t = protocol.Thresholds{
 		Parties:  len(s.hospitals),
 		Liars:    r.Liars,
@@ -250,14 +250,14 @@ func (r *reading) thresholds(s *scenario) error {
 	return nil
 }
 
-func (r *reading) plan(s *scenario) error {
+func (r *manifestReader) plan(s *scenario) error {
 	if err := s.plan(); err != nil {
 		return r.at(fmt.Errorf("study: %w", err), "study")
 	}
 	return nil
 }
 
-func (r *reading) faults(s *scenario) error {
+func (r *manifestReader) faults(s *scenario) error {
 	for _, text := range r.Faults {
 		if err := s.addFault(text); err != nil {
 			return r.line(err, r.lineWith(text))
@@ -267,7 +267,7 @@ func (r *reading) faults(s *scenario) error {
 }
 
 // lineWith returns the line of a string that is written in quotes.
-func (r *reading) lineWith(text string) int {
+func (r *manifestReader) lineWith(text string) int {
 	for number, line := range strings.Split(r.text, "\n") {
 		if strings.Contains(line, `"`+text+`"`) || strings.Contains(line, "'"+text+"'") {
 			return number + 1

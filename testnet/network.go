@@ -24,12 +24,12 @@ const (
 	linger      = 3 * time.Second
 )
 
-// crowded returns the factor by which this many hospitals take longer than 20. They share this machine's processors, and each
+// loadFactor returns the factor by which this many hospitals take longer than 20. They share this machine's processors, and each
 // works for all others.
-func crowded(hospitals int) time.Duration { return time.Duration(max(1, hospitals*hospitals/400)) }
+func loadFactor(hospitals int) time.Duration { return time.Duration(max(1, hospitals*hospitals/400)) }
 
 // tickFor returns the length of a tick among this many hospitals on one machine.
-func tickFor(hospitals int) time.Duration { return demoTick * crowded(hospitals) }
+func tickFor(hospitals int) time.Duration { return demoTick * loadFactor(hospitals) }
 
 // network has the hospitals of a testnet while it runs.
 type network struct {
@@ -39,40 +39,40 @@ type network struct {
 	roster   *roster.Roster
 	homes    []string
 	runner   runner
-	tell     func(Event)
+	onEvent  func(Event)
 	logger   *slog.Logger
 	now      func() time.Time
 
-	mu         sync.Mutex
-	changed    chan struct{} // closed and replaced whenever something below changes
-	hospitals  []*hospital   // by party; 0 is nil
-	rounds     map[uint64]*roundView
-	furthest   uint64 // the latest round that any hospital has begun
-	timeline   []Event
-	recoveries []Recovery
-	news       time.Time // when something last changed
-	lacking    time.Time // since when a quorum is missing, zero when not
-	fatal      error
-	steps      map[int]*roundView // by the program's number of a round
-	named      map[string]int     // by hospital: evidence that honest hospitals keep
-	slander    []string           // what is wrong with evidence
-	shares     *sharesRun         // of scheme spdz
-	phases     [protocol.Done + 1]spent
+	mu            sync.Mutex
+	changed       chan struct{} // closed and replaced whenever something below changes
+	hospitals     []*hospital   // by party; 0 is nil
+	rounds        map[uint64]*roundView
+	furthest      uint64 // the latest round that any hospital has begun
+	timeline      []Event
+	recoveries    []Recovery
+	lastChange    time.Time // when something last changed
+	noQuorumSince time.Time // since when a quorum is missing, zero when not
+	fatal         error
+	steps         map[int]*roundView // by the program's number of a round
+	named         map[string]int     // by hospital: evidence that honest hospitals keep
+	falseEvidence []string           // what is wrong with evidence
+	shares        *sharesRun         // of scheme spdz
+	phases        [protocol.Done + 1]spent
 }
 
 // newNetwork makes hospitals that do not run yet.
 func newNetwork(s *scenario, opt Options) *network {
 	n := &network{
-		scenario:  s,
-		tell:      opt.Tell,
-		logger:    opt.Logger,
-		now:       time.Now,
-		news:      time.Now(),
-		changed:   make(chan struct{}),
-		rounds:    map[uint64]*roundView{},
-		hospitals: []*hospital{nil},
-		named:     map[string]int{},
-		steps:     map[int]*roundView{},
+		scenario:   s,
+		onEvent:    opt.Tell,
+		logger:     opt.Logger,
+		now:        time.Now,
+		lastChange: time.Now(),
+		changed:    make(chan struct{}),
+		rounds:     map[uint64]*roundView{},
+		hospitals:  []*hospital{nil},
+		named:      map[string]int{},
+		steps:      map[int]*roundView{},
 	}
 	for i, name := range s.names() {
 		n.hospitals = append(n.hospitals, newHospital(n, protocol.Party(i+1), name))
@@ -106,7 +106,7 @@ type roundView struct {
 	traffic  node.Traffic // of all hospitals, when the first finished
 
 	opened    bool
-	certified bool // was told of
+	certified bool // was reported
 }
 
 // ErrTimeout says that the testnet has made no progress for too long.
@@ -115,7 +115,7 @@ var ErrTimeout = errors.New("nothing new for too long")
 func (n *network) signal() {
 	close(n.changed)
 	n.changed = make(chan struct{})
-	n.news = n.now()
+	n.lastChange = n.now()
 }
 
 // wait blocks until ready returns true under the lock, the limit passes, or the context ends.
@@ -154,7 +154,7 @@ func (n *network) run(ctx context.Context) error {
 	defer cancel()
 	var all sync.WaitGroup
 	for _, h := range n.hospitals[1:] {
-		all.Go(func() { h.live(ctx) })
+		all.Go(func() { h.runWithRestarts(ctx) })
 	}
 	err := n.supervise(ctx)
 	cancel()
@@ -178,9 +178,9 @@ func (n *network) supervise(ctx context.Context) error {
 		case over != nil:
 			return over
 		case done:
-			return n.enough()
+			return n.checkAnyFinished()
 		case errors.Is(err, ErrTimeout):
-			if err := n.stuck(); err != nil {
+			if err := n.checkProgress(); err != nil {
 				return err
 			}
 		case err != nil:
@@ -189,8 +189,8 @@ func (n *network) supervise(ctx context.Context) error {
 	}
 }
 
-// enough refuses a run in which so many hospitals are gone that none finished.
-func (n *network) enough() error {
+// checkAnyFinished refuses a run in which so many hospitals are gone that none finished.
+func (n *network) checkAnyFinished() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if slices.ContainsFunc(n.hospitals[1:], func(h *hospital) bool { return h.finished }) {
@@ -199,18 +199,18 @@ func (n *network) enough() error {
 	return n.quorumError(protocol.Describe)
 }
 
-// stuck returns the reason why there is no progress.
-func (n *network) stuck() error {
+// checkProgress returns the reason why there is no progress.
+func (n *network) checkProgress() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	phase, lacking := n.quorumLacking()
 	switch {
 	case !lacking && n.shares != nil && n.shares.waitedFor():
-		return n.shares.settle()
+		return n.shares.resolveAbsences()
 	case !lacking:
-		n.lacking = time.Time{}
-	case n.lacking.IsZero():
-		n.lacking = n.now()
+		n.noQuorumSince = time.Time{}
+	case n.noQuorumSince.IsZero():
+		n.noQuorumSince = n.now()
 		missing := n.quorumError(phase)
 		if err := n.noUpdates(); len(missing.Missing) == 0 && err != nil {
 			return err
@@ -222,15 +222,15 @@ func (n *network) stuck() error {
 			Detail: strings.Join(missing.Missing, ", "),
 		})
 	case n.scenario.workload.traits().waitsForAll: // a fault is over when the others have noticed it
-		n.bringBack(n.furthest, true)
+		n.endExpiredFaults(n.furthest, true)
 		n.signal()
-	case n.shares != nil && n.now().Sub(n.lacking) < n.scenario.patience:
-		return n.shares.settle()
-	case n.now().Sub(n.lacking) >= n.scenario.patience:
+	case n.shares != nil && n.now().Sub(n.noQuorumSince) < n.scenario.quorumTimeout:
+		return n.shares.resolveAbsences()
+	case n.now().Sub(n.noQuorumSince) >= n.scenario.quorumTimeout:
 		return n.quorumError(phase)
 	}
-	limit := overallWait*crowded(len(n.scenario.hospitals)) + n.scenario.workload.traits().computeTime
-	if n.now().Sub(n.news) >= limit {
+	limit := overallWait*loadFactor(len(n.scenario.hospitals)) + n.scenario.workload.traits().computeTime
+	if n.now().Sub(n.lastChange) >= limit {
 		return fmt.Errorf("%w: round %d, %v", ErrTimeout, n.furthest, limit)
 	}
 	return nil
@@ -267,13 +267,13 @@ func (n *network) quorumLacking() (protocol.Phase, bool) {
 		if h.away() || h.finished || h.lies() {
 			continue
 		}
-		here := 0
+		present := 0
 		for _, p := range h.status.Waiting {
 			if !n.hospitals[p].away() {
-				here++
+				present++
 			}
 		}
-		if h.status.Needed > here {
+		if h.status.Needed > present {
 			return h.status.Phase, true
 		}
 	}

@@ -48,7 +48,7 @@ type DemoOptions struct {
 	// Model is "mlp" for a neural network in place of the task's regression. Empty, or the kind of the task's model, keeps that.
 	Model string
 
-	patience time.Duration // for a quorum to come back; 0: quorumWait
+	quorumTimeout time.Duration // for a quorum to come back; 0: quorumWait
 }
 
 // prepare checks everything that can be checked before hospitals start.
@@ -60,14 +60,14 @@ func prepare(opt DemoOptions) (*scenario, error) {
 	}
 
 	s := &scenario{
-		name:     "demo",
-		mode:     opt.Mode,
-		folder:   opt.Data,
-		patience: cmp.Or(opt.patience, quorumWait),
-		keyBits:  opt.Bits,
-		freshKey: opt.FreshKey,
+		name:          "demo",
+		mode:          opt.Mode,
+		folder:        opt.Data,
+		quorumTimeout: cmp.Or(opt.quorumTimeout, quorumWait),
+		keyBits:       opt.Bits,
+		freshKey:      opt.FreshKey,
 	}
-	for _, step := range []func() error{opt.check, func() error { return s.agreeDemo(opt) }, func() error { return s.load(opt) }, s.plan} {
+	for _, step := range []func() error{opt.check, func() error { return s.makeDemoStudy(opt) }, func() error { return s.load(opt) }, s.plan} {
 		if err := step(); err != nil {
 			return nil, &InputError{err}
 		}
@@ -174,7 +174,7 @@ func (s *scenario) countLiars(faults []string) (int, error) {
 	return liars.Len(), nil
 }
 
-func (s *scenario) agreeDemo(opt DemoOptions) error {
+func (s *scenario) makeDemoStudy(opt DemoOptions) error {
 	var shares *study.Shares
 	if opt.Passive {
 		shares = &study.Shares{Passive: true}
@@ -188,7 +188,7 @@ func (s *scenario) agreeDemo(opt DemoOptions) error {
 		return err
 	}
 
-	return s.agree(opt.Hospitals, study.Study{
+	return s.makeStudy(opt.Hospitals, study.Study{
 		Shares:       shares,
 		Privacy:      private,
 		Name:         "demo",

@@ -50,7 +50,7 @@ func (r *LivesReport) Page(failed error) ([]byte, error) {
 	series := page.Series{
 		Header: page.Header{Name: r.Name, Replay: r.Replay, Version: r.Version, Hospitals: r.Hospitals, Started: r.Started},
 		Studies: convert(r.Studies, func(s *StudyReport) page.Study {
-			return page.Study{Name: s.Name, State: string(s.State), OK: s.OK(), Seconds: s.Seconds, Faults: s.strikes}
+			return page.Study{Name: s.Name, State: string(s.State), OK: s.OK(), Seconds: s.Seconds, Faults: s.faults}
 		}),
 	}
 	return series.Page(failed)

@@ -118,15 +118,15 @@ func TestOnlyWhatIsExactIsCalledSo(t *testing.T) {
 	noisy.Privacy, shared.Shares = &Privacy{Epsilon: 1}, &SharesResult{}
 	for _, r := range []*Report{noisy, shared} {
 		r.Hospitals = []string{"north", "south", "east"}
-		if said, _ := r.forPage(nil).Verdict(nil); strings.Contains(said, "exact") {
-			t.Error(said)
+		if text, _ := r.forPage(nil).Verdict(nil); strings.Contains(text, "exact") {
+			t.Error(text)
 		}
 	}
 }
 
 // The verdict is one sentence that answers a manager's question.
 func TestVerdicts(t *testing.T) {
-	strike := func(name string, round, rounds uint64, kind string) Happening {
+	fault := func(name string, round, rounds uint64, kind string) Happening {
 		return Happening{What: Strike, Hospital: name, Round: round, Phase: "commit", Detail: kind, For: rounds}
 	}
 	four := []string{"north", "south", "east", "west"}
@@ -139,14 +139,14 @@ func TestVerdicts(t *testing.T) {
 	}{
 		{"All 4 hospitals were there throughout, and the result is exact.", true, nil, nil, nil},
 		{"north was killed in round 1 and came back a round later; the others went on without it, and the result is exact.", true,
-			[]Happening{strike("north", 1, 1, "kill")}, nil, nil},
+			[]Happening{fault("north", 1, 1, "kill")}, nil, nil},
 		{"south was cut off in round 2 and did not come back; the others went on, and the result is exact.", true,
-			[]Happening{strike("south", 2, 0, "disconnect")}, nil, nil},
+			[]Happening{fault("south", 2, 0, "disconnect")}, nil, nil},
 		{"2 of 4 hospitals dropped out, 3 times in all, 1 of them for good; the others went on each time, and the result is exact.", true,
-			[]Happening{strike("north", 1, 1, "kill"), strike("south", 2, 1, "pause"), strike("north", 2, 0, "kill")}, nil, nil},
+			[]Happening{fault("north", 1, 1, "kill"), fault("south", 2, 1, "pause"), fault("north", 2, 0, "kill")}, nil, nil},
 		{"2 of 4 hospitals dropped out and 1 hospital lied; the others waited or went on, and the result is exact.", true,
-			[]Happening{strike("north", 1, 1, "kill"), {What: Waiting, Round: 1}, strike("south", 2, 1, "pause"),
-				strike("west", 2, 1, "equivocate")}, nil, nil},
+			[]Happening{fault("north", 1, 1, "kill"), {What: Waiting, Round: 1}, fault("south", 2, 1, "pause"),
+				fault("west", 2, 1, "equivocate")}, nil, nil},
 		{"Too many hospitals were away in round 2: without north and west the study stopped, and nobody has a result.", false, nil,
 			&QuorumError{
 				Round:   2,
@@ -182,7 +182,7 @@ func TestPageOfLives(t *testing.T) {
 		Hospitals: []string{"north", "south"},
 		Studies: []*StudyReport{
 			{Name: "pilot", State: proposal.Finished, Same: true,
-				strikes: []protocoltest.Fault{
+				faults: []protocoltest.Fault{
 					{Kind: "kill", Party: 1, Moment: "waits", Lasts: 1000}, {Kind: "pause", Party: 2, Moment: "ended"},
 				}},
 		},

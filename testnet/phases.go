@@ -15,19 +15,19 @@ type spent struct {
 	bytes   int64
 }
 
-// turn notes that a hospital begins a phase. Done is the time between rounds. The caller holds the network's lock.
-func (h *hospital) turn(next protocol.Phase) {
+// enterPhase notes that a hospital begins a phase. Done is the time between rounds. The caller holds the network's lock.
+func (h *hospital) enterPhase(next protocol.Phase) {
 	n, sent := h.network, h.before
 	if h.node != nil {
-		sent = add(sent, h.node.Traffic())
+		sent = addTraffic(sent, h.node.Traffic())
 	}
 	total, now := sent.GossipBytes+sent.StreamBytes, n.now()
 	cost := &n.phases[h.phase]
 	cost.bytes += max(total-h.counted, 0)
 	if h.phase != protocol.Done && !h.away() {
-		cost.seconds += now.Sub(h.turned).Seconds()
+		cost.seconds += now.Sub(h.enteredAt).Seconds()
 	}
-	h.phase, h.turned, h.counted = next, now, max(total, h.counted)
+	h.phase, h.enteredAt, h.counted = next, now, max(total, h.counted)
 }
 
 // phaseCosts returns means over the hospitals, for the phases that occurred.

@@ -21,13 +21,13 @@ import (
 
 // runner decides where hospitals run: in this process, in separate processes, or in virtual time.
 type runner interface {
-	// run runs one life of a hospital, until the study is finished, a fault strikes (errStruck), or the context ends. It calls
+	// run runs a hospital's node until the study is finished, a fault crashes it (rig.ErrCrash), or the context ends. It calls
 	// h.up when the hospital listens, and also h's hooks and h.progress. It returns the last state that the hospital reached.
 	run(ctx context.Context, h *hospital) (state []byte, err error)
 }
 
-// life is a hospital's node while it runs.
-type life interface {
+// runningNode is a hospital's node between a start and the next crash or the end.
+type runningNode interface {
 	Addresses() []string
 	Traffic() node.Traffic
 	// CutOff cuts the node off from these hospitals, and reconnects it to the others.
@@ -38,56 +38,56 @@ type life interface {
 	Freeze(frozen bool)
 }
 
-// here runs nodes in this process.
-type here struct {
+// inProcessRunner runs nodes in this process.
+type inProcessRunner struct {
 	listen func(protocol.Party) string
 	// newHost makes a hospital's libp2p host. nil makes real ones.
 	newHost func(crypto.PrivKey, connmgr.ConnectionGater) (host.Host, error)
-	// alone lets one node at a time start. nil lets all.
-	alone chan struct{}
+	// starting lets one node at a time start. nil lets all.
+	starting chan struct{}
 	// dials is shared by all nodes. Without it thousands of handshakes compete for the processors, and all take too long.
 	dials *node.Turns
 }
 
-var _ runner = here{}
+var _ runner = inProcessRunner{}
 
 // onLoopback runs nodes that connect over this machine's loopback interface.
-func onLoopback() here { return here{listen: loopback, dials: node.NewDials()} }
+func onLoopback() inProcessRunner { return inProcessRunner{listen: loopback, dials: node.NewDials()} }
 
 func loopback(protocol.Party) string { return rig.Loopback }
 
-func (r here) run(ctx context.Context, h *hospital) ([]byte, error) {
+func (r inProcessRunner) run(ctx context.Context, h *hospital) ([]byte, error) {
 	n := h.network
 	if n.shares == nil {
-		return r.live(ctx, h, n.roster, n.addresses)
+		return r.runNode(ctx, h, n.roster, n.addresses)
 	}
-	return n.shares.live(ctx, h, func(ctx context.Context, c *committee) ([]byte, error) {
-		return r.live(ctx, h, c.roster, func(p protocol.Party) []string { return n.addresses(c.members[p].party) })
+	return n.shares.runInCommittees(ctx, h, func(ctx context.Context, c *committee) ([]byte, error) {
+		return r.runNode(ctx, h, c.roster, func(p protocol.Party) []string { return n.addresses(c.members[p].party) })
 	})
 }
 
-// live runs one life of a hospital among some members.
-func (r here) live(ctx context.Context, h *hospital, members *roster.Roster, dial func(protocol.Party) []string) ([]byte, error) {
+// runNode runs a hospital's node once, with this roster.
+func (r inProcessRunner) runNode(ctx context.Context, h *hospital, members *roster.Roster, dial func(protocol.Party) []string) ([]byte, error) {
 	s := h.network.scenario
 	home, err := r.open(h, members, dial)
 	if err != nil {
 		return nil, err
 	}
 	defer home.Close()
-	l := &localLife{Hospital: home, onShares: h.network.shares != nil}
+	l := &inProcessNode{Hospital: home, onShares: h.network.shares != nil}
 	place := job.Place{Home: h.network.homes[h.party-1], Roster: members, Self: home.Self, Logger: home.Logger, Together: true}
 	j := job.With(place, s.study, s.workload.work(h.party, home.Logger), s.workload.traits().solvesOnShares)
 	o, err := j.Run(ctx, home, job.Options{
 		Ready:    func() { h.up(l) },
-		Progress: h.answering,
+		Progress: h.noteAnswerProgress,
 		Rounds: func(ctx context.Context, cfg *rounds.Config) context.Context {
 			cfg.Paillier, cfg.Linger, cfg.Progress = s.key.Of(h.party), linger, h.progress
 			h.network.trainings.Watch(h.party, cfg)
-			cfg.Hooks = rounds.Hooks{BeforeRound: h.beforeRound, BeforePhase: h.beforePhase, Outgoing: h.outgoing, Round: h.lying}
+			cfg.Hooks = rounds.Hooks{BeforeRound: h.beforeRound, BeforePhase: h.beforePhase, Outgoing: h.outgoing, Round: h.wrapScheme}
 			return ctx
 		},
 		Shares: func(ctx context.Context, part *learning.Study, abandon func()) context.Context {
-			part.DrawSeed = func() [wide.SeedSize]byte { return h.network.shares.draw(h) }
+			part.DrawSeed = func() [wide.SeedSize]byte { return h.network.shares.drawSeed(h) }
 			part.Before = func(at learning.Moment) error {
 				l.sent.Store(at.Cost.Bytes)
 				err := h.network.moment(ctx, h, at)
@@ -103,7 +103,7 @@ func (r here) live(ctx context.Context, h *hospital, members *roster.Roster, dia
 		return nil, err
 	}
 	if o.Learned != nil {
-		h.network.shares.say(rig.SharesOutcome{Halvings: o.Learned.Halvings, Ranges: o.Learned.Ranges})
+		h.network.shares.setOutcome(rig.SharesOutcome{Halvings: o.Learned.Halvings, Ranges: o.Learned.Ranges})
 	}
 	h.network.mu.Lock()
 	defer h.network.mu.Unlock()
@@ -111,8 +111,8 @@ func (r here) live(ctx context.Context, h *hospital, members *roster.Roster, dia
 	return o.State, err
 }
 
-// answering notes the progress of questions that are answered on shares, which have no rounds.
-func (h *hospital) answering(p job.Progress) {
+// noteAnswerProgress notes the progress of questions that are answered on shares, which have no rounds.
+func (h *hospital) noteAnswerProgress(p job.Progress) {
 	if !p.OnShares || h.network.shares != nil {
 		return
 	}
@@ -122,11 +122,11 @@ func (h *hospital) answering(p job.Progress) {
 	h.network.signal()
 }
 
-// open opens a hospital's home, one at a time if alone is set.
-func (r here) open(h *hospital, members *roster.Roster, dial func(protocol.Party) []string) (*node.Hospital, error) {
-	if r.alone != nil {
-		r.alone <- struct{}{}
-		defer func() { <-r.alone }()
+// open opens a hospital's home, one at a time if starting is set.
+func (r inProcessRunner) open(h *hospital, members *roster.Roster, dial func(protocol.Party) []string) (*node.Hospital, error) {
+	if r.starting != nil {
+		r.starting <- struct{}{}
+		defer func() { <-r.starting }()
 	}
 	return node.Open(h.network.homes[h.party-1], node.Options{
 		Roster:    members,
@@ -139,15 +139,15 @@ func (r here) open(h *hospital, members *roster.Roster, dial func(protocol.Party
 	})
 }
 
-// localLife is a hospital in this process.
-type localLife struct {
+// inProcessNode is a node in this process.
+type inProcessNode struct {
 	*node.Hospital
 	onShares bool
 	sent     atomic.Int64 // by a computation on shares
 }
 
 // Traffic returns what the node has sent.
-func (l *localLife) Traffic() node.Traffic {
+func (l *inProcessNode) Traffic() node.Traffic {
 	if l.onShares {
 		return node.Traffic{StreamBytes: l.sent.Load()}
 	}
@@ -155,32 +155,32 @@ func (l *localLife) Traffic() node.Traffic {
 }
 
 // SetMessageFaults does nothing, since hospital.outgoing corrupts the messages.
-func (*localLife) SetMessageFaults(rig.MessageFaults) {}
+func (*inProcessNode) SetMessageFaults(rig.MessageFaults) {}
 
 // Freeze does nothing, since holding the driver stops everything that others see of a node.
-func (*localLife) Freeze(bool) {}
+func (*inProcessNode) Freeze(bool) {}
 
-// processes runs each node in a child process.
-type processes struct {
+// processRunner runs each node in a child process.
+type processRunner struct {
 	program string
 	folder  *folder
 }
 
-func (p *processes) run(ctx context.Context, h *hospital) ([]byte, error) {
+func (p *processRunner) run(ctx context.Context, h *hospital) ([]byte, error) {
 	if s := h.network.shares; s != nil {
-		return s.live(ctx, h, func(ctx context.Context, c *committee) ([]byte, error) { return p.life(ctx, h, c.file) })
+		return s.runInCommittees(ctx, h, func(ctx context.Context, c *committee) ([]byte, error) { return p.runNode(ctx, h, c.file) })
 	}
-	return p.life(ctx, h, p.folder.rosterFile())
+	return p.runNode(ctx, h, p.folder.rosterFile())
 }
 
-// life runs the hospital's node with a roster file, until its process has ended.
-func (p *processes) life(ctx context.Context, h *hospital, roster string) ([]byte, error) {
+// runNode runs the hospital's node with a roster file, until its process has ended.
+func (p *processRunner) runNode(ctx context.Context, h *hospital, roster string) ([]byte, error) {
 	n := h.network
 	hooks := rig.Hooks{
 		Up:           func(c *rig.Child) { h.up(c) },
 		Connected:    h.connected,
 		Progress:     h.progress,
-		Shares:       func(o rig.SharesOutcome) { n.shares.say(o) },
+		Shares:       func(o rig.SharesOutcome) { n.shares.setOutcome(o) },
 		BeforeRound:  h.beforeRound,
 		BeforePhase:  h.beforePhase,
 		BeforeMoment: func(ctx context.Context, m learning.Moment) error { return n.moment(ctx, h, m) },
@@ -195,7 +195,7 @@ func (p *processes) life(ctx context.Context, h *hospital, roster string) ([]byt
 		"--home", p.folder.homes[h.party-1], "--roster", roster, "--study", p.folder.studyFile())
 }
 
-func (s *scenario) performVirtually(ctx context.Context, opt Options) (n *network, err error) {
+func (s *scenario) runVirtually(ctx context.Context, opt Options) (n *network, err error) {
 	failed := rig.InVirtualTime(ctx, func(ctx context.Context) error {
 		if s.links.Bits == 0 { // no manifest sets it
 			if s.links, err = (rig.Links{}).Parse(); err != nil {
@@ -207,10 +207,10 @@ func (s *scenario) performVirtually(ctx context.Context, opt Options) (n *networ
 		net.Start()
 		defer net.Close()
 		// The simulated network has no lock for new members. A channel does the same without stopping the clock.
-		n, err = s.performOn(ctx, opt, here{
-			listen:  rig.VirtualAddress,
-			newHost: rig.VirtualHost(net, links),
-			alone:   make(chan struct{}, 1),
+		n, err = s.runOn(ctx, opt, inProcessRunner{
+			listen:   rig.VirtualAddress,
+			newHost:  rig.VirtualHost(net, links),
+			starting: make(chan struct{}, 1),
 		})
 		return err
 	})

@@ -31,35 +31,35 @@ const (
 
 // scenario is a testnet that is ready to run: the hospitals, their computation, and their faults.
 type scenario struct {
-	name       string
-	mode       string
-	study      *study.Study
-	workload   workload
-	studyText  []byte // the text of the study's file
-	taskText   []byte // of a task that is not embedded
-	program    *model.Program
-	hospitals  []model.Hospital
-	files      []string // of each hospital; empty where its rows are invented or dealt out
-	folder     string   // of the task's files
-	splits     []model.Split
-	identities []*identity.Identity // of each hospital, once there are homes
-	faults     []protocoltest.Fault
-	t          protocol.Thresholds
-	links      rig.Links
-	patience   time.Duration            // for a quorum to come back
-	keyBits    int                      // of the Paillier key; 0: the default
-	freshKey   bool                     // not the published one
-	key        *rig.Key                 // of scheme paillier
-	curve      *reference.LearningCurve // of a demonstration; nil elsewhere
-	why        string                   // how the scheme was chosen, empty when it was given
+	name          string
+	mode          string
+	study         *study.Study
+	workload      workload
+	studyText     []byte // the text of the study's file
+	taskText      []byte // of a task that is not embedded
+	program       *model.Program
+	hospitals     []model.Hospital
+	files         []string // of each hospital; empty where its rows are invented or dealt out
+	folder        string   // of the task's files
+	splits        []model.Split
+	identities    []*identity.Identity // of each hospital, once there are homes
+	faults        []protocoltest.Fault
+	t             protocol.Thresholds
+	links         rig.Links
+	quorumTimeout time.Duration            // for a quorum to come back
+	keyBits       int                      // of the Paillier key; 0: the default
+	freshKey      bool                     // not the published one
+	key           *rig.Key                 // of scheme paillier
+	curve         *reference.LearningCurve // of a demonstration; nil elsewhere
+	why           string                   // how the scheme was chosen, empty when it was given
 }
 
 // demoDeadlines are in ticks, for hospitals on one machine.
 var demoDeadlines = study.Deadlines{Commit: 75, Deal: 75, Attest: 50, View: 25}
 
-// among returns a scenario of hospitals in this process, without the rows of a task.
-func among(names []string, scheme string) *scenario {
-	s := &scenario{mode: InProcess, patience: quorumWait, t: rig.MaxDropouts(len(names), scheme)}
+// newScenario returns a scenario of hospitals in this process, without the rows of a task.
+func newScenario(names []string, scheme string) *scenario {
+	s := &scenario{mode: InProcess, quorumTimeout: quorumWait, t: rig.MaxDropouts(len(names), scheme)}
 	for _, name := range names {
 		s.hospitals = append(s.hospitals, model.Hospital{Name: name})
 	}
@@ -97,9 +97,9 @@ func convert[From, To any](all []From, f func(From) To) []To {
 	return converted
 }
 
-// agree makes the study that so many hospitals would agree on. Its ticks suit hospitals on one machine, unless it says how long
+// makeStudy makes the study that so many hospitals would agree on. Its ticks suit hospitals on one machine, unless it says how long
 // they are. readTask reads a task file that the study names.
-func (s *scenario) agree(hospitals int, settings study.Study, readTask func(name string) ([]byte, error)) error {
+func (s *scenario) makeStudy(hospitals int, settings study.Study, readTask func(name string) ([]byte, error)) error {
 	if settings.Analysis != nil {
 		return errors.New("a testnet trains models: `hospital-node demo TABLE... --ask` puts questions to hospitals on one machine")
 	}
@@ -198,7 +198,7 @@ func (s *scenario) addFault(text string) error {
 			return err
 		}
 	}
-	s.faults, s.patience = append(s.faults, f), max(s.patience, time.Duration(f.Lasts)*time.Millisecond+quorumWait)
+	s.faults, s.quorumTimeout = append(s.faults, f), max(s.quorumTimeout, time.Duration(f.Lasts)*time.Millisecond+quorumWait)
 	return nil
 }
 

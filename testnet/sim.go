@@ -69,7 +69,7 @@ func (n *network) simulate(ctx context.Context) error {
 		phase, _ := n.quorumLacking()
 		return n.quorumError(phase)
 	}
-	return n.enough()
+	return n.checkAnyFinished()
 }
 
 // simulatedLinks returns the links of the scenario, or nil if links take no time.
@@ -140,11 +140,11 @@ func (n *network) watch(work *sim.Training, note protocoltest.Note) error {
 	case protocoltest.Struck:
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		h.strike(note.Fault, note.Round)
+		h.injectFault(note.Fault, note.Round)
 	case protocoltest.Recovered:
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		h.comeBack(note.Fault)
+		h.endFault(note.Fault)
 	}
 	return nil
 }

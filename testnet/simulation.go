@@ -58,8 +58,8 @@ type SimulationReport struct {
 
 // Run runs the simulations, and reports progress about once a second. If any violates an invariant, it returns the report with
 // an error.
-func (f *Simulation) Run(ctx context.Context, tell func(format string, args ...any), logger *slog.Logger) (*SimulationReport, error) {
-	report, err := sim.Run(ctx, (*sim.Settings)(f), tell, logger)
+func (f *Simulation) Run(ctx context.Context, progress func(format string, args ...any), logger *slog.Logger) (*SimulationReport, error) {
+	report, err := sim.Run(ctx, (*sim.Settings)(f), progress, logger)
 	return (*SimulationReport)(report), publicError(err)
 }
 
@@ -91,8 +91,8 @@ type MatrixRow struct {
 
 // StrikeAll injects each fault into the smallest federation that tolerates it, once for each seed. With an error it still returns
 // the finished rows.
-func StrikeAll(ctx context.Context, cells []protocoltest.Cell, seeds int, tell func(string, ...any)) ([]MatrixRow, error) {
-	rows, err := sim.RunMatrix(ctx, cells, seeds, tell)
+func StrikeAll(ctx context.Context, cells []protocoltest.Cell, seeds int, progress func(string, ...any)) ([]MatrixRow, error) {
+	rows, err := sim.RunMatrix(ctx, cells, seeds, progress)
 	return convert(rows, func(r sim.MatrixRow) MatrixRow { return MatrixRow(r) }), err
 }
 

@@ -22,9 +22,9 @@ type Sums struct {
 
 // Run returns the last state, which all hospitals must reach, and the largest difference between an opened sum and the plain one.
 func (s Sums) Run(ctx context.Context, opt Options) (state []byte, largest int64, err error) {
-	sc := among(NoTables(len(s.Works)).Names, s.Study.Scheme)
+	sc := newScenario(NoTables(len(s.Works)).Names, s.Study.Scheme)
 	sc.name, sc.workload = s.Study.Name, givenWorks{aggregation{sc}, s.Works}
-	if err := sc.agree(len(s.Works), s.Study, func(string) ([]byte, error) { return nil, errors.New("no task file") }); err != nil {
+	if err := sc.makeStudy(len(s.Works), s.Study, func(string) ([]byte, error) { return nil, errors.New("no task file") }); err != nil {
 		return nil, 0, &InputError{err}
 	}
 	if s.Key != nil {
@@ -32,7 +32,7 @@ func (s Sums) Run(ctx context.Context, opt Options) (state []byte, largest int64
 			return nil, 0, err
 		}
 	}
-	n, err := sc.perform(ctx, opt)
+	n, err := sc.run(ctx, opt)
 	if err != nil {
 		return nil, 0, err
 	}

@@ -88,7 +88,7 @@ func (a aggregation) judge(n *network) (*verdict, error) {
 
 	for number := range n.furthest + 1 {
 		view := n.rounds[number]
-		if view.cameToNothing() || len(view.sums) == 0 {
+		if view.aborted() || len(view.sums) == 0 {
 			continue
 		}
 

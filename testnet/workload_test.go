@@ -38,18 +38,18 @@ func (countingWork) Apply(state []byte, sum protocol.Vector) ([]byte, error) {
 
 // One implementation of workload is enough to run a new kind of study on real nodes, with a fault, and to have it judged.
 func TestNewKindOfWorkload(t *testing.T) {
-	s := among(NoTables(4).Names, protocol.SchemeShamir)
+	s := newScenario(NoTables(4).Names, protocol.SchemeShamir)
 	c := &counting{aggregation: aggregation{s}}
 	s.mode, s.workload = Virtual, c
 	settings := study.Study{Name: "count", Task: "synthetic", Scheme: protocol.SchemeShamir, Deadlines: demoDeadlines}
-	require.NoError(t, s.agree(4, settings, nil))
+	require.NoError(t, s.makeStudy(4, settings, nil))
 
 	if s.addFault("kill:4@3:describe") == nil {
 		t.Error("a fault after the last round is accepted")
 	}
 	require.NoError(t, s.addFault("kill:4@1:describe+1"))
 
-	n, err := s.perform(t.Context(), silent())
+	n, err := s.run(t.Context(), silent())
 	require.NoError(t, err)
 	v, err := c.judge(n)
 	require.NoError(t, err)

@@ -18,7 +18,7 @@ import (
 //go:embed dictionaries/*.toml
 var dictionaries embed.FS
 
-// Cohort has the hospitals of a demonstration and their rows.
+// Cohort has the hospitals of a demonstration with their rows. It converts to testnet.Cohort.
 type Cohort struct {
 	Dictionary *table.Dictionary
 	Drafted    string   // what the dictionary says, if it was drafted from the tables
@@ -30,7 +30,7 @@ type Cohort struct {
 // DefaultHospitals is the default number of hospitals in a demonstration.
 const DefaultHospitals = 4
 
-func (c *Cohort) add(ctx context.Context, name string, m *table.Mapping) error {
+func (c *Cohort) addTable(ctx context.Context, name string, m *table.Mapping) error {
 	t, report, err := table.Open(ctx, m, c.Dictionary)
 	if err == nil {
 		err = report.Err()
@@ -38,13 +38,14 @@ func (c *Cohort) add(ctx context.Context, name string, m *table.Mapping) error {
 	if err != nil {
 		return &input.Error{Cause: err}
 	}
+
 	c.Names, c.Tables = append(c.Names, name), append(c.Tables, t)
 	return nil
 }
 
-// deal gives each row of the only table to the next hospital. The rows of a cluster, or else those of a patient, stay together, since
-// hospitals never share either.
-func (c *Cohort) deal(hospitals int, clusters ...string) {
+// partition deals the rows of the only table round-robin among the hospitals. The rows of a cluster, or else of a patient, stay
+// together, because hospitals never share either.
+func (c *Cohort) partition(hospitals int, clusters ...string) {
 	hospitals = cmp.Or(hospitals, DefaultHospitals)
 	all := c.Tables[0]
 
@@ -85,14 +86,17 @@ func FromTask(ctx context.Context, name, folder string, hospitals int, seed uint
 		return nil, &input.Error{Cause: fmt.Errorf("task %s needs its files: name their folder with --data DIR; `hospital-node data get "+
 			"%[1]s` gets them", name)}
 	}
+
 	text, err := dictionaries.ReadFile("dictionaries/" + name + ".toml")
 	if err != nil {
 		return nil, err
 	}
+
 	c := &Cohort{}
 	if c.Dictionary, err = table.ParseDictionary(text); err != nil {
 		return nil, err
 	}
+
 	m := &table.Mapping{}
 	if text, err := dictionaries.ReadFile("dictionaries/" + name + ".table.toml"); err == nil {
 		if m, err = table.ParseMapping(text); err != nil {
@@ -101,35 +105,39 @@ func FromTask(ctx context.Context, name, folder string, hospitals int, seed uint
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
+
 	m.Folder = folder
 	switch {
 	case task.Generator != nil:
-		return c, c.invent(cmp.Or(hospitals, DefaultHospitals), seed, m)
+		return c, c.generate(cmp.Or(hospitals, DefaultHospitals), seed, m)
 	case task.SingleFile != nil:
 		m.File = task.SingleFile.File
-		if err := c.add(ctx, "all", m); err != nil {
+		if err := c.addTable(ctx, "all", m); err != nil {
 			return nil, err
 		}
-		c.deal(hospitals)
+		c.partition(hospitals)
 		return c, nil
 	}
+
 	if hospitals > len(task.Hospitals) {
 		return nil, &input.Error{Cause: fmt.Errorf("--hospitals %d: task %s has %d", hospitals, name, len(task.Hospitals))}
 	}
+
 	for i, h := range task.Hospitals {
 		own := *m
 		own.File = h.File
 		if hospitals > 0 && i >= hospitals {
 			break
 		}
-		if err := c.add(ctx, h.Name, &own); err != nil {
+		if err := c.addTable(ctx, h.Name, &own); err != nil {
 			return nil, err
 		}
 	}
 	return c, nil
 }
 
-func (c *Cohort) invent(hospitals int, seed uint64, m *table.Mapping) error {
+// generate adds hospitals with synthetic patients.
+func (c *Cohort) generate(hospitals int, seed uint64, m *table.Mapping) error {
 	for i := range hospitals {
 		text, err := model.SyntheticTable(seed, i, hospitals)
 		if err != nil {

@@ -16,7 +16,7 @@ import (
 	"consilium/testnet/internal/input"
 )
 
-// Asked names what a person asks about. Mistakes in other columns do not stop the answer.
+// Asked says what the questions refer to, so that mistakes in other columns can be ignored. It converts from testnet.Asked.
 type Asked struct {
 	Variables  []string // as they are called in the questions; nil: all
 	Questions  []string // as they are written, for the variables that group rows
@@ -53,21 +53,23 @@ func clustersOf(questions []string) (all, only []string) {
 	return all, slices.DeleteFunc(slices.Clone(all), func(name string) bool { return slices.Contains(elsewhere, name) })
 }
 
-// FromFiles reads a person's own tables: files, or a table.toml for each. Each of several tables becomes a hospital, named by
-// its file. A single one is dealt to that many hospitals (0 stands for 4). Without the name of a dictionary it drafts one.
+// FromFiles reads a user's tables, each a data file or a table.toml. Several tables become one hospital each, named after the
+// file; a single one is partitioned among that many hospitals (0: the default). Without a dictionary it drafts one.
 func FromFiles(ctx context.Context, dictionary string, files []string, hospitals int, about Asked) (*Cohort, error) {
 	c, err := readFiles(ctx, dictionary, files, about)
 	if err != nil {
 		return nil, &input.Error{Cause: err}
 	}
+
 	switch {
 	case len(files) == 1:
 		clusters, _ := clustersOf(about.Questions)
-		c.deal(hospitals, clusters...)
+		c.partition(hospitals, clusters...)
 	case hospitals != 0 && hospitals != len(files):
 		return nil, &input.Error{Cause: fmt.Errorf(
 			"--hospitals %d, and there are %d tables: each is a hospital, only a single one is dealt out", hospitals, len(files))}
 	}
+
 	for i, name := range c.Names {
 		if slices.Contains(c.Names[:i], name) {
 			return nil, &input.Error{Cause: fmt.Errorf("two tables are those of hospital %q: hospitals are named by their files", name)}
@@ -103,7 +105,7 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 	}
 	if d == nil {
 		c.Drafted = Describe(c.Dictionary)
-		if err := c.name(asked.Variables, left, reports); err != nil {
+		if err := c.renameAsAsked(asked.Variables, left, reports); err != nil {
 			return nil, err
 		}
 	}
@@ -133,19 +135,21 @@ func notes(reports []*table.Report, variables []string) (lines []string) {
 			of[note] = append(of[note], r.Source)
 		}
 	}
+
 	for i, note := range lines {
 		lines[i] = strings.Join(of[note], ", ") + ": " + note
 	}
 	return lines
 }
 
-// name renames the variables of a drafted dictionary as the questions call them. Questions may use the columns' names in any
+// renameAsAsked renames the variables of a drafted dictionary as the questions call them. Questions may use the columns' names in any
 // letter case. For a column that is no variable, the error gives the reason.
-func (c *Cohort) name(asked []string, left []table.LeftOut, reports []*table.Report) error {
+func (c *Cohort) renameAsAsked(asked []string, left []table.LeftOut, reports []*table.Report) error {
 	for _, name := range asked {
 		if name == "hospital" { // of strata(hospital)
 			continue
 		}
+
 		v := c.Dictionary.Called(name)
 		if v == nil {
 			for _, l := range left {
@@ -155,35 +159,41 @@ func (c *Cohort) name(asked []string, left []table.LeftOut, reports []*table.Rep
 			}
 			continue // the question names what was probably meant
 		}
+
 		if v.Name == name {
 			continue
 		}
+
 		for _, t := range c.Tables {
 			t.Columns[name] = t.Columns[v.Name]
 			if v.File != nil {
 				t.Files[name] = t.Files[v.Name]
 			}
 		}
+
 		if slices.Contains(asked, v.Name) { // both are asked about
 			also := *v
 			also.Name = name
 			c.Dictionary.Variables = append(c.Dictionary.Variables, also)
 			continue
 		}
+
 		for _, r := range reports {
 			r.Rename(v.Name, name)
 		}
+
 		v.Name = name
 	}
 	return nil
 }
 
-// HospitalName turns a file's name into a hospital's.
+// HospitalName derives a hospital's name from the name of its file.
 func HospitalName(file string) string {
 	name := filepath.Base(file)
 	for _, ending := range []string{".gz", ".zip"} {
 		name = strings.TrimSuffix(name, ending)
 	}
+
 	name = latinName(strings.TrimSuffix(name, filepath.Ext(name)))
 	if name == "table" || name == "" { // as every home has one
 		name = latinName(filepath.Base(filepath.Dir(file)))
@@ -194,7 +204,7 @@ func HospitalName(file string) string {
 	return name[:min(len(name), 60)]
 }
 
-// latinName writes a name in the letters of hospitals' names: koeln for Köln, and athena for Αθήνα.
+// latinName transliterates a name to the letters that a roster allows: koeln for Köln, athena for Αθήνα.
 func latinName(text string) string {
 	return table.PlainName(unidecode.Unidecode(table.PlainName(text, "-")), "-")
 }

@@ -19,21 +19,25 @@ import (
 	"consilium/testnet/internal/rig"
 )
 
-// Refusals returns all reasons why hospitals with these tables could not take part in a study.
+// Refusals checks a study as real hospitals with these tables would, and returns all their reasons to refuse it. Members beyond
+// the tables are helpers.
 func Refusals(ctx context.Context, s *study.Study, names, tables []string) error {
 	dir, err := os.MkdirTemp("", "consilium-rehearsal-*")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir)
+
 	var settings []node.Settings
 	for _, name := range names {
 		settings = append(settings, node.Settings{Name: name, Listen: []string{rig.Loopback}})
 	}
+
 	members, err := rig.MakeHomes(dir, settings)
 	if err != nil {
 		return err
 	}
+
 	r, err := rehearsalRoster(members, s.Scheme)
 	if err != nil {
 		return &input.Error{Cause: err}
@@ -41,6 +45,7 @@ func Refusals(ctx context.Context, s *study.Study, names, tables []string) error
 	if _, err := s.Settle(r.Thresholds()); err != nil {
 		return &input.Error{Cause: err}
 	}
+
 	var all []error
 	for i, m := range members {
 		place := job.Place{Home: m.Home, Roster: r, Self: protocol.Party(i + 1), Logger: slog.New(slog.DiscardHandler)}
@@ -53,6 +58,7 @@ func Refusals(ctx context.Context, s *study.Study, names, tables []string) error
 			all = append(all, fmt.Errorf("%s: %w", m.Name, reason))
 		}
 	}
+
 	if all != nil {
 		return &input.Error{Cause: fmt.Errorf("hospitals with these tables would refuse %s:\n%w", s.Name, errors.Join(all...))}
 	}
@@ -65,10 +71,12 @@ func rehearsalRoster(members []rig.Member, name string) (*roster.Roster, error) 
 	if name != protocol.SchemePaillier {
 		return rig.SignedRoster("rehearsal", members, t, nil)
 	}
+
 	key, shares, err := rig.DealKey(rig.TestKeyBits, false, paillier.InsecureTestBits, scheme.Holders(t), scheme.HolderThreshold(t))
 	if err != nil {
 		return nil, err
 	}
+
 	for i, share := range shares {
 		if err := identity.KeepShare(members[i].Home, share); err != nil {
 			return nil, err

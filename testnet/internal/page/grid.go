@@ -34,25 +34,31 @@ func (r *Run) grid() *grid {
 	if len(rounds) == 0 {
 		return nil
 	}
+
 	g := &grid{}
 	for _, name := range r.Hospitals {
 		g.Rows = append(g.Rows, gridRow{Name: name})
 	}
+
 	for i := 0; i < len(rounds); {
 		after := i + 1
 		for after < len(rounds) && r.quiet(rounds[i]) && r.quiet(rounds[after]) {
 			after++
 		}
+
 		if after-i < 3 {
 			after = i + 1
 		}
+
 		head, seconds := fmt.Sprint(rounds[i].Round), 0.0
 		if after-i > 1 {
 			head += fmt.Sprintf("–%d", rounds[after-1].Round)
 		}
+
 		for _, round := range rounds[i:after] {
 			seconds += round.Seconds
 		}
+
 		g.Head, g.Foot = append(g.Head, head), append(g.Foot, fmt.Sprintf("%.1f", seconds))
 		for j, name := range r.Hospitals {
 			c := r.cell(rounds[i], name)
@@ -61,6 +67,7 @@ func (r *Run) grid() *grid {
 				g.Legend = append(g.Legend, c)
 			}
 		}
+
 		i = after
 	}
 	return g
@@ -73,20 +80,21 @@ func (r *Run) quiet(round Round) bool {
 
 func (r *Run) cell(round Round, name string) cell {
 	counts, none := slices.Contains(round.Included, name), len(round.Included) == 0 || round.Unopened != ""
-	var fell, odd bool
+	var dropped, odd bool
 	for _, i := range r.incidents() {
 		if i.Round == round.Round && slices.Contains(i.Names, name) {
-			fell, odd = fell || i.away(), odd || !i.away()
+			dropped, odd = dropped || i.away(), odd || !i.away()
 		}
 	}
+
 	switch {
-	case none && fell:
+	case none && dropped:
 		return cell{"fell", "✕", "dropped out; this round came to no total"}
 	case none && odd:
 		return cell{"fell", "!", "lied or had a bad line; this round came to no total"}
 	case none:
 		return cell{"out", "…", "this round came to no total"}
-	case counts && fell:
+	case counts && dropped:
 		return cell{"in", "✕", "dropped out when its numbers were already with the others; they count"}
 	case counts && odd:
 		return cell{"in", "!", "lied or had a bad line; its numbers count"}
@@ -94,7 +102,7 @@ func (r *Run) cell(round Round, name string) cell {
 		return cellIn
 	case r.OnShares:
 		return cell{"in", "–", "away; what it had shared before counts"}
-	case fell:
+	case dropped:
 		return cell{"fell", "✕", "dropped out; the total is that of the others"}
 	case odd:
 		return cell{"fell", "!", "lied or had a bad line; the total is that of the others"}

@@ -15,7 +15,7 @@ var pageText string
 
 var pageTemplate = page.Standalone(pageText)
 
-// sheet is a report for people who weigh risks: a verdict, then the reasons for it.
+// sheet is the input of the template: a verdict, followed by the reasons for it.
 type sheet struct {
 	Name     string // of the testnet
 	Verdict  string // one sentence
@@ -58,13 +58,13 @@ func (s *sheet) render() ([]byte, error) {
 	return text.Bytes(), nil
 }
 
-// Page returns the report as one page that needs nothing else: no script, no font, no request. failed is the error with which the
-// run ended, or nil.
+// Page renders the page. failed is the error that ended the run, or nil.
 func (r *Run) Page(failed error) ([]byte, error) {
 	s := &sheet{
 		Name: r.Name, Replay: r.Replay, By: r.Version, Made: r.Started.Format("2 January 2006, 15:04 UTC"),
 		Facts: r.facts(), Grid: r.grid(), Story: r.story(), Tables: append(r.quality(), r.costs()...),
 	}
+
 	s.Verdict, s.OK = r.Verdict(failed)
 	s.Lead = fmt.Sprintf(
 		"%d hospitals, %s, computed together%s. ",
@@ -73,8 +73,9 @@ func (r *Run) Page(failed error) ([]byte, error) {
 		words.Plural(min(len(s.Story), 1), ", and were struck with faults on purpose", ""),
 	) + modes[r.Mode]
 	for _, c := range r.Checks {
-		s.Checks = append(s.Checks, explain(c))
+		s.Checks = append(s.Checks, explainCheck(c))
 	}
+
 	s.Terms = append(s.Terms, terms...)
 	s.Terms = append(s.Terms, faultTerms(func(kind string) bool {
 		return slices.ContainsFunc(r.incidents(), func(i incident) bool { return i.Kind == kind })
@@ -82,7 +83,7 @@ func (r *Run) Page(failed error) ([]byte, error) {
 	return s.render()
 }
 
-// facts returns the most important figures.
+// facts returns the headline figures.
 func (r *Run) facts() []fact {
 	may := fmt.Sprintf("%d of %d hospitals. If more are, the others wait for them, and no total is opened.", r.Dropouts, len(r.Hospitals))
 	switch {
@@ -96,6 +97,7 @@ func (r *Run) facts() []fact {
 		may = "1 of 3 hospitals, once its numbers are with the others. Before that they wait for it: a total of two would tell each " +
 			"of them the other’s numbers."
 	}
+
 	list := []fact{{"May be away at once", may}}
 	if all, forGood := outages(r.incidents()); all > 0 {
 		text, longest := fmt.Sprintf("%d in this test", all), 0.0
@@ -110,6 +112,7 @@ func (r *Run) facts() []fact {
 		}
 		list = append(list, fact{"Outages", text + "."})
 	}
+
 	if c := r.Accuracy; c != nil && c.Joint != nil {
 		text := percent(c.Joint) + " of the predictions are right."
 		if c.Whole != nil {
@@ -120,7 +123,7 @@ func (r *Run) facts() []fact {
 	return list
 }
 
-// quality compares the result with what it would be without the faults.
+// quality compares the joint model with the undisturbed run, the pooled data and each hospital's own model.
 func (r *Run) quality() []figures {
 	t := figures{Title: "How good the result is", Head: []string{"Who learned"}}
 	type column struct {
@@ -131,7 +134,7 @@ func (r *Run) quality() []figures {
 	for _, c := range []struct {
 		name string
 		column
-	}{{"Right predictions", column{r.Accuracy, percent}}, {"AUC", column{r.AUC, percent}}, {"Mean squared error", column{r.MSE, plain}}} {
+	}{{"Right predictions", column{r.Accuracy, percent}}, {"AUC", column{r.AUC, percent}}, {"Mean squared error", column{r.MSE, formatNumber}}} {
 		if c.of != nil && c.of.Joint != nil {
 			t.Head, columns = append(t.Head, c.name), append(columns, c.column)
 		}
@@ -169,7 +172,7 @@ func (r *Run) quality() []figures {
 	return []figures{t}
 }
 
-// costs returns time and data by phase.
+// costs returns the time and traffic of each phase.
 func (r *Run) costs() []figures {
 	if len(r.Phases) == 0 {
 		if !r.OnShares {
@@ -182,6 +185,7 @@ func (r *Run) costs() []figures {
 			},
 		}
 	}
+
 	t := figures{
 		Title: "Time and data, step by step", Head: []string{"What the hospitals do", "Time", "Sent"},
 		Text: fmt.Sprintf(
@@ -189,6 +193,7 @@ func (r *Run) costs() []figures {
 			words.Plural(len(r.Rounds), "one round", fmt.Sprintf("all %d rounds together", len(r.Rounds))),
 		),
 	}
+
 	total := PhaseCost{}
 	sent := func(n int64) string {
 		if r.Mode == modeSim {
@@ -204,6 +209,7 @@ func (r *Run) costs() []figures {
 		t.Rows = append(t.Rows, []string{name + ": " + phaseWords[p.Phase], took, sent(p.Bytes)})
 		total.Seconds, total.Bytes = total.Seconds+p.Seconds, total.Bytes+p.Bytes
 	}
+
 	t.Rows = append(t.Rows, []string{"all steps", seconds(total.Seconds), sent(total.Bytes)})
 	if r.Mode == modeSim {
 		t.Note = "This kind of test has no network, so there is nothing sent to count. Its times are simulated."

@@ -23,7 +23,7 @@ type Study struct {
 	Faults      []protocoltest.Fault
 }
 
-// momentWords say in which part of a study a hospital was struck.
+// momentWords describes the moments of a study at which a fault can be injected.
 var momentWords = map[string]string{
 	"waits":  "while the study waited for answers",
 	"begins": "as it began",
@@ -40,24 +40,27 @@ func (r *Series) Page(failed error) ([]byte, error) {
 			len(r.Hospitals),
 			words.And(r.Hospitals),
 		)}
-	kinds, strikes := map[string]bool{}, 0
+
+	kinds, outages := map[string]bool{}, 0
 	times := figures{
 		Title: "How long it took",
 		Text:  "From the proposal until all hospitals had the result.",
 		Head:  []string{"Study", "Time"},
 	}
 	for _, study := range r.Studies {
-		var said []string
+		var sentences []string
 		for _, m := range study.Faults {
 			if kinds[m.Kind] = true; protocoltest.KindOf(m.Kind).Away {
-				strikes++
+				outages++
 			}
-			said = append(said, r.tell(m))
+			sentences = append(sentences, r.describeFault(m))
 		}
-		if said == nil {
-			said = []string{"Nothing failed."}
+
+		if sentences == nil {
+			sentences = []string{"Nothing failed."}
 		}
-		s.Story = append(s.Story, fact{study.Name, strings.Join(said, " ")})
+
+		s.Story = append(s.Story, fact{study.Name, strings.Join(sentences, " ")})
 		s.Checks = append(
 			s.Checks,
 			finding{
@@ -67,19 +70,23 @@ func (r *Series) Page(failed error) ([]byte, error) {
 				study.State,
 			},
 		)
+
 		times.Rows = append(times.Rows, []string{study.Name, seconds(study.Seconds)})
 	}
+
 	s.Tables = []figures{times}
 	s.Verdict = map[int]string{1: "The study", 2: "Both studies"}[len(r.Studies)]
 	s.Verdict = cmp.Or(s.Verdict, fmt.Sprintf("All %d studies", len(r.Studies)))
 	s.Verdict += " finished with the same result at all hospitals that were there"
-	if strikes > 0 {
-		s.Verdict += ", though hospitals dropped out " + words.Plural(strikes, "once", words.Count(strikes, "time"))
+	if outages > 0 {
+		s.Verdict += ", though hospitals dropped out " + words.Plural(outages, "once", words.Count(outages, "time"))
 	}
+
 	s.Verdict += "."
 	if failed != nil {
 		s.Verdict = "The hospitals failed this test: " + failed.Error() + "."
 	}
+
 	s.Terms = []fact{
 		{
 			"Study",
@@ -87,12 +94,13 @@ func (r *Series) Page(failed error) ([]byte, error) {
 				"are away.",
 		},
 	}
+
 	s.Terms = append(s.Terms, faultTerms(func(kind string) bool { return kinds[kind] })...)
 	return s.render()
 }
 
-// tell says which hospital suffered what.
-func (r *Series) tell(f protocoltest.Fault) string {
+// describeFault says who was affected, when and for how long.
+func (r *Series) describeFault(f protocoltest.Fault) string {
 	i := incident{Fault: Fault{Kind: f.Kind}}
 	for _, p := range f.Parties() {
 		i.Names = append(i.Names, r.Hospitals[p-1])

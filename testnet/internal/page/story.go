@@ -9,13 +9,13 @@ import (
 	"consilium/protocol/protocoltest"
 )
 
-// incident is a fault that struck some hospitals at the same place.
+// incident is a fault that hit one or more hospitals in the same round and phase.
 type incident struct {
 	Fault
 	Names []string
 }
 
-// incidents returns them in order of time.
+// incidents groups the faults, in order of time.
 func (r *Run) incidents() []incident {
 	var all []incident
 	for _, h := range r.Faults {
@@ -36,7 +36,7 @@ func (i incident) away() bool { return protocoltest.KindOf(i.Kind).Away }
 func (r *Run) Verdict(failed error) (string, bool) {
 	for _, c := range r.Checks {
 		if !c.OK {
-			return "The hospitals failed this test: " + explain(c).Detail + ".", false
+			return "The hospitals failed this test: " + explainCheck(c).Detail + ".", false
 		}
 	}
 
@@ -55,11 +55,11 @@ func (r *Run) Verdict(failed error) (string, bool) {
 			r.Ended.Round,
 		), true
 	}
-	return r.good(r.incidents()), true
+	return r.successVerdict(r.incidents()), true
 }
 
-// good returns the verdict on a run that ended normally.
-func (r *Run) good(all []incident) string {
+// successVerdict returns the verdict on a run that ended normally.
+func (r *Run) successVerdict(all []incident) string {
 	waited := r.OnShares || len(r.Waits) > 0 || slices.ContainsFunc(r.Faults, func(f Fault) bool { return f.Lasts > 0 })
 	others := words.Plural(len(all), "the others went on", "the others went on each time")
 	switch {
@@ -67,12 +67,13 @@ func (r *Run) good(all []incident) string {
 		return fmt.Sprintf("All %d hospitals were there throughout, and %s.", len(r.Hospitals), r.outcome())
 	case waited:
 		others = "the others waited or went on"
-	case len(all) == 1 && len(r.without(all[0])) > 0:
+	case len(all) == 1 && len(r.excluded(all[0])) > 0:
 		others = "the others went on without " + words.Plural(len(all[0].Names), "it", "them")
 	}
-	what := r.many(all)
+
+	what := r.countFaults(all)
 	if len(all) == 1 {
-		what = fmt.Sprintf("%s in round %d%s", all[0].subject(), all[0].Round, all[0].end())
+		what = fmt.Sprintf("%s in round %d%s", all[0].subject(), all[0].Round, all[0].duration())
 	}
 	return what + "; " + others + ", and " + r.outcome() + "."
 }
@@ -88,28 +89,29 @@ func (r *Run) outcome() string {
 	return "the result is exact"
 }
 
-// many says how often hospitals were struck.
-func (r *Run) many(all []incident) string {
-	fell, lied, heard := map[string]bool{}, map[string]bool{}, map[string]bool{}
+// countFaults says how many hospitals dropped out, lied or had a bad link.
+func (r *Run) countFaults(all []incident) string {
+	dropped, lied, badLinks := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	for _, i := range all {
 		for _, name := range i.Names {
 			switch {
 			case i.away():
-				fell[name] = true
+				dropped[name] = true
 			case protocoltest.Fault{Kind: i.Kind}.Lie():
 				lied[name] = true
 			default:
-				heard[name] = true
+				badLinks[name] = true
 			}
 		}
 	}
+
 	var parts []string
 	if outages, forGood := outages(all); outages > 0 {
-		text := fmt.Sprintf("%d of %d hospitals dropped out", len(fell), len(r.Hospitals))
-		if len(fell) == len(r.Hospitals) {
-			text = fmt.Sprintf("Each of the %d hospitals dropped out", len(fell))
+		text := fmt.Sprintf("%d of %d hospitals dropped out", len(dropped), len(r.Hospitals))
+		if len(dropped) == len(r.Hospitals) {
+			text = fmt.Sprintf("Each of the %d hospitals dropped out", len(dropped))
 		}
-		if outages > len(fell) {
+		if outages > len(dropped) {
 			text += fmt.Sprintf(", %d times in all", outages)
 		}
 		if forGood > 0 {
@@ -117,16 +119,17 @@ func (r *Run) many(all []incident) string {
 		}
 		parts = append(parts, text)
 	}
+
 	if len(lied) > 0 {
 		parts = append(parts, words.Count(len(lied), "hospital")+" lied")
 	}
-	if len(heard) > 0 {
-		parts = append(parts, words.Count(len(heard), "hospital")+" had a bad line")
+	if len(badLinks) > 0 {
+		parts = append(parts, words.Count(len(badLinks), "hospital")+" had a bad line")
 	}
 	return words.And(parts)
 }
 
-// outages counts all outages, and those for good.
+// outages counts all outages, and the permanent ones.
 func outages(all []incident) (n, forGood int) {
 	for _, i := range all {
 		if i.away() {
@@ -139,7 +142,7 @@ func outages(all []incident) (n, forGood int) {
 	return n, forGood
 }
 
-// forGood reports whether the hospitals did not return.
+// forGood reports whether the fault was permanent.
 func (i incident) forGood() bool { return i.For == 0 && i.Lasts == 0 }
 
 // subject says which hospitals suffered what.
@@ -148,8 +151,8 @@ func (i incident) subject() string {
 	return words.And(i.Names) + " " + words.Plural(len(i.Names), kind.One, kind.Many)
 }
 
-// end says for how long.
-func (i incident) end() string {
+// duration says how long the fault lasted.
+func (i incident) duration() string {
 	switch away := i.away(); {
 	case i.Lasts > 0:
 		return " for " + seconds(i.Lasts)
@@ -167,8 +170,8 @@ func (i incident) end() string {
 	return fmt.Sprintf(", for %d rounds", i.For)
 }
 
-// without returns the hospitals of an incident whose numbers are missing from the total of its round.
-func (r *Run) without(i incident) (missing []string) {
+// excluded returns the hospitals of an incident that are not in the sum of its round.
+func (r *Run) excluded(i incident) (missing []string) {
 	for _, round := range r.Rounds {
 		if round.Round == i.Round {
 			for _, name := range i.Names {
@@ -189,23 +192,24 @@ func (r *Run) story() (entries []fact) {
 		if these < 0 {
 			these = len(all)
 		}
-		entries = append(entries, fact{fmt.Sprintf("Round %d", all[0].Round), r.tell(all[:these])})
+		entries = append(entries, fact{fmt.Sprintf("Round %d", all[0].Round), r.describeRound(all[:these])})
 		all = all[these:]
 	}
 	return entries
 }
 
-// tell says what happened in a round, and what the others did.
-func (r *Run) tell(all []incident) string {
-	var said, missing, counted []string
+// describeRound says what happened in a round, and what the others did.
+func (r *Run) describeRound(all []incident) string {
+	var sentences, missing, counted []string
 	away, back := false, false
 	for _, i := range all {
 		text := i.subject()
 		if i.Phase != "" && !r.OnShares {
 			text += fmt.Sprintf(" at the step “%s”", i.Phase)
 		}
-		said = append(said, text+i.end()+".")
-		without := r.without(i)
+
+		sentences = append(sentences, text+i.duration()+".")
+		without := r.excluded(i)
 		missing = append(missing, without...)
 		away = away || i.away()
 		back = back || i.away() && !i.forGood()
@@ -215,6 +219,7 @@ func (r *Run) tell(all []incident) string {
 			}
 		}
 	}
+
 	round := all[0].Round
 	at := slices.IndexFunc(r.Rounds, func(result Round) bool { return result.Round == round && len(result.Included) > 0 })
 	if away && !r.OnShares && slices.Contains(r.Waits, round) {
@@ -222,33 +227,35 @@ func (r *Run) tell(all []incident) string {
 		if at < 0 {
 			waited = "in vain"
 		}
-		said = append(said, "Too few were left to go on, so the others waited "+waited+".")
+		sentences = append(sentences, "Too few were left to go on, so the others waited "+waited+".")
 	}
+
 	switch {
 	case at < 0 && r.Ended != nil && r.Ended.Round == round:
-		said = append(said, "The study ended at all hospitals alike, before anybody had a false result.")
+		sentences = append(sentences, "The study ended at all hospitals alike, before anybody had a false result.")
 	case at < 0:
-		said = append(said, "This round came to no total.")
+		sentences = append(sentences, "This round came to no total.")
 	case r.OnShares && back:
-		said = append(said, "The others waited.")
+		sentences = append(sentences, "The others waited.")
 	case r.OnShares:
-		said = append(said, "The others went on with what all had shared.")
+		sentences = append(sentences, "The others went on with what all had shared.")
 	case len(missing) > 0:
-		said = append(said, fmt.Sprintf("The others went on: the total of this round is that of %s.", words.And(r.Rounds[at].Included)))
+		sentences = append(sentences, fmt.Sprintf("The others went on: the total of this round is that of %s.", words.And(r.Rounds[at].Included)))
 	case !away:
-		said = append(said, "The numbers of all count.")
+		sentences = append(sentences, "The numbers of all count.")
 	}
+
 	if at >= 0 && !r.OnShares && len(counted) > 0 {
-		said = append(
-			said,
+		sentences = append(
+			sentences,
 			"What "+words.And(counted)+" had computed was already with the others, who cannot read it but can add it up: it counts.",
 		)
 	}
-	return strings.Join(append(said, slices.Concat(r.proved(all), r.returned(round))...), " ")
+	return strings.Join(append(sentences, slices.Concat(r.describeProofs(all), r.describeRecoveries(round))...), " ")
 }
 
-// proved says against which hospitals the others hold proof.
-func (r *Run) proved(all []incident) []string {
+// describeProofs names the hospitals against which the others hold proof of misbehaviour.
+func (r *Run) describeProofs(all []incident) []string {
 	var liars []string
 	for _, i := range all {
 		for _, name := range i.Names {
@@ -257,23 +264,26 @@ func (r *Run) proved(all []incident) []string {
 			}
 		}
 	}
+
 	if liars == nil {
 		return nil
 	}
 	return []string{"The others hold proof against " + words.And(liars) + "."}
 }
 
-// returned says how long the hospitals that dropped out in a round took to catch up with the others.
-func (r *Run) returned(round uint64) []string {
+// describeRecoveries says how long the hospitals that dropped out in a round took to catch up with the others.
+func (r *Run) describeRecoveries(round uint64) []string {
 	var all []float64
 	for _, back := range r.Recoveries {
 		if back.Round == round {
 			all = append(all, back.Seconds)
 		}
 	}
+
 	if all == nil {
 		return nil
 	}
+
 	return []string{
 		fmt.Sprintf(
 			"Once back, %s caught up with the others in %s%s.",

@@ -62,12 +62,12 @@ var checkWords = map[string][2]string{
 	},
 }
 
-func explain(c Check) finding {
-	said, known := checkWords[c.Name]
+func explainCheck(c Check) finding {
+	sentences, known := checkWords[c.Name]
 	if !known {
-		said[0] = words.Capital(c.Name)
+		sentences[0] = words.Capital(c.Name)
 	}
-	return finding{OK: c.OK, Title: said[0], Text: said[1], Detail: c.Detail}
+	return finding{OK: c.OK, Title: sentences[0], Text: sentences[1], Detail: c.Detail}
 }
 
 // terms are explained on every page.
@@ -84,7 +84,7 @@ func percent(share *float64) string {
 	return fmt.Sprintf("%.1f %%", 100**share)
 }
 
-func plain(value *float64) string {
+func formatNumber(value *float64) string {
 	if value == nil {
 		return "–"
 	}

@@ -22,67 +22,67 @@ type FedAvg struct {
 
 	mu      sync.Mutex
 	plan    *trainer.Plan
-	answers map[int]map[protocol.Party]answered // by the number of the step
-	last    map[protocol.Party]step
+	answers map[int]map[protocol.Party]answer // by the number of the step
+	last    map[protocol.Party]transition
 }
 
 // Follow sets the plan of the training, before any hospital starts.
 func (x *FedAvg) Follow(plan *trainer.Plan) {
-	x.plan, x.answers, x.last = plan, map[int]map[protocol.Party]answered{}, map[protocol.Party]step{}
+	x.plan, x.answers, x.last = plan, map[int]map[protocol.Party]answer{}, map[protocol.Party]transition{}
 }
 
 // Work starts a hospital's trainer, and returns its work with every answer and state recorded.
 func (x *FedAvg) Work(p protocol.Party, cfg trainer.Config) rounds.Work {
-	cfg.Trained = func(step int, examples int64, values []byte) { x.heard(step, p, answered{examples, values}) }
-	return watched{rounds.External{Trainer: trainer.New(context.Background(), x.plan, cfg)}, x, p}
+	cfg.Trained = func(step int, examples int64, values []byte) { x.record(step, p, answer{examples, values}) }
+	return recordedWork{rounds.External{Trainer: trainer.New(context.Background(), x.plan, cfg)}, x, p}
 }
 
-// answered is the answer of a program to the joint model.
-type answered struct {
+// answer is a program's locally trained model, with its number of examples.
+type answer struct {
 	examples int64
 	values   []byte
 }
 
-// step has the states before and after a round.
-type step struct{ before, after []byte }
+// transition has the states before and after a round.
+type transition struct{ before, after []byte }
 
-func (x *FedAvg) heard(step int, p protocol.Party, a answered) {
+func (x *FedAvg) record(step int, p protocol.Party, a answer) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if x.answers[step] == nil {
-		x.answers[step] = map[protocol.Party]answered{}
+		x.answers[step] = map[protocol.Party]answer{}
 	}
 	x.answers[step][p] = a
 }
 
-// watched is a Work that also shows each state to the demonstration.
-type watched struct {
+// recordedWork passes failures and state transitions to a [FedAvg].
+type recordedWork struct {
 	rounds.External
-	seen  *FedAvg
+	plain *FedAvg
 	party protocol.Party
 }
 
 // Update returns the program's part in a round.
-func (w watched) Update(state []byte) (protocol.Vector, error) {
+func (w recordedWork) Update(state []byte) (protocol.Vector, error) {
 	v, err := w.External.Update(state)
 	if err != nil && !errors.Is(err, context.Canceled) { // as from a killed hospital
-		w.seen.mu.Lock()
-		defer w.seen.mu.Unlock()
-		w.seen.Failed = append(w.seen.Failed, w.party)
+		w.plain.mu.Lock()
+		defer w.plain.mu.Unlock()
+		w.plain.Failed = append(w.plain.Failed, w.party)
 	}
 	return v, err
 }
 
 // Apply returns the state after a round.
-func (w watched) Apply(state []byte, sum protocol.Vector) ([]byte, error) {
+func (w recordedWork) Apply(state []byte, sum protocol.Vector) ([]byte, error) {
 	next, err := w.External.Apply(state, sum)
-	w.seen.mu.Lock()
-	defer w.seen.mu.Unlock()
-	w.seen.last[w.party] = step{state, next}
+	w.plain.mu.Lock()
+	defer w.plain.mu.Unlock()
+	w.plain.last[w.party] = transition{state, next}
 	return next, err
 }
 
-// Compare repeats a round in the clear, for the first hospital that has ended it.
+// Compare repeats a round in the clear. p is the first hospital that has finished it.
 func (x *FedAvg) Compare(p protocol.Party, included []protocol.Party) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -90,6 +90,7 @@ func (x *FedAvg) Compare(p protocol.Party, included []protocol.Party) {
 	if err != nil {
 		return // a round without a result
 	}
+
 	after, err := x.plan.Result(x.last[p].after)
 	if err != nil {
 		return
@@ -97,22 +98,24 @@ func (x *FedAvg) Compare(p protocol.Party, included []protocol.Party) {
 	if after.Evaluated {
 		x.Metrics, x.Tested = append(x.Metrics, after.Metrics), after.Tested
 	}
+
 	if after.Round > before.Round && x.plan.Optimiser == trainer.Average {
-		x.MaxDiff = max(x.MaxDiff, x.fromFedAvg(before, after, included))
+		x.MaxDiff = max(x.MaxDiff, x.distanceFromPlain(before, after, included))
 	}
 	if after.Step > before.Step {
 		delete(x.answers, before.Step)
 	}
-	x.last[p] = step{}
+
+	x.last[p] = transition{}
 }
 
-// fromFedAvg returns how far the joint model is from FedAvg in the clear: the average of the answers, weighted by examples.
-func (x *FedAvg) fromFedAvg(before, after *trainer.Result, included []protocol.Party) (away float64) {
+// distanceFromPlain returns how far the joint model is from FedAvg in the clear: the average of the answers, weighted by examples.
+func (x *FedAvg) distanceFromPlain(before, after *trainer.Result, included []protocol.Party) (distance float64) {
 	answers := x.answers[before.Step]
 	at := func(b []byte, i int) float64 {
 		return float64(math.Float32frombits(binary.LittleEndian.Uint32(b[4*i:])))
 	}
-	all, list := 0.0, make([]answered, len(included))
+	all, list := 0.0, make([]answer, len(included))
 	for i, p := range included {
 		list[i] = answers[p]
 		all += float64(answers[p].examples)
@@ -134,8 +137,8 @@ func (x *FedAvg) fromFedAvg(before, after *trainer.Result, included []protocol.P
 			if tensor.DType == "I64" {
 				want = math.RoundToEven(want)
 			}
-			away = max(away, math.Abs(at(after.Model, i)-want))
+			distance = max(distance, math.Abs(at(after.Model, i)-want))
 		}
 	}
-	return away
+	return distance
 }

@@ -10,8 +10,8 @@ import (
 	"consilium/protocol"
 )
 
-// Trainings collects what a demonstration shows of a training by a program or by nnet. One person holds all tables here, so she
-// sees the own curve of every hospital.
+// Trainings collects the curves of a training by a program or by nnet, including each hospital's own, which never leaves a real
+// hospital.
 type Trainings struct {
 	mu      sync.Mutex
 	Reached rounds.Reached // the furthest position of any hospital

@@ -30,37 +30,39 @@ type Hooks struct {
 	BeforeMoment func(ctx context.Context, m learning.Moment) error
 }
 
-// Child is a hospital's process, which asks before each round and phase.
+// Child is a hospital's node in a child process, which asks for permission before each round and phase.
 type Child struct {
 	Process
 	hooks     Hooks
 	questions sync.WaitGroup
 	state     []byte
-	struck    bool // by a fault that kills
+	killed    bool // by an injected fault
 
 	mu        sync.Mutex
 	addresses []string
 	traffic   node.Traffic
 }
 
-// RunChild starts a process, and answers its questions. It returns when the process is gone, and all that it started.
+// RunChild runs `hospital-node run` with these arguments until it exits, and returns the last state that it reported. The error is
+// [ErrCrash] if a hook killed it.
 func RunChild(ctx context.Context, program, log string, hooks Hooks, args ...string) ([]byte, error) {
 	c := &Child{hooks: hooks}
 	asked, cancel := context.WithCancel(ctx)
 	defer cancel()
-	err := c.Start(program, log, func(w Message) { c.hear(asked, w) }, args...)
+	err := c.Start(program, log, func(m Message) { c.handle(asked, m) }, args...)
 	if err != nil {
 		return nil, fmt.Errorf("start a process: %w", err)
 	}
-	stop := context.AfterFunc(ctx, c.end)
+
+	stop := context.AfterFunc(ctx, c.stop)
 	defer stop()
 	<-c.Done
 	cancel()
 	c.questions.Wait()
 	switch signal := c.killedBy(); {
-	case c.struck && signal != syscall.SIGKILL:
+	case c.killed && signal != syscall.SIGKILL:
 		return nil, fmt.Errorf("it was to be killed and ended before: %v%s", c.err, LastLines(log))
-	case c.struck:
+	case c.killed:
 		return nil, ErrCrash
 	case ctx.Err() != nil:
 		return c.state, ctx.Err()
@@ -70,61 +72,62 @@ func RunChild(ctx context.Context, program, log string, hooks Hooks, args ...str
 	return c.state, nil
 }
 
-// hear handles a word of the process. It answers questions until the context ends.
-func (c *Child) hear(ctx context.Context, w Message) {
-	if w.Traffic != nil {
+// handle dispatches a message. Requests are answered concurrently, until the context ends.
+func (c *Child) handle(ctx context.Context, m Message) {
+	if m.Traffic != nil {
 		c.mu.Lock()
-		c.traffic = *w.Traffic
+		c.traffic = *m.Traffic
 		c.mu.Unlock()
 	}
+
 	switch {
-	case w.Listening != nil:
+	case m.Listening != nil:
 		c.mu.Lock()
-		c.addresses = w.Listening
+		c.addresses = m.Listening
 		c.mu.Unlock()
 		c.hooks.Up(c)
-	case w.Progress != nil:
-		p := w.Progress.Progress
+	case m.Progress != nil:
+		p := m.Progress.Progress
 		if p.Finished != nil {
-			p.Finished.Sum, p.Finished.Set = w.Progress.Sum, w.Progress.Set
+			p.Finished.Sum, p.Finished.Set = m.Progress.Sum, m.Progress.Set
 		}
 		c.hooks.Progress(p)
-	case w.Connected != nil:
-		c.hooks.Connected(w.Connected.Parties())
-	case w.State != nil:
-		c.state = w.State
-		if w.Shares != nil {
-			c.hooks.Shares(*w.Shares)
+	case m.Connected != nil:
+		c.hooks.Connected(m.Connected.Parties())
+	case m.State != nil:
+		c.state = m.State
+		if m.Shares != nil {
+			c.hooks.Shares(*m.Shares)
 		}
-	case w.Moment != nil:
+	case m.Moment != nil:
 		c.mu.Lock()
-		c.traffic.StreamBytes = w.Moment.Cost.Bytes
+		c.traffic.StreamBytes = m.Moment.Cost.Bytes
 		c.mu.Unlock()
 		c.questions.Go(func() {
-			c.decide(w.Question, func() error { return c.hooks.BeforeMoment(ctx, *w.Moment) })
+			c.answer(m.Question, func() error { return c.hooks.BeforeMoment(ctx, *m.Moment) })
 		})
-	case w.At != nil && w.At.Phase == nil:
-		c.questions.Go(func() { c.decide(w.Question, func() error { return c.hooks.BeforeRound(ctx, w.At.Round) }) })
-	case w.At != nil:
+	case m.At != nil && m.At.Phase == nil:
+		c.questions.Go(func() { c.answer(m.Question, func() error { return c.hooks.BeforeRound(ctx, m.At.Round) }) })
+	case m.At != nil:
 		c.questions.Go(func() {
-			c.decide(w.Question, func() error { return c.hooks.BeforePhase(ctx, w.At.Round, *w.At.Phase) })
+			c.answer(m.Question, func() error { return c.hooks.BeforePhase(ctx, m.At.Round, *m.At.Phase) })
 		})
 	}
 }
 
-// decide answers a question when the testnet lets the hospital continue, or kills the hospital there.
-func (c *Child) decide(question uint64, hold func() error) {
+// answer lets the node proceed when the hook returns, or kills it at that point.
+func (c *Child) answer(question uint64, hold func() error) {
 	switch err := hold(); {
 	case err == nil:
 		c.Send(Order{Answer: question})
 	case errors.Is(err, ErrCrash):
-		c.struck = true
+		c.killed = true
 		c.Signal(syscall.SIGKILL)
 	}
 }
 
-// end ends the process: by SIGTERM if it holds the model, and by SIGKILL otherwise.
-func (c *Child) end() {
+// stop ends the process, by SIGTERM if it has its result and by SIGKILL otherwise.
+func (c *Child) stop() {
 	if !c.hooks.Finished() {
 		c.Signal(syscall.SIGKILL)
 		return
@@ -140,14 +143,15 @@ func (c *Child) Addresses() []string {
 	return c.addresses
 }
 
-// Traffic returns what the process had sent by its last word.
+// Traffic returns the counters of the node's last message.
 func (c *Child) Traffic() node.Traffic {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.traffic
 }
 
-// CutOff cuts the process off from these hospitals, and reconnects it to the others.
+// CutOff disconnects the node from these hospitals, and reconnects it to all others.
 func (c *Child) CutOff(others protocol.Set) { c.Send(Order{CutOff: &others}) }
 
-func (c *Child) SetMessageFaults(m MessageFaults) { c.Send(Order{Mangle: &m}) }
+// SetMessageFaults replaces the faults that the node applies to its outgoing messages.
+func (c *Child) SetMessageFaults(m MessageFaults) { c.Send(Order{Faults: &m}) }

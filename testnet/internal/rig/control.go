@@ -16,21 +16,19 @@ import (
 	"consilium/protocol/spdz/learning"
 )
 
-// Faults strike a node in a separate process at an exact round and phase, like one in this process. The node's hooks ask the
-// testnet over an inherited socket (`hospital-node run --control FD`), and wait for the answer. Both sides write one JSON value a
-// line. Without the flag, a node has no such control.
-
-// Control is a node's end of the socket. A nil Control belongs to a node outside a testnet, and does nothing.
+// Control is a node's end of the control socket, which it inherits from the testnet (`hospital-node run --control FD`). The node's
+// hooks ask for permission before each round and phase, so a fault hits a child process as exactly as a node in the testnet's own
+// process. Both sides write one JSON value per line. A nil Control does nothing.
 type Control struct {
 	conn  net.Conn
 	write sync.Mutex
 
-	mu      sync.Mutex
-	asked   uint64
-	answers map[uint64]chan struct{}
-	node    *node.Hospital
-	ended   sync.WaitGroup
-	mangle  atomic.Pointer[MessageFaults]
+	mu           sync.Mutex
+	lastQuestion uint64
+	answers      map[uint64]chan struct{}
+	node         *node.Hospital
+	ended        sync.WaitGroup
+	faults       atomic.Pointer[MessageFaults]
 }
 
 // JoinControl opens the inherited socket. 0 stands for none.
@@ -38,11 +36,13 @@ func JoinControl(fd int) (*Control, error) {
 	if fd == 0 {
 		return nil, nil
 	}
+
 	file := os.NewFile(uintptr(fd), "control")
 	if file == nil {
 		return nil, fmt.Errorf("control: %d is not a file descriptor", fd)
 	}
 	defer file.Close()
+
 	conn, err := net.FileConn(file)
 	if err != nil {
 		return nil, fmt.Errorf("control: file descriptor %d: %w", fd, err)
@@ -50,40 +50,44 @@ func JoinControl(fd int) (*Control, error) {
 	return &Control{conn: conn, answers: map[uint64]chan struct{}{}}, nil
 }
 
-// Watch reports to the testnet which hospitals this one is connected with, after the node has opened.
+// Watch reports the hospital's connections to the testnet, once it has been opened with these options.
 func (c *Control) Watch(o *node.Options) {
 	if c == nil {
 		return
 	}
 	o.Connected = func(others []protocol.Party) {
 		set := protocol.NewSet(others...)
-		c.say(Message{Connected: &set})
+		c.send(Message{Connected: &set})
 	}
 }
 
-// Direct puts a hospital and its part in a study under the testnet's control. The returned context ends with the testnet. o is
-// nil if the hospital is open already (see Watch).
+// Direct installs the hooks that ask the testnet before each round and phase. The returned context ends with the testnet. o is nil
+// if the hospital is already open (see Watch).
 func (c *Control) Direct(ctx context.Context, o *node.Options, cfg *rounds.Config) context.Context {
 	if c == nil {
 		return ctx
 	}
-	ctx = c.until(ctx)
-	cfg.Hooks.BeforeRound = func(ctx context.Context, round uint64) error { return c.ask(ctx, Message{At: &Position{Round: round}}) }
-	cfg.Hooks.BeforePhase = func(ctx context.Context, round uint64, phase protocol.Phase) error {
-		return c.ask(ctx, Message{At: &Position{round, &phase}})
+
+	ctx = c.followOrders(ctx)
+	cfg.Hooks.BeforeRound = func(ctx context.Context, round uint64) error {
+		return c.waitForPermission(ctx, Message{At: &Position{Round: round}})
 	}
-	cfg.Hooks.Outgoing = func(data []byte) [][]byte { return c.mangle.Load().Apply(data) }
+	cfg.Hooks.BeforePhase = func(ctx context.Context, round uint64, phase protocol.Phase) error {
+		return c.waitForPermission(ctx, Message{At: &Position{round, &phase}})
+	}
+	cfg.Hooks.Outgoing = func(data []byte) [][]byte { return c.faults.Load().Apply(data) }
 	if o != nil {
 		c.Watch(o)
 	}
-	tell := cfg.Progress
+
+	report := cfg.Progress
 	cfg.Progress = func(p rounds.Progress) {
-		tell(p)
-		w := &roundProgress{Progress: p}
+		report(p)
+		m := &roundProgress{Progress: p}
 		if p.Finished != nil {
-			w.Sum, w.Set = p.Finished.Sum, p.Finished.Set
+			m.Sum, m.Set = p.Finished.Sum, p.Finished.Set
 		}
-		c.say(Message{Progress: w, Traffic: c.traffic()})
+		c.send(Message{Progress: m, Traffic: c.traffic()})
 	}
 	return ctx
 }
@@ -93,46 +97,46 @@ func (c *Control) Follow(ctx context.Context) context.Context {
 	if c == nil {
 		return ctx
 	}
-	return c.until(ctx)
+	return c.followOrders(ctx)
 }
 
-// Mangle lets the testnet corrupt the messages of a study at a node that keeps running.
-func (c *Control) Mangle(ctx context.Context, cfg *rounds.Config) context.Context {
+// InjectMessageFaults applies the testnet's message faults to a study of a long-running node.
+func (c *Control) InjectMessageFaults(ctx context.Context, cfg *rounds.Config) context.Context {
 	if c != nil {
-		cfg.Hooks.Outgoing = func(data []byte) [][]byte { return c.mangle.Load().Apply(data) }
+		cfg.Hooks.Outgoing = func(data []byte) [][]byte { return c.faults.Load().Apply(data) }
 	}
 	return ctx
 }
 
-// until carries out the testnet's orders, and returns a context that ends with it.
-func (c *Control) until(ctx context.Context) context.Context {
+// followOrders executes orders in the background, and returns a context that ends when the socket closes.
+func (c *Control) followOrders(ctx context.Context) context.Context {
 	ctx, cancel := context.WithCancel(ctx)
 	c.ended.Go(func() {
 		defer cancel()
-		c.obey()
+		c.executeOrders()
 	})
 	return ctx
 }
 
-// DirectShares puts a study on shares under the testnet's control.
+// DirectShares is Direct for a training on secret shares.
 func (c *Control) DirectShares(ctx context.Context, part *learning.Study) context.Context {
 	if c == nil {
 		return ctx
 	}
-	ctx = c.until(ctx)
-	part.Before = func(m learning.Moment) error { return c.ask(ctx, Message{Moment: &m}) }
+	ctx = c.followOrders(ctx)
+	part.Before = func(m learning.Moment) error { return c.waitForPermission(ctx, Message{Moment: &m}) }
 	return ctx
 }
 
-// End reports the outcome of a study to the testnet, or nil if there is none, and closes the socket.
-func (c *Control) End(came *job.Outcome) error {
+// End reports the outcome of a study, which may be nil, and closes the socket.
+func (c *Control) End(outcome *job.Outcome) error {
 	switch {
-	case came == nil:
+	case outcome == nil:
 		c.Close(nil)
-	case came.Learned != nil:
-		return c.CloseShares(came.Learned)
+	case outcome.Learned != nil:
+		return c.CloseShares(outcome.Learned)
 	default:
-		c.Close(came.State)
+		c.Close(outcome.State)
 	}
 	return nil
 }
@@ -147,8 +151,9 @@ func (c *Control) CloseShares(r *learning.Result) error {
 		if err != nil {
 			return err
 		}
-		c.say(Message{State: state, Shares: &SharesOutcome{r.Halvings, r.Ranges}})
+		c.send(Message{State: state, Shares: &SharesOutcome{r.Halvings, r.Ranges}})
 	}
+
 	c.conn.Close()
 	c.ended.Wait()
 	return nil
@@ -162,7 +167,7 @@ func (c *Control) Up(n *node.Hospital) {
 	c.mu.Lock()
 	c.node = n
 	c.mu.Unlock()
-	c.say(Message{Listening: n.Addresses()})
+	c.send(Message{Listening: n.Addresses()})
 }
 
 // Close reports the last state to the testnet, and closes the socket.
@@ -170,7 +175,7 @@ func (c *Control) Close(state []byte) {
 	if c == nil {
 		return
 	}
-	c.say(Message{State: state, Traffic: c.traffic()})
+	c.send(Message{State: state, Traffic: c.traffic()})
 	c.conn.Close()
 	c.ended.Wait()
 }
@@ -185,23 +190,23 @@ func (c *Control) traffic() *node.Traffic {
 	return &t
 }
 
-// say writes a word. It ignores errors: obey notices when the testnet is gone.
-func (c *Control) say(w Message) {
+// send ignores errors, because executeOrders notices when the testnet is gone.
+func (c *Control) send(m Message) {
 	c.write.Lock()
 	defer c.write.Unlock()
-	_ = json.NewEncoder(c.conn).Encode(w)
+	_ = json.NewEncoder(c.conn).Encode(m)
 }
 
-// ask waits until the testnet lets the node continue.
-func (c *Control) ask(ctx context.Context, w Message) error {
+// waitForPermission sends a request and blocks until the testnet answers it.
+func (c *Control) waitForPermission(ctx context.Context, m Message) error {
 	answer := make(chan struct{})
 	c.mu.Lock()
-	c.asked++
-	w.Question = c.asked
-	c.answers[w.Question] = answer
+	c.lastQuestion++
+	m.Question = c.lastQuestion
+	c.answers[m.Question] = answer
 	c.mu.Unlock()
-	w.Traffic = c.traffic()
-	c.say(w)
+	m.Traffic = c.traffic()
+	c.send(m)
 	select {
 	case <-answer:
 		return nil
@@ -210,14 +215,15 @@ func (c *Control) ask(ctx context.Context, w Message) error {
 	}
 }
 
-// obey carries out orders until the testnet is gone.
-func (c *Control) obey() {
+// executeOrders returns when the socket closes.
+func (c *Control) executeOrders() {
 	orders := json.NewDecoder(c.conn)
 	for {
 		var o Order
 		if orders.Decode(&o) != nil {
 			return
 		}
+
 		c.mu.Lock()
 		answer, n := c.answers[o.Answer], c.node
 		delete(c.answers, o.Answer)
@@ -225,8 +231,9 @@ func (c *Control) obey() {
 		if o.CutOff != nil && n != nil {
 			n.CutOff(*o.CutOff)
 		}
-		if o.Mangle != nil {
-			c.mangle.Store(o.Mangle)
+
+		if o.Faults != nil {
+			c.faults.Store(o.Faults)
 		}
 		if answer != nil {
 			close(answer)

@@ -9,29 +9,30 @@ import (
 	"consilium/protocol/protocoltest"
 )
 
-// MessageFaults lists the faults that corrupt all messages of a hospital.
+// MessageFaults lists the kinds of fault that affect all outgoing messages of a hospital: slow, lossy, corrupt and duplicate.
 type MessageFaults []string
 
-// Apply returns what is left of a message. A nil mangle changes nothing.
+// Apply returns the messages to send in place of data. A nil list changes nothing.
 func (m *MessageFaults) Apply(data []byte) [][]byte {
 	all := [][]byte{data}
 	if m == nil {
 		return all
 	}
+
 	for _, kind := range *m {
 		var next [][]byte
 		for _, one := range all {
-			next = append(next, manglers[kind](one)...)
+			next = append(next, messageFaults[kind](one)...)
 		}
 		all = next
 	}
 	return all
 }
 
-// manglers return what leaves a hospital in place of a message, by kind of fault.
-var manglers = map[string]func(data []byte) [][]byte{
+// messageFaults has the implementation of each kind.
+var messageFaults = map[string]func(data []byte) [][]byte{
 	protocoltest.Slow: func(data []byte) [][]byte {
-		<-time.After(slowness)
+		<-time.After(slowDelay)
 		return [][]byte{data}
 	},
 	protocoltest.Lossy: func(data []byte) [][]byte { return [][]byte{data}[rand.IntN(2):] },
@@ -43,11 +44,11 @@ var manglers = map[string]func(data []byte) [][]byte{
 	protocoltest.Duplicate: func(data []byte) [][]byte { return [][]byte{data, data, data} },
 }
 
-// slowness is the delay of each message of a slow hospital.
-const slowness = 300 * time.Millisecond
+// slowDelay is the delay of each message of a slow hospital.
+const slowDelay = 300 * time.Millisecond
 
 // IsMessageFault reports whether a kind of fault may be listed in [MessageFaults].
-func IsMessageFault(kind string) bool { return manglers[kind] != nil }
+func IsMessageFault(kind string) bool { return messageFaults[kind] != nil }
 
 // Lie returns what a Byzantine hospital publishes in place of data. lies has the phase from which it tells each kind of lie in the
 // round that cfg describes. Gossip carries all versions to every hospital, in no fixed order.

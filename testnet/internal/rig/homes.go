@@ -51,10 +51,12 @@ func SignedRoster(federation string, members []Member, t protocol.Thresholds, ke
 		}
 		cards = append(cards, card)
 	}
+
 	r, err := roster.New(federation, cards, t.Liars, t.Dropouts)
 	if err == nil && key != nil {
 		err = r.SetPaillierKey(key)
 	}
+
 	for _, m := range members {
 		if err == nil {
 			err = r.Sign(m.ID)
@@ -83,13 +85,14 @@ func FreePorts(count int) ([]int, error) {
 		}
 		ports = append(ports, firstPort+offset)
 	}
+
 	if len(ports) < count {
 		return nil, fmt.Errorf("fewer than %d free ports on 127.0.0.1 between %d and %d", count, firstPort, lastPort)
 	}
 	return ports, nil
 }
 
-// MaxDropouts returns the thresholds of n honest hospitals with the most dropouts.
+// MaxDropouts returns the thresholds of n honest hospitals with as many dropouts as the named scheme tolerates.
 func MaxDropouts(n int, name string) protocol.Thresholds {
 	return protocol.Thresholds{Parties: n, Dropouts: max(0, scheme.MostDropouts(name, n, 0))}
 }

@@ -13,8 +13,7 @@ import (
 	"consilium/testnet/internal/input"
 )
 
-// Links describe the connections between any two hospitals, which are the same in both directions. Modes that use this machine's
-// own network cannot change them.
+// Links describes the symmetric connections between hospitals in a simulated network. Call Parse before use.
 type Links struct {
 	Profile   string     // lan, wan or dsl, for what is not said below
 	Latency   string     // of a packet, such as "20ms"
@@ -24,11 +23,11 @@ type Links struct {
 
 	latency time.Duration
 	loss    float64
-	Bits    int64 // a second
+	Bits    int64 // per second, set by Parse
 	between map[[2]protocol.Party]Links
 }
 
-// LinkPair is the connection of two hospitals.
+// LinkPair overrides the connection between two hospitals.
 type LinkPair struct {
 	Between []string
 	Profile string
@@ -36,7 +35,7 @@ type LinkPair struct {
 	Loss    *float64
 }
 
-// profiles of links: within one hospital, between good lines of two towns, and over the line of a practice.
+// profiles are a local network, a good wide-area link, and a DSL line.
 var profiles = map[string]Links{
 	"lan": {latency: time.Millisecond, Bits: 1_000_000_000},
 	"wan": {latency: 20 * time.Millisecond, Bits: 100_000_000},
@@ -52,12 +51,13 @@ const (
 
 var bandwidthForm = regexp.MustCompile(`^([0-9]{1,6})(k|m|g)bit$`)
 
-// Parse reads the texts. Missing ones come from the profile.
+// Parse validates the settings, and takes missing ones from the profile.
 func (l Links) Parse() (Links, error) {
 	p, known := profiles[cmp.Or(l.Profile, defaultProfile)]
 	if !known {
 		return l, input.Choice("profile", l.Profile, slices.Sorted(maps.Keys(profiles)))
 	}
+
 	l.latency, l.Bits, l.loss = p.latency, p.Bits, p.loss
 	if l.Latency != "" {
 		var err error
@@ -65,6 +65,7 @@ func (l Links) Parse() (Links, error) {
 			return l, fmt.Errorf("latency %q: a duration from 0s to %v, such as \"20ms\"", l.Latency, maxLatency)
 		}
 	}
+
 	if l.Bandwidth != "" {
 		form := bandwidthForm.FindStringSubmatch(l.Bandwidth)
 		if form == nil {
@@ -76,6 +77,7 @@ func (l Links) Parse() (Links, error) {
 			return l, fmt.Errorf("bandwidth %q: at least %dkbit", l.Bandwidth, minBits/1000)
 		}
 	}
+
 	if l.Loss != nil {
 		l.loss = *l.Loss
 	}
@@ -85,13 +87,14 @@ func (l Links) Parse() (Links, error) {
 	return l, nil
 }
 
-// ParsePairs reads the connections that differ from the others.
+// ParsePairs resolves the overrides. names lists the hospitals in the order of their numbers.
 func (l *Links) ParsePairs(names []string) error {
 	l.between = map[[2]protocol.Party]Links{}
 	for _, pair := range l.Pairs {
 		if len(pair.Between) != 2 || pair.Between[0] == pair.Between[1] {
 			return fmt.Errorf("between = %q: two hospitals", pair.Between)
 		}
+
 		var ends [2]protocol.Party
 		for i, name := range pair.Between {
 			at := slices.Index(names, name)
@@ -100,21 +103,24 @@ func (l *Links) ParsePairs(names []string) error {
 			}
 			ends[i] = protocol.Party(at + 1)
 		}
+
 		one := Links{Profile: cmp.Or(pair.Profile, l.Profile), Latency: pair.Latency, Loss: pair.Loss}
 		if pair.Profile == "" {
 			one.Latency = cmp.Or(one.Latency, l.latency.String())
 			one.Loss = cmp.Or(one.Loss, &l.loss)
 		}
+
 		one, err := one.Parse()
 		if err != nil {
 			return fmt.Errorf("between %s and %s: %w", pair.Between[0], pair.Between[1], err)
 		}
+
 		l.between[ends], l.between[[2]protocol.Party{ends[1], ends[0]}] = one, one
 	}
 	return nil
 }
 
-// Between returns the connection of two hospitals.
+// Between returns the latency and the packet loss between two hospitals.
 func (l *Links) Between(a, b protocol.Party) (latency time.Duration, loss float64) {
 	if one, differs := l.between[[2]protocol.Party{a, b}]; differs {
 		return one.latency, one.loss

@@ -8,13 +8,13 @@ import (
 	"consilium/protocol/spdz/learning"
 )
 
-// Message is a message from a node to the testnet. Either one of the pointers or lists is set, or Question.
+// Message goes from a node to the testnet. Traffic may accompany any of the other fields.
 type Message struct {
-	Listening []string         `json:"listening,omitempty"` // it runs, and this is where
-	Question  uint64           `json:"question,omitempty"`  // a number: may I begin At, or speak in it?
+	Listening []string         `json:"listening,omitempty"` // the node's addresses, once it runs
+	Question  uint64           `json:"question,omitempty"`  // numbers a request to proceed past At or Moment
 	At        *Position        `json:"at,omitempty"`
 	Progress  *roundProgress   `json:"progress,omitempty"`
-	Connected *protocol.Set    `json:"connected,omitempty"` // now
+	Connected *protocol.Set    `json:"connected,omitempty"` // the peers at present
 	State     []byte           `json:"state,omitempty"`     // the last one, before it ends
 	Moment    *learning.Moment `json:"moment,omitempty"`    // of a study on shares, instead of At
 	Shares    *SharesOutcome   `json:"shares,omitempty"`    // with State, of a study on shares
@@ -27,21 +27,21 @@ type Position struct {
 	Phase *protocol.Phase `json:"phase,omitempty"`
 }
 
-// roundProgress is a rounds.Progress with all of its round report.
+// roundProgress adds to a rounds.Progress the fields of the round report that its JSON omits.
 type roundProgress struct {
 	rounds.Progress
 	Sum protocol.Vector `json:"sum,omitempty"`
 	Set protocol.Hash   `json:"set,omitzero"`
 }
 
-// Order is a message from the testnet to a node.
+// Order goes from the testnet to a node.
 type Order struct {
 	Answer uint64         `json:"answer,omitempty"`  // continue: the answer to the question of this number
 	CutOff *protocol.Set  `json:"cut_off,omitempty"` // from these hospitals, and from no others
-	Mangle *MessageFaults `json:"mangle,omitempty"`  // faults that corrupt its messages, from now on
+	Faults *MessageFaults `json:"mangle,omitempty"`  // faults that corrupt its messages, from now on
 }
 
-// SharesOutcome is what a hospital reports at the end, beside the model.
+// SharesOutcome is what a training on secret shares reports beside the model.
 type SharesOutcome struct {
 	Halvings int          `json:"halvings"`
 	Ranges   []spdz.Range `json:"ranges"`

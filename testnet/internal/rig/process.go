@@ -14,23 +14,25 @@ import (
 	"time"
 )
 
+// ExitTimeout is how long a process may take to shut down before it is killed.
+const ExitTimeout = 5 * time.Second
+
 const (
-	controlFD   = 3               // of a process's end of the socket
-	ExitTimeout = 5 * time.Second // for a process that is asked to end
-	quoted      = 8               // lines of a failed process's log
+	controlFD   = 3 // of a process's end of the socket
+	quotedLines = 8 // lines of a failed process's log
 )
 
-// Process is a running hospital-node, and this process's end of a socket to it. It ends with this process, however that ends.
+// Process is a running hospital-node with the testnet's end of its control socket. It never outlives this process.
 type Process struct {
 	Cmd   *exec.Cmd
 	conn  net.Conn
 	write sync.Mutex
 	Done  chan struct{} // closed when it has ended
-	err   error         // how; for after that
+	err   error         // of its exit; valid once Done is closed
 }
 
-// Start starts `hospital-node run` with a log file. It passes each word of the process to hear, one at a time.
-func (p *Process) Start(program, log string, hear func(Message), args ...string) error {
+// Start starts `hospital-node run` with its output in a log file, and passes its messages to handle one at a time.
+func (p *Process) Start(program, log string, handle func(Message), args ...string) error {
 	started := make(chan error, 1)
 	p.Done = make(chan struct{})
 	go func() {
@@ -46,13 +48,13 @@ func (p *Process) Start(program, log string, hear func(Message), args ...string)
 		if started <- err; err != nil {
 			return
 		}
-		words := json.NewDecoder(p.conn)
+		messages := json.NewDecoder(p.conn)
 		for {
-			var w Message
-			if words.Decode(&w) != nil {
+			var m Message
+			if messages.Decode(&m) != nil {
 				break
 			}
-			hear(w)
+			handle(m)
 		}
 		p.conn.Close()
 		p.err = p.Cmd.Wait()
@@ -66,10 +68,11 @@ func (p *Process) launch(program string, log *os.File, args []string) error {
 		return err
 	}
 	defer theirs.Close()
+
 	p.conn, p.Cmd = ours, exec.Command(program, append([]string{"run", "--control", fmt.Sprint(controlFD)}, args...)...)
 	p.Cmd.Env, p.Cmd.Stdout, p.Cmd.Stderr = Environment(), log, log
 	p.Cmd.ExtraFiles = []*os.File{theirs} // becomes controlFD
-	p.Cmd.SysProcAttr = apart()
+	p.Cmd.SysProcAttr = processAttributes()
 	if err := p.Cmd.Start(); err != nil {
 		ours.Close()
 		return err
@@ -77,7 +80,7 @@ func (p *Process) launch(program string, log *os.File, args []string) error {
 	return nil
 }
 
-// Running reports whether the process exists.
+// Running reports whether the process has not yet exited.
 func (p *Process) Running() bool {
 	select {
 	case <-p.Done:
@@ -87,16 +90,17 @@ func (p *Process) Running() bool {
 	}
 }
 
-// Send sends an order to the process. It ignores errors: the reading side notices when the process is gone.
+// Send ignores errors, because the reading side notices when the process is gone.
 func (p *Process) Send(o Order) {
 	p.write.Lock()
 	defer p.write.Unlock()
 	_ = json.NewEncoder(p.conn).Encode(o)
 }
 
+// Signal sends a signal, if the process still exists.
 func (p *Process) Signal(s syscall.Signal) { _ = p.Cmd.Process.Signal(s) }
 
-// Freeze stops the whole process, or lets it continue.
+// Freeze suspends or resumes the whole process.
 func (p *Process) Freeze(frozen bool) {
 	if frozen {
 		p.Signal(syscall.SIGSTOP)
@@ -105,11 +109,11 @@ func (p *Process) Freeze(frozen bool) {
 	}
 }
 
-// Await waits until the process is gone, and kills it if that takes too long.
-func (p *Process) Await(patience time.Duration) {
+// Await waits for the process to exit, and kills it after the timeout.
+func (p *Process) Await(timeout time.Duration) {
 	select {
 	case <-p.Done:
-	case <-time.After(patience):
+	case <-time.After(timeout):
 		p.Signal(syscall.SIGKILL)
 		<-p.Done
 	}
@@ -123,12 +127,12 @@ func (p *Process) killedBy() syscall.Signal {
 	return -1
 }
 
-// Environment returns the environment without settings of hospital-node, which are meant for this process.
+// Environment returns this process's environment without the settings of hospital-node, which are not meant for its children.
 func Environment() []string {
 	return slices.DeleteFunc(os.Environ(), func(variable string) bool { return strings.HasPrefix(variable, "HOSPITAL_NODE_") })
 }
 
-// socketPair makes a socket with two ends: one for this process, and one to inherit.
+// socketPair returns a connected pair: one end for this process, and one for a child to inherit.
 func socketPair() (ours net.Conn, theirs *os.File, err error) {
 	// Nothing may start between the two calls, or it would inherit this process's end.
 	syscall.ForkLock.RLock()
@@ -137,10 +141,12 @@ func socketPair() (ours net.Conn, theirs *os.File, err error) {
 		syscall.CloseOnExec(ends[0])
 		syscall.CloseOnExec(ends[1])
 	}
+
 	syscall.ForkLock.RUnlock()
 	if err != nil {
 		return nil, nil, err
 	}
+
 	file := os.NewFile(uintptr(ends[0]), "control")
 	defer file.Close() // FileConn has a copy
 	theirs = os.NewFile(uintptr(ends[1]), "control")
@@ -150,12 +156,12 @@ func socketPair() (ours net.Conn, theirs *os.File, err error) {
 	return ours, theirs, err
 }
 
-// LastLines quotes the end of a log.
+// LastLines quotes the end of a log, as a suffix for an error message.
 func LastLines(file string) string {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return ""
 	}
 	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
-	return "; its last words:\n  " + strings.Join(lines[max(0, len(lines)-quoted):], "\n  ")
+	return "; its last words:\n  " + strings.Join(lines[max(0, len(lines)-quotedLines):], "\n  ")
 }

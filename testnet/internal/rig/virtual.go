@@ -36,6 +36,7 @@ func InVirtualTime(ctx context.Context, f func(ctx context.Context) error) (err 
 			err = fmt.Errorf("virtual time came to a standstill: %v", standstill)
 		}
 	}()
+
 	synctest.Test(new(testing.T), func(*testing.T) {
 		inside, cancel := context.WithCancelCause(context.Background())
 		defer cancel(nil)
@@ -48,7 +49,7 @@ func InVirtualTime(ctx context.Context, f func(ctx context.Context) error) (err 
 	return err
 }
 
-// watchOutside carries the end of a context into virtual time.
+// watchOutside polls a context from outside, whose channel would stop the virtual clock, and cancels the inner one with it.
 func watchOutside(outside, inside context.Context, cancel context.CancelCauseFunc) {
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
@@ -64,12 +65,13 @@ func watchOutside(outside, inside context.Context, cancel context.CancelCauseFun
 	}
 }
 
-// NewVirtualNet returns a network on which every packet takes the same time, or is lost.
+// NewVirtualNet returns a simulated network with the latency and packet loss of the links.
 func NewVirtualNet(links *Links) *simnet.Simnet {
 	parties := map[string]protocol.Party{}
 	for p := range protocol.Party(protocol.MaxParties) {
 		parties[simnet.IntToPublicIPv4(int(p)+1).String()] = p + 1
 	}
+
 	at := func(a net.Addr) protocol.Party {
 		if len(links.between) == 0 {
 			return 0
@@ -77,6 +79,7 @@ func NewVirtualNet(links *Links) *simnet.Simnet {
 		host, _, _ := net.SplitHostPort(a.String())
 		return parties[host]
 	}
+
 	return &simnet.Simnet{
 		Logger: slog.New(slog.DiscardHandler),
 		LatencyFunc: func(p *simnet.Packet) time.Duration {
@@ -89,6 +92,7 @@ func NewVirtualNet(links *Links) *simnet.Simnet {
 	}
 }
 
+// VirtualAddress returns a hospital's listen address on the simulated network.
 func VirtualAddress(p protocol.Party) string {
 	return fmt.Sprintf("/ip4/%s/udp/8000/quic-v1", simnet.IntToPublicIPv4(int(p)))
 }

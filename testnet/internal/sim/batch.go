@@ -19,7 +19,7 @@ import (
 	"consilium/testnet/internal/input"
 )
 
-// Settings has runs of the pure machine, in the form of the flags of `hospital-node sim`.
+// Settings has the flags of `hospital-node sim`. It converts to and from testnet.Simulation.
 type Settings struct {
 	Hospitals    int
 	Values       int
@@ -38,7 +38,7 @@ type Settings struct {
 	Sliced       string
 }
 
-// Report has their results. Its fields are a contract.
+// Report converts to testnet.SimulationReport, which documents its fields.
 type Report struct {
 	Runs      int
 	Completed int
@@ -64,8 +64,9 @@ type batch struct {
 	chosen string // what was chosen automatically, and why
 }
 
-// Run runs all of them. It reports progress from time to time.
-func Run(ctx context.Context, settings *Settings, tell func(format string, args ...any), logger *slog.Logger) (*Report, error) {
+// Run simulates settings.Runs seeds, and reports progress about once a second. It replaces scheme "auto" in the settings by its
+// choice.
+func Run(ctx context.Context, settings *Settings, progress func(format string, args ...any), logger *slog.Logger) (*Report, error) {
 	f := &batch{Settings: settings}
 	opt, err := f.options()
 	if err != nil {
@@ -75,12 +76,13 @@ func Run(ctx context.Context, settings *Settings, tell func(format string, args 
 		logger.Info(f.chosen)
 	}
 	defer debug.SetGCPercent(debug.SetGCPercent(400)) // many small short-lived messages
+
 	opt.Stop = ctx.Err
 	started, shown := time.Now(), time.Now()
 	summary, err := protocoltest.Batch(opt, f.Runs, func(done int) {
 		if time.Since(shown) >= time.Second {
 			shown = time.Now()
-			tell("%d of %d runs, %.0f a second", done, f.Runs, float64(done)/time.Since(started).Seconds())
+			progress("%d of %d runs, %.0f a second", done, f.Runs, float64(done)/time.Since(started).Seconds())
 		}
 	})
 	if ctx.Err() != nil {
@@ -89,6 +91,7 @@ func Run(ctx context.Context, settings *Settings, tell func(format string, args 
 	if err != nil {
 		return nil, err
 	}
+
 	report := f.report(opt, summary, time.Since(started))
 	if n := len(report.BadSeeds); n > 0 {
 		err = fmt.Errorf("%d runs broke an invariant; the seeds are %v", n, report.BadSeeds)
@@ -115,6 +118,7 @@ func (f *batch) check() error {
 	return nil
 }
 
+// options validates the settings, and translates them for the simulator.
 func (f *batch) options() (protocoltest.Options, error) {
 	t := protocol.Thresholds{Parties: f.Hospitals, Liars: f.Liars, Dropouts: f.Dropouts}
 	opt := protocoltest.Options{
@@ -127,6 +131,7 @@ func (f *batch) options() (protocoltest.Options, error) {
 	if err := errors.Join(t.Validate(), f.check()); err != nil {
 		return opt, err
 	}
+
 	if f.Scheme == "auto" {
 		choice, err := scheme.Choose(t, uint64(f.Values), uint64(protocoltest.Options{
 			Thresholds: t,
@@ -139,8 +144,9 @@ func (f *batch) options() (protocoltest.Options, error) {
 		f.Scheme = choice.Scheme
 		f.chosen = fmt.Sprintf("Scheme %s, chosen automatically: %s.", f.Scheme, choice.Why)
 	}
+
 	opt.Scheme, opt.Modulus = f.Scheme, f.Modulus
-	if err := f.slice(&opt); err != nil {
+	if err := f.chooseSlicing(&opt); err != nil {
 		return opt, err
 	}
 	if f.Scheme == protocol.SchemeShamir {
@@ -151,6 +157,7 @@ func (f *batch) options() (protocoltest.Options, error) {
 	} else if f.Colluders != 0 && f.Scheme != protocol.SchemeMasked {
 		return opt, fmt.Errorf("--colluders is for schemes shamir, masked and auto; the scheme is %s", f.Scheme)
 	}
+
 	switch f.Crypto {
 	case "fast": // scheme paillier without its arithmetic
 	case "real":
@@ -161,14 +168,15 @@ func (f *batch) options() (protocoltest.Options, error) {
 	default:
 		return opt, fmt.Errorf("--crypto %s: fast or real", f.Crypto)
 	}
+
 	if err := f.testKeys(&opt); err != nil {
 		return opt, err
 	}
 	return opt, f.parseFaults(&opt)
 }
 
-// slice decides whether rounds are sliced.
-func (f *batch) slice(opt *protocoltest.Options) error {
+// chooseSlicing decides whether masked rounds are sliced.
+func (f *batch) chooseSlicing(opt *protocoltest.Options) error {
 	var sliced bool
 	switch f.Sliced {
 	case "auto", "":
@@ -184,6 +192,7 @@ func (f *batch) slice(opt *protocoltest.Options) error {
 	default:
 		return fmt.Errorf("--sliced %s: true, false or auto", f.Sliced)
 	}
+
 	if sliced && f.Scheme != protocol.SchemeMasked {
 		return fmt.Errorf("--sliced is about scheme %s; the scheme is %s", protocol.SchemeMasked, f.Scheme)
 	}
@@ -207,17 +216,20 @@ func (f *batch) testKeys(opt *protocoltest.Options) error {
 	if f.Scheme == protocol.SchemeMasked {
 		d.Modulus, d.Sliced = uint32(f.Modulus), opt.Sliced != nil
 	}
+
 	if f.Scheme != protocol.SchemePaillier {
 		_, err := scheme.New(1, d, nil)
 		return err
 	}
-	if t := opt.Thresholds; f.Crypto == "fast" { // stand-ins
+	if t := opt.Thresholds; f.Crypto == "fast" { // the keys are stand-ins
 		return scheme.CheckHolders(t, scheme.Holders(t), scheme.HolderThreshold(t))
 	}
+
 	keys, err := protocoltest.TestKeys(realKeyBits, opt.Thresholds)
 	if err != nil {
 		return err
 	}
+
 	opt.Key = func(self protocol.Party) *scheme.PaillierKey { return keys[self] }
 	d.Key = keys[1].Digest()
 	_, err = scheme.New(1, d, keys[1])
@@ -229,10 +241,12 @@ func (f *batch) parseFaults(opt *protocoltest.Options) error {
 	for i := range names {
 		names[i] = strconv.Itoa(i + 1)
 	}
+
 	texts := slices.Clone(f.Faults)
 	for _, drop := range f.Drops {
 		texts = append(texts, "kill:"+drop)
 	}
+
 	for _, text := range texts {
 		fault, err := protocoltest.ParseFault(text, names)
 		if err != nil {
@@ -241,6 +255,7 @@ func (f *batch) parseFaults(opt *protocoltest.Options) error {
 		if err := protocoltest.CheckFault(fault, opt.Scheme); err != nil {
 			return err
 		}
+
 		if fault.NeedsTolerance() && opt.Thresholds.Liars == 0 {
 			return fmt.Errorf("fault %s makes a hospital lie: say with --tolerate-liars how many the federation tolerates", fault)
 		}
@@ -250,9 +265,11 @@ func (f *batch) parseFaults(opt *protocoltest.Options) error {
 		if err := protocoltest.CheckSums(fault, opt.Sliced != nil); err != nil {
 			return err
 		}
+
 		if fault.Round < 1 {
 			return fmt.Errorf("fault %s: rounds count from 1 here", fault)
 		}
+
 		opt.Faults = append(opt.Faults, fault)
 	}
 	return nil
@@ -281,9 +298,11 @@ func (f *batch) report(opt protocoltest.Options, s protocoltest.Summary, took ti
 	if r.BadSeeds == nil {
 		r.BadSeeds = []uint64{}
 	}
+
 	if opt.Scheme == protocol.SchemePaillier {
 		r.Threshold = scheme.HolderThreshold(opt.Thresholds)
 	}
+
 	for p, count := range s.Named {
 		r.Named[p.String()] = count
 	}

@@ -8,8 +8,8 @@ import (
 	"consilium/protocol"
 )
 
-// RealCrypto returns the signers and sealers of real nodes, for simulated hospitals. Such runs cannot be repeated bit for bit,
-// since boxes take their randomness from the system.
+// RealCrypto returns the signatures and public-key encryption of real nodes, for simulated hospitals. Such runs are not
+// reproducible bit for bit, because encryption draws its randomness from the system.
 func RealCrypto(hospitals int) (signer func(protocol.Party) protocol.Signer, sealer func(protocol.Party) protocol.Sealer, err error) {
 	ids := make([]*identity.Identity, hospitals)
 	keys := make([]ed25519.PublicKey, hospitals)
@@ -20,6 +20,7 @@ func RealCrypto(hospitals int) (signer func(protocol.Party) protocol.Signer, sea
 		}
 		ids[i], keys[i] = identity.FromKey(private), public
 	}
+
 	signer = func(p protocol.Party) protocol.Signer { return identity.NewSigner(ids[p-1], keys) }
 	sealer = func(protocol.Party) protocol.Sealer { return identity.Sealer{} }
 	return signer, sealer, nil

@@ -9,7 +9,7 @@ import (
 	"consilium/protocol/protocoltest"
 )
 
-// MatrixRow is the result of one fault in one phase and scheme. Its fields are a contract.
+// MatrixRow counts the outcomes of one fault in one phase and scheme. It converts to testnet.MatrixRow.
 type MatrixRow struct {
 	Fault     string
 	Phase     string
@@ -22,9 +22,9 @@ type MatrixRow struct {
 	Hung      int
 }
 
-// RunMatrix runs the smallest federation that tolerates each fault, once for each seed. With an error it still returns the
-// finished rows.
-func RunMatrix(ctx context.Context, cells []protocoltest.Cell, seeds int, tell func(string, ...any)) ([]MatrixRow, error) {
+// RunMatrix injects each fault into the smallest federation that tolerates it, once for each seed. With an error it still returns
+// the finished rows.
+func RunMatrix(ctx context.Context, cells []protocoltest.Cell, seeds int, progress func(string, ...any)) ([]MatrixRow, error) {
 	m, rows, bad, shown := protocoltest.Matrix{Large: 16, AddFirst: true}, []MatrixRow{}, 0, time.Now()
 	for i, c := range cells {
 		s, err := protocoltest.BatchOf(1, seeds, func(seed uint64) protocoltest.Options {
@@ -38,6 +38,7 @@ func RunMatrix(ctx context.Context, cells []protocoltest.Cell, seeds int, tell f
 		if err != nil {
 			return rows, err
 		}
+
 		bad += len(s.Bad)
 		rows = append(rows, MatrixRow{
 			Fault: c.Kind, Phase: c.Phase.String(), Scheme: c.Scheme, Runs: s.Runs, Completed: s.Completed,
@@ -45,9 +46,10 @@ func RunMatrix(ctx context.Context, cells []protocoltest.Cell, seeds int, tell f
 		})
 		if time.Since(shown) >= time.Second {
 			shown = time.Now()
-			tell("%d of %d", i+1, len(cells))
+			progress("%d of %d", i+1, len(cells))
 		}
 	}
+
 	if bad > 0 {
 		return rows, fmt.Errorf("%d runs broke something", bad)
 	}

@@ -21,8 +21,8 @@ import (
 	"consilium/testnet/internal/rig"
 )
 
-// Federation has hospitals on this machine that keep running. Each is a process with a home, a table and a log in one folder.
-// They end with this process, however it ends.
+// Federation is a set of long-running hospitals. Each is a process with a home, a table and a log in Dir, and ends with this
+// process.
 type Federation struct {
 	Dir     string
 	members []*Resident
@@ -42,7 +42,7 @@ func Tables(files []string) (tables []Table) {
 	return tables
 }
 
-// InventTables writes a table for each hospital, with the patients of task synthetic, and the dictionary that describes them.
+// InventTables writes synthetic patients for each hospital, and the dictionary that describes them.
 func InventTables(dir string, hospitals int, seed uint64) (tables []Table, err error) {
 	hospitals = cmp.Or(hospitals, cohort.DefaultHospitals)
 	for i := range hospitals {
@@ -57,6 +57,7 @@ func InventTables(dir string, hospitals int, seed uint64) (tables []Table, err e
 		}
 		tables = append(tables, t)
 	}
+
 	text, err := cohort.SyntheticDictionary()
 	if err != nil {
 		return nil, err
@@ -64,13 +65,14 @@ func InventTables(dir string, hospitals int, seed uint64) (tables []Table, err e
 	return tables, durable.WriteFile(filepath.Join(dir, "dictionary.toml"), text, 0o600)
 }
 
-// Found makes the homes of a federation in a folder: keys, a roster that all have signed, and a copy of each table. The
-// federation tolerates that many liars and dropouts. dropouts < 0 stands for the most.
+// Found creates the homes of a federation: keys, a signed roster and a snapshot of each table. The federation tolerates that many
+// Byzantine members (liars) and dropouts; dropouts < 0 stands for the maximum.
 func Found(ctx context.Context, dir, program string, tables []Table, liars, dropouts int) (*Federation, error) {
 	ports, err := rig.FreePorts(2 * len(tables))
 	if err != nil {
 		return nil, err
 	}
+
 	var settings []node.Settings
 	for i, t := range tables {
 		if slices.ContainsFunc(tables[:i], func(o Table) bool { return o.Name == t.Name }) {
@@ -84,10 +86,12 @@ func Found(ctx context.Context, dir, program string, tables []Table, liars, drop
 			Page:      fmt.Sprintf("127.0.0.1:%d", ports[len(tables)+i]),
 		})
 	}
+
 	members, err := rig.MakeHomes(dir, settings)
 	if err != nil {
 		return nil, err
 	}
+
 	f := &Federation{Dir: dir, program: program}
 	for i, m := range members {
 		if file := tables[i].File; file != "" {
@@ -111,10 +115,12 @@ func (f *Federation) sign(members []rig.Member, liars, dropouts int) error {
 	if t.Liars = liars; dropouts >= 0 {
 		t.Dropouts = dropouts
 	}
+
 	r, err := rig.SignedRoster("testnet", members, t, nil)
 	if err != nil {
 		return &input.Error{Cause: err}
 	}
+
 	text, err := r.Encode()
 	for _, m := range f.members {
 		err = errors.Join(err, durable.WriteFile(filepath.Join(m.Home, node.RosterFile), text, 0o600))
@@ -125,7 +131,7 @@ func (f *Federation) sign(members []rig.Member, liars, dropouts int) error {
 // Members returns the hospitals, in the order of the tables.
 func (f *Federation) Members() []*Resident { return f.members }
 
-// names lists the hospitals that suffer a fault.
+// names lists the hospitals that a fault affects.
 func (f *Federation) names(fault protocoltest.Fault) (names []string) {
 	for _, p := range fault.Parties() {
 		names = append(names, f.members[p-1].Name)
@@ -145,7 +151,7 @@ func (f *Federation) Find(name string) (*Resident, error) {
 	return nil, input.Unknown("hospital", name, names)
 }
 
-// Start starts all nodes, and returns when each can be reached.
+// Start starts all nodes, and waits until each is listening.
 func (f *Federation) Start(ctx context.Context) error {
 	errs := make([]error, len(f.members))
 	var all sync.WaitGroup
@@ -156,7 +162,7 @@ func (f *Federation) Start(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// Close ends all nodes, and returns when they are gone.
+// Close stops all nodes, and waits until they have exited.
 func (f *Federation) Close() {
 	var all sync.WaitGroup
 	for _, m := range f.members {

@@ -15,7 +15,7 @@ import (
 	"consilium/testnet/internal/input"
 )
 
-// Playground describes a federation that keeps running on this machine.
+// Playground has the flags of `hospital-node testnet up`. It converts from testnet.Playground.
 type Playground struct {
 	Dir       string
 	Study     string // a file to propose; empty: of invented hospitals, one that fits them
@@ -41,6 +41,7 @@ func (f Playground) Found(ctx context.Context, program string) (federation *Fede
 		}
 		return federation, f.Study, err
 	}
+
 	if err := f.check(); err != nil {
 		return nil, "", &input.Error{Cause: err}
 	}
@@ -49,6 +50,7 @@ func (f Playground) Found(ctx context.Context, program string) (federation *Fede
 			err = errors.Join(err, emptyDir(f.Dir))
 		}
 	}()
+
 	tables, err := f.members()
 	if err != nil {
 		return nil, "", &input.Error{Cause: err}
@@ -62,6 +64,7 @@ func (f Playground) Found(ctx context.Context, program string) (federation *Fede
 			err = durable.WriteFile(f.Study, []byte(pilot), 0o600)
 		}
 	}
+
 	if err == nil {
 		federation, err = Found(ctx, f.Dir, program, tables, 0, -1)
 	}
@@ -71,16 +74,18 @@ func (f Playground) Found(ctx context.Context, program string) (federation *Fede
 	return federation, f.Study, err
 }
 
-// members returns the hospitals with tables, and those without patients who help them in the study.
+// members returns the hospitals with tables, followed by the helpers that the study names.
 func (f Playground) members() ([]Table, error) {
 	all := Tables(f.Tables)
 	if f.Study == "" || len(all) == 0 {
 		return all, nil
 	}
+
 	s, err := study.Read(f.Study)
 	if err != nil {
 		return nil, err
 	}
+
 	for _, name := range s.Helpers {
 		all = append(all, Table{Name: name})
 	}
@@ -110,7 +115,7 @@ func emptyDir(dir string) error {
 	return err
 }
 
-// pilot is the study for invented hospitals.
+// pilot is the default study for synthetic hospitals.
 const pilot = `name = "pilot"
 purpose = "Who has heart disease?"
 dictionary = "dictionary.toml"
@@ -127,14 +132,17 @@ func (f *Federation) ProposeHalf(ctx context.Context, file string) (name string,
 	if err != nil {
 		return "", &input.Error{Cause: err}
 	}
+
 	all := f.Members()
 	if _, err := all[0].Client().SendDocuments(ctx, file); err != nil {
 		return "", err
 	}
+
 	shown, err := all[0].Client().Propose(ctx, service.Wanted{Person: "testnet", Files: files})
 	if err != nil {
 		return "", err
 	}
+
 	for _, r := range all[1 : len(all)-2] {
 		if err := r.Approve(ctx, shown.Hash); err != nil {
 			return "", err

@@ -17,7 +17,7 @@ import (
 	"consilium/testnet/internal/rig"
 )
 
-// Resident is a hospital of a federation that keeps running.
+// Resident is a hospital of a [Federation].
 type Resident struct {
 	Name       string
 	Home       string
@@ -28,7 +28,7 @@ type Resident struct {
 
 	mu      sync.Mutex
 	process *rig.Process // nil while it is stopped
-	struck  string       // by what, until it is healed
+	fault   string       // the injected fault, until it is healed
 }
 
 const running = "running"
@@ -36,10 +36,10 @@ const running = "running"
 // Log returns the file with the node's output.
 func (r *Resident) Log() string { return r.Home + ".log" }
 
-// Client returns a client of the hospital's node, as its people use it.
+// Client returns a client of the node's local interface.
 func (r *Resident) Client() *service.Client { return service.NewClient(r.Home) }
 
-// Invite makes a link with which a person can sign in at the hospital's page, once.
+// Invite returns a one-time link with which a person signs in at the hospital's page.
 func (r *Resident) Invite(ctx context.Context, person string) (string, error) {
 	link := struct {
 		Person string `json:"person"`
@@ -49,13 +49,13 @@ func (r *Resident) Invite(ctx context.Context, person string) (string, error) {
 	return link.URL, err
 }
 
-// State describes the hospital in a word: running, stopped, or its fault.
+// State returns "running", "stopped", or the kind of the injected fault.
 func (r *Resident) State() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch {
-	case r.struck != "":
-		return r.struck
+	case r.fault != "":
+		return r.fault
 	case r.process == nil || !r.process.Running():
 		return "stopped"
 	}
@@ -69,17 +69,19 @@ func (r *Resident) Start(ctx context.Context) error {
 	if r.process != nil && r.process.Running() {
 		return nil
 	}
+
 	p, listening := &rig.Process{}, make(chan struct{})
-	told := sync.OnceFunc(func() { close(listening) })
+	markListening := sync.OnceFunc(func() { close(listening) })
 	err := p.Start(cmp.Or(r.program, r.federation.program), r.Log(), func(w rig.Message) {
 		if w.Listening != nil {
-			told()
+			markListening()
 		}
 	}, "--home", r.Home)
 	if err != nil {
 		return err
 	}
-	r.process, r.struck = p, ""
+
+	r.process, r.fault = p, ""
 	select {
 	case <-listening:
 		return nil
@@ -91,8 +93,8 @@ func (r *Resident) Start(ctx context.Context) error {
 	}
 }
 
-// do calls f with the process, if there is one.
-func (r *Resident) do(f func(*rig.Process)) {
+// withProcess calls f under the lock, if the node is running.
+func (r *Resident) withProcess(f func(*rig.Process)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.process != nil && r.process.Running() {
@@ -100,9 +102,9 @@ func (r *Resident) do(f func(*rig.Process)) {
 	}
 }
 
-// end ends the process by a signal, and returns when it is gone.
-func (r *Resident) end(by syscall.Signal) {
-	r.do(func(p *rig.Process) {
+// terminate signals the process, even a suspended one, and waits for it to exit.
+func (r *Resident) terminate(by syscall.Signal) {
+	r.withProcess(func(p *rig.Process) {
 		p.Signal(syscall.SIGCONT)
 		p.Signal(by)
 		p.Await(rig.ExitTimeout)
@@ -113,9 +115,9 @@ func (r *Resident) end(by syscall.Signal) {
 }
 
 // Stop stops the node as its administrator would.
-func (r *Resident) Stop() { r.end(syscall.SIGTERM) }
+func (r *Resident) Stop() { r.terminate(syscall.SIGTERM) }
 
-// InjectFault begins a fault of the hospital, which lasts until Heal.
+// InjectFault begins a fault that lasts until Heal.
 func (r *Resident) InjectFault(kind string) error {
 	if kinds := protocoltest.ProcessKinds(); !slices.Contains(kinds, kind) {
 		return input.Unknown("fault", kind, kinds)
@@ -123,28 +125,30 @@ func (r *Resident) InjectFault(kind string) error {
 	if state := r.State(); state != running {
 		return fmt.Errorf("%s is not running: %s", r.Name, state)
 	}
+
 	switch kind {
 	case protocoltest.Kill:
-		r.end(syscall.SIGKILL)
+		r.terminate(syscall.SIGKILL)
 	case protocoltest.Pause:
-		r.do(func(p *rig.Process) { p.Freeze(true) })
+		r.withProcess(func(p *rig.Process) { p.Freeze(true) })
 	case protocoltest.Disconnect:
-		r.order(rig.Order{CutOff: &node.Everybody})
+		r.send(rig.Order{CutOff: &node.Everybody})
 	default:
-		r.order(rig.Order{Mangle: &rig.MessageFaults{kind}})
+		r.send(rig.Order{Faults: &rig.MessageFaults{kind}})
 	}
-	r.is(kind)
+
+	r.setFault(kind)
 	return nil
 }
 
-// is notes the fault of the hospital.
-func (r *Resident) is(struck string) {
+// setFault records the present fault; "" stands for none.
+func (r *Resident) setFault(kind string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.struck = struck
+	r.fault = kind
 }
 
-// Partition splits the network, so that these hospitals and the others only reach their own side. Healing one of these ends it.
+// Partition splits the network between these hospitals and the rest. Healing one of them ends the partition.
 func (f *Federation) Partition(names []string) error {
 	var side, rest protocol.Set
 	var members []*Resident
@@ -159,13 +163,15 @@ func (f *Federation) Partition(names []string) error {
 		side.Add(protocol.Party(i + 1))
 		members = append(members, r)
 	}
+
 	if side.Len() < len(names) || rest == (protocol.Set{}) {
 		return &input.Error{Cause: errors.New(
 			"a partition is between some of the hospitals and the others: as in `testnet strike partition:north,south`")}
 	}
+
 	for _, r := range members {
-		r.order(rig.Order{CutOff: &rest})
-		r.is(protocoltest.Partition)
+		r.send(rig.Order{CutOff: &rest})
+		r.setFault(protocoltest.Partition)
 	}
 	return nil
 }
@@ -178,22 +184,23 @@ func (r *Resident) Heal(ctx context.Context) error {
 	case protocoltest.Kill, "stopped":
 		return r.Start(ctx)
 	case protocoltest.Pause:
-		r.do(func(p *rig.Process) { p.Freeze(false) })
+		r.withProcess(func(p *rig.Process) { p.Freeze(false) })
 	case protocoltest.Partition:
 		for _, other := range r.federation.members {
 			if other != r && other.State() == protocoltest.Partition {
-				other.isBack()
+				other.clearFault()
 			}
 		}
 	}
-	r.isBack()
+
+	r.clearFault()
 	return nil
 }
 
-// isBack reconnects the hospital to all others, and stops corrupting its messages.
-func (r *Resident) isBack() {
-	r.order(rig.Order{CutOff: &protocol.Set{}, Mangle: &rig.MessageFaults{}})
-	r.is("")
+// clearFault reconnects the hospital to all others, and ends its message faults.
+func (r *Resident) clearFault() {
+	r.send(rig.Order{CutOff: &protocol.Set{}, Faults: &rig.MessageFaults{}})
+	r.setFault("")
 }
 
-func (r *Resident) order(o rig.Order) { r.do(func(p *rig.Process) { p.Send(o) }) }
+func (r *Resident) send(o rig.Order) { r.withProcess(func(p *rig.Process) { p.Send(o) }) }

@@ -20,11 +20,11 @@ import (
 
 // The process that started a federation manages it. Other commands send it orders over a socket in the federation's folder.
 const (
-	upSocket = "testnet.sock"
-	upFile   = "testnet.json" // its hospitals
+	socketFile  = "testnet.sock"
+	membersFile = "testnet.json" // its hospitals
 )
 
-// Status describes the state of a hospital.
+// Status describes a hospital. Its JSON is stored in the folder and sent over the socket.
 type Status struct {
 	Name    string `json:"name"`
 	Home    string `json:"home"`
@@ -34,7 +34,7 @@ type Status struct {
 	State   string `json:"state"` // running, stopped, or its fault
 }
 
-// Status returns that of all hospitals, in their order.
+// Status returns the state of all hospitals, in their order.
 func (f *Federation) Status() (all []Status) {
 	for _, r := range f.members {
 		all = append(all, Status{
@@ -49,25 +49,27 @@ func (f *Federation) Status() (all []Status) {
 	return all
 }
 
-// Save writes down which hospitals there are, for Reopen.
+// Save writes the list of hospitals, for Reopen.
 func (f *Federation) Save() error {
 	text, err := json.MarshalIndent(f.Status(), "", "  ")
 	if err != nil {
 		return err
 	}
-	return durable.WriteFile(filepath.Join(f.Dir, upFile), append(text, '\n'), 0o600)
+	return durable.WriteFile(filepath.Join(f.Dir, membersFile), append(text, '\n'), 0o600)
 }
 
 // Reopen returns the federation that is already in a folder, or nil.
 func Reopen(dir, program string) (*Federation, error) {
-	text, err := durable.ReadFile(filepath.Join(dir, upFile))
+	text, err := durable.ReadFile(filepath.Join(dir, membersFile))
 	if text == nil || err != nil {
 		return nil, err
 	}
+
 	var all []Status
 	if err := json.Unmarshal(text, &all); err != nil {
-		return nil, fmt.Errorf("%s: %w", filepath.Join(dir, upFile), err)
+		return nil, fmt.Errorf("%s: %w", filepath.Join(dir, membersFile), err)
 	}
+
 	f := &Federation{Dir: dir, program: program}
 	for _, s := range all {
 		f.members = append(f.members, &Resident{
@@ -81,10 +83,10 @@ func Reopen(dir, program string) (*Federation, error) {
 	return f, nil
 }
 
-// Listen accepts commands, which wait until Serve answers them. So a hospital can be stopped as soon as its node runs. The nodes
-// have to run already: only then does no other process manage the same folder.
+// Listen opens the command socket. Commands queue until Serve answers them, so a hospital can be stopped as soon as it runs. Start
+// the nodes first: their locks on the homes prove that no other process manages the folder.
 func (f *Federation) Listen() (err error) {
-	f.commands, err = socket.Listen(f.Dir, upSocket)
+	f.commands, err = socket.Listen(f.Dir, socketFile)
 	return err
 }
 
@@ -97,7 +99,8 @@ func (f *Federation) Serve(ctx context.Context) error {
 			return err
 		}
 	}
-	defer os.Remove(filepath.Join(f.Dir, upSocket))
+	defer os.Remove(filepath.Join(f.Dir, socketFile))
+
 	all := http.NewServeMux()
 	all.HandleFunc("GET /hospitals", func(w http.ResponseWriter, _ *http.Request) { f.reply(w, nil) })
 	all.HandleFunc("POST /down", func(w http.ResponseWriter, _ *http.Request) {
@@ -105,8 +108,9 @@ func (f *Federation) Serve(ctx context.Context) error {
 		f.reply(w, nil)
 		time.AfterFunc(100*time.Millisecond, down) // when the answer is there
 	})
+
 	all.HandleFunc("POST /hospitals/{name}/{action}", func(w http.ResponseWriter, r *http.Request) {
-		f.reply(w, f.act(r.Context(), r.PathValue("name"), r.PathValue("action"), r.URL.Query().Get("kind")))
+		f.reply(w, f.execute(r.Context(), r.PathValue("name"), r.PathValue("action"), r.URL.Query().Get("kind")))
 	})
 	server := &http.Server{Handler: all, ReadHeaderTimeout: 5 * time.Second}
 	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
@@ -116,14 +120,16 @@ func (f *Federation) Serve(ctx context.Context) error {
 	return nil
 }
 
-func (f *Federation) act(ctx context.Context, name, action, kind string) error {
+func (f *Federation) execute(ctx context.Context, name, action, kind string) error {
 	if action == "strike" && kind == protocoltest.Partition {
 		return f.Partition(strings.Split(name, ","))
 	}
+
 	r, err := f.Find(name)
 	if err != nil {
 		return err
 	}
+
 	switch action {
 	case "start":
 		return r.Start(ctx)
@@ -137,14 +143,14 @@ func (f *Federation) act(ctx context.Context, name, action, kind string) error {
 	return nil
 }
 
-type upAnswer struct {
+type reply struct {
 	Error     string   `json:"error,omitempty"`
 	Wrong     bool     `json:"wrong,omitempty"` // the order was wrong, not its execution
 	Hospitals []Status `json:"hospitals"`
 }
 
 func (f *Federation) reply(w http.ResponseWriter, err error) {
-	a := upAnswer{Hospitals: f.Status()}
+	a := reply{Hospitals: f.Status()}
 	if err != nil {
 		a.Error, a.Wrong = err.Error(), errors.As(err, new(*input.Error))
 	}
@@ -154,9 +160,9 @@ func (f *Federation) reply(w http.ResponseWriter, err error) {
 // ErrNotUp says that no federation runs in a folder.
 var ErrNotUp = errors.New("no testnet runs")
 
-// Send sends an order to the process that manages a federation. action is "" for none, "down", or start, stop, heal or strike
-// with a hospital's name. strike also needs a kind of fault, and a partition has several names. It returns the state of all
-// hospitals afterwards.
+// Send sends a command to the process that manages the federation in dir, and returns the state of all hospitals afterwards.
+// action is "" for none, "down", or one of "start", "stop", "heal" and "strike" with a hospital's name. "strike" also takes a kind
+// of fault, and several names separated by commas for a partition.
 func Send(ctx context.Context, dir, action, name, kind string) ([]Status, error) {
 	method, path := http.MethodPost, "/hospitals/"+url.PathEscape(name)+"/"+action+"?kind="+url.QueryEscape(kind)
 	switch action {
@@ -165,11 +171,13 @@ func Send(ctx context.Context, dir, action, name, kind string) ([]Status, error)
 	case "down":
 		path = "/down"
 	}
+
 	r, err := http.NewRequestWithContext(ctx, method, "http://testnet"+path, nil)
 	if err != nil {
 		return nil, err
 	}
-	client := socket.Client(dir, upSocket)
+
+	client := socket.Client(dir, socketFile)
 	response, err := client.Do(r)
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
@@ -178,10 +186,12 @@ func Send(ctx context.Context, dir, action, name, kind string) ([]Status, error)
 		return nil, fmt.Errorf("%w in %s: start one with `hospital-node testnet up`, or name its folder with --dir", ErrNotUp, dir)
 	}
 	defer response.Body.Close()
-	var a upAnswer
+
+	var a reply
 	if err := json.NewDecoder(response.Body).Decode(&a); err != nil {
 		return nil, err
 	}
+
 	switch {
 	case a.Wrong:
 		return a.Hospitals, &input.Error{Cause: errors.New(a.Error)}

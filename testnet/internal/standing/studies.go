@@ -19,10 +19,10 @@ import (
 	"consilium/protocol/protocoltest"
 )
 
-// Moments are the parts of a study in which hospitals can be struck.
+// Moments are the stages of a study at which a fault can be injected, in order.
 var Moments = []string{"waits", "begins", "runs", "ended"}
 
-// ParseFault parses a fault at such a moment.
+// ParseFault parses KIND:NAME@MOMENT[+SECONDS]. Only a fault after the end of the study may be permanent.
 func ParseFault(text string, hospitals []string) (protocoltest.Fault, error) {
 	f, err := protocoltest.Grammar{Kinds: protocoltest.ProcessKinds(), Names: hospitals, Moments: Moments}.Parse(text)
 	if err == nil && f.ForGood() && f.Moment != "ended" {
@@ -31,7 +31,7 @@ func ParseFault(text string, hospitals []string) (protocoltest.Fault, error) {
 	return f, err
 }
 
-// Outcome has the outcome of a study in a testnet.
+// Outcome says how a study ended at the hospitals.
 type Outcome struct {
 	Name     string
 	State    proposal.State
@@ -46,65 +46,60 @@ type Outcome struct {
 // OK reports whether the study is finished everywhere, with one result.
 func (r *Outcome) OK() bool { return r.State == proposal.Finished && r.Same }
 
-// RunStudy runs a study from its proposal to the end, and strikes hospitals on the way.
+// RunStudy proposes a study at the hospital named by, has it approved everywhere and waits for its end, injecting the faults on
+// the way.
 func (f *Federation) RunStudy(
-	ctx context.Context,
-	files map[string][]byte,
-	by string,
-	faults []protocoltest.Fault,
-	tell func(string),
-) (*Outcome,
-	error) {
-	l, err := f.propose(ctx, files, by, faults, tell)
+	ctx context.Context, files map[string][]byte, by string, faults []protocoltest.Fault, progress func(string),
+) (*Outcome, error) {
+	l, err := f.propose(ctx, files, by, faults, progress)
 	if err != nil {
 		return nil, err
 	}
-	return l.report, l.lead(ctx)
+	return l.report, l.run(ctx)
 }
 
-// propose proposes a study at a hospital.
+// propose submits a study at the hospital named by.
 func (f *Federation) propose(
-	ctx context.Context,
-	files map[string][]byte,
-	by string,
-	faults []protocoltest.Fault,
-	tell func(string),
-) (*studyLife,
-	error) {
+	ctx context.Context, files map[string][]byte, by string, faults []protocoltest.Fault, progress func(string),
+) (*studyRun, error) {
 	proposer, err := f.Find(by)
 	if err != nil {
 		return nil, err
 	}
-	l := &studyLife{
+
+	l := &studyRun{
 		federation: f,
 		faults:     faults,
-		tell:       tell,
+		progress:   progress,
 		report:     &Outcome{Injected: []string{}, States: map[string]string{}},
 		started:    time.Now(),
 	}
+
 	shown, err := proposer.Client().Propose(ctx, service.Wanted{Person: "testnet", Files: files})
 	if err != nil {
 		return nil, err
 	}
+
 	l.report.Name, l.hash = shown.Name, shown.Hash
-	tell(shown.Name + " is proposed by " + by)
+	progress(shown.Name + " is proposed by " + by)
 	return l, nil
 }
 
-// studyLife is a study in progress.
-type studyLife struct {
+// studyRun is a study in progress.
+type studyRun struct {
 	federation *Federation
 	hash       string
 	faults     []protocoltest.Fault
 	report     *Outcome
-	tell       func(string)
+	progress   func(string)
 	started    time.Time
 	healing    sync.WaitGroup
 }
 
-// lead runs the study from moment to moment.
-func (l *studyLife) lead(ctx context.Context) error {
+// run injects the faults of each moment, and then advances the study to the next moment.
+func (l *studyRun) run(ctx context.Context) error {
 	defer l.healing.Wait()
+
 	next := map[string]func([]service.Listed) bool{
 		"begins": func(all []service.Listed) bool {
 			return slices.ContainsFunc(all, isOver) || slices.ContainsFunc(all, isUnderWay)
@@ -113,29 +108,31 @@ func (l *studyLife) lead(ctx context.Context) error {
 		"ended": func(all []service.Listed) bool { return !slices.ContainsFunc(all, lacksResult) },
 	}
 	for _, moment := range Moments {
-		err := l.strike(ctx, moment)
+		err := l.injectFaults(ctx, moment)
 		if moment == "ended" {
 			l.healing.Wait()
 		}
 		if err == nil && next[moment] == nil {
 			err = l.approve(ctx)
 		} else if err == nil {
-			err = l.until(ctx, next[moment])
+			err = l.waitUntil(ctx, next[moment])
 		}
 		if err != nil {
 			return err
 		}
 	}
+
 	l.report.Seconds = time.Since(l.started).Seconds()
 	return l.compare(ctx)
 }
 
-// strike strikes the hospitals that are due at this moment, and heals them later.
-func (l *studyLife) strike(ctx context.Context, when string) error {
+// injectFaults injects the faults of one moment, and heals the temporary ones in the background.
+func (l *studyRun) injectFaults(ctx context.Context, when string) error {
 	for _, fault := range l.faults {
 		if fault.Moment != when {
 			continue
 		}
+
 		names := l.federation.names(fault)
 		r, err := l.federation.Find(names[0])
 		if err == nil && fault.Kind == protocoltest.Partition {
@@ -146,15 +143,18 @@ func (l *studyLife) strike(ctx context.Context, when string) error {
 		if err != nil {
 			return err
 		}
+
 		text := fmt.Sprintf("%s: %s while %s %s", words.And(names), fault.Kind, l.report.Name, when)
 		if when == "ended" {
 			text = fmt.Sprintf("%s: %s after %s ended", words.And(names), fault.Kind, l.report.Name)
 		}
+
 		l.report.Injected, l.report.Faults = append(l.report.Injected, text), append(l.report.Faults, fault)
-		l.tell("  ! " + text)
+		l.progress("  ! " + text)
 		if fault.ForGood() {
 			continue
 		}
+
 		l.healing.Go(func() {
 			select {
 			case <-time.After(time.Duration(fault.Lasts) * time.Millisecond):
@@ -162,14 +162,15 @@ func (l *studyLife) strike(ctx context.Context, when string) error {
 				return
 			}
 			if err := r.Heal(ctx); err == nil {
-				l.tell("  + " + words.And(names) + " is back")
+				l.progress("  + " + words.And(names) + " is back")
 			}
 		})
 	}
 	return nil
 }
 
-// Approve lets the hospital's people read a study and approve it, unless they have.
+// Approve approves a study at this hospital, unless it has answered already. It retries for a few seconds, while the proposal may
+// be on its way.
 func (r *Resident) Approve(ctx context.Context, hash string) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
@@ -178,26 +179,27 @@ func (r *Resident) Approve(ctx context.Context, hash string) error {
 		if err == nil && shown.Mine == "" {
 			_, err = r.Client().Answer(ctx, hash[:16], service.Reply{Approve: true, Person: "testnet", Hash: shown.Hash})
 		}
-		if err == nil || pause(ctx) != nil { // it may not have heard of the study yet
+		if err == nil || pollDelay(ctx) != nil { // it may not have heard of the study yet
 			return err
 		}
 	}
 }
 
-// approve lets all hospitals approve, and those with a fault as soon as they are back.
-func (l *studyLife) approve(ctx context.Context) error {
+// approve approves at every hospital, and waits for those that have a fault.
+func (l *studyRun) approve(ctx context.Context) error {
 	for _, r := range l.federation.members {
 		for r.Approve(ctx, l.hash) != nil {
-			if err := pause(ctx); err != nil {
+			if err := pollDelay(ctx); err != nil {
 				return err
 			}
 		}
 	}
-	l.tell(l.report.Name + " is approved by all")
+
+	l.progress(l.report.Name + " is approved by all")
 	return nil
 }
 
-func pause(ctx context.Context) error {
+func pollDelay(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
 		return ctx.Err()
@@ -208,15 +210,15 @@ func pause(ctx context.Context) error {
 
 func isOver(s service.Listed) bool { return s.State.Closed() }
 
-// lacksResult reports whether a hospital has not reached the end itself, or has yet to fetch the result.
+// lacksResult reports whether a hospital has yet to reach the end, or to fetch the result.
 func lacksResult(s service.Listed) bool {
 	return !isOver(s) || s.State == proposal.Finished && s.Results == ""
 }
 
 func isUnderWay(s service.Listed) bool { return s.Round > 0 }
 
-// until waits for a condition on what hospitals report about the study. It leaves out those with a fault.
-func (l *studyLife) until(ctx context.Context, holds func([]service.Listed) bool) error {
+// waitUntil polls the hospitals that can answer until their states of the study satisfy the condition.
+func (l *studyRun) waitUntil(ctx context.Context, holds func([]service.Listed) bool) error {
 	for {
 		var all []service.Listed
 		for _, r := range l.federation.members {
@@ -230,17 +232,18 @@ func (l *studyLife) until(ctx context.Context, holds func([]service.Listed) bool
 			}
 			cancel()
 		}
+
 		if len(all) > 0 && holds(all) {
 			return nil
 		}
-		if err := pause(ctx); err != nil {
+		if err := pollDelay(ctx); err != nil {
 			return fmt.Errorf("%s does not come to its end: %s: %w", l.report.Name, l.report.Why, err)
 		}
 	}
 }
 
-// compare checks whether all have the same results.
-func (l *studyLife) compare(ctx context.Context) error {
+// compare checks whether all running hospitals hold the same result.
+func (l *studyRun) compare(ctx context.Context) error {
 	var first []byte
 	l.report.Same = true
 	for _, r := range l.federation.members {
@@ -248,10 +251,12 @@ func (l *studyLife) compare(ctx context.Context) error {
 			delete(l.report.States, r.Name)
 			continue
 		}
+
 		s, err := r.Client().Look(ctx, l.hash[:16])
 		if err != nil {
 			return err
 		}
+
 		result, err := readResult(s.Results)
 		if err != nil && s.State == proposal.Finished {
 			return fmt.Errorf("%s has finished the study and holds no result: %w", r.Name, err)
@@ -259,6 +264,7 @@ func (l *studyLife) compare(ctx context.Context) error {
 		if first == nil {
 			first = result
 		}
+
 		l.report.Same = l.report.Same && bytes.Equal(first, result)
 	}
 	return nil

@@ -41,7 +41,7 @@ func (y *year) draft(name string, number int, task bool) (map[string][]byte, err
 // upgrades installs this release at a hospital. Before the last one upgrades, a hospital asks a question, which waits for the
 // upgrade.
 func (y *year) upgrades(ctx context.Context, who *Resident, number int) error {
-	var waiting *studyLife
+	var waiting *studyRun
 	if y.isOld(who) && len(slices.DeleteFunc(slices.Clone(y.federation.members), y.isOld)) == len(y.federation.members)-1 {
 		files, err := y.draft("before-the-last-upgrade", number, false)
 		if err != nil {
@@ -57,16 +57,16 @@ func (y *year) upgrades(ctx context.Context, who *Resident, number int) error {
 		names := func(s service.Listed) bool {
 			return s.State == proposal.Waiting && strings.Contains(strings.ToLower(s.Now), who.Name)
 		}
-		if err := waiting.until(ctx, func(all []service.Listed) bool { return slices.ContainsFunc(all, names) }); err != nil {
+		if err := waiting.waitUntil(ctx, func(all []service.Listed) bool { return slices.ContainsFunc(all, names) }); err != nil {
 			return fmt.Errorf("nobody says that a study waits for %s to upgrade: %w", who.Name, err)
 		}
 	}
-	y.tell("%s upgrades", who.Name)
+	y.log("%s upgrades", who.Name)
 	who.Stop()
 	who.program = ""
 	if err := who.Start(ctx); err != nil || waiting == nil {
 		return err
 	}
-	err := waiting.lead(ctx)
+	err := waiting.run(ctx)
 	return y.note(waiting.report, err)
 }

@@ -63,8 +63,8 @@ const (
 	upgrade       = "upgrade"
 )
 
-// yearPatience limits the time for a study and the events before it.
-const yearPatience = 10 * time.Minute
+// yearTimeout limits the time for a study and the events before it.
+const yearTimeout = 10 * time.Minute
 
 // yearStudies are the questions of a year, asked in turn.
 var yearStudies = []string{
@@ -85,9 +85,9 @@ type year struct {
 	report     *yearReport
 }
 
-// live runs the year with the program in a folder. Four hospitals found a federation, and people decide by its commands. At the
+// run runs the year with the program in a folder. Four hospitals found a federation, and people decide by its commands. At the
 // end, the results of each study are read at each of its members.
-func (y yearPlan) live(ctx context.Context, dir, program string) (*yearReport, error) {
+func (y yearPlan) run(ctx context.Context, dir, program string) (*yearReport, error) {
 	all, err := InventTables(dir, cohort.DefaultHospitals+y.Members, y.Seed)
 	if err != nil {
 		return nil, err
@@ -120,7 +120,7 @@ func (y yearPlan) live(ctx context.Context, dir, program string) (*yearReport, e
 
 // month runs the events before a study, and the study.
 func (y *year) month(ctx context.Context, number int, events []string, kills int) error {
-	ctx, cancel := context.WithTimeout(ctx, yearPatience)
+	ctx, cancel := context.WithTimeout(ctx, yearTimeout)
 	defer cancel()
 	for _, event := range events {
 		if err := y.happen(ctx, event, number); err != nil {
@@ -152,7 +152,7 @@ func (y *year) draw() (events map[int][]string, kills map[int]int) {
 	return events, kills
 }
 
-func (y *year) tell(format string, args ...any) {
+func (y *year) log(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	y.report.Events = append(y.report.Events, text)
 	y.Tell(text)
@@ -216,7 +216,7 @@ func (y *year) happen(ctx context.Context, event string, number int) error {
 			return err
 		}
 		who.Address = fmt.Sprintf("/ip4/127.0.0.1/tcp/%d", port[0])
-		y.tell("%s moves to another address", who.Name)
+		y.log("%s moves to another address", who.Name)
 		if _, err := who.command(ctx, "", "address", who.Address); err != nil {
 			return err
 		}
@@ -230,7 +230,7 @@ func (y *year) happen(ctx context.Context, event string, number int) error {
 
 // losesDisk deletes a home, and restores it from a back-up.
 func (y *year) losesDisk(ctx context.Context, who *Resident) error {
-	y.tell("%s loses its disk", who.Name)
+	y.log("%s loses its disk", who.Name)
 	file, phrase := filepath.Join(y.dir, who.Name+".age"), filepath.Join(y.dir, "phrase.txt")
 	if err := durable.WriteFile(phrase, []byte("four invented words here\n"), 0o600); err != nil {
 		return err
@@ -238,7 +238,7 @@ func (y *year) losesDisk(ctx context.Context, who *Resident) error {
 	if _, err := who.command(ctx, "", "backup", file, "--passphrase-file", phrase); err != nil {
 		return err
 	}
-	who.end(syscall.SIGKILL)
+	who.terminate(syscall.SIGKILL)
 	if err := os.RemoveAll(who.Home); err != nil {
 		return err
 	}
@@ -252,7 +252,7 @@ func (y *year) losesDisk(ctx context.Context, who *Resident) error {
 func (y *year) joins(ctx context.Context) error {
 	f, t := y.federation, y.tables[0]
 	y.tables = y.tables[1:]
-	y.tell("%s joins", t.Name)
+	y.log("%s joins", t.Name)
 	host := f.members[0]
 	var invited struct{ Invitations []struct{ Invitation string } }
 	if err := host.ask(ctx, &invited, "invite", t.Name); err != nil {
@@ -281,7 +281,7 @@ func (y *year) joins(ctx context.Context) error {
 // leaves removes a hospital. Its node ends by itself, and its home stays readable.
 func (y *year) leaves(ctx context.Context, who *Resident) error {
 	f := y.federation
-	y.tell("%s leaves", who.Name)
+	y.log("%s leaves", who.Name)
 	f.members = slices.DeleteFunc(f.members, func(r *Resident) bool { return r == who })
 	defer who.Stop()
 	if _, err := f.members[0].command(ctx, "", "remove", who.Name); err != nil {
@@ -331,7 +331,7 @@ func until(ctx context.Context, try func() error) error {
 		if err == nil {
 			return nil
 		}
-		if ended := pause(ctx); ended != nil {
+		if ended := pollDelay(ctx); ended != nil {
 			return errors.Join(ended, err)
 		}
 	}
@@ -361,7 +361,7 @@ func (r *Resident) ask(ctx context.Context, answer any, args ...string) error {
 // measure measures the nodes.
 func (y *year) measure() (l load, err error) {
 	for _, r := range y.federation.members {
-		r.do(func(p *rig.Process) {
+		r.withProcess(func(p *rig.Process) {
 			at := fmt.Sprintf("/proc/%d/", p.Cmd.Process.Pid)
 			files, _ := os.ReadDir(at + "fd")
 			l.Descriptors = max(l.Descriptors, len(files))
@@ -420,7 +420,7 @@ func TestYear(t *testing.T) {
 			Before: released(t),
 		}
 	}
-	r, err := y.live(t.Context(), t.TempDir(), program)
+	r, err := y.run(t.Context(), t.TempDir(), program)
 	if r != nil {
 		for i, l := range r.Load {
 			t.Logf("after study %d: %d kB, %d descriptors, %d bytes of disk", i+1, l.Memory, l.Descriptors, l.Disk)

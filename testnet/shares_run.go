@@ -22,7 +22,7 @@ import (
 )
 
 // A study on shares waits for all its hospitals. A hospital that returns continues with the others from a checkpoint. If one is
-// gone for good, the others share their shares again, if they are enough. They then form their own cohort, with its own roster.
+// gone for good, the others share their shares again, if they are enough. They then form their own committee, with its own roster.
 
 // committee has the hospitals that compute together.
 type committee struct {
@@ -32,11 +32,11 @@ type committee struct {
 	file    string          // of the roster
 	over    context.Context // ends when another takes its place
 	end     context.CancelFunc
-	running int        // lives
+	running int        // nodes
 	before  *committee // whose place it took
 }
 
-// partyOf returns a hospital's number in the cohort, or 0.
+// partyOf returns a hospital's number in the committee, or 0.
 func (c *committee) partyOf(h *hospital) int {
 	for party, m := range c.members {
 		if m == h {
@@ -54,7 +54,7 @@ func (c *committee) names() []string {
 	return names
 }
 
-// attempt is one computation of a cohort, from the beginning or from a checkpoint. Its seeds are known if the hospitals run in
+// attempt is one computation of a committee, from the beginning or from a checkpoint. Its seeds are known if the hospitals run in
 // this process.
 type attempt struct {
 	name      [32]byte
@@ -75,17 +75,17 @@ type sharesRun struct {
 	committee *committee
 	attempts  []*attempt
 	drawn     map[*hospital][wide.SeedSize]byte // the last seed
-	told      map[string]bool                   // what was shown
+	shown     map[string]bool                   // what was shown
 	outcome   rig.SharesOutcome
 }
 
-// attach makes the first cohort, which has all hospitals.
+// attach makes the first committee, which has all hospitals.
 func (t *sharedTraining) attach(n *network, f *folder) {
 	n.shares = &sharesRun{
 		network: n,
 		folder:  f,
 		drawn:   map[*hospital][wide.SeedSize]byte{},
-		told:    map[string]bool{},
+		shown:   map[string]bool{},
 	}
 	n.shares.committee = &committee{
 		members: n.hospitals,
@@ -102,8 +102,8 @@ func (r *sharesRun) current() *committee {
 	return r.committee
 }
 
-// live runs a hospital in one cohort after the other, as long as it belongs to one.
-func (r *sharesRun) live(ctx context.Context, h *hospital, life func(context.Context, *committee) ([]byte, error)) ([]byte, error) {
+// runInCommittees runs a hospital in one committee after the other, as long as it belongs to one.
+func (r *sharesRun) runInCommittees(ctx context.Context, h *hospital, runNode func(context.Context, *committee) ([]byte, error)) ([]byte, error) {
 	for {
 		c := r.current()
 		if c.partyOf(h) == 0 {
@@ -115,7 +115,7 @@ func (r *sharesRun) live(ctx context.Context, h *hospital, life func(context.Con
 		}
 		inside, cancel := context.WithCancel(ctx)
 		stop := context.AfterFunc(c.over, cancel)
-		state, err := life(inside, c)
+		state, err := runNode(inside, c)
 		stop()
 		cancel()
 		r.leave(c)
@@ -125,7 +125,7 @@ func (r *sharesRun) live(ctx context.Context, h *hospital, life func(context.Con
 	}
 }
 
-// enter waits until all lives in the earlier cohort have ended.
+// enter waits until all nodes of the earlier committee have ended.
 func (r *sharesRun) enter(ctx context.Context, c *committee) error {
 	n := r.network
 	return n.wait(ctx, 1<<62, func() bool {
@@ -144,7 +144,7 @@ func (r *sharesRun) leave(c *committee) {
 	r.network.signal()
 }
 
-// moment notes how far a hospital is, and strikes it there if a fault is due.
+// moment notes how far a hospital is, and injects a fault that is due there.
 func (n *network) moment(ctx context.Context, h *hospital, m learning.Moment) error {
 	phase, err := protocol.ParsePhase(m.Phase)
 	if err != nil {
@@ -242,7 +242,7 @@ func (r *sharesRun) end(round uint64) {
 	for _, h := range n.hospitals[1:] {
 		if r.committee.partyOf(h) > 0 {
 			view.included = append(view.included, h.party)
-		} else if _, struck := view.dropped[h.party]; !struck {
+		} else if _, faulted := view.dropped[h.party]; !faulted {
 			view.dropped[h.party] = protocol.Open // it was away from the start
 		}
 	}
@@ -266,8 +266,8 @@ func (r *sharesRun) show(m learning.Moment) {
 	case m.Round == 1 && m.Phase == learning.PhaseOpen:
 		e.Step = "share"
 	}
-	if key := fmt.Sprint(e.Step, e.Round); e.Step != "" && !r.told[key] {
-		r.told[key] = true
+	if key := fmt.Sprint(e.Step, e.Round); e.Step != "" && !r.shown[key] {
+		r.shown[key] = true
 		e.Bytes = m.Cost.Bytes
 		r.network.emit(e)
 	}
@@ -281,8 +281,8 @@ func (r *sharesRun) finished(h *hospital) {
 	r.network.emit(Event{Hospital: h.name, Round: last, What: Complete})
 }
 
-// say notes what a hospital reports at the end.
-func (r *sharesRun) say(o rig.SharesOutcome) {
+// setOutcome notes what a hospital reports at the end.
+func (r *sharesRun) setOutcome(o rig.SharesOutcome) {
 	r.network.mu.Lock()
 	defer r.network.mu.Unlock()
 	r.outcome = o
@@ -319,8 +319,8 @@ func phaseList(phases []protocol.Phase) string {
 	return strings.Join(names, " and ")
 }
 
-// draw draws a seed, and keeps it for the replay.
-func (r *sharesRun) draw(h *hospital) [wide.SeedSize]byte {
+// drawSeed draws a seed, and keeps it for the replay.
+func (r *sharesRun) drawSeed(h *hospital) [wide.SeedSize]byte {
 	var seed [wide.SeedSize]byte
 	rand.Read(seed[:]) // never fails
 	r.network.mu.Lock()
@@ -335,26 +335,26 @@ func (r *sharesRun) waitedFor() bool {
 		slices.ContainsFunc(r.committee.members[1:], func(h *hospital) bool { return h.away() })
 }
 
-// settle runs when all others wait for hospitals that are away. It lets those return that can. If others are gone for good, the
+// resolveAbsences runs when all others wait for hospitals that are away. It lets those return that can. If others are gone for good, the
 // rest continue without them, if they are enough. The caller holds the lock.
-func (r *sharesRun) settle() error {
+func (r *sharesRun) resolveAbsences() error {
 	n := r.network
 	temporary := false
 	for _, h := range n.hospitals[1:] {
 		if f := h.current; h.away() && f != nil && f.For > 0 {
 			temporary = true
-			h.comeBack(f)
+			h.endFault(f)
 		}
 	}
 	if temporary {
 		n.signal()
 		return nil
 	}
-	return r.regroup()
+	return r.reshare()
 }
 
-// regroup makes a cohort of the remaining hospitals.
-func (r *sharesRun) regroup() error {
+// reshare makes a committee of the remaining hospitals.
+func (r *sharesRun) reshare() error {
 	n, s := r.network, r.network.scenario
 	left := []*hospital{nil}
 	for _, h := range r.committee.members[1:] {
@@ -367,7 +367,7 @@ func (r *sharesRun) regroup() error {
 	}
 	threshold, err := spdz.ThresholdAfter(len(left)-1, r.committee.plan.Threshold, r.committee.plan.Least, r.committee.plan.Passive)
 	if paused := (*spdz.PausedError)(nil); errors.As(err, &paused) {
-		return nil // until enough are back, or patience ends
+		return nil // until enough are back, or the quorum timeout expires
 	}
 	c := &committee{
 		members: left,
@@ -382,7 +382,7 @@ func (r *sharesRun) regroup() error {
 	}
 	r.committee.end()
 	c.over, c.end = context.WithCancel(context.Background())
-	r.committee, n.lacking = c, time.Time{}
+	r.committee, n.noQuorumSince = c, time.Time{}
 	for _, h := range n.hospitals[1:] {
 		h.status = protocol.Status{} // it is not yet known for which hospitals it waits
 	}

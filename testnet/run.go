@@ -17,11 +17,11 @@ type Options struct {
 	Tell    func(Event) // receives events while it runs
 }
 
-// play runs a scenario to its end and judges it. Once the hospitals have started it also returns a report with an error, as far
+// runAndJudge runs a scenario to its end and judges it. Once the hospitals have started it also returns a report with an error, as far
 // as the run went. However it ends, it leaves nothing but the files in opt.Dir.
-func play(ctx context.Context, s *scenario, opt Options) (*Report, error) {
+func runAndJudge(ctx context.Context, s *scenario, opt Options) (*Report, error) {
 	started := time.Now()
-	n, err := s.perform(ctx, opt)
+	n, err := s.run(ctx, opt)
 	if n == nil {
 		return nil, err
 	}
@@ -49,20 +49,20 @@ func play(ctx context.Context, s *scenario, opt Options) (*Report, error) {
 	return report, err
 }
 
-// perform runs the hospitals. The network has what they did, also with an error. It is nil if they did not start.
-func (s *scenario) perform(ctx context.Context, opt Options) (*network, error) {
+// run runs the hospitals. The network has what they did, also with an error. It is nil if they did not start.
+func (s *scenario) run(ctx context.Context, opt Options) (*network, error) {
 	if s.mode == Sim {
 		n := newNetwork(s, opt)
 		return n, n.simulate(ctx)
 	}
 	if s.mode == Virtual {
-		return s.performVirtually(ctx, opt)
+		return s.runVirtually(ctx, opt)
 	}
-	return s.performOn(ctx, opt, onLoopback())
+	return s.runOn(ctx, opt, onLoopback())
 }
 
-// performOn runs real nodes.
-func (s *scenario) performOn(ctx context.Context, opt Options, where runner) (*network, error) {
+// runOn runs real nodes.
+func (s *scenario) runOn(ctx context.Context, opt Options, where runner) (*network, error) {
 	f, err := s.makeFolder(opt.Dir)
 	if err != nil {
 		return nil, err
@@ -74,7 +74,7 @@ func (s *scenario) performOn(ctx context.Context, opt Options, where runner) (*n
 	n.roster, n.homes, n.runner = f.roster, f.homes, where
 	s.workload.attach(n, f)
 	if s.mode == Process {
-		n.runner = &processes{program: opt.Program, folder: f}
+		n.runner = &processRunner{program: opt.Program, folder: f}
 	}
 	if err := n.run(ctx); err != nil {
 		return n, err
@@ -90,7 +90,7 @@ func (s *scenario) makeFolder(dir string) (f *folder, err error) {
 			return nil, err
 		}
 	}
-	if f, err = s.furnish(dir); err != nil {
+	if f, err = s.writeHomes(dir); err != nil {
 		err = fmt.Errorf("make the hospitals' homes: %w", err)
 		if temporary {
 			os.RemoveAll(dir)

@@ -12,7 +12,7 @@ import (
 	"consilium/testnet/internal/rig"
 )
 
-const settle = 100 * time.Millisecond // gossip writes in the background, and does not report when it is done
+const gossipFlush = 100 * time.Millisecond // gossip writes in the background, and does not report when it is done
 
 // beforeRound is the gate of a round. Hospitals that are due to return by then do so first. So a fault that ends after N rounds
 // is over for the whole next round, on fast and slow machines.
@@ -22,10 +22,10 @@ func (h *hospital) beforeRound(ctx context.Context, round uint64) error {
 	h.round = round
 	n.furthest = max(n.furthest, round)
 	n.round(round)
-	n.bringBack(round, false)
+	n.endExpiredFaults(round, false)
 	n.signal()
 	n.mu.Unlock()
-	err := n.wait(ctx, returnWait*crowded(len(n.scenario.hospitals)), func() bool { return n.complete(round) })
+	err := n.wait(ctx, returnWait*loadFactor(len(n.scenario.hospitals)), func() bool { return n.allAtGate(round) })
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
@@ -35,14 +35,14 @@ func (h *hospital) beforeRound(ctx context.Context, round uint64) error {
 		n.logger.Warn("going on without a hospital that was due back", "round", round)
 	}
 	if r := n.round(round); !r.opened {
-		n.open(round, r)
+		n.openGate(round, r)
 	}
 	h.recovered(round)
 	return nil
 }
 
-// open opens the gate. All hospitals that have returned have now caught up with the others.
-func (n *network) open(round uint64, r *roundView) {
+// openGate opens the gate. All hospitals that have returned have now caught up with the others.
+func (n *network) openGate(round uint64, r *roundView) {
 	for _, h := range n.hospitals[1:] {
 		if !h.away() && h.round == round {
 			h.recovered(round)
@@ -52,46 +52,46 @@ func (n *network) open(round uint64, r *roundView) {
 	n.emit(Event{Round: round, What: Begin})
 }
 
-// complete reports whether all hospitals that are needed are at the gate of a round, or further, and reach each other. Those that
+// allAtGate reports whether all hospitals that are needed are at the gate of a round, or further, and reach each other. Those that
 // are away are not needed. Nor are those that have lied, which may end up anywhere.
-func (n *network) complete(round uint64) bool {
-	var here protocol.Set
+func (n *network) allAtGate(round uint64) bool {
+	var present protocol.Set
 	for _, h := range n.hospitals[1:] {
 		if !h.away() && !h.finished && !h.hasLied(round) {
-			here.Add(h.party)
+			present.Add(h.party)
 		}
 	}
-	return !slices.ContainsFunc(here.Parties(), func(p protocol.Party) bool {
+	return !slices.ContainsFunc(present.Parties(), func(p protocol.Party) bool {
 		h := n.hospitals[p]
-		return h.node == nil || h.round < round || here.Minus(h.reaches) != protocol.NewSet(p)
+		return h.node == nil || h.round < round || present.Minus(h.reaches) != protocol.NewSet(p)
 	})
 }
 
-// bringBack ends the faults that are over when a round begins. At the end of the study it ends all that are not for good.
-func (n *network) bringBack(round uint64, complete bool) {
+// endExpiredFaults ends the faults that are over when a round begins. At the end of the study it ends all that are not for good.
+func (n *network) endExpiredFaults(round uint64, complete bool) {
 	for _, h := range n.hospitals[1:] {
-		for kind, on := range h.mangle {
-			if on && h.over(kind, round) {
-				h.mangle[kind] = false
+		for kind, on := range h.activeFaults {
+			if on && h.faultExpired(kind, round) {
+				h.activeFaults[kind] = false
 				if h.node != nil {
-					h.node.SetMessageFaults(h.mangles())
+					h.node.SetMessageFaults(h.messageFaults())
 				}
 			}
 		}
 		if f := h.current; f != nil && f.For > 0 && (complete || round >= f.End()) {
-			h.comeBack(f)
+			h.endFault(f)
 		}
 	}
 }
 
-// comeBack ends the fault for which a hospital is away. For a partition it does so for all on its side.
-func (h *hospital) comeBack(f *protocoltest.Fault) {
+// endFault ends the fault for which a hospital is away. For a partition it does so for all on its side.
+func (h *hospital) endFault(f *protocoltest.Fault) {
 	for _, p := range f.Parties() {
 		other := h.network.hospitals[p]
 		if other.current == nil || *other.current != *f {
 			continue
 		}
-		other.turn(other.phase)
+		other.enterPhase(other.phase)
 		other.down, other.paused, other.cut = false, false, false
 		other.current, other.returned, other.since = nil, f, h.network.now()
 		round := f.End()
@@ -105,11 +105,11 @@ func (h *hospital) comeBack(f *protocoltest.Fault) {
 			Detail:   f.Kind,
 		})
 	}
-	h.network.partWays()
+	h.network.applyPartitions()
 }
 
-// over reports whether a fault of this kind has ended before a round.
-func (h *hospital) over(kind string, round uint64) bool {
+// faultExpired reports whether a fault of this kind has ended before a round.
+func (h *hospital) faultExpired(kind string, round uint64) bool {
 	return slices.ContainsFunc(h.network.scenario.faults, func(f protocoltest.Fault) bool {
 		return f.Party == h.party && f.Kind == kind && f.For > 0 && round >= f.End()
 	})
@@ -128,15 +128,15 @@ func (h *hospital) beforePhase(ctx context.Context, round uint64, phase protocol
 	}
 	f := h.faults[i]
 	h.faults = slices.Delete(h.faults, i, i+1)
-	h.strike(f, round)
-	n.bringBack(n.furthest, false) // the others may wait at the gate of the round in which this hospital is due back
+	h.injectFault(f, round)
+	n.endExpiredFaults(n.furthest, false) // the others may wait at the gate of the round in which this hospital is due back
 	n.signal()
 	n.mu.Unlock()
-	return h.carryThrough(ctx, f)
+	return h.executeFault(ctx, f)
 }
 
-// strike notes that a fault begins. The caller holds the network's lock.
-func (h *hospital) strike(f *protocoltest.Fault, round uint64) {
+// injectFault notes that a fault begins. The caller holds the network's lock.
+func (h *hospital) injectFault(f *protocoltest.Fault, round uint64) {
 	for _, p := range f.Parties() {
 		h.network.emit(Event{
 			Hospital: h.network.hospitals[p].name,
@@ -148,7 +148,7 @@ func (h *hospital) strike(f *protocoltest.Fault, round uint64) {
 			Seconds:  float64(f.Lasts) / 1000,
 		})
 	}
-	h.turn(h.phase)
+	h.enterPhase(h.phase)
 	switch f.Kind {
 	case protocoltest.Kill, protocoltest.DiskFull:
 		h.phase, h.down = protocol.Done, true
@@ -157,12 +157,12 @@ func (h *hospital) strike(f *protocoltest.Fault, round uint64) {
 	case protocoltest.Disconnect:
 		h.cut = true
 	case protocoltest.Partition:
-		h.network.part(f, round)
+		h.network.beginPartition(f, round)
 		return
 	default:
-		h.mangle[f.Kind] = true
+		h.activeFaults[f.Kind] = true
 		if h.node != nil {
-			h.node.SetMessageFaults(h.mangles())
+			h.node.SetMessageFaults(h.messageFaults())
 		}
 		return
 	}
@@ -170,13 +170,13 @@ func (h *hospital) strike(f *protocoltest.Fault, round uint64) {
 	h.network.round(round).dropped[h.party] = f.Phase
 }
 
-// carryThrough carries out the fault. Messages that the hospital sent before this phase leave the machine first.
-func (h *hospital) carryThrough(ctx context.Context, f *protocoltest.Fault) error {
+// executeFault carries out the fault. Messages that the hospital sent before this phase leave the machine first.
+func (h *hospital) executeFault(ctx context.Context, f *protocoltest.Fault) error {
 	if !protocoltest.KindOf(f.Kind).Away {
 		return nil
 	}
 	select {
-	case <-time.After(settle):
+	case <-time.After(gossipFlush):
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -190,30 +190,30 @@ func (h *hospital) carryThrough(ctx context.Context, f *protocoltest.Fault) erro
 	}
 	h.network.mu.Lock()
 	defer h.network.mu.Unlock()
-	h.network.partWays()
+	h.network.applyPartitions()
 	return nil
 }
 
-// part notes that a partition begins, for all on its side.
-func (n *network) part(f *protocoltest.Fault, round uint64) {
+// beginPartition notes that a partition begins, for all on its side.
+func (n *network) beginPartition(f *protocoltest.Fault, round uint64) {
 	for _, p := range f.Parties() {
 		other := n.hospitals[p]
 		other.cut, other.current = true, f
 		n.round(round).dropped[p] = f.Phase
 	}
 	if f.Lasts > 0 && n.scenario.mode != Sim {
-		time.AfterFunc(settle+time.Duration(f.Lasts)*time.Millisecond, func() {
+		time.AfterFunc(gossipFlush+time.Duration(f.Lasts)*time.Millisecond, func() {
 			n.mu.Lock()
 			defer n.mu.Unlock()
-			n.hospitals[f.Party].comeBack(f)
+			n.hospitals[f.Party].endFault(f)
 			n.signal()
 		})
 	}
 }
 
-// partWays cuts each hospital off from those that it may not reach now. It uses the numbers of the hospital's roster. A hospital
+// applyPartitions cuts each hospital off from those that it may not reach now. It uses the numbers of the hospital's roster. A hospital
 // that continues a study on shares has a new number.
-func (n *network) partWays() {
+func (n *network) applyPartitions() {
 	members := n.hospitals
 	if n.shares != nil {
 		members = n.shares.committee.members
@@ -224,7 +224,7 @@ func (n *network) partWays() {
 		}
 		var off protocol.Set
 		for i, other := range members[1:] {
-			if other != h && (h.cut || other.cut) && !h.together(other) {
+			if other != h && (h.cut || other.cut) && !h.sameSide(other) {
 				off.Add(protocol.Party(i + 1))
 			}
 		}
@@ -235,8 +235,8 @@ func (n *network) partWays() {
 	}
 }
 
-// together reports whether two hospitals that are cut off are on the same side of a partition.
-func (h *hospital) together(other *hospital) bool {
+// sameSide reports whether two hospitals that are cut off are on the same side of a partition.
+func (h *hospital) sameSide(other *hospital) bool {
 	return h.cut && other.cut && h.current == other.current && h.current != nil && h.current.Apart.Has(other.party)
 }
 
@@ -255,20 +255,20 @@ func (h *hospital) pause(ctx context.Context) error {
 func (h *hospital) outgoing(data []byte) [][]byte {
 	n := h.network
 	n.mu.Lock()
-	m := h.mangles()
+	m := h.messageFaults()
 	n.mu.Unlock()
 	var all [][]byte
 	for _, one := range m.Apply(data) {
-		all = append(all, h.told(one)...)
+		all = append(all, h.applyLies(one)...)
 	}
 	return all
 }
 
-// mangles returns the hospital's faults of that kind. The caller holds the network's lock.
-func (h *hospital) mangles() rig.MessageFaults {
+// messageFaults returns the hospital's faults of that kind. The caller holds the network's lock.
+func (h *hospital) messageFaults() rig.MessageFaults {
 	m := rig.MessageFaults{}
 	for _, kind := range protocoltest.Kinds() {
-		if h.mangle[kind] && rig.IsMessageFault(kind) {
+		if h.activeFaults[kind] && rig.IsMessageFault(kind) {
 			m = append(m, kind)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 
 // TestLateStrikeEndsInTime: a fault can strike when the others have finished its round and wait at the gate of the next, in which
 // this hospital is due back. It comes back at once then, and the others do not open the gate without it.
-func TestLateStrikeEndsInTime(t *testing.T) {
+func TestLateFaultEndsInTime(t *testing.T) {
 	s, err := prepare(DemoOptions{Faults: []string{"kill:east@1:open+1"}, Rounds: 3})
 	if err != nil {
 		t.Fatal(err)
@@ -21,7 +21,7 @@ func TestLateStrikeEndsInTime(t *testing.T) {
 	if err := east.beforePhase(t.Context(), 1, protocol.Open); !errors.Is(err, rig.ErrCrash) {
 		t.Fatalf("the hospital goes on: %v", err)
 	}
-	if east.away() || n.complete(2) {
+	if east.away() || n.allAtGate(2) {
 		t.Error("the others begin round 2 without a hospital that is due back")
 	}
 }
