@@ -41,8 +41,8 @@ func Readers(smallest, colluders int) string {
 const BetweenTwo = `Two hospitals can fit regressions together: lm(…) and glm(…, binomial), in studies with reveal = "coefficients"; and train
 models of a few hundred patients, in studies with scheme = "spdz". Both have to be there. Neither sees the other's patients or
 totals; each learns the coefficients, or the model. One that cheats in its own numbers can learn single patients' values from
-them: do this with a partner whom you trust not to (SECURITY.md, Two hospitals).
-A third member without patients, such as a university, makes a regression a hundred times cheaper (docs/questions.md).
+them: do this with a partner whom you trust not to (docs/two-hospitals.md).
+A third member without patients, such as a university, makes a regression a hundred times cheaper.
 They cannot make tables or survival curves together: these need totals over all hospitals, and from a total of two each could
 subtract its own. For that, invite a third hospital.
 `
@@ -52,6 +52,10 @@ func Dropouts(t protocol.Thresholds) string {
 	if t.Dropouts == 0 {
 		return fmt.Sprintf("None of the %s may drop out.", Number(t.Parties))
 	}
+	if t.Parties == 3 {
+		return "One of the three may drop out once it has sent its numbers. The next round waits for it."
+	}
+
 	n := Number(t.Dropouts)
 	return fmt.Sprintf("%s of the %s may drop out.", strings.ToUpper(n[:1])+n[1:], Number(t.Parties))
 }
