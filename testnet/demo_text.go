@@ -119,7 +119,7 @@ func (b *demoText) dropouts() {
 	for i, round := range b.Rounds {
 		for _, d := range round.Dropped {
 			if away(i, d) && away(i-1, d) {
-				continue // told with the first one
+				continue // reported with the first of these rounds
 			}
 			last := i
 			for away(last, d) && away(last+1, d) {

@@ -77,7 +77,7 @@ func Train(ctx context.Context, o TrainOptions, opt Options) (*TrainReport, erro
 	o.Wait = cmp.Or(o.Wait, programWait)
 	x := &programTraining{TrainOptions: o, dir: dir}
 	defer func() {
-		if len(x.plain.Failed) == 0 { // otherwise people were told to read on there
+		if len(x.plain.Failed) == 0 { // otherwise the error refers to the logs in it
 			os.RemoveAll(dir)
 		}
 	}()

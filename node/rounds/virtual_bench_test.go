@@ -103,7 +103,7 @@ func (m *measuring) runVirtual(b *testing.B, n int) {
 	m.tb, m.rounds, m.begin, m.end = b, b.N, b.ResetTimer, b.StopTimer
 	var err error
 	// synctest.Test needs nothing of its *testing.T but that it is there; see
-	// testnet/virtual.go.
+	// testnet/internal/rig/virtual.go.
 	synctest.Test(new(testing.T), func(*testing.T) {
 		m.f = newFederation(b, n, study.Study{Scheme: w.scheme, Colluders: w.colluders, Tick: "100ms", Deadlines: patient})
 		if _, err = m.f.study.Settle(m.f.Roster.Thresholds()); err != nil {

@@ -3,7 +3,7 @@ package protocoltest
 import "slices"
 
 // Kind is a kind of fault: who can suffer it, and how reports describe it. network.go and strike.go of this package carry it out.
-// For real nodes strike.go of package testnet does.
+// For real nodes faults.go of package testnet does.
 type Kind struct {
 	Name string
 	Away bool // the others have to continue without the hospital
