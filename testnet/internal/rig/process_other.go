@@ -4,6 +4,6 @@ package rig
 
 import "syscall"
 
-// processAttributes gives a process its own group, so that Ctrl-C in a terminal only reaches the testnet. When the testnet is gone a process
-// finds its socket closed, and ends. A paused one does so when it continues.
+// processAttributes gives a child its own process group, so that Ctrl-C in a terminal reaches only the testnet. A child exits when
+// it finds its socket closed; a suspended one does so once it resumes.
 func processAttributes() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }
