@@ -10,7 +10,7 @@ import (
 // balanced is a Table 1 that also says how similar the groups are with weights.
 type balanced struct {
 	baseline
-	question *Question
+	question *Spec
 	exact    bool
 }
 
@@ -37,7 +37,7 @@ type item struct {
 }
 
 // items returns the items that can be shown. It leaves out those in which few patients have most of the weight.
-func (b balanced) items(known Known) (told baseline, list []item) {
+func (b balanced) items(known State) (told baseline, list []item) {
 	told = b.shown(known)
 	weak := b.question.heavy(known, b.exact)
 	for i, v := range told.variables {
@@ -55,22 +55,24 @@ func (b balanced) items(known Known) (told baseline, list []item) {
 	return told, list
 }
 
-// Next adds two sums for each item and group to the table's first ones.
-func (b balanced) Next(known Known) int {
-	length := b.baseline.Next(known)
-	if known["balance"] == nil {
-		told, items := b.items(known)
-		length += 2 * len(items) * told.groups()
+// Step puts two weighted sums for each item and group before the table's first step.
+func (b balanced) Step(known State) Step {
+	plain := b.baseline.Step(known)
+	if known["balance"] != nil {
+		return plain
 	}
-	return length
+
+	told, items := b.items(known)
+	if len(items) == 0 {
+		return plain.then(func(known State) State { return known.with("balance", []float64{}...) })
+	}
+
+	sums := store("balance", 2*len(items)*told.groups(), func(rows *table.Table) []float64 { return weightedSums(told, items, rows) })
+	return concat(sums, plain)
 }
 
-// Add puts the weight of the patients who have a value, and the weighted sum of the values, before the table's part.
-func (b balanced) Add(known Known, rows *table.Table) (part []float64) {
-	if known["balance"] != nil {
-		return b.baseline.Add(known, rows)
-	}
-	told, items := b.items(known)
+// weightedSums returns, for each item and group, the weight of the patients who have a value and the weighted sum of the values.
+func weightedSums(told baseline, items []item, rows *table.Table) (part []float64) {
 	weights := weightsOf(rows)
 	for _, it := range items {
 		v := told.variables[it.variable]
@@ -93,21 +95,11 @@ func (b balanced) Add(known Known, rows *table.Table) (part []float64) {
 		}
 		part = append(part, sums...)
 	}
-	return append(part, b.baseline.Add(known, rows)...)
+	return part
 }
 
-func (b balanced) Take(known Known, sum []float64) (Known, error) {
-	if known["balance"] != nil {
-		return b.baseline.Take(known, sum)
-	}
-	told, items := b.items(known)
-	n := 2 * len(items) * told.groups()
-	next, err := b.baseline.Take(known, sum[n:])
-	return next.with("balance", sum[:n]...), err
-}
-
-func (b balanced) Answer(known Known) []Answer {
-	a := b.baseline.Answer(known)[0]
+func (b balanced) Result(known State) Answer {
+	a := b.baseline.Result(known)
 	told, items := b.items(known)
 	for i, it := range items {
 		v := told.variables[it.variable]
@@ -128,11 +120,11 @@ func (b balanced) Answer(known Known) []Answer {
 		}
 		a.Balance = append(a.Balance, line)
 	}
-	return []Answer{a}
+	return a
 }
 
 // itemIn returns the samples of an item in the groups. A level is 1 in patients who have it, and 0 in the others.
-func (b baseline) itemIn(known Known, it item) []sample {
+func (b baseline) itemIn(known State, it item) []sample {
 	if it.level < 0 {
 		return b.samples(known, it.variable)
 	}

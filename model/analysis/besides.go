@@ -1,22 +1,20 @@
 package analysis
 
-import "consilium/model/table"
-
 // besides are analyses of one question that are computed in the same rounds, to be compared. The first is the question itself.
 type besides []beside
 
 type beside struct {
 	name string // before what is known of it; "" is the question itself
-	Analysis
+	Method
 }
 
 // of returns what is known of one analysis. All share what is known of the question's patients.
-func (b beside) of(known Known) Known {
+func (b beside) of(known State) State {
 	if b.name == "" {
 		return known
 	}
 	own := known.part(b.name)
-	for _, name := range []string{"rows", "strata", "hospitals"} {
+	for _, name := range []string{KEY("rows"), KEY("strata"), KEY("hospitals")} {
 		if known[name] != nil {
 			own[name] = known[name]
 		}
@@ -24,41 +22,19 @@ func (b beside) of(known Known) Known {
 	return own
 }
 
-func (all besides) Next(known Known) (length int) {
-	for _, b := range all {
-		length += b.Next(b.of(known))
-	}
-	return length
-}
-
-func (all besides) Add(known Known, rows *table.Table) (part []float64) {
-	for _, b := range all {
-		if own := b.of(known); b.Next(own) > 0 {
-			part = append(part, b.Add(own, rows)...)
+// Step advances all methods that have not finished.
+func (all besides) Step(known State) Step {
+	steps := make([]Step, len(all))
+	for i, b := range all {
+		s := b.Step(b.of(known))
+		if steps[i] = s; b.name != "" {
+			steps[i].Apply = func(known State, sum []float64) (State, error) {
+				own, err := s.Apply(b.of(known), sum)
+				return known.join(b.name, own), err
+			}
 		}
 	}
-	return part
+	return concat(steps...)
 }
 
-func (all besides) Take(known Known, sum []float64) (Known, error) {
-	next := known
-	for _, b := range all {
-		own := b.of(known)
-		n := b.Next(own)
-		if n == 0 {
-			continue
-		}
-		own, err := b.Take(own, sum[:n])
-		if err != nil {
-			return nil, err
-		}
-		if sum = sum[n:]; b.name == "" {
-			next = own
-		} else {
-			next = next.join(b.name, own)
-		}
-	}
-	return next, nil
-}
-
-func (all besides) Opens() string { return all[0].Opens() }
+func (all besides) Reveals() string { return all[0].Reveals() }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"consilium/model/disclosure"
 	"consilium/model/table"
 )
 
@@ -45,21 +46,16 @@ func (t Together) Regressions() bool {
 func (t Together) BetweenTwo() Known {
 	known := Known{}
 	for i := range t {
-		known = t.With(known, i, Known{"between": {betweenTwo}})
+		known = t.With(known, i, Known(State{"between": {betweenTwo}}))
 	}
 	return known
 }
 
 // needed is how many hospitals have to have enough patients.
-func needed(known Known) float64 { return cmp.Or(known.one("between"), FewestHospitals) }
+func needed(known State) float64 { return cmp.Or(known.one("between"), disclosure.FewestHospitals) }
 
-// StepsOfTwo is how many steps a regression takes between two hospitals at most.
-func (q *Question) StepsOfTwo() int {
-	if q.shared.linear {
-		return 2
-	}
-	return mostOfTwo
-}
+// StepsOfTwo returns the largest number of steps that a regression takes between two hospitals.
+func (q *Question) StepsOfTwo() int { return q.shared().stepsOfTwo() }
 
 // TooSmall says of each question which group of this hospital's own patients is too small between two, "" if none
 // is. It is for the hospital's own people.

@@ -11,7 +11,8 @@ import (
 // call is a question's text in its context.
 type call struct {
 	formula.Expr
-	Context
+	settings
+	kinds    kindList
 	*reading      // shared with calls inside
 	compared bool // it is only asked how likely the model is, to compare it with another one
 }
@@ -145,4 +146,15 @@ func (c call) measure(e formula.Expr) (*table.Variable, error) {
 		return nil, e.Errorf("%s is a category, and here a number is needed", v.Name)
 	}
 	return v, err
+}
+
+// settings are the context of a question. analysis.Context, which converts to this type, documents the fields.
+type settings struct {
+	Dictionary   *table.Dictionary
+	Population   *formula.Expr
+	Exact        bool
+	Coefficients bool
+	Closed       bool
+	Best         string
+	Patience     int
 }

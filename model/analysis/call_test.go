@@ -54,7 +54,7 @@ func TestOptions(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return &options{call: call{Expr: e, Context: Context{Dictionary: ward}}, example: "f(y ~ x, a = 1)"}
+		return &options{call: call{Expr: e, settings: settings{Dictionary: ward}}, example: "f(y ~ x, a = 1)"}
 	}
 	o := read(`f(y ~ x, kind = "B", other = A, yes = TRUE, no = F, ends = c(-1, 2.5), by = arm, ps(arm ~ age))`)
 	if o.text("kind", "A", "A", "B") != "B" || o.text("other", "B", "A", "B") != "A" || o.text("none", "C", "A") != "C" ||

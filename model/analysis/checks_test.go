@@ -9,7 +9,7 @@ func TestChecksOpenLessThanPatientsHave(t *testing.T) {
 	tables := invented()
 	opened := func(patients int) (numbers, columns int, checked bool) {
 		q := question(t, text, Context{Dictionary: ward})
-		p := q.analysis.(proportionalHazards)
+		p := q.spec.analysis.(proportionalHazards)
 		some := tables[:0:0]
 		for i, rows := range tables {
 			left := patients / len(tables)
@@ -18,16 +18,16 @@ func TestChecksOpenLessThanPatientsHave(t *testing.T) {
 			}
 			some = append(some, someRows(rows, func(i int) bool { return i < left }))
 		}
-		known := Known{"rows": {float64(patients)}, "hospitals": {3}}
-		for p.Next(known) > 0 {
-			sum := make([]float64, p.Next(known))
+		known := State{"rows": {float64(patients)}, "hospitals": {3}}
+		for s := p.Step(known); s.Len > 0; s = p.Step(known) {
+			sum := make([]float64, s.Len)
 			numbers += len(sum)
 			for _, rows := range some {
-				for i, x := range p.Add(known, rows) {
+				for i, x := range s.Local(rows) {
 					sum[i] += x
 				}
 			}
-			next, err := p.Take(known, sum)
+			next, err := s.Apply(known, sum)
 			if err != nil {
 				t.Fatal(err)
 			}

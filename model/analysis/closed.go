@@ -1,7 +1,6 @@
 package analysis
 
 import (
-	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -16,95 +15,14 @@ type closedRegression struct {
 	inputs *design // the centred columns, which are put on shares
 }
 
-// Patients are those of this hospital for a logistic regression.
-type Patients struct {
-	Columns  int         // the first is 1 in all patients
-	Values   []float64   // of the columns, patient by patient, within ±1
-	Outcomes []float64   // 0 or 1
-	Offsets  []float64   // known parts of the scores, within ±20; nil: none
-	Strata   bool        // each hospital has an intercept of its own: see Within
-	Combine  [][]float64 // turns the coefficients of these columns into those of the formula; nil: they are the same
-}
-
-// Within gives each hospital but the first a column of its own, which is 1 in its patients. Nobody sees who has none. A hospital without
-// patients shares a row that is none, in which the outcome is ½: it says nothing but that this column's coefficient is 0. And one whose
-// patients have all the same outcome says that of all of them, because they tell nothing about the other coefficients.
-func (p Patients) Within(hospital, hospitals int) Patients {
-	own := p
-	own.Columns, own.Values, own.Outcomes = p.Columns+hospitals-1, nil, slices.Clone(p.Outcomes)
-	dummies := make([]float64, hospitals-1)
-	if hospital > 0 {
-		dummies[hospital-1] = 1
-	}
-	same := !slices.ContainsFunc(p.Outcomes, func(y float64) bool { return y != p.Outcomes[0] })
-	for i := range p.Outcomes {
-		x := slices.Clone(p.Values[i*p.Columns : (i+1)*p.Columns])
-		if same {
-			clear(x[1:])
-			own.Outcomes[i] = 0.5
-		}
-		own.Values = append(append(own.Values, x...), dummies...)
-	}
-	if len(p.Outcomes) > 0 {
-		return own
-	}
-	if hospital == 0 { // then all columns together would be the first one
-		for i := range dummies {
-			dummies[i] = 1
-		}
-	}
-	own.Values, own.Outcomes = append(make([]float64, p.Columns), dummies...), []float64{0.5}
-	if p.Offsets != nil {
-		own.Offsets = []float64{0}
-	}
-	return own
-}
-
-// Moments are this hospital's part of a linear model.
-type Moments struct {
-	Size    int         // columns: the first is 1 in all patients, and the last the outcome
-	Factor  []float64   // L of the products L·Lᵀ of these columns, the lower triangle row by row
-	Sums    []int64     // of the products of the first column and each but the last; as integers with MomentBits behind the point
-	Squares []int64     // and of the squares of these
-	Strata  bool        // all columns but the first have a mean of 0 in each hospital, which has an intercept of its own
-	Combine [][]float64 // as in Patients
-}
-
-// Fitted is what opens: of each column that is not the same in all patients its coefficient, and the square of its error. In a
-// linear model the latter is per variance of the residuals, and these have a sum of squares.
-type Fitted struct {
-	Varying   []int
-	Estimates []float64
-	Variances []float64
-	Residuals float64
-}
-
-// Closes tells whether the question waits for a fit that is computed on shares to its end.
-func (q *Question) Closes(known Known) bool {
-	return q.closed != nil && q.refused(known) == "" && known["rows"] != nil && known.part("model").one("outcome") == searching
-}
-
-// Linear tells whether the fit is one of a linear model, which takes Moments and not Patients.
-func (q *Question) Linear() bool { return q.closed.linear }
-
-// Moments are this hospital's part of a linear model, products times a scale.
-func (q *Question) Moments(rows *table.Table, scale float64) Moments {
-	return q.closed.moments(q.usable(q.brought(rows)), scale)
-}
-
-// Patients are those that this hospital contributes to the fit.
-func (q *Question) Patients(rows *table.Table) Patients {
-	return q.closed.patients(q.usable(q.brought(rows)))
-}
-
-// Fitted is what is known after the fit; nil: there is none.
-func (q *Question) Fitted(known Known, f *Fitted) Known {
-	own := Known{"outcome": {endless}}
-	if f != nil && q.closed.linear && f.Residuals < minResidual*minResidual*known.one("rows") {
-		own = Known{"outcome": {unfinished}}
+// withFit returns the state after the fit; nil: there is none.
+func (r closedRegression) withFit(known State, f *fitOutput) State {
+	own := State{"outcome": {endless}}
+	if f != nil && r.linear && f.Residuals < minResidual*minResidual*known.one("rows") {
+		own = State{"outcome": {unfinished}}
 	} else if f != nil {
-		f = q.closed.inOwnUnit(*f)
-		own = Known{"outcome": {found}, "estimates": f.Estimates, "variances": f.Variances, "residuals": {f.Residuals}}
+		f = r.inOwnUnit(*f)
+		own = State{"outcome": {found}, "estimates": f.Estimates, "variances": f.Variances, "residuals": {f.Residuals}}
 		for _, j := range f.Varying {
 			own["varying"] = append(own["varying"], float64(j))
 		}
@@ -117,7 +35,7 @@ func (q *Question) Fitted(known Known, f *Fitted) Known {
 const minResidual = 1e-3
 
 // inOwnUnit converts a fit of the centred outcome into one of the outcome divided by unit.
-func (r closedRegression) inOwnUnit(f Fitted) *Fitted {
+func (r closedRegression) inOwnUnit(f fitOutput) *fitOutput {
 	s := r.outcomeScale()
 	if s.center == 0 {
 		return &f
@@ -169,34 +87,28 @@ func (r closedRegression) combine() [][]float64 {
 const mostClosed = 250_000
 
 // tooLarge tells whether a logistic regression of so many patients is refused.
-func (q *Question) tooLarge(patients float64) bool {
-	return q.closed != nil && !q.closed.linear && patients*float64(q.parameters) > mostClosed
+func (r closedRegression) tooLarge(patients float64) bool {
+	return !r.linear && patients*float64(1+len(r.design.columns)) > mostClosed
 }
 
-// Closed tells whether there is a regression of which nothing opens but its end.
-func (t Together) Closed() bool {
-	return slices.ContainsFunc(t, func(q *Question) bool { return q.closed != nil || q.trainsOnShares() })
-}
-
-// SharesRecords tells whether patients' records leave the hospitals, split into secret shares. Linear models take averages.
-func (t Together) SharesRecords() bool {
-	return slices.ContainsFunc(t, func(q *Question) bool { return q.closed != nil && !q.closed.linear || q.trainsOnShares() })
-}
-
-// CheckClosed refuses it where there are only two to compute it.
-func (t Together) CheckClosed() error {
-	if !t.Closed() {
-		return nil
+// onShares returns the method that fits a regression on secret shares: all of it if closed, and else each Newton step. It returns
+// any other method as it is.
+func onShares(m Method, closed bool) Method {
+	r, ok := m.(regression)
+	switch {
+	case !ok:
+		return m
+	case closed:
+		return &closedRegression{r.fit, r.design.centred(false)}
 	}
-	return errors.New("reveal = \"answer\" takes three members: write reveal = \"coefficients\", or let a third one without patients help")
+
+	shared := &sharedRegression{fit: r.fit, formula: r.design}
+	shared.design = r.design.centred(true)
+	return shared
 }
 
-// close makes the question one of which nothing opens but its end.
-func (q *Question) close(f fit) *Question {
-	q.closed = &closedRegression{f, f.design.centred(false)}
-	q.analysis = q.closed
-	return q
-}
+// isSearching reports whether a fit on shares has not ended.
+func isSearching(known State) bool { return known.part("model").one("outcome") == searching }
 
 // largest is the largest value that a column can have. Columns are divided by it.
 func largest(s span) float64 {
@@ -218,8 +130,8 @@ func (r closedRegression) unit() float64 {
 	return unit
 }
 
-func (r closedRegression) patients(rows *table.Table) Patients {
-	p := Patients{
+func (r closedRegression) patients(rows *table.Table) patientInput {
+	p := patientInput{
 		Columns:  1 + len(r.design.columns),
 		Values:   r.values(rows),
 		Outcomes: rows.Columns[r.outcome.Name],
@@ -244,10 +156,10 @@ func (r closedRegression) values(rows *table.Table) (values []float64) {
 	return values
 }
 
-// MomentBits are those of columns whose sums of squares are exact over 2²⁵ patients.
-const MomentBits = 14
+// momentBits are those of columns whose sums of squares are exact over 2²⁵ patients.
+const momentBits = 14
 
-const momentUnit = 1 << MomentBits
+const momentUnit = 1 << momentBits
 
 // each calls do with the columns and the outcome of each patient.
 func (r closedRegression) each(rows *table.Table, do func(x []float64)) {
@@ -258,7 +170,7 @@ func (r closedRegression) each(rows *table.Table, do func(x []float64)) {
 	}
 }
 
-func (r closedRegression) moments(rows *table.Table, scale float64) Moments {
+func (r closedRegression) moments(rows *table.Table, scale float64) momentInput {
 	k := 1 + len(r.design.columns)
 	size := k + 1
 	means := make([]float64, size)
@@ -292,7 +204,7 @@ func (r closedRegression) moments(rows *table.Table, scale float64) Moments {
 		})
 		return part
 	})
-	m := Moments{Size: size, Strata: r.design.strata, Combine: r.combine()}
+	m := momentInput{Size: size, Strata: r.design.strata, Combine: r.combine()}
 	for i := range size * size {
 		sums[i] *= scale
 	}
@@ -305,17 +217,11 @@ func (r closedRegression) moments(rows *table.Table, scale float64) Moments {
 
 func within(v float64) float64 { return max(-1, min(1, v)) }
 
-// Next is 0, Add and Take have nothing: patients are counted before.
-func (r closedRegression) Next(Known) int { return 0 }
+// Step sums nothing: the patients have been counted, and the fit runs on shares.
+func (r closedRegression) Step(State) Step { return Step{} }
 
-// Add is empty.
-func (r closedRegression) Add(Known, *table.Table) []float64 { return nil }
-
-// Take learns nothing.
-func (r closedRegression) Take(known Known, _ []float64) (Known, error) { return known, nil }
-
-// Opens names what opens.
-func (r closedRegression) Opens() string {
+// Reveals names what opens.
+func (r closedRegression) Reveals() string {
 	count := 2 * len(r.names())
 	if r.linear {
 		count++
@@ -327,8 +233,8 @@ func (r closedRegression) Opens() string {
 	return text
 }
 
-// Answer is the coefficients, and of a linear model the spread of its residuals.
-func (r closedRegression) Answer(known Known) []Answer {
+// Result is the coefficients, and of a linear model the spread of its residuals.
+func (r closedRegression) Result(known State) Answer {
 	own, n := known.part("model"), known.one("rows")
 	parameters, first := float64(len(own["estimates"])), 0
 	if r.design.strata {
@@ -336,13 +242,13 @@ func (r closedRegression) Answer(known Known) []Answer {
 	}
 	switch {
 	case own.one("outcome") == unfinished:
-		return []Answer{{Refused: fmt.Sprintf("the residuals of %s are less than a thousandth of its range in the dictionary, which is "+
-			"below the precision of reveal = \"answer\": narrow the range, or take reveal = \"coefficients\"", r.outcome.Name)}}
+		return Answer{Refused: fmt.Sprintf("the residuals of %s are less than a thousandth of its range in the dictionary, which is "+
+			"below the precision of reveal = \"answer\": narrow the range, or take reveal = \"coefficients\"", r.outcome.Name)}
 	case own.one("outcome") != found:
-		return []Answer{{Refused: "there is no unique fit, or a variable tells some patients' outcomes with near certainty: leave " +
-			"variables out. With reveal = \"coefficients\" the answer names them" + r.design.imprecise()}}
+		return Answer{Refused: "there is no unique fit, or a variable tells some patients' outcomes with near certainty: leave " +
+			"variables out. With reveal = \"coefficients\" the answer names them" + r.design.imprecise()}
 	case r.linear && parameters >= n:
-		return []Answer{{Refused: fmt.Sprintf("too few patients: %v, for %v coefficients", n, parameters)}}
+		return Answer{Refused: fmt.Sprintf("too few patients: %v, for %v coefficients", n, parameters)}
 	}
 	a := Answer{Glance: map[string]Number{"nobs": Number(n), "df.residual": Number(n - parameters)}}
 	df, variance, unit := 0.0, 1.0, r.unit()
@@ -373,5 +279,33 @@ func (r closedRegression) Answer(known Known) []Answer {
 	if !r.design.strata {
 		a.Model = r.design.model(scaleOf[r.ratio], r.outcome, a.Terms)
 	}
-	return []Answer{a}
+	return a
+}
+
+// patientInput is documented as analysis.Patients, which converts to it.
+type patientInput struct {
+	Columns  int
+	Values   []float64
+	Outcomes []float64
+	Offsets  []float64
+	Strata   bool
+	Combine  [][]float64
+}
+
+// momentInput is documented as analysis.Moments, which converts to it.
+type momentInput struct {
+	Size    int
+	Factor  []float64
+	Sums    []int64
+	Squares []int64
+	Strata  bool
+	Combine [][]float64
+}
+
+// fitOutput is documented as analysis.Fitted, which converts to it.
+type fitOutput struct {
+	Varying   []int
+	Estimates []float64
+	Variances []float64
+	Residuals float64
 }

@@ -28,11 +28,11 @@ type estimates struct {
 	refused   string   // why there are none at all
 }
 
-func newEstimates(own Known, names []string, d *design) estimates {
+func newEstimates(own State, names []string, d *design) estimates {
 	return estimatesOf(own, names, d.termsOf(len(names)), d.factorsOf(len(names)))
 }
 
-func estimatesOf(own Known, names, terms, columns []string) estimates {
+func estimatesOf(own State, names, terms, columns []string) estimates {
 	e := estimates{
 		names:    names,
 		terms:    terms,
@@ -71,7 +71,7 @@ const (
 
 // markEndless finds the estimates that grow without end, by the last step of the search. A rare level moves far on its own
 // scale, and then the intercept may, too. Slopes begin at first.
-func (e estimates) markEndless(own Known, d *design, columns []scale, first int) {
+func (e estimates) markEndless(own State, d *design, columns []scale, first int) {
 	if own["moving"] == nil || e.refused != "" {
 		return
 	}
@@ -222,7 +222,7 @@ func (e estimates) tell(a *Answer, from int, combinations [][]float64) {
 	for i, left := range lefts {
 		row := make([]Number, len(combinations))
 		for j, right := range rights {
-			row[j] = undefined
+			row[j] = notDefined
 			if e.without[from+i] == "" && e.without[from+j] == "" {
 				row[j] = Number(cholesky.Dot(left, right))
 			}

@@ -1,7 +1,6 @@
 package analysis
 
 import (
-	"math"
 	"slices"
 	"strings"
 
@@ -93,30 +92,4 @@ func (c call) named(name string) *table.Variable {
 	}
 
 	return c.Dictionary.Find(name)
-}
-
-// column returns the values of a name in all rows. NaN is a missing or useless value.
-func (q *Question) column(rows *table.Table, name string) []float64 {
-	values, useless := rows.Columns[name], q.useless[name]
-	if made := q.derivation(name); made != nil {
-		values = made.compute(rows)
-	}
-	if slices.Contains(q.positive, name) {
-		values = slices.Clone(values)
-		for i, x := range values {
-			if x <= 0 {
-				values[i] = math.NaN()
-			}
-		}
-	}
-	if useless == nil {
-		return values
-	}
-	values = slices.Clone(values)
-	for i := range values {
-		if useless(rows, i) {
-			values[i] = math.NaN()
-		}
-	}
-	return values
 }

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"consilium/model/formula"
-	"consilium/model/table"
 )
 
 // profiled is a generalised linear model with intervals by profile likelihood. At an end of an interval, the best model with
@@ -13,7 +12,7 @@ type profiled struct{ regression }
 
 const confintExample = "confint(glm(died ~ age + sex, binomial))"
 
-var confintKind = Kind{
+var confintKind = kindSpec{
 	Name:     "confint",
 	Examples: []string{confintExample},
 	Answers:  "profile likelihood confidence intervals",
@@ -25,11 +24,11 @@ var confintKind = Kind{
 }
 
 // confint reads confint(glm(…)). R's confint gives other questions the intervals that they have here anyway.
-func confint(c call) (*Question, error) {
+func confint(c call) (*Spec, error) {
 	if len(c.Args) != 1 || c.Args[0].Kind != formula.Call {
 		return nil, c.Errorf("confint is asked about a regression, as in %s", confintExample)
 	}
-	kind, err := kindOf(c.Args[0])
+	kind, err := c.kinds.of(c.Args[0])
 	if err != nil {
 		return nil, err
 	}
@@ -47,9 +46,9 @@ func confint(c call) (*Question, error) {
 }
 
 // ends returns two searches for each coefficient that has an estimate. They start at the optimum.
-func (p profiled) ends(known Known) profile {
+func (p profiled) ends(known State) profile {
 	s, own := p.scaled(known), known.part("model")
-	a := p.regression.Answer(known)[0]
+	a := p.regression.Result(known)
 	ends := profile{at: s.derivatives, start: own["weights"], least: own.one("loss")}
 	if a.Refused != "" {
 		return ends
@@ -62,32 +61,18 @@ func (p profiled) ends(known Known) profile {
 	return ends
 }
 
-func (p profiled) Next(known Known) int {
-	if n := p.regression.Next(known); n > 0 {
-		return n
+// Step fits the model, and then searches for the confidence limits.
+func (p profiled) Step(known State) Step {
+	if s := p.regression.Step(known); s.Len > 0 {
+		return s
 	}
-	return p.ends(known).length(known)
+	return p.ends(known).Step(known)
 }
 
-func (p profiled) Add(known Known, rows *table.Table) []float64 {
-	if p.regression.Next(known) > 0 {
-		return p.regression.Add(known, rows)
-	}
-	return p.ends(known).add(known, rows)
-}
-
-func (p profiled) Take(known Known, sum []float64) (Known, error) {
-	if p.regression.Next(known) > 0 {
-		return p.regression.Take(known, sum)
-	}
-	return p.ends(known).take(known, sum), nil
-}
-
-func (p profiled) Answer(known Known) []Answer {
-	answers := p.regression.Answer(known)
-	a := &answers[0]
+func (p profiled) Result(known State) Answer {
+	a := p.regression.Result(known)
 	if a.Refused != "" {
-		return answers
+		return a
 	}
 	ends, at := p.ends(known), 0
 	for i := range a.Terms {
@@ -103,5 +88,5 @@ func (p profiled) Answer(known Known) []Answer {
 		at += 2
 	}
 	a.noted("The intervals are by profile likelihood.")
-	return answers
+	return a
 }

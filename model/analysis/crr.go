@@ -1,10 +1,8 @@
 package analysis
 
-import (
-	"slices"
-)
+import "slices"
 
-var crrKind = Kind{
+var crrKind = kindSpec{
 	Name:     "crr",
 	Examples: []string{`crr(Surv(days, pain) ~ age + arm + strata(hospital), failcode = "severe")`},
 	Answers: "Fine and Gray's subdistribution hazard ratios, with robust standard errors. The first level of the outcome is " +
@@ -20,7 +18,7 @@ var crrKind = Kind{
 }
 
 // crr reads crr(Surv(time, outcome) ~ … + strata(hospital), failcode = "relapse").
-func crr(c call) (*Question, error) {
+func crr(c call) (*Spec, error) {
 	const example = `crr(Surv(days, outcome) ~ age + strata(hospital), failcode = "relapse")`
 	left, right, err := c.formula(example, "failcode", "ties", "cluster")
 	if err != nil {

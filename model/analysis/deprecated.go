@@ -31,7 +31,7 @@ func (t Together) Columns(rows *table.Table) []Asked {
 		a := Asked{Names: []string{"(Intercept)"}, Patients: usable.Patients, Values: [][]float64{slices.Repeat([]float64{1}, usable.Rows)}}
 		for _, name := range q.names() {
 			v := rows.Dictionary.Find(name)
-			if made := q.derivation(name); made != nil {
+			if made := q.reading.derivation(name); made != nil {
 				v = made.Variable
 			}
 			a.add(v, usable.Columns[name])

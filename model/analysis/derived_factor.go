@@ -44,7 +44,7 @@ func listOf(e formula.Expr) []formula.Expr {
 }
 
 func numberExpr(x float64, at int) formula.Expr {
-	return formula.Expr{Kind: formula.Number, Text: strconv.FormatFloat(float64(tidy(x))+0, 'f', -1, 64), At: at}
+	return formula.Expr{Kind: formula.Number, Text: strconv.FormatFloat(tidy(x)+0, 'f', -1, 64), At: at}
 }
 
 // levelsOf returns the levels of a category, or all values that a number can have.

@@ -15,11 +15,11 @@ var notInName = regexp.MustCompile(`[^\pL\pN_.]+`)
 // defineInModel makes the derived variables of a model's factors variables of its dictionary, so that it predicts from the
 // patients' own columns. It reports false if a factor cannot be written so, as a spline or cut(…).
 func (q *Question) defineInModel(m *fitted.Model) bool {
-	d := *q.dictionary
+	d := *q.context.Dictionary
 	d.Variables = slices.Clone(d.Variables)
 
 	for _, f := range modelFactors(m) {
-		made := q.derivation(f.Variable)
+		made := q.reading.derivation(f.Variable)
 		switch {
 		case f.Function == "ns" || made != nil && made.definitions == nil:
 			return false

@@ -9,7 +9,7 @@ import (
 )
 
 // Sums are scaled by public ranges, and noise and secret shares rely on them. The range of a derived number follows from those of
-// the dictionary by interval arithmetic (Moore 1966, Interval Analysis).
+// the dictionary by interval arithmetic (Moore 1966, Interval Method).
 
 // extent is the range of an expression. All its values are multiples of step, unless that is 0.
 type extent struct{ low, high, step float64 }

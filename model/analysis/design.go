@@ -180,7 +180,7 @@ func (d *design) expand(c call, e formula.Expr) ([][]int, error) {
 	case e.Text == "^":
 		return d.crossed(c, e)
 	case e.Text == "|":
-		return nil, e.Errorf("(1 | %s) is for glmer and lmer, as in %s", e.Args[1], glmerExample)
+		return nil, e.Errorf("(1 | %s) is for glmer and lmer, as in glmer(died ~ age + sex + (1 | hospital), binomial)", e.Args[1])
 	case e.Text == "or":
 		return nil, e.Errorf("random slopes are not offered, and (1 | group) in glmer or lmer comes nearest; for a condition write I(…)")
 	case e.Text == "/" && e.Args[1].Kind == formula.Number:

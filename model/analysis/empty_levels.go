@@ -11,30 +11,27 @@ import (
 // R drops the levels that no patient has, so that the first level with patients is the reference. Here the first sum, which counts
 // the hospitals that have each level, shows which levels are empty. The question is then read again without them.
 
-// emptyKey is where Known lists the empty levels, by their places among the question's groups.
-const emptyKey = "empty"
-
 // findEmpty returns the levels to drop, given the summed sizes of all groups. A category of the dictionary whose first level has
 // patients keeps its other levels: their terms have no estimate, and a note says so.
 func (q *Question) findEmpty(sizes []float64) (empty []float64) {
-	if q.network != nil || len(sizes) != disclosure.Steps*len(q.groups) {
+	if q.network() != nil || len(sizes) != disclosure.Steps*len(q.spec.groups) {
 		return nil
 	}
 
-	variables := q.coded
-	if q.groupedBy != nil {
-		variables = append(slices.Clone(variables), q.groupedBy)
+	variables := q.reading.coded
+	if q.reading.groupedBy != nil {
+		variables = append(slices.Clone(variables), q.reading.groupedBy)
 	}
 
 	for _, v := range variables {
 		var own []float64
 		for i := range v.Levels {
-			if at := q.at(level{v, i}); at >= 0 && v.Value == nil && disclosure.SizeAt(sizes, at).Hospitals() == 0 {
+			if at := q.spec.at(level{v, i}); at >= 0 && v.Value == nil && disclosure.SizeAt(sizes, at).Hospitals() == 0 {
 				own = append(own, float64(at))
 			}
 		}
 
-		needed := slices.Contains(own, float64(q.at(level{v, 0}))) || q.isSparse(v) || v == q.groupedBy
+		needed := slices.Contains(own, float64(q.spec.at(level{v, 0}))) || q.reading.isSparse(v) || v == q.reading.groupedBy
 		if needed && len(v.Levels)-len(own) >= 2 {
 			empty = append(empty, own...)
 		}
@@ -44,17 +41,17 @@ func (q *Question) findEmpty(sizes []float64) (empty []float64) {
 }
 
 // given returns the question without the levels that are known to be empty.
-func (q *Question) given(known Known) *Question {
-	if known[emptyKey] == nil || q.empty != nil {
+func (q *Question) given(known State) *Question {
+	if known["empty"] == nil || q.reading.empty != nil {
 		return q
 	}
 
-	key := fmt.Sprint(known[emptyKey])
+	key := fmt.Sprint(known["empty"])
 	cached, ok := q.variants.Load(key)
 	if !ok {
 		empty := map[string][]int{}
-		for at, g := range q.groups {
-			if slices.Contains(known[emptyKey], float64(at)) && len(g.levels) == 1 {
+		for at, g := range q.spec.groups {
+			if slices.Contains(known["empty"], float64(at)) && len(g.levels) == 1 {
 				empty[g.variable().Name] = append(empty[g.variable().Name], g.levels[0].index)
 			}
 		}
@@ -67,7 +64,9 @@ func (q *Question) given(known Known) *Question {
 	}
 
 	own, again := *q, cached.(*Question)
-	own.analysis, own.parameters, own.empty = again.analysis, again.parameters, again.empty
+	spec := *q.spec
+	spec.analysis, spec.parameters = again.spec.analysis, again.spec.parameters
+	own.spec, own.reading.empty = &spec, again.reading.empty
 
 	return &own
 }
@@ -75,14 +74,14 @@ func (q *Question) given(known Known) *Question {
 // atEmptyLevel reports whether a value is a dropped level. A hospital with too few patients to be counted can still have such a
 // patient, who is left out rather than added to the reference level.
 func (q *Question) atEmptyLevel(name string, value float64) bool {
-	return q.empty != nil && slices.Contains(q.empty[name], int(value))
+	return q.reading.empty != nil && slices.Contains(q.reading.empty[name], int(value))
 }
 
 // noteReferences names the reference levels that are not the first of their category.
 func (q *Question) noteReferences(a *Answer) {
-	for _, v := range q.coded {
+	for _, v := range q.reading.coded {
 		first := 0
-		for slices.Contains(q.empty[v.Name], first) {
+		for slices.Contains(q.reading.empty[v.Name], first) {
 			first++
 		}
 		if first == 0 || a.Refused != "" {
@@ -93,7 +92,7 @@ func (q *Question) noteReferences(a *Answer) {
 			a.Reference = map[string]string{}
 		}
 		a.Reference[v.Name] = v.Levels[first]
-		if q.derivation(v.Name) == nil {
+		if q.reading.derivation(v.Name) == nil {
 			a.noted(fmt.Sprintf("No patient has %s = %s, so the reference level is %s.",
 				v.Name, words.Or(v.Levels[:first]), v.Levels[first]))
 		}

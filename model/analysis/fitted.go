@@ -6,7 +6,7 @@ import (
 )
 
 // answer returns the coefficients on their own scales, and how well the model fits.
-func (s scaledFit) answer(known Known, e estimates) Answer {
+func (s scaledFit) answer(known State, e estimates) Answer {
 	own, n := known.part("model"), known.one("rows")
 	parameters := float64(len(e.names) - len(e.factors.Dependent))
 	if s.design.strata {
@@ -61,7 +61,7 @@ func (e estimates) shifted(t Term, by float64) Term {
 	return moved
 }
 
-func (s scaledFit) glance(known Known, n, parameters float64) map[string]Number {
+func (s scaledFit) glance(known State, n, parameters float64) map[string]Number {
 	loss, rest, best := known.part("model").one("loss"), known["rest"][0], known["rest"][1]
 	logLik := -loss - rest
 	g := glanceOf(logLik, n, parameters)
@@ -82,7 +82,7 @@ func glanceOf(logLik, n, parameters float64) map[string]Number {
 }
 
 // glanceLinear returns the residual standard deviation, and the F test against an intercept alone.
-func (s scaledFit) glanceLinear(known Known, n, parameters float64) map[string]Number {
+func (s scaledFit) glanceLinear(known State, n, parameters float64) map[string]Number {
 	squares := 2 * known.part("model").one("loss") * s.unit.spread * s.unit.spread
 	df := n - parameters
 	g := glanceOf(-n/2*(math.Log(2*math.Pi*squares/n)+1), n, parameters+1) // the variance is a parameter, too

@@ -18,7 +18,7 @@ func (q *Question) flowLength() int {
 	switch {
 	case q.context.Coefficients:
 		return 0
-	case q.population == nil && q.subset == nil:
+	case q.context.Population == nil && q.subset == nil:
 		return 1
 	}
 	return 3
@@ -55,7 +55,7 @@ func patientsWithFewerRows(all, selected *table.Table) (patients int) {
 }
 
 // flowOf returns nil for a study on shares, and for one that an earlier release computed.
-func flowOf(known Known) *Flow {
+func flowOf(known State) *Flow {
 	sum := known["flow"]
 	if len(sum) == 0 {
 		return nil

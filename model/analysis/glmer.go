@@ -32,7 +32,7 @@ const (
 	fewestRandom = 4
 )
 
-var glmerKind = Kind{
+var glmerKind = kindSpec{
 	Name:     "glmer",
 	Examples: []string{glmerExample},
 	Answers:  "logistic or Poisson regression with a random intercept",
@@ -44,12 +44,12 @@ var glmerKind = Kind{
 }
 
 // glmer reads glmer(y ~ … + (1 | group), binomial).
-func glmer(c call) (*Question, error) {
-	return c.mixed("glm", glmerExample, func(r regression, by clusters) Analysis { return mixed{r, by} })
+func glmer(c call) (*Spec, error) {
+	return c.mixed("glm", glm, glmerExample, func(r regression, by clusters) Method { return mixed{r, by} })
 }
 
 // mixed takes (1 | group) out of a formula, and begins with another question about the rest.
-func (c call) mixed(instead, example string, of func(regression, clusters) Analysis) (*Question, error) {
+func (c call) mixed(instead string, read reader, example string, of func(regression, clusters) Method) (*Spec, error) {
 	asked, by, found, err := c.Expr, clusters{}, 0, error(nil)
 	asked.Text = instead
 	asked = asked.Replace(func(e formula.Expr) formula.Expr {
@@ -73,12 +73,9 @@ func (c call) mixed(instead, example string, of func(regression, clusters) Analy
 	if err != nil {
 		return nil, err
 	}
-	inner, kind := c.inside(asked), Kind{}
+	inner := c.inside(asked)
 	inner.compared = true
-	if kind, err = kindOf(asked); err != nil {
-		return nil, err
-	}
-	q, err := kind.read(inner)
+	q, err := read(inner)
 	if err != nil {
 		return nil, err
 	}
@@ -109,7 +106,7 @@ func (c clusters) rows(rows *table.Table) (groups [][]int) {
 }
 
 // tooFew says why there is no answer. It is empty if there is one.
-func (c clusters) tooFew(known Known, exact bool) string {
+func (c clusters) tooFew(known State, exact bool) string {
 	if n := known.one("strata"); c.by == nil && !exact && n < fewestRandom {
 		return fmt.Sprintf("%v hospitals have patients, and (1 | hospital) takes %d: of three, each could nearly work out the others' "+
 			"intercepts. Use strata(hospital)", n, fewestRandom)
@@ -132,53 +129,40 @@ var spreads = []float64{0.1, 0.25, 0.5, 1, 2, 4}
 
 func (m mixed) names() []string { return append([]string{"sd"}, m.regression.names()...) }
 
-func (m mixed) search(known Known) objective {
+func (m mixed) search(known State) objective {
 	s := m.scaled(known)
 	return objective{m.names(), func(weights []float64, rows *table.Table) derivatives { return m.integrated(s, weights, rows) }}
 }
 
-// Next asks for the model without groups, for some standard deviations, and then for the steps of the search.
-func (m mixed) Next(known Known) int {
-	if n := m.regression.Next(known); n > 0 || m.tooFew(known, m.exact) != "" {
-		return n
-	}
-	if known["groups.of"] == nil {
-		return 1 + len(spreads)
-	}
-	return m.search(known).length(known.part("mixed"))
-}
-
-func (m mixed) Add(known Known, rows *table.Table) []float64 {
-	if m.regression.Next(known) > 0 {
-		return m.regression.Add(known, rows)
+// Step fits the model without random intercepts, tries some standard deviations, and then takes Newton steps from the likeliest.
+func (m mixed) Step(known State) Step {
+	if s := m.regression.Step(known); s.Len > 0 || m.tooFew(known, m.exact) != "" {
+		return s
 	}
 	if known["groups.of"] != nil {
-		return m.search(known).add(known.part("mixed"), rows)
+		return m.search(known).Step(known.part("mixed")).under("mixed")
 	}
-	part := []float64{float64(len(m.rows(rows)))}
-	for _, sd := range spreads {
-		weights := append([]float64{sd}, known.part("model")["weights"]...)
-		part = append(part, min(newton.WorstLoss, m.integrated(m.scaled(known), weights, rows).loss))
-	}
-	return part
-}
 
-// Take begins the search at the likeliest standard deviation.
-func (m mixed) Take(known Known, sum []float64) (Known, error) {
-	if m.regression.Next(known) > 0 {
-		return m.regression.Take(known, sum)
+	at := func(sd float64) []float64 { return append([]float64{sd}, known.part("model")["weights"]...) }
+	return Step{
+		Len: 1 + len(spreads),
+		Local: func(rows *table.Table) []float64 {
+			part := []float64{float64(len(m.rows(rows)))}
+			for _, sd := range spreads {
+				part = append(part, min(newton.WorstLoss, m.integrated(m.scaled(known), at(sd), rows).loss))
+			}
+			return part
+		},
+		Apply: func(known State, sum []float64) (State, error) {
+			best := 0
+			for i, loss := range sum[1:] {
+				if loss < sum[1+best] {
+					best = i
+				}
+			}
+			return known.with("groups.of", sum[0]).join("mixed", State{"weights": at(spreads[best])}), counts(sum[:1])
+		},
 	}
-	if known["groups.of"] != nil {
-		return known.join("mixed", m.search(known).take(known.part("mixed"), sum)), nil
-	}
-	best := 0
-	for i, loss := range sum[1:] {
-		if loss < sum[1+best] {
-			best = i
-		}
-	}
-	start := append([]float64{spreads[best]}, known.part("model")["weights"]...)
-	return known.with("groups.of", sum[0]).join("mixed", Known{"weights": start}), counts(sum[:1])
 }
 
 // Integrals are sums over equal steps, which are right to all digits for functions that fall like these (Trefethen, Weideman
@@ -276,22 +260,22 @@ func (m mixed) group(d *derivatives, weights []float64, columns [][]float64, out
 	}
 }
 
-func (m mixed) Opens() string {
+func (m mixed) Reveals() string {
 	return strength + ", how much the groups differ, how many there are, and the totals in each step that lead there."
 }
 
-// Answer returns the coefficients, and the groups' standard deviation.
-func (m mixed) Answer(known Known) []Answer {
+// Result returns the coefficients, and the groups' standard deviation.
+func (m mixed) Result(known State) Answer {
 	if why := m.tooFew(known, m.exact); why != "" {
-		return []Answer{{Refused: why}}
+		return Answer{Refused: why}
 	}
-	if a := m.regression.Answer(known)[0]; a.Refused != "" {
-		return []Answer{a}
+	if a := m.regression.Result(known); a.Refused != "" {
+		return a
 	}
 	own, s := known.part("mixed"), m.scaled(known)
 	e := newEstimates(own, m.names(), m.design)
 	if e.refused != "" {
-		return []Answer{{Refused: e.refused}}
+		return Answer{Refused: e.refused}
 	}
 	e.ratio = m.ratio
 	logLik, parameters := -own.one("loss")-known["rest"][0], float64(len(e.names)-len(e.factors.Dependent))
@@ -303,5 +287,5 @@ func (m mixed) Answer(known Known) []Answer {
 	a.Glance["sd.std.error"] = Number(math.Sqrt(cholesky.Dot(u, u)))
 	m.tell(&a, known.one("groups.of"), math.Abs(own["weights"][0]))
 	a.Terms[0] = e.shifted(a.Terms[0], -m.design.middleOffset())
-	return []Answer{a}
+	return a
 }

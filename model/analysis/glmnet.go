@@ -20,7 +20,7 @@ type ridge struct {
 
 const glmnetExample = "glmnet(died ~ age + bmi + smoker, binomial, alpha = 0, lambda = 0.1)"
 
-var glmnetKind = Kind{
+var glmnetKind = kindSpec{
 	Name:     "glmnet",
 	Examples: []string{glmnetExample},
 	Answers:  "ridge regression",
@@ -32,7 +32,7 @@ var glmnetKind = Kind{
 }
 
 // glmnet reads glmnet(y ~ …, binomial, alpha = 0, lambda = 0.1).
-func glmnet(c call) (*Question, error) {
+func glmnet(c call) (*Spec, error) {
 	o := options{call: c, example: glmnetExample}
 	asked, read := c.Expr, glm
 	asked.Args = slices.DeleteFunc(slices.Clone(c.Args), func(a formula.Expr) bool {
@@ -64,7 +64,7 @@ func glmnet(c call) (*Question, error) {
 
 // penalties returns twice the cost of each weight's square. The intercept has none. For a number glmnet divides λ by the
 // outcome's standard deviation.
-func (g ridge) penalties(known Known) []float64 {
+func (g ridge) penalties(known State) []float64 {
 	lambda, squares := g.lambda, known["squares"]
 	if g.linear {
 		last := len(squares) - 1
@@ -78,72 +78,59 @@ func (g ridge) penalties(known Known) []float64 {
 	return list
 }
 
-func (g ridge) search(known Known) objective { return objective{g.names(), g.scaled(known).joint} }
+func (g ridge) search(known State) objective { return objective{g.names(), g.scaled(known).joint} }
 
-// Next asks for the columns' spread, and then for the steps of both models.
-func (g ridge) Next(known Known) int {
+// Step sums the moments and the squares of the columns, and then fits the models without and with the penalty side by side.
+func (g ridge) Step(known State) Step {
 	switch {
 	case known["moments"] == nil:
-		return g.regression.Next(known)
+		return g.regression.Step(known)
 	case known["squares"] == nil:
-		return len(g.spans())
+		squares := store("squares", len(g.spans()), func(rows *table.Table) []float64 { return g.squares(known, rows) })
+		return squares.then(func(known State) State { return known.join("ridge", State{"weights": known.part("model")["weights"]}) })
 	}
-	return g.regression.Next(known) + g.search(known).length(known.part("ridge"))
+
+	penalised := g.search(known).Step(known.part("ridge"))
+	penalised.Apply = func(own State, sum []float64) (State, error) {
+		k := len(g.names())
+		d := derivativesOf(slices.Clone(sum), k)
+		for j, p := range g.penalties(known) {
+			w := own["weights"][j]
+			d.loss += float64(p*w*w) / 2
+			d.first[j] += float64(p * w)
+			d.second[cholesky.Triangle(k, j, j)] += p
+		}
+		return newtonUpdate(own, d), nil
+	}
+
+	return concat(g.regression.Step(known), penalised.under("ridge"))
 }
 
-// Add leaves the penalty to Take.
-func (g ridge) Add(known Known, rows *table.Table) (part []float64) {
-	if known["moments"] != nil && known["squares"] == nil {
-		x, outcomes, _ := g.scaled(known).patients(rows, len(g.design.columns))
-		part = make([]float64, len(g.spans()))
-		for i := range x {
-			if g.linear {
-				x[i] = append(x[i], outcomes[i])
-			}
-			for j, v := range x[i] {
-				part[j] += v * v
-			}
+// squares returns the sum of squares of each standardised column, and of a numeric outcome.
+func (g ridge) squares(known State, rows *table.Table) []float64 {
+	x, outcomes, _ := g.scaled(known).patients(rows, len(g.design.columns))
+	part := make([]float64, len(g.spans()))
+	for i := range x {
+		if g.linear {
+			x[i] = append(x[i], outcomes[i])
 		}
-		return part
-	}
-	part = g.regression.Add(known, rows)
-	if own := known.part("ridge"); known["moments"] != nil && g.search(known).length(own) > 0 {
-		part = append(part, g.search(known).add(own, rows)...)
+		for j, v := range x[i] {
+			part[j] += v * v
+		}
 	}
 	return part
 }
 
-// Take adds the penalty to the sum, and then takes Newton's step.
-func (g ridge) Take(known Known, sum []float64) (Known, error) {
-	if known["moments"] != nil && known["squares"] == nil {
-		return known.with("squares", slices.Clone(sum)...).join("ridge", Known{"weights": known.part("model")["weights"]}), nil
-	}
-	n := g.regression.Next(known)
-	next, err := g.regression.Take(known, sum[:n])
-	if sum = sum[n:]; err != nil || len(sum) == 0 {
-		return next, err
-	}
-	own, k := known.part("ridge"), len(g.names())
-	d := derivativesOf(slices.Clone(sum), k)
-	for j, p := range g.penalties(known) {
-		w := own["weights"][j]
-		d.loss += float64(p*w*w) / 2
-		d.first[j] += float64(p * w)
-		d.second[cholesky.Triangle(k, j, j)] += p
-	}
-	return next.join("ridge", g.search(known).take(own, d.values())), nil
-}
-
-// Answer returns coefficients, with the errors by which they vary.
-func (g ridge) Answer(known Known) []Answer {
+// Result returns coefficients, with the errors by which they vary.
+func (g ridge) Result(known State) Answer {
 	own, s, k := known.part("ridge"), g.scaled(known), len(g.names())
 	e := newEstimates(own, g.names(), g.design)
 	if e.refused != "" {
-		return []Answer{{Refused: e.refused}}
+		return Answer{Refused: e.refused}
 	}
 	a := Answer{Note: e.note(g.design)}
 	a.noted("Estimates are drawn towards 0. Nobody knows by how much, so there is no p and no interval.")
-	plain, penalties, df := g.regression.Answer(known)[0], g.penalties(known), float64(k)
+	plain, penalties, df := g.regression.Result(known), g.penalties(known), float64(k)
 	for j, p := range penalties {
 		unit := make([]float64, k)
 		unit[j] = 1
@@ -162,12 +149,12 @@ func (g ridge) Answer(known Known) []Answer {
 		for j, p := range penalties {
 			square += e.variance * p * z[j] * z[j]
 		}
-		more := Figures{"std.error.simple": t.StdError, "ml.estimate": undefined}
+		more := Figures{"std.error.simple": t.StdError, "ml.estimate": notDefined}
 		if t.More = &more; plain.Refused == "" {
 			more["ml.estimate"] = plain.Terms[i].Estimate
 		}
 		t.StdError = Number(math.Sqrt(max(0, float64(t.StdError*t.StdError)-square)))
-		t.Statistic, t.PValue, t.ConfLow, t.ConfHigh, t.Ratio = undefined, undefined, undefined, undefined, g.ratio
+		t.Statistic, t.PValue, t.ConfLow, t.ConfHigh, t.Ratio = notDefined, notDefined, notDefined, notDefined, g.ratio
 		if i == 0 {
 			t.Estimate += Number(s.unit.center - g.design.middleOffset())
 		}
@@ -175,5 +162,5 @@ func (g ridge) Answer(known Known) []Answer {
 	}
 	a.Glance = map[string]Number{"nobs": Number(known.one("rows")), "lambda": Number(g.lambda), "df": Number(df)}
 	a.Model = g.design.model(scaleOf[g.ratio], g.outcome, a.Terms)
-	return []Answer{a}
+	return a
 }

@@ -18,7 +18,7 @@ import (
 // Journal of the American Statistical Association 82, 528). Models of the patients who have a value would show the few who lack
 // it, beside a sum over all.
 type imputed struct {
-	inner  Analysis
+	inner  Method
 	items  []covariate // the question's variables, as models that fill in have them
 	m      int
 	strata bool // each hospital has an intercept of its own in these models, as in the question
@@ -46,7 +46,7 @@ var imputable = []string{"glm", "lm", "coxph"}
 
 const imputedExample = "pool(with(mice(m = 20, seed = 1), glm(died ~ age + smoker, binomial)))"
 
-var imputedKind = Kind{
+var imputedKind = kindSpec{
 	Name:     "pool",
 	Examples: []string{imputedExample},
 	Answers:  "`glm`, `lm` or `coxph` with multiple imputation, pooled by Rubin's rules",
@@ -59,13 +59,13 @@ var imputedKind = Kind{
 }
 
 // pool reads pool(with(mice(m = 20, seed = 1), glm(…))).
-func pool(c call) (*Question, error) {
+func pool(c call) (*Spec, error) {
 	if len(c.Args) != 1 || c.Args[0].Kind != formula.Call || c.Args[0].Text != "with" || len(c.Args[0].Args) != 2 ||
 		c.Args[0].Args[0].Text != "mice" {
 		return nil, c.Errorf("gaps are filled in as in %s", imputedExample)
 	}
 	asked := c.Args[0].Args[1]
-	kind, _ := KindNamed(asked.Text)
+	kind, _ := c.kinds.named(asked.Text)
 	if asked.Kind != formula.Call || !slices.Contains(imputable, asked.Text) {
 		return nil, asked.Errorf("%s is not answered from filled-in values: only lm, glm and coxph are, as in %s", asked.Text,
 			imputedExample)
@@ -115,29 +115,75 @@ func (c call) tables(mice formula.Expr) (m int, err error) {
 	return int(o.number("m", usualImputations, fewestImputations, mostImputations, 1)), o.err
 }
 
-// Next asks how many patients lack each variable, and where its values are. Then each sweep takes a sum for each variable with
-// gaps. The sums of the question come last.
-func (a imputed) Next(known Known) (length int) {
+// Step counts the missing values and locates the observed ones. Each sweep then takes one sum for each incomplete variable. The
+// steps of the question itself come last, for all imputations side by side.
+func (a imputed) Step(known State) Step {
 	switch {
 	case known["gaps"] == nil:
-		return len(a.items) + 1 + a.placesLength()
+		return Step{Len: len(a.items) + 1 + a.placesLength(), Local: a.gaps, Apply: a.storeMissing}
 	case a.refused(known) != "":
-		return 0
+		return Step{}
 	}
+
 	if e := a.equation(known); e != nil {
-		return a.m * e.length()
+		return a.equationStep(known, e)
 	}
-	for k := range a.tables(known) {
-		length += a.inner.Next(known.part(tableName(k)))
+	return a.analysisStep(known)
+}
+
+func (a imputed) storeMissing(known State, sum []float64) (State, error) {
+	some := len(a.items) + 1
+	if err := counts(sum[:some]); err != nil {
+		return nil, err
 	}
-	return length
+	return a.begin(known.with("gaps", sum[:some-1]...).with("complete", sum[some-1]).with("places", sum[some:]...)), nil
+}
+
+// equationStep fits one imputation model in each of the m imputations.
+func (a imputed) equationStep(known State, e *equation) Step {
+	return Step{
+		Len: a.m * e.length(),
+		Local: func(rows *table.Table) []float64 {
+			p, parts := a.fill(known, rows), make([][]float64, a.m)
+			each(a.m, func(k int) { parts[k] = e.add(p, k) })
+			return slices.Concat(parts...)
+		},
+		Apply: func(known State, sum []float64) (State, error) {
+			var fitted []float64
+			for part := range slices.Chunk(sum, e.length()) {
+				fitted = append(fitted, e.solve(part)...)
+			}
+			return a.begin(known.with(drawn(known.steps()), fitted...)), nil
+		},
+	}
+}
+
+// analysisStep advances the question in each completed table.
+func (a imputed) analysisStep(known State) Step {
+	steps := make([]Step, a.tables(known))
+	for k := range steps {
+		steps[k] = a.inner.Step(known.part(tableName(k))).under(tableName(k))
+	}
+
+	all := concat(steps...)
+	all.Local = func(rows *table.Table) []float64 {
+		p, parts := a.fill(known, rows), make([][]float64, len(steps))
+		each(len(parts), func(k int) {
+			if steps[k].Len > 0 {
+				parts[k] = steps[k].Local(a.table(known, p, rows, k))
+			}
+		})
+		return slices.Concat(parts...)
+	}
+
+	return all
 }
 
 // tableName is the name under which the question to table k keeps what it knows.
-func tableName(k int) string { return "table" + strconv.Itoa(k) }
+func tableName(k int) string { return KEY("table") + strconv.Itoa(k) }
 
 // tables returns how many tables the question is asked of. Without gaps all m are the same, and one is enough.
-func (a imputed) tables(known Known) int {
+func (a imputed) tables(known State) int {
 	if total(known["gaps"]) == 0 {
 		return 1
 	}
@@ -145,7 +191,7 @@ func (a imputed) tables(known Known) int {
 }
 
 // refused says why gaps are not filled in. It is empty if they are.
-func (a imputed) refused(known Known) string {
+func (a imputed) refused(known State) string {
 	for i, n := range known["gaps"] {
 		if n > mostGaps*known.one("rows") {
 			return fmt.Sprintf("%s is missing for most patients, %v of %v: leave it out", a.items[i].name, n, known.one("rows"))
@@ -160,82 +206,30 @@ func (a imputed) refused(known Known) string {
 	return ""
 }
 
-func (a imputed) Add(known Known, rows *table.Table) (part []float64) {
-	if known["gaps"] == nil {
-		return a.gaps(rows)
-	}
-	p := a.fill(known, rows)
-	if e := a.equation(known); e != nil {
-		parts := make([][]float64, a.m)
-		each(a.m, func(k int) { parts[k] = e.add(p, k) })
-		return slices.Concat(parts...)
-	}
-	parts := make([][]float64, a.tables(known))
-	each(len(parts), func(k int) {
-		if own := known.part(tableName(k)); a.inner.Next(own) > 0 {
-			parts[k] = a.inner.Add(own, a.table(known, p, rows, k))
-		}
-	})
-	return slices.Concat(parts...)
-}
-
-// Take fits the models, and then leads each of the m questions on.
-func (a imputed) Take(known Known, sum []float64) (Known, error) {
-	if known["gaps"] == nil {
-		some := len(a.items) + 1
-		if err := counts(sum[:some]); err != nil {
-			return nil, err
-		}
-		known = known.with("gaps", sum[:some-1]...).with("complete", sum[some-1]).with("places", sum[some:]...)
-		return a.begin(known), nil
-	}
-	if e := a.equation(known); e != nil {
-		var fitted []float64
-		for part := range slices.Chunk(sum, e.length()) {
-			fitted = append(fitted, e.solve(part)...)
-		}
-		return a.begin(known.with(drawn(known.steps()), fitted...)), nil
-	}
-	next := known
-	for k := range a.tables(known) {
-		own := known.part(tableName(k))
-		n := a.inner.Next(own)
-		if n == 0 {
-			continue
-		}
-		own, err := a.inner.Take(own, sum[:n])
-		if err != nil {
-			return nil, err
-		}
-		next, sum = next.join(tableName(k), own), sum[n:]
-	}
-	return next, nil
-}
-
 // begin asks the question when all gaps are filled in. It leaves out the sums that say how good the model is, which would be as
 // many again.
-func (a imputed) begin(known Known) Known {
+func (a imputed) begin(known State) State {
 	if a.refused(known) != "" || a.equation(known) != nil {
 		return known
 	}
 	for k := range a.tables(known) {
-		known = known.join(tableName(k), Known{"rows": known["rows"], "strata": known["strata"], "lots": {noLots}})
+		known = known.join(tableName(k), State{"rows": known["rows"], "strata": known["strata"], "lots": {noLots}})
 	}
 	return known
 }
 
 // drawn names the coefficients of a step.
-func drawn(step int) string { return "drawn" + strconv.Itoa(step) }
+func drawn(step int) string { return KEY("drawn") + strconv.Itoa(step) }
 
 // steps returns how many models have been fitted.
-func (k Known) steps() (n int) {
+func (k State) steps() (n int) {
 	for k[drawn(n)] != nil {
 		n++
 	}
 	return n
 }
 
-func (a imputed) Opens() string {
+func (a imputed) Reveals() string {
 	return fmt.Sprintf("How many patients lack each item. Totals from which missing values are filled in; each hospital weighs its "+
 		"patients by chance there. %s, and the totals in each step that lead there, for each of %d tables.", strength, a.m)
 }

@@ -192,7 +192,7 @@ func (e *equation) solve(sum []float64) []float64 {
 	u := c.Forward(with)
 	around := max(0, sum[len(sum)-1]-cholesky.Dot(u, u)) / max(sum[0], 1)
 	// Least squares take as much off the variance as there are coefficients, with random weights twice. A variance that is
-	// drawn has the mean of one from two patients fewer (Gelman and others, Bayesian Data Analysis, 3.2).
+	// drawn has the mean of one from two patients fewer (Gelman and others, Bayesian Data Method, 3.2).
 	free := max(3, e.n-e.free-float64(k-1-len(c.Dependent)))
 	return append(c.Solve(u), math.Sqrt(around*e.n/free*e.n/(free-2)))
 }

@@ -31,7 +31,7 @@ var scalesOf = map[string][2]func(float64) float64{
 // items returns the variables of a question, and whether it has strata(hospital). Times and events are never filled in:
 // patients who lack them are left out. The models contain the event, and instead of the time the cumulative hazard until then
 // (White, Royston 2009, Statistics in Medicine 28, 1982).
-func (c call) items(q *Question, asked formula.Expr) (items []covariate, strata bool) {
+func (c call) items(q *Spec, asked formula.Expr) (items []covariate, strata bool) {
 	needs := q.needs
 	if p, ok := q.analysis.(proportionalHazards); ok {
 		needs = p.design.variables()

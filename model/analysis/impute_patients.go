@@ -46,7 +46,7 @@ func (a imputed) secrets(rows *table.Table) disclosure.Secrets {
 }
 
 // fill goes through all steps so far.
-func (a imputed) fill(known Known, rows *table.Table) *patients {
+func (a imputed) fill(known State, rows *table.Table) *patients {
 	secrets := a.secrets(rows)
 	a.memory.Lock()
 	p := a.memory.patients[string(secrets.Key)]
@@ -70,7 +70,7 @@ func (a imputed) fill(known Known, rows *table.Table) *patients {
 }
 
 // start draws each missing value from those of all patients. It ignores what else is known of the patient.
-func (a imputed) start(known Known, rows *table.Table, secrets disclosure.Secrets) *patients {
+func (a imputed) start(known State, rows *table.Table, secrets disclosure.Secrets) *patients {
 	p := &patients{rows: rows.Rows, secrets: secrets, lacking: make([][]int, len(a.items)), values: make([][][]float64, a.m)}
 	places, columns := a.places(known), make([][]float64, len(a.items))
 	for j, i := range a.items {
@@ -121,7 +121,7 @@ func (i covariate) values(rows *table.Table) []float64 {
 }
 
 // table returns this hospital's table k, with all gaps filled in.
-func (a imputed) table(known Known, p *patients, rows *table.Table, k int) *table.Table {
+func (a imputed) table(known State, p *patients, rows *table.Table, k int) *table.Table {
 	filled := *rows
 	filled.Columns = maps.Clone(rows.Columns)
 	places := a.places(known)
@@ -149,16 +149,16 @@ func (a imputed) table(known Known, p *patients, rows *table.Table, k int) *tabl
 // left out of one table is there twice in the table before, so on average over all tables each counts about once.
 
 // replaced returns how many patients each of so many hospitals replaces. Whichever hospital's are taken away, the others still
-// replace FewestPatients of a group that a result shows.
+// replace disclosure.FewestPatients of a group that a result shows.
 func replaced(hospitals float64) int {
-	return int(math.Ceil(FewestPatients / 2 / max(1, hospitals-1)))
+	return int(math.Ceil(disclosure.FewestPatients / 2 / max(1, hospitals-1)))
 }
 
 // blur is by how much of its spread each number is moved. That costs no precision that matters. Without it, a computer could
 // solve the totals of many tables for single patients.
 const blur = 0.01
 
-func (a imputed) mix(known Known, p *patients, t *table.Table, k int) {
+func (a imputed) mix(known State, p *patients, t *table.Table, k int) {
 	some := func(k int) []int {
 		order := p.random("mix", 0, k).Perm(p.rows)
 		return order[:min(replaced(known.one("strata")), len(order))]

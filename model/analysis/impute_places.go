@@ -64,7 +64,7 @@ func (a imputed) gaps(rows *table.Table) []float64 {
 }
 
 // places computes the locations from the sums, with the same bits everywhere.
-func (a imputed) places(known Known) []location {
+func (a imputed) places(known State) []location {
 	sums, found := known["places"], make([]location, len(a.items))
 	for j, i := range a.items {
 		if i.levels > 0 {
@@ -82,7 +82,7 @@ func (a imputed) places(known Known) []location {
 }
 
 // targets returns the items with gaps that a model fills in, in their order. An item with one level needs no model.
-func (a imputed) targets(known Known) (targets []int) {
+func (a imputed) targets(known State) (targets []int) {
 	places := a.places(known)
 	for i, n := range known["gaps"] {
 		if n > 0 && (a.items[i].levels == 0 || len(places[i].levels()) > 1) {
@@ -103,7 +103,7 @@ func (p location) levels() (some []int) {
 }
 
 // equation returns the model that is fitted next, or nil when all gaps are filled in.
-func (a imputed) equation(known Known) *equation {
+func (a imputed) equation(known State) *equation {
 	rounds := sweeps
 	for _, n := range known["gaps"] {
 		if n >= longGaps*known.one("rows") {
@@ -117,7 +117,7 @@ func (a imputed) equation(known Known) *equation {
 }
 
 // equationAt returns the model of a step.
-func (a imputed) equationAt(known Known, step int) *equation {
+func (a imputed) equationAt(known State, step int) *equation {
 	targets := a.targets(known)
 	e := a.equationOf(known, targets[step%len(targets)])
 	if e.step = step; step >= len(targets) {
@@ -127,7 +127,7 @@ func (a imputed) equationAt(known Known, step int) *equation {
 }
 
 // equationOf returns the model of an item, given all others.
-func (a imputed) equationOf(known Known, target int) *equation {
+func (a imputed) equationOf(known State, target int) *equation {
 	e, places := &equation{target: target, strata: a.strata, n: known.one("rows"), free: 1}, a.places(known)
 	if a.strata {
 		e.free = known.one("strata")

@@ -43,16 +43,16 @@ func rubin(estimates, variances []float64, complete, surplus float64) (estimate,
 	return estimate, math.Sqrt(all), more
 }
 
-// Answer pools those of all tables.
-func (a imputed) Answer(known Known) []Answer {
+// Result pools those of all tables.
+func (a imputed) Result(known State) Answer {
 	if why := a.refused(known); why != "" {
-		return []Answer{{Refused: why}}
+		return Answer{Refused: why}
 	}
 	all := make([]Answer, a.tables(known))
 	for k := range all {
-		all[k] = a.inner.Answer(known.part(tableName(k)))[0]
+		all[k] = a.inner.Result(known.part(tableName(k)))
 		if all[k].Refused != "" {
-			return []Answer{{Refused: all[k].Refused}}
+			return Answer{Refused: all[k].Refused}
 		}
 	}
 	pooled := Answer{
@@ -78,11 +78,11 @@ func (a imputed) Answer(known Known) []Answer {
 		pooled.Terms = append(pooled.Terms, a.pooled(known, all, i))
 	}
 	pooled.Model = meanModel(all)
-	return []Answer{pooled}
+	return pooled
 }
 
 // pooled returns term i of all tables.
-func (a imputed) pooled(known Known, all []Answer, i int) Term {
+func (a imputed) pooled(known State, all []Answer, i int) Term {
 	var estimates, variances []float64
 	for _, one := range all {
 		estimates = append(estimates, float64(one.Terms[i].Estimate))

@@ -52,7 +52,7 @@ func TestImputationIsRefusedInWords(t *testing.T) {
 			t.Errorf("%s: %v, want %s", text, err, want)
 		}
 	}
-	if _, err := Ask(imputedExample, Context{Dictionary: ward, Coefficients: true}); err == nil ||
+	if _, err := Ask(imputedKind.Examples[0], Context{Dictionary: ward, Coefficients: true}); err == nil ||
 		!strings.Contains(err.Error(), "coefficients") {
 		t.Errorf("with coefficients alone: %v", err)
 	}
@@ -181,7 +181,7 @@ func TestImputationHasTheSameBits(t *testing.T) {
 		}
 	}
 	coefficients := Known{}
-	for step := range known.steps() {
+	for step := range State(known).steps() {
 		coefficients[drawn(step)] = known[drawn(step)]
 	}
 	b, err := coefficients.MarshalBinary()

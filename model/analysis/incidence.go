@@ -50,7 +50,7 @@ func incidence(table []period, causes int) (curves [][]Point) {
 func (t period) point(cause int, share, spread float64) Point {
 	factor := math.Exp(z95 * spread / share)
 	return Point{
-		Time:     tidy(t.time),
+		Time:     Number(tidy(t.time)),
 		Risk:     Count(t.risk),
 		Event:    Count(t.ended[1+cause]),
 		Censor:   Count(t.ended[0]),

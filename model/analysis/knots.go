@@ -16,8 +16,9 @@ import (
 
 // knotInterval is the range between two neighbouring inner knots, or beyond the first or the last.
 type knotInterval struct {
-	of        factor  // the variable, or the function of it, on whose scale the knots are
-	low, high float64 // infinite beyond the outer knots
+	name      string                      // of the variable, or of the function of it, on whose scale the knots are
+	scale     func(value float64) float64 // that function
+	low, high float64                     // infinite beyond the outer knots
 }
 
 const knotAdvice = "take fewer knots, or move them to where more patients are"
@@ -27,18 +28,18 @@ func (k *knotInterval) isInner() bool { return !math.IsInf(k.low, 0) && !math.Is
 // contains reports whether a value of the variable is in the interval. Patients at a knot belong to the interval below it, and
 // those at the last knot to both sides.
 func (k *knotInterval) contains(value float64) bool {
-	x := k.of.at(value)
+	x := k.scale(value)
 	return x <= k.high && (x > k.low || x == k.low && !k.isInner())
 }
 
 func (k *knotInterval) String() string {
 	switch {
 	case k.isInner():
-		return fmt.Sprintf("%s between the knots %v and %v", k.of.name, k.low, k.high)
+		return fmt.Sprintf("%s between the knots %v and %v", k.name, k.low, k.high)
 	case math.IsInf(k.low, 0):
-		return fmt.Sprintf("%s below the knot %v", k.of.name, k.high)
+		return fmt.Sprintf("%s below the knot %v", k.name, k.high)
 	}
-	return fmt.Sprintf("%s above the knot %v", k.of.name, k.low)
+	return fmt.Sprintf("%s above the knot %v", k.name, k.low)
 }
 
 // intervals returns those of the spline's inner knots. There are none until the knots are known.
@@ -49,7 +50,7 @@ func (n natural) intervals() (list []*knotInterval) {
 
 	edges := slices.Concat([]float64{math.Inf(-1)}, n.knots, []float64{math.Inf(1)})
 	for i, high := range edges[1:] {
-		list = append(list, &knotInterval{of: n.bent, low: edges[i], high: high})
+		list = append(list, &knotInterval{name: n.bent.name, scale: n.bent.at, low: edges[i], high: high})
 	}
 	return list
 }
@@ -67,7 +68,7 @@ func (d *design) knotCells() (groups []group) {
 		for _, f := range term {
 			for _, interval := range d.factors[f].intervals {
 				for _, g := range crossedGroups(categories...) {
-					groups = append(groups, group{levels: g.levels, number: interval.of.variable, between: interval})
+					groups = append(groups, group{levels: g.levels, number: d.factors[f].variable, between: interval})
 				}
 			}
 		}
@@ -89,7 +90,7 @@ func splitIntervals(groups []group) (others, intervals []group) {
 
 // foundIntervals returns the groups that have to be counted once the knots were placed at percentiles, which is after the
 // question's other groups were counted.
-func (c curved) foundIntervals(known Known) []group {
+func (c curved) foundIntervals(known State) []group {
 	if c.call.Exact || !slices.ContainsFunc(c.splines, func(n natural) bool { return n.knots == nil && n.df > 1 }) {
 		return nil
 	}
@@ -102,23 +103,8 @@ func (c curved) foundIntervals(known Known) []group {
 	return intervals
 }
 
-// intervalsLength returns the length of the sum that counts those groups, or 0 if there is none to come.
-func (c curved) intervalsLength(known Known) int {
-	if known["knot intervals"] != nil {
-		return 0
-	}
-	return disclosure.Steps * len(c.foundIntervals(known))
-}
-
-func (c curved) countIntervals(known Known, rows *table.Table) (part []float64) {
-	for _, g := range c.foundIntervals(known) {
-		part = append(part, disclosure.SizeOf(g.count(rows), true)...)
-	}
-	return part
-}
-
 // sparseInterval returns the reason to refuse a spline with too few patients between the knots that were found, or "".
-func (c curved) sparseInterval(known Known) string {
+func (c curved) sparseInterval(known State) string {
 	if known["knot intervals"] == nil {
 		return ""
 	}
@@ -126,8 +112,23 @@ func (c curved) sparseInterval(known Known) string {
 	for i, g := range c.foundIntervals(known) {
 		if disclosure.SizeAt(known["knot intervals"], i).Shows(true) {
 			return fmt.Sprintf("%s concerns too few patients: whichever hospital's are taken away, %d must be left at %d others; %s", g,
-				FewestPatients, FewestHospitals-1, knotAdvice)
+				disclosure.FewestPatients, disclosure.FewestHospitals-1, knotAdvice)
 		}
 	}
 	return ""
+}
+
+// intervalsStep counts the patients between the knots that were found, once.
+func (c curved) intervalsStep(known State) Step {
+	if known["knot intervals"] != nil {
+		return Step{}
+	}
+
+	groups := c.foundIntervals(known)
+	return storeCounts("knot intervals", disclosure.Steps*len(groups), func(rows *table.Table) (part []float64) {
+		for _, g := range groups {
+			part = append(part, disclosure.SizeOf(g.count(rows), true)...)
+		}
+		return part
+	})
 }

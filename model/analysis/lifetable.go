@@ -5,11 +5,12 @@ import (
 	"math"
 	"slices"
 
+	"consilium/model/disclosure"
 	"consilium/model/table"
 )
 
 // lifeTable counts the patients of all hospitals by when and how their observation ended. In studies its times are the ends of
-// intervals in which at least FewestPatients ended. Curves are straight in between.
+// intervals in which at least disclosure.FewestPatients ended. Curves are straight in between.
 type lifeTable struct {
 	lifetime
 	by    *table.Variable // nil: all patients are one group
@@ -30,11 +31,11 @@ func (l lifeTable) groups() int {
 }
 
 // narrow reports whether the range of times is no wider than so many intervals.
-func (l lifeTable) narrow() bool { return l.wanted(Known{}) >= l.time.Range[1]/mostCells }
+func (l lifeTable) narrow() bool { return l.wanted(State{}) >= l.time.Range[1]/mostCells }
 
 // width returns that of an interval: a step, or 90 days, and 30 from 1,000 patients on. Counts by day would show single
 // patients.
-func (l lifeTable) width(known Known) float64 {
+func (l lifeTable) width(known State) float64 {
 	if l.exact {
 		return l.time.Step
 	}
@@ -42,7 +43,7 @@ func (l lifeTable) width(known Known) float64 {
 }
 
 // wanted returns 90 days, or 30, in whole steps.
-func (l lifeTable) wanted(known Known) float64 {
+func (l lifeTable) wanted(known State) float64 {
 	days := map[string]float64{"hours": 1. / 24, "weeks": 7, "months": 365.25 / 12, "years": 365.25}[l.time.Unit]
 	days = cmp.Or(days, 1)
 	width := 30 / days
@@ -55,7 +56,7 @@ func (l lifeTable) wanted(known Known) float64 {
 	return l.time.Step * max(1, math.Round(width/l.time.Step))
 }
 
-func (l lifeTable) cells(known Known) int {
+func (l lifeTable) cells(known State) int {
 	return 1 + int(math.Ceil(l.time.Range[1]/l.width(known)-1e-9))
 }
 
@@ -63,7 +64,7 @@ func (l lifeTable) cells(known Known) int {
 func stepOf(time, width float64) int { return int(math.Ceil(time/width - 1e-9)) }
 
 // ends returns the last step of each interval.
-func (l lifeTable) ends(known Known) (ends []int) {
+func (l lifeTable) ends(known State) (ends []int) {
 	if !l.exact {
 		return inLots(known["times"])
 	}
@@ -73,7 +74,7 @@ func (l lifeTable) ends(known Known) (ends []int) {
 	return ends
 }
 
-// inLots joins steps until each lot holds FewestPatients, and returns the last step of each. A patient who is alone in his, as
+// inLots joins steps until each lot holds disclosure.FewestPatients, and returns the last step of each. A patient who is alone in his, as
 // one who was last seen after 28 years, would show group and event.
 func inLots(patients []float64) (ends []int) {
 	held, seen := 0., 0
@@ -81,7 +82,7 @@ func inLots(patients []float64) (ends []int) {
 		if held += n; n > 0 {
 			seen = step
 		}
-		if held >= FewestPatients {
+		if held >= disclosure.FewestPatients {
 			ends, held = append(ends, step), 0
 		}
 	}
@@ -103,26 +104,29 @@ func (l lifeTable) figures() int {
 	return l.endings() + 1
 }
 
-// next asks how many patients were last seen in each step, to find the ends of intervals, and then for the table.
-func (l lifeTable) next(known Known) int {
+// Step sums the exits on a grid of times, from which the intervals follow, and then the table itself.
+func (l lifeTable) Step(known State) Step {
+	width := l.width(known)
 	switch {
 	case known["times"] == nil && !l.exact:
-		return l.cells(known)
+		return storeCounts("times", l.cells(known), func(rows *table.Table) []float64 {
+			part := make([]float64, l.cells(known))
+			for _, time := range rows.Columns[l.time.Name] {
+				part[stepOf(time, width)]++
+			}
+			return part
+		})
 	case known["counts"] == nil:
-		return l.figures() * l.groups() * len(l.ends(known))
+		ends := l.ends(known)
+		return storeCounts("counts", l.figures()*l.groups()*len(ends), func(rows *table.Table) []float64 { return l.count(ends, width, rows) })
 	}
-	return 0
+
+	return Step{}
 }
 
-func (l lifeTable) add(known Known, rows *table.Table) []float64 {
-	part, times, width := make([]float64, l.next(known)), rows.Columns[l.time.Name], l.width(known)
-	if known["times"] == nil && !l.exact {
-		for _, time := range times {
-			part[stepOf(time, width)]++
-		}
-		return part
-	}
-	ends := l.ends(known)
+// count returns this hospital's table for the given intervals.
+func (l lifeTable) count(ends []int, width float64, rows *table.Table) []float64 {
+	part, times := make([]float64, l.figures()*l.groups()*len(ends)), rows.Columns[l.time.Name]
 	at := func(row int, time float64) int {
 		interval, _ := slices.BinarySearch(ends, stepOf(time, width))
 		return l.figures() * (interval*l.groups() + l.group(rows, row))
@@ -137,13 +141,6 @@ func (l lifeTable) add(known Known, rows *table.Table) []float64 {
 		}
 	}
 	return part
-}
-
-func (l lifeTable) take(known Known, sum []float64) (Known, error) {
-	if known["times"] == nil && !l.exact {
-		return known.with("times", sum...), counts(sum)
-	}
-	return known.with("counts", sum...), counts(sum)
 }
 
 func (l lifeTable) group(rows *table.Table, i int) int {
@@ -188,7 +185,7 @@ func (l lifeTable) ofHospital(rows *table.Table) []moment {
 }
 
 // ofAll returns that of all patients.
-func (l lifeTable) ofAll(known Known) []moment {
+func (l lifeTable) ofAll(known State) []moment {
 	var times []float64
 	for _, end := range l.ends(known) {
 		times = append(times, float64(end)*l.width(known))
@@ -248,7 +245,7 @@ func (l lifeTable) of(moments []moment, group int) (list []period) {
 }
 
 // gone returns the share of all patients who had an event before a time, the strata taken together.
-func (l lifeTable) gone(known Known) func(time float64) float64 {
+func (l lifeTable) gone(known State) func(time float64) float64 {
 	times, shares := []float64{0}, []float64{0} // after each time
 	left := 1.
 	for _, t := range l.of(l.ofAll(known), 0) {

@@ -20,7 +20,7 @@ type linearMixed struct {
 
 const lmerExample = "lmer(bmi ~ age + sex + (1 | hospital))"
 
-var lmerKind = Kind{
+var lmerKind = kindSpec{
 	Name:     "lmer",
 	Examples: []string{lmerExample},
 	Answers:  "linear regression with a random intercept, by REML",
@@ -32,30 +32,32 @@ var lmerKind = Kind{
 }
 
 // lmer reads lmer(y ~ … + (1 | group)).
-func lmer(c call) (*Question, error) {
-	return c.mixed("lm", lmerExample, func(r regression, by clusters) Analysis { return linearMixed{r, by} })
+func lmer(c call) (*Spec, error) {
+	return c.mixed("lm", lm, lmerExample, func(r regression, by clusters) Method { return linearMixed{r, by} })
 }
 
 // size returns that of the columns, an intercept and the outcome.
 func (m linearMixed) size() int { return len(m.design.columns) + 2 }
 
-// Next asks where the columns and the outcome are, and then for the sums at one τ after the other.
-func (m linearMixed) Next(known Known) int {
+// Step sums the moments of the columns and the outcome, and then the cross-products at one τ after the other.
+func (m linearMixed) Step(known State) Step {
 	switch {
 	case known["moments"] == nil:
-		return m.regression.Next(known)
+		return m.regression.Step(known)
 	case m.tooFew(known, m.exact) != "" || known.one("outcome") != searching:
-		return 0
+		return Step{}
 	}
-	return 3 + 2*cholesky.TriangleLength(m.size())
+
+	return Step{
+		Len:   3 + 2*cholesky.TriangleLength(m.size()),
+		Local: func(rows *table.Table) []float64 { return m.products(known, rows) },
+		Apply: m.advance,
+	}
 }
 
-// Add returns, at τ, the number of groups, Σ log(1+nτ) and Σ n/(1+nτ). The products of 1, the columns and the outcome follow,
+// products returns, at τ, the number of groups, Σ log(1+nτ) and Σ n/(1+nτ). The products of 1, the columns and the outcome follow,
 // with their derivative by τ.
-func (m linearMixed) Add(known Known, rows *table.Table) []float64 {
-	if known["moments"] == nil {
-		return m.regression.Add(known, rows)
-	}
+func (m linearMixed) products(known State, rows *table.Table) []float64 {
 	size, ratio, sums := m.size(), known.one("ratio"), make([]float64, 3)
 	products, slopes := newDerivatives(size), newDerivatives(size)
 	x, outcomes, offsets := m.scaled(known).patients(rows, len(m.design.columns))
@@ -128,12 +130,9 @@ func (m linearMixed) solve(sum []float64, n float64) solved {
 	return s
 }
 
-// Take goes to where the derivative is 0, by the line through the last two points, or to the middle of where that has to be. If
+// advance goes to where the derivative is 0, by the line through the last two points, or to the middle of where that has to be. If
 // the derivative rises from 0 on, the groups do not differ.
-func (m linearMixed) Take(known Known, sum []float64) (Known, error) {
-	if known["moments"] == nil {
-		return m.regression.Take(known, sum)
-	}
+func (m linearMixed) advance(known State, sum []float64) (State, error) {
 	const first, close, steps = 0.1, 1e-8, 50
 	ratio, slope := known.one("ratio"), m.solve(sum, known.one("rows")).slope
 	next := known.with("at", slices.Clone(sum)...).with("before", ratio, slope).with("steps", known.one("steps")+1)
@@ -162,18 +161,18 @@ func (m linearMixed) Take(known Known, sum []float64) (Known, error) {
 	return next.with("ratio", to), nil
 }
 
-func (m linearMixed) Opens() string {
+func (m linearMixed) Reveals() string {
 	return strength + ", how much the groups differ, how many there are, and the totals in each step that lead there."
 }
 
-// Answer returns the coefficients, and both standard deviations.
-func (m linearMixed) Answer(known Known) []Answer {
+// Result returns the coefficients, and both standard deviations.
+func (m linearMixed) Result(known State) Answer {
 	if why := m.tooFew(known, m.exact); why != "" {
-		return []Answer{{Refused: why}}
+		return Answer{Refused: why}
 	}
 	s, n, sum := m.scaled(known), known.one("rows"), known["at"]
 	at := m.solve(sum, n)
-	own := Known{"weights": at.weights, "second": at.second, "dependent": make([]float64, len(at.weights)), "outcome": {found}}
+	own := State{"weights": at.weights, "second": at.second, "dependent": make([]float64, len(at.weights)), "outcome": {found}}
 	for _, j := range at.factors.Dependent {
 		own["dependent"][j] = 1
 	}
@@ -183,7 +182,7 @@ func (m linearMixed) Answer(known Known) []Answer {
 		e.refused = fmt.Sprintf("too few patients: %v", n)
 	}
 	if e.refused != "" {
-		return []Answer{{Refused: e.refused}}
+		return Answer{Refused: e.refused}
 	}
 	e.variance = at.squares / left
 	a := Answer{Note: e.note(m.design)}
@@ -204,5 +203,5 @@ func (m linearMixed) Answer(known Known) []Answer {
 		"logLik.REML": Number(-(left*(math.Log(2*math.Pi*sigma*sigma)+1) + sum[1] + determinant) / 2),
 	}
 	m.tell(&a, sum[0], sigma*math.Sqrt(known.one("ratio")))
-	return []Answer{a}
+	return a
 }

@@ -2,6 +2,7 @@ package analysis
 
 import (
 	"math"
+	"slices"
 
 	"consilium/model/cholesky"
 	"consilium/model/table"
@@ -14,7 +15,7 @@ type firth struct{ fit }
 
 const logistfExample = "logistf(died ~ age + smoker)"
 
-var logistfKind = Kind{
+var logistfKind = kindSpec{
 	Name:     "logistf",
 	Examples: []string{logistfExample},
 	Answers:  "Firth's penalised logistic regression, which is finite under separation",
@@ -26,7 +27,7 @@ var logistfKind = Kind{
 }
 
 // logistf reads logistf(y ~ …).
-func logistf(c call) (*Question, error) {
+func logistf(c call) (*Spec, error) {
 	left, right, err := c.formula(logistfExample)
 	if err != nil {
 		return nil, err
@@ -45,7 +46,7 @@ func logistf(c call) (*Question, error) {
 
 // optimum returns the search for the estimates. tests returns those that follow from it: where each coefficient is 0, and both
 // ends of its interval.
-func (f firth) optimum(known Known) profile {
+func (f firth) optimum(known State) profile {
 	s := f.scaled(scales(f.spans(), known["moments"], known.one("rows")))
 	return profile{
 		at: s.joint, aims: []aim{{}}, start: known["start"],
@@ -55,7 +56,7 @@ func (f firth) optimum(known Known) profile {
 	}
 }
 
-func (f firth) tests(known Known) profile {
+func (f firth) tests(known State) profile {
 	p, own := f.optimum(known), known.part("optimum").part(searchAt(0))
 	p.start, p.least, p.aims = own["weights"], own.one("loss"), nil
 	for _, c := range f.scaled(scales(f.spans(), known["moments"], known.one("rows"))).combinations(len(p.start)) {
@@ -89,53 +90,41 @@ func (f firth) penalty(s scaledFit, weights []float64, second *cholesky.Factors,
 	return sums
 }
 
-// Next asks for the columns' moments, the optimum, and then the tests.
-func (f firth) Next(known Known) int {
+// Step sums the moments of the columns, finds the optimum, and then the tests and confidence limits.
+func (f firth) Step(known State) Step {
 	if known["moments"] == nil {
-		return 1 + 2*len(f.design.columns)
+		return Step{Len: 1 + 2*len(f.design.columns), Local: f.sums, Apply: f.begin}
 	}
-	if n := f.optimum(known).length(known.part("optimum")); n > 0 || f.estimates(known).refused != "" {
-		return n
+	if s := f.optimum(known).Step(known.part("optimum")); s.Len > 0 || f.estimates(known).refused != "" {
+		return s.under("optimum")
 	}
-	return f.tests(known).length(known.part("tests"))
+	return f.tests(known).Step(known.part("tests")).under("tests")
 }
 
-func (f firth) estimates(known Known) estimates {
+// sums returns the number of events and the moments of the columns.
+func (f firth) sums(rows *table.Table) []float64 {
+	return append([]float64{total(rows.Columns[f.outcome.Name])}, f.moments(rows)...)
+}
+
+func (f firth) begin(known State, sum []float64) (State, error) {
+	start := make([]float64, len(f.names()))
+	start[0] = f.Start(sum[0]/max(known.one("rows"), 1), 1)
+	return known.with("start", start...).with("moments", slices.Clone(sum[1:])...), counts(sum[:1])
+}
+
+func (f firth) estimates(known State) estimates {
 	return newEstimates(known.part("optimum").part(searchAt(0)), f.names(), f.design)
 }
 
-func (f firth) Add(known Known, rows *table.Table) []float64 {
-	if known["moments"] == nil {
-		columns := moments(f.design.spans(), f.design.matrix(rows, len(f.design.columns)))
-		return append([]float64{total(rows.Columns[f.outcome.Name])}, columns...)
-	}
-	if p := f.optimum(known); p.length(known.part("optimum")) > 0 {
-		return p.add(known.part("optimum"), rows)
-	}
-	return f.tests(known).add(known.part("tests"), rows)
-}
-
-func (f firth) Take(known Known, sum []float64) (Known, error) {
-	if known["moments"] == nil {
-		start := make([]float64, len(f.names()))
-		start[0] = f.Start(sum[0]/max(known.one("rows"), 1), 1)
-		return known.with("start", start...).with("moments", append([]float64(nil), sum[1:]...)...), counts(sum[:1])
-	}
-	if p := f.optimum(known); p.length(known.part("optimum")) > 0 {
-		return known.join("optimum", p.take(known.part("optimum"), sum)), nil
-	}
-	return known.join("tests", f.tests(known).take(known.part("tests"), sum)), nil
-}
-
-func (f firth) Opens() string {
+func (f firth) Reveals() string {
 	return strength + ", and the totals in each step that lead there, to each interval and to each test."
 }
 
-// Answer returns the odds ratios. Errors are Wald's, from the information at the estimates.
-func (f firth) Answer(known Known) []Answer {
+// Result returns the odds ratios. Errors are Wald's, from the information at the estimates.
+func (f firth) Result(known State) Answer {
 	own, e := known.part("optimum").part(searchAt(0)), f.estimates(known)
 	if e.refused != "" {
-		return []Answer{{Refused: e.refused}}
+		return Answer{Refused: e.refused}
 	}
 	e.ratio = f.ratio
 	s, p := f.scaled(scales(f.spans(), known["moments"], known.one("rows"))), f.tests(known)
@@ -155,7 +144,7 @@ func (f firth) Answer(known Known) []Answer {
 			*t = e.shifted(*t, float64(shift))
 		}
 		zero := known.part("tests").part(searchAt(3 * i))
-		more := Figures{"wald.low": t.ConfLow, "wald.high": t.ConfHigh, "p.profile": undefined}
+		more := Figures{"wald.low": t.ConfLow, "wald.high": t.ConfHigh, "p.profile": notDefined}
 		if t.More = &more; zero.one("outcome") == found {
 			more["p.profile"] = chiSquaredTail(2*(zero.one("loss")-own.one("loss")), 1)
 		}
@@ -163,5 +152,5 @@ func (f firth) Answer(known Known) []Answer {
 		t.ConfHigh = p.reached(known.part("tests"), 3*i+2) + shift
 	}
 	a.Model = f.design.model(scaleOf[f.ratio], f.outcome, a.Terms)
-	return []Answer{a}
+	return a
 }

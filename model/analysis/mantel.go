@@ -18,20 +18,23 @@ type OddsRatio struct {
 // the National Cancer Institute 22, 719). Each hospital adds terms of its own four cells, which no other hospital sees.
 type mantelHaenszel struct{ exposure, outcome *table.Variable }
 
-func (m mantelHaenszel) Next(known Known) int {
+const mantelTerms = 7
+
+// Step sums the terms, once.
+func (m mantelHaenszel) Step(known State) Step {
 	if known["terms"] != nil {
-		return 0
+		return Step{}
 	}
-	return 7
+	return store("terms", mantelTerms, m.terms)
 }
 
-// Add returns the terms of the ratio and of the variance of its logarithm (Robins, Breslow, Greenland 1986, Biometrics 42,
+// terms returns the terms of the ratio and of the variance of its logarithm (Robins, Breslow, Greenland 1986, Biometrics 42,
 // 311). The first cell less its expectation follows, with its variance.
-func (m mantelHaenszel) Add(_ Known, rows *table.Table) []float64 {
+func (m mantelHaenszel) terms(rows *table.Table) []float64 {
 	n := crossed(rows, m.exposure, m.outcome)
 	all := n[0] + n[1] + n[2] + n[3]
 	if all < 2 {
-		return make([]float64, 7)
+		return make([]float64, mantelTerms)
 	}
 	p, q := (n[0]+n[3])/all, (n[1]+n[2])/all
 	r, s := n[0]*n[3]/all, n[1]*n[2]/all
@@ -40,12 +43,8 @@ func (m mantelHaenszel) Add(_ Known, rows *table.Table) []float64 {
 		n[0] - row*column/all, row * (all - row) * column * (all - column) / (all * all * (all - 1))}
 }
 
-func (m mantelHaenszel) Take(known Known, sum []float64) (Known, error) {
-	return known.with("terms", sum...), nil
-}
-
-// Answer computes R's mantelhaen.test, with its continuity correction.
-func (m mantelHaenszel) Answer(known Known) []Answer {
+// Result computes R's mantelhaen.test, with its continuity correction.
+func (m mantelHaenszel) Result(known State) Answer {
 	v := known["terms"]
 	r, s := v[0], v[1]
 	ratio := r / s
@@ -55,11 +54,11 @@ func (m mantelHaenszel) Answer(known Known) []Answer {
 		off -= 0.5
 	}
 	statistic := Number(off * off / v[6])
-	return []Answer{{Glance: map[string]Number{"nobs": Number(known.one("rows")), "hospitals": Number(known.one("strata"))},
+	return Answer{Glance: map[string]Number{"nobs": Number(known.one("rows")), "hospitals": Number(known.one("strata"))},
 		MantelHaenszel: &OddsRatio{Number(ratio), []Number{Number(ratio / factor), Number(ratio * factor)}, &statistic,
-			chiSquaredTail(float64(statistic), 1)}}}
+			chiSquaredTail(float64(statistic), 1)}}
 }
 
-func (m mantelHaenszel) Opens() string {
+func (m mantelHaenszel) Reveals() string {
 	return "The odds ratio within hospitals, and seven totals that lead there."
 }

@@ -11,11 +11,11 @@ type family interface {
 	// sums open before the search, beside where the columns are. The start follows from them.
 	sums(rows *table.Table) []float64
 	// names are those of the weights. start is where the search begins, with the same bits everywhere.
-	names(known Known) []string
-	start(known Known) []float64
+	names(known State) []string
+	start(known State) []float64
 	// loss returns minus the logarithm of the likelihood in one hospital, with its derivatives.
-	loss(known Known, weights []float64, rows *table.Table) derivatives
-	answer(known Known) Answer
+	loss(known State, weights []float64, rows *table.Table) derivatives
+	answer(known State) Answer
 }
 
 // maximum finds the weights of a family by Newton's method from sums over all patients.
@@ -25,7 +25,7 @@ type maximum struct {
 }
 
 // maximise asks about an outcome with several levels. of returns the family, and how many weights it has for each column.
-func (c call) maximise(example string, of func(*design, *table.Variable) (family, int)) (*Question, error) {
+func (c call) maximise(example string, of func(*design, *table.Variable) (family, int)) (*Spec, error) {
 	left, right, err := c.formula(example)
 	if err != nil {
 		return nil, err
@@ -47,7 +47,7 @@ func (c call) maximise(example string, of func(*design, *table.Variable) (family
 	if weights*(1+len(d.columns)) > mostColumns {
 		return nil, right.Errorf("these are more than %d coefficients: leave out variables, or join levels", mostColumns)
 	}
-	return &Question{
+	return &Spec{
 		needs:      append([]string{outcome.Name}, d.variables()...),
 		groups:     d.cells(),
 		analysis:   maximum{f, d},
@@ -55,7 +55,7 @@ func (c call) maximise(example string, of func(*design, *table.Variable) (family
 	}, nil
 }
 
-func (m maximum) search(known Known) objective {
+func (m maximum) search(known State) objective {
 	return objective{m.names(known), func(weights []float64, rows *table.Table) derivatives {
 		return derivativesOf(inBlocks(rows.Rows, func(from, to int) []float64 {
 			return m.loss(known, weights, between(rows, from, to)).values()
@@ -63,36 +63,31 @@ func (m maximum) search(known Known) objective {
 	}}
 }
 
-// Next asks for the sums before the search, and then for its steps.
-func (m maximum) Next(known Known) int {
-	if known["moments"] == nil {
-		return len(m.sums(&table.Table{})) + 2*len(m.design.columns)
+// Step sums what the starting values need, and then takes Newton steps.
+func (m maximum) Step(known State) Step {
+	if known["moments"] != nil {
+		return m.search(known).Step(known.part("model")).under("model")
 	}
-	return m.search(known).length(known.part("model"))
+
+	first := len(m.sums(&table.Table{}))
+	return Step{
+		Len: first + 2*len(m.design.columns),
+		Local: func(rows *table.Table) []float64 {
+			return append(m.sums(rows), moments(m.design.spans(), m.design.matrix(rows, len(m.design.columns)))...)
+		},
+		Apply: func(known State, sum []float64) (State, error) {
+			known = known.with("sums", slices.Clone(sum[:first])...).with("moments", slices.Clone(sum[first:])...)
+			return known.join("model", State{"weights": m.start(known)}), nil
+		},
+	}
 }
 
-func (m maximum) Add(known Known, rows *table.Table) []float64 {
-	if known["moments"] == nil {
-		return append(m.sums(rows), moments(m.design.spans(), m.design.matrix(rows, len(m.design.columns)))...)
-	}
-	return m.search(known).add(known.part("model"), rows)
-}
+func (m maximum) Reveals() string { return strength + ", and the totals in each step that lead there." }
 
-func (m maximum) Take(known Known, sum []float64) (Known, error) {
-	if known["moments"] == nil {
-		first := len(sum) - 2*len(m.design.columns)
-		known = known.with("sums", slices.Clone(sum[:first])...).with("moments", slices.Clone(sum[first:])...)
-		return known.join("model", Known{"weights": m.start(known)}), nil
-	}
-	return known.join("model", m.search(known).take(known.part("model"), sum)), nil
-}
-
-func (m maximum) Opens() string { return strength + ", and the totals in each step that lead there." }
-
-func (m maximum) Answer(known Known) []Answer { return []Answer{m.answer(known)} }
+func (m maximum) Result(known State) Answer { return m.answer(known) }
 
 // scaled returns the columns of patients, centred and of one size, behind a 1 for the intercept.
-func (d *design) scaled(known Known, rows *table.Table) [][]float64 {
+func (d *design) scaled(known State, rows *table.Table) [][]float64 {
 	x := d.matrix(rows, len(d.columns))
 	columns := d.scales(known)
 	for i := range x {
@@ -103,7 +98,7 @@ func (d *design) scaled(known Known, rows *table.Table) [][]float64 {
 	return x
 }
 
-func (d *design) scales(known Known) []scale {
+func (d *design) scales(known State) []scale {
 	return scales(d.spans(), known["moments"], known.one("rows"))
 }
 

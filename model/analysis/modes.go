@@ -63,7 +63,7 @@ var optionAdvice = map[string]string{
 }
 
 // mode returns the mode that is known when a question is read. Noise and the number of hospitals are checked later.
-func (c Context) mode() string {
+func (c settings) mode() string {
 	switch {
 	case !c.Coefficients:
 		return modeSums
@@ -75,13 +75,13 @@ func (c Context) mode() string {
 }
 
 // checkMode refuses a question unless its kind, and the kind of each question inside it, states the mode and all its options.
-func checkMode(e formula.Expr, mode string) error {
-	if e.Text == confintKind.Name && len(e.Args) > 0 && e.Args[0].Text == lmKind.Name {
+func (all kindList) checkMode(e formula.Expr, mode string) error {
+	if e.Text == "confint" && len(e.Args) > 0 && e.Args[0].Text == "lm" {
 		e = e.Args[0] // the intervals of a linear model are exact as they are
 	}
 
-	if kind, ok := KindNamed(e.Text); ok && e.Kind == formula.Call {
-		if err := kind.check(e, mode); err != nil {
+	if kind, ok := all.named(e.Text); ok && e.Kind == formula.Call {
+		if err := all.check(kind, e, mode); err != nil {
 			return err
 		}
 	}
@@ -90,7 +90,7 @@ func checkMode(e formula.Expr, mode string) error {
 		if inner.Kind != formula.Call || !isCall(e, "confint", "pool", "with") {
 			continue
 		}
-		if err := checkMode(inner, mode); err != nil {
+		if err := all.checkMode(inner, mode); err != nil {
 			return err
 		}
 	}
@@ -98,13 +98,13 @@ func checkMode(e formula.Expr, mode string) error {
 	return nil
 }
 
-func (k Kind) check(e formula.Expr, mode string) error {
+func (all kindList) check(k kindSpec, e formula.Expr, mode string) error {
 	allowed, stated := k.Modes[mode]
 	if !stated {
-		return e.Errorf("%s has no answer %s, which is for %s: ask it in a study of its own", k.Name, modeNames[mode], kindsWith(mode))
+		return e.Errorf("%s has no answer %s, which is for %s: ask it in a study of its own", k.Name, modeNames[mode], all.stating(mode))
 	}
 
-	for _, used := range optionsOf(e) {
+	for _, used := range all.optionsOf(e) {
 		if slices.Contains(allowed, used.name) {
 			continue
 		}
@@ -126,10 +126,10 @@ func (k Kind) check(e formula.Expr, mode string) error {
 	return nil
 }
 
-// kindsWith lists the kinds that state a mode.
-func kindsWith(mode string) string {
+// stating lists the kinds that state a mode.
+func (all kindList) stating(mode string) string {
 	var names []string
-	for _, k := range registry {
+	for _, k := range all {
 		if _, stated := k.Modes[mode]; stated {
 			names = append(names, k.Name)
 		}
@@ -146,13 +146,13 @@ type usedOption struct {
 
 // optionsOf finds the options of a question in its text. The formula of a propensity model is not searched: its terms do not
 // enter the question's own model.
-func optionsOf(e formula.Expr) (used []usedOption) {
+func (all kindList) optionsOf(e formula.Expr) (used []usedOption) {
 	for _, name := range optionNames(e) {
 		used = append(used, usedOption{name, e})
 	}
 
 	parts := e.Args
-	_, isKind := KindNamed(e.Text)
+	_, isKind := all.named(e.Text)
 	switch {
 	case isFormula(e):
 		parts = parts[1:]
@@ -163,7 +163,7 @@ func optionsOf(e formula.Expr) (used []usedOption) {
 	}
 
 	for _, a := range parts {
-		used = append(used, optionsOf(a)...)
+		used = append(used, all.optionsOf(a)...)
 	}
 
 	return used
@@ -235,7 +235,7 @@ func hasAllKnots(e formula.Expr) bool {
 
 // checkMode is for the modes that are chosen after a question has been read.
 func (q *Question) checkMode(mode string) error {
-	if err, ok := checkMode(q.parsed, mode).(*formula.Error); ok { //nolint:errorlint // it is not wrapped
+	if err, ok := registry.checkMode(q.parsed, mode).(*formula.Error); ok { //nolint:errorlint // it is not wrapped
 		return fmt.Errorf("%s: %w", q.Text, err.Err)
 	}
 

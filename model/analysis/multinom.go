@@ -16,7 +16,7 @@ type nominal struct {
 	outcome *table.Variable
 }
 
-var multinomKind = Kind{
+var multinomKind = kindSpec{
 	Name:     "multinom",
 	Examples: []string{multinomExample},
 	Answers:  "odds ratios of each level of the outcome against the first",
@@ -30,7 +30,7 @@ var multinomKind = Kind{
 const multinomExample = "multinom(pain ~ age + sex + smoker)"
 
 // multinom reads multinom(y ~ …).
-func multinom(c call) (*Question, error) {
+func multinom(c call) (*Spec, error) {
 	return c.maximise(multinomExample, func(d *design, outcome *table.Variable) (family, int) {
 		return nominal{d, outcome}, len(outcome.Levels) - 1
 	})
@@ -39,7 +39,7 @@ func multinom(c call) (*Question, error) {
 func (n nominal) sums(rows *table.Table) []float64 { return levelCounts(n.outcome, rows) }
 
 // names returns those of an intercept and of the columns, as mild:age, for each level but the first that any patient has.
-func (n nominal) names(known Known) (names []string) {
+func (n nominal) names(known State) (names []string) {
 	for _, level := range levelsThere(known["sums"])[1:] {
 		names = append(names, n.outcome.Levels[level]+":"+intercept)
 		for _, c := range n.design.columns {
@@ -50,7 +50,7 @@ func (n nominal) names(known Known) (names []string) {
 }
 
 // start chooses intercepts that give each level as many patients as it has.
-func (n nominal) start(known Known) []float64 {
+func (n nominal) start(known State) []float64 {
 	weights, there := make([]float64, len(n.names(known))), levelsThere(known["sums"])
 	for i, level := range there[1:] {
 		weights[i*(1+len(n.design.columns))] = roughLog(known["sums"][level]) - roughLog(known["sums"][there[0]])
@@ -60,7 +60,7 @@ func (n nominal) start(known Known) []float64 {
 
 // loss returns −log P of each patient's level. Its second derivatives are the covariance of the scores' derivatives, by the
 // probabilities of the levels.
-func (n nominal) loss(known Known, weights []float64, rows *table.Table) derivatives {
+func (n nominal) loss(known State, weights []float64, rows *table.Table) derivatives {
 	d, there, size := newDerivatives(len(weights)), levelsThere(known["sums"]), 1+len(n.design.columns)
 	scores, own, mean := make([]float64, len(there)), make([]float64, len(weights)), make([]float64, len(weights))
 	x := make([]float64, size)
@@ -94,7 +94,7 @@ func (n nominal) loss(known Known, weights []float64, rows *table.Table) derivat
 	return d
 }
 
-func (n nominal) answer(known Known) Answer {
+func (n nominal) answer(known State) Answer {
 	own, columns, size := known.part("model"), n.design.scales(known), 1+len(n.design.columns)
 	names := n.names(known)
 	levels := len(names) / size

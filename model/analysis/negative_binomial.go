@@ -15,7 +15,7 @@ type negativeBinomial struct {
 	outcome *table.Variable
 }
 
-var negativeBinomialKind = Kind{
+var negativeBinomialKind = kindSpec{
 	Name:     "glm.nb",
 	Examples: []string{"glm.nb(visits ~ age + offset(log(months)))"},
 	Answers:  "rate ratios for a count that varies more than Poisson's",
@@ -27,7 +27,7 @@ var negativeBinomialKind = Kind{
 }
 
 // readNegativeBinomial reads glm.nb(y ~ …). The Poisson regression is fitted beside it, to compare.
-func readNegativeBinomial(c call) (*Question, error) {
+func readNegativeBinomial(c call) (*Spec, error) {
 	left, right, err := c.formula(nbExample)
 	if err != nil {
 		return nil, err
@@ -47,7 +47,7 @@ func readNegativeBinomial(c call) (*Question, error) {
 	}
 	d := q.analysis.(regression).design
 	q.parameters++
-	q.analysis = overdispersed{besides{{"", maximum{negativeBinomial{d, outcome}, d}}, {"poisson", q.analysis}}}
+	q.analysis = overdispersed{besides{{"", maximum{negativeBinomial{d, outcome}, d}}, {KEY("poisson"), q.analysis}}}
 	return q, nil
 }
 
@@ -65,12 +65,12 @@ func (n negativeBinomial) sums(rows *table.Table) []float64 {
 	return sums
 }
 
-func (n negativeBinomial) names(Known) []string {
+func (n negativeBinomial) names(State) []string {
 	return append([]string{"theta", intercept}, n.design.names()...)
 }
 
 // start takes θ from the variance of all counts. Columns explain a part of that, so the search raises θ.
-func (n negativeBinomial) start(known Known) []float64 {
+func (n negativeBinomial) start(known State) []float64 {
 	weights, patients := make([]float64, len(n.names(known))), max(known.one("rows"), 1)
 	mean, square := known["sums"][0]/patients, known["sums"][1]/patients
 	if more := square - float64(mean*mean) - mean; more > 0 {
@@ -80,7 +80,7 @@ func (n negativeBinomial) start(known Known) []float64 {
 	return weights
 }
 
-func (n negativeBinomial) loss(known Known, weights []float64, rows *table.Table) derivatives {
+func (n negativeBinomial) loss(known State, weights []float64, rows *table.Table) derivatives {
 	d, theta := newDerivatives(len(weights)), math.Exp(weights[0])
 	offsets, x := n.design.offsets(rows), make([]float64, len(weights))
 	x[1] = 1
@@ -111,7 +111,7 @@ func (n negativeBinomial) loss(known Known, weights []float64, rows *table.Table
 	return d
 }
 
-func (n negativeBinomial) answer(known Known) Answer {
+func (n negativeBinomial) answer(known State) Answer {
 	own, columns, names := known.part("model"), n.design.scales(known), n.names(known)
 	e := newEstimates(own, names, n.design)
 	if e.without[0] != "" || own["dependent"][0] == 1 {
@@ -137,9 +137,9 @@ const noTheta = "no theta"
 // overdispersed is the negative binomial regression beside Poisson's.
 type overdispersed struct{ besides }
 
-// Answer compares both. Where counts vary no more than Poisson's, theta has no end, and Poisson's regression is the answer.
-func (o overdispersed) Answer(known Known) []Answer {
-	a, other := o.besides[0].Answer(known)[0], o.besides[1].Answer(o.besides[1].of(known))[0]
+// Result compares both. Where counts vary no more than Poisson's, theta has no end, and Poisson's regression is the answer.
+func (o overdispersed) Result(known State) Answer {
+	a, other := o.besides[0].Result(known), o.besides[1].Result(o.besides[1].of(known))
 	if a.Refused == noTheta {
 		a = other
 		a.Note = "The counts vary no more than Poisson's, so theta has no end, and these are the figures of glm(…, poisson). " + a.Note
@@ -147,5 +147,5 @@ func (o overdispersed) Answer(known Known) []Answer {
 	if a.Refused == "" {
 		a.Glance["poisson.logLik"] = other.Glance["logLik"]
 	}
-	return []Answer{a}
+	return a
 }

@@ -39,7 +39,7 @@ func derivativesOf(values []float64, k int) derivatives {
 // curve adds times·x·xᵀ to the second derivatives.
 func (d derivatives) curve(times float64, x []float64) { newton.Curve(d.second, times, x) }
 
-// How a search stands, in Known as "outcome".
+// How a search stands, in State as "outcome".
 const (
 	searching  = newton.Searching
 	found      = newton.Found
@@ -49,26 +49,33 @@ const (
 
 const mostSteps = 60
 
-// length of the sum: the value, the figures along with it, and the derivatives.
-func (o objective) length(known Known) int {
-	k := len(o.columns)
+// Step sums the loss and its derivatives at the current weights, and takes a Newton step. The state must hold the starting weights.
+func (o objective) Step(known State) Step {
 	if known.one("outcome") != searching {
-		return 0
+		return Step{}
 	}
-	return 3 + k + cholesky.TriangleLength(k)
+
+	return Step{
+		Len:   derivativesLength(len(o.columns)),
+		Local: func(rows *table.Table) []float64 { return o.at(known["weights"], rows).clamped() },
+		Apply: func(known State, sum []float64) (State, error) {
+			return newtonUpdate(known, derivativesOf(sum, len(o.columns))), nil
+		},
+	}
 }
 
-// add is this hospital's part.
-func (o objective) add(known Known, rows *table.Table) []float64 {
-	d := o.at(known["weights"], rows)
+// derivativesLength returns the length of [derivatives.values] for k weights.
+func derivativesLength(k int) int { return 3 + k + cholesky.TriangleLength(k) }
+
+// clamped returns the values of one hospital, limited to what can be encoded.
+func (d derivatives) clamped() []float64 {
 	d.along = [2]float64{min(d.along[0], newton.WorstLoss/2), min(d.along[1], newton.WorstLoss/2)}
 	return newton.Part(d.values())
 }
 
-// take leads the search on. "weights" must hold where it begins.
-func (o objective) take(known Known, sum []float64) Known {
-	d := derivativesOf(sum, len(o.columns))
-	next := Known(newton.Search(known).Take(d.loss, d.first, d.second)).with("along", d.along[:]...)
+// newtonUpdate returns the state of a search after the summed derivatives at its current weights.
+func newtonUpdate(known State, d derivatives) State {
+	next := State(newton.Search(known).Take(d.loss, d.first, d.second)).with("along", d.along[:]...)
 	if next.one("outcome") == searching && next.one("steps") >= mostSteps {
 		next["outcome"] = []float64{unfinished}
 	}

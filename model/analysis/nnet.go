@@ -60,19 +60,19 @@ func (n network) split(rows *table.Table) (train, test *table.Table) {
 	return rows.Select(func(row int) bool { return !held[row] }), rows.Select(func(row int) bool { return held[row] })
 }
 
-func (n network) scales(known Known) []scale {
+func (n network) scales(known State) []scale {
 	return scales(n.spans(), known["moments"][1:], known.one("moments"))
 }
 
 // dataset returns the scaled columns and outcomes.
-func (n network) dataset(known Known, rows *table.Table) *model.Dataset {
+func (n network) dataset(known State, rows *table.Table) *model.Dataset {
 	scaled := n.scaled(n.scales(known))
 	x, outcomes, _ := scaled.patients(rows, len(scaled.columns))
 	return &model.Dataset{Features: n.names()[1:], X: slices.Concat(x...), Y: outcomes, Binary: !n.linear}
 }
 
 // state returns the current weights and the standardiser. Its round is one more than the steps taken.
-func (n network) state(known Known) model.State {
+func (n network) state(known State) model.State {
 	if known["weights"] == nil {
 		return n.program.Start()
 	}
@@ -86,7 +86,7 @@ func (n network) state(known Known) model.State {
 
 // name identifies the weights at which the coming sum is computed. Sums at the same weights must cover the same hospitals. The
 // final test of an earlier round's model repeats no figure of that round, so it has a name of its own.
-func (n network) name(known Known) string {
+func (n network) name(known State) string {
 	state, suffix := n.state(known), ""
 	if n.phase(known) >= phaseMoments && !slices.Equal(n.chosen(known), state.Weights) {
 		state.Weights, suffix = n.chosen(known), "-test"
@@ -96,15 +96,15 @@ func (n network) name(known Known) string {
 }
 
 // chosen returns the weights of the best round, or the latest if no metric chooses.
-func (n network) chosen(known Known) []float64 {
+func (n network) chosen(known State) []float64 {
 	if best := known["best weights"]; best != nil {
 		return best
 	}
 	return known["weights"]
 }
 
-// Opens names what the hospitals learn.
-func (n network) Opens() string {
+// Reveals names what the hospitals learn.
+func (n network) Reveals() string {
 	if n.onShares {
 		return "Each hospital's number of patients, the sizes of groups, and the mean and standard deviation of each item. No step of " +
 			"the training. In the end the network, and how it does on test patients."
@@ -126,10 +126,10 @@ type Network struct {
 	Weights    []float64 `json:"weights"`    // layer by layer, unit by unit, the bias of each first
 }
 
-// Answer returns the chosen network, and how it did on the test patients.
-func (n network) Answer(known Known) []Answer {
+// Result returns the chosen network, and how it did on the test patients.
+func (n network) Result(known State) Answer {
 	if why := n.refusal(known); why != "" {
-		return []Answer{{Refused: why}}
+		return Answer{Refused: why}
 	}
 
 	a := Answer{Network: n.fitted(known, n.chosen(known)), Glance: map[string]Number{"nobs": Number(known.one("trained"))}}
@@ -150,7 +150,7 @@ func (n network) Answer(known Known) []Answer {
 	}
 
 	n.judge(&a, known)
-	return []Answer{a}
+	return a
 }
 
 // patientsPerWeight is the least number of training patients for each weight. Each round reveals a number for each weight, and
@@ -158,7 +158,7 @@ func (n network) Answer(known Known) []Answer {
 const patientsPerWeight = 3
 
 // refusal says why there is no network, or returns "".
-func (n network) refusal(known Known) string {
+func (n network) refusal(known State) string {
 	switch patients := known.one("moments"); {
 	case !n.exact && patientsPerWeight*float64(n.shape.Size()) > patients:
 		return fmt.Sprintf("the network has %d weights, and each needs at least %d patients to learn from: take "+
@@ -173,7 +173,7 @@ func (n network) refusal(known Known) string {
 }
 
 // fitted returns the network with these weights, on the columns' own scales.
-func (n network) fitted(known Known, weights []float64) *Network {
+func (n network) fitted(known State, weights []float64) *Network {
 	z, scales := n.state(known).Standardiser, n.scales(known)
 	f := &Network{Outcome: n.outcome.Name, Levels: n.classes(), Hidden: []int{}, Weights: slices.Clone(weights)}
 	if n.shape.Hidden != nil {

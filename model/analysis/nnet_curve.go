@@ -8,133 +8,67 @@ import (
 	"consilium/model/table"
 )
 
-// Evaluation describes a network after a number of rounds. Round 0 is the untrained network.
-type Evaluation struct {
-	Round int
-
-	// Metrics were measured on Tested test patients. They are empty where the network has not been evaluated.
-	Metrics map[string]float64
-	Tested  int
-
-	// Examples and Hospitals were in the sum that led to this network. They are 0 in round 0.
-	Examples  int
-	Hospitals int
+// progress is a training as far as it has come.
+type progress struct {
+	metrics                     []string // their names; none without test patients
+	points                      []curve.Point
+	bestRound                   int
+	stoppedEarly, refused, done bool
+	auc                         Number // of the best model, once the training is done; else 0
+	best                        *fitted.Model
+	last                        *fitted.Model // nil if it is the best
 }
 
-// Training is the progress of one nnet question.
-type Training struct {
-	Question int // its index
-	Title    string
-	Metrics  []string     // their names; none without test patients
-	Curve    []Evaluation // by ascending round; the last is that of the latest network
-	Rounds   int          // planned
+// progress reports false until the network has weights.
+func (n network) progress(known State) (progress, bool) {
+	if known["weights"] == nil || n.onShares && known.one("trained") == 0 {
+		return progress{}, false
+	}
 
-	Best         string // the metric that chooses the model; "" keeps the last
-	Least        bool   // smaller values of it are better
-	Patience     int    // rounds without a better value that end the training; 0: no early stopping
-	BestRound    int    // of Model
-	StoppedEarly bool
+	p := progress{
+		bestRound:    int(n.chosenRecord(known).round),
+		stoppedEarly: known["stopped"] != nil,
+		refused:      n.refusal(known) != "",
+		done:         n.phase(known) == phaseDone,
+		best:         n.fittedModel(n.fitted(known, n.chosen(known))),
+	}
+	if p.done && !p.refused {
+		p.auc = n.Result(known).Glance["auc"]
+	}
+	if n.test > 0 {
+		p.metrics = n.metricNames()
+	}
+	for _, r := range roundRecords(known) {
+		p.points = append(p.points, n.describeRound(known, r))
+	}
+	if !slices.Equal(n.chosen(known), known["weights"]) {
+		p.last = n.fittedModel(n.fitted(known, known["weights"]))
+	}
 
-	refused, done bool
-	auc           Number // of Model, once the network is done; else 0
-
-	Model *fitted.Model // nil if a model file cannot hold a term, such as a spline
-	Last  *fitted.Model // nil if that is Model
+	return p, true
 }
 
-// Trainings returns the networks that have weights so far. It may be called after any round, so that a study that is stopped keeps
-// its models.
-func (t Together) Trainings(known Known) (all []Training) {
-	for i, q := range t {
-		n, own := q.network, t.Of(known, i)
-		if n == nil || own["weights"] == nil || n.onShares && own.one("trained") == 0 {
-			continue
-		}
-		model := func(weights []float64) *fitted.Model {
-			a := Answer{Model: n.fittedModel(n.fitted(own, weights)), Rows: &Rows{Used: int(own.one("rows"))}}
-			return q.finish(a, int(own.one("strata"))).Model
-		}
-
-		training := Training{
-			Question: i, Title: q.Title, Rounds: n.rounds,
-			Best: n.rule.Metric, Least: n.rule.Least, Patience: n.rule.Patience,
-			BestRound: int(n.chosenRecord(own).round), StoppedEarly: own["stopped"] != nil,
-			Model: model(n.chosen(own)),
-		}
-		training.refused, training.done = n.refusal(own) != "", n.phase(own) == phaseDone
-		if training.done && !training.refused {
-			training.auc = n.Answer(own)[0].Glance["auc"]
-		}
-		if n.test > 0 {
-			training.Metrics = n.metricNames()
-		}
-		for _, r := range roundRecords(own) {
-			training.Curve = append(training.Curve, n.describeRound(own, r))
-		}
-		if !slices.Equal(n.chosen(own), own["weights"]) {
-			training.Last = model(own["weights"])
-		}
-		all = append(all, training)
+// nextRound returns the round of training that the next sum completes, or 0 if that sum is no gradient.
+func (n network) nextRound(known State) int {
+	if n.phase(known) != phaseStep {
+		return 0
 	}
-	return all
+	return int(known.one("round"))
 }
 
-// Report returns the part of a training's report that all hospitals share. It reports false before the first round, and for a
-// network that is refused, whose models must not be used.
-func (t Training) Report() (curve.Report, bool) {
-	r := curve.Report{Title: t.Title, Question: t.Question + 1, Chosen: t.BestRound}
-	r.Metrics, r.Rounds = append([]string{}, t.Metrics...), t.Rounds
-	r.Rule = curve.Rule{Metric: t.Best, Least: t.Least, Patience: t.Patience}
-	for _, e := range t.Curve {
-		r.Points = append(r.Points, e.Point())
+// hasTrained reports whether at least one round is complete.
+func (n network) hasTrained(known State) bool { return known.one("trained") != 0 }
+
+// evaluateHere evaluates the latest weights on one hospital's test patients. It reports false without weights or a test set.
+func (n network) evaluateHere(known State, usable *table.Table) (curve.Point, bool) {
+	if known["weights"] == nil || n.test == 0 {
+		return curve.Point{}, false
 	}
 
-	switch {
-	case t.done && t.StoppedEarly:
-		r.End = curve.Early
-	case t.done:
-		r.End = curve.Finished
-	}
-	if t.auc > 0 {
-		r.Final = map[string]float64{"auc": float64(t.auc)}
-	}
-	return r, r.Round() > 0 && !t.refused
-}
-
-// Point returns the evaluation as a point of a learning curve.
-func (e Evaluation) Point() curve.Point {
-	return curve.Point{Round: e.Round, Metrics: e.Metrics, Tested: e.Tested, Examples: e.Examples, Hospitals: e.Hospitals}
-}
-
-// TrainingRound returns the number of the round of training that the next sum completes, or 0 if no network takes a step in it.
-func (t Together) TrainingRound(known Known) (round int) {
-	for i, q := range t {
-		if q.network == nil {
-			continue
-		}
-		if own := t.Of(known, i); q.network.phase(own) == phaseStep {
-			round = max(round, int(own.one("round")))
-		}
-	}
-	return round
-}
-
-// EvaluateHere evaluates the latest weights of each network on this hospital's own test patients, by the index of its question.
-// The figures are for the hospital's own people, and never leave it.
-func (t Together) EvaluateHere(known Known, rows *table.Table) map[int]Evaluation {
-	all := map[int]Evaluation{}
-	for i, q := range t {
-		n, own := q.network, t.Of(known, i)
-		if n == nil || own["weights"] == nil || n.test == 0 {
-			continue
-		}
-
-		train, test := n.split(q.usable(q.brought(rows)))
-		all[i] = n.describeRound(own, roundRecord{
-			round: own.one("round") - 1, examples: float64(train.Rows), hospitals: 1, evaluation: n.evaluate(own, test),
-		})
-	}
-	return all
+	train, test := n.split(usable)
+	return n.describeRound(known, roundRecord{
+		round: known.one("round") - 1, examples: float64(train.Rows), hospitals: 1, evaluation: n.evaluate(known, test),
+	}), true
 }
 
 // roundRecord is a point of the learning curve, as it is stored under "curve".
@@ -147,14 +81,14 @@ const recordLength = 3 + evalLength
 
 // storedCurve returns the flat records. Before the first step, and in a study that release 0.2.0 began, it makes one for the
 // current weights.
-func storedCurve(known Known) []float64 {
+func storedCurve(known State) []float64 {
 	if known["curve"] != nil {
 		return known["curve"]
 	}
 	return append([]float64{known.one("round") - 1, known.one("trained"), 0}, make([]float64, evalLength)...)
 }
 
-func roundRecords(known Known) (all []roundRecord) {
+func roundRecords(known State) (all []roundRecord) {
 	for r := range slices.Chunk(storedCurve(known), recordLength) {
 		all = append(all, roundRecord{r[0], r[1], r[2], r[3:]})
 	}
@@ -162,13 +96,13 @@ func roundRecords(known Known) (all []roundRecord) {
 }
 
 // withNextRound appends the record of the model after a round.
-func withNextRound(known Known, round, examples, hospitals float64) Known {
+func withNextRound(known State, round, examples, hospitals float64) State {
 	records := slices.Concat(storedCurve(known), []float64{round, examples, hospitals}, make([]float64, evalLength))
 	return known.with("curve", records...).with("round", round+1).with("trained", examples)
 }
 
 // chosenRecord returns the record of the best round, or of the latest if no metric chooses.
-func (n network) chosenRecord(known Known) roundRecord {
+func (n network) chosenRecord(known State) roundRecord {
 	all := roundRecords(known)
 	if best := known["best round"]; best != nil {
 		return all[int(best[0]-all[0].round)]
@@ -176,20 +110,20 @@ func (n network) chosenRecord(known Known) roundRecord {
 	return all[len(all)-1]
 }
 
-func (n network) describeRound(known Known, r roundRecord) Evaluation {
-	return Evaluation{
+func (n network) describeRound(known State, r roundRecord) curve.Point {
+	return curve.Point{
 		Round: int(r.round), Examples: int(r.examples), Hospitals: int(r.hospitals),
 		Tested: int(r.evaluation[evalPatients]), Metrics: n.metrics(known, r.evaluation),
 	}
 }
 
 // isEvaluated reports whether the current weights have been evaluated.
-func (n network) isEvaluated(known Known) bool {
+func (n network) isEvaluated(known State) bool {
 	return known["evaluated"] != nil && known.one("evaluated") == known.one("round")
 }
 
 // takeEvaluation records the evaluation of the current weights, and keeps them if they are the best so far.
-func (n network) takeEvaluation(known Known, sums []float64) (Known, error) {
+func (n network) takeEvaluation(known State, sums []float64) (State, error) {
 	if len(sums) == 0 {
 		return known, nil
 	}

@@ -45,7 +45,7 @@ func (n network) evaluationLength() int {
 }
 
 // evaluate returns the evaluation of the current weights on a hospital's test patients.
-func (n network) evaluate(known Known, test *table.Table) []float64 {
+func (n network) evaluate(known State, test *table.Table) []float64 {
 	if n.test == 0 {
 		return nil
 	}
@@ -98,7 +98,7 @@ func concordantPairs(scores, times, events []float64) (concordant, comparable fl
 }
 
 // metrics returns those that an evaluation defines.
-func (n network) metrics(known Known, sums []float64) map[string]float64 {
+func (n network) metrics(known State, sums []float64) map[string]float64 {
 	metrics := map[string]float64{}
 	if len(sums) == 0 || sums[evalPatients] <= 0 || sums[evalDenominator] <= 0 {
 		return metrics
@@ -114,15 +114,15 @@ func (n network) metrics(known Known, sums []float64) map[string]float64 {
 	return metrics
 }
 
-// finalTest returns a hospital's part of the sums that describe the chosen model further: first the number of patients with the
-// sum and the sum of squares of their scores, or of a numeric outcome, and then the counts of package ranking.
-func (n network) finalTest(known Known, test *table.Table) []float64 {
+// predict returns the chosen model's scores, and the outcomes.
+func (n network) predict(known State, test *table.Table) (scores, outcomes []float64) {
 	x, outcomes := n.inputs(known, test)
-	values := n.shape.Scores(n.chosen(known), x).Data
-	if known["tested"] != nil {
-		return n.ranks(known).Add(known["tenths"], values, outcomes)
-	}
+	return n.shape.Scores(n.chosen(known), x).Data, outcomes
+}
 
+// testMoments returns the number of test patients, with the sum and the sum of squares of their scores, or of a numeric outcome.
+func (n network) testMoments(known State, test *table.Table) []float64 {
+	values, outcomes := n.predict(known, test)
 	if n.linear {
 		values = outcomes
 	}
@@ -135,13 +135,13 @@ func (n network) finalTest(known Known, test *table.Table) []float64 {
 
 // takeMoments stores "tested": the test patients, their right predictions or squared errors, and the two moments. The second
 // figure comes from the chosen round's evaluation, because summing it again without one hospital would reveal that hospital's.
-func (n network) takeMoments(known Known, sum []float64) Known {
+func (n network) takeMoments(known State, sum []float64) (State, error) {
 	e := n.chosenRecord(known).evaluation
-	return known.with("tested", sum[0], e[evalNumerator]*(sum[0]/max(1, e[evalPatients])), sum[1], sum[2])
+	return known.with("tested", sum[0], e[evalNumerator]*(sum[0]/max(1, e[evalPatients])), sum[1], sum[2]), counts(sum[:1])
 }
 
 // ranks returns where the test patients' scores lie.
-func (n network) ranks(known Known) ranking.Scale {
+func (n network) ranks(known State) ranking.Scale {
 	tested := known["tested"]
 	patients := max(1, tested[0])
 	mean := tested[2] / patients
@@ -149,7 +149,7 @@ func (n network) ranks(known Known) ranking.Scale {
 }
 
 // judge adds the figures of the test patients to an answer.
-func (n network) judge(a *Answer, known Known) {
+func (n network) judge(a *Answer, known State) {
 	if !n.hasPlainOutcome() && n.test > 0 {
 		e := n.chosenRecord(known).evaluation
 		a.Glance["nobs.test"] = Number(e[evalPatients])

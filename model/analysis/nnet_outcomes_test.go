@@ -139,7 +139,7 @@ func TestTheBestRoundIsKept(t *testing.T) {
 	// The model of the answer has that loss, and the hospitals' own figures add up to those of the last round.
 	var bestLoss, lastLoss float64
 	for _, rows := range tables {
-		_, test := all[0].network.split(all[0].usable(rows))
+		_, test := all[0].network().split(all[0].usable(rows))
 		for i, p := range a.Model.Probabilities(test) {
 			bestLoss -= math.Log(p[int(test.Columns["kind"][i])])
 		}

@@ -11,7 +11,7 @@ import (
 	"consilium/model/internal/neural"
 )
 
-var nnetKind = Kind{
+var nnetKind = kindSpec{
 	Name:     "nnet",
 	Examples: []string{"nnet(died ~ age + sex, hidden = c(8, 4))"},
 	Answers:  "a neural network for a number, classes or survival, with its accuracy in test patients",
@@ -37,7 +37,7 @@ const (
 )
 
 // nnet reads nnet(y ~ …) and its options.
-func nnet(c call) (*Question, error) {
+func nnet(c call) (*Spec, error) {
 	left, right, err := c.formula(nnetExample, "hidden", "rounds", "rate", "epochs", "seed", "test", "decay", "optimizer", "best",
 		"patience")
 	if err != nil {
@@ -59,7 +59,7 @@ func nnet(c call) (*Question, error) {
 	if err := n.readOptions(c); err != nil {
 		return nil, err
 	}
-	q := &Question{needs: append(outcomes, n.design.variables()...), groups: n.design.cells(), analysis: n, network: &n}
+	q := &Spec{needs: append(outcomes, n.design.variables()...), groups: n.design.cells(), analysis: &n}
 	if n.test > 0 {
 		q.split = n.split
 	}

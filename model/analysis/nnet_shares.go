@@ -17,23 +17,20 @@ const (
 	outcomeReach = 8
 )
 
-// SharedTraining is a network that is to be trained on secret shares.
-type SharedTraining struct {
-	Program      *model.Program     // its task has the ranges of the columns
-	Standardiser model.Standardiser // of all hospitals
-	Rows         *model.Dataset     // of this hospital
+// sharedInput is documented as analysis.SharedTraining, which converts to it.
+type sharedInput struct {
+	Program      *model.Program
+	Standardiser model.Standardiser
+	Rows         *model.Dataset
 }
 
-// Trains reports whether the question waits for a training on secret shares.
-func (q *Question) Trains(known Known) bool {
-	return q.network != nil && known["rows"] != nil && q.refused(known) == "" && q.network.phase(known) == phaseShares
-}
+// awaitsShares reports whether the training on secret shares comes next.
+func (n network) awaitsShares(known State) bool { return n.phase(known) == phaseShares }
 
-// SharedTraining returns this hospital's part of that training.
-func (q *Question) SharedTraining(known Known, rows *table.Table) (SharedTraining, error) {
-	n := q.network
-	train, _ := n.split(q.usable(q.brought(rows)))
-	s := SharedTraining{Standardiser: *n.state(known).Standardiser, Rows: n.dataset(known, train)}
+// sharedInput returns this hospital's part of that training.
+func (n network) sharedInput(known State, rows *table.Table) (sharedInput, error) {
+	train, _ := n.split(rows)
+	s := sharedInput{Standardiser: *n.state(known).Standardiser, Rows: n.dataset(known, train)}
 	s.Standardiser.Rows = int64(known.one("moments"))
 
 	task, scales := n.task(), n.scales(known)
@@ -52,9 +49,8 @@ func (q *Question) SharedTraining(known Known, rows *table.Table) (SharedTrainin
 	return s, err
 }
 
-// Trained returns what is known after the training. Without weights, it left the range of the fixed-point numbers.
-func (q *Question) Trained(known Known, weights []float64) Known {
-	n := q.network
+// withTrained returns the state after the training. Without weights, it left the range of the fixed-point numbers.
+func (n network) withTrained(known State, weights []float64) State {
 	if weights == nil {
 		return known.with("diverged", 0)
 	}
@@ -65,10 +61,7 @@ func (q *Question) Trained(known Known, weights []float64) Known {
 	return withNextRound(known.with("weights", weights...), float64(n.rounds), known.one("moments"), known.one("strata"))
 }
 
-// trainsOnShares reports whether the question puts patients' rows on secret shares to train a network.
-func (q *Question) trainsOnShares() bool { return q.network != nil && q.network.onShares }
-
-func (n network) refusalOnShares(known Known) string {
+func (n network) refusalOnShares(known State) string {
 	units := 1
 	for _, hidden := range n.shape.Hidden {
 		units += hidden

@@ -25,7 +25,7 @@ const (
 	phaseDone
 )
 
-func (n network) phase(known Known) trainingPhase {
+func (n network) phase(known State) trainingPhase {
 	switch {
 	case known["moments"] == nil:
 		return phaseScales
@@ -55,44 +55,65 @@ func (n network) phase(known Known) trainingPhase {
 // stepLength is that of a training round: the hospitals, their patients, the gradient, and the evaluation.
 func (n network) stepLength() int { return 2 + n.shape.Size() + n.evaluationLength() }
 
-// Next returns the length of the next sum.
-func (n network) Next(known Known) int {
+// Step returns the sum of the current phase.
+func (n network) Step(known State) Step {
+	onTraining := func(length int, local func(train *table.Table) []float64, apply func(State, []float64) (State, error)) Step {
+		return Step{Len: length, Local: local, Apply: apply}.over(n.trainingSet)
+	}
+
 	switch n.phase(known) {
 	case phaseScales:
-		return 1 + 2*len(n.spans())
+		return onTraining(1+2*len(n.spans()), n.roughMoments, takeScales)
 	case phaseStandardise:
 		step, _ := n.program.Next(n.program.Start())
-		return step.Length
+		return onTraining(step.Length, func(train *table.Table) []float64 { return n.programUpdate(known, train) }, n.takeStandardiser)
 	case phaseStep:
-		return n.stepLength()
-	case phaseEvaluate:
-		return n.evaluationLength()
-	case phaseMoments:
-		return 3
-	case phaseRanks:
-		return n.ranks(known).Length(known["tenths"])
+		return Step{Len: n.stepLength(), Apply: n.takeStep, Local: func(rows *table.Table) []float64 {
+			train, test := n.split(rows)
+			return slices.Concat([]float64{number(train.Rows > 0)}, n.update(known, train), n.evaluate(known, test))
+		}}
 	}
-	return 0
+
+	return n.testStep(known).over(n.testSet)
 }
 
-// Add returns this hospital's part of that sum.
-func (n network) Add(known Known, rows *table.Table) []float64 {
-	train, test := n.split(rows)
+// testStep returns the next sum over the test patients, after the training.
+func (n network) testStep(known State) Step {
 	switch n.phase(known) {
-	case phaseScales:
-		return append([]float64{float64(train.Rows)}, n.moments(train)...)
-	case phaseStandardise:
-		return n.programUpdate(known, train)
-	case phaseStep:
-		return slices.Concat([]float64{number(train.Rows > 0)}, n.update(known, train), n.evaluate(known, test))
 	case phaseEvaluate:
-		return n.evaluate(known, test)
+		local := func(test *table.Table) []float64 { return n.evaluate(known, test) }
+		return Step{Len: n.evaluationLength(), Local: local, Apply: n.takeEvaluation}
+	case phaseMoments:
+		return Step{Len: 3, Local: func(test *table.Table) []float64 { return n.testMoments(known, test) }, Apply: n.takeMoments}
+	case phaseRanks:
+		return rankingStep(n.ranks(known), known, func(test *table.Table) (scores, outcomes []float64) { return n.predict(known, test) })
 	}
-	return n.finalTest(known, test)
+	return Step{}
+}
+
+func (n network) trainingSet(rows *table.Table) *table.Table {
+	train, _ := n.split(rows)
+	return train
+}
+
+func (n network) testSet(rows *table.Table) *table.Table {
+	_, test := n.split(rows)
+	return test
+}
+
+func (n network) roughMoments(train *table.Table) []float64 {
+	return append([]float64{float64(train.Rows)}, n.moments(train)...)
+}
+
+func takeScales(known State, sum []float64) (State, error) {
+	if counts(sum[:1]) != nil || sum[0] == 0 {
+		return nil, errSum
+	}
+	return known.with("moments", sum...), nil
 }
 
 // update returns the number of patients, and their summed gradient or their weighted change of the weights.
-func (n network) update(known Known, train *table.Table) []float64 {
+func (n network) update(known State, train *table.Table) []float64 {
 	if n.usesProgram() {
 		return n.programUpdate(known, train)
 	}
@@ -101,7 +122,7 @@ func (n network) update(known Known, train *table.Table) []float64 {
 	return append([]float64{float64(train.Rows)}, n.shape.Gradient(known["weights"], x, n.loss(train, outcomes))...)
 }
 
-func (n network) programUpdate(known Known, train *table.Table) []float64 {
+func (n network) programUpdate(known State, train *table.Table) []float64 {
 	state := n.state(known)
 	update, err := n.program.Update(state, n.dataset(known, train), nil)
 	if err != nil { // more patients than the program takes; Encode refuses NaN
@@ -112,7 +133,7 @@ func (n network) programUpdate(known Known, train *table.Table) []float64 {
 }
 
 // inputs returns the standardised columns after a column of ones, and the scaled outcomes.
-func (n network) inputs(known Known, rows *table.Table) (x blas64.General, outcomes []float64) {
+func (n network) inputs(known State, rows *table.Table) (x blas64.General, outcomes []float64) {
 	design := n.state(known).Standardiser.Design(n.dataset(known, rows))
 	return design.X, design.Y
 }
@@ -129,29 +150,9 @@ func (n network) loss(rows *table.Table, outcomes []float64) neural.Loss {
 	return neural.Logistic(outcomes)
 }
 
-// Take returns what is known after a sum.
-func (n network) Take(known Known, sum []float64) (Known, error) {
-	switch n.phase(known) {
-	case phaseScales:
-		if counts(sum[:1]) != nil || sum[0] == 0 {
-			return nil, errSum
-		}
-		return known.with("moments", sum...), nil
-	case phaseStandardise:
-		return n.takeStandardiser(known, sum)
-	case phaseStep:
-		return n.takeStep(known, sum)
-	case phaseEvaluate:
-		return n.takeEvaluation(known, sum)
-	case phaseMoments:
-		return n.takeMoments(known, sum), counts(sum[:1])
-	}
-	return takeRanks(n.ranks(known), known, sum), nil
-}
-
 // takeStandardiser stores the means and standard deviations, and the initial weights. Those of a constant column are 0: nothing is
 // learned from it, and new patients in whom it varies must not be judged by chance.
-func (n network) takeStandardiser(known Known, sum []float64) (Known, error) {
+func (n network) takeStandardiser(known State, sum []float64) (State, error) {
 	state, err := n.program.Apply(n.program.Start(), sum)
 	if err != nil {
 		return nil, err
@@ -173,7 +174,7 @@ func (n network) takeStandardiser(known Known, sum []float64) (Known, error) {
 const maxWeight = 100
 
 // takeStep records the evaluation of the current weights, and moves them unless the training stops early.
-func (n network) takeStep(known Known, sum []float64) (Known, error) {
+func (n network) takeStep(known State, sum []float64) (State, error) {
 	hospitals, update, evaluation := sum[0], sum[1:2+n.shape.Size()], sum[2+n.shape.Size():]
 	patients := update[0]
 	if counts([]float64{hospitals, patients}) != nil || patients == 0 {
@@ -199,7 +200,7 @@ func (n network) takeStep(known Known, sum []float64) (Known, error) {
 }
 
 // step returns what is known with the weights after a summed update.
-func (n network) step(known Known, update []float64) (Known, error) {
+func (n network) step(known State, update []float64) (State, error) {
 	if n.usesProgram() {
 		state, err := n.program.Apply(n.state(known), update)
 		return known.with("weights", state.Weights...), err

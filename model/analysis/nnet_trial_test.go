@@ -15,8 +15,8 @@ func TestRight(t *testing.T) {
 	known, all := learn(t, q, tables), Together{q}
 	shares, patients := 0.0, 0.0
 	for _, rows := range tables {
-		share, ok := all.Right(Known{}.join("0", known), rows)
-		_, test := q.analysis.(network).split(q.usable(rows))
+		share, ok := all.Right(Together{}.With(Known{}, 0, known), rows)
+		_, test := q.network().split(q.usable(rows))
 		if !ok {
 			t.Fatal("nothing to show")
 		}
@@ -27,7 +27,7 @@ func TestRight(t *testing.T) {
 	}
 	alone, ok := all.RightAlone(t.Context(), tables[0])
 	copies := []*table.Table{tables[0], tables[0], tables[0], tables[0]} // nothing is learned from them that one does not say
-	own, same := all.Right(Known{}.join("0", learn(t, q, copies)), tables[0])
+	own, same := all.Right(Together{}.With(Known{}, 0, learn(t, q, copies)), tables[0])
 	if !ok || !same || alone != own {
 		t.Errorf("alone %v, and %v when it is asked so", alone, own)
 	}

@@ -27,11 +27,11 @@ type Noisy struct {
 // boundedQuestion is a question whose sums add up one vector for each patient, of a bounded length.
 type boundedQuestion interface {
 	// sum returns the next one, or nil when the answer needs no more.
-	sum(known Known) *boundedSum
+	sum(known State) *boundedSum
 	// learn returns what is known after a sum, in which each value has an error with the standard deviation sd.
-	learn(known Known, values []float64, sd float64) Known
+	learn(known State, values []float64, sd float64) State
 	// result returns the answer, or why there is none.
-	result(known Known) Answer
+	result(known State) Answer
 }
 
 // boundedSum is one sum of a boundedQuestion.
@@ -56,14 +56,28 @@ func (t Together) WithNoise(n Noise) (*Noisy, error) {
 	return &Noisy{Noise: n, questions: t}, nil
 }
 
-// bounded returns the question's analysis for use with noise.
+// bounded returns the differentially private form of the question's method.
 func (q *Question) bounded() (boundedQuestion, error) {
-	if a, ok := q.analysis.(interface {
-		withNoise() (boundedQuestion, error)
-	}); ok {
-		return a.withNoise()
+	b, err := privateForm(q.spec.analysis)
+	if b == nil && err == nil {
+		err = fmt.Errorf("%s has no answer %s, which is for %s", q.Text, modeNames[modeNoise], registry.stating(modeNoise))
 	}
-	return nil, fmt.Errorf("%s has no answer %s, which is for %s", q.Text, modeNames[modeNoise], kindsWith(modeNoise))
+	return b, err
+}
+
+// privateForm returns the differentially private form of a method, or nil if it has none.
+func privateForm(m Method) (boundedQuestion, error) {
+	switch m := m.(type) {
+	case contingency:
+		return noisyTable{contingency: m}, nil
+	case baseline:
+		return noisyBaseline{baseline: m}, nil
+	case survival:
+		return newNoisySurvival(m)
+	case regression:
+		return newNoisyFit(m)
+	}
+	return nil, nil
 }
 
 // Hidden is the part of a sum that belongs to one question. Equal parts get equal noise.
@@ -81,7 +95,7 @@ func (n *Noisy) Next(known Known) (parts []Hidden) {
 		if s := n.sum(i, own); s != nil {
 			parts = append(parts, Hidden{
 				Question: fmt.Sprintf("%s, ρ = %g, %d of %d", q.canonical(), n.cost(), n.Certain, n.Hospitals),
-				Known:    own,
+				Known:    Known(own),
 				Length:   s.length,
 				Cost:     n.cost() * s.share,
 			})
@@ -122,9 +136,9 @@ func (n *Noisy) MinPatients() []int {
 }
 
 // sum returns the next one of a question.
-func (n *Noisy) sum(question int, own Known) *boundedSum {
+func (n *Noisy) sum(question int, own State) *boundedSum {
 	b, err := n.questions[question].bounded()
-	if err != nil || own["counts"] != nil { // WithNoise has refused it, or its only sum is known
+	if err != nil || isCounted(own) { // WithNoise has refused it, or its only sum is known
 		return nil
 	}
 	return b.sum(own)
@@ -144,12 +158,12 @@ func (q *Question) canonical() string {
 	if e, err := formula.Parse(text); err == nil {
 		text = e.String()
 	}
-	definitions, err := q.dictionary.Only(q.Variables()).MarshalJSON()
+	definitions, err := q.context.Dictionary.Only(q.Variables()).MarshalJSON()
 	if err != nil { // a dictionary that was read can be written
 		panic("analysis: " + err.Error())
 	}
-	if q.population != nil {
-		text += " of " + q.population.String()
+	if q.context.Population != nil {
+		text += " of " + q.context.Population.String()
 	}
 	return text + " with " + string(definitions)
 }

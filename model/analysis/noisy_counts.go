@@ -20,7 +20,7 @@ func one(add func([]float64), vector []float64, at int) {
 // counted is a question that takes one sum.
 type counted struct{}
 
-func (counted) learn(known Known, values []float64, sd float64) Known {
+func (counted) learn(known State, values []float64, sd float64) State {
 	return known.with("counts", values...).with("noise", sd)
 }
 
@@ -30,10 +30,8 @@ type noisyTable struct {
 	counted
 }
 
-func (t contingency) withNoise() (boundedQuestion, error) { return noisyTable{contingency: t}, nil }
-
-func (t noisyTable) sum(Known) *boundedSum {
-	length := t.Next(nil)
+func (t noisyTable) sum(State) *boundedSum {
+	length := t.cells()
 	return &boundedSum{length: length, share: 1, limit: 1, each: func(rows *table.Table, add func([]float64)) {
 		vector := make([]float64, length)
 		for i, x := range rows.Columns[t.rows.Name] {
@@ -43,7 +41,7 @@ func (t noisyTable) sum(Known) *boundedSum {
 }
 
 // result returns the counts, and Pearson's test against the differences that chance and noise make.
-func (t noisyTable) result(known Known) Answer {
+func (t noisyTable) result(known State) Answer {
 	cells, sd, width := known["counts"], known.one("noise"), len(t.columns.Levels)
 	n := total(cells)
 	if n < 10*sd*math.Sqrt(float64(len(cells))) {
@@ -84,7 +82,7 @@ func oddsWithNoise(cells []float64, sd float64) []Number {
 	variance := 0.0
 	for _, x := range cells {
 		if x < 4*sd {
-			return []Number{undefined, undefined, undefined}
+			return []Number{notDefined, notDefined, notDefined}
 		}
 		variance += 1/x + sd*sd/x/x
 	}
@@ -101,7 +99,7 @@ type noisySurvival struct {
 // noisySteps is how many intervals a curve with noise has. Each of them has noise of its own.
 const noisySteps = 20
 
-func (s survival) withNoise() (boundedQuestion, error) {
+func newNoisySurvival(s survival) (boundedQuestion, error) {
 	switch {
 	case len(s.causes()) > 0:
 		return nil, errors.New("several causes have no answer with noise: ask about one, as in Surv(days, outcome == \"relapse\")")
@@ -111,7 +109,7 @@ func (s survival) withNoise() (boundedQuestion, error) {
 	return noisySurvival{survival: s}, nil
 }
 
-func (s noisySurvival) sum(Known) *boundedSum {
+func (s noisySurvival) sum(State) *boundedSum {
 	length := 2 * noisySteps * s.groups()
 	return &boundedSum{length: length, share: 1, limit: 1, each: func(rows *table.Table, add func([]float64)) {
 		vector := make([]float64, length)
@@ -123,7 +121,7 @@ func (s noisySurvival) sum(Known) *boundedSum {
 }
 
 // result returns a curve for each group. It ends where noise would hide how many patients are still at risk.
-func (s noisySurvival) result(known Known) Answer {
+func (s noisySurvival) result(known State) Answer {
 	sd, n, events := known.one("noise"), total(known["counts"]), 0.0
 	a := Answer{
 		Rows:      &Rows{Used: int(math.Round(n)), About: true},
@@ -148,7 +146,8 @@ func (s noisySurvival) result(known Known) Answer {
 		return Answer{Refused: tooNoisy}
 	}
 	a.Glance["nevent"], a.Times = Number(math.Round(events)), s.times
-	return a.summarised()
+	a.Summary = a.CurveAt(a.Times)
+	return a
 }
 
 // noisyCurve returns that of a group, from pairs of censored patients and events.
@@ -173,7 +172,7 @@ func (s noisySurvival) noisyCurve(strata string, cells []float64, sd float64) (c
 		spread, share := math.Sqrt(variance+noise[j]*noise[j]), math.Exp(shares[j])
 		curve = append(curve, Point{
 			Strata:   strata,
-			Time:     tidy(s.time.Range[1] * float64(j+1) / noisySteps),
+			Time:     Number(tidy(s.time.Range[1] * float64(j+1) / noisySteps)),
 			Risk:     rounded(risk),
 			Event:    rounded(events),
 			Censor:   rounded(censored),
@@ -193,8 +192,6 @@ type noisyBaseline struct {
 	counted
 }
 
-func (b baseline) withNoise() (boundedQuestion, error) { return noisyBaseline{baseline: b}, nil }
-
 // places returns where each variable's numbers of the first group begin. Those of the next group follow.
 func (b noisyBaseline) places() (places []int, length int) {
 	length = b.groups()
@@ -205,7 +202,7 @@ func (b noisyBaseline) places() (places []int, length int) {
 	return places, length
 }
 
-func (b noisyBaseline) sum(Known) *boundedSum {
+func (b noisyBaseline) sum(State) *boundedSum {
 	places, length := b.places()
 	most := 1.0
 	for _, v := range b.variables {
@@ -238,7 +235,7 @@ func (b noisyBaseline) sum(Known) *boundedSum {
 	}}
 }
 
-func (b noisyBaseline) result(known Known) Answer {
+func (b noisyBaseline) result(known State) Answer {
 	values, sd := known["counts"], known.one("noise")
 	sizes := values[:b.groups()]
 	n := total(sizes)
@@ -296,7 +293,7 @@ func (b noisyBaseline) line(a *Answer, v *table.Variable, group string, own []fl
 		}
 		return s
 	}
-	mean, spread := undefined, undefined
+	mean, spread := notDefined, notDefined
 	if s.n = own[0]; s.n > 10*sd {
 		within := spanOf(v.Range[0], v.Range[1])
 		at := own[1] / s.n
@@ -327,3 +324,6 @@ func (b noisyBaseline) apart(v *table.Variable, groups [][]float64, lines []samp
 	}
 	return &smd
 }
+
+// isCounted reports whether the only sum of a question that takes one is known.
+func isCounted(known State) bool { return known["counts"] != nil }

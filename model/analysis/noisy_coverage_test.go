@@ -112,7 +112,7 @@ func (p *finitePopulation) sample(r *rand.Rand, n float64) []float64 {
 // study answers the question for a sample, with the noise of four hospitals of which one may collude. It also returns the share
 // of the budget that was spent.
 func (p *finitePopulation) study(b boundedQuestion, r *rand.Rand, counts []float64, epsilon float64) (a Answer, spent float64) {
-	known, rho := Known{}, privacy.Rho(epsilon, 1e-5)
+	known, rho := State{}, privacy.Rho(epsilon, 1e-5)
 	for s := b.sum(known); s != nil; s = b.sum(known) {
 		sd := s.limit * math.Sqrt(4.0/3/(2*rho*s.share))
 		values, kind := make([]float64, s.length), 0

@@ -42,7 +42,7 @@ const (
 	tooFewEvents
 )
 
-func (r regression) withNoise() (boundedQuestion, error) {
+func newNoisyFit(r regression) (boundedQuestion, error) {
 	switch {
 	case r.ratio == poisson.ratio:
 		return nil, errors.New("glm(…, poisson) has no answer with noise: nobody can bound what one patient adds to it")
@@ -61,12 +61,12 @@ func (f noisyFit) size() int { return 1 + len(f.design.columns) }
 
 // fitStage is one of the sums of a noisyFit, with the function that updates the state from its noisy values.
 type fitStage struct {
-	sum   func(Known) *boundedSum
-	learn func(known Known, values []float64, sd float64) Known
+	sum   func(State) *boundedSum
+	learn func(known State, values []float64, sd float64) State
 }
 
 // stage returns the next stage, or nil when the fit has ended.
-func (f noisyFit) stage(known Known) *fitStage {
+func (f noisyFit) stage(known State) *fitStage {
 	switch {
 	case known["refused"] != nil || known["variances"] != nil || known["last"] != nil:
 		return nil
@@ -84,21 +84,21 @@ func (f noisyFit) stage(known Known) *fitStage {
 	return &fitStage{f.linearSum, f.learnLinear}
 }
 
-func (f noisyFit) sum(known Known) *boundedSum {
+func (f noisyFit) sum(known State) *boundedSum {
 	if stage := f.stage(known); stage != nil {
 		return stage.sum(known)
 	}
 	return nil
 }
 
-func (f noisyFit) learn(known Known, values []float64, sd float64) Known {
+func (f noisyFit) learn(known State, values []float64, sd float64) State {
 	stage := f.stage(known)
 	spent := spentShare(known) + stage.sum(known).share
 	return stage.learn(known, values, sd).with("spent", spent)
 }
 
 // spentShare returns the share of the question's budget that its sums have used so far.
-func spentShare(known Known) float64 {
+func spentShare(known State) float64 {
 	if known["spent"] == nil && known["scales"] != nil {
 		return releasedShare
 	}
@@ -106,7 +106,7 @@ func spentShare(known Known) float64 {
 }
 
 // lastSum returns the final sum of derivatives, which is the longest.
-func (f noisyFit) lastSum(known Known) *boundedSum {
+func (f noisyFit) lastSum(known State) *boundedSum {
 	if f.linear {
 		return f.linearSum(known)
 	}
@@ -114,7 +114,7 @@ func (f noisyFit) lastSum(known Known) *boundedSum {
 }
 
 // countSum counts the patients without and with the event. In a linear model the second count is 0.
-func (f noisyFit) countSum(Known) *boundedSum {
+func (f noisyFit) countSum(State) *boundedSum {
 	return &boundedSum{length: 2, share: countShare, limit: 1, each: func(rows *table.Table, add func([]float64)) {
 		vector := make([]float64, 2)
 		for _, y := range rows.Columns[f.outcome.Name] {
@@ -131,7 +131,7 @@ const (
 
 // learnCount refuses a sample that is too small. Otherwise it chooses the bound on rows: as wide as possible, which brings the
 // fit close to the unweighted one, while the noise adds at most a twentieth to the variance.
-func (f noisyFit) learnCount(known Known, counts []float64, sd float64) Known {
+func (f noisyFit) learnCount(known State, counts []float64, sd float64) State {
 	unitNoise := sd * math.Sqrt(countShare) // of a sum with sensitivity 1 that takes the whole budget
 	n, rate, information := counts[0], 0.0, counts[0]
 	if !f.linear {
@@ -174,7 +174,7 @@ func (f noisyFit) minPatients(unitNoise float64) float64 {
 
 // eachRow calls do with each patient's whitened row, its Mallows weight, and the outcome. The outcome of a linear model is
 // standardised. Before the second moments are known, rows are only standardised.
-func (f noisyFit) eachRow(known Known, rows *table.Table, do func(x []float64, weight, outcome float64)) {
+func (f noisyFit) eachRow(known State, rows *table.Table, do func(x []float64, weight, outcome float64)) {
 	columns, outcomes, _ := f.scaledBy(known).patients(rows, len(f.design.columns))
 	bound, row := known.one("row bound"), make([]float64, f.size())
 	var whitening *cholesky.Factors
@@ -194,7 +194,7 @@ func (f noisyFit) eachRow(known Known, rows *table.Table, do func(x []float64, w
 }
 
 // result returns the coefficients on the variables' own scales, or the reason for the refusal.
-func (f noisyFit) result(known Known) Answer {
+func (f noisyFit) result(known State) Answer {
 	if known["refused"] != nil {
 		return Answer{Refused: f.refusal(known)}
 	}
@@ -223,7 +223,7 @@ func (f noisyFit) result(known Known) Answer {
 }
 
 // contrasts returns for each coefficient the linear combination of the whitened weights that gives it.
-func (f noisyFit) contrasts(known Known) [][]float64 {
+func (f noisyFit) contrasts(known State) [][]float64 {
 	all, whitening := f.scaledBy(known).combinations(f.size()), f.factor(known["whitening"])
 	for i, c := range all {
 		all[i] = whitening.Forward(c)
@@ -231,7 +231,7 @@ func (f noisyFit) contrasts(known Known) [][]float64 {
 	return all
 }
 
-func (f noisyFit) refusal(known Known) string {
+func (f noisyFit) refusal(known State) string {
 	const advice = "leave out variables, ask fewer questions in the study, or allow a larger epsilon"
 	unitNoise := known.one("unit noise")
 

@@ -27,7 +27,7 @@ const (
 func binEdge(bin int) float64 { return math.Ldexp([]float64{1, math.Sqrt2}[bin%2], bin/2-6) }
 
 // histogramSum counts the patients by their absolute residual at the starting weights.
-func (f noisyFit) histogramSum(known Known) *boundedSum {
+func (f noisyFit) histogramSum(known State) *boundedSum {
 	return &boundedSum{length: histogramBins, share: histogramShare, limit: 1, each: func(rows *table.Table, add func([]float64)) {
 		vector, weights := make([]float64, histogramBins), known["weights"]
 		f.eachRow(known, rows, func(x []float64, _, y float64) {
@@ -42,7 +42,7 @@ func (f noisyFit) histogramSum(known Known) *boundedSum {
 
 // learnClip chooses the bound on residuals. It extrapolates the tail exponentially from the highest bins that stand out of the
 // noise, to where so few patients remain that the noise of the gradient exceeds what they lose.
-func (f noisyFit) learnClip(known Known, counts []float64, sd float64) Known {
+func (f noisyFit) learnClip(known State, counts []float64, sd float64) State {
 	top := histogramBins - 1
 	for top >= 0 && counts[top] < significant*sd {
 		top--
@@ -67,7 +67,7 @@ func (f noisyFit) learnClip(known Known, counts []float64, sd float64) Known {
 
 // linearSum adds up the gradient, the Hessian, the variance of the gradient, and the number of clipped residuals. Residuals are
 // in units of their bound.
-func (f noisyFit) linearSum(known Known) *boundedSum {
+func (f noisyFit) linearSum(known State) *boundedSum {
 	k, length := f.size(), math.Sqrt(known.one("row bound"))
 	s := &boundedSum{
 		length: k + 2*cholesky.TriangleLength(k) + 1,
@@ -90,7 +90,7 @@ func (f noisyFit) linearSum(known Known) *boundedSum {
 }
 
 // learnLinear takes the one Newton step that a linear model needs, and stores the variance of each coefficient, or refuses.
-func (f noisyFit) learnLinear(known Known, values []float64, sd float64) Known {
+func (f noisyFit) learnLinear(known State, values []float64, sd float64) State {
 	k, length, clip := f.size(), math.Sqrt(known.one("row bound")), known.one("clip")
 	hessian, hessianNoise := symmetric(values[k:], k, linearHessianPart/length), sd*length/linearHessianPart
 	meat := symmetric(values[k+len(hessian):], k, linearVariancePart/length/(clip*clip))

@@ -42,7 +42,7 @@ type noisyDerivatives struct {
 }
 
 // logisticSum adds up the derivatives at the current weights.
-func (f noisyFit) logisticSum(known Known) *boundedSum {
+func (f noisyFit) logisticSum(known State) *boundedSum {
 	k, bound := f.size(), known.one("row bound")
 	s := &boundedSum{length: k + 2*cholesky.TriangleLength(k), share: 1 - spentShare(known), limit: math.Sqrt(bound)}
 	if known["near"] == nil {
@@ -63,7 +63,7 @@ func (f noisyFit) logisticSum(known Known) *boundedSum {
 }
 
 // history returns the sums of derivatives so far. Each is stored as its noise, the weights, and the revealed values.
-func (f noisyFit) history(known Known) (sums []noisyDerivatives) {
+func (f noisyFit) history(known State) (sums []noisyDerivatives) {
 	k, bound := f.size(), known.one("row bound")
 	triangle := cholesky.TriangleLength(k)
 	for stored := range slices.Chunk(known["derivatives"], 1+2*k+2*triangle) {
@@ -118,7 +118,7 @@ type newtonStep struct {
 
 // stepFrom returns the Newton step from the average of some sums. A cautious step has a ridge of the size of the Hessian's
 // noise. Any step has one if the noisy Hessian is not positive definite.
-func (f noisyFit) stepFrom(known Known, sums []noisyDerivatives, cautious bool) newtonStep {
+func (f noisyFit) stepFrom(known State, sums []noisyDerivatives, cautious bool) newtonStep {
 	mean, shares := averaged(sums)
 	s := newtonStep{noisyDerivatives: mean, hessianNoise: mean.noise / math.Sqrt(hessianFactor/known.one("row bound"))}
 
@@ -147,7 +147,7 @@ func (f noisyFit) stepFrom(known Known, sums []noisyDerivatives, cautious bool) 
 }
 
 // bestStep averages as many of the latest sums as make the error of the step smallest.
-func (f noisyFit) bestStep(known Known, cautious bool) (best newtonStep) {
+func (f noisyFit) bestStep(known State, cautious bool) (best newtonStep) {
 	sums := f.history(known)
 	for from := range sums {
 		if s := f.stepFrom(known, sums[from:], cautious); from == 0 || s.variance < best.variance {
@@ -169,7 +169,7 @@ func minus(a, b []float64) []float64 {
 }
 
 // learnLogistic takes a step, and decides whether the next one can be the last.
-func (f noisyFit) learnLogistic(known Known, values []float64, sd float64) Known {
+func (f noisyFit) learnLogistic(known State, values []float64, sd float64) State {
 	share := f.logisticSum(known).share
 	known = known.with("derivatives", slices.Concat(known["derivatives"], []float64{sd}, known["weights"], values)...)
 	if known["near"] != nil {
@@ -191,7 +191,7 @@ func (f noisyFit) learnLogistic(known Known, values []float64, sd float64) Known
 }
 
 // finishLogistic takes the last step, and stores the variance of each coefficient, or refuses.
-func (f noisyFit) finishLogistic(known Known) Known {
+func (f noisyFit) finishLogistic(known State) State {
 	s := f.bestStep(known, false)
 	trace, frobenius := inverseNorms(s.factors)
 	hessianError := s.hessianNoise * frobenius
@@ -215,8 +215,8 @@ func (f noisyFit) finishLogistic(known Known) Known {
 
 // withVariances stores the sandwich variance of each coefficient, with and without noise. For x = H⁻¹c, sampling returns the
 // sampling variance of x·gradient; noise is the variance that the other errors add to each entry of the gradient.
-func (f noisyFit) withVariances(known Known, hessian *cholesky.Factors, hessianNoise, noise float64,
-	sampling func(x []float64) float64) Known {
+func (f noisyFit) withVariances(known State, hessian *cholesky.Factors, hessianNoise, noise float64,
+	sampling func(x []float64) float64) State {
 	var without, with []float64
 	for _, c := range f.contrasts(known) {
 		x := hessian.Solve(hessian.Forward(c))

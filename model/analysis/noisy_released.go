@@ -12,7 +12,7 @@ const releasedShare = 0.12
 
 // releasedResult returns the answer from a state that release 0.2.0 stored. That release did not check convergence, so the answer
 // carries a warning.
-func (f noisyFit) releasedResult(known Known) Answer {
+func (f noisyFit) releasedResult(known State) Answer {
 	s, n := f.scaledBy(known), math.Round(known.one("rows"))
 	hessian := known["last"]
 	if !f.linear {

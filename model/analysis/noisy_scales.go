@@ -18,7 +18,7 @@ const (
 
 // windows returns the interval to which each column is clipped in the coming sum of scales, with the outcome of a linear model
 // last. The first time these are the declared ranges.
-func (f noisyFit) windows(known Known) []span {
+func (f noisyFit) windows(known State) []span {
 	windows := f.spans()
 	if known["scalings"] == nil {
 		return windows
@@ -40,7 +40,7 @@ func (f noisyFit) isLevel(column int) bool {
 func (s span) position(x float64) float64 { return min(1, max(-1, (x-s.middle)/s.half)) }
 
 // scalesSum adds up 1, each column's position in its window, and the squared position of those that are no indicators.
-func (f noisyFit) scalesSum(known Known) *boundedSum {
+func (f noisyFit) scalesSum(known State) *boundedSum {
 	windows, length := f.windows(known), 1
 	for j := range windows {
 		if length++; !f.isLevel(j) {
@@ -70,7 +70,7 @@ func (f noisyFit) scalesSum(known Known) *boundedSum {
 
 // learnScales stores the mean and standard deviation of each column. A variance that noise hides is replaced by the size of that
 // noise, and the sum is repeated with a narrower window.
-func (f noisyFit) learnScales(known Known, values []float64, sd float64) Known {
+func (f noisyFit) learnScales(known State, values []float64, sd float64) State {
 	n := max(values[0], known.one("count")/2)
 	blur, rest, resolved := sd/n, values[1:], true
 
@@ -98,7 +98,7 @@ func (f noisyFit) learnScales(known Known, values []float64, sd float64) Known {
 }
 
 // scaledBy returns the model with the stored scales.
-func (f noisyFit) scaledBy(known Known) scaledFit {
+func (f noisyFit) scaledBy(known State) scaledFit {
 	var scales []scale
 	for pair := range slices.Chunk(known["scales"], 2) {
 		scales = append(scales, scale{pair[0], pair[1]})
@@ -107,7 +107,7 @@ func (f noisyFit) scaledBy(known Known) scaledFit {
 }
 
 // centred returns an outcome minus its mean, within ±1, and the unit in which that is measured.
-func (f noisyFit) centred(known Known, outcome float64) (value, unit float64) {
+func (f noisyFit) centred(known State, outcome float64) (value, unit float64) {
 	if !f.linear {
 		return outcome - known.one("rate"), 1
 	}
@@ -115,7 +115,7 @@ func (f noisyFit) centred(known Known, outcome float64) (value, unit float64) {
 }
 
 // momentsSum adds up the weighted products of the standardised columns with each other and with the outcome.
-func (f noisyFit) momentsSum(known Known) *boundedSum {
+func (f noisyFit) momentsSum(known State) *boundedSum {
 	k, bound := f.size(), known.one("row bound")
 	length := k + cholesky.TriangleLength(k)
 
@@ -131,7 +131,7 @@ func (f noisyFit) momentsSum(known Known) *boundedSum {
 
 // learnMoments stores the matrix that whitens rows, and the starting weights: those of least squares, or one Newton step from
 // the logistic model with an intercept alone.
-func (f noisyFit) learnMoments(known Known, values []float64, sd float64) Known {
+func (f noisyFit) learnMoments(known State, values []float64, sd float64) State {
 	k := f.size()
 	moments := symmetric(values[k:], k, 1)
 	n := max(moments[0], known.one("count")/4)

@@ -152,7 +152,7 @@ func TestNobodyAddsMoreThanTheBound(t *testing.T) {
 		require.NoError(t, err)
 		known := Known{}
 		for len(n.Next(known)) > 0 {
-			s := b.sum(known.part("0"))
+			s := b.sum(State(known).part("0"))
 			sum := make([]int64, s.length)
 			for _, rows := range tables {
 				s.each(q.usable(rows), func(vector []float64) {

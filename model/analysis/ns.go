@@ -15,7 +15,7 @@ import (
 // whether the variable matters, and whether its effect bends.
 type curved struct {
 	call    call
-	read    func(call) (*Question, error)
+	read    reader
 	splines []natural
 	alone   bool // there is no likelihood ratio test, so no other model stands beside it
 }
@@ -143,7 +143,7 @@ func (f factor) at(x float64) float64 {
 }
 
 // bends makes the analysis of a question with splines. It returns that of any other question as it is.
-func (c call) bends(read func(call) (*Question, error), q *Question) (Analysis, error) {
+func (c call) bends(read reader, q *Spec) (Method, error) {
 	a := curved{call: c, read: read}
 	var err error
 	c.Replace(func(e formula.Expr) formula.Expr {
@@ -157,8 +157,8 @@ func (c call) bends(read func(call) (*Question, error), q *Question) (Analysis, 
 		a.splines = append(a.splines, n)
 		return e
 	})
-	a.alone = !hasLikelihood(q.analysis)
-	if a.splines == nil || q.network != nil || q.Only() || q.fills != nil {
+	a.alone = !hasLikelihood(q.analysis) && !hasPartialLikelihood(q.analysis)
+	if a.splines == nil {
 		return q.analysis, err
 	}
 	return a, err
@@ -166,11 +166,9 @@ func (c call) bends(read func(call) (*Question, error), q *Question) (Analysis, 
 
 // hasLikelihood reports whether nested models of an analysis can be compared by their likelihoods. Those with weights, robust
 // standard errors, a penalty or a restricted likelihood cannot: their splines have Wald tests only.
-func hasLikelihood(a Analysis) bool {
+func hasLikelihood(a Method) bool {
 	switch a := a.(type) {
 	case regression:
-		return a.robust == nil
-	case proportionalHazards:
 		return a.robust == nil
 	case profiled, maximum, overdispersed, mixed:
 		return true
@@ -181,7 +179,9 @@ func hasLikelihood(a Analysis) bool {
 
 // search finds the places that are not given, by two patients for each.
 func (c curved) search(n float64) quartiles {
-	q := quartiles{exact: c.call.Exact, rows: func(rows *table.Table, r rank) []float64 { return rows.Columns[r.variable.Name] }}
+	q := quartiles{exact: c.call.Exact, rows: func(rows *table.Table) func(rank) []float64 {
+		return func(r rank) []float64 { return rows.Columns[r.variable.Name] }
+	}}
 	for _, s := range c.splines {
 		for _, share := range s.shares() {
 			at := float64((n - 1) * share)
@@ -203,7 +203,7 @@ func (n natural) shares() (shares []float64) {
 }
 
 // placed returns the splines with all places. Those of a variable with few values can have fewer knots.
-func (c curved) placed(known Known) []natural {
+func (c curved) placed(known State) []natural {
 	q, all, at := c.search(known.one("rows")), slices.Clone(c.splines), 0
 	for i := range all {
 		s := &all[i]
@@ -212,7 +212,7 @@ func (c curved) placed(known Known) []natural {
 			lower, upper := q.valueAt(q.searches[at], intervalOf(known, at)), q.valueAt(q.searches[at+1], intervalOf(known, at+1))
 			between := float64((known.one("rows") - 1) * share)
 			x := lower + float64((between-math.Floor(between))*(upper-lower))
-			places = append(places, float64(tidy(s.bent.at(x))))
+			places = append(places, tidy(s.bent.at(x)))
 			at += 2
 		}
 		if slices.ContainsFunc(places, math.IsNaN) {
@@ -252,7 +252,7 @@ func (n natural) written() formula.Expr {
 }
 
 const (
-	without  = "without"
+	without  = "without" // prefixes of the state keys of the models that are compared
 	straight = "straight"
 )
 
@@ -274,7 +274,7 @@ func (c curved) withKnots(splines []natural, other int, instead formula.Expr) ca
 }
 
 // models returns the question itself, and for each spline the models that it is compared with.
-func (c curved) models(known Known) besides {
+func (c curved) models(known State) besides {
 	splines := c.placed(known)
 	ask := func(name string, other int, instead formula.Expr) (m besides) {
 		if q, err := c.read(c.withKnots(splines, other, instead)); err == nil { // an interaction has no model without its variable
@@ -292,57 +292,35 @@ func (c curved) models(known Known) besides {
 	return all
 }
 
-// Next asks for the variables' means, the search for the knots, the numbers of patients between them, and then the models.
-func (c curved) Next(known Known) int {
+// Step sums the means of the variables, finds the knots, counts the patients between them, and then fits the models.
+func (c curved) Step(known State) Step {
 	if known["means"] == nil {
-		return len(c.splines)
+		return store("means", len(c.splines), c.sums).then(func(known State) State { return c.search(known.one("rows")).start(known) })
 	}
-	if n := c.search(known.one("rows")).length(known); n > 0 {
-		return n
+	if s := c.search(known.one("rows")).Step(known); s.Len > 0 {
+		return s
 	}
-	if n := c.intervalsLength(known); n > 0 || c.sparseInterval(known) != "" {
-		return n
+	if s := c.intervalsStep(known); s.Len > 0 || c.sparseInterval(known) != "" {
+		return s
 	}
-	return c.models(known).Next(known)
+	return c.models(known).Step(known)
 }
 
-func (c curved) Add(known Known, rows *table.Table) (part []float64) {
-	if known["means"] == nil {
-		for _, s := range c.splines {
-			within, sum := spanOf(s.bent.variable.Range[0], s.bent.variable.Range[1]), 0.0
-			for _, x := range rows.Columns[s.bent.variable.Name] {
-				sum += (x - within.middle) / within.half
-			}
-			part = append(part, sum)
+// sums returns the total of each spline's variable, with its range as −1…1.
+func (c curved) sums(rows *table.Table) (part []float64) {
+	for _, s := range c.splines {
+		within, sum := spanOf(s.bent.variable.Range[0], s.bent.variable.Range[1]), 0.0
+		for _, x := range rows.Columns[s.bent.variable.Name] {
+			sum += (x - within.middle) / within.half
 		}
-		return part
+		part = append(part, sum)
 	}
-	if q := c.search(known.one("rows")); q.length(known) > 0 {
-		return q.add(known, rows)
-	}
-	if c.intervalsLength(known) > 0 {
-		return c.countIntervals(known, rows)
-	}
-	return c.models(known).Add(known, rows)
+	return part
 }
 
-func (c curved) Take(known Known, sum []float64) (Known, error) {
-	q := c.search(known.one("rows"))
-	if known["means"] == nil {
-		return q.start(known.with("means", sum...)), nil
-	}
-	if q.length(known) > 0 {
-		return q.take(known, sum)
-	}
-	if c.intervalsLength(known) > 0 {
-		return known.with("knot intervals", sum...), counts(sum)
-	}
-	return c.models(known).Take(known, sum)
-}
-
-func (c curved) Opens() string {
+func (c curved) Reveals() string {
 	q, _ := c.read(c.call)
-	return q.analysis.Opens() + " The mean of each variable that may have a bent effect, and some of its percentiles."
+	return q.analysis.Reveals() + " The mean of each variable that may have a bent effect, and some of its percentiles."
 }
 
 // Spline is the effect of a variable, which need not be a straight line, as a curve.
@@ -365,33 +343,32 @@ type Effect struct {
 	ConfHigh Number `json:"conf.high"`
 }
 
-// Answer adds a curve and two likelihood ratio tests for each spline.
-func (c curved) Answer(known Known) []Answer {
+// Result adds a curve and two likelihood ratio tests for each spline.
+func (c curved) Result(known State) Answer {
 	if why := c.sparseInterval(known); why != "" {
-		return []Answer{{Refused: why}}
+		return Answer{Refused: why}
 	}
 
 	models := c.models(known)
-	answers := models[0].Answer(known)
-	a := &answers[0]
+	a := models[0].Result(known)
 	if a.Refused != "" {
-		return answers
+		return a
 	}
 	for i, s := range c.placed(known) {
 		told := Spline{Term: s.name(), Knots: numbers(s.knots), Boundary: numbers(s.ends)}
 		within := spanOf(s.bent.variable.Range[0], s.bent.variable.Range[1])
-		s.draw(&told, a, within.middle+within.half*known["means"][i]/known.one("rows"))
+		s.draw(&told, &a, within.middle+within.half*known["means"][i]/known.one("rows"))
 		for _, m := range models {
 			switch m.name {
 			case without + strconv.Itoa(i):
-				told.Whole = likelihoodRatio(*a, m.Answer(m.of(known))[0])
+				told.Whole = likelihoodRatio(a, m.Result(m.of(known)))
 			case straight + strconv.Itoa(i):
-				told.Bend = likelihoodRatio(*a, m.Answer(m.of(known))[0])
+				told.Bend = likelihoodRatio(a, m.Result(m.of(known)))
 			}
 		}
 		a.Splines = append(a.Splines, told)
 	}
-	return answers
+	return a
 }
 
 func numbers(values []float64) []Number {
@@ -404,10 +381,10 @@ func numbers(values []float64) []Number {
 
 // draw compares round values between the ends with the round value that is next to the mean.
 func (n natural) draw(told *Spline, a *Answer, mean float64) {
-	s, back := newSpline(n.places()...), scalesOf[n.bent.applied][1]
+	s, back := newSpline(n.places()...), inverses[n.bent.applied]
 	low, high := back(n.ends[0]), back(n.ends[1])
 	unit := max(n.bent.variable.Step, roundUnit(high-low))
-	told.Reference = tidy(unit * math.Round(mean/unit))
+	told.Reference = Number(tidy(unit * math.Round(mean/unit)))
 	var terms []int
 	for i, t := range a.Terms {
 		if strings.HasPrefix(t.Term, n.name()) && !strings.Contains(t.Term, ":") && t.Estimate == t.Estimate {
@@ -423,7 +400,7 @@ func (n natural) draw(told *Spline, a *Answer, mean float64) {
 		times = Number(t95(float64(df)))
 	}
 	for at := math.Ceil(low / unit); at <= math.Floor(high/unit); at++ {
-		e, variance := Effect{At: tidy(at * unit)}, Number(0)
+		e, variance := Effect{At: Number(tidy(at * unit))}, Number(0)
 		difference := func(j int) Number {
 			return Number(s.value(j, n.bent.at(float64(e.At))) - s.value(j, n.bent.at(float64(told.Reference))))
 		}
@@ -472,4 +449,11 @@ func (a Answer) estimated() (n int) {
 		}
 	}
 	return n
+}
+
+// inverses undo the functions that a spline's variable can stand in.
+var inverses = map[string]func(float64) float64{
+	"":     func(x float64) float64 { return x },
+	"log":  math.Exp,
+	"sqrt": func(x float64) float64 { return x * x },
 }

@@ -122,3 +122,9 @@ func constant(e formula.Expr) (x float64, ok bool) {
 	x, err := strconv.ParseFloat(e.Text, 64)
 	return x, e.Kind == formula.Number && err == nil
 }
+
+// has reports whether an option is given.
+func (o *options) has(name string) bool {
+	_, ok := o.value(name)
+	return ok
+}

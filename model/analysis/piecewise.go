@@ -9,6 +9,7 @@ import (
 
 	"consilium/internal/words"
 	"consilium/model/cholesky"
+	"consilium/model/disclosure"
 	"consilium/model/table"
 )
 
@@ -24,7 +25,7 @@ type piecewise struct {
 }
 
 const (
-	fewestEvents  = FewestPatients // in an interval
+	fewestEvents  = disclosure.FewestPatients // in an interval
 	mostIntervals = 50
 
 	// With fewer than minIntervals the hazard is nearly taken as constant, which can move an estimate by most of a standard error.
@@ -54,7 +55,7 @@ func (p piecewise) events(t period) float64 {
 
 // periods returns those of the life table, up to the last event. In studies it joins the last ones until the patient who is
 // observed for longest has a tenth of their time. There are none where that needs all.
-func (p piecewise) periods(known Known) []period {
+func (p piecewise) periods(known State) []period {
 	list := p.table().of(p.table().ofAll(known), p.stratum)
 	for len(list) > 0 && p.events(list[len(list)-1]) == 0 {
 		list = list[:len(list)-1]
@@ -64,7 +65,7 @@ func (p piecewise) periods(known Known) []period {
 		if len(list) > 1 {
 			from = list[len(list)-2].time
 		}
-		if p.observed(known, from, last.time) >= float64(FewestPatients*(last.time-from)) {
+		if p.observed(known, from, last.time) >= float64(disclosure.FewestPatients*(last.time-from)) {
 			break
 		}
 		if list = list[:len(list)-1]; len(list) > 0 {
@@ -84,7 +85,7 @@ func (t period) joined(next period) period {
 }
 
 // observed returns for how long all patients together were observed, at least, between two times.
-func (p piecewise) observed(known Known, from, to float64) (time float64) {
+func (p piecewise) observed(known State, from, to float64) (time float64) {
 	if p.by != nil {
 		begins := 0.
 		for _, m := range p.table().ofAll(known) {
@@ -102,7 +103,7 @@ func (p piecewise) observed(known Known, from, to float64) (time float64) {
 
 // eventsPerInterval returns how many events an interval holds at least. A small stratum gets shorter intervals than the others, as
 // far as the disclosure rules allow.
-func (p piecewise) eventsPerInterval(known Known) float64 {
+func (p piecewise) eventsPerInterval(known State) float64 {
 	events, own, fewest := known.one("events"), 0., float64(fewestEvents)
 	for _, t := range p.periods(known) {
 		own += p.events(t)
@@ -120,7 +121,7 @@ func (p piecewise) eventsPerInterval(known Known) float64 {
 }
 
 // ends returns the end of each interval. The last one is at the last event.
-func (p piecewise) ends(known Known) (ends []float64) {
+func (p piecewise) ends(known State) (ends []float64) {
 	least, held, last := p.eventsPerInterval(known), 0., 0.
 	for _, t := range p.periods(known) {
 		held, last = held+p.events(t), t.time
@@ -141,7 +142,7 @@ func (p piecewise) in(stratum int) piecewise {
 }
 
 // allEnds returns those of all strata, one after the other. It is nil if a stratum has events and no interval.
-func (p piecewise) allEnds(known Known) (all []float64) {
+func (p piecewise) allEnds(known State) (all []float64) {
 	for s := range p.table().groups() {
 		ends := p.in(s).ends(known)
 		if ends == nil && slices.ContainsFunc(p.table().of(p.table().ofAll(known), s), func(t period) bool { return p.events(t) > 0 }) {
@@ -154,7 +155,7 @@ func (p piecewise) allEnds(known Known) (all []float64) {
 }
 
 // tooCoarse reports whether a stratum with events has too few intervals. Where one person has all tables, times are exact.
-func (p piecewise) tooCoarse(known Known) bool {
+func (p piecewise) tooCoarse(known State) bool {
 	for s := range p.table().groups() {
 		if n := len(p.in(s).ends(known)); n > 0 && n < minIntervals && !p.table().exact {
 			return true
@@ -182,7 +183,7 @@ type baselineHazard struct {
 	tied    []float64 // by how much less those are at risk who have the event (Efron)
 }
 
-func (p piecewise) baseline(known Known) baselineHazard {
+func (p piecewise) baseline(known State) baselineHazard {
 	b := baselineHazard{[]float64{0}, []float64{0}, []float64{0}, []float64{1}, []float64{0}}
 	survival, incidence := 1., 0.
 	for i, t := range p.periods(known) {
@@ -261,7 +262,7 @@ type patient struct {
 }
 
 // patients returns those of this hospital.
-func (p piecewise) patients(known Known, weights []float64, rows *table.Table) iter.Seq2[int, patient] {
+func (p piecewise) patients(known State, weights []float64, rows *table.Table) iter.Seq2[int, patient] {
 	x, count, columns := p.design.matrix(rows, len(p.design.columns)), weightsOf(rows), p.scales(known)
 	life := p.table()
 	width := life.width(known)
@@ -300,7 +301,7 @@ func (p piecewise) patients(known Known, weights []float64, rows *table.Table) i
 }
 
 // search looks for the logarithm of the hazard in each interval, and the coefficients.
-func (p piecewise) search(known Known) objective {
+func (p piecewise) search(known State) objective {
 	var names []string
 	for _, end := range p.allEnds(known) {
 		names = append(names, fmt.Sprint("until ", end))
@@ -337,7 +338,7 @@ func (p piecewise) search(known Known) objective {
 }
 
 // influences returns the patients' scores.
-func (p piecewise) influences(known Known, rows *table.Table) iter.Seq2[int, []float64] {
+func (p piecewise) influences(known State, rows *table.Table) iter.Seq2[int, []float64] {
 	weights, intervals := known["weights"], len(p.allEnds(known))
 	return func(yield func(int, []float64) bool) {
 		for i, own := range p.patients(known, weights, rows) {
@@ -359,77 +360,59 @@ func (p piecewise) influences(known Known, rows *table.Table) iter.Seq2[int, []f
 	}
 }
 
-// Next asks for the columns' moments, and when patients were last seen. Then it asks for the steps of the search, and how
-// scores vary.
-func (p piecewise) Next(known Known) int {
+// Step sums the moments of the columns and the life table, takes Newton steps, and last sums the meat of the sandwich.
+func (p piecewise) Step(known State) Step {
 	if known["moments"] == nil {
-		return p.proportionalHazards.Next(known)
+		return p.firstStep()
 	}
-	if n := p.table().next(known); n > 0 || p.allEnds(known) == nil || known["coarse"] != nil {
-		return n
+	if s := p.table().Step(known); s.Len > 0 {
+		return s.then(p.begin)
 	}
-	if n := p.search(known).length(known); n > 0 {
-		return n
+	if p.allEnds(known) == nil || known["coarse"] != nil {
+		return Step{}
 	}
-	if p.robust != nil && known["varied"] == nil && hasEstimates(known) && p.diverges(known) == "" {
-		return p.robust.length(len(known["weights"]))
+	if s := p.search(known).Step(known); s.Len > 0 || !p.needsSandwich(known) {
+		return s
 	}
-	return 0
+
+	return p.robust.Step(len(known["weights"]), func(rows *table.Table) (*table.Table, iter.Seq2[int, []float64]) {
+		return rows, p.influences(known, rows)
+	})
 }
 
-func (p piecewise) Add(known Known, rows *table.Table) []float64 {
-	switch {
-	case known["moments"] == nil:
-		return p.proportionalHazards.Add(known, rows)
-	case p.table().next(known) > 0:
-		return p.table().add(known, rows)
-	case p.search(known).length(known) > 0:
-		return p.search(known).add(known, rows)
+// begin starts the search from the life table's hazard, once that table is complete.
+func (p piecewise) begin(known State) State {
+	if p.table().Step(known).Len > 0 {
+		return known
 	}
-	return p.robust.add(len(known["weights"]), rows, p.influences(known, rows))
+
+	known = known.with("weights", make([]float64, len(p.allEnds(known))+len(p.design.columns))...)
+	if p.tooCoarse(known) {
+		known = known.with("coarse", 1)
+	}
+	return known
 }
 
-// Take goes on with the intervals when they are known. At first the hazard is that of the life table.
-func (p piecewise) Take(known Known, sum []float64) (Known, error) {
-	if known["moments"] == nil {
-		return p.proportionalHazards.Take(known, sum)
-	}
-	if p.table().next(known) > 0 {
-		known, err := p.table().take(known, sum)
-		if p.table().next(known) == 0 {
-			known = known.with("weights", make([]float64, len(p.allEnds(known))+len(p.design.columns))...)
-			if p.tooCoarse(known) {
-				known = known.with("coarse", 1)
-			}
-		}
-		return known, err
-	}
-	if p.search(known).length(known) > 0 {
-		return p.search(known).take(known, sum), nil
-	}
-	return known.with("varied", sum...), nil
-}
-
-// Answer returns hazard ratios, and the intervals.
-func (p piecewise) Answer(known Known) []Answer {
+// Result returns hazard ratios, and the intervals.
+func (p piecewise) Result(known State) Answer {
 	names, ends := p.search(known).columns, p.allEnds(known)
 	if known["coarse"] != nil {
-		return []Answer{{Refused: fmt.Sprintf("the events fill fewer than %d intervals of time, which is too coarse for one baseline "+
-			"hazard of all hospitals: add + strata(hospital), which is exact", minIntervals)}}
+		return Answer{Refused: fmt.Sprintf("the events fill fewer than %d intervals of time, which is too coarse for one baseline "+
+			"hazard of all hospitals: add + strata(hospital), which is exact", minIntervals)}
 	}
 	if ends == nil {
-		return []Answer{{Refused: "too few patients have the event, or a few are observed for far longer than all others: " +
-			"add + strata(hospital)"}}
+		return Answer{Refused: "too few patients have the event, or a few are observed for far longer than all others: " +
+			"add + strata(hospital)"}
 	}
 	e := newEstimates(known, names, p.design)
 	e.ratio = "hazard"
 	e.markEndless(known, p.design, p.scales(known), len(ends))
 	if why := cmp.Or(p.diverges(known), e.refused); why != "" {
-		return []Answer{{Refused: why}}
+		return Answer{Refused: why}
 	}
 	a := Answer{Glance: map[string]Number{"nobs": Number(known.one("rows")), "nevent": Number(known.one("events"))}}
 	for _, end := range ends {
-		a.Ends = append(a.Ends, tidy(end))
+		a.Ends = append(a.Ends, Number(tidy(end)))
 	}
 	a.Note = e.note(p.design)
 	a.noted(fmt.Sprintf("These figures are near: one baseline hazard for all hospitals is fitted in %s of time, the first until %v "+
@@ -441,10 +424,10 @@ func (p piecewise) Answer(known Known) []Answer {
 		p.robust.tell(&a, known)
 	}
 	a.Model = p.model(known, a.Terms)
-	return []Answer{a}
+	return a
 }
 
-func (p piecewise) Opens() string {
+func (p piecewise) Reveals() string {
 	return "How strongly each item is related to the time until the event, the number of events, and how many patients were last seen in " +
 		"steps of 30 or 90 days. The totals in each step that lead there are for intervals with at least 10 events."
 }

@@ -20,8 +20,8 @@ func TestNobodyHasMuchOfAnInterval(t *testing.T) {
 			for range 1 + random.IntN(4) {
 				tables[random.IntN(3)].Columns["days"][random.IntN(60)] = float64(1500 + random.IntN(500))
 			}
-			known := learn(t, question(t, text, Context{Dictionary: ward}), tables)
-			p := question(t, text, Context{Dictionary: ward}).analysis.(piecewise)
+			known := State(learn(t, question(t, text, Context{Dictionary: ward}), tables))
+			p := question(t, text, Context{Dictionary: ward}).spec.analysis.(piecewise)
 			ends := p.ends(known)
 			longest, time, events := make([]float64, len(ends)), make([]float64, len(ends)), make([]float64, len(ends))
 			for _, rows := range tables {
@@ -36,7 +36,7 @@ func TestNobodyHasMuchOfAnInterval(t *testing.T) {
 				}
 			}
 			for i, end := range ends {
-				if events[i] < fewestEvents || longest[i] > 0.12*time[i] {
+				if events[i] < FewestPatients || longest[i] > 0.12*time[i] {
 					t.Errorf("%s: of the interval until %v one patient has %.2f, with %v events", text, end, longest[i]/time[i], events[i])
 				}
 			}

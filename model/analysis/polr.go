@@ -15,7 +15,7 @@ type ordinal struct {
 	outcome *table.Variable
 }
 
-var polrKind = Kind{
+var polrKind = kindSpec{
 	Name:     "polr",
 	Examples: []string{polrExample},
 	Answers:  "odds ratios for an outcome whose levels have an order: one for each step up",
@@ -29,14 +29,14 @@ var polrKind = Kind{
 const polrExample = "polr(pain ~ age + sex + smoker)"
 
 // polr reads polr(y ~ …).
-func polr(c call) (*Question, error) {
+func polr(c call) (*Spec, error) {
 	return c.maximise(polrExample, func(d *design, outcome *table.Variable) (family, int) { return ordinal{d, outcome}, 1 })
 }
 
 func (o ordinal) sums(rows *table.Table) []float64 { return levelCounts(o.outcome, rows) }
 
 // names returns those of the columns, and of the thresholds, as none|mild, between levels that any patient has.
-func (o ordinal) names(known Known) (names []string) {
+func (o ordinal) names(known State) (names []string) {
 	there := levelsThere(known["sums"])
 	for i, level := range there[1:] {
 		names = append(names, o.outcome.Levels[there[i]]+"|"+o.outcome.Levels[level])
@@ -45,7 +45,7 @@ func (o ordinal) names(known Known) (names []string) {
 }
 
 // start chooses thresholds that give each level as many patients as it has.
-func (o ordinal) start(known Known) []float64 {
+func (o ordinal) start(known State) []float64 {
 	weights, below, n := make([]float64, len(o.names(known))), 0.0, known.one("rows")
 	for i, level := range levelsThere(known["sums"]) {
 		if i > 0 {
@@ -60,7 +60,7 @@ func (o ordinal) start(known Known) []float64 {
 }
 
 // loss returns −log(F(a) − F(b)) of each patient, for a = θₖ − βᵀx above his level and b below it.
-func (o ordinal) loss(known Known, weights []float64, rows *table.Table) derivatives {
+func (o ordinal) loss(known State, weights []float64, rows *table.Table) derivatives {
 	d, there := newDerivatives(len(weights)), levelsThere(known["sums"])
 	thresholds := len(there) - 1
 	above, below, both := make([]float64, len(weights)), make([]float64, len(weights)), make([]float64, len(weights))
@@ -109,7 +109,7 @@ func logisticDensity(x float64) float64 {
 }
 
 // answer puts the odds ratios first, as R prints them, then the thresholds.
-func (o ordinal) answer(known Known) Answer {
+func (o ordinal) answer(known State) Answer {
 	own, columns := known.part("model"), o.design.scales(known)
 	names := o.names(known)
 	e := newEstimates(own, names, o.design)

@@ -16,14 +16,14 @@ func normalTwoSided(z float64) float64 { return math.Erfc(math.Abs(z) / math.Sqr
 
 func chiSquaredTail(x float64, df int) Number {
 	if df < 1 || math.IsNaN(x) {
-		return undefined
+		return notDefined
 	}
 	return Number(distuv.ChiSquared{K: float64(df)}.Survival(x))
 }
 
 func fTail(x, df1, df2 float64) Number {
 	if !(df1 > 0 && df2 > 0) || !(x >= 0) || math.IsInf(x, 0) {
-		return undefined
+		return notDefined
 	}
 	return Number(mathext.RegIncBeta(df2/2, df1/2, df2/(df2+df1*x)))
 }

@@ -2,6 +2,7 @@ package analysis
 
 import (
 	"math"
+	"slices"
 	"strconv"
 
 	"consilium/model/cholesky"
@@ -34,10 +35,10 @@ const (
 	smallStep    = 1e-12                 // squared, in standard errors
 )
 
-func searchAt(i int) string { return "search" + strconv.Itoa(i) }
+func searchAt(i int) string { return KEY("search") + strconv.Itoa(i) }
 
 // part returns what is known of a search.
-func (p profile) part(known Known, i int) Known {
+func (p profile) part(known State, i int) State {
 	own := known.part(searchAt(i))
 	if own["weights"] == nil {
 		own["weights"] = p.start
@@ -45,66 +46,61 @@ func (p profile) part(known Known, i int) Known {
 	return own
 }
 
-// length returns that of the sums of the searches that go on.
-func (p profile) length(known Known) (length int) {
-	for i := range p.aims {
-		own, k := p.part(known, i), len(p.start)
-		switch {
-		case own.one("outcome") != searching:
-		case own["plain"] != nil:
-			length += 1 + k
-		default:
-			length += 3 + k + cholesky.TriangleLength(k)
-		}
-	}
-	return length
-}
-
-func (p profile) add(known Known, rows *table.Table) (part []float64) {
-	for i := range p.aims {
-		own := p.part(known, i)
-		switch {
-		case own.one("outcome") != searching:
-		case own["plain"] != nil:
-			part = append(part, p.penalty(own["weights"], factors(derivativesOf(own["plain"], len(p.start)).second, len(p.start)), rows)...)
-		default:
-			part = append(part, objective{make([]string, len(p.start)), p.at}.add(own, rows)...)
-		}
-	}
-	return part
-}
-
-// take leads each search on. With a penalty the loss is known after two sums.
-func (p profile) take(known Known, sum []float64) Known {
-	next := known
+// Step advances all searches that have not ended.
+func (p profile) Step(known State) Step {
+	steps := make([]Step, len(p.aims))
 	for i, a := range p.aims {
-		own, k := p.part(known, i), len(p.start)
-		if own.one("outcome") != searching {
-			continue
-		}
-		n := 3 + k + cholesky.TriangleLength(k)
-		switch {
-		case own["plain"] != nil:
-			n = 1 + k
-			d := derivativesOf(append([]float64(nil), own["plain"]...), k)
+		steps[i] = p.searchStep(a, p.part(known, i)).under(searchAt(i))
+	}
+	return concat(steps...)
+}
+
+// searchStep advances one search. With a penalty, which depends on the summed Hessian, an iteration takes two sums.
+func (p profile) searchStep(a aim, own State) Step {
+	k := len(p.start)
+	switch {
+	case own.one("outcome") != searching:
+		return Step{}
+	case own["plain"] != nil:
+		return p.penaltyStep(a, own)
+	}
+
+	return Step{
+		Len:   derivativesLength(k),
+		Local: func(rows *table.Table) []float64 { return p.at(own["weights"], rows).clamped() },
+		Apply: func(_ State, sum []float64) (State, error) {
+			if p.penalty != nil {
+				return own.with("plain", slices.Clone(sum)...), nil
+			}
+			return p.step(a, own, derivativesOf(sum, k)), nil
+		},
+	}
+}
+
+// penaltyStep adds the penalty to the stored derivatives, and completes the iteration.
+func (p profile) penaltyStep(a aim, own State) Step {
+	k := len(p.start)
+	return Step{
+		Len: 1 + k,
+		Local: func(rows *table.Table) []float64 {
+			return p.penalty(own["weights"], factors(derivativesOf(own["plain"], k).second, k), rows)
+		},
+		Apply: func(_ State, sum []float64) (State, error) {
+			d := derivativesOf(slices.Clone(own["plain"]), k)
 			d.loss += sum[0]
-			for j, x := range sum[1:n] {
+			for j, x := range sum[1:] {
 				d.first[j] += x
 			}
-			delete(own, "plain")
-			own = p.step(a, own, d)
-		case p.penalty != nil:
-			own = own.with("plain", append([]float64(nil), sum[:n]...)...)
-		default:
-			own = p.step(a, own, derivativesOf(sum[:n], k))
-		}
-		next, sum = next.join(searchAt(i), own), sum[n:]
+
+			next := p.step(a, own, d)
+			delete(next, "plain")
+			return next, nil
+		},
 	}
-	return next
 }
 
 // step goes to where the condition would hold if the loss were a parabola, or halfway back if the last step made it worse.
-func (p profile) step(a aim, own Known, d derivatives) Known {
+func (p profile) step(a aim, own State, d derivatives) State {
 	next := own.with("steps", own.one("steps")+1)
 	worse := own["loss"] != nil && d.loss > own.one("loss")+1e-9
 	switch {
@@ -159,10 +155,10 @@ func (p profile) step(a aim, own Known, d derivatives) Known {
 }
 
 // reached returns the value of a combination where its search has ended. It is undefined if the search goes on, or has no end.
-func (p profile) reached(known Known, i int) Number {
+func (p profile) reached(known State, i int) Number {
 	own := known.part(searchAt(i))
 	if own.one("outcome") != found {
-		return undefined
+		return notDefined
 	}
 	return Number(cholesky.Dot(p.aims[i].along, own["weights"]))
 }

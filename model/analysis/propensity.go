@@ -65,7 +65,7 @@ func (p *propensity) variables() []string {
 }
 
 // weights returns those of this hospital's patients, when the model is known.
-func (p *propensity) weights(known Known, rows *table.Table) []float64 {
+func (p *propensity) weights(known State, rows *table.Table) []float64 {
 	scores, treatments := p.model.scaled(known).scores(known.part("model")["weights"], rows)
 	weights, share := make([]float64, rows.Rows), known.one("events")/known.one("rows")
 	for i, score := range scores {
@@ -80,11 +80,11 @@ func (p *propensity) weights(known Known, rows *table.Table) []float64 {
 }
 
 // uncertain says why the model gives no weights. It is empty if it does.
-func (p *propensity) uncertain(known Known) string {
+func (p *propensity) uncertain(known State) string {
 	if known.part("model").one("outcome") == found {
 		return ""
 	}
-	if a := p.model.Answer(known)[0]; a.Refused != "" {
+	if a := p.model.Result(known); a.Refused != "" {
 		return "ps(…) has no model: " + a.Refused
 	}
 	return "ps(…) tells with certainty which treatment some patients got, so the groups do not overlap: leave out what decides it"

@@ -14,8 +14,9 @@ import (
 // question is split again.
 type quartiles struct {
 	searches []rank
-	rows     func(rows *table.Table, r rank) []float64 // the values among which a patient is
-	exact    bool
+	// rows returns, for a hospital's table, the values that each search ranks.
+	rows  func(rows *table.Table) func(r rank) []float64
+	exact bool
 }
 
 // rank is the patient at some place when all are ordered by a variable.
@@ -39,18 +40,22 @@ func places7(n float64, quarter int) (lower, upper, share float64) {
 }
 
 // quartiles searches for those of all numbers, in each group and in all patients, by two patients each.
-func (b baseline) quartiles(known Known) quartiles {
-	alike := map[string]*table.Table{}
+func (b baseline) quartiles(known State) quartiles {
 	q := quartiles{
 		exact: b.exact,
-		rows: func(rows *table.Table, r rank) []float64 {
-			if name := r.variable.Name; !b.exact {
+		rows: func(rows *table.Table) func(rank) []float64 {
+			alike := map[string]*table.Table{}
+			return func(r rank) []float64 {
+				if b.exact {
+					return b.patients(rows, r.variable, r.group)
+				}
+
+				name := r.variable.Name
 				if alike[name] == nil {
 					alike[name] = swapped(rows, name)
 				}
-				rows = alike[name]
+				return b.patients(alike[name], r.variable, r.group)
 			}
-			return b.patients(rows, r.variable, r.group)
 		},
 	}
 	for i, v := range b.variables {
@@ -165,7 +170,7 @@ type interval struct {
 	held   float64 // patients who stand before it, and in it
 }
 
-func intervalOf(known Known, search int) interval {
+func intervalOf(known State, search int) interval {
 	at := known["intervals"][4*search:]
 	return interval{at[0], at[1], at[2], at[3]}
 }
@@ -173,7 +178,7 @@ func intervalOf(known Known, search int) interval {
 func (in interval) values() []float64 { return []float64{in.first, in.width, in.before, in.held} }
 
 // start begins each search with the whole range.
-func (q quartiles) start(known Known) Known {
+func (q quartiles) start(known State) State {
 	var intervals []float64
 	for _, r := range q.searches {
 		width := 1.0
@@ -185,24 +190,27 @@ func (q quartiles) start(known Known) Known {
 	return known.with("intervals", intervals...)
 }
 
-// length returns 16 counts for each search that goes on.
-func (q quartiles) length(known Known) (n int) {
+// Step sums a histogram of 16 bins for each search that has not ended.
+func (q quartiles) Step(known State) Step {
+	s := Step{Local: func(rows *table.Table) []float64 { return q.histograms(known, rows) }, Apply: q.refine}
 	for i := range q.searches {
 		if intervalOf(known, i).width > 1 {
-			n += splits
+			s.Len += splits
 		}
 	}
-	return n
+	return s
 }
 
-func (q quartiles) add(known Known, rows *table.Table) (part []float64) {
+// histograms returns this hospital's counts.
+func (q quartiles) histograms(known State, rows *table.Table) (part []float64) {
+	values := q.rows(rows)
 	for i, r := range q.searches {
 		in := intervalOf(known, i)
 		if in.width <= 1 {
 			continue
 		}
 		held := make([]float64, splits)
-		for _, x := range q.rows(rows, r) {
+		for _, x := range values(r) {
 			if at := math.Floor((q.position(r.variable, x) - in.first) / (in.width / splits)); at >= 0 && at < splits {
 				held[int(at)]++
 			}
@@ -212,9 +220,9 @@ func (q quartiles) add(known Known, rows *table.Table) (part []float64) {
 	return part
 }
 
-// take goes on in the part that holds the patient. It enters no part that holds too few: the search ends with as few parts
+// refine goes on in the part that holds the patient. It enters no part that holds too few: the search ends with as few parts
 // around it as hold enough.
-func (q quartiles) take(known Known, sum []float64) (Known, error) {
+func (q quartiles) refine(known State, sum []float64) (State, error) {
 	var intervals []float64
 	for i, r := range q.searches {
 		in := intervalOf(known, i)
@@ -265,10 +273,10 @@ func around(held []float64, at int) (from, to int) {
 }
 
 // values returns those of a number and group, found by the searches from this one on.
-func (q quartiles) values(known Known, from int, n float64) (quartile [3]Number) {
+func (q quartiles) values(known State, from int, n float64) (quartile [3]Number) {
 	for i := range quartile {
 		if n == 0 {
-			quartile[i] = undefined
+			quartile[i] = notDefined
 			continue
 		}
 		_, _, share := places7(n, i+1)
@@ -277,7 +285,7 @@ func (q quartiles) values(known Known, from int, n float64) (quartile [3]Number)
 			at := from + 2*i + j
 			between[j] = q.valueAt(q.searches[at], intervalOf(known, at))
 		}
-		quartile[i] = tidy(between[0] + share*(between[1]-between[0]))
+		quartile[i] = Number(tidy(between[0] + share*(between[1]-between[0])))
 	}
 	return quartile
 }

@@ -91,7 +91,7 @@ func TestQuartileTellsNobodysValue(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		return fmt.Sprint(*q.Answer(known)[0].Table[0].Median), intervalOf(known, 2)
+		return fmt.Sprint(*q.Answer(known)[0].Table[0].Median), intervalOf(State(known), 2)
 	}
 	var values []float64
 	for i := range 90 {

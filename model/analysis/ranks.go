@@ -3,6 +3,7 @@ package analysis
 import (
 	"math"
 
+	"consilium/model/disclosure"
 	"consilium/model/table"
 )
 
@@ -43,7 +44,7 @@ type stands struct {
 	single   bool // each value has a place of its own
 }
 
-func (r ranks) stands(known Known, number int) stands {
+func (r ranks) stands(known State, number int) stands {
 	v, patients := r.variables[r.numbers[number]], 0.
 	for g := range r.groups() {
 		patients += r.sums(known, r.numbers[number], g)[0]
@@ -51,7 +52,7 @@ func (r ranks) stands(known Known, number int) stands {
 	s, values := stands{variable: v, places: mostPlaces}, math.Round((v.Range[1]-v.Range[0])/v.Step)+1
 	switch {
 	case !r.exact:
-		s.places = int(max(1, min(mostPlaces, math.Floor(patients/FewestPatients))))
+		s.places = int(max(1, min(mostPlaces, math.Floor(patients/disclosure.FewestPatients))))
 	case values <= float64(max(mostPlaces, mostValues/len(r.numbers))):
 		s.places, s.single = int(values), true
 	}
@@ -92,41 +93,45 @@ func (s stands) of(x float64) (place int, up float64) {
 	return place, at - math.Floor(at)
 }
 
-// length returns that of the coming sum: how many patients stand in each place, and then the ranks of each group, with the
-// squares of all.
-func (r ranks) length(known Known) (n int) {
-	if known["ranks"] != nil || known["spread"] == nil || r.quartiles(known).length(known) > 0 {
-		return 0 // the quartiles come first
+// Step sums the patients in each bin, and then the ranks of each group with the squares of all. The quartiles must be known.
+func (r ranks) Step(known State) Step {
+	switch {
+	case known["ranks"] != nil:
+		return Step{}
+	case known["places"] != nil:
+		return store("ranks", len(r.numbers)*(r.groups()+1), func(rows *table.Table) []float64 { return r.rankSums(known, rows) })
 	}
-	if known["places"] != nil {
-		return len(r.numbers) * (r.groups() + 1)
-	}
+
+	length := 0
 	for i := range r.numbers {
-		n += r.stands(known, i).places
+		length += r.stands(known, i).places
 	}
-	return n
+	return storeCounts("places", length, func(rows *table.Table) []float64 { return r.histograms(known, rows) })
 }
 
-func (r ranks) add(known Known, rows *table.Table) []float64 {
-	part, from := make([]float64, r.length(known)), 0
-	if len(part) == 0 {
-		return nil
-	}
+func (r ranks) histograms(known State, rows *table.Table) (part []float64) {
 	for i := range r.numbers {
 		s := r.stands(known, i)
-		if known["places"] == nil {
-			for _, x := range r.patients(rows, s.variable, r.groups()) {
-				place, _ := s.of(x)
-				part[from+place]++
-			}
-			from += s.places
-			continue
+		own := make([]float64, s.places)
+		for _, x := range r.patients(rows, s.variable, r.groups()) {
+			place, _ := s.of(x)
+			own[place]++
 		}
+		part = append(part, own...)
+	}
+	return part
+}
+
+func (r ranks) rankSums(known State, rows *table.Table) []float64 {
+	part, from := make([]float64, len(r.numbers)*(r.groups()+1)), 0
+	for i := range r.numbers {
+		s := r.stands(known, i)
 		below, here := []float64{0}, known["places"][from:from+s.places]
 		for _, n := range here {
 			below = append(below, below[len(below)-1]+n)
 		}
 		from += s.places
+
 		own := part[i*(r.groups()+1):][:r.groups()+1]
 		for g := range r.groups() {
 			for _, x := range r.patients(rows, s.variable, g) {
@@ -140,15 +145,8 @@ func (r ranks) add(known Known, rows *table.Table) []float64 {
 	return part
 }
 
-func (r ranks) take(known Known, sum []float64) (Known, error) {
-	if known["places"] == nil {
-		return known.with("places", sum...), counts(sum)
-	}
-	return known.with("ranks", sum...), nil
-}
-
 // test compares the groups by one number: how far their mean ranks are apart, in units of the ranks' variance.
-func (r ranks) test(known Known, number int) *Test {
+func (r ranks) test(known State, number int) *Test {
 	sums := known["ranks"][number*(r.groups()+1):][:r.groups()+1]
 	size, all := make([]float64, r.groups()), total(sums[:r.groups()])
 	for g := range size {

@@ -11,10 +11,10 @@ import (
 // Parse reads a question as people write it in R, and returns the call that this package answers: survdiff(…) becomes
 // survfit(…), the formula is the first argument, and arguments that change no result, such as data = lung, are gone. A subset is
 // the last argument of the outermost call. Variables are not looked up, and unknown arguments stay for [Ask] to refuse.
-func Parse(text string) (formula.Expr, error) { return parse(text, &table.Dictionary{}) }
+func Parse(text string) (formula.Expr, error) { return registry.parse(text, &table.Dictionary{}) }
 
 // parse takes no variable of the dictionary for the name of a data frame.
-func parse(text string, d *table.Dictionary) (formula.Expr, error) {
+func (all kindList) parse(text string, d *table.Dictionary) (formula.Expr, error) {
 	e, err := formula.Parse(text)
 	if err != nil {
 		return e, err
@@ -23,7 +23,7 @@ func parse(text string, d *table.Dictionary) (formula.Expr, error) {
 		return e, e.Errorf("a question begins with what is asked, as in glm(readmitted ~ age + sex, binomial)")
 	}
 
-	r := rewriter{dictionary: d}
+	r := rewriter{kinds: all, dictionary: d}
 	if e = r.call(e); r.subset != nil {
 		e.Args = append(e.Args, argument("subset", *r.subset))
 	}
@@ -36,6 +36,7 @@ func parse(text string, d *table.Dictionary) (formula.Expr, error) {
 
 // rewriter collects what the calls of one question contribute to all of it.
 type rewriter struct {
+	kinds      kindList
 	dictionary *table.Dictionary
 	subset     *formula.Expr
 	err        error // the first
@@ -110,7 +111,7 @@ func (r *rewriter) call(e formula.Expr) formula.Expr {
 	}
 
 	e.Text = cmp.Or(aliases[e.Text], e.Text)
-	if _, known := KindNamed(e.Text); known || e.Text == "mice" {
+	if _, known := r.kinds.named(e.Text); known || e.Text == "mice" {
 		e = r.arguments(e)
 	}
 

@@ -1,13 +1,8 @@
 package analysis
 
-import (
-	"cmp"
-	"slices"
+import "cmp"
 
-	"consilium/model/formula"
-)
-
-// Kind is a kind of question. It stands in the file that answers it. docs/questions.md is made from it, and so are the words by
+// Kind is a kind of question. docs/questions.md is made from it, and so are the words by
 // which people decide.
 type Kind struct {
 	Name     string   // as R's function
@@ -27,55 +22,48 @@ type Kind struct {
 	// hospitals"), which lists the options that it takes there, such as "strata(hospital)" or "weights". There is no default:
 	// what is not listed is refused.
 	Modes map[string][]string
-
-	read func(call) (*Question, error)
 }
 
-// registry lists all kinds in the order of the manual. It is filled by init, since a question can be about another one, which
-// it finds here.
-var registry []Kind
+// registry lists all kinds in the order of the manual.
+var registry = completed(kindList{
+	table1Kind, tTestKind, wilcoxKind, crosstabKind, survfitKind, coxphKind, crrKind, glmKind, lmKind,
+	confintKind, logistfKind, polrKind, multinomKind, negativeBinomialKind, glmnetKind, glmerKind, lmerKind, nnetKind, imputedKind,
+})
 
-func init() {
-	registry = []Kind{
-		table1Kind, tTestKind, wilcoxKind, crosstabKind, survfitKind, coxphKind, crrKind, glmKind, lmKind,
-		confintKind, logistfKind, polrKind, multinomKind, negativeBinomialKind, glmnetKind, glmerKind, lmerKind, nnetKind,
-	}
-	registry = append(registry, imputedKind)
-	for i := range registry {
-		k := &registry[i]
+// completed gives each kind the wording of a regression where it has none of its own, and the handling of weights.
+func completed(kinds kindList) kindList {
+	for i := range kinds {
+		k := &kinds[i]
+		k.read = withWeights(k.read)
 		k.Asks = cmp.Or(k.Asks, "How strongly {are} {of} related to {outcome}?")
 		k.Title = cmp.Or(k.Title, "What {outcome} is related to")
 		if k.Results == nil {
 			k.Results = []string{"how strongly each item is related to the outcome"}
 		}
 	}
+	return kinds
 }
 
 // Kinds returns all kinds of questions.
-func Kinds() []Kind { return slices.Clone(registry) }
+func Kinds() []Kind {
+	all := make([]Kind, len(registry))
+	for i, k := range registry {
+		all[i] = publicKind(k)
+	}
+	return all
+}
 
 // KindNamed finds the kind with R's name.
 func KindNamed(name string) (Kind, bool) {
-	at := slices.IndexFunc(registry, func(k Kind) bool { return k.Name == name })
-	if at < 0 {
-		return Kind{}, false
-	}
-	return registry[at], true
+	k, ok := registry.named(name)
+	return publicKind(k), ok
 }
 
-// kindOf finds the kind that a call asks for. The error says how R's function is called here.
-func kindOf(e formula.Expr) (Kind, error) {
-	if k, ok := KindNamed(e.Text); ok {
-		return k, nil
+func publicKind(k kindSpec) Kind {
+	return Kind{
+		Name: k.Name, Examples: k.Examples, Answers: k.Answers, InR: k.InR, Exact: k.Exact, Near: k.Near, Refused: k.Refused,
+		Asks: k.Asks, Title: k.Title, Results: k.Results, Modes: k.Modes,
 	}
-	if instead := elsewhere[e.Text]; instead != "" {
-		return Kind{}, e.Errorf("%s is not asked here: %s", e.Text, instead)
-	}
-	names := make([]string, len(registry))
-	for i, k := range registry {
-		names[i] = k.Name
-	}
-	return Kind{}, e.Unknown("question", names)
 }
 
 const (

@@ -5,7 +5,6 @@ import (
 	"iter"
 	"math"
 
-	"consilium/model/cholesky"
 	"consilium/model/table"
 )
 
@@ -20,67 +19,70 @@ type regression struct {
 	compared bool    // its likelihood is enough
 }
 
-// Next asks for the scales first, so that the steps are those of centred columns.
-func (r regression) Next(known Known) int {
+// Step sums the moments of the columns first, so that the Newton steps are those of standardised columns. The meat of the sandwich
+// and the counts for the AUC follow at the optimum.
+func (r regression) Step(known State) Step {
 	if known["moments"] == nil {
-		return 4 + 2*len(r.spans())
+		return Step{Len: 4 + 2*len(r.spans()), Local: r.sums, Apply: r.begin}
 	}
-	switch length := r.searching(known); {
-	case length > 0:
-		return length
-	case r.varies(known):
-		return r.robust.length(len(r.names()))
-	case r.calibrates(known):
-		return r.ranks(known).Length(known["tenths"])
-	}
-	return 0
-}
 
-// searching returns the length of the sums that lead to the optimum. It is 0 when the searches are over.
-func (r regression) searching(known Known) (length int) {
+	var searches []Step
 	for name, o := range r.searches(known) {
-		length += o.length(known.part(name))
+		searches = append(searches, o.Step(known.part(name)).under(name))
 	}
-	return length
+	if all := concat(searches...); all.Len > 0 {
+		return all
+	}
+
+	own, s := known.part("model"), r.scaled(known)
+	switch {
+	case r.robust != nil && known["varied"] == nil && hasEstimates(own):
+		return r.robust.Step(len(r.names()), func(rows *table.Table) (*table.Table, iter.Seq2[int, []float64]) {
+			return rows, s.influences(own["weights"], rows)
+		})
+	case r.hasAUC() && !ranked(known) && own.one("outcome") == found:
+		return rankingStep(r.ranks(known), known, func(rows *table.Table) (scores, outcomes []float64) {
+			return s.scores(own["weights"], rows)
+		})
+	}
+
+	return Step{}
 }
 
-// varies reports whether the searches are at the optimum, so that it is time to sum how patients' scores vary.
-func (r regression) varies(known Known) bool {
-	return r.robust != nil && known["varied"] == nil && r.searching(known) == 0 && hasEstimates(known.part("model"))
+// hasAUC reports whether the answer describes how well the model's probabilities predict.
+func (r regression) hasAUC() bool {
+	return r.ratio == "odds" && !r.design.strata && !r.weighted && !r.compared
+}
+
+// begin stores the first sum, and starts each search from the intercept that fits the mean outcome.
+func (r regression) begin(known State, sum []float64) (State, error) {
+	n := max(known.one("rows"), 1)
+	known = known.with("events", sum[0]).with("rest", sum[2], sum[3]).with("moments", sum[4:]...)
+
+	for name, o := range r.searches(known) {
+		start := make([]float64, len(o.columns))
+		if !r.design.strata {
+			start[0] = r.Start(sum[0]/n, sum[1]/n)
+		}
+		known = known.join(name, State{"weights": start})
+	}
+
+	return known, nil
 }
 
 // scaled takes the scales from the moments.
-func (r regression) scaled(known Known) scaledFit {
+func (r regression) scaled(known State) scaledFit {
 	return r.fit.scaled(scales(r.spans(), known["moments"], known.one("rows")))
 }
 
 // searches returns those for the model, and for the one with an intercept alone that it is compared with.
-func (r regression) searches(known Known) iter.Seq2[string, objective] {
+func (r regression) searches(known State) iter.Seq2[string, objective] {
 	return func(yield func(string, objective) bool) {
 		at := r.scaled(known).derivatives
-		if yield("model", objective{r.names(), at}) && !r.design.strata && !r.compared {
-			yield("null", objective{[]string{intercept}, at})
+		if yield(KEY("model"), objective{r.names(), at}) && !r.design.strata && !r.compared {
+			yield(KEY("null"), objective{[]string{intercept}, at})
 		}
 	}
-}
-
-func (r regression) Add(known Known, rows *table.Table) (part []float64) {
-	if known["moments"] == nil {
-		return r.sums(rows)
-	}
-	switch {
-	case r.varies(known):
-		return r.robust.add(len(r.names()), rows, r.scaled(known).influences(known.part("model")["weights"], rows))
-	case r.calibrates(known):
-		scores, outcomes := r.scaled(known).scores(known.part("model")["weights"], rows)
-		return r.ranks(known).Add(known["tenths"], scores, outcomes)
-	}
-	for name, o := range r.searches(known) {
-		if own := known.part(name); o.length(own) > 0 {
-			part = append(part, o.add(own, rows)...)
-		}
-	}
-	return part
 }
 
 // sums returns those of the outcome, of what the offsets alone would give, of what the loss leaves out, and of the best loss.
@@ -101,39 +103,9 @@ func (r regression) sums(rows *table.Table) []float64 {
 	return append([]float64{mean, exposure, rest, best}, r.moments(rows)...)
 }
 
-// Take begins the searches where the outcome's mean is right, and then leads them on.
-func (r regression) Take(known Known, sum []float64) (Known, error) {
-	if known["moments"] == nil {
-		n := max(known.one("rows"), 1)
-		known = known.with("events", sum[0]).with("rest", sum[2], sum[3]).with("moments", sum[4:]...)
-		for name, o := range r.searches(known) {
-			start := make([]float64, len(o.columns))
-			if !r.design.strata {
-				start[0] = r.Start(sum[0]/n, sum[1]/n)
-			}
-			known = known.join(name, Known{"weights": start})
-		}
-		return known, nil
-	}
-	switch {
-	case r.varies(known):
-		return known.with("varied", sum...), counts(sum[:1])
-	case r.calibrates(known):
-		return takeRanks(r.ranks(known), known, sum), nil
-	}
-	next := known
-	for name, o := range r.searches(known) {
-		own := known.part(name)
-		if n := o.length(own); n > 0 {
-			next, sum = next.join(name, o.take(own, sum[:n])), sum[n:]
-		}
-	}
-	return next, nil
-}
-
-func (r regression) Opens() string {
+func (r regression) Reveals() string {
 	coefficients := len(r.names())
-	sums := 3 + coefficients + cholesky.TriangleLength(coefficients)
+	sums := derivativesLength(coefficients)
 	if r.ratio == poisson.ratio {
 		return strength + ", and the totals in each step that lead there."
 	}
@@ -143,8 +115,8 @@ func (r regression) Opens() string {
 
 const strength = "How strongly each item is related to the outcome"
 
-// Answer returns the coefficients, how well the model fits, and how well it predicts events.
-func (r regression) Answer(known Known) []Answer {
+// Result returns the coefficients, how well the model fits, and how well it predicts events.
+func (r regression) Result(known State) Answer {
 	own, s := known.part("model"), r.scaled(known)
 	e := newEstimates(own, r.names(), r.design)
 	e.ratio = r.ratio
@@ -161,7 +133,7 @@ func (r regression) Answer(known Known) []Answer {
 
 	a := s.answer(known, e)
 	if a.Refused != "" {
-		return []Answer{a}
+		return a
 	}
 	if r.outcome.Levels != nil {
 		a.Glance["nevent"] = Number(known.one("events"))
@@ -185,5 +157,5 @@ func (r regression) Answer(known Known) []Answer {
 	if r.design.cellMeans != nil {
 		a.withoutIntercept(r.design, number(r.linear)*float64(a.Glance["df.residual"]))
 	}
-	return []Answer{a}
+	return a
 }

@@ -153,7 +153,7 @@ func (d death) variance(times float64, mean []float64, to derivatives) {
 
 // cohorts returns the patients of this hospital, in an order in which each cohort is together. Their scaled columns are taken
 // less their means in the cohort, which changes no result.
-func (p proportionalHazards) cohorts(known Known, rows *table.Table) (sorted *table.Table, list []cohort) {
+func (p proportionalHazards) cohorts(known State, rows *table.Table) (sorted *table.Table, list []cohort) {
 	sorted, sizes := p.inOrder(rows)
 	x, weights, from := p.design.matrix(sorted, len(p.design.columns)), weightsOf(sorted), 0
 	for _, n := range sizes {

@@ -86,8 +86,8 @@ func TestNoRoadLeadsToAFew(t *testing.T) {
 					return !slices.Contains([]string{"any", "groups",
 						"hospitals"}, name)
 				})
-				if answered := q.refused(known) == ""; answered != (name == "enough") || answered == sizes {
-					t.Errorf("%s, %s of %v patients: %q, and %v opened", text, road, few, q.refused(known), opened)
+				if answered := q.refused(State(known)) == ""; answered != (name == "enough") || answered == sizes {
+					t.Errorf("%s, %s of %v patients: %q, and %v opened", text, road, few, q.refused(State(known)), opened)
 				}
 			}
 		}
@@ -104,7 +104,7 @@ func TestNoPopulationIsAFew(t *testing.T) {
 		for _, text := range everyQuestion {
 			q := question(t, text, Context{Dictionary: ward})
 			known := learn(t, q, tables)
-			if why := q.refused(known); !strings.HasPrefix(why, "too few patients") || known["rows"] != nil {
+			if why := q.refused(State(known)); !strings.HasPrefix(why, "too few patients") || known["rows"] != nil {
 				t.Errorf("%s of %v patients: %q, %s", text, few, why, fmt.Sprint(slices.Sorted(maps.Keys(known))))
 			}
 		}

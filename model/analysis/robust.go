@@ -27,7 +27,7 @@ func (o *options) robust() *robust {
 			"account of hospitals")
 	}
 	r := robust{o.variable("cluster")}
-	if _, weighted := o.value("weights"); o.yes("robust") || weighted || r.cluster != nil {
+	if weighted := o.has("weights"); o.yes("robust") || weighted || r.cluster != nil {
 		return &r
 	}
 	return nil
@@ -44,7 +44,7 @@ type Errors struct {
 const fewClusters = 20
 
 // tell says how errors were computed.
-func (r *robust) tell(a *Answer, known Known) {
+func (r *robust) tell(a *Answer, known State) {
 	if a.Errors = (&Errors{Type: "robust"}); r.cluster == nil {
 		return
 	}
@@ -56,7 +56,7 @@ func (r *robust) tell(a *Answer, known Known) {
 
 // hasEstimates reports whether a search has ended with estimates that need robust standard errors. That includes separation: the
 // scores of the separated patients vanish, and the sandwich of the finite coefficients is that of the other patients.
-func hasEstimates(search Known) bool {
+func hasEstimates(search State) bool {
 	return search.one("outcome") == found || search.one("outcome") == endless
 }
 
@@ -76,10 +76,19 @@ func (r *robust) groups() []group {
 	return []group{{number: r.cluster, clusters: true}}
 }
 
-// length returns that of a hospital's part: the number of clusters, and the upper triangle of B.
-func (r *robust) length(coefficients int) int { return 1 + cholesky.TriangleLength(coefficients) }
+// Step sums the meat from the score of each row.
+func (r *robust) Step(coefficients int, scores func(rows *table.Table) (*table.Table, iter.Seq2[int, []float64])) Step {
+	return Step{
+		Len: 1 + cholesky.TriangleLength(coefficients),
+		Local: func(rows *table.Table) []float64 {
+			rows, each := scores(rows)
+			return r.add(coefficients, rows, each)
+		},
+		Apply: func(known State, sum []float64) (State, error) { return known.with("varied", sum...), counts(sum[:1]) },
+	}
+}
 
-// add takes the score of each row.
+// add returns this hospital's number of clusters, and the upper triangle of its part of B.
 func (r *robust) add(coefficients int, rows *table.Table, scores iter.Seq2[int, []float64]) []float64 {
 	sum := newDerivatives(coefficients)
 	if r.cluster == nil {

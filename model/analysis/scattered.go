@@ -22,32 +22,13 @@ type scattered struct {
 // mostOrder keeps a matrix in a few thousand numbers.
 const mostOrder = 64
 
-// scattered returns those groups.
-func (q *Question) scattered(known Known) (list []scattered) {
-	for i, g := range q.groups {
-		s := reportedSize(known, i)
-		if !g.derived() || s.Left() >= FewestPatients {
-			continue
-		}
-		places := disclosure.Places * int(known.one("hospitals")-s.Hospitals())
-		needed := FewestPatients - int(s.Left())
-		if s.Hospitals() == 0 {
-			needed += disclosure.Places // those of the hospital that is taken away
-		}
-		if order := places - needed + 1; order > 0 && order <= mostOrder {
-			list = append(list, scattered{i, places, order})
-		}
-	}
-	return list
-}
-
-// part returns this hospital's. Its random numbers are always the same for the same patients, and others for any others, so a
+// scatteredPart returns this hospital's matrix. Its random numbers are always the same for the same patients, and others for any others, so a
 // restart or a second study reveals nothing more. Without a secret to draw them from, it is that of a hospital without such
 // patients.
-func (s scattered) part(q *Question, usable *table.Table) []float64 {
-	g, counted := q.groups[s.group], usable
-	if q.split != nil {
-		counted, _ = q.split(usable)
+func (q *Question) scatteredPart(s scattered, usable *table.Table) []float64 {
+	g, counted := q.spec.groups[s.group], usable
+	if q.spec.split != nil {
+		counted, _ = q.spec.split(usable)
 	}
 	empty := disclosure.Places
 	switch n := q.counts(g, usable); {
@@ -56,7 +37,8 @@ func (s scattered) part(q *Question, usable *table.Table) []float64 {
 	case usable.Secrets.Key != nil:
 		empty -= n
 	}
-	seed := usable.Secrets.Draw(fmt.Sprintf("scattered %s %s %+v %x", q.Text, g, s, g.members(usable)), uint64(usable.Rows))
+	purpose := fmt.Sprintf("scattered %s %s {group:%d places:%d order:%d} %x", q.Text, g, s.group, s.places, s.order, g.members(usable))
+	seed := usable.Secrets.Draw(purpose, uint64(usable.Rows))
 	return disclosure.Empty(empty, s.order, rand.New(rand.NewChaCha8(seed)))
 }
 

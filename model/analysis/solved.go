@@ -20,42 +20,6 @@ type sharedRegression struct {
 	released bool    // the state is of release 0.2.0 or earlier, which centred nothing and scaled the outcome with its offset in it
 }
 
-// Equations are this hospital's part of a step of Newton's method: derivatives of the loss by the
-// weights, divided by the number of all patients.
-type Equations struct {
-	// Factor is L of the second derivatives L·Lᵀ, times Scale: the lower triangle row by row. The sum over
-	// all hospitals has a trace of at most the room that was asked for.
-	Factor []float64
-	Scale  float64
-	// Gradient is the first derivatives. They and Figures are within ±1.
-	Gradient []float64
-	// Rough says that others follow this step, which may be off by a twentieth.
-	Rough bool
-	// Told is how much this hospital's patients tell about the weights from here on: the trace of its second
-	// derivatives. It is not shared.
-	Told float64
-
-	// The rest is for the last step. Figures say how well the model fits.
-	Last    bool
-	Figures []float64
-	// Combinations are those of the weights whose variances open.
-	Combinations [][]float64
-
-	// Deprecated: always false, since every step has its own Factor.
-	Kept bool
-}
-
-// Solution is what opens of a step: the sum's solution H⁻¹g, for H times Scale.
-type Solution struct {
-	Step []float64
-
-	// Of the last step: aᵀH⁻¹a of the combinations a, the sums of the figures, and, where H has no inverse, how
-	// far each column is without one, from 0 to 1.
-	Variances []float64
-	Figures   []float64
-	Without   []float64
-}
-
 // Numbers that opened steps are judged by, in columns of one size.
 const (
 	mostSolved  = 20   // steps
@@ -65,33 +29,53 @@ const (
 	there       = 1e-5 // of the last step: variances are those at the optimum
 )
 
-// Solves tells whether the question waits for a step that is computed on shares.
-func (q *Question) Solves(known Known) bool {
-	return q.shared != nil && q.refused(known) == "" && known["spreads"] != nil && known.part("model").one("outcome") == searching
-}
-
-// Only tells whether only coefficients open.
-func (q *Question) Only() bool { return q.shared != nil || q.closed != nil }
-
-// Equations is this hospital's part of the coming step.
-func (q *Question) Equations(known Known, rows *table.Table, room float64) Equations {
-	return q.shared.equations(known, q.usable(q.brought(rows)), room)
-}
-
-// Solved is what is known after a step: the same bits at every hospital.
-func (q *Question) Solved(known Known, s Solution, room float64) Known {
-	return q.shared.solved(known, s, room)
-}
-
-// Next is the length of a sum for the scales: where columns are, and then how far they spread.
-func (r sharedRegression) Next(known Known) int {
+// Step sums the means of the columns, and then their variances. Each hospital rounds its part first: a mean to a quarter of its
+// standard deviation, and a variance to one of eight steps between powers of two.
+func (r sharedRegression) Step(known State) Step {
 	switch {
 	case known["centers"] == nil:
-		return 1 + len(r.spans())
+		return Step{Len: 1 + len(r.spans()), Local: r.means, Apply: r.storeMeans}
 	case known["spreads"] == nil:
-		return len(r.spans())
+		return Step{Len: len(r.spans()), Local: func(rows *table.Table) []float64 { return r.variances(known, rows) }, Apply: r.begin}
 	}
-	return 0
+	return Step{}
+}
+
+// awaitsShares reports whether the next Newton step is to be solved on shares.
+func (r sharedRegression) awaitsShares(known State) bool {
+	return known["spreads"] != nil && isSearching(known)
+}
+
+// stepsOfTwo returns the largest number of steps between two hospitals.
+func (r sharedRegression) stepsOfTwo() int {
+	if r.linear {
+		return 2
+	}
+	return mostOfTwo
+}
+
+// means returns the number of events, and the rounded mean of each column.
+func (r sharedRegression) means(rows *table.Table) []float64 {
+	x, part := r.values(rows), make([]float64, 1+len(r.spans()))
+	if !r.linear && !r.design.strata {
+		part[0] = total(rows.Columns[r.outcome.Name])
+	}
+	for j := range r.spans() {
+		part[1+j] = center(x, j)
+	}
+	return part
+}
+
+func (r sharedRegression) variances(known State, rows *table.Table) []float64 {
+	x, part := r.values(rows), make([]float64, len(r.spans()))
+	for j := range part {
+		for i := range x {
+			d := x[i][j] - known["centers"][j]
+			part[j] += d * d
+		}
+		part[j] = model.RoundedSpread(part[j] / known.one("rows"))
+	}
+	return part
 }
 
 // spans are those of the columns. In a linear model that of the outcome less its offset follows: scaled by its spread, the
@@ -119,31 +103,6 @@ func (r sharedRegression) values(rows *table.Table) [][]float64 {
 	return x
 }
 
-// Add is this hospital's part of these sums. Each rounds before anything is added: a center to a
-// quarter of its spread, and a spread to one of eight steps between powers of two.
-func (r sharedRegression) Add(known Known, rows *table.Table) []float64 {
-	x := r.values(rows)
-	if known["centers"] == nil {
-		part := make([]float64, 1+len(r.spans()))
-		if !r.linear && !r.design.strata {
-			part[0] = total(rows.Columns[r.outcome.Name])
-		}
-		for j := range r.spans() {
-			part[1+j] = center(x, j)
-		}
-		return part
-	}
-	part := make([]float64, len(r.spans()))
-	for j := range part {
-		for i := range x {
-			d := x[i][j] - known["centers"][j]
-			part[j] += d * d
-		}
-		part[j] = model.RoundedSpread(part[j] / known.one("rows"))
-	}
-	return part
-}
-
 // center is the mean of a column, rounded to a quarter of its spread.
 func center(x [][]float64, column int) float64 {
 	if len(x) == 0 {
@@ -159,27 +118,28 @@ func center(x [][]float64, column int) float64 {
 	return model.RoundedMean(mean, square)
 }
 
-// Take keeps the sums for the scales, and begins the search when there are both.
-func (r sharedRegression) Take(known Known, sum []float64) (Known, error) {
-	if known["centers"] == nil {
-		if r.linear && r.design.offset != nil || slices.ContainsFunc(r.design.factors, func(f factor) bool { return f.origin != 0 }) {
-			known = known.with("centred", 1)
-		}
-
-		centers := slices.Clone(sum[1:])
-		for j := range centers {
-			centers[j] /= max(known.one("strata"), 1)
-		}
-		if known = known.with("events", sum[0]).with("centers", centers...); len(centers) > 0 {
-			return known, nil
-		}
-		sum = centers // an intercept alone has no scales
+func (r sharedRegression) storeMeans(known State, sum []float64) (State, error) {
+	if r.linear && r.design.offset != nil || slices.ContainsFunc(r.design.factors, func(f factor) bool { return f.origin != 0 }) {
+		known = known.with("centred", 1)
 	}
+
+	centers := slices.Clone(sum[1:])
+	for j := range centers {
+		centers[j] /= max(known.one("strata"), 1)
+	}
+	if known = known.with("events", sum[0]).with("centers", centers...); len(centers) > 0 {
+		return known, nil
+	}
+	return r.begin(known, centers) // an intercept alone has no scales
+}
+
+// begin stores the variances, and starts the search.
+func (r sharedRegression) begin(known State, sum []float64) (State, error) {
 	if slices.ContainsFunc(sum, func(x float64) bool { return x < 0 }) {
 		return nil, errSum
 	}
 	known = known.with("spreads", sum...)
-	own := Known{"weights": make([]float64, len(r.names()))}
+	own := State{"weights": make([]float64, len(r.names()))}
 	if r.certain(known) {
 		own["outcome"] = []float64{endless}
 	} else if !r.design.strata && !r.linear {
@@ -189,13 +149,13 @@ func (r sharedRegression) Take(known Known, sum []float64) (Known, error) {
 }
 
 // certain tells whether all patients are known to have one outcome.
-func (r sharedRegression) certain(known Known) bool {
+func (r sharedRegression) certain(known State) bool {
 	events := known.one("events")
 	return !r.design.strata && !r.linear && (events == 0 || events == known.one("rows"))
 }
 
 // scaled has the scales that these sums say.
-func (r sharedRegression) scaled(known Known) scaledFit {
+func (r sharedRegression) scaled(known State) scaledFit {
 	found := make([]scale, len(r.spans()))
 	for j, s := range r.spans() {
 		found[j] = scale{s.middle + float64(s.half*known["centers"][j]), s.half}
@@ -207,7 +167,7 @@ func (r sharedRegression) scaled(known Known) scaledFit {
 }
 
 // varying are the places of weights whose columns are not the same in all patients.
-func (r sharedRegression) varying(known Known) (places []int) {
+func (r sharedRegression) varying(known State) (places []int) {
 	first := len(r.names()) - len(r.design.columns)
 	for i := range r.names() {
 		if i < first || known["spreads"][i-first] > 0 {
@@ -228,13 +188,13 @@ func (r sharedRegression) shrink(size int, room float64) float64 {
 }
 
 // last tells whether the coming step is the last, as far as one can know.
-func (r sharedRegression) last(known Known) bool {
+func (r sharedRegression) last(known State) bool {
 	own := known.part("model")
 	return own["moved"] != nil && (r.linear || own.one("moved") <= nearlyThere) || own.one("steps") == float64(most(known)-1)
 }
 
 // most is how many steps a fit may take.
-func most(known Known) int {
+func most(known State) int {
 	if needed(known) == betweenTwo {
 		return mostOfTwo
 	}
@@ -242,15 +202,15 @@ func most(known Known) int {
 }
 
 // isThere tells whether the last step was so short that the errors are those at the optimum.
-func isThere(known Known, moved float64) bool {
+func isThere(known State, moved float64) bool {
 	return moved <= there || needed(known) == betweenTwo && moved <= nearlyThere
 }
 
-func (r sharedRegression) equations(known Known, rows *table.Table, room float64) Equations {
+func (r sharedRegression) equations(known State, rows *table.Table, room float64) stepInput {
 	own, places, n := known.part("model"), r.varying(known), known.one("rows")
 	d := r.scaled(known).derivatives(own["weights"], rows)
 	k := len(places)
-	e := Equations{
+	e := stepInput{
 		Scale:    r.shrink(k, room),
 		Gradient: make([]float64, k),
 		Last:     r.last(known),
@@ -297,7 +257,7 @@ func triangular(h []float64, k int) []float64 {
 }
 
 // figures are half the mean loss; in a linear model also the outcome's mean and half its mean square.
-func (r sharedRegression) figures(known Known, rows *table.Table, loss float64) []float64 {
+func (r sharedRegression) figures(known State, rows *table.Table, loss float64) []float64 {
 	n := known.one("rows")
 	figures := []float64{loss / n / 2}
 	if r.linear && !r.design.strata {
@@ -313,7 +273,7 @@ func (r sharedRegression) figures(known Known, rows *table.Table, loss float64) 
 }
 
 // combinations are those of the varying weights that make the formula's coefficients, each divided by the factor of its own weight.
-func (r sharedRegression) combinations(known Known, places []int) [][]float64 {
+func (r sharedRegression) combinations(known State, places []int) [][]float64 {
 	all := r.scaled(known).combinations(len(r.names()))
 	list := make([][]float64, len(places))
 	for i, p := range places {
@@ -326,7 +286,7 @@ func (r sharedRegression) combinations(known Known, places []int) [][]float64 {
 }
 
 // solved takes the step.
-func (r sharedRegression) solved(known Known, s Solution, room float64) Known {
+func (r sharedRegression) solved(known State, s stepOutput, room float64) State {
 	own, places := known.part("model"), r.varying(known)
 	shrink, weights, moved, moves := r.shrink(len(places), room), slices.Clone(own["weights"]), 0.0, make([]float64, len(places))
 	for i, v := range s.Step {
@@ -353,64 +313,8 @@ func (r sharedRegression) solved(known Known, s Solution, room float64) Known {
 	return known.join("model", next)
 }
 
-// Sparse says of a group in one hospital whether there is anybody, and how many it tells apart. Hospitals put it on
-// shares, and only whether the group is too small opens. Of a group that a question has made, nobody is too few, too:
-// Needed is 0 then, and never of others.
-type Sparse struct {
-	Any      int64
-	Patients int64
-	Needed   int64
-}
-
-// Sparse is this hospital's part of the check that comes before everything else; nil if there is none. All
-// hospitals come to one result: where one has lifted its limits, its own patients are not looked at.
-func (q *Question) Sparse(rows *table.Table) []Sparse {
-	if !q.Only() || q.together {
-		return nil
-	}
-	if q.exact {
-		return slices.Repeat([]Sparse{{Needed: 1}}, len(q.groups))
-	}
-	usable, list := q.usable(q.brought(rows)), []Sparse(nil)
-	for _, g := range q.groups {
-		n := g.count(usable)
-		list = append(list, Sparse{int64(number(n > 0)), int64(n), int64(number(n > 0 || !g.derived()))})
-	}
-	return list
-}
-
-// Checked is what is known after the check.
-func (q *Question) Checked(known Known, few []bool) Known {
-	marked := make([]float64, len(few))
-	for i, f := range few {
-		marked[i] = number(f)
-	}
-	return known.with("few", marked...)
-}
-
-// tooFew names the first group that the check found; "" if it found none.
-func (q *Question) tooFew(few []float64) string {
-	i := slices.IndexFunc(few, func(f float64) bool { return f != 0 })
-	if i < 0 {
-		return ""
-	}
-	return fmt.Sprintf("%s concerns too few patients: whichever hospital's are taken away, %d must be left at %d others%s",
-		q.named(i), FewestPatients, FewestHospitals-1, q.orNone(i))
-}
-
-// orNone is what people are told of a group that may have nobody.
-func (q *Question) orNone(i int) string {
-	if q.groups[i].derived() {
-		return ""
-	}
-	return " or none"
-}
-
-// named is the group that place i of the check is about.
-func (q *Question) named(i int) string { return q.groups[i].String() }
-
-// Answer is the coefficients, and how well the model fits.
-func (r sharedRegression) Answer(known Known) []Answer {
+// Result is the coefficients, and how well the model fits.
+func (r sharedRegression) Result(known State) Answer {
 	if known["centred"] == nil {
 		r.design, r.released = r.formula, true
 	}
@@ -423,16 +327,16 @@ func (r sharedRegression) Answer(known Known) []Answer {
 		}
 	}
 
-	return []Answer{a}
+	return a
 }
 
-// Opens names what is known in the end.
-func (r sharedRegression) Opens() string {
+// Reveals names what is known in the end.
+func (r sharedRegression) Reveals() string {
 	return fmt.Sprintf("%s: %d numbers in each step. Their precision and how well the model fits, in the end.", strength, len(r.names()))
 }
 
 // estimates are those at the end of the search.
-func (r sharedRegression) estimates(known Known) estimates {
+func (r sharedRegression) estimates(known State) estimates {
 	own, names, places := known.part("model"), r.names(), r.varying(known)
 	e := estimates{
 		names:     names,
@@ -474,7 +378,7 @@ func (r sharedRegression) estimates(known Known) estimates {
 }
 
 // compared adds the losses that the fit is described by: of the model, and of an intercept alone.
-func (r sharedRegression) compared(known Known) Known {
+func (r sharedRegression) compared(known State) State {
 	n, figures := known.one("rows"), known.part("model")["figures"]
 	if figures == nil {
 		return known
@@ -488,4 +392,25 @@ func (r sharedRegression) compared(known Known) Known {
 		known = known.with("null/loss", -events*math.Log(events/n)-(n-events)*math.Log(1-events/n))
 	}
 	return known
+}
+
+// stepInput is documented as analysis.Equations, which converts to it.
+type stepInput struct {
+	Factor       []float64
+	Scale        float64
+	Gradient     []float64
+	Rough        bool
+	Told         float64
+	Last         bool
+	Figures      []float64
+	Combinations [][]float64
+	Kept         bool
+}
+
+// stepOutput is documented as analysis.Solution, which converts to it.
+type stepOutput struct {
+	Step      []float64
+	Variances []float64
+	Figures   []float64
+	Without   []float64
 }

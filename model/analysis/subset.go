@@ -1,6 +1,9 @@
 package analysis
 
 import (
+	"math"
+	"slices"
+
 	"consilium/model/formula"
 	"consilium/model/table"
 )
@@ -38,4 +41,30 @@ func (q *Question) chosen(rows *table.Table) *table.Table {
 
 	holds := q.subset.compute(rows)
 	return rows.Select(func(row int) bool { return holds[row] == 1 })
+}
+
+// column returns the values of a name in all rows. NaN is a missing or useless value.
+func (q *Question) column(rows *table.Table, name string) []float64 {
+	values, useless := rows.Columns[name], q.spec.useless[name]
+	if made := q.reading.derivation(name); made != nil {
+		values = made.compute(rows)
+	}
+	if slices.Contains(q.reading.positive, name) {
+		values = slices.Clone(values)
+		for i, x := range values {
+			if x <= 0 {
+				values[i] = math.NaN()
+			}
+		}
+	}
+	if useless == nil {
+		return values
+	}
+	values = slices.Clone(values)
+	for i := range values {
+		if useless(rows, i) {
+			values[i] = math.NaN()
+		}
+	}
+	return values
 }

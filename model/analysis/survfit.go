@@ -1,9 +1,10 @@
 package analysis
 
 import (
+	"slices"
+
 	"consilium/model/formula"
 	"consilium/model/table"
-	"slices"
 )
 
 // survival is Kaplan and Meier's estimate (1958, Journal of the American Statistical Association 53, 457) from the number of
@@ -17,7 +18,7 @@ type survival struct {
 	times  []Number // at which the answer evaluates the curves
 }
 
-var survfitKind = Kind{
+var survfitKind = kindSpec{
 	Name:     "survfit",
 	Examples: []string{"survfit(Surv(days, died) ~ arm)"},
 	Answers: "Kaplan–Meier curves, medians, log-rank tests, also stratified; survival at `times = c(365, 1826)`. With " +
@@ -38,7 +39,7 @@ var survfitKind = Kind{
 }
 
 // survfit reads survfit(Surv(time, event) ~ group).
-func survfit(c call) (*Question, error) {
+func survfit(c call) (*Spec, error) {
 	left, right, err := c.formula("survfit(Surv(days, died) ~ arm)", "times")
 	if err != nil {
 		return nil, err
@@ -92,7 +93,7 @@ func survfit(c call) (*Question, error) {
 		return nil, left.Errorf("%s needs a step in the dictionary, such as 1 for days, of which its range has at most %d", s.time.Name,
 			mostCells)
 	}
-	return &Question{needs: needs, groups: cells, useless: s.lifetime.useless(), analysis: s}, nil
+	return &Spec{needs: needs, groups: cells, useless: s.lifetime.useless(), analysis: s}, nil
 }
 
 // times reads times = c(…), in ascending order.
@@ -145,32 +146,22 @@ func (s survival) within(sums []float64) (list []logRankSums) {
 	return list
 }
 
-// Next asks for the tests within hospitals, which also give the number of patients, and then for the table.
-func (s survival) Next(known Known) int {
-	if known["logrank"] == nil {
-		return max(1, len(s.causes())) * newLogRank(s.compared()).length()
-	}
-	return s.next(known)
-}
-
-func (s survival) Add(known Known, rows *table.Table) (part []float64) {
+// Step sums the tests within hospitals, and then the life table, whose intervals depend on the number of patients.
+func (s survival) Step(known State) Step {
 	if known["logrank"] != nil {
-		return s.add(known, rows)
+		return s.lifeTable.Step(known)
 	}
-	for _, t := range s.tests(s.ofHospital(rows)) {
-		part = append(part, t.values()...)
-	}
-	return part
+
+	length := max(1, len(s.causes())) * newLogRank(s.compared()).length()
+	return store("logrank", length, func(rows *table.Table) (part []float64) {
+		for _, t := range s.tests(s.ofHospital(rows)) {
+			part = append(part, t.values()...)
+		}
+		return part
+	})
 }
 
-func (s survival) Take(known Known, sum []float64) (Known, error) {
-	if known["logrank"] == nil {
-		return known.with("logrank", sum...), nil
-	}
-	return s.take(known, sum)
-}
-
-func (s survival) Opens() string {
+func (s survival) Reveals() string {
 	if s.exact {
 		return "For each day and group: how many patients had the event."
 	}

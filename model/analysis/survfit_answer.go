@@ -33,8 +33,8 @@ type CauseTest struct {
 	Test
 }
 
-// Answer returns a curve for each group and cause, medians, and whether groups differ.
-func (s survival) Answer(known Known) []Answer {
+// Result returns a curve for each group and cause, medians, and whether groups differ.
+func (s survival) Result(known State) Answer {
 	a := Answer{Glance: map[string]Number{"nobs": Number(known.one("rows"))}, Intervals: !s.exact}
 	moments, events := s.ofAll(known), 0.
 	if s.causes() != nil {
@@ -67,12 +67,12 @@ func (s survival) Answer(known Known) []Answer {
 		s.compare(&a, known, moments)
 	}
 
-	a.Times = s.times
-	return []Answer{a.summarised()}
+	a.Times, a.Summary = s.times, a.CurveAt(s.times)
+	return a
 }
 
 // compare adds the tests: within hospitals, and of all patients together where their curves are known.
-func (s survival) compare(a *Answer, known Known, moments []moment) {
+func (s survival) compare(a *Answer, known State, moments []moment) {
 	within, together := s.within(known["logrank"]), s.tests(moments)
 	if s.strata {
 		a.Note = "The test compares patients within hospitals. The curves are of all hospitals together."
@@ -116,7 +116,7 @@ func kaplanMeier(strata string, table []period) (curve []Point) {
 		spread := math.Sqrt(variance)
 		curve = append(curve, Point{
 			Strata:   strata,
-			Time:     tidy(t.time),
+			Time:     Number(tidy(t.time)),
 			Risk:     Count(t.risk),
 			Event:    Count(events),
 			Censor:   Count(t.ended[0]),
@@ -130,13 +130,13 @@ func kaplanMeier(strata string, table []period) (curve []Point) {
 }
 
 // tidy removes the rounding error of a multiplication by a step like 0.1.
-func tidy(x float64) Number {
+func tidy(x float64) float64 {
 	if size := math.Abs(x); size > 1e-13 && size < 1e-4 { // of a variable with a tiny unit
 		x, _ = strconv.ParseFloat(strconv.FormatFloat(x, 'e', 8, 64), 64)
-		return Number(x)
+		return x
 	}
 
-	return Number(math.Round(x*1e9) / 1e9)
+	return math.Round(x*1e9) / 1e9
 }
 
 func median(strata string, curve []Point, intervals bool) Median {

@@ -54,7 +54,7 @@ type coefficientsOf struct {
 }
 
 // tests returns Wald's of type II. A term is tested beside all that do not contain it. A main effect beside its interaction is
-// tested as if that were absent (Fox 2016, Applied Regression Analysis and Generalized Linear Models, 8.2). The statistic of a
+// tested as if that were absent (Fox 2016, Applied Regression Method and Generalized Linear Models, 8.2). The statistic of a
 // term and of those that contain it is the sum of theirs and of its own.
 func (b coefficientsOf) tests(d *design) (list []TermTest) {
 	parts := make([][]string, len(d.columns))

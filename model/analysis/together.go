@@ -18,7 +18,7 @@ var _ Analysis = Together{}
 // Next returns the length of all sums that are still needed.
 func (t Together) Next(known Known) (length int) {
 	for i, own := range t.parts(known) {
-		length += t[i].Next(own)
+		length += t[i].step(own).Len
 	}
 	return length
 }
@@ -26,9 +26,7 @@ func (t Together) Next(known Known) (length int) {
 // Add joins this hospital's parts of all questions.
 func (t Together) Add(known Known, rows *table.Table) (parts []float64) {
 	for i, own := range t.parts(known) {
-		if t[i].Next(own) > 0 {
-			parts = append(parts, t[i].Add(own, rows)...)
-		}
+		parts = append(parts, t[i].Add(Known(own), rows)...)
 	}
 	return parts
 }
@@ -37,15 +35,15 @@ func (t Together) Add(known Known, rows *table.Table) (parts []float64) {
 func (t Together) Take(known Known, sum []float64) (Known, error) {
 	parts := t.parts(known)
 	for i, a := range t {
-		own := parts[i]
-		n := a.Next(own)
+		s := a.step(parts[i])
+		n := s.Len
 		if n == 0 {
 			continue
 		}
 		if n > len(sum) {
 			return nil, errSum
 		}
-		next, err := a.Take(own, sum[:n])
+		next, err := s.Apply(parts[i], sum[:n])
 		if err != nil {
 			return nil, fmt.Errorf("question %d: %w", i+1, err)
 		}
@@ -61,16 +59,16 @@ func (t Together) Networks(known Known) (models []string, spare int) {
 	spare = math.MaxInt
 	for i, own := range t.parts(known) {
 		q := t[i]
-		if q.Next(own) == 0 {
+		if q.step(own).Len == 0 {
 			continue
 		}
-		n := q.network
-		if n == nil || own.one("trained") == 0 {
+		n := q.network()
+		if n == nil || !n.hasTrained(own) {
 			return nil, 0
 		}
 
 		models = append(models, n.name(own))
-		if n.phase(own) == phaseStep {
+		if n.nextRound(own) > 0 {
 			spare = min(spare, q.spare(own, false))
 		}
 		if n.test > 0 {
@@ -87,10 +85,10 @@ func (t Together) Networks(known Known) (models []string, spare int) {
 func (t Together) Rounds() int {
 	rounds := 10
 	for _, q := range t {
-		if n := q.network; n != nil {
+		if n := q.network(); n != nil {
 			rounds = max(rounds, n.rounds+4)
 		}
-		if a, ok := q.analysis.(imputed); ok {
+		if a, ok := q.spec.analysis.(imputed); ok {
 			rounds = max(rounds, a.rounds())
 		}
 	}
@@ -100,7 +98,7 @@ func (t Together) Rounds() int {
 // Weights returns how many the networks among the questions have, or 0 without any.
 func (t Together) Weights() (weights int) {
 	for _, q := range t {
-		if n := q.network; n != nil {
+		if n := q.network(); n != nil {
 			weights += n.stepLength()
 		}
 	}
@@ -115,10 +113,10 @@ func (t Together) locate(key string) (question int, rest string, ok bool) {
 }
 
 // parts returns what is known of each question. Unlike a call of Of for each, it takes time linear in their number.
-func (t Together) parts(known Known) []Known {
-	parts := make([]Known, len(t))
+func (t Together) parts(known Known) []State {
+	parts := make([]State, len(t))
 	for i := range parts {
-		parts[i] = Known{}
+		parts[i] = State{}
 	}
 
 	for key, values := range known {
@@ -130,7 +128,7 @@ func (t Together) parts(known Known) []Known {
 }
 
 // joined is the inverse of parts. It keeps the entries of known that belong to no question.
-func (t Together) joined(known Known, parts []Known) Known {
+func (t Together) joined(known Known, parts []State) Known {
 	next := make(Known, len(known))
 	for key, values := range known {
 		if _, _, ok := t.locate(key); !ok {
@@ -148,15 +146,17 @@ func (t Together) joined(known Known, parts []Known) Known {
 }
 
 // Of returns what is known of question i.
-func (t Together) Of(known Known, i int) Known { return known.part(strconv.Itoa(i)) }
+func (t Together) Of(known Known, i int) Known { return Known(State(known).part(strconv.Itoa(i))) }
 
 // With returns what is known when question i has come further by itself.
-func (t Together) With(known Known, i int, own Known) Known { return known.join(strconv.Itoa(i), own) }
+func (t Together) With(known Known, i int, own Known) Known {
+	return Known(State(known).join(strconv.Itoa(i), State(own)))
+}
 
 // Answer returns those of all questions, in their order.
 func (t Together) Answer(known Known) (answers []Answer) {
 	for i, own := range t.parts(known) {
-		answers = append(answers, t[i].Answer(own)...)
+		answers = append(answers, t[i].Answer(Known(own))...)
 	}
 	return answers
 }

@@ -26,7 +26,7 @@ type TwoSample struct {
 	ConfHigh *Number `json:"conf.high,omitempty"`
 }
 
-var tTestKind = Kind{
+var tTestKind = kindSpec{
 	Name:     "t.test",
 	Examples: []string{"t.test(bmi ~ sex)"},
 	Answers:  "Welch's t test, or Student's with `var.equal = TRUE`; the difference of means with its confidence interval",
@@ -35,10 +35,10 @@ var tTestKind = Kind{
 	Refused:  "there are not two groups",
 	Results:  table1Kind.Results,
 	Modes:    modes{modeSums: nil, modeCoefficients: nil, modeAnswer: nil},
-	read:     func(c call) (*Question, error) { return c.twoSample("var.equal") },
+	read:     func(c call) (*Spec, error) { return c.twoSample("var.equal") },
 }
 
-var wilcoxKind = Kind{
+var wilcoxKind = kindSpec{
 	Name:     "wilcox.test",
 	Examples: []string{"wilcox.test(bmi ~ sex)"},
 	Answers:  "Wilcoxon's rank sum test",
@@ -48,11 +48,11 @@ var wilcoxKind = Kind{
 	Refused:  "there are not two groups",
 	Results:  table1Kind.Results,
 	Modes:    tTestKind.Modes,
-	read:     func(c call) (*Question, error) { return c.twoSample("correct") },
+	read:     func(c call) (*Spec, error) { return c.twoSample("correct") },
 }
 
 // twoSample reads t.test(y ~ group) or wilcox.test(y ~ group), which has one option.
-func (c call) twoSample(option string) (*Question, error) {
+func (c call) twoSample(option string) (*Spec, error) {
 	o := options{call: c, example: c.Text + "(bmi ~ sex)"}
 	left, right, err := c.formula(o.example, option)
 	if err != nil {
@@ -84,21 +84,21 @@ func (c call) twoSample(option string) (*Question, error) {
 	return q, nil
 }
 
-// Answer adds the test to the table.
-func (t twoSample) Answer(known Known) []Answer {
-	a, b := t.baseline.Answer(known)[0], t.shown(known)
+// Result adds the test to the table.
+func (t twoSample) Result(known State) Answer {
+	a, b := t.baseline.Result(known), t.shown(known)
 	if b.by == nil || len(b.variables) == 0 {
-		return []Answer{{Refused: "the groups cannot be compared. " + a.Note}}
+		return Answer{Refused: "the groups cannot be compared. " + a.Note}
 	}
 
 	all := b.samples(known, 0)
 	groups := withPatients(all)
 	switch {
 	case len(groups) != 2 || groups[0].n < 2 || groups[1].n < 2:
-		return []Answer{{Refused: "the test needs two groups of " + b.by.Name + " with patients: choose them with subset = …, " +
-			"or ask table1"}}
+		return Answer{Refused: "the test needs two groups of " + b.by.Name + " with patients: choose them with subset = …, " +
+			"or ask table1"}
 	case joined(groups).variance < 1e-20*groups[0].mean*groups[0].mean || joined(groups).variance == 0:
-		return []Answer{{Refused: b.variables[0].Name + " is the same in all patients"}}
+		return Answer{Refused: b.variables[0].Name + " is the same in all patients"}
 	case t.byRanks:
 		a.TwoSample = t.rankSum(known["ranks"], slices.Index(all, groups[0]), groups[0].n, groups[1].n)
 	default:
@@ -112,7 +112,7 @@ func (t twoSample) Answer(known Known) []Answer {
 	}
 	a.Tests = nil
 
-	return []Answer{a}
+	return a
 }
 
 // means is the t test (Student 1908, Biometrika 6, 1; Welch 1947, Biometrika 34, 28).

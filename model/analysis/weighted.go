@@ -16,105 +16,119 @@ import (
 // own. So no patient may have more than a tenth of the weight of any group. To check that before anything is summed with
 // weights, each group is counted in patients of its largest weight. That weight itself is known to within a fifth.
 type weighted struct {
-	Analysis
+	Method
 	weighting
-	question *Question // whose groups are counted
-	exact    bool      // one person has all tables: nothing is hidden, and the largest weight has all its digits
-}
-
-// phase is what a sum is for. What is known of weights stands under "weighting".
-type phase int
-
-const (
-	modelling phase = iota // who got which treatment
-	bounding               // the largest weight of each group
-	refining               // the largest one of all, where it may be told
-	sizing                 // how many patients of the largest weight each group has
-	refusing               // nothing: there are too few
-	totalling              // the weights, and the analysis's first sum
-	analysing
-)
-
-func (w weighted) phase(known Known) phase {
-	own := known.part("weighting")
-	switch {
-	case w.propensity != nil && w.propensity.model.Next(w.own(known)) > 0:
-		return modelling
-	case w.refused(known) != "":
-		return refusing
-	case own["largest"] == nil:
-		return bounding
-	case w.exact && own.one("refined") < refinements:
-		return refining
-	case !w.exact && own["sizes"] == nil:
-		return sizing
-	case own["totals"] == nil:
-		return totalling
-	}
-	return analysing
+	question *Spec // whose groups are counted
+	exact    bool  // one person has all tables: nothing is hidden, and the largest weight has all its digits
 }
 
 // own returns what is known of the weights, with what the propensity model needs besides.
-func (w weighted) own(known Known) Known {
+func (w weighted) own(known State) State {
 	return known.part("weighting").with("rows", known["rows"]...).with("strata", known["strata"]...)
 }
 
-func (w weighted) groups(known Known) []weightedGroup { return w.question.weighed(known, w.exact) }
+func (w weighted) groups(known State) []weightedGroup { return w.question.weighed(known, w.exact) }
 
-func (w weighted) Next(known Known) int {
-	switch w.phase(known) {
-	case modelling:
-		return w.propensity.model.Next(w.own(known))
-	case bounding:
-		return bounds * len(w.groups(known))
-	case refining:
-		return parts
-	case sizing:
-		return disclosure.Steps * len(w.groups(known))
-	case refusing:
-		return 0
-	case totalling:
-		return 2*w.arms() + w.Analysis.Next(known)
+// Step fits the propensity model, bounds the largest weight of each group, and checks the groups' sizes in units of that weight.
+// Only then does the method itself begin.
+func (w weighted) Step(known State) Step {
+	own := w.own(known)
+	if w.propensity != nil {
+		if s := w.propensity.model.Step(own); s.Len > 0 {
+			return w.propensityStep(s)
+		}
 	}
-	return w.Analysis.Next(known)
+
+	var s Step
+	switch {
+	case w.refused(known) != "":
+		return Step{}
+	case own["largest"] == nil:
+		s = w.boundStep(w.groups(known)).under("weighting")
+	case w.exact && own.one("refined") < refinements:
+		s = refineStep(own).under("weighting")
+	case !w.exact && own["sizes"] == nil:
+		s = sizeStep(w.groups(known), own["largest"]).under("weighting")
+	case own["totals"] == nil:
+		s = concat(store("totals", 2*w.arms(), w.totals).under("weighting"), w.Method.Step(known))
+	default:
+		s = w.Method.Step(known)
+	}
+
+	return s.over(func(rows *table.Table) *table.Table {
+		rows = rows.Select(func(int) bool { return true })
+		rows.Columns[weightName] = w.of(own, rows)
+		return rows
+	})
 }
 
-func (w weighted) Add(known Known, rows *table.Table) (part []float64) {
-	now, own := w.phase(known), w.own(known)
-	if now == modelling {
-		return w.propensity.model.Add(own, rows)
+// propensityStep stores a step of the propensity model with the weights' state.
+func (w weighted) propensityStep(s Step) Step {
+	return Step{Len: s.Len, Local: s.Local, Apply: func(known State, sum []float64) (State, error) {
+		next, err := s.Apply(w.own(known), sum)
+		delete(next, "rows")
+		delete(next, "strata")
+		return known.join("weighting", next), err
+	}}
+}
+
+// boundStep counts the hospitals by the bound that their largest weight in each group is below.
+func (w weighted) boundStep(groups []weightedGroup) Step {
+	bin := func(largest float64) int {
+		step := bounds - 1
+		for step > 0 && w.bound(step) < largest {
+			step--
+		}
+		return step
 	}
-	rows = rows.Select(func(int) bool { return true })
-	rows.Columns[weightName] = w.of(own, rows)
-	switch now {
-	case refining:
-		return place(rows, parts, func(largest float64) int {
-			return int((own.one("largest") - largest) / own.one("width") * parts)
-		})
-	case totalling:
-		return append(w.totals(rows), w.Analysis.Add(known, rows)...)
-	case analysing:
-		return w.Analysis.Add(known, rows)
+
+	return Step{
+		Len: bounds * len(groups),
+		Local: func(rows *table.Table) (part []float64) {
+			for _, g := range groups {
+				part = append(part, place(g.patients(rows), bounds, bin)...)
+			}
+			return part
+		},
+		Apply: func(own State, sum []float64) (State, error) {
+			var largest []float64
+			for hospitals := range slices.Chunk(sum, bounds) {
+				if largest = append(largest, w.bound(earliest(hospitals))); total(hospitals) == 0 {
+					largest[len(largest)-1] = 0 // the group is empty
+				}
+			}
+			return own.with("largest", largest...).with("width", largest[0]), counts(sum)
+		},
 	}
-	for i, g := range w.groups(known) {
-		some := g.patients(rows)
-		if now == sizing {
+}
+
+// refineStep finds three more digits of the largest weight of all.
+func refineStep(own State) Step {
+	return Step{
+		Len: parts,
+		Local: func(rows *table.Table) []float64 {
+			return place(rows, parts, func(largest float64) int { return int((own.one("largest") - largest) / own.one("width") * parts) })
+		},
+		Apply: func(own State, sum []float64) (State, error) {
+			width := own.one("width") / parts
+			own = own.with("largest", own.one("largest")-float64(float64(earliest(sum))*width)).with("width", width)
+			return own.with("refined", own.one("refined")+1), counts(sum)
+		},
+	}
+}
+
+// sizeStep counts each group in patients of its largest weight.
+func sizeStep(groups []weightedGroup, largest []float64) Step {
+	return storeCounts("sizes", disclosure.Steps*len(groups), func(rows *table.Table) (part []float64) {
+		for i, g := range groups {
 			patients := 0
-			if some.Rows > 0 {
-				patients = int(math.Round(total(weightsOf(some)) / own["largest"][i]))
+			if some := g.patients(rows); some.Rows > 0 {
+				patients = int(math.Round(total(weightsOf(some)) / largest[i]))
 			}
 			part = append(part, disclosure.SizeOf(patients, false)...)
-			continue
 		}
-		part = append(part, place(some, bounds, func(largest float64) int {
-			step := bounds - 1
-			for step > 0 && w.bound(step) < largest {
-				step--
-			}
-			return step
-		})...)
-	}
-	return part
+		return part
+	})
 }
 
 // Largest weights are first compared with bounds, and then looked for in parts of what is below.
@@ -148,38 +162,9 @@ func earliest(hospitals []float64) int {
 	return max(0, slices.IndexFunc(hospitals, func(n float64) bool { return n > 0 }))
 }
 
-// Take keeps what is known of the weights, and passes on the rest.
-func (w weighted) Take(known Known, sum []float64) (Known, error) {
-	own, now := known.part("weighting"), w.phase(known)
-	switch now {
-	case modelling:
-		next, err := w.propensity.model.Take(w.own(known), sum)
-		delete(next, "rows")
-		delete(next, "strata")
-		return known.join("weighting", next), err
-	case bounding:
-		var largest []float64
-		for hospitals := range slices.Chunk(sum, bounds) {
-			if largest = append(largest, w.bound(earliest(hospitals))); total(hospitals) == 0 {
-				largest[len(largest)-1] = 0 // the group is empty
-			}
-		}
-		return known.join("weighting", own.with("largest", largest...).with("width", largest[0])), counts(sum)
-	case refining:
-		width := own.one("width") / parts
-		own = own.with("largest", own.one("largest")-float64(float64(earliest(sum))*width)).with("width", width)
-		return known.join("weighting", own.with("refined", own.one("refined")+1)), counts(sum)
-	case sizing:
-		return known.join("weighting", own.with("sizes", sum...)), counts(sum)
-	case totalling:
-		known, sum = known.join("weighting", own.with("totals", sum[:2*w.arms()]...)), sum[2*w.arms():]
-	}
-	return w.Analysis.Take(known, sum)
-}
-
 // refused says why there are no weights, or names a group in which few patients have most of them. It is empty if there is
 // neither.
-func (w weighted) refused(known Known) string {
+func (w weighted) refused(known State) string {
 	if w.propensity != nil {
 		if why := w.propensity.uncertain(w.own(known)); why != "" {
 			return why
@@ -201,21 +186,21 @@ func (w weighted) refused(known Known) string {
 	return ""
 }
 
-// Opens adds what all hospitals learn of the weights.
-func (w weighted) Opens() string {
-	text := w.Analysis.Opens() + " How much weight each group has, and its largest weight to within a fifth."
+// Reveals adds what all hospitals learn of the weights.
+func (w weighted) Reveals() string {
+	text := w.Method.Reveals() + " How much weight each group has, and its largest weight to within a fifth."
 	if w.propensity != nil {
 		text += fmt.Sprintf(" How strongly %s depends on each item of ps(…).", w.propensity.model.outcome.Name)
 	}
 	return text
 }
 
-// Answer adds the weights to the analysis's answer.
-func (w weighted) Answer(known Known) []Answer {
+// Result adds the weights to the analysis's answer.
+func (w weighted) Result(known State) Answer {
 	if why := w.refused(known); why != "" {
-		return []Answer{{Refused: why}}
+		return Answer{Refused: why}
 	}
-	answers, own := w.Analysis.Answer(known), w.own(known)
+	a, own := w.Method.Result(known), w.own(known)
 	told := &Weights{Largest: Number(own.one("largest"))}
 	for arm := range w.arms() {
 		sum, squares := own["totals"][2*arm], own["totals"][2*arm+1]
@@ -223,7 +208,7 @@ func (w weighted) Answer(known Known) []Answer {
 		told.Effective = append(told.Effective, Number(sum*sum/squares))
 	}
 	if w.propensity != nil {
-		told.Propensity = w.propensity.model.Answer(own)[0].Terms
+		told.Propensity = w.propensity.model.Result(own).Terms
 		told.Treatment, told.Groups = w.propensity.model.outcome.Name, w.propensity.model.outcome.Levels
 		if told.Groups == nil {
 			told.Groups = []string{"0", "1"}
@@ -233,13 +218,11 @@ func (w weighted) Answer(known Known) []Answer {
 	if w.arms() > 1 {
 		least = min(least, own["totals"][2])
 	}
-	if w.exact && own.one("largest") > least/FewestPatients {
+	if w.exact && own.one("largest") > least/disclosure.FewestPatients {
 		note = " The largest weight is more than a tenth of what a group has in all: the answer rests on few patients."
 	}
-	for i := range answers {
-		if answers[i].Refused == "" {
-			answers[i].Weights, answers[i].Note = told, strings.TrimSpace(answers[i].Note+note)
-		}
+	if a.Refused == "" {
+		a.Weights, a.Note = told, strings.TrimSpace(a.Note+note)
 	}
-	return answers
+	return a
 }

@@ -20,7 +20,7 @@ type weightedGroup struct {
 }
 
 // weighed returns the groups whose weights are checked: all patients, those at each level, and those that numbers separate.
-func (q *Question) weighed(known Known, exact bool) []weightedGroup {
+func (q *Spec) weighed(known State, exact bool) []weightedGroup {
 	all := []weightedGroup{{}}
 	if exact {
 		return all
@@ -38,17 +38,17 @@ func (q *Question) weighed(known Known, exact bool) []weightedGroup {
 		}
 	}
 
-	if len(known["weighting/largest"]) == len(all) { // release 0.2.0 began this study, and checked levels only
+	if len(known.part("weighting")["largest"]) == len(all) { // release 0.2.0 began this study, and checked levels only
 		return all
 	}
 	return append(all, ofNumbers...)
 }
 
 // heavy returns the groups in which one patient has more than a tenth of the weight.
-func (q *Question) heavy(known Known, exact bool) (groups []group) {
+func (q *Spec) heavy(known State, exact bool) (groups []group) {
 	own := known.part("weighting")
 	for i, g := range q.weighed(known, exact) {
-		if own["sizes"] != nil && own["largest"][i] > 0 && total(disclosure.SizeAt(own["sizes"], i)) < FewestPatients {
+		if own["sizes"] != nil && own["largest"][i] > 0 && total(disclosure.SizeAt(own["sizes"], i)) < disclosure.FewestPatients {
 			groups = append(groups, g.group)
 		}
 	}

@@ -58,10 +58,7 @@ func (o *options) weighting() *weighting {
 }
 
 // weigh makes patients count as the weights say. Patients with the weight 0 are not in the question.
-func (q *Question) weigh(w *weighting, exact bool) {
-	if w == nil {
-		return
-	}
+func weigh(q *Spec, w *weighting, exact bool) {
 	if w.propensity != nil {
 		q.needs = union(q.needs, w.propensity.variables())
 		q.groups = append(q.groups, w.propensity.model.design.cells()...)
@@ -76,7 +73,7 @@ func (q *Question) weigh(w *weighting, exact bool) {
 }
 
 // of returns the weight of each row.
-func (w weighting) of(known Known, rows *table.Table) []float64 {
+func (w weighting) of(known State, rows *table.Table) []float64 {
 	if w.given != nil {
 		return rows.Columns[w.given.Name]
 	}
@@ -103,4 +100,25 @@ func (w weighting) totals(rows *table.Table) []float64 {
 		sums[2*arm+1] += x * x
 	}
 	return sums
+}
+
+// withWeights extends the reader of a kind by the argument weights, which that reader has to accept or refuse.
+func withWeights(read reader) reader {
+	return func(c call) (*Spec, error) {
+		q, err := read(c)
+		if err != nil {
+			return nil, err
+		}
+
+		o := options{call: c}
+		w := o.weighting()
+		if o.err != nil {
+			return nil, o.err
+		}
+		if w != nil {
+			weigh(q, w, c.Exact)
+		}
+
+		return q, nil
+	}
 }

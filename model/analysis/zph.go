@@ -29,12 +29,12 @@ func (p proportionalHazards) transforms() []string {
 }
 
 // usual returns how long patients are usually observed.
-func (p proportionalHazards) usual(known Known) scale {
+func (p proportionalHazards) usual(known State) scale {
 	return scales([]span{spanOf(0, p.time.Range[1])}, known["observed"], known.one("rows"))[0]
 }
 
 // transformed returns g(time) for each g.
-func (p proportionalHazards) transformed(known Known) (functions []func(time float64) float64) {
+func (p proportionalHazards) transformed(known State) (functions []func(time float64) float64) {
 	usual := p.usual(known)
 	if slices.Contains(p.transforms(), "km") {
 		functions = append(functions, p.curve().gone(known))

@@ -1,0 +1,239 @@
+package analysis
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"consilium/model/table"
+)
+
+// Only tells whether only coefficients open.
+func (q *Question) Only() bool { return q.shared() != nil || q.closed() != nil }
+
+// Solves tells whether the question waits for a step that is computed on shares.
+func (q *Question) Solves(known Known) bool {
+	return q.shared() != nil && q.refused(State(known)) == "" && q.shared().awaitsShares(State(known))
+}
+
+// Equations is this hospital's part of the coming step.
+func (q *Question) Equations(known Known, rows *table.Table, room float64) Equations {
+	return Equations(q.shared().equations(State(known), q.usable(q.brought(rows)), room))
+}
+
+// Solved is what is known after a step: the same bits at every hospital.
+func (q *Question) Solved(known Known, s Solution, room float64) Known {
+	return Known(q.shared().solved(State(known), stepOutput(s), room))
+}
+
+// Equations are this hospital's part of a step of Newton's method: derivatives of the loss by the
+// weights, divided by the number of all patients.
+type Equations struct {
+	// Factor is L of the second derivatives L·Lᵀ, times Scale: the lower triangle row by row. The sum over
+	// all hospitals has a trace of at most the room that was asked for.
+	Factor []float64
+	Scale  float64
+	// Gradient is the first derivatives. They and Figures are within ±1.
+	Gradient []float64
+	// Rough says that others follow this step, which may be off by a twentieth.
+	Rough bool
+	// Told is how much this hospital's patients tell about the weights from here on: the trace of its second
+	// derivatives. It is not shared.
+	Told float64
+
+	// The rest is for the last step. Figures say how well the model fits.
+	Last    bool
+	Figures []float64
+	// Combinations are those of the weights whose variances open.
+	Combinations [][]float64
+
+	// Deprecated: always false, since every step has its own Factor.
+	Kept bool
+}
+
+// Solution is what opens of a step: the sum's solution H⁻¹g, for H times Scale.
+type Solution struct {
+	Step []float64
+
+	// Of the last step: aᵀH⁻¹a of the combinations a, the sums of the figures, and, where H has no inverse, how
+	// far each column is without one, from 0 to 1.
+	Variances []float64
+	Figures   []float64
+	Without   []float64
+}
+
+// Closes tells whether the question waits for a fit that is computed on shares to its end.
+func (q *Question) Closes(known Known) bool {
+	state := State(known)
+	return q.closed() != nil && q.refused(state) == "" && state["rows"] != nil && isSearching(state)
+}
+
+// Linear tells whether the fit is one of a linear model, which takes Moments and not Patients.
+func (q *Question) Linear() bool { return q.closed().linear }
+
+// Moments are this hospital's part of a linear model, products times a scale.
+func (q *Question) Moments(rows *table.Table, scale float64) Moments {
+	return Moments(q.closed().moments(q.usable(q.brought(rows)), scale))
+}
+
+// Patients are those that this hospital contributes to the fit.
+func (q *Question) Patients(rows *table.Table) Patients {
+	return Patients(q.closed().patients(q.usable(q.brought(rows))))
+}
+
+// Patients are those of this hospital for a logistic regression.
+type Patients struct {
+	Columns  int         // the first is 1 in all patients
+	Values   []float64   // of the columns, patient by patient, within ±1
+	Outcomes []float64   // 0 or 1
+	Offsets  []float64   // known parts of the scores, within ±20; nil: none
+	Strata   bool        // each hospital has an intercept of its own: see Within
+	Combine  [][]float64 // turns the coefficients of these columns into those of the formula; nil: they are the same
+}
+
+// Within gives each hospital but the first a column of its own, which is 1 in its patients. Nobody sees who has none. A hospital without
+// patients shares a row that is none, in which the outcome is ½: it says nothing but that this column's coefficient is 0. And one whose
+// patients have all the same outcome says that of all of them, because they tell nothing about the other coefficients.
+func (p Patients) Within(hospital, hospitals int) Patients {
+	own := p
+	own.Columns, own.Values, own.Outcomes = p.Columns+hospitals-1, nil, slices.Clone(p.Outcomes)
+	dummies := make([]float64, hospitals-1)
+	if hospital > 0 {
+		dummies[hospital-1] = 1
+	}
+	same := !slices.ContainsFunc(p.Outcomes, func(y float64) bool { return y != p.Outcomes[0] })
+	for i := range p.Outcomes {
+		x := slices.Clone(p.Values[i*p.Columns : (i+1)*p.Columns])
+		if same {
+			clear(x[1:])
+			own.Outcomes[i] = 0.5
+		}
+		own.Values = append(append(own.Values, x...), dummies...)
+	}
+	if len(p.Outcomes) > 0 {
+		return own
+	}
+	if hospital == 0 { // then all columns together would be the first one
+		for i := range dummies {
+			dummies[i] = 1
+		}
+	}
+	own.Values, own.Outcomes = append(make([]float64, p.Columns), dummies...), []float64{0.5}
+	if p.Offsets != nil {
+		own.Offsets = []float64{0}
+	}
+	return own
+}
+
+// Moments are this hospital's part of a linear model.
+type Moments struct {
+	Size    int         // columns: the first is 1 in all patients, and the last the outcome
+	Factor  []float64   // L of the products L·Lᵀ of these columns, the lower triangle row by row
+	Sums    []int64     // of the products of the first column and each but the last; as integers with MomentBits behind the point
+	Squares []int64     // and of the squares of these
+	Strata  bool        // all columns but the first have a mean of 0 in each hospital, which has an intercept of its own
+	Combine [][]float64 // as in Patients
+}
+
+// Fitted is what opens: of each column that is not the same in all patients its coefficient, and the square of its error. In a
+// linear model the latter is per variance of the residuals, and these have a sum of squares.
+type Fitted struct {
+	Varying   []int
+	Estimates []float64
+	Variances []float64
+	Residuals float64
+}
+
+// Closed tells whether there is a regression of which nothing opens but its end.
+func (t Together) Closed() bool {
+	return slices.ContainsFunc(t, func(q *Question) bool { return q.closed() != nil || q.trainsOnShares() })
+}
+
+// SharesRecords tells whether patients' records leave the hospitals, split into secret shares. Linear models take averages.
+func (t Together) SharesRecords() bool {
+	return slices.ContainsFunc(t, func(q *Question) bool { return q.closed() != nil && !q.closed().linear || q.trainsOnShares() })
+}
+
+// CheckClosed refuses it where there are only two to compute it.
+func (t Together) CheckClosed() error {
+	if !t.Closed() {
+		return nil
+	}
+	return errors.New("reveal = \"answer\" takes three members: write reveal = \"coefficients\", or let a third one without patients help")
+}
+
+// Sparse says of a group in one hospital whether there is anybody, and how many it tells apart. Hospitals put it on
+// shares, and only whether the group is too small opens. Of a group that a question has made, nobody is too few, too:
+// Needed is 0 then, and never of others.
+type Sparse struct {
+	Any      int64
+	Patients int64
+	Needed   int64
+}
+
+// Sparse is this hospital's part of the check that comes before everything else; nil if there is none. All
+// hospitals come to one result: where one has lifted its limits, its own patients are not looked at.
+func (q *Question) Sparse(rows *table.Table) []Sparse {
+	if !q.Only() || q.together {
+		return nil
+	}
+	if q.exact {
+		return slices.Repeat([]Sparse{{Needed: 1}}, len(q.spec.groups))
+	}
+	usable, list := q.usable(q.brought(rows)), []Sparse(nil)
+	for _, g := range q.spec.groups {
+		n := g.count(usable)
+		list = append(list, Sparse{int64(number(n > 0)), int64(n), int64(number(n > 0 || !g.derived()))})
+	}
+	return list
+}
+
+// Checked is what is known after the check.
+func (q *Question) Checked(known Known, few []bool) Known {
+	marked := make([]float64, len(few))
+	for i, f := range few {
+		marked[i] = number(f)
+	}
+	return Known(State(known).with("few", marked...))
+}
+
+// tooFew names the first group that the check found; "" if it found none.
+func (q *Question) tooFew(few []float64) string {
+	i := slices.IndexFunc(few, func(f float64) bool { return f != 0 })
+	if i < 0 {
+		return ""
+	}
+	return fmt.Sprintf("%s concerns too few patients: whichever hospital's are taken away, %d must be left at %d others%s",
+		q.named(i), FewestPatients, FewestHospitals-1, q.orNone(i))
+}
+
+// orNone is what people are told of a group that may have nobody.
+func (q *Question) orNone(i int) string {
+	if q.spec.groups[i].derived() {
+		return ""
+	}
+	return " or none"
+}
+
+// named is the group that place i of the check is about.
+func (q *Question) named(i int) string { return q.spec.groups[i].String() }
+
+// Fitted returns what is known after the fit on shares. f is nil if there is no unique fit.
+func (q *Question) Fitted(known Known, f *Fitted) Known {
+	return Known(q.closed().withFit(State(known), (*fitOutput)(f)))
+}
+
+// MomentBits is the number of fractional bits with which a column's sum of squares is exact over 2²⁵ patients.
+const MomentBits = momentBits
+
+// shared returns the regression whose Newton steps are solved on shares, or nil.
+func (q *Question) shared() *sharedRegression {
+	r, _ := q.spec.analysis.(*sharedRegression)
+	return r
+}
+
+// closed returns the regression that is fitted entirely on shares, or nil.
+func (q *Question) closed() *closedRegression {
+	r, _ := q.spec.analysis.(*closedRegression)
+	return r
+}

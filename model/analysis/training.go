@@ -1,0 +1,187 @@
+package analysis
+
+import (
+	"context"
+
+	"consilium/internal/curve"
+	"consilium/model"
+	"consilium/model/fitted"
+	"consilium/model/table"
+)
+
+// Evaluation describes a network after a number of rounds. Round 0 is the untrained network.
+type Evaluation struct {
+	Round int
+
+	// Metrics were measured on Tested test patients. They are empty where the network has not been evaluated.
+	Metrics map[string]float64
+	Tested  int
+
+	// Examples and Hospitals were in the sum that led to this network. They are 0 in round 0.
+	Examples  int
+	Hospitals int
+}
+
+// Training is the progress of one nnet question.
+type Training struct {
+	Question int // its index
+	Title    string
+	Metrics  []string     // their names; none without test patients
+	Curve    []Evaluation // by ascending round; the last is that of the latest network
+	Rounds   int          // planned
+
+	Best         string // the metric that chooses the model; "" keeps the last
+	Least        bool   // smaller values of it are better
+	Patience     int    // rounds without a better value that end the training; 0: no early stopping
+	BestRound    int    // of Model
+	StoppedEarly bool
+
+	refused, done bool
+	auc           Number // of Model, once the network is done; else 0
+
+	Model *fitted.Model // nil if a model file cannot hold a term, such as a spline
+	Last  *fitted.Model // nil if that is Model
+}
+
+// Trainings returns the networks that have weights so far. It may be called after any round, so that a study that is stopped keeps
+// its models.
+func (t Together) Trainings(known Known) (all []Training) {
+	for i, own := range t.parts(known) {
+		q, n := t[i], t[i].network()
+		if n == nil {
+			continue
+		}
+		p, ok := n.progress(own)
+		if !ok {
+			continue
+		}
+
+		finish := func(m *fitted.Model) *fitted.Model {
+			return q.finish(Answer{Model: m, Rows: &Rows{Used: int(own.one("rows"))}}, int(own.one("strata"))).Model
+		}
+		training := Training{
+			Question: i, Title: q.Title, Metrics: p.metrics, Rounds: n.rounds,
+			Best: n.rule.Metric, Least: n.rule.Least, Patience: n.rule.Patience, BestRound: p.bestRound, StoppedEarly: p.stoppedEarly,
+			refused: p.refused, done: p.done, auc: p.auc,
+			Model: finish(p.best), Last: finish(p.last),
+		}
+		for _, point := range p.points {
+			training.Curve = append(training.Curve, evaluationOf(point))
+		}
+		all = append(all, training)
+	}
+
+	return all
+}
+
+func evaluationOf(p curve.Point) Evaluation {
+	return Evaluation{Round: p.Round, Metrics: p.Metrics, Tested: p.Tested, Examples: p.Examples, Hospitals: p.Hospitals}
+}
+
+// Report returns the part of a training's report that all hospitals share. It reports false before the first round, and for a
+// network that is refused, whose models must not be used.
+func (t Training) Report() (curve.Report, bool) {
+	r := curve.Report{Title: t.Title, Question: t.Question + 1, Chosen: t.BestRound}
+	r.Metrics, r.Rounds = append([]string{}, t.Metrics...), t.Rounds
+	r.Rule = curve.Rule{Metric: t.Best, Least: t.Least, Patience: t.Patience}
+	for _, e := range t.Curve {
+		r.Points = append(r.Points, e.Point())
+	}
+
+	switch {
+	case t.done && t.StoppedEarly:
+		r.End = curve.Early
+	case t.done:
+		r.End = curve.Finished
+	}
+	if t.auc > 0 {
+		r.Final = map[string]float64{"auc": float64(t.auc)}
+	}
+	return r, r.Round() > 0 && !t.refused
+}
+
+// Point returns the evaluation as a point of a learning curve.
+func (e Evaluation) Point() curve.Point {
+	return curve.Point{Round: e.Round, Metrics: e.Metrics, Tested: e.Tested, Examples: e.Examples, Hospitals: e.Hospitals}
+}
+
+// TrainingRound returns the number of the round of training that the next sum completes, or 0 if no network takes a step in it.
+func (t Together) TrainingRound(known Known) (round int) {
+	for i, own := range t.parts(known) {
+		if n := t[i].network(); n != nil {
+			round = max(round, n.nextRound(own))
+		}
+	}
+	return round
+}
+
+// EvaluateHere evaluates the latest weights of each network on this hospital's own test patients, by the index of its question.
+// The figures are for the hospital's own people, and never leave it.
+func (t Together) EvaluateHere(known Known, rows *table.Table) map[int]Evaluation {
+	all := map[int]Evaluation{}
+	for i, own := range t.parts(known) {
+		q := t[i]
+		if q.network() == nil {
+			continue
+		}
+		if p, ok := q.network().evaluateHere(own, q.usable(q.brought(rows))); ok {
+			all[i] = evaluationOf(p)
+		}
+	}
+	return all
+}
+
+// Right is how many of this hospital's patients who are held back the network judges rightly now: a share in
+// [0, 1]. It is for the hospital's own people, and never leaves it. Of several networks it is the first whose
+// outcome is a category; false where there is none, or nobody is held back, or nothing is learned yet.
+func (t Together) Right(known Known, rows *table.Table) (share float64, ok bool) {
+	for i, q := range t {
+		if n := q.network(); n != nil && n.classifies() {
+			return n.right(State(t.Of(known, i)), q.usable(rows))
+		}
+	}
+	return 0, false
+}
+
+// RightAlone is what Right would be in the end if the network learned from this hospital's patients only.
+func (t Together) RightAlone(ctx context.Context, rows *table.Table) (share float64, ok bool) {
+	for _, q := range t {
+		if n := q.network(); n != nil && n.classifies() && !n.onShares {
+			return n.rightAlone(ctx, q.usable(rows))
+		}
+	}
+	return 0, false
+}
+
+// SharedTraining is a network that is to be trained on secret shares.
+type SharedTraining struct {
+	Program      *model.Program     // its task has the ranges of the columns
+	Standardiser model.Standardiser // of all hospitals
+	Rows         *model.Dataset     // of this hospital
+}
+
+// Trains reports whether the question waits for a training on secret shares.
+func (q *Question) Trains(known Known) bool {
+	state := State(known)
+	return q.network() != nil && state["rows"] != nil && q.refused(state) == "" && q.network().awaitsShares(state)
+}
+
+// SharedTraining returns this hospital's part of that training.
+func (q *Question) SharedTraining(known Known, rows *table.Table) (SharedTraining, error) {
+	s, err := q.network().sharedInput(State(known), q.usable(q.brought(rows)))
+	return SharedTraining(s), err
+}
+
+// Trained returns what is known after the training. Without weights, it left the range of the fixed-point numbers.
+func (q *Question) Trained(known Known, weights []float64) Known {
+	return Known(q.network().withTrained(State(known), weights))
+}
+
+// trainsOnShares reports whether the question puts patients' rows on secret shares to train a network.
+func (q *Question) trainsOnShares() bool { return q.network() != nil && q.network().onShares }
+
+// network returns the network that the question trains, or nil.
+func (q *Question) network() *network {
+	n, _ := q.spec.analysis.(*network)
+	return n
+}
