@@ -92,8 +92,8 @@ type Survival struct {
 	Ends []Number `json:"intervals,omitempty"`
 }
 
-// noted adds a sentence to the note.
-func (a *Answer) noted(text string) { a.Note = strings.TrimSpace(a.Note + " " + text) }
+// addNote adds a sentence to the note.
+func addNote(a *Answer, text string) { a.Note = strings.TrimSpace(a.Note + " " + text) }
 
 // Number is null in JSON when it is not defined.
 type Number float64

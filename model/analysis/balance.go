@@ -9,9 +9,9 @@ import (
 
 // balanced is a Table 1 that also says how similar the groups are with weights.
 type balanced struct {
-	baseline
-	question *Spec
-	exact    bool
+	tableOne
+	spec  *Spec
+	exact bool
 }
 
 // Balance is a number, or a level of a category, without weights and with them.
@@ -37,11 +37,11 @@ type item struct {
 }
 
 // items returns the items that can be shown. It leaves out those in which few patients have most of the weight.
-func (b balanced) items(known State) (told baseline, list []item) {
-	told = b.shown(known)
-	weak := b.question.heavy(known, b.exact)
-	for i, v := range told.variables {
-		if told.overall[v.Name] || slices.ContainsFunc(weak, func(g group) bool { return g.isOf(v) }) {
+func (b balanced) items(state State) (shown tableOne, list []item) {
+	shown = b.disclosable(state)
+	weak := b.spec.dominatedGroups(state, b.exact)
+	for i, v := range shown.variables {
+		if shown.overall[v.Name] || slices.ContainsFunc(weak, func(g group) bool { return g.isOf(v) }) {
 			continue
 		}
 		if v.Levels == nil {
@@ -52,31 +52,31 @@ func (b balanced) items(known State) (told baseline, list []item) {
 			list = append(list, item{i, 1 + level})
 		}
 	}
-	return told, list
+	return shown, list
 }
 
 // Step puts two weighted sums for each item and group before the table's first step.
-func (b balanced) Step(known State) Step {
-	plain := b.baseline.Step(known)
-	if known["balance"] != nil {
+func (b balanced) Step(state State) Step {
+	plain := b.tableOne.Step(state)
+	if state["balance"] != nil {
 		return plain
 	}
 
-	told, items := b.items(known)
+	shown, items := b.items(state)
 	if len(items) == 0 {
-		return plain.then(func(known State) State { return known.with("balance", []float64{}...) })
+		return plain.then(func(state State) State { return state.with("balance", []float64{}...) })
 	}
 
-	sums := store("balance", 2*len(items)*told.groups(), func(rows *table.Table) []float64 { return weightedSums(told, items, rows) })
+	sums := store("balance", 2*len(items)*shown.groups(), func(rows *table.Table) []float64 { return weightedSums(shown, items, rows) })
 	return concat(sums, plain)
 }
 
 // weightedSums returns, for each item and group, the weight of the patients who have a value and the weighted sum of the values.
-func weightedSums(told baseline, items []item, rows *table.Table) (part []float64) {
+func weightedSums(shown tableOne, items []item, rows *table.Table) (part []float64) {
 	weights := weightsOf(rows)
 	for _, it := range items {
-		v := told.variables[it.variable]
-		sums, s := make([]float64, 2*told.groups()), spanOf(v.Range[0], v.Range[1])
+		v := shown.variables[it.variable]
+		sums, s := make([]float64, 2*shown.groups()), spanOf(v.Range[0], v.Range[1])
 		for row, x := range rows.Columns[v.Name] {
 			if x != x {
 				continue
@@ -84,11 +84,11 @@ func weightedSums(told baseline, items []item, rows *table.Table) (part []float6
 			if it.level < 0 {
 				x = (x - s.middle) / s.half
 			} else {
-				x = number(slices.Contains(told.lots[v.Name][it.level], int(x)))
+				x = indicator(slices.Contains(shown.mergedLevels[v.Name][it.level], int(x)))
 			}
 			g := 0
-			if told.by != nil {
-				g = int(rows.Columns[told.by.Name][row])
+			if shown.by != nil {
+				g = int(rows.Columns[shown.by.Name][row])
 			}
 			sums[2*g] += weights[row]
 			sums[2*g+1] += weights[row] * x
@@ -98,17 +98,17 @@ func weightedSums(told baseline, items []item, rows *table.Table) (part []float6
 	return part
 }
 
-func (b balanced) Result(known State) Answer {
-	a := b.baseline.Result(known)
-	told, items := b.items(known)
+func (b balanced) Result(state State) Answer {
+	a := b.tableOne.Result(state)
+	shown, items := b.items(state)
 	for i, it := range items {
-		v := told.variables[it.variable]
-		samples, line, s := told.itemIn(known, it), Balance{Variable: v.Name}, spanOf(v.Range[0], v.Range[1])
+		v := shown.variables[it.variable]
+		samples, line, s := shown.itemIn(state, it), Balance{Variable: v.Name}, spanOf(v.Range[0], v.Range[1])
 		if it.level >= 0 {
 			line.Level, s = v.Levels[it.level], span{0, 1}
 		}
 		for g, own := range samples {
-			sums := known["balance"][2*(i*told.groups()+g):]
+			sums := state["balance"][2*(i*shown.groups()+g):]
 			line.Before.Mean = append(line.Before.Mean, Number(own.mean))
 			line.After.Mean = append(line.After.Mean, Number(s.middle+s.half*sums[1]/sums[0]))
 		}
@@ -124,15 +124,15 @@ func (b balanced) Result(known State) Answer {
 }
 
 // itemIn returns the samples of an item in the groups. A level is 1 in patients who have it, and 0 in the others.
-func (b baseline) itemIn(known State, it item) []sample {
+func (b tableOne) itemIn(state State, it item) []sampleMoments {
 	if it.level < 0 {
-		return b.samples(known, it.variable)
+		return b.samples(state, it.variable)
 	}
-	var samples []sample
+	var samples []sampleMoments
 	for g := range b.groups() {
-		counts := b.sums(known, it.variable, g)
-		n, share := total(counts), counts[it.level]/total(counts)
-		samples = append(samples, sample{n, share, share * (1 - share) * n / (n - 1)})
+		counts := b.sums(state, it.variable, g)
+		n, share := sumOf(counts), counts[it.level]/sumOf(counts)
+		samples = append(samples, sampleMoments{n, share, share * (1 - share) * n / (n - 1)})
 	}
 	return samples
 }

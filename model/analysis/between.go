@@ -51,8 +51,10 @@ func (t Together) BetweenTwo() Known {
 	return known
 }
 
-// needed is how many hospitals have to have enough patients.
-func needed(known State) float64 { return cmp.Or(known.one("between"), disclosure.FewestHospitals) }
+// minHospitals is how many hospitals have to have enough patients.
+func minHospitals(state State) float64 {
+	return cmp.Or(state.scalar("between"), disclosure.FewestHospitals)
+}
 
 // StepsOfTwo returns the largest number of steps that a regression takes between two hospitals.
 func (q *Question) StepsOfTwo() int { return q.shared().stepsOfTwo() }

@@ -17,7 +17,7 @@ const blockRows = 4096
 // order, so the result has the same bits on any number of processors.
 func inBlocks(n int, sums func(from, to int) []float64) []float64 {
 	parts := make([][]float64, max(1, (n+blockRows-1)/blockRows))
-	each(len(parts), func(i int) { parts[i] = sums(i*blockRows, min(n, (i+1)*blockRows)) })
+	parallel(len(parts), func(i int) { parts[i] = sums(i*blockRows, min(n, (i+1)*blockRows)) })
 	total := parts[0]
 	for _, part := range parts[1:] {
 		for j, x := range part {
@@ -27,8 +27,8 @@ func inBlocks(n int, sums func(from, to int) []float64) []float64 {
 	return total
 }
 
-// each calls do for 0 to n−1, on all processors. A panic in do is raised in the caller's goroutine, where it can be recovered.
-func each(n int, do func(i int)) {
+// parallel calls do for 0 to n−1, on all processors. A panic in do is raised in the caller's goroutine, where it can be recovered.
+func parallel(n int, do func(i int)) {
 	var next atomic.Int64
 	var all sync.WaitGroup
 	failures := make([]error, min(n, runtime.GOMAXPROCS(0)))
@@ -49,8 +49,8 @@ func each(n int, do func(i int)) {
 	}
 }
 
-// between selects consecutive rows of a table.
-func between(t *table.Table, from, to int) *table.Table {
+// rowRange selects consecutive rows of a table.
+func rowRange(t *table.Table, from, to int) *table.Table {
 	some := &table.Table{Dictionary: t.Dictionary, Rows: to - from, Columns: make(map[string][]float64, len(t.Columns))}
 	for name, values := range t.Columns {
 		some.Columns[name] = values[from:to]

@@ -2,10 +2,10 @@ package analysis
 
 import "math"
 
-// root finds where f is 0 between two points at which its signs differ (Brent 1973, Algorithms for Minimization without
+// brent finds where f is 0 between two points at which its signs differ (Brent 1973, Algorithms for Minimization without
 // Derivatives, 4). It takes the steps of R's uniroot and stops where that does. R's answers have an error of up to 10⁻⁴, and a
 // reader who compares sees the same digits.
-func root(f func(float64) float64, from, to float64) float64 {
+func brent(f func(float64) float64, from, to float64) float64 {
 	const epsilon = 0x1p-52
 	tolerance := math.Pow(epsilon, 0.25)
 	a, b := from, to // b is the best point, a the one before it, and c has the other sign

@@ -12,20 +12,20 @@ import (
 type call struct {
 	formula.Expr
 	settings
-	kinds    kindList
-	*reading      // shared with calls inside
-	compared bool // it is only asked how likely the model is, to compare it with another one
+	kinds          kindList
+	*scope              // shared with calls inside
+	likelihoodOnly bool // it is only asked how likely the model is, to compare it with another one
 }
 
-// reading is what the calls of one question have in common.
-type reading struct {
-	made      []*derivation     // variables that the question defines itself, such as outcome == 'relapse'
+// scope is what the calls of one question have in common.
+type scope struct {
+	derived   []*derivation     // variables that the question defines itself, such as outcome == 'relapse'
 	coded     []*table.Variable // categories that have columns in a design
 	groupedBy *table.Variable   // of a Table 1
 	empty     map[string][]int  // their levels without patients, by their names
 
-	positive []string // variables whose logarithm is taken: a value that is not positive counts as missing
-	happened string   // the event of a binary outcome, such as "status = recurred"
+	positive   []string // variables whose logarithm is taken: a value that is not positive counts as missing
+	eventLabel string   // the event of a binary outcome, such as "status = recurred"
 }
 
 // inside returns a call within this one, such as ps(arm ~ age) in weights = ps(arm ~ age).
@@ -106,23 +106,23 @@ func (c call) event(e formula.Expr) (*table.Variable, error) {
 	if err != nil {
 		return nil, err
 	}
-	if c.guessed(v) {
+	if c.isGuessed(v) {
 		return nil, e.Errorf("say which value of %s is the event, as in %[1]s == %q or %[1]s == %[3]q: only the alphabet orders its levels",
 			e.Names()[0], v.Levels[0], v.Levels[1])
 	}
 
-	if c.happened == "" && v.Levels == nil {
-		c.happened = v.Name + " = 1"
-	} else if c.happened == "" {
-		c.happened = level{v, 1}.String()
+	if c.eventLabel == "" && v.Levels == nil {
+		c.eventLabel = v.Name + " = 1"
+	} else if c.eventLabel == "" {
+		c.eventLabel = level{v, 1}.String()
 	}
 
 	return v, nil
 }
 
-// ordered refuses a category whose order decides the answer, and is a guess. needed says what the order is for.
-func (c call) ordered(e formula.Expr, v *table.Variable, needed string) error {
-	if !c.guessed(v) {
+// checkOrder refuses a category whose order decides the answer, and is a guess. needed says what the order is for.
+func (c call) checkOrder(e formula.Expr, v *table.Variable, needed string) error {
+	if !c.isGuessed(v) {
 		return nil
 	}
 
@@ -130,8 +130,8 @@ func (c call) ordered(e formula.Expr, v *table.Variable, needed string) error {
 		"factor(%[1]s, levels = c(\"%[3]s\"))", e.Names()[0], needed, strings.Join(v.Levels, `", "`))
 }
 
-// several finds a category with more than two levels.
-func (c call) several(e formula.Expr) (*table.Variable, error) {
+// multilevel finds a category with more than two levels.
+func (c call) multilevel(e formula.Expr) (*table.Variable, error) {
 	v, err := c.category(e)
 	if err == nil && len(v.Levels) == 2 {
 		return nil, e.Errorf("%s has two levels: ask glm(%[1]s ~ …, binomial)", v.Name)
@@ -139,8 +139,8 @@ func (c call) several(e formula.Expr) (*table.Variable, error) {
 	return v, err
 }
 
-// measure finds a variable that is a number.
-func (c call) measure(e formula.Expr) (*table.Variable, error) {
+// numeric finds a variable that is a number.
+func (c call) numeric(e formula.Expr) (*table.Variable, error) {
 	v, err := c.variable(e)
 	if err == nil && v.Levels != nil {
 		return nil, e.Errorf("%s is a category, and here a number is needed", v.Name)

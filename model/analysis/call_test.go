@@ -25,7 +25,7 @@ func TestOutcomeByACondition(t *testing.T) {
 		own.Columns["died"] = slices.Clone(rows.Columns["smoker"])
 		for row, level := range own.Columns["died"] {
 			if level == level {
-				own.Columns["died"][row] = number(level == 2)
+				own.Columns["died"][row] = indicator(level == 2)
 			}
 		}
 		same[i] = &own
@@ -57,9 +57,9 @@ func TestOptions(t *testing.T) {
 		return &options{call: call{Expr: e, settings: settings{Dictionary: ward}}, example: "f(y ~ x, a = 1)"}
 	}
 	o := read(`f(y ~ x, kind = "B", other = A, yes = TRUE, no = F, ends = c(-1, 2.5), by = arm, ps(arm ~ age))`)
-	if o.text("kind", "A", "A", "B") != "B" || o.text("other", "B", "A", "B") != "A" || o.text("none", "C", "A") != "C" ||
-		!o.yes("yes") || o.yes("no") || o.yes("none") || !slices.Equal(o.numbers("ends", -9, 9, 0), []float64{-1, 2.5}) ||
-		o.variable("by").Name != "arm" || o.variable("none") != nil || o.err != nil {
+	if o.choice("kind", "A", "A", "B") != "B" || o.choice("other", "B", "A", "B") != "A" || o.choice("none", "C", "A") != "C" ||
+		!o.flag("yes") || o.flag("no") || o.flag("none") || !slices.Equal(o.numbers("ends", -9, 9, 0), []float64{-1, 2.5}) ||
+		o.variableOf("by").Name != "arm" || o.variableOf("none") != nil || o.err != nil {
 		t.Errorf("%+v", o.err)
 	}
 	for text, want := range map[string]string{
@@ -71,9 +71,9 @@ func TestOptions(t *testing.T) {
 		"f(y ~ x, by = arn)":      `column 15: unknown variable "arn"; did you mean "arm"?`,
 	} {
 		o := read(text)
-		o.text("a", "A", "A", "B")
-		o.yes("yes")
-		o.variable("by")
+		o.choice("a", "A", "A", "B")
+		o.flag("yes")
+		o.variableOf("by")
 		if o.err == nil || o.err.Error() != want {
 			t.Errorf("%s: %v, want %s", text, o.err, want)
 		}

@@ -13,7 +13,7 @@ import (
 // findCellMeans chooses the category that takes the place of the intercept.
 func (d *design) findCellMeans(right formula.Expr) error {
 	at := slices.IndexFunc(d.terms, func(t []int) bool { return len(t) == 1 && d.factors[t[0]].variable.Levels != nil })
-	if at < 0 || d.strata {
+	if at < 0 || d.byHospital {
 		return right.Errorf("a regression through the origin is not offered: - 1 needs a category, and no strata(hospital); leave it out")
 	}
 	d.cellMeans = &d.terms[at][0]
@@ -21,9 +21,9 @@ func (d *design) findCellMeans(right formula.Expr) error {
 	return nil
 }
 
-// withoutIntercept adds the intercept to each level of that category. df is that of the t distribution, or 0.
-func (a *Answer) withoutIntercept(d *design, df float64) {
-	f, b := *d.cellMeans, coefficientsOf{a.Terms, a.Covariance, df}
+// toCellMeans adds the intercept to each level of that category. df is that of the t distribution, or 0.
+func toCellMeans(a *Answer, d *design, df float64) {
+	f, b := *d.cellMeans, coefficientSet{a.Terms, a.Covariance, df}
 	first := d.factors[f].usedLevels()[0]
 	own := func(c column) bool { return slices.Equal(c.factors, []int{f}) }
 
@@ -45,7 +45,7 @@ func (a *Answer) withoutIntercept(d *design, df float64) {
 	for j, c := range d.columns {
 		if j == slices.IndexFunc(d.columns, own) {
 			t := a.Terms[0]
-			t.Term, t.Factors = column{}.times(d, f, first).name, factorsText(d.factors[f].fitted(first))
+			t.Term, t.Factors = column{}.times(d, f, first).name, factorsText(d.factors[f].fittedFactor(first))
 			add(t, 0)
 		}
 		if own(c) {
@@ -58,7 +58,7 @@ func (a *Answer) withoutIntercept(d *design, df float64) {
 	if a.Model != nil { // its intercept becomes 0
 		all, zero := a.Model.Coefficients, 0.0
 		reference := fitted.Coefficient{Estimate: all[0].Estimate}
-		reference.Name, reference.Factors = column{}.times(d, f, first).name, []fitted.Factor{d.factors[f].fitted(first)}
+		reference.Name, reference.Factors = column{}.times(d, f, first).name, []fitted.Factor{d.factors[f].fittedFactor(first)}
 		for j, c := range d.columns {
 			if own(c) && all[1+j].Estimate != nil && reference.Estimate != nil {
 				sum := *all[1+j].Estimate + *reference.Estimate

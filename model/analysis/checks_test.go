@@ -9,7 +9,7 @@ func TestChecksOpenLessThanPatientsHave(t *testing.T) {
 	tables := invented()
 	opened := func(patients int) (numbers, columns int, checked bool) {
 		q := question(t, text, Context{Dictionary: ward})
-		p := q.spec.analysis.(proportionalHazards)
+		p := q.spec.method.(coxModel)
 		some := tables[:0:0]
 		for i, rows := range tables {
 			left := patients / len(tables)

@@ -8,17 +8,17 @@ import (
 	"consilium/model/table"
 )
 
-// closedRegression is a regression of which nothing opens but its end. Hospitals put their patients on shares, or of a
+// closedFit is a regression of which nothing opens but its end. Hospitals put their patients on shares, or of a
 // linear model averages, and all steps are taken there. Before that, only hospitals and patients are counted.
-type closedRegression struct {
-	fit
+type closedFit struct {
+	linearPredictor
 	inputs *design // the centred columns, which are put on shares
 }
 
 // withFit returns the state after the fit; nil: there is none.
-func (r closedRegression) withFit(known State, f *fitOutput) State {
-	own := State{"outcome": {endless}}
-	if f != nil && r.linear && f.Residuals < minResidual*minResidual*known.one("rows") {
+func (r closedFit) withFit(state State, f *fitOutput) State {
+	own := State{"outcome": {diverged}}
+	if f != nil && r.linear && f.Residuals < minResidual*minResidual*state.scalar("rows") {
 		own = State{"outcome": {unfinished}}
 	} else if f != nil {
 		f = r.inOwnUnit(*f)
@@ -27,7 +27,7 @@ func (r closedRegression) withFit(known State, f *fitOutput) State {
 			own["varying"] = append(own["varying"], float64(j))
 		}
 	}
-	return known.join("model", own)
+	return state.join("model", own)
 }
 
 // minResidual is the smallest standard deviation of the residuals, as a share of the outcome's range, for which the fixed point
@@ -35,7 +35,7 @@ func (r closedRegression) withFit(known State, f *fitOutput) State {
 const minResidual = 1e-3
 
 // inOwnUnit converts a fit of the centred outcome into one of the outcome divided by unit.
-func (r closedRegression) inOwnUnit(f fitOutput) *fitOutput {
+func (r closedFit) inOwnUnit(f fitOutput) *fitOutput {
 	s := r.outcomeScale()
 	if s.center == 0 {
 		return &f
@@ -53,7 +53,7 @@ func (r closedRegression) inOwnUnit(f fitOutput) *fitOutput {
 }
 
 // outcomeScale brings the outcome of a linear model, less its offset, within ±1.
-func (r closedRegression) outcomeScale() scale {
+func (r closedFit) outcomeScale() scale {
 	s := spanOf(r.outcome.Range[0], r.outcome.Range[1])
 	if !r.linear || !farFromZero(s) {
 		return scale{0, r.unit()}
@@ -64,7 +64,7 @@ func (r closedRegression) outcomeScale() scale {
 
 // combine returns the matrix that turns the coefficients of the inputs into those of the formula's columns, both divided by their
 // largest values. It is nil if no input is centred.
-func (r closedRegression) combine() [][]float64 {
+func (r closedFit) combine() [][]float64 {
 	rows := make([][]float64, 1+len(r.design.columns))
 	for j, s := range append([]span{{half: 1}}, r.inputs.spans()...) {
 		rows[j] = make([]float64, len(rows))
@@ -83,12 +83,12 @@ func (r closedRegression) combine() [][]float64 {
 	return rows
 }
 
-// mostClosed is how many values of patients are put on shares: then each hospital of four sends 250 MB.
-const mostClosed = 250_000
+// maxSharedValues is how many values of patients are put on shares: then each hospital of four sends 250 MB.
+const maxSharedValues = 250_000
 
 // tooLarge tells whether a logistic regression of so many patients is refused.
-func (r closedRegression) tooLarge(patients float64) bool {
-	return !r.linear && patients*float64(1+len(r.design.columns)) > mostClosed
+func (r closedFit) tooLarge(patients float64) bool {
+	return !r.linear && patients*float64(1+len(r.design.columns)) > maxSharedValues
 }
 
 // onShares returns the method that fits a regression on secret shares: all of it if closed, and else each Newton step. It returns
@@ -99,16 +99,16 @@ func onShares(m Method, closed bool) Method {
 	case !ok:
 		return m
 	case closed:
-		return &closedRegression{r.fit, r.design.centred(false)}
+		return &closedFit{r.linearPredictor, r.design.centred(false)}
 	}
 
-	shared := &sharedRegression{fit: r.fit, formula: r.design}
+	shared := &stepwiseFit{linearPredictor: r.linearPredictor, formula: r.design}
 	shared.design = r.design.centred(true)
 	return shared
 }
 
 // isSearching reports whether a fit on shares has not ended.
-func isSearching(known State) bool { return known.part("model").one("outcome") == searching }
+func isSearching(state State) bool { return state.part("model").scalar("outcome") == searching }
 
 // largest is the largest value that a column can have. Columns are divided by it.
 func largest(s span) float64 {
@@ -119,7 +119,7 @@ func largest(s span) float64 {
 }
 
 // unit is that of the outcome, less its offset.
-func (r closedRegression) unit() float64 {
+func (r closedFit) unit() float64 {
 	if !r.linear {
 		return 1
 	}
@@ -130,12 +130,12 @@ func (r closedRegression) unit() float64 {
 	return unit
 }
 
-func (r closedRegression) patients(rows *table.Table) patientInput {
+func (r closedFit) patients(rows *table.Table) patientInput {
 	p := patientInput{
 		Columns:  1 + len(r.design.columns),
 		Values:   r.values(rows),
 		Outcomes: rows.Columns[r.outcome.Name],
-		Strata:   r.design.strata,
+		Strata:   r.design.byHospital,
 		Combine:  r.combine(),
 	}
 	if r.design.offset != nil {
@@ -145,12 +145,12 @@ func (r closedRegression) patients(rows *table.Table) patientInput {
 }
 
 // values are those of the columns, patient by patient.
-func (r closedRegression) values(rows *table.Table) (values []float64) {
+func (r closedFit) values(rows *table.Table) (values []float64) {
 	spans := r.inputs.spans()
 	for _, row := range r.inputs.matrix(rows, len(spans)) {
 		values = append(values, 1)
 		for j, v := range row {
-			values = append(values, within(v/largest(spans[j])))
+			values = append(values, clampUnit(v/largest(spans[j])))
 		}
 	}
 	return values
@@ -161,23 +161,23 @@ const momentBits = 14
 
 const momentUnit = 1 << momentBits
 
-// each calls do with the columns and the outcome of each patient.
-func (r closedRegression) each(rows *table.Table, do func(x []float64)) {
+// eachPatient calls do with the columns and the outcome of each patient.
+func (r closedFit) eachPatient(rows *table.Table, do func(x []float64)) {
 	k, values, offsets := 1+len(r.design.columns), r.values(rows), r.design.offsets(rows)
 	unit := r.outcomeScale()
 	for i, y := range rows.Columns[r.outcome.Name] {
-		do(append(values[i*k:(i+1)*k:(i+1)*k], within(unit.of(y-offsets[i]))))
+		do(append(values[i*k:(i+1)*k:(i+1)*k], clampUnit(unit.standardise(y-offsets[i]))))
 	}
 }
 
-func (r closedRegression) moments(rows *table.Table, scale float64) momentInput {
+func (r closedFit) moments(rows *table.Table, scale float64) momentInput {
 	k := 1 + len(r.design.columns)
 	size := k + 1
 	means := make([]float64, size)
-	if r.design.strata && rows.Rows > 0 {
+	if r.design.byHospital && rows.Rows > 0 {
 		means = inBlocks(rows.Rows, func(from, to int) []float64 {
 			part := make([]float64, size)
-			r.each(between(rows, from, to), func(x []float64) {
+			r.eachPatient(rowRange(rows, from, to), func(x []float64) {
 				for a, v := range x[1:] {
 					part[1+a] += v / float64(rows.Rows)
 				}
@@ -188,7 +188,7 @@ func (r closedRegression) moments(rows *table.Table, scale float64) momentInput 
 	sums := inBlocks(rows.Rows, func(from, to int) []float64 {
 		part := make([]float64, size*size+2*k)
 		products, whole := part[:size*size], part[size*size:]
-		r.each(between(rows, from, to), func(x []float64) {
+		r.eachPatient(rowRange(rows, from, to), func(x []float64) {
 			for a := range x {
 				x[a] -= means[a]
 			}
@@ -204,29 +204,29 @@ func (r closedRegression) moments(rows *table.Table, scale float64) momentInput 
 		})
 		return part
 	})
-	m := momentInput{Size: size, Strata: r.design.strata, Combine: r.combine()}
+	m := momentInput{Size: size, Strata: r.design.byHospital, Combine: r.combine()}
 	for i := range size * size {
 		sums[i] *= scale
 	}
-	m.Factor = triangular(sums[:size*size], size)
+	m.Factor = choleskyFactor(sums[:size*size], size)
 	for j := range k {
 		m.Sums, m.Squares = append(m.Sums, int64(sums[size*size+j])), append(m.Squares, int64(sums[size*size+k+j]))
 	}
 	return m
 }
 
-func within(v float64) float64 { return max(-1, min(1, v)) }
+func clampUnit(v float64) float64 { return max(-1, min(1, v)) }
 
 // Step sums nothing: the patients have been counted, and the fit runs on shares.
-func (r closedRegression) Step(State) Step { return Step{} }
+func (r closedFit) Step(State) Step { return Step{} }
 
 // Reveals names what opens.
-func (r closedRegression) Reveals() string {
+func (r closedFit) Reveals() string {
 	count := 2 * len(r.names())
 	if r.linear {
 		count++
 	}
-	text := fmt.Sprintf("%s, and how precise that is: %d numbers. No step opens that leads there.", strength, count)
+	text := fmt.Sprintf("%s, and how precise that is: %d numbers. No step opens that leads there.", revealsCoefficients, count)
 	if !r.linear {
 		text += " This takes seconds, and for 20,000 patients half a minute."
 	}
@@ -234,19 +234,19 @@ func (r closedRegression) Reveals() string {
 }
 
 // Result is the coefficients, and of a linear model the spread of its residuals.
-func (r closedRegression) Result(known State) Answer {
-	own, n := known.part("model"), known.one("rows")
+func (r closedFit) Result(state State) Answer {
+	own, n := state.part("model"), state.scalar("rows")
 	parameters, first := float64(len(own["estimates"])), 0
-	if r.design.strata {
-		parameters, first = parameters+known.one("strata"), 1
+	if r.design.byHospital {
+		parameters, first = parameters+state.scalar("strata"), 1
 	}
 	switch {
-	case own.one("outcome") == unfinished:
+	case own.scalar("outcome") == unfinished:
 		return Answer{Refused: fmt.Sprintf("the residuals of %s are less than a thousandth of its range in the dictionary, which is "+
 			"below the precision of reveal = \"answer\": narrow the range, or take reveal = \"coefficients\"", r.outcome.Name)}
-	case own.one("outcome") != found:
+	case own.scalar("outcome") != found:
 		return Answer{Refused: "there is no unique fit, or a variable tells some patients' outcomes with near certainty: leave " +
-			"variables out. With reveal = \"coefficients\" the answer names them" + r.design.imprecise()}
+			"variables out. With reveal = \"coefficients\" the answer names them" + r.design.singularityAdvice()}
 	case r.linear && parameters >= n:
 		return Answer{Refused: fmt.Sprintf("too few patients: %v, for %v coefficients", n, parameters)}
 	}
@@ -254,7 +254,7 @@ func (r closedRegression) Result(known State) Answer {
 	df, variance, unit := 0.0, 1.0, r.unit()
 	if r.linear {
 		df = n - parameters
-		variance = own.one("residuals") / df
+		variance = own.scalar("residuals") / df
 		a.Glance["sigma"] = Number(math.Sqrt(variance) * unit)
 	}
 	spans, factors := r.design.spans(), r.design.factorsOf(1+len(r.design.columns))
@@ -262,7 +262,7 @@ func (r closedRegression) Result(known State) Answer {
 		j := first + i
 		at, size := slices.Index(own["varying"], float64(j)), unit
 		if at < 0 {
-			a.noted(fmt.Sprintf("%s has no estimate: it is the same in all patients.", name))
+			addNote(&a, fmt.Sprintf("%s has no estimate: it is the same in all patients.", name))
 			a.Terms = append(a.Terms, newTerm(name, r.ratio, math.NaN(), math.NaN(), 0))
 			continue
 		}
@@ -276,8 +276,8 @@ func (r closedRegression) Result(known State) Answer {
 		a.Terms = append(a.Terms, newTerm(name, r.ratio, estimate, math.Sqrt(own["variances"][at]*variance)*size, df))
 		a.Terms[i].Factors = factors[j]
 	}
-	if !r.design.strata {
-		a.Model = r.design.model(scaleOf[r.ratio], r.outcome, a.Terms)
+	if !r.design.byHospital {
+		a.Model = r.design.fittedModel(scaleOf[r.ratio], r.outcome, a.Terms)
 	}
 	return a
 }

@@ -34,13 +34,13 @@ func (c cohort) concordance(scores []float64) (sums []float64, influences [][]fl
 		ranks[i], _ = slices.BinarySearch(distinct, s)
 	}
 	sums, own := make([]float64, 5), make([]ownPairs, len(scores))
-	sums[3], sums[4] = c.withLater(ranks, newByRank(len(distinct)), own)
+	sums[3], sums[4] = c.withLater(ranks, newFenwickTree(len(distinct)), own)
 	for i, o := range own { // so far each pair was met once, at its event
 		sums[0] += c.weight[i] * o.concordant
 		sums[1] += c.weight[i] * o.discordant
 		sums[2] += c.weight[i] * o.tied
 	}
-	c.withEarlier(ranks, newByRank(len(distinct)), own)
+	c.withEarlier(ranks, newFenwickTree(len(distinct)), own)
 	for i, o := range own {
 		ahead, all := o.concordant-o.discordant, o.concordant+o.discordant+o.tied
 		influences = append(influences, []float64{c.weight[i] * ahead, c.weight[i] * all})
@@ -50,7 +50,7 @@ func (c cohort) concordance(scores []float64) (sums []float64, influences [][]fl
 
 // withLater compares patients who have an event with those who are at risk then and do not have one. It returns the pairs that
 // have it on one day, with different risks and with the same.
-func (c cohort) withLater(ranks []int, there byRank, own []ownPairs) (different, same float64) {
+func (c cohort) withLater(ranks []int, there fenwickTree, own []ownPairs) (different, same float64) {
 	entries := c.latestFirst()
 	for _, day := range c.days() {
 		var dying []int
@@ -82,7 +82,7 @@ func (c cohort) withLater(ranks []int, there byRank, own []ownPairs) (different,
 }
 
 // withEarlier compares each patient with those who had the event before him, while he was at risk.
-func (c cohort) withEarlier(ranks []int, died byRank, own []ownPairs) {
+func (c cohort) withEarlier(ranks []int, died fenwickTree, own []ownPairs) {
 	compare := func(i int, times float64) {
 		lower, higher, same := died.against(ranks[i])
 		own[i].concordant += times * higher
@@ -127,18 +127,18 @@ func (c cohort) days() (list []day) {
 	return list
 }
 
-// byRank counts patients (Fenwick 1994, Software: Practice and Experience 24, 327).
-type byRank []float64
+// fenwickTree counts patients (Fenwick 1994, Software: Practice and Experience 24, 327).
+type fenwickTree []float64
 
-func newByRank(ranks int) byRank { return make(byRank, ranks+1) }
+func newFenwickTree(ranks int) fenwickTree { return make(fenwickTree, ranks+1) }
 
-func (r byRank) add(rank int, patients float64) {
+func (r fenwickTree) add(rank int, patients float64) {
 	for i := rank + 1; i < len(r); i += i & -i {
 		r[i] += patients
 	}
 }
 
-func (r byRank) below(rank int) (patients float64) {
+func (r fenwickTree) below(rank int) (patients float64) {
 	for i := rank; i > 0; i -= i & -i {
 		patients += r[i]
 	}
@@ -146,13 +146,13 @@ func (r byRank) below(rank int) (patients float64) {
 }
 
 // against counts patients with a lower rank, a higher one and the same.
-func (r byRank) against(rank int) (lower, higher, same float64) {
+func (r fenwickTree) against(rank int) (lower, higher, same float64) {
 	lower, upTo := r.below(rank), r.below(rank+1)
 	return lower, r.below(len(r)-1) - upTo, upTo - lower
 }
 
 // pairsOf computes the share with its error, and the pairs, from the sums of all hospitals.
-func pairsOf(sums []float64) (share, spread Number, pairs *Pairs) {
+func pairsOf(sums []float64) (share, stdError Number, pairs *Pairs) {
 	all := sums[0] + sums[1] + sums[2]
 	ahead := (sums[0] - sums[1]) / all
 	square := sums[5] - 2*ahead*sums[6] + ahead*ahead*sums[7]

@@ -12,8 +12,8 @@ import (
 // under its own text, so the disclosure rules apply to it unchanged.
 type derivation struct {
 	*table.Variable
-	reads   []string // variables of the dictionary
-	compute func(rows *table.Table) []float64
+	reads    []string // variables of the dictionary
+	evaluate func(rows *table.Table) []float64
 
 	// definitions say the same in terms of the dictionary, for model files: the value of a number, or a condition for each level.
 	// They are nil where that is not possible.
@@ -27,7 +27,7 @@ func (c call) condition(e formula.Expr) (*table.Variable, error) {
 	v, err := c.Dictionary.Condition(e)
 	if err == nil {
 		compute := func(rows *table.Table) []float64 { return c.Dictionary.Compute(v, rows) }
-		return c.define(&derivation{Variable: v, reads: e.Names(), compute: compute}), nil
+		return c.define(&derivation{Variable: v, reads: e.Names(), evaluate: compute}), nil
 	}
 
 	if v, other := c.computed(e); other == nil && v.Levels != nil { // such as status > 0 of a category with numeric codes
@@ -47,47 +47,47 @@ func (c call) indicator(v *table.Variable, index int) *table.Variable {
 	return c.define(&derivation{
 		Variable: &table.Variable{Name: strings.TrimSuffix(strings.TrimPrefix(is.String(), "("), ")"), Levels: formula.Truth, Value: &is},
 		reads:    reads,
-		compute:  func(rows *table.Table) []float64 { return recode(values(rows), by) },
+		evaluate: func(rows *table.Table) []float64 { return recode(values(rows), by) },
 	})
 }
 
 // define adds a derived variable, unless the question has one of that name already.
-func (r *reading) define(d *derivation) *table.Variable {
-	if same := r.derivation(d.Name); same != nil {
+func (r *scope) define(d *derivation) *table.Variable {
+	if same := r.findDerived(d.Name); same != nil {
 		return same.Variable
 	}
-	r.made = append(r.made, d)
+	r.derived = append(r.derived, d)
 
 	return d.Variable
 }
 
-// derivation finds the one with that name, or returns nil.
-func (r *reading) derivation(name string) *derivation {
-	if i := slices.IndexFunc(r.made, func(d *derivation) bool { return d.Name == name }); i >= 0 {
-		return r.made[i]
+// findDerived finds the one with that name, or returns nil.
+func (r *scope) findDerived(name string) *derivation {
+	if i := slices.IndexFunc(r.derived, func(d *derivation) bool { return d.Name == name }); i >= 0 {
+		return r.derived[i]
 	}
 
 	return nil
 }
 
 // isSparse reports whether a variable is a derived category whose empty levels are left out of answers.
-func (r *reading) isSparse(v *table.Variable) bool {
-	d := r.derivation(v.Name)
+func (r *scope) isSparse(v *table.Variable) bool {
+	d := r.findDerived(v.Name)
 	return d != nil && d.sparse
 }
 
-// guessed reports whether the order of a category's levels comes from the alphabet, and from no person.
-func (r *reading) guessed(v *table.Variable) bool {
-	if d := r.derivation(v.Name); d != nil {
+// isGuessed reports whether the order of a category's levels comes from the alphabet, and from no person.
+func (r *scope) isGuessed(v *table.Variable) bool {
+	if d := r.findDerived(v.Name); d != nil {
 		return d.guessed
 	}
 
 	return v.Guessed
 }
 
-// named finds a derived variable, or one of the dictionary.
-func (c call) named(name string) *table.Variable {
-	if d := c.derivation(name); d != nil {
+// lookUp finds a derived variable, or one of the dictionary.
+func (c call) lookUp(name string) *table.Variable {
+	if d := c.findDerived(name); d != nil {
 		return d.Variable
 	}
 

@@ -28,53 +28,53 @@ func confint(c call) (*Spec, error) {
 	if len(c.Args) != 1 || c.Args[0].Kind != formula.Call {
 		return nil, c.Errorf("confint is asked about a regression, as in %s", confintExample)
 	}
-	kind, err := c.kinds.of(c.Args[0])
+	kind, err := c.kinds.forCall(c.Args[0])
 	if err != nil {
 		return nil, err
 	}
 	if !slices.Contains([]string{"glm", "lm", "coxph", "logistf"}, kind.Name) {
 		return nil, c.Args[0].Errorf("%s has no profile intervals here; ask it without confint", kind.Name)
 	}
-	q, err := kind.read(c.inside(c.Args[0]))
+	spec, err := kind.read(c.inside(c.Args[0]))
 	if err != nil {
 		return nil, err
 	}
-	if r, ok := q.analysis.(regression); ok && !r.linear && r.robust == nil && !c.compared {
-		q.analysis = profiled{r}
+	if r, ok := spec.method.(regression); ok && !r.linear && r.sandwich == nil && !c.likelihoodOnly {
+		spec.method = profiled{r}
 	}
-	return q, nil
+	return spec, nil
 }
 
 // ends returns two searches for each coefficient that has an estimate. They start at the optimum.
-func (p profiled) ends(known State) profile {
-	s, own := p.scaled(known), known.part("model")
-	a := p.regression.Result(known)
-	ends := profile{at: s.derivatives, start: own["weights"], least: own.one("loss")}
+func (p profiled) ends(state State) profile {
+	s, own := p.scaled(state), state.part("model")
+	a := p.regression.Result(state)
+	ends := profile{at: s.derivatives, start: own["weights"], least: own.scalar("loss")}
 	if a.Refused != "" {
 		return ends
 	}
 	for i, c := range s.combinations(len(own["weights"])) {
 		if a.Terms[i].Estimate == a.Terms[i].Estimate {
-			ends.aims = append(ends.aims, aim{c, -1}, aim{c, 1})
+			ends.aims = append(ends.aims, profileTarget{c, -1}, profileTarget{c, 1})
 		}
 	}
 	return ends
 }
 
 // Step fits the model, and then searches for the confidence limits.
-func (p profiled) Step(known State) Step {
-	if s := p.regression.Step(known); s.Len > 0 {
+func (p profiled) Step(state State) Step {
+	if s := p.regression.Step(state); s.Len > 0 {
 		return s
 	}
-	return p.ends(known).Step(known)
+	return p.ends(state).Step(state)
 }
 
-func (p profiled) Result(known State) Answer {
-	a := p.regression.Result(known)
+func (p profiled) Result(state State) Answer {
+	a := p.regression.Result(state)
 	if a.Refused != "" {
 		return a
 	}
-	ends, at := p.ends(known), 0
+	ends, at := p.ends(state), 0
 	for i := range a.Terms {
 		t := &a.Terms[i]
 		if t.Estimate != t.Estimate {
@@ -84,9 +84,9 @@ func (p profiled) Result(known State) Answer {
 		if t.Term == intercept {
 			shift = Number(-p.design.middleOffset())
 		}
-		t.ConfLow, t.ConfHigh = ends.reached(known, at)+shift, ends.reached(known, at+1)+shift
+		t.ConfLow, t.ConfHigh = ends.reached(state, at)+shift, ends.reached(state, at+1)+shift
 		at += 2
 	}
-	a.noted("The intervals are by profile likelihood.")
+	addNote(&a, "The intervals are by profile likelihood.")
 	return a
 }

@@ -5,20 +5,20 @@ import "strconv"
 // Count is a number of patients. One that is hidden from readers is negative.
 type Count float64
 
-// smallest is the least count that readers see.
-const smallest = 5
+// minCount is the least count that readers see.
+const minCount = 5
 
 const (
-	below   Count = -1 // fewer than smallest
-	related Count = -2 // would give away one that is below
+	smallCount Count = -1 // fewer than smallest
+	withheld   Count = -2 // would give away one that is below
 )
 
 // String returns what readers see.
 func (n Count) String() string {
 	switch n {
-	case below:
-		return "<" + strconv.Itoa(smallest)
-	case related:
+	case smallCount:
+		return "<" + strconv.Itoa(minCount)
+	case withheld:
 		return "…"
 	}
 	return strconv.FormatFloat(float64(n), 'f', -1, 64)

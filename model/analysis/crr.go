@@ -24,23 +24,23 @@ func crr(c call) (*Spec, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := proportionalHazards{robust: &robust{}}
-	if p.lifetime, err = c.causes(left); err != nil {
+	p := coxModel{sandwich: &sandwich{}}
+	if p.survOutcome, err = readCauses(c, left); err != nil {
 		return nil, err
 	}
 	switch {
-	case p.from != nil:
-		return nil, left.Errorf("Surv(from, to, event) is for coxph, and crr takes Surv(%s, %s)", p.time.Name, p.event.Name)
-	case p.causes() == nil:
+	case p.entry != nil:
+		return nil, left.Errorf("Surv(from, to, event) is for coxph, and crr takes Surv(%s, %s)", p.exit.Name, p.event.Name)
+	case p.causeNames() == nil:
 		return nil, left.Errorf("%s has no causes that could come first: ask coxph", p.event.Name)
 	}
 	o := options{call: c, example: example}
-	cause := o.text("failcode", p.causes()[0], p.causes()...)
+	cause := o.choice("failcode", p.causeNames()[0], p.causeNames()...)
 	p.outcome, p.cause = p.event, slices.Index(p.event.Levels, cause)
-	if c.happened == "" {
-		c.happened = p.event.Name + " = " + cause
+	if c.eventLabel == "" {
+		c.eventLabel = p.event.Name + " = " + cause
 	}
 	p.event = c.indicator(p.outcome, p.cause)
 
-	return p.question(o, right)
+	return p.newSpec(o, right)
 }

@@ -36,22 +36,22 @@ func (c call) computed(e formula.Expr) (*table.Variable, error) {
 		return nil, err
 	}
 
-	result, err := value.Evaluate(0, c.columns(value, &table.Table{}))
+	column, err := value.Evaluate(0, c.columns(value, &table.Table{}))
 	switch {
 	case err != nil:
 		return nil, err
-	case result.Levels != nil && !slices.Equal(result.Levels, formula.Truth):
+	case column.Levels != nil && !slices.Equal(column.Levels, formula.Truth):
 		return nil, e.Errorf("%s is a category: write its name alone", deparse(value))
 	}
 
 	v := &table.Variable{Name: deparse(e), Value: &value}
-	if result.Levels != nil {
+	if column.Levels != nil {
 		v.Levels = logicalLevels
 	} else if err := c.setRange(v, value); err != nil {
 		return nil, err
 	}
 
-	d := &derivation{Variable: v, reads: value.Names(), compute: func(rows *table.Table) []float64 {
+	d := &derivation{Variable: v, reads: value.Names(), evaluate: func(rows *table.Table) []float64 {
 		column, _ := value.Evaluate(rows.Rows, c.columns(value, rows)) // its errors do not depend on the rows
 		values, slack := slices.Clone(column.Values), 1e-9*(v.Range[1]-v.Range[0])
 		for i, x := range values {

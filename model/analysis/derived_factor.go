@@ -15,8 +15,8 @@ const maxFactorLevels = 101
 
 // valuesOf returns a function that reads a variable, which may be derived, and the variables of the dictionary behind it.
 func (c call) valuesOf(v *table.Variable) (values func(rows *table.Table) []float64, reads []string) {
-	if d := c.derivation(v.Name); d != nil {
-		return d.compute, d.reads
+	if d := c.findDerived(v.Name); d != nil {
+		return d.evaluate, d.reads
 	}
 
 	return func(rows *table.Table) []float64 { return rows.Columns[v.Name] }, []string{v.Name}
@@ -97,7 +97,7 @@ func (c call) asFactor(e formula.Expr) (*table.Variable, error) {
 		return nil, err
 	}
 	_, ordered := args["levels"]
-	c.derivation(v.Name).guessed = c.guessed(source) && !ordered
+	c.findDerived(v.Name).guessed = c.isGuessed(source) && !ordered
 
 	return v, setLabels(v, args)
 }
@@ -151,7 +151,7 @@ func (c call) relevel(e formula.Expr) (*table.Variable, error) {
 
 	ref := args["ref"]
 	at := slices.Index(source.Levels, ref.Text)
-	if place, ok := constant(ref); ok && c.derivation(source.Name) == nil {
+	if place, ok := constant(ref); ok && c.findDerived(source.Name) == nil {
 		at = int(place) - 1
 	} else if ok {
 		at = -1 // the levels that R counts are those with patients
@@ -183,7 +183,7 @@ func (c call) relabelled(e formula.Expr, source *table.Variable, all, levels []s
 	}
 
 	values, reads := c.valuesOf(source)
-	d := &derivation{Variable: v, reads: reads, sparse: true, compute: func(rows *table.Table) []float64 {
+	d := &derivation{Variable: v, reads: reads, sparse: true, evaluate: func(rows *table.Table) []float64 {
 		indices := slices.Clone(values(rows))
 		for i, x := range indices {
 			if source.Levels == nil && x == x {
@@ -205,7 +205,7 @@ func (c call) relabelled(e formula.Expr, source *table.Variable, all, levels []s
 // atLevel returns the condition that a variable has a value, if there is one in terms of the dictionary.
 func (c call) atLevel(v *table.Variable, text string, index int) []formula.Expr {
 	name := formula.Expr{Kind: formula.Name, Text: v.Name}
-	switch d := c.derivation(v.Name); {
+	switch d := c.findDerived(v.Name); {
 	case d != nil && v.Levels != nil && d.definitions != nil:
 		return d.definitions[index : index+1]
 	case d != nil || v.Levels == nil && v.Step != math.Trunc(v.Step):
@@ -223,7 +223,7 @@ func (c call) cut(e formula.Expr) (*table.Variable, error) {
 	if err != nil {
 		return nil, err
 	}
-	source, err := c.measure(args["x"])
+	source, err := c.numeric(args["x"])
 	if err != nil {
 		return nil, err
 	}
@@ -237,7 +237,7 @@ func (c call) cut(e formula.Expr) (*table.Variable, error) {
 		}
 		breaks = append(breaks, x)
 	}
-	if slices.Sort(breaks); len(breaks) < 3 || len(breaks) > maxFactorLevels || !rising(breaks) {
+	if slices.Sort(breaks); len(breaks) < 3 || len(breaks) > maxFactorLevels || !isIncreasing(breaks) {
 		return nil, e.Errorf("cut needs at least three different breaks as numbers, as in cut(age, c(0, 50, 70, Inf))")
 	}
 
@@ -250,7 +250,7 @@ func (c call) cut(e formula.Expr) (*table.Variable, error) {
 
 	values, reads := c.valuesOf(source)
 	v := &table.Variable{Name: deparse(e), Levels: bins.labels(), Value: &e}
-	v = c.define(&derivation{Variable: v, reads: reads, compute: func(rows *table.Table) []float64 {
+	v = c.define(&derivation{Variable: v, reads: reads, evaluate: func(rows *table.Table) []float64 {
 		levels := slices.Clone(values(rows))
 		for i, x := range levels {
 			levels[i] = bins.of(x)
@@ -290,7 +290,7 @@ func (b intervals) labels() (labels []string) {
 	text := func(x float64) string { return strings.TrimPrefix(strconv.FormatFloat(x, 'g', -1, 64), "+") }
 	for i, high := range b.breaks[1:] {
 		left, right := b.closed(i)
-		labels = append(labels, string("(["[int(number(left))])+text(b.breaks[i])+","+text(high)+string(")]"[int(number(right))]))
+		labels = append(labels, string("(["[int(indicator(left))])+text(b.breaks[i])+","+text(high)+string(")]"[int(indicator(right))]))
 	}
 
 	return labels
@@ -306,8 +306,8 @@ func (c call) crossing(variables []*table.Variable) (*table.Variable, error) {
 	d := &derivation{Variable: &table.Variable{Levels: []string{""}}, sparse: true}
 	var columns []func(*table.Table) []float64
 	for _, v := range variables {
-		if len(d.Levels)*len(v.Levels) > mostColumns {
-			return nil, c.Errorf("these categories have more than %d combinations: leave one out", mostColumns)
+		if len(d.Levels)*len(v.Levels) > maxColumns {
+			return nil, c.Errorf("these categories have more than %d combinations: leave one out", maxColumns)
 		}
 
 		var levels []string
@@ -322,7 +322,7 @@ func (c call) crossing(variables []*table.Variable) (*table.Variable, error) {
 		columns = append(columns, values)
 	}
 
-	d.compute = func(rows *table.Table) []float64 {
+	d.evaluate = func(rows *table.Table) []float64 {
 		levels := make([]float64, rows.Rows)
 		for j, values := range columns {
 			for i, x := range values(rows) {
@@ -338,7 +338,7 @@ func (c call) crossing(variables []*table.Variable) (*table.Variable, error) {
 // groupLabels names the groups of a category as survfit does: "sex=male".
 func (c call) groupLabels(v *table.Variable) (labels []string) {
 	name := v.Name
-	if d := c.derivation(name); d != nil && name == "factor("+d.reads[0]+")" {
+	if d := c.findDerived(name); d != nil && name == "factor("+d.reads[0]+")" {
 		name = d.reads[0]
 	}
 

@@ -19,7 +19,7 @@ func (q *Question) defineInModel(m *fitted.Model) bool {
 	d.Variables = slices.Clone(d.Variables)
 
 	for _, f := range modelFactors(m) {
-		made := q.reading.derivation(f.Variable)
+		made := q.scope.findDerived(f.Variable)
 		switch {
 		case f.Function == "ns" || made != nil && made.definitions == nil:
 			return false

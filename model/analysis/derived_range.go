@@ -73,7 +73,7 @@ func (c call) extent(e formula.Expr) extent {
 			return extent{v.Range[0], v.Range[1], v.Step}
 		}
 		if codes := numericCodes(v); codes != nil {
-			return extentOf(number(!slices.ContainsFunc(codes, func(x float64) bool { return x != math.Trunc(x) })), codes...)
+			return extentOf(indicator(!slices.ContainsFunc(codes, func(x float64) bool { return x != math.Trunc(x) })), codes...)
 		}
 		return extent{0, 1, 1}
 	case isCall(e, "is.na") || e.Kind == formula.Operator && slices.Contains(conditions, e.Text):

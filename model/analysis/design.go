@@ -13,23 +13,23 @@ import (
 // design is the right side of a formula as columns of numbers, the model matrix without its intercept. Categories and
 // interactions are coded as R does (Chambers, Hastie 1992, Statistical Models in S, 2.4.1).
 type design struct {
-	factors []factor
-	terms   [][]int // factors that are multiplied, each once
-	columns []column
-	offset  *factor           // known part of the score
-	strata  bool              // each hospital has an intercept of its own
-	within  []*table.Variable // further strata of coxph
+	factors    []factor
+	terms      [][]int // factors that are multiplied, each once
+	columns    []column
+	offset     *factor           // known part of the score
+	byHospital bool              // each hospital has an intercept of its own
+	strata     []*table.Variable // further strata of coxph
 
 	noIntercept bool
 	cellMeans   *int // then the factor that has a coefficient for each level
 
-	compared []string // columns of interactions without main effects that the others are compared with
+	references []string // columns of interactions without main effects that the others are compared with
 }
 
 // factor is a variable, or a function of one.
 type factor struct {
 	name     string
-	of       string // ns(age), of which this is one of several columns; else ""
+	spline   string // ns(age), of which this is one of several columns; else ""
 	variable *table.Variable
 	function func(float64) float64
 	applied  string // its name
@@ -48,16 +48,16 @@ type column struct {
 	levels  []int // -1 for a number
 }
 
-// mostColumns keeps the second derivatives within some ten thousand values.
-const mostColumns = 200
+// maxColumns keeps the second derivatives within some ten thousand values.
+const maxColumns = 200
 
 // functions are those that a factor can apply.
 var functions = map[string]func(float64) float64{"log": math.Log, "sqrt": math.Sqrt}
 
-// design reads the right side.
-func (c call) design(right formula.Expr) (*design, error) {
+// readDesign reads the right side.
+func readDesign(c call, right formula.Expr) (*design, error) {
 	d := &design{}
-	terms, err := d.expand(c, c.expandDot(right))
+	terms, err := d.expand(c, expandDot(c, right))
 	if err != nil {
 		return nil, err
 	}
@@ -65,8 +65,8 @@ func (c call) design(right formula.Expr) (*design, error) {
 	d.terms = terms
 	for _, t := range terms {
 		d.code(t, terms)
-		if len(d.columns) > mostColumns {
-			return nil, right.Errorf("these are more than %d columns: leave out interactions, or join levels", mostColumns)
+		if len(d.columns) > maxColumns {
+			return nil, right.Errorf("these are more than %d columns: leave out interactions, or join levels", maxColumns)
 		}
 	}
 	if d.noIntercept {
@@ -76,18 +76,18 @@ func (c call) design(right formula.Expr) (*design, error) {
 }
 
 // expandDot replaces . by all variables of the dictionary but files, identifiers, and those that share a source with the outcome.
-func (c call) expandDot(right formula.Expr) formula.Expr {
+func expandDot(c call, right formula.Expr) formula.Expr {
 	return right.Replace(func(e formula.Expr) formula.Expr {
 		if e.Kind != formula.Name || e.Text != "." {
 			return e
 		}
 
-		all, outcome := formula.Expr{Kind: formula.Number, Text: "1", At: e.At}, c.sources(c.Args[0].Args[0].Names()...)
+		all, outcome := formula.Expr{Kind: formula.Number, Text: "1", At: e.At}, sources(c, c.Args[0].Args[0].Names()...)
 		for _, v := range c.Dictionary.Variables {
 			name := formula.Expr{Kind: formula.Name, Text: v.Name, At: e.At}
 			switch {
 			case v.File != nil || v.Identifier:
-			case slices.ContainsFunc(c.sources(v.Name), func(name string) bool { return slices.Contains(outcome, name) }):
+			case slices.ContainsFunc(sources(c, v.Name), func(name string) bool { return slices.Contains(outcome, name) }):
 			case all.Kind == formula.Number:
 				all = name
 			default:
@@ -99,7 +99,7 @@ func (c call) expandDot(right formula.Expr) formula.Expr {
 }
 
 // sources returns some names, and all from which the dictionary computes them.
-func (c call) sources(names ...string) []string {
+func sources(c call, names ...string) []string {
 	for i := 0; i < len(names); i++ {
 		if v := c.Dictionary.Find(names[i]); v != nil && v.Value != nil {
 			names = union(names, v.Value.Names())
@@ -161,11 +161,11 @@ func (d *design) expand(c call, e formula.Expr) ([][]int, error) {
 		return nil, nil
 	}
 	if strata, within, err := c.strata(e); strata || within != nil || err != nil {
-		d.strata, d.within = d.strata || strata, append(d.within, within...)
+		d.byHospital, d.strata = d.byHospital || strata, append(d.strata, within...)
 		return nil, err
 	}
 	if e.Kind == formula.Call && e.Text == "offset" && len(e.Args) == 1 {
-		f, err := c.factor(e.Args[0])
+		f, err := readFactor(c, e.Args[0])
 		if err == nil && (f.variable.Levels != nil || d.offset != nil) {
 			err = e.Errorf("there is one offset, and it is a number")
 		}
@@ -201,8 +201,8 @@ func (d *design) expand(c call, e formula.Expr) ([][]int, error) {
 	if err != nil {
 		return nil, err
 	}
-	if e.Text != "+" && (len(left)+1)*(len(right)+1) > mostColumns {
-		return nil, e.Errorf("these are more than %d terms", mostColumns)
+	if e.Text != "+" && (len(left)+1)*(len(right)+1) > maxColumns {
+		return nil, e.Errorf("these are more than %d terms", maxColumns)
 	}
 	var found [][]int
 	if e.Text == "/" { // a/b is a + a:b
@@ -225,9 +225,9 @@ func (d *design) expand(c call, e formula.Expr) ([][]int, error) {
 func (d *design) alone(c call, e formula.Expr) (terms [][]int, err error) {
 	factors := make([]factor, 1)
 	if isSpline(e) {
-		factors, err = c.splined(e)
+		factors, err = splineFactors(c, e)
 	} else {
-		factors[0], err = c.factor(e)
+		factors[0], err = readFactor(c, e)
 	}
 	for _, f := range factors {
 		terms = append(terms, []int{d.add(f)})
@@ -280,11 +280,11 @@ func (d *design) add(f factor) int {
 	return at
 }
 
-// factor reads a variable, which may be derived. log and sqrt of a variable of the dictionary stay functions of it, so that it is
+// readFactor reads a variable, which may be derived. log and sqrt of a variable of the dictionary stay functions of it, so that it is
 // imputed and predicted from on its own scale.
-func (c call) factor(e formula.Expr) (factor, error) {
+func readFactor(c call, e formula.Expr) (factor, error) {
 	if f, ok := functions[e.Text]; ok && e.Kind == formula.Call && len(e.Args) == 1 && e.Args[0].Kind == formula.Name {
-		v, err := c.measure(e.Args[0])
+		v, err := c.numeric(e.Args[0])
 		if err != nil {
 			return factor{}, err
 		}
@@ -348,7 +348,7 @@ func (d *design) code(term []int, terms [][]int) {
 	}
 	if all { // they add up to the intercept: the last one is what the others are compared with
 		last := len(columns) - 1
-		d.compared, columns = append(d.compared, columns[last].name), columns[:last]
+		d.references, columns = append(d.references, columns[last].name), columns[:last]
 	}
 	d.columns = append(d.columns, columns...)
 }
@@ -373,7 +373,7 @@ func (d *design) termsOf(columns int) []string {
 	for i, c := range d.columns {
 		var names []string
 		for _, f := range c.factors {
-			names = append(names, cmp.Or(d.factors[f].of, d.factors[f].name))
+			names = append(names, cmp.Or(d.factors[f].spline, d.factors[f].name))
 		}
 		terms[columns-len(d.columns)+i] = strings.Join(names, ":")
 	}
@@ -417,7 +417,7 @@ func (d *design) variables() (names []string) {
 	if d.offset != nil {
 		names = append(names, d.offset.variable.Name)
 	}
-	for _, v := range d.within {
+	for _, v := range d.strata {
 		names = append(names, v.Name)
 	}
 	slices.Sort(names)
@@ -439,7 +439,7 @@ func (d *design) matrix(t *table.Table, count int) [][]float64 {
 		for i, f := range c.factors {
 			for row, v := range values[f] {
 				if c.levels[i] >= 0 {
-					v = number(v == float64(c.levels[i]))
+					v = indicator(v == float64(c.levels[i]))
 				}
 				if i > 0 {
 					v *= product[row]

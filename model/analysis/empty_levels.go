@@ -18,20 +18,20 @@ func (q *Question) findEmpty(sizes []float64) (empty []float64) {
 		return nil
 	}
 
-	variables := q.reading.coded
-	if q.reading.groupedBy != nil {
-		variables = append(slices.Clone(variables), q.reading.groupedBy)
+	variables := q.scope.coded
+	if q.scope.groupedBy != nil {
+		variables = append(slices.Clone(variables), q.scope.groupedBy)
 	}
 
 	for _, v := range variables {
 		var own []float64
 		for i := range v.Levels {
-			if at := q.spec.at(level{v, i}); at >= 0 && v.Value == nil && disclosure.SizeAt(sizes, at).Hospitals() == 0 {
+			if at := q.spec.groupIndex(level{v, i}); at >= 0 && v.Value == nil && disclosure.SizeAt(sizes, at).Hospitals() == 0 {
 				own = append(own, float64(at))
 			}
 		}
 
-		needed := slices.Contains(own, float64(q.spec.at(level{v, 0}))) || q.reading.isSparse(v) || v == q.reading.groupedBy
+		needed := slices.Contains(own, float64(q.spec.groupIndex(level{v, 0}))) || q.scope.isSparse(v) || v == q.scope.groupedBy
 		if needed && len(v.Levels)-len(own) >= 2 {
 			empty = append(empty, own...)
 		}
@@ -41,17 +41,17 @@ func (q *Question) findEmpty(sizes []float64) (empty []float64) {
 }
 
 // given returns the question without the levels that are known to be empty.
-func (q *Question) given(known State) *Question {
-	if known["empty"] == nil || q.reading.empty != nil {
+func (q *Question) given(state State) *Question {
+	if state["empty"] == nil || q.scope.empty != nil {
 		return q
 	}
 
-	key := fmt.Sprint(known["empty"])
+	key := fmt.Sprint(state["empty"])
 	cached, ok := q.variants.Load(key)
 	if !ok {
 		empty := map[string][]int{}
 		for at, g := range q.spec.groups {
-			if slices.Contains(known["empty"], float64(at)) && len(g.levels) == 1 {
+			if slices.Contains(state["empty"], float64(at)) && len(g.levels) == 1 {
 				empty[g.variable().Name] = append(empty[g.variable().Name], g.levels[0].index)
 			}
 		}
@@ -65,8 +65,8 @@ func (q *Question) given(known State) *Question {
 
 	own, again := *q, cached.(*Question)
 	spec := *q.spec
-	spec.analysis, spec.parameters = again.spec.analysis, again.spec.parameters
-	own.spec, own.reading.empty = &spec, again.reading.empty
+	spec.method, spec.parameters = again.spec.method, again.spec.parameters
+	own.spec, own.scope.empty = &spec, again.scope.empty
 
 	return &own
 }
@@ -74,14 +74,14 @@ func (q *Question) given(known State) *Question {
 // atEmptyLevel reports whether a value is a dropped level. A hospital with too few patients to be counted can still have such a
 // patient, who is left out rather than added to the reference level.
 func (q *Question) atEmptyLevel(name string, value float64) bool {
-	return q.reading.empty != nil && slices.Contains(q.reading.empty[name], int(value))
+	return q.scope.empty != nil && slices.Contains(q.scope.empty[name], int(value))
 }
 
 // noteReferences names the reference levels that are not the first of their category.
 func (q *Question) noteReferences(a *Answer) {
-	for _, v := range q.reading.coded {
+	for _, v := range q.scope.coded {
 		first := 0
-		for slices.Contains(q.reading.empty[v.Name], first) {
+		for slices.Contains(q.scope.empty[v.Name], first) {
 			first++
 		}
 		if first == 0 || a.Refused != "" {
@@ -92,8 +92,8 @@ func (q *Question) noteReferences(a *Answer) {
 			a.Reference = map[string]string{}
 		}
 		a.Reference[v.Name] = v.Levels[first]
-		if q.reading.derivation(v.Name) == nil {
-			a.noted(fmt.Sprintf("No patient has %s = %s, so the reference level is %s.",
+		if q.scope.findDerived(v.Name) == nil {
+			addNote(a, fmt.Sprintf("No patient has %s = %s, so the reference level is %s.",
 				v.Name, words.Or(v.Levels[:first]), v.Levels[first]))
 		}
 	}
@@ -117,8 +117,8 @@ func (d *design) isEmpty(g group) bool {
 	})
 }
 
-// imprecise lists what else makes a fit on shares look singular, since empty levels and spreads are not known there.
-func (d *design) imprecise() (text string) {
+// singularityAdvice lists what else makes a fit on shares look singular, since empty levels and spreads are not known there.
+func (d *design) singularityAdvice() (text string) {
 	var references, numbers []string
 	for _, f := range d.factors {
 		if f.variable.Levels != nil {

@@ -18,7 +18,7 @@ func (k Known) MarshalBinary() ([]byte, error) {
 		b = binary.AppendUvarint(b, uint64(len(k[name])))
 		for _, x := range k[name] {
 			if math.IsNaN(x) || math.IsInf(x, 0) {
-				return nil, fmt.Errorf("%s is not finite: %w", name, errSum)
+				return nil, fmt.Errorf("%s is not finite: %w", name, errBadSum)
 			}
 			b = binary.BigEndian.AppendUint64(b, math.Float64bits(x))
 		}
@@ -27,8 +27,8 @@ func (k Known) MarshalBinary() ([]byte, error) {
 }
 
 var (
-	errKnown = errors.New("these bytes are not what hospitals know between rounds")
-	errSum   = errors.New("the sum cannot come from patients' rows: a hospital's part was wrong")
+	errKnown  = errors.New("these bytes are not what hospitals know between rounds")
+	errBadSum = errors.New("the sum cannot come from patients' rows: a hospital's part was wrong")
 )
 
 // UnmarshalBinary accepts what MarshalBinary writes, and nothing else.
@@ -85,11 +85,11 @@ func Decode(sum []int64) []float64 {
 	return values
 }
 
-// counts checks that each number can be a count of patients.
-func counts(values []float64) error {
+// checkCounts checks that each number can be a count of patients.
+func checkCounts(values []float64) error {
 	for _, x := range values {
 		if x < 0 || x != math.Trunc(x) {
-			return errSum
+			return errBadSum
 		}
 	}
 	return nil

@@ -29,7 +29,7 @@ func TestFamiliesKeepTheRules(t *testing.T) {
 		tables = invented()
 		for h := range tables { // nine patients smoke
 			for i := range tables[h].Rows {
-				tables[h].Columns["smoker"][i] = number(i < 3)
+				tables[h].Columns["smoker"][i] = indicator(i < 3)
 			}
 		}
 		rare := strings.Replace(text, "age", "smoker + age", 1)

@@ -2,16 +2,16 @@ package analysis
 
 import "math"
 
-// conditional is the distribution of the first of four cells, given the sums of rows and columns. It is hypergeometric, with an
+// hypergeometric is the distribution of the first of four cells, given the sums of rows and columns. It is hypergeometric, with an
 // odds ratio (Fisher 1935, Journal of the Royal Statistical Society 98, 39).
-type conditional struct {
+type hypergeometric struct {
 	least float64   // the first cell is least, least+1, …
 	logs  []float64 // of the probabilities for an odds ratio of 1, but for a constant
 }
 
-func conditionalOf(n []float64) conditional {
+func newHypergeometric(n []float64) hypergeometric {
 	row, column, all := n[0]+n[1], n[0]+n[2], n[0]+n[1]+n[2]+n[3]
-	c := conditional{least: max(0, row+column-all)}
+	c := hypergeometric{least: max(0, row+column-all)}
 	for x := c.least; x <= min(row, column); x++ {
 		c.logs = append(c.logs, -logFactorial(x)-logFactorial(row-x)-logFactorial(column-x)-logFactorial(all-row-column+x))
 	}
@@ -21,7 +21,7 @@ func conditionalOf(n []float64) conditional {
 func logFactorial(x float64) float64 { l, _ := math.Lgamma(x + 1); return l }
 
 // probabilities returns those for an odds ratio, which is given by its logarithm.
-func (c conditional) probabilities(logRatio float64) []float64 {
+func (c hypergeometric) probabilities(logRatio float64) []float64 {
 	p, largest, sum := make([]float64, len(c.logs)), math.Inf(-1), 0.0
 	if math.IsInf(logRatio, -1) {
 		p[0] = 1
@@ -41,23 +41,23 @@ func (c conditional) probabilities(logRatio float64) []float64 {
 	return p
 }
 
-// ratio finds the odds ratio at which a monotone function is 0. Like R, it looks for it between 0 and 1, or for its inverse
+// solveOddsRatio finds the odds ratio at which a monotone function is 0. Like R, it looks for it between 0 and 1, or for its inverse
 // there.
-func ratio(f func(logRatio float64) float64) float64 {
+func solveOddsRatio(f func(logRatio float64) float64) float64 {
 	one := f(0)
 	switch least := f(math.Inf(-1)); {
 	case one == 0:
 		return 1
 	case one > 0 != (least > 0):
-		return root(func(t float64) float64 { return f(math.Log(t)) }, 0, 1)
+		return brent(func(t float64) float64 { return f(math.Log(t)) }, 0, 1)
 	}
-	return 1 / root(func(t float64) float64 { return f(-math.Log(t)) }, 0x1p-52, 1)
+	return 1 / brent(func(t float64) float64 { return f(-math.Log(t)) }, 0x1p-52, 1)
 }
 
 // fisher is the exact test of four cells. Its odds ratio makes the first cell's expectation equal to its count, and has an
 // interval (R's fisher.test).
 func fisher(n []float64) *OddsRatio {
-	c := conditionalOf(n)
+	c := newHypergeometric(n)
 	at := int(n[0] - c.least)
 	p, sum := c.probabilities(0), 0.0
 	for _, q := range p {
@@ -72,7 +72,7 @@ func fisher(n []float64) *OddsRatio {
 	case last:
 		estimate = math.Inf(1)
 	default:
-		estimate = ratio(func(l float64) float64 {
+		estimate = solveOddsRatio(func(l float64) float64 {
 			mean := 0.0
 			for i, q := range c.probabilities(l) {
 				mean += float64(i) * q
@@ -81,15 +81,15 @@ func fisher(n []float64) *OddsRatio {
 		})
 	}
 	if at > 0 {
-		low = ratio(func(l float64) float64 { return total(c.probabilities(l)[at:]) - 0.025 })
+		low = solveOddsRatio(func(l float64) float64 { return sumOf(c.probabilities(l)[at:]) - 0.025 })
 	}
 	if at < last {
-		high = ratio(func(l float64) float64 { return 0.025 - total(c.probabilities(l)[:at+1]) })
+		high = solveOddsRatio(func(l float64) float64 { return 0.025 - sumOf(c.probabilities(l)[:at+1]) })
 	}
 	return &OddsRatio{Estimate: Number(estimate), Conf: []Number{Number(low), Number(high)}, PValue: Number(min(sum, 1))}
 }
 
-func total(values []float64) (sum float64) {
+func sumOf(values []float64) (sum float64) {
 	for _, x := range values {
 		sum += x
 	}

@@ -6,40 +6,40 @@ import (
 )
 
 // answer returns the coefficients on their own scales, and how well the model fits.
-func (s scaledFit) answer(known State, e estimates) Answer {
-	own, n := known.part("model"), known.one("rows")
-	parameters := float64(len(e.names) - len(e.factors.Dependent))
-	if s.design.strata {
-		parameters += known.one("strata")
+func (s scaledModel) answer(state State, e estimates) Answer {
+	own, n := state.part("model"), state.scalar("rows")
+	parameters := float64(len(e.names) - len(e.cholesky.Dependent))
+	if s.design.byHospital {
+		parameters += state.scalar("strata")
 	}
-	if e.refused == "" && s.linear && parameters >= n {
-		e.refused = fmt.Sprintf("too few patients: %v, for %v coefficients", n, parameters)
+	if e.refusal == "" && s.linear && parameters >= n {
+		e.refusal = fmt.Sprintf("too few patients: %v, for %v coefficients", n, parameters)
 	}
-	if e.refused != "" {
-		return Answer{Refused: e.refused}
+	if e.refusal != "" {
+		return Answer{Refused: e.refusal}
 	}
 	a := Answer{Note: e.note(s.design)}
 	if s.linear {
-		a.Glance = s.glanceLinear(known, n, parameters)
+		a.Glance = s.glanceLinear(state, n, parameters)
 		e.df = n - parameters
-		e.variance = 2 * own.one("loss") / e.df
+		e.variance = 2 * own.scalar("loss") / e.df
 	} else {
-		a.Glance = s.glance(known, n, parameters)
+		a.Glance = s.glance(state, n, parameters)
 	}
-	e.tell(&a, 0, s.combinations(len(e.weights)))
-	if s.design.strata {
-		a.followUp(s.design, e.df)
+	e.addTerms(&a, 0, s.combinations(len(e.weights)))
+	if s.design.byHospital {
+		addTermTests(&a, s.design, e.df)
 		return a
 	}
 	a.Terms[0] = e.shifted(a.Terms[0], s.unit.center-s.design.middleOffset())
-	a.followUp(s.design, e.df)
-	a.Model = s.design.model(scaleOf[s.ratio], s.outcome, a.Terms)
+	addTermTests(&a, s.design, e.df)
+	a.Model = s.design.fittedModel(scaleOf[s.ratio], s.outcome, a.Terms)
 	return a
 }
 
 // combinations returns the weights of each term.
-func (s scaledFit) combinations(weights int) [][]float64 {
-	if s.design.strata {
+func (s scaledModel) combinations(weights int) [][]float64 {
+	if s.design.byHospital {
 		all := append([][]float64{make([]float64, weights)}, slopes(weights, 0, s.columns, s.unit.spread)...)
 		s.design.uncentre(all)
 		return all[1:]
@@ -61,17 +61,17 @@ func (e estimates) shifted(t Term, by float64) Term {
 	return moved
 }
 
-func (s scaledFit) glance(known State, n, parameters float64) map[string]Number {
-	loss, rest, best := known.part("model").one("loss"), known["rest"][0], known["rest"][1]
+func (s scaledModel) glance(state State, n, parameters float64) map[string]Number {
+	loss, rest, best := state.part("model").scalar("loss"), state["rest"][0], state["rest"][1]
 	logLik := -loss - rest
 	g := glanceOf(logLik, n, parameters)
 	g["deviance"] = Number(2 * (loss - best))
 	g["df.residual"] = Number(n - parameters)
-	if along := known.part("model")["along"]; along != nil {
+	if along := state.part("model")["along"]; along != nil {
 		g["pearson.dispersion"] = Number(along[0] / (n - parameters)) // about 1 if the model is right
 	}
-	if known.part("null")["loss"] != nil {
-		g["null.deviance"] = Number(2 * (known.part("null").one("loss") - best))
+	if state.part("null")["loss"] != nil {
+		g["null.deviance"] = Number(2 * (state.part("null").scalar("loss") - best))
 	}
 	return g
 }
@@ -82,13 +82,13 @@ func glanceOf(logLik, n, parameters float64) map[string]Number {
 }
 
 // glanceLinear returns the residual standard deviation, and the F test against an intercept alone.
-func (s scaledFit) glanceLinear(known State, n, parameters float64) map[string]Number {
-	squares := 2 * known.part("model").one("loss") * s.unit.spread * s.unit.spread
+func (s scaledModel) glanceLinear(state State, n, parameters float64) map[string]Number {
+	squares := 2 * state.part("model").scalar("loss") * s.unit.spread * s.unit.spread
 	df := n - parameters
 	g := glanceOf(-n/2*(math.Log(2*math.Pi*squares/n)+1), n, parameters+1) // the variance is a parameter, too
 	g["sigma"], g["deviance"], g["df.residual"] = Number(math.Sqrt(squares/df)), Number(squares), Number(df)
-	if !s.design.strata && parameters > 1 {
-		all := 2 * known.part("null").one("loss") * s.unit.spread * s.unit.spread
+	if !s.design.byHospital && parameters > 1 {
+		all := 2 * state.part("null").scalar("loss") * s.unit.spread * s.unit.spread
 		f := (all - squares) / (parameters - 1) / (squares / df)
 		g["r.squared"], g["adj.r.squared"] = Number(1-squares/all), Number(1-squares/df/(all/(n-1)))
 		g["statistic"], g["p.value"] = Number(f), fTail(f, parameters-1, df)

@@ -32,7 +32,7 @@ func (q *Question) flowPart(rows, usable *table.Table) []float64 {
 	if rows.Repeats {
 		patients = max(rows.ExcludedPatients, patientsWithFewerRows(rows, chosen))
 	}
-	if hasTable := chosen.Rows+outside > 0; hasTable && patients < smallest && !q.together {
+	if hasTable := chosen.Rows+outside > 0; hasTable && patients < minCount && !q.together {
 		outside, withheld = 0, 1
 	}
 	return []float64{float64(chosen.Rows - usable.Rows), float64(outside), withheld}[:q.flowLength()]
@@ -55,8 +55,8 @@ func patientsWithFewerRows(all, selected *table.Table) (patients int) {
 }
 
 // flowOf returns nil for a study on shares, and for one that an earlier release computed.
-func flowOf(known State) *Flow {
-	sum := known["flow"]
+func flowOf(state State) *Flow {
+	sum := state["flow"]
 	if len(sum) == 0 {
 		return nil
 	}
@@ -65,7 +65,7 @@ func flowOf(known State) *Flow {
 	if len(sum) == 3 {
 		f.Outside, f.AtLeast = Count(sum[1]), sum[2] > 0
 	}
-	f.Tables = f.Outside + f.Incomplete + Count(known.one("rows"))
+	f.Tables = f.Outside + f.Incomplete + Count(state.scalar("rows"))
 	return f
 }
 
@@ -77,7 +77,7 @@ func (f *Flow) protected() *Flow {
 
 	shown := Flow{Tables: f.Tables, Outside: f.Outside.protected(), Incomplete: f.Incomplete.protected(), AtLeast: f.AtLeast}
 	if shown.Outside < 0 || shown.Incomplete < 0 {
-		shown.Tables = related
+		shown.Tables = withheld
 	}
 	return &shown
 }

@@ -34,7 +34,7 @@ func TestFlowOfPatients(t *testing.T) {
 		exact, shown        Flow
 	}{
 		"all large":      {[3]int{5, 6, 7}, [3]int{2, 2, 3}, Flow{138, 18, 7, false}, Flow{138, 18, 7, false}},
-		"few incomplete": {[3]int{5, 6, 7}, [3]int{1, 0, 1}, Flow{138, 18, 2, false}, Flow{related, 18, below, false}},
+		"few incomplete": {[3]int{5, 6, 7}, [3]int{1, 0, 1}, Flow{138, 18, 2, false}, Flow{withheld, 18, smallCount, false}},
 		"few outside":    {[3]int{9, 4, 8}, [3]int{}, Flow{137, 17, 0, true}, Flow{137, 17, 0, true}},
 	} {
 		a := flowAmong(t, c.outside, c.incomplete)

@@ -11,11 +11,11 @@ import (
 	"consilium/model/table"
 )
 
-// mixed is a generalised linear model with random intercepts. The patients of a physician, or of a hospital, share one that is
+// randomIntercept is a generalised linear model with random intercepts. The patients of a physician, or of a hospital, share one that is
 // drawn from a normal distribution (Breslow, Clayton 1993, Journal of the American Statistical Association 88, 9). Each
 // hospital integrates over the intercepts of its own groups, and the logarithms of these integrals are added up. The weights
 // are the intercepts' standard deviation, the common intercept and those of the columns.
-type mixed struct {
+type randomIntercept struct {
 	regression // without groups: the search begins there
 	clusters
 }
@@ -27,9 +27,9 @@ type clusters struct {
 
 const (
 	glmerExample = "glmer(died ~ age + sex + (1 | hospital), binomial)"
-	// fewestRandom is how many hospitals there have to be for intercepts of hospitals. With three, each could nearly compute
+	// minRandomHospitals is how many hospitals there have to be for intercepts of hospitals. With three, each could nearly compute
 	// those of the others.
-	fewestRandom = 4
+	minRandomHospitals = 4
 )
 
 var glmerKind = kindSpec{
@@ -45,11 +45,11 @@ var glmerKind = kindSpec{
 
 // glmer reads glmer(y ~ … + (1 | group), binomial).
 func glmer(c call) (*Spec, error) {
-	return c.mixed("glm", glm, glmerExample, func(r regression, by clusters) Method { return mixed{r, by} })
+	return readMixed(c, "glm", glm, glmerExample, func(r regression, by clusters) Method { return randomIntercept{r, by} })
 }
 
-// mixed takes (1 | group) out of a formula, and begins with another question about the rest.
-func (c call) mixed(instead string, read reader, example string, of func(regression, clusters) Method) (*Spec, error) {
+// readMixed takes (1 | group) out of a formula, and begins with another question about the rest.
+func readMixed(c call, instead string, read reader, example string, of func(regression, clusters) Method) (*Spec, error) {
 	asked, by, found, err := c.Expr, clusters{}, 0, error(nil)
 	asked.Text = instead
 	asked = asked.Replace(func(e formula.Expr) formula.Expr {
@@ -74,17 +74,17 @@ func (c call) mixed(instead string, read reader, example string, of func(regress
 		return nil, err
 	}
 	inner := c.inside(asked)
-	inner.compared = true
-	q, err := read(inner)
+	inner.likelihoodOnly = true
+	spec, err := read(inner)
 	if err != nil {
 		return nil, err
 	}
-	if q.analysis = of(q.analysis.(regression), by); by.by != nil {
-		q.needs = union(q.needs, []string{by.by.Name})
-		q.groups = append(q.groups, (&robust{by.by}).groups()...)
+	if spec.method = of(spec.method.(regression), by); by.by != nil {
+		spec.needs = union(spec.needs, []string{by.by.Name})
+		spec.groups = append(spec.groups, (&sandwich{by.by}).groups()...)
 	}
-	q.parameters++
-	return q, nil
+	spec.parameters++
+	return spec, nil
 }
 
 // rows returns those of each group, in the order of the table.
@@ -106,10 +106,10 @@ func (c clusters) rows(rows *table.Table) (groups [][]int) {
 }
 
 // tooFew says why there is no answer. It is empty if there is one.
-func (c clusters) tooFew(known State, exact bool) string {
-	if n := known.one("strata"); c.by == nil && !exact && n < fewestRandom {
+func (c clusters) tooFew(state State, exact bool) string {
+	if n := state.scalar("strata"); c.by == nil && !exact && n < minRandomHospitals {
 		return fmt.Sprintf("%v hospitals have patients, and (1 | hospital) takes %d: of three, each could nearly work out the others' "+
-			"intercepts. Use strata(hospital)", n, fewestRandom)
+			"intercepts. Use strata(hospital)", n, minRandomHospitals)
 	}
 	return ""
 }
@@ -117,50 +117,50 @@ func (c clusters) tooFew(known State, exact bool) string {
 // fewGroups is the number of groups below which it is hardly known how much they differ.
 const fewGroups = 10
 
-// tell says how many groups there are, and how much they differ.
-func (c clusters) tell(a *Answer, groups, sd float64) {
+// describe says how many groups there are, and how much they differ.
+func (c clusters) describe(a *Answer, groups, sd float64) {
 	if a.Glance["groups"], a.Glance["sd"] = Number(groups), Number(sd); groups < fewGroups {
-		a.noted(fmt.Sprintf("%v groups are few: how much they differ is known roughly.", groups))
+		addNote(a, fmt.Sprintf("%v groups are few: how much they differ is known roughly.", groups))
 	}
 }
 
-// spreads are standard deviations at which the likelihood is compared before the search.
-var spreads = []float64{0.1, 0.25, 0.5, 1, 2, 4}
+// startingSDs are standard deviations at which the likelihood is compared before the search.
+var startingSDs = []float64{0.1, 0.25, 0.5, 1, 2, 4}
 
-func (m mixed) names() []string { return append([]string{"sd"}, m.regression.names()...) }
+func (m randomIntercept) names() []string { return append([]string{"sd"}, m.regression.names()...) }
 
-func (m mixed) search(known State) objective {
-	s := m.scaled(known)
+func (m randomIntercept) search(state State) objective {
+	s := m.scaled(state)
 	return objective{m.names(), func(weights []float64, rows *table.Table) derivatives { return m.integrated(s, weights, rows) }}
 }
 
 // Step fits the model without random intercepts, tries some standard deviations, and then takes Newton steps from the likeliest.
-func (m mixed) Step(known State) Step {
-	if s := m.regression.Step(known); s.Len > 0 || m.tooFew(known, m.exact) != "" {
+func (m randomIntercept) Step(state State) Step {
+	if s := m.regression.Step(state); s.Len > 0 || m.tooFew(state, m.exact) != "" {
 		return s
 	}
-	if known["groups.of"] != nil {
-		return m.search(known).Step(known.part("mixed")).under("mixed")
+	if state["groups.of"] != nil {
+		return m.search(state).Step(state.part("mixed")).under("mixed")
 	}
 
-	at := func(sd float64) []float64 { return append([]float64{sd}, known.part("model")["weights"]...) }
+	at := func(sd float64) []float64 { return append([]float64{sd}, state.part("model")["weights"]...) }
 	return Step{
-		Len: 1 + len(spreads),
+		Len: 1 + len(startingSDs),
 		Local: func(rows *table.Table) []float64 {
 			part := []float64{float64(len(m.rows(rows)))}
-			for _, sd := range spreads {
-				part = append(part, min(newton.WorstLoss, m.integrated(m.scaled(known), at(sd), rows).loss))
+			for _, sd := range startingSDs {
+				part = append(part, min(newton.WorstLoss, m.integrated(m.scaled(state), at(sd), rows).loss))
 			}
 			return part
 		},
-		Apply: func(known State, sum []float64) (State, error) {
+		Apply: func(state State, sum []float64) (State, error) {
 			best := 0
 			for i, loss := range sum[1:] {
 				if loss < sum[1+best] {
 					best = i
 				}
 			}
-			return known.with("groups.of", sum[0]).join("mixed", State{"weights": at(spreads[best])}), counts(sum[:1])
+			return state.with("groups.of", sum[0]).join("mixed", State{"weights": at(startingSDs[best])}), checkCounts(sum[:1])
 		},
 	}
 }
@@ -168,15 +168,15 @@ func (m mixed) Step(known State) Step {
 // Integrals are sums over equal steps, which are right to all digits for functions that fall like these (Trefethen, Weideman
 // 2014, SIAM Review 56, 385).
 const (
-	step  = 0.25 // in standard deviations of the function
-	reach = 8
+	quadratureStep  = 0.25 // in standard deviations of the function
+	quadratureReach = 8
 )
 
 // integrated returns −log ∫ P(outcomes | z) φ(z) dz of each group, for its intercept sd·z, with the derivatives. Those of a
 // logarithm of an integral are the mean of the derivatives inside. The second ones are less by the covariance of the first.
-func (m mixed) integrated(s scaledFit, weights []float64, rows *table.Table) derivatives {
+func (m randomIntercept) integrated(s scaledModel, weights []float64, rows *table.Table) derivatives {
 	d, sd := newDerivatives(len(weights)), weights[0]
-	columns, outcomes, offsets := s.patients(rows, len(s.columns))
+	columns, outcomes, offsets := s.matrix(rows, len(s.columns))
 	for i := range columns {
 		offsets[i] += weights[1] + cholesky.Dot(weights[2:], columns[i])
 	}
@@ -208,12 +208,12 @@ func peak(at func(float64) (loss, first, second float64)) (top, width float64) {
 }
 
 // group adds one integral, around its highest point.
-func (m mixed) group(d *derivatives, weights []float64, columns [][]float64, outcomes, offsets []float64, group []int, top, width float64) {
-	k, sd, points := len(weights), weights[0], int(2*reach/step)+1
+func (m randomIntercept) group(d *derivatives, weights []float64, columns [][]float64, outcomes, offsets []float64, group []int, top, width float64) {
+	k, sd, points := len(weights), weights[0], int(2*quadratureReach/quadratureStep)+1
 	losses, scores := make([]float64, points), make([][]float64, points)
 	curvature := make([][]float64, points) // of each patient
 	for q := range points {
-		z := top + width*(float64(q)*step-reach)
+		z := top + width*(float64(q)*quadratureStep-quadratureReach)
 		losses[q], scores[q], curvature[q] = z*z/2, make([]float64, k), make([]float64, len(group))
 		for g, i := range group {
 			loss, first, second := m.Row(sd*z, outcomes[i], offsets[i])
@@ -230,62 +230,62 @@ func (m mixed) group(d *derivatives, weights []float64, columns [][]float64, out
 	for _, loss := range losses {
 		sum += math.Exp(least - loss)
 	}
-	d.loss += least - math.Log(sum*step*width/math.Sqrt(2*math.Pi))
+	d.loss += least - math.Log(sum*quadratureStep*width/math.Sqrt(2*math.Pi))
 	mean, moments := make([]float64, k), make([][3]float64, len(group)) // of each patient's curvature times 1, z and z²
 	for q := range points {
-		p, z := math.Exp(least-losses[q])/sum, top+width*(float64(q)*step-reach)
+		p, z := math.Exp(least-losses[q])/sum, top+width*(float64(q)*quadratureStep-quadratureReach)
 		for j, x := range scores[q] {
 			mean[j] += p * x
 		}
-		d.curve(-p, scores[q])
+		d.addOuter(-p, scores[q])
 		for g, w := range curvature[q] {
 			moments[g][0] += p * w
 			moments[g][1] += p * w * z
 			moments[g][2] += p * w * z * z
 		}
 	}
-	d.curve(1, mean)
+	d.addOuter(1, mean)
 	x := make([]float64, k)
 	x[1] = 1
 	for j := range mean {
-		d.first[j] += mean[j]
+		d.gradient[j] += mean[j]
 	}
 	for g, i := range group {
 		copy(x[2:], columns[i])
-		d.curve(moments[g][0], x)
-		d.second[0] += moments[g][2]
+		d.addOuter(moments[g][0], x)
+		d.hessian[0] += moments[g][2]
 		for j := 1; j < k; j++ {
-			d.second[j] += moments[g][1] * x[j]
+			d.hessian[j] += moments[g][1] * x[j]
 		}
 	}
 }
 
-func (m mixed) Reveals() string {
-	return strength + ", how much the groups differ, how many there are, and the totals in each step that lead there."
+func (m randomIntercept) Reveals() string {
+	return revealsCoefficients + ", how much the groups differ, how many there are, and the totals in each step that lead there."
 }
 
 // Result returns the coefficients, and the groups' standard deviation.
-func (m mixed) Result(known State) Answer {
-	if why := m.tooFew(known, m.exact); why != "" {
+func (m randomIntercept) Result(state State) Answer {
+	if why := m.tooFew(state, m.exact); why != "" {
 		return Answer{Refused: why}
 	}
-	if a := m.regression.Result(known); a.Refused != "" {
+	if a := m.regression.Result(state); a.Refused != "" {
 		return a
 	}
-	own, s := known.part("mixed"), m.scaled(known)
+	own, s := state.part("mixed"), m.scaled(state)
 	e := newEstimates(own, m.names(), m.design)
-	if e.refused != "" {
-		return Answer{Refused: e.refused}
+	if e.refusal != "" {
+		return Answer{Refused: e.refusal}
 	}
 	e.ratio = m.ratio
-	logLik, parameters := -own.one("loss")-known["rest"][0], float64(len(e.names)-len(e.factors.Dependent))
-	a := Answer{Note: e.note(m.design), Glance: glanceOf(logLik, known.one("rows"), parameters)}
-	e.tell(&a, 1, combinations(len(e.names), 1, s.columns, 1))
+	logLik, parameters := -own.scalar("loss")-state["rest"][0], float64(len(e.names)-len(e.cholesky.Dependent))
+	a := Answer{Note: e.note(m.design), Glance: glanceOf(logLik, state.scalar("rows"), parameters)}
+	e.addTerms(&a, 1, combinations(len(e.names), 1, s.columns, 1))
 	sd := make([]float64, len(e.names))
 	sd[0] = 1
-	u := e.factors.Forward(sd)
+	u := e.cholesky.Forward(sd)
 	a.Glance["sd.std.error"] = Number(math.Sqrt(cholesky.Dot(u, u)))
-	m.tell(&a, known.one("groups.of"), math.Abs(own["weights"][0]))
+	m.describe(&a, state.scalar("groups.of"), math.Abs(own["weights"][0]))
 	a.Terms[0] = e.shifted(a.Terms[0], -m.design.middleOffset())
 	return a
 }

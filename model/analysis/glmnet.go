@@ -38,16 +38,16 @@ func glmnet(c call) (*Spec, error) {
 	asked.Args = slices.DeleteFunc(slices.Clone(c.Args), func(a formula.Expr) bool {
 		return a.Text == "=" && (a.Args[0].Text == "alpha" || a.Args[0].Text == "lambda")
 	})
-	if family := o.family(); family == "" || family == "gaussian" { // as in R
+	if family := readFamily(&o); family == "" || family == "gaussian" { // as in R
 		asked.Args, read = asked.Args[:min(1, len(asked.Args))], lm
 	}
 	inner := c.inside(asked)
-	inner.compared = true
-	q, err := read(inner)
+	inner.likelihoodOnly = true
+	spec, err := read(inner)
 	if err != nil {
 		return nil, err
 	}
-	g := ridge{q.analysis.(regression), o.number("lambda", math.NaN(), 0, 1e6, 0)}
+	g := ridge{spec.method.(regression), o.number("lambda", math.NaN(), 0, 1e6, 0)}
 	switch alpha := o.number("alpha", 1, 0, 1, 0); {
 	case o.err != nil:
 		return nil, o.err
@@ -58,18 +58,18 @@ func glmnet(c call) (*Spec, error) {
 	case len(g.design.columns) == 0:
 		return nil, c.Errorf("ridge regression needs variables, as in %s", glmnetExample)
 	}
-	q.analysis = g
-	return q, nil
+	spec.method = g
+	return spec, nil
 }
 
 // penalties returns twice the cost of each weight's square. The intercept has none. For a number glmnet divides λ by the
 // outcome's standard deviation.
-func (g ridge) penalties(known State) []float64 {
-	lambda, squares := g.lambda, known["squares"]
+func (g ridge) penalties(state State) []float64 {
+	lambda, squares := g.lambda, state["squares"]
 	if g.linear {
 		last := len(squares) - 1
-		deviation := math.Sqrt(squares[last] / known.one("rows"))
-		lambda, squares = lambda/(deviation*g.scaled(known).unit.spread), squares[:last]
+		deviation := math.Sqrt(squares[last] / state.scalar("rows"))
+		lambda, squares = lambda/(deviation*g.scaled(state).unit.spread), squares[:last]
 	}
 	list := []float64{0}
 	for _, square := range squares {
@@ -78,37 +78,37 @@ func (g ridge) penalties(known State) []float64 {
 	return list
 }
 
-func (g ridge) search(known State) objective { return objective{g.names(), g.scaled(known).joint} }
+func (g ridge) search(state State) objective { return objective{g.names(), g.scaled(state).pooled} }
 
 // Step sums the moments and the squares of the columns, and then fits the models without and with the penalty side by side.
-func (g ridge) Step(known State) Step {
+func (g ridge) Step(state State) Step {
 	switch {
-	case known["moments"] == nil:
-		return g.regression.Step(known)
-	case known["squares"] == nil:
-		squares := store("squares", len(g.spans()), func(rows *table.Table) []float64 { return g.squares(known, rows) })
-		return squares.then(func(known State) State { return known.join("ridge", State{"weights": known.part("model")["weights"]}) })
+	case state["moments"] == nil:
+		return g.regression.Step(state)
+	case state["squares"] == nil:
+		squares := store("squares", len(g.spans()), func(rows *table.Table) []float64 { return g.squares(state, rows) })
+		return squares.then(func(state State) State { return state.join("ridge", State{"weights": state.part("model")["weights"]}) })
 	}
 
-	penalised := g.search(known).Step(known.part("ridge"))
+	penalised := g.search(state).Step(state.part("ridge"))
 	penalised.Apply = func(own State, sum []float64) (State, error) {
 		k := len(g.names())
 		d := derivativesOf(slices.Clone(sum), k)
-		for j, p := range g.penalties(known) {
+		for j, p := range g.penalties(state) {
 			w := own["weights"][j]
 			d.loss += float64(p*w*w) / 2
-			d.first[j] += float64(p * w)
-			d.second[cholesky.Triangle(k, j, j)] += p
+			d.gradient[j] += float64(p * w)
+			d.hessian[cholesky.Triangle(k, j, j)] += p
 		}
 		return newtonUpdate(own, d), nil
 	}
 
-	return concat(g.regression.Step(known), penalised.under("ridge"))
+	return concat(g.regression.Step(state), penalised.under("ridge"))
 }
 
 // squares returns the sum of squares of each standardised column, and of a numeric outcome.
-func (g ridge) squares(known State, rows *table.Table) []float64 {
-	x, outcomes, _ := g.scaled(known).patients(rows, len(g.design.columns))
+func (g ridge) squares(state State, rows *table.Table) []float64 {
+	x, outcomes, _ := g.scaled(state).matrix(rows, len(g.design.columns))
 	part := make([]float64, len(g.spans()))
 	for i := range x {
 		if g.linear {
@@ -122,30 +122,30 @@ func (g ridge) squares(known State, rows *table.Table) []float64 {
 }
 
 // Result returns coefficients, with the errors by which they vary.
-func (g ridge) Result(known State) Answer {
-	own, s, k := known.part("ridge"), g.scaled(known), len(g.names())
+func (g ridge) Result(state State) Answer {
+	own, s, k := state.part("ridge"), g.scaled(state), len(g.names())
 	e := newEstimates(own, g.names(), g.design)
-	if e.refused != "" {
-		return Answer{Refused: e.refused}
+	if e.refusal != "" {
+		return Answer{Refused: e.refusal}
 	}
 	a := Answer{Note: e.note(g.design)}
-	a.noted("Estimates are drawn towards 0. Nobody knows by how much, so there is no p and no interval.")
-	plain, penalties, df := g.regression.Result(known), g.penalties(known), float64(k)
+	addNote(&a, "Estimates are drawn towards 0. Nobody knows by how much, so there is no p and no interval.")
+	plain, penalties, df := g.regression.Result(state), g.penalties(state), float64(k)
 	for j, p := range penalties {
 		unit := make([]float64, k)
 		unit[j] = 1
-		u := e.factors.Forward(unit)
+		u := e.cholesky.Forward(unit)
 		df -= p * cholesky.Dot(u, u)
 	}
 	if g.linear { // the loss has the penalty in it
-		squares := 2 * own.one("loss")
+		squares := 2 * own.scalar("loss")
 		for j, p := range penalties {
 			squares -= p * own["weights"][j] * own["weights"][j]
 		}
-		e.variance = squares / (known.one("rows") - df)
+		e.variance = squares / (state.scalar("rows") - df)
 	}
 	for i, c := range s.combinations(k) {
-		t, z, square := e.term(i, c), e.factors.Solve(e.factors.Forward(c)), 0.0
+		t, z, square := e.term(i, c), e.cholesky.Solve(e.cholesky.Forward(c)), 0.0
 		for j, p := range penalties {
 			square += e.variance * p * z[j] * z[j]
 		}
@@ -160,7 +160,7 @@ func (g ridge) Result(known State) Answer {
 		}
 		a.Terms = append(a.Terms, t)
 	}
-	a.Glance = map[string]Number{"nobs": Number(known.one("rows")), "lambda": Number(g.lambda), "df": Number(df)}
-	a.Model = g.design.model(scaleOf[g.ratio], g.outcome, a.Terms)
+	a.Glance = map[string]Number{"nobs": Number(state.scalar("rows")), "lambda": Number(g.lambda), "df": Number(df)}
+	a.Model = g.design.fittedModel(scaleOf[g.ratio], g.outcome, a.Terms)
 	return a
 }

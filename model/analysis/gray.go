@@ -5,36 +5,36 @@ package analysis
 // would still be observed. It is a log-rank test on these, and adds up over strata.
 
 // gray returns the sums of a cause, from a life table by group.
-func gray(moments []moment, groups, cause int) logRankSums {
+func gray(moments []timePoint, groups, cause int) logRankSums {
 	v := newGrayVariance(groups)
-	sums, incidence := newLogRank(groups), 0.                         // of the cause in all groups, if they do not differ
-	survival, own := make([]float64, groups), make([]float64, groups) // before each time: without any event, and with this one
-	for g := range survival {
-		survival[g] = 1
+	sums, incidence := newLogRank(groups), 0.                          // of the cause in all groups, if they do not differ
+	surviving, own := make([]float64, groups), make([]float64, groups) // before each time: without any event, and with this one
+	for g := range surviving {
+		surviving[g] = 1
 	}
 	for _, m := range moments {
 		var happened, weight, subdistribution float64
 		for g := range groups {
-			if m.risk[g] > 0 {
+			if m.atRisk[g] > 0 {
 				happened += m.ended[g][cause]
-				weight += m.risk[g] / survival[g]
-				subdistribution += m.risk[g] * (1 - own[g]) / survival[g]
+				weight += m.atRisk[g] / surviving[g]
+				subdistribution += m.atRisk[g] * (1 - own[g]) / surviving[g]
 			}
 		}
 		if weight == 0 {
 			break
 		}
 		for g := 1; g < groups; g++ {
-			if m.risk[g] > 0 {
-				sums.difference[g-1] += m.ended[g][cause] - happened*m.risk[g]*(1-own[g])/survival[g]/subdistribution
+			if m.atRisk[g] > 0 {
+				sums.difference[g-1] += m.ended[g][cause] - happened*m.atRisk[g]*(1-own[g])/surviving[g]/subdistribution
 			}
 		}
 		next := incidence + happened/weight
-		v.pass(m, cause, survival, happened, weight, incidence, next)
+		v.pass(m, cause, surviving, happened, weight, incidence, next)
 		for g := range groups {
-			if m.risk[g] > 0 {
-				own[g] += survival[g] * m.ended[g][cause] / m.risk[g]
-				survival[g] *= 1 - m.events(g)/m.risk[g]
+			if m.atRisk[g] > 0 {
+				own[g] += surviving[g] * m.ended[g][cause] / m.atRisk[g]
+				surviving[g] *= 1 - m.events(g)/m.atRisk[g]
 			}
 		}
 		incidence = next
@@ -64,37 +64,37 @@ func newGrayVariance(groups int) *grayVariance {
 }
 
 // pass goes past a time. survival is that of each group before it, and before is the incidence of all.
-func (v *grayVariance) pass(m moment, cause int, survival []float64, happened, weight, before, after float64) {
+func (v *grayVariance) pass(m timePoint, cause int, surviving []float64, happened, weight, before, after float64) {
 	moves := make([][]float64, v.groups) // of each score, by one event in a group
 	for i := range moves {
 		moves[i] = make([]float64, v.groups)
 		for k := range v.groups {
-			if m.risk[i] > 0 && m.risk[k] > 0 {
-				share := m.risk[k] / survival[k] / weight
-				moves[i][k] = m.risk[i] / survival[i] * (number(i == k) - share)
+			if m.atRisk[i] > 0 && m.atRisk[k] > 0 {
+				share := m.atRisk[k] / surviving[k] / weight
+				moves[i][k] = m.atRisk[i] / surviving[i] * (indicator(i == k) - share)
 				v.later[i][k] += moves[i][k] * happened / (weight * (1 - before))
 			}
 		}
 	}
 	for k := range v.groups {
-		if m.risk[k] == 0 {
+		if m.atRisk[k] == 0 {
 			continue
 		}
-		left := survival[k] * (1 - m.events(k)/m.risk[k])
+		left := surviving[k] * (1 - m.events(k)/m.atRisk[k])
 		if happened > 0 {
-			stays, spread := 1., survival[k]*happened/(weight*m.risk[k])
+			stays, spread := 1., surviving[k]*happened/(weight*m.atRisk[k])
 			if left > 0 {
 				stays = 1 - (1-after)/left
 			}
 			if happened > 1 {
-				spread *= 1 - (happened-1)/(weight*survival[k]-1)
+				spread *= 1 - (happened-1)/(weight*surviving[k]-1)
 			}
 			v.add(k, stays, spread, func(i int) float64 { return moves[i][k] })
 		}
 		if others := m.events(k) - m.ended[k][cause]; others > 0 && left > 0 {
-			spread := survival[k] * survival[k] * others / (m.risk[k] * m.risk[k])
+			spread := surviving[k] * surviving[k] * others / (m.atRisk[k] * m.atRisk[k])
 			if others > 1 {
-				spread *= 1 - (others-1)/(m.risk[k]-1)
+				spread *= 1 - (others-1)/(m.atRisk[k]-1)
 			}
 			v.add(k, (1-after)/left, spread, func(int) float64 { return 0 })
 		}

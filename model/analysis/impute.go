@@ -10,35 +10,35 @@ import (
 	"consilium/model/table"
 )
 
-// imputed asks a question of all patients, also of those who lack some of its variables. Gaps are filled in m times by chained
+// chainedEquations asks a question of all patients, also of those who lack some of its variables. Gaps are filled in m times by chained
 // equations (van Buuren, Groothuis-Oudshoorn 2011, Journal of Statistical Software 45(3)). The question is asked of each of the
 // m tables, and Rubin's rules make one answer of the m ([rubin]). The same sums serve all m tables.
 //
 // The models that fill in gaps are fitted to all patients, with their filled-in values (data augmentation: Tanner, Wong 1987,
 // Journal of the American Statistical Association 82, 528). Models of the patients who have a value would show the few who lack
 // it, beside a sum over all.
-type imputed struct {
-	inner  Method
-	items  []covariate // the question's variables, as models that fill in have them
-	m      int
-	strata bool // each hospital has an intercept of its own in these models, as in the question
-	hides  bool // among hospitals: see mixed
-	text   string
-	memory *memory
+type chainedEquations struct {
+	inner      Method
+	covariates []covariate // the question's variables, as models that fill in have them
+	m          int
+	strata     bool // each hospital has an intercept of its own in these models, as in the question
+	perturbs   bool // among hospitals: see mixed
+	text       string
+	memory     *completedCache
 }
 
 const (
-	fewestImputations = 2
-	mostImputations   = 100
-	usualImputations  = 5 // as in R
+	minImputations     = 2
+	maxImputations     = 100
+	defaultImputations = 5 // as in R
 
-	sweeps     = 10 // through all variables with gaps
-	longSweeps = 20 // where longGaps of the patients lack one
-	longGaps   = 1. / 3
-	mostGaps   = 1. / 2 // of the patients; beyond, an answer would tell of the model and not of them
+	sweeps           = 10 // through all variables with gaps
+	longSweeps       = 20 // where longMissingShare of the patients lack one
+	longMissingShare = 1. / 3
+	maxMissingShare  = 1. / 2 // of the patients; beyond, an answer would tell of the model and not of them
 
-	// mostImputedSums keeps a round within a megabyte or two.
-	mostImputedSums = 100_000
+	// maxImputedSums keeps a round within a megabyte or two.
+	maxImputedSums = 100_000
 )
 
 // imputable lists the questions whose coefficients can be pooled.
@@ -65,42 +65,42 @@ func pool(c call) (*Spec, error) {
 		return nil, c.Errorf("gaps are filled in as in %s", imputedExample)
 	}
 	asked := c.Args[0].Args[1]
-	kind, _ := c.kinds.named(asked.Text)
+	kind, _ := c.kinds.lookUp(asked.Text)
 	if asked.Kind != formula.Call || !slices.Contains(imputable, asked.Text) {
 		return nil, asked.Errorf("%s is not answered from filled-in values: only lm, glm and coxph are, as in %s", asked.Text,
 			imputedExample)
 	}
-	m, err := c.tables(c.Args[0].Args[0])
+	m, err := readMice(c, c.Args[0].Args[0])
 	if err != nil {
 		return nil, err
 	}
-	a := imputed{m: m, hides: !c.Exact, memory: &memory{}}
-	q, err := kind.read(c.inside(asked))
+	a := chainedEquations{m: m, perturbs: !c.Exact, memory: &completedCache{}}
+	spec, err := kind.read(c.inside(asked))
 	if err != nil {
 		return nil, err
 	}
-	if n := a.m * q.parameters * q.parameters / 2; n > mostImputedSums {
+	if n := a.m * spec.parameters * spec.parameters / 2; n > maxImputedSums {
 		return nil, asked.Errorf("%d tables with %d coefficients take %d totals in a step, and %d are allowed: take a smaller m, or leave "+
-			"variables out", a.m, q.parameters, n, mostImputedSums)
+			"variables out", a.m, spec.parameters, n, maxImputedSums)
 	}
-	if p, ok := q.analysis.(proportionalHazards); ok {
-		p.compared = true // no reader sees how good each of the models is
-		q.analysis = p
+	if p, ok := spec.method.(coxModel); ok {
+		p.likelihoodOnly = true // no reader sees how good each of the models is
+		spec.method = p
 	}
-	a.inner, a.text = q.analysis, c.String()
-	a.items, a.strata = c.items(q, asked)
-	for _, i := range a.items {
+	a.inner, a.text = spec.method, c.String()
+	a.covariates, a.strata = readCovariates(c, spec, asked)
+	for _, i := range a.covariates {
 		if i.variable != nil {
-			q.fills = append(q.fills, i.variable.Name)
+			spec.imputed = append(spec.imputed, i.variable.Name)
 		}
 	}
-	q.needs = slices.DeleteFunc(q.needs, func(name string) bool { return slices.Contains(q.fills, name) })
-	q.analysis = a
-	return q, nil
+	spec.needs = slices.DeleteFunc(spec.needs, func(name string) bool { return slices.Contains(spec.imputed, name) })
+	spec.method = a
+	return spec, nil
 }
 
-// tables reads mice(m = 20, seed = 1). The seed is part of the text from which hospitals draw.
-func (c call) tables(mice formula.Expr) (m int, err error) {
+// readMice reads mice(m = 20, seed = 1). The seed is part of the text from which hospitals draw.
+func readMice(c call, mice formula.Expr) (m int, err error) {
 	for _, e := range mice.Args {
 		if e.Kind == formula.Operator && e.Text == "=" {
 			e = e.Args[0]
@@ -112,65 +112,65 @@ func (c call) tables(mice formula.Expr) (m int, err error) {
 	mice.Args = append([]formula.Expr{{}}, mice.Args...) // options stand behind a formula
 	o := options{call: c.inside(mice), example: imputedExample}
 	o.number("seed", 0, 0, math.MaxUint32, 1)
-	return int(o.number("m", usualImputations, fewestImputations, mostImputations, 1)), o.err
+	return int(o.number("m", defaultImputations, minImputations, maxImputations, 1)), o.err
 }
 
 // Step counts the missing values and locates the observed ones. Each sweep then takes one sum for each incomplete variable. The
 // steps of the question itself come last, for all imputations side by side.
-func (a imputed) Step(known State) Step {
+func (a chainedEquations) Step(state State) Step {
 	switch {
-	case known["gaps"] == nil:
-		return Step{Len: len(a.items) + 1 + a.placesLength(), Local: a.gaps, Apply: a.storeMissing}
-	case a.refused(known) != "":
+	case state["gaps"] == nil:
+		return Step{Len: len(a.covariates) + 1 + a.locationsLength(), Local: a.countMissing, Apply: a.storeMissing}
+	case a.refused(state) != "":
 		return Step{}
 	}
 
-	if e := a.equation(known); e != nil {
-		return a.equationStep(known, e)
+	if e := a.nextModel(state); e != nil {
+		return a.modelStep(state, e)
 	}
-	return a.analysisStep(known)
+	return a.analysisStep(state)
 }
 
-func (a imputed) storeMissing(known State, sum []float64) (State, error) {
-	some := len(a.items) + 1
-	if err := counts(sum[:some]); err != nil {
+func (a chainedEquations) storeMissing(state State, sum []float64) (State, error) {
+	some := len(a.covariates) + 1
+	if err := checkCounts(sum[:some]); err != nil {
 		return nil, err
 	}
-	return a.begin(known.with("gaps", sum[:some-1]...).with("complete", sum[some-1]).with("places", sum[some:]...)), nil
+	return a.begin(state.with("gaps", sum[:some-1]...).with("complete", sum[some-1]).with("places", sum[some:]...)), nil
 }
 
-// equationStep fits one imputation model in each of the m imputations.
-func (a imputed) equationStep(known State, e *equation) Step {
+// modelStep fits one imputation model in each of the m imputations.
+func (a chainedEquations) modelStep(state State, e *imputationModel) Step {
 	return Step{
 		Len: a.m * e.length(),
 		Local: func(rows *table.Table) []float64 {
-			p, parts := a.fill(known, rows), make([][]float64, a.m)
-			each(a.m, func(k int) { parts[k] = e.add(p, k) })
+			p, parts := a.impute(state, rows), make([][]float64, a.m)
+			parallel(a.m, func(k int) { parts[k] = e.add(p, k) })
 			return slices.Concat(parts...)
 		},
-		Apply: func(known State, sum []float64) (State, error) {
+		Apply: func(state State, sum []float64) (State, error) {
 			var fitted []float64
 			for part := range slices.Chunk(sum, e.length()) {
 				fitted = append(fitted, e.solve(part)...)
 			}
-			return a.begin(known.with(drawn(known.steps()), fitted...)), nil
+			return a.begin(state.with(modelKey(fittedModels(state)), fitted...)), nil
 		},
 	}
 }
 
 // analysisStep advances the question in each completed table.
-func (a imputed) analysisStep(known State) Step {
-	steps := make([]Step, a.tables(known))
+func (a chainedEquations) analysisStep(state State) Step {
+	steps := make([]Step, a.imputations(state))
 	for k := range steps {
-		steps[k] = a.inner.Step(known.part(tableName(k))).under(tableName(k))
+		steps[k] = a.inner.Step(state.part(imputationKey(k))).under(imputationKey(k))
 	}
 
 	all := concat(steps...)
 	all.Local = func(rows *table.Table) []float64 {
-		p, parts := a.fill(known, rows), make([][]float64, len(steps))
-		each(len(parts), func(k int) {
+		p, parts := a.impute(state, rows), make([][]float64, len(steps))
+		parallel(len(parts), func(k int) {
 			if steps[k].Len > 0 {
-				parts[k] = steps[k].Local(a.table(known, p, rows, k))
+				parts[k] = steps[k].Local(a.completedTable(state, p, rows, k))
 			}
 		})
 		return slices.Concat(parts...)
@@ -179,28 +179,28 @@ func (a imputed) analysisStep(known State) Step {
 	return all
 }
 
-// tableName is the name under which the question to table k keeps what it knows.
-func tableName(k int) string { return KEY("table") + strconv.Itoa(k) }
+// imputationKey is the name under which the question to table k keeps what it knows.
+func imputationKey(k int) string { return KEY("table") + strconv.Itoa(k) }
 
-// tables returns how many tables the question is asked of. Without gaps all m are the same, and one is enough.
-func (a imputed) tables(known State) int {
-	if total(known["gaps"]) == 0 {
+// imputations returns how many tables the question is asked of. Without gaps all m are the same, and one is enough.
+func (a chainedEquations) imputations(state State) int {
+	if sumOf(state["gaps"]) == 0 {
 		return 1
 	}
 	return a.m
 }
 
 // refused says why gaps are not filled in. It is empty if they are.
-func (a imputed) refused(known State) string {
-	for i, n := range known["gaps"] {
-		if n > mostGaps*known.one("rows") {
-			return fmt.Sprintf("%s is missing for most patients, %v of %v: leave it out", a.items[i].name, n, known.one("rows"))
+func (a chainedEquations) refused(state State) string {
+	for i, n := range state["gaps"] {
+		if n > maxMissingShare*state.scalar("rows") {
+			return fmt.Sprintf("%s is missing for most patients, %v of %v: leave it out", a.covariates[i].name, n, state.scalar("rows"))
 		}
 	}
-	for i := range a.items {
-		if e := a.equationOf(known, i); known["gaps"][i] > 0 && a.m*e.length() > mostImputedSums {
+	for i := range a.covariates {
+		if e := a.modelOf(state, i); state["gaps"][i] > 0 && a.m*e.length() > maxImputedSums {
 			return fmt.Sprintf("the model that fills in %s takes %d totals in a step, and %d are allowed: take a smaller m, or join its "+
-				"levels", a.items[i].name, a.m*e.length(), mostImputedSums)
+				"levels", a.covariates[i].name, a.m*e.length(), maxImputedSums)
 		}
 	}
 	return ""
@@ -208,33 +208,33 @@ func (a imputed) refused(known State) string {
 
 // begin asks the question when all gaps are filled in. It leaves out the sums that say how good the model is, which would be as
 // many again.
-func (a imputed) begin(known State) State {
-	if a.refused(known) != "" || a.equation(known) != nil {
-		return known
+func (a chainedEquations) begin(state State) State {
+	if a.refused(state) != "" || a.nextModel(state) != nil {
+		return state
 	}
-	for k := range a.tables(known) {
-		known = known.join(tableName(k), State{"rows": known["rows"], "strata": known["strata"], "lots": {noLots}})
+	for k := range a.imputations(state) {
+		state = state.join(imputationKey(k), State{"rows": state["rows"], "strata": state["strata"], "lots": {noLots}})
 	}
-	return known
+	return state
 }
 
-// drawn names the coefficients of a step.
-func drawn(step int) string { return KEY("drawn") + strconv.Itoa(step) }
+// modelKey names the coefficients of a step.
+func modelKey(step int) string { return KEY("drawn") + strconv.Itoa(step) }
 
-// steps returns how many models have been fitted.
-func (k State) steps() (n int) {
-	for k[drawn(n)] != nil {
+// fittedModels returns how many models have been fitted.
+func fittedModels(k State) (n int) {
+	for k[modelKey(n)] != nil {
 		n++
 	}
 	return n
 }
 
-func (a imputed) Reveals() string {
+func (a chainedEquations) Reveals() string {
 	return fmt.Sprintf("How many patients lack each item. Totals from which missing values are filled in; each hospital weighs its "+
-		"patients by chance there. %s, and the totals in each step that lead there, for each of %d tables.", strength, a.m)
+		"patients by chance there. %s, and the totals in each step that lead there, for each of %d tables.", revealsCoefficients, a.m)
 }
 
 // rounds estimates how many sums it takes. How many variables have gaps is not known in advance.
-func (a imputed) rounds() int { return 10 + sweeps*min(len(a.items), usualGaps) }
+func (a chainedEquations) rounds() int { return 10 + sweeps*min(len(a.covariates), usualIncomplete) }
 
-const usualGaps = 3
+const usualIncomplete = 3

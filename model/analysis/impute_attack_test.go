@@ -18,7 +18,7 @@ func TestNobodyIsReadFromFilledInValues(t *testing.T) {
 		for _, together := range []bool{true, false} {
 			follows := guessAges(t, lacks, func(tables []*table.Table) float64 {
 				q := question(t, text, Context{Dictionary: ward, Exact: together})
-				return ageFromTables(learn(t, q, tables), q.spec.analysis.(imputed), 1)
+				return ageFromTables(learn(t, q, tables), q.spec.method.(chainedEquations), 1)
 			})
 			if together && math.Abs(follows-1) > 1e-6 || !together && math.Abs(follows) > 0.5 {
 				t.Errorf("%s is missing, in one person's hands %v: guesses follow the patients' ages by %v", lacks, together, follows)
@@ -42,11 +42,11 @@ func guessAges(t *testing.T, lacks string, guess func([]*table.Table) float64) f
 }
 
 // ageFromTables takes the sums of products back to the variables' own scales.
-func ageFromTables(known Known, a imputed, column int) float64 {
+func ageFromTables(known Known, a chainedEquations, column int) float64 {
 	var filled, times []float64 // the total of the column, and of it times age
 	for k := range a.m {
-		own := State(known).part(tableName(k))
-		columns, second, n := a.inner.(regression).scaled(own).columns, own.part("model")["second"], own.one("rows")
+		own := State(known).part(imputationKey(k))
+		columns, second, n := a.inner.(regression).scaled(own).columns, own.part("model")["second"], own.scalar("rows")
 		entry := func(i, j int) float64 { return second[cholesky.Triangle(len(columns)+1, min(i, j), max(i, j))] }
 		age, c := columns[0], columns[column]
 		filled = append(filled, n*c.center+c.spread*entry(0, 1+column))
@@ -60,8 +60,8 @@ func slope(x, y []float64) float64 {
 	n := float64(len(x))
 	var with, square float64
 	for i := range x {
-		with += (x[i] - total(x)/n) * (y[i] - total(y)/n)
-		square += (x[i] - total(x)/n) * (x[i] - total(x)/n)
+		with += (x[i] - sumOf(x)/n) * (y[i] - sumOf(y)/n)
+		square += (x[i] - sumOf(x)/n) * (x[i] - sumOf(x)/n)
 	}
 	return with / square
 }
@@ -70,12 +70,12 @@ func slope(x, y []float64) float64 {
 func TestNobodyIsReadWhileGapsAreFilled(t *testing.T) {
 	follows := guessAges(t, "bmi", func(tables []*table.Table) float64 {
 		q := question(t, "pool(with(mice(m = 8), lm(hba1c ~ age + bmi + sex)))", Context{Dictionary: ward})
-		a, filled, times := q.spec.analysis.(imputed), []float64(nil), []float64(nil)
+		a, filled, times := q.spec.method.(chainedEquations), []float64(nil), []float64(nil)
 		known := learnSeen(t, q, tables, func(known Known, sum []float64) {
-			if known["gaps"] == nil || a.equation(State(known)) == nil {
+			if known["gaps"] == nil || a.nextModel(State(known)) == nil {
 				return
 			}
-			e := a.equation(State(known))
+			e := a.nextModel(State(known))
 			for k := range a.m { // columns are 1, hba1c, age, sex and the BMI
 				part := sum[k*e.length():]
 				filled = append(filled, part[cholesky.Triangle(e.width()+1, 0, e.width())])
@@ -85,7 +85,7 @@ func TestNobodyIsReadWhileGapsAreFilled(t *testing.T) {
 		if len(filled) != sweeps*a.m {
 			t.Fatalf("%d sums", len(filled))
 		}
-		age := a.places(State(known))[1]
+		age := a.locations(State(known))[1]
 		return age.center + age.spread*slope(filled, times)
 	})
 	if math.Abs(follows) > 0.5 {

@@ -7,7 +7,7 @@ import (
 	"consilium/model/cholesky"
 )
 
-// equation models one variable, given all others, to fill in its gaps. It is linear for a number and multinomial logistic for a
+// imputationModel models one variable, given all others, to fill in its gaps. It is linear for a number and multinomial logistic for a
 // category, with main effects.
 //
 // Its coefficients have to differ between the m tables as far as these patients leave them open. They do because each hospital
@@ -15,7 +15,7 @@ import (
 // Raftery 1994, Journal of the Royal Statistical Society B 56, 3). The same weights hide patients. Without them, sums over all
 // patients would differ from table to table only by the filled-in values of the few who lack the variable, and would show who
 // they are.
-type equation struct {
+type imputationModel struct {
 	target int
 	levels []int // of a category, those that any patient has; nil for a number
 	shares []float64
@@ -34,13 +34,13 @@ type predictor struct {
 }
 
 // width returns the number of columns.
-func (e *equation) width() int { return 1 + len(e.others) }
+func (e *imputationModel) width() int { return 1 + len(e.others) }
 
 // scores returns how many linear scores a patient has: one less than levels.
-func (e *equation) scores() int { return max(1, len(e.levels)-1) }
+func (e *imputationModel) scores() int { return max(1, len(e.levels)-1) }
 
 // length returns that of a sum over one of the m tables.
-func (e *equation) length() int {
+func (e *imputationModel) length() int {
 	if e.levels == nil {
 		return cholesky.TriangleLength(e.width() + 1)
 	}
@@ -49,7 +49,7 @@ func (e *equation) length() int {
 }
 
 // coefficients returns how many a fitted model has. That of a number ends with the standard deviation around it.
-func (e *equation) coefficients() int {
+func (e *imputationModel) coefficients() int {
 	if e.levels == nil {
 		return e.width() + 1
 	}
@@ -57,20 +57,20 @@ func (e *equation) coefficients() int {
 }
 
 // row returns a patient's columns.
-func (e *equation) row(values [][]float64, i int, x []float64) {
+func (e *imputationModel) row(values [][]float64, i int, x []float64) {
 	x[0] = 1
 	for j, t := range e.others {
 		v := values[t.item][i]
 		if t.level >= 0 {
-			v = number(v == float64(t.level))
+			v = indicator(v == float64(t.level))
 		}
-		x[1+j] = t.place.of(v)
+		x[1+j] = t.place.standardise(v)
 	}
 }
 
 // add returns this hospital's part. For a number that is the products of all columns and itself, for a category the derivatives
 // of its likelihood at the coefficients of the sweep before. With intercepts of its own, the hospital has taken these out.
-func (e *equation) add(p *patients, k int) []float64 {
+func (e *imputationModel) add(p *completedData, k int) []float64 {
 	random, values := p.random("weigh", e.step, k), p.values[k]
 	x := make([]float64, e.width()+1)
 	if e.levels == nil {
@@ -78,12 +78,12 @@ func (e *equation) add(p *patients, k int) []float64 {
 		for i := range p.rows {
 			e.row(values, i, x)
 			x[len(x)-1] = values[e.target][i]
-			sum.curve(random.ExpFloat64(), x)
+			sum.addOuter(random.ExpFloat64(), x)
 		}
 		if e.strata {
 			sum.eliminate(0)
 		}
-		return sum.second
+		return sum.hessian
 	}
 	weights := make([]float64, p.rows)
 	for i := range weights {
@@ -98,36 +98,36 @@ func (e *equation) add(p *patients, k int) []float64 {
 	likely, both, one := make([]float64, e.scores()), make([]float64, len(at)), make([]float64, len(at))
 	for i, w := range weights {
 		e.row(values, i, x)
-		e.likely(at, intercepts, x, likely)
+		e.probabilities(at, intercepts, x, likely)
 		for l, probability := range likely {
 			clear(one)
 			for j, v := range x {
 				both[l*len(x)+j], one[l*len(x)+j] = probability*v, v
-				sum.first[l*len(x)+j] += w * (probability - number(values[e.target][i] == float64(e.levels[1+l]))) * v
+				sum.gradient[l*len(x)+j] += w * (probability - indicator(values[e.target][i] == float64(e.levels[1+l]))) * v
 			}
-			sum.curve(w*probability, one)
+			sum.addOuter(w*probability, one)
 		}
-		sum.curve(-w, both)
+		sum.addOuter(-w, both)
 	}
 	for l := range likely {
 		if e.strata {
 			sum.eliminate(l * len(x))
 		}
 	}
-	return append(sum.first, sum.second...)
+	return append(sum.gradient, sum.hessian...)
 }
 
 // eliminate returns the derivatives that remain when one weight is always at its best (Schur's complement).
 func (d derivatives) eliminate(at int) {
-	k := len(d.first)
-	entry := func(i, j int) *float64 { return &d.second[cholesky.Triangle(k, min(i, j), max(i, j))] }
+	k := len(d.gradient)
+	entry := func(i, j int) *float64 { return &d.hessian[cholesky.Triangle(k, min(i, j), max(i, j))] }
 	pivot := *entry(at, at)
 	for i := range k {
 		if i == at || !(pivot > 0) {
 			continue
 		}
 		share := *entry(i, at) / pivot
-		d.first[i] -= share * d.first[at]
+		d.gradient[i] -= share * d.gradient[at]
 		for j := i; j < k; j++ {
 			if j != at {
 				*entry(i, j) -= share * *entry(j, at)
@@ -139,11 +139,11 @@ func (d derivatives) eliminate(at int) {
 			*entry(i, at) = 0
 		}
 	}
-	d.first[at] = 0
+	d.gradient[at] = 0
 }
 
-// likely returns the probabilities of all levels but the first.
-func (e *equation) likely(coefficients, intercepts, x, likely []float64) {
+// probabilities returns the probabilities of all levels but the first.
+func (e *imputationModel) probabilities(coefficients, intercepts, x, likely []float64) {
 	largest := 0.
 	for l := range likely {
 		likely[l] = intercepts[l] + cholesky.Dot(coefficients[l*len(x):(l+1)*len(x)], x)
@@ -162,17 +162,17 @@ func (e *equation) likely(coefficients, intercepts, x, likely []float64) {
 // What is known has the same bits everywhere: solve and center use nothing that differs between processors.
 
 const (
-	// steadies keeps columns apart that hardly differ, as mice does.
-	steadies = 1e-5
-	// shrinks is the precision of a normal distribution around 0 from which a category's coefficients come. With it they stay
+	// ridgePenalty keeps columns apart that hardly differ, as mice does.
+	ridgePenalty = 1e-5
+	// priorPrecision is the precision of a normal distribution around 0 from which a category's coefficients come. With it they stay
 	// finite where a variable determines some levels.
-	shrinks = 0.04
+	priorPrecision = 0.04
 	// longestStep bounds the step of a coefficient in one sweep.
 	longestStep = 2
 )
 
 // solve computes the coefficients for one of the m tables.
-func (e *equation) solve(sum []float64) []float64 {
+func (e *imputationModel) solve(sum []float64) []float64 {
 	if e.levels != nil {
 		return e.newton(sum)
 	}
@@ -182,13 +182,13 @@ func (e *equation) solve(sum []float64) []float64 {
 		for j := i; j < k; j++ {
 			x := sum[cholesky.Triangle(k+1, i, j)]
 			if i == j && i > 0 {
-				x += float64(x * steadies)
+				x += float64(x * ridgePenalty)
 			}
 			products = append(products, x)
 		}
 		with[i] = sum[cholesky.Triangle(k+1, i, last)]
 	}
-	c := factors(products, k)
+	c := factorise(products, k)
 	u := c.Forward(with)
 	around := max(0, sum[len(sum)-1]-cholesky.Dot(u, u)) / max(sum[0], 1)
 	// Least squares take as much off the variance as there are coefficients, with random weights twice. A variance that is
@@ -198,18 +198,18 @@ func (e *equation) solve(sum []float64) []float64 {
 }
 
 // newton takes one step from the coefficients of the sweep before. They hardly move between sweeps, so one is enough.
-func (e *equation) newton(sum []float64) []float64 {
+func (e *imputationModel) newton(sum []float64) []float64 {
 	at := e.center()
 	first, second := append([]float64(nil), sum[:len(at)]...), append([]float64(nil), sum[len(at):]...)
 	for i, w := range at {
-		precision := shrinks
+		precision := priorPrecision
 		if i%e.width() == 0 { // an intercept
-			precision = steadies
+			precision = ridgePenalty
 		}
 		first[i] += float64(precision * w)
 		second[cholesky.Triangle(len(at), i, i)] += precision
 	}
-	c := factors(second, len(at))
+	c := factorise(second, len(at))
 	move, longest := c.Solve(c.Forward(first)), float64(longestStep)
 	for _, m := range move {
 		longest = max(longest, math.Abs(m))
@@ -222,7 +222,7 @@ func (e *equation) newton(sum []float64) []float64 {
 
 // center returns the mean of the coefficients for all m tables in the sweep before. At first, it has only the shares of the
 // levels.
-func (e *equation) center() []float64 {
+func (e *imputationModel) center() []float64 {
 	at := make([]float64, e.coefficients())
 	for _, one := range e.before {
 		for i, x := range one {
@@ -238,7 +238,7 @@ func (e *equation) center() []float64 {
 }
 
 // draw fills in the gaps of table k by a fitted model.
-func (e *equation) draw(p *patients, k int, fitted []float64) {
+func (e *imputationModel) draw(p *completedData, k int, fitted []float64) {
 	random, values, x := p.random("fill", e.step, k), p.values[k], make([]float64, e.width())
 	intercepts := make([]float64, e.scores())
 	if e.strata {
@@ -255,7 +255,7 @@ func (e *equation) draw(p *patients, k int, fitted []float64) {
 			values[e.target][i] = intercepts[0] + cholesky.Dot(fitted[:len(x)], x) + fitted[len(x)]*random.NormFloat64()
 			continue
 		}
-		e.likely(fitted, intercepts, x, likely)
+		e.probabilities(fitted, intercepts, x, likely)
 		values[e.target][i] = float64(e.levels[pick(random, likely)])
 	}
 }
@@ -273,10 +273,10 @@ func pick(random *rand.Rand, likely []float64) int {
 
 // intercepts computes this hospital's own, which never leave it. With them the model is right on average for its patients who
 // have a value. A hospital where hardly any patient has a value takes the average of all.
-func (e *equation) intercepts(fitted []float64, values [][]float64, weights []float64, lacking []int) []float64 {
+func (e *imputationModel) intercepts(fitted []float64, values [][]float64, weights []float64, lacking []int) []float64 {
 	x, found := make([]float64, e.width()), make([]float64, e.scores())
 	weights = append([]float64(nil), weights...)
-	average := len(weights)-len(lacking) < fewestRows
+	average := len(weights)-len(lacking) < minRows
 	if !average {
 		for _, i := range lacking {
 			weights[i] = 0
@@ -294,7 +294,7 @@ func (e *equation) intercepts(fitted []float64, values [][]float64, weights []fl
 			case e.levels == nil:
 				goal[l] += w * y
 			default:
-				goal[l] += w * number(y == float64(e.levels[1+l]))
+				goal[l] += w * indicator(y == float64(e.levels[1+l]))
 			}
 		}
 	}
@@ -310,7 +310,7 @@ func (e *equation) intercepts(fitted []float64, values [][]float64, weights []fl
 		slope, curvature, longest := make([]float64, len(found)), make([]float64, len(found)), 0.
 		for i, w := range weights {
 			e.row(values, i, x)
-			e.likely(fitted, found, x, likely)
+			e.probabilities(fitted, found, x, likely)
 			for l, probability := range likely {
 				slope[l] += w * probability
 				curvature[l] += w * probability * (1 - probability)

@@ -28,16 +28,16 @@ var scalesOf = map[string][2]func(float64) float64{
 	"count": {math.Sqrt, func(x float64) float64 { return math.Round(x * x) }},
 }
 
-// items returns the variables of a question, and whether it has strata(hospital). Times and events are never filled in:
+// readCovariates returns the variables of a question, and whether it has strata(hospital). Times and events are never filled in:
 // patients who lack them are left out. The models contain the event, and instead of the time the cumulative hazard until then
 // (White, Royston 2009, Statistics in Medicine 28, 1982).
-func (c call) items(q *Spec, asked formula.Expr) (items []covariate, strata bool) {
-	needs := q.needs
-	if p, ok := q.analysis.(proportionalHazards); ok {
+func readCovariates(c call, spec *Spec, asked formula.Expr) (items []covariate, strata bool) {
+	needs := spec.needs
+	if p, ok := spec.method.(coxModel); ok {
 		needs = p.design.variables()
 		items = append(items, covariate{name: p.event.Name, levels: 2, compute: func(rows *table.Table) []float64 {
 			return rows.Columns[p.event.Name]
-		}}, covariate{name: "hazard", to: scalesOf[""][0], span: spanOf(0, 10), compute: p.hazards})
+		}}, covariate{name: "hazard", to: scalesOf[""][0], span: spanOf(0, 10), compute: p.nelsonAalen})
 	}
 	applied := map[string]string{}
 	var look func(e formula.Expr)
@@ -57,7 +57,7 @@ func (c call) items(q *Spec, asked formula.Expr) (items []covariate, strata bool
 	look(asked)
 	for _, name := range needs {
 		if !slices.ContainsFunc(items, func(i covariate) bool { return i.name == name }) {
-			v, scale := c.named(name), applied[name]
+			v, scale := c.lookUp(name), applied[name]
 			if v.Range[0] <= 0 && !slices.Contains(c.positive, name) && (scale == "log" || v.Range[0] < 0) {
 				scale = "" // the function is part of a derived variable
 			}
@@ -79,14 +79,14 @@ func itemOf(v *table.Variable, scale string) covariate {
 	return i
 }
 
-// hazards returns the cumulative hazard of this hospital at the end of each patient's observation (Nelson, Aalen).
-func (l lifetime) hazards(rows *table.Table) []float64 {
-	ends, begins := rows.Columns[l.time.Name], make([]float64, rows.Rows)
+// nelsonAalen returns the cumulative hazard of this hospital at the end of each patient's observation (Nelson, Aalen).
+func (l survOutcome) nelsonAalen(rows *table.Table) []float64 {
+	ends, begins := rows.Columns[l.exit.Name], make([]float64, rows.Rows)
 	for i := range begins {
 		begins[i] = math.Inf(-1)
 	}
-	if l.from != nil {
-		begins = rows.Columns[l.from.Name]
+	if l.entry != nil {
+		begins = rows.Columns[l.entry.Name]
 	}
 	to, from := slices.Sorted(slices.Values(ends)), slices.Sorted(slices.Values(begins))
 	var events, sums []float64 // times, and the hazard until then

@@ -12,9 +12,9 @@ import (
 	"consilium/model/table"
 )
 
-// patients are those of this hospital, with their gaps filled in after some steps. They follow from what all hospitals know and
+// completedData are those of this hospital, with their gaps filled in after some steps. They follow from what all hospitals know and
 // from the hospital's secrets, so they are the same after a restart.
-type patients struct {
+type completedData struct {
 	rows    int
 	values  [][][]float64 // by table and item, on the scale of the models; items without gaps are shared
 	lacking [][]int       // rows without a value, by item
@@ -23,20 +23,20 @@ type patients struct {
 	steps   int
 }
 
-// memory keeps the patients of the latest round, so that the next one goes on from there.
-type memory struct {
+// completedCache keeps the patients of the latest round, so that the next one goes on from there.
+type completedCache struct {
 	sync.Mutex
-	patients map[string]*patients // by their secrets: hospitals of a testnet share a question
+	patients map[string]*completedData // by their secrets: hospitals of a testnet share a question
 }
 
 // random draws for a purpose, a step and a table. No draw is used twice: otherwise the difference of two sums would show
 // patients.
-func (p *patients) random(purpose string, step, table int) *rand.Rand {
+func (p *completedData) random(purpose string, step, table int) *rand.Rand {
 	return rand.New(rand.NewChaCha8(p.secrets.Draw(purpose, uint64(step)<<32|uint64(table))))
 }
 
 // secrets returns the hospital's for this question to exactly these patients.
-func (a imputed) secrets(rows *table.Table) disclosure.Secrets {
+func (a chainedEquations) secrets(rows *table.Table) disclosure.Secrets {
 	text := []byte(a.text)
 	for _, patient := range rows.Patients {
 		text = binary.BigEndian.AppendUint64(text, patient)
@@ -45,24 +45,24 @@ func (a imputed) secrets(rows *table.Table) disclosure.Secrets {
 	return disclosure.Secrets{Key: seed[:]}
 }
 
-// fill goes through all steps so far.
-func (a imputed) fill(known State, rows *table.Table) *patients {
+// impute goes through all steps so far.
+func (a chainedEquations) impute(state State, rows *table.Table) *completedData {
 	secrets := a.secrets(rows)
 	a.memory.Lock()
 	p := a.memory.patients[string(secrets.Key)]
 	delete(a.memory.patients, string(secrets.Key)) // no other round changes them meanwhile
 	a.memory.Unlock()
-	if p == nil || p.steps > known.steps() || p.steps > 0 && !slices.Equal(p.last, known[drawn(p.steps-1)]) {
-		p = a.start(known, rows, secrets)
+	if p == nil || p.steps > fittedModels(state) || p.steps > 0 && !slices.Equal(p.last, state[modelKey(p.steps-1)]) {
+		p = a.start(state, rows, secrets)
 	}
-	for ; p.steps < known.steps(); p.steps++ {
-		e := a.equationAt(known, p.steps)
-		p.last = known[drawn(p.steps)]
-		each(a.m, func(k int) { e.draw(p, k, p.last[k*e.coefficients():(k+1)*e.coefficients()]) })
+	for ; p.steps < fittedModels(state); p.steps++ {
+		e := a.modelAt(state, p.steps)
+		p.last = state[modelKey(p.steps)]
+		parallel(a.m, func(k int) { e.draw(p, k, p.last[k*e.coefficients():(k+1)*e.coefficients()]) })
 	}
 	a.memory.Lock()
 	if a.memory.patients == nil {
-		a.memory.patients = map[string]*patients{}
+		a.memory.patients = map[string]*completedData{}
 	}
 	a.memory.patients[string(secrets.Key)] = p
 	a.memory.Unlock()
@@ -70,16 +70,16 @@ func (a imputed) fill(known State, rows *table.Table) *patients {
 }
 
 // start draws each missing value from those of all patients. It ignores what else is known of the patient.
-func (a imputed) start(known State, rows *table.Table, secrets disclosure.Secrets) *patients {
-	p := &patients{rows: rows.Rows, secrets: secrets, lacking: make([][]int, len(a.items)), values: make([][][]float64, a.m)}
-	places, columns := a.places(known), make([][]float64, len(a.items))
-	for j, i := range a.items {
+func (a chainedEquations) start(state State, rows *table.Table, secrets disclosure.Secrets) *completedData {
+	p := &completedData{rows: rows.Rows, secrets: secrets, lacking: make([][]int, len(a.covariates)), values: make([][][]float64, a.m)}
+	places, columns := a.locations(state), make([][]float64, len(a.covariates))
+	for j, i := range a.covariates {
 		columns[j] = i.values(rows)
 		for row, x := range columns[j] {
 			if x != x {
 				p.lacking[j] = append(p.lacking[j], row)
 			} else if i.levels == 0 {
-				columns[j][row] = places[j].scale.of(x)
+				columns[j][row] = places[j].scale.standardise(x)
 			}
 		}
 	}
@@ -91,7 +91,7 @@ func (a imputed) start(known State, rows *table.Table, secrets disclosure.Secret
 			}
 			random, column := p.random("start", j, k), slices.Clone(columns[j])
 			for _, row := range lacking {
-				if a.items[j].levels == 0 {
+				if a.covariates[j].levels == 0 {
 					column[row] = meanDeviation * random.NormFloat64()
 				} else {
 					column[row] = float64(pick(random, places[j].shares[1:]))
@@ -120,16 +120,16 @@ func (i covariate) values(rows *table.Table) []float64 {
 	return values
 }
 
-// table returns this hospital's table k, with all gaps filled in.
-func (a imputed) table(known State, p *patients, rows *table.Table, k int) *table.Table {
+// completedTable returns this hospital's table k, with all gaps filled in.
+func (a chainedEquations) completedTable(state State, p *completedData, rows *table.Table, k int) *table.Table {
 	filled := *rows
 	filled.Columns = maps.Clone(rows.Columns)
-	places := a.places(known)
+	places := a.locations(state)
 	for j, lacking := range p.lacking {
 		if lacking == nil {
 			continue
 		}
-		i := a.items[j]
+		i := a.covariates[j]
 		column := slices.Clone(rows.Columns[i.name])
 		for _, row := range lacking {
 			if column[row] = p.values[k][j][row]; i.levels == 0 {
@@ -138,8 +138,8 @@ func (a imputed) table(known State, p *patients, rows *table.Table, k int) *tabl
 		}
 		filled.Columns[i.name] = column
 	}
-	if a.hides {
-		a.mix(known, p, &filled, k)
+	if a.perturbs {
+		a.mix(state, p, &filled, k)
 	}
 	return &filled
 }
@@ -154,14 +154,14 @@ func replaced(hospitals float64) int {
 	return int(math.Ceil(disclosure.FewestPatients / 2 / max(1, hospitals-1)))
 }
 
-// blur is by how much of its spread each number is moved. That costs no precision that matters. Without it, a computer could
+// jitter is by how much of its spread each number is moved. That costs no precision that matters. Without it, a computer could
 // solve the totals of many tables for single patients.
-const blur = 0.01
+const jitter = 0.01
 
-func (a imputed) mix(known State, p *patients, t *table.Table, k int) {
+func (a chainedEquations) mix(state State, p *completedData, t *table.Table, k int) {
 	some := func(k int) []int {
 		order := p.random("mix", 0, k).Perm(p.rows)
-		return order[:min(replaced(known.one("strata")), len(order))]
+		return order[:min(replaced(state.scalar("strata")), len(order))]
 	}
 	out, in, random := some(k), some((k+1)%a.m), p.random("blur", 0, k)
 	for name, values := range t.Columns {
@@ -171,13 +171,13 @@ func (a imputed) mix(known State, p *patients, t *table.Table, k int) {
 		}
 		t.Columns[name] = column
 	}
-	for j, i := range a.items {
+	for j, i := range a.covariates {
 		if i.levels > 0 || i.compute != nil || i.whole {
 			continue
 		}
 		column := t.Columns[i.name]
 		for row, x := range column {
-			column[row] = i.from(i.to(x) + blur*a.places(known)[j].spread*random.NormFloat64())
+			column[row] = i.from(i.to(x) + jitter*a.locations(state)[j].spread*random.NormFloat64())
 		}
 	}
 }

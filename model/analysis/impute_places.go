@@ -13,9 +13,9 @@ type location struct {
 	shares []float64
 }
 
-// placesLength counts a total for each level, and three for a number.
-func (a imputed) placesLength() (n int) {
-	for _, i := range a.items {
+// locationsLength counts a total for each level, and three for a number.
+func (a chainedEquations) locationsLength() (n int) {
+	for _, i := range a.covariates {
 		if n += i.levels; i.levels == 0 {
 			n += 3
 		}
@@ -23,13 +23,13 @@ func (a imputed) placesLength() (n int) {
 	return n
 }
 
-// gaps counts the patients who lack each item, and those who lack none, and returns the places of those who have it. Each
+// countMissing counts the patients who lack each item, and those who lack none, and returns the places of those who have it. Each
 // patient has a random weight in these sums, as in all that follow. Without it, they would show the few who lack an item beside
 // a sum over all patients.
-func (a imputed) gaps(rows *table.Table) []float64 {
-	p := &patients{rows: rows.Rows, secrets: a.secrets(rows)}
-	part, lacks := make([]float64, len(a.items)+1), make([]bool, rows.Rows)
-	for j, i := range a.items {
+func (a chainedEquations) countMissing(rows *table.Table) []float64 {
+	p := &completedData{rows: rows.Rows, secrets: a.secrets(rows)}
+	part, lacks := make([]float64, len(a.covariates)+1), make([]bool, rows.Rows)
+	for j, i := range a.covariates {
 		values, random := i.values(rows), p.random("place", j, 0)
 		weights := make([]float64, len(values))
 		for row, x := range values {
@@ -58,17 +58,17 @@ func (a imputed) gaps(rows *table.Table) []float64 {
 		part = append(part, all, sum, distances)
 	}
 	for _, lack := range lacks {
-		part[len(a.items)] += number(!lack)
+		part[len(a.covariates)] += indicator(!lack)
 	}
 	return part
 }
 
-// places computes the locations from the sums, with the same bits everywhere.
-func (a imputed) places(known State) []location {
-	sums, found := known["places"], make([]location, len(a.items))
-	for j, i := range a.items {
+// locations computes the locations from the sums, with the same bits everywhere.
+func (a chainedEquations) locations(state State) []location {
+	sums, found := state["places"], make([]location, len(a.covariates))
+	for j, i := range a.covariates {
 		if i.levels > 0 {
-			all := total(sums[:i.levels])
+			all := sumOf(sums[:i.levels])
 			for _, x := range sums[:i.levels] {
 				found[j].shares = append(found[j].shares, x/all)
 			}
@@ -82,10 +82,10 @@ func (a imputed) places(known State) []location {
 }
 
 // targets returns the items with gaps that a model fills in, in their order. An item with one level needs no model.
-func (a imputed) targets(known State) (targets []int) {
-	places := a.places(known)
-	for i, n := range known["gaps"] {
-		if n > 0 && (a.items[i].levels == 0 || len(places[i].levels()) > 1) {
+func (a chainedEquations) targets(state State) (targets []int) {
+	places := a.locations(state)
+	for i, n := range state["gaps"] {
+		if n > 0 && (a.covariates[i].levels == 0 || len(places[i].levels()) > 1) {
 			targets = append(targets, i)
 		}
 	}
@@ -102,35 +102,35 @@ func (p location) levels() (some []int) {
 	return some
 }
 
-// equation returns the model that is fitted next, or nil when all gaps are filled in.
-func (a imputed) equation(known State) *equation {
+// nextModel returns the model that is fitted next, or nil when all gaps are filled in.
+func (a chainedEquations) nextModel(state State) *imputationModel {
 	rounds := sweeps
-	for _, n := range known["gaps"] {
-		if n >= longGaps*known.one("rows") {
+	for _, n := range state["gaps"] {
+		if n >= longMissingShare*state.scalar("rows") {
 			rounds = longSweeps
 		}
 	}
-	if step := known.steps(); step < rounds*len(a.targets(known)) {
-		return a.equationAt(known, step)
+	if step := fittedModels(state); step < rounds*len(a.targets(state)) {
+		return a.modelAt(state, step)
 	}
 	return nil
 }
 
-// equationAt returns the model of a step.
-func (a imputed) equationAt(known State, step int) *equation {
-	targets := a.targets(known)
-	e := a.equationOf(known, targets[step%len(targets)])
+// modelAt returns the model of a step.
+func (a chainedEquations) modelAt(state State, step int) *imputationModel {
+	targets := a.targets(state)
+	e := a.modelOf(state, targets[step%len(targets)])
 	if e.step = step; step >= len(targets) {
-		e.before = slices.Collect(slices.Chunk(known[drawn(step-len(targets))], e.coefficients()))
+		e.before = slices.Collect(slices.Chunk(state[modelKey(step-len(targets))], e.coefficients()))
 	}
 	return e
 }
 
-// equationOf returns the model of an item, given all others.
-func (a imputed) equationOf(known State, target int) *equation {
-	e, places := &equation{target: target, strata: a.strata, n: known.one("rows"), free: 1}, a.places(known)
+// modelOf returns the model of an item, given all others.
+func (a chainedEquations) modelOf(state State, target int) *imputationModel {
+	e, places := &imputationModel{target: target, strata: a.strata, n: state.scalar("rows"), free: 1}, a.locations(state)
 	if a.strata {
-		e.free = known.one("strata")
+		e.free = state.scalar("strata")
 	}
 	for i, p := range places {
 		levels := p.levels()
@@ -139,7 +139,7 @@ func (a imputed) equationOf(known State, target int) *equation {
 			for _, level := range levels {
 				e.levels, e.shares = append(e.levels, level), append(e.shares, p.shares[level])
 			}
-		case a.items[i].levels == 0:
+		case a.covariates[i].levels == 0:
 			e.others = append(e.others, predictor{i, -1, scale{0, 1}})
 		case len(levels) > 0:
 			for _, level := range levels[1:] {

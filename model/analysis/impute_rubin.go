@@ -17,10 +17,10 @@ type Imputation struct {
 // rubin makes one coefficient of those of m tables, with their squared standard errors (Rubin 1987, Multiple Imputation for
 // Nonresponse in Surveys, 3.1; Barnard, Rubin 1999, Biometrika 86, 948). complete is its degrees of freedom without gaps.
 // surplus is the part of its variance by which tables differ for another reason than gaps.
-func rubin(estimates, variances []float64, complete, surplus float64) (estimate, spread float64, more Figures) {
+func rubin(estimates, variances []float64, complete, surplus float64) (estimate, stdError float64, more Figures) {
 	m := float64(len(estimates))
-	estimate = total(estimates) / m
-	within, between := total(variances)/m, 0.
+	estimate = sumOf(estimates) / m
+	within, between := sumOf(variances)/m, 0.
 	for _, x := range estimates {
 		between += (x - estimate) * (x - estimate) / (m - 1)
 	}
@@ -44,13 +44,13 @@ func rubin(estimates, variances []float64, complete, surplus float64) (estimate,
 }
 
 // Result pools those of all tables.
-func (a imputed) Result(known State) Answer {
-	if why := a.refused(known); why != "" {
+func (a chainedEquations) Result(state State) Answer {
+	if why := a.refused(state); why != "" {
 		return Answer{Refused: why}
 	}
-	all := make([]Answer, a.tables(known))
+	all := make([]Answer, a.imputations(state))
 	for k := range all {
-		all[k] = a.inner.Result(known.part(tableName(k)))
+		all[k] = a.inner.Result(state.part(imputationKey(k)))
 		if all[k].Refused != "" {
 			return Answer{Refused: all[k].Refused}
 		}
@@ -58,7 +58,7 @@ func (a imputed) Result(known State) Answer {
 	pooled := Answer{
 		Note:       all[0].Note,
 		Glance:     map[string]Number{},
-		Imputation: &Imputation{a.m, Count(known.one("complete")), map[string]Count{}},
+		Imputation: &Imputation{a.m, Count(state.scalar("complete")), map[string]Count{}},
 	}
 	for _, name := range []string{"nobs", "nevent"} {
 		if _, ok := all[0].Glance[name]; ok {
@@ -69,20 +69,20 @@ func (a imputed) Result(known State) Answer {
 			pooled.Glance[name] = Number(math.Round(sum / float64(len(all))))
 		}
 	}
-	for i, n := range known["gaps"] {
+	for i, n := range state["gaps"] {
 		if n > 0 {
-			pooled.Filled[a.items[i].name] = Count(n)
+			pooled.Filled[a.covariates[i].name] = Count(n)
 		}
 	}
 	for i := range all[0].Terms {
-		pooled.Terms = append(pooled.Terms, a.pooled(known, all, i))
+		pooled.Terms = append(pooled.Terms, a.pooled(state, all, i))
 	}
 	pooled.Model = meanModel(all)
 	return pooled
 }
 
 // pooled returns term i of all tables.
-func (a imputed) pooled(known State, all []Answer, i int) Term {
+func (a chainedEquations) pooled(state State, all []Answer, i int) Term {
 	var estimates, variances []float64
 	for _, one := range all {
 		estimates = append(estimates, float64(one.Terms[i].Estimate))
@@ -93,15 +93,15 @@ func (a imputed) pooled(known State, all []Answer, i int) Term {
 	if !ok { // as R has it for coxph
 		complete = max(1, g["nevent"]-Number(len(all[0].Terms)))
 	}
-	if a.hides && len(all) > 1 {
-		hospitals, m := known.one("strata"), float64(a.m)
-		surplus = 2 * float64(replaced(hospitals)) * hospitals / known.one("rows") * m / (m - 1)
+	if a.perturbs && len(all) > 1 {
+		hospitals, m := state.scalar("strata"), float64(a.m)
+		surplus = 2 * float64(replaced(hospitals)) * hospitals / state.scalar("rows") * m / (m - 1)
 	}
-	estimate, spread, more := rubin(estimates, variances, float64(complete), surplus)
-	t, half := all[0].Terms[i], t95(float64(more["df"]))*spread
-	t.Estimate, t.StdError, t.Statistic = Number(estimate), Number(spread), Number(estimate/spread)
+	estimate, stdError, more := rubin(estimates, variances, float64(complete), surplus)
+	t, half := all[0].Terms[i], t95(float64(more["df"]))*stdError
+	t.Estimate, t.StdError, t.Statistic = Number(estimate), Number(stdError), Number(estimate/stdError)
 	t.ConfLow, t.ConfHigh = Number(estimate-half), Number(estimate+half)
-	t.PValue, t.More = Number(tTwoSided(estimate/spread, float64(more["df"]))), &more
+	t.PValue, t.More = Number(tTwoSided(estimate/stdError, float64(more["df"]))), &more
 	return t
 }
 

@@ -181,8 +181,8 @@ func TestImputationHasTheSameBits(t *testing.T) {
 		}
 	}
 	coefficients := Known{}
-	for step := range State(known).steps() {
-		coefficients[drawn(step)] = known[drawn(step)]
+	for step := range fittedModels(State(known)) {
+		coefficients[modelKey(step)] = known[modelKey(step)]
 	}
 	b, err := coefficients.MarshalBinary()
 	if err != nil || len(coefficients) != 2*sweeps {

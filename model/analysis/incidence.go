@@ -9,25 +9,25 @@ import "math"
 // incidence returns a curve for each cause.
 func incidence(table []period, causes int) (curves [][]Point) {
 	curves = make([][]Point, causes)
-	survival, moved := 1., 0. // without any event, and how much a patient who is still there moves that
+	surviving, moved := 1., 0. // without any event, and how much a patient who is still there moves that
 	share, there := make([]float64, causes), make([]float64, causes)
 	gone := make([][3]float64, causes) // who has left moves it by a + b·share from then on: sums of a², 2ab and b²
 	for _, t := range table {
-		hazard, one := total(t.ended[1:])/t.exposed, survival/t.exposed
+		hazard, one := sumOf(t.ended[1:])/t.exposed, surviving/t.exposed
 		for c := range causes {
 			own := t.ended[1+c] / t.exposed
-			share[c] += survival * own
+			share[c] += surviving * own
 			there[c] += (moved - one) * own
 		}
-		survival, moved = survival*(1-hazard), moved*(1-hazard)+one*hazard
-		left := t.risk
+		surviving, moved = surviving*(1-hazard), moved*(1-hazard)+one*hazard
+		left := t.atRisk
 		for ending, patients := range t.ended {
 			left -= patients
 			b := moved
 			if ending > 0 {
 				b -= one
 			}
-			if b /= survival; survival <= 0 {
+			if b /= surviving; surviving <= 0 {
 				b = 0
 			}
 			for c := range causes {
@@ -47,15 +47,15 @@ func incidence(table []period, causes int) (curves [][]Point) {
 }
 
 // point returns a point of a curve. The 95 % interval is symmetric on the scale of logarithms, as R's.
-func (t period) point(cause int, share, spread float64) Point {
-	factor := math.Exp(z95 * spread / share)
+func (t period) point(cause int, share, stdError float64) Point {
+	factor := math.Exp(z95 * stdError / share)
 	return Point{
 		Time:     Number(tidy(t.time)),
-		Risk:     Count(t.risk),
+		Risk:     Count(t.atRisk),
 		Event:    Count(t.ended[1+cause]),
 		Censor:   Count(t.ended[0]),
 		Estimate: Number(share),
-		StdError: Number(spread),
+		StdError: Number(stdError),
 		ConfLow:  Number(share / factor),
 		ConfHigh: Number(min(1, share*factor)),
 	}

@@ -5,20 +5,20 @@ import (
 	"slices"
 )
 
-// course is the hazard of a cohort over time. At each day with events it has the sum of the hazard so far, and that of the
+// cumulativeHazard is the hazard of a cohort over time. At each day with events it has the sum of the hazard so far, and that of the
 // hazard times the mean of the columns among those at risk.
-type course struct {
+type cumulativeHazard struct {
 	time   []float64
 	hazard []float64
 	drift  [][]float64
 }
 
-func newCourse(columns int) *course {
-	return &course{hazard: []float64{0}, drift: [][]float64{make([]float64, columns)}}
+func newCumulativeHazard(columns int) *cumulativeHazard {
+	return &cumulativeHazard{hazard: []float64{0}, drift: [][]float64{make([]float64, columns)}}
 }
 
 // add goes on at a later time.
-func (c *course) add(time, hazard float64, drift []float64) {
+func (c *cumulativeHazard) add(time, hazard float64, drift []float64) {
 	last := len(c.time)
 	next := slices.Clone(c.drift[last])
 	for j, x := range drift {
@@ -28,7 +28,7 @@ func (c *course) add(time, hazard float64, drift []float64) {
 }
 
 // pass takes from a score what a patient with these columns was expected to add in (from, to], times his risk.
-func (c *course) pass(score []float64, risk float64, x []float64, from, to float64) {
+func (c *cumulativeHazard) pass(score []float64, risk float64, x []float64, from, to float64) {
 	first, last := c.upTo(from), c.upTo(to)
 	hazard := c.hazard[last] - c.hazard[first]
 	for j := range score {
@@ -36,7 +36,7 @@ func (c *course) pass(score []float64, risk float64, x []float64, from, to float
 	}
 }
 
-func (c *course) upTo(time float64) int {
+func (c *cumulativeHazard) upTo(time float64) int {
 	at, found := slices.BinarySearch(c.time, time)
 	if found {
 		at++
@@ -44,16 +44,16 @@ func (c *course) upTo(time float64) int {
 	return at
 }
 
-// influences returns the patients' scores: by how much each moves the derivative of the partial likelihood, by his event and
+// scoreResiduals returns the patients' scores: by how much each moves the derivative of the partial likelihood, by his event and
 // while he is at risk (Lin, Wei 1989, Journal of the American Statistical Association 84, 1074).
-func (c cohort) influences(weights []float64) [][]float64 {
+func (c cohort) scoreResiduals(weights []float64) [][]float64 {
 	k, relative := len(weights), c.scores(weights)
 	days := c.hazards(relative)
-	all, weighted := newCourse(k), newCourse(k) // weighted by the censoring curve
+	all, weighted := newCumulativeHazard(k), newCumulativeHazard(k) // weighted by the censoring curve
 	for _, d := range slices.Backward(days) {
 		all.add(d.time, d.hazard, d.drift)
 		if c.other != nil {
-			weighted.add(d.time, d.hazard*c.stayed(d.time), multiple(c.stayed(d.time), d.drift))
+			weighted.add(d.time, d.hazard*c.censoring(d.time), scaledVector(c.censoring(d.time), d.drift))
 		}
 	}
 	scores, next := make([][]float64, len(c.x)), 0
@@ -64,7 +64,7 @@ func (c cohort) influences(weights []float64) [][]float64 {
 		}
 		all.pass(score, risk, x, from, c.time[i])
 		if c.other != nil && c.other[i] {
-			weighted.pass(score, risk/c.stayed(c.time[i]), x, c.time[i], math.Inf(1))
+			weighted.pass(score, risk/c.censoring(c.time[i]), x, c.time[i], math.Inf(1))
 		}
 		if c.died[i] {
 			for days[next].time > c.time[i] {
@@ -75,13 +75,13 @@ func (c cohort) influences(weights []float64) [][]float64 {
 				score[j] += x[j] - d.mean[j] + risk*(x[j]*d.less-d.lessDrift[j])
 			}
 		}
-		scores[i] = multiple(c.weight[i], score)
+		scores[i] = scaledVector(c.weight[i], score)
 	}
 	return scores
 }
 
-// hazardous is a day with events.
-type hazardous struct {
+// eventTime is a day with events.
+type eventTime struct {
 	time   float64
 	hazard float64
 	drift  []float64 // hazard times the mean of the columns
@@ -92,12 +92,12 @@ type hazardous struct {
 }
 
 // hazards returns those days, the last one first.
-func (c cohort) hazards(scores []float64) (days []hazardous) {
+func (c cohort) hazards(scores []float64) (days []eventTime) {
 	k := len(c.x[0])
 	mean, deaths := make([]float64, k), 0.
 	for d := range c.deaths(scores) {
 		if len(days) == 0 || days[len(days)-1].time != d.time {
-			next := hazardous{time: d.time, drift: make([]float64, k), mean: make([]float64, k), lessDrift: make([]float64, k)}
+			next := eventTime{time: d.time, drift: make([]float64, k), mean: make([]float64, k), lessDrift: make([]float64, k)}
 			days, deaths = append(days, next), 0
 		}
 		day, hazard := &days[len(days)-1], d.weight/d.risk()

@@ -24,8 +24,8 @@ type kindSpec struct {
 // kindList is the registry of all kinds. A call carries it, since one question can contain another.
 type kindList []kindSpec
 
-// named finds the kind with R's name.
-func (all kindList) named(name string) (kindSpec, bool) {
+// lookUp finds the kind with R's name.
+func (all kindList) lookUp(name string) (kindSpec, bool) {
 	at := slices.IndexFunc(all, func(k kindSpec) bool { return k.Name == name })
 	if at < 0 {
 		return kindSpec{}, false
@@ -33,9 +33,9 @@ func (all kindList) named(name string) (kindSpec, bool) {
 	return all[at], true
 }
 
-// of finds the kind that a call asks for. The error says how R's function is called here.
-func (all kindList) of(e formula.Expr) (kindSpec, error) {
-	if k, ok := all.named(e.Text); ok {
+// forCall finds the kind that a call asks for. The error says how R's function is called here.
+func (all kindList) forCall(e formula.Expr) (kindSpec, error) {
+	if k, ok := all.lookUp(e.Text); ok {
 		return k, nil
 	}
 	if instead := elsewhere[e.Text]; instead != "" {

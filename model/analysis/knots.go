@@ -17,7 +17,7 @@ import (
 // knotInterval is the range between two neighbouring inner knots, or beyond the first or the last.
 type knotInterval struct {
 	name      string                      // of the variable, or of the function of it, on whose scale the knots are
-	scale     func(value float64) float64 // that function
+	transform func(value float64) float64 // that function
 	low, high float64                     // infinite beyond the outer knots
 }
 
@@ -28,7 +28,7 @@ func (k *knotInterval) isInner() bool { return !math.IsInf(k.low, 0) && !math.Is
 // contains reports whether a value of the variable is in the interval. Patients at a knot belong to the interval below it, and
 // those at the last knot to both sides.
 func (k *knotInterval) contains(value float64) bool {
-	x := k.scale(value)
+	x := k.transform(value)
 	return x <= k.high && (x > k.low || x == k.low && !k.isInner())
 }
 
@@ -43,20 +43,20 @@ func (k *knotInterval) String() string {
 }
 
 // intervals returns those of the spline's inner knots. There are none until the knots are known.
-func (n natural) intervals() (list []*knotInterval) {
+func (n splineTerm) intervals() (list []*knotInterval) {
 	if len(n.knots) == 0 {
 		return nil
 	}
 
 	edges := slices.Concat([]float64{math.Inf(-1)}, n.knots, []float64{math.Inf(1)})
 	for i, high := range edges[1:] {
-		list = append(list, &knotInterval{name: n.bent.name, scale: n.bent.at, low: edges[i], high: high})
+		list = append(list, &knotInterval{name: n.inner.name, transform: n.inner.at, low: edges[i], high: high})
 	}
 	return list
 }
 
-// knotCells returns the intervals of each spline, within each combination of the levels that it interacts with.
-func (d *design) knotCells() (groups []group) {
+// knotGroups returns the intervals of each spline, within each combination of the levels that it interacts with.
+func (d *design) knotGroups() (groups []group) {
 	for _, term := range d.terms {
 		var categories []*table.Variable
 		for _, f := range term {
@@ -68,7 +68,7 @@ func (d *design) knotCells() (groups []group) {
 		for _, f := range term {
 			for _, interval := range d.factors[f].intervals {
 				for _, g := range crossedGroups(categories...) {
-					groups = append(groups, group{levels: g.levels, number: d.factors[f].variable, between: interval})
+					groups = append(groups, group{levels: g.levels, number: d.factors[f].variable, interval: interval})
 				}
 			}
 		}
@@ -79,7 +79,7 @@ func (d *design) knotCells() (groups []group) {
 // splitIntervals separates the intervals of splines from the other groups.
 func splitIntervals(groups []group) (others, intervals []group) {
 	for _, g := range groups {
-		if g.between == nil {
+		if g.interval == nil {
 			others = append(others, g)
 		} else {
 			intervals = append(intervals, g)
@@ -90,27 +90,27 @@ func splitIntervals(groups []group) (others, intervals []group) {
 
 // foundIntervals returns the groups that have to be counted once the knots were placed at percentiles, which is after the
 // question's other groups were counted.
-func (c curved) foundIntervals(known State) []group {
-	if c.call.Exact || !slices.ContainsFunc(c.splines, func(n natural) bool { return n.knots == nil && n.df > 1 }) {
+func (c splineModel) foundIntervals(state State) []group {
+	if c.call.Exact || !slices.ContainsFunc(c.splines, func(n splineTerm) bool { return n.knots == nil && n.df > 1 }) {
 		return nil
 	}
 
-	q, err := c.read(c.withKnots(c.placed(known), -1, formula.Expr{}))
+	spec, err := c.read(c.withKnots(c.placed(state), -1, formula.Expr{}))
 	if err != nil {
 		return nil
 	}
-	_, intervals := splitIntervals(q.groups)
+	_, intervals := splitIntervals(spec.groups)
 	return intervals
 }
 
 // sparseInterval returns the reason to refuse a spline with too few patients between the knots that were found, or "".
-func (c curved) sparseInterval(known State) string {
-	if known["knot intervals"] == nil {
+func (c splineModel) sparseInterval(state State) string {
+	if state["knot intervals"] == nil {
 		return ""
 	}
 
-	for i, g := range c.foundIntervals(known) {
-		if disclosure.SizeAt(known["knot intervals"], i).Shows(true) {
+	for i, g := range c.foundIntervals(state) {
+		if disclosure.SizeAt(state["knot intervals"], i).Shows(true) {
 			return fmt.Sprintf("%s concerns too few patients: whichever hospital's are taken away, %d must be left at %d others; %s", g,
 				disclosure.FewestPatients, disclosure.FewestHospitals-1, knotAdvice)
 		}
@@ -119,12 +119,12 @@ func (c curved) sparseInterval(known State) string {
 }
 
 // intervalsStep counts the patients between the knots that were found, once.
-func (c curved) intervalsStep(known State) Step {
-	if known["knot intervals"] != nil {
+func (c splineModel) intervalsStep(state State) Step {
+	if state["knot intervals"] != nil {
 		return Step{}
 	}
 
-	groups := c.foundIntervals(known)
+	groups := c.foundIntervals(state)
 	return storeCounts("knot intervals", disclosure.Steps*len(groups), func(rows *table.Table) (part []float64) {
 		for _, g := range groups {
 			part = append(part, disclosure.SizeOf(g.count(rows), true)...)

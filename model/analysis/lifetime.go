@@ -5,26 +5,26 @@ import (
 	"consilium/model/table"
 )
 
-// lifetime is how long patients were observed, and how that ended: Surv(time, event), or Surv(from, to, event) of patients who
+// survOutcome is how long patients were observed, and how that ended: Surv(time, event), or Surv(from, to, event) of patients who
 // came later.
-type lifetime struct {
-	from  *table.Variable // nil: all were
-	time  *table.Variable
+type survOutcome struct {
+	entry *table.Variable // nil: all were
+	exit  *table.Variable
 	event *table.Variable
 }
 
-// lifetime reads Surv(…) of one event.
-func (c call) lifetime(e formula.Expr) (lifetime, error) {
-	l, err := c.causes(e)
-	if err == nil && l.causes() != nil {
+// readSurv reads Surv(…) of one event.
+func readSurv(c call, e formula.Expr) (survOutcome, error) {
+	l, err := readCauses(c, e)
+	if err == nil && l.causeNames() != nil {
 		last := e.Args[len(e.Args)-1]
 		err = last.Errorf("%s has several causes, and here is one needed, as in %[1]s == %q", last, l.event.Levels[1])
 	}
 	return l, err
 }
 
-// causes reads Surv(…), in which the event can have several causes.
-func (c call) causes(e formula.Expr) (l lifetime, err error) {
+// readCauses reads Surv(…), in which the event can have several causes.
+func readCauses(c call, e formula.Expr) (l survOutcome, err error) {
 	if e.Kind != formula.Call || e.Text != "Surv" || len(e.Args) != 2 && len(e.Args) != 3 {
 		return l, e.Errorf("here stands how long patients were observed and whether it happened, as in Surv(days, died)")
 	}
@@ -35,18 +35,18 @@ func (c call) causes(e formula.Expr) (l lifetime, err error) {
 	ends := e.Args[:len(e.Args)-1]
 	times := make([]*table.Variable, len(ends))
 	for i, a := range ends {
-		if times[i], err = c.measure(a); err != nil {
+		if times[i], err = c.numeric(a); err != nil {
 			return l, err
 		}
-		if d := c.derivation(times[i].Name); d != nil && d.Range[0] < 0 && d.Range[1] > 0 {
+		if d := c.findDerived(times[i].Name); d != nil && d.Range[0] < 0 && d.Range[1] > 0 {
 			d.Range[0] = 0 // a negative difference of two times is missing
 		}
 		if times[i].Range[0] < 0 {
 			return l, a.Errorf("%s can be negative in the dictionary; a time begins at 0", times[i].Name)
 		}
 	}
-	if l.time = times[len(times)-1]; len(times) == 2 {
-		l.from = times[0]
+	if l.exit = times[len(times)-1]; len(times) == 2 {
+		l.entry = times[0]
 	}
 	last := e.Args[len(ends)]
 	if last.Kind != formula.Operator {
@@ -56,7 +56,7 @@ func (c call) causes(e formula.Expr) (l lifetime, err error) {
 			return l, err
 		case len(v.Levels) > 2:
 			l.event = v
-			return l, c.ordered(last, v, "the first one has to be censoring")
+			return l, c.checkOrder(last, v, "the first one has to be censoring")
 		case v.Levels == nil && v.Range == [2]float64{1, 2} && v.Step == 1: // R's other coding
 			last = operator("==", last, numberExpr(2, last.At))
 		}
@@ -84,8 +84,8 @@ func positionalSurv(e formula.Expr) (formula.Expr, error) {
 	return e, err
 }
 
-// causes returns those of the event, or nil if there is only one. The first level of several is none.
-func (l lifetime) causes() []string {
+// causeNames returns those of the event, or nil if there is only one. The first level of several is none.
+func (l survOutcome) causeNames() []string {
 	if len(l.event.Levels) < 3 {
 		return nil
 	}
@@ -93,34 +93,36 @@ func (l lifetime) causes() []string {
 }
 
 // variables names all that it is made of.
-func (l lifetime) variables() []string {
-	names := []string{l.time.Name, l.event.Name}
-	if l.from != nil {
-		names = append(names, l.from.Name)
+func (l survOutcome) variables() []string {
+	names := []string{l.exit.Name, l.event.Name}
+	if l.entry != nil {
+		names = append(names, l.entry.Name)
 	}
 	return names
 }
 
-// useless returns ends that do not come after the beginning. R leaves out such patients, too.
-func (l lifetime) useless() map[string]func(rows *table.Table, row int) bool {
-	if l.from == nil {
+// invalid returns ends that do not come after the beginning. R leaves out such patients, too.
+func (l survOutcome) invalid() map[string]func(rows *table.Table, row int) bool {
+	if l.entry == nil {
 		return nil
 	}
-	return map[string]func(rows *table.Table, row int) bool{l.time.Name: func(rows *table.Table, row int) bool {
-		return rows.Columns[l.time.Name][row] <= rows.Columns[l.from.Name][row]
+	return map[string]func(rows *table.Table, row int) bool{l.exit.Name: func(rows *table.Table, row int) bool {
+		return rows.Columns[l.exit.Name][row] <= rows.Columns[l.entry.Name][row]
 	}}
 }
 
 // endings returns in how many ways an observation can end: without an event, and with each cause.
-func (l lifetime) endings() int { return max(2, len(l.event.Levels)) }
+func (l survOutcome) endings() int { return max(2, len(l.event.Levels)) }
 
 // ended returns how a patient's observation ended, which is 0 without an event.
-func (l lifetime) ended(rows *table.Table, row int) int { return int(rows.Columns[l.event.Name][row]) }
+func (l survOutcome) ended(rows *table.Table, row int) int {
+	return int(rows.Columns[l.event.Name][row])
+}
 
 // begins returns when it began.
-func (l lifetime) begins(rows *table.Table, row int) float64 {
-	if l.from == nil {
+func (l survOutcome) begins(rows *table.Table, row int) float64 {
+	if l.entry == nil {
 		return 0
 	}
-	return rows.Columns[l.from.Name][row]
+	return rows.Columns[l.entry.Name][row]
 }

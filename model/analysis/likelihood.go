@@ -20,8 +20,8 @@ type likelihood struct {
 	ratio string // what exp(coefficient) is
 }
 
-// row is Row of a patient who counts for so many.
-func (l likelihood) row(score, y, offset, count float64) (loss, first, second float64) {
+// weightedRow is Row of a patient who counts for so many.
+func (l likelihood) weightedRow(score, y, offset, count float64) (loss, first, second float64) {
 	loss, first, second = l.Row(score, y, offset)
 	return count * loss, count * first, count * second
 }

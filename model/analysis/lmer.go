@@ -33,34 +33,34 @@ var lmerKind = kindSpec{
 
 // lmer reads lmer(y ~ … + (1 | group)).
 func lmer(c call) (*Spec, error) {
-	return c.mixed("lm", lm, lmerExample, func(r regression, by clusters) Method { return linearMixed{r, by} })
+	return readMixed(c, "lm", lm, lmerExample, func(r regression, by clusters) Method { return linearMixed{r, by} })
 }
 
 // size returns that of the columns, an intercept and the outcome.
 func (m linearMixed) size() int { return len(m.design.columns) + 2 }
 
 // Step sums the moments of the columns and the outcome, and then the cross-products at one τ after the other.
-func (m linearMixed) Step(known State) Step {
+func (m linearMixed) Step(state State) Step {
 	switch {
-	case known["moments"] == nil:
-		return m.regression.Step(known)
-	case m.tooFew(known, m.exact) != "" || known.one("outcome") != searching:
+	case state["moments"] == nil:
+		return m.regression.Step(state)
+	case m.tooFew(state, m.exact) != "" || state.scalar("outcome") != searching:
 		return Step{}
 	}
 
 	return Step{
 		Len:   3 + 2*cholesky.TriangleLength(m.size()),
-		Local: func(rows *table.Table) []float64 { return m.products(known, rows) },
+		Local: func(rows *table.Table) []float64 { return m.products(state, rows) },
 		Apply: m.advance,
 	}
 }
 
 // products returns, at τ, the number of groups, Σ log(1+nτ) and Σ n/(1+nτ). The products of 1, the columns and the outcome follow,
 // with their derivative by τ.
-func (m linearMixed) products(known State, rows *table.Table) []float64 {
-	size, ratio, sums := m.size(), known.one("ratio"), make([]float64, 3)
+func (m linearMixed) products(state State, rows *table.Table) []float64 {
+	size, ratio, sums := m.size(), state.scalar("ratio"), make([]float64, 3)
 	products, slopes := newDerivatives(size), newDerivatives(size)
-	x, outcomes, offsets := m.scaled(known).patients(rows, len(m.design.columns))
+	x, outcomes, offsets := m.scaled(state).matrix(rows, len(m.design.columns))
 	one := make([]float64, size)
 	one[0] = 1
 	for _, group := range m.rows(rows) {
@@ -68,18 +68,18 @@ func (m linearMixed) products(known State, rows *table.Table) []float64 {
 		for _, i := range group {
 			copy(one[1:], x[i])
 			one[size-1] = outcomes[i] - offsets[i]
-			products.curve(1, one)
+			products.addOuter(1, one)
 			for j, v := range one {
 				all[j] += v
 			}
 		}
-		products.curve(-ratio/(1+n*ratio), all)
-		slopes.curve(-1/((1+n*ratio)*(1+n*ratio)), all)
+		products.addOuter(-ratio/(1+n*ratio), all)
+		slopes.addOuter(-1/((1+n*ratio)*(1+n*ratio)), all)
 		sums[0]++
 		sums[1] += math.Log(1 + n*ratio)
 		sums[2] += n / (1 + n*ratio)
 	}
-	return slices.Concat(sums, products.second, slopes.second)
+	return slices.Concat(sums, products.hessian, slopes.hessian)
 }
 
 // solved holds the least squares at τ.
@@ -105,7 +105,7 @@ func (m linearMixed) solve(sum []float64, n float64) solved {
 			square = append(square, part(products, i, j))
 		}
 	}
-	s := solved{factors: factors(square, last), second: square}
+	s := solved{factors: factorise(square, last), second: square}
 	u := s.factors.Forward(right)
 	s.weights, s.squares = s.factors.Solve(u), part(products, last, last)-cholesky.Dot(u, u)
 	// The derivative of what remains is rᵀM′r for r = (−β, 1), and that of log|XᵀV⁻¹X| is the trace of its inverse times its
@@ -132,11 +132,11 @@ func (m linearMixed) solve(sum []float64, n float64) solved {
 
 // advance goes to where the derivative is 0, by the line through the last two points, or to the middle of where that has to be. If
 // the derivative rises from 0 on, the groups do not differ.
-func (m linearMixed) advance(known State, sum []float64) (State, error) {
+func (m linearMixed) advance(state State, sum []float64) (State, error) {
 	const first, close, steps = 0.1, 1e-8, 50
-	ratio, slope := known.one("ratio"), m.solve(sum, known.one("rows")).slope
-	next := known.with("at", slices.Clone(sum)...).with("before", ratio, slope).with("steps", known.one("steps")+1)
-	before := known["before"]
+	ratio, slope := state.scalar("ratio"), m.solve(sum, state.scalar("rows")).slope
+	next := state.with("at", slices.Clone(sum)...).with("before", ratio, slope).with("steps", state.scalar("steps")+1)
+	before := state["before"]
 	if before == nil {
 		if slope >= 0 {
 			return next.with("outcome", found), nil
@@ -148,29 +148,29 @@ func (m linearMixed) advance(known State, sum []float64) (State, error) {
 	} else {
 		next = next.with("high", ratio)
 	}
-	to, low, high := ratio-float64(slope*(ratio-before[0]))/(slope-before[1]), next.one("low"), next["high"]
+	to, low, high := ratio-float64(slope*(ratio-before[0]))/(slope-before[1]), next.scalar("low"), next["high"]
 	switch {
 	case high == nil && !(to > low && to < 10*low):
 		to = 10 * low
 	case high != nil && !(to > low && to < high[0]):
 		to = (low + high[0]) / 2
 	}
-	if move := to - ratio; math.Abs(move) <= close*ratio || next.one("steps") >= steps {
+	if move := to - ratio; math.Abs(move) <= close*ratio || next.scalar("steps") >= steps {
 		return next.with("outcome", found), nil
 	}
 	return next.with("ratio", to), nil
 }
 
 func (m linearMixed) Reveals() string {
-	return strength + ", how much the groups differ, how many there are, and the totals in each step that lead there."
+	return revealsCoefficients + ", how much the groups differ, how many there are, and the totals in each step that lead there."
 }
 
 // Result returns the coefficients, and both standard deviations.
-func (m linearMixed) Result(known State) Answer {
-	if why := m.tooFew(known, m.exact); why != "" {
+func (m linearMixed) Result(state State) Answer {
+	if why := m.tooFew(state, m.exact); why != "" {
 		return Answer{Refused: why}
 	}
-	s, n, sum := m.scaled(known), known.one("rows"), known["at"]
+	s, n, sum := m.scaled(state), state.scalar("rows"), state["at"]
 	at := m.solve(sum, n)
 	own := State{"weights": at.weights, "second": at.second, "dependent": make([]float64, len(at.weights)), "outcome": {found}}
 	for _, j := range at.factors.Dependent {
@@ -178,15 +178,15 @@ func (m linearMixed) Result(known State) Answer {
 	}
 	e := newEstimates(own, m.names(), m.design)
 	left := n - float64(len(at.weights)-len(at.factors.Dependent))
-	if e.refused == "" && left <= 0 {
-		e.refused = fmt.Sprintf("too few patients: %v", n)
+	if e.refusal == "" && left <= 0 {
+		e.refusal = fmt.Sprintf("too few patients: %v", n)
 	}
-	if e.refused != "" {
-		return Answer{Refused: e.refused}
+	if e.refusal != "" {
+		return Answer{Refused: e.refusal}
 	}
 	e.variance = at.squares / left
 	a := Answer{Note: e.note(m.design)}
-	e.tell(&a, 0, s.combinations(len(at.weights)))
+	e.addTerms(&a, 0, s.combinations(len(at.weights)))
 	a.Terms[0] = e.shifted(a.Terms[0], s.unit.center-m.design.middleOffset())
 	// The determinant is that of columns on their own scales: scaling has divided each by its spread.
 	sigma, determinant := math.Sqrt(e.variance)*s.unit.spread, 0.0
@@ -202,6 +202,6 @@ func (m linearMixed) Result(known State) Answer {
 		"nobs": Number(n), "sigma": Number(sigma),
 		"logLik.REML": Number(-(left*(math.Log(2*math.Pi*sigma*sigma)+1) + sum[1] + determinant) / 2),
 	}
-	m.tell(&a, sum[0], sigma*math.Sqrt(known.one("ratio")))
+	m.describe(&a, sum[0], sigma*math.Sqrt(state.scalar("ratio")))
 	return a
 }

@@ -24,13 +24,13 @@ func (l logRankSums) values() []float64 {
 	return append(append([]float64{0}, l.difference...), l.covariance...)
 }
 
-func logRank(moments []moment, groups int) logRankSums {
+func logRank(moments []timePoint, groups int) logRankSums {
 	l := newLogRank(groups)
 	for _, m := range moments {
 		var events, risk float64
 		for g := range groups {
 			events += m.events(g)
-			risk += m.risk[g]
+			risk += m.atRisk[g]
 		}
 		if events == 0 {
 			continue
@@ -40,11 +40,11 @@ func logRank(moments []moment, groups int) logRankSums {
 			spread = events * (risk - events) / (risk - 1)
 		}
 		for g := 1; g < groups; g++ {
-			share := m.risk[g] / risk
+			share := m.atRisk[g] / risk
 			l.difference[g-1] += m.events(g) - events*share
 			l.covariance[cholesky.Triangle(groups-1, g-1, g-1)] += spread * share
 			for h := g; h < groups; h++ {
-				l.covariance[cholesky.Triangle(groups-1, g-1, h-1)] -= spread * share * m.risk[h] / risk
+				l.covariance[cholesky.Triangle(groups-1, g-1, h-1)] -= spread * share * m.atRisk[h] / risk
 			}
 		}
 	}
@@ -53,7 +53,7 @@ func logRank(moments []moment, groups int) logRankSums {
 
 // test leaves out groups without patients at risk.
 func (l logRankSums) test() *Test {
-	c := factors(l.covariance, len(l.difference))
+	c := factorise(l.covariance, len(l.difference))
 	u := c.Forward(l.difference)
 	return chiSquared(cholesky.Dot(u, u), len(l.difference)-len(c.Dependent))
 }

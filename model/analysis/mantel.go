@@ -21,8 +21,8 @@ type mantelHaenszel struct{ exposure, outcome *table.Variable }
 const mantelTerms = 7
 
 // Step sums the terms, once.
-func (m mantelHaenszel) Step(known State) Step {
-	if known["terms"] != nil {
+func (m mantelHaenszel) Step(state State) Step {
+	if state["terms"] != nil {
 		return Step{}
 	}
 	return store("terms", mantelTerms, m.terms)
@@ -44,8 +44,8 @@ func (m mantelHaenszel) terms(rows *table.Table) []float64 {
 }
 
 // Result computes R's mantelhaen.test, with its continuity correction.
-func (m mantelHaenszel) Result(known State) Answer {
-	v := known["terms"]
+func (m mantelHaenszel) Result(state State) Answer {
+	v := state["terms"]
 	r, s := v[0], v[1]
 	ratio := r / s
 	factor := math.Exp(z95 * math.Sqrt(v[2]/(2*r*r)+v[3]/(2*r*s)+v[4]/(2*s*s)))
@@ -54,7 +54,7 @@ func (m mantelHaenszel) Result(known State) Answer {
 		off -= 0.5
 	}
 	statistic := Number(off * off / v[6])
-	return Answer{Glance: map[string]Number{"nobs": Number(known.one("rows")), "hospitals": Number(known.one("strata"))},
+	return Answer{Glance: map[string]Number{"nobs": Number(state.scalar("rows")), "hospitals": Number(state.scalar("strata"))},
 		MantelHaenszel: &OddsRatio{Number(ratio), []Number{Number(ratio / factor), Number(ratio * factor)}, &statistic,
 			chiSquaredTail(float64(statistic), 1)}}
 }

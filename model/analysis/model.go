@@ -10,13 +10,13 @@ import (
 
 // Models for new patients are made of answers: the formula's columns and offset, with the estimates.
 
-// model takes the coefficients of terms, whose intercept comes first. There is none with splines.
-func (d *design) model(scale fitted.Scale, outcome *table.Variable, terms []Term) *fitted.Model {
-	if slices.ContainsFunc(d.factors, func(f factor) bool { return f.of != "" }) {
+// fittedModel takes the coefficients of terms, whose intercept comes first. There is none with splines.
+func (d *design) fittedModel(scale fitted.Scale, outcome *table.Variable, terms []Term) *fitted.Model {
+	if slices.ContainsFunc(d.factors, func(f factor) bool { return f.spline != "" }) {
 		return nil
 	}
 	m := &fitted.Model{Scale: scale, Outcome: outcomeOf(outcome)}
-	columns := append([]fitted.Column{{Name: intercept}}, d.fitted()...)
+	columns := append([]fitted.Column{{Name: intercept}}, d.fittedColumns()...)
 	for i, t := range terms {
 		c := fitted.Coefficient{Column: columns[i]}
 		if estimate := float64(t.Estimate); estimate == estimate {
@@ -26,12 +26,12 @@ func (d *design) model(scale fitted.Scale, outcome *table.Variable, terms []Term
 	}
 	for _, f := range d.factors {
 		for _, l := range f.empty { // nothing is predicted for such patients
-			column := fitted.Column{Name: f.name + f.variable.Levels[l], Factors: []fitted.Factor{f.fitted(l)}}
+			column := fitted.Column{Name: f.name + f.variable.Levels[l], Factors: []fitted.Factor{f.fittedFactor(l)}}
 			m.Coefficients = append(m.Coefficients, fitted.Coefficient{Column: column})
 		}
 	}
 	if d.offset != nil {
-		offset := d.offset.fitted(-1)
+		offset := d.offset.fittedFactor(-1)
 		m.Offset = &offset
 	}
 	return m
@@ -45,12 +45,12 @@ func outcomeOf(v *table.Variable) fitted.Outcome {
 	return o
 }
 
-// fitted returns the columns as a model has them.
-func (d *design) fitted() (columns []fitted.Column) {
+// fittedColumns returns the columns as a model has them.
+func (d *design) fittedColumns() (columns []fitted.Column) {
 	for _, c := range d.columns {
 		column := fitted.Column{Name: c.name}
 		for i, f := range c.factors {
-			column.Factors = append(column.Factors, d.factors[f].fitted(c.levels[i]))
+			column.Factors = append(column.Factors, d.factors[f].fittedFactor(c.levels[i]))
 		}
 		columns = append(columns, column)
 	}
@@ -60,7 +60,7 @@ func (d *design) fitted() (columns []fitted.Column) {
 // factorsOf returns those of the last columns, as JSON. The columns before them have none.
 func (d *design) factorsOf(count int) []string {
 	all := make([]string, count)
-	for i, c := range d.fitted() {
+	for i, c := range d.fittedColumns() {
 		all[count-len(d.columns)+i] = factorsText(c.Factors...)
 	}
 	return all
@@ -71,7 +71,7 @@ func factorsText(factors ...fitted.Factor) string {
 	return string(text)
 }
 
-func (f factor) fitted(level int) fitted.Factor {
+func (f factor) fittedFactor(level int) fitted.Factor {
 	found := fitted.Factor{Variable: f.variable.Name, Function: f.applied}
 	if level >= 0 {
 		found.Level = f.variable.Levels[level]

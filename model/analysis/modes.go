@@ -80,7 +80,7 @@ func (all kindList) checkMode(e formula.Expr, mode string) error {
 		e = e.Args[0] // the intervals of a linear model are exact as they are
 	}
 
-	if kind, ok := all.named(e.Text); ok && e.Kind == formula.Call {
+	if kind, ok := all.lookUp(e.Text); ok && e.Kind == formula.Call {
 		if err := all.check(kind, e, mode); err != nil {
 			return err
 		}
@@ -152,7 +152,7 @@ func (all kindList) optionsOf(e formula.Expr) (used []usedOption) {
 	}
 
 	parts := e.Args
-	_, isKind := all.named(e.Text)
+	_, isKind := all.lookUp(e.Text)
 	switch {
 	case isFormula(e):
 		parts = parts[1:]

@@ -32,23 +32,23 @@ func readNegativeBinomial(c call) (*Spec, error) {
 	if err != nil {
 		return nil, err
 	}
-	outcome, err := c.measure(left)
+	outcome, err := c.numeric(left)
 	switch {
 	case err != nil:
 		return nil, err
 	case outcome.Range[0] < 0 || outcome.Step < 1 || outcome.Step != math.Trunc(outcome.Step):
 		return nil, left.Errorf("%s is no count in the dictionary: write range = [0, …], step = 1", left)
 	}
-	poissons := fit{likelihood: poisson, outcome: outcome}
-	c.compared = true
-	q, err := poissons.question(options{call: c, example: nbExample}, right)
+	poissons := linearPredictor{likelihood: poisson, outcome: outcome}
+	c.likelihoodOnly = true
+	spec, err := newSpec(poissons, options{call: c, example: nbExample}, right)
 	if err != nil {
 		return nil, err
 	}
-	d := q.analysis.(regression).design
-	q.parameters++
-	q.analysis = overdispersed{besides{{"", maximum{negativeBinomial{d, outcome}, d}}, {KEY("poisson"), q.analysis}}}
-	return q, nil
+	d := spec.method.(regression).design
+	spec.parameters++
+	spec.method = overdispersed{sideBySide{{"", maximumLikelihood{negativeBinomial{d, outcome}, d}}, {KEY("poisson"), spec.method}}}
+	return spec, nil
 }
 
 const nbExample = "glm.nb(visits ~ age + offset(log(months)))"
@@ -70,21 +70,21 @@ func (n negativeBinomial) names(State) []string {
 }
 
 // start takes θ from the variance of all counts. Columns explain a part of that, so the search raises θ.
-func (n negativeBinomial) start(known State) []float64 {
-	weights, patients := make([]float64, len(n.names(known))), max(known.one("rows"), 1)
-	mean, square := known["sums"][0]/patients, known["sums"][1]/patients
+func (n negativeBinomial) start(state State) []float64 {
+	weights, patients := make([]float64, len(n.names(state))), max(state.scalar("rows"), 1)
+	mean, square := state["sums"][0]/patients, state["sums"][1]/patients
 	if more := square - float64(mean*mean) - mean; more > 0 {
 		weights[0] = min(3, roughLog(mean*mean/more))
 	}
-	weights[1] = poisson.Start(mean, known["sums"][2]/patients)
+	weights[1] = poisson.Start(mean, state["sums"][2]/patients)
 	return weights
 }
 
-func (n negativeBinomial) loss(known State, weights []float64, rows *table.Table) derivatives {
+func (n negativeBinomial) loss(state State, weights []float64, rows *table.Table) derivatives {
 	d, theta := newDerivatives(len(weights)), math.Exp(weights[0])
 	offsets, x := n.design.offsets(rows), make([]float64, len(weights))
 	x[1] = 1
-	for i, columns := range n.design.scaled(known, rows) {
+	for i, columns := range standardised(n.design, state, rows) {
 		copy(x[2:], columns)
 		y := rows.Columns[n.outcome.Name][i]
 		score := cholesky.Dot(weights[1:], x[1:]) + offsets[i]
@@ -100,46 +100,46 @@ func (n negativeBinomial) loss(known State, weights []float64, rows *table.Table
 		d.loss -= gamma + theta*math.Log(theta) + y*score - (y+theta)*math.Log(all)
 		first += math.Log(theta) + 1 - math.Log(all) - (y+theta)/all
 		second += 1/theta - 2/all + (y+theta)/(all*all)
-		d.first[0] -= theta * first
-		d.second[0] -= theta*theta*second + theta*first
+		d.gradient[0] -= theta * first
+		d.hessian[0] -= theta*theta*second + theta*first
 		for j := range x[1:] {
-			d.first[1+j] += theta * (mean - y) / all * x[1+j]
+			d.gradient[1+j] += theta * (mean - y) / all * x[1+j]
 		}
-		d.curve(theta*mean/all, x)
-		d.along[0] += 2 * (y*math.Log(max(y, 1)) - y*score - (y+theta)*math.Log((y+theta)/all))
+		d.addOuter(theta*mean/all, x)
+		d.extra[0] += 2 * (y*math.Log(max(y, 1)) - y*score - (y+theta)*math.Log((y+theta)/all))
 	}
 	return d
 }
 
-func (n negativeBinomial) answer(known State) Answer {
-	own, columns, names := known.part("model"), n.design.scales(known), n.names(known)
+func (n negativeBinomial) answer(state State) Answer {
+	own, columns, names := state.part("model"), columnScales(n.design, state), n.names(state)
 	e := newEstimates(own, names, n.design)
-	if e.without[0] != "" || own["dependent"][0] == 1 {
+	if e.missing[0] != "" || own["dependent"][0] == 1 {
 		return Answer{Refused: noTheta}
 	}
-	if e.refused != "" {
-		return Answer{Refused: e.refused}
+	if e.refusal != "" {
+		return Answer{Refused: e.refusal}
 	}
-	logLik := -own.one("loss") - known["sums"][3]
-	a := Answer{Note: e.note(n.design), Glance: glanceOf(logLik, known.one("rows"), float64(len(names)-len(e.factors.Dependent)))}
+	logLik := -own.scalar("loss") - state["sums"][3]
+	a := Answer{Note: e.note(n.design), Glance: glanceOf(logLik, state.scalar("rows"), float64(len(names)-len(e.cholesky.Dependent)))}
 	theta := math.Exp(own["weights"][0])
 	a.Glance["theta"], a.Glance["SE.theta"] = Number(theta), Number(theta/math.Sqrt(own["second"][0]))
 	a.Glance["deviance"] = Number(own["along"][0])
 	e.ratio = "rate"
-	e.tell(&a, 1, combinations(len(names), 1, columns, 1))
+	e.addTerms(&a, 1, combinations(len(names), 1, columns, 1))
 	a.Terms[0] = e.shifted(a.Terms[0], -n.design.middleOffset())
-	a.Model = n.design.model(scaleOf["rate"], n.outcome, a.Terms)
+	a.Model = n.design.fittedModel(scaleOf["rate"], n.outcome, a.Terms)
 	return a
 }
 
 const noTheta = "no theta"
 
 // overdispersed is the negative binomial regression beside Poisson's.
-type overdispersed struct{ besides }
+type overdispersed struct{ sideBySide }
 
 // Result compares both. Where counts vary no more than Poisson's, theta has no end, and Poisson's regression is the answer.
-func (o overdispersed) Result(known State) Answer {
-	a, other := o.besides[0].Result(known), o.besides[1].Result(o.besides[1].of(known))
+func (o overdispersed) Result(state State) Answer {
+	a, other := o.sideBySide[0].Result(state), o.sideBySide[1].Result(o.sideBySide[1].ownState(state))
 	if a.Refused == noTheta {
 		a = other
 		a.Note = "The counts vary no more than Poisson's, so theta has no end, and these are the figures of glm(…, poisson). " + a.Note

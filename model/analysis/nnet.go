@@ -15,7 +15,7 @@ import (
 // network is a multilayer perceptron that is trained on the summed gradients of all hospitals. Without hidden layers it is a
 // linear, logistic, multinomial or Cox regression. Each hospital holds some patients back, on whom the joint model is tested.
 type network struct {
-	fit
+	linearPredictor
 	time    *table.Variable // of Surv(time, event), whose event is the outcome; else nil
 	shape   neural.Network
 	program *model.Program
@@ -60,47 +60,47 @@ func (n network) split(rows *table.Table) (train, test *table.Table) {
 	return rows.Select(func(row int) bool { return !held[row] }), rows.Select(func(row int) bool { return held[row] })
 }
 
-func (n network) scales(known State) []scale {
-	return scales(n.spans(), known["moments"][1:], known.one("moments"))
+func (n network) scales(state State) []scale {
+	return scales(n.spans(), state["moments"][1:], state.scalar("moments"))
 }
 
 // dataset returns the scaled columns and outcomes.
-func (n network) dataset(known State, rows *table.Table) *model.Dataset {
-	scaled := n.scaled(n.scales(known))
-	x, outcomes, _ := scaled.patients(rows, len(scaled.columns))
+func (n network) dataset(state State, rows *table.Table) *model.Dataset {
+	scaled := n.withScales(n.scales(state))
+	x, outcomes, _ := scaled.matrix(rows, len(scaled.columns))
 	return &model.Dataset{Features: n.names()[1:], X: slices.Concat(x...), Y: outcomes, Binary: !n.linear}
 }
 
-// state returns the current weights and the standardiser. Its round is one more than the steps taken.
-func (n network) state(known State) model.State {
-	if known["weights"] == nil {
+// modelState returns the current weights and the standardiser. Its round is one more than the steps taken.
+func (n network) modelState(state State) model.State {
+	if state["weights"] == nil {
 		return n.program.Start()
 	}
 	return model.State{
-		Round:        int(known.one("round")),
-		Weights:      known["weights"],
-		TrainRows:    int64(known.one("trained")),
-		Standardiser: &model.Standardiser{Mean: known["mean"], SD: known["sd"]},
+		Round:        int(state.scalar("round")),
+		Weights:      state["weights"],
+		TrainRows:    int64(state.scalar("trained")),
+		Standardiser: &model.Standardiser{Mean: state["mean"], SD: state["sd"]},
 	}
 }
 
-// name identifies the weights at which the coming sum is computed. Sums at the same weights must cover the same hospitals. The
+// modelName identifies the weights at which the coming sum is computed. Sums at the same weights must cover the same hospitals. The
 // final test of an earlier round's model repeats no figure of that round, so it has a name of its own.
-func (n network) name(known State) string {
-	state, suffix := n.state(known), ""
-	if n.phase(known) >= phaseMoments && !slices.Equal(n.chosen(known), state.Weights) {
-		state.Weights, suffix = n.chosen(known), "-test"
+func (n network) modelName(state State) string {
+	current, suffix := n.modelState(state), ""
+	if n.phase(state) >= phaseMoments && !slices.Equal(n.chosen(state), current.Weights) {
+		current.Weights, suffix = n.chosen(state), "-test"
 	}
-	state.Round, state.TrainRows = 0, 0
-	return fmt.Sprintf("%x%s", state.Hash(), suffix)
+	current.Round, current.TrainRows = 0, 0
+	return fmt.Sprintf("%x%s", current.Hash(), suffix)
 }
 
 // chosen returns the weights of the best round, or the latest if no metric chooses.
-func (n network) chosen(known State) []float64 {
-	if best := known["best weights"]; best != nil {
+func (n network) chosen(state State) []float64 {
+	if best := state["best weights"]; best != nil {
 		return best
 	}
-	return known["weights"]
+	return state["weights"]
 }
 
 // Reveals names what the hospitals learn.
@@ -127,29 +127,29 @@ type Network struct {
 }
 
 // Result returns the chosen network, and how it did on the test patients.
-func (n network) Result(known State) Answer {
-	if why := n.refusal(known); why != "" {
+func (n network) Result(state State) Answer {
+	if why := n.refusal(state); why != "" {
 		return Answer{Refused: why}
 	}
 
-	a := Answer{Network: n.fitted(known, n.chosen(known)), Glance: map[string]Number{"nobs": Number(known.one("trained"))}}
+	a := Answer{Network: n.fitted(state, n.chosen(state)), Glance: map[string]Number{"nobs": Number(state.scalar("trained"))}}
 	a.Model = n.fittedModel(a.Network)
 
 	var constant []string
-	for j, sd := range known["sd"] {
+	for j, sd := range state["sd"] {
 		if sd == 0 {
 			constant = append(constant, n.design.columns[j].name)
 		}
 	}
 	if constant != nil {
-		a.noted(fmt.Sprintf("Nothing is learned from %s: the same in all patients.", strings.Join(constant, ", ")))
+		addNote(&a, fmt.Sprintf("Nothing is learned from %s: the same in all patients.", strings.Join(constant, ", ")))
 	}
-	if known["best weights"] != nil {
-		a.noted(fmt.Sprintf("This is the network after round %v of %v, which had the best %s. The same test patients chose it, so its "+
-			"figures are slightly optimistic.", known.one("best round"), known.one("round")-1, n.rule.Metric))
+	if state["best weights"] != nil {
+		addNote(&a, fmt.Sprintf("This is the network after round %v of %v, which had the best %s. The same test patients chose it, so its "+
+			"figures are slightly optimistic.", state.scalar("best round"), state.scalar("round")-1, n.rule.Metric))
 	}
 
-	n.judge(&a, known)
+	n.addTestMetrics(&a, state)
 	return a
 }
 
@@ -158,23 +158,23 @@ func (n network) Result(known State) Answer {
 const patientsPerWeight = 3
 
 // refusal says why there is no network, or returns "".
-func (n network) refusal(known State) string {
-	switch patients := known.one("moments"); {
+func (n network) refusal(state State) string {
+	switch patients := state.scalar("moments"); {
 	case !n.exact && patientsPerWeight*float64(n.shape.Size()) > patients:
 		return fmt.Sprintf("the network has %d weights, and each needs at least %d patients to learn from: take "+
 			"fewer units in hidden = c(…)", n.shape.Size(), patientsPerWeight)
-	case known["diverged"] != nil && !n.onShares:
+	case state["diverged"] != nil && !n.onShares:
 		return fmt.Sprintf("the weights grew without end from round %v on: take smaller steps than rate = %v, "+
-			"such as rate = %v", known.one("diverged"), n.rate, n.rate/5)
+			"such as rate = %v", state.scalar("diverged"), n.rate, n.rate/5)
 	case n.onShares:
-		return n.refusalOnShares(known)
+		return n.refusalOnShares(state)
 	}
 	return ""
 }
 
 // fitted returns the network with these weights, on the columns' own scales.
-func (n network) fitted(known State, weights []float64) *Network {
-	z, scales := n.state(known).Standardiser, n.scales(known)
+func (n network) fitted(state State, weights []float64) *Network {
+	z, scales := n.modelState(state).Standardiser, n.scales(state)
 	f := &Network{Outcome: n.outcome.Name, Levels: n.classes(), Hidden: []int{}, Weights: slices.Clone(weights)}
 	if n.shape.Hidden != nil {
 		f.Hidden, f.Activation = n.shape.Hidden, "tanh"
@@ -218,7 +218,7 @@ func (n network) fittedModel(f *Network) *fitted.Model {
 		m.Scale = fitted.Class
 	}
 
-	for j, c := range n.design.fitted() {
+	for j, c := range n.design.fittedColumns() {
 		m.Network.Columns = append(m.Network.Columns, fitted.Standardised{Column: c, Mean: f.Mean[j], SD: f.SD[j]})
 	}
 	return m

@@ -45,12 +45,12 @@ func (n network) evaluationLength() int {
 }
 
 // evaluate returns the evaluation of the current weights on a hospital's test patients.
-func (n network) evaluate(known State, test *table.Table) []float64 {
+func (n network) evaluate(state State, test *table.Table) []float64 {
 	if n.test == 0 {
 		return nil
 	}
-	x, outcomes := n.inputs(known, test)
-	scores := n.shape.Scores(known["weights"], x)
+	x, outcomes := n.inputs(state, test)
+	scores := n.shape.Scores(state["weights"], x)
 
 	sums := []float64{evalPatients: float64(test.Rows), evalDenominator: float64(test.Rows)}
 	for i, y := range outcomes {
@@ -58,9 +58,9 @@ func (n network) evaluate(known State, test *table.Table) []float64 {
 		case n.linear:
 			sums[evalNumerator] += (s[0] - y) * (s[0] - y)
 		case n.classes() != nil:
-			sums[evalNumerator] += number(slices.Index(s, slices.Max(s)) == int(y))
+			sums[evalNumerator] += indicator(slices.Index(s, slices.Max(s)) == int(y))
 		default:
-			sums[evalNumerator] += number((s[0] >= 0) == (y == 1))
+			sums[evalNumerator] += indicator((s[0] >= 0) == (y == 1))
 		}
 	}
 	if n.time != nil {
@@ -75,7 +75,7 @@ func (n network) evaluate(known State, test *table.Table) []float64 {
 // them in which the first has the higher score. Equal scores count half.
 func concordantPairs(scores, times, events []float64) (concordant, comparable float64) {
 	distinct := slices.Compact(slices.Sorted(slices.Values(scores)))
-	atRisk := newByRank(len(distinct))
+	atRisk := newFenwickTree(len(distinct))
 	each := func(group []int, event float64, do func(rank int)) {
 		for _, i := range group {
 			if events[i] == event {
@@ -98,7 +98,7 @@ func concordantPairs(scores, times, events []float64) (concordant, comparable fl
 }
 
 // metrics returns those that an evaluation defines.
-func (n network) metrics(known State, sums []float64) map[string]float64 {
+func (n network) metrics(state State, sums []float64) map[string]float64 {
 	metrics := map[string]float64{}
 	if len(sums) == 0 || sums[evalPatients] <= 0 || sums[evalDenominator] <= 0 {
 		return metrics
@@ -106,7 +106,7 @@ func (n network) metrics(known State, sums []float64) map[string]float64 {
 
 	second := sums[evalNumerator] / sums[evalDenominator]
 	if n.linear {
-		scales := n.scales(known)
+		scales := n.scales(state)
 		unit := scales[len(scales)-1].spread
 		second = second * unit * unit
 	}
@@ -115,14 +115,14 @@ func (n network) metrics(known State, sums []float64) map[string]float64 {
 }
 
 // predict returns the chosen model's scores, and the outcomes.
-func (n network) predict(known State, test *table.Table) (scores, outcomes []float64) {
-	x, outcomes := n.inputs(known, test)
-	return n.shape.Scores(n.chosen(known), x).Data, outcomes
+func (n network) predict(state State, test *table.Table) (scores, outcomes []float64) {
+	x, outcomes := n.inputs(state, test)
+	return n.shape.Scores(n.chosen(state), x).Data, outcomes
 }
 
 // testMoments returns the number of test patients, with the sum and the sum of squares of their scores, or of a numeric outcome.
-func (n network) testMoments(known State, test *table.Table) []float64 {
-	values, outcomes := n.predict(known, test)
+func (n network) testMoments(state State, test *table.Table) []float64 {
+	values, outcomes := n.predict(state, test)
 	if n.linear {
 		values = outcomes
 	}
@@ -135,42 +135,42 @@ func (n network) testMoments(known State, test *table.Table) []float64 {
 
 // takeMoments stores "tested": the test patients, their right predictions or squared errors, and the two moments. The second
 // figure comes from the chosen round's evaluation, because summing it again without one hospital would reveal that hospital's.
-func (n network) takeMoments(known State, sum []float64) (State, error) {
-	e := n.chosenRecord(known).evaluation
-	return known.with("tested", sum[0], e[evalNumerator]*(sum[0]/max(1, e[evalPatients])), sum[1], sum[2]), counts(sum[:1])
+func (n network) takeMoments(state State, sum []float64) (State, error) {
+	e := n.chosenRecord(state).evaluation
+	return state.with("tested", sum[0], e[evalNumerator]*(sum[0]/max(1, e[evalPatients])), sum[1], sum[2]), checkCounts(sum[:1])
 }
 
 // ranks returns where the test patients' scores lie.
-func (n network) ranks(known State) ranking.Scale {
-	tested := known["tested"]
+func (n network) ranks(state State) ranking.Scale {
+	tested := state["tested"]
 	patients := max(1, tested[0])
 	mean := tested[2] / patients
 	return ranking.Scale{Middle: mean, Spread: math.Sqrt(max(0, tested[3]/patients-float64(mean*mean))), Open: n.exact}
 }
 
-// judge adds the figures of the test patients to an answer.
-func (n network) judge(a *Answer, known State) {
+// addTestMetrics adds the figures of the test patients to an answer.
+func (n network) addTestMetrics(a *Answer, state State) {
 	if !n.hasPlainOutcome() && n.test > 0 {
-		e := n.chosenRecord(known).evaluation
+		e := n.chosenRecord(state).evaluation
 		a.Glance["nobs.test"] = Number(e[evalPatients])
-		for name, value := range n.metrics(known, e) {
+		for name, value := range n.metrics(state, e) {
 			a.Glance[name] = Number(value)
 		}
 	}
 
-	tested := known["tested"]
+	tested := state["tested"]
 	if tested == nil {
 		return
 	}
 	patients := tested[0]
 	a.Glance["nobs.test"] = Number(patients)
 	if n.linear {
-		scales := n.scales(known)
+		scales := n.scales(state)
 		unit := scales[len(scales)-1].spread
 		a.Glance[metricMSE] = Number(tested[1] / patients * unit * unit)
 		a.Glance["r.squared"] = Number(1 - tested[1]/(tested[3]-tested[2]*tested[2]/patients))
 		return
 	}
 	a.Glance[metricAccuracy] = Number(tested[1] / patients)
-	a.tellRanks(known)
+	addAUCAndCalibration(a, state)
 }

@@ -50,8 +50,8 @@ func TestNetworkLearnsManyClasses(t *testing.T) {
 	rows.Columns["a"][0] = math.NaN()
 	classes, probabilities, right := m.Predict(rows), m.Probabilities(rows), 0
 	for i, class := range classes[1:] {
-		right += int(number(class == rows.Columns["kind"][1+i]))
-		if p := probabilities[1+i]; len(p) != 4 || math.Abs(total(p)-1) > 1e-12 {
+		right += int(indicator(class == rows.Columns["kind"][1+i]))
+		if p := probabilities[1+i]; len(p) != 4 || math.Abs(sumOf(p)-1) > 1e-12 {
 			t.Fatalf("patient %d has the probabilities %v", 1+i, p)
 		}
 	}
@@ -91,7 +91,7 @@ func TestNetworksWithoutHiddenLayersAreRegressions(t *testing.T) {
 	compare("logistic", slopesOf(logistic.Network, 0), answer("glm(died ~ age + arm, binomial)").Terms[1:])
 
 	classes := answer("nnet(smoker ~ age + arm" + converged).Network
-	compare("multinomial", minus(slopesOf(classes, 1), slopesOf(classes, 0)), answer("multinom(smoker ~ age + arm)").Terms[1:3])
+	compare("multinomial", subtract(slopesOf(classes, 1), slopesOf(classes, 0)), answer("multinom(smoker ~ age + arm)").Terms[1:3])
 }
 
 // TestDecayIsARidgePenalty: for one standardised column, half the squared error plus decay·w² shrinks the slope by n/(n + 2·decay).

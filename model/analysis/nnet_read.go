@@ -49,34 +49,34 @@ func nnet(c call) (*Spec, error) {
 	if err != nil {
 		return nil, err
 	}
-	if n.design, err = c.design(right); err != nil {
+	if n.design, err = readDesign(c, right); err != nil {
 		return nil, err
 	}
-	if n.design.strata || n.design.offset != nil || len(n.design.columns) == 0 {
+	if n.design.byHospital || n.design.offset != nil || len(n.design.columns) == 0 {
 		return nil, right.Errorf("a network learns from variables, and has no strata() or offset()")
 	}
 
 	if err := n.readOptions(c); err != nil {
 		return nil, err
 	}
-	q := &Spec{needs: append(outcomes, n.design.variables()...), groups: n.design.cells(), analysis: &n}
+	spec := &Spec{needs: append(outcomes, n.design.variables()...), groups: n.design.interactionGroups(), method: &n}
 	if n.test > 0 {
-		q.split = n.split
+		spec.split = n.split
 	}
-	return q, nil
+	return spec, nil
 }
 
 // readOutcome reads a number, a category or Surv(time, event), and returns the names of its variables.
 func (n *network) readOutcome(c call, left formula.Expr) (names []string, err error) {
 	if left.Kind == formula.Call && left.Text == "Surv" {
-		l, err := c.lifetime(left)
+		l, err := readSurv(c, left)
 		if err != nil {
 			return nil, err
 		}
-		if l.from != nil {
+		if l.entry != nil {
 			return nil, left.Errorf("nnet takes no delayed entry: write Surv(time, event), or ask coxph")
 		}
-		n.outcome, n.time = l.event, l.time
+		n.outcome, n.time = l.event, l.exit
 		return l.variables(), nil
 	}
 
@@ -104,7 +104,7 @@ func (n *network) readOptions(c call) error {
 	if !n.hasPlainOutcome() {
 		optimizer = "adam"
 	}
-	if n.adam = o.text("optimizer", optimizer, "sgd", "adam") == "adam"; n.adam {
+	if n.adam = o.choice("optimizer", optimizer, "sgd", "adam") == "adam"; n.adam {
 		rate = adamRate
 	}
 	n.rounds, n.rate = int(o.number("rounds", defaultRounds, 1, 10_000, 1)), o.number("rate", rate, 1e-6, 100, 0)
@@ -143,7 +143,7 @@ func (n *network) readRule(o *options) {
 	if _, own := o.value("best"); o.Best != "" && !own && !slices.Contains(choices, o.Best) {
 		o.fail(o.Expr, "the study's best = %q is not one of this network's choices: %s", o.Best, strings.Join(choices, ", "))
 	}
-	best = o.text("best", cmp.Or(o.Best, best), choices...)
+	best = o.choice("best", cmp.Or(o.Best, best), choices...)
 	if _, fixed := o.value("rounds"); n.adam && !fixed && best != last {
 		patience = defaultPatience
 	}

@@ -25,18 +25,18 @@ type sharedInput struct {
 }
 
 // awaitsShares reports whether the training on secret shares comes next.
-func (n network) awaitsShares(known State) bool { return n.phase(known) == phaseShares }
+func (n network) awaitsShares(state State) bool { return n.phase(state) == phaseShares }
 
 // sharedInput returns this hospital's part of that training.
-func (n network) sharedInput(known State, rows *table.Table) (sharedInput, error) {
+func (n network) sharedInput(state State, rows *table.Table) (sharedInput, error) {
 	train, _ := n.split(rows)
-	s := sharedInput{Standardiser: *n.state(known).Standardiser, Rows: n.dataset(known, train)}
-	s.Standardiser.Rows = int64(known.one("moments"))
+	s := sharedInput{Standardiser: *n.modelState(state).Standardiser, Rows: n.dataset(state, train)}
+	s.Standardiser.Rows = int64(state.scalar("moments"))
 
-	task, scales := n.task(), n.scales(known)
-	task.Training.L2 = 2 * n.decay / known.one("moments")
+	task, scales := n.task(), n.scales(state)
+	task.Training.L2 = 2 * n.decay / state.scalar("moments")
 	for j, w := range n.design.spans() {
-		task.Features[j].Min, task.Features[j].Max = scales[j].of(w.middle-w.half), scales[j].of(w.middle+w.half)
+		task.Features[j].Min, task.Features[j].Max = scales[j].standardise(w.middle-w.half), scales[j].standardise(w.middle+w.half)
 	}
 	if n.linear {
 		for i, y := range s.Rows.Y {
@@ -50,30 +50,30 @@ func (n network) sharedInput(known State, rows *table.Table) (sharedInput, error
 }
 
 // withTrained returns the state after the training. Without weights, it left the range of the fixed-point numbers.
-func (n network) withTrained(known State, weights []float64) State {
+func (n network) withTrained(state State, weights []float64) State {
 	if weights == nil {
-		return known.with("diverged", 0)
+		return state.with("diverged", 0)
 	}
 
 	if output := n.shape.Layers()[len(n.shape.Hidden)].At; n.linear {
-		weights = append(weights[:output:output], multiple(outcomeReach, weights[output:])...)
+		weights = append(weights[:output:output], scaledVector(outcomeReach, weights[output:])...)
 	}
-	return withNextRound(known.with("weights", weights...), float64(n.rounds), known.one("moments"), known.one("strata"))
+	return withNextRound(state.with("weights", weights...), float64(n.rounds), state.scalar("moments"), state.scalar("strata"))
 }
 
-func (n network) refusalOnShares(known State) string {
+func (n network) refusalOnShares(state State) string {
 	units := 1
 	for _, hidden := range n.shape.Hidden {
 		units += hidden
 	}
 
-	switch patients := known.one("moments"); {
-	case known["diverged"] != nil:
+	switch patients := state.scalar("moments"); {
+	case state["diverged"] != nil:
 		return fmt.Sprintf("the network does not stay within the fixed-point range on secret shares: take rate = %v, add decay, take "+
 			"fewer units, or narrow the ranges in the dictionary", n.rate/5)
-	case patients*float64(units*n.rounds) > maxSharedWork || patients*float64(n.shape.Inputs) > mostClosed:
+	case patients*float64(units*n.rounds) > maxSharedWork || patients*float64(n.shape.Inputs) > maxSharedValues:
 		return fmt.Sprintf(`too large for reveal = "answer": patients × units × rounds is at most %d, and patients × columns at most %d; `+
-			"take fewer rounds or units, or ask without reveal", maxSharedWork, mostClosed)
+			"take fewer rounds or units, or ask without reveal", maxSharedWork, maxSharedValues)
 	}
 	return ""
 }

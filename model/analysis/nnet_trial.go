@@ -6,32 +6,32 @@ import (
 	"consilium/model/table"
 )
 
-// rightAlone trains on one hospital's patients, and returns the accuracy of the chosen network on its test patients.
-func (n network) rightAlone(ctx context.Context, usable *table.Table) (share float64, ok bool) {
+// accuracyAlone trains on one hospital's patients, and returns the accuracy of the chosen network on its test patients.
+func (n network) accuracyAlone(ctx context.Context, usable *table.Table) (share float64, ok bool) {
 	n.exact = true // nothing is revealed, so few patients may train many weights
 
-	known := State{}
-	for n.phase(known) <= phaseStep {
-		s := n.Step(known)
+	state := State{}
+	for n.phase(state) <= phaseStep {
+		s := n.Step(state)
 		var err error
-		if known, err = s.Apply(known, s.Local(usable)); err != nil || ctx.Err() != nil {
+		if state, err = s.Apply(state, s.Local(usable)); err != nil || ctx.Err() != nil {
 			return 0, false
 		}
 	}
 
-	if known["weights"] != nil {
-		known = known.with("weights", n.chosen(known)...)
+	if state["weights"] != nil {
+		state = state.with("weights", n.chosen(state)...)
 	}
-	return n.right(known, usable)
+	return n.accuracy(state, usable)
 }
 
-func (n network) right(known State, usable *table.Table) (share float64, ok bool) {
-	if known["weights"] == nil {
+func (n network) accuracy(state State, usable *table.Table) (share float64, ok bool) {
+	if state["weights"] == nil {
 		return 0, false
 	}
 
 	_, test := n.split(usable)
-	share, ok = n.metrics(known, n.evaluate(known, test))[metricAccuracy]
+	share, ok = n.metrics(state, n.evaluate(state, test))[metricAccuracy]
 	return share, ok
 }
 

@@ -24,21 +24,21 @@ type Noisy struct {
 	questions Together
 }
 
-// boundedQuestion is a question whose sums add up one vector for each patient, of a bounded length.
-type boundedQuestion interface {
+// mechanism is a question whose sums add up one vector for each patient, of a bounded length.
+type mechanism interface {
 	// sum returns the next one, or nil when the answer needs no more.
-	sum(known State) *boundedSum
+	sum(state State) *boundedSum
 	// learn returns what is known after a sum, in which each value has an error with the standard deviation sd.
-	learn(known State, values []float64, sd float64) State
+	learn(state State, values []float64, sd float64) State
 	// result returns the answer, or why there is none.
-	result(known State) Answer
+	result(state State) Answer
 }
 
-// boundedSum is one sum of a boundedQuestion.
+// boundedSum is one sum of a mechanism.
 type boundedSum struct {
-	length int
-	share  float64 // of what the question may cost
-	limit  float64 // how long a patient's vector can be
+	length      int
+	share       float64 // of what the question may cost
+	sensitivity float64 // how long a patient's vector can be
 	// each calls its argument with the vector of one patient after the other.
 	each func(rows *table.Table, add func(vector []float64))
 }
@@ -57,8 +57,8 @@ func (t Together) WithNoise(n Noise) (*Noisy, error) {
 }
 
 // bounded returns the differentially private form of the question's method.
-func (q *Question) bounded() (boundedQuestion, error) {
-	b, err := privateForm(q.spec.analysis)
+func (q *Question) bounded() (mechanism, error) {
+	b, err := privateForm(q.spec.method)
 	if b == nil && err == nil {
 		err = fmt.Errorf("%s has no answer %s, which is for %s", q.Text, modeNames[modeNoise], registry.stating(modeNoise))
 	}
@@ -66,13 +66,13 @@ func (q *Question) bounded() (boundedQuestion, error) {
 }
 
 // privateForm returns the differentially private form of a method, or nil if it has none.
-func privateForm(m Method) (boundedQuestion, error) {
+func privateForm(m Method) (mechanism, error) {
 	switch m := m.(type) {
 	case contingency:
 		return noisyTable{contingency: m}, nil
-	case baseline:
-		return noisyBaseline{baseline: m}, nil
-	case survival:
+	case tableOne:
+		return noisyBaseline{tableOne: m}, nil
+	case survivalCurves:
 		return newNoisySurvival(m)
 	case regression:
 		return newNoisyFit(m)
@@ -177,7 +177,7 @@ func (n *Noisy) Add(known Known, rows *table.Table) (part []int64) {
 			continue
 		}
 		own, bound := make([]int64, s.length), n.bound(s)
-		s.each(q.usable(rows), func(vector []float64) { privacy.Add(own, vector, s.limit, bound) })
+		s.each(q.usable(rows), func(vector []float64) { privacy.Add(own, vector, s.sensitivity, bound) })
 		part = append(part, own...)
 	}
 	return part
@@ -192,9 +192,9 @@ func (n *Noisy) Take(known Known, sum []int64) (Known, error) {
 			continue
 		}
 		if s.length > len(sum) {
-			return nil, errSum
+			return nil, errBadSum
 		}
-		unit, values := s.limit/float64(n.bound(s)), make([]float64, s.length)
+		unit, values := s.sensitivity/float64(n.bound(s)), make([]float64, s.length)
 		for j := range values {
 			values[j] = float64(sum[j]) * unit
 		}
@@ -206,7 +206,7 @@ func (n *Noisy) Take(known Known, sum []int64) (Known, error) {
 		parts[i], sum = b.learn(own, values, sd), sum[s.length:]
 	}
 	if len(sum) > 0 {
-		return nil, errSum
+		return nil, errBadSum
 	}
 	return n.questions.joined(known, parts), nil
 }

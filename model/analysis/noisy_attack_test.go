@@ -99,14 +99,14 @@ func victims(r *rand.Rand) (*table.Dictionary, *table.Table) {
 	for _, name := range []string{"sex", "smoker", "arm", "secret", "only", "marked", "others"} {
 		d.Variables = append(d.Variables, table.Variable{Name: name, Range: [2]float64{0, 1}, Levels: []string{"no", "yes"}})
 		for i := range rows.Rows {
-			x := number(r.Float64() < 0.5)
+			x := indicator(r.Float64() < 0.5)
 			switch name {
 			case "only": // (age - 28) * (lab - 90) * (lab - 91) == 0, for example
-				x = number(i == 0)
+				x = indicator(i == 0)
 			case "marked":
-				x = number(i < 200)
+				x = indicator(i < 200)
 			case "others": // all of these but one
-				x = number(0 < i && i < 200)
+				x = indicator(0 < i && i < 200)
 			}
 			rows.Columns[name] = append(rows.Columns[name], x)
 		}

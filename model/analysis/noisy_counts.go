@@ -10,44 +10,44 @@ import (
 
 // Counts with noise. A patient is in one cell, so one sum opens all of them with little noise.
 
-// one passes on a vector with a single 1.
-func one(add func([]float64), vector []float64, at int) {
+// addOneHot passes on a vector with a single 1.
+func addOneHot(add func([]float64), vector []float64, at int) {
 	vector[at] = 1
 	add(vector)
 	vector[at] = 0
 }
 
-// counted is a question that takes one sum.
-type counted struct{}
+// singleSum is a question that takes one sum.
+type singleSum struct{}
 
-func (counted) learn(known State, values []float64, sd float64) State {
-	return known.with("counts", values...).with("noise", sd)
+func (singleSum) learn(state State, values []float64, sd float64) State {
+	return state.with("counts", values...).with("noise", sd)
 }
 
 // noisyTable is a cross table.
 type noisyTable struct {
 	contingency
-	counted
+	singleSum
 }
 
 func (t noisyTable) sum(State) *boundedSum {
 	length := t.cells()
-	return &boundedSum{length: length, share: 1, limit: 1, each: func(rows *table.Table, add func([]float64)) {
+	return &boundedSum{length: length, share: 1, sensitivity: 1, each: func(rows *table.Table, add func([]float64)) {
 		vector := make([]float64, length)
 		for i, x := range rows.Columns[t.rows.Name] {
-			one(add, vector, int(x)*len(t.columns.Levels)+int(rows.Columns[t.columns.Name][i]))
+			addOneHot(add, vector, int(x)*len(t.columns.Levels)+int(rows.Columns[t.columns.Name][i]))
 		}
 	}}
 }
 
 // result returns the counts, and Pearson's test against the differences that chance and noise make.
-func (t noisyTable) result(known State) Answer {
-	cells, sd, width := known["counts"], known.one("noise"), len(t.columns.Levels)
-	n := total(cells)
+func (t noisyTable) result(state State) Answer {
+	cells, sd, width := state["counts"], state.scalar("noise"), len(t.columns.Levels)
+	n := sumOf(cells)
 	if n < 10*sd*math.Sqrt(float64(len(cells))) {
 		return Answer{Refused: tooNoisy}
 	}
-	expected, _, _, df := independence(positiveOnly(cells), width)
+	expected, _, _, df := pearsonTest(positiveOnly(cells), width)
 	statistic := 0.0
 	for i, x := range cells {
 		statistic += (x - expected[i]) * (x - expected[i]) / (expected[i] + sd*sd)
@@ -59,7 +59,7 @@ func (t noisyTable) result(known State) Answer {
 			"p.value": chiSquaredTail(statistic, df)},
 		Note: fmt.Sprintf("It moves each count by about %.0f.", math.Ceil(sd)),
 	}
-	a.tabulate(cells, expected, width)
+	addCounts(&a, cells, expected, width)
 	if len(cells) == 4 {
 		a.OddsRatio = oddsWithNoise(cells, sd)
 	}
@@ -92,37 +92,37 @@ func oddsWithNoise(cells []float64, sd float64) []Number {
 
 // noisySurvival is survival curves in intervals of equal length.
 type noisySurvival struct {
-	survival
-	counted
+	survivalCurves
+	singleSum
 }
 
 // noisySteps is how many intervals a curve with noise has. Each of them has noise of its own.
 const noisySteps = 20
 
-func newNoisySurvival(s survival) (boundedQuestion, error) {
+func newNoisySurvival(s survivalCurves) (mechanism, error) {
 	switch {
-	case len(s.causes()) > 0:
+	case len(s.causeNames()) > 0:
 		return nil, errors.New("several causes have no answer with noise: ask about one, as in Surv(days, outcome == \"relapse\")")
 	case s.strata:
 		return nil, errors.New("strata(hospital) has no answer with noise: leave it out")
 	}
-	return noisySurvival{survival: s}, nil
+	return noisySurvival{survivalCurves: s}, nil
 }
 
 func (s noisySurvival) sum(State) *boundedSum {
 	length := 2 * noisySteps * s.groups()
-	return &boundedSum{length: length, share: 1, limit: 1, each: func(rows *table.Table, add func([]float64)) {
+	return &boundedSum{length: length, share: 1, sensitivity: 1, each: func(rows *table.Table, add func([]float64)) {
 		vector := make([]float64, length)
-		for i, time := range rows.Columns[s.time.Name] {
-			step := min(noisySteps-1, max(0, int(math.Ceil(time/s.time.Range[1]*noisySteps))-1))
-			one(add, vector, 2*(s.group(rows, i)*noisySteps+step)+int(rows.Columns[s.event.Name][i]))
+		for i, time := range rows.Columns[s.exit.Name] {
+			step := min(noisySteps-1, max(0, int(math.Ceil(time/s.exit.Range[1]*noisySteps))-1))
+			addOneHot(add, vector, 2*(s.groupOf(rows, i)*noisySteps+step)+int(rows.Columns[s.event.Name][i]))
 		}
 	}}
 }
 
 // result returns a curve for each group. It ends where noise would hide how many patients are still at risk.
-func (s noisySurvival) result(known State) Answer {
-	sd, n, events := known.one("noise"), total(known["counts"]), 0.0
+func (s noisySurvival) result(state State) Answer {
+	sd, n, events := state.scalar("noise"), sumOf(state["counts"]), 0.0
 	a := Answer{
 		Rows:      &Rows{Used: int(math.Round(n)), About: true},
 		Glance:    map[string]Number{"nobs": Number(math.Round(n))},
@@ -130,7 +130,7 @@ func (s noisySurvival) result(known State) Answer {
 		Note:      fmt.Sprintf("It moves each count by about %.0f. There is no log-rank test.", math.Ceil(sd)),
 	}
 	for g := range s.groups() {
-		cells := known["counts"][2*g*noisySteps : 2*(g+1)*noisySteps]
+		cells := state["counts"][2*g*noisySteps : 2*(g+1)*noisySteps]
 		for i := 1; i < len(cells); i += 2 {
 			events += cells[i]
 		}
@@ -139,7 +139,7 @@ func (s noisySurvival) result(known State) Answer {
 			strata = s.by.Name + "=" + s.by.Levels[g]
 		}
 		if curve := s.noisyCurve(strata, cells, sd); len(curve) > 0 {
-			a.Curve, a.Median = append(a.Curve, curve...), append(a.Median, median(strata, curve, true))
+			a.Curve, a.Median = append(a.Curve, curve...), append(a.Median, medianOf(strata, curve, true))
 		}
 	}
 	if len(a.Curve) == 0 {
@@ -153,7 +153,7 @@ func (s noisySurvival) result(known State) Answer {
 // noisyCurve returns that of a group, from pairs of censored patients and events.
 func (s noisySurvival) noisyCurve(strata string, cells []float64, sd float64) (curve []Point) {
 	logs := func(cells []float64) []float64 { // of the share that has survived each interval
-		all, log, risk := make([]float64, noisySteps), 0.0, total(cells)
+		all, log, risk := make([]float64, noisySteps), 0.0, sumOf(cells)
 		for j := range all {
 			log += math.Log1p(-min(0.999, max(0, cells[2*j+1]/(risk-cells[2*j]/2))))
 			all[j], risk = log, risk-cells[2*j]-cells[2*j+1]
@@ -161,7 +161,7 @@ func (s noisySurvival) noisyCurve(strata string, cells []float64, sd float64) (c
 		return all
 	}
 	shares, noise := logs(cells), propagated(cells, sd, logs)
-	risk, variance := total(cells), 0.0
+	risk, variance := sumOf(cells), 0.0
 	for j := range shares {
 		censored, events := cells[2*j], cells[2*j+1]
 		if left := risk - censored/2; left < 4*sd*math.Sqrt(float64(2*(noisySteps-j))) || events >= left {
@@ -172,7 +172,7 @@ func (s noisySurvival) noisyCurve(strata string, cells []float64, sd float64) (c
 		spread, share := math.Sqrt(variance+noise[j]*noise[j]), math.Exp(shares[j])
 		curve = append(curve, Point{
 			Strata:   strata,
-			Time:     Number(tidy(s.time.Range[1] * float64(j+1) / noisySteps)),
+			Time:     Number(tidy(s.exit.Range[1] * float64(j+1) / noisySteps)),
 			Risk:     rounded(risk),
 			Event:    rounded(events),
 			Censor:   rounded(censored),
@@ -188,8 +188,8 @@ func (s noisySurvival) noisyCurve(strata string, cells []float64, sd float64) (c
 
 // noisyBaseline is a Table 1 of means, spreads and shares.
 type noisyBaseline struct {
-	baseline
-	counted
+	tableOne
+	singleSum
 }
 
 // places returns where each variable's numbers of the first group begin. Those of the next group follow.
@@ -197,20 +197,20 @@ func (b noisyBaseline) places() (places []int, length int) {
 	length = b.groups()
 	for _, v := range b.variables {
 		places = append(places, length)
-		length += width(v) * b.groups()
+		length += sumsPerCell(v) * b.groups()
 	}
 	return places, length
 }
 
 func (b noisyBaseline) sum(State) *boundedSum {
 	places, length := b.places()
-	most := 1.0
+	squaredNorm := 1.0
 	for _, v := range b.variables {
-		if most++; v.Levels == nil {
-			most += 2
+		if squaredNorm++; v.Levels == nil {
+			squaredNorm += 2
 		}
 	}
-	return &boundedSum{length: length, share: 1, limit: math.Sqrt(most), each: func(rows *table.Table, add func([]float64)) {
+	return &boundedSum{length: length, share: 1, sensitivity: math.Sqrt(squaredNorm), each: func(rows *table.Table, add func([]float64)) {
 		vector := make([]float64, length)
 		for i := range rows.Rows {
 			clear(vector)
@@ -220,7 +220,7 @@ func (b noisyBaseline) sum(State) *boundedSum {
 			}
 			vector[g] = 1
 			for j, v := range b.variables {
-				x, at := rows.Columns[v.Name][i], places[j]+g*width(v)
+				x, at := rows.Columns[v.Name][i], places[j]+g*sumsPerCell(v)
 				switch {
 				case x != x:
 				case v.Levels != nil:
@@ -235,10 +235,10 @@ func (b noisyBaseline) sum(State) *boundedSum {
 	}}
 }
 
-func (b noisyBaseline) result(known State) Answer {
-	values, sd := known["counts"], known.one("noise")
+func (b noisyBaseline) result(state State) Answer {
+	values, sd := state["counts"], state.scalar("noise")
 	sizes := values[:b.groups()]
-	n := total(sizes)
+	n := sumOf(sizes)
 	if n < 10*sd*math.Sqrt(float64(len(sizes))) {
 		return Answer{Refused: tooNoisy}
 	}
@@ -250,9 +250,9 @@ func (b noisyBaseline) result(known State) Answer {
 	places, _ := b.places()
 	for j, v := range b.variables {
 		groups := make([][]float64, 0, b.groups()+1)
-		together := make([]float64, width(v))
+		together := make([]float64, sumsPerCell(v))
 		for g := range b.groups() {
-			own := values[places[j]+g*width(v) : places[j]+(g+1)*width(v)]
+			own := values[places[j]+g*sumsPerCell(v) : places[j]+(g+1)*sumsPerCell(v)]
 			groups = append(groups, own)
 			for i, x := range own {
 				together[i] += x
@@ -261,7 +261,7 @@ func (b noisyBaseline) result(known State) Answer {
 		if b.by == nil {
 			groups = nil
 		}
-		var lines []sample
+		var lines []sampleMoments
 		for g, own := range append(groups, together) {
 			name, size, noise := "", n, sd*math.Sqrt(float64(b.groups()))
 			if g < len(groups) {
@@ -277,9 +277,9 @@ func (b noisyBaseline) result(known State) Answer {
 }
 
 // line adds the figures of a variable in a group.
-func (b noisyBaseline) line(a *Answer, v *table.Variable, group string, own []float64, size, sd float64) (s sample) {
+func (b noisyBaseline) line(a *Answer, v *table.Variable, group string, own []float64, size, sd float64) (s sampleMoments) {
 	if v.Levels != nil {
-		there := max(1, total(own))
+		there := max(1, sumOf(own))
 		for i, level := range v.Levels {
 			percent := Number(100 * min(1, max(0, own[i]/there)))
 			a.Table = append(a.Table, Cell{
@@ -317,13 +317,13 @@ func (b noisyBaseline) line(a *Answer, v *table.Variable, group string, own []fl
 }
 
 // apart returns the standardised difference of two groups.
-func (b noisyBaseline) apart(v *table.Variable, groups [][]float64, lines []sample) *Number {
+func (b noisyBaseline) apart(v *table.Variable, groups [][]float64, lines []sampleMoments) *Number {
 	smd := Number((lines[1].mean - lines[0].mean) / math.Sqrt((lines[0].variance+lines[1].variance)/2))
 	if v.Levels != nil {
-		smd = difference(positiveOnly(groups[0]), positiveOnly(groups[1]), v)
+		smd = standardisedDifference(positiveOnly(groups[0]), positiveOnly(groups[1]), v)
 	}
 	return &smd
 }
 
 // isCounted reports whether the only sum of a question that takes one is known.
-func isCounted(known State) bool { return known["counts"] != nil }
+func isCounted(state State) bool { return state["counts"] != nil }

@@ -85,14 +85,14 @@ func linearPopulation(sigma float64) *finitePopulation {
 	for z := -3.0; z <= 4.5; z += 0.375 {
 		errors, shares = append(errors, math.Exp(sigma*z)), append(shares, math.Exp(-z*z/2))
 	}
-	shares = multiple(1/total(shares), shares)
+	shares = scaledVector(1/sumOf(shares), shares)
 	mean := 0.0
 	for i, e := range errors {
 		mean += e * shares[i]
 	}
 
 	p.fill(func(age, male, shock float64) (_, _ []float64) {
-		return multiple((p.truth[0]+p.truth[1]*age+p.truth[2]*male+p.truth[3]*shock)/mean, errors), shares
+		return scaledVector((p.truth[0]+p.truth[1]*age+p.truth[2]*male+p.truth[3]*shock)/mean, errors), shares
 	})
 	return p
 }
@@ -111,10 +111,10 @@ func (p *finitePopulation) sample(r *rand.Rand, n float64) []float64 {
 
 // study answers the question for a sample, with the noise of four hospitals of which one may collude. It also returns the share
 // of the budget that was spent.
-func (p *finitePopulation) study(b boundedQuestion, r *rand.Rand, counts []float64, epsilon float64) (a Answer, spent float64) {
+func (p *finitePopulation) study(b mechanism, r *rand.Rand, counts []float64, epsilon float64) (a Answer, spent float64) {
 	known, rho := State{}, privacy.Rho(epsilon, 1e-5)
 	for s := b.sum(known); s != nil; s = b.sum(known) {
-		sd := s.limit * math.Sqrt(4.0/3/(2*rho*s.share))
+		sd := s.sensitivity * math.Sqrt(4.0/3/(2*rho*s.share))
 		values, kind := make([]float64, s.length), 0
 		s.each(p.kinds, func(vector []float64) {
 			for i, x := range vector {
@@ -143,9 +143,9 @@ func (p *finitePopulation) coverage(t *testing.T, n, epsilon float64, studies in
 		if spent > 1+1e-12 {
 			t.Fatalf("%s: the sums cost %v of the budget", p.name, spent)
 		}
-		answered += number(a.Refused == "")
+		answered += indicator(a.Refused == "")
 		for i, term := range a.Terms {
-			covered[i] += number(float64(term.ConfLow) <= p.truth[i] && p.truth[i] <= float64(term.ConfHigh))
+			covered[i] += indicator(float64(term.ConfLow) <= p.truth[i] && p.truth[i] <= float64(term.ConfHigh))
 		}
 	}
 	return answered, covered
@@ -189,7 +189,7 @@ func TestCoverageWithNoise(t *testing.T) {
 			t.Logf("epsilon %3v, patients: answers, least coverage%s", epsilon, line)
 		}
 
-		t.Logf("%s: %v answers, coverage %.1f", p.name, allAnswered, multiple(100/allAnswered, allCovered))
+		t.Logf("%s: %v answers, coverage %.1f", p.name, allAnswered, scaledVector(100/allAnswered, allCovered))
 		if allAnswered == 0 || long.Run() && slices.Min(allCovered) < 0.92*allAnswered {
 			t.Errorf("%s: of %v answers %v cover the truth", p.name, allAnswered, allCovered)
 		}

@@ -22,7 +22,7 @@ import (
 //
 // A patient's contribution is bounded by a Mallows weight, which depends on the covariates alone, so estimates are consistent if
 // the model is right (Carroll, Pederson 1993, Journal of the Royal Statistical Society B 55, 693).
-type noisyFit struct{ fit }
+type noisyFit struct{ linearPredictor }
 
 // Shares of a question's budget. The last sum of derivatives takes all that is left.
 const (
@@ -42,18 +42,18 @@ const (
 	tooFewEvents
 )
 
-func newNoisyFit(r regression) (boundedQuestion, error) {
+func newNoisyFit(r regression) (mechanism, error) {
 	switch {
 	case r.ratio == poisson.ratio:
 		return nil, errors.New("glm(…, poisson) has no answer with noise: nobody can bound what one patient adds to it")
-	case r.robust != nil || r.weighted:
+	case r.sandwich != nil || r.weighted:
 		return nil, errors.New("weights, robust = TRUE and cluster have no answer with noise: leave them out")
-	case r.design.strata:
+	case r.design.byHospital:
 		return nil, errors.New("strata(hospital) has no answer with noise: leave it out")
 	case r.design.offset != nil:
 		return nil, errors.New("offset(…) has no answer with noise: leave it out")
 	}
-	return noisyFit{r.fit}, nil
+	return noisyFit{r.linearPredictor}, nil
 }
 
 // size returns the number of coefficients.
@@ -62,63 +62,63 @@ func (f noisyFit) size() int { return 1 + len(f.design.columns) }
 // fitStage is one of the sums of a noisyFit, with the function that updates the state from its noisy values.
 type fitStage struct {
 	sum   func(State) *boundedSum
-	learn func(known State, values []float64, sd float64) State
+	learn func(state State, values []float64, sd float64) State
 }
 
 // stage returns the next stage, or nil when the fit has ended.
-func (f noisyFit) stage(known State) *fitStage {
+func (f noisyFit) stage(state State) *fitStage {
 	switch {
-	case known["refused"] != nil || known["variances"] != nil || known["last"] != nil:
+	case state["refused"] != nil || state["variances"] != nil || state["last"] != nil:
 		return nil
-	case known["count"] == nil:
+	case state["count"] == nil:
 		return &fitStage{f.countSum, f.learnCount}
-	case known["scaled"] == nil:
+	case state["scaled"] == nil:
 		return &fitStage{f.scalesSum, f.learnScales}
-	case known["whitening"] == nil:
+	case state["whitening"] == nil:
 		return &fitStage{f.momentsSum, f.learnMoments}
 	case !f.linear:
 		return &fitStage{f.logisticSum, f.learnLogistic}
-	case known["clip"] == nil:
+	case state["clip"] == nil:
 		return &fitStage{f.histogramSum, f.learnClip}
 	}
 	return &fitStage{f.linearSum, f.learnLinear}
 }
 
-func (f noisyFit) sum(known State) *boundedSum {
-	if stage := f.stage(known); stage != nil {
-		return stage.sum(known)
+func (f noisyFit) sum(state State) *boundedSum {
+	if stage := f.stage(state); stage != nil {
+		return stage.sum(state)
 	}
 	return nil
 }
 
-func (f noisyFit) learn(known State, values []float64, sd float64) State {
-	stage := f.stage(known)
-	spent := spentShare(known) + stage.sum(known).share
-	return stage.learn(known, values, sd).with("spent", spent)
+func (f noisyFit) learn(state State, values []float64, sd float64) State {
+	stage := f.stage(state)
+	spent := spentShare(state) + stage.sum(state).share
+	return stage.learn(state, values, sd).with("spent", spent)
 }
 
 // spentShare returns the share of the question's budget that its sums have used so far.
-func spentShare(known State) float64 {
-	if known["spent"] == nil && known["scales"] != nil {
+func spentShare(state State) float64 {
+	if state["spent"] == nil && state["scales"] != nil {
 		return releasedShare
 	}
-	return known.one("spent")
+	return state.scalar("spent")
 }
 
 // lastSum returns the final sum of derivatives, which is the longest.
-func (f noisyFit) lastSum(known State) *boundedSum {
+func (f noisyFit) lastSum(state State) *boundedSum {
 	if f.linear {
-		return f.linearSum(known)
+		return f.linearSum(state)
 	}
-	return f.logisticSum(known)
+	return f.logisticSum(state)
 }
 
 // countSum counts the patients without and with the event. In a linear model the second count is 0.
 func (f noisyFit) countSum(State) *boundedSum {
-	return &boundedSum{length: 2, share: countShare, limit: 1, each: func(rows *table.Table, add func([]float64)) {
+	return &boundedSum{length: 2, share: countShare, sensitivity: 1, each: func(rows *table.Table, add func([]float64)) {
 		vector := make([]float64, 2)
 		for _, y := range rows.Columns[f.outcome.Name] {
-			one(add, vector, int(number(!f.linear && y == 1)))
+			addOneHot(add, vector, int(indicator(!f.linear && y == 1)))
 		}
 	}}
 }
@@ -131,7 +131,7 @@ const (
 
 // learnCount refuses a sample that is too small. Otherwise it chooses the bound on rows: as wide as possible, which brings the
 // fit close to the unweighted one, while the noise adds at most a twentieth to the variance.
-func (f noisyFit) learnCount(known State, counts []float64, sd float64) State {
+func (f noisyFit) learnCount(state State, counts []float64, sd float64) State {
 	unitNoise := sd * math.Sqrt(countShare) // of a sum with sensitivity 1 that takes the whole budget
 	n, rate, information := counts[0], 0.0, counts[0]
 	if !f.linear {
@@ -139,13 +139,13 @@ func (f noisyFit) learnCount(known State, counts []float64, sd float64) State {
 		rate = min(1, max(0, counts[1]/n))
 		information = n * rate * (1 - rate)
 	}
-	known = known.with("count", n).with("rate", rate).with("unit noise", unitNoise)
+	state = state.with("count", n).with("rate", rate).with("unit noise", unitNoise)
 
 	switch {
 	case n < f.minPatients(unitNoise):
-		return known.with("refused", tooFewPatients)
+		return state.with("refused", tooFewPatients)
 	case !f.linear && information < f.minInformation(unitNoise):
-		return known.with("refused", tooFewEvents)
+		return state.with("refused", tooFewEvents)
 	}
 
 	affordable := information / 20 / max(1, unitNoise*unitNoise)
@@ -153,7 +153,7 @@ func (f noisyFit) learnCount(known State, counts []float64, sd float64) State {
 		affordable /= usualClip * usualClip
 	}
 	k := float64(f.size())
-	return known.with("row bound", min(maxRowBound*k, max(minRowBound*k, affordable)))
+	return state.with("row bound", min(maxRowBound*k, max(minRowBound*k, affordable)))
 }
 
 // minInformation returns the smallest n·p·(1−p) for which a logistic regression is attempted. Its first term keeps the noise in
@@ -174,12 +174,12 @@ func (f noisyFit) minPatients(unitNoise float64) float64 {
 
 // eachRow calls do with each patient's whitened row, its Mallows weight, and the outcome. The outcome of a linear model is
 // standardised. Before the second moments are known, rows are only standardised.
-func (f noisyFit) eachRow(known State, rows *table.Table, do func(x []float64, weight, outcome float64)) {
-	columns, outcomes, _ := f.scaledBy(known).patients(rows, len(f.design.columns))
-	bound, row := known.one("row bound"), make([]float64, f.size())
+func (f noisyFit) eachRow(state State, rows *table.Table, do func(x []float64, weight, outcome float64)) {
+	columns, outcomes, _ := f.scaledBy(state).matrix(rows, len(f.design.columns))
+	bound, row := state.scalar("row bound"), make([]float64, f.size())
 	var whitening *cholesky.Factors
-	if known["whitening"] != nil {
-		whitening = f.factor(known["whitening"])
+	if state["whitening"] != nil {
+		whitening = f.factor(state["whitening"])
 	}
 
 	row[0] = 1
@@ -194,23 +194,23 @@ func (f noisyFit) eachRow(known State, rows *table.Table, do func(x []float64, w
 }
 
 // result returns the coefficients on the variables' own scales, or the reason for the refusal.
-func (f noisyFit) result(known State) Answer {
-	if known["refused"] != nil {
-		return Answer{Refused: f.refusal(known)}
+func (f noisyFit) result(state State) Answer {
+	if state["refused"] != nil {
+		return Answer{Refused: f.refusal(state)}
 	}
-	if known["variances"] == nil {
-		return f.releasedResult(known)
+	if state["variances"] == nil {
+		return f.releasedResult(state)
 	}
 
-	s, n := f.scaledBy(known), math.Round(known.one("count"))
+	s, n := f.scaledBy(state), math.Round(state.scalar("count"))
 	a := Answer{Rows: &Rows{Used: int(n), About: true}, Glance: map[string]Number{"nobs": Number(n)}}
 	names, wider := f.names(), 0.0
-	for i, c := range f.contrasts(known) {
-		estimate := cholesky.Dot(c, known["weights"])
+	for i, c := range f.contrasts(state) {
+		estimate := cholesky.Dot(c, state["weights"])
 		if i == 0 {
 			estimate += s.unit.center
 		}
-		sampling, variance := known["sampling"][i], known["variances"][i]
+		sampling, variance := state["sampling"][i], state["variances"][i]
 		wider += math.Sqrt(variance/sampling) - 1
 		a.Terms = append(a.Terms, newTerm(names[i], f.ratio, estimate, math.Sqrt(variance), 0))
 		a.Terms[i].Factors = f.design.factorsOf(len(names))[i]
@@ -218,24 +218,24 @@ func (f noisyFit) result(known State) Answer {
 
 	a.Note = fmt.Sprintf("It makes the intervals %.0f %% wider. Patients with extreme values count less, so where the model fits them "+
 		"badly, the estimates differ from those without noise.", 100*wider/float64(f.size()))
-	a.Model = f.design.model(scaleOf[f.ratio], f.outcome, a.Terms)
+	a.Model = f.design.fittedModel(scaleOf[f.ratio], f.outcome, a.Terms)
 	return a
 }
 
 // contrasts returns for each coefficient the linear combination of the whitened weights that gives it.
-func (f noisyFit) contrasts(known State) [][]float64 {
-	all, whitening := f.scaledBy(known).combinations(f.size()), f.factor(known["whitening"])
+func (f noisyFit) contrasts(state State) [][]float64 {
+	all, whitening := f.scaledBy(state).combinations(f.size()), f.factor(state["whitening"])
 	for i, c := range all {
 		all[i] = whitening.Forward(c)
 	}
 	return all
 }
 
-func (f noisyFit) refusal(known State) string {
+func (f noisyFit) refusal(state State) string {
 	const advice = "leave out variables, ask fewer questions in the study, or allow a larger epsilon"
-	unitNoise := known.one("unit noise")
+	unitNoise := state.scalar("unit noise")
 
-	switch known.one("refused") {
+	switch state.scalar("refused") {
 	case tooFewPatients:
 		if unitNoise == 0 {
 			return tooNoisy
@@ -268,7 +268,7 @@ func (f noisyFit) factor(upper []float64) *cholesky.Factors {
 // norm returns a Euclidean length with the same bits on every processor.
 func norm(values ...float64) float64 { return math.Sqrt(cholesky.Dot(values, values)) }
 
-func multiple(factor float64, x []float64) []float64 { return appendMultiple(nil, factor, x) }
+func scaledVector(factor float64, x []float64) []float64 { return appendMultiple(nil, factor, x) }
 
 func appendMultiple(vector []float64, factor float64, x []float64) []float64 {
 	for _, v := range x {

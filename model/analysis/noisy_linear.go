@@ -27,85 +27,85 @@ const (
 func binEdge(bin int) float64 { return math.Ldexp([]float64{1, math.Sqrt2}[bin%2], bin/2-6) }
 
 // histogramSum counts the patients by their absolute residual at the starting weights.
-func (f noisyFit) histogramSum(known State) *boundedSum {
-	return &boundedSum{length: histogramBins, share: histogramShare, limit: 1, each: func(rows *table.Table, add func([]float64)) {
-		vector, weights := make([]float64, histogramBins), known["weights"]
-		f.eachRow(known, rows, func(x []float64, _, y float64) {
+func (f noisyFit) histogramSum(state State) *boundedSum {
+	return &boundedSum{length: histogramBins, share: histogramShare, sensitivity: 1, each: func(rows *table.Table, add func([]float64)) {
+		vector, weights := make([]float64, histogramBins), state["weights"]
+		f.eachRow(state, rows, func(x []float64, _, y float64) {
 			residual, bin := math.Abs(cholesky.Dot(weights, x)-y), histogramBins-1
 			for bin > 0 && residual < binEdge(bin) {
 				bin--
 			}
-			one(add, vector, bin)
+			addOneHot(add, vector, bin)
 		})
 	}}
 }
 
 // learnClip chooses the bound on residuals. It extrapolates the tail exponentially from the highest bins that stand out of the
 // noise, to where so few patients remain that the noise of the gradient exceeds what they lose.
-func (f noisyFit) learnClip(known State, counts []float64, sd float64) State {
+func (f noisyFit) learnClip(state State, counts []float64, sd float64) State {
 	top := histogramBins - 1
 	for top >= 0 && counts[top] < significant*sd {
 		top--
 	}
 	if top < 0 {
-		return known.with("refused", tooFewPatients)
+		return state.with("refused", tooFewPatients)
 	}
 
 	clip := binEdge(top + 1)
 	if top > 0 {
-		tail := counts[top] + max(0, total(counts[top+1:min(top+3, histogramBins)]))
+		tail := counts[top] + max(0, sumOf(counts[top+1:min(top+3, histogramBins)]))
 		wider := tail + max(counts[top-1], tail/3)
 		scale := (binEdge(top) - binEdge(top-1)) / (roughLog(wider/tail) + 0.03) // roughLog is up to 0.06 too small
-		remaining := known.one("unit noise") / 4
+		remaining := state.scalar("unit noise") / 4
 		clip = max(clip, binEdge(top)+float64(scale*roughLog(tail/remaining)))
 	}
 
 	// No residual of a fit within the outcome's range is larger than that range.
-	widest := (f.outcome.Range[1] - f.outcome.Range[0]) / f.scaledBy(known).unit.spread
-	return known.with("clip", min(clip, max(widest, binEdge(top+1))))
+	widest := (f.outcome.Range[1] - f.outcome.Range[0]) / f.scaledBy(state).unit.spread
+	return state.with("clip", min(clip, max(widest, binEdge(top+1))))
 }
 
 // linearSum adds up the gradient, the Hessian, the variance of the gradient, and the number of clipped residuals. Residuals are
 // in units of their bound.
-func (f noisyFit) linearSum(known State) *boundedSum {
-	k, length := f.size(), math.Sqrt(known.one("row bound"))
+func (f noisyFit) linearSum(state State) *boundedSum {
+	k, length := f.size(), math.Sqrt(state.scalar("row bound"))
 	s := &boundedSum{
-		length: k + 2*cholesky.TriangleLength(k) + 1,
-		share:  1 - spentShare(known),
-		limit:  length * norm(1, linearHessianPart, linearVariancePart, linearClippedPart),
+		length:      k + 2*cholesky.TriangleLength(k) + 1,
+		share:       1 - spentShare(state),
+		sensitivity: length * norm(1, linearHessianPart, linearVariancePart, linearClippedPart),
 	}
 
 	s.each = func(rows *table.Table, add func([]float64)) {
-		vector, weights, clip := make([]float64, 0, s.length), known["weights"], known.one("clip")
-		f.eachRow(known, rows, func(x []float64, weight, y float64) {
+		vector, weights, clip := make([]float64, 0, s.length), state["weights"], state.scalar("clip")
+		f.eachRow(state, rows, func(x []float64, weight, y float64) {
 			residual := (cholesky.Dot(weights, x) - y) / clip
 			first := weight * min(1, max(-1, residual))
 			vector = appendMultiple(vector[:0], first, x)
 			vector = appendOuter(vector, linearHessianPart/length*weight, x)
 			vector = appendOuter(vector, linearVariancePart/length*first*first, x)
-			add(append(vector, linearClippedPart*length*number(math.Abs(residual) > 1)))
+			add(append(vector, linearClippedPart*length*indicator(math.Abs(residual) > 1)))
 		})
 	}
 	return s
 }
 
 // learnLinear takes the one Newton step that a linear model needs, and stores the variance of each coefficient, or refuses.
-func (f noisyFit) learnLinear(known State, values []float64, sd float64) State {
-	k, length, clip := f.size(), math.Sqrt(known.one("row bound")), known.one("clip")
+func (f noisyFit) learnLinear(state State, values []float64, sd float64) State {
+	k, length, clip := f.size(), math.Sqrt(state.scalar("row bound")), state.scalar("clip")
 	hessian, hessianNoise := symmetric(values[k:], k, linearHessianPart/length), sd*length/linearHessianPart
 	meat := symmetric(values[k+len(hessian):], k, linearVariancePart/length/(clip*clip))
 	meatNoise := sd * length * clip * clip / linearVariancePart
 
 	factors := f.factor(hessian)
 	if _, frobenius := inverseNorms(factors); factors.Dependent != nil || hessianNoise*frobenius > maxHessianError {
-		return known.with("refused", hessianHidden)
+		return state.with("refused", hessianHidden)
 	}
-	if values[len(values)-1] > significant*sd+float64(linearClippedPart*length*known.one("unit noise")) {
-		return known.with("refused", outliersClipped)
+	if values[len(values)-1] > significant*sd+float64(linearClippedPart*length*state.scalar("unit noise")) {
+		return state.with("refused", outliersClipped)
 	}
 
-	step := factors.Solve(factors.Forward(multiple(clip, values[:k])))
-	known = known.with("weights", minus(known["weights"], step)...)
+	step := factors.Solve(factors.Forward(scaledVector(clip, values[:k])))
+	state = state.with("weights", subtract(state["weights"], step)...)
 
 	// The robust variance is noisy, so it only counts where it exceeds that of a constant residual variance.
 	var meatTrace, hessianTrace float64
@@ -115,7 +115,7 @@ func (f noisyFit) learnLinear(known State, values []float64, sd float64) State {
 	}
 	residualVariance := max(meatTrace, math.Sqrt(float64(k))*meatNoise) / hessianTrace
 	noise := norm(sd*clip, hessianNoise*norm(step...))
-	return f.withVariances(known, factors, hessianNoise, noise*noise, func(x []float64) float64 {
+	return f.withVariances(state, factors, hessianNoise, noise*noise, func(x []float64) float64 {
 		return max(quadratic(meat, x), residualVariance*quadratic(hessian, x))
 	})
 }

@@ -42,17 +42,17 @@ type noisyDerivatives struct {
 }
 
 // logisticSum adds up the derivatives at the current weights.
-func (f noisyFit) logisticSum(known State) *boundedSum {
-	k, bound := f.size(), known.one("row bound")
-	s := &boundedSum{length: k + 2*cholesky.TriangleLength(k), share: 1 - spentShare(known), limit: math.Sqrt(bound)}
-	if known["near"] == nil {
-		s.share = approachShares[len(f.history(known))]
+func (f noisyFit) logisticSum(state State) *boundedSum {
+	k, bound := f.size(), state.scalar("row bound")
+	s := &boundedSum{length: k + 2*cholesky.TriangleLength(k), share: 1 - spentShare(state), sensitivity: math.Sqrt(bound)}
+	if state["near"] == nil {
+		s.share = approachShares[len(f.history(state))]
 	}
 
 	s.each = func(rows *table.Table, add func([]float64)) {
-		vector, weights := make([]float64, 0, s.length), known["weights"]
+		vector, weights := make([]float64, 0, s.length), state["weights"]
 		hessian, deficit := math.Sqrt(hessianFactor/bound), math.Sqrt(deficitFactor/bound)
-		f.eachRow(known, rows, func(x []float64, weight, y float64) {
+		f.eachRow(state, rows, func(x []float64, weight, y float64) {
 			_, first, second := f.Row(cholesky.Dot(weights, x), y, 0)
 			vector = appendMultiple(vector[:0], weight*first, x)
 			vector = appendOuter(vector, hessian*weight*second, x)
@@ -63,10 +63,10 @@ func (f noisyFit) logisticSum(known State) *boundedSum {
 }
 
 // history returns the sums of derivatives so far. Each is stored as its noise, the weights, and the revealed values.
-func (f noisyFit) history(known State) (sums []noisyDerivatives) {
-	k, bound := f.size(), known.one("row bound")
+func (f noisyFit) history(state State) (sums []noisyDerivatives) {
+	k, bound := f.size(), state.scalar("row bound")
 	triangle := cholesky.TriangleLength(k)
-	for stored := range slices.Chunk(known["derivatives"], 1+2*k+2*triangle) {
+	for stored := range slices.Chunk(state["derivatives"], 1+2*k+2*triangle) {
 		matrices := stored[1+2*k:]
 		sums = append(sums, noisyDerivatives{
 			noise:    stored[0],
@@ -84,8 +84,8 @@ func averaged(sums []noisyDerivatives) (mean noisyDerivatives, shares []float64)
 	for _, d := range sums {
 		shares = append(shares, 1/(d.noise*d.noise))
 	}
-	precision := total(shares)
-	shares = multiple(1/precision, shares)
+	precision := sumOf(shares)
+	shares = scaledVector(1/precision, shares)
 
 	average := func(part func(noisyDerivatives) []float64) []float64 {
 		values := make([]float64, len(part(sums[0])))
@@ -118,9 +118,9 @@ type newtonStep struct {
 
 // stepFrom returns the Newton step from the average of some sums. A cautious step has a ridge of the size of the Hessian's
 // noise. Any step has one if the noisy Hessian is not positive definite.
-func (f noisyFit) stepFrom(known State, sums []noisyDerivatives, cautious bool) newtonStep {
+func (f noisyFit) stepFrom(state State, sums []noisyDerivatives, cautious bool) newtonStep {
 	mean, shares := averaged(sums)
-	s := newtonStep{noisyDerivatives: mean, hessianNoise: mean.noise / math.Sqrt(hessianFactor/known.one("row bound"))}
+	s := newtonStep{noisyDerivatives: mean, hessianNoise: mean.noise / math.Sqrt(hessianFactor/state.scalar("row bound"))}
 
 	hessian := mean.hessian
 	s.factors = f.factor(hessian)
@@ -147,10 +147,10 @@ func (f noisyFit) stepFrom(known State, sums []noisyDerivatives, cautious bool) 
 }
 
 // bestStep averages as many of the latest sums as make the error of the step smallest.
-func (f noisyFit) bestStep(known State, cautious bool) (best newtonStep) {
-	sums := f.history(known)
+func (f noisyFit) bestStep(state State, cautious bool) (best newtonStep) {
+	sums := f.history(state)
 	for from := range sums {
-		if s := f.stepFrom(known, sums[from:], cautious); from == 0 || s.variance < best.variance {
+		if s := f.stepFrom(state, sums[from:], cautious); from == 0 || s.variance < best.variance {
 			best = s
 		}
 	}
@@ -158,9 +158,9 @@ func (f noisyFit) bestStep(known State, cautious bool) (best newtonStep) {
 }
 
 // damped shortens a step so that the root mean square change of the whitened patients' log-odds is at most 1.
-func damped(step []float64) []float64 { return multiple(1/max(1, norm(step...)), step) }
+func damped(step []float64) []float64 { return scaledVector(1/max(1, norm(step...)), step) }
 
-func minus(a, b []float64) []float64 {
+func subtract(a, b []float64) []float64 {
 	difference := make([]float64, len(a))
 	for i := range a {
 		difference[i] = a[i] - b[i]
@@ -169,43 +169,43 @@ func minus(a, b []float64) []float64 {
 }
 
 // learnLogistic takes a step, and decides whether the next one can be the last.
-func (f noisyFit) learnLogistic(known State, values []float64, sd float64) State {
-	share := f.logisticSum(known).share
-	known = known.with("derivatives", slices.Concat(known["derivatives"], []float64{sd}, known["weights"], values)...)
-	if known["near"] != nil {
-		return f.finishLogistic(known)
+func (f noisyFit) learnLogistic(state State, values []float64, sd float64) State {
+	share := f.logisticSum(state).share
+	state = state.with("derivatives", slices.Concat(state["derivatives"], []float64{sd}, state["weights"], values)...)
+	if state["near"] != nil {
+		return f.finishLogistic(state)
 	}
 
-	s := f.bestStep(known, true)
-	known = known.with("weights", minus(s.weights, damped(s.step))...)
+	s := f.bestStep(state, true)
+	state = state.with("weights", subtract(s.weights, damped(s.step))...)
 
 	// The errors of this step determine the length of the next one, and so its remainder.
 	trace, frobenius := inverseNorms(s.factors)
 	remainder := s.variance * trace / 2
-	lastVariance := 1/frobenius + float64(sd*sd*share/(1-spentShare(known)-share))
+	lastVariance := 1/frobenius + float64(sd*sd*share/(1-spentShare(state)-share))
 	near := norm(s.step...) <= 1 && remainder < maxRemainder/2*math.Sqrt(lastVariance)
-	if near || len(f.history(known)) == len(approachShares) {
-		known = known.with("near", 1)
+	if near || len(f.history(state)) == len(approachShares) {
+		state = state.with("near", 1)
 	}
-	return known
+	return state
 }
 
 // finishLogistic takes the last step, and stores the variance of each coefficient, or refuses.
-func (f noisyFit) finishLogistic(known State) State {
-	s := f.bestStep(known, false)
+func (f noisyFit) finishLogistic(state State) State {
+	s := f.bestStep(state, false)
 	trace, frobenius := inverseNorms(s.factors)
 	hessianError := s.hessianNoise * frobenius
 	switch {
 	case s.ridge > 0 || hessianError > maxHessianError:
-		return known.with("refused", hessianHidden)
+		return state.with("refused", hessianHidden)
 	case trace+float64(s.variance*frobenius*frobenius) > maxScoreSpread*maxScoreSpread:
-		return known.with("refused", hessianHidden)
+		return state.with("refused", hessianHidden)
 	case s.remainder > maxRemainder*math.Sqrt(1/frobenius+s.variance):
-		return known.with("refused", notConverged)
+		return state.with("refused", notConverged)
 	}
 
-	known = known.with("weights", minus(s.weights, s.step)...)
-	return f.withVariances(known, s.factors, s.hessianNoise, s.variance, func(x []float64) float64 {
+	state = state.with("weights", subtract(s.weights, s.step)...)
+	return f.withVariances(state, s.factors, s.hessianNoise, s.variance, func(x []float64) float64 {
 		// The deficit is noisy, so only what exceeds its noise is subtracted.
 		information := quadratic(s.hessian, x)
 		deficit := quadratic(s.deficit, x) - float64(s.hessianNoise*cholesky.Dot(x, x))
@@ -215,10 +215,10 @@ func (f noisyFit) finishLogistic(known State) State {
 
 // withVariances stores the sandwich variance of each coefficient, with and without noise. For x = H⁻¹c, sampling returns the
 // sampling variance of x·gradient; noise is the variance that the other errors add to each entry of the gradient.
-func (f noisyFit) withVariances(known State, hessian *cholesky.Factors, hessianNoise, noise float64,
+func (f noisyFit) withVariances(state State, hessian *cholesky.Factors, hessianNoise, noise float64,
 	sampling func(x []float64) float64) State {
 	var without, with []float64
-	for _, c := range f.contrasts(known) {
+	for _, c := range f.contrasts(state) {
 		x := hessian.Solve(hessian.Forward(c))
 		square := cholesky.Dot(x, x)
 
@@ -227,9 +227,9 @@ func (f noisyFit) withVariances(known State, hessian *cholesky.Factors, hessianN
 		own := sampling(x)
 		variance := (own + float64(noise*square)) * (1 + float64(4*uncertain*uncertain))
 		if !(variance <= maxWidening*maxWidening*own) {
-			return known.with("refused", intervalsUseless)
+			return state.with("refused", intervalsUseless)
 		}
 		without, with = append(without, own), append(with, variance)
 	}
-	return known.with("sampling", without...).with("variances", with...)
+	return state.with("sampling", without...).with("variances", with...)
 }

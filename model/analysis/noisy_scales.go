@@ -18,15 +18,15 @@ const (
 
 // windows returns the interval to which each column is clipped in the coming sum of scales, with the outcome of a linear model
 // last. The first time these are the declared ranges.
-func (f noisyFit) windows(known State) []span {
+func (f noisyFit) windows(state State) []span {
 	windows := f.spans()
-	if known["scalings"] == nil {
+	if state["scalings"] == nil {
 		return windows
 	}
 
 	for j, w := range windows {
-		if half := windowWidth * known["scales"][2*j+1]; half < w.half && !f.isLevel(j) {
-			windows[j] = span{known["scales"][2*j], half}
+		if half := windowWidth * state["scales"][2*j+1]; half < w.half && !f.isLevel(j) {
+			windows[j] = span{state["scales"][2*j], half}
 		}
 	}
 	return windows
@@ -40,8 +40,8 @@ func (f noisyFit) isLevel(column int) bool {
 func (s span) position(x float64) float64 { return min(1, max(-1, (x-s.middle)/s.half)) }
 
 // scalesSum adds up 1, each column's position in its window, and the squared position of those that are no indicators.
-func (f noisyFit) scalesSum(known State) *boundedSum {
-	windows, length := f.windows(known), 1
+func (f noisyFit) scalesSum(state State) *boundedSum {
+	windows, length := f.windows(state), 1
 	for j := range windows {
 		if length++; !f.isLevel(j) {
 			length++
@@ -65,17 +65,17 @@ func (f noisyFit) scalesSum(known State) *boundedSum {
 			add(vector)
 		}
 	}
-	return &boundedSum{length: length, share: scalesShare, limit: math.Sqrt(float64(length)), each: each}
+	return &boundedSum{length: length, share: scalesShare, sensitivity: math.Sqrt(float64(length)), each: each}
 }
 
 // learnScales stores the mean and standard deviation of each column. A variance that noise hides is replaced by the size of that
 // noise, and the sum is repeated with a narrower window.
-func (f noisyFit) learnScales(known State, values []float64, sd float64) State {
-	n := max(values[0], known.one("count")/2)
+func (f noisyFit) learnScales(state State, values []float64, sd float64) State {
+	n := max(values[0], state.scalar("count")/2)
 	blur, rest, resolved := sd/n, values[1:], true
 
 	var scales []float64
-	for j, w := range f.windows(known) {
+	for j, w := range f.windows(state) {
 		mean := min(1, max(-1, rest[0]/n))
 		variance := max(1-float64(mean*mean), 2*blur, 0.01)
 		if rest = rest[1:]; !f.isLevel(j) {
@@ -90,51 +90,51 @@ func (f noisyFit) learnScales(known State, values []float64, sd float64) State {
 		scales = append(scales, w.middle+float64(w.half*mean), w.half*math.Sqrt(variance))
 	}
 
-	scalings := known.one("scalings") + 1
-	if known = known.with("scales", scales...).with("scalings", scalings); resolved || scalings == maxScalings {
-		known = known.with("scaled", 1)
+	scalings := state.scalar("scalings") + 1
+	if state = state.with("scales", scales...).with("scalings", scalings); resolved || scalings == maxScalings {
+		state = state.with("scaled", 1)
 	}
-	return known
+	return state
 }
 
 // scaledBy returns the model with the stored scales.
-func (f noisyFit) scaledBy(known State) scaledFit {
+func (f noisyFit) scaledBy(state State) scaledModel {
 	var scales []scale
-	for pair := range slices.Chunk(known["scales"], 2) {
+	for pair := range slices.Chunk(state["scales"], 2) {
 		scales = append(scales, scale{pair[0], pair[1]})
 	}
-	return f.scaled(scales)
+	return f.withScales(scales)
 }
 
 // centred returns an outcome minus its mean, within ±1, and the unit in which that is measured.
-func (f noisyFit) centred(known State, outcome float64) (value, unit float64) {
+func (f noisyFit) centred(state State, outcome float64) (value, unit float64) {
 	if !f.linear {
-		return outcome - known.one("rate"), 1
+		return outcome - state.scalar("rate"), 1
 	}
 	return min(1, max(-1, outcome/usualClip)), usualClip
 }
 
 // momentsSum adds up the weighted products of the standardised columns with each other and with the outcome.
-func (f noisyFit) momentsSum(known State) *boundedSum {
-	k, bound := f.size(), known.one("row bound")
+func (f noisyFit) momentsSum(state State) *boundedSum {
+	k, bound := f.size(), state.scalar("row bound")
 	length := k + cholesky.TriangleLength(k)
 
 	each := func(rows *table.Table, add func([]float64)) {
 		vector := make([]float64, 0, length)
-		f.eachRow(known, rows, func(x []float64, weight, outcome float64) {
-			y, _ := f.centred(known, outcome)
+		f.eachRow(state, rows, func(x []float64, weight, outcome float64) {
+			y, _ := f.centred(state, outcome)
 			add(appendOuter(appendMultiple(vector, weight*y*math.Sqrt(bound), x), weight, x))
 		})
 	}
-	return &boundedSum{length: length, share: momentsShare, limit: math.Sqrt2 * bound, each: each}
+	return &boundedSum{length: length, share: momentsShare, sensitivity: math.Sqrt2 * bound, each: each}
 }
 
 // learnMoments stores the matrix that whitens rows, and the starting weights: those of least squares, or one Newton step from
 // the logistic model with an intercept alone.
-func (f noisyFit) learnMoments(known State, values []float64, sd float64) State {
+func (f noisyFit) learnMoments(state State, values []float64, sd float64) State {
 	k := f.size()
 	moments := symmetric(values[k:], k, 1)
-	n := max(moments[0], known.one("count")/4)
+	n := max(moments[0], state.scalar("count")/4)
 	moments[0] = n
 
 	// Shrinking towards the identity by the size of the noise keeps the matrix positive definite.
@@ -150,13 +150,13 @@ func (f noisyFit) learnMoments(known State, values []float64, sd float64) State 
 		}
 	}
 
-	_, unit := f.centred(known, 0)
-	weights := multiple(unit/math.Sqrt(known.one("row bound"))/n, f.factor(whitening).Forward(values[:k]))
-	if rate := known.one("rate"); !f.linear {
-		weights = damped(multiple(1/(rate*(1-rate)), weights))
+	_, unit := f.centred(state, 0)
+	weights := scaledVector(unit/math.Sqrt(state.scalar("row bound"))/n, f.factor(whitening).Forward(values[:k]))
+	if rate := state.scalar("rate"); !f.linear {
+		weights = damped(scaledVector(1/(rate*(1-rate)), weights))
 		weights[0] += roughLog(rate) - roughLog(1-rate)
 	}
-	return known.with("whitening", whitening...).with("weights", weights...)
+	return state.with("whitening", whitening...).with("weights", weights...)
 }
 
 // withRidge returns a symmetric matrix plus a multiple of the identity.

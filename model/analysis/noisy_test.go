@@ -63,7 +63,7 @@ func simulated(r *rand.Rand, patients, hospitals int, base float64, linear bool)
 		for range rows.Rows {
 			score, common := base, r.NormFloat64()
 			for j, v := range d.Variables[1:] {
-				x := number(r.Float64() < 0.4)
+				x := indicator(r.Float64() < 0.4)
 				if v.Levels == nil {
 					x = 0.3*common + r.NormFloat64()
 				}
@@ -72,7 +72,7 @@ func simulated(r *rand.Rand, patients, hospitals int, base float64, linear bool)
 			}
 			y := score + r.NormFloat64()
 			if !linear {
-				y = number(r.Float64() < 1/(1+math.Exp(-score)))
+				y = indicator(r.Float64() < 1/(1+math.Exp(-score)))
 			}
 			rows.Columns["y"] = append(rows.Columns["y"], y)
 		}
@@ -111,7 +111,7 @@ func TestIntervalsWithNoiseAreHonest(t *testing.T) {
 				exact := ask(t, Together{question(t, c.text, Context{Dictionary: d, Exact: true})}, tables)[0]
 				for i, term := range a.Terms {
 					all++
-					inside += int(number(float64(term.ConfLow) <= truth[i] && truth[i] <= float64(term.ConfHigh)))
+					inside += int(indicator(float64(term.ConfLow) <= truth[i] && truth[i] <= float64(term.ConfHigh)))
 					wider += float64(term.StdError/exact.Terms[i].StdError) - 1
 				}
 			}
@@ -160,9 +160,9 @@ func TestNobodyAddsMoreThanTheBound(t *testing.T) {
 					for _, x := range vector {
 						square += x * x
 					}
-					if seen = max(seen, math.Sqrt(square)/s.limit); len(vector) != s.length || math.Sqrt(square) > s.limit*(1+1e-12) {
+					if seen = max(seen, math.Sqrt(square)/s.sensitivity); len(vector) != s.length || math.Sqrt(square) > s.sensitivity*(1+1e-12) {
 						t.Fatalf("%s: a vector of %d numbers is %.3f long, and at most %.3f is right", text, len(vector),
-							math.Sqrt(square), s.limit)
+							math.Sqrt(square), s.sensitivity)
 					}
 				})
 				for j, x := range n.Add(known, rows) {

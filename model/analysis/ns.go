@@ -10,49 +10,49 @@ import (
 	"consilium/model/table"
 )
 
-// curved is a question with splines, such as glm(died ~ ns(age, 3), binomial). It finds their knots, and then asks the question
+// splineModel is a question with splines, such as glm(died ~ ns(age, 3), binomial). It finds their knots, and then asks the question
 // with these. Beside it, it asks the same one without each spline, and with a straight line instead. The likelihoods say
 // whether the variable matters, and whether its effect bends.
-type curved struct {
-	call    call
-	read    reader
-	splines []natural
-	alone   bool // there is no likelihood ratio test, so no other model stands beside it
+type splineModel struct {
+	call     call
+	read     reader
+	splines  []splineTerm
+	waldOnly bool // there is no likelihood ratio test, so no other model stands beside it
 }
 
-// natural is ns(age, 3) or ns(age, knots = c(58, 70), Boundary.knots = c(40, 85)), as in R. Where places are not given, knots
+// splineTerm is ns(age, 3) or ns(age, knots = c(58, 70), Boundary.knots = c(40, 85)), as in R. Where places are not given, knots
 // divide the patients into equal parts, and a twentieth of the patients lie beyond either end. R puts the ends at the youngest
 // and the oldest patient.
-type natural struct {
+type splineTerm struct {
 	formula.Expr
-	bent  factor // the variable, or a function of it
+	inner factor // the variable, or a function of it
 	df    int
 	knots []float64
 	ends  []float64
 }
 
 const (
-	nsExample  = "ns(age, 3)"
-	mostBends  = 10
-	outsideEnd = 0.05
+	nsExample     = "ns(age, 3)"
+	maxSplineDF   = 10
+	boundaryShare = 0.05
 )
 
 func isSpline(e formula.Expr) bool { return e.Kind == formula.Call && e.Text == "ns" }
 
-// natural reads one spline.
-func (c call) natural(e formula.Expr) (n natural, err error) {
+// readSpline reads one spline.
+func readSpline(c call, e formula.Expr) (n splineTerm, err error) {
 	if len(e.Args) == 0 {
 		return n, e.Errorf("a bent effect is asked for as in %s", nsExample)
 	}
-	n = natural{Expr: e, df: 1}
-	if n.bent, err = c.factor(e.Args[0]); err != nil {
+	n = splineTerm{Expr: e, df: 1}
+	if n.inner, err = readFactor(c, e.Args[0]); err != nil {
 		return n, err
 	}
-	if c.derivation(n.bent.variable.Name) != nil {
-		return n, e.Errorf("a spline is of a variable, or of its log or sqrt: make %s a variable of the dictionary", n.bent.name)
+	if c.findDerived(n.inner.variable.Name) != nil {
+		return n, e.Errorf("a spline is of a variable, or of its log or sqrt: make %s a variable of the dictionary", n.inner.name)
 	}
-	if n.bent.variable.Levels != nil {
-		return n, e.Errorf("%s is a category, and only a number can have a bent effect", n.bent.name)
+	if n.inner.variable.Levels != nil {
+		return n, e.Errorf("%s is a category, and only a number can have a bent effect", n.inner.name)
 	}
 	o := options{call: c.inside(e)}
 	for i, a := range e.Args[1:] {
@@ -65,8 +65,8 @@ func (c call) natural(e formula.Expr) (n natural, err error) {
 				nsExample)
 		}
 	}
-	n.df = int(o.number("df", 1, 1, mostBends, 1))
-	n.knots, n.ends = o.numbers("knots", n.bent.low, n.bent.high, 0), o.numbers("Boundary.knots", n.bent.low, n.bent.high, 0)
+	n.df = int(o.number("df", 1, 1, maxSplineDF, 1))
+	n.knots, n.ends = o.numbers("knots", n.inner.low, n.inner.high, 0), o.numbers("Boundary.knots", n.inner.low, n.inner.high, 0)
 	slices.Sort(n.knots)
 	slices.Sort(n.ends)
 	if n.knots != nil {
@@ -77,15 +77,15 @@ func (c call) natural(e formula.Expr) (n natural, err error) {
 		return n, o.err
 	case n.ends != nil && len(n.ends) != 2:
 		return n, e.Errorf("Boundary.knots are two numbers, as in Boundary.knots = c(40, 85)")
-	case n.df > mostBends:
-		return n, e.Errorf("more than %d bends are too many", mostBends)
-	case !rising(places):
+	case n.df > maxSplineDF:
+		return n, e.Errorf("more than %d bends are too many", maxSplineDF)
+	case !isIncreasing(places):
 		return n, e.Errorf("the knots are different numbers between the Boundary.knots")
 	}
 	return n, nil
 }
 
-func rising(places []float64) bool {
+func isIncreasing(places []float64) bool {
 	for i := range places[1:] {
 		if !(places[i] < places[i+1]) {
 			return false
@@ -95,13 +95,13 @@ func rising(places []float64) bool {
 }
 
 // name returns that of the term.
-func (n natural) name() string { return "ns(" + n.bent.name + ")" }
+func (n splineTerm) name() string { return "ns(" + n.inner.name + ")" }
 
 // places returns the ends with the knots between them. Until they are found they stand evenly in the range.
-func (n natural) places() []float64 {
+func (n splineTerm) places() []float64 {
 	ends, knots := n.ends, n.knots
 	if len(ends) != 2 {
-		ends = []float64{n.bent.low, n.bent.high}
+		ends = []float64{n.inner.low, n.inner.high}
 	}
 	if knots == nil {
 		for i := 1; i < n.df; i++ {
@@ -111,23 +111,23 @@ func (n natural) places() []float64 {
 	return slices.Concat(ends[:1], knots, ends[1:])
 }
 
-// splined returns the columns of a spline, as factors of the formula.
-func (c call) splined(e formula.Expr) (columns []factor, err error) {
-	n, err := c.natural(e)
+// splineFactors returns the columns of a spline, as factors of the formula.
+func splineFactors(c call, e formula.Expr) (columns []factor, err error) {
+	n, err := readSpline(c, e)
 	if err != nil {
 		return nil, err
 	}
-	s := newSpline(n.places()...)
-	most := s.most(n.bent.low, n.bent.high)
+	s := newSplineBasis(n.places()...)
+	bound := s.bound(n.inner.low, n.inner.high)
 	for j := range s.columns {
 		columns = append(columns, factor{
 			name:     n.name() + strconv.Itoa(j+1),
-			of:       n.name(),
-			variable: n.bent.variable,
+			spline:   n.name(),
+			variable: n.inner.variable,
 			applied:  "ns",
-			function: func(x float64) float64 { return s.value(j, n.bent.at(x)) },
-			low:      -most,
-			high:     most,
+			function: func(x float64) float64 { return s.value(j, n.inner.at(x)) },
+			low:      -bound,
+			high:     bound,
 		})
 	}
 	columns[0].intervals = n.intervals()
@@ -142,24 +142,24 @@ func (f factor) at(x float64) float64 {
 	return f.function(x)
 }
 
-// bends makes the analysis of a question with splines. It returns that of any other question as it is.
-func (c call) bends(read reader, q *Spec) (Method, error) {
-	a := curved{call: c, read: read}
+// withSplines makes the analysis of a question with splines. It returns that of any other question as it is.
+func withSplines(c call, read reader, spec *Spec) (Method, error) {
+	a := splineModel{call: c, read: read}
 	var err error
 	c.Replace(func(e formula.Expr) formula.Expr {
 		if !isSpline(e) || err != nil {
 			return e
 		}
-		n, _ := c.natural(e)
-		if slices.ContainsFunc(a.splines, func(other natural) bool { return other.name() == n.name() }) {
+		n, _ := readSpline(c, e)
+		if slices.ContainsFunc(a.splines, func(other splineTerm) bool { return other.name() == n.name() }) {
 			err = e.Errorf("%s is there twice", n.name())
 		}
 		a.splines = append(a.splines, n)
 		return e
 	})
-	a.alone = !hasLikelihood(q.analysis) && !hasPartialLikelihood(q.analysis)
+	a.waldOnly = !hasLikelihood(spec.method) && !hasPartialLikelihood(spec.method)
 	if a.splines == nil {
-		return q.analysis, err
+		return spec.method, err
 	}
 	return a, err
 }
@@ -169,8 +169,8 @@ func (c call) bends(read reader, q *Spec) (Method, error) {
 func hasLikelihood(a Method) bool {
 	switch a := a.(type) {
 	case regression:
-		return a.robust == nil
-	case profiled, maximum, overdispersed, mixed:
+		return a.sandwich == nil
+	case profiled, maximumLikelihood, overdispersed, randomIntercept:
 		return true
 	}
 
@@ -178,23 +178,23 @@ func hasLikelihood(a Method) bool {
 }
 
 // search finds the places that are not given, by two patients for each.
-func (c curved) search(n float64) quartiles {
-	q := quartiles{exact: c.call.Exact, rows: func(rows *table.Table) func(rank) []float64 {
-		return func(r rank) []float64 { return rows.Columns[r.variable.Name] }
+func (c splineModel) search(n float64) quantileSearch {
+	q := quantileSearch{exact: c.call.Exact, valuesOf: func(rows *table.Table) func(orderStatistic) []float64 {
+		return func(r orderStatistic) []float64 { return rows.Columns[r.variable.Name] }
 	}}
 	for _, s := range c.splines {
-		for _, share := range s.shares() {
+		for _, share := range percentiles(s) {
 			at := float64((n - 1) * share)
-			q.searches = append(q.searches, rank{s.bent.variable, 0, math.Floor(at)}, rank{s.bent.variable, 0, math.Ceil(at)})
+			q.searches = append(q.searches, orderStatistic{s.inner.variable, 0, math.Floor(at)}, orderStatistic{s.inner.variable, 0, math.Ceil(at)})
 		}
 	}
 	return q
 }
 
-// shares returns those of the patients below each place that is to be found.
-func (n natural) shares() (shares []float64) {
+// percentiles returns those of the patients below each place that is to be found.
+func percentiles(n splineTerm) (shares []float64) {
 	if n.ends == nil {
-		shares = []float64{outsideEnd, 1 - outsideEnd}
+		shares = []float64{boundaryShare, 1 - boundaryShare}
 	}
 	for i := 1; i < n.df && n.knots == nil; i++ {
 		shares = append(shares, float64(i)/float64(n.df))
@@ -203,27 +203,27 @@ func (n natural) shares() (shares []float64) {
 }
 
 // placed returns the splines with all places. Those of a variable with few values can have fewer knots.
-func (c curved) placed(known State) []natural {
-	q, all, at := c.search(known.one("rows")), slices.Clone(c.splines), 0
+func (c splineModel) placed(state State) []splineTerm {
+	q, all, at := c.search(state.scalar("rows")), slices.Clone(c.splines), 0
 	for i := range all {
 		s := &all[i]
 		var places []float64
-		for _, share := range s.shares() {
-			lower, upper := q.valueAt(q.searches[at], intervalOf(known, at)), q.valueAt(q.searches[at+1], intervalOf(known, at+1))
-			between := float64((known.one("rows") - 1) * share)
+		for _, share := range percentiles(*s) {
+			lower, upper := q.valueAt(q.searches[at], intervalOf(state, at)), q.valueAt(q.searches[at+1], intervalOf(state, at+1))
+			between := float64((state.scalar("rows") - 1) * share)
 			x := lower + float64((between-math.Floor(between))*(upper-lower))
-			places = append(places, tidy(s.bent.at(x)))
+			places = append(places, tidy(s.inner.at(x)))
 			at += 2
 		}
 		if slices.ContainsFunc(places, math.IsNaN) {
 			places = nil // nothing is known but the range
-			s.knots, s.ends = s.places()[1:s.df], []float64{s.bent.low, s.bent.high}
+			s.knots, s.ends = s.places()[1:s.df], []float64{s.inner.low, s.inner.high}
 		}
 		if s.ends == nil {
 			s.ends, places = places[:2], places[2:]
 		}
 		if s.ends[0] >= s.ends[1] {
-			s.ends = []float64{s.bent.low, s.bent.high}
+			s.ends = []float64{s.inner.low, s.inner.high}
 		}
 		if s.knots == nil {
 			s.knots = places
@@ -234,8 +234,8 @@ func (c curved) placed(known State) []natural {
 	return all
 }
 
-// written returns the spline's text with its places.
-func (n natural) written() formula.Expr {
+// withPlaces returns the spline's text with its places.
+func withPlaces(n splineTerm) formula.Expr {
 	list := func(name string, values []float64) formula.Expr {
 		c := formula.Expr{Kind: formula.Call, Text: "c", At: n.At}
 		for _, x := range values {
@@ -252,65 +252,65 @@ func (n natural) written() formula.Expr {
 }
 
 const (
-	without  = "without" // prefixes of the state keys of the models that are compared
-	straight = "straight"
+	prefixWithout = "without" // prefixes of the state keys of the models that are compared
+	prefixLinear  = "straight"
 )
 
 // withKnots returns the call with the places of all splines written out. If other is not −1, that spline is replaced by instead.
-func (c curved) withKnots(splines []natural, other int, instead formula.Expr) call {
+func (c splineModel) withKnots(splines []splineTerm, other int, instead formula.Expr) call {
 	asked := c.call
-	asked.compared = c.call.compared || other >= 0
+	asked.likelihoodOnly = c.call.likelihoodOnly || other >= 0
 	asked.Expr = c.call.Replace(func(e formula.Expr) formula.Expr {
-		i := slices.IndexFunc(splines, func(s natural) bool { return isSpline(e) && s.At == e.At })
+		i := slices.IndexFunc(splines, func(s splineTerm) bool { return isSpline(e) && s.At == e.At })
 		switch {
 		case i < 0:
 			return e
 		case i == other:
 			return instead
 		}
-		return splines[i].written()
+		return withPlaces(splines[i])
 	})
 	return asked
 }
 
 // models returns the question itself, and for each spline the models that it is compared with.
-func (c curved) models(known State) besides {
-	splines := c.placed(known)
-	ask := func(name string, other int, instead formula.Expr) (m besides) {
-		if q, err := c.read(c.withKnots(splines, other, instead)); err == nil { // an interaction has no model without its variable
-			m = besides{{name, q.analysis}}
+func (c splineModel) models(state State) sideBySide {
+	splines := c.placed(state)
+	ask := func(name string, other int, instead formula.Expr) (m sideBySide) {
+		if spec, err := c.read(c.withKnots(splines, other, instead)); err == nil { // an interaction has no model without its variable
+			m = sideBySide{{name, spec.method}}
 		}
 		return m
 	}
 	all := ask("", -1, formula.Expr{})
 	for i, s := range splines {
-		if !c.call.compared && !c.alone {
-			all = append(all, ask(without+strconv.Itoa(i), i, formula.Expr{Kind: formula.Number, Text: "1"})...)
-			all = append(all, ask(straight+strconv.Itoa(i), i, s.Args[0])...)
+		if !c.call.likelihoodOnly && !c.waldOnly {
+			all = append(all, ask(prefixWithout+strconv.Itoa(i), i, formula.Expr{Kind: formula.Number, Text: "1"})...)
+			all = append(all, ask(prefixLinear+strconv.Itoa(i), i, s.Args[0])...)
 		}
 	}
 	return all
 }
 
 // Step sums the means of the variables, finds the knots, counts the patients between them, and then fits the models.
-func (c curved) Step(known State) Step {
-	if known["means"] == nil {
-		return store("means", len(c.splines), c.sums).then(func(known State) State { return c.search(known.one("rows")).start(known) })
+func (c splineModel) Step(state State) Step {
+	if state["means"] == nil {
+		return store("means", len(c.splines), c.sums).then(func(state State) State { return c.search(state.scalar("rows")).start(state) })
 	}
-	if s := c.search(known.one("rows")).Step(known); s.Len > 0 {
+	if s := c.search(state.scalar("rows")).Step(state); s.Len > 0 {
 		return s
 	}
-	if s := c.intervalsStep(known); s.Len > 0 || c.sparseInterval(known) != "" {
+	if s := c.intervalsStep(state); s.Len > 0 || c.sparseInterval(state) != "" {
 		return s
 	}
-	return c.models(known).Step(known)
+	return c.models(state).Step(state)
 }
 
 // sums returns the total of each spline's variable, with its range as −1…1.
-func (c curved) sums(rows *table.Table) (part []float64) {
+func (c splineModel) sums(rows *table.Table) (part []float64) {
 	for _, s := range c.splines {
-		within, sum := spanOf(s.bent.variable.Range[0], s.bent.variable.Range[1]), 0.0
-		for _, x := range rows.Columns[s.bent.variable.Name] {
+		within, sum := spanOf(s.inner.variable.Range[0], s.inner.variable.Range[1]), 0.0
+		for _, x := range rows.Columns[s.inner.variable.Name] {
 			sum += (x - within.middle) / within.half
 		}
 		part = append(part, sum)
@@ -318,9 +318,9 @@ func (c curved) sums(rows *table.Table) (part []float64) {
 	return part
 }
 
-func (c curved) Reveals() string {
-	q, _ := c.read(c.call)
-	return q.analysis.Reveals() + " The mean of each variable that may have a bent effect, and some of its percentiles."
+func (c splineModel) Reveals() string {
+	spec, _ := c.read(c.call)
+	return spec.method.Reveals() + " The mean of each variable that may have a bent effect, and some of its percentiles."
 }
 
 // Spline is the effect of a variable, which need not be a straight line, as a curve.
@@ -344,29 +344,29 @@ type Effect struct {
 }
 
 // Result adds a curve and two likelihood ratio tests for each spline.
-func (c curved) Result(known State) Answer {
-	if why := c.sparseInterval(known); why != "" {
+func (c splineModel) Result(state State) Answer {
+	if why := c.sparseInterval(state); why != "" {
 		return Answer{Refused: why}
 	}
 
-	models := c.models(known)
-	a := models[0].Result(known)
+	models := c.models(state)
+	a := models[0].Result(state)
 	if a.Refused != "" {
 		return a
 	}
-	for i, s := range c.placed(known) {
-		told := Spline{Term: s.name(), Knots: numbers(s.knots), Boundary: numbers(s.ends)}
-		within := spanOf(s.bent.variable.Range[0], s.bent.variable.Range[1])
-		s.draw(&told, &a, within.middle+within.half*known["means"][i]/known.one("rows"))
+	for i, s := range c.placed(state) {
+		effect := Spline{Term: s.name(), Knots: numbers(s.knots), Boundary: numbers(s.ends)}
+		within := spanOf(s.inner.variable.Range[0], s.inner.variable.Range[1])
+		addEffectCurve(s, &effect, &a, within.middle+within.half*state["means"][i]/state.scalar("rows"))
 		for _, m := range models {
 			switch m.name {
-			case without + strconv.Itoa(i):
-				told.Whole = likelihoodRatio(a, m.Result(m.of(known)))
-			case straight + strconv.Itoa(i):
-				told.Bend = likelihoodRatio(a, m.Result(m.of(known)))
+			case prefixWithout + strconv.Itoa(i):
+				effect.Whole = likelihoodRatio(a, m.Result(m.ownState(state)))
+			case prefixLinear + strconv.Itoa(i):
+				effect.Bend = likelihoodRatio(a, m.Result(m.ownState(state)))
 			}
 		}
-		a.Splines = append(a.Splines, told)
+		a.Splines = append(a.Splines, effect)
 	}
 	return a
 }
@@ -379,12 +379,12 @@ func numbers(values []float64) []Number {
 	return list
 }
 
-// draw compares round values between the ends with the round value that is next to the mean.
-func (n natural) draw(told *Spline, a *Answer, mean float64) {
-	s, back := newSpline(n.places()...), inverses[n.bent.applied]
+// addEffectCurve compares round values between the ends with the round value that is next to the mean.
+func addEffectCurve(n splineTerm, effect *Spline, a *Answer, mean float64) {
+	s, back := newSplineBasis(n.places()...), inverses[n.inner.applied]
 	low, high := back(n.ends[0]), back(n.ends[1])
-	unit := max(n.bent.variable.Step, roundUnit(high-low))
-	told.Reference = Number(tidy(unit * math.Round(mean/unit)))
+	unit := max(n.inner.variable.Step, roundUnit(high-low))
+	effect.Reference = Number(tidy(unit * math.Round(mean/unit)))
 	var terms []int
 	for i, t := range a.Terms {
 		if strings.HasPrefix(t.Term, n.name()) && !strings.Contains(t.Term, ":") && t.Estimate == t.Estimate {
@@ -402,7 +402,7 @@ func (n natural) draw(told *Spline, a *Answer, mean float64) {
 	for at := math.Ceil(low / unit); at <= math.Floor(high/unit); at++ {
 		e, variance := Effect{At: Number(tidy(at * unit))}, Number(0)
 		difference := func(j int) Number {
-			return Number(s.value(j, n.bent.at(float64(e.At))) - s.value(j, n.bent.at(float64(told.Reference))))
+			return Number(s.value(j, n.inner.at(float64(e.At))) - s.value(j, n.inner.at(float64(effect.Reference))))
 		}
 		for i, term := range terms {
 			e.Estimate += difference(i) * a.Terms[term].Estimate
@@ -412,7 +412,7 @@ func (n natural) draw(told *Spline, a *Answer, mean float64) {
 		}
 		e.StdError = Number(math.Sqrt(max(0, float64(variance))))
 		e.ConfLow, e.ConfHigh = e.Estimate-times*e.StdError, e.Estimate+times*e.StdError
-		told.Curve = append(told.Curve, e)
+		effect.Curve = append(effect.Curve, e)
 	}
 }
 
@@ -429,7 +429,7 @@ func roundUnit(length float64) float64 {
 
 // likelihoodRatio tests a model against one that is a part of it. It tests linear models by F.
 func likelihoodRatio(all, part Answer) *Test {
-	df := all.estimated() - part.estimated()
+	df := countEstimated(all) - countEstimated(part)
 	if part.Refused != "" || df <= 0 {
 		return nil
 	}
@@ -441,8 +441,8 @@ func likelihoodRatio(all, part Answer) *Test {
 	return &Test{Statistic: Number(statistic), DF: df, PValue: chiSquaredTail(statistic, df)}
 }
 
-// estimated counts the terms that have an estimate.
-func (a Answer) estimated() (n int) {
+// countEstimated counts the terms that have an estimate.
+func countEstimated(a Answer) (n int) {
 	for _, t := range a.Terms {
 		if t.Estimate == t.Estimate {
 			n++

@@ -42,8 +42,8 @@ func (o *options) value(name string) (value formula.Expr, ok bool) {
 	return value, ok
 }
 
-// text reads one of some words, in quotes or without, or returns otherwise.
-func (o *options) text(name, otherwise string, allowed ...string) string {
+// choice reads one of some words, in quotes or without, or returns otherwise.
+func (o *options) choice(name, otherwise string, allowed ...string) string {
 	v, ok := o.value(name)
 	if !ok {
 		return otherwise
@@ -54,8 +54,8 @@ func (o *options) text(name, otherwise string, allowed ...string) string {
 	return v.Text
 }
 
-// yes reports whether an option is TRUE.
-func (o *options) yes(name string) bool {
+// flag reports whether an option is TRUE.
+func (o *options) flag(name string) bool {
 	v, ok := o.value(name)
 	said := strings.ToUpper(v.Text)
 	if ok && (v.Kind != formula.Name || !slices.Contains([]string{"TRUE", "FALSE", "T", "F"}, said)) {
@@ -64,8 +64,8 @@ func (o *options) yes(name string) bool {
 	return ok && strings.HasPrefix(said, "T")
 }
 
-// variable reads one of the dictionary, or returns nil.
-func (o *options) variable(name string) *table.Variable {
+// variableOf reads one of the dictionary, or returns nil.
+func (o *options) variableOf(name string) *table.Variable {
 	v, ok := o.value(name)
 	if !ok {
 		return nil

@@ -16,17 +16,17 @@ import (
 // piecewise is Cox's model with one baseline hazard for all hospitals: a Poisson regression of events on the time that patients
 // are at risk (Holford 1980, Biometrics 36, 299; Laird, Olivier 1981, Journal of the American Statistical Association 76, 231).
 // Within an interval the hazard follows the life table of all patients, and the model finds its height. Sums over those at risk
-// on a single day would show patients. So an interval holds fewestEvents events, and no patient has more than about a tenth of
+// on a single day would show patients. So an interval holds minEvents events, and no patient has more than about a tenth of
 // the weight of its sums.
 type piecewise struct {
-	proportionalHazards
+	coxModel
 	by      *table.Variable // strata, each with a baseline hazard and intervals of its own; nil: there is one
 	stratum int             // that periods, ends and baseline are about
 }
 
 const (
-	fewestEvents  = disclosure.FewestPatients // in an interval
-	mostIntervals = 50
+	minEvents    = disclosure.FewestPatients // in an interval
+	maxIntervals = 50
 
 	// With fewer than minIntervals the hazard is nearly taken as constant, which can move an estimate by most of a standard error.
 	minIntervals = 3
@@ -36,9 +36,9 @@ const (
 	intervalsPerStratum = 6
 )
 
-// table returns when patients were last seen.
-func (p piecewise) table() lifeTable {
-	l := lifeTable{lifetime: p.lifetime, by: p.by, exact: p.exact && p.byDay()}
+// pooledTable returns when patients were last seen.
+func (p piecewise) pooledTable() actuarialTable {
+	l := actuarialTable{survOutcome: p.survOutcome, by: p.by, exact: p.exact && p.isDiscrete()}
 	if p.outcome != nil {
 		l.event = p.outcome
 	}
@@ -55,29 +55,29 @@ func (p piecewise) events(t period) float64 {
 
 // periods returns those of the life table, up to the last event. In studies it joins the last ones until the patient who is
 // observed for longest has a tenth of their time. There are none where that needs all.
-func (p piecewise) periods(known State) []period {
-	list := p.table().of(p.table().ofAll(known), p.stratum)
+func (p piecewise) periods(state State) []period {
+	list := p.pooledTable().periods(p.pooledTable().pooled(state), p.stratum)
 	for len(list) > 0 && p.events(list[len(list)-1]) == 0 {
 		list = list[:len(list)-1]
 	}
-	for !p.table().exact && len(list) > 0 {
+	for !p.pooledTable().exact && len(list) > 0 {
 		last, from := list[len(list)-1], 0.
 		if len(list) > 1 {
 			from = list[len(list)-2].time
 		}
-		if p.observed(known, from, last.time) >= float64(disclosure.FewestPatients*(last.time-from)) {
+		if p.observed(state, from, last.time) >= float64(disclosure.FewestPatients*(last.time-from)) {
 			break
 		}
 		if list = list[:len(list)-1]; len(list) > 0 {
-			list[len(list)-1] = list[len(list)-1].joined(last)
+			list[len(list)-1] = joinPeriods(list[len(list)-1], last)
 		}
 	}
 	return list
 }
 
-// joined returns both periods as one.
-func (t period) joined(next period) period {
-	both := period{time: next.time, risk: t.risk, exposed: t.exposed + next.exposed - next.risk}
+// joinPeriods returns both periods as one.
+func joinPeriods(t period, next period) period {
+	both := period{time: next.time, atRisk: t.atRisk, exposed: t.exposed + next.exposed - next.atRisk}
 	for i, n := range t.ended {
 		both.ended = append(both.ended, n+next.ended[i])
 	}
@@ -85,17 +85,17 @@ func (t period) joined(next period) period {
 }
 
 // observed returns for how long all patients together were observed, at least, between two times.
-func (p piecewise) observed(known State, from, to float64) (time float64) {
+func (p piecewise) observed(state State, from, to float64) (time float64) {
 	if p.by != nil {
 		begins := 0.
-		for _, m := range p.table().ofAll(known) {
-			time, begins = time+float64(total(m.ended[p.stratum])*max(0, min(begins, to)-from)), m.time
+		for _, m := range p.pooledTable().pooled(state) {
+			time, begins = time+float64(sumOf(m.ended[p.stratum])*max(0, min(begins, to)-from)), m.time
 		}
 		return time
 	}
 
-	for step, patients := range known["times"] {
-		begins := float64(max(0, step-1)) * p.table().width(known)
+	for step, patients := range state["times"] {
+		begins := float64(max(0, step-1)) * p.pooledTable().width(state)
 		time += float64(patients * max(0, min(begins, to)-from))
 	}
 	return time
@@ -103,17 +103,17 @@ func (p piecewise) observed(known State, from, to float64) (time float64) {
 
 // eventsPerInterval returns how many events an interval holds at least. A small stratum gets shorter intervals than the others, as
 // far as the disclosure rules allow.
-func (p piecewise) eventsPerInterval(known State) float64 {
-	events, own, fewest := known.one("events"), 0., float64(fewestEvents)
-	for _, t := range p.periods(known) {
+func (p piecewise) eventsPerInterval(state State) float64 {
+	events, own, fewest := state.scalar("events"), 0., float64(minEvents)
+	for _, t := range p.periods(state) {
 		own += p.events(t)
 	}
 
-	least := events / mostIntervals
+	least := events / maxIntervals
 	if p.by != nil {
 		least = min(least, own/intervalsPerStratum)
 	}
-	if p.table().exact && (events < fewEvents || p.by != nil) {
+	if p.pooledTable().exact && (events < fewEvents || p.by != nil) {
 		fewest = 1
 	}
 
@@ -121,9 +121,9 @@ func (p piecewise) eventsPerInterval(known State) float64 {
 }
 
 // ends returns the end of each interval. The last one is at the last event.
-func (p piecewise) ends(known State) (ends []float64) {
-	least, held, last := p.eventsPerInterval(known), 0., 0.
-	for _, t := range p.periods(known) {
+func (p piecewise) ends(state State) (ends []float64) {
+	least, held, last := p.eventsPerInterval(state), 0., 0.
+	for _, t := range p.periods(state) {
 		held, last = held+p.events(t), t.time
 		if held >= least {
 			ends, held = append(ends, last), 0
@@ -142,10 +142,10 @@ func (p piecewise) in(stratum int) piecewise {
 }
 
 // allEnds returns those of all strata, one after the other. It is nil if a stratum has events and no interval.
-func (p piecewise) allEnds(known State) (all []float64) {
-	for s := range p.table().groups() {
-		ends := p.in(s).ends(known)
-		if ends == nil && slices.ContainsFunc(p.table().of(p.table().ofAll(known), s), func(t period) bool { return p.events(t) > 0 }) {
+func (p piecewise) allEnds(state State) (all []float64) {
+	for s := range p.pooledTable().groups() {
+		ends := p.in(s).ends(state)
+		if ends == nil && slices.ContainsFunc(p.pooledTable().periods(p.pooledTable().pooled(state), s), func(t period) bool { return p.events(t) > 0 }) {
 			return nil
 		}
 		all = append(all, ends...)
@@ -155,9 +155,9 @@ func (p piecewise) allEnds(known State) (all []float64) {
 }
 
 // tooCoarse reports whether a stratum with events has too few intervals. Where one person has all tables, times are exact.
-func (p piecewise) tooCoarse(known State) bool {
-	for s := range p.table().groups() {
-		if n := len(p.in(s).ends(known)); n > 0 && n < minIntervals && !p.table().exact {
+func (p piecewise) tooCoarse(state State) bool {
+	for s := range p.pooledTable().groups() {
+		if n := len(p.in(s).ends(state)); n > 0 && n < minIntervals && !p.pooledTable().exact {
 			return true
 		}
 	}
@@ -183,36 +183,36 @@ type baselineHazard struct {
 	tied    []float64 // by how much less those are at risk who have the event (Efron)
 }
 
-func (p piecewise) baseline(known State) baselineHazard {
+func (p piecewise) baseline(state State) baselineHazard {
 	b := baselineHazard{[]float64{0}, []float64{0}, []float64{0}, []float64{1}, []float64{0}}
-	survival, incidence := 1., 0.
-	for i, t := range p.periods(known) {
+	surviving, incidence := 1., 0.
+	for i, t := range p.periods(state) {
 		events, all := p.events(t), t.events()
 		exposed := t.exposed - all/2 // who has an event in a period is there for half of it
-		if p.table().exact {
+		if p.pooledTable().exact {
 			exposed = t.exposed - max(0, events-1)/2
 		}
 		there := exposed
 		if p.outcome != nil {
-			there *= (1 - incidence) / survival // and those with another event
+			there *= (1 - incidence) / surviving // and those with another event
 		}
 		hazard, stayed, without := events/there, b.stayed[i], all
-		if !p.table().exact {
+		if !p.pooledTable().exact {
 			without /= 2
 		}
 		after := stayed
-		if t.risk > without {
-			after *= 1 - t.ended[0]/(t.risk-without)
+		if t.atRisk > without {
+			after *= 1 - t.ended[0]/(t.atRisk-without)
 		}
-		incidence += survival * events / t.exposed
-		survival *= 1 - all/t.exposed
-		if !p.table().exact {
+		incidence += surviving * events / t.exposed
+		surviving *= 1 - all/t.exposed
+		if !p.pooledTable().exact {
 			stayed = (stayed + after) / 2
 		}
 		b.time, b.hazard = append(b.time, t.time), append(b.hazard, b.hazard[i]+hazard)
 		b.staying, b.stayed = append(b.staying, b.staying[i]+hazard*stayed), append(b.stayed, after)
 		b.tied = append(b.tied, 0)
-		if p.table().exact && events > 0 {
+		if p.pooledTable().exact && events > 0 {
 			b.tied[i+1] = hazard * (events - 1) / (2 * events)
 		}
 	}
@@ -221,7 +221,7 @@ func (p piecewise) baseline(known State) baselineHazard {
 
 // along returns a sum up to a time. Within a period it grows evenly.
 func (b baselineHazard) along(sums []float64, time float64) float64 {
-	return along(b.time, sums, time, false)
+	return curveBefore(b.time, sums, time, false)
 }
 
 // spell is the time that a patient was at risk in an interval, and how many events an average patient is expected to have then.
@@ -262,26 +262,26 @@ type patient struct {
 }
 
 // patients returns those of this hospital.
-func (p piecewise) patients(known State, weights []float64, rows *table.Table) iter.Seq2[int, patient] {
-	x, count, columns := p.design.matrix(rows, len(p.design.columns)), weightsOf(rows), p.scales(known)
-	life := p.table()
-	width := life.width(known)
+func (p piecewise) patients(state State, weights []float64, rows *table.Table) iter.Seq2[int, patient] {
+	x, count, columns := p.design.matrix(rows, len(p.design.columns)), weightsOf(rows), p.scales(state)
+	lifeTable := p.pooledTable()
+	width := lifeTable.width(state)
 
 	var ends [][]float64
 	var hazards []baselineHazard
 	firsts := []int{0} // the weight of each stratum's first interval, and of the first column
-	for s := range life.groups() {
-		ends, hazards = append(ends, p.in(s).ends(known)), append(hazards, p.in(s).baseline(known))
+	for s := range lifeTable.groups() {
+		ends, hazards = append(ends, p.in(s).ends(state)), append(hazards, p.in(s).baseline(state))
 		firsts = append(firsts, firsts[s]+len(ends[s]))
 	}
 
 	return func(yield func(int, patient) bool) {
 		for i := range x {
 			for j, s := range columns {
-				x[i][j] = s.of(x[i][j])
+				x[i][j] = s.standardise(x[i][j])
 			}
 
-			stratum, time := life.group(rows, i), timeOf(rows.Columns[p.time.Name][i], width)
+			stratum, time := lifeTable.groupOf(rows, i), timeOf(rows.Columns[p.exit.Name][i], width)
 			own := patient{x: x[i], weight: count[i], score: cholesky.Dot(weights[firsts[len(ends)]:], x[i]), event: -1}
 			if rows.Columns[p.event.Name][i] == 1 { // at the latest in the last interval
 				own.event, _ = slices.BinarySearch(ends[stratum], time)
@@ -301,47 +301,47 @@ func (p piecewise) patients(known State, weights []float64, rows *table.Table) i
 }
 
 // search looks for the logarithm of the hazard in each interval, and the coefficients.
-func (p piecewise) search(known State) objective {
+func (p piecewise) search(state State) objective {
 	var names []string
-	for _, end := range p.allEnds(known) {
+	for _, end := range p.allEnds(state) {
 		names = append(names, fmt.Sprint("until ", end))
 	}
 	intervals := len(names)
 	names = append(names, p.design.names()...)
 	return objective{names, func(weights []float64, rows *table.Table) derivatives {
 		d, slopes := newDerivatives(len(weights)), newDerivatives(len(weights)-intervals)
-		at := func(i, j int) *float64 { return &d.second[cholesky.Triangle(len(weights), i, j)] }
-		for _, own := range p.patients(known, weights, rows) {
+		at := func(i, j int) *float64 { return &d.hessian[cholesky.Triangle(len(weights), i, j)] }
+		for _, own := range p.patients(state, weights, rows) {
 			all := 0.
 			for _, e := range own.expected {
 				all += e.expected
-				d.first[e.interval] += e.expected
+				d.gradient[e.interval] += e.expected
 				*at(e.interval, e.interval) += e.expected
 				for j, x := range own.x {
 					*at(e.interval, intervals+j) += e.expected * x
 				}
 			}
 			d.loss += all
-			slopes.curve(all, own.x)
+			slopes.addOuter(all, own.x)
 			if own.event >= 0 {
 				d.loss -= own.weight * (weights[own.event] + own.score)
-				d.first[own.event] -= own.weight
+				d.gradient[own.event] -= own.weight
 				all -= own.weight
 			}
 			for j, x := range own.x {
-				d.first[intervals+j] += all * x
+				d.gradient[intervals+j] += all * x
 			}
 		}
-		copy(d.second[len(d.second)-len(slopes.second):], slopes.second)
+		copy(d.hessian[len(d.hessian)-len(slopes.hessian):], slopes.hessian)
 		return d
 	}}
 }
 
 // influences returns the patients' scores.
-func (p piecewise) influences(known State, rows *table.Table) iter.Seq2[int, []float64] {
-	weights, intervals := known["weights"], len(p.allEnds(known))
+func (p piecewise) influences(state State, rows *table.Table) iter.Seq2[int, []float64] {
+	weights, intervals := state["weights"], len(p.allEnds(state))
 	return func(yield func(int, []float64) bool) {
-		for i, own := range p.patients(known, weights, rows) {
+		for i, own := range p.patients(state, weights, rows) {
 			score, all := make([]float64, len(weights)), 0.
 			if own.event >= 0 {
 				score[own.event], all = own.weight, own.weight
@@ -361,42 +361,42 @@ func (p piecewise) influences(known State, rows *table.Table) iter.Seq2[int, []f
 }
 
 // Step sums the moments of the columns and the life table, takes Newton steps, and last sums the meat of the sandwich.
-func (p piecewise) Step(known State) Step {
-	if known["moments"] == nil {
+func (p piecewise) Step(state State) Step {
+	if state["moments"] == nil {
 		return p.firstStep()
 	}
-	if s := p.table().Step(known); s.Len > 0 {
+	if s := p.pooledTable().Step(state); s.Len > 0 {
 		return s.then(p.begin)
 	}
-	if p.allEnds(known) == nil || known["coarse"] != nil {
+	if p.allEnds(state) == nil || state["coarse"] != nil {
 		return Step{}
 	}
-	if s := p.search(known).Step(known); s.Len > 0 || !p.needsSandwich(known) {
+	if s := p.search(state).Step(state); s.Len > 0 || !p.needsSandwich(state) {
 		return s
 	}
 
-	return p.robust.Step(len(known["weights"]), func(rows *table.Table) (*table.Table, iter.Seq2[int, []float64]) {
-		return rows, p.influences(known, rows)
+	return p.sandwich.Step(len(state["weights"]), func(rows *table.Table) (*table.Table, iter.Seq2[int, []float64]) {
+		return rows, p.influences(state, rows)
 	})
 }
 
 // begin starts the search from the life table's hazard, once that table is complete.
-func (p piecewise) begin(known State) State {
-	if p.table().Step(known).Len > 0 {
-		return known
+func (p piecewise) begin(state State) State {
+	if p.pooledTable().Step(state).Len > 0 {
+		return state
 	}
 
-	known = known.with("weights", make([]float64, len(p.allEnds(known))+len(p.design.columns))...)
-	if p.tooCoarse(known) {
-		known = known.with("coarse", 1)
+	state = state.with("weights", make([]float64, len(p.allEnds(state))+len(p.design.columns))...)
+	if p.tooCoarse(state) {
+		state = state.with("coarse", 1)
 	}
-	return known
+	return state
 }
 
 // Result returns hazard ratios, and the intervals.
-func (p piecewise) Result(known State) Answer {
-	names, ends := p.search(known).columns, p.allEnds(known)
-	if known["coarse"] != nil {
+func (p piecewise) Result(state State) Answer {
+	names, ends := p.search(state).columns, p.allEnds(state)
+	if state["coarse"] != nil {
 		return Answer{Refused: fmt.Sprintf("the events fill fewer than %d intervals of time, which is too coarse for one baseline "+
 			"hazard of all hospitals: add + strata(hospital), which is exact", minIntervals)}
 	}
@@ -404,26 +404,26 @@ func (p piecewise) Result(known State) Answer {
 		return Answer{Refused: "too few patients have the event, or a few are observed for far longer than all others: " +
 			"add + strata(hospital)"}
 	}
-	e := newEstimates(known, names, p.design)
+	e := newEstimates(state, names, p.design)
 	e.ratio = "hazard"
-	e.markEndless(known, p.design, p.scales(known), len(ends))
-	if why := cmp.Or(p.diverges(known), e.refused); why != "" {
+	e.markSeparated(state, p.design, p.scales(state), len(ends))
+	if why := cmp.Or(p.diverges(state), e.refusal); why != "" {
 		return Answer{Refused: why}
 	}
-	a := Answer{Glance: map[string]Number{"nobs": Number(known.one("rows")), "nevent": Number(known.one("events"))}}
+	a := Answer{Glance: map[string]Number{"nobs": Number(state.scalar("rows")), "nevent": Number(state.scalar("events"))}}
 	for _, end := range ends {
 		a.Ends = append(a.Ends, Number(tidy(end)))
 	}
 	a.Note = e.note(p.design)
-	a.noted(fmt.Sprintf("These figures are near: one baseline hazard for all hospitals is fitted in %s of time, the first until %v "+
+	addNote(&a, fmt.Sprintf("These figures are near: one baseline hazard for all hospitals is fitted in %s of time, the first until %v "+
 		"and the last until %v. With + strata(hospital) they are exact.",
 		words.Count(len(ends), "interval"), slices.Min(a.Ends), slices.Max(a.Ends)))
-	e.tell(&a, len(ends), slopes(len(names), len(ends), p.scales(known), 1))
-	a.followUp(p.design, 0)
-	if known["varied"] != nil {
-		p.robust.tell(&a, known)
+	e.addTerms(&a, len(ends), slopes(len(names), len(ends), p.scales(state), 1))
+	addTermTests(&a, p.design, 0)
+	if state["varied"] != nil {
+		p.sandwich.describe(&a, state)
 	}
-	a.Model = p.model(known, a.Terms)
+	a.Model = p.model(state, a.Terms)
 	return a
 }
 

@@ -21,7 +21,7 @@ func TestNobodyHasMuchOfAnInterval(t *testing.T) {
 				tables[random.IntN(3)].Columns["days"][random.IntN(60)] = float64(1500 + random.IntN(500))
 			}
 			known := State(learn(t, question(t, text, Context{Dictionary: ward}), tables))
-			p := question(t, text, Context{Dictionary: ward}).spec.analysis.(piecewise)
+			p := question(t, text, Context{Dictionary: ward}).spec.method.(piecewise)
 			ends := p.ends(known)
 			longest, time, events := make([]float64, len(ends)), make([]float64, len(ends)), make([]float64, len(ends))
 			for _, rows := range tables {

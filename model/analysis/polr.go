@@ -30,14 +30,14 @@ const polrExample = "polr(pain ~ age + sex + smoker)"
 
 // polr reads polr(y ~ …).
 func polr(c call) (*Spec, error) {
-	return c.maximise(polrExample, func(d *design, outcome *table.Variable) (family, int) { return ordinal{d, outcome}, 1 })
+	return readCategorical(c, polrExample, func(d *design, outcome *table.Variable) (family, int) { return ordinal{d, outcome}, 1 })
 }
 
 func (o ordinal) sums(rows *table.Table) []float64 { return levelCounts(o.outcome, rows) }
 
 // names returns those of the columns, and of the thresholds, as none|mild, between levels that any patient has.
-func (o ordinal) names(known State) (names []string) {
-	there := levelsThere(known["sums"])
+func (o ordinal) names(state State) (names []string) {
+	there := nonEmpty(state["sums"])
 	for i, level := range there[1:] {
 		names = append(names, o.outcome.Levels[there[i]]+"|"+o.outcome.Levels[level])
 	}
@@ -45,26 +45,26 @@ func (o ordinal) names(known State) (names []string) {
 }
 
 // start chooses thresholds that give each level as many patients as it has.
-func (o ordinal) start(known State) []float64 {
-	weights, below, n := make([]float64, len(o.names(known))), 0.0, known.one("rows")
-	for i, level := range levelsThere(known["sums"]) {
+func (o ordinal) start(state State) []float64 {
+	weights, below, n := make([]float64, len(o.names(state))), 0.0, state.scalar("rows")
+	for i, level := range nonEmpty(state["sums"]) {
 		if i > 0 {
 			weights[i-1] = roughLog(below) - roughLog(n-below)
 			if i > 1 { // roughLog is right to 0.06
 				weights[i-1] = max(weights[i-1], weights[i-2]+0.01)
 			}
 		}
-		below += known["sums"][level]
+		below += state["sums"][level]
 	}
 	return weights
 }
 
 // loss returns −log(F(a) − F(b)) of each patient, for a = θₖ − βᵀx above his level and b below it.
-func (o ordinal) loss(known State, weights []float64, rows *table.Table) derivatives {
-	d, there := newDerivatives(len(weights)), levelsThere(known["sums"])
+func (o ordinal) loss(state State, weights []float64, rows *table.Table) derivatives {
+	d, there := newDerivatives(len(weights)), nonEmpty(state["sums"])
 	thresholds := len(there) - 1
 	above, below, both := make([]float64, len(weights)), make([]float64, len(weights)), make([]float64, len(weights))
-	for i, x := range o.design.scaled(known, rows) {
+	for i, x := range standardised(o.design, state, rows) {
 		k, score := slices.Index(there, int(rows.Columns[o.outcome.Name][i])), 0.0
 		clear(above)
 		clear(below)
@@ -84,12 +84,12 @@ func (o ordinal) loss(known State, weights []float64, rows *table.Table) derivat
 		d.loss -= math.Log(max(p, 0))
 		cross := -fa * fb / (p * p)
 		for j := range weights {
-			d.first[j] += (fb*below[j] - fa*above[j]) / p
+			d.gradient[j] += (fb*below[j] - fa*above[j]) / p
 			both[j] = above[j] + below[j]
 		}
-		d.curve(fa*fa/(p*p)+fa*math.Tanh(a/2)/p-cross, above)
-		d.curve(fb*fb/(p*p)-fb*math.Tanh(b/2)/p-cross, below)
-		d.curve(cross, both)
+		d.addOuter(fa*fa/(p*p)+fa*math.Tanh(a/2)/p-cross, above)
+		d.addOuter(fb*fb/(p*p)-fb*math.Tanh(b/2)/p-cross, below)
+		d.addOuter(cross, both)
 	}
 	return d
 }
@@ -109,17 +109,17 @@ func logisticDensity(x float64) float64 {
 }
 
 // answer puts the odds ratios first, as R prints them, then the thresholds.
-func (o ordinal) answer(known State) Answer {
-	own, columns := known.part("model"), o.design.scales(known)
-	names := o.names(known)
+func (o ordinal) answer(state State) Answer {
+	own, columns := state.part("model"), columnScales(o.design, state)
+	names := o.names(state)
 	e := newEstimates(own, names, o.design)
 	thresholds := len(names) - len(columns)
-	e.markEndless(own, o.design, columns, thresholds)
-	if e.refused != "" {
-		return Answer{Refused: e.refused}
+	e.markSeparated(own, o.design, columns, thresholds)
+	if e.refusal != "" {
+		return Answer{Refused: e.refusal}
 	}
-	a := Answer{Note: e.note(o.design), Glance: glanceOf(-own.one("loss"), known.one("rows"), float64(len(names)-len(e.factors.Dependent)))}
-	a.Glance["deviance"] = Number(2 * own.one("loss"))
+	a := Answer{Note: e.note(o.design), Glance: glanceOf(-own.scalar("loss"), state.scalar("rows"), float64(len(names)-len(e.cholesky.Dependent)))}
+	a.Glance["deviance"] = Number(2 * own.scalar("loss"))
 	var all [][]float64
 	for k := range thresholds {
 		raw := make([]float64, len(names))
@@ -129,17 +129,17 @@ func (o ordinal) answer(known State) Answer {
 		}
 		all = append(all, raw)
 	}
-	e.tell(&a, 0, append(all, slopes(len(names), thresholds, columns, 1)...))
+	e.addTerms(&a, 0, append(all, slopes(len(names), thresholds, columns, 1)...))
 	for i := range a.Terms[thresholds:] {
 		a.Terms[thresholds+i].Ratio = "odds"
 	}
-	a.last(thresholds)
-	a.noted(fmt.Sprintf("An odds ratio above 1 means higher values of %s, at each step alike.", o.outcome.Name))
+	moveToEnd(&a, thresholds)
+	addNote(&a, fmt.Sprintf("An odds ratio above 1 means higher values of %s, at each step alike.", o.outcome.Name))
 	return a
 }
 
-// last moves the first terms behind the others.
-func (a *Answer) last(terms int) {
+// moveToEnd moves the first terms behind the others.
+func moveToEnd(a *Answer, terms int) {
 	turned := func(row []Number) []Number { return slices.Concat(row[terms:], row[:terms]) }
 	a.Terms = slices.Concat(a.Terms[terms:], a.Terms[:terms])
 	a.Covariance = slices.Concat(a.Covariance[terms:], a.Covariance[:terms])

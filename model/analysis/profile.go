@@ -15,7 +15,7 @@ import (
 // condition more.
 type profile struct {
 	at    func(weights []float64, rows *table.Table) derivatives
-	aims  []aim
+	aims  []profileTarget
 	start []float64
 	least float64 // the loss at the optimum
 	// penalty returns what is added to the loss, and to its first derivatives, when the second ones are known. It takes a sum
@@ -23,23 +23,23 @@ type profile struct {
 	penalty func(weights []float64, second *cholesky.Factors, rows *table.Table) []float64
 }
 
-// aim is what a search looks for.
-type aim struct {
+// profileTarget is what a search looks for.
+type profileTarget struct {
 	along []float64 // a combination of weights; nil: the optimum
 	side  float64   // −1 or 1: the end of its interval on that side; 0: where it is 0
 }
 
 const (
-	allowed      = 3.841458820694124 / 2 // half of the 95 % point of χ² with one degree of freedom
-	mostProfiled = 40                    // steps
-	smallStep    = 1e-12                 // squared, in standard errors
+	halfCritical    = 3.841458820694124 / 2 // half of the 95 % point of χ² with one degree of freedom
+	maxProfileSteps = 40                    // steps
+	smallStep       = 1e-12                 // squared, in standard errors
 )
 
 func searchAt(i int) string { return KEY("search") + strconv.Itoa(i) }
 
 // part returns what is known of a search.
-func (p profile) part(known State, i int) State {
-	own := known.part(searchAt(i))
+func (p profile) part(state State, i int) State {
+	own := state.part(searchAt(i))
 	if own["weights"] == nil {
 		own["weights"] = p.start
 	}
@@ -47,19 +47,19 @@ func (p profile) part(known State, i int) State {
 }
 
 // Step advances all searches that have not ended.
-func (p profile) Step(known State) Step {
+func (p profile) Step(state State) Step {
 	steps := make([]Step, len(p.aims))
 	for i, a := range p.aims {
-		steps[i] = p.searchStep(a, p.part(known, i)).under(searchAt(i))
+		steps[i] = p.searchStep(a, p.part(state, i)).under(searchAt(i))
 	}
 	return concat(steps...)
 }
 
 // searchStep advances one search. With a penalty, which depends on the summed Hessian, an iteration takes two sums.
-func (p profile) searchStep(a aim, own State) Step {
+func (p profile) searchStep(a profileTarget, own State) Step {
 	k := len(p.start)
 	switch {
-	case own.one("outcome") != searching:
+	case own.scalar("outcome") != searching:
 		return Step{}
 	case own["plain"] != nil:
 		return p.penaltyStep(a, own)
@@ -67,7 +67,7 @@ func (p profile) searchStep(a aim, own State) Step {
 
 	return Step{
 		Len:   derivativesLength(k),
-		Local: func(rows *table.Table) []float64 { return p.at(own["weights"], rows).clamped() },
+		Local: func(rows *table.Table) []float64 { return p.at(own["weights"], rows).bounded() },
 		Apply: func(_ State, sum []float64) (State, error) {
 			if p.penalty != nil {
 				return own.with("plain", slices.Clone(sum)...), nil
@@ -78,18 +78,18 @@ func (p profile) searchStep(a aim, own State) Step {
 }
 
 // penaltyStep adds the penalty to the stored derivatives, and completes the iteration.
-func (p profile) penaltyStep(a aim, own State) Step {
+func (p profile) penaltyStep(a profileTarget, own State) Step {
 	k := len(p.start)
 	return Step{
 		Len: 1 + k,
 		Local: func(rows *table.Table) []float64 {
-			return p.penalty(own["weights"], factors(derivativesOf(own["plain"], k).second, k), rows)
+			return p.penalty(own["weights"], factorise(derivativesOf(own["plain"], k).hessian, k), rows)
 		},
 		Apply: func(_ State, sum []float64) (State, error) {
 			d := derivativesOf(slices.Clone(own["plain"]), k)
 			d.loss += sum[0]
 			for j, x := range sum[1:] {
-				d.first[j] += x
+				d.gradient[j] += x
 			}
 
 			next := p.step(a, own, d)
@@ -100,16 +100,16 @@ func (p profile) penaltyStep(a aim, own State) Step {
 }
 
 // step goes to where the condition would hold if the loss were a parabola, or halfway back if the last step made it worse.
-func (p profile) step(a aim, own State, d derivatives) State {
-	next := own.with("steps", own.one("steps")+1)
-	worse := own["loss"] != nil && d.loss > own.one("loss")+1e-9
+func (p profile) step(a profileTarget, own State, d derivatives) State {
+	next := own.with("steps", own.scalar("steps")+1)
+	worse := own["loss"] != nil && d.loss > own.scalar("loss")+1e-9
 	switch {
 	case a.side != 0:
-		worse = d.loss > p.least+4*allowed
-	case a.along != nil && own.one("steps") < 2:
+		worse = d.loss > p.least+4*halfCritical
+	case a.along != nil && own.scalar("steps") < 2:
 		worse = false // the first step goes to where the combination is 0, which costs something
 	}
-	if next.one("steps") >= mostProfiled {
+	if next.scalar("steps") >= maxProfileSteps {
 		next["outcome"] = []float64{unfinished}
 	}
 	if worse && own["from"] != nil {
@@ -120,8 +120,8 @@ func (p profile) step(a aim, own State, d derivatives) State {
 		next["weights"] = half
 		return next
 	}
-	f := factors(d.second, len(d.first))
-	u, times, along := f.Forward(d.first), 0.0, make([]float64, len(d.first))
+	f := factorise(d.hessian, len(d.gradient))
+	u, times, along := f.Forward(d.gradient), 0.0, make([]float64, len(d.gradient))
 	if a.along != nil {
 		along = f.Forward(a.along)
 		square := cholesky.Dot(along, along)
@@ -131,7 +131,7 @@ func (p profile) step(a aim, own State, d derivatives) State {
 		}
 		if a.side == 0 {
 			times = (cholesky.Dot(u, along) - cholesky.Dot(a.along, own["weights"])) / square
-		} else if room := 2*(allowed+p.least-d.loss) + cholesky.Dot(u, u); room > 0 {
+		} else if room := 2*(halfCritical+p.least-d.loss) + cholesky.Dot(u, u); room > 0 {
 			times = a.side * math.Sqrt(room/square)
 		}
 	}
@@ -147,7 +147,7 @@ func (p profile) step(a aim, own State, d derivatives) State {
 		dependent[j] = 1
 	}
 	next["from"], next["weights"], next["loss"] = own["weights"], weights, []float64{d.loss}
-	next["second"], next["dependent"] = d.second, dependent
+	next["second"], next["dependent"] = d.hessian, dependent
 	if cholesky.Dot(u, u) <= smallStep {
 		next["outcome"] = []float64{found}
 	}
@@ -155,9 +155,9 @@ func (p profile) step(a aim, own State, d derivatives) State {
 }
 
 // reached returns the value of a combination where its search has ended. It is undefined if the search goes on, or has no end.
-func (p profile) reached(known State, i int) Number {
-	own := known.part(searchAt(i))
-	if own.one("outcome") != found {
+func (p profile) reached(state State, i int) Number {
+	own := state.part(searchAt(i))
+	if own.scalar("outcome") != found {
 		return notDefined
 	}
 	return Number(cholesky.Dot(p.aims[i].along, own["weights"]))

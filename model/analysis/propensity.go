@@ -29,8 +29,8 @@ var estimands = map[string][2]func(p float64) float64{
 
 const propensityExample = "ps(arm ~ age + sex)"
 
-// propensity reads ps(arm ~ …, estimand = "ATT", stabilized = TRUE, trim = 10).
-func (o *options) propensity(e formula.Expr) *propensity {
+// readPropensity reads ps(arm ~ …, estimand = "ATT", stabilized = TRUE, trim = 10).
+func readPropensity(o *options, e formula.Expr) *propensity {
 	c := o.inside(e)
 	if e.Text != "ps" {
 		o.fail(e, "weights are those of a variable, or of %s", propensityExample)
@@ -39,12 +39,12 @@ func (o *options) propensity(e formula.Expr) *propensity {
 	left, right, err := c.formula(propensityExample, "estimand", "stabilized", "trim")
 	own, p := options{call: c, example: propensityExample, err: err}, &propensity{}
 	if err == nil {
-		p.estimand = own.text("estimand", "ATE", "ATE", "ATT", "ATC", "ATO")
-		p.stabilized = own.yes("stabilized")
+		p.estimand = own.choice("estimand", "ATE", "ATE", "ATT", "ATC", "ATO")
+		p.stabilized = own.flag("stabilized")
 		p.trim = own.number("trim", math.MaxFloat64, 1, math.MaxFloat64, 0)
-		p.model = regression{fit: fit{likelihood: binomial}, exact: c.Exact, compared: true}
+		p.model = regression{linearPredictor: linearPredictor{likelihood: binomial}, exact: c.Exact, likelihoodOnly: true}
 		if p.model.outcome, err = c.binary(left); err == nil {
-			p.model.design, err = c.design(right)
+			p.model.design, err = readDesign(c, right)
 		}
 	}
 	switch {
@@ -65,9 +65,9 @@ func (p *propensity) variables() []string {
 }
 
 // weights returns those of this hospital's patients, when the model is known.
-func (p *propensity) weights(known State, rows *table.Table) []float64 {
-	scores, treatments := p.model.scaled(known).scores(known.part("model")["weights"], rows)
-	weights, share := make([]float64, rows.Rows), known.one("events")/known.one("rows")
+func (p *propensity) weights(state State, rows *table.Table) []float64 {
+	scores, treatments := p.model.scaled(state).scores(state.part("model")["weights"], rows)
+	weights, share := make([]float64, rows.Rows), state.scalar("events")/state.scalar("rows")
 	for i, score := range scores {
 		treated := int(treatments[i])
 		weights[i] = estimands[p.estimand][treated](1 / (1 + math.Exp(-score)))
@@ -80,11 +80,11 @@ func (p *propensity) weights(known State, rows *table.Table) []float64 {
 }
 
 // uncertain says why the model gives no weights. It is empty if it does.
-func (p *propensity) uncertain(known State) string {
-	if known.part("model").one("outcome") == found {
+func (p *propensity) uncertain(state State) string {
+	if state.part("model").scalar("outcome") == found {
 		return ""
 	}
-	if a := p.model.Result(known); a.Refused != "" {
+	if a := p.model.Result(state); a.Refused != "" {
 		return "ps(…) has no model: " + a.Refused
 	}
 	return "ps(…) tells with certainty which treatment some patients got, so the groups do not overlap: leave out what decides it"

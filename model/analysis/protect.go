@@ -31,8 +31,8 @@ func (a Answer) Protected() Answer {
 	if i := a.Imputation; i != nil {
 		a.Imputation = &Imputation{i.M, i.Complete, map[string]Count{}}
 		for name, n := range i.Filled {
-			if a.Filled[name] = n.protected(); a.Filled[name] == below {
-				a.Complete = related // all patients minus the complete ones would give the count away
+			if a.Filled[name] = n.protected(); a.Filled[name] == smallCount {
+				a.Complete = withheld // all patients minus the complete ones would give the count away
 			}
 		}
 	}
@@ -77,14 +77,14 @@ func twoDigits(x Number) Number {
 
 // protected hides a count between 1 and 4.
 func (n Count) protected() Count {
-	if n > 0 && n < smallest {
-		return below
+	if n > 0 && n < minCount {
+		return smallCount
 	}
 	return n
 }
 
 // isSmall reports whether a count is known to be below 5. One that is withheld for another reason may be of any size.
-func (n Count) isSmall() bool { return n < smallest && n != related }
+func (n Count) isSmall() bool { return n < minCount && n != withheld }
 
 // protectVariable hides the figures of a variable of Table 1. The levels of a category are the rows of a crosstab with the
 // groups, whose last column is all patients.
@@ -99,11 +99,11 @@ func protectVariable(cells []Cell) {
 			*c = Cell{
 				Variable: c.Variable,
 				Group:    c.Group,
-				N:        below,
+				N:        smallCount,
 				Missing:  c.Missing,
 			}
 		} else if c.Missing < 0 {
-			c.N = related
+			c.N = withheld
 		}
 	}
 	if cells[0].Level == "" {
@@ -151,7 +151,7 @@ func protectMissing(cells []Cell) {
 
 func hide(counts [][]Count) bool {
 	return slices.ContainsFunc(counts, func(row []Count) bool {
-		return slices.ContainsFunc(row, func(n Count) bool { return n < smallest })
+		return slices.ContainsFunc(row, func(n Count) bool { return n < minCount })
 	})
 }
 
@@ -162,7 +162,7 @@ func hidden(counts [][]Count) [][]Count {
 		shown[i] = slices.Clone(row)
 		for j, n := range row {
 			if n.isSmall() {
-				shown[i][j] = below
+				shown[i][j] = smallCount
 			}
 		}
 	}
@@ -193,7 +193,7 @@ func complement(n int, at func(int) *Count) bool {
 	}
 	for i := range n {
 		if *at(i) == least {
-			*at(i) = related
+			*at(i) = withheld
 			break
 		}
 	}

@@ -26,12 +26,12 @@ func (a Answer) withoutSmallSteps() Answer {
 		for _, t := range table {
 			happened += t.events()
 		}
-		if table = coarser(table); happened < smallest || len(table) == 0 {
+		if table = coarser(table); happened < minCount || len(table) == 0 {
 			few = append(few, strata)
 		} else {
 			curve := curvesOf(strata, causes, table)
 			if a.Curve = append(a.Curve, curve...); causes == nil {
-				a.Median = append(a.Median, median(strata, curve, true))
+				a.Median = append(a.Median, medianOf(strata, curve, true))
 			}
 			for _, t := range table {
 				events, shown[strata] = events+t.events(), shown[strata]+t.events()
@@ -45,7 +45,7 @@ func (a Answer) withoutSmallSteps() Answer {
 		delete(a.Glance, "nevent")
 	}
 	if few != nil {
-		a.Note = strings.TrimSpace(fmt.Sprintf("%s No curve is shown where fewer than %d had the event: %s.", a.Note, smallest,
+		a.Note = strings.TrimSpace(fmt.Sprintf("%s No curve is shown where fewer than %d had the event: %s.", a.Note, minCount,
 			strings.Join(few, ", ")))
 	}
 	return a
@@ -73,17 +73,17 @@ func tableOf(curves []Point) (causes []string, table []period) {
 // coarser joins a group's intervals until each has no event, or enough of them. If only a few patients were last seen at its
 // end, they are counted later. It ends before so few are left.
 func coarser(all []period) (table []period) {
-	left, since := all[0].risk, make([]float64, len(all[0].ended))
+	left, since := all[0].atRisk, make([]float64, len(all[0].ended))
 	for _, t := range all {
 		for i, n := range t.ended {
 			since[i] += n
 		}
 		gone := since[0]
-		if gone < smallest {
+		if gone < minCount {
 			gone = 0
 		}
-		told := append([]float64{gone}, since[1:]...)
-		rest := left - total(told)
+		counted := append([]float64{gone}, since[1:]...)
+		rest := left - sumOf(counted)
 		if slices.ContainsFunc(append(since[1:len(since):len(since)], rest), func(n float64) bool { return Count(n).protected() < 0 }) {
 			continue
 		}
@@ -91,10 +91,10 @@ func coarser(all []period) (table []period) {
 		if t.time > 0 {
 			exposed -= gone / 2
 		}
-		table = append(table, period{t.time, left, exposed, told})
-		untold := since[0] - gone
+		table = append(table, period{t.time, left, exposed, counted})
+		carried := since[0] - gone
 		clear(since)
-		left, since[0] = rest, untold
+		left, since[0] = rest, carried
 	}
 	return table
 }

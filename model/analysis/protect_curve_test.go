@@ -40,15 +40,15 @@ func working(curve []Point) (least float64) {
 func TestCurveTellsNoSmallCount(t *testing.T) {
 	random, open, worst := rand.New(rand.NewPCG(1, 2)), 0, 0.0
 	for range 2000 {
-		moments := make([]moment, 2+random.IntN(12))
+		moments := make([]timePoint, 2+random.IntN(12))
 		for i := range moments {
-			moments[i] = moment{
+			moments[i] = timePoint{
 				time:    float64(90 * i),
 				entered: []float64{0},
 				ended:   [][]float64{{float64(random.IntN(12)), float64(random.IntN(12))}},
 			}
 		}
-		a := Answer{Curve: kaplanMeier("all", lifeTable{}.of(atRisk(moments, 1), 0)), Intervals: true, Glance: map[string]Number{}}
+		a := Answer{Curve: kaplanMeier("all", actuarialTable{}.periods(atRisk(moments, 1), 0)), Intervals: true, Glance: map[string]Number{}}
 		for _, p := range a.Curve {
 			a.Glance["nevent"] += Number(p.Event)
 		}
@@ -68,7 +68,7 @@ func TestCurveTellsNoSmallCount(t *testing.T) {
 				}
 			}
 		}
-		if told && rest > 0 && rest < smallest {
+		if told && rest > 0 && rest < minCount {
 			t.Fatalf("%v events follow from the total", rest)
 		}
 	}
@@ -80,7 +80,7 @@ func TestCurveTellsNoSmallCount(t *testing.T) {
 func TestCalibrationTellsNoSmallCount(t *testing.T) {
 	a := Answer{Calibration: []Bin{{100, 3, 0.04, 0.03}, {100, 20, 0.2, 0.2}, {100, 40, 0.39, 0.4}}}
 	shown := a.Protected().Calibration
-	if shown[0].Event != below || shown[1].Event != related || shown[2].Event != 40 || !math.IsNaN(float64(shown[1].Observed)) {
+	if shown[0].Event != smallCount || shown[1].Event != withheld || shown[2].Event != 40 || !math.IsNaN(float64(shown[1].Observed)) {
 		t.Errorf("%+v", shown)
 	}
 }
@@ -89,16 +89,16 @@ func TestCalibrationTellsNoSmallCount(t *testing.T) {
 func TestIncidenceTellsNoSmallCount(t *testing.T) {
 	random, open := rand.New(rand.NewPCG(3, 4)), 0
 	for range 1000 {
-		moments := make([]moment, 2+random.IntN(12))
+		moments := make([]timePoint, 2+random.IntN(12))
 		for i := range moments {
-			moments[i] = moment{
+			moments[i] = timePoint{
 				time:    float64(90 * i),
 				entered: []float64{0},
 				ended:   [][]float64{{float64(random.IntN(12)), float64(random.IntN(12)), float64(random.IntN(6))}},
 			}
 		}
 		causes := []string{"relapse", "died"}
-		a := Answer{Curve: curvesOf("all", causes, lifeTable{}.of(atRisk(moments, 1), 0)), Intervals: true, Glance: map[string]Number{}}
+		a := Answer{Curve: curvesOf("all", causes, actuarialTable{}.periods(atRisk(moments, 1), 0)), Intervals: true, Glance: map[string]Number{}}
 		if leastRise(a.Curve) < 4.99 {
 			open++
 		}

@@ -10,17 +10,17 @@ import (
 	"consilium/model/table"
 )
 
-// quartiles are found by counting. A number's range is split into 16 intervals, and then the one that holds the patient in
+// quantileSearch are found by counting. A number's range is split into 16 intervals, and then the one that holds the patient in
 // question is split again.
-type quartiles struct {
-	searches []rank
-	// rows returns, for a hospital's table, the values that each search ranks.
-	rows  func(rows *table.Table) func(r rank) []float64
-	exact bool
+type quantileSearch struct {
+	searches []orderStatistic
+	// valuesOf returns, for a hospital's table, the values that each search ranks.
+	valuesOf func(rows *table.Table) func(r orderStatistic) []float64
+	exact    bool
 }
 
-// rank is the patient at some place when all are ordered by a variable.
-type rank struct {
+// orderStatistic is the patient at some place when all are ordered by a variable.
+type orderStatistic struct {
 	variable *table.Variable
 	group    int
 	place    float64 // from 0
@@ -28,8 +28,8 @@ type rank struct {
 
 const (
 	splits = 16
-	// heldBy is how many patients an interval holds before its place is shown, unless quartiles are exact.
-	heldBy = 10
+	// minHeld is how many patients an interval holds before its place is shown, unless quartiles are exact.
+	minHeld = 10
 )
 
 // places7 returns quartile places of R's type 7: a place between two patients, and the share of the difference there.
@@ -40,12 +40,12 @@ func places7(n float64, quarter int) (lower, upper, share float64) {
 }
 
 // quartiles searches for those of all numbers, in each group and in all patients, by two patients each.
-func (b baseline) quartiles(known State) quartiles {
-	q := quartiles{
+func (b tableOne) quartiles(state State) quantileSearch {
+	q := quantileSearch{
 		exact: b.exact,
-		rows: func(rows *table.Table) func(rank) []float64 {
+		valuesOf: func(rows *table.Table) func(orderStatistic) []float64 {
 			alike := map[string]*table.Table{}
-			return func(r rank) []float64 {
+			return func(r orderStatistic) []float64 {
 				if b.exact {
 					return b.patients(rows, r.variable, r.group)
 				}
@@ -66,19 +66,19 @@ func (b baseline) quartiles(known State) quartiles {
 		for g := range b.groups() + 1 {
 			n := all
 			if g < b.groups() {
-				n = b.sums(known, i, g)[0]
+				n = b.sums(state, i, g)[0]
 				all += n
 			}
 			for quarter := 1; quarter <= 3; quarter++ {
 				lower, upper, _ := places7(n, quarter)
-				q.searches = append(q.searches, rank{v, g, lower}, rank{v, g, upper})
+				q.searches = append(q.searches, orderStatistic{v, g, lower}, orderStatistic{v, g, upper})
 			}
 		}
 	}
 	return q
 }
 
-// swapped returns a table in which neighbours have exchanged values, in lots of fewestRows patients or more (data swapping:
+// swapped returns a table in which neighbours have exchanged values, in lots of minRows patients or more (data swapping:
 // Dalenius, Reiss 1982, Journal of Statistical Planning and Inference 6, 73). Otherwise a patient who is alone in a part of the
 // range would show his group. Quartiles of all patients stay the same, and those of groups nearly.
 func swapped(rows *table.Table, name string) *table.Table {
@@ -91,13 +91,13 @@ func swapped(rows *table.Table, name string) *table.Table {
 	slices.SortStableFunc(order, func(i, j int) int { return cmp.Compare(rows.Columns[name][i], rows.Columns[name][j]) })
 	for len(order) > 0 {
 		run := order
-		if len(order) >= 2*fewestRows {
-			run = order[:fewestRows]
+		if len(order) >= 2*minRows {
+			run = order[:minRows]
 		}
-		mixed := slices.Clone(run)
-		slices.SortFunc(mixed, func(i, j int) int { return cmp.Compare(chance(rows, i), chance(rows, j)) })
+		shuffled := slices.Clone(run)
+		slices.SortFunc(shuffled, func(i, j int) int { return cmp.Compare(shuffleKey(rows, i), shuffleKey(rows, j)) })
 		for k, i := range run {
-			values[mixed[k]] = rows.Columns[name][i]
+			values[shuffled[k]] = rows.Columns[name][i]
 		}
 		order = order[len(run):]
 	}
@@ -107,8 +107,8 @@ func swapped(rows *table.Table, name string) *table.Table {
 	return &same
 }
 
-// chance returns a number of a patient that is independent of his place among others.
-func chance(rows *table.Table, row int) uint64 {
+// shuffleKey returns a number of a patient that is independent of his place among others.
+func shuffleKey(rows *table.Table, row int) uint64 {
 	if rows.Patients != nil {
 		row = int(rows.Patients[row])
 	}
@@ -120,14 +120,14 @@ const finest = 1 << 52
 
 // positions returns how many places a number's range has. Exact quartiles have one for each value. Others have finest equal
 // intervals, and end long before they reach single ones.
-func (q quartiles) positions(v *table.Variable) float64 {
+func (q quantileSearch) positions(v *table.Variable) float64 {
 	if q.exact && v.Step > 0 {
 		return math.Round((v.Range[1]-v.Range[0])/v.Step) + 1
 	}
 	return finest
 }
 
-func (q quartiles) position(v *table.Variable, x float64) float64 {
+func (q quantileSearch) position(v *table.Variable, x float64) float64 {
 	share := (x - v.Range[0]) / (v.Range[1] - v.Range[0])
 	if q.exact && v.Step > 0 {
 		return math.Round(share * (q.positions(v) - 1))
@@ -137,7 +137,7 @@ func (q quartiles) position(v *table.Variable, x float64) float64 {
 
 // valueAt estimates the value of a patient in an interval, as if its patients lay evenly in it. It is undefined where only the
 // range is known.
-func (q quartiles) valueAt(r rank, in interval) float64 {
+func (q quantileSearch) valueAt(r orderStatistic, in interval) float64 {
 	v, length := r.variable, r.variable.Range[1]-r.variable.Range[0]
 	if q.exact && v.Step > 0 {
 		return v.Range[0] + length*in.first/(q.positions(v)-1)
@@ -158,7 +158,7 @@ func (q quartiles) valueAt(r rank, in interval) float64 {
 }
 
 // narrow reports whether an interval holds one value of a number with a step.
-func (q quartiles) narrow(v *table.Variable, width float64) bool {
+func (q quantileSearch) narrow(v *table.Variable, width float64) bool {
 	return !q.exact && v.Step > 0 && float64(width/finest)*(v.Range[1]-v.Range[0]) < v.Step
 }
 
@@ -170,15 +170,15 @@ type interval struct {
 	held   float64 // patients who stand before it, and in it
 }
 
-func intervalOf(known State, search int) interval {
-	at := known["intervals"][4*search:]
+func intervalOf(state State, search int) interval {
+	at := state["intervals"][4*search:]
 	return interval{at[0], at[1], at[2], at[3]}
 }
 
 func (in interval) values() []float64 { return []float64{in.first, in.width, in.before, in.held} }
 
 // start begins each search with the whole range.
-func (q quartiles) start(known State) State {
+func (q quantileSearch) start(state State) State {
 	var intervals []float64
 	for _, r := range q.searches {
 		width := 1.0
@@ -187,14 +187,14 @@ func (q quartiles) start(known State) State {
 		}
 		intervals = append(intervals, interval{width: width}.values()...)
 	}
-	return known.with("intervals", intervals...)
+	return state.with("intervals", intervals...)
 }
 
 // Step sums a histogram of 16 bins for each search that has not ended.
-func (q quartiles) Step(known State) Step {
-	s := Step{Local: func(rows *table.Table) []float64 { return q.histograms(known, rows) }, Apply: q.refine}
+func (q quantileSearch) Step(state State) Step {
+	s := Step{Local: func(rows *table.Table) []float64 { return q.histograms(state, rows) }, Apply: q.refine}
 	for i := range q.searches {
-		if intervalOf(known, i).width > 1 {
+		if intervalOf(state, i).width > 1 {
 			s.Len += splits
 		}
 	}
@@ -202,10 +202,10 @@ func (q quartiles) Step(known State) Step {
 }
 
 // histograms returns this hospital's counts.
-func (q quartiles) histograms(known State, rows *table.Table) (part []float64) {
-	values := q.rows(rows)
+func (q quantileSearch) histograms(state State, rows *table.Table) (part []float64) {
+	values := q.valuesOf(rows)
 	for i, r := range q.searches {
-		in := intervalOf(known, i)
+		in := intervalOf(state, i)
 		if in.width <= 1 {
 			continue
 		}
@@ -222,17 +222,17 @@ func (q quartiles) histograms(known State, rows *table.Table) (part []float64) {
 
 // refine goes on in the part that holds the patient. It enters no part that holds too few: the search ends with as few parts
 // around it as hold enough.
-func (q quartiles) refine(known State, sum []float64) (State, error) {
+func (q quantileSearch) refine(state State, sum []float64) (State, error) {
 	var intervals []float64
 	for i, r := range q.searches {
-		in := intervalOf(known, i)
+		in := intervalOf(state, i)
 		if in.width <= 1 {
 			intervals = append(intervals, in.values()...)
 			continue
 		}
 		held := sum[:splits]
 		sum = sum[splits:]
-		if err := counts(held); err != nil {
+		if err := checkCounts(held); err != nil {
 			return nil, err
 		}
 		from, before := 0, in.before
@@ -241,31 +241,31 @@ func (q quartiles) refine(known State, sum []float64) (State, error) {
 			from++
 		}
 		to, ended := from+1, false
-		if !q.exact && held[from] < heldBy {
+		if !q.exact && held[from] < minHeld {
 			from, to = around(held, from)
 			ended = true
 		}
 		part := in.width / splits
-		in = interval{in.first + float64(float64(from)*part), float64(to-from) * part, in.before + total(held[:from]), total(held[from:to])}
+		in = interval{in.first + float64(float64(from)*part), float64(to-from) * part, in.before + sumOf(held[:from]), sumOf(held[from:to])}
 		if ended || q.narrow(r.variable, in.width) {
 			in.width = -in.width
 		}
 		intervals = append(intervals, in.values()...)
 	}
-	return known.with("intervals", intervals...), nil
+	return state.with("intervals", intervals...), nil
 }
 
 // around returns the fewest parts, this one among them, that hold enough patients. Of several such runs it takes the fullest.
 // It returns all parts if they do not hold enough.
 func around(held []float64, at int) (from, to int) {
 	for parts := 1; parts < len(held); parts++ {
-		most := 0.0
+		fullest := 0.0
 		for first := max(0, at-parts+1); first <= min(at, len(held)-parts); first++ {
-			if n := total(held[first : first+parts]); n >= heldBy && n > most {
-				from, to, most = first, first+parts, n
+			if n := sumOf(held[first : first+parts]); n >= minHeld && n > fullest {
+				from, to, fullest = first, first+parts, n
 			}
 		}
-		if most > 0 {
+		if fullest > 0 {
 			return from, to
 		}
 	}
@@ -273,7 +273,7 @@ func around(held []float64, at int) (from, to int) {
 }
 
 // values returns those of a number and group, found by the searches from this one on.
-func (q quartiles) values(known State, from int, n float64) (quartile [3]Number) {
+func (q quantileSearch) values(state State, from int, n float64) (quartile [3]Number) {
 	for i := range quartile {
 		if n == 0 {
 			quartile[i] = notDefined
@@ -283,7 +283,7 @@ func (q quartiles) values(known State, from int, n float64) (quartile [3]Number)
 		var between [2]float64
 		for j := range between {
 			at := from + 2*i + j
-			between[j] = q.valueAt(q.searches[at], intervalOf(known, at))
+			between[j] = q.valueAt(q.searches[at], intervalOf(state, at))
 		}
 		quartile[i] = Number(tidy(between[0] + share*(between[1]-between[0])))
 	}

@@ -98,7 +98,7 @@ func TestQuartileTellsNobodysValue(t *testing.T) {
 		values = append(values, 18+math.Round(float64(i*i%97)*2)/10)
 	}
 	told, in := answer(values)
-	if in.held < heldBy {
+	if in.held < minHeld {
 		t.Fatalf("the median comes from %v patients", in.held)
 	}
 	low, high := v.Range[0]+70*in.first/finest, v.Range[0]+70*(in.first-in.width)/finest

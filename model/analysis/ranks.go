@@ -7,21 +7,21 @@ import (
 	"consilium/model/table"
 )
 
-// ranks compare groups by the places of their patients when all are ordered by a number (Kruskal, Wallis 1952, Journal of the
+// rankTest compare groups by the places of their patients when all are ordered by a number (Kruskal, Wallis 1952, Journal of the
 // American Statistical Association 47, 583). For two groups it is Wilcoxon's test without continuity correction. First all
 // patients are counted by value, the groups taken together. From that each hospital knows its patients' ranks, and a sum of
 // ranks opens for each group.
 //
 // In studies a place where patients are counted has room for about ten. There a rank follows from how far up a value is in its
 // place, as if the others lay evenly in it.
-type ranks struct {
-	baseline
+type rankTest struct {
+	tableOne
 	numbers []int // places of the variables that are compared
 }
 
 // ranks returns those of a table with several groups.
-func (b baseline) ranks() ranks {
-	r := ranks{baseline: b}
+func (b tableOne) ranks() rankTest {
+	r := rankTest{tableOne: b}
 	for i, v := range b.variables {
 		if b.by != nil && v.Levels == nil {
 			r.numbers = append(r.numbers, i)
@@ -31,32 +31,32 @@ func (b baseline) ranks() ranks {
 }
 
 const (
-	mostPlaces = 10_000  // of a number
-	mostValues = 500_000 // that are counted one by one, of all numbers together
+	maxBins        = 10_000  // of a number
+	maxExactValues = 500_000 // that are counted one by one, of all numbers together
 )
 
-// stands is where the values of a number are. Places follow the normal distribution, or the shifted log-normal one, that has
+// rankBins is where the values of a number are. Places follow the normal distribution, or the shifted log-normal one, that has
 // the quartiles of all patients. So each has room for as many, and outliers share a place with others.
-type stands struct {
+type rankBins struct {
 	variable *table.Variable
 	quartile [3]float64
 	places   int
 	single   bool // each value has a place of its own
 }
 
-func (r ranks) stands(known State, number int) stands {
+func (r rankTest) bins(state State, number int) rankBins {
 	v, patients := r.variables[r.numbers[number]], 0.
 	for g := range r.groups() {
-		patients += r.sums(known, r.numbers[number], g)[0]
+		patients += r.sums(state, r.numbers[number], g)[0]
 	}
-	s, values := stands{variable: v, places: mostPlaces}, math.Round((v.Range[1]-v.Range[0])/v.Step)+1
+	s, values := rankBins{variable: v, places: maxBins}, math.Round((v.Range[1]-v.Range[0])/v.Step)+1
 	switch {
 	case !r.exact:
-		s.places = int(max(1, min(mostPlaces, math.Floor(patients/disclosure.FewestPatients))))
-	case values <= float64(max(mostPlaces, mostValues/len(r.numbers))):
+		s.places = int(max(1, min(maxBins, math.Floor(patients/disclosure.FewestPatients))))
+	case values <= float64(max(maxBins, maxExactValues/len(r.numbers))):
 		s.places, s.single = int(values), true
 	}
-	found := r.quartiles(known).values(known, 6*(r.groups()+1)*number+6*r.groups(), patients)
+	found := r.quartiles(state).values(state, 6*(r.groups()+1)*number+6*r.groups(), patients)
 	for i, q := range found {
 		if s.quartile[i] = float64(q); q != q { // nothing but the range is known
 			s.quartile[i] = v.Range[0] + (v.Range[1]-v.Range[0])*float64(1+i)/4
@@ -68,7 +68,7 @@ func (r ranks) stands(known State, number int) stands {
 }
 
 // share returns that of the distribution which is below a value.
-func (s stands) share(x float64) float64 {
+func (s rankBins) share(x float64) float64 {
 	const third = 0.6744897501960817 // of the normal distribution, the third quartile
 	lower, upper := s.quartile[1]-s.quartile[0], s.quartile[2]-s.quartile[1]
 	z, skew := (x-s.quartile[1])/upper, upper/lower
@@ -80,7 +80,7 @@ func (s stands) share(x float64) float64 {
 
 // of returns the place of a value, and how far up it is there. That is the middle in the outermost places, whose ends are not
 // known.
-func (s stands) of(x float64) (place int, up float64) {
+func (s rankBins) of(x float64) (place int, up float64) {
 	half, all := s.variable.Step/2, float64(s.places)
 	if s.single {
 		return int(max(0, min(all-1, math.Round((x-s.variable.Range[0])/s.variable.Step)))), 0.5
@@ -94,24 +94,24 @@ func (s stands) of(x float64) (place int, up float64) {
 }
 
 // Step sums the patients in each bin, and then the ranks of each group with the squares of all. The quartiles must be known.
-func (r ranks) Step(known State) Step {
+func (r rankTest) Step(state State) Step {
 	switch {
-	case known["ranks"] != nil:
+	case state["ranks"] != nil:
 		return Step{}
-	case known["places"] != nil:
-		return store("ranks", len(r.numbers)*(r.groups()+1), func(rows *table.Table) []float64 { return r.rankSums(known, rows) })
+	case state["places"] != nil:
+		return store("ranks", len(r.numbers)*(r.groups()+1), func(rows *table.Table) []float64 { return r.rankSums(state, rows) })
 	}
 
 	length := 0
 	for i := range r.numbers {
-		length += r.stands(known, i).places
+		length += r.bins(state, i).places
 	}
-	return storeCounts("places", length, func(rows *table.Table) []float64 { return r.histograms(known, rows) })
+	return storeCounts("places", length, func(rows *table.Table) []float64 { return r.histograms(state, rows) })
 }
 
-func (r ranks) histograms(known State, rows *table.Table) (part []float64) {
+func (r rankTest) histograms(state State, rows *table.Table) (part []float64) {
 	for i := range r.numbers {
-		s := r.stands(known, i)
+		s := r.bins(state, i)
 		own := make([]float64, s.places)
 		for _, x := range r.patients(rows, s.variable, r.groups()) {
 			place, _ := s.of(x)
@@ -122,11 +122,11 @@ func (r ranks) histograms(known State, rows *table.Table) (part []float64) {
 	return part
 }
 
-func (r ranks) rankSums(known State, rows *table.Table) []float64 {
+func (r rankTest) rankSums(state State, rows *table.Table) []float64 {
 	part, from := make([]float64, len(r.numbers)*(r.groups()+1)), 0
 	for i := range r.numbers {
-		s := r.stands(known, i)
-		below, here := []float64{0}, known["places"][from:from+s.places]
+		s := r.bins(state, i)
+		below, here := []float64{0}, state["places"][from:from+s.places]
 		for _, n := range here {
 			below = append(below, below[len(below)-1]+n)
 		}
@@ -146,18 +146,18 @@ func (r ranks) rankSums(known State, rows *table.Table) []float64 {
 }
 
 // test compares the groups by one number: how far their mean ranks are apart, in units of the ranks' variance.
-func (r ranks) test(known State, number int) *Test {
-	sums := known["ranks"][number*(r.groups()+1):][:r.groups()+1]
-	size, all := make([]float64, r.groups()), total(sums[:r.groups()])
+func (r rankTest) test(state State, number int) *Test {
+	sums := state["ranks"][number*(r.groups()+1):][:r.groups()+1]
+	size, all := make([]float64, r.groups()), sumOf(sums[:r.groups()])
 	for g := range size {
-		size[g] = r.sums(known, r.numbers[number], g)[0]
+		size[g] = r.sums(state, r.numbers[number], g)[0]
 	}
-	n, between := total(size), 0.
+	n, between := sumOf(size), 0.
 	for g, patients := range size {
 		if patients > 0 {
 			off := sums[g]/patients - all/n
 			between += patients * off * off
 		}
 	}
-	return chiSquared((n-1)*between/(sums[r.groups()]-all*all/n), positive(size)-1)
+	return chiSquared((n-1)*between/(sums[r.groups()]-all*all/n), countPositive(size)-1)
 }

@@ -111,7 +111,7 @@ func (r *rewriter) call(e formula.Expr) formula.Expr {
 	}
 
 	e.Text = cmp.Or(aliases[e.Text], e.Text)
-	if _, known := r.kinds.named(e.Text); known || e.Text == "mice" {
+	if _, known := r.kinds.lookUp(e.Text); known || e.Text == "mice" {
 		e = r.arguments(e)
 	}
 
@@ -152,7 +152,7 @@ func (r *rewriter) arguments(e formula.Expr) formula.Expr {
 }
 
 // optionWords are names of arguments that someone may write without a value.
-var optionWords = plus(errorOptions, "ties", "times", "failcode", "alpha", "lambda", "hidden", "rounds", "rate", "epochs", "seed", "m")
+var optionWords = plus(sandwichArguments, "ties", "times", "failcode", "alpha", "lambda", "hidden", "rounds", "rate", "epochs", "seed", "m")
 
 // isData reports whether an argument without a name can be a data frame.
 func (r *rewriter) isData(e formula.Expr) bool {

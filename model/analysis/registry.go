@@ -55,7 +55,7 @@ func Kinds() []Kind {
 
 // KindNamed finds the kind with R's name.
 func KindNamed(name string) (Kind, bool) {
-	k, ok := registry.named(name)
+	k, ok := registry.lookUp(name)
 	return publicKind(k), ok
 }
 
@@ -67,13 +67,13 @@ func publicKind(k kindSpec) Kind {
 }
 
 const (
-	compares = "table1(age ~ arm) compares groups, with tests"
-	crosses  = "table(smoker, died) has the counts and the tests"
-	curves   = "survfit(Surv(days, died) ~ arm) has the curves and the log-rank tests"
-	relates  = "lm(bmi ~ age) says how a number is related to another"
-	hazards  = "coxph(Surv(days, died) ~ age + strata(hospital)) has the hazard ratios"
-	bent     = "ns(age, 3) is a natural cubic spline"
-	odds     = "glm(died ~ age + sex, binomial) has the odds ratios"
+	compares     = "table1(age ~ arm) compares groups, with tests"
+	crosses      = "table(smoker, died) has the counts and the tests"
+	curves       = "survfit(Surv(days, died) ~ arm) has the curves and the log-rank tests"
+	relates      = "lm(bmi ~ age) says how a number is related to another"
+	hazards      = "coxph(Surv(days, died) ~ age + strata(hospital)) has the hazard ratios"
+	splineAdvice = "ns(age, 3) is a natural cubic spline"
+	odds         = "glm(died ~ age + sex, binomial) has the odds ratios"
 )
 
 // elsewhere lists functions of R that have another name here, or are part of another answer.
@@ -95,7 +95,7 @@ var elsewhere = map[string]string{
 
 // nearest lists what can stand in a formula of R and not here, with what comes nearest.
 var nearest = map[string]string{
-	"rcs": bent, "bs": bent, "cr": bent, "pspline": bent, "s": bent,
+	"rcs": splineAdvice, "bs": splineAdvice, "cr": splineAdvice, "pspline": splineAdvice, "s": splineAdvice,
 	"poly":    "write age + I(age^2), or ns(age, 3)",
 	"scale":   "choose the unit yourself, as in I((age - 60)/10)",
 	"cbind":   "a row is one patient, and the outcome one variable",

@@ -21,8 +21,8 @@ type cohort struct {
 	breslow bool // deaths on one day are counted as Breslow does, and not as Efron
 
 	// In Fine and Gray's model, patients with another event stay at risk with a weight: see [subdistribution].
-	other  []bool
-	stayed func(time float64) float64
+	other     []bool
+	censoring func(time float64) float64
 }
 
 // death is one of the patients who have the event at some time, beside those at risk then.
@@ -43,7 +43,7 @@ func (c cohort) deaths(scores []float64) iter.Seq[death] {
 		for _, day := range c.days() {
 			deaths, weight := 0, 0.
 			d.time = c.time[day.from]
-			d.dying.clear()
+			d.dying.reset()
 			for i := day.from; i < day.to; i++ {
 				risk := c.weight[i] * math.Exp(scores[i])
 				there.addRisk(risk, c.x[i])
@@ -52,7 +52,7 @@ func (c cohort) deaths(scores []float64) iter.Seq[death] {
 					deaths, weight = deaths+1, weight+c.weight[i]
 					d.dying.addRisk(risk, c.x[i])
 				case stay != nil && c.other[i]:
-					stay.addRisk(-risk/c.stayed(d.time), c.x[i])
+					stay.addRisk(-risk/c.censoring(d.time), c.x[i])
 				}
 			}
 			for ; len(entries) > 0 && c.from[entries[0]] >= d.time; entries = entries[1:] {
@@ -63,7 +63,7 @@ func (c cohort) deaths(scores []float64) iter.Seq[death] {
 				continue
 			}
 			if d.atRisk = there; stay != nil {
-				d.atRisk = there.with(c.stayed(d.time), *stay)
+				d.atRisk = there.plus(c.censoring(d.time), *stay)
 			}
 			d.weight = weight / float64(deaths)
 			for l := range deaths {
@@ -105,20 +105,20 @@ func (c cohort) scores(weights []float64) []float64 {
 	return scores
 }
 
-func (d *derivatives) clear() {
-	clear(d.first)
-	clear(d.second)
+func (d *derivatives) reset() {
+	clear(d.gradient)
+	clear(d.hessian)
 	d.loss = 0
 }
 
-// with returns the sum of both, the other so many times.
-func (d derivatives) with(times float64, other derivatives) derivatives {
-	sum := derivatives{loss: d.loss + times*other.loss, first: slices.Clone(d.first), second: slices.Clone(d.second)}
-	for i, x := range other.first {
-		sum.first[i] += times * x
+// plus returns the sum of both, the other so many times.
+func (d derivatives) plus(times float64, other derivatives) derivatives {
+	sum := derivatives{loss: d.loss + times*other.loss, gradient: slices.Clone(d.gradient), hessian: slices.Clone(d.hessian)}
+	for i, x := range other.gradient {
+		sum.gradient[i] += times * x
 	}
-	for i, x := range other.second {
-		sum.second[i] += times * x
+	for i, x := range other.hessian {
+		sum.hessian[i] += times * x
 	}
 	return sum
 }
@@ -126,9 +126,9 @@ func (d derivatives) with(times float64, other derivatives) derivatives {
 func (d *derivatives) addRisk(risk float64, x []float64) {
 	d.loss += risk
 	for j := range x {
-		d.first[j] += risk * x[j]
+		d.gradient[j] += risk * x[j]
 	}
-	d.curve(risk, x)
+	d.addOuter(risk, x)
 }
 
 // risk returns that of all who could have died.
@@ -137,7 +137,7 @@ func (d death) risk() float64 { return d.atRisk.loss - d.share*d.dying.loss }
 // mean returns that of the columns among them, weighted by risk.
 func (d death) mean(mean []float64) []float64 {
 	for j := range mean {
-		mean[j] = (d.atRisk.first[j] - d.share*d.dying.first[j]) / d.risk()
+		mean[j] = (d.atRisk.gradient[j] - d.share*d.dying.gradient[j]) / d.risk()
 	}
 	return mean
 }
@@ -145,27 +145,27 @@ func (d death) mean(mean []float64) []float64 {
 // variance adds that of the columns around that mean, so many times, to the second derivatives.
 func (d death) variance(times float64, mean []float64, to derivatives) {
 	scale := times / d.risk()
-	for i := range to.second {
-		to.second[i] += scale * (d.atRisk.second[i] - d.share*d.dying.second[i])
+	for i := range to.hessian {
+		to.hessian[i] += scale * (d.atRisk.hessian[i] - d.share*d.dying.hessian[i])
 	}
-	to.curve(-times, mean)
+	to.addOuter(-times, mean)
 }
 
 // cohorts returns the patients of this hospital, in an order in which each cohort is together. Their scaled columns are taken
 // less their means in the cohort, which changes no result.
-func (p proportionalHazards) cohorts(known State, rows *table.Table) (sorted *table.Table, list []cohort) {
+func (p coxModel) cohorts(state State, rows *table.Table) (sorted *table.Table, list []cohort) {
 	sorted, sizes := p.inOrder(rows)
 	x, weights, from := p.design.matrix(sorted, len(p.design.columns)), weightsOf(sorted), 0
 	for _, n := range sizes {
 		c := cohort{
-			time:    sorted.Columns[p.time.Name][from : from+n],
+			time:    sorted.Columns[p.exit.Name][from : from+n],
 			died:    make([]bool, n),
 			weight:  weights[from : from+n],
 			x:       x[from : from+n],
 			breslow: p.breslow,
 		}
-		if p.from != nil {
-			c.from = sorted.Columns[p.from.Name][from : from+n]
+		if p.entry != nil {
+			c.from = sorted.Columns[p.entry.Name][from : from+n]
 		}
 		for i := range c.died {
 			c.died[i] = sorted.Columns[p.event.Name][from+i] == 1
@@ -177,7 +177,7 @@ func (p proportionalHazards) cohorts(known State, rows *table.Table) (sorted *ta
 			}
 			c.subdistribution(other)
 		}
-		c.center(p.scales(known))
+		c.center(p.scales(state))
 		list, from = append(list, c), from+n
 	}
 	return sorted, list
@@ -188,7 +188,7 @@ func (c cohort) center(scales []scale) {
 	for j, s := range scales {
 		mean := 0.0
 		for i := range x {
-			x[i][j] = s.of(x[i][j])
+			x[i][j] = s.standardise(x[i][j])
 			mean += x[i][j] / float64(len(x))
 		}
 		for i := range x {
@@ -198,16 +198,16 @@ func (c cohort) center(scales []scale) {
 }
 
 // inOrder returns the patients by further strata, in each the last one first, and how many each has.
-func (p proportionalHazards) inOrder(rows *table.Table) (sorted *table.Table, sizes []int) {
+func (p coxModel) inOrder(rows *table.Table) (sorted *table.Table, sizes []int) {
 	type place struct {
 		stratum int
 		time    float64
 		row     int
 	}
 	order := make([]place, rows.Rows)
-	for i, time := range rows.Columns[p.time.Name] {
+	for i, time := range rows.Columns[p.exit.Name] {
 		order[i] = place{time: time, row: i}
-		for _, v := range p.design.within {
+		for _, v := range p.design.strata {
 			order[i].stratum = order[i].stratum*len(v.Levels) + int(rows.Columns[v.Name][i])
 		}
 	}

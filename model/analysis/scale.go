@@ -16,7 +16,7 @@ func spanOf(low, high float64) span {
 // be a million times as wide.
 type scale struct{ center, spread float64 }
 
-func (s scale) of(x float64) float64 { return (x - s.center) / s.spread }
+func (s scale) standardise(x float64) float64 { return (x - s.center) / s.spread }
 
 // moments returns the sums from which scales follow. For each column these are the values, and their distances from their mean
 // in this hospital, both with the range as −1…1.

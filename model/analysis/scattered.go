@@ -19,8 +19,8 @@ type scattered struct {
 	order  int // one more than how many places may be empty
 }
 
-// mostOrder keeps a matrix in a few thousand numbers.
-const mostOrder = 64
+// maxOrder keeps a matrix in a few thousand numbers.
+const maxOrder = 64
 
 // scatteredPart returns this hospital's matrix. Its random numbers are always the same for the same patients, and others for any others, so a
 // restart or a second study reveals nothing more. Without a secret to draw them from, it is that of a hospital without such
@@ -31,7 +31,7 @@ func (q *Question) scatteredPart(s scattered, usable *table.Table) []float64 {
 		counted, _ = q.spec.split(usable)
 	}
 	empty := disclosure.Places
-	switch n := q.counts(g, usable); {
+	switch n := q.reportedCount(g, usable); {
 	case !q.enough(counted) || n > disclosure.Places:
 		empty = 0 // it has no places
 	case usable.Secrets.Key != nil:

@@ -18,12 +18,12 @@ func (q *Question) Solves(known Known) bool {
 
 // Equations is this hospital's part of the coming step.
 func (q *Question) Equations(known Known, rows *table.Table, room float64) Equations {
-	return Equations(q.shared().equations(State(known), q.usable(q.brought(rows)), room))
+	return Equations(q.shared().equations(State(known), q.usable(q.contributed(rows)), room))
 }
 
 // Solved is what is known after a step: the same bits at every hospital.
 func (q *Question) Solved(known Known, s Solution, room float64) Known {
-	return Known(q.shared().solved(State(known), stepOutput(s), room))
+	return Known(q.shared().withSolution(State(known), stepOutput(s), room))
 }
 
 // Equations are this hospital's part of a step of Newton's method: derivatives of the loss by the
@@ -73,12 +73,12 @@ func (q *Question) Linear() bool { return q.closed().linear }
 
 // Moments are this hospital's part of a linear model, products times a scale.
 func (q *Question) Moments(rows *table.Table, scale float64) Moments {
-	return Moments(q.closed().moments(q.usable(q.brought(rows)), scale))
+	return Moments(q.closed().moments(q.usable(q.contributed(rows)), scale))
 }
 
 // Patients are those that this hospital contributes to the fit.
 func (q *Question) Patients(rows *table.Table) Patients {
-	return Patients(q.closed().patients(q.usable(q.brought(rows))))
+	return Patients(q.closed().patients(q.usable(q.contributed(rows))))
 }
 
 // Patients are those of this hospital for a logistic regression.
@@ -180,10 +180,10 @@ func (q *Question) Sparse(rows *table.Table) []Sparse {
 	if q.exact {
 		return slices.Repeat([]Sparse{{Needed: 1}}, len(q.spec.groups))
 	}
-	usable, list := q.usable(q.brought(rows)), []Sparse(nil)
+	usable, list := q.usable(q.contributed(rows)), []Sparse(nil)
 	for _, g := range q.spec.groups {
 		n := g.count(usable)
-		list = append(list, Sparse{int64(number(n > 0)), int64(n), int64(number(n > 0 || !g.derived()))})
+		list = append(list, Sparse{int64(indicator(n > 0)), int64(n), int64(indicator(n > 0 || !g.isDerived()))})
 	}
 	return list
 }
@@ -192,7 +192,7 @@ func (q *Question) Sparse(rows *table.Table) []Sparse {
 func (q *Question) Checked(known Known, few []bool) Known {
 	marked := make([]float64, len(few))
 	for i, f := range few {
-		marked[i] = number(f)
+		marked[i] = indicator(f)
 	}
 	return Known(State(known).with("few", marked...))
 }
@@ -209,7 +209,7 @@ func (q *Question) tooFew(few []float64) string {
 
 // orNone is what people are told of a group that may have nobody.
 func (q *Question) orNone(i int) string {
-	if q.spec.groups[i].derived() {
+	if q.spec.groups[i].isDerived() {
 		return ""
 	}
 	return " or none"
@@ -227,13 +227,13 @@ func (q *Question) Fitted(known Known, f *Fitted) Known {
 const MomentBits = momentBits
 
 // shared returns the regression whose Newton steps are solved on shares, or nil.
-func (q *Question) shared() *sharedRegression {
-	r, _ := q.spec.analysis.(*sharedRegression)
+func (q *Question) shared() *stepwiseFit {
+	r, _ := q.spec.method.(*stepwiseFit)
 	return r
 }
 
 // closed returns the regression that is fitted entirely on shares, or nil.
-func (q *Question) closed() *closedRegression {
-	r, _ := q.spec.analysis.(*closedRegression)
+func (q *Question) closed() *closedFit {
+	r, _ := q.spec.method.(*closedFit)
 	return r
 }

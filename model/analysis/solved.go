@@ -11,77 +11,77 @@ import (
 	"consilium/model/table"
 )
 
-// sharedRegression is a regression whose coefficients alone open. It is not answered from sums: hospitals put
+// stepwiseFit is a regression whose coefficients alone open. It is not answered from sums: hospitals put
 // their derivatives on shares, the step is computed there, and only the step opens. Before that, sums of rounded
 // numbers tell where the columns are and how far they spread, so that the steps are those of columns of one size.
-type sharedRegression struct {
-	fit
+type stepwiseFit struct {
+	linearPredictor
 	formula  *design // before it was centred
 	released bool    // the state is of release 0.2.0 or earlier, which centred nothing and scaled the outcome with its offset in it
 }
 
 // Numbers that opened steps are judged by, in columns of one size.
 const (
-	mostSolved  = 20   // steps
-	mostOfTwo   = 5    // steps between two hospitals: each opens numbers that one of them can compare with its own
-	farAway     = 0.1  // a step behind one so long may be rough
-	nearlyThere = 1e-3 // the step behind one so short is the last
-	there       = 1e-5 // of the last step: variances are those at the optimum
+	maxSharedSteps = 20   // steps
+	maxStepsOfTwo  = 5    // steps between two hospitals: each opens numbers that one of them can compare with its own
+	roughStepTol   = 0.1  // a step behind one so long may be rough
+	lastStepTol    = 1e-3 // the step behind one so short is the last
+	convergenceTol = 1e-5 // of the last step: variances are those at the optimum
 )
 
 // Step sums the means of the columns, and then their variances. Each hospital rounds its part first: a mean to a quarter of its
 // standard deviation, and a variance to one of eight steps between powers of two.
-func (r sharedRegression) Step(known State) Step {
+func (r stepwiseFit) Step(state State) Step {
 	switch {
-	case known["centers"] == nil:
+	case state["centers"] == nil:
 		return Step{Len: 1 + len(r.spans()), Local: r.means, Apply: r.storeMeans}
-	case known["spreads"] == nil:
-		return Step{Len: len(r.spans()), Local: func(rows *table.Table) []float64 { return r.variances(known, rows) }, Apply: r.begin}
+	case state["spreads"] == nil:
+		return Step{Len: len(r.spans()), Local: func(rows *table.Table) []float64 { return r.variances(state, rows) }, Apply: r.begin}
 	}
 	return Step{}
 }
 
 // awaitsShares reports whether the next Newton step is to be solved on shares.
-func (r sharedRegression) awaitsShares(known State) bool {
-	return known["spreads"] != nil && isSearching(known)
+func (r stepwiseFit) awaitsShares(state State) bool {
+	return state["spreads"] != nil && isSearching(state)
 }
 
 // stepsOfTwo returns the largest number of steps between two hospitals.
-func (r sharedRegression) stepsOfTwo() int {
+func (r stepwiseFit) stepsOfTwo() int {
 	if r.linear {
 		return 2
 	}
-	return mostOfTwo
+	return maxStepsOfTwo
 }
 
 // means returns the number of events, and the rounded mean of each column.
-func (r sharedRegression) means(rows *table.Table) []float64 {
+func (r stepwiseFit) means(rows *table.Table) []float64 {
 	x, part := r.values(rows), make([]float64, 1+len(r.spans()))
-	if !r.linear && !r.design.strata {
-		part[0] = total(rows.Columns[r.outcome.Name])
+	if !r.linear && !r.design.byHospital {
+		part[0] = sumOf(rows.Columns[r.outcome.Name])
 	}
 	for j := range r.spans() {
-		part[1+j] = center(x, j)
+		part[1+j] = roundedMean(x, j)
 	}
 	return part
 }
 
-func (r sharedRegression) variances(known State, rows *table.Table) []float64 {
+func (r stepwiseFit) variances(state State, rows *table.Table) []float64 {
 	x, part := r.values(rows), make([]float64, len(r.spans()))
 	for j := range part {
 		for i := range x {
-			d := x[i][j] - known["centers"][j]
+			d := x[i][j] - state["centers"][j]
 			part[j] += d * d
 		}
-		part[j] = model.RoundedSpread(part[j] / known.one("rows"))
+		part[j] = model.RoundedSpread(part[j] / state.scalar("rows"))
 	}
 	return part
 }
 
 // spans are those of the columns. In a linear model that of the outcome less its offset follows: scaled by its spread, the
 // residuals and the gradient fit the range of the shares.
-func (r sharedRegression) spans() []span {
-	spans := r.fit.spans()
+func (r stepwiseFit) spans() []span {
+	spans := r.linearPredictor.spans()
 	if o := r.design.offset; o != nil && r.linear && !r.released {
 		spans[len(spans)-1].half += (o.high - o.low) / 2
 	}
@@ -90,7 +90,7 @@ func (r sharedRegression) spans() []span {
 }
 
 // values are those of the spans, with their ranges as −1…1.
-func (r sharedRegression) values(rows *table.Table) [][]float64 {
+func (r stepwiseFit) values(rows *table.Table) [][]float64 {
 	x, offsets, spans := r.design.matrix(rows, len(r.design.columns)), r.design.offsets(rows), r.spans()
 	for i, y := range rows.Columns[r.outcome.Name] {
 		if r.linear {
@@ -103,8 +103,8 @@ func (r sharedRegression) values(rows *table.Table) [][]float64 {
 	return x
 }
 
-// center is the mean of a column, rounded to a quarter of its spread.
-func center(x [][]float64, column int) float64 {
+// roundedMean is the mean of a column, rounded to a quarter of its spread.
+func roundedMean(x [][]float64, column int) float64 {
 	if len(x) == 0 {
 		return 0
 	}
@@ -118,126 +118,126 @@ func center(x [][]float64, column int) float64 {
 	return model.RoundedMean(mean, square)
 }
 
-func (r sharedRegression) storeMeans(known State, sum []float64) (State, error) {
+func (r stepwiseFit) storeMeans(state State, sum []float64) (State, error) {
 	if r.linear && r.design.offset != nil || slices.ContainsFunc(r.design.factors, func(f factor) bool { return f.origin != 0 }) {
-		known = known.with("centred", 1)
+		state = state.with("centred", 1)
 	}
 
 	centers := slices.Clone(sum[1:])
 	for j := range centers {
-		centers[j] /= max(known.one("strata"), 1)
+		centers[j] /= max(state.scalar("strata"), 1)
 	}
-	if known = known.with("events", sum[0]).with("centers", centers...); len(centers) > 0 {
-		return known, nil
+	if state = state.with("events", sum[0]).with("centers", centers...); len(centers) > 0 {
+		return state, nil
 	}
-	return r.begin(known, centers) // an intercept alone has no scales
+	return r.begin(state, centers) // an intercept alone has no scales
 }
 
 // begin stores the variances, and starts the search.
-func (r sharedRegression) begin(known State, sum []float64) (State, error) {
+func (r stepwiseFit) begin(state State, sum []float64) (State, error) {
 	if slices.ContainsFunc(sum, func(x float64) bool { return x < 0 }) {
-		return nil, errSum
+		return nil, errBadSum
 	}
-	known = known.with("spreads", sum...)
+	state = state.with("spreads", sum...)
 	own := State{"weights": make([]float64, len(r.names()))}
-	if r.certain(known) {
-		own["outcome"] = []float64{endless}
-	} else if !r.design.strata && !r.linear {
-		own["weights"][0] = r.Start(known.one("events")/known.one("rows"), 1)
+	if r.isOutcomeConstant(state) {
+		own["outcome"] = []float64{diverged}
+	} else if !r.design.byHospital && !r.linear {
+		own["weights"][0] = r.Start(state.scalar("events")/state.scalar("rows"), 1)
 	}
-	return known.join("model", own), nil
+	return state.join("model", own), nil
 }
 
-// certain tells whether all patients are known to have one outcome.
-func (r sharedRegression) certain(known State) bool {
-	events := known.one("events")
-	return !r.design.strata && !r.linear && (events == 0 || events == known.one("rows"))
+// isOutcomeConstant tells whether all patients are known to have one outcome.
+func (r stepwiseFit) isOutcomeConstant(state State) bool {
+	events := state.scalar("events")
+	return !r.design.byHospital && !r.linear && (events == 0 || events == state.scalar("rows"))
 }
 
 // scaled has the scales that these sums say.
-func (r sharedRegression) scaled(known State) scaledFit {
+func (r stepwiseFit) scaled(state State) scaledModel {
 	found := make([]scale, len(r.spans()))
 	for j, s := range r.spans() {
-		found[j] = scale{s.middle + float64(s.half*known["centers"][j]), s.half}
-		if square := known["spreads"][j]; square > 0 {
+		found[j] = scale{s.middle + float64(s.half*state["centers"][j]), s.half}
+		if square := state["spreads"][j]; square > 0 {
 			found[j].spread = s.half * math.Sqrt(square)
 		}
 	}
-	return r.fit.scaled(found)
+	return r.linearPredictor.withScales(found)
 }
 
 // varying are the places of weights whose columns are not the same in all patients.
-func (r sharedRegression) varying(known State) (places []int) {
+func (r stepwiseFit) varying(state State) (places []int) {
 	first := len(r.names()) - len(r.design.columns)
 	for i := range r.names() {
-		if i < first || known["spreads"][i-first] > 0 {
+		if i < first || state["spreads"][i-first] > 0 {
 			places = append(places, i)
 		}
 	}
 	return places
 }
 
-// shrink makes the trace of the second derivatives fit: a column's mean square is at most 1, and the
+// traceScale makes the trace of the second derivatives fit: a column's mean square is at most 1, and the
 // second derivative of a patient's loss ¼, or 1 in a linear model.
-func (r sharedRegression) shrink(size int, room float64) float64 {
-	most := 0.25
+func (r stepwiseFit) traceScale(size int, room float64) float64 {
+	curvature := 0.25
 	if r.linear {
-		most = 1
+		curvature = 1
 	}
-	return 0.99 * room / most / float64(size)
+	return 0.99 * room / curvature / float64(size)
 }
 
-// last tells whether the coming step is the last, as far as one can know.
-func (r sharedRegression) last(known State) bool {
-	own := known.part("model")
-	return own["moved"] != nil && (r.linear || own.one("moved") <= nearlyThere) || own.one("steps") == float64(most(known)-1)
+// isLastStep tells whether the coming step is the last, as far as one can know.
+func (r stepwiseFit) isLastStep(state State) bool {
+	own := state.part("model")
+	return own["moved"] != nil && (r.linear || own.scalar("moved") <= lastStepTol) || own.scalar("steps") == float64(stepLimit(state)-1)
 }
 
-// most is how many steps a fit may take.
-func most(known State) int {
-	if needed(known) == betweenTwo {
-		return mostOfTwo
+// stepLimit is how many steps a fit may take.
+func stepLimit(state State) int {
+	if minHospitals(state) == betweenTwo {
+		return maxStepsOfTwo
 	}
-	return mostSolved
+	return maxSharedSteps
 }
 
-// isThere tells whether the last step was so short that the errors are those at the optimum.
-func isThere(known State, moved float64) bool {
-	return moved <= there || needed(known) == betweenTwo && moved <= nearlyThere
+// hasConverged tells whether the last step was so short that the errors are those at the optimum.
+func hasConverged(state State, moved float64) bool {
+	return moved <= convergenceTol || minHospitals(state) == betweenTwo && moved <= lastStepTol
 }
 
-func (r sharedRegression) equations(known State, rows *table.Table, room float64) stepInput {
-	own, places, n := known.part("model"), r.varying(known), known.one("rows")
-	d := r.scaled(known).derivatives(own["weights"], rows)
+func (r stepwiseFit) equations(state State, rows *table.Table, room float64) stepInput {
+	own, places, n := state.part("model"), r.varying(state), state.scalar("rows")
+	d := r.scaled(state).derivatives(own["weights"], rows)
 	k := len(places)
 	e := stepInput{
-		Scale:    r.shrink(k, room),
+		Scale:    r.traceScale(k, room),
 		Gradient: make([]float64, k),
-		Last:     r.last(known),
+		Last:     r.isLastStep(state),
 	}
-	e.Rough = !r.linear && !e.Last && (own["moved"] == nil || own.one("moved") > farAway)
+	e.Rough = !r.linear && !e.Last && (own["moved"] == nil || own.scalar("moved") > roughStepTol)
 	second := make([]float64, k*k)
 	for i, p := range places {
-		e.Gradient[i] = d.first[p] / n
+		e.Gradient[i] = d.gradient[p] / n
 		for j, q := range places {
-			second[i*k+j] = d.second[cholesky.Triangle(len(d.first), min(p, q), max(p, q))] / n * e.Scale
+			second[i*k+j] = d.hessian[cholesky.Triangle(len(d.gradient), min(p, q), max(p, q))] / n * e.Scale
 		}
 	}
 	for i := range k {
 		e.Told += second[i*k+i] / e.Scale
 	}
-	e.Factor = triangular(second, k)
+	e.Factor = choleskyFactor(second, k)
 	if e.Last {
-		e.Figures = r.figures(known, rows, d.loss)
-		e.Combinations = r.combinations(known, places)
+		e.Figures = r.figures(state, rows, d.loss)
+		e.Combinations = r.combinations(state, places)
 	}
 	return e
 }
 
-// triangular is L of a positive semi-definite L·Lᵀ, row by row. What is added to the diagonal is more than
+// choleskyFactor is L of a positive semi-definite L·Lᵀ, row by row. What is added to the diagonal is more than
 // rounding can take off it, and far less than shares can tell (Higham 2002, Accuracy and Stability of
 // Numerical Algorithms, 10.1).
-func triangular(h []float64, k int) []float64 {
+func choleskyFactor(h []float64, k int) []float64 {
 	l := make([]float64, 0, k*(k+1)/2)
 	row := func(i int) []float64 { return l[i*(i+1)/2:] }
 	for i := range k {
@@ -257,11 +257,11 @@ func triangular(h []float64, k int) []float64 {
 }
 
 // figures are half the mean loss; in a linear model also the outcome's mean and half its mean square.
-func (r sharedRegression) figures(known State, rows *table.Table, loss float64) []float64 {
-	n := known.one("rows")
+func (r stepwiseFit) figures(state State, rows *table.Table, loss float64) []float64 {
+	n := state.scalar("rows")
 	figures := []float64{loss / n / 2}
-	if r.linear && !r.design.strata {
-		_, outcomes, offsets := r.scaled(known).patients(rows, 0)
+	if r.linear && !r.design.byHospital {
+		_, outcomes, offsets := r.scaled(state).matrix(rows, 0)
 		figures = append(figures, 0, 0)
 		for i, y := range outcomes {
 			y -= offsets[i]
@@ -273,8 +273,8 @@ func (r sharedRegression) figures(known State, rows *table.Table, loss float64) 
 }
 
 // combinations are those of the varying weights that make the formula's coefficients, each divided by the factor of its own weight.
-func (r sharedRegression) combinations(known State, places []int) [][]float64 {
-	all := r.scaled(known).combinations(len(r.names()))
+func (r stepwiseFit) combinations(state State, places []int) [][]float64 {
+	all := r.scaled(state).combinations(len(r.names()))
 	list := make([][]float64, len(places))
 	for i, p := range places {
 		for _, q := range places {
@@ -285,10 +285,10 @@ func (r sharedRegression) combinations(known State, places []int) [][]float64 {
 	return list
 }
 
-// solved takes the step.
-func (r sharedRegression) solved(known State, s stepOutput, room float64) State {
-	own, places := known.part("model"), r.varying(known)
-	shrink, weights, moved, moves := r.shrink(len(places), room), slices.Clone(own["weights"]), 0.0, make([]float64, len(places))
+// withSolution takes the step.
+func (r stepwiseFit) withSolution(state State, s stepOutput, room float64) State {
+	own, places := state.part("model"), r.varying(state)
+	shrink, weights, moved, moves := r.traceScale(len(places), room), slices.Clone(own["weights"]), 0.0, make([]float64, len(places))
 	for i, v := range s.Step {
 		moves[i] = float64(shrink * v)
 	}
@@ -296,31 +296,31 @@ func (r sharedRegression) solved(known State, s stepOutput, room float64) State 
 		weights[p] -= moves[i]
 		moved = max(moved, math.Abs(moves[i]))
 	}
-	next := own.with("weights", weights...).with("moved", moved).with("steps", own.one("steps")+1)
+	next := own.with("weights", weights...).with("moved", moved).with("steps", own.scalar("steps")+1)
 	without := slices.ContainsFunc(s.Without, func(x float64) bool { return x > 0 })
 	switch {
 	case without:
-		next = next.with("outcome", endless).with("without", s.Without...)
-	case r.last(known) && (r.linear || isThere(known, moved)):
+		next = next.with("outcome", diverged).with("without", s.Without...)
+	case r.isLastStep(state) && (r.linear || hasConverged(state, moved)):
 		variances := make([]float64, len(s.Variances))
 		for i, v := range s.Variances {
-			variances[i] = float64(v*shrink) / known.one("rows")
+			variances[i] = float64(v*shrink) / state.scalar("rows")
 		}
 		next = next.with("outcome", found).with("variances", variances...).with("figures", s.Figures...)
-	case next.one("steps") >= float64(most(known)):
+	case next.scalar("steps") >= float64(stepLimit(state)):
 		next = next.with("outcome", unfinished)
 	}
-	return known.join("model", next)
+	return state.join("model", next)
 }
 
 // Result is the coefficients, and how well the model fits.
-func (r sharedRegression) Result(known State) Answer {
-	if known["centred"] == nil {
+func (r stepwiseFit) Result(state State) Answer {
+	if state["centred"] == nil {
 		r.design, r.released = r.formula, true
 	}
 
-	known = r.compared(known)
-	a := r.scaled(known).answer(known, r.estimates(known))
+	state = r.withLosses(state)
+	a := r.scaled(state).answer(state, r.estimates(state))
 	if r.released && r.design.offset != nil { // its null model lacked the offset
 		for _, name := range []string{"r.squared", "adj.r.squared", "statistic", "p.value"} {
 			delete(a.Glance, name)
@@ -331,30 +331,30 @@ func (r sharedRegression) Result(known State) Answer {
 }
 
 // Reveals names what is known in the end.
-func (r sharedRegression) Reveals() string {
-	return fmt.Sprintf("%s: %d numbers in each step. Their precision and how well the model fits, in the end.", strength, len(r.names()))
+func (r stepwiseFit) Reveals() string {
+	return fmt.Sprintf("%s: %d numbers in each step. Their precision and how well the model fits, in the end.", revealsCoefficients, len(r.names()))
 }
 
 // estimates are those at the end of the search.
-func (r sharedRegression) estimates(known State) estimates {
-	own, names, places := known.part("model"), r.names(), r.varying(known)
+func (r stepwiseFit) estimates(state State) estimates {
+	own, names, places := state.part("model"), r.names(), r.varying(state)
 	e := estimates{
 		names:     names,
 		terms:     r.design.termsOf(len(names)),
 		columns:   r.design.factorsOf(len(names)),
 		weights:   own["weights"],
 		variance:  1,
-		without:   make([]string, len(names)),
+		missing:   make([]string, len(names)),
 		variances: make([]float64, len(names)),
-		factors:   &cholesky.Factors{Order: len(names)},
+		cholesky:  &cholesky.Factors{Order: len(names)},
 		ratio:     r.ratio,
 	}
 	for i, name := range names {
 		at := slices.Index(places, i)
 		switch {
 		case at < 0:
-			e.without[i] = "it is the same in all patients"
-			e.factors.Dependent = append(e.factors.Dependent, i)
+			e.missing[i] = "it is the same in all patients"
+			e.cholesky.Dependent = append(e.cholesky.Dependent, i)
 		case own["variances"] != nil:
 			e.variances[i] = own["variances"][at]
 		case own["without"] != nil && own["without"][at] > 0 && name != intercept:
@@ -362,36 +362,36 @@ func (r sharedRegression) estimates(known State) estimates {
 		}
 	}
 	switch terms := slices.Compact(e.terms[len(names):]); {
-	case r.certain(known):
-		e.refused = "the outcome is the same in all patients"
-	case own.one("outcome") == endless:
+	case r.isOutcomeConstant(state):
+		e.refusal = "the outcome is the same in all patients"
+	case own.scalar("outcome") == diverged:
 		follows := "of " + strings.Join(terms, ", ") + " one follows"
 		if len(terms) == 1 {
 			follows = terms[0] + " follows"
 		}
-		e.refused = fmt.Sprintf("there is no unique fit: %s from the others, or tells some patients' outcomes with certainty; leave "+
-			"it out%s", follows, r.design.imprecise())
-	case own.one("outcome") == unfinished:
-		e.refused = fmt.Sprintf("no optimum was found in %d steps", most(known))
+		e.refusal = fmt.Sprintf("there is no unique fit: %s from the others, or tells some patients' outcomes with certainty; leave "+
+			"it out%s", follows, r.design.singularityAdvice())
+	case own.scalar("outcome") == unfinished:
+		e.refusal = fmt.Sprintf("no optimum was found in %d steps", stepLimit(state))
 	}
 	return e
 }
 
-// compared adds the losses that the fit is described by: of the model, and of an intercept alone.
-func (r sharedRegression) compared(known State) State {
-	n, figures := known.one("rows"), known.part("model")["figures"]
+// withLosses adds the losses that the fit is described by: of the model, and of an intercept alone.
+func (r stepwiseFit) withLosses(state State) State {
+	n, figures := state.scalar("rows"), state.part("model")["figures"]
 	if figures == nil {
-		return known
+		return state
 	}
-	known = known.with("rest", 0, 0).with("model/loss", 2*figures[0]*n)
-	switch events := known.one("events"); {
-	case r.design.strata:
+	state = state.with("rest", 0, 0).with("model/loss", 2*figures[0]*n)
+	switch events := state.scalar("events"); {
+	case r.design.byHospital:
 	case r.linear:
-		known = known.with("null/loss", n*(figures[2]-figures[1]*figures[1]/2))
+		state = state.with("null/loss", n*(figures[2]-figures[1]*figures[1]/2))
 	case r.design.offset == nil:
-		known = known.with("null/loss", -events*math.Log(events/n)-(n-events)*math.Log(1-events/n))
+		state = state.with("null/loss", -events*math.Log(events/n)-(n-events)*math.Log(1-events/n))
 	}
-	return known
+	return state
 }
 
 // stepInput is documented as analysis.Equations, which converts to it.

@@ -9,14 +9,14 @@ import (
 // Spec is a question as its kind has read it: the method that answers it, the patients that it uses, and the groups of patients that
 // its sums distinguish. The disclosure rules are applied to the Spec before the method takes its first step.
 type Spec struct {
-	analysis Method
+	method Method
 
-	needs  []string // variables without which a patient is left out
-	each   []string // optional variables, each of which has to be present at enough hospitals
-	fills  []string // variables whose missing values are imputed, so that the patient stays
-	varies string   // a variable that has to vary within a hospital for that hospital to count, or ""
-	// useless reports, by variable, the values that count as missing, such as an exit before the entry.
-	useless map[string]func(rows *table.Table, row int) bool
+	needs    []string // variables without which a patient is left out
+	optional []string // optional variables, each of which has to be present at enough hospitals
+	imputed  []string // variables whose missing values are imputed, so that the patient stays
+	mustVary string   // a variable that has to vary within a hospital for that hospital to count, or ""
+	// invalid reports, by variable, the values that count as missing, such as an exit before the entry.
+	invalid map[string]func(rows *table.Table, row int) bool
 
 	groups     []group
 	by         *table.Variable // the columns of a Table 1, which are merged if one of them is small
@@ -28,10 +28,10 @@ type Spec struct {
 }
 
 // isDropped reports whether a level has no patients, so that the question is read again without it.
-func (q *Spec) isDropped(known State, l level) bool {
-	for at, g := range q.groups {
+func (spec *Spec) isDropped(state State, l level) bool {
+	for at, g := range spec.groups {
 		if len(g.levels) == 1 && g.variable().Name == l.variable.Name && g.levels[0].index == l.index &&
-			slices.Contains(known["empty"], float64(at)) {
+			slices.Contains(state["empty"], float64(at)) {
 			return true
 		}
 	}

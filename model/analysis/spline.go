@@ -5,31 +5,31 @@ import (
 	"slices"
 )
 
-// spline is a natural cubic spline: cubic between its knots, and straight beyond its ends. It is a sum of columns, which are
+// splineBasis is a natural cubic spline: cubic between its knots, and straight beyond its ends. It is a sum of columns, which are
 // those of ns in R: B-splines whose second derivatives vanish at both ends (de Boor 1978, A Practical Guide to Splines; Hastie
 // 1992, in Chambers, Hastie, Statistical Models in S, chapter 7).
-type spline struct {
-	places  []float64    // one end, the knots, the other end
-	columns [][]polynome // of each column, one polynomial in each interval between places
+type splineBasis struct {
+	places  []float64      // one end, the knots, the other end
+	columns [][]polynomial // of each column, one polynomial in each interval between places
 }
 
-// polynome is a + bx + cx² + dx³ for x counted from where its interval begins.
-type polynome [4]float64
+// polynomial is a + bx + cx² + dx³ for x counted from where its interval begins.
+type polynomial [4]float64
 
-func (p polynome) at(x float64) float64    { return p[0] + x*(p[1]+x*(p[2]+x*p[3])) }
-func (p polynome) slope(x float64) float64 { return p[1] + x*(2*p[2]+x*3*p[3]) }
-func (p polynome) bend(x float64) float64  { return 2*p[2] + 6*x*p[3] }
+func (p polynomial) at(x float64) float64        { return p[0] + x*(p[1]+x*(p[2]+x*p[3])) }
+func (p polynomial) slope(x float64) float64     { return p[1] + x*(2*p[2]+x*3*p[3]) }
+func (p polynomial) curvature(x float64) float64 { return 2*p[2] + 6*x*p[3] }
 
-// newSpline takes places in rising order.
-func newSpline(places ...float64) spline {
-	s, last := spline{places: places}, len(places)-2 // the last interval
+// newSplineBasis takes places in rising order.
+func newSplineBasis(places ...float64) splineBasis {
+	s, last := splineBasis{places: places}, len(places)-2 // the last interval
 	low, high := places[0], places[len(places)-1]
 	knots := slices.Concat([]float64{low, low, low}, places, []float64{high, high, high})
-	var free [][]polynome
+	var free [][]polynomial
 	for i := 1; i < len(knots)-4; i++ { // the first one is what the intercept stands for
-		var b []polynome
+		var b []polynomial
 		for _, from := range places[:len(places)-1] {
-			b = append(b, polynome{
+			b = append(b, polynomial{
 				bSpline(knots, i, 4, 0, from), bSpline(knots, i, 4, 1, from),
 				bSpline(knots, i, 4, 2, from) / 2, bSpline(knots, i, 4, 3, from) / 6,
 			})
@@ -38,8 +38,8 @@ func newSpline(places ...float64) spline {
 	}
 	ends := [2][]float64{}
 	for _, b := range free {
-		ends[0] = append(ends[0], b[0].bend(0))
-		ends[1] = append(ends[1], b[last].bend(high-places[last]))
+		ends[0] = append(ends[0], b[0].curvature(0))
+		ends[1] = append(ends[1], b[last].curvature(high-places[last]))
 	}
 	reflections(ends[0], ends[1])
 	for interval := range places[:len(places)-1] {
@@ -62,7 +62,7 @@ func newSpline(places ...float64) spline {
 // bSpline returns a derivative at x, from the right, of the B-spline of an order that begins at knot i.
 func bSpline(knots []float64, i, order, derivative int, x float64) float64 {
 	if order == 1 {
-		return number(knots[i] <= x && x < knots[i+1])
+		return indicator(knots[i] <= x && x < knots[i+1])
 	}
 	sum := 0.0
 	if width := knots[i+order-1] - knots[i]; width > 0 {
@@ -116,7 +116,7 @@ func mirror(column []float64, from int, values []float64) {
 }
 
 // value returns that of a column.
-func (s spline) value(column int, x float64) float64 {
+func (s splineBasis) value(column int, x float64) float64 {
 	pieces, last := s.columns[column], len(s.places)-2
 	switch end := s.places[last+1]; {
 	case x <= s.places[0]:
@@ -132,9 +132,9 @@ func (s spline) value(column int, x float64) float64 {
 	return pieces[i].at(x - s.places[i])
 }
 
-// most returns a number that no value of a column exceeds from low to high. Between the ends that is 1, and beyond them a
+// bound returns a number that no value of a column exceeds from low to high. Between the ends that is 1, and beyond them a
 // column rises at most by 6 in the length of the interval beside it. The bits are the same at all hospitals.
-func (s spline) most(low, high float64) float64 {
+func (s splineBasis) bound(low, high float64) float64 {
 	last := len(s.places) - 1
 	before := max(0, s.places[0]-low) / (s.places[1] - s.places[0])
 	behind := max(0, high-s.places[last]) / (s.places[last] - s.places[last-1])

@@ -44,8 +44,8 @@ func (k State) join(name string, own State) State {
 	return next
 }
 
-// one returns a single figure, or 0 when it is not known.
-func (k State) one(name string) float64 {
+// scalar returns a single figure, or 0 when it is not known.
+func (k State) scalar(name string) float64 {
 	if len(k[name]) == 0 {
 		return 0
 	}

@@ -37,7 +37,7 @@ func store(key string, length int, local func(rows *table.Table) []float64) Step
 // storeCounts is [store] for a sum that must consist of counts.
 func storeCounts(key string, length int, local func(rows *table.Table) []float64) Step {
 	return Step{Len: length, Local: local, Apply: func(state State, sum []float64) (State, error) {
-		return state.with(key, sum...), counts(sum)
+		return state.with(key, sum...), checkCounts(sum)
 	}}
 }
 

@@ -12,12 +12,12 @@ import (
 // the shared weights. The second derivatives are then XᵀWX − ccᵀ/ΣW with c = XᵀW1, those of columns around their weighted means
 // (profile likelihood; Barndorff-Nielsen, Cox 1994, Inference and Asymptotics, 3.4). So the coefficients and their errors are
 // those of a model with the hospitals as a category.
-func (s scaledFit) withinHospital(weights []float64, rows *table.Table) derivatives {
-	x, outcomes, offsets := s.patients(rows, len(weights))
-	return s.profile(weights, x, outcomes, offsets, weightsOf(rows))
+func (s scaledModel) withinHospital(weights []float64, rows *table.Table) derivatives {
+	x, outcomes, offsets := s.matrix(rows, len(weights))
+	return s.profiledIntercept(weights, x, outcomes, offsets, weightsOf(rows))
 }
 
-func (f fit) profile(weights []float64, x [][]float64, outcomes, offsets, counts []float64) derivatives {
+func (f linearPredictor) profiledIntercept(weights []float64, x [][]float64, outcomes, offsets, counts []float64) derivatives {
 	if len(x) == 0 {
 		return newDerivatives(len(weights))
 	}
@@ -25,18 +25,18 @@ func (f fit) profile(weights []float64, x [][]float64, outcomes, offsets, counts
 	for i := range x {
 		scores[i] = cholesky.Dot(weights, x[i])
 	}
-	intercept := f.intercept(scores, outcomes, offsets, counts)
+	intercept := f.bestIntercept(scores, outcomes, offsets, counts)
 	curvature := make([]float64, len(x))
 	sums := inBlocks(len(x), func(from, to int) []float64 {
 		d, center := newDerivatives(len(weights)), make([]float64, 1+len(weights)) // the sum of curvatures, and of them times x
 		for i := from; i < to; i++ {
-			loss, first, second := f.row(intercept+scores[i], outcomes[i], offsets[i], counts[i])
+			loss, first, second := f.weightedRow(intercept+scores[i], outcomes[i], offsets[i], counts[i])
 			d.loss += loss
-			d.along[0] += pearson(first, second)
+			d.extra[0] += pearson(first, second)
 			curvature[i] = second
 			center[0] += second
 			for j, v := range x[i] {
-				d.first[j] += first * v
+				d.gradient[j] += first * v
 				center[1+j] += second * v
 			}
 		}
@@ -46,28 +46,28 @@ func (f fit) profile(weights []float64, x [][]float64, outcomes, offsets, counts
 	if center[0] == 0 {
 		return d
 	}
-	d.second = inBlocks(len(x), func(from, to int) []float64 {
+	d.hessian = inBlocks(len(x), func(from, to int) []float64 {
 		part, own := newDerivatives(len(weights)), make([]float64, len(weights))
 		for i := from; i < to; i++ {
 			for j, v := range x[i] {
 				own[j] = v - center[1+j]/center[0]
 			}
-			part.curve(curvature[i], own)
+			part.addOuter(curvature[i], own)
 		}
-		return part.second
+		return part.hessian
 	})
 	return d
 }
 
-// intercept finds the one that makes the loss of these patients least. If all have the same outcome, it goes so far that the
+// bestIntercept finds the one that makes the loss of these patients least. If all have the same outcome, it goes so far that the
 // loss and its derivatives vanish: such a hospital does not influence the other weights.
-func (f fit) intercept(scores, outcomes, offsets, counts []float64) float64 {
+func (f linearPredictor) bestIntercept(scores, outcomes, offsets, counts []float64) float64 {
 	intercept := 0.0
 	for range 500 {
 		sums := inBlocks(len(scores), func(from, to int) []float64 {
 			var slope, curvature float64
 			for i := from; i < to; i++ {
-				_, first, second := f.row(intercept+scores[i], outcomes[i], offsets[i], counts[i])
+				_, first, second := f.weightedRow(intercept+scores[i], outcomes[i], offsets[i], counts[i])
 				slope += first
 				curvature += second
 			}
@@ -108,10 +108,10 @@ func (c call) strata(e formula.Expr) (found bool, within []*table.Variable, err 
 	return found, within, nil
 }
 
-// strataCells returns the groups that several further strata make together.
-func (d *design) strataCells() []group {
-	if len(d.within) < 2 {
+// strataGroups returns the groups that several further strata make together.
+func (d *design) strataGroups() []group {
+	if len(d.strata) < 2 {
 		return nil
 	}
-	return crossedGroups(d.within...)
+	return crossedGroups(d.strata...)
 }

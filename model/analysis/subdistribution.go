@@ -17,7 +17,7 @@ func (c *cohort) subdistribution(other []bool) {
 	for _, day := range c.days() {
 		censored := 0.
 		for i := day.from; i < day.to; i++ {
-			censored += number(!c.died[i] && !other[i])
+			censored += indicator(!c.died[i] && !other[i])
 		}
 		if left += censored; censored > 0 {
 			times, factors = append(times, c.time[day.from]), append(factors, 1-censored/left)
@@ -30,7 +30,7 @@ func (c *cohort) subdistribution(other []bool) {
 	for _, f := range factors {
 		curve = append(curve, curve[len(curve)-1]*f)
 	}
-	c.other, c.stayed = other, func(time float64) float64 {
+	c.other, c.censoring = other, func(time float64) float64 {
 		before, _ := slices.BinarySearch(times, time)
 		return curve[before]
 	}
@@ -45,7 +45,7 @@ func (c cohort) staying(scores []float64) *derivatives {
 	sum := newDerivatives(len(c.x[0]))
 	for i, other := range c.other {
 		if other {
-			sum.addRisk(c.weight[i]*math.Exp(scores[i])/c.stayed(c.time[i]), c.x[i])
+			sum.addRisk(c.weight[i]*math.Exp(scores[i])/c.censoring(c.time[i]), c.x[i])
 		}
 	}
 	return &sum

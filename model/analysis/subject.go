@@ -19,7 +19,7 @@ type Subject struct {
 // subject finds the parts of the question.
 func (q *Question) subject() Subject {
 	e := q.parsed
-	a := Subject{Kind: e.Text, Event: q.reading.happened, Variables: q.context.Dictionary.Entries(q.Variables())}
+	a := Subject{Kind: e.Text, Event: q.scope.eventLabel, Variables: q.context.Dictionary.Entries(q.Variables())}
 	switch {
 	case len(e.Args) > 1 && e.Text == "table":
 		a.Names = []string{deparse(e.Args[0]), deparse(e.Args[1])}

@@ -30,7 +30,7 @@ func (c *call) takeSubset() (*derivation, error) {
 		return nil, err
 	}
 
-	return c.derivation(v.Name), nil
+	return c.findDerived(v.Name), nil
 }
 
 // chosen returns the rows of the subset. As in R, a patient for whom the condition is missing is not in it.
@@ -39,17 +39,17 @@ func (q *Question) chosen(rows *table.Table) *table.Table {
 		return rows
 	}
 
-	holds := q.subset.compute(rows)
+	holds := q.subset.evaluate(rows)
 	return rows.Select(func(row int) bool { return holds[row] == 1 })
 }
 
 // column returns the values of a name in all rows. NaN is a missing or useless value.
 func (q *Question) column(rows *table.Table, name string) []float64 {
-	values, useless := rows.Columns[name], q.spec.useless[name]
-	if made := q.reading.derivation(name); made != nil {
-		values = made.compute(rows)
+	values, useless := rows.Columns[name], q.spec.invalid[name]
+	if made := q.scope.findDerived(name); made != nil {
+		values = made.evaluate(rows)
 	}
-	if slices.Contains(q.reading.positive, name) {
+	if slices.Contains(q.scope.positive, name) {
 		values = slices.Clone(values)
 		for i, x := range values {
 			if x <= 0 {

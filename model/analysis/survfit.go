@@ -7,11 +7,11 @@ import (
 	"consilium/model/table"
 )
 
-// survival is Kaplan and Meier's estimate (1958, Journal of the American Statistical Association 53, 457) from the number of
+// survivalCurves is Kaplan and Meier's estimate (1958, Journal of the American Statistical Association 53, 457) from the number of
 // patients with and without the event at each time. With several causes it is the cumulative incidence of each. Groups are
 // compared by each hospital's own expected events, so the test is exact where the times of the curve are not.
-type survival struct {
-	lifeTable
+type survivalCurves struct {
+	actuarialTable
 	layers int      // further strata, or 0: the groups of the table are each compared group in each of them
 	labels []string // of the groups
 	strata bool     // groups are compared within hospitals only
@@ -44,18 +44,18 @@ func survfit(c call) (*Spec, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := survival{lifeTable: lifeTable{exact: c.Exact}}
-	if s.lifetime, err = c.causes(left); err != nil {
+	s := survivalCurves{actuarialTable: actuarialTable{exact: c.Exact}}
+	if s.survOutcome, err = readCauses(c, left); err != nil {
 		return nil, err
 	}
-	if s.from != nil {
-		return nil, left.Errorf("Surv(from, to, event) is for coxph, and survfit takes Surv(%s, %s)", s.time.Name, s.event.Name)
+	if s.entry != nil {
+		return nil, left.Errorf("Surv(from, to, event) is for coxph, and survfit takes Surv(%s, %s)", s.exit.Name, s.event.Name)
 	}
-	if s.times, err = c.times(s.time); err != nil {
+	if s.times, err = readTimes(c, s.exit); err != nil {
 		return nil, err
 	}
 	var layers, groups []*table.Variable
-	needs := s.lifetime.variables()
+	needs := s.survOutcome.variables()
 	for _, e := range summands(right) {
 		strata, within, err := c.strata(e)
 		switch {
@@ -89,15 +89,15 @@ func survfit(c call) (*Spec, error) {
 		s.labels, cells = s.by.Levels, crossedGroups(groups...)
 	}
 
-	if s.exact && !s.byDay() {
-		return nil, left.Errorf("%s needs a step in the dictionary, such as 1 for days, of which its range has at most %d", s.time.Name,
-			mostCells)
+	if s.exact && !s.isDiscrete() {
+		return nil, left.Errorf("%s needs a step in the dictionary, such as 1 for days, of which its range has at most %d", s.exit.Name,
+			maxCells)
 	}
-	return &Spec{needs: needs, groups: cells, useless: s.lifetime.useless(), analysis: s}, nil
+	return &Spec{needs: needs, groups: cells, invalid: s.survOutcome.invalid(), method: s}, nil
 }
 
-// times reads times = c(…), in ascending order.
-func (c call) times(of *table.Variable) (times []Number, err error) {
+// readTimes reads times = c(…), in ascending order.
+func readTimes(c call, of *table.Variable) (times []Number, err error) {
 	o := options{call: c, example: "survfit(Surv(days, died) ~ arm, times = c(365, 730))"}
 	for _, time := range o.numbers("times", 0, of.Range[1], 0) {
 		times = append(times, Number(time))
@@ -111,22 +111,22 @@ func (c call) times(of *table.Variable) (times []Number, err error) {
 }
 
 // compared returns how many groups a test compares.
-func (s survival) compared() int { return s.groups() / max(1, s.layers) }
+func (s survivalCurves) compared() int { return s.groups() / max(1, s.layers) }
 
 // tests compares the groups within each stratum: by the log-rank test, or by Gray's for each cause.
-func (s survival) tests(moments []moment) (list []logRankSums) {
+func (s survivalCurves) tests(moments []timePoint) (list []logRankSums) {
 	n := s.compared()
-	for cause := range max(1, len(s.causes())) {
+	for cause := range max(1, len(s.causeNames())) {
 		sums := newLogRank(n).values()
 		for first := 0; first < s.groups(); first += n {
-			own := make([]moment, len(moments))
+			own := make([]timePoint, len(moments))
 			for i, m := range moments {
-				own[i] = moment{m.time, m.risk[first : first+n], m.entered[first : first+n], m.ended[first : first+n]}
+				own[i] = timePoint{m.time, m.atRisk[first : first+n], m.entered[first : first+n], m.ended[first : first+n]}
 			}
 
 			test := logRank
-			if s.causes() != nil {
-				test = func(moments []moment, groups int) logRankSums { return gray(moments, groups, 1+cause) }
+			if s.causeNames() != nil {
+				test = func(moments []timePoint, groups int) logRankSums { return gray(moments, groups, 1+cause) }
 			}
 			for i, x := range test(own, n).values() {
 				sums[i] += x
@@ -139,7 +139,7 @@ func (s survival) tests(moments []moment) (list []logRankSums) {
 }
 
 // within reads the tests again from their sums over hospitals.
-func (s survival) within(sums []float64) (list []logRankSums) {
+func (s survivalCurves) within(sums []float64) (list []logRankSums) {
 	for length := newLogRank(s.compared()).length(); len(sums) > 0; sums = sums[length:] {
 		list = append(list, logRankOf(sums[:length], s.compared()))
 	}
@@ -147,12 +147,12 @@ func (s survival) within(sums []float64) (list []logRankSums) {
 }
 
 // Step sums the tests within hospitals, and then the life table, whose intervals depend on the number of patients.
-func (s survival) Step(known State) Step {
-	if known["logrank"] != nil {
-		return s.lifeTable.Step(known)
+func (s survivalCurves) Step(state State) Step {
+	if state["logrank"] != nil {
+		return s.actuarialTable.Step(state)
 	}
 
-	length := max(1, len(s.causes())) * newLogRank(s.compared()).length()
+	length := max(1, len(s.causeNames())) * newLogRank(s.compared()).length()
 	return store("logrank", length, func(rows *table.Table) (part []float64) {
 		for _, t := range s.tests(s.ofHospital(rows)) {
 			part = append(part, t.values()...)
@@ -161,7 +161,7 @@ func (s survival) Step(known State) Step {
 	})
 }
 
-func (s survival) Reveals() string {
+func (s survivalCurves) Reveals() string {
 	if s.exact {
 		return "For each day and group: how many patients had the event."
 	}

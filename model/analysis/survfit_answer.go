@@ -34,10 +34,10 @@ type CauseTest struct {
 }
 
 // Result returns a curve for each group and cause, medians, and whether groups differ.
-func (s survival) Result(known State) Answer {
-	a := Answer{Glance: map[string]Number{"nobs": Number(known.one("rows"))}, Intervals: !s.exact}
-	moments, events := s.ofAll(known), 0.
-	if s.causes() != nil {
+func (s survivalCurves) Result(state State) Answer {
+	a := Answer{Glance: map[string]Number{"nobs": Number(state.scalar("rows"))}, Intervals: !s.exact}
+	moments, events := s.pooled(state), 0.
+	if s.causeNames() != nil {
 		a.Events = map[string]Count{}
 	}
 	for g := range s.groups() {
@@ -45,18 +45,18 @@ func (s survival) Result(known State) Answer {
 		if s.by != nil {
 			strata = s.labels[g]
 		}
-		table := s.of(moments, g)
+		table := s.periods(moments, g)
 		if len(table) == 0 {
 			continue
 		}
-		curve := curvesOf(strata, s.causes(), table)
-		if a.Curve = append(a.Curve, curve...); s.causes() == nil {
-			a.Median = append(a.Median, median(strata, curve, a.Intervals))
+		curve := curvesOf(strata, s.causeNames(), table)
+		if a.Curve = append(a.Curve, curve...); s.causeNames() == nil {
+			a.Median = append(a.Median, medianOf(strata, curve, a.Intervals))
 		}
-		group := GroupSize{Strata: strata, N: Count(table[0].risk)}
+		group := GroupSize{Strata: strata, N: Count(table[0].atRisk)}
 		for _, t := range table {
 			events, group.Events = events+t.events(), group.Events+Count(t.events())
-			for c, cause := range s.causes() {
+			for c, cause := range s.causeNames() {
 				a.Events[cause] += Count(t.ended[1+c])
 			}
 		}
@@ -64,7 +64,7 @@ func (s survival) Result(known State) Answer {
 	}
 	a.Glance["nevent"] = Number(events)
 	if s.compared() > 1 {
-		s.compare(&a, known, moments)
+		s.compare(&a, state, moments)
 	}
 
 	a.Times, a.Summary = s.times, a.CurveAt(s.times)
@@ -72,18 +72,18 @@ func (s survival) Result(known State) Answer {
 }
 
 // compare adds the tests: within hospitals, and of all patients together where their curves are known.
-func (s survival) compare(a *Answer, known State, moments []moment) {
-	within, together := s.within(known["logrank"]), s.tests(moments)
+func (s survivalCurves) compare(a *Answer, state State, moments []timePoint) {
+	within, together := s.within(state["logrank"]), s.tests(moments)
 	if s.strata {
 		a.Note = "The test compares patients within hospitals. The curves are of all hospitals together."
 	}
-	if s.causes() == nil {
+	if s.causeNames() == nil {
 		if a.LogRankStrata = within[0].test(); s.exact && !s.strata {
 			a.LogRank = together[0].test()
 		}
 		return
 	}
-	for c, cause := range s.causes() {
+	for c, cause := range s.causeNames() {
 		a.GrayStrata = append(a.GrayStrata, CauseTest{cause, *within[c].test()})
 		if !s.strata {
 			a.Gray = append(a.Gray, CauseTest{cause, *together[c].test()})
@@ -117,7 +117,7 @@ func kaplanMeier(strata string, table []period) (curve []Point) {
 		curve = append(curve, Point{
 			Strata:   strata,
 			Time:     Number(tidy(t.time)),
-			Risk:     Count(t.risk),
+			Risk:     Count(t.atRisk),
 			Event:    Count(events),
 			Censor:   Count(t.ended[0]),
 			Estimate: Number(share),
@@ -139,7 +139,7 @@ func tidy(x float64) float64 {
 	return math.Round(x*1e9) / 1e9
 }
 
-func median(strata string, curve []Point, intervals bool) Median {
+func medianOf(strata string, curve []Point, intervals bool) Median {
 	when := func(height func(Point) Number) Number { return half(curve, intervals, height) }
 	return Median{strata, when(func(p Point) Number { return p.Estimate }), when(func(p Point) Number { return p.ConfLow }),
 		when(func(p Point) Number { return p.ConfHigh })}

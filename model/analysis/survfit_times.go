@@ -136,7 +136,7 @@ func protectedGroups(all []GroupSize, shown map[string]float64) []GroupSize {
 		if visible := Count(shown[g.Strata]); revealing && visible > 0 {
 			g.Events, g.AtLeast = visible, true
 		} else if revealing {
-			g.Events = related
+			g.Events = withheld
 		}
 	}
 	return all

@@ -18,7 +18,7 @@ func followed() (*table.Dictionary, []*table.Table) {
 		columns := map[string][]float64{}
 		for i := 200 * h; i < 200*(h+1); i++ {
 			columns["days"] = append(columns["days"], float64(1+i*37%1499))
-			columns["died"], columns["arm"] = append(columns["died"], number(i%5 < 3)), append(columns["arm"], float64(i%2))
+			columns["died"], columns["arm"] = append(columns["died"], indicator(i%5 < 3)), append(columns["arm"], float64(i%2))
 		}
 		tables[h] = &table.Table{Dictionary: d, Rows: 200, Columns: columns}
 	}

@@ -17,7 +17,7 @@ func TestNobodyIsAloneInHisPartOfTheRange(t *testing.T) {
 					}
 				}
 				tables[1].Columns["age"][him], tables[1].Columns["died"][him] = 20, float64(died)
-				b := question(t, "table1(age ~ died)", Context{Dictionary: ward, Exact: exact}).spec.analysis.(baseline)
+				b := question(t, "table1(age ~ died)", Context{Dictionary: ward, Exact: exact}).spec.method.(tableOne)
 				q := b.quartiles(State{"sums": {90, 90, 90, 0, 0, 90, 0, 0}})
 				for _, rows := range tables {
 					first[died] += q.Step(q.start(State{})).Local(rows)[6*splits]

@@ -33,12 +33,12 @@ func (e SubgroupEffect) MarshalJSON() ([]byte, error) {
 	return inOrder(fields)
 }
 
-// followUp adds what follows from the estimates and their covariance matrix: tests of whole terms, and effects within levels.
-func (a *Answer) followUp(d *design, df float64) {
+// addTermTests adds what follows from the estimates and their covariance matrix: tests of whole terms, and effects within levels.
+func addTermTests(a *Answer, d *design, df float64) {
 	if a.Covariance == nil {
 		return
 	}
-	b := coefficientsOf{a.Terms[len(a.Terms)-len(d.columns):], nil, df}
+	b := coefficientSet{a.Terms[len(a.Terms)-len(d.columns):], nil, df}
 	for _, row := range a.Covariance[len(a.Terms)-len(d.columns):] {
 		b.covariance = append(b.covariance, row[len(a.Terms)-len(d.columns):])
 	}
@@ -46,8 +46,8 @@ func (a *Answer) followUp(d *design, df float64) {
 	a.Effects = b.effects(d)
 }
 
-// coefficientsOf are those of a design's columns.
-type coefficientsOf struct {
+// coefficientSet are those of a design's columns.
+type coefficientSet struct {
 	terms      []Term
 	covariance [][]Number
 	df         float64 // of the t distribution; 0 for the normal one
@@ -56,11 +56,11 @@ type coefficientsOf struct {
 // tests returns Wald's of type II. A term is tested beside all that do not contain it. A main effect beside its interaction is
 // tested as if that were absent (Fox 2016, Applied Regression Method and Generalized Linear Models, 8.2). The statistic of a
 // term and of those that contain it is the sum of theirs and of its own.
-func (b coefficientsOf) tests(d *design) (list []TermTest) {
+func (b coefficientSet) tests(d *design) (list []TermTest) {
 	parts := make([][]string, len(d.columns))
 	for i, c := range d.columns {
 		for _, f := range c.factors {
-			parts[i] = append(parts[i], cmp.Or(d.factors[f].of, d.factors[f].name))
+			parts[i] = append(parts[i], cmp.Or(d.factors[f].spline, d.factors[f].name))
 		}
 	}
 	for i, own := range parts {
@@ -94,7 +94,7 @@ func (b coefficientsOf) tests(d *design) (list []TermTest) {
 }
 
 // wald returns βᵀV⁻¹β of some coefficients.
-func (b coefficientsOf) wald(some []int) float64 {
+func (b coefficientSet) wald(some []int) float64 {
 	var upper, estimates []float64
 	for i, at := range some {
 		estimates = append(estimates, float64(b.terms[at].Estimate))
@@ -106,11 +106,11 @@ func (b coefficientsOf) wald(some []int) float64 {
 	return cholesky.Dot(u, u)
 }
 
-// mostEffects bounds the combinations of levels in which a term is described.
-const mostEffects = 24
+// maxEffects bounds the combinations of levels in which a term is described.
+const maxEffects = 24
 
 // effects returns those of each variable that interacts with categories only, at each combination of their levels.
-func (b coefficientsOf) effects(d *design) (list []SubgroupEffect) {
+func (b coefficientSet) effects(d *design) (list []SubgroupEffect) {
 	for f, own := range d.factors {
 		var partners []*table.Variable
 		for _, term := range d.terms {
@@ -120,11 +120,11 @@ func (b coefficientsOf) effects(d *design) (list []SubgroupEffect) {
 				}
 			}
 		}
-		if partners == nil || own.of != "" || slices.ContainsFunc(partners, func(v *table.Variable) bool { return v.Levels == nil }) {
+		if partners == nil || own.spline != "" || slices.ContainsFunc(partners, func(v *table.Variable) bool { return v.Levels == nil }) {
 			continue
 		}
 		among := slices.DeleteFunc(crossedGroups(partners...), d.isEmpty)
-		if len(among) > mostEffects {
+		if len(among) > maxEffects {
 			continue
 		}
 		levels := []int{-1}
@@ -134,7 +134,7 @@ func (b coefficientsOf) effects(d *design) (list []SubgroupEffect) {
 		for _, at := range levels {
 			for _, g := range among {
 				if t := b.combined(column{}.times(d, f, at).name, d.contrast(f, at, g)); t.Estimate == t.Estimate {
-					t.Factors = factorsText(own.fitted(at))
+					t.Factors = factorsText(own.fittedFactor(at))
 					list = append(list, SubgroupEffect{t, g.String()})
 				}
 			}
@@ -166,7 +166,7 @@ func (d *design) contrast(f, at int, among group) []float64 {
 }
 
 // combined returns the sum of so many times each coefficient.
-func (b coefficientsOf) combined(name string, times []float64) Term {
+func (b coefficientSet) combined(name string, times []float64) Term {
 	estimate := 0.
 	for i, x := range times {
 		if x != 0 {
@@ -178,7 +178,7 @@ func (b coefficientsOf) combined(name string, times []float64) Term {
 }
 
 // covarianceOf returns that of two linear combinations of the coefficients.
-func (b coefficientsOf) covarianceOf(left, right []float64) (sum float64) {
+func (b coefficientSet) covarianceOf(left, right []float64) (sum float64) {
 	for i, x := range left {
 		for j, y := range right {
 			if x != 0 && y != 0 {

@@ -41,7 +41,7 @@ func (t Together) Take(known Known, sum []float64) (Known, error) {
 			continue
 		}
 		if n > len(sum) {
-			return nil, errSum
+			return nil, errBadSum
 		}
 		next, err := s.Apply(parts[i], sum[:n])
 		if err != nil {
@@ -67,7 +67,7 @@ func (t Together) Networks(known Known) (models []string, spare int) {
 			return nil, 0
 		}
 
-		models = append(models, n.name(own))
+		models = append(models, n.modelName(own))
 		if n.nextRound(own) > 0 {
 			spare = min(spare, q.spare(own, false))
 		}
@@ -88,7 +88,7 @@ func (t Together) Rounds() int {
 		if n := q.network(); n != nil {
 			rounds = max(rounds, n.rounds+4)
 		}
-		if a, ok := q.spec.analysis.(imputed); ok {
+		if a, ok := q.spec.method.(chainedEquations); ok {
 			rounds = max(rounds, a.rounds())
 		}
 	}

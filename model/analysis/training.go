@@ -57,7 +57,7 @@ func (t Together) Trainings(known Known) (all []Training) {
 		}
 
 		finish := func(m *fitted.Model) *fitted.Model {
-			return q.finish(Answer{Model: m, Rows: &Rows{Used: int(own.one("rows"))}}, int(own.one("strata"))).Model
+			return q.finish(Answer{Model: m, Rows: &Rows{Used: int(own.scalar("rows"))}}, int(own.scalar("strata"))).Model
 		}
 		training := Training{
 			Question: i, Title: q.Title, Metrics: p.metrics, Rounds: n.rounds,
@@ -124,7 +124,7 @@ func (t Together) EvaluateHere(known Known, rows *table.Table) map[int]Evaluatio
 		if q.network() == nil {
 			continue
 		}
-		if p, ok := q.network().evaluateHere(own, q.usable(q.brought(rows))); ok {
+		if p, ok := q.network().evaluateHere(own, q.usable(q.contributed(rows))); ok {
 			all[i] = evaluationOf(p)
 		}
 	}
@@ -137,7 +137,7 @@ func (t Together) EvaluateHere(known Known, rows *table.Table) map[int]Evaluatio
 func (t Together) Right(known Known, rows *table.Table) (share float64, ok bool) {
 	for i, q := range t {
 		if n := q.network(); n != nil && n.classifies() {
-			return n.right(State(t.Of(known, i)), q.usable(rows))
+			return n.accuracy(State(t.Of(known, i)), q.usable(rows))
 		}
 	}
 	return 0, false
@@ -147,7 +147,7 @@ func (t Together) Right(known Known, rows *table.Table) (share float64, ok bool)
 func (t Together) RightAlone(ctx context.Context, rows *table.Table) (share float64, ok bool) {
 	for _, q := range t {
 		if n := q.network(); n != nil && n.classifies() && !n.onShares {
-			return n.rightAlone(ctx, q.usable(rows))
+			return n.accuracyAlone(ctx, q.usable(rows))
 		}
 	}
 	return 0, false
@@ -168,7 +168,7 @@ func (q *Question) Trains(known Known) bool {
 
 // SharedTraining returns this hospital's part of that training.
 func (q *Question) SharedTraining(known Known, rows *table.Table) (SharedTraining, error) {
-	s, err := q.network().sharedInput(State(known), q.usable(q.brought(rows)))
+	s, err := q.network().sharedInput(State(known), q.usable(q.contributed(rows)))
 	return SharedTraining(s), err
 }
 
@@ -182,6 +182,6 @@ func (q *Question) trainsOnShares() bool { return q.network() != nil && q.networ
 
 // network returns the network that the question trains, or nil.
 func (q *Question) network() *network {
-	n, _ := q.spec.analysis.(*network)
+	n, _ := q.spec.method.(*network)
 	return n
 }

@@ -7,7 +7,7 @@ import (
 
 // twoSample is a Table 1 of one number in two groups, with one of the classical tests. It reveals the same sums.
 type twoSample struct {
-	baseline
+	tableOne
 	byRanks  bool // Wilcoxon's rank sum test, and else the t test
 	pooled   bool // the t test assumes equal variances
 	corrects bool // the rank sum test has a continuity correction
@@ -35,7 +35,7 @@ var tTestKind = kindSpec{
 	Refused:  "there are not two groups",
 	Results:  table1Kind.Results,
 	Modes:    modes{modeSums: nil, modeCoefficients: nil, modeAnswer: nil},
-	read:     func(c call) (*Spec, error) { return c.twoSample("var.equal") },
+	read:     func(c call) (*Spec, error) { return readTwoSample(c, "var.equal") },
 }
 
 var wilcoxKind = kindSpec{
@@ -48,67 +48,67 @@ var wilcoxKind = kindSpec{
 	Refused:  "there are not two groups",
 	Results:  table1Kind.Results,
 	Modes:    tTestKind.Modes,
-	read:     func(c call) (*Spec, error) { return c.twoSample("correct") },
+	read:     func(c call) (*Spec, error) { return readTwoSample(c, "correct") },
 }
 
-// twoSample reads t.test(y ~ group) or wilcox.test(y ~ group), which has one option.
-func (c call) twoSample(option string) (*Spec, error) {
+// readTwoSample reads t.test(y ~ group) or wilcox.test(y ~ group), which has one option.
+func readTwoSample(c call, option string) (*Spec, error) {
 	o := options{call: c, example: c.Text + "(bmi ~ sex)"}
 	left, right, err := c.formula(o.example, option)
 	if err != nil {
 		return nil, err
 	}
-	if _, err := c.measure(left); err != nil {
+	if _, err := c.numeric(left); err != nil {
 		return nil, err
 	}
 
 	t := twoSample{byRanks: option == "correct"}
 	_, given := o.value(option)
-	t.pooled, t.corrects = o.yes(option), o.yes(option) || !given
+	t.pooled, t.corrects = o.flag(option), o.flag(option) || !given
 	if o.err != nil {
 		return nil, o.err
 	}
 
 	c.Args = c.Args[:1]
-	q, err := table1(c)
+	spec, err := table1(c)
 	if err != nil {
 		return nil, err
 	}
 
-	t.baseline = q.analysis.(baseline)
-	if len(t.variables) != 1 || len(t.by.Levels) > 2 && !t.sparse && q.by == nil {
+	t.tableOne = spec.method.(tableOne)
+	if len(t.variables) != 1 || len(t.by.Levels) > 2 && !t.sparse && spec.by == nil {
 		return nil, right.Errorf("%s compares one number in two groups, as in %s", c.Text, o.example)
 	}
-	q.analysis = t
+	spec.method = t
 
-	return q, nil
+	return spec, nil
 }
 
 // Result adds the test to the table.
-func (t twoSample) Result(known State) Answer {
-	a, b := t.baseline.Result(known), t.shown(known)
+func (t twoSample) Result(state State) Answer {
+	a, b := t.tableOne.Result(state), t.disclosable(state)
 	if b.by == nil || len(b.variables) == 0 {
 		return Answer{Refused: "the groups cannot be compared. " + a.Note}
 	}
 
-	all := b.samples(known, 0)
+	all := b.samples(state, 0)
 	groups := withPatients(all)
 	switch {
 	case len(groups) != 2 || groups[0].n < 2 || groups[1].n < 2:
 		return Answer{Refused: "the test needs two groups of " + b.by.Name + " with patients: choose them with subset = …, " +
 			"or ask table1"}
-	case joined(groups).variance < 1e-20*groups[0].mean*groups[0].mean || joined(groups).variance == 0:
+	case pooledMoments(groups).variance < 1e-20*groups[0].mean*groups[0].mean || pooledMoments(groups).variance == 0:
 		return Answer{Refused: b.variables[0].Name + " is the same in all patients"}
 	case t.byRanks:
-		a.TwoSample = t.rankSum(known["ranks"], slices.Index(all, groups[0]), groups[0].n, groups[1].n)
+		a.TwoSample = t.rankSum(state["ranks"], slices.Index(all, groups[0]), groups[0].n, groups[1].n)
 	default:
 		a.TwoSample = t.means(groups[0], groups[1])
 	}
 
 	if t.byRanks && !t.exact {
-		a.noted("The test is approximate: ranks come from intervals of about 10 patients.")
+		addNote(&a, "The test is approximate: ranks come from intervals of about 10 patients.")
 	} else if t.byRanks && max(groups[0].n, groups[1].n) < 50 {
-		a.noted("The p value is the normal approximation, where R has the exact distribution unless there are ties.")
+		addNote(&a, "The p value is the normal approximation, where R has the exact distribution unless there are ties.")
 	}
 	a.Tests = nil
 
@@ -116,7 +116,7 @@ func (t twoSample) Result(known State) Answer {
 }
 
 // means is the t test (Student 1908, Biometrika 6, 1; Welch 1947, Biometrika 34, 28).
-func (t twoSample) means(x, y sample) *TwoSample {
+func (t twoSample) means(x, y sampleMoments) *TwoSample {
 	vx, vy := x.variance/x.n, y.variance/y.n
 	method, variance, df := "Welch's t test", vx+vy, (vx+vy)*(vx+vy)/(vx*vx/(x.n-1)+vy*vy/(y.n-1))
 	if t.pooled {
@@ -129,10 +129,10 @@ func (t twoSample) means(x, y sample) *TwoSample {
 }
 
 // rankSum is the normal approximation of Wilcoxon's test, with the variance of the midranks (1945, Biometrics Bulletin 1, 80). The
-// sums are those of [ranks], in which a rank is a share of all patients.
+// sums are those of [rankTest], in which a rank is a share of all patients.
 func (t twoSample) rankSum(sums []float64, first int, n1, n2 float64) *TwoSample {
 	n, last := n1+n2, len(sums)-1
-	all, squares := n*total(sums[:last]), n*n*sums[last]
+	all, squares := n*sumOf(sums[:last]), n*n*sums[last]
 	variance := n1 * n2 / (n * (n - 1)) * (squares - all*all/n)
 
 	difference := n*sums[first] - n1*all/n
@@ -149,6 +149,6 @@ func (t twoSample) rankSum(sums []float64, first int, n1, n2 float64) *TwoSample
 }
 
 // withPatients leaves out empty groups.
-func withPatients(samples []sample) []sample {
-	return slices.DeleteFunc(slices.Clone(samples), func(s sample) bool { return s.n == 0 })
+func withPatients(samples []sampleMoments) []sampleMoments {
+	return slices.DeleteFunc(slices.Clone(samples), func(s sampleMoments) bool { return s.n == 0 })
 }

@@ -18,21 +18,21 @@ import (
 type weighted struct {
 	Method
 	weighting
-	question *Spec // whose groups are counted
-	exact    bool  // one person has all tables: nothing is hidden, and the largest weight has all its digits
+	spec  *Spec // whose groups are counted
+	exact bool  // one person has all tables: nothing is hidden, and the largest weight has all its digits
 }
 
 // own returns what is known of the weights, with what the propensity model needs besides.
-func (w weighted) own(known State) State {
-	return known.part("weighting").with("rows", known["rows"]...).with("strata", known["strata"]...)
+func (w weighted) own(state State) State {
+	return state.part("weighting").with("rows", state["rows"]...).with("strata", state["strata"]...)
 }
 
-func (w weighted) groups(known State) []weightedGroup { return w.question.weighed(known, w.exact) }
+func (w weighted) groups(state State) []weightedGroup { return w.spec.weightedGroups(state, w.exact) }
 
 // Step fits the propensity model, bounds the largest weight of each group, and checks the groups' sizes in units of that weight.
 // Only then does the method itself begin.
-func (w weighted) Step(known State) Step {
-	own := w.own(known)
+func (w weighted) Step(state State) Step {
+	own := w.own(state)
 	if w.propensity != nil {
 		if s := w.propensity.model.Step(own); s.Len > 0 {
 			return w.propensityStep(s)
@@ -41,18 +41,18 @@ func (w weighted) Step(known State) Step {
 
 	var s Step
 	switch {
-	case w.refused(known) != "":
+	case w.refused(state) != "":
 		return Step{}
 	case own["largest"] == nil:
-		s = w.boundStep(w.groups(known)).under("weighting")
-	case w.exact && own.one("refined") < refinements:
+		s = w.boundStep(w.groups(state)).under("weighting")
+	case w.exact && own.scalar("refined") < refinements:
 		s = refineStep(own).under("weighting")
 	case !w.exact && own["sizes"] == nil:
-		s = sizeStep(w.groups(known), own["largest"]).under("weighting")
+		s = sizeStep(w.groups(state), own["largest"]).under("weighting")
 	case own["totals"] == nil:
-		s = concat(store("totals", 2*w.arms(), w.totals).under("weighting"), w.Method.Step(known))
+		s = concat(store("totals", 2*w.arms(), w.totals).under("weighting"), w.Method.Step(state))
 	default:
-		s = w.Method.Step(known)
+		s = w.Method.Step(state)
 	}
 
 	return s.over(func(rows *table.Table) *table.Table {
@@ -64,18 +64,18 @@ func (w weighted) Step(known State) Step {
 
 // propensityStep stores a step of the propensity model with the weights' state.
 func (w weighted) propensityStep(s Step) Step {
-	return Step{Len: s.Len, Local: s.Local, Apply: func(known State, sum []float64) (State, error) {
-		next, err := s.Apply(w.own(known), sum)
+	return Step{Len: s.Len, Local: s.Local, Apply: func(state State, sum []float64) (State, error) {
+		next, err := s.Apply(w.own(state), sum)
 		delete(next, "rows")
 		delete(next, "strata")
-		return known.join("weighting", next), err
+		return state.join("weighting", next), err
 	}}
 }
 
 // boundStep counts the hospitals by the bound that their largest weight in each group is below.
 func (w weighted) boundStep(groups []weightedGroup) Step {
 	bin := func(largest float64) int {
-		step := bounds - 1
+		step := weightBounds - 1
 		for step > 0 && w.bound(step) < largest {
 			step--
 		}
@@ -83,21 +83,21 @@ func (w weighted) boundStep(groups []weightedGroup) Step {
 	}
 
 	return Step{
-		Len: bounds * len(groups),
+		Len: weightBounds * len(groups),
 		Local: func(rows *table.Table) (part []float64) {
 			for _, g := range groups {
-				part = append(part, place(g.patients(rows), bounds, bin)...)
+				part = append(part, largestWeightBin(g.patients(rows), weightBounds, bin)...)
 			}
 			return part
 		},
 		Apply: func(own State, sum []float64) (State, error) {
 			var largest []float64
-			for hospitals := range slices.Chunk(sum, bounds) {
-				if largest = append(largest, w.bound(earliest(hospitals))); total(hospitals) == 0 {
+			for hospitals := range slices.Chunk(sum, weightBounds) {
+				if largest = append(largest, w.bound(earliest(hospitals))); sumOf(hospitals) == 0 {
 					largest[len(largest)-1] = 0 // the group is empty
 				}
 			}
-			return own.with("largest", largest...).with("width", largest[0]), counts(sum)
+			return own.with("largest", largest...).with("width", largest[0]), checkCounts(sum)
 		},
 	}
 }
@@ -105,14 +105,16 @@ func (w weighted) boundStep(groups []weightedGroup) Step {
 // refineStep finds three more digits of the largest weight of all.
 func refineStep(own State) Step {
 	return Step{
-		Len: parts,
+		Len: refinementBins,
 		Local: func(rows *table.Table) []float64 {
-			return place(rows, parts, func(largest float64) int { return int((own.one("largest") - largest) / own.one("width") * parts) })
+			return largestWeightBin(rows, refinementBins, func(largest float64) int {
+				return int((own.scalar("largest") - largest) / own.scalar("width") * refinementBins)
+			})
 		},
 		Apply: func(own State, sum []float64) (State, error) {
-			width := own.one("width") / parts
-			own = own.with("largest", own.one("largest")-float64(float64(earliest(sum))*width)).with("width", width)
-			return own.with("refined", own.one("refined")+1), counts(sum)
+			width := own.scalar("width") / refinementBins
+			own = own.with("largest", own.scalar("largest")-float64(float64(earliest(sum))*width)).with("width", width)
+			return own.with("refined", own.scalar("refined")+1), checkCounts(sum)
 		},
 	}
 }
@@ -123,7 +125,7 @@ func sizeStep(groups []weightedGroup, largest []float64) Step {
 		for i, g := range groups {
 			patients := 0
 			if some := g.patients(rows); some.Rows > 0 {
-				patients = int(math.Round(total(weightsOf(some)) / largest[i]))
+				patients = int(math.Round(sumOf(weightsOf(some)) / largest[i]))
 			}
 			part = append(part, disclosure.SizeOf(patients, false)...)
 		}
@@ -133,23 +135,23 @@ func sizeStep(groups []weightedGroup, largest []float64) Step {
 
 // Largest weights are first compared with bounds, and then looked for in parts of what is below.
 const (
-	bounds      = 96
-	parts       = 1000
-	refinements = 3
+	weightBounds   = 96
+	refinementBins = 1000
+	refinements    = 3
 )
 
 // bound returns the fourth root of 2 times the next one, with the same bits everywhere. The first one is the largest possible
 // weight.
 func (w weighted) bound(step int) float64 {
-	most := math.Ldexp(1, 16)
+	largest := math.Ldexp(1, 16)
 	if w.given != nil {
-		most = w.given.Range[1]
+		largest = w.given.Range[1]
 	}
-	return math.Ldexp(most*[]float64{1, 0.8408964152537145, 0.7071067811865476, 0.5946035575013605}[step%4], -step/4)
+	return math.Ldexp(largest*[]float64{1, 0.8408964152537145, 0.7071067811865476, 0.5946035575013605}[step%4], -step/4)
 }
 
-// place has a 1 where the largest weight belongs.
-func place(rows *table.Table, places int, of func(largest float64) int) []float64 {
+// largestWeightBin has a 1 where the largest weight belongs.
+func largestWeightBin(rows *table.Table, places int, of func(largest float64) int) []float64 {
 	part := make([]float64, places)
 	if rows.Rows > 0 {
 		part[min(max(of(slices.Max(weightsOf(rows))), 0), places-1)] = 1
@@ -164,14 +166,14 @@ func earliest(hospitals []float64) int {
 
 // refused says why there are no weights, or names a group in which few patients have most of them. It is empty if there is
 // neither.
-func (w weighted) refused(known State) string {
+func (w weighted) refused(state State) string {
 	if w.propensity != nil {
-		if why := w.propensity.uncertain(w.own(known)); why != "" {
+		if why := w.propensity.uncertain(w.own(state)); why != "" {
 			return why
 		}
 	}
-	for _, g := range w.question.heavy(known, w.exact) {
-		if !g.isEverybody() && g.between == nil && slices.Contains(w.question.each, g.variable().Name) {
+	for _, g := range w.spec.dominatedGroups(state, w.exact) {
+		if !g.isEverybody() && g.interval == nil && slices.Contains(w.spec.optional, g.variable().Name) {
 			continue // it is left out of a table
 		}
 		where, why := "", "make the largest weights smaller in the dictionary"
@@ -196,33 +198,33 @@ func (w weighted) Reveals() string {
 }
 
 // Result adds the weights to the analysis's answer.
-func (w weighted) Result(known State) Answer {
-	if why := w.refused(known); why != "" {
+func (w weighted) Result(state State) Answer {
+	if why := w.refused(state); why != "" {
 		return Answer{Refused: why}
 	}
-	a, own := w.Method.Result(known), w.own(known)
-	told := &Weights{Largest: Number(own.one("largest"))}
+	a, own := w.Method.Result(state), w.own(state)
+	summary := &Weights{Largest: Number(own.scalar("largest"))}
 	for arm := range w.arms() {
 		sum, squares := own["totals"][2*arm], own["totals"][2*arm+1]
-		told.Sum += Number(sum)
-		told.Effective = append(told.Effective, Number(sum*sum/squares))
+		summary.Sum += Number(sum)
+		summary.Effective = append(summary.Effective, Number(sum*sum/squares))
 	}
 	if w.propensity != nil {
-		told.Propensity = w.propensity.model.Result(own).Terms
-		told.Treatment, told.Groups = w.propensity.model.outcome.Name, w.propensity.model.outcome.Levels
-		if told.Groups == nil {
-			told.Groups = []string{"0", "1"}
+		summary.Propensity = w.propensity.model.Result(own).Terms
+		summary.Treatment, summary.Groups = w.propensity.model.outcome.Name, w.propensity.model.outcome.Levels
+		if summary.Groups == nil {
+			summary.Groups = []string{"0", "1"}
 		}
 	}
 	note, least := "", own["totals"][0]
 	if w.arms() > 1 {
 		least = min(least, own["totals"][2])
 	}
-	if w.exact && own.one("largest") > least/disclosure.FewestPatients {
+	if w.exact && own.scalar("largest") > least/disclosure.FewestPatients {
 		note = " The largest weight is more than a tenth of what a group has in all: the answer rests on few patients."
 	}
 	if a.Refused == "" {
-		a.Weights, a.Note = told, strings.TrimSpace(a.Note+note)
+		a.Weights, a.Note = summary, strings.TrimSpace(a.Note+note)
 	}
 	return a
 }

@@ -19,36 +19,36 @@ type weightedGroup struct {
 	byWeight bool
 }
 
-// weighed returns the groups whose weights are checked: all patients, those at each level, and those that numbers separate.
-func (q *Spec) weighed(known State, exact bool) []weightedGroup {
+// weightedGroups returns the groups whose weights are checked: all patients, those at each level, and those that numbers separate.
+func (spec *Spec) weightedGroups(state State, exact bool) []weightedGroup {
 	all := []weightedGroup{{}}
 	if exact {
 		return all
 	}
 
 	var ofNumbers []weightedGroup
-	for _, g := range q.groups {
+	for _, g := range spec.groups {
 		switch {
 		case g.number == nil:
 			all = append(all, weightedGroup{group: g})
-		case g.between != nil && g.between.isInner():
+		case g.interval != nil && g.interval.isInner():
 			ofNumbers = append(ofNumbers, weightedGroup{group: g})
 		case !g.clusters:
 			ofNumbers = append(ofNumbers, weightedGroup{group: g}, weightedGroup{group: g, byWeight: true})
 		}
 	}
 
-	if len(known.part("weighting")["largest"]) == len(all) { // release 0.2.0 began this study, and checked levels only
+	if len(state.part("weighting")["largest"]) == len(all) { // release 0.2.0 began this study, and checked levels only
 		return all
 	}
 	return append(all, ofNumbers...)
 }
 
-// heavy returns the groups in which one patient has more than a tenth of the weight.
-func (q *Spec) heavy(known State, exact bool) (groups []group) {
-	own := known.part("weighting")
-	for i, g := range q.weighed(known, exact) {
-		if own["sizes"] != nil && own["largest"][i] > 0 && total(disclosure.SizeAt(own["sizes"], i)) < disclosure.FewestPatients {
+// dominatedGroups returns the groups in which one patient has more than a tenth of the weight.
+func (spec *Spec) dominatedGroups(state State, exact bool) (groups []group) {
+	own := state.part("weighting")
+	for i, g := range spec.weightedGroups(state, exact) {
+		if own["sizes"] != nil && own["largest"][i] > 0 && sumOf(disclosure.SizeAt(own["sizes"], i)) < disclosure.FewestPatients {
 			groups = append(groups, g.group)
 		}
 	}
@@ -63,7 +63,7 @@ func (g weightedGroup) patients(rows *table.Table) *table.Table {
 
 	values := rows.Columns[g.number.Name]
 	some := rows.Select(func(row int) bool { return g.has(rows, row) && !math.IsNaN(values[row]) })
-	if some.Rows == 0 || g.between != nil && g.between.isInner() {
+	if some.Rows == 0 || g.interval != nil && g.interval.isInner() {
 		return some
 	}
 
@@ -98,7 +98,7 @@ func weightedMedian(values, weights []float64) float64 {
 	}
 	slices.SortFunc(order, func(a, b int) int { return cmp.Compare(values[a], values[b]) })
 
-	rest := total(weights) / 2
+	rest := sumOf(weights) / 2
 	for _, i := range order {
 		if rest -= weights[i]; rest < 0 {
 			return values[i]

@@ -38,16 +38,16 @@ type weighting struct {
 	propensity *propensity
 }
 
-// weighting reads weights = weight and weights = ps(arm ~ age), or returns nil.
-func (o *options) weighting() *weighting {
+// readWeighting reads weights = weight and weights = ps(arm ~ age), or returns nil.
+func readWeighting(o *options) *weighting {
 	v, ok := o.value("weights")
 	if !ok {
 		return nil
 	}
 	if v.Kind == formula.Call {
-		return &weighting{propensity: o.propensity(v)}
+		return &weighting{propensity: readPropensity(o, v)}
 	}
-	given, err := o.measure(v)
+	given, err := o.numeric(v)
 	switch {
 	case err != nil && o.err == nil:
 		o.err = err
@@ -58,26 +58,26 @@ func (o *options) weighting() *weighting {
 }
 
 // weigh makes patients count as the weights say. Patients with the weight 0 are not in the question.
-func weigh(q *Spec, w *weighting, exact bool) {
+func weigh(spec *Spec, w *weighting, exact bool) {
 	if w.propensity != nil {
-		q.needs = union(q.needs, w.propensity.variables())
-		q.groups = append(q.groups, w.propensity.model.design.cells()...)
+		spec.needs = union(spec.needs, w.propensity.variables())
+		spec.groups = append(spec.groups, w.propensity.model.design.interactionGroups()...)
 	} else {
-		q.needs = union(q.needs, []string{w.given.Name})
-		if q.useless == nil {
-			q.useless = map[string]func(*table.Table, int) bool{}
+		spec.needs = union(spec.needs, []string{w.given.Name})
+		if spec.invalid == nil {
+			spec.invalid = map[string]func(*table.Table, int) bool{}
 		}
-		q.useless[w.given.Name] = func(rows *table.Table, row int) bool { return rows.Columns[w.given.Name][row] == 0 }
+		spec.invalid[w.given.Name] = func(rows *table.Table, row int) bool { return rows.Columns[w.given.Name][row] == 0 }
 	}
-	q.analysis = weighted{q.analysis, *w, q, exact}
+	spec.method = weighted{spec.method, *w, spec, exact}
 }
 
 // of returns the weight of each row.
-func (w weighting) of(known State, rows *table.Table) []float64 {
+func (w weighting) of(state State, rows *table.Table) []float64 {
 	if w.given != nil {
 		return rows.Columns[w.given.Name]
 	}
-	return w.propensity.weights(known, rows)
+	return w.propensity.weights(state, rows)
 }
 
 // arms returns the groups whose weights are described: treatments, or all patients.
@@ -105,20 +105,20 @@ func (w weighting) totals(rows *table.Table) []float64 {
 // withWeights extends the reader of a kind by the argument weights, which that reader has to accept or refuse.
 func withWeights(read reader) reader {
 	return func(c call) (*Spec, error) {
-		q, err := read(c)
+		spec, err := read(c)
 		if err != nil {
 			return nil, err
 		}
 
 		o := options{call: c}
-		w := o.weighting()
+		w := readWeighting(&o)
 		if o.err != nil {
 			return nil, o.err
 		}
 		if w != nil {
-			weigh(q, w, c.Exact)
+			weigh(spec, w, c.Exact)
 		}
 
-		return q, nil
+		return spec, nil
 	}
 }

@@ -21,26 +21,26 @@ type ZPH struct {
 
 // transforms returns the functions g that R has: one minus the survival of all, the time itself, and its logarithm. The first
 // takes a range of times that can be counted through.
-func (p proportionalHazards) transforms() []string {
-	if c := p.curve(); !c.exact && !c.narrow() {
+func (p coxModel) transforms() []string {
+	if c := p.lifeTable(); !c.exact && !c.fitsGrid() {
 		return []string{"identity", "log"}
 	}
 	return []string{"km", "identity", "log"}
 }
 
-// usual returns how long patients are usually observed.
-func (p proportionalHazards) usual(known State) scale {
-	return scales([]span{spanOf(0, p.time.Range[1])}, known["observed"], known.one("rows"))[0]
+// timeScale returns how long patients are usually observed.
+func (p coxModel) timeScale(state State) scale {
+	return scales([]span{spanOf(0, p.exit.Range[1])}, state["observed"], state.scalar("rows"))[0]
 }
 
 // transformed returns g(time) for each g.
-func (p proportionalHazards) transformed(known State) (functions []func(time float64) float64) {
-	usual := p.usual(known)
+func (p coxModel) transformed(state State) (functions []func(time float64) float64) {
+	usual := p.timeScale(state)
 	if slices.Contains(p.transforms(), "km") {
-		functions = append(functions, p.curve().gone(known))
+		functions = append(functions, p.lifeTable().failureCurve(state))
 	}
-	first := max(p.time.Step, 1e-6*usual.center) // R has no logarithm of 0
-	return append(functions, usual.of, func(time float64) float64 { return math.Log(max(time, first) / usual.center) })
+	first := max(p.exit.Step, 1e-6*usual.center) // R has no logarithm of 0
+	return append(functions, usual.standardise, func(time float64) float64 { return math.Log(max(time, first) / usual.center) })
 }
 
 // zphLength returns how many numbers a transform takes, with so many columns.
@@ -67,13 +67,13 @@ func (c cohort) zph(scores []float64, functions []func(time float64) float64) (s
 			d.variance(d.weight*at, mean, beside)
 			d.variance(d.weight*at*at, mean, own)
 		}
-		sums = append(append(append(sums, score...), beside.second...), own.second...)
+		sums = append(append(append(sums, score...), beside.hessian...), own.hessian...)
 	}
 	return sums
 }
 
-// proportional returns the tests of each variable and of all together, from those sums and the information of the model.
-func (p proportionalHazards) proportional(information, sums []float64) (tests []ZPH) {
+// zphTests returns the tests of each variable and of all together, from those sums and the information of the model.
+func (p coxModel) zphTests(information, sums []float64) (tests []ZPH) {
 	d := p.design
 	k := len(d.columns)
 	terms := d.termsOf(k)
@@ -122,11 +122,11 @@ func scoreTest(k int, columns []int, information, score, beside, own []float64) 
 	for i, c := range columns {
 		scores[k+i] = score[c]
 	}
-	f := factors(joint, order)
+	f := factorise(joint, order)
 	u := f.Forward(scores)
 	df := len(columns)
 	for _, j := range f.Dependent {
-		df -= int(number(j >= k))
+		df -= int(indicator(j >= k))
 	}
 	return chiSquared(cholesky.Dot(u, u), df)
 }
