@@ -49,12 +49,13 @@ func TestOutcomeByACondition(t *testing.T) {
 }
 
 func TestOptions(t *testing.T) {
+	dictionary := &table.Dictionary{Variables: []table.Variable{{Name: "arm", Levels: []string{"usual", "new"}}}}
 	read := func(text string) *options {
 		e, err := formula.Parse(text)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return &options{call: call{Expr: e, settings: settings{Dictionary: ward}}, example: "f(y ~ x, a = 1)"}
+		return &options{call: call{Expr: e, settings: settings{Dictionary: dictionary}}, example: "f(y ~ x, a = 1)"}
 	}
 	o := read(`f(y ~ x, kind = "B", other = A, yes = TRUE, no = F, ends = c(-1, 2.5), by = arm, ps(arm ~ age))`)
 	if o.choice("kind", "A", "A", "B") != "B" || o.choice("other", "B", "A", "B") != "A" || o.choice("none", "C", "A") != "C" ||

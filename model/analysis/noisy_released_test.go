@@ -40,7 +40,7 @@ func TestNoisyStatesOfRelease020(t *testing.T) {
 		begun, err = n.Take(begun, n.Add(begun, tables[0]))
 		require.NoError(t, err)
 	}
-	if a := n.Answer(begun)[0]; a.Refused != "" || math.Abs(cost-0.2*(1-releasedShare)) > 1e-12 {
+	if a := n.Answer(begun)[0]; a.Refused != "" || math.Abs(cost-0.2*(1-0.12)) > 1e-12 {
 		t.Errorf("a fit that the release began costs %v more, and is refused with %q", cost, a.Refused)
 	}
 }

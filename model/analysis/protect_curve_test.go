@@ -48,7 +48,7 @@ func TestCurveTellsNoSmallCount(t *testing.T) {
 				ended:   [][]float64{{float64(random.IntN(12)), float64(random.IntN(12))}},
 			}
 		}
-		a := Answer{Curve: kaplanMeier("all", actuarialTable{}.periods(atRisk(moments, 1), 0)), Intervals: true, Glance: map[string]Number{}}
+		a := Answer{Curve: curvesOf("all", nil, actuarialTable{}.periods(atRisk(moments, 1), 0)), Intervals: true, Glance: map[string]Number{}}
 		for _, p := range a.Curve {
 			a.Glance["nevent"] += Number(p.Event)
 		}
