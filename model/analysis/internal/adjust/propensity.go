@@ -1,0 +1,96 @@
+package adjust
+
+import (
+	"math"
+
+	"consilium/model/analysis/internal/design"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/analysis/internal/glm"
+	"consilium/model/analysis/internal/rcall"
+	"consilium/model/formula"
+	"consilium/model/table"
+)
+
+// propensity weights compare treatments in similar patients. A patient counts the more, the less likely his treatment was
+// (Robins, Hernán, Brumback 2000, Epidemiology 11, 550). A logistic model of all hospitals gives that probability, and each
+// hospital weights its own patients.
+type propensity struct {
+	model      glm.Regression
+	estimand   string  // whose effect is estimated
+	stabilized bool    // times the share of patients who got the same, so that weights are 1 on average
+	trim       float64 // what is above becomes it
+}
+
+// estimands are the weights of untreated and of treated patients, by the probability of treatment. They give the effect in all
+// patients, in the treated, in the untreated, and in those for whom both were likely (Li, Morgan, Zaslavsky 2018, Journal of
+// the American Statistical Association 113, 390).
+var estimands = map[string][2]func(p float64) float64{
+	"ATE": {func(p float64) float64 { return 1 / (1 - p) }, func(p float64) float64 { return 1 / p }},
+	"ATT": {func(p float64) float64 { return p / (1 - p) }, func(float64) float64 { return 1 }},
+	"ATC": {func(float64) float64 { return 1 }, func(p float64) float64 { return (1 - p) / p }},
+	"ATO": {func(p float64) float64 { return p }, func(p float64) float64 { return 1 - p }},
+}
+
+const propensityExample = "ps(arm ~ age + sex)"
+
+// readPropensity reads ps(arm ~ …, estimand = "ATT", stabilized = TRUE, trim = 10).
+func readPropensity(o *rcall.Options, e formula.Expr) *propensity {
+	c := o.Inside(e)
+	if e.Text != "ps" {
+		o.Fail(e, "weights are those of a variable, or of %s", propensityExample)
+		return nil
+	}
+	left, right, err := c.Formula(propensityExample, "estimand", "stabilized", "trim")
+	own, p := rcall.Options{Call: c, Example: propensityExample, Err: err}, &propensity{}
+	if err == nil {
+		p.estimand = own.Choice("estimand", "ATE", "ATE", "ATT", "ATC", "ATO")
+		p.stabilized = own.Flag("stabilized")
+		p.trim = own.Number("trim", math.MaxFloat64, 1, math.MaxFloat64, 0)
+		p.model = glm.Regression{Model: fit.Model{Likelihood: fit.Binomial}, Exact: c.Exact, LikelihoodOnly: true}
+		if p.model.Outcome, err = c.Binary(left); err == nil {
+			p.model.Design, err = design.Read(c, right)
+		}
+	}
+	switch {
+	case own.Err == nil && err != nil:
+		own.Err = err
+	case own.Err == nil && p.stabilized && p.estimand != "ATE":
+		own.Fail(e, "stabilized is for estimand = \"ATE\"")
+	}
+	if o.Err == nil {
+		o.Err = own.Err
+	}
+	return p
+}
+
+// variables returns those of the model.
+func (p *propensity) variables() []string {
+	return append([]string{p.model.Outcome.Name}, p.model.Design.Variables()...)
+}
+
+// weights returns those of this hospital's patients, when the model is known.
+func (p *propensity) weights(state engine.State, rows *table.Table) []float64 {
+	scores, treatments := p.model.Scaled(state).Scores(state.Part(fit.KeyModel)[fit.KeyWeights], rows)
+	weights, share := make([]float64, rows.Rows), state.Scalar(fit.KeyEvents)/state.Scalar(engine.KeyRows)
+	for i, score := range scores {
+		treated := int(treatments[i])
+		weights[i] = estimands[p.estimand][treated](1 / (1 + math.Exp(-score)))
+		if p.stabilized {
+			weights[i] *= []float64{1 - share, share}[treated]
+		}
+		weights[i] = min(weights[i], p.trim)
+	}
+	return weights
+}
+
+// uncertain says why the model gives no weights. It is empty if it does.
+func (p *propensity) uncertain(state engine.State) string {
+	if state.Part(fit.KeyModel).Scalar(fit.KeyStatus) == fit.Found {
+		return ""
+	}
+	if a := p.model.Result(state); a.Refused != "" {
+		return "ps(…) has no model: " + a.Refused
+	}
+	return "ps(…) tells with certainty which treatment some patients got, so the groups do not overlap: leave out what decides it"
+}

@@ -1,0 +1,235 @@
+package adjust
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/num"
+	"consilium/model/analysis/result"
+	"consilium/model/disclosure"
+	"consilium/model/table"
+)
+
+// weighted is an analysis of patients who have weights.
+//
+// A weight chooses patients as a condition does: where one patient has nearly all of a group's, sums over the group are his
+// own. So no patient may have more than a tenth of the weight of any group. To check that before anything is summed with
+// weights, each group is counted in patients of its largest weight. That weight itself is known to within a fifth.
+type weighted struct {
+	engine.Method
+	weighting
+	spec  *engine.Spec // whose groups are counted
+	exact bool         // one person has all tables: nothing is hidden, and the largest weight has all its digits
+}
+
+// own returns what is known of the weights, with what the propensity model needs besides.
+func (w weighted) own(state engine.State) engine.State {
+	return state.Part(engine.KeyWeighting).With(engine.KeyRows, state[engine.KeyRows]...).With(engine.KeyStrata, state[engine.KeyStrata]...)
+}
+
+func (w weighted) groups(state engine.State) []engine.WeightedGroup {
+	return w.spec.WeightedGroups(state, w.exact)
+}
+
+// Step fits the propensity model, bounds the largest weight of each group, and checks the groups' sizes in units of that weight.
+// Only then does the method itself begin.
+func (w weighted) Step(state engine.State) engine.Step {
+	own := w.own(state)
+	if w.propensity != nil {
+		if s := w.propensity.model.Step(own); s.Len > 0 {
+			return w.propensityStep(s)
+		}
+	}
+
+	var s engine.Step
+	switch {
+	case w.refused(state) != "":
+		return engine.Step{}
+	case own[engine.KeyLargest] == nil:
+		s = w.boundStep(w.groups(state)).Under(engine.KeyWeighting)
+	case w.exact && own.Scalar(keyRefined) < refinements:
+		s = refineStep(own).Under(engine.KeyWeighting)
+	case !w.exact && own[engine.KeySizes] == nil:
+		s = sizeStep(w.groups(state), own[engine.KeyLargest]).Under(engine.KeyWeighting)
+	case own[keyTotals] == nil:
+		s = engine.Concat(engine.Store(keyTotals, 2*w.arms(), w.totals).Under(engine.KeyWeighting), w.Method.Step(state))
+	default:
+		s = w.Method.Step(state)
+	}
+
+	return s.Over(func(rows *table.Table) *table.Table {
+		rows = rows.Select(func(int) bool { return true })
+		rows.Columns[engine.WeightName] = w.of(own, rows)
+		return rows
+	})
+}
+
+// propensityStep stores a step of the propensity model with the weights' state.
+func (w weighted) propensityStep(s engine.Step) engine.Step {
+	return engine.Step{Len: s.Len, Local: s.Local, Apply: func(state engine.State, sum []float64) (engine.State, error) {
+		next, err := s.Apply(w.own(state), sum)
+		delete(next, engine.KeyRows)
+		delete(next, engine.KeyStrata)
+		return state.Join(engine.KeyWeighting, next), err
+	}}
+}
+
+// boundStep counts the hospitals by the bound that their largest weight in each group is below.
+func (w weighted) boundStep(groups []engine.WeightedGroup) engine.Step {
+	bin := func(largest float64) int {
+		step := weightBounds - 1
+		for step > 0 && w.bound(step) < largest {
+			step--
+		}
+		return step
+	}
+
+	return engine.Step{
+		Len: weightBounds * len(groups),
+		Local: func(rows *table.Table) (part []float64) {
+			for _, g := range groups {
+				part = append(part, largestWeightBin(g.Patients(rows), weightBounds, bin)...)
+			}
+			return part
+		},
+		Apply: func(own engine.State, sum []float64) (engine.State, error) {
+			var largest []float64
+			for hospitals := range slices.Chunk(sum, weightBounds) {
+				if largest = append(largest, w.bound(earliest(hospitals))); num.Sum(hospitals) == 0 {
+					largest[len(largest)-1] = 0 // the group is empty
+				}
+			}
+			return own.With(engine.KeyLargest, largest...).With(keyWidth, largest[0]), engine.CheckCounts(sum)
+		},
+	}
+}
+
+// refineStep finds three more digits of the largest weight of all.
+func refineStep(own engine.State) engine.Step {
+	return engine.Step{
+		Len: refinementBins,
+		Local: func(rows *table.Table) []float64 {
+			return largestWeightBin(rows, refinementBins, func(largest float64) int {
+				return int((own.Scalar(engine.KeyLargest) - largest) / own.Scalar(keyWidth) * refinementBins)
+			})
+		},
+		Apply: func(own engine.State, sum []float64) (engine.State, error) {
+			width := own.Scalar(keyWidth) / refinementBins
+			own = own.With(engine.KeyLargest, own.Scalar(engine.KeyLargest)-float64(float64(earliest(sum))*width)).With(keyWidth, width)
+			return own.With(keyRefined, own.Scalar(keyRefined)+1), engine.CheckCounts(sum)
+		},
+	}
+}
+
+// sizeStep counts each group in patients of its largest weight.
+func sizeStep(groups []engine.WeightedGroup, largest []float64) engine.Step {
+	return engine.StoreCounts(engine.KeySizes, disclosure.Steps*len(groups), func(rows *table.Table) (part []float64) {
+		for i, g := range groups {
+			patients := 0
+			if some := g.Patients(rows); some.Rows > 0 {
+				patients = int(math.Round(num.Sum(engine.WeightsOf(some)) / largest[i]))
+			}
+			part = append(part, disclosure.SizeOf(patients, false)...)
+		}
+		return part
+	})
+}
+
+// Largest weights are first compared with bounds, and then looked for in parts of what is below.
+const (
+	weightBounds   = 96
+	refinementBins = 1000
+	refinements    = 3
+)
+
+// bound returns the fourth root of 2 times the next one, with the same bits everywhere. The first one is the largest possible
+// weight.
+func (w weighted) bound(step int) float64 {
+	largest := math.Ldexp(1, 16)
+	if w.given != nil {
+		largest = w.given.Range[1]
+	}
+	return math.Ldexp(largest*[]float64{1, 0.8408964152537145, 0.7071067811865476, 0.5946035575013605}[step%4], -step/4)
+}
+
+// largestWeightBin has a 1 where the largest weight belongs.
+func largestWeightBin(rows *table.Table, places int, of func(largest float64) int) []float64 {
+	part := make([]float64, places)
+	if rows.Rows > 0 {
+		part[min(max(of(slices.Max(engine.WeightsOf(rows))), 0), places-1)] = 1
+	}
+	return part
+}
+
+// earliest returns the first place where any hospital has a patient.
+func earliest(hospitals []float64) int {
+	return max(0, slices.IndexFunc(hospitals, func(n float64) bool { return n > 0 }))
+}
+
+// refused says why there are no weights, or names a group in which few patients have most of them. It is empty if there is
+// neither.
+func (w weighted) refused(state engine.State) string {
+	if w.propensity != nil {
+		if why := w.propensity.uncertain(w.own(state)); why != "" {
+			return why
+		}
+	}
+	for _, g := range w.spec.DominatedGroups(state, w.exact) {
+		if !g.IsEverybody() && g.Interval == nil && slices.Contains(w.spec.Optional, g.Variable().Name) {
+			continue // it is left out of a table
+		}
+		where, why := "", "make the largest weights smaller in the dictionary"
+		if !g.IsEverybody() {
+			where = " where " + g.String()
+		}
+		if w.propensity != nil {
+			why = "the groups hardly overlap. Leave out of ps(…) what decides the treatment, or cut the weights: trim = 10"
+		}
+		return fmt.Sprintf("one patient has more than a tenth of the weight%s, so that sums would show him: %s", where, why)
+	}
+	return ""
+}
+
+// Reveals adds what all hospitals learn of the weights.
+func (w weighted) Reveals() string {
+	text := w.Method.Reveals() + " How much weight each group has, and its largest weight to within a fifth."
+	if w.propensity != nil {
+		text += fmt.Sprintf(" How strongly %s depends on each item of ps(…).", w.propensity.model.Outcome.Name)
+	}
+	return text
+}
+
+// Result adds the weights to the analysis's answer.
+func (w weighted) Result(state engine.State) result.Answer {
+	if why := w.refused(state); why != "" {
+		return result.Answer{Refused: why}
+	}
+	a, own := w.Method.Result(state), w.own(state)
+	summary := &result.Weights{Largest: result.Number(own.Scalar(engine.KeyLargest))}
+	for arm := range w.arms() {
+		sum, squares := own[keyTotals][2*arm], own[keyTotals][2*arm+1]
+		summary.Sum += result.Number(sum)
+		summary.Effective = append(summary.Effective, result.Number(sum*sum/squares))
+	}
+	if w.propensity != nil {
+		summary.Propensity = w.propensity.model.Result(own).Terms
+		summary.Treatment, summary.Groups = w.propensity.model.Outcome.Name, w.propensity.model.Outcome.Levels
+		if summary.Groups == nil {
+			summary.Groups = []string{"0", "1"}
+		}
+	}
+	note, least := "", own[keyTotals][0]
+	if w.arms() > 1 {
+		least = min(least, own[keyTotals][2])
+	}
+	if w.exact && own.Scalar(engine.KeyLargest) > least/disclosure.FewestPatients {
+		note = " The largest weight is more than a tenth of what a group has in all: the answer rests on few patients."
+	}
+	if a.Refused == "" {
+		a.Weights, a.Note = summary, strings.TrimSpace(a.Note+note)
+	}
+	return a
+}

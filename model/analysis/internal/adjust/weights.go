@@ -1,0 +1,99 @@
+package adjust
+
+import (
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/rcall"
+	"consilium/model/formula"
+	"consilium/model/table"
+)
+
+// weighting says how many patients each one counts for.
+type weighting struct {
+	given      *table.Variable // what this one says; nil: it follows from
+	propensity *propensity
+}
+
+// readWeighting reads weights = weight and weights = ps(arm ~ age), or returns nil.
+func readWeighting(o *rcall.Options) *weighting {
+	v, ok := o.Value("weights")
+	if !ok {
+		return nil
+	}
+	if v.Kind == formula.Call {
+		return &weighting{propensity: readPropensity(o, v)}
+	}
+	given, err := o.Numeric(v)
+	switch {
+	case err != nil && o.Err == nil:
+		o.Err = err
+	case err == nil && given.Range[0] < 0:
+		o.Fail(v, "%s can be negative in the dictionary, and a weight cannot", given.Name)
+	}
+	return &weighting{given: given}
+}
+
+// weigh makes patients count as the weights say. Patients with the weight 0 are not in the question.
+func weigh(spec *engine.Spec, w *weighting, exact bool) {
+	if w.propensity != nil {
+		spec.Needs = engine.Union(spec.Needs, w.propensity.variables())
+		spec.Groups = append(spec.Groups, w.propensity.model.Design.InteractionGroups()...)
+	} else {
+		spec.Needs = engine.Union(spec.Needs, []string{w.given.Name})
+		if spec.Invalid == nil {
+			spec.Invalid = map[string]func(*table.Table, int) bool{}
+		}
+		spec.Invalid[w.given.Name] = func(rows *table.Table, row int) bool { return rows.Columns[w.given.Name][row] == 0 }
+	}
+	spec.Method = weighted{spec.Method, *w, spec, exact}
+}
+
+// of returns the weight of each row.
+func (w weighting) of(state engine.State, rows *table.Table) []float64 {
+	if w.given != nil {
+		return rows.Columns[w.given.Name]
+	}
+	return w.propensity.weights(state, rows)
+}
+
+// arms returns the groups whose weights are described: treatments, or all patients.
+func (w weighting) arms() int {
+	if w.propensity != nil {
+		return 2
+	}
+	return 1
+}
+
+// totals returns for each arm the sum of the weights and of their squares.
+func (w weighting) totals(rows *table.Table) []float64 {
+	sums := make([]float64, 2*w.arms())
+	for i, x := range engine.WeightsOf(rows) {
+		arm := 0
+		if w.propensity != nil {
+			arm = int(rows.Columns[w.propensity.model.Outcome.Name][i])
+		}
+		sums[2*arm] += x
+		sums[2*arm+1] += x * x
+	}
+	return sums
+}
+
+// WithWeights extends the reader of a kind by the argument weights, which that reader has to accept or refuse.
+func WithWeights(read rcall.Reader) rcall.Reader {
+	return func(c rcall.Call) (*engine.Spec, error) {
+		spec, err := read(c)
+		if err != nil {
+			return nil, err
+		}
+
+		o := rcall.Options{Call: c}
+		w := readWeighting(&o)
+		if o.Err != nil {
+			return nil, o.Err
+		}
+		if w != nil {
+			weigh(spec, w, c.Exact)
+		}
+
+		return spec, nil
+	}
+}

@@ -1,0 +1,332 @@
+package cox
+
+import (
+	"cmp"
+	"iter"
+	"math"
+	"slices"
+
+	"consilium/model/analysis/internal/design"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/analysis/internal/num"
+	"consilium/model/analysis/internal/rcall"
+	"consilium/model/analysis/internal/survival"
+	"consilium/model/analysis/result"
+	"consilium/model/fitted"
+	"consilium/model/formula"
+	"consilium/model/table"
+)
+
+// Model is Cox's regression with the hospitals as strata. Patients are compared with those at risk in their own
+// hospital, and the partial likelihoods are added up (Cox 1972, Journal of the Royal Statistical Society B 34, 187).
+type Model struct {
+	survival.Outcome
+	Design         *design.Design
+	breslow        bool
+	outcome        *table.Variable // of Fine and Gray's model, which has other events beside this one; else nil
+	cause          int             // of its levels the one that the event is
+	sandwich       *fit.Sandwich   // errors that do not trust the model; nil: its own
+	weighted       bool
+	exact          bool
+	LikelihoodOnly bool // its likelihood is enough
+}
+
+var CoxphKind = rcall.Kind{
+	Name:     "coxph",
+	Examples: []string{"coxph(Surv(days, died) ~ age + arm + strata(hospital))"},
+	Answers: "hazard ratios, concordance, tests of proportional hazards. `Surv(from, to, died)` is delayed entry, `Surv(days, " +
+		"outcome == \"relapse\")` a cause-specific hazard",
+	InR:   "`coxph`, `concordance`, `cox.zph`",
+	Exact: "with `strata(hospital)`",
+	Near: "`cox.zph` with the `km` transform. Without `strata(hospital)` the baseline hazard is piecewise, in intervals of " +
+		"at least 10 events, and estimates are mostly within 0.1 standard errors",
+	Refused: "the model diverges; without `strata(hospital)`: delayed entry, or fewer than 3 intervals in a stratum",
+	Asks:    "How strongly {are} {of} related to the time until {outcome}?",
+	Title:   "What the time until {outcome} is related to",
+	Read:    coxph,
+	Modes: rcall.Modes{
+		rcall.ModeSums: slices.Concat(rcall.AllTerms, rcall.SandwichOptions, []string{rcall.OptionHospitalStrata, rcall.OptionStrata}),
+	},
+}
+
+// coxph reads coxph(Surv(time, event) ~ … + strata(hospital)).
+func coxph(c rcall.Call) (*engine.Spec, error) {
+	const example = "coxph(Surv(days, died) ~ age + sex + strata(hospital))"
+	left, right, err := c.Formula(example, append(rcall.SandwichArguments, "ties")...)
+	if err != nil {
+		return nil, err
+	}
+	p := Model{}
+	if p.Outcome, err = survival.ReadSurv(c, left); err != nil {
+		return nil, err
+	}
+	return p.newSpec(rcall.Options{Call: c, Example: example}, right)
+}
+
+func (p Model) newSpec(o rcall.Options, right formula.Expr) (*engine.Spec, error) {
+	var err error
+	if p.Design, err = design.Read(o.Call, right); err != nil {
+		return nil, err
+	}
+	sandwich := fit.ReadSandwich(&o)
+	p.breslow = o.Choice("ties", "efron", "efron", "breslow") == "breslow"
+	if p.exact, p.LikelihoodOnly, p.weighted = o.Exact, o.LikelihoodOnly, o.Has("weights"); sandwich != nil {
+		p.sandwich = sandwich
+	}
+	switch {
+	case o.Err != nil:
+		return nil, o.Err
+	case len(p.Design.Columns) == 0 && !(o.LikelihoodOnly && p.Design.ByHospital):
+		return nil, right.Errorf("besides strata(hospital) there is nothing to estimate")
+	case !p.Design.ByHospital && p.Entry != nil:
+		return nil, right.Errorf("add + strata(hospital): who is observed from a later day on can be alone in an interval of time")
+	case !p.Design.ByHospital && !p.IsDiscrete() && !(survival.LifeTable{Outcome: p.Outcome}).FitsGrid():
+		return nil, right.Errorf("without strata(hospital) time is divided into intervals: give %s its range in the dictionary",
+			p.Exit.Name)
+	}
+	spec := &engine.Spec{
+		Needs:      slices.Concat(p.Outcome.Variables(), p.Design.Variables(), p.sandwich.Variables()),
+		Invalid:    p.Outcome.Invalid(),
+		MustVary:   p.Event.Name,
+		Groups:     slices.Concat(p.Design.InteractionGroups(), p.Design.StrataGroups(), p.sandwich.Groups()),
+		Method:     p,
+		Parameters: 1 + len(p.Design.Columns),
+	}
+	if p.outcome != nil {
+		spec.Needs = append(spec.Needs, p.outcome.Name)
+	}
+	if !p.Design.ByHospital {
+		model := Piecewise{Model: p}
+		if p.Design.Strata != nil {
+			if model.by, err = o.Crossing(p.Design.Strata); err != nil {
+				return nil, err
+			}
+			spec.Needs = engine.Union(spec.Needs, []string{model.by.Name})
+		}
+		spec.Method = model
+	}
+	return spec, nil
+}
+
+func (p Model) search(state engine.State) fit.Objective {
+	return fit.Objective{Columns: p.Design.Names(), Evaluate: func(weights []float64, rows *table.Table) fit.Derivatives {
+		total := fit.NewDerivatives(len(weights)).Values()
+		_, cohorts := p.cohorts(state, rows)
+		for _, c := range cohorts {
+			for i, x := range c.partialLikelihood(weights).Values() {
+				total[i] += x
+			}
+		}
+		return fit.DerivativesOf(total, len(weights))
+	}}
+}
+
+func (p Model) scales(state engine.State) []design.Scale {
+	return design.Scales(p.Design.Spans(), state[fit.KeyMoments], state.Scalar(engine.KeyRows))
+}
+
+// lifeTable returns the life table by which hazard ratios are tested for changing.
+func (p Model) lifeTable() survival.LifeTable {
+	return survival.LifeTable{Outcome: p.Outcome, Exact: p.exact && p.IsDiscrete()}
+}
+
+// PatientsPerCheck is how many patients of all hospitals there have to be for each column, before the answer says how good the
+// model is. That takes as many sums as six steps of the search. If there were more sums than patients have values, the values
+// could be computed.
+const PatientsPerCheck = 10
+
+func (p Model) hasDiagnostics(state engine.State) bool {
+	return !p.LikelihoodOnly && p.outcome == nil &&
+		(p.exact || state.Scalar(engine.KeyRows) >= float64(PatientsPerCheck*(1+len(p.Design.Columns))))
+}
+
+// Step sums the events and the moments of the columns, and then takes Newton steps, beside the first of which the life table is
+// counted. The diagnostics and the meat of the sandwich come last.
+func (p Model) Step(state engine.State) engine.Step {
+	if state[fit.KeyMoments] == nil {
+		return p.firstStep()
+	}
+
+	search, times := p.search(state).Step(state), engine.Step{}
+	if update := search.Apply; state[keyNullLoss] == nil { // the first loss is that of the null model
+		search.Apply = func(state engine.State, sum []float64) (engine.State, error) {
+			return update(state.With(keyNullLoss, sum[0]), sum)
+		}
+	}
+	if p.hasDiagnostics(state) && slices.Contains(p.transforms(), "km") {
+		times = p.lifeTable().Step(state)
+	}
+	if both := engine.Concat(search, times); both.Len > 0 || p.diverges(state) != "" {
+		return both
+	}
+
+	var checks, meat engine.Step
+	if p.hasDiagnostics(state) && state[keyDiagnostics] == nil {
+		length := pairSums + len(p.transforms())*zphLength(len(p.Design.Columns))
+		checks = engine.Store(keyDiagnostics, length, func(rows *table.Table) []float64 { return p.diagnostics(state, rows) })
+	}
+	if p.needsSandwich(state) {
+		meat = p.sandwich.Step(len(p.Design.Columns), func(rows *table.Table) (*table.Table, iter.Seq2[int, []float64]) {
+			rows, cohorts := p.cohorts(state, rows)
+			return rows, eachOf(cohorts, func(c cohort) [][]float64 { return c.scoreResiduals(state[fit.KeyWeights]) })
+		})
+	}
+
+	return engine.Concat(checks, meat)
+}
+
+// firstStep sums the events, and the moments of the times and of the columns.
+func (p Model) firstStep() engine.Step {
+	k := len(p.Design.Columns)
+	return engine.Step{
+		Len: 1 + 2 + 2*k,
+		Local: func(rows *table.Table) []float64 {
+			return slices.Concat([]float64{num.Sum(rows.Columns[p.Event.Name])},
+				design.Moments([]design.Span{design.SpanOf(0, p.Exit.Range[1])}, design.AsColumn(rows.Columns[p.Exit.Name])),
+				design.Moments(p.Design.Spans(), p.Design.Matrix(rows, k)))
+		},
+		Apply: func(state engine.State, sum []float64) (engine.State, error) {
+			state = state.With(fit.KeyEvents, sum[0]).With(keyObserved, sum[1:3]...).With(fit.KeyMoments, sum[3:]...)
+			return state.With(fit.KeyWeights, make([]float64, k)...), engine.CheckCounts(sum[:1])
+		},
+	}
+}
+
+// needsSandwich reports whether a search that has ended still lacks the meat for its robust standard errors.
+func (p Model) needsSandwich(state engine.State) bool {
+	return p.sandwich != nil && state[fit.KeyMeat] == nil && fit.HasEstimates(state) && p.diverges(state) == ""
+}
+
+// diverges says why there is no answer if the partial likelihood has no maximum, and is empty otherwise. Where a level has no
+// events the other coefficients converge to those of the remaining patients. Where a number orders the events, every risk set is
+// dominated by one patient, and no coefficient means anything.
+func (p Model) diverges(state engine.State) string {
+	const advice = "leave out what is measured at or after the event"
+	if state.Scalar(fit.KeyStatus) == fit.Unfinished {
+		return "the Cox model does not converge: a variable nearly orders the events; " + advice
+	}
+
+	moving := state[fit.KeyMoving]
+	for j, c := range p.Design.Columns {
+		isNumber := func(f int) bool {
+			v := p.Design.Factors[f].Variable
+			return v.Levels == nil && (v.Step == 0 || v.Range[1]-v.Range[0] > v.Step)
+		}
+		alone := len(c.Factors) == 1 && isNumber(c.Factors[0])
+		if alone && moving != nil && moving[len(moving)-len(p.Design.Columns)+j] == 1 {
+			return "the Cox model does not converge: " + c.Name + " orders the events, so its coefficient is infinite; " + advice
+		}
+	}
+
+	return ""
+}
+
+// eachOf numbers the patients of all cohorts.
+func eachOf(cohorts []cohort, of func(c cohort) [][]float64) iter.Seq2[int, []float64] {
+	return func(yield func(int, []float64) bool) {
+		row := 0
+		for _, c := range cohorts {
+			for _, own := range of(c) {
+				if !yield(row, own) {
+					return
+				}
+				row++
+			}
+		}
+	}
+}
+
+// diagnostics returns the sums for the concordance and for the tests of proportional hazards.
+func (p Model) diagnostics(state engine.State, rows *table.Table) []float64 {
+	rows, cohorts := p.cohorts(state, rows)
+	pairs, zph := make([]float64, 5), make([]float64, len(p.transforms())*zphLength(len(p.Design.Columns)))
+	squares := cmp.Or(p.sandwich, &fit.Sandwich{}).Meat(2, rows, eachOf(cohorts, func(c cohort) [][]float64 {
+		sums, influences := c.concordance(c.scores(state[fit.KeyWeights]))
+		for i, x := range sums {
+			pairs[i] += x
+		}
+		return influences
+	}))
+	for _, c := range cohorts {
+		for i, x := range c.zph(c.scores(state[fit.KeyWeights]), p.transformed(state)) {
+			zph[i] += x
+		}
+	}
+	return slices.Concat(pairs, squares[1:], zph)
+}
+
+// partialLikelihood returns minus its logarithm, with the derivatives.
+func (c cohort) partialLikelihood(weights []float64) fit.Derivatives {
+	total, mean, scores := fit.NewDerivatives(len(weights)), make([]float64, len(weights)), c.scores(weights)
+	for i, died := range c.died {
+		if !died {
+			continue
+		}
+		total.Loss -= c.weight[i] * scores[i]
+		for j, v := range c.x[i] {
+			total.Gradient[j] -= c.weight[i] * v
+		}
+	}
+	for d := range c.deaths(scores) {
+		total.Loss += d.weight * math.Log(d.risk())
+		for j, v := range d.mean(mean) {
+			total.Gradient[j] += d.weight * v
+		}
+		d.variance(d.weight, mean, total)
+	}
+	return total
+}
+
+// Result returns hazard ratios, and the likelihood ratio test against a model without variables.
+func (p Model) Result(state engine.State) result.Answer {
+	e := fit.NewEstimates(state, p.search(state).Columns, p.Design)
+	e.Ratio = "hazard"
+	e.MarkSeparated(state, p.Design, p.scales(state), 0)
+	if why := cmp.Or(p.diverges(state), e.Refusal); why != "" {
+		return result.Answer{Refused: why}
+	}
+	parameters := len(e.Names) - len(e.Cholesky.Dependent)
+	g := fit.GlanceOf(-state.Scalar(fit.KeyLoss), state.Scalar(fit.KeyEvents), float64(parameters)) // R counts events for the BIC
+	statistic := 2 * (state.Scalar(keyNullLoss) - state.Scalar(fit.KeyLoss))
+	g["nobs"], g["nevent"] = result.Number(state.Scalar(engine.KeyRows)), result.Number(state.Scalar(fit.KeyEvents))
+	g["statistic"] = result.Number(statistic)
+	g["parameter"] = result.Number(parameters)
+	g["p.value"] = fit.ChiSquaredTail(statistic, parameters)
+	a := result.Answer{Note: e.Note(p.Design), Glance: g}
+	e.AddTerms(&a, 0, fit.Slopes(len(e.Weights), 0, p.scales(state), 1))
+	fit.AddTermTests(&a, p.Design, 0)
+	a.Model = p.model(state, a.Terms)
+	if state[fit.KeyMeat] != nil {
+		p.sandwich.Describe(&a, state)
+	}
+	if sums := state[keyDiagnostics]; sums != nil {
+		g["concordance"], g["std.error.concordance"], a.Pairs = pairsOf(sums)
+		if state.Scalar(fit.KeyStatus) == fit.Found {
+			a.ZPH = p.zphTests(state[fit.KeyHessian], sums[pairSums:])
+		}
+	}
+	return a
+}
+
+// model chooses an intercept that makes the average patient's score 0. His columns are the means of all patients.
+func (p Model) model(state engine.State, terms []result.Term) *fitted.Model {
+	average := result.Term{}
+	for i, s := range p.scales(state) {
+		if estimate := terms[i].Estimate; estimate == estimate {
+			average.Estimate -= estimate * result.Number(s.Center)
+		}
+	}
+	return p.Design.FittedModel(fitted.Hazard, p.Event, append([]result.Term{average}, terms...))
+}
+
+func (p Model) Reveals() string {
+	return "How strongly each item is related to the time until the event, the number of events, and the totals in each step that " +
+		"lead there. How many patients were last seen in steps of 30 or 90 days."
+}
+
+// HasPartialLikelihood reports whether a method is a Cox model whose nested models can be compared by a likelihood ratio test.
+func HasPartialLikelihood(m engine.Method) bool {
+	p, ok := m.(Model)
+	return ok && p.sandwich == nil
+}

@@ -1,0 +1,101 @@
+package cox
+
+import (
+	"math"
+	"slices"
+
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/analysis/internal/num"
+	"consilium/model/analysis/internal/rcall"
+	"consilium/model/analysis/internal/survival"
+)
+
+var CRRKind = rcall.Kind{
+	Name:     "crr",
+	Examples: []string{`crr(Surv(days, pain) ~ age + arm + strata(hospital), failcode = "severe")`},
+	Answers: "Fine and Gray's subdistribution hazard ratios, with robust standard errors. The first level of the outcome is " +
+		"censoring",
+	InR:     "`finegray` with `coxph`; `cmprsk::crr` has one censoring curve, as here without `strata(hospital)`",
+	Exact:   "all with `strata(hospital)`",
+	Near:    "without it, as `coxph`",
+	Refused: "the outcome has only one cause",
+	Asks:    "How strongly {are} {of} related to the time until {outcome}?",
+	Title:   "What {outcome} is related to",
+	Read:    crr,
+	Modes:   rcall.Modes{rcall.ModeSums: rcall.Plus(rcall.AllTerms, rcall.OptionHospitalStrata, rcall.OptionStrata, rcall.OptionCluster)},
+}
+
+// crr reads crr(Surv(time, outcome) ~ … + strata(hospital), failcode = "relapse").
+func crr(c rcall.Call) (*engine.Spec, error) {
+	const example = `crr(Surv(days, outcome) ~ age + strata(hospital), failcode = "relapse")`
+	left, right, err := c.Formula(example, "failcode", "ties", "cluster")
+	if err != nil {
+		return nil, err
+	}
+	p := Model{sandwich: &fit.Sandwich{}}
+	if p.Outcome, err = survival.ReadCauses(c, left); err != nil {
+		return nil, err
+	}
+	switch {
+	case p.Entry != nil:
+		return nil, left.Errorf("Surv(from, to, event) is for coxph, and crr takes Surv(%s, %s)", p.Exit.Name, p.Event.Name)
+	case p.CauseNames() == nil:
+		return nil, left.Errorf("%s has no causes that could come first: ask coxph", p.Event.Name)
+	}
+	o := rcall.Options{Call: c, Example: example}
+	cause := o.Choice("failcode", p.CauseNames()[0], p.CauseNames()...)
+	p.outcome, p.cause = p.Event, slices.Index(p.Event.Levels, cause)
+	if c.EventLabel == "" {
+		c.EventLabel = p.Event.Name + " = " + cause
+	}
+	p.Event = c.Indicator(p.outcome, p.cause)
+
+	return p.newSpec(o, right)
+}
+
+// A patient who had another event cannot have this one any more. In Fine and Gray's model he stays at risk as long as he would
+// still have been observed, with the weight G(t)/G(his day), G being the censoring curve of his hospital. So coefficients are
+// those of the cumulative incidence (Fine, Gray 1999, Journal of the American Statistical Association 94, 496; within strata:
+// Zhou and others 2011, Biometrics 67, 661).
+
+// subdistribution keeps patients with another event at risk.
+func (c *cohort) subdistribution(other []bool) {
+	var times, factors []float64 // of the censoring curve, the last first; events of a day come before
+	left := 0.
+	for _, day := range c.days() {
+		censored := 0.
+		for i := day.from; i < day.to; i++ {
+			censored += num.Indicator(!c.died[i] && !other[i])
+		}
+		if left += censored; censored > 0 {
+			times, factors = append(times, c.time[day.from]), append(factors, 1-censored/left)
+		}
+		left += float64(day.to-day.from) - censored
+	}
+	slices.Reverse(times)
+	slices.Reverse(factors)
+	curve := []float64{1}
+	for _, f := range factors {
+		curve = append(curve, curve[len(curve)-1]*f)
+	}
+	c.other, c.censoring = other, func(time float64) float64 {
+		before, _ := slices.BinarySearch(times, time)
+		return curve[before]
+	}
+}
+
+// staying returns all patients who had another event, with the weights that they have when the curve is 1. It is nil without
+// such patients.
+func (c cohort) staying(scores []float64) *fit.Derivatives {
+	if c.other == nil {
+		return nil
+	}
+	sum := fit.NewDerivatives(len(c.x[0]))
+	for i, other := range c.other {
+		if other {
+			sum.AddRisk(c.weight[i]*math.Exp(scores[i])/c.censoring(c.time[i]), c.x[i])
+		}
+	}
+	return &sum
+}

@@ -1,0 +1,9 @@
+package cox
+
+// Keys of the state. Their texts are stored with every study, so they never change.
+const (
+	keyObserved    = "observed" // moments of the follow-up times
+	keyNullLoss    = "null"     // the loss of the null model
+	keyDiagnostics = "checks"   // sums for the concordance and for cox.zph
+	keyCoarse      = "coarse"   // present if there are too few intervals
+)

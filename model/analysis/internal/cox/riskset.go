@@ -1,0 +1,212 @@
+package cox
+
+import (
+	"cmp"
+	"iter"
+	"math"
+	"slices"
+
+	"consilium/model/analysis/internal/design"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/cholesky"
+	"consilium/model/table"
+)
+
+// cohort is a set of patients who are compared with each other: those of one hospital, and there of one further stratum. The
+// patient who was seen last comes first.
+type cohort struct {
+	from    []float64 // from when on they are observed; nil: from the beginning
+	time    []float64
+	died    []bool
+	weight  []float64 // for how many each counts
+	x       [][]float64
+	breslow bool // deaths on one day are counted as Breslow does, and not as Efron
+
+	// In Fine and Gray's model, patients with another event stay at risk with a weight: see [subdistribution].
+	other     []bool
+	censoring func(time float64) float64
+}
+
+// death is one of the patients who have the event at some time, beside those at risk then.
+type death struct {
+	time   float64
+	weight float64         // for how many he counts: the mean of those who die then
+	atRisk fit.Derivatives // sums of risk, risk·x and risk·x·xᵀ, the risk being exp(score)
+	dying  fit.Derivatives // the same of those who die then
+	share  float64         // of them that counts as dead already (Efron 1977, Journal of the American Statistical Association 72, 557)
+}
+
+// deaths goes through those of a cohort, the last one first, so those at risk are the patients that it has passed.
+func (c cohort) deaths(scores []float64) iter.Seq[death] {
+	return func(yield func(death) bool) {
+		k := len(c.x[0])
+		there, stay, entries := fit.NewDerivatives(k), c.staying(scores), c.latestFirst()
+		d := death{atRisk: there, dying: fit.NewDerivatives(k)}
+		for _, day := range c.days() {
+			deaths, weight := 0, 0.
+			d.time = c.time[day.from]
+			d.dying.Reset()
+			for i := day.from; i < day.to; i++ {
+				risk := c.weight[i] * math.Exp(scores[i])
+				there.AddRisk(risk, c.x[i])
+				switch {
+				case c.died[i]:
+					deaths, weight = deaths+1, weight+c.weight[i]
+					d.dying.AddRisk(risk, c.x[i])
+				case stay != nil && c.other[i]:
+					stay.AddRisk(-risk/c.censoring(d.time), c.x[i])
+				}
+			}
+			for ; len(entries) > 0 && c.from[entries[0]] >= d.time; entries = entries[1:] {
+				i := entries[0]
+				there.AddRisk(-c.weight[i]*math.Exp(scores[i]), c.x[i])
+			}
+			if deaths == 0 {
+				continue
+			}
+			if d.atRisk = there; stay != nil {
+				d.atRisk = there.Plus(c.censoring(d.time), *stay)
+			}
+			d.weight = weight / float64(deaths)
+			for l := range deaths {
+				if d.share = 0; !c.breslow {
+					d.share = float64(l) / float64(deaths)
+				}
+				if !yield(d) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// latestFirst returns the patients in the order in which they came, the last one first. It is nil where all are at risk from
+// the beginning on.
+func (c cohort) latestFirst() []int {
+	if c.from == nil {
+		return nil
+	}
+	order := make([]int, len(c.from))
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortStableFunc(order, func(i, j int) int { return cmp.Compare(c.from[j], c.from[i]) })
+	return order
+}
+
+// scores returns weights times columns. They are relative to the largest, so that no risk overflows.
+func (c cohort) scores(weights []float64) []float64 {
+	scores := make([]float64, len(c.x))
+	for i := range c.x {
+		scores[i] = cholesky.Dot(weights, c.x[i])
+	}
+	largest := slices.Max(scores)
+	for i := range scores {
+		scores[i] -= largest
+	}
+	return scores
+}
+
+// risk returns that of all who could have died.
+func (d death) risk() float64 { return d.atRisk.Loss - d.share*d.dying.Loss }
+
+// mean returns that of the columns among them, weighted by risk.
+func (d death) mean(mean []float64) []float64 {
+	for j := range mean {
+		mean[j] = (d.atRisk.Gradient[j] - d.share*d.dying.Gradient[j]) / d.risk()
+	}
+	return mean
+}
+
+// variance adds that of the columns around that mean, so many times, to the second derivatives.
+func (d death) variance(times float64, mean []float64, to fit.Derivatives) {
+	scale := times / d.risk()
+	for i := range to.Hessian {
+		to.Hessian[i] += scale * (d.atRisk.Hessian[i] - d.share*d.dying.Hessian[i])
+	}
+	to.AddOuter(-times, mean)
+}
+
+// cohorts returns the patients of this hospital, in an order in which each cohort is together. Their scaled columns are taken
+// less their means in the cohort, which changes no result.
+func (p Model) cohorts(state engine.State, rows *table.Table) (sorted *table.Table, list []cohort) {
+	sorted, sizes := p.inOrder(rows)
+	x, weights, from := p.Design.Matrix(sorted, len(p.Design.Columns)), engine.WeightsOf(sorted), 0
+	for _, n := range sizes {
+		c := cohort{
+			time:    sorted.Columns[p.Exit.Name][from : from+n],
+			died:    make([]bool, n),
+			weight:  weights[from : from+n],
+			x:       x[from : from+n],
+			breslow: p.breslow,
+		}
+		if p.Entry != nil {
+			c.from = sorted.Columns[p.Entry.Name][from : from+n]
+		}
+		for i := range c.died {
+			c.died[i] = sorted.Columns[p.Event.Name][from+i] == 1
+		}
+		if p.outcome != nil {
+			other := make([]bool, n)
+			for i := range other {
+				other[i] = !c.died[i] && sorted.Columns[p.outcome.Name][from+i] != 0
+			}
+			c.subdistribution(other)
+		}
+		c.center(p.scales(state))
+		list, from = append(list, c), from+n
+	}
+	return sorted, list
+}
+
+func (c cohort) center(scales []design.Scale) {
+	x := c.x
+	for j, s := range scales {
+		mean := 0.0
+		for i := range x {
+			x[i][j] = s.Standardise(x[i][j])
+			mean += x[i][j] / float64(len(x))
+		}
+		for i := range x {
+			x[i][j] -= mean
+		}
+	}
+}
+
+// inOrder returns the patients by further strata, in each the last one first, and how many each has.
+func (p Model) inOrder(rows *table.Table) (sorted *table.Table, sizes []int) {
+	type place struct {
+		stratum int
+		time    float64
+		row     int
+	}
+	order := make([]place, rows.Rows)
+	for i, time := range rows.Columns[p.Exit.Name] {
+		order[i] = place{time: time, row: i}
+		for _, v := range p.Design.Strata {
+			order[i].stratum = order[i].stratum*len(v.Levels) + int(rows.Columns[v.Name][i])
+		}
+	}
+	slices.SortFunc(order, func(a, b place) int {
+		if a.stratum != b.stratum {
+			return a.stratum - b.stratum
+		}
+		return cmp.Compare(b.time, a.time)
+	})
+	sorted = &table.Table{Dictionary: rows.Dictionary, Rows: rows.Rows, Columns: map[string][]float64{}}
+	for name, values := range rows.Columns {
+		column := make([]float64, len(order))
+		for i, at := range order {
+			column[i] = values[at.row]
+		}
+		sorted.Columns[name] = column
+	}
+	for i, at := range order {
+		if i == 0 || at.stratum != order[i-1].stratum {
+			sizes = append(sizes, 0)
+		}
+		sizes[len(sizes)-1]++
+	}
+	return sorted, sizes
+}

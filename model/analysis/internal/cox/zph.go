@@ -1,0 +1,126 @@
+package cox
+
+import (
+	"math"
+	"slices"
+
+	"consilium/internal/words"
+	"consilium/model/analysis/internal/design"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/analysis/internal/num"
+	"consilium/model/analysis/result"
+	"consilium/model/cholesky"
+)
+
+// transforms returns the functions g that R has: one minus the survival of all, the time itself, and its logarithm. The first
+// takes a range of times that can be counted through.
+func (p Model) transforms() []string {
+	if c := p.lifeTable(); !c.Exact && !c.FitsGrid() {
+		return []string{"identity", "log"}
+	}
+	return []string{"km", "identity", "log"}
+}
+
+// timeScale returns how long patients are usually observed.
+func (p Model) timeScale(state engine.State) design.Scale {
+	return design.Scales([]design.Span{design.SpanOf(0, p.Exit.Range[1])}, state[keyObserved], state.Scalar(engine.KeyRows))[0]
+}
+
+// transformed returns g(time) for each g.
+func (p Model) transformed(state engine.State) (functions []func(time float64) float64) {
+	usual := p.timeScale(state)
+	if slices.Contains(p.transforms(), "km") {
+		functions = append(functions, p.lifeTable().FailureCurve(state))
+	}
+	first := max(p.Exit.Step, 1e-6*usual.Center) // R has no logarithm of 0
+	return append(functions, usual.Standardise, func(time float64) float64 { return math.Log(max(time, first) / usual.Center) })
+}
+
+// zphLength returns how many numbers a transform takes, with so many columns.
+func zphLength(k int) int { return k + 2*cholesky.TriangleLength(k) }
+
+// zph returns a cohort's part: the score of x·g(t), and the information beside x and of itself, for each g.
+func (c cohort) zph(scores []float64, functions []func(time float64) float64) (sums []float64) {
+	k := len(c.x[0])
+	mean := make([]float64, k)
+	for _, g := range functions {
+		score, beside, own := make([]float64, k), fit.NewDerivatives(k), fit.NewDerivatives(k)
+		for i, died := range c.died {
+			for j, x := range c.x[i] {
+				if died {
+					score[j] += c.weight[i] * g(c.time[i]) * x
+				}
+			}
+		}
+		for d := range c.deaths(scores) {
+			at := g(d.time)
+			for j, m := range d.mean(mean) {
+				score[j] -= d.weight * at * m
+			}
+			d.variance(d.weight*at, mean, beside)
+			d.variance(d.weight*at*at, mean, own)
+		}
+		sums = append(append(append(sums, score...), beside.Hessian...), own.Hessian...)
+	}
+	return sums
+}
+
+// zphTests returns the tests of each variable and of all together, from those sums and the information of the model.
+func (p Model) zphTests(information, sums []float64) (tests []result.ZPH) {
+	d := p.Design
+	k := len(d.Columns)
+	terms := d.TermsOf(k)
+	for _, transform := range p.transforms() {
+		score, beside, own := sums[:k], sums[k:k+len(information)], sums[k+len(information):zphLength(k)]
+		sums = sums[zphLength(k):]
+		test := func(name string, of func(column int) bool) {
+			var columns []int
+			for j := range k {
+				if of(j) {
+					columns = append(columns, j)
+				}
+			}
+			if t := scoreTest(k, columns, information, score, beside, own); t.DF > 0 {
+				tests = append(tests, result.ZPH{Term: name, Test: *t, Transform: transform})
+			}
+		}
+		for _, name := range words.Add(nil, terms...) { // the columns of a spline are one term
+			test(name, func(column int) bool { return terms[column] == name })
+		}
+		test("GLOBAL", func(int) bool { return true })
+	}
+	return tests
+}
+
+// scoreTest returns that of the interactions of some columns, beside all columns of the model, at whose optimum their own score
+// is 0.
+func scoreTest(k int, columns []int, information, score, beside, own []float64) *result.Test {
+	order := k + len(columns)
+	at := func(triangle []float64, i, j int) float64 {
+		return triangle[cholesky.Triangle(k, min(i, j), max(i, j))]
+	}
+	joint, scores := make([]float64, 0, cholesky.TriangleLength(order)), make([]float64, order)
+	for i := range order {
+		for j := i; j < order; j++ {
+			switch {
+			case j < k:
+				joint = append(joint, at(information, i, j))
+			case i < k:
+				joint = append(joint, at(beside, i, columns[j-k]))
+			default:
+				joint = append(joint, at(own, columns[i-k], columns[j-k]))
+			}
+		}
+	}
+	for i, c := range columns {
+		scores[k+i] = score[c]
+	}
+	f := fit.Factorise(joint, order)
+	u := f.Forward(scores)
+	df := len(columns)
+	for _, j := range f.Dependent {
+		df -= int(num.Indicator(j >= k))
+	}
+	return fit.ChiSquared(cholesky.Dot(u, u), df)
+}

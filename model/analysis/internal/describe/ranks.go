@@ -1,0 +1,156 @@
+package describe
+
+import (
+	"math"
+
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/analysis/internal/num"
+	"consilium/model/analysis/result"
+	"consilium/model/disclosure"
+	"consilium/model/table"
+)
+
+// rankTest compare groups by the places of their patients when all are ordered by a number (Kruskal, Wallis 1952, Journal of the
+// American Statistical Association 47, 583). For two groups it is Wilcoxon's test without continuity correction. First all
+// patients are counted by value, the groups taken together. From that each hospital knows its patients' ranks, and a sum of
+// ranks opens for each group.
+//
+// In studies a place where patients are counted has room for about ten. There a rank follows from how far up a value is in its
+// place, as if the others lay evenly in it.
+type rankTest struct {
+	Table1
+	numbers []int // places of the variables that are compared
+}
+
+const (
+	maxBins        = 10_000  // of a number
+	maxExactValues = 500_000 // that are counted one by one, of all numbers together
+)
+
+// rankBins is where the values of a number are. Places follow the normal distribution, or the shifted log-normal one, that has
+// the quartiles of all patients. So each has room for as many, and outliers share a place with others.
+type rankBins struct {
+	variable *table.Variable
+	quartile [3]float64
+	places   int
+	single   bool // each value has a place of its own
+}
+
+func (r rankTest) bins(state engine.State, number int) rankBins {
+	v, patients := r.Variables[r.numbers[number]], 0.
+	for g := range r.Groups() {
+		patients += r.sums(state, r.numbers[number], g)[0]
+	}
+	s, values := rankBins{variable: v, places: maxBins}, math.Round((v.Range[1]-v.Range[0])/v.Step)+1
+	switch {
+	case !r.exact:
+		s.places = int(max(1, min(maxBins, math.Floor(patients/disclosure.FewestPatients))))
+	case values <= float64(max(maxBins, maxExactValues/len(r.numbers))):
+		s.places, s.single = int(values), true
+	}
+	found := r.Quartiles(state).values(state, 6*(r.Groups()+1)*number+6*r.Groups(), patients)
+	for i, q := range found {
+		if s.quartile[i] = float64(q); q != q { // nothing but the range is known
+			s.quartile[i] = v.Range[0] + (v.Range[1]-v.Range[0])*float64(1+i)/4
+		}
+	}
+	least := max(v.Step, (v.Range[1]-v.Range[0])/Finest) // no two are the same
+	s.quartile[0], s.quartile[2] = min(s.quartile[0], s.quartile[1]-least), max(s.quartile[2], s.quartile[1]+least)
+	return s
+}
+
+// share returns that of the distribution which is below a value.
+func (s rankBins) share(x float64) float64 {
+	const third = 0.6744897501960817 // of the normal distribution, the third quartile
+	lower, upper := s.quartile[1]-s.quartile[0], s.quartile[2]-s.quartile[1]
+	z, skew := (x-s.quartile[1])/upper, upper/lower
+	if math.Abs(skew-1) > 1e-6 {
+		z = math.Log(max(0, 1+z*(skew-1))) / math.Log(skew)
+	}
+	return math.Erfc(-z*third/math.Sqrt2) / 2
+}
+
+// of returns the place of a value, and how far up it is there. That is the middle in the outermost places, whose ends are not
+// known.
+func (s rankBins) of(x float64) (place int, up float64) {
+	half, all := s.variable.Step/2, float64(s.places)
+	if s.single {
+		return int(max(0, min(all-1, math.Round((x-s.variable.Range[0])/s.variable.Step)))), 0.5
+	}
+	at := max(0, min(math.Nextafter(all, 0), s.share(x)*all))
+	alone := s.share(x+half)-s.share(x-half) > 1/all // no other value is in it
+	if place = int(at); alone || place == 0 || place == s.places-1 {
+		return place, 0.5
+	}
+	return place, at - math.Floor(at)
+}
+
+// Step sums the patients in each bin, and then the ranks of each group with the squares of all. The quartiles must be known.
+func (r rankTest) Step(state engine.State) engine.Step {
+	switch {
+	case state[keyRanks] != nil:
+		return engine.Step{}
+	case state[keyBins] != nil:
+		return engine.Store(keyRanks, len(r.numbers)*(r.Groups()+1), func(rows *table.Table) []float64 { return r.rankSums(state, rows) })
+	}
+
+	length := 0
+	for i := range r.numbers {
+		length += r.bins(state, i).places
+	}
+	return engine.StoreCounts(keyBins, length, func(rows *table.Table) []float64 { return r.histograms(state, rows) })
+}
+
+func (r rankTest) histograms(state engine.State, rows *table.Table) (part []float64) {
+	for i := range r.numbers {
+		s := r.bins(state, i)
+		own := make([]float64, s.places)
+		for _, x := range r.patients(rows, s.variable, r.Groups()) {
+			place, _ := s.of(x)
+			own[place]++
+		}
+		part = append(part, own...)
+	}
+	return part
+}
+
+func (r rankTest) rankSums(state engine.State, rows *table.Table) []float64 {
+	part, from := make([]float64, len(r.numbers)*(r.Groups()+1)), 0
+	for i := range r.numbers {
+		s := r.bins(state, i)
+		below, here := []float64{0}, state[keyBins][from:from+s.places]
+		for _, n := range here {
+			below = append(below, below[len(below)-1]+n)
+		}
+		from += s.places
+
+		own := part[i*(r.Groups()+1):][:r.Groups()+1]
+		for g := range r.Groups() {
+			for _, x := range r.patients(rows, s.variable, g) {
+				place, up := s.of(x)
+				rank := (below[place] + 0.5 + up*here[place]) / below[s.places] // as a share
+				own[g] += rank
+				own[r.Groups()] += rank * rank
+			}
+		}
+	}
+	return part
+}
+
+// test compares the groups by one number: how far their mean ranks are apart, in units of the ranks' variance.
+func (r rankTest) test(state engine.State, number int) *result.Test {
+	sums := state[keyRanks][number*(r.Groups()+1):][:r.Groups()+1]
+	size, all := make([]float64, r.Groups()), num.Sum(sums[:r.Groups()])
+	for g := range size {
+		size[g] = r.sums(state, r.numbers[number], g)[0]
+	}
+	n, between := num.Sum(size), 0.
+	for g, patients := range size {
+		if patients > 0 {
+			off := sums[g]/patients - all/n
+			between += patients * off * off
+		}
+	}
+	return fit.ChiSquared((n-1)*between/(sums[r.Groups()]-all*all/n), num.CountPositive(size)-1)
+}

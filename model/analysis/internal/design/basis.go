@@ -1,0 +1,146 @@
+package design
+
+import (
+	"math"
+	"slices"
+
+	"consilium/model/analysis/internal/num"
+)
+
+// SplineBasis is a natural cubic spline: cubic between its knots, and straight beyond its ends. It is a sum of columns, which are
+// those of ns in R: B-splines whose second derivatives vanish at both ends (de Boor 1978, A Practical Guide to Splines; Hastie
+// 1992, in Chambers, Hastie, Statistical Models in S, chapter 7).
+type SplineBasis struct {
+	places  []float64      // one end, the knots, the other end
+	Columns [][]Polynomial // of each column, one polynomial in each interval between places
+}
+
+// Polynomial is a + bx + cx² + dx³ for x counted from where its interval begins.
+type Polynomial [4]float64
+
+func (p Polynomial) at(x float64) float64 { return p[0] + x*(p[1]+x*(p[2]+x*p[3])) }
+
+func (p Polynomial) slope(x float64) float64 { return p[1] + x*(2*p[2]+x*3*p[3]) }
+
+func (p Polynomial) curvature(x float64) float64 { return 2*p[2] + 6*x*p[3] }
+
+// NewSplineBasis takes places in rising order.
+func NewSplineBasis(places ...float64) SplineBasis {
+	s, last := SplineBasis{places: places}, len(places)-2 // the last interval
+	low, high := places[0], places[len(places)-1]
+	knots := slices.Concat([]float64{low, low, low}, places, []float64{high, high, high})
+	var free [][]Polynomial
+	for i := 1; i < len(knots)-4; i++ { // the first one is what the intercept stands for
+		var b []Polynomial
+		for _, from := range places[:len(places)-1] {
+			b = append(b, Polynomial{
+				bSpline(knots, i, 4, 0, from), bSpline(knots, i, 4, 1, from),
+				bSpline(knots, i, 4, 2, from) / 2, bSpline(knots, i, 4, 3, from) / 6,
+			})
+		}
+		free = append(free, b)
+	}
+	ends := [2][]float64{}
+	for _, b := range free {
+		ends[0] = append(ends[0], b[0].curvature(0))
+		ends[1] = append(ends[1], b[last].curvature(high-places[last]))
+	}
+	reflections(ends[0], ends[1])
+	for interval := range places[:len(places)-1] {
+		for power := range 4 {
+			values := make([]float64, len(free))
+			for i := range free {
+				values[i] = free[i][interval][power]
+			}
+			mirror(ends[0], 0, values)
+			mirror(ends[1], 1, values)
+			for i := range free {
+				free[i][interval][power] = values[i]
+			}
+		}
+	}
+	s.Columns = free[2:]
+	return s
+}
+
+// bSpline returns a derivative at x, from the right, of the B-spline of an order that begins at knot i.
+func bSpline(knots []float64, i, order, derivative int, x float64) float64 {
+	if order == 1 {
+		return num.Indicator(knots[i] <= x && x < knots[i+1])
+	}
+	sum := 0.0
+	if width := knots[i+order-1] - knots[i]; width > 0 {
+		if derivative > 0 {
+			sum += float64(order-1) * bSpline(knots, i, order-1, derivative-1, x) / width
+		} else {
+			sum += (x - knots[i]) * bSpline(knots, i, order-1, 0, x) / width
+		}
+	}
+	if width := knots[i+order] - knots[i+1]; width > 0 {
+		if derivative > 0 {
+			sum -= float64(order-1) * bSpline(knots, i+1, order-1, derivative-1, x) / width
+		} else {
+			sum += (knots[i+order] - x) * bSpline(knots, i+1, order-1, 0, x) / width
+		}
+	}
+	return sum
+}
+
+// reflections makes Householder's reflections of two columns, which separate the splines without bends at the ends from the
+// others. Signs and scales are those of R's qr, and so are the coefficients.
+func reflections(first, second []float64) {
+	for from, column := range [][]float64{first, second} {
+		length := 0.0
+		for _, x := range column[from:] {
+			length += x * x
+		}
+		if length = math.Sqrt(length); column[from] < -1e-12*length { // what rounding leaves of a zero has no sign
+			length = -length
+		}
+		for i := range column[from:] {
+			column[from+i] /= length
+		}
+		column[from]++
+		if from == 0 {
+			mirror(column, 0, second)
+		}
+	}
+}
+
+// mirror reflects values at a column from its place on.
+func mirror(column []float64, from int, values []float64) {
+	along := 0.0
+	for i, x := range column[from:] {
+		along += x * values[from+i]
+	}
+	along /= column[from]
+	for i, x := range column[from:] {
+		values[from+i] -= along * x
+	}
+}
+
+// Value returns that of a column.
+func (s SplineBasis) Value(column int, x float64) float64 {
+	pieces, last := s.Columns[column], len(s.places)-2
+	switch end := s.places[last+1]; {
+	case x <= s.places[0]:
+		return pieces[0][0] + (x-s.places[0])*pieces[0][1]
+	case x >= end:
+		width := end - s.places[last]
+		return pieces[last].at(width) + (x-end)*pieces[last].slope(width)
+	}
+	i := 0
+	for x >= s.places[i+1] {
+		i++
+	}
+	return pieces[i].at(x - s.places[i])
+}
+
+// bound returns a number that no value of a column exceeds from low to high. Between the ends that is 1, and beyond them a
+// column rises at most by 6 in the length of the interval beside it. The bits are the same at all hospitals.
+func (s SplineBasis) bound(low, high float64) float64 {
+	last := len(s.places) - 1
+	before := max(0, s.places[0]-low) / (s.places[1] - s.places[0])
+	behind := max(0, high-s.places[last]) / (s.places[last] - s.places[last-1])
+	return 1 + float64(6*max(before, behind))
+}

@@ -1,0 +1,531 @@
+package design
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"consilium/internal/words"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/num"
+	"consilium/model/analysis/internal/rcall"
+	"consilium/model/formula"
+	"consilium/model/table"
+)
+
+// Design is the right side of a formula as columns of numbers, the model matrix without its intercept. Categories and
+// interactions are coded as R does (Chambers, Hastie 1992, Statistical Models in S, 2.4.1).
+type Design struct {
+	Factors    []Factor
+	Terms      [][]int // factors that are multiplied, each once
+	Columns    []Column
+	Offset     *Factor           // known part of the score
+	ByHospital bool              // each hospital has an intercept of its own
+	Strata     []*table.Variable // further strata of coxph
+
+	noIntercept bool
+	CellMeans   *int // then the factor that has a coefficient for each level
+
+	References []string // columns of interactions without main effects that the others are compared with
+}
+
+// Factor is a variable, or a function of one.
+type Factor struct {
+	Name     string
+	Spline   string // ns(age), of which this is one of several columns; else ""
+	Variable *table.Variable
+	function func(float64) float64
+	Applied  string // its name
+	Low      float64
+	High     float64
+	Origin   float64 // is subtracted from the values, and from low and high: see [Design.Centred]
+	empty    []int   // levels that have no column, since no patient has them
+
+	intervals []*engine.KnotInterval // of a spline, with its first column
+}
+
+// Column is a product of factors. A number is its own value, and a category is 1 at one level and 0 elsewhere.
+type Column struct {
+	Name    string
+	Factors []int
+	levels  []int // -1 for a number
+}
+
+// Functions are those that a factor can apply.
+var Functions = map[string]func(float64) float64{"log": math.Log, "sqrt": math.Sqrt}
+
+// Read reads the right side.
+func Read(c rcall.Call, right formula.Expr) (*Design, error) {
+	d := &Design{}
+	terms, err := d.expand(c, expandDot(c, right))
+	if err != nil {
+		return nil, err
+	}
+	slices.SortStableFunc(terms, func(a, b []int) int { return len(a) - len(b) })
+	d.Terms = terms
+	for _, t := range terms {
+		d.code(t, terms)
+		if len(d.Columns) > engine.MaxColumns {
+			return nil, right.Errorf("these are more than %d columns: leave out interactions, or join levels", engine.MaxColumns)
+		}
+	}
+	if d.noIntercept {
+		return d, d.findCellMeans(right)
+	}
+	return d, nil
+}
+
+// expandDot replaces . by all variables of the dictionary but files, identifiers, and those that share a source with the outcome.
+func expandDot(c rcall.Call, right formula.Expr) formula.Expr {
+	return right.Replace(func(e formula.Expr) formula.Expr {
+		if e.Kind != formula.Name || e.Text != "." {
+			return e
+		}
+
+		all, outcome := formula.Expr{Kind: formula.Number, Text: "1", At: e.At}, sources(c, c.Args[0].Args[0].Names()...)
+		for _, v := range c.Dictionary.Variables {
+			name := formula.Expr{Kind: formula.Name, Text: v.Name, At: e.At}
+			switch {
+			case v.File != nil || v.Identifier:
+			case slices.ContainsFunc(sources(c, v.Name), func(name string) bool { return slices.Contains(outcome, name) }):
+			case all.Kind == formula.Number:
+				all = name
+			default:
+				all = rcall.Operator("+", all, name)
+			}
+		}
+		return all
+	})
+}
+
+// sources returns some names, and all from which the dictionary computes them.
+func sources(c rcall.Call, names ...string) []string {
+	for i := 0; i < len(names); i++ {
+		if v := c.Dictionary.Find(names[i]); v != nil && v.Value != nil {
+			names = engine.Union(names, v.Value.Names())
+		}
+	}
+
+	return names
+}
+
+// remove expands a - b: the terms of a that are not in b.
+func (d *Design) remove(c rcall.Call, e formula.Expr) (terms [][]int, err error) {
+	if len(e.Args) == 2 {
+		if terms, err = d.expand(c, e.Args[0]); err != nil {
+			return nil, err
+		}
+	}
+	if rcall.DropsIntercept(e) {
+		d.noIntercept = true
+		return terms, nil
+	}
+
+	last := e.Args[len(e.Args)-1]
+	if alone := noFactor(last); alone != nil {
+		return nil, alone.Errorf("%s cannot be taken out of a formula: leave it out, or write I(…) for arithmetic", alone)
+	}
+	removed, err := d.expand(c, last)
+
+	return slices.DeleteFunc(terms, func(t []int) bool { return contains(removed, t) }), err
+}
+
+// crossed expands (a + b)^2: the terms, and their interactions up to that order.
+func (d *Design) crossed(c rcall.Call, e formula.Expr) ([][]int, error) {
+	order, ok := rcall.Constant(e.Args[1])
+	if !ok || order < 2 || order > 9 || order != math.Trunc(order) || e.Args[0].Kind != formula.Operator {
+		return nil, e.Errorf("in a formula ^ makes interactions, as in (age + sex + arm)^2: for a power write I(%s)", rcall.Deparse(e))
+	}
+
+	all := e.Args[0]
+	for range int(order) - 1 {
+		all = rcall.Operator("*", all, e.Args[0])
+	}
+
+	return d.expand(c, all)
+}
+
+// expand returns the terms: sets of factors, each once.
+func (d *Design) expand(c rcall.Call, e formula.Expr) ([][]int, error) {
+	if e.Kind == formula.Number && e.Text == "1" {
+		return nil, nil
+	}
+	if strata, within, err := c.Strata(e); strata || within != nil || err != nil {
+		d.ByHospital, d.Strata = d.ByHospital || strata, append(d.Strata, within...)
+		return nil, err
+	}
+	if e.Kind == formula.Call && e.Text == "offset" && len(e.Args) == 1 {
+		f, err := readFactor(c, e.Args[0])
+		if err == nil && (f.Variable.Levels != nil || d.Offset != nil) {
+			err = e.Errorf("there is one offset, and it is a number")
+		}
+		d.Offset = &f
+		return nil, err
+	}
+	switch {
+	case e.Kind == formula.Operator && e.Text == "-", rcall.DropsIntercept(e):
+		return d.remove(c, e)
+	case e.Kind != formula.Operator:
+		return d.alone(c, e)
+	case e.Text == "^":
+		return d.crossed(c, e)
+	case e.Text == "|":
+		return nil, e.Errorf("(1 | %s) is for glmer and lmer, as in glmer(died ~ age + sex + (1 | hospital), binomial)", e.Args[1])
+	case e.Text == "or":
+		return nil, e.Errorf("random slopes are not offered, and (1 | group) in glmer or lmer comes nearest; for a condition write I(…)")
+	case e.Text == "/" && e.Args[1].Kind == formula.Number:
+		return nil, e.Errorf("in a formula / nests one term in another: for arithmetic write I(%s)", rcall.Deparse(e))
+	case !slices.Contains([]string{"+", "*", ":", "/"}, e.Text):
+		return d.alone(c, e)
+	}
+	if e.Text != "+" {
+		if alone := noFactor(e); alone != nil {
+			return nil, alone.Errorf("%s is joined by + with what stands beside it, and not by %s", alone, e.Text)
+		}
+	}
+	left, err := d.expand(c, e.Args[0])
+	if err != nil {
+		return nil, err
+	}
+	right, err := d.expand(c, e.Args[1])
+	if err != nil {
+		return nil, err
+	}
+	if e.Text != "+" && (len(left)+1)*(len(right)+1) > engine.MaxColumns {
+		return nil, e.Errorf("these are more than %d terms", engine.MaxColumns)
+	}
+	var found [][]int
+	if e.Text == "/" { // a/b is a + a:b
+		found, left = left, [][]int{product(slices.Concat(left...), nil)}
+	}
+	if e.Text == "+" || e.Text == "*" {
+		found = append(append(found, left...), right...)
+	}
+	if e.Text != "+" {
+		for _, l := range left {
+			for _, r := range right {
+				found = append(found, product(l, r))
+			}
+		}
+	}
+	return distinct(found), nil
+}
+
+// alone returns the term of a variable, or those of a spline's columns.
+func (d *Design) alone(c rcall.Call, e formula.Expr) (terms [][]int, err error) {
+	factors := make([]Factor, 1)
+	if rcall.IsSpline(e) {
+		factors, err = splineFactors(c, e)
+	} else {
+		factors[0], err = readFactor(c, e)
+	}
+	for _, f := range factors {
+		terms = append(terms, []int{d.add(f)})
+	}
+	return terms, err
+}
+
+// noFactor finds what no variable can be multiplied with: strata(…), offset(…) or a number.
+func noFactor(e formula.Expr) *formula.Expr {
+	if e.Kind == formula.Number || e.Kind == formula.Call && (e.Text == "strata" || e.Text == "offset") {
+		return &e
+	}
+	for _, a := range e.Args {
+		if e.Kind != formula.Operator {
+			break
+		}
+		if found := noFactor(a); found != nil {
+			return found
+		}
+	}
+	return nil
+}
+
+func product(a, b []int) []int {
+	all := slices.Concat(a, b)
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+func distinct(terms [][]int) (each [][]int) {
+	for _, t := range terms {
+		if !contains(each, t) {
+			each = append(each, t)
+		}
+	}
+	return each
+}
+
+func contains(terms [][]int, t []int) bool {
+	return slices.ContainsFunc(terms, func(other []int) bool { return slices.Equal(other, t) })
+}
+
+// add returns the place of a factor.
+func (d *Design) add(f Factor) int {
+	at := slices.IndexFunc(d.Factors, func(g Factor) bool { return g.Name == f.Name })
+	if at < 0 {
+		at = len(d.Factors)
+		d.Factors = append(d.Factors, f)
+	}
+	return at
+}
+
+// readFactor reads a variable, which may be derived. log and sqrt of a variable of the dictionary stay functions of it, so that it is
+// imputed and predicted from on its own scale.
+func readFactor(c rcall.Call, e formula.Expr) (Factor, error) {
+	if f, ok := Functions[e.Text]; ok && e.Kind == formula.Call && len(e.Args) == 1 && e.Args[0].Kind == formula.Name {
+		v, err := c.Numeric(e.Args[0])
+		if err != nil {
+			return Factor{}, err
+		}
+		if v.Range[1] <= 0 {
+			return Factor{}, e.Errorf("%s is never positive in the dictionary, so %s is not defined", v.Name, e)
+		}
+
+		if low := rcall.DefinedFrom(v, e.Text); v.Range[0] >= 0 || e.Text == "log" {
+			if low > v.Range[0] && !slices.Contains(c.Positive, v.Name) {
+				c.Positive = append(c.Positive, v.Name)
+			}
+			return Factor{Name: e.String(), Variable: v, function: f, Applied: e.Text, Low: f(low), High: f(v.Range[1])}, nil
+		}
+	}
+
+	v, err := c.Variable(e)
+	if err != nil {
+		return Factor{}, err
+	}
+	if v.Levels != nil && !slices.Contains(c.Coded, v) {
+		c.Coded = append(c.Coded, v)
+	}
+
+	return Factor{Name: v.Name, Variable: v, empty: c.Empty[v.Name], Low: v.Range[0], High: v.Range[1]}, nil
+}
+
+// code appends the columns of a term. A category leaves out its first level if the term without it is in the formula, too. For
+// a category alone that is the intercept.
+func (d *Design) code(term []int, terms [][]int) {
+	columns, all := []Column{{}}, len(term) > 1 // all levels have columns
+	for i, f := range term {
+		v := d.Factors[f].Variable
+		if v.Levels == nil {
+			all = false
+			for j := range columns {
+				columns[j] = columns[j].Times(d, f, -1)
+			}
+			continue
+		}
+		others := slices.Delete(slices.Clone(term), i, i+1)
+		first := 0
+		if len(others) == 0 || contains(terms, others) {
+			first, all = 1, false
+		}
+		var more []Column
+		for _, level := range d.Factors[f].UsedLevels()[first:] {
+			for _, c := range columns {
+				more = append(more, c.Times(d, f, level))
+			}
+		}
+		columns = more
+	}
+	if all { // they add up to the intercept: the last one is what the others are compared with
+		last := len(columns) - 1
+		d.References, columns = append(d.References, columns[last].Name), columns[:last]
+	}
+	d.Columns = append(d.Columns, columns...)
+}
+
+// IsLevel reports whether a column is 0 or 1.
+func (c Column) IsLevel() bool { return !slices.Contains(c.levels, -1) }
+
+func (c Column) Times(d *Design, f, level int) Column {
+	name := d.Factors[f].Name
+	if level >= 0 {
+		name += d.Factors[f].Variable.Levels[level]
+	}
+	if c.Name != "" {
+		name = c.Name + ":" + name
+	}
+	return Column{Name: name, Factors: append(slices.Clone(c.Factors), f), levels: append(slices.Clone(c.levels), level)}
+}
+
+// TermsOf returns the terms of the last columns, as they are written in the formula.
+func (d *Design) TermsOf(columns int) []string {
+	terms := make([]string, columns)
+	for i, c := range d.Columns {
+		var names []string
+		for _, f := range c.Factors {
+			names = append(names, cmp.Or(d.Factors[f].Spline, d.Factors[f].Name))
+		}
+		terms[columns-len(d.Columns)+i] = strings.Join(names, ":")
+	}
+	return terms
+}
+
+// Names returns those of the columns.
+func (d *Design) Names() (names []string) {
+	for _, c := range d.Columns {
+		names = append(names, c.Name)
+	}
+	return names
+}
+
+// Spans returns the range of each column.
+func (d *Design) Spans() (spans []Span) {
+	for _, c := range d.Columns {
+		spans = append(spans, c.span(d))
+	}
+	return spans
+}
+
+func (c Column) span(d *Design) Span {
+	low, high := 1., 1.
+	for i, f := range c.Factors {
+		l, h := d.Factors[f].Low, d.Factors[f].High
+		if c.levels[i] >= 0 {
+			l, h = 0, 1
+		}
+		corners := []float64{low * l, low * h, high * l, high * h}
+		low, high = slices.Min(corners), slices.Max(corners)
+	}
+	return SpanOf(low, high)
+}
+
+// Variables names all that the design is made of.
+func (d *Design) Variables() (names []string) {
+	for _, f := range d.Factors {
+		names = append(names, f.Variable.Name)
+	}
+	if d.Offset != nil {
+		names = append(names, d.Offset.Variable.Name)
+	}
+	for _, v := range d.Strata {
+		names = append(names, v.Name)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// Matrix returns the first columns, a slice for each patient.
+func (d *Design) Matrix(t *table.Table, count int) [][]float64 {
+	values := make([][]float64, len(d.Factors))
+	for i, f := range d.Factors {
+		values[i] = f.values(t)
+	}
+	x, all := make([][]float64, t.Rows), make([]float64, t.Rows*count)
+	for row := range x {
+		x[row] = all[row*count : (row+1)*count : (row+1)*count] // so that a column can follow
+	}
+	product := make([]float64, t.Rows)
+	for j, c := range d.Columns[:count] {
+		for i, f := range c.Factors {
+			for row, v := range values[f] {
+				if c.levels[i] >= 0 {
+					v = num.Indicator(v == float64(c.levels[i]))
+				}
+				if i > 0 {
+					v *= product[row]
+				}
+				product[row] = v
+			}
+		}
+		for row, v := range product {
+			all[row*count+j] = v
+		}
+	}
+	return x
+}
+
+func (f Factor) values(t *table.Table) []float64 {
+	if f.function == nil && f.Origin == 0 {
+		return t.Columns[f.Variable.Name]
+	}
+	values := make([]float64, t.Rows)
+	for i, x := range t.Columns[f.Variable.Name] {
+		values[i] = f.At(x) - f.Origin
+	}
+	return values
+}
+
+// Offsets returns the known parts of the scores, less the middle of their range.
+func (d *Design) Offsets(t *table.Table) []float64 {
+	offsets := make([]float64, t.Rows)
+	if d.Offset != nil {
+		for i, x := range d.Offset.values(t) {
+			offsets[i] = x - d.MiddleOffset()
+		}
+	}
+	return offsets
+}
+
+func (d *Design) MiddleOffset() float64 {
+	if d.Offset == nil {
+		return 0
+	}
+	return (d.Offset.Low + d.Offset.High) / 2
+}
+
+// A formula with a category and without an intercept, such as y ~ arm - 1, is the same model in another parametrisation: the
+// first category has a coefficient for every level. It is fitted with an intercept, and the answer is transformed.
+
+// findCellMeans chooses the category that takes the place of the intercept.
+func (d *Design) findCellMeans(right formula.Expr) error {
+	at := slices.IndexFunc(d.Terms, func(t []int) bool { return len(t) == 1 && d.Factors[t[0]].Variable.Levels != nil })
+	if at < 0 || d.ByHospital {
+		return right.Errorf("a regression through the origin is not offered: - 1 needs a category, and no strata(hospital); leave it out")
+	}
+	d.CellMeans = &d.Terms[at][0]
+
+	return nil
+}
+
+// At returns the factor's value for one of the variable.
+func (f Factor) At(x float64) float64 {
+	if f.function == nil {
+		return x
+	}
+	return f.function(x)
+}
+
+// UsedLevels returns the levels of a category that have patients, as far as that is known. The first is the reference.
+func (f Factor) UsedLevels() (levels []int) {
+	for i := range f.Variable.Levels {
+		if !slices.Contains(f.empty, i) {
+			levels = append(levels, i)
+		}
+	}
+
+	return levels
+}
+
+// IsEmpty reports whether a group is at a dropped level.
+func (d *Design) IsEmpty(g engine.Group) bool {
+	return slices.ContainsFunc(d.Factors, func(f Factor) bool {
+		return slices.ContainsFunc(g.Levels, func(l engine.Level) bool {
+			return l.Variable == f.Variable && slices.Contains(f.empty, l.Index)
+		})
+	})
+}
+
+// SingularityAdvice lists what else makes a fit on shares look singular, since empty levels and spreads are not known there.
+func (d *Design) SingularityAdvice() (text string) {
+	var references, numbers []string
+	for _, f := range d.Factors {
+		if f.Variable.Levels != nil {
+			references = words.Add(references, f.Variable.Name+" = "+f.Variable.Levels[0])
+		} else {
+			numbers = words.Add(numbers, f.Variable.Name)
+		}
+	}
+
+	if references != nil {
+		text += fmt.Sprintf(". The same happens if no patient has a reference level (%s)", words.And(references))
+	}
+	if numbers != nil {
+		text += fmt.Sprintf(". It also happens if the values of %s fill only a small part of the range in the dictionary: narrow the range",
+			words.Or(numbers))
+	}
+
+	return text
+}

@@ -1,0 +1,86 @@
+package design
+
+import (
+	"slices"
+
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/table"
+)
+
+// InteractionGroups are the groups that interactions tell apart: each combination of levels, the first ones included,
+// and within it each number of the term. The intervals of splines follow.
+func (d *Design) InteractionGroups() (groups []engine.Group) {
+	for _, term := range d.Terms {
+		var categories, numbers []*table.Variable
+		for _, f := range term {
+			if v := d.Factors[f].Variable; v.Levels == nil {
+				numbers = append(numbers, v)
+			} else {
+				categories = append(categories, v)
+			}
+		}
+		if len(term) < 2 || categories == nil {
+			continue
+		}
+		for _, g := range engine.CrossedGroups(categories...) {
+			if len(categories) > 1 {
+				groups = append(groups, g)
+			}
+			for _, v := range numbers {
+				groups = append(groups, engine.Group{Levels: g.Levels, Number: v})
+			}
+		}
+	}
+	return append(groups, d.knotGroups()...)
+}
+
+// StrataGroups returns the groups that several further strata make together.
+func (d *Design) StrataGroups() []engine.Group {
+	if len(d.Strata) < 2 {
+		return nil
+	}
+	return engine.CrossedGroups(d.Strata...)
+}
+
+// knotGroups returns the intervals of each spline, within each combination of the levels that it interacts with.
+func (d *Design) knotGroups() (groups []engine.Group) {
+	for _, term := range d.Terms {
+		var categories []*table.Variable
+		for _, f := range term {
+			if v := d.Factors[f].Variable; v.Levels != nil {
+				categories = append(categories, v)
+			}
+		}
+
+		for _, f := range term {
+			for _, interval := range d.Factors[f].intervals {
+				for _, g := range engine.CrossedGroups(categories...) {
+					groups = append(groups, engine.Group{Levels: g.Levels, Number: d.Factors[f].Variable, Interval: interval})
+				}
+			}
+		}
+	}
+	return groups
+}
+
+// Contrast returns how often each coefficient counts in a difference between patients of a group: between a factor's level and
+// its first one, or between a number and one less.
+func (d *Design) Contrast(f, at int, among engine.Group) []float64 {
+	times := make([]float64, len(d.Columns))
+	for i, c := range d.Columns {
+		own := slices.Index(c.Factors, f)
+		if own < 0 || c.levels[own] != at && (at < 0 || c.levels[own] != d.Factors[f].UsedLevels()[0]) {
+			continue
+		}
+		times[i] = 1
+		if c.levels[own] != at {
+			times[i] = -1
+		}
+		for j, other := range c.Factors {
+			if j != own && !slices.Contains(among.Levels, engine.Level{Variable: d.Factors[other].Variable, Index: c.levels[j]}) {
+				times[i] = 0
+			}
+		}
+	}
+	return times
+}

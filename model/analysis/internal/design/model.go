@@ -1,0 +1,91 @@
+package design
+
+import (
+	"encoding/json"
+	"slices"
+
+	"consilium/model/analysis/result"
+	"consilium/model/fitted"
+	"consilium/model/table"
+)
+
+// Models for new patients are made of answers: the formula's columns and offset, with the estimates.
+
+// FittedModel takes the coefficients of terms, whose intercept comes first. There is none with splines.
+func (d *Design) FittedModel(scale fitted.Scale, outcome *table.Variable, terms []result.Term) *fitted.Model {
+	if slices.ContainsFunc(d.Factors, func(f Factor) bool { return f.Spline != "" }) {
+		return nil
+	}
+	m := &fitted.Model{Scale: scale, Outcome: OutcomeOf(outcome)}
+	columns := append([]fitted.Column{{Name: Intercept}}, d.FittedColumns()...)
+	for i, t := range terms {
+		c := fitted.Coefficient{Column: columns[i]}
+		if estimate := float64(t.Estimate); estimate == estimate {
+			c.Estimate = &estimate
+		}
+		m.Coefficients = append(m.Coefficients, c)
+	}
+	for _, f := range d.Factors {
+		for _, l := range f.empty { // nothing is predicted for such patients
+			column := fitted.Column{Name: f.Name + f.Variable.Levels[l], Factors: []fitted.Factor{f.FittedFactor(l)}}
+			m.Coefficients = append(m.Coefficients, fitted.Coefficient{Column: column})
+		}
+	}
+	if d.Offset != nil {
+		offset := d.Offset.FittedFactor(-1)
+		m.Offset = &offset
+	}
+	return m
+}
+
+func OutcomeOf(v *table.Variable) fitted.Outcome {
+	o := fitted.Outcome{Variable: v.Name, Unit: v.Unit}
+	if len(v.Levels) == 2 {
+		o.Level = v.Levels[1]
+	}
+	return o
+}
+
+// FittedColumns returns the columns as a model has them.
+func (d *Design) FittedColumns() (columns []fitted.Column) {
+	for _, c := range d.Columns {
+		column := fitted.Column{Name: c.Name}
+		for i, f := range c.Factors {
+			column.Factors = append(column.Factors, d.Factors[f].FittedFactor(c.levels[i]))
+		}
+		columns = append(columns, column)
+	}
+	return columns
+}
+
+// FactorsOf returns those of the last columns, as JSON. The columns before them have none.
+func (d *Design) FactorsOf(count int) []string {
+	all := make([]string, count)
+	for i, c := range d.FittedColumns() {
+		all[count-len(d.Columns)+i] = FactorsText(c.Factors...)
+	}
+	return all
+}
+
+func FactorsText(factors ...fitted.Factor) string {
+	text, _ := json.Marshal(factors) // of texts alone
+	return string(text)
+}
+
+func (f Factor) FittedFactor(level int) fitted.Factor {
+	found := fitted.Factor{Variable: f.Variable.Name, Function: f.Applied}
+	if level >= 0 {
+		found.Level = f.Variable.Levels[level]
+	}
+	return found
+}
+
+// ScaleOf says what a score means, by what exp(coefficient) is.
+var ScaleOf = map[string]fitted.Scale{
+	"odds": fitted.Probability, "rate": fitted.Count, "risk": fitted.Count, "": fitted.Value, "hazard": fitted.Hazard,
+}
+
+const (
+	Intercept = "(Intercept)"
+	Separated = "it tells some patients' outcomes with certainty, so the estimate has no end"
+)

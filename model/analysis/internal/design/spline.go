@@ -1,0 +1,128 @@
+package design
+
+import (
+	"math"
+	"slices"
+	"strconv"
+
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/num"
+	"consilium/model/analysis/internal/rcall"
+	"consilium/model/formula"
+)
+
+// SplineTerm is ns(age, 3) or ns(age, knots = c(58, 70), Boundary.knots = c(40, 85)), as in R. Where places are not given, knots
+// divide the patients into equal parts, and a twentieth of the patients lie beyond either end. R puts the ends at the youngest
+// and the oldest patient.
+type SplineTerm struct {
+	formula.Expr
+	Inner Factor // the variable, or a function of it
+	DF    int
+	Knots []float64
+	Ends  []float64
+}
+
+const (
+	nsExample     = "ns(age, 3)"
+	maxSplineDF   = 10
+	BoundaryShare = 0.05
+)
+
+// ReadSpline reads one spline.
+func ReadSpline(c rcall.Call, e formula.Expr) (n SplineTerm, err error) {
+	if len(e.Args) == 0 {
+		return n, e.Errorf("a bent effect is asked for as in %s", nsExample)
+	}
+	n = SplineTerm{Expr: e, DF: 1}
+	if n.Inner, err = readFactor(c, e.Args[0]); err != nil {
+		return n, err
+	}
+	if c.FindDerived(n.Inner.Variable.Name) != nil {
+		return n, e.Errorf("a spline is of a variable, or of its log or sqrt: make %s a variable of the dictionary", n.Inner.Name)
+	}
+	if n.Inner.Variable.Levels != nil {
+		return n, e.Errorf("%s is a category, and only a number can have a bent effect", n.Inner.Name)
+	}
+	o := rcall.Options{Call: c.Inside(e)}
+	for i, a := range e.Args[1:] {
+		switch {
+		case a.Kind == formula.Number && i == 0:
+			o.Args = slices.Clone(o.Args)
+			o.Args[1] = formula.Expr{Kind: formula.Operator, Text: "=", At: a.At, Args: []formula.Expr{{Kind: formula.Name, Text: "df"}, a}}
+		case a.Text != "=" || !slices.Contains([]string{"df", "knots", "Boundary.knots"}, a.Args[0].Text):
+			return n, a.Errorf("%s does not belong here; examples are %s and ns(age, knots = c(58, 70), Boundary.knots = c(40, 85))", a,
+				nsExample)
+		}
+	}
+	n.DF = int(o.Number("df", 1, 1, maxSplineDF, 1))
+	n.Knots, n.Ends = o.Numbers("knots", n.Inner.Low, n.Inner.High, 0), o.Numbers("Boundary.knots", n.Inner.Low, n.Inner.High, 0)
+	slices.Sort(n.Knots)
+	slices.Sort(n.Ends)
+	if n.Knots != nil {
+		n.DF = len(n.Knots) + 1
+	}
+	switch places := n.Places(); {
+	case o.Err != nil:
+		return n, o.Err
+	case n.Ends != nil && len(n.Ends) != 2:
+		return n, e.Errorf("Boundary.knots are two numbers, as in Boundary.knots = c(40, 85)")
+	case n.DF > maxSplineDF:
+		return n, e.Errorf("more than %d bends are too many", maxSplineDF)
+	case !num.IsIncreasing(places):
+		return n, e.Errorf("the knots are different numbers between the Boundary.knots")
+	}
+	return n, nil
+}
+
+// Name returns that of the term.
+func (n SplineTerm) Name() string { return "ns(" + n.Inner.Name + ")" }
+
+// Places returns the ends with the knots between them. Until they are found they stand evenly in the range.
+func (n SplineTerm) Places() []float64 {
+	ends, knots := n.Ends, n.Knots
+	if len(ends) != 2 {
+		ends = []float64{n.Inner.Low, n.Inner.High}
+	}
+	if knots == nil {
+		for i := 1; i < n.DF; i++ {
+			knots = append(knots, ends[0]+(ends[1]-ends[0])*float64(i)/float64(n.DF))
+		}
+	}
+	return slices.Concat(ends[:1], knots, ends[1:])
+}
+
+// intervals returns those of the spline's inner knots. There are none until the knots are known.
+func (n SplineTerm) intervals() (list []*engine.KnotInterval) {
+	if len(n.Knots) == 0 {
+		return nil
+	}
+
+	edges := slices.Concat([]float64{math.Inf(-1)}, n.Knots, []float64{math.Inf(1)})
+	for i, high := range edges[1:] {
+		list = append(list, &engine.KnotInterval{Name: n.Inner.Name, Transform: n.Inner.At, Low: edges[i], High: high})
+	}
+	return list
+}
+
+// splineFactors returns the columns of a spline, as factors of the formula.
+func splineFactors(c rcall.Call, e formula.Expr) (columns []Factor, err error) {
+	n, err := ReadSpline(c, e)
+	if err != nil {
+		return nil, err
+	}
+	s := NewSplineBasis(n.Places()...)
+	bound := s.bound(n.Inner.Low, n.Inner.High)
+	for j := range s.Columns {
+		columns = append(columns, Factor{
+			Name:     n.Name() + strconv.Itoa(j+1),
+			Spline:   n.Name(),
+			Variable: n.Inner.Variable,
+			Applied:  "ns",
+			function: func(x float64) float64 { return s.Value(j, n.Inner.At(x)) },
+			Low:      -bound,
+			High:     bound,
+		})
+	}
+	columns[0].intervals = n.intervals()
+	return columns, nil
+}

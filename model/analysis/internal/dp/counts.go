@@ -1,0 +1,338 @@
+package dp
+
+import (
+	"errors"
+	"fmt"
+	"math"
+
+	"consilium/model/analysis/internal/describe"
+	"consilium/model/analysis/internal/design"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/analysis/internal/num"
+	"consilium/model/analysis/internal/survival"
+	"consilium/model/analysis/result"
+	"consilium/model/table"
+)
+
+// Counts with noise. A patient is in one cell, so one sum opens all of them with little noise.
+
+// addOneHot passes on a vector with a single 1.
+func addOneHot(add func([]float64), vector []float64, at int) {
+	vector[at] = 1
+	add(vector)
+	vector[at] = 0
+}
+
+// singleSum is a question that takes one sum.
+type singleSum struct{}
+
+func (singleSum) Learn(state engine.State, values []float64, sd float64) engine.State {
+	return state.With(keyCounts, values...).With(keyNoise, sd)
+}
+
+// noisyTable is a cross table.
+type noisyTable struct {
+	describe.Contingency
+	singleSum
+}
+
+func (t noisyTable) Sum(engine.State) *BoundedSum {
+	length := t.Cells()
+	return &BoundedSum{Length: length, Share: 1, Sensitivity: 1, Each: func(rows *table.Table, add func([]float64)) {
+		vector := make([]float64, length)
+		for i, x := range rows.Columns[t.Rows.Name] {
+			addOneHot(add, vector, int(x)*len(t.Columns.Levels)+int(rows.Columns[t.Columns.Name][i]))
+		}
+	}}
+}
+
+// Result returns the counts, and Pearson's test against the differences that chance and noise make.
+func (t noisyTable) Result(state engine.State) result.Answer {
+	cells, sd, width := state[keyCounts], state.Scalar(keyNoise), len(t.Columns.Levels)
+	n := num.Sum(cells)
+	if n < 10*sd*math.Sqrt(float64(len(cells))) {
+		return result.Answer{Refused: tooNoisy}
+	}
+	expected, _, _, df := describe.PearsonTest(positiveOnly(cells), width)
+	statistic := 0.0
+	for i, x := range cells {
+		statistic += (x - expected[i]) * (x - expected[i]) / (expected[i] + sd*sd)
+	}
+	a := result.Answer{
+		Rows:   &result.Rows{Used: int(math.Round(n)), About: true},
+		Levels: [][]string{t.Rows.Levels, t.Columns.Levels},
+		Glance: map[string]result.Number{
+			"nobs":      result.Number(math.Round(n)),
+			"statistic": result.Number(statistic),
+			"parameter": result.Number(df),
+
+			"p.value": fit.ChiSquaredTail(statistic, df),
+		},
+		Note: fmt.Sprintf("It moves each count by about %.0f.", math.Ceil(sd)),
+	}
+	describe.AddCounts(&a, cells, expected, width)
+	if len(cells) == 4 {
+		a.OddsRatio = oddsWithNoise(cells, sd)
+	}
+	return a
+}
+
+func positiveOnly(cells []float64) []float64 {
+	all := make([]float64, len(cells))
+	for i, x := range cells {
+		all[i] = max(0, x)
+	}
+	return all
+}
+
+// oddsWithNoise returns the odds ratio of four cells with its 95 % interval. It is undefined where noise could empty a cell.
+func oddsWithNoise(cells []float64, sd float64) []result.Number {
+	variance := 0.0
+	for _, x := range cells {
+		if x < 4*sd {
+			return []result.Number{engine.Undefined, engine.Undefined, engine.Undefined}
+		}
+		variance += 1/x + sd*sd/x/x
+	}
+	ratio, factor := cells[0]*cells[3]/cells[1]/cells[2], math.Exp(num.Z95*math.Sqrt(variance))
+	return []result.Number{result.Number(ratio), result.Number(ratio / factor), result.Number(ratio * factor)}
+}
+
+// noisySurvival is survival curves in intervals of equal length.
+type noisySurvival struct {
+	survival.Curves
+	singleSum
+}
+
+// noisySteps is how many intervals a curve with noise has. Each of them has noise of its own.
+const noisySteps = 20
+
+func newNoisySurvival(s survival.Curves) (Mechanism, error) {
+	switch {
+	case len(s.CauseNames()) > 0:
+		return nil, errors.New("several causes have no answer with noise: ask about one, as in Surv(days, outcome == \"relapse\")")
+	case s.Strata:
+		return nil, errors.New("strata(hospital) has no answer with noise: leave it out")
+	}
+	return noisySurvival{Curves: s}, nil
+}
+
+func (s noisySurvival) Sum(engine.State) *BoundedSum {
+	length := 2 * noisySteps * s.Groups()
+	return &BoundedSum{Length: length, Share: 1, Sensitivity: 1, Each: func(rows *table.Table, add func([]float64)) {
+		vector := make([]float64, length)
+		for i, time := range rows.Columns[s.Exit.Name] {
+			step := min(noisySteps-1, max(0, int(math.Ceil(time/s.Exit.Range[1]*noisySteps))-1))
+			addOneHot(add, vector, 2*(s.GroupOf(rows, i)*noisySteps+step)+int(rows.Columns[s.Event.Name][i]))
+		}
+	}}
+}
+
+// Result returns a curve for each group. It ends where noise would hide how many patients are still at risk.
+func (s noisySurvival) Result(state engine.State) result.Answer {
+	sd, n, events := state.Scalar(keyNoise), num.Sum(state[keyCounts]), 0.0
+	a := result.Answer{
+		Rows:      &result.Rows{Used: int(math.Round(n)), About: true},
+		Glance:    map[string]result.Number{"nobs": result.Number(math.Round(n))},
+		Intervals: true,
+		Note:      fmt.Sprintf("It moves each count by about %.0f. There is no log-rank test.", math.Ceil(sd)),
+	}
+	for g := range s.Groups() {
+		cells := state[keyCounts][2*g*noisySteps : 2*(g+1)*noisySteps]
+		for i := 1; i < len(cells); i += 2 {
+			events += cells[i]
+		}
+		strata := "all"
+		if s.By != nil {
+			strata = s.By.Name + "=" + s.By.Levels[g]
+		}
+		if curve := s.noisyCurve(strata, cells, sd); len(curve) > 0 {
+			a.Curve, a.Median = append(a.Curve, curve...), append(a.Median, result.MedianOf(strata, curve, true))
+		}
+	}
+	if len(a.Curve) == 0 {
+		return result.Answer{Refused: tooNoisy}
+	}
+	a.Glance["nevent"], a.Times = result.Number(math.Round(events)), s.Times
+	a.Summary = a.CurveAt(a.Times)
+	return a
+}
+
+// noisyCurve returns that of a group, from pairs of censored patients and events.
+func (s noisySurvival) noisyCurve(strata string, cells []float64, sd float64) (curve []result.Point) {
+	logs := func(cells []float64) []float64 { // of the share that has survived each interval
+		all, log, risk := make([]float64, noisySteps), 0.0, num.Sum(cells)
+		for j := range all {
+			log += math.Log1p(-min(0.999, max(0, cells[2*j+1]/(risk-cells[2*j]/2))))
+			all[j], risk = log, risk-cells[2*j]-cells[2*j+1]
+		}
+		return all
+	}
+	shares, noise := logs(cells), propagated(cells, sd, logs)
+	risk, variance := num.Sum(cells), 0.0
+	for j := range shares {
+		censored, events := cells[2*j], cells[2*j+1]
+		if left := risk - censored/2; left < 4*sd*math.Sqrt(float64(2*(noisySteps-j))) || events >= left {
+			break
+		} else if events > 0 {
+			variance += events / (left * (left - events))
+		}
+		spread, share := math.Sqrt(variance+noise[j]*noise[j]), math.Exp(shares[j])
+		curve = append(curve, result.Point{
+			Strata:   strata,
+			Time:     result.Number(num.Tidy(s.Exit.Range[1] * float64(j+1) / noisySteps)),
+			Risk:     describe.Rounded(risk),
+			Event:    describe.Rounded(events),
+			Censor:   describe.Rounded(censored),
+			Estimate: result.Number(share),
+			StdError: result.Number(share * spread),
+			ConfLow:  result.Number(share * math.Exp(-num.Z95*spread)),
+			ConfHigh: result.Number(min(1, share*math.Exp(num.Z95*spread))),
+		})
+		risk -= censored + events
+	}
+	return curve
+}
+
+// noisyBaseline is a Table 1 of means, spreads and shares.
+type noisyBaseline struct {
+	describe.Table1
+	singleSum
+}
+
+// places returns where each variable's numbers of the first group begin. Those of the next group follow.
+func (b noisyBaseline) places() (places []int, length int) {
+	length = b.Groups()
+	for _, v := range b.Variables {
+		places = append(places, length)
+		length += describe.SumsPerCell(v) * b.Groups()
+	}
+	return places, length
+}
+
+func (b noisyBaseline) Sum(engine.State) *BoundedSum {
+	places, length := b.places()
+	squaredNorm := 1.0
+	for _, v := range b.Variables {
+		if squaredNorm++; v.Levels == nil {
+			squaredNorm += 2
+		}
+	}
+	return &BoundedSum{Length: length, Share: 1, Sensitivity: math.Sqrt(squaredNorm), Each: func(rows *table.Table, add func([]float64)) {
+		vector := make([]float64, length)
+		for i := range rows.Rows {
+			clear(vector)
+			g := 0
+			if b.By != nil {
+				g = int(rows.Columns[b.By.Name][i])
+			}
+			vector[g] = 1
+			for j, v := range b.Variables {
+				x, at := rows.Columns[v.Name][i], places[j]+g*describe.SumsPerCell(v)
+				switch {
+				case x != x:
+				case v.Levels != nil:
+					vector[at+int(x)] = 1
+				default:
+					u := design.SpanOf(v.Range[0], v.Range[1]).Position(x)
+					vector[at], vector[at+1], vector[at+2] = 1, u, u*u
+				}
+			}
+			add(vector)
+		}
+	}}
+}
+
+func (b noisyBaseline) Result(state engine.State) result.Answer {
+	values, sd := state[keyCounts], state.Scalar(keyNoise)
+	sizes := values[:b.Groups()]
+	n := num.Sum(sizes)
+	if n < 10*sd*math.Sqrt(float64(len(sizes))) {
+		return result.Answer{Refused: tooNoisy}
+	}
+	a := result.Answer{
+		Rows:   &result.Rows{Used: int(math.Round(n)), About: true},
+		Glance: map[string]result.Number{"nobs": result.Number(math.Round(n))},
+		Note:   fmt.Sprintf("It moves each count by about %.0f. There are no quartiles and no tests.", math.Ceil(sd)),
+	}
+	places, _ := b.places()
+	for j, v := range b.Variables {
+		groups := make([][]float64, 0, b.Groups()+1)
+		together := make([]float64, describe.SumsPerCell(v))
+		for g := range b.Groups() {
+			own := values[places[j]+g*describe.SumsPerCell(v) : places[j]+(g+1)*describe.SumsPerCell(v)]
+			groups = append(groups, own)
+			for i, x := range own {
+				together[i] += x
+			}
+		}
+		if b.By == nil {
+			groups = nil
+		}
+		var lines []describe.SampleMoments
+		for g, own := range append(groups, together) {
+			name, size, noise := "", n, sd*math.Sqrt(float64(b.Groups()))
+			if g < len(groups) {
+				name, size, noise = b.By.Levels[g], sizes[g], sd
+			}
+			lines = append(lines, b.line(&a, v, name, own, size, noise))
+		}
+		if len(groups) == 2 {
+			a.Tests = append(a.Tests, result.Comparison{Variable: v.Name, SMD: b.apart(v, groups, lines)})
+		}
+	}
+	return a
+}
+
+// line adds the figures of a variable in a group.
+func (b noisyBaseline) line(a *result.Answer, v *table.Variable, group string, own []float64, size, sd float64) (s describe.SampleMoments) {
+	if v.Levels != nil {
+		there := max(1, num.Sum(own))
+		for i, level := range v.Levels {
+			percent := result.Number(100 * min(1, max(0, own[i]/there)))
+			a.Table = append(a.Table, result.Cell{
+				Variable: v.Name,
+				Level:    level,
+				Group:    group,
+				N:        describe.Rounded(own[i]),
+				Missing:  describe.Rounded(size - there),
+				Percent:  &percent,
+			})
+		}
+		return s
+	}
+	mean, spread := engine.Undefined, engine.Undefined
+	if s.N = own[0]; s.N > 10*sd {
+		within := design.SpanOf(v.Range[0], v.Range[1])
+		at := own[1] / s.N
+		s.Mean = within.Middle + within.Half*at
+		variance := own[2]/s.N - at*at
+		if variance < 2*sd/s.N*(1+at*at) { // within two standard deviations of its noise
+			variance = math.NaN()
+		}
+		s.Variance = within.Half * within.Half * variance
+		mean, spread = result.Number(s.Mean), result.Number(math.Sqrt(s.Variance))
+	}
+	a.Table = append(a.Table, result.Cell{
+		Variable: v.Name,
+		Group:    group,
+		N:        describe.Rounded(own[0]),
+		Missing:  describe.Rounded(size - own[0]),
+		Mean:     &mean,
+		SD:       &spread,
+	})
+	return s
+}
+
+// apart returns the standardised difference of two groups.
+func (b noisyBaseline) apart(v *table.Variable, groups [][]float64, lines []describe.SampleMoments) *result.Number {
+	smd := result.Number((lines[1].Mean - lines[0].Mean) / math.Sqrt((lines[0].Variance+lines[1].Variance)/2))
+	if v.Levels != nil {
+		smd = describe.StandardisedDifference(positiveOnly(groups[0]), positiveOnly(groups[1]), v)
+	}
+	return &smd
+}
+
+// IsCounted reports whether the only sum of a question that takes one is known.
+func IsCounted(state engine.State) bool { return state[keyCounts] != nil }

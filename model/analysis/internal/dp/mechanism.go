@@ -1,0 +1,69 @@
+package dp
+
+import (
+	"math"
+
+	"consilium/model/analysis/internal/describe"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/glm"
+	"consilium/model/analysis/internal/survival"
+	"consilium/model/analysis/result"
+	"consilium/model/table"
+)
+
+// Mechanism is a question whose sums add up one vector for each patient, of a bounded length.
+type Mechanism interface {
+	// Sum returns the next one, or nil when the answer needs no more.
+	Sum(state engine.State) *BoundedSum
+	// Learn returns what is known after a sum, in which each value has an error with the standard deviation sd.
+	Learn(state engine.State, values []float64, sd float64) engine.State
+	// Result returns the answer, or why there is none.
+	Result(state engine.State) result.Answer
+}
+
+// BoundedSum is one sum of a mechanism.
+type BoundedSum struct {
+	Length      int
+	Share       float64 // of what the question may cost
+	Sensitivity float64 // how long a patient's vector can be
+	// Each calls its argument with the vector of one patient after the other.
+	Each func(rows *table.Table, add func(vector []float64))
+}
+
+// MechanismOf returns the differentially private form of a method, or nil if it has none.
+func MechanismOf(m engine.Method) (Mechanism, error) {
+	switch m := m.(type) {
+	case describe.Contingency:
+		return noisyTable{Contingency: m}, nil
+	case describe.Table1:
+		return noisyBaseline{Table1: m}, nil
+	case survival.Curves:
+		return newNoisySurvival(m)
+	case glm.Regression:
+		return newNoisyFit(m)
+	}
+	return nil, nil
+}
+
+// tooNoisy is the reason to refuse an answer when the noise is larger than what hides in it.
+const tooNoisy = "too few patients for noise of this strength: ask fewer questions in the study, or allow a larger epsilon"
+
+// propagated returns the standard deviations of figures that are computed from numbers with independent errors of one standard
+// deviation. It takes the first derivatives, by differences.
+func propagated(values []float64, sd float64, figures func([]float64) []float64) []float64 {
+	squares := make([]float64, len(figures(values)))
+	for i, x := range values {
+		moved := append([]float64(nil), values...)
+		moved[i] = x + sd/2
+		high := figures(moved)
+		moved[i] = x - sd/2
+		low := figures(moved)
+		for j := range squares {
+			squares[j] += (high[j] - low[j]) * (high[j] - low[j])
+		}
+	}
+	for j, x := range squares {
+		squares[j] = math.Sqrt(x)
+	}
+	return squares
+}

@@ -1,0 +1,52 @@
+package dp
+
+import (
+	"math"
+
+	"consilium/model/analysis/internal/design"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/analysis/internal/num"
+	"consilium/model/analysis/result"
+	"consilium/model/cholesky"
+)
+
+// releasedShare is the most that release 0.2.0 spent on a noisy regression before its last sum. A fit that it began starts again
+// with the rest of the budget.
+const releasedShare = 0.12
+
+// releasedResult returns the answer from a state that release 0.2.0 stored. That release did not check convergence, so the answer
+// carries a warning.
+func (f Regression) releasedResult(state engine.State) result.Answer {
+	s, n := f.scaledBy(state), math.Round(state.Scalar(engine.KeyRows))
+	hessian := state[keyReleasedHessian]
+	if !f.Linear {
+		_, _, before := f.Row(state.Scalar(fit.KeyFrom), 0, 0)
+		_, _, after := f.Row(state[fit.KeyWeights][0], 0, 0)
+		hessian = num.Multiple(after/before, hessian)
+	}
+	factors := cholesky.Factor(hessian, f.size(), 0, func(float64) float64 { return 0 })
+	trace, _ := inverseNorms(factors)
+	blur, noise := state.Scalar(keyReleasedBlur), state.Scalar(keyNoise)
+
+	a := result.Answer{
+		Rows:   &result.Rows{Used: int(n), About: true},
+		Glance: map[string]result.Number{"nobs": result.Number(n)},
+		Note:   "Release 0.2.0 computed this fit without checking that it converged, so its intervals may be too narrow: ask again.",
+	}
+	for i, c := range s.Combinations(f.size()) {
+		u := factors.Forward(c)
+		x := factors.Solve(u)
+		along, square := factors.Forward(x), cholesky.Dot(x, x)
+		inflated := 1 + blur*blur*(trace*square+cholesky.Dot(along, along))/cholesky.Dot(u, u)
+		variance := state.Scalar(keyReleasedVariance)*cholesky.Dot(u, u)/inflated + noise*noise*square/(inflated*inflated*inflated)
+
+		estimate := cholesky.Dot(c, state[fit.KeyWeights])
+		if i == 0 {
+			estimate += s.Unit.Center
+		}
+		a.Terms = append(a.Terms, fit.NewTerm(f.Names()[i], f.Ratio, estimate, math.Sqrt(variance), 0))
+	}
+	a.Model = f.Design.FittedModel(design.ScaleOf[f.Ratio], f.Outcome, a.Terms)
+	return a
+}

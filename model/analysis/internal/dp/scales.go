@@ -1,0 +1,170 @@
+package dp
+
+import (
+	"math"
+	"slices"
+
+	"consilium/model/analysis/internal/design"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/analysis/internal/num"
+	"consilium/model/cholesky"
+	"consilium/model/table"
+)
+
+// Noise is the same in every direction, so a noisy regression first standardises and whitens its columns. Errors in these scales
+// cost precision and cause no bias.
+
+const (
+	maxScalings = 3 // sums of means and variances
+	windowWidth = 4 // standard deviations on either side of the mean that the next of these sums resolves
+)
+
+// windows returns the interval to which each column is clipped in the coming sum of scales, with the outcome of a linear model
+// last. The first time these are the declared ranges.
+func (f Regression) windows(state engine.State) []design.Span {
+	windows := f.Spans()
+	if state[keyScalings] == nil {
+		return windows
+	}
+
+	for j, w := range windows {
+		if half := windowWidth * state[keyScales][2*j+1]; half < w.Half && !f.isLevel(j) {
+			windows[j] = design.Span{Middle: state[keyScales][2*j], Half: half}
+		}
+	}
+	return windows
+}
+
+func (f Regression) isLevel(column int) bool {
+	return column < len(f.Design.Columns) && f.Design.Columns[column].IsLevel()
+}
+
+// scalesSum adds up 1, each column's position in its window, and the squared position of those that are no indicators.
+func (f Regression) scalesSum(state engine.State) *BoundedSum {
+	windows, length := f.windows(state), 1
+	for j := range windows {
+		if length++; !f.isLevel(j) {
+			length++
+		}
+	}
+
+	each := func(rows *table.Table, add func([]float64)) {
+		vector := make([]float64, 0, length)
+		for i, x := range f.Design.Matrix(rows, len(f.Design.Columns)) {
+			vector = append(vector[:0], 1)
+			for j, w := range windows {
+				value := rows.Columns[f.Outcome.Name][i]
+				if j < len(x) {
+					value = x[j]
+				}
+				u := w.Position(value)
+				if vector = append(vector, u); !f.isLevel(j) {
+					vector = append(vector, 2*u*u-1)
+				}
+			}
+			add(vector)
+		}
+	}
+	return &BoundedSum{Length: length, Share: scalesShare, Sensitivity: math.Sqrt(float64(length)), Each: each}
+}
+
+// learnScales stores the mean and standard deviation of each column. A variance that noise hides is replaced by the size of that
+// noise, and the sum is repeated with a narrower window.
+func (f Regression) learnScales(state engine.State, values []float64, sd float64) engine.State {
+	n := max(values[0], state.Scalar(keyCount)/2)
+	blur, rest, resolved := sd/n, values[1:], true
+
+	var scales []float64
+	for j, w := range f.windows(state) {
+		mean := min(1, max(-1, rest[0]/n))
+		variance := max(1-float64(mean*mean), 2*blur, 0.01)
+		if rest = rest[1:]; !f.isLevel(j) {
+			variance = float64((rest[0]/n+1)/2) - float64(mean*mean)
+			rest = rest[1:]
+
+			// The noise of the mean enters its square, and that of n both.
+			floor := float64(blur * (1 + float64(2*math.Abs(mean))))
+			variance = max(variance, floor)
+			resolved = resolved && (variance > 2*floor || variance > 1.0/(windowWidth*windowWidth))
+		}
+		scales = append(scales, w.Middle+float64(w.Half*mean), w.Half*math.Sqrt(variance))
+	}
+
+	scalings := state.Scalar(keyScalings) + 1
+	if state = state.With(keyScales, scales...).With(keyScalings, scalings); resolved || scalings == maxScalings {
+		state = state.With(keyScaled, 1)
+	}
+	return state
+}
+
+// scaledBy returns the model with the stored scales.
+func (f Regression) scaledBy(state engine.State) fit.ScaledModel {
+	var scales []design.Scale
+	for pair := range slices.Chunk(state[keyScales], 2) {
+		scales = append(scales, design.Scale{Center: pair[0], Spread: pair[1]})
+	}
+	return f.WithScales(scales)
+}
+
+// centred returns an outcome minus its mean, within ±1, and the unit in which that is measured.
+func (f Regression) centred(state engine.State, outcome float64) (value, unit float64) {
+	if !f.Linear {
+		return outcome - state.Scalar(keyRate), 1
+	}
+	return min(1, max(-1, outcome/usualClip)), usualClip
+}
+
+// momentsSum adds up the weighted products of the standardised columns with each other and with the outcome.
+func (f Regression) momentsSum(state engine.State) *BoundedSum {
+	k, bound := f.size(), state.Scalar(keyRowBound)
+	length := k + cholesky.TriangleLength(k)
+
+	each := func(rows *table.Table, add func([]float64)) {
+		vector := make([]float64, 0, length)
+		f.eachRow(state, rows, func(x []float64, weight, outcome float64) {
+			y, _ := f.centred(state, outcome)
+			add(appendOuter(num.AppendMultiple(vector, weight*y*math.Sqrt(bound), x), weight, x))
+		})
+	}
+	return &BoundedSum{Length: length, Share: momentsShare, Sensitivity: math.Sqrt2 * bound, Each: each}
+}
+
+// learnMoments stores the matrix that whitens rows, and the starting weights: those of least squares, or one Newton step from
+// the logistic model with an intercept alone.
+func (f Regression) learnMoments(state engine.State, values []float64, sd float64) engine.State {
+	k := f.size()
+	moments := symmetric(values[k:], k, 1)
+	n := max(moments[0], state.Scalar(keyCount)/4)
+	moments[0] = n
+
+	// Shrinking towards the identity by the size of the noise keeps the matrix positive definite.
+	whitening := make([]float64, len(moments))
+	for ridge := math.Sqrt(float64(k)) * sd; ; ridge *= 2 {
+		for i, m := range f.withRidge(moments, ridge) {
+			whitening[i] = m / (n + ridge)
+		}
+		if c := f.factor(whitening); c.Dependent == nil {
+			if _, frobenius := inverseNorms(c); frobenius*ridge < 2*math.Sqrt(float64(k))*(n+ridge) {
+				break
+			}
+		}
+	}
+
+	_, unit := f.centred(state, 0)
+	weights := num.Multiple(unit/math.Sqrt(state.Scalar(keyRowBound))/n, f.factor(whitening).Forward(values[:k]))
+	if rate := state.Scalar(keyRate); !f.Linear {
+		weights = damped(num.Multiple(1/(rate*(1-rate)), weights))
+		weights[0] += num.RoughLog(rate) - num.RoughLog(1-rate)
+	}
+	return state.With(keyWhitening, whitening...).With(fit.KeyWeights, weights...)
+}
+
+// withRidge returns a symmetric matrix plus a multiple of the identity.
+func (f Regression) withRidge(upper []float64, ridge float64) []float64 {
+	upper = slices.Clone(upper)
+	for i := range f.size() {
+		upper[cholesky.Triangle(f.size(), i, i)] += ridge
+	}
+	return upper
+}

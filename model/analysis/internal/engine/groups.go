@@ -1,0 +1,369 @@
+package engine
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"consilium/model/analysis/internal/num"
+	"consilium/model/disclosure"
+	"consilium/model/formula"
+	"consilium/model/table"
+)
+
+// Group is patients whom a question tells apart from all others: those at a level of a category, at several
+// levels together where variables interact or cross, or those in whom a number is not the usual one.
+type Group struct {
+	Levels   []Level
+	Number   *table.Variable // nil: all at these levels count
+	Clusters bool            // not patients are counted, but how many values the number has
+	Interval *KnotInterval   // if not nil, only patients whose number is in this interval of a spline
+}
+
+type Level struct {
+	Variable *table.Variable
+	Index    int
+}
+
+// GroupsOf are those that sums over a variable tell apart.
+func GroupsOf(v *table.Variable) (groups []Group) {
+	if v.Levels == nil {
+		return []Group{{Number: v}}
+	}
+	for i := range v.Levels {
+		groups = append(groups, Group{Levels: []Level{{v, i}}})
+	}
+	return groups
+}
+
+// CrossedGroups are each combination of levels.
+func CrossedGroups(variables ...*table.Variable) (groups []Group) {
+	groups = []Group{{}}
+	for _, v := range variables {
+		var more []Group
+		for i := range v.Levels {
+			for _, g := range groups {
+				more = append(more, Group{Levels: append(slices.Clone(g.Levels), Level{v, i})})
+			}
+		}
+		groups = more
+	}
+	return groups
+}
+
+// Variable is the one that a group belongs to: it is left out of a table in which the group is too small.
+func (g Group) Variable() *table.Variable {
+	if g.Number != nil {
+		return g.Number
+	}
+	return g.Levels[len(g.Levels)-1].Variable
+}
+
+// has reports whether a patient is at the group's levels and in its interval.
+func (g Group) has(rows *table.Table, row int) bool {
+	if g.Interval != nil && !g.Interval.contains(rows.Columns[g.Number.Name][row]) {
+		return false
+	}
+	return !slices.ContainsFunc(g.Levels, func(l Level) bool { return rows.Columns[l.Variable.Name][row] != float64(l.Index) })
+}
+
+// Count returns the number of usable patients that a group distinguishes from the others.
+func (g Group) Count(usable *table.Table) int {
+	n := g.countRows(usable)
+	if usable.Repeats && !g.Clusters {
+		return min(n, g.countPatients(usable))
+	}
+	return n
+}
+
+// countPatients counts the patients of a group in a table in which they may have several rows.
+func (g Group) countPatients(usable *table.Table) int {
+	if g.Number == nil {
+		return usable.CountPatients(func(row int) bool { return g.has(usable, row) })
+	}
+
+	column := usable.Columns[g.Number.Name]
+	in := func(row int) bool { return g.has(usable, row) && !math.IsNaN(column[row]) }
+	var known []float64
+	for row, x := range column {
+		if in(row) {
+			known = append(known, x)
+		}
+	}
+	if len(known) == 0 || g.Interval != nil && g.Interval.isInner() {
+		return usable.CountPatients(in)
+	}
+
+	usual, tolerance := usualValue(g.Number, known)
+	return usable.CountPatients(func(row int) bool { return in(row) && math.Abs(column[row]-usual) > tolerance })
+}
+
+// usualValue returns the value from which [unusual] counts differences, and the largest difference that it ignores.
+func usualValue(v *table.Variable, known []float64) (usual, tolerance float64) {
+	slices.Sort(known)
+	if v.Value != nil {
+		return known[len(known)/2], farFromUsual * (v.Range[1] - v.Range[0])
+	}
+
+	longest, run := 0, 0
+	for i, x := range known {
+		if run++; i > 0 && x != known[i-1] {
+			run = 1
+		}
+		if run > longest {
+			usual, longest = x, run
+		}
+	}
+	return usual, 0
+}
+
+// countRows is count for a table with one row for each patient.
+func (g Group) countRows(usable *table.Table) int {
+	var known []float64
+	for row := range usable.Rows {
+		in, x := g.has(usable, row), 0.
+		if g.Number != nil {
+			x = usable.Columns[g.Number.Name][row]
+		}
+		if in && x == x {
+			known = append(known, x)
+		}
+	}
+	switch {
+	case g.Number == nil || g.Interval != nil && g.Interval.isInner():
+		return len(known)
+	case g.Clusters:
+		slices.Sort(known)
+		return len(slices.Compact(known))
+	}
+	return unusual(g.Number, known)
+}
+
+// IsDerived tells whether a group is anything but a plain level of the dictionary: made by a value or of several variables
+// together, or those in whom a number differs. That can describe one person: so it must not show whether anybody is in it, and
+// nobody is too few.
+func (g Group) IsDerived() bool {
+	return !g.Clusters && (len(g.Levels) != 1 || g.Number != nil || g.Levels[0].Variable.Value != nil)
+}
+
+// farFromUsual is the share of its range by which a derived number has to differ from the median to count.
+// Arithmetic could make one patient's value so large that all others' are nothing beside it.
+const farFromUsual = 0.01
+
+// unusual is how many values differ from the commonest one, of a derived number from the median.
+func unusual(v *table.Variable, known []float64) (n int) {
+	if v.Value == nil || len(known) == 0 {
+		return disclosure.Uncommon(known)
+	}
+
+	median, far := usualValue(v, known)
+	for _, x := range known {
+		if math.Abs(x-median) > far {
+			n++
+		}
+	}
+	return n
+}
+
+// reportedSize returns the size of group i in the first sum. Release 0.2.0 did not count the intervals of splines, which come
+// last; in its studies they count as large.
+func reportedSize(state State, i int) disclosure.Size {
+	if state[KeyGroups] != nil && disclosure.Steps*i >= len(state[KeyGroups]) {
+		return slices.Repeat([]float64{max(disclosure.FewestHospitals, state.Scalar(KeyHospitals))}, disclosure.Steps)
+	}
+	return disclosure.SizeAt(state[KeyGroups], i)
+}
+
+// Size is that of group i. Where it is derived and at few hospitals, all that have anybody were asked for: see doubtful.
+func (spec *Spec) Size(state State, i int) disclosure.Size {
+	s := reportedSize(state, i)
+	if at := slices.Index(spec.Doubtful(state), i); at >= 0 && state[KeyAny] != nil {
+		s = slices.Clone(s)
+		s[0] = max(s[0], state[KeyAny][at])
+	}
+	for at, x := range spec.Scattered(state) {
+		if x.Group == i && at < len(state[KeyScattered]) {
+			s = slices.Clone(s) // one at each of as many hospitals as there can be, and two at the others
+			s[0] += math.Ceil(state[KeyScattered][at] / disclosure.Places)
+			s[1] += math.Floor(state[KeyScattered][at] / disclosure.Places)
+		}
+	}
+	return s
+}
+
+// Doubtful are the groups that enough patients are in, and too few hospitals are known to have: those with one or two in a derived one
+// were not told from those with none.
+func (spec *Spec) Doubtful(state State) (groups []int) {
+	for i, g := range spec.Groups {
+		s := reportedSize(state, i)
+		if g.IsDerived() && s.Left() >= disclosure.FewestPatients && s.Hospitals() < disclosure.FewestHospitals {
+			groups = append(groups, i)
+		}
+	}
+	return groups
+}
+
+// TooSmall says why sums would show a group, and what to do; "" if they do not.
+func (spec *Spec) TooSmall(state State, i int) string {
+	g, s := spec.Groups[i], spec.Size(state, i)
+	shows := s.Shows(g.IsDerived())
+	if spec.Tabulates && !g.IsDerived() { // counts are no secret; but they are not to be one hospital's
+		shows = s.Hospitals() < disclosure.FewestHospitals && num.Sum(s) >= disclosure.FewestPatients
+	}
+	if !shows || len(g.Levels) > 1 && slices.ContainsFunc(g.Levels, func(l Level) bool { return spec.isEmptyLevel(state, l) }) {
+		return ""
+	}
+	if len(g.Levels) == 1 && spec.isDropped(state, g.Levels[0]) {
+		return "" // no sum has a patient of that level
+	}
+	if g.Clusters {
+		return fmt.Sprintf("%s has too few clusters: fewer than %d are left when one hospital's are taken away; ask for robust = TRUE",
+			g.Number.Name, disclosure.FewestPatients)
+	}
+	text, why := g.String()+" concerns too few patients",
+		fmt.Sprintf(": fewer than %d are left when one hospital's are taken away", disclosure.FewestPatients)
+	if s.Left() >= disclosure.FewestPatients {
+		text, why = g.String()+" concerns patients of too few hospitals",
+			fmt.Sprintf(": %d must have any, so that no total shows those of one", disclosure.FewestHospitals)
+	}
+	return text + why + spec.advice(state, i)
+}
+
+// SizeAtLevels is that of the patients at all of some levels.
+func (spec *Spec) SizeAtLevels(state State, levels ...Level) disclosure.Size {
+	return spec.Size(state, spec.GroupIndex(levels...))
+}
+
+// GroupIndex finds the group of all patients at some levels; -1 if there is none.
+func (spec *Spec) GroupIndex(levels ...Level) int {
+	return slices.IndexFunc(spec.Groups, func(g Group) bool { return g.Number == nil && slices.Equal(g.Levels, levels) })
+}
+
+// isEmptyLevel tells whether a plain level of the dictionary is one that nobody has.
+func (spec *Spec) isEmptyLevel(state State, l Level) bool {
+	i := spec.GroupIndex(l)
+	return i >= 0 && l.Variable.Value == nil && spec.Size(state, i).Hospitals() == 0
+}
+
+// advice says which level to join with which.
+func (spec *Spec) advice(state State, i int) string {
+	g := spec.Groups[i]
+	if g.Interval != nil {
+		return "; " + KnotAdvice
+	}
+	if g.Number != nil || len(g.Levels) == 0 {
+		return "; leave the variable out"
+	}
+	for _, l := range slices.Backward(g.Levels) {
+		if len(l.Variable.Levels) < 3 {
+			continue
+		}
+		of := func(index int) float64 { // that level instead
+			other := slices.Clone(g.Levels)
+			other[slices.Index(g.Levels, l)].Index = index
+			at := spec.GroupIndex(other...)
+			if index < 0 || index >= len(l.Variable.Levels) || at < 0 {
+				return math.Inf(1)
+			}
+			return spec.Size(state, at).Left()
+		}
+		with := l.Index - 1
+		if of(l.Index+1) < of(l.Index-1) {
+			with = l.Index + 1
+		}
+		return fmt.Sprintf("; join %s = %s with %s in the dictionary", l.Variable.Name, l.Variable.Levels[l.Index], l.Variable.Levels[with])
+	}
+	return "; leave the variable out, or ask about more patients"
+}
+
+// String is the condition, as people write it.
+func (g Group) String() string {
+	var all []string
+	for _, l := range g.Levels {
+		text := l.String()
+		if len(g.Levels) > 1 && strings.Contains(text, " or ") {
+			text = "(" + text + ")"
+		}
+		all = append(all, text)
+	}
+	text := strings.Join(all, " and ")
+	switch {
+	case g.Number == nil:
+		return text
+	case text != "":
+		text = " where " + text
+	}
+	if g.Interval != nil {
+		return g.Interval.String() + text
+	}
+	if g.Number.Value != nil {
+		return fmt.Sprintf("%s%s further than %v of its range from the median", g.Number.Name, text, farFromUsual)
+	}
+	return g.Number.Name + text + " other than its commonest value"
+}
+
+// Conditions are the operators that make a yes or no.
+var Conditions = []string{"==", "!=", "<", "<=", ">", ">=", "and", "or", "not"}
+
+// String is the level; of a variable that is a condition, it is that condition.
+func (l Level) String() string {
+	v := l.Variable
+	if v.Value != nil && v.Value.Kind == formula.Name {
+		return v.Value.String() + " = " + v.Levels[l.Index]
+	}
+	if v.Value == nil || len(v.Levels) != 2 || v.Value.Kind != formula.Operator || !slices.Contains(Conditions, v.Value.Text) {
+		return v.Name + " = " + v.Levels[l.Index]
+	}
+	if l.Index == 0 {
+		return "not " + v.Value.String()
+	}
+	return strings.TrimSuffix(strings.TrimPrefix(v.Value.String(), "("), ")")
+}
+
+// Ungrouped says why a Table 1 tells all patients together: one of its groups is too small. Those that a condition makes end it.
+func (spec *Spec) Ungrouped(state State) string {
+	for i, g := range spec.Groups {
+		if spec.By == nil || !spec.GroupsCounted(state) {
+			break
+		}
+		if len(g.Levels) == 1 && g.Number == nil && g.Levels[0].Variable == spec.By {
+			if why := spec.TooSmall(state, i); why != "" {
+				return why
+			}
+		}
+	}
+	return ""
+}
+
+// GroupsCounted tells whether groups were counted by this rule, and not at all or by that of release 0.1.0, whose studies go on.
+func (spec *Spec) GroupsCounted(state State) bool {
+	released, _ := SplitIntervals(spec.Groups) // that release 0.2.0 counted
+	return len(state[KeyGroups]) == disclosure.Steps*len(spec.Groups) || len(state[KeyGroups]) == disclosure.Steps*len(released)
+}
+
+// Members returns a hash of the patients at the group's levels, and their number.
+func (g Group) Members(rows *table.Table) []byte {
+	all := sha256.New()
+	for row := range rows.Rows {
+		if !g.has(rows, row) {
+			continue
+		}
+		cells := binary.BigEndian.AppendUint64(nil, uint64(row))
+		if rows.Patients != nil {
+			cells = binary.BigEndian.AppendUint64(nil, rows.Patients[row])
+		}
+		if g.Number != nil {
+			cells = binary.BigEndian.AppendUint64(cells, math.Float64bits(rows.Columns[g.Number.Name][row]))
+		}
+		all.Write(cells)
+	}
+	return all.Sum(nil)
+}
+
+func (g Group) IsEverybody() bool { return g.Levels == nil && g.Number == nil }
+
+// IsOf reports whether the group belongs to a variable.
+func (g Group) IsOf(v *table.Variable) bool { return !g.IsEverybody() && g.Variable().Name == v.Name }

@@ -1,0 +1,16 @@
+package engine
+
+// Keys of the state. Their texts are stored with every study, so they never change.
+const (
+	KeyHospitals = "hospitals" // hospitals with enough patients: in all, for each optional variable, and in the test set
+	KeyGroups    = "groups"    // the size of each group, as package disclosure counts it
+	KeyAny       = "any"       // hospitals that have any patient of a doubtful group
+	KeyScattered = "scattered" // patients of groups that are spread over many hospitals
+	KeyEmpty     = "empty"     // the levels without patients, as indices of groups
+	KeyBetween   = "between"   // 2 where only two hospitals take part
+	KeyRows      = "rows"      // usable patients
+	KeyStrata    = "strata"    // hospitals that have any
+	KeyWeighting = "weighting" // prefix of the state of the patients' weights
+	KeyLargest   = "largest"   // under that prefix, the largest weight of each group
+	KeySizes     = "sizes"     // and the size of each group in units of that weight
+)

@@ -1,0 +1,40 @@
+package engine
+
+// SideBySide are analyses of one question that are computed in the same rounds, to be compared. The first is the question itself.
+type SideBySide []namedMethod
+
+type namedMethod struct {
+	Name string // before what is known of it; "" is the question itself
+	Method
+}
+
+// OwnState returns what is known of one analysis. All share what is known of the question's patients.
+func (b namedMethod) OwnState(state State) State {
+	if b.Name == "" {
+		return state
+	}
+	own := state.Part(b.Name)
+	for _, name := range []string{KeyRows, KeyStrata, KeyHospitals} {
+		if state[name] != nil {
+			own[name] = state[name]
+		}
+	}
+	return own
+}
+
+// Step advances all methods that have not finished.
+func (all SideBySide) Step(state State) Step {
+	steps := make([]Step, len(all))
+	for i, b := range all {
+		s := b.Step(b.OwnState(state))
+		if steps[i] = s; b.Name != "" {
+			steps[i].Apply = func(state State, sum []float64) (State, error) {
+				own, err := s.Apply(b.OwnState(state), sum)
+				return state.Join(b.Name, own), err
+			}
+		}
+	}
+	return Concat(steps...)
+}
+
+func (all SideBySide) Reveals() string { return all[0].Reveals() }

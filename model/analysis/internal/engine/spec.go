@@ -1,0 +1,63 @@
+package engine
+
+import (
+	"cmp"
+	"slices"
+
+	"consilium/internal/words"
+	"consilium/model/disclosure"
+	"consilium/model/table"
+)
+
+// Spec is a question as its kind has read it: the method that answers it, the patients that it uses, and the groups of patients that
+// its sums distinguish. The disclosure rules are applied to the Spec before the method takes its first step.
+type Spec struct {
+	Method Method
+
+	Needs    []string // variables without which a patient is left out
+	Optional []string // optional variables, each of which has to be present at enough hospitals
+	Imputed  []string // variables whose missing values are imputed, so that the patient stays
+	MustVary string   // a variable that has to vary within a hospital for that hospital to count, or ""
+	// Invalid reports, by variable, the values that count as missing, such as an exit before the entry.
+	Invalid map[string]func(rows *table.Table, row int) bool
+
+	Groups     []Group
+	By         *table.Variable // the columns of a Table 1, which are merged if one of them is small
+	Tabulates  bool            // only counts are revealed, so a small cell is no reason to refuse
+	Parameters int             // of a model that sums cross-products of its columns; else 0
+
+	// Split divides the usable patients into a training and a test set, each of which has to be large enough. It may be nil.
+	Split func(usable *table.Table) (train, test *table.Table)
+}
+
+// isDropped reports whether a level has no patients, so that the question is read again without it.
+func (spec *Spec) isDropped(state State, l Level) bool {
+	for at, g := range spec.Groups {
+		if len(g.Levels) == 1 && g.Variable().Name == l.Variable.Name && g.Levels[0].Index == l.Index &&
+			slices.Contains(state[KeyEmpty], float64(at)) {
+			return true
+		}
+	}
+	return false
+}
+
+// MaxColumns keeps the second derivatives within some ten thousand values.
+const MaxColumns = 200
+
+// MinRows is how many usable patients a hospital needs to count as having any.
+const MinRows = 5
+
+// Between two hospitals a sum shows each what the other has, and no group can be counted without one of them. So only
+// regressions are answered, of which each sees the coefficients alone. Each hospital checks its own patients: where a
+// question tells 1 to 9 of them apart, it takes part with none. The other cannot tell that from a hospital without
+// such patients.
+
+// BetweenTwo is how many hospitals have to have patients there.
+const BetweenTwo = 2
+
+// MinHospitals is how many hospitals have to have enough patients.
+func MinHospitals(state State) float64 {
+	return cmp.Or(state.Scalar(KeyBetween), disclosure.FewestHospitals)
+}
+
+func Union(a, b []string) []string { return words.Add(slices.Clone(a), b...) }

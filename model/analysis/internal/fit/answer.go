@@ -1,0 +1,86 @@
+package fit
+
+import (
+	"fmt"
+	"math"
+
+	"consilium/model/analysis/internal/design"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/result"
+)
+
+// Answer returns the coefficients on their own scales, and how well the model fits.
+func (s ScaledModel) Answer(state engine.State, e Estimates) result.Answer {
+	own, n := state.Part(KeyModel), state.Scalar(engine.KeyRows)
+	parameters := float64(len(e.Names) - len(e.Cholesky.Dependent))
+	if s.Design.ByHospital {
+		parameters += state.Scalar(engine.KeyStrata)
+	}
+	if e.Refusal == "" && s.Linear && parameters >= n {
+		e.Refusal = fmt.Sprintf("too few patients: %v, for %v coefficients", n, parameters)
+	}
+	if e.Refusal != "" {
+		return result.Answer{Refused: e.Refusal}
+	}
+	a := result.Answer{Note: e.Note(s.Design)}
+	if s.Linear {
+		a.Glance = s.glanceLinear(state, n, parameters)
+		e.DF = n - parameters
+		e.Variance = 2 * own.Scalar(KeyLoss) / e.DF
+	} else {
+		a.Glance = s.glance(state, n, parameters)
+	}
+	e.AddTerms(&a, 0, s.Combinations(len(e.Weights)))
+	if s.Design.ByHospital {
+		AddTermTests(&a, s.Design, e.DF)
+		return a
+	}
+	a.Terms[0] = e.Shifted(a.Terms[0], s.Unit.Center-s.Design.MiddleOffset())
+	AddTermTests(&a, s.Design, e.DF)
+	a.Model = s.Design.FittedModel(design.ScaleOf[s.Ratio], s.Outcome, a.Terms)
+	return a
+}
+
+// Combinations returns the weights of each term.
+func (s ScaledModel) Combinations(weights int) [][]float64 {
+	if s.Design.ByHospital {
+		all := append([][]float64{make([]float64, weights)}, Slopes(weights, 0, s.Columns, s.Unit.Spread)...)
+		s.Design.Uncentre(all)
+		return all[1:]
+	}
+
+	all := Combinations(weights, 0, s.Columns, s.Unit.Spread)
+	s.Design.Uncentre(all)
+
+	return all
+}
+
+func (s ScaledModel) glance(state engine.State, n, parameters float64) map[string]result.Number {
+	loss, rest, best := state.Part(KeyModel).Scalar(KeyLoss), state[KeyRest][0], state[KeyRest][1]
+	logLik := -loss - rest
+	g := GlanceOf(logLik, n, parameters)
+	g["deviance"] = result.Number(2 * (loss - best))
+	g["df.residual"] = result.Number(n - parameters)
+	if along := state.Part(KeyModel)[KeyExtra]; along != nil {
+		g["pearson.dispersion"] = result.Number(along[0] / (n - parameters)) // about 1 if the model is right
+	}
+	if state.Part(KeyNull)[KeyLoss] != nil {
+		g["null.deviance"] = result.Number(2 * (state.Part(KeyNull).Scalar(KeyLoss) - best))
+	}
+	return g
+}
+
+// glanceLinear returns the residual standard deviation, and the F test against an intercept alone.
+func (s ScaledModel) glanceLinear(state engine.State, n, parameters float64) map[string]result.Number {
+	squares := 2 * state.Part(KeyModel).Scalar(KeyLoss) * s.Unit.Spread * s.Unit.Spread
+	df := n - parameters
+	g := GlanceOf(-n/2*(math.Log(2*math.Pi*squares/n)+1), n, parameters+1) // the variance is a parameter, too
+	g["sigma"], g["deviance"], g["df.residual"] = result.Number(math.Sqrt(squares/df)), result.Number(squares), result.Number(df)
+	if !s.Design.ByHospital && parameters > 1 {
+		all := 2 * state.Part(KeyNull).Scalar(KeyLoss) * s.Unit.Spread * s.Unit.Spread
+		f := (all - squares) / (parameters - 1) / (squares / df)
+		g["r.squared"], g["adj.r.squared"] = result.Number(1-squares/all), result.Number(1-squares/df/(all/(n-1)))
+		g["statistic"], g["p.value"] = result.Number(f), FTail(f, parameters-1, df)
+	}
+	return g
+}

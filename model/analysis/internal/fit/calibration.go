@@ -1,0 +1,52 @@
+package fit
+
+import (
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/result"
+	"consilium/model/ranking"
+	"consilium/model/table"
+)
+
+// HasRanking tells whether package ranking has had its two sums, "tenths" and then "lots". Release 0.1.0 had one.
+func HasRanking(state engine.State) bool { return state[KeyLots] != nil || state[keyBins] != nil }
+
+// RankingStep returns the next of the two sums from which the AUC and the calibration follow.
+func RankingStep(s ranking.Scale, state engine.State, predict func(rows *table.Table) (scores, outcomes []float64)) engine.Step {
+	length := s.Length(state[keyTenths])
+	local := func(rows *table.Table) []float64 {
+		scores, outcomes := predict(rows)
+		return s.Add(state[keyTenths], scores, outcomes)
+	}
+	if state[keyTenths] != nil {
+		return engine.Store(KeyLots, length, local)
+	}
+
+	return engine.Store(keyTenths, length, local).Then(func(state engine.State) engine.State {
+		if s.Length(state[keyTenths]) == 0 {
+			return state.With(KeyLots, NoLots)
+		}
+		return state
+	})
+}
+
+// NoLots says that there are too few patients for lots.
+const NoLots = 0
+
+// AddAUCAndCalibration adds the area under the ROC curve, and how probabilities compare with what happened.
+func AddAUCAndCalibration(a *result.Answer, state engine.State) {
+	if len(state[KeyLots]) >= ranking.LotLength {
+		a.Glance["auc"], a.Calibration = result.Number(ranking.Area(state[KeyLots])), bins(state)
+	}
+}
+
+func bins(state engine.State) (list []result.Bin) {
+	for _, g := range ranking.Groups(state[KeyLots]) {
+		list = append(list, result.Bin{
+			N:         result.Count(g.Patients),
+			Event:     result.Count(g.Events),
+			Predicted: result.Number(g.Predicted / g.Patients),
+			Observed:  result.Number(g.Events / g.Patients),
+		})
+	}
+	return list
+}

@@ -1,0 +1,72 @@
+package fit
+
+import (
+	"slices"
+
+	"consilium/model/analysis/internal/design"
+	"consilium/model/analysis/result"
+	"consilium/model/fitted"
+)
+
+// ToCellMeans adds the intercept to each level of that category. df is that of the t distribution, or 0.
+func ToCellMeans(a *result.Answer, d *design.Design, df float64) {
+	f, b := *d.CellMeans, coefficientSet{a.Terms, a.Covariance, df}
+	first := d.Factors[f].UsedLevels()[0]
+	own := func(c design.Column) bool { return slices.Equal(c.Factors, []int{f}) }
+
+	var terms []result.Term
+	var rows [][]float64
+	add := func(t result.Term, places ...int) {
+		row := make([]float64, len(b.terms))
+		for _, at := range places {
+			row[at] = 1
+		}
+		if len(places) > 1 {
+			factors := t.Factors
+			t = b.combined(t.Term, row)
+			t.Factors = factors
+		}
+		terms, rows = append(terms, t), append(rows, row)
+	}
+
+	for j, c := range d.Columns {
+		if j == slices.IndexFunc(d.Columns, own) {
+			t := a.Terms[0]
+			t.Term, t.Factors = design.Column{}.Times(d, f, first).Name, design.FactorsText(d.Factors[f].FittedFactor(first))
+			add(t, 0)
+		}
+		if own(c) {
+			add(a.Terms[1+j], 0, 1+j)
+		} else {
+			add(a.Terms[1+j], 1+j)
+		}
+	}
+
+	if a.Model != nil { // its intercept becomes 0
+		all, zero := a.Model.Coefficients, 0.0
+		reference := fitted.Coefficient{Estimate: all[0].Estimate}
+		reference.Name, reference.Factors = design.Column{}.Times(d, f, first).Name, []fitted.Factor{d.Factors[f].FittedFactor(first)}
+		for j, c := range d.Columns {
+			if own(c) && all[1+j].Estimate != nil && reference.Estimate != nil {
+				sum := *all[1+j].Estimate + *reference.Estimate
+				all[1+j].Estimate = &sum
+			}
+		}
+		all[0].Estimate = &zero
+		a.Model.Coefficients = slices.Insert(all, 1, reference)
+	}
+
+	a.Terms, a.Covariance = terms, nil
+	for _, left := range rows {
+		var row []result.Number
+		for _, right := range rows {
+			row = append(row, result.Number(b.covarianceOf(left, right)))
+		}
+		a.Covariance = append(a.Covariance, row)
+	}
+
+	// Without an intercept R compares with a model in which everything is 0.
+	for _, name := range []string{"r.squared", "adj.r.squared", "statistic", "p.value", "null.deviance"} {
+		delete(a.Glance, name)
+	}
+}

@@ -1,0 +1,249 @@
+package fit
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"consilium/model/analysis/internal/design"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/num"
+	"consilium/model/analysis/result"
+	"consilium/model/cholesky"
+	"consilium/model/newton"
+)
+
+// Estimates turns the weights at the end of a search into coefficients on the variables' own scales.
+type Estimates struct {
+	Names    []string
+	Terms    []string // of the formula, to which the names belong
+	Columns  []string // the factors of each, as terms have them
+	Weights  []float64
+	Cholesky *cholesky.Factors
+	// Variances are those of the combinations that terms have, divided by their own weight. If it is nil, they follow from the
+	// factors.
+	Variances []float64
+	Variance  float64   // by which the inverse of the second derivatives is multiplied
+	Meat      []float64 // how patients' scores vary, for robust errors: see [Sandwich]; nil: the second derivatives say that
+	DF        float64   // of the t distribution; 0 for the normal one
+	Ratio     string
+	Missing   []string // why a name has no estimate
+	Refusal   string   // why there are none at all
+}
+
+func NewEstimates(own engine.State, names []string, d *design.Design) Estimates {
+	return EstimatesOf(own, names, d.TermsOf(len(names)), d.FactorsOf(len(names)))
+}
+
+func EstimatesOf(own engine.State, names, terms, columns []string) Estimates {
+	e := Estimates{
+		Names:    names,
+		Terms:    terms,
+		Columns:  columns,
+		Weights:  own[KeyWeights],
+		Variance: 1,
+		Missing:  make([]string, len(names)),
+	}
+	if varied := own[KeyMeat]; varied != nil {
+		e.Meat = varied[1:]
+	}
+	e.Cholesky = Factorise(own[KeyHessian], len(names))
+	if own.Scalar(KeyStatus) == Unfinished {
+		e.Refusal = fmt.Sprintf("no optimum was found in %d steps", maxSteps)
+	}
+	for i, name := range names {
+		switch {
+		case own[KeyDependent][i] == 1 && e.Cholesky.Scale[i] == 0:
+			e.Missing[i] = "it is the same in all patients"
+		case own[KeyDependent][i] == 1 && e.Refusal == "":
+			e.Refusal = fmt.Sprintf("there is no unique fit: of %s one follows from the others; leave it out", e.collinear(i))
+		case own[KeyMoving] != nil && own[KeyMoving][i] == 1:
+			e.Missing[i] = design.Separated
+			if name == design.Intercept && num.Sum(own[KeyMoving]) == 1 {
+				e.Refusal = "the outcome is the same in all patients"
+			}
+		}
+	}
+	return e
+}
+
+// MarkSeparated finds the estimates that grow without end, by the last step of the search. A rare level moves far on its own
+// scale, and then the intercept may, too. Slopes begin at first.
+func (e Estimates) MarkSeparated(own engine.State, d *design.Design, columns []design.Scale, first int) {
+	if own[KeyMoving] == nil || e.Refusal != "" {
+		return
+	}
+	steps := make([]float64, len(e.Names))
+	for i := range steps {
+		steps[i] = own[KeyWeights][i] - own[KeyFrom][i]
+		if steps[i] == 0 && own[KeyMoving][i] == 1 {
+			return // no outcome depends on it any more, so it took no step
+		}
+	}
+	for j, c := range columns {
+		if first == 1 {
+			steps[0] -= float64(steps[1+j] * c.Center / c.Spread)
+		}
+		if d.Columns[j].IsLevel() {
+			steps[first+j] /= c.Spread
+		}
+	}
+	for i, moves := range newton.Moving(steps) {
+		if moves == 1 {
+			e.Missing[i] = design.Separated
+		} else if e.Missing[i] == design.Separated {
+			e.Missing[i] = ""
+		}
+	}
+}
+
+// collinear names the terms of a column that follows from others, and the terms of those.
+func (e Estimates) collinear(column int) string {
+	var list []string
+	for i, name := range e.Names {
+		if (i == column || slices.Contains(e.Cholesky.Explains(column), i)) && name != design.Intercept &&
+			!slices.Contains(list, e.Terms[i]) {
+			list = append(list, e.Terms[i])
+		}
+	}
+	return strings.Join(list, ", ")
+}
+
+// Term returns the term of a combination of weights.
+func (e Estimates) Term(i int, combination []float64) result.Term {
+	if e.Missing[i] != "" {
+		t := NewTerm(e.Names[i], e.Ratio, math.NaN(), math.NaN(), 0)
+		t.Factors = e.Columns[i]
+		return t
+	}
+	estimate, square := cholesky.Dot(combination, e.Weights), 0.0
+	if e.Variances != nil {
+		square = combination[i] * combination[i] * e.Variances[i] * e.Variance
+	} else {
+		square = cholesky.Dot(e.covarianceFactors(combination))
+	}
+	t := NewTerm(e.Names[i], e.Ratio, estimate, math.Sqrt(square), e.DF)
+	t.Factors = e.Columns[i]
+	if e.Meat != nil {
+		u := e.Cholesky.Forward(combination)
+		t.ModelError = result.Number(math.Sqrt(e.Variance * cholesky.Dot(u, u)))
+	}
+	return t
+}
+
+// NewTerm computes Wald's interval and p, by the normal distribution, or by the t distribution when there are degrees of
+// freedom.
+func NewTerm(name, ratio string, estimate, stdError, df float64) result.Term {
+	z, p := num.Z95, NormalTwoSided(estimate/stdError)
+	if df > 0 {
+		z, p = T95(df), TTwoSided(estimate/stdError, df)
+	}
+	return result.Term{
+		Term:      name,
+		Estimate:  result.Number(estimate),
+		StdError:  result.Number(stdError),
+		Statistic: result.Number(estimate / stdError),
+		PValue:    result.Number(p),
+		ConfLow:   result.Number(estimate - z*stdError),
+		ConfHigh:  result.Number(estimate + z*stdError),
+		Ratio:     ratio,
+	}
+}
+
+// covarianceFactors returns two vectors for a combination. The left one of a combination times the right one of another is their
+// covariance: aᵀA⁻¹b times the variance, or aᵀA⁻¹BA⁻¹b.
+func (e Estimates) covarianceFactors(combination []float64) (left, right []float64) {
+	u := e.Cholesky.Forward(combination)
+	if e.Meat == nil {
+		right = make([]float64, len(u))
+		for i, x := range u {
+			right[i] = e.Variance * x
+		}
+		return u, right
+	}
+	left, right = e.Cholesky.Solve(u), make([]float64, len(u))
+	for i := range right {
+		for j, x := range left {
+			right[i] += e.Meat[cholesky.Triangle(len(u), min(i, j), max(i, j))] * x
+		}
+	}
+	return left, right
+}
+
+// Note says which coefficients are missing.
+func (e Estimates) Note(d *design.Design) string {
+	var lines []string
+	for _, name := range d.References {
+		lines = append(lines, fmt.Sprintf("%s has no estimate: the others are compared with it, since main effects are not in the "+
+			"formula.", name))
+	}
+	for i, why := range e.Missing {
+		if why != "" {
+			lines = append(lines, fmt.Sprintf("%s has no estimate: %s.", e.Names[i], why))
+		}
+	}
+	return strings.Join(lines, " ")
+}
+
+// Slopes returns the combinations for the weights of scaled columns, which begin at first. unit is that of the outcome.
+func Slopes(weights, first int, columns []design.Scale, unit float64) (combinations [][]float64) {
+	for j, c := range columns {
+		combination := make([]float64, weights)
+		combination[first+j] = unit / c.Spread
+		combinations = append(combinations, combination)
+	}
+	return combinations
+}
+
+// Combinations returns that of an intercept, for columns that are neither scaled nor centred, and those of the slopes behind
+// it.
+func Combinations(weights, first int, columns []design.Scale, unit float64) [][]float64 {
+	raw := make([]float64, weights)
+	raw[first] = unit
+	for j, c := range columns {
+		raw[first+1+j] = -unit * c.Center / c.Spread
+	}
+	return append([][]float64{raw}, Slopes(weights, first+1, columns, unit)...)
+}
+
+// AddTerms writes the terms, and their covariance matrix where it is known. The first of them has the name of weight from.
+func (e Estimates) AddTerms(a *result.Answer, from int, combinations [][]float64) {
+	for i, c := range combinations {
+		a.Terms = append(a.Terms, e.Term(from+i, c))
+	}
+	if e.Variances != nil {
+		return
+	}
+	lefts, rights := make([][]float64, len(combinations)), make([][]float64, len(combinations))
+	for i, c := range combinations {
+		lefts[i], rights[i] = e.covarianceFactors(c)
+	}
+	for i, left := range lefts {
+		row := make([]result.Number, len(combinations))
+		for j, right := range rights {
+			row[j] = engine.Undefined
+			if e.Missing[from+i] == "" && e.Missing[from+j] == "" {
+				row[j] = result.Number(cholesky.Dot(left, right))
+			}
+		}
+		a.Covariance = append(a.Covariance, row)
+	}
+}
+
+// Shifted moves an estimate by a constant.
+func (e Estimates) Shifted(t result.Term, by float64) result.Term {
+	if by == 0 || t.Estimate != t.Estimate {
+		return t
+	}
+	moved := NewTerm(t.Term, t.Ratio, float64(t.Estimate)+by, float64(t.StdError), e.DF)
+	moved.ModelError = t.ModelError
+	return moved
+}
+
+func GlanceOf(logLik, n, parameters float64) map[string]result.Number {
+	return map[string]result.Number{"nobs": result.Number(n), "logLik": result.Number(logLik),
+		"AIC": result.Number(2*parameters - 2*logLik), "BIC": result.Number(math.Log(n)*parameters - 2*logLik)}
+}
+
+const RevealsCoefficients = "How strongly each item is related to the outcome"

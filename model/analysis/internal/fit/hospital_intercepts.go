@@ -1,0 +1,88 @@
+package fit
+
+import (
+	"math"
+
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/num"
+	"consilium/model/cholesky"
+	"consilium/model/table"
+)
+
+// withinHospital returns the loss when each hospital has an intercept of its own, which never leaves it and is the best one for
+// the shared weights. The second derivatives are then XᵀWX − ccᵀ/ΣW with c = XᵀW1, those of columns around their weighted means
+// (profile likelihood; Barndorff-Nielsen, Cox 1994, Inference and Asymptotics, 3.4). So the coefficients and their errors are
+// those of a model with the hospitals as a category.
+func (s ScaledModel) withinHospital(weights []float64, rows *table.Table) Derivatives {
+	x, outcomes, offsets := s.Matrix(rows, len(weights))
+	return s.profiledIntercept(weights, x, outcomes, offsets, engine.WeightsOf(rows))
+}
+
+func (f Model) profiledIntercept(weights []float64, x [][]float64, outcomes, offsets, counts []float64) Derivatives {
+	if len(x) == 0 {
+		return NewDerivatives(len(weights))
+	}
+	scores := make([]float64, len(x))
+	for i := range x {
+		scores[i] = cholesky.Dot(weights, x[i])
+	}
+	intercept := f.bestIntercept(scores, outcomes, offsets, counts)
+	curvature := make([]float64, len(x))
+	sums := num.InBlocks(len(x), func(from, to int) []float64 {
+		d, center := NewDerivatives(len(weights)), make([]float64, 1+len(weights)) // the sum of curvatures, and of them times x
+		for i := from; i < to; i++ {
+			loss, first, second := f.weightedRow(intercept+scores[i], outcomes[i], offsets[i], counts[i])
+			d.Loss += loss
+			d.Extra[0] += pearson(first, second)
+			curvature[i] = second
+			center[0] += second
+			for j, v := range x[i] {
+				d.Gradient[j] += first * v
+				center[1+j] += second * v
+			}
+		}
+		return append(center, d.Values()...)
+	})
+	center, d := sums[:1+len(weights)], DerivativesOf(sums[1+len(weights):], len(weights))
+	if center[0] == 0 {
+		return d
+	}
+	d.Hessian = num.InBlocks(len(x), func(from, to int) []float64 {
+		part, own := NewDerivatives(len(weights)), make([]float64, len(weights))
+		for i := from; i < to; i++ {
+			for j, v := range x[i] {
+				own[j] = v - center[1+j]/center[0]
+			}
+			part.AddOuter(curvature[i], own)
+		}
+		return part.Hessian
+	})
+	return d
+}
+
+// bestIntercept finds the one that makes the loss of these patients least. If all have the same outcome, it goes so far that the
+// loss and its derivatives vanish: such a hospital does not influence the other weights.
+func (f Model) bestIntercept(scores, outcomes, offsets, counts []float64) float64 {
+	intercept := 0.0
+	for range 500 {
+		sums := num.InBlocks(len(scores), func(from, to int) []float64 {
+			var slope, curvature float64
+			for i := from; i < to; i++ {
+				_, first, second := f.weightedRow(intercept+scores[i], outcomes[i], offsets[i], counts[i])
+				slope += first
+				curvature += second
+			}
+			return []float64{slope, curvature}
+		})
+		slope, curvature := sums[0], sums[1]
+		if curvature == 0 {
+			break
+		}
+		move := max(-2, min(2, slope/curvature))
+		intercept -= move
+		if math.Abs(move) < 1e-14 {
+			break
+		}
+	}
+	return intercept
+}

@@ -1,0 +1,154 @@
+package fit
+
+import (
+	"iter"
+
+	"consilium/model/analysis/internal/design"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/num"
+	"consilium/model/cholesky"
+	"consilium/model/table"
+)
+
+// Model is a generalised linear model. [glm.Regression] finds its coefficients from sums of derivatives, and [mpc.StepwiseFit] on
+// shares.
+type Model struct {
+	Likelihood
+	Design  *design.Design
+	Outcome *table.Variable
+	Linear  bool // the outcome is a number: it is scaled, too, and its variance is estimated
+}
+
+// Spans returns those of the columns. In a linear model the outcome is scaled, too, and comes last.
+func (f Model) Spans() []design.Span {
+	spans := f.Design.Spans()
+	if f.Linear {
+		spans = append(spans, design.SpanOf(f.Outcome.Range[0], f.Outcome.Range[1]))
+	}
+	return spans
+}
+
+// Moments are the sums from which the scales of the spans follow.
+func (f Model) Moments(rows *table.Table) []float64 {
+	columns := design.Moments(f.Design.Spans(), f.Design.Matrix(rows, len(f.Design.Columns)))
+	return append(columns, design.Moments(f.Spans()[len(f.Design.Columns):], design.AsColumn(rows.Columns[f.Outcome.Name]))...)
+}
+
+// Names are those of the coefficients.
+func (f Model) Names() (names []string) {
+	if !f.Design.ByHospital {
+		names = append(names, design.Intercept)
+	}
+	return append(names, f.Design.Names()...)
+}
+
+// WithScales takes the scales of the spans.
+func (f Model) WithScales(scales []design.Scale) ScaledModel {
+	if !f.Linear {
+		return ScaledModel{f, scales, design.Scale{Center: 0, Spread: 1}}
+	}
+	last := len(scales) - 1
+	return ScaledModel{f, scales[:last], scales[last]}
+}
+
+// ScaledModel is a fit of columns that are centred and of one size. In a linear model the outcome is, too.
+type ScaledModel struct {
+	Model
+	Columns []design.Scale
+	Unit    design.Scale // of the outcome
+}
+
+// Matrix returns the first columns, scaled, with the outcomes and offsets.
+func (s ScaledModel) Matrix(rows *table.Table, count int) (x [][]float64, outcomes, offsets []float64) {
+	x, outcomes, offsets = s.Design.Matrix(rows, count), make([]float64, rows.Rows), s.Design.Offsets(rows)
+	for i, y := range rows.Columns[s.Outcome.Name] {
+		outcomes[i] = s.Unit.Standardise(y)
+		offsets[i] /= s.Unit.Spread
+		for j, c := range s.Columns[:count] {
+			x[i][j] = c.Standardise(x[i][j])
+		}
+	}
+	return x, outcomes, offsets
+}
+
+// Scores returns those of this hospital's patients, and their outcomes.
+func (s ScaledModel) Scores(weights []float64, rows *table.Table) (scores, outcomes []float64) {
+	x, outcomes, offsets := s.Matrix(rows, len(s.Columns))
+	scores, slopes := make([]float64, len(x)), weights[len(weights)-len(s.Columns):]
+	for i := range x {
+		scores[i] = cholesky.Dot(slopes, x[i])
+	}
+	intercept := weights[0]
+	if s.Design.ByHospital {
+		intercept = s.bestIntercept(scores, outcomes, offsets, engine.WeightsOf(rows))
+	}
+	for i := range x {
+		scores[i] += intercept + offsets[i]
+	}
+	return scores, outcomes
+}
+
+// Influences returns what each patient adds to the first derivatives. Where each hospital has an intercept of its own, columns
+// are taken around their weighted means there: the intercept follows the patients, too.
+func (s ScaledModel) Influences(weights []float64, rows *table.Table) iter.Seq2[int, []float64] {
+	return func(yield func(int, []float64) bool) {
+		scores, outcomes := s.Scores(weights, rows)
+		x, _, _ := s.Matrix(rows, len(s.Columns))
+		counts, center, curvature := engine.WeightsOf(rows), make([]float64, len(s.Columns)), 0.
+		if s.Design.ByHospital {
+			for i, score := range scores {
+				_, _, second := s.weightedRow(score, outcomes[i], 0, counts[i])
+				curvature += second
+				for j, v := range x[i] {
+					center[j] += second * v
+				}
+			}
+		}
+		own := make([]float64, len(weights))
+		for i, score := range scores {
+			_, first, _ := s.weightedRow(score, outcomes[i], 0, counts[i])
+			own[0] = first
+			for j, v := range x[i] {
+				if curvature > 0 {
+					v -= center[j] / curvature
+				}
+				own[len(own)-len(center)+j] = first * v
+			}
+			if !yield(i, own) {
+				return
+			}
+		}
+	}
+}
+
+// Derivatives returns those with one intercept, or with one in each hospital.
+func (s ScaledModel) Derivatives(weights []float64, rows *table.Table) Derivatives {
+	if s.Design.ByHospital {
+		return s.withinHospital(weights, rows)
+	}
+	return s.Pooled(weights, rows)
+}
+
+// Pooled returns the loss with one intercept for all hospitals, beside the weights of the first columns.
+func (s ScaledModel) Pooled(weights []float64, rows *table.Table) Derivatives {
+	return DerivativesOf(num.InBlocks(rows.Rows, func(from, to int) []float64 {
+		d := NewDerivatives(len(weights))
+		some := engine.RowRange(rows, from, to)
+		columns, outcomes, offsets := s.Matrix(some, len(weights)-1)
+		counts, x := engine.WeightsOf(some), make([]float64, len(weights))
+		x[0] = 1
+		for i := range columns {
+			copy(x[1:], columns[i])
+			score := cholesky.Dot(weights, x)
+			loss, first, second := s.weightedRow(score, outcomes[i], offsets[i], counts[i])
+			d.Loss += loss
+			d.Extra[0] += pearson(first, second)
+			d.Extra[1] += counts[i] * (score - weights[0]) * (score - weights[0])
+			for j := range x {
+				d.Gradient[j] += first * x[j]
+			}
+			d.AddOuter(second, x)
+		}
+		return d.Values()
+	}), len(weights))
+}

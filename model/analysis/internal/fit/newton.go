@@ -1,0 +1,138 @@
+package fit
+
+import (
+	"slices"
+
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/cholesky"
+	"consilium/model/newton"
+	"consilium/model/table"
+)
+
+// Objective is what a search makes least: a sum over all patients that is convex in the weights.
+type Objective struct {
+	Columns []string // a weight for each
+	// Evaluate is this hospital's part at some weights: its value, its first derivatives, and the second
+	// ones, the upper triangle row by row.
+	Evaluate func(weights []float64, rows *table.Table) Derivatives
+}
+
+type Derivatives struct {
+	Loss     float64
+	Extra    [2]float64 // figures that are of interest at the optimum
+	Gradient []float64
+	Hessian  []float64
+}
+
+func NewDerivatives(k int) Derivatives {
+	return Derivatives{Gradient: make([]float64, k), Hessian: make([]float64, cholesky.TriangleLength(k))}
+}
+
+// Values are all figures in a row, and DerivativesOf reads them again.
+func (d Derivatives) Values() []float64 {
+	return slices.Concat([]float64{d.Loss, d.Extra[0], d.Extra[1]}, d.Gradient, d.Hessian)
+}
+
+func DerivativesOf(values []float64, k int) Derivatives {
+	return Derivatives{values[0], [2]float64{values[1], values[2]}, values[3 : 3+k], values[3+k:]}
+}
+
+// AddOuter adds times·x·xᵀ to the second derivatives.
+func (d Derivatives) AddOuter(times float64, x []float64) { newton.Curve(d.Hessian, times, x) }
+
+// How a search stands, in State as "outcome".
+const (
+	Searching  = newton.Searching
+	Found      = newton.Found
+	Diverged   = newton.Endless
+	Unfinished = newton.Unfinished // after maxSteps
+)
+
+const maxSteps = 60
+
+// Step sums the loss and its derivatives at the current weights, and takes a Newton step. The state must hold the starting weights.
+func (o Objective) Step(state engine.State) engine.Step {
+	if state.Scalar(KeyStatus) != Searching {
+		return engine.Step{}
+	}
+
+	return engine.Step{
+		Len:   DerivativesLength(len(o.Columns)),
+		Local: func(rows *table.Table) []float64 { return o.Evaluate(state[KeyWeights], rows).Bounded() },
+		Apply: func(state engine.State, sum []float64) (engine.State, error) {
+			return NewtonUpdate(state, DerivativesOf(sum, len(o.Columns))), nil
+		},
+	}
+}
+
+// DerivativesLength returns the length of [Derivatives.Values] for k weights.
+func DerivativesLength(k int) int { return 3 + k + cholesky.TriangleLength(k) }
+
+// Bounded returns the values of one hospital, limited to what can be encoded.
+func (d Derivatives) Bounded() []float64 {
+	d.Extra = [2]float64{min(d.Extra[0], newton.WorstLoss/2), min(d.Extra[1], newton.WorstLoss/2)}
+	return newton.Part(d.Values())
+}
+
+// NewtonUpdate returns the state of a search after the summed derivatives at its current weights.
+func NewtonUpdate(state engine.State, d Derivatives) engine.State {
+	next := engine.State(newton.Search(state).Take(d.Loss, d.Gradient, d.Hessian)).With(KeyExtra, d.Extra[:]...)
+	if next.Scalar(KeyStatus) == Searching && next.Scalar(KeySteps) >= maxSteps {
+		next[KeyStatus] = []float64{Unfinished}
+	}
+	return next
+}
+
+// Factorise are those of the second derivatives, without columns that others explain.
+func Factorise(second []float64, k int) *cholesky.Factors { return newton.Factors(second, k) }
+
+func (d *Derivatives) Reset() {
+	clear(d.Gradient)
+	clear(d.Hessian)
+	d.Loss = 0
+}
+
+// Plus returns the sum of both, the other so many times.
+func (d Derivatives) Plus(times float64, other Derivatives) Derivatives {
+	sum := Derivatives{Loss: d.Loss + times*other.Loss, Gradient: slices.Clone(d.Gradient), Hessian: slices.Clone(d.Hessian)}
+	for i, x := range other.Gradient {
+		sum.Gradient[i] += times * x
+	}
+	for i, x := range other.Hessian {
+		sum.Hessian[i] += times * x
+	}
+	return sum
+}
+
+func (d *Derivatives) AddRisk(risk float64, x []float64) {
+	d.Loss += risk
+	for j := range x {
+		d.Gradient[j] += risk * x[j]
+	}
+	d.AddOuter(risk, x)
+}
+
+// Eliminate returns the derivatives that remain when one weight is always at its best (Schur's complement).
+func (d Derivatives) Eliminate(at int) {
+	k := len(d.Gradient)
+	entry := func(i, j int) *float64 { return &d.Hessian[cholesky.Triangle(k, min(i, j), max(i, j))] }
+	pivot := *entry(at, at)
+	for i := range k {
+		if i == at || !(pivot > 0) {
+			continue
+		}
+		share := *entry(i, at) / pivot
+		d.Gradient[i] -= share * d.Gradient[at]
+		for j := i; j < k; j++ {
+			if j != at {
+				*entry(i, j) -= share * *entry(j, at)
+			}
+		}
+	}
+	for i := range k {
+		if i != at {
+			*entry(i, at) = 0
+		}
+	}
+	d.Gradient[at] = 0
+}

@@ -1,0 +1,109 @@
+package fit
+
+import (
+	"fmt"
+	"iter"
+	"strings"
+
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/rcall"
+	"consilium/model/analysis/result"
+	"consilium/model/cholesky"
+	"consilium/model/formula"
+	"consilium/model/table"
+)
+
+// Sandwich errors do not trust the model: V = A⁻¹·B·A⁻¹, where A is the information and B the sum of the outer products of
+// patients' scores (Huber 1967; White 1980, Econometrica 48, 817). Where patients of a cluster are similar, their scores are
+// added first (Liang, Zeger 1986, Biometrika 73, 13). There are no factors for small samples: HC0 of R's package sandwich.
+type Sandwich struct {
+	Cluster *table.Variable // numbered by each hospital for itself; nil: each patient is one
+}
+
+// ReadSandwich reads robust = TRUE and cluster = physician, or returns nil. Weights always take robust errors.
+func ReadSandwich(o *rcall.Options) *Sandwich {
+	if v, _ := o.Value("cluster"); v.Kind == formula.Name && v.Text == "hospital" && o.Dictionary.Find("hospital") == nil {
+		o.Fail(v, "so few clusters say nothing about errors, and each hospital could compute the others' part: + strata(hospital) takes "+
+			"account of hospitals")
+	}
+	r := Sandwich{o.VariableOf("cluster")}
+	if weighted := o.Has("weights"); o.Flag("robust") || weighted || r.Cluster != nil {
+		return &r
+	}
+	return nil
+}
+
+// fewClusters is the number below which errors come out too small.
+const fewClusters = 20
+
+// Describe says how errors were computed.
+func (r *Sandwich) Describe(a *result.Answer, state engine.State) {
+	if a.Errors = (&result.Errors{Type: "robust"}); r.Cluster == nil {
+		return
+	}
+	*a.Errors = result.Errors{Type: "clustered", Clusters: int(state.Scalar(KeyMeat))}
+	if n := a.Errors.Clusters; n < fewClusters {
+		a.Note = strings.TrimSpace(fmt.Sprintf("%s %d clusters are few: the errors are too small.", a.Note, n))
+	}
+}
+
+// HasEstimates reports whether a search has ended with estimates that need robust standard errors. That includes separation: the
+// scores of the separated patients vanish, and the sandwich of the finite coefficients is that of the other patients.
+func HasEstimates(search engine.State) bool {
+	return search.Scalar(KeyStatus) == Found || search.Scalar(KeyStatus) == Diverged
+}
+
+// Variables returns what a patient needs for it.
+func (r *Sandwich) Variables() []string {
+	if r == nil || r.Cluster == nil {
+		return nil
+	}
+	return []string{r.Cluster.Name}
+}
+
+// Groups returns those that have to be large enough, so that each hospital's clusters hide among others.
+func (r *Sandwich) Groups() []engine.Group {
+	if r == nil || r.Cluster == nil {
+		return nil
+	}
+	return []engine.Group{{Number: r.Cluster, Clusters: true}}
+}
+
+// Step sums the meat from the score of each row.
+func (r *Sandwich) Step(coefficients int, scores func(rows *table.Table) (*table.Table, iter.Seq2[int, []float64])) engine.Step {
+	return engine.Step{
+		Len: 1 + cholesky.TriangleLength(coefficients),
+		Local: func(rows *table.Table) []float64 {
+			rows, each := scores(rows)
+			return r.Meat(coefficients, rows, each)
+		},
+		Apply: func(state engine.State, sum []float64) (engine.State, error) {
+			return state.With(KeyMeat, sum...), engine.CheckCounts(sum[:1])
+		},
+	}
+}
+
+// Meat returns this hospital's number of clusters, and the upper triangle of its part of B.
+func (r *Sandwich) Meat(coefficients int, rows *table.Table, scores iter.Seq2[int, []float64]) []float64 {
+	sum := NewDerivatives(coefficients)
+	if r.Cluster == nil {
+		for _, score := range scores {
+			sum.AddOuter(1, score)
+		}
+		return append([]float64{float64(rows.Rows)}, sum.Hessian...)
+	}
+	clusters, order := map[float64][]float64{}, []float64(nil)
+	for row, score := range scores {
+		name := rows.Columns[r.Cluster.Name][row]
+		if clusters[name] == nil {
+			clusters[name], order = make([]float64, coefficients), append(order, name)
+		}
+		for j, x := range score {
+			clusters[name][j] += x
+		}
+	}
+	for _, name := range order {
+		sum.AddOuter(1, clusters[name])
+	}
+	return append([]float64{float64(len(order))}, sum.Hessian...)
+}

@@ -1,0 +1,150 @@
+package fit
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+
+	"consilium/model/analysis/internal/design"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/result"
+	"consilium/model/cholesky"
+	"consilium/model/newton"
+	"consilium/model/table"
+)
+
+// AddTermTests adds what follows from the estimates and their covariance matrix: tests of whole terms, and effects within levels.
+func AddTermTests(a *result.Answer, d *design.Design, df float64) {
+	if a.Covariance == nil {
+		return
+	}
+	b := coefficientSet{a.Terms[len(a.Terms)-len(d.Columns):], nil, df}
+	for _, row := range a.Covariance[len(a.Terms)-len(d.Columns):] {
+		b.covariance = append(b.covariance, row[len(a.Terms)-len(d.Columns):])
+	}
+	a.TermTests = b.tests(d)
+	a.Effects = b.effects(d)
+}
+
+// coefficientSet are those of a design's columns.
+type coefficientSet struct {
+	terms      []result.Term
+	covariance [][]result.Number
+	df         float64 // of the t distribution; 0 for the normal one
+}
+
+// tests returns Wald's of type II. A term is tested beside all that do not contain it. A main effect beside its interaction is
+// tested as if that were absent (Fox 2016, Applied Regression Method and Generalized Linear Models, 8.2). The statistic of a
+// term and of those that contain it is the sum of theirs and of its own.
+func (b coefficientSet) tests(d *design.Design) (list []result.TermTest) {
+	parts := make([][]string, len(d.Columns))
+	for i, c := range d.Columns {
+		for _, f := range c.Factors {
+			parts[i] = append(parts[i], cmp.Or(d.Factors[f].Spline, d.Factors[f].Name))
+		}
+	}
+	for i, own := range parts {
+		if slices.ContainsFunc(parts[:i], func(p []string) bool { return slices.Equal(p, own) }) {
+			continue // the term has been tested
+		}
+		var containing, all []int
+		for j, other := range parts {
+			switch {
+			case b.terms[j].Estimate != b.terms[j].Estimate:
+			case slices.Equal(own, other):
+				all = append(all, j)
+			case !slices.ContainsFunc(own, func(part string) bool { return !slices.Contains(other, part) }):
+				containing = append(containing, j)
+			}
+		}
+		df := len(all)
+		if df == 0 {
+			continue
+		}
+		t := result.TermTest{Term: strings.Join(own, ":"), DF: df, Test: "Wald, type II"}
+		statistic := b.wald(append(all, containing...)) - b.wald(containing)
+		t.Statistic, t.PValue = result.Number(statistic), ChiSquaredTail(statistic, df)
+		if b.df > 0 {
+			t.Test, t.Statistic = "F, type II", result.Number(statistic/float64(df))
+			t.PValue = FTail(statistic/float64(df), float64(df), b.df)
+		}
+		list = append(list, t)
+	}
+	return list
+}
+
+// wald returns βᵀV⁻¹β of some coefficients.
+func (b coefficientSet) wald(some []int) float64 {
+	var upper, estimates []float64
+	for i, at := range some {
+		estimates = append(estimates, float64(b.terms[at].Estimate))
+		for _, other := range some[i:] {
+			upper = append(upper, float64(b.covariance[at][other]))
+		}
+	}
+	u := cholesky.Factor(upper, len(some), 0, func(float64) float64 { return newton.SmallestPivot }).Forward(estimates)
+	return cholesky.Dot(u, u)
+}
+
+// maxEffects bounds the combinations of levels in which a term is described.
+const maxEffects = 24
+
+// effects returns those of each variable that interacts with categories only, at each combination of their levels.
+func (b coefficientSet) effects(d *design.Design) (list []result.SubgroupEffect) {
+	for f, own := range d.Factors {
+		var partners []*table.Variable
+		for _, term := range d.Terms {
+			for _, other := range term {
+				if v := d.Factors[other].Variable; other != f && slices.Contains(term, f) && !slices.Contains(partners, v) {
+					partners = append(partners, v)
+				}
+			}
+		}
+		if partners == nil || own.Spline != "" || slices.ContainsFunc(partners, func(v *table.Variable) bool { return v.Levels == nil }) {
+			continue
+		}
+		among := slices.DeleteFunc(engine.CrossedGroups(partners...), d.IsEmpty)
+		if len(among) > maxEffects {
+			continue
+		}
+		levels := []int{-1}
+		if own.Variable.Levels != nil {
+			levels = own.UsedLevels()[1:]
+		}
+		for _, at := range levels {
+			for _, g := range among {
+				if t := b.combined(design.Column{}.Times(d, f, at).Name, d.Contrast(f, at, g)); t.Estimate == t.Estimate {
+					t.Factors = design.FactorsText(own.FittedFactor(at))
+					list = append(list, result.SubgroupEffect{Term: t, Where: g.String()})
+				}
+			}
+		}
+	}
+	return list
+}
+
+// combined returns the sum of so many times each coefficient.
+func (b coefficientSet) combined(name string, times []float64) result.Term {
+	estimate := 0.
+	for i, x := range times {
+		if x != 0 {
+			estimate += x * float64(b.terms[i].Estimate)
+		}
+	}
+
+	return NewTerm(name, b.terms[0].Ratio, estimate, math.Sqrt(b.covarianceOf(times, times)), b.df)
+}
+
+// covarianceOf returns that of two linear combinations of the coefficients.
+func (b coefficientSet) covarianceOf(left, right []float64) (sum float64) {
+	for i, x := range left {
+		for j, y := range right {
+			if x != 0 && y != 0 {
+				sum += x * y * float64(b.covariance[i][j])
+			}
+		}
+	}
+
+	return sum
+}

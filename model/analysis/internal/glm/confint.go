@@ -1,0 +1,97 @@
+package glm
+
+import (
+	"slices"
+
+	"consilium/model/analysis/internal/design"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/analysis/internal/rcall"
+	"consilium/model/analysis/result"
+	"consilium/model/formula"
+)
+
+// profiled is a generalised linear model with intervals by profile likelihood. At an end of an interval, the best model with
+// that coefficient is just so much less likely than the best of all. With few events these intervals are better than Wald's.
+type profiled struct{ Regression }
+
+const confintExample = "confint(glm(died ~ age + sex, binomial))"
+
+var ConfintKind = rcall.Kind{
+	Name:     "confint",
+	Examples: []string{confintExample},
+	Answers:  "profile likelihood confidence intervals",
+	InR:      "`confint`",
+	Exact:    "all; R's own limits are off by up to 0.001 standard errors",
+	Refused:  "as the regression in it",
+	Read:     confint,
+	Modes:    rcall.Modes{rcall.ModeSums: rcall.Plus(lmOptions, rcall.OptionPoisson, rcall.OptionStrata)},
+}
+
+// confint reads confint(glm(…)). R's confint gives other questions the intervals that they have here anyway.
+func confint(c rcall.Call) (*engine.Spec, error) {
+	if len(c.Args) != 1 || c.Args[0].Kind != formula.Call {
+		return nil, c.Errorf("confint is asked about a regression, as in %s", confintExample)
+	}
+	kind, err := c.Kinds.ForCall(c.Args[0])
+	if err != nil {
+		return nil, err
+	}
+	if !slices.Contains([]string{"glm", "lm", "coxph", "logistf"}, kind.Name) {
+		return nil, c.Args[0].Errorf("%s has no profile intervals here; ask it without confint", kind.Name)
+	}
+	spec, err := kind.Read(c.Inside(c.Args[0]))
+	if err != nil {
+		return nil, err
+	}
+	if r, ok := spec.Method.(Regression); ok && !r.Linear && r.Sandwich == nil && !c.LikelihoodOnly {
+		spec.Method = profiled{r}
+	}
+	return spec, nil
+}
+
+// ends returns two searches for each coefficient that has an estimate. They start at the optimum.
+func (p profiled) ends(state engine.State) profile {
+	s, own := p.Scaled(state), state.Part(fit.KeyModel)
+	a := p.Regression.Result(state)
+	ends := profile{at: s.Derivatives, start: own[fit.KeyWeights], least: own.Scalar(fit.KeyLoss)}
+	if a.Refused != "" {
+		return ends
+	}
+	for i, c := range s.Combinations(len(own[fit.KeyWeights])) {
+		if a.Terms[i].Estimate == a.Terms[i].Estimate {
+			ends.aims = append(ends.aims, profileTarget{c, -1}, profileTarget{c, 1})
+		}
+	}
+	return ends
+}
+
+// Step fits the model, and then searches for the confidence limits.
+func (p profiled) Step(state engine.State) engine.Step {
+	if s := p.Regression.Step(state); s.Len > 0 {
+		return s
+	}
+	return p.ends(state).Step(state)
+}
+
+func (p profiled) Result(state engine.State) result.Answer {
+	a := p.Regression.Result(state)
+	if a.Refused != "" {
+		return a
+	}
+	ends, at := p.ends(state), 0
+	for i := range a.Terms {
+		t := &a.Terms[i]
+		if t.Estimate != t.Estimate {
+			continue
+		}
+		shift := result.Number(0)
+		if t.Term == design.Intercept {
+			shift = result.Number(-p.Design.MiddleOffset())
+		}
+		t.ConfLow, t.ConfHigh = ends.reached(state, at)+shift, ends.reached(state, at+1)+shift
+		at += 2
+	}
+	engine.AddNote(&a, "The intervals are by profile likelihood.")
+	return a
+}

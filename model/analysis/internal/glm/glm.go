@@ -1,0 +1,173 @@
+package glm
+
+import (
+	"cmp"
+	"slices"
+
+	"consilium/model/analysis/internal/design"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/analysis/internal/rcall"
+	"consilium/model/formula"
+	"consilium/model/table"
+)
+
+var lmOptions = slices.Concat(rcall.AllTerms, rcall.SandwichOptions, []string{rcall.OptionHospitalStrata, rcall.OptionOffset})
+
+var GLMKind = rcall.Kind{
+	Name: "glm",
+	Examples: []string{"glm(died ~ age + sex*arm, binomial)", "glm(visits ~ age + offset(log(months)), poisson)",
+		"glm(died ~ age + sex, poisson, robust = TRUE)"},
+	Answers: "odds, risk or rate ratios; for binomial also the AUC and calibration",
+	InR:     "`glm`, `confint.default`, `car::Anova`, `sandwich`",
+	Exact:   "coefficients, standard errors, tests",
+	Near:    "the AUC, to 0.01",
+	Refused: "the fit is not unique; the variables are named",
+	Read:    glm,
+	Modes: rcall.Modes{
+		rcall.ModeSums:         rcall.Plus(lmOptions, rcall.OptionPoisson, rcall.OptionNoIntercept),
+		rcall.ModeNoise:        {rcall.OptionInteraction},
+		rcall.ModeCoefficients: rcall.TermsOnShares,
+		rcall.ModeAnswer:       rcall.TermsOnShares,
+		rcall.ModePair:         rcall.TermsOnShares,
+	},
+}
+
+var LMKind = rcall.Kind{
+	Name:     "lm",
+	Examples: []string{"lm(bmi ~ age + sex)"},
+	Answers:  "linear regression",
+	InR:      "`lm`, `car::Anova`, `sandwich`",
+	Exact:    "all",
+	Refused:  "the fit is not unique; the variables are named",
+	Read:     lm,
+	Modes: rcall.Modes{
+		rcall.ModeSums:         rcall.Plus(lmOptions, rcall.OptionNoIntercept),
+		rcall.ModeNoise:        {rcall.OptionInteraction},
+		rcall.ModeCoefficients: rcall.TermsOnShares,
+		rcall.ModeAnswer:       rcall.TermsOnShares,
+		rcall.ModePair:         rcall.TermsOnShares,
+	},
+}
+
+const glmExample = "glm(readmitted ~ age + sex, binomial)"
+
+// glm reads glm(y ~ …, binomial) and glm(y ~ …, poisson).
+func glm(c rcall.Call) (*engine.Spec, error) {
+	left, right, err := c.Formula(glmExample, slices.Concat(rcall.RFamilies, []string{"family"}, rcall.SandwichArguments)...)
+	if err != nil {
+		return nil, err
+	}
+	o, r := rcall.Options{Call: c, Example: glmExample}, fit.Model{}
+	switch family := readFamily(&o); family {
+	case "binomial":
+		r.Likelihood = fit.Binomial
+		r.Outcome, err = c.Event(left)
+	case "poisson":
+		r.Likelihood = fit.Poisson
+		_, notBinary := c.Binary(left)
+		switch {
+		case notBinary == nil && right.Find(func(e formula.Expr) bool { return rcall.IsCall(e, "offset") }) != nil: // events by person-time
+			r.Outcome, err = c.Event(left)
+		case notBinary == nil && fit.ReadSandwich(&o) != nil:
+			r.Ratio = "risk"
+			r.Outcome, err = c.Event(left)
+		default:
+			r.Outcome, err = readCount(c, left)
+		}
+	default:
+		o.Fail(c.Expr, "say what the outcome is: binomial for yes or no, poisson for a count, as in %s; for a number there is lm(y ~ …)",
+			glmExample)
+	}
+	if err = cmp.Or(o.Err, err); err != nil {
+		return nil, err
+	}
+	return newSpec(r, o, right)
+}
+
+// readCount finds a number that counts something.
+func readCount(c rcall.Call, e formula.Expr) (*table.Variable, error) {
+	if v, err := c.Binary(e); err == nil && v.Levels != nil {
+		return nil, e.Errorf("%s is a yes or no: take binomial for odds ratios; with poisson add robust = TRUE for risk ratios, or "+
+			"offset(log(time)) for rate ratios", e)
+	}
+	v, err := c.Numeric(e)
+	if err == nil && v.Range[0] < 0 {
+		err = e.Errorf("%s can be negative in the dictionary, and a count cannot", e)
+	}
+	return v, err
+}
+
+// links are those of the families in which exp(coefficient) is a ratio.
+var links = map[string]string{"binomial": "logit", "poisson": "log"}
+
+// readFamily reads the kind of outcome, as in binomial, family = "binomial" or binomial(link = "logit"). It is empty if the
+// question does not say it.
+func readFamily(o *rcall.Options) string {
+	v, ok := o.Value("family")
+	if at := slices.IndexFunc(o.Args[1:], func(a formula.Expr) bool { return a.Text != "=" }); !ok && at >= 0 {
+		v = o.Args[1+at]
+	}
+	if v.Text != "" && v.Text != "gaussian" && links[v.Text] == "" {
+		o.Fail(v, "the family %s is not offered: there are binomial, poisson and gaussian, also with robust = TRUE, and glm.nb", v.Text)
+	}
+	for _, a := range v.Args {
+		if a.Text == "=" {
+			a = a.Args[1]
+		}
+		if a.Text != links[v.Text] {
+			o.Fail(a, "%s has the link %s here; relative risks come from poisson, robust = TRUE", v.Text, links[v.Text])
+		}
+	}
+	return v.Text
+}
+
+// lm reads lm(y ~ …).
+func lm(c rcall.Call) (*engine.Spec, error) {
+	const example = "lm(days ~ age + sex)"
+	left, right, err := c.Formula(example, rcall.SandwichArguments...)
+	if err != nil {
+		return nil, err
+	}
+	r := fit.Model{Likelihood: fit.Gaussian, Linear: true}
+	if r.Outcome, err = c.Numeric(left); err != nil {
+		if _, notBinary := c.Binary(left); notBinary == nil {
+			err = left.Errorf("%s is a category, and here a number is needed: for a yes or no ask glm(…, binomial)", rcall.Deparse(left))
+		}
+		return nil, err
+	}
+	return newSpec(r, rcall.Options{Call: c, Example: example}, right)
+}
+
+// FamilyOf returns the family that a call of glm names.
+func FamilyOf(e formula.Expr) string { return readFamily((&rcall.Options{Call: rcall.Call{Expr: e}})) }
+
+// newSpec reads the right side of the formula, and the options that all generalised linear models take.
+func newSpec(f fit.Model, o rcall.Options, right formula.Expr) (*engine.Spec, error) {
+	d, err := design.Read(o.Call, right)
+	if err != nil {
+		return nil, err
+	}
+	f.Design = d
+	sandwich := fit.ReadSandwich(&o)
+	if o.Err != nil {
+		return nil, o.Err
+	}
+	if x := d.Offset; x != nil && !f.Linear && x.High-x.Low > 40 {
+		return nil, right.Errorf("an offset is on the scale of logarithms, and %s goes from %v to %v: is offset(log(%[1]s)) meant?",
+			x.Name, x.Low, x.High)
+	}
+	if f.Design.ByHospital && len(f.Design.Columns) == 0 && !o.LikelihoodOnly {
+		return nil, right.Errorf("besides strata(hospital) there is nothing to estimate")
+	}
+	spec := &engine.Spec{
+		Needs:      slices.Concat([]string{f.Outcome.Name}, f.Design.Variables(), sandwich.Variables()),
+		Groups:     append(f.Design.InteractionGroups(), sandwich.Groups()...),
+		Method:     Regression{Model: f, Sandwich: sandwich, Weighted: o.Has("weights"), Exact: o.Exact, LikelihoodOnly: o.LikelihoodOnly},
+		Parameters: 1 + len(f.Design.Columns),
+	}
+	if f.Design.ByHospital {
+		spec.MustVary = f.Outcome.Name
+	}
+	return spec, nil
+}

@@ -1,0 +1,301 @@
+package glm
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/analysis/internal/rcall"
+	"consilium/model/analysis/result"
+	"consilium/model/cholesky"
+	"consilium/model/formula"
+	"consilium/model/newton"
+	"consilium/model/table"
+)
+
+// randomIntercept is a generalised linear model with random intercepts. The patients of a physician, or of a hospital, share one that is
+// drawn from a normal distribution (Breslow, Clayton 1993, Journal of the American Statistical Association 88, 9). Each
+// hospital integrates over the intercepts of its own groups, and the logarithms of these integrals are added up. The weights
+// are the intercepts' standard deviation, the common intercept and those of the columns.
+type randomIntercept struct {
+	Regression // without groups: the search begins there
+	clusters
+}
+
+// clusters are groups of patients that share an intercept: those of one value of a variable in one hospital.
+type clusters struct {
+	by *table.Variable // nil: all of a hospital
+}
+
+const (
+	glmerExample = "glmer(died ~ age + sex + (1 | hospital), binomial)"
+	// minRandomHospitals is how many hospitals there have to be for intercepts of hospitals. With three, each could nearly compute
+	// those of the others.
+	minRandomHospitals = 4
+)
+
+var GlmerKind = rcall.Kind{
+	Name:     "glmer",
+	Examples: []string{glmerExample},
+	Answers:  "logistic or Poisson regression with a random intercept",
+	InR:      "`lme4::glmer` with a large `nAGQ`",
+	Exact:    "all",
+	Refused:  "`(1 | hospital)` has fewer than four hospitals",
+	Read:     glmer,
+	Modes:    rcall.Modes{rcall.ModeSums: rcall.Plus(rcall.AllTerms, rcall.OptionOffset, rcall.OptionPoisson)},
+}
+
+// glmer reads glmer(y ~ … + (1 | group), binomial).
+func glmer(c rcall.Call) (*engine.Spec, error) {
+	return readMixed(c, "glm", glm, glmerExample, func(r Regression, by clusters) engine.Method { return randomIntercept{r, by} })
+}
+
+// readMixed takes (1 | group) out of a formula, and begins with another question about the rest.
+func readMixed(c rcall.Call, instead string, read rcall.Reader, example string,
+	of func(Regression, clusters) engine.Method) (*engine.Spec, error) {
+	asked, by, found, err := c.Expr, clusters{}, 0, error(nil)
+	asked.Text = instead
+	asked = asked.Replace(func(e formula.Expr) formula.Expr {
+		if e.Kind != formula.Operator || e.Text != "|" {
+			return e
+		}
+		if found++; e.Args[1].Kind != formula.Name {
+			err = e.Errorf("nested and crossed groups are not offered: name one variable, as in %s", example)
+		}
+		if err == nil && e.Args[1].Text != "hospital" {
+			by.by, err = c.Variable(e.Args[1])
+		}
+		return e.Args[0]
+	})
+	if slope := c.Find(func(e formula.Expr) bool { return e.Kind == formula.Operator && e.Text == "or" }); found == 0 && slope != nil {
+		err = slope.Errorf("random slopes are not offered: (1 | %s) comes nearest", rcall.Deparse(slope.Args[1]))
+	}
+	if err == nil && found != 1 {
+		err = c.Errorf("one random intercept is asked for, as in %s", example)
+	}
+	if err != nil {
+		return nil, err
+	}
+	inner := c.Inside(asked)
+	inner.LikelihoodOnly = true
+	spec, err := read(inner)
+	if err != nil {
+		return nil, err
+	}
+	if spec.Method = of(spec.Method.(Regression), by); by.by != nil {
+		spec.Needs = engine.Union(spec.Needs, []string{by.by.Name})
+		spec.Groups = append(spec.Groups, (&fit.Sandwich{Cluster: by.by}).Groups()...)
+	}
+	spec.Parameters++
+	return spec, nil
+}
+
+// rows returns those of each group, in the order of the table.
+func (c clusters) rows(rows *table.Table) (groups [][]int) {
+	at := map[float64]int{}
+	for i := range rows.Rows {
+		value := 0.0
+		if c.by != nil {
+			value = rows.Columns[c.by.Name][i]
+		}
+		g, ok := at[value]
+		if !ok {
+			g, at[value] = len(groups), len(groups)
+			groups = append(groups, nil)
+		}
+		groups[g] = append(groups[g], i)
+	}
+	return groups
+}
+
+// tooFew says why there is no answer. It is empty if there is one.
+func (c clusters) tooFew(state engine.State, exact bool) string {
+	if n := state.Scalar(engine.KeyStrata); c.by == nil && !exact && n < minRandomHospitals {
+		return fmt.Sprintf("%v hospitals have patients, and (1 | hospital) takes %d: of three, each could nearly work out the others' "+
+			"intercepts. Use strata(hospital)", n, minRandomHospitals)
+	}
+	return ""
+}
+
+// fewGroups is the number of groups below which it is hardly known how much they differ.
+const fewGroups = 10
+
+// describe says how many groups there are, and how much they differ.
+func (c clusters) describe(a *result.Answer, groups, sd float64) {
+	if a.Glance["groups"], a.Glance["sd"] = result.Number(groups), result.Number(sd); groups < fewGroups {
+		engine.AddNote(a, fmt.Sprintf("%v groups are few: how much they differ is known roughly.", groups))
+	}
+}
+
+// startingSDs are standard deviations at which the likelihood is compared before the search.
+var startingSDs = []float64{0.1, 0.25, 0.5, 1, 2, 4}
+
+func (m randomIntercept) names() []string { return append([]string{"sd"}, m.Regression.Names()...) }
+
+func (m randomIntercept) search(state engine.State) fit.Objective {
+	s := m.Scaled(state)
+	return fit.Objective{
+		Columns:  m.names(),
+		Evaluate: func(weights []float64, rows *table.Table) fit.Derivatives { return m.integrated(s, weights, rows) },
+	}
+}
+
+// Step fits the model without random intercepts, tries some standard deviations, and then takes Newton steps from the likeliest.
+func (m randomIntercept) Step(state engine.State) engine.Step {
+	if s := m.Regression.Step(state); s.Len > 0 || m.tooFew(state, m.Exact) != "" {
+		return s
+	}
+	if state[keyClusters] != nil {
+		return m.search(state).Step(state.Part(keyMixed)).Under(keyMixed)
+	}
+
+	at := func(sd float64) []float64 { return append([]float64{sd}, state.Part(fit.KeyModel)[fit.KeyWeights]...) }
+	return engine.Step{
+		Len: 1 + len(startingSDs),
+		Local: func(rows *table.Table) []float64 {
+			part := []float64{float64(len(m.rows(rows)))}
+			for _, sd := range startingSDs {
+				part = append(part, min(newton.WorstLoss, m.integrated(m.Scaled(state), at(sd), rows).Loss))
+			}
+			return part
+		},
+		Apply: func(state engine.State, sum []float64) (engine.State, error) {
+			best := 0
+			for i, loss := range sum[1:] {
+				if loss < sum[1+best] {
+					best = i
+				}
+			}
+			return state.With(keyClusters, sum[0]).Join(keyMixed, engine.State{fit.KeyWeights: at(startingSDs[best])}),
+				engine.CheckCounts(sum[:1])
+		},
+	}
+}
+
+// Integrals are sums over equal steps, which are right to all digits for functions that fall like these (Trefethen, Weideman
+// 2014, SIAM Review 56, 385).
+const (
+	quadratureStep  = 0.25 // in standard deviations of the function
+	quadratureReach = 8
+)
+
+// integrated returns −log ∫ P(outcomes | z) φ(z) dz of each group, for its intercept sd·z, with the derivatives. Those of a
+// logarithm of an integral are the mean of the derivatives inside. The second ones are less by the covariance of the first.
+func (m randomIntercept) integrated(s fit.ScaledModel, weights []float64, rows *table.Table) fit.Derivatives {
+	d, sd := fit.NewDerivatives(len(weights)), weights[0]
+	columns, outcomes, offsets := s.Matrix(rows, len(s.Columns))
+	for i := range columns {
+		offsets[i] += weights[1] + cholesky.Dot(weights[2:], columns[i])
+	}
+	for _, group := range m.rows(rows) {
+		at := func(z float64) (loss, first, second float64) {
+			loss, first, second = z*z/2, z, 1
+			for _, i := range group {
+				l, f, w := m.Row(sd*z, outcomes[i], offsets[i])
+				loss, first, second = loss+l, first+sd*f, second+sd*sd*w
+			}
+			return loss, first, second
+		}
+		top, width := peak(at)
+		m.group(&d, weights, columns, outcomes, offsets, group, top, width)
+	}
+	return d
+}
+
+// peak finds where a function of a convex loss is highest, and how wide it is there.
+func peak(at func(float64) (loss, first, second float64)) (top, width float64) {
+	for range 100 {
+		_, first, second := at(top)
+		move := max(-1, min(1, first/second))
+		if top, width = top-move, 1/math.Sqrt(second); math.Abs(move) < 1e-10 {
+			break
+		}
+	}
+	return top, width
+}
+
+// group adds one integral, around its highest point.
+func (m randomIntercept) group(d *fit.Derivatives, weights []float64, columns [][]float64, outcomes, offsets []float64, group []int,
+	top, width float64) {
+	k, sd, points := len(weights), weights[0], int(2*quadratureReach/quadratureStep)+1
+	losses, scores := make([]float64, points), make([][]float64, points)
+	curvature := make([][]float64, points) // of each patient
+	for q := range points {
+		z := top + width*(float64(q)*quadratureStep-quadratureReach)
+		losses[q], scores[q], curvature[q] = z*z/2, make([]float64, k), make([]float64, len(group))
+		for g, i := range group {
+			loss, first, second := m.Row(sd*z, outcomes[i], offsets[i])
+			losses[q] += loss
+			scores[q][0] += first * z
+			scores[q][1] += first
+			for j, v := range columns[i] {
+				scores[q][2+j] += first * v
+			}
+			curvature[q][g] = second
+		}
+	}
+	least, sum := slices.Min(losses), 0.0
+	for _, loss := range losses {
+		sum += math.Exp(least - loss)
+	}
+	d.Loss += least - math.Log(sum*quadratureStep*width/math.Sqrt(2*math.Pi))
+	mean, moments := make([]float64, k), make([][3]float64, len(group)) // of each patient's curvature times 1, z and z²
+	for q := range points {
+		p, z := math.Exp(least-losses[q])/sum, top+width*(float64(q)*quadratureStep-quadratureReach)
+		for j, x := range scores[q] {
+			mean[j] += p * x
+		}
+		d.AddOuter(-p, scores[q])
+		for g, w := range curvature[q] {
+			moments[g][0] += p * w
+			moments[g][1] += p * w * z
+			moments[g][2] += p * w * z * z
+		}
+	}
+	d.AddOuter(1, mean)
+	x := make([]float64, k)
+	x[1] = 1
+	for j := range mean {
+		d.Gradient[j] += mean[j]
+	}
+	for g, i := range group {
+		copy(x[2:], columns[i])
+		d.AddOuter(moments[g][0], x)
+		d.Hessian[0] += moments[g][2]
+		for j := 1; j < k; j++ {
+			d.Hessian[j] += moments[g][1] * x[j]
+		}
+	}
+}
+
+func (m randomIntercept) Reveals() string {
+	return fit.RevealsCoefficients + ", how much the groups differ, how many there are, and the totals in each step that lead there."
+}
+
+// Result returns the coefficients, and the groups' standard deviation.
+func (m randomIntercept) Result(state engine.State) result.Answer {
+	if why := m.tooFew(state, m.Exact); why != "" {
+		return result.Answer{Refused: why}
+	}
+	if a := m.Regression.Result(state); a.Refused != "" {
+		return a
+	}
+	own, s := state.Part(keyMixed), m.Scaled(state)
+	e := fit.NewEstimates(own, m.names(), m.Design)
+	if e.Refusal != "" {
+		return result.Answer{Refused: e.Refusal}
+	}
+	e.Ratio = m.Ratio
+	logLik, parameters := -own.Scalar(fit.KeyLoss)-state[fit.KeyRest][0], float64(len(e.Names)-len(e.Cholesky.Dependent))
+	a := result.Answer{Note: e.Note(m.Design), Glance: fit.GlanceOf(logLik, state.Scalar(engine.KeyRows), parameters)}
+	e.AddTerms(&a, 1, fit.Combinations(len(e.Names), 1, s.Columns, 1))
+	sd := make([]float64, len(e.Names))
+	sd[0] = 1
+	u := e.Cholesky.Forward(sd)
+	a.Glance["sd.std.error"] = result.Number(math.Sqrt(cholesky.Dot(u, u)))
+	m.describe(&a, state.Scalar(keyClusters), math.Abs(own[fit.KeyWeights][0]))
+	a.Terms[0] = e.Shifted(a.Terms[0], -m.Design.MiddleOffset())
+	return a
+}

@@ -1,0 +1,165 @@
+package glm
+
+import (
+	"math"
+	"slices"
+
+	"consilium/model/analysis/internal/design"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/analysis/internal/num"
+	"consilium/model/analysis/internal/rcall"
+	"consilium/model/analysis/result"
+	"consilium/model/cholesky"
+	"consilium/model/table"
+)
+
+// firth is logistic regression with Firth's penalty: half the logarithm of the information's determinant is added to the
+// likelihood (1993, Biometrika 80, 27). So estimates are finite where all patients with a level have the event, or none
+// (Heinze, Schemper 2002, Statistics in Medicine 21, 2409). Intervals and the test of each coefficient are by profile.
+type firth struct{ fit.Model }
+
+const logistfExample = "logistf(died ~ age + smoker)"
+
+var LogistfKind = rcall.Kind{
+	Name:     "logistf",
+	Examples: []string{logistfExample},
+	Answers:  "Firth's penalised logistic regression, which is finite under separation",
+	InR:      "`logistf`; `std.error` as in `brglm2`",
+	Exact:    "all",
+	Refused:  "variables are collinear",
+	Read:     logistf,
+	Modes:    rcall.Modes{rcall.ModeSums: rcall.Plus(rcall.AllTerms, rcall.OptionOffset)},
+}
+
+// logistf reads logistf(y ~ …).
+func logistf(c rcall.Call) (*engine.Spec, error) {
+	left, right, err := c.Formula(logistfExample)
+	if err != nil {
+		return nil, err
+	}
+	f := fit.Model{Likelihood: fit.Binomial}
+	if f.Outcome, err = c.Event(left); err != nil {
+		return nil, err
+	}
+	spec, err := newSpec(f, rcall.Options{Call: c, Example: logistfExample}, right)
+	if err != nil {
+		return nil, err
+	}
+	spec.Method = firth{spec.Method.(Regression).Model}
+	return spec, nil
+}
+
+// optimum returns the search for the estimates. tests returns those that follow from it: where each coefficient is 0, and both
+// ends of its interval.
+func (f firth) optimum(state engine.State) profile {
+	s := f.WithScales(design.Scales(f.Spans(), state[fit.KeyMoments], state.Scalar(engine.KeyRows)))
+	return profile{
+		at: s.Pooled, aims: []profileTarget{{}}, start: state[keyStart],
+		penalty: func(weights []float64, second *cholesky.Factors, rows *table.Table) []float64 {
+			return f.penalty(s, weights, second, rows, state.Scalar(engine.KeyRows))
+		},
+	}
+}
+
+func (f firth) tests(state engine.State) profile {
+	p, own := f.optimum(state), state.Part(keyOptimum).Part(searchAt(0))
+	p.start, p.least, p.aims = own[fit.KeyWeights], own.Scalar(fit.KeyLoss), nil
+	for _, c := range f.WithScales(design.Scales(f.Spans(), state[fit.KeyMoments],
+		state.Scalar(engine.KeyRows))).Combinations(len(p.start)) {
+		p.aims = append(p.aims, profileTarget{c, 0}, profileTarget{c, -1}, profileTarget{c, 1})
+	}
+	return p
+}
+
+// penalty returns −½ log|I|, of which each patient adds his share, and its derivatives: −Σ h(½ − π)x for the leverages h =
+// w·xᵀI⁻¹x.
+func (f firth) penalty(s fit.ScaledModel, weights []float64, second *cholesky.Factors, rows *table.Table, patients float64) []float64 {
+	logarithm := 0.0
+	for j, d := range second.Scale {
+		if p := second.Pivot(j); p > 0 {
+			logarithm += 2*math.Log(d) + math.Log(p)
+		}
+	}
+	sums := make([]float64, 1+len(weights))
+	sums[0] = -logarithm / 2 * float64(rows.Rows) / patients
+	columns, outcomes, offsets := s.Matrix(rows, len(weights)-1)
+	x := make([]float64, len(weights))
+	x[0] = 1
+	for i := range columns {
+		copy(x[1:], columns[i])
+		_, first, w := f.Row(cholesky.Dot(weights, x), outcomes[i], offsets[i])
+		u := second.Forward(x)
+		for j, v := range x {
+			sums[1+j] -= w * cholesky.Dot(u, u) * (0.5 - first - outcomes[i]) * v
+		}
+	}
+	return sums
+}
+
+// Step sums the moments of the columns, finds the optimum, and then the tests and confidence limits.
+func (f firth) Step(state engine.State) engine.Step {
+	if state[fit.KeyMoments] == nil {
+		return engine.Step{Len: 1 + 2*len(f.Design.Columns), Local: f.sums, Apply: f.begin}
+	}
+	if s := f.optimum(state).Step(state.Part(keyOptimum)); s.Len > 0 || f.estimates(state).Refusal != "" {
+		return s.Under(keyOptimum)
+	}
+	return f.tests(state).Step(state.Part(keyTests)).Under(keyTests)
+}
+
+// sums returns the number of events and the moments of the columns.
+func (f firth) sums(rows *table.Table) []float64 {
+	return append([]float64{num.Sum(rows.Columns[f.Outcome.Name])}, f.Moments(rows)...)
+}
+
+func (f firth) begin(state engine.State, sum []float64) (engine.State, error) {
+	start := make([]float64, len(f.Names()))
+	start[0] = f.Start(sum[0]/max(state.Scalar(engine.KeyRows), 1), 1)
+	return state.With(keyStart, start...).With(fit.KeyMoments, slices.Clone(sum[1:])...), engine.CheckCounts(sum[:1])
+}
+
+func (f firth) estimates(state engine.State) fit.Estimates {
+	return fit.NewEstimates(state.Part(keyOptimum).Part(searchAt(0)), f.Names(), f.Design)
+}
+
+func (f firth) Reveals() string {
+	return fit.RevealsCoefficients + ", and the totals in each step that lead there, to each interval and to each test."
+}
+
+// Result returns the odds ratios. Errors are Wald's, from the information at the estimates.
+func (f firth) Result(state engine.State) result.Answer {
+	own, e := state.Part(keyOptimum).Part(searchAt(0)), f.estimates(state)
+	if e.Refusal != "" {
+		return result.Answer{Refused: e.Refusal}
+	}
+	e.Ratio = f.Ratio
+	s, p := f.WithScales(design.Scales(f.Spans(), state[fit.KeyMoments], state.Scalar(engine.KeyRows))), f.tests(state)
+	a := result.Answer{
+		Note: e.Note(f.Design),
+		Glance: map[string]result.Number{
+			"nobs": result.Number(state.Scalar(engine.KeyRows)), "logLik": result.Number(-own.Scalar(fit.KeyLoss)),
+		},
+	}
+	engine.AddNote(&a, "Estimates have Firth's penalty; intervals are by profile likelihood.")
+	e.AddTerms(&a, 0, s.Combinations(len(e.Names)))
+	for i := range a.Terms {
+		t, shift := &a.Terms[i], result.Number(0)
+		if t.Estimate != t.Estimate {
+			continue
+		}
+		if i == 0 {
+			shift = result.Number(-f.Design.MiddleOffset())
+			*t = e.Shifted(*t, float64(shift))
+		}
+		zero := state.Part(keyTests).Part(searchAt(3 * i))
+		more := result.Figures{"wald.low": t.ConfLow, "wald.high": t.ConfHigh, "p.profile": engine.Undefined}
+		if t.More = &more; zero.Scalar(fit.KeyStatus) == fit.Found {
+			more["p.profile"] = fit.ChiSquaredTail(2*(zero.Scalar(fit.KeyLoss)-own.Scalar(fit.KeyLoss)), 1)
+		}
+		t.ConfLow = p.reached(state.Part(keyTests), 3*i+1) + shift
+		t.ConfHigh = p.reached(state.Part(keyTests), 3*i+2) + shift
+	}
+	a.Model = f.Design.FittedModel(design.ScaleOf[f.Ratio], f.Outcome, a.Terms)
+	return a
+}

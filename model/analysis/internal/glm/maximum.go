@@ -1,0 +1,120 @@
+package glm
+
+import (
+	"slices"
+
+	"consilium/model/analysis/internal/design"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/analysis/internal/num"
+	"consilium/model/analysis/internal/rcall"
+	"consilium/model/analysis/result"
+	"consilium/model/table"
+)
+
+// family is a model with a likelihood of its own, in the file of its question.
+type family interface {
+	// sums open before the search, beside where the columns are. The start follows from them.
+	sums(rows *table.Table) []float64
+	// names are those of the weights. start is where the search begins, with the same bits everywhere.
+	names(state engine.State) []string
+	start(state engine.State) []float64
+	// loss returns minus the logarithm of the likelihood in one hospital, with its derivatives.
+	loss(state engine.State, weights []float64, rows *table.Table) fit.Derivatives
+	answer(state engine.State) result.Answer
+}
+
+// maximumLikelihood finds the weights of a family by Newton's method from sums over all patients.
+type maximumLikelihood struct {
+	family
+	design *design.Design
+}
+
+// readCategorical asks about an outcome with several levels. of returns the family, and how many weights it has for each column.
+func readCategorical(c rcall.Call, example string, of func(*design.Design, *table.Variable) (family, int)) (*engine.Spec, error) {
+	left, right, err := c.Formula(example)
+	if err != nil {
+		return nil, err
+	}
+	outcome, err := c.Multilevel(left)
+	if err != nil {
+		return nil, err
+	}
+	if c.Text == "polr" {
+		if err := c.CheckOrder(left, outcome, "polr needs their order"); err != nil {
+			return nil, err
+		}
+	}
+	d, err := design.Read(c, right)
+	if err != nil {
+		return nil, err
+	}
+	f, weights := of(d, outcome)
+	if weights*(1+len(d.Columns)) > engine.MaxColumns {
+		return nil, right.Errorf("these are more than %d coefficients: leave out variables, or join levels", engine.MaxColumns)
+	}
+	return &engine.Spec{
+		Needs:      append([]string{outcome.Name}, d.Variables()...),
+		Groups:     d.InteractionGroups(),
+		Method:     maximumLikelihood{f, d},
+		Parameters: weights * (1 + len(d.Columns)),
+	}, nil
+}
+
+func (m maximumLikelihood) search(state engine.State) fit.Objective {
+	return fit.Objective{Columns: m.names(state), Evaluate: func(weights []float64, rows *table.Table) fit.Derivatives {
+		return fit.DerivativesOf(num.InBlocks(rows.Rows, func(from, to int) []float64 {
+			return m.loss(state, weights, engine.RowRange(rows, from, to)).Values()
+		}), len(weights))
+	}}
+}
+
+// Step sums what the starting values need, and then takes Newton steps.
+func (m maximumLikelihood) Step(state engine.State) engine.Step {
+	if state[fit.KeyMoments] != nil {
+		return m.search(state).Step(state.Part(fit.KeyModel)).Under(fit.KeyModel)
+	}
+
+	first := len(m.sums(&table.Table{}))
+	return engine.Step{
+		Len: first + 2*len(m.design.Columns),
+		Local: func(rows *table.Table) []float64 {
+			return append(m.sums(rows), design.Moments(m.design.Spans(), m.design.Matrix(rows, len(m.design.Columns)))...)
+		},
+		Apply: func(state engine.State, sum []float64) (engine.State, error) {
+			state = state.With(keySums, slices.Clone(sum[:first])...).With(fit.KeyMoments, slices.Clone(sum[first:])...)
+			return state.Join(fit.KeyModel, engine.State{fit.KeyWeights: m.start(state)}), nil
+		},
+	}
+}
+
+func (m maximumLikelihood) Reveals() string {
+	return fit.RevealsCoefficients + ", and the totals in each step that lead there."
+}
+
+func (m maximumLikelihood) Result(state engine.State) result.Answer { return m.answer(state) }
+
+// standardised returns the columns of patients, centred and of one size, behind a 1 for the intercept.
+func standardised(d *design.Design, state engine.State, rows *table.Table) [][]float64 {
+	x := d.Matrix(rows, len(d.Columns))
+	columns := columnScales(d, state)
+	for i := range x {
+		for j, c := range columns {
+			x[i][j] = c.Standardise(x[i][j])
+		}
+	}
+	return x
+}
+
+func columnScales(d *design.Design, state engine.State) []design.Scale {
+	return design.Scales(d.Spans(), state[fit.KeyMoments], state.Scalar(engine.KeyRows))
+}
+
+// levelCounts returns how many patients have each level.
+func levelCounts(v *table.Variable, rows *table.Table) []float64 {
+	counts := make([]float64, len(v.Levels))
+	for _, level := range rows.Columns[v.Name] {
+		counts[int(level)]++
+	}
+	return counts
+}

@@ -1,0 +1,162 @@
+package glm
+
+import (
+	"math"
+
+	"consilium/model/analysis/internal/design"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/analysis/internal/num"
+	"consilium/model/analysis/internal/rcall"
+	"consilium/model/analysis/result"
+	"consilium/model/cholesky"
+	"consilium/model/table"
+)
+
+// negativeBinomial is a regression of counts that vary more than Poisson's: with the mean μ their variance is μ + μ²/θ
+// (Venables, Ripley 2002, Modern Applied Statistics with S, 7.4). The search finds log θ, an intercept and the columns' weights
+// at once. θ is not correlated with the others, so each has information of its own.
+type negativeBinomial struct {
+	design  *design.Design
+	outcome *table.Variable
+}
+
+var NegativeBinomialKind = rcall.Kind{
+	Name:     "glm.nb",
+	Examples: []string{"glm.nb(visits ~ age + offset(log(months)))"},
+	Answers:  "rate ratios for a count that varies more than Poisson's",
+	InR:      "`MASS::glm.nb`",
+	Exact:    "all",
+	Refused:  "the fit is not unique; the variables are named",
+	Read:     readNegativeBinomial,
+	Modes:    rcall.Modes{rcall.ModeSums: rcall.Plus(rcall.AllTerms, rcall.OptionOffset)},
+}
+
+// readNegativeBinomial reads glm.nb(y ~ …). The Poisson regression is fitted beside it, to compare.
+func readNegativeBinomial(c rcall.Call) (*engine.Spec, error) {
+	left, right, err := c.Formula(nbExample)
+	if err != nil {
+		return nil, err
+	}
+	outcome, err := c.Numeric(left)
+	switch {
+	case err != nil:
+		return nil, err
+	case outcome.Range[0] < 0 || outcome.Step < 1 || outcome.Step != math.Trunc(outcome.Step):
+		return nil, left.Errorf("%s is no count in the dictionary: write range = [0, …], step = 1", left)
+	}
+	poissons := fit.Model{Likelihood: fit.Poisson, Outcome: outcome}
+	c.LikelihoodOnly = true
+	spec, err := newSpec(poissons, rcall.Options{Call: c, Example: nbExample}, right)
+	if err != nil {
+		return nil, err
+	}
+	d := spec.Method.(Regression).Design
+	spec.Parameters++
+	spec.Method = overdispersed{
+		engine.SideBySide{{Name: "", Method: maximumLikelihood{negativeBinomial{d, outcome}, d}}, {Name: keyPoisson, Method: spec.Method}},
+	}
+	return spec, nil
+}
+
+const nbExample = "glm.nb(visits ~ age + offset(log(months)))"
+
+func (n negativeBinomial) sums(rows *table.Table) []float64 {
+	sums := make([]float64, 4)
+	offsets := n.design.Offsets(rows)
+	for i, y := range rows.Columns[n.outcome.Name] {
+		sums[0] += y
+		sums[1] += y * y
+		sums[2] += math.Exp(offsets[i])
+		sums[3] += fit.Poisson.Rest(y)
+	}
+	return sums
+}
+
+func (n negativeBinomial) names(engine.State) []string {
+	return append([]string{"theta", design.Intercept}, n.design.Names()...)
+}
+
+// start takes θ from the variance of all counts. Columns explain a part of that, so the search raises θ.
+func (n negativeBinomial) start(state engine.State) []float64 {
+	weights, patients := make([]float64, len(n.names(state))), max(state.Scalar(engine.KeyRows), 1)
+	mean, square := state[keySums][0]/patients, state[keySums][1]/patients
+	if more := square - float64(mean*mean) - mean; more > 0 {
+		weights[0] = min(3, num.RoughLog(mean*mean/more))
+	}
+	weights[1] = fit.Poisson.Start(mean, state[keySums][2]/patients)
+	return weights
+}
+
+func (n negativeBinomial) loss(state engine.State, weights []float64, rows *table.Table) fit.Derivatives {
+	d, theta := fit.NewDerivatives(len(weights)), math.Exp(weights[0])
+	offsets, x := n.design.Offsets(rows), make([]float64, len(weights))
+	x[1] = 1
+	for i, columns := range standardised(n.design, state, rows) {
+		copy(x[2:], columns)
+		y := rows.Columns[n.outcome.Name][i]
+		score := cholesky.Dot(weights[1:], x[1:]) + offsets[i]
+		mean := math.Exp(score)
+		all := mean + theta
+		// log Γ(y+θ)/Γ(θ) and its derivatives are sums over the whole numbers below y.
+		gamma, first, second := 0.0, 0.0, 0.0
+		for k := range int(y) {
+			gamma += math.Log(theta + float64(k))
+			first += 1 / (theta + float64(k))
+			second -= 1 / ((theta + float64(k)) * (theta + float64(k)))
+		}
+		d.Loss -= gamma + theta*math.Log(theta) + y*score - (y+theta)*math.Log(all)
+		first += math.Log(theta) + 1 - math.Log(all) - (y+theta)/all
+		second += 1/theta - 2/all + (y+theta)/(all*all)
+		d.Gradient[0] -= theta * first
+		d.Hessian[0] -= theta*theta*second + theta*first
+		for j := range x[1:] {
+			d.Gradient[1+j] += theta * (mean - y) / all * x[1+j]
+		}
+		d.AddOuter(theta*mean/all, x)
+		d.Extra[0] += 2 * (y*math.Log(max(y, 1)) - y*score - (y+theta)*math.Log((y+theta)/all))
+	}
+	return d
+}
+
+func (n negativeBinomial) answer(state engine.State) result.Answer {
+	own, columns, names := state.Part(fit.KeyModel), columnScales(n.design, state), n.names(state)
+	e := fit.NewEstimates(own, names, n.design)
+	if e.Missing[0] != "" || own[fit.KeyDependent][0] == 1 {
+		return result.Answer{Refused: noTheta}
+	}
+	if e.Refusal != "" {
+		return result.Answer{Refused: e.Refusal}
+	}
+	logLik := -own.Scalar(fit.KeyLoss) - state[keySums][3]
+	a := result.Answer{
+		Note:   e.Note(n.design),
+		Glance: fit.GlanceOf(logLik, state.Scalar(engine.KeyRows), float64(len(names)-len(e.Cholesky.Dependent))),
+	}
+	theta := math.Exp(own[fit.KeyWeights][0])
+	a.Glance["theta"], a.Glance["SE.theta"] = result.Number(theta), result.Number(theta/math.Sqrt(own[fit.KeyHessian][0]))
+	a.Glance["deviance"] = result.Number(own[fit.KeyExtra][0])
+	e.Ratio = "rate"
+	e.AddTerms(&a, 1, fit.Combinations(len(names), 1, columns, 1))
+	a.Terms[0] = e.Shifted(a.Terms[0], -n.design.MiddleOffset())
+	a.Model = n.design.FittedModel(design.ScaleOf["rate"], n.outcome, a.Terms)
+	return a
+}
+
+const noTheta = "no theta"
+
+// overdispersed is the negative binomial regression beside Poisson's.
+type overdispersed struct{ engine.SideBySide }
+
+// Result compares both. Where counts vary no more than Poisson's, theta has no end, and Poisson's regression is the answer.
+func (o overdispersed) Result(state engine.State) result.Answer {
+	a, other := o.SideBySide[0].Result(state), o.SideBySide[1].Result(o.SideBySide[1].OwnState(state))
+	if a.Refused == noTheta {
+		a = other
+		a.Note = "The counts vary no more than Poisson's, so theta has no end, and these are the figures of glm(…, poisson). " + a.Note
+	}
+	if a.Refused == "" {
+		a.Glance["poisson.logLik"] = other.Glance["logLik"]
+	}
+	return a
+}

@@ -1,0 +1,158 @@
+package glm
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"consilium/model/analysis/internal/design"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/analysis/internal/num"
+	"consilium/model/analysis/internal/rcall"
+	"consilium/model/analysis/result"
+	"consilium/model/table"
+)
+
+// ordinal is the proportional odds model of an outcome whose levels have an order: logit P(y ≤ k) = θₖ − βᵀx, with one
+// threshold θₖ between each two levels (McCullagh 1980, Journal of the Royal Statistical Society B 42, 109).
+type ordinal struct {
+	design  *design.Design
+	outcome *table.Variable
+}
+
+var PolrKind = rcall.Kind{
+	Name:     "polr",
+	Examples: []string{polrExample},
+	Answers:  "odds ratios for an outcome whose levels have an order: one for each step up",
+	InR:      "`MASS::polr`",
+	Exact:    "all",
+	Refused:  "a level of the outcome has fewer than 10 patients: join it with the next one",
+	Read:     polr,
+	Modes:    rcall.Modes{rcall.ModeSums: rcall.AllTerms},
+}
+
+const polrExample = "polr(pain ~ age + sex + smoker)"
+
+// polr reads polr(y ~ …).
+func polr(c rcall.Call) (*engine.Spec, error) {
+	return readCategorical(c, polrExample, func(d *design.Design, outcome *table.Variable) (family, int) { return ordinal{d, outcome}, 1 })
+}
+
+func (o ordinal) sums(rows *table.Table) []float64 { return levelCounts(o.outcome, rows) }
+
+// names returns those of the columns, and of the thresholds, as none|mild, between levels that any patient has.
+func (o ordinal) names(state engine.State) (names []string) {
+	there := num.NonEmpty(state[keySums])
+	for i, level := range there[1:] {
+		names = append(names, o.outcome.Levels[there[i]]+"|"+o.outcome.Levels[level])
+	}
+	return append(names, o.design.Names()...)
+}
+
+// start chooses thresholds that give each level as many patients as it has.
+func (o ordinal) start(state engine.State) []float64 {
+	weights, below, n := make([]float64, len(o.names(state))), 0.0, state.Scalar(engine.KeyRows)
+	for i, level := range num.NonEmpty(state[keySums]) {
+		if i > 0 {
+			weights[i-1] = num.RoughLog(below) - num.RoughLog(n-below)
+			if i > 1 { // RoughLog is right to 0.06
+				weights[i-1] = max(weights[i-1], weights[i-2]+0.01)
+			}
+		}
+		below += state[keySums][level]
+	}
+	return weights
+}
+
+// loss returns −log(F(a) − F(b)) of each patient, for a = θₖ − βᵀx above his level and b below it.
+func (o ordinal) loss(state engine.State, weights []float64, rows *table.Table) fit.Derivatives {
+	d, there := fit.NewDerivatives(len(weights)), num.NonEmpty(state[keySums])
+	thresholds := len(there) - 1
+	above, below, both := make([]float64, len(weights)), make([]float64, len(weights)), make([]float64, len(weights))
+	for i, x := range standardised(o.design, state, rows) {
+		k, score := slices.Index(there, int(rows.Columns[o.outcome.Name][i])), 0.0
+		clear(above)
+		clear(below)
+		for j, v := range x {
+			score += weights[thresholds+j] * v
+			above[thresholds+j], below[thresholds+j] = -v, -v
+		}
+		a, b := math.Inf(1), math.Inf(-1)
+		if k < thresholds {
+			a, above[k] = weights[k]-score, 1
+		}
+		if k > 0 {
+			b, below[k-1] = weights[k-1]-score, 1
+		}
+		p := logisticBetween(b, a)
+		fa, fb := logisticDensity(a), logisticDensity(b)
+		d.Loss -= math.Log(max(p, 0))
+		cross := -fa * fb / (p * p)
+		for j := range weights {
+			d.Gradient[j] += (fb*below[j] - fa*above[j]) / p
+			both[j] = above[j] + below[j]
+		}
+		d.AddOuter(fa*fa/(p*p)+fa*math.Tanh(a/2)/p-cross, above)
+		d.AddOuter(fb*fb/(p*p)-fb*math.Tanh(b/2)/p-cross, below)
+		d.AddOuter(cross, both)
+	}
+	return d
+}
+
+// logisticBetween returns F(a) − F(b) of the logistic distribution, without losing digits where both are large.
+func logisticBetween(b, a float64) float64 {
+	if b > 0 {
+		a, b = -b, -a
+	}
+	return 1/(1+math.Exp(-a)) - 1/(1+math.Exp(-b))
+}
+
+// logisticDensity returns F′ = F(1−F), and F″ = −F′·tanh(x/2).
+func logisticDensity(x float64) float64 {
+	e := math.Exp(-math.Abs(x))
+	return e / ((1 + e) * (1 + e))
+}
+
+// answer puts the odds ratios first, as R prints them, then the thresholds.
+func (o ordinal) answer(state engine.State) result.Answer {
+	own, columns := state.Part(fit.KeyModel), columnScales(o.design, state)
+	names := o.names(state)
+	e := fit.NewEstimates(own, names, o.design)
+	thresholds := len(names) - len(columns)
+	e.MarkSeparated(own, o.design, columns, thresholds)
+	if e.Refusal != "" {
+		return result.Answer{Refused: e.Refusal}
+	}
+	a := result.Answer{
+		Note:   e.Note(o.design),
+		Glance: fit.GlanceOf(-own.Scalar(fit.KeyLoss), state.Scalar(engine.KeyRows), float64(len(names)-len(e.Cholesky.Dependent))),
+	}
+	a.Glance["deviance"] = result.Number(2 * own.Scalar(fit.KeyLoss))
+	var all [][]float64
+	for k := range thresholds {
+		raw := make([]float64, len(names))
+		raw[k] = 1
+		for j, c := range columns {
+			raw[thresholds+j] = c.Center / c.Spread
+		}
+		all = append(all, raw)
+	}
+	e.AddTerms(&a, 0, append(all, fit.Slopes(len(names), thresholds, columns, 1)...))
+	for i := range a.Terms[thresholds:] {
+		a.Terms[thresholds+i].Ratio = "odds"
+	}
+	moveToEnd(&a, thresholds)
+	engine.AddNote(&a, fmt.Sprintf("An odds ratio above 1 means higher values of %s, at each step alike.", o.outcome.Name))
+	return a
+}
+
+// moveToEnd moves the first terms behind the others.
+func moveToEnd(a *result.Answer, terms int) {
+	turned := func(row []result.Number) []result.Number { return slices.Concat(row[terms:], row[:terms]) }
+	a.Terms = slices.Concat(a.Terms[terms:], a.Terms[:terms])
+	a.Covariance = slices.Concat(a.Covariance[terms:], a.Covariance[:terms])
+	for i, row := range a.Covariance {
+		a.Covariance[i] = turned(row)
+	}
+}

@@ -1,0 +1,167 @@
+package glm
+
+import (
+	"math"
+	"slices"
+	"strconv"
+
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/analysis/result"
+	"consilium/model/cholesky"
+	"consilium/model/table"
+)
+
+// profile searches places of a likelihood side by side. One is its optimum, and others are the best places where a combination
+// of weights is 0. The last are the ends of a 95 % interval: how far the combination can go until the likelihood has fallen by
+// as much as that allows (Venzon, Moolgavkar 1988, Applied Statistics 37, 87). Each search is Newton's method with one
+// condition more.
+type profile struct {
+	at    func(weights []float64, rows *table.Table) fit.Derivatives
+	aims  []profileTarget
+	start []float64
+	least float64 // the loss at the optimum
+	// penalty returns what is added to the loss, and to its first derivatives, when the second ones are known. It takes a sum
+	// of its own. It can be nil.
+	penalty func(weights []float64, second *cholesky.Factors, rows *table.Table) []float64
+}
+
+// profileTarget is what a search looks for.
+type profileTarget struct {
+	along []float64 // a combination of weights; nil: the optimum
+	side  float64   // −1 or 1: the end of its interval on that side; 0: where it is 0
+}
+
+const (
+	halfCritical    = 3.841458820694124 / 2 // half of the 95 % point of χ² with one degree of freedom
+	maxProfileSteps = 40                    // steps
+	smallStep       = 1e-12                 // squared, in standard errors
+)
+
+func searchAt(i int) string { return keySearch + strconv.Itoa(i) }
+
+// part returns what is known of a search.
+func (p profile) part(state engine.State, i int) engine.State {
+	own := state.Part(searchAt(i))
+	if own[fit.KeyWeights] == nil {
+		own[fit.KeyWeights] = p.start
+	}
+	return own
+}
+
+// Step advances all searches that have not ended.
+func (p profile) Step(state engine.State) engine.Step {
+	steps := make([]engine.Step, len(p.aims))
+	for i, a := range p.aims {
+		steps[i] = p.searchStep(a, p.part(state, i)).Under(searchAt(i))
+	}
+	return engine.Concat(steps...)
+}
+
+// searchStep advances one search. With a penalty, which depends on the summed Hessian, an iteration takes two sums.
+func (p profile) searchStep(a profileTarget, own engine.State) engine.Step {
+	k := len(p.start)
+	switch {
+	case own.Scalar(fit.KeyStatus) != fit.Searching:
+		return engine.Step{}
+	case own[keyUnpenalised] != nil:
+		return p.penaltyStep(a, own)
+	}
+
+	return engine.Step{
+		Len:   fit.DerivativesLength(k),
+		Local: func(rows *table.Table) []float64 { return p.at(own[fit.KeyWeights], rows).Bounded() },
+		Apply: func(_ engine.State, sum []float64) (engine.State, error) {
+			if p.penalty != nil {
+				return own.With(keyUnpenalised, slices.Clone(sum)...), nil
+			}
+			return p.step(a, own, fit.DerivativesOf(sum, k)), nil
+		},
+	}
+}
+
+// penaltyStep adds the penalty to the stored derivatives, and completes the iteration.
+func (p profile) penaltyStep(a profileTarget, own engine.State) engine.Step {
+	k := len(p.start)
+	return engine.Step{
+		Len: 1 + k,
+		Local: func(rows *table.Table) []float64 {
+			return p.penalty(own[fit.KeyWeights], fit.Factorise(fit.DerivativesOf(own[keyUnpenalised], k).Hessian, k), rows)
+		},
+		Apply: func(_ engine.State, sum []float64) (engine.State, error) {
+			d := fit.DerivativesOf(slices.Clone(own[keyUnpenalised]), k)
+			d.Loss += sum[0]
+			for j, x := range sum[1:] {
+				d.Gradient[j] += x
+			}
+
+			next := p.step(a, own, d)
+			delete(next, keyUnpenalised)
+			return next, nil
+		},
+	}
+}
+
+// step goes to where the condition would hold if the loss were a parabola, or halfway back if the last step made it worse.
+func (p profile) step(a profileTarget, own engine.State, d fit.Derivatives) engine.State {
+	next := own.With(fit.KeySteps, own.Scalar(fit.KeySteps)+1)
+	worse := own[fit.KeyLoss] != nil && d.Loss > own.Scalar(fit.KeyLoss)+1e-9
+	switch {
+	case a.side != 0:
+		worse = d.Loss > p.least+4*halfCritical
+	case a.along != nil && own.Scalar(fit.KeySteps) < 2:
+		worse = false // the first step goes to where the combination is 0, which costs something
+	}
+	if next.Scalar(fit.KeySteps) >= maxProfileSteps {
+		next[fit.KeyStatus] = []float64{fit.Unfinished}
+	}
+	if worse && own[fit.KeyFrom] != nil {
+		half := make([]float64, len(own[fit.KeyWeights]))
+		for i, w := range own[fit.KeyWeights] {
+			half[i] = (own[fit.KeyFrom][i] + w) / 2
+		}
+		next[fit.KeyWeights] = half
+		return next
+	}
+	f := fit.Factorise(d.Hessian, len(d.Gradient))
+	u, times, along := f.Forward(d.Gradient), 0.0, make([]float64, len(d.Gradient))
+	if a.along != nil {
+		along = f.Forward(a.along)
+		square := cholesky.Dot(along, along)
+		if square == 0 { // a column that is the same in all patients
+			next[fit.KeyStatus] = []float64{fit.Unfinished}
+			return next
+		}
+		if a.side == 0 {
+			times = (cholesky.Dot(u, along) - cholesky.Dot(a.along, own[fit.KeyWeights])) / square
+		} else if room := 2*(halfCritical+p.least-d.Loss) + cholesky.Dot(u, u); room > 0 {
+			times = a.side * math.Sqrt(room/square)
+		}
+	}
+	for i := range u {
+		u[i] = float64(times*along[i]) - u[i]
+	}
+	weights := f.Solve(u)
+	for i, w := range own[fit.KeyWeights] {
+		weights[i] += w
+	}
+	dependent := make([]float64, len(weights))
+	for _, j := range f.Dependent {
+		dependent[j] = 1
+	}
+	next[fit.KeyFrom], next[fit.KeyWeights], next[fit.KeyLoss] = own[fit.KeyWeights], weights, []float64{d.Loss}
+	next[fit.KeyHessian], next[fit.KeyDependent] = d.Hessian, dependent
+	if cholesky.Dot(u, u) <= smallStep {
+		next[fit.KeyStatus] = []float64{fit.Found}
+	}
+	return next
+}
+
+// reached returns the value of a combination where its search has ended. It is undefined if the search goes on, or has no end.
+func (p profile) reached(state engine.State, i int) result.Number {
+	own := state.Part(searchAt(i))
+	if own.Scalar(fit.KeyStatus) != fit.Found {
+		return engine.Undefined
+	}
+	return result.Number(cholesky.Dot(p.aims[i].along, own[fit.KeyWeights]))
+}

@@ -1,0 +1,189 @@
+package glm
+
+import (
+	"fmt"
+	"iter"
+	"math"
+
+	"consilium/model/analysis/internal/design"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/analysis/internal/num"
+	"consilium/model/analysis/result"
+	"consilium/model/ranking"
+	"consilium/model/table"
+)
+
+// Regression finds the coefficients of a generalised linear model by maximum likelihood from sums over the patients of all
+// hospitals. Each hospital adds its loss and derivatives at the shared weights, and all take Newton's step, which is
+// iteratively reweighted least squares (McCullagh, Nelder 1989, 2.5).
+type Regression struct {
+	fit.Model
+	Sandwich       *fit.Sandwich // errors that do not trust the model; nil: its own
+	Weighted       bool          // patients have weights
+	Exact          bool          // one person asks who has all tables
+	LikelihoodOnly bool          // its likelihood is enough
+}
+
+// Step sums the moments of the columns first, so that the Newton steps are those of standardised columns. The meat of the sandwich
+// and the counts for the AUC follow at the optimum.
+func (r Regression) Step(state engine.State) engine.Step {
+	if state[fit.KeyMoments] == nil {
+		return engine.Step{Len: 4 + 2*len(r.Spans()), Local: r.sums, Apply: r.begin}
+	}
+
+	var searches []engine.Step
+	for name, o := range r.searches(state) {
+		searches = append(searches, o.Step(state.Part(name)).Under(name))
+	}
+	if all := engine.Concat(searches...); all.Len > 0 {
+		return all
+	}
+
+	own, s := state.Part(fit.KeyModel), r.Scaled(state)
+	switch {
+	case r.Sandwich != nil && state[fit.KeyMeat] == nil && fit.HasEstimates(own):
+		return r.Sandwich.Step(len(r.Names()), func(rows *table.Table) (*table.Table, iter.Seq2[int, []float64]) {
+			return rows, s.Influences(own[fit.KeyWeights], rows)
+		})
+	case r.hasAUC() && !fit.HasRanking(state) && own.Scalar(fit.KeyStatus) == fit.Found:
+		return fit.RankingStep(r.rankingScale(state), state, func(rows *table.Table) (scores, outcomes []float64) {
+			return s.Scores(own[fit.KeyWeights], rows)
+		})
+	}
+
+	return engine.Step{}
+}
+
+// hasAUC reports whether the answer describes how well the model's probabilities predict.
+func (r Regression) hasAUC() bool {
+	return r.Ratio == "odds" && !r.Design.ByHospital && !r.Weighted && !r.LikelihoodOnly
+}
+
+// begin stores the first sum, and starts each search from the intercept that fits the mean outcome.
+func (r Regression) begin(state engine.State, sum []float64) (engine.State, error) {
+	n := max(state.Scalar(engine.KeyRows), 1)
+	state = state.With(fit.KeyEvents, sum[0]).With(fit.KeyRest, sum[2], sum[3]).With(fit.KeyMoments, sum[4:]...)
+
+	for name, o := range r.searches(state) {
+		start := make([]float64, len(o.Columns))
+		if !r.Design.ByHospital {
+			start[0] = r.Start(sum[0]/n, sum[1]/n)
+		}
+		state = state.Join(name, engine.State{fit.KeyWeights: start})
+	}
+
+	return state, nil
+}
+
+// Scaled takes the scales from the moments.
+func (r Regression) Scaled(state engine.State) fit.ScaledModel {
+	return r.Model.WithScales(design.Scales(r.Spans(), state[fit.KeyMoments], state.Scalar(engine.KeyRows)))
+}
+
+// searches returns those for the model, and for the one with an intercept alone that it is compared with.
+func (r Regression) searches(state engine.State) iter.Seq2[string, fit.Objective] {
+	return func(yield func(string, fit.Objective) bool) {
+		at := r.Scaled(state).Derivatives
+		if yield(fit.KeyModel, fit.Objective{Columns: r.Names(), Evaluate: at}) && !r.Design.ByHospital && !r.LikelihoodOnly {
+			yield(fit.KeyNull, fit.Objective{Columns: []string{design.Intercept}, Evaluate: at})
+		}
+	}
+}
+
+// sums returns those of the outcome, of what the offsets alone would give, of what the loss leaves out, and of the best loss.
+// The moments of the columns follow.
+func (r Regression) sums(rows *table.Table) []float64 {
+	outcomes, offsets := rows.Columns[r.Outcome.Name], r.Design.Offsets(rows)
+	if r.Linear {
+		return append(make([]float64, 4), r.Moments(rows)...)
+	}
+	var mean, exposure, rest, best float64
+	for i, count := range engine.WeightsOf(rows) {
+		y := outcomes[i]
+		mean += y
+		exposure += math.Exp(offsets[i])
+		rest += count * r.Rest(y)
+		best += count * r.Best(y)
+	}
+	return append([]float64{mean, exposure, rest, best}, r.Moments(rows)...)
+}
+
+func (r Regression) Reveals() string {
+	coefficients := len(r.Names())
+	sums := fit.DerivativesLength(coefficients)
+	if r.Ratio == fit.Poisson.Ratio {
+		return fit.RevealsCoefficients + ", and the totals in each step that lead there."
+	}
+	return fmt.Sprintf("%s, and %d totals in each step that lead there. With reveal = \"coefficients\" there are %d.",
+		fit.RevealsCoefficients, sums,
+		coefficients)
+}
+
+// Result returns the coefficients, how well the model fits, and how well it predicts events.
+func (r Regression) Result(state engine.State) result.Answer {
+	own, s := state.Part(fit.KeyModel), r.Scaled(state)
+	e := fit.NewEstimates(own, r.Names(), r.Design)
+	e.Ratio = r.Ratio
+	if state[fit.KeyMeat] != nil {
+		e.Meat = state[fit.KeyMeat][1:]
+	}
+	e.MarkSeparated(own, r.Design, s.Columns, len(e.Names)-len(s.Columns))
+	if r.Ratio == "risk" && state.Scalar(fit.KeyEvents) == state.Scalar(engine.KeyRows) {
+		e.Refusal = "the outcome is the same in all patients"
+	}
+	if r.Sandwich != nil && e.Meat == nil && e.Refusal == "" {
+		e.Refusal = "an earlier release left out the sums for robust standard errors here: ask again"
+	}
+
+	a := s.Answer(state, e)
+	if a.Refused != "" {
+		return a
+	}
+	if r.Outcome.Levels != nil {
+		a.Glance["nevent"] = result.Number(state.Scalar(fit.KeyEvents))
+	}
+	if state[fit.KeyMeat] != nil {
+		delete(a.Glance, "statistic") // its F test trusts the model
+		delete(a.Glance, "p.value")
+		r.Sandwich.Describe(&a, state)
+	}
+	if r.Weighted {
+		for _, name := range []string{"logLik", "AIC", "BIC"} { // a likelihood is that of patients who count once
+			delete(a.Glance, name)
+		}
+		for i := range a.Terms {
+			a.Terms[i].ModelError = 0
+		}
+	}
+	if !r.Linear {
+		fit.AddAUCAndCalibration(&a, state)
+	}
+	if r.Design.CellMeans != nil {
+		fit.ToCellMeans(&a, r.Design, num.Indicator(r.Linear)*float64(a.Glance["df.residual"]))
+	}
+	return a
+}
+
+// rankingScale: the columns are centred, so that the middle of the scores is at the intercept.
+func (r Regression) rankingScale(state engine.State) ranking.Scale {
+	own := state.Part(fit.KeyModel)
+	return ranking.Scale{
+		Middle: own[fit.KeyWeights][0],
+		Spread: math.Sqrt(own[fit.KeyExtra][1] / state.Scalar(engine.KeyRows)),
+		Open:   r.Exact,
+	}
+}
+
+// HasLikelihood reports whether nested models of an analysis can be compared by their likelihoods. Those with weights, robust
+// standard errors, a penalty or a restricted likelihood cannot: their splines have Wald tests only.
+func HasLikelihood(a engine.Method) bool {
+	switch a := a.(type) {
+	case Regression:
+		return a.Sandwich == nil
+	case profiled, maximumLikelihood, overdispersed, randomIntercept:
+		return true
+	}
+
+	return false
+}

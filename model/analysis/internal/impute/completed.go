@@ -1,0 +1,185 @@
+package impute
+
+import (
+	"encoding/binary"
+	"maps"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"sync"
+
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/num"
+	"consilium/model/disclosure"
+	"consilium/model/table"
+)
+
+// completedData are those of this hospital, with their gaps filled in after some steps. They follow from what all hospitals know and
+// from the hospital's secrets, so they are the same after a restart.
+type completedData struct {
+	rows    int
+	values  [][][]float64 // by table and item, on the scale of the models; items without gaps are shared
+	lacking [][]int       // rows without a value, by item
+	secrets disclosure.Secrets
+	last    []float64 // the coefficients of the latest step
+	steps   int
+}
+
+// completedCache keeps the patients of the latest round, so that the next one goes on from there.
+type completedCache struct {
+	sync.Mutex
+	patients map[string]*completedData // by their secrets: hospitals of a testnet share a question
+}
+
+// random draws for a purpose, a step and a table. No draw is used twice: otherwise the difference of two sums would show
+// patients.
+func (p *completedData) random(purpose string, step, table int) *rand.Rand {
+	return rand.New(rand.NewChaCha8(p.secrets.Draw(purpose, uint64(step)<<32|uint64(table))))
+}
+
+// secrets returns the hospital's for this question to exactly these patients.
+func (a ChainedEquations) secrets(rows *table.Table) disclosure.Secrets {
+	text := []byte(a.text)
+	for _, patient := range rows.Patients {
+		text = binary.BigEndian.AppendUint64(text, patient)
+	}
+	seed := rows.Secrets.Draw(string(text), uint64(rows.Rows))
+	return disclosure.Secrets{Key: seed[:]}
+}
+
+// impute goes through all steps so far.
+func (a ChainedEquations) impute(state engine.State, rows *table.Table) *completedData {
+	secrets := a.secrets(rows)
+	a.memory.Lock()
+	p := a.memory.patients[string(secrets.Key)]
+	delete(a.memory.patients, string(secrets.Key)) // no other round changes them meanwhile
+	a.memory.Unlock()
+	if p == nil || p.steps > FittedModels(state) || p.steps > 0 && !slices.Equal(p.last, state[ModelKey(p.steps-1)]) {
+		p = a.start(state, rows, secrets)
+	}
+	for ; p.steps < FittedModels(state); p.steps++ {
+		e := a.modelAt(state, p.steps)
+		p.last = state[ModelKey(p.steps)]
+		num.Parallel(a.M, func(k int) { e.draw(p, k, p.last[k*e.coefficients():(k+1)*e.coefficients()]) })
+	}
+	a.memory.Lock()
+	if a.memory.patients == nil {
+		a.memory.patients = map[string]*completedData{}
+	}
+	a.memory.patients[string(secrets.Key)] = p
+	a.memory.Unlock()
+	return p
+}
+
+// start draws each missing value from those of all patients. It ignores what else is known of the patient.
+func (a ChainedEquations) start(state engine.State, rows *table.Table, secrets disclosure.Secrets) *completedData {
+	p := &completedData{rows: rows.Rows, secrets: secrets, lacking: make([][]int, len(a.covariates)), values: make([][][]float64, a.M)}
+	places, columns := a.Locations(state), make([][]float64, len(a.covariates))
+	for j, i := range a.covariates {
+		columns[j] = i.values(rows)
+		for row, x := range columns[j] {
+			if x != x {
+				p.lacking[j] = append(p.lacking[j], row)
+			} else if i.levels == 0 {
+				columns[j][row] = places[j].Scale.Standardise(x)
+			}
+		}
+	}
+	for k := range p.values {
+		p.values[k] = slices.Clone(columns)
+		for j, lacking := range p.lacking {
+			if lacking == nil {
+				continue
+			}
+			random, column := p.random("start", j, k), slices.Clone(columns[j])
+			for _, row := range lacking {
+				if a.covariates[j].levels == 0 {
+					column[row] = meanDeviation * random.NormFloat64()
+				} else {
+					column[row] = float64(pick(random, places[j].shares[1:]))
+				}
+			}
+			p.values[k][j] = column
+		}
+	}
+	return p
+}
+
+// meanDeviation is the standard deviation of a normal distribution, in mean distances from the mean.
+var meanDeviation = math.Sqrt(math.Pi / 2)
+
+// values copies those of a table, on the scale of the models.
+func (i covariate) values(rows *table.Table) []float64 {
+	if i.compute != nil {
+		return slices.Clone(i.compute(rows))
+	}
+	values := slices.Clone(rows.Columns[i.name])
+	for row, x := range values {
+		if i.levels == 0 {
+			values[row] = i.to(x)
+		}
+	}
+	return values
+}
+
+// completedTable returns this hospital's table k, with all gaps filled in.
+func (a ChainedEquations) completedTable(state engine.State, p *completedData, rows *table.Table, k int) *table.Table {
+	filled := *rows
+	filled.Columns = maps.Clone(rows.Columns)
+	places := a.Locations(state)
+	for j, lacking := range p.lacking {
+		if lacking == nil {
+			continue
+		}
+		i := a.covariates[j]
+		column := slices.Clone(rows.Columns[i.name])
+		for _, row := range lacking {
+			if column[row] = p.values[k][j][row]; i.levels == 0 {
+				column[row] = i.from(places[j].Center + column[row]*places[j].Spread)
+			}
+		}
+		filled.Columns[i.name] = column
+	}
+	if a.perturbs {
+		a.mix(state, p, &filled, k)
+	}
+	return &filled
+}
+
+// What opens of two tables must not differ only by the filled-in values of a few patients: these could be computed from it. So
+// each hospital mixes its patients anew for each table. It leaves some out, and uses as many others twice. A patient who is
+// left out of one table is there twice in the table before, so on average over all tables each counts about once.
+
+// replaced returns how many patients each of so many hospitals replaces. Whichever hospital's are taken away, the others still
+// replace disclosure.FewestPatients of a group that a result shows.
+func replaced(hospitals float64) int {
+	return int(math.Ceil(disclosure.FewestPatients / 2 / max(1, hospitals-1)))
+}
+
+// jitter is by how much of its spread each number is moved. That costs no precision that matters. Without it, a computer could
+// solve the totals of many tables for single patients.
+const jitter = 0.01
+
+func (a ChainedEquations) mix(state engine.State, p *completedData, t *table.Table, k int) {
+	some := func(k int) []int {
+		order := p.random("mix", 0, k).Perm(p.rows)
+		return order[:min(replaced(state.Scalar(engine.KeyStrata)), len(order))]
+	}
+	out, in, random := some(k), some((k+1)%a.M), p.random("blur", 0, k)
+	for name, values := range t.Columns {
+		column := slices.Clone(values)
+		for i, row := range out {
+			column[row] = values[in[i]]
+		}
+		t.Columns[name] = column
+	}
+	for j, i := range a.covariates {
+		if i.levels > 0 || i.compute != nil || i.whole {
+			continue
+		}
+		column := t.Columns[i.name]
+		for row, x := range column {
+			column[row] = i.from(i.to(x) + jitter*a.Locations(state)[j].Spread*random.NormFloat64())
+		}
+	}
+}

@@ -1,0 +1,251 @@
+package impute
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+
+	"consilium/model/analysis/internal/cox"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/analysis/internal/num"
+	"consilium/model/analysis/internal/rcall"
+	"consilium/model/formula"
+	"consilium/model/table"
+)
+
+// ChainedEquations asks a question of all patients, also of those who lack some of its variables. Gaps are filled in m times by chained
+// equations (van Buuren, Groothuis-Oudshoorn 2011, Journal of Statistical Software 45(3)). The question is asked of each of the
+// m tables, and Rubin's rules make one answer of the m ([rubin]). The same sums serve all m tables.
+//
+// The models that fill in gaps are fitted to all patients, with their filled-in values (data augmentation: Tanner, Wong 1987,
+// Journal of the American Statistical Association 82, 528). Models of the patients who have a value would show the few who lack
+// it, beside a sum over all.
+type ChainedEquations struct {
+	Inner      engine.Method
+	covariates []covariate // the question's variables, as models that fill in have them
+	M          int
+	strata     bool // each hospital has an intercept of its own in these models, as in the question
+	perturbs   bool // among hospitals: see mixed
+	text       string
+	memory     *completedCache
+}
+
+const (
+	minImputations     = 2
+	maxImputations     = 100
+	defaultImputations = 5 // as in R
+
+	Sweeps           = 10 // through all variables with gaps
+	longSweeps       = 20 // where longMissingShare of the patients lack one
+	longMissingShare = 1. / 3
+	maxMissingShare  = 1. / 2 // of the patients; beyond, an answer would tell of the model and not of them
+
+	// maxImputedSums keeps a round within a megabyte or two.
+	maxImputedSums = 100_000
+)
+
+// imputable lists the questions whose coefficients can be pooled.
+var imputable = []string{"glm", "lm", "coxph"}
+
+const imputedExample = "pool(with(mice(m = 20, seed = 1), glm(died ~ age + smoker, binomial)))"
+
+var Kind = rcall.Kind{
+	Name:     "pool",
+	Examples: []string{imputedExample},
+	Answers:  "`glm`, `lm` or `coxph` with multiple imputation, pooled by Rubin's rules",
+	InR:      "`mice`, `pool`",
+	Exact:    "without missing values",
+	Near:     "otherwise it differs from R as two seeds do there",
+	Refused:  "more than half of the patients lack a variable",
+	Read:     pool,
+	Modes: rcall.Modes{
+		rcall.ModeSums: rcall.Plus(rcall.FixedTerms, rcall.OptionHospitalStrata, rcall.OptionStrata, rcall.OptionOffset,
+			rcall.OptionPoisson, rcall.OptionRobust),
+	},
+}
+
+// pool reads pool(with(mice(m = 20, seed = 1), glm(…))).
+func pool(c rcall.Call) (*engine.Spec, error) {
+	if len(c.Args) != 1 || c.Args[0].Kind != formula.Call || c.Args[0].Text != "with" || len(c.Args[0].Args) != 2 ||
+		c.Args[0].Args[0].Text != "mice" {
+		return nil, c.Errorf("gaps are filled in as in %s", imputedExample)
+	}
+	asked := c.Args[0].Args[1]
+	kind, _ := c.Kinds.LookUp(asked.Text)
+	if asked.Kind != formula.Call || !slices.Contains(imputable, asked.Text) {
+		return nil, asked.Errorf("%s is not answered from filled-in values: only lm, glm and coxph are, as in %s", asked.Text,
+			imputedExample)
+	}
+	m, err := readMice(c, c.Args[0].Args[0])
+	if err != nil {
+		return nil, err
+	}
+	a := ChainedEquations{M: m, perturbs: !c.Exact, memory: &completedCache{}}
+	spec, err := kind.Read(c.Inside(asked))
+	if err != nil {
+		return nil, err
+	}
+	if n := a.M * spec.Parameters * spec.Parameters / 2; n > maxImputedSums {
+		return nil, asked.Errorf("%d tables with %d coefficients take %d totals in a step, and %d are allowed: take a smaller m, or leave "+
+			"variables out", a.M, spec.Parameters, n, maxImputedSums)
+	}
+	if p, ok := spec.Method.(cox.Model); ok {
+		p.LikelihoodOnly = true // no reader sees how good each of the models is
+		spec.Method = p
+	}
+	a.Inner, a.text = spec.Method, c.String()
+	a.covariates, a.strata = readCovariates(c, spec, asked)
+	for _, i := range a.covariates {
+		if i.variable != nil {
+			spec.Imputed = append(spec.Imputed, i.variable.Name)
+		}
+	}
+	spec.Needs = slices.DeleteFunc(spec.Needs, func(name string) bool { return slices.Contains(spec.Imputed, name) })
+	spec.Method = a
+	return spec, nil
+}
+
+// readMice reads mice(m = 20, seed = 1). The seed is part of the text from which hospitals draw.
+func readMice(c rcall.Call, mice formula.Expr) (m int, err error) {
+	for _, e := range mice.Args {
+		if e.Kind == formula.Operator && e.Text == "=" {
+			e = e.Args[0]
+		}
+		if e.Text != "m" && e.Text != "seed" {
+			return 0, e.Errorf("%s does not belong here: mice takes m, the number of tables, and seed, as in %s", e, imputedExample)
+		}
+	}
+	mice.Args = append([]formula.Expr{{}}, mice.Args...) // options stand behind a formula
+	o := rcall.Options{Call: c.Inside(mice), Example: imputedExample}
+	o.Number("seed", 0, 0, math.MaxUint32, 1)
+	return int(o.Number("m", defaultImputations, minImputations, maxImputations, 1)), o.Err
+}
+
+// Step counts the missing values and locates the observed ones. Each sweep then takes one sum for each incomplete variable. The
+// steps of the question itself come last, for all imputations side by side.
+func (a ChainedEquations) Step(state engine.State) engine.Step {
+	switch {
+	case state[keyMissing] == nil:
+		return engine.Step{Len: len(a.covariates) + 1 + a.locationsLength(), Local: a.countMissing, Apply: a.storeMissing}
+	case a.refused(state) != "":
+		return engine.Step{}
+	}
+
+	if e := a.NextModel(state); e != nil {
+		return a.modelStep(state, e)
+	}
+	return a.analysisStep(state)
+}
+
+func (a ChainedEquations) storeMissing(state engine.State, sum []float64) (engine.State, error) {
+	some := len(a.covariates) + 1
+	if err := engine.CheckCounts(sum[:some]); err != nil {
+		return nil, err
+	}
+	return a.begin(state.With(keyMissing, sum[:some-1]...).With(keyComplete, sum[some-1]).With(keyLocations, sum[some:]...)), nil
+}
+
+// modelStep fits one imputation model in each of the m imputations.
+func (a ChainedEquations) modelStep(state engine.State, e *ImputationModel) engine.Step {
+	return engine.Step{
+		Len: a.M * e.Length(),
+		Local: func(rows *table.Table) []float64 {
+			p, parts := a.impute(state, rows), make([][]float64, a.M)
+			num.Parallel(a.M, func(k int) { parts[k] = e.add(p, k) })
+			return slices.Concat(parts...)
+		},
+		Apply: func(state engine.State, sum []float64) (engine.State, error) {
+			var fitted []float64
+			for part := range slices.Chunk(sum, e.Length()) {
+				fitted = append(fitted, e.solve(part)...)
+			}
+			return a.begin(state.With(ModelKey(FittedModels(state)), fitted...)), nil
+		},
+	}
+}
+
+// analysisStep advances the question in each completed table.
+func (a ChainedEquations) analysisStep(state engine.State) engine.Step {
+	steps := make([]engine.Step, a.imputations(state))
+	for k := range steps {
+		steps[k] = a.Inner.Step(state.Part(ImputationKey(k))).Under(ImputationKey(k))
+	}
+
+	all := engine.Concat(steps...)
+	all.Local = func(rows *table.Table) []float64 {
+		p, parts := a.impute(state, rows), make([][]float64, len(steps))
+		num.Parallel(len(parts), func(k int) {
+			if steps[k].Len > 0 {
+				parts[k] = steps[k].Local(a.completedTable(state, p, rows, k))
+			}
+		})
+		return slices.Concat(parts...)
+	}
+
+	return all
+}
+
+// ImputationKey is the name under which the question to table k keeps what it knows.
+func ImputationKey(k int) string { return keyTable + strconv.Itoa(k) }
+
+// imputations returns how many tables the question is asked of. Without gaps all m are the same, and one is enough.
+func (a ChainedEquations) imputations(state engine.State) int {
+	if num.Sum(state[keyMissing]) == 0 {
+		return 1
+	}
+	return a.M
+}
+
+// refused says why gaps are not filled in. It is empty if they are.
+func (a ChainedEquations) refused(state engine.State) string {
+	for i, n := range state[keyMissing] {
+		if n > maxMissingShare*state.Scalar(engine.KeyRows) {
+			return fmt.Sprintf("%s is missing for most patients, %v of %v: leave it out", a.covariates[i].name, n,
+				state.Scalar(engine.KeyRows))
+		}
+	}
+	for i := range a.covariates {
+		if e := a.modelOf(state, i); state[keyMissing][i] > 0 && a.M*e.Length() > maxImputedSums {
+			return fmt.Sprintf("the model that fills in %s takes %d totals in a step, and %d are allowed: take a smaller m, or join its "+
+				"levels", a.covariates[i].name, a.M*e.Length(), maxImputedSums)
+		}
+	}
+	return ""
+}
+
+// begin asks the question when all gaps are filled in. It leaves out the sums that say how good the model is, which would be as
+// many again.
+func (a ChainedEquations) begin(state engine.State) engine.State {
+	if a.refused(state) != "" || a.NextModel(state) != nil {
+		return state
+	}
+	for k := range a.imputations(state) {
+		state = state.Join(ImputationKey(k), engine.State{
+			engine.KeyRows: state[engine.KeyRows], engine.KeyStrata: state[engine.KeyStrata], fit.KeyLots: {fit.NoLots},
+		})
+	}
+	return state
+}
+
+// ModelKey names the coefficients of a step.
+func ModelKey(step int) string { return keyDrawn + strconv.Itoa(step) }
+
+// FittedModels returns how many models have been fitted.
+func FittedModels(k engine.State) (n int) {
+	for k[ModelKey(n)] != nil {
+		n++
+	}
+	return n
+}
+
+func (a ChainedEquations) Reveals() string {
+	return fmt.Sprintf("How many patients lack each item. Totals from which missing values are filled in; each hospital weighs its "+
+		"patients by chance there. %s, and the totals in each step that lead there, for each of %d tables.", fit.RevealsCoefficients, a.M)
+}
+
+// Rounds estimates how many sums it takes. How many variables have gaps is not known in advance.
+func (a ChainedEquations) Rounds() int { return 10 + Sweeps*min(len(a.covariates), usualIncomplete) }
+
+const usualIncomplete = 3

@@ -1,0 +1,154 @@
+package impute
+
+import (
+	"math"
+	"slices"
+
+	"consilium/model/analysis/internal/design"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/num"
+	"consilium/model/table"
+)
+
+// Location is where the values of an item are. Those of a number lie around a center, those of a category at its levels.
+type Location struct {
+	design.Scale
+	shares []float64
+}
+
+// locationsLength counts a total for each level, and three for a number.
+func (a ChainedEquations) locationsLength() (n int) {
+	for _, i := range a.covariates {
+		if n += i.levels; i.levels == 0 {
+			n += 3
+		}
+	}
+	return n
+}
+
+// countMissing counts the patients who lack each item, and those who lack none, and returns the places of those who have it. Each
+// patient has a random weight in these sums, as in all that follow. Without it, they would show the few who lack an item beside
+// a sum over all patients.
+func (a ChainedEquations) countMissing(rows *table.Table) []float64 {
+	p := &completedData{rows: rows.Rows, secrets: a.secrets(rows)}
+	part, lacks := make([]float64, len(a.covariates)+1), make([]bool, rows.Rows)
+	for j, i := range a.covariates {
+		values, random := i.values(rows), p.random("place", j, 0)
+		weights := make([]float64, len(values))
+		for row, x := range values {
+			if weights[row] = random.ExpFloat64(); x != x {
+				part[j]++
+				lacks[row] = true
+				weights[row], values[row] = 0, 0
+			}
+		}
+		if i.levels > 0 {
+			shares := make([]float64, i.levels)
+			for row, x := range values {
+				shares[int(x)] += weights[row]
+			}
+			part = append(part, shares...)
+			continue
+		}
+		var all, sum, distances float64
+		for row, x := range values {
+			all += weights[row]
+			sum += weights[row] * (x - i.span.Middle) / i.span.Half
+		}
+		for row, x := range values {
+			distances += weights[row] * math.Abs((x-i.span.Middle)/i.span.Half-sum/max(all, 1e-9))
+		}
+		part = append(part, all, sum, distances)
+	}
+	for _, lack := range lacks {
+		part[len(a.covariates)] += num.Indicator(!lack)
+	}
+	return part
+}
+
+// Locations computes the locations from the sums, with the same bits everywhere.
+func (a ChainedEquations) Locations(state engine.State) []Location {
+	sums, found := state[keyLocations], make([]Location, len(a.covariates))
+	for j, i := range a.covariates {
+		if i.levels > 0 {
+			all := num.Sum(sums[:i.levels])
+			for _, x := range sums[:i.levels] {
+				found[j].shares = append(found[j].shares, x/all)
+			}
+			sums = sums[i.levels:]
+			continue
+		}
+		found[j].Scale = design.Scales([]design.Span{i.span}, sums[1:3], sums[0])[0]
+		sums = sums[3:]
+	}
+	return found
+}
+
+// targets returns the items with gaps that a model fills in, in their order. An item with one level needs no model.
+func (a ChainedEquations) targets(state engine.State) (targets []int) {
+	places := a.Locations(state)
+	for i, n := range state[keyMissing] {
+		if n > 0 && (a.covariates[i].levels == 0 || len(places[i].levels()) > 1) {
+			targets = append(targets, i)
+		}
+	}
+	return targets
+}
+
+// levels returns those that any patient has.
+func (p Location) levels() (some []int) {
+	for level, share := range p.shares {
+		if share > 0 {
+			some = append(some, level)
+		}
+	}
+	return some
+}
+
+// NextModel returns the model that is fitted next, or nil when all gaps are filled in.
+func (a ChainedEquations) NextModel(state engine.State) *ImputationModel {
+	rounds := Sweeps
+	for _, n := range state[keyMissing] {
+		if n >= longMissingShare*state.Scalar(engine.KeyRows) {
+			rounds = longSweeps
+		}
+	}
+	if step := FittedModels(state); step < rounds*len(a.targets(state)) {
+		return a.modelAt(state, step)
+	}
+	return nil
+}
+
+// modelAt returns the model of a step.
+func (a ChainedEquations) modelAt(state engine.State, step int) *ImputationModel {
+	targets := a.targets(state)
+	e := a.modelOf(state, targets[step%len(targets)])
+	if e.step = step; step >= len(targets) {
+		e.before = slices.Collect(slices.Chunk(state[ModelKey(step-len(targets))], e.coefficients()))
+	}
+	return e
+}
+
+// modelOf returns the model of an item, given all others.
+func (a ChainedEquations) modelOf(state engine.State, target int) *ImputationModel {
+	e, places := &ImputationModel{target: target, strata: a.strata, n: state.Scalar(engine.KeyRows), free: 1}, a.Locations(state)
+	if a.strata {
+		e.free = state.Scalar(engine.KeyStrata)
+	}
+	for i, p := range places {
+		levels := p.levels()
+		switch {
+		case i == target:
+			for _, level := range levels {
+				e.levels, e.shares = append(e.levels, level), append(e.shares, p.shares[level])
+			}
+		case a.covariates[i].levels == 0:
+			e.others = append(e.others, predictor{i, -1, design.Scale{Center: 0, Spread: 1}})
+		case len(levels) > 0:
+			for _, level := range levels[1:] {
+				e.others = append(e.others, predictor{i, level, design.Scale{Center: p.shares[level], Spread: 1}})
+			}
+		}
+	}
+	return e
+}

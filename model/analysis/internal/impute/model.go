@@ -1,0 +1,308 @@
+package impute
+
+import (
+	"math"
+	"math/rand/v2"
+
+	"consilium/model/analysis/internal/design"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/analysis/internal/num"
+	"consilium/model/cholesky"
+)
+
+// ImputationModel models one variable, given all others, to fill in its gaps. It is linear for a number and multinomial logistic for a
+// category, with main effects.
+//
+// Its coefficients have to differ between the m tables as far as these patients leave them open. They do because each hospital
+// gives each patient a random weight in each sum (the Bayesian bootstrap: Rubin 1981, Annals of Statistics 9, 130; Newton,
+// Raftery 1994, Journal of the Royal Statistical Society B 56, 3). The same weights hide patients. Without them, sums over all
+// patients would differ from table to table only by the filled-in values of the few who lack the variable, and would show who
+// they are.
+type ImputationModel struct {
+	target int
+	levels []int // of a category, those that any patient has; nil for a number
+	shares []float64
+	others []predictor // a column each, behind that of ones
+	before [][]float64
+	step   int
+	strata bool
+	n      float64 // patients
+	free   float64 // intercepts
+}
+
+// predictor is a number, or a level of a category less its share.
+type predictor struct {
+	item, level int
+	place       design.Scale
+}
+
+// Width returns the number of columns.
+func (e *ImputationModel) Width() int { return 1 + len(e.others) }
+
+// scores returns how many linear scores a patient has: one less than levels.
+func (e *ImputationModel) scores() int { return max(1, len(e.levels)-1) }
+
+// Length returns that of a sum over one of the m tables.
+func (e *ImputationModel) Length() int {
+	if e.levels == nil {
+		return cholesky.TriangleLength(e.Width() + 1)
+	}
+	n := e.scores() * e.Width()
+	return n + cholesky.TriangleLength(n)
+}
+
+// coefficients returns how many a fitted model has. That of a number ends with the standard deviation around it.
+func (e *ImputationModel) coefficients() int {
+	if e.levels == nil {
+		return e.Width() + 1
+	}
+	return e.scores() * e.Width()
+}
+
+// row returns a patient's columns.
+func (e *ImputationModel) row(values [][]float64, i int, x []float64) {
+	x[0] = 1
+	for j, t := range e.others {
+		v := values[t.item][i]
+		if t.level >= 0 {
+			v = num.Indicator(v == float64(t.level))
+		}
+		x[1+j] = t.place.Standardise(v)
+	}
+}
+
+// add returns this hospital's part. For a number that is the products of all columns and itself, for a category the derivatives
+// of its likelihood at the coefficients of the sweep before. With intercepts of its own, the hospital has taken these out.
+func (e *ImputationModel) add(p *completedData, k int) []float64 {
+	random, values := p.random("weigh", e.step, k), p.values[k]
+	x := make([]float64, e.Width()+1)
+	if e.levels == nil {
+		sum := fit.NewDerivatives(len(x))
+		for i := range p.rows {
+			e.row(values, i, x)
+			x[len(x)-1] = values[e.target][i]
+			sum.AddOuter(random.ExpFloat64(), x)
+		}
+		if e.strata {
+			sum.Eliminate(0)
+		}
+		return sum.Hessian
+	}
+	weights := make([]float64, p.rows)
+	for i := range weights {
+		weights[i] = random.ExpFloat64()
+	}
+	at := e.center()
+	intercepts := make([]float64, e.scores())
+	if e.strata {
+		intercepts = e.intercepts(at, values, weights, nil)
+	}
+	sum, x := fit.NewDerivatives(len(at)), x[:e.Width()]
+	likely, both, one := make([]float64, e.scores()), make([]float64, len(at)), make([]float64, len(at))
+	for i, w := range weights {
+		e.row(values, i, x)
+		e.probabilities(at, intercepts, x, likely)
+		for l, probability := range likely {
+			clear(one)
+			for j, v := range x {
+				both[l*len(x)+j], one[l*len(x)+j] = probability*v, v
+				sum.Gradient[l*len(x)+j] += w * (probability - num.Indicator(values[e.target][i] == float64(e.levels[1+l]))) * v
+			}
+			sum.AddOuter(w*probability, one)
+		}
+		sum.AddOuter(-w, both)
+	}
+	for l := range likely {
+		if e.strata {
+			sum.Eliminate(l * len(x))
+		}
+	}
+	return append(sum.Gradient, sum.Hessian...)
+}
+
+// probabilities returns the probabilities of all levels but the first.
+func (e *ImputationModel) probabilities(coefficients, intercepts, x, likely []float64) {
+	largest := 0.
+	for l := range likely {
+		likely[l] = intercepts[l] + cholesky.Dot(coefficients[l*len(x):(l+1)*len(x)], x)
+		largest = max(largest, likely[l])
+	}
+	all := math.Exp(-largest)
+	for l, score := range likely {
+		likely[l] = math.Exp(score - largest)
+		all += likely[l]
+	}
+	for l := range likely {
+		likely[l] /= all
+	}
+}
+
+// What is known has the same bits everywhere: solve and center use nothing that differs between processors.
+
+const (
+	// ridgePenalty keeps columns apart that hardly differ, as mice does.
+	ridgePenalty = 1e-5
+	// priorPrecision is the precision of a normal distribution around 0 from which a category's coefficients come. With it they stay
+	// finite where a variable determines some levels.
+	priorPrecision = 0.04
+	// longestStep bounds the step of a coefficient in one sweep.
+	longestStep = 2
+)
+
+// solve computes the coefficients for one of the m tables.
+func (e *ImputationModel) solve(sum []float64) []float64 {
+	if e.levels != nil {
+		return e.newton(sum)
+	}
+	k, last := e.Width(), e.Width()
+	products, with := make([]float64, 0, len(sum)), make([]float64, k)
+	for i := range k {
+		for j := i; j < k; j++ {
+			x := sum[cholesky.Triangle(k+1, i, j)]
+			if i == j && i > 0 {
+				x += float64(x * ridgePenalty)
+			}
+			products = append(products, x)
+		}
+		with[i] = sum[cholesky.Triangle(k+1, i, last)]
+	}
+	c := fit.Factorise(products, k)
+	u := c.Forward(with)
+	around := max(0, sum[len(sum)-1]-cholesky.Dot(u, u)) / max(sum[0], 1)
+	// Least squares take as much off the variance as there are coefficients, with random weights twice. A variance that is
+	// drawn has the mean of one from two patients fewer (Gelman and others, Bayesian Data Method, 3.2).
+	free := max(3, e.n-e.free-float64(k-1-len(c.Dependent)))
+	return append(c.Solve(u), math.Sqrt(around*e.n/free*e.n/(free-2)))
+}
+
+// newton takes one step from the coefficients of the sweep before. They hardly move between sweeps, so one is enough.
+func (e *ImputationModel) newton(sum []float64) []float64 {
+	at := e.center()
+	first, second := append([]float64(nil), sum[:len(at)]...), append([]float64(nil), sum[len(at):]...)
+	for i, w := range at {
+		precision := priorPrecision
+		if i%e.Width() == 0 { // an intercept
+			precision = ridgePenalty
+		}
+		first[i] += float64(precision * w)
+		second[cholesky.Triangle(len(at), i, i)] += precision
+	}
+	c := fit.Factorise(second, len(at))
+	move, longest := c.Solve(c.Forward(first)), float64(longestStep)
+	for _, m := range move {
+		longest = max(longest, math.Abs(m))
+	}
+	for i, m := range move {
+		at[i] -= float64(m * (longestStep / longest))
+	}
+	return at
+}
+
+// center returns the mean of the coefficients for all m tables in the sweep before. At first, it has only the shares of the
+// levels.
+func (e *ImputationModel) center() []float64 {
+	at := make([]float64, e.coefficients())
+	for _, one := range e.before {
+		for i, x := range one {
+			at[i] += x / float64(len(e.before))
+		}
+	}
+	for l := range e.scores() {
+		if e.before == nil && !e.strata {
+			at[l*e.Width()] = num.RoughLog(e.shares[1+l]) - num.RoughLog(e.shares[0])
+		}
+	}
+	return at
+}
+
+// draw fills in the gaps of table k by a fitted model.
+func (e *ImputationModel) draw(p *completedData, k int, fitted []float64) {
+	random, values, x := p.random("fill", e.step, k), p.values[k], make([]float64, e.Width())
+	intercepts := make([]float64, e.scores())
+	if e.strata {
+		weights := make([]float64, p.rows)
+		for i := range weights {
+			weights[i] = random.ExpFloat64()
+		}
+		intercepts = e.intercepts(fitted, values, weights, p.lacking[e.target])
+	}
+	likely := make([]float64, e.scores())
+	for _, i := range p.lacking[e.target] {
+		e.row(values, i, x)
+		if e.levels == nil {
+			values[e.target][i] = intercepts[0] + cholesky.Dot(fitted[:len(x)], x) + fitted[len(x)]*random.NormFloat64()
+			continue
+		}
+		e.probabilities(fitted, intercepts, x, likely)
+		values[e.target][i] = float64(e.levels[pick(random, likely)])
+	}
+}
+
+// pick returns 0, or 1 more than the place of one of the probabilities.
+func pick(random *rand.Rand, likely []float64) int {
+	at := random.Float64()
+	for l, probability := range likely {
+		if at -= probability; at < 0 {
+			return 1 + l
+		}
+	}
+	return 0
+}
+
+// intercepts computes this hospital's own, which never leave it. With them the model is right on average for its patients who
+// have a value. A hospital where hardly any patient has a value takes the average of all.
+func (e *ImputationModel) intercepts(fitted []float64, values [][]float64, weights []float64, lacking []int) []float64 {
+	x, found := make([]float64, e.Width()), make([]float64, e.scores())
+	weights = append([]float64(nil), weights...)
+	average := len(weights)-len(lacking) < engine.MinRows
+	if !average {
+		for _, i := range lacking {
+			weights[i] = 0
+		}
+	}
+	var all float64
+	goal := make([]float64, len(found))
+	for i, w := range weights {
+		all += w
+		for l := range goal {
+			switch y := values[e.target][i]; {
+			case average && e.levels != nil:
+				goal[l] += w * e.shares[1+l]
+			case average:
+			case e.levels == nil:
+				goal[l] += w * y
+			default:
+				goal[l] += w * num.Indicator(y == float64(e.levels[1+l]))
+			}
+		}
+	}
+	if e.levels == nil {
+		for i, w := range weights {
+			e.row(values, i, x)
+			goal[0] -= w * cholesky.Dot(fitted[:len(x)], x)
+		}
+		return []float64{goal[0] / all}
+	}
+	likely := make([]float64, len(found))
+	for range 50 {
+		slope, curvature, longest := make([]float64, len(found)), make([]float64, len(found)), 0.
+		for i, w := range weights {
+			e.row(values, i, x)
+			e.probabilities(fitted, found, x, likely)
+			for l, probability := range likely {
+				slope[l] += w * probability
+				curvature[l] += w * probability * (1 - probability)
+			}
+		}
+		for l := range found {
+			move := max(-2, min(2, (goal[l]-slope[l])/max(curvature[l], 1e-9)))
+			found[l] += move
+			longest = max(longest, math.Abs(move))
+		}
+		if longest < 1e-6 {
+			break
+		}
+	}
+	return found
+}

@@ -1,0 +1,130 @@
+package impute
+
+import (
+	"math"
+	"slices"
+
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/analysis/internal/num"
+	"consilium/model/analysis/result"
+	"consilium/model/fitted"
+)
+
+// rubin makes one coefficient of those of m tables, with their squared standard errors (Rubin 1987, Multiple Imputation for
+// Nonresponse in Surveys, 3.1; Barnard, Rubin 1999, Biometrika 86, 948). complete is its degrees of freedom without gaps.
+// surplus is the part of its variance by which tables differ for another reason than gaps.
+func rubin(estimates, variances []float64, complete, surplus float64) (estimate, stdError float64, more result.Figures) {
+	m := float64(len(estimates))
+	estimate = num.Sum(estimates) / m
+	within, between := num.Sum(variances)/m, 0.
+	for _, x := range estimates {
+		between += (x - estimate) * (x - estimate) / (m - 1)
+	}
+	if m == 1 { // there are no gaps: all tables are this one
+		between = 0
+	}
+	between = (1 + 1/m) * max(0, between-surplus*within)
+	all := within + between
+	lambda, riv, df := between/all, between/within, math.Inf(1)
+	if !math.IsInf(complete, 1) {
+		df = (complete + 1) / (complete + 3) * complete * (1 - lambda)
+	}
+	if lambda > 0 {
+		old := (m - 1) / math.Pow(max(lambda, 1e-4), 2) // R has that limit
+		df = 1 / (1/old + 1/df)
+	}
+	// The share of the information that is missing, the share of the variance that is due to the gaps, and by how much they
+	// raise the variance.
+	more = result.Figures{
+		"df":     result.Number(df),
+		"fmi":    result.Number((riv + 2/(df+3)) / (1 + riv)),
+		"lambda": result.Number(lambda),
+		"riv":    result.Number(riv),
+	}
+	return estimate, math.Sqrt(all), more
+}
+
+// Result pools those of all tables.
+func (a ChainedEquations) Result(state engine.State) result.Answer {
+	if why := a.refused(state); why != "" {
+		return result.Answer{Refused: why}
+	}
+	all := make([]result.Answer, a.imputations(state))
+	for k := range all {
+		all[k] = a.Inner.Result(state.Part(ImputationKey(k)))
+		if all[k].Refused != "" {
+			return result.Answer{Refused: all[k].Refused}
+		}
+	}
+	pooled := result.Answer{
+		Note:       all[0].Note,
+		Glance:     map[string]result.Number{},
+		Imputation: &result.Imputation{M: a.M, Complete: result.Count(state.Scalar(keyComplete)), Filled: map[string]result.Count{}},
+	}
+	for _, name := range []string{"nobs", "nevent"} {
+		if _, ok := all[0].Glance[name]; ok {
+			sum := 0. // tables differ where patients are mixed, and their mean does not
+			for _, one := range all {
+				sum += float64(one.Glance[name])
+			}
+			pooled.Glance[name] = result.Number(math.Round(sum / float64(len(all))))
+		}
+	}
+	for i, n := range state[keyMissing] {
+		if n > 0 {
+			pooled.Filled[a.covariates[i].name] = result.Count(n)
+		}
+	}
+	for i := range all[0].Terms {
+		pooled.Terms = append(pooled.Terms, a.pooled(state, all, i))
+	}
+	pooled.Model = meanModel(all)
+	return pooled
+}
+
+// pooled returns term i of all tables.
+func (a ChainedEquations) pooled(state engine.State, all []result.Answer, i int) result.Term {
+	var estimates, variances []float64
+	for _, one := range all {
+		estimates = append(estimates, float64(one.Terms[i].Estimate))
+		variances = append(variances, float64(one.Terms[i].StdError*one.Terms[i].StdError))
+	}
+	g, surplus := all[0].Glance, 0.
+	complete, ok := g["df.residual"]
+	if !ok { // as R has it for coxph
+		complete = max(1, g["nevent"]-result.Number(len(all[0].Terms)))
+	}
+	if a.perturbs && len(all) > 1 {
+		hospitals, m := state.Scalar(engine.KeyStrata), float64(a.M)
+		surplus = 2 * float64(replaced(hospitals)) * hospitals / state.Scalar(engine.KeyRows) * m / (m - 1)
+	}
+	estimate, stdError, more := rubin(estimates, variances, float64(complete), surplus)
+	t, half := all[0].Terms[i], fit.T95(float64(more["df"]))*stdError
+	t.Estimate, t.StdError, t.Statistic = result.Number(estimate), result.Number(stdError), result.Number(estimate/stdError)
+	t.ConfLow, t.ConfHigh = result.Number(estimate-half), result.Number(estimate+half)
+	t.PValue, t.More = result.Number(fit.TTwoSided(estimate/stdError, float64(more["df"]))), &more
+	return t
+}
+
+// meanModel predicts by the pooled coefficients.
+func meanModel(all []result.Answer) *fitted.Model {
+	m := all[0].Model
+	if m == nil {
+		return nil
+	}
+	pooled := *m
+	pooled.Coefficients = slices.Clone(m.Coefficients)
+	for i := range pooled.Coefficients {
+		mean := 0.
+		for _, one := range all {
+			if x := one.Model.Coefficients[i].Estimate; x != nil {
+				mean += *x / float64(len(all))
+			}
+		}
+		if pooled.Coefficients[i].Estimate != nil {
+			pooled.Coefficients[i].Estimate = &mean
+		}
+	}
+	return &pooled
+}

@@ -1,0 +1,17 @@
+package mpc
+
+// Keys of the state. Their texts are stored with every study, so they never change.
+const (
+	keyMeans                = "centers"    // rounded means of the columns
+	keyVariances            = "spreads"    // rounded variances of the columns
+	keyCentred              = "centred"    // present if the design was centred, which release 0.2.0 never did
+	keyMoved                = "moved"      // the largest change in the last step
+	keySingular             = "without"    // how far each column is from having an inverse
+	keyFigures              = "figures"    // sums for the goodness of fit
+	keyEstimates            = "estimates"  // coefficients of a closed fit
+	keyCoefficientVariances = "variances"  // their variances
+	keyResiduals            = "residuals"  // the residual sum of squares
+	keyVarying              = "varying"    // indices of the columns that are not constant
+	keyModelLoss            = "model/loss" // the loss of the model, made for the answer and not stored
+	keyNullLoss             = "null/loss"  // the same of the null model
+)

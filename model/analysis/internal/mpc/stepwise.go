@@ -1,0 +1,427 @@
+package mpc
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"consilium/model"
+	"consilium/model/analysis/internal/design"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/analysis/internal/num"
+	"consilium/model/analysis/result"
+	"consilium/model/cholesky"
+	"consilium/model/table"
+)
+
+// StepwiseFit is a regression whose coefficients alone open. It is not answered from sums: hospitals put
+// their derivatives on shares, the step is computed there, and only the step opens. Before that, sums of rounded
+// numbers tell where the columns are and how far they spread, so that the steps are those of columns of one size.
+type StepwiseFit struct {
+	fit.Model
+	formula  *design.Design // before it was centred
+	released bool           // the state is of release 0.2.0 or earlier, which centred nothing and scaled the outcome with its offset in it
+}
+
+// Numbers that opened steps are judged by, in columns of one size.
+const (
+	maxSharedSteps = 20   // steps
+	maxStepsOfTwo  = 5    // steps between two hospitals: each opens numbers that one of them can compare with its own
+	roughStepTol   = 0.1  // a step behind one so long may be rough
+	lastStepTol    = 1e-3 // the step behind one so short is the last
+	convergenceTol = 1e-5 // of the last step: variances are those at the optimum
+)
+
+// Step sums the means of the columns, and then their variances. Each hospital rounds its part first: a mean to a quarter of its
+// standard deviation, and a variance to one of eight steps between powers of two.
+func (r StepwiseFit) Step(state engine.State) engine.Step {
+	switch {
+	case state[keyMeans] == nil:
+		return engine.Step{Len: 1 + len(r.spans()), Local: r.means, Apply: r.storeMeans}
+	case state[keyVariances] == nil:
+		return engine.Step{
+			Len:   len(r.spans()),
+			Local: func(rows *table.Table) []float64 { return r.variances(state, rows) },
+			Apply: r.begin,
+		}
+	}
+	return engine.Step{}
+}
+
+// AwaitsShares reports whether the next Newton step is to be solved on shares.
+func (r StepwiseFit) AwaitsShares(state engine.State) bool {
+	return state[keyVariances] != nil && IsSearching(state)
+}
+
+// StepsOfTwo returns the largest number of steps between two hospitals.
+func (r StepwiseFit) StepsOfTwo() int {
+	if r.Linear {
+		return 2
+	}
+	return maxStepsOfTwo
+}
+
+// means returns the number of events, and the rounded mean of each column.
+func (r StepwiseFit) means(rows *table.Table) []float64 {
+	x, part := r.values(rows), make([]float64, 1+len(r.spans()))
+	if !r.Linear && !r.Design.ByHospital {
+		part[0] = num.Sum(rows.Columns[r.Outcome.Name])
+	}
+	for j := range r.spans() {
+		part[1+j] = roundedMean(x, j)
+	}
+	return part
+}
+
+func (r StepwiseFit) variances(state engine.State, rows *table.Table) []float64 {
+	x, part := r.values(rows), make([]float64, len(r.spans()))
+	for j := range part {
+		for i := range x {
+			d := x[i][j] - state[keyMeans][j]
+			part[j] += d * d
+		}
+		part[j] = model.RoundedSpread(part[j] / state.Scalar(engine.KeyRows))
+	}
+	return part
+}
+
+// spans are those of the columns. In a linear model that of the outcome less its offset follows: scaled by its spread, the
+// residuals and the gradient fit the range of the shares.
+func (r StepwiseFit) spans() []design.Span {
+	spans := r.Model.Spans()
+	if o := r.Design.Offset; o != nil && r.Linear && !r.released {
+		spans[len(spans)-1].Half += (o.High - o.Low) / 2
+	}
+
+	return spans
+}
+
+// values are those of the spans, with their ranges as −1…1.
+func (r StepwiseFit) values(rows *table.Table) [][]float64 {
+	x, offsets, spans := r.Design.Matrix(rows, len(r.Design.Columns)), r.Design.Offsets(rows), r.spans()
+	for i, y := range rows.Columns[r.Outcome.Name] {
+		if r.Linear {
+			x[i] = append(x[i], y-offsets[i])
+		}
+		for j, s := range spans {
+			x[i][j] = (x[i][j] - s.Middle) / s.Half
+		}
+	}
+	return x
+}
+
+// roundedMean is the mean of a column, rounded to a quarter of its spread.
+func roundedMean(x [][]float64, column int) float64 {
+	if len(x) == 0 {
+		return 0
+	}
+	mean, square := 0.0, 0.0
+	for i := range x {
+		mean += x[i][column] / float64(len(x))
+	}
+	for i := range x {
+		square += (x[i][column] - mean) * (x[i][column] - mean) / float64(len(x))
+	}
+	return model.RoundedMean(mean, square)
+}
+
+func (r StepwiseFit) storeMeans(state engine.State, sum []float64) (engine.State, error) {
+	if r.Linear && r.Design.Offset != nil || slices.ContainsFunc(r.Design.Factors, func(f design.Factor) bool { return f.Origin != 0 }) {
+		state = state.With(keyCentred, 1)
+	}
+
+	centers := slices.Clone(sum[1:])
+	for j := range centers {
+		centers[j] /= max(state.Scalar(engine.KeyStrata), 1)
+	}
+	if state = state.With(fit.KeyEvents, sum[0]).With(keyMeans, centers...); len(centers) > 0 {
+		return state, nil
+	}
+	return r.begin(state, centers) // an intercept alone has no scales
+}
+
+// begin stores the variances, and starts the search.
+func (r StepwiseFit) begin(state engine.State, sum []float64) (engine.State, error) {
+	if slices.ContainsFunc(sum, func(x float64) bool { return x < 0 }) {
+		return nil, engine.ErrBadSum
+	}
+	state = state.With(keyVariances, sum...)
+	own := engine.State{fit.KeyWeights: make([]float64, len(r.Names()))}
+	if r.isOutcomeConstant(state) {
+		own[fit.KeyStatus] = []float64{fit.Diverged}
+	} else if !r.Design.ByHospital && !r.Linear {
+		own[fit.KeyWeights][0] = r.Start(state.Scalar(fit.KeyEvents)/state.Scalar(engine.KeyRows), 1)
+	}
+	return state.Join(fit.KeyModel, own), nil
+}
+
+// isOutcomeConstant tells whether all patients are known to have one outcome.
+func (r StepwiseFit) isOutcomeConstant(state engine.State) bool {
+	events := state.Scalar(fit.KeyEvents)
+	return !r.Design.ByHospital && !r.Linear && (events == 0 || events == state.Scalar(engine.KeyRows))
+}
+
+// scaled has the scales that these sums say.
+func (r StepwiseFit) scaled(state engine.State) fit.ScaledModel {
+	found := make([]design.Scale, len(r.spans()))
+	for j, s := range r.spans() {
+		found[j] = design.Scale{Center: s.Middle + float64(s.Half*state[keyMeans][j]), Spread: s.Half}
+		if square := state[keyVariances][j]; square > 0 {
+			found[j].Spread = s.Half * math.Sqrt(square)
+		}
+	}
+	return r.Model.WithScales(found)
+}
+
+// varying are the places of weights whose columns are not the same in all patients.
+func (r StepwiseFit) varying(state engine.State) (places []int) {
+	first := len(r.Names()) - len(r.Design.Columns)
+	for i := range r.Names() {
+		if i < first || state[keyVariances][i-first] > 0 {
+			places = append(places, i)
+		}
+	}
+	return places
+}
+
+// traceScale makes the trace of the second derivatives fit: a column's mean square is at most 1, and the
+// second derivative of a patient's loss ¼, or 1 in a linear model.
+func (r StepwiseFit) traceScale(size int, room float64) float64 {
+	curvature := 0.25
+	if r.Linear {
+		curvature = 1
+	}
+	return 0.99 * room / curvature / float64(size)
+}
+
+// isLastStep tells whether the coming step is the last, as far as one can know.
+func (r StepwiseFit) isLastStep(state engine.State) bool {
+	own := state.Part(fit.KeyModel)
+	return own[keyMoved] != nil && (r.Linear || own.Scalar(keyMoved) <= lastStepTol) ||
+		own.Scalar(fit.KeySteps) == float64(stepLimit(state)-1)
+}
+
+// stepLimit is how many steps a fit may take.
+func stepLimit(state engine.State) int {
+	if engine.MinHospitals(state) == engine.BetweenTwo {
+		return maxStepsOfTwo
+	}
+	return maxSharedSteps
+}
+
+// hasConverged tells whether the last step was so short that the errors are those at the optimum.
+func hasConverged(state engine.State, moved float64) bool {
+	return moved <= convergenceTol || engine.MinHospitals(state) == engine.BetweenTwo && moved <= lastStepTol
+}
+
+func (r StepwiseFit) Equations(state engine.State, rows *table.Table, room float64) Equations {
+	own, places, n := state.Part(fit.KeyModel), r.varying(state), state.Scalar(engine.KeyRows)
+	d := r.scaled(state).Derivatives(own[fit.KeyWeights], rows)
+	k := len(places)
+	e := Equations{
+		Scale:    r.traceScale(k, room),
+		Gradient: make([]float64, k),
+		Last:     r.isLastStep(state),
+	}
+	e.Rough = !r.Linear && !e.Last && (own[keyMoved] == nil || own.Scalar(keyMoved) > roughStepTol)
+	second := make([]float64, k*k)
+	for i, p := range places {
+		e.Gradient[i] = d.Gradient[p] / n
+		for j, q := range places {
+			second[i*k+j] = d.Hessian[cholesky.Triangle(len(d.Gradient), min(p, q), max(p, q))] / n * e.Scale
+		}
+	}
+	for i := range k {
+		e.Told += second[i*k+i] / e.Scale
+	}
+	e.Factor = choleskyFactor(second, k)
+	if e.Last {
+		e.Figures = r.figures(state, rows, d.Loss)
+		e.Combinations = r.combinations(state, places)
+	}
+	return e
+}
+
+// choleskyFactor is L of a positive semi-definite L·Lᵀ, row by row. What is added to the diagonal is more than
+// rounding can take off it, and far less than shares can tell (Higham 2002, Accuracy and Stability of
+// Numerical Algorithms, 10.1).
+func choleskyFactor(h []float64, k int) []float64 {
+	l := make([]float64, 0, k*(k+1)/2)
+	row := func(i int) []float64 { return l[i*(i+1)/2:] }
+	for i := range k {
+		for j := range i + 1 {
+			v := h[i*k+j]
+			for m := range j {
+				v -= row(i)[m] * row(j)[m]
+			}
+			if i == j {
+				l = append(l, math.Sqrt(max(v, 0)+1e-12))
+			} else {
+				l = append(l, v/row(j)[j])
+			}
+		}
+	}
+	return l
+}
+
+// figures are half the mean loss; in a linear model also the outcome's mean and half its mean square.
+func (r StepwiseFit) figures(state engine.State, rows *table.Table, loss float64) []float64 {
+	n := state.Scalar(engine.KeyRows)
+	figures := []float64{loss / n / 2}
+	if r.Linear && !r.Design.ByHospital {
+		_, outcomes, offsets := r.scaled(state).Matrix(rows, 0)
+		figures = append(figures, 0, 0)
+		for i, y := range outcomes {
+			y -= offsets[i]
+			figures[1] += y / n
+			figures[2] += y * y / n / 2
+		}
+	}
+	return figures
+}
+
+// combinations are those of the varying weights that make the formula's coefficients, each divided by the factor of its own weight.
+func (r StepwiseFit) combinations(state engine.State, places []int) [][]float64 {
+	all := r.scaled(state).Combinations(len(r.Names()))
+	list := make([][]float64, len(places))
+	for i, p := range places {
+		for _, q := range places {
+			list[i] = append(list[i], all[p][q]/all[p][p])
+		}
+	}
+
+	return list
+}
+
+// WithSolution takes the step.
+func (r StepwiseFit) WithSolution(state engine.State, s Solution, room float64) engine.State {
+	own, places := state.Part(fit.KeyModel), r.varying(state)
+	shrink, weights, moved, moves := r.traceScale(len(places), room), slices.Clone(own[fit.KeyWeights]), 0.0, make([]float64, len(places))
+	for i, v := range s.Step {
+		moves[i] = float64(shrink * v)
+	}
+	for i, p := range places {
+		weights[p] -= moves[i]
+		moved = max(moved, math.Abs(moves[i]))
+	}
+	next := own.With(fit.KeyWeights, weights...).With(keyMoved, moved).With(fit.KeySteps, own.Scalar(fit.KeySteps)+1)
+	without := slices.ContainsFunc(s.Without, func(x float64) bool { return x > 0 })
+	switch {
+	case without:
+		next = next.With(fit.KeyStatus, fit.Diverged).With(keySingular, s.Without...)
+	case r.isLastStep(state) && (r.Linear || hasConverged(state, moved)):
+		variances := make([]float64, len(s.Variances))
+		for i, v := range s.Variances {
+			variances[i] = float64(v*shrink) / state.Scalar(engine.KeyRows)
+		}
+		next = next.With(fit.KeyStatus, fit.Found).With(keyCoefficientVariances, variances...).With(keyFigures, s.Figures...)
+	case next.Scalar(fit.KeySteps) >= float64(stepLimit(state)):
+		next = next.With(fit.KeyStatus, fit.Unfinished)
+	}
+	return state.Join(fit.KeyModel, next)
+}
+
+// Result is the coefficients, and how well the model fits.
+func (r StepwiseFit) Result(state engine.State) result.Answer {
+	if state[keyCentred] == nil {
+		r.Design, r.released = r.formula, true
+	}
+
+	state = r.withLosses(state)
+	a := r.scaled(state).Answer(state, r.estimates(state))
+	if r.released && r.Design.Offset != nil { // its null model lacked the offset
+		for _, name := range []string{"r.squared", "adj.r.squared", "statistic", "p.value"} {
+			delete(a.Glance, name)
+		}
+	}
+
+	return a
+}
+
+// Reveals names what is known in the end.
+func (r StepwiseFit) Reveals() string {
+	return fmt.Sprintf("%s: %d numbers in each step. Their precision and how well the model fits, in the end.", fit.RevealsCoefficients,
+		len(r.Names()))
+}
+
+// estimates are those at the end of the search.
+func (r StepwiseFit) estimates(state engine.State) fit.Estimates {
+	own, names, places := state.Part(fit.KeyModel), r.Names(), r.varying(state)
+	e := fit.Estimates{
+		Names:     names,
+		Terms:     r.Design.TermsOf(len(names)),
+		Columns:   r.Design.FactorsOf(len(names)),
+		Weights:   own[fit.KeyWeights],
+		Variance:  1,
+		Missing:   make([]string, len(names)),
+		Variances: make([]float64, len(names)),
+		Cholesky:  &cholesky.Factors{Order: len(names)},
+		Ratio:     r.Ratio,
+	}
+	for i, name := range names {
+		at := slices.Index(places, i)
+		switch {
+		case at < 0:
+			e.Missing[i] = "it is the same in all patients"
+			e.Cholesky.Dependent = append(e.Cholesky.Dependent, i)
+		case own[keyCoefficientVariances] != nil:
+			e.Variances[i] = own[keyCoefficientVariances][at]
+		case own[keySingular] != nil && own[keySingular][at] > 0 && name != design.Intercept:
+			e.Terms = append(e.Terms, e.Terms[i])
+		}
+	}
+	switch terms := slices.Compact(e.Terms[len(names):]); {
+	case r.isOutcomeConstant(state):
+		e.Refusal = "the outcome is the same in all patients"
+	case own.Scalar(fit.KeyStatus) == fit.Diverged:
+		follows := "of " + strings.Join(terms, ", ") + " one follows"
+		if len(terms) == 1 {
+			follows = terms[0] + " follows"
+		}
+		e.Refusal = fmt.Sprintf("there is no unique fit: %s from the others, or tells some patients' outcomes with certainty; leave "+
+			"it out%s", follows, r.Design.SingularityAdvice())
+	case own.Scalar(fit.KeyStatus) == fit.Unfinished:
+		e.Refusal = fmt.Sprintf("no optimum was found in %d steps", stepLimit(state))
+	}
+	return e
+}
+
+// withLosses adds the losses that the fit is described by: of the model, and of an intercept alone.
+func (r StepwiseFit) withLosses(state engine.State) engine.State {
+	n, figures := state.Scalar(engine.KeyRows), state.Part(fit.KeyModel)[keyFigures]
+	if figures == nil {
+		return state
+	}
+	state = state.With(fit.KeyRest, 0, 0).With(keyModelLoss, 2*figures[0]*n)
+	switch events := state.Scalar(fit.KeyEvents); {
+	case r.Design.ByHospital:
+	case r.Linear:
+		state = state.With(keyNullLoss, n*(figures[2]-figures[1]*figures[1]/2))
+	case r.Design.Offset == nil:
+		state = state.With(keyNullLoss, -events*math.Log(events/n)-(n-events)*math.Log(1-events/n))
+	}
+	return state
+}
+
+// Equations is documented as analysis.Equations, which converts to it.
+type Equations struct {
+	Factor       []float64
+	Scale        float64
+	Gradient     []float64
+	Rough        bool
+	Told         float64
+	Last         bool
+	Figures      []float64
+	Combinations [][]float64
+	Kept         bool
+}
+
+// Solution is documented as analysis.Solution, which converts to it.
+type Solution struct {
+	Step      []float64
+	Variances []float64
+	Figures   []float64
+	Without   []float64
+}

@@ -1,0 +1,150 @@
+package nnet
+
+import (
+	"slices"
+
+	"consilium/internal/curve"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/analysis/result"
+	"consilium/model/fitted"
+	"consilium/model/table"
+)
+
+// Progress is a training as far as it has come.
+type Progress struct {
+	Metrics                     []string // their names; none without test patients
+	Points                      []curve.Point
+	BestRound                   int
+	StoppedEarly, Refused, Done bool
+	AUC                         result.Number // of the best model, once the training is done; else 0
+	Best                        *fitted.Model
+	Last                        *fitted.Model // nil if it is the best
+}
+
+// Progress reports false until the network has weights.
+func (n Network) Progress(state engine.State) (Progress, bool) {
+	if state[fit.KeyWeights] == nil || n.OnShares && state.Scalar(keyTrained) == 0 {
+		return Progress{}, false
+	}
+
+	p := Progress{
+		BestRound:    int(n.chosenRecord(state).round),
+		StoppedEarly: state[keyStopped] != nil,
+		Refused:      n.refusal(state) != "",
+		Done:         n.phase(state) == phaseDone,
+		Best:         n.fittedModel(n.fitted(state, n.chosen(state))),
+	}
+	if p.Done && !p.Refused {
+		p.AUC = n.Result(state).Glance["auc"]
+	}
+	if n.Test > 0 {
+		p.Metrics = n.metricNames()
+	}
+	for _, r := range roundRecords(state) {
+		p.Points = append(p.Points, n.describeRound(state, r))
+	}
+	if !slices.Equal(n.chosen(state), state[fit.KeyWeights]) {
+		p.Last = n.fittedModel(n.fitted(state, state[fit.KeyWeights]))
+	}
+
+	return p, true
+}
+
+// NextRound returns the round of training that the next sum completes, or 0 if that sum is no gradient.
+func (n Network) NextRound(state engine.State) int {
+	if n.phase(state) != phaseStep {
+		return 0
+	}
+	return int(state.Scalar(keyRound))
+}
+
+// HasTrained reports whether at least one round is complete.
+func (n Network) HasTrained(state engine.State) bool { return state.Scalar(keyTrained) != 0 }
+
+// EvaluateHere evaluates the latest weights on one hospital's test patients. It reports false without weights or a test set.
+func (n Network) EvaluateHere(state engine.State, usable *table.Table) (curve.Point, bool) {
+	if state[fit.KeyWeights] == nil || n.Test == 0 {
+		return curve.Point{}, false
+	}
+
+	train, test := n.Split(usable)
+	return n.describeRound(state, roundRecord{
+		round: state.Scalar(keyRound) - 1, examples: float64(train.Rows), hospitals: 1, evaluation: n.evaluate(state, test),
+	}), true
+}
+
+// roundRecord is a point of the learning curve, as it is stored under "curve".
+type roundRecord struct {
+	round, examples, hospitals float64
+	evaluation                 []float64 // zeros until the model of this round is evaluated
+}
+
+const recordLength = 3 + evalLength
+
+// storedCurve returns the flat records. Before the first step, and in a study that release 0.2.0 began, it makes one for the
+// current weights.
+func storedCurve(state engine.State) []float64 {
+	if state[keyCurve] != nil {
+		return state[keyCurve]
+	}
+	return append([]float64{state.Scalar(keyRound) - 1, state.Scalar(keyTrained), 0}, make([]float64, evalLength)...)
+}
+
+func roundRecords(state engine.State) (all []roundRecord) {
+	for r := range slices.Chunk(storedCurve(state), recordLength) {
+		all = append(all, roundRecord{r[0], r[1], r[2], r[3:]})
+	}
+	return all
+}
+
+// withNextRound appends the record of the model after a round.
+func withNextRound(state engine.State, round, examples, hospitals float64) engine.State {
+	records := slices.Concat(storedCurve(state), []float64{round, examples, hospitals}, make([]float64, evalLength))
+	return state.With(keyCurve, records...).With(keyRound, round+1).With(keyTrained, examples)
+}
+
+// chosenRecord returns the record of the best round, or of the latest if no metric chooses.
+func (n Network) chosenRecord(state engine.State) roundRecord {
+	all := roundRecords(state)
+	if best := state[keyBestRound]; best != nil {
+		return all[int(best[0]-all[0].round)]
+	}
+	return all[len(all)-1]
+}
+
+func (n Network) describeRound(state engine.State, r roundRecord) curve.Point {
+	return curve.Point{
+		Round: int(r.round), Examples: int(r.examples), Hospitals: int(r.hospitals),
+		Tested: int(r.evaluation[evalPatients]), Metrics: n.metrics(state, r.evaluation),
+	}
+}
+
+// isEvaluated reports whether the current weights have been evaluated.
+func (n Network) isEvaluated(state engine.State) bool {
+	return state[keyEvaluated] != nil && state.Scalar(keyEvaluated) == state.Scalar(keyRound)
+}
+
+// takeEvaluation records the evaluation of the current weights, and keeps them if they are the best so far.
+func (n Network) takeEvaluation(state engine.State, sums []float64) (engine.State, error) {
+	if len(sums) == 0 {
+		return state, nil
+	}
+	if err := engine.CheckCounts([]float64{sums[evalPatients], sums[evalDenominator]}); err != nil {
+		return nil, err
+	}
+
+	records := slices.Clone(storedCurve(state))
+	copy(records[len(records)-evalLength:], sums)
+	state = state.With(keyCurve, records...).With(keyEvaluated, state.Scalar(keyRound))
+
+	value, measured := n.metrics(state, sums)[n.Rule.Metric]
+	if !measured {
+		return state, nil
+	}
+	search := curve.SearchOf(state[keySearch])
+	if n.Rule.Judge(&search, int(state.Scalar(keyRound))-1, value, int(sums[evalPatients])) {
+		state = state.With(keyBestRound, float64(search.Round)).With(keyBestWeights, state[fit.KeyWeights]...)
+	}
+	return state.With(keySearch, search.Numbers()...), nil
+}

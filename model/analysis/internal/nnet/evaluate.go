@@ -1,0 +1,213 @@
+package nnet
+
+import (
+	"context"
+	"math"
+	"slices"
+
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/analysis/internal/num"
+	"consilium/model/analysis/result"
+	"consilium/model/internal/neural"
+	"consilium/model/ranking"
+	"consilium/model/table"
+)
+
+// Metrics of a network on its test patients.
+const (
+	metricLoss        = "loss" // per patient; of a number, half the squared error in units of its spread
+	metricAccuracy    = "accuracy"
+	metricMSE         = "mse"
+	metricConcordance = "concordance" // Harrell's, of pairs within a hospital
+)
+
+// metricNames returns the loss, and the metric that suits the outcome.
+func (n Network) metricNames() []string {
+	switch {
+	case n.Linear:
+		return []string{metricLoss, metricMSE}
+	case n.time != nil:
+		return []string{metricLoss, metricConcordance}
+	}
+	return []string{metricLoss, metricAccuracy}
+}
+
+// An evaluation consists of these sums over the test patients.
+const (
+	evalPatients    = iota
+	evalLoss        // their summed loss
+	evalNumerator   // of the second metric: right predictions, squared errors, or concordant pairs
+	evalDenominator // patients, or comparable pairs
+	evalLength
+)
+
+func (n Network) evaluationLength() int {
+	if n.Test == 0 {
+		return 0
+	}
+	return evalLength
+}
+
+// evaluate returns the evaluation of the current weights on a hospital's test patients.
+func (n Network) evaluate(state engine.State, test *table.Table) []float64 {
+	if n.Test == 0 {
+		return nil
+	}
+	x, outcomes := n.inputs(state, test)
+	scores := n.shape.Scores(state[fit.KeyWeights], x)
+
+	sums := []float64{evalPatients: float64(test.Rows), evalDenominator: float64(test.Rows)}
+	for i, y := range outcomes {
+		switch s := neural.Row(scores, i); {
+		case n.Linear:
+			sums[evalNumerator] += (s[0] - y) * (s[0] - y)
+		case n.classes() != nil:
+			sums[evalNumerator] += num.Indicator(slices.Index(s, slices.Max(s)) == int(y))
+		default:
+			sums[evalNumerator] += num.Indicator((s[0] >= 0) == (y == 1))
+		}
+	}
+	if n.time != nil {
+		sums[evalNumerator], sums[evalDenominator] = concordantPairs(scores.Data, test.Columns[n.time.Name], outcomes)
+	}
+
+	sums[evalLoss] = n.loss(test, outcomes)(scores)
+	return sums
+}
+
+// concordantPairs counts the pairs in which one patient had the event while the other was still at risk without it, and those of
+// them in which the first has the higher score. Equal scores count half.
+func concordantPairs(scores, times, events []float64) (concordant, comparable float64) {
+	distinct := slices.Compact(slices.Sorted(slices.Values(scores)))
+	atRisk := num.NewFenwickTree(len(distinct))
+	each := func(group []int, event float64, do func(rank int)) {
+		for _, i := range group {
+			if events[i] == event {
+				rank, _ := slices.BinarySearch(distinct, scores[i])
+				do(rank)
+			}
+		}
+	}
+	enter := func(rank int) { atRisk.Add(rank, 1) }
+
+	for _, group := range neural.ByTime(times) {
+		each(group, 0, enter)
+		each(group, 1, func(rank int) {
+			lower, higher, same := atRisk.Against(rank)
+			concordant, comparable = concordant+lower+same/2, comparable+lower+higher+same
+		})
+		each(group, 1, enter)
+	}
+	return concordant, comparable
+}
+
+// metrics returns those that an evaluation defines.
+func (n Network) metrics(state engine.State, sums []float64) map[string]float64 {
+	metrics := map[string]float64{}
+	if len(sums) == 0 || sums[evalPatients] <= 0 || sums[evalDenominator] <= 0 {
+		return metrics
+	}
+
+	second := sums[evalNumerator] / sums[evalDenominator]
+	if n.Linear {
+		scales := n.scales(state)
+		unit := scales[len(scales)-1].Spread
+		second = second * unit * unit
+	}
+	metrics[metricLoss], metrics[n.metricNames()[1]] = sums[evalLoss]/sums[evalPatients], second
+	return metrics
+}
+
+// predict returns the chosen model's scores, and the outcomes.
+func (n Network) predict(state engine.State, test *table.Table) (scores, outcomes []float64) {
+	x, outcomes := n.inputs(state, test)
+	return n.shape.Scores(n.chosen(state), x).Data, outcomes
+}
+
+// testMoments returns the number of test patients, with the sum and the sum of squares of their scores, or of a numeric outcome.
+func (n Network) testMoments(state engine.State, test *table.Table) []float64 {
+	values, outcomes := n.predict(state, test)
+	if n.Linear {
+		values = outcomes
+	}
+	sums := []float64{float64(test.Rows), 0, 0}
+	for _, v := range values {
+		sums[1], sums[2] = sums[1]+v, sums[2]+v*v
+	}
+	return sums
+}
+
+// takeMoments stores "tested": the test patients, their right predictions or squared errors, and the two moments. The second
+// figure comes from the chosen round's evaluation, because summing it again without one hospital would reveal that hospital's.
+func (n Network) takeMoments(state engine.State, sum []float64) (engine.State, error) {
+	e := n.chosenRecord(state).evaluation
+	return state.With(keyTested, sum[0], e[evalNumerator]*(sum[0]/max(1, e[evalPatients])), sum[1], sum[2]), engine.CheckCounts(sum[:1])
+}
+
+// ranks returns where the test patients' scores lie.
+func (n Network) ranks(state engine.State) ranking.Scale {
+	tested := state[keyTested]
+	patients := max(1, tested[0])
+	mean := tested[2] / patients
+	return ranking.Scale{Middle: mean, Spread: math.Sqrt(max(0, tested[3]/patients-float64(mean*mean))), Open: n.exact}
+}
+
+// addTestMetrics adds the figures of the test patients to an answer.
+func (n Network) addTestMetrics(a *result.Answer, state engine.State) {
+	if !n.hasPlainOutcome() && n.Test > 0 {
+		e := n.chosenRecord(state).evaluation
+		a.Glance["nobs.test"] = result.Number(e[evalPatients])
+		for name, value := range n.metrics(state, e) {
+			a.Glance[name] = result.Number(value)
+		}
+	}
+
+	tested := state[keyTested]
+	if tested == nil {
+		return
+	}
+	patients := tested[0]
+	a.Glance["nobs.test"] = result.Number(patients)
+	if n.Linear {
+		scales := n.scales(state)
+		unit := scales[len(scales)-1].Spread
+		a.Glance[metricMSE] = result.Number(tested[1] / patients * unit * unit)
+		a.Glance["r.squared"] = result.Number(1 - tested[1]/(tested[3]-tested[2]*tested[2]/patients))
+		return
+	}
+	a.Glance[metricAccuracy] = result.Number(tested[1] / patients)
+	fit.AddAUCAndCalibration(a, state)
+}
+
+// AccuracyAlone trains on one hospital's patients, and returns the accuracy of the chosen network on its test patients.
+func (n Network) AccuracyAlone(ctx context.Context, usable *table.Table) (share float64, ok bool) {
+	n.exact = true // nothing is revealed, so few patients may train many weights
+
+	state := engine.State{}
+	for n.phase(state) <= phaseStep {
+		s := n.Step(state)
+		var err error
+		if state, err = s.Apply(state, s.Local(usable)); err != nil || ctx.Err() != nil {
+			return 0, false
+		}
+	}
+
+	if state[fit.KeyWeights] != nil {
+		state = state.With(fit.KeyWeights, n.chosen(state)...)
+	}
+	return n.Accuracy(state, usable)
+}
+
+func (n Network) Accuracy(state engine.State, usable *table.Table) (share float64, ok bool) {
+	if state[fit.KeyWeights] == nil {
+		return 0, false
+	}
+
+	_, test := n.Split(usable)
+	share, ok = n.metrics(state, n.evaluate(state, test))[metricAccuracy]
+	return share, ok
+}
+
+// Classifies reports whether the network has an accuracy.
+func (n Network) Classifies() bool { return !n.Linear && n.time == nil }

@@ -1,0 +1,218 @@
+package nnet
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"consilium/internal/curve"
+	"consilium/model"
+	"consilium/model/analysis/internal/design"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/analysis/result"
+	"consilium/model/fitted"
+	"consilium/model/internal/neural"
+	"consilium/model/table"
+)
+
+// Network is a multilayer perceptron that is trained on the summed gradients of all hospitals. Without hidden layers it is a
+// linear, logistic, multinomial or Cox regression. Each hospital holds some patients back, on whom the joint model is tested.
+type Network struct {
+	fit.Model
+	time    *table.Variable // of Surv(time, event), whose event is the outcome; else nil
+	shape   neural.Network
+	Program *model.Program
+	schedule
+	Test     float64 // share of a hospital's patients that is held back
+	seed     uint64  // of that choice, and of the initial weights
+	exact    bool    // it may have more weights than the patients hide
+	OnShares bool    // it is trained on secret shares, and no gradient is revealed
+}
+
+// schedule says how a network is trained.
+type schedule struct {
+	Rounds int
+	rate   float64
+	epochs int     // local steps of each hospital in a round; 0: gradients are summed
+	decay  float64 // times the sum of squared weights is added to the summed loss, as in R's nnet
+	adam   bool
+	Rule   curve.Rule
+}
+
+// classes returns the levels of an outcome that has more than two, and nil for any other.
+func (n Network) classes() []string {
+	if len(n.Outcome.Levels) > 2 {
+		return n.Outcome.Levels
+	}
+	return nil
+}
+
+// hasPlainOutcome reports whether the outcome is a number or binary.
+func (n Network) hasPlainOutcome() bool { return n.time == nil && n.classes() == nil }
+
+// usesProgram reports whether package model takes the steps, as it does for a task.
+func (n Network) usesProgram() bool { return n.hasPlainOutcome() && !n.adam && n.decay == 0 }
+
+// Split divides a hospital's usable patients, always in the same way: as the hospital has drawn them, and in a
+// demonstration by the seed and their order.
+func (n Network) Split(rows *table.Table) (train, test *table.Table) {
+	held := rows.HeldBack
+	if held == nil || n.Test == 0 {
+		held = (&model.Dataset{Y: rows.Columns[n.Outcome.Name], Binary: !n.Linear && n.classes() == nil}).Drawn(n.Test, n.seed)
+	}
+	return rows.Select(func(row int) bool { return !held[row] }), rows.Select(func(row int) bool { return held[row] })
+}
+
+func (n Network) scales(state engine.State) []design.Scale {
+	return design.Scales(n.Spans(), state[fit.KeyMoments][1:], state.Scalar(fit.KeyMoments))
+}
+
+// Dataset returns the scaled columns and outcomes.
+func (n Network) Dataset(state engine.State, rows *table.Table) *model.Dataset {
+	scaled := n.WithScales(n.scales(state))
+	x, outcomes, _ := scaled.Matrix(rows, len(scaled.Columns))
+	return &model.Dataset{Features: n.Names()[1:], X: slices.Concat(x...), Y: outcomes, Binary: !n.Linear}
+}
+
+// modelState returns the current weights and the standardiser. Its round is one more than the steps taken.
+func (n Network) modelState(state engine.State) model.State {
+	if state[fit.KeyWeights] == nil {
+		return n.Program.Start()
+	}
+	return model.State{
+		Round:        int(state.Scalar(keyRound)),
+		Weights:      state[fit.KeyWeights],
+		TrainRows:    int64(state.Scalar(keyTrained)),
+		Standardiser: &model.Standardiser{Mean: state[keyMean], SD: state[keySD]},
+	}
+}
+
+// ModelName identifies the weights at which the coming sum is computed. Sums at the same weights must cover the same hospitals. The
+// final test of an earlier round's model repeats no figure of that round, so it has a name of its own.
+func (n Network) ModelName(state engine.State) string {
+	current, suffix := n.modelState(state), ""
+	if n.phase(state) >= phaseMoments && !slices.Equal(n.chosen(state), current.Weights) {
+		current.Weights, suffix = n.chosen(state), "-test"
+	}
+	current.Round, current.TrainRows = 0, 0
+	return fmt.Sprintf("%x%s", current.Hash(), suffix)
+}
+
+// chosen returns the weights of the best round, or the latest if no metric chooses.
+func (n Network) chosen(state engine.State) []float64 {
+	if best := state[keyBestWeights]; best != nil {
+		return best
+	}
+	return state[fit.KeyWeights]
+}
+
+// Reveals names what the hospitals learn.
+func (n Network) Reveals() string {
+	if n.OnShares {
+		return "Each hospital's number of patients, the sizes of groups, and the mean and standard deviation of each item. No step of " +
+			"the training. In the end the network, and how it does on test patients."
+	}
+	return "In each step the joint change of the network, and how it does on test patients. In the end the network."
+}
+
+// Result returns the chosen network, and how it did on the test patients.
+func (n Network) Result(state engine.State) result.Answer {
+	if why := n.refusal(state); why != "" {
+		return result.Answer{Refused: why}
+	}
+
+	a := result.Answer{
+		Network: n.fitted(state, n.chosen(state)),
+		Glance:  map[string]result.Number{"nobs": result.Number(state.Scalar(keyTrained))},
+	}
+	a.Model = n.fittedModel(a.Network)
+
+	var constant []string
+	for j, sd := range state[keySD] {
+		if sd == 0 {
+			constant = append(constant, n.Design.Columns[j].Name)
+		}
+	}
+	if constant != nil {
+		engine.AddNote(&a, fmt.Sprintf("Nothing is learned from %s: the same in all patients.", strings.Join(constant, ", ")))
+	}
+	if state[keyBestWeights] != nil {
+		engine.AddNote(&a, fmt.Sprintf("This is the network after round %v of %v, which had the best %s. The same test patients chose it, so its "+
+			"figures are slightly optimistic.", state.Scalar(keyBestRound), state.Scalar(keyRound)-1, n.Rule.Metric))
+	}
+
+	n.addTestMetrics(&a, state)
+	return a
+}
+
+// patientsPerWeight is the least number of training patients for each weight. Each round reveals a number for each weight, and
+// from more numbers than the patients have values, those values could be computed.
+const patientsPerWeight = 3
+
+// refusal says why there is no network, or returns "".
+func (n Network) refusal(state engine.State) string {
+	switch patients := state.Scalar(fit.KeyMoments); {
+	case !n.exact && patientsPerWeight*float64(n.shape.Size()) > patients:
+		return fmt.Sprintf("the network has %d weights, and each needs at least %d patients to learn from: take "+
+			"fewer units in hidden = c(…)", n.shape.Size(), patientsPerWeight)
+	case state[keyDiverged] != nil && !n.OnShares:
+		return fmt.Sprintf("the weights grew without end from round %v on: take smaller steps than rate = %v, "+
+			"such as rate = %v", state.Scalar(keyDiverged), n.rate, n.rate/5)
+	case n.OnShares:
+		return n.refusalOnShares(state)
+	}
+	return ""
+}
+
+// fitted returns the network with these weights, on the columns' own scales.
+func (n Network) fitted(state engine.State, weights []float64) *result.Network {
+	z, scales := n.modelState(state).Standardiser, n.scales(state)
+	f := &result.Network{Outcome: n.Outcome.Name, Levels: n.classes(), Hidden: []int{}, Weights: slices.Clone(weights)}
+	if n.shape.Hidden != nil {
+		f.Hidden, f.Activation = n.shape.Hidden, "tanh"
+	}
+	for j, c := range n.Design.Columns {
+		s := scales[j]
+		f.Columns = append(f.Columns, c.Name)
+		f.Mean = append(f.Mean, s.Center+s.Spread*z.Mean[j])
+		f.SD = append(f.SD, s.Spread*z.Scale(j))
+	}
+
+	output := f.Weights[n.shape.Layers()[len(f.Hidden)].At:]
+	switch {
+	case n.Linear:
+		outcome := scales[len(scales)-1]
+		for i := range output {
+			output[i] *= outcome.Spread
+		}
+		output[0] += outcome.Center
+	case n.time != nil: // the partial likelihood leaves the bias open; the average patient gets the hazard ratio 1
+		average := model.NewMatrix(1, 1+n.shape.Inputs)
+		average.Data[0] = 1
+		output[0] -= n.shape.Scores(weights, average).Data[0]
+	}
+	return f
+}
+
+// fittedModel returns the network of an answer, for new patients.
+func (n Network) fittedModel(f *result.Network) *fitted.Model {
+	m := &fitted.Model{
+		Scale:   fitted.Probability,
+		Outcome: design.OutcomeOf(n.Outcome),
+		Network: &fitted.Network{Levels: f.Levels, Hidden: f.Hidden, Activation: f.Activation, Weights: f.Weights},
+	}
+	switch {
+	case n.Linear:
+		m.Scale = fitted.Value
+	case n.time != nil:
+		m.Scale = fitted.Hazard
+	case f.Levels != nil:
+		m.Scale = fitted.Class
+	}
+
+	for j, c := range n.Design.FittedColumns() {
+		m.Network.Columns = append(m.Network.Columns, fitted.Standardised{Column: c, Mean: f.Mean[j], SD: f.SD[j]})
+	}
+	return m
+}

@@ -1,0 +1,84 @@
+package nnet
+
+import (
+	"fmt"
+
+	"consilium/model"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/analysis/internal/mpc"
+	"consilium/model/analysis/internal/num"
+	"consilium/model/table"
+)
+
+// With reveal = "answer", a network's columns are standardised from sums, and its steps are taken on secret shares of the rows.
+
+const (
+	// maxSharedWork limits patients × units × rounds, for each of which a hospital sends roughly 700 bytes.
+	maxSharedWork = 3_000_000
+	// outcomeReach is how many mean absolute deviations from its mean a numeric outcome can have on shares. Values beyond are
+	// clipped, because the declared range can be so wide that gradient descent would hardly move.
+	outcomeReach = 8
+)
+
+// SharedTraining is documented as analysis.SharedTraining, which converts to it.
+type SharedTraining struct {
+	Program      *model.Program
+	Standardiser model.Standardiser
+	Rows         *model.Dataset
+}
+
+// AwaitsShares reports whether the training on secret shares comes next.
+func (n Network) AwaitsShares(state engine.State) bool { return n.phase(state) == phaseShares }
+
+// SharedInput returns this hospital's part of that training.
+func (n Network) SharedInput(state engine.State, rows *table.Table) (SharedTraining, error) {
+	train, _ := n.Split(rows)
+	s := SharedTraining{Standardiser: *n.modelState(state).Standardiser, Rows: n.Dataset(state, train)}
+	s.Standardiser.Rows = int64(state.Scalar(fit.KeyMoments))
+
+	task, scales := n.task(), n.scales(state)
+	task.Training.L2 = 2 * n.decay / state.Scalar(fit.KeyMoments)
+	for j, w := range n.Design.Spans() {
+		task.Features[j].Min, task.Features[j].Max = scales[j].Standardise(w.Middle-w.Half), scales[j].Standardise(w.Middle+w.Half)
+	}
+	if n.Linear {
+		for i, y := range s.Rows.Y {
+			s.Rows.Y[i] = min(1, max(-1, y/outcomeReach))
+		}
+	}
+
+	var err error
+	s.Program, err = model.NewProgram(model.Plan{Task: task})
+	return s, err
+}
+
+// WithTrained returns the state after the training. Without weights, it left the range of the fixed-point numbers.
+func (n Network) WithTrained(state engine.State, weights []float64) engine.State {
+	if weights == nil {
+		return state.With(keyDiverged, 0)
+	}
+
+	if output := n.shape.Layers()[len(n.shape.Hidden)].At; n.Linear {
+		weights = append(weights[:output:output], num.Multiple(outcomeReach, weights[output:])...)
+	}
+	return withNextRound(state.With(fit.KeyWeights, weights...), float64(n.Rounds), state.Scalar(fit.KeyMoments),
+		state.Scalar(engine.KeyStrata))
+}
+
+func (n Network) refusalOnShares(state engine.State) string {
+	units := 1
+	for _, hidden := range n.shape.Hidden {
+		units += hidden
+	}
+
+	switch patients := state.Scalar(fit.KeyMoments); {
+	case state[keyDiverged] != nil:
+		return fmt.Sprintf("the network does not stay within the fixed-point range on secret shares: take rate = %v, add decay, take "+
+			"fewer units, or narrow the ranges in the dictionary", n.rate/5)
+	case patients*float64(units*n.Rounds) > maxSharedWork || patients*float64(n.shape.Inputs) > mpc.MaxSharedValues:
+		return fmt.Sprintf(`too large for reveal = "answer": patients × units × rounds is at most %d, and patients × columns at most %d; `+
+			"take fewer rounds or units, or ask without reveal", maxSharedWork, mpc.MaxSharedValues)
+	}
+	return ""
+}

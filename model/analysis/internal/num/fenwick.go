@@ -1,0 +1,25 @@
+package num
+
+// FenwickTree counts patients (Fenwick 1994, Software: Practice and Experience 24, 327).
+type FenwickTree []float64
+
+func (r FenwickTree) Add(rank int, patients float64) {
+	for i := rank + 1; i < len(r); i += i & -i {
+		r[i] += patients
+	}
+}
+
+func (r FenwickTree) below(rank int) (patients float64) {
+	for i := rank; i > 0; i -= i & -i {
+		patients += r[i]
+	}
+	return patients
+}
+
+// Against counts patients with a lower rank, a higher one and the same.
+func (r FenwickTree) Against(rank int) (lower, higher, same float64) {
+	lower, upTo := r.below(rank), r.below(rank+1)
+	return lower, r.below(len(r)-1) - upTo, upTo - lower
+}
+
+func NewFenwickTree(ranks int) FenwickTree { return make(FenwickTree, ranks+1) }

@@ -1,0 +1,60 @@
+package num
+
+func Indicator(yes bool) float64 {
+	if yes {
+		return 1
+	}
+	return 0
+}
+
+func Sum(values []float64) (sum float64) {
+	for _, x := range values {
+		sum += x
+	}
+	return sum
+}
+
+func CountPositive(values []float64) (n int) {
+	for _, x := range values {
+		if x > 0 {
+			n++
+		}
+	}
+	return n
+}
+
+// NonEmpty returns the levels that any patient has.
+func NonEmpty(counts []float64) (there []int) {
+	for level, n := range counts {
+		if n > 0 {
+			there = append(there, level)
+		}
+	}
+	return there
+}
+
+func IsIncreasing(places []float64) bool {
+	for i := range places[1:] {
+		if !(places[i] < places[i+1]) {
+			return false
+		}
+	}
+	return true
+}
+
+func Multiple(factor float64, x []float64) []float64 { return AppendMultiple(nil, factor, x) }
+
+func AppendMultiple(vector []float64, factor float64, x []float64) []float64 {
+	for _, v := range x {
+		vector = append(vector, factor*v)
+	}
+	return vector
+}
+
+func Subtract(a, b []float64) []float64 {
+	difference := make([]float64, len(a))
+	for i := range a {
+		difference[i] = a[i] - b[i]
+	}
+	return difference
+}

@@ -1,0 +1,215 @@
+package rcall
+
+import (
+	"slices"
+	"strings"
+
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/formula"
+	"consilium/model/table"
+)
+
+// Call is a question's text in its context.
+type Call struct {
+	formula.Expr
+	Context
+	Kinds          Kinds
+	*Scope              // shared with calls inside
+	LikelihoodOnly bool // it is only asked how likely the model is, to compare it with another one
+}
+
+// Scope is what the calls of one question have in common.
+type Scope struct {
+	derived   []*Derivation     // variables that the question defines itself, such as outcome == 'relapse'
+	Coded     []*table.Variable // categories that have columns in a design
+	GroupedBy *table.Variable   // of a Table 1
+	Empty     map[string][]int  // their levels without patients, by their names
+
+	Positive   []string // variables whose logarithm is taken: a value that is not positive counts as missing
+	EventLabel string   // the event of a binary outcome, such as "status = recurred"
+}
+
+// Inside returns a call within this one, such as ps(arm ~ age) in weights = ps(arm ~ age).
+func (c Call) Inside(e formula.Expr) Call {
+	c.Expr = e
+	return c
+}
+
+// Formula returns the two sides of the first argument. Only the named options may follow it.
+func (c Call) Formula(example string, options ...string) (left, right formula.Expr, err error) {
+	if len(c.Args) == 0 || c.Args[0].Text != "~" || c.Args[0].Kind != formula.Operator {
+		return left, right, c.Errorf("%s is asked with a formula, as in %s", c.Text, example)
+	}
+	for _, a := range c.Args[1:] {
+		if a.Kind == formula.Operator && a.Text == "=" && a.Args[0].Kind == formula.Name {
+			a = a.Args[0]
+		}
+		if !slices.Contains(options, a.Text) {
+			return left, right, a.Errorf("%s does not belong here; an example is %s", a, example)
+		}
+	}
+	return c.Args[0].Args[0], c.Args[0].Args[1], nil
+}
+
+// Variable finds a name in the dictionary, or derives a variable from another term.
+func (c Call) Variable(e formula.Expr) (*table.Variable, error) {
+	if e.Kind != formula.Name {
+		return c.derive(e)
+	}
+	if v := c.Dictionary.Find(e.Text); v != nil && v.File != nil {
+		return nil, e.Errorf("%s names files, which only a program can read: see [program] in docs/training.md", v.Name)
+	} else if v != nil {
+		return v, nil
+	}
+	if e.Text == "hospital" {
+		return nil, e.Errorf("hospital is no variable, because its figures would be those of single hospitals; strata(hospital) " +
+			"takes account of it")
+	}
+	names := make([]string, len(c.Dictionary.Variables))
+	for i, v := range c.Dictionary.Variables {
+		names[i] = v.Name
+	}
+	return nil, e.Unknown("variable", names)
+}
+
+// Category finds a variable that has levels. A number with few values is taken as factor(…).
+func (c Call) Category(e formula.Expr) (*table.Variable, error) {
+	v, err := c.Variable(e)
+	if err == nil && v.Levels == nil {
+		return c.asFactor(formula.Expr{Kind: formula.Call, Text: "factor", At: e.At, Args: []formula.Expr{e}})
+	}
+
+	return v, err
+}
+
+// Binary finds a variable that is 0 or 1, or makes one of a condition such as outcome == "relapse".
+func (c Call) Binary(e formula.Expr) (*table.Variable, error) {
+	if e.Kind == formula.Operator && slices.Contains(engine.Conditions, e.Text) {
+		return c.condition(e)
+	}
+
+	v, err := c.Variable(e)
+	switch {
+	case err != nil:
+		return nil, err
+	case len(v.Levels) == 2 || v.Levels == nil && v.Range == [2]float64{0, 1} && v.Step == 1:
+		return v, nil
+	case v.Levels != nil:
+		return nil, e.Errorf("%s has %d levels, and here a yes or no is needed, such as %[1]s == %[3]q", v.Name, len(v.Levels), v.Levels[1])
+	}
+
+	return nil, e.Errorf("%s is a number, and here a yes or no is needed, such as %[1]s == 1", v.Name)
+}
+
+// Event reads a binary outcome, whose second level is the event, and notes its name for the answer.
+func (c Call) Event(e formula.Expr) (*table.Variable, error) {
+	v, err := c.Binary(e)
+	if err != nil {
+		return nil, err
+	}
+	if c.isGuessed(v) {
+		return nil, e.Errorf("say which value of %s is the event, as in %[1]s == %q or %[1]s == %[3]q: only the alphabet orders its levels",
+			e.Names()[0], v.Levels[0], v.Levels[1])
+	}
+
+	if c.EventLabel == "" && v.Levels == nil {
+		c.EventLabel = v.Name + " = 1"
+	} else if c.EventLabel == "" {
+		c.EventLabel = engine.Level{Variable: v, Index: 1}.String()
+	}
+
+	return v, nil
+}
+
+// CheckOrder refuses a category whose order decides the answer, and is a guess. needed says what the order is for.
+func (c Call) CheckOrder(e formula.Expr, v *table.Variable, needed string) error {
+	if !c.isGuessed(v) {
+		return nil
+	}
+
+	return e.Errorf("only the alphabet orders the levels of %s, and %s: write them in their order, in a dictionary or as in "+
+		"factor(%[1]s, levels = c(\"%[3]s\"))", e.Names()[0], needed, strings.Join(v.Levels, `", "`))
+}
+
+// Multilevel finds a category with more than two levels.
+func (c Call) Multilevel(e formula.Expr) (*table.Variable, error) {
+	v, err := c.Category(e)
+	if err == nil && len(v.Levels) == 2 {
+		return nil, e.Errorf("%s has two levels: ask glm(%[1]s ~ …, binomial)", v.Name)
+	}
+	return v, err
+}
+
+// Numeric finds a variable that is a number.
+func (c Call) Numeric(e formula.Expr) (*table.Variable, error) {
+	v, err := c.Variable(e)
+	if err == nil && v.Levels != nil {
+		return nil, e.Errorf("%s is a category, and here a number is needed", v.Name)
+	}
+	return v, err
+}
+
+// Context are the context of a question. analysis.Context, which converts to this type, documents the fields.
+type Context struct {
+	Dictionary   *table.Dictionary
+	Population   *formula.Expr
+	Exact        bool
+	Coefficients bool
+	Closed       bool
+	Best         string
+	Patience     int
+}
+
+// Strata reads strata(hospital), strata(sex) or strata(hospital, sex). found says whether the hospital is among them.
+func (c Call) Strata(e formula.Expr) (found bool, within []*table.Variable, err error) {
+	if e.Kind != formula.Call || e.Text != "strata" {
+		return false, nil, nil
+	}
+	if len(e.Args) == 0 {
+		return false, nil, e.Errorf("say what the strata are, as in strata(hospital)")
+	}
+	for _, a := range e.Args {
+		if a.Text == "hospital" {
+			found = true
+			continue
+		}
+		v, err := c.Category(a)
+		if err != nil {
+			return false, nil, err
+		}
+		within = append(within, v)
+	}
+	return found, within, nil
+}
+
+// TakeSubset removes subset = … from the call, and returns its condition, or nil. A subset is a population of one question: all
+// that the question counts and sums, its check for small groups included, is about these patients.
+func (c *Call) TakeSubset() (*Derivation, error) {
+	last := len(c.Args) - 1
+	if last < 0 || !isArgument(c.Args[last]) || c.Args[last].Args[0].Text != "subset" {
+		return nil, nil
+	}
+
+	condition := c.Args[last].Args[1]
+	c.Args = c.Args[:last]
+	if condition.Names() == nil {
+		return nil, condition.Errorf("rows have no numbers across hospitals: a subset is a condition, as in subset = age >= 18")
+	}
+	if condition.Kind == formula.Name {
+		condition = Operator("==", condition, formula.Expr{Kind: formula.Text, Text: formula.Truth[1], At: condition.At})
+	}
+
+	v, err := c.condition(condition)
+	if err != nil {
+		return nil, err
+	}
+
+	return c.FindDerived(v.Name), nil
+}
+
+func Summands(e formula.Expr) []formula.Expr {
+	if e.Kind == formula.Operator && e.Text == "+" {
+		return append(Summands(e.Args[0]), Summands(e.Args[1])...)
+	}
+	return []formula.Expr{e}
+}

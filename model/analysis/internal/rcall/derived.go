@@ -1,0 +1,236 @@
+package rcall
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"consilium/model/formula"
+	"consilium/model/table"
+)
+
+// logicalLevels are those of a condition that is a term, so that its coefficient has R's name.
+var logicalLevels = []string{"FALSE", "TRUE"}
+
+// derive makes a variable of a term that is no name, such as I(age/10), factor(stage) or days/365.25. It has the term's text as
+// its name.
+func (c Call) derive(e formula.Expr) (*table.Variable, error) {
+	switch {
+	case IsCall(e, "factor", "as.factor", "ordered", "as.ordered"):
+		return c.asFactor(e)
+	case IsCall(e, "relevel"):
+		return c.relevel(e)
+	case IsCall(e, "cut"):
+		return c.cut(e)
+	}
+
+	return c.computed(e)
+}
+
+// computed derives a number or a condition by arithmetic. A value outside the range that follows from the dictionary is missing.
+func (c Call) computed(e formula.Expr) (*table.Variable, error) {
+	value, err := c.arithmetic(e)
+	if err != nil {
+		return nil, err
+	}
+
+	column, err := value.Evaluate(0, c.columns(value, &table.Table{}))
+	switch {
+	case err != nil:
+		return nil, err
+	case column.Levels != nil && !slices.Equal(column.Levels, formula.Truth):
+		return nil, e.Errorf("%s is a category: write its name alone", Deparse(value))
+	}
+
+	v := &table.Variable{Name: Deparse(e), Value: &value}
+	if column.Levels != nil {
+		v.Levels = logicalLevels
+	} else if err := c.setRange(v, value); err != nil {
+		return nil, err
+	}
+
+	d := &Derivation{Variable: v, Reads: value.Names(), Evaluate: func(rows *table.Table) []float64 {
+		column, _ := value.Evaluate(rows.Rows, c.columns(value, rows)) // its errors do not depend on the rows
+		values, slack := slices.Clone(column.Values), 1e-9*(v.Range[1]-v.Range[0])
+		for i, x := range values {
+			if v.Levels == nil && (x < v.Range[0]-slack || x > v.Range[1]+slack) {
+				values[i] = math.NaN()
+			}
+		}
+		return values
+	}}
+
+	if !slices.ContainsFunc(d.Reads, func(name string) bool { return usedAsNumber(value, c.Dictionary.Find(name)) }) {
+		d.Definitions = []formula.Expr{value}
+		if v.Levels != nil {
+			d.Definitions = []formula.Expr{Operator("not", value), value}
+		}
+	}
+
+	return c.define(d), nil
+}
+
+func isUnknownFunction(e formula.Expr) bool {
+	if e.Kind != formula.Call || IsCall(e, "I", "as.numeric", "log1p") {
+		return false
+	}
+
+	e.Args = []formula.Expr{NumberExpr(1, e.At)}
+	_, err := e.Evaluate(0, nil)
+	return err != nil
+}
+
+// arithmetic returns a term as package formula evaluates it, and checks its names.
+func (c Call) arithmetic(e formula.Expr) (value formula.Expr, err error) {
+	if unknown := e.Find(isUnknownFunction); unknown != nil {
+		advice := cmp.Or(Nearest[unknown.Text], "a term can use arithmetic, comparisons, log, sqrt, exp, factor, relevel and cut")
+		return e, unknown.Errorf("%s(…) is not offered: %s", unknown.Text, advice)
+	}
+	if e.Names() == nil {
+		return e, e.Errorf("here stands a variable, and not %s", Deparse(e))
+	}
+
+	value = e.Replace(func(part formula.Expr) formula.Expr {
+		one := formula.Expr{Kind: formula.Number, Text: "1", At: part.At}
+		if part.Kind == formula.Name && err == nil {
+			_, err = c.Variable(part)
+		}
+
+		switch {
+		case len(part.Args) != 1:
+		case IsCall(part, "I"):
+			return part.Args[0]
+		case IsCall(part, "as.numeric"):
+			return Operator("*", part.Args[0], one)
+		case IsCall(part, "log1p"):
+			part.Text, part.Args = "log", []formula.Expr{Operator("+", part.Args[0], one)}
+		}
+		return part
+	})
+
+	return value, err
+}
+
+// columns returns the variables of an expression. A category that is coded by numbers has these where it is used as a number.
+func (c Call) columns(e formula.Expr, rows *table.Table) map[string]formula.Column {
+	columns := map[string]formula.Column{}
+	for _, name := range e.Names() {
+		v := c.Dictionary.Find(name)
+		column := formula.Column{Values: rows.Columns[name], Levels: v.Levels, Date: v.Date}
+		if usedAsNumber(e, v) {
+			column = formula.Column{Values: recode(column.Values, numericCodes(v))}
+		}
+		columns[name] = column
+	}
+
+	return columns
+}
+
+// recode replaces the index of each level.
+func recode(levels, by []float64) []float64 {
+	values := slices.Clone(levels)
+	for i, level := range values {
+		if level == level {
+			values[i] = by[int(level)]
+		}
+	}
+
+	return values
+}
+
+// numericCodes returns the numbers that a category's levels, or else its codes, stand for. It is nil if they are no numbers.
+func numericCodes(v *table.Variable) []float64 {
+	for _, texts := range [][]string{v.Levels, v.Codes} {
+		var codes []float64
+		for _, text := range texts {
+			if x, err := strconv.ParseFloat(text, 64); err == nil && !math.IsNaN(x) && !math.IsInf(x, 0) {
+				codes = append(codes, x)
+			}
+		}
+		if len(codes) > 0 && len(codes) == len(texts) {
+			return codes
+		}
+	}
+
+	return nil
+}
+
+// usedAsNumber reports whether an expression needs the numeric codes of a category, as status > 0 does, or died == 1 where the
+// levels are no and yes.
+func usedAsNumber(e formula.Expr, v *table.Variable) bool {
+	codes := numericCodes(v)
+	if codes == nil || IsCall(e, "is.na") {
+		return false
+	}
+
+	for i, a := range e.Args {
+		if a.Kind != formula.Name || a.Text != v.Name {
+			if usedAsNumber(a, v) {
+				return true
+			}
+			continue
+		}
+
+		switch e.Text {
+		case "and", "or", "not":
+		case "==", "!=":
+			x, isNumber := Constant(e.Args[1-i])
+			return e.Args[1-i].Names() != nil || isNumber && slices.Contains(codes, x) && !slices.Contains(v.Levels, e.Args[1-i].Text)
+		default:
+			return true
+		}
+	}
+
+	return false
+}
+
+// rOperators has R's spelling of each operator, with its blanks, and its precedence.
+var rOperators = map[string]struct {
+	text  string
+	binds int
+}{
+	"=": {" = ", 1}, "~": {" ~ ", 2}, "|": {" | ", 3}, "or": {" | ", 3}, "and": {" & ", 4}, "not": {"!", 5},
+	"==": {" == ", 6}, "!=": {" != ", 6}, "<": {" < ", 6}, "<=": {" <= ", 6}, ">": {" > ", 6}, ">=": {" >= ", 6},
+	"+": {" + ", 7}, "-": {" - ", 7}, "*": {" * ", 8}, "/": {"/", 8}, ":": {":", 9}, "^": {"^", 11},
+}
+
+const unaryMinusBinds = 10
+
+// Deparse writes a term as R does in the name of a coefficient.
+func Deparse(e formula.Expr) string {
+	operand := func(a formula.Expr, least int) string {
+		if a.Kind == formula.Operator && precedence(a) < least {
+			return "(" + Deparse(a) + ")"
+		}
+		return Deparse(a)
+	}
+
+	switch binds := precedence(e); {
+	case e.Kind == formula.Text:
+		return strconv.Quote(e.Text)
+	case e.Kind == formula.Call:
+		args := make([]string, len(e.Args))
+		for i, a := range e.Args {
+			args[i] = Deparse(a)
+		}
+		return e.Text + "(" + strings.Join(args, ", ") + ")"
+	case e.Kind != formula.Operator:
+		return e.Text
+	case len(e.Args) == 1:
+		return strings.TrimSpace(rOperators[e.Text].text) + operand(e.Args[0], binds)
+	case e.Text == "^":
+		return operand(e.Args[0], binds+1) + "^" + operand(e.Args[1], unaryMinusBinds)
+	default:
+		return operand(e.Args[0], binds) + rOperators[e.Text].text + operand(e.Args[1], binds+1)
+	}
+}
+
+func precedence(e formula.Expr) int {
+	if e.Text == "-" && len(e.Args) == 1 {
+		return unaryMinusBinds
+	}
+
+	return rOperators[e.Text].binds
+}

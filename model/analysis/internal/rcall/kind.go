@@ -1,0 +1,90 @@
+package rcall
+
+import (
+	"slices"
+
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/formula"
+)
+
+// Reader makes the Spec of a call, or says at which column the call is wrong.
+type Reader func(c Call) (*engine.Spec, error)
+
+// Kind is a kind of question, declared in the package that answers it. analysis.Kind documents the fields that describe it.
+type Kind struct {
+	Name                               string
+	Examples                           []string
+	Answers, InR, Exact, Near, Refused string
+	Asks, Title                        string
+	Results                            []string
+	Modes                              Modes
+
+	Read Reader
+}
+
+// Kinds is the registry of all kinds. A call carries it, since one question can contain another.
+type Kinds []Kind
+
+// LookUp finds the kind with R's name.
+func (all Kinds) LookUp(name string) (Kind, bool) {
+	at := slices.IndexFunc(all, func(k Kind) bool { return k.Name == name })
+	if at < 0 {
+		return Kind{}, false
+	}
+	return all[at], true
+}
+
+// ForCall finds the kind that a call asks for. The error says how R's function is called here.
+func (all Kinds) ForCall(e formula.Expr) (Kind, error) {
+	if k, ok := all.LookUp(e.Text); ok {
+		return k, nil
+	}
+	if instead := Elsewhere[e.Text]; instead != "" {
+		return Kind{}, e.Errorf("%s is not asked here: %s", e.Text, instead)
+	}
+	names := make([]string, len(all))
+	for i, k := range all {
+		names[i] = k.Name
+	}
+	return Kind{}, e.Unknown("question", names)
+}
+
+const (
+	compares     = "table1(age ~ arm) compares groups, with tests"
+	crosses      = "table(smoker, died) has the counts and the tests"
+	curves       = "survfit(Surv(days, died) ~ arm) has the curves and the log-rank tests"
+	relates      = "lm(bmi ~ age) says how a number is related to another"
+	hazards      = "coxph(Surv(days, died) ~ age + strata(hospital)) has the hazard ratios"
+	splineAdvice = "ns(age, 3) is a natural cubic spline"
+	odds         = "glm(died ~ age + sex, binomial) has the odds ratios"
+)
+
+// Elsewhere lists functions of R that have another name here, or are part of another answer.
+var Elsewhere = map[string]string{
+	"aov": compares, "anova": compares, "CreateTableOne": compares, "tbl_summary": compares,
+	"summary": compares, "mean": compares, "median": compares, "quantile": compares,
+	"mcnemar.test": crosses, "prop.test": crosses, "xtabs": crosses, "prop.table": crosses,
+	"mantelhaen.test": "table(sex, died, strata(hospital)) has Mantel and Haenszel's odds ratio",
+	"npsurv":          curves, "ggsurvplot": curves,
+	"cor": relates, "cor.test": relates, "ols": relates,
+	"cph": hazards, "coxreg": hazards, "survreg": hazards, "aareg": hazards,
+	"cox.zph": "coxph(Surv(days, died) ~ age + strata(hospital)) has the tests of proportional hazards",
+	"clogit":  "glm(died ~ age + strata(hospital), binomial) comes nearest, with an intercept for each hospital",
+	"rlm":     "lm(bmi ~ age, robust = TRUE) comes nearest, with robust standard errors",
+	"lrm":     odds, "logit": odds,
+	"poisson.test": "glm(visits ~ age + offset(log(months)), poisson) has the rate ratios",
+	"neuralnet":    "nnet(died ~ age + sex, hidden = 4) trains a network",
+}
+
+// Nearest lists what can stand in a formula of R and not here, with what comes nearest.
+var Nearest = map[string]string{
+	"rcs": splineAdvice, "bs": splineAdvice, "cr": splineAdvice, "pspline": splineAdvice, "s": splineAdvice,
+	"poly":    "write age + I(age^2), or ns(age, 3)",
+	"scale":   "choose the unit yourself, as in I((age - 60)/10)",
+	"cbind":   "a row is one patient, and the outcome one variable",
+	"frailty": "cluster = gives standard errors for patients who are alike",
+	"tt":      "coxph with strata(hospital) tests whether hazards are proportional",
+	"ridge":   "glmnet has ridge regression",
+	"ifelse":  "a condition is a term by itself, as in I(age > 60)",
+	"ns":      "a spline is a term of a regression, and stands in no other function",
+}

@@ -1,0 +1,309 @@
+package rcall
+
+import (
+	"cmp"
+	"slices"
+
+	"consilium/model/formula"
+	"consilium/model/table"
+)
+
+// Parse takes no variable of the dictionary for the name of a data frame.
+func (all Kinds) Parse(text string, d *table.Dictionary) (formula.Expr, error) {
+	e, err := formula.Parse(text)
+	if err != nil {
+		return e, err
+	}
+	if e.Kind != formula.Call {
+		return e, e.Errorf("a question begins with what is asked, as in glm(readmitted ~ age + sex, binomial)")
+	}
+
+	r := rewriter{kinds: all, dictionary: d}
+	if e = r.call(e); r.subset != nil {
+		e.Args = append(e.Args, argument("subset", *r.subset))
+	}
+
+	if r.err != nil {
+		return e, r.err
+	}
+	return e, checkIdentifiers(e, d)
+}
+
+// rewriter collects what the calls of one question contribute to all of it.
+type rewriter struct {
+	kinds      Kinds
+	dictionary *table.Dictionary
+	subset     *formula.Expr
+	err        error // the first
+}
+
+// aliases are functions of R whose result is part of another answer.
+var aliases = map[string]string{
+	"survdiff": "survfit", "kruskal.test": "table1", "oneway.test": "table1", "chisq.test": "table", "fisher.test": "table",
+}
+
+// neutralArguments change no estimate, either with any value or with one of those listed. The keys are a name, or function/name.
+var neutralArguments = map[string][]string{
+	"na.action": {"na.omit", "na.exclude"},
+	"x":         logicals, "y": logicals, "model": logicals, "trace": logicals, "Hess": logicals,
+	"polr/method": {"logistic"}, "lmer/REML": {"TRUE", "T"}, "glm.nb/link": {"log"}, "multinom/maxit": nil,
+	"survfit/conf.type": {"log"}, "survfit/conf.int": {"0.95", ".95"}, "survfit/type": {"kaplan-meier"}, "survfit/rho": {"0"},
+	"t.test/alternative": {"two.sided"}, "t.test/paired": {"FALSE", "F"},
+	"wilcox.test/alternative": {"two.sided"}, "wilcox.test/paired": {"FALSE", "F"}, "wilcox.test/exact": {"FALSE", "F"},
+	"mice/printFlag": logicals, "mice/print": logicals,
+}
+
+var (
+	logicals  = []string{"TRUE", "FALSE", "T", "F"}
+	RFamilies = []string{"binomial", "poisson", "gaussian", "quasibinomial", "quasipoisson", "Gamma", "inverse.gaussian"}
+)
+
+func isArgument(e formula.Expr) bool {
+	return e.Kind == formula.Operator && e.Text == "=" && e.Args[0].Kind == formula.Name
+}
+
+func isFormula(e formula.Expr) bool { return e.Kind == formula.Operator && e.Text == "~" }
+
+func IsCall(e formula.Expr, names ...string) bool {
+	return e.Kind == formula.Call && slices.Contains(names, e.Text)
+}
+
+func Operator(text string, args ...formula.Expr) formula.Expr {
+	return formula.Expr{Kind: formula.Operator, Text: text, At: args[0].At, Args: args}
+}
+
+func argument(name string, value formula.Expr) formula.Expr {
+	return Operator("=", formula.Expr{Kind: formula.Name, Text: name, At: value.At}, value)
+}
+
+func (r *rewriter) fail(e formula.Expr, format string, args ...any) {
+	r.err = cmp.Or(r.err, e.Errorf(format, args...))
+}
+
+func (r *rewriter) call(e formula.Expr) formula.Expr {
+	e.Args = slices.Clone(e.Args)
+	wraps := len(e.Args) > 0 && e.Args[len(e.Args)-1].Kind == formula.Call
+
+	switch {
+	case IsCall(e, "summary") && len(e.Args) == 2 && IsCall(e.Args[0], "survfit") && isArgument(e.Args[1]):
+		inner := e.Args[0]
+		inner.Args = append(slices.Clone(inner.Args), e.Args[1])
+		return r.call(inner)
+	case wraps && len(e.Args) == 1 && IsCall(e, "summary", "print", "tidy"):
+		return r.call(e.Args[0])
+	case wraps && len(e.Args) == 1 && IsCall(e, "chisq.test", "fisher.test"):
+		return r.call(e.Args[0])
+	case wraps && len(e.Args) == 2 && IsCall(e, "with") && !IsCall(e.Args[0], "mice"):
+		r.data(e.Args[0])
+		return r.call(e.Args[1])
+	case wraps && IsCall(e, "confint", "pool", "with"):
+		for i, a := range e.Args {
+			if a.Kind == formula.Call {
+				e.Args[i] = r.call(a)
+			}
+		}
+		return e
+	}
+
+	e.Text = cmp.Or(aliases[e.Text], e.Text)
+	if _, known := r.kinds.LookUp(e.Text); known || e.Text == "mice" {
+		e = r.arguments(e)
+	}
+
+	return e
+}
+
+// arguments puts the formula first, and takes out those that are no options of the question.
+func (r *rewriter) arguments(e formula.Expr) formula.Expr {
+	for i, a := range e.Args {
+		if isArgument(a) && slices.Contains([]string{"formula", "x"}, a.Args[0].Text) && isFormula(a.Args[1]) {
+			e.Args = slices.Insert(slices.Delete(e.Args, i, i+1), 0, a.Args[1])
+			break
+		}
+	}
+
+	hasFormula := len(e.Args) > 0 && isFormula(e.Args[0])
+	dataNext := (hasFormula || e.Text == "mice") && (e.Text != "glm" || hasArgument(e, "family")) // the family of glm comes first
+	var kept []formula.Expr
+	for _, a := range e.Args {
+		switch {
+		case isArgument(a):
+			kept = r.named(e.Text, a, kept)
+		case slices.Contains(RFamilies, a.Text):
+			kept, dataNext = append(kept, a), hasFormula
+		case dataNext && !hasArgument(e, "data") && r.isData(a):
+			r.data(a)
+			dataNext = false
+		default:
+			kept = append(kept, a)
+		}
+	}
+
+	if e.Args = kept; hasFormula {
+		e = withoutClusterTerm(gaussianAsLinear(e))
+	}
+
+	return e
+}
+
+// optionWords are names of arguments that someone may write without a value.
+var optionWords = Plus(SandwichArguments, "ties", "times", "failcode", "alpha", "lambda", "hidden", "rounds", "rate", "epochs", "seed", "m")
+
+// isData reports whether an argument without a name can be a data frame.
+func (r *rewriter) isData(e formula.Expr) bool {
+	return IsCall(e, "subset") || e.Kind == formula.Name && !slices.Contains(optionWords, e.Text) && r.dictionary.Find(e.Text) == nil
+}
+
+func hasArgument(e formula.Expr, name string) bool {
+	return slices.ContainsFunc(e.Args, func(a formula.Expr) bool { return isArgument(a) && a.Args[0].Text == name })
+}
+
+// named handles one named argument of a function, and returns the arguments that are kept.
+func (r *rewriter) named(function string, a formula.Expr, kept []formula.Expr) []formula.Expr {
+	name, value := a.Args[0].Text, a.Args[1]
+	values, neutral := neutralArguments[name]
+	if !neutral {
+		values, neutral = neutralArguments[function+"/"+name]
+	}
+
+	switch {
+	case name == "data":
+		r.data(value)
+	case name == "subset":
+		r.restrict(value)
+	case name == "offset" && len(kept) > 0 && isFormula(kept[0]):
+		term := formula.Expr{Kind: formula.Call, Text: "offset", At: a.Args[0].At, Args: []formula.Expr{value}}
+		kept[0] = Operator("~", kept[0].Args[0], Operator("+", kept[0].Args[1], term))
+	case name == "method" && function == "coxph":
+		return append(kept, argument("ties", value))
+	case !neutral:
+		return append(kept, a)
+	case values != nil && (value.Args != nil || !slices.Contains(values, value.Text)):
+		r.fail(a.Args[0], "%s = %s is not offered: only %[1]s = %[3]s is", name, Deparse(value), values[0])
+	}
+
+	return kept
+}
+
+// data accepts the name of a data frame, which stands for the hospitals' tables.
+func (r *rewriter) data(e formula.Expr) {
+	switch {
+	case IsCall(e, "subset") && len(e.Args) == 2 && e.Args[0].Kind == formula.Name:
+		r.restrict(e.Args[1])
+	case e.Kind != formula.Name:
+		r.fail(e, "data = %s is not offered: the data are the hospitals' tables, of which subset = chooses patients", Deparse(e))
+	}
+}
+
+func (r *rewriter) restrict(condition formula.Expr) {
+	if r.subset != nil {
+		condition = Operator("and", *r.subset, condition)
+	}
+	r.subset = &condition
+}
+
+// gaussianAsLinear turns a glm with the Gaussian family and the identity link, which is R's default, into lm.
+func gaussianAsLinear(e formula.Expr) formula.Expr {
+	if e.Text != "glm" {
+		return e
+	}
+
+	for i, a := range e.Args[1:] {
+		if isArgument(a) && a.Args[0].Text != "family" {
+			continue
+		}
+		if isArgument(a) {
+			a = a.Args[1]
+		}
+
+		otherLink := a.Find(func(part formula.Expr) bool {
+			return !slices.Contains([]string{"gaussian", "=", "link", "identity"}, part.Text)
+		})
+		if otherLink != nil {
+			return e
+		}
+		e.Args = slices.Delete(e.Args, 1+i, 2+i)
+		break
+	}
+
+	e.Text = "lm"
+	return e
+}
+
+// withoutClusterTerm turns the term + cluster(id) into the argument cluster = id.
+func withoutClusterTerm(e formula.Expr) formula.Expr {
+	right := e.Args[0].Args[1].Replace(func(term formula.Expr) formula.Expr {
+		if !IsCall(term, "cluster") || len(term.Args) != 1 {
+			return term
+		}
+		e.Args = append(e.Args, argument("cluster", term.Args[0]))
+		return formula.Expr{Kind: formula.Number, Text: "1", At: term.At}
+	})
+	e.Args[0].Args = []formula.Expr{e.Args[0].Args[0], right}
+
+	return e
+}
+
+// BindArguments matches the arguments of a call with the names of its parameters, by name and then by position, as R does.
+func BindArguments(e formula.Expr, parameters ...string) (map[string]formula.Expr, error) {
+	bound := map[string]formula.Expr{}
+	var positional []formula.Expr
+	for _, a := range e.Args {
+		switch {
+		case !isArgument(a):
+			positional = append(positional, a)
+		case !slices.Contains(parameters, a.Args[0].Text):
+			return nil, a.Args[0].Unknown("argument of "+e.Text, parameters)
+		default:
+			bound[a.Args[0].Text] = a.Args[1]
+		}
+	}
+
+	for _, name := range parameters {
+		if _, named := bound[name]; !named && len(positional) > 0 {
+			bound[name], positional = positional[0], positional[1:]
+		}
+	}
+
+	if len(positional) > 0 {
+		return nil, positional[0].Errorf("%s does not belong into %s(…)", Deparse(positional[0]), e.Text)
+	}
+	if _, ok := bound[parameters[0]]; !ok {
+		return nil, e.Errorf("%s(…) needs a variable", e.Text)
+	}
+
+	return bound, nil
+}
+
+// SandwichArguments are those that regressions have in common.
+var SandwichArguments = []string{"robust", "cluster", "weights"}
+
+// checkIdentifiers refuses an identifier anywhere but in cluster = id and (1 | id). Its serial numbers mean nothing, and a condition on
+// them would single out a patient.
+func checkIdentifiers(e formula.Expr, d *table.Dictionary) error {
+	if e.Kind == formula.Name {
+		if v := d.Find(e.Text); v != nil && v.Identifier {
+			return e.Errorf("%s is an identifier, which only groups rows: write cluster = %[1]s or (1 | %[1]s), or leave it out", v.Name)
+		}
+		return nil
+	}
+
+	arguments := e.Args
+	if e.Kind == formula.Operator && len(arguments) == 2 {
+		left, right := arguments[0], arguments[1]
+		groups := e.Text == "=" && left.Text == OptionCluster || e.Text == "|" && left.Kind == formula.Number
+		switch {
+		case groups && right.Kind == formula.Name:
+			return nil
+		case e.Text == "=": // the name of an argument is no variable
+			arguments = arguments[1:]
+		}
+	}
+
+	for _, argument := range arguments {
+		if err := checkIdentifiers(argument, d); err != nil {
+			return err
+		}
+	}
+	return nil
+}

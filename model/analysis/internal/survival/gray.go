@@ -1,0 +1,129 @@
+package survival
+
+import "consilium/model/analysis/internal/num"
+
+// Gray's test says whether groups differ in the cumulative incidence of a cause, where other causes can come first (Gray 1988,
+// Annals of Statistics 16, 1141). At risk are patients without an event. Those with another event stay at risk as long as they
+// would still be observed. It is a log-rank test on these, and adds up over strata.
+
+// gray returns the sums of a cause, from a life table by group.
+func gray(moments []TimePoint, groups, cause int) logRankSums {
+	v := newGrayVariance(groups)
+	sums, incidence := newLogRank(groups), 0.                          // of the cause in all groups, if they do not differ
+	surviving, own := make([]float64, groups), make([]float64, groups) // before each time: without any event, and with this one
+	for g := range surviving {
+		surviving[g] = 1
+	}
+	for _, m := range moments {
+		var happened, weight, subdistribution float64
+		for g := range groups {
+			if m.atRisk[g] > 0 {
+				happened += m.Ended[g][cause]
+				weight += m.atRisk[g] / surviving[g]
+				subdistribution += m.atRisk[g] * (1 - own[g]) / surviving[g]
+			}
+		}
+		if weight == 0 {
+			break
+		}
+		for g := 1; g < groups; g++ {
+			if m.atRisk[g] > 0 {
+				sums.difference[g-1] += m.Ended[g][cause] - happened*m.atRisk[g]*(1-own[g])/surviving[g]/subdistribution
+			}
+		}
+		next := incidence + happened/weight
+		v.pass(m, cause, surviving, happened, weight, incidence, next)
+		for g := range groups {
+			if m.atRisk[g] > 0 {
+				own[g] += surviving[g] * m.Ended[g][cause] / m.atRisk[g]
+				surviving[g] *= 1 - m.events(g)/m.atRisk[g]
+			}
+		}
+		incidence = next
+	}
+	sums.covariance = v.covariance()
+	return sums
+}
+
+// grayVariance computes that of the score, by the counts of each group. What a patient adds depends on the cause's incidence
+// after him, so some sums wait for the end.
+type grayVariance struct {
+	groups int
+	later  [][]float64 // how a change of the incidence moves each score, by the group that changes
+	sum    [][]float64
+	beside [][]float64
+	own    []float64
+}
+
+func newGrayVariance(groups int) *grayVariance {
+	square := func() (rows [][]float64) {
+		for range groups {
+			rows = append(rows, make([]float64, groups))
+		}
+		return rows
+	}
+	return &grayVariance{groups, square(), square(), square(), make([]float64, groups)}
+}
+
+// pass goes past a time. survival is that of each group before it, and before is the incidence of all.
+func (v *grayVariance) pass(m TimePoint, cause int, surviving []float64, happened, weight, before, after float64) {
+	moves := make([][]float64, v.groups) // of each score, by one event in a group
+	for i := range moves {
+		moves[i] = make([]float64, v.groups)
+		for k := range v.groups {
+			if m.atRisk[i] > 0 && m.atRisk[k] > 0 {
+				share := m.atRisk[k] / surviving[k] / weight
+				moves[i][k] = m.atRisk[i] / surviving[i] * (num.Indicator(i == k) - share)
+				v.later[i][k] += moves[i][k] * happened / (weight * (1 - before))
+			}
+		}
+	}
+	for k := range v.groups {
+		if m.atRisk[k] == 0 {
+			continue
+		}
+		left := surviving[k] * (1 - m.events(k)/m.atRisk[k])
+		if happened > 0 {
+			stays, spread := 1., surviving[k]*happened/(weight*m.atRisk[k])
+			if left > 0 {
+				stays = 1 - (1-after)/left
+			}
+			if happened > 1 {
+				spread *= 1 - (happened-1)/(weight*surviving[k]-1)
+			}
+			v.add(k, stays, spread, func(i int) float64 { return moves[i][k] })
+		}
+		if others := m.events(k) - m.Ended[k][cause]; others > 0 && left > 0 {
+			spread := surviving[k] * surviving[k] * others / (m.atRisk[k] * m.atRisk[k])
+			if others > 1 {
+				spread *= 1 - (others-1)/(m.atRisk[k]-1)
+			}
+			v.add(k, (1-after)/left, spread, func(int) float64 { return 0 })
+		}
+	}
+}
+
+func (v *grayVariance) add(k int, stays, spread float64, moves func(group int) float64) {
+	v.own[k] += stays * stays * spread
+	for i := range v.groups {
+		a := moves(i) - stays*v.later[i][k]
+		v.beside[i][k] += a * stays * spread
+		for j := range v.groups {
+			v.sum[i][j] += a * (moves(j) - stays*v.later[j][k]) * spread
+		}
+	}
+}
+
+// covariance returns that of all groups but the first, as the upper triangle.
+func (v *grayVariance) covariance() (triangle []float64) {
+	for i := 1; i < v.groups; i++ {
+		for j := i; j < v.groups; j++ {
+			x := v.sum[i][j]
+			for k := range v.groups {
+				x += v.later[i][k]*v.later[j][k]*v.own[k] + v.later[i][k]*v.beside[j][k] + v.later[j][k]*v.beside[i][k]
+			}
+			triangle = append(triangle, x)
+		}
+	}
+	return triangle
+}

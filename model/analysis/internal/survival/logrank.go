@@ -1,0 +1,63 @@
+package survival
+
+import (
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/analysis/result"
+	"consilium/model/cholesky"
+)
+
+// logRankSums are a group's events less those expected if groups did not differ, with their covariances. They leave out the
+// first group, which follows from the others (Mantel 1966, Cancer Chemotherapy Reports 50, 163). Over strata they add up.
+type logRankSums struct {
+	difference []float64
+	covariance []float64 // upper triangle
+}
+
+func newLogRank(groups int) logRankSums {
+	return logRankSums{make([]float64, groups-1), make([]float64, cholesky.TriangleLength(groups-1))}
+}
+
+func logRankOf(values []float64, groups int) logRankSums {
+	return logRankSums{values[1:groups], values[groups:]}
+}
+
+func (l logRankSums) length() int { return len(l.values()) }
+
+// values begin with a 0, because a sum has at least one number.
+func (l logRankSums) values() []float64 {
+	return append(append([]float64{0}, l.difference...), l.covariance...)
+}
+
+func logRank(moments []TimePoint, groups int) logRankSums {
+	l := newLogRank(groups)
+	for _, m := range moments {
+		var events, risk float64
+		for g := range groups {
+			events += m.events(g)
+			risk += m.atRisk[g]
+		}
+		if events == 0 {
+			continue
+		}
+		spread := 0.0
+		if risk > 1 {
+			spread = events * (risk - events) / (risk - 1)
+		}
+		for g := 1; g < groups; g++ {
+			share := m.atRisk[g] / risk
+			l.difference[g-1] += m.events(g) - events*share
+			l.covariance[cholesky.Triangle(groups-1, g-1, g-1)] += spread * share
+			for h := g; h < groups; h++ {
+				l.covariance[cholesky.Triangle(groups-1, g-1, h-1)] -= spread * share * m.atRisk[h] / risk
+			}
+		}
+	}
+	return l
+}
+
+// test leaves out groups without patients at risk.
+func (l logRankSums) test() *result.Test {
+	c := fit.Factorise(l.covariance, len(l.difference))
+	u := c.Forward(l.difference)
+	return fit.ChiSquared(cholesky.Dot(u, u), len(l.difference)-len(c.Dependent))
+}

@@ -1,0 +1,169 @@
+package survival
+
+import (
+	"math"
+	"slices"
+
+	"consilium/model/analysis/internal/rcall"
+	"consilium/model/formula"
+	"consilium/model/table"
+)
+
+// Outcome is how long patients were observed, and how that ended: Surv(time, event), or Surv(from, to, event) of patients who
+// came later.
+type Outcome struct {
+	Entry *table.Variable // nil: all were
+	Exit  *table.Variable
+	Event *table.Variable
+}
+
+// ReadSurv reads Surv(…) of one event.
+func ReadSurv(c rcall.Call, e formula.Expr) (Outcome, error) {
+	l, err := ReadCauses(c, e)
+	if err == nil && l.CauseNames() != nil {
+		last := e.Args[len(e.Args)-1]
+		err = last.Errorf("%s has several causes, and here is one needed, as in %[1]s == %q", last, l.Event.Levels[1])
+	}
+	return l, err
+}
+
+// ReadCauses reads Surv(…), in which the event can have several causes.
+func ReadCauses(c rcall.Call, e formula.Expr) (l Outcome, err error) {
+	if e.Kind != formula.Call || e.Text != "Surv" || len(e.Args) != 2 && len(e.Args) != 3 {
+		return l, e.Errorf("here stands how long patients were observed and whether it happened, as in Surv(days, died)")
+	}
+	if e, err = positionalSurv(e); err != nil {
+		return l, err
+	}
+
+	ends := e.Args[:len(e.Args)-1]
+	times := make([]*table.Variable, len(ends))
+	for i, a := range ends {
+		if times[i], err = c.Numeric(a); err != nil {
+			return l, err
+		}
+		if d := c.FindDerived(times[i].Name); d != nil && d.Range[0] < 0 && d.Range[1] > 0 {
+			d.Range[0] = 0 // a negative difference of two times is missing
+		}
+		if times[i].Range[0] < 0 {
+			return l, a.Errorf("%s can be negative in the dictionary; a time begins at 0", times[i].Name)
+		}
+	}
+	if l.Exit = times[len(times)-1]; len(times) == 2 {
+		l.Entry = times[0]
+	}
+	last := e.Args[len(ends)]
+	if last.Kind != formula.Operator {
+		v, err := c.Variable(last)
+		switch {
+		case err != nil:
+			return l, err
+		case len(v.Levels) > 2:
+			l.Event = v
+			return l, c.CheckOrder(last, v, "the first one has to be censoring")
+		case v.Levels == nil && v.Range == [2]float64{1, 2} && v.Step == 1: // R's other coding
+			last = rcall.Operator("==", last, rcall.NumberExpr(2, last.At))
+		}
+	}
+
+	l.Event, err = c.Event(last)
+	return l, err
+}
+
+// positionalSurv puts the named arguments of Surv(time = …, event = …) in their places.
+func positionalSurv(e formula.Expr) (formula.Expr, error) {
+	parameters := []string{"time", "time2", "event"}
+	args, err := rcall.BindArguments(e, parameters...)
+
+	e.Args = nil
+	for _, name := range parameters {
+		if a, ok := args[name]; ok {
+			e.Args = append(e.Args, a)
+		}
+	}
+	if err == nil && len(e.Args) < 2 {
+		err = e.Errorf("Surv needs a time and an event, as in Surv(days, died)")
+	}
+
+	return e, err
+}
+
+// CauseNames returns those of the event, or nil if there is only one. The first level of several is none.
+func (l Outcome) CauseNames() []string {
+	if len(l.Event.Levels) < 3 {
+		return nil
+	}
+	return l.Event.Levels[1:]
+}
+
+// Variables names all that it is made of.
+func (l Outcome) Variables() []string {
+	names := []string{l.Exit.Name, l.Event.Name}
+	if l.Entry != nil {
+		names = append(names, l.Entry.Name)
+	}
+	return names
+}
+
+// Invalid returns ends that do not come after the beginning. R leaves out such patients, too.
+func (l Outcome) Invalid() map[string]func(rows *table.Table, row int) bool {
+	if l.Entry == nil {
+		return nil
+	}
+	return map[string]func(rows *table.Table, row int) bool{l.Exit.Name: func(rows *table.Table, row int) bool {
+		return rows.Columns[l.Exit.Name][row] <= rows.Columns[l.Entry.Name][row]
+	}}
+}
+
+// endings returns in how many ways an observation can end: without an event, and with each cause.
+func (l Outcome) endings() int { return max(2, len(l.Event.Levels)) }
+
+// ended returns how a patient's observation ended, which is 0 without an event.
+func (l Outcome) ended(rows *table.Table, row int) int {
+	return int(rows.Columns[l.Event.Name][row])
+}
+
+// begins returns when it began.
+func (l Outcome) begins(rows *table.Table, row int) float64 {
+	if l.Entry == nil {
+		return 0
+	}
+	return rows.Columns[l.Entry.Name][row]
+}
+
+// NelsonAalen returns the cumulative hazard of this hospital at the end of each patient's observation (Nelson, Aalen).
+func (l Outcome) NelsonAalen(rows *table.Table) []float64 {
+	ends, begins := rows.Columns[l.Exit.Name], make([]float64, rows.Rows)
+	for i := range begins {
+		begins[i] = math.Inf(-1)
+	}
+	if l.Entry != nil {
+		begins = rows.Columns[l.Entry.Name]
+	}
+	to, from := slices.Sorted(slices.Values(ends)), slices.Sorted(slices.Values(begins))
+	var events, sums []float64 // times, and the hazard until then
+	for i, happened := range rows.Columns[l.Event.Name] {
+		if happened == 1 {
+			events = append(events, ends[i])
+		}
+	}
+	slices.Sort(events)
+	hazard := 0.
+	for _, time := range events {
+		ended, _ := slices.BinarySearch(to, time)
+		begun, _ := slices.BinarySearch(from, time)
+		hazard += 1 / float64(begun-ended)
+		sums = append(sums, hazard)
+	}
+	until := func(time float64) float64 {
+		if n, _ := slices.BinarySearch(events, math.Nextafter(time, math.Inf(1))); n > 0 {
+			return sums[n-1]
+		}
+		return 0
+	}
+	hazards := make([]float64, rows.Rows)
+	for i := range hazards {
+		hazards[i] = until(ends[i]) - until(begins[i])
+	}
+	return hazards
+}

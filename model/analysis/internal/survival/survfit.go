@@ -1,0 +1,233 @@
+package survival
+
+import (
+	"slices"
+
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/rcall"
+	"consilium/model/analysis/result"
+	"consilium/model/formula"
+	"consilium/model/table"
+)
+
+// Curves is Kaplan and Meier's estimate (1958, Journal of the American Statistical Association 53, 457) from the number of
+// patients with and without the event at each time. With several causes it is the cumulative incidence of each. Groups are
+// compared by each hospital's own expected events, so the test is exact where the times of the curve are not.
+type Curves struct {
+	LifeTable
+	layers int             // further strata, or 0: the groups of the table are each compared group in each of them
+	labels []string        // of the groups
+	Strata bool            // groups are compared within hospitals only
+	Times  []result.Number // at which the answer evaluates the curves
+}
+
+var SurvfitKind = rcall.Kind{
+	Name:     "survfit",
+	Examples: []string{"survfit(Surv(days, died) ~ arm)"},
+	Answers: "Kaplan–Meier curves, medians, log-rank tests, also stratified; survival at `times = c(365, 1826)`. With " +
+		"competing risks (the first level is censoring): cumulative incidence and Gray's test",
+	InR:     "`survfit`, `survdiff`, `cuminc`",
+	Exact:   "tests stratified by hospital",
+	Near:    "curves, medians and the unstratified Gray's test, from intervals of time",
+	Refused: "a group has fewer than 10 patients",
+	Title:   "Patients without {outcome} over time",
+	Results: []string{"how many patients are without the event after some time"},
+	Read:    survfit,
+	Modes: rcall.Modes{
+		rcall.ModeSums:         {rcall.OptionHospitalStrata, rcall.OptionStrata},
+		rcall.ModeNoise:        nil,
+		rcall.ModeCoefficients: {rcall.OptionHospitalStrata},
+		rcall.ModeAnswer:       {rcall.OptionHospitalStrata},
+	},
+}
+
+// survfit reads survfit(Surv(time, event) ~ group).
+func survfit(c rcall.Call) (*engine.Spec, error) {
+	left, right, err := c.Formula("survfit(Surv(days, died) ~ arm)", "times")
+	if err != nil {
+		return nil, err
+	}
+	s := Curves{LifeTable: LifeTable{Exact: c.Exact}}
+	if s.Outcome, err = ReadCauses(c, left); err != nil {
+		return nil, err
+	}
+	if s.Entry != nil {
+		return nil, left.Errorf("Surv(from, to, event) is for coxph, and survfit takes Surv(%s, %s)", s.Exit.Name, s.Event.Name)
+	}
+	if s.Times, err = readTimes(c, s.Exit); err != nil {
+		return nil, err
+	}
+	var layers, groups []*table.Variable
+	needs := s.Outcome.Variables()
+	for _, e := range rcall.Summands(right) {
+		strata, within, err := c.Strata(e)
+		switch {
+		case err != nil:
+			return nil, err
+		case strata || within != nil:
+			s.Strata, layers = s.Strata || strata, append(layers, within...)
+		case e.Kind == formula.Number && e.Text == "1":
+		default:
+			v, err := c.Category(e)
+			if err != nil {
+				return nil, err
+			}
+			needs, groups = engine.Union(needs, []string{v.Name}), append(groups, v)
+		}
+	}
+
+	for _, v := range layers {
+		s.layers, needs = max(1, s.layers)*len(v.Levels), engine.Union(needs, []string{v.Name})
+	}
+	groups = append(layers, groups...)
+
+	var cells []engine.Group
+	if groups != nil {
+		if s.By, err = c.Crossing(groups); err != nil {
+			return nil, err
+		}
+		needs, s.labels = engine.Union(needs, []string{s.By.Name}), c.GroupLabels(s.By)
+	}
+	if len(groups) > 1 {
+		s.labels, cells = s.By.Levels, engine.CrossedGroups(groups...)
+	}
+
+	if s.Exact && !s.IsDiscrete() {
+		return nil, left.Errorf("%s needs a step in the dictionary, such as 1 for days, of which its range has at most %d", s.Exit.Name,
+			maxCells)
+	}
+	return &engine.Spec{Needs: needs, Groups: cells, Invalid: s.Outcome.Invalid(), Method: s}, nil
+}
+
+// readTimes reads times = c(…), in ascending order.
+func readTimes(c rcall.Call, of *table.Variable) (times []result.Number, err error) {
+	o := rcall.Options{Call: c, Example: "survfit(Surv(days, died) ~ arm, times = c(365, 730))"}
+	for _, time := range o.Numbers("times", 0, of.Range[1], 0) {
+		times = append(times, result.Number(time))
+	}
+	if len(times) > maxTimes {
+		o.Fail(c.Expr, "%d times, at most %d: the answer has the whole curve, too", len(times), maxTimes)
+	}
+
+	slices.Sort(times)
+	return slices.Compact(times), o.Err
+}
+
+// compared returns how many groups a test compares.
+func (s Curves) compared() int { return s.Groups() / max(1, s.layers) }
+
+// tests compares the groups within each stratum: by the log-rank test, or by Gray's for each cause.
+func (s Curves) tests(moments []TimePoint) (list []logRankSums) {
+	n := s.compared()
+	for cause := range max(1, len(s.CauseNames())) {
+		sums := newLogRank(n).values()
+		for first := 0; first < s.Groups(); first += n {
+			own := make([]TimePoint, len(moments))
+			for i, m := range moments {
+				own[i] = TimePoint{m.Time, m.atRisk[first : first+n], m.Entered[first : first+n], m.Ended[first : first+n]}
+			}
+
+			test := logRank
+			if s.CauseNames() != nil {
+				test = func(moments []TimePoint, groups int) logRankSums { return gray(moments, groups, 1+cause) }
+			}
+			for i, x := range test(own, n).values() {
+				sums[i] += x
+			}
+		}
+		list = append(list, logRankOf(sums, n))
+	}
+
+	return list
+}
+
+// within reads the tests again from their sums over hospitals.
+func (s Curves) within(sums []float64) (list []logRankSums) {
+	for length := newLogRank(s.compared()).length(); len(sums) > 0; sums = sums[length:] {
+		list = append(list, logRankOf(sums[:length], s.compared()))
+	}
+	return list
+}
+
+// Step sums the tests within hospitals, and then the life table, whose intervals depend on the number of patients.
+func (s Curves) Step(state engine.State) engine.Step {
+	if state[keyLogRank] != nil {
+		return s.LifeTable.Step(state)
+	}
+
+	length := max(1, len(s.CauseNames())) * newLogRank(s.compared()).length()
+	return engine.Store(keyLogRank, length, func(rows *table.Table) (part []float64) {
+		for _, t := range s.tests(s.ofHospital(rows)) {
+			part = append(part, t.values()...)
+		}
+		return part
+	})
+}
+
+func (s Curves) Reveals() string {
+	if s.Exact {
+		return "For each day and group: how many patients had the event."
+	}
+	return "For each group: how many patients had the event, in steps of 30 or 90 days. Steps with fewer than 10 patients are joined."
+}
+
+// maxTimes limits the times that survfit(…, times = c(…)) may ask for.
+const maxTimes = 50
+
+// Result returns a curve for each group and cause, medians, and whether groups differ.
+func (s Curves) Result(state engine.State) result.Answer {
+	a := result.Answer{Glance: map[string]result.Number{"nobs": result.Number(state.Scalar(engine.KeyRows))}, Intervals: !s.Exact}
+	moments, events := s.Pooled(state), 0.
+	if s.CauseNames() != nil {
+		a.Events = map[string]result.Count{}
+	}
+	for g := range s.Groups() {
+		strata := "all"
+		if s.By != nil {
+			strata = s.labels[g]
+		}
+		table := s.Periods(moments, g)
+		if len(table) == 0 {
+			continue
+		}
+		curve := result.Curves(strata, s.CauseNames(), table)
+		if a.Curve = append(a.Curve, curve...); s.CauseNames() == nil {
+			a.Median = append(a.Median, result.MedianOf(strata, curve, a.Intervals))
+		}
+		group := result.GroupSize{Strata: strata, N: result.Count(table[0].AtRisk)}
+		for _, t := range table {
+			events, group.Events = events+t.Events(), group.Events+result.Count(t.Events())
+			for c, cause := range s.CauseNames() {
+				a.Events[cause] += result.Count(t.Ended[1+c])
+			}
+		}
+		a.Groups = append(a.Groups, group)
+	}
+	a.Glance["nevent"] = result.Number(events)
+	if s.compared() > 1 {
+		s.compare(&a, state, moments)
+	}
+
+	a.Times, a.Summary = s.Times, a.CurveAt(s.Times)
+	return a
+}
+
+// compare adds the tests: within hospitals, and of all patients together where their curves are known.
+func (s Curves) compare(a *result.Answer, state engine.State, moments []TimePoint) {
+	within, together := s.within(state[keyLogRank]), s.tests(moments)
+	if s.Strata {
+		a.Note = "The test compares patients within hospitals. The curves are of all hospitals together."
+	}
+	if s.CauseNames() == nil {
+		if a.LogRankStrata = within[0].test(); s.Exact && !s.Strata {
+			a.LogRank = together[0].test()
+		}
+		return
+	}
+	for c, cause := range s.CauseNames() {
+		a.GrayStrata = append(a.GrayStrata, result.CauseTest{Cause: cause, Test: *within[c].test()})
+		if !s.Strata {
+			a.Gray = append(a.Gray, result.CauseTest{Cause: cause, Test: *together[c].test()})
+		}
+	}
+}

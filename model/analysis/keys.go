@@ -1,0 +1,8 @@
+package analysis
+
+// Keys of the state. Their texts are stored with every study, so they never change.
+const (
+	keyMissing = "missing" // patients in whom each required variable is missing
+	keyFlow    = "flow"    // see flowPart
+	keyFew     = "few"     // 1 for each group that the check on shares found too small
+)

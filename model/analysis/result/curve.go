@@ -1,0 +1,148 @@
+package result
+
+import (
+	"math"
+
+	"consilium/model/analysis/internal/num"
+)
+
+// point returns a point of a curve. The 95 % interval is symmetric on the scale of logarithms, as R's.
+func (t Period) point(cause int, share, stdError float64) Point {
+	factor := math.Exp(num.Z95 * stdError / share)
+	return Point{
+		Time:     Number(num.Tidy(t.Time)),
+		Risk:     Count(t.AtRisk),
+		Event:    Count(t.Ended[1+cause]),
+		Censor:   Count(t.Ended[0]),
+		Estimate: Number(share),
+		StdError: Number(stdError),
+		ConfLow:  Number(share / factor),
+		ConfHigh: Number(min(1, share*factor)),
+	}
+}
+
+// Period is a time of one group's life table.
+type Period struct {
+	Time    float64
+	AtRisk  float64   // are there just before
+	Exposed float64   // could have had an event then
+	Ended   []float64 // were last seen: without an event, and with each cause
+}
+
+func (t Period) Events() float64 { return num.Sum(t.Ended[1:]) }
+
+// Curves returns those of a group: of survival, or of the incidence of each cause.
+func Curves(strata string, causes []string, table []Period) (points []Point) {
+	if causes == nil {
+		return kaplanMeier(strata, table)
+	}
+	for c, curve := range incidence(table, len(causes)) {
+		for _, p := range curve {
+			p.Strata, p.Cause = strata, causes[c]
+			points = append(points, p)
+		}
+	}
+	return points
+}
+
+// kaplanMeier returns the product of the shares that survive each time, with Greenwood's variance. The 95 % interval is
+// symmetric on the scale of logarithms, as R's.
+func kaplanMeier(strata string, table []Period) (curve []Point) {
+	share, variance := 1., 0. // that of its logarithm
+	for _, t := range table {
+		events := t.Events()
+		share *= 1 - events/t.Exposed
+		variance += events / (t.Exposed * (t.Exposed - events))
+		spread := math.Sqrt(variance)
+		curve = append(curve, Point{
+			Strata:   strata,
+			Time:     Number(num.Tidy(t.Time)),
+			Risk:     Count(t.AtRisk),
+			Event:    Count(events),
+			Censor:   Count(t.Ended[0]),
+			Estimate: Number(share),
+			StdError: Number(share * spread),
+			ConfLow:  Number(share * math.Exp(-num.Z95*spread)),
+			ConfHigh: Number(min(1, share*math.Exp(num.Z95*spread))),
+		})
+	}
+	return curve
+}
+
+// Where observation can end by several causes, a curve shows the share of patients who have had one of them: the cumulative
+// incidence (Aalen, Johansen 1978, Scandinavian Journal of Statistics 5, 141). Its error is the infinitesimal jackknife's, as
+// R's: by how much each patient moves it.
+
+// incidence returns a curve for each cause.
+func incidence(table []Period, causes int) (curves [][]Point) {
+	curves = make([][]Point, causes)
+	surviving, moved := 1., 0. // without any event, and how much a patient who is still there moves that
+	share, there := make([]float64, causes), make([]float64, causes)
+	gone := make([][3]float64, causes) // who has left moves it by a + b·share from then on: sums of a², 2ab and b²
+	for _, t := range table {
+		hazard, one := num.Sum(t.Ended[1:])/t.Exposed, surviving/t.Exposed
+		for c := range causes {
+			own := t.Ended[1+c] / t.Exposed
+			share[c] += surviving * own
+			there[c] += (moved - one) * own
+		}
+		surviving, moved = surviving*(1-hazard), moved*(1-hazard)+one*hazard
+		left := t.AtRisk
+		for ending, patients := range t.Ended {
+			left -= patients
+			b := moved
+			if ending > 0 {
+				b -= one
+			}
+			if b /= surviving; surviving <= 0 {
+				b = 0
+			}
+			for c := range causes {
+				a := there[c] - b*share[c]
+				if ending == 1+c {
+					a += one
+				}
+				gone[c] = [3]float64{gone[c][0] + patients*a*a, gone[c][1] + 2*patients*a*b, gone[c][2] + patients*b*b}
+			}
+		}
+		for c, g := range gone {
+			square := g[0] + g[1]*share[c] + g[2]*share[c]*share[c] + left*there[c]*there[c]
+			curves[c] = append(curves[c], t.point(c, share[c], math.Sqrt(max(0, square))))
+		}
+	}
+	return curves
+}
+
+func MedianOf(strata string, curve []Point, intervals bool) Median {
+	when := func(height func(Point) Number) Number { return half(curve, intervals, height) }
+	return Median{strata, when(func(p Point) Number { return p.Estimate }), when(func(p Point) Number { return p.ConfLow }),
+		when(func(p Point) Number { return p.ConfHigh })}
+}
+
+// half returns when a curve falls to one half. If it stays there exactly, that is the middle of that time. In wide intervals it
+// is taken to fall evenly.
+func half(curve []Point, intervals bool, height func(Point) Number) Number {
+	const rounding = 1e-8
+	before, at := Number(1), Number(0)
+	for i, p := range curve {
+		h := height(p)
+		switch {
+		case h != h: // without patients at risk there is no interval
+			continue
+		case h > 0.5+rounding:
+			before, at = h, p.Time
+			continue
+		case intervals && h < before:
+			return at + (p.Time-at)*(before-0.5)/(before-h)
+		case h >= 0.5-rounding:
+			for _, later := range curve[i:] {
+				if height(later) < 0.5-rounding {
+					return (p.Time + later.Time) / 2
+				}
+			}
+			return (p.Time + curve[len(curve)-1].Time) / 2
+		}
+		return p.Time
+	}
+	return undefined
+}

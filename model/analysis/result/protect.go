@@ -1,0 +1,201 @@
+package result
+
+import (
+	"math"
+	"slices"
+)
+
+// Protected returns the answer as readers see it. Counts below 5 are hidden, with others from which they would follow. That
+// protects patients from readers, and not from the hospitals that took part: these have seen the totals.
+func (a Answer) Protected() Answer {
+	if a.Rows != nil {
+		rows := *a.Rows
+		rows.Hides, rows.Flow, a.Rows = true, rows.Flow.protected(), &rows
+	}
+	if hide(a.Counts) {
+		a = a.withoutCells()
+	}
+	a.Table = slices.Clone(a.Table)
+	for from := 0; from < len(a.Table); {
+		to := from + 1
+		for to < len(a.Table) && a.Table[to].Variable == a.Table[from].Variable {
+			to++
+		}
+		protectVariable(a.Table[from:to])
+		from = to
+	}
+	a.Balance = slices.DeleteFunc(slices.Clone(a.Balance), func(b Balance) bool { // shares would give hidden counts away
+		return slices.ContainsFunc(a.Table, func(c Cell) bool { return c.Variable == b.Variable && c.N < 0 })
+	})
+	a.Calibration, a.Events = protectedBins(a.Calibration), nil // they follow from the curves that are shown
+	if i := a.Imputation; i != nil {
+		a.Imputation = &Imputation{i.M, i.Complete, map[string]Count{}}
+		for name, n := range i.Filled {
+			if a.Filled[name] = n.protected(); a.Filled[name] == Small {
+				a.Complete = Withheld // all patients minus the complete ones would give the count away
+			}
+		}
+	}
+	if a.Intervals {
+		return a.withoutSmallSteps().summarised()
+	}
+	a.Curve = slices.Clone(a.Curve)
+	for i := range a.Curve {
+		p := &a.Curve[i]
+		p.Risk, p.Event, p.Censor = p.Risk.protected(), p.Event.protected(), p.Censor.protected()
+	}
+	a.Groups = protectedGroups(a.Groups, nil)
+	return a.summarised()
+}
+
+// withoutCells returns a table with hidden cells. These would follow from a statistic or an odds ratio, but not from a
+// probability of two digits.
+func (a Answer) withoutCells() Answer {
+	a.Counts, a.Expected, a.OddsRatio = hidden(a.Counts), nil, nil
+	glance := map[string]Number{}
+	for _, name := range []string{"nobs", "parameter"} {
+		if x, ok := a.Glance[name]; ok {
+			glance[name] = x
+		}
+	}
+	if p, ok := a.Glance["p.value"]; ok {
+		glance["p.value"] = twoDigits(p)
+	}
+	if a.Glance = glance; a.Fisher != nil {
+		a.Fisher = &OddsRatio{Estimate: undefined, Conf: []Number{undefined, undefined}, PValue: twoDigits(a.Fisher.PValue)}
+	}
+	return a
+}
+
+func twoDigits(x Number) Number {
+	if !(x > 0) {
+		return x
+	}
+	unit := math.Pow(10, math.Floor(math.Log10(float64(x)))-1)
+	return Number(math.Round(float64(x)/unit) * unit)
+}
+
+// protected hides a count between 1 and 4.
+func (n Count) protected() Count {
+	if n > 0 && n < MinCount {
+		return Small
+	}
+	return n
+}
+
+// isSmall reports whether a count is known to be below 5. One that is withheld for another reason may be of any size.
+func (n Count) isSmall() bool { return n < MinCount && n != Withheld }
+
+// protectVariable hides the figures of a variable of Table 1. The levels of a category are the rows of a crosstab with the
+// groups, whose last column is all patients.
+func protectVariable(cells []Cell) {
+	protectMissing(cells)
+	for i := range cells {
+		c := &cells[i]
+		if c.Level != "" {
+			continue
+		}
+		if c.N.isSmall() {
+			*c = Cell{
+				Variable: c.Variable,
+				Group:    c.Group,
+				N:        Small,
+				Missing:  c.Missing,
+			}
+		} else if c.Missing < 0 {
+			c.N = Withheld
+		}
+	}
+	if cells[0].Level == "" {
+		return
+	}
+	columns := 0
+	for columns < len(cells) && cells[columns].Level == cells[0].Level {
+		columns++
+	}
+	var counts [][]Count
+	for from := 0; from < len(cells); from += columns {
+		row := make([]Count, columns)
+		for j := range row {
+			row[j] = cells[from+j].N
+		}
+		counts = append(counts, row)
+	}
+	for i, row := range hidden(counts) {
+		for j, n := range row {
+			if c := &cells[i*columns+j]; n < 0 {
+				c.N, c.Percent = n, nil
+			}
+		}
+	}
+}
+
+// protectMissing hides in how few patients of a group a variable is missing. The groups add up to all patients.
+func protectMissing(cells []Cell) {
+	columns := 0
+	for columns < len(cells) && cells[columns].Level == cells[0].Level {
+		columns++
+	}
+	var some []*Count
+	for i := range cells[:columns] {
+		if c := &cells[i]; c.Missing > 0 {
+			c.Missing = c.Missing.protected()
+			some = append(some, &c.Missing)
+		}
+	}
+	complement(len(some), func(i int) *Count { return some[i] })
+	for i := range cells {
+		cells[i].Missing = cells[i%columns].Missing
+	}
+}
+
+func hide(counts [][]Count) bool {
+	return slices.ContainsFunc(counts, func(row []Count) bool {
+		return slices.ContainsFunc(row, func(n Count) bool { return n < MinCount })
+	})
+}
+
+// hidden hides each count below 5, and the next smallest of its row and column, so that it does not follow from their sums.
+func hidden(counts [][]Count) [][]Count {
+	shown := make([][]Count, len(counts))
+	for i, row := range counts {
+		shown[i] = slices.Clone(row)
+		for j, n := range row {
+			if n.isSmall() {
+				shown[i][j] = Small
+			}
+		}
+	}
+	for again := true; again; {
+		again = false
+		for i := range shown {
+			again = complement(len(shown[i]), func(j int) *Count { return &shown[i][j] }) || again
+		}
+		for j := range shown[0] {
+			again = complement(len(shown), func(i int) *Count { return &shown[i][j] }) || again
+		}
+	}
+	return shown
+}
+
+// complement hides the smallest count that readers see where only one is hidden.
+func complement(n int, at func(int) *Count) bool {
+	gone, least := 0, Count(math.Inf(1))
+	for i := range n {
+		if c := *at(i); c < 0 {
+			gone++
+		} else {
+			least = min(least, c)
+		}
+	}
+	if gone != 1 || math.IsInf(float64(least), 1) {
+		return false
+	}
+	for i := range n {
+		if *at(i) == least {
+			*at(i) = Withheld
+			break
+		}
+	}
+	return true
+}

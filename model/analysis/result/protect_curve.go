@@ -1,0 +1,120 @@
+package result
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"consilium/model/analysis/internal/num"
+)
+
+// How many patients had the event follows from how far a curve falls and how many were at risk. So readers get a curve whose
+// intervals are joined until they hold no small count. It is computed again from the joined counts, so readers cannot compute
+// any others.
+
+// withoutSmallSteps returns an answer with such curves, and medians from them.
+func (a Answer) withoutSmallSteps() Answer {
+	all, events, few := a.Curve, 0., []string(nil)
+	a.Curve, a.Median = nil, nil
+	shown := map[string]float64{} // events by group
+	for from := 0; from < len(all); {
+		to := from
+		for to < len(all) && all[to].Strata == all[from].Strata {
+			to++
+		}
+		causes, table := tableOf(all[from:to])
+		strata, happened := all[from].Strata, 0.
+		for _, t := range table {
+			happened += t.Events()
+		}
+		if table = coarser(table); happened < MinCount || len(table) == 0 {
+			few = append(few, strata)
+		} else {
+			curve := Curves(strata, causes, table)
+			if a.Curve = append(a.Curve, curve...); causes == nil {
+				a.Median = append(a.Median, MedianOf(strata, curve, true))
+			}
+			for _, t := range table {
+				events, shown[strata] = events+t.Events(), shown[strata]+t.Events()
+			}
+		}
+		from = to
+	}
+	a.Groups = protectedGroups(a.Groups, shown)
+	if rest := Count(float64(a.Glance["nevent"]) - events); rest.protected() < 0 {
+		a.Glance = maps.Clone(a.Glance)
+		delete(a.Glance, "nevent")
+	}
+	if few != nil {
+		a.Note = strings.TrimSpace(fmt.Sprintf("%s No curve is shown where fewer than %d had the event: %s.", a.Note, MinCount,
+			strings.Join(few, ", ")))
+	}
+	return a
+}
+
+// tableOf returns the life table of a group's curves: one curve, or one for each cause.
+func tableOf(curves []Point) (causes []string, table []Period) {
+	for _, p := range curves {
+		if at := len(table); p.Cause == curves[0].Cause {
+			table = append(table, Period{float64(p.Time), float64(p.Risk), 0, []float64{float64(p.Censor), float64(p.Event)}})
+			if at == 0 && p.Cause != "" {
+				causes = []string{p.Cause}
+			}
+			continue
+		}
+		if causes[len(causes)-1] != p.Cause {
+			causes = append(causes, p.Cause)
+		}
+		i := slices.IndexFunc(table, func(t Period) bool { return t.Time == float64(p.Time) })
+		table[i].Ended = append(table[i].Ended, float64(p.Event))
+	}
+	return causes, table
+}
+
+// coarser joins a group's intervals until each has no event, or enough of them. If only a few patients were last seen at its
+// end, they are counted later. It ends before so few are left.
+func coarser(all []Period) (table []Period) {
+	left, since := all[0].AtRisk, make([]float64, len(all[0].Ended))
+	for _, t := range all {
+		for i, n := range t.Ended {
+			since[i] += n
+		}
+		gone := since[0]
+		if gone < MinCount {
+			gone = 0
+		}
+		counted := append([]float64{gone}, since[1:]...)
+		rest := left - num.Sum(counted)
+		if slices.ContainsFunc(append(since[1:len(since):len(since)], rest), func(n float64) bool { return Count(n).protected() < 0 }) {
+			continue
+		}
+		exposed := left
+		if t.Time > 0 {
+			exposed -= gone / 2
+		}
+		table = append(table, Period{t.Time, left, exposed, counted})
+		carried := since[0] - gone
+		clear(since)
+		left, since[0] = rest, carried
+	}
+	return table
+}
+
+// protectedBins hides how many had the event where fewer than 5 did or did not. It hides one more if a hidden one would follow
+// from the others: probabilities add up to the events.
+func protectedBins(all []Bin) []Bin {
+	if len(all) == 0 {
+		return all
+	}
+	shown, counts := slices.Clone(all), make([][]Count, 2)
+	for _, b := range all {
+		counts[0], counts[1] = append(counts[0], b.Event), append(counts[1], b.N-b.Event)
+	}
+	for i, n := range hidden(counts)[0] {
+		if n < 0 {
+			shown[i].Event, shown[i].Observed = n, undefined
+		}
+	}
+	return shown
+}
