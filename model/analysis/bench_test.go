@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"consilium/internal/processor"
+	"consilium/model/analysis/internal/num"
 	"consilium/model/table"
 )
 
@@ -29,7 +30,7 @@ func large(rows int) *table.Table {
 		}
 		t.Columns["sex"][i], t.Columns["arm"][i] = float64(random.IntN(2)), float64(random.IntN(2))
 		risk := t.Columns["x1"][i]/2 - t.Columns["x2"][i]/4 + t.Columns["sex"][i]/2 - 1
-		t.Columns["event"][i] = indicator(random.Float64() < 1/(1+math.Exp(-risk)))
+		t.Columns["event"][i] = num.Indicator(random.Float64() < 1/(1+math.Exp(-risk)))
 		if i%10 == 0 {
 			t.Columns["x3"][i] = math.NaN()
 		}

@@ -5,17 +5,10 @@ import (
 	"errors"
 	"fmt"
 
-	"consilium/model/disclosure"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/rcall"
 	"consilium/model/table"
 )
-
-// Between two hospitals a sum shows each what the other has, and no group can be counted without one of them. So only
-// regressions are answered, of which each sees the coefficients alone. Each hospital checks its own patients: where a
-// question tells 1 to 9 of them apart, it takes part with none. The other cannot tell that from a hospital without
-// such patients.
-
-// betweenTwo is how many hospitals have to have patients there.
-const betweenTwo = 2
 
 // ErrSumOfTwo refuses what two hospitals cannot do.
 var ErrSumOfTwo = errors.New("this opens sums over all hospitals, and from a sum of two each could subtract its own. " +
@@ -35,7 +28,7 @@ func (t Together) CheckBetweenTwo() error {
 // Regressions tells whether all questions are regressions that two hospitals can answer.
 func (t Together) Regressions() bool {
 	for _, q := range t {
-		if q.checkMode(modePair) != nil {
+		if q.checkMode(rcall.ModePair) != nil {
 			return false
 		}
 	}
@@ -46,18 +39,13 @@ func (t Together) Regressions() bool {
 func (t Together) BetweenTwo() Known {
 	known := Known{}
 	for i := range t {
-		known = t.With(known, i, Known(State{"between": {betweenTwo}}))
+		known = t.With(known, i, Known(engine.State{engine.KeyBetween: {engine.BetweenTwo}}))
 	}
 	return known
 }
 
-// minHospitals is how many hospitals have to have enough patients.
-func minHospitals(state State) float64 {
-	return cmp.Or(state.scalar("between"), disclosure.FewestHospitals)
-}
-
 // StepsOfTwo returns the largest number of steps that a regression takes between two hospitals.
-func (q *Question) StepsOfTwo() int { return q.shared().stepsOfTwo() }
+func (q *Question) StepsOfTwo() int { return q.shared().StepsOfTwo() }
 
 // TooSmall says of each question which group of this hospital's own patients is too small between two, "" if none
 // is. It is for the hospital's own people.
@@ -73,5 +61,6 @@ func (t Together) TooSmall(rows *table.Table) []string {
 			}
 		}
 	}
+
 	return all
 }

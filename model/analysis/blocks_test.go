@@ -4,13 +4,15 @@ import (
 	"runtime"
 	"slices"
 	"testing"
+
+	"consilium/model/analysis/internal/num"
 )
 
 // TestAnyNumberOfProcessors: a hospital's part has the same bits on any number of processors, although
 // they share its patients.
 func TestAnyNumberOfProcessors(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
-	rows := large(3*blockRows + 100)
+	rows := large(3*num.BlockRows + 100)
 	for _, text := range bigQuestions {
 		q, known := question(t, text, Context{Dictionary: rows.Dictionary}), Known{}
 		for q.Next(known) > 0 {

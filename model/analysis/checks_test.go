@@ -1,6 +1,11 @@
 package analysis
 
-import "testing"
+import (
+	"testing"
+
+	"consilium/model/analysis/internal/cox"
+	"consilium/model/analysis/internal/engine"
+)
 
 // TestChecksOpenLessThanPatientsHave: of as many sums as patients have values, somebody who knows them could compute these. In the
 // smallest study that is told how good its model is, all numbers that open are fewer.
@@ -9,7 +14,7 @@ func TestChecksOpenLessThanPatientsHave(t *testing.T) {
 	tables := invented()
 	opened := func(patients int) (numbers, columns int, checked bool) {
 		q := question(t, text, Context{Dictionary: ward})
-		p := q.spec.method.(coxModel)
+		p := q.spec.Method.(cox.Model)
 		some := tables[:0:0]
 		for i, rows := range tables {
 			left := patients / len(tables)
@@ -18,7 +23,7 @@ func TestChecksOpenLessThanPatientsHave(t *testing.T) {
 			}
 			some = append(some, someRows(rows, func(i int) bool { return i < left }))
 		}
-		known := State{"rows": {float64(patients)}, "hospitals": {3}}
+		known := engine.State{"rows": {float64(patients)}, "hospitals": {3}}
 		for s := p.Step(known); s.Len > 0; s = p.Step(known) {
 			sum := make([]float64, s.Len)
 			numbers += len(sum)
@@ -33,10 +38,10 @@ func TestChecksOpenLessThanPatientsHave(t *testing.T) {
 			}
 			known = next
 		}
-		return numbers, len(p.design.columns), known["checks"] != nil
+		return numbers, len(p.Design.Columns), known["checks"] != nil
 	}
 	_, columns, _ := opened(100)
-	least := patientsPerCheck * (1 + columns)
+	least := cox.PatientsPerCheck * (1 + columns)
 	if _, _, checked := opened(least - 1); checked {
 		t.Errorf("%d patients are enough", least-1)
 	}

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"consilium/model/analysis/internal/num"
 	"consilium/model/table"
 )
 
@@ -31,13 +32,14 @@ func (t Together) Columns(rows *table.Table) []Asked {
 		a := Asked{Names: []string{"(Intercept)"}, Patients: usable.Patients, Values: [][]float64{slices.Repeat([]float64{1}, usable.Rows)}}
 		for _, name := range q.names() {
 			v := rows.Dictionary.Find(name)
-			if made := q.scope.findDerived(name); made != nil {
+			if made := q.scope.FindDerived(name); made != nil {
 				v = made.Variable
 			}
 			a.add(v, usable.Columns[name])
 		}
 		all[i] = a
 	}
+
 	return all
 }
 
@@ -56,6 +58,6 @@ func (a *Asked) add(v *table.Variable, values []float64) {
 		column(v.Name, func(x float64) float64 { return x })
 	}
 	for level := 1; level < len(v.Levels); level++ {
-		column(v.Name+v.Levels[level], func(x float64) float64 { return indicator(x == float64(level)) })
+		column(v.Name+v.Levels[level], func(x float64) float64 { return num.Indicator(x == float64(level)) })
 	}
 }

@@ -19,17 +19,17 @@ func (q *Question) defineInModel(m *fitted.Model) bool {
 	d.Variables = slices.Clone(d.Variables)
 
 	for _, f := range modelFactors(m) {
-		made := q.scope.findDerived(f.Variable)
+		made := q.scope.FindDerived(f.Variable)
 		switch {
-		case f.Function == "ns" || made != nil && made.definitions == nil:
+		case f.Function == "ns" || made != nil && made.Definitions == nil:
 			return false
 		case made == nil:
 			continue
 		}
 
-		v := table.Variable{Label: made.Name + f.Level, Range: made.Range, Value: &made.definitions[0]}
+		v := table.Variable{Label: made.Name + f.Level, Range: made.Range, Value: &made.Definitions[0]}
 		if made.Levels != nil {
-			v.Levels, v.Value = formula.Truth, &made.definitions[slices.Index(made.Levels, f.Level)]
+			v.Levels, v.Value = formula.Truth, &made.Definitions[slices.Index(made.Levels, f.Level)]
 			f.Level = formula.Truth[1]
 		}
 
@@ -44,4 +44,27 @@ func (q *Question) defineInModel(m *fitted.Model) bool {
 
 	m.Dictionary = &d
 	return true
+}
+
+// modelFactors returns all factors of a model, to be changed in place.
+func modelFactors(m *fitted.Model) (factors []*fitted.Factor) {
+	add := func(c fitted.Column) {
+		for i := range c.Factors {
+			factors = append(factors, &c.Factors[i])
+		}
+	}
+
+	for _, c := range m.Coefficients {
+		add(c.Column)
+	}
+	if m.Network != nil {
+		for _, c := range m.Network.Columns {
+			add(c.Column)
+		}
+	}
+	if m.Offset != nil {
+		factors = append(factors, m.Offset)
+	}
+
+	return factors
 }

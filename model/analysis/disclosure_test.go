@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/model/analysis/internal/num"
+	"consilium/model/analysis/result"
 	"consilium/model/table"
 )
 
@@ -20,7 +22,7 @@ func renalTables(patients int, change func(hospital, row int, p map[string]float
 		rows := &table.Table{Dictionary: renal, Rows: patients, Columns: map[string][]float64{}}
 		for row := range patients {
 			p := map[string]float64{"age": math.Round(20 + 60*r.Float64()), "lab": 100 + 10*r.NormFloat64(),
-				"dialysis": indicator(row < 8), "w": 1 + r.Float64()/10, "sex": float64(row % 2)}
+				"dialysis": num.Indicator(row < 8), "w": 1 + r.Float64()/10, "sex": float64(row % 2)}
 			change(hospital, row, p)
 			for name, x := range p {
 				rows.Columns[name] = append(rows.Columns[name], x)
@@ -62,7 +64,7 @@ func TestSplinesCannotSingleOutPatients(t *testing.T) {
 	// All patients beyond the last knot have the same age, except one.
 	heaped := renalTables(100, func(hospital, row int, p map[string]float64) {
 		if row < 20 {
-			p["age"] = 90 + 10*indicator(hospital == 0 && row == 0)
+			p["age"] = 90 + 10*num.Indicator(hospital == 0 && row == 0)
 		}
 	})
 	wantRefusal(t, "lm(lab ~ ns(age, knots = c(50, 85)"+ends+")", heaped, "above the knot 85")
@@ -104,19 +106,23 @@ func TestWeightsAreCheckedInTheGroupsOfNumbers(t *testing.T) {
 func TestOnlySmallCountsAreShownAsBelowFive(t *testing.T) {
 	a := Answer{
 		Table: []Cell{
-			{Variable: "stroke", Level: "no", Group: "usual", N: withheld, Missing: withheld}, {Variable: "stroke", Level: "no", N: 376},
-			{Variable: "stroke", Level: "yes", Group: "usual", N: withheld, Missing: withheld}, {Variable: "stroke", Level: "yes", N: 24},
-			{Variable: "lab", Group: "usual", N: withheld, Missing: withheld}, {Variable: "lab", N: 400},
+			{
+				Variable: "stroke", Level: "no", Group: "usual", N: result.Withheld, Missing: result.Withheld,
+			}, {Variable: "stroke", Level: "no", N: 376},
+			{
+				Variable: "stroke", Level: "yes", Group: "usual", N: result.Withheld, Missing: result.Withheld,
+			}, {Variable: "stroke", Level: "yes", N: 24},
+			{Variable: "lab", Group: "usual", N: result.Withheld, Missing: result.Withheld}, {Variable: "lab", N: 400},
 		},
 		Imputation: &Imputation{M: 5, Complete: 302, Filled: map[string]Count{"lab": 1}},
 	}.Protected()
 
 	for _, c := range a.Table {
-		if c.N == smallCount {
+		if c.N == result.Small {
 			t.Errorf("%s %s of group %q is shown as %v", c.Variable, c.Level, c.Group, c.N)
 		}
 	}
-	if a.Filled["lab"] != smallCount || a.Complete != withheld {
+	if a.Filled["lab"] != result.Small || a.Complete != result.Withheld {
 		t.Errorf("%v values are imputed and %v patients complete", a.Filled["lab"], a.Complete)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"consilium/internal/words"
+	"consilium/model/analysis/internal/engine"
 	"consilium/model/disclosure"
 )
 
@@ -14,24 +15,26 @@ import (
 // findEmpty returns the levels to drop, given the summed sizes of all groups. A category of the dictionary whose first level has
 // patients keeps its other levels: their terms have no estimate, and a note says so.
 func (q *Question) findEmpty(sizes []float64) (empty []float64) {
-	if q.network() != nil || len(sizes) != disclosure.Steps*len(q.spec.groups) {
+	if q.network() != nil || len(sizes) != disclosure.Steps*len(q.spec.Groups) {
 		return nil
 	}
 
-	variables := q.scope.coded
-	if q.scope.groupedBy != nil {
-		variables = append(slices.Clone(variables), q.scope.groupedBy)
+	variables := q.scope.Coded
+	if q.scope.GroupedBy != nil {
+		variables = append(slices.Clone(variables), q.scope.GroupedBy)
 	}
 
 	for _, v := range variables {
 		var own []float64
 		for i := range v.Levels {
-			if at := q.spec.groupIndex(level{v, i}); at >= 0 && v.Value == nil && disclosure.SizeAt(sizes, at).Hospitals() == 0 {
+			if at := q.spec.GroupIndex(engine.Level{Variable: v, Index: i}); at >= 0 && v.Value == nil &&
+				disclosure.SizeAt(sizes, at).Hospitals() == 0 {
 				own = append(own, float64(at))
 			}
 		}
 
-		needed := slices.Contains(own, float64(q.spec.groupIndex(level{v, 0}))) || q.scope.isSparse(v) || v == q.scope.groupedBy
+		needed := slices.Contains(own, float64(q.spec.GroupIndex(engine.Level{Variable: v, Index: 0}))) || q.scope.IsSparse(v) ||
+			v == q.scope.GroupedBy
 		if needed && len(v.Levels)-len(own) >= 2 {
 			empty = append(empty, own...)
 		}
@@ -41,18 +44,18 @@ func (q *Question) findEmpty(sizes []float64) (empty []float64) {
 }
 
 // given returns the question without the levels that are known to be empty.
-func (q *Question) given(state State) *Question {
-	if state["empty"] == nil || q.scope.empty != nil {
+func (q *Question) given(state engine.State) *Question {
+	if state[engine.KeyEmpty] == nil || q.scope.Empty != nil {
 		return q
 	}
 
-	key := fmt.Sprint(state["empty"])
+	key := fmt.Sprint(state[engine.KeyEmpty])
 	cached, ok := q.variants.Load(key)
 	if !ok {
 		empty := map[string][]int{}
-		for at, g := range q.spec.groups {
-			if slices.Contains(state["empty"], float64(at)) && len(g.levels) == 1 {
-				empty[g.variable().Name] = append(empty[g.variable().Name], g.levels[0].index)
+		for at, g := range q.spec.Groups {
+			if slices.Contains(state[engine.KeyEmpty], float64(at)) && len(g.Levels) == 1 {
+				empty[g.Variable().Name] = append(empty[g.Variable().Name], g.Levels[0].Index)
 			}
 		}
 
@@ -65,8 +68,8 @@ func (q *Question) given(state State) *Question {
 
 	own, again := *q, cached.(*Question)
 	spec := *q.spec
-	spec.method, spec.parameters = again.spec.method, again.spec.parameters
-	own.spec, own.scope.empty = &spec, again.scope.empty
+	spec.Method, spec.Parameters = again.spec.Method, again.spec.Parameters
+	own.spec, own.scope.Empty = &spec, again.scope.Empty
 
 	return &own
 }
@@ -74,14 +77,14 @@ func (q *Question) given(state State) *Question {
 // atEmptyLevel reports whether a value is a dropped level. A hospital with too few patients to be counted can still have such a
 // patient, who is left out rather than added to the reference level.
 func (q *Question) atEmptyLevel(name string, value float64) bool {
-	return q.scope.empty != nil && slices.Contains(q.scope.empty[name], int(value))
+	return q.scope.Empty != nil && slices.Contains(q.scope.Empty[name], int(value))
 }
 
 // noteReferences names the reference levels that are not the first of their category.
 func (q *Question) noteReferences(a *Answer) {
-	for _, v := range q.scope.coded {
+	for _, v := range q.scope.Coded {
 		first := 0
-		for slices.Contains(q.scope.empty[v.Name], first) {
+		for slices.Contains(q.scope.Empty[v.Name], first) {
 			first++
 		}
 		if first == 0 || a.Refused != "" {
@@ -92,49 +95,9 @@ func (q *Question) noteReferences(a *Answer) {
 			a.Reference = map[string]string{}
 		}
 		a.Reference[v.Name] = v.Levels[first]
-		if q.scope.findDerived(v.Name) == nil {
-			addNote(a, fmt.Sprintf("No patient has %s = %s, so the reference level is %s.",
+		if q.scope.FindDerived(v.Name) == nil {
+			engine.AddNote(a, fmt.Sprintf("No patient has %s = %s, so the reference level is %s.",
 				v.Name, words.Or(v.Levels[:first]), v.Levels[first]))
 		}
 	}
-}
-
-// usedLevels returns the levels of a category that have patients, as far as that is known. The first is the reference.
-func (f factor) usedLevels() (levels []int) {
-	for i := range f.variable.Levels {
-		if !slices.Contains(f.empty, i) {
-			levels = append(levels, i)
-		}
-	}
-
-	return levels
-}
-
-// isEmpty reports whether a group is at a dropped level.
-func (d *design) isEmpty(g group) bool {
-	return slices.ContainsFunc(d.factors, func(f factor) bool {
-		return slices.ContainsFunc(g.levels, func(l level) bool { return l.variable == f.variable && slices.Contains(f.empty, l.index) })
-	})
-}
-
-// singularityAdvice lists what else makes a fit on shares look singular, since empty levels and spreads are not known there.
-func (d *design) singularityAdvice() (text string) {
-	var references, numbers []string
-	for _, f := range d.factors {
-		if f.variable.Levels != nil {
-			references = words.Add(references, f.variable.Name+" = "+f.variable.Levels[0])
-		} else {
-			numbers = words.Add(numbers, f.variable.Name)
-		}
-	}
-
-	if references != nil {
-		text += fmt.Sprintf(". The same happens if no patient has a reference level (%s)", words.And(references))
-	}
-	if numbers != nil {
-		text += fmt.Sprintf(". It also happens if the values of %s fill only a small part of the range in the dictionary: narrow the range",
-			words.Or(numbers))
-	}
-
-	return text
 }

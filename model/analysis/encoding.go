@@ -2,11 +2,12 @@ package analysis
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"maps"
 	"math"
 	"slices"
+
+	"consilium/model/analysis/internal/engine"
 )
 
 // MarshalBinary writes the names in order, each with its numbers, so equal knowledge has equal bytes. It refuses numbers that
@@ -18,18 +19,14 @@ func (k Known) MarshalBinary() ([]byte, error) {
 		b = binary.AppendUvarint(b, uint64(len(k[name])))
 		for _, x := range k[name] {
 			if math.IsNaN(x) || math.IsInf(x, 0) {
-				return nil, fmt.Errorf("%s is not finite: %w", name, errBadSum)
+				return nil, fmt.Errorf("%s is not finite: %w", name, engine.ErrBadSum)
 			}
 			b = binary.BigEndian.AppendUint64(b, math.Float64bits(x))
 		}
 	}
+
 	return b, nil
 }
-
-var (
-	errKnown  = errors.New("these bytes are not what hospitals know between rounds")
-	errBadSum = errors.New("the sum cannot come from patients' rows: a hospital's part was wrong")
-)
 
 // UnmarshalBinary accepts what MarshalBinary writes, and nothing else.
 func (k *Known) UnmarshalBinary(data []byte) error {
@@ -37,14 +34,16 @@ func (k *Known) UnmarshalBinary(data []byte) error {
 	for rest := data; len(rest) > 0; {
 		length, used := binary.Uvarint(rest)
 		if used <= 0 || length > uint64(len(rest)-used) {
-			return errKnown
+			return engine.ErrKnown
 		}
+
 		name := string(rest[used : used+int(length)])
 		rest = rest[used+int(length):]
 		count, used := binary.Uvarint(rest)
 		if used <= 0 || count > uint64(len(rest)-used)/8 {
-			return errKnown
+			return engine.ErrKnown
 		}
+
 		rest = rest[used:]
 		values := make([]float64, count)
 		for i := range values {
@@ -52,8 +51,9 @@ func (k *Known) UnmarshalBinary(data []byte) error {
 		}
 		(*k)[name] = values
 	}
+
 	if again, err := k.MarshalBinary(); err != nil || !slices.Equal(again, data) {
-		return errKnown
+		return engine.ErrKnown
 	}
 	return nil
 }
@@ -83,14 +83,4 @@ func Decode(sum []int64) []float64 {
 		values[i] = float64(sum[2*i]) + float64(float64(sum[2*i+1])/Limit)
 	}
 	return values
-}
-
-// checkCounts checks that each number can be a count of patients.
-func checkCounts(values []float64) error {
-	for _, x := range values {
-		if x < 0 || x != math.Trunc(x) {
-			return errBadSum
-		}
-	}
-	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"consilium/internal/cases"
+	"consilium/model/analysis/internal/num"
 )
 
 // families have one question of each further kind of regression.
@@ -29,7 +30,7 @@ func TestFamiliesKeepTheRules(t *testing.T) {
 		tables = invented()
 		for h := range tables { // nine patients smoke
 			for i := range tables[h].Rows {
-				tables[h].Columns["smoker"][i] = indicator(i < 3)
+				tables[h].Columns["smoker"][i] = num.Indicator(i < 3)
 			}
 		}
 		rare := strings.Replace(text, "age", "smoker + age", 1)

@@ -1,17 +1,10 @@
 package analysis
 
-import "consilium/model/table"
-
-// Flow accounts for the patients who are in the hospitals' tables and not in an answer, as the flow diagram of a paper does:
-// Tables = Outside + Incomplete + [Rows.Used].
-type Flow struct {
-	Tables     Count `json:"in_tables"`
-	Outside    Count `json:"outside_population"`
-	Incomplete Count `json:"incomplete"` // in the population, and lacking a value that the question needs
-	// AtLeast says that Tables and Outside are lower bounds, because a hospital with fewer than 5 patients outside the population
-	// does not count them. Otherwise a population that excludes one described patient would show whether that patient exists.
-	AtLeast bool `json:"at_least,omitempty"`
-}
+import (
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/result"
+	"consilium/model/table"
+)
 
 // flowLength returns how many values the flow adds to the sum that counts the patients. Studies on shares reveal no flow.
 func (q *Question) flowLength() int {
@@ -32,7 +25,7 @@ func (q *Question) flowPart(rows, usable *table.Table) []float64 {
 	if rows.Repeats {
 		patients = max(rows.ExcludedPatients, patientsWithFewerRows(rows, chosen))
 	}
-	if hasTable := chosen.Rows+outside > 0; hasTable && patients < minCount && !q.together {
+	if hasTable := chosen.Rows+outside > 0; hasTable && patients < result.MinCount && !q.together {
 		outside, withheld = 0, 1
 	}
 	return []float64{float64(chosen.Rows - usable.Rows), float64(outside), withheld}[:q.flowLength()]
@@ -55,8 +48,8 @@ func patientsWithFewerRows(all, selected *table.Table) (patients int) {
 }
 
 // flowOf returns nil for a study on shares, and for one that an earlier release computed.
-func flowOf(state State) *Flow {
-	sum := state["flow"]
+func flowOf(state engine.State) *Flow {
+	sum := state[keyFlow]
 	if len(sum) == 0 {
 		return nil
 	}
@@ -65,27 +58,6 @@ func flowOf(state State) *Flow {
 	if len(sum) == 3 {
 		f.Outside, f.AtLeast = Count(sum[1]), sum[2] > 0
 	}
-	f.Tables = f.Outside + f.Incomplete + Count(state.scalar("rows"))
+	f.Tables = f.Outside + f.Incomplete + Count(state.Scalar(engine.KeyRows))
 	return f
-}
-
-// protected hides counts below 5, and the total from which they would follow.
-func (f *Flow) protected() *Flow {
-	if f == nil {
-		return nil
-	}
-
-	shown := Flow{Tables: f.Tables, Outside: f.Outside.protected(), Incomplete: f.Incomplete.protected(), AtLeast: f.AtLeast}
-	if shown.Outside < 0 || shown.Incomplete < 0 {
-		shown.Tables = withheld
-	}
-	return &shown
-}
-
-// Missing returns in how many patients a variable is missing. In a protected answer a count below 5 is hidden.
-func (r Rows) Missing(variable string) Count {
-	if r.Hides {
-		return Count(r.LeftOut[variable]).protected()
-	}
-	return Count(r.LeftOut[variable])
 }

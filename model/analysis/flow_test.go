@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"consilium/internal/require"
+	"consilium/model/analysis/result"
 	"consilium/model/formula"
 	"consilium/model/table"
 )
@@ -33,9 +34,24 @@ func TestFlowOfPatients(t *testing.T) {
 		outside, incomplete [3]int
 		exact, shown        Flow
 	}{
-		"all large":      {[3]int{5, 6, 7}, [3]int{2, 2, 3}, Flow{138, 18, 7, false}, Flow{138, 18, 7, false}},
-		"few incomplete": {[3]int{5, 6, 7}, [3]int{1, 0, 1}, Flow{138, 18, 2, false}, Flow{withheld, 18, smallCount, false}},
-		"few outside":    {[3]int{9, 4, 8}, [3]int{}, Flow{137, 17, 0, true}, Flow{137, 17, 0, true}},
+		"all large": {
+			[3]int{5, 6, 7},
+			[3]int{2, 2, 3},
+			Flow{Tables: 138, Outside: 18, Incomplete: 7, AtLeast: false},
+			Flow{Tables: 138, Outside: 18, Incomplete: 7, AtLeast: false},
+		},
+		"few incomplete": {
+			[3]int{5, 6, 7},
+			[3]int{1, 0, 1},
+			Flow{Tables: 138, Outside: 18, Incomplete: 2, AtLeast: false},
+			Flow{Tables: result.Withheld, Outside: 18, Incomplete: result.Small, AtLeast: false},
+		},
+		"few outside": {
+			[3]int{9, 4, 8},
+			[3]int{},
+			Flow{Tables: 137, Outside: 17, Incomplete: 0, AtLeast: true},
+			Flow{Tables: 137, Outside: 17, Incomplete: 0, AtLeast: true},
+		},
 	} {
 		a := flowAmong(t, c.outside, c.incomplete)
 		if shown := a.Protected().Rows.Flow; *a.Rows.Flow != c.exact || *shown != c.shown {

@@ -4,6 +4,10 @@ import (
 	"math"
 	"testing"
 
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/glm"
+	"consilium/model/analysis/internal/impute"
+	"consilium/model/analysis/internal/num"
 	"consilium/model/cholesky"
 	"consilium/model/table"
 )
@@ -18,7 +22,7 @@ func TestNobodyIsReadFromFilledInValues(t *testing.T) {
 		for _, together := range []bool{true, false} {
 			follows := guessAges(t, lacks, func(tables []*table.Table) float64 {
 				q := question(t, text, Context{Dictionary: ward, Exact: together})
-				return ageFromTables(learn(t, q, tables), q.spec.method.(chainedEquations), 1)
+				return ageFromTables(learn(t, q, tables), q.spec.Method.(impute.ChainedEquations), 1)
 			})
 			if together && math.Abs(follows-1) > 1e-6 || !together && math.Abs(follows) > 0.5 {
 				t.Errorf("%s is missing, in one person's hands %v: guesses follow the patients' ages by %v", lacks, together, follows)
@@ -42,16 +46,16 @@ func guessAges(t *testing.T, lacks string, guess func([]*table.Table) float64) f
 }
 
 // ageFromTables takes the sums of products back to the variables' own scales.
-func ageFromTables(known Known, a chainedEquations, column int) float64 {
+func ageFromTables(known Known, a impute.ChainedEquations, column int) float64 {
 	var filled, times []float64 // the total of the column, and of it times age
-	for k := range a.m {
-		own := State(known).part(imputationKey(k))
-		columns, second, n := a.inner.(regression).scaled(own).columns, own.part("model")["second"], own.scalar("rows")
+	for k := range a.M {
+		own := engine.State(known).Part(impute.ImputationKey(k))
+		columns, second, n := a.Inner.(glm.Regression).Scaled(own).Columns, own.Part("model")["second"], own.Scalar("rows")
 		entry := func(i, j int) float64 { return second[cholesky.Triangle(len(columns)+1, min(i, j), max(i, j))] }
 		age, c := columns[0], columns[column]
-		filled = append(filled, n*c.center+c.spread*entry(0, 1+column))
-		times = append(times, n*c.center*age.center+c.center*age.spread*entry(0, 1)+age.center*c.spread*entry(0, 1+column)+
-			c.spread*age.spread*entry(1, 1+column))
+		filled = append(filled, n*c.Center+c.Spread*entry(0, 1+column))
+		times = append(times, n*c.Center*age.Center+c.Center*age.Spread*entry(0, 1)+age.Center*c.Spread*entry(0, 1+column)+
+			c.Spread*age.Spread*entry(1, 1+column))
 	}
 	return slope(filled, times)
 }
@@ -60,8 +64,8 @@ func slope(x, y []float64) float64 {
 	n := float64(len(x))
 	var with, square float64
 	for i := range x {
-		with += (x[i] - sumOf(x)/n) * (y[i] - sumOf(y)/n)
-		square += (x[i] - sumOf(x)/n) * (x[i] - sumOf(x)/n)
+		with += (x[i] - num.Sum(x)/n) * (y[i] - num.Sum(y)/n)
+		square += (x[i] - num.Sum(x)/n) * (x[i] - num.Sum(x)/n)
 	}
 	return with / square
 }
@@ -70,23 +74,23 @@ func slope(x, y []float64) float64 {
 func TestNobodyIsReadWhileGapsAreFilled(t *testing.T) {
 	follows := guessAges(t, "bmi", func(tables []*table.Table) float64 {
 		q := question(t, "pool(with(mice(m = 8), lm(hba1c ~ age + bmi + sex)))", Context{Dictionary: ward})
-		a, filled, times := q.spec.method.(chainedEquations), []float64(nil), []float64(nil)
+		a, filled, times := q.spec.Method.(impute.ChainedEquations), []float64(nil), []float64(nil)
 		known := learnSeen(t, q, tables, func(known Known, sum []float64) {
-			if known["gaps"] == nil || a.nextModel(State(known)) == nil {
+			if known["gaps"] == nil || a.NextModel(engine.State(known)) == nil {
 				return
 			}
-			e := a.nextModel(State(known))
-			for k := range a.m { // columns are 1, hba1c, age, sex and the BMI
-				part := sum[k*e.length():]
-				filled = append(filled, part[cholesky.Triangle(e.width()+1, 0, e.width())])
-				times = append(times, part[cholesky.Triangle(e.width()+1, 2, e.width())])
+			e := a.NextModel(engine.State(known))
+			for k := range a.M { // columns are 1, hba1c, age, sex and the BMI
+				part := sum[k*e.Length():]
+				filled = append(filled, part[cholesky.Triangle(e.Width()+1, 0, e.Width())])
+				times = append(times, part[cholesky.Triangle(e.Width()+1, 2, e.Width())])
 			}
 		})
-		if len(filled) != sweeps*a.m {
+		if len(filled) != impute.Sweeps*a.M {
 			t.Fatalf("%d sums", len(filled))
 		}
-		age := a.locations(State(known))[1]
-		return age.center + age.spread*slope(filled, times)
+		age := a.Locations(engine.State(known))[1]
+		return age.Center + age.Spread*slope(filled, times)
 	})
 	if math.Abs(follows) > 0.5 {
 		t.Errorf("guesses follow the patients' ages by %v", follows)

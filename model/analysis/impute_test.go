@@ -10,30 +10,11 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/cases"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/impute"
 	"consilium/model/disclosure"
 	"consilium/model/table"
 )
-
-// TestRubin: R's estimates of 20 tables become what R makes of them, to as many digits as they have.
-func TestRubin(t *testing.T) {
-	for _, name := range []string{"ward-imputed", "transplant-imputed"} {
-		r := cases.Read(t, name).Expected["rubin"].(map[string]any)
-		list := func(name string) (values []float64) {
-			for _, x := range r[name].([]any) {
-				values = append(values, x.(float64))
-			}
-			return values
-		}
-		estimate, spread, i := rubin(list("estimates"), list("variances"), r["dfcom"].(float64), 0)
-		for figure, got := range map[string]float64{"estimate": estimate, "std.error": spread, "df": float64(i["df"]),
-			"fmi": float64(i["fmi"]), "lambda": float64(i["lambda"]), "riv": float64(i["riv"])} {
-			if want := r[figure].(float64); math.Abs(got/want-1) > 1e-11 {
-				t.Errorf("%s, %s is %v, R says %v", name, figure, got, want)
-			}
-		}
-	}
-}
 
 func TestImputationIsRefusedInWords(t *testing.T) {
 	for text, want := range map[string]string{
@@ -52,7 +33,7 @@ func TestImputationIsRefusedInWords(t *testing.T) {
 			t.Errorf("%s: %v, want %s", text, err, want)
 		}
 	}
-	if _, err := Ask(imputedKind.Examples[0], Context{Dictionary: ward, Coefficients: true}); err == nil ||
+	if _, err := Ask(impute.Kind.Examples[0], Context{Dictionary: ward, Coefficients: true}); err == nil ||
 		!strings.Contains(err.Error(), "coefficients") {
 		t.Errorf("with coefficients alone: %v", err)
 	}
@@ -181,11 +162,11 @@ func TestImputationHasTheSameBits(t *testing.T) {
 		}
 	}
 	coefficients := Known{}
-	for step := range fittedModels(State(known)) {
-		coefficients[modelKey(step)] = known[modelKey(step)]
+	for step := range impute.FittedModels(engine.State(known)) {
+		coefficients[impute.ModelKey(step)] = known[impute.ModelKey(step)]
 	}
 	b, err := coefficients.MarshalBinary()
-	if err != nil || len(coefficients) != 2*sweeps {
+	if err != nil || len(coefficients) != 2*impute.Sweeps {
 		t.Fatal(len(coefficients), err)
 	}
 	hash := sha256.Sum256(b)

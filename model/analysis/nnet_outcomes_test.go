@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"consilium/internal/require"
+	"consilium/model/analysis/internal/num"
 	"consilium/model/fitted"
 	"consilium/model/table"
 )
@@ -50,8 +51,8 @@ func TestNetworkLearnsManyClasses(t *testing.T) {
 	rows.Columns["a"][0] = math.NaN()
 	classes, probabilities, right := m.Predict(rows), m.Probabilities(rows), 0
 	for i, class := range classes[1:] {
-		right += int(indicator(class == rows.Columns["kind"][1+i]))
-		if p := probabilities[1+i]; len(p) != 4 || math.Abs(sumOf(p)-1) > 1e-12 {
+		right += int(num.Indicator(class == rows.Columns["kind"][1+i]))
+		if p := probabilities[1+i]; len(p) != 4 || math.Abs(num.Sum(p)-1) > 1e-12 {
 			t.Fatalf("patient %d has the probabilities %v", 1+i, p)
 		}
 	}
@@ -91,7 +92,7 @@ func TestNetworksWithoutHiddenLayersAreRegressions(t *testing.T) {
 	compare("logistic", slopesOf(logistic.Network, 0), answer("glm(died ~ age + arm, binomial)").Terms[1:])
 
 	classes := answer("nnet(smoker ~ age + arm" + converged).Network
-	compare("multinomial", subtract(slopesOf(classes, 1), slopesOf(classes, 0)), answer("multinom(smoker ~ age + arm)").Terms[1:3])
+	compare("multinomial", num.Subtract(slopesOf(classes, 1), slopesOf(classes, 0)), answer("multinom(smoker ~ age + arm)").Terms[1:3])
 }
 
 // TestDecayIsARidgePenalty: for one standardised column, half the squared error plus decay·w² shrinks the slope by n/(n + 2·decay).
@@ -105,14 +106,6 @@ func TestDecayIsARidgePenalty(t *testing.T) {
 		if got, want := slopesOf(a.Network, 0)[0], float64(plain.Terms[1].Estimate)*n/(n+200); math.Abs(got/want-1) > 1e-3 {
 			t.Errorf("%s: the slope is %v, want %v", options, got, want)
 		}
-	}
-}
-
-func TestConcordantPairs(t *testing.T) {
-	// The event at 1 meets four patients, and each event at 2 the two who are censored at 2 and 3.
-	concordant, comparable := concordantPairs([]float64{3, 1, 2, 2, 4}, []float64{1, 2, 2, 2, 3}, []float64{1, 1, 1, 0, 0})
-	if concordant != 3.5 || comparable != 8 {
-		t.Errorf("%v of %v pairs are concordant, want 3.5 of 8", concordant, comparable)
 	}
 }
 
@@ -139,7 +132,7 @@ func TestTheBestRoundIsKept(t *testing.T) {
 	// The model of the answer has that loss, and the hospitals' own figures add up to those of the last round.
 	var bestLoss, lastLoss float64
 	for _, rows := range tables {
-		_, test := all[0].network().split(all[0].usable(rows))
+		_, test := all[0].network().Split(all[0].usable(rows))
 		for i, p := range a.Model.Probabilities(test) {
 			bestLoss -= math.Log(p[int(test.Columns["kind"][i])])
 		}

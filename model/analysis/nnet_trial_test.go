@@ -16,7 +16,7 @@ func TestRight(t *testing.T) {
 	shares, patients := 0.0, 0.0
 	for _, rows := range tables {
 		share, ok := all.Right(Together{}.With(Known{}, 0, known), rows)
-		_, test := q.network().split(q.usable(rows))
+		_, test := q.network().Split(q.usable(rows))
 		if !ok {
 			t.Fatal("nothing to show")
 		}

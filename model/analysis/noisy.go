@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"math"
 
+	"consilium/model/analysis/internal/dp"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/rcall"
 	"consilium/model/formula"
 	"consilium/model/privacy"
 	"consilium/model/table"
@@ -24,29 +27,10 @@ type Noisy struct {
 	questions Together
 }
 
-// mechanism is a question whose sums add up one vector for each patient, of a bounded length.
-type mechanism interface {
-	// sum returns the next one, or nil when the answer needs no more.
-	sum(state State) *boundedSum
-	// learn returns what is known after a sum, in which each value has an error with the standard deviation sd.
-	learn(state State, values []float64, sd float64) State
-	// result returns the answer, or why there is none.
-	result(state State) Answer
-}
-
-// boundedSum is one sum of a mechanism.
-type boundedSum struct {
-	length      int
-	share       float64 // of what the question may cost
-	sensitivity float64 // how long a patient's vector can be
-	// each calls its argument with the vector of one patient after the other.
-	each func(rows *table.Table, add func(vector []float64))
-}
-
 // WithNoise asks the same questions with noise. It refuses those that have no bounded sums.
 func (t Together) WithNoise(n Noise) (*Noisy, error) {
 	for _, q := range t {
-		if err := q.checkMode(modeNoise); err != nil {
+		if err := q.checkMode(rcall.ModeNoise); err != nil {
 			return nil, err
 		}
 		if _, err := q.bounded(); err != nil {
@@ -57,27 +41,13 @@ func (t Together) WithNoise(n Noise) (*Noisy, error) {
 }
 
 // bounded returns the differentially private form of the question's method.
-func (q *Question) bounded() (mechanism, error) {
-	b, err := privateForm(q.spec.method)
+func (q *Question) bounded() (dp.Mechanism, error) {
+	b, err := dp.MechanismOf(q.spec.Method)
 	if b == nil && err == nil {
-		err = fmt.Errorf("%s has no answer %s, which is for %s", q.Text, modeNames[modeNoise], registry.stating(modeNoise))
+		err = fmt.Errorf("%s has no answer %s, which is for %s", q.Text, rcall.ModeNames[rcall.ModeNoise],
+			registry.Stating(rcall.ModeNoise))
 	}
 	return b, err
-}
-
-// privateForm returns the differentially private form of a method, or nil if it has none.
-func privateForm(m Method) (mechanism, error) {
-	switch m := m.(type) {
-	case contingency:
-		return noisyTable{contingency: m}, nil
-	case tableOne:
-		return noisyBaseline{tableOne: m}, nil
-	case survivalCurves:
-		return newNoisySurvival(m)
-	case regression:
-		return newNoisyFit(m)
-	}
-	return nil, nil
 }
 
 // Hidden is the part of a sum that belongs to one question. Equal parts get equal noise.
@@ -96,8 +66,8 @@ func (n *Noisy) Next(known Known) (parts []Hidden) {
 			parts = append(parts, Hidden{
 				Question: fmt.Sprintf("%s, ρ = %g, %d of %d", q.canonical(), n.cost(), n.Certain, n.Hospitals),
 				Known:    Known(own),
-				Length:   s.length,
-				Cost:     n.cost() * s.share,
+				Length:   s.Length,
+				Cost:     n.cost() * s.Share,
 			})
 		}
 	}
@@ -111,11 +81,11 @@ const NoisyRounds = 11
 func (n *Noisy) Length() (length int) {
 	for i, q := range n.questions {
 		b, err := q.bounded()
-		if f, fits := b.(noisyFit); fits && err == nil {
-			length += f.lastSum(nil).length
+		if f, fits := b.(dp.Regression); fits && err == nil {
+			length += f.LastSum(nil).Length
 			continue
 		}
-		length += n.sum(i, nil).length
+		length += n.sum(i, nil).Length
 	}
 	return length
 }
@@ -128,28 +98,28 @@ func (n *Noisy) MinPatients() []int {
 	least := make([]int, len(n.questions))
 	for i, q := range n.questions {
 		b, _ := q.bounded()
-		if f, fits := b.(noisyFit); fits {
-			least[i] = roundCount(f.minPatients(unitNoise))
+		if f, fits := b.(dp.Regression); fits {
+			least[i] = dp.RoundCount(f.MinPatients(unitNoise))
 		}
 	}
 	return least
 }
 
 // sum returns the next one of a question.
-func (n *Noisy) sum(question int, own State) *boundedSum {
+func (n *Noisy) sum(question int, own engine.State) *dp.BoundedSum {
 	b, err := n.questions[question].bounded()
-	if err != nil || isCounted(own) { // WithNoise has refused it, or its only sum is known
+	if err != nil || dp.IsCounted(own) { // WithNoise has refused it, or its only sum is known
 		return nil
 	}
-	return b.sum(own)
+	return b.Sum(own)
 }
 
 // cost returns ρ of one question.
 func (n *Noisy) cost() float64 { return n.Cost / float64(len(n.questions)) }
 
 // bound returns how long a patient's vector can be among integers.
-func (n *Noisy) bound(s *boundedSum) int64 {
-	return max(1, privacy.Bound(float64(n.cost()*s.share), n.Certain))
+func (n *Noisy) bound(s *dp.BoundedSum) int64 {
+	return max(1, privacy.Bound(float64(n.cost()*s.Share), n.Certain))
 }
 
 // canonical returns the question's text with its definitions.
@@ -158,6 +128,7 @@ func (q *Question) canonical() string {
 	if e, err := formula.Parse(text); err == nil {
 		text = e.String()
 	}
+
 	definitions, err := q.context.Dictionary.Only(q.Variables()).MarshalJSON()
 	if err != nil { // a dictionary that was read can be written
 		panic("analysis: " + err.Error())
@@ -176,10 +147,11 @@ func (n *Noisy) Add(known Known, rows *table.Table) (part []int64) {
 		if s == nil {
 			continue
 		}
-		own, bound := make([]int64, s.length), n.bound(s)
-		s.each(q.usable(rows), func(vector []float64) { privacy.Add(own, vector, s.sensitivity, bound) })
+		own, bound := make([]int64, s.Length), n.bound(s)
+		s.Each(q.usable(rows), func(vector []float64) { privacy.Add(own, vector, s.Sensitivity, bound) })
 		part = append(part, own...)
 	}
+
 	return part
 }
 
@@ -191,22 +163,25 @@ func (n *Noisy) Take(known Known, sum []int64) (Known, error) {
 		if s == nil {
 			continue
 		}
-		if s.length > len(sum) {
-			return nil, errBadSum
+		if s.Length > len(sum) {
+			return nil, engine.ErrBadSum
 		}
-		unit, values := s.sensitivity/float64(n.bound(s)), make([]float64, s.length)
+
+		unit, values := s.Sensitivity/float64(n.bound(s)), make([]float64, s.Length)
 		for j := range values {
 			values[j] = float64(sum[j]) * unit
 		}
+
 		b, err := n.questions[i].bounded()
 		if err != nil {
 			return nil, err
 		}
 		sd := math.Sqrt(float64(n.Hospitals)) * privacy.Width * unit
-		parts[i], sum = b.learn(own, values, sd), sum[s.length:]
+		parts[i], sum = b.Learn(own, values, sd), sum[s.Length:]
 	}
+
 	if len(sum) > 0 {
-		return nil, errBadSum
+		return nil, engine.ErrBadSum
 	}
 	return n.questions.joined(known, parts), nil
 }
@@ -219,12 +194,13 @@ func (n *Noisy) Answer(known Known) (answers []Answer) {
 		if err != nil {
 			continue
 		}
-		a := q.finish(b.result(parts[i]), n.Hospitals)
+		a := q.finish(b.Result(parts[i]), n.Hospitals)
 		if a.Refused == "" {
 			a.Note = joinSentences("Noise protects each patient.", a.Note)
 		}
 		answers = append(answers, a)
 	}
+
 	return answers
 }
 
@@ -233,27 +209,4 @@ func joinSentences(first, second string) string {
 		return first
 	}
 	return first + " " + second
-}
-
-// tooNoisy is the reason to refuse an answer when the noise is larger than what hides in it.
-const tooNoisy = "too few patients for noise of this strength: ask fewer questions in the study, or allow a larger epsilon"
-
-// propagated returns the standard deviations of figures that are computed from numbers with independent errors of one standard
-// deviation. It takes the first derivatives, by differences.
-func propagated(values []float64, sd float64, figures func([]float64) []float64) []float64 {
-	squares := make([]float64, len(figures(values)))
-	for i, x := range values {
-		moved := append([]float64(nil), values...)
-		moved[i] = x + sd/2
-		high := figures(moved)
-		moved[i] = x - sd/2
-		low := figures(moved)
-		for j := range squares {
-			squares[j] += (high[j] - low[j]) * (high[j] - low[j])
-		}
-	}
-	for j, x := range squares {
-		squares[j] = math.Sqrt(x)
-	}
-	return squares
 }

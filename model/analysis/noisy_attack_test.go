@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"consilium/internal/require"
+	"consilium/model/analysis/internal/num"
 	"consilium/model/privacy"
 	"consilium/model/table"
 )
@@ -99,14 +100,14 @@ func victims(r *rand.Rand) (*table.Dictionary, *table.Table) {
 	for _, name := range []string{"sex", "smoker", "arm", "secret", "only", "marked", "others"} {
 		d.Variables = append(d.Variables, table.Variable{Name: name, Range: [2]float64{0, 1}, Levels: []string{"no", "yes"}})
 		for i := range rows.Rows {
-			x := indicator(r.Float64() < 0.5)
+			x := num.Indicator(r.Float64() < 0.5)
 			switch name {
 			case "only": // (age - 28) * (lab - 90) * (lab - 91) == 0, for example
-				x = indicator(i == 0)
+				x = num.Indicator(i == 0)
 			case "marked":
-				x = indicator(i < 200)
+				x = num.Indicator(i < 200)
 			case "others": // all of these but one
-				x = indicator(0 < i && i < 200)
+				x = num.Indicator(0 < i && i < 200)
 			}
 			rows.Columns[name] = append(rows.Columns[name], x)
 		}

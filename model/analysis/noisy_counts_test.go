@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"consilium/model/analysis/internal/num"
 	"consilium/model/table"
 )
 
@@ -24,9 +25,9 @@ func TestCountsWithNoise(t *testing.T) {
 		for range 4 {
 			rows := &table.Table{Dictionary: d, Rows: 500, Columns: map[string][]float64{}}
 			for range rows.Rows {
-				arm, time, end := indicator(r.Float64() < 0.5), 600*r.ExpFloat64(), 300+700*r.Float64()
+				arm, time, end := num.Indicator(r.Float64() < 0.5), 600*r.ExpFloat64(), 300+700*r.Float64()
 				for name, x := range map[string]float64{"arm": arm, "pain": float64(r.IntN(3)), "days": min(time, end),
-					"died": indicator(time < end), "age": 58 + 12*r.NormFloat64()} {
+					"died": num.Indicator(time < end), "age": 58 + 12*r.NormFloat64()} {
 					rows.Columns[name] = append(rows.Columns[name], x)
 				}
 			}

@@ -11,6 +11,9 @@ import (
 
 	"consilium/internal/long"
 	"consilium/internal/require"
+	"consilium/model/analysis/internal/dp"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/num"
 	"consilium/model/privacy"
 	"consilium/model/table"
 )
@@ -85,14 +88,14 @@ func linearPopulation(sigma float64) *finitePopulation {
 	for z := -3.0; z <= 4.5; z += 0.375 {
 		errors, shares = append(errors, math.Exp(sigma*z)), append(shares, math.Exp(-z*z/2))
 	}
-	shares = scaledVector(1/sumOf(shares), shares)
+	shares = num.Multiple(1/num.Sum(shares), shares)
 	mean := 0.0
 	for i, e := range errors {
 		mean += e * shares[i]
 	}
 
 	p.fill(func(age, male, shock float64) (_, _ []float64) {
-		return scaledVector((p.truth[0]+p.truth[1]*age+p.truth[2]*male+p.truth[3]*shock)/mean, errors), shares
+		return num.Multiple((p.truth[0]+p.truth[1]*age+p.truth[2]*male+p.truth[3]*shock)/mean, errors), shares
 	})
 	return p
 }
@@ -111,12 +114,12 @@ func (p *finitePopulation) sample(r *rand.Rand, n float64) []float64 {
 
 // study answers the question for a sample, with the noise of four hospitals of which one may collude. It also returns the share
 // of the budget that was spent.
-func (p *finitePopulation) study(b mechanism, r *rand.Rand, counts []float64, epsilon float64) (a Answer, spent float64) {
-	known, rho := State{}, privacy.Rho(epsilon, 1e-5)
-	for s := b.sum(known); s != nil; s = b.sum(known) {
-		sd := s.sensitivity * math.Sqrt(4.0/3/(2*rho*s.share))
-		values, kind := make([]float64, s.length), 0
-		s.each(p.kinds, func(vector []float64) {
+func (p *finitePopulation) study(b dp.Mechanism, r *rand.Rand, counts []float64, epsilon float64) (a Answer, spent float64) {
+	known, rho := engine.State{}, privacy.Rho(epsilon, 1e-5)
+	for s := b.Sum(known); s != nil; s = b.Sum(known) {
+		sd := s.Sensitivity * math.Sqrt(4.0/3/(2*rho*s.Share))
+		values, kind := make([]float64, s.Length), 0
+		s.Each(p.kinds, func(vector []float64) {
 			for i, x := range vector {
 				values[i] += counts[kind] * x
 			}
@@ -125,9 +128,9 @@ func (p *finitePopulation) study(b mechanism, r *rand.Rand, counts []float64, ep
 		for i := range values {
 			values[i] += sd * r.NormFloat64()
 		}
-		known, spent = b.learn(known, values, sd), spent+s.share
+		known, spent = b.Learn(known, values, sd), spent+s.Share
 	}
-	return b.result(known), spent
+	return b.Result(known), spent
 }
 
 // coverage simulates studies, and returns how many were answered and, for each coefficient, how many intervals held the truth.
@@ -143,9 +146,9 @@ func (p *finitePopulation) coverage(t *testing.T, n, epsilon float64, studies in
 		if spent > 1+1e-12 {
 			t.Fatalf("%s: the sums cost %v of the budget", p.name, spent)
 		}
-		answered += indicator(a.Refused == "")
+		answered += num.Indicator(a.Refused == "")
 		for i, term := range a.Terms {
-			covered[i] += indicator(float64(term.ConfLow) <= p.truth[i] && p.truth[i] <= float64(term.ConfHigh))
+			covered[i] += num.Indicator(float64(term.ConfLow) <= p.truth[i] && p.truth[i] <= float64(term.ConfHigh))
 		}
 	}
 	return answered, covered
@@ -189,7 +192,7 @@ func TestCoverageWithNoise(t *testing.T) {
 			t.Logf("epsilon %3v, patients: answers, least coverage%s", epsilon, line)
 		}
 
-		t.Logf("%s: %v answers, coverage %.1f", p.name, allAnswered, scaledVector(100/allAnswered, allCovered))
+		t.Logf("%s: %v answers, coverage %.1f", p.name, allAnswered, num.Multiple(100/allAnswered, allCovered))
 		if allAnswered == 0 || long.Run() && slices.Min(allCovered) < 0.92*allAnswered {
 			t.Errorf("%s: of %v answers %v cover the truth", p.name, allAnswered, allCovered)
 		}
@@ -212,7 +215,7 @@ func TestSmallSamplesAreRefusedAfterTheCount(t *testing.T) {
 		require.NoError(t, err)
 
 		a, spent := p.study(b, r, p.sample(r, 200), 1)
-		if a.Refused == "" || spent != countShare {
+		if a.Refused == "" || spent != dp.CountShare {
 			t.Errorf("%s: 200 patients cost %v of the budget, and are refused with %q", p.name, spent, a.Refused)
 		}
 	}

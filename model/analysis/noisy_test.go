@@ -9,6 +9,8 @@ import (
 
 	"consilium/internal/long"
 	"consilium/internal/require"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/num"
 	"consilium/model/privacy"
 	"consilium/model/table"
 )
@@ -63,7 +65,7 @@ func simulated(r *rand.Rand, patients, hospitals int, base float64, linear bool)
 		for range rows.Rows {
 			score, common := base, r.NormFloat64()
 			for j, v := range d.Variables[1:] {
-				x := indicator(r.Float64() < 0.4)
+				x := num.Indicator(r.Float64() < 0.4)
 				if v.Levels == nil {
 					x = 0.3*common + r.NormFloat64()
 				}
@@ -72,7 +74,7 @@ func simulated(r *rand.Rand, patients, hospitals int, base float64, linear bool)
 			}
 			y := score + r.NormFloat64()
 			if !linear {
-				y = indicator(r.Float64() < 1/(1+math.Exp(-score)))
+				y = num.Indicator(r.Float64() < 1/(1+math.Exp(-score)))
 			}
 			rows.Columns["y"] = append(rows.Columns["y"], y)
 		}
@@ -111,7 +113,7 @@ func TestIntervalsWithNoiseAreHonest(t *testing.T) {
 				exact := ask(t, Together{question(t, c.text, Context{Dictionary: d, Exact: true})}, tables)[0]
 				for i, term := range a.Terms {
 					all++
-					inside += int(indicator(float64(term.ConfLow) <= truth[i] && truth[i] <= float64(term.ConfHigh)))
+					inside += int(num.Indicator(float64(term.ConfLow) <= truth[i] && truth[i] <= float64(term.ConfHigh)))
 					wider += float64(term.StdError/exact.Terms[i].StdError) - 1
 				}
 			}
@@ -152,17 +154,18 @@ func TestNobodyAddsMoreThanTheBound(t *testing.T) {
 		require.NoError(t, err)
 		known := Known{}
 		for len(n.Next(known)) > 0 {
-			s := b.sum(State(known).part("0"))
-			sum := make([]int64, s.length)
+			s := b.Sum(engine.State(known).Part("0"))
+			sum := make([]int64, s.Length)
 			for _, rows := range tables {
-				s.each(q.usable(rows), func(vector []float64) {
+				s.Each(q.usable(rows), func(vector []float64) {
 					square := 0.0
 					for _, x := range vector {
 						square += x * x
 					}
-					if seen = max(seen, math.Sqrt(square)/s.sensitivity); len(vector) != s.length || math.Sqrt(square) > s.sensitivity*(1+1e-12) {
+					if seen = max(seen, math.Sqrt(square)/s.Sensitivity); len(vector) != s.Length ||
+						math.Sqrt(square) > s.Sensitivity*(1+1e-12) {
 						t.Fatalf("%s: a vector of %d numbers is %.3f long, and at most %.3f is right", text, len(vector),
-							math.Sqrt(square), s.sensitivity)
+							math.Sqrt(square), s.Sensitivity)
 					}
 				})
 				for j, x := range n.Add(known, rows) {

@@ -3,6 +3,9 @@ package analysis
 import (
 	"math/rand/v2"
 	"testing"
+
+	"consilium/model/analysis/internal/cox"
+	"consilium/model/analysis/internal/engine"
 )
 
 // TestNobodyHasMuchOfAnInterval: the sums of an interval would be nearly those of a patient who was at risk for most of its time, such
@@ -20,18 +23,18 @@ func TestNobodyHasMuchOfAnInterval(t *testing.T) {
 			for range 1 + random.IntN(4) {
 				tables[random.IntN(3)].Columns["days"][random.IntN(60)] = float64(1500 + random.IntN(500))
 			}
-			known := State(learn(t, question(t, text, Context{Dictionary: ward}), tables))
-			p := question(t, text, Context{Dictionary: ward}).spec.method.(piecewise)
-			ends := p.ends(known)
+			known := engine.State(learn(t, question(t, text, Context{Dictionary: ward}), tables))
+			p := question(t, text, Context{Dictionary: ward}).spec.Method.(cox.Piecewise)
+			ends := p.Ends(known)
 			longest, time, events := make([]float64, len(ends)), make([]float64, len(ends)), make([]float64, len(ends))
 			for _, rows := range tables {
 				rows := question(t, text, Context{Dictionary: ward}).usable(rows)
-				for _, own := range p.patients(known, make([]float64, len(ends)+len(p.design.columns)), rows) {
-					for _, s := range own.expected {
-						longest[s.interval], time[s.interval] = max(longest[s.interval], s.expected), time[s.interval]+s.expected
+				for _, own := range p.Patients(known, make([]float64, len(ends)+len(p.Design.Columns)), rows) {
+					for _, s := range own.Expected {
+						longest[s.Interval], time[s.Interval] = max(longest[s.Interval], s.Expected), time[s.Interval]+s.Expected
 					}
-					if own.event >= 0 {
-						events[own.event]++
+					if own.Event >= 0 {
+						events[own.Event]++
 					}
 				}
 			}

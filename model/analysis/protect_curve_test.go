@@ -4,6 +4,9 @@ import (
 	"math"
 	"math/rand/v2"
 	"testing"
+
+	"consilium/model/analysis/internal/survival"
+	"consilium/model/analysis/result"
 )
 
 // working reads a curve as somebody would who wants the counts that are not told: from how far it falls,
@@ -40,15 +43,19 @@ func working(curve []Point) (least float64) {
 func TestCurveTellsNoSmallCount(t *testing.T) {
 	random, open, worst := rand.New(rand.NewPCG(1, 2)), 0, 0.0
 	for range 2000 {
-		moments := make([]timePoint, 2+random.IntN(12))
+		moments := make([]survival.TimePoint, 2+random.IntN(12))
 		for i := range moments {
-			moments[i] = timePoint{
-				time:    float64(90 * i),
-				entered: []float64{0},
-				ended:   [][]float64{{float64(random.IntN(12)), float64(random.IntN(12))}},
+			moments[i] = survival.TimePoint{
+				Time:    float64(90 * i),
+				Entered: []float64{0},
+				Ended:   [][]float64{{float64(random.IntN(12)), float64(random.IntN(12))}},
 			}
 		}
-		a := Answer{Curve: curvesOf("all", nil, actuarialTable{}.periods(atRisk(moments, 1), 0)), Intervals: true, Glance: map[string]Number{}}
+		a := Answer{
+			Curve:     result.Curves("all", nil, survival.LifeTable{}.Periods(survival.AtRisk(moments, 1), 0)),
+			Intervals: true,
+			Glance:    map[string]Number{},
+		}
 		for _, p := range a.Curve {
 			a.Glance["nevent"] += Number(p.Event)
 		}
@@ -68,7 +75,7 @@ func TestCurveTellsNoSmallCount(t *testing.T) {
 				}
 			}
 		}
-		if told && rest > 0 && rest < minCount {
+		if told && rest > 0 && rest < result.MinCount {
 			t.Fatalf("%v events follow from the total", rest)
 		}
 	}
@@ -78,9 +85,16 @@ func TestCurveTellsNoSmallCount(t *testing.T) {
 }
 
 func TestCalibrationTellsNoSmallCount(t *testing.T) {
-	a := Answer{Calibration: []Bin{{100, 3, 0.04, 0.03}, {100, 20, 0.2, 0.2}, {100, 40, 0.39, 0.4}}}
+	a := Answer{
+		Calibration: []Bin{
+			{N: 100, Event: 3, Predicted: 0.04, Observed: 0.03},
+			{N: 100, Event: 20, Predicted: 0.2, Observed: 0.2},
+			{N: 100, Event: 40, Predicted: 0.39, Observed: 0.4},
+		},
+	}
 	shown := a.Protected().Calibration
-	if shown[0].Event != smallCount || shown[1].Event != withheld || shown[2].Event != 40 || !math.IsNaN(float64(shown[1].Observed)) {
+	if shown[0].Event != result.Small || shown[1].Event != result.Withheld || shown[2].Event != 40 ||
+		!math.IsNaN(float64(shown[1].Observed)) {
 		t.Errorf("%+v", shown)
 	}
 }
@@ -89,16 +103,20 @@ func TestCalibrationTellsNoSmallCount(t *testing.T) {
 func TestIncidenceTellsNoSmallCount(t *testing.T) {
 	random, open := rand.New(rand.NewPCG(3, 4)), 0
 	for range 1000 {
-		moments := make([]timePoint, 2+random.IntN(12))
+		moments := make([]survival.TimePoint, 2+random.IntN(12))
 		for i := range moments {
-			moments[i] = timePoint{
-				time:    float64(90 * i),
-				entered: []float64{0},
-				ended:   [][]float64{{float64(random.IntN(12)), float64(random.IntN(12)), float64(random.IntN(6))}},
+			moments[i] = survival.TimePoint{
+				Time:    float64(90 * i),
+				Entered: []float64{0},
+				Ended:   [][]float64{{float64(random.IntN(12)), float64(random.IntN(12)), float64(random.IntN(6))}},
 			}
 		}
 		causes := []string{"relapse", "died"}
-		a := Answer{Curve: curvesOf("all", causes, actuarialTable{}.periods(atRisk(moments, 1), 0)), Intervals: true, Glance: map[string]Number{}}
+		a := Answer{
+			Curve:     result.Curves("all", causes, survival.LifeTable{}.Periods(survival.AtRisk(moments, 1), 0)),
+			Intervals: true,
+			Glance:    map[string]Number{},
+		}
 		if leastRise(a.Curve) < 4.99 {
 			open++
 		}

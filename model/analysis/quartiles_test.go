@@ -3,10 +3,10 @@ package analysis
 import (
 	"fmt"
 	"math"
-	"strconv"
-	"strings"
 	"testing"
 
+	"consilium/model/analysis/internal/describe"
+	"consilium/model/analysis/internal/engine"
 	"consilium/model/table"
 )
 
@@ -39,37 +39,12 @@ func first(all *table.Table, n int) *table.Table {
 	return some
 }
 
-// TestWhereAQuartileLies: with as few parts around it as hold ten patients.
-func TestWhereAQuartileLies(t *testing.T) {
-	for _, c := range []struct {
-		held string
-		at   int
-		from int
-		to   int
-	}{
-		{"12 0 0 0", 0, 0, 1}, {"3 4 5 2", 1, 0, 3}, {"9 1 9 9", 1, 0, 2}, {"1 1 1 1", 2, 0, 4}, {"0 9 0 0 9", 1, 1, 5},
-		{"6 6 2 7 7", 2, 2, 5},
-	} {
-		var held []float64
-		for _, text := range strings.Fields(c.held) {
-			n, err := strconv.Atoi(text)
-			if err != nil {
-				t.Fatal(err)
-			}
-			held = append(held, float64(n))
-		}
-		if from, to := around(held, c.at); from != c.from || to != c.to {
-			t.Errorf("around part %d of %s lie %d to %d, want %d to %d", c.at, c.held, from, to, c.from, c.to)
-		}
-	}
-}
-
 // TestQuartileTellsNobodysValue attacks a quartile: whichever patient changes his value within the interval
 // that it comes from, it stays the same.
 func TestQuartileTellsNobodysValue(t *testing.T) {
 	v := table.Variable{Name: "bmi", Range: [2]float64{10, 80}, Step: 0.1}
 	d := &table.Dictionary{Variables: []table.Variable{v}}
-	answer := func(values []float64) (median string, in interval) {
+	answer := func(values []float64) (median string, in describe.Interval) {
 		q := question(t, "table1(bmi)", Context{Dictionary: d})
 		known, tables := Known{}, []*table.Table{}
 		for h := range 3 {
@@ -91,17 +66,17 @@ func TestQuartileTellsNobodysValue(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		return fmt.Sprint(*q.Answer(known)[0].Table[0].Median), intervalOf(State(known), 2)
+		return fmt.Sprint(*q.Answer(known)[0].Table[0].Median), describe.IntervalOf(engine.State(known), 2)
 	}
 	var values []float64
 	for i := range 90 {
 		values = append(values, 18+math.Round(float64(i*i%97)*2)/10)
 	}
 	told, in := answer(values)
-	if in.held < minHeld {
-		t.Fatalf("the median comes from %v patients", in.held)
+	if in.Held < describe.MinHeld {
+		t.Fatalf("the median comes from %v patients", in.Held)
 	}
-	low, high := v.Range[0]+70*in.first/finest, v.Range[0]+70*(in.first-in.width)/finest
+	low, high := v.Range[0]+70*in.First/describe.Finest, v.Range[0]+70*(in.First-in.Width)/describe.Finest
 	changed := 0
 	for i, x := range values {
 		if x <= low || x >= high {

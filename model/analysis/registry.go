@@ -1,6 +1,19 @@
 package analysis
 
-import "cmp"
+import (
+	"cmp"
+
+	"consilium/model/analysis/internal/adjust"
+	"consilium/model/analysis/internal/cox"
+	"consilium/model/analysis/internal/describe"
+	"consilium/model/analysis/internal/glm"
+	"consilium/model/analysis/internal/impute"
+	"consilium/model/analysis/internal/nnet"
+	"consilium/model/analysis/internal/rcall"
+	"consilium/model/analysis/internal/survival"
+	"consilium/model/formula"
+	"consilium/model/table"
+)
 
 // Kind is a kind of question. docs/questions.md is made from it, and so are the words by
 // which people decide.
@@ -25,16 +38,18 @@ type Kind struct {
 }
 
 // registry lists all kinds in the order of the manual.
-var registry = completed(kindList{
-	table1Kind, tTestKind, wilcoxKind, crosstabKind, survfitKind, coxphKind, crrKind, glmKind, lmKind,
-	confintKind, logistfKind, polrKind, multinomKind, negativeBinomialKind, glmnetKind, glmerKind, lmerKind, nnetKind, imputedKind,
+var registry = completed(rcall.Kinds{
+	describe.Table1Kind, describe.TTestKind, describe.WilcoxKind, describe.CrosstabKind, survival.SurvfitKind, cox.CoxphKind,
+	cox.CRRKind, glm.GLMKind, glm.LMKind,
+	glm.ConfintKind, glm.LogistfKind, glm.PolrKind, glm.MultinomKind, glm.NegativeBinomialKind, glm.GlmnetKind, glm.GlmerKind,
+	glm.LmerKind, nnet.Kind, impute.Kind,
 })
 
 // completed gives each kind the wording of a regression where it has none of its own, and the handling of weights.
-func completed(kinds kindList) kindList {
+func completed(kinds rcall.Kinds) rcall.Kinds {
 	for i := range kinds {
 		k := &kinds[i]
-		k.read = withWeights(k.read)
+		k.Read = adjust.WithWeights(k.Read)
 		k.Asks = cmp.Or(k.Asks, "How strongly {are} {of} related to {outcome}?")
 		k.Title = cmp.Or(k.Title, "What {outcome} is related to")
 		if k.Results == nil {
@@ -55,53 +70,18 @@ func Kinds() []Kind {
 
 // KindNamed finds the kind with R's name.
 func KindNamed(name string) (Kind, bool) {
-	k, ok := registry.lookUp(name)
+	k, ok := registry.LookUp(name)
 	return publicKind(k), ok
 }
 
-func publicKind(k kindSpec) Kind {
+func publicKind(k rcall.Kind) Kind {
 	return Kind{
 		Name: k.Name, Examples: k.Examples, Answers: k.Answers, InR: k.InR, Exact: k.Exact, Near: k.Near, Refused: k.Refused,
 		Asks: k.Asks, Title: k.Title, Results: k.Results, Modes: k.Modes,
 	}
 }
 
-const (
-	compares     = "table1(age ~ arm) compares groups, with tests"
-	crosses      = "table(smoker, died) has the counts and the tests"
-	curves       = "survfit(Surv(days, died) ~ arm) has the curves and the log-rank tests"
-	relates      = "lm(bmi ~ age) says how a number is related to another"
-	hazards      = "coxph(Surv(days, died) ~ age + strata(hospital)) has the hazard ratios"
-	splineAdvice = "ns(age, 3) is a natural cubic spline"
-	odds         = "glm(died ~ age + sex, binomial) has the odds ratios"
-)
-
-// elsewhere lists functions of R that have another name here, or are part of another answer.
-var elsewhere = map[string]string{
-	"aov": compares, "anova": compares, "CreateTableOne": compares, "tbl_summary": compares,
-	"summary": compares, "mean": compares, "median": compares, "quantile": compares,
-	"mcnemar.test": crosses, "prop.test": crosses, "xtabs": crosses, "prop.table": crosses,
-	"mantelhaen.test": "table(sex, died, strata(hospital)) has Mantel and Haenszel's odds ratio",
-	"npsurv":          curves, "ggsurvplot": curves,
-	"cor": relates, "cor.test": relates, "ols": relates,
-	"cph": hazards, "coxreg": hazards, "survreg": hazards, "aareg": hazards,
-	"cox.zph": "coxph(Surv(days, died) ~ age + strata(hospital)) has the tests of proportional hazards",
-	"clogit":  "glm(died ~ age + strata(hospital), binomial) comes nearest, with an intercept for each hospital",
-	"rlm":     "lm(bmi ~ age, robust = TRUE) comes nearest, with robust standard errors",
-	"lrm":     odds, "logit": odds,
-	"poisson.test": "glm(visits ~ age + offset(log(months)), poisson) has the rate ratios",
-	"neuralnet":    "nnet(died ~ age + sex, hidden = 4) trains a network",
-}
-
-// nearest lists what can stand in a formula of R and not here, with what comes nearest.
-var nearest = map[string]string{
-	"rcs": splineAdvice, "bs": splineAdvice, "cr": splineAdvice, "pspline": splineAdvice, "s": splineAdvice,
-	"poly":    "write age + I(age^2), or ns(age, 3)",
-	"scale":   "choose the unit yourself, as in I((age - 60)/10)",
-	"cbind":   "a row is one patient, and the outcome one variable",
-	"frailty": "cluster = gives standard errors for patients who are alike",
-	"tt":      "coxph with strata(hospital) tests whether hazards are proportional",
-	"ridge":   "glmnet has ridge regression",
-	"ifelse":  "a condition is a term by itself, as in I(age > 60)",
-	"ns":      "a spline is a term of a regression, and stands in no other function",
-}
+// Parse reads a question as people write it in R, and returns the call that this package answers: survdiff(…) becomes
+// survfit(…), the formula is the first argument, and arguments that change no result, such as data = lung, are gone. A subset is
+// the last argument of the outermost call. Variables are not looked up, and unknown arguments stay for [Ask] to refuse.
+func Parse(text string) (formula.Expr, error) { return registry.Parse(text, &table.Dictionary{}) }

@@ -3,14 +3,16 @@ package analysis
 import (
 	"strings"
 	"testing"
+
+	"consilium/model/analysis/internal/rcall"
 )
 
 // What people type from habit leads to the question that is meant, and that question can be asked.
 func TestNamesOfRLeadToQuestions(t *testing.T) {
-	if len(elsewhere) < 20 {
-		t.Fatalf("only %d names", len(elsewhere))
+	if len(rcall.Elsewhere) < 20 {
+		t.Fatalf("only %d names", len(rcall.Elsewhere))
 	}
-	for name, instead := range elsewhere {
+	for name, instead := range rcall.Elsewhere {
 		if _, ok := KindNamed(name); ok {
 			t.Errorf("%s is a question, and its hint leads to %s", name, instead)
 		}
@@ -23,7 +25,7 @@ func TestNamesOfRLeadToQuestions(t *testing.T) {
 			t.Errorf("%s leads to %s: %v", name, question, err)
 		}
 	}
-	for name := range nearest {
+	for name := range rcall.Nearest {
 		_, err := Ask("lm(bmi ~ I("+name+"(age)))", Context{Dictionary: ward})
 		if err == nil || !strings.Contains(err.Error(), name+"(…) is not offered: ") {
 			t.Errorf("%s: %v", name, err)

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/num"
 	"consilium/model/formula"
 	"consilium/model/table"
 )
@@ -25,23 +27,27 @@ var roads = map[string]struct {
 		"coxph(Surv(days, died) ~ cause + strata(hospital))", "survfit(Surv(days, died) ~ cause)", "nnet(died ~ cause, rounds = 2)",
 	}},
 	"a condition": {[]table.Variable{derivedBy("him", "age == 28 and sex == 'male'")}, func(in bool, _ int) []float64 {
-		return []float64{indicator(in)}
+		return []float64{num.Indicator(in)}
 	}, []string{
 		"lm(bmi ~ age + him)", "glm(died ~ him, binomial)", "glm(him ~ age, binomial)", "coxph(Surv(days, died) ~ him + strata(hospital))",
 		"survfit(Surv(days, died) ~ him)", "survfit(Surv(days, him) ~ arm)", "nnet(him ~ age, rounds = 2)", "table(him, died)",
 	}},
 	"an interaction": {[]table.Variable{levels("a", "no", "yes"), levels("b", "no", "yes")}, func(in bool, i int) []float64 {
-		return map[bool][]float64{true: {1, 1}, false: {indicator(i%3 == 0), indicator(i%3 == 1)}}[in]
+		return map[bool][]float64{true: {1, 1}, false: {num.Indicator(i%3 == 0), num.Indicator(i%3 == 1)}}[in]
 	}, []string{
 		"lm(bmi ~ a*b)", "glm(died ~ a:b, binomial)", "glm(died ~ age + a + a:b, binomial)",
 		"coxph(Surv(days, died) ~ a*b + strata(hospital))",
 	}},
-	"an outcome": {[]table.Variable{levels("bled", "no", "yes")}, func(in bool, _ int) []float64 { return []float64{indicator(in)} }, []string{
-		"glm(bled ~ age, binomial)", "glm(bled ~ age + sex, binomial)", "coxph(Surv(days, bled) ~ age + strata(hospital))",
-		"survfit(Surv(days, bled) ~ sex)", "nnet(bled ~ age, rounds = 2)",
-	}},
+	"an outcome": {
+		[]table.Variable{levels("bled", "no", "yes")},
+		func(in bool, _ int) []float64 { return []float64{num.Indicator(in)} },
+		[]string{
+			"glm(bled ~ age, binomial)", "glm(bled ~ age + sex, binomial)", "coxph(Surv(days, bled) ~ age + strata(hospital))",
+			"survfit(Surv(days, bled) ~ sex)", "nnet(bled ~ age, rounds = 2)",
+		},
+	},
 	"a number that all others have alike": {[]table.Variable{numeric("dose", 0, 100, 1)}, func(in bool, _ int) []float64 {
-		return []float64{50 * indicator(in)}
+		return []float64{50 * num.Indicator(in)}
 	}, []string{
 		"lm(bmi ~ dose)", "lm(dose ~ age)", "glm(died ~ dose + age, binomial)",
 		"coxph(Surv(days, died) ~ dose + strata(hospital))", "survfit(Surv(dose, died) ~ sex)",
@@ -86,8 +92,8 @@ func TestNoRoadLeadsToAFew(t *testing.T) {
 					return !slices.Contains([]string{"any", "groups",
 						"hospitals"}, name)
 				})
-				if answered := q.refused(State(known)) == ""; answered != (name == "enough") || answered == sizes {
-					t.Errorf("%s, %s of %v patients: %q, and %v opened", text, road, few, q.refused(State(known)), opened)
+				if answered := q.refused(engine.State(known)) == ""; answered != (name == "enough") || answered == sizes {
+					t.Errorf("%s, %s of %v patients: %q, and %v opened", text, road, few, q.refused(engine.State(known)), opened)
 				}
 			}
 		}
@@ -104,7 +110,7 @@ func TestNoPopulationIsAFew(t *testing.T) {
 		for _, text := range everyQuestion {
 			q := question(t, text, Context{Dictionary: ward})
 			known := learn(t, q, tables)
-			if why := q.refused(State(known)); !strings.HasPrefix(why, "too few patients") || known["rows"] != nil {
+			if why := q.refused(engine.State(known)); !strings.HasPrefix(why, "too few patients") || known["rows"] != nil {
 				t.Errorf("%s of %v patients: %q, %s", text, few, why, fmt.Sprint(slices.Sorted(maps.Keys(known))))
 			}
 		}

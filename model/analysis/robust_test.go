@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"consilium/internal/cases"
+	"consilium/model/analysis/internal/num"
 	"consilium/model/table"
 )
 
@@ -156,7 +157,7 @@ func TestPropensityOfAnyTreatment(t *testing.T) {
 	}
 	for _, rows := range tables { // who is old gets it
 		for i, age := range rows.Columns["age"] {
-			rows.Columns["arm"][i] = indicator(age > 60)
+			rows.Columns["arm"][i] = num.Indicator(age > 60)
 		}
 	}
 	a := ask(t, question(t, "lm(bmi ~ arm, weights = ps(arm ~ age))", Context{Dictionary: ward}), tables)[0]

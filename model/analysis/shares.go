@@ -5,6 +5,9 @@ import (
 	"fmt"
 	"slices"
 
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/mpc"
+	"consilium/model/analysis/internal/num"
 	"consilium/model/table"
 )
 
@@ -13,17 +16,17 @@ func (q *Question) Only() bool { return q.shared() != nil || q.closed() != nil }
 
 // Solves tells whether the question waits for a step that is computed on shares.
 func (q *Question) Solves(known Known) bool {
-	return q.shared() != nil && q.refused(State(known)) == "" && q.shared().awaitsShares(State(known))
+	return q.shared() != nil && q.refused(engine.State(known)) == "" && q.shared().AwaitsShares(engine.State(known))
 }
 
 // Equations is this hospital's part of the coming step.
 func (q *Question) Equations(known Known, rows *table.Table, room float64) Equations {
-	return Equations(q.shared().equations(State(known), q.usable(q.contributed(rows)), room))
+	return Equations(q.shared().Equations(engine.State(known), q.usable(q.contributed(rows)), room))
 }
 
 // Solved is what is known after a step: the same bits at every hospital.
 func (q *Question) Solved(known Known, s Solution, room float64) Known {
-	return Known(q.shared().withSolution(State(known), stepOutput(s), room))
+	return Known(q.shared().WithSolution(engine.State(known), mpc.Solution(s), room))
 }
 
 // Equations are this hospital's part of a step of Newton's method: derivatives of the loss by the
@@ -64,21 +67,21 @@ type Solution struct {
 
 // Closes tells whether the question waits for a fit that is computed on shares to its end.
 func (q *Question) Closes(known Known) bool {
-	state := State(known)
-	return q.closed() != nil && q.refused(state) == "" && state["rows"] != nil && isSearching(state)
+	state := engine.State(known)
+	return q.closed() != nil && q.refused(state) == "" && state[engine.KeyRows] != nil && mpc.IsSearching(state)
 }
 
 // Linear tells whether the fit is one of a linear model, which takes Moments and not Patients.
-func (q *Question) Linear() bool { return q.closed().linear }
+func (q *Question) Linear() bool { return q.closed().Linear }
 
 // Moments are this hospital's part of a linear model, products times a scale.
 func (q *Question) Moments(rows *table.Table, scale float64) Moments {
-	return Moments(q.closed().moments(q.usable(q.contributed(rows)), scale))
+	return Moments(q.closed().Moments(q.usable(q.contributed(rows)), scale))
 }
 
 // Patients are those that this hospital contributes to the fit.
 func (q *Question) Patients(rows *table.Table) Patients {
-	return Patients(q.closed().patients(q.usable(q.contributed(rows))))
+	return Patients(q.closed().Patients(q.usable(q.contributed(rows))))
 }
 
 // Patients are those of this hospital for a logistic regression.
@@ -101,6 +104,7 @@ func (p Patients) Within(hospital, hospitals int) Patients {
 	if hospital > 0 {
 		dummies[hospital-1] = 1
 	}
+
 	same := !slices.ContainsFunc(p.Outcomes, func(y float64) bool { return y != p.Outcomes[0] })
 	for i := range p.Outcomes {
 		x := slices.Clone(p.Values[i*p.Columns : (i+1)*p.Columns])
@@ -110,6 +114,7 @@ func (p Patients) Within(hospital, hospitals int) Patients {
 		}
 		own.Values = append(append(own.Values, x...), dummies...)
 	}
+
 	if len(p.Outcomes) > 0 {
 		return own
 	}
@@ -118,6 +123,7 @@ func (p Patients) Within(hospital, hospitals int) Patients {
 			dummies[i] = 1
 		}
 	}
+
 	own.Values, own.Outcomes = append(make([]float64, p.Columns), dummies...), []float64{0.5}
 	if p.Offsets != nil {
 		own.Offsets = []float64{0}
@@ -151,7 +157,7 @@ func (t Together) Closed() bool {
 
 // SharesRecords tells whether patients' records leave the hospitals, split into secret shares. Linear models take averages.
 func (t Together) SharesRecords() bool {
-	return slices.ContainsFunc(t, func(q *Question) bool { return q.closed() != nil && !q.closed().linear || q.trainsOnShares() })
+	return slices.ContainsFunc(t, func(q *Question) bool { return q.closed() != nil && !q.closed().Linear || q.trainsOnShares() })
 }
 
 // CheckClosed refuses it where there are only two to compute it.
@@ -178,12 +184,13 @@ func (q *Question) Sparse(rows *table.Table) []Sparse {
 		return nil
 	}
 	if q.exact {
-		return slices.Repeat([]Sparse{{Needed: 1}}, len(q.spec.groups))
+		return slices.Repeat([]Sparse{{Needed: 1}}, len(q.spec.Groups))
 	}
+
 	usable, list := q.usable(q.contributed(rows)), []Sparse(nil)
-	for _, g := range q.spec.groups {
-		n := g.count(usable)
-		list = append(list, Sparse{int64(indicator(n > 0)), int64(n), int64(indicator(n > 0 || !g.isDerived()))})
+	for _, g := range q.spec.Groups {
+		n := g.Count(usable)
+		list = append(list, Sparse{int64(num.Indicator(n > 0)), int64(n), int64(num.Indicator(n > 0 || !g.IsDerived()))})
 	}
 	return list
 }
@@ -192,9 +199,9 @@ func (q *Question) Sparse(rows *table.Table) []Sparse {
 func (q *Question) Checked(known Known, few []bool) Known {
 	marked := make([]float64, len(few))
 	for i, f := range few {
-		marked[i] = indicator(f)
+		marked[i] = num.Indicator(f)
 	}
-	return Known(State(known).with("few", marked...))
+	return Known(engine.State(known).With(keyFew, marked...))
 }
 
 // tooFew names the first group that the check found; "" if it found none.
@@ -209,31 +216,31 @@ func (q *Question) tooFew(few []float64) string {
 
 // orNone is what people are told of a group that may have nobody.
 func (q *Question) orNone(i int) string {
-	if q.spec.groups[i].isDerived() {
+	if q.spec.Groups[i].IsDerived() {
 		return ""
 	}
 	return " or none"
 }
 
 // named is the group that place i of the check is about.
-func (q *Question) named(i int) string { return q.spec.groups[i].String() }
+func (q *Question) named(i int) string { return q.spec.Groups[i].String() }
 
 // Fitted returns what is known after the fit on shares. f is nil if there is no unique fit.
 func (q *Question) Fitted(known Known, f *Fitted) Known {
-	return Known(q.closed().withFit(State(known), (*fitOutput)(f)))
+	return Known(q.closed().WithFit(engine.State(known), (*mpc.Fitted)(f)))
 }
 
 // MomentBits is the number of fractional bits with which a column's sum of squares is exact over 2²⁵ patients.
-const MomentBits = momentBits
+const MomentBits = mpc.MomentBits
 
 // shared returns the regression whose Newton steps are solved on shares, or nil.
-func (q *Question) shared() *stepwiseFit {
-	r, _ := q.spec.method.(*stepwiseFit)
+func (q *Question) shared() *mpc.StepwiseFit {
+	r, _ := q.spec.Method.(*mpc.StepwiseFit)
 	return r
 }
 
 // closed returns the regression that is fitted entirely on shares, or nil.
-func (q *Question) closed() *closedFit {
-	r, _ := q.spec.method.(*closedFit)
+func (q *Question) closed() *mpc.ClosedFit {
+	r, _ := q.spec.Method.(*mpc.ClosedFit)
 	return r
 }

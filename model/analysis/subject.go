@@ -3,26 +3,17 @@ package analysis
 import (
 	"strings"
 
-	"consilium/model/table"
+	"consilium/model/analysis/internal/glm"
+	"consilium/model/analysis/internal/rcall"
 )
-
-// Subject says what a question is about, for programs that read its answer.
-type Subject struct {
-	Kind      string        `json:"kind,omitempty"`      // R's function: glm
-	Family    string        `json:"family,omitempty"`    // of a glm: binomial
-	Outcome   string        `json:"outcome,omitempty"`   // a variable
-	Event     string        `json:"event,omitempty"`     // what a binary outcome or a survival time counts: status = recurred
-	Names     []string      `json:"names,omitempty"`     // of a table: the variables of its rows and of its columns
-	Variables []table.Entry `json:"variables,omitempty"` // that the question uses
-}
 
 // subject finds the parts of the question.
 func (q *Question) subject() Subject {
 	e := q.parsed
-	a := Subject{Kind: e.Text, Event: q.scope.eventLabel, Variables: q.context.Dictionary.Entries(q.Variables())}
+	a := Subject{Kind: e.Text, Event: q.scope.EventLabel, Variables: q.context.Dictionary.Entries(q.Variables())}
 	switch {
 	case len(e.Args) > 1 && e.Text == "table":
-		a.Names = []string{deparse(e.Args[0]), deparse(e.Args[1])}
+		a.Names = []string{rcall.Deparse(e.Args[0]), rcall.Deparse(e.Args[1])}
 	case len(e.Args) > 0 && e.Args[0].Text == "~" && hasOutcome(e.Text):
 		outcome := e.Args[0].Args[0]
 		if outcome.Text == "Surv" && len(outcome.Args) > 0 {
@@ -32,8 +23,9 @@ func (q *Question) subject() Subject {
 			a.Outcome = names[0]
 		}
 	}
+
 	if e.Text == "glm" {
-		a.Family = familyOf(e)
+		a.Family = glm.FamilyOf(e)
 	}
 	return a
 }

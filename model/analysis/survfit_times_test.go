@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/model/analysis/internal/num"
 	"consilium/model/table"
 )
 
@@ -18,7 +19,7 @@ func followed() (*table.Dictionary, []*table.Table) {
 		columns := map[string][]float64{}
 		for i := 200 * h; i < 200*(h+1); i++ {
 			columns["days"] = append(columns["days"], float64(1+i*37%1499))
-			columns["died"], columns["arm"] = append(columns["died"], indicator(i%5 < 3)), append(columns["arm"], float64(i%2))
+			columns["died"], columns["arm"] = append(columns["died"], num.Indicator(i%5 < 3)), append(columns["arm"], float64(i%2))
 		}
 		tables[h] = &table.Table{Dictionary: d, Rows: 200, Columns: columns}
 	}
@@ -41,7 +42,10 @@ func TestSurvivalAtAskedTimes(t *testing.T) {
 		errors, atRisk float64 // how many standard errors and patients the answer may be off
 	}{{true, 1e-5, 0}, {false, 0.25, 3}} {
 		a := ask(t, question(t, askedAtTimes, Context{Dictionary: d, Exact: c.exact}), tables)[0]
-		if want := []GroupSize{{"arm=a", 300, 180, false}, {"arm=b", 300, 180, false}}; !slices.Equal(a.Groups, want) {
+		if want := []GroupSize{
+			{Strata: "arm=a", N: 300, Events: 180, AtLeast: false},
+			{Strata: "arm=b", N: 300, Events: 180, AtLeast: false},
+		}; !slices.Equal(a.Groups, want) {
 			t.Errorf("groups %v", a.Groups)
 		}
 		if !slices.EqualFunc(a.Summary, inR, func(got, want Estimate) bool {
@@ -74,16 +78,5 @@ func TestAskedTimesRevealNothingMore(t *testing.T) {
 	}
 	if _, err := Ask("survfit(Surv(days, died) ~ arm, times = 3000)", c); err == nil || !strings.Contains(err.Error(), "from 0 to 2000") {
 		t.Errorf("a time out of range: %v", err)
-	}
-}
-
-func TestEventsByGroupGiveNoSmallCountAway(t *testing.T) {
-	groups := []GroupSize{{"a", 100, 40, false}, {"b", 100, 30, false}}
-	if shown := protectedGroups(groups, map[string]float64{"a": 40, "b": 24}); !slices.Equal(shown, groups) {
-		t.Errorf("nothing is small: %v", shown)
-	}
-	want := []GroupSize{{"a", 100, 34, true}, {"b", 100, 28, true}}
-	if shown := protectedGroups(groups, map[string]float64{"a": 34, "b": 28}); !slices.Equal(shown, want) {
-		t.Errorf("two events follow the end of the curve: %v", shown)
 	}
 }

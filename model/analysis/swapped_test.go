@@ -1,6 +1,11 @@
 package analysis
 
-import "testing"
+import (
+	"testing"
+
+	"consilium/model/analysis/internal/describe"
+	"consilium/model/analysis/internal/engine"
+)
 
 // The search for quartiles begins with how many of each group are in a sixteenth of the range. Of somebody who is alone there,
 // that tells the group: in a demonstration always, and in a study no more often than for one of five.
@@ -17,10 +22,10 @@ func TestNobodyIsAloneInHisPartOfTheRange(t *testing.T) {
 					}
 				}
 				tables[1].Columns["age"][him], tables[1].Columns["died"][him] = 20, float64(died)
-				b := question(t, "table1(age ~ died)", Context{Dictionary: ward, Exact: exact}).spec.method.(tableOne)
-				q := b.quartiles(State{"sums": {90, 90, 90, 0, 0, 90, 0, 0}})
+				b := question(t, "table1(age ~ died)", Context{Dictionary: ward, Exact: exact}).spec.Method.(describe.Table1)
+				q := b.Quartiles(engine.State{"sums": {90, 90, 90, 0, 0, 90, 0, 0}})
 				for _, rows := range tables {
-					first[died] += q.Step(q.start(State{})).Local(rows)[6*splits]
+					first[died] += q.Step(q.Start(engine.State{})).Local(rows)[6*describe.Splits]
 				}
 			}
 			if first[0] != first[1] {

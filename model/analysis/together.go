@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"consilium/internal/words"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/impute"
 	"consilium/model/table"
 )
 
@@ -41,7 +43,7 @@ func (t Together) Take(known Known, sum []float64) (Known, error) {
 			continue
 		}
 		if n > len(sum) {
-			return nil, errBadSum
+			return nil, engine.ErrBadSum
 		}
 		next, err := s.Apply(parts[i], sum[:n])
 		if err != nil {
@@ -49,6 +51,7 @@ func (t Together) Take(known Known, sum []float64) (Known, error) {
 		}
 		parts[i], sum = next, sum[n:]
 	}
+
 	return t.joined(known, parts), nil
 }
 
@@ -63,18 +66,19 @@ func (t Together) Networks(known Known) (models []string, spare int) {
 			continue
 		}
 		n := q.network()
-		if n == nil || !n.hasTrained(own) {
+		if n == nil || !n.HasTrained(own) {
 			return nil, 0
 		}
 
-		models = append(models, n.modelName(own))
-		if n.nextRound(own) > 0 {
+		models = append(models, n.ModelName(own))
+		if n.NextRound(own) > 0 {
 			spare = min(spare, q.spare(own, false))
 		}
-		if n.test > 0 {
+		if n.Test > 0 {
 			spare = min(spare, q.spare(own, true))
 		}
 	}
+
 	if models == nil {
 		return nil, 0
 	}
@@ -86,10 +90,10 @@ func (t Together) Rounds() int {
 	rounds := 10
 	for _, q := range t {
 		if n := q.network(); n != nil {
-			rounds = max(rounds, n.rounds+4)
+			rounds = max(rounds, n.Rounds+4)
 		}
-		if a, ok := q.spec.method.(chainedEquations); ok {
-			rounds = max(rounds, a.rounds())
+		if a, ok := q.spec.Method.(impute.ChainedEquations); ok {
+			rounds = max(rounds, a.Rounds())
 		}
 	}
 	return rounds
@@ -99,7 +103,7 @@ func (t Together) Rounds() int {
 func (t Together) Weights() (weights int) {
 	for _, q := range t {
 		if n := q.network(); n != nil {
-			weights += n.stepLength()
+			weights += n.StepLength()
 		}
 	}
 	return weights
@@ -113,10 +117,10 @@ func (t Together) locate(key string) (question int, rest string, ok bool) {
 }
 
 // parts returns what is known of each question. Unlike a call of Of for each, it takes time linear in their number.
-func (t Together) parts(known Known) []State {
-	parts := make([]State, len(t))
+func (t Together) parts(known Known) []engine.State {
+	parts := make([]engine.State, len(t))
 	for i := range parts {
-		parts[i] = State{}
+		parts[i] = engine.State{}
 	}
 
 	for key, values := range known {
@@ -128,7 +132,7 @@ func (t Together) parts(known Known) []State {
 }
 
 // joined is the inverse of parts. It keeps the entries of known that belong to no question.
-func (t Together) joined(known Known, parts []State) Known {
+func (t Together) joined(known Known, parts []engine.State) Known {
 	next := make(Known, len(known))
 	for key, values := range known {
 		if _, _, ok := t.locate(key); !ok {
@@ -146,11 +150,13 @@ func (t Together) joined(known Known, parts []State) Known {
 }
 
 // Of returns what is known of question i.
-func (t Together) Of(known Known, i int) Known { return Known(State(known).part(strconv.Itoa(i))) }
+func (t Together) Of(known Known, i int) Known {
+	return Known(engine.State(known).Part(strconv.Itoa(i)))
+}
 
 // With returns what is known when question i has come further by itself.
 func (t Together) With(known Known, i int, own Known) Known {
-	return Known(State(known).join(strconv.Itoa(i), State(own)))
+	return Known(engine.State(known).Join(strconv.Itoa(i), engine.State(own)))
 }
 
 // Answer returns those of all questions, in their order.

@@ -5,6 +5,8 @@ import (
 
 	"consilium/internal/curve"
 	"consilium/model"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/nnet"
 	"consilium/model/fitted"
 	"consilium/model/table"
 )
@@ -51,21 +53,21 @@ func (t Together) Trainings(known Known) (all []Training) {
 		if n == nil {
 			continue
 		}
-		p, ok := n.progress(own)
+		p, ok := n.Progress(own)
 		if !ok {
 			continue
 		}
 
 		finish := func(m *fitted.Model) *fitted.Model {
-			return q.finish(Answer{Model: m, Rows: &Rows{Used: int(own.scalar("rows"))}}, int(own.scalar("strata"))).Model
+			return q.finish(Answer{Model: m, Rows: &Rows{Used: int(own.Scalar(engine.KeyRows))}}, int(own.Scalar(engine.KeyStrata))).Model
 		}
 		training := Training{
-			Question: i, Title: q.Title, Metrics: p.metrics, Rounds: n.rounds,
-			Best: n.rule.Metric, Least: n.rule.Least, Patience: n.rule.Patience, BestRound: p.bestRound, StoppedEarly: p.stoppedEarly,
-			refused: p.refused, done: p.done, auc: p.auc,
-			Model: finish(p.best), Last: finish(p.last),
+			Question: i, Title: q.Title, Metrics: p.Metrics, Rounds: n.Rounds,
+			Best: n.Rule.Metric, Least: n.Rule.Least, Patience: n.Rule.Patience, BestRound: p.BestRound, StoppedEarly: p.StoppedEarly,
+			refused: p.Refused, done: p.Done, auc: p.AUC,
+			Model: finish(p.Best), Last: finish(p.Last),
 		}
-		for _, point := range p.points {
+		for _, point := range p.Points {
 			training.Curve = append(training.Curve, evaluationOf(point))
 		}
 		all = append(all, training)
@@ -109,7 +111,7 @@ func (e Evaluation) Point() curve.Point {
 func (t Together) TrainingRound(known Known) (round int) {
 	for i, own := range t.parts(known) {
 		if n := t[i].network(); n != nil {
-			round = max(round, n.nextRound(own))
+			round = max(round, n.NextRound(own))
 		}
 	}
 	return round
@@ -124,10 +126,11 @@ func (t Together) EvaluateHere(known Known, rows *table.Table) map[int]Evaluatio
 		if q.network() == nil {
 			continue
 		}
-		if p, ok := q.network().evaluateHere(own, q.usable(q.contributed(rows))); ok {
+		if p, ok := q.network().EvaluateHere(own, q.usable(q.contributed(rows))); ok {
 			all[i] = evaluationOf(p)
 		}
 	}
+
 	return all
 }
 
@@ -136,8 +139,8 @@ func (t Together) EvaluateHere(known Known, rows *table.Table) map[int]Evaluatio
 // outcome is a category; false where there is none, or nobody is held back, or nothing is learned yet.
 func (t Together) Right(known Known, rows *table.Table) (share float64, ok bool) {
 	for i, q := range t {
-		if n := q.network(); n != nil && n.classifies() {
-			return n.accuracy(State(t.Of(known, i)), q.usable(rows))
+		if n := q.network(); n != nil && n.Classifies() {
+			return n.Accuracy(engine.State(t.Of(known, i)), q.usable(rows))
 		}
 	}
 	return 0, false
@@ -146,8 +149,8 @@ func (t Together) Right(known Known, rows *table.Table) (share float64, ok bool)
 // RightAlone is what Right would be in the end if the network learned from this hospital's patients only.
 func (t Together) RightAlone(ctx context.Context, rows *table.Table) (share float64, ok bool) {
 	for _, q := range t {
-		if n := q.network(); n != nil && n.classifies() && !n.onShares {
-			return n.accuracyAlone(ctx, q.usable(rows))
+		if n := q.network(); n != nil && n.Classifies() && !n.OnShares {
+			return n.AccuracyAlone(ctx, q.usable(rows))
 		}
 	}
 	return 0, false
@@ -162,26 +165,26 @@ type SharedTraining struct {
 
 // Trains reports whether the question waits for a training on secret shares.
 func (q *Question) Trains(known Known) bool {
-	state := State(known)
-	return q.network() != nil && state["rows"] != nil && q.refused(state) == "" && q.network().awaitsShares(state)
+	state := engine.State(known)
+	return q.network() != nil && state[engine.KeyRows] != nil && q.refused(state) == "" && q.network().AwaitsShares(state)
 }
 
 // SharedTraining returns this hospital's part of that training.
 func (q *Question) SharedTraining(known Known, rows *table.Table) (SharedTraining, error) {
-	s, err := q.network().sharedInput(State(known), q.usable(q.contributed(rows)))
+	s, err := q.network().SharedInput(engine.State(known), q.usable(q.contributed(rows)))
 	return SharedTraining(s), err
 }
 
 // Trained returns what is known after the training. Without weights, it left the range of the fixed-point numbers.
 func (q *Question) Trained(known Known, weights []float64) Known {
-	return Known(q.network().withTrained(State(known), weights))
+	return Known(q.network().WithTrained(engine.State(known), weights))
 }
 
 // trainsOnShares reports whether the question puts patients' rows on secret shares to train a network.
-func (q *Question) trainsOnShares() bool { return q.network() != nil && q.network().onShares }
+func (q *Question) trainsOnShares() bool { return q.network() != nil && q.network().OnShares }
 
 // network returns the network that the question trains, or nil.
-func (q *Question) network() *network {
-	n, _ := q.spec.method.(*network)
+func (q *Question) network() *nnet.Network {
+	n, _ := q.spec.Method.(*nnet.Network)
 	return n
 }

@@ -196,10 +196,12 @@ func inOrder(fields map[string]any) ([]byte, error) {
 		}
 		return len(firstFields)
 	}
+
 	names := slices.SortedFunc(maps.Keys(fields), func(a, b string) int {
 		return cmp.Or(cmp.Compare(place(a), place(b)), cmp.Compare(a, b))
 	})
 	var b bytes.Buffer
+
 	for i, name := range names {
 		value, err := json.Marshal(fields[name])
 		if err != nil {
@@ -216,6 +218,7 @@ func (t Term) fields() map[string]any {
 	if t.Factors != "" {
 		fields["factors"] = json.RawMessage(t.Factors)
 	}
+
 	if t.Ratio != "" {
 		ratio := t.Ratios()
 		fields[t.Ratio+".ratio"], fields["ratio.low"], fields["ratio.high"] = ratio[0], ratio[1], ratio[2]
@@ -226,6 +229,7 @@ func (t Term) fields() map[string]any {
 	if t.Level != "" {
 		fields["y.level"] = t.Level
 	}
+
 	if t.More != nil {
 		for name, x := range *t.More {
 			fields[name] = x

@@ -54,6 +54,7 @@ func kaplanMeier(strata string, table []Period) (curve []Point) {
 		share *= 1 - events/t.Exposed
 		variance += events / (t.Exposed * (t.Exposed - events))
 		spread := math.Sqrt(variance)
+
 		curve = append(curve, Point{
 			Strata:   strata,
 			Time:     Number(num.Tidy(t.Time)),
@@ -66,6 +67,7 @@ func kaplanMeier(strata string, table []Period) (curve []Point) {
 			ConfHigh: Number(min(1, share*math.Exp(num.Z95*spread))),
 		})
 	}
+
 	return curve
 }
 
@@ -79,6 +81,7 @@ func incidence(table []Period, causes int) (curves [][]Point) {
 	surviving, moved := 1., 0. // without any event, and how much a patient who is still there moves that
 	share, there := make([]float64, causes), make([]float64, causes)
 	gone := make([][3]float64, causes) // who has left moves it by a + b·share from then on: sums of a², 2ab and b²
+
 	for _, t := range table {
 		hazard, one := num.Sum(t.Ended[1:])/t.Exposed, surviving/t.Exposed
 		for c := range causes {
@@ -86,6 +89,7 @@ func incidence(table []Period, causes int) (curves [][]Point) {
 			share[c] += surviving * own
 			there[c] += (moved - one) * own
 		}
+
 		surviving, moved = surviving*(1-hazard), moved*(1-hazard)+one*hazard
 		left := t.AtRisk
 		for ending, patients := range t.Ended {
@@ -97,6 +101,7 @@ func incidence(table []Period, causes int) (curves [][]Point) {
 			if b /= surviving; surviving <= 0 {
 				b = 0
 			}
+
 			for c := range causes {
 				a := there[c] - b*share[c]
 				if ending == 1+c {
@@ -105,11 +110,13 @@ func incidence(table []Period, causes int) (curves [][]Point) {
 				gone[c] = [3]float64{gone[c][0] + patients*a*a, gone[c][1] + 2*patients*a*b, gone[c][2] + patients*b*b}
 			}
 		}
+
 		for c, g := range gone {
 			square := g[0] + g[1]*share[c] + g[2]*share[c]*share[c] + left*there[c]*there[c]
 			curves[c] = append(curves[c], t.point(c, share[c], math.Sqrt(max(0, square))))
 		}
 	}
+
 	return curves
 }
 
@@ -142,7 +149,9 @@ func half(curve []Point, intervals bool, height func(Point) Number) Number {
 			}
 			return (p.Time + curve[len(curve)-1].Time) / 2
 		}
+
 		return p.Time
 	}
+
 	return undefined
 }

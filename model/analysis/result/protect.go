@@ -15,6 +15,7 @@ func (a Answer) Protected() Answer {
 	if hide(a.Counts) {
 		a = a.withoutCells()
 	}
+
 	a.Table = slices.Clone(a.Table)
 	for from := 0; from < len(a.Table); {
 		to := from + 1
@@ -24,6 +25,7 @@ func (a Answer) Protected() Answer {
 		protectVariable(a.Table[from:to])
 		from = to
 	}
+
 	a.Balance = slices.DeleteFunc(slices.Clone(a.Balance), func(b Balance) bool { // shares would give hidden counts away
 		return slices.ContainsFunc(a.Table, func(c Cell) bool { return c.Variable == b.Variable && c.N < 0 })
 	})
@@ -36,9 +38,11 @@ func (a Answer) Protected() Answer {
 			}
 		}
 	}
+
 	if a.Intervals {
 		return a.withoutSmallSteps().summarised()
 	}
+
 	a.Curve = slices.Clone(a.Curve)
 	for i := range a.Curve {
 		p := &a.Curve[i]
@@ -58,6 +62,7 @@ func (a Answer) withoutCells() Answer {
 			glance[name] = x
 		}
 	}
+
 	if p, ok := a.Glance["p.value"]; ok {
 		glance["p.value"] = twoDigits(p)
 	}
@@ -106,13 +111,16 @@ func protectVariable(cells []Cell) {
 			c.N = Withheld
 		}
 	}
+
 	if cells[0].Level == "" {
 		return
 	}
+
 	columns := 0
 	for columns < len(cells) && cells[columns].Level == cells[0].Level {
 		columns++
 	}
+
 	var counts [][]Count
 	for from := 0; from < len(cells); from += columns {
 		row := make([]Count, columns)
@@ -121,6 +129,7 @@ func protectVariable(cells []Cell) {
 		}
 		counts = append(counts, row)
 	}
+
 	for i, row := range hidden(counts) {
 		for j, n := range row {
 			if c := &cells[i*columns+j]; n < 0 {
@@ -136,6 +145,7 @@ func protectMissing(cells []Cell) {
 	for columns < len(cells) && cells[columns].Level == cells[0].Level {
 		columns++
 	}
+
 	var some []*Count
 	for i := range cells[:columns] {
 		if c := &cells[i]; c.Missing > 0 {
@@ -143,6 +153,7 @@ func protectMissing(cells []Cell) {
 			some = append(some, &c.Missing)
 		}
 	}
+
 	complement(len(some), func(i int) *Count { return some[i] })
 	for i := range cells {
 		cells[i].Missing = cells[i%columns].Missing
@@ -166,6 +177,7 @@ func hidden(counts [][]Count) [][]Count {
 			}
 		}
 	}
+
 	for again := true; again; {
 		again = false
 		for i := range shown {
@@ -175,6 +187,7 @@ func hidden(counts [][]Count) [][]Count {
 			again = complement(len(shown), func(i int) *Count { return &shown[i][j] }) || again
 		}
 	}
+
 	return shown
 }
 
@@ -188,9 +201,11 @@ func complement(n int, at func(int) *Count) bool {
 			least = min(least, c)
 		}
 	}
+
 	if gone != 1 || math.IsInf(float64(least), 1) {
 		return false
 	}
+
 	for i := range n {
 		if *at(i) == least {
 			*at(i) = Withheld

@@ -23,11 +23,13 @@ func (a Answer) withoutSmallSteps() Answer {
 		for to < len(all) && all[to].Strata == all[from].Strata {
 			to++
 		}
+
 		causes, table := tableOf(all[from:to])
 		strata, happened := all[from].Strata, 0.
 		for _, t := range table {
 			happened += t.Events()
 		}
+
 		if table = coarser(table); happened < MinCount || len(table) == 0 {
 			few = append(few, strata)
 		} else {
@@ -41,11 +43,13 @@ func (a Answer) withoutSmallSteps() Answer {
 		}
 		from = to
 	}
+
 	a.Groups = protectedGroups(a.Groups, shown)
 	if rest := Count(float64(a.Glance["nevent"]) - events); rest.protected() < 0 {
 		a.Glance = maps.Clone(a.Glance)
 		delete(a.Glance, "nevent")
 	}
+
 	if few != nil {
 		a.Note = strings.TrimSpace(fmt.Sprintf("%s No curve is shown where fewer than %d had the event: %s.", a.Note, MinCount,
 			strings.Join(few, ", ")))
@@ -80,24 +84,29 @@ func coarser(all []Period) (table []Period) {
 		for i, n := range t.Ended {
 			since[i] += n
 		}
+
 		gone := since[0]
 		if gone < MinCount {
 			gone = 0
 		}
+
 		counted := append([]float64{gone}, since[1:]...)
 		rest := left - num.Sum(counted)
 		if slices.ContainsFunc(append(since[1:len(since):len(since)], rest), func(n float64) bool { return Count(n).protected() < 0 }) {
 			continue
 		}
+
 		exposed := left
 		if t.Time > 0 {
 			exposed -= gone / 2
 		}
+
 		table = append(table, Period{t.Time, left, exposed, counted})
 		carried := since[0] - gone
 		clear(since)
 		left, since[0] = rest, carried
 	}
+
 	return table
 }
 
@@ -107,10 +116,12 @@ func protectedBins(all []Bin) []Bin {
 	if len(all) == 0 {
 		return all
 	}
+
 	shown, counts := slices.Clone(all), make([][]Count, 2)
 	for _, b := range all {
 		counts[0], counts[1] = append(counts[0], b.Event), append(counts[1], b.N-b.Event)
 	}
+
 	for i, n := range hidden(counts)[0] {
 		if n < 0 {
 			shown[i].Event, shown[i].Observed = n, undefined

@@ -41,6 +41,7 @@ func readPropensity(o *rcall.Options, e formula.Expr) *propensity {
 		o.Fail(e, "weights are those of a variable, or of %s", propensityExample)
 		return nil
 	}
+
 	left, right, err := c.Formula(propensityExample, "estimand", "stabilized", "trim")
 	own, p := rcall.Options{Call: c, Example: propensityExample, Err: err}, &propensity{}
 	if err == nil {
@@ -52,12 +53,14 @@ func readPropensity(o *rcall.Options, e formula.Expr) *propensity {
 			p.model.Design, err = design.Read(c, right)
 		}
 	}
+
 	switch {
 	case own.Err == nil && err != nil:
 		own.Err = err
 	case own.Err == nil && p.stabilized && p.estimand != "ATE":
 		own.Fail(e, "stabilized is for estimand = \"ATE\"")
 	}
+
 	if o.Err == nil {
 		o.Err = own.Err
 	}
@@ -81,6 +84,7 @@ func (p *propensity) weights(state engine.State, rows *table.Table) []float64 {
 		}
 		weights[i] = min(weights[i], p.trim)
 	}
+
 	return weights
 }
 

@@ -46,6 +46,7 @@ func WithSplines(c rcall.Call, read rcall.Reader, spec *engine.Spec) (engine.Met
 		a.splines = append(a.splines, n)
 		return e
 	})
+
 	a.waldOnly = !glm.HasLikelihood(spec.Method) && !cox.HasPartialLikelihood(spec.Method)
 	if a.splines == nil {
 		return spec.Method, err
@@ -65,6 +66,7 @@ func (c splineModel) search(n float64) describe.QuantileSearch {
 				describe.OrderStatistic{Variable: s.Inner.Variable, Group: 0, Place: math.Ceil(at)})
 		}
 	}
+
 	return q
 }
 
@@ -93,6 +95,7 @@ func (c splineModel) placed(state engine.State) []design.SplineTerm {
 			places = append(places, num.Tidy(s.Inner.At(x)))
 			at += 2
 		}
+
 		if slices.ContainsFunc(places, math.IsNaN) {
 			places = nil // nothing is known but the range
 			s.Knots, s.Ends = s.Places()[1:s.DF], []float64{s.Inner.Low, s.Inner.High}
@@ -103,12 +106,14 @@ func (c splineModel) placed(state engine.State) []design.SplineTerm {
 		if s.Ends[0] >= s.Ends[1] {
 			s.Ends = []float64{s.Inner.Low, s.Inner.High}
 		}
+
 		if s.Knots == nil {
 			s.Knots = places
 		}
 		s.Knots = slices.Compact(slices.DeleteFunc(slices.Clone(s.Knots), func(x float64) bool { return x <= s.Ends[0] || x >= s.Ends[1] }))
 		s.DF = len(s.Knots) + 1
 	}
+
 	return all
 }
 
@@ -121,6 +126,7 @@ func withPlaces(n design.SplineTerm) formula.Expr {
 		}
 		return formula.Expr{Kind: formula.Operator, Text: "=", At: n.At, Args: []formula.Expr{{Kind: formula.Name, Text: name}, c}}
 	}
+
 	e := n.Expr
 	e.Args = []formula.Expr{n.Args[0], list("Boundary.knots", n.Ends)}
 	if len(n.Knots) > 0 {
@@ -148,6 +154,7 @@ func (c splineModel) withKnots(splines []design.SplineTerm, other int, instead f
 		}
 		return withPlaces(splines[i])
 	})
+
 	return asked
 }
 
@@ -160,6 +167,7 @@ func (c splineModel) models(state engine.State) engine.SideBySide {
 		}
 		return m
 	}
+
 	all := ask("", -1, formula.Expr{})
 	for i, s := range splines {
 		if !c.call.LikelihoodOnly && !c.waldOnly {
@@ -180,6 +188,7 @@ func (c splineModel) Step(state engine.State) engine.Step {
 	if s := c.search(state.Scalar(engine.KeyRows)).Step(state); s.Len > 0 {
 		return s
 	}
+
 	if s := c.intervalsStep(state); s.Len > 0 || c.sparseInterval(state) != "" {
 		return s
 	}

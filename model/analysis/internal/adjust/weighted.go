@@ -177,6 +177,7 @@ func (w weighted) refused(state engine.State) string {
 			return why
 		}
 	}
+
 	for _, g := range w.spec.DominatedGroups(state, w.exact) {
 		if !g.IsEverybody() && g.Interval == nil && slices.Contains(w.spec.Optional, g.Variable().Name) {
 			continue // it is left out of a table
@@ -190,6 +191,7 @@ func (w weighted) refused(state engine.State) string {
 		}
 		return fmt.Sprintf("one patient has more than a tenth of the weight%s, so that sums would show him: %s", where, why)
 	}
+
 	return ""
 }
 
@@ -207,6 +209,7 @@ func (w weighted) Result(state engine.State) result.Answer {
 	if why := w.refused(state); why != "" {
 		return result.Answer{Refused: why}
 	}
+
 	a, own := w.Method.Result(state), w.own(state)
 	summary := &result.Weights{Largest: result.Number(own.Scalar(engine.KeyLargest))}
 	for arm := range w.arms() {
@@ -214,6 +217,7 @@ func (w weighted) Result(state engine.State) result.Answer {
 		summary.Sum += result.Number(sum)
 		summary.Effective = append(summary.Effective, result.Number(sum*sum/squares))
 	}
+
 	if w.propensity != nil {
 		summary.Propensity = w.propensity.model.Result(own).Terms
 		summary.Treatment, summary.Groups = w.propensity.model.Outcome.Name, w.propensity.model.Outcome.Levels
@@ -221,6 +225,7 @@ func (w weighted) Result(state engine.State) result.Answer {
 			summary.Groups = []string{"0", "1"}
 		}
 	}
+
 	note, least := "", own[keyTotals][0]
 	if w.arms() > 1 {
 		least = min(least, own[keyTotals][2])
@@ -231,5 +236,6 @@ func (w weighted) Result(state engine.State) result.Answer {
 	if a.Refused == "" {
 		a.Weights, a.Note = summary, strings.TrimSpace(a.Note+note)
 	}
+
 	return a
 }

@@ -22,6 +22,7 @@ func readWeighting(o *rcall.Options) *weighting {
 	if v.Kind == formula.Call {
 		return &weighting{propensity: readPropensity(o, v)}
 	}
+
 	given, err := o.Numeric(v)
 	switch {
 	case err != nil && o.Err == nil:

@@ -23,6 +23,7 @@ func (c cohort) concordance(scores []float64) (sums []float64, influences [][]fl
 	for i, s := range scores {
 		ranks[i], _ = slices.BinarySearch(distinct, s)
 	}
+
 	sums, own := make([]float64, 5), make([]ownPairs, len(scores))
 	sums[3], sums[4] = c.withLater(ranks, num.NewFenwickTree(len(distinct)), own)
 	for i, o := range own { // so far each pair was met once, at its event
@@ -30,6 +31,7 @@ func (c cohort) concordance(scores []float64) (sums []float64, influences [][]fl
 		sums[1] += c.weight[i] * o.discordant
 		sums[2] += c.weight[i] * o.tied
 	}
+
 	c.withEarlier(ranks, num.NewFenwickTree(len(distinct)), own)
 	for i, o := range own {
 		ahead, all := o.concordant-o.discordant, o.concordant+o.discordant+o.tied
@@ -51,12 +53,15 @@ func (c cohort) withLater(ranks []int, there num.FenwickTree, own []ownPairs) (d
 				there.Add(ranks[i], c.weight[i])
 			}
 		}
+
 		for ; len(entries) > 0 && c.from[entries[0]] >= c.time[day.from]; entries = entries[1:] {
 			there.Add(ranks[entries[0]], -c.weight[entries[0]])
 		}
+
 		for _, i := range dying {
 			own[i].concordant, own[i].discordant, own[i].tied = there.Against(ranks[i])
 		}
+
 		slices.SortFunc(dying, func(i, j int) int { return cmp.Compare(ranks[i], ranks[j]) })
 		below, alike := 0., 0. // those with a lower rank, and with this one
 		for at, i := range dying {
@@ -68,6 +73,7 @@ func (c cohort) withLater(ranks []int, there num.FenwickTree, own []ownPairs) (d
 			there.Add(ranks[i], c.weight[i])
 		}
 	}
+
 	return different, same
 }
 
@@ -79,21 +85,25 @@ func (c cohort) withEarlier(ranks []int, died num.FenwickTree, own []ownPairs) {
 		own[i].discordant += times * lower
 		own[i].tied += times * same
 	}
+
 	entries := c.latestFirst()
 	for _, day := range slices.Backward(c.days()) {
 		for ; len(entries) > 0 && c.from[entries[len(entries)-1]] < c.time[day.from]; entries = entries[:len(entries)-1] {
 			compare(entries[len(entries)-1], -1)
 		}
+
 		for i := day.from; i < day.to; i++ {
 			if c.died[i] {
 				compare(i, 1)
 			}
 		}
+
 		for i := day.from; i < day.to; i++ {
 			if c.died[i] {
 				died.Add(ranks[i], c.weight[i])
 			}
 		}
+
 		for i := day.from; i < day.to; i++ {
 			if !c.died[i] {
 				compare(i, 1)
@@ -122,6 +132,7 @@ func pairsOf(sums []float64) (share, stdError result.Number, pairs *result.Pairs
 	all := sums[0] + sums[1] + sums[2]
 	ahead := (sums[0] - sums[1]) / all
 	square := sums[5] - 2*ahead*sums[6] + ahead*ahead*sums[7]
+
 	return result.Number((1 + ahead) / 2), result.Number(math.Sqrt(square) / (2 * all)),
 		&result.Pairs{
 			Concordant: result.Count(sums[0]),

@@ -69,11 +69,13 @@ func (p Model) newSpec(o rcall.Options, right formula.Expr) (*engine.Spec, error
 	if p.Design, err = design.Read(o.Call, right); err != nil {
 		return nil, err
 	}
+
 	sandwich := fit.ReadSandwich(&o)
 	p.breslow = o.Choice("ties", "efron", "efron", "breslow") == "breslow"
 	if p.exact, p.LikelihoodOnly, p.weighted = o.Exact, o.LikelihoodOnly, o.Has("weights"); sandwich != nil {
 		p.sandwich = sandwich
 	}
+
 	switch {
 	case o.Err != nil:
 		return nil, o.Err
@@ -85,6 +87,7 @@ func (p Model) newSpec(o rcall.Options, right formula.Expr) (*engine.Spec, error
 		return nil, right.Errorf("without strata(hospital) time is divided into intervals: give %s its range in the dictionary",
 			p.Exit.Name)
 	}
+
 	spec := &engine.Spec{
 		Needs:      slices.Concat(p.Outcome.Variables(), p.Design.Variables(), p.sandwich.Variables()),
 		Invalid:    p.Outcome.Invalid(),
@@ -93,6 +96,7 @@ func (p Model) newSpec(o rcall.Options, right formula.Expr) (*engine.Spec, error
 		Method:     p,
 		Parameters: 1 + len(p.Design.Columns),
 	}
+
 	if p.outcome != nil {
 		spec.Needs = append(spec.Needs, p.outcome.Name)
 	}
@@ -106,6 +110,7 @@ func (p Model) newSpec(o rcall.Options, right formula.Expr) (*engine.Spec, error
 		}
 		spec.Method = model
 	}
+
 	return spec, nil
 }
 
@@ -248,6 +253,7 @@ func (p Model) diagnostics(state engine.State, rows *table.Table) []float64 {
 		}
 		return influences
 	}))
+
 	for _, c := range cohorts {
 		for i, x := range c.zph(c.scores(state[fit.KeyWeights]), p.transformed(state)) {
 			zph[i] += x
@@ -268,6 +274,7 @@ func (c cohort) partialLikelihood(weights []float64) fit.Derivatives {
 			total.Gradient[j] -= c.weight[i] * v
 		}
 	}
+
 	for d := range c.deaths(scores) {
 		total.Loss += d.weight * math.Log(d.risk())
 		for j, v := range d.mean(mean) {
@@ -286,6 +293,7 @@ func (p Model) Result(state engine.State) result.Answer {
 	if why := cmp.Or(p.diverges(state), e.Refusal); why != "" {
 		return result.Answer{Refused: why}
 	}
+
 	parameters := len(e.Names) - len(e.Cholesky.Dependent)
 	g := fit.GlanceOf(-state.Scalar(fit.KeyLoss), state.Scalar(fit.KeyEvents), float64(parameters)) // R counts events for the BIC
 	statistic := 2 * (state.Scalar(keyNullLoss) - state.Scalar(fit.KeyLoss))
@@ -300,6 +308,7 @@ func (p Model) Result(state engine.State) result.Answer {
 	if state[fit.KeyMeat] != nil {
 		p.sandwich.Describe(&a, state)
 	}
+
 	if sums := state[keyDiagnostics]; sums != nil {
 		g["concordance"], g["std.error.concordance"], a.Pairs = pairsOf(sums)
 		if state.Scalar(fit.KeyStatus) == fit.Found {

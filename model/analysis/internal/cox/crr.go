@@ -73,12 +73,14 @@ func (c *cohort) subdistribution(other []bool) {
 		}
 		left += float64(day.to-day.from) - censored
 	}
+
 	slices.Reverse(times)
 	slices.Reverse(factors)
 	curve := []float64{1}
 	for _, f := range factors {
 		curve = append(curve, curve[len(curve)-1]*f)
 	}
+
 	c.other, c.censoring = other, func(time float64) float64 {
 		before, _ := slices.BinarySearch(times, time)
 		return curve[before]

@@ -65,6 +65,7 @@ func (p Piecewise) periods(state engine.State) []result.Period {
 	for len(list) > 0 && p.events(list[len(list)-1]) == 0 {
 		list = list[:len(list)-1]
 	}
+
 	for !p.pooledTable().Exact && len(list) > 0 {
 		last, from := list[len(list)-1], 0.
 		if len(list) > 1 {
@@ -77,6 +78,7 @@ func (p Piecewise) periods(state engine.State) []result.Period {
 			list[len(list)-1] = joinPeriods(list[len(list)-1], last)
 		}
 	}
+
 	return list
 }
 
@@ -134,6 +136,7 @@ func (p Piecewise) Ends(state engine.State) (ends []float64) {
 			ends, held = append(ends, last), 0
 		}
 	}
+
 	if len(ends) > 0 {
 		ends[len(ends)-1] = last
 	}
@@ -199,23 +202,28 @@ func (p Piecewise) baseline(state engine.State) baselineHazard {
 		if p.pooledTable().Exact {
 			exposed = t.Exposed - max(0, events-1)/2
 		}
+
 		there := exposed
 		if p.outcome != nil {
 			there *= (1 - incidence) / surviving // and those with another event
 		}
+
 		hazard, stayed, without := events/there, b.stayed[i], all
 		if !p.pooledTable().Exact {
 			without /= 2
 		}
+
 		after := stayed
 		if t.AtRisk > without {
 			after *= 1 - t.Ended[0]/(t.AtRisk-without)
 		}
+
 		incidence += surviving * events / t.Exposed
 		surviving *= 1 - all/t.Exposed
 		if !p.pooledTable().Exact {
 			stayed = (stayed + after) / 2
 		}
+
 		b.time, b.hazard = append(b.time, t.Time), append(b.hazard, b.hazard[i]+hazard)
 		b.staying, b.stayed = append(b.staying, b.staying[i]+hazard*stayed), append(b.stayed, after)
 		b.tied = append(b.tied, 0)
@@ -223,6 +231,7 @@ func (p Piecewise) baseline(state engine.State) baselineHazard {
 			b.tied[i+1] = hazard * (events - 1) / (2 * events)
 		}
 	}
+
 	return b
 }
 
@@ -243,6 +252,7 @@ func (p Piecewise) spells(ends []float64, b baselineHazard, rows *table.Table, r
 	died := rows.Columns[p.Event.Name][row] == 1
 	other := p.outcome != nil && !died && rows.Columns[p.outcome.Name][row] != 0
 	day, _ := slices.BinarySearch(b.time, to)
+
 	for i, end := range ends {
 		expected := b.along(b.hazard, min(to, end)) - b.along(b.hazard, min(to, begin))
 		if died && to > begin && to <= end {
@@ -256,6 +266,7 @@ func (p Piecewise) spells(ends []float64, b baselineHazard, rows *table.Table, r
 		}
 		begin = end
 	}
+
 	return list
 }
 
@@ -271,13 +282,13 @@ type patient struct {
 // Patients returns those of this hospital.
 func (p Piecewise) Patients(state engine.State, weights []float64, rows *table.Table) iter.Seq2[int, patient] {
 	x, count, columns := p.Design.Matrix(rows, len(p.Design.Columns)), engine.WeightsOf(rows), p.scales(state)
-	lifeTable := p.pooledTable()
-	width := lifeTable.Width(state)
+	pooled := p.pooledTable()
+	width := pooled.Width(state)
 
 	var ends [][]float64
 	var hazards []baselineHazard
 	firsts := []int{0} // the weight of each stratum's first interval, and of the first column
-	for s := range lifeTable.Groups() {
+	for s := range pooled.Groups() {
 		ends, hazards = append(ends, p.in(s).Ends(state)), append(hazards, p.in(s).baseline(state))
 		firsts = append(firsts, firsts[s]+len(ends[s]))
 	}
@@ -288,7 +299,7 @@ func (p Piecewise) Patients(state engine.State, weights []float64, rows *table.T
 				x[i][j] = s.Standardise(x[i][j])
 			}
 
-			stratum, time := lifeTable.GroupOf(rows, i), timeOf(rows.Columns[p.Exit.Name][i], width)
+			stratum, time := pooled.GroupOf(rows, i), timeOf(rows.Columns[p.Exit.Name][i], width)
 			own := patient{x: x[i], weight: count[i], score: cholesky.Dot(weights[firsts[len(ends)]:], x[i]), Event: -1}
 			if rows.Columns[p.Event.Name][i] == 1 { // at the latest in the last interval
 				own.Event, _ = slices.BinarySearch(ends[stratum], time)
@@ -313,6 +324,7 @@ func (p Piecewise) search(state engine.State) fit.Objective {
 	for _, end := range p.allEnds(state) {
 		names = append(names, fmt.Sprint("until ", end))
 	}
+
 	intervals := len(names)
 	names = append(names, p.Design.Names()...)
 	return fit.Objective{Columns: names, Evaluate: func(weights []float64, rows *table.Table) fit.Derivatives {
@@ -328,6 +340,7 @@ func (p Piecewise) search(state engine.State) fit.Objective {
 					*at(e.Interval, intervals+j) += e.Expected * x
 				}
 			}
+
 			d.Loss += all
 			slopes.AddOuter(all, own.x)
 			if own.Event >= 0 {
@@ -335,6 +348,7 @@ func (p Piecewise) search(state engine.State) fit.Objective {
 				d.Gradient[own.Event] -= own.weight
 				all -= own.weight
 			}
+
 			for j, x := range own.x {
 				d.Gradient[intervals+j] += all * x
 			}
@@ -411,23 +425,27 @@ func (p Piecewise) Result(state engine.State) result.Answer {
 		return result.Answer{Refused: "too few patients have the event, or a few are observed for far longer than all others: " +
 			"add + strata(hospital)"}
 	}
+
 	e := fit.NewEstimates(state, names, p.Design)
 	e.Ratio = "hazard"
 	e.MarkSeparated(state, p.Design, p.scales(state), len(ends))
 	if why := cmp.Or(p.diverges(state), e.Refusal); why != "" {
 		return result.Answer{Refused: why}
 	}
+
 	a := result.Answer{
 		Glance: map[string]result.Number{
 			"nobs": result.Number(state.Scalar(engine.KeyRows)), "nevent": result.Number(state.Scalar(fit.KeyEvents)),
 		},
 	}
+
 	for _, end := range ends {
 		a.Ends = append(a.Ends, result.Number(num.Tidy(end)))
 	}
+
 	a.Note = e.Note(p.Design)
-	engine.AddNote(&a, fmt.Sprintf("These figures are near: one baseline hazard for all hospitals is fitted in %s of time, the first until %v "+
-		"and the last until %v. With + strata(hospital) they are exact.",
+	engine.AddNote(&a, fmt.Sprintf("These figures are near: one baseline hazard for all hospitals is fitted in %s of time, "+
+		"the first until %v and the last until %v. With + strata(hospital) they are exact.",
 		words.Count(len(ends), "interval"), slices.Min(a.Ends), slices.Max(a.Ends)))
 	e.AddTerms(&a, len(ends), fit.Slopes(len(names), len(ends), p.scales(state), 1))
 	fit.AddTermTests(&a, p.Design, 0)

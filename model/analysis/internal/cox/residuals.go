@@ -58,12 +58,14 @@ func (c cohort) scoreResiduals(weights []float64) [][]float64 {
 			weighted.add(d.time, d.hazard*c.censoring(d.time), num.Multiple(c.censoring(d.time), d.drift))
 		}
 	}
+
 	scores, next := make([][]float64, len(c.x)), 0
 	for i, x := range c.x {
 		score, risk, from := make([]float64, k), math.Exp(relative[i]), -1.
 		if c.from != nil {
 			from = c.from[i]
 		}
+
 		all.pass(score, risk, x, from, c.time[i])
 		if c.other != nil && c.other[i] {
 			weighted.pass(score, risk/c.censoring(c.time[i]), x, c.time[i], math.Inf(1))
@@ -79,6 +81,7 @@ func (c cohort) scoreResiduals(weights []float64) [][]float64 {
 		}
 		scores[i] = num.Multiple(c.weight[i], score)
 	}
+
 	return scores
 }
 
@@ -111,5 +114,6 @@ func (c cohort) hazards(scores []float64) (days []eventTime) {
 			day.mean[j] += (m - day.mean[j]) / deaths
 		}
 	}
+
 	return days
 }

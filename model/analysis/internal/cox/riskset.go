@@ -58,6 +58,7 @@ func (c cohort) deaths(scores []float64) iter.Seq[death] {
 					stay.AddRisk(-risk/c.censoring(d.time), c.x[i])
 				}
 			}
+
 			for ; len(entries) > 0 && c.from[entries[0]] >= d.time; entries = entries[1:] {
 				i := entries[0]
 				there.AddRisk(-c.weight[i]*math.Exp(scores[i]), c.x[i])
@@ -68,6 +69,7 @@ func (c cohort) deaths(scores []float64) iter.Seq[death] {
 			if d.atRisk = there; stay != nil {
 				d.atRisk = there.Plus(c.censoring(d.time), *stay)
 			}
+
 			d.weight = weight / float64(deaths)
 			for l := range deaths {
 				if d.share = 0; !c.breslow {
@@ -141,9 +143,11 @@ func (p Model) cohorts(state engine.State, rows *table.Table) (sorted *table.Tab
 			x:       x[from : from+n],
 			breslow: p.breslow,
 		}
+
 		if p.Entry != nil {
 			c.from = sorted.Columns[p.Entry.Name][from : from+n]
 		}
+
 		for i := range c.died {
 			c.died[i] = sorted.Columns[p.Event.Name][from+i] == 1
 		}
@@ -157,6 +161,7 @@ func (p Model) cohorts(state engine.State, rows *table.Table) (sorted *table.Tab
 		c.center(p.scales(state))
 		list, from = append(list, c), from+n
 	}
+
 	return sorted, list
 }
 
@@ -181,6 +186,7 @@ func (p Model) inOrder(rows *table.Table) (sorted *table.Table, sizes []int) {
 		time    float64
 		row     int
 	}
+
 	order := make([]place, rows.Rows)
 	for i, time := range rows.Columns[p.Exit.Name] {
 		order[i] = place{time: time, row: i}
@@ -188,12 +194,14 @@ func (p Model) inOrder(rows *table.Table) (sorted *table.Table, sizes []int) {
 			order[i].stratum = order[i].stratum*len(v.Levels) + int(rows.Columns[v.Name][i])
 		}
 	}
+
 	slices.SortFunc(order, func(a, b place) int {
 		if a.stratum != b.stratum {
 			return a.stratum - b.stratum
 		}
 		return cmp.Compare(b.time, a.time)
 	})
+
 	sorted = &table.Table{Dictionary: rows.Dictionary, Rows: rows.Rows, Columns: map[string][]float64{}}
 	for name, values := range rows.Columns {
 		column := make([]float64, len(order))
@@ -202,6 +210,7 @@ func (p Model) inOrder(rows *table.Table) (sorted *table.Table, sizes []int) {
 		}
 		sorted.Columns[name] = column
 	}
+
 	for i, at := range order {
 		if i == 0 || at.stratum != order[i-1].stratum {
 			sizes = append(sizes, 0)

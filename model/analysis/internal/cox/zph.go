@@ -53,6 +53,7 @@ func (c cohort) zph(scores []float64, functions []func(time float64) float64) (s
 				}
 			}
 		}
+
 		for d := range c.deaths(scores) {
 			at := g(d.time)
 			for j, m := range d.mean(mean) {
@@ -63,6 +64,7 @@ func (c cohort) zph(scores []float64, functions []func(time float64) float64) (s
 		}
 		sums = append(append(append(sums, score...), beside.Hessian...), own.Hessian...)
 	}
+
 	return sums
 }
 
@@ -85,11 +87,13 @@ func (p Model) zphTests(information, sums []float64) (tests []result.ZPH) {
 				tests = append(tests, result.ZPH{Term: name, Test: *t, Transform: transform})
 			}
 		}
+
 		for _, name := range words.Add(nil, terms...) { // the columns of a spline are one term
 			test(name, func(column int) bool { return terms[column] == name })
 		}
 		test("GLOBAL", func(int) bool { return true })
 	}
+
 	return tests
 }
 
@@ -101,6 +105,7 @@ func scoreTest(k int, columns []int, information, score, beside, own []float64) 
 		return triangle[cholesky.Triangle(k, min(i, j), max(i, j))]
 	}
 	joint, scores := make([]float64, 0, cholesky.TriangleLength(order)), make([]float64, order)
+
 	for i := range order {
 		for j := i; j < order; j++ {
 			switch {
@@ -113,9 +118,11 @@ func scoreTest(k int, columns []int, information, score, beside, own []float64) 
 			}
 		}
 	}
+
 	for i, c := range columns {
 		scores[k+i] = score[c]
 	}
+
 	f := fit.Factorise(joint, order)
 	u := f.Forward(scores)
 	df := len(columns)

@@ -40,6 +40,7 @@ func (b balanced) items(state engine.State) (shown Table1, list []item) {
 			list = append(list, item{i, 1 + level})
 		}
 	}
+
 	return shown, list
 }
 
@@ -85,6 +86,7 @@ func weightedSums(shown Table1, items []item, rows *table.Table) (part []float64
 		}
 		part = append(part, sums...)
 	}
+
 	return part
 }
 
@@ -97,11 +99,13 @@ func (b balanced) Result(state engine.State) result.Answer {
 		if it.level >= 0 {
 			line.Level, s = v.Levels[it.level], design.Span{Middle: 0, Half: 1}
 		}
+
 		for g, own := range samples {
 			sums := state[keyBalance][2*(i*shown.Groups()+g):]
 			line.Before.Mean = append(line.Before.Mean, result.Number(own.Mean))
 			line.After.Mean = append(line.After.Mean, result.Number(s.Middle+s.Half*sums[1]/sums[0]))
 		}
+
 		for _, m := range []*result.Means{&line.Before, &line.After} {
 			if len(samples) == 2 {
 				smd := (m.Mean[1] - m.Mean[0]) / result.Number(math.Sqrt((samples[0].Variance+samples[1].Variance)/2))
@@ -110,6 +114,7 @@ func (b balanced) Result(state engine.State) result.Answer {
 		}
 		a.Balance = append(a.Balance, line)
 	}
+
 	return a
 }
 

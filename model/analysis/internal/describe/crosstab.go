@@ -43,19 +43,23 @@ func crosstab(c rcall.Call) (*engine.Spec, error) {
 		return nil, c.Errorf("table takes two categories, as in %s; with strata(hospital) behind them hospitals are compared within "+
 			"themselves", example)
 	}
+
 	rows, err := c.Category(c.Args[0])
 	if err != nil {
 		return nil, err
 	}
+
 	columns, err := c.Category(c.Args[1])
 	if err != nil {
 		return nil, err
 	}
+
 	spec := &engine.Spec{
 		Needs:     []string{rows.Name, columns.Name},
 		Tabulates: true,
 		Method:    Contingency{rows, columns, c.IsSparse(rows) || c.IsSparse(columns)},
 	}
+
 	if len(c.Args) == 2 {
 		return spec, nil
 	}
@@ -64,6 +68,7 @@ func crosstab(c rcall.Call) (*engine.Spec, error) {
 	} else if !strata {
 		return nil, c.Args[2].Errorf("a third argument can only be strata(hospital)")
 	}
+
 	if len(rows.Levels) != 2 || len(columns.Levels) != 2 {
 		return nil, c.Errorf("with strata(hospital) both categories have two levels each")
 	}
@@ -169,6 +174,7 @@ func PearsonTest(cells []float64, width int) (expected []float64, statistic, cor
 		columns[i%width] += n
 		all += n
 	}
+
 	expected = make([]float64, len(cells))
 	least := 0.5 // Yates's correction is never more than any difference
 	for i, n := range cells {
@@ -177,10 +183,12 @@ func PearsonTest(cells []float64, width int) (expected []float64, statistic, cor
 			least = min(least, math.Abs(n-expected[i]))
 		}
 	}
+
 	df = (num.CountPositive(rows) - 1) * (num.CountPositive(columns) - 1)
 	if num.CountPositive(rows) != 2 || num.CountPositive(columns) != 2 {
 		least = 0
 	}
+
 	for i, n := range cells {
 		if expected[i] > 0 {
 			off := math.Abs(n - expected[i])

@@ -32,14 +32,17 @@ func (c hypergeometric) probabilities(logRatio float64) []float64 {
 		p[0] = 1
 		return p
 	}
+
 	for i, l := range c.logs {
 		p[i] = l + logRatio*float64(i)
 		largest = max(largest, p[i])
 	}
+
 	for i := range p {
 		p[i] = math.Exp(p[i] - largest)
 		sum += p[i]
 	}
+
 	for i := range p {
 		p[i] /= sum
 	}
@@ -70,6 +73,7 @@ func fisher(n []float64) *result.OddsRatio {
 			sum += q
 		}
 	}
+
 	last := len(p) - 1
 	estimate, low, high := 0.0, 0.0, math.Inf(1)
 	switch at {
@@ -85,12 +89,14 @@ func fisher(n []float64) *result.OddsRatio {
 			return mean - float64(at)
 		})
 	}
+
 	if at > 0 {
 		low = solveOddsRatio(func(l float64) float64 { return num.Sum(c.probabilities(l)[at:]) - 0.025 })
 	}
 	if at < last {
 		high = solveOddsRatio(func(l float64) float64 { return 0.025 - num.Sum(c.probabilities(l)[:at+1]) })
 	}
+
 	return &result.OddsRatio{
 		Estimate: result.Number(estimate),
 		Conf:     []result.Number{result.Number(low), result.Number(high)},

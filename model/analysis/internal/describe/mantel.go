@@ -49,6 +49,7 @@ func (m mantelHaenszel) Result(state engine.State) result.Answer {
 	if off >= 0.5 {
 		off -= 0.5
 	}
+
 	statistic := result.Number(off * off / v[6])
 	return result.Answer{
 		Glance: map[string]result.Number{

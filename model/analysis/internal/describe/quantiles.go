@@ -52,6 +52,7 @@ func swapped(rows *table.Table, name string) *table.Table {
 			order = append(order, i)
 		}
 	}
+
 	slices.SortStableFunc(order, func(i, j int) int { return cmp.Compare(rows.Columns[name][i], rows.Columns[name][j]) })
 	for len(order) > 0 {
 		run := order
@@ -65,6 +66,7 @@ func swapped(rows *table.Table, name string) *table.Table {
 		}
 		order = order[len(run):]
 	}
+
 	same := *rows
 	same.Columns = maps.Clone(rows.Columns)
 	same.Columns[name] = values
@@ -106,14 +108,17 @@ func (q QuantileSearch) ValueAt(r OrderStatistic, in Interval) float64 {
 	if q.Exact && v.Step > 0 {
 		return v.Range[0] + length*in.First/(q.positions(v)-1)
 	}
+
 	width := math.Abs(in.Width)
 	if width == Finest {
 		return math.NaN()
 	}
+
 	share := (r.Place - in.before + 0.5) / in.Held
 	if v.Step == 0 {
 		return v.Range[0] + length*(in.First+float64(width*share))/Finest
 	}
+
 	// Of the values that lie in it, each has the same number of patients.
 	const rounding = 1e-9
 	low := math.Ceil(length*in.First/Finest/v.Step - rounding)
@@ -181,6 +186,7 @@ func (q QuantileSearch) histograms(state engine.State, rows *table.Table) (part 
 		}
 		part = append(part, held...)
 	}
+
 	return part
 }
 
@@ -194,21 +200,25 @@ func (q QuantileSearch) refine(state engine.State, sum []float64) (engine.State,
 			intervals = append(intervals, in.values()...)
 			continue
 		}
+
 		held := sum[:Splits]
 		sum = sum[Splits:]
 		if err := engine.CheckCounts(held); err != nil {
 			return nil, err
 		}
+
 		from, before := 0, in.before
 		for from < Splits-1 && before+held[from] <= r.Place {
 			before += held[from]
 			from++
 		}
+
 		to, ended := from+1, false
 		if !q.Exact && held[from] < MinHeld {
 			from, to = around(held, from)
 			ended = true
 		}
+
 		part := in.Width / Splits
 		in = Interval{
 			in.First + float64(float64(from)*part),
@@ -216,11 +226,13 @@ func (q QuantileSearch) refine(state engine.State, sum []float64) (engine.State,
 			in.before + num.Sum(held[:from]),
 			num.Sum(held[from:to]),
 		}
+
 		if ended || q.narrow(r.Variable, in.Width) {
 			in.Width = -in.Width
 		}
 		intervals = append(intervals, in.values()...)
 	}
+
 	return state.With(keyIntervals, intervals...), nil
 }
 

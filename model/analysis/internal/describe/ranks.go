@@ -42,6 +42,7 @@ func (r rankTest) bins(state engine.State, number int) rankBins {
 	for g := range r.Groups() {
 		patients += r.sums(state, r.numbers[number], g)[0]
 	}
+
 	s, values := rankBins{variable: v, places: maxBins}, math.Round((v.Range[1]-v.Range[0])/v.Step)+1
 	switch {
 	case !r.exact:
@@ -49,12 +50,14 @@ func (r rankTest) bins(state engine.State, number int) rankBins {
 	case values <= float64(max(maxBins, maxExactValues/len(r.numbers))):
 		s.places, s.single = int(values), true
 	}
+
 	found := r.Quartiles(state).values(state, 6*(r.Groups()+1)*number+6*r.Groups(), patients)
 	for i, q := range found {
 		if s.quartile[i] = float64(q); q != q { // nothing but the range is known
 			s.quartile[i] = v.Range[0] + (v.Range[1]-v.Range[0])*float64(1+i)/4
 		}
 	}
+
 	least := max(v.Step, (v.Range[1]-v.Range[0])/Finest) // no two are the same
 	s.quartile[0], s.quartile[2] = min(s.quartile[0], s.quartile[1]-least), max(s.quartile[2], s.quartile[1]+least)
 	return s
@@ -135,6 +138,7 @@ func (r rankTest) rankSums(state engine.State, rows *table.Table) []float64 {
 			}
 		}
 	}
+
 	return part
 }
 
@@ -145,6 +149,7 @@ func (r rankTest) test(state engine.State, number int) *result.Test {
 	for g := range size {
 		size[g] = r.sums(state, r.numbers[number], g)[0]
 	}
+
 	n, between := num.Sum(size), 0.
 	for g, patients := range size {
 		if patients > 0 {

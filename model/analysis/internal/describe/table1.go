@@ -57,16 +57,19 @@ func table1(c rcall.Call) (*engine.Spec, error) {
 	if len(c.Args) == 0 {
 		return nil, c.Errorf("table1 is asked as in %s", example)
 	}
+
 	for _, a := range c.Args[1:] {
 		if a.Text != "=" || a.Args[0].Text != "weights" {
 			return nil, c.Errorf("table1 is asked as in %s", example)
 		}
 	}
+
 	o := rcall.Options{Call: c, Example: example}
 	weighted := o.Has("weights")
 	if o.Err != nil {
 		return nil, o.Err
 	}
+
 	b := Table1{exact: c.Exact}
 	spec := &engine.Spec{}
 	left := c.Args[0]
@@ -79,6 +82,7 @@ func table1(c rcall.Call) (*engine.Spec, error) {
 		c.GroupedBy = b.By
 		left = left.Args[0]
 	}
+
 	for _, e := range rcall.Summands(left) {
 		v, err := c.Variable(e)
 		if err != nil {
@@ -100,9 +104,11 @@ func table1(c rcall.Call) (*engine.Spec, error) {
 			}
 		}
 	}
+
 	if b.By != nil && b.By.Value == nil {
 		spec.By = b.By
 	}
+
 	b.sizes, b.groupsCounted, b.ungrouped = spec.SizeAtLevels, spec.GroupsCounted, spec.Ungrouped
 	if spec.Method = b; weighted {
 		spec.Method = balanced{b, spec, c.Exact}
@@ -117,6 +123,7 @@ func (b Table1) disclosable(state engine.State) Table1 {
 	if b.ungrouped(state) != "" {
 		b.By = nil
 	}
+
 	b.Variables, b.mergedLevels, b.overall = nil, map[string][][]int{}, map[string]bool{}
 	for i, v := range all {
 		if state[engine.KeyHospitals][1+i] < disclosure.FewestHospitals {
@@ -146,6 +153,7 @@ func (b Table1) disclosable(state engine.State) Table1 {
 		}
 		b.Variables = append(b.Variables, v)
 	}
+
 	return b
 }
 
@@ -162,6 +170,7 @@ func (b Table1) mergeLevels(state engine.State, v, by *table.Variable) [][]int {
 		case by == nil:
 			return []disclosure.Size{all}
 		}
+
 		var sizes []disclosure.Size
 		for g := range by.Levels {
 			if by.Value != nil || b.sizes(state, engine.Level{Variable: by, Index: g}).Hospitals() > 0 {
@@ -205,11 +214,13 @@ func (b Table1) first(rows *table.Table, v *table.Variable, group int) []float64
 		}
 		group = b.Groups()
 	}
+
 	values := b.patients(rows, v, group)
 	if v.Levels == nil {
 		return append([]float64{float64(len(values))},
 			design.Moments([]design.Span{design.SpanOf(v.Range[0], v.Range[1])}, design.AsColumn(values))...)
 	}
+
 	sums := make([]float64, len(v.Levels))
 	for _, x := range values {
 		sums[slices.IndexFunc(b.mergedLevels[v.Name], func(lot []int) bool { return slices.Contains(lot, int(x)) })]++
@@ -290,6 +301,7 @@ func (b Table1) squaredDeviations(state engine.State, rows *table.Table) []float
 			}
 		}
 	}
+
 	return part
 }
 
@@ -344,9 +356,11 @@ func (b Table1) Result(state engine.State) result.Answer {
 				v.Name, disclosure.FewestHospitals, engine.MinRows)
 		}
 	}
+
 	if why := b.ungrouped(state); why != "" {
 		a.Note += "All patients are told together: " + why + ". "
 	}
+
 	all := b.Variables
 	b = b.disclosable(state)
 	for i, v := range all {
@@ -364,6 +378,7 @@ func (b Table1) Result(state engine.State) result.Answer {
 				"are taken away. ", v.Name, disclosure.FewestPatients)
 		}
 	}
+
 	a.Note = strings.TrimSpace(a.Note)
 	for i, v := range b.Variables {
 		if v.Levels != nil {
@@ -373,11 +388,13 @@ func (b Table1) Result(state engine.State) result.Answer {
 		b.addNumeric(&a, state, i, search)
 		search += 6 * (b.Groups() + 1)
 	}
+
 	for g, size := range state[keySums][:b.Groups()] {
 		if b.sparse && b.By != nil && size == 0 {
 			a.Table = slices.DeleteFunc(a.Table, func(c result.Cell) bool { return c.Group == b.group(g) })
 		}
 	}
+
 	for _, c := range slices.Clone(a.Table) {
 		if c.Group == "" && c.Level != "" && c.N == 0 && slices.Contains(b.sparseRows, c.Variable) {
 			a.Table = slices.DeleteFunc(a.Table, func(other result.Cell) bool {
@@ -403,16 +420,19 @@ func (b Table1) addNumeric(a *result.Answer, state engine.State, variable, searc
 	if b.By == nil {
 		first = 1
 	}
+
 	for g := first; g < len(lines); g++ {
 		s, size := lines[g], everybody
 		if g < b.Groups() {
 			size = sizes[g]
 		}
+
 		q := b.Quartiles(state).values(state, search+6*g, s.N)
 		mean, sd := result.Number(s.Mean), result.Number(math.Sqrt(s.Variance))
 		if s.N == 0 {
 			mean = engine.Undefined
 		}
+
 		a.Table = append(a.Table, result.Cell{
 			Variable: v.Name,
 			Group:    b.group(g),
@@ -425,9 +445,11 @@ func (b Table1) addNumeric(a *result.Answer, state engine.State, variable, searc
 			Q3:       &q[2],
 		})
 	}
+
 	if b.By == nil {
 		return
 	}
+
 	samples = withPatients(samples)
 	equal, welch := anova(samples)
 	c := result.Comparison{Variable: v.Name, ANOVA: &equal, Welch: &welch}
@@ -435,6 +457,7 @@ func (b Table1) addNumeric(a *result.Answer, state engine.State, variable, searc
 		test := r.test(state, slices.Index(r.numbers, variable))
 		c.Kruskal, c.Ranks = &test.PValue, &test.Statistic
 	}
+
 	if len(samples) == 2 {
 		smd := result.Number((samples[1].Mean - samples[0].Mean) / math.Sqrt((samples[0].Variance+samples[1].Variance)/2))
 		c.SMD = &smd
@@ -462,6 +485,7 @@ func pooledMoments(samples []SampleMoments) (all SampleMoments) {
 		all.N += s.N
 		all.Mean += s.N * s.Mean
 	}
+
 	all.Mean /= all.N
 	for _, s := range samples {
 		if s.N > 1 {
@@ -487,6 +511,7 @@ func anova(samples []SampleMoments) (equal, welch result.Number) {
 		weights += s.N / s.Variance
 		mean += s.N / s.Variance * s.Mean
 	}
+
 	equal = fit.FTail(between/(k-1)/(within/(all.N-k)), k-1, all.N-k)
 	mean /= weights
 	var f, correction float64
@@ -495,6 +520,7 @@ func anova(samples []SampleMoments) (equal, welch result.Number) {
 		f += w * (s.Mean - mean) * (s.Mean - mean) / (k - 1)
 		correction += (1 - w/weights) * (1 - w/weights) / (s.N - 1) / (k*k - 1)
 	}
+
 	return equal, fit.FTail(f/(1+2*(k-2)*correction), k-1, 1/(3*correction))
 }
 
@@ -504,6 +530,7 @@ func (b Table1) addCategorical(a *result.Answer, state engine.State, variable in
 	for g := range b.Groups() {
 		cells = append(cells, b.sums(state, variable, g)[:len(v.Levels)]...)
 	}
+
 	for level, name := range v.Levels {
 		all, missing, n := 0.0, 0.0, 0.0
 		for g := range b.Groups() {
@@ -519,6 +546,7 @@ func (b Table1) addCategorical(a *result.Answer, state engine.State, variable in
 			}
 			all, missing, n = all+count, missing+sizes[g]-there, n+there
 		}
+
 		percent := result.Number(100 * all / n)
 		a.Table = append(a.Table, result.Cell{
 			Variable: v.Name,
@@ -528,9 +556,11 @@ func (b Table1) addCategorical(a *result.Answer, state engine.State, variable in
 			Percent:  &percent,
 		})
 	}
+
 	if b.By == nil || b.overall[v.Name] {
 		return
 	}
+
 	_, _, statistic, df := PearsonTest(cells, len(v.Levels))
 	p := fit.ChiSquaredTail(statistic, df)
 	c := result.Comparison{Variable: v.Name, ChiSq: &p}
@@ -577,10 +607,12 @@ func (b Table1) Quartiles(state engine.State) QuantileSearch {
 			}
 		},
 	}
+
 	for i, v := range b.Variables {
 		if v.Levels != nil {
 			continue
 		}
+
 		all := 0.0
 		for g := range b.Groups() + 1 {
 			n := all
@@ -594,6 +626,7 @@ func (b Table1) Quartiles(state engine.State) QuantileSearch {
 			}
 		}
 	}
+
 	return q
 }
 

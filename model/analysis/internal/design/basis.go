@@ -30,6 +30,7 @@ func NewSplineBasis(places ...float64) SplineBasis {
 	low, high := places[0], places[len(places)-1]
 	knots := slices.Concat([]float64{low, low, low}, places, []float64{high, high, high})
 	var free [][]Polynomial
+
 	for i := 1; i < len(knots)-4; i++ { // the first one is what the intercept stands for
 		var b []Polynomial
 		for _, from := range places[:len(places)-1] {
@@ -40,11 +41,13 @@ func NewSplineBasis(places ...float64) SplineBasis {
 		}
 		free = append(free, b)
 	}
+
 	ends := [2][]float64{}
 	for _, b := range free {
 		ends[0] = append(ends[0], b[0].curvature(0))
 		ends[1] = append(ends[1], b[last].curvature(high-places[last]))
 	}
+
 	reflections(ends[0], ends[1])
 	for interval := range places[:len(places)-1] {
 		for power := range 4 {
@@ -68,6 +71,7 @@ func bSpline(knots []float64, i, order, derivative int, x float64) float64 {
 	if order == 1 {
 		return num.Indicator(knots[i] <= x && x < knots[i+1])
 	}
+
 	sum := 0.0
 	if width := knots[i+order-1] - knots[i]; width > 0 {
 		if derivative > 0 {
@@ -76,6 +80,7 @@ func bSpline(knots []float64, i, order, derivative int, x float64) float64 {
 			sum += (x - knots[i]) * bSpline(knots, i, order-1, 0, x) / width
 		}
 	}
+
 	if width := knots[i+order] - knots[i+1]; width > 0 {
 		if derivative > 0 {
 			sum -= float64(order-1) * bSpline(knots, i+1, order-1, derivative-1, x) / width
@@ -129,6 +134,7 @@ func (s SplineBasis) Value(column int, x float64) float64 {
 		width := end - s.places[last]
 		return pieces[last].at(width) + (x-end)*pieces[last].slope(width)
 	}
+
 	i := 0
 	for x >= s.places[i+1] {
 		i++

@@ -63,6 +63,7 @@ func Read(c rcall.Call, right formula.Expr) (*Design, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	slices.SortStableFunc(terms, func(a, b []int) int { return len(a) - len(b) })
 	d.Terms = terms
 	for _, t := range terms {
@@ -71,6 +72,7 @@ func Read(c rcall.Call, right formula.Expr) (*Design, error) {
 			return nil, right.Errorf("these are more than %d columns: leave out interactions, or join levels", engine.MaxColumns)
 		}
 	}
+
 	if d.noIntercept {
 		return d, d.findCellMeans(right)
 	}
@@ -156,6 +158,7 @@ func (d *Design) expand(c rcall.Call, e formula.Expr) ([][]int, error) {
 		d.ByHospital, d.Strata = d.ByHospital || strata, append(d.Strata, within...)
 		return nil, err
 	}
+
 	if e.Kind == formula.Call && e.Text == "offset" && len(e.Args) == 1 {
 		f, err := readFactor(c, e.Args[0])
 		if err == nil && (f.Variable.Levels != nil || d.Offset != nil) {
@@ -164,6 +167,7 @@ func (d *Design) expand(c rcall.Call, e formula.Expr) ([][]int, error) {
 		d.Offset = &f
 		return nil, err
 	}
+
 	switch {
 	case e.Kind == formula.Operator && e.Text == "-", rcall.DropsIntercept(e):
 		return d.remove(c, e)
@@ -180,15 +184,18 @@ func (d *Design) expand(c rcall.Call, e formula.Expr) ([][]int, error) {
 	case !slices.Contains([]string{"+", "*", ":", "/"}, e.Text):
 		return d.alone(c, e)
 	}
+
 	if e.Text != "+" {
 		if alone := noFactor(e); alone != nil {
 			return nil, alone.Errorf("%s is joined by + with what stands beside it, and not by %s", alone, e.Text)
 		}
 	}
+
 	left, err := d.expand(c, e.Args[0])
 	if err != nil {
 		return nil, err
 	}
+
 	right, err := d.expand(c, e.Args[1])
 	if err != nil {
 		return nil, err
@@ -196,6 +203,7 @@ func (d *Design) expand(c rcall.Call, e formula.Expr) ([][]int, error) {
 	if e.Text != "+" && (len(left)+1)*(len(right)+1) > engine.MaxColumns {
 		return nil, e.Errorf("these are more than %d terms", engine.MaxColumns)
 	}
+
 	var found [][]int
 	if e.Text == "/" { // a/b is a + a:b
 		found, left = left, [][]int{product(slices.Concat(left...), nil)}
@@ -210,6 +218,7 @@ func (d *Design) expand(c rcall.Call, e formula.Expr) ([][]int, error) {
 			}
 		}
 	}
+
 	return distinct(found), nil
 }
 
@@ -232,6 +241,7 @@ func noFactor(e formula.Expr) *formula.Expr {
 	if e.Kind == formula.Number || e.Kind == formula.Call && (e.Text == "strata" || e.Text == "offset") {
 		return &e
 	}
+
 	for _, a := range e.Args {
 		if e.Kind != formula.Operator {
 			break
@@ -240,6 +250,7 @@ func noFactor(e formula.Expr) *formula.Expr {
 			return found
 		}
 	}
+
 	return nil
 }
 
@@ -316,11 +327,13 @@ func (d *Design) code(term []int, terms [][]int) {
 			}
 			continue
 		}
+
 		others := slices.Delete(slices.Clone(term), i, i+1)
 		first := 0
 		if len(others) == 0 || contains(terms, others) {
 			first, all = 1, false
 		}
+
 		var more []Column
 		for _, level := range d.Factors[f].UsedLevels()[first:] {
 			for _, c := range columns {
@@ -329,6 +342,7 @@ func (d *Design) code(term []int, terms [][]int) {
 		}
 		columns = more
 	}
+
 	if all { // they add up to the intercept: the last one is what the others are compared with
 		last := len(columns) - 1
 		d.References, columns = append(d.References, columns[last].Name), columns[:last]
@@ -400,6 +414,7 @@ func (d *Design) Variables() (names []string) {
 	if d.Offset != nil {
 		names = append(names, d.Offset.Variable.Name)
 	}
+
 	for _, v := range d.Strata {
 		names = append(names, v.Name)
 	}
@@ -413,10 +428,12 @@ func (d *Design) Matrix(t *table.Table, count int) [][]float64 {
 	for i, f := range d.Factors {
 		values[i] = f.values(t)
 	}
+
 	x, all := make([][]float64, t.Rows), make([]float64, t.Rows*count)
 	for row := range x {
 		x[row] = all[row*count : (row+1)*count : (row+1)*count] // so that a column can follow
 	}
+
 	product := make([]float64, t.Rows)
 	for j, c := range d.Columns[:count] {
 		for i, f := range c.Factors {
@@ -434,6 +451,7 @@ func (d *Design) Matrix(t *table.Table, count int) [][]float64 {
 			all[row*count+j] = v
 		}
 	}
+
 	return x
 }
 

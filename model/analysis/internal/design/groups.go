@@ -19,9 +19,11 @@ func (d *Design) InteractionGroups() (groups []engine.Group) {
 				categories = append(categories, v)
 			}
 		}
+
 		if len(term) < 2 || categories == nil {
 			continue
 		}
+
 		for _, g := range engine.CrossedGroups(categories...) {
 			if len(categories) > 1 {
 				groups = append(groups, g)
@@ -82,5 +84,6 @@ func (d *Design) Contrast(f, at int, among engine.Group) []float64 {
 			}
 		}
 	}
+
 	return times
 }

@@ -16,6 +16,7 @@ func (d *Design) FittedModel(scale fitted.Scale, outcome *table.Variable, terms 
 	if slices.ContainsFunc(d.Factors, func(f Factor) bool { return f.Spline != "" }) {
 		return nil
 	}
+
 	m := &fitted.Model{Scale: scale, Outcome: OutcomeOf(outcome)}
 	columns := append([]fitted.Column{{Name: Intercept}}, d.FittedColumns()...)
 	for i, t := range terms {
@@ -25,12 +26,14 @@ func (d *Design) FittedModel(scale fitted.Scale, outcome *table.Variable, terms 
 		}
 		m.Coefficients = append(m.Coefficients, c)
 	}
+
 	for _, f := range d.Factors {
 		for _, l := range f.empty { // nothing is predicted for such patients
 			column := fitted.Column{Name: f.Name + f.Variable.Levels[l], Factors: []fitted.Factor{f.FittedFactor(l)}}
 			m.Coefficients = append(m.Coefficients, fitted.Coefficient{Column: column})
 		}
 	}
+
 	if d.Offset != nil {
 		offset := d.Offset.FittedFactor(-1)
 		m.Offset = &offset

@@ -31,6 +31,7 @@ func Moments(spans []Span, x [][]float64) []float64 {
 			sums[2*j+1] += math.Abs(x[i][j]-mean) / s.Half
 		}
 	}
+
 	return sums
 }
 

@@ -33,6 +33,7 @@ func ReadSpline(c rcall.Call, e formula.Expr) (n SplineTerm, err error) {
 	if len(e.Args) == 0 {
 		return n, e.Errorf("a bent effect is asked for as in %s", nsExample)
 	}
+
 	n = SplineTerm{Expr: e, DF: 1}
 	if n.Inner, err = readFactor(c, e.Args[0]); err != nil {
 		return n, err
@@ -43,6 +44,7 @@ func ReadSpline(c rcall.Call, e formula.Expr) (n SplineTerm, err error) {
 	if n.Inner.Variable.Levels != nil {
 		return n, e.Errorf("%s is a category, and only a number can have a bent effect", n.Inner.Name)
 	}
+
 	o := rcall.Options{Call: c.Inside(e)}
 	for i, a := range e.Args[1:] {
 		switch {
@@ -54,6 +56,7 @@ func ReadSpline(c rcall.Call, e formula.Expr) (n SplineTerm, err error) {
 				nsExample)
 		}
 	}
+
 	n.DF = int(o.Number("df", 1, 1, maxSplineDF, 1))
 	n.Knots, n.Ends = o.Numbers("knots", n.Inner.Low, n.Inner.High, 0), o.Numbers("Boundary.knots", n.Inner.Low, n.Inner.High, 0)
 	slices.Sort(n.Knots)
@@ -61,6 +64,7 @@ func ReadSpline(c rcall.Call, e formula.Expr) (n SplineTerm, err error) {
 	if n.Knots != nil {
 		n.DF = len(n.Knots) + 1
 	}
+
 	switch places := n.Places(); {
 	case o.Err != nil:
 		return n, o.Err
@@ -71,6 +75,7 @@ func ReadSpline(c rcall.Call, e formula.Expr) (n SplineTerm, err error) {
 	case !num.IsIncreasing(places):
 		return n, e.Errorf("the knots are different numbers between the Boundary.knots")
 	}
+
 	return n, nil
 }
 
@@ -110,6 +115,7 @@ func splineFactors(c rcall.Call, e formula.Expr) (columns []Factor, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	s := NewSplineBasis(n.Places()...)
 	bound := s.bound(n.Inner.Low, n.Inner.High)
 	for j := range s.Columns {

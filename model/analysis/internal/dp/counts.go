@@ -54,11 +54,13 @@ func (t noisyTable) Result(state engine.State) result.Answer {
 	if n < 10*sd*math.Sqrt(float64(len(cells))) {
 		return result.Answer{Refused: tooNoisy}
 	}
+
 	expected, _, _, df := describe.PearsonTest(positiveOnly(cells), width)
 	statistic := 0.0
 	for i, x := range cells {
 		statistic += (x - expected[i]) * (x - expected[i]) / (expected[i] + sd*sd)
 	}
+
 	a := result.Answer{
 		Rows:   &result.Rows{Used: int(math.Round(n)), About: true},
 		Levels: [][]string{t.Rows.Levels, t.Columns.Levels},
@@ -71,6 +73,7 @@ func (t noisyTable) Result(state engine.State) result.Answer {
 		},
 		Note: fmt.Sprintf("It moves each count by about %.0f.", math.Ceil(sd)),
 	}
+
 	describe.AddCounts(&a, cells, expected, width)
 	if len(cells) == 4 {
 		a.OddsRatio = oddsWithNoise(cells, sd)
@@ -138,6 +141,7 @@ func (s noisySurvival) Result(state engine.State) result.Answer {
 		Intervals: true,
 		Note:      fmt.Sprintf("It moves each count by about %.0f. There is no log-rank test.", math.Ceil(sd)),
 	}
+
 	for g := range s.Groups() {
 		cells := state[keyCounts][2*g*noisySteps : 2*(g+1)*noisySteps]
 		for i := 1; i < len(cells); i += 2 {
@@ -151,9 +155,11 @@ func (s noisySurvival) Result(state engine.State) result.Answer {
 			a.Curve, a.Median = append(a.Curve, curve...), append(a.Median, result.MedianOf(strata, curve, true))
 		}
 	}
+
 	if len(a.Curve) == 0 {
 		return result.Answer{Refused: tooNoisy}
 	}
+
 	a.Glance["nevent"], a.Times = result.Number(math.Round(events)), s.Times
 	a.Summary = a.CurveAt(a.Times)
 	return a
@@ -169,6 +175,7 @@ func (s noisySurvival) noisyCurve(strata string, cells []float64, sd float64) (c
 		}
 		return all
 	}
+
 	shares, noise := logs(cells), propagated(cells, sd, logs)
 	risk, variance := num.Sum(cells), 0.0
 	for j := range shares {
@@ -178,6 +185,7 @@ func (s noisySurvival) noisyCurve(strata string, cells []float64, sd float64) (c
 		} else if events > 0 {
 			variance += events / (left * (left - events))
 		}
+
 		spread, share := math.Sqrt(variance+noise[j]*noise[j]), math.Exp(shares[j])
 		curve = append(curve, result.Point{
 			Strata:   strata,
@@ -192,6 +200,7 @@ func (s noisySurvival) noisyCurve(strata string, cells []float64, sd float64) (c
 		})
 		risk -= censored + events
 	}
+
 	return curve
 }
 
@@ -219,6 +228,7 @@ func (b noisyBaseline) Sum(engine.State) *BoundedSum {
 			squaredNorm += 2
 		}
 	}
+
 	return &BoundedSum{Length: length, Share: 1, Sensitivity: math.Sqrt(squaredNorm), Each: func(rows *table.Table, add func([]float64)) {
 		vector := make([]float64, length)
 		for i := range rows.Rows {
@@ -227,6 +237,7 @@ func (b noisyBaseline) Sum(engine.State) *BoundedSum {
 			if b.By != nil {
 				g = int(rows.Columns[b.By.Name][i])
 			}
+
 			vector[g] = 1
 			for j, v := range b.Variables {
 				x, at := rows.Columns[v.Name][i], places[j]+g*describe.SumsPerCell(v)
@@ -251,11 +262,13 @@ func (b noisyBaseline) Result(state engine.State) result.Answer {
 	if n < 10*sd*math.Sqrt(float64(len(sizes))) {
 		return result.Answer{Refused: tooNoisy}
 	}
+
 	a := result.Answer{
 		Rows:   &result.Rows{Used: int(math.Round(n)), About: true},
 		Glance: map[string]result.Number{"nobs": result.Number(math.Round(n))},
 		Note:   fmt.Sprintf("It moves each count by about %.0f. There are no quartiles and no tests.", math.Ceil(sd)),
 	}
+
 	places, _ := b.places()
 	for j, v := range b.Variables {
 		groups := make([][]float64, 0, b.Groups()+1)
@@ -267,9 +280,11 @@ func (b noisyBaseline) Result(state engine.State) result.Answer {
 				together[i] += x
 			}
 		}
+
 		if b.By == nil {
 			groups = nil
 		}
+
 		var lines []describe.SampleMoments
 		for g, own := range append(groups, together) {
 			name, size, noise := "", n, sd*math.Sqrt(float64(b.Groups()))
@@ -278,10 +293,12 @@ func (b noisyBaseline) Result(state engine.State) result.Answer {
 			}
 			lines = append(lines, b.line(&a, v, name, own, size, noise))
 		}
+
 		if len(groups) == 2 {
 			a.Tests = append(a.Tests, result.Comparison{Variable: v.Name, SMD: b.apart(v, groups, lines)})
 		}
 	}
+
 	return a
 }
 
@@ -302,6 +319,7 @@ func (b noisyBaseline) line(a *result.Answer, v *table.Variable, group string, o
 		}
 		return s
 	}
+
 	mean, spread := engine.Undefined, engine.Undefined
 	if s.N = own[0]; s.N > 10*sd {
 		within := design.SpanOf(v.Range[0], v.Range[1])
@@ -314,6 +332,7 @@ func (b noisyBaseline) line(a *result.Answer, v *table.Variable, group string, o
 		s.Variance = within.Half * within.Half * variance
 		mean, spread = result.Number(s.Mean), result.Number(math.Sqrt(s.Variance))
 	}
+
 	a.Table = append(a.Table, result.Cell{
 		Variable: v.Name,
 		Group:    group,
@@ -322,6 +341,7 @@ func (b noisyBaseline) line(a *result.Answer, v *table.Variable, group string, o
 		Mean:     &mean,
 		SD:       &spread,
 	})
+
 	return s
 }
 

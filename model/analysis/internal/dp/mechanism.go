@@ -62,6 +62,7 @@ func propagated(values []float64, sd float64, figures func([]float64) []float64)
 			squares[j] += (high[j] - low[j]) * (high[j] - low[j])
 		}
 	}
+
 	for j, x := range squares {
 		squares[j] = math.Sqrt(x)
 	}

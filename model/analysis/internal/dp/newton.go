@@ -79,6 +79,7 @@ func (f Regression) history(state engine.State) (sums []noisyDerivatives) {
 			deficit:  symmetric(matrices[triangle:], k, math.Sqrt(deficitFactor/bound)),
 		})
 	}
+
 	return sums
 }
 
@@ -226,5 +227,6 @@ func (f Regression) withVariances(state engine.State, hessian *cholesky.Factors,
 		}
 		without, with = append(without, own), append(with, variance)
 	}
+
 	return state.With(keySampling, without...).With(keyVariances, with...)
 }

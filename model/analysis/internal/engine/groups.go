@@ -51,6 +51,7 @@ func CrossedGroups(variables ...*table.Variable) (groups []Group) {
 		}
 		groups = more
 	}
+
 	return groups
 }
 
@@ -132,6 +133,7 @@ func (g Group) countRows(usable *table.Table) int {
 			known = append(known, x)
 		}
 	}
+
 	switch {
 	case g.Number == nil || g.Interval != nil && g.Interval.isInner():
 		return len(known)
@@ -184,6 +186,7 @@ func (spec *Spec) Size(state State, i int) disclosure.Size {
 		s = slices.Clone(s)
 		s[0] = max(s[0], state[KeyAny][at])
 	}
+
 	for at, x := range spec.Scattered(state) {
 		if x.Group == i && at < len(state[KeyScattered]) {
 			s = slices.Clone(s) // one at each of as many hospitals as there can be, and two at the others
@@ -216,6 +219,7 @@ func (spec *Spec) TooSmall(state State, i int) string {
 	if !shows || len(g.Levels) > 1 && slices.ContainsFunc(g.Levels, func(l Level) bool { return spec.isEmptyLevel(state, l) }) {
 		return ""
 	}
+
 	if len(g.Levels) == 1 && spec.isDropped(state, g.Levels[0]) {
 		return "" // no sum has a patient of that level
 	}
@@ -223,6 +227,7 @@ func (spec *Spec) TooSmall(state State, i int) string {
 		return fmt.Sprintf("%s has too few clusters: fewer than %d are left when one hospital's are taken away; ask for robust = TRUE",
 			g.Number.Name, disclosure.FewestPatients)
 	}
+
 	text, why := g.String()+" concerns too few patients",
 		fmt.Sprintf(": fewer than %d are left when one hospital's are taken away", disclosure.FewestPatients)
 	if s.Left() >= disclosure.FewestPatients {
@@ -257,10 +262,12 @@ func (spec *Spec) advice(state State, i int) string {
 	if g.Number != nil || len(g.Levels) == 0 {
 		return "; leave the variable out"
 	}
+
 	for _, l := range slices.Backward(g.Levels) {
 		if len(l.Variable.Levels) < 3 {
 			continue
 		}
+
 		of := func(index int) float64 { // that level instead
 			other := slices.Clone(g.Levels)
 			other[slices.Index(g.Levels, l)].Index = index
@@ -270,12 +277,14 @@ func (spec *Spec) advice(state State, i int) string {
 			}
 			return spec.Size(state, at).Left()
 		}
+
 		with := l.Index - 1
 		if of(l.Index+1) < of(l.Index-1) {
 			with = l.Index + 1
 		}
 		return fmt.Sprintf("; join %s = %s with %s in the dictionary", l.Variable.Name, l.Variable.Levels[l.Index], l.Variable.Levels[with])
 	}
+
 	return "; leave the variable out, or ask about more patients"
 }
 
@@ -289,6 +298,7 @@ func (g Group) String() string {
 		}
 		all = append(all, text)
 	}
+
 	text := strings.Join(all, " and ")
 	switch {
 	case g.Number == nil:
@@ -296,6 +306,7 @@ func (g Group) String() string {
 	case text != "":
 		text = " where " + text
 	}
+
 	if g.Interval != nil {
 		return g.Interval.String() + text
 	}
@@ -320,6 +331,7 @@ func (l Level) String() string {
 	if l.Index == 0 {
 		return "not " + v.Value.String()
 	}
+
 	return strings.TrimSuffix(strings.TrimPrefix(v.Value.String(), "("), ")")
 }
 
@@ -360,6 +372,7 @@ func (g Group) Members(rows *table.Table) []byte {
 		}
 		all.Write(cells)
 	}
+
 	return all.Sum(nil)
 }
 

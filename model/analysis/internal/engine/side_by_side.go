@@ -34,6 +34,7 @@ func (all SideBySide) Step(state State) Step {
 			}
 		}
 	}
+
 	return Concat(steps...)
 }
 

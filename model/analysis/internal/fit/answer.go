@@ -19,9 +19,11 @@ func (s ScaledModel) Answer(state engine.State, e Estimates) result.Answer {
 	if e.Refusal == "" && s.Linear && parameters >= n {
 		e.Refusal = fmt.Sprintf("too few patients: %v, for %v coefficients", n, parameters)
 	}
+
 	if e.Refusal != "" {
 		return result.Answer{Refused: e.Refusal}
 	}
+
 	a := result.Answer{Note: e.Note(s.Design)}
 	if s.Linear {
 		a.Glance = s.glanceLinear(state, n, parameters)
@@ -30,11 +32,13 @@ func (s ScaledModel) Answer(state engine.State, e Estimates) result.Answer {
 	} else {
 		a.Glance = s.glance(state, n, parameters)
 	}
+
 	e.AddTerms(&a, 0, s.Combinations(len(e.Weights)))
 	if s.Design.ByHospital {
 		AddTermTests(&a, s.Design, e.DF)
 		return a
 	}
+
 	a.Terms[0] = e.Shifted(a.Terms[0], s.Unit.Center-s.Design.MiddleOffset())
 	AddTermTests(&a, s.Design, e.DF)
 	a.Model = s.Design.FittedModel(design.ScaleOf[s.Ratio], s.Outcome, a.Terms)
@@ -64,6 +68,7 @@ func (s ScaledModel) glance(state engine.State, n, parameters float64) map[strin
 	if along := state.Part(KeyModel)[KeyExtra]; along != nil {
 		g["pearson.dispersion"] = result.Number(along[0] / (n - parameters)) // about 1 if the model is right
 	}
+
 	if state.Part(KeyNull)[KeyLoss] != nil {
 		g["null.deviance"] = result.Number(2 * (state.Part(KeyNull).Scalar(KeyLoss) - best))
 	}
@@ -82,5 +87,6 @@ func (s ScaledModel) glanceLinear(state engine.State, n, parameters float64) map
 		g["r.squared"], g["adj.r.squared"] = result.Number(1-squares/all), result.Number(1-squares/df/(all/(n-1)))
 		g["statistic"], g["p.value"] = result.Number(f), FTail(f, parameters-1, df)
 	}
+
 	return g
 }

@@ -45,13 +45,16 @@ func EstimatesOf(own engine.State, names, terms, columns []string) Estimates {
 		Variance: 1,
 		Missing:  make([]string, len(names)),
 	}
+
 	if varied := own[KeyMeat]; varied != nil {
 		e.Meat = varied[1:]
 	}
+
 	e.Cholesky = Factorise(own[KeyHessian], len(names))
 	if own.Scalar(KeyStatus) == Unfinished {
 		e.Refusal = fmt.Sprintf("no optimum was found in %d steps", maxSteps)
 	}
+
 	for i, name := range names {
 		switch {
 		case own[KeyDependent][i] == 1 && e.Cholesky.Scale[i] == 0:
@@ -65,6 +68,7 @@ func EstimatesOf(own engine.State, names, terms, columns []string) Estimates {
 			}
 		}
 	}
+
 	return e
 }
 
@@ -74,6 +78,7 @@ func (e Estimates) MarkSeparated(own engine.State, d *design.Design, columns []d
 	if own[KeyMoving] == nil || e.Refusal != "" {
 		return
 	}
+
 	steps := make([]float64, len(e.Names))
 	for i := range steps {
 		steps[i] = own[KeyWeights][i] - own[KeyFrom][i]
@@ -81,6 +86,7 @@ func (e Estimates) MarkSeparated(own engine.State, d *design.Design, columns []d
 			return // no outcome depends on it any more, so it took no step
 		}
 	}
+
 	for j, c := range columns {
 		if first == 1 {
 			steps[0] -= float64(steps[1+j] * c.Center / c.Spread)
@@ -89,6 +95,7 @@ func (e Estimates) MarkSeparated(own engine.State, d *design.Design, columns []d
 			steps[first+j] /= c.Spread
 		}
 	}
+
 	for i, moves := range newton.Moving(steps) {
 		if moves == 1 {
 			e.Missing[i] = design.Separated
@@ -117,12 +124,14 @@ func (e Estimates) Term(i int, combination []float64) result.Term {
 		t.Factors = e.Columns[i]
 		return t
 	}
+
 	estimate, square := cholesky.Dot(combination, e.Weights), 0.0
 	if e.Variances != nil {
 		square = combination[i] * combination[i] * e.Variances[i] * e.Variance
 	} else {
 		square = cholesky.Dot(e.covarianceFactors(combination))
 	}
+
 	t := NewTerm(e.Names[i], e.Ratio, estimate, math.Sqrt(square), e.DF)
 	t.Factors = e.Columns[i]
 	if e.Meat != nil {
@@ -139,6 +148,7 @@ func NewTerm(name, ratio string, estimate, stdError, df float64) result.Term {
 	if df > 0 {
 		z, p = T95(df), TTwoSided(estimate/stdError, df)
 	}
+
 	return result.Term{
 		Term:      name,
 		Estimate:  result.Number(estimate),
@@ -162,6 +172,7 @@ func (e Estimates) covarianceFactors(combination []float64) (left, right []float
 		}
 		return u, right
 	}
+
 	left, right = e.Cholesky.Solve(u), make([]float64, len(u))
 	for i := range right {
 		for j, x := range left {
@@ -178,6 +189,7 @@ func (e Estimates) Note(d *design.Design) string {
 		lines = append(lines, fmt.Sprintf("%s has no estimate: the others are compared with it, since main effects are not in the "+
 			"formula.", name))
 	}
+
 	for i, why := range e.Missing {
 		if why != "" {
 			lines = append(lines, fmt.Sprintf("%s has no estimate: %s.", e.Names[i], why))
@@ -215,10 +227,12 @@ func (e Estimates) AddTerms(a *result.Answer, from int, combinations [][]float64
 	if e.Variances != nil {
 		return
 	}
+
 	lefts, rights := make([][]float64, len(combinations)), make([][]float64, len(combinations))
 	for i, c := range combinations {
 		lefts[i], rights[i] = e.covarianceFactors(c)
 	}
+
 	for i, left := range lefts {
 		row := make([]result.Number, len(combinations))
 		for j, right := range rights {

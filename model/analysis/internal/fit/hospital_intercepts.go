@@ -22,10 +22,12 @@ func (f Model) profiledIntercept(weights []float64, x [][]float64, outcomes, off
 	if len(x) == 0 {
 		return NewDerivatives(len(weights))
 	}
+
 	scores := make([]float64, len(x))
 	for i := range x {
 		scores[i] = cholesky.Dot(weights, x[i])
 	}
+
 	intercept := f.bestIntercept(scores, outcomes, offsets, counts)
 	curvature := make([]float64, len(x))
 	sums := num.InBlocks(len(x), func(from, to int) []float64 {
@@ -41,12 +43,15 @@ func (f Model) profiledIntercept(weights []float64, x [][]float64, outcomes, off
 				center[1+j] += second * v
 			}
 		}
+
 		return append(center, d.Values()...)
 	})
+
 	center, d := sums[:1+len(weights)], DerivativesOf(sums[1+len(weights):], len(weights))
 	if center[0] == 0 {
 		return d
 	}
+
 	d.Hessian = num.InBlocks(len(x), func(from, to int) []float64 {
 		part, own := NewDerivatives(len(weights)), make([]float64, len(weights))
 		for i := from; i < to; i++ {
@@ -57,6 +62,7 @@ func (f Model) profiledIntercept(weights []float64, x [][]float64, outcomes, off
 		}
 		return part.Hessian
 	})
+
 	return d
 }
 
@@ -74,15 +80,18 @@ func (f Model) bestIntercept(scores, outcomes, offsets, counts []float64) float6
 			}
 			return []float64{slope, curvature}
 		})
+
 		slope, curvature := sums[0], sums[1]
 		if curvature == 0 {
 			break
 		}
+
 		move := max(-2, min(2, slope/curvature))
 		intercept -= move
 		if math.Abs(move) < 1e-14 {
 			break
 		}
 	}
+
 	return intercept
 }

@@ -78,10 +78,12 @@ func (s ScaledModel) Scores(weights []float64, rows *table.Table) (scores, outco
 	for i := range x {
 		scores[i] = cholesky.Dot(slopes, x[i])
 	}
+
 	intercept := weights[0]
 	if s.Design.ByHospital {
 		intercept = s.bestIntercept(scores, outcomes, offsets, engine.WeightsOf(rows))
 	}
+
 	for i := range x {
 		scores[i] += intercept + offsets[i]
 	}
@@ -104,6 +106,7 @@ func (s ScaledModel) Influences(weights []float64, rows *table.Table) iter.Seq2[
 				}
 			}
 		}
+
 		own := make([]float64, len(weights))
 		for i, score := range scores {
 			_, first, _ := s.weightedRow(score, outcomes[i], 0, counts[i])
@@ -137,6 +140,7 @@ func (s ScaledModel) Pooled(weights []float64, rows *table.Table) Derivatives {
 		columns, outcomes, offsets := s.Matrix(some, len(weights)-1)
 		counts, x := engine.WeightsOf(some), make([]float64, len(weights))
 		x[0] = 1
+
 		for i := range columns {
 			copy(x[1:], columns[i])
 			score := cholesky.Dot(weights, x)
@@ -149,6 +153,7 @@ func (s ScaledModel) Pooled(weights []float64, rows *table.Table) Derivatives {
 			}
 			d.AddOuter(second, x)
 		}
+
 		return d.Values()
 	}), len(weights))
 }

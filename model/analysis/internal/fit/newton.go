@@ -129,6 +129,7 @@ func (d Derivatives) Eliminate(at int) {
 			}
 		}
 	}
+
 	for i := range k {
 		if i != at {
 			*entry(i, at) = 0

@@ -92,6 +92,7 @@ func (r *Sandwich) Meat(coefficients int, rows *table.Table, scores iter.Seq2[in
 		}
 		return append([]float64{float64(rows.Rows)}, sum.Hessian...)
 	}
+
 	clusters, order := map[float64][]float64{}, []float64(nil)
 	for row, score := range scores {
 		name := rows.Columns[r.Cluster.Name][row]
@@ -102,6 +103,7 @@ func (r *Sandwich) Meat(coefficients int, rows *table.Table, scores iter.Seq2[in
 			clusters[name][j] += x
 		}
 	}
+
 	for _, name := range order {
 		sum.AddOuter(1, clusters[name])
 	}

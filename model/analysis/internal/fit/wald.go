@@ -44,10 +44,12 @@ func (b coefficientSet) tests(d *design.Design) (list []result.TermTest) {
 			parts[i] = append(parts[i], cmp.Or(d.Factors[f].Spline, d.Factors[f].Name))
 		}
 	}
+
 	for i, own := range parts {
 		if slices.ContainsFunc(parts[:i], func(p []string) bool { return slices.Equal(p, own) }) {
 			continue // the term has been tested
 		}
+
 		var containing, all []int
 		for j, other := range parts {
 			switch {
@@ -58,10 +60,12 @@ func (b coefficientSet) tests(d *design.Design) (list []result.TermTest) {
 				containing = append(containing, j)
 			}
 		}
+
 		df := len(all)
 		if df == 0 {
 			continue
 		}
+
 		t := result.TermTest{Term: strings.Join(own, ":"), DF: df, Test: "Wald, type II"}
 		statistic := b.wald(append(all, containing...)) - b.wald(containing)
 		t.Statistic, t.PValue = result.Number(statistic), ChiSquaredTail(statistic, df)
@@ -71,6 +75,7 @@ func (b coefficientSet) tests(d *design.Design) (list []result.TermTest) {
 		}
 		list = append(list, t)
 	}
+
 	return list
 }
 
@@ -101,17 +106,21 @@ func (b coefficientSet) effects(d *design.Design) (list []result.SubgroupEffect)
 				}
 			}
 		}
+
 		if partners == nil || own.Spline != "" || slices.ContainsFunc(partners, func(v *table.Variable) bool { return v.Levels == nil }) {
 			continue
 		}
+
 		among := slices.DeleteFunc(engine.CrossedGroups(partners...), d.IsEmpty)
 		if len(among) > maxEffects {
 			continue
 		}
+
 		levels := []int{-1}
 		if own.Variable.Levels != nil {
 			levels = own.UsedLevels()[1:]
 		}
+
 		for _, at := range levels {
 			for _, g := range among {
 				if t := b.combined(design.Column{}.Times(d, f, at).Name, d.Contrast(f, at, g)); t.Estimate == t.Estimate {

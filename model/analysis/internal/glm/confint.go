@@ -33,6 +33,7 @@ func confint(c rcall.Call) (*engine.Spec, error) {
 	if len(c.Args) != 1 || c.Args[0].Kind != formula.Call {
 		return nil, c.Errorf("confint is asked about a regression, as in %s", confintExample)
 	}
+
 	kind, err := c.Kinds.ForCall(c.Args[0])
 	if err != nil {
 		return nil, err
@@ -40,6 +41,7 @@ func confint(c rcall.Call) (*engine.Spec, error) {
 	if !slices.Contains([]string{"glm", "lm", "coxph", "logistf"}, kind.Name) {
 		return nil, c.Args[0].Errorf("%s has no profile intervals here; ask it without confint", kind.Name)
 	}
+
 	spec, err := kind.Read(c.Inside(c.Args[0]))
 	if err != nil {
 		return nil, err
@@ -58,6 +60,7 @@ func (p profiled) ends(state engine.State) profile {
 	if a.Refused != "" {
 		return ends
 	}
+
 	for i, c := range s.Combinations(len(own[fit.KeyWeights])) {
 		if a.Terms[i].Estimate == a.Terms[i].Estimate {
 			ends.aims = append(ends.aims, profileTarget{c, -1}, profileTarget{c, 1})
@@ -79,6 +82,7 @@ func (p profiled) Result(state engine.State) result.Answer {
 	if a.Refused != "" {
 		return a
 	}
+
 	ends, at := p.ends(state), 0
 	for i := range a.Terms {
 		t := &a.Terms[i]

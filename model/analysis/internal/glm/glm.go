@@ -58,6 +58,7 @@ func glm(c rcall.Call) (*engine.Spec, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	o, r := rcall.Options{Call: c, Example: glmExample}, fit.Model{}
 	switch family := readFamily(&o); family {
 	case "binomial":
@@ -79,6 +80,7 @@ func glm(c rcall.Call) (*engine.Spec, error) {
 		o.Fail(c.Expr, "say what the outcome is: binomial for yes or no, poisson for a count, as in %s; for a number there is lm(y ~ …)",
 			glmExample)
 	}
+
 	if err = cmp.Or(o.Err, err); err != nil {
 		return nil, err
 	}
@@ -111,6 +113,7 @@ func readFamily(o *rcall.Options) string {
 	if v.Text != "" && v.Text != "gaussian" && links[v.Text] == "" {
 		o.Fail(v, "the family %s is not offered: there are binomial, poisson and gaussian, also with robust = TRUE, and glm.nb", v.Text)
 	}
+
 	for _, a := range v.Args {
 		if a.Text == "=" {
 			a = a.Args[1]
@@ -119,6 +122,7 @@ func readFamily(o *rcall.Options) string {
 			o.Fail(a, "%s has the link %s here; relative risks come from poisson, robust = TRUE", v.Text, links[v.Text])
 		}
 	}
+
 	return v.Text
 }
 
@@ -129,6 +133,7 @@ func lm(c rcall.Call) (*engine.Spec, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	r := fit.Model{Likelihood: fit.Gaussian, Linear: true}
 	if r.Outcome, err = c.Numeric(left); err != nil {
 		if _, notBinary := c.Binary(left); notBinary == nil {
@@ -148,6 +153,7 @@ func newSpec(f fit.Model, o rcall.Options, right formula.Expr) (*engine.Spec, er
 	if err != nil {
 		return nil, err
 	}
+
 	f.Design = d
 	sandwich := fit.ReadSandwich(&o)
 	if o.Err != nil {
@@ -157,15 +163,18 @@ func newSpec(f fit.Model, o rcall.Options, right formula.Expr) (*engine.Spec, er
 		return nil, right.Errorf("an offset is on the scale of logarithms, and %s goes from %v to %v: is offset(log(%[1]s)) meant?",
 			x.Name, x.Low, x.High)
 	}
+
 	if f.Design.ByHospital && len(f.Design.Columns) == 0 && !o.LikelihoodOnly {
 		return nil, right.Errorf("besides strata(hospital) there is nothing to estimate")
 	}
+
 	spec := &engine.Spec{
 		Needs:      slices.Concat([]string{f.Outcome.Name}, f.Design.Variables(), sandwich.Variables()),
 		Groups:     append(f.Design.InteractionGroups(), sandwich.Groups()...),
 		Method:     Regression{Model: f, Sandwich: sandwich, Weighted: o.Has("weights"), Exact: o.Exact, LikelihoodOnly: o.LikelihoodOnly},
 		Parameters: 1 + len(f.Design.Columns),
 	}
+
 	if f.Design.ByHospital {
 		spec.MustVary = f.Outcome.Name
 	}

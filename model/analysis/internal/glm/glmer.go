@@ -69,6 +69,7 @@ func readMixed(c rcall.Call, instead string, read rcall.Reader, example string,
 		}
 		return e.Args[0]
 	})
+
 	if slope := c.Find(func(e formula.Expr) bool { return e.Kind == formula.Operator && e.Text == "or" }); found == 0 && slope != nil {
 		err = slope.Errorf("random slopes are not offered: (1 | %s) comes nearest", rcall.Deparse(slope.Args[1]))
 	}
@@ -78,12 +79,14 @@ func readMixed(c rcall.Call, instead string, read rcall.Reader, example string,
 	if err != nil {
 		return nil, err
 	}
+
 	inner := c.Inside(asked)
 	inner.LikelihoodOnly = true
 	spec, err := read(inner)
 	if err != nil {
 		return nil, err
 	}
+
 	if spec.Method = of(spec.Method.(Regression), by); by.by != nil {
 		spec.Needs = engine.Union(spec.Needs, []string{by.by.Name})
 		spec.Groups = append(spec.Groups, (&fit.Sandwich{Cluster: by.by}).Groups()...)
@@ -107,6 +110,7 @@ func (c clusters) rows(rows *table.Table) (groups [][]int) {
 		}
 		groups[g] = append(groups[g], i)
 	}
+
 	return groups
 }
 
@@ -189,6 +193,7 @@ func (m randomIntercept) integrated(s fit.ScaledModel, weights []float64, rows *
 	for i := range columns {
 		offsets[i] += weights[1] + cholesky.Dot(weights[2:], columns[i])
 	}
+
 	for _, group := range m.rows(rows) {
 		at := func(z float64) (loss, first, second float64) {
 			loss, first, second = z*z/2, z, 1
@@ -201,6 +206,7 @@ func (m randomIntercept) integrated(s fit.ScaledModel, weights []float64, rows *
 		top, width := peak(at)
 		m.group(&d, weights, columns, outcomes, offsets, group, top, width)
 	}
+
 	return d
 }
 
@@ -236,10 +242,12 @@ func (m randomIntercept) group(d *fit.Derivatives, weights []float64, columns []
 			curvature[q][g] = second
 		}
 	}
+
 	least, sum := slices.Min(losses), 0.0
 	for _, loss := range losses {
 		sum += math.Exp(least - loss)
 	}
+
 	d.Loss += least - math.Log(sum*quadratureStep*width/math.Sqrt(2*math.Pi))
 	mean, moments := make([]float64, k), make([][3]float64, len(group)) // of each patient's curvature times 1, z and z²
 	for q := range points {
@@ -254,12 +262,14 @@ func (m randomIntercept) group(d *fit.Derivatives, weights []float64, columns []
 			moments[g][2] += p * w * z * z
 		}
 	}
+
 	d.AddOuter(1, mean)
 	x := make([]float64, k)
 	x[1] = 1
 	for j := range mean {
 		d.Gradient[j] += mean[j]
 	}
+
 	for g, i := range group {
 		copy(x[2:], columns[i])
 		d.AddOuter(moments[g][0], x)
@@ -282,11 +292,13 @@ func (m randomIntercept) Result(state engine.State) result.Answer {
 	if a := m.Regression.Result(state); a.Refused != "" {
 		return a
 	}
+
 	own, s := state.Part(keyMixed), m.Scaled(state)
 	e := fit.NewEstimates(own, m.names(), m.Design)
 	if e.Refusal != "" {
 		return result.Answer{Refused: e.Refusal}
 	}
+
 	e.Ratio = m.Ratio
 	logLik, parameters := -own.Scalar(fit.KeyLoss)-state[fit.KeyRest][0], float64(len(e.Names)-len(e.Cholesky.Dependent))
 	a := result.Answer{Note: e.Note(m.Design), Glance: fit.GlanceOf(logLik, state.Scalar(engine.KeyRows), parameters)}

@@ -46,12 +46,14 @@ func glmnet(c rcall.Call) (*engine.Spec, error) {
 	if family := readFamily(&o); family == "" || family == "gaussian" { // as in R
 		asked.Args, read = asked.Args[:min(1, len(asked.Args))], lm
 	}
+
 	inner := c.Inside(asked)
 	inner.LikelihoodOnly = true
 	spec, err := read(inner)
 	if err != nil {
 		return nil, err
 	}
+
 	g := ridge{spec.Method.(Regression), o.Number("lambda", math.NaN(), 0, 1e6, 0)}
 	switch alpha := o.Number("alpha", 1, 0, 1, 0); {
 	case o.Err != nil:
@@ -76,6 +78,7 @@ func (g ridge) penalties(state engine.State) []float64 {
 		deviation := math.Sqrt(squares[last] / state.Scalar(engine.KeyRows))
 		lambda, squares = lambda/(deviation*g.Scaled(state).Unit.Spread), squares[:last]
 	}
+
 	list := []float64{0}
 	for _, square := range squares {
 		list = append(list, lambda*square)
@@ -127,6 +130,7 @@ func (g ridge) squares(state engine.State, rows *table.Table) []float64 {
 			part[j] += v * v
 		}
 	}
+
 	return part
 }
 
@@ -137,6 +141,7 @@ func (g ridge) Result(state engine.State) result.Answer {
 	if e.Refusal != "" {
 		return result.Answer{Refused: e.Refusal}
 	}
+
 	a := result.Answer{Note: e.Note(g.Design)}
 	engine.AddNote(&a, "Estimates are drawn towards 0. Nobody knows by how much, so there is no p and no interval.")
 	plain, penalties, df := g.Regression.Result(state), g.penalties(state), float64(k)
@@ -146,6 +151,7 @@ func (g ridge) Result(state engine.State) result.Answer {
 		u := e.Cholesky.Forward(unit)
 		df -= p * cholesky.Dot(u, u)
 	}
+
 	if g.Linear { // the loss has the penalty in it
 		squares := 2 * own.Scalar(fit.KeyLoss)
 		for j, p := range penalties {
@@ -153,15 +159,18 @@ func (g ridge) Result(state engine.State) result.Answer {
 		}
 		e.Variance = squares / (state.Scalar(engine.KeyRows) - df)
 	}
+
 	for i, c := range s.Combinations(k) {
 		t, z, square := e.Term(i, c), e.Cholesky.Solve(e.Cholesky.Forward(c)), 0.0
 		for j, p := range penalties {
 			square += e.Variance * p * z[j] * z[j]
 		}
+
 		more := result.Figures{"std.error.simple": t.StdError, "ml.estimate": engine.Undefined}
 		if t.More = &more; plain.Refused == "" {
 			more["ml.estimate"] = plain.Terms[i].Estimate
 		}
+
 		t.StdError = result.Number(math.Sqrt(max(0, float64(t.StdError*t.StdError)-square)))
 		t.Statistic = engine.Undefined
 		t.PValue = engine.Undefined
@@ -173,6 +182,7 @@ func (g ridge) Result(state engine.State) result.Answer {
 		}
 		a.Terms = append(a.Terms, t)
 	}
+
 	a.Glance = map[string]result.Number{
 		"nobs":   result.Number(state.Scalar(engine.KeyRows)),
 		"lambda": result.Number(g.lambda),

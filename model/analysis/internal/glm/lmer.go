@@ -67,6 +67,7 @@ func (m linearMixed) products(state engine.State, rows *table.Table) []float64 {
 	x, outcomes, offsets := m.Scaled(state).Matrix(rows, len(m.Design.Columns))
 	one := make([]float64, size)
 	one[0] = 1
+
 	for _, group := range m.rows(rows) {
 		n, all := float64(len(group)), make([]float64, size)
 		for _, i := range group {
@@ -83,6 +84,7 @@ func (m linearMixed) products(state engine.State, rows *table.Table) []float64 {
 		sums[1] += math.Log(1 + n*ratio)
 		sums[2] += n / (1 + n*ratio)
 	}
+
 	return slices.Concat(sums, products.Hessian, slopes.Hessian)
 }
 
@@ -103,22 +105,27 @@ func (m linearMixed) solve(sum []float64, n float64) solved {
 	part := func(of []float64, i, j int) float64 { return of[cholesky.Triangle(size, min(i, j), max(i, j))] }
 	var square []float64
 	right := make([]float64, last)
+
 	for i := range last {
 		right[i] = part(products, i, last)
 		for j := i; j < last; j++ {
 			square = append(square, part(products, i, j))
 		}
 	}
+
 	s := solved{factors: fit.Factorise(square, last), second: square}
 	u := s.factors.Forward(right)
 	s.weights, s.squares = s.factors.Solve(u), part(products, last, last)-cholesky.Dot(u, u)
+
 	// The derivative of what remains is rᵀM′r for r = (−β, 1), and that of log|XᵀV⁻¹X| is the trace of its inverse times its
 	// own.
 	r, slope, trace := make([]float64, size), 0.0, 0.0
 	r[last] = 1
+
 	for i, w := range s.weights {
 		r[i] = -w
 	}
+
 	for i := range size {
 		column := make([]float64, size)
 		for j := range size {
@@ -129,6 +136,7 @@ func (m linearMixed) solve(sum []float64, n float64) solved {
 			trace += s.factors.Solve(s.factors.Forward(column[:last]))[i]
 		}
 	}
+
 	left := n - float64(last-len(s.factors.Dependent))
 	s.slope = sum[2] + trace + float64(left*slope)/s.squares
 	return s
@@ -147,11 +155,13 @@ func (m linearMixed) advance(state engine.State, sum []float64) (engine.State, e
 		}
 		return next.With(keyLow, 0).With(keyRatio, first), nil
 	}
+
 	if slope < 0 {
 		next = next.With(keyLow, ratio)
 	} else {
 		next = next.With(keyHigh, ratio)
 	}
+
 	to, low, high := ratio-float64(slope*(ratio-before[0]))/(slope-before[1]), next.Scalar(keyLow), next[keyHigh]
 	switch {
 	case high == nil && !(to > low && to < 10*low):
@@ -159,6 +169,7 @@ func (m linearMixed) advance(state engine.State, sum []float64) (engine.State, e
 	case high != nil && !(to > low && to < high[0]):
 		to = (low + high[0]) / 2
 	}
+
 	if move := to - ratio; math.Abs(move) <= close*ratio || next.Scalar(fit.KeySteps) >= steps {
 		return next.With(fit.KeyStatus, fit.Found), nil
 	}
@@ -174,6 +185,7 @@ func (m linearMixed) Result(state engine.State) result.Answer {
 	if why := m.tooFew(state, m.Exact); why != "" {
 		return result.Answer{Refused: why}
 	}
+
 	s, n, sum := m.Scaled(state), state.Scalar(engine.KeyRows), state[keyProducts]
 	at := m.solve(sum, n)
 	own := engine.State{
@@ -182,9 +194,11 @@ func (m linearMixed) Result(state engine.State) result.Answer {
 		fit.KeyDependent: make([]float64, len(at.weights)),
 		fit.KeyStatus:    {fit.Found},
 	}
+
 	for _, j := range at.factors.Dependent {
 		own[fit.KeyDependent][j] = 1
 	}
+
 	e := fit.NewEstimates(own, m.Names(), m.Design)
 	left := n - float64(len(at.weights)-len(at.factors.Dependent))
 	if e.Refusal == "" && left <= 0 {
@@ -193,10 +207,12 @@ func (m linearMixed) Result(state engine.State) result.Answer {
 	if e.Refusal != "" {
 		return result.Answer{Refused: e.Refusal}
 	}
+
 	e.Variance = at.squares / left
 	a := result.Answer{Note: e.Note(m.Design)}
 	e.AddTerms(&a, 0, s.Combinations(len(at.weights)))
 	a.Terms[0] = e.Shifted(a.Terms[0], s.Unit.Center-m.Design.MiddleOffset())
+
 	// The determinant is that of columns on their own scales: scaling has divided each by its spread.
 	sigma, determinant := math.Sqrt(e.Variance)*s.Unit.Spread, 0.0
 	for j, d := range at.factors.Scale {
@@ -204,9 +220,11 @@ func (m linearMixed) Result(state engine.State) result.Answer {
 			determinant += 2*math.Log(d) + math.Log(p)
 		}
 	}
+
 	for _, c := range s.Columns {
 		determinant += 2 * math.Log(c.Spread)
 	}
+
 	a.Glance = map[string]result.Number{
 		"nobs": result.Number(n), "sigma": result.Number(sigma),
 		"logLik.REML": result.Number(-(left*(math.Log(2*math.Pi*sigma*sigma)+1) + sum[1] + determinant) / 2),

@@ -38,10 +38,12 @@ func logistf(c rcall.Call) (*engine.Spec, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	f := fit.Model{Likelihood: fit.Binomial}
 	if f.Outcome, err = c.Event(left); err != nil {
 		return nil, err
 	}
+
 	spec, err := newSpec(f, rcall.Options{Call: c, Example: logistfExample}, right)
 	if err != nil {
 		return nil, err
@@ -81,11 +83,13 @@ func (f firth) penalty(s fit.ScaledModel, weights []float64, second *cholesky.Fa
 			logarithm += 2*math.Log(d) + math.Log(p)
 		}
 	}
+
 	sums := make([]float64, 1+len(weights))
 	sums[0] = -logarithm / 2 * float64(rows.Rows) / patients
 	columns, outcomes, offsets := s.Matrix(rows, len(weights)-1)
 	x := make([]float64, len(weights))
 	x[0] = 1
+
 	for i := range columns {
 		copy(x[1:], columns[i])
 		_, first, w := f.Row(cholesky.Dot(weights, x), outcomes[i], offsets[i])
@@ -94,6 +98,7 @@ func (f firth) penalty(s fit.ScaledModel, weights []float64, second *cholesky.Fa
 			sums[1+j] -= w * cholesky.Dot(u, u) * (0.5 - first - outcomes[i]) * v
 		}
 	}
+
 	return sums
 }
 
@@ -133,6 +138,7 @@ func (f firth) Result(state engine.State) result.Answer {
 	if e.Refusal != "" {
 		return result.Answer{Refused: e.Refusal}
 	}
+
 	e.Ratio = f.Ratio
 	s, p := f.WithScales(design.Scales(f.Spans(), state[fit.KeyMoments], state.Scalar(engine.KeyRows))), f.tests(state)
 	a := result.Answer{
@@ -141,6 +147,7 @@ func (f firth) Result(state engine.State) result.Answer {
 			"nobs": result.Number(state.Scalar(engine.KeyRows)), "logLik": result.Number(-own.Scalar(fit.KeyLoss)),
 		},
 	}
+
 	engine.AddNote(&a, "Estimates have Firth's penalty; intervals are by profile likelihood.")
 	e.AddTerms(&a, 0, s.Combinations(len(e.Names)))
 	for i := range a.Terms {
@@ -152,6 +159,7 @@ func (f firth) Result(state engine.State) result.Answer {
 			shift = result.Number(-f.Design.MiddleOffset())
 			*t = e.Shifted(*t, float64(shift))
 		}
+
 		zero := state.Part(keyTests).Part(searchAt(3 * i))
 		more := result.Figures{"wald.low": t.ConfLow, "wald.high": t.ConfHigh, "p.profile": engine.Undefined}
 		if t.More = &more; zero.Scalar(fit.KeyStatus) == fit.Found {

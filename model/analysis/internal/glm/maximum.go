@@ -36,6 +36,7 @@ func readCategorical(c rcall.Call, example string, of func(*design.Design, *tabl
 	if err != nil {
 		return nil, err
 	}
+
 	outcome, err := c.Multilevel(left)
 	if err != nil {
 		return nil, err
@@ -45,14 +46,17 @@ func readCategorical(c rcall.Call, example string, of func(*design.Design, *tabl
 			return nil, err
 		}
 	}
+
 	d, err := design.Read(c, right)
 	if err != nil {
 		return nil, err
 	}
+
 	f, weights := of(d, outcome)
 	if weights*(1+len(d.Columns)) > engine.MaxColumns {
 		return nil, right.Errorf("these are more than %d coefficients: leave out variables, or join levels", engine.MaxColumns)
 	}
+
 	return &engine.Spec{
 		Needs:      append([]string{outcome.Name}, d.Variables()...),
 		Groups:     d.InteractionGroups(),

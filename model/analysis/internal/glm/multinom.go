@@ -71,6 +71,7 @@ func (n nominal) loss(state engine.State, weights []float64, rows *table.Table) 
 	scores, own, mean := make([]float64, len(there)), make([]float64, len(weights)), make([]float64, len(weights))
 	x := make([]float64, size)
 	x[0] = 1
+
 	for i, columns := range standardised(n.design, state, rows) {
 		copy(x[1:], columns)
 		largest, sum := 0.0, 0.0
@@ -78,9 +79,11 @@ func (n nominal) loss(state engine.State, weights []float64, rows *table.Table) 
 			scores[1+k] = cholesky.Dot(weights[k*size:(k+1)*size], x)
 			largest = max(largest, scores[1+k])
 		}
+
 		for _, s := range scores {
 			sum += math.Exp(s - largest)
 		}
+
 		d.Loss += largest + math.Log(sum)
 		for k, level := range there {
 			p, is := math.Exp(scores[k]-largest)/sum, num.Indicator(level == int(rows.Columns[n.outcome.Name][i]))
@@ -97,6 +100,7 @@ func (n nominal) loss(state engine.State, weights []float64, rows *table.Table) 
 		}
 		d.AddOuter(-1, mean)
 	}
+
 	return d
 }
 
@@ -108,16 +112,19 @@ func (n nominal) answer(state engine.State) result.Answer {
 	if e.Refusal != "" {
 		return result.Answer{Refused: e.Refusal}
 	}
+
 	a := result.Answer{
 		Note:   e.Note(n.design),
 		Glance: fit.GlanceOf(-own.Scalar(fit.KeyLoss), state.Scalar(engine.KeyRows), float64(len(names)-len(e.Cholesky.Dependent))),
 	}
+
 	a.Glance["deviance"] = result.Number(2 * own.Scalar(fit.KeyLoss))
 	e.Ratio = "odds"
 	var all [][]float64
 	for first := 0; first < len(names); first += size {
 		all = append(all, fit.Combinations(len(names), first, columns, 1)...)
 	}
+
 	e.AddTerms(&a, 0, all)
 	there := num.NonEmpty(state[keySums])
 	engine.AddNote(&a, fmt.Sprintf("Odds are those of each value of %s against %s.", n.outcome.Name, n.outcome.Levels[there[0]]))

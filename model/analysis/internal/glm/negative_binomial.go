@@ -38,6 +38,7 @@ func readNegativeBinomial(c rcall.Call) (*engine.Spec, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	outcome, err := c.Numeric(left)
 	switch {
 	case err != nil:
@@ -45,12 +46,14 @@ func readNegativeBinomial(c rcall.Call) (*engine.Spec, error) {
 	case outcome.Range[0] < 0 || outcome.Step < 1 || outcome.Step != math.Trunc(outcome.Step):
 		return nil, left.Errorf("%s is no count in the dictionary: write range = [0, …], step = 1", left)
 	}
+
 	poissons := fit.Model{Likelihood: fit.Poisson, Outcome: outcome}
 	c.LikelihoodOnly = true
 	spec, err := newSpec(poissons, rcall.Options{Call: c, Example: nbExample}, right)
 	if err != nil {
 		return nil, err
 	}
+
 	d := spec.Method.(Regression).Design
 	spec.Parameters++
 	spec.Method = overdispersed{
@@ -98,6 +101,7 @@ func (n negativeBinomial) loss(state engine.State, weights []float64, rows *tabl
 		score := cholesky.Dot(weights[1:], x[1:]) + offsets[i]
 		mean := math.Exp(score)
 		all := mean + theta
+
 		// log Γ(y+θ)/Γ(θ) and its derivatives are sums over the whole numbers below y.
 		gamma, first, second := 0.0, 0.0, 0.0
 		for k := range int(y) {
@@ -105,17 +109,20 @@ func (n negativeBinomial) loss(state engine.State, weights []float64, rows *tabl
 			first += 1 / (theta + float64(k))
 			second -= 1 / ((theta + float64(k)) * (theta + float64(k)))
 		}
+
 		d.Loss -= gamma + theta*math.Log(theta) + y*score - (y+theta)*math.Log(all)
 		first += math.Log(theta) + 1 - math.Log(all) - (y+theta)/all
 		second += 1/theta - 2/all + (y+theta)/(all*all)
 		d.Gradient[0] -= theta * first
 		d.Hessian[0] -= theta*theta*second + theta*first
+
 		for j := range x[1:] {
 			d.Gradient[1+j] += theta * (mean - y) / all * x[1+j]
 		}
 		d.AddOuter(theta*mean/all, x)
 		d.Extra[0] += 2 * (y*math.Log(max(y, 1)) - y*score - (y+theta)*math.Log((y+theta)/all))
 	}
+
 	return d
 }
 
@@ -128,11 +135,13 @@ func (n negativeBinomial) answer(state engine.State) result.Answer {
 	if e.Refusal != "" {
 		return result.Answer{Refused: e.Refusal}
 	}
+
 	logLik := -own.Scalar(fit.KeyLoss) - state[keySums][3]
 	a := result.Answer{
 		Note:   e.Note(n.design),
 		Glance: fit.GlanceOf(logLik, state.Scalar(engine.KeyRows), float64(len(names)-len(e.Cholesky.Dependent))),
 	}
+
 	theta := math.Exp(own[fit.KeyWeights][0])
 	a.Glance["theta"], a.Glance["SE.theta"] = result.Number(theta), result.Number(theta/math.Sqrt(own[fit.KeyHessian][0]))
 	a.Glance["deviance"] = result.Number(own[fit.KeyExtra][0])

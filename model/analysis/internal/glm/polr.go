@@ -62,6 +62,7 @@ func (o ordinal) start(state engine.State) []float64 {
 		}
 		below += state[keySums][level]
 	}
+
 	return weights
 }
 
@@ -78,6 +79,7 @@ func (o ordinal) loss(state engine.State, weights []float64, rows *table.Table) 
 			score += weights[thresholds+j] * v
 			above[thresholds+j], below[thresholds+j] = -v, -v
 		}
+
 		a, b := math.Inf(1), math.Inf(-1)
 		if k < thresholds {
 			a, above[k] = weights[k]-score, 1
@@ -85,18 +87,22 @@ func (o ordinal) loss(state engine.State, weights []float64, rows *table.Table) 
 		if k > 0 {
 			b, below[k-1] = weights[k-1]-score, 1
 		}
+
 		p := logisticBetween(b, a)
 		fa, fb := logisticDensity(a), logisticDensity(b)
 		d.Loss -= math.Log(max(p, 0))
 		cross := -fa * fb / (p * p)
+
 		for j := range weights {
 			d.Gradient[j] += (fb*below[j] - fa*above[j]) / p
 			both[j] = above[j] + below[j]
 		}
+
 		d.AddOuter(fa*fa/(p*p)+fa*math.Tanh(a/2)/p-cross, above)
 		d.AddOuter(fb*fb/(p*p)-fb*math.Tanh(b/2)/p-cross, below)
 		d.AddOuter(cross, both)
 	}
+
 	return d
 }
 
@@ -124,10 +130,12 @@ func (o ordinal) answer(state engine.State) result.Answer {
 	if e.Refusal != "" {
 		return result.Answer{Refused: e.Refusal}
 	}
+
 	a := result.Answer{
 		Note:   e.Note(o.design),
 		Glance: fit.GlanceOf(-own.Scalar(fit.KeyLoss), state.Scalar(engine.KeyRows), float64(len(names)-len(e.Cholesky.Dependent))),
 	}
+
 	a.Glance["deviance"] = result.Number(2 * own.Scalar(fit.KeyLoss))
 	var all [][]float64
 	for k := range thresholds {
@@ -138,10 +146,12 @@ func (o ordinal) answer(state engine.State) result.Answer {
 		}
 		all = append(all, raw)
 	}
+
 	e.AddTerms(&a, 0, append(all, fit.Slopes(len(names), thresholds, columns, 1)...))
 	for i := range a.Terms[thresholds:] {
 		a.Terms[thresholds+i].Ratio = "odds"
 	}
+
 	moveToEnd(&a, thresholds)
 	engine.AddNote(&a, fmt.Sprintf("An odds ratio above 1 means higher values of %s, at each step alike.", o.outcome.Name))
 	return a

@@ -112,6 +112,7 @@ func (p profile) step(a profileTarget, own engine.State, d fit.Derivatives) engi
 	case a.along != nil && own.Scalar(fit.KeySteps) < 2:
 		worse = false // the first step goes to where the combination is 0, which costs something
 	}
+
 	if next.Scalar(fit.KeySteps) >= maxProfileSteps {
 		next[fit.KeyStatus] = []float64{fit.Unfinished}
 	}
@@ -123,6 +124,7 @@ func (p profile) step(a profileTarget, own engine.State, d fit.Derivatives) engi
 		next[fit.KeyWeights] = half
 		return next
 	}
+
 	f := fit.Factorise(d.Hessian, len(d.Gradient))
 	u, times, along := f.Forward(d.Gradient), 0.0, make([]float64, len(d.Gradient))
 	if a.along != nil {
@@ -138,17 +140,21 @@ func (p profile) step(a profileTarget, own engine.State, d fit.Derivatives) engi
 			times = a.side * math.Sqrt(room/square)
 		}
 	}
+
 	for i := range u {
 		u[i] = float64(times*along[i]) - u[i]
 	}
+
 	weights := f.Solve(u)
 	for i, w := range own[fit.KeyWeights] {
 		weights[i] += w
 	}
+
 	dependent := make([]float64, len(weights))
 	for _, j := range f.Dependent {
 		dependent[j] = 1
 	}
+
 	next[fit.KeyFrom], next[fit.KeyWeights], next[fit.KeyLoss] = own[fit.KeyWeights], weights, []float64{d.Loss}
 	next[fit.KeyHessian], next[fit.KeyDependent] = d.Hessian, dependent
 	if cholesky.Dot(u, u) <= smallStep {

@@ -98,6 +98,7 @@ func (r Regression) sums(rows *table.Table) []float64 {
 	if r.Linear {
 		return append(make([]float64, 4), r.Moments(rows)...)
 	}
+
 	var mean, exposure, rest, best float64
 	for i, count := range engine.WeightsOf(rows) {
 		y := outcomes[i]
@@ -106,6 +107,7 @@ func (r Regression) sums(rows *table.Table) []float64 {
 		rest += count * r.Rest(y)
 		best += count * r.Best(y)
 	}
+
 	return append([]float64{mean, exposure, rest, best}, r.Moments(rows)...)
 }
 

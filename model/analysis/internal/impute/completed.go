@@ -57,15 +57,18 @@ func (a ChainedEquations) impute(state engine.State, rows *table.Table) *complet
 	if p == nil || p.steps > FittedModels(state) || p.steps > 0 && !slices.Equal(p.last, state[ModelKey(p.steps-1)]) {
 		p = a.start(state, rows, secrets)
 	}
+
 	for ; p.steps < FittedModels(state); p.steps++ {
 		e := a.modelAt(state, p.steps)
 		p.last = state[ModelKey(p.steps)]
 		num.Parallel(a.M, func(k int) { e.draw(p, k, p.last[k*e.coefficients():(k+1)*e.coefficients()]) })
 	}
+
 	a.memory.Lock()
 	if a.memory.patients == nil {
 		a.memory.patients = map[string]*completedData{}
 	}
+
 	a.memory.patients[string(secrets.Key)] = p
 	a.memory.Unlock()
 	return p
@@ -85,6 +88,7 @@ func (a ChainedEquations) start(state engine.State, rows *table.Table, secrets d
 			}
 		}
 	}
+
 	for k := range p.values {
 		p.values[k] = slices.Clone(columns)
 		for j, lacking := range p.lacking {
@@ -102,6 +106,7 @@ func (a ChainedEquations) start(state engine.State, rows *table.Table, secrets d
 			p.values[k][j] = column
 		}
 	}
+
 	return p
 }
 
@@ -140,6 +145,7 @@ func (a ChainedEquations) completedTable(state engine.State, p *completedData, r
 		}
 		filled.Columns[i.name] = column
 	}
+
 	if a.perturbs {
 		a.mix(state, p, &filled, k)
 	}
@@ -165,6 +171,7 @@ func (a ChainedEquations) mix(state engine.State, p *completedData, t *table.Tab
 		order := p.random("mix", 0, k).Perm(p.rows)
 		return order[:min(replaced(state.Scalar(engine.KeyStrata)), len(order))]
 	}
+
 	out, in, random := some(k), some((k+1)%a.M), p.random("blur", 0, k)
 	for name, values := range t.Columns {
 		column := slices.Clone(values)
@@ -173,6 +180,7 @@ func (a ChainedEquations) mix(state engine.State, p *completedData, t *table.Tab
 		}
 		t.Columns[name] = column
 	}
+
 	for j, i := range a.covariates {
 		if i.levels > 0 || i.compute != nil || i.whole {
 			continue

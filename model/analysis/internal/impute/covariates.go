@@ -43,6 +43,7 @@ func readCovariates(c rcall.Call, spec *engine.Spec, asked formula.Expr) (items 
 			return rows.Columns[p.Event.Name]
 		}}, covariate{name: "hazard", to: scalesOf[""][0], span: design.SpanOf(0, 10), compute: p.NelsonAalen})
 	}
+
 	applied := map[string]string{}
 	var look func(e formula.Expr)
 	look = func(e formula.Expr) {
@@ -58,6 +59,7 @@ func readCovariates(c rcall.Call, spec *engine.Spec, asked formula.Expr) (items 
 			look(part)
 		}
 	}
+
 	look(asked)
 	for _, name := range needs {
 		if !slices.ContainsFunc(items, func(i covariate) bool { return i.name == name }) {
@@ -68,6 +70,7 @@ func readCovariates(c rcall.Call, spec *engine.Spec, asked formula.Expr) (items 
 			items = append(items, itemOf(v, scale))
 		}
 	}
+
 	return items, strata
 }
 

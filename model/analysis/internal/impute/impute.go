@@ -72,16 +72,19 @@ func pool(c rcall.Call) (*engine.Spec, error) {
 		c.Args[0].Args[0].Text != "mice" {
 		return nil, c.Errorf("gaps are filled in as in %s", imputedExample)
 	}
+
 	asked := c.Args[0].Args[1]
 	kind, _ := c.Kinds.LookUp(asked.Text)
 	if asked.Kind != formula.Call || !slices.Contains(imputable, asked.Text) {
 		return nil, asked.Errorf("%s is not answered from filled-in values: only lm, glm and coxph are, as in %s", asked.Text,
 			imputedExample)
 	}
+
 	m, err := readMice(c, c.Args[0].Args[0])
 	if err != nil {
 		return nil, err
 	}
+
 	a := ChainedEquations{M: m, perturbs: !c.Exact, memory: &completedCache{}}
 	spec, err := kind.Read(c.Inside(asked))
 	if err != nil {
@@ -91,10 +94,12 @@ func pool(c rcall.Call) (*engine.Spec, error) {
 		return nil, asked.Errorf("%d tables with %d coefficients take %d totals in a step, and %d are allowed: take a smaller m, or leave "+
 			"variables out", a.M, spec.Parameters, n, maxImputedSums)
 	}
+
 	if p, ok := spec.Method.(cox.Model); ok {
 		p.LikelihoodOnly = true // no reader sees how good each of the models is
 		spec.Method = p
 	}
+
 	a.Inner, a.text = spec.Method, c.String()
 	a.covariates, a.strata = readCovariates(c, spec, asked)
 	for _, i := range a.covariates {
@@ -102,6 +107,7 @@ func pool(c rcall.Call) (*engine.Spec, error) {
 			spec.Imputed = append(spec.Imputed, i.variable.Name)
 		}
 	}
+
 	spec.Needs = slices.DeleteFunc(spec.Needs, func(name string) bool { return slices.Contains(spec.Imputed, name) })
 	spec.Method = a
 	return spec, nil
@@ -117,6 +123,7 @@ func readMice(c rcall.Call, mice formula.Expr) (m int, err error) {
 			return 0, e.Errorf("%s does not belong here: mice takes m, the number of tables, and seed, as in %s", e, imputedExample)
 		}
 	}
+
 	mice.Args = append([]formula.Expr{{}}, mice.Args...) // options stand behind a formula
 	o := rcall.Options{Call: c.Inside(mice), Example: imputedExample}
 	o.Number("seed", 0, 0, math.MaxUint32, 1)
@@ -206,6 +213,7 @@ func (a ChainedEquations) refused(state engine.State) string {
 				state.Scalar(engine.KeyRows))
 		}
 	}
+
 	for i := range a.covariates {
 		if e := a.modelOf(state, i); state[keyMissing][i] > 0 && a.M*e.Length() > maxImputedSums {
 			return fmt.Sprintf("the model that fills in %s takes %d totals in a step, and %d are allowed: take a smaller m, or join its "+

@@ -42,6 +42,7 @@ func (a ChainedEquations) countMissing(rows *table.Table) []float64 {
 				weights[row], values[row] = 0, 0
 			}
 		}
+
 		if i.levels > 0 {
 			shares := make([]float64, i.levels)
 			for row, x := range values {
@@ -50,16 +51,19 @@ func (a ChainedEquations) countMissing(rows *table.Table) []float64 {
 			part = append(part, shares...)
 			continue
 		}
+
 		var all, sum, distances float64
 		for row, x := range values {
 			all += weights[row]
 			sum += weights[row] * (x - i.span.Middle) / i.span.Half
 		}
+
 		for row, x := range values {
 			distances += weights[row] * math.Abs((x-i.span.Middle)/i.span.Half-sum/max(all, 1e-9))
 		}
 		part = append(part, all, sum, distances)
 	}
+
 	for _, lack := range lacks {
 		part[len(a.covariates)] += num.Indicator(!lack)
 	}
@@ -81,6 +85,7 @@ func (a ChainedEquations) Locations(state engine.State) []Location {
 		found[j].Scale = design.Scales([]design.Span{i.span}, sums[1:3], sums[0])[0]
 		sums = sums[3:]
 	}
+
 	return found
 }
 
@@ -135,6 +140,7 @@ func (a ChainedEquations) modelOf(state engine.State, target int) *ImputationMod
 	if a.strata {
 		e.free = state.Scalar(engine.KeyStrata)
 	}
+
 	for i, p := range places {
 		levels := p.levels()
 		switch {
@@ -150,5 +156,6 @@ func (a ChainedEquations) modelOf(state engine.State, target int) *ImputationMod
 			}
 		}
 	}
+
 	return e
 }

@@ -89,15 +89,18 @@ func (e *ImputationModel) add(p *completedData, k int) []float64 {
 		}
 		return sum.Hessian
 	}
+
 	weights := make([]float64, p.rows)
 	for i := range weights {
 		weights[i] = random.ExpFloat64()
 	}
+
 	at := e.center()
 	intercepts := make([]float64, e.scores())
 	if e.strata {
 		intercepts = e.intercepts(at, values, weights, nil)
 	}
+
 	sum, x := fit.NewDerivatives(len(at)), x[:e.Width()]
 	likely, both, one := make([]float64, e.scores()), make([]float64, len(at)), make([]float64, len(at))
 	for i, w := range weights {
@@ -113,6 +116,7 @@ func (e *ImputationModel) add(p *completedData, k int) []float64 {
 		}
 		sum.AddOuter(-w, both)
 	}
+
 	for l := range likely {
 		if e.strata {
 			sum.Eliminate(l * len(x))
@@ -128,11 +132,13 @@ func (e *ImputationModel) probabilities(coefficients, intercepts, x, likely []fl
 		likely[l] = intercepts[l] + cholesky.Dot(coefficients[l*len(x):(l+1)*len(x)], x)
 		largest = max(largest, likely[l])
 	}
+
 	all := math.Exp(-largest)
 	for l, score := range likely {
 		likely[l] = math.Exp(score - largest)
 		all += likely[l]
 	}
+
 	for l := range likely {
 		likely[l] /= all
 	}
@@ -155,6 +161,7 @@ func (e *ImputationModel) solve(sum []float64) []float64 {
 	if e.levels != nil {
 		return e.newton(sum)
 	}
+
 	k, last := e.Width(), e.Width()
 	products, with := make([]float64, 0, len(sum)), make([]float64, k)
 	for i := range k {
@@ -167,9 +174,11 @@ func (e *ImputationModel) solve(sum []float64) []float64 {
 		}
 		with[i] = sum[cholesky.Triangle(k+1, i, last)]
 	}
+
 	c := fit.Factorise(products, k)
 	u := c.Forward(with)
 	around := max(0, sum[len(sum)-1]-cholesky.Dot(u, u)) / max(sum[0], 1)
+
 	// Least squares take as much off the variance as there are coefficients, with random weights twice. A variance that is
 	// drawn has the mean of one from two patients fewer (Gelman and others, Bayesian Data Method, 3.2).
 	free := max(3, e.n-e.free-float64(k-1-len(c.Dependent)))
@@ -188,11 +197,13 @@ func (e *ImputationModel) newton(sum []float64) []float64 {
 		first[i] += float64(precision * w)
 		second[cholesky.Triangle(len(at), i, i)] += precision
 	}
+
 	c := fit.Factorise(second, len(at))
 	move, longest := c.Solve(c.Forward(first)), float64(longestStep)
 	for _, m := range move {
 		longest = max(longest, math.Abs(m))
 	}
+
 	for i, m := range move {
 		at[i] -= float64(m * (longestStep / longest))
 	}
@@ -208,6 +219,7 @@ func (e *ImputationModel) center() []float64 {
 			at[i] += x / float64(len(e.before))
 		}
 	}
+
 	for l := range e.scores() {
 		if e.before == nil && !e.strata {
 			at[l*e.Width()] = num.RoughLog(e.shares[1+l]) - num.RoughLog(e.shares[0])
@@ -227,6 +239,7 @@ func (e *ImputationModel) draw(p *completedData, k int, fitted []float64) {
 		}
 		intercepts = e.intercepts(fitted, values, weights, p.lacking[e.target])
 	}
+
 	likely := make([]float64, e.scores())
 	for _, i := range p.lacking[e.target] {
 		e.row(values, i, x)
@@ -261,6 +274,7 @@ func (e *ImputationModel) intercepts(fitted []float64, values [][]float64, weigh
 			weights[i] = 0
 		}
 	}
+
 	var all float64
 	goal := make([]float64, len(found))
 	for i, w := range weights {
@@ -277,6 +291,7 @@ func (e *ImputationModel) intercepts(fitted []float64, values [][]float64, weigh
 			}
 		}
 	}
+
 	if e.levels == nil {
 		for i, w := range weights {
 			e.row(values, i, x)
@@ -284,6 +299,7 @@ func (e *ImputationModel) intercepts(fitted []float64, values [][]float64, weigh
 		}
 		return []float64{goal[0] / all}
 	}
+
 	likely := make([]float64, len(found))
 	for range 50 {
 		slope, curvature, longest := make([]float64, len(found)), make([]float64, len(found)), 0.
@@ -295,14 +311,17 @@ func (e *ImputationModel) intercepts(fitted []float64, values [][]float64, weigh
 				curvature[l] += w * probability * (1 - probability)
 			}
 		}
+
 		for l := range found {
 			move := max(-2, min(2, (goal[l]-slope[l])/max(curvature[l], 1e-9)))
 			found[l] += move
 			longest = max(longest, math.Abs(move))
 		}
+
 		if longest < 1e-6 {
 			break
 		}
 	}
+
 	return found
 }

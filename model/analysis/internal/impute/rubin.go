@@ -21,19 +21,23 @@ func rubin(estimates, variances []float64, complete, surplus float64) (estimate,
 	for _, x := range estimates {
 		between += (x - estimate) * (x - estimate) / (m - 1)
 	}
+
 	if m == 1 { // there are no gaps: all tables are this one
 		between = 0
 	}
+
 	between = (1 + 1/m) * max(0, between-surplus*within)
 	all := within + between
 	lambda, riv, df := between/all, between/within, math.Inf(1)
 	if !math.IsInf(complete, 1) {
 		df = (complete + 1) / (complete + 3) * complete * (1 - lambda)
 	}
+
 	if lambda > 0 {
 		old := (m - 1) / math.Pow(max(lambda, 1e-4), 2) // R has that limit
 		df = 1 / (1/old + 1/df)
 	}
+
 	// The share of the information that is missing, the share of the variance that is due to the gaps, and by how much they
 	// raise the variance.
 	more = result.Figures{
@@ -42,6 +46,7 @@ func rubin(estimates, variances []float64, complete, surplus float64) (estimate,
 		"lambda": result.Number(lambda),
 		"riv":    result.Number(riv),
 	}
+
 	return estimate, math.Sqrt(all), more
 }
 
@@ -50,6 +55,7 @@ func (a ChainedEquations) Result(state engine.State) result.Answer {
 	if why := a.refused(state); why != "" {
 		return result.Answer{Refused: why}
 	}
+
 	all := make([]result.Answer, a.imputations(state))
 	for k := range all {
 		all[k] = a.Inner.Result(state.Part(ImputationKey(k)))
@@ -57,11 +63,13 @@ func (a ChainedEquations) Result(state engine.State) result.Answer {
 			return result.Answer{Refused: all[k].Refused}
 		}
 	}
+
 	pooled := result.Answer{
 		Note:       all[0].Note,
 		Glance:     map[string]result.Number{},
 		Imputation: &result.Imputation{M: a.M, Complete: result.Count(state.Scalar(keyComplete)), Filled: map[string]result.Count{}},
 	}
+
 	for _, name := range []string{"nobs", "nevent"} {
 		if _, ok := all[0].Glance[name]; ok {
 			sum := 0. // tables differ where patients are mixed, and their mean does not
@@ -71,11 +79,13 @@ func (a ChainedEquations) Result(state engine.State) result.Answer {
 			pooled.Glance[name] = result.Number(math.Round(sum / float64(len(all))))
 		}
 	}
+
 	for i, n := range state[keyMissing] {
 		if n > 0 {
 			pooled.Filled[a.covariates[i].name] = result.Count(n)
 		}
 	}
+
 	for i := range all[0].Terms {
 		pooled.Terms = append(pooled.Terms, a.pooled(state, all, i))
 	}
@@ -90,15 +100,18 @@ func (a ChainedEquations) pooled(state engine.State, all []result.Answer, i int)
 		estimates = append(estimates, float64(one.Terms[i].Estimate))
 		variances = append(variances, float64(one.Terms[i].StdError*one.Terms[i].StdError))
 	}
+
 	g, surplus := all[0].Glance, 0.
 	complete, ok := g["df.residual"]
 	if !ok { // as R has it for coxph
 		complete = max(1, g["nevent"]-result.Number(len(all[0].Terms)))
 	}
+
 	if a.perturbs && len(all) > 1 {
 		hospitals, m := state.Scalar(engine.KeyStrata), float64(a.M)
 		surplus = 2 * float64(replaced(hospitals)) * hospitals / state.Scalar(engine.KeyRows) * m / (m - 1)
 	}
+
 	estimate, stdError, more := rubin(estimates, variances, float64(complete), surplus)
 	t, half := all[0].Terms[i], fit.T95(float64(more["df"]))*stdError
 	t.Estimate, t.StdError, t.Statistic = result.Number(estimate), result.Number(stdError), result.Number(estimate/stdError)
@@ -113,6 +126,7 @@ func meanModel(all []result.Answer) *fitted.Model {
 	if m == nil {
 		return nil
 	}
+
 	pooled := *m
 	pooled.Coefficients = slices.Clone(m.Coefficients)
 	for i := range pooled.Coefficients {
@@ -126,5 +140,6 @@ func meanModel(all []result.Answer) *fitted.Model {
 			pooled.Coefficients[i].Estimate = &mean
 		}
 	}
+
 	return &pooled
 }

@@ -38,6 +38,7 @@ func (r ClosedFit) WithFit(state engine.State, f *Fitted) engine.State {
 			own[keyVarying] = append(own[keyVarying], float64(j))
 		}
 	}
+
 	return state.Join(fit.KeyModel, own)
 }
 
@@ -151,6 +152,7 @@ func (r ClosedFit) Patients(rows *table.Table) Patients {
 		Strata:   r.Design.ByHospital,
 		Combine:  r.combine(),
 	}
+
 	if r.Design.Offset != nil {
 		p.Offsets = r.Design.Offsets(rows)
 	}
@@ -198,6 +200,7 @@ func (r ClosedFit) Moments(rows *table.Table, scale float64) Moments {
 			return part
 		})
 	}
+
 	sums := num.InBlocks(rows.Rows, func(from, to int) []float64 {
 		part := make([]float64, size*size+2*k)
 		products, whole := part[:size*size], part[size*size:]
@@ -215,12 +218,15 @@ func (r ClosedFit) Moments(rows *table.Table, scale float64) Moments {
 				whole[j], whole[k+j] = whole[j]+v*momentUnit, whole[k+j]+v*v
 			}
 		})
+
 		return part
 	})
+
 	m := Moments{Size: size, Strata: r.Design.ByHospital, Combine: r.combine()}
 	for i := range size * size {
 		sums[i] *= scale
 	}
+
 	m.Factor = choleskyFactor(sums[:size*size], size)
 	for j := range k {
 		m.Sums, m.Squares = append(m.Sums, int64(sums[size*size+j])), append(m.Squares, int64(sums[size*size+k+j]))
@@ -253,6 +259,7 @@ func (r ClosedFit) Result(state engine.State) result.Answer {
 	if r.Design.ByHospital {
 		parameters, first = parameters+state.Scalar(engine.KeyStrata), 1
 	}
+
 	switch {
 	case own.Scalar(fit.KeyStatus) == fit.Unfinished:
 		return result.Answer{
@@ -265,6 +272,7 @@ func (r ClosedFit) Result(state engine.State) result.Answer {
 	case r.Linear && parameters >= n:
 		return result.Answer{Refused: fmt.Sprintf("too few patients: %v, for %v coefficients", n, parameters)}
 	}
+
 	a := result.Answer{Glance: map[string]result.Number{"nobs": result.Number(n), "df.residual": result.Number(n - parameters)}}
 	df, variance, unit := 0.0, 1.0, r.unit()
 	if r.Linear {
@@ -272,6 +280,7 @@ func (r ClosedFit) Result(state engine.State) result.Answer {
 		variance = own.Scalar(keyResiduals) / df
 		a.Glance["sigma"] = result.Number(math.Sqrt(variance) * unit)
 	}
+
 	spans, factors := r.Design.Spans(), r.Design.FactorsOf(1+len(r.Design.Columns))
 	for i, name := range r.Names() {
 		j := first + i
@@ -281,9 +290,11 @@ func (r ClosedFit) Result(state engine.State) result.Answer {
 			a.Terms = append(a.Terms, fit.NewTerm(name, r.Ratio, math.NaN(), math.NaN(), 0))
 			continue
 		}
+
 		if j > 0 {
 			size /= largest(spans[j-1])
 		}
+
 		estimate := own[keyEstimates][at] * size
 		if j == 0 {
 			estimate -= r.Design.MiddleOffset()
@@ -291,6 +302,7 @@ func (r ClosedFit) Result(state engine.State) result.Answer {
 		a.Terms = append(a.Terms, fit.NewTerm(name, r.Ratio, estimate, math.Sqrt(own[keyCoefficientVariances][at]*variance)*size, df))
 		a.Terms[i].Factors = factors[j]
 	}
+
 	if !r.Design.ByHospital {
 		a.Model = r.Design.FittedModel(design.ScaleOf[r.Ratio], r.Outcome, a.Terms)
 	}

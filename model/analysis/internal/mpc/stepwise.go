@@ -117,10 +117,12 @@ func roundedMean(x [][]float64, column int) float64 {
 	if len(x) == 0 {
 		return 0
 	}
+
 	mean, square := 0.0, 0.0
 	for i := range x {
 		mean += x[i][column] / float64(len(x))
 	}
+
 	for i := range x {
 		square += (x[i][column] - mean) * (x[i][column] - mean) / float64(len(x))
 	}
@@ -147,6 +149,7 @@ func (r StepwiseFit) begin(state engine.State, sum []float64) (engine.State, err
 	if slices.ContainsFunc(sum, func(x float64) bool { return x < 0 }) {
 		return nil, engine.ErrBadSum
 	}
+
 	state = state.With(keyVariances, sum...)
 	own := engine.State{fit.KeyWeights: make([]float64, len(r.Names()))}
 	if r.isOutcomeConstant(state) {
@@ -225,6 +228,7 @@ func (r StepwiseFit) Equations(state engine.State, rows *table.Table, room float
 		Gradient: make([]float64, k),
 		Last:     r.isLastStep(state),
 	}
+
 	e.Rough = !r.Linear && !e.Last && (own[keyMoved] == nil || own.Scalar(keyMoved) > roughStepTol)
 	second := make([]float64, k*k)
 	for i, p := range places {
@@ -233,9 +237,11 @@ func (r StepwiseFit) Equations(state engine.State, rows *table.Table, room float
 			second[i*k+j] = d.Hessian[cholesky.Triangle(len(d.Gradient), min(p, q), max(p, q))] / n * e.Scale
 		}
 	}
+
 	for i := range k {
 		e.Told += second[i*k+i] / e.Scale
 	}
+
 	e.Factor = choleskyFactor(second, k)
 	if e.Last {
 		e.Figures = r.figures(state, rows, d.Loss)
@@ -263,6 +269,7 @@ func choleskyFactor(h []float64, k int) []float64 {
 			}
 		}
 	}
+
 	return l
 }
 
@@ -279,6 +286,7 @@ func (r StepwiseFit) figures(state engine.State, rows *table.Table, loss float64
 			figures[2] += y * y / n / 2
 		}
 	}
+
 	return figures
 }
 
@@ -302,10 +310,12 @@ func (r StepwiseFit) WithSolution(state engine.State, s Solution, room float64) 
 	for i, v := range s.Step {
 		moves[i] = float64(shrink * v)
 	}
+
 	for i, p := range places {
 		weights[p] -= moves[i]
 		moved = max(moved, math.Abs(moves[i]))
 	}
+
 	next := own.With(fit.KeyWeights, weights...).With(keyMoved, moved).With(fit.KeySteps, own.Scalar(fit.KeySteps)+1)
 	without := slices.ContainsFunc(s.Without, func(x float64) bool { return x > 0 })
 	switch {
@@ -320,6 +330,7 @@ func (r StepwiseFit) WithSolution(state engine.State, s Solution, room float64) 
 	case next.Scalar(fit.KeySteps) >= float64(stepLimit(state)):
 		next = next.With(fit.KeyStatus, fit.Unfinished)
 	}
+
 	return state.Join(fit.KeyModel, next)
 }
 
@@ -360,6 +371,7 @@ func (r StepwiseFit) estimates(state engine.State) fit.Estimates {
 		Cholesky:  &cholesky.Factors{Order: len(names)},
 		Ratio:     r.Ratio,
 	}
+
 	for i, name := range names {
 		at := slices.Index(places, i)
 		switch {
@@ -372,6 +384,7 @@ func (r StepwiseFit) estimates(state engine.State) fit.Estimates {
 			e.Terms = append(e.Terms, e.Terms[i])
 		}
 	}
+
 	switch terms := slices.Compact(e.Terms[len(names):]); {
 	case r.isOutcomeConstant(state):
 		e.Refusal = "the outcome is the same in all patients"
@@ -385,6 +398,7 @@ func (r StepwiseFit) estimates(state engine.State) fit.Estimates {
 	case own.Scalar(fit.KeyStatus) == fit.Unfinished:
 		e.Refusal = fmt.Sprintf("no optimum was found in %d steps", stepLimit(state))
 	}
+
 	return e
 }
 
@@ -394,6 +408,7 @@ func (r StepwiseFit) withLosses(state engine.State) engine.State {
 	if figures == nil {
 		return state
 	}
+
 	state = state.With(fit.KeyRest, 0, 0).With(keyModelLoss, 2*figures[0]*n)
 	switch events := state.Scalar(fit.KeyEvents); {
 	case r.Design.ByHospital:
@@ -402,6 +417,7 @@ func (r StepwiseFit) withLosses(state engine.State) engine.State {
 	case r.Design.Offset == nil:
 		state = state.With(keyNullLoss, -events*math.Log(events/n)-(n-events)*math.Log(1-events/n))
 	}
+
 	return state
 }
 

@@ -138,8 +138,8 @@ func (n Network) Result(state engine.State) result.Answer {
 		engine.AddNote(&a, fmt.Sprintf("Nothing is learned from %s: the same in all patients.", strings.Join(constant, ", ")))
 	}
 	if state[keyBestWeights] != nil {
-		engine.AddNote(&a, fmt.Sprintf("This is the network after round %v of %v, which had the best %s. The same test patients chose it, so its "+
-			"figures are slightly optimistic.", state.Scalar(keyBestRound), state.Scalar(keyRound)-1, n.Rule.Metric))
+		engine.AddNote(&a, fmt.Sprintf("This is the network after round %v of %v, which had the best %s. The same test patients "+
+			"chose it, so its figures are slightly optimistic.", state.Scalar(keyBestRound), state.Scalar(keyRound)-1, n.Rule.Metric))
 	}
 
 	n.addTestMetrics(&a, state)

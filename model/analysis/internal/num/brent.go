@@ -14,12 +14,14 @@ func Brent(f func(float64) float64, from, to float64) float64 {
 	if fa == 0 {
 		return a
 	}
+
 	for range 1000 {
 		before := b - a
 		if math.Abs(fc) < math.Abs(fb) {
 			a, b, c = b, c, b
 			fa, fb, fc = fb, fc, fb
 		}
+
 		least := 2*epsilon*math.Abs(b) + tolerance/2
 		step := (c - b) / 2
 		if math.Abs(step) <= least || fb == 0 {
@@ -28,15 +30,18 @@ func Brent(f func(float64) float64, from, to float64) float64 {
 		if math.Abs(before) >= least && math.Abs(fa) > math.Abs(fb) {
 			step = interpolate(a, b, c, fa, fb, fc, before, least)
 		}
+
 		if math.Abs(step) < least {
 			step = math.Copysign(least, step)
 		}
+
 		a, fa = b, fb
 		b += step
 		if fb = f(b); fb > 0 == (fc > 0) && fb != 0 {
 			c, fc = a, fa
 		}
 	}
+
 	return b
 }
 
@@ -50,11 +55,13 @@ func interpolate(a, b, c, fa, fb, fc, before, least float64) float64 {
 		u, v, w := fa/fc, fb/fc, fb/fa
 		p, q = w*(way*u*(u-v)-(b-a)*(v-1)), (u-1)*(v-1)*(w-1)
 	}
+
 	if p > 0 {
 		q = -q
 	} else {
 		p = -p
 	}
+
 	if p < 0.75*way*q-math.Abs(least*q)/2 && p < math.Abs(before*q/2) {
 		return p / q
 	}

@@ -40,6 +40,7 @@ func (c Call) Formula(example string, options ...string) (left, right formula.Ex
 	if len(c.Args) == 0 || c.Args[0].Text != "~" || c.Args[0].Kind != formula.Operator {
 		return left, right, c.Errorf("%s is asked with a formula, as in %s", c.Text, example)
 	}
+
 	for _, a := range c.Args[1:] {
 		if a.Kind == formula.Operator && a.Text == "=" && a.Args[0].Kind == formula.Name {
 			a = a.Args[0]
@@ -48,6 +49,7 @@ func (c Call) Formula(example string, options ...string) (left, right formula.Ex
 			return left, right, a.Errorf("%s does not belong here; an example is %s", a, example)
 		}
 	}
+
 	return c.Args[0].Args[0], c.Args[0].Args[1], nil
 }
 
@@ -61,10 +63,12 @@ func (c Call) Variable(e formula.Expr) (*table.Variable, error) {
 	} else if v != nil {
 		return v, nil
 	}
+
 	if e.Text == "hospital" {
 		return nil, e.Errorf("hospital is no variable, because its figures would be those of single hospitals; strata(hospital) " +
 			"takes account of it")
 	}
+
 	names := make([]string, len(c.Dictionary.Variables))
 	for i, v := range c.Dictionary.Variables {
 		names[i] = v.Name
@@ -168,6 +172,7 @@ func (c Call) Strata(e formula.Expr) (found bool, within []*table.Variable, err 
 	if len(e.Args) == 0 {
 		return false, nil, e.Errorf("say what the strata are, as in strata(hospital)")
 	}
+
 	for _, a := range e.Args {
 		if a.Text == "hospital" {
 			found = true
@@ -179,6 +184,7 @@ func (c Call) Strata(e formula.Expr) (found bool, within []*table.Variable, err 
 		}
 		within = append(within, v)
 	}
+
 	return found, within, nil
 }
 

@@ -42,6 +42,7 @@ func (all Kinds) ForCall(e formula.Expr) (Kind, error) {
 	if instead := Elsewhere[e.Text]; instead != "" {
 		return Kind{}, e.Errorf("%s is not asked here: %s", e.Text, instead)
 	}
+
 	names := make([]string, len(all))
 	for i, k := range all {
 		names[i] = k.Name

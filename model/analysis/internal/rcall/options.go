@@ -95,10 +95,12 @@ func (o *Options) Numbers(name string, low, high, step float64) (list []float64)
 	if !ok {
 		return nil
 	}
+
 	values := []formula.Expr{v}
 	if v.Kind == formula.Call && v.Text == "c" {
 		values = v.Args
 	}
+
 	for _, v := range values {
 		x, ok := Constant(v)
 		if !ok || x < low || x > high || step > 0 && x != math.Trunc(x) {
@@ -110,6 +112,7 @@ func (o *Options) Numbers(name string, low, high, step float64) (list []float64)
 		}
 		list = append(list, x)
 	}
+
 	return list
 }
 

@@ -14,6 +14,7 @@ func gray(moments []TimePoint, groups, cause int) logRankSums {
 	for g := range surviving {
 		surviving[g] = 1
 	}
+
 	for _, m := range moments {
 		var happened, weight, subdistribution float64
 		for g := range groups {
@@ -23,14 +24,17 @@ func gray(moments []TimePoint, groups, cause int) logRankSums {
 				subdistribution += m.atRisk[g] * (1 - own[g]) / surviving[g]
 			}
 		}
+
 		if weight == 0 {
 			break
 		}
+
 		for g := 1; g < groups; g++ {
 			if m.atRisk[g] > 0 {
 				sums.difference[g-1] += m.Ended[g][cause] - happened*m.atRisk[g]*(1-own[g])/surviving[g]/subdistribution
 			}
 		}
+
 		next := incidence + happened/weight
 		v.pass(m, cause, surviving, happened, weight, incidence, next)
 		for g := range groups {
@@ -78,10 +82,12 @@ func (v *grayVariance) pass(m TimePoint, cause int, surviving []float64, happene
 			}
 		}
 	}
+
 	for k := range v.groups {
 		if m.atRisk[k] == 0 {
 			continue
 		}
+
 		left := surviving[k] * (1 - m.events(k)/m.atRisk[k])
 		if happened > 0 {
 			stays, spread := 1., surviving[k]*happened/(weight*m.atRisk[k])
@@ -93,6 +99,7 @@ func (v *grayVariance) pass(m TimePoint, cause int, surviving []float64, happene
 			}
 			v.add(k, stays, spread, func(i int) float64 { return moves[i][k] })
 		}
+
 		if others := m.events(k) - m.Ended[k][cause]; others > 0 && left > 0 {
 			spread := surviving[k] * surviving[k] * others / (m.atRisk[k] * m.atRisk[k])
 			if others > 1 {

@@ -91,6 +91,7 @@ func mergeSteps(patients []float64) (ends []int) {
 			ends, held = append(ends, step), 0
 		}
 	}
+
 	switch {
 	case held > 0 && len(ends) > 0:
 		ends[len(ends)-1] = seen
@@ -138,6 +139,7 @@ func (l LifeTable) count(ends []int, width float64, rows *table.Table) []float64
 		interval, _ := slices.BinarySearch(ends, StepOf(time, width))
 		return l.cellWidth() * (interval*l.Groups() + l.GroupOf(rows, row))
 	}
+
 	for i, time := range times {
 		part[at(i, time)+l.ended(rows, i)]++
 		if from := l.begins(rows, i); from > 0 {
@@ -147,6 +149,7 @@ func (l LifeTable) count(ends []int, width float64, rows *table.Table) []float64
 			part[at(i, from)+l.endings()]++
 		}
 	}
+
 	return part
 }
 
@@ -175,6 +178,7 @@ func (l LifeTable) ofHospital(rows *table.Table) []TimePoint {
 			times = append(times, from)
 		}
 	}
+
 	slices.Sort(times)
 	times = slices.Compact(times)
 	sum := make([]float64, len(times)*l.Groups()*l.cellWidth())
@@ -182,6 +186,7 @@ func (l LifeTable) ofHospital(rows *table.Table) []TimePoint {
 		j, _ := slices.BinarySearch(times, time)
 		return l.cellWidth() * (j*l.Groups() + l.GroupOf(rows, row))
 	}
+
 	for i, time := range rows.Columns[l.Exit.Name] {
 		sum[at(i, time)+l.ended(rows, i)]++
 		if from := l.begins(rows, i); from > 0 {

@@ -36,13 +36,16 @@ func logRank(moments []TimePoint, groups int) logRankSums {
 			events += m.events(g)
 			risk += m.atRisk[g]
 		}
+
 		if events == 0 {
 			continue
 		}
+
 		spread := 0.0
 		if risk > 1 {
 			spread = events * (risk - events) / (risk - 1)
 		}
+
 		for g := 1; g < groups; g++ {
 			share := m.atRisk[g] / risk
 			l.difference[g-1] += m.events(g) - events*share
@@ -52,6 +55,7 @@ func logRank(moments []TimePoint, groups int) logRankSums {
 			}
 		}
 	}
+
 	return l
 }
 

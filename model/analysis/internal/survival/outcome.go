@@ -140,6 +140,7 @@ func (l Outcome) NelsonAalen(rows *table.Table) []float64 {
 	if l.Entry != nil {
 		begins = rows.Columns[l.Entry.Name]
 	}
+
 	to, from := slices.Sorted(slices.Values(ends)), slices.Sorted(slices.Values(begins))
 	var events, sums []float64 // times, and the hazard until then
 	for i, happened := range rows.Columns[l.Event.Name] {
@@ -147,6 +148,7 @@ func (l Outcome) NelsonAalen(rows *table.Table) []float64 {
 			events = append(events, ends[i])
 		}
 	}
+
 	slices.Sort(events)
 	hazard := 0.
 	for _, time := range events {
@@ -155,12 +157,14 @@ func (l Outcome) NelsonAalen(rows *table.Table) []float64 {
 		hazard += 1 / float64(begun-ended)
 		sums = append(sums, hazard)
 	}
+
 	until := func(time float64) float64 {
 		if n, _ := slices.BinarySearch(events, math.Nextafter(time, math.Inf(1))); n > 0 {
 			return sums[n-1]
 		}
 		return 0
 	}
+
 	hazards := make([]float64, rows.Rows)
 	for i := range hazards {
 		hazards[i] = until(ends[i]) - until(begins[i])

@@ -186,14 +186,17 @@ func (s Curves) Result(state engine.State) result.Answer {
 		if s.By != nil {
 			strata = s.labels[g]
 		}
+
 		table := s.Periods(moments, g)
 		if len(table) == 0 {
 			continue
 		}
+
 		curve := result.Curves(strata, s.CauseNames(), table)
 		if a.Curve = append(a.Curve, curve...); s.CauseNames() == nil {
 			a.Median = append(a.Median, result.MedianOf(strata, curve, a.Intervals))
 		}
+
 		group := result.GroupSize{Strata: strata, N: result.Count(table[0].AtRisk)}
 		for _, t := range table {
 			events, group.Events = events+t.Events(), group.Events+result.Count(t.Events())
@@ -224,6 +227,7 @@ func (s Curves) compare(a *result.Answer, state engine.State, moments []TimePoin
 		}
 		return
 	}
+
 	for c, cause := range s.CauseNames() {
 		a.GrayStrata = append(a.GrayStrata, result.CauseTest{Cause: cause, Test: *within[c].test()})
 		if !s.Strata {
