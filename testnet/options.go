@@ -67,7 +67,8 @@ func prepare(opt DemoOptions) (*scenario, error) {
 		keyBits:       opt.Bits,
 		freshKey:      opt.FreshKey,
 	}
-	for _, step := range []func() error{opt.check, func() error { return s.makeDemoStudy(opt) }, func() error { return s.load(opt) }, s.plan} {
+	steps := []func() error{opt.check, func() error { return s.makeDemoStudy(opt) }, func() error { return s.load(opt) }, s.plan}
+	for _, step := range steps {
 		if err := step(); err != nil {
 			return nil, &InputError{err}
 		}

@@ -67,7 +67,9 @@ func (r inProcessRunner) run(ctx context.Context, h *hospital) ([]byte, error) {
 }
 
 // runNode runs a hospital's node once, with this roster.
-func (r inProcessRunner) runNode(ctx context.Context, h *hospital, members *roster.Roster, dial func(protocol.Party) []string) ([]byte, error) {
+func (r inProcessRunner) runNode(
+	ctx context.Context, h *hospital, members *roster.Roster, dial func(protocol.Party) []string,
+) ([]byte, error) {
 	s := h.network.scenario
 	home, err := r.open(h, members, dial)
 	if err != nil {

@@ -103,7 +103,9 @@ func (r *sharesRun) current() *committee {
 }
 
 // runInCommittees runs a hospital in one committee after the other, as long as it belongs to one.
-func (r *sharesRun) runInCommittees(ctx context.Context, h *hospital, runNode func(context.Context, *committee) ([]byte, error)) ([]byte, error) {
+func (r *sharesRun) runInCommittees(
+	ctx context.Context, h *hospital, runNode func(context.Context, *committee) ([]byte, error),
+) ([]byte, error) {
 	for {
 		c := r.current()
 		if c.partyOf(h) == 0 {

@@ -134,7 +134,11 @@ func (r *Run) quality() []figures {
 	for _, c := range []struct {
 		name string
 		column
-	}{{"Right predictions", column{r.Accuracy, percent}}, {"AUC", column{r.AUC, percent}}, {"Mean squared error", column{r.MSE, formatNumber}}} {
+	}{
+		{"Right predictions", column{r.Accuracy, percent}},
+		{"AUC", column{r.AUC, percent}},
+		{"Mean squared error", column{r.MSE, formatNumber}},
+	} {
 		if c.of != nil && c.of.Joint != nil {
 			t.Head, columns = append(t.Head, c.name), append(columns, c.column)
 		}

@@ -240,7 +240,7 @@ func (r *Run) describeRound(all []incident) string {
 	case r.OnShares:
 		sentences = append(sentences, "The others went on with what all had shared.")
 	case len(missing) > 0:
-		sentences = append(sentences, fmt.Sprintf("The others went on: the total of this round is that of %s.", words.And(r.Rounds[at].Included)))
+		sentences = append(sentences, "The others went on: the total of this round is that of "+words.And(r.Rounds[at].Included)+".")
 	case !away:
 		sentences = append(sentences, "The numbers of all count.")
 	}
