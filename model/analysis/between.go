@@ -15,7 +15,7 @@ var ErrSumOfTwo = errors.New("this opens sums over all hospitals, and from a sum
 	"Two hospitals can fit lm(…) and glm(…, binomial) with reveal = \"coefficients\", and train models with scheme spdz; for " +
 	"everything else invite a third hospital that has patients")
 
-// CheckBetweenTwo refuses what opens sums; it is for people.
+// CheckBetweenTwo refuses the questions that would reveal sums. Its error is written for users.
 func (t Together) CheckBetweenTwo() error {
 	for _, q := range t {
 		if !q.Only() {
@@ -25,7 +25,7 @@ func (t Together) CheckBetweenTwo() error {
 	return nil
 }
 
-// Regressions tells whether all questions are regressions that two hospitals can answer.
+// Regressions reports whether all questions are regressions that two hospitals can answer.
 func (t Together) Regressions() bool {
 	for _, q := range t {
 		if q.checkMode(rcall.ModePair) != nil {
@@ -35,7 +35,7 @@ func (t Together) Regressions() bool {
 	return true
 }
 
-// BetweenTwo is what is known before the first sum where two hospitals answer.
+// BetweenTwo returns the initial state of a study between two hospitals.
 func (t Together) BetweenTwo() Known {
 	known := Known{}
 	for i := range t {
@@ -47,8 +47,8 @@ func (t Together) BetweenTwo() Known {
 // StepsOfTwo returns the largest number of steps that a regression takes between two hospitals.
 func (q *Question) StepsOfTwo() int { return q.shared().StepsOfTwo() }
 
-// TooSmall says of each question which group of this hospital's own patients is too small between two, "" if none
-// is. It is for the hospital's own people.
+// TooSmall names, for each question, a group of this hospital's own patients that is too small for a study between two hospitals, or
+// "". The texts must stay in the hospital.
 func (t Together) TooSmall(rows *table.Table) []string {
 	all := make([]string, len(t))
 	for i, q := range t {

@@ -12,22 +12,21 @@ import (
 	"consilium/model/table"
 )
 
-// Noise hides single patients in everything that questions open. Each hospital adds to its part of a sum what
-// [privacy.AddNoise] draws.
+// Noise sets the differential privacy of a study. Each hospital adds the noise of [privacy.AddNoise] to its part of every sum.
 type Noise struct {
 	Cost      float64 // ρ of all questions together, for each patient
 	Certain   int     // hospitals whose noise is in every sum for sure, and that no reader can subtract
 	Hospitals int     // all that add noise
 }
 
-// Noisy asks several questions with noise. What opens hardly depends on any single patient, whatever a question or a condition
-// is about, so it needs no rule on small groups. Questions share the cost evenly.
+// Noisy asks several questions with differential privacy, and shares the budget evenly among them. The guarantee holds whatever a
+// question or a condition selects, so no rule on small groups applies.
 type Noisy struct {
 	Noise
 	questions Together
 }
 
-// WithNoise asks the same questions with noise. It refuses those that have no bounded sums.
+// WithNoise returns the questions with differential privacy. It refuses a question whose sums have no bounded sensitivity.
 func (t Together) WithNoise(n Noise) (*Noisy, error) {
 	for _, q := range t {
 		if err := q.checkMode(rcall.ModeNoise); err != nil {
@@ -77,7 +76,7 @@ func (n *Noisy) Next(known Known) (parts []Hidden) {
 // NoisyRounds is how many sums questions with noise take at most.
 const NoisyRounds = 11
 
-// Length estimates that of the longest sum.
+// Length estimates the length of the longest sum.
 func (n *Noisy) Length() (length int) {
 	for i, q := range n.questions {
 		b, err := q.bounded()

@@ -9,9 +9,8 @@ import (
 	"consilium/model/table"
 )
 
-// scatteredPart returns this hospital's matrix. Its random numbers are always the same for the same patients, and others for any
-// others, so a restart or a second study reveals nothing more. Without a secret to draw them from, it is that of a hospital without such
-// patients.
+// scatteredPart returns this hospital's matrix. Its random numbers depend on the patients and nothing else, so a restart or a second
+// study reveals nothing new. A hospital without a secret to draw them from answers as if it had no such patients.
 func (q *Question) scatteredPart(s engine.Scattered, usable *table.Table) []float64 {
 	g, counted := q.spec.Groups[s.Group], usable
 	if q.spec.Split != nil {

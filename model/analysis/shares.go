@@ -11,10 +11,10 @@ import (
 	"consilium/model/table"
 )
 
-// Only tells whether only coefficients open.
+// Only reports whether the question is a regression on secret shares, which reveals only its coefficients.
 func (q *Question) Only() bool { return q.shared() != nil || q.closed() != nil }
 
-// Solves tells whether the question waits for a step that is computed on shares.
+// Solves reports whether the question waits for a Newton step that is solved on shares.
 func (q *Question) Solves(known Known) bool {
 	return q.shared() != nil && q.refused(engine.State(known)) == "" && q.shared().AwaitsShares(engine.State(known))
 }
@@ -24,13 +24,12 @@ func (q *Question) Equations(known Known, rows *table.Table, room float64) Equat
 	return Equations(q.shared().Equations(engine.State(known), q.usable(q.contributed(rows)), room))
 }
 
-// Solved is what is known after a step: the same bits at every hospital.
+// Solved returns the state after such a step, with the same bits at every hospital.
 func (q *Question) Solved(known Known, s Solution, room float64) Known {
 	return Known(q.shared().WithSolution(engine.State(known), mpc.Solution(s), room))
 }
 
-// Equations are this hospital's part of a step of Newton's method: derivatives of the loss by the
-// weights, divided by the number of all patients.
+// Equations are this hospital's part of a Newton step: its gradient and Hessian, divided by the number of all patients.
 type Equations struct {
 	// Factor is L of the second derivatives L·Lᵀ, times Scale: the lower triangle row by row. The sum over
 	// all hospitals has a trace of at most the room that was asked for.
@@ -38,23 +37,22 @@ type Equations struct {
 	Scale  float64
 	// Gradient is the first derivatives. They and Figures are within ±1.
 	Gradient []float64
-	// Rough says that others follow this step, which may be off by a twentieth.
+	// Rough means that further steps follow, so this one may be off by a twentieth.
 	Rough bool
-	// Told is how much this hospital's patients tell about the weights from here on: the trace of its second
-	// derivatives. It is not shared.
+	// Told is the trace of this hospital's own Hessian, a measure of its information. It is not shared.
 	Told float64
 
 	// The rest is for the last step. Figures say how well the model fits.
 	Last    bool
 	Figures []float64
-	// Combinations are those of the weights whose variances open.
+	// Combinations are the linear combinations of the weights whose variances are revealed.
 	Combinations [][]float64
 
 	// Deprecated: always false, since every step has its own Factor.
 	Kept bool
 }
 
-// Solution is what opens of a step: the sum's solution H⁻¹g, for H times Scale.
+// Solution is what a step reveals: H⁻¹g for the summed gradient g and the summed Hessian H times Scale.
 type Solution struct {
 	Step []float64
 
@@ -65,13 +63,13 @@ type Solution struct {
 	Without   []float64
 }
 
-// Closes tells whether the question waits for a fit that is computed on shares to its end.
+// Closes reports whether the question waits for a fit that runs entirely on shares.
 func (q *Question) Closes(known Known) bool {
 	state := engine.State(known)
 	return q.closed() != nil && q.refused(state) == "" && state[engine.KeyRows] != nil && mpc.IsSearching(state)
 }
 
-// Linear tells whether the fit is one of a linear model, which takes Moments and not Patients.
+// Linear reports whether that fit is a linear model, which takes [Moments] instead of [Patients].
 func (q *Question) Linear() bool { return q.closed().Linear }
 
 // Moments are this hospital's part of a linear model, products times a scale.
@@ -79,12 +77,12 @@ func (q *Question) Moments(rows *table.Table, scale float64) Moments {
 	return Moments(q.closed().Moments(q.usable(q.contributed(rows)), scale))
 }
 
-// Patients are those that this hospital contributes to the fit.
+// Patients returns the rows that this hospital contributes to the fit.
 func (q *Question) Patients(rows *table.Table) Patients {
 	return Patients(q.closed().Patients(q.usable(q.contributed(rows))))
 }
 
-// Patients are those of this hospital for a logistic regression.
+// Patients are one hospital's rows for a logistic regression on shares.
 type Patients struct {
 	Columns  int         // the first is 1 in all patients
 	Values   []float64   // of the columns, patient by patient, within ±1
@@ -94,9 +92,9 @@ type Patients struct {
 	Combine  [][]float64 // turns the coefficients of these columns into those of the formula; nil: they are the same
 }
 
-// Within gives each hospital but the first a column of its own, which is 1 in its patients. Nobody sees who has none. A hospital without
-// patients shares a row that is none, in which the outcome is ½: it says nothing but that this column's coefficient is 0. And one whose
-// patients have all the same outcome says that of all of them, because they tell nothing about the other coefficients.
+// Within adds an indicator column for each hospital but the first. A hospital without patients shares a dummy row with the outcome
+// ½, which only fixes its coefficient at 0, so nobody learns that it has none. A hospital whose outcomes are all the same turns its
+// rows into such dummies, since they carry no information about the other coefficients.
 func (p Patients) Within(hospital, hospitals int) Patients {
 	own := p
 	own.Columns, own.Values, own.Outcomes = p.Columns+hospitals-1, nil, slices.Clone(p.Outcomes)
@@ -141,8 +139,8 @@ type Moments struct {
 	Combine [][]float64 // as in Patients
 }
 
-// Fitted is what opens: of each column that is not the same in all patients its coefficient, and the square of its error. In a
-// linear model the latter is per variance of the residuals, and these have a sum of squares.
+// Fitted is what a fit on shares reveals: the coefficient and its variance for each column that is not constant. In a linear model
+// the variances are in units of the residual variance, and Residuals is the residual sum of squares.
 type Fitted struct {
 	Varying   []int
 	Estimates []float64
@@ -150,12 +148,12 @@ type Fitted struct {
 	Residuals float64
 }
 
-// Closed tells whether there is a regression of which nothing opens but its end.
+// Closed reports whether any question is fitted or trained entirely on shares.
 func (t Together) Closed() bool {
 	return slices.ContainsFunc(t, func(q *Question) bool { return q.closed() != nil || q.trainsOnShares() })
 }
 
-// SharesRecords tells whether patients' records leave the hospitals, split into secret shares. Linear models take averages.
+// SharesRecords reports whether patients' rows leave the hospitals as secret shares. A linear model shares only cross-products.
 func (t Together) SharesRecords() bool {
 	return slices.ContainsFunc(t, func(q *Question) bool { return q.closed() != nil && !q.closed().Linear || q.trainsOnShares() })
 }
@@ -168,9 +166,8 @@ func (t Together) CheckClosed() error {
 	return errors.New("reveal = \"answer\" takes three members: write reveal = \"coefficients\", or let a third one without patients help")
 }
 
-// Sparse says of a group in one hospital whether there is anybody, and how many it tells apart. Hospitals put it on
-// shares, and only whether the group is too small opens. Of a group that a question has made, nobody is too few, too:
-// Needed is 0 then, and never of others.
+// Sparse describes one group at one hospital: whether it has any patient, and how many. Hospitals secret-share it, and only whether
+// the group is too small is revealed. An empty derived group is too small as well, and only for it Needed is 0.
 type Sparse struct {
 	Any      int64
 	Patients int64
@@ -195,7 +192,7 @@ func (q *Question) Sparse(rows *table.Table) []Sparse {
 	return list
 }
 
-// Checked is what is known after the check.
+// Checked returns the state after that check.
 func (q *Question) Checked(known Known, few []bool) Known {
 	marked := make([]float64, len(few))
 	for i, f := range few {
@@ -214,7 +211,7 @@ func (q *Question) tooFew(few []float64) string {
 		q.named(i), FewestPatients, FewestHospitals-1, q.orNone(i))
 }
 
-// orNone is what people are told of a group that may have nobody.
+// orNone completes a refusal about a group that is allowed to be empty.
 func (q *Question) orNone(i int) string {
 	if q.spec.Groups[i].IsDerived() {
 		return ""
@@ -222,7 +219,7 @@ func (q *Question) orNone(i int) string {
 	return " or none"
 }
 
-// named is the group that place i of the check is about.
+// named describes group i.
 func (q *Question) named(i int) string { return q.spec.Groups[i].String() }
 
 // Fitted returns what is known after the fit on shares. f is nil if there is no unique fit.

@@ -55,9 +55,9 @@ func (t Together) Take(known Known, sum []float64) (Known, error) {
 	return t.joined(known, parts), nil
 }
 
-// Networks reports whether only networks are left that go on learning. They do not need the same hospitals in each sum, since
-// each is computed at other weights. models names what the coming sum is computed at, and spare is how many hospitals may be
-// missing in it. Otherwise models is nil, and none may.
+// Networks reports whether only networks in training remain. Each of their sums is taken at new weights, so it may cover other
+// hospitals than the last. models identifies the weights of the coming sum, and spare is how many hospitals may be missing from it.
+// Otherwise models is nil, and none may be missing.
 func (t Together) Networks(known Known) (models []string, spare int) {
 	spare = math.MaxInt
 	for i, own := range t.parts(known) {
@@ -85,7 +85,7 @@ func (t Together) Networks(known Known) (models []string, spare int) {
 	return models, spare
 }
 
-// Rounds estimates how many sums it takes. A network says so, and other questions end by themselves.
+// Rounds estimates the number of sums. It is exact only for the training of a network.
 func (t Together) Rounds() int {
 	rounds := 10
 	for _, q := range t {
@@ -159,7 +159,7 @@ func (t Together) With(known Known, i int, own Known) Known {
 	return Known(engine.State(known).Join(strconv.Itoa(i), engine.State(own)))
 }
 
-// Answer returns those of all questions, in their order.
+// Answer returns the answers of all questions, in their order.
 func (t Together) Answer(known Known) (answers []Answer) {
 	for i, own := range t.parts(known) {
 		answers = append(answers, t[i].Answer(Known(own))...)
@@ -167,7 +167,7 @@ func (t Together) Answer(known Known) (answers []Answer) {
 	return answers
 }
 
-// Variables returns those that the questions use, each once.
+// Variables returns the variables that the questions use, each once.
 func (t Together) Variables() (names []string) {
 	for _, q := range t {
 		names = words.Add(names, q.Variables()...)

@@ -134,9 +134,8 @@ func (t Together) EvaluateHere(known Known, rows *table.Table) map[int]Evaluatio
 	return all
 }
 
-// Right is how many of this hospital's patients who are held back the network judges rightly now: a share in
-// [0, 1]. It is for the hospital's own people, and never leaves it. Of several networks it is the first whose
-// outcome is a category; false where there is none, or nobody is held back, or nothing is learned yet.
+// Right returns the current accuracy, from 0 to 1, of the first classifying network on this hospital's test patients. The figure
+// never leaves the hospital. It reports false without such a network, test patients or weights.
 func (t Together) Right(known Known, rows *table.Table) (share float64, ok bool) {
 	for i, q := range t {
 		if n := q.network(); n != nil && n.Classifies() {
@@ -146,7 +145,7 @@ func (t Together) Right(known Known, rows *table.Table) (share float64, ok bool)
 	return 0, false
 }
 
-// RightAlone is what Right would be in the end if the network learned from this hospital's patients only.
+// RightAlone returns the final accuracy that the network would have if it were trained on this hospital's patients alone.
 func (t Together) RightAlone(ctx context.Context, rows *table.Table) (share float64, ok bool) {
 	for _, q := range t {
 		if n := q.network(); n != nil && n.Classifies() && !n.OnShares {

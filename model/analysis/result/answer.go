@@ -14,7 +14,7 @@ import (
 	"consilium/model/table"
 )
 
-// Answer is what people read. It has only the fields that the question gives. Names are R's.
+// Answer is the result of one question, under R's names. Only the fields that the question gives are set.
 type Answer struct {
 	Title    string `json:"title,omitempty"`
 	Question string `json:"question"`
@@ -31,11 +31,11 @@ type Answer struct {
 	Terms []Term `json:"terms,omitempty"`
 	// Reference has the reference level of each category whose first level has no patients.
 	Reference map[string]string `json:"reference,omitempty"`
-	// Covariance is that of the terms' estimates, as R's vcov gives it.
+	// Covariance is the covariance matrix of the estimates, as R's vcov gives it.
 	Covariance [][]Number `json:"covariance,omitempty"`
 	FollowUp
 	Glance      map[string]Number `json:"glance,omitempty"`
-	*Imputation                   // where gaps were filled in
+	*Imputation                   // where missing values were imputed
 
 	// Calibration compares probabilities with what happened.
 	Calibration []Bin `json:"calibration,omitempty"`
@@ -68,10 +68,10 @@ type Answer struct {
 
 // FollowUp is computed from the terms and their covariance.
 type FollowUp struct {
-	// TermTests have one p for each variable and interaction. Effects are those of one variable at each level of the other.
+	// TermTests have one p value for each variable and interaction. Effects are the simple effects within interactions.
 	TermTests []TermTest       `json:"term.tests,omitempty"`
 	Effects   []SubgroupEffect `json:"effects,omitempty"`
-	// Splines are the effects of variables that need not be straight lines.
+	// Splines are the non-linear effects.
 	Splines []Spline `json:"splines,omitempty"`
 }
 
@@ -89,7 +89,7 @@ type Survival struct {
 	// Pairs and ZPH say how well a Cox model ranks patients, and whether its hazards are proportional.
 	Pairs *Pairs `json:"pairs,omitempty"`
 	ZPH   []ZPH  `json:"zph,omitempty"`
-	// Ends are those of the intervals in which a hazard is taken to be constant. Figures are approximate then.
+	// Ends are the ends of the intervals of a piecewise baseline hazard, with which all figures are approximate.
 	Ends []Number `json:"intervals,omitempty"`
 }
 
@@ -154,7 +154,7 @@ func (r Rows) Told() int {
 	return (r.Used + unit/2) / unit * unit
 }
 
-// Term is a coefficient with its 95 % interval.
+// Term is a coefficient with its standard error, test and 95 % confidence interval.
 type Term struct {
 	Term      string
 	Estimate  Number
@@ -169,7 +169,7 @@ type Term struct {
 	// Factors are what is multiplied in the term's column, as JSON, so that terms can be compared. They are empty for the
 	// intercept.
 	Factors string
-	// Level is that of the outcome which a term is about, where it has several.
+	// Level is the level of a multinomial outcome to which the term belongs.
 	Level string
 	// More has further figures, by R's names. It is nil for most questions.
 	More *Figures

@@ -2,15 +2,16 @@ package result
 
 import "strconv"
 
-// Count is a number of patients. One that is hidden from readers is negative.
+// Count is a number of patients. A suppressed count is Small or Withheld, which are negative.
 type Count float64
 
-// MinCount is the least count that readers see.
+// MinCount is the smallest count that a protected answer shows.
 const MinCount = 5
 
+// Suppressed counts.
 const (
-	Small    Count = -1 // fewer than smallest
-	Withheld Count = -2 // would give away one that is below
+	Small    Count = -1 // below MinCount
+	Withheld Count = -2 // would reveal a small one
 )
 
 // String returns what readers see.

@@ -6,7 +6,15 @@ import (
 	"consilium/model/analysis/internal/num"
 )
 
-// point returns a point of a curve. The 95 % interval is symmetric on the scale of logarithms, as R's.
+// Period is a row of one group's life table.
+type Period struct {
+	Time    float64
+	AtRisk  float64   // just before Time
+	Exposed float64   // the denominator of the hazard: AtRisk, or its actuarial correction
+	Ended   []float64 // the censorings, followed by the events of each cause
+}
+
+// point returns a point of a curve. As in R, the confidence interval is symmetric on the log scale.
 func (t Period) point(cause int, share, stdError float64) Point {
 	factor := math.Exp(num.Z95 * stdError / share)
 	return Point{
@@ -21,17 +29,10 @@ func (t Period) point(cause int, share, stdError float64) Point {
 	}
 }
 
-// Period is a time of one group's life table.
-type Period struct {
-	Time    float64
-	AtRisk  float64   // are there just before
-	Exposed float64   // could have had an event then
-	Ended   []float64 // were last seen: without an event, and with each cause
-}
-
+// Events returns the number of events of all causes.
 func (t Period) Events() float64 { return num.Sum(t.Ended[1:]) }
 
-// Curves returns those of a group: of survival, or of the incidence of each cause.
+// Curves estimates the Kaplan–Meier curve of one group, or with causes the cumulative incidence of each.
 func Curves(strata string, causes []string, table []Period) (points []Point) {
 	if causes == nil {
 		return kaplanMeier(strata, table)
@@ -45,10 +46,10 @@ func Curves(strata string, causes []string, table []Period) (points []Point) {
 	return points
 }
 
-// kaplanMeier returns the product of the shares that survive each time, with Greenwood's variance. The 95 % interval is
-// symmetric on the scale of logarithms, as R's.
+// kaplanMeier returns the product-limit estimate with Greenwood's variance. As in R, the confidence interval is symmetric on the log
+// scale.
 func kaplanMeier(strata string, table []Period) (curve []Point) {
-	share, variance := 1., 0. // that of its logarithm
+	share, variance := 1., 0. // the variance of its logarithm
 	for _, t := range table {
 		events := t.Events()
 		share *= 1 - events/t.Exposed
@@ -71,9 +72,8 @@ func kaplanMeier(strata string, table []Period) (curve []Point) {
 	return curve
 }
 
-// Where observation can end by several causes, a curve shows the share of patients who have had one of them: the cumulative
-// incidence (Aalen, Johansen 1978, Scandinavian Journal of Statistics 5, 141). Its error is the infinitesimal jackknife's, as
-// R's: by how much each patient moves it.
+// With competing risks a curve is the cumulative incidence of one cause (Aalen, Johansen 1978, Scandinavian Journal of Statistics 5,
+// 141). As in R, its standard error comes from the infinitesimal jackknife.
 
 // incidence returns a curve for each cause.
 func incidence(table []Period, causes int) (curves [][]Point) {
@@ -120,6 +120,7 @@ func incidence(table []Period, causes int) (curves [][]Point) {
 	return curves
 }
 
+// MedianOf returns the median survival time of one curve. With intervals, the curve is interpolated linearly between its points.
 func MedianOf(strata string, curve []Point, intervals bool) Median {
 	when := func(height func(Point) Number) Number { return half(curve, intervals, height) }
 	return Median{strata, when(func(p Point) Number { return p.Estimate }), when(func(p Point) Number { return p.ConfLow }),

@@ -15,7 +15,7 @@ type Cell struct {
 	Q3       *Number `json:"q3,omitempty"`
 }
 
-// Comparison says whether groups differ in a variable.
+// Comparison holds the tests of one variable of a Table 1.
 type Comparison struct {
 	Variable string  `json:"variable"`
 	ANOVA    *Number `json:"p.anova,omitempty"`   // equal variances
@@ -34,15 +34,15 @@ type Balance struct {
 	After    Means  `json:"after"`
 }
 
-// Means are those of the groups. Those of a level are its shares.
+// Means holds the mean of each group, or for a level its proportion.
 type Means struct {
 	Mean []Number `json:"mean"`
-	// SMD is the difference of two groups in standard deviations, which are those without weights (Austin, Stuart 2015,
-	// Statistics in Medicine 34, 3661). It is missing where there are not two groups.
+	// SMD is the standardised mean difference, in unweighted standard deviations (Austin, Stuart 2015, Statistics in Medicine 34,
+	// 3661). It is nil unless there are two groups.
 	SMD *Number `json:"smd,omitempty"`
 }
 
-// OddsRatio is an odds ratio with its 95 % interval, and the test of whether it is 1.
+// OddsRatio is an odds ratio with its 95 % confidence interval, and the test of whether it is 1.
 type OddsRatio struct {
 	Estimate  Number   `json:"estimate"`
 	Conf      []Number `json:"conf"`

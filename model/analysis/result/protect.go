@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// Protected returns the answer as readers see it. Counts below 5 are hidden, with others from which they would follow. That
-// protects patients from readers, and not from the hospitals that took part: these have seen the totals.
+// Protected returns the answer for readers. Counts below 5 are suppressed, with others from which they would follow. That protects
+// patients from readers, and not from the hospitals that took part, which have seen the totals.
 func (a Answer) Protected() Answer {
 	if a.Rows != nil {
 		rows := *a.Rows
@@ -191,7 +191,7 @@ func hidden(counts [][]Count) [][]Count {
 	return shown
 }
 
-// complement hides the smallest count that readers see where only one is hidden.
+// complement suppresses the smallest remaining count where exactly one is suppressed, and reports whether it did.
 func complement(n int, at func(int) *Count) bool {
 	gone, least := 0, Count(math.Inf(1))
 	for i := range n {

@@ -9,7 +9,7 @@ type TermTest struct {
 	Test      string `json:"test"`
 }
 
-// SubgroupEffect is the effect of a term in patients at some levels of those that it interacts with.
+// SubgroupEffect is the simple effect of a term at given levels of the variables that it interacts with.
 type SubgroupEffect struct {
 	Term
 	Where string // smoker = current
@@ -30,10 +30,10 @@ type Spline struct {
 	Reference Number   `json:"reference"` // the value that the others are compared with
 	Curve     []Effect `json:"curve,omitempty"`
 	Whole     *Test    `json:"lr,omitempty"`           // is there any effect?
-	Bend      *Test    `json:"lr.nonlinear,omitempty"` // is it anything but a straight line?
+	Bend      *Test    `json:"lr.nonlinear,omitempty"` // the test of non-linearity
 }
 
-// Effect is the estimate at a value against the reference, with its 95 % interval.
+// Effect is the contrast of a value with the reference value, with its 95 % confidence interval.
 type Effect struct {
 	At       Number `json:"at"`
 	Estimate Number `json:"estimate"`
@@ -45,11 +45,11 @@ type Effect struct {
 // Errors names the kind of standard errors that are not the model's own.
 type Errors struct {
 	Type string `json:"type"` // robust or clustered
-	// Clusters is how many there are. Below 20 the errors are too small.
+	// Clusters is their number. Below 20 the standard errors are biased downwards.
 	Clusters int `json:"clusters,omitempty"`
 }
 
-// Weights describes those of patients.
+// Weights summarises the patients' weights.
 type Weights struct {
 	Sum     Number `json:"sum.weights"`
 	Largest Number `json:"largest.weight"` // among hospitals it is at most so large, and at least 0.7 times that
@@ -63,7 +63,7 @@ type Weights struct {
 	Propensity []Term   `json:"propensity,omitempty"`
 }
 
-// Imputation says how many values of an answer were filled in.
+// Imputation counts the values that were imputed.
 type Imputation struct {
 	M        int              `json:"m"`        // tables
 	Complete Count            `json:"complete"` // patients who lacked nothing

@@ -22,15 +22,14 @@ type Median struct {
 	ConfHigh Number `json:"conf.high"`
 }
 
-// CauseTest says whether groups differ in one cause.
+// CauseTest is Gray's test for one cause.
 type CauseTest struct {
 	Cause string `json:"cause"`
 	Test
 }
 
-// Concordance is a share of pairs of patients, among all in whom it is known who had the event first. In these pairs that
-// patient has the higher risk. Equal risks count half (Harrell and others 1982, Journal of the American Medical Association
-// 247, 2543). Its error is the infinitesimal jackknife's, by how much each patient's own pairs move the share.
+// Concordance is the share of comparable pairs in which the patient with the earlier event has the higher risk, with ties counting
+// half (Harrell and others 1982, Journal of the American Medical Association 247, 2543).
 
 // Pairs counts pairs of patients in one hospital, as R does.
 type Pairs struct {
@@ -41,13 +40,9 @@ type Pairs struct {
 	TiedBoth   Count `json:"tied.xy"`
 }
 
-// Hazards are proportional if no hazard ratio changes with time: if no interaction of a column with a function g of time is
-// needed. This is the score test of these interactions, in the model without them (Grambsch, Therneau 1994, Biometrika 81, 515;
-// R's cox.zph).
-
-// ZPH is the test of a variable, or of all of them (GLOBAL).
+// ZPH is R's cox.zph: the test of proportional hazards for one variable, or for all (GLOBAL).
 type ZPH struct {
 	Term string `json:"term"`
 	Test
-	Transform string `json:"transform"` // g
+	Transform string `json:"transform"` // the function of time with which the variable interacts
 }

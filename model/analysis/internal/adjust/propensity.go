@@ -12,14 +12,13 @@ import (
 	"consilium/model/table"
 )
 
-// propensity weights compare treatments in similar patients. A patient counts the more, the less likely his treatment was
-// (Robins, Hernán, Brumback 2000, Epidemiology 11, 550). A logistic model of all hospitals gives that probability, and each
-// hospital weights its own patients.
+// propensity is inverse probability of treatment weighting (Robins, Hernán, Brumback 2000, Epidemiology 11, 550). A logistic model
+// of all hospitals gives the propensity score, and each hospital weights its own patients.
 type propensity struct {
 	model      glm.Regression
 	estimand   string  // whose effect is estimated
 	stabilized bool    // times the share of patients who got the same, so that weights are 1 on average
-	trim       float64 // what is above becomes it
+	trim       float64 // upper limit of the weights
 }
 
 // estimands are the weights of untreated and of treated patients, by the probability of treatment. They give the effect in all
@@ -67,12 +66,12 @@ func readPropensity(o *rcall.Options, e formula.Expr) *propensity {
 	return p
 }
 
-// variables returns those of the model.
+// variables returns the treatment and the covariates.
 func (p *propensity) variables() []string {
 	return append([]string{p.model.Outcome.Name}, p.model.Design.Variables()...)
 }
 
-// weights returns those of this hospital's patients, when the model is known.
+// weights returns the weight of each row, once the model is fitted.
 func (p *propensity) weights(state engine.State, rows *table.Table) []float64 {
 	scores, treatments := p.model.Scaled(state).Scores(state.Part(fit.KeyModel)[fit.KeyWeights], rows)
 	weights, share := make([]float64, rows.Rows), state.Scalar(fit.KeyEvents)/state.Scalar(engine.KeyRows)
@@ -88,7 +87,7 @@ func (p *propensity) weights(state engine.State, rows *table.Table) []float64 {
 	return weights
 }
 
-// uncertain says why the model gives no weights. It is empty if it does.
+// uncertain returns the reason why the model gives no weights, or "".
 func (p *propensity) uncertain(state engine.State) string {
 	if state.Part(fit.KeyModel).Scalar(fit.KeyStatus) == fit.Found {
 		return ""

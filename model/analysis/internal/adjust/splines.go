@@ -21,9 +21,9 @@ import (
 	"consilium/model/table"
 )
 
-// splineModel is a question with splines, such as glm(died ~ ns(age, 3), binomial). It finds their knots, and then asks the question
-// with these. Beside it, it asks the same one without each spline, and with a straight line instead. The likelihoods say
-// whether the variable matters, and whether its effect bends.
+// splineModel wraps a question with splines, such as glm(died ~ ns(age, 3), binomial). It finds the knots and reads the question
+// again with them. Beside it, it fits the model without each spline and with a linear term instead, for likelihood ratio tests of
+// any effect and of non-linearity.
 type splineModel struct {
 	call     rcall.Call
 	read     rcall.Reader
@@ -31,7 +31,7 @@ type splineModel struct {
 	waldOnly bool // there is no likelihood ratio test, so no other model stands beside it
 }
 
-// WithSplines makes the analysis of a question with splines. It returns that of any other question as it is.
+// WithSplines wraps the method of a question that has splines, and returns any other method unchanged.
 func WithSplines(c rcall.Call, read rcall.Reader, spec *engine.Spec) (engine.Method, error) {
 	a := splineModel{call: c, read: read}
 	var err error
@@ -54,7 +54,7 @@ func WithSplines(c rcall.Call, read rcall.Reader, spec *engine.Spec) (engine.Met
 	return a, err
 }
 
-// search finds the places that are not given, by two patients for each.
+// search returns the search for the knots that are not given. Each percentile lies between two order statistics.
 func (c splineModel) search(n float64) describe.QuantileSearch {
 	q := describe.QuantileSearch{Exact: c.call.Exact, ValuesOf: func(rows *table.Table) func(describe.OrderStatistic) []float64 {
 		return func(r describe.OrderStatistic) []float64 { return rows.Columns[r.Variable.Name] }
@@ -70,7 +70,7 @@ func (c splineModel) search(n float64) describe.QuantileSearch {
 	return q
 }
 
-// percentiles returns those of the patients below each place that is to be found.
+// percentiles returns the probabilities of the knots that have to be found, the boundary knots first.
 func percentiles(n design.SplineTerm) (shares []float64) {
 	if n.Ends == nil {
 		shares = []float64{design.BoundaryShare, 1 - design.BoundaryShare}
@@ -81,7 +81,7 @@ func percentiles(n design.SplineTerm) (shares []float64) {
 	return shares
 }
 
-// placed returns the splines with all places. Those of a variable with few values can have fewer knots.
+// placed returns the splines with all their knots. A variable with few distinct values can get fewer than were asked for.
 func (c splineModel) placed(state engine.State) []design.SplineTerm {
 	q, all, at := c.search(state.Scalar(engine.KeyRows)), slices.Clone(c.splines), 0
 	for i := range all {
@@ -117,7 +117,7 @@ func (c splineModel) placed(state engine.State) []design.SplineTerm {
 	return all
 }
 
-// withPlaces returns the spline's text with its places.
+// withPlaces returns the call of ns with its knots written out.
 func withPlaces(n design.SplineTerm) formula.Expr {
 	list := func(name string, values []float64) formula.Expr {
 		c := formula.Expr{Kind: formula.Call, Text: "c", At: n.At}
@@ -140,7 +140,7 @@ const (
 	prefixLinear  = "straight"
 )
 
-// withKnots returns the call with the places of all splines written out. If other is not −1, that spline is replaced by instead.
+// withKnots returns the call with the knots of all splines written out. If other is not −1, that spline is replaced by instead.
 func (c splineModel) withKnots(splines []design.SplineTerm, other int, instead formula.Expr) rcall.Call {
 	asked := c.call
 	asked.LikelihoodOnly = c.call.LikelihoodOnly || other >= 0

@@ -15,9 +15,9 @@ import (
 
 // weighted is an analysis of patients who have weights.
 //
-// A weight chooses patients as a condition does: where one patient has nearly all of a group's, sums over the group are his
-// own. So no patient may have more than a tenth of the weight of any group. To check that before anything is summed with
-// weights, each group is counted in patients of its largest weight. That weight itself is known to within a fifth.
+// Weights can select patients as a condition does: if one patient has nearly all of a group's weight, the group's sums are that
+// patient's values. So no patient may have more than a tenth of the weight of any group. This is checked before any weighted sum, by
+// counting each group in units of its largest weight, which is itself revealed only to within a fifth.
 type weighted struct {
 	engine.Method
 	weighting
@@ -164,13 +164,12 @@ func largestWeightBin(rows *table.Table, places int, of func(largest float64) in
 	return part
 }
 
-// earliest returns the first place where any hospital has a patient.
+// earliest returns the first bin that is not empty.
 func earliest(hospitals []float64) int {
 	return max(0, slices.IndexFunc(hospitals, func(n float64) bool { return n > 0 }))
 }
 
-// refused says why there are no weights, or names a group in which few patients have most of them. It is empty if there is
-// neither.
+// refused returns the reason why there are no weights, or names a group that one patient dominates. It returns "" if neither holds.
 func (w weighted) refused(state engine.State) string {
 	if w.propensity != nil {
 		if why := w.propensity.uncertain(w.own(state)); why != "" {

@@ -7,9 +7,9 @@ import (
 	"consilium/model/table"
 )
 
-// weighting says how many patients each one counts for.
+// weighting is the source of the patients' weights: a variable, or a propensity model.
 type weighting struct {
-	given      *table.Variable // what this one says; nil: it follows from
+	given      *table.Variable // nil where the weights come from the propensity model
 	propensity *propensity
 }
 

@@ -9,11 +9,11 @@ import (
 	"consilium/model/analysis/result"
 )
 
-// pairSums is how many numbers are added up: these five, and the squares and products of two figures of each patient. These are
-// his own concordant less discordant pairs, and all of his pairs.
+// pairSums is the length of the concordance's sum: five counts of pairs, and the squares and the product of two influences of each
+// patient, the concordant minus the discordant pairs and all comparable pairs.
 const pairSums = 5 + 3
 
-// ownPairs are those of one patient. Each counts as often as the other patient's weight says.
+// ownPairs counts the pairs of one patient, each weighted by the other patient's weight.
 type ownPairs struct{ concordant, discordant, tied float64 }
 
 // concordance returns the five sums of a cohort, and for each patient the two figures whose squares and products are added up.
@@ -40,8 +40,8 @@ func (c cohort) concordance(scores []float64) (sums []float64, influences [][]fl
 	return sums, influences
 }
 
-// withLater compares patients who have an event with those who are at risk then and do not have one. It returns the pairs that
-// have it on one day, with different risks and with the same.
+// withLater compares each patient who has an event with the patients still at risk without one. It returns the pairs that are tied
+// in time, with different and with equal risks.
 func (c cohort) withLater(ranks []int, there num.FenwickTree, own []ownPairs) (different, same float64) {
 	entries := c.latestFirst()
 	for _, day := range c.days() {
@@ -77,7 +77,7 @@ func (c cohort) withLater(ranks []int, there num.FenwickTree, own []ownPairs) (d
 	return different, same
 }
 
-// withEarlier compares each patient with those who had the event before him, while he was at risk.
+// withEarlier compares each patient with the patients who had an event while that patient was at risk.
 func (c cohort) withEarlier(ranks []int, died num.FenwickTree, own []ownPairs) {
 	compare := func(i int, times float64) {
 		lower, higher, same := died.Against(ranks[i])
@@ -127,7 +127,7 @@ func (c cohort) days() (list []day) {
 	return list
 }
 
-// pairsOf computes the share with its error, and the pairs, from the sums of all hospitals.
+// pairsOf returns Harrell's concordance with its standard error by the infinitesimal jackknife, and the counts of pairs.
 func pairsOf(sums []float64) (share, stdError result.Number, pairs *result.Pairs) {
 	all := sums[0] + sums[1] + sums[2]
 	ahead := (sums[0] - sums[1]) / all

@@ -18,15 +18,15 @@ import (
 	"consilium/model/table"
 )
 
-// Model is Cox's regression with the hospitals as strata. Patients are compared with those at risk in their own
-// hospital, and the partial likelihoods are added up (Cox 1972, Journal of the Royal Statistical Society B 34, 187).
+// Model is Cox regression stratified by hospital (Cox 1972, Journal of the Royal Statistical Society B 34, 187). Risk sets lie
+// within a hospital, so the log partial likelihood is a sum over hospitals.
 type Model struct {
 	survival.Outcome
 	Design         *design.Design
 	breslow        bool
 	outcome        *table.Variable // of Fine and Gray's model, which has other events beside this one; else nil
 	cause          int             // of its levels the one that the event is
-	sandwich       *fit.Sandwich   // errors that do not trust the model; nil: its own
+	sandwich       *fit.Sandwich   // nil: model-based standard errors
 	weighted       bool
 	exact          bool
 	LikelihoodOnly bool // its likelihood is enough
@@ -136,9 +136,8 @@ func (p Model) lifeTable() survival.LifeTable {
 	return survival.LifeTable{Outcome: p.Outcome, Exact: p.exact && p.IsDiscrete()}
 }
 
-// PatientsPerCheck is how many patients of all hospitals there have to be for each column, before the answer says how good the
-// model is. That takes as many sums as six steps of the search. If there were more sums than patients have values, the values
-// could be computed.
+// PatientsPerCheck is the least number of patients for each column at which diagnostics are computed. They reveal as many numbers as
+// six Newton steps, and more numbers than the patients have values could be solved for those values.
 const PatientsPerCheck = 10
 
 func (p Model) hasDiagnostics(state engine.State) bool {

@@ -54,10 +54,9 @@ func crr(c rcall.Call) (*engine.Spec, error) {
 	return p.newSpec(o, right)
 }
 
-// A patient who had another event cannot have this one any more. In Fine and Gray's model he stays at risk as long as he would
-// still have been observed, with the weight G(t)/G(his day), G being the censoring curve of his hospital. So coefficients are
-// those of the cumulative incidence (Fine, Gray 1999, Journal of the American Statistical Association 94, 496; within strata:
-// Zhou and others 2011, Biometrics 67, 661).
+// In Fine and Gray's model a patient with a competing event at time s stays in the risk set with the weight G(t)/G(s), where G is
+// the hospital's censoring curve. The coefficients then describe the cumulative incidence (Fine, Gray 1999, Journal of the American
+// Statistical Association 94, 496; stratified: Zhou and others 2011, Biometrics 67, 661).
 
 // subdistribution keeps patients with another event at risk.
 func (c *cohort) subdistribution(other []bool) {

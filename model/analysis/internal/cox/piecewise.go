@@ -50,7 +50,7 @@ func (p Piecewise) pooledTable() survival.LifeTable {
 	return l
 }
 
-// events counts those of the model in a period, and not those of other causes.
+// events counts the events of the modelled cause in a period.
 func (p Piecewise) events(t result.Period) float64 {
 	if p.outcome == nil {
 		return t.Events()
@@ -58,8 +58,8 @@ func (p Piecewise) events(t result.Period) float64 {
 	return t.Ended[p.cause]
 }
 
-// periods returns those of the life table, up to the last event. In studies it joins the last ones until the patient who is
-// observed for longest has a tenth of their time. There are none where that needs all.
+// periods returns the life table up to the last event. In a study the last periods are merged until no patient has more than a tenth
+// of their person-time. The result is empty if even one period for everything is not enough.
 func (p Piecewise) periods(state engine.State) []result.Period {
 	list := p.pooledTable().Periods(p.pooledTable().Pooled(state), p.stratum)
 	for len(list) > 0 && p.events(list[len(list)-1]) == 0 {
@@ -149,7 +149,7 @@ func (p Piecewise) in(stratum int) Piecewise {
 	return p
 }
 
-// allEnds returns those of all strata, one after the other. It is nil if a stratum has events and no interval.
+// allEnds returns the interval ends of all strata in a row. It is nil if a stratum has events and no interval.
 func (p Piecewise) allEnds(state engine.State) (all []float64) {
 	for s := range p.pooledTable().Groups() {
 		ends := p.in(s).Ends(state)
@@ -184,13 +184,13 @@ func timeOf(time, width float64) float64 {
 	return time
 }
 
-// baselineHazard is that of all patients over time, from their life table: sums up to the end of each period.
+// baselineHazard is the cumulative hazard of all patients at the end of each period of their life table.
 type baselineHazard struct {
 	time    []float64
 	hazard  []float64
-	staying []float64 // of those who had another event, times the censoring curve: see [cohort.subdistribution]
+	staying []float64 // the same, weighted by the censoring curve, for competing events: see [cohort.subdistribution]
 	stayed  []float64 // that curve
-	tied    []float64 // by how much less those are at risk who have the event (Efron)
+	tied    []float64 // Efron's correction for tied events
 }
 
 func (p Piecewise) baseline(state engine.State) baselineHazard {
@@ -246,7 +246,7 @@ type Spell struct {
 	Expected float64
 }
 
-// spells returns those of a patient who was observed until a time.
+// spells returns the exposure, by interval, of a patient who exits at a given time.
 func (p Piecewise) spells(ends []float64, b baselineHazard, rows *table.Table, row int, to float64) (list []Spell) {
 	begin := 0.
 	died := rows.Columns[p.Event.Name][row] == 1
@@ -270,16 +270,16 @@ func (p Piecewise) spells(ends []float64, b baselineHazard, rows *table.Table, r
 	return list
 }
 
-// patient is what one adds, at some weights: events, and how many he was expected to have in each interval.
+// patient is one patient's contribution at given coefficients: the event, and the expected events in each interval.
 type patient struct {
 	x        []float64
 	weight   float64
 	score    float64
-	Event    int // the interval of his event, or -1
+	Event    int // the interval of the event, or -1
 	Expected []Spell
 }
 
-// Patients returns those of this hospital.
+// Patients yields the contribution of each of this hospital's patients.
 func (p Piecewise) Patients(state engine.State, weights []float64, rows *table.Table) iter.Seq2[int, patient] {
 	x, count, columns := p.Design.Matrix(rows, len(p.Design.Columns)), engine.WeightsOf(rows), p.scales(state)
 	pooled := p.pooledTable()

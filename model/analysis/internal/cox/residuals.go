@@ -7,8 +7,8 @@ import (
 	"consilium/model/analysis/internal/num"
 )
 
-// cumulativeHazard is the hazard of a cohort over time. At each day with events it has the sum of the hazard so far, and that of the
-// hazard times the mean of the columns among those at risk.
+// cumulativeHazard holds, at each event time of a cohort, the cumulative hazard and the cumulative hazard times the mean of the
+// columns in the risk set.
 type cumulativeHazard struct {
 	time   []float64
 	hazard []float64
@@ -19,7 +19,7 @@ func newCumulativeHazard(columns int) *cumulativeHazard {
 	return &cumulativeHazard{hazard: []float64{0}, drift: [][]float64{make([]float64, columns)}}
 }
 
-// add goes on at a later time.
+// add appends a later event time.
 func (c *cumulativeHazard) add(time, hazard float64, drift []float64) {
 	last := len(c.time)
 	next := slices.Clone(c.drift[last])
@@ -29,7 +29,7 @@ func (c *cumulativeHazard) add(time, hazard float64, drift []float64) {
 	c.time, c.hazard, c.drift = append(c.time, time), append(c.hazard, c.hazard[last]+hazard), append(c.drift, next)
 }
 
-// pass takes from a score what a patient with these columns was expected to add in (from, to], times his risk.
+// pass subtracts from a score the compensator over (from, to] of a patient with the columns x and the given relative risk.
 func (c *cumulativeHazard) pass(score []float64, risk float64, x []float64, from, to float64) {
 	first, last := c.upTo(from), c.upTo(to)
 	hazard := c.hazard[last] - c.hazard[first]
@@ -46,8 +46,8 @@ func (c *cumulativeHazard) upTo(time float64) int {
 	return at
 }
 
-// scoreResiduals returns the patients' scores: by how much each moves the derivative of the partial likelihood, by his event and
-// while he is at risk (Lin, Wei 1989, Journal of the American Statistical Association 84, 1074).
+// scoreResiduals returns each patient's contribution to the score of the partial likelihood, through the event and through the time
+// at risk (Lin, Wei 1989, Journal of the American Statistical Association 84, 1074).
 func (c cohort) scoreResiduals(weights []float64) [][]float64 {
 	k, relative := len(weights), c.scores(weights)
 	days := c.hazards(relative)
@@ -75,7 +75,7 @@ func (c cohort) scoreResiduals(weights []float64) [][]float64 {
 				next++
 			}
 			d := days[next]
-			for j := range score { // of those who die together some are dead already
+			for j := range score { // with Efron's correction for ties
 				score[j] += x[j] - d.mean[j] + risk*(x[j]*d.less-d.lessDrift[j])
 			}
 		}
@@ -96,7 +96,7 @@ type eventTime struct {
 	lessDrift []float64
 }
 
-// hazards returns those days, the last one first.
+// hazards returns the event times, the latest first.
 func (c cohort) hazards(scores []float64) (days []eventTime) {
 	k := len(c.x[0])
 	mean, deaths := make([]float64, k), 0.

@@ -13,8 +13,8 @@ import (
 	"consilium/model/table"
 )
 
-// cohort is a set of patients who are compared with each other: those of one hospital, and there of one further stratum. The
-// patient who was seen last comes first.
+// cohort is one stratum of the partial likelihood: the patients of one hospital and of one level of any further strata, ordered by
+// descending exit time.
 type cohort struct {
 	from    []float64 // from when on they are observed; nil: from the beginning
 	time    []float64
@@ -28,16 +28,17 @@ type cohort struct {
 	censoring func(time float64) float64
 }
 
-// death is one of the patients who have the event at some time, beside those at risk then.
+// death is one event with its risk set.
 type death struct {
 	time   float64
-	weight float64         // for how many he counts: the mean of those who die then
+	weight float64         // the mean weight of the tied events
 	atRisk fit.Derivatives // sums of risk, risk·x and risk·x·xᵀ, the risk being exp(score)
-	dying  fit.Derivatives // the same of those who die then
-	share  float64         // of them that counts as dead already (Efron 1977, Journal of the American Statistical Association 72, 557)
+	dying  fit.Derivatives // the same sums over the tied events
+	// of the tied events that has left the risk set (Efron 1977, Journal of the American Statistical Association 72, 557)
+	share float64
 }
 
-// deaths goes through those of a cohort, the last one first, so those at risk are the patients that it has passed.
+// deaths yields the events of a cohort, the latest first, so that the risk set grows as it goes.
 func (c cohort) deaths(scores []float64) iter.Seq[death] {
 	return func(yield func(death) bool) {
 		k := len(c.x[0])
@@ -110,10 +111,10 @@ func (c cohort) scores(weights []float64) []float64 {
 	return scores
 }
 
-// risk returns that of all who could have died.
+// risk returns the total relative risk of the risk set.
 func (d death) risk() float64 { return d.atRisk.Loss - d.share*d.dying.Loss }
 
-// mean returns that of the columns among them, weighted by risk.
+// mean returns the risk-weighted mean of the columns in the risk set.
 func (d death) mean(mean []float64) []float64 {
 	for j := range mean {
 		mean[j] = (d.atRisk.Gradient[j] - d.share*d.dying.Gradient[j]) / d.risk()
@@ -121,7 +122,7 @@ func (d death) mean(mean []float64) []float64 {
 	return mean
 }
 
-// variance adds that of the columns around that mean, so many times, to the second derivatives.
+// variance adds a multiple of the risk-weighted covariance of the columns to a Hessian.
 func (d death) variance(times float64, mean []float64, to fit.Derivatives) {
 	scale := times / d.risk()
 	for i := range to.Hessian {

@@ -13,6 +13,10 @@ import (
 	"consilium/model/cholesky"
 )
 
+// Hazards are proportional if no hazard ratio changes with time: if no interaction of a column with a function g of time is
+// needed. This is the score test of these interactions, in the model without them (Grambsch, Therneau 1994, Biometrika 81, 515;
+// R's cox.zph).
+
 // transforms returns the functions g that R has: one minus the survival of all, the time itself, and its logarithm. The first
 // takes a range of times that can be counted through.
 func (p Model) transforms() []string {
@@ -97,8 +101,7 @@ func (p Model) zphTests(information, sums []float64) (tests []result.ZPH) {
 	return tests
 }
 
-// scoreTest returns that of the interactions of some columns, beside all columns of the model, at whose optimum their own score
-// is 0.
+// scoreTest tests the interactions of some columns with time. The score of the model's own columns is 0 at the optimum.
 func scoreTest(k int, columns []int, information, score, beside, own []float64) *result.Test {
 	order := k + len(columns)
 	at := func(triangle []float64, i, j int) float64 {

@@ -11,7 +11,7 @@ import (
 	"consilium/model/table"
 )
 
-// balanced is a Table 1 that also says how similar the groups are with weights.
+// balanced is a Table 1 that also gives the covariate balance before and after weighting.
 type balanced struct {
 	Table1
 	spec  *engine.Spec

@@ -206,5 +206,5 @@ func woolf(n []float64) []result.Number {
 	return []result.Number{result.Number(ratio), result.Number(ratio / factor), result.Number(ratio * factor)}
 }
 
-// Rounded returns a count for readers.
+// Rounded returns a noisy count as a whole number that is not negative.
 func Rounded(x float64) result.Count { return result.Count(math.Round(max(0, x))) }

@@ -25,7 +25,7 @@ func newHypergeometric(n []float64) hypergeometric {
 
 func logFactorial(x float64) float64 { l, _ := math.Lgamma(x + 1); return l }
 
-// probabilities returns those for an odds ratio, which is given by its logarithm.
+// probabilities returns the distribution for a given log odds ratio.
 func (c hypergeometric) probabilities(logRatio float64) []float64 {
 	p, largest, sum := make([]float64, len(c.logs)), math.Inf(-1), 0.0
 	if math.IsInf(logRatio, -1) {

@@ -13,8 +13,8 @@ import (
 	"consilium/model/table"
 )
 
-// QuantileSearch are found by counting. A number's range is split into 16 intervals, and then the one that holds the patient in
-// question is split again.
+// QuantileSearch finds order statistics from histograms: a variable's range is split into 16 bins, and the bin that holds the order
+// statistic is split again.
 type QuantileSearch struct {
 	Searches []OrderStatistic
 	// ValuesOf returns, for a hospital's table, the values that each search ranks.
@@ -22,7 +22,7 @@ type QuantileSearch struct {
 	Exact    bool
 }
 
-// OrderStatistic is the patient at some place when all are ordered by a variable.
+// OrderStatistic identifies the k-th smallest value of a variable in a group.
 type OrderStatistic struct {
 	Variable *table.Variable
 	Group    int
@@ -31,20 +31,20 @@ type OrderStatistic struct {
 
 const (
 	Splits = 16
-	// MinHeld is how many patients an interval holds before its place is shown, unless quartiles are exact.
+	// MinHeld is the least number of patients in an interval that a search narrows down to, unless quantiles are exact.
 	MinHeld = 10
 )
 
-// places7 returns quartile places of R's type 7: a place between two patients, and the share of the difference there.
+// places7 returns the two order statistics between which a quartile of R's type 7 lies, and the weight of the upper one.
 func places7(n float64, quarter int) (lower, upper, share float64) {
 	at := float64((n-1)*float64(quarter)) / 4
 	lower = math.Floor(at)
 	return lower, math.Ceil(at), at - lower
 }
 
-// swapped returns a table in which neighbours have exchanged values, in lots of MinRows patients or more (data swapping:
-// Dalenius, Reiss 1982, Journal of Statistical Planning and Inference 6, 73). Otherwise a patient who is alone in a part of the
-// range would show his group. Quartiles of all patients stay the same, and those of groups nearly.
+// swapped returns a table in which values are permuted within runs of at least MinRows neighbours (data swapping: Dalenius, Reiss
+// 1982, Journal of Statistical Planning and Inference 6, 73). Otherwise the histograms would reveal the group of a patient who is
+// alone in a bin. The overall quartiles do not change, and the quartiles of groups hardly do.
 func swapped(rows *table.Table, name string) *table.Table {
 	values, order := slices.Clone(rows.Columns[name]), []int(nil)
 	for i, x := range values {
@@ -73,7 +73,7 @@ func swapped(rows *table.Table, name string) *table.Table {
 	return &same
 }
 
-// shuffleKey returns a number of a patient that is independent of his place among others.
+// shuffleKey returns a pseudorandom key of a patient that does not depend on the other rows.
 func shuffleKey(rows *table.Table, row int) uint64 {
 	if rows.Patients != nil {
 		row = int(rows.Patients[row])
@@ -81,11 +81,11 @@ func shuffleKey(rows *table.Table, row int) uint64 {
 	return model.SplitMix64(0, uint64(row))
 }
 
-// Finest is into how many places a range is split where values have no step: 16¹³.
+// Finest is the number of positions in the range of a continuous variable: 16¹³.
 const Finest = 1 << 52
 
-// positions returns how many places a number's range has. Exact quartiles have one for each value. Others have finest equal
-// intervals, and end long before they reach single ones.
+// positions returns the number of positions in a variable's range: one for each possible value if quantiles are exact, and else
+// Finest, which a search never gets down to.
 func (q QuantileSearch) positions(v *table.Variable) float64 {
 	if q.Exact && v.Step > 0 {
 		return math.Round((v.Range[1]-v.Range[0])/v.Step) + 1
@@ -131,14 +131,15 @@ func (q QuantileSearch) narrow(v *table.Variable, width float64) bool {
 	return !q.Exact && v.Step > 0 && float64(width/Finest)*(v.Range[1]-v.Range[0]) < v.Step
 }
 
-// Interval is where a search is. One that has ended before single places has its width as a negative number.
+// Interval is the state of one search. A negative width marks a search that has ended before reaching a single position.
 type Interval struct {
 	First  float64
-	Width  float64 // its first position, and how many it has
+	Width  float64 // number of positions from First on
 	before float64
-	Held   float64 // patients who stand before it, and in it
+	Held   float64 // patients in the interval, where Before counts the patients below it
 }
 
+// IntervalOf returns the current interval of a search.
 func IntervalOf(state engine.State, search int) Interval {
 	at := state[keyIntervals][4*search:]
 	return Interval{at[0], at[1], at[2], at[3]}
@@ -190,8 +191,8 @@ func (q QuantileSearch) histograms(state engine.State, rows *table.Table) (part 
 	return part
 }
 
-// refine goes on in the part that holds the patient. It enters no part that holds too few: the search ends with as few parts
-// around it as hold enough.
+// refine narrows each search to the bin that holds its order statistic. If that bin has too few patients, the search ends with the
+// shortest run of bins around it that has enough.
 func (q QuantileSearch) refine(state engine.State, sum []float64) (engine.State, error) {
 	var intervals []float64
 	for i, r := range q.Searches {
@@ -253,7 +254,7 @@ func around(held []float64, at int) (from, to int) {
 	return 0, len(held)
 }
 
-// values returns those of a number and group, found by the searches from this one on.
+// values returns the three quartiles of n patients, from the six searches that begin at from.
 func (q QuantileSearch) values(state engine.State, from int, n float64) (quartile [3]result.Number) {
 	for i := range quartile {
 		if n == 0 {

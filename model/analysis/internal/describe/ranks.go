@@ -11,16 +11,14 @@ import (
 	"consilium/model/table"
 )
 
-// rankTest compare groups by the places of their patients when all are ordered by a number (Kruskal, Wallis 1952, Journal of the
-// American Statistical Association 47, 583). For two groups it is Wilcoxon's test without continuity correction. First all
-// patients are counted by value, the groups taken together. From that each hospital knows its patients' ranks, and a sum of
-// ranks opens for each group.
+// rankTest is the Kruskal–Wallis test (1952, Journal of the American Statistical Association 47, 583), which for two groups is
+// Wilcoxon's without continuity correction. A histogram over all groups gives each hospital the ranks of its patients, and then the
+// rank sum of each group is revealed.
 //
-// In studies a place where patients are counted has room for about ten. There a rank follows from how far up a value is in its
-// place, as if the others lay evenly in it.
+// In a study a bin holds about ten patients, and ranks within a bin are interpolated linearly.
 type rankTest struct {
 	Table1
-	numbers []int // places of the variables that are compared
+	numbers []int // indices of the numeric variables
 }
 
 const (
@@ -28,13 +26,13 @@ const (
 	maxExactValues = 500_000 // that are counted one by one, of all numbers together
 )
 
-// rankBins is where the values of a number are. Places follow the normal distribution, or the shifted log-normal one, that has
-// the quartiles of all patients. So each has room for as many, and outliers share a place with others.
+// rankBins divides the range of a variable into bins of equal probability under the normal or shifted log-normal distribution that
+// has the overall quartiles. Outliers therefore share a bin with other patients.
 type rankBins struct {
 	variable *table.Variable
 	quartile [3]float64
 	places   int
-	single   bool // each value has a place of its own
+	single   bool // each value has a bin of its own
 }
 
 func (r rankTest) bins(state engine.State, number int) rankBins {
@@ -63,7 +61,7 @@ func (r rankTest) bins(state engine.State, number int) rankBins {
 	return s
 }
 
-// share returns that of the distribution which is below a value.
+// share returns the distribution function at x.
 func (s rankBins) share(x float64) float64 {
 	const third = 0.6744897501960817 // of the normal distribution, the third quartile
 	lower, upper := s.quartile[1]-s.quartile[0], s.quartile[2]-s.quartile[1]
@@ -74,8 +72,7 @@ func (s rankBins) share(x float64) float64 {
 	return math.Erfc(-z*third/math.Sqrt2) / 2
 }
 
-// of returns the place of a value, and how far up it is there. That is the middle in the outermost places, whose ends are not
-// known.
+// of returns the bin of a value and its relative position there, which is ½ in the two unbounded bins.
 func (s rankBins) of(x float64) (place int, up float64) {
 	half, all := s.variable.Step/2, float64(s.places)
 	if s.single {

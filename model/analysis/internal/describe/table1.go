@@ -157,7 +157,7 @@ func (b Table1) disclosable(state engine.State) Table1 {
 	return b
 }
 
-// mergeLevels puts levels together until each lot has enough patients in each group.
+// mergeLevels merges neighbouring levels until each row of the table has enough patients in each group.
 func (b Table1) mergeLevels(state engine.State, v, by *table.Variable) [][]int {
 	if !b.groupsCounted(state) { // in demonstrations, and in studies that release 0.1.0 began
 		return disclosure.Lots(len(v.Levels), func(int) []disclosure.Size { return nil })
@@ -181,6 +181,7 @@ func (b Table1) mergeLevels(state engine.State, v, by *table.Variable) [][]int {
 	})
 }
 
+// Groups returns the number of columns besides the overall one.
 func (b Table1) Groups() int {
 	if b.By == nil {
 		return 1
@@ -188,7 +189,7 @@ func (b Table1) Groups() int {
 	return len(b.By.Levels)
 }
 
-// patients returns the values of a variable in a group, without the missing ones. Behind the last group come all patients.
+// patients returns the observed values of a variable in a group. The index after the last group stands for all patients.
 func (b Table1) patients(rows *table.Table, v *table.Variable, group int) (values []float64) {
 	for i, x := range rows.Columns[v.Name] {
 		if x == x && (b.By == nil || group == b.Groups() || rows.Columns[b.By.Name][i] == float64(group)) {
@@ -198,8 +199,8 @@ func (b Table1) patients(rows *table.Table, v *table.Variable, group int) (value
 	return values
 }
 
-// SumsPerCell returns how many sums a variable and a group have at first. A category has the patients at each level, and a number
-// those who have it, and its moments.
+// SumsPerCell returns the length of a variable's first sums in one group: a count for each level, or the count and the two moments
+// of a numeric variable.
 func SumsPerCell(v *table.Variable) int {
 	if v.Levels == nil {
 		return 3
@@ -208,7 +209,7 @@ func SumsPerCell(v *table.Variable) int {
 }
 
 func (b Table1) first(rows *table.Table, v *table.Variable, group int) []float64 {
-	if b.overall[v.Name] { // all patients stand in the first group's place
+	if b.overall[v.Name] { // all patients are stored under the first group
 		if group > 0 {
 			return make([]float64, SumsPerCell(v))
 		}
@@ -305,7 +306,7 @@ func (b Table1) squaredDeviations(state engine.State, rows *table.Table) []float
 	return part
 }
 
-// sums returns those of a variable and group.
+// sums returns the first sums of a variable in a group.
 func (b Table1) sums(state engine.State, variable, group int) []float64 {
 	at := b.Groups()
 	for _, v := range b.Variables[:variable] {
@@ -315,7 +316,7 @@ func (b Table1) sums(state engine.State, variable, group int) []float64 {
 	return state[keySums][at+group*w : at+(group+1)*w]
 }
 
-// scale returns that of a number in a group. Its center is the mean.
+// scale returns the mean and the rough spread of a numeric variable in a group.
 func (b Table1) scale(state engine.State, variable, group int) design.Scale {
 	s, v := b.sums(state, variable, group), b.Variables[variable]
 	return design.Scales([]design.Span{design.SpanOf(v.Range[0], v.Range[1])}, s[1:], s[0])[0]
@@ -465,7 +466,7 @@ func (b Table1) addNumeric(a *result.Answer, state engine.State, variable, searc
 	a.Tests = append(a.Tests, c)
 }
 
-// samples returns those of the groups, in the variable's unit.
+// samples returns the size, mean and variance of each group.
 func (b Table1) samples(state engine.State, variable int) (samples []SampleMoments) {
 	for g := range b.Groups() {
 		n, scale := b.sums(state, variable, g)[0], b.scale(state, variable, g)
@@ -497,8 +498,8 @@ func pooledMoments(samples []SampleMoments) (all SampleMoments) {
 	return all
 }
 
-// anova returns the probabilities of means that differ as much: for equal variances, and for unequal ones (Welch 1951,
-// Biometrika 38, 330; R's oneway.test). Groups with one patient cannot be compared.
+// anova returns the p values of the one-way analysis of variance, with equal and with unequal variances (Welch 1951, Biometrika 38,
+// 330; R's oneway.test). Both are undefined if a group has fewer than two patients.
 func anova(samples []SampleMoments) (equal, welch result.Number) {
 	var between, within, weights, mean float64
 	all, k := pooledMoments(samples), float64(len(samples))
@@ -588,7 +589,7 @@ func StandardisedDifference(a, b []float64, v *table.Variable) result.Number {
 	return result.Number(math.Sqrt(cholesky.Dot(u, u)))
 }
 
-// Quartiles searches for those of all numbers, in each group and in all patients, by two patients each.
+// Quartiles returns the searches for all numeric variables, in each group and overall: two order statistics for each quartile.
 func (b Table1) Quartiles(state engine.State) QuantileSearch {
 	q := QuantileSearch{
 		Exact: b.exact,
@@ -630,7 +631,7 @@ func (b Table1) Quartiles(state engine.State) QuantileSearch {
 	return q
 }
 
-// ranks returns those of a table with several groups.
+// ranks returns the rank tests of the numeric variables. There are none without groups.
 func (b Table1) ranks() rankTest {
 	r := rankTest{Table1: b}
 	for i, v := range b.Variables {

@@ -7,12 +7,11 @@ import (
 	"consilium/model/analysis/internal/num"
 )
 
-// SplineBasis is a natural cubic spline: cubic between its knots, and straight beyond its ends. It is a sum of columns, which are
-// those of ns in R: B-splines whose second derivatives vanish at both ends (de Boor 1978, A Practical Guide to Splines; Hastie
-// 1992, in Chambers, Hastie, Statistical Models in S, chapter 7).
+// SplineBasis is the basis of R's ns: cubic B-splines constrained to be linear beyond the boundary knots (de Boor 1978, A Practical
+// Guide to Splines; Hastie 1992, in Chambers, Hastie, Statistical Models in S, chapter 7).
 type SplineBasis struct {
 	places  []float64      // one end, the knots, the other end
-	Columns [][]Polynomial // of each column, one polynomial in each interval between places
+	Columns [][]Polynomial // for each basis function, its polynomial in each interval between knots
 }
 
 // Polynomial is a + bx + cx² + dx³ for x counted from where its interval begins.
@@ -24,7 +23,7 @@ func (p Polynomial) slope(x float64) float64 { return p[1] + x*(2*p[2]+x*3*p[3])
 
 func (p Polynomial) curvature(x float64) float64 { return 2*p[2] + 6*x*p[3] }
 
-// NewSplineBasis takes places in rising order.
+// NewSplineBasis takes the knots in ascending order, the boundary knots included.
 func NewSplineBasis(places ...float64) SplineBasis {
 	s, last := SplineBasis{places: places}, len(places)-2 // the last interval
 	low, high := places[0], places[len(places)-1]
@@ -91,8 +90,8 @@ func bSpline(knots []float64, i, order, derivative int, x float64) float64 {
 	return sum
 }
 
-// reflections makes Householder's reflections of two columns, which separate the splines without bends at the ends from the
-// others. Signs and scales are those of R's qr, and so are the coefficients.
+// reflections computes the Householder reflections of the two boundary constraints, whose null space are the natural splines. Signs
+// and scales follow R's qr, so that the coefficients equal R's.
 func reflections(first, second []float64) {
 	for from, column := range [][]float64{first, second} {
 		length := 0.0
@@ -112,7 +111,7 @@ func reflections(first, second []float64) {
 	}
 }
 
-// mirror reflects values at a column from its place on.
+// mirror applies a Householder reflection to the values from an index on.
 func mirror(column []float64, from int, values []float64) {
 	along := 0.0
 	for i, x := range column[from:] {
@@ -124,7 +123,7 @@ func mirror(column []float64, from int, values []float64) {
 	}
 }
 
-// Value returns that of a column.
+// Value evaluates one basis function.
 func (s SplineBasis) Value(column int, x float64) float64 {
 	pieces, last := s.Columns[column], len(s.places)-2
 	switch end := s.places[last+1]; {

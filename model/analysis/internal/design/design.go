@@ -53,7 +53,7 @@ type Column struct {
 	levels  []int // -1 for a number
 }
 
-// Functions are those that a factor can apply.
+// Functions are the transformations that a factor can apply.
 var Functions = map[string]func(float64) float64{"log": math.Log, "sqrt": math.Sqrt}
 
 // Read reads the right side.
@@ -222,7 +222,7 @@ func (d *Design) expand(c rcall.Call, e formula.Expr) ([][]int, error) {
 	return distinct(found), nil
 }
 
-// alone returns the term of a variable, or those of a spline's columns.
+// alone returns the term of one variable, or a term for each basis function of a spline.
 func (d *Design) alone(c rcall.Call, e formula.Expr) (terms [][]int, err error) {
 	factors := make([]Factor, 1)
 	if rcall.IsSpline(e) {
@@ -273,7 +273,7 @@ func contains(terms [][]int, t []int) bool {
 	return slices.ContainsFunc(terms, func(other []int) bool { return slices.Equal(other, t) })
 }
 
-// add returns the place of a factor.
+// add returns the index of a factor, which it adds if it is new.
 func (d *Design) add(f Factor) int {
 	at := slices.IndexFunc(d.Factors, func(g Factor) bool { return g.Name == f.Name })
 	if at < 0 {
@@ -353,6 +353,7 @@ func (d *Design) code(term []int, terms [][]int) {
 // IsLevel reports whether a column is 0 or 1.
 func (c Column) IsLevel() bool { return !slices.Contains(c.levels, -1) }
 
+// Times returns the column multiplied by a factor at a level, which is −1 for a number.
 func (c Column) Times(d *Design, f, level int) Column {
 	name := d.Factors[f].Name
 	if level >= 0 {
@@ -377,7 +378,7 @@ func (d *Design) TermsOf(columns int) []string {
 	return terms
 }
 
-// Names returns those of the columns.
+// Names returns the names of the columns.
 func (d *Design) Names() (names []string) {
 	for _, c := range d.Columns {
 		names = append(names, c.Name)
@@ -477,6 +478,7 @@ func (d *Design) Offsets(t *table.Table) []float64 {
 	return offsets
 }
 
+// MiddleOffset returns the middle of the offset's range, which [Design.Offsets] subtracts.
 func (d *Design) MiddleOffset() float64 {
 	if d.Offset == nil {
 		return 0

@@ -7,8 +7,8 @@ import (
 	"consilium/model/table"
 )
 
-// InteractionGroups are the groups that interactions tell apart: each combination of levels, the first ones included,
-// and within it each number of the term. The intervals of splines follow.
+// InteractionGroups returns the groups of patients that interactions distinguish: each combination of levels, reference levels
+// included, and within it each numeric variable of the term. The intervals of splines follow.
 func (d *Design) InteractionGroups() (groups []engine.Group) {
 	for _, term := range d.Terms {
 		var categories, numbers []*table.Variable

@@ -41,6 +41,7 @@ func (d *Design) FittedModel(scale fitted.Scale, outcome *table.Variable, terms 
 	return m
 }
 
+// OutcomeOf describes an outcome for a model file.
 func OutcomeOf(v *table.Variable) fitted.Outcome {
 	o := fitted.Outcome{Variable: v.Name, Unit: v.Unit}
 	if len(v.Levels) == 2 {
@@ -61,7 +62,7 @@ func (d *Design) FittedColumns() (columns []fitted.Column) {
 	return columns
 }
 
-// FactorsOf returns those of the last columns, as JSON. The columns before them have none.
+// FactorsOf returns the factors of count coefficients as JSON. The design's columns are the last of them, and the others get "".
 func (d *Design) FactorsOf(count int) []string {
 	all := make([]string, count)
 	for i, c := range d.FittedColumns() {
@@ -70,11 +71,13 @@ func (d *Design) FactorsOf(count int) []string {
 	return all
 }
 
+// FactorsText returns factors as JSON.
 func FactorsText(factors ...fitted.Factor) string {
 	text, _ := json.Marshal(factors) // of texts alone
 	return string(text)
 }
 
+// FittedFactor describes the factor at a level for a model file.
 func (f Factor) FittedFactor(level int) fitted.Factor {
 	found := fitted.Factor{Variable: f.Variable.Name, Function: f.Applied}
 	if level >= 0 {
@@ -83,7 +86,7 @@ func (f Factor) FittedFactor(level int) fitted.Factor {
 	return found
 }
 
-// ScaleOf says what a score means, by what exp(coefficient) is.
+// ScaleOf gives the scale of a model's predictions by the kind of ratio that its coefficients are.
 var ScaleOf = map[string]fitted.Scale{
 	"odds": fitted.Probability, "rate": fitted.Count, "risk": fitted.Count, "": fitted.Value, "hazard": fitted.Hazard,
 }

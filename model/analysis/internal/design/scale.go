@@ -8,14 +8,16 @@ import (
 // Span is the range that the dictionary allows: middle ± half.
 type Span struct{ Middle, Half float64 }
 
+// SpanOf returns the span from low to high. An empty range gets the half-width 1.
 func SpanOf(low, high float64) Span {
 	return Span{(low + high) / 2, cmp.Or((high-low)/2, 1)}
 }
 
-// Scale is where values really are: around center, spread apart. A search works with these, because the dictionary's range can
-// be a million times as wide.
+// Scale is the observed centre and spread of a column. Fits standardise by it, because the range in the dictionary can be a million
+// times as wide.
 type Scale struct{ Center, Spread float64 }
 
+// Standardise centres and scales a value.
 func (s Scale) Standardise(x float64) float64 { return (x - s.Center) / s.Spread }
 
 // Moments returns the sums from which scales follow. For each column these are the values, and their distances from their mean
@@ -50,6 +52,7 @@ func Scales(spans []Span, sums []float64, n float64) []Scale {
 // Position returns where a value is in its range, from −1 to 1.
 func (s Span) Position(x float64) float64 { return min(1, max(-1, (x-s.Middle)/s.Half)) }
 
+// AsColumn returns values as a matrix of one column.
 func AsColumn(values []float64) [][]float64 {
 	rows := make([][]float64, len(values))
 	for i := range values {

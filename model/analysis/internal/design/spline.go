@@ -11,9 +11,9 @@ import (
 	"consilium/model/formula"
 )
 
-// SplineTerm is ns(age, 3) or ns(age, knots = c(58, 70), Boundary.knots = c(40, 85)), as in R. Where places are not given, knots
-// divide the patients into equal parts, and a twentieth of the patients lie beyond either end. R puts the ends at the youngest
-// and the oldest patient.
+// SplineTerm is ns(age, 3) or ns(age, knots = c(58, 70), Boundary.knots = c(40, 85)). As in R, knots that are not given lie at
+// equally spaced quantiles. The boundary knots are the 5th and 95th percentiles, since R's minimum and maximum are single patients'
+// values.
 type SplineTerm struct {
 	formula.Expr
 	Inner Factor // the variable, or a function of it
@@ -79,7 +79,7 @@ func ReadSpline(c rcall.Call, e formula.Expr) (n SplineTerm, err error) {
 	return n, nil
 }
 
-// Name returns that of the term.
+// Name returns the name of the term, such as ns(age).
 func (n SplineTerm) Name() string { return "ns(" + n.Inner.Name + ")" }
 
 // Places returns the ends with the knots between them. Until they are found they stand evenly in the range.
@@ -96,7 +96,7 @@ func (n SplineTerm) Places() []float64 {
 	return slices.Concat(ends[:1], knots, ends[1:])
 }
 
-// intervals returns those of the spline's inner knots. There are none until the knots are known.
+// intervals returns the intervals that the inner knots make. There are none until the knots are known.
 func (n SplineTerm) intervals() (list []*engine.KnotInterval) {
 	if len(n.Knots) == 0 {
 		return nil

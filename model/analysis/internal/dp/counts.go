@@ -15,7 +15,7 @@ import (
 	"consilium/model/table"
 )
 
-// Counts with noise. A patient is in one cell, so one sum opens all of them with little noise.
+// A patient is in one cell of a table, so a single sum with sensitivity 1 gives all its counts.
 
 // addOneHot passes on a vector with a single 1.
 func addOneHot(add func([]float64), vector []float64, at int) {
@@ -89,7 +89,7 @@ func positiveOnly(cells []float64) []float64 {
 	return all
 }
 
-// oddsWithNoise returns the odds ratio of four cells with its 95 % interval. It is undefined where noise could empty a cell.
+// oddsWithNoise returns the odds ratio of four cells with its 95 % confidence interval. It is undefined where noise could empty a cell.
 func oddsWithNoise(cells []float64, sd float64) []result.Number {
 	variance := 0.0
 	for _, x := range cells {
@@ -165,7 +165,7 @@ func (s noisySurvival) Result(state engine.State) result.Answer {
 	return a
 }
 
-// noisyCurve returns that of a group, from pairs of censored patients and events.
+// noisyCurve returns the curve of one group, from the censorings and the events of each interval.
 func (s noisySurvival) noisyCurve(strata string, cells []float64, sd float64) (curve []result.Point) {
 	logs := func(cells []float64) []float64 { // of the share that has survived each interval
 		all, log, risk := make([]float64, noisySteps), 0.0, num.Sum(cells)
@@ -210,7 +210,7 @@ type noisyBaseline struct {
 	singleSum
 }
 
-// places returns where each variable's numbers of the first group begin. Those of the next group follow.
+// places returns the offset of each variable's sums for the first group, which the other groups follow, and the total length.
 func (b noisyBaseline) places() (places []int, length int) {
 	length = b.Groups()
 	for _, v := range b.Variables {

@@ -38,7 +38,7 @@ const (
 	histogramShare = 0.05
 )
 
-// Reasons for a refusal, as they are stored under "refused". The first two are also those of release 0.2.0.
+// Reasons for a refusal, as they are stored under keyRefused. Release 0.2.0 stored the first two as well.
 const (
 	tooFewPatients = iota + 1
 	hessianHidden

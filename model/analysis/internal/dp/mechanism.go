@@ -15,7 +15,7 @@ import (
 type Mechanism interface {
 	// Sum returns the next one, or nil when the answer needs no more.
 	Sum(state engine.State) *BoundedSum
-	// Learn returns what is known after a sum, in which each value has an error with the standard deviation sd.
+	// Learn returns the state after a sum whose values have noise with the standard deviation sd.
 	Learn(state engine.State, values []float64, sd float64) engine.State
 	// Result returns the answer, or why there is none.
 	Result(state engine.State) result.Answer

@@ -14,8 +14,8 @@ import (
 	"consilium/model/table"
 )
 
-// Group is patients whom a question tells apart from all others: those at a level of a category, at several
-// levels together where variables interact or cross, or those in whom a number is not the usual one.
+// Group is a set of patients that a question's sums distinguish from all others: the patients at one level of a category, at a
+// combination of levels, or with an unusual value of a numeric variable.
 type Group struct {
 	Levels   []Level
 	Number   *table.Variable // nil: all at these levels count
@@ -23,12 +23,13 @@ type Group struct {
 	Interval *KnotInterval   // if not nil, only patients whose number is in this interval of a spline
 }
 
+// Level is one level of a category.
 type Level struct {
 	Variable *table.Variable
 	Index    int
 }
 
-// GroupsOf are those that sums over a variable tell apart.
+// GroupsOf returns the groups that sums over one variable distinguish.
 func GroupsOf(v *table.Variable) (groups []Group) {
 	if v.Levels == nil {
 		return []Group{{Number: v}}
@@ -39,7 +40,7 @@ func GroupsOf(v *table.Variable) (groups []Group) {
 	return groups
 }
 
-// CrossedGroups are each combination of levels.
+// CrossedGroups returns a group for each combination of levels.
 func CrossedGroups(variables ...*table.Variable) (groups []Group) {
 	groups = []Group{{}}
 	for _, v := range variables {
@@ -144,9 +145,8 @@ func (g Group) countRows(usable *table.Table) int {
 	return unusual(g.Number, known)
 }
 
-// IsDerived tells whether a group is anything but a plain level of the dictionary: made by a value or of several variables
-// together, or those in whom a number differs. That can describe one person: so it must not show whether anybody is in it, and
-// nobody is too few.
+// IsDerived reports whether a group is anything but a plain level of the dictionary. Such a group can describe one person, so even
+// its emptiness must not be revealed: an empty derived group is too small.
 func (g Group) IsDerived() bool {
 	return !g.Clusters && (len(g.Levels) != 1 || g.Number != nil || g.Levels[0].Variable.Value != nil)
 }
@@ -179,7 +179,7 @@ func reportedSize(state State, i int) disclosure.Size {
 	return disclosure.SizeAt(state[KeyGroups], i)
 }
 
-// Size is that of group i. Where it is derived and at few hospitals, all that have anybody were asked for: see doubtful.
+// Size returns the size of group i, corrected by the second sum if the group is doubtful or scattered.
 func (spec *Spec) Size(state State, i int) disclosure.Size {
 	s := reportedSize(state, i)
 	if at := slices.Index(spec.Doubtful(state), i); at >= 0 && state[KeyAny] != nil {
@@ -197,8 +197,8 @@ func (spec *Spec) Size(state State, i int) disclosure.Size {
 	return s
 }
 
-// Doubtful are the groups that enough patients are in, and too few hospitals are known to have: those with one or two in a derived one
-// were not told from those with none.
+// Doubtful returns the derived groups that have enough patients, at too few known hospitals. The first sum does not distinguish a
+// hospital with one or two patients of a derived group from a hospital with none.
 func (spec *Spec) Doubtful(state State) (groups []int) {
 	for i, g := range spec.Groups {
 		s := reportedSize(state, i)
@@ -209,7 +209,7 @@ func (spec *Spec) Doubtful(state State) (groups []int) {
 	return groups
 }
 
-// TooSmall says why sums would show a group, and what to do; "" if they do not.
+// TooSmall returns the reason why sums would disclose group i, with advice, or "".
 func (spec *Spec) TooSmall(state State, i int) string {
 	g, s := spec.Groups[i], spec.Size(state, i)
 	shows := s.Shows(g.IsDerived())
@@ -237,7 +237,7 @@ func (spec *Spec) TooSmall(state State, i int) string {
 	return text + why + spec.advice(state, i)
 }
 
-// SizeAtLevels is that of the patients at all of some levels.
+// SizeAtLevels returns the size of the group at a combination of levels.
 func (spec *Spec) SizeAtLevels(state State, levels ...Level) disclosure.Size {
 	return spec.Size(state, spec.GroupIndex(levels...))
 }
@@ -247,13 +247,13 @@ func (spec *Spec) GroupIndex(levels ...Level) int {
 	return slices.IndexFunc(spec.Groups, func(g Group) bool { return g.Number == nil && slices.Equal(g.Levels, levels) })
 }
 
-// isEmptyLevel tells whether a plain level of the dictionary is one that nobody has.
+// isEmptyLevel reports whether a plain level of the dictionary has no patients.
 func (spec *Spec) isEmptyLevel(state State, l Level) bool {
 	i := spec.GroupIndex(l)
 	return i >= 0 && l.Variable.Value == nil && spec.Size(state, i).Hospitals() == 0
 }
 
-// advice says which level to join with which.
+// advice suggests how to enlarge group i, if possible by merging a level with its smaller neighbour.
 func (spec *Spec) advice(state State, i int) string {
 	g := spec.Groups[i]
 	if g.Interval != nil {
@@ -316,7 +316,7 @@ func (g Group) String() string {
 	return g.Number.Name + text + " other than its commonest value"
 }
 
-// Conditions are the operators that make a yes or no.
+// Conditions are the operators with a logical value.
 var Conditions = []string{"==", "!=", "<", "<=", ">", ">=", "and", "or", "not"}
 
 // String is the level; of a variable that is a condition, it is that condition.
@@ -335,7 +335,8 @@ func (l Level) String() string {
 	return strings.TrimSuffix(strings.TrimPrefix(v.Value.String(), "("), ")")
 }
 
-// Ungrouped says why a Table 1 tells all patients together: one of its groups is too small. Those that a condition makes end it.
+// Ungrouped returns the reason why a Table 1 has only its overall column, or "": one of its groups is too small. If the groups are
+// derived, the question is refused instead.
 func (spec *Spec) Ungrouped(state State) string {
 	for i, g := range spec.Groups {
 		if spec.By == nil || !spec.GroupsCounted(state) {
@@ -350,7 +351,7 @@ func (spec *Spec) Ungrouped(state State) string {
 	return ""
 }
 
-// GroupsCounted tells whether groups were counted by this rule, and not at all or by that of release 0.1.0, whose studies go on.
+// GroupsCounted reports whether the state holds the sizes of the groups. Exact questions and studies that release 0.1.0 began lack them.
 func (spec *Spec) GroupsCounted(state State) bool {
 	released, _ := SplitIntervals(spec.Groups) // that release 0.2.0 counted
 	return len(state[KeyGroups]) == disclosure.Steps*len(spec.Groups) || len(state[KeyGroups]) == disclosure.Steps*len(released)
@@ -376,6 +377,7 @@ func (g Group) Members(rows *table.Table) []byte {
 	return all.Sum(nil)
 }
 
+// IsEverybody reports whether the group is all patients.
 func (g Group) IsEverybody() bool { return g.Levels == nil && g.Number == nil }
 
 // IsOf reports whether the group belongs to a variable.

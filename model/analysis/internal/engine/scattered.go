@@ -2,18 +2,18 @@ package engine
 
 import "consilium/model/disclosure"
 
-// Scattered is a group that a study has made, in which one or two patients at each of many hospitals could be enough. Only
-// whether they are enough opens, with their number if they are: see [disclosure.Empty].
+// Scattered is a derived group that could be large enough through one or two patients at each of many hospitals. Only whether it is
+// gets revealed, and if so the number of patients: see [disclosure.Empty].
 type Scattered struct {
 	Group  int
-	Places int // for patients at hospitals that told none
-	Order  int // one more than how many places may be empty
+	Places int // slots for patients at the hospitals that reported none
+	Order  int // of the matrix: one more than the slots that may be empty
 }
 
 // maxOrder keeps a matrix in a few thousand numbers.
 const maxOrder = 64
 
-// Scattered returns those groups.
+// Scattered returns the groups that need this check.
 func (spec *Spec) Scattered(state State) (list []Scattered) {
 	for i, g := range spec.Groups {
 		s := reportedSize(state, i)

@@ -1,10 +1,10 @@
 package engine
 
-// SideBySide are analyses of one question that are computed in the same rounds, to be compared. The first is the question itself.
+// SideBySide runs several methods in the same rounds, so that their results can be compared. The first answers the question itself.
 type SideBySide []namedMethod
 
 type namedMethod struct {
-	Name string // before what is known of it; "" is the question itself
+	Name string // prefix of its state; "" for the question itself
 	Method
 }
 

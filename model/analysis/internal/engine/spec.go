@@ -47,10 +47,9 @@ const MaxColumns = 200
 // MinRows is how many usable patients a hospital needs to count as having any.
 const MinRows = 5
 
-// Between two hospitals a sum shows each what the other has, and no group can be counted without one of them. So only
-// regressions are answered, of which each sees the coefficients alone. Each hospital checks its own patients: where a
-// question tells 1 to 9 of them apart, it takes part with none. The other cannot tell that from a hospital without
-// such patients.
+// Between two hospitals, each could subtract its own part from a sum. So only regressions are answered, on secret shares, and each
+// hospital checks its own patients: if a question distinguishes 1 to 9 of them, it takes part with none. The other cannot tell this
+// from a hospital without such patients.
 
 // BetweenTwo is how many hospitals have to have patients there.
 const BetweenTwo = 2
@@ -60,4 +59,5 @@ func MinHospitals(state State) float64 {
 	return cmp.Or(state.Scalar(KeyBetween), disclosure.FewestHospitals)
 }
 
+// Union returns a followed by the names of b that it lacks.
 func Union(a, b []string) []string { return words.Add(slices.Clone(a), b...) }

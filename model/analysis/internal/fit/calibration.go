@@ -7,7 +7,7 @@ import (
 	"consilium/model/table"
 )
 
-// HasRanking tells whether package ranking has had its two sums, "tenths" and then "lots". Release 0.1.0 had one.
+// HasRanking reports whether the two sums of package ranking are known, or the single one of release 0.1.0.
 func HasRanking(state engine.State) bool { return state[KeyLots] != nil || state[keyBins] != nil }
 
 // RankingStep returns the next of the two sums from which the AUC and the calibration follow.
@@ -29,7 +29,7 @@ func RankingStep(s ranking.Scale, state engine.State, predict func(rows *table.T
 	})
 }
 
-// NoLots says that there are too few patients for lots.
+// NoLots, stored under KeyLots, means that no AUC is computed.
 const NoLots = 0
 
 // AddAUCAndCalibration adds the area under the ROC curve, and how probabilities compare with what happened.

@@ -8,7 +8,8 @@ import (
 	"consilium/model/fitted"
 )
 
-// ToCellMeans adds the intercept to each level of that category. df is that of the t distribution, or 0.
+// ToCellMeans reparametrises an answer so that the design's first category has a coefficient for every level, and no intercept
+// remains. df is the degrees of freedom of the t distribution, or 0 for the normal one.
 func ToCellMeans(a *result.Answer, d *design.Design, df float64) {
 	f, b := *d.CellMeans, coefficientSet{a.Terms, a.Covariance, df}
 	first := d.Factors[f].UsedLevels()[0]

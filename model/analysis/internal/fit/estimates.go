@@ -21,21 +21,23 @@ type Estimates struct {
 	Columns  []string // the factors of each, as terms have them
 	Weights  []float64
 	Cholesky *cholesky.Factors
-	// Variances are those of the combinations that terms have, divided by their own weight. If it is nil, they follow from the
-	// factors.
+	// Variances are given by a fit on shares, which reveals no Hessian: for each term, the variance of its combination of weights,
+	// divided by the square of its own entry. If nil, they follow from the Hessian.
 	Variances []float64
-	Variance  float64   // by which the inverse of the second derivatives is multiplied
-	Meat      []float64 // how patients' scores vary, for robust errors: see [Sandwich]; nil: the second derivatives say that
+	Variance  float64   // the dispersion, by which the inverse Hessian is multiplied
+	Meat      []float64 // of the [Sandwich], as an upper triangle; nil for model-based standard errors
 	DF        float64   // of the t distribution; 0 for the normal one
 	Ratio     string
 	Missing   []string // why a name has no estimate
 	Refusal   string   // why there are none at all
 }
 
+// NewEstimates reads the final state of a search whose last weights belong to the design's columns.
 func NewEstimates(own engine.State, names []string, d *design.Design) Estimates {
 	return EstimatesOf(own, names, d.TermsOf(len(names)), d.FactorsOf(len(names)))
 }
 
+// EstimatesOf is [NewEstimates] with the term and the factors of each weight given.
 func EstimatesOf(own engine.State, names, terms, columns []string) Estimates {
 	e := Estimates{
 		Names:    names,
@@ -105,7 +107,7 @@ func (e Estimates) MarkSeparated(own engine.State, d *design.Design, columns []d
 	}
 }
 
-// collinear names the terms of a column that follows from others, and the terms of those.
+// collinear names the terms that are collinear with a dependent column, including its own.
 func (e Estimates) collinear(column int) string {
 	var list []string
 	for i, name := range e.Names {
@@ -182,7 +184,7 @@ func (e Estimates) covarianceFactors(combination []float64) (left, right []float
 	return left, right
 }
 
-// Note says which coefficients are missing.
+// Note lists the coefficients without an estimate, with the reasons.
 func (e Estimates) Note(d *design.Design) string {
 	var lines []string
 	for _, name := range d.References {
@@ -198,7 +200,8 @@ func (e Estimates) Note(d *design.Design) string {
 	return strings.Join(lines, " ")
 }
 
-// Slopes returns the combinations for the weights of scaled columns, which begin at first. unit is that of the outcome.
+// Slopes returns the linear combinations of the weights that give the slopes on the original scales. The columns' weights begin at
+// first, and unit is the scale of the outcome.
 func Slopes(weights, first int, columns []design.Scale, unit float64) (combinations [][]float64) {
 	for j, c := range columns {
 		combination := make([]float64, weights)
@@ -208,8 +211,7 @@ func Slopes(weights, first int, columns []design.Scale, unit float64) (combinati
 	return combinations
 }
 
-// Combinations returns that of an intercept, for columns that are neither scaled nor centred, and those of the slopes behind
-// it.
+// Combinations returns the linear combination that gives the intercept on the original scales, followed by [Slopes].
 func Combinations(weights, first int, columns []design.Scale, unit float64) [][]float64 {
 	raw := make([]float64, weights)
 	raw[first] = unit
@@ -255,6 +257,7 @@ func (e Estimates) Shifted(t result.Term, by float64) result.Term {
 	return moved
 }
 
+// GlanceOf returns the number of observations, the log-likelihood, the AIC and the BIC.
 func GlanceOf(logLik, n, parameters float64) map[string]result.Number {
 	return map[string]result.Number{"nobs": result.Number(n), "logLik": result.Number(logLik),
 		"AIC": result.Number(2*parameters - 2*logLik), "BIC": result.Number(math.Log(n)*parameters - 2*logLik)}

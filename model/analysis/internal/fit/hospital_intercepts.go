@@ -9,10 +9,9 @@ import (
 	"consilium/model/table"
 )
 
-// withinHospital returns the loss when each hospital has an intercept of its own, which never leaves it and is the best one for
-// the shared weights. The second derivatives are then XᵀWX − ccᵀ/ΣW with c = XᵀW1, those of columns around their weighted means
-// (profile likelihood; Barndorff-Nielsen, Cox 1994, Inference and Asymptotics, 3.4). So the coefficients and their errors are
-// those of a model with the hospitals as a category.
+// withinHospital returns the profile likelihood in which each hospital has its own intercept, which never leaves it
+// (Barndorff-Nielsen, Cox 1994, Inference and Asymptotics, 3.4). The Hessian is XᵀWX − ccᵀ/ΣW with c = XᵀW1, so coefficients and
+// standard errors equal those of a model with the hospital as a factor.
 func (s ScaledModel) withinHospital(weights []float64, rows *table.Table) Derivatives {
 	x, outcomes, offsets := s.Matrix(rows, len(weights))
 	return s.profiledIntercept(weights, x, outcomes, offsets, engine.WeightsOf(rows))

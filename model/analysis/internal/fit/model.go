@@ -19,7 +19,7 @@ type Model struct {
 	Linear  bool // the outcome is a number: it is scaled, too, and its variance is estimated
 }
 
-// Spans returns those of the columns. In a linear model the outcome is scaled, too, and comes last.
+// Spans returns the ranges of the columns, followed in a linear model by the range of the outcome.
 func (f Model) Spans() []design.Span {
 	spans := f.Design.Spans()
 	if f.Linear {
@@ -28,13 +28,13 @@ func (f Model) Spans() []design.Span {
 	return spans
 }
 
-// Moments are the sums from which the scales of the spans follow.
+// Moments returns the sums from which the scales follow.
 func (f Model) Moments(rows *table.Table) []float64 {
 	columns := design.Moments(f.Design.Spans(), f.Design.Matrix(rows, len(f.Design.Columns)))
 	return append(columns, design.Moments(f.Spans()[len(f.Design.Columns):], design.AsColumn(rows.Columns[f.Outcome.Name]))...)
 }
 
-// Names are those of the coefficients.
+// Names returns the names of the coefficients.
 func (f Model) Names() (names []string) {
 	if !f.Design.ByHospital {
 		names = append(names, design.Intercept)
@@ -71,7 +71,7 @@ func (s ScaledModel) Matrix(rows *table.Table, count int) (x [][]float64, outcom
 	return x, outcomes, offsets
 }
 
-// Scores returns those of this hospital's patients, and their outcomes.
+// Scores returns the linear predictors and the outcomes of this hospital's patients.
 func (s ScaledModel) Scores(weights []float64, rows *table.Table) (scores, outcomes []float64) {
 	x, outcomes, offsets := s.Matrix(rows, len(s.Columns))
 	scores, slopes := make([]float64, len(x)), weights[len(weights)-len(s.Columns):]
@@ -124,7 +124,7 @@ func (s ScaledModel) Influences(weights []float64, rows *table.Table) iter.Seq2[
 	}
 }
 
-// Derivatives returns those with one intercept, or with one in each hospital.
+// Derivatives returns the loss, gradient and Hessian, with one common intercept or one for each hospital.
 func (s ScaledModel) Derivatives(weights []float64, rows *table.Table) Derivatives {
 	if s.Design.ByHospital {
 		return s.withinHospital(weights, rows)

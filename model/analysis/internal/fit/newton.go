@@ -9,14 +9,14 @@ import (
 	"consilium/model/table"
 )
 
-// Objective is what a search makes least: a sum over all patients that is convex in the weights.
+// Objective is a convex loss that is a sum over all patients, to be minimised by Newton's method.
 type Objective struct {
 	Columns []string // a weight for each
-	// Evaluate is this hospital's part at some weights: its value, its first derivatives, and the second
-	// ones, the upper triangle row by row.
+	// Evaluate returns this hospital's loss, gradient and Hessian at given weights.
 	Evaluate func(weights []float64, rows *table.Table) Derivatives
 }
 
+// Derivatives are a loss with its gradient and its Hessian, which is stored as the upper triangle, row by row.
 type Derivatives struct {
 	Loss     float64
 	Extra    [2]float64 // figures that are of interest at the optimum
@@ -24,15 +24,17 @@ type Derivatives struct {
 	Hessian  []float64
 }
 
+// NewDerivatives returns zeros for k weights.
 func NewDerivatives(k int) Derivatives {
 	return Derivatives{Gradient: make([]float64, k), Hessian: make([]float64, cholesky.TriangleLength(k))}
 }
 
-// Values are all figures in a row, and DerivativesOf reads them again.
+// Values returns all figures as one vector.
 func (d Derivatives) Values() []float64 {
 	return slices.Concat([]float64{d.Loss, d.Extra[0], d.Extra[1]}, d.Gradient, d.Hessian)
 }
 
+// DerivativesOf reads such a vector for k weights, without copying it.
 func DerivativesOf(values []float64, k int) Derivatives {
 	return Derivatives{values[0], [2]float64{values[1], values[2]}, values[3 : 3+k], values[3+k:]}
 }
@@ -40,7 +42,7 @@ func DerivativesOf(values []float64, k int) Derivatives {
 // AddOuter adds times·x·xᵀ to the second derivatives.
 func (d Derivatives) AddOuter(times float64, x []float64) { newton.Curve(d.Hessian, times, x) }
 
-// How a search stands, in State as "outcome".
+// The status of a search, as it is stored under KeyStatus.
 const (
 	Searching  = newton.Searching
 	Found      = newton.Found
@@ -83,16 +85,17 @@ func NewtonUpdate(state engine.State, d Derivatives) engine.State {
 	return next
 }
 
-// Factorise are those of the second derivatives, without columns that others explain.
+// Factorise returns the Cholesky factors of a Hessian of order k, without its linearly dependent columns.
 func Factorise(second []float64, k int) *cholesky.Factors { return newton.Factors(second, k) }
 
+// Reset sets the loss and the derivatives to 0.
 func (d *Derivatives) Reset() {
 	clear(d.Gradient)
 	clear(d.Hessian)
 	d.Loss = 0
 }
 
-// Plus returns the sum of both, the other so many times.
+// Plus returns d + times·other.
 func (d Derivatives) Plus(times float64, other Derivatives) Derivatives {
 	sum := Derivatives{Loss: d.Loss + times*other.Loss, Gradient: slices.Clone(d.Gradient), Hessian: slices.Clone(d.Hessian)}
 	for i, x := range other.Gradient {
@@ -104,6 +107,7 @@ func (d Derivatives) Plus(times float64, other Derivatives) Derivatives {
 	return sum
 }
 
+// AddRisk adds risk, risk·x and risk·x·xᵀ to the loss, the gradient and the Hessian.
 func (d *Derivatives) AddRisk(risk float64, x []float64) {
 	d.Loss += risk
 	for j := range x {

@@ -13,14 +13,14 @@ import (
 	"consilium/model/table"
 )
 
-// Sandwich errors do not trust the model: V = A⁻¹·B·A⁻¹, where A is the information and B the sum of the outer products of
-// patients' scores (Huber 1967; White 1980, Econometrica 48, 817). Where patients of a cluster are similar, their scores are
-// added first (Liang, Zeger 1986, Biometrika 73, 13). There are no factors for small samples: HC0 of R's package sandwich.
+// Sandwich is the robust variance estimator A⁻¹BA⁻¹, where A is the information and the meat B is the sum of the outer products of
+// the patients' scores (Huber 1967; White 1980, Econometrica 48, 817). With clusters, scores are first summed within each (Liang,
+// Zeger 1986, Biometrika 73, 13). There is no small-sample correction: it is HC0 of R's package sandwich.
 type Sandwich struct {
 	Cluster *table.Variable // numbered by each hospital for itself; nil: each patient is one
 }
 
-// ReadSandwich reads robust = TRUE and cluster = physician, or returns nil. Weights always take robust errors.
+// ReadSandwich reads robust = TRUE and cluster = physician, or returns nil. Weights imply robust standard errors.
 func ReadSandwich(o *rcall.Options) *Sandwich {
 	if v, _ := o.Value("cluster"); v.Kind == formula.Name && v.Text == "hospital" && o.Dictionary.Find("hospital") == nil {
 		o.Fail(v, "so few clusters say nothing about errors, and each hospital could compute the others' part: + strata(hospital) takes "+
@@ -33,10 +33,10 @@ func ReadSandwich(o *rcall.Options) *Sandwich {
 	return nil
 }
 
-// fewClusters is the number below which errors come out too small.
+// fewClusters is the number of clusters below which the standard errors are biased downwards.
 const fewClusters = 20
 
-// Describe says how errors were computed.
+// Describe records the kind of standard errors in an answer.
 func (r *Sandwich) Describe(a *result.Answer, state engine.State) {
 	if a.Errors = (&result.Errors{Type: "robust"}); r.Cluster == nil {
 		return
@@ -61,7 +61,7 @@ func (r *Sandwich) Variables() []string {
 	return []string{r.Cluster.Name}
 }
 
-// Groups returns those that have to be large enough, so that each hospital's clusters hide among others.
+// Groups returns the clusters as a group of the disclosure rules, so that each hospital's hide among others.
 func (r *Sandwich) Groups() []engine.Group {
 	if r == nil || r.Cluster == nil {
 		return nil

@@ -27,16 +27,16 @@ func AddTermTests(a *result.Answer, d *design.Design, df float64) {
 	a.Effects = b.effects(d)
 }
 
-// coefficientSet are those of a design's columns.
+// coefficientSet holds the estimates of a design's columns, with their covariance matrix.
 type coefficientSet struct {
 	terms      []result.Term
 	covariance [][]result.Number
 	df         float64 // of the t distribution; 0 for the normal one
 }
 
-// tests returns Wald's of type II. A term is tested beside all that do not contain it. A main effect beside its interaction is
-// tested as if that were absent (Fox 2016, Applied Regression Method and Generalized Linear Models, 8.2). The statistic of a
-// term and of those that contain it is the sum of theirs and of its own.
+// tests returns Wald tests of type II: each term is adjusted for all terms that do not contain it (Fox 2016, Applied Regression
+// Analysis and Generalized Linear Models, 8.2). Its statistic is that of the term together with the terms that contain it, minus
+// that of the latter alone.
 func (b coefficientSet) tests(d *design.Design) (list []result.TermTest) {
 	parts := make([][]string, len(d.Columns))
 	for i, c := range d.Columns {
@@ -95,7 +95,7 @@ func (b coefficientSet) wald(some []int) float64 {
 // maxEffects bounds the combinations of levels in which a term is described.
 const maxEffects = 24
 
-// effects returns those of each variable that interacts with categories only, at each combination of their levels.
+// effects returns the simple effects of each variable that interacts only with categories, at each combination of their levels.
 func (b coefficientSet) effects(d *design.Design) (list []result.SubgroupEffect) {
 	for f, own := range d.Factors {
 		var partners []*table.Variable
@@ -133,7 +133,7 @@ func (b coefficientSet) effects(d *design.Design) (list []result.SubgroupEffect)
 	return list
 }
 
-// combined returns the sum of so many times each coefficient.
+// combined returns the term of a linear combination of the coefficients.
 func (b coefficientSet) combined(name string, times []float64) result.Term {
 	estimate := 0.
 	for i, x := range times {
@@ -145,7 +145,7 @@ func (b coefficientSet) combined(name string, times []float64) result.Term {
 	return NewTerm(name, b.terms[0].Ratio, estimate, math.Sqrt(b.covarianceOf(times, times)), b.df)
 }
 
-// covarianceOf returns that of two linear combinations of the coefficients.
+// covarianceOf returns the covariance of two linear combinations of the coefficients.
 func (b coefficientSet) covarianceOf(left, right []float64) (sum float64) {
 	for i, x := range left {
 		for j, y := range right {

@@ -100,7 +100,7 @@ func readCount(c rcall.Call, e formula.Expr) (*table.Variable, error) {
 	return v, err
 }
 
-// links are those of the families in which exp(coefficient) is a ratio.
+// links has the link function of each family that is offered.
 var links = map[string]string{"binomial": "logit", "poisson": "log"}
 
 // readFamily reads the kind of outcome, as in binomial, family = "binomial" or binomial(link = "logit"). It is empty if the

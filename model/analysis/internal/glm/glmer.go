@@ -24,15 +24,15 @@ type randomIntercept struct {
 	clusters
 }
 
-// clusters are groups of patients that share an intercept: those of one value of a variable in one hospital.
+// clusters are the groups that share a random intercept: the patients with one value of a variable in one hospital.
 type clusters struct {
 	by *table.Variable // nil: all of a hospital
 }
 
 const (
 	glmerExample = "glmer(died ~ age + sex + (1 | hospital), binomial)"
-	// minRandomHospitals is how many hospitals there have to be for intercepts of hospitals. With three, each could nearly compute
-	// those of the others.
+	// minRandomHospitals is the least number of hospitals for (1 | hospital). Of three, each could nearly compute the others'
+	// intercepts.
 	minRandomHospitals = 4
 )
 
@@ -95,7 +95,7 @@ func readMixed(c rcall.Call, instead string, read rcall.Reader, example string,
 	return spec, nil
 }
 
-// rows returns those of each group, in the order of the table.
+// rows returns the row indices of each group, in the order of the table.
 func (c clusters) rows(rows *table.Table) (groups [][]int) {
 	at := map[float64]int{}
 	for i := range rows.Rows {
@@ -114,7 +114,7 @@ func (c clusters) rows(rows *table.Table) (groups [][]int) {
 	return groups
 }
 
-// tooFew says why there is no answer. It is empty if there is one.
+// tooFew returns the reason to refuse (1 | hospital), or "".
 func (c clusters) tooFew(state engine.State, exact bool) string {
 	if n := state.Scalar(engine.KeyStrata); c.by == nil && !exact && n < minRandomHospitals {
 		return fmt.Sprintf("%v hospitals have patients, and (1 | hospital) takes %d: of three, each could nearly work out the others' "+
@@ -126,7 +126,7 @@ func (c clusters) tooFew(state engine.State, exact bool) string {
 // fewGroups is the number of groups below which it is hardly known how much they differ.
 const fewGroups = 10
 
-// describe says how many groups there are, and how much they differ.
+// describe adds the number of groups and the standard deviation of their intercepts to an answer.
 func (c clusters) describe(a *result.Answer, groups, sd float64) {
 	if a.Glance["groups"], a.Glance["sd"] = result.Number(groups), result.Number(sd); groups < fewGroups {
 		engine.AddNote(a, fmt.Sprintf("%v groups are few: how much they differ is known roughly.", groups))
@@ -178,15 +178,16 @@ func (m randomIntercept) Step(state engine.State) engine.Step {
 	}
 }
 
-// Integrals are sums over equal steps, which are right to all digits for functions that fall like these (Trefethen, Weideman
-// 2014, SIAM Review 56, 385).
+// Integrals use the trapezoidal rule, which converges exponentially for integrands that decay like these (Trefethen, Weideman 2014,
+// SIAM Review 56, 385).
 const (
 	quadratureStep  = 0.25 // in standard deviations of the function
 	quadratureReach = 8
 )
 
-// integrated returns −log ∫ P(outcomes | z) φ(z) dz of each group, for its intercept sd·z, with the derivatives. Those of a
-// logarithm of an integral are the mean of the derivatives inside. The second ones are less by the covariance of the first.
+// integrated returns the marginal loss −log ∫ P(outcomes | z) φ(z) dz, summed over the groups, whose intercepts are sd·z. Its
+// gradient is the posterior mean of the conditional gradient, and its Hessian the posterior mean of the conditional Hessian minus
+// the posterior covariance of the gradient.
 func (m randomIntercept) integrated(s fit.ScaledModel, weights []float64, rows *table.Table) fit.Derivatives {
 	d, sd := fit.NewDerivatives(len(weights)), weights[0]
 	columns, outcomes, offsets := s.Matrix(rows, len(s.Columns))

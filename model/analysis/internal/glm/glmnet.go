@@ -134,7 +134,7 @@ func (g ridge) squares(state engine.State, rows *table.Table) []float64 {
 	return part
 }
 
-// Result returns coefficients, with the errors by which they vary.
+// Result returns the coefficients with their sampling standard errors, which leave out the bias.
 func (g ridge) Result(state engine.State) result.Answer {
 	own, s, k := state.Part(keyRidge), g.Scaled(state), len(g.Names())
 	e := fit.NewEstimates(own, g.Names(), g.Design)

@@ -40,7 +40,7 @@ func lmer(c rcall.Call) (*engine.Spec, error) {
 	return readMixed(c, "lm", lm, lmerExample, func(r Regression, by clusters) engine.Method { return linearMixed{r, by} })
 }
 
-// size returns that of the columns, an intercept and the outcome.
+// size returns the order of the cross-products: the intercept, the columns and the outcome.
 func (m linearMixed) size() int { return len(m.Design.Columns) + 2 }
 
 // Step sums the moments of the columns and the outcome, and then the cross-products at one τ after the other.
@@ -117,8 +117,8 @@ func (m linearMixed) solve(sum []float64, n float64) solved {
 	u := s.factors.Forward(right)
 	s.weights, s.squares = s.factors.Solve(u), part(products, last, last)-cholesky.Dot(u, u)
 
-	// The derivative of what remains is rᵀM′r for r = (−β, 1), and that of log|XᵀV⁻¹X| is the trace of its inverse times its
-	// own.
+	// The derivative of the residual sum of squares is rᵀM′r with r = (−β, 1). The derivative of log|A| for A = XᵀV⁻¹X is the trace
+	// of A⁻¹A′.
 	r, slope, trace := make([]float64, size), 0.0, 0.0
 	r[last] = 1
 
@@ -213,7 +213,7 @@ func (m linearMixed) Result(state engine.State) result.Answer {
 	e.AddTerms(&a, 0, s.Combinations(len(at.weights)))
 	a.Terms[0] = e.Shifted(a.Terms[0], s.Unit.Center-m.Design.MiddleOffset())
 
-	// The determinant is that of columns on their own scales: scaling has divided each by its spread.
+	// The determinant is needed on the original scales, so the standardisation is undone.
 	sigma, determinant := math.Sqrt(e.Variance)*s.Unit.Spread, 0.0
 	for j, d := range at.factors.Scale {
 		if p := at.factors.Pivot(j); p > 0 {

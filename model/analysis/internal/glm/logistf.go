@@ -52,8 +52,8 @@ func logistf(c rcall.Call) (*engine.Spec, error) {
 	return spec, nil
 }
 
-// optimum returns the search for the estimates. tests returns those that follow from it: where each coefficient is 0, and both
-// ends of its interval.
+// optimum returns the search for the estimates. tests returns three searches for each coefficient: with the coefficient fixed at 0,
+// and for both confidence limits.
 func (f firth) optimum(state engine.State) profile {
 	s := f.WithScales(design.Scales(f.Spans(), state[fit.KeyMoments], state.Scalar(engine.KeyRows)))
 	return profile{
@@ -74,8 +74,7 @@ func (f firth) tests(state engine.State) profile {
 	return p
 }
 
-// penalty returns −½ log|I|, of which each patient adds his share, and its derivatives: −Σ h(½ − π)x for the leverages h =
-// w·xᵀI⁻¹x.
+// penalty returns this hospital's share of −½ log|I|, and its gradient −Σ h(½ − π)x with the leverages h = w·xᵀI⁻¹x.
 func (f firth) penalty(s fit.ScaledModel, weights []float64, second *cholesky.Factors, rows *table.Table, patients float64) []float64 {
 	logarithm := 0.0
 	for j, d := range second.Scale {
@@ -132,7 +131,7 @@ func (f firth) Reveals() string {
 	return fit.RevealsCoefficients + ", and the totals in each step that lead there, to each interval and to each test."
 }
 
-// Result returns the odds ratios. Errors are Wald's, from the information at the estimates.
+// Result returns the odds ratios, with standard errors from the information at the estimates.
 func (f firth) Result(state engine.State) result.Answer {
 	own, e := state.Part(keyOptimum).Part(searchAt(0)), f.estimates(state)
 	if e.Refusal != "" {

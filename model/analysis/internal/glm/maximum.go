@@ -14,9 +14,9 @@ import (
 
 // family is a model with a likelihood of its own, in the file of its question.
 type family interface {
-	// sums open before the search, beside where the columns are. The start follows from them.
+	// sums returns what is summed beside the columns' moments, for the starting values.
 	sums(rows *table.Table) []float64
-	// names are those of the weights. start is where the search begins, with the same bits everywhere.
+	// names returns the names of the weights, and start their starting values, with the same bits everywhere.
 	names(state engine.State) []string
 	start(state engine.State) []float64
 	// loss returns minus the logarithm of the likelihood in one hospital, with its derivatives.

@@ -44,7 +44,7 @@ func multinom(c rcall.Call) (*engine.Spec, error) {
 
 func (n nominal) sums(rows *table.Table) []float64 { return levelCounts(n.outcome, rows) }
 
-// names returns those of an intercept and of the columns, as mild:age, for each level but the first that any patient has.
+// names returns the names of the coefficients, such as mild:age, for each observed level but the first.
 func (n nominal) names(state engine.State) (names []string) {
 	for _, level := range num.NonEmpty(state[keySums])[1:] {
 		names = append(names, n.outcome.Levels[level]+":"+design.Intercept)

@@ -157,7 +157,7 @@ const noTheta = "no theta"
 // overdispersed is the negative binomial regression beside Poisson's.
 type overdispersed struct{ engine.SideBySide }
 
-// Result compares both. Where counts vary no more than Poisson's, theta has no end, and Poisson's regression is the answer.
+// Result compares both models. Without overdispersion θ diverges, and the Poisson regression is the answer.
 func (o overdispersed) Result(state engine.State) result.Answer {
 	a, other := o.SideBySide[0].Result(state), o.SideBySide[1].Result(o.SideBySide[1].OwnState(state))
 	if a.Refused == noTheta {

@@ -41,7 +41,7 @@ func polr(c rcall.Call) (*engine.Spec, error) {
 
 func (o ordinal) sums(rows *table.Table) []float64 { return levelCounts(o.outcome, rows) }
 
-// names returns those of the columns, and of the thresholds, as none|mild, between levels that any patient has.
+// names returns the thresholds between observed levels, such as none|mild, followed by the columns.
 func (o ordinal) names(state engine.State) (names []string) {
 	there := num.NonEmpty(state[keySums])
 	for i, level := range there[1:] {
@@ -66,7 +66,7 @@ func (o ordinal) start(state engine.State) []float64 {
 	return weights
 }
 
-// loss returns −log(F(a) − F(b)) of each patient, for a = θₖ − βᵀx above his level and b below it.
+// loss sums −log(F(a) − F(b)), where a and b are θₖ − βᵀx at the thresholds above and below a patient's level.
 func (o ordinal) loss(state engine.State, weights []float64, rows *table.Table) fit.Derivatives {
 	d, there := fit.NewDerivatives(len(weights)), num.NonEmpty(state[keySums])
 	thresholds := len(there) - 1

@@ -12,17 +12,15 @@ import (
 	"consilium/model/table"
 )
 
-// profile searches places of a likelihood side by side. One is its optimum, and others are the best places where a combination
-// of weights is 0. The last are the ends of a 95 % interval: how far the combination can go until the likelihood has fallen by
-// as much as that allows (Venzon, Moolgavkar 1988, Applied Statistics 37, 87). Each search is Newton's method with one
-// condition more.
+// profile runs constrained Newton searches on one likelihood side by side: for the optimum, for the optimum with a linear
+// combination of the weights fixed at 0, and for the 95 % profile likelihood limits of such a combination (Venzon, Moolgavkar 1988,
+// Applied Statistics 37, 87).
 type profile struct {
 	at    func(weights []float64, rows *table.Table) fit.Derivatives
 	aims  []profileTarget
 	start []float64
 	least float64 // the loss at the optimum
-	// penalty returns what is added to the loss, and to its first derivatives, when the second ones are known. It takes a sum
-	// of its own. It can be nil.
+	// penalty, if not nil, returns what is added to the loss and the gradient once the Hessian is known. It takes a sum of its own.
 	penalty func(weights []float64, second *cholesky.Factors, rows *table.Table) []float64
 }
 
@@ -163,7 +161,7 @@ func (p profile) step(a profileTarget, own engine.State, d fit.Derivatives) engi
 	return next
 }
 
-// reached returns the value of a combination where its search has ended. It is undefined if the search goes on, or has no end.
+// reached returns the value of the combination at which search i has converged. It is undefined otherwise.
 func (p profile) reached(state engine.State, i int) result.Number {
 	own := state.Part(searchAt(i))
 	if own.Scalar(fit.KeyStatus) != fit.Found {

@@ -19,7 +19,7 @@ import (
 // iteratively reweighted least squares (McCullagh, Nelder 1989, 2.5).
 type Regression struct {
 	fit.Model
-	Sandwich       *fit.Sandwich // errors that do not trust the model; nil: its own
+	Sandwich       *fit.Sandwich // nil: model-based standard errors
 	Weighted       bool          // patients have weights
 	Exact          bool          // one person asks who has all tables
 	LikelihoodOnly bool          // its likelihood is enough
@@ -81,7 +81,7 @@ func (r Regression) Scaled(state engine.State) fit.ScaledModel {
 	return r.Model.WithScales(design.Scales(r.Spans(), state[fit.KeyMoments], state.Scalar(engine.KeyRows)))
 }
 
-// searches returns those for the model, and for the one with an intercept alone that it is compared with.
+// searches yields the objective of the model, and of the null model if the answer compares with one.
 func (r Regression) searches(state engine.State) iter.Seq2[string, fit.Objective] {
 	return func(yield func(string, fit.Objective) bool) {
 		at := r.Scaled(state).Derivatives
@@ -91,8 +91,8 @@ func (r Regression) searches(state engine.State) iter.Seq2[string, fit.Objective
 	}
 }
 
-// sums returns those of the outcome, of what the offsets alone would give, of what the loss leaves out, and of the best loss.
-// The moments of the columns follow.
+// sums returns the totals of the outcome, of exp(offset), of the likelihood's constant and of the saturated loss, followed by the
+// moments of the columns.
 func (r Regression) sums(rows *table.Table) []float64 {
 	outcomes, offsets := rows.Columns[r.Outcome.Name], r.Design.Offsets(rows)
 	if r.Linear {
@@ -151,7 +151,7 @@ func (r Regression) Result(state engine.State) result.Answer {
 		r.Sandwich.Describe(&a, state)
 	}
 	if r.Weighted {
-		for _, name := range []string{"logLik", "AIC", "BIC"} { // a likelihood is that of patients who count once
+		for _, name := range []string{"logLik", "AIC", "BIC"} { // a weighted loss is no likelihood
 			delete(a.Glance, name)
 		}
 		for i := range a.Terms {

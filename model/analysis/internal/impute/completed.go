@@ -14,18 +14,18 @@ import (
 	"consilium/model/table"
 )
 
-// completedData are those of this hospital, with their gaps filled in after some steps. They follow from what all hospitals know and
-// from the hospital's secrets, so they are the same after a restart.
+// completedData are this hospital's m imputations after some steps. They follow from the shared state and the hospital's secrets, so
+// they are the same after a restart.
 type completedData struct {
 	rows    int
-	values  [][][]float64 // by table and item, on the scale of the models; items without gaps are shared
+	values  [][][]float64 // by imputation and covariate, on the models' scale; complete covariates are shared
 	lacking [][]int       // rows without a value, by item
 	secrets disclosure.Secrets
 	last    []float64 // the coefficients of the latest step
 	steps   int
 }
 
-// completedCache keeps the patients of the latest round, so that the next one goes on from there.
+// completedCache keeps the imputations of the latest round, so that the next round need not repeat all steps.
 type completedCache struct {
 	sync.Mutex
 	patients map[string]*completedData // by their secrets: hospitals of a testnet share a question
@@ -74,7 +74,7 @@ func (a ChainedEquations) impute(state engine.State, rows *table.Table) *complet
 	return p
 }
 
-// start draws each missing value from those of all patients. It ignores what else is known of the patient.
+// start draws each missing value from the variable's marginal distribution.
 func (a ChainedEquations) start(state engine.State, rows *table.Table, secrets disclosure.Secrets) *completedData {
 	p := &completedData{rows: rows.Rows, secrets: secrets, lacking: make([][]int, len(a.covariates)), values: make([][][]float64, a.M)}
 	places, columns := a.Locations(state), make([][]float64, len(a.covariates))
@@ -113,7 +113,7 @@ func (a ChainedEquations) start(state engine.State, rows *table.Table, secrets d
 // meanDeviation is the standard deviation of a normal distribution, in mean distances from the mean.
 var meanDeviation = math.Sqrt(math.Pi / 2)
 
-// values copies those of a table, on the scale of the models.
+// values returns a copy of the variable's column, on the scale of the imputation models.
 func (i covariate) values(rows *table.Table) []float64 {
 	if i.compute != nil {
 		return slices.Clone(i.compute(rows))
@@ -127,7 +127,7 @@ func (i covariate) values(rows *table.Table) []float64 {
 	return values
 }
 
-// completedTable returns this hospital's table k, with all gaps filled in.
+// completedTable returns this hospital's table in imputation k.
 func (a ChainedEquations) completedTable(state engine.State, p *completedData, rows *table.Table, k int) *table.Table {
 	filled := *rows
 	filled.Columns = maps.Clone(rows.Columns)
@@ -152,9 +152,9 @@ func (a ChainedEquations) completedTable(state engine.State, p *completedData, r
 	return &filled
 }
 
-// What opens of two tables must not differ only by the filled-in values of a few patients: these could be computed from it. So
-// each hospital mixes its patients anew for each table. It leaves some out, and uses as many others twice. A patient who is
-// left out of one table is there twice in the table before, so on average over all tables each counts about once.
+// If the sums of two imputations differed only in the imputed values of a few patients, those patients' values could be computed. So
+// each hospital resamples for each imputation: it leaves out a few patients and counts as many others twice. A patient who is left
+// out of one imputation counts twice in the one before, so that on average each counts about once.
 
 // replaced returns how many patients each of so many hospitals replaces. Whichever hospital's are taken away, the others still
 // replace disclosure.FewestPatients of a group that a result shows.
@@ -162,8 +162,8 @@ func replaced(hospitals float64) int {
 	return int(math.Ceil(disclosure.FewestPatients / 2 / max(1, hospitals-1)))
 }
 
-// jitter is by how much of its spread each number is moved. That costs no precision that matters. Without it, a computer could
-// solve the totals of many tables for single patients.
+// jitter is the noise added to each number, as a share of its spread. It costs no relevant precision, and keeps the sums of many
+// imputations from being solved for single patients.
 const jitter = 0.01
 
 func (a ChainedEquations) mix(state engine.State, p *completedData, t *table.Table, k int) {

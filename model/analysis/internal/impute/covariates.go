@@ -12,7 +12,7 @@ import (
 	"consilium/model/table"
 )
 
-// covariate is a variable as the models see it that fill in gaps.
+// covariate is a variable of the imputation models.
 type covariate struct {
 	name     string
 	variable *table.Variable                   // nil for what is computed, and never missing
@@ -28,13 +28,13 @@ var scalesOf = map[string][2]func(float64) float64{
 	"":     {func(x float64) float64 { return x }, func(x float64) float64 { return x }},
 	"log":  {math.Log, math.Exp},
 	"sqrt": {math.Sqrt, func(x float64) float64 { return x * x }},
-	// A count is drawn as its root, whose spread hardly depends on the mean.
+	// A count is imputed as its square root, which stabilises the variance.
 	"count": {math.Sqrt, func(x float64) float64 { return math.Round(x * x) }},
 }
 
-// readCovariates returns the variables of a question, and whether it has strata(hospital). Times and events are never filled in:
-// patients who lack them are left out. The models contain the event, and instead of the time the cumulative hazard until then
-// (White, Royston 2009, Statistics in Medicine 28, 1982).
+// readCovariates returns the variables of a question, and whether it has strata(hospital). Survival times and events are never
+// imputed: patients who lack them are left out. The imputation models contain the event and the Nelson–Aalen cumulative hazard
+// instead of the time (White, Royston 2009, Statistics in Medicine 28, 1982).
 func readCovariates(c rcall.Call, spec *engine.Spec, asked formula.Expr) (items []covariate, strata bool) {
 	needs := spec.Needs
 	if p, ok := spec.Method.(cox.Model); ok {
@@ -76,7 +76,7 @@ func readCovariates(c rcall.Call, spec *engine.Spec, asked formula.Expr) (items 
 
 func itemOf(v *table.Variable, scale string) covariate {
 	i := covariate{name: v.Name, variable: v, levels: len(v.Levels)}
-	if v.Levels == nil && v.Range == [2]float64{0, 1} && v.Step == 1 { // a yes or no
+	if v.Levels == nil && v.Range == [2]float64{0, 1} && v.Step == 1 { // binary
 		i.levels = 2
 	}
 	if i.levels == 0 {

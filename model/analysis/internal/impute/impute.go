@@ -15,16 +15,15 @@ import (
 	"consilium/model/table"
 )
 
-// ChainedEquations asks a question of all patients, also of those who lack some of its variables. Gaps are filled in m times by chained
-// equations (van Buuren, Groothuis-Oudshoorn 2011, Journal of Statistical Software 45(3)). The question is asked of each of the
-// m tables, and Rubin's rules make one answer of the m ([rubin]). The same sums serve all m tables.
+// ChainedEquations wraps a method in multiple imputation by chained equations (van Buuren, Groothuis-Oudshoorn 2011, Journal of
+// Statistical Software 45(3)). The method runs on each of the m completed tables in the same rounds, and [rubin] pools the results.
 //
-// The models that fill in gaps are fitted to all patients, with their filled-in values (data augmentation: Tanner, Wong 1987,
-// Journal of the American Statistical Association 82, 528). Models of the patients who have a value would show the few who lack
-// it, beside a sum over all.
+// The imputation models are fitted to all patients, imputed values included (data augmentation: Tanner, Wong 1987, Journal of the
+// American Statistical Association 82, 528). A sum over the observed cases alone, subtracted from a sum over all, would disclose the
+// few incomplete ones.
 type ChainedEquations struct {
 	Inner      engine.Method
-	covariates []covariate // the question's variables, as models that fill in have them
+	covariates []covariate // the question's variables, as the imputation models use them
 	M          int
 	strata     bool // each hospital has an intercept of its own in these models, as in the question
 	perturbs   bool // among hospitals: see mixed
@@ -37,10 +36,10 @@ const (
 	maxImputations     = 100
 	defaultImputations = 5 // as in R
 
-	Sweeps           = 10 // through all variables with gaps
+	Sweeps           = 10 // over all incomplete variables
 	longSweeps       = 20 // where longMissingShare of the patients lack one
 	longMissingShare = 1. / 3
-	maxMissingShare  = 1. / 2 // of the patients; beyond, an answer would tell of the model and not of them
+	maxMissingShare  = 1. / 2 // beyond it the answer would reflect the imputation model more than the patients
 
 	// maxImputedSums keeps a round within a megabyte or two.
 	maxImputedSums = 100_000
@@ -197,7 +196,7 @@ func (a ChainedEquations) analysisStep(state engine.State) engine.Step {
 // ImputationKey is the name under which the question to table k keeps what it knows.
 func ImputationKey(k int) string { return keyTable + strconv.Itoa(k) }
 
-// imputations returns how many tables the question is asked of. Without gaps all m are the same, and one is enough.
+// imputations returns the number of completed tables: m, or 1 if nothing is missing.
 func (a ChainedEquations) imputations(state engine.State) int {
 	if num.Sum(state[keyMissing]) == 0 {
 		return 1
@@ -205,7 +204,7 @@ func (a ChainedEquations) imputations(state engine.State) int {
 	return a.M
 }
 
-// refused says why gaps are not filled in. It is empty if they are.
+// refused returns the reason why the imputation is refused, or "".
 func (a ChainedEquations) refused(state engine.State) string {
 	for i, n := range state[keyMissing] {
 		if n > maxMissingShare*state.Scalar(engine.KeyRows) {
@@ -223,8 +222,7 @@ func (a ChainedEquations) refused(state engine.State) string {
 	return ""
 }
 
-// begin asks the question when all gaps are filled in. It leaves out the sums that say how good the model is, which would be as
-// many again.
+// begin starts the question once the imputation has ended. It skips the AUC, which would double the number of sums.
 func (a ChainedEquations) begin(state engine.State) engine.State {
 	if a.refused(state) != "" || a.NextModel(state) != nil {
 		return state
@@ -253,7 +251,7 @@ func (a ChainedEquations) Reveals() string {
 		"patients by chance there. %s, and the totals in each step that lead there, for each of %d tables.", fit.RevealsCoefficients, a.M)
 }
 
-// Rounds estimates how many sums it takes. How many variables have gaps is not known in advance.
+// Rounds estimates the number of sums, since it is not known in advance how many variables are incomplete.
 func (a ChainedEquations) Rounds() int { return 10 + Sweeps*min(len(a.covariates), usualIncomplete) }
 
 const usualIncomplete = 3

@@ -10,7 +10,7 @@ import (
 	"consilium/model/table"
 )
 
-// Location is where the values of an item are. Those of a number lie around a center, those of a category at its levels.
+// Location is the marginal distribution of a covariate: its centre and spread, or the share of each level.
 type Location struct {
 	design.Scale
 	shares []float64
@@ -26,9 +26,9 @@ func (a ChainedEquations) locationsLength() (n int) {
 	return n
 }
 
-// countMissing counts the patients who lack each item, and those who lack none, and returns the places of those who have it. Each
-// patient has a random weight in these sums, as in all that follow. Without it, they would show the few who lack an item beside
-// a sum over all patients.
+// countMissing counts the missing values of each covariate and the complete cases, followed by the sums for the locations. Those
+// sums have random weights, like all later ones, because their difference from a sum over all patients would otherwise disclose the
+// incomplete cases.
 func (a ChainedEquations) countMissing(rows *table.Table) []float64 {
 	p := &completedData{rows: rows.Rows, secrets: a.secrets(rows)}
 	part, lacks := make([]float64, len(a.covariates)+1), make([]bool, rows.Rows)
@@ -89,7 +89,7 @@ func (a ChainedEquations) Locations(state engine.State) []Location {
 	return found
 }
 
-// targets returns the items with gaps that a model fills in, in their order. An item with one level needs no model.
+// targets returns the incomplete covariates that need a model. A covariate with one observed level needs none.
 func (a ChainedEquations) targets(state engine.State) (targets []int) {
 	places := a.Locations(state)
 	for i, n := range state[keyMissing] {
@@ -100,7 +100,7 @@ func (a ChainedEquations) targets(state engine.State) (targets []int) {
 	return targets
 }
 
-// levels returns those that any patient has.
+// levels returns the observed levels.
 func (p Location) levels() (some []int) {
 	for level, share := range p.shares {
 		if share > 0 {
@@ -110,7 +110,7 @@ func (p Location) levels() (some []int) {
 	return some
 }
 
-// NextModel returns the model that is fitted next, or nil when all gaps are filled in.
+// NextModel returns the model that is fitted next, or nil after the last sweep.
 func (a ChainedEquations) NextModel(state engine.State) *ImputationModel {
 	rounds := Sweeps
 	for _, n := range state[keyMissing] {

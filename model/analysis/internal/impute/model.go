@@ -11,19 +11,18 @@ import (
 	"consilium/model/cholesky"
 )
 
-// ImputationModel models one variable, given all others, to fill in its gaps. It is linear for a number and multinomial logistic for a
-// category, with main effects.
+// ImputationModel is the conditional model of one covariate given the main effects of all others: linear for a number, and
+// multinomial logistic for a category.
 //
-// Its coefficients have to differ between the m tables as far as these patients leave them open. They do because each hospital
-// gives each patient a random weight in each sum (the Bayesian bootstrap: Rubin 1981, Annals of Statistics 9, 130; Newton,
-// Raftery 1994, Journal of the Royal Statistical Society B 56, 3). The same weights hide patients. Without them, sums over all
-// patients would differ from table to table only by the filled-in values of the few who lack the variable, and would show who
-// they are.
+// Proper imputation needs coefficients that vary between imputations as their posterior does. For that, each hospital gives each
+// patient a random weight in each sum (the Bayesian bootstrap: Rubin 1981, Annals of Statistics 9, 130; Newton, Raftery 1994,
+// Journal of the Royal Statistical Society B 56, 3). The weights also protect the incomplete cases, whose imputed values would
+// otherwise be all that differs between the sums of two imputations.
 type ImputationModel struct {
 	target int
-	levels []int // of a category, those that any patient has; nil for a number
+	levels []int // the observed levels of a category; nil for a number
 	shares []float64
-	others []predictor // a column each, behind that of ones
+	others []predictor // the columns after the intercept
 	before [][]float64
 	step   int
 	strata bool
@@ -43,7 +42,7 @@ func (e *ImputationModel) Width() int { return 1 + len(e.others) }
 // scores returns how many linear scores a patient has: one less than levels.
 func (e *ImputationModel) scores() int { return max(1, len(e.levels)-1) }
 
-// Length returns that of a sum over one of the m tables.
+// Length returns the length of the model's sum in one imputation.
 func (e *ImputationModel) Length() int {
 	if e.levels == nil {
 		return cholesky.TriangleLength(e.Width() + 1)
@@ -52,7 +51,7 @@ func (e *ImputationModel) Length() int {
 	return n + cholesky.TriangleLength(n)
 }
 
-// coefficients returns how many a fitted model has. That of a number ends with the standard deviation around it.
+// coefficients returns the number of fitted values. For a linear model the last is the residual standard deviation.
 func (e *ImputationModel) coefficients() int {
 	if e.levels == nil {
 		return e.Width() + 1
@@ -180,7 +179,7 @@ func (e *ImputationModel) solve(sum []float64) []float64 {
 	around := max(0, sum[len(sum)-1]-cholesky.Dot(u, u)) / max(sum[0], 1)
 
 	// Least squares take as much off the variance as there are coefficients, with random weights twice. A variance that is
-	// drawn has the mean of one from two patients fewer (Gelman and others, Bayesian Data Method, 3.2).
+	// drawn has the mean of one from two patients fewer (Gelman and others, Bayesian Data Analysis, 3.2).
 	free := max(3, e.n-e.free-float64(k-1-len(c.Dependent)))
 	return append(c.Solve(u), math.Sqrt(around*e.n/free*e.n/(free-2)))
 }
@@ -228,7 +227,7 @@ func (e *ImputationModel) center() []float64 {
 	return at
 }
 
-// draw fills in the gaps of table k by a fitted model.
+// draw imputes the target's missing values in imputation k from a fitted model.
 func (e *ImputationModel) draw(p *completedData, k int, fitted []float64) {
 	random, values, x := p.random("fill", e.step, k), p.values[k], make([]float64, e.Width())
 	intercepts := make([]float64, e.scores())
@@ -252,7 +251,7 @@ func (e *ImputationModel) draw(p *completedData, k int, fitted []float64) {
 	}
 }
 
-// pick returns 0, or 1 more than the place of one of the probabilities.
+// pick draws a level, given the probabilities of all levels but the first.
 func pick(random *rand.Rand, likely []float64) int {
 	at := random.Float64()
 	for l, probability := range likely {

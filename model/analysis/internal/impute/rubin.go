@@ -11,9 +11,9 @@ import (
 	"consilium/model/fitted"
 )
 
-// rubin makes one coefficient of those of m tables, with their squared standard errors (Rubin 1987, Multiple Imputation for
-// Nonresponse in Surveys, 3.1; Barnard, Rubin 1999, Biometrika 86, 948). complete is its degrees of freedom without gaps.
-// surplus is the part of its variance by which tables differ for another reason than gaps.
+// rubin pools m estimates and their variances (Rubin 1987, Multiple Imputation for Nonresponse in Surveys, 3.1; Barnard, Rubin 1999,
+// Biometrika 86, 948). complete is the complete-data degrees of freedom. surplus is the between-imputation variance that the
+// resampling adds, as a share of the within-imputation variance.
 func rubin(estimates, variances []float64, complete, surplus float64) (estimate, stdError float64, more result.Figures) {
 	m := float64(len(estimates))
 	estimate = num.Sum(estimates) / m
@@ -22,7 +22,7 @@ func rubin(estimates, variances []float64, complete, surplus float64) (estimate,
 		between += (x - estimate) * (x - estimate) / (m - 1)
 	}
 
-	if m == 1 { // there are no gaps: all tables are this one
+	if m == 1 { // nothing is missing
 		between = 0
 	}
 
@@ -38,8 +38,8 @@ func rubin(estimates, variances []float64, complete, surplus float64) (estimate,
 		df = 1 / (1/old + 1/df)
 	}
 
-	// The share of the information that is missing, the share of the variance that is due to the gaps, and by how much they
-	// raise the variance.
+	// As in mice: the fraction of missing information, the share of the variance that is due to missing values, and the relative
+	// increase in variance.
 	more = result.Figures{
 		"df":     result.Number(df),
 		"fmi":    result.Number((riv + 2/(df+3)) / (1 + riv)),
@@ -50,7 +50,7 @@ func rubin(estimates, variances []float64, complete, surplus float64) (estimate,
 	return estimate, math.Sqrt(all), more
 }
 
-// Result pools those of all tables.
+// Result pools the results of all imputations.
 func (a ChainedEquations) Result(state engine.State) result.Answer {
 	if why := a.refused(state); why != "" {
 		return result.Answer{Refused: why}

@@ -14,8 +14,8 @@ import (
 	"consilium/model/table"
 )
 
-// ClosedFit is a regression of which nothing opens but its end. Hospitals put their patients on shares, or of a
-// linear model averages, and all steps are taken there. Before that, only hospitals and patients are counted.
+// ClosedFit is a regression of which only the final result is revealed. Hospitals secret-share their rows, or for a linear model
+// their cross-products, and all iterations run on the shares. Before that, only hospitals and patients are counted.
 type ClosedFit struct {
 	fit.Model
 	inputs *design.Design // the centred columns, which are put on shares
@@ -98,7 +98,7 @@ func (r ClosedFit) combine() [][]float64 {
 // MaxSharedValues is how many values of patients are put on shares: then each hospital of four sends 250 MB.
 const MaxSharedValues = 250_000
 
-// TooLarge tells whether a logistic regression of so many patients is refused.
+// TooLarge reports whether a logistic regression of so many patients exceeds MaxSharedValues.
 func (r ClosedFit) TooLarge(patients float64) bool {
 	return !r.Linear && patients*float64(1+len(r.Design.Columns)) > MaxSharedValues
 }
@@ -132,7 +132,7 @@ func largest(s design.Span) float64 {
 	return 1
 }
 
-// unit is that of the outcome, less its offset.
+// unit returns the bound on the outcome minus its offset.
 func (r ClosedFit) unit() float64 {
 	if !r.Linear {
 		return 1
@@ -144,6 +144,7 @@ func (r ClosedFit) unit() float64 {
 	return unit
 }
 
+// Patients returns this hospital's input to a logistic regression.
 func (r ClosedFit) Patients(rows *table.Table) Patients {
 	p := Patients{
 		Columns:  1 + len(r.Design.Columns),
@@ -159,7 +160,7 @@ func (r ClosedFit) Patients(rows *table.Table) Patients {
 	return p
 }
 
-// values are those of the columns, patient by patient.
+// values returns the model matrix row by row, scaled to ±1.
 func (r ClosedFit) values(rows *table.Table) (values []float64) {
 	spans := r.inputs.Spans()
 	for _, row := range r.inputs.Matrix(rows, len(spans)) {
@@ -171,7 +172,7 @@ func (r ClosedFit) values(rows *table.Table) (values []float64) {
 	return values
 }
 
-// MomentBits are those of columns whose sums of squares are exact over 2²⁵ patients.
+// MomentBits is the number of fractional bits with which a column's sum of squares is exact over 2²⁵ patients.
 const MomentBits = 14
 
 const momentUnit = 1 << MomentBits
@@ -185,6 +186,7 @@ func (r ClosedFit) eachPatient(rows *table.Table, do func(x []float64)) {
 	}
 }
 
+// Moments returns this hospital's input to a linear model, with the cross-products multiplied by scale.
 func (r ClosedFit) Moments(rows *table.Table, scale float64) Moments {
 	k := 1 + len(r.Design.Columns)
 	size := k + 1
@@ -239,7 +241,7 @@ func clampUnit(v float64) float64 { return max(-1, min(1, v)) }
 // Step sums nothing: the patients have been counted, and the fit runs on shares.
 func (r ClosedFit) Step(engine.State) engine.Step { return engine.Step{} }
 
-// Reveals names what opens.
+// Reveals counts the numbers in the result.
 func (r ClosedFit) Reveals() string {
 	count := 2 * len(r.Names())
 	if r.Linear {
@@ -252,7 +254,7 @@ func (r ClosedFit) Reveals() string {
 	return text
 }
 
-// Result is the coefficients, and of a linear model the spread of its residuals.
+// Result returns the coefficients, and for a linear model the residual standard deviation.
 func (r ClosedFit) Result(state engine.State) result.Answer {
 	own, n := state.Part(fit.KeyModel), state.Scalar(engine.KeyRows)
 	parameters, first := float64(len(own[keyEstimates])), 0

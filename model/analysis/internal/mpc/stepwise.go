@@ -16,22 +16,21 @@ import (
 	"consilium/model/table"
 )
 
-// StepwiseFit is a regression whose coefficients alone open. It is not answered from sums: hospitals put
-// their derivatives on shares, the step is computed there, and only the step opens. Before that, sums of rounded
-// numbers tell where the columns are and how far they spread, so that the steps are those of columns of one size.
+// StepwiseFit is a regression whose gradient and Hessian stay secret. Hospitals secret-share them, the Newton step is solved on the
+// shares, and only the step is revealed. Before that, sums of rounded means and variances standardise the columns.
 type StepwiseFit struct {
 	fit.Model
 	formula  *design.Design // before it was centred
 	released bool           // the state is of release 0.2.0 or earlier, which centred nothing and scaled the outcome with its offset in it
 }
 
-// Numbers that opened steps are judged by, in columns of one size.
+// Limits of the search. Step lengths are on the scale of the standardised columns.
 const (
 	maxSharedSteps = 20   // steps
-	maxStepsOfTwo  = 5    // steps between two hospitals: each opens numbers that one of them can compare with its own
+	maxStepsOfTwo  = 5    // between two hospitals, where each step reveals numbers that one can compare with its own
 	roughStepTol   = 0.1  // a step behind one so long may be rough
 	lastStepTol    = 1e-3 // the step behind one so short is the last
-	convergenceTol = 1e-5 // of the last step: variances are those at the optimum
+	convergenceTol = 1e-5 // a last step so short gives the variances at the optimum
 )
 
 // Step sums the means of the columns, and then their variances. Each hospital rounds its part first: a mean to a quarter of its
@@ -87,8 +86,8 @@ func (r StepwiseFit) variances(state engine.State, rows *table.Table) []float64 
 	return part
 }
 
-// spans are those of the columns. In a linear model that of the outcome less its offset follows: scaled by its spread, the
-// residuals and the gradient fit the range of the shares.
+// spans returns the ranges of the columns, followed in a linear model by the range of the outcome minus its offset. Scaled by that,
+// the residuals and the gradient fit the fixed-point range of the shares.
 func (r StepwiseFit) spans() []design.Span {
 	spans := r.Model.Spans()
 	if o := r.Design.Offset; o != nil && r.Linear && !r.released {
@@ -98,7 +97,7 @@ func (r StepwiseFit) spans() []design.Span {
 	return spans
 }
 
-// values are those of the spans, with their ranges as −1…1.
+// values returns the rows, with each range mapped to −1…1.
 func (r StepwiseFit) values(rows *table.Table) [][]float64 {
 	x, offsets, spans := r.Design.Matrix(rows, len(r.Design.Columns)), r.Design.Offsets(rows), r.spans()
 	for i, y := range rows.Columns[r.Outcome.Name] {
@@ -112,7 +111,7 @@ func (r StepwiseFit) values(rows *table.Table) [][]float64 {
 	return x
 }
 
-// roundedMean is the mean of a column, rounded to a quarter of its spread.
+// roundedMean returns the mean of a column, rounded to a quarter of its standard deviation.
 func roundedMean(x [][]float64, column int) float64 {
 	if len(x) == 0 {
 		return 0
@@ -160,7 +159,7 @@ func (r StepwiseFit) begin(state engine.State, sum []float64) (engine.State, err
 	return state.Join(fit.KeyModel, own), nil
 }
 
-// isOutcomeConstant tells whether all patients are known to have one outcome.
+// isOutcomeConstant reports whether all patients are known to have the same outcome.
 func (r StepwiseFit) isOutcomeConstant(state engine.State) bool {
 	events := state.Scalar(fit.KeyEvents)
 	return !r.Design.ByHospital && !r.Linear && (events == 0 || events == state.Scalar(engine.KeyRows))
@@ -178,7 +177,7 @@ func (r StepwiseFit) scaled(state engine.State) fit.ScaledModel {
 	return r.Model.WithScales(found)
 }
 
-// varying are the places of weights whose columns are not the same in all patients.
+// varying returns the indices of the weights whose columns are not constant, and of the intercept.
 func (r StepwiseFit) varying(state engine.State) (places []int) {
 	first := len(r.Names()) - len(r.Design.Columns)
 	for i := range r.Names() {
@@ -189,8 +188,8 @@ func (r StepwiseFit) varying(state engine.State) (places []int) {
 	return places
 }
 
-// traceScale makes the trace of the second derivatives fit: a column's mean square is at most 1, and the
-// second derivative of a patient's loss ¼, or 1 in a linear model.
+// traceScale returns the factor that keeps the Hessian's trace within room. A column's mean square is at most 1, and the curvature
+// of a patient's loss at most ¼, or 1 in a linear model.
 func (r StepwiseFit) traceScale(size int, room float64) float64 {
 	curvature := 0.25
 	if r.Linear {
@@ -199,7 +198,7 @@ func (r StepwiseFit) traceScale(size int, room float64) float64 {
 	return 0.99 * room / curvature / float64(size)
 }
 
-// isLastStep tells whether the coming step is the last, as far as one can know.
+// isLastStep reports whether the coming step is expected to be the last.
 func (r StepwiseFit) isLastStep(state engine.State) bool {
 	own := state.Part(fit.KeyModel)
 	return own[keyMoved] != nil && (r.Linear || own.Scalar(keyMoved) <= lastStepTol) ||
@@ -214,11 +213,12 @@ func stepLimit(state engine.State) int {
 	return maxSharedSteps
 }
 
-// hasConverged tells whether the last step was so short that the errors are those at the optimum.
+// hasConverged reports whether the last step was so short that its standard errors hold at the optimum.
 func hasConverged(state engine.State, moved float64) bool {
 	return moved <= convergenceTol || engine.MinHospitals(state) == engine.BetweenTwo && moved <= lastStepTol
 }
 
+// Equations returns this hospital's input to the coming Newton step.
 func (r StepwiseFit) Equations(state engine.State, rows *table.Table, room float64) Equations {
 	own, places, n := state.Part(fit.KeyModel), r.varying(state), state.Scalar(engine.KeyRows)
 	d := r.scaled(state).Derivatives(own[fit.KeyWeights], rows)
@@ -250,9 +250,8 @@ func (r StepwiseFit) Equations(state engine.State, rows *table.Table, room float
 	return e
 }
 
-// choleskyFactor is L of a positive semi-definite L·Lᵀ, row by row. What is added to the diagonal is more than
-// rounding can take off it, and far less than shares can tell (Higham 2002, Accuracy and Stability of
-// Numerical Algorithms, 10.1).
+// choleskyFactor returns L, row by row, for a positive semi-definite matrix L·Lᵀ. What it adds to the diagonal exceeds the rounding
+// errors, and is far below the precision of the shares (Higham 2002, Accuracy and Stability of Numerical Algorithms, 10.1).
 func choleskyFactor(h []float64, k int) []float64 {
 	l := make([]float64, 0, k*(k+1)/2)
 	row := func(i int) []float64 { return l[i*(i+1)/2:] }
@@ -273,7 +272,7 @@ func choleskyFactor(h []float64, k int) []float64 {
 	return l
 }
 
-// figures are half the mean loss; in a linear model also the outcome's mean and half its mean square.
+// figures returns half the mean loss, and in a linear model also the outcome's mean and half its mean square.
 func (r StepwiseFit) figures(state engine.State, rows *table.Table, loss float64) []float64 {
 	n := state.Scalar(engine.KeyRows)
 	figures := []float64{loss / n / 2}
@@ -290,7 +289,8 @@ func (r StepwiseFit) figures(state engine.State, rows *table.Table, loss float64
 	return figures
 }
 
-// combinations are those of the varying weights that make the formula's coefficients, each divided by the factor of its own weight.
+// combinations returns the linear combinations of the varying weights that give the formula's coefficients, each divided by its own
+// entry.
 func (r StepwiseFit) combinations(state engine.State, places []int) [][]float64 {
 	all := r.scaled(state).Combinations(len(r.Names()))
 	list := make([][]float64, len(places))
@@ -357,7 +357,7 @@ func (r StepwiseFit) Reveals() string {
 		len(r.Names()))
 }
 
-// estimates are those at the end of the search.
+// estimates returns the coefficients at the end of the search, or the reason why there are none.
 func (r StepwiseFit) estimates(state engine.State) fit.Estimates {
 	own, names, places := state.Part(fit.KeyModel), r.Names(), r.varying(state)
 	e := fit.Estimates{

@@ -199,6 +199,7 @@ func (n Network) AccuracyAlone(ctx context.Context, usable *table.Table) (share 
 	return n.Accuracy(state, usable)
 }
 
+// Accuracy returns the accuracy of the current weights on one hospital's test patients, and false if there is none.
 func (n Network) Accuracy(state engine.State, usable *table.Table) (share float64, ok bool) {
 	if state[fit.KeyWeights] == nil {
 		return 0, false

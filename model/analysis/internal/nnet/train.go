@@ -55,7 +55,7 @@ func (n Network) phase(state engine.State) trainingPhase {
 	return phaseRanks
 }
 
-// StepLength is that of a training round: the hospitals, their patients, the gradient, and the evaluation.
+// StepLength returns the length of a training round's sum: the hospitals, their patients, the gradient and the evaluation.
 func (n Network) StepLength() int { return 2 + n.shape.Size() + n.evaluationLength() }
 
 // Step returns the sum of the current phase.

@@ -3,6 +3,7 @@ package num
 // FenwickTree counts patients (Fenwick 1994, Software: Practice and Experience 24, 327).
 type FenwickTree []float64
 
+// Add adds patients at a rank.
 func (r FenwickTree) Add(rank int, patients float64) {
 	for i := rank + 1; i < len(r); i += i & -i {
 		r[i] += patients
@@ -22,4 +23,5 @@ func (r FenwickTree) Against(rank int) (lower, higher, same float64) {
 	return lower, r.below(len(r)-1) - upTo, upTo - lower
 }
 
+// NewFenwickTree returns an empty tree for the ranks from 0 to ranks−1.
 func NewFenwickTree(ranks int) FenwickTree { return make(FenwickTree, ranks+1) }

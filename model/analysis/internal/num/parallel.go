@@ -9,7 +9,7 @@ import (
 	"consilium/internal/panics"
 )
 
-// BlockRows are few enough that what is computed of them stays in a processor's cache.
+// BlockRows is the size of a block, whose intermediate results fit a processor's cache.
 const BlockRows = 4096
 
 // InBlocks computes sums over n patients, in blocks on all processors. Blocks are the same everywhere and are added in their

@@ -1,5 +1,6 @@
 package num
 
+// Indicator returns 1 for true and 0 for false.
 func Indicator(yes bool) float64 {
 	if yes {
 		return 1
@@ -7,6 +8,7 @@ func Indicator(yes bool) float64 {
 	return 0
 }
 
+// Sum adds values in their order.
 func Sum(values []float64) (sum float64) {
 	for _, x := range values {
 		sum += x
@@ -14,6 +16,7 @@ func Sum(values []float64) (sum float64) {
 	return sum
 }
 
+// CountPositive returns the number of values above 0.
 func CountPositive(values []float64) (n int) {
 	for _, x := range values {
 		if x > 0 {
@@ -33,6 +36,7 @@ func NonEmpty(counts []float64) (there []int) {
 	return there
 }
 
+// IsIncreasing reports whether the values increase strictly. There must be at least one.
 func IsIncreasing(places []float64) bool {
 	for i := range places[1:] {
 		if !(places[i] < places[i+1]) {
@@ -42,8 +46,10 @@ func IsIncreasing(places []float64) bool {
 	return true
 }
 
+// Multiple returns factor·x.
 func Multiple(factor float64, x []float64) []float64 { return AppendMultiple(nil, factor, x) }
 
+// AppendMultiple appends factor·x to a vector.
 func AppendMultiple(vector []float64, factor float64, x []float64) []float64 {
 	for _, v := range x {
 		vector = append(vector, factor*v)
@@ -51,6 +57,7 @@ func AppendMultiple(vector []float64, factor float64, x []float64) []float64 {
 	return vector
 }
 
+// Subtract returns a − b.
 func Subtract(a, b []float64) []float64 {
 	difference := make([]float64, len(a))
 	for i := range a {

@@ -15,7 +15,7 @@ type Call struct {
 	Context
 	Kinds          Kinds
 	*Scope              // shared with calls inside
-	LikelihoodOnly bool // it is only asked how likely the model is, to compare it with another one
+	LikelihoodOnly bool // the model is fitted only to be compared with another
 }
 
 // Scope is what the calls of one question have in common.
@@ -153,7 +153,7 @@ func (c Call) Numeric(e formula.Expr) (*table.Variable, error) {
 	return v, err
 }
 
-// Context are the context of a question. analysis.Context, which converts to this type, documents the fields.
+// Context is the context of a question. analysis.Context, which converts to this type, documents the fields.
 type Context struct {
 	Dictionary   *table.Dictionary
 	Population   *formula.Expr
@@ -213,6 +213,7 @@ func (c *Call) TakeSubset() (*Derivation, error) {
 	return c.FindDerived(v.Name), nil
 }
 
+// Summands splits a + b + c into its terms.
 func Summands(e formula.Expr) []formula.Expr {
 	if e.Kind == formula.Operator && e.Text == "+" {
 		return append(Summands(e.Args[0]), Summands(e.Args[1])...)

@@ -45,6 +45,7 @@ func listOf(e formula.Expr) []formula.Expr {
 	return []formula.Expr{e}
 }
 
+// NumberExpr returns a number as an expression at a column of the question.
 func NumberExpr(x float64, at int) formula.Expr {
 	return formula.Expr{Kind: formula.Number, Text: strconv.FormatFloat(num.Tidy(x)+0, 'f', -1, 64), At: at}
 }

@@ -10,8 +10,8 @@ import (
 	"consilium/model/table"
 )
 
-// Sums are scaled by public ranges, and noise and secret shares rely on them. The range of a derived number follows from those of
-// the dictionary by interval arithmetic (Moore 1966, Interval Method).
+// Sums are scaled by public ranges, and differential privacy and secret shares rely on them. The range of a derived number follows
+// from the ranges in the dictionary by interval arithmetic (Moore 1966, Interval Analysis).
 
 // extent is the range of an expression. All its values are multiples of step, unless that is 0.
 type extent struct{ low, high, step float64 }
@@ -61,7 +61,7 @@ func (c Call) setRange(v *table.Variable, e formula.Expr) error {
 	return nil
 }
 
-// extent returns that of an expression which has been evaluated without an error. It has NaN where there is no bound.
+// extent returns the range of an expression that has been evaluated without an error. It has NaN where there is no bound.
 func (c Call) extent(e formula.Expr) extent {
 	if e.Names() == nil {
 		column, _ := e.Evaluate(1, nil)

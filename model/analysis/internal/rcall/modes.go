@@ -43,6 +43,7 @@ var (
 	TermsOnShares   = Plus(FixedTerms, OptionHospitalStrata, OptionOffset)
 )
 
+// Plus returns a new list of the options followed by more.
 func Plus(options []string, more ...string) []string { return slices.Concat(options, more) }
 
 // Modes is the type of [Kind.Modes].
@@ -233,6 +234,7 @@ func hasAllKnots(e formula.Expr) bool {
 	return given["Boundary.knots"] && (given["knots"] || df == "1")
 }
 
+// IsSpline reports whether an expression is a call of ns.
 func IsSpline(e formula.Expr) bool { return e.Kind == formula.Call && e.Text == "ns" }
 
 // DropsIntercept reports whether a part of a formula is 0 or ends in - 1.

@@ -11,8 +11,8 @@ import (
 	"consilium/model/table"
 )
 
-// Options are the arguments behind the formula of a question: name = value. The first error is kept in err. [Call.Formula] has
-// checked their names.
+// Options reads the named arguments after the formula of a call, whose names [Call.Formula] has checked. It keeps the first error in
+// Err.
 type Options struct {
 	Call
 	Example string
@@ -89,7 +89,7 @@ func (o *Options) Number(name string, otherwise, low, high, step float64) float6
 	return otherwise
 }
 
-// Numbers reads those of name = c(…), or of name = 1.
+// Numbers reads name = c(…), or name = 1.
 func (o *Options) Numbers(name string, low, high, step float64) (list []float64) {
 	v, ok := o.Value(name)
 	if !ok {

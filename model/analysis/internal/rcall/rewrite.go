@@ -64,10 +64,12 @@ func isArgument(e formula.Expr) bool {
 
 func isFormula(e formula.Expr) bool { return e.Kind == formula.Operator && e.Text == "~" }
 
+// IsCall reports whether an expression calls one of the named functions.
 func IsCall(e formula.Expr, names ...string) bool {
 	return e.Kind == formula.Call && slices.Contains(names, e.Text)
 }
 
+// Operator returns the expression of an operator with its operands.
 func Operator(text string, args ...formula.Expr) formula.Expr {
 	return formula.Expr{Kind: formula.Operator, Text: text, At: args[0].At, Args: args}
 }
@@ -275,7 +277,7 @@ func BindArguments(e formula.Expr, parameters ...string) (map[string]formula.Exp
 	return bound, nil
 }
 
-// SandwichArguments are those that regressions have in common.
+// SandwichArguments are the arguments of a regression that lead to robust standard errors.
 var SandwichArguments = []string{"robust", "cluster", "weights"}
 
 // checkIdentifiers refuses an identifier anywhere but in cluster = id and (1 | id). Its serial numbers mean nothing, and a condition on

@@ -49,8 +49,8 @@ func gray(moments []TimePoint, groups, cause int) logRankSums {
 	return sums
 }
 
-// grayVariance computes that of the score, by the counts of each group. What a patient adds depends on the cause's incidence
-// after him, so some sums wait for the end.
+// grayVariance accumulates the covariance of Gray's score. An event's contribution depends on the later incidence of the cause, so
+// some sums are only combined at the end.
 type grayVariance struct {
 	groups int
 	later  [][]float64 // how a change of the incidence moves each score, by the group that changes
@@ -69,7 +69,7 @@ func newGrayVariance(groups int) *grayVariance {
 	return &grayVariance{groups, square(), square(), square(), make([]float64, groups)}
 }
 
-// pass goes past a time. survival is that of each group before it, and before is the incidence of all.
+// pass adds one time. survival is each group's just before it, and before and after are the pooled incidence.
 func (v *grayVariance) pass(m TimePoint, cause int, surviving []float64, happened, weight, before, after float64) {
 	moves := make([][]float64, v.groups) // of each score, by one event in a group
 	for i := range moves {
@@ -121,7 +121,7 @@ func (v *grayVariance) add(k int, stays, spread float64, moves func(group int) f
 	}
 }
 
-// covariance returns that of all groups but the first, as the upper triangle.
+// covariance returns the upper triangle for all groups but the first.
 func (v *grayVariance) covariance() (triangle []float64) {
 	for i := 1; i < v.groups; i++ {
 		for j := i; j < v.groups; j++ {

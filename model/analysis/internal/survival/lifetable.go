@@ -28,6 +28,7 @@ func (l Outcome) IsDiscrete() bool {
 	return l.Exit.Step > 0 && l.Exit.Range[1]/l.Exit.Step < maxCells
 }
 
+// Groups returns the number of groups.
 func (l LifeTable) Groups() int {
 	if l.By == nil {
 		return 1
@@ -38,8 +39,8 @@ func (l LifeTable) Groups() int {
 // FitsGrid reports whether the range of times is no wider than so many intervals.
 func (l LifeTable) FitsGrid() bool { return l.wanted(engine.State{}) >= l.Exit.Range[1]/maxCells }
 
-// Width returns that of an interval: a step, or 90 days, and 30 from 1,000 patients on. Counts by day would show single
-// patients.
+// Width returns the spacing of the grid of times: 90 days, or 30 from 1,000 patients on, since counts by day would identify
+// patients. An exact table has the step of the time variable.
 func (l LifeTable) Width(state engine.State) float64 {
 	if l.Exact {
 		return l.Exit.Step
@@ -79,8 +80,8 @@ func (l LifeTable) ends(state engine.State) (ends []int) {
 	return ends
 }
 
-// mergeSteps joins steps until each lot holds disclosure.FewestPatients, and returns the last step of each. A patient who is alone
-// in his, as one who was last seen after 28 years, would show group and event.
+// mergeSteps merges steps of the grid until each interval holds FewestPatients exits, and returns the last step of each. A patient
+// alone in an interval, such as one followed for 28 years, would disclose group and event.
 func mergeSteps(patients []float64) (ends []int) {
 	held, seen := 0., 0
 	for step, n := range patients {
@@ -143,7 +144,7 @@ func (l LifeTable) count(ends []int, width float64, rows *table.Table) []float64
 	for i, time := range times {
 		part[at(i, time)+l.ended(rows, i)]++
 		if from := l.begins(rows, i); from > 0 {
-			if l.Exact { // he is there on the next day
+			if l.Exact { // at risk from the next day on
 				from = math.Floor(from/l.Exit.Step+1e-9) * l.Exit.Step
 			}
 			part[at(i, from)+l.endings()]++
@@ -153,6 +154,7 @@ func (l LifeTable) count(ends []int, width float64, rows *table.Table) []float64
 	return part
 }
 
+// GroupOf returns the group of a row.
 func (l LifeTable) GroupOf(rows *table.Table, i int) int {
 	if l.By == nil {
 		return 0
@@ -196,7 +198,7 @@ func (l LifeTable) ofHospital(rows *table.Table) []TimePoint {
 	return l.timePoints(times, sum)
 }
 
-// Pooled returns that of all patients.
+// Pooled returns the life table of all hospitals.
 func (l LifeTable) Pooled(state engine.State) []TimePoint {
 	var times []float64
 	for _, end := range l.ends(state) {
@@ -230,8 +232,8 @@ func AtRisk(moments []TimePoint, groups int) []TimePoint {
 	return moments
 }
 
-// Periods returns the table of a group, at the times at which a patient was last seen. Those who came or were last seen within an
-// interval were at risk in half of it (Berkson, Gage 1950).
+// Periods returns the life table of one group, at the times at which it has exits. Patients who enter or are censored within an
+// interval count as exposed for half of it (Berkson, Gage 1950).
 func (l LifeTable) Periods(moments []TimePoint, group int) (list []result.Period) {
 	for _, m := range moments {
 		if num.Sum(m.Ended[group]) == 0 {

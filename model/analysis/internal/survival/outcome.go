@@ -88,7 +88,7 @@ func positionalSurv(e formula.Expr) (formula.Expr, error) {
 	return e, err
 }
 
-// CauseNames returns those of the event, or nil if there is only one. The first level of several is none.
+// CauseNames returns the competing causes, or nil if there is one kind of event. The first level is censoring.
 func (l Outcome) CauseNames() []string {
 	if len(l.Event.Levels) < 3 {
 		return nil

@@ -15,7 +15,7 @@ import (
 // compared by each hospital's own expected events, so the test is exact where the times of the curve are not.
 type Curves struct {
 	LifeTable
-	layers int             // further strata, or 0: the groups of the table are each compared group in each of them
+	layers int             // further strata, or 0; the table has a group for each compared group in each stratum
 	labels []string        // of the groups
 	Strata bool            // groups are compared within hospitals only
 	Times  []result.Number // at which the answer evaluates the curves
