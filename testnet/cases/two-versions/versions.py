@@ -190,25 +190,42 @@ def join() -> None:
 
 def key() -> set[str]:
     """All make a key together, and sign the same roster with it."""
-    making = [subprocess.Popen([PROGRAM[n], "cluster", "keygen", "--home", n, "--bits", "512", "--insecure-test-key", "--out", f"{n}.toml", f"{n}/roster.toml", "--quiet"], env=ENV) for n in NAMES]
+    making = [subprocess.Popen([PROGRAM[n], "cluster", "keygen", "--home", n, "--bits", "512", "--insecure-test-key", "--out", f"{n}.toml", f"{n}/roster.toml", "--quiet"], env=ENV, stdout=subprocess.DEVNULL) for n in NAMES]
     codes = [p.wait() for p in making]
     assert codes == [0] * len(NAMES), codes
     return {open(f"{n}.toml").read() for n in NAMES}
 
 
+def pack(program: str) -> None:
+    """Writes program.toml with one version."""
+    check = ["program", "check", "--table", "aachen.csv", "--dictionary", "dictionary.toml", "--", "python3", "trainer.py"]
+    subprocess.run([program, *check], check=True, capture_output=True, env=ENV)
+
+
+def approve(study: str, names: Iterable[str]) -> None:
+    for name in names:
+        until(f"{name} hears of {study}", lambda: study in studies(name))
+        run(name, "study", "show", study)
+        run(name, "study", "approve", study)
+
+
 def ask() -> None:
     """Each kind of study is proposed, by one version and the other, and approved by all."""
-    run_file = ["program", "check", "--table", "aachen.csv", "--dictionary", "dictionary.toml", "--", "python3", "trainer.py"]
-    subprocess.run([NEW, *run_file], check=True, capture_output=True, env=ENV)
+    pack(OLD)
     for i, (study, (text, _)) in enumerate(STUDIES.items()):
         write(f"{study}.toml", f'name = "{study}"\npurpose = "Ask as {study}"\n{text}')
         by = NAMES[(i + 1) % len(NAMES)]
         run(by, "study", "propose", f"{study}.toml")
-        for name in NAMES:
-            if name != by:
-                until(f"{name} hears of {study}", lambda: study in studies(name))
-                run(name, "study", "show", study)
-                run(name, "study", "approve", study)
+        approve(study, (name for name in NAMES if name != by))
+
+
+def ask_with_new_keys() -> None:
+    """chur proposes a study that the old version cannot even read."""
+    os.remove("program.toml")
+    pack(NEW)
+    write("new-keys.toml", 'name = "new-keys"\npurpose = "Ask with new keys"\n' + STUDIES["own-program"][0] + 'norm = "auto"\n')
+    run("chur", "study", "propose", "new-keys.toml")
+    approve("new-keys", ["dresden"])
 
 
 def sent(name: str, study: str) -> list[Any]:
@@ -251,10 +268,14 @@ for name in ["chur", "dresden"]:
 for name in ["aachen", "bern"]:
     told = document(name, "status")["unreachable"].get("chur", "") if VERSION == "0.1.0" else studies(name)["questions"]["now"]
     expect(f"{name}, of the old version, is told", "version" in told, told)
+ask_with_new_keys()
+now = studies("chur")["new-keys"]["now"]
+expect("new-keys: waits, and says for which version", VERSION in now and "aachen" in now.lower(), now)
 stop(["aachen", "bern"])
 PROGRAM.update(aachen=NEW, bern=NEW)
 start(["aachen", "bern"])
-for study in changed:
+approve("new-keys", ["aachen", "bern"])
+for study in [*changed, "new-keys"]:
     until(f"{study} ends once all have upgraded", lambda: finished(study))
     expect(f"{study}: runs once all have upgraded", True)
 sys.exit(failed)
