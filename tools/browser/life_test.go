@@ -152,7 +152,7 @@ func (f *federation) cutOff(propose func(string) (string, error), anna context.C
 		f.until("network +asked", "study", "list", "--home", f.home(name))
 		f.until(".", "study", "approve", "network", "--home", f.home(name))
 	}
-	do(f.t, anna, "sees it run", chromedp.Navigate(dresden+"/"), says("is running."), chromedp.Click("h2 a", chromedp.ByQuery), says("Who takes part"))
+	do(f.t, anna, "sees it run", chromedp.Navigate(dresden+"/"), says("is running."), click("h2 a"), says("Who takes part"))
 	f.until("(Step|Round) [1-9][0-9]", "study", "list", "--home", f.home("dresden"))
 	f.must("testnet", "strike", "disconnect:chur", "--dir", f.dir)
 	do(f.t, anna, "sees who is away", says("Chur is not connected. The others go on."), says("Dresden's own test examples"))
