@@ -156,3 +156,28 @@ func TestOwnCurveHasAGapWhereTheHospitalWasOffline(t *testing.T) {
 		t.Errorf("%v", parts)
 	}
 }
+
+func TestAbbreviatedErrorsAreMinimised(t *testing.T) {
+	for name, least := range map[string]bool{"mse": true, "val_RMSE": true, "mae": true, "brier": true, "dice": false, "maecenas": false} {
+		if rule, err := ParseRule(name, 0, []string{name}); err != nil || rule.Least != least {
+			t.Errorf("%s: %+v, %v", name, rule, err)
+		}
+	}
+}
+
+func TestCalibrationAndConfusionAreShown(t *testing.T) {
+	many := 1234
+	calibrated, confused := stoppedReport(), stoppedReport()
+	calibrated.Calibration = []Group{{Examples: 200, Events: 50, Predicted: 0.225}}
+	confused.Confusion = &Confusion{Classes: []string{"mild", "grave"}, Counts: [][]*int{{&many, nil}, {nil, nil}}}
+
+	for r, wanted := range map[*Report][]string{&calibrated: {"22.5 %", "25.0 %"}, &confused: {"grave", "1,234", "need not be 0"}} {
+		page, err := HTML([]Report{*r})
+		require.NoError(t, err)
+		for _, want := range wanted {
+			if !strings.Contains(r.Text(), want) || !strings.Contains(string(page), want) {
+				t.Errorf("no %q in the page, or in\n%s", want, r.Text())
+			}
+		}
+	}
+}

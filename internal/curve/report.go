@@ -21,8 +21,9 @@ type Report struct {
 
 	// Final holds joint metrics that were measured for the chosen model only, such as the AUC of a network.
 	Final map[string]float64 `json:"final,omitempty"`
-	// Calibration has the groups from which the latest joint AUC was computed, if a program reports scores.
-	Calibration any `json:"calibration,omitempty"`
+	// Calibration and Confusion describe the chosen model of a program that reports scores, of two classes or of more.
+	Calibration []Group    `json:"calibration,omitempty"`
+	Confusion   *Confusion `json:"confusion,omitempty"`
 
 	// Own holds the curve on this hospital's test examples. In a demonstration it holds those of all hospitals.
 	Own []Own `json:"here"`

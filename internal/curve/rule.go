@@ -3,6 +3,7 @@ package curve
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -14,8 +15,11 @@ type Rule struct {
 	Patience int    `json:"patience,omitempty"` // evaluations without an improvement that end the training; 0: no early stopping
 }
 
+// errorName matches the metrics of which less is better, also by their usual abbreviations, as in val_rmse.
+var errorName = regexp.MustCompile(`(?i)loss|error|(^|[^a-z])(r?mse|mae|nll|brier)($|[^a-z])`)
+
 // ParseRule reads the settings best and patience of a training that measures the given metrics. best is a metric's name,
-// optionally preceded by "least" or "largest". Without that word, names that contain "loss" or "error" are minimised.
+// optionally preceded by "least" or "largest". Without that word, the names of losses and errors are minimised.
 func ParseRule(best string, patience int, metrics []string) (Rule, error) {
 	switch {
 	case patience < 0:
@@ -26,8 +30,7 @@ func ParseRule(best string, patience int, metrics []string) (Rule, error) {
 		return Rule{}, nil
 	}
 
-	lower := strings.ToLower(best)
-	r := Rule{Metric: best, Least: strings.Contains(lower, "loss") || strings.Contains(lower, "error"), Patience: patience}
+	r := Rule{Metric: best, Least: errorName.MatchString(best), Patience: patience}
 	if word, name, _ := strings.Cut(best, " "); (word == "least" || word == "largest") && !slices.Contains(metrics, best) {
 		r.Metric, r.Least = strings.TrimSpace(name), word == "least"
 	}
@@ -66,8 +69,8 @@ type Search struct {
 	size, complete int     // of the present test set, and of the largest one so far
 }
 
-// Judge takes an evaluation into a search, and reports whether it is the best so far. size is positive and tells test sets apart:
-// it is the number of hospitals or of test examples.
+// Judge takes an evaluation into a search, and reports whether it is the best so far. size is positive, tells test sets apart,
+// and is largest for the complete one.
 func (r Rule) Judge(s *Search, round int, value float64, size int) (best bool) {
 	first, linked := s.complete == 0, size != s.size && size != s.complete
 	switch {

@@ -20,18 +20,28 @@ func (r Report) Text() string {
 	b.WriteString(strings.Join(r.summary(), " ") + "\n")
 
 	if caption, rows := r.figures(); rows != nil {
-		fmt.Fprintf(&b, "\n%s\n", caption)
-		w := tabwriter.NewWriter(&b, 0, 0, 3, ' ', 0)
-		for _, row := range rows {
-			fmt.Fprintf(w, "  %s\n", strings.Join(row, "\t"))
+		writeTable(&b, caption, rows)
+	}
+	if t := r.groupTable(); t != nil {
+		writeTable(&b, t.Caption, slices.Insert(t.Rows, 0, append([]string{""}, t.Head...)))
+		if t.Note != "" {
+			b.WriteString(t.Note + "\n")
 		}
-		_ = w.Flush() // into memory
 	}
 
 	if remarks := slices.Concat(r.cautions(), r.attendance()); remarks != nil {
 		b.WriteString("\n" + strings.Join(remarks, "\n") + "\n")
 	}
 	return b.String()
+}
+
+func writeTable(b *strings.Builder, caption string, rows [][]string) {
+	fmt.Fprintf(b, "\n%s\n", caption)
+	w := tabwriter.NewWriter(b, 0, 0, 3, ' ', 0)
+	for _, row := range rows {
+		fmt.Fprintf(w, "  %s\n", strings.Join(row, "\t"))
+	}
+	_ = w.Flush() // into memory
 }
 
 // summary says how far the training came, and which model is its result.

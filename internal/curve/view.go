@@ -23,17 +23,15 @@ var (
 
 // view is a Report as the template needs it.
 type view struct {
-	Title, Summary string
-	Caption        string
-	Head           []string
-	Rows           [][]string
-	Charts         []chart
-	Own, Alone     string // what the legend calls these lines; "" without them
-	Private        string // who sees the own curve
-	Best, Bands    bool   // the charts have them
-	Cautions       []string
-	Grid           *grid
-	Attendance     []string
+	Title, Summary  string
+	Figures, Groups *table
+	Charts          []chart
+	Own, Alone      string // what the legend calls these lines; "" without them
+	Private         string // who sees the own curve
+	Best, Bands     bool   // the charts have them
+	Cautions        []string
+	Grid            *grid
+	Attendance      []string
 }
 
 // HTML shows the trainings of a study within a page that has the style sheet of internal/page.
@@ -69,6 +67,7 @@ func (r Report) view(titled bool) view {
 		Charts:     r.charts(),
 		Bands:      len(r.absences()) > 0,
 		Cautions:   r.cautions(),
+		Groups:     r.groupTable(),
 		Grid:       r.grid(),
 		Attendance: r.attendance(),
 	}
@@ -76,7 +75,7 @@ func (r Report) view(titled bool) view {
 		v.Title = r.Title
 	}
 	if caption, rows := r.figures(); rows != nil {
-		v.Caption, v.Head, v.Rows = caption, rows[0][1:], rows[1:]
+		v.Figures = &table{Caption: caption, Head: rows[0][1:], Rows: rows[1:]}
 	}
 	v.Best = slices.ContainsFunc(v.Charts, func(c chart) bool { return c.Best != nil })
 

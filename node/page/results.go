@@ -118,6 +118,7 @@ var trainingFiles = []fileView{
 	{Href: results.TensorsFile, Title: "Model", What: "The result, as safetensors"},
 	{Href: results.LastFile, Title: "Last model", What: "Of the last round, which was not the best"},
 	{Href: trainer.OwnFile, Title: "Your own layers", What: "They never left your hospital"},
+	{Href: "last-own.safetensors", Title: "Your own layers, last", What: "They belong to the last model"},
 	{Href: curve.JointFile, Title: "Learning curve", What: "CSV, all hospitals"},
 	{Href: curve.OwnFile, Title: "Your learning curve", What: "CSV, your test examples only"},
 	{Href: curve.PageFile, Title: "Training as one page", What: "With your hospital's own figures"},

@@ -21,8 +21,9 @@ const (
 	LastFile        = "last.safetensors"  // the last one, where another was chosen
 	PredictionsFile = "predictions.json"  // where no model is shown
 
-	programFile = "program.toml" // that trained the model
-	trainedFile = "trained.json" // how the program is asked about new patients
+	lastOwnFile = "last-own.safetensors" // the hospital's own tensors that belong to LastFile
+	programFile = "program.toml"         // that trained the model
+	trainedFile = "trained.json"         // how the program is asked about new patients
 )
 
 // modelForm is a trained model as people and programs read it.
@@ -121,17 +122,30 @@ func (site Site) Program(folder string, s *study.Study, state []byte) error {
 	return errors.Join(
 		writeJSON(filepath.Join(folder, trainedFile), about),
 		Models(folder, whole, course),
-		site.copyOwn(folder, course.Chosen),
+		site.Own(folder, course),
 		durable.WriteFile(filepath.Join(folder, programFile), plan.Encode(), 0o600),
 	)
 }
 
-// copyOwn copies the tensors that the hospital trained for itself into a folder, if there are any. It takes those
-// that were evaluated with the model of a round, or else the latest.
-func (site Site) copyOwn(folder string, round int) error {
+// Own copies the tensors that the hospital trained for itself into a folder, if there are any: those of the chosen model and, if
+// that is not the last one, those of the last.
+func (site Site) Own(folder string, c *trainer.Course) error {
 	if site.Dir == "" {
 		return nil
 	}
+	if err := site.copyOwn(filepath.Join(folder, trainer.OwnFile), c.Chosen); err != nil {
+		return err
+	}
+
+	last := filepath.Join(folder, lastOwnFile)
+	if c.Chosen != c.Round() {
+		return site.copyOwn(last, c.Round())
+	}
+	return os.RemoveAll(last)
+}
+
+// copyOwn takes the tensors that were evaluated with the model of a round, or else the latest.
+func (site Site) copyOwn(file string, round int) error {
 
 	own, err := durable.ReadFile(filepath.Join(site.Dir, trainer.OwnFileOf(round)))
 	if own == nil && err == nil {
@@ -140,7 +154,11 @@ func (site Site) copyOwn(folder string, round int) error {
 	if own == nil {
 		return err
 	}
-	return durable.WriteFile(filepath.Join(folder, trainer.OwnFile), own, 0o600)
+
+	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+		return err
+	}
+	return durable.WriteFile(file, own, 0o600)
 }
 
 // Models writes the chosen model of a training and, if that is not the last one, the last.

@@ -289,6 +289,9 @@ func (s *Study) revealedByProgram(smallest int) (seen []string) {
 	if plan.Scores {
 		seen = append(seen, "How many test patients have the outcome, in up to ten groups of similar predictions.")
 	}
+	if plan.Classes > 0 {
+		seen = append(seen, "How many test patients of each class get each prediction, where they are at least ten.")
+	}
 	if plan.AutoNorm() {
 		seen = append(seen, "How large the hospitals' changes to the model are on average, and how many were cut back.")
 	}

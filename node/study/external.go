@@ -102,7 +102,7 @@ func (s *Study) ExternalPlan(t protocol.Thresholds) (*trainer.Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	return trainer.NewPlan(trainer.Plan{
+	plan, err := trainer.NewPlan(trainer.Plan{
 		Rule:        rule,
 		Settings:    *s.External,
 		Bundle:      s.external.bundle,
@@ -113,6 +113,12 @@ func (s *Study) ExternalPlan(t protocol.Thresholds) (*trainer.Plan, error) {
 		Smallest:    model.SmallestGroup,
 		SmallestSet: max(t.SmallestSet(), s.SmallestSet),
 	})
+	if err != nil {
+		return nil, err
+	}
+
+	plan.NameClasses(s.external.dictionary)
+	return plan, nil
 }
 
 // ExternalVariables returns the names of the variables that the program gets. It returns nil if the program gets no table.

@@ -39,6 +39,11 @@ type Bundle struct {
 	Method string `toml:"method"` // "fit" if the program calls consilium.fit
 	Scores bool   `toml:"scores"` // it reports scores of its test examples, from which the metric auc is computed
 
+	// Classes is the number of classes, if there are more than two and the program reports the predicted ones for a confusion
+	// matrix. Outcome is the variable of its table whose levels they are, if any.
+	Classes int    `toml:"classes"`
+	Outcome string `toml:"outcome"`
+
 	// Blobs name the program's binary files, such as pretrained weights. They lie beside the bundle.
 	Blobs []blob.Ref `toml:"binary"`
 	// CheckedWith is the interpreter that `program check` ran. A testnet uses it, and a hospital never does.
@@ -51,6 +56,9 @@ const methodFit = "fit"
 
 // Fit reports whether the program calls consilium.fit, whose study has other defaults.
 func (b *Bundle) Fit() bool { return b.Method == methodFit }
+
+// isScored reports whether the program's updates have a score and a label for each test example.
+func (b *Bundle) isScored() bool { return b.Scores || b.Classes > 0 }
 
 // Tensor is an array of the model, row-major, of little-endian float32.
 type Tensor struct {
@@ -115,6 +123,9 @@ func (b *Bundle) check() error {
 	}
 	if b.Scores && !slices.Contains(b.Metrics, metricAUC) {
 		return fmt.Errorf("a program that reports scores has the metric %s", metricAUC)
+	}
+	if b.Classes != 0 && (b.Classes < 3 || b.Classes > maxClassesInTable || b.Scores || len(b.Metrics) == 0) {
+		return fmt.Errorf("classes %d: from 3 to %d, with a metric and without scores", b.Classes, maxClassesInTable)
 	}
 	if len(b.Metrics) > 100 {
 		return fmt.Errorf("%d metrics: at most 100", len(b.Metrics))
@@ -209,6 +220,9 @@ func (b *Bundle) Encode() []byte {
 	}
 	if b.Scores {
 		out.WriteString("scores = true\n")
+	}
+	if b.Classes > 0 {
+		fmt.Fprintf(&out, "classes = %d\noutcome = %s\n", b.Classes, quote(b.Outcome))
 	}
 
 	for _, t := range b.Tensors {

@@ -3,6 +3,7 @@ package trainer
 import (
 	"encoding/binary"
 	"fmt"
+	"hash/crc32"
 	"io/fs"
 	"math"
 	"os"
@@ -15,10 +16,12 @@ import (
 // The learning curve and the best model are sections of the shared state. So every hospital chooses the same round and stops
 // after the same one, and a hospital that was offline has them, too.
 const (
-	sectionCurve     = "curve"      // a row of float64 for each model: see rowOf
-	sectionBest      = "best"       // the numbers of a curve.Search
-	sectionBestModel = "best model" // the shared tensors of the best round
-	sectionStopped   = "stopped"    // 1 once patience has run out
+	sectionCurve      = "curve"       // a row of float64 for each model: see rowOf
+	sectionBest       = "best"        // the numbers of a curve.Search
+	sectionBestModel  = "best model"  // the shared tensors of the best round
+	sectionBestGroups = "best groups" // sectionGroups of the best round
+	sectionTestSet    = "test set"    // see noteTestSet
+	sectionStopped    = "stopped"     // 1 once patience has run out
 )
 
 // maxPoints bounds what the curve adds to the state. A longer curve loses every second point.
@@ -104,11 +107,31 @@ func (p *Plan) judge(s, next state, evaluated curve.Point) (exhausted bool) {
 	}
 
 	search := curve.SearchOf(s.numbers(sectionBest))
-	if p.Rule.Judge(&search, evaluated.Round, value, max(next.count(sectionHospitals), 1)) {
+	if p.Rule.Judge(&search, evaluated.Round, value, max(next.count(sectionTestSet), 1)) {
 		next.set(sectionBestModel, s.model)
+		next.set(sectionBestGroups, next.section(sectionGroups))
 	}
 	next.setNumbers(sectionBest, search.Numbers()...)
 	return p.Rule.Exhausted(search)
+}
+
+// noteTestSet stores the number by which the rule tells test sets apart, and a checksum of the hospitals behind its metric. The
+// number grows with the hospitals in the sum, and differs between two sums that lack different ones. It stays when a hospital
+// without test examples comes or goes. It also stays when all are present and one has no value: that is rather the model's fault,
+// and must not excuse a jump.
+func (p *Plan) noteTestSet(next state, contributors []int) {
+	const checksumBits = 20
+	checksum := int(crc32.ChecksumIEEE(fmt.Append(nil, contributors)) % (1 << checksumBits))
+	if earlier := next.numbers(sectionTestSet); len(earlier) == 2 && int(earlier[1]) == checksum {
+		return
+	}
+
+	hospitals := next.count(sectionHospitals)
+	set := hospitals << checksumBits
+	if hospitals < p.Parties {
+		set += checksum
+	}
+	next.setNumbers(sectionTestSet, float64(set), float64(checksum))
 }
 
 // thin halves a curve of maxPoints. It keeps the best round, and prefers the evaluated one of two neighbours.
@@ -170,9 +193,16 @@ func (p *Plan) Report(encoded []byte) (curve.Report, error) {
 		return curve.Report{}, err
 	}
 
-	r := curve.Report{Curve: c.Curve, Chosen: c.Chosen, End: c.End}
-	if result, err := p.Result(encoded); err == nil && len(result.Calibration) > 0 {
-		r.Calibration = result.Calibration
+	s, _ := p.open(encoded) // Course has opened it
+	groups := s.numbers(sectionGroups)
+	if s.section(sectionBestModel) != nil {
+		groups = s.numbers(sectionBestGroups)
+	}
+
+	r := curve.Report{Curve: c.Curve, Chosen: c.Chosen, End: c.End, Confusion: p.confusion(groups)}
+	for _, g := range p.calibration(groups) {
+		group := curve.Group{Examples: int(g.Patients), Events: int(g.Events), Predicted: g.Predicted / g.Patients}
+		r.Calibration = append(r.Calibration, group)
 	}
 	return r, nil
 }
@@ -198,14 +228,14 @@ func (t *Trainer) reportEvaluation(s state, answer *trained) {
 	t.onEvaluation(point)
 }
 
-// OwnFileOf returns the file in Config.Keep that has a hospital's own tensors as they were when the model of a round was evaluated.
-// It exists for the best round of a training that has a rule.
+// OwnFileOf returns the file in Config.Keep that has a hospital's own tensors as they were when it got the model of a round.
+// It exists for the latest such round, and for the best one.
 func OwnFileOf(round int) string { return fmt.Sprintf("own-%d.safetensors", round) }
 
-// keepEvaluatedOwn saves the own tensors that belong to the model of s, in case that turns out to be the best one. It removes those
-// of rounds that did not.
+// keepEvaluatedOwn saves the own tensors that belong to the model of s, in case that turns out to be the best one or the
+// round is repeated. It removes those of other rounds.
 func (t *Trainer) keepEvaluatedOwn(s state) error {
-	if t.Rule.Metric == "" || t.cfg.Keep == "" || !t.evaluates(s) {
+	if t.cfg.Keep == "" {
 		return nil
 	}
 
@@ -221,6 +251,16 @@ func (t *Trainer) keepEvaluatedOwn(s state) error {
 		return nil
 	}
 	return t.keep(evaluated, Tensor.isOwn, t.own)
+}
+
+// rewindOwn restores the own tensors that belong to the model of s, if the program has already trained from it. A round that is
+// repeated then has the same answer: other scores would not fit the sizes of groups that the hospital has reported.
+func (t *Trainer) rewindOwn(s state) error {
+	own, err := readKept(t.cfg.Keep, OwnFileOf(max(s.step()-1, 0)), filter(t.Local, Tensor.isOwn))
+	if own != nil {
+		t.own = own
+	}
+	return err
 }
 
 // TrainingRound returns the number of the training round that the step after a state completes, or 0 for any other step.

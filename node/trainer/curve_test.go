@@ -133,3 +133,46 @@ func TestOwnTensorsOfTheBestRoundAreKept(t *testing.T) {
 		t.Errorf("%v: %v, %v", files, own, err)
 	}
 }
+
+func TestTheBestRoundIsChosenOnComparableTestSets(t *testing.T) {
+	for name, c := range map[string]struct {
+		losses []float64                               // of each round's model
+		offset func(round, number int) (float64, bool) // of a hospital's loss, and whether the hospital is in the sum
+		best   int
+	}{
+		"a hospital without data joins the final test": {
+			[]float64{3, 2, 1, 9}, func(round, number int) (float64, bool) {
+				return []float64{0, 0, 0, 0, math.NaN()}[number], number < 4 || round == 3
+			}, 2,
+		},
+		"an easy hospital is away, and then a hard one": {
+			[]float64{9, 5, 6, 7, 7, 8}, func(round, number int) (float64, bool) {
+				return []float64{0, -4, 0, 0, 4}[number], number != []int{0, 0, 0, 1, 4, 0}[round]
+			}, 1,
+		},
+		"a model that diverges has no loss at one hospital": {
+			[]float64{3, 1, 90, 80}, func(round, number int) (float64, bool) {
+				if round >= 2 && number == 4 {
+					return math.NaN(), true
+				}
+				return 0, true
+			}, 1,
+		},
+	} {
+		f := newFederation(t, Settings{}, oneWeight("loss"))
+		f.plan.Rule, f.plan.Rounds = curve.Rule{Metric: "loss", Least: true}, len(c.losses)-1
+		for round, loss := range c.losses {
+			f.step(func(_ string, number int, model []byte) *trained {
+				offset, present := c.offset(round, number)
+				if !present {
+					return nil
+				}
+				return &trained{examples: 100, tested: 50, values: model, metrics: []float64{loss + offset}}
+			})
+		}
+
+		if r := f.report(); r.Chosen != c.best || r.End != curve.Finished {
+			t.Errorf("%s: round %d is chosen, not %d, and the training ends %q", name, r.Chosen, c.best, r.End)
+		}
+	}
+}

@@ -30,10 +30,11 @@ type Start struct {
 // announcement tells a program's library how to describe its model. A study that was packed by an earlier release has no kinds
 // and no scores, and a later library must keep to that.
 type announcement struct {
-	Inspect bool     `json:"inspect,omitempty"` // the program is being packed, and decides on the rest itself
-	Kinds   bool     `json:"kinds,omitempty"`   // tensors have kinds
-	Scores  bool     `json:"scores,omitempty"`  // updates have scores
-	Metrics []string `json:"metrics,omitempty"`
+	Inspect   bool     `json:"inspect,omitempty"`   // the program is being packed, and decides on the rest itself
+	Kinds     bool     `json:"kinds,omitempty"`     // tensors have kinds
+	Scores    bool     `json:"scores,omitempty"`    // updates have scores
+	Confusion int      `json:"confusion,omitempty"` // updates have predictions of so many classes
+	Metrics   []string `json:"metrics,omitempty"`
 }
 
 // fitting holds the settings of consilium.fit in a round.
@@ -65,6 +66,9 @@ type answer struct {
 	Tensors []Tensor `json:"tensors"` // of model
 	Method  string   `json:"method"`
 	Scored  bool     `json:"scored"` // its updates have scores
+	// Confusion is the number of classes, if its updates have predicted ones in place of scores. They are the levels of Outcome.
+	Confusion int    `json:"confusion"`
+	Outcome   string `json:"outcome"`
 	// Metrics are names in a model, and values in an update.
 	Metrics json.RawMessage `json:"metrics"`
 

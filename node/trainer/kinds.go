@@ -108,8 +108,8 @@ func (b *Bundle) matches(u *untrained) error {
 	same := func(a, b Tensor) bool {
 		return a.Name == b.Name && a.DType == b.DType && slices.Equal(a.Shape, b.Shape) && a.isOwn() == b.isOwn()
 	}
-	if !slices.Equal(b.Metrics, u.metrics) || b.Method != u.Method || !slices.EqualFunc(b.Tensors, u.sharedTensors(), same) ||
-		!slices.EqualFunc(b.Local, u.localTensors(), same) {
+	if !slices.Equal(b.Metrics, u.metrics) || b.Method != u.Method || b.Classes != u.Confusion ||
+		!slices.EqualFunc(b.Tensors, u.sharedTensors(), same) || !slices.EqualFunc(b.Local, u.localTensors(), same) {
 		return errors.New("it trains another model, or measures something else, than the study says")
 	}
 

@@ -44,12 +44,17 @@ func (p *Plan) fewest(t *trained) int64 {
 
 // evaluates reports whether the step after a state evaluates the model that it begins with.
 func (p *Plan) evaluates(s state) bool {
-	every := max(p.EvaluateEvery, 1)
+	every := p.evaluationInterval(s.count(sectionPass))
+	return len(p.Metrics) > 0 && (max(s.step()-1, 0)%every == 0 || !p.trains(s))
+}
+
+// evaluationInterval returns after how many rounds of training a model is evaluated, if all hospitals have so many examples.
+func (p *Plan) evaluationInterval(examples int) int {
 	if p.EvaluateEvery == 0 && p.Fit() { // once a pass
 		round := p.Batch * p.LocalSteps
-		every = max((s.count(sectionPass)+round-1)/round, 1)
+		return max((examples+round-1)/round, 1)
 	}
-	return len(p.Metrics) > 0 && (max(s.step()-1, 0)%every == 0 || !p.trains(s))
+	return max(p.EvaluateEvery, 1)
 }
 
 // metricBlocks returns a block for each metric, or none in a step that does not evaluate.
@@ -61,7 +66,7 @@ func (p *Plan) metricBlocks(s state) []block {
 	blocks := []block{{apply: func(next state, _ protocol.Vector) error {
 		next.put(2, 0)
 		next.setNumbers(sectionEvaluated, 1)
-		next.set(sectionCalibration, nil)
+		next.set(sectionGroups, nil)
 		for i := range p.Metrics {
 			next.putMetric(i, math.NaN())
 		}
@@ -73,6 +78,9 @@ func (p *Plan) metricBlocks(s state) []block {
 		} else {
 			blocks = append(blocks, p.meanBlock(s, i))
 		}
+	}
+	if p.Classes > 0 {
+		blocks = append(blocks, p.confusionBlock(s))
 	}
 	return blocks
 }
@@ -87,17 +95,21 @@ func (p *Plan) meanBlock(s state, i int) block {
 		return []float64{float64(t.tested), t.metrics[i] * float64(t.tested)}
 	}
 
-	return gatedBlock(s, g, fmt.Sprint("metric ", i), part, func(next state, totals []float64, _ []int) {
+	return gatedBlock(s, g, fmt.Sprint("metric ", i), part, func(next state, totals []float64, contributors []int) {
 		if totals != nil && totals[0] >= 1 {
-			next.reveal(i, totals[1]/totals[0], totals[0])
+			p.reveal(next, i, totals[1]/totals[0], totals[0], contributors)
 		}
 	})
 }
 
-// reveal sets metric i, which rests on so many test examples.
-func (s state) reveal(i int, value, tested float64) {
-	s.putMetric(i, value)
-	s.put(2, max(s.word(2), uint64(min(tested, math.MaxInt32))))
+// reveal sets metric i, which rests on so many test examples of these hospitals.
+func (p *Plan) reveal(next state, i int, value, tested float64, contributors []int) {
+	next.putMetric(i, value)
+	next.put(2, max(next.word(2), uint64(min(tested, math.MaxInt32))))
+
+	if p.Metrics[i] == p.Rule.Metric {
+		p.noteTestSet(next, contributors)
+	}
 }
 
 // gatedBlock sums values that not every hospital has, and reveals their totals only if the gate's threshold of hospitals in the

@@ -55,6 +55,8 @@ type Plan struct {
 	SmallestSet int
 	// Rule chooses the best model, and ends the training early.
 	Rule curve.Rule
+
+	classNames []string // nil: classes have only numbers
 }
 
 const (
@@ -159,10 +161,18 @@ func (p *Plan) Limit() int64 { return (1<<31 - 1) / int64(p.Parties) }
 
 // LastRound returns the number of the last round, if none has to be repeated. For a program that reports scores it is an upper
 // bound, since not every step needs the rounds that rank them.
-func (p *Plan) LastRound() int {
+func (p *Plan) LastRound() int { return p.LastRoundFor(0) }
+
+// LastRoundFor is LastRound once the examples are counted, which decide how often consilium.fit evaluates.
+func (p *Plan) LastRoundFor(examples int) int {
+	every := p.evaluationInterval(examples)
+	evaluations := (p.Rounds+every-1)/every + 1
+
 	switch {
 	case p.Scores:
-		return (1 + rankPhases) * (p.Rounds + 1)
+		return p.Rounds + 1 + rankPhases*evaluations
+	case p.Classes > 0:
+		return p.Rounds + 1 + evaluations
 	case len(p.Metrics) > 0:
 		return p.Rounds + 1
 	}

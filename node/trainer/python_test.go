@@ -2,6 +2,7 @@ package trainer
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"math"
 	"os"
@@ -235,6 +236,63 @@ for task in consilium.rounds([("a", np.zeros(1, "f4")), ("b", np.zeros(1, "f4"))
 	}
 }
 
+func TestScoresOfSeveralClasses(t *testing.T) {
+	s, err := packPython(t, "numpy", `
+import consilium, numpy as np
+scores, labels = np.repeat([[5, 1, -2], [0, 1, 2]], [12, 4], 0), [0] * 10 + [1] * 2 + [2] * 4
+for task in consilium.rounds([("w", np.zeros(1, "f4"))], classes=3):
+    task.answer(task.arrays(), 100, 16, {"scores": scores, "labels": labels})
+`, Config{})
+	require.NoError(t, err)
+
+	state, r := s.train(s.config(1, ""), nil, 1)
+	report, err := s.plan.Report(state)
+	require.NoError(t, err)
+	counts, _ := json.Marshal(report.Confusion.Counts)
+	if string(counts) != "[[10,0,0],[2,0,0],[0,0,4]]" || r.Metrics["accuracy"] != 0.875 {
+		t.Errorf("%s, %v", counts, r.Metrics)
+	}
+}
+
+func TestARepeatedRoundStartsFromTheSameOwnTensors(t *testing.T) {
+	s, err := packPython(t, "numpy", `
+import consilium, numpy as np
+for task in consilium.rounds([("w", np.zeros(1, "f4")), ("head", np.ones(1, "f4"))], kinds={"head": "own"}):
+    w, head = task.arrays()
+    task.answer([w + head, head + 1], 100)
+`, Config{})
+	require.NoError(t, err)
+
+	keep := t.TempDir()
+	state, _ := s.train(s.config(1, keep), nil, 1)
+	_, first := s.train(s.config(1, keep), state, 2)
+	_, again := s.train(s.config(1, keep), state, 2) // after a restart that lost the round
+	if !bytes.Equal(first.Model, again.Model) || math.Abs(float(again.Model, 0)-3) > 1e-5 {
+		t.Errorf("the weight is %v, and after the repeated round %v", float(first.Model, 0), float(again.Model, 0))
+	}
+}
+
+func TestLoadPairsAModelWithItsOwnTensors(t *testing.T) {
+	s, err := packPython(t, "numpy", "import consilium\nnext(consilium.rounds([('w', [0.])]))", Config{})
+	require.NoError(t, err)
+
+	folder := t.TempDir()
+	require.NoError(t, os.Mkdir(filepath.Join(folder, "north"), 0o700))
+	for i, name := range []string{"model", "last", "own", "last-own", "north/own"} {
+		var file bytes.Buffer
+		require.NoError(t, writeTensors(&file, []filled{{Tensor{Name: name, DType: "F32"}, floats(float64(i))}}))
+		require.NoError(t, os.WriteFile(filepath.Join(folder, name+".safetensors"), file.Bytes(), 0o600))
+	}
+
+	load := exec.Command(s.python, "-c", `from consilium import load
+print(*load(None, "."), *load(None, "last.safetensors"), *load(None, ".", hospital="north"))`)
+	load.Dir = folder
+	require.NoError(t, provideLibrary(load, t.TempDir()))
+	if out, _ := load.CombinedOutput(); string(out) != "model own last last-own model north/own\n" {
+		t.Errorf("consilium.load: %s", out)
+	}
+}
+
 func TestFitLearnsFromTheTable(t *testing.T) {
 	long.SkipIfShort(t)
 
@@ -262,6 +320,10 @@ func TestFitLearnsFromTheTable(t *testing.T) {
 	}
 
 	s, r := fit("stage", 3)
+	if s.plan.Classes != 3 || s.plan.Outcome != "stage" {
+		t.Errorf("a confusion matrix of %d levels of %q", s.plan.Classes, s.plan.Outcome)
+	}
+
 	s.cfg.Rows = []byte("age,stage,ill\n21,,\n,,\n45,,\n69,,\n")
 	got, err := PredictClasses(t.Context(), s.plan, s.config(1, ""), r.Model, 4)
 	if err != nil || fmt.Sprint(got.Values, got.Classes) != "[0 NaN 1 2] [I II III]" || got.Probabilities[2][3] < 0.9 {

@@ -20,7 +20,11 @@ const (
 )
 
 // readScores decodes n probabilities and their n labels. It returns the probabilities as log-odds, and nothing if one is no number.
-func readScores(values []byte, n int) (scores, labels []float64, err error) {
+func (p *Plan) readScores(values []byte, n int) (scores, labels []float64, err error) {
+	if p.Classes > 0 {
+		return readClasses(values, n, p.Classes)
+	}
+
 	for i := range n {
 		probability, label := float(values, i), float(values, n+i)
 		if math.IsNaN(probability) {
@@ -47,10 +51,13 @@ func (p *Plan) scale(s state) ranking.Scale {
 
 // rankBlock returns the block of the next round that ranks scores.
 func (p *Plan) rankBlock(s state) block {
-	if s.count(sectionPhase) == 0 {
+	switch {
+	case p.Classes > 0:
+		return p.cellSizesBlock(s)
+	case s.count(sectionPhase) == 0:
 		return p.scaleBlock(s)
 	}
-	return p.sizesBlock(s)
+	return p.sizesBlock(s, ranking.SizesLength, func(t *trained) []float64 { return p.scale(s).Add(nil, t.scores, t.labels) })
 }
 
 // scaleBlock finds the mean and the standard deviation of the scores. Without them the step has no AUC, and goes on at once.
@@ -80,14 +87,14 @@ func (p *Plan) scaleBlock(s state) block {
 	})
 }
 
-// sizesBlock finds which groups of scores have enough patients to be counted.
-func (p *Plan) sizesBlock(s state) block {
-	g := gate.Gate{Parties: p.Parties, Threshold: p.SmallestSet, Values: ranking.SizesLength}
+// sizesBlock finds which groups of test examples have enough patients to be counted. sizes returns a hospital's part of the sum.
+func (p *Plan) sizesBlock(s state, length int, sizes func(*trained) []float64) block {
+	g := gate.Gate{Parties: p.Parties, Threshold: p.SmallestSet, Values: length}
 	part := func(t *trained) []float64 {
 		if !p.hasScores(t) {
 			return nil
 		}
-		return p.scale(s).Add(nil, t.scores, t.labels)
+		return sizes(t)
 	}
 
 	return gatedBlock(s, g, sectionSizes, part, func(next state, sizes []float64, contributors []int) {
@@ -101,30 +108,47 @@ func (p *Plan) sizesBlock(s state) block {
 	})
 }
 
-// aucBlock counts the groups of scores, for metric i. The groups are large enough only with the hospitals that reported their
-// sizes, so the gate opens only if all of these contribute again.
-func (p *Plan) aucBlock(s state, i int) block {
-	sizes, rankers := s.numbers(sectionSizes), s.numbers(sectionRankers)
-	if len(sizes) != ranking.SizesLength || p.scale(s).Length(sizes) == 0 {
+// groupsBlock counts the groups whose sizes are known. They are large enough only with the hospitals that reported these sizes, so
+// the gate opens only if all of them contribute again.
+func (p *Plan) groupsBlock(s state, name string, length int, counts func(*trained) []float64, take func(state, []float64, []int)) block {
+	if length == 0 {
 		return block{}
 	}
 
-	g := gate.Gate{Parties: p.Parties, Threshold: len(rankers), Values: p.scale(s).Length(sizes)}
+	rankers := s.numbers(sectionRankers)
 	part := func(t *trained) []float64 {
 		if !p.hasScores(t) || rankers != nil && !slices.Contains(rankers, float64(t.number)) {
 			return nil
 		}
-		return p.scale(s).Add(sizes, t.scores, t.labels)
+		return counts(t)
 	}
+	return gatedBlock(s, gate.Gate{Parties: p.Parties, Threshold: len(rankers), Values: length}, name, part, take)
+}
 
-	return gatedBlock(s, g, metricAUC, part, func(next state, lots []float64, _ []int) {
+// aucBlock counts the groups of scores, for metric i.
+func (p *Plan) aucBlock(s state, i int) block {
+	sizes := s.numbers(sectionSizes)
+	if len(sizes) != ranking.SizesLength {
+		return block{}
+	}
+	counts := func(t *trained) []float64 { return p.scale(s).Add(sizes, t.scores, t.labels) }
+
+	return p.groupsBlock(s, metricAUC, p.scale(s).Length(sizes), counts, func(next state, lots []float64, contributors []int) {
 		tested := 0.0
 		for _, group := range ranking.Groups(lots) {
 			tested += group.Patients
 		}
 		if area := ranking.Area(lots); !math.IsNaN(area) {
-			next.reveal(i, area, tested)
-			next.setNumbers(sectionCalibration, lots...)
+			p.reveal(next, i, area, tested, contributors)
+			next.setNumbers(sectionGroups, lots...)
 		}
 	})
+}
+
+// calibration decodes what aucBlock has stored.
+func (p *Plan) calibration(lots []float64) []ranking.Group {
+	if !p.Scores || len(lots)%ranking.LotLength != 0 {
+		return nil
+	}
+	return ranking.Groups(lots)
 }

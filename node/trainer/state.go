@@ -23,16 +23,16 @@ type state struct {
 
 // Names of sections. Each of these is a list of float64.
 const (
-	sectionHospitals   = "hospitals"   // in the latest sum
-	sectionShortened   = "shortened"   // how many of them shortened their change
-	sectionEvaluated   = "evaluated"   // 1 if the latest sum evaluated a model
-	sectionPass        = "pass"        // examples of all hospitals, as they were counted before the training
-	sectionLogLength   = "log length"  // mean logarithm of the lengths of the latest changes
-	sectionPhase       = "phase"       // how many rounds of this step have ranked scores
-	sectionScale       = "scale"       // mean and standard deviation of the scores
-	sectionSizes       = "sizes"       // of the groups of scores
-	sectionRankers     = "rankers"     // numbers of the hospitals behind these sizes
-	sectionCalibration = "calibration" // the sums from which the latest AUC came
+	sectionHospitals = "hospitals"  // in the latest sum
+	sectionShortened = "shortened"  // how many of them shortened their change
+	sectionEvaluated = "evaluated"  // 1 if the latest sum evaluated a model
+	sectionPass      = "pass"       // examples of all hospitals, as they were counted before the training
+	sectionLogLength = "log length" // mean logarithm of the lengths of the latest changes
+	sectionPhase     = "phase"      // how many rounds of this step have ranked scores
+	sectionScale     = "scale"      // mean and standard deviation of the scores
+	sectionSizes     = "sizes"      // of the groups of scores, or of the cells of the confusion matrix
+	sectionRankers   = "rankers"    // numbers of the hospitals behind these sizes
+	sectionGroups    = "groups"     // of the latest evaluation: the sums from which its AUC came, or its confusion matrix
 )
 
 func (p *Plan) head() int { return 8 * (3 + len(p.Metrics)) }
@@ -168,19 +168,17 @@ func (p *Plan) Result(encoded []byte) (*Result, error) {
 	}
 
 	r := &Result{
-		Step:      s.step(),
-		Round:     min(max(s.step()-1, 0), p.Rounds),
-		Examples:  s.examples(),
-		Tested:    s.tested(),
-		Metrics:   s.metrics(p.Metrics),
-		Model:     s.model,
-		Evaluated: s.count(sectionEvaluated) == 1,
-		Hospitals: s.count(sectionHospitals),
-		Shortened: s.count(sectionShortened),
-		Phase:     s.count(sectionPhase),
-	}
-	if lots := s.numbers(sectionCalibration); len(lots)%ranking.LotLength == 0 {
-		r.Calibration = ranking.Groups(lots)
+		Step:        s.step(),
+		Round:       min(max(s.step()-1, 0), p.Rounds),
+		Examples:    s.examples(),
+		Tested:      s.tested(),
+		Metrics:     s.metrics(p.Metrics),
+		Model:       s.model,
+		Evaluated:   s.count(sectionEvaluated) == 1,
+		Hospitals:   s.count(sectionHospitals),
+		Shortened:   s.count(sectionShortened),
+		Phase:       s.count(sectionPhase),
+		Calibration: p.calibration(s.numbers(sectionGroups)),
 	}
 	return r, nil
 }

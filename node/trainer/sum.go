@@ -9,7 +9,7 @@ import (
 )
 
 // The steps of a study count the examples, train, and evaluate the last model. A training step also evaluates the model that it
-// begins with. If the program reports scores, two short rounds rank them before each evaluation.
+// begins with. If the program reports scores, one or two short rounds group them before each evaluation.
 const (
 	StepCount    = "count"
 	StepTrain    = "train"
@@ -34,7 +34,7 @@ type trained struct {
 	metrics  []float64 // in the order of the bundle; NaN where the program has none
 	values   []byte    // the new shared tensors; empty if it did not train
 	own      []byte    // the new tensors that stay at the hospital
-	scores   []float64 // log-odds of the test examples
+	scores   []float64 // log-odds of the test examples; with more than two classes, the predicted ones
 	labels   []float64
 
 	number    int        // of the hospital
@@ -53,7 +53,7 @@ func (p *Plan) layout(s state) (step string, blocks []block) {
 		return StepCount, []block{p.examplesBlock(s), p.normBlock(s), p.rmsBlock(s)}
 	case n > p.Rounds+1, s.count(sectionStopped) == 1, !p.trains(s) && len(p.Metrics) == 0:
 		return "", nil
-	case p.Scores && p.evaluates(s) && s.count(sectionPhase) < rankPhases:
+	case p.isScored() && p.evaluates(s) && s.count(sectionPhase) < rankPhases:
 		return StepRank, []block{p.rankBlock(s)}
 	case !p.trains(s):
 		return StepEvaluate, append([]block{p.hospitalsBlock()}, p.metricBlocks(s)...)

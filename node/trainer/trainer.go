@@ -137,7 +137,7 @@ func (t *Trainer) launch(ctx context.Context) (*untrained, error) {
 		Rounds:       t.Rounds,
 		Seed:         t.Seed,
 		Settings:     t.Settings.Settings,
-		announcement: announcement{Kinds: t.hasKinds(), Scores: t.Scores, Metrics: t.Metrics},
+		announcement: announcement{Kinds: t.hasKinds(), Scores: t.Scores, Confusion: t.Classes, Metrics: t.Metrics},
 	}
 	if t.Fixed != "" { // frozen tensors may be random, and have to be those that were approved
 		start.Seed = t.FixedSeed
@@ -317,6 +317,10 @@ func (t *Trainer) answer(s state, step string) (*trained, error) {
 	if time.Now().Before(t.resting) {
 		return nil, errors.New("it failed in several rounds, and is started again later")
 	}
+	if err := t.rewindOwn(s); err != nil {
+		return nil, err
+	}
+
 	ctx, cancel := context.WithTimeoutCause(t.ctx, t.cfg.Limit, errLate)
 	defer cancel()
 	answer, err := t.ask(ctx, s)
@@ -432,7 +436,7 @@ func (p *Plan) readUpdate(r io.Reader, a answer, train bool) (*trained, error) {
 	if t.metrics, err = p.readMetrics(a.Metrics, t.tested); err != nil {
 		return nil, err
 	}
-	if t.scores, t.labels, err = readScores(values[tensors:], a.Scores); err != nil {
+	if t.scores, t.labels, err = p.readScores(values[tensors:], a.Scores); err != nil {
 		return nil, err
 	}
 	return t, cmp.Or(checkValues(p.Tensors, t.values), checkValues(own, t.own))
@@ -463,6 +467,7 @@ func Inspect(ctx context.Context, cfg Config, b *Bundle, s Start) error {
 	defer p.end()
 
 	b.Metrics, b.Method, b.Scores = model.metrics, model.Method, model.Scored
+	b.Classes, b.Outcome = model.Confusion, model.Outcome
 	b.Tensors, b.Untrained, b.Values = model.sharedTensors(), digest(model.shared), ""
 	if len(model.shared) <= embedded {
 		b.Values = base64.StdEncoding.EncodeToString(model.shared)

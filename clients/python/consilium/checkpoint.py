@@ -7,14 +7,14 @@ import numpy as np
 from . import pytorch
 
 
-def load(model: Any, results: Any, norm: Optional[str] = None) -> Any:
+def load(model: Any, results: Any, norm: Optional[str] = None, hospital: str = "") -> Any:
     """Puts the result of a study into a PyTorch module, and returns the module in evaluation mode. results is the study's folder of
     results, or a safetensors file in it; the hospital's own tensors are taken from the same folder. norm is as it was for fit.
-    With None for the module, it returns {name: array}."""
+    hospital says whose own tensors to take from the results of a demo. With None for the module, it returns {name: array}."""
     file = pathlib.Path(results)
     file = file / "model.safetensors" if file.is_dir() else file
-    own = file.with_name("own.safetensors")
-    arrays = {**read(file), **(read(own) if own.exists() else {})}
+    own = file.parent / hospital / ("last-own.safetensors" if file.name == "last.safetensors" else "own.safetensors")
+    arrays = {**read(file), **(read(own) if hospital or own.exists() else {})}
     if model is None:
         return arrays
 
@@ -23,7 +23,7 @@ def load(model: Any, results: Any, norm: Optional[str] = None) -> Any:
     missing = [name for name, kind in kinds.items() if name not in arrays and kind != "fixed"]
     unknown = [name for name in arrays if name not in kinds]
     if missing:
-        hint = 'pass norm="group" as to fit' if "running_" in missing[0] else "a hospital's own tensors are in its own.safetensors"
+        hint = 'pass norm="group" as to fit' if "running_" in missing[0] else f"{own.name} is missing; after a demo, pass hospital="
         raise ValueError(f"{file} has no tensor {missing[0]}: it is of another model, or {hint}")
     if unknown:
         raise ValueError(f"{file} has a tensor {unknown[0]}, and the model has none")

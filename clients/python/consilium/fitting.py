@@ -43,8 +43,8 @@ def fit(model: Any, data: Any = None, loss: Any = None, *, inputs: Any = None, o
     elif test is None:
         data, test = _divide_dataset(data)
 
-    metrics = learner.choose_metrics(data) if study.get("inspect") else study["metrics"]
-    for task in training.rounds(pytorch.tensors(model).items(), metrics, learner.kinds, "auc" in metrics, method="fit"):
+    metrics, classes = learner.choose_metrics(data) if study.get("inspect") else (study["metrics"], study.get("confusion", 0))
+    for task in training.rounds(pytorch.tensors(model).items(), metrics, learner.kinds, "auc" in metrics, "fit", classes, outcome or ""):
         joint = task.received()
         pytorch.assign(model, joint)
         if task.predict:
@@ -96,13 +96,14 @@ class Learner:
                 batch = self.forward(data, range(first, min(first + EVALUATION_BATCH, len(data))))
             yield batch
 
-    def choose_metrics(self, data: Any) -> list[str]:
-        """The metrics that suit the outcome. It refuses a model whose output does not fit the outcome."""
+    def choose_metrics(self, data: Any) -> tuple[list[str], int]:
+        """The metrics that suit the outcome, and the classes of its confusion matrix, or 0. It refuses a model whose output does not
+        fit the outcome."""
         if not len(data):
             raise SystemExit("there are no examples to learn from")
         output, target = next(self._batches(data))
         if not isinstance(output, torch.Tensor) or target.ndim != 1 or output.ndim > 2:
-            return ["loss"]
+            return ["loss"], 0
 
         outputs = output[0].numel()
         if self.table:
@@ -111,8 +112,10 @@ class Learner:
                 wanted = f"{classes} classes. If this table lacks some, name the study's dictionary with --dictionary" if classes else "one number"
                 raise SystemExit(f"the model has {outputs} outputs, and the outcome has {wanted}")
         if target.is_floating_point():
-            return ["loss", "absolute_error"] if self.table else ["loss"]
-        return ["loss", "accuracy"] + (["auc"] if outputs <= 2 else [])
+            return ["loss", "absolute_error"] if self.table else ["loss"], 0
+        if outputs <= 2:
+            return ["loss", "accuracy", "auc"], 0
+        return ["loss", "accuracy"], outputs if outputs <= training.MAX_CLASSES else 0
 
     def evaluate(self, data: Any, metrics: list[str]) -> dict[str, Any]:
         totals, scores, labels = dict.fromkeys(set(metrics) - {"auc"}, 0.0), [], []
@@ -120,11 +123,10 @@ class Learner:
             totals["loss"] += float(self.loss(output, target)) * len(target)
             if "accuracy" in totals:
                 totals["accuracy"] += float((_probabilities(output).argmax(1) == target).sum())
+                scores.append(_probabilities(output))
+                labels.append(target)
             if "absolute_error" in totals and self.table:
                 totals["absolute_error"] += float((output.reshape(-1) - target).abs().sum()) * self.table.scale()[1]
-            if "auc" in metrics:
-                scores.append(_probabilities(output)[:, 1])
-                labels.append(target)
 
         means: dict[str, Any] = {name: total / len(data) for name, total in totals.items()}
         return {**means, "scores": torch.cat(scores), "labels": torch.cat(labels)} if scores else means

@@ -20,6 +20,7 @@ _in = os.fdopen(os.dup(0), "rb", 1 << 20)
 _out = os.fdopen(os.dup(1), "wb", 0)
 os.dup2(2, 1)
 os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
+MAX_CLASSES = 32  # of a confusion matrix
 _study: Any = None
 _torch_seed = 0
 
@@ -137,14 +138,14 @@ def _floats(values: Any) -> np.ndarray:
 class Task:
     """A round: the joint model comes in, this hospital's answer goes out."""
 
-    def __init__(self, head: dict[str, Any], body: bytes, tensors: list[_Tensor], scored: bool = False) -> None:
+    def __init__(self, head: dict[str, Any], body: bytes, tensors: list[_Tensor], scored: bool = False, classes: int = 0) -> None:
         self.number, self.train, self.evaluate = head["round"], head["train"], head["evaluate"]
         self.predict = head.get("predict", False)  # for each row of the table: answer with predictions
         self.joint = head["joint"]  # the latest joint metrics
         self.seed = head["seed"]  # this hospital's own for the round, below 2**31
         self.entropy = int(head["entropy"], 16) if "entropy" in head else self.seed  # the same with 256 bits
         self.fit: Any = head.get("fit")  # the study's settings for consilium.fit
-        self._tensors, self._body, self._scored = tensors, body, scored
+        self._tensors, self._body, self._scored, self._classes = tensors, body, scored, classes
 
     def arrays(self) -> list[np.ndarray]:
         """The joint model: arrays in the order and with the shapes that rounds was given."""
@@ -164,17 +165,22 @@ class Task:
     def answer(self, arrays: Any = None, examples: float = 0, tested: float = 0, metrics: Any = None, steps: bool = False) -> None:
         """arrays: the new model, if it trained; examples: how many it learnt from. metrics: {name: value} of the joint model as it
         came, on so many examples as tested says; NaN or None where a metric is undefined. With rounds(scores=True), metrics has
-        "scores", the probabilities of label 1, and "labels". steps says that the two counts are of the optimiser's steps."""
+        "scores", the probabilities of label 1, and "labels"; with rounds(classes=…), a row of scores for each label. steps says that
+        the two counts are of the optimiser's steps."""
         values = self._changed(arrays) if self.train else []
 
         metrics = dict(metrics or {})
         scores, labels = metrics.pop("scores", ()), metrics.pop("labels", ())
-        scores, labels = (_floats(scores), _floats(labels)) if self._scored else ((), ())
+        scores, labels = (_one_each(scores, self._classes), _floats(labels)) if self._scored or self._classes else ((), ())
         if len(scores) != len(labels):
-            raise ValueError(f"{len(scores)} scores and {len(labels)} labels: a score is the probability of label 1")
+            raise ValueError(f"{len(scores)} scores and {len(labels)} labels: an example has the probability of label 1, or a row "
+                             "with a score for each class")
         if len(scores):
-            metrics["auc"] = _auc(scores, labels)  # of this hospital; the node computes the joint one from the scores
             values += [scores, labels]
+            if self._classes:
+                metrics.setdefault("accuracy", np.mean(scores == labels))
+            else:
+                metrics["auc"] = _auc(scores, labels)  # of this hospital; the node computes the joint one from the scores
 
         numbers = {name: float(value) for name, value in metrics.items() if value is not None}
         _say({"type": "update", "round": self.number, "examples": int(examples) if self.train else 0, "tested": int(tested),
@@ -203,6 +209,16 @@ class Task:
         _say({"type": "error", "why": str(why)})
 
 
+def _one_each(scores: Any, classes: int) -> np.ndarray:
+    """What the node gets of each example: the class with the highest score or, of two classes, the probability of the second."""
+    scores = array(scores)
+    if not classes or not scores.size:
+        return _floats(scores[:, 1] if scores.shape[1:] == (2,) else scores)
+    if scores.shape[1:] != (classes,):
+        raise ValueError(f"scores of shape {list(scores.shape)}: each example has a row of {classes}")
+    return _floats(np.where(np.isnan(scores).any(1), math.nan, scores.argmax(1)))
+
+
 def _auc(scores: np.ndarray, labels: np.ndarray) -> float:
     """The Mann-Whitney statistic, with ties counted half."""
     negative, positive = np.sort(scores[labels == 0]), scores[labels == 1]
@@ -213,11 +229,13 @@ def _auc(scores: np.ndarray, labels: np.ndarray) -> float:
 
 
 def rounds(named: Any, metrics: Any = (), kinds: Optional[dict[str, str]] = None, scores: bool = False,
-           method: str = "") -> Iterator[Task]:
+           method: str = "", classes: int = 0, outcome: str = "") -> Iterator[Task]:
     """Yields a Task for each round. named: [(name, array)], the untrained model; metrics: names. kinds says of a tensor that it is
-    a "weight", a "statistic", "fixed" or the hospital's "own". With scores, the metric auc is that of all hospitals' scores."""
+    a "weight", a "statistic", "fixed" or the hospital's "own". With scores, the metric auc is that of all hospitals' scores.
+    With the number of classes, from 3 to 32, the study has their confusion matrix; outcome is the variable that names them."""
     has_kinds = start().get("kinds", False)  # a study that was packed without kinds shares all tensors
-    metrics = list(metrics) + (["auc"] if scores and "auc" not in metrics else [])
+    scores, metrics = scores and not classes, list(metrics)
+    metrics += [name for name, follows in (("auc", scores), ("accuracy", classes)) if follows and name not in metrics]
 
     tensors, described, untrained = [], [], []
     for name, value in named:
@@ -229,11 +247,12 @@ def rounds(named: Any, metrics: Any = (), kinds: Optional[dict[str, str]] = None
         described.append(dict(name=name, dtype=t.dtype, shape=t.shape, kind=kind, stored="" if stored == t.dtype else stored))
         untrained.append(_floats(values))
 
-    _say({"type": "model", "metrics": metrics, "tensors": described, "scored": scores, "method": method}, untrained)
+    _say({"type": "model", "metrics": metrics, "tensors": described, "scored": scores, "method": method, "confusion": classes,
+          "outcome": outcome}, untrained)
     del untrained
 
     while True:
-        task = Task(*_hear(), tensors, scores)
+        task = Task(*_hear(), tensors, scores, classes)
         _seed_secretly(task.entropy)
         yield task
 
@@ -241,18 +260,20 @@ def rounds(named: Any, metrics: Any = (), kinds: Optional[dict[str, str]] = None
 def run(model: Any, train: Callable[..., Any], evaluate: Any = None, metrics: Any = ("loss",), predict: Any = None,
         own: Sequence[str] = (), averaged: Sequence[str] = ()) -> None:
     """Trains a PyTorch model by a loop of your own. train(model, task) learns, and returns from how many examples. evaluate(model)
-    returns (examples, {metric: value}); with "scores" and "labels" among these, the study has the AUC of all hospitals' patients.
-    predict(model) returns a number for each row of the table.
+    returns (examples, {metric: value}); with "scores" and "labels" among these, the study has the AUC of all hospitals' patients
+    or, for more than two classes, their confusion matrix. predict(model) returns a number for each row of the table.
 
     Frozen parameters are never sent. own has patterns, such as "head.*", of tensors that each hospital trains for itself; averaged
     has those of tensors that change without a gradient, such as a moving average of the weights."""
     study, kinds = start(), pytorch.kinds(model, own, averaged)
-    scores = study.get("scores", False)
+    scores, classes = study.get("scores", False), study.get("confusion", 0)
     if evaluate and study.get("inspect"):  # only an evaluation shows whether there are scores
         with pytorch.unchanged(model):
-            scores = "scores" in evaluate(model)[1]
+            found = evaluate(model)[1]
+        width = math.prod(array(found.get("scores", ())).shape[1:])
+        scores, classes = "scores" in found and width <= 2, width if 2 < width <= MAX_CLASSES else 0
 
-    for task in rounds(pytorch.tensors(model).items(), metrics if evaluate else (), kinds, scores):
+    for task in rounds(pytorch.tensors(model).items(), metrics if evaluate else (), kinds, scores, classes=classes):
         joint = task.received()
         pytorch.assign(model, joint)
         if task.predict:
