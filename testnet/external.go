@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"consilium/internal/curve"
+	"consilium/node/results"
 	"consilium/node/rounds"
 	"consilium/node/study"
 	"consilium/node/trainer"
@@ -30,6 +31,7 @@ type TrainOptions struct {
 	Faults  []string         // in the grammar of the command line
 	Seed    uint64
 	Wait    time.Duration // for a program, in a round; 0: 10 minutes
+	OwnDir  string        // gets a folder for each hospital with the tensors that it trained for itself; empty: they are discarded
 }
 
 // TrainReport is the result of such a training. Its fields are a contract of the command line.
@@ -97,7 +99,20 @@ func Train(ctx context.Context, o TrainOptions, opt Options) (*TrainReport, erro
 	if err != nil {
 		err = fmt.Errorf("%w%s", err, x.lastOutput())
 	}
-	return r, err
+	return r, cmp.Or(err, x.saveOwn(r.Course))
+}
+
+// saveOwn copies each hospital's own tensors into OwnDir, also after a training that has failed.
+func (x *programTraining) saveOwn(course *trainer.Course) (err error) {
+	if course == nil || x.OwnDir == "" {
+		return nil
+	}
+
+	for i, name := range x.Names {
+		site := results.Site{Dir: x.privateDir(protocol.Party(i + 1))}
+		err = errors.Join(err, site.Own(filepath.Join(x.OwnDir, name), course))
+	}
+	return err
 }
 
 // prepare starts the program once, to learn what it trains.
@@ -132,6 +147,9 @@ func (x *programTraining) prepare(ctx context.Context) (*scenario, error) {
 	}
 	if x.plan, err = s.study.ExternalPlan(s.t); err != nil {
 		return nil, err
+	}
+	if len(x.Tables) > 0 {
+		x.plan.NameClasses(x.Tables[0].Dictionary)
 	}
 	x.packed = bundle
 	x.plain.Follow(x.plan)
@@ -250,7 +268,7 @@ func (x *programTraining) work(p protocol.Party, logger *slog.Logger) rounds.Wor
 	return x.plain.Work(p, cfg)
 }
 
-func (x *programTraining) lastRound() uint64 { return uint64(x.plan.LastRound()) }
+func (x *programTraining) lastRound() uint64 { return uint64(x.plan.LastRoundFor(x.plain.Counted)) }
 
 func (x *programTraining) traits() traits { return traits{computeTime: x.Wait} }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"consilium/internal/words"
+	"consilium/node/trainer"
 )
 
 // Progress prints the events of a running testnet, in lines. Of a series of rounds with the same step and the same hospitals it
@@ -65,8 +66,12 @@ func (p *Progress) Event(e Event) {
 
 // round prints a finished round, or holds it back if it is like the one before.
 func (p *Progress) round(e Event) {
-	alike := p.shown.What != "" && e.Step == p.shown.Step && slices.Equal(e.Included, p.shown.Included) &&
-		e.Detail == "" && p.shown.Detail == ""
+	undisturbed := p.shown.What != "" && slices.Equal(e.Included, p.shown.Included) && e.Detail == "" && p.shown.Detail == ""
+	if undisturbed && e.Step == trainer.StepRank { // it would interrupt every series of training rounds
+		return
+	}
+
+	alike := undisturbed && e.Step == p.shown.Step
 	if !alike {
 		p.flush()
 	}

@@ -1,11 +1,15 @@
 package testnet
 
 import (
+	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"consilium/internal/curve"
 	"consilium/internal/require"
+	"consilium/node/trainer"
 	"consilium/node/trainer/trainertest"
 )
 
@@ -23,5 +27,45 @@ func TestADemoOfAProgramHasAllCurves(t *testing.T) {
 	}
 	if len(r.Points) != 4 || r.Points[1].Hospitals != 4 || r.Points[2].Hospitals != 3 || len(r.Own) != 4 || len(r.Own[0].Points) != 4 {
 		t.Errorf("%+v", r)
+	}
+}
+
+func TestADemoKeepsEachHospitalsOwnTensors(t *testing.T) {
+	x := &programTraining{TrainOptions: TrainOptions{Cohort: NoTables(3), OwnDir: t.TempDir()}, dir: t.TempDir()}
+	require.NoError(t, os.Mkdir(x.privateDir(2), 0o700))
+	for file, text := range map[string]string{trainer.OwnFileOf(1): "best", trainer.OwnFile: "last"} {
+		require.NoError(t, os.WriteFile(filepath.Join(x.privateDir(2), file), []byte(text), 0o600))
+	}
+
+	course := &trainer.Course{Curve: curve.Curve{Points: []curve.Point{{Round: 5}}}, Chosen: 1}
+	require.NoError(t, x.saveOwn(course))
+	for file, want := range map[string]string{"own.safetensors": "best", "last-own.safetensors": "last"} {
+		if got, err := os.ReadFile(filepath.Join(x.OwnDir, x.Names[1], file)); string(got) != want {
+			t.Errorf("%s has %q: %v", file, got, err)
+		}
+	}
+	if folders, _ := os.ReadDir(x.OwnDir); len(folders) != 1 {
+		t.Errorf("hospitals without own tensors have folders: %v", folders)
+	}
+}
+
+func TestANetworkTrainsOnWithoutAHospital(t *testing.T) {
+	if testing.Short() {
+		t.Skip("real nodes")
+	}
+	c, err := TaskTables(t.Context(), "synthetic", "", 4, 1)
+	require.NoError(t, err)
+	const network = "nnet(age ~ sex, rounds = 6)"
+
+	report, err := askAll(t, c, "", []string{"kill:north@7:commit"}, network)
+	require.NoError(t, err)
+	if r := report.Training[0]; len(r.Absences) != 1 || r.Absences[0].To != 6 || r.End != curve.Finished || report.AggregateError != 0 {
+		t.Error(r.Text())
+	}
+
+	for _, faults := range [][]string{{"kill:north@0:commit"}, {"kill:north@7:commit", "kill:south@8:commit"}} {
+		if _, err := askAll(t, c, "", faults, network); err == nil || !strings.Contains(err.Error(), "would not come back") {
+			t.Errorf("%v: %v", faults, err)
+		}
 	}
 }

@@ -102,7 +102,7 @@ func (a aggregation) judge(n *network) (*verdict, error) {
 	}
 
 	for _, h := range n.hospitals[1:] {
-		if v.aggregateError == 0 && !bytes.Equal(h.state, v.state) {
+		if v.aggregateError == 0 && !h.goneForGood() && !bytes.Equal(h.state, v.state) {
 			return v, fmt.Errorf("%s knows something else in the end than the sums tell", h.name)
 		}
 	}

@@ -43,8 +43,9 @@ func newDemo(a *app) *cobra.Command {
 			"(docs/programs.md). --ask answers statistical questions, written as in R, and --study rehearses a\n" +
 			"study file under the disclosure rules. Two hospitals can only fit regressions, or train with\n" +
 			"--scheme spdz (docs/two-hospitals.md).\n\n" +
-			"Questions and --scheme spdz need all hospitals, so a fault with +N ends as soon as the others have\n" +
-			"noticed it. With spdz a round is one training step with the phases open and combine, and round 0\n" +
+			"A network of --ask trains on without a hospital. Other questions and --scheme spdz need all\n" +
+			"hospitals, so a fault with +N ends as soon as the others have noticed it.\n" +
+			"With spdz a round is one training step with the phases open and combine, and round 0\n" +
 			"shares the rows in phase deal. If a hospital is lost for good, the others reshare if enough remain\n" +
 			"(docs/spdz.md).",
 		Example: "  hospital-node demo\n  hospital-node demo --model mlp --scheme paillier\n" +

@@ -95,6 +95,7 @@ func (f *demoFlags) training(ctx context.Context, a *app) (o testnet.TrainOption
 		Scheme:  f.Scheme,
 		Faults:  f.Faults,
 		Seed:    f.Seed,
+		OwnDir:  f.out,
 	}
 	o.Program = trainer.Settings{Optimiser: f.program.optimiser, Rate: f.program.rate, Bits: f.program.bits}
 	o.Program.Batch, o.Program.LocalSteps = f.program.batch, f.program.localSteps

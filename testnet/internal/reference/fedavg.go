@@ -17,6 +17,7 @@ import (
 type FedAvg struct {
 	Metrics []map[string]float64 // of the joint model, at each evaluation
 	Tested  int                  // examples of the last evaluation
+	Counted int                  // examples of all hospitals before the training; 0 until they are counted
 	MaxDiff float64              // between any joint model and plain federated averaging
 	Failed  []protocol.Party     // whose program had no update in some round, in order of time
 
@@ -94,6 +95,9 @@ func (x *FedAvg) Compare(p protocol.Party, included []protocol.Party) {
 	after, err := x.plan.Result(x.last[p].after)
 	if err != nil {
 		return
+	}
+	if before.Step == 0 {
+		x.Counted = after.Examples
 	}
 	if after.Evaluated {
 		x.Metrics, x.Tested = append(x.Metrics, after.Metrics), after.Tested

@@ -1,6 +1,7 @@
 package reference
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"sync"
@@ -49,6 +50,39 @@ func (t *Trainings) Watch(party protocol.Party, cfg *rounds.Config) {
 			t.own[key][p.Round] = p
 		}
 	})
+}
+
+// FindAbsences replays the rounds up to the last, to list who was missing from them. Nodes keep no such list if their study is that
+// of a task, as it is in a demonstration of questions. opened returns a round's hospitals and sums, which are empty if it was aborted.
+func (t *Trainings) FindAbsences(w rounds.Work, parties int, last uint64, opened func(uint64) ([]protocol.Party, []protocol.Vector)) error {
+	var all []rounds.Absence
+	running := map[protocol.Party]int{} // the index of each run that has not ended
+
+	state, err := w.Start()
+	for round := uint64(0); err == nil && round <= last; round++ {
+		included, sums := opened(round)
+		if len(sums) == 0 || len(sums[0]) == 0 {
+			continue
+		}
+
+		step, _, _ := w.Next(state) // Apply reads the same state
+		for _, p := range protocol.AllOf(parties).Parties() {
+			if slices.Contains(included, p) {
+				delete(running, p)
+				continue
+			}
+			if _, continued := running[p]; !continued {
+				running[p], all = len(all), append(all, rounds.Absence{Party: p, From: round})
+			}
+
+			run := &all[running[p]]
+			run.To, run.FirstTrained, run.LastTrained = round, cmp.Or(run.FirstTrained, step.Trains), max(run.LastTrained, step.Trains)
+		}
+		state, err = w.Apply(state, sums[0])
+	}
+
+	t.Reached.Absences = all
+	return err
 }
 
 // Complete adds to a report who took part, and each hospital's own curve. All hospitals have ended.
