@@ -75,6 +75,7 @@ rehearse <- function(tables, ..., program = "hospital-node", dictionary = NULL, 
     found <- run(program, c("demo", files, "--out", out, "--study", "-"), jsonlite::toJSON(sent, auto_unbox = TRUE))
   }
   for (i in seq_along(asked)) found$answers[[i]]$title <- names(asked)[i]
+  if (is.null(dictionary)) warn_of_coding(tables, found$answers)
   models <- lapply(seq_along(asked), function(i) c("--model", file.path(out, sprintf("model-%d.json", i))))
   s <- answers(found, list(name = "rehearsal", state = "finished"), program, models)
   if (attr(asked, "single")) s[[1]] else s
@@ -89,6 +90,36 @@ level_flags <- function(tables) {
   found <- Filter(function(levels) length(levels) > 1, found)
 
   unlist(lapply(names(found), function(name) c("--levels", paste0(name, "=", jsonlite::toJSON(found[[name]])))))
+}
+
+# R gives an ordered factor polynomial contrasts, and a column of 1 and 2 a slope. A rehearsal compares levels with the first in both
+# cases, which is the same model with other coefficients.
+warn_of_coding <- function(tables, answers) {
+  terms <- as.character(unlist(lapply(answers, function(a) lapply(a$terms, function(t) t$term))))
+  terms <- unlist(strsplit(terms, ":", fixed = TRUE))
+  said <- character()
+  for (table in Filter(is.data.frame, tables)) for (name in names(table)) {
+    x <- table[[name]]
+    if (is.ordered(x) && any(paste0(name, levels(x)) %in% terms)) {
+      said[name] <- sprintf("%s has treatment contrasts here, where R takes polynomial ones for an ordered factor", name)
+    } else if (is.numeric(x) && !all(x %in% c(0, 1, NA)) && any(paste0(name, unique(x)) %in% terms)) {
+      said[name] <- sprintf("%s is a category here, so the intercept and main effects can differ from R's: write as.numeric(%s)", name, name)
+    }
+  }
+
+  for (text in said) warning(text, call. = FALSE)
+}
+
+# with(imp, ...) of imputations that were made in R would be answered from the complete cases.
+refuse_imputations <- function(q, where) {
+  if (!is.call(q)) return(invisible())
+  parts <- Filter(function(a) is.call(a) || is.name(a) && nzchar(as.character(a)), as.list(q)[-1])
+  for (a in parts) {
+    if (identical(q[[1]], quote(with)) && is.name(a) && inherits(get0(as.character(a), where), "mids")) {
+      fail("input", paste(a, "was imputed in R: hospitals impute with pool(with(mice(m = 20, seed = 1), lm(bmi ~ age)))"))
+    }
+    refuse_imputations(a, where)
+  }
 }
 
 # Whether an expression is for the program: a call to one of its questions or with a formula, also inside summary() or with().
@@ -111,6 +142,7 @@ questions <- function(call, where, known) {
   titles <- if (is.null(names(asked))) rep("", length(asked)) else names(asked)
   found <- unlist(Map(function(q, title) {
     if (!is_question(q, known)) q <- eval(q, where)
+    refuse_imputations(q, where)
     q <- if (is.call(q)) list(q) else as.list(q)
     text <- vapply(q, function(x) if (is.call(x)) gsub("\\s+", " ", paste(deparse(x, 500L), collapse = " ")) else as.character(x), "")
     if (nzchar(title)) names(text) <- if (length(text) == 1) title else paste(title, seq_along(text))

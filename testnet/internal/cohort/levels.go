@@ -11,7 +11,8 @@ import (
 )
 
 // SetLevels gives drafted variables the levels that their user knows, such as those of a factor in R. Each entry is a name and a
-// JSON list: stage=["I", "II"]. Variables that the draft has left out are passed over.
+// JSON list: stage=["I", "II"]. Variables that the draft has left out are passed over, and so are identifiers, whose values are serial
+// numbers by now.
 func (c *Cohort) SetLevels(entries []string) error {
 	for _, entry := range entries {
 		name, list, _ := strings.Cut(entry, "=")
@@ -21,7 +22,7 @@ func (c *Cohort) SetLevels(entries []string) error {
 			return fmt.Errorf(`--levels %s: write a variable and at least two different levels, as in stage=["I", "II"]`, entry)
 		}
 
-		if v := c.Dictionary.Find(name); v != nil {
+		if v := c.Dictionary.Find(name); v != nil && !v.Identifier {
 			if err := c.relevel(v, levels); err != nil {
 				return fmt.Errorf("--levels %s: %w", name, err)
 			}

@@ -27,3 +27,14 @@ func TestSetLevels(t *testing.T) {
 		}
 	}
 }
+
+// R hands over the levels of every factor, also of one that only groups rows in (1 | subject).
+func TestSetLevelsKeepsIdentifiers(t *testing.T) {
+	d := &table.Dictionary{Variables: []table.Variable{{Name: "subject", Identifier: true}}}
+	c := &Cohort{Dictionary: d, Tables: []*table.Table{{Dictionary: d, Rows: 2, Columns: map[string][]float64{"subject": {0, 1}}}}}
+
+	require.NoError(t, c.SetLevels([]string{`subject=["308", "309"]`}))
+	if !d.Find("subject").Identifier {
+		t.Error("subject is no identifier any more")
+	}
+}
