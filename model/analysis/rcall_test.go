@@ -28,6 +28,7 @@ func TestCallsAsTypedInR(t *testing.T) {
 		Tolerance               float64 // in standard errors
 		Terms                   []string
 		Estimates, Errors, Test []float64
+		AIC                     *float64
 	}
 	text, err := os.ReadFile("testdata/calls.json")
 	require.NoError(t, err)
@@ -47,6 +48,10 @@ func TestCallsAsTypedInR(t *testing.T) {
 			}
 			near(t, c.Call+": "+term.Term, term.Estimate, c.Estimates[i], c.Tolerance*c.Errors[i])
 			near(t, c.Call+": standard error of "+term.Term, term.StdError, c.Errors[i], c.Tolerance*c.Errors[i])
+		}
+
+		if c.AIC != nil {
+			near(t, c.Call+": AIC", a.Glance["AIC"], *c.AIC, 1e-4)
 		}
 
 		if c.Test != nil {
@@ -77,7 +82,10 @@ func TestCallsThatAreNotOffered(t *testing.T) {
 		"glm(cbind(visits, days) ~ age, binomial)":               "cbind(…) is not offered",
 		"polr(pain ~ age, method = 'probit')":                    "is not offered",
 		"lmer(bmi ~ age + (age | visits))":                       "random slopes are not offered",
-		"lmer(bmi ~ age + (1 | hospital), REML = FALSE)":         "REML = FALSE is not offered",
+		"lmer(bmi ~ age + (1 | hospital), REML = 2)":             "REML is TRUE or FALSE",
+		"glmer(died ~ age + (1 | hospital), binomial, nAGQ = 0)": "nAGQ = 0 is not offered",
+		"coxph(Surv(months, days, died) ~ age)":                  "add + strata(hospital)",
+		"coxph(Surv(event = died) ~ age)":                        "needs a variable",
 		"survdiff(Surv(days, died) ~ arm, rho = 1)":              "rho = 1 is not offered",
 		"t.test(bmi ~ sex, alternative = 'less')":                "is not offered",
 		"t.test(bmi ~ sex, mu = 1)":                              "mu does not belong here",
@@ -140,6 +148,51 @@ func TestCoxOfFewEventsIsRefused(t *testing.T) {
 	a := ask(t, question(t, "coxph(Surv(days, died) ~ age, subset = days < 170)", Context{Dictionary: d}), tables)[0]
 	if !strings.Contains(a.Refused, "strata(hospital)") {
 		t.Errorf("%q, with the intervals %v", a.Refused, a.Ends)
+	}
+}
+
+// Surv(time) is answered in a study as if every patient had the event.
+func TestUncensoredTimesInAStudy(t *testing.T) {
+	d, tables := codedWard(t)
+	for _, text := range []string{"survfit(Surv(days) ~ arm)", "coxph(Surv(days) ~ age)", "coxph(Surv(days) ~ age + strata(hospital))"} {
+		a := ask(t, question(t, text, Context{Dictionary: d}), tables)[0]
+		if a.Refused != "" || a.Glance["nevent"] == 0 || a.Glance["nevent"] != a.Glance["nobs"] {
+			t.Errorf("%s: %q, %v", text, a.Refused, a.Glance)
+		}
+	}
+
+	a := ask(t, question(t, "survfit(Surv(days) ~ I(age == 28))", Context{Dictionary: d}), tables)[0]
+	if !strings.Contains(a.Refused, "too few") {
+		t.Errorf("a small group is refused with %q", a.Refused)
+	}
+}
+
+// With yearly follow-up one baseline hazard would attenuate the effect of age by more than a standard error.
+func TestCoxOfHeavilyTiedTimesIsRefused(t *testing.T) {
+	d, tables := codedWard(t)
+	for _, rows := range tables {
+		for i, days := range rows.Columns["days"] {
+			rows.Columns["days"][i] = 365 * min(4, 1+math.Floor(days/365))
+		}
+	}
+
+	for rest, refused := range map[string]bool{")": true, " + strata(hospital))": false, `, ties = "breslow")`: false} {
+		text := "coxph(Surv(days, died) ~ age" + rest
+		a := ask(t, question(t, text, Context{Dictionary: d}), tables)[0]
+		if refused != strings.Contains(a.Refused, "tied") || refused != (a.Terms == nil) {
+			t.Errorf("%s: %q, %+v", text, a.Refused, a.Terms)
+		}
+	}
+}
+
+func TestWithTakesNamedArguments(t *testing.T) {
+	got, err := Parse("pool(with(expr = lm(bmi ~ age), data = mice(ward, m = 3, print = FALSE)))")
+	require.NoError(t, err)
+	want, err := Parse("pool(with(mice(m = 3), lm(bmi ~ age)))")
+	require.NoError(t, err)
+
+	if got.String() != want.String() {
+		t.Errorf("%s, want %s", got, want)
 	}
 }
 

@@ -1,6 +1,7 @@
 package analysis
 
 import (
+	"maps"
 	"math"
 	"slices"
 
@@ -36,11 +37,25 @@ func (q *Question) column(rows *table.Table, name string) []float64 {
 		return values
 	}
 
-	values = slices.Clone(values)
+	values, rows = slices.Clone(values), q.withDerived(rows)
 	for i := range values {
 		if useless(rows, i) {
 			values[i] = math.NaN()
 		}
 	}
 	return values
+}
+
+// withDerived returns the columns of the rows together with those that the question derives, such as the times of
+// Surv(from/365.25, to/365.25, died).
+func (q *Question) withDerived(rows *table.Table) *table.Table {
+	all := &table.Table{Dictionary: rows.Dictionary, Rows: rows.Rows, Columns: map[string][]float64{}}
+	maps.Copy(all.Columns, rows.Columns)
+	for _, name := range q.names() {
+		if made := q.scope.FindDerived(name); made != nil {
+			all.Columns[name] = made.Evaluate(rows)
+		}
+	}
+
+	return all
 }

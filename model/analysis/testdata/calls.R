@@ -1,6 +1,7 @@
 # Writes calls.json: R's answers to calls as people type them, on the invented ward. Run it in this folder.
 library(survival)
 library(MASS)
+library(lme4)
 files <- file.path("../../../internal/cases/ward", paste0(c("aachen", "bern", "chur", "dresden"), ".csv"))
 ward <- do.call(rbind, lapply(files, function(f) cbind(read.csv(f, na.strings = c("", "NA")), hospital = f)))
 ward$smoker <- factor(ward$smoker, c("never", "former", "current"))
@@ -24,11 +25,20 @@ exact <- c(
   'lm(bmi ~ smoker, ward, subset = smoker != "never" & (sex == "male" | age > 50))',
   'glm(died ~ arm, poisson, ward, offset = log(days))',
   'coxph(Surv(time = days/365.25, event = died) ~ I(age/10) + arm + strata(hospital), ward, method = "breslow")',
+  'coxph(Surv(days) ~ age + arm + strata(hospital), ward)',
+  'coxph(Surv(visits/2, days/365.25, died) ~ age + strata(hospital), ward)',
+  'lmer(bmi ~ age + sex + (1 | hospital), ward, REML = FALSE)',
+  'lmer(days ~ age + (1 | hospital), ward, REML = FALSE, verbose = 0)',
+  'glmer(died ~ sex + (1 | hospital), ward, binomial, nAGQ = 25)',
   'polr(pain ~ age + factor(sex), data = ward, Hess = TRUE)')
 approximate <- c(
   'coxph(Surv(days, died) ~ age + arm + strata(sex), ward)',
   'coxph(Surv(days/30.4, died) ~ age + strata(sex, arm), ward)',
   'coxph(Surv(days, died) ~ age + strata(pain), ward)',
+  'coxph(Surv(days) ~ age + arm, ward)',
+  'coxph(Surv(visits*150, days, died) ~ age + arm, ward, subset = days > visits*150)',
+  'coxph(Surv(age*5, days, died) ~ arm + strata(sex), ward)',
+  'coxph(Surv(visits, died) ~ age + arm, ward, subset = visits > 0, ties = "breslow")',
   'coxph(Surv(days, died) ~ age, ward, subset = bmi > 33)')
 tests <- c(
   't.test(bmi ~ sex, data = ward)',
@@ -36,6 +46,7 @@ tests <- c(
   't.test(age ~ visits, ward, subset = visits %in% c(1, 3))',
   'wilcox.test(bmi ~ sex, data = ward)',
   'wilcox.test(age ~ arm, ward, correct = FALSE)',
+  'survdiff(Surv(days) ~ arm, ward)',
   'survdiff(Surv(days, died) ~ arm + sex, ward)',
   'survdiff(Surv(days, died) ~ visits, ward, subset = visits < 3 & visits > 0)',
   'survdiff(Surv(days, died) ~ arm + strata(sex), ward)',
@@ -43,9 +54,10 @@ tests <- c(
 
 fit <- function(call, tolerance) {
   k <- eval(str2lang(call))
+  aic <- if (inherits(k, "lmerMod")) list(aic = AIC(k))
   k <- if (inherits(k, "summary.glm")) coef(k) else coef(summary(k))
   se <- k[, grep("^(Std. Error|se\\(coef\\))$", colnames(k))]
-  list(call = call, tolerance = tolerance, terms = I(rownames(k)), estimates = I(unname(k[, 1])), errors = I(unname(se)))
+  c(list(call = call, tolerance = tolerance, terms = I(rownames(k)), estimates = I(unname(k[, 1])), errors = I(unname(se))), aic)
 }
 test <- function(call) {
   r <- eval(str2lang(call))

@@ -41,10 +41,11 @@ var CoxphKind = rcall.Kind{
 	Exact: "with `strata(hospital)`",
 	Near: "`cox.zph` with the `km` transform. Without `strata(hospital)` the baseline hazard is piecewise, in intervals of " +
 		"at least 10 events, and estimates are mostly within 0.1 standard errors",
-	Refused: "the model diverges; without `strata(hospital)`: delayed entry, or fewer than 3 intervals in a stratum",
-	Asks:    "How strongly {are} {of} related to the time until {outcome}?",
-	Title:   "What the time until {outcome} is related to",
-	Read:    coxph,
+	Refused: "the model diverges; in a study without `strata(hospital)`: delayed entry, heavily tied times, or fewer than 3 " +
+		"intervals in a stratum",
+	Asks:  "How strongly {are} {of} related to the time until {outcome}?",
+	Title: "What the time until {outcome} is related to",
+	Read:  coxph,
 	Modes: rcall.Modes{
 		rcall.ModeSums: slices.Concat(rcall.AllTerms, rcall.SandwichOptions, []string{rcall.OptionHospitalStrata, rcall.OptionStrata}),
 	},
@@ -81,7 +82,7 @@ func (p Model) newSpec(o rcall.Options, right formula.Expr) (*engine.Spec, error
 		return nil, o.Err
 	case len(p.Design.Columns) == 0 && !(o.LikelihoodOnly && p.Design.ByHospital):
 		return nil, right.Errorf("besides strata(hospital) there is nothing to estimate")
-	case !p.Design.ByHospital && p.Entry != nil:
+	case !p.Design.ByHospital && p.Entry != nil && !(p.exact && p.IsDiscrete() && p.outcome == nil):
 		return nil, right.Errorf("add + strata(hospital): who is observed from a later day on can be alone in an interval of time")
 	case !p.Design.ByHospital && !p.IsDiscrete() && !(survival.LifeTable{Outcome: p.Outcome}).FitsGrid():
 		return nil, right.Errorf("without strata(hospital) time is divided into intervals: give %s its range in the dictionary",
@@ -97,6 +98,9 @@ func (p Model) newSpec(o rcall.Options, right formula.Expr) (*engine.Spec, error
 		Parameters: 1 + len(p.Design.Columns),
 	}
 
+	if p.Uncensored { // a hospital contributes to the likelihood through the order of its times
+		spec.MustVary = p.Exit.Name
+	}
 	if p.outcome != nil {
 		spec.Needs = append(spec.Needs, p.outcome.Name)
 	}

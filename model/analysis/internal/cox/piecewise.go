@@ -175,6 +175,36 @@ func (p Piecewise) tooCoarse(state engine.State) bool {
 	return false
 }
 
+// maxTieBias is the bias, in standard errors, up to which tied times are accepted.
+const maxTieBias = 0.25
+
+// tieBias estimates by how many standard errors tied times attenuate the terms. A study's life table does not show ties within a
+// step, so they count as in Breslow's method, which shrinks a coefficient by about half the hazard at the tied times. Exits are taken
+// as tied where many lie in one step and none in the step before, as with yearly follow-up.
+func (p Piecewise) tieBias(state engine.State, terms []result.Term) (bias float64) {
+	pooled, exits := p.pooledTable(), state[survival.KeyTimes]
+	if pooled.Exact || p.breslow {
+		return 0
+	}
+
+	hazard := 0. // the mean over all events, with 0 for those that are not tied
+	for s := range pooled.Groups() {
+		for _, t := range pooled.Periods(pooled.Pooled(state), s) {
+			if step := survival.StepOf(t.Time, pooled.Width(state)); step > 1 && exits[step] >= minEvents && exits[step-1] == 0 {
+				hazard += p.events(t) / state.Scalar(fit.KeyEvents) * p.events(t) / t.AtRisk
+			}
+		}
+	}
+
+	for _, t := range terms {
+		if own := math.Abs(float64(t.Estimate/t.StdError)) * hazard / 2; own > bias {
+			bias = own
+		}
+	}
+
+	return bias
+}
+
 // timeOf returns a patient's time. One at the end of a step gets the same bits as that end, whatever the rounding of decimals.
 func timeOf(time, width float64) float64 {
 	if end := float64(survival.StepOf(time, width)) * width; math.Abs(time-end) < 1e-9*width {
@@ -227,7 +257,7 @@ func (p Piecewise) baseline(state engine.State) baselineHazard {
 		b.time, b.hazard = append(b.time, t.Time), append(b.hazard, b.hazard[i]+hazard)
 		b.staying, b.stayed = append(b.staying, b.staying[i]+hazard*stayed), append(b.stayed, after)
 		b.tied = append(b.tied, 0)
-		if p.pooledTable().Exact && events > 0 {
+		if p.pooledTable().Exact && events > 0 && !p.breslow {
 			b.tied[i+1] = hazard * (events - 1) / (2 * events)
 		}
 	}
@@ -246,15 +276,31 @@ type Spell struct {
 	Expected float64
 }
 
+// entry returns the last time of the life table at which a patient was not yet at risk. Delayed entry needs an exact table, whose
+// hazard does not grow between its times.
+func (p Piecewise) entry(b baselineHazard, rows *table.Table, row int) float64 {
+	if p.Entry == nil {
+		return 0
+	}
+
+	at, found := slices.BinarySearch(b.time, timeOf(rows.Columns[p.Entry.Name][row], p.Exit.Step))
+	if !found {
+		at--
+	}
+
+	return b.time[at]
+}
+
 // spells returns the exposure, by interval, of a patient who exits at a given time.
 func (p Piecewise) spells(ends []float64, b baselineHazard, rows *table.Table, row int, to float64) (list []Spell) {
 	begin := 0.
 	died := rows.Columns[p.Event.Name][row] == 1
 	other := p.outcome != nil && !died && rows.Columns[p.outcome.Name][row] != 0
 	day, _ := slices.BinarySearch(b.time, to)
+	entry := p.entry(b, rows, row)
 
 	for i, end := range ends {
-		expected := b.along(b.hazard, min(to, end)) - b.along(b.hazard, min(to, begin))
+		expected := b.along(b.hazard, min(to, end)) - b.along(b.hazard, min(to, max(begin, entry)))
 		if died && to > begin && to <= end {
 			expected -= b.tied[day]
 		}
@@ -448,6 +494,11 @@ func (p Piecewise) Result(state engine.State) result.Answer {
 		"the first until %v and the last until %v. With + strata(hospital) they are exact.",
 		words.Count(len(ends), "interval"), slices.Min(a.Ends), slices.Max(a.Ends)))
 	e.AddTerms(&a, len(ends), fit.Slopes(len(names), len(ends), p.scales(state), 1))
+	if p.tieBias(state, a.Terms) > maxTieBias {
+		return result.Answer{Refused: "so many times are tied that one baseline hazard of all hospitals would bias the estimates: " +
+			"add + strata(hospital), which is exact"}
+	}
+
 	fit.AddTermTests(&a, p.Design, 0)
 	if state[fit.KeyMeat] != nil {
 		p.sandwich.Describe(&a, state)

@@ -10,6 +10,7 @@ import (
 	"consilium/model/analysis/internal/rcall"
 	"consilium/model/analysis/result"
 	"consilium/model/cholesky"
+	"consilium/model/formula"
 	"consilium/model/table"
 )
 
@@ -20,6 +21,7 @@ import (
 type linearMixed struct {
 	Regression
 	clusters
+	restricted bool // else the likelihood itself is maximised
 }
 
 const lmerExample = "lmer(bmi ~ age + sex + (1 | hospital))"
@@ -27,7 +29,7 @@ const lmerExample = "lmer(bmi ~ age + sex + (1 | hospital))"
 var LmerKind = rcall.Kind{
 	Name:     "lmer",
 	Examples: []string{lmerExample},
-	Answers:  "linear regression with a random intercept, by REML",
+	Answers:  "linear regression with a random intercept, by REML or, with `REML = FALSE`, by maximum likelihood",
 	InR:      "`lme4::lmer`",
 	Exact:    "all; p values and confidence intervals are Wald's",
 	Refused:  "`(1 | hospital)` has fewer than four hospitals",
@@ -37,7 +39,18 @@ var LmerKind = rcall.Kind{
 
 // lmer reads lmer(y ~ … + (1 | group)).
 func lmer(c rcall.Call) (*engine.Spec, error) {
-	return readMixed(c, "lm", lm, lmerExample, func(r Regression, by clusters) engine.Method { return linearMixed{r, by} })
+	restricted := true
+	if len(c.Args) > 0 {
+		o := rcall.Options{Call: c, Example: lmerExample}
+		if restricted = !o.Has("REML") || o.Flag("REML"); o.Err != nil {
+			return nil, o.Err
+		}
+	}
+	c.Args = slices.DeleteFunc(slices.Clone(c.Args), func(a formula.Expr) bool {
+		return a.Kind == formula.Operator && a.Text == "=" && a.Args[0].Text == "REML"
+	})
+
+	return readMixed(c, "lm", lm, lmerExample, func(r Regression, by clusters) engine.Method { return linearMixed{r, by, restricted} })
 }
 
 // size returns the order of the cross-products: the intercept, the columns and the outcome.
@@ -94,7 +107,7 @@ type solved struct {
 	second  []float64
 	weights []float64
 	squares float64 // that remain
-	slope   float64 // of −2·log of the restricted likelihood
+	slope   float64 // of −2·log of the likelihood
 }
 
 // solve takes the sums of n patients.
@@ -138,6 +151,9 @@ func (m linearMixed) solve(sum []float64, n float64) solved {
 	}
 
 	left := n - float64(last-len(s.factors.Dependent))
+	if !m.restricted {
+		left, trace = n, 0
+	}
 	s.slope = sum[2] + trace + float64(left*slope)/s.squares
 	return s
 }
@@ -208,6 +224,11 @@ func (m linearMixed) Result(state engine.State) result.Answer {
 		return result.Answer{Refused: e.Refusal}
 	}
 
+	coefficients := n - left
+	if !m.restricted {
+		left = n
+	}
+
 	e.Variance = at.squares / left
 	a := result.Answer{Note: e.Note(m.Design)}
 	e.AddTerms(&a, 0, s.Combinations(len(at.weights)))
@@ -225,10 +246,13 @@ func (m linearMixed) Result(state engine.State) result.Answer {
 		determinant += 2 * math.Log(c.Spread)
 	}
 
-	a.Glance = map[string]result.Number{
-		"nobs": result.Number(n), "sigma": result.Number(sigma),
-		"logLik.REML": result.Number(-(left*(math.Log(2*math.Pi*sigma*sigma)+1) + sum[1] + determinant) / 2),
+	deviance := left*(math.Log(2*math.Pi*sigma*sigma)+1) + sum[1]
+	if m.restricted {
+		a.Glance = map[string]result.Number{"logLik.REML": result.Number(-(deviance + determinant) / 2)}
+	} else {
+		a.Glance = fit.GlanceOf(-deviance/2, n, coefficients+2)
 	}
+	a.Glance["nobs"], a.Glance["sigma"] = result.Number(n), result.Number(sigma)
 	m.describe(&a, sum[0], sigma*math.Sqrt(state.Scalar(keyRatio)))
 	return a
 }

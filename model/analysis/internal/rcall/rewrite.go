@@ -46,10 +46,11 @@ var aliases = map[string]string{
 var neutralArguments = map[string][]string{
 	"na.action": {"na.omit", "na.exclude"},
 	"x":         logicals, "y": logicals, "model": logicals, "trace": logicals, "Hess": logicals,
-	"polr/method": {"logistic"}, "lmer/REML": {"TRUE", "T"}, "glm.nb/link": {"log"}, "multinom/maxit": nil,
+	"polr/method": {"logistic"}, "glm.nb/link": {"log"}, "multinom/maxit": nil,
 	"survfit/conf.type": {"log"}, "survfit/conf.int": {"0.95", ".95"}, "survfit/type": {"kaplan-meier"}, "survfit/rho": {"0"},
 	"t.test/alternative": {"two.sided"}, "t.test/paired": {"FALSE", "F"},
 	"wilcox.test/alternative": {"two.sided"}, "wilcox.test/paired": {"FALSE", "F"}, "wilcox.test/exact": {"FALSE", "F"},
+	"lmer/verbose": nil, "glmer/verbose": nil, "glmer/nAGQ": {"25", "9", "10", "15", "20", "50", "100"}, // as good as exact
 	"mice/printFlag": logicals, "mice/print": logicals,
 }
 
@@ -84,6 +85,11 @@ func (r *rewriter) fail(e formula.Expr, format string, args ...any) {
 
 func (r *rewriter) call(e formula.Expr) formula.Expr {
 	e.Args = slices.Clone(e.Args)
+	if IsCall(e, "with") {
+		if bound, err := BindArguments(e, "data", "expr"); err == nil && len(bound) == 2 {
+			e.Args = []formula.Expr{bound["data"], bound["expr"]}
+		}
+	}
 	wraps := len(e.Args) > 0 && e.Args[len(e.Args)-1].Kind == formula.Call
 
 	switch {

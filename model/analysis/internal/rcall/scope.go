@@ -14,6 +14,7 @@ type Derivation struct {
 	*table.Variable
 	Reads    []string // variables of the dictionary
 	Evaluate func(rows *table.Table) []float64
+	Constant bool // by its definition, so that it tells no patients apart
 
 	// Definitions say the same in terms of the dictionary, for model files: the value of a number, or a condition for each level.
 	// They are nil where that is not possible.
@@ -48,6 +49,18 @@ func (c Call) Indicator(v *table.Variable, index int) *table.Variable {
 		Variable: &table.Variable{Name: strings.TrimSuffix(strings.TrimPrefix(is.String(), "("), ")"), Levels: formula.Truth, Value: &is},
 		Reads:    reads,
 		Evaluate: func(rows *table.Table) []float64 { return recode(values(rows), by) },
+	})
+}
+
+// Uncensored makes the event of Surv(time), which every patient has.
+func (c Call) Uncensored(time *table.Variable) *table.Variable {
+	_, reads := c.valuesOf(time)
+
+	return c.define(&Derivation{
+		Variable: &table.Variable{Name: "Surv(" + time.Name + ")", Range: [2]float64{0, 1}, Step: 1},
+		Reads:    reads,
+		Constant: true,
+		Evaluate: func(rows *table.Table) []float64 { return slices.Repeat([]float64{1}, rows.Rows) },
 	})
 }
 

@@ -15,6 +15,8 @@ type Outcome struct {
 	Entry *table.Variable // nil: all were
 	Exit  *table.Variable
 	Event *table.Variable
+
+	Uncensored bool // Surv(time): every exit is an event
 }
 
 // ReadSurv reads Surv(…) of one event.
@@ -29,14 +31,14 @@ func ReadSurv(c rcall.Call, e formula.Expr) (Outcome, error) {
 
 // ReadCauses reads Surv(…), in which the event can have several causes.
 func ReadCauses(c rcall.Call, e formula.Expr) (l Outcome, err error) {
-	if e.Kind != formula.Call || e.Text != "Surv" || len(e.Args) != 2 && len(e.Args) != 3 {
+	if e.Kind != formula.Call || e.Text != "Surv" || len(e.Args) == 0 || len(e.Args) > 3 {
 		return l, e.Errorf("here stands how long patients were observed and whether it happened, as in Surv(days, died)")
 	}
 	if e, err = positionalSurv(e); err != nil {
 		return l, err
 	}
 
-	ends := e.Args[:len(e.Args)-1]
+	ends := e.Args[:max(1, len(e.Args)-1)]
 	times := make([]*table.Variable, len(ends))
 	for i, a := range ends {
 		if times[i], err = c.Numeric(a); err != nil {
@@ -52,6 +54,11 @@ func ReadCauses(c rcall.Call, e formula.Expr) (l Outcome, err error) {
 	if l.Exit = times[len(times)-1]; len(times) == 2 {
 		l.Entry = times[0]
 	}
+	if len(e.Args) == 1 {
+		l.Event, l.Uncensored = c.Uncensored(l.Exit), true
+		return l, nil
+	}
+
 	last := e.Args[len(ends)]
 	if last.Kind != formula.Operator {
 		v, err := c.Variable(last)
@@ -80,9 +87,6 @@ func positionalSurv(e formula.Expr) (formula.Expr, error) {
 		if a, ok := args[name]; ok {
 			e.Args = append(e.Args, a)
 		}
-	}
-	if err == nil && len(e.Args) < 2 {
-		err = e.Errorf("Surv needs a time and an event, as in Surv(days, died)")
 	}
 
 	return e, err
