@@ -82,9 +82,9 @@ func (p Model) newSpec(o rcall.Options, right formula.Expr) (*engine.Spec, error
 		return nil, o.Err
 	case len(p.Design.Columns) == 0 && !(o.LikelihoodOnly && p.Design.ByHospital):
 		return nil, right.Errorf("besides strata(hospital) there is nothing to estimate")
-	case !p.Design.ByHospital && p.Entry != nil && !(p.exact && p.IsDiscrete() && p.outcome == nil):
+	case !p.Design.ByHospital && p.Entry != nil && !p.countsEntries():
 		return nil, right.Errorf("add + strata(hospital): who is observed from a later day on can be alone in an interval of time")
-	case !p.Design.ByHospital && !p.IsDiscrete() && !(survival.LifeTable{Outcome: p.Outcome}).FitsGrid():
+	case !p.Design.ByHospital && p.Entry == nil && !p.IsDiscrete() && !(survival.LifeTable{Outcome: p.Outcome}).FitsGrid():
 		return nil, right.Errorf("without strata(hospital) time is divided into intervals: give %s its range in the dictionary",
 			p.Exit.Name)
 	}
@@ -116,6 +116,15 @@ func (p Model) newSpec(o rcall.Options, right formula.Expr) (*engine.Spec, error
 	}
 
 	return spec, nil
+}
+
+// maxEntryCells bounds the times of an exact life table with delayed entry. It is larger than that of other tables, which can fall
+// back on intervals.
+const maxEntryCells = 40_000
+
+// countsEntries reports whether one baseline hazard can be fitted with delayed entry, which takes an exact life table.
+func (p Model) countsEntries() bool {
+	return p.Entry != nil && p.exact && p.outcome == nil && p.Exit.Step > 0 && p.Exit.Range[1]/p.Exit.Step <= maxEntryCells
 }
 
 func (p Model) search(state engine.State) fit.Objective {

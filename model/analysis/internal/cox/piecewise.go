@@ -43,7 +43,7 @@ const (
 
 // pooledTable returns when patients were last seen.
 func (p Piecewise) pooledTable() survival.LifeTable {
-	l := survival.LifeTable{Outcome: p.Outcome, By: p.by, Exact: p.exact && p.IsDiscrete()}
+	l := survival.LifeTable{Outcome: p.Outcome, By: p.by, Exact: p.exact && p.IsDiscrete() || p.countsEntries()}
 	if p.outcome != nil {
 		l.Event = p.outcome
 	}
