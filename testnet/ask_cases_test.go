@@ -18,6 +18,8 @@ import (
 // TestNodesAnswerAsR checks that real nodes arrive at R's figures with every scheme, and that the opened sums are enough to
 // compute these again.
 func TestNodesAnswerAsR(t *testing.T) {
+	long.SkipIfShort(t)
+
 	takes := long.Some(t, 11) // other schemes add up the same parts
 	for _, c := range cases.All(t, "") {
 		t.Run(c.Name, func(t *testing.T) {
@@ -81,6 +83,8 @@ func fromSums(t *testing.T, c *Cohort, sums []protocol.Vector, texts []string) [
 // TestOpenedSumsAreTheAnswer checks for each kind of question that the opened sums alone give all figures of the answer, to the
 // last digit.
 func TestOpenedSumsAreTheAnswer(t *testing.T) {
+	long.SkipIfShort(t)
+
 	c := cohortOf(t, "ward")
 	texts := []string{
 		"table1(age + smoker + hba1c ~ arm)", "table(smoker, died)", "table(sex, died, strata(hospital))",
@@ -101,6 +105,8 @@ func TestOpenedSumsAreTheAnswer(t *testing.T) {
 
 // TestNodesAnswerWithCoefficientsAlone checks that real nodes that compute on shares arrive at R's figures, too.
 func TestNodesAnswerWithCoefficientsAlone(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, name := range []string{"heart-odds-ratios", "diabetes442-linear", "ward-logistic-by-hospital"} {
 		t.Run(name, func(t *testing.T) {
 			c := cases.Read(t, name)

@@ -4,12 +4,15 @@ import (
 	"reflect"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 )
 
 // TestImputationWaitsForWhoIsAway fills in values over many steps. A hospital that is away for one of them, in any phase, returns
 // to the same patients, and the answer is the same.
 func TestImputationWaitsForWhoIsAway(t *testing.T) {
+	long.SkipIfShort(t)
+
 	c := cohortOf(t, "ward")
 	const question = "pool(with(mice(m = 2, seed = 1), lm(age ~ hba1c)))"
 	plain, err := askAll(t, c, "", nil, question)

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"consilium/internal/await"
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/model/analysis"
 	"consilium/model/table"
@@ -33,6 +34,8 @@ func askAll(t *testing.T, c *Cohort, scheme string, faults []string, texts ...st
 
 // TestAsk lets real nodes answer questions with every scheme. The sums equal those of the rows in the clear.
 func TestAsk(t *testing.T) {
+	long.SkipIfShort(t)
+
 	c, err := TaskTables(t.Context(), "synthetic", "", 4, 1)
 	if err != nil {
 		t.Fatal(err)
@@ -92,6 +95,8 @@ func TestEachSumIsComputedOnce(t *testing.T) {
 
 // TestAskWithFaults checks that a question waits for a hospital that is away, in any phase, and that the answer is the same.
 func TestAskWithFaults(t *testing.T) {
+	long.SkipIfShort(t)
+
 	c, err := TaskTables(t.Context(), "synthetic", "", 4, 1)
 	if err != nil {
 		t.Fatal(err)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"consilium/internal/cases"
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/model/analysis"
 	"consilium/model/table"
@@ -31,6 +32,8 @@ func twoOf(four *Cohort) *Cohort {
 // TestTwoNodesAnswerAsR runs two real nodes, each with the patients of two of heart's hospitals. They arrive at R's figures on
 // oblivious transfer. With the help of a third one without patients they do so for a hundredth of the bytes.
 func TestTwoNodesAnswerAsR(t *testing.T) {
+	long.SkipIfShort(t)
+
 	c := cases.Read(t, "heart-odds-ratios")
 	four := cohortOf(t, c.Data)
 	two := twoOf(four)

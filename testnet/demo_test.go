@@ -63,6 +63,8 @@ func round(t *testing.T, r *DemoReport, number uint64) RoundResult {
 // The default demonstration has the synthetic task, four hospitals and scheme shamir. One hospital is killed in the opening phase
 // of round 2, misses three rounds, and is back in round 6.
 func TestDefaultDemo(t *testing.T) {
+	long.SkipIfShort(t)
+
 	r, err := run(t, DemoOptions{Seed: 1, Rounds: 7, Faults: DefaultFaults()})
 	exact(t, r, err)
 	if r.Task != "synthetic" || r.Scheme != "shamir" || len(r.Hospitals) != 4 || r.Threshold != 3 || len(r.Rounds) != 7 {
@@ -93,9 +95,7 @@ func TestDefaultDemo(t *testing.T) {
 
 // A neural network learns under every scheme. Secure aggregation is exact, so the three schemes that open sums give one model.
 func TestNeuralNetworkInEveryScheme(t *testing.T) {
-	if testing.Short() {
-		t.Skip("real nodes")
-	}
+	long.SkipIfShort(t)
 
 	var first []float64
 	for _, scheme := range []string{"shamir", "masked", "paillier", "spdz"} {
@@ -122,6 +122,8 @@ func TestNeuralNetworkInEveryScheme(t *testing.T) {
 
 // With scheme paillier the sums and the dropouts are the same.
 func TestPaillier(t *testing.T) {
+	long.SkipIfShort(t)
+
 	r, err := run(t, DemoOptions{
 		Scheme: "paillier",
 		Bits:   512,
@@ -140,6 +142,8 @@ func TestPaillier(t *testing.T) {
 // A hospital drops out in any phase, for good. The report lists it in every round that it did not finish, whether it was included
 // or not. This runs in virtual time; cmd/hospital-node kills processes.
 func TestDropInEveryPhase(t *testing.T) {
+	long.SkipIfShort(t)
+
 	some := long.Some(t, 3)
 	for _, phase := range shamirPhases(t) {
 		if !some() {
@@ -183,6 +187,8 @@ func TestOtherFaults(t *testing.T) {
 
 // With one more dropout the exit code is 6, and the error names the missing hospitals.
 func TestQuorumLost(t *testing.T) {
+	long.SkipIfShort(t)
+
 	_, err := run(t, DemoOptions{Seed: 1, Rounds: 3, Faults: []string{"kill:north@2:open", "kill:south@2:deal"}})
 	var quorum *QuorumError
 	if !errors.As(err, &quorum) || quorum.Round != 2 || !slices.Equal(quorum.Missing, []string{"north", "south"}) {
@@ -199,6 +205,8 @@ func TestQuorumLost(t *testing.T) {
 
 // A fault in the last round ends with the study, and the hospital returns for the model.
 func TestFaultInTheLastRound(t *testing.T) {
+	long.SkipIfShort(t)
+
 	r, err := run(t, DemoOptions{Seed: 1, Rounds: 1, Faults: []string{"kill:east@2:open+1"}})
 	exact(t, r, err)
 	if !slices.Equal(r.Evaluate.Dropped, []Dropped{{"east", "open"}}) {
@@ -207,6 +215,8 @@ func TestFaultInTheLastRound(t *testing.T) {
 }
 
 func TestMoreHospitalsAndOtherTrainers(t *testing.T) {
+	long.SkipIfShort(t)
+
 	r, err := run(t, DemoOptions{
 		Seed:      5,
 		Hospitals: 7,
@@ -226,6 +236,8 @@ func TestMoreHospitalsAndOtherTrainers(t *testing.T) {
 // newton on heart has aggregate_error 0 and weights_max_diff ≤ 1e-4 within 10 rounds. With --test-fraction 0 the coefficients are
 // those of the pooled fit. A hospital that would return long after the fit returns for the model.
 func TestNewton(t *testing.T) {
+	long.SkipIfShort(t)
+
 	none := 0.0
 	r, err := run(t, DemoOptions{Seed: 1, Trainer: "newton", TestFraction: &none, Faults: []string{"kill:east@3:open+15"}})
 	exact(t, r, err)
@@ -269,6 +281,8 @@ func TestWithoutTestRows(t *testing.T) {
 // For the four real hospitals, aggregate_error is 0 in every round, weights_max_diff ≤ 1e-4, and the accuracy is within 0.1
 // points of pooled training.
 func TestRealHospitals(t *testing.T) {
+	long.SkipIfShort(t)
+
 	rounds := 6
 	if long.Run() {
 		rounds = 0 // the task's

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node/trainer"
 )
@@ -16,6 +17,8 @@ import (
 // The programs of examples/programs, and a client for each foreign interface, train at four nodes. `.ci/run programs` installs
 // what they need.
 func TestExamplePrograms(t *testing.T) {
+	long.SkipIfShort(t)
+
 	library, err := filepath.Abs("../clients/python")
 	require.NoError(t, err)
 	t.Setenv("PYTHONPATH", library)

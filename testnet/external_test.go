@@ -39,6 +39,8 @@ func programAt(how string, more map[string]any) TrainOptions {
 
 // If a program fails, only its own hospital misses the round.
 func TestOneProgramFails(t *testing.T) {
+	long.SkipIfShort(t)
+
 	t.Setenv("TMPDIR", t.TempDir()) // what failed programs wrote stays
 	kinds := []string{"sleeps", "dies", "prints", "garbage", "shape", "much", "nan", "fails"}
 	if !long.Run() {
@@ -66,6 +68,8 @@ func TestOneProgramFails(t *testing.T) {
 // The program's output is where people are told to look, also when the others have ended the study. If a study fails, people read
 // the output of the hospital that failed.
 func TestWordsOfWhoFailed(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for how, left := range map[string]int{"": 0, "nan": 1} {
 		dir := t.TempDir()
 		t.Setenv("TMPDIR", dir)
@@ -86,9 +90,8 @@ func TestWordsOfWhoFailed(t *testing.T) {
 
 // Hospitals without examples do not hide the update of the only one that has any.
 func TestOnlyOneHospitalHasExamples(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it runs real nodes")
-	}
+	long.SkipIfShort(t)
+
 	t.Setenv("TMPDIR", t.TempDir())
 
 	r, err := Train(t.Context(), programAt("", map[string]any{"alone": true}), unheard())
@@ -99,6 +102,8 @@ func TestOnlyOneHospitalHasExamples(t *testing.T) {
 
 // When all programs fail the study ends, and gives the reason.
 func TestAllProgramsFail(t *testing.T) {
+	long.SkipIfShort(t)
+
 	t.Setenv("TMPDIR", t.TempDir())
 	o := programAt("dies", nil)
 	o.Names = []string{"a4", "b4", "c4", "d4"}
@@ -111,6 +116,8 @@ func TestAllProgramsFail(t *testing.T) {
 
 // The node, its program, or both are killed in each phase, and return.
 func TestKilledWhileAProgramTrains(t *testing.T) {
+	long.SkipIfShort(t)
+
 	phases := []string{"describe", "commit", "deal", "attest", "agree", "open", "combine"}
 	if !long.Run() {
 		phases = phases[long.Seed(t)%uint64(len(phases)):][:1]

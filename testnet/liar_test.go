@@ -15,6 +15,8 @@ import (
 // A hospital lies, as a real node and in the pure machine. The study runs to its end, and every sum is right. The evidence in the
 // homes names only that hospital. It is verified from its files, as by a third party.
 func TestLiars(t *testing.T) {
+	long.SkipIfShort(t)
+
 	some := long.Some(t, 5)
 	for _, c := range []struct {
 		scheme string
@@ -59,6 +61,8 @@ func TestLiars(t *testing.T) {
 // A false update ends the study at all hospitals alike. The scenario expects that, so the run is no failure. The report says
 // whose updates were in the sum.
 func TestFalseUpdateEndsTheStudy(t *testing.T) {
+	long.SkipIfShort(t)
+
 	some := long.Some(t, 3)
 	for _, mode := range []string{Virtual, Sim} {
 		for _, c := range []struct {
@@ -91,6 +95,8 @@ func TestFalseUpdateEndsTheStudy(t *testing.T) {
 
 // A demonstration tolerates as many liars as it has, or says what that would need.
 func TestDemoWithLiars(t *testing.T) {
+	long.SkipIfShort(t)
+
 	r, err := Demo(t.Context(), DemoOptions{Hospitals: 4, Rounds: 2, Faults: []string{"equivocate:2@1:commit"}}, silent())
 	require.NoError(t, err)
 	if r.Scheme != protocol.SchemeMasked || r.Liars != 1 || r.Named["south"] == 0 {

@@ -6,11 +6,14 @@ import (
 	"path/filepath"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 )
 
 // The network is split into halves for 90 seconds. Within 30 seconds after that, real nodes continue, and end with one model.
 func TestAPartitionInHalvesHeals(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, phase := range []string{"commit", "agree"} {
 		file := filepath.Join(t.TempDir(), "halves.toml")
 		require.NoError(t, os.WriteFile(file,

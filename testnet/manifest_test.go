@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/model"
 )
@@ -135,6 +136,8 @@ func TestManifestWithItsOwnFiles(t *testing.T) {
 // The examples run unchanged, here in the pure machine. The mode does not change what is learned when all hospitals are in every
 // sum.
 func TestExampleManifests(t *testing.T) {
+	long.SkipIfShort(t)
+
 	files, err := filepath.Glob("../examples/testnet-*.toml")
 	if err != nil || len(files) < 5 {
 		t.Fatalf("%d examples, %v", len(files), err)
@@ -179,6 +182,8 @@ func passed(t *testing.T, r *Report) {
 }
 
 func TestModesAgree(t *testing.T) {
+	long.SkipIfShort(t)
+
 	file := write(t, study4, nil)
 	var weights [][]float64
 	for _, mode := range []string{Virtual, Sim} {

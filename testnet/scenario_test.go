@@ -33,6 +33,8 @@ func TestManyHospitalsHaveLongerTicks(t *testing.T) {
 
 // TestManyHospitals: each works for all others, and here they share one machine. One of them drops out.
 func TestManyHospitals(t *testing.T) {
+	long.SkipIfShort(t)
+
 	hospitals := 20
 	if long.Run() {
 		hospitals = 100

@@ -14,6 +14,8 @@ import (
 // Hospitals drop out of a training on shares at any point, and return or not. The model is that of the training in the clear, and
 // equal to the bit with the same roundings. Otherwise the demonstration names the missing hospitals.
 func TestSharesWithDropouts(t *testing.T) {
+	long.SkipIfShort(t)
+
 	all := []string{"north", "south", "east", "west"}
 	some := long.Some(t, 5)
 	for _, c := range []struct {
@@ -62,6 +64,8 @@ func TestSharesWithDropouts(t *testing.T) {
 // Three hospitals of which one is lost pause, and the demonstration ends. So do four if the study demands that two together learn
 // nothing.
 func TestSharesPauseWhenTooFewAreLeft(t *testing.T) {
+	long.SkipIfShort(t)
+
 	r, err := run(t, DemoOptions{Scheme: "spdz", Hospitals: 3, Rounds: 7, Faults: []string{"kill:east@2:open"}})
 	quorum := (*QuorumError)(nil)
 	if !errors.As(err, &quorum) || !slices.Equal(quorum.Missing, []string{"east"}) || quorum.Round != 2 {
@@ -90,6 +94,8 @@ func TestSharesFaultsThatCannotBe(t *testing.T) {
 
 // A manifest cannot ask to compare what does not open.
 func TestSharesManifests(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const text = "hospitals = 3\nfaults = [\"kill:2@3:open+1\"]\n[study]\ntask = \"synthetic\"\nscheme = \"spdz\"\nrounds = 6\n" +
 		"[study.spdz]\n"
 	opt := Options{Logger: slog.New(slog.DiscardHandler), Tell: quiet}
@@ -109,6 +115,8 @@ func TestSharesManifests(t *testing.T) {
 
 // Two hospitals train on oblivious transfer. If one was away, both begin anew.
 func TestSharesOfTwo(t *testing.T) {
+	long.SkipIfShort(t)
+
 	few := 0.9
 	r, err := run(t, DemoOptions{
 		Scheme:       "spdz",

@@ -8,15 +8,15 @@ import (
 	"testing"
 
 	"consilium/internal/curve"
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node/trainer"
 	"consilium/node/trainer/trainertest"
 )
 
 func TestADemoOfAProgramHasAllCurves(t *testing.T) {
-	if testing.Short() {
-		t.Skip("real nodes and programs")
-	}
+	long.SkipIfShort(t)
+
 	o := TrainOptions{Cohort: NoTables(4), Command: trainertest.Command(), Rounds: 3, Faults: []string{"kill:hospital-4@2:commit"}}
 	report, err := Train(t.Context(), o, unheard())
 	require.NoError(t, err)
@@ -50,9 +50,8 @@ func TestADemoKeepsEachHospitalsOwnTensors(t *testing.T) {
 }
 
 func TestANetworkTrainsOnWithoutAHospital(t *testing.T) {
-	if testing.Short() {
-		t.Skip("real nodes")
-	}
+	long.SkipIfShort(t)
+
 	c, err := TaskTables(t.Context(), "synthetic", "", 4, 1)
 	require.NoError(t, err)
 	const network = "nnet(age ~ sex, rounds = 6)"

@@ -9,6 +9,8 @@ import (
 
 // The test lists kinds of faults that need a separate process.
 func TestVirtualFaults(t *testing.T) {
+	long.SkipIfShort(t)
+
 	manifest := `
 hospitals = 5
 faults = [
@@ -33,6 +35,8 @@ loss = 0.01
 
 // The links are as in the manifest. With four times the latency, or a narrow line, a round takes longer.
 func TestVirtualLinks(t *testing.T) {
+	long.SkipIfShort(t)
+
 	took, some := map[string]float64{}, long.Some(t, 2)
 	for _, links := range []string{"latency = \"50ms\"", "latency = \"200ms\"", "latency = \"50ms\"\nbandwidth = \"256kbit\""} {
 		if len(took) > 0 && !some() { // one of the two that are slower

@@ -4,10 +4,13 @@ import (
 	"testing"
 
 	"consilium/internal/cases"
+	"consilium/internal/long"
 )
 
 // TestAsR: what R computes from the rows of all hospitals comes out of sums over them.
 func TestAsR(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, c := range cases.All(t, "") {
 		t.Run(c.Name, func(t *testing.T) {
 			dictionary, tables := hospitals(t, c.Data)

@@ -4,6 +4,7 @@ import (
 	"math"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/glm"
 	"consilium/model/analysis/internal/impute"
@@ -16,6 +17,8 @@ import (
 // slope of one total against another over the tables is his age. That reads every patient where one person holds all tables and nothing
 // is hidden. In a study among hospitals the guesses have nothing to do with the patients.
 func TestNobodyIsReadFromFilledInValues(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for lacks, text := range map[string]string{ // age is column 0, and what was filled in column 1
 		"bmi": "pool(with(mice(m = 8), lm(hba1c ~ age + bmi + sex)))", "arm": "pool(with(mice(m = 8), lm(hba1c ~ age + arm + sex)))",
 	} {
@@ -72,6 +75,8 @@ func slope(x, y []float64) float64 {
 
 // The same over the sums that fit the models, of which there are ten times as many.
 func TestNobodyIsReadWhileGapsAreFilled(t *testing.T) {
+	long.SkipIfShort(t)
+
 	follows := guessAges(t, "bmi", func(tables []*table.Table) float64 {
 		q := question(t, "pool(with(mice(m = 8), lm(hba1c ~ age + bmi + sex)))", Context{Dictionary: ward})
 		a, filled, times := q.spec.Method.(impute.ChainedEquations), []float64(nil), []float64(nil)

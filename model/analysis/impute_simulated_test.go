@@ -82,6 +82,8 @@ func writeSimulated(t *testing.T, dir string) {
 
 // TestSimulatedStudiesAsR: over many studies imputation is right on average, as R's is, and so are its intervals.
 func TestSimulatedStudiesAsR(t *testing.T) {
+	long.SkipIfShort(t)
+
 	if dir := os.Getenv("CONSILIUM_SIMULATED"); dir != "" {
 		writeSimulated(t, dir)
 	}

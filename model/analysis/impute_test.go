@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/impute"
 	"consilium/model/disclosure"
@@ -108,6 +109,8 @@ func TestImputationIsTheSameAgain(t *testing.T) {
 // TestImputationBesideOddGaps: a hospital that lacks a variable, an outcome that some lack, a level that one hospital has, and nobody
 // who lacks anything are all answered.
 func TestImputationBesideOddGaps(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for name, lacks := range map[string]func(h, i int) bool{
 		"one hospital": func(h, _ int) bool { return h == 0 }, "one patient": func(h, i int) bool { return h == 1 && i == 3 },
 		"nobody": func(int, int) bool { return false },

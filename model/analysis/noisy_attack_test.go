@@ -9,6 +9,7 @@ import (
 	"slices"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/privacy"
@@ -34,6 +35,8 @@ var attacks = []attack{
 // TestAttacksWithNoise: with exact answers, somebody who knows all but one value of one patient reads that value. With
 // noise he is right no more often than the account says.
 func TestAttacksWithNoise(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const seeds = 200
 	for _, a := range attacks {
 		t.Run(a.name, func(t *testing.T) {

@@ -5,12 +5,15 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/table"
 )
 
 // TestCountsWithNoise compares tables and curves with noise with the exact ones, over many draws.
 func TestCountsWithNoise(t *testing.T) {
+	long.SkipIfShort(t)
+
 	d := &table.Dictionary{Variables: []table.Variable{
 		{Name: "arm", Range: [2]float64{0, 1}, Levels: []string{"old", "new"}},
 		{Name: "pain", Range: [2]float64{0, 2}, Levels: []string{"none", "some", "much"}},

@@ -157,9 +157,8 @@ func (p *finitePopulation) coverage(t *testing.T, n, epsilon float64, studies in
 // TestCoverageWithNoise checks that every coefficient's 95 % confidence interval covers the truth in at least 92 % of the answered
 // studies. A cell of the grid fails if it is below that by more than chance explains.
 func TestCoverageWithNoise(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates hundreds of studies")
-	}
+	long.SkipIfShort(t)
+
 	populations := []*finitePopulation{logisticPopulation(0.03, 12), logisticPopulation(0.1, 4.5), linearPopulation(1)}
 	sizes, epsilons, studies := []float64{1000, 20_000}, []float64{2.3}, 100
 	if long.Run() {
@@ -200,6 +199,8 @@ func TestCoverageWithNoise(t *testing.T) {
 }
 
 func TestOrdinaryRegressionsWithNoiseAreAnswered(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, oddsRatio := range []float64{1.5, 12} {
 		if answered, _ := logisticPopulation(0.1, oddsRatio).coverage(t, 5000, 2.3, 100); answered < 95 {
 			t.Errorf("odds ratio %v: %v of 100 studies of 5,000 patients are answered", oddsRatio, answered)

@@ -86,6 +86,8 @@ func simulated(r *rand.Rand, patients, hospitals int, base float64, linear bool)
 // TestIntervalsWithNoiseAreHonest: with ten covariates and the real noise, 95 % intervals cover the true coefficients, and
 // are not much wider than without noise.
 func TestIntervalsWithNoiseAreHonest(t *testing.T) {
+	long.SkipIfShort(t)
+
 	seeds, least := 20, 0.89 // so few seeds tell the share to 3 %
 	if long.Run() {
 		seeds, least = 1000, 0.93

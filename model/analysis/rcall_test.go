@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/model/table"
 )
@@ -23,6 +24,8 @@ func codedWard(t *testing.T) (*table.Dictionary, []*table.Table) {
 
 // Calls as people type them have the answers of R, which testdata/calls.R has written down, under R's names.
 func TestCallsAsTypedInR(t *testing.T) {
+	long.SkipIfShort(t)
+
 	var calls []struct {
 		Call                    string
 		Tolerance               float64 // in standard errors

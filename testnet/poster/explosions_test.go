@@ -13,6 +13,8 @@ import (
 // Taylor's polynomial explodes where the plan says, on shares too. With the guard it does not, and is as accurate as the exact
 // sigmoid. A short run ends long before any explosion. The test needs the real table.
 func TestExplosions(t *testing.T) {
+	long.SkipIfShort(t)
+
 	iterations := 10
 	if long.Run() {
 		iterations = 320

@@ -411,6 +411,8 @@ func (y *year) check(ctx context.Context) error {
 // study is readable at all of its members, and all records verify. At the end, the nodes use no more resources than at the
 // beginning.
 func TestYear(t *testing.T) {
+	long.SkipIfShort(t)
+
 	program := filepath.Join(t.TempDir(), "hospital-node")
 	execute(t, "go", "build", "-o", program, "../../../cmd/hospital-node")
 	y := yearPlan{Studies: 4, Members: 1, Kills: 2, Seed: 1, Tell: func(text string) { t.Log(text) }}
