@@ -5,12 +5,15 @@ import (
 	"testing/synctest"
 	"time"
 
+	"consilium/internal/long"
 	"consilium/node"
 	"consilium/node/nodetest"
 )
 
 // TestSharedDials: hospitals of one process that share their dials wait for each other, so that no handshake takes too long.
 func TestSharedDials(t *testing.T) {
+	long.SkipIfShort(t)
+
 	synctest.Test(t, func(t *testing.T) {
 		f := nodetest.Honest(t, 3)
 		defer f.Simulate().Close()

@@ -5,6 +5,7 @@ import (
 	"math/big"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 )
 
@@ -80,6 +81,8 @@ func TestReplaysAgainstShorterStatements(t *testing.T) {
 // A challenge of eight bits can be guessed. With a commitment made for the guess, a wrong partial decryption passes after some
 // 256 tries.
 func TestShortChallengesAreGuessed(t *testing.T) {
+	long.SkipIfShort(t)
+
 	key, shares := testDeal(t, 2, 2)
 	c, _ := encrypt(t, testEncryptor(t, key.PublicKey), 3)
 	wrong := key.partials(shares[0], c)

@@ -3,6 +3,7 @@ package protocol
 import (
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 )
 
@@ -99,6 +100,8 @@ func voted(r *Round, view uint32, step uint8) *Hash {
 // TestBadProposalsGetNoVote: a quorum may sign a proposal that is not acceptable. An honest hospital still neither votes for it
 // nor decides it.
 func TestBadProposalsGetNoVote(t *testing.T) {
+	long.SkipIfShort(t)
+
 	_, _, good := atAgreement(t)
 	base, _, _ := atAgreement(t)
 	for name, bad := range badProposals(base, good) {

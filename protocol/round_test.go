@@ -7,10 +7,13 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 )
 
 func TestRoundSumsExactly(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for n := 3; n <= 10; n++ {
 		w := newWorld(t, n)
 		w.run(Done)

@@ -70,6 +70,8 @@ func TestAsk(t *testing.T) {
 // TestEachSumIsComputedOnce checks that a large table is read once for each sum. After the hospitals have answered, its rows are
 // not needed.
 func TestEachSumIsComputedOnce(t *testing.T) {
+	long.SkipIfShort(t)
+
 	c, err := TaskTables(t.Context(), "synthetic", "", 4, 1)
 	require.NoError(t, err)
 	q, err := analysis.Ask("glm(disease ~ age + sex, binomial)", analysis.Context{Dictionary: c.Dictionary, Exact: true})

@@ -167,6 +167,8 @@ func TestDropInEveryPhase(t *testing.T) {
 }
 
 func TestOtherFaults(t *testing.T) {
+	long.SkipIfShort(t)
+
 	some := long.Some(t, 5)
 	for _, fault := range []string{
 		"pause:east@1:deal+1", "disconnect:east@1:attest+1", "slow:east@1:commit+1", "lossy:east@1:commit+2",
@@ -259,6 +261,8 @@ func TestNewton(t *testing.T) {
 
 // A study that finds no fit has run all the same, and gives the reason.
 func TestNewtonOutOfRounds(t *testing.T) {
+	long.SkipIfShort(t)
+
 	r, err := run(t, DemoOptions{Seed: 1, Trainer: "newton", Rounds: 2})
 	var noFit *model.NoFitError
 	if !errors.As(err, &noFit) || noFit.Outcome != model.Unfinished {
@@ -270,6 +274,8 @@ func TestNewtonOutOfRounds(t *testing.T) {
 }
 
 func TestWithoutTestRows(t *testing.T) {
+	long.SkipIfShort(t)
+
 	none := 0.0
 	r, err := run(t, DemoOptions{Seed: 1, Rounds: 1, TestFraction: &none})
 	exact(t, r, err)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node"
 	"consilium/protocol"
@@ -67,6 +68,8 @@ func damages(n *network) []damage {
 
 // If one hospital's data differ from the others' in any way, some check fails and says where.
 func TestJudgeFindsDifferences(t *testing.T) {
+	long.SkipIfShort(t)
+
 	s, err := prepare(DemoOptions{Seed: 1, Rounds: 2})
 	require.NoError(t, err)
 	n, err := s.run(t.Context(), Options{Logger: slog.New(slog.DiscardHandler), Tell: quiet})
@@ -92,6 +95,8 @@ func TestJudgeFindsDifferences(t *testing.T) {
 
 // A study that ends early must do so everywhere, in one round, over one set, and for the expected reason.
 func TestJudgeFindsOtherEnds(t *testing.T) {
+	long.SkipIfShort(t)
+
 	s, err := prepare(DemoOptions{Seed: 1, Rounds: 2, Faults: []string{"false-update:north@1:deal"}})
 	require.NoError(t, err)
 	n, err := s.run(t.Context(), Options{Logger: slog.New(slog.DiscardHandler), Tell: quiet})

@@ -115,6 +115,8 @@ func TestDemoWithLiars(t *testing.T) {
 
 // One of three hospitals is gone before it deals. The round has no result, and its step is retried when the hospital is back.
 func TestRoundsThatComeToNothing(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, mode := range []string{Virtual, Sim} {
 		manifest := "hospitals = 3\nfaults = [\"kill:2@1:commit+1\"]\n[study]\ntask = \"synthetic\"\nrounds = 3\n[study.deadlines]\n" +
 			"stall = 50\n"

@@ -114,6 +114,8 @@ func TestManifestMistakes(t *testing.T) {
 
 // The test has a table for each hospital and its own task, all beside the manifest.
 func TestManifestWithItsOwnFiles(t *testing.T) {
+	long.SkipIfShort(t)
+
 	task, _ := model.EmbeddedFile("synthetic")
 	files := map[string]string{"mine.toml": strings.Replace(string(task), `name = "synthetic"`, `name = "mine"`, 1)}
 	manifest := "name = \"own\"\nfaults = [\"kill:beta@1:open+1\"]\n[study]\ntask = \"mine.toml\"\nrounds = 2\n"
@@ -203,6 +205,8 @@ func TestModesAgree(t *testing.T) {
 
 // The costs of all phases add up to those of the rounds. If there were dropouts, the report also has the accuracy without them.
 func TestPhasesAddUp(t *testing.T) {
+	long.SkipIfShort(t)
+
 	r, err := Run(t.Context(), write(t, "faults = [\"kill:north@1:commit+1\"]\n"+study4, nil), Virtual, silent())
 	require.NoError(t, err)
 	all, seconds, whole, bytes := 0.0, 0.0, int64(0), int64(0)
@@ -223,6 +227,8 @@ func TestPhasesAddUp(t *testing.T) {
 
 // A quorum that does not return ends the run in every mode.
 func TestQuorumLostInTestnets(t *testing.T) {
+	long.SkipIfShort(t)
+
 	manifest := "quorum_wait = \"1s\"\nfaults = [\"kill:north@1:open\", \"pause:south@1:deal\"]\n" + study4
 	for _, mode := range []string{Virtual, Sim} {
 		r, err := Run(t.Context(), write(t, manifest, nil), mode, silent())

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 )
 
@@ -43,6 +44,8 @@ func TestProcessThatFails(t *testing.T) {
 
 // Processes that neither write nor read are gone when the testnet has ended.
 func TestProcessThatHangs(t *testing.T) {
+	long.SkipIfShort(t)
+
 	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 	defer cancel()
 	_, err := Run(ctx, write(t, study4, nil), Process, program(t, "trap '' TERM INT HUP; while :; do read line <&3; done"))

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node/rounds"
 	"consilium/node/study"
@@ -38,6 +39,8 @@ func (countingWork) Apply(state []byte, sum protocol.Vector) ([]byte, error) {
 
 // One implementation of workload is enough to run a new kind of study on real nodes, with a fault, and to have it judged.
 func TestNewKindOfWorkload(t *testing.T) {
+	long.SkipIfShort(t)
+
 	s := newScenario(NoTables(4).Names, protocol.SchemeShamir)
 	c := &counting{aggregation: aggregation{s}}
 	s.mode, s.workload = Virtual, c

@@ -146,6 +146,8 @@ func (*discard) Write(b []byte) (int, error) { return len(b), nil }
 
 // The demo asks a question of its own if none is given, also when only coefficients may be revealed.
 func TestRevealAlone(t *testing.T) {
+	long.SkipIfShort(t)
+
 	var out bytes.Buffer
 	if code := execute(t.Context(), []string{"demo", "--hospitals", "3", "--reveal", "coefficients"}, &out, &out); code != exitOK ||
 		!strings.Contains(out.String(), questionOfInvented) {

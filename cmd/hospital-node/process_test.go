@@ -157,6 +157,8 @@ func (in *institution) runKilling(ctx context.Context, name string, times int) e
 
 // SIGTERM stops a node cleanly, with exit code 0 and a document that says where it stopped.
 func TestTerminate(t *testing.T) {
+	long.SkipIfShort(t)
+
 	in := newInstitution(t, "task = \"synthetic\"\nrounds = 2\n")
 	cmd := in.command(t.Context(), in.runArgs("north")...)
 	var out bytes.Buffer
@@ -221,6 +223,8 @@ func TestFullDisk(t *testing.T) {
 
 // logrotate sends SIGHUP, and the reader of a node's log may end. Neither stops the node.
 func TestANodeOutlivesItsLog(t *testing.T) {
+	long.SkipIfShort(t)
+
 	in := newInstitution(t, "")
 	ctx, cancel := await.Context(t)
 	defer cancel()

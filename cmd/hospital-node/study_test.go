@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/internal/socket"
 	"consilium/node/proposal"
@@ -17,6 +18,8 @@ import (
 
 // A person who watches a study sees its end, even if a newer study of the same name has ended meanwhile.
 func TestWatchFollowsOneStudy(t *testing.T) {
+	long.SkipIfShort(t)
+
 	home := t.TempDir()
 	l, err := socket.Listen(home, service.SocketFile)
 	require.NoError(t, err)

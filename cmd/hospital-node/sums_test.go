@@ -127,6 +127,8 @@ func (in *theirTables) all(what string, endings map[string]ending, code int, say
 // Two honest studies use the same tables, the second without one hospital, or with one more. The difference of their results
 // would be that hospital's own totals.
 func TestNobodyIsReadFromTwoStudies(t *testing.T) {
+	long.SkipIfShort(t)
+
 	in := newTables(t)
 	four, three := in.path("roster.toml"), in.federation("north", "south", "east")
 	rows := in.all("the first study", in.study(four, whole, in.names...), exitOK, "")
@@ -165,6 +167,8 @@ func TestAStudyOnSharesIsRemembered(t *testing.T) {
 
 // A study reveals a hospital's totals only when a person at every hospital has agreed.
 func TestAHospitalIsRevealedWithAYes(t *testing.T) {
+	long.SkipIfShort(t)
+
 	in := newTables(t)
 	four, three := in.path("roster.toml"), in.federation("north", "south", "east")
 	rows := in.all("the first study", in.study(three, whole, in.names[:3]...), exitOK, "")

@@ -251,6 +251,8 @@ func TestTestnetKillsThreeOfSeven(t *testing.T) {
 
 // Hospitals are paused and cut off, and one is killed for good. The report says what the others did.
 func TestTestnetPausesAndCutsOff(t *testing.T) {
+	long.SkipIfShort(t)
+
 	r := prepareTestnet(t, `
 hospitals = 4
 faults = ["pause:south@1:attest+1", "disconnect:east@2:open+1", "kill:west@4:commit"]
@@ -279,6 +281,8 @@ rounds = 4
 // The exit code is 6 when the quorum does not come back, 3 when it takes too long, and 1 when interrupted. No process is left,
 // not even a paused hospital.
 func TestTestnetLeavesNothing(t *testing.T) {
+	long.SkipIfShort(t)
+
 	t.Run("quorum", func(t *testing.T) {
 		d := prepareTestnet(t, quorumLost("500ms")).run(exitQuorum)
 		if d.Error == nil || !strings.Contains(d.Error.Message, "round 1: missing north, south") || len(d.Timeline) == 0 {
@@ -307,6 +311,8 @@ func TestTestnetLeavesNothing(t *testing.T) {
 // When the testnet itself is killed its hospitals end, even a paused one. Its temporary folder stays, since no process is left to
 // remove it.
 func TestHospitalsDoNotOutliveTheTestnet(t *testing.T) {
+	long.SkipIfShort(t)
+
 	r := prepareTestnet(t, quorumLost("1h"))
 	r.untilLost()
 	require.NoError(t, r.cmd.Process.Kill())
@@ -316,6 +322,8 @@ func TestHospitalsDoNotOutliveTheTestnet(t *testing.T) {
 
 // Processes read the user's own tables and task.
 func TestTestnetWithItsOwnFiles(t *testing.T) {
+	long.SkipIfShort(t)
+
 	dir := t.TempDir()
 	task, _ := model.EmbeddedFile("synthetic")
 	files := map[string]string{"mine.toml": strings.Replace(string(task), `name = "synthetic"`, `name = "mine"`, 1)}

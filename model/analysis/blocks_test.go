@@ -5,12 +5,15 @@ import (
 	"slices"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/model/analysis/internal/num"
 )
 
 // TestAnyNumberOfProcessors: a hospital's part has the same bits on any number of processors, although
 // they share its patients.
 func TestAnyNumberOfProcessors(t *testing.T) {
+	long.SkipIfShort(t)
+
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
 	rows := large(3*num.BlockRows + 100)
 	for _, text := range bigQuestions {

@@ -190,6 +190,8 @@ func TestCoxOfHeavilyTiedTimesIsRefused(t *testing.T) {
 
 // Times in tenths of a day give the life table more cells, and the same fit.
 func TestDelayedEntryWithFineTimes(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const text = "coxph(Surv(visits*150, days, died) ~ age)"
 	d, tables := codedWard(t)
 	want := ask(t, question(t, text, Context{Dictionary: d, Exact: true}), tables)[0]

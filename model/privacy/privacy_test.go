@@ -25,6 +25,8 @@ func noise(n int, seed string) []int64 {
 
 // The known answers are of another program with the same specification.
 func TestNoiseHasKnownAnswers(t *testing.T) {
+	long.SkipIfShort(t)
+
 	values, digest := noise(200_000, "test"), sha256.New()
 	if want := []int64{-56417, -2376, 3601, 51100, -62718, -52083}; !slices.Equal(values[:6], want) {
 		t.Errorf("the noise begins with %v, not %v", values[:6], want)
@@ -74,6 +76,8 @@ func chiSquare(counts []int, probability func(i int) float64, n int) float64 {
 // The wide distribution has its shape, and no trace of the steps 15, 200 and 3,000 that it is
 // put together with.
 func TestNoiseIsTheWideGaussian(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const n, cells = 200_000, 64
 	values := noise(n, "shape")
 	normal := func(x float64) float64 { return math.Erfc(-x/math.Sqrt2) / 2 }

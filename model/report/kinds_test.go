@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"consilium/internal/cases"
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/model/analysis"
 	"consilium/model/table"
@@ -12,6 +13,8 @@ import (
 
 // TestEveryKindIsShown checks each kind of question: its answer has a table or a figure for people, and the right explanation.
 func TestEveryKindIsShown(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, k := range analysis.Kinds() {
 		t.Run(k.Name, func(t *testing.T) {
 			for _, data := range []string{"ward", "transplant"} {

@@ -94,6 +94,8 @@ func TestSameBodyIsFetchedOnce(t *testing.T) {
 
 // TestFetchGoesOnAfterARestart: a hospital that stops during a download resumes it. Chunks on its disk are not requested again.
 func TestFetchGoesOnAfterARestart(t *testing.T) {
+	long.SkipIfShort(t)
+
 	synctest.Test(t, func(t *testing.T) {
 		f := nodetest.Honest(t, 3)
 		defer f.Simulate().Close()

@@ -154,6 +154,8 @@ var yes = url.Values{"answer": {"yes"}}
 
 // Whoever is not a person of this house at its page decides nothing, and the record has it.
 func TestNobodyElseDecides(t *testing.T) {
+	long.SkipIfShort(t)
+
 	h := newHouse(t, Settings{})
 	link := h.invite("Anna Weber", false)
 	for range 3 { // a program that reads her mail

@@ -106,6 +106,8 @@ func manyBegin(count int, name string) (b []byte) {
 }
 
 func TestGarbageEndsWhatRuns(t *testing.T) {
+	long.SkipIfShort(t)
+
 	p := all(t, 3)
 	_, errs := p.run("sum", func(party int) interactive.Program {
 		return func(c *interactive.Channel) error {

@@ -173,6 +173,8 @@ func TestMessagesAreHeldUntilItBegins(t *testing.T) {
 }
 
 func TestEndsAreTold(t *testing.T) {
+	long.SkipIfShort(t)
+
 	p := all(t, 3)
 	gaveUp := errors.New("gave up")
 	_, errs := p.run("one gives up", func(party int) interactive.Program {
@@ -271,6 +273,8 @@ func TestRoundsWaitForTheWayOnly(t *testing.T) {
 
 // TestComputationsEndWithTheHospital: running computations end with the hospital. So do those that wait for others to begin.
 func TestComputationsEndWithTheHospital(t *testing.T) {
+	long.SkipIfShort(t)
+
 	ends := func(m *Mesh, awaited int) {
 		t.Helper()
 		ended := make(chan error, 1)

@@ -209,6 +209,8 @@ func TestAnotherStudyIsFoundOut(t *testing.T) {
 
 // A hospital that takes part in a study carries computations beside it.
 func TestHospitalsComputeBesideTheirRounds(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 3, study.Study{Rounds: 2})
 	count := func(c *interactive.Channel) error {
 		for round := range 20 {

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"consilium/internal/cases"
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node/budget"
 	"consilium/node/study"
@@ -17,6 +18,8 @@ import (
 // A second study that asks the same question draws fresh noise and pays again. If it repeated the bytes, equal answers would
 // show that the same patients are in both. The account ends at the budget.
 func TestEveryStudyDrawsFreshNoiseAndPays(t *testing.T) {
+	long.SkipIfShort(t)
+
 	file, files := cases.Ward(t, t.TempDir())
 	dictionary, err := os.ReadFile(file)
 	require.NoError(t, err)

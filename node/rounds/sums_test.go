@@ -145,6 +145,8 @@ func TestARoundIsNotRepeatedOverAnotherSet(t *testing.T) {
 // Within one study the first training round is computed at the same model as the
 // standardisation, and with newton later ones nearly at the same as each other.
 func TestFirstSumsOfAStudyHaveOneSet(t *testing.T) {
+	long.SkipIfShort(t)
+
 	type crash struct {
 		name    string
 		scheme  string
@@ -173,6 +175,8 @@ func TestFirstSumsOfAStudyHaveOneSet(t *testing.T) {
 // Who came too late for the first sum is left out of the others at the same model, and
 // the study goes on.
 func TestALateHospitalIsLeftOutOfFirstSums(t *testing.T) {
+	long.SkipIfShort(t)
+
 	three := protocol.AllOf(3).Parties()
 	sets := map[string][][]protocol.Party{"fedsgd": {three, three}, "newton": {three, three, three}}
 	for _, trainer := range nodetest.Sample(t, "fedsgd", "newton") {

@@ -7,12 +7,15 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node"
 	"consilium/node/nodetest"
 )
 
 func TestSumOfVectors(t *testing.T) {
+	long.SkipIfShort(t)
+
 	synctest.Test(t, func(t *testing.T) {
 		f := nodetest.Honest(t, 4)
 		defer f.Simulate().Close()

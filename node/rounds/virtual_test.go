@@ -87,6 +87,8 @@ func TestHealthOfTheDriver(t *testing.T) {
 // A partition in the middle of the opening, for twenty seconds: gossip never sends
 // again what was said meanwhile, so the hospitals must compare what they hold.
 func TestPartitionHeals(t *testing.T) {
+	long.SkipIfShort(t)
+
 	virtually(t, 4, study.Study{Rounds: 2, Tick: "100ms"}, func(t *testing.T, f *federation) {
 		f.runAll(func(ctx context.Context, i int) ([]byte, error) {
 			cfg := f.config(i)

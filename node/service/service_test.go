@@ -164,6 +164,8 @@ const small = "task = \"synthetic\"\nrounds = 3\ntick = \"20ms\"\n"
 
 // One hospital proposes, the others approve, all have one result; who was away, too.
 func TestAStudyIsProposedApprovedAndRun(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 4)
 	name := f.propose(1, "name = \"pilot\"\npurpose = \"Does it work?\"\n"+small)
 	for _, i := range []int{0, 2, 3} {

@@ -165,6 +165,8 @@ func TestTwoHospitalsAndAHelper(t *testing.T) {
 
 // Three hospitals make a table while a fourth member without one helps: their totals are over three, and no smaller.
 func TestThreeHospitalsAndAHelper(t *testing.T) {
+	long.SkipIfShort(t)
+
 	f := newFederation(t, 4)
 	file, files := cases.Ward(t, t.TempDir())
 	dictionary, err := os.ReadFile(file)

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node/trainer/trainertest"
 	"consilium/protocol"
@@ -58,6 +59,8 @@ func serviceManager(t *testing.T) (socket, folder string, ended <-chan struct{})
 
 // TestWhatHangsBehindASocketIsKilled: otherwise each round would leave another hanging program there.
 func TestWhatHangsBehindASocketIsKilled(t *testing.T) {
+	long.SkipIfShort(t)
+
 	socket, _, ended := serviceManager(t)
 	plan := planOf(t, Plan{Settings: Settings{Settings: map[string]any{"at": "a1", "how": "sleeps"}}})
 	h := start(t, plan, "a1", func(c *Config) { c.Command, c.Limit = []string{socket}, 300*time.Millisecond })
@@ -213,6 +216,8 @@ func TestAProgramIsStartedAgain(t *testing.T) {
 
 // TestCloseWhileItTrains: a hospital that is stopped while its program trains does not wait for it.
 func TestCloseWhileItTrains(t *testing.T) {
+	long.SkipIfShort(t)
+
 	plan := planOf(t, Plan{Settings: Settings{Settings: map[string]any{"train": 60_000}}})
 	h := start(t, plan, "a1", nil)
 	state, err := h.Start()

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/paillier"
 	"consilium/protocol/protocoltest/interactivetest"
@@ -180,6 +181,8 @@ func TestPowersMustBeUnits(t *testing.T) {
 // TestLiesAreNamed: a party that makes good candidates fail is named. So is one that hides the sieve's failures, or multiplies
 // other numbers.
 func TestLiesAreNamed(t *testing.T) {
+	long.SkipIfShort(t)
+
 	last := func(body []byte) []byte {
 		body = append([]byte(nil), body...)
 		body[len(body)-1] ^= 1

@@ -184,6 +184,8 @@ func checkViews(t testing.TB, p *parties, views []view, k, bits int) error {
 // TestViewsDoNotHoldTheFactors: views of t' parties do not reveal the factors. Those of t'+1 do, which proves that the attack
 // works.
 func TestViewsDoNotHoldTheFactors(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for seed := range long.Seeds(t, 2, 12) {
 		n := 3 + int(seed%3)
 		p, views := recordViews(t, n, n/2+1, 256, seed)
@@ -206,6 +208,8 @@ func TestViewsDoNotHoldTheFactors(t *testing.T) {
 // TestNoMessageHoldsAFactor: no message contains a factor, or a number that has a common factor with N, at any place. The numbers
 // that follow from the parties' own seeds do not either.
 func TestNoMessageHoldsAFactor(t *testing.T) {
+	long.SkipIfShort(t)
+
 	p, views := recordViews(t, 3, 2, 256, 1)
 	n := p.results[1].Key.N()
 	a, b := p.factors(t, 2, 256)

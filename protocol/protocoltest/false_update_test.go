@@ -66,6 +66,8 @@ func TestFalseUpdateEndsTheStudy(t *testing.T) {
 // One hospital crashes after each record that it saves in the spoiled round. It restarts before or after the others have ended,
 // and ends as they do.
 func TestFalseUpdateAndARestart(t *testing.T) {
+	long.SkipIfShort(t)
+
 	takes := long.Some(t, 19)
 	for name, base := range map[string]Options{"shamir": options(4, 0, 1, 0), "masked": maskedOptions(4, 0, 1, 0),
 		"masked, f = 1": maskedOptions(7, 1, 1, 0)} {

@@ -36,6 +36,8 @@ func mustStand(t *testing.T, opt Options) Result {
 }
 
 func TestPaillierLiars(t *testing.T) {
+	long.SkipIfShort(t)
+
 	keys, err := TestKeys(512, protocol.Thresholds{Parties: 4, Liars: 1})
 	require.NoError(t, err)
 	for _, fault := range []Fault{
@@ -53,6 +55,8 @@ func TestPaillierLiars(t *testing.T) {
 
 // Evidence proves only what it contains.
 func TestEvidenceProvesWhatItSays(t *testing.T) {
+	long.SkipIfShort(t)
+
 	found := map[protocol.EvidenceKind]protocol.Evidence{}
 	for seed := range uint64(20) {
 		for _, fault := range []Fault{

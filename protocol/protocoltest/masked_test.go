@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/protocol"
 )
@@ -47,6 +48,8 @@ func TestMaskedLeaderLeavesNobodyOut(t *testing.T) {
 
 // Invalid commitments, and openings of masks that were not agreed on, are proved to a third party.
 func TestMaskedBadProofsAreNamed(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for phase, kind := range map[protocol.Phase]protocol.EvidenceKind{protocol.Deal: protocol.InvalidDeal,
 		protocol.Open: protocol.WrongOpening} {
 		found := 0

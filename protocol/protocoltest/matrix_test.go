@@ -56,6 +56,8 @@ func cells(t *testing.T) (list []protocoltest.Cell) {
 }
 
 func TestMatrix(t *testing.T) {
+	long.SkipIfShort(t)
+
 	total, takes := 0, long.Some(t, 41)
 	if matrix.seeds > 0 {
 		takes = func() bool { return true }

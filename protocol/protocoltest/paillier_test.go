@@ -47,6 +47,8 @@ func TestPaillierRandomFaults(t *testing.T) {
 
 // At most 16 hospitals hold keys. The number of contributors has no limit.
 func TestPaillierContributorsWithoutShares(t *testing.T) {
+	long.SkipIfShort(t)
+
 	opt := paillierOptions(t, 18, 1)
 	if _, err := scheme.New(18, protocol.Description{
 		Scheme:     protocol.SchemePaillier,

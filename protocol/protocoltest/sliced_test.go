@@ -17,6 +17,8 @@ func slicedOptions(n, f, c int, seed uint64) Options {
 
 // A hospital fetches only its slices from each of the others, and only the parts of the sum that it has not added up itself.
 func TestSlicedTraffic(t *testing.T) {
+	long.SkipIfShort(t)
+
 	takes := long.Some(t, 7)
 	for seed := range uint64(20) {
 		for _, c := range []struct{ n, f, c int }{{8, 0, 1}, {8, 1, 1}, {12, 1, 2}} {
@@ -36,6 +38,8 @@ func TestSlicedTraffic(t *testing.T) {
 // Liars attest slices that they do not hold, and serve no hospital. In a committee with only one honest hospital, they keep their
 // own posts from it, so that their word stands against its silence. They also add up wrongly.
 func TestSlicedFalseHolders(t *testing.T) {
+	long.SkipIfShort(t)
+
 	takes := long.Some(t, 31)
 	for seed := range uint64(40) {
 		for _, c := range []struct{ n, f, c int }{{4, 1, 0}, {7, 2, 0}, {8, 2, 0}, {8, 1, 1}, {9, 1, 2}} {

@@ -206,6 +206,8 @@ func TestARestartBesideADropout(t *testing.T) {
 // All hospitals crash at every save point, or so many that the others must wait. The value that a quorum has locked is found
 // again among the votes, and the round continues with it.
 func TestEverybodyRestarts(t *testing.T) {
+	long.SkipIfShort(t)
+
 	forSome(t, 4, 1, func(t *testing.T, v variant, seed uint64) {
 		takes := long.Some(t, 13)
 		for crash := 20; crash <= 110; crash += 3 {

@@ -75,6 +75,8 @@ func (h *hospital) begin(c Training, cfg Config, seed uint64, count int) interac
 // In more than a thousand schedules, a hospital drops out for good at some message. Four continue as three, and three wait until
 // it returns. All that finish hold the weights of the training in the clear.
 func TestDropouts(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const count = 6
 	c := Training{Network: Network{Inputs: 1}, Rate: 0.25, Epochs: 3, Limit: 8}
 	went, early, late := 0, 0, 0

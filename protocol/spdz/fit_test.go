@@ -189,6 +189,8 @@ func TestLinear(t *testing.T) {
 // TestFitsStayInRange lets a liar add rows as extreme as the check of rows allows. No number becomes much larger than its mask
 // expects. Twice the size costs one of the 60 bits that hide it.
 func TestFitsStayInRange(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const count, k = 120, 4
 	worst, broken := 0.0, 0
 	check := func(e *Engine, seed int, fit func() (*Fit, error)) {

@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"consilium/internal/long"
 )
 
 // equations are one party's part of some equations, and the sum of all parts.
@@ -125,6 +127,8 @@ func invert(t *testing.T, parties, threshold int, equationsOf func(room float64)
 }
 
 func TestInvert(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, c := range []struct {
 		parties   int
 		threshold int

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"consilium/internal/figure"
+	"consilium/internal/long"
 	"consilium/internal/require"
 )
 
@@ -31,6 +32,8 @@ func (i *invented) Figure() *figure.Figure {
 
 // An interrupted run of all experiments leaves a page of the finished ones. The page names the others.
 func TestPosterPageGrows(t *testing.T) {
+	long.SkipIfShort(t)
+
 	dir := t.TempDir()
 	r := &allReport{dir: dir, Report: filepath.Join(dir, "report.html")}
 	for done, want := range []string{"Done so far: 1 of 7 " +

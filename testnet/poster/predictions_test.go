@@ -11,6 +11,8 @@ import (
 
 // Both ways give the answers of plain arithmetic. The garbled circuit needs fewer rounds, and more bytes.
 func TestPredictions(t *testing.T) {
+	long.SkipIfShort(t)
+
 	patients := 5
 	if long.Run() {
 		patients = 50

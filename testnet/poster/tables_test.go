@@ -7,11 +7,14 @@ import (
 	"time"
 
 	"consilium/internal/await"
+	"consilium/internal/long"
 	"consilium/internal/realdata"
 )
 
 // If steps are so long that no hospital has an update, the run ends. The nodes would otherwise wait for each other for ever.
 func TestTablesThatDiverge(t *testing.T) {
+	long.SkipIfShort(t)
+
 	ctx, cancel := await.Context(t)
 	defer cancel()
 	_, err := Tables(ctx, TablesOptions{

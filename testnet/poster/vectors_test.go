@@ -6,12 +6,15 @@ import (
 	"slices"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 )
 
 // One ciphertext gives the key, and the key gives the patient. A simple division also reveals most of the patient. The same holds
 // for other keys.
 func TestVectorsAreBroken(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for seed := range uint64(3) {
 		r, err := Vectors(seed)
 		require.NoError(t, err)

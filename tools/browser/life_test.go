@@ -39,7 +39,7 @@ email = "erika.muster@aachen.example"
 "Odds ratios" = "glm(readmitted ~ age + sex + diabetes + los, binomial)"
 `
 	predicting = `[analysis]
-"Network" = "nnet(readmitted ~ age + sex + diabetes + los, hidden = 3, rounds = 250, test = 0.3)"
+"Network" = "nnet(readmitted ~ age + sex + diabetes + los, hidden = 3, rounds = 600, test = 0.3)"
 `
 )
 

@@ -14,7 +14,7 @@ purpose = "Who has heart disease?"
 dictionary = "dictionary.toml"
 tick = "20ms"
 [analysis]
-"Heart disease" = "nnet(disease ~ age + sex + chol, hidden = 3, rounds = 70, test = 0.3)"
+"Heart disease" = "nnet(disease ~ age + sex + chol, hidden = 3, rounds = 600, test = 0.3)"
 `
 
 // TestAPulledPlug: a hospital loses its network while a study runs, and is back: the others see it on their

@@ -6,11 +6,15 @@ import (
 	"fmt"
 	"math/big"
 	"testing"
+
+	"consilium/internal/long"
 )
 
 // The test attacks the bounds of ifma_amd64.go from inside. It uses halves that no conversion makes, up to 2N−1, with parts that
 // are equal, larger or smaller than each other. The result is right, below 2N, and has normal digits.
 func TestLazyHalves(t *testing.T) {
+	long.SkipIfShort(t)
+
 	onEveryKernel(t, func(t *testing.T, kernel string) {
 		for _, bits := range []int{64, 512, 514, 515, 1024, 1554, 2048, 2074, 3072, 8192} {
 			for shape, n := range moduli(bits) {

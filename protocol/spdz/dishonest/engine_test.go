@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/protocol/interactive"
 	"consilium/protocol/protocoltest/interactivetest"
 	"consilium/protocol/spdz"
@@ -56,6 +57,8 @@ func exact(v float64) float64 {
 
 // The test compares every operation with the clear, on matrices of random sizes.
 func TestOperations(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for seed := range uint64(6) {
 		n := 2 + int(seed%3)
 		report := runWith(n, Config{}, interactivetest.Options{Seed: seed}, nil, func(p *party, e *spdz.Engine) error {
@@ -175,6 +178,8 @@ func TestTruncation(t *testing.T) {
 
 // The test compares polynomials of degree 3, 5 and 7 with the clear.
 func TestPolynomials(t *testing.T) {
+	long.SkipIfShort(t)
+
 	curves := [][]float64{{0.5, 0.75, 0, -0.25}, {0.5, 1.2, 0, -1, 0, 0.3}, {0.5, 1.5, 0.125, -1, 0, 0.5, -0.25, -0.1}}
 	at := []float64{-1, -0.6, 0, 0.3, 1}
 	for _, how := range []spdz.Evaluation{spdz.Powers, spdz.Horner} {
@@ -288,6 +293,8 @@ func program1(cfg Config) interactive.Program {
 
 // A promise holds while numbers are in ±0.8, and is broken beyond 1.
 func TestPromises(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, c := range []struct {
 		values []float64
 		broken bool

@@ -139,6 +139,8 @@ func TestNetworks(t *testing.T) {
 
 // The forecast before a training equals its real cost.
 func TestForecast(t *testing.T) {
+	long.SkipIfShort(t)
+
 	c := spdz.Training{
 		Network: spdz.Network{Inputs: 3, Hidden: []int{2}, Activation: cubic, Output: cubic},
 		Rate:    0.5,

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/protocol/protocoltest/interactivetest"
 	"consilium/protocol/spdz"
 	"consilium/protocol/transfer"
@@ -119,6 +120,8 @@ func TestViewsOfAllButOneHoldNothing(t *testing.T) {
 // A party that makes triples with wrong sums for a tree reads a bit of the other's factor, and is caught every second time. The
 // bit says nothing about the finished triple.
 func TestABitOfAFactorIsNoneOfTheTriple(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const runs = 120
 	passed, same := 0, 0
 	for seed := range uint64(runs) {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/model"
 	"consilium/protocol/interactive"
@@ -128,6 +129,8 @@ func (c *cohort) lied(l liar) error {
 
 // TestExtremeRows checks that no number outgrows its mask. The other hospital chooses its rows, and the scales that suit it best.
 func TestExtremeRows(t *testing.T) {
+	long.SkipIfShort(t)
+
 	withDealer(t)
 	for _, activation := range []string{"", "sigmoid", "tanh", "polynomial"} {
 		for _, far := range []bool{false, true} {

@@ -97,6 +97,8 @@ func TestIntercept(t *testing.T) {
 
 // TestNoFit checks that without a unique fit the answer says so, and names the columns.
 func TestNoFit(t *testing.T) {
+	long.SkipIfShort(t)
+
 	withDealer(t)
 	for _, c := range []struct {
 		name    string

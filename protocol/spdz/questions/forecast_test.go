@@ -4,6 +4,7 @@ import (
 	"math"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/model/analysis"
 	"consilium/model/table"
@@ -13,6 +14,8 @@ import (
 
 // TestForecast compares the forecast that two hospitals read before a fit with its cost, on oblivious transfer.
 func TestForecast(t *testing.T) {
+	long.SkipIfShort(t)
+
 	dictionary, four := tables(t, "ward")
 	all := ask(t, analysis.Context{Dictionary: dictionary, Coefficients: true}, "lm(bmi ~ age + sex)")
 	said, err := questions.Forecast(all, dictionary)

@@ -20,6 +20,8 @@ var knownFaults []string
 
 // Each kind takes exactly the modes and options that it states, and a refusal by mode names the mode.
 func TestStatedModes(t *testing.T) {
+	long.SkipIfShort(t)
+
 	d := sweptWard(t).dictionary
 
 	for _, k := range analysis.Kinds() {

@@ -6,6 +6,7 @@ import (
 	"math/big"
 	"testing"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/protocol/protocoltest/interactivetest"
 )
@@ -49,6 +50,8 @@ func TestProductsAndTruncations(t *testing.T) {
 
 // Truncation is unbiased, so errors do not drift.
 func TestTruncationHasNoBias(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const count = 400
 	values := make([]int64, count)
 	for i := range values {
@@ -214,6 +217,8 @@ func TestMasksAreLongEnough(t *testing.T) {
 // truncation removes, or the bits above the number, which come from masks alone. Neither distinguishes the ends better than
 // chance.
 func TestOpenedNumbersSayNothing(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const count = 600
 	o := Opening{Drop: 3, Reach: 12}
 	values := make([]int64, 2*count)
