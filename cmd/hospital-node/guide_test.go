@@ -96,9 +96,7 @@ func (r *reader) follow(line string) (home string) {
 		line = strings.Replace(line, "INVITATION", r.find(r.printed["found"], home+`:\n.* join (hn1-\w+)`), 1)
 	case "confirm":
 		line = strings.Replace(line, "CODE", r.find(r.code, `confirm ([\w-]{19})`), 1)
-		await.Until(r.t, home+" has the proposal", func() bool {
-			return home == "bern" || strings.Contains(typeCommand(r.t, exitOK, "status", "--home", r.path(home)), " propose")
-		})
+		r.awaitProposal(home)
 	case "study propose":
 		r.interruptCeremony()
 		require.NoError(r.t, r.jobs["keys make bern"].Wait())
@@ -142,6 +140,22 @@ func (r *reader) run(kind, home, line string) {
 	} else if err := cmd.Wait(); err != nil {
 		r.t.Fatalf("%s: %v", line, err)
 	}
+}
+
+// awaitProposal waits until a hospital has heard what Bern proposed last: the members, or a key. Its status is an error for a
+// moment between the two, while the node begins to run under the new roster.
+func (r *reader) awaitProposal(home string) {
+	subject := "heart"
+	if r.printed["keys make"] != "" {
+		subject = "Paillier"
+	}
+
+	proposal := regexp.MustCompile(` proposes? .*` + subject)
+	await.State(r.t, home+" has the proposal", func() (string, bool) {
+		var status strings.Builder
+		execute(r.t.Context(), []string{"status", "--home", r.path(home)}, &status, &status)
+		return status.String(), home == "bern" || proposal.MatchString(status.String())
+	})
 }
 
 // interruptCeremony kills Dresden's node once it takes part in the ceremony, and starts it again.
