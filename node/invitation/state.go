@@ -111,6 +111,10 @@ const rosterFile = "roster.toml"
 // Update lets f change the state of a home, and excludes other changes meanwhile. If f returns an error, the state stays as it
 // was.
 func Update(home, name string, addresses []string, f func(*State) error) error {
+	if _, err := identity.Load(home); err != nil { // before the lock file is created, perhaps in an empty mount point
+		return err
+	}
+
 	lock, err := os.OpenFile(filepath.Join(home, "joining.lock"), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
 		return err

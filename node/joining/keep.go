@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"sync"
@@ -13,6 +14,7 @@ import (
 
 	"consilium/internal/words"
 	"consilium/node"
+	"consilium/node/identity"
 	"consilium/node/invitation"
 	"consilium/node/roster"
 	"consilium/protocol"
@@ -98,11 +100,21 @@ func (m *Members) Run(ctx context.Context) (changed bool, err error) {
 	making.Go(func() { m.keys.run(ctx) })
 
 	for wait(ctx, keepingUp) {
-		if changed, err = m.look(ctx); changed || err != nil {
+		changed, err = m.look(ctx)
+		if err != nil && m.homeIsMissing() { // Hospital.AwaitLoss ends the node with that reason, unless the home returns
+			m.seen = ""
+			continue
+		}
+		if changed || err != nil {
 			return changed, err
 		}
 	}
 	return false, nil
+}
+
+func (m *Members) homeIsMissing() bool {
+	_, err := os.Stat(filepath.Join(m.hospital.Home, identity.KeyFile))
+	return errors.Is(err, fs.ErrNotExist)
 }
 
 // look acts on requests of people here, and on messages of other hospitals.
