@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"consilium/internal/curve"
-	"consilium/node/results"
+	"consilium/internal/modelfile"
 	"consilium/node/rounds"
 	"consilium/node/study"
 	"consilium/node/trainer"
@@ -109,8 +109,7 @@ func (x *programTraining) saveOwn(course *trainer.Course) (err error) {
 	}
 
 	for i, name := range x.Names {
-		site := results.Site{Dir: x.privateDir(protocol.Party(i + 1))}
-		err = errors.Join(err, site.Own(filepath.Join(x.OwnDir, name), course))
+		err = errors.Join(err, modelfile.CopyOwn(filepath.Join(x.OwnDir, name), x.privateDir(protocol.Party(i+1)), course))
 	}
 	return err
 }

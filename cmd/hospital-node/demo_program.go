@@ -16,6 +16,7 @@ import (
 
 	"consilium/internal/curve"
 	"consilium/internal/durable"
+	"consilium/internal/modelfile"
 	"consilium/internal/words"
 	"consilium/node/results"
 	"consilium/node/trainer"
@@ -138,7 +139,7 @@ func runProgramDemo(ctx context.Context, a *app, f *demoFlags) (*testnet.TrainRe
 	if r != nil && r.Course != nil && f.out != "" { // also if it failed or was interrupted
 		r.Model = filepath.Join(f.out, results.TensorsFile)
 		err = cmp.Or(err, errors.Join(
-			results.Models(f.out, r.Bundle, r.Course),
+			modelfile.WriteShared(f.out, r.Bundle, r.Course),
 			curve.Write(f.out, "demo", r.Training),
 			durable.WriteJSON(filepath.Join(f.out, "report.json"), r),
 		))

@@ -12,6 +12,7 @@ import (
 	"consilium/model/report"
 	"consilium/model/table"
 	"consilium/node"
+	"consilium/node/internal/attendance"
 	"consilium/node/internal/training"
 	"consilium/node/results"
 	"consilium/node/rounds"
@@ -226,14 +227,14 @@ func (questions) write(p Place, folder string, s *study.Study, state []byte) err
 	for _, m := range p.Roster.Members {
 		page.Hospitals = append(page.Hospitals, m.Name)
 	}
-	if page.Attendance, err = ReadAttendance(p.Home, s); err != nil {
+	if page.Attendance, err = attendance.Read(p.Home, s); err != nil {
 		return err
 	}
-	if !training.Trains(s) {
+	if !s.HasCurve() {
 		return results.Answers(folder, page)
 	}
 
-	source := training.Source{Home: p.Home, Roster: p.Roster, Self: p.Self, Study: s}
+	source := p.trainingSource(s)
 	end := training.Snapshot{State: state, Attendance: page.Attendance, Finished: true}
 	page.Trainings, err = source.Reports(end)
 	return errors.Join(results.Answers(folder, page), err, source.Write(folder, end))
@@ -285,5 +286,13 @@ func (program) last(j *Job) (number uint64, early bool) {
 func (program) folder(home string, s *study.Study) string { return results.Folder(home, s.Name) }
 
 func (program) write(p Place, folder string, s *study.Study, state []byte) error {
-	return p.writeTraining(folder, s, state)
+	missing, err := attendance.Read(p.Home, s)
+	if err != nil {
+		return err
+	}
+	return p.trainingSource(s).Write(folder, training.Snapshot{State: state, Attendance: missing, Finished: true})
+}
+
+func (p Place) trainingSource(s *study.Study) training.Source {
+	return training.Source{Home: p.Home, Roster: p.Roster, Self: p.Self, Study: s}
 }

@@ -12,6 +12,7 @@ import (
 	"consilium/model/analysis"
 	"consilium/model/report"
 	"consilium/node"
+	"consilium/node/internal/attendance"
 	"consilium/node/results"
 	"consilium/node/rounds"
 	"consilium/protocol/spdz/learning"
@@ -75,7 +76,7 @@ func (task) report(j *Job, h *node.Hospital, o *Outcome) (Report, error) {
 		return r, nil
 	}
 	r.Rounds = p.Rounds(state)
-	if r.Attendance, err = ReadAttendance(j.Home, j.Study); err != nil {
+	if r.Attendance, err = attendance.Read(j.Home, j.Study); err != nil {
 		return r, err
 	}
 	if err := p.FitError(state); err != nil {
@@ -213,8 +214,8 @@ func (questions) report(j *Job, h *node.Hospital, o *Outcome) (Report, error) {
 		r.texts = append(r.texts, report.Text(answer, j.Study.Variables()))
 	}
 
-	attendance, err := ReadAttendance(j.Home, j.Study)
-	r.texts = append(r.texts, attendance.Sentences()...)
+	missing, err := attendance.Read(j.Home, j.Study)
+	r.texts = append(r.texts, missing.Sentences()...)
 	return r, errors.Join(err, Unanswered(r.Answers))
 }
 

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"consilium/node"
+	"consilium/node/internal/attendance"
 	"consilium/node/internal/training"
 	"consilium/node/rounds"
 	"consilium/node/study"
@@ -43,18 +44,18 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 		if p.Finished != nil {
 			r.note(r.recording.Round(p.Finished))
 		}
-		attendance := training.Attendance(r.Roster, p.Round, p.Absences)
-		if err := SaveAttendance(r.Home, r.Study, attendance); err != nil {
+		missing := attendance.Of(r.Roster, p.Round, p.Absences)
+		if err := attendance.Save(r.Home, r.Study, missing); err != nil {
 			r.hospital.Logger.Error("save who was missing from which rounds", "error", err)
 		}
-		r.tell(Progress{Progress: p, Last: last, Early: early, Attendance: attendance})
+		r.tell(Progress{Progress: p, Last: last, Early: early, Attendance: missing})
 		if p.Ended != nil || p.Complete {
 			o.Finished, ended = p.Complete, p.Ended
 			r.stopTracking(tracker, p.Complete, p.Ended)
 			r.end(p.State, p.Ended)
 		}
 	}
-	if r.Person != "" && training.Trains(r.Study) {
+	if r.Person != "" && r.Study.HasCurve() {
 		tracker = training.Track(r.hospital, cfg, r.writePartial)
 		defer func() { r.stopTracking(tracker, o.Finished, ended) }()
 	}
@@ -80,7 +81,7 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 
 // writePartial writes the results of a training that has not finished into the job's folder.
 func (r *run) writePartial(at training.Snapshot) error {
-	source := training.Source{Home: r.Home, Roster: r.Roster, Self: r.Self, Study: r.Study}
+	source := r.trainingSource(r.Study)
 	if reports, err := source.Reports(at); len(reports) == 0 || err != nil {
 		return err
 	}

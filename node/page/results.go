@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"consilium/internal/curve"
+	"consilium/internal/modelfile"
 	"consilium/internal/words"
 	"consilium/model/report"
-	"consilium/node/job"
-	"consilium/node/results"
+	"consilium/node/internal/attendance"
 	"consilium/node/service"
 	"consilium/node/study"
 	"consilium/node/trainer"
@@ -102,29 +102,29 @@ func (p *Server) answers(s *study.Study, folder string, hospitals []string, when
 		return "", nil //nolint:nilerr // of a study that stopped, or of an earlier version: people read the files
 	}
 
-	attendance, err := job.ReadAttendance(p.hospital.Home, s)
+	missing, err := attendance.Read(p.hospital.Home, s)
 	if err != nil {
 		return "", err
 	}
 	if trains {
-		attendance = nil
+		missing = nil
 	}
 	return report.Within(report.Page{Name: s.Called(), Population: s.Population, Hospitals: hospitals, When: when,
-		Dictionary: s.Variables(), Answers: answers, Attendance: attendance})
+		Dictionary: s.Variables(), Answers: answers, Attendance: missing})
 }
 
 // trainingFiles describes the files that a training leaves, in the order in which they are listed. Href is the file's name.
 var trainingFiles = []fileView{
-	{Href: results.TensorsFile, Title: "Model", What: "The result, as safetensors"},
-	{Href: results.LastFile, Title: "Last model", What: "Of the last round, which was not the best"},
+	{Href: modelfile.Chosen, Title: "Model", What: "The result, as safetensors"},
+	{Href: modelfile.Last, Title: "Last model", What: "Of the last round, which was not the best"},
 	{Href: trainer.OwnFile, Title: "Your own layers", What: "They never left your hospital"},
-	{Href: "last-own.safetensors", Title: "Your own layers, last", What: "They belong to the last model"},
+	{Href: modelfile.LastOwn, Title: "Your own layers, last", What: "They belong to the last model"},
 	{Href: curve.JointFile, Title: "Learning curve", What: "CSV, all hospitals"},
 	{Href: curve.OwnFile, Title: "Your learning curve", What: "CSV, your test examples only"},
 	{Href: curve.PageFile, Title: "Training as one page", What: "With your hospital's own figures"},
 	{Href: curve.ReportFile, Title: "Training, for programs", What: "JSON, with your hospital's own figures"},
-	{Href: "program.toml", Title: "Program", What: "As all hospitals approved it"},
-	{Href: "trained.json", Title: "Settings of the program", What: "Needed to predict"},
+	{Href: modelfile.ProgramFile, Title: "Program", What: "As all hospitals approved it"},
+	{Href: modelfile.ManifestFile, Title: "Settings of the program", What: "Needed to predict"},
 }
 
 // trainingFile returns the place of a file in trainingFiles, or -1.

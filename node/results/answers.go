@@ -8,14 +8,13 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"time"
 
 	"consilium/internal/durable"
+	"consilium/internal/modelfile"
 	"consilium/internal/panics"
 	"consilium/model/analysis"
 	"consilium/model/fitted"
 	"consilium/model/report"
-	"consilium/model/table"
 )
 
 // summary is results.json: the same at all hospitals.
@@ -99,7 +98,7 @@ func derive(p report.Page) (files []derivedFile) {
 	for i, answer := range p.Answers {
 		add(fmt.Sprintf("answer-%d.csv", i+1), func() ([]byte, error) { return []byte(report.CSV(answer)), nil })
 		if answer.Model != nil {
-			add(fmt.Sprintf("model-%d.json", i+1), func() ([]byte, error) { return modelOf(answer, p).Text() })
+			add(modelfile.FittedFile(i), func() ([]byte, error) { return modelfile.Fitted(answer, p).Text() })
 		}
 	}
 	add(pageFile, func() ([]byte, error) { return report.HTML(p) })
@@ -126,7 +125,7 @@ type ForProgram struct {
 func ForPrograms(p report.Page, exact bool) []ForProgram {
 	all := []ForProgram{}
 	for _, answer := range p.Answers {
-		one := ForProgram{Answer: answer, Model: modelOf(answer, p), Text: report.Text(answer, p.Dictionary)}
+		one := ForProgram{Answer: answer, Model: modelfile.Fitted(answer, p), Text: report.Text(answer, p.Dictionary)}
 		one.Interpolated = answer.Intervals
 		one.Shown, one.Remarks = report.Shown(answer, p.Dictionary)
 		if !exact {
@@ -135,27 +134,4 @@ func ForPrograms(p report.Page, exact bool) []ForProgram {
 		all = append(all, one)
 	}
 	return all
-}
-
-// modelOf is the model of an answer with the study that it is of; nil if the answer is no formula.
-func modelOf(a analysis.Answer, p report.Page) *fitted.Model {
-	if a.Model == nil {
-		return nil
-	}
-	m := *a.Model
-	if a.Rows != nil {
-		m.Patients = a.Rows.Told()
-	}
-	m.Study, m.Population, m.Date = p.Name, condition(p.Dictionary, p.Population), p.When.Format(time.DateOnly)
-	return &m
-}
-
-// condition is what patients of a population fulfil; empty for all patients.
-func condition(d *table.Dictionary, population string) string {
-	for _, p := range d.Populations {
-		if p.Name == population {
-			return p.Condition.String()
-		}
-	}
-	return ""
 }

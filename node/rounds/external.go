@@ -16,7 +16,7 @@ func (e External) Next(state []byte) (Step, bool, error) {
 	name, length, err := e.Trainer.Next(state)
 	step := Step{Name: name, Length: length, Limit: e.Limit(), Trains: e.TrainingRound(state)}
 	if name == trainer.StepTrain && e.Quantises() {
-		step.Limit, step.Wraps = math.MaxInt32, true
+		step.Limit, step.wraps = math.MaxInt32, true
 	}
 	return step, name != "", err
 }

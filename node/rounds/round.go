@@ -257,7 +257,7 @@ func (n *Node) describe() (protocol.Description, error) {
 		Limit:        uint64(n.step.Limit),
 		FractionBits: uint32(n.step.FractionBits),
 		Deadlines:    s.RoundDeadlines().Again(int(n.tries), r.Thresholds()),
-		Wraps:        n.step.Wraps,
+		Wraps:        n.step.wraps,
 	}
 	d.Packing, d.Smallest = s.Packing, uint32(n.smallestSet())
 	d.Modulus = scheme.Modulus(d.Scheme, d.Thresholds, d.Limit)

@@ -17,6 +17,7 @@ import (
 	"consilium/model/analysis"
 	"consilium/model/report"
 	"consilium/model/table"
+	"consilium/node/internal/attendance"
 	"consilium/node/job"
 	"consilium/node/proposal"
 	"consilium/node/results"
@@ -87,7 +88,7 @@ func (s *Service) page(p *proposal.Study, members *roster.Roster, folder string)
 		return page, err
 	}
 	page.When = about.Ended
-	if page.Attendance, err = job.ReadAttendance(s.hospital.Home, p.Spec); err != nil {
+	if page.Attendance, err = attendance.Read(s.hospital.Home, p.Spec); err != nil {
 		return page, err
 	}
 	page.Answers, err = s.Answers(p.Spec, folder)

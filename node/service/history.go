@@ -14,7 +14,6 @@ import (
 
 	"consilium/internal/words"
 	"consilium/node/frame"
-	"consilium/node/internal/training"
 	"consilium/node/proposal"
 	"consilium/node/roster"
 	"consilium/node/study"
@@ -89,7 +88,7 @@ func (e *epoch) list(home string, study *proposal.Study) Listed {
 		Purpose: study.Purpose,
 		Answers: map[string]*string{},
 		Results: resultsOf(home, study),
-		Trains:  training.Trains(study.Spec),
+		Trains:  study.Spec.HasCurve(),
 	}
 	for p := range e.roster.Members {
 		l.Answers[e.roster.Name(protocol.Party(p+1))] = answerOf(study.Said(protocol.Party(p + 1)))

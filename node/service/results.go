@@ -16,8 +16,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 
 	"consilium/internal/durable"
-	"consilium/node/internal/training"
-	"consilium/node/job"
+	"consilium/node/internal/attendance"
 	"consilium/node/proposal"
 	"consilium/node/roster"
 	"consilium/protocol"
@@ -62,7 +61,7 @@ func (s *Service) keep(p *proposal.Study, of *roster.Roster, r result, data []by
 	if err := durable.WriteFile(filepath.Join(dir, ResultFile), data, 0o600); err != nil {
 		return err
 	}
-	if err := job.SaveAttendance(s.hospital.Home, p.Spec, r.Attendance); err != nil {
+	if err := attendance.Save(s.hospital.Home, p.Spec, r.Attendance); err != nil {
 		return err
 	}
 
@@ -74,7 +73,7 @@ func (s *Service) keep(p *proposal.Study, of *roster.Roster, r result, data []by
 			return s.writeResults(place, folder, p.Spec, r.State)
 		}
 
-		if about.Why = r.Ended.Error(); training.Trains(p.Spec) {
+		if about.Why = r.Ended.Error(); p.Spec.HasCurve() {
 			about.Round, err = s.writeAborted(folder, p, of, about.Why)
 		}
 		return err
@@ -96,7 +95,10 @@ func aboutOf(p *proposal.Study, of *roster.Roster) About {
 
 // readAbout returns the zero value for a folder without results.
 func readAbout(folder string) (about About) {
-	if text, err := os.ReadFile(filepath.Join(folder, AboutFile)); folder == "" || err != nil || json.Unmarshal(text, &about) != nil {
+	if folder == "" {
+		return About{}
+	}
+	if text, err := os.ReadFile(filepath.Join(folder, AboutFile)); err != nil || json.Unmarshal(text, &about) != nil {
 		return About{}
 	}
 	return about

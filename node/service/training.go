@@ -93,7 +93,7 @@ func (s *Service) source(p *proposal.Study, of *roster.Roster) training.Source {
 
 // track has the results of a running study written after each round, if it trains.
 func (s *Service) track(r *running, cfg *rounds.Config) {
-	if training.Trains(r.study.Spec) {
+	if r.study.Spec.HasCurve() {
 		write := func(at training.Snapshot) error { return s.keepPartial(r.study, s.hospital.Roster, at) }
 		r.tracker.Store(training.Track(s.hospital, cfg, write))
 	}
@@ -172,7 +172,7 @@ func freeFolder(home, name string) (string, error) {
 // too few hospitals were left, or this one withdrew.
 func (s *Service) isStoppedTraining(p *proposal.Study) bool {
 	mine := p.Said(s.hospital.Self)
-	if _, ended := p.End(); ended || mine == nil || !training.Trains(p.Spec) {
+	if _, ended := p.End(); ended || mine == nil || !p.Spec.HasCurve() {
 		return false
 	}
 	return mine.Begun || mine.Stage == proposal.Began && p.State() == proposal.Over
@@ -223,7 +223,7 @@ func (s *Service) writeAborted(folder string, p *proposal.Study, of *roster.Rost
 
 // listTraining completes the entry of a study that trains.
 func (s *Service) listTraining(p *proposal.Study, l *Listed) {
-	if l.Trains = training.Trains(p.Spec); !l.Trains || l.State != proposal.Over && l.Mine != "no" {
+	if l.Trains = p.Spec.HasCurve(); !l.Trains || l.State != proposal.Over && l.Mine != "no" {
 		return
 	}
 

@@ -9,6 +9,7 @@ import (
 	"consilium/internal/await"
 	"consilium/internal/curve"
 	"consilium/internal/long"
+	"consilium/internal/modelfile"
 	"consilium/internal/require"
 	"consilium/node/internal/blob"
 	"consilium/node/job"
@@ -148,7 +149,7 @@ func (f *federation) continueTraining(t *testing.T, folder string, stopped *List
 		switch {
 		case done.Results != filepath.Join(home, "results", "images") || !results.HasTrained(done.Results+stoppedSuffix):
 			t.Errorf("the results are in %s", done.Results)
-		case readResult(t, done.Results, results.TensorsFile) != model || readResult(t, done.Results, results.LastFile) == model:
+		case readResult(t, done.Results, results.TensorsFile) != model || readResult(t, done.Results, modelfile.Last) == model:
 			t.Errorf("hospital %d does not have the first model as the best, and another as the last", i+1)
 		case readResult(t, done.Results, curve.JointFile) != joint || strings.Count(joint, "\n") != 4:
 			t.Errorf("hospital %d has the curve\n%s", i+1, joint)

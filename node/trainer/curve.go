@@ -66,7 +66,7 @@ func (p *Plan) rows(s state) []byte {
 	if rows := s.section(sectionCurve); len(rows) > 0 && len(rows)%p.rowLength() == 0 {
 		return rows
 	}
-	return p.rowOf(curve.Point{Round: min(max(s.step()-1, 0), p.Rounds)})
+	return p.rowOf(curve.Point{Round: min(s.modelRound(), p.Rounds)})
 }
 
 // extendCurve records a round that has evaluated the model of s, trained that of next, or both. If patience runs out, the training
@@ -239,7 +239,7 @@ func (t *Trainer) keepEvaluatedOwn(s state) error {
 		return nil
 	}
 
-	evaluated, best := OwnFileOf(max(s.step()-1, 0)), OwnFileOf(s.count(sectionBest))
+	evaluated, best := OwnFileOf(s.modelRound()), OwnFileOf(s.count(sectionBest))
 	saved, _ := fs.Glob(os.DirFS(t.cfg.Keep), "own-*.safetensors") // only a wrong pattern is an error
 	for _, name := range saved {
 		if name != evaluated && name != best {
@@ -256,7 +256,7 @@ func (t *Trainer) keepEvaluatedOwn(s state) error {
 // rewindOwn restores the own tensors that belong to the model of s, if the program has already trained from it. A round that is
 // repeated then has the same answer: other scores would not fit the sizes of groups that the hospital has reported.
 func (t *Trainer) rewindOwn(s state) error {
-	own, err := readKept(t.cfg.Keep, OwnFileOf(max(s.step()-1, 0)), filter(t.Local, Tensor.isOwn))
+	own, err := readKept(t.cfg.Keep, OwnFileOf(s.modelRound()), filter(t.Local, Tensor.isOwn))
 	if own != nil {
 		t.own = own
 	}

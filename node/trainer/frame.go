@@ -23,7 +23,7 @@ type Start struct {
 	Seed     uint64         `json:"seed"`
 	Settings map[string]any `json:"settings"`
 	Bytes    int            `json:"bytes"`
-	Layout
+	tableLayout
 	announcement
 }
 

@@ -145,8 +145,8 @@ func (b *Bundle) WithFixed(keep string) (*Bundle, error) {
 	return &whole, nil
 }
 
-// CheckFixed refuses a safetensors file whose fixed tensors are not the bundle's. A file without fixed tensors passes.
-func (b *Bundle) CheckFixed(file []byte) error {
+// checkFixed refuses a safetensors file whose fixed tensors are not the bundle's. A file without fixed tensors passes.
+func (b *Bundle) checkFixed(file []byte) error {
 	fixed := filter(b.Local, Tensor.isFixed)
 	has := func(t Tensor) bool {
 		_, err := readTensors(file, []Tensor{t})

@@ -21,7 +21,7 @@ func batchNorm() *Bundle {
 func TestStatisticsAreAveragedPlainly(t *testing.T) {
 	for _, optimiser := range Optimisers {
 		f := newFederation(t, Settings{Optimiser: optimiser, Rate: 0.3, Norm: 5}, batchNorm())
-		var r *Result
+		var r *observed
 		for range 4 {
 			r = f.round(func(number int, model []byte) *trained {
 				values := floats(float(model, 0)+0.5, 1e4*float64(number), -0.001*float64(number), float(model, 3)+100)
@@ -144,8 +144,8 @@ func TestFilesKeepTypes(t *testing.T) {
 		t.Error("a file that is cut off is read")
 	}
 
-	require.NoError(t, b.CheckFixed(file.Bytes()))
-	if b.Fixed = digest(floats(0)); b.CheckFixed(file.Bytes()) == nil {
+	require.NoError(t, b.checkFixed(file.Bytes()))
+	if b.Fixed = digest(floats(0)); b.checkFixed(file.Bytes()) == nil {
 		t.Error("other frozen values pass")
 	}
 	if read, err := ParseBundle(b.Encode()); err != nil || !bytes.Equal(read.Encode(), b.Encode()) || len(read.Local) != 1 {

@@ -45,7 +45,7 @@ func (p *Plan) fewest(t *trained) int64 {
 // evaluates reports whether the step after a state evaluates the model that it begins with.
 func (p *Plan) evaluates(s state) bool {
 	every := p.evaluationInterval(s.count(sectionPass))
-	return len(p.Metrics) > 0 && (max(s.step()-1, 0)%every == 0 || !p.trains(s))
+	return len(p.Metrics) > 0 && (s.modelRound()%every == 0 || !p.trains(s))
 }
 
 // evaluationInterval returns after how many rounds of training a model is evaluated, if all hospitals have so many examples.

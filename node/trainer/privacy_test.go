@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"consilium/internal/require"
+	"consilium/model/ranking"
 	"consilium/protocol"
 )
 
@@ -58,7 +59,7 @@ func oneWeight(metrics ...string) *Bundle {
 }
 
 // round sums the answers of hospitals 1 to 4. A hospital whose answer is nil has dropped out.
-func (f *federation) round(answer func(number int, model []byte) *trained) *Result {
+func (f *federation) round(answer func(number int, model []byte) *trained) *observed {
 	f.Helper()
 	s, err := f.plan.open(f.state)
 	require.NoError(f.T, err)
@@ -87,9 +88,23 @@ func (f *federation) round(answer func(number int, model []byte) *trained) *Resu
 
 	f.state, err = f.plan.Apply(f.state, sum)
 	require.NoError(f.T, err)
-	r, err := f.plan.Result(f.state)
-	require.NoError(f.T, err)
-	return r
+	return observe(f.T, f.plan, f.state)
+}
+
+// observed is a Result with the sections of the state that it leaves out.
+type observed struct {
+	*Result
+	Hospitals, Shortened int
+	Calibration          []ranking.Group
+}
+
+func observe(t *testing.T, p *Plan, encoded []byte) *observed {
+	t.Helper()
+	r, err := p.Result(encoded)
+	require.NoError(t, err)
+
+	s, _ := p.open(encoded)
+	return &observed{r, s.count(sectionHospitals), s.count(sectionShortened), p.calibration(s.numbers(sectionGroups))}
 }
 
 func TestTooFewExamplesAreNoUpdate(t *testing.T) {
@@ -195,7 +210,7 @@ func TestJointAUC(t *testing.T) {
 	b := oneWeight("auc")
 	b.Scores = true
 	f := newFederation(t, Settings{}, b)
-	step := func(scoring, goneAtLast int) (r *Result) {
+	step := func(scoring, goneAtLast int) (r *observed) {
 		for name := StepRank; name != StepTrain; {
 			name, _, _ = f.plan.Next(f.state)
 			r = f.round(func(number int, model []byte) *trained {

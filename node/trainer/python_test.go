@@ -301,7 +301,7 @@ func TestFitLearnsFromTheTable(t *testing.T) {
 		stage, ill := []string{"I", "II", "III"}[i*3/400], []string{"no", "yes"}[(i+i*37%101)/250]
 		rows, marks = fmt.Appendf(rows, "%v,%s,%s\n", 20+float64(i)/8, stage, ill), marks+fmt.Sprint(i%2)
 	}
-	cfg := Config{Rows: rows, Layout: Layout{
+	cfg := Config{Rows: rows, layout: tableLayout{
 		Levels: map[string][]string{"stage": {"I", "II", "III"}, "ill": {"no", "yes"}},
 		Ranges: map[string][2]float64{"age": {20, 70}},
 		Test:   marks,

@@ -56,7 +56,7 @@ func TestEightBitsFollowExactSums(t *testing.T) {
 			t.Errorf("%s: %d words fewer", name, saved)
 		}
 
-		var got, want *Result
+		var got, want *observed
 		for round := range 6 {
 			answer := func(number int, model []byte) *trained {
 				if round == 3 && number == 2 {

@@ -2,8 +2,8 @@ package trainer
 
 import "consilium/model/table"
 
-// Layout describes the rows that a program gets. Its fields are part of the frame start.
-type Layout struct {
+// tableLayout describes the rows that a program gets. Its fields are part of the frame start.
+type tableLayout struct {
 	// Levels lists the levels of each category in the order of the dictionary. A label's number is its index, which is the same at
 	// every hospital, whichever classes occur there.
 	Levels map[string][]string `json:"levels,omitempty"`
@@ -17,15 +17,15 @@ type Layout struct {
 
 // SetTable hands variables of a table to the program. test marks the test rows, and is nil for a prediction.
 func (cfg *Config) SetTable(t *table.Table, variables []string, test []bool) {
-	cfg.Rows, cfg.Layout = t.CSV(variables), Layout{Levels: map[string][]string{}, Ranges: map[string][2]float64{}}
+	cfg.Rows, cfg.layout = t.CSV(variables), tableLayout{Levels: map[string][]string{}, Ranges: map[string][2]float64{}}
 	for _, name := range variables {
 		switch v := t.Dictionary.Find(name); {
 		case v.File != nil:
-			cfg.Layout.Files = append(cfg.Layout.Files, name)
+			cfg.layout.Files = append(cfg.layout.Files, name)
 		case v.Levels != nil:
-			cfg.Layout.Levels[name] = v.Levels
+			cfg.layout.Levels[name] = v.Levels
 		case !v.Date:
-			cfg.Layout.Ranges[name] = v.Range
+			cfg.layout.Ranges[name] = v.Range
 		}
 	}
 
@@ -35,5 +35,5 @@ func (cfg *Config) SetTable(t *table.Table, variables []string, test []bool) {
 			marks[row] = '1'
 		}
 	}
-	cfg.Layout.Test = string(marks)
+	cfg.layout.Test = string(marks)
 }

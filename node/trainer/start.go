@@ -17,7 +17,7 @@ func (b *Bundle) ReadStart(path string) ([]byte, error) {
 		return nil, fmt.Errorf("start: %w", err)
 	}
 
-	if err := b.CheckFixed(file); err != nil {
+	if err := b.checkFixed(file); err != nil {
 		return nil, fmt.Errorf("start: %w", err)
 	}
 	return values, nil

@@ -7,8 +7,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-
-	"consilium/model/ranking"
 )
 
 // state is what all hospitals share between two rounds, byte for byte, little-endian. Its head has 8 bytes each for the step's
@@ -122,6 +120,9 @@ func (s state) step() int     { return int(s.word(0)) }
 func (s state) examples() int { return int(s.word(1)) }
 func (s state) tested() int   { return int(s.word(2)) }
 
+// modelRound returns how many rounds of training have led to the state's model. After the last evaluation it is one too many.
+func (s state) modelRound() int { return max(s.step()-1, 0) }
+
 // putMetric sets metric i. NaN stands for a metric that was not revealed.
 func (s state) putMetric(i int, value float64) { s.put(3+i, math.Float64bits(value)) }
 
@@ -153,11 +154,8 @@ type Result struct {
 	Metrics  map[string]float64 // of the latest evaluation; a metric that too few hospitals had is missing
 	Model    []byte             // the shared tensors, as float32 in their order
 
-	Evaluated   bool            // the latest sum evaluated the model that its round began with
-	Hospitals   int             // in the latest sum
-	Shortened   int             // how many of them shortened their change in the latest round of training
-	Phase       int             // rounds of the next step that have ranked scores
-	Calibration []ranking.Group // of the latest evaluation, if the program reports scores
+	Evaluated bool // the latest sum evaluated the model that its round began with
+	Phase     int  // rounds of the next step that have ranked scores
 }
 
 // Result reads a state.
@@ -167,18 +165,14 @@ func (p *Plan) Result(encoded []byte) (*Result, error) {
 		return nil, err
 	}
 
-	r := &Result{
-		Step:        s.step(),
-		Round:       min(max(s.step()-1, 0), p.Rounds),
-		Examples:    s.examples(),
-		Tested:      s.tested(),
-		Metrics:     s.metrics(p.Metrics),
-		Model:       s.model,
-		Evaluated:   s.count(sectionEvaluated) == 1,
-		Hospitals:   s.count(sectionHospitals),
-		Shortened:   s.count(sectionShortened),
-		Phase:       s.count(sectionPhase),
-		Calibration: p.calibration(s.numbers(sectionGroups)),
-	}
-	return r, nil
+	return &Result{
+		Step:      s.step(),
+		Round:     min(s.modelRound(), p.Rounds),
+		Examples:  s.examples(),
+		Tested:    s.tested(),
+		Metrics:   s.metrics(p.Metrics),
+		Model:     s.model,
+		Evaluated: s.count(sectionEvaluated) == 1,
+		Phase:     s.count(sectionPhase),
+	}, nil
 }

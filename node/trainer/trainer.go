@@ -27,7 +27,6 @@ type Config struct {
 	Hospital string
 	Number   int           // of the hospital, from 1
 	Rows     []byte        // CSV with a header, or nil
-	Layout   Layout        // of the rows
 	Limit    time.Duration // for a round of the program; 0: an hour
 	Logger   *slog.Logger
 
@@ -42,6 +41,8 @@ type Config struct {
 	// Trained is called with every answer, before it is weighted and rounded. Demonstrations use it to compare the joint model
 	// with the same computation in the clear.
 	Trained func(round int, examples int64, values []byte)
+
+	layout tableLayout // of Rows; see SetTable
 }
 
 // Trainer is a hospital's program during a study.
@@ -192,7 +193,7 @@ func (cfg Config) greet(ctx context.Context, b *Bundle, s Start) (p *process, mo
 	}
 
 	s.Type, s.Protocol, s.Hospital, s.Number, s.Bytes = "start", 1, cfg.Hospital, cfg.Number, len(cfg.Rows)
-	s.Layout = cfg.Layout
+	s.tableLayout = cfg.layout
 	if s.Settings == nil {
 		s.Settings = map[string]any{}
 	}

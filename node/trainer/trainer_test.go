@@ -260,7 +260,7 @@ func TestBounds(t *testing.T) {
 		require.NoError(t, err)
 		state, err = h.Apply(state, v)
 		require.NoError(t, err)
-		r, _ := plan.Result(state)
+		r := observe(t, plan, state)
 		if got := float(r.Model, 0); math.Abs(got-c.first) > 1e-5 || r.Shortened != 1 {
 			t.Errorf("%+v: %v, want %v", c.settings, got, c.first)
 		}

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"consilium/internal/curve"
+	"consilium/internal/modelfile"
 	"consilium/model/analysis"
 	"consilium/model/report"
-	"consilium/node/results"
 )
 
 func (s Source) networks(state []byte) ([]analysis.Training, error) {
@@ -43,14 +43,14 @@ func (s Source) writeNetworks(folder string, at Snapshot) error {
 		err = removeEarlierRounds(folder)
 	} else {
 		page := report.Page{Name: s.Study.Name, Population: s.Study.Population, Dictionary: s.Study.Variables(), When: time.Now()}
-		err = results.NetworksSoFar(folder, page, networks)
+		err = modelfile.WriteUnfinished(folder, page, networks)
 	}
-	return errors.Join(err, results.Networks(folder, networks))
+	return errors.Join(err, modelfile.WriteNetworks(folder, networks))
 }
 
 // removeEarlierRounds removes what was written while the study ran. A network that has diverged since must leave no model.
 func removeEarlierRounds(folder string) (err error) {
-	for _, name := range []string{results.TensorsFile, results.LastFile, curve.JointFile, curve.OwnFile, curve.ReportFile, curve.PageFile} {
+	for _, name := range []string{modelfile.Chosen, modelfile.Last, curve.JointFile, curve.OwnFile, curve.ReportFile, curve.PageFile} {
 		files, _ := fs.Glob(os.DirFS(folder), strings.Replace(name, ".", "*.", 1)) // only a wrong pattern is an error
 		for _, file := range files {
 			err = errors.Join(err, os.Remove(filepath.Join(folder, file)))

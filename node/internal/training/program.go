@@ -2,7 +2,6 @@ package training
 
 import (
 	"consilium/internal/curve"
-	"consilium/node/results"
 	"consilium/protocol"
 )
 
@@ -17,8 +16,4 @@ func (s Source) programReports(state []byte) ([]curve.Report, error) {
 		return nil, err
 	}
 	return []curve.Report{r}, nil
-}
-
-func (s Source) writeProgram(folder string, state []byte) error {
-	return results.Site{Dir: s.dir(), Number: int(s.Self)}.Program(folder, s.Study, state)
 }

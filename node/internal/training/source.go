@@ -2,16 +2,15 @@ package training
 
 import (
 	"consilium/internal/curve"
+	"consilium/internal/modelfile"
 	"consilium/model/report"
 	"consilium/node"
+	"consilium/node/internal/attendance"
 	"consilium/node/roster"
 	"consilium/node/rounds"
 	"consilium/node/study"
 	"consilium/protocol"
 )
-
-// Trains reports whether a study has the results that this package writes.
-func Trains(s *study.Study) bool { return s.HasCurve() }
 
 // Source is a study that trains, in a home.
 type Source struct {
@@ -33,27 +32,8 @@ type Snapshot struct {
 	journal *journal // nil: it is read from the study's folder
 }
 
-// Attendance names the absences of a study after so many rounds, or returns nil if there are none.
-func Attendance(r *roster.Roster, rounds uint64, absences []rounds.Absence) *report.Attendance {
-	if len(absences) == 0 {
-		return nil
-	}
-
-	a := &report.Attendance{Rounds: rounds}
-	for _, run := range absences {
-		a.Missing = append(a.Missing, report.Absence{
-			Hospital:     r.Name(run.Party),
-			From:         run.From,
-			To:           run.To,
-			FirstTrained: run.FirstTrained,
-			LastTrained:  run.LastTrained,
-		})
-	}
-	return a
-}
-
 func (s Source) snapshot(r rounds.Reached) Snapshot {
-	return Snapshot{State: r.State, Attendance: Attendance(s.Roster, r.Round, r.Absences)}
+	return Snapshot{State: r.State, Attendance: attendance.Of(s.Roster, r.Round, r.Absences)}
 }
 
 // Stopped returns the last state that this hospital reached in a study that ended without finishing. found is false if there is
@@ -120,7 +100,7 @@ func (s Source) Write(folder string, at Snapshot) error {
 	}
 
 	if s.Study.Kind() == study.Program {
-		err = s.writeProgram(folder, at.State)
+		err = modelfile.WriteProgram(folder, s.Study, at.State, s.dir(), int(s.Self))
 	} else {
 		err = s.writeNetworks(folder, at)
 	}

@@ -36,8 +36,8 @@ type Tracker struct {
 	noUpdate string // why this hospital has no update in the present round
 }
 
-// Track hooks into the configuration of a study that Trains. Until Close, it calls write in the background after each round, or
-// after several if they are quick.
+// Track hooks into the configuration of a study that has a learning curve. Until Close, it calls write in the background after
+// each round, or after several if they are quick.
 func Track(h *node.Hospital, cfg *rounds.Config, write func(Snapshot) error) *Tracker {
 	ctx, stop := context.WithCancel(h.Life())
 	t := &Tracker{

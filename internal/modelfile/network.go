@@ -1,4 +1,4 @@
-package results
+package modelfile
 
 import (
 	"encoding/binary"
@@ -16,8 +16,8 @@ import (
 	"consilium/node/trainer"
 )
 
-// Networks writes the chosen model of each network as safetensors and, if that is not the last one, the last.
-func Networks(folder string, trainings []analysis.Training) error {
+// WriteNetworks writes the chosen model of each network as safetensors and, if that is not the last one, the last.
+func WriteNetworks(folder string, trainings []analysis.Training) error {
 	var reports []curve.Report
 	for _, t := range trainings {
 		r, trained := t.Report()
@@ -26,8 +26,8 @@ func Networks(folder string, trainings []analysis.Training) error {
 		}
 		reports = append(reports, r)
 
-		best := filepath.Join(folder, curve.FileOf(TensorsFile, reports, len(reports)-1))
-		last := filepath.Join(folder, curve.FileOf(LastFile, reports, len(reports)-1))
+		best := filepath.Join(folder, curve.FileOf(Chosen, reports, len(reports)-1))
+		last := filepath.Join(folder, curve.FileOf(Last, reports, len(reports)-1))
 		if err := errors.Join(writeNetwork(best, t.Model), writeNetwork(last, t.Last)); err != nil {
 			return err
 		}
@@ -35,11 +35,11 @@ func Networks(folder string, trainings []analysis.Training) error {
 	return nil
 }
 
-// NetworksSoFar writes the chosen model of each network of a study that has not finished, as predict reads it. The answers of the
-// page are not used.
-func NetworksSoFar(folder string, p report.Page, trainings []analysis.Training) error {
+// WriteUnfinished writes the chosen model of each network of a study that has not finished, as predict reads it. The answers of
+// the page are not used.
+func WriteUnfinished(folder string, p report.Page, trainings []analysis.Training) error {
 	for _, t := range trainings {
-		file := filepath.Join(folder, fmt.Sprintf("model-%d.json", t.Question+1))
+		file := filepath.Join(folder, FittedFile(t.Question))
 		if _, trained := t.Report(); !trained || t.Model == nil {
 			if err := os.RemoveAll(file); err != nil {
 				return err
@@ -47,7 +47,7 @@ func NetworksSoFar(folder string, p report.Page, trainings []analysis.Training) 
 			continue
 		}
 
-		m := modelOf(analysis.Answer{Model: t.Model}, p)
+		m := Fitted(analysis.Answer{Model: t.Model}, p)
 		m.Patients = analysis.Rows{Used: m.Patients, About: true}.Told()
 		text, err := m.Text()
 		if err == nil {
@@ -91,5 +91,5 @@ func writeNetwork(file string, m *fitted.Model) error {
 		add(fmt.Sprintf("layers.%d.bias", layer), []int{units}, func(i int) float64 { return weights[i*(inputs+1)] })
 		inputs, weights = units, weights[units*(inputs+1):]
 	}
-	return writeModel(file, bundle, values)
+	return Write(file, bundle, values)
 }

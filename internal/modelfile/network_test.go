@@ -1,4 +1,4 @@
-package results
+package modelfile
 
 import (
 	"encoding/binary"
@@ -14,7 +14,7 @@ import (
 )
 
 func TestANetworkHasTheTensorsOfTorch(t *testing.T) {
-	file := filepath.Join(t.TempDir(), TensorsFile)
+	file := filepath.Join(t.TempDir(), Chosen)
 	require.NoError(t, writeNetwork(file, &fitted.Model{Network: &fitted.Network{
 		Columns: []fitted.Standardised{{Mean: 50, SD: 5}, {Mean: 60, SD: 6}},
 		Hidden:  []int{2},

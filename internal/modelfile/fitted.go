@@ -1,0 +1,37 @@
+package modelfile
+
+import (
+	"fmt"
+	"time"
+
+	"consilium/model/analysis"
+	"consilium/model/fitted"
+	"consilium/model/report"
+	"consilium/model/table"
+)
+
+// FittedFile returns the name of the file with the model of the question at an index.
+func FittedFile(index int) string { return fmt.Sprintf("model-%d.json", index+1) }
+
+// Fitted returns the model of an answer, labelled with its study, as model-N.json holds it. It returns nil if the answer has none.
+func Fitted(a analysis.Answer, p report.Page) *fitted.Model {
+	if a.Model == nil {
+		return nil
+	}
+	m := *a.Model
+	if a.Rows != nil {
+		m.Patients = a.Rows.Told()
+	}
+	m.Study, m.Population, m.Date = p.Name, condition(p.Dictionary, p.Population), p.When.Format(time.DateOnly)
+	return &m
+}
+
+// condition returns the condition that defines a population, or "" for all patients.
+func condition(d *table.Dictionary, population string) string {
+	for _, p := range d.Populations {
+		if p.Name == population {
+			return p.Condition.String()
+		}
+	}
+	return ""
+}
