@@ -8,16 +8,17 @@ import (
 	"strings"
 	"time"
 
+	"consilium/node/job"
 	"consilium/node/study"
 	"consilium/protocol"
 )
 
 // AskShares describes a computation on shares that answered questions.
 type AskShares struct {
-	Sums         int   `json:"sums_opened"`         // numbers that opened as sums over all hospitals
+	Sums         int   `json:"sums_opened"`         // numbers that were revealed as sums over all hospitals
 	Coefficients int   `json:"coefficients_opened"` // and of regressions: coefficients after each step, variances, fit
-	Steps        int   `json:"steps"`               // of all regressions whose steps open
-	Rounds       int   `json:"rounds"`              // messages that had to follow each other
+	Steps        int   `json:"steps"`               // of all regressions whose steps are revealed
+	Rounds       int   `json:"rounds"`              // communication rounds
 	Bytes        int64 `json:"bytes_sent"`          // by a hospital, mean
 }
 
@@ -32,12 +33,22 @@ func (q sharedQuestions) traits() traits {
 
 func (q sharedQuestions) threshold() int { return q.curious() + 1 }
 
+// hookNode takes the progress from the job, since these questions have no rounds.
+func (sharedQuestions) hookNode(h *hospital, _ *inProcessNode, o *job.Options) {
+	o.Progress = func(p job.Progress) {
+		h.network.mu.Lock()
+		defer h.network.mu.Unlock()
+		h.finished = h.finished || p.Complete
+		h.network.signal()
+	}
+}
+
 // judge checks that all hospitals end in the same state. There are no rounds of sums to recompute.
 func (sharedQuestions) judge(n *network) (*verdict, error) {
 	first := n.hospitals[1]
 	for _, h := range n.hospitals[2:] {
 		if !bytes.Equal(h.state, first.state) {
-			return &verdict{}, fmt.Errorf("%s knows something else in the end than %s", h.name, first.name)
+			return &verdict{}, fmt.Errorf("%s ends in another state than %s", h.name, first.name)
 		}
 	}
 	return &verdict{state: first.state}, nil
@@ -45,26 +56,26 @@ func (sharedQuestions) judge(n *network) (*verdict, error) {
 
 func (q sharedQuestions) summary() string {
 	ask := q.AskOptions
-	shared, opens := "sums", "the coefficients of each step"
+	shared, revealed := "sums", "the coefficients of each step"
 	if ask.Questions.Closed() {
-		opens = "the last coefficients and their errors"
+		revealed = "the last coefficients and their standard errors"
 	}
 	if ask.Questions.Weights() > 0 {
-		opens += "; of networks the scales of their columns, the last weights and the test"
+		revealed += "; networks, their standardisation, final weights and test metrics"
 	}
 	if ask.Questions.SharesRecords() {
 		shared = "patients"
 	}
 	return fmt.Sprintf("%d hospitals: %s.\n"+
-		"They compute on shares of their %s: any %s nothing. Of regressions nothing opens but %s.\n"+
+		"They compute on shares of their %s: any %s nothing. Regressions reveal only %s.\n"+
 		"Nobody may be away.",
-		len(ask.Names), strings.Join(ask.Names, ", "), shared, LearnTogether(ask.curious()), opens)
+		len(ask.Names), strings.Join(ask.Names, ", "), shared, LearnTogether(ask.curious()), revealed)
 }
 
 // curious returns how many hospitals together learn nothing. Of two hospitals, each learns nothing.
 func (ask AskOptions) curious() int { return max(1, (len(ask.Names)-1)/2) }
 
-// askOnShares asks questions of real nodes. Only the coefficients of regressions open.
+// askOnShares asks questions of real nodes. Of regressions only the coefficients are revealed.
 func askOnShares(ctx context.Context, ask AskOptions, opt Options, where inProcessRunner) (*AskReport, error) {
 	started := time.Now()
 	switch {

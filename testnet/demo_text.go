@@ -60,7 +60,7 @@ func (b *demoText) noise() {
 		p.Epsilon, p.Delta, words.Count(p.Noises, "hospital"))
 	b.line("%s", privacy.Sentence(p.Rho, privacy.Rho(budget.Epsilon, budget.Delta)))
 	if b.Accuracy != nil && b.Accuracy.Joint != nil && b.Accuracy.Pooled != nil {
-		b.line("It costs %.1f of 100 right answers, against all patients in one table without noise. No weight moves by more than %.2f.",
+		b.line("It costs %.1f percentage points of accuracy against the pooled model without noise. No weight moves by more than %.2f.",
 			100*(*b.Accuracy.Pooled-*b.Accuracy.Joint), b.WeightsMaxDiff)
 	}
 }
@@ -212,9 +212,9 @@ func (b *demoText) shares() {
 	b.line("\nEach hospital saw its own patients, and one secret share of each other patient. From these shares any %s nothing.",
 		LearnTogether(s.Threshold))
 	if len(b.Hospitals) == 2 {
-		b.line("It also saw how many patients the other has, the other's rounded means and spreads, and the model.")
+		b.line("It also saw how many patients the other has, the other's rounded means and standard deviations, and the model.")
 	} else {
-		b.line("It also saw how many patients each hospital has, the means and spreads over all, the model, and how good that is.")
+		b.line("It also saw how many patients each hospital has, the pooled means and standard deviations, the model, and its metrics.")
 	}
 	b.line("In each step all saw whether a number came near the end of its range. No gradient and no total of one step was shown.")
 	if s.Security == "passive" {
@@ -222,9 +222,9 @@ func (b *demoText) shares() {
 	} else {
 		b.line("Where a hospital does not follow the protocol, all others notice it and stop before the model is shown.")
 	}
-	b.line("\nbits of each intermediate result, of the field's:")
+	b.line("\nRange and bits of each intermediate result:")
 	for _, v := range s.Ranges {
-		b.line("  %-24s up to %-10.3g %2d behind the point, %2d of %d in all", v.Name, v.Reach, v.Fraction, v.Needed, v.Available)
+		b.line("  %-24s up to %-10.3g %2d fractional bits, %2d of %d in all", v.Name, v.Reach, v.Fraction, v.Needed, v.Available)
 	}
 	b.line("\n%.2f s. A hospital sent %s in %d rounds: %s in %.0f rounds a step.",
 		b.Seconds, words.Bytes(s.Bytes), s.Rounds, words.Bytes(int64(s.BytesPerEpoch)), s.RoundsPerEpoch)

@@ -214,10 +214,7 @@ func (n *network) beginPartition(f *protocoltest.Fault, round uint64) {
 // applyPartitions cuts each hospital off from those that it may not reach now. It uses the numbers of the hospital's roster. A hospital
 // that continues a study on shares has a new number.
 func (n *network) applyPartitions() {
-	members := n.hospitals
-	if n.shares != nil {
-		members = n.shares.committee.members
-	}
+	members := n.committee.members
 	for _, h := range members[1:] {
 		if h.node == nil {
 			continue
@@ -247,7 +244,7 @@ func (h *hospital) pause(ctx context.Context) error {
 	h.network.mu.Unlock()
 	running.Freeze(true)
 	defer running.Freeze(false)
-	return h.network.wait(ctx, 1<<62, func() bool { return !h.paused })
+	return h.network.wait(ctx, forever, func() bool { return !h.paused })
 }
 
 // outgoing corrupts what a hospital publishes while it has a fault of that kind. Hospitals recover lost or damaged messages when

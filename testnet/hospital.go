@@ -80,16 +80,15 @@ func (h *hospital) goneForGood() bool { return h.away() && h.current != nil && h
 // runWithRestarts runs the hospital's node, and restarts it after each crash that is not for good.
 func (h *hospital) runWithRestarts(ctx context.Context) {
 	for ctx.Err() == nil {
-		state, err := h.network.runner.run(ctx, h)
 		n := h.network
+		state, err := n.runInCommittees(ctx, h)
+
 		n.mu.Lock()
-		if h.node != nil {
-			h.before = addTraffic(h.before, h.node.Traffic())
-		}
+		h.before = h.traffic()
 		h.node, h.state, h.reaches = nil, state, protocol.Set{}
 		switch {
-		case err == nil && n.shares != nil && state != nil:
-			n.shares.finished(h)
+		case err == nil && state != nil:
+			n.scenario.workload.nodeFinished(h)
 		case err == nil || h.finished:
 		case ctx.Err() == nil && !errors.Is(err, rig.ErrCrash) && !h.lies():
 			n.fatal = fmt.Errorf("hospital %s: %w", h.name, err)
@@ -99,7 +98,7 @@ func (h *hospital) runWithRestarts(ctx context.Context) {
 		if !errors.Is(err, rig.ErrCrash) {
 			return
 		}
-		if err := n.wait(ctx, 1<<62, func() bool { return !h.down }); err != nil {
+		if err := n.wait(ctx, forever, func() bool { return !h.down }); err != nil {
 			return
 		}
 	}
@@ -297,13 +296,17 @@ func (h *hospital) recovered(round uint64) {
 func (n *network) traffic() node.Traffic {
 	var sum node.Traffic
 	for _, h := range n.hospitals[1:] {
-		t := h.before
-		if h.node != nil {
-			t = addTraffic(t, h.node.Traffic())
-		}
-		sum = addTraffic(sum, t)
+		sum = addTraffic(sum, h.traffic())
 	}
 	return sum
+}
+
+// traffic returns what the hospital has sent, across restarts.
+func (h *hospital) traffic() node.Traffic {
+	if h.node == nil {
+		return h.before
+	}
+	return addTraffic(h.before, h.node.Traffic())
 }
 
 func addTraffic(a, b node.Traffic) node.Traffic {

@@ -1,8 +1,6 @@
 package testnet
 
 import (
-	"crypto/ed25519"
-	"crypto/sha256"
 	"fmt"
 	"math"
 	"slices"
@@ -10,9 +8,10 @@ import (
 
 	"consilium/model"
 	"consilium/node"
-	"consilium/node/identity"
+	"consilium/node/rounds"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
+	"consilium/testnet/internal/reference"
 )
 
 // verdict has the findings of the judge. The judge knows all hospitals' rows, which no hospital does.
@@ -25,12 +24,9 @@ type verdict struct {
 	bound          *float64          // bound of that difference by fixed point, if known
 	replayMaxDiff  *float64          // and to a replay with the same roundings, where the judge knows them
 	joint          model.State
-	jointMetrics   *model.Metrics // on all test rows; nil when there is no joint model to compare
-	pooled         model.Metrics
-	whole          model.Metrics      // of the joint model if no hospital had been missing; empty if none was
-	alone          []model.Metrics    // by hospital; no metrics where it cannot learn alone
-	ended          *node.AbortedError // how the study ended before its end; nil when it did not
-	noModel        error              // why the hospitals have no model, where no fault was to show that
+	metrics        *reference.Baselines // nil when the judge did not get that far
+	ended          *node.AbortedError   // how the study ended before its end; nil when it did not
+	noModel        error                // why the hospitals have no model, where no fault was to show that
 }
 
 // check notes whether something holds.
@@ -125,7 +121,7 @@ func (n *network) checkSums(v *verdict) ([]model.State, error) {
 			v.check(sumsName, append(wrong, fmt.Sprintf("round %d has no sum", number)), "")
 			return nil, nil
 		}
-		plain, err := n.scenario.sumAt(state, r.included)
+		plain, err := n.scenario.plain().SumAt(state, r.included)
 		if err != nil {
 			return nil, err
 		}
@@ -159,54 +155,10 @@ func (r *roundView) difference(plain protocol.Vector) (largest int64) {
 	return largest
 }
 
-// plainSum returns the sum of these hospitals' updates in the round that follows a state.
-func (s *scenario) plainSum(state []byte, included []protocol.Party) (protocol.Vector, error) {
-	var sum protocol.Vector
-	for _, p := range included {
-		update, err := s.update(p, state)
-		if err != nil {
-			return nil, fmt.Errorf("recompute the update of %s: %w", s.hospitals[p-1].Name, err)
-		}
-		if sum == nil {
-			sum = make(protocol.Vector, len(update))
-		}
-		for i, x := range update {
-			sum[i] += x
-		}
-	}
-	return sum, nil
-}
-
-// update returns what a hospital adds, with its noise.
-func (s *scenario) update(p protocol.Party, state []byte) (protocol.Vector, error) {
-	work := s.workload.work(p, nil)
-	step, _, err := work.Next(state)
-	if err != nil {
-		return nil, err
-	}
-	update, err := work.Update(state)
-	if err == nil && step.Noisy {
-		err = s.identity(p).AddNoise(s.study.Hash(), state, update)
-	}
-	return update, err
-}
-
-// identity returns a hospital's key from its home. Without homes, the key follows from the seed.
-func (s *scenario) identity(p protocol.Party) *identity.Identity {
-	if s.identities == nil {
-		seed := sha256.Sum256(fmt.Appendf(nil, "%d %d", s.study.Seed, p))
-		return identity.FromKey(ed25519.NewKeyFromSeed(seed[:]))
-	}
-	return s.identities[p-1]
-}
-
-// sumAt does the same for the state of a trained model.
-func (s *scenario) sumAt(state model.State, included []protocol.Party) (protocol.Vector, error) {
-	encoded, err := state.MarshalBinary()
-	if err != nil {
-		return nil, err
-	}
-	return s.plainSum(encoded, included)
+// plain returns the study's computation in the clear.
+func (s *scenario) plain() reference.Plain {
+	work := func(p protocol.Party) rounds.Work { return s.workload.work(p, nil) }
+	return reference.Plain{Study: s.study, Names: s.names(), Identities: s.identities, Work: work}
 }
 
 func abs(x int64) int64 { return max(x, -x) }
@@ -309,62 +261,17 @@ func (n *network) bound(path []model.State) *float64 {
 	return &bound
 }
 
-// compare measures the joint model, the pooled one and each hospital's own on the same rows: all test rows.
-func (n *network) compare(v *verdict) error {
-	var trains, tests []*model.Dataset
-	for _, s := range n.scenario.splits {
-		trains, tests = append(trains, s.Train), append(tests, s.Test)
+// compare measures the joint model and its baselines.
+func (n *network) compare(v *verdict) (err error) {
+	s, dropouts := n.scenario, false
+	for _, r := range n.steps {
+		dropouts = dropouts || len(r.included) < len(s.hospitals)
 	}
-	train, err := model.Pool(trains...)
-	if err != nil {
-		return err
-	}
-	test, err := model.Pool(tests...)
-	if err != nil {
-		return err
-	}
-	v.jointMetrics = &model.Metrics{}
-	if v.noModel == nil {
-		if *v.jointMetrics, err = n.scenario.program.Evaluate(v.joint, test); err != nil {
-			return err
-		}
-		if v.pooled, err = n.learnAlone(train, test); err != nil {
-			return err
-		}
-		v.whole = n.undisturbed(test)
-	}
-	for _, s := range n.scenario.splits {
-		alone, err := n.learnAlone(s.Train, test)
-		if err != nil { // no rows, no fit, or too unlike rows for this step length
-			alone = model.Metrics{}
-		}
-		v.alone = append(v.alone, alone)
-	}
-	return nil
-}
 
-// learnAlone runs the study in the clear on one table.
-func (n *network) learnAlone(train, test *model.Dataset) (model.Metrics, error) {
-	plan := n.scenario.program.Plan()
-	if plan.Private != nil { // a hospital alone needs no noise: train the task without it
-		plan = model.Plan{Task: plan.Task}
+	joint := &v.joint
+	if v.noModel != nil {
+		joint = nil
 	}
-	plan.Hospitals, plan.Evaluate = 1, false
-	program, err := model.NewProgram(plan)
-	if err != nil {
-		return model.Metrics{}, err
-	}
-	return learn(program, []model.Split{{Train: train}}, test)
-}
-
-// learn runs a program in the clear, and tests its model.
-func learn(program *model.Program, splits []model.Split, test *model.Dataset) (model.Metrics, error) {
-	state, err := model.Replay(program, splits, nil)
-	if err == nil {
-		err = program.FitError(state)
-	}
-	if err != nil {
-		return model.Metrics{}, err
-	}
-	return program.Evaluate(state, test)
+	v.metrics, err = reference.Compare(s.program, s.splits, joint, dropouts)
+	return err
 }

@@ -46,8 +46,8 @@ func (h *hospital) hasLied(round uint64) bool {
 func (h *hospital) lies() bool { return h.network.scenario.liars().Has(h.party) }
 
 // collectEvidence verifies the evidence that honest hospitals keep against others. This needs only the roster.
-func (n *network) collectEvidence(homes []string) error {
-	for i, home := range homes {
+func (n *network) collectEvidence(f *folder) error {
+	for i, home := range f.homes {
 		if n.hospitals[i+1].lies() {
 			continue
 		}
@@ -56,7 +56,7 @@ func (n *network) collectEvidence(homes []string) error {
 			return err
 		}
 		for _, file := range files {
-			e, _, err := rounds.VerifyEvidence(n.roster, file)
+			e, _, err := rounds.VerifyEvidence(f.roster, file)
 			n.convict(e.Liar, err)
 		}
 	}

@@ -5,12 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"time"
 
-	"consilium/internal/strict"
 	"consilium/model"
 	"consilium/node"
 	"consilium/node/proposal"
@@ -56,12 +54,12 @@ type Lives struct {
 
 // ReadLives reads a manifest with [[studies]]. It returns nil for a manifest without them, which is for Run.
 func ReadLives(file string) (*Lives, error) {
-	data, err := os.ReadFile(file)
+	f, err := input.Read(file)
 	if err != nil {
 		return nil, &InputError{err}
 	}
-	l := &Lives{manifestReader: manifestReader{file: file, text: strings.ReplaceAll(string(data), "\r\n", "\n")}}
-	if err := strict.TOML([]byte(l.text), &l.Manifest); err != nil || len(l.Studies) == 0 {
+	l := &Lives{manifestReader: manifestReader{file: f}}
+	if err := f.Decode(&l.Manifest); err != nil || len(l.Studies) == 0 {
 		return nil, nil // Run says what is wrong
 	}
 	if err := l.check(); err != nil {
@@ -73,35 +71,33 @@ func ReadLives(file string) (*Lives, error) {
 func (l *Lives) check() error {
 	switch {
 	case l.Study.Name+l.Study.Task+l.Study.Dictionary != "":
-		return l.at(errors.New("[study] is run by itself, and [[studies]] are proposed: one of them"), "study")
+		return l.file.At(errors.New("[study] is run by itself, and [[studies]] are proposed: one of them"), "study")
 	case len(l.Faults) > 0:
-		return l.at(errors.New("faults strike a round: those of [[studies]] stand there, as in kill:east@runs+3"), "faults")
+		return l.file.At(errors.New("faults strike a round: those of [[studies]] stand there, as in kill:east@runs+3"), "faults")
 	case l.Links.settings().IsSet():
-		return l.at(fmt.Errorf("links: %w", errNoLinks), "links")
+		return l.file.At(fmt.Errorf("links: %w", errNoLinks), "links")
 	}
 	for _, m := range l.Members {
 		if m.Data == "" {
-			return l.at(fmt.Errorf("hospital %s has no data: [[studies]] are about tables that each names, or about invented ones "+
+			return l.file.At(fmt.Errorf("hospital %s has no data: [[studies]] are about tables that each names, or about invented ones "+
 				"with hospitals = 4", m.Name), "hospital")
 		}
-		l.tables = append(l.tables, Table{m.Name, l.path(m.Data)})
+		l.tables = append(l.tables, Table{m.Name, l.file.Path(m.Data)})
 	}
 	names := l.names()
 	for _, s := range l.Studies {
-		files, err := service.ReadStudy(l.path(s.File))
+		files, err := service.ReadStudy(l.file.Path(s.File))
 		if err != nil {
-			return l.at(err, "studies")
+			return l.file.At(err, "studies")
 		}
-		if s.By != "" {
-			if !slices.Contains(names, s.By) {
-				return l.at(input.Unknown("hospital", s.By, names), "studies")
-			}
+		if s.By != "" && !slices.Contains(names, s.By) {
+			return l.file.At(input.Unknown("hospital", s.By, names), "studies")
 		}
 		var faults []protocoltest.Fault
 		for _, text := range s.Faults {
 			m, err := standing.ParseFault(text, names)
 			if err != nil {
-				return l.at(err, "studies")
+				return l.file.At(err, "studies")
 			}
 			faults = append(faults, m)
 		}

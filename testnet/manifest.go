@@ -8,10 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
-	"consilium/internal/strict"
 	"consilium/model"
 	"consilium/node/roster"
 	"consilium/node/study"
@@ -52,11 +50,10 @@ func Run(ctx context.Context, manifest, mode string, opt Options) (*Report, erro
 	return runAndJudge(ctx, s, opt)
 }
 
-// manifestReader is the state while a manifest is read. It adds the manifest's lines to errors.
+// manifestReader is the state while a manifest is read.
 type manifestReader struct {
 	Manifest
-	file string
-	text string
+	file input.File
 }
 
 // readManifest checks everything that can be checked before hospitals start.
@@ -64,19 +61,21 @@ func readManifest(file, mode string) (*scenario, error) {
 	if modes := []string{Process, Virtual, Sim}; !slices.Contains(modes, mode) {
 		return nil, input.Choice("mode", mode, modes)
 	}
-	data, err := os.ReadFile(file)
+
+	f, err := input.Read(file)
 	if err != nil {
 		return nil, err
 	}
-	r := &manifestReader{file: file, text: strings.ReplaceAll(string(data), "\r\n", "\n")}
-	if err := strict.TOML([]byte(r.text), &r.Manifest); err != nil {
-		return nil, fmt.Errorf("%s: %w", file, err)
+	r := &manifestReader{file: f}
+	if err := f.Decode(&r.Manifest); err != nil {
+		return nil, err
 	}
+
 	s := &scenario{
 		name:          r.Name,
 		mode:          mode,
 		quorumTimeout: quorumWait,
-		folder:        r.path(r.Data),
+		folder:        r.file.Path(r.Data),
 	}
 	for _, step := range []func(*scenario) error{r.wait, r.links, r.makeStudy, r.load, r.pairs, r.thresholds, r.plan, r.faults} {
 		if err := step(s); err != nil {
@@ -87,44 +86,24 @@ func readManifest(file, mode string) (*scenario, error) {
 	return s, nil
 }
 
-// at adds to an error where in the manifest the mistake is.
-func (r *manifestReader) at(err error, key ...string) error {
-	return r.line(err, strict.Line(r.text, key...))
-}
-
-func (r *manifestReader) line(err error, line int) error {
-	if line == 0 {
-		return fmt.Errorf("%s: %w", r.file, err)
-	}
-	return fmt.Errorf("%s: line %d: %w", r.file, line, err)
-}
-
-// path returns the path of a file that the manifest names.
-func (r *manifestReader) path(name string) string {
-	if name == "" || filepath.IsAbs(name) {
-		return name
-	}
-	return filepath.Join(filepath.Dir(r.file), name)
-}
-
 func (r *manifestReader) wait(s *scenario) error {
 	if r.QuorumWait == "" {
 		return nil
 	}
 	var err error
 	if s.quorumTimeout, err = time.ParseDuration(r.QuorumWait); err != nil || s.quorumTimeout <= 0 {
-		return r.at(fmt.Errorf("quorum_wait %q: a duration, such as \"10s\"", r.QuorumWait), "quorum_wait")
+		return r.file.At(fmt.Errorf("quorum_wait %q: a duration, such as \"10s\"", r.QuorumWait), "quorum_wait")
 	}
 	return nil
 }
 
 func (r *manifestReader) links(s *scenario) error {
 	if r.Links.settings().IsSet() && s.mode == Process {
-		return r.at(fmt.Errorf("links in mode %s: %w", s.mode, errNoLinks), "links")
+		return r.file.At(fmt.Errorf("links in mode %s: %w", s.mode, errNoLinks), "links")
 	}
 	var err error
 	if s.links, err = r.Links.settings().Parse(); err != nil {
-		return r.at(fmt.Errorf("links: %w", err), "links")
+		return r.file.At(fmt.Errorf("links: %w", err), "links")
 	}
 	return nil
 }
@@ -132,7 +111,7 @@ func (r *manifestReader) links(s *scenario) error {
 // pairs reads which hospitals have other connections than the rest.
 func (r *manifestReader) pairs(s *scenario) error {
 	if err := s.links.ParsePairs(s.names()); err != nil {
-		return r.at(fmt.Errorf("links: %w", err), "links", "pair")
+		return r.file.At(fmt.Errorf("links: %w", err), "links", "pair")
 	}
 	return nil
 }
@@ -143,9 +122,10 @@ func (r *manifestReader) makeStudy(s *scenario) error {
 	settings.Name = cmp.Or(settings.Name, r.Name)
 	d := &settings.Deadlines
 	d.Commit, d.Deal, d.Attest, d.View = cmp.Or(d.Commit, 150), cmp.Or(d.Deal, 150), cmp.Or(d.Attest, 75), cmp.Or(d.View, 25)
-	err := s.makeStudy(max(r.Hospitals, len(r.Members)), settings, func(name string) ([]byte, error) { return os.ReadFile(r.path(name)) })
-	if err != nil {
-		return r.at(fmt.Errorf("study: %w", err), "study")
+
+	readTask := func(name string) ([]byte, error) { return os.ReadFile(r.file.Path(name)) }
+	if err := s.makeStudy(max(r.Hospitals, len(r.Members)), settings, readTask); err != nil {
+		return r.file.At(fmt.Errorf("study: %w", err), "study")
 	}
 	return nil
 }
@@ -155,16 +135,16 @@ func (r *manifestReader) load(s *scenario) (err error) {
 	task := s.study.ModelTask()
 	if r.Members == nil {
 		if task.Generator == nil && r.Data == "" {
-			return r.at(fmt.Errorf("task %s needs its files: name their folder with data, or list every [[hospital]] with its own",
+			return r.file.At(fmt.Errorf("task %s needs its files: name their folder with data, or list every [[hospital]] with its own",
 				task.Name), "study", "task")
 		}
 		if s.hospitals, err = task.Load(s.folder, r.Hospitals, s.study.Seed); err != nil {
-			return r.at(err, "data")
+			return r.file.At(err, "data")
 		}
 		return nil
 	}
 	if r.Hospitals != 0 {
-		return r.at(errors.New("hospitals is a number, and the hospitals are listed too: leave one of them out"), "hospitals")
+		return r.file.At(errors.New("hospitals is a number, and the hospitals are listed too: leave one of them out"), "hospitals")
 	}
 	if err := r.checkMembers(); err != nil {
 		return err
@@ -173,10 +153,10 @@ func (r *manifestReader) load(s *scenario) (err error) {
 		return r.readTables(s)
 	}
 	if task.Generator == nil && r.Data == "" {
-		return r.atMember(0, fmt.Errorf("hospital %s has no rows: name its table with data", r.Members[0].Name))
+		return r.file.AtHospital(0, fmt.Errorf("hospital %s has no rows: name its table with data", r.Members[0].Name))
 	}
 	if s.hospitals, err = task.Load(s.folder, len(r.Members), s.study.Seed); err != nil {
-		return r.at(err, "data")
+		return r.file.At(err, "data")
 	}
 	for i, m := range r.Members {
 		s.hospitals[i].Name = m.Name
@@ -188,13 +168,14 @@ func (r *manifestReader) checkMembers() error {
 	seen := map[string]bool{}
 	for i, m := range r.Members {
 		if err := roster.CheckName(m.Name); err != nil {
-			return r.atMember(i, err)
+			return r.file.AtHospital(i, err)
 		}
 		if seen[m.Name] {
-			return r.atMember(i, fmt.Errorf("two hospitals are named %s", m.Name))
+			return r.file.AtHospital(i, fmt.Errorf("two hospitals are named %s", m.Name))
 		}
 		if (m.Data == "") != (r.Members[0].Data == "") {
-			return r.atMember(i, fmt.Errorf("hospital %s differs from the first in whether it has a table of its own: all or none", m.Name))
+			err := fmt.Errorf("hospital %s differs from the first in whether it has a table of its own: all or none", m.Name)
+			return r.file.AtHospital(i, err)
 		}
 		seen[m.Name] = true
 	}
@@ -204,30 +185,18 @@ func (r *manifestReader) checkMembers() error {
 // readTables reads each hospital's own table.
 func (r *manifestReader) readTables(s *scenario) error {
 	for i, m := range r.Members {
-		file, err := filepath.Abs(r.path(m.Data))
+		file, err := filepath.Abs(r.file.Path(m.Data))
 		if err != nil {
 			return err
 		}
 		data, report, err := s.study.ModelTask().ReadTableFile(file)
 		if err != nil {
-			return r.atMember(i, fmt.Errorf("hospital %s: %w", m.Name, err))
+			return r.file.AtHospital(i, fmt.Errorf("hospital %s: %w", m.Name, err))
 		}
 		s.hospitals = append(s.hospitals, model.Hospital{Name: m.Name, Data: data, Report: report})
 		s.files = append(s.files, file)
 	}
 	return nil
-}
-
-// atMember says that the mistake is in the i-th [[hospital]].
-func (r *manifestReader) atMember(i int, err error) error {
-	for number, text := range strings.Split(r.text, "\n") {
-		if strings.HasPrefix(strings.TrimSpace(text), "[[hospital]]") {
-			if i--; i < 0 {
-				return r.line(err, number+1)
-			}
-		}
-	}
-	return r.line(err, 0)
 }
 
 func (r *manifestReader) thresholds(s *scenario) error {
@@ -241,18 +210,18 @@ func (r *manifestReader) thresholds(s *scenario) error {
 	}
 	if err := checkThresholds(s.t, s.study.Scheme); err != nil {
 		for _, key := range []string{"tolerate_dropouts", "tolerate_liars", "hospitals"} {
-			if line := strict.Line(r.text, key); line > 0 {
-				return r.line(err, line)
+			if r.file.Has(key) {
+				return r.file.At(err, key)
 			}
 		}
-		return r.atMember(0, err)
+		return r.file.AtHospital(0, err)
 	}
 	return nil
 }
 
 func (r *manifestReader) plan(s *scenario) error {
 	if err := s.plan(); err != nil {
-		return r.at(fmt.Errorf("study: %w", err), "study")
+		return r.file.At(fmt.Errorf("study: %w", err), "study")
 	}
 	return nil
 }
@@ -260,20 +229,10 @@ func (r *manifestReader) plan(s *scenario) error {
 func (r *manifestReader) faults(s *scenario) error {
 	for _, text := range r.Faults {
 		if err := s.addFault(text); err != nil {
-			return r.line(err, r.lineWith(text))
+			return r.file.AtString(err, text, "faults")
 		}
 	}
 	return nil
-}
-
-// lineWith returns the line of a string that is written in quotes.
-func (r *manifestReader) lineWith(text string) int {
-	for number, line := range strings.Split(r.text, "\n") {
-		if strings.Contains(line, `"`+text+`"`) || strings.Contains(line, "'"+text+"'") {
-			return number + 1
-		}
-	}
-	return strict.Line(r.text, "faults")
 }
 
 // Links describe the connections between any two hospitals, which are the same in both directions. Modes that use this machine's

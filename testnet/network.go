@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"consilium/node"
-	"consilium/node/roster"
 	"consilium/protocol"
 	"consilium/testnet/internal/reference"
 )
@@ -22,6 +21,7 @@ const (
 	returnWait  = 20 * time.Second // for a hospital that is due back, before the others continue without it
 	overallWait = 2 * time.Minute  // without anything new
 	linger      = 3 * time.Second
+	forever     = 1 << 62
 )
 
 // loadFactor returns the factor by which this many hospitals take longer than 20. They share this machine's processors, and each
@@ -36,7 +36,6 @@ type network struct {
 	trainings reference.Trainings
 
 	scenario *scenario
-	roster   *roster.Roster
 	homes    []string
 	runner   runner
 	onEvent  func(Event)
@@ -46,6 +45,7 @@ type network struct {
 	mu            sync.Mutex
 	changed       chan struct{} // closed and replaced whenever something below changes
 	hospitals     []*hospital   // by party; 0 is nil
+	committee     *committee
 	rounds        map[uint64]*roundView
 	furthest      uint64 // the latest round that any hospital has begun
 	timeline      []Event
@@ -56,7 +56,6 @@ type network struct {
 	steps         map[int]*roundView // by the program's number of a round
 	named         map[string]int     // by hospital: evidence that honest hospitals keep
 	falseEvidence []string           // what is wrong with evidence
-	shares        *sharesRun         // of scheme spdz
 	phases        [protocol.Done + 1]spent
 }
 
@@ -77,6 +76,9 @@ func newNetwork(s *scenario, opt Options) *network {
 	for i, name := range s.names() {
 		n.hospitals = append(n.hospitals, newHospital(n, protocol.Party(i+1), name))
 	}
+	n.committee = &committee{members: n.hospitals}
+	n.committee.over, n.committee.end = context.WithCancel(context.Background())
+
 	if s.why != "" && n.logger != nil {
 		n.logger.Info(s.why)
 	}
@@ -205,8 +207,6 @@ func (n *network) checkProgress() error {
 	defer n.mu.Unlock()
 	phase, lacking := n.quorumLacking()
 	switch {
-	case !lacking && n.shares != nil && n.shares.waitedFor():
-		return n.shares.resolveAbsences()
 	case !lacking:
 		n.noQuorumSince = time.Time{}
 	case n.noQuorumSince.IsZero():
@@ -221,14 +221,17 @@ func (n *network) checkProgress() error {
 			What:   Waiting,
 			Detail: strings.Join(missing.Missing, ", "),
 		})
+		return nil // it is acted on if it lasts until the next check
 	case n.scenario.workload.traits().waitsForAll: // a fault is over when the others have noticed it
 		n.endExpiredFaults(n.furthest, true)
 		n.signal()
-	case n.shares != nil && n.now().Sub(n.noQuorumSince) < n.scenario.quorumTimeout:
-		return n.shares.resolveAbsences()
 	case n.now().Sub(n.noQuorumSince) >= n.scenario.quorumTimeout:
 		return n.quorumError(phase)
 	}
+	if err := n.scenario.workload.resolveAbsences(n, lacking); err != nil {
+		return err
+	}
+
 	limit := overallWait*loadFactor(len(n.scenario.hospitals)) + n.scenario.workload.traits().computeTime
 	if n.now().Sub(n.lastChange) >= limit {
 		return fmt.Errorf("%w: round %d, %v", ErrTimeout, n.furthest, limit)
@@ -254,7 +257,7 @@ func (n *network) noUpdates() error {
 func (n *network) quorumError(phase protocol.Phase) *QuorumError {
 	e := &QuorumError{Round: n.furthest, Phase: phase}
 	for _, h := range n.hospitals[1:] {
-		if h.away() && (n.shares == nil || n.shares.committee.partyOf(h) > 0) {
+		if h.away() && n.committee.partyOf(h) > 0 {
 			e.Missing = append(e.Missing, h.name)
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"math"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -18,6 +17,7 @@ import (
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
 	"consilium/protocol/scheme"
+	"consilium/testnet/internal/cohort"
 	"consilium/testnet/internal/input"
 	"consilium/testnet/internal/reference"
 	"consilium/testnet/internal/rig"
@@ -39,7 +39,7 @@ type DemoOptions struct {
 	Bits         int  // of the Paillier key; 0: TestKeyBits
 	FreshKey     bool // deal a Paillier key instead of using the published one
 
-	// Privacy is ε, the bound within which noise hides each patient. 0 adds no noise.
+	// Privacy is the ε of differential privacy. 0 adds no noise.
 	Privacy float64
 
 	// Passive runs scheme spdz without the checks that catch a hospital that deviates from the protocol.
@@ -221,27 +221,8 @@ func (opt DemoOptions) taskFile() (name string, text []byte, err error) {
 	default:
 		return "", nil, input.Choice("model", opt.Model, []string{task.Model.Kind, "mlp"})
 	}
-
-	activation := "tanh"
-	if opt.Scheme == study.SchemeShares {
-		activation = "polynomial" // secret shares can only be added and multiplied
-	}
-	rate := 1.0
-	if !task.Label.Binary() {
-		rate = 0.1 // the squared error has a larger curvature than the log loss
-	}
-
-	text, _ = model.EmbeddedFile(opt.Task)
-	text = modelKind.ReplaceAll(text, fmt.Appendf(nil, "[model]\nkind = \"mlp\"\nhidden = [8]\nactivation = %q", activation))
-	text = learningRate.ReplaceAll(text, fmt.Appendf(nil, "rate = %.1f", rate))
-	return opt.Task + "-mlp.toml", text, nil
+	return opt.Task + "-mlp.toml", cohort.NetworkTask(opt.Task, opt.Scheme), nil
 }
-
-// modelKind and learningRate match the settings of an embedded task that a neural network replaces.
-var (
-	modelKind    = regexp.MustCompile(`(?m)^\[model\]\nkind = "\w+"`)
-	learningRate = regexp.MustCompile(`(?m)^rate = [0-9.]+`)
-)
 
 // DefaultFaults returns the faults of a demonstration that names no task, scheme or fault. The third hospital is killed in the
 // opening phase of round 2, misses rounds 3 to 5, and is back in round 6.

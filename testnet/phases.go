@@ -17,10 +17,7 @@ type spent struct {
 
 // enterPhase notes that a hospital begins a phase. Done is the time between rounds. The caller holds the network's lock.
 func (h *hospital) enterPhase(next protocol.Phase) {
-	n, sent := h.network, h.before
-	if h.node != nil {
-		sent = addTraffic(sent, h.node.Traffic())
-	}
+	n, sent := h.network, h.traffic()
 	total, now := sent.GossipBytes+sent.StreamBytes, n.now()
 	cost := &n.phases[h.phase]
 	cost.bytes += max(total-h.counted, 0)
@@ -33,9 +30,6 @@ func (h *hospital) enterPhase(next protocol.Phase) {
 // phaseCosts returns means over the hospitals, for the phases that occurred.
 func (n *network) phaseCosts() []PhaseCost {
 	costs, hospitals := []PhaseCost{}, len(n.hospitals)-1
-	if n.shares != nil { // training on shares has no such phases
-		return costs
-	}
 	for phase, cost := range n.phases {
 		if cost != (spent{}) {
 			costs = append(costs,

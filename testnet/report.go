@@ -54,11 +54,11 @@ type DemoReport struct {
 // It writes nothing for a run that ended without a model.
 func (r *DemoReport) WritePage(folder string) error { return curve.Write(folder, "demo", r.training) }
 
-// Privacy says how noise hides each patient, and how well.
+// Privacy has the parameters of differential privacy.
 type Privacy struct {
 	Epsilon    float64 `json:"epsilon"`
 	Delta      float64 `json:"delta"`
-	Rho        float64 `json:"rho"`        // what it costs each patient
+	Rho        float64 `json:"rho"`        // zero-concentrated privacy loss
 	Noises     int     `json:"noises"`     // hospitals whose noise is sure to be in every sum
 	Recognised float64 `json:"recognised"` // in this many of 100 cases a patient's presence is guessed right; 50 is chance
 }
@@ -195,7 +195,7 @@ func (n *network) report(v *verdict) *Report {
 	}
 	if v != nil {
 		r.Checks, r.Ended, r.AggregateError = v.checks, v.ended, v.aggregateError
-		if v.jointMetrics != nil {
+		if v.metrics != nil {
 			n.addVerdict(r, v)
 		}
 	}
@@ -223,15 +223,15 @@ func (n *network) addVerdict(r *Report, v *verdict) {
 	}
 }
 
-func (v *verdict) comparison(d *scenario, of func(model.Metrics) *float64) *Comparison {
+func (v *verdict) comparison(s *scenario, of func(model.Metrics) *float64) *Comparison {
 	c := &Comparison{
-		Joint:  of(*v.jointMetrics),
-		Pooled: of(v.pooled),
-		Whole:  of(v.whole),
+		Joint:  of(v.metrics.Joint),
+		Pooled: of(v.metrics.Pooled),
+		Whole:  of(v.metrics.Undisturbed),
 		Local:  map[string]*float64{},
 	}
-	for i, h := range d.hospitals {
-		c.Local[h.Name] = of(v.alone[i])
+	for i, h := range s.hospitals {
+		c.Local[h.Name] = of(v.metrics.Alone[i])
 	}
 	return c
 }

@@ -30,9 +30,7 @@ func runAndJudge(ctx context.Context, s *scenario, opt Options) (*Report, error)
 		v, err = s.workload.judge(n)
 	}
 	report := n.report(v)
-	if n.shares != nil {
-		report.Shares = n.shares.result()
-	}
+	s.workload.amendReport(n, report)
 	report.Started, report.Seconds = started.UTC().Truncate(time.Second), time.Since(started).Seconds()
 	if s.mode == Virtual || s.mode == Sim {
 		virtual := n.timeline[len(n.timeline)-1].Time.Sub(n.timeline[0].Time).Seconds()
@@ -71,7 +69,7 @@ func (s *scenario) runOn(ctx context.Context, opt Options, where runner) (*netwo
 		defer os.RemoveAll(f.dir)
 	}
 	n := newNetwork(s, opt)
-	n.roster, n.homes, n.runner = f.roster, f.homes, where
+	n.committee.roster, n.committee.file, n.homes, n.runner = f.roster, f.rosterFile(), f.homes, where
 	s.workload.attach(n, f)
 	if s.mode == Process {
 		n.runner = &processRunner{program: opt.Program, folder: f}
@@ -79,7 +77,7 @@ func (s *scenario) runOn(ctx context.Context, opt Options, where runner) (*netwo
 	if err := n.run(ctx); err != nil {
 		return n, err
 	}
-	return n, n.collectEvidence(f.homes)
+	return n, n.collectEvidence(f)
 }
 
 // makeFolder writes the files that the hospitals need.

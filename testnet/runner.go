@@ -2,7 +2,6 @@ package testnet
 
 import (
 	"context"
-	"errors"
 	"sync/atomic"
 
 	"github.com/libp2p/go-libp2p/core/connmgr"
@@ -11,11 +10,8 @@ import (
 
 	"consilium/node"
 	"consilium/node/job"
-	"consilium/node/roster"
 	"consilium/node/rounds"
 	"consilium/protocol"
-	"consilium/protocol/spdz/learning"
-	"consilium/sharing/wide"
 	"consilium/testnet/internal/rig"
 )
 
@@ -23,7 +19,7 @@ import (
 type runner interface {
 	// run runs a hospital's node until the study is finished, a fault crashes it (rig.ErrCrash), or the context ends. It calls
 	// h.up when the hospital listens, and also h's hooks and h.progress. It returns the last state that the hospital reached.
-	run(ctx context.Context, h *hospital) (state []byte, err error)
+	run(ctx context.Context, h *hospital, c *committee) (state []byte, err error)
 }
 
 // runningNode is a hospital's node between a start and the next crash or the end.
@@ -49,91 +45,54 @@ type inProcessRunner struct {
 	dials *node.Turns
 }
 
-var _ runner = inProcessRunner{}
-
 // onLoopback runs nodes that connect over this machine's loopback interface.
-func onLoopback() inProcessRunner { return inProcessRunner{listen: loopback, dials: node.NewDials()} }
-
-func loopback(protocol.Party) string { return rig.Loopback }
-
-func (r inProcessRunner) run(ctx context.Context, h *hospital) ([]byte, error) {
-	n := h.network
-	if n.shares == nil {
-		return r.runNode(ctx, h, n.roster, n.addresses)
-	}
-	return n.shares.runInCommittees(ctx, h, func(ctx context.Context, c *committee) ([]byte, error) {
-		return r.runNode(ctx, h, c.roster, func(p protocol.Party) []string { return n.addresses(c.members[p].party) })
-	})
+func onLoopback() inProcessRunner {
+	return inProcessRunner{listen: func(protocol.Party) string { return rig.Loopback }, dials: node.NewDials()}
 }
 
-// runNode runs a hospital's node once, with this roster.
-func (r inProcessRunner) runNode(
-	ctx context.Context, h *hospital, members *roster.Roster, dial func(protocol.Party) []string,
-) ([]byte, error) {
-	s := h.network.scenario
-	home, err := r.open(h, members, dial)
+func (r inProcessRunner) run(ctx context.Context, h *hospital, c *committee) ([]byte, error) {
+	n, s := h.network, h.network.scenario
+	home, err := r.open(h, c)
 	if err != nil {
 		return nil, err
 	}
 	defer home.Close()
-	l := &inProcessNode{Hospital: home, onShares: h.network.shares != nil}
-	place := job.Place{Home: h.network.homes[h.party-1], Roster: members, Self: home.Self, Logger: home.Logger, Together: true}
-	j := job.With(place, s.study, s.workload.work(h.party, home.Logger), s.workload.traits().solvesOnShares)
-	o, err := j.Run(ctx, home, job.Options{
-		Ready:    func() { h.up(l) },
-		Progress: h.noteAnswerProgress,
+
+	running := &inProcessNode{Hospital: home}
+	options := job.Options{
+		Ready: func() { h.up(running) },
 		Rounds: func(ctx context.Context, cfg *rounds.Config) context.Context {
 			cfg.Paillier, cfg.Linger, cfg.Progress = s.key.Of(h.party), linger, h.progress
-			h.network.trainings.Watch(h.party, cfg)
+			n.trainings.Watch(h.party, cfg)
 			cfg.Hooks = rounds.Hooks{BeforeRound: h.beforeRound, BeforePhase: h.beforePhase, Outgoing: h.outgoing, Round: h.wrapScheme}
 			return ctx
 		},
-		Shares: func(ctx context.Context, part *learning.Study, abandon func()) context.Context {
-			part.DrawSeed = func() [wide.SeedSize]byte { return h.network.shares.drawSeed(h) }
-			part.Before = func(at learning.Moment) error {
-				l.sent.Store(at.Cost.Bytes)
-				err := h.network.moment(ctx, h, at)
-				if errors.Is(err, rig.ErrCrash) {
-					abandon()
-				}
-				return err
-			}
-			return ctx
-		},
-	})
+	}
+	s.workload.hookNode(h, running, &options)
+
+	place := job.Place{Home: n.homes[h.party-1], Roster: c.roster, Self: home.Self, Logger: home.Logger, Together: true}
+	j := job.With(place, s.study, s.workload.work(h.party, home.Logger), s.workload.traits().solvesOnShares)
+	o, err := j.Run(ctx, home, options)
 	if o == nil {
 		return nil, err
 	}
-	if o.Learned != nil {
-		h.network.shares.setOutcome(rig.SharesOutcome{Halvings: o.Learned.Halvings, Ranges: o.Learned.Ranges})
-	}
-	h.network.mu.Lock()
-	defer h.network.mu.Unlock()
+
+	n.mu.Lock()
+	defer n.mu.Unlock()
 	h.outcome = o
 	return o.State, err
 }
 
-// noteAnswerProgress notes the progress of questions that are answered on shares, which have no rounds.
-func (h *hospital) noteAnswerProgress(p job.Progress) {
-	if !p.OnShares || h.network.shares != nil {
-		return
-	}
-	h.network.mu.Lock()
-	defer h.network.mu.Unlock()
-	h.finished = h.finished || p.Complete
-	h.network.signal()
-}
-
 // open opens a hospital's home, one at a time if starting is set.
-func (r inProcessRunner) open(h *hospital, members *roster.Roster, dial func(protocol.Party) []string) (*node.Hospital, error) {
+func (r inProcessRunner) open(h *hospital, c *committee) (*node.Hospital, error) {
 	if r.starting != nil {
 		r.starting <- struct{}{}
 		defer func() { <-r.starting }()
 	}
 	return node.Open(h.network.homes[h.party-1], node.Options{
-		Roster:    members,
+		Roster:    c.roster,
 		Listen:    []string{r.listen(h.party)},
-		Dial:      dial,
+		Dial:      func(p protocol.Party) []string { return h.network.addresses(c.members[p].party) },
 		Logger:    h.network.loggerOf(h),
 		Connected: h.connected,
 		Dials:     r.dials,
@@ -168,33 +127,24 @@ type processRunner struct {
 	folder  *folder
 }
 
-func (p *processRunner) run(ctx context.Context, h *hospital) ([]byte, error) {
-	if s := h.network.shares; s != nil {
-		return s.runInCommittees(ctx, h, func(ctx context.Context, c *committee) ([]byte, error) { return p.runNode(ctx, h, c.file) })
-	}
-	return p.runNode(ctx, h, p.folder.rosterFile())
-}
-
-// runNode runs the hospital's node with a roster file, until its process has ended.
-func (p *processRunner) runNode(ctx context.Context, h *hospital, roster string) ([]byte, error) {
+func (p *processRunner) run(ctx context.Context, h *hospital, c *committee) ([]byte, error) {
 	n := h.network
 	hooks := rig.Hooks{
-		Up:           func(c *rig.Child) { h.up(c) },
-		Connected:    h.connected,
-		Progress:     h.progress,
-		Shares:       func(o rig.SharesOutcome) { n.shares.setOutcome(o) },
-		BeforeRound:  h.beforeRound,
-		BeforePhase:  h.beforePhase,
-		BeforeMoment: func(ctx context.Context, m learning.Moment) error { return n.moment(ctx, h, m) },
+		Up:          func(child *rig.Child) { h.up(child) },
+		Connected:   h.connected,
+		Progress:    h.progress,
+		BeforeRound: h.beforeRound,
+		BeforePhase: h.beforePhase,
 		Finished: func() bool {
 			n.mu.Lock()
 			defer n.mu.Unlock()
 			return h.finished && !h.away()
 		},
 	}
+	n.scenario.workload.hookChild(h, &hooks)
 
 	return rig.RunChild(ctx, p.program, p.folder.logFile(h.name), hooks,
-		"--home", p.folder.homes[h.party-1], "--roster", roster, "--study", p.folder.studyFile())
+		"--home", p.folder.homes[h.party-1], "--roster", c.file, "--study", p.folder.studyFile())
 }
 
 func (s *scenario) runVirtually(ctx context.Context, opt Options) (n *network, err error) {

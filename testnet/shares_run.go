@@ -12,148 +12,65 @@ import (
 
 	"consilium/internal/durable"
 	"consilium/model"
+	"consilium/node/job"
 	"consilium/node/roster"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
 	"consilium/protocol/spdz"
 	"consilium/protocol/spdz/learning"
 	"consilium/sharing/wide"
+	"consilium/testnet/internal/reference"
 	"consilium/testnet/internal/rig"
 )
 
 // A study on shares waits for all its hospitals. A hospital that returns continues with the others from a checkpoint. If one is
-// gone for good, the others share their shares again, if they are enough. They then form their own committee, with its own roster.
-
-// committee has the hospitals that compute together.
-type committee struct {
-	members []*hospital // by party of now; 0 is nil
-	plan    *learning.Plan
-	roster  *roster.Roster
-	file    string          // of the roster
-	over    context.Context // ends when another takes its place
-	end     context.CancelFunc
-	running int        // nodes
-	before  *committee // whose place it took
-}
-
-// partyOf returns a hospital's number in the committee, or 0.
-func (c *committee) partyOf(h *hospital) int {
-	for party, m := range c.members {
-		if m == h {
-			return party
-		}
-	}
-	return 0
-}
-
-func (c *committee) names() []string {
-	var names []string
-	for _, h := range c.members[1:] {
-		names = append(names, h.name)
-	}
-	return names
-}
-
-// attempt is one computation of a committee, from the beginning or from a checkpoint. Its seeds are known if the hospitals run in
-// this process.
-type attempt struct {
-	name      [32]byte
-	committee *committee
-	seeds     [][wide.SeedSize]byte // by party
-	first     int                   // rounds finished when its training began; −1: it has not
-
-	// These are party 1's costs when the training began, before the model opened, and at the end.
-	before spdz.Cost
-	after  spdz.Cost
-	end    spdz.Cost
-}
+// gone for good, the others reshare, if they are enough. They then form their own committee, with its own roster.
 
 // sharesRun has what is seen of a study on shares. The network's lock guards it.
 type sharesRun struct {
-	network   *network
-	folder    *folder
-	committee *committee
-	attempts  []*attempt
-	drawn     map[*hospital][wide.SeedSize]byte // the last seed
-	shown     map[string]bool                   // what was shown
-	outcome   rig.SharesOutcome
+	network  *network
+	folder   *folder
+	plan     *learning.Plan // of the current committee
+	attempts reference.Attempts
+	drawn    map[*hospital][wide.SeedSize]byte // the last seed
+	shown    map[string]bool                   // the steps that were reported
+	outcome  rig.SharesOutcome
 }
 
-// attach makes the first committee, which has all hospitals.
 func (t *sharedTraining) attach(n *network, f *folder) {
-	n.shares = &sharesRun{
-		network: n,
-		folder:  f,
-		drawn:   map[*hospital][wide.SeedSize]byte{},
-		shown:   map[string]bool{},
-	}
-	n.shares.committee = &committee{
-		members: n.hospitals,
-		plan:    t.plan,
-		roster:  f.roster,
-		file:    f.rosterFile(),
-	}
-	n.shares.committee.over, n.shares.committee.end = context.WithCancel(context.Background())
+	t.seen = &sharesRun{network: n, folder: f, plan: t.plan, drawn: map[*hospital][wide.SeedSize]byte{}, shown: map[string]bool{}}
 }
 
-func (r *sharesRun) current() *committee {
-	r.network.mu.Lock()
-	defer r.network.mu.Unlock()
-	return r.committee
-}
-
-// runInCommittees runs a hospital in one committee after the other, as long as it belongs to one.
-func (r *sharesRun) runInCommittees(
-	ctx context.Context, h *hospital, runNode func(context.Context, *committee) ([]byte, error),
-) ([]byte, error) {
-	for {
-		c := r.current()
-		if c.partyOf(h) == 0 {
-			<-ctx.Done()
-			return nil, ctx.Err()
+func (t *sharedTraining) hookNode(h *hospital, running *inProcessNode, o *job.Options) {
+	running.onShares = true
+	o.Shares = func(ctx context.Context, part *learning.Study, abandon func()) context.Context {
+		part.DrawSeed = func() [wide.SeedSize]byte { return t.seen.drawSeed(h) }
+		part.Before = func(at learning.Moment) error {
+			running.sent.Store(at.Cost.Bytes)
+			err := t.seen.moment(ctx, h, at)
+			if errors.Is(err, rig.ErrCrash) {
+				abandon()
+			}
+			return err
 		}
-		if err := r.enter(ctx, c); err != nil {
-			return nil, err
-		}
-		inside, cancel := context.WithCancel(ctx)
-		stop := context.AfterFunc(c.over, cancel)
-		state, err := runNode(inside, c)
-		stop()
-		cancel()
-		r.leave(c)
-		if c.over.Err() == nil || ctx.Err() != nil || errors.Is(err, rig.ErrCrash) {
-			return state, err
-		}
+		return ctx
 	}
 }
 
-// enter waits until all nodes of the earlier committee have ended.
-func (r *sharesRun) enter(ctx context.Context, c *committee) error {
-	n := r.network
-	return n.wait(ctx, 1<<62, func() bool {
-		if c.before != nil && c.before.running > 0 {
-			return false
-		}
-		c.running++
-		return true
-	})
-}
-
-func (r *sharesRun) leave(c *committee) {
-	r.network.mu.Lock()
-	defer r.network.mu.Unlock()
-	c.running--
-	r.network.signal()
+func (t *sharedTraining) hookChild(h *hospital, hooks *rig.Hooks) {
+	hooks.Shares = t.seen.setOutcome
+	hooks.BeforeMoment = func(ctx context.Context, m learning.Moment) error { return t.seen.moment(ctx, h, m) }
 }
 
 // moment notes how far a hospital is, and injects a fault that is due there.
-func (n *network) moment(ctx context.Context, h *hospital, m learning.Moment) error {
+func (r *sharesRun) moment(ctx context.Context, h *hospital, m learning.Moment) error {
+	n := r.network
 	phase, err := protocol.ParsePhase(m.Phase)
 	if err != nil {
 		return err
 	}
 	n.mu.Lock()
-	n.shares.note(h, m)
+	r.note(h, m)
 	n.signal()
 	n.mu.Unlock()
 	return h.beforePhase(ctx, uint64(m.Round), phase)
@@ -163,54 +80,21 @@ func (r *sharesRun) note(h *hospital, m learning.Moment) {
 	n, round := r.network, uint64(m.Round)
 	h.round = round
 	n.furthest = max(n.furthest, round)
-	h.status = protocol.Status{Phase: protocol.Open, Needed: len(r.committee.members) - 2}
-	for _, other := range r.committee.members[1:] {
+	h.status = protocol.Status{Phase: protocol.Open, Needed: len(n.committee.members) - 2}
+	for _, other := range n.committee.members[1:] {
 		if other != h {
 			h.status.Waiting = append(h.status.Waiting, other.party)
 		}
 	}
 	h.recovered(round)
-	a := r.attempt(m)
-	party := a.committee.partyOf(h)
-	a.seeds[party] = r.drawn[h]
-	if party == 1 {
-		a.note(m, n.scenario.workload.lastRound())
+
+	if r.attempts.Note(m, r.plan, n.committee.parties(), int(h.party), r.drawn[h]) {
+		n.emit(Event{Round: round, What: Resumed, Detail: strings.Join(n.committee.names(), ", ")})
 	}
 	if m.Phase != learning.PhaseCombine {
 		r.begin(round)
 	}
 	r.show(m)
-}
-
-// note notes how far party 1 is.
-func (a *attempt) note(m learning.Moment, last uint64) {
-	if a.first < 0 && m.Round > 0 {
-		a.first, a.before = m.Round-1, m.Cost
-	}
-	if uint64(m.Round) == last && m.Phase == learning.PhaseOpen {
-		a.after = m.Cost
-	}
-	a.end = m.Cost
-}
-
-// attempt returns the attempt to which a moment belongs. Every attempt after the first continues from a checkpoint.
-func (r *sharesRun) attempt(m learning.Moment) *attempt {
-	for _, a := range r.attempts {
-		if a.name == m.Run {
-			return a
-		}
-	}
-	a := &attempt{
-		name:      m.Run,
-		committee: r.committee,
-		seeds:     make([][wide.SeedSize]byte, len(r.committee.members)),
-		first:     -1,
-	}
-	if len(r.attempts) > 0 {
-		r.network.emit(Event{Round: uint64(m.Round), What: Resumed, Detail: strings.Join(r.committee.names(), ", ")})
-	}
-	r.attempts = append(r.attempts, a)
-	return a
 }
 
 // begin completes the report of the earlier round.
@@ -242,7 +126,7 @@ func (r *sharesRun) end(round uint64) {
 	view.ended, view.traffic = n.now(), n.traffic()
 	view.seconds = view.ended.Sub(view.begun).Seconds()
 	for _, h := range n.hospitals[1:] {
-		if r.committee.partyOf(h) > 0 {
+		if n.committee.partyOf(h) > 0 {
 			view.included = append(view.included, h.party)
 		} else if _, faulted := view.dropped[h.party]; !faulted {
 			view.dropped[h.party] = protocol.Open // it was away from the start
@@ -275,15 +159,18 @@ func (r *sharesRun) show(m learning.Moment) {
 	}
 }
 
-// finished notes that a hospital holds the model. The caller holds the lock.
-func (r *sharesRun) finished(h *hospital) {
+// nodeFinished notes that a hospital holds the model, which no round reports.
+func (t *sharedTraining) nodeFinished(h *hospital) {
+	if o := h.outcome; o != nil && o.Learned != nil {
+		t.seen.outcome = rig.SharesOutcome{Halvings: o.Learned.Halvings, Ranges: o.Learned.Ranges}
+	}
+
 	h.finished = true
-	last := r.network.scenario.workload.lastRound()
-	r.end(last)
-	r.network.emit(Event{Hospital: h.name, Round: last, What: Complete})
+	t.seen.end(t.lastRound())
+	h.network.emit(Event{Hospital: h.name, Round: t.lastRound(), What: Complete})
 }
 
-// setOutcome notes what a hospital reports at the end.
+// setOutcome notes what a child process reports at the end.
 func (r *sharesRun) setOutcome(o rig.SharesOutcome) {
 	r.network.mu.Lock()
 	defer r.network.mu.Unlock()
@@ -331,16 +218,19 @@ func (r *sharesRun) drawSeed(h *hospital) [wide.SeedSize]byte {
 	return seed
 }
 
-// waitedFor reports whether all present hospitals have finished while others are away.
-func (r *sharesRun) waitedFor() bool {
-	return !slices.ContainsFunc(r.committee.members[1:], func(h *hospital) bool { return !h.away() && !h.finished }) &&
-		slices.ContainsFunc(r.committee.members[1:], func(h *hospital) bool { return h.away() })
+// onlyAbsentRemain reports whether all present hospitals have finished while others are away.
+func (c *committee) onlyAbsentRemain() bool {
+	busy := func(h *hospital) bool { return !h.away() && !h.finished }
+	return !slices.ContainsFunc(c.members[1:], busy) && slices.ContainsFunc(c.members[1:], (*hospital).away)
 }
 
-// resolveAbsences runs when all others wait for hospitals that are away. It lets those return that can. If others are gone for good, the
-// rest continue without them, if they are enough. The caller holds the lock.
-func (r *sharesRun) resolveAbsences() error {
-	n := r.network
+// resolveAbsences acts when all others wait for hospitals that are away. It ends every temporary fault. If there is none, the remaining
+// hospitals reshare and continue, if they are enough.
+func (t *sharedTraining) resolveAbsences(n *network, quorumLacking bool) error {
+	if !quorumLacking && !n.committee.onlyAbsentRemain() {
+		return nil
+	}
+
 	temporary := false
 	for _, h := range n.hospitals[1:] {
 		if f := h.current; h.away() && f != nil && f.For > 0 {
@@ -352,39 +242,40 @@ func (r *sharesRun) resolveAbsences() error {
 		n.signal()
 		return nil
 	}
-	return r.reshare()
+	return t.seen.reshare()
 }
 
 // reshare makes a committee of the remaining hospitals.
 func (r *sharesRun) reshare() error {
 	n, s := r.network, r.network.scenario
 	left := []*hospital{nil}
-	for _, h := range r.committee.members[1:] {
+	for _, h := range n.committee.members[1:] {
 		if !h.goneForGood() {
 			left = append(left, h)
 		}
 	}
-	if len(left) == len(r.committee.members) {
+	if len(left) == len(n.committee.members) {
 		return nil
 	}
-	threshold, err := spdz.ThresholdAfter(len(left)-1, r.committee.plan.Threshold, r.committee.plan.Least, r.committee.plan.Passive)
+	threshold, err := spdz.ThresholdAfter(len(left)-1, r.plan.Threshold, r.plan.Least, r.plan.Passive)
 	if paused := (*spdz.PausedError)(nil); errors.As(err, &paused) {
 		return nil // until enough are back, or the quorum timeout expires
 	}
 	c := &committee{
 		members: left,
-		before:  r.committee,
+		before:  n.committee,
 		file:    filepath.Join(r.folder.dir, fmt.Sprintf("roster-%d.toml", len(left)-1)),
 	}
-	if c.plan, err = s.study.SharesPlan(s.program, len(left)-1); err != nil {
+	if r.plan, err = s.study.SharesPlan(s.program, len(left)-1); err != nil {
 		return err
 	}
 	if c.roster, err = r.folder.rosterOf(left[1:], c.file); err != nil {
-		return fmt.Errorf("make a roster of those who are left: %w", err)
+		return fmt.Errorf("make a roster of the remaining hospitals: %w", err)
 	}
-	r.committee.end()
+
+	n.committee.end()
 	c.over, c.end = context.WithCancel(context.Background())
-	r.committee, n.noQuorumSince = c, time.Time{}
+	n.committee, n.noQuorumSince = c, time.Time{}
 	for _, h := range n.hospitals[1:] {
 		h.status = protocol.Status{} // it is not yet known for which hospitals it waits
 	}

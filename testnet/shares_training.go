@@ -18,10 +18,10 @@ type SharesResult struct {
 	Security       string       `json:"security"`
 	Reveal         string       `json:"reveal"`
 	Threshold      int          `json:"threshold"`    // this many hospitals together learn nothing
-	Hospitals      []string     `json:"hospitals"`    // that went on to the end
-	Computations   int          `json:"computations"` // 1, and one more each time they went on from a checkpoint
+	Hospitals      []string     `json:"hospitals"`    // that took part to the end
+	Computations   int          `json:"computations"` // 1, and one more each time they resumed from a checkpoint
 	Halvings       int          `json:"halvings"`     // of the rate, by the range guard
-	Rounds         int          `json:"rounds"`       // messages that had to follow each other
+	Rounds         int          `json:"rounds"`       // communication rounds
 	RoundsPerEpoch float64      `json:"rounds_per_epoch"`
 	Bytes          int64        `json:"bytes_sent"` // by a hospital, mean
 	BytesPerEpoch  float64      `json:"bytes_per_epoch"`
@@ -33,6 +33,7 @@ type sharedTraining struct {
 	taskTraining
 	plan *learning.Plan
 	cost string // the estimated time and traffic, between two hospitals
+	seen *sharesRun
 }
 
 func newSharedTraining(s *scenario) (*sharedTraining, error) {
@@ -99,7 +100,7 @@ func (t *sharedTraining) judge(n *network) (*verdict, error) {
 	return v, n.compare(v)
 }
 
-// checkSums checks that the joint means and spreads, and the joint metrics, equal those from plain fixed-point sums.
+// checkSums checks that the joint standardisation and the joint metrics equal those from fixed-point sums in the clear.
 func (t *sharedTraining) checkSums(n *network, v *verdict) error {
 	if t.plan.BetweenTwo() {
 		return nil // there are rounded ones, and no metrics
@@ -122,7 +123,7 @@ func (t *sharedTraining) checkSums(n *network, v *verdict) error {
 		if !more || step.Name == model.StepTrain {
 			continue
 		}
-		after, err := n.scenario.plainStep(c.state, c.who)
+		after, err := t.plain().Step(program, c.state, c.who)
 		if err != nil {
 			return err
 		}
@@ -130,24 +131,8 @@ func (t *sharedTraining) checkSums(n *network, v *verdict) error {
 			wrong = append(wrong, fmt.Sprintf("the sum of step %s is another than the plain one", step.Name))
 		}
 	}
-	v.check(sumsName, wrong, "of the means and spreads, and of the metrics")
+	v.check(sumsName, wrong, "of the standardisation and of the metrics")
 	return nil
-}
-
-// plainStep returns the state after the sums of one round in the clear. An evaluation takes several sums.
-func (s *scenario) plainStep(state model.State, who []protocol.Party) (model.State, error) {
-	for round := state.Round; ; {
-		if _, more := s.program.Next(state); !more || state.Round != round {
-			return state, nil
-		}
-		plain, err := s.sumAt(state, who)
-		if err != nil {
-			return state, err
-		}
-		if state, err = s.program.Open(state, plain); err != nil {
-			return state, err
-		}
-	}
 }
 
 // replay trains on the pooled rows in the clear, rounded to the nearest. If all seeds are known, it also trains with the
@@ -171,10 +156,12 @@ func (t *sharedTraining) replay(n *network, v *verdict) error {
 		wrong = []string{fmt.Sprintf("weights differ by %.3g, truncation makes at most %.3g", v.weightsMaxDiff, bound)}
 	}
 	v.check("the model is that of the same training in the clear", wrong, fmt.Sprintf("up to %.1e", v.weightsMaxDiff))
-	if len(n.shares.drawn) == 0 || t.plan.BetweenTwo() {
+	if len(t.seen.drawn) == 0 || t.plan.BetweenTwo() {
 		return nil // the seeds are in processes of their own, or say nothing of masks from oblivious transfer
 	}
-	exact, err := t.plan.Replay(*v.joint.Standardiser, rows, n.shares.replayed())
+
+	replayed := t.seen.attempts.Replayed()
+	exact, err := t.plan.Replay(*v.joint.Standardiser, rows, replayed)
 	if err != nil {
 		return fmt.Errorf("replay: %w", err)
 	}
@@ -185,41 +172,25 @@ func (t *sharedTraining) replay(n *network, v *verdict) error {
 	if *v.replayMaxDiff != 0 {
 		wrong = []string{fmt.Sprintf("weights differ by %.3g", *v.replayMaxDiff)}
 	}
-	v.check("with the same roundings in the clear, it is the same bit for bit", wrong,
-		fmt.Sprintf("in %d computations", len(n.shares.replayed())))
+	v.check("with the same roundings in the clear, it is the same bit for bit", wrong, fmt.Sprintf("in %d computations", len(replayed)))
 	return nil
 }
 
-// replayed returns the computations that reached the training.
-func (r *sharesRun) replayed() []learning.Replayed {
-	var list []learning.Replayed
-	for _, a := range r.attempts {
-		if a.first >= 0 {
-			list = append(list, learning.Replayed{Plan: a.committee.plan, Seeds: a.seeds, First: a.first})
-		}
-	}
-	return list
-}
-
-func (r *sharesRun) result() *SharesResult {
-	c := r.committee
+// amendReport adds the costs of the computation, which has none of the phases of a round.
+func (t *sharedTraining) amendReport(n *network, report *Report) {
+	r := t.seen
 	s := &SharesResult{
-		Security:     SecurityOf(c.plan.Config()),
-		Reveal:       c.plan.Reveal,
-		Threshold:    c.plan.Threshold,
-		Hospitals:    c.names(),
+		Security:     SecurityOf(r.plan.Config()),
+		Reveal:       r.plan.Reveal,
+		Threshold:    r.plan.Threshold,
+		Hospitals:    n.committee.names(),
 		Computations: len(r.attempts),
 		Halvings:     r.outcome.Halvings,
 		Ranges:       r.outcome.Ranges,
-		Bytes:        r.network.traffic().StreamBytes / int64(len(r.network.hospitals)-1),
+		Bytes:        n.traffic().StreamBytes / int64(len(n.hospitals)-1),
 	}
-	for _, a := range r.attempts {
-		s.Rounds += a.end.Rounds
-		if steps := float64(c.plan.Training.Epochs - a.first); a.after.Rounds > 0 && steps > 0 {
-			s.RoundsPerEpoch, s.BytesPerEpoch = float64(a.after.Rounds-a.before.Rounds)/steps, float64(a.after.Bytes-a.before.Bytes)/steps
-		}
-	}
-	return s
+	s.Rounds, s.RoundsPerEpoch, s.BytesPerEpoch = r.attempts.Cost()
+	report.Shares, report.Phases = s, []PhaseCost{}
 }
 
 // finite returns nil for values that are not finite, which JSON cannot hold.

@@ -18,7 +18,7 @@ import (
 func (n *network) simulate(ctx context.Context) error {
 	s := n.scenario
 	work := sim.NewTraining(s.program, s.workload.lastRound(), func(state model.State, p protocol.Party) (protocol.Vector, error) {
-		return s.sumAt(state, []protocol.Party{p})
+		return s.plain().SumAt(state, []protocol.Party{p})
 	})
 	opt := protocoltest.Options{
 		Thresholds: s.t,

@@ -6,10 +6,12 @@ import (
 	"log/slog"
 	"time"
 
+	"consilium/node/job"
 	"consilium/node/rounds"
 	"consilium/node/study"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
+	"consilium/testnet/internal/rig"
 )
 
 // workload is one kind of study: what the hospitals compute, which faults that admits, and how the result is verified. A new kind
@@ -27,12 +29,23 @@ type workload interface {
 	summary() string
 	// checkFault refuses a fault that has no meaning in this study.
 	checkFault(f protocoltest.Fault) error
+
 	// attach is called once the homes exist, before any node starts.
 	attach(n *network, f *folder)
+	// hookNode and hookChild add the workload's own hooks each time a node starts, in this process or in a child process.
+	hookNode(h *hospital, running *inProcessNode, o *job.Options)
+	hookChild(h *hospital, hooks *rig.Hooks)
 	// observe is called under the network's lock when the first hospital, p, has opened the sum of a round.
 	observe(p protocol.Party, report *rounds.RoundReport)
+	// resolveAbsences is called under the network's lock while a run makes no progress.
+	resolveAbsences(n *network, quorumLacking bool) error
+	// nodeFinished is called under the network's lock when a hospital's node has returned its final state.
+	nodeFinished(h *hospital)
+
 	// judge compares a finished run with the same computation in the clear.
 	judge(n *network) (*verdict, error)
+	// amendReport adds what only this kind of study reports.
+	amendReport(n *network, r *Report)
 }
 
 // traits are the ways in which a workload departs from plain rounds of secure aggregation.
@@ -74,9 +87,13 @@ func (a aggregation) checkRound(f protocoltest.Fault) error {
 	return nil
 }
 
-func (aggregation) attach(*network, *folder) {}
-
-func (aggregation) observe(protocol.Party, *rounds.RoundReport) {}
+func (aggregation) attach(*network, *folder)                         {}
+func (aggregation) hookNode(*hospital, *inProcessNode, *job.Options) {}
+func (aggregation) hookChild(*hospital, *rig.Hooks)                  {}
+func (aggregation) observe(protocol.Party, *rounds.RoundReport)      {}
+func (aggregation) resolveAbsences(*network, bool) error             { return nil }
+func (aggregation) nodeFinished(*hospital)                           {}
+func (aggregation) amendReport(*network, *Report)                    {}
 
 // judge recomputes every sum in the clear, and checks that all hospitals end in the state that follows from them.
 func (a aggregation) judge(n *network) (*verdict, error) {
@@ -93,17 +110,16 @@ func (a aggregation) judge(n *network) (*verdict, error) {
 		}
 
 		v.sums = append(v.sums, view.sums[0])
-		v.state, err = a.follow(v.state, view.included, func(plain protocol.Vector) {
-			v.aggregateError = max(v.aggregateError, view.difference(plain))
-		})
-		if err != nil {
+		var plain protocol.Vector
+		if plain, v.state, err = a.plain().Round(v.state, view.included); err != nil {
 			return v, err
 		}
+		v.aggregateError = max(v.aggregateError, view.difference(plain))
 	}
 
 	for _, h := range n.hospitals[1:] {
 		if v.aggregateError == 0 && !h.goneForGood() && !bytes.Equal(h.state, v.state) {
-			return v, fmt.Errorf("%s knows something else in the end than the sums tell", h.name)
+			return v, fmt.Errorf("the final state of %s does not follow from the sums", h.name)
 		}
 	}
 	return v, nil

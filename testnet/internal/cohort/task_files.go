@@ -1,9 +1,12 @@
 package cohort
 
 import (
+	"fmt"
 	"path/filepath"
+	"regexp"
 
 	"consilium/internal/durable"
+	"consilium/model"
 	"consilium/node/study"
 )
 
@@ -38,3 +41,25 @@ func TaskFiles(s *study.Study, hospitals []string, folder, dir string) (files []
 	}
 	return files, nil
 }
+
+// NetworkTask returns the file of an embedded task, with a neural network that the scheme can train in place of its regression.
+func NetworkTask(name, scheme string) []byte {
+	activation := "tanh"
+	if scheme == study.SchemeShares {
+		activation = "polynomial" // secret shares can only be added and multiplied
+	}
+	rate := 1.0
+	if task, _ := model.Embedded(name); !task.Label.Binary() {
+		rate = 0.1 // the squared error has a larger curvature than the log loss
+	}
+
+	text, _ := model.EmbeddedFile(name)
+	text = modelKind.ReplaceAll(text, fmt.Appendf(nil, "[model]\nkind = \"mlp\"\nhidden = [8]\nactivation = %q", activation))
+	return learningRate.ReplaceAll(text, fmt.Appendf(nil, "rate = %.1f", rate))
+}
+
+// modelKind and learningRate match the settings of an embedded task that a neural network replaces.
+var (
+	modelKind    = regexp.MustCompile(`(?m)^\[model\]\nkind = "\w+"`)
+	learningRate = regexp.MustCompile(`(?m)^rate = [0-9.]+`)
+)

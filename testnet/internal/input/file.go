@@ -1,0 +1,73 @@
+package input
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"consilium/internal/strict"
+)
+
+// File is the text of a manifest. It adds its name and the line to errors.
+type File struct{ name, text string }
+
+// Read reads a manifest.
+func Read(name string) (File, error) {
+	data, err := os.ReadFile(name)
+	return File{name, strings.ReplaceAll(string(data), "\r\n", "\n")}, err
+}
+
+// Decode parses the text into v, and refuses unknown keys.
+func (f File) Decode(v any) error {
+	if err := strict.TOML([]byte(f.text), v); err != nil {
+		return f.atLine(err, 0)
+	}
+	return nil
+}
+
+// Path returns the path of a file that the manifest names.
+func (f File) Path(name string) string {
+	if name == "" || filepath.IsAbs(name) {
+		return name
+	}
+	return filepath.Join(filepath.Dir(f.name), name)
+}
+
+// Has reports whether the manifest sets a key.
+func (f File) Has(key string) bool { return strict.Line(f.text, key) > 0 }
+
+// At places an error at a key.
+func (f File) At(err error, key ...string) error { return f.atLine(err, strict.Line(f.text, key...)) }
+
+// AtHospital places an error at the i-th [[hospital]], counted from 0.
+func (f File) AtHospital(i int, err error) error {
+	for number, line := range strings.Split(f.text, "\n") {
+		if strings.HasPrefix(strings.TrimSpace(line), "[[hospital]]") {
+			if i--; i < 0 {
+				return f.atLine(err, number+1)
+			}
+		}
+	}
+	return f.atLine(err, 0)
+}
+
+// AtString places an error at a quoted string, or else at the key of its list.
+func (f File) AtString(err error, text, key string) error {
+	quotes := func(line string) bool {
+		return strings.Contains(line, `"`+text+`"`) || strings.Contains(line, "'"+text+"'")
+	}
+	if i := slices.IndexFunc(strings.Split(f.text, "\n"), quotes); i >= 0 {
+		return f.atLine(err, i+1)
+	}
+	return f.At(err, key)
+}
+
+// atLine leaves out a line that is 0.
+func (f File) atLine(err error, line int) error {
+	if line == 0 {
+		return fmt.Errorf("%s: %w", f.name, err)
+	}
+	return fmt.Errorf("%s: line %d: %w", f.name, line, err)
+}

@@ -1,0 +1,96 @@
+package reference
+
+import (
+	"crypto/ed25519"
+	"crypto/sha256"
+	"fmt"
+
+	"consilium/model"
+	"consilium/node/identity"
+	"consilium/node/rounds"
+	"consilium/node/study"
+	"consilium/protocol"
+)
+
+// Plain recomputes the rounds of a study without secure aggregation.
+type Plain struct {
+	Study      *study.Study
+	Names      []string             // of the hospitals
+	Identities []*identity.Identity // from which their noise is drawn; nil: derived from the study's seed
+	Work       func(protocol.Party) rounds.Work
+}
+
+// Round returns the sum of these hospitals' updates in the round that follows a state, and the state after that sum.
+func (c Plain) Round(state []byte, included []protocol.Party) (sum protocol.Vector, next []byte, err error) {
+	if sum, err = c.sum(state, included); err != nil {
+		return nil, nil, err
+	}
+	next, err = c.Work(1).Apply(state, sum)
+	return sum, next, err
+}
+
+// SumAt returns the sum of these hospitals' updates in the round that follows a state of a task's training.
+func (c Plain) SumAt(state model.State, included []protocol.Party) (protocol.Vector, error) {
+	encoded, err := state.MarshalBinary()
+	if err != nil {
+		return nil, err
+	}
+	return c.sum(encoded, included)
+}
+
+// Step returns the state after one step of a task's program. An evaluation takes several sums.
+func (c Plain) Step(program *model.Program, state model.State, included []protocol.Party) (model.State, error) {
+	for round := state.Round; ; {
+		if _, more := program.Next(state); !more || state.Round != round {
+			return state, nil
+		}
+
+		sum, err := c.SumAt(state, included)
+		if err != nil {
+			return state, err
+		}
+		if state, err = program.Open(state, sum); err != nil {
+			return state, err
+		}
+	}
+}
+
+func (c Plain) sum(state []byte, included []protocol.Party) (sum protocol.Vector, err error) {
+	for _, p := range included {
+		update, err := c.update(p, state)
+		if err != nil {
+			return nil, fmt.Errorf("recompute the update of %s: %w", c.Names[p-1], err)
+		}
+
+		if sum == nil {
+			sum = make(protocol.Vector, len(update))
+		}
+		for i, x := range update {
+			sum[i] += x
+		}
+	}
+	return sum, nil
+}
+
+// update returns a hospital's update, with its noise.
+func (c Plain) update(p protocol.Party, state []byte) (protocol.Vector, error) {
+	work := c.Work(p)
+	step, _, err := work.Next(state)
+	if err != nil {
+		return nil, err
+	}
+
+	update, err := work.Update(state)
+	if err == nil && step.Noisy {
+		err = c.identity(p).AddNoise(c.Study.Hash(), state, update)
+	}
+	return update, err
+}
+
+func (c Plain) identity(p protocol.Party) *identity.Identity {
+	if c.Identities == nil {
+		seed := sha256.Sum256(fmt.Appendf(nil, "%d %d", c.Study.Seed, p))
+		return identity.FromKey(ed25519.NewKeyFromSeed(seed[:]))
+	}
+	return c.Identities[p-1]
+}
