@@ -16,7 +16,8 @@ const minToJudge = 20
 // Such values bias every estimate without any error. A note quotes only a value that at least minSharers rows have.
 func (t *Table) Implausible(names []string) (notes []Finding) {
 	for _, v := range t.Dictionary.Variables {
-		if v.Levels != nil || v.File != nil || v.Date || v.Value != nil || names != nil && !slices.Contains(names, v.Name) {
+		measured := v.Levels == nil && v.File == nil && !v.Date && !v.Identifier && v.Value == nil
+		if !measured || names != nil && !slices.Contains(names, v.Name) {
 			continue
 		}
 		if v.Step > 0 && v.Range[1]-v.Range[0] < minToJudge*v.Step { // a score or an indicator, in which ties are normal

@@ -48,3 +48,14 @@ func TestImplausibleValues(t *testing.T) {
 		}
 	}
 }
+
+// A hospital with one surgeon has the serial number 0 in all rows, which is no code for a missing value.
+func TestIdentifierIsNeverImplausible(t *testing.T) {
+	surgeon := Variable{Name: "surgeon"}
+	surgeon.makeIdentifier()
+	rows := &Table{Dictionary: &Dictionary{Variables: []Variable{surgeon}}, Columns: map[string][]float64{"surgeon": make([]float64, 200)}}
+
+	if notes := rows.Implausible(nil); notes != nil {
+		t.Errorf("notes %+v", notes)
+	}
+}
