@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"consilium/internal/words"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/invitation"
@@ -95,9 +96,9 @@ func changeAddress(a *app, f *addressFlags) (*addressReport, error) {
 	a.printf("%s is reached at %s from now on.\n", after.Name,
 		cmp.Or(strings.Join(after.Addresses, ", "), "no address: it connects to the others itself"))
 	if r.Running {
-		a.printf("Its node tells the others now.\n")
+		a.printf("Its node announces it now.\n")
 	} else {
-		a.printf("Its node tells the others when it runs: hospital-node run --home %s\n", quoted(f.home))
+		a.printf("Its node announces it when it runs: hospital-node run --home %s\n", words.Shell(f.home))
 	}
 	return r, nil
 }

@@ -157,7 +157,7 @@ func runRestore(a *app, f *backupFlags) (*backupReport, error) {
 	if info, err := from.Stat(); err == nil {
 		r.Bytes = info.Size()
 	}
-	made, uid, gid := landlord(f.home)
+	made, uid, gid := serviceAccount(f.home)
 	if target, err := resolvePath(made); err == nil { // the home may be a link to another disk
 		made = target
 	}
@@ -175,7 +175,7 @@ func runRestore(a *app, f *backupFlags) (*backupReport, error) {
 		return nil, &usageError{fmt.Errorf("%s: %w", f.file, err)}
 	}
 	a.printf("%s is back, as of %s: %s.\n", r.Of.Hospital, r.Of.Time.Local().Format("2 January 2006, 15:04"), words.Count(r.Files, "file"))
-	a.printf("Make sure that the old home runs nowhere. Then: hospital-node run --home %s\n", quoted(f.home))
+	a.printf("Make sure that the old home runs nowhere. Then: hospital-node run --home %s\n", words.Shell(f.home))
 	if settings, err := node.ReadSettings(f.home); err == nil && settings.Data != "" && !exists(settings.Data) {
 		a.printf("Its table %s is not on this machine. Studies use the copies in the home until `data add` brings a newer one.\n",
 			settings.Data)

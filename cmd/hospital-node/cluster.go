@@ -110,8 +110,8 @@ func makeRoster(a *app, f *clusterNewFlags) (*clusterReport, error) {
 		return nil, err
 	}
 	a.printf("%s: federation %s of %d hospitals\n", f.out, r.Federation, len(r.Members))
-	stands(a, r)
-	a.printf("Every member signs it now: hospital-node cluster sign --home DIR %s\n", quoted(f.out))
+	printTolerance(a, r)
+	a.printf("Every member signs it now: hospital-node cluster sign --home DIR %s\n", words.Shell(f.out))
 	return reportOf(r, f.out), nil
 }
 
@@ -181,8 +181,8 @@ func schemesOf(t protocol.Thresholds) []schemeReport {
 // sumSchemes are the schemes of rounds that sum updates.
 var sumSchemes = []string{protocol.SchemeShamir, protocol.SchemeMasked, protocol.SchemePaillier}
 
-// stands prints what a federation tolerates, and what colluding hospitals can learn.
-func stands(a *app, r *roster.Roster) {
+// printTolerance prints what a federation tolerates, and what colluding hospitals can learn.
+func printTolerance(a *app, r *roster.Roster) {
 	t := r.Thresholds()
 	if t.Parties == 2 {
 		a.printf("%s", study.BetweenTwo)
@@ -210,7 +210,7 @@ func stands(a *app, r *roster.Roster) {
 	keyOrigin(a, r)
 	outbound(a, r)
 	if t.Liars > 0 {
-		standsLiars(a, t)
+		printByzantineTolerance(a, t)
 	}
 	if t.Parties == 3 {
 		a.printf("Of three hospitals, one may drop out only after it has dealt: a sum of two would show each the other's update.\n")
@@ -245,7 +245,7 @@ func keyOrigin(a *app, r *roster.Roster) {
 	}
 }
 
-func standsLiars(a *app, t protocol.Thresholds) {
+func printByzantineTolerance(a *app, t protocol.Thresholds) {
 	if err := scheme.CheckCorrection(t); err != nil {
 		a.printf("With liars the scheme is masked, or paillier with a key (`hospital-node keys make`).\n(%v.)\n", err)
 	} else {
@@ -338,7 +338,7 @@ func showRoster(a *app, file string) (*clusterReport, error) {
 	for _, m := range report.Members {
 		a.printf("%3d  %-16s %s  %s\n", m.Number, m.Name, m.Fingerprint, strings.Join(m.Addresses, " "))
 	}
-	stands(a, r)
+	printTolerance(a, r)
 	if len(report.Unsigned) > 0 {
 		a.printf("Not signed by %s.\n", strings.Join(report.Unsigned, ", "))
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"consilium/internal/keyrequest"
+	"consilium/internal/words"
 	"consilium/node"
 	"consilium/node/ceremony"
 	"consilium/node/invitation"
@@ -104,7 +105,7 @@ func runKeygen(ctx context.Context, a *app, f *keygenFlags) (*keygenReport, erro
 			report.Key.Bits)
 		a.printf("Any %d of the %d hospitals decrypt. This hospital's share is in %s: back it up with\n"+
 			"`hospital-node keys backup --home %s --roster %s`. The share of the epoch before is erased, if there was one.\n",
-			report.Key.Threshold, report.Key.Holders, report.Share, quoted(f.home), quoted(report.File))
+			report.Key.Threshold, report.Key.Holders, report.Share, words.Shell(f.home), words.Shell(report.File))
 		if report.Key.InsecureTest {
 			a.printf("THE KEY IS A TEST KEY AND PROTECTS NOTHING.\n")
 		}
@@ -214,7 +215,7 @@ func checkOut(file string, r *roster.Roster) error {
 // takePart takes part in the ceremony, shows it, and writes the next roster.
 func takePart(ctx context.Context, a *app, f *keygenFlags, mesh *programs.Mesh, c *ceremony.Ceremony) (*keygenReport, error) {
 	if done := c.Resumed(); done.Products > 0 {
-		a.progressf("going on after %d candidates", done.Products)
+		a.progressf("resuming after %d candidates", done.Products)
 	}
 	ctx, giveUp := context.WithCancelCause(ctx)
 	defer giveUp(nil)
@@ -236,7 +237,7 @@ func takePart(ctx context.Context, a *app, f *keygenFlags, mesh *programs.Mesh, 
 		err = &usageError{err}
 	}
 	if errors.Is(err, context.Canceled) {
-		err = errors.New("interrupted; the same command goes on where the ceremony was")
+		err = errors.New("interrupted; the same command resumes the ceremony")
 	}
 	if err != nil {
 		return nil, err
@@ -263,7 +264,7 @@ type awayError struct {
 }
 
 func (e *awayError) Error() string {
-	return fmt.Sprintf("waited for %s longer than %v; begin again when nobody is missing: the ceremony goes on where it was",
+	return fmt.Sprintf("waited for %s longer than %v; start again when nobody is missing: the ceremony resumes",
 		strings.Join(e.hospitals, ", "), e.timeout)
 }
 

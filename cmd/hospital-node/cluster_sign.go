@@ -86,7 +86,7 @@ func signRoster(a *app, f *clusterSignFlags) (*roster.Roster, error) {
 // signAs signs a roster as one of its members, and as one of the epoch before.
 func signAs(a *app, r *roster.Roster, home string, id *identity.Identity) error {
 	if r.Before != nil && !r.OnlyMoves() {
-		a.progressf("This roster changes more than addresses: a study that has begun cannot go on under it. Finish it first.")
+		a.progressf("This roster changes more than addresses: a study that has begun cannot continue under it. Finish it first.")
 	}
 	if r.Before != nil {
 		if _, was := r.Before.Find(id.Public()); was {

@@ -17,7 +17,7 @@ func TestThresholdOfKey(t *testing.T) {
 	require.NoError(t, err)
 	r := &roster.Roster{Dropouts: 7, Members: make([]roster.Member, 18), Paillier: base64.StdEncoding.EncodeToString(key.Encode())}
 	var out bytes.Buffer
-	stands(&app{stdout: &out}, r)
+	printTolerance(&app{stdout: &out}, r)
 	if text := out.String(); !strings.Contains(text, "Nine hospitals that combine their numbers") {
 		t.Error(text)
 	}

@@ -66,14 +66,14 @@ func newDataGet(a *app) *cobra.Command {
 func runDataGet(ctx context.Context, a *app, f *dataGetFlags) (*dataGetReport, error) {
 	r, err := getData(ctx, a, f)
 	if ctx.Err() != nil {
-		err = errors.New("interrupted; the same command goes on with the next file")
+		err = errors.New("interrupted; the same command resumes with the next file")
 	}
 	if err == nil {
 		a.printf("%s: %d files in %s, as the task expects them.\n", r.Name, len(r.Files), r.Folder)
 		if task, ok := model.Embedded(r.Name); ok {
 			a.printf("Source: %s.\n", task.Source)
 		}
-		a.printf("Try: hospital-node demo --task %s --data %s\n", r.Name, quoted(r.Folder))
+		a.printf("Try: hospital-node demo --task %s --data %s\n", r.Name, words.Shell(r.Folder))
 	}
 	return r, err
 }

@@ -166,7 +166,7 @@ func withoutMapping(f *dataCheckFlags) (*table.Mapping, error) {
 		if err != nil || settings.Data != "" {
 			return &table.Mapping{File: settings.Data}, err
 		}
-		out = " --out " + quoted(f.home)
+		out = " --out " + words.Shell(f.home)
 	}
 	return nil, &noTableError{fmt.Errorf("%s is missing: `hospital-node data describe FILE%s` drafts it; a member without patients needs "+
 		"none", filepath.Join(f.home, table.MappingFile), out)}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"consilium/internal/durable"
+	"consilium/internal/words"
 	"consilium/model/table"
 	"consilium/node/proposal"
 	"consilium/node/service"
@@ -84,12 +85,12 @@ func describeForStudy(ctx context.Context, a *app, f *dataDescribeFlags) (*dataD
 // nextAfterCheck returns the command to type when a table fits, or "" if there is none.
 func (f *dataCheckFlags) nextAfterCheck() string {
 	if f.home != "" {
-		next := "hospital-node data add --home " + quoted(f.home)
+		next := "hospital-node data add --home " + words.Shell(f.home)
 		if file := cmp.Or(f.data, f.table); file != "" {
-			next += " " + quoted(file)
+			next += " " + words.Shell(file)
 		}
 		if f.study != "" && !exists(f.study) {
-			next += fmt.Sprintf(" && hospital-node study approve %s --home %s", quoted(f.study), quoted(f.home))
+			next += fmt.Sprintf(" && hospital-node study approve %s --home %s", words.Shell(f.study), words.Shell(f.home))
 		}
 		return next
 	}
@@ -111,8 +112,8 @@ func (f *dataCheckFlags) nextAfterCheck() string {
 	if at < 0 {
 		return ""
 	}
-	return fmt.Sprintf("hospital-node demo %s --dictionary %s --ask %s", quoted(f.source()), quoted(file),
-		quoted("table1("+d.Variables[at].Name+")"))
+	return fmt.Sprintf("hospital-node demo %s --dictionary %s --ask %s", words.Shell(f.source()), words.Shell(file),
+		words.Shell("table1("+d.Variables[at].Name+")"))
 }
 
 // rehearsal returns the command that tries a study's file on this machine, or "". A task names its own tables, which have to lie beside
@@ -123,7 +124,7 @@ func (f *dataCheckFlags) rehearsal(m *table.Mapping) string {
 	case err != nil:
 		return ""
 	case s.Asks():
-		return fmt.Sprintf("hospital-node demo %s --study %s", quoted(f.source()), quoted(f.study))
+		return fmt.Sprintf("hospital-node demo %s --study %s", words.Shell(f.source()), words.Shell(f.study))
 	case s.ModelTask() == nil || len(m.Command) > 0:
 		return ""
 	}
@@ -135,7 +136,7 @@ func (f *dataCheckFlags) rehearsal(m *table.Mapping) string {
 	if strings.EqualFold(filepath.Ext(task), ".toml") {
 		task = filepath.Join(s.Folder(), task)
 	}
-	return fmt.Sprintf("hospital-node demo --task %s --data %s", quoted(task), quoted(folder))
+	return fmt.Sprintf("hospital-node demo --task %s --data %s", words.Shell(task), words.Shell(folder))
 }
 
 // source returns the table as an argument of demo.
@@ -152,7 +153,7 @@ func (f *dataCheckFlags) again() string {
 	for _, flag := range [][2]string{{"home", f.home}, {"table", f.table}, {"dictionary", f.dictionary}, {"study", f.study},
 		{"data", f.data}} {
 		if flag[1] != "" {
-			text += " --" + flag[0] + " " + quoted(flag[1])
+			text += " --" + flag[0] + " " + words.Shell(flag[1])
 		}
 	}
 	return text

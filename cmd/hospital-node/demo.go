@@ -161,7 +161,7 @@ func runDemo(ctx context.Context, a *app, f *demoFlags) (any, error) {
 	}
 	if f.ask.given() {
 		if f.ask.Study == "" { // a study file is asked under the disclosure rules
-			a.tellNoLimits()
+			a.printNoRulesNotice()
 		}
 		return runAsk(ctx, a, f)
 	}
@@ -169,7 +169,7 @@ func runDemo(ctx context.Context, a *app, f *demoFlags) (any, error) {
 	show := &testnet.Progress{Tell: a.progressf}
 	opt, err := a.testnetOptions(f.out, func(e testnet.Event) {
 		if show.Event(e); e.What == testnet.Start {
-			a.tellNoLimits()
+			a.printNoRulesNotice()
 		}
 	})
 	if err != nil {
@@ -221,12 +221,7 @@ func visitor(list *[]string, except []string) func(*pflag.Flag) {
 			values = several.GetSlice()
 		}
 		for _, v := range values {
-			*list = append(*list, "--"+flag.Name, quoted(v))
+			*list = append(*list, "--"+flag.Name, words.Shell(v))
 		}
 	}
-}
-
-// quoted makes a word safe to paste into a shell.
-func quoted(word string) string {
-	return words.Shell(word)
 }

@@ -77,7 +77,7 @@ func parseSettings(list []string) (map[string]any, error) {
 	for _, text := range list {
 		name, value, ok := strings.Cut(text, "=")
 		if !ok {
-			return nil, fmt.Errorf("--setting %s: a form is lr=0.01", quoted(text))
+			return nil, fmt.Errorf("--setting %s: a form is lr=0.01", words.Shell(text))
 		}
 		var one struct{ Value any }
 		if _, err := toml.Decode("value = "+value, &one); err != nil {

@@ -171,7 +171,7 @@ func (r *doctorReport) examinePolicy(home string) error {
 func problemsOf(s node.Status) []string {
 	problems := slices.Clone(s.Warnings)
 	if s.Stuck != "" {
-		problems = append(problems, "the node is stuck: "+s.Stuck+". Stop it and start it again: it goes on where it was")
+		problems = append(problems, "the node is stuck: "+s.Stuck+". Stop it and start it again: it resumes")
 	}
 	if time.Since(s.Updated) > 15*time.Second {
 		problems = append(problems,

@@ -132,7 +132,7 @@ func found(ctx context.Context, a *app, f *foundFlags) (_ *foundReport, err erro
 	if len(r.Invitations) == 1 {
 		a.printf("\n%s", study.BetweenTwo)
 	}
-	a.printf("\nThey join this hospital's node. Let it run: hospital-node run --home %s\n", quoted(f.home))
+	a.printf("\nThey join this hospital's node. Let it run: hospital-node run --home %s\n", words.Shell(f.home))
 	return r, nil
 }
 
@@ -288,14 +288,14 @@ func join(ctx context.Context, a *app, f *initFlags, text string) (_ *joinReport
 	r := &joinReport{Name: i.Name, By: i.By, Waiting: []string{}}
 	err = joining.Join(ctx, f.home)
 	if unreached := (*joining.UnreachedError)(nil); errors.As(err, &unreached) {
-		a.progressf("%v.\nThe invitation is kept, until %s: the node goes on trying.", err, i.Until.Local().Format("2 January"))
+		a.progressf("%v.\nThe invitation is kept, until %s: the node keeps trying.", err, i.Until.Local().Format("2 January"))
 	} else if err != nil {
 		return nil, err
 	} else {
 		r.Joined = true
 		a.printf("%s has joined; %s has invited it.\n", i.Name, i.By)
 	}
-	a.printf("Let the node run: hospital-node run --home %s\n", quoted(f.home))
+	a.printf("Let the node run: hospital-node run --home %s\n", words.Shell(f.home))
 	s, err := invitation.Read(f.home, settings.Name, settings.Addresses)
 	if err == nil {
 		r.Waiting = append(r.Waiting, s.Waiting...)

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"consilium/internal/keyrequest"
+	"consilium/internal/words"
 	"consilium/node"
 	"consilium/node/ceremony"
 	"consilium/node/identity"
@@ -38,7 +39,7 @@ func newKeysMake(a *app) *cobra.Command {
 		Short: "Make a threshold Paillier key with the other hospitals",
 		Long: "Proposes a key for scheme paillier and prints a code. Every other member agrees with `confirm CODE`,\n" +
 			"or by typing this command. The running nodes then generate the key together, without a dealer, adopt\n" +
-			"the roster that contains it, and go on. The command shows the progress and ends when the key is in\n" +
+			"the roster that contains it, and continue. The command shows the progress and ends when the key is in\n" +
 			"force; the nodes continue if it is interrupted, and resume after a restart.\n\n" +
 			"A running study ends first. Studies that have not started have to be proposed again afterwards.\n" +
 			"Where no node runs, the command takes part in the ceremony itself, like `cluster keygen`.",
@@ -151,13 +152,19 @@ func requestKey(home string, r *roster.Roster, terms keyrequest.Terms) (request 
 	}
 
 	if !first && !slices.Contains(slices.Collect(maps.Values(progress.Proposals)), terms) {
-		by := sortedKeys(progress.Proposals)[0]
-		return nil, false, &usageError{fmt.Errorf("%s proposes %s, not %s: agree with `%s`, or reject it with `hospital-node keys make "+
-			"--cancel`", by, progress.Proposals[by], terms, progress.Proposals[by].Command())}
+		theirs := progress.Proposals[sortedKeys(progress.Proposals)[0]]
+		return nil, false, &usageError{fmt.Errorf("%s, not %s: agree with `%s`, or reject it with `hospital-node keys make --cancel`",
+			whoProposes(progress, theirs), terms, theirs.Command())}
 	}
 
 	request = keyrequest.New(r.Hash().String(), terms)
 	return request, first, request.Write(home)
+}
+
+// whoProposes names all members that ask for these terms, since a node cannot know which of them was the first.
+func whoProposes(p keyrequest.Progress, terms keyrequest.Terms) string {
+	names := slices.DeleteFunc(sortedKeys(p.Proposals), func(name string) bool { return p.Proposals[name] != terms })
+	return fmt.Sprintf("%s %s %s", words.And(names), words.Plural(len(names), "proposes", "propose"), terms)
 }
 
 // keyWatch follows a node that makes a key.
@@ -192,7 +199,7 @@ func (w *keyWatch) follow(ctx context.Context) (*roster.Roster, error) {
 			return nil, err
 		}
 		if !pause(ctx) {
-			return nil, errors.New("interrupted; the nodes go on with the key: `hospital-node status` shows the progress, and " +
+			return nil, errors.New("interrupted; the nodes continue to generate the key: `hospital-node status` shows the progress, and " +
 				"`hospital-node keys make --cancel` ends it")
 		}
 	}
@@ -292,8 +299,9 @@ func cancelKey(ctx context.Context, a *app, home string) error {
 	return nil
 }
 
-// proposedKey returns the terms that another member proposes under a code, or nil. It waits a moment if wait is set.
-func proposedKey(ctx context.Context, home string, r *roster.Roster, code string, wait bool) (by string, terms *keyrequest.Terms,
+// proposedKey returns the terms that other members propose under a code, or nil, and a sentence about them. It waits a moment if wait
+// is set.
+func proposedKey(ctx context.Context, home string, r *roster.Roster, code string, wait bool) (proposal string, terms *keyrequest.Terms,
 	err error) {
 	var p keyrequest.Progress
 	awaitNode(ctx, home, proposalComesIn, func() bool {
@@ -312,7 +320,7 @@ func proposedKey(ctx context.Context, home string, r *roster.Roster, code string
 		}
 		tried = append(tried, terms)
 		if own, err := keyCode(r, terms); err != nil || own == code {
-			return by, &terms, err
+			return whoProposes(p, terms), &terms, err
 		}
 	}
 
@@ -324,8 +332,8 @@ func proposedKey(ctx context.Context, home string, r *roster.Roster, code string
 }
 
 // confirmKey asks the person, and consents to a key that another member proposes.
-func confirmKey(a *app, home string, r *roster.Roster, by string, terms keyrequest.Terms) (*confirmReport, error) {
-	if !a.askYes(fmt.Sprintf("%s proposes %s%s. Make it together?", by, terms, replacing(r))) {
+func confirmKey(a *app, home string, r *roster.Roster, proposal string, terms keyrequest.Terms) (*confirmReport, error) {
+	if !a.askYes(proposal + replacing(r) + ". Make it together?") {
 		return nil, errors.New("nothing was confirmed")
 	}
 	if _, _, err := requestKey(home, r, terms); err != nil {

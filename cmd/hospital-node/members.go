@@ -31,7 +31,7 @@ type notJoinedError struct{ names []string }
 
 func (e *notJoinedError) Error() string {
 	return fmt.Sprintf("%s joined yet: there is a code when all have. `hospital-node invite NAME` makes a new invitation, `remove NAME` "+
-		"goes on without one",
+		"continues without one",
 		haveNot(e.names))
 }
 
@@ -49,7 +49,7 @@ func (e *wrongCodeError) Error() string {
 	}
 	return fmt.Sprintf("this is not the code of what was proposed to this home: %s. Nothing was confirmed. Have the code read out "+
 		"again, letter by letter. If it is wrong again, somebody has changed an invitation on its way: confirm nothing, at no "+
-		"hospital, and begin anew with invitations that are sent in another way",
+		"hospital, and start again with invitations that are sent in another way",
 		strings.Join(shown, "; "))
 }
 
@@ -111,7 +111,7 @@ func showCode(a *app, home string) (*codeReport, error) {
 	}
 	a.printf("%s\n\n%s.%s Call all of them, in ONE call. Each says its name; then read the code out. Everybody types it, here too:\n"+
 		"hospital-node confirm %s --home %s\n",
-		r.Code, whoIsWho(own), chosenTolerance(own), strings.ReplaceAll(r.Code, " ", "-"), quoted(home))
+		r.Code, whoIsWho(own), chosenTolerance(own), strings.ReplaceAll(r.Code, " ", "-"), words.Shell(home))
 	if len(own.Members) == 2 {
 		a.printf("\n%s", study.BetweenTwo)
 	}
@@ -181,12 +181,12 @@ func confirm(ctx context.Context, a *app, home, typed string) (*confirmReport, e
 	}
 
 	if r == nil && s.Current != nil {
-		by, terms, err := proposedKey(ctx, home, s.Current, code, len(others) == 0)
+		proposal, terms, err := proposedKey(ctx, home, s.Current, code, len(others) == 0)
 		if err != nil {
 			return nil, err
 		}
 		if terms != nil {
-			return confirmKey(a, home, s.Current, by, *terms)
+			return confirmKey(a, home, s.Current, proposal, *terms)
 		}
 	}
 
@@ -332,7 +332,7 @@ func remove(a *app, home, name string) (*removeReport, error) {
 	}
 	if r.Member {
 		a.printf("%s leaves when the others have confirmed it. Call them, and read them the code: hospital-node code --home %s\n", name,
-			quoted(home))
+			words.Shell(home))
 	} else {
 		a.printf("The invitation of %s is withdrawn.\n", name)
 	}

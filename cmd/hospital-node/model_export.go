@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"consilium/internal/durable"
+	"consilium/internal/words"
 	"consilium/model/fitted"
 	"consilium/model/onnx"
 )
@@ -44,7 +45,7 @@ func newModelExport(a *app) *cobra.Command {
 
 func exportModel(a *app, f *modelExportFlags) (*modelExportReport, error) {
 	if f.format != "json" && f.format != "onnx" {
-		return nil, &usageError{fmt.Errorf("--format %s: there are json and onnx", quoted(f.format))}
+		return nil, &usageError{fmt.Errorf("--format %s: there are json and onnx", words.Shell(f.format))}
 	}
 	if f.format == "onnx" && f.out == "" {
 		return nil, &usageError{fmt.Errorf("name the file to write with --out, such as model.onnx")}

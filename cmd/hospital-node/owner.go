@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"consilium/internal/words"
 	"consilium/node/identity"
 )
 
@@ -59,9 +60,9 @@ func ownerOf(home string) (uid, gid int, ok bool) {
 	return 0, 0, false
 }
 
-// landlord returns the account that has to read what root puts into a home. It owns the folder, which the package or an
+// serviceAccount returns the account that has to read what root puts into a home. It owns the folder, which the package or an
 // administrator has made for the service, or else the nearest existing folder above. made is the uppermost new folder.
-func landlord(home string) (made string, uid, gid int) {
+func serviceAccount(home string) (made string, uid, gid int) {
 	made, err := filepath.Abs(home)
 	if err != nil {
 		return home, 0, 0
@@ -101,7 +102,7 @@ func denied(err error) string {
 			if s, is := info.Sys().(*syscall.Stat_t); is {
 				return fmt.Sprintf("%s belongs to the account %s, and this runs as %s. If it is in the hospital's own folder: sudo "+
 					"chown -R %s: %s",
-					name, accountName(int(s.Uid)), me, strings.ReplaceAll(me, " ", ""), quoted(filepath.Dir(name)))
+					name, accountName(int(s.Uid)), me, strings.ReplaceAll(me, " ", ""), words.Shell(filepath.Dir(name)))
 			}
 		}
 		if up := filepath.Dir(name); up != name {

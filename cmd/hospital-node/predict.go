@@ -16,6 +16,7 @@ import (
 	"consilium/model/analysis"
 	"consilium/model/fitted"
 	"consilium/model/table"
+	"consilium/node/trainer"
 )
 
 type predictFlags struct {
@@ -108,10 +109,16 @@ func predict(ctx context.Context, a *app, f *predictFlags) (*predictReport, []by
 		Patients: patients.Rows,
 		Missing:  read.Missing,
 	}
-	rows, err := r.fill(layout, values)
-	if err == nil && m.Scale == fitted.Class {
-		rows, err = r.fillClasses(layout, m.Network.Levels, values, m.Probabilities(patients))
+	predictions := trainer.Predictions{Values: values}
+	if m.Scale == fitted.Class {
+		predictions.Classes, predictions.Probabilities = m.Network.Levels, make([][]float64, len(m.Network.Levels))
+		for _, ofPatient := range m.Probabilities(patients) {
+			for class, p := range ofPatient {
+				predictions.Probabilities[class] = append(predictions.Probabilities[class], p)
+			}
+		}
 	}
+	rows, err := r.fill(layout, predictions)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -126,49 +133,33 @@ func predict(ctx context.Context, a *app, f *predictFlags) (*predictReport, []by
 	return r, rows, nil
 }
 
-// fill takes a prediction for each patient. It lists one for each row of the file, and returns the rows with them.
-func (r *predictReport) fill(layout *table.Layout, values []float64) ([]byte, error) {
-	for _, x := range values {
+// fill takes the predictions for the patients. It lists them for each row of the file, and returns the rows with them.
+func (r *predictReport) fill(layout *table.Layout, p trainer.Predictions) ([]byte, error) {
+	for _, x := range p.Values {
 		if !math.IsNaN(x) {
 			r.Predicted++
 		}
 	}
 
-	byRow, err := layout.Spread(values)
-	if err != nil {
-		return nil, err
-	}
-	r.Predictions = make([]analysis.Number, len(byRow))
-	for i, x := range byRow {
-		r.Predictions[i] = analysis.Number(x)
+	columns := []table.NewColumn{{Name: "prediction", Values: p.Values, Levels: p.Classes}}
+	for i, class := range p.Classes {
+		columns = append(columns, table.NewColumn{Name: "probability_" + class, Values: p.Probabilities[i]})
 	}
 
-	return layout.Extend("prediction", values)
-}
-
-// fillClasses lists each patient's probabilities of the levels, and returns the rows with them and the most probable level.
-func (r *predictReport) fillClasses(layout *table.Layout, levels []string, classes []float64, byPatient [][]float64) ([]byte, error) {
-	r.Levels = levels
-	columns := []table.NewColumn{{Name: "prediction", Values: classes, Levels: levels}}
-
-	for j, level := range levels {
-		column := table.NewColumn{Name: "probability_" + level}
-		for _, p := range byPatient {
-			column.Values = append(column.Values, p[j])
-		}
+	listed := make([][]analysis.Number, len(columns))
+	for i, column := range columns {
 		byRow, err := layout.Spread(column.Values)
 		if err != nil {
 			return nil, err
 		}
-
-		listed := make([]analysis.Number, len(byRow))
-		for i, x := range byRow {
-			listed[i] = analysis.Number(x)
+		listed[i] = make([]analysis.Number, len(byRow))
+		for row, x := range byRow {
+			listed[i][row] = analysis.Number(x)
 		}
-		columns, r.Probabilities = append(columns, column), append(r.Probabilities, listed)
 	}
 
-	return layout.ExtendBy(columns...)
+	r.Predictions, r.Levels, r.Probabilities = listed[0], p.Classes, listed[1:]
+	return layout.Extend(columns...)
 }
 
 // load reads the file of the new patients. On standard input the columns have the dictionary's names, whatever the home's own
@@ -213,7 +204,7 @@ func (r *predictReport) tell(a *app, m *fitted.Model, read *table.Report, whoBel
 	case whoBelongs:
 		a.progressf("The model is for patients with %s; %d of these are others.", m.Population, r.Outside)
 	case m.Population != "":
-		a.progressf("The model is for patients with %s. Make sure that these are: its variables do not tell.", m.Population)
+		a.progressf("The model is for patients with %s. Make sure that these are: its variables cannot show that.", m.Population)
 	}
 	for _, c := range m.Coefficients {
 		switch {

@@ -39,6 +39,11 @@ func TestPredictWritesTheProbabilityOfEachClass(t *testing.T) {
 		}
 	}
 
+	out = strings.Join(strings.Fields(typeCommand(t, 0, "predict", "--model", model, patients, "--json")), "")
+	if want := `"predictions":[1,2,null],"levels":["early","middle","late"],"probabilities":[[0.2119`; !strings.Contains(out, want) {
+		t.Errorf("%s is missing in %s", want, out)
+	}
+
 	out = typeCommand(t, exitFailed, "model", "export", "--model", model, "--format", "onnx", "--out", filepath.Join(dir, "m.onnx"))
 	if !strings.Contains(out, "no ONNX form") {
 		t.Errorf("the export says %s", out)

@@ -79,16 +79,10 @@ func predictByProgram(ctx context.Context, a *app, f *predictFlags, folder strin
 		Patients: patients.Rows,
 		Missing:  read.Missing,
 	}
-	rows, err := r.fill(layout, predictions.Values)
-	if err != nil || predictions.Classes == nil {
-		return r, rows, err
+	if predictions.Classes != nil {
+		r.Predicts = "the most probable class, numbered from 0: " + strings.Join(predictions.Classes, ", ")
 	}
 
-	r.Predicts = "the most probable class, numbered from 0: " + strings.Join(predictions.Classes, ", ")
-	columns := []table.NewColumn{{Name: "prediction", Values: predictions.Values, Levels: predictions.Classes}}
-	for i, class := range predictions.Classes {
-		columns = append(columns, table.NewColumn{Name: "probability_" + class, Values: predictions.Probabilities[i]})
-	}
-	rows, err = layout.ExtendBy(columns...)
+	rows, err := r.fill(layout, predictions)
 	return r, rows, err
 }

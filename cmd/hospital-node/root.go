@@ -78,7 +78,7 @@ func newRoot(a *app) *cobra.Command {
 	root.Flags().BoolVar(&version, "version", false, "print the version")
 	root.PersistentFlags().BoolVar(&a.json, "json", false, "one JSON document on standard output, diagnostics on standard error")
 	root.PersistentFlags().BoolVar(&a.quiet, "quiet", false, "results only, no progress")
-	root.PersistentFlags().BoolVar(&a.verbose, "verbose", false, "tell more on standard error")
+	root.PersistentFlags().BoolVar(&a.verbose, "verbose", false, "log more on standard error")
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return &usageError{flagHint(cmd, err)} })
 	root.AddCommand(
 		newDemo(a), newSim(a), newReproduce(a), newTestnet(a), newData(a), newModel(a), newBackup(a), newRestore(a), newAddress(a),
@@ -152,8 +152,8 @@ func (a *app) progressf(format string, args ...any) {
 	}
 }
 
-// tellNoLimits prints that no disclosure rules apply, since one person has all tables on this machine.
-func (a *app) tellNoLimits() {
+// printNoRulesNotice prints that no disclosure rules apply, since one person has all tables on this machine.
+func (a *app) printNoRulesNotice() {
 	a.progressf("%s", testnet.Unlimited)
 }
 

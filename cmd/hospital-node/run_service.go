@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"path/filepath"
 
+	"consilium/internal/words"
 	"consilium/node"
 	"consilium/node/invitation"
 	"consilium/node/joining"
@@ -188,7 +189,7 @@ func (d *daemon) ready(home *node.Hospital) {
 		d.app.progressf("%s begins by itself no more: propose it, or start it at all hospitals with --study.", file)
 	}
 	d.app.progressf("This node stays, and takes part in the studies that you approve: hospital-node study list --home %s",
-		quoted(home.Home))
+		words.Shell(home.Home))
 }
 
 // rosterOver ends all work under a roster. why is nil if the home has the next roster, and an error otherwise.

@@ -25,7 +25,7 @@ func newSim(a *app) *cobra.Command {
 			if !cmd.Flags().Changed("tolerate-dropouts") {
 				f.Dropouts = max(0, scheme.MostDropouts(f.Scheme, f.Hospitals, f.Liars))
 			}
-			a.tellNoLimits()
+			a.printNoRulesNotice()
 			report, err := f.Run(cmd.Context(), a.progressf, a.logger())
 			if report != nil {
 				a.printf("%s", report.Text())

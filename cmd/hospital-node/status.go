@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -37,19 +38,22 @@ func standOf(home string) (string, error) {
 	return s.Stand()
 }
 
+// nodeStartsIn is how long status waits for a node that holds the home and has not written its first status, as after the founding.
+const nodeStartsIn = 10 * time.Second
+
 func newStatus(a *app) *cobra.Command {
 	var home string
 	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "Show the node's studies and connections",
 		Args:  noArgs,
-		RunE:  a.reports(func(*cobra.Command, []string) (any, error) { return showStatus(a, home) }),
+		RunE:  a.reports(func(cmd *cobra.Command, _ []string) (any, error) { return showStatus(cmd.Context(), a, home) }),
 	}
 	homeFlag(cmd, &home)
 	return cmd
 }
 
-func showStatus(a *app, home string) (*statusReport, error) {
+func showStatus(ctx context.Context, a *app, home string) (*statusReport, error) {
 	stand, err := standOf(home)
 	if err != nil {
 		return nil, &usageError{err}
@@ -60,7 +64,12 @@ func showStatus(a *app, home string) (*statusReport, error) {
 	if stand != "" && !exists(filepath.Join(home, node.RosterFile)) {
 		return &statusReport{Members: stand}, nil
 	}
-	s, err := node.ReadStatus(home)
+
+	var s node.Status
+	awaitNode(ctx, home, nodeStartsIn, func() bool {
+		s, err = node.ReadStatus(home)
+		return err == nil
+	})
 	if err != nil {
 		return nil, &usageError{err}
 	}

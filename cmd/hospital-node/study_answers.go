@@ -228,8 +228,8 @@ type stillOpenError struct{ now string }
 func (e *stillOpenError) Error() string { return e.now }
 func (e *stillOpenError) Unwrap() error { return context.DeadlineExceeded }
 
-// patience ends after --timeout, and without it never.
-func (f *studyFlags) patience() <-chan time.Time {
+// deadline returns a channel that fires after --timeout, and without it never.
+func (f *studyFlags) deadline() <-chan time.Time {
 	if !f.timed {
 		return nil
 	}

@@ -25,7 +25,7 @@ const (
 // watchStudy prints a line for each round until the study has ended. Others may have finished before this hospital has written its
 // results.
 func watchStudy(ctx context.Context, a *app, f *studyFlags, name string) (*studyReport, error) {
-	client, enough := service.NewClient(f.home), f.patience()
+	client, enough := service.NewClient(f.home), f.deadline()
 	w := &watcher{tell: a.progressf}
 	waits := 10 // for results
 	for {

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"consilium/internal/durable"
+	"consilium/internal/words"
 	"consilium/testnet"
 )
 
@@ -53,7 +54,7 @@ func newTestnetRun(a *app) *cobra.Command {
 }
 
 func runTestnet(ctx context.Context, a *app, f *testnetFlags) (any, error) {
-	a.tellNoLimits()
+	a.printNoRulesNotice()
 	if schedule, err := testnet.ReadSchedule(f.manifest); err != nil {
 		return nil, err
 	} else if schedule != nil {
@@ -80,7 +81,7 @@ func runTestnet(ctx context.Context, a *app, f *testnetFlags) (any, error) {
 	if report == nil {
 		return nil, err
 	}
-	report.Replay = "hospital-node testnet run " + quoted(f.manifest) + " --mode " + f.mode
+	report.Replay = "hospital-node testnet run " + words.Shell(f.manifest) + " --mode " + f.mode
 	if f.out != "" {
 		err = errors.Join(err, keepTestnet(f.out, report, err))
 	}

@@ -72,7 +72,8 @@ func runExplore(ctx context.Context, a *app, e *testnet.Exploration) (*exploreRe
 	for _, f := range found {
 		lines = append(
 			lines,
-			[]string{protocoltest.Explain(f.Kind), words.Count(f.Strikes, "strike"), "hospital-node testnet run " + quoted(f.Manifest)},
+			[]string{protocoltest.Explain(f.Kind), words.Count(f.Strikes, "strike"),
+				"hospital-node testnet run " + words.Shell(f.Manifest)},
 		)
 	}
 	if lines != nil {

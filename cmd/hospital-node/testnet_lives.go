@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"consilium/internal/durable"
+	"consilium/internal/words"
 	"consilium/testnet"
 )
 
@@ -44,7 +45,7 @@ func runLives(ctx context.Context, a *app, f *testnetFlags, lives *testnet.Lives
 	if r == nil {
 		return nil, err
 	}
-	r.Replay = "hospital-node testnet run " + quoted(f.manifest)
+	r.Replay = "hospital-node testnet run " + words.Shell(f.manifest)
 	if f.out != "" {
 		page, failed := r.Page(err)
 		err = errors.Join(err, failed, durable.WriteJSON(filepath.Join(f.out, "report.json"), r),

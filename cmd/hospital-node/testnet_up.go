@@ -51,7 +51,7 @@ type upReport struct {
 }
 
 func runTestnetUp(ctx context.Context, a *app, f *testnet.Playground) error {
-	a.tellNoLimits()
+	a.printNoRulesNotice()
 	program, err := os.Executable()
 	if err != nil {
 		return err
@@ -98,7 +98,7 @@ func printUp(a *app, dir string, r *upReport, links [][]string) {
 	printStanding(a, r.Hospitals)
 	flag := ""
 	if dir != defaultTestnet {
-		flag = " --dir " + quoted(dir)
+		flag = " --dir " + words.Shell(dir)
 	}
 	last := r.Hospitals[len(r.Hospitals)-2:]
 	a.printf("\nIn a browser, each link once, with a passphrase that you choose there:\n\n%s", aligned(links))
@@ -106,14 +106,14 @@ func printUp(a *app, dir string, r *upReport, links [][]string) {
 	var lines [][]string
 	if r.Study != "" {
 		lines = append(lines,
-			[]string{fmt.Sprintf("hospital-node study show %s --home %s", r.Study, quoted(last[0].Home)),
+			[]string{fmt.Sprintf("hospital-node study show %s --home %s", r.Study, words.Shell(last[0].Home)),
 				"what " + last[0].Name + " has to know before it says yes"})
 		for _, h := range last {
 			lines = append(lines,
-				[]string{fmt.Sprintf("hospital-node study approve %s --home %s", r.Study, quoted(h.Home)), "the others have"})
+				[]string{fmt.Sprintf("hospital-node study approve %s --home %s", r.Study, words.Shell(h.Home)), "the others have"})
 		}
 		lines = append(lines,
-			[]string{fmt.Sprintf("hospital-node study watch %s --home %s", r.Study, quoted(r.Hospitals[0].Home)), "how it goes"})
+			[]string{fmt.Sprintf("hospital-node study watch %s --home %s", r.Study, words.Shell(r.Hospitals[0].Home)), "how it goes"})
 	}
 	a.printf("%s", aligned(append(lines,
 		[]string{fmt.Sprintf("hospital-node testnet strike pause:%s%s", last[1].Name, flag),
@@ -168,7 +168,7 @@ func newTestnetActions(a *app) (all []*cobra.Command) {
 				if verb == "strike" {
 					var found bool
 					if kind, name, found = strings.Cut(name, ":"); !found {
-						return nil, &usageError{errors.New("what happens, and to whom? As in `testnet strike pause:east`")}
+						return nil, &usageError{errors.New("missing fault: write KIND:HOSPITAL, such as `testnet strike pause:east`")}
 					}
 				}
 				return tellUp(cmd.Context(), a, dir, verb, name, kind)

@@ -69,5 +69,5 @@ func Extend(data []byte, m *Mapping, name string, values []float64) ([]byte, err
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", m.Source(), err)
 	}
-	return newLayout(data, s, m, notARow, func(visited int) int { return visited }).Extend(name, values)
+	return newLayout(data, s, m, notARow, func(visited int) int { return visited }).Extend(NewColumn{Name: name, Values: values})
 }

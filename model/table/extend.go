@@ -96,14 +96,6 @@ func (l *Layout) Spread(values []float64) ([]float64, error) {
 	return spread, nil
 }
 
-// Extend returns the rows of the file with one more column, which has a value for each row of the table. Rows keep their order, cells,
-// separator and decimal mark, and NaN makes an empty cell. If a column has that name already, the new name gets a number.
-//
-// The result is UTF-8. It has a byte order mark if the file had another encoding, so that a spreadsheet reads it correctly.
-func (l *Layout) Extend(name string, values []float64) ([]byte, error) {
-	return l.ExtendBy(NewColumn{Name: name, Values: values})
-}
-
 // NewColumn is a column to add to a file. With Levels, each value is the index of the text to write.
 type NewColumn struct {
 	Name   string
@@ -121,8 +113,11 @@ func (c NewColumn) cell(row int, decimalMark string) string {
 	return strings.Replace(sixDigits(c.Values[row]), ".", decimalMark, 1)
 }
 
-// ExtendBy is Extend for several columns.
-func (l *Layout) ExtendBy(columns ...NewColumn) ([]byte, error) {
+// Extend returns the rows of the file with more columns, each of which has a value for each row of the table. Rows keep their order,
+// cells, separator and decimal mark, and NaN makes an empty cell. If a column has a name already, the new name gets a number.
+//
+// The result is UTF-8. It has a byte order mark if the file had another encoding, so that a spreadsheet reads it correctly.
+func (l *Layout) Extend(columns ...NewColumn) ([]byte, error) {
 	s := l.sheet
 	mark, err := s.decimalMark(l.mapping)
 	if err != nil {

@@ -14,7 +14,7 @@ func TestExtendByALevelAndANumber(t *testing.T) {
 	require.NoError(t, err)
 
 	class := NewColumn{"class", []float64{1, math.NaN()}, []string{"well", "ill"}}
-	text, err := layout.ExtendBy(class, NewColumn{"p", []float64{0.5, 1}, nil})
+	text, err := layout.Extend(class, NewColumn{"p", []float64{0.5, 1}, nil})
 	if want := "age;p;class;p_2\n40;a;ill;0,5\n70;b;;1\n"; err != nil || string(text) != want {
 		t.Errorf("%q, %v", text, err)
 	}

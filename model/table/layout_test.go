@@ -26,7 +26,7 @@ func TestOneResultPerRow(t *testing.T) {
 		require.NoError(t, err)
 		spread, err := layout.Spread(table.Columns["crp"])
 		require.NoError(t, err)
-		extended, err := layout.Extend("p", table.Columns["crp"])
+		extended, err := layout.Extend(NewColumn{Name: "p", Values: table.Columns["crp"]})
 		require.NoError(t, err)
 
 		if fmt.Sprint(spread) != c.want || bytes.Count(extended, []byte("\n")) != 1+len(spread) {
