@@ -5,7 +5,7 @@ import (
 	"math"
 )
 
-// A sum over two hospitals shows each the other's part. So means and spreads are rounded before they are added, no groups are
+// A sum over two hospitals shows each the other's part. So means and SDs are rounded before they are added, no groups are
 // counted, and each hospital checks only its own patients.
 
 // UpdateOfTwo returns a hospital's Update in round 0 if two hospitals train. Apply takes the sum of both, in the Unlimited
@@ -33,7 +33,7 @@ func (p *Program) UpdateOfTwo(train *Dataset) ([]float64, error) {
 	return update, nil
 }
 
-// RoundedMean rounds a mean to a quarter of the power of two above the spread. variance is the square of the spread.
+// RoundedMean rounds a mean to a quarter of the power of two above the standard deviation.
 func RoundedMean(mean, variance float64) float64 {
 	_, exponent := math.Frexp(math.Sqrt(variance))
 	if !(variance >= 1e-12) {

@@ -16,7 +16,7 @@ type Dataset struct {
 	Features []string  // names of the d columns; see [Task.FeatureNames]
 	X        []float64 // rows×d values, row by row, in the columns' own units; one-hot columns hold 0 or 1
 	Y        []float64 // one label per row: 0 or 1 when Binary, else a number in its own unit
-	Binary   bool      // the label is a yes or no
+	Binary   bool      // the label is a binary outcome
 	Patients []uint64  // identify the rows' patients: [disclosure.Patient]; nil for rows that come from no table
 }
 

@@ -22,7 +22,7 @@ type MLP struct {
 	Hidden     []int // units of each hidden layer
 	Activation Activation
 	Seed       uint64   // of the weights before training
-	Binary     bool     // the label is a yes or no
+	Binary     bool     // the label is a binary outcome
 	Label      interval // declared range of a label that is a number
 }
 

@@ -10,7 +10,7 @@ import (
 	"consilium/model/newton"
 )
 
-// Regression is a model whose score is X·w. So the second derivative of its loss is XᵀCX with a diagonal C, which [Newton] sums.
+// Regression is a model whose score is X·w. So the Hessian of its loss is XᵀCX with a diagonal C, which [Newton] sums.
 type Regression interface {
 	Model
 
@@ -21,7 +21,7 @@ type Regression interface {
 	// Unit returns the unit of scores in Row. With it, the loss of zero weights and all derivatives by a score are at most 1.
 	Unit() float64
 
-	// Quadratic reports whether the second derivative is the same at all weights. Then one step reaches the fit.
+	// Quadratic reports whether the Hessian is the same at all weights. Then one step reaches the fit.
 	Quadratic() bool
 }
 

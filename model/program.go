@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	StepStandardise = "standardise" // round 0: joint means and spreads of the features
+	StepStandardise = "standardise" // round 0: joint means and standard deviations of the features
 	StepTrain       = "train"       // rounds 1 to Program.Rounds
 	StepEvaluate    = "evaluate"    // after them, if the plan asks for it: joint test metrics, in one to three sums
 )
@@ -38,7 +38,7 @@ type Step struct {
 
 // NewProgram checks everything that can be checked before a run: the task, the settings, and that no sum can leave the
 // fixed-point range. The last holds for hospitals that were included in round 0 (see [Model.GradientReach] for what is proved).
-// Others may have values far outside the joint spread. Encode then refuses them, and never clips.
+// Others may have values many standard deviations from the joint mean. Encode then refuses them, and never clips.
 func NewProgram(plan Plan) (*Program, error) {
 	plan = plan.WithDefaults()
 	if err := plan.validate(); err != nil {

@@ -13,7 +13,7 @@ import (
 //
 // It comes from one secure sum: the rows, Σx' and Σx'² with x' = (x−min)/(max−min) by the declared ranges (0 or 1 for one-hot
 // columns), and the sizes of groups. A group of few patients ends the study ([RareError]). So round 0 shows the total number of
-// training rows, each feature's joint mean and spread, and those sizes. It shows no hospital's own.
+// training rows, each feature's joint mean and standard deviation, and those sizes. It shows no hospital's own.
 type Standardiser struct {
 	Rows int64     // rows that it was computed over
 	Mean []float64 // d joint means

@@ -138,7 +138,7 @@ var refusedTasks = []struct {
 	{"level is missing", `["1", "2", "3"]`, `["1", "2", "-9.0"]`, `feature "pain": level "-9.0" is also declared to mean a missing value`},
 	{"level is missing everywhere", `["1", "2", "3"]`, `["1", "?"]`, `feature "pain": level "?" is also declared to mean a missing value`},
 	{"no label", `rule = "ill > 0"`, ``,
-		`label: give either rule (such as "num > 0") for a yes or no, or column with min and max for a number`},
+		`label: give either rule (such as "num > 0") for a binary outcome, or column with min and max for a number`},
 	{"two labels", `rule = "ill > 0"`, `rule = "ill > 0"` + "\n" + `column = "ill"`,
 		`label: give either rule (such as "num > 0") or column with min and max, not both`},
 	{"rule", `rule = "ill > 0"`, `rule = "ill"`,

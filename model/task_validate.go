@@ -149,7 +149,7 @@ func (t *Task) validateLabel() error {
 		_, err := parseRule(l.Rule)
 		return err
 	case l.Column == "":
-		return errors.New(`label: give either rule (such as "num > 0") for a yes or no, or column with min and max for a number`)
+		return errors.New(`label: give either rule (such as "num > 0") for a binary outcome, or column with min and max for a number`)
 	}
 	if err := checkRange(l.Min, l.Max); err != nil {
 		return fmt.Errorf("label %q: %w", l.Column, err)

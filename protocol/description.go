@@ -26,7 +26,7 @@ type Description struct {
 	FractionBits uint32 // of the fixed-point encoding of a value
 	Modulus      uint32 // bits of the ring of scheme masked, 32 or 64; 0 elsewhere
 	Packing      uint32 // values in one polynomial of scheme shamir; 0 means 1
-	Sliced       bool   // scheme masked: each hospital adds up some slices of the vectors, see Slicing
+	Sliced       bool   // scheme masked: each hospital adds up some slices of the vectors, see Slicer
 	Deadlines    Deadlines
 	// Wraps says that values are words of 32 bits, which every scheme sums modulo 2³². Limit is below 2³¹, and a sum is returned
 	// as signed words. The caller must know by other means that a sum has not overflowed.

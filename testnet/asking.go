@@ -52,7 +52,7 @@ func (a Asking) Read(ctx context.Context, from DemoOptions, progress func(format
 	}
 	var err error
 	if len(a.Tables) > 0 {
-		o.Cohort, err = FileTables(ctx, a.Dictionary, a.Tables, from.Hospitals, Asked{Variables: a.names(), Questions: a.Questions})
+		o.Cohort, err = FileTables(ctx, a.Dictionary, a.Tables, from.Hospitals, Asked{Variables: a.names(), questions: a.Questions})
 	} else {
 		o.Cohort, err = TaskTables(ctx, from.Task, from.Data, from.Hospitals, from.Seed)
 	}
@@ -67,7 +67,7 @@ func (a Asking) Read(ctx context.Context, from DemoOptions, progress func(format
 	}
 	if o.Drafted != "" {
 		progress(
-			"Without --dictionary, the variables are what the tables suggest: %s.\n`hospital-node data describe` drafts a file to mend.",
+			"Without --dictionary, the variables are what the tables suggest: %s.\n`hospital-node data describe` drafts a file to edit.",
 			o.Drafted,
 		)
 	}
@@ -155,7 +155,7 @@ func (a Asking) rehearse(ctx context.Context, o AskOptions, hospitals int) (AskO
 		o.Epsilon, o.Delta = s.Privacy.Epsilon, s.Privacy.Delta
 	}
 	o.Cohort, err = FileTables(ctx, filepath.Join(filepath.Dir(a.Study), s.Dictionary), a.Tables, hospitals,
-		Asked{Variables: s.Questions().Variables(), Questions: slices.Sorted(maps.Values(s.Analysis)), Population: s.Population,
+		Asked{Variables: s.Questions().Variables(), questions: slices.Sorted(maps.Values(s.Analysis)), Population: s.Population,
 			Strict: true})
 	if err != nil {
 		return o, page, err

@@ -29,11 +29,11 @@ func TestRehearsalRefusesWhatHospitalsDo(t *testing.T) {
 			"study.toml",
 			"name = \"pilot\"\ndictionary = \"dictionary.toml\"\n"+setting+"\n[analysis]\n\"Age\" = \"lm(age ~ sex)\"\n",
 		)
-		var told []string
-		progress := func(format string, args ...any) { told = append(told, fmt.Sprintf(format, args...)) }
+		var printed []string
+		progress := func(format string, args ...any) { printed = append(printed, fmt.Sprintf(format, args...)) }
 		_, _, err := Asking{Tables: tables, Study: study}.Read(t.Context(), DemoOptions{}, progress)
-		if len(told) == 0 || told[0] != "Reading "+strings.Join(tables, ", ")+"." { // large tables take long
-			t.Errorf("told %q", told)
+		if len(printed) == 0 || printed[0] != "Reading "+strings.Join(tables, ", ")+"." { // large tables take long
+			t.Errorf("printed %q", printed)
 		}
 		if (err != nil) != (refused != "") || err != nil && !strings.Contains(err.Error(), refused) {
 			t.Errorf("%s: %v", setting, err)

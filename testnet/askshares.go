@@ -80,7 +80,7 @@ func askOnShares(ctx context.Context, ask AskOptions, opt Options, where inProce
 	started := time.Now()
 	switch {
 	case len(ask.Faults) > 0:
-		return nil, &InputError{errors.New("faults strike the rounds of sums: leave --drop and --fault out, or --reveal")}
+		return nil, &InputError{errors.New("faults are injected only into rounds of sums: leave --drop and --fault out, or --reveal")}
 	case ask.Scheme != "" && ask.Scheme != "auto" && ask.Scheme != study.SchemeShares:
 		return nil, &InputError{fmt.Errorf("scheme %s adds up sums, and with --reveal hospitals compute on shares: leave one of them "+
 			"out", ask.Scheme)}

@@ -20,7 +20,7 @@ func TestClustersAreDealtWhole(t *testing.T) {
 	require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 
 	for _, question := range []string{"lmer(y ~ x + (1 | animal))", "lm(y ~ x, cluster = animal)"} {
-		asked := Asked{Variables: []string{"y", "x", "animal"}, Questions: []string{question}}
+		asked := Asked{Variables: []string{"y", "x", "animal"}, questions: []string{question}}
 		c, err := FileTables(t.Context(), "", []string{file}, 4, asked)
 		require.NoError(t, err)
 

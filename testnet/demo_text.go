@@ -199,12 +199,12 @@ func (b *demoText) shares() {
 	for _, round := range b.Rounds {
 		for _, d := range round.Dropped {
 			if d.Phase != "" && slices.Contains(s.Hospitals, d.Name) {
-				b.line("Round %d: %s dropped out in phase %s. The others waited, and all went on.", round.Round, d.Name, d.Phase)
+				b.line("Round %d: %s dropped out in phase %s. The others waited, and all resumed.", round.Round, d.Name, d.Phase)
 			}
 		}
 	}
 	if len(s.Hospitals) < len(b.Hospitals) {
-		b.line("%s went on without the others, whose patients stayed in: the shares were shared again.", words.And(s.Hospitals))
+		b.line("%s reshared and continued without the others, whose patients stayed in.", words.And(s.Hospitals))
 	}
 	if s.Halvings > 0 {
 		b.line("The training left its range, and the rate was halved %s.", words.Count(s.Halvings, "time"))
@@ -224,8 +224,12 @@ func (b *demoText) shares() {
 	}
 	b.line("\nRange and bits of each intermediate result:")
 	for _, v := range s.Ranges {
-		b.line("  %-24s up to %-10.3g %2d fractional bits, %2d of %d in all", v.Name, v.Reach, v.Fraction, v.Needed, v.Available)
+		b.line("  %-24s up to %-10.3g %2d fractional bits, %2d of %d in all",
+			rangeLabels.Replace(v.Name), v.Reach, v.Fraction, v.Needed, v.Available)
 	}
 	b.line("\n%.2f s. A hospital sent %s in %d rounds: %s in %.0f rounds a step.",
 		b.Seconds, words.Bytes(s.Bytes), s.Rounds, words.Bytes(int64(s.BytesPerEpoch)), s.RoundsPerEpoch)
 }
+
+// rangeLabels gives the usual terms for names of intermediate results, which are released as values in JSON.
+var rangeLabels = strings.NewReplacer("promise", "range check", "second derivatives", "Hessian", "means and spreads", "standardisation")

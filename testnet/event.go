@@ -24,8 +24,8 @@ type Event struct {
 	AtMost   bool   // the study may end before that
 	For      uint64 // rounds that a fault lasts; 0 for good, or for Seconds
 
-	// Loss is that of the joint model on all test patients, after a training round of a demonstration. Otherwise it is nil.
-	Loss *float64
+	// loss is that of the joint model on all test patients, after a training round of a demonstration. Otherwise it is nil.
+	loss *float64
 }
 
 // Kinds of events. Hospital, Round and Phase say where it happened.

@@ -32,7 +32,7 @@ func (h *hospital) beforeRound(ctx context.Context, round uint64) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if errors.Is(err, ErrTimeout) {
-		n.logger.Warn("going on without a hospital that was due back", "round", round)
+		n.logger.Warn("continuing without a hospital that was due back", "round", round)
 	}
 	if r := n.round(round); !r.opened {
 		n.openGate(round, r)

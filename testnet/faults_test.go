@@ -8,7 +8,7 @@ import (
 	"consilium/testnet/internal/rig"
 )
 
-// TestLateStrikeEndsInTime: a fault can strike when the others have finished its round and wait at the gate of the next, in which
+// TestLateFaultEndsInTime: a fault can begin when the others have finished its round and wait at the gate of the next, in which
 // this hospital is due back. It comes back at once then, and the others do not open the gate without it.
 func TestLateFaultEndsInTime(t *testing.T) {
 	s, err := prepare(DemoOptions{Faults: []string{"kill:east@1:open+1"}, Rounds: 3})

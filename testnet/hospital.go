@@ -261,7 +261,7 @@ func (n *network) firstToFinish(number uint64, r *roundView, report *rounds.Roun
 		Round:    number,
 		Step:     report.Step,
 		What:     RoundDone,
-		Loss:     loss,
+		loss:     loss,
 		Included: n.names(report.Included),
 		Detail:   report.Unopened,
 		Seconds:  r.seconds,

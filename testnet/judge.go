@@ -26,7 +26,7 @@ type verdict struct {
 	joint          model.State
 	metrics        *reference.Baselines // nil when the judge did not get that far
 	ended          *node.AbortedError   // how the study ended before its end; nil when it did not
-	noModel        error                // why the hospitals have no model, where no fault was to show that
+	noModel        error                // why the hospitals have no model, unless a fault was meant to cause that
 }
 
 // check notes whether something holds.

@@ -73,7 +73,7 @@ func (l *Lives) check() error {
 	case l.Study.Name+l.Study.Task+l.Study.Dictionary != "":
 		return l.file.At(errors.New("[study] is run by itself, and [[studies]] are proposed: one of them"), "study")
 	case len(l.Faults) > 0:
-		return l.file.At(errors.New("faults strike a round: those of [[studies]] stand there, as in kill:east@runs+3"), "faults")
+		return l.file.At(errors.New("these faults belong to a round: those of [[studies]] stand there, as in kill:east@runs+3"), "faults")
 	case l.Links.settings().IsSet():
 		return l.file.At(fmt.Errorf("links: %w", errNoLinks), "links")
 	}

@@ -50,9 +50,9 @@ func (p *Progress) Event(e Event) {
 	case Waiting:
 		p.Tell("  … round %d, phase %s: waiting for %s", e.Round, e.Phase, e.Detail)
 	case Resumed:
-		p.Tell("  + %s go on, to round %d", e.Detail, e.Round)
+		p.Tell("  + %s resume, at round %d", e.Detail, e.Round)
 	case Regrouped:
-		p.Tell("  + without those that are gone for good, shares are shared again among %s", e.Detail)
+		p.Tell("  + without the hospitals that are gone for good, the secrets are reshared among %s", e.Detail)
 	case Shared:
 		at := ""
 		if e.Step == "train" {
@@ -95,8 +95,8 @@ func (p *Progress) print(e Event) {
 	p.shown, p.skipped = e, Event{}
 
 	loss := ""
-	if e.Loss != nil {
-		loss = fmt.Sprintf("test loss %#.4g", *e.Loss)
+	if e.loss != nil {
+		loss = fmt.Sprintf("test loss %#.4g", *e.loss)
 	}
 	last := max(e.Round, e.Rounds) // that of questions is an estimate
 	line := fmt.Sprintf("round %*d/%d  %-11s %-32s %-17s %4.0f ms %8s  %s", len(fmt.Sprint(last)), e.Round, last, e.Step,

@@ -26,15 +26,18 @@ type Cohort struct {
 // Asked names what a person asks about. Mistakes in other columns do not stop the answer.
 type Asked struct {
 	Variables  []string // as they are called in the questions; nil: all
-	Questions  []string // as they are written, for the variables that group rows
 	Population string
 	Strict     bool // what a hospital would have to decide stops the answer, also where few patients have it
+
+	questions []string // as they are written, for the variables that group rows
 }
 
 // FileTables reads a person's own tables: files, or a table.toml for each. Each of several tables becomes a hospital, named by
 // its file. A single one is dealt to that many hospitals (0 stands for 4). Without the name of a dictionary it drafts one.
 func FileTables(ctx context.Context, dictionary string, files []string, hospitals int, asked ...Asked) (*Cohort, error) {
-	c, err := cohort.FromFiles(ctx, dictionary, files, hospitals, cohort.Asked(append(asked, Asked{})[0]))
+	a := append(asked, Asked{})[0]
+	c, err := cohort.FromFiles(ctx, dictionary, files, hospitals,
+		cohort.Asked{Variables: a.Variables, Questions: a.questions, Population: a.Population, Strict: a.Strict})
 	return (*Cohort)(c), publicError(err)
 }
 

@@ -14,7 +14,7 @@ import (
 )
 
 // maxTestnetLines limits package testnet without its tests. What needs no scenario belongs in a package under testnet/internal.
-const maxTestnetLines = 6250
+const maxTestnetLines = 6000
 
 // testnetParts lists the packages under testnet/internal, each with those of them that it may import.
 var testnetParts = map[string][]string{

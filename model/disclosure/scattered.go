@@ -3,14 +3,14 @@ package disclosure
 import "math/rand/v2"
 
 // Patients of a derived group can be scattered: one or two at each of many hospitals. How many they are may be known only if they
-// are enough, since else it would tell whether a described person is there. A sum can do that.
+// are enough, since else it would reveal whether a described person is there. A sum can do that.
 //
 // Each hospital has two places. For each that is empty it adds a random matrix u·vᵀ of some order, over a prime field. Of e empty
 // places the sum is U·V, where U has e random columns and V e random rows. Its rank is e where that is less than the order. Otherwise V
 // has full rank, but for a chance of one in a million, and then U·V is as random as U: the same whoever is there, and however many.
 // Between random matrices nothing but a rank is known (Ishai, Kushilevitz 2000, "Randomizing polynomials").
 
-// Places is how many patients a hospital can have without telling that it has any.
+// Places is how many patients a hospital can have without revealing that it has any.
 const Places = hidden
 
 const (

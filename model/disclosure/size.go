@@ -47,7 +47,7 @@ func (s Size) Left() (patients float64) {
 // Hospitals is how many are known to have any.
 func (s Size) Hospitals() float64 { return s[0] }
 
-// Shows tells whether sums would show a group. Nobody is too few in a derived one.
+// Shows reports whether sums would reveal a group. Nobody is too few in a derived one.
 func (s Size) Shows(derived bool) bool {
 	return (derived || s.Hospitals() > 0) && (s.Left() < FewestPatients || s.Hospitals() < FewestHospitals)
 }

@@ -13,7 +13,7 @@ type Search map[string][]float64
 // How a search stands, as "outcome".
 const (
 	Searching  = iota
-	Found      // "weights" are the optimum, "second" the second derivatives there
+	Found      // "weights" are the optimum, "second" the Hessian there
 	Endless    // weights grow for ever, those that "moving" marks: they separate patients with the event from those without
 	Unfinished // for whoever allows so many steps only
 )
@@ -32,7 +32,7 @@ const (
 	noise = 1e-13 // what rounding leaves of a zero in a sum
 
 	SmallestPivot = 1e-11   // is 1−R² of a column that the others do not explain.
-	WorstLoss     = 1 << 45 // is worse than any loss from which a search goes on.
+	WorstLoss     = 1 << 45 // is worse than any loss from which a search continues.
 )
 
 // One is a single figure, 0 when it is not known.
@@ -55,7 +55,7 @@ func Part(values []float64) []float64 {
 	return values
 }
 
-// Curve adds times·x·xᵀ to second derivatives, the upper triangle row by row.
+// Curve adds times·x·xᵀ to a Hessian, the upper triangle row by row.
 func Curve(second []float64, times float64, x []float64) {
 	for i, a := range x {
 		a *= times
@@ -67,7 +67,7 @@ func Curve(second []float64, times float64, x []float64) {
 	}
 }
 
-// Factors are those of second derivatives, without columns that others explain.
+// Factors are those of a Hessian, without columns that others explain.
 func Factors(second []float64, k int) *cholesky.Factors {
 	return cholesky.Factor(second, k, noise, func(smallest float64) float64 {
 		return max(SmallestPivot, float64(8*k)*noise/smallest)

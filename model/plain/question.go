@@ -14,8 +14,8 @@ import (
 // version does not know stands as it was written.
 func Question(text string, d *table.Dictionary) string {
 	a := Read(text, d)
-	if a.Subset != "" {
-		return a.question(text) + " Only patients with " + a.Subset + " count."
+	if a.subset != "" {
+		return a.question(text) + " Only patients with " + a.subset + " count."
 	}
 
 	return a.question(text)
@@ -76,7 +76,7 @@ type Asked struct {
 	Of      []string // what is described, or related to the outcome
 	Outcome string
 	By      string // what divides the patients into groups
-	Subset  string // the condition for the patients of this question
+	subset  string // the condition for the patients of this question
 	HaveIt  bool   // By is something that patients have or do not have
 }
 
@@ -87,8 +87,8 @@ func Read(text string, d *table.Dictionary) (a Asked) {
 		return a
 	}
 	if last := e.Args[len(e.Args)-1]; last.Kind == formula.Operator && last.Text == "=" && last.Args[0].Text == "subset" {
-		if e.Args, a.Subset = e.Args[:len(e.Args)-1], last.Args[1].String(); last.Args[1].Kind == formula.Operator {
-			a.Subset = a.Subset[1 : len(a.Subset)-1]
+		if e.Args, a.subset = e.Args[:len(e.Args)-1], last.Args[1].String(); last.Args[1].Kind == formula.Operator {
+			a.subset = a.subset[1 : len(a.subset)-1]
 		}
 		if len(e.Args) == 0 {
 			return Asked{}

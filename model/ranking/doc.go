@@ -1,6 +1,6 @@
-// Package ranking measures how well scores tell patients with an event from those without, over hospitals that show no small group.
+// Package ranking computes the AUC and the calibration of scores across hospitals, without revealing a small group.
 //
 // There are at most ten groups of similar scores. Their limits are agreed before anybody is counted: tenths of a normal distribution
-// with the scores' middle and spread. First hospitals say of each group whether they have enough patients with the event and
+// with the scores' mean and SD. First hospitals say of each group whether they have enough patients with the event and
 // without it (package disclosure), and limits fall until enough are left without any one hospital's. Only then groups are counted.
 package ranking

@@ -189,9 +189,9 @@ func likely(lot []float64) float64 {
 	return twice / 2
 }
 
-// Area is that under the ROC curve: the probability that a patient with the event has a higher score than one without. Of two in one
-// group pairs within hospitals tell it, and moments what hospitals differ by. It is rounded to the two digits that are true, and NaN
-// without any pair.
+// Area is that under the ROC curve: the probability that a patient with the event has a higher score than one without. Within a group
+// it is estimated from the pairs within hospitals, and from moments for the differences between hospitals. It is rounded to its two
+// significant digits, and is NaN without any pair.
 func Area(lots []float64) float64 {
 	var below, events, won float64
 	for lot := range slices.Chunk(lots, LotLength) {

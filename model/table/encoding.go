@@ -74,7 +74,7 @@ func guessEncoding(data []byte) (string, error) {
 		at += size
 	}
 	if right > wrong {
-		return "", fmt.Errorf("line %d: most of the file is UTF-8, but this line is not; mend it, or write encoding = \"utf-8\" in "+
+		return "", fmt.Errorf("line %d: most of the file is UTF-8, but this line is not; correct it, or write encoding = \"utf-8\" in "+
 			"table.toml: what cannot be read becomes �", line)
 	}
 	return guessCodePage(data), nil

@@ -33,7 +33,7 @@ var (
 		`person|participant|proband|probanden|paciente|paziente)(id|nr|no|num|nbr|number|nummer|code|key|identifier)|` +
 		`(id|nr|no|num|numero)(de|du|del)?(patient|paciente|paziente|subject)|mrn|ssn|ahv(nr|nummer)?|nhs(no|nr|num|number|id)|` +
 		`medicalrecord(no|number)|bsn|personnummer|pseudonym|uniquepid)$`)
-	// barePatientName may also be a yes or no: patient or control, pelvic inflammatory disease.
+	// barePatientName may also be a binary variable: patient or control, pelvic inflammatory disease.
 	barePatientName = regexp.MustCompile(`^(patient|subject|participant|proband|pid)$`)
 	// ambiguousName may also number rows, admissions, studies or insurers.
 	ambiguousName = regexp.MustCompile(`^(id|(record|case|fall|study)(id|nr|no|num|number|nummer)|hospitalnumber|` +
@@ -51,7 +51,7 @@ type patientIndex struct {
 	named     bool // by table.toml
 	ambiguous bool // by its name it may identify something else
 	released  bool // releases up to 0.2.0 looked at this column
-	binary    bool // its name may be that of a yes or no, and so far its values are
+	binary    bool // its name may be that of a binary variable, and so far its values are
 
 	keys     []uint64 // of the rows below the names; 0 where the cell has no value
 	rows     int      // that are patients'

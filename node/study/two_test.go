@@ -17,7 +17,7 @@ func TestTrainingOfTwo(t *testing.T) {
 		"":                      `write scheme = "spdz" into the study`,
 		"scheme = \"masked\"\n": `write scheme = "spdz" into the study`,
 		"scheme = \"spdz\"\n[spdz]\nguard = \"clip\"\n":         `guard = "clip" takes comparisons`,
-		"scheme = \"spdz\"\n[spdz]\nbatch = 32\n":               "batch tells the other hospital",
+		"scheme = \"spdz\"\n[spdz]\nbatch = 32\n":               "batch reveals after each step",
 		"scheme = \"spdz\"\n[spdz]\npassive = true\n":           "passive = true trusts a majority",
 		"scheme = \"spdz\"\n[spdz]\nreveal = \"predictions\"\n": `reveal = "predictions" takes comparisons`,
 	} {

@@ -81,13 +81,13 @@ func (c *Channel) Exchange(to [][]byte) ([][]byte, error) {
 }
 
 // Tell sends the same body to everybody and returns what each party sent, by
-// party. A liar may tell different parties different things: see Broadcast.
+// party. A malicious party may equivocate: see Broadcast.
 func (c *Channel) Tell(body []byte) ([][]byte, error) {
 	return c.Exchange(slices.Repeat([][]byte{body}, c.parties+1))
 }
 
 // DifferentError says that a party reports to have heard otherwise in a
-// broadcast: some sender told two things, or the reporting party lies. Who of
+// broadcast: some sender equivocated, or the reporting party lies. Who of
 // them it was cannot be known, so it is an abort.
 type DifferentError struct {
 	Party int // who reports it

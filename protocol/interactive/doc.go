@@ -6,5 +6,5 @@
 // replayed from a seed (protocoltest/interactivetest).
 //
 // Channels are private, authenticated and in order between each pair: that is
-// the caller's duty. What a party told everybody is compared in Broadcast.
+// the caller's duty. What a party sent to everybody is compared in Broadcast.
 package interactive

@@ -128,7 +128,7 @@ func (f *Found) check(l *layout) error {
 		}
 	}
 	if !right {
-		return errors.New("the checkpoint is damaged: delete it to begin anew")
+		return errors.New("the checkpoint is damaged: delete it to restart")
 	}
 	return nil
 }

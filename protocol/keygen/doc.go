@@ -29,6 +29,6 @@
 // during the last steps makes the candidate useless.
 //
 // One guess is possible, at the risk of being named. A party may deal shares that leave N unchanged only for some values of the
-// others' secrets. The result tells it at most one bit about them. With any other value its opened seeds convict it. So every
+// others' secrets. The result reveals at most one bit about them. With any other value its opened seeds convict it. So every
 // wrong guess names the party.
 package keygen

@@ -72,7 +72,7 @@ func (f Fault) End() uint64 {
 type Grammar struct {
 	Kinds   []string // that can happen; nil: all
 	Names   []string // of the hospitals, in roster order; a number is a place in the roster
-	Moments []string // in the life of a study; nil: a fault strikes in a round and phase
+	Moments []string // in the course of a study; nil: a fault is injected in a round and phase
 }
 
 // ParseFault parses a fault in a round and phase. names are the hospitals in roster order.

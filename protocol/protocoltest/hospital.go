@@ -198,7 +198,7 @@ func (h *hospital) round() (*protocol.Round, error) {
 		AddFirst:    h.sim.opt.AddFirst,
 		GoesOn:      func(protocol.Vector) bool { return !h.sim.over(d.Round+1, h.disk.state) },
 	}
-	if h.sim.opt.WrongAdders.Has(h.party) {
+	if h.sim.opt.wrongAdders.Has(h.party) {
 		scheme = miscomputing(scheme)
 	}
 	scheme = Lying(&cfg, scheme, h.lies(d.Round), h.sim.opt.Seed)

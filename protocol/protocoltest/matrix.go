@@ -87,7 +87,7 @@ func (m Matrix) Options(c Cell, seed uint64) Options {
 	if c.Scheme == protocol.SchemeMasked {
 		opt.Modulus = []int{32, 64}[seed%2]
 		if opt.AddFirst = m.AddFirst && t.Liars == 0 && seed/8%2 == 1; opt.AddFirst && seed/16%4 == 3 {
-			opt.WrongAdders.Add(protocol.Party(1 + seed/64%n))
+			opt.wrongAdders.Add(protocol.Party(1 + seed/64%n))
 		}
 		if m.Sliced || opt.AddFirst { // as many slices as hospitals
 			opt.Sliced, opt.Values = func(int, int64) bool { return true }, max(opt.Values, 4*t.Parties)

@@ -95,7 +95,7 @@ func TestAddFirstSurvivesRestartsAtEveryStep(t *testing.T) {
 func TestAddFirstDetectsAWrongAdder(t *testing.T) {
 	for seed := range uint64(8) {
 		opt := addFirstOptions(4+int(seed%2), seed)
-		opt.WrongAdders.Add(protocol.Party(1 + seed%4))
+		opt.wrongAdders.Add(protocol.Party(1 + seed%4))
 		if res := mustComplete(t, opt); res.LeftOut || res.Fetched <= onceFetched(opt) {
 			t.Errorf("seed %d: %+v", seed, res)
 		}

@@ -26,7 +26,7 @@ type Simulation struct {
 	Packing      int        `toml:"packing,omitzero"`            // values in a polynomial of scheme shamir
 	Sliced       bool       `toml:"sliced,omitzero"`             // rounds of scheme masked
 	Rounds       int        `toml:"rounds"`                      // at least
-	PowerCuts    []PowerCut `toml:"power_cuts,omitempty"`        // each a strike, too
+	PowerCuts    []PowerCut `toml:"power_cuts,omitempty"`        // each counts as a fault
 	RestartAfter int64      `toml:"restart_after_ms,omitzero"`   // after a power cut
 	Loss         float64    `toml:"loss,omitzero"`               // share of messages
 	Latency      int64      `toml:"latency_ms,omitzero"`         // 0: from 1 to 40

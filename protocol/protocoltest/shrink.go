@@ -4,7 +4,7 @@ package protocoltest
 // All candidates first get a few seeds, because most that fail do so soon.
 var chances = []uint64{10, 300}
 
-// Shrink removes strikes and other trouble from a schedule, as long as the rest still fails with some seed.
+// Shrink removes faults and other trouble from a schedule, as long as the rest still fails with some seed.
 func (s Schedule) Shrink(stop func() error) (smallest Schedule, what string, err error) {
 	if what, err = s.Broke(stop); what == BrokeNothing || err != nil {
 		return s, what, err

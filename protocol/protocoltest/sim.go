@@ -21,19 +21,19 @@ type Options struct {
 	// Sliced, if set, reports whether a round of scheme masked is sliced. It gets the number of values in an update, and their
 	// largest magnitude.
 	Sliced func(values int, limit int64) bool
-	// AddFirst makes sliced rounds add before they open. WrongAdders then miscompute their slices of the masked sum, as faulty
+	// AddFirst makes sliced rounds add before they open. The wrongAdders then miscompute their slices of the masked sum, as faulty
 	// machines would.
 	AddFirst    bool
-	WrongAdders protocol.Set
+	wrongAdders protocol.Set
 	Wraps       bool // values are words of 32 bits, summed modulo 2³²
 	Packing     int  // values in a polynomial of scheme shamir; 0 as 1
 	// Key returns one hospital's key, for a scheme that needs one. It may be nil.
 	Key    func(self protocol.Party) *scheme.PaillierKey
 	Faults []Fault
-	// RandomFaults is the probability that a random fault strikes a hospital. A fifth of it is the probability that a message is
+	// RandomFaults is the probability that a hospital suffers a random fault. A fifth of it is the probability that a message is
 	// lost.
 	RandomFaults float64
-	// CrashAt crashes a hospital after it has saved that many records in its life. It restarts RestartAfter milliseconds later,
+	// CrashAt crashes a hospital after it has saved that many records in all. It restarts RestartAfter milliseconds later,
 	// or never if that is negative.
 	CrashAt      map[protocol.Party]int
 	RestartAfter int64

@@ -59,7 +59,7 @@ type Term struct {
 	PublicTimes wide.Element
 }
 
-// ErrNoComparison refuses operations that need a comparison. Promises need none.
+// ErrNoComparison refuses operations that need a comparison. Range checks need none.
 var ErrNoComparison = errors.New("there are no comparisons where n−1 parties may deviate: no ReLU and no clipping")
 
 // NewOn sets up a computation on a backend. cfg.Dishonest has to be set.

@@ -50,7 +50,7 @@ func (c *Checkpoint) MarshalBinary() ([]byte, error) {
 func (c *Checkpoint) UnmarshalBinary(data []byte) error {
 	d := decoder{rest: data}
 	if string(d.take(len(checkpointMagic))) != checkpointMagic {
-		return fmt.Errorf("decode checkpoint: it is none of this version")
+		return fmt.Errorf("decode checkpoint: unsupported version")
 	}
 	r := Checkpoint{
 		Party:     d.number(),

@@ -38,7 +38,7 @@ func (c combination) times(e *Engine, s *Secret) *Product {
 }
 
 // combined returns the combinations of the coefficients, the matrix that leads from the weights to them, and the product of the
-// inverse Hessian and that matrix's transpose. scaled is the last one for the plain coefficients, and tells how much room is left.
+// inverse Hessian and that matrix's transpose. scaled is the last one for the plain coefficients, and shows how much room is left.
 func (f *fitting) combined(c combination, coefficients, scaled *Secret) (estimates, back, half *Secret, err error) {
 	variance := scaleBits + finalBits + math.Ilogb(float64(f.back.Cols)*f.back.Reach*scaled.Reach)
 	product := scaleBits + f.inverse.Bits + math.Ilogb(scaled.Reach)

@@ -16,7 +16,7 @@ type PausedError struct {
 }
 
 func (e *PausedError) Error() string {
-	return fmt.Sprintf("training pauses: %d parties are left, %d are needed to go on; it goes on when enough are back", e.Left, e.Needed)
+	return fmt.Sprintf("training pauses: %d parties are left, %d are needed; it resumes when enough are back", e.Left, e.Needed)
 }
 
 // ThresholdAfter returns the threshold with which the remaining parties continue from shares of another threshold. It is the same
@@ -104,7 +104,7 @@ func decodeMoments(body []byte) (list []moment, ok bool) {
 
 // ErrBeginAnew says that each party has only a first checkpoint, and these belong to different computations. That happens when
 // parties crash repeatedly while they save it. No progress is lost.
-var ErrBeginAnew = errors.New("go on: there is nothing yet to go on with")
+var ErrBeginAnew = errors.New("resume: the parties have no common computation yet")
 
 // Continue returns to the latest epoch of which every party holds a checkpoint of the same computation. kept has this party's, in
 // any order. Parties that stopped at slightly different times differ by one checkpoint, so each has to keep two.
@@ -118,17 +118,17 @@ func (e *Engine) Continue(kept ...*Checkpoint) (*Continued, error) {
 		body = c.moment().append(body)
 	}
 	if len(kept) == 0 || len(kept) > maxKept {
-		return nil, errors.New("go on: no checkpoint; a party that lost its own comes back with the others' shares only by sharing again")
+		return nil, errors.New("resume: no checkpoint; reshare to restore this party")
 	}
 	bodies, err := e.broadcast(body)
 	if err != nil {
-		return nil, fmt.Errorf("go on: %w", err)
+		return nil, fmt.Errorf("resume: %w", err)
 	}
 	all := make([][]moment, e.n+1)
 	for party := 1; party <= e.n; party++ {
 		var ok bool
 		if all[party], ok = decodeMoments(bodies[party]); !ok {
-			return nil, &CheatError{Party: party, What: "told of what are no checkpoints"}
+			return nil, &CheatError{Party: party, What: "sent a malformed list of checkpoints"}
 		}
 	}
 	chosen, before := common(all)
@@ -143,7 +143,7 @@ func (e *Engine) Continue(kept ...*Checkpoint) (*Continued, error) {
 	if !slices.ContainsFunc(slices.Concat(all...), func(m moment) bool { return m.epoch > 0 }) {
 		return nil, ErrBeginAnew
 	}
-	return nil, fmt.Errorf("go on: no checkpoint is common to all: %s; a home was restored from an old copy, or is another study's",
+	return nil, fmt.Errorf("resume: no checkpoint is common to all: %s; a home was restored from an old copy, or is another study's",
 		epochsOf(all))
 }
 
@@ -187,7 +187,7 @@ func epochsOf(all [][]moment) string {
 // restore takes over the shares of a checkpoint.
 func (e *Engine) restore(c *Checkpoint, before []int) (*Continued, error) {
 	if len(c.Shares) < 3 {
-		return nil, errors.New("go on: a checkpoint without rows, labels and weights")
+		return nil, errors.New("resume: a checkpoint without rows, labels and weights")
 	}
 	same := c.Parties == e.n && c.Threshold == e.Threshold
 	for party := 1; party <= e.n; party++ {

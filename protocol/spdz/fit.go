@@ -26,7 +26,7 @@ const (
 )
 
 // ErrNoFit ends a fit that is not unique, or too far away. Nothing of it has opened.
-var ErrNoFit = errors.New("there is no unique fit, or it tells some patients' outcomes with near certainty")
+var ErrNoFit = errors.New("there is no unique fit, or it predicts some patients' outcomes with near certainty")
 
 // Fit has the coefficients of the columns of X, and their squared errors. In a linear regression the errors still have to be
 // multiplied by the variance of the residuals, whose squares add up to Residuals.
@@ -41,7 +41,7 @@ type fitting struct {
 	*Engine
 	Rows
 	scale   int     // bits that averages are shifted by
-	shrink  int     // and second derivatives, so that their trace is below 1
+	shrink  int     // and the Hessian, so that its trace is below 1
 	back    *Secret // from the weights to the coefficients
 	columns *Secret // X·back
 	turned  *Secret // the same, transposed
@@ -53,7 +53,7 @@ type fitting struct {
 	moved   *Secret // the last step
 }
 
-// fitting begins a fit. largest bounds the second derivatives of one patient's loss.
+// fitting begins a fit. largest bounds the Hessian of one patient's loss.
 func (e *Engine) fitting(r Rows, largest float64) (*fitting, error) {
 	back, err := e.standardRows(r)
 	if err != nil {
@@ -103,7 +103,7 @@ func (f *fitting) invert(rough bool) (err error) {
 // average returns approximately the average over the patients.
 func (f *fitting) average(p *Product) *Product { return p.over(f.scale).bounded(1.1) }
 
-// curvature returns a sum of products of columns: the second derivatives.
+// curvature returns a sum of products of columns: the Hessian.
 func (f *fitting) curvature(a, b *Secret) *Product {
 	return f.average(f.MatMul(a, b)).over(f.shrink).Keep(f.stepBits())
 }

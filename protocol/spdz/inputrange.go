@@ -49,7 +49,7 @@ func (e *Engine) proveRanges(own []wide.Element, list []*Secret) error {
 	return e.Check()
 }
 
-// PromiseRows makes sure that no party has shared rows that are much too large. The sums above only bound all numbers of a party
+// PromiseRows is a range check that no party has shared much too large rows. The sums above only bound all numbers of a party
 // together. Here the length of each row may be three times its maximum. With a Backend each number has been checked, and a
 // passive engine trusts.
 func (e *Engine) PromiseRows(list ...*Secret) error {

@@ -11,7 +11,7 @@ import (
 // neither opens: H is inverted on shares.
 //
 // Each party shares a triangular factor L of its own part of H. So no liar can make H = Σ L·Lᵀ indefinite. Before anything is
-// computed with H, a promise makes sure that its trace is at most 1. Then no eigenvalue leaves [0, 1], and everything that
+// computed with H, a range check makes sure that its trace is at most 1. Then no eigenvalue leaves [0, 1], and everything that
 // follows stays in a known range. That holds also if columns follow from others and H has no inverse.
 //
 // X ← z·X(2−z·M) and M ← z·M(2−z·M), from X = 1 and M = H, lead to X = H⁻¹ and M = 1 without a division. This is Schulz 1933 with
@@ -72,13 +72,13 @@ func (e *Engine) inverseBits(size int) int {
 // Normal adds up L·Lᵀ of all parties. factors are by party from 1, and 0 is unused. Each is a column with the lower triangle row
 // by row, or nil if a party has none. own has this party's numbers in it. accurate is needed for Refine.
 //
-// The trace may be at most 1. This is a promise as in Promise: if it is broken, all that opens afterwards is random. Normal takes
+// The trace may be at most 1. This is a range check as in Promise: if it fails, all that opens afterwards is random. Normal takes
 // about six rounds.
 func (e *Engine) Normal(size int, factors []*Secret, own []float64, accurate bool) (*Normal, error) {
 	e.Name("second derivatives")
 	sum, err := e.sumOfSquares(size, factors, own)
 	if err != nil {
-		return nil, fmt.Errorf("second derivatives: %w", err)
+		return nil, fmt.Errorf("invert the Hessian: %w", err)
 	}
 	products := []*Product{sum(e.stepBits())}
 	if accurate {
@@ -155,7 +155,7 @@ func (e *Engine) promiseShares(column *Secret) error {
 	u := e.promiseUnits()
 	units, err := e.one(e.linear(e.Scale(column, float64(u.whole), 0)).Keep(0))
 	if err != nil {
-		return fmt.Errorf("keep a promise: %w", err)
+		return fmt.Errorf("range check: %w", err)
 	}
 	if e.plain {
 		return e.keepClear(units, u)
@@ -166,7 +166,7 @@ func (e *Engine) promiseShares(column *Secret) error {
 	}
 	broken, err := e.zeroOrRandom(factors)
 	if err != nil {
-		return fmt.Errorf("keep a promise: %w", err)
+		return fmt.Errorf("range check: %w", err)
 	}
 	return e.keep(e.groupSums(broken, broken.Rows))
 }

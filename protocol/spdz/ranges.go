@@ -18,7 +18,7 @@ type Range struct {
 type RangeError struct{ Range }
 
 func (e *RangeError) Error() string {
-	return fmt.Sprintf("%s may reach %.3g with %d bits behind the point, which takes %d bits of %d; use fewer fraction bits, a smaller "+
+	return fmt.Sprintf("%s may reach %.3g with %d fractional bits, which takes %d bits of %d; use fewer fraction bits, a smaller "+
 		"interval or smaller weights",
 		e.Name, e.Reach, e.Fraction, e.Needed, e.Available)
 }

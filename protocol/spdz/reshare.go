@@ -38,7 +38,7 @@ func (e *Engine) Resume(list ...Held) []*Secret {
 }
 
 // Reshare takes shares of an earlier computation among more parties into this one. before[j] is the earlier number of party j,
-// with 0 unused, and threshold is the earlier t. Each party deals its share anew. t+1 of them determine the secret's new shares.
+// with 0 unused, and threshold is the earlier t. Each party reshares its share. t+1 of them determine the secret's new shares.
 // Unless the engine is passive, the others must agree with them.
 //
 // The caller must then erase the old shares. Old and new ones together could be more than the threshold assumes (Herzberg and

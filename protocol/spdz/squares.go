@@ -47,7 +47,7 @@ func (e *Engine) squares(size int, factors []*Secret, own []float64) (*Secret, e
 		return nil, err
 	}
 	if !opened[0].IsZero() {
-		return nil, &CheatError{What: "shared second derivatives that are no square"}
+		return nil, &CheatError{What: "shared a Hessian that is not the square of its factor"}
 	}
 	return sum, nil
 }

@@ -8,11 +8,11 @@ import (
 	"consilium/sharing/wide"
 )
 
-// A mask only hides numbers of the expected size, and that size rests on promises: that pre-activations stay in their intervals.
+// A mask only hides numbers of the expected size, and that size rests on assumptions: that pre-activations stay in their intervals.
 // A liar could choose rows that make a training explode within a few steps. Its numbers would outgrow their masks before any
-// guard runs. So if parties may lie, a promise is checked before anything opens that rests on it.
+// guard runs. So if parties may lie, a range check (a promise, in this package) precedes every opening that rests on one.
 
-// Promise makes sure that no entry leaves [−1, 1]. If one does, all that opens from here on is random, until Broken reports it.
+// Promise is a range check: no entry may leave [−1, 1]. If one does, all that opens from here on is random, until Broken reports it.
 // If all are within ±0.8, nothing changes. With many sets of parties this limit is ±0.57. In between, either may happen.
 //
 // If an entry is small enough, the first bits of its square are one of a few integers. So a product over those integers is zero.
@@ -39,7 +39,7 @@ func (e *Engine) promise(powers []*Product) error {
 	}
 	results, err := e.Reduce(powers...)
 	if err != nil {
-		return fmt.Errorf("keep a promise: %w", err)
+		return fmt.Errorf("range check: %w", err)
 	}
 	squares := e.secret(total, 1, u.bits, 0)
 	at := 0
@@ -52,7 +52,7 @@ func (e *Engine) promise(powers []*Product) error {
 	}
 	broken, err := e.anyOther(squares, u.low, u.high)
 	if err != nil {
-		return fmt.Errorf("keep a promise: %w", err)
+		return fmt.Errorf("range check: %w", err)
 	}
 	return e.keep(broken)
 }
@@ -122,7 +122,7 @@ func (e *Engine) keep(broken *Secret) error {
 	}
 	opened, err := e.openElements(broken)
 	if err != nil {
-		return fmt.Errorf("open whether a promise was kept: %w", err)
+		return fmt.Errorf("open the result of a range check: %w", err)
 	}
 	if !opened[0].IsZero() {
 		return ErrOutOfRange
@@ -198,7 +198,7 @@ func (e *Engine) anyOther(s *Secret, low, high int) (*Secret, error) {
 	return e.one(e.groupDots(factors[0], factors[1], s.Rows))
 }
 
-// Broken opens whether a promise was broken since the last call, and nothing else.
+// Broken opens whether a range check has failed since the last call, and nothing else.
 func (e *Engine) Broken() (bool, error) {
 	if e.backend != nil {
 		return false, nil // keep has told
@@ -213,7 +213,7 @@ func (e *Engine) Broken() (bool, error) {
 	}
 	opened, err := e.openElements(&Secret{Rows: 1, Cols: 1, share: []wide.Element{e.checker.broken}})
 	if err != nil {
-		return false, fmt.Errorf("open whether a promise was kept: %w", err)
+		return false, fmt.Errorf("open the result of a range check: %w", err)
 	}
 	e.checker.broken = wide.Element{}
 	return !opened[0].IsZero(), nil

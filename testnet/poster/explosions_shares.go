@@ -45,12 +45,12 @@ type sharedTraining struct {
 	*explosions
 	run *ExplosionRun
 
-	began   time.Time
-	mu      sync.Mutex
-	told    time.Time
-	looks   [parties + 1]int // how often each party has looked
-	looked  int              // how often some party has
-	weights []float64        // at the last of these, and in the end
+	began    time.Time
+	mu       sync.Mutex
+	reported time.Time
+	looks    [parties + 1]int // how often each party has looked
+	looked   int              // how often some party has
+	weights  []float64        // at the last of these, and in the end
 }
 
 // program returns the program of a party.
@@ -152,8 +152,8 @@ func (s *sharedTraining) see(party, iteration int, weights []float64) error {
 			r.ExplodedAt = &iteration
 		}
 		r.Trajectory = append(r.Trajectory, Point{Iteration: iteration, MaxZ: z, Loss: loss})
-		if time.Since(s.told) >= time.Second {
-			s.told = time.Now()
+		if time.Since(s.reported) >= time.Second {
+			s.reported = time.Now()
 			left := time.Since(s.began) / time.Duration(iteration) * time.Duration(r.Iterations-iteration)
 			s.opt.Tell(fmt.Sprintf("%s, on shares: iteration %d of %d, largest |weighted sum| %.3g, %.0f s left", r.Name, iteration,
 				r.Iterations, z, left.Seconds()))

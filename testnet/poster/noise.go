@@ -89,19 +89,19 @@ func learnWithNoise(task, folder string, epsilon, share float64, seeds int) (Noi
 func (n *noiseExhibit) Section() Section {
 	s := Section{
 		Title: "What noise costs",
-		Answer: fmt.Sprintf("Without noise %.0f %% of the answers are right, and with epsilon = 1 %.0f %%.",
+		Answer: fmt.Sprintf("The accuracy is %.0f %% without noise, and %.0f %% with epsilon = 1.",
 			100*n.Points[0].Accuracy, 100*n.at(0, 1).Accuracy),
 		Facts: []string{
 			fmt.Sprintf(
-				"Four hospitals predict heart disease by logistic regression with noise (delta = %v). Shown is the share of right "+
-					"answers on about 250 test patients, the mean of %d divisions of the patients.",
+				"Four hospitals predict heart disease by logistic regression with noise (delta = %v). Shown is the accuracy "+
+					"on about 250 test patients, the mean of %d train/test splits.",
 				n.Delta,
 				n.Seeds,
 			),
-			"“Told” is in how many of 100 cases an attacker could tell whether a person is among the patients. The attacker knows " +
+			"“Attack” bounds the success of membership inference, in per cent, by an attacker who knows " +
 				"everything about everybody else. 50 is guessing.",
 		},
-		Head: []string{"epsilon", "told"},
+		Head: []string{"epsilon", "attack"},
 	}
 	for i := range noiseShares {
 		s.Head = append(s.Head, fmt.Sprintf("%.0f patients", n.at(i, 0).Patients))
@@ -142,7 +142,7 @@ func (n *noiseExhibit) at(share int, epsilon float64) NoisePoint {
 
 func (n *noiseExhibit) Figure() *figure.Figure {
 	f := &figure.Figure{
-		Title: "What noise costs: heart disease in four hospitals", X: "epsilon", Y: "share of right answers",
+		Title: "What noise costs: heart disease in four hospitals", X: "epsilon", Y: "test accuracy",
 		LogX: true, XTicks: []float64{0.1, 0.2, 0.5, 1, 2, 5, 10}, YMin: 0.5, YMax: 0.85,
 		Levels: []figure.Level{{Name: "no noise", Y: n.Points[0].Accuracy}},
 	}

@@ -17,7 +17,7 @@ _PIECE = 10.0  # seconds that one command waits: whoever interrupts it leaves no
 
 
 class ConsiliumError(Exception):
-    """What the program says. `kind` tells errors apart (docs/results.md), and `answer` is its whole document."""
+    """What the program says. `kind` distinguishes errors (docs/results.md), and `answer` is its whole document."""
 
     def __init__(self, message: str, answer: Optional[dict[str, Any]] = None) -> None:
         super().__init__(message)
@@ -34,7 +34,7 @@ class NoAnswer(ConsiliumError):
 
 
 class StillOpen(ConsiliumError, TimeoutError):
-    """The study goes on, and the time to wait is over."""
+    """The timeout has expired; the study continues."""
 
 
 class _Program:
@@ -119,7 +119,7 @@ class Study(Mapping[str, "Answer"]):
         return self._now["state"]
 
     def wait(self, timeout: Optional[float] = None) -> Study:
-        """Waits until the study has finished, at most so many seconds. The study goes on, whatever happens here. Raises Refused
+        """Waits until the study has finished, at most so many seconds. The study continues, whatever happens here. Raises Refused
         when a hospital has rejected it, and TimeoutError."""
         end = float("inf") if timeout is None else time.monotonic() + timeout
         while self._now["state"] != "finished":
@@ -128,10 +128,10 @@ class Study(Mapping[str, "Answer"]):
                 self._now = self._program.here("study", "watch", self._now["hash"], "--timeout", f"{left:.1f}s")
             except StillOpen as open_still:
                 self._now = open_still.answer
-                _tell(f"{self.name}: {self._now['now']}")
+                _show_progress(f"{self.name}: {self._now['now']}")
                 if time.monotonic() >= end:
                     raise
-        _tell("")
+        _show_progress("")
         return self
 
     @property
@@ -377,7 +377,7 @@ def _html(rows: list[list[str]]) -> str:
     return "<table>" + line("th", rows[0]) + "".join(line("td", row) for row in rows[1:]) + "</table>"
 
 
-def _tell(line: str) -> None:
+def _show_progress(line: str) -> None:
     """One line that changes, where somebody watches."""
     if sys.stderr.isatty() or "ipykernel" in sys.modules:
         print("\r" + line[:99].ljust(99), end="" if line else "\r", file=sys.stderr, flush=True)

@@ -109,7 +109,8 @@ class Learner:
         if self.table:
             classes = len(self.table.classes)
             if outputs != max(classes, 1) and (classes, outputs) != (2, 1):
-                wanted = f"{classes} classes. If this table lacks some, name the study's dictionary with --dictionary" if classes else "one number"
+                hint = "If this table lacks some, name the study's dictionary with --dictionary"
+                wanted = f"{classes} classes. {hint}" if classes else "one number"
                 raise SystemExit(f"the model has {outputs} outputs, and the outcome has {wanted}")
         if target.is_floating_point():
             return ["loss", "absolute_error"] if self.table else ["loss"], 0

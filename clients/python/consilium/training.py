@@ -4,7 +4,7 @@
     consilium.run(model, train, evaluate, metrics=["accuracy"])   # PyTorch
     for task in consilium.rounds([(name, array)], metrics): ...   # anything else
 
-The frames that go to and fro are in docs/programs.md.
+The frames of the protocol are described in docs/programs.md.
 """
 import csv, hashlib, importlib.util, io, json, math, os, random, sys
 from collections.abc import Callable, Iterator, Sequence
@@ -48,7 +48,7 @@ def _say(head: dict[str, Any], arrays: Any = ()) -> None:
 def start() -> dict[str, Any]:
     """What the study says: a dict with study, hospital, parties, rounds, seed, settings, and rows: the
     hospital's table as CSV text, or "". The random numbers of Python, numpy and torch begin at the seed,
-    so that all hospitals make the same untrained model. Each round seeds them anew, with a secret."""
+    so that all hospitals make the same untrained model. Each round reseeds them with a secret."""
     global _study
     if _study is None:
         if _in.isatty():

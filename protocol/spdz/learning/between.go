@@ -11,9 +11,9 @@ import (
 	"consilium/protocol/spdz/dishonest"
 )
 
-// If two hospitals train, either may deviate, and numbers are multiplied by oblivious transfer. Only rounded means and spreads,
+// If two hospitals train, either may deviate, and numbers are multiplied by oblivious transfer. Only rounded means and SDs,
 // numbers of rows, the results of range checks, and the weights open. No joint metrics do, since they would show the other's. If
-// one hospital loses its shares they cannot be recovered, so an interrupted training begins anew.
+// one hospital loses its shares they cannot be recovered, so an interrupted training restarts.
 
 // The sigmoid between two hospitals has degree 5 on [−8, 8], and is off by at most 0.07. Each product of a prediction takes some
 // 15 kB.
@@ -45,7 +45,7 @@ func (s *Settings) checkBetweenTwo(t *model.Task) error {
 	case s.Passive:
 		return errors.New("passive = true trusts a majority, and two hospitals have none: leave it out")
 	case s.Batch > 0:
-		return errors.New("batch tells the other hospital after each step whether its numbers were in range, and so of a few patients " +
+		return errors.New("batch reveals after each step whether the numbers were in range, and so something about a few patients " +
 			"at a time: leave it out")
 	case s.Threshold > 1 || s.Least > 1:
 		return errors.New("threshold and least are for more hospitals: leave them out")

@@ -102,7 +102,7 @@ func (p *Plan) fraction(z model.Standardiser, rows int) (int, error) {
 		}
 	}
 	r := tooLarge.Range
-	return 0, fmt.Errorf("the model does not fit the field: %s may reach %.3g, which takes %d bits of %d even with %d behind the point; "+
+	return 0, fmt.Errorf("the model does not fit the field: %s may reach %.3g, which takes %d bits of %d even with %d fractional bits; "+
 		"take fewer units, narrower declared ranges of the features, or smaller batches", r.Name, r.Reach, r.Needed, r.Available,
 		leastFraction)
 }
@@ -115,7 +115,7 @@ type Replayed struct {
 	First int                   // epochs behind
 }
 
-var errReplayed = errors.New("the next computation goes on from here")
+var errReplayed = errors.New("the next computation resumes from here")
 
 // Replay trains in the clear with the roundings of a study that consisted of these computations, in order. Its weights are the
 // same, bit for bit.
@@ -140,7 +140,7 @@ func (p *Plan) Replay(z model.Standardiser, rows []*model.Dataset, list []Replay
 				Weights: shares[2:],
 			}
 		} else if c.First > 0 {
-			return nil, fmt.Errorf("computation %d goes on from epoch %d, which none before it has kept", i+1, c.First)
+			return nil, fmt.Errorf("computation %d resumes from epoch %d, which no earlier one has saved", i+1, c.First)
 		}
 		training := at.Apply(c.Training)
 		training.Save = func(k *spdz.Checkpoint) error {

@@ -6,7 +6,7 @@ import (
 )
 
 // TrainOn trains on an engine that another program has begun, and reveals the weights. z standardises the rows of all hospitals.
-// There are no checkpoints: after a restart the other program begins anew. The error is [spdz.ErrOutOfRange] if the training
+// There are no checkpoints: after a restart the other program starts from the beginning. The error is [spdz.ErrOutOfRange] if the training
 // leaves its range at every learning rate.
 func (p *Plan) TrainOn(e *spdz.Engine, z model.Standardiser, rows *model.Dataset) ([]float64, error) {
 	r := &run{Study: &Study{Plan: p, Train: rows}, engine: e, result: &Result{State: model.State{Round: 1, Standardiser: &z}}}

@@ -23,7 +23,7 @@ type Study struct {
 
 	// Kept has the last two checkpoints that Keep received in earlier runs of the same study, the latest first. If every hospital
 	// has one, the study resumes from there. If there are fewer hospitals than before, they share the shares again. Otherwise the
-	// study begins anew.
+	// study restarts.
 	Kept [][]byte
 	Keep func([]byte) error // may be nil
 

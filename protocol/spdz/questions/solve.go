@@ -20,14 +20,14 @@ func (e *EndedError) Unwrap() error { return e.Cause }
 // end returns after all hospitals know that the study ends.
 func (r *run) end(cause error) error { return errors.Join(&EndedError{cause}, r.engine.Meet()) }
 
-// ErrTooLarge ends a study in which a hospital's second derivatives are larger than those of any patients.
-var ErrTooLarge = fmt.Errorf("a hospital's second derivatives are larger than those of any patients, and no coefficient was opened: %w",
+// ErrTooLarge ends a study in which a hospital's Hessian is larger than any patients could make it.
+var ErrTooLarge = fmt.Errorf("a hospital's Hessian is larger than any patients could make it, and no coefficient was opened: %w",
 	model.ErrFalseUpdate)
 
 // ErrSteered ends a study between two hospitals. At the present weights, almost none of this hospital's patients contribute. A
 // hospital that had led there with false derivatives could read the few others from the next step.
 var ErrSteered = errors.New("the outcome of nearly all of this hospital's patients is certain by now, and the few others could be " +
-	"read off the next step: a variable tells the outcome, or the other hospital's numbers are false")
+	"read off the next step: a variable predicts the outcome, or the other hospital's numbers are false")
 
 // leastTold is the share of a hospital's patients that must count as much as in the first step. In the true fits examined, more
 // than half do.
@@ -45,7 +45,7 @@ func (r *run) steered(i int, told float64) bool {
 // roomOfTwo fits the engines of two parties and of more.
 const roomOfTwo = 0.5
 
-// room returns the scale of the second derivatives. Between two hospitals it is the same with helpers and without, and so are the
+// room returns the scale of the Hessian. Between two hospitals it is the same with helpers and without, and so are the
 // steps. So repeating a study the other way reveals nothing more.
 func (r *run) room() float64 {
 	if r.pair {

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	mostFrame = 1 << 16
-	queue     = 256 // frames under way in one direction; further ones are lost, as in a router
+	maxFrame = 1 << 16
+	queue    = 256 // frames under way in one direction; further ones are lost, as in a router
 )
 
 // line carries frames in one direction, with a delay and a limited rate.
@@ -33,7 +33,7 @@ func main() {
 	l := line{}
 	flag.DurationVar(&l.delay, "delay", 0, "of each frame, one way")
 	flag.IntVar(&l.rate, "rate", 0, "bytes a second, each way (default: any)")
-	flag.IntVar(&l.longest, "longest", mostFrame, "bytes of a frame; longer ones vanish")
+	flag.IntVar(&l.longest, "longest", maxFrame, "bytes of a frame; longer ones vanish")
 	flag.Parse()
 	if err := run(l, flag.Args()); err != nil {
 		fmt.Fprintln(os.Stderr, "wire:", err)
@@ -90,7 +90,7 @@ func (l line) carry(to io.Writer, from io.Reader) error {
 		}
 	}()
 	defer close(under)
-	buffer := make([]byte, mostFrame)
+	buffer := make([]byte, maxFrame)
 	for {
 		n, err := from.Read(buffer)
 		if err != nil {

@@ -31,7 +31,8 @@ func (all *Attempts) Note(m learning.Moment, plan *learning.Plan, members []int,
 	if i < 0 {
 		i = len(*all)
 		resumed = i > 0
-		*all = append(*all, &attempt{name: m.Run, plan: plan, members: members, seeds: make([][wide.SeedSize]byte, 1+len(members)), first: -1})
+		seeds := make([][wide.SeedSize]byte, 1+len(members))
+		*all = append(*all, &attempt{name: m.Run, plan: plan, members: members, seeds: seeds, first: -1})
 	}
 
 	a := (*all)[i]

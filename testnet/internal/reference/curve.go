@@ -9,7 +9,7 @@ import (
 )
 
 // LearningCurve follows the joint model of a task from sum to sum, and evaluates it on the test patients. Only a testnet can do
-// that, since it holds all tables: the hospitals reveal no metric in these rounds. A nil learningCurve follows nothing.
+// that, since it holds all tables: the hospitals reveal no metric in these rounds. A nil LearningCurve follows nothing.
 type LearningCurve struct {
 	program *model.Program
 	splits  []model.Split

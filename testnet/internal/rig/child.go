@@ -14,7 +14,7 @@ import (
 )
 
 // ErrCrash is returned by a hook to stop its node as a crash would.
-var ErrCrash = errors.New("struck by a fault")
+var ErrCrash = errors.New("crashed by an injected fault")
 
 // Hooks receive the messages of a [Child]. The three that take a context hold the node until they return, and kill it by
 // returning [ErrCrash].

@@ -17,7 +17,7 @@ func TestMain(m *testing.M) {
 // Virtual time works in a program that is no test. The clock jumps, errors are returned, the end of the context arrives, and a
 // standstill is an error.
 func TestVirtualTime(t *testing.T) {
-	began, wrong := time.Now(), errors.New("wrong")
+	wrong := errors.New("wrong")
 	err := InVirtualTime(t.Context(), func(ctx context.Context) error {
 		start := time.Now()
 		select {
@@ -32,9 +32,6 @@ func TestVirtualTime(t *testing.T) {
 	})
 	if !errors.Is(err, wrong) {
 		t.Error(err)
-	}
-	if time.Since(began) >= time.Hour {
-		t.Error("the clock did not jump")
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()

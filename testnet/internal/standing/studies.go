@@ -43,9 +43,6 @@ type Outcome struct {
 	Faults   []protocoltest.Fault
 }
 
-// OK reports whether the study is finished everywhere, with one result.
-func (r *Outcome) OK() bool { return r.State == proposal.Finished && r.Same }
-
 // RunStudy proposes a study at the hospital named by, has it approved everywhere and waits for its end, injecting the faults on
 // the way.
 func (f *Federation) RunStudy(

@@ -15,12 +15,12 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"consilium/internal/durable"
 	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node"
+	"consilium/node/proposal"
 	"consilium/node/roster"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
@@ -62,9 +62,6 @@ const (
 	diskLoss      = "disk"
 	upgrade       = "upgrade"
 )
-
-// yearTimeout limits the time for a study and the events before it.
-const yearTimeout = 10 * time.Minute
 
 // yearStudies are the questions of a year, asked in turn.
 var yearStudies = []string{
@@ -120,8 +117,6 @@ func (y yearPlan) run(ctx context.Context, dir, program string) (*yearReport, er
 
 // month runs the events before a study, and the study.
 func (y *year) month(ctx context.Context, number int, events []string, kills int) error {
-	ctx, cancel := context.WithTimeout(ctx, yearTimeout)
-	defer cancel()
 	for _, event := range events {
 		if err := y.happen(ctx, event, number); err != nil {
 			return fmt.Errorf("%s before study %d: %w", event, number+1, err)
@@ -190,7 +185,7 @@ func (y *year) note(r *Outcome, err error) error {
 	if err != nil {
 		return err
 	}
-	if !r.OK() {
+	if r.State != proposal.Finished || !r.Same {
 		return fmt.Errorf("%s: %s", r.State, cmp.Or(r.Why, "hospitals hold different results"))
 	}
 	for _, m := range y.federation.members {

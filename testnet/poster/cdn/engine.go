@@ -222,7 +222,7 @@ func (e *Engine) Join(list ...*Vector) (*Vector, error) {
 	out := *list[0]
 	for _, v := range list[1:] {
 		if v.Bits != out.Bits {
-			return nil, fmt.Errorf("join numbers with %d and %d bits behind the point", out.Bits, v.Bits)
+			return nil, fmt.Errorf("join numbers with %d and %d fractional bits", out.Bits, v.Bits)
 		}
 		if e.plain {
 			out.clear, out.off = append(out.clear[:len(out.clear):len(out.clear)], v.clear...),

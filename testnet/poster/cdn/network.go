@@ -95,7 +95,7 @@ func (n Network) Train(e *Engine, start *Vector, each func(iteration int, loss f
 		return nil, err
 	}
 	if start.Len() != n.Size() || start.Bits != n.Fraction {
-		return nil, fmt.Errorf("train: %d weights with %d bits behind the point for %d with %d", start.Len(), start.Bits, n.Size(),
+		return nil, fmt.Errorf("train: %d weights with %d fractional bits for %d with %d", start.Len(), start.Bits, n.Size(),
 			n.Fraction)
 	}
 	s := &step{Network: n, e: e, weights: start}
