@@ -275,12 +275,12 @@ func (h *Hospital) Sign(domain string, message []byte) []byte {
 	return h.identity.Sign(domain, message)
 }
 
-// AddNoise hides this hospital's patients in its part of a sum: see identity.Identity.AddNoise.
+// AddNoise adds this hospital's share of the differential privacy noise to its part of a sum: see identity.Identity.AddNoise.
 func (h *Hospital) AddNoise(study protocol.Hash, state []byte, part protocol.Vector) error {
 	return h.identity.AddNoise(study, state, part)
 }
 
-// DrawNoise does the same as AddNoise, and names the noise: see identity.DrawNoise.
+// DrawNoise does the same as AddNoise, and names the noise: see identity.Identity.DrawNoise.
 func (h *Hospital) DrawNoise(study protocol.Hash, state []byte, part protocol.Vector) (name string, err error) {
 	return h.identity.DrawNoise(study, state, part)
 }

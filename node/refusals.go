@@ -12,8 +12,8 @@ type refusals struct {
 	count []int // by party
 }
 
-// Refused counts a useless message of a hospital; 0 is a stranger. It logs only the first of a kind, so that a liar cannot fill
-// the log.
+// Refused counts an invalid message of a hospital; 0 is a stranger. It logs only the first of a kind, so that a malicious peer
+// cannot fill the log.
 func (h *Hospital) Refused(from protocol.Party, why string) {
 	h.refusals.Lock()
 	defer h.refusals.Unlock()

@@ -124,21 +124,21 @@ var ErrNoHome = errors.New("is missing")
 
 // whyNoHome says what a folder without settings may be, and what to do.
 func whyNoHome(home string) string {
-	const anew = "A new hospital's home is made by `hospital-node join`, `found` or `init`"
+	const help = "A new hospital's home is made by `hospital-node join`, `found` or `init`"
 	entries, err := os.ReadDir(home)
 	entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return e.Name() == "lost+found" })
 	hasKey := slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == identity.KeyFile })
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return fmt.Sprintf("there is no folder %s. Look at --home, and whether its disk is mounted. %s", home, anew)
+		return fmt.Sprintf("there is no folder %s. Look at --home, and whether its disk is mounted. %s", home, help)
 	case err != nil:
 		return err.Error()
 	case hasKey:
 		return "restore it from your backup"
 	case len(entries) == 0:
-		return fmt.Sprintf("%s is empty. If a disk belongs there, mount it (`findmnt %[1]s` shows what is). %s", home, anew)
+		return fmt.Sprintf("%s is empty. If a disk belongs there, mount it (`findmnt %[1]s` shows what is). %s", home, help)
 	}
-	return fmt.Sprintf("%s is no hospital's folder. Look at --home. %s", home, anew)
+	return fmt.Sprintf("%s is no hospital's folder. Look at --home. %s", home, help)
 }
 
 // ReadSettings reads the settings of a home. It makes Data a path that can be opened.

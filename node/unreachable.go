@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net"
-	"slices"
 	"strings"
 	"syscall"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/multiformats/go-multiaddr"
 	manet "github.com/multiformats/go-multiaddr/net"
 
+	"consilium/internal/words"
 	"consilium/protocol"
 )
 
@@ -83,9 +83,9 @@ func explain(addresses []multiaddr.Multiaddr, err error, who func(peer.ID) strin
 
 	var names, places []string // TCP and QUIC share them
 	for _, a := range addresses {
-		places = add(places, place(a))
+		places = words.Add(places, place(a))
 		if first, _ := multiaddr.SplitFirst(a); first != nil && strings.HasPrefix(first.Protocol().Name, "dns") {
-			names = add(names, first.Value())
+			names = words.Add(names, first.Value())
 		}
 	}
 	if text != "" && names != nil { // name servers differ, and some answer for every name
@@ -123,13 +123,6 @@ func explainName(name string) string {
 }
 
 // add appends a text, unless the list has it.
-func add(list []string, text string) []string {
-	if slices.Contains(list, text) {
-		return list
-	}
-	return append(list, text)
-}
-
 const (
 	noAnswerYet   = "no answer yet"
 	maybeFirewall = "; a firewall, or the machine is off"

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// splines compares curves. Where places are told in intervals they move a little, and a curve by as much as its error allows.
+// splines compares curves. Where knots are found from intervals they move a little, and a curve by as much as its error allows.
 func splines(t testing.TB, got []map[string]any, r map[string]any, coarse bool) {
 	t.Helper()
 	for i, name := range []string{"knots.given", "df.given"} {

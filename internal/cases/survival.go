@@ -36,8 +36,8 @@ func sameCox(t testing.TB, got, r map[string]any, coarse bool) {
 	}
 }
 
-// proportional compares the tests for hazard ratios that change with time. With R's default, which follows the curve of all, they are
-// near where that is told in intervals.
+// proportional compares the tests for hazard ratios that change with time. With R's default, which follows the curve of all, they
+// are near where that is known only by intervals.
 func proportional(t testing.TB, transform string, got any, want []any, coarse bool) {
 	t.Helper()
 	list, _ := got.([]any)

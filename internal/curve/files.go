@@ -41,7 +41,7 @@ func Write(folder, study string, reports []Report) error {
 	if err != nil {
 		return err
 	}
-	page, err := Standalone(study, reports)
+	page, err := render(standalone, study, reports)
 	if err != nil {
 		return err
 	}

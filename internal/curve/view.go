@@ -40,11 +40,6 @@ func HTML(reports []Report) (template.HTML, error) {
 	return template.HTML(text), err // the template has escaped it
 }
 
-// Standalone shows the trainings of a study as a page that needs no other file.
-func Standalone(study string, reports []Report) ([]byte, error) {
-	return render(standalone, study, reports)
-}
-
 func render(t *template.Template, study string, reports []Report) ([]byte, error) {
 	data := struct {
 		Study string

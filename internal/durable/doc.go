@@ -1,2 +1,2 @@
-// Package durable replaces files in one go and makes them survive a crash.
+// Package durable replaces files atomically and makes them survive a crash.
 package durable

@@ -9,8 +9,7 @@ import (
 	"sync"
 )
 
-// WriteFile replaces a file in one go: a reader, or a restart, finds the old
-// content or the new and nothing in between.
+// WriteFile replaces a file atomically: a reader, or a restart, finds the old content or the new and nothing in between.
 func WriteFile(name string, data []byte, mode fs.FileMode) error {
 	return WriteFiles(mode, File{Name: name, Data: data})
 }

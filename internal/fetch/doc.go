@@ -1,5 +1,4 @@
-// Package fetch downloads public data sets into files. What arrives is brought into
-// the form that the project's tasks describe, checked against a SHA-256 that is part
-// of the program, and put in its place in one go: a file is there and right, or it
-// is not there.
+// Package fetch downloads public data sets into files. A download is converted to the form that the project's tasks describe,
+// checked against a SHA-256 that is part of the program, and put in place atomically: a file is there and right, or it is not
+// there.
 package fetch

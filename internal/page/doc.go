@@ -1,2 +1,2 @@
-// Package page is how all HTML pages of the project look.
+// Package page holds the layout and the style sheet that all HTML pages share.
 package page

@@ -1,2 +1,2 @@
-// Package processor tells how much processor time was used.
+// Package processor measures processor time.
 package processor

@@ -38,8 +38,8 @@ const (
 )
 
 // Write encrypts a copy of a home for the recipients, and returns how many files it has. It follows symbolic links, and fails
-// unless Restore would accept the archive. The home's node may run: files are replaced in one go or grow at their end, and a line
-// that is being written is left out.
+// unless Restore would accept the archive. The home's node may run: files are replaced atomically or appended to, and a line that
+// is being written is left out.
 func Write(to io.Writer, home string, about About, recipients ...age.Recipient) (files int, err error) {
 	all, err := listHome(home, nil)
 	if err != nil {
@@ -210,8 +210,8 @@ const halfway = ".restoring"
 // ErrNotEmpty says that the folder for a restored home has something in it.
 var ErrNotEmpty = errors.New("is not empty")
 
-// Restore puts a home back into a folder that is empty or missing. A restore that was interrupted leaves no home, and begins
-// anew.
+// Restore puts a home back into a folder that is empty or missing. A restore that was interrupted leaves no home, and can be
+// repeated.
 func Restore(from io.Reader, home string, identities ...age.Identity) (about About, files int, err error) {
 	if err := prepare(home); err != nil {
 		return about, 0, err

@@ -1,3 +1,3 @@
-// Package budget keeps account, in the record of a home, of what studies with noise cost its patients. It refuses studies that
-// would cost more than the home allows.
+// Package budget accounts for a hospital's differential privacy budget. The cost ρ of each study (zero-concentrated DP) is written
+// into the home's record, and a study that would exceed the budget is refused.
 package budget

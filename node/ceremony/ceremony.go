@@ -121,7 +121,7 @@ func readCheckpoint(home string, id *identity.Identity) (saved checkpoint, err e
 		saved, err = decodeCheckpoint(data)
 	}
 	if err != nil {
-		return checkpoint{}, fmt.Errorf("%s: %w; delete it to begin anew", file, err)
+		return checkpoint{}, fmt.Errorf("%s: %w; delete it to start over", file, err)
 	}
 	return saved, nil
 }

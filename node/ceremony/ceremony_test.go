@@ -211,7 +211,7 @@ func TestCheckpoints(t *testing.T) {
 		t.Errorf("a checkpoint of another length is gone on with, %v", err)
 	}
 	require.NoError(t, os.WriteFile(file, []byte("{"), 0o600))
-	if _, err := Open(homes[0], ids[0], r, 512, true); err == nil || !strings.Contains(err.Error(), "delete it to begin anew") {
+	if _, err := Open(homes[0], ids[0], r, 512, true); err == nil || !strings.Contains(err.Error(), "delete it to start over") {
 		t.Errorf("a damaged checkpoint: %v", err)
 	}
 }

@@ -1,3 +1,3 @@
-// Package frame cuts up the bytes of a stream between two hospitals: frames behind their length, and the request for a part. It
-// knows no network.
+// Package frame encodes what a stream between two hospitals carries: length-prefixed frames, and the request for a part. It does
+// not use the network.
 package frame

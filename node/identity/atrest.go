@@ -9,8 +9,8 @@ import (
 	"errors"
 )
 
-// The secrets that a home keeps beside its private key are encrypted on the disk, by AES-256-GCM under a key that follows from
-// the private key. A copy or a backup of such a file alone opens nothing. A person with the whole home has both.
+// The secrets that a home keeps beside its private key are encrypted on the disk, by AES-256-GCM under a key that is derived from
+// the private key. A copy or a backup of such a file alone reveals nothing. A person with the whole home has both.
 const atRestDomain = "consilium/at-rest/1"
 
 // Encrypt seals data for the disk. purpose names the file, so that one cannot stand for another.

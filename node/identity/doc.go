@@ -1,2 +1,3 @@
-// Package identity holds a hospital's Ed25519 key, and makes the signatures and boxes of a round with it. It knows no network.
+// Package identity holds a hospital's Ed25519 key, and uses it for the signatures and sealed boxes of a round. It does not use the
+// network.
 package identity

@@ -83,7 +83,7 @@ func Decode(text string) (*Invitation, error) {
 		return nil, errors.New("this invitation is of another version of the program: install the one that the hospital has that " +
 			"invites you")
 	case !ok:
-		return nil, errors.New("this is no invitation: it is one line that begins with hn1-")
+		return nil, errors.New("this is not an invitation: it is one line that begins with hn1-")
 	case len(text) > maxText:
 		return nil, errAltered
 	}
@@ -100,7 +100,7 @@ func Decode(text string) (*Invitation, error) {
 		err = errors.New("it is not written as this program does")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("this is no invitation: %w; ask for another one", err)
+		return nil, fmt.Errorf("this is not an invitation: %w; ask for another one", err)
 	}
 	return i, nil
 }
@@ -121,7 +121,7 @@ func parse(b []byte) (*Invitation, error) {
 		end := 1 + int(rest[0])
 		parts[at], rest = rest[1:end], rest[end:]
 		if at == len(parts)-1 && len(rest) > 0 {
-			return nil, errors.New("it goes on behind its end")
+			return nil, errors.New("it has trailing bytes")
 		}
 	}
 	where, err := multiaddr.NewMultiaddrBytes(parts[2])

@@ -40,7 +40,7 @@ type saved struct {
 	Refused    *Refused   `json:"refused,omitempty"`    // and why it is not accepted
 	Waiting    []string   `json:"waiting,omitempty"`    // hospitals that the inviting hospital waits for
 	Federation string     `json:"federation,omitempty"` // federation that this home founds
-	Faults     *faults    `json:"faults,omitempty"`     // that it is to tolerate; nil: no liars, and as many dropouts as possible
+	Faults     *faults    `json:"faults,omitempty"`     // that it is to tolerate; nil: nobody malicious, and as many dropouts as possible
 	Invited    []*Invited `json:"invited,omitempty"`    // by this hospital
 	Removed    []string   `json:"removed,omitempty"`    // members that are to leave
 	// Offers are rosters that are not in force here, by the hospital that proposes them.
@@ -84,7 +84,7 @@ func Read(home, name string, addresses []string) (*State, error) {
 		err = json.Unmarshal(data, &s.saved)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s: %w; remove it, and begin anew with `hospital-node invite` or `join`", filepath.Join(home, File), err)
+		return nil, fmt.Errorf("%s: %w; remove it, and start over with `hospital-node invite` or `join`", filepath.Join(home, File), err)
 	}
 	if s.id, err = identity.Load(home); err != nil {
 		return nil, err

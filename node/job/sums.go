@@ -14,7 +14,7 @@ import (
 	"consilium/node/tables"
 )
 
-// sums is a study in rounds, each of which opens one sum over hospitals.
+// sums is a study in rounds, each of which is one secure aggregation.
 type sums struct{}
 
 func (sums) run(ctx context.Context, r *run) (*Outcome, error) {

@@ -41,7 +41,7 @@ type keyNotice struct {
 }
 
 // keyMaker runs the key ceremony inside a running node. An attempt runs only while every member consents to the same terms, is
-// connected and has no study running. Otherwise studies go on, and the next attempt resumes from the checkpoint.
+// connected and has no study running. Otherwise studies continue, and the next attempt resumes from the checkpoint.
 type keyMaker struct {
 	*desk
 	hospital *node.Hospital

@@ -80,7 +80,7 @@ func (p *Server) askForReason(w http.ResponseWriter, r *http.Request, who visito
 	return p.write(w, "reject", frame{Title: title, Tab: "studies", Who: who, Kicker: &place{f.Spec.Called(), "/studies/" + f.Hash}}, v)
 }
 
-// endsWithoutUs reports whether the others cannot go on without this hospital.
+// endsWithoutUs reports whether the others cannot continue without this hospital.
 func (p *Server) endsWithoutUs(f *service.Shown) bool {
 	left := 0
 	for _, s := range f.Decisions {

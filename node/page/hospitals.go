@@ -69,7 +69,7 @@ func (p *Server) hospitals(w http.ResponseWriter, r *http.Request, who visitor) 
 
 func sinceText(t time.Time) string { return t.Local().Format("2 January, 15:04") }
 
-// withoutThem says which studies go on without some hospitals, and which wait.
+// withoutThem says which studies continue without some hospitals, and which wait.
 func (p *Server) withoutThem(r *http.Request, away []string) (lines []string, err error) {
 	all, err := p.service.List(r.Context())
 	if err != nil {
@@ -80,7 +80,7 @@ func (p *Server) withoutThem(r *http.Request, away []string) (lines []string, er
 			continue
 		}
 		does := "goes on without " + words.And(away)
-		if l.State == proposal.Waiting || l.Whole && len(l.Included) == 0 { // a network goes on once it has begun
+		if l.State == proposal.Waiting || l.Whole && len(l.Included) == 0 { // a network continues once it has begun
 			does = "waits until all its hospitals are connected"
 		}
 		lines = append(lines, fmt.Sprintf("“%s” %s.", l.Called(), does))

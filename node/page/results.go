@@ -94,7 +94,7 @@ func (p *Server) results(w http.ResponseWriter, r *http.Request, who visitor) er
 		"/studies"}}, v)
 }
 
-// answers returns those of a study that asks questions, computed anew from its last total. Other kinds have files. If the study
+// answers renders the answers of a study that asks questions, recomputed from its final state. Other kinds have files. If the study
 // trains, its learning curve says who was missing.
 func (p *Server) answers(s *study.Study, folder string, hospitals []string, when time.Time, trains bool) (template.HTML, error) {
 	answers, err := p.service.Answers(s, folder)

@@ -1,4 +1,3 @@
-// Package policy decides which questions a hospital answers about its own patients, whatever a study says. There are limits,
-// which only the home's owner lifts in a file, and the secret by which it draws patients for tests. The package knows no
-// network.
+// Package policy holds a hospital's disclosure rules, which apply whatever a study says and which only the home's owner can lift,
+// in a file. It also keeps the secret that determines the hospital's test set. It does not use the network.
 package policy

@@ -35,8 +35,8 @@ func begunBefore(dir string) (int, error) {
 	return strconv.Atoi(string(text))
 }
 
-// AnswerOnShares runs this hospital's part of a study that asks questions on shares. It waits for offline hospitals until ctx
-// ends. The computation takes seconds, so all begin anew when one has restarted, up to questions.MostBegun times.
+// AnswerOnShares runs this hospital's part of a study that asks questions on shares. It waits for offline hospitals until ctx ends.
+// The computation takes seconds, so all start over when one has restarted, up to questions.MostBegun times.
 //
 // No hospital ends before all have the answers, which stay in the study's folder. A hospital that restarts later reads them
 // there, even if the others are gone. A study ends with a *node.AbortedError, for good, if an opened value cannot come from
@@ -92,7 +92,7 @@ func (m *Mesh) AnswerOnShares(ctx context.Context, study protocol.Hash, part que
 		case errors.Is(err, errNobodyNeeds):
 			return before, report, nil
 		case errors.As(err, &restarted) && ctx.Err() == nil:
-			m.hospital.Logger.Info("a hospital has started again: beginning anew", "hospital", restarted.Hospital)
+			m.hospital.Logger.Info("a hospital has restarted: starting over", "hospital", restarted.Hospital)
 			continue
 		}
 		return result, report, err

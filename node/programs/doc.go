@@ -1,3 +1,4 @@
-// Package programs runs interactive computations (protocol/interactive) on hospitals: training on secret shares, and making a
-// key. A Mesh has a link to every other member of the roster. Messages on it arrive once and in order.
+// Package programs runs interactive multi-party computations (protocol/interactive) over libp2p: training and regressions on secret
+// shares, and distributed key generation. A Mesh has a link to every other member of the roster. Messages on it arrive once and in
+// order.
 package programs

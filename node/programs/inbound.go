@@ -87,7 +87,7 @@ func (m *Mesh) serve(s network.Stream) {
 	}
 }
 
-// blame tells the operator, and ends the runs with a hospital that sends invalid items. They would wait forever.
+// blame logs the fault, and ends the runs with a hospital that sends invalid items. They would wait forever.
 func (in *inbound) blame(err error) {
 	m, form := in.link.mesh, (*frame.FormError)(nil)
 	if !errors.As(err, &form) {

@@ -81,7 +81,7 @@ func (m *Mesh) named(err error) error {
 		text = fmt.Sprintf("started for another key than here: %s: compare --bits, the roster and the version of hospital-node",
 			strings.Join(names, ", "))
 	case errors.As(err, &different):
-		text = fmt.Sprintf("%s was told something else in a broadcast, or says so: somebody told two things, or %s lies",
+		text = fmt.Sprintf("%s reports another version of a broadcast: either its sender equivocated, or %s is malicious",
 			name(different.Party), name(different.Party))
 	default:
 		return err

@@ -86,8 +86,7 @@ func ForStudy(h *node.Hospital, number int) *Mesh {
 	return m
 }
 
-// complain records why the streams of a hospital are refused. It tells the operator only when the reason is new, because the
-// hospital retries.
+// complain records why the streams of a hospital are refused. It logs only when the reason is new, because the hospital retries.
 func (m *Mesh) complain(party protocol.Party, why string) {
 	if before, _ := m.refusals.Swap(party, why); before != why {
 		m.hospital.Refused(party, why)

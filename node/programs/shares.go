@@ -22,8 +22,8 @@ import (
 const resultWait = 5 * time.Second
 
 // LearnOnShares runs this hospital's part of a study on shares. It waits for offline hospitals until ctx ends. When one has
-// restarted, all resume from the last checkpoint that all have. Checkpoints are secret, lie in the study's folder, and are erased
-// when the study ends. Two hospitals keep none: their study begins anew, up to learning.MostBegunBetweenTwo times.
+// restarted, all resume from the last checkpoint that all have. Checkpoints are secret, are stored in the study's folder, and are
+// erased when the study ends. Two hospitals keep none: their study restarts, up to learning.MostBegunBetweenTwo times.
 //
 // No hospital ends before all have the result, which stays in the folder. A hospital that restarts later reads it there, even if
 // the others are gone. A study that asks about too few patients ends with a *node.AbortedError, for good. LearnOnShares sets
@@ -53,11 +53,11 @@ func (m *Mesh) LearnOnShares(ctx context.Context, study protocol.Hash, part lear
 		case errors.Is(err, errNobodyNeeds):
 			return before, report, eraseShares(dir)
 		case errors.As(err, &restarted) && ctx.Err() == nil:
-			from := "going on from the last checkpoint"
+			from := "resuming from the last checkpoint"
 			if part.BetweenTwo() {
-				from = "beginning anew"
+				from = "starting over"
 			}
-			m.hospital.Logger.Info("a hospital has started again: "+from, "hospital", restarted.Hospital)
+			m.hospital.Logger.Info("a hospital has restarted: "+from, "hospital", restarted.Hospital)
 			continue
 		case errors.As(err, &rare):
 			err = endShares(dir, rare)

@@ -55,7 +55,7 @@ func NewBook(t protocol.Thresholds, roster protocol.Hash, keys []ed25519.PublicK
 	}
 }
 
-// Sign signs a notice for the federation. sign uses a hospital's key: see identity.Sign.
+// Sign signs a notice for the federation. sign uses a hospital's key: see identity.Identity.Sign.
 func (b *Book) Sign(n Notice, sign func(domain string, message []byte) []byte) *Notice {
 	n.Signature = sign(domain, n.signed(b.roster))
 	return &n

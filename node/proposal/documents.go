@@ -53,7 +53,7 @@ func (p *Proposal) Documents() ([]Document, error) {
 	for _, d := range list.Document {
 		hash, err := hex.DecodeString(d.SHA256)
 		if err != nil || len(hash) != 32 || d.SHA256 != hex.EncodeToString(hash) {
-			return nil, fmt.Errorf("%q: its SHA-256 is none", d.Title)
+			return nil, fmt.Errorf("%q: its SHA-256 is malformed", d.Title)
 		}
 		if d.Size < 1 || d.Size > MaxDocument {
 			return nil, fmt.Errorf("%q has %s: a document has at most %s", d.Title, words.Bytes(d.Size), words.Bytes(MaxDocument))

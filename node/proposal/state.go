@@ -57,10 +57,10 @@ func (s *Study) State() State {
 	return Asked
 }
 
-// Begun reports whether a quorum has ever taken part. No sum opens without one.
+// Begun reports whether a quorum has ever taken part. No sum is revealed without one.
 func (s *Study) Begun() bool { return s.count((*Statement).hasBegun) >= s.t.Quorum() }
 
-// End returns how the study ended. It needs the same statement of more hospitals than may lie.
+// End returns how the study ended. It needs the same statement from more than f hospitals.
 func (s *Study) End() (end Statement, ok bool) {
 	votes := map[protocol.Hash]int{}
 	for _, said := range s.said {

@@ -1,3 +1,3 @@
-// Package record keeps an account of what a hospital took part in. The file has one chained line for each event, and shows every
-// later change. docs/record.md says what that proves.
+// Package record keeps a hospital's audit log of the studies that it took part in. Each event is a line in a hash chain, which
+// makes later changes evident. docs/record.md says what that proves.
 package record

@@ -61,7 +61,7 @@ type Event struct {
 	Rho      float64          `json:"rho,omitempty"`       // what it costs each patient
 	Sums     []string         `json:"sums,omitempty"`      // names of the noise that Rho pays for
 	Round    *uint64          `json:"round,omitempty"`
-	Included []string         `json:"included,omitempty"` // hospitals in the sum; empty if no sum was opened
+	Included []string         `json:"included,omitempty"` // hospitals in the sum; empty if no sum was revealed
 	Helpers  []string         `json:"helpers,omitempty"`  // members without patients who have helped to compute it
 	What     string           `json:"what,omitempty"`     // the numbers, for people: "row count, means and spreads"; or the disclosure rule
 	Values   int              `json:"values,omitempty"`   // protected numbers that left

@@ -1,3 +1,3 @@
-// Package results writes into a folder what people and other programs read of a finished study: answers with a page
-// and tables, models, and the predictions of a hospital's own patients.
+// Package results writes the results of a finished study into a folder: answers as JSON, CSV and HTML, models, and predictions for
+// a hospital's own patients.
 package results

@@ -10,8 +10,8 @@ import (
 	"consilium/model/analysis"
 )
 
-// Checked compares answers that were computed anew, from the last total of a study, with those that the study has left in a
-// folder. Another version of the program may have found other figures from it. Such an answer is refused, and its files stay.
+// Checked compares answers that were recomputed from a study's final state with those that the study has left in a folder. Another
+// version of the program may have found other figures from it. Such an answer is refused, and its files stay.
 func Checked(folder string, answers []analysis.Answer) []analysis.Answer {
 	text, err := os.ReadFile(filepath.Join(folder, "results.json"))
 	var written struct{ Answers []any }
@@ -21,7 +21,7 @@ func Checked(folder string, answers []analysis.Answer) []analysis.Answer {
 	for i, a := range answers {
 		var anew any
 		if text, err := json.Marshal(a); err == nil && json.Unmarshal(text, &anew) == nil && !contradicts(anew, written.Answers[i]) {
-			maps.DeleteFunc(a.Glance, func(name string, _ analysis.Number) bool { return !tells(written.Answers[i], name) })
+			maps.DeleteFunc(a.Glance, func(name string, _ analysis.Number) bool { return !hasGlance(written.Answers[i], name) })
 			continue
 		}
 		answers[i] = analysis.Answer{Title: a.Title, Question: a.Question, Subject: a.Subject,
@@ -30,15 +30,15 @@ func Checked(folder string, answers []analysis.Answer) []analysis.Answer {
 	return answers
 }
 
-// tells says whether an answer has a figure about the whole fit. What it has not was not asked for at the time.
-func tells(answer any, name string) bool {
+// hasGlance reports whether an answer has a statistic of the whole fit. An earlier release may not have computed it.
+func hasGlance(answer any, name string) bool {
 	fields, _ := answer.(map[string]any)
 	glance, _ := fields["glance"].(map[string]any)
 	_, has := glance[name]
 	return has
 }
 
-// contradicts tells whether values differ that both have. The last digits may: not every version adds in one order.
+// contradicts reports whether values differ that both have. The last digits may: not every version adds in one order.
 func contradicts(a, b any) bool {
 	switch b := b.(type) {
 	case map[string]any:

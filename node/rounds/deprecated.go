@@ -17,7 +17,7 @@ func (s *Sums) LeftOut() int { return 0 }
 // Deprecated: use the study's Cost.
 func (q NoisyQuestions) Unpaid(home string, cost float64) (float64, error) { return cost, nil }
 
-// drawNoise is the signature of identity.DrawNoise.
+// drawNoise is the signature of identity.Identity.DrawNoise.
 type drawNoise = func(question protocol.Hash, state []byte, part protocol.Vector) (name string, err error)
 
 // Hide adds noise to each question's part of an update, and names the noise. Noise that was drawn before has the same name.

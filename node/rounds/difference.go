@@ -22,7 +22,7 @@ const (
 )
 
 // noteDifference records that a hospital describes the round otherwise. It follows a quorum that has come to this round from
-// another model, once: this hospital alone had ended the round before, and then all have upgraded and computed it anew.
+// another model, once: this hospital alone had ended the round before, and then all have upgraded and recomputed it.
 func (n *Node) noteDifference(ctx context.Context, r *protocol.Refusal) error {
 	theirs := *r.Described
 	if n.past(theirs) || theirs.Round != n.round { // it is of a round that has ended meanwhile

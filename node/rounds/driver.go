@@ -48,8 +48,8 @@ func hand[T any](ctx context.Context, to chan<- T, value T) bool {
 	}
 }
 
-// drive runs the study until it is finished, ctx ends, or this hospital cannot go on. It is the one goroutine that
-// touches the session and the log.
+// drive runs the study until it is finished, ctx ends, or this hospital cannot continue. It is the one goroutine that touches the
+// session and the log.
 func (n *Node) drive(ctx context.Context) error {
 	tick := time.NewTicker(n.cfg.Study.TickLength())
 	defer tick.Stop()
@@ -128,7 +128,7 @@ func (n *Node) noteRefusal(ctx context.Context, by protocol.Party, err error) er
 	case refusal.Unsigned && passedOn:
 		n.unsigned[by].Add(1)
 		n.hospital.Refused(by, fmt.Sprintf("it passes on what hospital %d did not sign", refusal.From))
-	case refusal.Described != nil && passedOn: // its author may have upgraded since, and describes the round anew
+	case refusal.Described != nil && passedOn: // its author may have upgraded since, and describes the round again
 	case refusal.Described != nil:
 		return n.noteDifference(ctx, refusal)
 	default:

@@ -17,12 +17,12 @@ import (
 // EvidenceDir is the folder of a home that holds the proofs of lies. Anybody who has the roster can check them.
 const EvidenceDir = "evidence"
 
-// mostEvidence bounds the files about one hospital in a study, so that a liar cannot fill the disk. One is enough to expel it, and
-// each can hold all deals of a round.
+// mostEvidence bounds the files about one hospital in a study, so that a malicious one cannot fill the disk. One is enough to expel
+// it, and each can hold all deals of a round.
 const mostEvidence = 8
 
-// keepEvidence writes the lies that the round has found since the last call. The liars have signed them, and nothing in them is
-// secret.
+// keepEvidence saves the proofs of misbehaviour that the round has found since the last call. The culprits have signed them, and
+// they contain no secret.
 func (n *Node) keepEvidence() error {
 	round := n.session.Round()
 	if round == nil {

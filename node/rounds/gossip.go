@@ -37,7 +37,7 @@ type gossip struct {
 	heard   atomic.Pointer[heard]
 }
 
-// heard tells who hears whom, as of the last look.
+// heard records who hears whom, as of the last look.
 type heard struct {
 	here protocol.Set   // this hospital, and those that hear it
 	deaf []protocol.Set // by party: those that cannot connect with it
@@ -150,7 +150,7 @@ func (g *gossip) receive(ctx context.Context, sub *pubsub.Subscription) {
 	}
 }
 
-// passesOn tells whether a hospital is among the first that can pass on an author's posts to one that cannot hear it. They are
+// passesOn reports whether a hospital is among the first that can pass on an author's posts to one that cannot hear it. They are
 // counted from the author, so that the work is shared.
 func (h *heard) passesOn(self, author protocol.Party) bool {
 	parties := protocol.Party(len(h.deaf) - 1)
@@ -262,8 +262,8 @@ func (g *gossip) parties(topic *pubsub.Topic) protocol.Set {
 }
 
 // watch cures one-way silence: when a gossip stream is reset while its connection lives, the other side forgets our subscription
-// for ever, and publishing to us goes on without an error. Whoever is missing from the topic for long, and has answered comparisons
-// meanwhile, is disconnected and connects anew. One that answers nothing has too much to do, and would have more.
+// for ever, and publishing to us continues without an error. Whoever is missing from the topic for long, and has answered
+// comparisons meanwhile, is disconnected and reconnects. One that answers nothing has too much to do, and would have more.
 func (g *gossip) watch(ctx context.Context) {
 	type silence struct {
 		since    time.Time
@@ -295,7 +295,7 @@ func (g *gossip) watch(ctx context.Context) {
 			}
 			delete(missing, party)
 			g.node.hospital.Traffic.Reconnects.Add(1)
-			g.node.hospital.Logger.Warn("connected but silent: connecting anew", "hospital", g.node.hospital.Name(party))
+			g.node.hospital.Logger.Warn("connected but silent: reconnecting", "hospital", g.node.hospital.Name(party))
 			_ = g.node.hospital.Host.Network().ClosePeer(g.node.hospital.PeerID(party))
 		}
 	}

@@ -201,7 +201,7 @@ func (n *Node) tellStatus(s *node.Status) {
 	}
 }
 
-// loadState finds the position to go on from, in the store or at the start.
+// loadState finds the position to resume from, in the store or at the start.
 func (n *Node) loadState() error {
 	_, kept, found, err := store.ReadState(n.dir)
 	if err != nil {
@@ -227,8 +227,8 @@ func (n *Node) loadState() error {
 // rosterFile, in the folder of a study, names the roster that it began under.
 const rosterFile = "roster"
 
-// checkRoster refuses to go on with a study under a roster with other members, keys or thresholds: messages that were signed under
-// the old one do not count there. A study that is over can be shown under any.
+// checkRoster refuses to resume a study under a roster with other members, keys or thresholds: messages that were signed under the
+// old one do not count there. A study that is over can be shown under any.
 func (n *Node) checkRoster() error {
 	file, hash := filepath.Join(n.dir, rosterFile), n.hospital.Roster.Settled().Hash().String()
 	began, err := durable.ReadFile(file)
@@ -241,7 +241,7 @@ func (n *Node) checkRoster() error {
 		return nil
 	}
 	return &node.NotAdmittedError{
-		Why: fmt.Sprintf("study %s began under a roster with other members, keys or thresholds, and cannot go on under this one: "+
-			"put the old roster back to finish it, or begin it anew under another name", n.cfg.Study.Name),
+		Why: fmt.Sprintf("study %s began under a roster with other members, keys or thresholds, and cannot continue under this one: "+
+			"put the old roster back to finish it, or restart it under another name", n.cfg.Study.Name),
 	}
 }

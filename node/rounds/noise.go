@@ -70,7 +70,8 @@ func (n *Node) hide(state []byte, update protocol.Vector) error {
 		return n.hospital.AddNoise(study, state, update)
 	}
 
-	// A study that is started by hand can begin anew on another table. Equal answers must not show that the same patients are in it.
+	// A study that is started by hand can be restarted on another table. Equal answers must not show that the same patients are in
+	// it.
 	table, err := n.cfg.Sums.content()
 	if err != nil {
 		return err
@@ -95,9 +96,9 @@ func (n *Node) hide(state []byte, update protocol.Vector) error {
 	return n.paying(func(c budget.Cost) error { return budget.PayFor(n.hospital.Home, c, fresh) })
 }
 
-// chargeBudget takes the cost of a training with noise from the budget of this home, before it computes anything. It does so
-// once, unless the study begins anew or goes on with another table. Invented rows, and those of a testnet, cost nothing.
-// Questions pay for each sum (see hide), but a restored home that resumes them cannot know for which, and pays for all.
+// chargeBudget takes the cost of a training with noise from the budget of this home, before it computes anything. It does so once,
+// unless the study is restarted or resumed with another table. Invented rows, and those of a testnet, cost nothing. Questions pay
+// for each sum (see hide), but a restored home that resumes them cannot know for which, and pays for all.
 func (n *Node) chargeBudget() error {
 	if n.cfg.Study.Privacy == nil || n.cfg.Sums == nil || !n.more || n.aborted != nil {
 		return nil

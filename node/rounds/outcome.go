@@ -59,8 +59,8 @@ func (n *Node) conclude(o protocol.Outcome) error {
 }
 
 // apply returns the position after a round, or a *node.AbortedError. Every hospital comes to the same one. The study does not
-// go on from the same model without a sum that is wrong: if one hospital were in only one of two sums, their difference would be
-// its update.
+// discard a wrong sum and retry from the same model: if one hospital were in only one of two sums, their difference would be its
+// update.
 func (n *Node) apply(o protocol.Outcome) (position, error) {
 	included := n.hospital.Roster.Names(o.Included)
 	switch {
@@ -115,8 +115,8 @@ func (n *Node) applySum(sum protocol.Vector) *applied {
 	return &applied{state: state, more: more && err == nil}
 }
 
-// turnTo goes on from a position. First that is durable, with the files that others or the next round need. Then the secrets
-// of the round before go, in the background.
+// turnTo advances to a position. It first makes the position durable, with the files that others or the next round need, and then
+// erases the previous round's secrets in the background.
 func (n *Node) turnTo(next position, files ...durable.File) error {
 	step, more, err := n.cfg.Work.Next(next.state)
 	if err == nil && more {

@@ -62,7 +62,7 @@ type fetched struct {
 	anew bool // this hospital is in that round, and came to it from another model
 }
 
-// follow fetches the position of a round that a quorum has begun. The driver goes on from there.
+// follow fetches the position of a round that a quorum has begun. The driver continues from there.
 func (n *Node) follow(ctx context.Context, d protocol.Description) error {
 	anew := n.round == d.Round
 	if n.follows >= d.Round && !anew {
@@ -87,7 +87,7 @@ func (n *Node) follow(ctx context.Context, d protocol.Description) error {
 	return nil
 }
 
-// takePosition goes on from a fetched position, unless this hospital has reached its round meanwhile.
+// takePosition continues from a fetched position, unless this hospital has reached its round meanwhile.
 func (n *Node) takePosition(f fetched) error {
 	if n.finished || n.round > f.round || n.round == f.round && !f.anew {
 		return nil

@@ -33,7 +33,7 @@ func (p *presence) heard(m protocol.Message) {
 	}
 }
 
-// apart tells that a hospital was never connected with this one: only others can help it.
+// apart records that a hospital was never connected with this one: only others can help it.
 func (n *Node) apart(p protocol.Party) bool {
 	return !n.hospital.IsConnected(p) && !n.hospital.Offline().Has(p)
 }
@@ -50,8 +50,7 @@ func (n *Node) absent() protocol.Set {
 	return set
 }
 
-// warnLeftOut tells the operator when this hospital begins to be left out of the sums
-// because its training takes too long.
+// warnLeftOut logs when this hospital begins to be left out of the sums because its training takes too long.
 func (n *Node) warnLeftOut(o protocol.Outcome) {
 	wait := time.Duration(n.cfg.Study.Deadlines.Commit) * n.cfg.Study.TickLength()
 	late := o.Sum != nil && !slices.Contains(o.Included, n.hospital.Self) && !n.trained && time.Since(n.started) > wait

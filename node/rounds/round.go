@@ -34,7 +34,7 @@ type rounds struct {
 	late     bool                     // this hospital's last update came too late for its sum
 	shown    protocol.Status          // the last that was reported
 	follows  uint64                   // the latest round whose model was asked for
-	replaced uint64                   // one more than the last round that is begun anew from the others' model
+	replaced uint64                   // one more than the last round that is restarted from the others' model
 
 	memoryLoss
 	ending
@@ -301,7 +301,7 @@ func (n *Node) putPart(part protocol.Chunks, round uint64) (protocol.Ref, error)
 	return ref, n.parts.Put(ref, part)
 }
 
-// restore makes the round from what the log holds of it. It begins a round anew that an earlier version has described otherwise.
+// restore makes the round from what the log holds of it. It restarts a round that an earlier version has described differently.
 func (n *Node) restore(d protocol.Description) (*protocol.Round, error) {
 	scheme, err := scheme.New(n.hospital.Self, d, n.cfg.Paillier)
 	if err != nil {
@@ -310,7 +310,7 @@ func (n *Node) restore(d protocol.Description) (*protocol.Round, error) {
 	cfg, scheme := n.roundConfig(d, scheme)
 	log, kept, err := store.OpenLog(n.dir, d.Round, d.Hash())
 	if errors.Is(err, store.ErrOtherRound) {
-		n.hospital.Logger.Info("this version sums other numbers: the round begins anew", "round", d.Round)
+		n.hospital.Logger.Info("this version sums other numbers: the round restarts", "round", d.Round)
 		if err := store.ForgetRound(n.dir, d.Round); err != nil {
 			return nil, err
 		}

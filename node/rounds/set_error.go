@@ -30,7 +30,7 @@ func setError(p *store.Sum, what int, hospitals ...string) *SetError {
 	return &SetError{hospitals, p.Study, p.Time, what}
 }
 
-// Waits reports whether the study can go on as soon as these hospitals are connected. Otherwise it does not fit the roster.
+// Waits reports whether the study can continue as soon as these hospitals are connected. Otherwise it does not fit the roster.
 func (e *SetError) Waits() bool { return e.what == setMissing }
 
 // Earlier says which sum these hospitals were in, or not in.

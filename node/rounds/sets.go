@@ -39,7 +39,7 @@ func (n *Node) keepSum(e protocol.Effects) error {
 		return nil
 	}
 	set := n.session.Round().Certified()
-	if set == (protocol.Set{}) { // nothing was opened
+	if set == (protocol.Set{}) { // no sum was revealed
 		return nil
 	}
 	for _, party := range s.rule.barred.parties().Minus(set).Minus(s.warned).Parties() {

@@ -37,7 +37,7 @@ type Results struct {
 	Attendance *report.Attendance `json:"attendance,omitempty"` // nil: no hospital was missing from any round
 }
 
-// Results returns the answers of a study, computed anew from its last total. With exact, small counts are not hidden.
+// Results returns the answers of a study, recomputed from its final state. With exact, small counts are not hidden.
 func (s *Service) Results(ctx context.Context, name string, exact bool) (*Results, error) {
 	var p *proposal.Study
 	var now Listed
@@ -95,8 +95,8 @@ func (s *Service) page(p *proposal.Study, members *roster.Roster, folder string)
 	return page, err
 }
 
-// Answers returns the answers of a study whose results are in a folder, computed anew from its last total. There are none if it
-// was aborted, or asks no questions.
+// Answers returns the answers of a study whose results are in a folder, recomputed from its final state. There are none if it was
+// aborted, or asks no questions.
 func (s *Service) Answers(spec *study.Study, folder string) ([]analysis.Answer, error) {
 	text, err := os.ReadFile(filepath.Join(s.hospital.StudyDir(spec.Hash()), ResultFile))
 	var r result

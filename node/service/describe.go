@@ -26,9 +26,9 @@ func describePatients(j *job.Job) string {
 	case j.Used == 0 && j.Patients == nil && j.Work == nil:
 		return "" // the reasons say why
 	}
-	text := fmt.Sprintf("%s of %s patients.", study.Thousands(j.Used), study.Thousands(j.Rows))
+	text := fmt.Sprintf("%s of %s patients.", words.Thousands(j.Used), words.Thousands(j.Rows))
 	for _, m := range j.Missing {
-		text += fmt.Sprintf(" %s is missing for %s.", labelOf(j.Study, m.Variable), study.Thousands(m.Rows))
+		text += fmt.Sprintf(" %s is missing for %s.", labelOf(j.Study, m.Variable), words.Thousands(m.Rows))
 	}
 	return text
 }

@@ -14,8 +14,8 @@ import (
 	"consilium/protocol"
 )
 
-// When a study has ended, hospitals confirm each other's records. After that, no hospital can shorten its record or write it
-// anew without that showing.
+// When a study has ended, hospitals confirm each other's records. After that, no hospital can truncate or rewrite its record
+// unnoticed.
 const (
 	headProtocol = "/consilium/record/1"
 	// headsHere is what a hospital offers, and stands for headProtocol, too. Version 0.1.0 names the versions of others only

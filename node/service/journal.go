@@ -119,7 +119,7 @@ func (s *Service) logState(study *proposal.Study) {
 	}
 }
 
-// logWaiting says which hospitals a study waits for and why, when it does so for a while, and when it goes on.
+// logWaiting says which hospitals a study waits for and why, when it does so for a while, and when it resumes.
 func (s *Service) logWaiting(study *proposal.Study, logged *loggedStudy, now time.Time) {
 	missing, round := s.missing(study)
 	if round != logged.round {
@@ -155,7 +155,7 @@ func (s *Service) logWaiting(study *proposal.Study, logged *loggedStudy, now tim
 	s.log(study, "waits for "+strings.Join(whom, ", "))
 }
 
-// missing returns the hospitals without which an approved study does not go on, and the round that it is in.
+// missing returns the hospitals without which an approved study cannot continue, and the round that it is in.
 func (s *Service) missing(study *proposal.Study) (missing []protocol.Party, round uint64) {
 	r := s.running
 	switch state := study.State(); {

@@ -10,8 +10,8 @@ import (
 	"consilium/node/proposal"
 )
 
-// noticeFile, in a home, holds all notices about studies, one a line. It grows with every notice, and is written anew at a
-// start.
+// noticeFile, in a home, holds all notices about studies, one a line. It grows with every notice, and is compacted when the node
+// starts.
 type noticeFile struct{ *os.File }
 
 // openNotices fills the book from the file. The other hospitals send again what a power cut has torn. This hospital's own

@@ -49,7 +49,7 @@ func (s *Service) publishOverview() {
 	s.hospital.Overview(o.apply)
 }
 
-// apply completes a status. A study that no longer runs here has left its last round in it, and the book knows how it went on.
+// apply completes a status. A study that no longer runs here has left its last round in it, and the book knows how it ended.
 func (o *overview) apply(status *node.Status, studying bool) {
 	status.Studies, status.Undecided = o.counts, o.undecided
 	if studying || status.Study == "" {

@@ -22,8 +22,8 @@ import (
 	"consilium/protocol"
 )
 
-// A hospital that was offline when a study ended fetches the result from any other. More hospitals than may lie have signed its
-// hash.
+// A hospital that was offline when a study ended fetches the result from any other. More than f hospitals, so at least one honest
+// one, have signed its hash.
 const (
 	resultProtocol = "/consilium/result/1"
 	resultTimeout  = 10 * time.Minute

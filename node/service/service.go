@@ -72,7 +72,7 @@ type Options struct {
 	Ready func()
 	// Routes adds commands to those of the home's socket. It may be nil.
 	Routes func(*http.ServeMux)
-	// Together is that of [Place].
+	// Together is passed on as [job.Place.Together].
 	Together bool
 	// Rounds is called with each study before it begins here, and may change it. It may be nil.
 	Rounds func(ctx context.Context, study string, cfg *rounds.Config) context.Context
@@ -368,7 +368,7 @@ func (s *Service) announce(signed *proposal.Notice) (*proposal.Study, error) {
 	})
 }
 
-// wake makes the main loop decide anew.
+// wake makes the main loop decide again.
 func (s *Service) wake() {
 	select {
 	case s.news <- struct{}{}:

@@ -51,7 +51,7 @@ type Listed struct {
 	Whole     bool       `json:"whole"`       // every sum needs all hospitals
 	Needs     int        `json:"needs"`       // how many hospitals have to approve
 
-	Started time.Time `json:"started,omitzero"` // here, or when it went on after a restart; while it runs
+	Started time.Time `json:"started,omitzero"` // here, or when it resumed after a restart; while it runs
 
 	Trains       bool `json:"trains,omitempty"`        // it has a learning curve: see [Service.Training]
 	StoppedAfter int  `json:"stopped_after,omitempty"` // the last round of a stopped training, whose model is in Results
@@ -167,7 +167,7 @@ func answerOf(said *proposal.Statement) *string {
 	return &answer
 }
 
-// troubles tells whether something here keeps this hospital from a study that it approved.
+// troubles reports whether something here keeps this hospital from a study that it approved.
 func (s *Service) troubles(study *proposal.Study, l Listed) bool {
 	_, ok := s.trouble[study.ID]
 	return ok && l.State != proposal.Over && l.Mine != "no" && l.Results == ""

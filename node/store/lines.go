@@ -12,9 +12,9 @@ import (
 	"consilium/internal/durable"
 )
 
-// readLines reads a file of the home with one value a line. A last line without an end was torn by a power cut. It was not
-// durable, so no sum opened after it, and it is ignored. Another process may be writing that line, so only appendLine removes it.
-// Any other damage is an error that names the file and the line.
+// readLines reads a file of the home with one value a line. A last line without an end was torn by a power cut. It was not durable,
+// so no sum was revealed after it, and it is ignored. Another process may be writing that line, so only appendLine removes it. Any
+// other damage is an error that names the file and the line.
 func readLines[T any](file string, decode func(line []byte) (T, error)) ([]T, error) {
 	data, err := durable.ReadFile(file)
 	if data == nil || err != nil {

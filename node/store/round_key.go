@@ -34,7 +34,7 @@ func EndRounds(dir string, before uint64) error {
 	return errors.Join(append(errs, endPosts(dir, before))...)
 }
 
-// ForgetRound erases what a home has of a round that has to begin anew: see [ErrOtherRound].
+// ForgetRound erases what a home has of a round that has to be restarted: see [ErrOtherRound].
 func ForgetRound(dir string, round uint64) error {
 	err := errors.Join(os.Remove(logName(dir, round)), os.Remove(headName(dir, round)))
 	return errors.Join(err, durable.Erase(keyName(dir, round)))

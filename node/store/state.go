@@ -78,7 +78,7 @@ func ReadState(dir string) (round uint64, state []byte, found bool, err error) {
 	}
 	if bytes.HasPrefix(b, []byte(stateMagicOld)) {
 		return 0, nil, false,
-			fmt.Errorf("%s is of an earlier version of this program: finish the study with that, or begin it anew in a home without %s",
+			fmt.Errorf("%s is of an earlier version of this program: finish the study with that, or restart it in a home without %s",
 				name, dir)
 	}
 	end := len(b) - 4

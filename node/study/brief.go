@@ -284,7 +284,7 @@ func (s *Study) revealedByProgram(smallest int) (seen []string) {
 	}
 	if plan.SumsGradients() {
 		seen = append(seen, fmt.Sprintf("Each step comes from about %s examples. It shows more about them than a step from all would.",
-			Thousands(plan.Batch)))
+			words.Thousands(plan.Batch)))
 	}
 	if plan.Scores {
 		seen = append(seen, "How many test patients have the outcome, in up to ten groups of similar predictions.")

@@ -107,7 +107,7 @@ func (program) size(s *Study, t protocol.Thresholds) (length, limit uint64, err 
 	return uint64(plan.Longest()), uint64(plan.Limit()), nil
 }
 
-var errNoSums = errors.New("[privacy] needs sums, to which hospitals add noise; scheme spdz opens none: use shamir, masked or paillier")
+var errNoSums = errors.New("[privacy] needs sums, to which hospitals add noise; scheme spdz reveals none: use shamir, masked or paillier")
 
 func (task) noise() error { return nil }
 
@@ -123,8 +123,8 @@ func (program) noise() error {
 }
 
 func (task) betweenTwo(*Study, protocol.Thresholds) error {
-	return errors.New("this study opens sums, and from a sum of two hospitals each could subtract its own: write scheme = \"spdz\" " +
-		"into the study, and nothing but the model opens")
+	return errors.New("this study reveals sums, and from a sum of two hospitals each could subtract its own: write scheme = \"spdz\" " +
+		"into the study, and only the model is revealed")
 }
 
 func (sharedTask) betweenTwo(s *Study, t protocol.Thresholds) error {
@@ -137,8 +137,8 @@ func (sharedTask) betweenTwo(s *Study, t protocol.Thresholds) error {
 
 func (questions) betweenTwo(s *Study, _ protocol.Thresholds) error {
 	if s.Questions().Regressions() {
-		return errors.New("this study opens sums, and from a sum of two hospitals each could subtract its own: write reveal = " +
-			"\"coefficients\" into the study, and only coefficients open")
+		return errors.New("this study reveals sums, and from a sum of two hospitals each could subtract its own: write reveal = " +
+			"\"coefficients\" into the study, and only coefficients are revealed")
 	}
 	return analysis.ErrSumOfTwo
 }

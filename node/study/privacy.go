@@ -55,8 +55,8 @@ func WithNoise(asked analysis.Together, p *Privacy, colluders int, t protocol.Th
 	return asked.WithNoise(analysis.Noise{Cost: private.Cost(), Certain: private.Noises, Hospitals: t.Parties})
 }
 
-// noises returns how many hospitals' noise every sum has at least. That is the smallest set without the liars, who may add none,
-// and the colluders, who can subtract their own. The study assumes one colluder unless it sets a number.
+// noises returns how many hospitals' noise every sum has at least. That is the smallest set without the malicious hospitals, who
+// may add none, and the colluders, who can subtract their own. The study assumes one colluder unless it sets a number.
 func (s *Study) noises(t protocol.Thresholds) int {
 	return max(t.SmallestSet(), s.SmallestSet) - t.Liars - max(1, s.Colluders)
 }

@@ -69,7 +69,7 @@ func TestPrivateStudies(t *testing.T) {
 		t.Errorf("the study costs %v, not %v", s.Cost(), rho)
 	}
 	for text, why := range map[string]string{
-		"task = \"heart\"\nscheme = \"spdz\"\n[privacy]\nepsilon = 1\n":    "scheme spdz opens none",
+		"task = \"heart\"\nscheme = \"spdz\"\n[privacy]\nepsilon = 1\n":    "scheme spdz reveals none",
 		"task = \"heart\"\ntrainer = \"fedavg\"\n[privacy]\nepsilon = 1\n": "trainer fedavg",
 		"task = \"heart\"\ntrainer = \"newton\"\n[privacy]\nepsilon = 1\n": "trainer newton",
 		"task = \"heart\"\n[privacy]\nepsilon = 0\n":                       "epsilon = 0",

@@ -74,8 +74,8 @@ func (s *Study) Slices(t protocol.Thresholds, length, limit uint64) (sliced bool
 }
 
 // Secrecy says what the hospitals can read of each other in a federation with these thresholds. It also names the assumption that
-// protects the rest. openings is how many hospitals open a sum. The key tolerates most colluders, which is openings−1 where there
-// is no key.
+// protects the rest. openings is the number of hospitals needed to reconstruct a sum. most is the number of colluders that the key
+// tolerates, or openings−1 without a key.
 func (s *Study) Secrecy(t protocol.Thresholds, openings, most int) string {
 	e := s.Exposure(t, 0)
 	text := Readers(e.Aggregate, min(most, openings-1, e.Coalition-1))

@@ -2,7 +2,6 @@ package study
 
 import (
 	"fmt"
-	"strings"
 
 	"consilium/internal/words"
 	"consilium/protocol"
@@ -11,24 +10,16 @@ import (
 	shares "consilium/protocol/spdz/questions"
 )
 
-var numbers = strings.Fields("none one two three four five six seven eight nine ten eleven twelve")
-
-// Number writes a small count as a word.
+// Number writes a count up to twelve as a word.
 func Number(n int) string {
-	if n >= 0 && n < len(numbers) {
-		return numbers[n]
+	if n < 0 || n > 12 {
+		return fmt.Sprint(n)
 	}
-	return fmt.Sprint(n)
+	return words.Number(n)
 }
 
 // Thousands writes a count with commas: 1,552.
-func Thousands(n int) string {
-	text := fmt.Sprint(n)
-	for at := len(text) - 3; at > 0; at -= 3 {
-		text = text[:at] + "," + text[at:]
-	}
-	return text
-}
+func Thousands(n int) string { return words.Thousands(n) }
 
 // Readers says what hospitals can read of each other in sums over at least smallest of them. Up to colluders hospitals may
 // combine their numbers.
@@ -50,14 +41,13 @@ subtract its own. For that, invite a third hospital.
 // Dropouts says how many hospitals may be missing.
 func Dropouts(t protocol.Thresholds) string {
 	if t.Dropouts == 0 {
-		return fmt.Sprintf("None of the %s may drop out.", Number(t.Parties))
+		return fmt.Sprintf("None of the %s may drop out.", words.Number(t.Parties))
 	}
 	if t.Parties == 3 {
 		return "One of the three may drop out once it has sent its numbers. The next round waits for it."
 	}
 
-	n := Number(t.Dropouts)
-	return fmt.Sprintf("%s of the %s may drop out.", strings.ToUpper(n[:1])+n[1:], Number(t.Parties))
+	return fmt.Sprintf("%s of the %s may drop out.", words.Capital(words.Number(t.Dropouts)), words.Number(t.Parties))
 }
 
 // Costs of a training between two hospitals, apart from bytes. BenchmarkNetwork of protocol/spdz/dishonest measures them.
@@ -67,7 +57,7 @@ const (
 	roundTrip     = 0.02 / 2  // seconds, one way
 )
 
-// Takes tells people how long a training on so many rows of two hospitals takes, before it begins.
+// Takes estimates how long a training on so many rows of two hospitals takes, before it begins.
 func Takes(p *learning.Plan, rows int) (string, error) {
 	cost, err := p.Forecast(rows)
 	if err != nil {

@@ -26,7 +26,7 @@ type Cut struct {
 	Date    time.Time         `json:"date"`
 	Name    string            `json:"name"`              // of the table; it stays when the files have other names
 	Export  string            `json:"export"`            // SHA-256 of the file that it was taken from
-	Before  string            `json:"before,omitempty"`  // the last snapshot of which something may have been opened
+	Before  string            `json:"before,omitempty"`  // the last snapshot of which an aggregate may be public
 	Changed int               `json:"changed,omitempty"` // patients that differ from Before, if they are few
 	Files   string            `json:"files,omitempty"`   // folder in which the paths of file variables begin
 	Reader  int               `json:"reader,omitempty"`  // version of the rules by which the rows are read; 0 up to release 0.2.0

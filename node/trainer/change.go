@@ -88,8 +88,8 @@ func (p *Plan) changeBlock(s state) block {
 // the change of the weights is longer than the bound.
 func (p *Plan) factor(s state, t *trained, tensor Tensor) (factor float64, shortened bool) {
 	factor = float64(t.examples) / float64(s.examples())
-	if bound := p.bound(s); tensor.IsWeight() && t.length > bound {
-		return factor * (bound / t.length), true
+	if tensor.IsWeight() && t.length > p.bound(s) {
+		return factor * p.shrink(s, t), true
 	}
 	return factor, false
 }

@@ -15,7 +15,7 @@ import (
 // are large enough under the disclosure rules, and only those are then counted. The others never enter a sum.
 const maxClassesInTable = 32
 
-// readClasses decodes n predicted classes and their n labels. It returns nothing if a prediction is no number.
+// readClasses decodes n predicted classes and their n labels. It returns nothing if a prediction is NaN.
 func readClasses(values []byte, n, classes int) (predicted, labels []float64, err error) {
 	isClass := func(x float64) bool { return x >= 0 && x < float64(classes) && x == math.Floor(x) }
 	for i := range n {

@@ -113,7 +113,7 @@ func hearBehind(r *bufio.Reader, printed int) (a answer, err error) {
 			printed -= len(line)
 			continue
 		} else if err != nil {
-			return a, errors.New("it wrote what is no frame to its standard output: a line of JSON is expected")
+			return a, errors.New("its standard output has no frame where a line of JSON is expected")
 		}
 		switch {
 		case a.Bytes < 0:

@@ -125,7 +125,7 @@ func checkValues(tensors []Tensor, values []byte) error {
 	for _, t := range tensors {
 		for end := at + t.Size(); at < end && len(values) > 0; at++ {
 			if x := float(values, at); x-x != 0 {
-				return fmt.Errorf("tensor %q has a value that is no number", t.Name)
+				return fmt.Errorf("tensor %q has a value that is NaN or infinite", t.Name)
 			}
 		}
 	}

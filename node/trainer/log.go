@@ -10,7 +10,7 @@ import (
 
 const maxLog = 1 << 20
 
-// Log is a file for a program's standard error. It begins anew at 1 MiB, so that a program cannot fill the disk. It can contain
+// Log is a file for a program's standard error. It is truncated at 1 MiB, so that a program cannot fill the disk. It can contain
 // patients' values, and stays in the home.
 type Log struct {
 	file *os.File
@@ -39,7 +39,7 @@ func (l *Log) Write(p []byte) (int, error) {
 			return 0, err
 		}
 		if l.size = 0; l.file.Truncate(0) != nil {
-			return 0, errors.New("the log of the program cannot be begun anew")
+			return 0, errors.New("the log of the program cannot be truncated")
 		}
 	}
 	n, err := l.file.Write(p[:min(len(p), maxLog)])

@@ -17,8 +17,8 @@ const (
 	maxTotal = 1 << (63 - 8 - fraction)
 )
 
-// readMetrics returns a program's metrics in the order of the bundle. One that is missing or no number is NaN: an AUC, for
-// example, is undefined where all test examples have one class.
+// readMetrics returns a program's metrics in the order of the bundle. One that is missing or null is NaN: an AUC, for example, is
+// undefined where all test examples have one class.
 func (p *Plan) readMetrics(text json.RawMessage, tested int64) ([]float64, error) {
 	given := map[string]*float64{}
 	if len(text) > 0 && json.Unmarshal(text, &given) != nil {
@@ -139,7 +139,7 @@ func gatedBlock(s state, g gate.Gate, name string, part func(*trained) []float64
 	}
 }
 
-// fixedPoint encodes values. It returns nil if one is no number, or too large.
+// fixedPoint encodes values. It returns nil if one is NaN, or too large.
 func fixedPoint(values []float64) (encoded []int64) {
 	for _, x := range values {
 		if !(math.Abs(x) < maxTotal) {

@@ -19,7 +19,7 @@ const (
 	minOdds    = 1e-7    // probabilities are kept so far from 0 and 1
 )
 
-// readScores decodes n probabilities and their n labels. It returns the probabilities as log-odds, and nothing if one is no number.
+// readScores decodes n probabilities and their n labels. It returns the probabilities as log-odds, and nothing if one is NaN.
 func (p *Plan) readScores(values []byte, n int) (scores, labels []float64, err error) {
 	if p.Classes > 0 {
 		return readClasses(values, n, p.Classes)
@@ -60,7 +60,7 @@ func (p *Plan) rankBlock(s state) block {
 	return p.sizesBlock(s, ranking.SizesLength, func(t *trained) []float64 { return p.scale(s).Add(nil, t.scores, t.labels) })
 }
 
-// scaleBlock finds the mean and the standard deviation of the scores. Without them the step has no AUC, and goes on at once.
+// scaleBlock finds the mean and the standard deviation of the scores. Without them the step has no AUC, and continues at once.
 func (p *Plan) scaleBlock(s state) block {
 	g := gate.Gate{Parties: p.Parties, Threshold: p.SmallestSet, Values: 3}
 	part := func(t *trained) []float64 {

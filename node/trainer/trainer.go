@@ -266,7 +266,7 @@ func (t *Trainer) Update(encoded []byte) (protocol.Vector, error) {
 	return v, err
 }
 
-// warnShortened tells the operator which bound has acted.
+// warnShortened logs which bound has acted.
 func (t *Trainer) warnShortened(s state, answer *trained) {
 	const message = "the program's change is shortened to what the study allows"
 	if beyond := t.beyondRange(s, answer); beyond != nil {

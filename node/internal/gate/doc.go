@@ -8,8 +8,9 @@
 // (CCS 2017). The shares travel in the same sum. In slot (i, j), hospital i adds the share for j plus a pad that only i and j can
 // derive, and j subtracts that pad if it contributes too. The sum thus shows the share exactly when both are contributors in it.
 // With at least Threshold contributors everybody reconstructs every seed and removes the masks; the individual values remain
-// hidden by the secure sum. With fewer, no seed can be reconstructed. A hospital that does not contribute still knows its own
-// share, so reading a lone contributor's values takes Threshold−1 other hospitals, as reading an update does.
+// hidden by the secure sum. With fewer, the sum alone reconstructs no seed. But a hospital that does not contribute can remove
+// its pads, so the total of c contributors is hidden only from fewer than Threshold−c such hospitals. Reading a lone contributor's
+// values thus takes Threshold−1 other hospitals, as reading an update does.
 //
 // The sum reveals who contributed. A gate takes 6n² words for n hospitals, and 3 for each value. Numbers are split into words, so
 // the sum also shows how often the words of all contributors carried.
