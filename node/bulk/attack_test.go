@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"consilium/internal/await"
 	"consilium/internal/long"
 	"consilium/internal/require"
 
@@ -224,14 +225,16 @@ func TestFetchRefusesOddChunks(t *testing.T) {
 	ref, err := protocol.RefOf(odd)
 	require.NoError(t, err)
 	require.NoError(t, all[0].parts.Put(ref, odd))
-	short, cancel := context.WithTimeout(ctx, time.Second)
+
+	fetching, cancel := context.WithCancel(ctx)
 	defer cancel()
-	if _, err := all[1].FetchChunks(short, some(ref, 1, 0, 1)); err == nil {
+	ended := make(chan error, 1)
+	go func() { _, err := all[1].FetchChunks(fetching, some(ref, 1, 0, 1)); ended <- err }()
+	await.Until(t, "the sender is named", func() bool { return all[1].hospital.Refusals()["h1"] > 0 })
+	if cancel(); <-ended == nil {
 		t.Error("a part in odd chunks was fetched")
 	}
-	if all[1].hospital.Refusals()["h1"] == 0 {
-		t.Error("nobody is named")
-	}
+
 	// Other downloads continue meanwhile.
 	_, good := has(t, 3, all[0])
 	for range fetchAtOnce*sources + 1 {

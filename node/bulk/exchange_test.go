@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"consilium/internal/await"
 	"consilium/internal/require"
 
 	"github.com/libp2p/go-libp2p/core/network"
@@ -24,8 +25,10 @@ func TestMain(m *testing.M) { nodetest.Main(m) }
 // listening returns exchanges of connected hospitals, on loopback.
 func listening(t *testing.T, n int) (ctx context.Context, all []*Exchange) {
 	t.Helper()
-	ctx, all, end := open(t, nodetest.Honest(t, max(n, 3)), n)
+	_, all, end := open(t, nodetest.Honest(t, max(n, 3)), n)
 	t.Cleanup(end)
+	ctx, cancel := await.Context(t)
+	t.Cleanup(cancel)
 	return ctx, all
 }
 
@@ -42,7 +45,8 @@ func virtually(t *testing.T, n int, test func(ctx context.Context, t *testing.T,
 	})
 }
 
-// open opens the first n hospitals of a federation, and waits until they are connected. end closes them.
+// open opens the first n hospitals of a federation, and waits until they are connected. end closes them. ctx is for
+// tests in virtual time, and ends after a minute.
 func open(t *testing.T, f *nodetest.Federation, n int) (ctx context.Context, all []*Exchange, end func()) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"consilium/internal/await"
 	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node"
@@ -46,13 +47,10 @@ func TestWaitingSaysWhyForEach(t *testing.T) {
 	}
 	p := &Follower{Hospital: h}
 	want := regexp.MustCompile(`^h2 \(connection refused at \S+; [^)]+\), h3 \(connection refused at \S+; [^)]+\)$`)
-	for !want.MatchString(p.whom([]string{"h2", "h3"}, protocol.Status{})) {
-		select {
-		case <-time.After(20 * time.Millisecond):
-		case <-t.Context().Done():
-			t.Fatalf("waiting for %s", p.whom([]string{"h2", "h3"}, protocol.Status{}))
-		}
-	}
+	await.State(t, "both reasons are known", func() (string, bool) {
+		text := p.whom([]string{"h2", "h3"}, protocol.Status{})
+		return text, want.MatchString(text)
+	})
 }
 
 // closedPort returns a port on which no process listens.

@@ -14,8 +14,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
+	"consilium/internal/await"
 	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node/nodetest"
@@ -77,13 +77,12 @@ func (h *house) propose(files map[string][]byte, person string) (id string) {
 	h.t.Helper()
 	shown, err := service.NewClient(h.proposer).Propose(h.t.Context(), service.Wanted{Person: person, Files: files})
 	require.NoError(h.t, err)
-	for end := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
+
+	await.Until(h.t, "the study and its documents have arrived", func() bool {
 		here, err := h.pages.service.Read(h.t.Context(), shown.Hash, "")
-		if err == nil && !slices.ContainsFunc(here.Documents, func(d service.Document) bool { return !d.Here }) {
-			return shown.Hash
-		}
-		same(h.t, time.Now().Before(end), true)
-	}
+		return err == nil && !slices.ContainsFunc(here.Documents, func(d service.Document) bool { return !d.Here })
+	})
+	return shown.Hash
 }
 
 // mine is the hospital's answer to the study.

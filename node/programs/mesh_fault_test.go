@@ -212,7 +212,7 @@ func TestWaitingIsSaidByName(t *testing.T) {
 	}()
 	awaits := func(parties ...protocol.Party) {
 		t.Helper()
-		for {
+		await.State(t, fmt.Sprint("it waits for ", parties), func() ([]protocol.Party, bool) {
 			var got []protocol.Party
 			for _, w := range m.Waiting() {
 				if w.Computation != "sum" || w.Hospital != fmt.Sprintf("h%d", w.Party) || w.Since.IsZero() {
@@ -220,11 +220,8 @@ func TestWaitingIsSaidByName(t *testing.T) {
 				}
 				got = append(got, w.Party)
 			}
-			if fmt.Sprint(got) == fmt.Sprint(parties) {
-				return
-			}
-			time.Sleep(time.Millisecond)
-		}
+			return got, fmt.Sprint(got) == fmt.Sprint(parties)
+		})
 	}
 	awaits(2, 3)
 	other := p.begin(2)
@@ -289,13 +286,9 @@ func TestComputationsEndWithTheHospital(t *testing.T) {
 		if err := m.hospital.Close(); err != nil {
 			t.Error(err)
 		}
-		select {
-		case err := <-ended:
-			if !errors.Is(err, ErrMeshClosed) {
-				t.Error(err)
-			}
-		case <-time.After(5 * time.Second):
-			t.Fatal("it goes on")
+		await.Until(t, "the computation has ended", func() bool { return len(ended) > 0 })
+		if err := <-ended; !errors.Is(err, ErrMeshClosed) {
+			t.Error(err)
 		}
 	}
 	ends(newParties(t, 3).begin(1), 2)

@@ -36,27 +36,34 @@ func (f *federation) answers(i int, h *node.Hospital, handler network.StreamHand
 
 // Whoever is asked what it holds and says nothing keeps no study from ending.
 func TestSilentHospitalHoldsNobodyUp(t *testing.T) {
-	f := newFederation(t, 3, study.Study{Rounds: 1})
-	n, err := f.start(f.config(0), 0)
-	require.NoError(t, err)
-	defer n.hospital.Close()
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	ran := make(chan error, 1)
-	go func() { _, err := n.Run(ctx); ran <- err }()
-	asked := make(chan struct{}, 100)
-	f.answers(2, n.hospital, func(s network.Stream) {
-		_, _ = frame.Read(s, protocol.MaxQuery(3))
-		asked <- struct{}{}
-		_, _ = io.Copy(io.Discard, s)
+	virtually(t, 3, study.Study{Rounds: 1}, func(t *testing.T, f *federation) {
+		n, err := f.start(f.config(0), 0)
+		require.NoError(t, err)
+		defer n.hospital.Close()
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		ran := make(chan error, 1)
+		go func() { _, err := n.Run(ctx); ran <- err }()
+
+		silent, err := f.Open(2, f.Options(2))
+		require.NoError(t, err)
+		defer silent.Close()
+		asked := make(chan struct{}, 100)
+		silent.Host.SetStreamHandler(libp2pprotocol.ID(fmt.Sprint(exchangeProtocol, f.study.Computation())), func(s network.Stream) {
+			_, _ = frame.Read(s, protocol.MaxQuery(3))
+			asked <- struct{}{}
+			_, _ = io.Copy(io.Discard, s)
+		})
+		require.NoError(t, silent.Listen())
+
+		<-asked
+		cancel()
+		began := time.Now()
+		<-ran
+		if waited := time.Since(began); waited >= exchangeTimeout/2 { // it has waited for the exchange to give up
+			t.Errorf("the study ends %v after it was stopped", waited)
+		}
 	})
-	<-asked
-	cancel()
-	began := time.Now()
-	<-ran
-	if waited := time.Since(began); waited >= exchangeTimeout { // it would have waited until the exchange gives up
-		t.Errorf("the study ends %v after it was stopped", waited)
-	}
 }
 
 // A hospital that passes on, without end, messages that another one did not sign:

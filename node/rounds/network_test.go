@@ -10,8 +10,10 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node/policy"
 	"consilium/protocol"
@@ -43,6 +45,8 @@ const (
 // A regression waits for who is away, because it sums the same hospitals in each round. A network goes on
 // without them once nothing else is asked any more, and only if the others are enough.
 func TestOnlyANetworkGoesOnWithoutAHospital(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, c := range []struct {
 		name     string
 		patients []int
@@ -54,47 +58,50 @@ func TestOnlyANetworkGoesOnWithoutAHospital(t *testing.T) {
 		{"the others would be two with patients", []int{60, 60, 3, 60}, 15, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			t.Parallel()
-			files := wardFiles(t, c.patients...)
-			f := asking(t, wardStudy, wardDictionary, files)
-			who := "name = \"a test\"\nreason = \"one hospital has 3\"\n"
-			require.NoError(t,
-				os.WriteFile(filepath.Join(f.Homes[2], policy.File), []byte("[lift.patients]\n"+who+"[lift.read]\n"+who), 0o600))
-			finished, once := make(chan struct{}), sync.Once{}
-			without := map[uint64]bool{} // rounds that hospital 4 was not in
-			states := f.runAll(func(ctx context.Context, i int) ([]byte, error) {
-				cfg := f.remembering(i, files[i])
-				if i == 0 {
-					cfg.Progress = func(p Progress) {
-						if p.Finished != nil && !slices.Contains(p.Finished.Included, 4) {
-							without[p.Finished.Round] = true
-						}
-						if p.Complete {
-							once.Do(func() { close(finished) })
+			synctest.Test(t, func(t *testing.T) {
+				files := wardFiles(t, c.patients...)
+				f := asking(t, wardStudy, wardDictionary, files)
+				defer f.Simulate().Close()
+				f.wait = time.Hour
+				who := "name = \"a test\"\nreason = \"one hospital has 3\"\n"
+				require.NoError(t,
+					os.WriteFile(filepath.Join(f.Homes[2], policy.File), []byte("[lift.patients]\n"+who+"[lift.read]\n"+who), 0o600))
+				finished, once := make(chan struct{}), sync.Once{}
+				without := map[uint64]bool{} // rounds that hospital 4 was not in
+				states := f.runAll(func(ctx context.Context, i int) ([]byte, error) {
+					cfg := f.remembering(i, files[i])
+					if i == 0 {
+						cfg.Progress = func(p Progress) {
+							if p.Finished != nil && !slices.Contains(p.Finished.Included, 4) {
+								without[p.Finished.Round] = true
+							}
+							if p.Complete {
+								once.Do(func() { close(finished) })
+							}
 						}
 					}
+					if i != 3 {
+						return f.run(ctx, cfg, i)
+					}
+					cfg.Hooks.BeforePhase = crashAt(c.away, protocol.Commit)
+					if _, err := f.run(ctx, cfg, i); !errors.Is(err, errCrash) {
+						return nil, fmt.Errorf("no crash: %w", err)
+					}
+					if c.alone {
+						<-finished
+					} else {
+						time.Sleep(2500 * time.Millisecond) // five times what a round waits for who may be missing
+					}
+					return f.run(ctx, f.remembering(i, files[i]), i)
+				})
+				if without[c.away] != c.alone || !c.alone && len(without) > 0 {
+					t.Errorf("rounds without hospital 4: %v", without)
 				}
-				if i != 3 {
-					return f.run(ctx, cfg, i)
+				answers := f.answered(states[0])
+				if len(answers) != 2 || answers[0].Terms == nil || answers[1].Network == nil || !(answers[1].Glance["auc"] > 0.6) {
+					t.Errorf("%+v", answers)
 				}
-				cfg.Hooks.BeforePhase = crashAt(c.away, protocol.Commit)
-				if _, err := f.run(ctx, cfg, i); !errors.Is(err, errCrash) {
-					return nil, fmt.Errorf("no crash: %w", err)
-				}
-				if c.alone {
-					<-finished
-				} else {
-					time.Sleep(2500 * time.Millisecond) // five times what a round waits for who may be missing
-				}
-				return f.run(ctx, f.remembering(i, files[i]), i)
 			})
-			if without[c.away] != c.alone || !c.alone && len(without) > 0 {
-				t.Errorf("rounds without hospital 4: %v", without)
-			}
-			answers := f.answered(states[0])
-			if len(answers) != 2 || answers[0].Terms == nil || answers[1].Network == nil || !(answers[1].Glance["auc"] > 0.6) {
-				t.Errorf("%+v", answers)
-			}
 		})
 	}
 }

@@ -199,7 +199,6 @@ func TestSlicedTraffic(t *testing.T) {
 		n = 20
 	}
 	f, check := slicedFederation(t, n, 1, 2, 1, length)
-	f.wait = 5 * time.Minute // twenty hospitals share the processors of one
 	began := time.Now()
 	f.runAll(f.once)
 	check(everybody(n)...)

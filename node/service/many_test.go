@@ -6,8 +6,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
-	"time"
 
+	"consilium/internal/await"
 	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node/proposal"
@@ -30,17 +30,11 @@ func measure(t *testing.T) use {
 // checkLeftovers fails if so many studies have left too much behind since before. What ends just now may still be there for a while.
 func checkLeftovers(t *testing.T, before use, studies int) {
 	t.Helper()
-	for end := time.Now().Add(20 * time.Second); ; time.Sleep(100 * time.Millisecond) {
+	await.State(t, fmt.Sprintf("%d studies have left little behind since %+v", studies, before), func() (use, bool) {
 		after := measure(t)
 		each := (after.memory - before.memory) / studies
-		if each <= 128<<10 && after.descriptors <= before.descriptors+8 && after.goroutines <= before.goroutines+20 {
-			return
-		}
-		if time.Now().After(end) {
-			t.Errorf("each study leaves %d bytes behind; before %d studies this was used: %+v, and then %+v", each, studies, before, after)
-			return
-		}
-	}
+		return after, each <= 128<<10 && after.descriptors <= before.descriptors+8 && after.goroutines <= before.goroutines+20
+	})
 }
 
 // One study after the other in one process takes no more and more of the machine, and after a

@@ -1,9 +1,9 @@
 package service
 
 import (
+	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"consilium/internal/await"
 	"consilium/internal/long"
@@ -67,14 +67,9 @@ func TestAStudyWaitsForVersions(t *testing.T) {
 // waitFor waits until a study is as it should be at a hospital.
 func (f *federation) waitFor(i int, name string, right func(Listed) bool) {
 	f.t.Helper()
-	for f.t.Context().Err() == nil {
+	await.State(f.t, name+" is as expected", func() ([]Listed, bool) {
 		all, err := f.services[i].List(f.t.Context())
 		require.NoError(f.t, err)
-		for _, l := range all {
-			if l.Name == name && right(l) {
-				return
-			}
-		}
-		time.Sleep(5 * time.Millisecond)
-	}
+		return all, slices.ContainsFunc(all, func(l Listed) bool { return l.Name == name && right(l) })
+	})
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"consilium/internal/await"
 	"consilium/internal/long"
 	"consilium/internal/require"
 	"consilium/node/trainer/trainertest"
@@ -179,12 +180,12 @@ func TestPrograms(t *testing.T) {
 	for how, want := range map[string]string{
 		"dies": "it ended", "sleeps": "longer than a round may", "prints": "no frame", "garbage": "a header of more than",
 		"shape": "bytes of values",
-		"much":  "bytes of values", "nan": "no number", "fails": "says that it failed", "model": "another model",
+		"much":  "bytes of values", "nan": "NaN or infinite", "fails": "says that it failed", "model": "another model",
 	} {
 		t.Run(how, func(t *testing.T) {
 			t.Parallel()
 			plan := planOf(t, Plan{Settings: Settings{Settings: map[string]any{"at": "a1", "how": how}}})
-			limit := 20 * time.Second
+			limit := 5 * time.Minute // only ends a hang
 			if how == "sleeps" {
 				limit = time.Second
 			}
@@ -218,13 +219,14 @@ func TestAProgramIsStartedAgain(t *testing.T) {
 func TestCloseWhileItTrains(t *testing.T) {
 	long.SkipIfShort(t)
 
-	plan := planOf(t, Plan{Settings: Settings{Settings: map[string]any{"train": 60_000}}})
+	training := filepath.Join(t.TempDir(), "training") // the program creates it before it sleeps for an hour
+	plan := planOf(t, Plan{Settings: Settings{Settings: map[string]any{"at": "a1", "how": "sleeps", "once": training}}})
 	h := start(t, plan, "a1", nil)
 	state, err := h.Start()
 	require.NoError(t, err)
 	done := make(chan error)
 	go func() { _, err := h.Update(state); done <- err }()
-	time.Sleep(300 * time.Millisecond) // it probably trains by now; otherwise the test shows less
+	await.Until(t, "the program trains", func() bool { _, err := os.Stat(training); return err == nil })
 	h.Close()
 	if err := <-done; err == nil {
 		t.Fatal("it was waited for")

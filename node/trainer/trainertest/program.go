@@ -26,7 +26,6 @@ type start struct {
 		At, How, Once  string
 		From           int
 		Everywhere     bool // not only at At
-		Train          int  // how long, in ms
 		WithoutMetrics bool
 		Alone          bool // only At has examples
 	}
@@ -101,7 +100,6 @@ func Change(hospital string, i int) float64 {
 }
 
 func (s start) train(r round, model []byte) {
-	time.Sleep(time.Duration(s.Settings.Train) * time.Millisecond)
 	if s.Settings.How != "" && (s.Settings.Everywhere || s.Hospital == s.Settings.At) && r.Round >= s.Settings.From && s.first() {
 		s.misbehave(r, model)
 	}
