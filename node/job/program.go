@@ -139,8 +139,8 @@ func (r *run) importBlobs() error {
 	return nil
 }
 
-// spareMemoryOf sets a soft limit on the memory of a study with a large model, a quarter above what a round needs. GOMEMLIMIT
-// overrides it.
+// spareMemoryOf sets a soft limit on the memory of a study with a large model. The limit is tight, because the collector starts only
+// after the allocation that crosses it, which may be a whole model. GOMEMLIMIT overrides it.
 func spareMemoryOf(w rounds.Work) {
 	limit := int64(math.MaxInt64)
 	if work, trained := w.(rounds.External); trained && work.Size() > 5_000_000 {
@@ -149,9 +149,8 @@ func spareMemoryOf(w rounds.Work) {
 			models++
 		}
 
-		// Two states, the program's answer, and the update in memory and in the log.
-		need := 4*int64(work.Size())*int64(2*models+1) + 12*int64(work.Longest())
-		limit = 32<<20 + need + need/4
+		// Two states, the program's answer, and the update in memory, in the log and on the line.
+		limit = 32<<20 + 4*int64(work.Size())*int64(2*models+1) + 16*int64(work.Longest())
 	}
 	if os.Getenv("GOMEMLIMIT") == "" {
 		debug.SetMemoryLimit(limit)
