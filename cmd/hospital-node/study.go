@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"consilium/node/proposal"
 	"consilium/node/service"
 	"consilium/node/study"
 )
@@ -299,6 +300,10 @@ func approveStudy(ctx context.Context, a *app, f *studyFlags, name string) (*stu
 	}
 	if err != nil {
 		return nil, err
+	}
+
+	if listed.State == proposal.Asked { // Now then names only those who have not decided
+		a.printf("Approved. ")
 	}
 	a.printf("%s\n", listed.Now)
 	return &studyReport{Listed: *listed}, nil
