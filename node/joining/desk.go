@@ -5,6 +5,7 @@ import (
 	"crypto/ed25519"
 	"errors"
 	"log/slog"
+	"sync"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/network"
@@ -40,13 +41,26 @@ func newDesk(home string, o Options) (*desk, error) {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	if o.Tell == nil {
-		o.Tell = func(string) {}
-	}
+	o.Tell = serialised(o.Tell)
 	if len(o.Listen) == 0 {
 		o.Listen = settings.Listen
 	}
 	return &desk{home: home, settings: settings, Options: o}, err
+}
+
+// serialised returns a function that calls tell, unless that is nil, for one goroutine at a time. A key is made beside the other
+// changes of the roster, and both report their progress.
+func serialised(tell func(string)) func(string) {
+	if tell == nil {
+		return func(string) {}
+	}
+
+	var mu sync.Mutex
+	return func(line string) {
+		mu.Lock()
+		defer mu.Unlock()
+		tell(line)
+	}
 }
 
 func (d *desk) update(f func(*invitation.State) error) error {

@@ -1,0 +1,30 @@
+package joining
+
+import (
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"consilium/internal/require"
+)
+
+func TestTellGetsOneLineAtATime(t *testing.T) {
+	var inside, overlaps atomic.Int32
+	d, err := newDesk(newHospital(t, "bern", false).home, Options{Tell: func(string) {
+		if inside.Add(1) > 1 {
+			overlaps.Add(1)
+		}
+		runtime.Gosched()
+		inside.Add(-1)
+	}})
+	require.NoError(t, err)
+
+	var all sync.WaitGroup
+	for range 100 {
+		all.Go(func() { d.Tell("a line") })
+	}
+	if all.Wait(); overlaps.Load() > 0 {
+		t.Errorf("%d calls overlap", overlaps.Load())
+	}
+}
