@@ -132,7 +132,7 @@ func (r *run) importBlobs() error {
 		if ref.IsIn(r.Home) {
 			continue
 		}
-		if err := ref.Copy(ref.In(r.Home), filepath.Join(r.Study.Folder(), filepath.FromSlash(ref.Name))); err != nil {
+		if err := ref.Import(r.Home, filepath.Join(r.Study.Folder(), filepath.FromSlash(ref.Name))); err != nil {
 			return fmt.Errorf("a file of the study has to lie beside it: %w", err)
 		}
 	}

@@ -77,7 +77,7 @@ func (s *Service) fetchBlob(ctx context.Context, p *proposal.Study, ref blob.Ref
 	hash, _ := hex.DecodeString(ref.SHA256) // was checked when the study was parsed
 	for _, party := range from {
 		err := s.fetch(ctx, party, blobProtocol, blobTimeout, slices.Concat(p.ID[:], hash), func(content io.Reader) error {
-			return ref.Write(ref.In(s.hospital.Home), content)
+			return ref.Store(s.hospital.Home, content)
 		})
 		if err == nil {
 			s.hospital.Logger.Info("fetched a file of a study", "study", p.Name, "file", ref.Name, "from", s.hospital.Name(party))
@@ -152,7 +152,7 @@ func (s *Service) addBlob(r *http.Request) (any, error) {
 		return nil, err
 	}
 
-	err = ref.Write(ref.In(s.hospital.Home), r.Body)
+	err = ref.Store(s.hospital.Home, r.Body)
 	if errors.Is(err, blob.ErrDiffers) {
 		err = fmt.Errorf("%s has changed since the program was packed: run `hospital-node program check` again", ref.Name)
 	}

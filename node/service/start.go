@@ -53,5 +53,5 @@ func (s *Service) modelOf(ctx context.Context, name string) (*blob.Ref, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &ref, ref.Copy(ref.In(s.hospital.Home), path)
+	return &ref, ref.Import(s.hospital.Home, path)
 }

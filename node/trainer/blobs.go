@@ -113,7 +113,7 @@ func (b *Bundle) encodeBlobs(out io.Writer) {
 // has them under their names.
 func (b *Bundle) CopyBlobs(folder, from string) error {
 	for _, ref := range b.Blobs {
-		if err := ref.Copy(filepath.Join(folder, filepath.FromSlash(ref.Name)), blobPath(ref, from)); err != nil {
+		if err := ref.Copy(folder, filepath.FromSlash(ref.Name), blobPath(ref, from)); err != nil {
 			return fmt.Errorf("copy a binary file of the program: %w", err)
 		}
 	}
@@ -145,7 +145,7 @@ func (b *Bundle) sendBlobs(w io.Writer, from string) error {
 // receiveBlobs stores what sendBlobs has sent, and reads nothing beyond it.
 func (b *Bundle) receiveBlobs(folder string, r io.Reader) error {
 	for _, ref := range b.Blobs {
-		if err := ref.Write(filepath.Join(folder, filepath.FromSlash(ref.Name)), r); err != nil {
+		if err := ref.Write(folder, filepath.FromSlash(ref.Name), r); err != nil {
 			return err
 		}
 	}

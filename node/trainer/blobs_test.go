@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"consilium/internal/require"
 )
@@ -43,6 +44,31 @@ func TestBinaryFilesReachTheProgramUnchanged(t *testing.T) {
 		b.Blobs[0].Name = name
 		if _, err := ParseBundle(b.Encode()); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("a binary file named %s: %v", name, err)
+		}
+	}
+}
+
+// A program that was confined to its folder must not get the node to write elsewhere when it is started again.
+func TestLinksInTheProgramFolderAreNotFollowed(t *testing.T) {
+	source := t.TempDir()
+	require.NoError(t, os.CopyFS(source, fstest.MapFS{
+		"train.py":      {Data: []byte("print()")},
+		"lib/layers.py": {Data: []byte("pass")},
+		"weights/w.bin": {Data: []byte{0}},
+	}))
+	b := &Bundle{}
+	require.NoError(t, b.AddFiles(source, []string{"."}))
+
+	for link, target := range map[string]string{"train.py": "config.toml", "lib": ".", "weights": ".", libraryFolder: "."} {
+		home, folder := t.TempDir(), t.TempDir()
+		require.NoError(t, os.Symlink(filepath.Join(home, target), filepath.Join(folder, link)))
+
+		p, err := Place{Command: []string{"true"}, Folder: folder, Blobs: source}.launch(b)
+		if err == nil {
+			p.kill()
+		}
+		if written, _ := os.ReadDir(home); err == nil || len(written) > 0 {
+			t.Errorf("with a link at %s the node writes %v into the home, and the error is %v", link, written, err)
 		}
 	}
 }

@@ -175,21 +175,33 @@ func checkTensors(tensors []Tensor) error {
 // Size returns the number of the values that hospitals share.
 func (b *Bundle) Size() int { return size(b.Tensors) }
 
-// Unpack writes the program's files into a folder.
+// Unpack writes the program's files into a folder. It follows no symbolic link out of the folder.
 func (b *Bundle) Unpack(folder string) error {
-	if err := os.MkdirAll(folder, 0o700); err != nil {
+	root, err := openProgramFolder(folder)
+	if err != nil {
 		return err
 	}
+	defer root.Close()
+
 	for _, f := range b.Files {
-		name := filepath.Join(folder, filepath.FromSlash(f.Name))
-		if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
+		name := filepath.FromSlash(f.Name)
+		if err := root.MkdirAll(filepath.Dir(name), 0o700); err != nil {
 			return err
 		}
-		if err := os.WriteFile(name, []byte(f.Text), 0o600); err != nil {
+		if err := root.WriteFile(name, []byte(f.Text), 0o600); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// openProgramFolder makes a folder, and confines the node's writes to it. The node unpacks a program each time that it starts it,
+// and one that ran in a container could have replaced a file by a link to the home's settings or key.
+func openProgramFolder(folder string) (*os.Root, error) {
+	if err := os.MkdirAll(folder, 0o700); err != nil {
+		return nil, err
+	}
+	return os.OpenRoot(folder)
 }
 
 // Encode writes the bundle so that people can read the program in it.

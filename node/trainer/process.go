@@ -23,7 +23,7 @@ type Place struct {
 	Command []string
 	Folder  string    // private: the node puts the program's files there, and starts it in it
 	Blobs   string    // has the program's binary files: a home, or the folder in which they were packed
-	Library string    // where the node puts its Python library; default: a hidden folder in Folder
+	Library string    // gets a hidden folder with the node's Python library; default: Folder
 	Log     io.Writer // takes the program's standard error, except behind a socket; may have patients' values
 }
 
@@ -58,7 +58,7 @@ func (p Place) launch(b *Bundle) (*process, error) {
 		return nil, err
 	}
 	cmd := started(p.Command, b)
-	if err := provideLibrary(cmd, cmp.Or(p.Library, filepath.Join(p.Folder, libraryFolder))); err != nil {
+	if err := provideLibrary(cmd, cmp.Or(p.Library, p.Folder)); err != nil {
 		return nil, err
 	}
 	cmd.Dir, cmd.Stderr, cmd.SysProcAttr, cmd.WaitDelay = p.Folder, p.Log, apart(), time.Second

@@ -37,7 +37,7 @@ func Serve(interpreter []string, folder string) error {
 	}
 	runtime.LockOSThread() // the kernel kills the program when the thread that started it ends
 	cmd := started(interpreter, bundle)
-	if err := provideLibrary(cmd, filepath.Join(folder, libraryFolder)); err != nil {
+	if err := provideLibrary(cmd, folder); err != nil {
 		return err
 	}
 	cmd.Dir, cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = folder, os.Stdin, os.Stdout, os.Stderr, apart()

@@ -1,6 +1,7 @@
 package blob
 
 import (
+	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -69,19 +70,39 @@ func (r Ref) IsIn(home string) bool {
 	return err == nil && info.Size() == r.Size
 }
 
-// Write reads exactly Size bytes, and puts them at path if their hash is right. Otherwise it leaves nothing behind.
-func (r Ref) Write(path string, content io.Reader) (err error) {
-	dir := filepath.Dir(path)
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+// Store writes the file into a home, as Write does.
+func (r Ref) Store(home string, content io.Reader) error {
+	return r.Write(filepath.Join(home, Folder), r.SHA256, content)
+}
+
+// Import copies the file from source into a home, as Copy does.
+func (r Ref) Import(home, source string) error {
+	return r.Copy(filepath.Join(home, Folder), r.SHA256, source)
+}
+
+// Write reads exactly Size bytes and, if their hash is right, puts them under a name in a folder. Otherwise it leaves no file
+// behind. It follows no symbolic link out of the folder, in which a program may have run.
+func (r Ref) Write(folder, name string, content io.Reader) (err error) {
+	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return err
 	}
-	file, err := os.CreateTemp(dir, ".partial-*")
+	root, err := os.OpenRoot(folder)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	if err := root.MkdirAll(filepath.Dir(name), 0o700); err != nil {
+		return err
+	}
+
+	partial := filepath.Join(filepath.Dir(name), ".partial-"+rand.Text())
+	file, err := root.OpenFile(partial, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
 	}
 	defer func() {
 		if err != nil {
-			_ = os.Remove(file.Name())
+			_ = root.Remove(partial)
 			err = fmt.Errorf("%s: %w", r.Name, err)
 		}
 	}()
@@ -98,15 +119,15 @@ func (r Ref) Write(path string, content io.Reader) (err error) {
 		return err
 	}
 
-	if err := os.Rename(file.Name(), path); err != nil {
+	if err := root.Rename(partial, name); err != nil {
 		return err
 	}
-	return durable.SyncDir(dir)
+	return durable.SyncDir(filepath.Join(folder, filepath.Dir(name)))
 }
 
-// Copy puts the file at path, from source, unless it is there already.
-func (r Ref) Copy(path, source string) error {
-	if there, err := Describe(r.Name, path); err == nil && there == r {
+// Copy writes the file from source under a name in a folder, unless it is there already.
+func (r Ref) Copy(folder, name, source string) error {
+	if there, err := Describe(r.Name, filepath.Join(folder, name)); err == nil && there == r {
 		return nil
 	}
 
@@ -115,5 +136,5 @@ func (r Ref) Copy(path, source string) error {
 		return err
 	}
 	defer file.Close()
-	return r.Write(path, file)
+	return r.Write(folder, name, file)
 }

@@ -17,7 +17,7 @@ func TestOnlyTheNamedContentIsStored(t *testing.T) {
 	require.NoError(t, err)
 
 	for _, wrong := range []string{"", "weight", "Weights"} {
-		if err := r.Write(r.In(home), strings.NewReader(wrong)); !errors.Is(err, ErrDiffers) {
+		if err := r.Store(home, strings.NewReader(wrong)); !errors.Is(err, ErrDiffers) {
 			t.Errorf("%q: %v", wrong, err)
 		}
 	}
@@ -26,7 +26,7 @@ func TestOnlyTheNamedContentIsStored(t *testing.T) {
 	}
 
 	stream := strings.NewReader("weights, and what follows them")
-	require.NoError(t, r.Write(r.In(home), stream))
+	require.NoError(t, r.Store(home, stream))
 	if !r.IsIn(home) || stream.Len() != len(", and what follows them") {
 		t.Errorf("stored: %v, with %d bytes left in the stream", r.IsIn(home), stream.Len())
 	}
