@@ -157,11 +157,16 @@ func TestEveryFieldOfEveryMessage(t *testing.T) {
 		return d
 	}
 	masked := func(f int) func() Description { return func() Description { return maskedDescription(4, f, 2, 64) } }
+	paillier := func() Description {
+		d := testDescription(4)
+		d.Scheme, d.Thresholds = SchemePaillier, Thresholds{Parties: 4, Liars: 1}
+		return d
+	}
 	corrupted, takes := map[int]int{}, long.Some(t, 23) // corruptions by type
 	for name, c := range map[string]corruptedWorld{
 		"shamir": {shamir, false}, "masked": {masked(1), false}, "sliced": {sliced, false}, "lost boxes": {shamir, true},
 		"shamir, f=0": {func() Description { return testDescription(4) }, false}, "masked, f=0": {masked(0), false},
-		"add first": {func() Description { return slicedDescription(4, 0, 1, 40, 64) }, false},
+		"add first": {func() Description { return slicedDescription(4, 0, 1, 40, 64) }, false}, "paillier": {paillier, false},
 	} {
 		description := c.description
 		c.description = func() Description {
@@ -182,7 +187,7 @@ func TestEveryFieldOfEveryMessage(t *testing.T) {
 		}
 	}
 	for i, of := range messageTypes {
-		if of.phase == Commit && of.step == stepTraining {
+		if of.phase == Commit && of.step == stepTraining || of.phase == Check && of.step == stepUseless {
 			continue // it has no field
 		}
 		if long.Run() && corrupted[i] < 2 {
