@@ -58,15 +58,19 @@ func (s *Service) fetchBlobs(ctx context.Context) {
 			from[0], from[at] = from[at], from[0]
 		}
 
-		s.fetching[p.ID] = true
+		// The first attempts fail if the others have not heard of this hospital's approval yet, so the pause starts short.
+		pause := min(max(2*s.pauses[p.ID], blobPoll), retryAfter)
+		s.fetching[p.ID], s.pauses[p.ID] = true, pause
 		s.tasks.Go(func() {
 			for _, ref := range missing {
 				s.fetchBlob(ctx, p, ref, from)
 			}
 
-			select { // the others may not have heard of this hospital's approval yet
-			case <-ctx.Done():
-			case <-time.After(blobPoll):
+			if len(s.missingBlobs(p.Spec)) > 0 {
+				select {
+				case <-ctx.Done():
+				case <-time.After(pause):
+				}
 			}
 			s.post(ctx, func() { delete(s.fetching, p.ID) })
 		})
@@ -86,10 +90,6 @@ func (s *Service) fetchBlob(ctx context.Context, p *proposal.Study, ref blob.Ref
 
 		if disk := (*os.PathError)(nil); errors.As(err, &disk) {
 			s.hospital.Logger.Error("store a file of a study", "study", p.Name, "error", err)
-			select {
-			case <-ctx.Done():
-			case <-time.After(retryAfter):
-			}
 			return
 		}
 		s.hospital.Logger.Debug("fetch a file of a study", "study", p.Name, "from", s.hospital.Name(party), "error", err)

@@ -14,6 +14,7 @@ import (
 	"consilium/internal/words"
 	"consilium/node"
 	"consilium/node/documents"
+	"consilium/node/internal/blob"
 	"consilium/node/job"
 	"consilium/node/proposal"
 	"consilium/node/record"
@@ -57,9 +58,10 @@ type Service struct {
 	shown    map[string]shown // by name: what people here have read last
 	proposed map[protocol.Party][]time.Time
 	fetching map[protocol.Hash]bool
-	heads    map[protocol.Party]int // of records that others have shown
-	kept     map[protocol.Hash]bool // results that are on the disk
-	history  []*epoch               // with other members, the earliest first
+	pauses   map[protocol.Hash]time.Duration // between attempts to fetch a study's binary files
+	heads    map[protocol.Party]int          // of records that others have shown
+	kept     map[protocol.Hash]bool          // results that are on the disk
+	history  []*epoch                        // with other members, the earliest first
 	journal  journal
 	ended    bool // a study has, and the others have not confirmed the record since
 }
@@ -96,6 +98,7 @@ func New(h *node.Hospital, o Options) (*Service, error) {
 		trouble:  map[protocol.Hash]trouble{},
 		proposed: map[protocol.Party][]time.Time{},
 		fetching: map[protocol.Hash]bool{},
+		pauses:   map[protocol.Hash]time.Duration{},
 		kept:     map[protocol.Hash]bool{},
 		heads:    map[protocol.Party]int{},
 	}
@@ -134,6 +137,7 @@ func (s *Service) Run(ctx context.Context) (err error) {
 	if err := s.chargeInterrupted(); err != nil {
 		return err
 	}
+	blob.RemovePartial(s.hospital.Home)
 
 	ctx, cancel := context.WithCancel(ctx)
 	defer func() { cancel(); s.tasks.Close(); s.tasks.Wait() }()

@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"consilium/internal/durable"
 	"consilium/internal/words"
@@ -20,6 +21,8 @@ const (
 
 	// MaxSize limits the binary files of one program together, in bytes.
 	MaxSize = 2_000_000_000
+
+	partialPrefix = ".partial-" // of a file that is still being written
 )
 
 // Ref names a binary file.
@@ -95,7 +98,7 @@ func (r Ref) Write(folder, name string, content io.Reader) (err error) {
 		return err
 	}
 
-	partial := filepath.Join(filepath.Dir(name), ".partial-"+rand.Text())
+	partial := filepath.Join(filepath.Dir(name), partialPrefix+rand.Text())
 	file, err := root.OpenFile(partial, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
@@ -123,6 +126,16 @@ func (r Ref) Write(folder, name string, content io.Reader) (err error) {
 		return err
 	}
 	return durable.SyncDir(filepath.Join(folder, filepath.Dir(name)))
+}
+
+// RemovePartial removes from a home the incomplete files that a crash has left. One that cannot be removed only wastes space.
+func RemovePartial(home string) {
+	entries, _ := os.ReadDir(filepath.Join(home, Folder))
+	for _, entry := range entries {
+		if strings.HasPrefix(entry.Name(), partialPrefix) {
+			_ = os.Remove(filepath.Join(home, Folder, entry.Name()))
+		}
+	}
 }
 
 // Copy writes the file from source under a name in a folder, unless it is there already.
