@@ -11,7 +11,6 @@ import (
 
 	"consilium/internal/words"
 	"consilium/model/analysis"
-	"consilium/model/formula"
 	"consilium/model/report"
 	"consilium/model/table"
 	"consilium/node/study"
@@ -28,6 +27,8 @@ type Asking struct {
 	Helpers    []string // further members without patients: see AskOptions
 	Complete   []string // ask about patients who lack none of these variables; AllComplete: none of any question
 	Levels     []string // of drafted variables, in their order: stage=["I", "II"]
+	Ordered    []string // drafted categories that have polynomial contrasts
+	Numeric    []string // columns of two numbers that regressions take as numbers
 }
 
 // AllComplete stands for the variables of all questions.
@@ -52,7 +53,8 @@ func (a Asking) Read(ctx context.Context, from DemoOptions, progress func(format
 	}
 	var err error
 	if len(a.Tables) > 0 {
-		o.Cohort, err = FileTables(ctx, a.Dictionary, a.Tables, from.Hospitals, Asked{Variables: a.names(), questions: a.Questions})
+		o.Cohort, err = FileTables(ctx, a.Dictionary, a.Tables, from.Hospitals,
+			Asked{Variables: cohort.NamesIn(a.Questions), questions: a.Questions, levels: a.Levels})
 	} else {
 		o.Cohort, err = TaskTables(ctx, from.Task, from.Data, from.Hospitals, from.Seed)
 	}
@@ -64,6 +66,11 @@ func (a Asking) Read(ctx context.Context, from DemoOptions, progress func(format
 			return o, page, &InputError{err}
 		}
 		o.Drafted = cohort.Describe(o.Dictionary)
+	}
+	if a.Ordered != nil || a.Numeric != nil {
+		if err := (*cohort.Cohort)(o.Cohort).SetCoding(a.Ordered, a.Numeric); err != nil {
+			return o, page, &InputError{err}
+		}
 	}
 	if o.Drafted != "" {
 		progress(
@@ -88,16 +95,6 @@ func (a Asking) Read(ctx context.Context, from DemoOptions, progress func(format
 		o.Questions, err = a.complete(o.Questions, o.Dictionary)
 	}
 	return o, page, err
-}
-
-// names returns the names in the questions.
-func (a Asking) names() (all []string) {
-	for _, text := range a.Questions {
-		if e, err := formula.Parse(text); err == nil { // else the question says what is wrong
-			all = append(all, e.Names()...)
-		}
-	}
-	return all
 }
 
 func (a Asking) read(d *table.Dictionary, coefficients bool) (all analysis.Together, err error) {

@@ -30,6 +30,7 @@ type Asked struct {
 	Strict     bool // what a hospital would have to decide stops the answer, also where few patients have it
 
 	questions []string // as they are written, for the variables that group rows
+	levels    []string // as in Asking
 }
 
 // FileTables reads a person's own tables: files, or a table.toml for each. Each of several tables becomes a hospital, named by
@@ -37,7 +38,7 @@ type Asked struct {
 func FileTables(ctx context.Context, dictionary string, files []string, hospitals int, asked ...Asked) (*Cohort, error) {
 	a := append(asked, Asked{})[0]
 	c, err := cohort.FromFiles(ctx, dictionary, files, hospitals,
-		cohort.Asked{Variables: a.Variables, Questions: a.questions, Population: a.Population, Strict: a.Strict})
+		cohort.Asked{Variables: a.Variables, Questions: a.questions, Levels: a.levels, Population: a.Population, Strict: a.Strict})
 	return (*Cohort)(c), publicError(err)
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"consilium/internal/words"
 	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/rcall"
 	"consilium/model/disclosure"
 )
 
@@ -34,7 +35,7 @@ func (q *Question) findEmpty(sizes []float64) (empty []float64) {
 		}
 
 		needed := slices.Contains(own, float64(q.spec.GroupIndex(engine.Level{Variable: v, Index: 0}))) || q.scope.IsSparse(v) ||
-			v == q.scope.GroupedBy
+			v == q.scope.GroupedBy || v.Ordered
 		if needed && len(v.Levels)-len(own) >= 2 {
 			empty = append(empty, own...)
 		}
@@ -87,7 +88,7 @@ func (q *Question) noteReferences(a *Answer) {
 		for slices.Contains(q.scope.Empty[v.Name], first) {
 			first++
 		}
-		if first == 0 || a.Refused != "" {
+		if first == 0 || v.Ordered || a.Refused != "" {
 			continue
 		}
 
@@ -98,6 +99,16 @@ func (q *Question) noteReferences(a *Answer) {
 		if q.scope.FindDerived(v.Name) == nil {
 			engine.AddNote(a, fmt.Sprintf("No patient has %s = %s, so the reference level is %s.",
 				v.Name, words.Or(v.Levels[:first]), v.Levels[first]))
+		}
+	}
+}
+
+// noteCoding points out the columns of two numbers that a draft has made categories, unless 0 and 1 give R's coefficients anyway.
+func (q *Question) noteCoding(a *Answer) {
+	for _, v := range q.scope.Coded {
+		if v.FromNumbers && !v.AsNumber && a.Terms != nil && !slices.Equal(rcall.NumericCodes(v), []float64{0, 1}) {
+			engine.AddNote(a, fmt.Sprintf("%s has two values and is a category here, with the reference %s. R takes it as a number, "+
+				"as --numeric %[1]s does.", v.Name, v.Levels[0]))
 		}
 	}
 }

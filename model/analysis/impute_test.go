@@ -25,7 +25,7 @@ func TestImputationIsRefusedInWords(t *testing.T) {
 		"pool(with(mice(m = 20), survfit(Surv(days, died) ~ arm)))":          "column 25: survfit is not answered",
 		"pool(with(mice(m = 1), lm(bmi ~ age)))":                             "column 20: m is a whole number from 2 to 100, and not 1",
 		"pool(with(mice(m = 2.5), lm(bmi ~ age)))":                           "column 20: m is a whole number",
-		"pool(with(mice(maxit = 5), lm(bmi ~ age)))":                         "column 16: maxit does not belong here",
+		"pool(with(mice(ridge = 5), lm(bmi ~ age)))":                         "column 16: ridge does not belong here",
 		"pool(with(mice(method = 'pmm'), lm(bmi ~ age)))":                    "column 16: method does not belong here",
 		"pool(with(mice(m = 5), lm(bmi ~ aeg)))":                             `column 33: unknown variable "aeg"; did you mean "age"?`,
 		"pool(with(mice(m = 99), lm(bmi ~ age*pain*smoker*arm*sex*weight)))": "column 25: 99 tables with 192 coefficients take",

@@ -52,7 +52,7 @@ func TestCurveTellsNoSmallCount(t *testing.T) {
 			}
 		}
 		a := Answer{
-			Curve:     result.Curves("all", nil, survival.LifeTable{}.Periods(survival.AtRisk(moments, 1), 0)),
+			Curve:     result.Curves("all", nil, survival.LifeTable{}.Periods(survival.AtRisk(moments, 1), 0), ""),
 			Intervals: true,
 			Glance:    map[string]Number{},
 		}
@@ -113,7 +113,7 @@ func TestIncidenceTellsNoSmallCount(t *testing.T) {
 		}
 		causes := []string{"relapse", "died"}
 		a := Answer{
-			Curve:     result.Curves("all", causes, survival.LifeTable{}.Periods(survival.AtRisk(moments, 1), 0)),
+			Curve:     result.Curves("all", causes, survival.LifeTable{}.Periods(survival.AtRisk(moments, 1), 0), ""),
 			Intervals: true,
 			Glance:    map[string]Number{},
 		}

@@ -31,7 +31,8 @@ func TestCallsAsTypedInR(t *testing.T) {
 		Tolerance               float64 // in standard errors
 		Terms                   []string
 		Estimates, Errors, Test []float64
-		AIC                     *float64
+		AIC, RSquared           *float64
+		Curve                   [][4]float64 // the estimate, its standard error and its limits, at three times for each group
 	}
 	text, err := os.ReadFile("testdata/calls.json")
 	require.NoError(t, err)
@@ -40,6 +41,7 @@ func TestCallsAsTypedInR(t *testing.T) {
 	d, tables := codedWard(t)
 	for _, c := range calls {
 		a := ask(t, question(t, c.Call, Context{Dictionary: d, Exact: true}), tables)[0]
+		a.Terms = slices.DeleteFunc(a.Terms, func(t Term) bool { return math.IsNaN(float64(t.Estimate)) }) // as R's summary does
 		if a.Refused != "" || len(a.Terms) != len(c.Terms) {
 			t.Errorf("%s: %q, %d terms; R has %q", c.Call, a.Refused, len(a.Terms), c.Terms)
 			continue
@@ -55,6 +57,17 @@ func TestCallsAsTypedInR(t *testing.T) {
 
 		if c.AIC != nil {
 			near(t, c.Call+": AIC", a.Glance["AIC"], *c.AIC, 1e-4)
+		}
+
+		if c.RSquared != nil {
+			near(t, c.Call+": adjusted R²", a.Glance["adj.r.squared"], *c.RSquared, 1e-8)
+		}
+
+		curve := a.CurveAt([]Number{100, 365, 900})
+		for i, want := range c.Curve {
+			for j, got := range []Number{curve[i].Estimate, curve[i].StdError, curve[i].ConfLow, curve[i].ConfHigh} {
+				near(t, c.Call, got, want[j], 1e-7)
+			}
 		}
 
 		if c.Test != nil {
@@ -76,13 +89,19 @@ func TestCallsThatAreNotOffered(t *testing.T) {
 		"lm(bmi ~ age, ward, na.action = na.fail)":               "na.action = na.fail is not offered",
 		"lm(bmi ~ age, data = na.omit(ward))":                    "data = na.omit(ward) is not offered",
 		"lm(bmi ~ age, ward, age > 50)":                          "does not belong here",
-		"lm(bmi ~ age - 1)":                                      "regression through the origin is not offered",
+		"lm(bmi ~ age + strata(hospital) - 1)":                   "leave out either it or - 1",
+		"lm(bmi ~ 0)":                                            "nothing to estimate",
+		"lm(bmi ~ age, subset = 1:100)":                          "mark them in a column",
+		"survfit(Surv(months, days, died) ~ arm)":                "coxph with strata(hospital) takes",
+		"survfit(Surv(days, died) ~ arm, conf.type = 'none')":    "conf.type is log, log-log",
+		"confint(glm(cbind(visits, age) ~ sex, binomial))":       "no profile likelihood intervals",
+		"glm(cbind(visits, age) ~ sex, binomial, weights = bmi)": "cbind(…) with weights",
 		"lm(bmi ~ age^2)":                                        "for a power write I(age^2)",
 		"lm(bmi ~ poly(age, 2))":                                 "poly(…) is not offered",
 		"lm(bmi ~ I(1/(age - 60)))":                              "has no finite range",
 		"lm(bmi ~ cut(age, 3))":                                  "cut needs at least three different breaks",
 		"lm(bmi ~ factor(hba1c))":                                "write cut(hba1c, c(…))",
-		"glm(cbind(visits, days) ~ age, binomial)":               "cbind(…) is not offered",
+		"glm(cbind(visits, days) ~ age, poisson)":                "cbind(…) is not offered",
 		"polr(pain ~ age, method = 'probit')":                    "is not offered",
 		"lmer(bmi ~ age + (age | visits))":                       "random slopes are not offered",
 		"lmer(bmi ~ age + (1 | hospital), REML = 2)":             "REML is TRUE or FALSE",
@@ -170,20 +189,22 @@ func TestUncensoredTimesInAStudy(t *testing.T) {
 	}
 }
 
-// With yearly follow-up one baseline hazard would attenuate the effect of age by more than a standard error.
+// With follow-up every month, quarter or year, one baseline hazard would attenuate the effect of age. Weekly visits are harmless here.
 func TestCoxOfHeavilyTiedTimesIsRefused(t *testing.T) {
-	d, tables := codedWard(t)
-	for _, rows := range tables {
-		for i, days := range rows.Columns["days"] {
-			rows.Columns["days"][i] = 365 * min(4, 1+math.Floor(days/365))
+	for period, heavy := range map[float64]bool{7: false, 30: true, 90: true, 365: true} {
+		d, tables := codedWard(t)
+		for _, rows := range tables {
+			for i, days := range rows.Columns["days"] {
+				rows.Columns["days"][i] = period * math.Ceil(min(1460, days+1)/period)
+			}
 		}
-	}
 
-	for rest, refused := range map[string]bool{")": true, " + strata(hospital))": false, `, ties = "breslow")`: false} {
-		text := "coxph(Surv(days, died) ~ age" + rest
-		a := ask(t, question(t, text, Context{Dictionary: d}), tables)[0]
-		if refused != strings.Contains(a.Refused, "tied") || refused != (a.Terms == nil) {
-			t.Errorf("%s: %q, %+v", text, a.Refused, a.Terms)
+		for rest, refused := range map[string]bool{")": heavy, " + strata(hospital))": false, `, ties = "breslow")`: false} {
+			text := "coxph(Surv(days, died) ~ age" + rest
+			a := ask(t, question(t, text, Context{Dictionary: d}), tables)[0]
+			if refused != strings.Contains(a.Refused, "tied") || refused != (a.Terms == nil) {
+				t.Errorf("%s, every %v days: %q, %+v", text, period, a.Refused, a.Terms)
+			}
 		}
 	}
 }

@@ -117,7 +117,7 @@ func TestErrorsOfRegressions(t *testing.T) {
 		"glm(died ~ age, binomial, cluster = hospital)":           "column 37: so few clusters say nothing about errors",
 		"glm(died ~ age, poisson)":                                "column 5: died is a yes or no: take binomial",
 		"glm(died ~ age, binomial, weights = sex)":                "column 37: sex is a category, and here a number is needed",
-		"glm(died ~ age, binomial, weights = psm(arm ~ age))":     "column 37: weights are those of a variable, or of ps(arm ~ age + sex)",
+		"glm(died ~ age, binomial, weights = psm(arm ~ age))":     "column 37: psm(…) is not offered",
 		"glm(died ~ arm, binomial, weights = ps(arm ~ agee))":     `column 46: unknown variable "agee"; did you mean "age"?`,
 		"glm(died ~ arm, binomial, weights = ps(smoker ~ age))":   "column 40: smoker has 3 levels",
 		"lm(bmi ~ arm, weights = ps(arm ~ age, estimand = ATX))":  "column 50: estimand is ATE, ATT, ATC or ATO, and not ATX",

@@ -50,8 +50,9 @@ type Mapping struct {
 	Stored  Storage  `toml:"-"`
 
 	// For [Together] without a dictionary: Asked has the columns that questions use, which are variables even if they look like
-	// identifiers. Clusters has those that they use only to group rows, which become identifiers.
-	Asked, Clusters []string `toml:"-"`
+	// identifiers. Clusters has those that they use only to group rows, which become identifiers. Categories has those whose
+	// values are all levels, however rare.
+	Asked, Clusters, Categories []string `toml:"-"`
 }
 
 // Storage says whether a table is a snapshot in a hospital's home, and which release took it.

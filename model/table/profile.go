@@ -36,6 +36,7 @@ type profile struct {
 	repeats    bool // patients have several rows
 	uncomputed bool // it has formulas without results
 	wanted     bool // a question of a demonstration uses it
+	declared   bool // its user has said that it is a category
 	cluster    bool // such questions use it only to group rows
 }
 
@@ -95,12 +96,13 @@ func (s *sheet) profiles(m *Mapping) ([]*profile, error) {
 		}
 		return set
 	}
-	asked, clusters, uncomputed := called(m.Asked), called(m.Clusters), s.uncomputedFormulas()
+	asked, clusters, categories, uncomputed := called(m.Asked), called(m.Clusters), called(m.Categories), s.uncomputedFormulas()
 
 	all, columns := make([]*profile, len(s.names)), make([]int, len(s.names))
 	for i, name := range s.names {
 		p := &profile{name: name, texts: map[string]int{}, last: -1, patients: s.rows, uncomputed: uncomputed[i] != nil}
 		p.wanted, p.cluster = asked[variableName(name)], clusters[variableName(name)]
+		p.declared = p.wanted && categories[variableName(name)]
 		if s.patients != nil {
 			p.patients, p.identifies, p.repeats = s.patients.patients, s.patients.at == i, s.patients.repeats()
 		}
@@ -150,8 +152,8 @@ func (p *profile) clone() *profile {
 func (p *profile) of(text string) int { return p.count[p.texts[text]] }
 
 // shared returns the texts that at least 5 patients share, without those that mean missing, and the rows that have them. Of texts
-// that are read as one level, such as Yes and yes or 1 and 1.0, the most frequent stands for all.
-func (p *profile) shared() (levels []string, rows int) {
+// that are read as one level, such as Yes and yes or 1 and 1.0, the most frequent stands for all. keepsRare returns the rarer texts, too.
+func (p *profile) shared(keepsRare bool) (levels []string, rows int) {
 	type level struct {
 		text string
 		rows int
@@ -179,7 +181,6 @@ func (p *profile) shared() (levels []string, rows int) {
 		l.merge(p.who[at], 0)
 	}
 
-	keepsRare := p.wanted && p.holdsCodes()
 	for _, l := range byKey {
 		if l.enough() || keepsRare {
 			levels, rows = append(levels, l.text), rows+l.rows
@@ -221,8 +222,9 @@ func (p *profile) isEmpty() bool {
 
 // Limits on the levels of a drafted category. Names that many patients share are not levels.
 const (
-	mostLevels = 30
-	maxCodes   = 500
+	mostLevels    = 30
+	maxCodes      = 500
+	maxRareLevels = 12
 )
 
 // variable drafts a variable, or says why the column is left out. The range of numbers and dates is set later. Texts that may mean
@@ -238,7 +240,7 @@ func (p *profile) variable() (v Variable, why string) {
 	}
 
 	sure, perhaps, missing := p.missingTexts()
-	levels, shared := p.shared()
+	levels, shared := p.shared(p.declared || p.wanted && p.holdsCodes())
 	rows, texts, distinct := p.rows, p.look.texts, len(p.count)-len(sure)-len(perhaps)
 	for _, text := range sure {
 		rows -= p.of(text)
@@ -252,8 +254,13 @@ func (p *profile) variable() (v Variable, why string) {
 		}
 	}
 
-	covered := len(levels) > 1 && 10*shared >= 9*rows
-	isCategory := covered && len(levels) <= mostLevels
+	isCovered := func() bool { return len(levels) > 1 && 10*shared >= 9*rows }
+	if p.wanted && !isCovered() && 3*distinct <= rows && distinct <= maxRareLevels { // in a small table, a rare text is no typing mistake
+		levels, shared = p.shared(true)
+	}
+
+	covered := isCovered()
+	isCategory := covered && (len(levels) <= mostLevels || p.declared && len(levels) <= maxCodes)
 	switch codes := p.holdsCodes(); {
 	case rows == 0:
 		return v, isEmpty

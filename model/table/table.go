@@ -60,6 +60,9 @@ type Variable struct {
 	Identifier bool
 	// Guessed says that a draft has ordered the levels by the alphabet, so the order means nothing. No dictionary's file has it.
 	Guessed bool
+	// Only a rehearsal without a dictionary sets the following. FromNumbers says that the draft has made a category of a column with
+	// two numbers, and AsNumber that regressions take these numbers, as R does. Ordered gives a category polynomial contrasts.
+	FromNumbers, AsNumber, Ordered bool
 }
 
 // Population is a condition that chooses patients.

@@ -95,8 +95,9 @@ is_linear <- function(x) identical(x$kind, "lm") || identical(x$kind, "confint")
 
 coef.consilium_fit <- function(object, ...) column(object, "estimate")
 
-# As in package survival, the observations of a Cox model are its events.
+# As in R, the observations of a Cox model are its events, and those of polr and multinom the sum of the weights.
 nobs.consilium_answer <- function(object, ...) {
+  if (any(object$kind %in% c("polr", "multinom")) && !is.null(object$glance$nobs)) return(object$glance$nobs)
   if (identical(object$kind, "coxph") && !is.null(object$glance$nevent)) object$glance$nevent else object$rows$used
 }
 
@@ -153,15 +154,16 @@ confint.consilium_fit <- function(object, parm, level = 0.95, ...) {
   if (missing(parm)) ci else ci[parm, , drop = FALSE]
 }
 
-# Types and their defaults are R's: the linear predictor of a regression, the response of a network. A hazard is relative to the mean
-# of all columns or, with reference = "zero", to a patient whose columns are all 0. R's own default does not centre 0/1 columns.
-predict.consilium_answer <- function(object, newdata, type = c("link", "response", "lp", "risk"), reference = "mean", ...) {
+# Types and their defaults are R's: the linear predictor of a regression, the response of a network. The reference of a hazard
+# is as in predict.coxph.
+predict.consilium_answer <- function(object, newdata, type = c("link", "response", "lp", "risk"), reference = "strata", ...) {
   no_other_arguments(...)
   if (!is.null(object$refused)) fail("no_answer", object$refused)
   if (is.null(object$model)) fail("no_model", paste("the answer to", object$question, "is no formula for new patients"))
   type <- if (missing(type)) { if (object$kind %in% c("nnet", "multinom", "polr")) "response" else "link" } else match.arg(type)
-  if (!identical(reference, "mean") && !(identical(reference, "zero") && object$model$scale == "hazard ratio")) {
-    fail("input", "reference is \"mean\" or, for hazards, \"zero\"")
+  is_hazard <- object$model$scale == "hazard ratio"
+  if (!missing(reference) && !(is_hazard && isTRUE(reference %in% c("strata", "sample", "zero")))) {
+    fail("input", "reference is for hazards: \"strata\", \"sample\" or \"zero\"")
   }
 
   text <- utils::capture.output(write.csv(newdata, row.names = FALSE, na = ""))
@@ -176,9 +178,24 @@ predict.consilium_answer <- function(object, newdata, type = c("link", "response
     by_level <- unlist(lapply(found$probabilities, function(level) vapply(level, or_na, 0)))
     return(matrix(by_level, nrow = length(p), dimnames = list(NULL, unlist(found$levels))))
   }
-  if (reference == "zero") p <- p / exp(object$model$coefficients[[1]]$estimate)
+  if (is_hazard) p <- p / exp(reference_score(object, reference))
   if (type %in% c("response", "risk") || object$model$scale == "value") return(p)
   if (object$model$scale == "probability") qlogis(p) else log(p)
+}
+
+# The score of R's reference patient in a hazard model, whose own score is 0 at the means of all columns.
+reference_score <- function(object, reference) {
+  at_zero <- object$model$coefficients[[1]]$estimate
+  if (reference == "zero") return(at_zero)
+
+  if (is.null(object$means)) {
+    warning("hazards are relative to the means of all columns, and R's are not: reference = \"zero\" equals R's", call. = FALSE)
+    return(0)
+  }
+  if (reference == "strata" && grepl("strata(", object$question, fixed = TRUE)) {
+    warning("the means within strata are not known, so this is R's reference = \"sample\"", call. = FALSE)
+  }
+  at_zero + sum(coef(object) * unlist(object$means), na.rm = TRUE)
 }
 
 tidy.consilium_fit <- function(x, conf.int = FALSE, conf.level = 0.95, exponentiate = FALSE, ...) {

@@ -69,13 +69,12 @@ rehearse <- function(tables, ..., program = "hospital-node", dictionary = NULL, 
     file
   }, "")
   if (is.null(dictionary)) {
-    found <- run(program, c("demo", files, "--out", out, rbind("--ask", unname(asked)), level_flags(tables)))
+    found <- run(program, c("demo", files, "--out", out, rbind("--ask", unname(asked)), level_flags(tables), coding_flags(tables)))
   } else {
     sent <- list(study.toml = study_file(asked, "rehearsal", "", population, NULL), dictionary.toml = file_text(dictionary))
     found <- run(program, c("demo", files, "--out", out, "--study", "-"), jsonlite::toJSON(sent, auto_unbox = TRUE))
   }
   for (i in seq_along(asked)) found$answers[[i]]$title <- names(asked)[i]
-  if (is.null(dictionary)) warn_of_coding(tables, found$answers)
   models <- lapply(seq_along(asked), function(i) c("--model", file.path(out, sprintf("model-%d.json", i))))
   s <- answers(found, list(name = "rehearsal", state = "finished"), program, models)
   if (attr(asked, "single")) s[[1]] else s
@@ -92,22 +91,16 @@ level_flags <- function(tables) {
   unlist(lapply(names(found), function(name) c("--levels", paste0(name, "=", jsonlite::toJSON(found[[name]])))))
 }
 
-# R gives an ordered factor polynomial contrasts, and a column of 1 and 2 a slope. A rehearsal compares levels with the first in both
-# cases, which is the same model with other coefficients.
-warn_of_coding <- function(tables, answers) {
-  terms <- as.character(unlist(lapply(answers, function(a) lapply(a$terms, function(t) t$term))))
-  terms <- unlist(strsplit(terms, ":", fixed = TRUE))
-  said <- character()
-  for (table in Filter(is.data.frame, tables)) for (name in names(table)) {
-    x <- table[[name]]
-    if (is.ordered(x) && any(paste0(name, levels(x)) %in% terms)) {
-      said[name] <- sprintf("%s has treatment contrasts here, where R takes polynomial ones for an ordered factor", name)
-    } else if (is.numeric(x) && !all(x %in% c(0, 1, NA)) && any(paste0(name, unique(x)) %in% terms)) {
-      said[name] <- sprintf("%s is a category here, so the intercept and main effects can differ from R's: write as.numeric(%s)", name, name)
-    }
-  }
+# It also loses that a factor is ordered, which gives it polynomial contrasts, and that a column of two numbers is no category.
+coding_flags <- function(tables) {
+  frames <- Filter(is.data.frame, tables)
+  flags <- lapply(unique(unlist(lapply(frames, names))), function(name) {
+    columns <- lapply(frames, `[[`, name)
+    if (all(vapply(columns, function(x) is.ordered(x) && nlevels(x) > 1, NA))) return(c("--ordered", name))
+    if (all(vapply(columns, is.numeric, NA)) && length(unique(stats::na.omit(unlist(columns)))) == 2) c("--numeric", name)
+  })
 
-  for (text in said) warning(text, call. = FALSE)
+  unlist(flags)
 }
 
 # with(imp, ...) of imputations that were made in R would be answered from the complete cases.

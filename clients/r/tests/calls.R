@@ -12,14 +12,9 @@ stopifnot(identical(sent(survival::survdiff(Surv(days, died) ~ arm, data = trial
 a <- data.frame(age = 1:2, race = factor(c(3, 1)), pain = ordered(c("none", "mild"), c("none", "mild")))
 stopifnot(identical(consilium:::level_flags(list(a, "b.csv")), c("--levels", 'race=["1","3"]', "--levels", 'pain=["none","mild"]')))
 
-# A coding that differs from R's is pointed out.
-warned <- function(term) tryCatch({
-  coded <- data.frame(sex = c(1, 2), died = c(0, 1), pain = ordered(c("mild", "severe")))
-  consilium:::warn_of_coding(list(coded), list(list(terms = list(list(term = term)))))
-  ""
-}, warning = conditionMessage)
-stopifnot(grepl("as.numeric(sex)", warned("age:sex2"), fixed = TRUE), grepl("polynomial", warned("painsevere")),
-          warned("died1") == "", warned("sex") == "")
+# Ordered factors and columns of two numbers are coded as in R, whichever hospital has which value.
+b <- data.frame(age = 3:4, sex = c(2, NA), pain = a$pain, race = a$race)
+stopifnot(identical(consilium:::coding_flags(list(cbind(a, sex = 1), b, "c.csv")), c("--ordered", "pain", "--numeric", "sex")))
 
 # Imputations that were made in R are not mistaken for a data frame.
 imp <- structure(list(), class = "mids")

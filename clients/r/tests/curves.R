@@ -28,13 +28,20 @@ stopifnot(near(confint(fit("pool", terms = cbind(term, df = 7)), level = 0.99), 
           near(coef(summary(fit("glm")))["age", "Std. Error"], 0.5))
 
 counts <- fit("glm.nb", model = list(scale = "count"), program = predicting(exp(1.04)))
-hazards <- fit("coxph", model = list(scale = "hazard ratio", coefficients = data.frame(estimate = -2)), program = predicting(exp(0.5)))
+cox <- function(question, ...) {
+  fit("coxph", question = question, model = list(scale = "hazard ratio", coefficients = data.frame(estimate = -2)), ...,
+      program = predicting(exp(0.5)))
+}
+hazards <- cox("coxph(Surv(days, died) ~ age)", means = 1.75)
+stratified <- cox("coxph(Surv(days, died) ~ age + strata(hospital))", means = 1.75)
+warns <- function(value) tryCatch(is.null(value), warning = function(w) TRUE)
 new <- data.frame(age = 1)
 stopifnot(near(predict(counts, new), 1.04), near(predict(counts, new, type = "response"), exp(1.04)),
-          near(predict(hazards, new), 0.5), near(predict(hazards, new, type = "risk", reference = "zero"), exp(2.5)),
+          near(predict(hazards, new), 0.75), near(predict(hazards, new, type = "risk", reference = "zero"), exp(2.5)),
           class_of(predict(counts, data.frame(age = c(1, NA)))) == "consilium_failed",
           class_of(predict(counts, new, se.fit = TRUE)) == "consilium_input",
-          class_of(predict(hazards, new, reference = "sample")) == "consilium_input")
+          warns(predict(stratified, new)), !warns(predict(stratified, new, reference = "sample")), warns(predict(cox("coxph()"), new)),
+          class_of(predict(counts, new, reference = "sample")) == "consilium_input")
 
 file <- consilium:::study_file(c(Q = "lm(a ~ b)"), "n", "a </b>", NULL, NULL, privacy = 2, complete = "age")
 stopifnot(grepl('purpose = "a </b>"', file, fixed = TRUE), grepl('complete = ["age"]', file, fixed = TRUE),

@@ -82,6 +82,10 @@ type Survival struct {
 	Groups  []GroupSize `json:"groups,omitempty"`
 	Times   []Number    `json:"-"`
 	Summary []Estimate  `json:"summary,omitempty"`
+	// ConfType is the scale of the curves' confidence intervals where the question names one. By default it is "log".
+	ConfType string `json:"conf.type,omitempty"`
+	// Means has the values by which R centres the columns of a Cox model: their means, and 0 for indicators.
+	Means []Number `json:"means,omitempty"`
 	// Events counts the events of each cause, and Gray has a test for each.
 	Events     map[string]Count `json:"events,omitempty"`
 	Gray       []CauseTest      `json:"gray,omitempty"`

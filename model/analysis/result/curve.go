@@ -32,18 +32,39 @@ func (t Period) point(cause int, share, stdError float64) Point {
 // Events returns the number of events of all causes.
 func (t Period) Events() float64 { return num.Sum(t.Ended[1:]) }
 
-// Curves estimates the Kaplan–Meier curve of one group, or with causes the cumulative incidence of each.
-func Curves(strata string, causes []string, table []Period) (points []Point) {
+// Curves estimates the Kaplan–Meier curve of one group, or with causes the cumulative incidence of each. confType is as in R's survfit.
+func Curves(strata string, causes []string, table []Period, confType string) (points []Point) {
 	if causes == nil {
-		return kaplanMeier(strata, table)
-	}
-	for c, curve := range incidence(table, len(causes)) {
-		for _, p := range curve {
-			p.Strata, p.Cause = strata, causes[c]
-			points = append(points, p)
+		points = kaplanMeier(strata, table)
+	} else {
+		for c, curve := range incidence(table, len(causes)) {
+			for _, p := range curve {
+				p.Strata, p.Cause = strata, causes[c]
+				points = append(points, p)
+			}
 		}
 	}
+
+	if limit := confidenceLimits[confType]; limit != nil {
+		for i, p := range points {
+			if half := num.Z95 * float64(p.StdError); half != 0 {
+				points[i].ConfLow, points[i].ConfHigh = Number(limit(float64(p.Estimate), -half)), Number(limit(float64(p.Estimate), half))
+			}
+		}
+	}
+
 	return points
+}
+
+// confidenceLimits move a probability p by a distance d on another scale than the logarithm, by the delta method.
+var confidenceLimits = map[string]func(p, d float64) float64{
+	"plain":   func(p, d float64) float64 { return max(0, min(1, p+d)) },
+	"log-log": func(p, d float64) float64 { return math.Pow(p, math.Exp(d/(p*math.Log(p)))) },
+	"logit":   func(p, d float64) float64 { return 1 / (1 + (1-p)/p*math.Exp(-d/(p*(1-p)))) },
+	"arcsin": func(p, d float64) float64 {
+		sine := math.Sin(max(0, min(math.Pi/2, math.Asin(math.Sqrt(p))+d/(2*math.Sqrt(p*(1-p))))))
+		return sine * sine
+	},
 }
 
 // kaplanMeier returns the product-limit estimate with Greenwood's variance. As in R, the confidence interval is symmetric on the log

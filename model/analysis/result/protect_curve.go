@@ -33,7 +33,7 @@ func (a Answer) withoutSmallSteps() Answer {
 		if table = coarser(table); happened < MinCount || len(table) == 0 {
 			few = append(few, strata)
 		} else {
-			curve := Curves(strata, causes, table)
+			curve := Curves(strata, causes, table, a.ConfType)
 			if a.Curve = append(a.Curve, curve...); causes == nil {
 				a.Median = append(a.Median, MedianOf(strata, curve, true))
 			}

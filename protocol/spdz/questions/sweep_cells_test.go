@@ -14,11 +14,12 @@ import (
 
 // edit adds one option to the text of a question.
 type edit struct {
-	name   string
-	option string // as analysis.Kind.Modes lists it
-	term   string // is added to the formula
-	arg    string // or to the arguments
-	unless string // the example has this already
+	name     string
+	option   string // as analysis.Kind.Modes lists it
+	term     string // is added to the formula
+	arg      string // or to the arguments
+	from, to string // or replace a part of the example
+	unless   string // the example has this already
 }
 
 var edits = []edit{
@@ -30,6 +31,11 @@ var edits = []edit{
 	{name: "knots", option: "ns(x, knots)", term: "ns(hba1c, knots = 7, Boundary.knots = c(5, 10))"},
 	{name: "offset", option: "offset()", term: "offset(log(months))", unless: "offset("},
 	{name: "no intercept", option: "- 1", term: "0 + readmitted"},
+	{name: "origin", option: "- 1", from: "~ age + sex", to: "~ 0 + hba1c + age"},
+	{name: "trials", option: "weights", from: "died ~", to: "cbind(visits, stage) ~"},
+	{name: "ordered", term: "ordered(stage)"},
+	{name: "combinations", from: "| hospital", to: "| physician:stage"},
+	{name: "confidence scale", option: "conf.type", arg: `conf.type = "log-log"`},
 	{name: "strata alone", option: "strata(x)", term: "strata(readmitted)"},
 	{name: "arithmetic", term: "I(hba1c^2/10) + log(weight)"},
 	{name: "factor", term: "factor(stage)"},
@@ -39,6 +45,7 @@ var edits = []edit{
 	{name: "robust", option: "robust", arg: "robust = TRUE", unless: "robust"},
 	{name: "cluster", option: "cluster", arg: "cluster = physician"},
 	{name: "weights", option: "weights", arg: "weights = weight"},
+	{name: "frequencies", option: "weights", arg: "weights = stage, robust = FALSE", unless: "robust"},
 	{name: "equal weights", option: "weights", arg: "weights = ten"},
 	{name: "propensity", option: "ps()", arg: "weights = ps(readmitted ~ age)"},
 }
@@ -47,6 +54,10 @@ var edits = []edit{
 func (e edit) apply(example string) string {
 	if e.unless != "" && strings.Contains(example, e.unless) {
 		return example
+	}
+
+	if e.from != "" {
+		return strings.Replace(example, e.from, e.to, 1)
 	}
 
 	tilde := strings.Index(example, "~")

@@ -36,6 +36,10 @@ func TestStatedModes(t *testing.T) {
 			for _, example := range examplesOf(k, d) {
 				for _, e := range edits {
 					text := e.apply(example)
+					if e.from != "" && text == example {
+						continue
+					}
+
 					_, err := m.read(text, d)
 					if err == nil {
 						taken[e.option] = true

@@ -11,6 +11,7 @@ import (
 	"github.com/mozillazg/go-unidecode"
 
 	"consilium/internal/words"
+	"consilium/model/analysis"
 	"consilium/model/formula"
 	"consilium/model/table"
 	"consilium/testnet/internal/input"
@@ -20,8 +21,24 @@ import (
 type Asked struct {
 	Variables  []string // as they are called in the questions; nil: all
 	Questions  []string // as they are written, for the variables that group rows
+	Levels     []string // as for [Cohort.SetLevels]: the draft keeps the rare levels of these variables
 	Population string
 	Strict     bool // what a hospital would have to decide stops the answer, also where few patients have it
+}
+
+// NamesIn returns the names in some questions, without that of a data frame, which may resemble a column's.
+func NamesIn(questions []string) (all []string) {
+	for _, text := range questions {
+		e, err := analysis.Parse(text)
+		if err != nil {
+			e, err = formula.Parse(text)
+		}
+		if err == nil { // else the question says what is wrong
+			all = append(all, e.Names()...)
+		}
+	}
+
+	return all
 }
 
 // clustersOf returns the variables by which questions group rows, in cluster = id, cluster(id) and (1 | id). only has those that they
@@ -36,6 +53,9 @@ func clustersOf(questions []string) (all, only []string) {
 		switch {
 		case groups && e.Args[last].Kind == formula.Name:
 			all = words.Add(all, e.Args[last].Text)
+		case groups && e.Args[last].Text == ":" && e.Args[last].Names() != nil: // the groups of a:b lie within those of b
+			names := e.Args[last].Names()
+			all, elsewhere = words.Add(all, names[len(names)-1]), append(elsewhere, names...)
 		case e.Kind == formula.Name:
 			elsewhere = append(elsewhere, e.Text)
 		default:
@@ -96,6 +116,10 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 			return nil, err
 		}
 		m.Asked, m.Clusters = asked.Variables, clusters
+		for _, entry := range asked.Levels {
+			name, _, _ := strings.Cut(entry, "=")
+			m.Categories = append(m.Categories, name)
+		}
 		mappings, c.Names = append(mappings, m), append(c.Names, HospitalName(file))
 	}
 	var reports []*table.Report
@@ -104,6 +128,7 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 		return nil, err
 	}
 	if d == nil {
+		c.markNumbers()
 		c.Drafted = Describe(c.Dictionary)
 		if err := c.renameAsAsked(asked.Variables, left, reports); err != nil {
 			return nil, err

@@ -3,6 +3,8 @@ package cohort
 import (
 	"fmt"
 	"math"
+	"os"
+	"path/filepath"
 	"testing"
 
 	"consilium/internal/require"
@@ -36,5 +38,36 @@ func TestSetLevelsKeepsIdentifiers(t *testing.T) {
 	require.NoError(t, c.SetLevels([]string{`subject=["308", "309"]`}))
 	if !d.Find("subject").Identifier {
 		t.Error("subject is no identifier any more")
+	}
+}
+
+// A question's rare levels stay in a small table and where their user lists them, and R's coding can be asked for.
+func TestDraftedAsInR(t *testing.T) {
+	text := "sex,hyp,stage\n"
+	for i := range 30 {
+		text += fmt.Sprintf("%d,%s,%s\n", 1+i%2, []string{"no", "yes"}[i/26], []string{"I", "II", "III"}[i/14])
+	}
+	file := filepath.Join(t.TempDir(), "ward.csv")
+	require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
+
+	asked := Asked{Variables: NamesIn([]string{"lm(sex ~ hyp + stage, Stage)"}), Levels: []string{`stage=["I", "II", "III"]`}}
+	if len(asked.Variables) != 3 {
+		t.Errorf("the data frame is among %q", asked.Variables)
+	}
+
+	c, err := FromFiles(t.Context(), "", []string{file}, 3, asked)
+	require.NoError(t, err)
+	if got := fmt.Sprint(c.Dictionary.Find("hyp").Levels, c.Dictionary.Find("stage").Levels); got != "[no yes] [I II III]" {
+		t.Error(got)
+	}
+
+	if c.SetCoding([]string{"stage"}, nil) == nil || c.SetCoding(nil, []string{"hyp"}) == nil {
+		t.Error("a guessed order has polynomial contrasts, or a text is a number")
+	}
+
+	require.NoError(t, c.SetLevels(asked.Levels))
+	require.NoError(t, c.SetCoding([]string{"stage"}, []string{"sex"}))
+	if !c.Dictionary.Find("stage").Ordered || !c.Dictionary.Find("sex").AsNumber {
+		t.Errorf("%+v", c.Dictionary.Variables)
 	}
 }

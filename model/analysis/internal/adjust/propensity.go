@@ -36,11 +36,6 @@ const propensityExample = "ps(arm ~ age + sex)"
 // readPropensity reads ps(arm ~ …, estimand = "ATT", stabilized = TRUE, trim = 10).
 func readPropensity(o *rcall.Options, e formula.Expr) *propensity {
 	c := o.Inside(e)
-	if e.Text != "ps" {
-		o.Fail(e, "weights are those of a variable, or of %s", propensityExample)
-		return nil
-	}
-
 	left, right, err := c.Formula(propensityExample, "estimand", "stabilized", "trim")
 	own, p := rcall.Options{Call: c, Example: propensityExample, Err: err}, &propensity{}
 	if err == nil {

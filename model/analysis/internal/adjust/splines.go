@@ -209,7 +209,7 @@ func (c splineModel) sums(rows *table.Table) (part []float64) {
 
 func (c splineModel) Reveals() string {
 	spec, _ := c.read(c.call)
-	return spec.Method.Reveals() + " The mean of each variable that may have a bent effect, and some of its percentiles."
+	return spec.Method.Reveals() + " The mean of each variable that may have a non-linear effect, and some of its percentiles."
 }
 
 // Result adds a curve and two likelihood ratio tests for each spline.
@@ -236,6 +236,11 @@ func (c splineModel) Result(state engine.State) result.Answer {
 			}
 		}
 		a.Splines = append(a.Splines, effect)
+	}
+
+	if slices.ContainsFunc(c.splines, func(s design.SplineTerm) bool { return s.Ends == nil }) {
+		engine.AddNote(&a, "Boundary knots are the 5th and 95th percentile, where R takes the extremes: R repeats this fit with the knots "+
+			"of the answer.")
 	}
 	return a
 }

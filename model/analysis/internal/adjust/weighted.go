@@ -232,6 +232,9 @@ func (w weighted) Result(state engine.State) result.Answer {
 	if w.exact && own.Scalar(engine.KeyLargest) > least/disclosure.FewestPatients {
 		note = " The largest weight is more than a tenth of what a group has in all: the answer rests on few patients."
 	}
+	if w.implicit && a.Errors != nil {
+		note += " Standard errors are robust, as sampling weights require. For frequency weights write robust = FALSE."
+	}
 	if a.Refused == "" {
 		a.Weights, a.Note = summary, strings.TrimSpace(a.Note+note)
 	}

@@ -3,7 +3,6 @@ package adjust
 import (
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/rcall"
-	"consilium/model/formula"
 	"consilium/model/table"
 )
 
@@ -11,6 +10,7 @@ import (
 type weighting struct {
 	given      *table.Variable // nil where the weights come from the propensity model
 	propensity *propensity
+	implicit   bool // the call does not say which standard errors it wants
 }
 
 // readWeighting reads weights = weight and weights = ps(arm ~ age), or returns nil.
@@ -19,7 +19,7 @@ func readWeighting(o *rcall.Options) *weighting {
 	if !ok {
 		return nil
 	}
-	if v.Kind == formula.Call {
+	if rcall.IsCall(v, "ps") {
 		return &weighting{propensity: readPropensity(o, v)}
 	}
 
@@ -27,10 +27,12 @@ func readWeighting(o *rcall.Options) *weighting {
 	switch {
 	case err != nil && o.Err == nil:
 		o.Err = err
+	case err == nil && given.Range[0] < 0 && given.Range[1] > 0 && o.FindDerived(given.Name) != nil:
+		given.Range[0] = 0 // a negative result, as of successes + (size - successes), counts as missing
 	case err == nil && given.Range[0] < 0:
 		o.Fail(v, "%s can be negative in the dictionary, and a weight cannot", given.Name)
 	}
-	return &weighting{given: given}
+	return &weighting{given: given, implicit: !o.Has("robust") && !o.Has("cluster")}
 }
 
 // weigh makes patients count as the weights say. Patients with the weight 0 are not in the question.

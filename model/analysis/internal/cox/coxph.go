@@ -82,9 +82,9 @@ func (p Model) newSpec(o rcall.Options, right formula.Expr) (*engine.Spec, error
 		return nil, o.Err
 	case len(p.Design.Columns) == 0 && !(o.LikelihoodOnly && p.Design.ByHospital):
 		return nil, right.Errorf("besides strata(hospital) there is nothing to estimate")
-	case !p.Design.ByHospital && p.Entry != nil && !p.countsEntries():
+	case !p.Design.ByHospital && p.Entry != nil && (!p.exact || p.outcome != nil):
 		return nil, right.Errorf("add + strata(hospital): who is observed from a later day on can be alone in an interval of time")
-	case !p.Design.ByHospital && p.Entry == nil && !p.IsDiscrete() && !(survival.LifeTable{Outcome: p.Outcome}).FitsGrid():
+	case !p.Design.ByHospital && !p.exact && !p.IsDiscrete() && !(survival.LifeTable{Outcome: p.Outcome}).FitsGrid():
 		return nil, right.Errorf("without strata(hospital) time is divided into intervals: give %s its range in the dictionary",
 			p.Exit.Name)
 	}
@@ -107,7 +107,7 @@ func (p Model) newSpec(o rcall.Options, right formula.Expr) (*engine.Spec, error
 	if !p.Design.ByHospital {
 		model := Piecewise{Model: p}
 		if p.Design.Strata != nil {
-			if model.by, err = o.Crossing(p.Design.Strata); err != nil {
+			if model.by, err = o.Crossing(p.Design.Strata, engine.MaxColumns); err != nil {
 				return nil, err
 			}
 			spec.Needs = engine.Union(spec.Needs, []string{model.by.Name})
@@ -116,15 +116,6 @@ func (p Model) newSpec(o rcall.Options, right formula.Expr) (*engine.Spec, error
 	}
 
 	return spec, nil
-}
-
-// maxEntryCells bounds the times of an exact life table with delayed entry. It is larger than that of other tables, which can fall
-// back on intervals.
-const maxEntryCells = 40_000
-
-// countsEntries reports whether one baseline hazard can be fitted with delayed entry, which takes an exact life table.
-func (p Model) countsEntries() bool {
-	return p.Entry != nil && p.exact && p.outcome == nil && p.Exit.Step > 0 && p.Exit.Range[1]/p.Exit.Step <= maxEntryCells
 }
 
 func (p Model) search(state engine.State) fit.Objective {
@@ -316,7 +307,7 @@ func (p Model) Result(state engine.State) result.Answer {
 	a := result.Answer{Note: e.Note(p.Design), Glance: g}
 	e.AddTerms(&a, 0, fit.Slopes(len(e.Weights), 0, p.scales(state), 1))
 	fit.AddTermTests(&a, p.Design, 0)
-	a.Model = p.model(state, a.Terms)
+	a.Model, a.Means = p.model(state, a.Terms), p.means(state)
 	if state[fit.KeyMeat] != nil {
 		p.sandwich.Describe(&a, state)
 	}
@@ -330,7 +321,22 @@ func (p Model) Result(state engine.State) result.Answer {
 	return a
 }
 
-// model chooses an intercept that makes the average patient's score 0. His columns are the means of all patients.
+// means returns the values by which R centres the columns. With weights R's are weighted, and these are not known.
+func (p Model) means(state engine.State) (means []result.Number) {
+	if p.weighted {
+		return nil
+	}
+
+	for j, s := range p.scales(state) {
+		if p.Design.IsSign(p.Design.Columns[j]) {
+			s.Center = 0
+		}
+		means = append(means, result.Number(s.Center))
+	}
+	return means
+}
+
+// model chooses an intercept that makes the score 0 at the means of all columns.
 func (p Model) model(state engine.State, terms []result.Term) *fitted.Model {
 	average := result.Term{}
 	for i, s := range p.scales(state) {

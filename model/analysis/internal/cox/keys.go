@@ -6,4 +6,5 @@ const (
 	keyNullLoss    = "null"     // the loss of the null model
 	keyDiagnostics = "checks"   // sums for the concordance and for cox.zph
 	keyCoarse      = "coarse"   // present if there are too few intervals
+	keyTied        = "tied"     // the sum of the hazards at tied events
 )

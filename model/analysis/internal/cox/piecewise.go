@@ -43,7 +43,7 @@ const (
 
 // pooledTable returns when patients were last seen.
 func (p Piecewise) pooledTable() survival.LifeTable {
-	l := survival.LifeTable{Outcome: p.Outcome, By: p.by, Exact: p.exact && p.IsDiscrete() || p.countsEntries()}
+	l := survival.LifeTable{Outcome: p.Outcome, By: p.by, Exact: p.exact}
 	if p.outcome != nil {
 		l.Event = p.outcome
 	}
@@ -178,24 +178,22 @@ func (p Piecewise) tooCoarse(state engine.State) bool {
 // maxTieBias is the bias, in standard errors, up to which tied times are accepted.
 const maxTieBias = 0.25
 
-// tieBias estimates by how many standard errors tied times attenuate the terms. A study's life table does not show ties within a
-// step, so they count as in Breslow's method, which shrinks a coefficient by about half the hazard at the tied times. Exits are taken
-// as tied where many lie in one step and none in the step before, as with yearly follow-up.
+// tiesStep sums how heavily events are tied. A study's life table does not show ties within a step of its grid, so each hospital
+// looks at its own times. It rounds its part, whose digits would show the sizes of single risk sets.
+func (p Piecewise) tiesStep() engine.Step {
+	if p.exact || p.breslow {
+		return engine.Step{}
+	}
+
+	return engine.Store(keyTied, 1, func(rows *table.Table) []float64 {
+		return []float64{math.Round(4*survival.LifeTable{Outcome: p.Outcome, By: p.by}.TiedHazard(rows)) / 4}
+	})
+}
+
+// tieBias estimates by how many standard errors tied times attenuate the terms. In a study ties count as in Breslow's method, which
+// shrinks a coefficient by about half the hazard at the tied times.
 func (p Piecewise) tieBias(state engine.State, terms []result.Term) (bias float64) {
-	pooled, exits := p.pooledTable(), state[survival.KeyTimes]
-	if pooled.Exact || p.breslow {
-		return 0
-	}
-
-	hazard := 0. // the mean over all events, with 0 for those that are not tied
-	for s := range pooled.Groups() {
-		for _, t := range pooled.Periods(pooled.Pooled(state), s) {
-			if step := survival.StepOf(t.Time, pooled.Width(state)); step > 1 && exits[step] >= minEvents && exits[step-1] == 0 {
-				hazard += p.events(t) / state.Scalar(fit.KeyEvents) * p.events(t) / t.AtRisk
-			}
-		}
-	}
-
+	hazard := state.Scalar(keyTied) / state.Scalar(fit.KeyEvents)
 	for _, t := range terms {
 		if own := math.Abs(float64(t.Estimate/t.StdError)) * hazard / 2; own > bias {
 			bias = own
@@ -203,15 +201,6 @@ func (p Piecewise) tieBias(state engine.State, terms []result.Term) (bias float6
 	}
 
 	return bias
-}
-
-// timeOf returns a patient's time. One at the end of a step gets the same bits as that end, whatever the rounding of decimals.
-func timeOf(time, width float64) float64 {
-	if end := float64(survival.StepOf(time, width)) * width; math.Abs(time-end) < 1e-9*width {
-		return end
-	}
-
-	return time
 }
 
 // baselineHazard is the cumulative hazard of all patients at the end of each period of their life table.
@@ -283,7 +272,7 @@ func (p Piecewise) entry(b baselineHazard, rows *table.Table, row int) float64 {
 		return 0
 	}
 
-	at, found := slices.BinarySearch(b.time, timeOf(rows.Columns[p.Entry.Name][row], p.Exit.Step))
+	at, found := slices.BinarySearch(b.time, p.pooledTable().EntryTime(rows.Columns[p.Entry.Name][row]))
 	if !found {
 		at--
 	}
@@ -345,7 +334,7 @@ func (p Piecewise) Patients(state engine.State, weights []float64, rows *table.T
 				x[i][j] = s.Standardise(x[i][j])
 			}
 
-			stratum, time := pooled.GroupOf(rows, i), timeOf(rows.Columns[p.Exit.Name][i], width)
+			stratum, time := pooled.GroupOf(rows, i), pooled.ExitTime(rows.Columns[p.Exit.Name][i], width)
 			own := patient{x: x[i], weight: count[i], score: cholesky.Dot(weights[firsts[len(ends)]:], x[i]), Event: -1}
 			if rows.Columns[p.Event.Name][i] == 1 { // at the latest in the last interval
 				own.Event, _ = slices.BinarySearch(ends[stratum], time)
@@ -430,7 +419,7 @@ func (p Piecewise) influences(state engine.State, rows *table.Table) iter.Seq2[i
 // Step sums the moments of the columns and the life table, takes Newton steps, and last sums the meat of the sandwich.
 func (p Piecewise) Step(state engine.State) engine.Step {
 	if state[fit.KeyMoments] == nil {
-		return p.firstStep()
+		return engine.Concat(p.firstStep(), p.tiesStep())
 	}
 	if s := p.pooledTable().Step(state); s.Len > 0 {
 		return s.Then(p.begin)
@@ -503,11 +492,12 @@ func (p Piecewise) Result(state engine.State) result.Answer {
 	if state[fit.KeyMeat] != nil {
 		p.sandwich.Describe(&a, state)
 	}
-	a.Model = p.model(state, a.Terms)
+	a.Model, a.Means = p.model(state, a.Terms), p.means(state)
 	return a
 }
 
 func (p Piecewise) Reveals() string {
 	return "How strongly each item is related to the time until the event, the number of events, and how many patients were last seen in " +
-		"steps of 30 or 90 days. The totals in each step that lead there are for intervals with at least 10 events."
+		"steps of 30 or 90 days. How often events fall on the same day. " +
+		"The totals in each step that lead there are for intervals with at least 10 events."
 }

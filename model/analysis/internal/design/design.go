@@ -25,8 +25,9 @@ type Design struct {
 	ByHospital bool              // each hospital has an intercept of its own
 	Strata     []*table.Variable // further strata of coxph
 
-	noIntercept bool
-	CellMeans   *int // then the factor that has a coefficient for each level
+	noIntercept   bool
+	CellMeans     *int // then the factor that has a coefficient for each level
+	ThroughOrigin bool // or there is no such factor
 
 	References []string // columns of interactions without main effects that the others are compared with
 }
@@ -43,6 +44,7 @@ type Factor struct {
 	Origin   float64 // is subtracted from the values, and from low and high: see [Design.Centred]
 	empty    []int   // levels that have no column, since no patient has them
 
+	contrasts []contrast             // nil: a category has treatment contrasts
 	intervals []*engine.KnotInterval // of a spline, with its first column
 }
 
@@ -50,7 +52,7 @@ type Factor struct {
 type Column struct {
 	Name    string
 	Factors []int
-	levels  []int // -1 for a number
+	levels  []int // the code of each factor
 }
 
 // Functions are the transformations that a factor can apply.
@@ -65,7 +67,12 @@ func Read(c rcall.Call, right formula.Expr) (*Design, error) {
 	}
 
 	slices.SortStableFunc(terms, func(a, b []int) int { return len(a) - len(b) })
-	d.Terms = terms
+	if d.Terms = terms; d.noIntercept {
+		if err := d.replaceIntercept(right); err != nil {
+			return nil, err
+		}
+	}
+
 	for _, t := range terms {
 		d.code(t, terms)
 		if len(d.Columns) > engine.MaxColumns {
@@ -73,9 +80,6 @@ func Read(c rcall.Call, right formula.Expr) (*Design, error) {
 		}
 	}
 
-	if d.noIntercept {
-		return d, d.findCellMeans(right)
-	}
 	return d, nil
 }
 
@@ -311,7 +315,12 @@ func readFactor(c rcall.Call, e formula.Expr) (Factor, error) {
 		c.Coded = append(c.Coded, v)
 	}
 
-	return Factor{Name: v.Name, Variable: v, empty: c.Empty[v.Name], Low: v.Range[0], High: v.Range[1]}, nil
+	f := Factor{Name: v.Name, Variable: v, empty: c.Empty[v.Name], Low: v.Range[0], High: v.Range[1]}
+	if !c.Indicators {
+		f.contrasts = contrastsOf(f)
+	}
+
+	return f, nil
 }
 
 // code appends the columns of a term. A category leaves out its first level if the term without it is in the formula, too. For
@@ -319,31 +328,27 @@ func readFactor(c rcall.Call, e formula.Expr) (Factor, error) {
 func (d *Design) code(term []int, terms [][]int) {
 	columns, all := []Column{{}}, len(term) > 1 // all levels have columns
 	for i, f := range term {
-		v := d.Factors[f].Variable
-		if v.Levels == nil {
-			all = false
-			for j := range columns {
-				columns[j] = columns[j].Times(d, f, -1)
-			}
-			continue
-		}
-
-		others := slices.Delete(slices.Clone(term), i, i+1)
-		first := 0
-		if len(others) == 0 || contains(terms, others) {
-			first, all = 1, false
+		own, others := d.Factors[f], slices.Delete(slices.Clone(term), i, i+1)
+		codes := own.UsedLevels()
+		switch {
+		case own.Variable.Levels == nil:
+			codes, all = []int{asNumber}, false
+		case len(others) == 0 && d.CellMeans != nil && *d.CellMeans == f:
+			codes = codes[1:]
+		case len(others) == 0 || contains(terms, others) || own.isNumberWithLevels():
+			codes, all = own.contrastCodes(), false
 		}
 
 		var more []Column
-		for _, level := range d.Factors[f].UsedLevels()[first:] {
+		for _, code := range codes {
 			for _, c := range columns {
-				more = append(more, c.Times(d, f, level))
+				more = append(more, c.Times(d, f, code))
 			}
 		}
 		columns = more
 	}
 
-	if all { // they add up to the intercept: the last one is what the others are compared with
+	if all && !d.ThroughOrigin { // they add up to the intercept: the last one is what the others are compared with
 		last := len(columns) - 1
 		d.References, columns = append(d.References, columns[last].Name), columns[:last]
 	}
@@ -351,13 +356,17 @@ func (d *Design) code(term []int, terms [][]int) {
 }
 
 // IsLevel reports whether a column is 0 or 1.
-func (c Column) IsLevel() bool { return !slices.Contains(c.levels, -1) }
+func (c Column) IsLevel() bool {
+	return !slices.ContainsFunc(c.levels, func(code int) bool { return code < 0 })
+}
 
-// Times returns the column multiplied by a factor at a level, which is −1 for a number.
+// Times returns the column multiplied by a factor at a level, or with another code: see [asNumber].
 func (c Column) Times(d *Design, f, level int) Column {
 	name := d.Factors[f].Name
 	if level >= 0 {
 		name += d.Factors[f].Variable.Levels[level]
+	} else if level <= firstContrast {
+		name += d.Factors[f].contrasts[firstContrast-level].suffix
 	}
 	if c.Name != "" {
 		name = c.Name + ":" + name
@@ -397,10 +406,7 @@ func (d *Design) Spans() (spans []Span) {
 func (c Column) span(d *Design) Span {
 	low, high := 1., 1.
 	for i, f := range c.Factors {
-		l, h := d.Factors[f].Low, d.Factors[f].High
-		if c.levels[i] >= 0 {
-			l, h = 0, 1
-		}
+		l, h := d.Factors[f].codedRange(c.levels[i])
 		corners := []float64{low * l, low * h, high * l, high * h}
 		low, high = slices.Min(corners), slices.Max(corners)
 	}
@@ -438,9 +444,12 @@ func (d *Design) Matrix(t *table.Table, count int) [][]float64 {
 	product := make([]float64, t.Rows)
 	for j, c := range d.Columns[:count] {
 		for i, f := range c.Factors {
+			factor, code := &d.Factors[f], c.levels[i]
 			for row, v := range values[f] {
-				if c.levels[i] >= 0 {
-					v = num.Indicator(v == float64(c.levels[i]))
+				if code >= 0 {
+					v = num.Indicator(v == float64(code))
+				} else if code != asNumber {
+					v = factor.coded(code, v)
 				}
 				if i > 0 {
 					v *= product[row]
@@ -478,9 +487,9 @@ func (d *Design) Offsets(t *table.Table) []float64 {
 	return offsets
 }
 
-// MiddleOffset returns the middle of the offset's range, which [Design.Offsets] subtracts.
+// MiddleOffset returns the middle of the offset's range, which [Design.Offsets] subtracts and the intercept absorbs.
 func (d *Design) MiddleOffset() float64 {
-	if d.Offset == nil {
+	if d.Offset == nil || d.ThroughOrigin {
 		return 0
 	}
 	return (d.Offset.Low + d.Offset.High) / 2
@@ -489,13 +498,19 @@ func (d *Design) MiddleOffset() float64 {
 // A formula with a category and without an intercept, such as y ~ arm - 1, is the same model in another parametrisation: the
 // first category has a coefficient for every level. It is fitted with an intercept, and the answer is transformed.
 
-// findCellMeans chooses the category that takes the place of the intercept.
-func (d *Design) findCellMeans(right formula.Expr) error {
-	at := slices.IndexFunc(d.Terms, func(t []int) bool { return len(t) == 1 && d.Factors[t[0]].Variable.Levels != nil })
-	if at < 0 || d.ByHospital {
-		return right.Errorf("a regression through the origin is not offered: - 1 needs a category, and no strata(hospital); leave it out")
+// replaceIntercept chooses the category that takes the place of the intercept. Without one, the model goes through the origin.
+func (d *Design) replaceIntercept(right formula.Expr) error {
+	if d.ByHospital {
+		return right.Errorf("strata(hospital) gives each hospital an intercept: leave out either it or - 1")
 	}
-	d.CellMeans = &d.Terms[at][0]
+	if len(d.Terms) == 0 {
+		return right.Errorf("without an intercept there is nothing to estimate")
+	}
+
+	at := slices.IndexFunc(d.Terms, func(t []int) bool { return len(t) == 1 && d.Factors[t[0]].isCategory() })
+	if d.ThroughOrigin = at < 0; at >= 0 {
+		d.CellMeans = &d.Terms[at][0]
+	}
 
 	return nil
 }
@@ -528,7 +543,7 @@ func (d *Design) IsEmpty(g engine.Group) bool {
 	})
 }
 
-// SingularityAdvice lists what else makes a fit on shares look singular, since empty levels and spreads are not known there.
+// SingularityAdvice lists what else makes a fit on shares look singular, since empty levels and variances are not known there.
 func (d *Design) SingularityAdvice() (text string) {
 	var references, numbers []string
 	for _, f := range d.Factors {

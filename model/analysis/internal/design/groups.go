@@ -70,17 +70,19 @@ func (d *Design) knotGroups() (groups []engine.Group) {
 func (d *Design) Contrast(f, at int, among engine.Group) []float64 {
 	times := make([]float64, len(d.Columns))
 	for i, c := range d.Columns {
-		own := slices.Index(c.Factors, f)
-		if own < 0 || c.levels[own] != at && (at < 0 || c.levels[own] != d.Factors[f].UsedLevels()[0]) {
+		if !slices.Contains(c.Factors, f) {
 			continue
 		}
+
 		times[i] = 1
-		if c.levels[own] != at {
-			times[i] = -1
-		}
 		for j, other := range c.Factors {
-			if j != own && !slices.Contains(among.Levels, engine.Level{Variable: d.Factors[other].Variable, Index: c.levels[j]}) {
-				times[i] = 0
+			factor, code := d.Factors[other], c.levels[j]
+			switch {
+			case other != f:
+				own := slices.IndexFunc(among.Levels, func(l engine.Level) bool { return l.Variable == factor.Variable })
+				times[i] *= factor.coded(code, float64(among.Levels[own].Index))
+			case at != asNumber:
+				times[i] *= factor.coded(code, float64(at)) - factor.coded(code, float64(factor.UsedLevels()[0]))
 			}
 		}
 	}

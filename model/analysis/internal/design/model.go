@@ -2,6 +2,7 @@ package design
 
 import (
 	"encoding/json"
+	"math"
 	"slices"
 
 	"consilium/model/analysis/result"
@@ -18,13 +19,25 @@ func (d *Design) FittedModel(scale fitted.Scale, outcome *table.Variable, terms 
 	}
 
 	m := &fitted.Model{Scale: scale, Outcome: OutcomeOf(outcome)}
-	columns := append([]fitted.Column{{Name: Intercept}}, d.FittedColumns()...)
-	for i, t := range terms {
-		c := fitted.Coefficient{Column: columns[i]}
-		if estimate := float64(t.Estimate); estimate == estimate {
-			c.Estimate = &estimate
+	add := func(column fitted.Column, estimate float64) {
+		at := slices.IndexFunc(m.Coefficients, func(c fitted.Coefficient) bool { return slices.Equal(c.Factors, column.Factors) })
+		if at < 0 {
+			m.Coefficients = append(m.Coefficients, fitted.Coefficient{Column: column, Estimate: &estimate})
+		} else {
+			*m.Coefficients[at].Estimate += estimate
 		}
-		m.Coefficients = append(m.Coefficients, c)
+	}
+
+	add(fitted.Column{Name: Intercept}, float64(terms[0].Estimate))
+	for j, t := range terms[1:] {
+		for _, part := range d.asIndicators(d.Columns[j]) {
+			add(d.fittedColumn(part.Column), part.times*float64(t.Estimate))
+		}
+	}
+	for i, c := range m.Coefficients {
+		if math.IsNaN(*c.Estimate) {
+			m.Coefficients[i].Estimate = nil
+		}
 	}
 
 	for _, f := range d.Factors {
@@ -53,13 +66,17 @@ func OutcomeOf(v *table.Variable) fitted.Outcome {
 // FittedColumns returns the columns as a model has them.
 func (d *Design) FittedColumns() (columns []fitted.Column) {
 	for _, c := range d.Columns {
-		column := fitted.Column{Name: c.Name}
-		for i, f := range c.Factors {
-			column.Factors = append(column.Factors, d.Factors[f].FittedFactor(c.levels[i]))
-		}
-		columns = append(columns, column)
+		columns = append(columns, d.fittedColumn(c))
 	}
 	return columns
+}
+
+func (d *Design) fittedColumn(c Column) fitted.Column {
+	column := fitted.Column{Name: c.Name}
+	for i, f := range c.Factors {
+		column.Factors = append(column.Factors, d.Factors[f].FittedFactor(c.levels[i]))
+	}
+	return column
 }
 
 // FactorsOf returns the factors of count coefficients as JSON. The design's columns are the last of them, and the others get "".

@@ -6,6 +6,7 @@ import (
 
 	"consilium/model/analysis/internal/design"
 	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/num"
 	"consilium/model/analysis/result"
 )
 
@@ -22,6 +23,10 @@ func (s ScaledModel) Answer(state engine.State, e Estimates) result.Answer {
 
 	if e.Refusal != "" {
 		return result.Answer{Refused: e.Refusal}
+	}
+
+	if s.Design.ThroughOrigin {
+		e.Missing[0] = "" // the intercept is 0
 	}
 
 	a := result.Answer{Note: e.Note(s.Design)}
@@ -42,6 +47,13 @@ func (s ScaledModel) Answer(state engine.State, e Estimates) result.Answer {
 	a.Terms[0] = e.Shifted(a.Terms[0], s.Unit.Center-s.Design.MiddleOffset())
 	AddTermTests(&a, s.Design, e.DF)
 	a.Model = s.Design.FittedModel(design.ScaleOf[s.Ratio], s.Outcome, a.Terms)
+	if s.Design.ThroughOrigin {
+		a.Terms, a.Covariance = a.Terms[1:], a.Covariance[1:]
+		for i, row := range a.Covariance {
+			a.Covariance[i] = row[1:]
+		}
+	}
+
 	return a
 }
 
@@ -75,17 +87,17 @@ func (s ScaledModel) glance(state engine.State, n, parameters float64) map[strin
 	return g
 }
 
-// glanceLinear returns the residual standard deviation, and the F test against an intercept alone.
+// glanceLinear returns the residual standard deviation, and the F test against an intercept alone, or through the origin against 0.
 func (s ScaledModel) glanceLinear(state engine.State, n, parameters float64) map[string]result.Number {
 	squares := 2 * state.Part(KeyModel).Scalar(KeyLoss) * s.Unit.Spread * s.Unit.Spread
 	df := n - parameters
 	g := GlanceOf(-n/2*(math.Log(2*math.Pi*squares/n)+1), n, parameters+1) // the variance is a parameter, too
 	g["sigma"], g["deviance"], g["df.residual"] = result.Number(math.Sqrt(squares/df)), result.Number(squares), result.Number(df)
-	if !s.Design.ByHospital && parameters > 1 {
+	if intercept := num.Indicator(!s.Design.ThroughOrigin); !s.Design.ByHospital && parameters > intercept {
 		all := 2 * state.Part(KeyNull).Scalar(KeyLoss) * s.Unit.Spread * s.Unit.Spread
-		f := (all - squares) / (parameters - 1) / (squares / df)
-		g["r.squared"], g["adj.r.squared"] = result.Number(1-squares/all), result.Number(1-squares/df/(all/(n-1)))
-		g["statistic"], g["p.value"] = result.Number(f), FTail(f, parameters-1, df)
+		f := (all - squares) / (parameters - intercept) / (squares / df)
+		g["r.squared"], g["adj.r.squared"] = result.Number(1-squares/all), result.Number(1-squares/df/(all/(n-intercept)))
+		g["statistic"], g["p.value"] = result.Number(f), FTail(f, parameters-intercept, df)
 	}
 
 	return g

@@ -47,10 +47,11 @@ func ToCellMeans(a *result.Answer, d *design.Design, df float64) {
 		all, zero := a.Model.Coefficients, 0.0
 		reference := fitted.Coefficient{Estimate: all[0].Estimate}
 		reference.Name, reference.Factors = design.Column{}.Times(d, f, first).Name, []fitted.Factor{d.Factors[f].FittedFactor(first)}
-		for j, c := range d.Columns {
-			if own(c) && all[1+j].Estimate != nil && reference.Estimate != nil {
-				sum := *all[1+j].Estimate + *reference.Estimate
-				all[1+j].Estimate = &sum
+		for j, c := range all {
+			isLevel := len(c.Factors) == 1 && c.Factors[0].Variable == reference.Factors[0].Variable
+			if isLevel && c.Estimate != nil && reference.Estimate != nil {
+				sum := *c.Estimate + *reference.Estimate
+				all[j].Estimate = &sum
 			}
 		}
 		all[0].Estimate = &zero

@@ -61,6 +61,8 @@ func EstimatesOf(own engine.State, names, terms, columns []string) Estimates {
 		switch {
 		case own[KeyDependent][i] == 1 && e.Cholesky.Scale[i] == 0:
 			e.Missing[i] = "it is the same in all patients"
+		case own[KeyDependent][i] == 1 && strings.Count(columns[i], `"variable"`) > 1: // R leaves out such a column, too
+			e.Missing[i] = "it is aliased with earlier columns, as where no patient has a combination of levels"
 		case own[KeyDependent][i] == 1 && e.Refusal == "":
 			e.Refusal = fmt.Sprintf("there is no unique fit: of %s one follows from the others; leave it out", e.collinear(i))
 		case own[KeyMoving] != nil && own[KeyMoving][i] == 1:

@@ -32,7 +32,7 @@ func (f Model) profiledIntercept(weights []float64, x [][]float64, outcomes, off
 	sums := num.InBlocks(len(x), func(from, to int) []float64 {
 		d, center := NewDerivatives(len(weights)), make([]float64, 1+len(weights)) // the sum of curvatures, and of them times x
 		for i := from; i < to; i++ {
-			loss, first, second := f.weightedRow(intercept+scores[i], outcomes[i], offsets[i], counts[i])
+			loss, first, second := f.WeightedRow(intercept+scores[i], outcomes[i], offsets[i], counts[i])
 			d.Loss += loss
 			d.Extra[0] += pearson(first, second)
 			curvature[i] = second
@@ -73,7 +73,7 @@ func (f Model) bestIntercept(scores, outcomes, offsets, counts []float64) float6
 		sums := num.InBlocks(len(scores), func(from, to int) []float64 {
 			var slope, curvature float64
 			for i := from; i < to; i++ {
-				_, first, second := f.weightedRow(intercept+scores[i], outcomes[i], offsets[i], counts[i])
+				_, first, second := f.WeightedRow(intercept+scores[i], outcomes[i], offsets[i], counts[i])
 				slope += first
 				curvature += second
 			}

@@ -21,8 +21,8 @@ type Likelihood struct {
 	Ratio string // what exp(coefficient) is
 }
 
-// weightedRow is Row of a patient who counts for so many.
-func (l Likelihood) weightedRow(score, y, offset, count float64) (loss, first, second float64) {
+// WeightedRow is Row of a patient who counts for so many.
+func (l Likelihood) WeightedRow(score, y, offset, count float64) (loss, first, second float64) {
 	loss, first, second = l.Row(score, y, offset)
 	return count * loss, count * first, count * second
 }
@@ -38,13 +38,13 @@ func pearson(first, second float64) float64 {
 
 // McCullagh, Nelder 1989, Generalized Linear Models, 2.2 and 2.3.
 var (
-	// Binomial: y is 1 with probability 1/(1+e⁻ˢ).
+	// Binomial: y is 1 with probability 1/(1+e⁻ˢ), or the proportion of such events among as many trials as the row's weight.
 	Binomial = Likelihood{
 		Row: func(score, y, offset float64) (loss, first, second float64) {
 			return model.Logistic{}.Row(score+offset, y)
 		},
 		Rest:  func(float64) float64 { return 0 },
-		Best:  func(float64) float64 { return 0 },
+		Best:  entropy,
 		Start: func(mean, _ float64) float64 { return num.RoughLog(mean) - num.RoughLog(1-mean) },
 		Ratio: "odds",
 	}
@@ -78,3 +78,12 @@ var (
 		Start: func(float64, float64) float64 { return 0 }, // outcomes are centred
 	}
 )
+
+// entropy returns the loss of one trial in the saturated binomial model.
+func entropy(y float64) float64 {
+	if y <= 0 || y >= 1 {
+		return 0
+	}
+
+	return -y*math.Log(y) - (1-y)*math.Log1p(-y)
+}

@@ -2,6 +2,8 @@ package fit
 
 import (
 	"iter"
+	"math"
+	"slices"
 
 	"consilium/model/analysis/internal/design"
 	"consilium/model/analysis/internal/engine"
@@ -44,6 +46,13 @@ func (f Model) Names() (names []string) {
 
 // WithScales takes the scales of the spans.
 func (f Model) WithScales(scales []design.Scale) ScaledModel {
+	if f.Design.ThroughOrigin { // centring would put an intercept back
+		scales = slices.Clone(scales)
+		for j, s := range scales {
+			scales[j] = design.Scale{Spread: s.Spread + math.Abs(s.Center)}
+		}
+	}
+
 	if !f.Linear {
 		return ScaledModel{f, scales, design.Scale{Center: 0, Spread: 1}}
 	}
@@ -99,7 +108,7 @@ func (s ScaledModel) Influences(weights []float64, rows *table.Table) iter.Seq2[
 		counts, center, curvature := engine.WeightsOf(rows), make([]float64, len(s.Columns)), 0.
 		if s.Design.ByHospital {
 			for i, score := range scores {
-				_, _, second := s.weightedRow(score, outcomes[i], 0, counts[i])
+				_, _, second := s.WeightedRow(score, outcomes[i], 0, counts[i])
 				curvature += second
 				for j, v := range x[i] {
 					center[j] += second * v
@@ -109,7 +118,7 @@ func (s ScaledModel) Influences(weights []float64, rows *table.Table) iter.Seq2[
 
 		own := make([]float64, len(weights))
 		for i, score := range scores {
-			_, first, _ := s.weightedRow(score, outcomes[i], 0, counts[i])
+			_, first, _ := s.WeightedRow(score, outcomes[i], 0, counts[i])
 			own[0] = first
 			for j, v := range x[i] {
 				if curvature > 0 {
@@ -139,12 +148,12 @@ func (s ScaledModel) Pooled(weights []float64, rows *table.Table) Derivatives {
 		some := engine.RowRange(rows, from, to)
 		columns, outcomes, offsets := s.Matrix(some, len(weights)-1)
 		counts, x := engine.WeightsOf(some), make([]float64, len(weights))
-		x[0] = 1
+		x[0] = num.Indicator(!s.Design.ThroughOrigin) // the weight of a column of zeros stays 0
 
 		for i := range columns {
 			copy(x[1:], columns[i])
 			score := cholesky.Dot(weights, x)
-			loss, first, second := s.weightedRow(score, outcomes[i], offsets[i], counts[i])
+			loss, first, second := s.WeightedRow(score, outcomes[i], offsets[i], counts[i])
 			d.Loss += loss
 			d.Extra[0] += pearson(first, second)
 			d.Extra[1] += counts[i] * (score - weights[0]) * (score - weights[0])

@@ -20,14 +20,15 @@ type Sandwich struct {
 	Cluster *table.Variable // numbered by each hospital for itself; nil: each patient is one
 }
 
-// ReadSandwich reads robust = TRUE and cluster = physician, or returns nil. Weights imply robust standard errors.
+// ReadSandwich reads robust = TRUE and cluster = physician, or returns nil. Weights imply robust standard errors, unless
+// robust = FALSE says that they are frequencies or precisions.
 func ReadSandwich(o *rcall.Options) *Sandwich {
 	if v, _ := o.Value("cluster"); v.Kind == formula.Name && v.Text == "hospital" && o.Dictionary.Find("hospital") == nil {
 		o.Fail(v, "so few clusters say nothing about errors, and each hospital could compute the others' part: + strata(hospital) takes "+
 			"account of hospitals")
 	}
 	r := Sandwich{o.VariableOf("cluster")}
-	if weighted := o.Has("weights"); o.Flag("robust") || weighted || r.Cluster != nil {
+	if o.Flag("robust") || o.Has("weights") && !o.Has("robust") || r.Cluster != nil {
 		return &r
 	}
 	return nil
@@ -36,9 +37,9 @@ func ReadSandwich(o *rcall.Options) *Sandwich {
 // fewClusters is the number of clusters below which the standard errors are biased downwards.
 const fewClusters = 20
 
-// Describe records the kind of standard errors in an answer.
+// Describe records the kind of standard errors in an answer. r is nil for a stored study of a release that ignored robust = FALSE.
 func (r *Sandwich) Describe(a *result.Answer, state engine.State) {
-	if a.Errors = (&result.Errors{Type: "robust"}); r.Cluster == nil {
+	if a.Errors = (&result.Errors{Type: "robust"}); r == nil || r.Cluster == nil {
 		return
 	}
 	*a.Errors = result.Errors{Type: "clustered", Clusters: int(state.Scalar(KeyMeat))}

@@ -46,10 +46,19 @@ func confint(c rcall.Call) (*engine.Spec, error) {
 	if err != nil {
 		return nil, err
 	}
+	if o := (rcall.Options{Call: c.Inside(c.Args[0])}); kind.Name == "glm" && o.Has("weights") && !hasSandwich(o) {
+		return nil, c.Errorf("there are no profile likelihood intervals with frequency weights or cbind(…): ask without confint for Wald's")
+	}
 	if r, ok := spec.Method.(Regression); ok && !r.Linear && r.Sandwich == nil && !c.LikelihoodOnly {
 		spec.Method = profiled{r}
 	}
 	return spec, nil
+}
+
+// hasSandwich reports whether a call of glm, which has been read without an error, has robust standard errors.
+func hasSandwich(o rcall.Options) bool {
+	spec, _ := glm(o.Call)
+	return spec.Method.(Regression).Sandwich != nil
 }
 
 // ends returns two searches for each coefficient that has an estimate. They start at the optimum.

@@ -59,11 +59,14 @@ func glm(c rcall.Call) (*engine.Spec, error) {
 		return nil, err
 	}
 
-	o, r := rcall.Options{Call: c, Example: glmExample}, fit.Model{}
+	o, r, trials := rcall.Options{Call: c, Example: glmExample}, fit.Model{}, false
 	switch family := readFamily(&o); family {
 	case "binomial":
 		r.Likelihood = fit.Binomial
-		r.Outcome, err = c.Event(left)
+		if r.Outcome, err = c.Event(left); err != nil && o.Has("weights") && c.IsProportion(left) {
+			r.Outcome, err = c.Proportion(left)
+			trials = true
+		}
 	case "poisson":
 		r.Likelihood = fit.Poisson
 		_, notBinary := c.Binary(left)
@@ -84,6 +87,10 @@ func glm(c rcall.Call) (*engine.Spec, error) {
 	if err = cmp.Or(o.Err, err); err != nil {
 		return nil, err
 	}
+	if trials && !o.Has("robust") { // the weights of a proportion are numbers of trials, and no sampling weights
+		o.Args = append(slices.Clone(o.Args), rcall.Argument("robust", formula.Expr{Kind: formula.Name, Text: "FALSE", At: c.At}))
+	}
+
 	return newSpec(r, o, right)
 }
 

@@ -44,12 +44,15 @@ var GlmerKind = rcall.Kind{
 	Exact:    "all",
 	Refused:  "`(1 | hospital)` has fewer than four hospitals",
 	Read:     glmer,
-	Modes:    rcall.Modes{rcall.ModeSums: rcall.Plus(rcall.AllTerms, rcall.OptionOffset, rcall.OptionPoisson)},
+	Modes:    rcall.Modes{rcall.ModeSums: rcall.Plus(rcall.AllTerms, rcall.OptionOffset, rcall.OptionPoisson, rcall.OptionWeights)},
 }
 
 // glmer reads glmer(y ~ … + (1 | group), binomial).
 func glmer(c rcall.Call) (*engine.Spec, error) {
-	return readMixed(c, "glm", glm, glmerExample, func(r Regression, by clusters) engine.Method { return randomIntercept{r, by} })
+	return readMixed(c, "glm", glm, glmerExample, func(r Regression, by clusters) engine.Method {
+		r.Sandwich = nil // weights are frequencies or numbers of trials, as in R
+		return randomIntercept{r, by}
+	})
 }
 
 // readMixed takes (1 | group) out of a formula, and begins with another question about the rest.
@@ -61,11 +64,14 @@ func readMixed(c rcall.Call, instead string, read rcall.Reader, example string,
 		if e.Kind != formula.Operator || e.Text != "|" {
 			return e
 		}
-		if found++; e.Args[1].Kind != formula.Name {
-			err = e.Errorf("nested and crossed groups are not offered: name one variable, as in %s", example)
-		}
-		if err == nil && e.Args[1].Text != "hospital" {
+		switch found++; {
+		case err != nil, e.Args[1].Text == "hospital":
+		case e.Args[1].Kind == formula.Name:
 			by.by, err = c.Variable(e.Args[1])
+		case e.Args[1].Kind == formula.Operator && e.Args[1].Text == ":":
+			by.by, err = c.Combinations(e.Args[1])
+		default:
+			err = e.Errorf("nested and crossed groups are not offered: name one variable, as in %s", example)
 		}
 		return e.Args[0]
 	})
@@ -191,21 +197,26 @@ const (
 func (m randomIntercept) integrated(s fit.ScaledModel, weights []float64, rows *table.Table) fit.Derivatives {
 	d, sd := fit.NewDerivatives(len(weights)), weights[0]
 	columns, outcomes, offsets := s.Matrix(rows, len(s.Columns))
+	counts := engine.WeightsOf(rows)
 	for i := range columns {
 		offsets[i] += weights[1] + cholesky.Dot(weights[2:], columns[i])
+	}
+
+	row := func(i int, intercept float64) (loss, first, second float64) {
+		return m.WeightedRow(intercept, outcomes[i], offsets[i], counts[i])
 	}
 
 	for _, group := range m.rows(rows) {
 		at := func(z float64) (loss, first, second float64) {
 			loss, first, second = z*z/2, z, 1
 			for _, i := range group {
-				l, f, w := m.Row(sd*z, outcomes[i], offsets[i])
+				l, f, w := row(i, sd*z)
 				loss, first, second = loss+l, first+sd*f, second+sd*sd*w
 			}
 			return loss, first, second
 		}
 		top, width := peak(at)
-		m.group(&d, weights, columns, outcomes, offsets, group, top, width)
+		addIntegral(&d, weights, columns, row, group, top, width)
 	}
 
 	return d
@@ -223,9 +234,11 @@ func peak(at func(float64) (loss, first, second float64)) (top, width float64) {
 	return top, width
 }
 
-// group adds one integral, around its highest point.
-func (m randomIntercept) group(d *fit.Derivatives, weights []float64, columns [][]float64, outcomes, offsets []float64, group []int,
-	top, width float64) {
+// rowLoss returns a row's loss at a random intercept, with its first and second derivative.
+type rowLoss func(row int, intercept float64) (loss, first, second float64)
+
+// addIntegral adds the integral of one group, around its highest point.
+func addIntegral(d *fit.Derivatives, weights []float64, columns [][]float64, row rowLoss, group []int, top, width float64) {
 	k, sd, points := len(weights), weights[0], int(2*quadratureReach/quadratureStep)+1
 	losses, scores := make([]float64, points), make([][]float64, points)
 	curvature := make([][]float64, points) // of each patient
@@ -233,7 +246,7 @@ func (m randomIntercept) group(d *fit.Derivatives, weights []float64, columns []
 		z := top + width*(float64(q)*quadratureStep-quadratureReach)
 		losses[q], scores[q], curvature[q] = z*z/2, make([]float64, k), make([]float64, len(group))
 		for g, i := range group {
-			loss, first, second := m.Row(sd*z, outcomes[i], offsets[i])
+			loss, first, second := row(i, sd*z)
 			losses[q] += loss
 			scores[q][0] += first * z
 			scores[q][1] += first
@@ -310,5 +323,6 @@ func (m randomIntercept) Result(state engine.State) result.Answer {
 	a.Glance["sd.std.error"] = result.Number(math.Sqrt(cholesky.Dot(u, u)))
 	m.describe(&a, state.Scalar(keyClusters), math.Abs(own[fit.KeyWeights][0]))
 	a.Terms[0] = e.Shifted(a.Terms[0], -m.Design.MiddleOffset())
+	engine.AddNote(&a, "The likelihood is integrated by quadrature, as with nAGQ = 25. R's default, nAGQ = 1, approximates it.")
 	return a
 }

@@ -32,7 +32,7 @@ type maximumLikelihood struct {
 
 // readCategorical asks about an outcome with several levels. of returns the family, and how many weights it has for each column.
 func readCategorical(c rcall.Call, example string, of func(*design.Design, *table.Variable) (family, int)) (*engine.Spec, error) {
-	left, right, err := c.Formula(example)
+	left, right, err := c.Formula(example, rcall.OptionWeights)
 	if err != nil {
 		return nil, err
 	}
@@ -114,11 +114,11 @@ func columnScales(d *design.Design, state engine.State) []design.Scale {
 	return design.Scales(d.Spans(), state[fit.KeyMoments], state.Scalar(engine.KeyRows))
 }
 
-// levelCounts returns how many patients have each level.
+// levelCounts returns how many patients have each level. Weights are frequencies, as in R.
 func levelCounts(v *table.Variable, rows *table.Table) []float64 {
 	counts := make([]float64, len(v.Levels))
-	for _, level := range rows.Columns[v.Name] {
-		counts[int(level)]++
+	for i, frequency := range engine.WeightsOf(rows) {
+		counts[int(rows.Columns[v.Name][i])] += frequency
 	}
 	return counts
 }

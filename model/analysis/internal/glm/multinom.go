@@ -30,7 +30,7 @@ var MultinomKind = rcall.Kind{
 	Exact:    "all",
 	Refused:  "a level of the outcome has fewer than 10 patients: join it with another one",
 	Read:     multinom,
-	Modes:    rcall.Modes{rcall.ModeSums: rcall.AllTerms},
+	Modes:    rcall.Modes{rcall.ModeSums: rcall.Plus(rcall.AllTerms, rcall.OptionWeights)},
 }
 
 const multinomExample = "multinom(pain ~ age + sex + smoker)"
@@ -64,17 +64,17 @@ func (n nominal) start(state engine.State) []float64 {
 	return weights
 }
 
-// loss returns −log P of each patient's level. Its second derivatives are the covariance of the scores' derivatives, by the
+// loss returns −log P of each patient's level. Its Hessian is the covariance of the scores' derivatives, by the
 // probabilities of the levels.
 func (n nominal) loss(state engine.State, weights []float64, rows *table.Table) fit.Derivatives {
 	d, there, size := fit.NewDerivatives(len(weights)), num.NonEmpty(state[keySums]), 1+len(n.design.Columns)
 	scores, own, mean := make([]float64, len(there)), make([]float64, len(weights)), make([]float64, len(weights))
-	x := make([]float64, size)
+	x, frequencies := make([]float64, size), engine.WeightsOf(rows)
 	x[0] = 1
 
 	for i, columns := range standardised(n.design, state, rows) {
 		copy(x[1:], columns)
-		largest, sum := 0.0, 0.0
+		largest, sum, w := 0.0, 0.0, frequencies[i]
 		for k := range there[1:] {
 			scores[1+k] = cholesky.Dot(weights[k*size:(k+1)*size], x)
 			largest = max(largest, scores[1+k])
@@ -84,21 +84,21 @@ func (n nominal) loss(state engine.State, weights []float64, rows *table.Table) 
 			sum += math.Exp(s - largest)
 		}
 
-		d.Loss += largest + math.Log(sum)
+		d.Loss += w * (largest + math.Log(sum))
 		for k, level := range there {
 			p, is := math.Exp(scores[k]-largest)/sum, num.Indicator(level == int(rows.Columns[n.outcome.Name][i]))
-			if d.Loss -= is * scores[k]; k == 0 {
+			if d.Loss -= w * is * scores[k]; k == 0 {
 				continue
 			}
 			clear(own)
 			for j, v := range x {
 				at := (k-1)*size + j
 				own[at], mean[at] = v, p*v
-				d.Gradient[at] += (p - is) * v
+				d.Gradient[at] += w * (p - is) * v
 			}
-			d.AddOuter(p, own)
+			d.AddOuter(w*p, own)
 		}
-		d.AddOuter(-1, mean)
+		d.AddOuter(-w, mean)
 	}
 
 	return d
@@ -115,7 +115,7 @@ func (n nominal) answer(state engine.State) result.Answer {
 
 	a := result.Answer{
 		Note:   e.Note(n.design),
-		Glance: fit.GlanceOf(-own.Scalar(fit.KeyLoss), state.Scalar(engine.KeyRows), float64(len(names)-len(e.Cholesky.Dependent))),
+		Glance: fit.GlanceOf(-own.Scalar(fit.KeyLoss), num.Sum(state[keySums]), float64(len(names)-len(e.Cholesky.Dependent))),
 	}
 
 	a.Glance["deviance"] = result.Number(2 * own.Scalar(fit.KeyLoss))

@@ -29,7 +29,7 @@ var PolrKind = rcall.Kind{
 	Exact:    "all",
 	Refused:  "a level of the outcome has fewer than 10 patients: join it with the next one",
 	Read:     polr,
-	Modes:    rcall.Modes{rcall.ModeSums: rcall.AllTerms},
+	Modes:    rcall.Modes{rcall.ModeSums: rcall.Plus(rcall.AllTerms, rcall.OptionWeights)},
 }
 
 const polrExample = "polr(pain ~ age + sex + smoker)"
@@ -52,7 +52,7 @@ func (o ordinal) names(state engine.State) (names []string) {
 
 // start chooses thresholds that give each level as many patients as it has.
 func (o ordinal) start(state engine.State) []float64 {
-	weights, below, n := make([]float64, len(o.names(state))), 0.0, state.Scalar(engine.KeyRows)
+	weights, below, n := make([]float64, len(o.names(state))), 0.0, num.Sum(state[keySums])
 	for i, level := range num.NonEmpty(state[keySums]) {
 		if i > 0 {
 			weights[i-1] = num.RoughLog(below) - num.RoughLog(n-below)
@@ -69,7 +69,7 @@ func (o ordinal) start(state engine.State) []float64 {
 // loss sums −log(F(a) − F(b)), where a and b are θₖ − βᵀx at the thresholds above and below a patient's level.
 func (o ordinal) loss(state engine.State, weights []float64, rows *table.Table) fit.Derivatives {
 	d, there := fit.NewDerivatives(len(weights)), num.NonEmpty(state[keySums])
-	thresholds := len(there) - 1
+	thresholds, frequencies := len(there)-1, engine.WeightsOf(rows)
 	above, below, both := make([]float64, len(weights)), make([]float64, len(weights)), make([]float64, len(weights))
 	for i, x := range standardised(o.design, state, rows) {
 		k, score := slices.Index(there, int(rows.Columns[o.outcome.Name][i])), 0.0
@@ -88,19 +88,19 @@ func (o ordinal) loss(state engine.State, weights []float64, rows *table.Table) 
 			b, below[k-1] = weights[k-1]-score, 1
 		}
 
-		p := logisticBetween(b, a)
+		p, w := logisticBetween(b, a), frequencies[i]
 		fa, fb := logisticDensity(a), logisticDensity(b)
-		d.Loss -= math.Log(max(p, 0))
+		d.Loss -= w * math.Log(max(p, 0))
 		cross := -fa * fb / (p * p)
 
 		for j := range weights {
-			d.Gradient[j] += (fb*below[j] - fa*above[j]) / p
+			d.Gradient[j] += w * (fb*below[j] - fa*above[j]) / p
 			both[j] = above[j] + below[j]
 		}
 
-		d.AddOuter(fa*fa/(p*p)+fa*math.Tanh(a/2)/p-cross, above)
-		d.AddOuter(fb*fb/(p*p)-fb*math.Tanh(b/2)/p-cross, below)
-		d.AddOuter(cross, both)
+		d.AddOuter(w*(fa*fa/(p*p)+fa*math.Tanh(a/2)/p-cross), above)
+		d.AddOuter(w*(fb*fb/(p*p)-fb*math.Tanh(b/2)/p-cross), below)
+		d.AddOuter(w*cross, both)
 	}
 
 	return d
@@ -133,7 +133,7 @@ func (o ordinal) answer(state engine.State) result.Answer {
 
 	a := result.Answer{
 		Note:   e.Note(o.design),
-		Glance: fit.GlanceOf(-own.Scalar(fit.KeyLoss), state.Scalar(engine.KeyRows), float64(len(names)-len(e.Cholesky.Dependent))),
+		Glance: fit.GlanceOf(-own.Scalar(fit.KeyLoss), num.Sum(state[keySums]), float64(len(names)-len(e.Cholesky.Dependent))),
 	}
 
 	a.Glance["deviance"] = result.Number(2 * own.Scalar(fit.KeyLoss))

@@ -5,6 +5,8 @@ import (
 	"iter"
 	"math"
 
+	"gonum.org/v1/gonum/stat/combin"
+
 	"consilium/model/analysis/internal/design"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/fit"
@@ -67,7 +69,7 @@ func (r Regression) begin(state engine.State, sum []float64) (engine.State, erro
 
 	for name, o := range r.searches(state) {
 		start := make([]float64, len(o.Columns))
-		if !r.Design.ByHospital {
+		if !r.Design.ByHospital && !r.Design.ThroughOrigin {
 			start[0] = r.Start(sum[0]/n, sum[1]/n)
 		}
 		state = state.Join(name, engine.State{fit.KeyWeights: start})
@@ -106,6 +108,9 @@ func (r Regression) sums(rows *table.Table) []float64 {
 		exposure += math.Exp(offsets[i])
 		rest += count * r.Rest(y)
 		best += count * r.Best(y)
+		if r.Ratio == fit.Binomial.Ratio && y > 0 && y < 1 {
+			rest -= combin.LogGeneralizedBinomial(count, count*y)
+		}
 	}
 
 	return append([]float64{mean, exposure, rest, best}, r.Moments(rows)...)
@@ -150,8 +155,8 @@ func (r Regression) Result(state engine.State) result.Answer {
 		delete(a.Glance, "p.value")
 		r.Sandwich.Describe(&a, state)
 	}
-	if r.Weighted {
-		for _, name := range []string{"logLik", "AIC", "BIC"} { // a weighted loss is no likelihood
+	if r.Weighted && (r.Linear || a.Errors != nil) { // the loss is a likelihood only where weights count trials or rows
+		for _, name := range []string{"logLik", "AIC", "BIC"} {
 			delete(a.Glance, name)
 		}
 		for i := range a.Terms {

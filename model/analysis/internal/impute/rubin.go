@@ -89,6 +89,11 @@ func (a ChainedEquations) Result(state engine.State) result.Answer {
 	for i := range all[0].Terms {
 		pooled.Terms = append(pooled.Terms, a.pooled(state, all, i))
 	}
+	if len(all) > 1 {
+		engine.AddNote(&pooled, "These figures are approximate: they depend on the random imputations, which use only the question's "+
+			"variables. A larger m makes them more stable.")
+	}
+
 	pooled.Model = meanModel(all)
 	return pooled
 }

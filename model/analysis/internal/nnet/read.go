@@ -53,6 +53,7 @@ func nnet(c rcall.Call) (*engine.Spec, error) {
 	if err != nil {
 		return nil, err
 	}
+	c.Indicators = true // a network's file has no other columns
 	if n.Design, err = design.Read(c, right); err != nil {
 		return nil, err
 	}

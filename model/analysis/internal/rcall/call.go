@@ -16,6 +16,7 @@ type Call struct {
 	Kinds          Kinds
 	*Scope              // shared with calls inside
 	LikelihoodOnly bool // the model is fitted only to be compared with another
+	Indicators     bool // every category has treatment contrasts, whatever R would take
 }
 
 // Scope is what the calls of one question have in common.
@@ -147,6 +148,9 @@ func (c Call) Multilevel(e formula.Expr) (*table.Variable, error) {
 // Numeric finds a variable that is a number.
 func (c Call) Numeric(e formula.Expr) (*table.Variable, error) {
 	v, err := c.Variable(e)
+	if err == nil && v.AsNumber {
+		return c.computed(formula.Expr{Kind: formula.Call, Text: "as.numeric", At: e.At, Args: []formula.Expr{e}})
+	}
 	if err == nil && v.Levels != nil {
 		return nil, e.Errorf("%s is a category, and here a number is needed", v.Name)
 	}
@@ -199,7 +203,8 @@ func (c *Call) TakeSubset() (*Derivation, error) {
 	condition := c.Args[last].Args[1]
 	c.Args = c.Args[:last]
 	if condition.Names() == nil {
-		return nil, condition.Errorf("rows have no numbers across hospitals: a subset is a condition, as in subset = age >= 18")
+		return nil, condition.Errorf("rows have no numbers across hospitals: a subset is a condition, as in subset = age >= 18; " +
+			"to choose rows, mark them in a column")
 	}
 	if condition.Kind == formula.Name {
 		condition = Operator("==", condition, formula.Expr{Kind: formula.Text, Text: formula.Truth[1], At: condition.At})

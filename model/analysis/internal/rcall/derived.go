@@ -73,7 +73,7 @@ func (c Call) computed(e formula.Expr) (*table.Variable, error) {
 }
 
 func isUnknownFunction(e formula.Expr) bool {
-	if e.Kind != formula.Call || IsCall(e, "I", "as.numeric", "log1p") {
+	if e.Kind != formula.Call || IsCall(e, "I", "as.numeric", "as.integer", "unclass", "log1p") {
 		return false
 	}
 
@@ -102,6 +102,10 @@ func (c Call) arithmetic(e formula.Expr) (value formula.Expr, err error) {
 		case len(part.Args) != 1:
 		case IsCall(part, "I"):
 			return part.Args[0]
+		case IsCall(part, "as.numeric", "as.integer", "unclass") && c.isTextCategory(part.Args[0]):
+			return levelNumber(part.Args[0], c.Dictionary.Find(part.Args[0].Text).Levels)
+		case IsCall(part, "as.integer", "unclass"):
+			err = cmp.Or(err, part.Errorf("%s(…) is for a category whose levels are texts: write as.numeric(…)", part.Text))
 		case IsCall(part, "as.numeric"):
 			return Operator("*", part.Args[0], one)
 		case IsCall(part, "log1p"):
@@ -113,6 +117,28 @@ func (c Call) arithmetic(e formula.Expr) (value formula.Expr, err error) {
 	return value, err
 }
 
+// isTextCategory reports whether an expression names a category whose levels stand for no numbers, and not for FALSE and TRUE.
+func (c Call) isTextCategory(e formula.Expr) bool {
+	v := c.Dictionary.Find(e.Text)
+	if e.Kind != formula.Name || v == nil || v.Levels == nil || len(v.Levels) > maxFactorLevels {
+		return false
+	}
+
+	isCondition := v.Value != nil && slices.Equal(v.Levels, formula.Truth)
+	return NumericCodes(v) == nil && !isCondition && !slices.EqualFunc(v.Levels, logicalLevels, strings.EqualFold)
+}
+
+// levelNumber returns the place of a patient's level, from 1, as R's as.numeric does for a factor.
+func levelNumber(category formula.Expr, levels []string) formula.Expr {
+	place := NumberExpr(1, category.At)
+	for i, level := range levels[1:] {
+		is := Operator("==", category, formula.Expr{Kind: formula.Text, Text: level, At: category.At})
+		place = Operator("+", place, Operator("*", is, NumberExpr(float64(i+1), category.At)))
+	}
+
+	return place
+}
+
 // columns returns the variables of an expression. A category that is coded by numbers has these where it is used as a number.
 func (c Call) columns(e formula.Expr, rows *table.Table) map[string]formula.Column {
 	columns := map[string]formula.Column{}
@@ -120,7 +146,7 @@ func (c Call) columns(e formula.Expr, rows *table.Table) map[string]formula.Colu
 		v := c.Dictionary.Find(name)
 		column := formula.Column{Values: rows.Columns[name], Levels: v.Levels, Date: v.Date}
 		if usedAsNumber(e, v) {
-			column = formula.Column{Values: recode(column.Values, numericCodes(v))}
+			column = formula.Column{Values: recode(column.Values, NumericCodes(v))}
 		}
 		columns[name] = column
 	}
@@ -140,8 +166,8 @@ func recode(levels, by []float64) []float64 {
 	return values
 }
 
-// numericCodes returns the numbers that a category's levels, or else its codes, stand for. It is nil if they are no numbers.
-func numericCodes(v *table.Variable) []float64 {
+// NumericCodes returns the numbers that a category's levels, or else its codes, stand for. It is nil if they are no numbers.
+func NumericCodes(v *table.Variable) []float64 {
 	for _, texts := range [][]string{v.Levels, v.Codes} {
 		var codes []float64
 		for _, text := range texts {
@@ -160,7 +186,7 @@ func numericCodes(v *table.Variable) []float64 {
 // usedAsNumber reports whether an expression needs the numeric codes of a category, as status > 0 does, or died == 1 where the
 // levels are no and yes.
 func usedAsNumber(e formula.Expr, v *table.Variable) bool {
-	codes := numericCodes(v)
+	codes := NumericCodes(v)
 	if codes == nil || IsCall(e, "is.na") {
 		return false
 	}

@@ -99,8 +99,16 @@ func (c Call) asFactor(e formula.Expr) (*table.Variable, error) {
 	if err != nil {
 		return nil, err
 	}
-	_, ordered := args["levels"]
-	c.FindDerived(v.Name).guessed = c.isGuessed(source) && !ordered
+	_, listed := args["levels"]
+	c.FindDerived(v.Name).guessed = c.isGuessed(source) && !listed
+
+	v.Ordered = source.Ordered || IsCall(e, "ordered", "as.ordered")
+	if a, ok := args["ordered"]; ok {
+		if !slices.Contains(logicals, a.Text) {
+			return nil, a.Errorf("ordered is TRUE or FALSE, and not %s", Deparse(a))
+		}
+		v.Ordered = strings.HasPrefix(a.Text, "T")
+	}
 
 	return v, setLabels(v, args)
 }
@@ -302,7 +310,7 @@ func (b intervals) labels() (labels []string) {
 
 // Crossing derives the category of all combinations of several, the last one changing fastest. Its levels are their labels, such
 // as "sex=male, arm=new". One category is returned as it is.
-func (c Call) Crossing(variables []*table.Variable) (*table.Variable, error) {
+func (c Call) Crossing(variables []*table.Variable, maxCells int) (*table.Variable, error) {
 	if len(variables) == 1 {
 		return variables[0], nil
 	}
@@ -310,8 +318,8 @@ func (c Call) Crossing(variables []*table.Variable) (*table.Variable, error) {
 	d := &Derivation{Variable: &table.Variable{Levels: []string{""}}, sparse: true}
 	var columns []func(*table.Table) []float64
 	for _, v := range variables {
-		if len(d.Levels)*len(v.Levels) > engine.MaxColumns {
-			return nil, c.Errorf("these categories have more than %d combinations: leave one out", engine.MaxColumns)
+		if len(d.Levels)*len(v.Levels) > maxCells {
+			return nil, c.Errorf("these categories have more than %d combinations: leave one out", maxCells)
 		}
 
 		var levels []string
@@ -351,4 +359,43 @@ func (c Call) GroupLabels(v *table.Variable) (labels []string) {
 	}
 
 	return labels
+}
+
+// Combinations derives the clusters of a:b, which are the combinations of values that occur. Each hospital numbers its own.
+func (c Call) Combinations(e formula.Expr) (*table.Variable, error) {
+	if e.Kind != formula.Operator || e.Text != ":" {
+		return c.Variable(e)
+	}
+
+	var columns [2]func(*table.Table) []float64
+	d := &Derivation{Variable: &table.Variable{Name: Deparse(e), Range: [2]float64{0, math.MaxInt32}, Step: 1}}
+	for i, part := range e.Args {
+		v, err := c.Combinations(part)
+		if err != nil {
+			return nil, err
+		}
+
+		var reads []string
+		columns[i], reads = c.valuesOf(v)
+		d.Reads = engine.Union(d.Reads, reads)
+	}
+
+	d.Evaluate = func(rows *table.Table) []float64 {
+		serials, second := map[[2]float64]float64{}, columns[1](rows)
+		values := slices.Clone(columns[0](rows))
+		for i, x := range values {
+			pair := [2]float64{x, second[i]}
+			if math.IsNaN(x + second[i]) {
+				values[i] = math.NaN()
+				continue
+			}
+			if _, known := serials[pair]; !known {
+				serials[pair] = float64(len(serials))
+			}
+			values[i] = serials[pair]
+		}
+		return values
+	}
+
+	return c.define(d), nil
 }

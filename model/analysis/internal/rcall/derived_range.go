@@ -74,7 +74,7 @@ func (c Call) extent(e formula.Expr) extent {
 		if v.Levels == nil {
 			return extent{v.Range[0], v.Range[1], v.Step}
 		}
-		if codes := numericCodes(v); codes != nil {
+		if codes := NumericCodes(v); codes != nil {
 			return extentOf(num.Indicator(!slices.ContainsFunc(codes, func(x float64) bool { return x != math.Trunc(x) })), codes...)
 		}
 		return extent{0, 1, 1}

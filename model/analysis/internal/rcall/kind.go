@@ -82,7 +82,7 @@ var Nearest = map[string]string{
 	"rcs": splineAdvice, "bs": splineAdvice, "cr": splineAdvice, "pspline": splineAdvice, "s": splineAdvice,
 	"poly":    "write age + I(age^2), or ns(age, 3)",
 	"scale":   "choose the unit yourself, as in I((age - 60)/10)",
-	"cbind":   "a row is one patient, and the outcome one variable",
+	"cbind":   "it is the outcome of glm or glmer with the binomial family, as cbind(successes, failures)",
 	"frailty": "cluster = gives standard errors for patients who are alike",
 	"tt":      "coxph with strata(hospital) tests whether hazards are proportional",
 	"ridge":   "glmnet has ridge regression",

@@ -30,7 +30,8 @@ const (
 	OptionPoisson        = "poisson"
 	OptionRobust         = "robust"
 	OptionCluster        = "cluster"
-	optionWeights        = "weights"
+	OptionWeights        = "weights"
+	OptionConfType       = "conf.type"
 	optionPropensity     = "ps()"
 )
 
@@ -38,7 +39,7 @@ const (
 var (
 	FixedTerms      = []string{OptionInteraction, optionGivenKnots}
 	AllTerms        = Plus(FixedTerms, optionSpline)
-	WeightOptions   = []string{optionWeights, optionPropensity}
+	WeightOptions   = []string{OptionWeights, optionPropensity}
 	SandwichOptions = Plus(WeightOptions, OptionRobust, OptionCluster)
 	TermsOnShares   = Plus(FixedTerms, OptionHospitalStrata, OptionOffset)
 )
@@ -210,7 +211,7 @@ func argumentOption(name string, value formula.Expr) []string {
 		return []string{optionPropensity}
 	case name == OptionRobust && strings.HasPrefix(strings.ToUpper(value.Text), "F"):
 		return nil
-	case name == OptionRobust, name == OptionCluster, name == optionWeights:
+	case name == OptionRobust, name == OptionCluster, name == OptionWeights, name == OptionConfType && value.Text != "log":
 		return []string{name}
 	}
 

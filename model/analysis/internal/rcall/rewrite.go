@@ -3,6 +3,7 @@ package rcall
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"consilium/model/formula"
 	"consilium/model/table"
@@ -20,7 +21,7 @@ func (all Kinds) Parse(text string, d *table.Dictionary) (formula.Expr, error) {
 
 	r := rewriter{kinds: all, dictionary: d}
 	if e = r.call(e); r.subset != nil {
-		e.Args = append(e.Args, argument("subset", *r.subset))
+		e.Args = append(e.Args, Argument("subset", *r.subset))
 	}
 
 	if r.err != nil {
@@ -47,11 +48,12 @@ var neutralArguments = map[string][]string{
 	"na.action": {"na.omit", "na.exclude"},
 	"x":         logicals, "y": logicals, "model": logicals, "trace": logicals, "Hess": logicals,
 	"polr/method": {"logistic"}, "glm.nb/link": {"log"}, "multinom/maxit": nil,
-	"survfit/conf.type": {"log"}, "survfit/conf.int": {"0.95", ".95"}, "survfit/type": {"kaplan-meier"}, "survfit/rho": {"0"},
+	"survfit/se.fit": logicals, "survfit/se": logicals,
+	"survfit/conf.int": {"0.95", ".95"}, "survfit/type": {"kaplan-meier"}, "survfit/rho": {"0"},
 	"t.test/alternative": {"two.sided"}, "t.test/paired": {"FALSE", "F"},
 	"wilcox.test/alternative": {"two.sided"}, "wilcox.test/paired": {"FALSE", "F"}, "wilcox.test/exact": {"FALSE", "F"},
 	"lmer/verbose": nil, "glmer/verbose": nil, "glmer/nAGQ": {"25", "9", "10", "15", "20", "50", "100"}, // as good as exact
-	"mice/printFlag": logicals, "mice/print": logicals,
+	"mice/printFlag": logicals, "mice/print": logicals, "mice/maxit": nil, // the chains run until they have converged
 }
 
 var (
@@ -75,7 +77,8 @@ func Operator(text string, args ...formula.Expr) formula.Expr {
 	return formula.Expr{Kind: formula.Operator, Text: text, At: args[0].At, Args: args}
 }
 
-func argument(name string, value formula.Expr) formula.Expr {
+// Argument returns the expression name = value.
+func Argument(name string, value formula.Expr) formula.Expr {
 	return Operator("=", formula.Expr{Kind: formula.Name, Text: name, At: value.At}, value)
 }
 
@@ -124,6 +127,11 @@ func (r *rewriter) call(e formula.Expr) formula.Expr {
 // arguments puts the formula first, and takes out those that are no options of the question.
 func (r *rewriter) arguments(e formula.Expr) formula.Expr {
 	for i, a := range e.Args {
+		if isArgument(a) {
+			e.Args[i].Args = []formula.Expr{completeName(a.Args[0], commonParameters), a.Args[1]}
+		}
+	}
+	for i, a := range e.Args {
 		if isArgument(a) && slices.Contains([]string{"formula", "x"}, a.Args[0].Text) && isFormula(a.Args[1]) {
 			e.Args = slices.Insert(slices.Delete(e.Args, i, i+1), 0, a.Args[1])
 			break
@@ -148,10 +156,27 @@ func (r *rewriter) arguments(e formula.Expr) formula.Expr {
 	}
 
 	if e.Args = kept; hasFormula {
-		e = withoutClusterTerm(gaussianAsLinear(e))
+		e = r.withTrials(withoutClusterTerm(gaussianAsLinear(e)))
 	}
 
 	return e
+}
+
+// commonParameters are those of R's model functions whose names people shorten, as in fam = binomial.
+var commonParameters = []string{"formula", "family", "data", "subset", "weights", "na.action"}
+
+// completeName applies R's partial matching to the name of an argument, from three letters on.
+func completeName(name formula.Expr, parameters []string) formula.Expr {
+	if len(name.Text) < 3 || slices.Contains(parameters, name.Text) {
+		return name
+	}
+
+	matches := slices.DeleteFunc(slices.Clone(parameters), func(p string) bool { return !strings.HasPrefix(p, name.Text) })
+	if len(matches) == 1 {
+		name.Text = matches[0]
+	}
+
+	return name
 }
 
 // optionWords are names of arguments that someone may write without a value.
@@ -183,7 +208,7 @@ func (r *rewriter) named(function string, a formula.Expr, kept []formula.Expr) [
 		term := formula.Expr{Kind: formula.Call, Text: "offset", At: a.Args[0].At, Args: []formula.Expr{value}}
 		kept[0] = Operator("~", kept[0].Args[0], Operator("+", kept[0].Args[1], term))
 	case name == "method" && function == "coxph":
-		return append(kept, argument("ties", value))
+		return append(kept, Argument("ties", value))
 	case !neutral:
 		return append(kept, a)
 	case values != nil && (value.Args != nil || !slices.Contains(values, value.Text)):
@@ -244,7 +269,7 @@ func withoutClusterTerm(e formula.Expr) formula.Expr {
 		if !IsCall(term, "cluster") || len(term.Args) != 1 {
 			return term
 		}
-		e.Args = append(e.Args, argument("cluster", term.Args[0]))
+		e.Args = append(e.Args, Argument("cluster", term.Args[0]))
 		return formula.Expr{Kind: formula.Number, Text: "1", At: term.At}
 	})
 	e.Args[0].Args = []formula.Expr{e.Args[0].Args[0], right}
@@ -257,14 +282,16 @@ func BindArguments(e formula.Expr, parameters ...string) (map[string]formula.Exp
 	bound := map[string]formula.Expr{}
 	var positional []formula.Expr
 	for _, a := range e.Args {
-		switch {
-		case !isArgument(a):
+		if !isArgument(a) {
 			positional = append(positional, a)
-		case !slices.Contains(parameters, a.Args[0].Text):
-			return nil, a.Args[0].Unknown("argument of "+e.Text, parameters)
-		default:
-			bound[a.Args[0].Text] = a.Args[1]
+			continue
 		}
+
+		name := completeName(a.Args[0], parameters)
+		if !slices.Contains(parameters, name.Text) {
+			return nil, name.Unknown("argument of "+e.Text, parameters)
+		}
+		bound[name.Text] = a.Args[1]
 	}
 
 	for _, name := range parameters {

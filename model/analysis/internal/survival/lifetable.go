@@ -18,6 +18,7 @@ type LifeTable struct {
 	Outcome
 	By    *table.Variable // nil: all patients are one group
 	Exact bool            // by day
+	kept  []int           // the levels of By that are groups; nil: all
 }
 
 // maxCells bounds the times of a table.
@@ -30,8 +31,11 @@ func (l Outcome) IsDiscrete() bool {
 
 // Groups returns the number of groups.
 func (l LifeTable) Groups() int {
-	if l.By == nil {
+	switch {
+	case l.By == nil:
 		return 1
+	case l.kept != nil:
+		return len(l.kept)
 	}
 	return len(l.By.Levels)
 }
@@ -43,7 +47,7 @@ func (l LifeTable) FitsGrid() bool { return l.wanted(engine.State{}) >= l.Exit.R
 // patients. An exact table has the step of the time variable.
 func (l LifeTable) Width(state engine.State) float64 {
 	if l.Exact {
-		return l.Exit.Step
+		return l.exactWidth()
 	}
 	return max(l.wanted(state), l.Exit.Range[1]/maxCells)
 }
@@ -66,14 +70,21 @@ func (l LifeTable) cells(state engine.State) int {
 	return 1 + int(math.Ceil(l.Exit.Range[1]/l.Width(state)-1e-9))
 }
 
-// StepOf returns the step of a time. A step includes its end.
-func StepOf(time, width float64) int { return int(math.Ceil(time/width - 1e-9)) }
+// stepOf returns the step of a time. A step includes its end.
+func stepOf(time, width float64) int { return int(math.Ceil(time/width - 1e-9)) }
 
 // ends returns the last step of each interval.
 func (l LifeTable) ends(state engine.State) (ends []int) {
 	if !l.Exact {
 		return mergeSteps(state[KeyTimes])
 	}
+	if state[keyBlockSize] != nil {
+		for _, cell := range state[keyBlocks] {
+			ends = append(ends, int(cell))
+		}
+		return ends
+	}
+
 	for cell := range l.cells(state) {
 		ends = append(ends, cell)
 	}
@@ -113,13 +124,19 @@ func (l LifeTable) cellWidth() int {
 
 // Step sums the exits on a grid of times, from which the intervals follow, and then the table itself.
 func (l LifeTable) Step(state engine.State) engine.Step {
+	if l.isSparse() && state[keyCounts] == nil {
+		if s := l.blockStep(state); s.Len > 0 {
+			return s
+		}
+	}
+
 	width := l.Width(state)
 	switch {
 	case state[KeyTimes] == nil && !l.Exact:
 		return engine.StoreCounts(KeyTimes, l.cells(state), func(rows *table.Table) []float64 {
 			part := make([]float64, l.cells(state))
 			for _, time := range rows.Columns[l.Exit.Name] {
-				part[StepOf(time, width)]++
+				part[stepOf(time, width)]++
 			}
 			return part
 		})
@@ -136,18 +153,15 @@ func (l LifeTable) Step(state engine.State) engine.Step {
 // count returns this hospital's table for the given intervals.
 func (l LifeTable) count(ends []int, width float64, rows *table.Table) []float64 {
 	part, times := make([]float64, l.cellWidth()*l.Groups()*len(ends)), rows.Columns[l.Exit.Name]
-	at := func(row int, time float64) int {
-		interval, _ := slices.BinarySearch(ends, StepOf(time, width))
+	at := func(row, cell int) int {
+		interval, _ := slices.BinarySearch(ends, cell)
 		return l.cellWidth() * (interval*l.Groups() + l.GroupOf(rows, row))
 	}
 
 	for i, time := range times {
-		part[at(i, time)+l.ended(rows, i)]++
+		part[at(i, l.exitCell(time, width))+l.ended(rows, i)]++
 		if from := l.begins(rows, i); from > 0 {
-			if l.Exact { // at risk from the next day on
-				from = math.Floor(from/l.Exit.Step+1e-9) * l.Exit.Step
-			}
-			part[at(i, from)+l.endings()]++
+			part[at(i, l.entryCell(from, width))+l.endings()]++
 		}
 	}
 
@@ -159,7 +173,12 @@ func (l LifeTable) GroupOf(rows *table.Table, i int) int {
 	if l.By == nil {
 		return 0
 	}
-	return int(rows.Columns[l.By.Name][i])
+
+	level := int(rows.Columns[l.By.Name][i])
+	if l.kept != nil {
+		level, _ = slices.BinarySearch(l.kept, level)
+	}
+	return level
 }
 
 // TimePoint is a time at which a patient was last seen, with numbers by group.
@@ -196,6 +215,20 @@ func (l LifeTable) ofHospital(rows *table.Table) []TimePoint {
 		}
 	}
 	return l.timePoints(times, sum)
+}
+
+// TiedHazard sums, over this hospital's events, the share of the others at risk who have the event at the same time. Divided by the
+// number of events it estimates the mean hazard at tied times, whatever the size of the hospital.
+func (l LifeTable) TiedHazard(rows *table.Table) (sum float64) {
+	for _, m := range l.ofHospital(rows) {
+		for g, atRisk := range m.atRisk {
+			if events := m.events(g); events > 1 {
+				sum += events * (events - 1) / (atRisk - 1)
+			}
+		}
+	}
+
+	return sum
 }
 
 // Pooled returns the life table of all hospitals.

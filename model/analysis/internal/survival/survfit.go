@@ -1,9 +1,11 @@
 package survival
 
 import (
+	"fmt"
 	"slices"
 
 	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/num"
 	"consilium/model/analysis/internal/rcall"
 	"consilium/model/analysis/result"
 	"consilium/model/formula"
@@ -15,10 +17,11 @@ import (
 // compared by each hospital's own expected events, so the test is exact where the times of the curve are not.
 type Curves struct {
 	LifeTable
-	layers int             // further strata, or 0; the table has a group for each compared group in each stratum
-	labels []string        // of the groups
-	Strata bool            // groups are compared within hospitals only
-	Times  []result.Number // at which the answer evaluates the curves
+	layers   int             // further strata, or 0; the table has a group for each compared group in each stratum
+	labels   []string        // of the groups
+	Strata   bool            // groups are compared within hospitals only
+	Times    []result.Number // at which the answer evaluates the curves
+	confType string          // the scale of the confidence intervals
 }
 
 var SurvfitKind = rcall.Kind{
@@ -29,21 +32,21 @@ var SurvfitKind = rcall.Kind{
 	InR:     "`survfit`, `survdiff`, `cuminc`",
 	Exact:   "tests stratified by hospital",
 	Near:    "curves, medians and the unstratified Gray's test, from intervals of time",
-	Refused: "a group has fewer than 10 patients",
+	Refused: "a group has fewer than 10 patients; in a study, delayed entry",
 	Title:   "Patients without {outcome} over time",
 	Results: []string{"how many patients are without the event after some time"},
 	Read:    survfit,
 	Modes: rcall.Modes{
-		rcall.ModeSums:         {rcall.OptionHospitalStrata, rcall.OptionStrata},
+		rcall.ModeSums:         {rcall.OptionHospitalStrata, rcall.OptionStrata, rcall.OptionConfType},
 		rcall.ModeNoise:        nil,
-		rcall.ModeCoefficients: {rcall.OptionHospitalStrata},
-		rcall.ModeAnswer:       {rcall.OptionHospitalStrata},
+		rcall.ModeCoefficients: {rcall.OptionHospitalStrata, rcall.OptionConfType},
+		rcall.ModeAnswer:       {rcall.OptionHospitalStrata, rcall.OptionConfType},
 	},
 }
 
 // survfit reads survfit(Surv(time, event) ~ group).
 func survfit(c rcall.Call) (*engine.Spec, error) {
-	left, right, err := c.Formula("survfit(Surv(days, died) ~ arm)", "times")
+	left, right, err := c.Formula("survfit(Surv(days, died) ~ arm)", "times", rcall.OptionConfType)
 	if err != nil {
 		return nil, err
 	}
@@ -51,12 +54,23 @@ func survfit(c rcall.Call) (*engine.Spec, error) {
 	if s.Outcome, err = ReadCauses(c, left); err != nil {
 		return nil, err
 	}
-	if s.Entry != nil {
-		return nil, left.Errorf("Surv(from, to, event) is for coxph, and survfit takes Surv(%s, %s)", s.Exit.Name, s.Event.Name)
+	switch {
+	case s.Entry != nil && !s.Exact:
+		return nil, left.Errorf("a study has no curves with delayed entry, since few patients can be at risk in an interval: " +
+			"coxph with strata(hospital) takes Surv(from, to, event)")
+	case s.Entry != nil && s.CauseNames() != nil:
+		return nil, left.Errorf("multi-state curves are not offered: with delayed entry name one event, as in %s == %q",
+			s.Event.Name, s.Event.Levels[1])
+	}
+
+	o := rcall.Options{Call: c, Example: `survfit(Surv(days, died) ~ arm, conf.type = "log-log")`}
+	if s.confType = o.Choice(rcall.OptionConfType, "", "log", "log-log", "plain", "logit", "arcsin"); o.Err != nil {
+		return nil, o.Err
 	}
 	if s.Times, err = readTimes(c, s.Exit); err != nil {
 		return nil, err
 	}
+
 	var layers, groups []*table.Variable
 	needs := s.Outcome.Variables()
 	for _, e := range rcall.Summands(right) {
@@ -83,7 +97,11 @@ func survfit(c rcall.Call) (*engine.Spec, error) {
 
 	var cells []engine.Group
 	if groups != nil {
-		if s.By, err = c.Crossing(groups); err != nil {
+		limit := engine.MaxColumns
+		if s.Exact {
+			limit = maxCrossedCells
+		}
+		if s.By, err = c.Crossing(groups, limit); err != nil {
 			return nil, err
 		}
 		needs, s.labels = engine.Union(needs, []string{s.By.Name}), c.GroupLabels(s.By)
@@ -92,10 +110,6 @@ func survfit(c rcall.Call) (*engine.Spec, error) {
 		s.labels, cells = s.By.Levels, engine.CrossedGroups(groups...)
 	}
 
-	if s.Exact && !s.IsDiscrete() {
-		return nil, left.Errorf("%s needs a step in the dictionary, such as 1 for days, of which its range has at most %d", s.Exit.Name,
-			maxCells)
-	}
 	return &engine.Spec{Needs: needs, Groups: cells, Invalid: s.Outcome.Invalid(), Method: s}, nil
 }
 
@@ -151,7 +165,12 @@ func (s Curves) within(sums []float64) (list []logRankSums) {
 
 // Step sums the tests within hospitals, and then the life table, whose intervals depend on the number of patients.
 func (s Curves) Step(state engine.State) engine.Step {
-	if state[keyLogRank] != nil {
+	switch s = s.withoutEmptyCells(state); {
+	case s.hasManyCells() && state[keyCells] == nil:
+		return s.cellStep()
+	case s.kept != nil && s.Groups() > maxKeptCells:
+		return engine.Step{}
+	case state[keyLogRank] != nil:
 		return s.LifeTable.Step(state)
 	}
 
@@ -176,7 +195,12 @@ const maxTimes = 50
 
 // Result returns a curve for each group and cause, medians, and whether groups differ.
 func (s Curves) Result(state engine.State) result.Answer {
+	if s = s.withoutEmptyCells(state); s.kept != nil && s.Groups() > maxKeptCells {
+		return result.Answer{Refused: fmt.Sprintf("the groups and strata have more than %d combinations: leave one out", maxKeptCells)}
+	}
+
 	a := result.Answer{Glance: map[string]result.Number{"nobs": result.Number(state.Scalar(engine.KeyRows))}, Intervals: !s.Exact}
+	a.ConfType = s.confType
 	moments, events := s.Pooled(state), 0.
 	if s.CauseNames() != nil {
 		a.Events = map[string]result.Count{}
@@ -192,13 +216,14 @@ func (s Curves) Result(state engine.State) result.Answer {
 			continue
 		}
 
-		curve := result.Curves(strata, s.CauseNames(), table)
+		curve := result.Curves(strata, s.CauseNames(), table, s.confType)
 		if a.Curve = append(a.Curve, curve...); s.CauseNames() == nil {
 			a.Median = append(a.Median, result.MedianOf(strata, curve, a.Intervals))
 		}
 
-		group := result.GroupSize{Strata: strata, N: result.Count(table[0].AtRisk)}
+		group := result.GroupSize{Strata: strata}
 		for _, t := range table {
+			group.N += result.Count(num.Sum(t.Ended))
 			events, group.Events = events+t.Events(), group.Events+result.Count(t.Events())
 			for c, cause := range s.CauseNames() {
 				a.Events[cause] += result.Count(t.Ended[1+c])

@@ -1,0 +1,152 @@
+package survival
+
+import (
+	"math"
+	"math/bits"
+	"slices"
+
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/table"
+)
+
+// An exact life table has a row for every time that the variable can have. Where these are too many, the times that occur are found
+// first, as in a radix search: each round divides the blocks of the grid that have patients, until a block is a single time.
+
+const (
+	maxGrid     = 1 << 40 // times of the grid, so that their indices are exact in floating point
+	minSubBlock = 16      // parts into which a round divides a block
+)
+
+// exactWidth returns the step of the times, or for a continuous time the tenth digit of its range.
+func (l LifeTable) exactWidth() float64 {
+	if l.Exit.Step > 0 && l.Exit.Range[1]/l.Exit.Step < maxGrid {
+		return l.Exit.Step
+	}
+
+	return math.Pow10(int(math.Ceil(math.Log10(l.Exit.Range[1]))) - 10)
+}
+
+func (l LifeTable) isSparse() bool {
+	return l.Exact && l.Exit.Range[1]/l.exactWidth()*float64(l.Groups()) >= maxCells
+}
+
+// exitCell returns the place of a patient's last time on a grid.
+func (l LifeTable) exitCell(time, width float64) int {
+	if l.Exact {
+		return int(math.Round(time / width))
+	}
+
+	return stepOf(time, width)
+}
+
+// entryCell returns the place of an entry. In an exact table the patient is at risk from the next time on.
+func (l LifeTable) entryCell(time, width float64) int {
+	if l.Exact && width == l.Exit.Step {
+		return int(math.Floor(time/width + 1e-6))
+	}
+
+	return l.exitCell(time, width)
+}
+
+// ExitTime returns a patient's last time. One on the grid gets the same bits as in the table, whatever the rounding of decimals.
+func (l LifeTable) ExitTime(time, width float64) float64 {
+	if end := float64(l.exitCell(time, width)) * width; l.Exact || math.Abs(time-end) < 1e-9*width {
+		return end
+	}
+
+	return time
+}
+
+// EntryTime returns the time of an exact table after which a patient is at risk.
+func (l LifeTable) EntryTime(time float64) float64 {
+	return float64(l.entryCell(time, l.exactWidth())) * l.exactWidth()
+}
+
+// blockStep divides the blocks that have patients. It is the zero Step once they are single times.
+func (l LifeTable) blockStep(state engine.State) engine.Step {
+	width, blocks, size := l.exactWidth(), state[keyBlocks], int(state.Scalar(keyBlockSize))
+	if size == 0 {
+		blocks, size = []float64{0}, 1<<bits.Len(uint(l.cells(state)))
+	}
+	if size == 1 || len(blocks) == 0 {
+		return engine.Step{}
+	}
+
+	parts := min(size, max(minSubBlock, 1<<bits.Len(uint(maxCells/len(blocks)))/2))
+	return engine.Step{
+		Len: parts * len(blocks),
+		Local: func(rows *table.Table) []float64 {
+			counts := make([]float64, parts*len(blocks))
+			count := func(cell int) {
+				at, _ := slices.BinarySearch(blocks, float64(cell/size))
+				counts[at*parts+cell%size/(size/parts)]++
+			}
+
+			for i, time := range rows.Columns[l.Exit.Name] {
+				count(l.exitCell(time, width))
+				if from := l.begins(rows, i); from > 0 {
+					count(l.entryCell(from, width))
+				}
+			}
+			return counts
+		},
+		Apply: func(state engine.State, sum []float64) (engine.State, error) {
+			var occupied []float64
+			for i, n := range sum {
+				if n > 0 {
+					occupied = append(occupied, float64(int(blocks[i/parts])*parts+i%parts))
+				}
+			}
+			return state.With(keyBlocks, occupied...).With(keyBlockSize, float64(size/parts)), engine.CheckCounts(sum)
+		},
+	}
+}
+
+// A drafted number that serves as a group has a level for every value of its range, so most combinations of groups and strata are
+// empty. If there are many, they are counted first, and the table keeps the groups and strata that have patients.
+
+const (
+	maxCrossedCells = 5000 // of an exact table
+	maxKeptCells    = 500
+)
+
+func (s Curves) hasManyCells() bool {
+	return s.Exact && s.kept == nil && s.Groups() > engine.MaxColumns
+}
+
+func (s Curves) cellStep() engine.Step {
+	return engine.StoreCounts(keyCells, s.Groups(), func(rows *table.Table) []float64 {
+		counts := make([]float64, s.Groups())
+		for i := range rows.Rows {
+			counts[s.GroupOf(rows, i)]++
+		}
+		return counts
+	})
+}
+
+// withoutEmptyCells returns the curves of the groups and strata that have patients, once these are known.
+func (s Curves) withoutEmptyCells(state engine.State) Curves {
+	var strata, groups []int
+	for cell, n := range state[keyCells] {
+		if n > 0 {
+			strata, groups = append(strata, cell/s.compared()), append(groups, cell%s.compared())
+		}
+	}
+	if strata == nil {
+		return s
+	}
+
+	slices.Sort(groups)
+	strata, groups = slices.Compact(strata), slices.Compact(groups)
+
+	own := s
+	own.labels, own.layers = nil, min(s.layers, len(strata))
+	for _, stratum := range strata {
+		for _, group := range groups {
+			cell := stratum*s.compared() + group
+			own.kept, own.labels = append(own.kept, cell), append(own.labels, s.labels[cell])
+		}
+	}
+
+	return own
+}

@@ -1,0 +1,40 @@
+package cohort
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+)
+
+// markNumbers notes which drafted categories are columns of two numbers.
+func (c *Cohort) markNumbers() {
+	isText := func(level string) bool {
+		_, err := strconv.ParseFloat(level, 64)
+		return err != nil
+	}
+
+	for i, v := range c.Dictionary.Variables {
+		c.Dictionary.Variables[i].FromNumbers = len(v.Levels) == 2 && !slices.ContainsFunc(v.Levels, isText)
+	}
+}
+
+// SetCoding makes regressions code drafted variables as R does: ordered ones by polynomial contrasts, and columns of two numbers by
+// these numbers. As in [Cohort.SetLevels], variables that the draft has left out and identifiers are passed over.
+func (c *Cohort) SetCoding(ordered, numeric []string) error {
+	for i := range c.Dictionary.Variables {
+		v := &c.Dictionary.Variables[i]
+		if v.Identifier {
+			continue
+		}
+
+		v.Ordered, v.AsNumber = slices.Contains(ordered, v.Name), slices.Contains(numeric, v.Name) && v.Levels != nil
+		switch {
+		case v.Ordered && (v.Levels == nil || v.Guessed):
+			return fmt.Errorf("--ordered %s: list its levels in their order with --levels", v.Name)
+		case v.AsNumber && (v.Ordered || !v.FromNumbers):
+			return fmt.Errorf("--numeric %s: it is a category, and no column of two numbers", v.Name)
+		}
+	}
+
+	return nil
+}
