@@ -63,8 +63,12 @@ func near(n memory.Near, title, by string) string {
 	if n.More+n.Fewer > 1 {
 		whose = "these patients'"
 	}
-	return fmt.Sprintf("The earlier study “%s” %s. A partner who compares the two results could work out %s values. "+
-		"You can ask %s to use the same patients in both.", title, how, whose, by)
+	other := fmt.Sprintf("The earlier study “%s”", title)
+	if n.Study == n.Now.Study { // it may be a question of this very study
+		other = fmt.Sprintf("The question “%s”", n.Before)
+	}
+	return fmt.Sprintf("%s %s. A partner who compares the two results could work out %s values. "+
+		"You can ask %s to use the same patients in both.", other, how, whose, by)
 }
 
 // revealed warns that all hospitals will read one hospital's own totals.
