@@ -9,7 +9,7 @@ func init() {
 	checks["ward-imputed"], checks["transplant-imputed"], checks["diabetes442-imputed-complete"] = imputed, imputed, nothingImputed
 }
 
-// imputed compares answers from filled-in values. R's are the means of 200 tables, with the standard deviation that 20 have by chance;
+// imputed compares answers with multiple imputation. R's are the means of 200 tables, with the standard deviation that 20 have by chance;
 // beside four of these, estimates may differ by a tenth of a standard error, errors by 3 % and the missing information by 0.05.
 func imputed(t testing.TB, got []map[string]any, r map[string]any, _ bool) {
 	t.Helper()

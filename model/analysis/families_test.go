@@ -66,7 +66,7 @@ func TestOutcomesWithRareLevels(t *testing.T) {
 	}
 }
 
-// Columns that say the same are named by all of them, and what tells outcomes with certainty has no estimate, but for Firth's.
+// Columns that say the same are named by all of them, and what separates the outcomes has no estimate, but for Firth's.
 func TestFamiliesWithoutAnOptimum(t *testing.T) {
 	tables := invented()
 	for _, rows := range tables {
@@ -93,7 +93,7 @@ func TestFamiliesWithoutAnOptimum(t *testing.T) {
 		"confint(glm(died ~ smoker + age, binomial))",
 	} {
 		a := ask(t, question(t, text, c), tables)[0]
-		if a.Refused != "" || !strings.Contains(a.Note, "smokercurrent has no estimate: it tells some patients' outcomes with certainty") {
+		if a.Refused != "" || !strings.Contains(a.Note, "smokercurrent has no estimate: it predicts some patients' outcomes perfectly") {
 			t.Errorf("%s: %q %s", text, a.Refused, a.Note)
 		}
 	}

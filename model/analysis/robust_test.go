@@ -115,7 +115,7 @@ func TestClusters(t *testing.T) {
 func TestErrorsOfRegressions(t *testing.T) {
 	for text, want := range map[string]string{
 		"glm(died ~ age, binomial, cluster = hospital)":           "column 37: so few clusters say nothing about errors",
-		"glm(died ~ age, poisson)":                                "column 5: died is a yes or no: take binomial",
+		"glm(died ~ age, poisson)":                                "column 5: died is binary: take binomial",
 		"glm(died ~ age, binomial, weights = sex)":                "column 37: sex is a category, and here a number is needed",
 		"glm(died ~ age, binomial, weights = psm(arm ~ age))":     "column 37: psm(…) is not offered",
 		"glm(died ~ arm, binomial, weights = ps(arm ~ agee))":     `column 46: unknown variable "agee"; did you mean "age"?`,
@@ -161,7 +161,7 @@ func TestPropensityOfAnyTreatment(t *testing.T) {
 		}
 	}
 	a := ask(t, question(t, "lm(bmi ~ arm, weights = ps(arm ~ age))", Context{Dictionary: ward}), tables)[0]
-	if !strings.HasPrefix(a.Refused, "ps(…) tells with certainty which treatment some patients got") {
+	if !strings.HasPrefix(a.Refused, "ps(…) predicts perfectly which treatment some patients got") {
 		t.Errorf("%+v", a)
 	}
 }

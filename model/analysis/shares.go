@@ -31,11 +31,11 @@ func (q *Question) Solved(known Known, s Solution, room float64) Known {
 
 // Equations are this hospital's part of a Newton step: its gradient and Hessian, divided by the number of all patients.
 type Equations struct {
-	// Factor is L of the second derivatives L·Lᵀ, times Scale: the lower triangle row by row. The sum over
+	// Factor is the Cholesky factor L of the Hessian L·Lᵀ, times Scale: the lower triangle row by row. The sum over
 	// all hospitals has a trace of at most the room that was asked for.
 	Factor []float64
 	Scale  float64
-	// Gradient is the first derivatives. They and Figures are within ±1.
+	// Gradient and Figures are within ±1.
 	Gradient []float64
 	// Rough means that further steps follow, so this one may be off by a twentieth.
 	Rough bool

@@ -8,7 +8,7 @@ import (
 // TestBendsAsR is anova() of models with splines::ns at these places.
 func TestBendsAsR(t *testing.T) {
 	dictionary, tables := hospitals(t, "ward")
-	for text, want := range map[string][2]float64{ // the tests of any effect, and of a bent one
+	for text, want := range map[string][2]float64{ // the tests of any effect, and of non-linearity
 		"coxph(Surv(days, died) ~ ns(age, 3) + strata(hospital))": {64.94994317616465, 0.18306587373035654},
 		"glm(died ~ ns(age, 3) + strata(hospital), binomial)":     {42.230700856075885, 0.7524755866913324},
 		"lm(bmi ~ ns(log(months), 3))":                            {0.7706421538632967, 0.28425658472505044},

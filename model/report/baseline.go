@@ -46,8 +46,8 @@ func variable(cells []analysis.Cell, groups []string, tests []analysis.Compariso
 		return row
 	}
 	behind, whole := digitsBehind(cells)
-	spread := func(x analysis.Number) string { return fixed(x, behind) }
-	mean, value := spread, spread
+	decimal := func(x analysis.Number) string { return fixed(x, behind) }
+	mean, value := decimal, decimal
 	if whole {
 		value = func(x analysis.Number) string { return fixed(x, 0) }
 	}
@@ -61,7 +61,7 @@ func variable(cells []analysis.Cell, groups []string, tests []analysis.Compariso
 				if c.Mean == nil {
 					return c.N.String() + " patients"
 				}
-				return mean(*c.Mean) + " (" + spread(*c.SD) + ")"
+				return mean(*c.Mean) + " (" + decimal(*c.SD) + ")"
 			}),
 			line("  median [quartiles]", "", func(c analysis.Cell) string {
 				if c.Median == nil {
@@ -95,20 +95,20 @@ func variable(cells []analysis.Cell, groups []string, tests []analysis.Compariso
 // digitsBehind returns how many decimals all figures of a number have. It is one, if that gives the standard deviation of all
 // patients at least two digits, and none from 100 on. whole says that all quartiles are whole numbers, and need no decimals.
 func digitsBehind(cells []analysis.Cell) (behind int, whole bool) {
-	spread := 1.
+	sd := 1.
 	whole = true
 	for _, c := range cells {
 		if c.Group == "" && c.SD != nil && *c.SD > 0 {
-			spread = float64(*c.SD)
+			sd = float64(*c.SD)
 		}
 		for _, x := range []*analysis.Number{c.Q1, c.Median, c.Q3} {
 			whole = whole && (x == nil || *x != *x || float64(*x) == math.Trunc(float64(*x)))
 		}
 	}
-	if spread >= 100 {
+	if sd >= 100 {
 		return 0, whole
 	}
-	return max(1, 1-int(math.Floor(math.Log10(spread)))), whole
+	return max(1, 1-int(math.Floor(math.Log10(sd)))), whole
 }
 
 // day returns a date. Tables count dates in days since 1970-01-01.

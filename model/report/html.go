@@ -68,9 +68,9 @@ func (p Page) write(with *template.Template) ([]byte, error) {
 	for i, a := range p.Answers {
 		shown[i] = a.Protected()
 	}
-	spread := spreads(shown)
+	sds := standardDeviations(shown)
 	for i, a := range shown {
-		s := newSection(a, p.Dictionary, spread)
+		s := newSection(a, p.Dictionary, sds)
 		s.ID = fmt.Sprintf("answer-%d", i+1)
 		view.Sections = append(view.Sections, s)
 	}
@@ -128,7 +128,7 @@ type drawn struct {
 	Says, How string // what it shows, for people who cannot see it; and how to read it
 }
 
-func newSection(a analysis.Answer, d *table.Dictionary, spread map[string]float64) section {
+func newSection(a analysis.Answer, d *table.Dictionary, sds map[string]float64) section {
 	kind := kindOf(a)
 	s := section{Title: words.Capital(plain.Title(a.Question, d)), Author: a.Title, Question: a.Question, Refused: a.Refused}
 	if plain.Read(a.Question, d).Kind == "" || a.Refused != "" {
@@ -144,7 +144,7 @@ func newSection(a analysis.Answer, d *table.Dictionary, spread map[string]float6
 	if a.Rows != nil {
 		s.Patients = patients(a, d)
 	}
-	s.Tables = append(tables(a, d, spread), followUps(a, d)...)
+	s.Tables = append(tables(a, d, sds), followUps(a, d)...)
 	s.addFigures(a, d)
 	if a.Network != nil { // it has no table, so how well it predicts is the answer
 		s.Explained, s.Remarks = append(s.Remarks, s.Explained...), nil

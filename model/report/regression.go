@@ -74,7 +74,7 @@ func subgroups(a analysis.Answer) grid {
 			e.Term = scaled(e.Term, times)
 			e.Term.Term += " per " + units(times, "")
 		}
-		x := told(e.Term)
+		x := effectOf(e.Term)
 		g = append(g, []string{e.Term.Term + " where " + e.Where, digits(x[0], 3), interval(x[1], x[2], 3), probability(e.PValue)})
 	}
 	return g
@@ -117,8 +117,8 @@ func propensity(a analysis.Answer) grid {
 	return g
 }
 
-// howErrors says how standard errors and intervals were computed, where that was not from the model.
-func howErrors(a analysis.Answer) (lines []string) {
+// standardErrorLines says how standard errors and intervals were computed, where that was not from the model.
+func standardErrorLines(a analysis.Answer) (lines []string) {
 	if e := a.Errors; e != nil && e.Clusters > 0 {
 		lines = append(lines, fmt.Sprintf("Standard errors allow for patients who are alike: there are %s.",
 			words.Count(e.Clusters, "cluster")))
@@ -134,7 +134,7 @@ func howErrors(a analysis.Answer) (lines []string) {
 			}
 			as = append(as, text)
 		}
-		lines = append(lines, fmt.Sprintf("Weights: %s in all, none above %s. They tell as much as %s patients without weights.",
+		lines = append(lines, fmt.Sprintf("Weights: %s in all, none above %s. The effective sample size is %s.",
 			digits(w.Sum, 4), digits(w.Largest, 3), words.And(as)))
 	}
 	return lines

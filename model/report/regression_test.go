@@ -34,7 +34,7 @@ func TestFollowUps(t *testing.T) {
 	for _, want := range []string{
 		"armnew where sex = male         1.00   0.368 to 2.72   0.500",
 		"arm:sex as a whole (Wald, type II): χ² = 7.626, df = 2, p = 0.022.",
-		"Standard errors are robust", "none above 12.2. They tell as much as 269 (usual) and 173 (new) patients without weights.",
+		"Standard errors are robust", "none above 12.2. The effective sample size is 269 (usual) and 173 (new).",
 		"arm = new", "sex = male",
 	} {
 		if !strings.Contains(text, want) {

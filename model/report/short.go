@@ -64,7 +64,7 @@ func relatedTo(a analysis.Answer, asked plain.Asked, d *table.Dictionary) string
 		if s.Whole == nil || s.Curve == nil || !(float64(s.Whole.PValue) < significant) {
 			continue
 		}
-		add(bentVariable(s), s.Curve[len(s.Curve)-1].Estimate > s.Curve[0].Estimate)
+		add(splineVariable(s), s.Curve[len(s.Curve)-1].Estimate > s.Curve[0].Estimate)
 	}
 	for _, t := range a.Terms {
 		if isBent(t.Term, a) || t.Ratio != a.Terms[0].Ratio { // such as a threshold

@@ -12,8 +12,8 @@ import (
 	"consilium/model/table"
 )
 
-// bentVariable returns the name of the variable in ns(age) or ns(log(age)).
-func bentVariable(s analysis.Spline) string {
+// splineVariable returns the name of the variable in ns(age) or ns(log(age)).
+func splineVariable(s analysis.Spline) string {
 	return strings.TrimRight(s.Term[strings.LastIndex(s.Term, "(")+1:], ")")
 }
 
@@ -40,7 +40,7 @@ func effectName(ratio string) string {
 // splineGrid compares values of a variable with one that is near the mean.
 func splineGrid(s analysis.Spline, a analysis.Answer, d *table.Dictionary) grid {
 	ratio := a.Terms[0].Ratio
-	g := grid{{words.Capital(label(bentVariable(s), d)), effectName(ratio), "95 % interval"}}
+	g := grid{{words.Capital(label(splineVariable(s), d)), effectName(ratio), "95 % interval"}}
 	for _, e := range s.Curve {
 		row := []string{short(e.At, 4), "compared with this", ""}
 		if x := effect(e, ratio); e.At != s.Reference {
@@ -60,7 +60,7 @@ func splineTests(a analysis.Answer, d *table.Dictionary) string {
 			said = append(said, "any effect, p = "+probability(s.Whole.PValue))
 		}
 		if s.Bend != nil {
-			said = append(said, "a bent one, p = "+probability(s.Bend.PValue))
+			said = append(said, "non-linearity, p = "+probability(s.Bend.PValue))
 		}
 		for _, places := range []struct {
 			name string
@@ -74,7 +74,7 @@ func splineTests(a analysis.Answer, d *table.Dictionary) string {
 				said = append(said, places.name+" "+words.And(list))
 			}
 		}
-		lines = append(lines, fmt.Sprintf("%s: %s.", words.Capital(plain.Label(bentVariable(s), d)), strings.Join(said, "; ")))
+		lines = append(lines, fmt.Sprintf("%s: %s.", words.Capital(plain.Label(splineVariable(s), d)), strings.Join(said, "; ")))
 	}
 	return strings.ReplaceAll(strings.Join(lines, "\n"), "= <", "< ")
 }
@@ -95,10 +95,10 @@ func splineFigures(a analysis.Answer, d *table.Dictionary) (list []drawn, err er
 			c.X, c.Y = append(c.X, float64(e.At)), append(c.Y, float64(x[0]))
 			c.Low, c.High = append(c.Low, float64(x[1])), append(c.High, float64(x[2]))
 		}
-		f := figure.Figure{X: label(bentVariable(s), d), Y: effectName(ratio), LogY: ratio != "", XMin: c.X[0], OnPage: true}
+		f := figure.Figure{X: label(splineVariable(s), d), Y: effectName(ratio), LogY: ratio != "", XMin: c.X[0], OnPage: true}
 		f.Curves = []figure.Curve{c, {Name: "no difference", X: []float64{c.X[0], c.X[len(c.X)-1]}, Y: []float64{none, none},
 			Style: figure.Dashed, Colour: 8}}
-		shown, err := draw(f, "The effect of "+plain.Label(bentVariable(s), d)+"; its numbers are in the table.",
+		shown, err := draw(f, "The effect of "+plain.Label(splineVariable(s), d)+"; its numbers are in the table.",
 			fmt.Sprintf("Each value is compared with %s. The shaded band is the 95 %% interval.", short(s.Reference, 4)))
 		if err != nil {
 			return nil, err

@@ -24,7 +24,7 @@ func TestBentEffectIsACurve(t *testing.T) {
 		a.Splines[0].Curve = append(a.Splines[0].Curve, analysis.Effect{At: analysis.Number(at), Estimate: analysis.Number(x),
 			ConfLow: analysis.Number(x - wide), ConfHigh: analysis.Number(x + wide)})
 	}
-	tests := "any effect, p < 0.001; a bent one, p = 0.863; knots 62 and 73; straight beyond 45 and 90."
+	tests := "any effect, p < 0.001; non-linearity, p = 0.863; knots 62 and 73; straight beyond 45 and 90."
 	for what, text := range map[string]string{"text": Text(a, ward), "page": pageOf(t, a)} {
 		if !strings.Contains(strings.ReplaceAll(text, "&lt;", "<"), tests) || !strings.Contains(text, "compared with this") {
 			t.Errorf("the %s has no tests or no table:\n%s", what, text)

@@ -37,17 +37,17 @@ type cellView struct{ Text, More string }
 func (c cellView) Fine() bool { return c.Text == "SMD" }
 
 // tables returns the tables of a protected answer, with labels instead of names.
-func tables(a analysis.Answer, d *table.Dictionary, spread map[string]float64) (list []tableView) {
+func tables(a analysis.Answer, d *table.Dictionary, sds map[string]float64) (list []tableView) {
 	switch {
 	case len(a.Table) > 0:
 		list = []tableView{groupsTable(a, d)}
 	case len(a.Terms) > 0:
-		if t := termsTable(a, d, spread); len(t.Rows) > 0 {
+		if t := termsTable(a, d, sds); len(t.Rows) > 0 {
 			list = append(list, t)
 		}
 		for _, s := range a.Splines {
 			if s.Curve != nil {
-				list = append(list, gridTable("Effect of "+plain.Label(bentVariable(s), d), splineGrid(s, a, d)))
+				list = append(list, gridTable("Effect of "+plain.Label(splineVariable(s), d), splineGrid(s, a, d)))
 			}
 		}
 	case len(a.Counts) > 0:
@@ -176,7 +176,7 @@ func countsTable(a analysis.Answer, d *table.Dictionary) tableView {
 }
 
 // termsTable returns a row for each item, without the intercept, and draws the intervals.
-func termsTable(a analysis.Answer, d *table.Dictionary, spread map[string]float64) tableView {
+func termsTable(a analysis.Answer, d *table.Dictionary, sds map[string]float64) tableView {
 	ratio := a.Terms[0].Ratio
 	t := tableView{Caption: linearKind.caption, Head: []cellView{{"Difference", "(95 % interval)"}, {Text: "p"}}}
 	if ratio != "" {
@@ -188,13 +188,13 @@ func termsTable(a analysis.Answer, d *table.Dictionary, spread map[string]float6
 		if term == interceptTerm && len(a.Terms) > 1 || isBent(x.Term, a) || x.Ratio != ratio {
 			continue
 		}
-		name, times := termRow(term, x, a.Reference, d, spread)
+		name, times := termRow(term, x, a.Reference, d, sds)
 		if x.Level != "" {
 			name = words.Capital(x.Level) + ": " + name
 		}
 		x = scaled(x, times)
 		drawn = append(drawn, x)
-		value := told(x)
+		value := effectOf(x)
 		t.Rows = append(t.Rows, rowView{Name: name, Cells: []cellView{
 			{digits(value[0], 3), between(value[1], value[2])}, {Text: probability(chance(x))},
 		}})
@@ -205,8 +205,8 @@ func termsTable(a analysis.Answer, d *table.Dictionary, spread map[string]float6
 	return t
 }
 
-// told returns a coefficient with its interval, as a ratio where it is one.
-func told(t analysis.Term) [3]analysis.Number {
+// effectOf returns a coefficient with its confidence interval, as a ratio where it is one.
+func effectOf(t analysis.Term) [3]analysis.Number {
 	if t.Ratio != "" {
 		return t.Ratios()
 	}
@@ -223,15 +223,15 @@ func between(low, high analysis.Number) string {
 
 // termRow returns the label of a coefficient and its number of units: "Sex: male, compared with female", or "Age, per 10 years".
 func termRow(name string, t analysis.Term, references map[string]string, d *table.Dictionary,
-	spread map[string]float64) (text string, times float64) {
+	sds map[string]float64) (text string, times float64) {
 	if d == nil {
 		return name, 1
 	}
 
 	times = readableUnits(t)
 	if v := d.Find(name); v != nil && len(v.Levels) == 0 {
-		if spread[name] > 0 {
-			times = perUnits(spread[name])
+		if sds[name] > 0 {
+			times = perUnits(sds[name])
 		}
 		return words.Capital(plain.Label(name, d)) + ", per " + units(times, v.Unit), times
 	}
@@ -285,8 +285,8 @@ func units(times float64, unit string) string {
 	return unit
 }
 
-// spreads returns the standard deviations of numbers over all patients, where a Table 1 has them.
-func spreads(answers []analysis.Answer) map[string]float64 {
+// standardDeviations returns those of the numbers over all patients, where a Table 1 has them.
+func standardDeviations(answers []analysis.Answer) map[string]float64 {
 	all := map[string]float64{}
 	for _, a := range answers {
 		for _, c := range a.Table {

@@ -130,7 +130,7 @@ func patients(a analysis.Answer, d *table.Dictionary) string {
 	if missing != nil {
 		text += " " + words.Capital(words.And(missing)) + "."
 	}
-	return text + filledIn(a, d)
+	return text + imputedText(a, d)
 }
 
 // flow says how many patients of the tables an answer leaves out, and why. It says nothing if all are analysed.
@@ -168,8 +168,8 @@ func countText(n analysis.Count) string {
 	return words.Thousands(int(n))
 }
 
-// filledIn says how many values were filled in, and for which variables.
-func filledIn(a analysis.Answer, d *table.Dictionary) string {
+// imputedText says how many values were imputed, and for which variables.
+func imputedText(a analysis.Answer, d *table.Dictionary) string {
 	if a.Imputation == nil || a.Refused != "" {
 		return ""
 	}
@@ -180,7 +180,7 @@ func filledIn(a analysis.Answer, d *table.Dictionary) string {
 	for _, name := range slices.Sorted(maps.Keys(a.Filled)) {
 		filled = append(filled, fmt.Sprintf("%s for %s", plain.Label(name, d), countText(a.Filled[name])))
 	}
-	return fmt.Sprintf(" Missing values were filled in %d times: %s.", a.M, words.And(filled))
+	return fmt.Sprintf(" Missing values were imputed %d times: %s.", a.M, words.And(filled))
 }
 
 func terms(a analysis.Answer) grid {
@@ -199,11 +199,11 @@ func terms(a analysis.Answer) grid {
 			t.Term += ", per " + units(times, "")
 		}
 		ratio := t.Ratios()
-		told := []string{digits(ratio[0], 3), interval(ratio[1], ratio[2], 3)}
+		shown := []string{digits(ratio[0], 3), interval(ratio[1], ratio[2], 3)}
 		if t.Ratio == "" { // such as a threshold
-			told = []string{none, none}
+			shown = []string{none, none}
 		}
-		g = append(g, append(append([]string{t.Term}, told...), digits(t.Estimate, 4), digits(t.StdError, 3), probability(chance(t))))
+		g = append(g, append(append([]string{t.Term}, shown...), digits(t.Estimate, 4), digits(t.StdError, 3), probability(chance(t))))
 	}
 	return g
 }
@@ -244,8 +244,8 @@ func tests(a analysis.Answer) string {
 		}
 	}
 	if _, tested := a.Glance["p.value"]; tested && a.Counts != nil {
-		statistic, told := a.Glance["statistic"]
-		if !told {
+		statistic, shown := a.Glance["statistic"]
+		if !shown {
 			statistic = analysis.Number(math.NaN())
 		}
 		add("Pearson's test", &analysis.Test{
@@ -285,7 +285,7 @@ func tests(a analysis.Answer) string {
 	if m := a.MantelHaenszel; m != nil {
 		ratio("Mantel–Haenszel, within hospitals", m.Estimate, m.Conf[0], m.Conf[1], m.PValue)
 	}
-	lines = slices.Concat(lines, twoSample(a), wholeTerms(a), howErrors(a))
+	lines = slices.Concat(lines, twoSample(a), wholeTerms(a), standardErrorLines(a))
 	return strings.ReplaceAll(strings.Join(lines, "\n"), "= <", "< ")
 }
 

@@ -130,7 +130,7 @@ formula.consilium_answer <- function(x, ...) {
   eval(found, globalenv())
 }
 
-# Where the hospitals have opened variances alone, NA stands beside the diagonal: a contrast is then NA, and not wrong.
+# Where the hospitals have revealed variances alone, NA stands beside the diagonal: a contrast is then NA, and not wrong.
 vcov.consilium_fit <- function(object, ...) {
   se <- column(object, "std.error")
   v <- matrix(NA_real_, length(se), length(se), dimnames = list(names(se), names(se)))

@@ -61,7 +61,7 @@ type Answer struct {
 	Levels         [][]string `json:"levels,omitempty"` // of the rows and of the columns of Counts
 	Counts         [][]Count  `json:"counts,omitempty"`
 	Expected       [][]Number `json:"expected,omitempty"`   // if the two had nothing to do with each other
-	OddsRatio      []Number   `json:"odds.ratio,omitempty"` // with its 95 % interval
+	OddsRatio      []Number   `json:"odds.ratio,omitempty"` // with its 95 % confidence interval
 	Fisher         *OddsRatio `json:"fisher,omitempty"`
 	MantelHaenszel *OddsRatio `json:"mantel.haenszel,omitempty"`
 }

@@ -75,7 +75,7 @@ func kaplanMeier(strata string, table []Period) (curve []Point) {
 		events := t.Events()
 		share *= 1 - events/t.Exposed
 		variance += events / (t.Exposed * (t.Exposed - events))
-		spread := math.Sqrt(variance)
+		se := math.Sqrt(variance)
 
 		curve = append(curve, Point{
 			Strata:   strata,
@@ -84,9 +84,9 @@ func kaplanMeier(strata string, table []Period) (curve []Point) {
 			Event:    Count(events),
 			Censor:   Count(t.Ended[0]),
 			Estimate: Number(share),
-			StdError: Number(share * spread),
-			ConfLow:  Number(share * math.Exp(-num.Z95*spread)),
-			ConfHigh: Number(min(1, share*math.Exp(num.Z95*spread))),
+			StdError: Number(share * se),
+			ConfLow:  Number(share * math.Exp(-num.Z95*se)),
+			ConfHigh: Number(min(1, share*math.Exp(num.Z95*se))),
 		})
 	}
 

@@ -41,6 +41,7 @@ exact <- c(
   'glm(cbind(visits, age - visits) ~ sex + bmi, binomial, ward)',
   'glm(visits/age ~ sex + bmi, binomial, ward, weights = age)',
   'glmer(cbind(visits, age - visits) ~ sex + (1 | hospital), ward, binomial, nAGQ = 25)',
+  'coxph(Surv(days, died) ~ age*strata(sex) + strata(hospital), ward)',
   'lm(bmi ~ age + hba1c - 1, ward)',
   'lm(bmi ~ 0 + sex:arm, ward)',
   'glm(visits ~ 0 + age + offset(log(months)), poisson, ward)',
@@ -59,6 +60,9 @@ approximate <- c(
   'coxph(Surv(age*5, days, died) ~ arm + strata(sex), ward)',
   'coxph(Surv(visits, died) ~ age + arm, ward, subset = visits > 0, ties = "breslow")',
   'coxph(Surv(days, died) ~ age, ward, subset = bmi > 33)',
+  'coxph(Surv(days, died) ~ (age + arm)*strata(sex), ward)',
+  'coxph(Surv(days, died) ~ age*strata(visits), subset(ward, visits < 3))',
+  'coxph(Surv(days, died) ~ age:strata(arm), ward)',
   'coxph(Surv(sqrt(days)/10, died) ~ age + arm, ward)',
   'coxph(Surv(sqrt(visits*150), sqrt(days), died) ~ age + arm, ward)')
 tests <- c(

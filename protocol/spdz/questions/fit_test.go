@@ -109,7 +109,7 @@ func TestNoFit(t *testing.T) {
 	}{
 		{"one follows from the other", "lm(bmi ~ age + hba1c + sex)", "hba1c", "",
 			func(h *table.Table, i int) { h.Columns["hba1c"][i] = 3 + h.Columns["age"][i]/10 }},
-		{"certain outcomes", "glm(readmitted ~ age + sex, binomial)", "or tells some patients' outcomes with certainty", "",
+		{"certain outcomes", "glm(readmitted ~ age + sex, binomial)", "or predicts some patients' outcomes perfectly", "",
 			func(h *table.Table, i int) { h.Columns["readmitted"][i] = h.Columns["sex"][i] }},
 		{"a level that nobody has", "glm(readmitted ~ age + smoker, binomial)", "",
 			"smokercurrent has no estimate: it is the same in all patients.",

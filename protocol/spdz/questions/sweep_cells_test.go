@@ -37,6 +37,7 @@ var edits = []edit{
 	{name: "combinations", from: "| hospital", to: "| physician:stage"},
 	{name: "confidence scale", option: "conf.type", arg: `conf.type = "log-log"`},
 	{name: "strata alone", option: "strata(x)", term: "strata(readmitted)"},
+	{name: "effects in strata", option: "strata(x)", term: "hba1c*strata(readmitted)"},
 	{name: "arithmetic", term: "I(hba1c^2/10) + log(weight)"},
 	{name: "factor", term: "factor(stage)"},
 	{name: "cut", term: "cut(hba1c, c(0, 7, Inf))"},

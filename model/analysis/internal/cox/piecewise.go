@@ -25,13 +25,16 @@ import (
 // the weight of its sums.
 type Piecewise struct {
 	Model
-	by      *table.Variable // strata, each with a baseline hazard and intervals of its own; nil: there is one
-	stratum int             // that periods, ends and baseline are about
+	by      *table.Variable      // strata, each with a baseline hazard and intervals of its own; nil: there is one
+	stratum int                  // that periods, ends and baseline are about
+	pooled  []survival.TimePoint // the life table, once a step has read it from the state
 }
 
 const (
 	minEvents    = disclosure.FewestPatients // in an interval
 	maxIntervals = 50
+	// With delayed entry or time-dependent covariates the risk set changes quickly, so that intervals have to be shorter.
+	maxEntryIntervals = 200
 
 	// With fewer than minIntervals the hazard is nearly taken as constant, which can move an estimate by most of a standard error.
 	minIntervals = 3
@@ -50,6 +53,14 @@ func (p Piecewise) pooledTable() survival.LifeTable {
 	return l
 }
 
+// timePoints returns the life table of all strata.
+func (p Piecewise) timePoints(state engine.State) []survival.TimePoint {
+	if p.pooled != nil {
+		return p.pooled
+	}
+	return p.pooledTable().Pooled(state)
+}
+
 // events counts the events of the modelled cause in a period.
 func (p Piecewise) events(t result.Period) float64 {
 	if p.outcome == nil {
@@ -61,7 +72,7 @@ func (p Piecewise) events(t result.Period) float64 {
 // periods returns the life table up to the last event. In a study the last periods are merged until no patient has more than a tenth
 // of their person-time. The result is empty if even one period for everything is not enough.
 func (p Piecewise) periods(state engine.State) []result.Period {
-	list := p.pooledTable().Periods(p.pooledTable().Pooled(state), p.stratum)
+	list := p.pooledTable().Periods(p.timePoints(state), p.stratum)
 	for len(list) > 0 && p.events(list[len(list)-1]) == 0 {
 		list = list[:len(list)-1]
 	}
@@ -95,7 +106,7 @@ func joinPeriods(t result.Period, next result.Period) result.Period {
 func (p Piecewise) observed(state engine.State, from, to float64) (time float64) {
 	if p.by != nil {
 		begins := 0.
-		for _, m := range p.pooledTable().Pooled(state) {
+		for _, m := range p.timePoints(state) {
 			time, begins = time+float64(num.Sum(m.Ended[p.stratum])*max(0, min(begins, to)-from)), m.Time
 		}
 		return time
@@ -117,10 +128,13 @@ func (p Piecewise) eventsPerInterval(state engine.State) float64 {
 	}
 
 	least := events / maxIntervals
+	if p.Entry != nil {
+		least = events / maxEntryIntervals
+	}
 	if p.by != nil {
 		least = min(least, own/intervalsPerStratum)
 	}
-	if p.pooledTable().Exact && (events < fewEvents || p.by != nil) {
+	if p.pooledTable().Exact && (events < fewEvents || p.by != nil || p.Entry != nil) {
 		fewest = 1
 	}
 
@@ -153,7 +167,7 @@ func (p Piecewise) in(stratum int) Piecewise {
 func (p Piecewise) allEnds(state engine.State) (all []float64) {
 	for s := range p.pooledTable().Groups() {
 		ends := p.in(s).Ends(state)
-		if ends == nil && slices.ContainsFunc(p.pooledTable().Periods(p.pooledTable().Pooled(state), s), func(t result.Period) bool {
+		if ends == nil && slices.ContainsFunc(p.pooledTable().Periods(p.timePoints(state), s), func(t result.Period) bool {
 			return p.events(t) > 0
 		}) {
 			return nil
@@ -259,8 +273,8 @@ func (b baselineHazard) along(sums []float64, time float64) float64 {
 	return survival.CurveBefore(b.time, sums, time, false)
 }
 
-// Spell is the time that a patient was at risk in an interval, and how many events an average patient is expected to have then.
-type Spell struct {
+// spell is the time that a patient was at risk in an interval, and how many events an average patient is expected to have then.
+type spell struct {
 	Interval int
 	Expected float64
 }
@@ -281,7 +295,7 @@ func (p Piecewise) entry(b baselineHazard, rows *table.Table, row int) float64 {
 }
 
 // spells returns the exposure, by interval, of a patient who exits at a given time.
-func (p Piecewise) spells(ends []float64, b baselineHazard, rows *table.Table, row int, to float64) (list []Spell) {
+func (p Piecewise) spells(ends []float64, b baselineHazard, rows *table.Table, row int, to float64) (list []spell) {
 	begin := 0.
 	died := rows.Columns[p.Event.Name][row] == 1
 	other := p.outcome != nil && !died && rows.Columns[p.outcome.Name][row] != 0
@@ -297,7 +311,7 @@ func (p Piecewise) spells(ends []float64, b baselineHazard, rows *table.Table, r
 			expected += (b.along(b.staying, end) - b.along(b.staying, after)) / b.stayed[max(day, 1)-1]
 		}
 		if expected > 0 {
-			list = append(list, Spell{i, expected})
+			list = append(list, spell{i, expected})
 		}
 		begin = end
 	}
@@ -311,7 +325,7 @@ type patient struct {
 	weight   float64
 	score    float64
 	Event    int // the interval of the event, or -1
-	Expected []Spell
+	Expected []spell
 }
 
 // Patients yields the contribution of each of this hospital's patients.
@@ -344,7 +358,7 @@ func (p Piecewise) Patients(state engine.State, weights []float64, rows *table.T
 			own.Expected = p.spells(ends[stratum], hazards[stratum], rows, i, time)
 			for at, s := range own.Expected {
 				s.Interval += firsts[stratum]
-				own.Expected[at] = Spell{s.Interval, s.Expected * (own.weight * math.Exp(weights[s.Interval]+own.score))}
+				own.Expected[at] = spell{s.Interval, s.Expected * (own.weight * math.Exp(weights[s.Interval]+own.score))}
 			}
 			if !yield(i, own) {
 				return
@@ -424,6 +438,8 @@ func (p Piecewise) Step(state engine.State) engine.Step {
 	if s := p.pooledTable().Step(state); s.Len > 0 {
 		return s.Then(p.begin)
 	}
+
+	p.pooled = p.timePoints(state)
 	if p.allEnds(state) == nil || state[keyCoarse] != nil {
 		return engine.Step{}
 	}
@@ -442,6 +458,7 @@ func (p Piecewise) begin(state engine.State) engine.State {
 		return state
 	}
 
+	p.pooled = p.timePoints(state)
 	state = state.With(fit.KeyWeights, make([]float64, len(p.allEnds(state))+len(p.Design.Columns))...)
 	if p.tooCoarse(state) {
 		state = state.With(keyCoarse, 1)
@@ -451,6 +468,7 @@ func (p Piecewise) begin(state engine.State) engine.State {
 
 // Result returns hazard ratios, and the intervals.
 func (p Piecewise) Result(state engine.State) result.Answer {
+	p.pooled = p.timePoints(state)
 	names, ends := p.search(state).Columns, p.allEnds(state)
 	if state[keyCoarse] != nil {
 		return result.Answer{Refused: fmt.Sprintf("the events fill fewer than %d intervals of time, which is too coarse for one baseline "+
@@ -479,8 +497,8 @@ func (p Piecewise) Result(state engine.State) result.Answer {
 	}
 
 	a.Note = e.Note(p.Design)
-	engine.AddNote(&a, fmt.Sprintf("These figures are near: one baseline hazard for all hospitals is fitted in %s of time, "+
-		"the first until %v and the last until %v. With + strata(hospital) they are exact.",
+	engine.AddNote(&a, fmt.Sprintf("These figures are approximate, though near R's: one baseline hazard for all hospitals is fitted "+
+		"in %s of time, the first until %v and the last until %v. With + strata(hospital) they are exact.",
 		words.Count(len(ends), "interval"), slices.Min(a.Ends), slices.Max(a.Ends)))
 	e.AddTerms(&a, len(ends), fit.Slopes(len(names), len(ends), p.scales(state), 1))
 	if p.tieBias(state, a.Terms) > maxTieBias {

@@ -359,7 +359,7 @@ func (b Table1) Result(state engine.State) result.Answer {
 	}
 
 	if why := b.ungrouped(state); why != "" {
-		a.Note += "All patients are told together: " + why + ". "
+		a.Note += "There is one column for all patients: " + why + ". "
 	}
 
 	all := b.Variables
@@ -375,7 +375,7 @@ func (b Table1) Result(state engine.State) result.Answer {
 			a.Note += fmt.Sprintf("%s is left out: its levels have fewer than %d patients when one hospital's are taken away. ", v.Name,
 				disclosure.FewestPatients)
 		default:
-			a.Note += fmt.Sprintf("Levels of %s are told together, so that no group has fewer than %d patients when one hospital's "+
+			a.Note += fmt.Sprintf("Levels of %s are merged, so that no group has fewer than %d patients when one hospital's "+
 				"are taken away. ", v.Name, disclosure.FewestPatients)
 		}
 	}

@@ -44,6 +44,8 @@ type Factor struct {
 	Origin   float64 // is subtracted from the values, and from low and high: see [Design.Centred]
 	empty    []int   // levels that have no column, since no patient has them
 
+	stratum   bool                   // strata(x) in an interaction: the baseline hazards take the place of its main effect
+	prefix    string                 // of the levels in the names of columns
 	contrasts []contrast             // nil: a category has treatment contrasts
 	intervals []*engine.KnotInterval // of a spline, with its first column
 }
@@ -73,7 +75,8 @@ func Read(c rcall.Call, right formula.Expr) (*Design, error) {
 		}
 	}
 
-	for _, t := range terms {
+	d.Terms = slices.DeleteFunc(slices.Clone(terms), d.isStratum)
+	for _, t := range d.Terms {
 		d.code(t, terms)
 		if len(d.Columns) > engine.MaxColumns {
 			return nil, right.Errorf("these are more than %d columns: leave out interactions, or join levels", engine.MaxColumns)
@@ -190,17 +193,24 @@ func (d *Design) expand(c rcall.Call, e formula.Expr) ([][]int, error) {
 	}
 
 	if e.Text != "+" {
-		if alone := noFactor(e); alone != nil {
-			return nil, alone.Errorf("%s is joined by + with what stands beside it, and not by %s", alone, e.Text)
+		for _, a := range e.Args {
+			if alone := noFactor(a); alone != nil && !isOneStratum(a) {
+				return nil, alone.Errorf("%s is joined by + with what stands beside it, and not by %s", alone, e.Text)
+			}
 		}
 	}
 
-	left, err := d.expand(c, e.Args[0])
+	operand := d.interacting
+	if e.Text == "+" {
+		operand = d.expand
+	}
+
+	left, err := operand(c, e.Args[0])
 	if err != nil {
 		return nil, err
 	}
 
-	right, err := d.expand(c, e.Args[1])
+	right, err := operand(c, e.Args[1])
 	if err != nil {
 		return nil, err
 	}
@@ -364,7 +374,7 @@ func (c Column) IsLevel() bool {
 func (c Column) Times(d *Design, f, level int) Column {
 	name := d.Factors[f].Name
 	if level >= 0 {
-		name += d.Factors[f].Variable.Levels[level]
+		name += d.Factors[f].prefix + d.Factors[f].Variable.Levels[level]
 	} else if level <= firstContrast {
 		name += d.Factors[f].contrasts[firstContrast-level].suffix
 	}

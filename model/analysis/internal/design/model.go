@@ -110,5 +110,5 @@ var ScaleOf = map[string]fitted.Scale{
 
 const (
 	Intercept = "(Intercept)"
-	Separated = "it tells some patients' outcomes with certainty, so the estimate has no end"
+	Separated = "it predicts some patients' outcomes perfectly (separation), so the estimate is infinite"
 )

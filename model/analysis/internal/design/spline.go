@@ -31,7 +31,7 @@ const (
 // ReadSpline reads one spline.
 func ReadSpline(c rcall.Call, e formula.Expr) (n SplineTerm, err error) {
 	if len(e.Args) == 0 {
-		return n, e.Errorf("a bent effect is asked for as in %s", nsExample)
+		return n, e.Errorf("a spline is asked for as in %s", nsExample)
 	}
 
 	n = SplineTerm{Expr: e, DF: 1}
@@ -42,7 +42,7 @@ func ReadSpline(c rcall.Call, e formula.Expr) (n SplineTerm, err error) {
 		return n, e.Errorf("a spline is of a variable, or of its log or sqrt: make %s a variable of the dictionary", n.Inner.Name)
 	}
 	if n.Inner.Variable.Levels != nil {
-		return n, e.Errorf("%s is a category, and only a number can have a bent effect", n.Inner.Name)
+		return n, e.Errorf("%s is a category, and only a number can have a spline", n.Inner.Name)
 	}
 
 	o := rcall.Options{Call: c.Inside(e)}

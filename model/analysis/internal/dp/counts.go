@@ -188,7 +188,7 @@ func (s noisySurvival) noisyCurve(strata string, cells []float64, sd float64) (c
 			variance += events / (left * (left - events))
 		}
 
-		spread, share := math.Sqrt(variance+noise[j]*noise[j]), math.Exp(shares[j])
+		se, share := math.Sqrt(variance+noise[j]*noise[j]), math.Exp(shares[j])
 		curve = append(curve, result.Point{
 			Strata:   strata,
 			Time:     result.Number(num.Tidy(s.Exit.Range[1] * float64(j+1) / noisySteps)),
@@ -196,9 +196,9 @@ func (s noisySurvival) noisyCurve(strata string, cells []float64, sd float64) (c
 			Event:    describe.Rounded(events),
 			Censor:   describe.Rounded(censored),
 			Estimate: result.Number(share),
-			StdError: result.Number(share * spread),
-			ConfLow:  result.Number(share * math.Exp(-num.Z95*spread)),
-			ConfHigh: result.Number(min(1, share*math.Exp(num.Z95*spread))),
+			StdError: result.Number(share * se),
+			ConfLow:  result.Number(share * math.Exp(-num.Z95*se)),
+			ConfHigh: result.Number(min(1, share*math.Exp(num.Z95*se))),
 		})
 		risk -= censored + events
 	}
@@ -206,7 +206,7 @@ func (s noisySurvival) noisyCurve(strata string, cells []float64, sd float64) (c
 	return curve
 }
 
-// noisyBaseline is a Table 1 of means, spreads and shares.
+// noisyBaseline is a Table 1 of means, standard deviations and proportions.
 type noisyBaseline struct {
 	describe.Table1
 	singleSum
@@ -322,7 +322,7 @@ func (b noisyBaseline) line(a *result.Answer, v *table.Variable, group string, o
 		return s
 	}
 
-	mean, spread := engine.Undefined, engine.Undefined
+	mean, deviation := engine.Undefined, engine.Undefined
 	if s.N = own[0]; s.N > 10*sd {
 		within := design.SpanOf(v.Range[0], v.Range[1])
 		at := own[1] / s.N
@@ -332,7 +332,7 @@ func (b noisyBaseline) line(a *result.Answer, v *table.Variable, group string, o
 			variance = math.NaN()
 		}
 		s.Variance = within.Half * within.Half * variance
-		mean, spread = result.Number(s.Mean), result.Number(math.Sqrt(s.Variance))
+		mean, deviation = result.Number(s.Mean), result.Number(math.Sqrt(s.Variance))
 	}
 
 	a.Table = append(a.Table, result.Cell{
@@ -341,7 +341,7 @@ func (b noisyBaseline) line(a *result.Answer, v *table.Variable, group string, o
 		N:        describe.Rounded(own[0]),
 		Missing:  describe.Rounded(size - own[0]),
 		Mean:     &mean,
-		SD:       &spread,
+		SD:       &deviation,
 	})
 
 	return s

@@ -175,7 +175,7 @@ func (f Regression) learnLogistic(state engine.State, values []float64, sd float
 	s := f.bestStep(state, true)
 	state = state.With(fit.KeyWeights, num.Subtract(s.weights, damped(s.step))...)
 
-	// The errors of this step determine the length of the next one, and so its remainder.
+	// The standard errors of this step determine the length of the next one, and so its remainder.
 	trace, frobenius := inverseNorms(s.factors)
 	remainder := s.variance * trace / 2
 	lastVariance := 1/frobenius + float64(sd*sd*share/(1-spentShare(state)-share))

@@ -41,7 +41,7 @@ func (spec *Spec) isDropped(state State, l Level) bool {
 	return false
 }
 
-// MaxColumns keeps the second derivatives within some ten thousand values.
+// MaxColumns keeps the Hessian within some ten thousand values.
 const MaxColumns = 200
 
 // MinRows is how many usable patients a hospital needs to count as having any.

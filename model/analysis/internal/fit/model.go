@@ -99,7 +99,7 @@ func (s ScaledModel) Scores(weights []float64, rows *table.Table) (scores, outco
 	return scores, outcomes
 }
 
-// Influences returns what each patient adds to the first derivatives. Where each hospital has an intercept of its own, columns
+// Influences returns what each patient adds to the gradient. Where each hospital has an intercept of its own, columns
 // are taken around their weighted means there: the intercept follows the patients, too.
 func (s ScaledModel) Influences(weights []float64, rows *table.Table) iter.Seq2[int, []float64] {
 	return func(yield func(int, []float64) bool) {

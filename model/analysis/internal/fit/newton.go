@@ -39,7 +39,7 @@ func DerivativesOf(values []float64, k int) Derivatives {
 	return Derivatives{values[0], [2]float64{values[1], values[2]}, values[3 : 3+k], values[3+k:]}
 }
 
-// AddOuter adds times·x·xᵀ to the second derivatives.
+// AddOuter adds times·x·xᵀ to the Hessian.
 func (d Derivatives) AddOuter(times float64, x []float64) { newton.Curve(d.Hessian, times, x) }
 
 // The status of a search, as it is stored under KeyStatus.

@@ -44,7 +44,7 @@ func (r *Sandwich) Describe(a *result.Answer, state engine.State) {
 	}
 	*a.Errors = result.Errors{Type: "clustered", Clusters: int(state.Scalar(KeyMeat))}
 	if n := a.Errors.Clusters; n < fewClusters {
-		a.Note = strings.TrimSpace(fmt.Sprintf("%s %d clusters are few: the errors are too small.", a.Note, n))
+		a.Note = strings.TrimSpace(fmt.Sprintf("%s %d clusters are few: the standard errors are too small.", a.Note, n))
 	}
 }
 

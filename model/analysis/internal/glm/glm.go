@@ -80,7 +80,7 @@ func glm(c rcall.Call) (*engine.Spec, error) {
 			r.Outcome, err = readCount(c, left)
 		}
 	default:
-		o.Fail(c.Expr, "say what the outcome is: binomial for yes or no, poisson for a count, as in %s; for a number there is lm(y ~ …)",
+		o.Fail(c.Expr, "say what the outcome is: binomial if it is binary, poisson for a count, as in %s; for a number there is lm(y ~ …)",
 			glmExample)
 	}
 
@@ -97,7 +97,7 @@ func glm(c rcall.Call) (*engine.Spec, error) {
 // readCount finds a number that counts something.
 func readCount(c rcall.Call, e formula.Expr) (*table.Variable, error) {
 	if v, err := c.Binary(e); err == nil && v.Levels != nil {
-		return nil, e.Errorf("%s is a yes or no: take binomial for odds ratios; with poisson add robust = TRUE for risk ratios, or "+
+		return nil, e.Errorf("%s is binary: take binomial for odds ratios; with poisson add robust = TRUE for risk ratios, or "+
 			"offset(log(time)) for rate ratios", e)
 	}
 	v, err := c.Numeric(e)
@@ -144,7 +144,8 @@ func lm(c rcall.Call) (*engine.Spec, error) {
 	r := fit.Model{Likelihood: fit.Gaussian, Linear: true}
 	if r.Outcome, err = c.Numeric(left); err != nil {
 		if _, notBinary := c.Binary(left); notBinary == nil {
-			err = left.Errorf("%s is a category, and here a number is needed: for a yes or no ask glm(…, binomial)", rcall.Deparse(left))
+			err = left.Errorf("%s is a category, and here a number is needed: for a binary outcome ask glm(…, binomial)",
+				rcall.Deparse(left))
 		}
 		return nil, err
 	}

@@ -56,7 +56,7 @@ var Kind = rcall.Kind{
 	Answers:  "`glm`, `lm` or `coxph` with multiple imputation, pooled by Rubin's rules",
 	InR:      "`mice`, `pool`",
 	Exact:    "without missing values",
-	Near:     "otherwise it differs from R as two seeds do there",
+	Near:     "otherwise it differs from `method = \"norm\"` as two seeds do",
 	Refused:  "more than half of the patients lack a variable",
 	Read:     pool,
 	Modes: rcall.Modes{
@@ -69,13 +69,13 @@ var Kind = rcall.Kind{
 func pool(c rcall.Call) (*engine.Spec, error) {
 	if len(c.Args) != 1 || c.Args[0].Kind != formula.Call || c.Args[0].Text != "with" || len(c.Args[0].Args) != 2 ||
 		c.Args[0].Args[0].Text != "mice" {
-		return nil, c.Errorf("gaps are filled in as in %s", imputedExample)
+		return nil, c.Errorf("multiple imputation is asked for as in %s", imputedExample)
 	}
 
 	asked := c.Args[0].Args[1]
 	kind, _ := c.Kinds.LookUp(asked.Text)
 	if asked.Kind != formula.Call || !slices.Contains(imputable, asked.Text) {
-		return nil, asked.Errorf("%s is not answered from filled-in values: only lm, glm and coxph are, as in %s", asked.Text,
+		return nil, asked.Errorf("%s is not answered with multiple imputation: only lm, glm and coxph are, as in %s", asked.Text,
 			imputedExample)
 	}
 
@@ -215,7 +215,7 @@ func (a ChainedEquations) refused(state engine.State) string {
 
 	for i := range a.covariates {
 		if e := a.modelOf(state, i); state[keyMissing][i] > 0 && a.M*e.Length() > maxImputedSums {
-			return fmt.Sprintf("the model that fills in %s takes %d totals in a step, and %d are allowed: take a smaller m, or join its "+
+			return fmt.Sprintf("the imputation model of %s takes %d totals in a step, and %d are allowed: take a smaller m, or join its "+
 				"levels", a.covariates[i].name, a.M*e.Length(), maxImputedSums)
 		}
 	}

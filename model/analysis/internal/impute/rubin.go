@@ -90,8 +90,8 @@ func (a ChainedEquations) Result(state engine.State) result.Answer {
 		pooled.Terms = append(pooled.Terms, a.pooled(state, all, i))
 	}
 	if len(all) > 1 {
-		engine.AddNote(&pooled, "These figures are approximate: they depend on the random imputations, which use only the question's "+
-			"variables. A larger m makes them more stable.")
+		engine.AddNote(&pooled, "These figures are approximate: they depend on random imputations from the question's variables, "+
+			`as with method = "norm" in R. R's default, predictive mean matching, can differ, most in small studies.`)
 	}
 
 	pooled.Model = meanModel(all)

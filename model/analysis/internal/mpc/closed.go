@@ -269,7 +269,7 @@ func (r ClosedFit) Result(state engine.State) result.Answer {
 				"below the precision of reveal = \"answer\": narrow the range, or take reveal = \"coefficients\"", r.Outcome.Name),
 		}
 	case own.Scalar(fit.KeyStatus) != fit.Found:
-		return result.Answer{Refused: "there is no unique fit, or a variable tells some patients' outcomes with near certainty: leave " +
+		return result.Answer{Refused: "there is no unique fit, or a variable predicts some patients' outcomes almost perfectly: leave " +
 			"variables out. With reveal = \"coefficients\" the answer names them" + r.Design.SingularityAdvice()}
 	case r.Linear && parameters >= n:
 		return result.Answer{Refused: fmt.Sprintf("too few patients: %v, for %v coefficients", n, parameters)}

@@ -393,7 +393,7 @@ func (r StepwiseFit) estimates(state engine.State) fit.Estimates {
 		if len(terms) == 1 {
 			follows = terms[0] + " follows"
 		}
-		e.Refusal = fmt.Sprintf("there is no unique fit: %s from the others, or tells some patients' outcomes with certainty; leave "+
+		e.Refusal = fmt.Sprintf("there is no unique fit: %s from the others, or predicts some patients' outcomes perfectly; leave "+
 			"it out%s", follows, r.Design.SingularityAdvice())
 	case own.Scalar(fit.KeyStatus) == fit.Unfinished:
 		e.Refusal = fmt.Sprintf("no optimum was found in %d steps", stepLimit(state))

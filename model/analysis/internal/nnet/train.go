@@ -18,7 +18,7 @@ import (
 type trainingPhase int
 
 const (
-	phaseScales      trainingPhase = iota // rough centres and spreads
+	phaseScales      trainingPhase = iota // rough means and standard deviations
 	phaseStandardise                      // means and standard deviations of the scaled columns
 	phaseShares                           // no sum: the training runs on secret shares
 	phaseStep                             // a gradient, and the evaluation of the weights at which it is taken

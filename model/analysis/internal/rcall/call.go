@@ -100,10 +100,11 @@ func (c Call) Binary(e formula.Expr) (*table.Variable, error) {
 	case len(v.Levels) == 2 || v.Levels == nil && v.Range == [2]float64{0, 1} && v.Step == 1:
 		return v, nil
 	case v.Levels != nil:
-		return nil, e.Errorf("%s has %d levels, and here a yes or no is needed, such as %[1]s == %[3]q", v.Name, len(v.Levels), v.Levels[1])
+		return nil, e.Errorf("%s has %d levels, and here a binary variable is needed, such as %[1]s == %[3]q",
+			v.Name, len(v.Levels), v.Levels[1])
 	}
 
-	return nil, e.Errorf("%s is a number, and here a yes or no is needed, such as %[1]s == 1", v.Name)
+	return nil, e.Errorf("%s is a number, and here a binary variable is needed, such as %[1]s == 1", v.Name)
 }
 
 // Event reads a binary outcome, whose second level is the event, and notes its name for the answer.

@@ -52,8 +52,10 @@ var neutralArguments = map[string][]string{
 	"survfit/conf.int": {"0.95", ".95"}, "survfit/type": {"kaplan-meier"}, "survfit/rho": {"0"},
 	"t.test/alternative": {"two.sided"}, "t.test/paired": {"FALSE", "F"},
 	"wilcox.test/alternative": {"two.sided"}, "wilcox.test/paired": {"FALSE", "F"}, "wilcox.test/exact": {"FALSE", "F"},
-	"lmer/verbose": nil, "glmer/verbose": nil, "glmer/nAGQ": {"25", "9", "10", "15", "20", "50", "100"}, // as good as exact
-	"mice/printFlag": logicals, "mice/print": logicals, "mice/maxit": nil, // the chains run until they have converged
+	"lmer/verbose": nil, "glmer/verbose": nil, "glmer/nAGQ": {"25", "9", "10", "15", "20", "50", "100", "1"}, // the answer says so
+	"mice/printFlag": logicals, "mice/print": logicals, "mice/method": {"norm"},
+	"lmer/control": nil, "glmer/control": nil, // of R's optimiser
+	"mice/maxit": nil, // the number of sweeps follows from the share of missing values
 }
 
 var (

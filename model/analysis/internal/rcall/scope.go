@@ -14,7 +14,7 @@ type Derivation struct {
 	*table.Variable
 	Reads    []string // variables of the dictionary
 	Evaluate func(rows *table.Table) []float64
-	Constant bool // by its definition, so that it tells no patients apart
+	Constant bool // by its definition, so that it distinguishes no patients
 
 	// Definitions say the same in terms of the dictionary, for model files: the value of a number, or a condition for each level.
 	// They are nil where that is not possible.

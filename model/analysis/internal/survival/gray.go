@@ -90,33 +90,33 @@ func (v *grayVariance) pass(m TimePoint, cause int, surviving []float64, happene
 
 		left := surviving[k] * (1 - m.events(k)/m.atRisk[k])
 		if happened > 0 {
-			stays, spread := 1., surviving[k]*happened/(weight*m.atRisk[k])
+			stays, variance := 1., surviving[k]*happened/(weight*m.atRisk[k])
 			if left > 0 {
 				stays = 1 - (1-after)/left
 			}
 			if happened > 1 {
-				spread *= 1 - (happened-1)/(weight*surviving[k]-1)
+				variance *= 1 - (happened-1)/(weight*surviving[k]-1)
 			}
-			v.add(k, stays, spread, func(i int) float64 { return moves[i][k] })
+			v.add(k, stays, variance, func(i int) float64 { return moves[i][k] })
 		}
 
 		if others := m.events(k) - m.Ended[k][cause]; others > 0 && left > 0 {
-			spread := surviving[k] * surviving[k] * others / (m.atRisk[k] * m.atRisk[k])
+			variance := surviving[k] * surviving[k] * others / (m.atRisk[k] * m.atRisk[k])
 			if others > 1 {
-				spread *= 1 - (others-1)/(m.atRisk[k]-1)
+				variance *= 1 - (others-1)/(m.atRisk[k]-1)
 			}
-			v.add(k, (1-after)/left, spread, func(int) float64 { return 0 })
+			v.add(k, (1-after)/left, variance, func(int) float64 { return 0 })
 		}
 	}
 }
 
-func (v *grayVariance) add(k int, stays, spread float64, moves func(group int) float64) {
-	v.own[k] += stays * stays * spread
+func (v *grayVariance) add(k int, stays, variance float64, moves func(group int) float64) {
+	v.own[k] += stays * stays * variance
 	for i := range v.groups {
 		a := moves(i) - stays*v.later[i][k]
-		v.beside[i][k] += a * stays * spread
+		v.beside[i][k] += a * stays * variance
 		for j := range v.groups {
-			v.sum[i][j] += a * (moves(j) - stays*v.later[j][k]) * spread
+			v.sum[i][j] += a * (moves(j) - stays*v.later[j][k]) * variance
 		}
 	}
 }

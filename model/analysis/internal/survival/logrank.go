@@ -41,17 +41,17 @@ func logRank(moments []TimePoint, groups int) logRankSums {
 			continue
 		}
 
-		spread := 0.0
+		variance := 0.0
 		if risk > 1 {
-			spread = events * (risk - events) / (risk - 1)
+			variance = events * (risk - events) / (risk - 1)
 		}
 
 		for g := 1; g < groups; g++ {
 			share := m.atRisk[g] / risk
 			l.difference[g-1] += m.events(g) - events*share
-			l.covariance[cholesky.Triangle(groups-1, g-1, g-1)] += spread * share
+			l.covariance[cholesky.Triangle(groups-1, g-1, g-1)] += variance * share
 			for h := g; h < groups; h++ {
-				l.covariance[cholesky.Triangle(groups-1, g-1, h-1)] -= spread * share * m.atRisk[h] / risk
+				l.covariance[cholesky.Triangle(groups-1, g-1, h-1)] -= variance * share * m.atRisk[h] / risk
 			}
 		}
 	}
