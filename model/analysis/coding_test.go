@@ -48,11 +48,14 @@ func TestNotesOnDifferencesFromR(t *testing.T) {
 	*d.Find("arm") = table.Variable{Name: "arm", Levels: []string{"0", "1"}, FromNumbers: true}
 
 	for text, want := range map[string]string{
-		"lm(bmi ~ sex)":                                  "sex has two values and is a category here, with the reference 1",
-		"lm(bmi ~ arm + factor(sex))":                    "",
-		"lm(bmi ~ age, weights = weight)":                "For frequency weights write robust = FALSE",
-		"lm(bmi ~ age, weights = weight, robust = TRUE)": "",
-		"lm(bmi ~ ns(age, 2))":                           "where R takes the extremes",
+		"lm(bmi ~ sex)":                                    "sex has two values and is a category here, with the reference 1",
+		"lm(bmi ~ arm + factor(sex))":                      "",
+		"lm(bmi ~ age, weights = weight)":                  "For frequency weights write robust = FALSE",
+		"lm(bmi ~ age, weights = weight, robust = TRUE)":   "",
+		"lm(bmi ~ age, weights = I(weight - 1))":           "negative weight",
+		"glm(cbind(visits, age - visits) ~ bmi, binomial)": "",
+		"lm(bmi ~ age + offset(hba1c))":                    "outcome less the offset",
+		"lm(bmi ~ ns(age, 2))":                             "where R takes the extremes",
 	} {
 		a := ask(t, question(t, text, Context{Dictionary: d, Exact: true}), tables)[0]
 		if !strings.Contains(a.Note, want) || want == "" && a.Note != "" {

@@ -45,6 +45,25 @@ func TestImputationIsRefusedInWords(t *testing.T) {
 	}
 }
 
+// An imputation model needs residual degrees of freedom, and the answer says how it differs from R's default.
+func TestImputationOfFewPatients(t *testing.T) {
+	answer := func(patients int) Answer {
+		tables := gappy(func(_, i int) bool { return i < 2 })
+		for h, rows := range tables {
+			tables[h] = rows.Select(func(i int) bool { return i < patients })
+		}
+		const text = "pool(with(mice(m = 2), lm(hba1c ~ age + bmi + sex + weight + days + months)))"
+		return ask(t, question(t, text, Context{Dictionary: ward, Exact: true}), tables)[0]
+	}
+
+	if a := answer(7); !strings.Contains(a.Refused, "too few patients have bmi for its imputation model, which needs 17") {
+		t.Errorf("15 observed values are refused with %q", a.Refused)
+	}
+	if a := answer(8); a.Refused != "" || !strings.Contains(a.Note, "predictive mean matching") || !strings.Contains(a.Note, "m = 20") {
+		t.Errorf("18 observed values: refused with %q, and the note is %q", a.Refused, a.Note)
+	}
+}
+
 const imputedBMI = "pool(with(mice(m = 4, seed = 1), lm(hba1c ~ age + bmi + sex)))"
 
 // gappy are three hospitals where some patients lack their BMI.

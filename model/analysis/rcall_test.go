@@ -209,6 +209,23 @@ func TestCoxOfHeavilyTiedTimesIsRefused(t *testing.T) {
 	}
 }
 
+// Large frequencies would put the approximate Cox model more than a standard error from R's.
+func TestCoxOfLargeFrequenciesIsRefused(t *testing.T) {
+	d, tables := codedWard(t)
+	for rest, refused := range map[string]bool{
+		", weights = age, robust = FALSE)":                    true,
+		", weights = age/50, robust = FALSE)":                 false,
+		", weights = age)":                                    false,
+		" + strata(hospital), weights = age, robust = FALSE)": false,
+	} {
+		text := "coxph(Surv(days, died) ~ arm" + rest
+		a := ask(t, question(t, text, Context{Dictionary: d, Exact: true}), tables)[0]
+		if refused != strings.Contains(a.Refused, "frequency weights") || refused != (a.Terms == nil) {
+			t.Errorf("%s: %q, %+v", text, a.Refused, a.Terms)
+		}
+	}
+}
+
 // Times in tenths of a day give the life table more cells, and the same fit.
 func TestDelayedEntryWithFineTimes(t *testing.T) {
 	long.SkipIfShort(t)

@@ -71,7 +71,42 @@ func interpolation(a analysis.Answer) string {
 	if len(a.Curve) == 0 || !a.Intervals {
 		return ""
 	}
-	return "The curves are known at the ends of intervals. Values between them, numbers at risk and medians are approximate."
+
+	text := "The curves are known at the ends of intervals. Values between them, numbers at risk and medians are approximate."
+	if from, to, found := steepInterval(a.Curve); found {
+		text += " From time " + short(from, 6) + " to " + short(to, 6) + " a curve changes too fast for that: do not report a median, " +
+			"a value or a confidence interval that lies between these times."
+	}
+
+	return text
+}
+
+// minSteepFall is the share of a group from which on the events of one interval can make its interpolation misleading.
+const minSteepFall = 0.25
+
+// steepInterval returns the span of the intervals in whose middle the straight line is more than a standard error from the curve of a
+// constant hazard. Confidence intervals do not allow for that error.
+func steepInterval(curves []analysis.Point) (from, to analysis.Number, found bool) {
+	from = analysis.Number(math.Inf(1))
+	for _, curve := range groups(curves) {
+		start, before, stdError := analysis.Number(0), 1.0, 0.0
+		for _, p := range curve {
+			after := float64(p.Estimate)
+			if p.Cause != "" {
+				after = 1 - after
+			}
+			if !math.IsNaN(float64(p.StdError)) { // a curve that has reached 0 has none
+				stdError = float64(p.StdError)
+			}
+
+			if p.Time > start && before-after >= minSteepFall && (before+after)/2-math.Sqrt(before*after) > stdError {
+				from, to, found = min(from, start), max(to, p.Time), true
+			}
+			start, before = p.Time, after
+		}
+	}
+
+	return from, to, found
 }
 
 // curveName says whose curve it is, and for which cause.

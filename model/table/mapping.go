@@ -51,8 +51,8 @@ type Mapping struct {
 
 	// For [Together] without a dictionary: Asked has the columns that questions use, which are variables even if they look like
 	// identifiers. Clusters has those that they use only to group rows, which become identifiers. Categories has those whose
-	// values are all levels, however rare.
-	Asked, Clusters, Categories []string `toml:"-"`
+	// values are all levels, however rare. Offsets has those that they use only in an offset, which may be constant.
+	Asked, Clusters, Categories, Offsets []string `toml:"-"`
 }
 
 // Storage says whether a table is a snapshot in a hospital's home, and which release took it.

@@ -38,6 +38,7 @@ type profile struct {
 	wanted     bool // a question of a demonstration uses it
 	declared   bool // its user has said that it is a category
 	cluster    bool // such questions use it only to group rows
+	offset     bool // such questions use it only in an offset
 }
 
 // mostDistinct limits the texts of a column that are counted. A column with more is no category.
@@ -97,12 +98,14 @@ func (s *sheet) profiles(m *Mapping) ([]*profile, error) {
 		return set
 	}
 	asked, clusters, categories, uncomputed := called(m.Asked), called(m.Clusters), called(m.Categories), s.uncomputedFormulas()
+	offsets := called(m.Offsets)
 
 	all, columns := make([]*profile, len(s.names)), make([]int, len(s.names))
 	for i, name := range s.names {
 		p := &profile{name: name, texts: map[string]int{}, last: -1, patients: s.rows, uncomputed: uncomputed[i] != nil}
 		p.wanted, p.cluster = asked[variableName(name)], clusters[variableName(name)]
 		p.declared = p.wanted && categories[variableName(name)]
+		p.offset = offsets[variableName(name)]
 		if s.patients != nil {
 			p.patients, p.identifies, p.repeats = s.patients.patients, s.patients.at == i, s.patients.repeats()
 		}
@@ -278,6 +281,7 @@ func (p *profile) variable() (v Variable, why string) {
 		if v.Missing = perhaps; p.counts {
 			return v, "it numbers the rows, as an identifier does"
 		}
+	case p.offset && numbers == rows: // such as a follow-up that is the same for all
 	case len(levels) == 1 && shared == rows && !p.holdsIdentifiers():
 		return v, fmt.Sprintf("all rows have %q", levels[0])
 	case isCategory:

@@ -118,6 +118,13 @@ deviance.consilium_fit <- function(object, ...) {
   object$glance[["deviance"]]
 }
 
+# As in R, variances and cutpoints count as parameters and the theta of glm.nb does not. Other models have NULL there, too.
+df.residual.consilium_fit <- function(object, ...) {
+  if (!is.null(object$glance$df.residual)) return(object$glance$df.residual)
+  if (identical(object$kind, "glm.nb")) return(nobs(object) - sum(!is.na(coef(object))))
+  if (any(object$kind %in% c("polr", "lmer", "glmer"))) nobs(object) - attr(logLik(object), "df")
+}
+
 # The first formula in the question, also inside confint() or pool().
 formula.consilium_answer <- function(x, ...) {
   find <- function(e) {

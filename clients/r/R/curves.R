@@ -22,6 +22,14 @@ origin <- function(curve) {
   first
 }
 
+# Whether a quarter of a group has the event between two points, and a straight line is more than a standard error from the curve
+# of a constant hazard.
+is_steep <- function(before, after) {
+  free <- function(point) if (is.null(point$cause)) point$estimate else 1 - point$estimate
+  gap <- (free(before) + free(after)) / 2 - sqrt(free(before) * free(after))
+  free(before) - free(after) >= 0.25 & gap > ifelse(is.na(after$std.error), before$std.error, after$std.error)
+}
+
 # As summary.survfit, in a data frame. A curve of intervals is interpolated, and so is its number at risk.
 summary.consilium_curve <- function(object, times = unlist(unique(lapply(object$summary, `[[`, "time"))), ...) {
   no_other_arguments(...)
@@ -37,6 +45,9 @@ summary.consilium_curve <- function(object, times = unlist(unique(lapply(object$
     after <- curve[following, ]
     before <- rbind(origin(curve), curve)[following, ]
     passed <- ifelse(at == after$time, 1, if (isTRUE(object$interpolated)) (at - before$time) / (after$time - before$time) else 0)
+    if (any(passed > 0 & passed < 1 & is_steep(before, after), na.rm = TRUE)) {
+      warning("the curve changes too fast within an interval: values between its ends can be several standard errors off", call. = FALSE)
+    }
 
     for (name in figures) {
       after[[name]] <- ifelse(passed == 0, before[[name]], before[[name]] + passed * (after[[name]] - before[[name]]))

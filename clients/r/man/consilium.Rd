@@ -45,7 +45,8 @@ rehearse(tables, ..., program = "hospital-node", dictionary = NULL, population =
   One question without a title has its answer as value. Everything else has a study, which is a list of answers by title.
 
   All answers have \code{as.data.frame} and \code{nobs}. Regressions have \code{coef}, \code{vcov}, \code{confint},
-  \code{summary}, \code{formula}, \code{deviance}, \code{logLik}, and \code{tidy} and \code{glance} of package broom. Formulas for new patients have \code{predict}.
+  \code{summary}, \code{formula}, \code{deviance}, \code{df.residual}, \code{logLik}, and \code{tidy} and \code{glance} of package
+  broom. Formulas for new patients have \code{predict}.
   Survival curves have \code{summary(fit, times =)}, \code{plot} and \code{tidy}.
 
   \code{training} returns the learning curve of a program or a network, also while it runs and after it was stopped: the data

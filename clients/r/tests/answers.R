@@ -31,6 +31,11 @@ stopifnot(identical(coef(fit), c(`(Intercept)` = 0.1 + 0.2, age = NA)), identica
           class_of(as.data.frame(s[["Question 2"]])) == "consilium_no_answer",
           class_of(predict(fit, data.frame(age = 1))) == "consilium_no_model")
 
+# Residual degrees of freedom are the answer's, or follow from the number of parameters.
+like <- function(...) utils::modifyList(fit, list(...))
+stopifnot(df.residual(like(glance = list(df.residual = 7))) == 7, df.residual(like(kind = "lmer")) == 1599,
+          df.residual(like(kind = "glm.nb")) == 1600, is.null(df.residual(like(kind = "coxph"))))
+
 # Questions as they were written, computed, and as text.
 q <- function(call) c(consilium:::questions(call, globalenv(), c("glm", "lm")))
 outcome <- quote(died)

@@ -61,3 +61,10 @@ if (requireNamespace("survival", quietly = TRUE)) {
   same <- fit("coxph", glance = list(logLik = cox$loglik[2], AIC = AIC(cox), nevent = cox$nevent))
   stopifnot(near(BIC(same), BIC(cox)), nobs(same) == cox$nevent)
 }
+
+# Interpolation within an interval in which most patients have the event comes with a warning; its end needs none.
+point <- list(strata = "all", time = 90, n.risk = 360, n.event = 220, n.censor = 50, estimate = 0.34, std.error = 0.026, conf.low = 0.29,
+              conf.high = 0.4)
+steep <- structure(list(curve = list(point), interpolated = TRUE), class = c("consilium_curve", "consilium_answer"))
+warns <- function(time) inherits(tryCatch(summary(steep, times = time), warning = identity), "warning")
+stopifnot(warns(50), !warns(90))

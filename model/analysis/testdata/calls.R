@@ -43,6 +43,7 @@ exact <- c(
   'glmer(cbind(visits, age - visits) ~ sex + (1 | hospital), ward, binomial, nAGQ = 25)',
   'coxph(Surv(days, died) ~ age*strata(sex) + strata(hospital), ward)',
   'lm(bmi ~ age + hba1c - 1, ward)',
+  'multinom(readmitted ~ age + sex, ward)',
   'lm(bmi ~ 0 + sex:arm, ward)',
   'glm(visits ~ 0 + age + offset(log(months)), poisson, ward)',
   'glm(died ~ I(age - 70) - 1, binomial, ward)',

@@ -73,6 +73,28 @@ func clustersOf(questions []string) (all, only []string) {
 	return all, slices.DeleteFunc(slices.Clone(all), func(name string) bool { return slices.Contains(elsewhere, name) })
 }
 
+// offsetsOf returns the variables that questions use in offsets and nowhere else.
+func offsetsOf(questions []string) (only []string) {
+	var elsewhere []string
+	for _, text := range questions {
+		e, err := analysis.Parse(text)
+		if err != nil { // the question says what is wrong
+			continue
+		}
+
+		rest := e.Replace(func(term formula.Expr) formula.Expr {
+			if term.Kind != formula.Call || term.Text != "offset" {
+				return term
+			}
+			only = append(only, term.Names()...)
+			return formula.Expr{Kind: formula.Number, Text: "1"}
+		})
+		elsewhere = append(elsewhere, rest.Names()...)
+	}
+
+	return slices.DeleteFunc(only, func(name string) bool { return slices.Contains(elsewhere, name) })
+}
+
 // FromFiles reads a user's tables, each a data file or a table.toml. Several tables become one hospital each, named after the
 // file; a single one is partitioned among that many hospitals (0: the default). Without a dictionary it drafts one.
 func FromFiles(ctx context.Context, dictionary string, files []string, hospitals int, about Asked) (*Cohort, error) {
@@ -115,7 +137,7 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 		if err != nil {
 			return nil, err
 		}
-		m.Asked, m.Clusters = asked.Variables, clusters
+		m.Asked, m.Clusters, m.Offsets = asked.Variables, clusters, offsetsOf(asked.Questions)
 		for _, entry := range asked.Levels {
 			name, _, _ := strings.Cut(entry, "=")
 			m.Categories = append(m.Categories, name)
@@ -171,7 +193,7 @@ func notes(reports []*table.Report, variables []string) (lines []string) {
 // letter case. For a column that is no variable, the error gives the reason.
 func (c *Cohort) renameAsAsked(asked []string, left []table.LeftOut, reports []*table.Report) error {
 	for _, name := range asked {
-		if name == "hospital" { // of strata(hospital)
+		if name == "hospital" || name == "." { // of strata(hospital) and y ~ .
 			continue
 		}
 

@@ -71,3 +71,30 @@ func TestDraftedAsInR(t *testing.T) {
 		t.Errorf("%+v", c.Dictionary.Variables)
 	}
 }
+
+// The row names that write.csv adds are no obstacle to y ~ ., and a constant column can be an offset, but nothing else.
+func TestRowNamesAndConstantOffsets(t *testing.T) {
+	text := `"","y","x","years"` + "\n"
+	for i := range 30 {
+		text += fmt.Sprintf("\"%d\",%d,%d,2\n", 100-3*i, i%5, i*i%17)
+	}
+	file := filepath.Join(t.TempDir(), "ward.csv")
+	require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
+
+	read := func(question ...string) (*Cohort, error) {
+		return FromFiles(t.Context(), "", []string{file}, 3, Asked{Variables: NamesIn(question), Questions: question})
+	}
+
+	_, err := read("lm(y ~ .)")
+	require.NoError(t, err)
+
+	c, err := read("glm(y ~ x, poisson, offset = log(years))")
+	require.NoError(t, err)
+	if got := c.Tables[0].Columns["years"][0]; got != 2 {
+		t.Errorf("the offset is %v", got)
+	}
+
+	if _, err := read("glm(y ~ years + offset(log(years)), poisson)"); err == nil {
+		t.Error("a constant is a covariate")
+	}
+}

@@ -203,6 +203,10 @@ func (w weighted) Reveals() string {
 	return text
 }
 
+// maxMeanFrequency bounds the mean weight in a Cox model with a piecewise baseline hazard and model-based standard errors. These shrink
+// with its square root, and the error of the approximation does not.
+const maxMeanFrequency = 2
+
 // Result adds the weights to the analysis's answer.
 func (w weighted) Result(state engine.State) result.Answer {
 	if why := w.refused(state); why != "" {
@@ -215,6 +219,11 @@ func (w weighted) Result(state engine.State) result.Answer {
 		sum, squares := own[keyTotals][2*arm], own[keyTotals][2*arm+1]
 		summary.Sum += result.Number(sum)
 		summary.Effective = append(summary.Effective, result.Number(sum*sum/squares))
+	}
+
+	if a.Ends != nil && a.Errors == nil && float64(summary.Sum) > maxMeanFrequency*state.Scalar(engine.KeyRows) {
+		return result.Answer{Refused: "these frequency weights make the standard errors smaller than the error of one baseline hazard " +
+			"for all hospitals allows: add + strata(hospital), which is exact"}
 	}
 
 	if w.propensity != nil {
@@ -231,6 +240,9 @@ func (w weighted) Result(state engine.State) result.Answer {
 	}
 	if w.exact && own.Scalar(engine.KeyLargest) > least/disclosure.FewestPatients {
 		note = " The largest weight is more than a tenth of what a group has in all: the answer rests on few patients."
+	}
+	if w.signed {
+		note += " Patients with a negative weight, if any, are left out as missing; R stops with an error."
 	}
 	if w.implicit && a.Errors != nil {
 		note += " Standard errors are robust, as sampling weights require. For frequency weights write robust = FALSE."

@@ -3,6 +3,7 @@ package adjust
 import (
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/rcall"
+	"consilium/model/formula"
 	"consilium/model/table"
 )
 
@@ -11,6 +12,7 @@ type weighting struct {
 	given      *table.Variable // nil where the weights come from the propensity model
 	propensity *propensity
 	implicit   bool // the call does not say which standard errors it wants
+	signed     bool // the weights are the user's own arithmetic, whose result can be negative
 }
 
 // readWeighting reads weights = weight and weights = ps(arm ~ age), or returns nil.
@@ -24,15 +26,17 @@ func readWeighting(o *rcall.Options) *weighting {
 	}
 
 	given, err := o.Numeric(v)
+	signed := false
 	switch {
 	case err != nil && o.Err == nil:
 		o.Err = err
 	case err == nil && given.Range[0] < 0 && given.Range[1] > 0 && o.FindDerived(given.Name) != nil:
 		given.Range[0] = 0 // a negative result, as of successes + (size - successes), counts as missing
+		signed = o.Args[0].Find(func(e formula.Expr) bool { return rcall.IsCall(e, "cbind") }) == nil
 	case err == nil && given.Range[0] < 0:
 		o.Fail(v, "%s can be negative in the dictionary, and a weight cannot", given.Name)
 	}
-	return &weighting{given: given, implicit: !o.Has("robust") && !o.Has("cluster")}
+	return &weighting{given: given, signed: signed, implicit: !o.Has("robust") && !o.Has("cluster")}
 }
 
 // weigh makes patients count as the weights say. Patients with the weight 0 are not in the question.

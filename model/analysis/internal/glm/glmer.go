@@ -323,6 +323,7 @@ func (m randomIntercept) Result(state engine.State) result.Answer {
 	a.Glance["sd.std.error"] = result.Number(math.Sqrt(cholesky.Dot(u, u)))
 	m.describe(&a, state.Scalar(keyClusters), math.Abs(own[fit.KeyWeights][0]))
 	a.Terms[0] = e.Shifted(a.Terms[0], -m.Design.MiddleOffset())
-	engine.AddNote(&a, "The likelihood is integrated by quadrature, as with nAGQ = 25. R's default, nAGQ = 1, approximates it.")
+	engine.AddNote(&a, "The likelihood is integrated by quadrature, as with nAGQ = 25. R's default, nAGQ = 1, approximates it. "+
+		"The log-likelihood and AIC keep their constants, which lme4 drops for counts unless nAGQ = 1.")
 	return a
 }

@@ -37,14 +37,21 @@ func readCategorical(c rcall.Call, example string, of func(*design.Design, *tabl
 		return nil, err
 	}
 
-	outcome, err := c.Multilevel(left)
+	outcome, err := c.Category(left)
 	if err != nil {
 		return nil, err
 	}
-	if c.Text == "polr" {
-		if err := c.CheckOrder(left, outcome, "polr needs their order"); err != nil {
-			return nil, err
-		}
+
+	switch binary := len(outcome.Levels) == 2; {
+	case c.Text == "polr" && binary:
+		err = left.Errorf("%s has two levels: ask glm(%[1]s ~ …, binomial)", outcome.Name)
+	case c.Text == "polr":
+		err = c.CheckOrder(left, outcome, "polr needs their order")
+	case binary:
+		err = c.CheckOrder(left, outcome, "the second is the event")
+	}
+	if err != nil {
+		return nil, err
 	}
 
 	d, err := design.Read(c, right)

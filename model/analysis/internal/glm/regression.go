@@ -169,6 +169,9 @@ func (r Regression) Result(state engine.State) result.Answer {
 	if r.Design.CellMeans != nil {
 		fit.ToCellMeans(&a, r.Design, num.Indicator(r.Linear)*float64(a.Glance["df.residual"]))
 	}
+	if _, ok := a.Glance["r.squared"]; ok && r.Design.Offset != nil {
+		engine.AddNote(&a, "R² and F are those of the outcome less the offset; summary.lm may count the offset as explained.")
+	}
 	return a
 }
 

@@ -41,6 +41,10 @@ const (
 	longMissingShare = 1. / 3
 	maxMissingShare  = 1. / 2 // beyond it the answer would reflect the imputation model more than the patients
 
+	// minResidualDF is how many more observed values a variable needs than its imputation model has columns. With fewer, the model
+	// is fitted mostly to its own imputations.
+	minResidualDF = 10
+
 	// maxImputedSums keeps a round within a megabyte or two.
 	maxImputedSums = 100_000
 )
@@ -214,7 +218,13 @@ func (a ChainedEquations) refused(state engine.State) string {
 	}
 
 	for i := range a.covariates {
-		if e := a.modelOf(state, i); state[keyMissing][i] > 0 && a.M*e.Length() > maxImputedSums {
+		e, missing := a.modelOf(state, i), state[keyMissing][i]
+		switch needed := float64(e.Width()-1) + e.free + minResidualDF; {
+		case missing == 0:
+		case e.n-missing < needed:
+			return fmt.Sprintf("too few patients have %s for its imputation model, which needs %v: leave out variables, or ask without "+
+				"pool for the complete cases", a.covariates[i].name, needed)
+		case a.M*e.Length() > maxImputedSums:
 			return fmt.Sprintf("the imputation model of %s takes %d totals in a step, and %d are allowed: take a smaller m, or join its "+
 				"levels", a.covariates[i].name, a.M*e.Length(), maxImputedSums)
 		}

@@ -1,6 +1,7 @@
 package impute
 
 import (
+	"fmt"
 	"math"
 	"slices"
 
@@ -90,13 +91,28 @@ func (a ChainedEquations) Result(state engine.State) result.Answer {
 		pooled.Terms = append(pooled.Terms, a.pooled(state, all, i))
 	}
 	if len(all) > 1 {
-		engine.AddNote(&pooled, "These figures are approximate: they depend on random imputations from the question's variables, "+
-			`as with method = "norm" in R. R's default, predictive mean matching, can differ, most in small studies.`)
+		engine.AddNote(&pooled, a.note())
 	}
 
 	pooled.Model = meanModel(all)
 	return pooled
 }
+
+// note says how the imputations differ from those of R's mice, and whether there are few of them.
+func (a ChainedEquations) note() string {
+	text := `These figures are approximate: numbers are imputed from a normal model, as with method = "norm" in R, and from the ` +
+		"question's variables only. R's default, predictive mean matching from all columns, draws observed values; with a few " +
+		"dozen patients its estimates can be more than a standard error away."
+
+	if a.M < fewImputations {
+		text += fmt.Sprintf(" With m = %d the figures depend on the seed: m = %d or more steadies them.", a.M, fewImputations)
+	}
+
+	return text
+}
+
+// fewImputations is the m from which on the Monte Carlo error of an estimate is below a quarter of its standard error.
+const fewImputations = 20
 
 // pooled returns term i of all tables.
 func (a ChainedEquations) pooled(state engine.State, all []result.Answer, i int) result.Term {

@@ -137,15 +137,6 @@ func (c Call) CheckOrder(e formula.Expr, v *table.Variable, needed string) error
 		"factor(%[1]s, levels = c(\"%[3]s\"))", e.Names()[0], needed, strings.Join(v.Levels, `", "`))
 }
 
-// Multilevel finds a category with more than two levels.
-func (c Call) Multilevel(e formula.Expr) (*table.Variable, error) {
-	v, err := c.Category(e)
-	if err == nil && len(v.Levels) == 2 {
-		return nil, e.Errorf("%s has two levels: ask glm(%[1]s ~ …, binomial)", v.Name)
-	}
-	return v, err
-}
-
 // Numeric finds a variable that is a number.
 func (c Call) Numeric(e formula.Expr) (*table.Variable, error) {
 	v, err := c.Variable(e)
