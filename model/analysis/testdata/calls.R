@@ -93,7 +93,9 @@ fit <- function(call, tolerance) {
   aic <- if (inherits(k, c("lmerMod", "glm", "polr", "multinom"))) list(aic = AIC(k))
   if (identical(class(k), "lm") && !attr(terms(k), "intercept") && !grepl("smoker|pain", call)) aic <- list(rsquared = summary(k)$adj.r.squared)
   k <- if (inherits(k, "summary.glm")) coef(k) else if (inherits(k, "multinom")) {
-    cbind(as.vector(t(coef(k))), "Std. Error" = sqrt(diag(vcov(k))))
+    level <- if (length(k$lev) == 2) paste0(k$lev[2], ":") # R names the level only where there are several
+    se <- sqrt(diag(vcov(k)))
+    cbind(as.vector(t(coef(k))), "Std. Error" = setNames(se, paste0(level, names(se))))
   } else coef(summary(k))
   se <- k[, grep("^(Std. Error|se\\(coef\\))$", colnames(k))]
   c(list(call = call, tolerance = tolerance, terms = I(rownames(k)), estimates = I(unname(k[, 1])), errors = I(unname(se))), aic)
