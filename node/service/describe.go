@@ -107,14 +107,14 @@ func describeNoise(j *job.Job) string {
 }
 
 // withoutTables names other members that have no table, and whom a study does not name as helpers: it would wait for them.
-func (s *Service) withoutTables(p *proposal.Study) string {
+func (s *Service) withoutTables(p *proposal.Study, state proposal.State) string {
 	var names []string
 	for _, party := range s.hospital.Others() {
 		if name := s.hospital.Name(party); s.Hospital(party).NoTable && p.Spec.Asks() && !p.Spec.Helps(name) {
 			names = append(names, name)
 		}
 	}
-	if names == nil || p.State() != proposal.Asked {
+	if names == nil || state != proposal.Asked {
 		return ""
 	}
 	text := fmt.Sprintf("%s %s no table, and the study waits for one.", words.And(words.Names(names)),

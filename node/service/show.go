@@ -351,7 +351,7 @@ func (s *Service) show(name, id, text string) error {
 }
 
 // describe is what a hospital must know before it says yes, from the study and its own table; why is all that keeps the
-// study from running here.
+// study from running here. It runs outside the main loop, so it reads only those parts of p that never change.
 func (s *Service) describe(p *proposal.Study, j *job.Job, why error, shown *Shown) {
 	person := ""
 	if p.Proposal.Person != "" {
@@ -377,7 +377,7 @@ func (s *Service) describe(p *proposal.Study, j *job.Job, why error, shown *Show
 	brief := p.Spec.Brief(s.Members())
 	lines := []Line{
 		{"Cannot run", strings.Join(shown.Reasons, "\n")},
-		{"No table", s.withoutTables(p)},
+		{"No table", s.withoutTables(p, shown.State)},
 		{"Contact", contactOf(p.Spec)},
 		{"Legal basis", p.Spec.LegalBasis},
 		{"Documents", documentsText(shown.Documents)},

@@ -158,7 +158,8 @@ func TestATrainingIsStoppedAndContinued(t *testing.T) {
 	f.continueTraining(t, folder, f.look(0, first, func(l *Listed) bool { return l.StoppedAfter > 0 && !l.Saving }))
 }
 
-// continueTraining starts from the model of a stopped study. The program's loss is constant, so the first model stays the best.
+// continueTraining starts from the model of a stopped study. The program's loss is constant, so the first model stays the best,
+// provided that every sum has the test examples of all hospitals.
 func (f *federation) continueTraining(t *testing.T, folder string, stopped *Listed) {
 	for i := range f.services {
 		f.alter(i, func(s *Service) { s.writeResults = job.Place.Write })
@@ -168,7 +169,7 @@ func (f *federation) continueTraining(t *testing.T, folder string, stopped *List
 	if _, err := f.proposeProgram(folder, "start = \"nothing\"\n"); err == nil || !strings.Contains(err.Error(), `start "nothing"`) {
 		t.Errorf("a study starts from one that does not exist: %v", err)
 	}
-	second, err := f.proposeProgram(folder, "start = \"images\"\nbest = \"loss\"\npatience = 2\n")
+	second, err := f.proposeProgram(folder, "start = \"images\"\nbest = \"loss\"\npatience = 2\nsmallest_set = 4\n")
 	require.NoError(t, err)
 	for i := 1; i < 4; i++ {
 		f.answer(i, second, true)
@@ -184,8 +185,10 @@ func (f *federation) continueTraining(t *testing.T, folder string, stopped *List
 		switch {
 		case done.Results != filepath.Join(home, "results", "images") || !results.HasTrained(done.Results+stoppedSuffix):
 			t.Errorf("the results are in %s", done.Results)
-		case readResult(t, done.Results, results.TensorsFile) != model || readResult(t, done.Results, modelfile.Last) == model:
-			t.Errorf("hospital %d does not have the first model as the best, and another as the last", i+1)
+		case readResult(t, done.Results, results.TensorsFile) != model:
+			t.Errorf("hospital %d does not have the first model as the best; the curve is\n%s", i+1, joint)
+		case readResult(t, done.Results, modelfile.Last) == model:
+			t.Errorf("hospital %d has the first model as the last; the curve is\n%s", i+1, joint)
 		case readResult(t, done.Results, curve.JointFile) != joint || strings.Count(joint, "\n") != 4:
 			t.Errorf("hospital %d has the curve\n%s", i+1, joint)
 		}
