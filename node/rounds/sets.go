@@ -53,7 +53,8 @@ func (n *Node) keepSum(e protocol.Effects) error {
 }
 
 // awaitSum ends this run of the node, and not the study, when a hospital that must be in the sum does not come. It waits as
-// long as a round waits for any hospital, from when a quorum is connected. Until then the round stands still.
+// long as a round waits for any hospital, from when a quorum is connected. Until then the round stands still. It also ends a
+// run that has come to a model at which earlier sums leave no admissible set.
 func (n *Node) awaitSum() error {
 	s, r := n.cfg.Sums, n.session.Round()
 	if s == nil || r == nil {
@@ -67,8 +68,13 @@ func (n *Node) awaitSum() error {
 	if rule.waited++; rule.waited == 1 && phase != protocol.Commit {
 		n.shown = protocol.Status{} // say now why it waits
 	}
-	tick := n.cfg.Study.TickLength()
-	wait := max(s.Wait, time.Duration(n.cfg.Study.Deadlines.Commit)*tick)
+
+	tick, deadlines := n.cfg.Study.TickLength(), n.cfg.Study.RoundDeadlines().Again(0, n.hospital.Roster.Thresholds())
+	if rule.never != nil && rule.waited > int(deadlines.Stall) { // the others have found no set either
+		return rule.never
+	}
+
+	wait := max(s.Wait, time.Duration(deadlines.Commit)*tick)
 	if rule.refused == nil || time.Duration(rule.waited)*tick < wait || n.areHere(rule.refused.Hospitals) {
 		return nil
 	}

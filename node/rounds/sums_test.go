@@ -24,6 +24,7 @@ import (
 type keepers struct {
 	*federation
 	scheme   string
+	smallest int                         // the study's smallest_set
 	phase    protocol.Phase              // in which hospital 4 crashes
 	included map[uint64][]protocol.Party // by round of the last study: who was in the sum, as hospital 1 has it
 }
@@ -54,6 +55,7 @@ func (k *keepers) train(name, trainer string, crash int, back bool) []error {
 		Task:         "synthetic",
 		Scheme:       k.scheme,
 		Trainer:      trainer,
+		SmallestSet:  k.smallest,
 		Rounds:       3,
 		TestFraction: new(float64),
 		Tick:         "20ms",
@@ -139,6 +141,25 @@ func TestARoundIsNotRepeatedOverAnotherSet(t *testing.T) {
 				t.Errorf("in the sums of one study %v, of the other %v", first, k.included)
 			}
 		})
+	})
+}
+
+// The first study's round 2 lacked hospital 4, and the second study needs all four in every sum.
+func TestAStudyEndsAtAModelThatAdmitsNoSet(t *testing.T) {
+	long.SkipIfShort(t)
+
+	rememberingSums(t, func(t *testing.T, k *keepers) {
+		require.NoError(t, errors.Join(k.train("first", "fedsgd", 2, true)...))
+		if !slices.Equal(k.included[2], protocol.AllOf(3).Parties()) {
+			t.Fatalf("%v in the sum: the test shows nothing", k.included[2])
+		}
+
+		k.smallest = 4
+		for i, err := range k.train("second", "fedsgd", never, false) {
+			if e := (*SetError)(nil); !errors.As(err, &e) || e.Waits() || !slices.Equal(e.Hospitals, []string{"h4"}) {
+				t.Errorf("hospital %d: %v; in the sums: %v", i+1, err, k.included)
+			}
+		}
 	})
 }
 

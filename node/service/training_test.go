@@ -158,8 +158,9 @@ func TestATrainingIsStoppedAndContinued(t *testing.T) {
 	f.continueTraining(t, folder, f.look(0, first, func(l *Listed) bool { return l.StoppedAfter > 0 && !l.Saving }))
 }
 
-// continueTraining starts from the model of a stopped study. The program's loss is constant, so the first model stays the best,
-// provided that every sum has the test examples of all hospitals.
+// continueTraining starts from the model of a stopped study. The program's loss is constant, so the first model stays the best.
+// But if the stopped study has revealed a sum at that model, the fourth hospital is left out of it again. The next model is then the
+// first to be tested by all, and becomes the best.
 func (f *federation) continueTraining(t *testing.T, folder string, stopped *Listed) {
 	for i := range f.services {
 		f.alter(i, func(s *Service) { s.writeResults = job.Place.Write })
@@ -169,7 +170,7 @@ func (f *federation) continueTraining(t *testing.T, folder string, stopped *List
 	if _, err := f.proposeProgram(folder, "start = \"nothing\"\n"); err == nil || !strings.Contains(err.Error(), `start "nothing"`) {
 		t.Errorf("a study starts from one that does not exist: %v", err)
 	}
-	second, err := f.proposeProgram(folder, "start = \"images\"\nbest = \"loss\"\npatience = 2\nsmallest_set = 4\n")
+	second, err := f.proposeProgram(folder, "start = \"images\"\nbest = \"loss\"\npatience = 2\n")
 	require.NoError(t, err)
 	for i := 1; i < 4; i++ {
 		f.answer(i, second, true)
@@ -182,14 +183,19 @@ func (f *federation) continueTraining(t *testing.T, folder string, stopped *List
 			joint = readResult(t, done.Results, curve.JointFile)
 		}
 
+		allTested, lines := strings.Contains(joint, "\n0,0.5,40,"), 4
+		if !allTested {
+			lines++
+		}
+
 		switch {
 		case done.Results != filepath.Join(home, "results", "images") || !results.HasTrained(done.Results+stoppedSuffix):
 			t.Errorf("the results are in %s", done.Results)
-		case readResult(t, done.Results, results.TensorsFile) != model:
-			t.Errorf("hospital %d does not have the first model as the best; the curve is\n%s", i+1, joint)
+		case (readResult(t, done.Results, results.TensorsFile) == model) != allTested:
+			t.Errorf("hospital %d has the wrong model as the best; the curve is\n%s", i+1, joint)
 		case readResult(t, done.Results, modelfile.Last) == model:
 			t.Errorf("hospital %d has the first model as the last; the curve is\n%s", i+1, joint)
-		case readResult(t, done.Results, curve.JointFile) != joint || strings.Count(joint, "\n") != 4:
+		case readResult(t, done.Results, curve.JointFile) != joint || strings.Count(joint, "\n") != lines:
 			t.Errorf("hospital %d has the curve\n%s", i+1, joint)
 		}
 	}
