@@ -65,39 +65,25 @@ func TestWork(t *testing.T) {
 	}
 }
 
-// Without a gate, a hospital that has just returned may miss the next round, and one more dropout there is one too many. With a
-// gate, a fault is over for a whole round.
+// With a gate, a fault of one round is over when the next begins: each sum lacks at most the hospital that is killed in its round.
 func TestGateKeepsFaultsApart(t *testing.T) {
-	ended, seeds := map[bool]int{}, 6
-	if long.Run() {
-		seeds = 60
-	}
-	for _, gate := range []bool{false, true} {
-		for seed := range uint64(seeds) {
-			opt := options(4, 0, 1, seed)
-			opt.Gate, opt.Links = gate, &Links{Latency: 150, Bits: 1e9}
-			for i, phase := range []protocol.Phase{protocol.Describe, protocol.Commit, protocol.Deal, protocol.Attest, protocol.Deal} {
-				p := protocol.Party(1 + i%4)
-				opt.Faults = append(opt.Faults, Fault{
-					Kind:  Kill,
-					Name:  p.String(),
-					Party: p,
-					Round: uint64(i) + 1,
-					Phase: phase,
-					For:   1,
-				})
-			}
-			res := mustRun(t, opt)
-			if res.Wrong || res.Split || res.Hung {
-				t.Fatalf("seed %d, gate %v: %+v", seed, gate, res)
-			}
-			if res.Completed {
-				ended[gate]++
+	for seed := range long.Seeds(t, 6, 60) {
+		opt := options(4, 0, 1, seed)
+		opt.Gate, opt.Links = true, &Links{Latency: 150, Bits: 1e9}
+		for i, phase := range []protocol.Phase{protocol.Describe, protocol.Commit, protocol.Deal, protocol.Attest, protocol.Deal} {
+			p := protocol.Party(1 + i%4)
+			opt.Faults = append(opt.Faults, Fault{Kind: Kill, Name: p.String(), Party: p, Round: uint64(i) + 1, Phase: phase, For: 1})
+		}
+
+		res := mustRun(t, opt)
+		if !res.Completed || res.Wrong || res.Split {
+			t.Fatalf("seed %d: %+v", seed, res)
+		}
+		for i, fault := range opt.Faults {
+			if !protocol.AllOf(4).Minus(protocol.NewSet(fault.Party)).Within(res.Included[i]) {
+				t.Errorf("seed %d: the sum of round %d has %v", seed, fault.Round, res.Included[i].Parties())
 			}
 		}
-	}
-	if ended[true] != seeds || long.Run() && ended[false] == seeds {
-		t.Fatalf("completed, of %d: %v", seeds, ended)
 	}
 }
 
