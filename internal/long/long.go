@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// Run says whether the environment variable CONSILIUM_LONG is 1.
+// Run reports whether the environment variable CONSILIUM_LONG is 1.
 func Run() bool { return os.Getenv("CONSILIUM_LONG") == "1" }
 
 // Seed is 1, so that a test says the same thing twice. CONSILIUM_SEEDS=new draws another number in every run. A test

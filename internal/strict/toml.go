@@ -31,7 +31,7 @@ func TOML(data []byte, v any) error {
 	return nil
 }
 
-// matches says whether a key is the known one, in which "*" stands for a name that the
+// matches reports whether a key is the known one, in which "*" stands for a name that the
 // file's author chose.
 func matches(key toml.Key, known []string) bool {
 	return slices.EqualFunc(key, known, func(k, known string) bool { return k == known || known == "*" })

@@ -133,7 +133,7 @@ func (p Patients) Within(hospital, hospitals int) Patients {
 type Moments struct {
 	Size    int         // columns: the first is 1 in all patients, and the last the outcome
 	Factor  []float64   // L of the products L·Lᵀ of these columns, the lower triangle row by row
-	Sums    []int64     // of the products of the first column and each but the last; as integers with MomentBits behind the point
+	Sums    []int64     // of the products of the first column and each but the last; as integers with MomentBits fractional bits
 	Squares []int64     // and of the squares of these
 	Strata  bool        // all columns but the first have a mean of 0 in each hospital, which has an intercept of its own
 	Combine [][]float64 // as in Patients

@@ -152,7 +152,7 @@ func Read(text string, d *table.Dictionary) (a Asked) {
 	return a
 }
 
-// YesNo tells whether patients have what a variable is called, or not.
+// YesNo reports whether patients have what a variable is called, or not.
 func YesNo(v *table.Variable) bool {
 	if v == nil || len(v.Levels) != 2 {
 		return false

@@ -17,7 +17,7 @@ import "consilium/sharing/wide"
 // degree t, known to all parties but i, and ρᵢ(i) = 0. If Vᵢ(i) is not zero, X·ρᵢ(X)·Vᵢ(X)/(i − X) has a random value at i that
 // only honest parties know. So no party can compute P(0), now or later (conditional disclosure: Gertner and others 2000).
 //
-// So nothing opens over a wrong factor, although the parties do not wait until proofs are compared. Check does that before a
+// So nothing is opened over a wrong factor, although the parties do not wait until proofs are compared. Check does that before a
 // result opens. B is shared, and zero unless a promise was broken (Engine.Promise); ρ is random.
 //
 // σ and ρ come from the seeds and from a hash of all earlier messages. If a liar told two honest parties different things, their

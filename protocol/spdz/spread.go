@@ -56,7 +56,7 @@ func (r *trainer) noise(x *Secret) float64 {
 func (r *trainer) contraction(x, w *Secret) float64 {
 	d, rate := x.Cols, r.Rate/float64(x.Rows)
 	flat, steep := make([]float64, d*d), make([]float64, d*d)
-	bent := r.Output.mostBent()
+	maxCurvature := r.Output.maxCurvature()
 	for i := range x.Rows {
 		z, square := 0.0, 0.0
 		for j := range d {
@@ -64,8 +64,8 @@ func (r *trainer) contraction(x, w *Secret) float64 {
 			square += x.value(i*d+j) * x.value(i*d+j)
 		}
 		off := math.Sqrt(square) * r.spread
-		slope, bend := r.Output.slopeAt(z, off, bent)
-		within := bend*off + rateError*(math.Abs(slope)+bend*off)
+		slope, curvature := r.Output.slopeAt(z, off, maxCurvature)
+		within := curvature*off + rateError*(math.Abs(slope)+curvature*off)
 		for j := range d {
 			for k := range d {
 				product := rate * x.value(i*d+j) * x.value(i*d+k)
@@ -86,23 +86,23 @@ func (r *trainer) contraction(x, w *Secret) float64 {
 }
 
 // slopeAt returns the slope of the activation at z, and a bound for its change within the given distance. It uses the second
-// derivative at z, and the largest third, or, inside the interval, mostBent.
-func (a Activation) slopeAt(z, within, mostBent float64) (slope, bend float64) {
+// derivative at z, and the largest third, or, inside the interval, maxCurvature.
+func (a Activation) slopeAt(z, within, maxCurvature float64) (slope, curvature float64) {
 	if a.identity() {
 		return 1, 0
 	}
 	_, slope = a.Polynomial.At(z)
 	reach := (math.Abs(z) + within) / a.Polynomial.Interval
 	second, third := bends(a.Polynomial, z/a.Polynomial.Interval, reach)
-	if bend = math.Abs(second) + third*within; reach <= 1 {
-		bend = min(bend, mostBent)
+	if curvature = math.Abs(second) + third*within; reach <= 1 {
+		curvature = min(curvature, maxCurvature)
 	}
-	return slope, bend
+	return slope, curvature
 }
 
-// mostBent bounds the second derivative within the interval. It takes the largest at many points, and adds what the third can add
+// maxCurvature bounds the second derivative within the interval. It takes the largest at many points, and adds what the third can add
 // between two of them.
-func (a Activation) mostBent() float64 {
+func (a Activation) maxCurvature() float64 {
 	if a.identity() {
 		return 0
 	}

@@ -160,7 +160,7 @@ type Context struct {
 	Patience     int
 }
 
-// Strata reads strata(hospital), strata(sex) or strata(hospital, sex). found says whether the hospital is among them.
+// Strata reads strata(hospital), strata(sex) or strata(hospital, sex). found reports whether the hospital is among them.
 func (c Call) Strata(e formula.Expr) (found bool, within []*table.Variable, err error) {
 	if e.Kind != formula.Call || e.Text != "strata" {
 		return false, nil, nil

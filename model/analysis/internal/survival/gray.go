@@ -2,7 +2,7 @@ package survival
 
 import "consilium/model/analysis/internal/num"
 
-// Gray's test says whether groups differ in the cumulative incidence of a cause, where other causes can come first (Gray 1988,
+// Gray's test compares groups in the cumulative incidence of a cause, where other causes can come first (Gray 1988,
 // Annals of Statistics 16, 1141). At risk are patients without an event. Those with another event stay at risk as long as they
 // would still be observed. It is a log-rank test on these, and adds up over strata.
 
