@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 
 	"consilium/internal/durable"
+	"consilium/internal/ports"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/roster"
@@ -97,12 +98,12 @@ func (s *scenario) homeSettings(dir string) ([]node.Settings, error) {
 		}
 	}
 
-	ports, err := rig.FreePorts(len(settings))
+	free, err := ports.Free(len(settings))
 	if err != nil {
 		return nil, err
 	}
 	for i := range settings {
-		address := fmt.Sprintf("/ip4/127.0.0.1/tcp/%d", ports[i])
+		address := fmt.Sprintf("/ip4/127.0.0.1/tcp/%d", free[i])
 		settings[i].Listen, settings[i].Addresses, settings[i].Data = []string{address}, []string{address}, tables[i]
 	}
 	return settings, nil

@@ -13,11 +13,11 @@ import (
 	"testing"
 	"time"
 
+	"consilium/internal/ports"
 	"consilium/internal/require"
 	"consilium/node"
 	"consilium/node/trainer/trainertest"
 	"consilium/protocol"
-	"consilium/testnet/internal/rig"
 )
 
 // BenchmarkNodeProcesses measures what a round of training costs a whole node: processor time and peak memory, without the
@@ -86,11 +86,11 @@ func (c nodeCost) measure(b *testing.B, build string, bits int) {
 
 // prepare writes the homes, the roster, the program and the study.
 func (c nodeCost) prepare(b *testing.B, dir, build string, bits, rounds int) []Member {
-	ports, err := rig.FreePorts(c.hospitals)
+	free, err := ports.Free(c.hospitals)
 	require.NoError(b, err)
 	program := trainertest.Command()
 	var settings []node.Settings
-	for i, port := range ports {
+	for i, port := range free {
 		format := map[string]string{"tcp": "/ip4/127.0.0.1/tcp/%d", "quic": "/ip4/127.0.0.1/udp/%d/quic-v1"}[c.transport]
 		addresses := []string{fmt.Sprintf(format, port)}
 		settings = append(settings, node.Settings{Name: fmt.Sprint("h", i), Listen: addresses, Addresses: addresses, Program: program[0]})

@@ -7,11 +7,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -20,6 +20,7 @@ import (
 
 	"consilium/internal/await"
 	"consilium/internal/long"
+	"consilium/internal/ports"
 	"consilium/internal/require"
 )
 
@@ -91,11 +92,9 @@ func (in *institution) models() {
 
 func freePort(t *testing.T) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	free, err := ports.Free(1)
 	require.NoError(t, err)
-	defer l.Close()
-	_, port, _ := net.SplitHostPort(l.Addr().String())
-	return port
+	return strconv.Itoa(free[0])
 }
 
 // TestKillMinusNine kills a process again and again, at moments spread over the whole study. Whatever was on the disk, the

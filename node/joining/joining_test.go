@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -13,6 +12,7 @@ import (
 
 	"consilium/internal/await"
 	"consilium/internal/long"
+	"consilium/internal/ports"
 	"consilium/internal/require"
 	"consilium/node"
 	"consilium/node/identity"
@@ -82,11 +82,10 @@ func newHospital(t *testing.T, name string, reachable bool) *hospital {
 	h := &hospital{t: t, home: t.TempDir()}
 	h.settings = node.Settings{Name: name, Listen: []string{}, Addresses: []string{}, Relay: reachable}
 	if reachable {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
+		free, err := ports.Free(1)
 		require.NoError(t, err)
-		h.settings.Listen = []string{fmt.Sprintf("/ip4/127.0.0.1/tcp/%d", l.Addr().(*net.TCPAddr).Port)}
+		h.settings.Listen = []string{fmt.Sprintf("/ip4/127.0.0.1/tcp/%d", free[0])}
 		h.settings.Addresses = h.settings.Listen
-		require.NoError(t, l.Close())
 	}
 	_, err := identity.Generate(h.home)
 	require.NoError(t, err)

@@ -1,9 +1,6 @@
 package rig
 
 import (
-	"fmt"
-	"math/rand/v2"
-	"net"
 	"os"
 	"path/filepath"
 
@@ -63,33 +60,6 @@ func SignedRoster(federation string, members []Member, t protocol.Thresholds, ke
 		}
 	}
 	return r, err
-}
-
-// These ports are below those that systems use for outgoing connections (32768 and above). So a port that is free now stays free
-// while its hospital is down.
-const firstPort, lastPort = 15000, 30000
-
-// FreePorts returns unused loopback ports.
-func FreePorts(count int) ([]int, error) {
-	var ports []int
-	for _, offset := range rand.Perm(lastPort - firstPort) {
-		if len(ports) == count {
-			break
-		}
-		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", firstPort+offset))
-		if err != nil {
-			continue
-		}
-		if err := l.Close(); err != nil {
-			return nil, err
-		}
-		ports = append(ports, firstPort+offset)
-	}
-
-	if len(ports) < count {
-		return nil, fmt.Errorf("fewer than %d free ports on 127.0.0.1 between %d and %d", count, firstPort, lastPort)
-	}
-	return ports, nil
 }
 
 // MaxDropouts returns the thresholds of n honest hospitals with as many dropouts as the named scheme tolerates.

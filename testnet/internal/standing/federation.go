@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"consilium/internal/durable"
+	"consilium/internal/ports"
 	"consilium/model"
 	"consilium/node"
 	"consilium/node/roster"
@@ -68,7 +69,7 @@ func InventTables(dir string, hospitals int, seed uint64) (tables []Table, err e
 // Found creates the homes of a federation: keys, a signed roster and a snapshot of each table. The federation tolerates that many
 // Byzantine members (liars) and dropouts; dropouts < 0 stands for the maximum.
 func Found(ctx context.Context, dir, program string, tables []Table, liars, dropouts int) (*Federation, error) {
-	ports, err := rig.FreePorts(2 * len(tables))
+	free, err := ports.Free(2 * len(tables))
 	if err != nil {
 		return nil, err
 	}
@@ -78,12 +79,12 @@ func Found(ctx context.Context, dir, program string, tables []Table, liars, drop
 		if slices.ContainsFunc(tables[:i], func(o Table) bool { return o.Name == t.Name }) {
 			return nil, &input.Error{Cause: fmt.Errorf("two tables are those of hospital %q: hospitals are named by their files", t.Name)}
 		}
-		address := []string{fmt.Sprintf("/ip4/127.0.0.1/tcp/%d", ports[i])}
+		address := []string{fmt.Sprintf("/ip4/127.0.0.1/tcp/%d", free[i])}
 		settings = append(settings, node.Settings{
 			Name:      t.Name,
 			Listen:    address,
 			Addresses: address,
-			Page:      fmt.Sprintf("127.0.0.1:%d", ports[len(tables)+i]),
+			Page:      fmt.Sprintf("127.0.0.1:%d", free[len(tables)+i]),
 		})
 	}
 
@@ -104,7 +105,7 @@ func Found(ctx context.Context, dir, program string, tables []Table, liars, drop
 			Home:       m.Home,
 			Address:    m.Addresses[0],
 			federation: f,
-			Page:       fmt.Sprintf("http://%s.localhost:%d", m.Name, ports[len(tables)+i]),
+			Page:       fmt.Sprintf("http://%s.localhost:%d", m.Name, free[len(tables)+i]),
 		})
 	}
 	return f, f.sign(members, liars, dropouts)

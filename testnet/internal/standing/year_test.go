@@ -18,6 +18,7 @@ import (
 
 	"consilium/internal/durable"
 	"consilium/internal/long"
+	"consilium/internal/ports"
 	"consilium/internal/require"
 	"consilium/node"
 	"consilium/node/proposal"
@@ -206,7 +207,7 @@ func (y *year) happen(ctx context.Context, event string, number int) error {
 		}
 		return y.joins(ctx)
 	case moves:
-		port, err := rig.FreePorts(1)
+		port, err := ports.Free(1)
 		if err != nil {
 			return err
 		}
@@ -253,14 +254,14 @@ func (y *year) joins(ctx context.Context) error {
 	if err := host.ask(ctx, &invited, "invite", t.Name); err != nil {
 		return err
 	}
-	ports, err := rig.FreePorts(1)
+	free, err := ports.Free(1)
 	if err != nil {
 		return err
 	}
 	r := &Resident{
 		Name:       t.Name,
 		Home:       filepath.Join(y.dir, t.Name),
-		Address:    fmt.Sprintf("/ip4/127.0.0.1/tcp/%d", ports[0]),
+		Address:    fmt.Sprintf("/ip4/127.0.0.1/tcp/%d", free[0]),
 		federation: f,
 	}
 	_, err = r.command(ctx, "", "join", invited.Invitations[0].Invitation, "--data", t.File, "--address", r.Address, "--listen", r.Address)
