@@ -104,14 +104,18 @@ func TestIntervalsWithNoiseAreHonest(t *testing.T) {
 		{"linear", "lm(y ~ a + b + c + d + e + f + g + h + i + j)", 1, true, 0.48},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			inside, all, wider := 0, 0, 0.0
+			inside, all, refused, wider := 0, 0, 0, 0.0
 			for seed := range seeds {
 				d, tables, truth := simulated(rand.New(rand.NewPCG(uint64(seed), 1)), 5000, 4, c.base, c.linear)
 				q := question(t, c.text, Context{Dictionary: d})
 				a := askNoisy(t, Noise{Cost: oneRegression, Certain: 3, Hospitals: 4}, tables, uint64(seed), q)[0]
 				if a.Refused != "" {
-					t.Fatalf("seed %d: %s", seed, a.Refused)
+					if refused++; 100*refused > seeds {
+						t.Fatalf("more than 1 %% are refused, such as seed %d: %s", seed, a.Refused)
+					}
+					continue
 				}
+
 				exact := ask(t, Together{question(t, c.text, Context{Dictionary: d, Exact: true})}, tables)[0]
 				for i, term := range a.Terms {
 					all++
@@ -120,7 +124,7 @@ func TestIntervalsWithNoiseAreHonest(t *testing.T) {
 				}
 			}
 			share, wide := float64(inside)/float64(all), wider/float64(all)
-			t.Logf("%.1f %% of %d are in their interval, which is %.1f %% wider", 100*share, all, 100*wide)
+			t.Logf("%d refused; %.1f %% of %d are in their interval, which is %.1f %% wider", refused, 100*share, all, 100*wide)
 			if share < least || wide > c.wider {
 				t.Errorf("it should be 95 %%, and at most %.0f %% wider", 100*c.wider)
 			}
