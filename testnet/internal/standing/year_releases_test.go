@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/node/proposal"
 	"consilium/node/service"
 )
 
@@ -54,8 +53,8 @@ func (y *year) upgrades(ctx context.Context, who *Resident, number int) error {
 		if err := waiting.approve(ctx); err != nil {
 			return err
 		}
-		names := func(s service.Listed) bool {
-			return s.State == proposal.Waiting && strings.Contains(strings.ToLower(s.Now), who.Name)
+		names := func(s service.Listed) bool { // it stays "asked", since approvals do not pass between the two versions
+			return strings.Contains(strings.ToLower(s.Now), "waits until "+who.Name+" installs")
 		}
 		if err := waiting.waitUntil(ctx, func(all []service.Listed) bool { return slices.ContainsFunc(all, names) }); err != nil {
 			return fmt.Errorf("nobody says that a study waits for %s to upgrade: %w", who.Name, err)
