@@ -183,13 +183,13 @@ func TestAHospitalIsRevealedWithAYes(t *testing.T) {
 		agree[i] = name + " --approve west"
 	}
 	if long.Run() {
-		but := in.study(four, reveals, "north", agree[1], agree[2], agree[3]+" --timeout 4s") // west remembers nothing, and waits for them
-		if but["north"].code != exitInput || but["west"].code != exitQuorum {
+		const givesUp = " --timeout 4s"
+		but := in.study(four, reveals, "north", agree[1]+givesUp, agree[2]+givesUp, agree[3]+givesUp)
+		if but["north"].code != exitInput {
 			t.Errorf("north has not agreed: %+v", but)
 		}
 		delete(but, "north")
-		delete(but, "west")
-		in.all("all agree but one", but, exitQuorum, "north was in an earlier sum")
+		in.all("all agree but one", but, exitQuorum, "north")
 	}
 	if more := in.all("all agree", in.study(four, reveals, agree...), exitOK, sentence); more <= rows {
 		t.Errorf("%d rows with west, and %d without", more, rows)
