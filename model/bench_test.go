@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 const benchmarkRows, benchmarkFeatures = 10_000, 100

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // TestUpdateOfTwo checks what a hospital learns from the sum: the other one's part. That shows where columns are and how far they

@@ -7,9 +7,9 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "consilium/internal/seeds"
+	_ "consilium/internal/test/seeds"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 func drawCodec(t *rapid.T) Codec {

@@ -4,7 +4,7 @@ import (
 	"math"
 	"testing"
 
-	"consilium/internal/long"
+	"consilium/internal/test/long"
 )
 
 // These are the project's claims about the four real hospitals. fedsgd is within 0.1 points of the accuracy of pooled training,

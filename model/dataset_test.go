@@ -8,7 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // numbered returns a data set whose only feature is the row number.

@@ -7,7 +7,7 @@ import (
 	"reflect"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // Every hospital has the same rows, whether a table is dealt out as files or in memory.

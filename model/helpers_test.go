@@ -7,8 +7,8 @@ import (
 
 	"gonum.org/v1/gonum/mat"
 
-	"consilium/internal/realdata"
-	"consilium/internal/require"
+	"consilium/internal/test/realdata"
+	"consilium/internal/test/require"
 )
 
 // descents are the trainers that take the same kind of step in every round.

@@ -13,8 +13,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 )
 
 // networkTask returns a task with an MLP in place of its model.

@@ -7,7 +7,7 @@ import (
 	"gonum.org/v1/gonum/blas/blas64"
 	"pgregory.net/rapid"
 
-	"consilium/internal/long"
+	"consilium/internal/test/long"
 )
 
 // textbookLoss returns the summed loss, computed in plain loops.

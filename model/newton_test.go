@@ -8,7 +8,7 @@ import (
 	"gonum.org/v1/gonum/mat"
 	"pgregory.net/rapid"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // newtonPlan returns the plan of a fit over all rows.

@@ -10,7 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/model/ranking"
 )
 

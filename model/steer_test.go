@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // SECURITY.md says that the product does not prevent this. One hospital that contributes false updates chooses the weights of the

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/realdata"
-	"consilium/internal/require"
+	"consilium/internal/test/realdata"
+	"consilium/internal/test/require"
 	"consilium/model/table"
 )
 

@@ -5,7 +5,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 
-	"consilium/internal/strict"
+	"consilium/internal/base/strict"
 )
 
 // maxTaskBytes limits a task file, which may come from another hospital.

@@ -5,7 +5,7 @@ import (
 	"math"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // tablesUnderTest runs a test on the generated hospitals, and on the four real ones if their files exist.

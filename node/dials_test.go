@@ -5,7 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/long"
+	"consilium/internal/test/long"
 	"consilium/node"
 	"consilium/node/nodetest"
 )

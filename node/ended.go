@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 	"consilium/model"
 )
 

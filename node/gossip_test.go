@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/node/nodetest"
 )
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 
 	"github.com/libp2p/go-libp2p"
 	"github.com/libp2p/go-libp2p/core/crypto"

@@ -13,9 +13,9 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/libp2p/go-libp2p/core/protocol"
 
-	"consilium/internal/await"
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/await"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/nodetest"
 )

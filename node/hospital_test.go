@@ -9,13 +9,13 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 
 	"github.com/libp2p/go-libp2p"
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"consilium/internal/await"
+	"consilium/internal/test/await"
 	"consilium/node"
 	"consilium/node/bulk"
 	"consilium/node/nodetest"

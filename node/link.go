@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 )
 
 // Link describes the connection with another hospital.

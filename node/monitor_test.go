@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 
 	"consilium/node"
 	"consilium/node/nodetest"

@@ -16,8 +16,8 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 	libp2p "github.com/libp2p/go-libp2p/core/protocol"
 
-	"consilium/internal/durable"
-	"consilium/internal/words"
+	"consilium/internal/base/durable"
+	"consilium/internal/base/words"
 	"consilium/node/frame"
 	"consilium/node/identity"
 	"consilium/node/roster"

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/await"
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/await"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/frame"
 	"consilium/node/nodetest"

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 
 	"github.com/libp2p/go-libp2p"
 	"github.com/libp2p/go-libp2p/core/network"
@@ -19,7 +19,7 @@ import (
 	"github.com/libp2p/go-libp2p/p2p/protocol/circuitv2/client"
 	"github.com/multiformats/go-multiaddr"
 
-	"consilium/internal/await"
+	"consilium/internal/test/await"
 	"consilium/node"
 	"consilium/node/nodetest"
 	"consilium/protocol"

@@ -13,9 +13,9 @@ import (
 	"sync"
 	"testing"
 
-	"consilium/internal/await"
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/await"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/nodetest"
 	"consilium/protocol"

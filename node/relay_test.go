@@ -3,7 +3,7 @@ package node
 import (
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"

@@ -17,7 +17,7 @@ import (
 	"github.com/libp2p/go-libp2p/x/simlibp2p"
 	"github.com/marcopolo/simnet"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // answersWith makes a relay grant reservations until a time by its own clock.

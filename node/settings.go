@@ -17,8 +17,8 @@ import (
 
 	"github.com/BurntSushi/toml"
 
-	"consilium/internal/durable"
-	"consilium/internal/strict"
+	"consilium/internal/base/durable"
+	"consilium/internal/base/strict"
 	"consilium/node/identity"
 	"consilium/node/roster"
 )

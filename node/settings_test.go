@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/require"
-	"consilium/internal/strict"
+	"consilium/internal/base/strict"
+	"consilium/internal/test/require"
 )
 
 // TestEverySettingIsExplained: every setting is explained, and its example can be read.

@@ -12,8 +12,8 @@ import (
 	"github.com/libp2p/go-libp2p/p2p/net/swarm"
 	"github.com/multiformats/go-multiaddr"
 
-	"consilium/internal/await"
-	"consilium/internal/require"
+	"consilium/internal/test/await"
+	"consilium/internal/test/require"
 	"consilium/protocol"
 )
 

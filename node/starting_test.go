@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/nodetest"
 )

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 	"consilium/node/store"
 )
 

@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 
 	"github.com/libp2p/go-libp2p/core/crypto"
 	"github.com/multiformats/go-multiaddr"

@@ -13,7 +13,7 @@ import (
 	"github.com/multiformats/go-multiaddr"
 	manet "github.com/multiformats/go-multiaddr/net"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/protocol"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	libp2p "github.com/libp2p/go-libp2p/core/protocol"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/protocol"
 )
 

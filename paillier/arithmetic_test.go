@@ -6,7 +6,7 @@ import (
 	"math/big"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // residues returns units mod N², the same in every run.

@@ -6,7 +6,7 @@ import (
 	"math/big"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // divide runs the division attack on a proof z = w + e·n!·f(i). If w is short, anyone who sees the proof can divide.

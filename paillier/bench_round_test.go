@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/paillier"
 	"consilium/paillier/internal/kernel"
 )

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/processor"
-	"consilium/internal/require"
+	"consilium/internal/app/processor"
+	"consilium/internal/test/require"
 	"consilium/paillier"
 	"consilium/paillier/internal/kernel"
 	"consilium/paillier/testkey"

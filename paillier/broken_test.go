@@ -5,8 +5,8 @@ import (
 	"math/big"
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 )
 
 // These tests run the attacks that a proof and a decoder refuse on variants that do not refuse them. Each attack must work there.

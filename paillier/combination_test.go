@@ -6,7 +6,7 @@ import (
 	"math/big"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 func decryptAll(t *testing.T, key *ThresholdKey, shares []*KeyShare, c *Ciphertexts) []*big.Int {

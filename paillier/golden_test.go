@@ -5,7 +5,7 @@ import (
 	"encoding/hex"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // One hash covers all bytes that hospitals exchange, and those of a key. They were computed without the kernel, and every kernel

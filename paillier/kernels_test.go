@@ -5,7 +5,7 @@ import (
 	"os/exec"
 	"testing"
 
-	"consilium/internal/long"
+	"consilium/internal/test/long"
 	"consilium/paillier/internal/kernel"
 )
 

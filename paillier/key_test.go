@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 func TestPublicKeyRefusesWhatIsNoModulus(t *testing.T) {

@@ -8,9 +8,9 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "consilium/internal/seeds"
+	_ "consilium/internal/test/seeds"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 func TestPackingAddsLanes(t *testing.T) {

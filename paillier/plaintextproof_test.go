@@ -5,7 +5,7 @@ import (
 	"math/big"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // A proof belongs to its ciphertexts in their order, to its context, and to the encryptor's. A challenge has to be complete.

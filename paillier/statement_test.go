@@ -5,7 +5,7 @@ import (
 	"math/big"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // allDiffer fails when two of the named digests are equal.

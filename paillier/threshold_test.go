@@ -5,7 +5,7 @@ import (
 	"math/big"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // opened returns all holders' partial decryptions of c, with their proofs.

@@ -9,7 +9,7 @@ import (
 
 	"filippo.io/bigmod"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // hexInt is an integer in the format of the vectors file.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // TestNothingFollowsTheLastField: signed data has only one encoding, so no bytes may follow the last field.

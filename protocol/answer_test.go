@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // until lets that many ticks pass, and delivers the messages that carries admits.

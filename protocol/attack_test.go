@@ -3,8 +3,8 @@ package protocol
 import (
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 )
 
 // atAgreement returns a world of four in which hospital 1 has all attestations and no proposal yet. It also returns the proposal

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 )
 
 // A copied home runs twice, so hospital 2 says some things in two ways. With f = 0 no liar is tolerated. Even so, the others must

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 )
 
 // quickSigner replaces Ed25519 in tests with many runs. A signature is a digest, which the tests never forge.

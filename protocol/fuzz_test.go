@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // FuzzMessage: a decoder accepts exactly what an encoder makes.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 )
 
 // pickySealer is a testSealer that checks keys.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // TestContentTravelsInsideMessages: updates of ten thousand values travel inside messages, without a request. Release 0.1.0 had

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // largeRound describes a round of vectors that do not fit into a message.

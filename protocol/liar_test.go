@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // TestLockedValueIsProposedAfterARestart: a restart forgets which value was valid (L42), but not its lock. All hospitals restart

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // lockedOn lets hospital 1 precommit the good proposal in view 0, and returns another acceptable one.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // maskedLiarWorld makes a world of four that tolerates one liar, with scheme masked.

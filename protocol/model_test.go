@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // modelState is a state in a model of the agreement on two sets, A and B, over a few views. f liars vote for both sets at once.

@@ -3,7 +3,7 @@ package protocol
 import (
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // TestAttestationsAreSentWithoutTheirLists: the short form of an attestation is signed. It gives the same list at all hospitals

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // addFirstWorld makes five hospitals, of which two may drop out. Those in old do not add before they open.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // slicedRound returns the round of one hospital, before the first event.

@@ -3,7 +3,7 @@ package protocol
 import (
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // TestStalledRoundEndsByName: too few deals arrive, and the deadline passes. A quorum then agrees that there is no set, and no

@@ -3,7 +3,7 @@ package protocol
 import (
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // TestWhoTrainsForLongIsWaitedFor: one hospital trains for longer than the others wait for missing ones. It says that it still

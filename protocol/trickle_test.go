@@ -3,7 +3,7 @@ package protocol
 import (
 	"testing"
 
-	"consilium/internal/long"
+	"consilium/internal/test/long"
 )
 
 // TestLateDealsAreAttestedTogether: the others verify each attestation. Where deals trickle in after the deadline, as on a busy

@@ -3,8 +3,8 @@ package protocol
 import (
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 )
 
 // ends lets ticks pass, and each fetched part takes some of them. It returns the tick at which hospital 1 finished.

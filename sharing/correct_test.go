@@ -6,7 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "consilium/internal/seeds"
+	_ "consilium/internal/test/seeds"
 )
 
 // TestCorrect: Reed–Solomon corrects ⌊(m−k)/2⌋ wrong points of m, in any places, and not one more.

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 func sharedSecret(k int, seed byte) (SharedSecret, []Commitment, error) {

@@ -6,7 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // dealPacked deals l blocks of secrets.

@@ -7,7 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 var prime = big.NewInt(Prime)

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/processor"
-	"consilium/internal/require"
+	"consilium/internal/app/processor"
+	"consilium/internal/test/require"
 	"consilium/model/analysis"
 	"consilium/node/study"
 	"consilium/testnet/internal/rig"

@@ -4,8 +4,8 @@ import (
 	"reflect"
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 )
 
 // TestImputationWaitsForWhoIsAway fills in values over many steps. A hospital that is away for one of them, in any phase, returns

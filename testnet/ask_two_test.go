@@ -6,9 +6,9 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/cases"
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/cases"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/model/analysis"
 	"consilium/model/table"
 )

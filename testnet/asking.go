@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/model/analysis"
 	"consilium/model/report"
 	"consilium/model/table"

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // A rehearsal refuses exactly what hospitals would, such as a study that needs more of them. It has a key if the scheme needs

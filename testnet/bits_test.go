@@ -3,8 +3,8 @@ package testnet
 import (
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 )
 
 // Real nodes train with 8-bit updates under every scheme, while a hospital is killed and comes back. The changes are up to 1/8.

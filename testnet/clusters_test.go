@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // TestClustersAreDealtWhole deals one table whose 20 patients have three rows each, and a number that is a text.

@@ -14,11 +14,11 @@ import (
 
 	"go.uber.org/goleak"
 
-	"consilium/internal/await"
-	"consilium/internal/curve"
-	"consilium/internal/long"
-	"consilium/internal/realdata"
-	"consilium/internal/require"
+	"consilium/internal/base/curve"
+	"consilium/internal/test/await"
+	"consilium/internal/test/long"
+	"consilium/internal/test/realdata"
+	"consilium/internal/test/require"
 	"consilium/model"
 	"consilium/protocol"
 	"consilium/protocol/scheme"

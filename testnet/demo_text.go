@@ -7,7 +7,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/model/privacy"
 	"consilium/node/budget"
 	"consilium/node/results"

@@ -12,8 +12,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"consilium/internal/curve"
-	"consilium/internal/modelfile"
+	"consilium/internal/base/curve"
+	"consilium/node/results"
 	"consilium/node/rounds"
 	"consilium/node/study"
 	"consilium/node/trainer"
@@ -109,7 +109,7 @@ func (x *programTraining) saveOwn(course *trainer.Course) (err error) {
 	}
 
 	for i, name := range x.Names {
-		err = errors.Join(err, modelfile.CopyOwn(filepath.Join(x.OwnDir, name), x.privateDir(protocol.Party(i+1)), course))
+		err = errors.Join(err, results.OwnTensors(filepath.Join(x.OwnDir, name), x.privateDir(protocol.Party(i+1)), course))
 	}
 	return err
 }

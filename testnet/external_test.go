@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/node/trainer"
 	"consilium/node/trainer/trainertest"
 	"consilium/protocol"

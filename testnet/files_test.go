@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // TestOneOddCell checks that a mistake in one patient's row does not stop a first look, but does stop the rehearsal of a study.

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"consilium/internal/durable"
-	"consilium/internal/ports"
+	"consilium/internal/app/ports"
+	"consilium/internal/base/durable"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/roster"

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 )
 
 // The network is split into halves for 90 seconds. Within 30 seconds after that, real nodes continue, and end with one model.

@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/ports"
-	"consilium/internal/require"
+	"consilium/internal/app/ports"
+	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/trainer/trainertest"
 	"consilium/protocol"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/protocol"
 )
 

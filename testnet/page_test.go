@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/golden"
-	"consilium/internal/require"
+	"consilium/internal/test/golden"
+	"consilium/internal/test/require"
 	"consilium/node/proposal"
 	"consilium/protocol/protocoltest"
 )

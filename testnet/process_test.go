@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 )
 
 // Tests of the testnet that run hospital-node itself are in package main of the command.

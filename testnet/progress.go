@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/node/trainer"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"consilium/internal/curve"
+	"consilium/internal/base/curve"
 	"consilium/model"
 	"consilium/model/privacy"
 	"consilium/node"

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/long"
+	"consilium/internal/test/long"
 	"consilium/protocol"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 	"consilium/model"
 	"consilium/node/job"
 	"consilium/node/roster"

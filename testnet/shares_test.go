@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/await"
-	"consilium/internal/long"
+	"consilium/internal/test/await"
+	"consilium/internal/test/long"
 )
 
 // Hospitals drop out of a training on shares at any point, and return or not. The model is that of the training in the clear, and

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/strict"
-	"consilium/internal/words"
+	"consilium/internal/base/strict"
+	"consilium/internal/base/words"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
 	"consilium/testnet/internal/sim"

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/curve"
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/base/curve"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/node/trainer"
 	"consilium/node/trainer/trainertest"
 )

@@ -3,8 +3,8 @@ package testnet
 import (
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 )
 
 // The test lists kinds of faults that need a separate process.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/node/rounds"
 	"consilium/node/study"
 	"consilium/protocol"

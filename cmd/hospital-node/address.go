@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/invitation"

@@ -8,8 +8,8 @@ import (
 	"syscall"
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 )
 
 // The account that runs the service has to be able to read what root restores.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // A person who may ask cannot decide, read small counts or files, or choose a home.

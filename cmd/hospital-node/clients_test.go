@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/model/analysis"
 	"consilium/model/table"
 	"consilium/testnet"
@@ -25,13 +25,13 @@ func TestClientsAskEachKind(t *testing.T) {
 	require.NoError(t, err)
 	var tables []string
 	for _, name := range []string{"aachen", "bern", "chur"} {
-		tables = append(tables, filepath.Join("..", "..", "internal", "cases", "ward", name+".csv"))
+		tables = append(tables, filepath.Join("..", "..", "internal", "test", "cases", "ward", name+".csv"))
 	}
 	dir := t.TempDir()
 	f, err := testnet.Found(t.Context(), dir, program, testnet.Tables(tables), 0, -1)
 	require.NoError(t, err)
 	defer f.Close()
-	dictionary, err := os.ReadFile(filepath.Join("..", "..", "internal", "cases", "ward", "dictionary.toml"))
+	dictionary, err := os.ReadFile(filepath.Join("..", "..", "internal", "test", "cases", "ward", "dictionary.toml"))
 	require.NoError(t, err)
 	bern := f.Members()[1]
 	require.NoError(t, os.WriteFile(filepath.Join(bern.Home, "dictionary.toml"), dictionary, 0o600))

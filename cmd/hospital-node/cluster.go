@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"consilium/internal/durable"
-	"consilium/internal/words"
+	"consilium/internal/base/durable"
+	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/roster"
 	"consilium/node/study"

@@ -13,9 +13,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"consilium/internal/fetch"
-	"consilium/internal/strict"
-	"consilium/internal/words"
+	"consilium/internal/app/fetch"
+	"consilium/internal/base/strict"
+	"consilium/internal/base/words"
 	"consilium/model"
 )
 

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/durable"
-	"consilium/internal/words"
+	"consilium/internal/base/durable"
+	"consilium/internal/base/words"
 	"consilium/model/table"
 	"consilium/node/proposal"
 	"consilium/node/service"

@@ -6,7 +6,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"consilium/internal/realdata"
+	"consilium/internal/test/realdata"
 )
 
 // mirrors serves several mirrors below one address: a good one, which has the real tables, and bad ones.

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"consilium/internal/durable"
-	"consilium/internal/words"
+	"consilium/internal/base/durable"
+	"consilium/internal/base/words"
 	"consilium/node/study"
 	"consilium/testnet"
 )

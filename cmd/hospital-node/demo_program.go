@@ -14,10 +14,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"consilium/internal/curve"
-	"consilium/internal/durable"
-	"consilium/internal/modelfile"
-	"consilium/internal/words"
+	"consilium/internal/base/curve"
+	"consilium/internal/base/durable"
+	"consilium/internal/base/words"
 	"consilium/node/results"
 	"consilium/node/trainer"
 	"consilium/testnet"
@@ -139,7 +138,7 @@ func runProgramDemo(ctx context.Context, a *app, f *demoFlags) (*testnet.TrainRe
 	if r != nil && r.Course != nil && f.out != "" { // also if it failed or was interrupted
 		r.Model = filepath.Join(f.out, results.TensorsFile)
 		err = cmp.Or(err, errors.Join(
-			modelfile.WriteShared(f.out, r.Bundle, r.Course),
+			results.Course(f.out, r.Bundle, r.Course),
 			curve.Write(f.out, "demo", r.Training),
 			durable.WriteJSON(filepath.Join(f.out, "report.json"), r),
 		))

@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"consilium/internal/golden"
-	"consilium/internal/require"
+	"consilium/internal/test/golden"
+	"consilium/internal/test/require"
 	"consilium/node"
 )
 

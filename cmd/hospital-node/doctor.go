@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/invitation"

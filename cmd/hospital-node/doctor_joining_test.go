@@ -10,8 +10,8 @@ import (
 	"syscall"
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 )
 
 // Before there is a roster, doctor still tests the port and the hospital that has invited this one.

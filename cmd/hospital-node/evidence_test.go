@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/node/identity"
 	"consilium/node/roster"
 	"consilium/protocol"

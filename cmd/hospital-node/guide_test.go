@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/await"
-	"consilium/internal/keyrequest"
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/base/keyrequest"
+	"consilium/internal/test/await"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/node/service"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 	"consilium/node/identity"
 	"consilium/node/roster"
 	"consilium/paillier"

@@ -13,8 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"consilium/internal/keyrequest"
-	"consilium/internal/words"
+	"consilium/internal/base/keyrequest"
+	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/ceremony"
 	"consilium/node/identity"

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/keyrequest"
+	"consilium/internal/base/keyrequest"
 )
 
 // A hospital that has only agreed to a key is not presented as its proposer.

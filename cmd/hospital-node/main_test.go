@@ -19,9 +19,9 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"consilium/internal/golden"
-	"consilium/internal/long"
-	"consilium/internal/realdata"
+	"consilium/internal/test/golden"
+	"consilium/internal/test/long"
+	"consilium/internal/test/realdata"
 )
 
 // The scripts in testdata/script read like a manual: what people type, and what they see.

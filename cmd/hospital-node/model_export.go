@@ -5,8 +5,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"consilium/internal/durable"
-	"consilium/internal/words"
+	"consilium/internal/base/durable"
+	"consilium/internal/base/words"
 	"consilium/model/fitted"
 	"consilium/model/onnx"
 )

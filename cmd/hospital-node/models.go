@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"consilium/internal/curve"
-	"consilium/internal/strict"
+	"consilium/internal/base/curve"
+	"consilium/internal/base/strict"
 	"consilium/model/fitted"
 	"consilium/node/service"
 )

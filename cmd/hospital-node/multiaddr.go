@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/roster"
 )

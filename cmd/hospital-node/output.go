@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"consilium/internal/strict"
+	"consilium/internal/base/strict"
 	"consilium/node"
 	"consilium/node/invitation"
 	"consilium/node/job"

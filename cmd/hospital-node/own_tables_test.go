@@ -12,9 +12,9 @@ import (
 	"syscall"
 	"testing"
 
-	"consilium/internal/cases"
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/cases"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/node/policy"
 )
 

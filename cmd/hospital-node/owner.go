@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/node/identity"
 )
 

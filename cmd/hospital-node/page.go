@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/page"
 	"consilium/node/service"

@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 	"consilium/model/analysis"
 	"consilium/model/fitted"
 	"consilium/model/table"

@@ -7,7 +7,7 @@ import (
 	"os"
 	"strings"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/model/table"
 	"consilium/node"
 	"consilium/node/job"

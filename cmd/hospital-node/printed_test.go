@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 )
 
 // printedCommand matches a command that the program offers for copying: behind a label, or between backticks.

@@ -18,10 +18,10 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/await"
-	"consilium/internal/long"
-	"consilium/internal/ports"
-	"consilium/internal/require"
+	"consilium/internal/app/ports"
+	"consilium/internal/test/await"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 )
 
 // institution is four homes on loopback, run by separate processes.

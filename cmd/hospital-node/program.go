@@ -14,8 +14,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"consilium/internal/durable"
-	"consilium/internal/words"
+	"consilium/internal/base/durable"
+	"consilium/internal/base/words"
 	"consilium/node/study"
 	"consilium/node/trainer"
 	"consilium/testnet"

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 	"consilium/node"
 	"consilium/node/record"
 )

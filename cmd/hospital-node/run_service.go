@@ -8,7 +8,7 @@ import (
 	"net/http"
 	"path/filepath"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/invitation"
 	"consilium/node/joining"

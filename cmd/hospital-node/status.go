@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"consilium/internal/keyrequest"
-	"consilium/internal/words"
+	"consilium/internal/base/keyrequest"
+	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/invitation"
 	"consilium/node/roster"

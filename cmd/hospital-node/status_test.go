@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/node/store"
 )
 

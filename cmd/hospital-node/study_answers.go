@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"consilium/internal/curve"
+	"consilium/internal/base/curve"
 	"consilium/model/analysis"
 	"consilium/model/table"
 	"consilium/node/proposal"

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
-	"consilium/internal/socket"
+	"consilium/internal/base/socket"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/node/proposal"
 	"consilium/node/service"
 )

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/curve"
-	"consilium/internal/words"
+	"consilium/internal/base/curve"
+	"consilium/internal/base/words"
 	"consilium/node/service"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/curve"
+	"consilium/internal/base/curve"
 	"consilium/node/proposal"
 	"consilium/node/service"
 )

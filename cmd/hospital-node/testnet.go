@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"consilium/internal/durable"
-	"consilium/internal/words"
+	"consilium/internal/base/durable"
+	"consilium/internal/base/words"
 	"consilium/testnet"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/node/study"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"

@@ -7,8 +7,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"consilium/internal/durable"
-	"consilium/internal/words"
+	"consilium/internal/base/durable"
+	"consilium/internal/base/words"
 	"consilium/testnet"
 )
 

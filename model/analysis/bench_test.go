@@ -7,7 +7,7 @@ import (
 	"runtime"
 	"testing"
 
-	"consilium/internal/processor"
+	"consilium/internal/app/processor"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/table"
 )

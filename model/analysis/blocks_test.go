@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/long"
+	"consilium/internal/test/long"
 	"consilium/model/analysis/internal/num"
 )
 

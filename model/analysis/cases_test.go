@@ -3,8 +3,8 @@ package analysis
 import (
 	"testing"
 
-	"consilium/internal/cases"
-	"consilium/internal/long"
+	"consilium/internal/test/cases"
+	"consilium/internal/test/long"
 )
 
 // TestAsR: what R computes from the rows of all hospitals comes out of sums over them.

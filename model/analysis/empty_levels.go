@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/rcall"
 	"consilium/model/disclosure"

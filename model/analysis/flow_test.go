@@ -4,7 +4,7 @@ import (
 	"math"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/model/analysis/result"
 	"consilium/model/formula"
 	"consilium/model/table"

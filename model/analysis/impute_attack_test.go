@@ -4,7 +4,7 @@ import (
 	"math"
 	"testing"
 
-	"consilium/internal/long"
+	"consilium/internal/test/long"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/glm"
 	"consilium/model/analysis/internal/impute"

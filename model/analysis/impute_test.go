@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/long"
+	"consilium/internal/test/long"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/impute"
 	"consilium/model/disclosure"

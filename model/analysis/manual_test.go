@@ -4,7 +4,7 @@ import (
 	"math"
 	"testing"
 
-	"consilium/internal/cases"
+	"consilium/internal/test/cases"
 	"consilium/model/table"
 )
 

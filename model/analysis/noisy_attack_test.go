@@ -9,8 +9,8 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/privacy"
 	"consilium/model/table"

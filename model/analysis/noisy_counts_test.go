@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"consilium/internal/long"
+	"consilium/internal/test/long"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/table"
 )

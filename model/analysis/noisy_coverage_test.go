@@ -9,8 +9,8 @@ import (
 
 	"gonum.org/v1/gonum/stat/distuv"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/model/analysis/internal/dp"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/num"

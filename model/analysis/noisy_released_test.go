@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // TestNoisyStatesOfRelease020 uses a state that the release stored for this question and these patients.

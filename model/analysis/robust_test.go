@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/cases"
+	"consilium/internal/test/cases"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/table"
 )

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/impute"
 	"consilium/model/table"

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/processor"
+	"consilium/internal/app/processor"
+	"consilium/internal/test/long"
 )
 
 // TestTimeIsLinearInQuestions compares processor times, with room for their scatter: 16 times the questions would take 256 times as long

@@ -3,7 +3,7 @@ package analysis
 import (
 	"context"
 
-	"consilium/internal/curve"
+	"consilium/internal/base/curve"
 	"consilium/model"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/nnet"

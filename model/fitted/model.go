@@ -9,7 +9,7 @@ import (
 	"math"
 	"slices"
 
-	"consilium/internal/strict"
+	"consilium/internal/base/strict"
 	"consilium/model/formula"
 	"consilium/model/table"
 )

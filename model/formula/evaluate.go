@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"consilium/internal/strict"
+	"consilium/internal/base/strict"
 )
 
 // Column holds the values of a name, or the result of an expression.

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/realdata"
-	"consilium/internal/require"
+	"consilium/internal/test/realdata"
+	"consilium/internal/test/require"
 	"consilium/model/analysis"
 	"consilium/model/fitted"
 	"consilium/model/table"

@@ -3,7 +3,7 @@ package plain
 import (
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/model/table"
 )
 

@@ -12,9 +12,9 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "consilium/internal/seeds"
+	_ "consilium/internal/test/seeds"
 
-	"consilium/internal/long"
+	"consilium/internal/test/long"
 )
 
 func noise(n int, seed string) []int64 {

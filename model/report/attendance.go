@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 )
 
 // Attendance says which hospitals were missing from which rounds of a study. Rounds are numbered from 0, as in the record.

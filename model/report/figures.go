@@ -5,7 +5,7 @@ import (
 	"math"
 	"strings"
 
-	"consilium/internal/figure"
+	"consilium/internal/base/figure"
 	"consilium/model/analysis"
 	"consilium/model/table"
 )

@@ -11,10 +11,10 @@ import (
 	"strings"
 	"time"
 
-	learning "consilium/internal/curve"
-	"consilium/internal/page"
-	"consilium/internal/panics"
-	"consilium/internal/words"
+	learning "consilium/internal/base/curve"
+	"consilium/internal/base/page"
+	"consilium/internal/base/panics"
+	"consilium/internal/base/words"
 	"consilium/model/analysis"
 	"consilium/model/plain"
 	"consilium/model/table"
@@ -56,7 +56,7 @@ type resultsView struct {
 // nothing more.
 func HTML(p Page) ([]byte, error) { return p.write(standalone) }
 
-// Within returns the same for a page that has the style sheet of internal/page.
+// Within returns the same for a page that has the style sheet of internal/base/page.
 func Within(p Page) (template.HTML, error) {
 	text, err := p.write(within)
 	return template.HTML(text), err // the template has escaped it

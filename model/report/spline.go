@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/figure"
-	"consilium/internal/words"
+	"consilium/internal/base/figure"
+	"consilium/internal/base/words"
 	"consilium/model/analysis"
 	"consilium/model/plain"
 	"consilium/model/table"

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/model/analysis"
 	"consilium/model/plain"
 	"consilium/model/table"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/model/analysis"
 	"consilium/model/plain"
 	"consilium/model/table"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 )
 
 // Account says what became of every row of a file. Rows is the sum of Used and of the rows of Others.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 )
 
 // Draft has the two files that Describe proposes. People read and correct them.

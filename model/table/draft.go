@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 )
 
 // LeftOut is a column that is no variable, and the reason.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 )
 
 // Layout relates the rows of a table to the rows of its file, for results that a person lays beside that file.

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/model/disclosure"
 	"consilium/model/formula"
 )

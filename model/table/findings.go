@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 )
 
 // maxComparisons limits the names of columns that are compared with those of variables in search of a suggestion.

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 )
 
 // A folder of images is a table with a row for each image: FOLDER/FINDING/x.png, or FOLDER/FINDING/PATIENT/x.png.

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 )
 
 // sampled is the number of rows that are read to find out what a column holds.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strconv"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 )
 
 // minToJudge is the number of values from which on a pattern in them is unlikely to be chance.

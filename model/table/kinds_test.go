@@ -13,7 +13,7 @@ import (
 	"github.com/xuri/excelize/v2"
 	"golang.org/x/text/encoding/htmlindex"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // together reads tables without a dictionary. texts has the text of each.

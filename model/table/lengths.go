@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 )
 
 // lengths collects the rows with more or fewer cells than there are columns. Some programs leave out the empty cells at the end

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 )
 
 // Limits of a table. They are above the size of hospitals' tables, and below what fills a machine's memory.

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"consilium/internal/strict"
+	"consilium/internal/base/strict"
 )
 
 // Mapping says how to read a hospital's own table. It is the hospital's table.toml, and never leaves it. For a CSV file that has

@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"slices"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 )
 
 // Values of row in table.toml, which says which of a patient's rows count.

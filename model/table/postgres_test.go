@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"testing"
 
-	"consilium/internal/long"
+	"consilium/internal/test/long"
 )
 
 // postgres starts a server that listens on a socket in its own folder, and returns the folder. It skips the test if PostgreSQL is

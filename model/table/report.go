@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 )
 
 // Report says how a table was read, and what a person should know about it.

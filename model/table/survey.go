@@ -7,7 +7,7 @@ import (
 	"io"
 	"slices"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 )
 
 // role says what a row below the names is.

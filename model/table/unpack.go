@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 )
 
 // otherFiles has the first bytes of files that are not tables as text, and how people export a table from them. See

@@ -7,7 +7,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"consilium/internal/strict"
+	"consilium/internal/base/strict"
 	"consilium/model/formula"
 )
 

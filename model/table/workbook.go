@@ -10,7 +10,7 @@ import (
 
 	"github.com/xuri/excelize/v2"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 )
 
 // Parts that excelize looks for under these names only.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/xuri/excelize/v2"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 )
 
 // Values of totals, hidden and merged in table.toml.

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 )
 
 // testCell is a cell as Excel shows it. xml has its attributes and content, unless it is a text.

@@ -14,7 +14,7 @@ import (
 
 	"filippo.io/age"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/node/identity"
 	"consilium/node/store"
 )

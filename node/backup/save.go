@@ -16,7 +16,7 @@ import (
 
 	"filippo.io/age"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 )
 
 // Saved describes a backup that Save has written.

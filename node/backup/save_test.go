@@ -11,7 +11,7 @@ import (
 	"filippo.io/age"
 	"filippo.io/age/armor"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/node/identity"
 )
 

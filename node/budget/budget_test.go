@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/model/privacy"
 	"consilium/node/policy"
 	"consilium/node/record"

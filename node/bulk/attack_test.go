@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/await"
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/await"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 
 	"github.com/libp2p/go-libp2p/core/network"
 

@@ -5,7 +5,7 @@ import (
 	"syscall"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 
 	"consilium/protocol"
 )

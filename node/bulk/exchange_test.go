@@ -10,8 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/await"
-	"consilium/internal/require"
+	"consilium/internal/test/await"
+	"consilium/internal/test/require"
 
 	"github.com/libp2p/go-libp2p/core/network"
 

@@ -9,8 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 
 	"github.com/libp2p/go-libp2p/core/network"
 

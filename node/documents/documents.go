@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 	"sync"
 
-	"consilium/internal/durable"
-	"consilium/internal/words"
+	"consilium/internal/base/durable"
+	"consilium/internal/base/words"
 	"consilium/node/proposal"
 	"consilium/node/study"
 )

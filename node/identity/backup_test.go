@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 
 	"filippo.io/age"
 

@@ -14,8 +14,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"consilium/internal/durable"
-	"consilium/internal/words"
+	"consilium/internal/base/durable"
+	"consilium/internal/base/words"
 	"consilium/protocol"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 func generate(t *testing.T) (*Identity, string) {

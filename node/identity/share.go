@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 	"consilium/paillier"
 )
 

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/node/roster"
 	"consilium/protocol"
 )

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/protocol"
 )
 

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/node/ceremony"
 	"consilium/node/identity"
 	"consilium/node/roster"

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/node/roster"
 )
 

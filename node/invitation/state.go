@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 	"consilium/node/identity"
 	"consilium/node/roster"
 	"consilium/protocol"

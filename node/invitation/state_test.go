@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/node/identity"
 	"consilium/node/roster"
 )

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/model"
 	"consilium/node"
 	"consilium/node/rounds"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"consilium/internal/strict"
+	"consilium/internal/base/strict"
 	"consilium/protocol"
 )
 

@@ -8,8 +8,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"consilium/internal/panics"
-	"consilium/internal/words"
+	"consilium/internal/base/panics"
+	"consilium/internal/base/words"
 	"consilium/model/table"
 	"consilium/node"
 	"consilium/node/budget"

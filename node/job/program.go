@@ -11,7 +11,7 @@ import (
 	"runtime/debug"
 	"time"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/policy"

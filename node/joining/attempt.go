@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"consilium/internal/durable"
-	"consilium/internal/keyrequest"
+	"consilium/internal/base/durable"
+	"consilium/internal/base/keyrequest"
 	"consilium/node"
 	"consilium/node/ceremony"
 	"consilium/node/identity"

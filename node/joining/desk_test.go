@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 func TestTellGetsOneLineAtATime(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/invitation"

@@ -15,8 +15,8 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 	libp2p "github.com/libp2p/go-libp2p/core/protocol"
 
-	"consilium/internal/keyrequest"
-	"consilium/internal/words"
+	"consilium/internal/base/keyrequest"
+	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/frame"
 	"consilium/node/record"

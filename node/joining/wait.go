@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/invitation"

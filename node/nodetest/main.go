@@ -4,7 +4,7 @@ import (
 	"os"
 	"testing"
 
-	"consilium/internal/long"
+	"consilium/internal/test/long"
 
 	"go.uber.org/goleak"
 )

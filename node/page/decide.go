@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"strings"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/node/proposal"
 	"consilium/node/service"
 )

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"unicode"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/node/service"
 )
 

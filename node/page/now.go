@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"consilium/internal/curve"
-	"consilium/internal/words"
+	"consilium/internal/base/curve"
+	"consilium/internal/base/words"
 	"consilium/node/proposal"
 	"consilium/node/service"
 )

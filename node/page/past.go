@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/node/record"
 )
 

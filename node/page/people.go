@@ -18,7 +18,7 @@ import (
 
 	"golang.org/x/crypto/scrypt"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 	"consilium/node/study"
 )
 

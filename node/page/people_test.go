@@ -5,7 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // A link is good for a week, and once; a sign-in lasts a month, also when the node restarts meanwhile.

@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"slices"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/node/record"
 )
 

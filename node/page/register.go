@@ -10,7 +10,7 @@ import (
 	"net/http"
 	"slices"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/record"
 	"consilium/node/service"

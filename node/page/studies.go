@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/node/proposal"
 	"consilium/node/service"
 )

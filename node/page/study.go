@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/curve"
-	"consilium/internal/words"
+	"consilium/internal/base/curve"
+	"consilium/internal/base/words"
 	"consilium/model/plain"
 	"consilium/node/proposal"
 	"consilium/node/record"

@@ -8,7 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 	"consilium/model/disclosure"
 )
 

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strconv"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 	"consilium/model/analysis"
 	"consilium/node"
 	"consilium/protocol"

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"consilium/internal/panics"
+	"consilium/internal/base/panics"
 	"consilium/node/frame"
 	"consilium/protocol"
 	"consilium/protocol/interactive"

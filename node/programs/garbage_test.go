@@ -8,13 +8,13 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 
 	"github.com/libp2p/go-libp2p"
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"consilium/internal/await"
+	"consilium/internal/test/await"
 	"consilium/node/frame"
 	"consilium/protocol/interactive"
 )

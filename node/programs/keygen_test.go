@@ -9,10 +9,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 
-	"consilium/internal/await"
+	"consilium/internal/test/await"
 	"consilium/node/ceremony"
 	"consilium/node/identity"
 	"consilium/node/nodetest"

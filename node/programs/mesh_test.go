@@ -7,10 +7,10 @@ import (
 	"sync"
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 
-	"consilium/internal/await"
+	"consilium/internal/test/await"
 	"consilium/node"
 	"consilium/node/nodetest"
 	"consilium/protocol/interactive"

@@ -6,9 +6,9 @@ import (
 	"sync"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 
-	"consilium/internal/await"
+	"consilium/internal/test/await"
 	"consilium/model"
 	"consilium/node/nodetest"
 	"consilium/protocol/spdz/learning"

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 	"consilium/model"
 	"consilium/node"
 	"consilium/protocol"

@@ -6,10 +6,10 @@ import (
 	"sync"
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 
-	"consilium/internal/await"
+	"consilium/internal/test/await"
 	"consilium/model"
 	"consilium/protocol"
 	"consilium/protocol/spdz/learning"

@@ -9,8 +9,8 @@ import (
 
 	"github.com/BurntSushi/toml"
 
-	"consilium/internal/strict"
-	"consilium/internal/words"
+	"consilium/internal/base/strict"
+	"consilium/internal/base/words"
 	"consilium/node/study"
 )
 

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"consilium/internal/panics"
+	"consilium/internal/base/panics"
 	"consilium/node/study"
 	"consilium/protocol"
 )

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // FuzzRecord: a node can start on any file, and continues the record. Lines that the node did not write are not accepted.

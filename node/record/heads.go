@@ -16,7 +16,7 @@ import (
 	"syscall"
 	"time"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 	"consilium/node/identity"
 )
 

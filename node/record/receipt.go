@@ -1,7 +1,7 @@
 package record
 
 import (
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"fmt"
 	"maps"
 	"slices"

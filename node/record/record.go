@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 )
 
 // File is the name of the record in a home.

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 func some[T any](v T) *T { return &v }

@@ -9,12 +9,12 @@ import (
 	"path/filepath"
 	"slices"
 
-	"consilium/internal/durable"
-	"consilium/internal/modelfile"
-	"consilium/internal/panics"
+	"consilium/internal/base/durable"
+	"consilium/internal/base/panics"
 	"consilium/model/analysis"
 	"consilium/model/fitted"
 	"consilium/model/report"
+	"consilium/node/internal/modelfile"
 )
 
 // summary is results.json: the same at all hospitals.

@@ -5,10 +5,11 @@ import (
 	"os"
 	"path/filepath"
 
-	"consilium/internal/durable"
-	"consilium/internal/modelfile"
+	"consilium/internal/base/durable"
 	"consilium/model"
+	"consilium/model/analysis"
 	"consilium/model/table"
+	"consilium/node/internal/modelfile"
 	"consilium/node/study"
 	"consilium/node/trainer"
 )
@@ -79,6 +80,21 @@ func Program(folder string, s *study.Study, state []byte) error {
 // Tensors writes the model that a program trained for other programs.
 func Tensors(folder string, b *trainer.Bundle, r *trainer.Result) error {
 	return modelfile.Write(filepath.Join(folder, TensorsFile), b, r.Model)
+}
+
+// Course writes the chosen model of a program's training and, if that is not the last one, the last.
+func Course(folder string, b *trainer.Bundle, c *trainer.Course) error {
+	return modelfile.WriteShared(folder, b, c)
+}
+
+// OwnTensors copies the tensors that a hospital trained for itself from the folder keep ([trainer.Config.Keep]), if it has any.
+func OwnTensors(folder, keep string, c *trainer.Course) error {
+	return modelfile.CopyOwn(folder, keep, c)
+}
+
+// Networks writes the models of a study's nnet questions as safetensors.
+func Networks(folder string, trainings []analysis.Training) error {
+	return modelfile.WriteNetworks(folder, trainings)
 }
 
 // HasTrained reports whether a program trained the model in a folder.

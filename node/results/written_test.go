@@ -3,7 +3,7 @@ package results
 import (
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/model/analysis"
 	"consilium/model/report"
 	"consilium/model/table"

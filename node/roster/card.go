@@ -12,7 +12,7 @@ import (
 	"github.com/BurntSushi/toml"
 	"github.com/multiformats/go-multiaddr"
 
-	"consilium/internal/strict"
+	"consilium/internal/base/strict"
 	"consilium/node/identity"
 )
 

@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"slices"
 
-	"consilium/internal/durable"
-	"consilium/internal/strict"
-	"consilium/internal/words"
+	"consilium/internal/base/durable"
+	"consilium/internal/base/strict"
+	"consilium/internal/base/words"
 	"consilium/node/identity"
 	"consilium/protocol"
 )

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 
 	"consilium/node/identity"
 )

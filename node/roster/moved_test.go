@@ -3,7 +3,7 @@ package roster
 import (
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 
 	"consilium/node/identity"
 	"consilium/paillier/testkey"

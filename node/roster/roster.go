@@ -14,7 +14,7 @@ import (
 
 	"github.com/BurntSushi/toml"
 
-	"consilium/internal/strict"
+	"consilium/internal/base/strict"
 	"consilium/node/identity"
 	"consilium/paillier"
 	"consilium/protocol"

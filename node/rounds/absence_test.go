@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/protocol"
 )
 

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 
-	"consilium/internal/processor"
+	"consilium/internal/app/processor"
 	"consilium/node/study"
 	"consilium/paillier/testkey"
 	"consilium/protocol"

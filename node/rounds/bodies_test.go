@@ -9,9 +9,9 @@ import (
 	"sync"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 
-	"consilium/internal/long"
+	"consilium/internal/test/long"
 	"consilium/node/nodetest"
 	"consilium/node/study"
 	"consilium/protocol"

@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 	"consilium/node/identity"
 	"consilium/node/roster"
 	"consilium/protocol"

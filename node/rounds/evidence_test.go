@@ -7,9 +7,9 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 
-	"consilium/internal/long"
+	"consilium/internal/test/long"
 	"consilium/node/identity"
 	"consilium/node/study"
 	"consilium/protocol"

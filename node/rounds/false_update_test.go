@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/long"
+	"consilium/internal/test/long"
 	"consilium/model"
 	"consilium/node"
 	"consilium/node/identity"

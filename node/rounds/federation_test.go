@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 
-	"consilium/internal/await"
+	"consilium/internal/test/await"
 	"consilium/model"
 	"consilium/node"
 	"consilium/node/nodetest"

@@ -13,8 +13,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/node/policy"
 	"consilium/protocol"
 )

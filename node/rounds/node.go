@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 	"consilium/node"
 	"consilium/node/bulk"
 	"consilium/node/store"

@@ -11,10 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 
-	"consilium/internal/await"
+	"consilium/internal/test/await"
 	"consilium/model"
 	"consilium/node/nodetest"
 	"consilium/node/programs"

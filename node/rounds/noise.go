@@ -5,7 +5,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 	"consilium/model/analysis"
 	"consilium/model/table"
 	"consilium/node/budget"

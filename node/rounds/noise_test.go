@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/node/budget"
 	"consilium/node/nodetest"
 	"consilium/node/record"

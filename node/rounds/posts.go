@@ -4,7 +4,7 @@ import (
 	"errors"
 	"io/fs"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 	"consilium/node/store"
 )
 

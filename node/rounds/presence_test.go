@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/long"
+	"consilium/internal/test/long"
 	"consilium/node"
 	"consilium/node/study"
 	"consilium/protocol"

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/cases"
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/cases"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/model/analysis"
 	"consilium/model/table"
 	"consilium/node/store"

@@ -1,7 +1,7 @@
 package rounds
 
 import (
-	"consilium/internal/curve"
+	"consilium/internal/base/curve"
 	"consilium/model/analysis"
 	"consilium/node/store"
 )

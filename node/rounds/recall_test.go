@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 
 	"consilium/node/store"
 	"consilium/node/study"

@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"consilium/internal/long"
+	"consilium/internal/test/long"
 	"consilium/node/nodetest"
 	"consilium/node/study"
 	"consilium/protocol"

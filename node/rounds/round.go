@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"consilium/internal/panics"
+	"consilium/internal/base/panics"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/store"

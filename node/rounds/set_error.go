@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/node/store"
 )
 

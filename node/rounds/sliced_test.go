@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/long"
+	"consilium/internal/test/long"
 	"consilium/node/nodetest"
 	"consilium/node/study"
 	"consilium/protocol"

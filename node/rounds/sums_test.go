@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 
-	"consilium/internal/await"
-	"consilium/internal/long"
+	"consilium/internal/test/await"
+	"consilium/internal/test/long"
 	"consilium/node/nodetest"
 	"consilium/node/store"
 	"consilium/node/study"

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 	"consilium/node"
 	"consilium/node/study"
 	"consilium/protocol"

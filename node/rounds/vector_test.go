@@ -7,8 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/nodetest"
 )

@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/durable"
-	"consilium/internal/require"
+	"consilium/internal/base/durable"
+	"consilium/internal/test/require"
 	"consilium/node/internal/quantise"
 	"consilium/node/study"
 	"consilium/protocol"

@@ -14,14 +14,14 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/node"
 
 	"github.com/libp2p/go-libp2p/core/host"
 	"github.com/libp2p/go-libp2p/core/network"
 	libp2p "github.com/libp2p/go-libp2p/core/protocol"
 
-	"consilium/internal/long"
+	"consilium/internal/test/long"
 	"consilium/node/study"
 	"consilium/protocol"
 )

@@ -13,7 +13,7 @@ import (
 
 	"github.com/BurntSushi/toml"
 
-	"consilium/internal/panics"
+	"consilium/internal/base/panics"
 	"consilium/model/analysis"
 	"consilium/model/report"
 	"consilium/model/table"

@@ -13,9 +13,9 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/panics"
-	"consilium/internal/socket"
-	"consilium/internal/words"
+	"consilium/internal/base/panics"
+	"consilium/internal/base/socket"
+	"consilium/internal/base/words"
 	"consilium/model/table"
 	"consilium/node/job"
 	"consilium/node/memory"

@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/await"
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/await"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/model"
 	"consilium/node"
 	"consilium/node/frame"

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/processor"
-	"consilium/internal/require"
+	"consilium/internal/app/processor"
+	"consilium/internal/test/require"
 	"consilium/model/table"
 	"consilium/node/proposal"
 	"consilium/node/tables"

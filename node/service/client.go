@@ -14,8 +14,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"consilium/internal/socket"
-	"consilium/internal/words"
+	"consilium/internal/base/socket"
+	"consilium/internal/base/words"
 	"consilium/node"
 )
 

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/require"
-	"consilium/internal/socket"
+	"consilium/internal/base/socket"
+	"consilium/internal/test/require"
 )
 
 // A command does not wait for ever for a node that is frozen.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/strict"
-	"consilium/internal/words"
+	"consilium/internal/base/strict"
+	"consilium/internal/base/words"
 	"consilium/node/rounds"
 	"consilium/node/store"
 	"consilium/node/study"

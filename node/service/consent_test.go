@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
-	"consilium/internal/words"
+	"consilium/internal/base/words"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/node/proposal"
 	"consilium/node/record"
 )

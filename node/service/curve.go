@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"consilium/internal/panics"
+	"consilium/internal/base/panics"
 	"consilium/model/analysis"
 	"consilium/node/internal/training"
 	"consilium/node/rounds"

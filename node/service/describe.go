@@ -6,7 +6,7 @@ import (
 	"strings"
 	"sync"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/node/budget"
 	"consilium/node/job"
 	"consilium/node/proposal"

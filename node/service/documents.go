@@ -15,7 +15,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/network"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/documents"
 	"consilium/node/proposal"

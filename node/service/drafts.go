@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 	"consilium/node/proposal"
 	"consilium/node/record"
 	"consilium/protocol"

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"consilium/internal/panics"
-	"consilium/internal/words"
+	"consilium/internal/base/panics"
+	"consilium/internal/base/words"
 	"consilium/node/budget"
 	"consilium/node/policy"
 	"consilium/node/proposal"

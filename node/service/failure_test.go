@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/await"
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/await"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/node/job"
 	"consilium/node/proposal"
 	"consilium/node/rounds"

@@ -6,7 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"consilium/internal/strict"
+	"consilium/internal/base/strict"
 	"consilium/node/documents"
 	"consilium/node/proposal"
 	"consilium/node/study"

@@ -12,7 +12,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/network"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/node/frame"
 	"consilium/node/proposal"
 	"consilium/node/roster"

@@ -10,8 +10,8 @@ import (
 	"sync"
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/model/table"
 	"consilium/node"
 	"consilium/node/job"

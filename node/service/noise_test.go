@@ -11,9 +11,9 @@ import (
 
 	"filippo.io/age"
 
-	"consilium/internal/await"
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/await"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/model/privacy"
 	"consilium/node/backup"
 	"consilium/node/budget"

@@ -6,7 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 	"consilium/node/proposal"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/network"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/node/frame"
 	"consilium/node/job"
 	"consilium/node/rounds"

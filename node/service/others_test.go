@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/await"
-	"consilium/internal/cases"
-	"consilium/internal/require"
+	"consilium/internal/test/await"
+	"consilium/internal/test/cases"
+	"consilium/internal/test/require"
 	"consilium/node/identity"
 	"consilium/node/proposal"
 	"consilium/node/store"

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/await"
-	"consilium/internal/long"
+	"consilium/internal/test/await"
+	"consilium/internal/test/long"
 	"consilium/node/proposal"
 )
 

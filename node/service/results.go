@@ -15,7 +15,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/network"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 	"consilium/node/internal/attendance"
 	"consilium/node/proposal"
 	"consilium/node/roster"

@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
-	"consilium/internal/panics"
-	"consilium/internal/words"
+	"consilium/internal/base/panics"
+	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/documents"
 	"consilium/node/internal/blob"

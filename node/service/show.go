@@ -14,9 +14,9 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/durable"
-	"consilium/internal/strict"
-	"consilium/internal/words"
+	"consilium/internal/base/durable"
+	"consilium/internal/base/strict"
+	"consilium/internal/base/words"
 	"consilium/node/job"
 	"consilium/node/proposal"
 	"consilium/node/study"

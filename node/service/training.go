@@ -14,9 +14,9 @@ import (
 	"sync"
 	"time"
 
-	"consilium/internal/curve"
-	"consilium/internal/durable"
-	"consilium/internal/panics"
+	"consilium/internal/base/curve"
+	"consilium/internal/base/durable"
+	"consilium/internal/base/panics"
 	"consilium/node/internal/training"
 	"consilium/node/proposal"
 	"consilium/node/roster"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/proposal"
 	"consilium/node/study"

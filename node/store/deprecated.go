@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 	"consilium/model/disclosure"
 )
 

@@ -9,7 +9,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 )
 
 // readLines reads a file of the home with one value a line. A last line without an end was torn by a power cut. It was not durable,

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // TestATornLineGoesWithTheNextOne: another process may still be writing a line without an end. A reader leaves it there, and the

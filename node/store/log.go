@@ -15,7 +15,7 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 	"consilium/protocol"
 )
 

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 
 	"consilium/protocol"
 )

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 )
 
 // restoredFile, in the home, says since when the home is one that was restored from a backup. It may have signed more than it

@@ -8,7 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 )
 
 // EndRounds erases the keys of all rounds before the given one, and then their logs. The posts of the last of them stay.

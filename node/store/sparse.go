@@ -6,7 +6,7 @@ import (
 	"io/fs"
 	"os"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 	"consilium/protocol"
 )
 

@@ -7,7 +7,7 @@ import (
 	"os"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 
 	"consilium/protocol"
 )

@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 	"consilium/protocol"
 )
 

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/durable"
-	"consilium/internal/require"
+	"consilium/internal/base/durable"
+	"consilium/internal/test/require"
 	"consilium/protocol"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // TestSumsGoOnBehindACut: a power cut may tear the last line. It is removed, and later lines can be read. A damaged line before

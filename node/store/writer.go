@@ -8,7 +8,7 @@ import (
 	"os"
 	"sync"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 	"consilium/protocol"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/BurntSushi/toml"
 
-	"consilium/internal/strict"
+	"consilium/internal/base/strict"
 )
 
 // Contact names the person who answers questions about a study.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/module"
-	"consilium/internal/require"
+	"consilium/internal/test/module"
+	"consilium/internal/test/require"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
 )

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/strict"
+	"consilium/internal/base/strict"
 	"consilium/model"
 	"consilium/model/table"
 	"consilium/node/internal/blob"

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"consilium/internal/strict"
-	"consilium/internal/words"
+	"consilium/internal/base/strict"
+	"consilium/internal/base/words"
 	"consilium/protocol"
 )
 

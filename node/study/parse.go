@@ -15,7 +15,7 @@ import (
 
 	"github.com/BurntSushi/toml"
 
-	"consilium/internal/strict"
+	"consilium/internal/base/strict"
 	"consilium/model"
 	"consilium/protocol"
 )

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/model/privacy"
 	"consilium/node/identity"
 	"consilium/protocol"

@@ -3,7 +3,7 @@ package study
 import (
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
 )

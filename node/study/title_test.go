@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 func TestCheckLineAcceptsTypography(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 
 	"github.com/BurntSushi/toml"
 
-	"consilium/internal/curve"
-	"consilium/internal/strict"
+	"consilium/internal/base/curve"
+	"consilium/internal/base/strict"
 	"consilium/node/internal/blob"
 )
 

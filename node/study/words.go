@@ -3,7 +3,7 @@ package study
 import (
 	"fmt"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/protocol"
 	"consilium/protocol/spdz"
 	"consilium/protocol/spdz/learning"

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 	"consilium/model/cut"
 	"consilium/model/table"
 )

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/durable"
-	"consilium/internal/require"
+	"consilium/internal/base/durable"
+	"consilium/internal/test/require"
 	"consilium/model/table"
 )
 

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/durable"
-	"consilium/internal/words"
+	"consilium/internal/base/durable"
+	"consilium/internal/base/words"
 	"consilium/model/table"
 	"consilium/node"
 )

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/node/internal/blob"
 )
 

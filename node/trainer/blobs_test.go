@@ -8,7 +8,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 func TestBinaryFilesReachTheProgramUnchanged(t *testing.T) {

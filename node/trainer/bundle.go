@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"strings"
 
-	"consilium/internal/strict"
+	"consilium/internal/base/strict"
 	"consilium/node/internal/blob"
 )
 

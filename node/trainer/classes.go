@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"consilium/internal/curve"
+	"consilium/internal/base/curve"
 	"consilium/model/disclosure"
 	"consilium/model/table"
 )

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/curve"
-	"consilium/internal/require"
+	"consilium/internal/base/curve"
+	"consilium/internal/test/require"
 	"consilium/model/table"
 )
 

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"consilium/internal/curve"
+	"consilium/internal/base/curve"
 )
 
 // The learning curve and the best model are sections of the shared state. So every hospital chooses the same round and stops

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/curve"
-	"consilium/internal/require"
+	"consilium/internal/base/curve"
+	"consilium/internal/test/require"
 )
 
 // countingPlan trains one weight, which counts the rounds.

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/curve"
+	"consilium/internal/base/curve"
 )
 
 // Settings holds the keys below [program] in a study.

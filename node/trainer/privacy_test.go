@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/model/ranking"
 	"consilium/protocol"
 )

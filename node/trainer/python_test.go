@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 )
 
 // pythonStudy is a program in Python, packed for a study. It imports the library that the node brings.

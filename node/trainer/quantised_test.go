@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // mixedTensors has a small weight, a large one, and a large statistic. Only the second is quantised.

@@ -16,8 +16,8 @@ import (
 	"sync"
 	"time"
 
-	"consilium/internal/curve"
-	"consilium/internal/durable"
+	"consilium/internal/base/curve"
+	"consilium/internal/base/durable"
 	"consilium/protocol"
 )
 

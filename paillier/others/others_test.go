@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/processor"
-	"consilium/internal/require"
+	"consilium/internal/app/processor"
+	"consilium/internal/test/require"
 	"consilium/paillier/internal/kernel"
 	"consilium/paillier/testkey"
 )

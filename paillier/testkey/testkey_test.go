@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/golden"
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/golden"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/paillier"
 )
 

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/paillier"
 	"consilium/protocol/protocoltest/interactivetest"
 )

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/long"
+	"consilium/internal/test/long"
 	"consilium/paillier"
 	"consilium/protocol/interactive"
 	"consilium/protocol/protocoltest/interactivetest"

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"consilium/internal/strict"
+	"consilium/internal/base/strict"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
 )

@@ -3,7 +3,7 @@ package protocoltest
 import (
 	"testing"
 
-	"consilium/internal/long"
+	"consilium/internal/test/long"
 )
 
 // For a minute, messages take up to five times as long as the deadlines allow, and the most important ones take longest. A round

@@ -3,8 +3,8 @@ package protocoltest_test
 import (
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
 	"consilium/protocol/scheme"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/long"
+	"consilium/internal/test/long"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
 )

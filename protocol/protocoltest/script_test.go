@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/golden"
-	"consilium/internal/require"
+	"consilium/internal/test/golden"
+	"consilium/internal/test/require"
 	"consilium/protocol"
 )
 

@@ -3,7 +3,7 @@ package protocoltest
 import (
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/protocol"
 )
 

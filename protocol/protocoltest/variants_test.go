@@ -3,7 +3,7 @@ package protocoltest
 import (
 	"testing"
 
-	"consilium/internal/long"
+	"consilium/internal/test/long"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
 )

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/paillier/testkey"
 	"consilium/protocol"
 )

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/processor"
-	"consilium/internal/require"
+	"consilium/internal/app/processor"
+	"consilium/internal/test/require"
 	"consilium/paillier/testkey"
 	"consilium/protocol"
 )

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/long"
+	"consilium/internal/test/long"
 	"consilium/protocol/protocoltest/interactivetest"
 	"consilium/sharing/wide"
 )

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/model"
 	"consilium/protocol/protocoltest/interactivetest"
 )

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/protocol/interactive"
 	"consilium/protocol/protocoltest/dealertest"
 	"consilium/protocol/protocoltest/interactivetest"

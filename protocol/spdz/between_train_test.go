@@ -9,7 +9,7 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/protocol/protocoltest/dealertest"
 	"consilium/protocol/protocoltest/interactivetest"
 	"consilium/protocol/spdz"

@@ -4,7 +4,7 @@ import (
 	"math"
 	"testing"
 
-	"consilium/internal/long"
+	"consilium/internal/test/long"
 )
 
 // TestSigmoid compares the curve on shares with the logistic one, over its whole interval.

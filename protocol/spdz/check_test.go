@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/protocol/protocoltest/interactivetest"
 	"consilium/sharing/wide"
 )

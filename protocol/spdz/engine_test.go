@@ -7,10 +7,10 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "consilium/internal/seeds"
+	_ "consilium/internal/test/seeds"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/protocol/protocoltest/interactivetest"
 )
 

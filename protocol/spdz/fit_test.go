@@ -6,8 +6,8 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/model/cholesky"
 )
 

@@ -3,7 +3,7 @@ package spdz
 import (
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/protocol/interactive"
 	"consilium/protocol/protocoltest/interactivetest"
 )

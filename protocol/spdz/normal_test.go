@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/long"
+	"consilium/internal/test/long"
 )
 
 // equations are one party's part of some equations, and the sum of all parts.

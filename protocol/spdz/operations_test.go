@@ -8,8 +8,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/protocol/protocoltest/interactivetest"
 	"consilium/sharing/wide"
 )

@@ -5,7 +5,7 @@ import (
 	"math"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 func TestPolynomialsBothWays(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"consilium/internal/long"
+	"consilium/internal/test/long"
 )
 
 // patients invents patients. It returns a column of ones, and columns with different means and spreads. The last is constant.

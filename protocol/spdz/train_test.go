@@ -6,7 +6,7 @@ import (
 	"math"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/model"
 )
 

@@ -6,7 +6,7 @@ import (
 	"math"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/protocol/protocoltest/interactivetest"
 	"consilium/sharing/wide"
 )

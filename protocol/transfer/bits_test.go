@@ -3,7 +3,7 @@ package transfer
 import (
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/sharing/wide"
 )
 

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/sharing/wide"
 )
 

@@ -7,9 +7,9 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "consilium/internal/seeds"
+	_ "consilium/internal/test/seeds"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 var prime = new(big.Int).Sub(new(big.Int).Lsh(big.NewInt(1), 127), big.NewInt(1))

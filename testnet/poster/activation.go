@@ -10,9 +10,9 @@ import (
 	"strconv"
 	"strings"
 
-	"consilium/internal/durable"
-	"consilium/internal/figure"
-	"consilium/internal/words"
+	"consilium/internal/base/durable"
+	"consilium/internal/base/figure"
+	"consilium/internal/base/words"
 	"consilium/model"
 	"consilium/protocol/spdz"
 	"consilium/testnet"

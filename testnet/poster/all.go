@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/durable"
-	"consilium/internal/figure"
-	"consilium/internal/page"
+	"consilium/internal/base/durable"
+	"consilium/internal/base/figure"
+	"consilium/internal/base/page"
 	"consilium/testnet"
 )
 

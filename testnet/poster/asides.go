@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"consilium/internal/figure"
-	"consilium/internal/words"
+	"consilium/internal/base/figure"
+	"consilium/internal/base/words"
 )
 
 // These experiments are about methods that the poster names and did not explore.

@@ -5,8 +5,8 @@ import (
 	"log/slog"
 	"testing"
 
-	"consilium/internal/processor"
-	"consilium/internal/require"
+	"consilium/internal/app/processor"
+	"consilium/internal/test/require"
 	"consilium/model"
 	"consilium/protocol/interactive"
 	"consilium/protocol/spdz"

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/realdata"
-	"consilium/internal/require"
+	"consilium/internal/test/realdata"
+	"consilium/internal/test/require"
 	"consilium/model"
 )
 

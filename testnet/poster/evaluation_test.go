@@ -3,7 +3,7 @@ package poster
 import (
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/model"
 	"consilium/protocol/spdz"
 )

@@ -12,9 +12,9 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"consilium/internal/durable"
-	"consilium/internal/figure"
-	"consilium/internal/strict"
+	"consilium/internal/base/durable"
+	"consilium/internal/base/figure"
+	"consilium/internal/base/strict"
 	"consilium/testnet"
 )
 

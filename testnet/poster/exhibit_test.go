@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/figure"
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/base/figure"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 )
 
 // invented is an exhibit without an experiment.

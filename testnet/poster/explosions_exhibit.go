@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/figure"
-	"consilium/internal/words"
+	"consilium/internal/base/figure"
+	"consilium/internal/base/words"
 )
 
 // Lengths of the figures' trainings.

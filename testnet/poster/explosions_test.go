@@ -5,9 +5,9 @@ import (
 	"math"
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/realdata"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/realdata"
+	"consilium/internal/test/require"
 )
 
 // Taylor's polynomial explodes where the plan says, on shares too. With the guard it does not, and is as accurate as the exact

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"consilium/internal/figure"
+	"consilium/internal/base/figure"
 	"consilium/model"
 	"consilium/model/privacy"
 	"consilium/testnet"

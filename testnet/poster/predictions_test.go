@@ -4,9 +4,9 @@ import (
 	"log/slog"
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/realdata"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/realdata"
+	"consilium/internal/test/require"
 )
 
 // Both ways give the answers of plain arithmetic. The garbled circuit needs fewer rounds, and more bytes.

@@ -6,7 +6,7 @@ import (
 	"math"
 	"time"
 
-	"consilium/internal/figure"
+	"consilium/internal/base/figure"
 )
 
 // published has the poster's figures by table, then setting, then hospital.

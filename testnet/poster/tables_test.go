@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/await"
-	"consilium/internal/long"
-	"consilium/internal/realdata"
+	"consilium/internal/test/await"
+	"consilium/internal/test/long"
+	"consilium/internal/test/realdata"
 )
 
 // If steps are so long that no hospital has an update, the run ends. The nodes would otherwise wait for each other for ever.

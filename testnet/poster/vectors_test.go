@@ -6,8 +6,8 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 )
 
 // One ciphertext gives the key, and the key gives the patient. A simple division also reveals most of the patient. The same holds

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
-	"consilium/internal/figure"
-	"consilium/internal/words"
+	"consilium/internal/base/figure"
+	"consilium/internal/base/words"
 	"consilium/paillier"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // Three steps are too few for right answers, but their weights and losses equal those in the clear.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 	"consilium/model/report"
 	"consilium/node"
 	"consilium/node/roster"

@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"consilium/internal/durable"
-	"consilium/internal/words"
+	"consilium/internal/base/durable"
+	"consilium/internal/base/words"
 )
 
 const (

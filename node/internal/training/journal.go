@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"consilium/internal/curve"
-	"consilium/internal/durable"
+	"consilium/internal/base/curve"
+	"consilium/internal/base/durable"
 )
 
 // journalFile, in the folder of a study, has a line for each entry. It is not synced: a crash may cost the last points of this

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/curve"
-	"consilium/internal/modelfile"
+	"consilium/internal/base/curve"
 	"consilium/model/analysis"
 	"consilium/model/report"
+	"consilium/node/internal/modelfile"
 )
 
 func (s Source) networks(state []byte) ([]analysis.Training, error) {

@@ -1,7 +1,7 @@
 package training
 
 import (
-	"consilium/internal/curve"
+	"consilium/internal/base/curve"
 	"consilium/protocol"
 )
 

@@ -1,11 +1,11 @@
 package training
 
 import (
-	"consilium/internal/curve"
-	"consilium/internal/modelfile"
+	"consilium/internal/base/curve"
 	"consilium/model/report"
 	"consilium/node"
 	"consilium/node/internal/attendance"
+	"consilium/node/internal/modelfile"
 	"consilium/node/roster"
 	"consilium/node/rounds"
 	"consilium/node/study"

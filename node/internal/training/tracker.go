@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"consilium/internal/curve"
-	"consilium/internal/panics"
-	"consilium/internal/words"
+	"consilium/internal/base/curve"
+	"consilium/internal/base/panics"
+	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/rounds"
 	"consilium/protocol"

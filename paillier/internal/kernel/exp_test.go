@@ -5,8 +5,8 @@ import (
 	"math/big"
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 )
 
 func TestExponents(t *testing.T) {

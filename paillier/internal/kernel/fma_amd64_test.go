@@ -12,7 +12,7 @@ import (
 	"sync"
 	"testing"
 
-	"consilium/internal/long"
+	"consilium/internal/test/long"
 )
 
 // The assembly produces the same digits as Go. A long run compares ten million products and squares of random and extreme

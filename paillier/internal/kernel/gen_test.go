@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // The committed assembly is the generator's output.

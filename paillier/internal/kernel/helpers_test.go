@@ -7,7 +7,7 @@ import (
 	"math/big"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // stream is a deterministic source of bytes for tests.

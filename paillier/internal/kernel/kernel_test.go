@@ -8,8 +8,8 @@ import (
 	"sync"
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 )
 
 // sizes are around every boundary of limbs (64, 256), digits (52, 520) and slack.

@@ -7,7 +7,7 @@ import (
 	"math/big"
 	"testing"
 
-	"consilium/internal/long"
+	"consilium/internal/test/long"
 )
 
 // The test attacks the bounds of ifma_amd64.go from inside. It uses halves that no conversion makes, up to 2N−1, with parts that

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 // BenchmarkLeak searches for times that depend on secrets, as dudect does (Reparaz, Balasch and Verbauwhede 2017). Each operation

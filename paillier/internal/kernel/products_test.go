@@ -5,7 +5,7 @@ import (
 	"math/big"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 )
 
 func TestProductsAndInverses(t *testing.T) {

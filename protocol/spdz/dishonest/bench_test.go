@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"consilium/internal/processor"
+	"consilium/internal/app/processor"
 	"consilium/protocol/interactive"
 	"consilium/protocol/protocoltest/interactivetest"
 	"consilium/protocol/spdz"

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/long"
+	"consilium/internal/test/long"
 	"consilium/model"
 	"consilium/protocol/protocoltest/interactivetest"
 	"consilium/protocol/spdz"

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"testing"
 
-	"consilium/internal/long"
+	"consilium/internal/test/long"
 	"consilium/protocol/protocoltest/interactivetest"
 	"consilium/protocol/spdz"
 	"consilium/protocol/transfer"

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/long"
+	"consilium/internal/test/long"
 	"consilium/sharing/wide"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/model"
 	"consilium/protocol/interactive"
 	"consilium/protocol/protocoltest/dealertest"

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/cases"
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/cases"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/model/analysis"
 	"consilium/model/table"
 	"consilium/protocol/interactive"

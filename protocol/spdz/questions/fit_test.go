@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/realdata"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/realdata"
+	"consilium/internal/test/require"
 	"consilium/model/analysis"
 	"consilium/model/table"
 	"consilium/protocol/protocoltest/interactivetest"

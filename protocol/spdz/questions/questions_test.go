@@ -3,9 +3,9 @@ package questions_test
 import (
 	"testing"
 
-	"consilium/internal/cases"
-	"consilium/internal/realdata"
-	"consilium/internal/require"
+	"consilium/internal/test/cases"
+	"consilium/internal/test/realdata"
+	"consilium/internal/test/require"
 	"consilium/model/analysis"
 	"consilium/model/table"
 	"consilium/protocol/interactive"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/long"
+	"consilium/internal/test/long"
 	"consilium/model/analysis"
 )
 

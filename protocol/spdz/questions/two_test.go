@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/cases"
-	"consilium/internal/require"
+	"consilium/internal/test/cases"
+	"consilium/internal/test/require"
 	"consilium/model/analysis"
 	"consilium/model/table"
 	"consilium/protocol/interactive"

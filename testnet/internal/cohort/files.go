@@ -10,7 +10,7 @@ import (
 
 	"github.com/mozillazg/go-unidecode"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/model/analysis"
 	"consilium/model/formula"
 	"consilium/model/table"

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/model/table"
 )
 

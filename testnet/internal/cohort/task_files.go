@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"regexp"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 	"consilium/model"
 	"consilium/node/study"
 )

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/strict"
+	"consilium/internal/base/strict"
 )
 
 // File is the text of a manifest. It adds its name and the line to errors.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"consilium/internal/strict"
+	"consilium/internal/base/strict"
 )
 
 // Error marks a mistake in arguments or files. Package testnet hands it to its callers as an InputError.

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"consilium/internal/page"
-	"consilium/internal/words"
+	"consilium/internal/base/page"
+	"consilium/internal/base/words"
 )
 
 //go:embed page.html.tmpl

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
 	"consilium/testnet/internal/standing"

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/protocol/protocoltest"
 )
 

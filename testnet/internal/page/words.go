@@ -3,7 +3,7 @@ package page
 import (
 	"fmt"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/protocol/protocoltest"
 )
 

@@ -3,7 +3,7 @@ package reference
 import (
 	"slices"
 
-	"consilium/internal/curve"
+	"consilium/internal/base/curve"
 	"consilium/model"
 	"consilium/protocol"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"consilium/internal/curve"
+	"consilium/internal/base/curve"
 	"consilium/node/rounds"
 	"consilium/protocol"
 )

@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/rounds"
 	"consilium/protocol"

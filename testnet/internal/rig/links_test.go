@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/protocol"
 )
 

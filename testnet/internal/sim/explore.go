@@ -13,7 +13,7 @@ import (
 
 	"github.com/BurntSushi/toml"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 	"consilium/protocol/protocoltest"
 )
 

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"sync"
 
-	"consilium/internal/durable"
-	"consilium/internal/ports"
+	"consilium/internal/app/ports"
+	"consilium/internal/base/durable"
 	"consilium/model"
 	"consilium/node"
 	"consilium/node/roster"

@@ -8,7 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"consilium/internal/durable"
+	"consilium/internal/base/durable"
 	"consilium/node/invitation"
 	"consilium/node/service"
 	"consilium/node/study"

@@ -8,7 +8,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/trainer"
 )

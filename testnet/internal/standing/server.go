@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/durable"
-	"consilium/internal/socket"
+	"consilium/internal/base/durable"
+	"consilium/internal/base/socket"
 	"consilium/protocol/protocoltest"
 	"consilium/testnet/internal/input"
 )

@@ -6,8 +6,8 @@ import (
 	"math/big"
 	"testing"
 
-	"consilium/internal/long"
-	"consilium/internal/require"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/protocol/protocoltest/interactivetest"
 )
 

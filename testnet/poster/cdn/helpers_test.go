@@ -7,7 +7,7 @@ import (
 	"math/big"
 	"testing"
 
-	"consilium/internal/require"
+	"consilium/internal/test/require"
 	"consilium/paillier"
 	"consilium/paillier/testkey"
 	"consilium/protocol/interactive"

@@ -7,8 +7,8 @@ import (
 
 	"github.com/gtank/ristretto255"
 
-	"consilium/internal/processor"
-	"consilium/internal/require"
+	"consilium/internal/app/processor"
+	"consilium/internal/test/require"
 	"consilium/protocol/interactive"
 	"consilium/protocol/protocoltest/interactivetest"
 )

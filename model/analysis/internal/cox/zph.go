@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/model/analysis/internal/design"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/fit"

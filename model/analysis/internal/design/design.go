@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/analysis/internal/rcall"

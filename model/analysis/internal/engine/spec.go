@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/model/disclosure"
 	"consilium/model/table"
 )

@@ -4,7 +4,7 @@ import (
 	"math"
 	"testing"
 
-	"consilium/internal/cases"
+	"consilium/internal/test/cases"
 )
 
 // TestRubin: R's estimates of 20 tables become what R makes of them, to as many digits as they have.

@@ -3,7 +3,7 @@ package nnet
 import (
 	"slices"
 
-	"consilium/internal/curve"
+	"consilium/internal/base/curve"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/fit"
 	"consilium/model/analysis/result"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/curve"
+	"consilium/internal/base/curve"
 	"consilium/model"
 	"consilium/model/analysis/internal/design"
 	"consilium/model/analysis/internal/engine"

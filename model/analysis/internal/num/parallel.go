@@ -6,7 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"consilium/internal/panics"
+	"consilium/internal/base/panics"
 )
 
 // BlockRows is the size of a block, whose intermediate results fit a processor's cache.

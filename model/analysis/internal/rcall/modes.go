@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/formula"
 )

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"consilium/internal/words"
+	"consilium/internal/base/words"
 	"consilium/model/formula"
 	"consilium/model/table"
 )

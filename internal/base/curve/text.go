@@ -1,0 +1,228 @@
+package curve
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"consilium/internal/base/words"
+)
+
+// maxRuns limits the runs of rounds that one sentence lists.
+const maxRuns = 4
+
+// Text describes the training for a terminal: how it ended, the figures of its model, and who was missing.
+func (r Report) Text() string {
+	var b strings.Builder
+	b.WriteString(strings.Join(r.summary(), " ") + "\n")
+
+	if caption, rows := r.figures(); rows != nil {
+		writeTable(&b, caption, rows)
+	}
+	if t := r.groupTable(); t != nil {
+		writeTable(&b, t.Caption, slices.Insert(t.Rows, 0, append([]string{""}, t.Head...)))
+		if t.Note != "" {
+			b.WriteString(t.Note + "\n")
+		}
+	}
+
+	if remarks := slices.Concat(r.cautions(), r.attendance()); remarks != nil {
+		b.WriteString("\n" + strings.Join(remarks, "\n") + "\n")
+	}
+	return b.String()
+}
+
+func writeTable(b *strings.Builder, caption string, rows [][]string) {
+	fmt.Fprintf(b, "\n%s\n", caption)
+	w := tabwriter.NewWriter(b, 0, 0, 3, ' ', 0)
+	for _, row := range rows {
+		fmt.Fprintf(w, "  %s\n", strings.Join(row, "\t"))
+	}
+	_ = w.Flush() // into memory
+}
+
+// summary says how far the training came, and which model is its result.
+func (r Report) summary() []string {
+	var sentences []string
+	switch r.End {
+	case Running:
+		sentences = append(sentences, fmt.Sprintf("The training has done %d of %d rounds.", r.Round(), r.Rounds))
+	case Early:
+		sentences = append(sentences, fmt.Sprintf("The training ended early, after round %d of %d, because the %s no longer improved.",
+			r.Round(), r.Rounds, r.Rule.Metric))
+	case Stopped:
+		sentences = append(sentences, fmt.Sprintf("The training was stopped after round %d of %d.", r.Round(), r.Rounds))
+	default:
+		sentences = append(sentences, fmt.Sprintf("The training finished after %s.", words.Count(r.Round(), "round")))
+	}
+
+	if !r.isChosen() {
+		if r.End == Stopped {
+			sentences = append(sentences, "The model of that round is kept.")
+		}
+		return sentences
+	}
+
+	if r.End == Running {
+		return append(sentences, fmt.Sprintf("So far round %d is the best, judged by the %s.", r.Chosen, r.Rule.Metric))
+	}
+	return append(sentences, fmt.Sprintf("The result is the model of round %d, the best by its %s.", r.Chosen, r.Rule.Metric))
+}
+
+// isChosen reports whether a metric has chosen the model.
+func (r Report) isChosen() bool {
+	_, measured := At(r.Points, r.Chosen).Metrics[r.Rule.Metric]
+	return r.Rule.Metric != "" && measured
+}
+
+// figures returns a table of the result's metrics, with a column for all hospitals and one for each hospital's own test examples.
+// The first row is the head. There is no table before the first evaluation.
+func (r Report) figures() (caption string, rows [][]string) {
+	joint, ok := r.shown()
+	if !ok {
+		return "", nil
+	}
+
+	head, columns := []string{"", "all hospitals"}, []Point{joint}
+	for _, own := range r.Own {
+		here := At(own.Points, joint.Round)
+		head, columns = append(head, "at "+words.Name(own.Hospital)), append(columns, here)
+		if own.Alone != nil {
+			head, columns = append(head, words.Name(own.Hospital)+" alone"), append(columns, Point{Metrics: own.Alone, Tested: here.Tested})
+		}
+	}
+
+	rows = [][]string{head}
+	for _, name := range r.Metrics {
+		row := []string{name}
+		for _, p := range columns {
+			row = append(row, Format(p.Metrics, name))
+		}
+		rows = append(rows, row)
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(r.Final)) {
+		rows = append(rows, append([]string{name, Format(r.Final, name)}, slices.Repeat([]string{none}, len(columns)-1)...))
+	}
+
+	counts := []string{"test examples"}
+	for _, p := range columns {
+		if p.Tested > 0 {
+			counts = append(counts, words.Thousands(p.Tested))
+		} else {
+			counts = append(counts, none)
+		}
+	}
+	return fmt.Sprintf("The joint model of round %d, on test examples", joint.Round), append(rows, counts)
+}
+
+// cautions lists what a reader has to know to judge the figures.
+func (r Report) cautions() (sentences []string) {
+	if r.isChosen() && r.End != Running {
+		sentences = append(sentences, fmt.Sprintf("The round was chosen on the same test examples, so its %s is a little too good.",
+			r.Rule.Metric))
+	}
+	if r.isChosen() && len(r.absences()) > 0 {
+		sentences = append(sentences, "Rounds without a hospital lack its test examples. The choice corrects for the resulting jump.")
+	}
+
+	var shortened [][2]int
+	for _, p := range r.Points {
+		switch last := len(shortened) - 1; {
+		case p.Shortened == 0:
+		case last >= 0 && shortened[last][1] == p.Round-1:
+			shortened[last][1] = p.Round
+		default:
+			shortened = append(shortened, [2]int{p.Round, p.Round})
+		}
+	}
+	if shortened != nil {
+		sentences = append(sentences, fmt.Sprintf("An update was too long, and was shortened, in %s.", listRuns(shortened)))
+	}
+	return sentences
+}
+
+// attendance says for each hospital that was missing in how many rounds it took part, and why not in all.
+func (r Report) attendance() (sentences []string) {
+	for _, hospital := range r.Hospitals {
+		var runs [][2]int
+		missed := 0
+		for _, a := range r.absences() {
+			if a.Hospital == hospital {
+				runs, missed = append(runs, [2]int{a.From, a.To}), missed+a.To-a.From+1
+			}
+		}
+
+		name, untested := words.Name(hospital), slices.Contains(r.Untested, hospital)
+		if missed > 0 {
+			text := fmt.Sprintf("%s was in %d of %s", name, r.Round()-missed, words.Count(r.Round(), "round"))
+			if missed < r.Round() {
+				text += ", and missing in " + listRuns(runs)
+			}
+			if reason := r.Reasons[hospital]; reason != "" {
+				text += ": " + reason
+			}
+			sentences = append(sentences, text+".")
+		}
+		if untested {
+			sentences = append(sentences, name+" was missing from the final test.")
+		}
+	}
+	return sentences
+}
+
+// listRuns writes "round 3", or "rounds 3 to 5 and 9".
+func listRuns(runs [][2]int) string {
+	var parts []string
+	more := 0
+	for i, run := range runs {
+		switch {
+		case i >= maxRuns-1 && len(runs) > maxRuns:
+			more += run[1] - run[0] + 1
+		case run[0] == run[1]:
+			parts = append(parts, fmt.Sprint(run[0]))
+		default:
+			parts = append(parts, fmt.Sprintf("%d to %d", run[0], run[1]))
+		}
+	}
+	if more > 0 {
+		parts = append(parts, fmt.Sprintf("%d more", more))
+	}
+
+	if len(runs) == 1 && runs[0][0] == runs[0][1] {
+		return "round " + parts[0]
+	}
+	return "rounds " + words.And(parts)
+}
+
+const none = "–"
+
+// Format writes the value of a metric with about three significant digits, or a dash if it was not measured.
+func Format(metrics map[string]float64, name string) string {
+	value, measured := metrics[name]
+	switch size := math.Abs(value); {
+	case !measured:
+		return none
+	case size == 0 || size >= 0.01 && size < 10:
+		return fmt.Sprintf("%.3f", value)
+	case size >= 10 && size < 1e6:
+		return fmt.Sprintf("%.1f", value)
+	}
+	return fmt.Sprintf("%.3g", value)
+}
+
+// Texts joins the Text of a study's trainings. Several have their titles above them.
+func Texts(reports []Report) string {
+	var texts []string
+	for _, r := range reports {
+		if len(reports) > 1 {
+			texts = append(texts, r.Title+"\n"+r.Text())
+		} else {
+			texts = append(texts, r.Text())
+		}
+	}
+	return strings.Join(texts, "\n")
+}

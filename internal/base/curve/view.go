@@ -1,0 +1,89 @@
+package curve
+
+import (
+	"bytes"
+	_ "embed"
+	"fmt"
+	"html/template"
+	"slices"
+	"strings"
+
+	"consilium/internal/base/page"
+	"consilium/internal/base/words"
+)
+
+//go:embed view.html.tmpl
+var viewText string
+
+var (
+	within     = template.Must(template.New("within").Parse(viewText + `{{range .Views}}{{template "training" .}}{{end}}`))
+	standalone = page.Standalone(viewText + `{{define "title"}}{{.Study}}: training{{end}}
+{{define "main"}}<div class="report"><h1>{{.Study}}: training</h1>{{range .Views}}{{template "training" .}}{{end}}</div>{{end}}`)
+)
+
+// view is a Report as the template needs it.
+type view struct {
+	Title, Summary  string
+	Figures, Groups *table
+	Charts          []chart
+	Own, Alone      string // what the legend calls these lines; "" without them
+	Private         string // who sees the own curve
+	Best, Bands     bool   // the charts have them
+	Cautions        []string
+	Grid            *grid
+	Attendance      []string
+}
+
+// HTML shows the trainings of a study within a page that has the style sheet of internal/base/page.
+func HTML(reports []Report) (template.HTML, error) {
+	text, err := render(within, "", reports)
+	return template.HTML(text), err // the template has escaped it
+}
+
+func render(t *template.Template, study string, reports []Report) ([]byte, error) {
+	data := struct {
+		Study string
+		Views []view
+	}{Study: study}
+	for _, r := range reports {
+		data.Views = append(data.Views, r.view(len(reports) > 1))
+	}
+
+	var b bytes.Buffer
+	if err := t.Execute(&b, data); err != nil {
+		return nil, fmt.Errorf("draw the learning curve: %w", err)
+	}
+	return b.Bytes(), nil
+}
+
+func (r Report) view(titled bool) view {
+	v := view{
+		Summary:    strings.Join(r.summary(), " "),
+		Charts:     r.charts(),
+		Bands:      len(r.absences()) > 0,
+		Cautions:   r.cautions(),
+		Groups:     r.groupTable(),
+		Grid:       r.grid(),
+		Attendance: r.attendance(),
+	}
+	if titled {
+		v.Title = r.Title
+	}
+	if caption, rows := r.figures(); rows != nil {
+		v.Figures = &table{Caption: caption, Head: rows[0][1:], Rows: rows[1:]}
+	}
+	v.Best = slices.ContainsFunc(v.Charts, func(c chart) bool { return c.Best != nil })
+
+	switch {
+	case len(r.Own) > 1:
+		v.Own = "Each hospital's own test examples"
+	case len(r.Own) == 1:
+		name := words.Name(r.Own[0].Hospital)
+		v.Own, v.Private = name+"'s own test examples", fmt.Sprintf("Only %[1]s sees the figures at %[1]s.", name)
+		if r.Own[0].Alone != nil {
+			v.Alone = name + " alone"
+			v.Private += fmt.Sprintf(" “%s” is a model that has learned from %s's patients only.", v.Alone, name)
+		}
+	}
+	return v
+}

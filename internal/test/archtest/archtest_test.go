@@ -1,0 +1,234 @@
+package archtest
+
+import (
+	"fmt"
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"consilium/internal/test/module"
+	"consilium/internal/test/require"
+)
+
+// releaseKits holds programs that were written against releases, and stay as they are.
+const releaseKits = "testnet/released"
+
+// outside are the rooms that the three arithmetic ones may not call.
+var outside = []string{"consilium/paillier", "consilium/sharing", "consilium/model", "consilium/protocol",
+	"consilium/node", "consilium/testnet", "consilium/cmd"}
+
+// rounds are the two that take a hospital through a study.
+var rounds = []string{"consilium/node/rounds", "consilium/node/programs"}
+
+// rules says, for the folders below a prefix, what the shipped code there may
+// not import directly. The longest matching prefix does not win: every rule
+// whose prefix matches applies.
+var rules = []struct {
+	under  string
+	except string // a folder below under that the rule leaves alone
+	alone  bool   // the rule is for that folder, and not for those below it
+	ban    []string
+	why    string
+}{
+	{under: "paillier", ban: outside, why: "the cryptosystem is arithmetic only"},
+	{under: "sharing", ban: outside, why: "sharing knows no other room"},
+	{under: "model", ban: outside, why: "models know no network and no protocol"},
+	{under: "paillier", ban: []string{"net", "github.com/libp2p/"}, why: "local steps only"},
+	{under: "sharing", ban: []string{"net", "github.com/libp2p/"}, why: "local steps only"},
+	{under: "model", ban: []string{"net", "github.com/libp2p/"}, why: "local steps only"},
+	{under: "model/cholesky", ban: []string{"consilium/model"}, why: "arithmetic only"},
+	{under: "model/privacy", ban: []string{"consilium/model"}, why: "arithmetic only"},
+	{under: "model/formula", ban: []string{"consilium/model"}, why: "an expression knows no table: its names stand for columns"},
+	{under: "model/table", ban: []string{"consilium/model/analysis", "consilium/model/report"}, why: "a table does not know what is asked"},
+	{under: "model/analysis", ban: []string{"consilium/model/report"}, why: "an answer does not know how it is shown"},
+	{under: "protocol", except: "protocol/cdn", ban: []string{"consilium/node", "consilium/testnet", "consilium/cmd"},
+		why: "imports point from the network to the protocol"},
+	{under: "protocol", ban: []string{"consilium/model"}, except: "protocol/spdz",
+		why: "a round sums integers; it does not know what they mean"},
+	{under: "protocol", ban: []string{"github.com/libp2p/", "net", "os", "time", "log", "log/slog", "crypto/rand"},
+		why: "the round is a pure machine: no network, disk, clock, log or random source of its own"},
+	{under: "protocol", except: "protocol/protocoltest", ban: []string{"sync", "sync/atomic", "math/rand", "math/rand/v2"},
+		why: "the round is a pure machine: one caller, randomness handed in"},
+	{under: "node/bulk", ban: rounds, why: "parts know no study"},
+	{under: "node/record", ban: []string{"consilium/node/study", "consilium/node/service", "consilium/protocol", "consilium/model",
+		"net"}, why: "the record knows events, and neither studies nor a network"},
+	{under: "node/rounds", ban: []string{"consilium/node/programs"}, why: "the two kinds of study know nothing of each other"},
+	{under: "node/programs", ban: []string{"consilium/node/rounds"}, why: "the two kinds of study know nothing of each other"},
+	{under: "node/proposal", ban: []string{"consilium/node/rounds", "consilium/node/programs", "consilium/node/service"},
+		why: "what is said about studies does not run them"},
+	{under: "node/service", ban: []string{"consilium/node/page"}, why: "a study does not know where people decide"},
+	{under: "node/rounds", ban: []string{"consilium/node/service"}, why: "a study does not know how it was agreed"},
+	{under: "protocol/interactive", ban: []string{"consilium/protocol/scheme", "consilium/protocol/keygen", "consilium/protocol/spdz"},
+		why: "programs are built on it"},
+	{under: "testnet", except: "testnet/poster", ban: []string{"consilium/testnet/poster"},
+		why: "the experiments are built on the testnet"},
+	{under: "protocol", alone: true, ban: []string{"consilium/paillier", "consilium/sharing"},
+		why: "a round does not know how updates are hidden"},
+	{under: "node", ban: []string{"consilium/testnet", "consilium/cmd", "consilium/protocol/protocoltest"},
+		why: "a node does not know that it is tested"},
+	{under: "testnet", ban: []string{"consilium/cmd"}, why: "the command line is on top"},
+}
+
+// libp2pRooms are the only folders that may import libp2p; the decoders and
+// the store below node live apart from it, so that fuzzing them builds fast.
+var libp2pRooms = map[string]bool{"node": true, "node/bulk": true, "node/rounds": true, "node/programs": true, "node/service": true,
+	"node/joining": true, "node/nodetest": true, "testnet": true, "testnet/internal/rig": true}
+
+func TestImportDirections(t *testing.T) {
+	root := module.Root(t)
+	for file, imports := range shippedImports(t, root) {
+		room := path.Dir(file)
+		for _, imported := range imports {
+			for _, r := range rules {
+				if within(strings.TrimPrefix(imported, "consilium/"), r.under) {
+					continue // a room may call itself
+				}
+				if r.alone && room != r.under {
+					continue
+				}
+				if within(room, r.under) && !(r.except != "" && within(room, r.except)) && banned(imported, r.ban) {
+					t.Errorf("%s imports %s: %s", file, imported, r.why)
+				}
+			}
+			if strings.HasPrefix(imported, "github.com/libp2p/") && !libp2pRooms[room] {
+				t.Errorf("%s imports %s: only what connects hospitals knows libp2p", file, imported)
+			}
+			if strings.HasPrefix(imported, "github.com/spf13/cobra") && !within(room, "cmd") {
+				t.Errorf("%s imports %s: only cmd knows cobra", file, imported)
+			}
+		}
+	}
+}
+
+// A new file or folder in the root needs a reason in docs/architecture.md, and then an entry here.
+func TestTopLevel(t *testing.T) {
+	known := []string{
+		"clients", "cmd", "docs", "examples", "internal", "model", "node", "paillier", "protocol", "sharing", "testnet", "tools",
+		"CHANGELOG.md", "CONTRIBUTING.md", "LICENSE", "README.md", "SECURITY.md", "go.mod", "go.sum",
+		"out", "hospital-node", // build products, which git ignores
+	}
+
+	entries, err := os.ReadDir(module.Root(t))
+	require.NoError(t, err)
+	for _, e := range entries {
+		if !strings.HasPrefix(e.Name(), ".") && !slices.Contains(known, e.Name()) {
+			t.Errorf("%s does not belong in the root: move it, or give the reason in docs/architecture.md", e.Name())
+		}
+	}
+}
+
+func TestEveryPackageHasDoc(t *testing.T) {
+	root := module.Root(t)
+	seen := map[string]bool{}
+	for file := range shippedImports(t, root) {
+		seen[path.Dir(file)] = true
+	}
+	for dir := range seen {
+		if _, err := os.Stat(filepath.Join(root, dir, "doc.go")); err != nil {
+			t.Errorf("package %s has no doc.go", dir)
+		}
+	}
+}
+
+// Cases that rapid draws are the same in each run: a test package that uses it imports internal/test/seeds.
+func TestSeedsAreFixed(t *testing.T) {
+	root := module.Root(t)
+	draws, fixed := map[string]bool{}, map[string]bool{}
+	require.NoError(t, filepath.WalkDir(root, func(name string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() || !strings.HasSuffix(name, "_test.go") {
+			return err
+		}
+		f, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.ImportsOnly)
+		if err != nil {
+			return err
+		}
+		for _, spec := range f.Imports {
+			dir := filepath.Dir(name)
+			draws[dir] = draws[dir] || spec.Path.Value == `"pgregory.net/rapid"`
+			fixed[dir] = fixed[dir] || spec.Path.Value == `"consilium/internal/test/seeds"`
+		}
+		return nil
+	}))
+	for dir := range draws {
+		if draws[dir] && !fixed[dir] {
+			t.Errorf("tests in %s use rapid with another seed each time: import _ \"consilium/internal/test/seeds\"", dir)
+		}
+	}
+}
+
+func TestBannedMatchesWholePathElements(t *testing.T) {
+	cases := []struct {
+		imported string
+		ban      string
+		want     bool
+	}{
+		{"net", "net", true}, {"net/http", "net", true}, {"netx", "net", false},
+		{"os/exec", "os", true}, {"consilium/node/store", "consilium/node", true},
+		{"consilium/sharing", "consilium/", true}, {"crypto/rand", "crypto/rand", true}, {"crypto/sha256", "crypto/rand", false},
+	}
+	for _, c := range cases {
+		if got := banned(c.imported, []string{c.ban}); got != c.want {
+			t.Errorf("banned(%q, %q) = %v, want %v", c.imported, c.ban, got, c.want)
+		}
+	}
+}
+
+func banned(imported string, ban []string) bool {
+	for _, b := range ban {
+		if imported == b || strings.HasPrefix(imported, strings.TrimSuffix(b, "/")+"/") {
+			return true
+		}
+	}
+	return false
+}
+
+func within(room, folder string) bool {
+	return room == folder || strings.HasPrefix(room, folder+"/")
+}
+
+// shippedImports maps each non-test Go file, relative to root, to its imports.
+func shippedImports(t *testing.T, root string) map[string][]string {
+	t.Helper()
+	found := map[string][]string{}
+	err := filepath.WalkDir(root, func(name string, d fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		rel, err := filepath.Rel(root, name)
+		if err != nil {
+			return err
+		}
+		rel = filepath.ToSlash(rel)
+		if d.IsDir() {
+			if strings.HasPrefix(d.Name(), ".") && rel != "." || d.Name() == "testdata" || rel == "tools" || rel == releaseKits {
+				return filepath.SkipDir
+			}
+			return nil
+		}
+		if !strings.HasSuffix(rel, ".go") || strings.HasSuffix(rel, "_test.go") {
+			return nil
+		}
+		f, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.ImportsOnly)
+		if err != nil {
+			return err
+		}
+		found[rel] = []string{}
+		for _, spec := range f.Imports {
+			imported, err := strconv.Unquote(spec.Path.Value)
+			if err != nil {
+				return fmt.Errorf("%s: %w", rel, err)
+			}
+			found[rel] = append(found[rel], imported)
+		}
+		return nil
+	})
+	require.NoError(t, err)
+	return found
+}

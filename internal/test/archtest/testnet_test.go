@@ -1,0 +1,42 @@
+package archtest
+
+import (
+	"path"
+	"slices"
+	"strings"
+	"testing"
+
+	"consilium/internal/test/module"
+)
+
+// testnetParts lists the packages under testnet/internal, each with those of them that it may import.
+var testnetParts = map[string][]string{
+	"input":     nil,
+	"noisecost": nil,
+	"page":      nil,
+	"reference": nil,
+	"rig":       {"input"},
+	"sim":       {"input"},
+	"cohort":    {"input", "rig"},
+	"standing":  {"input", "rig", "cohort"},
+}
+
+func TestTestnetImportsPointInwards(t *testing.T) {
+	for file, imports := range shippedImports(t, module.Root(t)) {
+		part, ok := strings.CutPrefix(path.Dir(file), "testnet/internal/")
+		if !ok {
+			continue
+		}
+		allowed, known := testnetParts[part]
+		if !known {
+			t.Errorf("%s: list its package in testnetParts", file)
+		}
+
+		for _, imported := range imports {
+			other := strings.TrimPrefix(imported, "consilium/testnet/internal/")
+			if within(imported, "consilium/testnet") && !slices.Contains(allowed, other) {
+				t.Errorf("%s imports %s: of the testnet it may use only %v", file, imported, allowed)
+			}
+		}
+	}
+}

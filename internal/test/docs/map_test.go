@@ -1,0 +1,57 @@
+package docs
+
+import (
+	"io/fs"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"consilium/internal/test/require"
+)
+
+var (
+	quoted    = regexp.MustCompile("`([^`]+)`")
+	station   = regexp.MustCompile("(?m)^\\| `([a-z_/]+\\.go)` \\| ([^|]+) \\|")
+	codeName  = regexp.MustCompile(`^(?:\w+\.)?(\w*[A-Z]\w*)$`) // exported, or of several words
+	declared  = regexp.MustCompile(`(?m)^(?:func (?:\([^)]*\) )?|type |var |const |\t)(\w+)`)
+	inFile    = regexp.MustCompile("`(\\w+)` (?:in |\\()`([a-z_/]+/[a-z_]+\\.go)`")
+	codeOfOld = filepath.Join(root, "testnet", "released") // programs of users
+)
+
+// TestTheMapLeadsToCode: docs/architecture.md names what is declared. Where a row begins with a file, it goes on with functions there.
+func TestTheMapLeadsToCode(t *testing.T) {
+	text, names := read(t, filepath.Join(root, "docs", "architecture.md")), map[string]bool{}
+	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case path == codeOfOld:
+			return filepath.SkipDir
+		case strings.HasSuffix(path, ".go"):
+			for _, m := range declared.FindAllStringSubmatch(read(t, path), -1) {
+				names[m[1]] = true
+			}
+		}
+		return nil
+	})
+	require.NoError(t, err)
+	for _, m := range quoted.FindAllStringSubmatch(text, -1) {
+		if name := codeName.FindStringSubmatch(m[1]); name != nil && !names[name[1]] {
+			t.Errorf("docs/architecture.md names %s, which is not declared", m[1])
+		}
+	}
+	has := func(file, name string) {
+		if !regexp.MustCompile(`(?m)^(func (\([^)]*\) )?|type |var |const )` + name + `\b`).MatchString(read(t, filepath.Join(root, file))) {
+			t.Errorf("docs/architecture.md looks for %s in %s, where it is not: write there where it is", name, file)
+		}
+	}
+	for _, m := range inFile.FindAllStringSubmatch(text, -1) {
+		has(m[2], m[1])
+	}
+	for _, m := range station.FindAllStringSubmatch(text, -1) {
+		for _, function := range quoted.FindAllStringSubmatch(m[2], -1) {
+			has(m[1], function[1])
+		}
+	}
+}

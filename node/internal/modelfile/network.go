@@ -1,0 +1,95 @@
+package modelfile
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+
+	"consilium/internal/base/curve"
+	"consilium/internal/base/durable"
+	"consilium/model/analysis"
+	"consilium/model/fitted"
+	"consilium/model/report"
+	"consilium/node/trainer"
+)
+
+// WriteNetworks writes the chosen model of each network as safetensors and, if that is not the last one, the last.
+func WriteNetworks(folder string, trainings []analysis.Training) error {
+	var reports []curve.Report
+	for _, t := range trainings {
+		r, trained := t.Report()
+		if !trained {
+			continue
+		}
+		reports = append(reports, r)
+
+		best := filepath.Join(folder, curve.FileOf(Chosen, reports, len(reports)-1))
+		last := filepath.Join(folder, curve.FileOf(Last, reports, len(reports)-1))
+		if err := errors.Join(writeNetwork(best, t.Model), writeNetwork(last, t.Last)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// WriteUnfinished writes the chosen model of each network of a study that has not finished, as predict reads it. The answers of
+// the page are not used.
+func WriteUnfinished(folder string, p report.Page, trainings []analysis.Training) error {
+	for _, t := range trainings {
+		file := filepath.Join(folder, FittedFile(t.Question))
+		if _, trained := t.Report(); !trained || t.Model == nil {
+			if err := os.RemoveAll(file); err != nil {
+				return err
+			}
+			continue
+		}
+
+		m := Fitted(analysis.Answer{Model: t.Model}, p)
+		m.Patients = analysis.Rows{Used: m.Patients, About: true}.Told()
+		text, err := m.Text()
+		if err == nil {
+			err = durable.WriteFile(file, text, 0o600)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// writeNetwork writes the tensors of a network in the shapes of torch.nn.Linear, after the columns' means and standard deviations.
+// Without a model it removes the file.
+func writeNetwork(file string, m *fitted.Model) error {
+	if m == nil || m.Network == nil {
+		return os.RemoveAll(file)
+	}
+
+	n, bundle := m.Network, &trainer.Bundle{}
+	var values []byte
+	add := func(name string, shape []int, at func(i int) float64) {
+		t := trainer.Tensor{Name: name, DType: "F32", Shape: shape}
+		bundle.Tensors = append(bundle.Tensors, t)
+		for i := range t.Size() {
+			values = binary.LittleEndian.AppendUint32(values, math.Float32bits(float32(at(i))))
+		}
+	}
+
+	inputs, weights := len(n.Columns), n.Weights
+	add("mean", []int{inputs}, func(i int) float64 { return n.Columns[i].Mean })
+	add("sd", []int{inputs}, func(i int) float64 { return n.Columns[i].SD })
+	for layer := range len(n.Hidden) + 1 {
+		units := max(len(n.Levels), 1)
+		if layer < len(n.Hidden) {
+			units = n.Hidden[layer]
+		}
+
+		// Each unit has its bias, and then a weight for each input.
+		add(fmt.Sprintf("layers.%d.weight", layer), []int{units, inputs}, func(i int) float64 { return weights[i+i/inputs+1] })
+		add(fmt.Sprintf("layers.%d.bias", layer), []int{units}, func(i int) float64 { return weights[i*(inputs+1)] })
+		inputs, weights = units, weights[units*(inputs+1):]
+	}
+	return Write(file, bundle, values)
+}

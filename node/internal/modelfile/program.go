@@ -1,0 +1,130 @@
+package modelfile
+
+import (
+	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
+
+	"consilium/internal/base/durable"
+	"consilium/model/table"
+	"consilium/node/study"
+	"consilium/node/trainer"
+	"consilium/protocol"
+)
+
+// Files in the results of a training.
+const (
+	Chosen  = "model.safetensors"
+	Last    = "last.safetensors"     // exists if another round was chosen
+	LastOwn = "last-own.safetensors" // the hospital's own tensors that belong to Last
+
+	ProgramFile  = "program.toml"
+	ManifestFile = "trained.json"
+)
+
+// Manifest holds what a program needs, beside its model, to predict for new patients.
+type Manifest struct {
+	Study      string            `json:"study"`
+	Rounds     int               `json:"rounds"`
+	Seed       uint64            `json:"seed"`
+	Settings   trainer.Settings  `json:"settings"`
+	Variables  []string          `json:"variables"`
+	Dictionary *table.Dictionary `json:"dictionary"`
+	Folder     string            `json:"folder,omitempty"` // of the study, below the home's folder of studies
+	Number     int               `json:"number,omitempty"` // of this hospital
+}
+
+// WriteProgram writes the models in a state, the program that trained them, and its manifest. studyDir is the study's folder at
+// the hospital with that number, and holds the tensors that stayed there. It may be empty.
+func WriteProgram(folder string, s *study.Study, state []byte, studyDir string, number int) error {
+	plan, err := s.ExternalPlan(protocol.Thresholds{Parties: 1})
+	if err != nil {
+		return err
+	}
+	course, err := plan.Course(state)
+	if err != nil {
+		return err
+	}
+	whole, err := plan.WithFixed(studyDir)
+	if err != nil {
+		return err
+	}
+
+	m := Manifest{s.Name, plan.Rounds, plan.Seed, plan.Settings, s.ExternalVariables(), s.Variables(), "", number}
+	if studyDir != "" {
+		m.Folder = filepath.Base(studyDir)
+	}
+	manifest, err := json.MarshalIndent(m, "", "  ")
+	if err != nil {
+		return err
+	}
+
+	return errors.Join(
+		durable.WriteFile(filepath.Join(folder, ManifestFile), append(manifest, '\n'), 0o600),
+		WriteShared(folder, whole, course),
+		CopyOwn(folder, studyDir, course),
+		durable.WriteFile(filepath.Join(folder, ProgramFile), plan.Encode(), 0o600),
+	)
+}
+
+// WriteShared writes the chosen model of a training and, if that is not the last one, the last.
+func WriteShared(folder string, b *trainer.Bundle, c *trainer.Course) error {
+	if err := Write(filepath.Join(folder, Chosen), b, c.Best); err != nil {
+		return err
+	}
+
+	last := filepath.Join(folder, Last)
+	if c.Chosen != c.Round() {
+		return Write(last, b, c.Last)
+	}
+	return os.RemoveAll(last)
+}
+
+// CopyOwn copies the tensors that a hospital trained for itself, if there are any, from the folder keep: those of the chosen model
+// and, if that is not the last one, those of the last.
+func CopyOwn(folder, keep string, c *trainer.Course) error {
+	if keep == "" {
+		return nil
+	}
+	if err := copyOwnOf(filepath.Join(folder, trainer.OwnFile), keep, c.Chosen); err != nil {
+		return err
+	}
+
+	last := filepath.Join(folder, LastOwn)
+	if c.Chosen != c.Round() {
+		return copyOwnOf(last, keep, c.Round())
+	}
+	return os.RemoveAll(last)
+}
+
+// copyOwnOf copies the tensors that were evaluated with the model of a round, or else the latest.
+func copyOwnOf(file, keep string, round int) error {
+	own, err := durable.ReadFile(filepath.Join(keep, trainer.OwnFileOf(round)))
+	if own == nil && err == nil {
+		own, err = durable.ReadFile(filepath.Join(keep, trainer.OwnFile))
+	}
+	if own == nil {
+		return err
+	}
+
+	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+		return err
+	}
+	return durable.WriteFile(file, own, 0o600)
+}
+
+// Write replaces a safetensors file atomically, since people may read it while the training continues. The model is not copied in
+// memory.
+func Write(name string, b *trainer.Bundle, values []byte) error {
+	partial := filepath.Join(filepath.Dir(name), "."+filepath.Base(name)+".partial")
+	file, err := os.OpenFile(partial, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+
+	if err := errors.Join(b.WriteModel(file, values), durable.Sync(file), file.Close()); err != nil {
+		return errors.Join(err, os.Remove(partial))
+	}
+	return os.Rename(partial, name)
+}
