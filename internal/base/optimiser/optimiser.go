@@ -1,0 +1,120 @@
+// Package optimiser has the rules by which an aggregated update changes a model's weights, and the schedule of their learning rate.
+//
+// Every hospital takes these steps on its own copy of the model, so they give the same bits on all processors. Each product is
+// converted to float64 before it is added, which forbids the compiler to fuse the two operations, and of package math only the
+// square root is used, which IEEE 754 specifies exactly.
+package optimiser
+
+import (
+	"math"
+	"slices"
+)
+
+// Names of the methods.
+const (
+	Average  = "average"  // plain gradient descent; on changes of weights, FedAvg (McMahan et al., 2017)
+	Momentum = "momentum" // the heavy ball; on changes of weights, FedAvgM (Hsu et al., 2019)
+	Adam     = "adam"     // Kingma and Ba (2015); on changes of weights, FedAdam (Reddi et al., 2021)
+)
+
+// Method is an update rule.
+type Method struct {
+	Name    string
+	Alias   string // another name that studies may use
+	Moments int    // how many numbers it keeps for each weight
+}
+
+var methods = []Method{
+	{Name: Average, Alias: "sgd"},
+	{Name: Momentum, Moments: 1},
+	{Name: Adam, Moments: 2},
+}
+
+// Find returns the method with that name or alias.
+func Find(name string) (Method, bool) {
+	i := slices.IndexFunc(methods, func(m Method) bool { return name == m.Name || name != "" && name == m.Alias })
+	if i < 0 {
+		return Method{}, false
+	}
+	return methods[i], true
+}
+
+// Names returns the methods' names, without their aliases.
+func Names() (names []string) {
+	for _, m := range methods {
+		names = append(names, m.Name)
+	}
+	return names
+}
+
+// Config holds a method's hyperparameters.
+type Config struct {
+	Method
+	Rate    float64
+	Beta1   float64 // decay of the first moment
+	Beta2   float64 // decay of Adam's second moment
+	Epsilon float64 // added to Adam's denominator
+
+	// Unbiased corrects Adam's moments for having started at zero, as Kingma and Ba do and FedAdam does not.
+	Unbiased bool
+}
+
+// Step holds the constants of one step.
+type Step struct {
+	moments       int
+	rate, epsilon float64
+	beta1, gain1  float64
+	beta2, gain2  float64
+}
+
+// Step returns step number n, counted from 1.
+func (c Config) Step(n int) Step {
+	s := Step{c.Moments, c.Rate, c.Epsilon, c.Beta1, complement(c.Beta1), c.Beta2, complement(c.Beta2)}
+
+	if c.Name == Adam && c.Unbiased { // folded into the rate and ε, as at the end of section 2 of Kingma and Ba
+		root := math.Sqrt(1 - Power(c.Beta2, n))
+		s.rate, s.epsilon = float64(s.rate*root)/(1-Power(c.Beta1, n)), float64(s.epsilon*root)
+	}
+	return s
+}
+
+// complement returns 1 − β. For the usual values it returns the decimal constant, which differs in its last bits from the
+// floating-point difference and with which stored trainings were begun.
+func complement(beta float64) float64 {
+	switch beta {
+	case 0.9:
+		return 0.1
+	case 0.99:
+		return 0.01
+	case 0.999:
+		return 0.001
+	}
+	return 1 - beta
+}
+
+// Move returns what is added to one weight, and that weight's next moments m and v. The direction is the negative gradient, or the
+// hospitals' mean change of the weight. Moments that the method does not keep are ignored.
+func (s *Step) Move(direction, m, v float64) (delta, nextM, nextV float64) {
+	switch s.moments {
+	case 0:
+		return float64(s.rate * direction), 0, 0
+	case 1:
+		m = float64(s.beta1*m) + direction
+		return float64(s.rate * m), m, 0
+	}
+
+	m = float64(s.beta1*m) + float64(s.gain1*direction)
+	v = float64(s.beta2*v) + float64(s.gain2*float64(direction*direction))
+	return float64(s.rate*m) / (math.Sqrt(v) + s.epsilon), m, v
+}
+
+// Power returns xⁿ for n ≥ 0. Unlike math.Pow, it gives the same bits on every processor.
+func Power(x float64, n int) float64 {
+	y := 1.0
+	for ; n > 0; n, x = n/2, float64(x*x) {
+		if n%2 == 1 {
+			y = float64(y * x)
+		}
+	}
+	return y
+}
