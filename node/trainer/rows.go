@@ -13,6 +13,8 @@ type tableLayout struct {
 	Files []string `json:"files,omitempty"`
 	// Test has a character for each row: 1 for a test row, 0 for a training row.
 	Test string `json:"test,omitempty"`
+	// Patients has a serial number for each row, equal in the rows of one patient. It is nil if no column identifies patients.
+	Patients []int `json:"patients,omitempty"`
 }
 
 // SetTable hands variables of a table to the program. test marks the test rows, and is nil for a prediction.
@@ -35,5 +37,17 @@ func (cfg *Config) SetTable(t *table.Table, variables []string, test []bool) {
 			marks[row] = '1'
 		}
 	}
-	cfg.layout.Test = string(marks)
+	cfg.layout.Test, cfg.layout.Patients = string(marks), serialNumbers(t.Subjects)
+}
+
+// serialNumbers numbers the distinct values in the order in which they first appear.
+func serialNumbers(values []uint64) (serials []int) {
+	serialOf := map[uint64]int{}
+	for _, value := range values {
+		if _, seen := serialOf[value]; !seen {
+			serialOf[value] = len(serialOf)
+		}
+		serials = append(serials, serialOf[value])
+	}
+	return serials
 }

@@ -12,7 +12,7 @@ from typing import Any, NamedTuple, Optional
 
 import numpy as np
 
-from . import pytorch
+from . import pytorch, ranks
 from .pytorch import array
 
 # What the program prints goes to its log; the channel to the node is kept apart.
@@ -26,6 +26,10 @@ _torch_seed = 0
 
 
 def _hear() -> tuple[dict[str, Any], bytes]:
+    return ranks.from_first(_read_frame)
+
+
+def _read_frame() -> tuple[dict[str, Any], bytes]:
     line = _in.readline()
     if not line:
         raise SystemExit(0)  # the study is over, or the node is gone
@@ -37,6 +41,8 @@ def _hear() -> tuple[dict[str, Any], bytes]:
 
 
 def _say(head: dict[str, Any], arrays: Any = ()) -> None:
+    if ranks.RANK:
+        return
     if arrays:
         head["bytes"] = sum(a.nbytes for a in arrays)
     for data in (json.dumps(head, allow_nan=False).encode() + b"\n", *arrays):
@@ -99,13 +105,14 @@ sys.meta_path.insert(0, _SeedTorch())
 
 def cells() -> dict[str, list[str]]:
     """The hospital's table as text: {variable: cells}. A missing value is ""."""
+    csv.field_size_limit(max(len(start()["rows"]), csv.field_size_limit()))  # free text may be long
     lines = [line or [""] for line in csv.reader(io.StringIO(start()["rows"]))]  # a table of one column has empty lines
     return {name: list(column) for name, *column in zip(*lines)}
 
 
 def table() -> dict[str, np.ndarray]:
     """The hospital's table: {variable: array}. Numbers are float64, and NaN where they are missing; other
-    columns are text."""
+    columns are text. It includes the test patients, whom consilium.patients keeps apart."""
     columns = {}
     for name, column in cells().items():
         try:
@@ -162,11 +169,12 @@ class Task:
             at += size
         return found
 
-    def answer(self, arrays: Any = None, examples: float = 0, tested: float = 0, metrics: Any = None, steps: bool = False) -> None:
+    def answer(self, arrays: Any = None, examples: float = 0, tested: float = 0, metrics: Any = None, steps: bool = False,
+               **fields: Any) -> None:
         """arrays: the new model, if it trained; examples: how many it learnt from. metrics: {name: value} of the joint model as it
         came, on so many examples as tested says; NaN or None where a metric is undefined. With rounds(scores=True), metrics has
         "scores", the probabilities of label 1, and "labels"; with rounds(classes=…), a row of scores for each label. steps says that
-        the two counts are of the optimiser's steps."""
+        the two counts are of the optimiser's steps. fields are further ones of the frame."""
         values = self._changed(arrays) if self.train else []
 
         metrics = dict(metrics or {})
@@ -184,7 +192,8 @@ class Task:
 
         numbers = {name: float(value) for name, value in metrics.items() if value is not None}
         _say({"type": "update", "round": self.number, "examples": int(examples) if self.train else 0, "tested": int(tested),
-              "steps": steps, "scores": len(scores), "metrics": {name: x for name, x in numbers.items() if math.isfinite(x)}}, values)
+              "steps": steps, "scores": len(scores), "metrics": {name: x for name, x in numbers.items() if math.isfinite(x)},
+              **fields}, values)
 
     def _changed(self, arrays: Any) -> list[np.ndarray]:
         """Checks a trained model, and returns the values that go to the node."""
@@ -229,10 +238,11 @@ def _auc(scores: np.ndarray, labels: np.ndarray) -> float:
 
 
 def rounds(named: Any, metrics: Any = (), kinds: Optional[dict[str, str]] = None, scores: bool = False,
-           method: str = "", classes: int = 0, outcome: str = "") -> Iterator[Task]:
+           method: str = "", classes: int = 0, outcome: str = "", **fields: Any) -> Iterator[Task]:
     """Yields a Task for each round. named: [(name, array)], the untrained model; metrics: names. kinds says of a tensor that it is
     a "weight", a "statistic", "fixed" or the hospital's "own". With scores, the metric auc is that of all hospitals' scores.
-    With the number of classes, from 3 to 32, the study has their confusion matrix; outcome is the variable that names them."""
+    With the number of classes, from 3 to 32, the study has their confusion matrix; outcome is the variable that names them.
+    fields are further ones of the frame that describes the model."""
     has_kinds = start().get("kinds", False)  # a study that was packed without kinds shares all tensors
     scores, metrics = scores and not classes, list(metrics)
     metrics += [name for name, follows in (("auc", scores), ("accuracy", classes)) if follows and name not in metrics]
@@ -248,12 +258,12 @@ def rounds(named: Any, metrics: Any = (), kinds: Optional[dict[str, str]] = None
         untrained.append(_floats(values))
 
     _say({"type": "model", "metrics": metrics, "tensors": described, "scored": scores, "method": method, "confusion": classes,
-          "outcome": outcome}, untrained)
+          "outcome": outcome, **fields}, untrained)
     del untrained
 
     while True:
         task = Task(*_hear(), tensors, scores, classes)
-        _seed_secretly(task.entropy)
+        _seed_secretly(task.entropy + ranks.RANK)
         yield task
 
 

@@ -1,0 +1,73 @@
+"""The processes of one hospital under torchrun. Rank 0 speaks with the node, and repeats each frame to the other ranks.
+
+They communicate through gloo even on GPUs, since whatever they exchange passes through the host's memory on its way to the node.
+Without torchrun there is one rank, and torch is not imported.
+"""
+import datetime, functools, os, threading, time
+from collections.abc import Callable
+from typing import Any, TypeVar
+
+COUNT = int(os.environ.get("WORLD_SIZE", 1)) if "LOCAL_RANK" in os.environ else 1
+RANK = int(os.environ["RANK"]) if COUNT > 1 else 0
+LOCAL_RANK = int(os.environ["LOCAL_RANK"]) if COUNT > 1 else 0
+
+T = TypeVar("T")
+
+
+@functools.cache
+def _group() -> tuple[Any, Any]:
+    """torch.distributed, and a group of all ranks. It has no practical timeout, because a study may pause for days."""
+    import torch.distributed as distributed
+    timeout = datetime.timedelta(days=365)
+    threading.Thread(target=_exit_with, args=(os.getppid(),), daemon=True).start()
+
+    if not distributed.is_initialized():
+        distributed.init_process_group("gloo", timeout=timeout)
+    return distributed, distributed.new_group(backend="gloo", timeout=timeout)
+
+
+def _exit_with(launcher: int) -> None:
+    """torchrun starts each rank in a session of its own, which the node's signal to the launcher does not reach."""
+    while os.getppid() == launcher:
+        time.sleep(1)
+    os._exit(1)
+
+
+def from_first(read: Callable[[], T]) -> T:
+    """Calls read at rank 0 and returns its result at every rank. If it exits, they all do."""
+    if COUNT == 1:
+        return read()
+
+    distributed, group = _group()
+    box: list[Any] = [None]
+    if RANK == 0:
+        try:
+            box[0] = read()
+        except SystemExit as end:
+            box[0] = end
+
+    distributed.broadcast_object_list(box, 0, group)
+    if isinstance(box[0], SystemExit):
+        distributed.destroy_process_group()
+        raise box[0]
+    return box[0]
+
+
+def gather(value: T) -> list[T]:
+    """The values of all ranks, at every rank."""
+    if COUNT == 1:
+        return [value]
+
+    distributed, group = _group()
+    values = [value] * COUNT
+    distributed.all_gather_object(values, value, group)
+    return values
+
+
+def add(tensor: Any) -> None:
+    """Replaces a tensor by its sum over the ranks."""
+    if COUNT > 1:
+        distributed, group = _group()
+        total = tensor.detach().cpu().float().contiguous()
+        distributed.all_reduce(total, group=group)
+        tensor.detach().copy_(total)
