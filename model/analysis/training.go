@@ -59,7 +59,8 @@ func (t Together) Trainings(known Known) (all []Training) {
 		}
 
 		finish := func(m *fitted.Model) *fitted.Model {
-			return q.finish(Answer{Model: m, Rows: &Rows{Used: int(own.Scalar(engine.KeyRows))}}, int(own.Scalar(engine.KeyStrata))).Model
+			rows := &Rows{Used: int(own.Scalar(engine.KeyRows)), Patients: int(own.Scalar(keyPatients))}
+			return q.finish(Answer{Model: m, Rows: rows}, int(own.Scalar(engine.KeyStrata))).Model
 		}
 		training := Training{
 			Question: i, Title: q.Title, Metrics: p.Metrics, Rounds: n.Rounds,

@@ -116,6 +116,9 @@ func people(r *analysis.Rows) string {
 	if r.About {
 		return "about " + words.Count(r.Told(), "patient")
 	}
+	if r.Patients > 0 {
+		return words.RowsOf(r.Used, r.Patients)
+	}
 	return words.Count(r.Told(), "patient")
 }
 
@@ -338,6 +341,9 @@ func glance(a analysis.Answer) string {
 			}
 			if g.name == "p.value" {
 				value = probability(x)
+			}
+			if a.Rows != nil && a.Rows.Patients > 0 {
+				g.label = strings.Replace(g.label, "patients", "rows", 1)
 			}
 			list = append(list, g.label+" "+value)
 		}

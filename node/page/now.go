@@ -85,6 +85,9 @@ func (p *Server) waiting(f *service.Shown) waitingView {
 	if f.All > 0 {
 		v.Uses = fmt.Sprintf("The study would use %s of your %s.", words.Thousands(f.Used), words.Count(f.All, "patient"))
 	}
+	if f.AllPatients > 0 {
+		v.Uses = "The study would use " + words.SomeRowsOf(f.Used, f.UsedPatients, f.All, f.AllPatients) + "."
+	}
 	if n := len(p.weigh(f)) + len(f.Consents); n > 0 {
 		needs := "need"
 		if n == 1 {

@@ -140,6 +140,9 @@ func (p *Server) patients(f *service.Shown) string {
 	if f.Used == f.All {
 		text = words.Capital(fmt.Sprintf("all %s.", words.Count(f.All, "patient")))
 	}
+	if f.AllPatients > 0 {
+		text = words.SomeRowsOf(f.Used, f.UsedPatients, f.All, f.AllPatients) + "."
+	}
 	for _, m := range f.Missing {
 		text += fmt.Sprintf(" %s is missing for %s.", words.Capital(plain.Label(m.Variable, f.Spec.Variables())),
 			words.Thousands(m.Rows))
@@ -202,6 +205,8 @@ func (p *Server) running(ctx context.Context, f *service.Shown) (v *runningView,
 		case !d.Connected:
 			line = saidView{Text: fmt.Sprintf("%s is not connected. The others go on. %[1]s joins again when it is back.", name),
 				Class: "away"}
+		case d.Hospital == p.hospital.Name(p.hospital.Self) && f.Used > 0 && f.AllPatients > 0:
+			line.Text += ", with " + words.Count(f.Used, "row")
 		case d.Hospital == p.hospital.Name(p.hospital.Self) && f.Used > 0:
 			line.Text += ", with " + words.Count(f.Used, "patient")
 		}

@@ -39,8 +39,12 @@ type Shown struct {
 	Used    int             `json:"used"`    // of this hospital's patients
 	All     int             `json:"all"`     // of them
 	Missing []table.Missing `json:"missing"` // variables that leave patients out
-	Reasons []string        `json:"reasons"` // every one why the study cannot run here
-	Near    []memory.Near   `json:"-"`       // earlier questions that used nearly the same patients
+	// Where patients have several rows, Used and All count rows, and these count their patients. Otherwise they are 0.
+	UsedPatients int `json:"used_patients,omitempty"`
+	AllPatients  int `json:"all_patients,omitempty"`
+
+	Reasons []string      `json:"reasons"` // every one why the study cannot run here
+	Near    []memory.Near `json:"-"`       // earlier questions that used nearly the same patients
 
 	Earlier []memory.Earlier `json:"-"` // studies of the same patients, the latest first
 	Unknown string           `json:"-"` // why some are not known, or empty

@@ -27,10 +27,25 @@ func describePatients(j *job.Job) string {
 		return "" // the reasons say why
 	}
 	text := fmt.Sprintf("%s of %s patients.", words.Thousands(j.Used), words.Thousands(j.Rows))
+	if used, all := countRepeated(j); all > 0 {
+		text = words.SomeRowsOf(j.Used, used, j.Rows, all) + "."
+	}
 	for _, m := range j.Missing {
 		text += fmt.Sprintf(" %s is missing for %s.", labelOf(j.Study, m.Variable), words.Thousands(m.Rows))
 	}
 	return text
+}
+
+// countRepeated returns the patients whose rows a study uses, and those of the table, if some have several rows. Otherwise both are 0.
+// The first is also 0 for a task, whose examples do not say whose they are.
+func countRepeated(j *job.Job) (used, all int) {
+	if j.Fit == nil || j.Fit.Account == nil || j.Fit.Account.Patients >= j.Rows {
+		return 0, 0
+	}
+	if j.Patients != nil && j.Used > 0 {
+		used = j.Patients.CountPatients(nil)
+	}
+	return used, j.Fit.Account.Patients
 }
 
 // describeImplausible names values in this hospital's table that look like a code for "not measured".

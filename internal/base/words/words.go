@@ -106,6 +106,23 @@ func Count(n int, one string, many ...string) string {
 	return Thousands(n) + " " + Plural(n, one, many...)
 }
 
+// RowsOf counts rows of which some belong to the same patient: "1,920 rows of 240 patients".
+func RowsOf(rows, patients int) string {
+	return Count(rows, "row") + " of " + Count(patients, "patient")
+}
+
+// SomeRowsOf counts a part of such rows, and the whole. It leaves out the patients of the part if their number is 0.
+func SomeRowsOf(rows, patients, allRows, allPatients int) string {
+	switch whole := RowsOf(allRows, allPatients); {
+	case rows == allRows:
+		return whole
+	case patients == 0:
+		return Thousands(rows) + " out of " + whole
+	default:
+		return RowsOf(rows, patients) + ", out of " + whole
+	}
+}
+
 // Plural is Count without the number.
 func Plural(n int, one string, many ...string) string {
 	switch {

@@ -110,9 +110,11 @@ func (x Number) MarshalJSON() ([]byte, error) {
 
 var undefined = Number(math.NaN())
 
-// Rows counts the patients of an answer.
+// Rows counts the rows of an answer. Each is a patient, unless Patients is set.
 type Rows struct {
 	Used int `json:"used"`
+	// Patients counts the patients to whom the rows belong, if some have several. Otherwise it is 0.
+	Patients int `json:"patients,omitempty"`
 	// LeftOut counts the patients in whom a variable was missing, by its name. One patient can lack several.
 	LeftOut map[string]int `json:"left_out"`
 	// Flow is nil with noise and on shares.
@@ -130,17 +132,21 @@ func (r Rows) MarshalJSON() ([]byte, error) {
 		leftOut[name] = r.Missing(name)
 	}
 	return json.Marshal(struct {
-		Used    int              `json:"used"`
-		Told    int              `json:"told"`
-		LeftOut map[string]Count `json:"left_out"`
-		Flow    *Flow            `json:"flow,omitempty"`
-	}{r.Used, r.Told(), leftOut, r.Flow})
+		Used     int              `json:"used"`
+		Told     int              `json:"told"`
+		Patients int              `json:"patients,omitempty"`
+		LeftOut  map[string]Count `json:"left_out"`
+		Flow     *Flow            `json:"flow,omitempty"`
+	}{r.Used, r.Told(), r.Patients, leftOut, r.Flow})
 }
 
 // String returns the number of patients, for readers.
 func (r Rows) String() string {
 	if r.About {
 		return fmt.Sprintf("about %d patients", r.Told())
+	}
+	if r.Patients > 0 {
+		return fmt.Sprintf("%d rows of %d patients", r.Used, r.Patients)
 	}
 	return fmt.Sprintf("%d patients", r.Told())
 }

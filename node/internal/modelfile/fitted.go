@@ -1,6 +1,7 @@
 package modelfile
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -20,7 +21,7 @@ func Fitted(a analysis.Answer, p report.Page) *fitted.Model {
 	}
 	m := *a.Model
 	if a.Rows != nil {
-		m.Patients = a.Rows.Told()
+		m.Patients = cmp.Or(a.Rows.Patients, a.Rows.Told())
 	}
 	m.Study, m.Population, m.Date = p.Name, condition(p.Dictionary, p.Population), p.When.Format(time.DateOnly)
 	return &m

@@ -1,6 +1,10 @@
 package engine
 
-import "consilium/model/table"
+import (
+	"slices"
+
+	"consilium/model/table"
+)
 
 // RowRange selects consecutive rows of a table.
 func RowRange(t *table.Table, from, to int) *table.Table {
@@ -9,4 +13,29 @@ func RowRange(t *table.Table, from, to int) *table.Table {
 		some.Columns[name] = values[from:to]
 	}
 	return some
+}
+
+// RowsByPatient returns the rows of each patient, in the order of their first rows. Where no column identifies patients, each row is
+// one. Unlike [table.Table.CountPatients], which serves the disclosure rules, it also applies in a demonstration.
+func RowsByPatient(t *table.Table) (patients [][]int) {
+	index := map[uint64]int{}
+	for row := range t.Rows {
+		if t.Subjects != nil {
+			if known, again := index[t.Subjects[row]]; again {
+				patients[known] = append(patients[known], row)
+				continue
+			}
+			index[t.Subjects[row]] = len(patients)
+		}
+		patients = append(patients, []int{row})
+	}
+	return patients
+}
+
+// CountPatients returns the number of patients that [RowsByPatient] finds.
+func CountPatients(t *table.Table) int {
+	if t.Subjects == nil {
+		return t.Rows
+	}
+	return len(slices.Compact(slices.Sorted(slices.Values(t.Subjects))))
 }

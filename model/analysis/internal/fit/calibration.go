@@ -2,6 +2,7 @@ package fit
 
 import (
 	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/num"
 	"consilium/model/analysis/result"
 	"consilium/model/ranking"
 	"consilium/model/table"
@@ -15,6 +16,9 @@ func RankingStep(s ranking.Scale, state engine.State, predict func(rows *table.T
 	length := s.Length(state[keyTenths])
 	local := func(rows *table.Table) []float64 {
 		scores, outcomes := predict(rows)
+		if state[keyTenths] == nil && rows.Repeats {
+			scores, outcomes = oncePerPatient(rows, scores, outcomes)
+		}
 		return s.Add(state[keyTenths], scores, outcomes)
 	}
 	if state[keyTenths] != nil {
@@ -27,6 +31,21 @@ func RankingStep(s ranking.Scale, state engine.State, predict func(rows *table.T
 		}
 		return state
 	})
+}
+
+// oncePerPatient keeps each patient's first row with the event and first row without it, so that the sizes from which groups of scores
+// are formed count patients.
+func oncePerPatient(rows *table.Table, scores, outcomes []float64) (keptScores, keptOutcomes []float64) {
+	for _, own := range engine.RowsByPatient(rows) {
+		var seen [2]bool
+		for _, row := range own {
+			if event := int(num.Indicator(outcomes[row] == 1)); !seen[event] {
+				seen[event] = true
+				keptScores, keptOutcomes = append(keptScores, scores[row]), append(keptOutcomes, outcomes[row])
+			}
+		}
+	}
+	return keptScores, keptOutcomes
 }
 
 // NoLots, stored under KeyLots, means that no AUC is computed.
