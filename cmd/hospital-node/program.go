@@ -139,7 +139,7 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 	if err := b.CopyBlobs(filepath.Dir(f.out), "."); err != nil {
 		return nil, err
 	}
-	if err := durable.WriteFile(f.out, b.Encode(), 0o644); err != nil {
+	if err := durable.WriteThrough(f.out, b.Encode(), 0o644); err != nil {
 		return nil, err
 	}
 	a.printf("%s values in %d tensors; metrics: %s\nA round trains for %.1f s, and a hospital posts about %s.\n"+
