@@ -108,7 +108,7 @@ func walk(ctx context.Context, root, dir string, files *[]string) error {
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case strings.Count(dir, "/") >= maxDepth:
-		return fmt.Errorf("%s has folders more than %d deep: remove the link that points back to its own folder", root, maxDepth)
+		return fmt.Errorf("%s has folders more than %d deep: a link may point back to its own folder", root, maxDepth)
 	case len(*files) > MostRows:
 		return fmt.Errorf("%s has more than %s images, which is the limit", root, words.Thousands(MostRows))
 	}

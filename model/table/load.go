@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"consilium/internal/base/account"
 	"consilium/internal/base/words"
 )
 
@@ -35,7 +36,7 @@ func (m *Mapping) Load(ctx context.Context) ([]byte, error) {
 	if m.File == "" {
 		return nil, errors.New("table.toml names no file, command or folder")
 	}
-	file, err := os.Open(m.Path())
+	file, err := account.Open(m.Path())
 	if err != nil {
 		return nil, err
 	}

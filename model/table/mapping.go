@@ -4,13 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"golang.org/x/text/unicode/norm"
 
+	"consilium/internal/base/account"
 	"consilium/internal/base/strict"
 )
 
@@ -144,7 +144,7 @@ func (m *Mapping) commandFolder() string {
 
 // ReadMapping reads a table.toml. An error names the file and the line, and says what to do.
 func ReadMapping(path string) (*Mapping, error) {
-	text, err := os.ReadFile(path)
+	text, err := account.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}

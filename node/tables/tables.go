@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"consilium/internal/base/account"
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
 	"consilium/model/table"
@@ -123,7 +124,7 @@ func findTable(home, file string) (m *table.Mapping, how []byte, err error) {
 	if strings.EqualFold(filepath.Ext(file), ".toml") {
 		mapping, file = file, ""
 	}
-	how, err = os.ReadFile(mapping)
+	how, err = account.ReadFile(mapping)
 	switch {
 	case err == nil:
 		m, err = table.ReadMapping(mapping)

@@ -298,7 +298,7 @@ func (t *Trainer) rest(err error) error {
 
 // where names the file with the program's output.
 func (t *Trainer) where() string {
-	if l, ok := t.cfg.Log.(*Log); ok && !t.cfg.isBehindSocket() {
+	if l, ok := t.cfg.Log.(*Log); ok {
 		return "; what it wrote is in " + l.Name()
 	}
 	return ""
