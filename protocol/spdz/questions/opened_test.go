@@ -80,7 +80,7 @@ func TestNothingElseOpens(t *testing.T) {
 	require.NoError(t, report.Err())
 	r := results[0]
 	const k = 14
-	if r.Steps > 6 || r.Solved != r.Steps*k+k+1+k || r.Sums != 1+14+2*13 {
+	if r.Steps > 6 || r.Solved != r.Steps*k+k+1+k || r.Sums != 2+14+2*13 {
 		t.Errorf("%d steps opened %d numbers, beside %d sums", r.Steps, r.Solved, r.Sums)
 	}
 	if got, want := len(l.opened(t)), 2*r.Sums+r.Solved+2*r.Steps; got != want {

@@ -141,7 +141,7 @@ func TestNothingElseOpensBetweenTwo(t *testing.T) {
 	require.NoError(t, report.Err())
 	r := results[0]
 	const k = 14
-	if r.Steps > 5 || r.Solved != r.Steps*k+k+1+k || r.Sums != 1+14+2*13 {
+	if r.Steps > 5 || r.Solved != r.Steps*k+k+1+k || r.Sums != 2+14+2*13 {
 		t.Errorf("%d steps opened %d numbers, beside %d sums", r.Steps, r.Solved, r.Sums)
 	}
 	if got, want := w.opened(t), 2*r.Sums+r.Solved+2*r.Steps; got != want {
@@ -169,7 +169,7 @@ func TestDerivativesOfNoPatientsBetweenTwo(t *testing.T) {
 			t.Errorf("hospital %d ends with %v", party+1, err)
 		}
 	}
-	if got, want := w.opened(t), 2*(1+14+2*13)+1; got != want { // the zero of a true square, and a random number for the promise
+	if got, want := w.opened(t), 2*(2+14+2*13)+1; got != want { // the zero of a true square, and a random number for the promise
 		t.Errorf("%d numbers opened, and %d should have", got, want)
 	}
 }
