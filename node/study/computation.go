@@ -16,8 +16,8 @@ const (
 // Hospitals with different numbers do not compute a study of that kind together.
 var Computations = map[Kind]int{
 	Task:              2, // since 0.2.0
-	Questions:         3, // since 0.3.0
-	Program:           2, // since 0.3.0
+	Questions:         4, // since 0.4.0
+	Program:           3, // since 0.4.0
 	TaskOnShares:      2, // since 0.2.0
 	QuestionsOnShares: 3, // since 0.3.0
 }

@@ -169,7 +169,7 @@ func (y *year) study(ctx context.Context, number, kills int) error {
 		})
 	}
 	by := members[y.random.IntN(len(members))].Name
-	r, err := y.federation.RunStudy(ctx, files, by, faults, y.Tell)
+	r, err := y.federation.Live(ctx, files, by, faults, y.Tell)
 	if err := y.note(r, err); err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
@@ -440,7 +440,7 @@ func released(t *testing.T) string {
 	if program := os.Getenv("CONSILIUM_BEFORE"); program != "" {
 		return program
 	}
-	const release = "f3743021"
+	const release = "b4b9b043"
 	if exec.Command("git", "cat-file", "-e", release+"^{commit}").Run() != nil {
 		t.Skipf("this clone lacks the history with release %s: git fetch --unshallow", release)
 	}
