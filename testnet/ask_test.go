@@ -11,6 +11,7 @@ import (
 
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
+	"consilium/internal/test/realdata"
 	"consilium/internal/test/require"
 	"consilium/model/analysis"
 	"consilium/model/table"
@@ -163,12 +164,11 @@ func TestTables(t *testing.T) {
 			t.Errorf("%v, want %s", err, want)
 		}
 	}
+}
+
+func TestTablesOfTasks(t *testing.T) {
 	for _, task := range []string{"heart", "pima", "diabetes442"} {
-		data := filepath.Join("..", "..", "shared", "data", task)
-		if _, err := os.Stat(data); err != nil {
-			t.Skip("no real data")
-		}
-		if c, err := TaskTables(t.Context(), task, data, 0, 1); err != nil || len(c.Tables) != 4 {
+		if c, err := TaskTables(t.Context(), task, realdata.Of(t, task), 0, 1); err != nil || len(c.Tables) != 4 {
 			t.Errorf("%s: %+v, %v", task, c, err)
 		}
 	}

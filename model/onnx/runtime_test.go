@@ -155,14 +155,12 @@ func together(hospitals []*table.Table) *table.Table {
 }
 
 func TestWardInAnotherRuntime(t *testing.T) {
-	folder := filepath.Join(realdata.Dir(), "..", "cases", "statistics")
+	folder := filepath.Join("..", "..", "examples", "ward")
 	d, err := table.ReadDictionary(filepath.Join(folder, "dictionary.toml"))
-	if realdata.Dir() == "" || err != nil {
-		t.Skip("no shared cases here")
-	}
+	require.NoError(t, err)
 	var hospitals []*table.Table
 	for _, name := range []string{"aachen", "bern", "chur", "dresden"} {
-		hospitals = append(hospitals, open(t, &table.Mapping{File: filepath.Join(folder, "data", name+".csv")}, d))
+		hospitals = append(hospitals, open(t, &table.Mapping{File: filepath.Join(folder, name+".csv")}, d))
 	}
 	for _, question := range []string{
 		"glm(readmitted ~ age + sex*arm + log(hba1c), binomial)",

@@ -19,7 +19,7 @@ glucose = { range = [2, 1000] }
 diabetes = { levels = ["no", "yes"], codes = [0, 1] }
 `
 
-// TestTableCases reads the tables of three hospitals in each folder of ../shared/cases/tables. It compares the fit over all
+// TestTableCases reads the tables of three hospitals in each folder of testdata/cases. It compares the fit over all
 // tables, or the refusal, with the expected one.
 func TestTableCases(t *testing.T) {
 	for name, c := range map[string]struct {
@@ -39,7 +39,7 @@ func TestTableCases(t *testing.T) {
 		"wanted-odds-ratio":          {diabetes, "", "age glucose diabetes"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			dir := sharedCase(t, filepath.Join("tables", name))
+			dir := filepath.Join("testdata", "cases", name)
 			d, m := parse(t, c.dictionary, c.mapping)
 			var tables []*Table
 			var refused []string
@@ -93,9 +93,9 @@ func checkCase(t *testing.T, dir, refused string, tables []*Table, variables []s
 
 // TestAllCasesAreRead reads the tables of every case with a drafted dictionary, and expects all rows.
 func TestAllCasesAreRead(t *testing.T) {
-	folders, err := filepath.Glob(filepath.Join(sharedCase(t, "tables"), "*", "a.csv"))
-	if err != nil {
-		t.Fatal(err)
+	folders, err := filepath.Glob(filepath.Join("testdata", "cases", "*", "a.csv"))
+	if err != nil || len(folders) == 0 {
+		t.Fatal("no cases", err)
 	}
 	for _, a := range folders {
 		dir := filepath.Dir(a)

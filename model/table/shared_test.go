@@ -12,19 +12,6 @@ import (
 	"gonum.org/v1/gonum/mat"
 )
 
-// sharedCase returns a folder of ../shared/cases, or skips the test if it does not exist.
-func sharedCase(t testing.TB, name string) string {
-	t.Helper()
-	dir := filepath.Join("..", "..", "..", "shared", "cases", name)
-	if data := os.Getenv("HOSPITAL_NODE_DATA"); data != "" {
-		dir = filepath.Join(data, "..", "cases", name)
-	}
-	if _, err := os.Stat(dir); err != nil {
-		t.Skipf("no %s", name)
-	}
-	return dir
-}
-
 func parse(t testing.TB, dictionary, mapping string) (*Dictionary, *Mapping) {
 	t.Helper()
 	d, err := ParseDictionary([]byte(dictionary))
@@ -105,7 +92,7 @@ func logistic(t testing.TB, rows [][]float64) (estimates, errors []float64) {
 // TestWholeExport reads four hospitals' exports as `data describe` drafts them, without an edited line. The fit equals that over
 // rows that were harmonised by hand.
 func TestWholeExport(t *testing.T) {
-	dir := sharedCase(t, "whole-export")
+	dir := filepath.Join("testdata", "whole-export")
 	d, err := ReadDictionary(filepath.Join(dir, "dictionary.toml"))
 	if err != nil {
 		t.Fatal(err)

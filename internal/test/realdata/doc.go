@@ -1,4 +1,3 @@
-// Package realdata finds the real data sets for tests: the project may not ship
-// them. They are where HOSPITAL_NODE_DATA points, or in ../shared/data beside the
-// repository.
+// Package realdata finds the public patient tables for tests, which the repository does not contain. `hospital-node data get NAME`
+// fetches one to data/NAME, and tests look there, below the checkout's root, unless CONSILIUM_DATA names another folder.
 package realdata

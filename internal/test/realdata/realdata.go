@@ -1,32 +1,43 @@
 package realdata
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"testing"
 )
 
-// Dir is the folder that holds heart, pima and diabetes442, empty where there is none.
+// Dir returns the folder that holds heart, pima and diabetes442, or "" unless all three are there.
 func Dir() string {
-	beside, err := os.Getwd()
-	for err == nil && !exists(filepath.Join(beside, "go.mod")) && beside != filepath.Dir(beside) {
-		beside = filepath.Dir(beside)
-	}
-	for _, dir := range []string{os.Getenv("HOSPITAL_NODE_DATA"), filepath.Join(beside, "..", "shared", "data")} {
-		if absolute, err := filepath.Abs(dir); dir != "" && err == nil && exists(filepath.Join(absolute, "heart")) {
-			return absolute
+	for _, name := range []string{"heart", "pima", "diabetes442"} {
+		if !exists(filepath.Join(folder, name)) {
+			return ""
 		}
 	}
-	return ""
+	return folder
 }
 
-// Of is the folder of one data set. Where there is none it skips the test.
+// Of returns the folder of one data set. If that is missing, it skips the test and says how to fetch it.
 func Of(t testing.TB, name string) string {
 	t.Helper()
-	dir := filepath.Join(Dir(), name)
-	if Dir() == "" || !exists(dir) {
-		t.Skipf("no data set %q: set HOSPITAL_NODE_DATA to the folder that holds heart, pima and diabetes442", name)
+
+	dir := filepath.Join(folder, name)
+	if !exists(dir) {
+		t.Skipf("no real table here: `hospital-node data get %s --out %s` fetches it", name, dir)
 	}
+	return dir
+}
+
+// folder is found once, before any test can change the working directory.
+var folder = findFolder()
+
+func findFolder() string {
+	root, _ := os.Getwd()
+	for !exists(filepath.Join(root, "go.mod")) && root != filepath.Dir(root) {
+		root = filepath.Dir(root)
+	}
+
+	dir, _ := filepath.Abs(cmp.Or(os.Getenv("CONSILIUM_DATA"), filepath.Join(root, "data")))
 	return dir
 }
 
