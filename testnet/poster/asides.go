@@ -33,7 +33,7 @@ func runGarbled(ctx context.Context, opt Options) (Exhibit, error) {
 	g := &garbledExhibit{Experiment: "garbled", PredictionsReport: result,
 		Security: "for hospitals that are honest but curious: they follow the protocol, and look at all they get",
 		Learnt: []string{
-			"The poster was right that garbled circuits take few rounds: 3, however large the model is. And they need no third hospital.",
+			"The poster was right that garbled circuits take few rounds, however large the model is. And they need no third hospital.",
 			"Their price is data. Every addition of two bits costs 32 bytes, so that a model of twice as many measurements costs " +
 				"twice as much. On shares a weighted sum of any length is one product.",
 			"Each answer tells something about the model, whatever hides it. A hospital that may ask without end can work out its " +

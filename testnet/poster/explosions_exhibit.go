@@ -30,9 +30,7 @@ var figureLessons = []string{
 		"explosion.",
 	"Another approximation, a higher degree or a wider interval puts it off. It ends where nothing can leave the interval: every " +
 		"weighted sum is clipped by a secure comparison.",
-	"A clip makes a narrow interval good enough, and there a modest degree is close. Minimax 13 on ±6 is within 0.0004 of the sigmoid " +
-		"there, and beyond it, where the sigmoid is almost level, within 0.003. With each of 12 seeds it has the same accuracy as " +
-		"the exact sigmoid.",
+	"A clip makes a narrow interval good enough, since the sigmoid is almost level beyond it, and there a modest degree is close.",
 }
 
 // figureExhibit is one of the poster's figures.

@@ -159,7 +159,10 @@ func (t *tableExhibit) answer() (text string, fails bool) {
 	default:
 		text = fmt.Sprintf("%d of the %d printed figures come out again. The other is a misprint.", same, printed)
 	}
-	return text + " Encrypted sums are exact.", fails
+	if t.AggregateError == 0 {
+		text += " Encrypted sums are exact."
+	}
+	return text, fails
 }
 
 func (t *tableExhibit) Section() Section {
@@ -175,9 +178,9 @@ func (t *tableExhibit) Section() Section {
 		},
 		Head:  []string{"η", "N", "hospital", "error alone", "error together", "difference", "poster"},
 		Slips: t.Slips,
-		Learnt: []string{
-			"The figures hold. Encrypted sums are exact, so the result is that of plain arithmetic to the last printed digit.",
-		},
+	}
+	if t.AggregateError == 0 {
+		s.Learnt = []string{"Encrypted sums are exact, so the result is that of plain fixed-point arithmetic."}
 	}
 	for _, c := range t.Cells {
 		printed := "–"

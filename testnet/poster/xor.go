@@ -56,8 +56,7 @@ const mostXORIterations = 160
 const firstReach = 1
 
 // xorNetwork returns six hidden units with the sigmoid's Taylor polynomial of degree 3. The inputs 0 and 1 become −1 and 1, so
-// that every weight learns from every row. Of 1,000 starts 999 have the four answers right after 50 steps. With two units, inputs
-// of 0 and 1 and a rate of ¼ it is 729.
+// that every weight learns from every row. The textbook network of two units often stalls in a local minimum.
 //
 // The bound on rounding errors grows by up to 2.6 bits in each iteration. Bits are cheap under Paillier, so there are more
 // fraction bits for each iteration.

@@ -11,7 +11,7 @@ import (
 	"consilium/paillier"
 )
 
-// xorIterations are enough for all but 1 of 1,000 seeds.
+// xorIterations is the default length of the training.
 const xorIterations = 50
 
 // xorExhibit is a network that learned XOR while it was encrypted.
@@ -27,20 +27,20 @@ type xorExhibit struct {
 	drawn
 }
 
-var xorLessons = []string{
-	"Paillier adds, and cannot multiply two ciphertexts. Each product takes a joint decryption of a blinded value, and two of the " +
-		"three hospitals must answer.",
-	"Nobody holds a weight. The first weights are sums of what each hospital draws. Here all draw from one seed, so that the run can " +
-		"be repeated; real hospitals draw their own. Everything that opens is blinded by 64 bits more than it has, except the losses, " +
-		"the predictions and, to compare them, the last weights.",
-	"50 exact losses are 50 equations for 25 weights. A training that must hide its weights even from the hospitals that train opens " +
-		"no losses.",
-	"The poster blamed noise in the decryption and low precision. Decryption has no noise, and precision is cheap under a long key: " +
-		"the weights are those of the run in the clear to more than 40 digits.",
-	"Tuning is tricky because of the network. With two hidden units and inputs of 0 and 1, 729 of 1,000 starts are right after 50 " +
-		"steps. With six units, and −1 for 0, 999 are.",
-	"It is slow because each iteration decrypts 126 numbers jointly for four rows of two bits. On secret shares (figures 2 and 3) an " +
-		"iteration on 614 patients takes less time than that.",
+// lessons returns what the run shows. Every figure in it comes from this run.
+func (x *xorExhibit) lessons() []string {
+	return []string{
+		"Paillier adds, and cannot multiply two ciphertexts. Each product takes a joint decryption of a blinded value, and two of the " +
+			"three hospitals must answer.",
+		"Nobody holds a weight. The first weights are sums of what each hospital draws. Here all draw from one seed, so that the run can " +
+			"be repeated; real hospitals draw their own. Everything that is decrypted is statistically blinded, except the losses, " +
+			"the predictions and, to compare them, the last weights.",
+		fmt.Sprintf("Each exact loss is an equation for the weights, and this run revealed %d. A training that must hide its weights "+
+			"even from the hospitals that train reveals no losses.", len(x.Loss)),
+		fmt.Sprintf("The poster blamed noise in the decryption and low precision. Decryption has no noise, and precision is cheap under "+
+			"a long key: the weights are within %.2g of those of the run in the clear.", x.WeightsMaxDiff),
+		fmt.Sprintf("It is slow because of the joint decryptions: %d of them, for four rows of two bits.", x.Decryptions),
+	}
 }
 
 func runXOR(ctx context.Context, opt Options) (Exhibit, error) {
@@ -60,9 +60,10 @@ func runXOR(ctx context.Context, opt Options) (Exhibit, error) {
 		return nil, err
 	}
 	x := &xorExhibit{
-		Experiment: "xor", Seed: opt.Seed, Hospitals: parties, Iterations: xor.Iterations, XORReport: out, Learnt: xorLessons,
+		Experiment: "xor", Seed: opt.Seed, Hospitals: parties, Iterations: xor.Iterations, XORReport: out,
 		Security: "semi-honest: the hospitals follow the protocol; one alone learns nothing, two decrypt", drawn: drawn{[]string{}},
 	}
+	x.Learnt = x.lessons()
 	for i, in := range x.Inputs {
 		if (x.Predictions[i] >= 0.5) == (in[0] != in[1]) {
 			x.Right++

@@ -3,6 +3,7 @@ package poster
 import (
 	"log/slog"
 	"math"
+	"strings"
 	"testing"
 	"time"
 
@@ -28,6 +29,17 @@ func TestXOR(t *testing.T) {
 	for i, p := range r.Predictions {
 		if math.Abs(p-r.Clear[i]) > 1e-8 {
 			t.Errorf("input %v gives %v, in the clear %v", r.Inputs[i], p, r.Clear[i])
+		}
+	}
+}
+
+// What a run says that it has learnt is about that run.
+func TestLessonsQuoteTheRun(t *testing.T) {
+	x := &xorExhibit{XORReport: &XORReport{Loss: make([]float64, 7), Decryptions: 882, WeightsMaxDiff: 3e-9}}
+	lessons := strings.Join(x.lessons(), " ")
+	for _, want := range []string{"revealed 7.", "within 3e-09", "882 of them"} {
+		if !strings.Contains(lessons, want) {
+			t.Errorf("%q is not in: %s", want, lessons)
 		}
 	}
 }
