@@ -63,13 +63,13 @@ func (a Asking) Read(ctx context.Context, from DemoOptions, progress func(format
 	}
 	if a.Levels != nil {
 		if err := (*cohort.Cohort)(o.Cohort).SetLevels(a.Levels); err != nil {
-			return o, page, &InputError{err}
+			return o, page, &InputError{Cause: err}
 		}
 		o.Drafted = cohort.Describe(o.Dictionary)
 	}
 	if a.Ordered != nil || a.Numeric != nil {
 		if err := (*cohort.Cohort)(o.Cohort).SetCoding(a.Ordered, a.Numeric); err != nil {
-			return o, page, &InputError{err}
+			return o, page, &InputError{Cause: err}
 		}
 	}
 	if o.Drafted != "" {
@@ -80,7 +80,7 @@ func (a Asking) Read(ctx context.Context, from DemoOptions, progress func(format
 	}
 	if len(o.Names) == 2 && !o.Coefficients {
 		if o.Questions, err = a.read(o.Dictionary, false); err == nil && !o.Questions.Regressions() {
-			err = &InputError{analysis.ErrSumOfTwo}
+			err = &InputError{Cause: analysis.ErrSumOfTwo}
 		}
 		if err != nil {
 			return o, page, err
@@ -106,7 +106,7 @@ func (a Asking) read(d *table.Dictionary, coefficients bool) (all analysis.Toget
 			Closed:       a.Reveal == study.RevealAnswer,
 		})
 		if err != nil {
-			return nil, &InputError{fmt.Errorf("--ask '%s': %w", text, err)}
+			return nil, &InputError{Cause: fmt.Errorf("--ask '%s': %w", text, err)}
 		}
 		all = append(all, q)
 	}
@@ -123,7 +123,7 @@ func (a Asking) complete(all analysis.Together, d *table.Dictionary) (analysis.T
 	}
 	for _, name := range a.Complete {
 		if d.Find(name) == nil {
-			return nil, &InputError{fmt.Errorf("--complete %s: the dictionary has no such variable", name)}
+			return nil, &InputError{Cause: fmt.Errorf("--complete %s: the dictionary has no such variable", name)}
 		}
 	}
 	return all.Complete(a.Complete...), nil
@@ -140,7 +140,7 @@ func (a Asking) rehearse(ctx context.Context, o AskOptions, hospitals int) (AskO
 		)
 	}
 	if err != nil {
-		return o, report.Page{}, &InputError{err}
+		return o, report.Page{}, &InputError{Cause: err}
 	}
 	page := report.Page{Name: s.Name, Population: s.Population}
 	o.Scheme = cmp.Or(o.Scheme, s.Scheme)
@@ -159,7 +159,7 @@ func (a Asking) rehearse(ctx context.Context, o AskOptions, hospitals int) (AskO
 	}
 	if len(a.Tables) == len(o.Names) { // else one table is dealt out, and no hospital has a file
 		if err := cohort.Refusals(ctx, s, o.with(s.Helpers).Names, a.Tables); err != nil {
-			return o, page, publicError(err)
+			return o, page, err
 		}
 	}
 	for i, rows := range o.Tables {

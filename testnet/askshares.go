@@ -80,16 +80,16 @@ func askOnShares(ctx context.Context, ask AskOptions, opt Options, where inProce
 	started := time.Now()
 	switch {
 	case len(ask.Faults) > 0:
-		return nil, &InputError{errors.New("faults are injected only into rounds of sums: leave --drop and --fault out, or --reveal")}
+		return nil, &InputError{Cause: errors.New("faults are injected only into rounds of sums: leave --drop and --fault out, or --reveal")}
 	case ask.Scheme != "" && ask.Scheme != "auto" && ask.Scheme != study.SchemeShares:
-		return nil, &InputError{fmt.Errorf("scheme %s adds up sums, and with --reveal hospitals compute on shares: leave one of them "+
+		return nil, &InputError{Cause: fmt.Errorf("scheme %s adds up sums, and with --reveal hospitals compute on shares: leave one of them "+
 			"out", ask.Scheme)}
 	}
 	ask.Scheme = protocol.SchemeShamir // of the roster's thresholds
 	ask.Cohort = ask.Cohort.with(ask.Helpers)
 	q, err := newQuestions(ask)
 	if err != nil {
-		return nil, &InputError{err}
+		return nil, &InputError{Cause: err}
 	}
 	q.workload = sharedQuestions{q}
 

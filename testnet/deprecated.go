@@ -8,21 +8,15 @@ import (
 // NoisePoint is the test accuracy of a task at one privacy level.
 //
 // Deprecated: use NoisePoint of package consilium/testnet/poster.
-type NoisePoint struct {
-	Epsilon   float64 `json:"epsilon"`   // 0: without noise
-	Patients  float64 `json:"patients"`  // mean number of training patients
-	Accuracy  float64 `json:"accuracy"`  // mean over the seeds
-	Deviation float64 `json:"deviation"` // standard deviation between the seeds
-}
+type NoisePoint = noisecost.Point
 
 // NoiseAccuracy trains a task in the clear with the noise of real hospitals, once for each seed, on a share of its training rows.
 //
 // Deprecated: run the experiment "noise" of package consilium/testnet/poster.
 func NoiseAccuracy(task, folder string, epsilon, share float64, seeds int) (NoisePoint, error) {
-	p, err := noisecost.Measure(func(seed uint64) (*model.Program, []model.Split, error) {
+	return noisecost.Measure(func(seed uint64) (*model.Program, []model.Split, error) {
 		return Rehearsal(DemoOptions{Task: task, Data: folder, Privacy: epsilon, Seed: seed})
 	}, epsilon, share, seeds)
-	return NoisePoint(p), err
 }
 
 // Skips reports whether a long training may leave out the line of a round that has the same hospitals as the last.

@@ -85,7 +85,7 @@ func Train(ctx context.Context, o TrainOptions, opt Options) (*TrainReport, erro
 	}()
 	s, err := x.prepare(ctx)
 	if err != nil {
-		return nil, &InputError{err}
+		return nil, &InputError{Cause: err}
 	}
 	n, err := s.run(ctx, opt)
 	if n == nil {

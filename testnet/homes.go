@@ -7,7 +7,6 @@ import (
 	"consilium/internal/app/ports"
 	"consilium/internal/base/durable"
 	"consilium/node"
-	"consilium/node/identity"
 	"consilium/node/roster"
 	"consilium/paillier"
 	"consilium/protocol"
@@ -72,12 +71,7 @@ func (s *scenario) writeHomes(dir string) (*folder, error) {
 }
 
 // Member is a hospital with a home on this machine.
-type Member struct {
-	ID        *identity.Identity
-	Name      string
-	Home      string
-	Addresses []string
-}
+type Member = rig.Member
 
 // homeSettings returns the settings of every home. If nodes run in this process, addresses are found at run time, and rows are in
 // memory.
@@ -111,11 +105,10 @@ func (s *scenario) homeSettings(dir string) ([]node.Settings, error) {
 
 // MakeHomes makes a home for each hospital in a folder, with its key and its settings.
 func MakeHomes(dir string, settings []node.Settings) (members []Member, err error) {
-	made, err := rig.MakeHomes(dir, settings)
-	return convert(made, func(m rig.Member) Member { return Member(m) }), err
+	return rig.MakeHomes(dir, settings)
 }
 
 // SignedRoster returns a roster that all its members have signed. key may be nil.
 func SignedRoster(federation string, members []Member, t protocol.Thresholds, key *paillier.ThresholdKey) (*roster.Roster, error) {
-	return rig.SignedRoster(federation, convert(members, func(m Member) rig.Member { return rig.Member(m) }), t, key)
+	return rig.SignedRoster(federation, members, t, key)
 }

@@ -42,6 +42,5 @@ func (s *scenario) dealKey() (err error) {
 
 // DealKey deals the published key of that length, or a fresh one of at least least bits, to holders of whom k can decrypt.
 func DealKey(bits int, fresh bool, least, holders, k int) (*paillier.ThresholdKey, []*paillier.KeyShare, error) {
-	key, shares, err := rig.DealKey(bits, fresh, least, holders, k)
-	return key, shares, publicError(err)
+	return rig.DealKey(bits, fresh, least, holders, k)
 }

@@ -11,7 +11,6 @@ import (
 
 	"consilium/model"
 	"consilium/node"
-	"consilium/node/proposal"
 	"consilium/node/service"
 	"consilium/protocol/protocoltest"
 	"consilium/testnet/internal/cohort"
@@ -56,14 +55,14 @@ type Lives struct {
 func ReadLives(file string) (*Lives, error) {
 	f, err := input.Read(file)
 	if err != nil {
-		return nil, &InputError{err}
+		return nil, &InputError{Cause: err}
 	}
 	l := &Lives{manifestReader: manifestReader{file: f}}
 	if err := f.Decode(&l.Manifest); err != nil || len(l.Studies) == 0 {
 		return nil, nil // Run says what is wrong
 	}
 	if err := l.check(); err != nil {
-		return nil, &InputError{err}
+		return nil, &InputError{Cause: err}
 	}
 	return l, nil
 }
@@ -82,7 +81,7 @@ func (l *Lives) check() error {
 			return l.file.At(fmt.Errorf("hospital %s has no data: [[studies]] are about tables that each names, or about invented ones "+
 				"with hospitals = 4", m.Name), "hospital")
 		}
-		l.tables = append(l.tables, Table{m.Name, l.file.Path(m.Data)})
+		l.tables = append(l.tables, Table{Name: m.Name, File: l.file.Path(m.Data)})
 	}
 	names := l.names()
 	for _, s := range l.Studies {
@@ -166,16 +165,4 @@ type ManifestStudy struct {
 }
 
 // StudyReport has the outcome of a study in a testnet.
-type StudyReport struct {
-	Name    string            `json:"name"`
-	State   proposal.State    `json:"state"`
-	Why     string            `json:"why"` // one sentence
-	Struck  []string          `json:"struck"`
-	States  map[string]string `json:"states"` // by hospital; those that are gone for good are missing
-	Same    bool              `json:"same"`   // all of them hold the same files of results
-	Seconds float64           `json:"seconds"`
-	faults  []protocoltest.Fault
-}
-
-// OK reports whether the study is finished everywhere, with one result.
-func (r *StudyReport) OK() bool { return r.State == proposal.Finished && r.Same }
+type StudyReport = standing.Outcome

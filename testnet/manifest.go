@@ -45,7 +45,7 @@ type ManifestHospital struct {
 func Run(ctx context.Context, manifest, mode string, opt Options) (*Report, error) {
 	s, err := readManifest(manifest, mode)
 	if err != nil {
-		return nil, &InputError{err}
+		return nil, &InputError{Cause: err}
 	}
 	return runAndJudge(ctx, s, opt)
 }
@@ -246,16 +246,10 @@ type Links struct {
 }
 
 // LinkPair is the connection of two hospitals.
-type LinkPair struct {
-	Between []string `toml:"between"`
-	Profile string   `toml:"profile"`
-	Latency string   `toml:"latency"`
-	Loss    *float64 `toml:"loss"`
-}
+type LinkPair = rig.LinkPair
 
 func (l Links) settings() rig.Links {
-	pairs := convert(l.Pairs, func(p LinkPair) rig.LinkPair { return rig.LinkPair(p) })
-	return rig.Links{Profile: l.Profile, Latency: l.Latency, Bandwidth: l.Bandwidth, Loss: l.Loss, Pairs: pairs}
+	return rig.Links{Profile: l.Profile, Latency: l.Latency, Bandwidth: l.Bandwidth, Loss: l.Loss, Pairs: l.Pairs}
 }
 
 var errNoLinks = errors.New("this machine's own network is used as it is; " +

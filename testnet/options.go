@@ -70,12 +70,12 @@ func prepare(opt DemoOptions) (*scenario, error) {
 	steps := []func() error{opt.check, func() error { return s.makeDemoStudy(opt) }, func() error { return s.load(opt) }, s.plan}
 	for _, step := range steps {
 		if err := step(); err != nil {
-			return nil, &InputError{err}
+			return nil, &InputError{Cause: err}
 		}
 	}
 	for _, text := range opt.Faults {
 		if err := s.addFault(text); err != nil {
-			return nil, &InputError{err}
+			return nil, &InputError{Cause: err}
 		}
 	}
 

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"consilium/testnet/internal/page"
+	"consilium/testnet/internal/standing"
 )
 
 // Page returns the report as one HTML page without scripts, fonts or requests. failed is the error that ended the run, or nil.
@@ -13,11 +14,7 @@ func (r *Report) forPage(failed error) *page.Run {
 	run := &page.Run{
 		Header: page.Header{Name: r.Name, Replay: r.Replay, Version: r.Version, Hospitals: r.Hospitals, Started: r.Started},
 		Mode:   r.Mode, Dropouts: r.Dropouts, Liars: r.Liars, Seconds: r.Seconds, Private: r.Privacy != nil, Named: r.Named, Ended: r.Ended,
-		Accuracy: (*page.Comparison)(r.Accuracy), AUC: (*page.Comparison)(r.AUC), MSE: (*page.Comparison)(r.MSE),
-
-		Recoveries: convert(r.Recoveries, func(b Recovery) page.Recovery { return page.Recovery{Round: b.Round, Seconds: b.Seconds} }),
-		Phases:     convert(r.Phases, func(p PhaseCost) page.PhaseCost { return page.PhaseCost(p) }),
-		Checks:     convert(r.Checks, func(c Check) page.Check { return page.Check(c) }),
+		Accuracy: r.Accuracy, AUC: r.AUC, MSE: r.MSE, Recoveries: r.Recoveries, Phases: r.Phases, Checks: r.Checks,
 	}
 	if r.Shares != nil {
 		run.OnShares, run.SharesBytes = true, r.Shares.Bytes
@@ -50,7 +47,7 @@ func (r *LivesReport) Page(failed error) ([]byte, error) {
 	series := page.Series{
 		Header: page.Header{Name: r.Name, Replay: r.Replay, Version: r.Version, Hospitals: r.Hospitals, Started: r.Started},
 		Studies: convert(r.Studies, func(s *StudyReport) page.Study {
-			return page.Study{Name: s.Name, State: string(s.State), OK: s.OK(), Seconds: s.Seconds, Faults: s.faults}
+			return page.Study{Name: s.Name, State: string(s.State), OK: s.OK(), Seconds: s.Seconds, Faults: standing.FaultsOf(s)}
 		}),
 	}
 	return series.Page(failed)

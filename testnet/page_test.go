@@ -13,6 +13,7 @@ import (
 	"consilium/internal/test/require"
 	"consilium/node/proposal"
 	"consilium/protocol/protocoltest"
+	"consilium/testnet/internal/page"
 )
 
 // threeHospitals returns a report with every kind of event. One hospital is killed for a round, one is paused for good, and one
@@ -23,8 +24,8 @@ func threeHospitals() *Report {
 		Name:           "three <hospitals>",
 		Mode:           Virtual,
 		VirtualSeconds: &virtual,
-		Checks: []Check{{"one set in every round", true, "in 2 rounds"},
-			{"one model everywhere", false, "east ends with another model"}},
+		Checks: []Check{{Name: "one set in every round", OK: true, Detail: "in 2 rounds"},
+			{Name: "one model everywhere", OK: false, Detail: "east ends with another model"}},
 		DemoReport: DemoReport{
 			Scheme:    "shamir",
 			Hospitals: []string{"north", "south", "east"},
@@ -78,10 +79,12 @@ func threeHospitals() *Report {
 		{Round: 3, Included: r.Hospitals}}
 	joint, whole := 0.8125, 0.85
 	r.Accuracy = &Comparison{Joint: &joint, Pooled: &whole, Whole: &whole, Local: map[string]*float64{"north": &joint}}
-	r.Phases = []PhaseCost{{"describe", 0.1, 1200}, {"commit", 1.21, 56_000}, {"done", 0, 700}}
+	r.Phases = []PhaseCost{
+		{Phase: "describe", Seconds: 0.1, Bytes: 1200}, {Phase: "commit", Seconds: 1.21, Bytes: 56_000}, {Phase: "done", Seconds: 0, Bytes: 700},
+	}
 	r.Replay, r.Version, r.Started, r.Dropouts = "hospital-node testnet run three.toml", "1.2",
 		time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC), 1
-	r.Recoveries = []Recovery{{"north", "kill:north@1:describe+1", 1, "describe", 0.8}}
+	r.Recoveries = []Recovery{{Hospital: "north", Fault: "kill:north@1:describe+1", Round: 1, Phase: "describe", Seconds: 0.8}}
 	add(3.0, "", 2, "", Begin, "")
 	add(3.1, "north", 2, "", Complete, "")
 	return r
@@ -177,17 +180,13 @@ func TestVerdicts(t *testing.T) {
 
 // The page of studies says which hospitals were struck in which part of a study.
 func TestPageOfLives(t *testing.T) {
-	r := &LivesReport{
-		Name:      "lives",
-		Hospitals: []string{"north", "south"},
-		Studies: []*StudyReport{
-			{Name: "pilot", State: proposal.Finished, Same: true,
-				faults: []protocoltest.Fault{
-					{Kind: "kill", Party: 1, Moment: "waits", Lasts: 1000}, {Kind: "pause", Party: 2, Moment: "ended"},
-				}},
-		},
+	series := page.Series{
+		Header: page.Header{Name: "lives", Hospitals: []string{"north", "south"}},
+		Studies: []page.Study{{Name: "pilot", State: string(proposal.Finished), OK: true, Faults: []protocoltest.Fault{
+			{Kind: "kill", Party: 1, Moment: "waits", Lasts: 1000}, {Kind: "pause", Party: 2, Moment: "ended"},
+		}}},
 	}
-	page, err := r.Page(nil)
+	page, err := series.Page(nil)
 	require.NoError(t, err)
 	for _, want := range []string{
 		"The study finished with the same result at all hospitals that were there, though hospitals dropped out 2 times.",
@@ -198,7 +197,7 @@ func TestPageOfLives(t *testing.T) {
 			t.Errorf("the page does not say %q", want)
 		}
 	}
-	if page, err = r.Page(errors.New("pilot: hospitals hold different results")); err != nil ||
+	if page, err = series.Page(errors.New("pilot: hospitals hold different results")); err != nil ||
 		!strings.Contains(string(page), "The hospitals failed this test: pilot: hospitals hold different results.") {
 		t.Errorf("%v", err)
 	}

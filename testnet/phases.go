@@ -1,13 +1,12 @@
 package testnet
 
-import "consilium/protocol"
+import (
+	"consilium/protocol"
+	"consilium/testnet/internal/page"
+)
 
 // PhaseCost is the cost of a phase, over all rounds together.
-type PhaseCost struct {
-	Phase   string  `json:"phase"`   // "done" is between rounds
-	Seconds float64 `json:"seconds"` // of a hospital that was there, mean; 0 between rounds
-	Bytes   int64   `json:"bytes"`   // sent by a hospital, mean; 0 in mode sim, which has no network
-}
+type PhaseCost = page.PhaseCost
 
 // spent is the cost of a phase for all hospitals. The network's lock guards it.
 type spent struct {
@@ -33,7 +32,7 @@ func (n *network) phaseCosts() []PhaseCost {
 	for phase, cost := range n.phases {
 		if cost != (spent{}) {
 			costs = append(costs,
-				PhaseCost{protocol.Phase(phase).String(), cost.seconds / float64(hospitals), cost.bytes / int64(hospitals)})
+				PhaseCost{Phase: protocol.Phase(phase).String(), Seconds: cost.seconds / float64(hospitals), Bytes: cost.bytes / int64(hospitals)})
 		}
 	}
 	return costs

@@ -10,6 +10,7 @@ import (
 	"consilium/model/privacy"
 	"consilium/node"
 	"consilium/node/study"
+	"consilium/testnet/internal/page"
 )
 
 // DemoReport has the results of a demonstration. Its fields are a contract of the command line.
@@ -91,13 +92,7 @@ type Dropped struct {
 }
 
 // Comparison has one metric of the joint model, of the pooled one, and of what each hospital learns alone.
-type Comparison struct {
-	Joint  *float64 `json:"joint"`
-	Pooled *float64 `json:"pooled"`
-	// Whole is the joint value if no hospital had been missing from a sum. It is null if none was, or with noise.
-	Whole *float64            `json:"undisturbed"`
-	Local map[string]*float64 `json:"local"`
-}
+type Comparison = page.Comparison
 
 // Secure has metrics from securely summed counts, over the hospitals included in the evaluation.
 type Secure struct {
@@ -129,20 +124,10 @@ type Report struct {
 }
 
 // Check is a condition that must hold at the end.
-type Check struct {
-	Name   string `json:"name"`
-	OK     bool   `json:"ok"`
-	Detail string `json:"detail"`
-}
+type Check = page.Check
 
 // Recovery says how long a hospital took, after its fault had ended, to catch up with the others.
-type Recovery struct {
-	Hospital string  `json:"hospital"`
-	Fault    string  `json:"fault"`
-	Round    uint64  `json:"round"`
-	Phase    string  `json:"phase"`
-	Seconds  float64 `json:"seconds"`
-}
+type Recovery = page.Recovery
 
 // report writes down what was seen, and the judge's findings unless v is nil.
 func (n *network) report(v *verdict) *Report {

@@ -67,22 +67,7 @@ func newScenario(names []string, scheme string) *scenario {
 }
 
 // InputError says what is wrong with arguments or files.
-type InputError struct{ Cause error }
-
-func (e *InputError) Error() string { return e.Cause.Error() }
-func (e *InputError) Unwrap() error { return e.Cause }
-
-// publicError turns an input error of the internal packages into an [InputError]. Other errors pass unchanged.
-func publicError(err error) error {
-	var mistake *input.Error
-	switch {
-	case !errors.As(err, &mistake):
-		return err
-	case err == error(mistake):
-		return &InputError{mistake.Cause}
-	}
-	return &InputError{err}
-}
+type InputError = input.Error
 
 // convert applies f to each element. A nil slice stays nil.
 func convert[From, To any](all []From, f func(From) To) []To {

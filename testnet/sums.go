@@ -25,7 +25,7 @@ func (s Sums) Run(ctx context.Context, opt Options) (state []byte, largest int64
 	sc := newScenario(NoTables(len(s.Works)).Names, s.Study.Scheme)
 	sc.name, sc.workload = s.Study.Name, givenWorks{aggregation{sc}, s.Works}
 	if err := sc.makeStudy(len(s.Works), s.Study, func(string) ([]byte, error) { return nil, errors.New("no task file") }); err != nil {
-		return nil, 0, &InputError{err}
+		return nil, 0, &InputError{Cause: err}
 	}
 	if s.Key != nil {
 		if sc.key, err = rig.NewKey(s.Key, s.Shares, false); err != nil {

@@ -39,13 +39,13 @@ func FileTables(ctx context.Context, dictionary string, files []string, hospital
 	a := append(asked, Asked{})[0]
 	c, err := cohort.FromFiles(ctx, dictionary, files, hospitals,
 		cohort.Asked{Variables: a.Variables, Questions: a.questions, Levels: a.levels, Population: a.Population, Strict: a.Strict})
-	return (*Cohort)(c), publicError(err)
+	return (*Cohort)(c), err
 }
 
 // TaskTables returns the rows of a built-in task, from its files in a folder.
 func TaskTables(ctx context.Context, name, folder string, hospitals int, seed uint64) (*Cohort, error) {
 	c, err := cohort.FromTask(ctx, name, folder, hospitals, seed)
-	return (*Cohort)(c), publicError(err)
+	return (*Cohort)(c), err
 }
 
 // NoTables returns hospitals whose programs find their data themselves. 0 stands for four.

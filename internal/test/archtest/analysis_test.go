@@ -94,3 +94,20 @@ func stateKeys(n ast.Node) (keys []ast.Expr) {
 	}
 	return keys
 }
+
+// typeName returns the name of a type without its pointer, package and type arguments.
+func typeName(e ast.Expr) string {
+	switch e := e.(type) {
+	case *ast.Ident:
+		return e.Name
+	case *ast.StarExpr:
+		return typeName(e.X)
+	case *ast.SelectorExpr:
+		return e.Sel.Name
+	case *ast.IndexExpr:
+		return typeName(e.X)
+	case *ast.IndexListExpr:
+		return typeName(e.X)
+	}
+	return ""
+}

@@ -1,13 +1,14 @@
 package archtest
 
 import (
-	"go/ast"
-	"go/parser"
+	"go/importer"
 	"go/token"
+	"go/types"
+	"io"
 	"maps"
 	"os"
+	"os/exec"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -22,26 +23,15 @@ const exportedFile = "testdata/exported.txt"
 // Every exported name outside internal/ is a promise to all later releases, so adding one is a decision that shows in the diff
 // of testdata/exported.txt. Whether the released names keep their types is checked by testnet/released/names.sh.
 func TestExportedNamesAreListed(t *testing.T) {
-	root := module.Root(t)
 	found := map[string]bool{}
-	for file := range shippedImports(t, root) {
-		if strings.Contains("/"+file, "/internal/") {
-			continue
-		}
-
-		f, err := parser.ParseFile(token.NewFileSet(), filepath.Join(root, file), nil, parser.SkipObjectResolution)
-		require.NoError(t, err)
-		if f.Name.Name == "main" {
-			continue
-		}
-		for _, name := range exportedNames(f) {
-			found[path.Dir(file)+"."+name] = true
+	for _, p := range publicPackages(t, module.Root(t)) {
+		for _, name := range exportedNames(p) {
+			found[strings.TrimPrefix(p.Path(), "consilium/")+"."+name] = true
 		}
 	}
 
-	names := slices.Sorted(maps.Keys(found))
 	if golden.Update() {
-		golden.Compare(t, exportedFile, strings.Join(names, "\n")+"\n")
+		golden.Compare(t, exportedFile, strings.Join(slices.Sorted(maps.Keys(found)), "\n")+"\n")
 	}
 
 	text, err := os.ReadFile(exportedFile)
@@ -57,108 +47,116 @@ func TestExportedNamesAreListed(t *testing.T) {
 	}
 }
 
-// exportedNames returns the exported declarations of a file, with the fields and methods of its exported types as Type.Member.
-func exportedNames(f *ast.File) (names []string) {
-	add := func(parts ...string) {
-		if !slices.ContainsFunc(parts, func(part string) bool { return !token.IsExported(part) }) {
-			names = append(names, strings.Join(parts, "."))
-		}
+// A type that moves into an internal package and stays behind as an alias keeps its fields and methods in the list.
+func TestAliasesKeepTheirMembers(t *testing.T) {
+	hidden, public := types.NewPackage("consilium/a/internal/b", "b"), types.NewPackage("consilium/a", "a")
+	fields := []*types.Var{
+		types.NewField(token.NoPos, hidden, "Size", types.Typ[types.Int], false),
+		types.NewField(token.NoPos, hidden, "secret", types.Typ[types.Int], false),
 	}
+	moved := types.NewNamed(types.NewTypeName(token.NoPos, hidden, "Moved", nil), types.NewStruct(fields, nil), nil)
+	moved.AddMethod(types.NewFunc(token.NoPos, hidden, "Close", types.NewSignatureType(nil, nil, nil, nil, nil, false)))
+	public.Scope().Insert(types.NewAlias(types.NewTypeName(token.NoPos, public, "File", nil), moved).Obj())
 
-	for _, decl := range f.Decls {
-		switch decl := decl.(type) {
-		case *ast.FuncDecl:
-			if decl.Recv == nil {
-				add(decl.Name.Name)
-			} else {
-				add(typeName(decl.Recv.List[0].Type), decl.Name.Name)
-			}
-		case *ast.GenDecl:
-			for _, spec := range decl.Specs {
-				switch spec := spec.(type) {
-				case *ast.ValueSpec:
-					for _, name := range spec.Names {
-						add(name.Name)
-					}
-				case *ast.TypeSpec:
-					add(spec.Name.Name)
-					for _, member := range members(spec.Type) {
-						add(spec.Name.Name, member)
-					}
-				}
-			}
-		}
+	if got, want := exportedNames(public), []string{"File", "File.Close", "File.Size"}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
-	return names
 }
 
-// members returns the names of a struct's fields or an interface's methods, and of the types that either embeds.
-func members(e ast.Expr) (names []string) {
-	var list []*ast.Field
-	switch e := e.(type) {
-	case *ast.StructType:
-		list = e.Fields.List
-	case *ast.InterfaceType:
-		list = e.Methods.List
-	}
+// publicPackages returns the packages that another module can import, from the compiler's export data.
+func publicPackages(t *testing.T, root string) (packages []*types.Package) {
+	t.Helper()
 
-	for _, field := range list {
-		if field.Names == nil {
-			names = append(names, typeName(field.Type))
-		}
-		for _, name := range field.Names {
-			names = append(names, name.Name)
+	paths := map[string]bool{}
+	for file := range shippedImports(t, root) {
+		if dir := path.Dir(file); !isInternal(dir) && !within(dir, "cmd") {
+			paths["consilium/"+dir] = true
 		}
 	}
-	return names
-}
 
-// typeName returns the name of a type without its pointer, package and type arguments.
-func typeName(e ast.Expr) string {
-	switch e := e.(type) {
-	case *ast.Ident:
-		return e.Name
-	case *ast.StarExpr:
-		return typeName(e.X)
-	case *ast.SelectorExpr:
-		return e.Sel.Name
-	case *ast.IndexExpr:
-		return typeName(e.X)
-	case *ast.IndexListExpr:
-		return typeName(e.X)
+	const format = `{{if ne .Name "main"}}{{.ImportPath}} {{.Export}}{{end}}`
+	list := exec.CommandContext(t.Context(), "go", append([]string{"list", "-export", "-f", format}, slices.Sorted(maps.Keys(paths))...)...)
+	list.Dir, list.Stderr = root, os.Stderr
+	out, err := list.Output()
+	require.NoError(t, err)
+
+	exports := map[string]string{}
+	for line := range strings.Lines(string(out)) {
+		importPath, file, _ := strings.Cut(strings.TrimSpace(line), " ")
+		exports[importPath] = file
 	}
-	return ""
-}
 
-// The program itself uses no deprecated form. staticcheck finds such uses across packages; this finds those within one.
-func TestDeprecatedFormsAreUnused(t *testing.T) {
-	root := module.Root(t)
-	files := shippedImports(t, root)
-	parse := func(file string) *ast.File {
-		f, err := parser.ParseFile(token.NewFileSet(), filepath.Join(root, file), nil, parser.SkipObjectResolution)
+	from := importer.ForCompiler(token.NewFileSet(), "gc", func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) })
+	for importPath := range exports {
+		p, err := from.Import(importPath)
 		require.NoError(t, err)
-		return f
+		packages = append(packages, p)
 	}
+	return packages
+}
 
-	deprecated := map[string][]string{} // by package
-	for file := range files {
-		if path.Base(file) == "deprecated.go" {
-			deprecated[path.Dir(file)] = exportedNames(parse(file))
-		}
-	}
+func isInternal(importPath string) bool { return strings.Contains("/"+importPath+"/", "/internal/") }
 
-	for file := range files {
-		names := deprecated[path.Dir(file)]
-		if names == nil || path.Base(file) == "deprecated.go" {
+// exportedNames returns the exported declarations of a package, with the fields and methods of its types as Type.Member.
+func exportedNames(p *types.Package) (names []string) {
+	for _, name := range p.Scope().Names() {
+		if !token.IsExported(name) {
 			continue
 		}
-		ast.Inspect(parse(file), func(n ast.Node) bool {
-			if call, ok := n.(*ast.CallExpr); ok {
-				if name, ok := call.Fun.(*ast.Ident); ok && slices.Contains(names, name.Name) {
-					t.Errorf("%s calls %s, which is deprecated", file, name.Name)
-				}
+		names = append(names, name)
+
+		declared, isType := p.Scope().Lookup(name).(*types.TypeName)
+		if !isType || declared.IsAlias() && isListedElsewhere(declared.Type()) {
+			continue
+		}
+		for _, member := range members(declared.Type()) {
+			if token.IsExported(member) {
+				names = append(names, name+"."+member)
 			}
-			return true
-		})
+		}
 	}
+	return names
+}
+
+// isListedElsewhere reports whether a type has an importable name of its own, under which its members are promised.
+func isListedElsewhere(t types.Type) bool {
+	named, ok := dereference(t).(*types.Named)
+	if !ok {
+		return false
+	}
+	declared := named.Obj()
+	return declared.Pkg() == nil || declared.Exported() && !isInternal(declared.Pkg().Path())
+}
+
+// members returns the methods and fields of a type, including those promoted from embedded types that cannot be imported.
+func members(t types.Type) (names []string) {
+	t = dereference(t)
+	if named, ok := t.(*types.Named); ok {
+		for method := range named.Methods() {
+			names = append(names, method.Name())
+		}
+	}
+
+	switch underlying := t.Underlying().(type) {
+	case *types.Interface:
+		for method := range underlying.Methods() {
+			names = append(names, method.Name())
+		}
+	case *types.Struct:
+		for field := range underlying.Fields() {
+			names = append(names, field.Name())
+			if field.Embedded() && !isListedElsewhere(field.Type()) {
+				names = append(names, members(field.Type())...)
+			}
+		}
+	}
+	return names
+}
+
+// dereference returns the type behind aliases and one pointer.
+func dereference(t types.Type) types.Type {
+	if pointer, ok := types.Unalias(t).(*types.Pointer); ok {
+		t = pointer.Elem()
+	}
+	return types.Unalias(t)
 }

@@ -8,7 +8,7 @@ import (
 	"consilium/internal/base/strict"
 )
 
-// Error marks a mistake in arguments or files. Package testnet hands it to its callers as an InputError.
+// Error marks a mistake in arguments or files. Callers of package testnet know it as InputError.
 type Error struct{ Cause error }
 
 func (e *Error) Error() string { return e.Cause.Error() }

@@ -6,12 +6,12 @@ import (
 	"consilium/model"
 )
 
-// Point is the test accuracy at one privacy level, over several seeds.
+// Point is the test accuracy of a task at one privacy level.
 type Point struct {
-	Epsilon   float64 // 0: without noise
-	Patients  float64 // mean number of training patients
-	Accuracy  float64 // mean over the seeds
-	Deviation float64 // standard deviation between the seeds
+	Epsilon   float64 `json:"epsilon"`   // 0: without noise
+	Patients  float64 `json:"patients"`  // mean number of training patients
+	Accuracy  float64 `json:"accuracy"`  // mean over the seeds
+	Deviation float64 `json:"deviation"` // standard deviation between the seeds
 }
 
 // Measure trains once for each seed, with the noise that real hospitals would add. prepare returns the program for epsilon and

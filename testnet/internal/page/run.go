@@ -53,10 +53,13 @@ type Fault struct {
 	Lasts                 float64 // seconds
 }
 
-// Recovery is the time that a hospital took to catch up after a fault in a round.
+// Recovery says how long a hospital took, after its fault had ended, to catch up with the others.
 type Recovery struct {
-	Round   uint64
-	Seconds float64
+	Hospital string  `json:"hospital"`
+	Fault    string  `json:"fault"`
+	Round    uint64  `json:"round"`
+	Phase    string  `json:"phase"`
+	Seconds  float64 `json:"seconds"`
 }
 
 // NoQuorum says where a run stopped for lack of a quorum.
@@ -67,23 +70,23 @@ type NoQuorum struct {
 
 // PhaseCost is the cost of a phase, over all rounds together.
 type PhaseCost struct {
-	Phase   string  // "done" is between rounds
-	Seconds float64 // of a hospital that was there, mean; 0 between rounds
-	Bytes   int64   // sent by a hospital, mean; 0 in mode sim, which has no network
+	Phase   string  `json:"phase"`   // "done" is between rounds
+	Seconds float64 `json:"seconds"` // of a hospital that was there, mean; 0 between rounds
+	Bytes   int64   `json:"bytes"`   // sent by a hospital, mean; 0 in mode sim, which has no network
 }
 
 // Check is a condition that must hold at the end.
 type Check struct {
-	Name   string
-	OK     bool
-	Detail string
+	Name   string `json:"name"`
+	OK     bool   `json:"ok"`
+	Detail string `json:"detail"`
 }
 
 // Comparison has one metric of the joint model, of the pooled one, and of what each hospital learns alone.
 type Comparison struct {
-	Joint  *float64
-	Pooled *float64
+	Joint  *float64 `json:"joint"`
+	Pooled *float64 `json:"pooled"`
 	// Whole is the joint value if no hospital had been missing from a sum. It is null if none was, or with noise.
-	Whole *float64
-	Local map[string]*float64
+	Whole *float64            `json:"undisturbed"`
+	Local map[string]*float64 `json:"local"`
 }

@@ -100,8 +100,8 @@ func (c *Control) Follow(ctx context.Context) context.Context {
 	return c.followOrders(ctx)
 }
 
-// InjectMessageFaults applies the testnet's message faults to a study of a long-running node.
-func (c *Control) InjectMessageFaults(ctx context.Context, cfg *rounds.Config) context.Context {
+// Mangle applies the testnet's message faults to a study of a long-running node.
+func (c *Control) Mangle(ctx context.Context, _ string, cfg *rounds.Config) context.Context {
 	if c != nil {
 		cfg.Hooks.Outgoing = func(data []byte) [][]byte { return c.faults.Load().Apply(data) }
 	}

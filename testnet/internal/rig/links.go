@@ -27,12 +27,12 @@ type Links struct {
 	between map[[2]protocol.Party]Links
 }
 
-// LinkPair overrides the connection between two hospitals.
+// LinkPair is the connection of two hospitals.
 type LinkPair struct {
-	Between []string
-	Profile string
-	Latency string
-	Loss    *float64
+	Between []string `toml:"between"`
+	Profile string   `toml:"profile"`
+	Latency string   `toml:"latency"`
+	Loss    *float64 `toml:"loss"`
 }
 
 // profiles are a local network, a good wide-area link, and a DSL line.

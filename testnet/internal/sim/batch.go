@@ -6,12 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"consilium/internal/base/words"
 	"consilium/node/study"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
@@ -19,7 +21,7 @@ import (
 	"consilium/testnet/internal/input"
 )
 
-// Settings has the flags of `hospital-node sim`. It converts to and from testnet.Simulation.
+// Settings has runs of the pure machine, in the form of the flags of `hospital-node sim`.
 type Settings struct {
 	Hospitals    int
 	Values       int
@@ -38,24 +40,37 @@ type Settings struct {
 	Sliced       string
 }
 
-// Report converts to testnet.SimulationReport, which documents its fields.
+// Report has their results. Its fields are a contract.
 type Report struct {
-	Runs      int
-	Completed int
-	Aborted   map[string]int
-	Wrong     int
-	Split     int
-	Hung      int
-	LeftOut   int // runs in which an honest hospital that was there in every phase is not in the sum
-	Named     map[string]int
-	Bytes     float64
-	Messages  float64
-	Virtual   float64 // mean of a run
-	Threshold int
-	Seed      uint64
-	BadSeeds  []uint64
-	Seconds   float64
-	Trace     string
+	Runs      int            `json:"runs"`
+	Completed int            `json:"completed"`
+	Aborted   map[string]int `json:"aborted"`
+	Wrong     int            `json:"wrong"`
+	Split     int            `json:"split"`
+	Hung      int            `json:"hung"`
+	LeftOut   int            `json:"left_out"` // runs in which an honest hospital that was there in every phase is not in the sum
+	Named     map[string]int `json:"named"`
+	Bytes     float64        `json:"bytes_per_hospital"`
+	Messages  float64        `json:"messages_per_hospital"`
+	Virtual   float64        `json:"virtual_ms"` // mean of a run
+	Threshold int            `json:"threshold"`
+	Seed      uint64         `json:"seed"`
+	BadSeeds  []uint64       `json:"bad_seeds"`
+	Seconds   float64        `json:"seconds"`
+	Trace     string         `json:"trace"`
+}
+
+// Text returns the report for people.
+func (r *Report) Text() string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "%d runs in %.2f s: %d completed, %d aborted, wrong %d, split %d, hung %d, left out %d\n",
+		r.Runs, r.Seconds, r.Completed, r.Runs-r.Completed-r.Hung, r.Wrong, r.Split, r.Hung, r.LeftOut)
+	for _, reason := range slices.Sorted(maps.Keys(r.Aborted)) {
+		fmt.Fprintf(&b, "  aborted %s: %s\n", words.Count(r.Aborted[reason], "time"), reason)
+	}
+	fmt.Fprintf(&b, "a hospital posted %s in %.1f messages a run; %.0f virtual ms a run\ntrace %s\n",
+		words.Bytes(int64(r.Bytes)), r.Messages, r.Virtual, r.Trace)
+	return b.String()
 }
 
 // batch is a series of runs while it is being set up.
@@ -65,8 +80,8 @@ type batch struct {
 }
 
 // Run simulates settings.Runs seeds, and reports progress about once a second. It replaces scheme "auto" in the settings by its
-// choice.
-func Run(ctx context.Context, settings *Settings, progress func(format string, args ...any), logger *slog.Logger) (*Report, error) {
+// choice. If a run violates an invariant, it returns the report with an error.
+func (settings *Settings) Run(ctx context.Context, progress func(format string, args ...any), logger *slog.Logger) (*Report, error) {
 	f := &batch{Settings: settings}
 	opt, err := f.options()
 	if err != nil {

@@ -27,7 +27,7 @@ func TestInterruptEndsRuns(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	f := &Settings{Hospitals: 4, Dropouts: 1, Values: 1, Runs: 1000, Modulus: 64, Scheme: protocol.SchemeShamir, Crypto: "fast"}
-	_, err := Run(ctx, f, func(string, ...any) {}, slog.New(slog.DiscardHandler))
+	_, err := f.Run(ctx, func(string, ...any) {}, slog.New(slog.DiscardHandler))
 	if err == nil || !strings.Contains(err.Error(), "interrupted") {
 		t.Fatal(err)
 	}

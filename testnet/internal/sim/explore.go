@@ -17,11 +17,11 @@ import (
 	"consilium/protocol/protocoltest"
 )
 
-// Finding is a failing schedule, shrunk to a minimal one.
+// Finding is a run with a failure, made as small as possible.
 type Finding struct {
-	Manifest string // replays it
-	Kind     string // the violated invariant: see package protocoltest
-	Strikes  int
+	Manifest string `json:"manifest"` // plays it again
+	Kind     string `json:"kind"`     // what broke: see package protocoltest
+	Strikes  int    `json:"strikes"`
 }
 
 // Search draws random fault schedules within the federation's tolerance, and looks for those that violate an invariant.

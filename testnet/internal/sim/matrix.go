@@ -9,17 +9,17 @@ import (
 	"consilium/protocol/protocoltest"
 )
 
-// MatrixRow counts the outcomes of one fault in one phase and scheme. It converts to testnet.MatrixRow.
+// MatrixRow is the result of one fault in one phase and scheme. Its fields are a contract.
 type MatrixRow struct {
-	Fault     string
-	Phase     string
-	Scheme    string
-	Runs      int
-	Completed int
-	Aborted   int
-	Wrong     int
-	Split     int
-	Hung      int
+	Fault     string `json:"fault"`
+	Phase     string `json:"phase"`
+	Scheme    string `json:"scheme"`
+	Runs      int    `json:"runs"`
+	Completed int    `json:"completed"`
+	Aborted   int    `json:"aborted"`
+	Wrong     int    `json:"wrong"`
+	Split     int    `json:"split"`
+	Hung      int    `json:"hung"`
 }
 
 // RunMatrix injects each fault into the smallest federation that tolerates it, once for each seed. With an error it still returns

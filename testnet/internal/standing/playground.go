@@ -69,7 +69,7 @@ func (f Playground) Found(ctx context.Context, program string) (federation *Fede
 		federation, err = Found(ctx, f.Dir, program, tables, 0, -1)
 	}
 	if err == nil {
-		err = errors.Join(f.allowPrograms(federation), federation.Save())
+		err = errors.Join(f.allowPrograms(federation), federation.Keep())
 	}
 	return federation, f.Study, err
 }

@@ -117,8 +117,8 @@ func (r *Resident) terminate(by syscall.Signal) {
 // Stop stops the node as its administrator would.
 func (r *Resident) Stop() { r.terminate(syscall.SIGTERM) }
 
-// InjectFault begins a fault that lasts until Heal.
-func (r *Resident) InjectFault(kind string) error {
+// Strike begins a fault that lasts until Heal.
+func (r *Resident) Strike(kind string) error {
 	if kinds := protocoltest.ProcessKinds(); !slices.Contains(kinds, kind) {
 		return input.Unknown("fault", kind, kinds)
 	}
@@ -148,8 +148,8 @@ func (r *Resident) setFault(kind string) {
 	r.fault = kind
 }
 
-// Partition splits the network between these hospitals and the rest. Healing one of them ends the partition.
-func (f *Federation) Partition(names []string) error {
+// Part splits the network between these hospitals and the rest. Healing one of them ends the partition.
+func (f *Federation) Part(names []string) error {
 	var side, rest protocol.Set
 	var members []*Resident
 	for i, r := range f.members {

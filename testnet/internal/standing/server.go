@@ -34,8 +34,8 @@ type Status struct {
 	State   string `json:"state"` // running, stopped, or its fault
 }
 
-// Status returns the state of all hospitals, in their order.
-func (f *Federation) Status() (all []Status) {
+// Standing returns the state of all hospitals, in their order.
+func (f *Federation) Standing() (all []Status) {
 	for _, r := range f.members {
 		all = append(all, Status{
 			Name:    r.Name,
@@ -49,9 +49,9 @@ func (f *Federation) Status() (all []Status) {
 	return all
 }
 
-// Save writes the list of hospitals, for Reopen.
-func (f *Federation) Save() error {
-	text, err := json.MarshalIndent(f.Status(), "", "  ")
+// Keep writes the list of hospitals, for Reopen.
+func (f *Federation) Keep() error {
+	text, err := json.MarshalIndent(f.Standing(), "", "  ")
 	if err != nil {
 		return err
 	}
@@ -122,7 +122,7 @@ func (f *Federation) Serve(ctx context.Context) error {
 
 func (f *Federation) execute(ctx context.Context, name, action, kind string) error {
 	if action == "strike" && kind == protocoltest.Partition {
-		return f.Partition(strings.Split(name, ","))
+		return f.Part(strings.Split(name, ","))
 	}
 
 	r, err := f.Find(name)
@@ -136,7 +136,7 @@ func (f *Federation) execute(ctx context.Context, name, action, kind string) err
 	case "stop":
 		r.Stop()
 	case "strike":
-		return r.InjectFault(kind)
+		return r.Strike(kind)
 	case "heal":
 		return r.Heal(ctx)
 	}
@@ -150,7 +150,7 @@ type reply struct {
 }
 
 func (f *Federation) reply(w http.ResponseWriter, err error) {
-	a := reply{Hospitals: f.Status()}
+	a := reply{Hospitals: f.Standing()}
 	if err != nil {
 		a.Error, a.Wrong = err.Error(), errors.As(err, new(*input.Error))
 	}

@@ -31,21 +31,27 @@ func ParseFault(text string, hospitals []string) (protocoltest.Fault, error) {
 	return f, err
 }
 
-// Outcome says how a study ended at the hospitals.
+// Outcome has the outcome of a study in a testnet.
 type Outcome struct {
-	Name     string
-	State    proposal.State
-	Why      string // one sentence
-	Injected []string
-	States   map[string]string // by hospital; those that are gone for good are missing
-	Same     bool              // all of them hold the same files of results
-	Seconds  float64
-	Faults   []protocoltest.Fault
+	Name    string            `json:"name"`
+	State   proposal.State    `json:"state"`
+	Why     string            `json:"why"` // one sentence
+	Struck  []string          `json:"struck"`
+	States  map[string]string `json:"states"` // by hospital; those that are gone for good are missing
+	Same    bool              `json:"same"`   // all of them hold the same files of results
+	Seconds float64           `json:"seconds"`
+	faults  []protocoltest.Fault
 }
 
-// RunStudy proposes a study at the hospital named by, has it approved everywhere and waits for its end, injecting the faults on
+// OK reports whether the study is finished everywhere, with one result.
+func (r *Outcome) OK() bool { return r.State == proposal.Finished && r.Same }
+
+// FaultsOf returns the faults that were injected during a study. It is no method, because Outcome's methods are public.
+func FaultsOf(r *Outcome) []protocoltest.Fault { return r.faults }
+
+// Live proposes a study at the hospital named by, has it approved everywhere and waits for its end, injecting the faults on
 // the way.
-func (f *Federation) RunStudy(
+func (f *Federation) Live(
 	ctx context.Context, files map[string][]byte, by string, faults []protocoltest.Fault, progress func(string),
 ) (*Outcome, error) {
 	l, err := f.propose(ctx, files, by, faults, progress)
@@ -68,7 +74,7 @@ func (f *Federation) propose(
 		federation: f,
 		faults:     faults,
 		progress:   progress,
-		report:     &Outcome{Injected: []string{}, States: map[string]string{}},
+		report:     &Outcome{Struck: []string{}, States: map[string]string{}},
 		started:    time.Now(),
 	}
 
@@ -133,9 +139,9 @@ func (l *studyRun) injectFaults(ctx context.Context, when string) error {
 		names := l.federation.names(fault)
 		r, err := l.federation.Find(names[0])
 		if err == nil && fault.Kind == protocoltest.Partition {
-			err = l.federation.Partition(names)
+			err = l.federation.Part(names)
 		} else if err == nil {
-			err = r.InjectFault(fault.Kind)
+			err = r.Strike(fault.Kind)
 		}
 		if err != nil {
 			return err
@@ -146,7 +152,7 @@ func (l *studyRun) injectFaults(ctx context.Context, when string) error {
 			text = fmt.Sprintf("%s: %s after %s ended", words.And(names), fault.Kind, l.report.Name)
 		}
 
-		l.report.Injected, l.report.Faults = append(l.report.Injected, text), append(l.report.Faults, fault)
+		l.report.Struck, l.report.faults = append(l.report.Struck, text), append(l.report.faults, fault)
 		l.progress("  ! " + text)
 		if fault.ForGood() {
 			continue
