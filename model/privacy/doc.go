@@ -6,4 +6,8 @@
 // ρ = B²/2mS² of zero-concentrated differential privacy (Bun, Steinke 2016; for the discrete
 // Gaussian Canonne, Kamath, Steinke 2020). The costs of all sums add up; [Epsilon] and
 // [Sentence] say what they mean.
+//
+// A network learns from sums over secret random samples of the patients, which cost far less.
+// [Calibrate] finds their noise, and [Compose] adds up the costs of both kinds in Rényi
+// differential privacy.
 package privacy

@@ -1,0 +1,119 @@
+package privacy
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"sort"
+)
+
+// Settings describes a training by DP-SGD (Abadi et al. 2016) whose noise the hospitals add in shares. Zero stands for the default
+// where there is one.
+type Settings struct {
+	Epsilon, Delta float64 // of the whole training
+	Rounds         int     // gradient sums that are revealed at most
+	Sampling       float64 // probability that a training patient is in the batch of a round; default 0.1
+	Clip           float64 // bound on the Euclidean norm of a patient's gradient; default 1
+
+	// Setup is the share of the study's cost, as ρ, for one sum over all patients before the training. The default of 0.01 suits a
+	// count.
+	Setup float64
+	// Noises is the number of hospitals whose noise is in every revealed sum and cannot be subtracted.
+	Noises int
+}
+
+const (
+	defaultSampling = 0.1
+	defaultClip     = 1
+	defaultSetup    = 0.01
+
+	// The noise multiplier is a multiple of 1/multiplierGrid, so that hospitals agree on it although their logarithms may differ
+	// in the last digit.
+	multiplierGrid = 1000
+	maxMultiplier  = 1000
+)
+
+// SGD is a calibrated training. It reveals three kinds of sums, each with its own [Scale]: one before the training, a gradient in
+// each round, and a few evaluations on the test patients.
+type SGD struct {
+	Settings
+	Charge Charge // covers all of them
+}
+
+// Calibrate completes the settings, and finds the least noise with which the training is (ε, δ)-differentially private.
+func Calibrate(s Settings) (*SGD, error) {
+	s.Sampling, s.Clip, s.Setup = cmp.Or(s.Sampling, defaultSampling), cmp.Or(s.Clip, defaultClip), cmp.Or(s.Setup, defaultSetup)
+	if err := s.check(); err != nil {
+		return nil, err
+	}
+
+	charge := Charge{Rho: float64(s.Setup * Rho(s.Epsilon, s.Delta)), Steps: s.Rounds, Sampling: s.Sampling}
+	at := func(i int) Charge {
+		charge.Multiplier = float64(i+1) / multiplierGrid
+		return charge
+	}
+	const candidates = maxMultiplier * multiplierGrid
+	least := sort.Search(candidates, func(i int) bool { return Compose(s.Delta, at(i)) <= s.Epsilon })
+	if least == candidates {
+		return nil, fmt.Errorf("privacy: no noise makes %d rounds with sampling = %v cost only epsilon = %v: raise epsilon, or "+
+			"lower rounds or sampling", s.Rounds, s.Sampling, s.Epsilon)
+	}
+	return &SGD{s, at(least)}, nil
+}
+
+func (s Settings) check() error {
+	switch {
+	case !(s.Epsilon > 0 && s.Epsilon <= 100 && s.Delta > 0 && s.Delta < 1):
+		return fmt.Errorf("privacy: epsilon = %v and delta = %v: the first is above 0 and at most 100, the second between 0 and 1",
+			s.Epsilon, s.Delta)
+	case !(s.Sampling >= 1e-6 && s.Sampling <= 1):
+		return fmt.Errorf("sampling %v: the probability that a patient is in a batch, from 1e-6 to 1", s.Sampling)
+	case !(s.Clip >= 1e-6 && s.Clip <= 1e6):
+		return fmt.Errorf("clip %v: the bound on the norm of a patient's gradient, from 1e-6 to 1e6", s.Clip)
+	case s.Rounds < 1:
+		return fmt.Errorf("privacy: %d rounds: a training has at least one", s.Rounds)
+	case !(s.Setup > 0 && s.Setup < 1):
+		return fmt.Errorf("privacy: a share of %v for the setup: it is between 0 and 1", s.Setup)
+	case s.Noises < 1:
+		return errors.New("privacy: no hospital's noise is sure to be in every sum: raise smallest_set, or lower colluders")
+	}
+	return nil
+}
+
+// Sample draws a Poisson sample: each of the patients 0 to n−1 is in it with the probability Sampling, independently of the others.
+// The accounting holds only if the seed is secret and used for one revealed sum, and if nothing that is revealed depends on the
+// size of the sample.
+func (m *SGD) Sample(seed [32]byte, n int) (patients []int) {
+	random := rand.NewChaCha8(seed)
+	threshold := uint64(math.Ldexp(m.Sampling, 63)) // rounded down
+	for patient := range n {
+		if random.Uint64()>>1 < threshold {
+			patients = append(patients, patient)
+		}
+	}
+	return patients
+}
+
+// SetupScale returns the scale of the sum before the training, in which a patient has a vector of that length and at most that norm.
+func (m *SGD) SetupScale(length int, norm float64) (Scale, error) {
+	return newScale(Bound(m.Charge.Rho, m.Noises), length, norm)
+}
+
+// GradientScale returns the scale of a round's sum of gradients. The mean gradient is the decoded sum divided by the expected size
+// of the batch: Sampling times the noisy count of the training patients.
+func (m *SGD) GradientScale(weights int) (Scale, error) {
+	return newScale(int64(Width*math.Sqrt(float64(m.Noises))/m.Charge.Multiplier), weights, m.Clip)
+}
+
+// Metrics returns the mechanism for so many evaluations of metrics with these ranges.
+//
+// No test patient is a training patient, so together the evaluations may cost any ρ whose line αρ lies below the curve of the
+// gradients. Half of that curve's value at order 2 is such a ρ: the moment of order α is the expectation of a product over the
+// α(α−1)/2 pairs of α draws, and by Harris's inequality at least the product of the pairs' expectations.
+func (m *SGD) Metrics(ranges [][2]float64, evaluations int) (Metrics, error) {
+	rho := float64(m.Rounds) * sampledGaussian(m.Sampling, m.Charge.Multiplier, minOrder) / minOrder
+	scale, err := newScale(Bound(rho/float64(evaluations), m.Noises), 2*len(ranges), math.Sqrt(float64(len(ranges))))
+	return Metrics{scale, ranges}, err
+}
