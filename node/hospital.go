@@ -285,6 +285,11 @@ func (h *Hospital) DrawNoise(study protocol.Hash, state []byte, part protocol.Ve
 	return h.identity.DrawNoise(study, state, part)
 }
 
+// SampleSeed returns the secret seed of a batch of patients: see identity.Identity.SampleSeed.
+func (h *Hospital) SampleSeed(purpose protocol.Hash, state []byte) ([32]byte, error) {
+	return h.identity.SampleSeed(purpose, state)
+}
+
 // Public returns the key by which the roster names this hospital.
 func (h *Hospital) Public() ed25519.PublicKey { return h.identity.Public() }
 

@@ -4,10 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 
 	"consilium/model/privacy"
 	"consilium/node/policy"
@@ -33,31 +30,44 @@ func Limit(home string) (float64, error) {
 	return privacy.Rho(*p.Budget.Epsilon, Delta), nil
 }
 
-// Sentence says what a study with noise costs this home's patients, and how much of the budget is left, for the person who
-// decides.
-func Sentence(home string, rho float64) (string, error) {
-	spent, err := Spent(home)
+// Bill is what one study costs a home's patients.
+type Bill struct {
+	Study  string
+	Hash   string // as the record names it
+	Table  string // SHA-256 of the rows
+	Charge privacy.Charge
+}
+
+// Sentence says what the study costs this home's patients, and how much of the budget is left, for the person who decides.
+func (b Bill) Sentence(home string) (string, error) {
+	l, err := readLedger(home)
 	if err != nil {
 		return "", err
 	}
-	limit, err := Limit(home)
-	if err != nil {
-		return "", err
+	if refusal := l.refuse("This study", b.Charge); refusal != nil {
+		return refusal.Error() + ".", nil
 	}
-	if spent+rho > limit {
-		return (&SpentError{"This study", rho, spent, limit}).Error() + ".", nil
-	}
-	if rho == 0 {
+	if b.Charge == (privacy.Charge{}) {
 		return "This study uses none of the budget.", nil
 	}
+
+	after := append(slices.Clone(l.charges), b.Charge)
+	if isSampled(after) { // costs in ρ neither add up nor bound an adversary's guess
+		return fmt.Sprintf("This study costs each patient epsilon = %.2f. A smaller epsilon protects better.\n"+
+			"Earlier studies have used epsilon = %.2f of this hospital's budget of %.2f. With this one it is %.2f.",
+			privacy.Compose(Delta, b.Charge), privacy.Compose(Delta, l.charges...), privacy.Epsilon(l.limit, Delta),
+			privacy.Compose(Delta, after...)), nil
+	}
+
+	rho, spent := b.Charge.Rho, asRho(l.charges)
 	return fmt.Sprintf("%s\nEarlier studies have used %.0f %% of the budget, this one uses %.0f %%. After it there is enough for %d more "+
-		"like it.", privacy.Sentence(rho, limit), 100*spent/limit, 100*rho/limit, int((limit-spent)/rho+1e-9)-1), nil
+		"like it.", privacy.Sentence(rho, l.limit), 100*spent/l.limit, 100*rho/l.limit, int((l.limit-spent)/rho+1e-9)-1), nil
 }
 
 // PaidFile, in a study's folder in the home, begins with the hash of a study that was paid for.
 const PaidFile = "paid"
 
-// Cost is what one study costs a home's patients.
+// Cost names a study that pays for each of its sums. See [PayFor].
 type Cost struct {
 	Study string
 	Hash  string  // as the record names it
@@ -65,110 +75,53 @@ type Cost struct {
 	Rho   float64 // for each patient
 }
 
+func (c Cost) bill() Bill { return Bill{c.Study, c.Hash, c.Table, privacy.Charge{Rho: c.Rho}} }
+
 // Sum is one sum of a study that pays for each. A restart repeats a sum with the same noise, which costs nothing again.
 type Sum struct {
 	Name string // of its noise
 	Rho  float64
 }
 
-// Spent returns the cost of all studies so far, by the record of a home. All its tables count as one: most patients of a new
-// one were in the one before. A record that was changed is an error.
-func Spent(home string) (rho float64, err error) {
-	verdict, err := record.Verify(home)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return 0, err
-	}
-	var all []record.Event
-	if err == nil {
-		if all, err = record.Read(home); err != nil {
-			return 0, err
-		}
-	}
-	if verdict.FirstBad == 0 {
-		if verdict.Why, err = missing(home, all); err != nil {
-			return 0, err
-		}
-	}
-	if verdict.Why != "" {
-		return 0, fmt.Errorf("the record of this home does not say any more what studies have cost its patients: %s. Stop the node, and "+
-			"put %s back from a copy", verdict.Why, record.File)
-	}
-	for _, e := range all {
-		rho += e.Rho
-	}
-	return rho, nil
-}
-
-// missing finds a study that was paid for, and that the record lacks: its last lines can be cut off unseen until other
-// hospitals have confirmed them.
-func missing(home string, all []record.Event) (why string, err error) {
-	files, err := filepath.Glob(filepath.Join(home, "studies", "*", PaidFile))
-	if err != nil {
-		return "", err
-	}
-	for _, file := range files {
-		paid, err := os.ReadFile(file)
-		if err != nil {
-			return "", err
-		}
-		hash, _, _ := strings.Cut(string(paid), " ")
-		if !slices.ContainsFunc(all, func(e record.Event) bool { return e.Kind == record.Cost && e.Hash == hash }) {
-			return fmt.Sprintf("a line is missing, about the study that %s is of", file), nil
-		}
-	}
-	return "", nil
-}
-
 // Afford refuses a study that would cost more than the home allows, with a *SpentError.
-func Afford(home, study string, rho float64) error {
-	spent, err := Spent(home)
+func (b Bill) Afford(home string) error {
+	l, err := readLedger(home)
 	if err != nil {
 		return err
 	}
-	limit, err := Limit(home)
-	if err == nil && spent+rho > limit {
-		err = &SpentError{
-			Study: study,
-			Rho:   rho,
-			Spent: spent,
-			Limit: limit,
-		}
-	}
-	return err
+	return l.refuse(b.Study, b.Charge)
 }
 
 // Pay writes into the record what a study costs, before anything of it is computed, or refuses it with a *SpentError.
-func Pay(home string, c Cost) error { return pay(home, c, nil) }
+func (b Bill) Pay(home string) error { return b.pay(home, nil) }
 
-func pay(home string, c Cost, sums []string) error {
-	if _, recalled, err := charged(home, c.Hash); err != nil || recalled {
+func (b Bill) pay(home string, sums []string) error {
+	if _, recalled, err := charged(home, b.Hash); err != nil || recalled {
 		return err
 	}
-	if err := Afford(home, c.Study, c.Rho); err != nil {
+	if err := b.Afford(home); err != nil {
 		return err
 	}
-	return note(home, c, sums, "")
+	return b.note(home, sums, "")
 }
 
-func note(home string, c Cost, sums []string, reason string) error {
+func (b Bill) note(home string, sums []string, reason string) error {
+	e := record.Event{Kind: record.Cost, Study: b.Study, Hash: b.Hash, Rho: b.Charge.Rho, Sums: sums, Reason: reason}
+	if c := b.Charge; c.Steps > 0 {
+		e.Sampled = &record.Sampled{Steps: c.Steps, Sampling: c.Sampling, Multiplier: c.Multiplier, Epsilon: privacy.Compose(Delta, c)}
+	}
+
 	r, err := record.Open(home)
 	if err != nil {
 		return err
 	}
-	return errors.Join(r.Append(record.Event{
-		Kind:   record.Cost,
-		Study:  c.Study,
-		Hash:   c.Hash,
-		Rho:    c.Rho,
-		Sums:   sums,
-		Reason: reason,
-	}), r.Close())
+	return errors.Join(r.Append(e), r.Close())
 }
 
 // afterRestore is the reason in the record's line that Recall writes.
 const afterRestore = "charged in full after a restore"
 
-// charged returns what the record has charged for a study, and whether Recall has charged it in full.
+// charged returns the ρ that the record has charged for a study, and whether Recall has charged it in full.
 func charged(home, hash string) (rho float64, recalled bool, err error) {
 	all, err := record.Read(home)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -183,16 +136,17 @@ func charged(home, hash string) (rho float64, recalled bool, err error) {
 	return rho, recalled, nil
 }
 
-// Recall charges a restored home for the part of a study's full cost, c.Rho, that its record lacks, even beyond the budget. If
-// the study continues, Pay and PayFor charge nothing more for it.
-func Recall(home string, c Cost) error {
-	paid, recalled, err := charged(home, c.Hash)
-	if err != nil || recalled || paid >= c.Rho*(1-1e-9) {
+// Recall charges a restored home for the part of a study's full cost that its record lacks, even beyond the budget. Sampled steps
+// are paid in one line with their study's ρ, so the record has both or neither. If the study continues, Pay and PayFor charge
+// nothing more for it.
+func (b Bill) Recall(home string) error {
+	paid, recalled, err := charged(home, b.Hash)
+	if err != nil || recalled || paid >= b.Charge.Rho*(1-1e-9) {
 		return err
 	}
 
-	c.Rho -= paid
-	return note(home, c, nil, afterRestore)
+	b.Charge.Rho -= paid
+	return b.note(home, nil, afterRestore)
 }
 
 // Fresh returns the sums that have not been paid for yet.
@@ -224,10 +178,11 @@ func PayFor(home string, c Cost, fresh []Sum) error {
 		c.Rho += s.Rho
 		names[i] = s.Name
 	}
-	return pay(home, c, names)
+	return c.bill().pay(home, names)
 }
 
-// SpentError says that a study would cost patients more than the home allows.
+// SpentError says that a study would cost patients more than the home allows. Where sampled steps are among the charges, its costs
+// are the values of ρ that come to the same ε.
 type SpentError struct {
 	Study string // its name
 	Rho   float64

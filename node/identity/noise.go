@@ -11,7 +11,19 @@ import (
 	"consilium/protocol"
 )
 
-const noiseDomain = "consilium/noise/1"
+const (
+	noiseDomain  = "consilium/noise/1"
+	sampleDomain = "consilium/sample/1"
+)
+
+// SampleSeed returns the secret seed from which this hospital draws its batch of patients for a purpose, such as one round of one
+// study, at a state. It is independent of all noise.
+func (id *Identity) SampleSeed(purpose protocol.Hash, state []byte) (seed [32]byte, err error) {
+	at := sha256.Sum256(state)
+	key, err := hkdf.Key(sha256.New, id.private.Seed(), nil, sampleDomain+string(purpose[:])+string(at[:]), len(seed))
+	copy(seed[:], key)
+	return seed, err
+}
 
 // AddNoise calls DrawNoise, for callers that do not ask for the noise's name.
 func (id *Identity) AddNoise(study protocol.Hash, state []byte, part protocol.Vector) error {

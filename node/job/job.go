@@ -219,13 +219,13 @@ func (j *Job) afford() error {
 		return nil
 	}
 	j.Cost = j.Study.Cost()
-	if j.repeats && !j.began {
+	if j.repeats && !j.began && !j.Study.Samples() { // DP-SGD clips all rows of a patient together
 		return errRepeatedPatients
 	}
 	if _, err := os.Stat(filepath.Join(j.dir(), budget.PaidFile)); err == nil {
 		return nil
 	}
-	return budget.Afford(j.Home, j.Study.Name, j.Cost)
+	return budget.Bill{Study: j.Study.Name, Charge: j.Study.Charge()}.Afford(j.Home)
 }
 
 // findKey finds this hospital's share of the roster's Paillier key, if the study needs one.

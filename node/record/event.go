@@ -60,6 +60,7 @@ type Event struct {
 	Columns  int              `json:"columns,omitempty"`   // used by the study
 	Rho      float64          `json:"rho,omitempty"`       // what it costs each patient
 	Sums     []string         `json:"sums,omitempty"`      // names of the noise that Rho pays for
+	Sampled  *Sampled         `json:"sampled,omitempty"`   // what a training by DP-SGD costs beside Rho
 	Round    *uint64          `json:"round,omitempty"`
 	Included []string         `json:"included,omitempty"` // hospitals in the sum; empty if no sum was revealed
 	Helpers  []string         `json:"helpers,omitempty"`  // members without patients who have helped to compute it
@@ -69,6 +70,14 @@ type Event struct {
 	Result   string           `json:"result,omitempty"`   // hash
 	Note     string           `json:"note,omitempty"`     // a person's own file number; it leaves this hospital only with a receipt
 	Count    int              `json:"count,omitempty"`    // of messages refused, in an hour
+}
+
+// Sampled describes Gaussian sums over Poisson samples of the patients, from which their curve of Rényi differential privacy follows.
+type Sampled struct {
+	Steps      int     `json:"steps"`
+	Sampling   float64 `json:"sampling"`
+	Multiplier float64 `json:"noise_multiplier"`
+	Epsilon    float64 `json:"epsilon"` // of the whole study at the budget's δ, for people
 }
 
 // A line is an event's JSON object whose last member is the line's hash. That is the SHA-256 of two texts in hexadecimal: the

@@ -21,6 +21,7 @@ type course struct {
 	sums     traffic
 	rest     traffic // traffic of sums, and other traffic
 	rho      float64 // what the study costs each patient; 0 without noise
+	epsilon  float64 // of a training on sampled batches, whose rho is only a part of its cost
 }
 
 // traffic sums up events of rounds.
@@ -70,6 +71,9 @@ func (c *course) add(e Event) {
 		c.began = e
 	}
 	c.rho += e.Rho
+	if e.Sampled != nil {
+		c.epsilon += e.Sampled.Epsilon
+	}
 	switch {
 	case e.Kind == Answered && e.Hospital == c.hospital:
 		c.answers = append(c.answers, e)
@@ -113,7 +117,9 @@ func (c *course) text(confirmed map[string]int) string {
 		b.WriteString(" No patient's record left the hospital.")
 	}
 	b.WriteString("\n\n" + c.left())
-	if c.rho > 0 {
+	if c.epsilon > 0 {
+		fmt.Fprintf(&b, " The totals have noise in them that hides each patient, at a cost of epsilon = %.2f.", c.epsilon)
+	} else if c.rho > 0 {
 		fmt.Fprintf(&b, " The totals have noise in them that hides each patient, at a cost of rho = %.4f.", c.rho)
 	}
 	if c.ended.Reason != "" {

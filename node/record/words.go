@@ -27,6 +27,10 @@ func (e Event) Sentence() string {
 		}
 		return fmt.Sprintf("%s started with %s and %s.", e.Study, e.patients(), words.Count(e.Columns, "item"))
 	case Cost:
+		if e.Sampled != nil {
+			return fmt.Sprintf("Noise protects each patient in %s. It costs epsilon = %.2f of this hospital's privacy budget.", e.Study,
+				e.Sampled.Epsilon)
+		}
 		return fmt.Sprintf("Noise protects each patient in %s. It costs rho = %.4f of this hospital's privacy budget.", e.Study, e.Rho)
 	case Round:
 		return e.round()

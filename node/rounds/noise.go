@@ -2,6 +2,7 @@ package rounds
 
 import (
 	"cmp"
+	"encoding/binary"
 	"os"
 	"path/filepath"
 
@@ -61,6 +62,44 @@ func (q NoisyQuestions) parts(state []byte) ([]analysis.Hidden, error) {
 	return q.Ask.Next(known), nil
 }
 
+// sampler is a Work whose noisy steps are sums over secret random samples of the patients. For these steps the node calls
+// UpdateSampled in place of Update.
+type sampler interface {
+	UpdateSampled(state []byte, seed [32]byte) (protocol.Vector, error)
+}
+
+// noisyUpdate returns this hospital's update in a round, with its noise.
+func (n *Node) noisyUpdate(round uint64, state []byte) (protocol.Vector, error) {
+	work, samples := n.cfg.Work.(sampler)
+	if !samples {
+		update, err := n.cfg.Work.Update(state)
+		if err != nil {
+			return nil, err
+		}
+		return update, n.hide(state, update)
+	}
+
+	// A restart repeats the sample and the noise of its round. A retry has the same state and another number, and draws both anew,
+	// as does a run on another table.
+	study, table, err := n.cfg.Study.Hash(), "", error(nil)
+	if n.cfg.Sums != nil {
+		if table, err = n.cfg.Sums.content(); err != nil {
+			return nil, err
+		}
+	}
+	purpose := protocol.Digest("consilium/sampled round/1", study[:], binary.BigEndian.AppendUint64(nil, round), []byte(table))
+
+	seed, err := n.hospital.SampleSeed(purpose, state)
+	if err != nil {
+		return nil, err
+	}
+	update, err := work.UpdateSampled(state, seed)
+	if err != nil {
+		return nil, err
+	}
+	return update, n.hospital.AddNoise(purpose, state, update)
+}
+
 // hide adds this hospital's noise to its update. The seed depends on the study, so no two studies share noise, and only a restart
 // within one study repeats it. Questions pay for each sum before it leaves; a training has paid when it began.
 func (n *Node) hide(state []byte, update protocol.Vector) error {
@@ -93,7 +132,9 @@ func (n *Node) hide(state []byte, update protocol.Vector) error {
 	if err != nil || len(fresh) == 0 {
 		return err
 	}
-	return n.paying(func(c budget.Cost) error { return budget.PayFor(n.hospital.Home, c, fresh) })
+	return n.paying(func(b budget.Bill) error {
+		return budget.PayFor(n.hospital.Home, budget.Cost{Study: b.Study, Hash: b.Hash, Table: b.Table}, fresh)
+	})
 }
 
 // chargeBudget takes the cost of a training with noise from the budget of this home, before it computes anything. It does so once,
@@ -108,32 +149,29 @@ func (n *Node) chargeBudget() error {
 		if _, err := os.Stat(n.paidFile()); err != nil || n.recall == nil {
 			return nil
 		}
-		return n.paying(func(c budget.Cost) error {
-			c.Rho = n.cfg.Study.Cost()
-			return budget.Recall(n.hospital.Home, c)
-		})
+		return n.paying(func(b budget.Bill) error { return b.Recall(n.hospital.Home) })
 	}
 
-	return n.paying(func(c budget.Cost) error {
-		c.Rho = n.cfg.Study.Cost()
-		if paid, err := os.ReadFile(n.paidFile()); err == nil && string(paid) == c.Hash+" "+c.Table {
+	return n.paying(func(b budget.Bill) error {
+		if paid, err := os.ReadFile(n.paidFile()); err == nil && string(paid) == b.Hash+" "+b.Table {
 			return nil
 		}
-		return budget.Pay(n.hospital.Home, c)
+		return b.Pay(n.hospital.Home)
 	})
 }
 
 func (n *Node) paidFile() string { return filepath.Join(n.dir, budget.PaidFile) }
 
 // paying leaves a mark in the study's folder when it is paid, so that a line cut from the record is missed.
-func (n *Node) paying(pay func(budget.Cost) error) error {
+func (n *Node) paying(pay func(budget.Bill) error) error {
 	content, err := n.cfg.Sums.content()
 	if err != nil {
 		return err
 	}
-	c := budget.Cost{Study: n.cfg.Study.Name, Hash: cmp.Or(n.cfg.Recorded, n.cfg.Study.Hash()).String(), Table: content}
-	if err := pay(c); err != nil {
+	s := n.cfg.Study
+	b := budget.Bill{Study: s.Name, Hash: cmp.Or(n.cfg.Recorded, s.Hash()).String(), Table: content, Charge: s.Charge()}
+	if err := pay(b); err != nil {
 		return err
 	}
-	return durable.WriteFile(n.paidFile(), []byte(c.Hash+" "+c.Table), 0o600)
+	return durable.WriteFile(n.paidFile(), []byte(b.Hash+" "+b.Table), 0o600)
 }

@@ -11,6 +11,7 @@ import (
 	"consilium/internal/test/cases"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/model/privacy"
 	"consilium/node/budget"
 	"consilium/node/study"
 )
@@ -68,7 +69,7 @@ func TestEveryStudyDrawsFreshNoiseAndPays(t *testing.T) {
 	}
 
 	over := (*budget.SpentError)(nil)
-	if err := budget.Afford(f.Homes[0], "D", f.study.Cost()*10); !errors.As(err, &over) {
+	if err := (budget.Bill{Study: "D", Charge: privacy.Charge{Rho: f.study.Cost() * 10}}).Afford(f.Homes[0]); !errors.As(err, &over) {
 		t.Errorf("beyond the budget: %v", err)
 	}
 }

@@ -150,13 +150,15 @@ type update struct {
 
 // train computes this hospital's update in the background. It adds the noise, so no sum that wants noise lacks it.
 func (n *Node) train() {
-	updates, state, noisy := make(chan update, 1), n.state, n.step.Noisy
+	updates, round, state, noisy := make(chan update, 1), n.round, n.state, n.step.Noisy
 	n.updates = updates
 	n.tasks.Go(func() {
 		var values protocol.Vector
 		err := panics.Catch(func() (err error) {
-			if values, err = n.cfg.Work.Update(state); err == nil && noisy {
-				err = n.hide(state, values)
+			if noisy {
+				values, err = n.noisyUpdate(round, state)
+			} else {
+				values, err = n.cfg.Work.Update(state)
 			}
 			return err
 		})

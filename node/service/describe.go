@@ -114,7 +114,7 @@ func describeNoise(j *job.Job) string {
 	if j.Study.Privacy == nil {
 		return ""
 	}
-	text, err := budget.Sentence(j.Home, j.Cost)
+	text, err := budget.Bill{Charge: j.Study.Charge()}.Sentence(j.Home)
 	if err != nil {
 		return err.Error()
 	}

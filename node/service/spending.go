@@ -57,8 +57,8 @@ func (s *Service) chargeInFull(study *proposal.Study) error {
 	if study.Spec.Privacy == nil || s.options.Together {
 		return nil
 	}
-	cost := budget.Cost{Study: study.Name, Hash: study.ID.String(), Rho: study.Spec.Cost()}
-	if err := budget.Recall(s.hospital.Home, cost); err != nil {
+	bill := budget.Bill{Study: study.Name, Hash: study.ID.String(), Charge: study.Spec.Charge()}
+	if err := bill.Recall(s.hospital.Home); err != nil {
 		return fmt.Errorf("charge the privacy budget for %s: %w", study.Name, err)
 	}
 
@@ -69,7 +69,7 @@ func (s *Service) chargeInFull(study *proposal.Study) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	return durable.WriteFile(filepath.Join(dir, budget.PaidFile), []byte(cost.Hash), 0o600)
+	return durable.WriteFile(filepath.Join(dir, budget.PaidFile), []byte(bill.Hash), 0o600)
 }
 
 // readAnswered returns the latest finished study with the same files whose results this hospital gets, or nil.

@@ -76,3 +76,15 @@ func (s *Study) Cost() float64 {
 	}
 	return privacy.Rho(s.Privacy.Epsilon, cmp.Or(s.Privacy.Delta, DefaultDelta))
 }
+
+// Charge returns what the study is charged in a hospital's ledger. Where it trains by DP-SGD, Cost is only the ρ that comes to the
+// same ε.
+func (s *Study) Charge() privacy.Charge {
+	if s.sampled != nil {
+		return *s.sampled
+	}
+	return privacy.Charge{Rho: s.Cost()}
+}
+
+// Samples reports whether the study trains by DP-SGD, on secret random samples of the patients.
+func (s *Study) Samples() bool { return s.sampled != nil }

@@ -1,0 +1,115 @@
+package budget
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"consilium/model/privacy"
+	"consilium/node/record"
+)
+
+// ledger holds what a home's studies have cost, and the ρ of its budget.
+type ledger struct {
+	charges []privacy.Charge
+	limit   float64
+}
+
+func readLedger(home string) (l ledger, err error) {
+	if l.charges, err = readCharges(home); err != nil {
+		return l, err
+	}
+	l.limit, err = Limit(home)
+	return l, err
+}
+
+// refuse returns a *SpentError if one more charge would exceed the budget.
+func (l ledger) refuse(study string, c privacy.Charge) error {
+	before, after := asRho(l.charges), asRho(append(slices.Clone(l.charges), c))
+	if after <= l.limit {
+		return nil
+	}
+
+	refusal := &SpentError{Study: study, Rho: c.Rho, Spent: before, Limit: l.limit}
+	if c.Steps > 0 || isSampled(l.charges) {
+		refusal.Rho = after - before
+	}
+	return refusal
+}
+
+func isSampled(charges []privacy.Charge) bool {
+	return slices.ContainsFunc(charges, func(c privacy.Charge) bool { return c.Steps > 0 })
+}
+
+// asRho returns the sum of the charges' ρ or, if some have sampled steps, the ρ that comes to the same ε at Delta.
+func asRho(charges []privacy.Charge) (rho float64) {
+	if isSampled(charges) {
+		return privacy.Rho(privacy.Compose(Delta, charges...), Delta)
+	}
+	for _, c := range charges {
+		rho += c.Rho
+	}
+	return rho
+}
+
+// Spent returns the cost of all studies so far, by the record of a home, as the ρ that comes to the same ε at Delta. All its tables
+// count as one: most patients of a new one were in the one before. A record that was changed is an error.
+func Spent(home string) (rho float64, err error) {
+	charges, err := readCharges(home)
+	return asRho(charges), err
+}
+
+func readCharges(home string) (charges []privacy.Charge, err error) {
+	verdict, err := record.Verify(home)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	var all []record.Event
+	if err == nil {
+		if all, err = record.Read(home); err != nil {
+			return nil, err
+		}
+	}
+	if verdict.FirstBad == 0 {
+		if verdict.Why, err = missing(home, all); err != nil {
+			return nil, err
+		}
+	}
+	if verdict.Why != "" {
+		return nil, fmt.Errorf("the record of this home does not say any more what studies have cost its patients: %s. Stop the node, and "+
+			"put %s back from a copy", verdict.Why, record.File)
+	}
+
+	for _, e := range all {
+		if s := e.Sampled; s != nil {
+			charges = append(charges, privacy.Charge{Rho: e.Rho, Steps: s.Steps, Sampling: s.Sampling, Multiplier: s.Multiplier})
+		} else if e.Rho != 0 {
+			charges = append(charges, privacy.Charge{Rho: e.Rho})
+		}
+	}
+	return charges, nil
+}
+
+// missing finds a study that was paid for, and that the record lacks: its last lines can be cut off unseen until other
+// hospitals have confirmed them.
+func missing(home string, all []record.Event) (why string, err error) {
+	files, err := filepath.Glob(filepath.Join(home, "studies", "*", PaidFile))
+	if err != nil {
+		return "", err
+	}
+	for _, file := range files {
+		paid, err := os.ReadFile(file)
+		if err != nil {
+			return "", err
+		}
+		hash, _, _ := strings.Cut(string(paid), " ")
+		if !slices.ContainsFunc(all, func(e record.Event) bool { return e.Kind == record.Cost && e.Hash == hash }) {
+			return fmt.Sprintf("a line is missing, about the study that %s is of", file), nil
+		}
+	}
+	return "", nil
+}
