@@ -67,7 +67,7 @@ func (p *Progress) Event(e Event) {
 // round prints a finished round, or holds it back if it is like the one before.
 func (p *Progress) round(e Event) {
 	undisturbed := p.shown.What != "" && slices.Equal(e.Included, p.shown.Included) && e.Detail == "" && p.shown.Detail == ""
-	if undisturbed && e.Step == trainer.StepRank { // it would interrupt every series of training rounds
+	if e.Detail == "" && trainer.SumsMetrics(e.Step) { // it would interrupt every series of rounds
 		return
 	}
 
@@ -98,9 +98,13 @@ func (p *Progress) print(e Event) {
 	if e.loss != nil {
 		loss = fmt.Sprintf("test loss %#.4g", *e.loss)
 	}
+	summed := Summed(e.Included, e.Detail)
+	if e.Detail != "" && trainer.SumsMetrics(e.Step) {
+		summed = "no sum, so its metrics are empty"
+	}
 	last := max(e.Round, e.Rounds) // that of questions is an estimate
 	line := fmt.Sprintf("round %*d/%d  %-11s %-32s %-17s %4.0f ms %8s  %s", len(fmt.Sprint(last)), e.Round, last, e.Step,
-		Summed(e.Included, e.Detail), loss, 1000*e.Seconds, words.Bytes(e.Bytes), p.remaining(e))
+		summed, loss, 1000*e.Seconds, words.Bytes(e.Bytes), p.remaining(e))
 	p.Tell("%s", strings.TrimRight(line, " "))
 }
 

@@ -13,6 +13,7 @@ import (
 	"consilium/model"
 	"consilium/node"
 	"consilium/node/rounds"
+	"consilium/node/trainer"
 	"consilium/protocol"
 )
 
@@ -92,8 +93,13 @@ func (p *Follower) showRound(s Progress) {
 	}
 	all := protocol.AllOf(p.Hospital.Parties()).Parties()
 	text := "sum of " + words.Listed(p.Hospital.Roster.Names(r.Included), p.Hospital.Roster.Names(all))
-	if r.Unopened != "" {
+	switch brief := p.Brief && s.Last > many; {
+	case r.Unopened != "" && trainer.SumsMetrics(r.Step):
+		text = "no sum, so its metrics are empty"
+	case r.Unopened != "":
 		text = "CAME TO NOTHING, taken again"
+	case brief && trainer.SumsMetrics(r.Step):
+		return
 	}
 	if p.Brief && s.Last > many && r.Step == model.StepTrain && text == p.told && (r.Round+1)%everyRound != 0 {
 		return

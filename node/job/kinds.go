@@ -280,7 +280,7 @@ func (program) last(j *Job) (number uint64, early bool) {
 	if err != nil {
 		return 0, false
 	}
-	return uint64(plan.LastRound()), plan.Scores || plan.Classes > 0 || plan.Rule.Patience > 0
+	return uint64(plan.LastRound()), len(plan.Metrics) > 0
 }
 
 func (program) folder(home string, s *study.Study) string { return results.Folder(home, s.Name) }

@@ -30,7 +30,7 @@ type Absence struct {
 func (p position) absencesAfter(missing protocol.Set, trained int) []Absence {
 	all := slices.Clone(p.absences)
 	for _, party := range missing.Parties() {
-		continued := slices.IndexFunc(all, func(a Absence) bool { return a.Party == party && a.To+uint64(p.tries)+1 == p.round })
+		continued := slices.IndexFunc(all, func(a Absence) bool { return a.Party == party && p.continues(a) })
 		if continued < 0 {
 			continued, all = len(all), append(all, Absence{Party: party, From: p.round})
 		}
@@ -39,6 +39,28 @@ func (p position) absencesAfter(missing protocol.Set, trained int) []Absence {
 		run.To, run.FirstTrained, run.LastTrained = p.round, cmp.Or(run.FirstTrained, trained), max(run.LastTrained, trained)
 	}
 	return all
+}
+
+// continues reports whether an absence includes the latest sum.
+func (p position) continues(a Absence) bool { return a.To+uint64(p.tries)+1 == p.round }
+
+// stillAbsent returns the hospitals that were missing from the latest sum.
+func (p position) stillAbsent() (set protocol.Set) {
+	for _, a := range p.absences {
+		if p.continues(a) {
+			set.Add(a.Party)
+		}
+	}
+	return set
+}
+
+// missingFrom returns the hospitals that count as absent from an optional sum. To abstain is not to be absent, but it does not end an
+// absence either.
+func (s Step) missingFrom(o protocol.Outcome, p position) protocol.Set {
+	if o.Unopened != "" {
+		return p.stillAbsent()
+	}
+	return p.stillAbsent().Or(s.contributors).Minus(protocol.NewSet(o.Included...))
 }
 
 // finalAbsences returns those of a study that has finished.

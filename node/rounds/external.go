@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"consilium/node/trainer"
+	"consilium/protocol"
 )
 
 // External is the work of a study that a program of the hospital trains.
@@ -17,6 +18,10 @@ func (e External) Next(state []byte) (Step, bool, error) {
 	step := Step{Name: name, Length: length, Limit: e.Limit(), Trains: e.TrainingRound(state)}
 	if name == trainer.StepTrain && e.Quantises() {
 		step.Limit, step.wraps = math.MaxInt32, true
+	}
+	contributors, exact := e.Contributors(state)
+	if step.contributors, step.exact = protocol.NewSet(contributors...), exact; exact {
+		step.Smallest = len(contributors)
 	}
 	return step, name != "", err
 }

@@ -73,6 +73,9 @@ func (n *Node) apply(o protocol.Outcome) (position, error) {
 			Included:    included,
 			FalseUpdate: true,
 		}
+	case o.Unopened != "" && n.step.isOptional():
+		n.hospital.Logger.Warn("the round has no sum, and its metrics stay empty", "round", n.round, "why", o.Unopened)
+		n.applied = n.applySum(nil)
 	case len(o.Idle) > 0 && n.tries+1 >= mostIdle:
 		why := "three rounds in a row have no sum: too many hospitals have no update (%s). Each has the reason in its own log"
 		return position{}, &node.AbortedError{Round: n.round, Why: fmt.Sprintf(why, strings.Join(n.hospital.Roster.Names(o.Idle), ", "))}
@@ -94,6 +97,9 @@ func (n *Node) apply(o protocol.Outcome) (position, error) {
 func (n *Node) missingFrom(o protocol.Outcome) protocol.Set {
 	if n.cfg.Study.Kind() == study.Task {
 		return protocol.Set{}
+	}
+	if n.step.isOptional() {
+		return n.step.missingFrom(o, n.position)
 	}
 	return protocol.AllOf(n.hospital.Parties()).Minus(protocol.NewSet(o.Included...))
 }

@@ -152,6 +152,11 @@ type update struct {
 func (n *Node) train() {
 	updates, round, state, noisy := make(chan update, 1), n.round, n.state, n.step.Noisy
 	n.updates = updates
+	if n.abstains() {
+		updates <- update{}
+		return
+	}
+
 	n.tasks.Go(func() {
 		var values protocol.Vector
 		err := panics.Catch(func() (err error) {
@@ -258,7 +263,7 @@ func (n *Node) describe() (protocol.Description, error) {
 		Length:       uint64(n.step.Length),
 		Limit:        uint64(n.step.Limit),
 		FractionBits: uint32(n.step.FractionBits),
-		Deadlines:    s.RoundDeadlines().Again(int(n.tries), r.Thresholds()),
+		Deadlines:    n.deadlines(),
 		Wraps:        n.step.wraps,
 	}
 	d.Packing, d.Smallest = s.Packing, uint32(n.smallestSet())
@@ -271,6 +276,17 @@ func (n *Node) describe() (protocol.Description, error) {
 		d.Key = key.Digest()
 	}
 	return d, nil
+}
+
+// deadlines returns those of the coming round. An optional sum is given up sooner than another round is repeated, and does not wait
+// for a hospital that it needs and the training does not.
+func (n *Node) deadlines() protocol.Deadlines {
+	planned := n.cfg.Study.RoundDeadlines()
+	d := planned.Again(int(n.tries), n.hospital.Roster.Settled().Thresholds())
+	if n.step.isOptional() && d.Patient {
+		d.Stall, d.Patient = max(planned.Commit, planned.Deal)+planned.Attest, !n.step.exact
+	}
+	return d
 }
 
 // smallestSet is how many hospitals the coming sum needs. The federation may ask for more.

@@ -16,7 +16,7 @@ func (n *Node) recallSums() error {
 	if err := s.recall(); err != nil {
 		return err
 	}
-	if s.makeRule(s.computedAt(n.state), n.smallestSet()); s.rule.never != nil {
+	if s.makeRule(s.computedAt(n.state), n.smallestSet()); s.rule.never != nil && !n.step.isOptional() {
 		return s.rule.never
 	}
 	return nil
@@ -28,6 +28,28 @@ func (n *Node) restrictSets(cfg *protocol.Config) {
 		s.makeRule(s.computedAt(n.state), n.smallestSet())
 		cfg.Admits, cfg.Barred = s.admits, s.rule.barred.parties()
 	}
+
+	if step, admits := n.step, cfg.Admits; step.isOptional() {
+		cfg.Barred = cfg.Barred.Or(protocol.AllOf(n.hospital.Parties()).Minus(step.contributors))
+		cfg.Admits = func(set protocol.Set) bool { return set.Within(step.contributors) && (admits == nil || admits(set)) }
+	}
+}
+
+// abstains reports whether this hospital has nothing to add to an optional sum, or knows that earlier sums leave it no admissible set.
+// If enough hospitals abstain, the round ends at once.
+func (n *Node) abstains() bool {
+	if !n.step.isOptional() {
+		return false
+	}
+
+	possible := n.step.contributors
+	if s := n.cfg.Sums; s != nil {
+		possible = possible.Minus(s.rule.barred.parties())
+		if s.rule.never != nil || !s.rule.must.parties().Within(possible) {
+			return true
+		}
+	}
+	return !possible.Has(n.hospital.Self)
 }
 
 // keepSum remembers the hospitals in the sum of this round: before this hospital's opening leaves it, or at the end where
@@ -43,7 +65,7 @@ func (n *Node) keepSum(e protocol.Effects) error {
 		return nil
 	}
 	for _, party := range s.rule.barred.parties().Minus(set).Minus(s.warned).Parties() {
-		if party == n.hospital.Self || n.hospital.IsConnected(party) {
+		if !n.step.isOptional() && (party == n.hospital.Self || n.hospital.IsConnected(party)) {
 			s.warned.Add(party)
 			name := n.hospital.Roster.Name(party)
 			n.hospital.Logger.Warn("left out of the sum", "hospital", name, "why", setError(s.rule.barred[party], setAdded, name).Earlier())
@@ -57,7 +79,7 @@ func (n *Node) keepSum(e protocol.Effects) error {
 // run that has come to a model at which earlier sums leave no admissible set.
 func (n *Node) awaitSum() error {
 	s, r := n.cfg.Sums, n.session.Round()
-	if s == nil || r == nil {
+	if s == nil || r == nil || n.step.isOptional() {
 		return nil
 	}
 	rule, phase := &s.rule, r.Phase()

@@ -16,6 +16,7 @@ import (
 	"consilium/node/proposal"
 	"consilium/node/rounds"
 	"consilium/node/study"
+	"consilium/node/trainer"
 	"consilium/protocol"
 )
 
@@ -143,7 +144,7 @@ func (s *Service) compute(ctx context.Context, r *running) error {
 
 // note keeps the latest step. The study's own goroutine calls it.
 func (r *running) note(p job.Progress) {
-	if p.Finished != nil {
+	if p.Finished != nil && !trainer.SumsMetrics(p.Finished.Step) {
 		r.summed.Store(new(protocol.NewSet(p.Finished.Included...)))
 	}
 	r.at.Store(&p)

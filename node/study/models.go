@@ -1,7 +1,7 @@
 package study
 
 import (
-	"crypto/sha256"
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -39,22 +39,14 @@ func (task) computedAt(s *Study, t protocol.Thresholds) (func(state []byte) stri
 	}, nil
 }
 
-// computedAt names the model that programs train next. The round that counts examples is a first sum.
+// computedAt names the model that programs train next, or whose metrics they sum. The round that counts examples is a first sum.
 func (program) computedAt(s *Study, _ protocol.Thresholds) (func(state []byte) string, error) {
 	return func(state []byte) string {
 		plan, err := s.ExternalPlan(protocol.Thresholds{Parties: 1})
 		if err != nil {
 			return AtFirst
 		}
-		result, err := plan.Result(state)
-		if err != nil || result.Examples == 0 {
-			return AtFirst
-		}
-		at := fmt.Sprintf("%x", sha256.Sum256(result.Model))
-		if result.Phase > 0 { // the rounds that rank scores sum other numbers than the step's last, so their sets may differ
-			at += fmt.Sprint("/", result.Phase)
-		}
-		return at
+		return cmp.Or(plan.Aggregate(state), AtFirst)
 	}, nil
 }
 

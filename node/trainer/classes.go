@@ -11,8 +11,8 @@ import (
 	"consilium/model/table"
 )
 
-// A program that scores more than two classes gets their confusion matrix. One round before the evaluation finds the cells that
-// are large enough under the disclosure rules, and only those are then counted. The others never enter a sum.
+// A program that scores more than two classes gets their confusion matrix. One round finds the cells that are large enough under
+// the disclosure rules, and the next counts only those. The others never enter a sum.
 const maxClassesInTable = 32
 
 // readClasses decodes n predicted classes and their n labels. It returns nothing if a prediction is NaN.
@@ -41,8 +41,8 @@ func (p *Plan) cells(t *trained) []int {
 }
 
 // cellSizesBlock finds the cells that have enough patients to be counted.
-func (p *Plan) cellSizesBlock(s state) block {
-	return p.sizesBlock(s, disclosure.Steps*p.Classes*p.Classes, func(t *trained) (sizes []float64) {
+func (p *Plan) cellSizesBlock() block {
+	return sizesBlock(disclosure.Steps*p.Classes*p.Classes, func(t *trained) (sizes []float64) {
 		for _, patients := range p.cells(t) {
 			sizes = append(sizes, disclosure.SizeOf(patients, true)...)
 		}
@@ -76,16 +76,12 @@ func (p *Plan) confusionBlock(s state) block {
 		return counts
 	}
 
-	return p.groupsBlock(s, "confusion", len(large), part, func(next state, counts []float64, _ []int) {
-		if counts == nil {
-			return
-		}
-
+	return countsBlock(len(large), part, func(next state, counts []float64) {
 		matrix := slices.Repeat([]float64{math.NaN()}, p.Classes*p.Classes)
 		for k, i := range large {
 			matrix[i] = counts[k]
 		}
-		next.setNumbers(sectionGroups, matrix...)
+		next.setNumbers(sectionMeasuredGroups, matrix...)
 	})
 }
 

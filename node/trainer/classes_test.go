@@ -12,12 +12,13 @@ import (
 	"consilium/model/table"
 )
 
-// step plays the rounds up to the next one that trains or tests, and that one.
+// step plays the rounds up to the next one that trains or tests, that one, and those of its evaluation.
 func (f *federation) step(answer func(step string, number int, model []byte) *trained) {
 	f.Helper()
-	for name := StepRank; name == StepRank || name == StepCount; {
-		name, _, _ = f.plan.Next(f.state)
-		f.round(func(number int, model []byte) *trained { return answer(name, number, model) })
+	for more := true; more; {
+		name, _, _ := f.plan.Next(f.state)
+		r := f.sum(func(number int, model []byte) *trained { return answer(name, number, model) })
+		more = name == StepCount || r.Phase > 0
 	}
 }
 
@@ -53,7 +54,7 @@ func TestConfusionMatrixHasNoSmallCell(t *testing.T) {
 
 	matrix := func(gone int, from string) string {
 		f.step(func(step string, number int, model []byte) *trained {
-			if number == gone && (from == StepRank || step == from) {
+			if number == gone && (from == StepTrain || step == from) {
 				return nil
 			}
 			return classified(model, 1, cells[number])
@@ -67,10 +68,13 @@ func TestConfusionMatrixHasNoSmallCell(t *testing.T) {
 	if got := matrix(0, ""); got != names+`[[80,16,null],[null,15,null],[null,null,120]]}` {
 		t.Errorf("of all hospitals: %s", got)
 	}
-	if got := matrix(1, StepRank); got != names+`[[60,null,null],[null,null,null],[null,null,90]]}` {
+	if got := matrix(1, StepTrain); got != names+`[[60,null,null],[null,null,null],[null,null,90]]}` {
 		t.Errorf("without a hospital: %s", got)
 	}
-	if got := matrix(2, StepTrain); got != "null" {
+	if got := matrix(1, StepMeasure); got != names+`[[60,null,null],[null,null,null],[null,null,90]]}` {
+		t.Errorf("without a hospital that had set its flags: %s", got)
+	}
+	if got := matrix(2, StepRank); got != "null" {
 		t.Errorf("cells were counted without a hospital that made them large enough: %s", got)
 	}
 }
@@ -125,7 +129,7 @@ func TestLastRoundCountsTheRoundsThatGroupScores(t *testing.T) {
 
 		last := -1
 		for step := StepCount; step != ""; step, _, _ = f.plan.Next(f.state) {
-			f.round(func(_ int, model []byte) *trained { return classified(model, 1, [9]int{10, 0, 0, 10}) })
+			f.sum(func(_ int, model []byte) *trained { return classified(model, 1, [9]int{10, 0, 0, 10}) })
 			last++
 		}
 		if last != f.plan.LastRoundFor(400) || last > f.plan.LastRound() {

@@ -3,7 +3,6 @@ package trainer
 import (
 	"encoding/binary"
 	"fmt"
-	"hash/crc32"
 	"io/fs"
 	"math"
 	"os"
@@ -11,6 +10,7 @@ import (
 	"slices"
 
 	"consilium/internal/base/curve"
+	"consilium/protocol"
 )
 
 // The learning curve and the best model are sections of the shared state. So every hospital chooses the same round and stops
@@ -20,7 +20,7 @@ const (
 	sectionBest       = "best"        // the numbers of a curve.Search
 	sectionBestModel  = "best model"  // the shared tensors of the best round
 	sectionBestGroups = "best groups" // sectionGroups of the best round
-	sectionTestSet    = "test set"    // see noteTestSet
+	sectionFullestSet = "fullest set" // the numbers of the hospitals over which evaluations choose the best model
 	sectionStopped    = "stopped"     // 1 once patience has run out
 )
 
@@ -69,69 +69,98 @@ func (p *Plan) rows(s state) []byte {
 	return p.rowOf(curve.Point{Round: min(s.modelRound(), p.Rounds)})
 }
 
-// extendCurve records a round that has evaluated the model of s, trained that of next, or both. If patience runs out, the training
-// ends with the evaluated model, and the round's step is discarded.
-func (p *Plan) extendCurve(s, next state, step string) {
-	if step != StepTrain && step != StepEvaluate {
-		return
-	}
-
-	rows := p.rows(s)
-	earlier := len(rows) - p.rowLength()
-	evaluated := p.pointOf(rows[earlier:])
-	if next.count(sectionEvaluated) == 1 {
-		evaluated.Metrics, evaluated.Tested = next.metrics(p.Metrics), next.tested()
-	}
-	rows = slices.Concat(rows[:earlier], p.rowOf(evaluated))
-
-	if exhausted := p.judge(s, next, evaluated); exhausted && step == StepTrain {
-		next.setNumbers(sectionStopped, 1)
-		next.put(0, s.word(0))
-		copy(next.model, s.model)
-	} else if step == StepTrain {
-		rows = append(p.thin(rows, next.count(sectionBest)), p.rowOf(curve.Point{
-			Round:     evaluated.Round + 1,
+// pointBlock adds the model that a round has trained to the curve. It follows the blocks that count examples and hospitals.
+func (p *Plan) pointBlock(s state) block {
+	return block{apply: func(next state, _ protocol.Vector) error {
+		rows := p.rows(s)
+		last := len(rows) - p.rowLength() // its metrics may still come, so it is not thinned
+		next.set(sectionCurve, slices.Concat(p.thin(rows[:last], s.count(sectionBest)), rows[last:], p.rowOf(curve.Point{
+			Round:     s.modelRound() + 1,
 			Examples:  next.examples(),
 			Hospitals: next.count(sectionHospitals),
 			Shortened: next.count(sectionShortened),
-		})...)
-	}
-	next.set(sectionCurve, rows)
+		})))
+		return nil
+	}}
 }
 
-// judge applies the rule to the model of s, and reports whether patience has run out.
-func (p *Plan) judge(s, next state, evaluated curve.Point) (exhausted bool) {
-	value, measured := evaluated.Metrics[p.Rule.Metric]
-	if p.Rule.Metric == "" || !measured {
+// recordEvaluation enters the metrics in the head of next into the curve, as those of the model after a round: the latest or the one
+// before it. hospitals are those behind the rule's metric. It reports whether patience has run out.
+func (p *Plan) recordEvaluation(next state, round int, model []byte, hospitals []protocol.Party) (exhausted bool) {
+	rows := slices.Clone(p.rows(next))
+	row := rows[len(rows)-p.rowLength():]
+	if p.pointOf(row).Round > round {
+		row = rows[len(rows)-2*p.rowLength():]
+	}
+
+	point := p.pointOf(row)
+	point.Metrics, point.Tested = next.metrics(p.Metrics), next.tested()
+	if p.Rule.Metric != "" {
+		exhausted = p.judge(next, point, model, hospitals)
+	}
+	copy(row, p.rowOf(point))
+	next.set(sectionCurve, rows)
+	return exhausted
+}
+
+// judge applies the rule to an evaluated model, and reports whether patience has run out.
+func (p *Plan) judge(next state, point curve.Point, model []byte, hospitals []protocol.Party) (exhausted bool) {
+	search := p.Rule.Resume(next.numbers(sectionBest), func() []curve.Point { return p.points(next) })
+	value, measured := point.Metrics[p.Rule.Metric]
+	switch {
+	case measured:
+		if p.Rule.Judge(&search, point.Round, value, testSetSize(next, search, point.Tested, hospitals)) {
+			next.set(sectionBestModel, model)
+			next.set(sectionBestGroups, next.section(sectionGroups))
+		}
+	case search.Size > 0 && next.count(sectionHospitals) < p.Parties: // the metric is missing because hospitals are
+		p.Rule.Judge(&search, point.Round, math.NaN(), 0)
+	default:
 		return false
 	}
 
-	search := curve.SearchOf(s.numbers(sectionBest))
-	if p.Rule.Judge(&search, evaluated.Round, value, max(next.count(sectionTestSet), 1)) {
-		next.set(sectionBestModel, s.model)
-		next.set(sectionBestGroups, next.section(sectionGroups))
-	}
 	next.setNumbers(sectionBest, search.Numbers()...)
 	return p.Rule.Exhausted(search)
 }
 
-// noteTestSet stores the number by which the rule tells test sets apart, and a checksum of the hospitals behind its metric. The
-// number grows with the hospitals in the sum, and differs between two sums that lack different ones. It stays when a hospital
-// without test examples comes or goes. It also stays when all are present and one has no value: that is rather the model's fault,
-// and must not excuse a jump.
-func (p *Plan) noteTestSet(next state, contributors []int) {
-	const checksumBits = 20
-	checksum := int(crc32.ChecksumIEEE(fmt.Append(nil, contributors)) % (1 << checksumBits))
-	if earlier := next.numbers(sectionTestSet); len(earlier) == 2 && int(earlier[1]) == checksum {
-		return
+// testSetSize ranks a set of hospitals for the rule, and stores it if it is the fullest so far. Of two different sets with equally
+// many hospitals the earlier one counts. A search of release 0.3.0 knows its fullest set only by the number of test examples.
+func testSetSize(next state, search curve.Search, tested int, hospitals []protocol.Party) (size int) {
+	set, fullest := make([]float64, len(hospitals)), next.numbers(sectionFullestSet)
+	for i, party := range hospitals {
+		set[i] = float64(party)
 	}
 
-	hospitals := next.count(sectionHospitals)
-	set := hospitals << checksumBits
-	if hospitals < p.Parties {
-		set += checksum
+	switch {
+	case fullest == nil:
+		size = tested
+	case slices.Equal(set, fullest):
+		size = search.Size
+	case len(set) > len(fullest):
+		size = search.Size + 1
 	}
-	next.setNumbers(sectionTestSet, float64(set), float64(checksum))
+	if size >= search.Size {
+		next.setNumbers(sectionFullestSet, set...)
+	}
+	return size
+}
+
+// stopAt ends the training with the model after a round, and discards the step that was taken from it.
+func (p *Plan) stopAt(next state, round int, model []byte) {
+	next.setNumbers(sectionStopped, 1)
+	next.put(0, uint64(round+1))
+	copy(next.model, model)
+
+	rows := p.rows(next)
+	next.set(sectionCurve, rows[:len(rows)-p.rowLength()])
+}
+
+// points decodes the curve of a state.
+func (p *Plan) points(s state) (points []curve.Point) {
+	for row := range slices.Chunk(p.rows(s), p.rowLength()) {
+		points = append(points, p.pointOf(row))
+	}
+	return points
 }
 
 // thin halves a curve of maxPoints. It keeps the best round, and prefers the evaluated one of two neighbours.
@@ -168,13 +197,10 @@ func (p *Plan) Course(encoded []byte) (*Course, error) {
 	}
 
 	c := &Course{Best: s.model, Last: s.model}
-	c.Curve = curve.Curve{Metrics: append([]string{}, p.Metrics...), Rounds: p.Rounds, Rule: p.Rule}
-	for row := range slices.Chunk(p.rows(s), p.rowLength()) {
-		c.Points = append(c.Points, p.pointOf(row))
-	}
+	c.Curve = curve.Curve{Metrics: append([]string{}, p.Metrics...), Points: p.points(s), Rounds: p.Rounds, Rule: p.Rule}
 
 	c.Chosen = c.Round()
-	if model := s.section(sectionBestModel); len(model) == len(s.model) {
+	if model := s.section(sectionBestModel); len(model) == len(s.model) && !s.isSearchStale() {
 		c.Chosen, c.Best = s.count(sectionBest), model
 	}
 
@@ -186,6 +212,9 @@ func (p *Plan) Course(encoded []byte) (*Course, error) {
 	return c, nil
 }
 
+// isSearchStale reports whether the last model is the result, because the fullest set has missed most evaluations.
+func (s state) isSearchStale() bool { return curve.SearchOf(s.numbers(sectionBest)).IsStale() }
+
 // Report returns the part of a training's report that a state holds. The caller adds who took part, and the hospital's own curve.
 func (p *Plan) Report(encoded []byte) (curve.Report, error) {
 	c, err := p.Course(encoded)
@@ -195,11 +224,11 @@ func (p *Plan) Report(encoded []byte) (curve.Report, error) {
 
 	s, _ := p.open(encoded) // Course has opened it
 	groups := s.numbers(sectionGroups)
-	if s.section(sectionBestModel) != nil {
+	if s.section(sectionBestModel) != nil && !s.isSearchStale() {
 		groups = s.numbers(sectionBestGroups)
 	}
 
-	r := curve.Report{Curve: c.Curve, Chosen: c.Chosen, End: c.End, Confusion: p.confusion(groups)}
+	r := curve.Report{Curve: c.Curve, Chosen: c.Chosen, End: c.End, LastKept: s.isSearchStale(), Confusion: p.confusion(groups)}
 	for _, g := range p.calibration(groups) {
 		group := curve.Group{Examples: int(g.Patients), Events: int(g.Events), Predicted: g.Predicted / g.Patients}
 		r.Calibration = append(r.Calibration, group)
@@ -254,7 +283,7 @@ func (t *Trainer) keepEvaluatedOwn(s state) error {
 }
 
 // rewindOwn restores the own tensors that belong to the model of s, if the program has already trained from it. A round that is
-// repeated then has the same answer: other scores would not fit the sizes of groups that the hospital has reported.
+// repeated then has the same answer.
 func (t *Trainer) rewindOwn(s state) error {
 	own, err := readKept(t.cfg.Keep, OwnFileOf(s.modelRound()), filter(t.Local, Tensor.isOwn))
 	if own != nil {

@@ -25,6 +25,7 @@ func countingPlan(t *testing.T, p Plan) *Plan {
 func trainCounting(t *testing.T, p *Plan, loss func(round int) float64) *Course {
 	t.Helper()
 	encoded := p.begin(make([]byte, 4))
+	var answer *trained
 	for {
 		s, err := p.open(encoded)
 		require.NoError(t, err)
@@ -32,10 +33,9 @@ func trainCounting(t *testing.T, p *Plan, loss func(round int) float64) *Course 
 			break
 		}
 
-		answer := &trained{examples: 100, tested: 50, values: make([]byte, 4), number: 1}
-		w := math.Round(float(s.model, 0))
-		putFloat(answer.values, 0, w+1)
-		answer.metrics = []float64{loss(int(w))}
+		if w := math.Round(float(s.model, 0)); s.pending() == nil {
+			answer = &trained{examples: 100, tested: 50, values: floats(w + 1), metrics: []float64{loss(int(w))}}
+		}
 
 		sum, err := p.encode(s, answer)
 		require.NoError(t, err)
@@ -158,6 +158,20 @@ func TestTheBestRoundIsChosenOnComparableTestSets(t *testing.T) {
 				return 0, true
 			}, 1,
 		},
+		"the loss jumps at the dropout": {
+			[]float64{3, 2, 1, 50, 50, 50}, func(round, number int) (float64, bool) { return 0, round != 3 || number != 4 }, 2,
+		},
+		"a hospital leaves early and for good": {
+			[]float64{9, 8, 1, 2, 3}, func(round, number int) (float64, bool) { return 0, round < 2 || number != 4 }, 4,
+		},
+		"and the others are too few for a metric": {
+			[]float64{9, 8, 1, 2, 3}, func(round, number int) (float64, bool) {
+				return []float64{0, math.NaN(), 0, 0, 0}[number], round < 2 || number != 4
+			}, 4,
+		},
+		"another set of equal size is not compared": {
+			[]float64{9, 5, 1, 6}, func(round, number int) (float64, bool) { return 0, number != []int{4, 4, 1, 4}[round] }, 1,
+		},
 	} {
 		f := newFederation(t, Settings{}, oneWeight("loss"))
 		f.plan.Rule, f.plan.Rounds = curve.Rule{Metric: "loss", Least: true}, len(c.losses)-1
@@ -171,7 +185,7 @@ func TestTheBestRoundIsChosenOnComparableTestSets(t *testing.T) {
 			})
 		}
 
-		if r := f.report(); r.Chosen != c.best || r.End != curve.Finished {
+		if r := f.report(); r.Chosen != c.best || r.End != curve.Finished || r.LastKept != (c.best == f.plan.Rounds) {
 			t.Errorf("%s: round %d is chosen, not %d, and the training ends %q", name, r.Chosen, c.best, r.End)
 		}
 	}

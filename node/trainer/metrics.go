@@ -3,18 +3,18 @@ package trainer
 import (
 	"encoding/json"
 	"errors"
-	"fmt"
 	"math"
+	"slices"
 
-	"consilium/model"
-	"consilium/node/internal/gate"
 	"consilium/protocol"
 )
 
-// Totals behind a gate are fixed-point numbers. Those of one hospital are below maxTotal, so that the sum of 256 fits 63 bits.
+// A real number takes three words in a sum: its fraction, and the low and the high bits of its integer part. Those of one hospital
+// are below maxTotal, so that the sum of 256 fits 63 bits.
 const (
-	fraction = 20 // fractional bits
-	maxTotal = 1 << (63 - 8 - fraction)
+	realWords = 3
+	fraction  = 20 // fractional bits
+	maxTotal  = 1 << (63 - 8 - fraction)
 )
 
 // readMetrics returns a program's metrics in the order of the bundle. One that is missing or null is NaN: an AUC, for example, is
@@ -57,95 +57,83 @@ func (p *Plan) evaluationInterval(examples int) int {
 	return max(p.EvaluateEvery, 1)
 }
 
-// metricBlocks returns a block for each metric, or none in a step that does not evaluate.
-func (p *Plan) metricBlocks(s state) []block {
-	if !p.evaluates(s) {
-		return nil
-	}
-
-	blocks := []block{{apply: func(next state, _ protocol.Vector) error {
-		next.put(2, 0)
-		next.setNumbers(sectionEvaluated, 1)
-		next.set(sectionGroups, nil)
-		for i := range p.Metrics {
-			next.putMetric(i, math.NaN())
-		}
-		return nil
-	}}}
-	for i, name := range p.Metrics {
-		if p.Scores && name == metricAUC {
-			blocks = append(blocks, p.aucBlock(s, i))
-		} else {
-			blocks = append(blocks, p.meanBlock(s, i))
-		}
-	}
-	if p.Classes > 0 {
-		blocks = append(blocks, p.confusionBlock(s))
-	}
-	return blocks
+// hasMetric reports whether a hospital can add metric i to a mean: it has enough test examples, and a value that fits the sum.
+func (p *Plan) hasMetric(t *trained, i int) bool {
+	return !p.isJointAUC(i) && t.tested >= p.fewest(t) && i < len(t.metrics) && math.Abs(t.metrics[i]*float64(t.tested)) < maxTotal
 }
 
-// meanBlock averages metric i over the test examples of the hospitals that have it.
-func (p *Plan) meanBlock(s state, i int) block {
-	g := gate.Gate{Parties: p.Parties, Threshold: p.SmallestSet, Values: 2}
-	part := func(t *trained) []float64 {
-		if t.tested < p.fewest(t) {
-			return nil
-		}
-		return []float64{float64(t.tested), t.metrics[i] * float64(t.tested)}
+// meansBlock averages some metrics over the test examples of the hospitals in the sum.
+func (p *Plan) meansBlock(metrics []int) block {
+	if len(metrics) == 0 {
+		return block{}
 	}
 
-	return gatedBlock(s, g, fmt.Sprint("metric ", i), part, func(next state, totals []float64, contributors []int) {
-		if totals != nil && totals[0] >= 1 {
-			p.reveal(next, i, totals[1]/totals[0], totals[0], contributors)
+	part := func(t *trained) []float64 {
+		totals := []float64{float64(t.tested)}
+		for _, i := range metrics {
+			totals = append(totals, t.metrics[i]*float64(t.tested))
+		}
+		return totals
+	}
+	return realsBlock(1+len(metrics), part, func(next state, totals []float64) {
+		for k, i := range metrics {
+			if totals[0] >= 1 {
+				noteMetric(next, i, totals[1+k]/totals[0], totals[0])
+			}
 		}
 	})
 }
 
-// reveal sets metric i, which rests on so many test examples of these hospitals.
-func (p *Plan) reveal(next state, i int, value, tested float64, contributors []int) {
-	next.putMetric(i, value)
-	next.put(2, max(next.word(2), uint64(min(tested, math.MaxInt32))))
-
-	if p.Metrics[i] == p.Rule.Metric {
-		p.noteTestSet(next, contributors)
-	}
+// noteMetric adds metric i, which rests on so many test examples, to the pending evaluation.
+func noteMetric(next state, i int, value, tested float64) {
+	measured := next.numbers(sectionMeasured)
+	measured[0], measured[1+i] = max(measured[0], min(tested, math.MaxInt32)), value
+	next.setNumbers(sectionMeasured, measured...)
 }
 
-// gatedBlock sums values that not every hospital has, and reveals their totals only if the gate's threshold of hospitals in the
-// sum have them. part returns nil for a hospital without values, and take gets nil totals from a gate that stays closed.
-func gatedBlock(s state, g gate.Gate, name string, part func(*trained) []float64, take func(state, []float64, []int)) block {
+// realsBlock sums n real numbers, each below maxTotal, in fixed point.
+func realsBlock(n int, part func(*trained) []float64, take func(next state, totals []float64)) block {
 	return block{
-		length: g.Length(),
+		length: realWords * n,
 		encode: func(t *trained, v protocol.Vector) error {
-			if values := fixedPoint(part(t)); values != nil && (t.keys != nil || g.Threshold < 2) {
-				g.Seal(v, t.keys, fmt.Sprintf("step %d, %s", s.step(), name), values)
+			for i, x := range part(t) {
+				if !(math.Abs(x) < maxTotal) {
+					return errors.New("a total of the evaluation is too large for the sum")
+				}
+				fixed := int64(math.RoundToEven(x * (1 << fraction)))
+				whole := fixed / (1 << fraction)
+				copy(v[realWords*i:], []int64{fixed % (1 << fraction), whole % (1 << lowBits), whole / (1 << lowBits)})
 			}
 			return nil
 		},
 		apply: func(next state, sum protocol.Vector) error {
-			opened, contributors, err := g.Open(sum)
-			if err != nil {
-				return model.ErrFalseUpdate
+			totals := make([]float64, 0, n)
+			for words := range slices.Chunk(sum, realWords) {
+				totals = append(totals, math.Ldexp(float64(words[0]+(words[1]+words[2]<<lowBits)<<fraction), -fraction))
 			}
-
-			var totals []float64
-			for _, x := range opened {
-				totals = append(totals, math.Ldexp(float64(x), -fraction))
-			}
-			take(next, totals, contributors)
+			take(next, totals)
 			return nil
 		},
 	}
 }
 
-// fixedPoint encodes values. It returns nil if one is NaN, or too large.
-func fixedPoint(values []float64) (encoded []int64) {
-	for _, x := range values {
-		if !(math.Abs(x) < maxTotal) {
+// countsBlock sums n counts, each in one word.
+func countsBlock(n int, part func(*trained) []float64, take func(next state, totals []float64)) block {
+	return block{
+		length: n,
+		encode: func(t *trained, v protocol.Vector) error {
+			for i, count := range part(t) {
+				v[i] = int64(count)
+			}
 			return nil
-		}
-		encoded = append(encoded, int64(math.RoundToEven(x*(1<<fraction))))
+		},
+		apply: func(next state, sum protocol.Vector) error {
+			totals := make([]float64, n)
+			for i, count := range sum {
+				totals[i] = float64(count)
+			}
+			take(next, totals)
+			return nil
+		},
 	}
-	return encoded
 }

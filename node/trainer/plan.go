@@ -159,22 +159,17 @@ func checkSettings(settings map[string]any) error {
 // Limit returns the largest |value| of one hospital. The sum of all fits 32 bits.
 func (p *Plan) Limit() int64 { return (1<<31 - 1) / int64(p.Parties) }
 
-// LastRound returns the number of the last round, if none has to be repeated. For a program that reports scores it is an upper
-// bound, since not every step needs the rounds that rank them.
+// LastRound returns the number of the last round, if none has to be repeated. For a program with metrics it is an estimate: an
+// evaluation takes fewer rounds if hospitals have too little to report, and more if they differ in which metrics they have.
 func (p *Plan) LastRound() int { return p.LastRoundFor(0) }
 
 // LastRoundFor is LastRound once the examples are counted, which decide how often consilium.fit evaluates.
 func (p *Plan) LastRoundFor(examples int) int {
+	if len(p.Metrics) == 0 {
+		return p.Rounds
+	}
+
 	every := p.evaluationInterval(examples)
 	evaluations := (p.Rounds+every-1)/every + 1
-
-	switch {
-	case p.Scores:
-		return p.Rounds + 1 + rankPhases*evaluations
-	case p.Classes > 0:
-		return p.Rounds + 1 + evaluations
-	case len(p.Metrics) > 0:
-		return p.Rounds + 1
-	}
-	return p.Rounds
+	return p.Rounds + 1 + evaluations*p.evaluationRounds()
 }

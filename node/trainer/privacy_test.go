@@ -58,8 +58,23 @@ func oneWeight(metrics ...string) *Bundle {
 	return &Bundle{Metrics: metrics, Tensors: []Tensor{{Name: "w", DType: "F32", Shape: []int{1}}}}
 }
 
-// round sums the answers of hospitals 1 to 4. A hospital whose answer is nil has dropped out.
+// round sums the answers of hospitals 1 to 4, and then their metrics. A hospital whose answer is nil has dropped out.
 func (f *federation) round(answer func(number int, model []byte) *trained) *observed {
+	f.Helper()
+	var answers [5]*trained
+	r := f.sum(func(number int, model []byte) *trained {
+		answers[number] = answer(number, model)
+		return answers[number]
+	})
+
+	for r.Phase > 0 {
+		r = f.sum(func(number int, _ []byte) *trained { return answers[number] })
+	}
+	return r
+}
+
+// sum plays one round of the protocol, with its rules for the hospitals in a sum.
+func (f *federation) sum(answer func(number int, model []byte) *trained) *observed {
 	f.Helper()
 	s, err := f.plan.open(f.state)
 	require.NoError(f.T, err)
@@ -69,15 +84,18 @@ func (f *federation) round(answer func(number int, model []byte) *trained) *obse
 		limit = 1<<31 - 1
 	}
 
-	sum := make(protocol.Vector, length)
+	sum, included := make(protocol.Vector, length), 0
 	for i, secrets := range f.secrets {
 		a := answer(i+1, s.model)
 		if a == nil {
 			continue
 		}
-		a.number, a.keys, a.secret = i+1, secrets.keys, secrets.seed
+		a.number, a.secret = i+1, secrets.seed
 		v, err := f.plan.encode(s, a)
 		require.NoError(f.T, err)
+		if v != nil {
+			included++
+		}
 		for j, x := range v {
 			if max(x, -x) > limit {
 				f.Fatalf("value %d is %d, beyond %d", j, x, limit)
@@ -86,6 +104,10 @@ func (f *federation) round(answer func(number int, model []byte) *trained) *obse
 		}
 	}
 
+	contributors, exact := f.plan.Contributors(f.state)
+	if contributors != nil && (included < f.plan.SmallestSet || exact && included < len(contributors)) {
+		sum = nil
+	}
 	f.state, err = f.plan.Apply(f.state, sum)
 	require.NoError(f.T, err)
 	return observe(f.T, f.plan, f.state)
@@ -162,7 +184,7 @@ func TestAMetricNeedsEnoughHospitalsInTheSum(t *testing.T) {
 
 func TestSeedsAreAHospitalsOwn(t *testing.T) {
 	seeds := func(s *Secrets, rows string, round int) (uint64, string) {
-		return Config{Secrets: s, Rows: []byte(rows)}.secrets(4).roundSeeds(round)
+		return Config{Secrets: s, Rows: []byte(rows)}.secrets().roundSeeds(round)
 	}
 	here, other := secretsOf(t, "study"), secretsOf(t, "another")
 
@@ -210,20 +232,17 @@ func TestJointAUC(t *testing.T) {
 	b := oneWeight("auc")
 	b.Scores = true
 	f := newFederation(t, Settings{}, b)
-	step := func(scoring, goneAtLast int) (r *observed) {
-		for name := StepRank; name != StepTrain; {
-			name, _, _ = f.plan.Next(f.state)
-			r = f.round(func(number int, model []byte) *trained {
-				if name == StepTrain && number == goneAtLast {
-					return nil
-				}
-				if number > scoring {
-					return &trained{examples: 100, values: model}
-				}
-				return &trained{examples: 100, values: model, scores: scores[number], labels: labels[number]}
-			})
-		}
-		return r
+	step := func(scoring, goneAtLast int) *observed {
+		f.step(func(step string, number int, model []byte) *trained {
+			if step == StepRank && number == goneAtLast {
+				return nil
+			}
+			if number > scoring {
+				return &trained{examples: 100, values: model}
+			}
+			return &trained{examples: 100, values: model, scores: scores[number], labels: labels[number]}
+		})
+		return observe(t, f.plan, f.state)
 	}
 
 	if r := step(4, 0); math.Abs(r.Metrics["auc"]-won/pairs) > 0.01 || r.Tested != 1200 || len(r.Calibration) < 5 || r.Round != 1 {

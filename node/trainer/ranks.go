@@ -6,17 +6,15 @@ import (
 	"slices"
 
 	"consilium/model/ranking"
-	"consilium/node/internal/gate"
 )
 
 // The mean of the hospitals' AUCs is not the AUC of all patients. A program that reports scores gets the joint AUC from the three
-// sums of package ranking: the scale of the scores and the sizes of their groups, in rounds of their own, and then the counts
-// of groups that are large enough, together with the other metrics.
+// sums of package ranking: the scale of the scores, together with the other metrics, then the sizes of their groups, and then the
+// counts of the groups that are large enough.
 const (
-	metricAUC  = "auc"
-	rankPhases = 2
-	maxScores  = 1 << 24 // of one hospital
-	minOdds    = 1e-7    // probabilities are kept so far from 0 and 1
+	metricAUC = "auc"
+	maxScores = 1 << 24 // of one hospital
+	minOdds   = 1e-7    // probabilities are kept so far from 0 and 1
 )
 
 // readScores decodes n probabilities and their n labels. It returns the probabilities as log-odds, and nothing if one is NaN.
@@ -40,7 +38,23 @@ func (p *Plan) readScores(values []byte, n int) (scores, labels []float64, err e
 	return scores, labels, nil
 }
 
-func (p *Plan) hasScores(t *trained) bool { return len(t.scores) >= max(p.Smallest, 1) }
+func (p *Plan) hasScores(t *trained) bool {
+	return p.isScored() && len(t.scores) >= max(p.Smallest, 1) && int64(len(t.scores)) <= p.Limit()
+}
+
+// isJointAUC reports whether metric i comes from the scores, and is no mean.
+func (p *Plan) isJointAUC(i int) bool { return p.Scores && p.Metrics[i] == metricAUC }
+
+// evaluationRounds returns how many rounds follow the flags of an evaluation in which all hospitals have the same metrics.
+func (p *Plan) evaluationRounds() int {
+	switch {
+	case p.Scores:
+		return 3
+	case p.Classes > 0:
+		return 2
+	}
+	return 1
+}
 
 // scale returns the scale of the scores that the step after a state evaluates. No group is too small where a hospital is alone,
 // as when a program is checked.
@@ -49,24 +63,26 @@ func (p *Plan) scale(s state) ranking.Scale {
 	return ranking.Scale{Middle: numbers[0], Spread: numbers[1], Open: p.Parties == 1}
 }
 
-// rankBlock returns the block of the next round that ranks scores.
-func (p *Plan) rankBlock(s state) block {
+// scoresBlock returns what the present set of an evaluation sums of its scores in its next round. It is empty when nothing is left.
+func (p *Plan) scoresBlock(s state, e *evaluation) block {
 	switch {
+	case !e.set().Scores || e.Phase >= p.evaluationRounds():
+		return block{}
+	case p.Classes > 0 && e.Phase == 0:
+		return p.cellSizesBlock()
 	case p.Classes > 0:
-		return p.cellSizesBlock(s)
-	case s.count(sectionPhase) == 0:
-		return p.scaleBlock(s)
+		return p.confusionBlock(s)
+	case e.Phase == 0:
+		return scaleBlock()
+	case e.Phase == 1:
+		return sizesBlock(ranking.SizesLength, func(t *trained) []float64 { return p.scale(s).Add(nil, t.scores, t.labels) })
 	}
-	return p.sizesBlock(s, ranking.SizesLength, func(t *trained) []float64 { return p.scale(s).Add(nil, t.scores, t.labels) })
+	return p.aucBlock(s)
 }
 
-// scaleBlock finds the mean and the standard deviation of the scores. Without them the step has no AUC, and continues at once.
-func (p *Plan) scaleBlock(s state) block {
-	g := gate.Gate{Parties: p.Parties, Threshold: p.SmallestSet, Values: 3}
+// scaleBlock finds the mean and the standard deviation of the scores.
+func scaleBlock() block {
 	part := func(t *trained) []float64 {
-		if !p.hasScores(t) {
-			return nil
-		}
 		moments := make([]float64, 3)
 		for _, x := range t.scores {
 			moments[0], moments[1], moments[2] = moments[0]+1, moments[1]+x, moments[2]+x*x
@@ -74,73 +90,34 @@ func (p *Plan) scaleBlock(s state) block {
 		return moments
 	}
 
-	return gatedBlock(s, g, sectionScale, part, func(next state, moments []float64, _ []int) {
-		next.set(sectionSizes, nil)
-		if moments == nil || moments[0] < 1 {
-			next.setNumbers(sectionPhase, rankPhases)
-			return
-		}
-
-		mean := moments[1] / moments[0]
-		next.setNumbers(sectionScale, mean, math.Sqrt(max(moments[2]/moments[0]-float64(mean*mean), 0)))
-		next.setNumbers(sectionPhase, 1)
+	return realsBlock(3, part, func(next state, moments []float64) {
+		n := max(moments[0], 1)
+		mean := moments[1] / n
+		next.setNumbers(sectionScale, mean, math.Sqrt(max(moments[2]/n-float64(mean*mean), 0)))
 	})
 }
 
 // sizesBlock finds which groups of test examples have enough patients to be counted. sizes returns a hospital's part of the sum.
-func (p *Plan) sizesBlock(s state, length int, sizes func(*trained) []float64) block {
-	g := gate.Gate{Parties: p.Parties, Threshold: p.SmallestSet, Values: length}
-	part := func(t *trained) []float64 {
-		if !p.hasScores(t) {
-			return nil
-		}
-		return sizes(t)
-	}
-
-	return gatedBlock(s, g, sectionSizes, part, func(next state, sizes []float64, contributors []int) {
-		var rankers []float64
-		for _, number := range contributors {
-			rankers = append(rankers, float64(number))
-		}
-		next.setNumbers(sectionRankers, rankers...)
-		next.setNumbers(sectionSizes, sizes...)
-		next.setNumbers(sectionPhase, rankPhases)
-	})
+func sizesBlock(length int, sizes func(*trained) []float64) block {
+	return countsBlock(length, sizes, func(next state, totals []float64) { next.setNumbers(sectionSizes, totals...) })
 }
 
-// groupsBlock counts the groups whose sizes are known. They are large enough only with the hospitals that reported these sizes, so
-// the gate opens only if all of them contribute again.
-func (p *Plan) groupsBlock(s state, name string, length int, counts func(*trained) []float64, take func(state, []float64, []int)) block {
-	if length == 0 {
-		return block{}
-	}
-
-	rankers := s.numbers(sectionRankers)
-	part := func(t *trained) []float64 {
-		if !p.hasScores(t) || rankers != nil && !slices.Contains(rankers, float64(t.number)) {
-			return nil
-		}
-		return counts(t)
-	}
-	return gatedBlock(s, gate.Gate{Parties: p.Parties, Threshold: len(rankers), Values: length}, name, part, take)
-}
-
-// aucBlock counts the groups of scores, for metric i.
-func (p *Plan) aucBlock(s state, i int) block {
+// aucBlock counts the groups of scores.
+func (p *Plan) aucBlock(s state) block {
 	sizes := s.numbers(sectionSizes)
 	if len(sizes) != ranking.SizesLength {
 		return block{}
 	}
 	counts := func(t *trained) []float64 { return p.scale(s).Add(sizes, t.scores, t.labels) }
 
-	return p.groupsBlock(s, metricAUC, p.scale(s).Length(sizes), counts, func(next state, lots []float64, contributors []int) {
+	return realsBlock(p.scale(s).Length(sizes), counts, func(next state, lots []float64) {
 		tested := 0.0
 		for _, group := range ranking.Groups(lots) {
 			tested += group.Patients
 		}
 		if area := ranking.Area(lots); !math.IsNaN(area) {
-			p.reveal(next, i, area, tested, contributors)
-			next.setNumbers(sectionGroups, lots...)
+			noteMetric(next, slices.Index(p.Metrics, metricAUC), area, tested)
+			next.setNumbers(sectionMeasuredGroups, lots...)
 		}
 	})
 }

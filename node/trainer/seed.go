@@ -7,39 +7,31 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
+	"errors"
 	"fmt"
-
-	"consilium/node/internal/gate"
+	"slices"
 )
 
-// Secrets holds what a hospital derives from its identity for one study: the seeds of its program's random numbers, and the keys
-// that hide a metric which too few hospitals have.
+// Secrets holds what a hospital derives from its identity for one study: the seed of its program's random numbers.
 type Secrets struct {
 	seed []byte
-	keys *gate.Keys
 }
 
-// NewSecrets derives a hospital's secrets. members has the roster's keys in its order, and study identifies the study.
+// NewSecrets derives a hospital's secrets. members has the roster's keys, and study identifies the study.
 func NewSecrets(identity ed25519.PrivateKey, members []ed25519.PublicKey, study []byte) (*Secrets, error) {
-	keys, err := gate.NewKeys(identity, members, study)
-	if err != nil {
-		return nil, err
+	if !slices.ContainsFunc(members, func(m ed25519.PublicKey) bool { return m.Equal(identity.Public()) }) {
+		return nil, errors.New("this hospital's key is not in the roster")
 	}
-	return &Secrets{derive(identity.Seed(), "consilium/program seed/1 %x", study), keys}, nil
+	return &Secrets{derive(identity.Seed(), "consilium/program seed/1 %x", study)}, nil
 }
 
 // secrets returns the hospital's secrets, or fresh ones if it has no identity. The seed also depends on the rows: a study that is
 // run again on another table must not add the same noise, which would cancel in the difference.
-func (cfg Config) secrets(parties int) Secrets {
-	if cfg.Secrets != nil {
-		return Secrets{derive(cfg.Secrets.seed, "rows %s", digest(cfg.Rows)), cfg.Secrets.keys}
+func (cfg Config) secrets() Secrets {
+	if cfg.Secrets == nil {
+		return Secrets{[]byte(rand.Text())}
 	}
-
-	s := Secrets{seed: []byte(rand.Text())}
-	if cfg.Number >= 1 && cfg.Number <= parties {
-		s.keys = gate.PublicPads(cfg.Number, parties)
-	}
-	return s
+	return Secrets{derive(cfg.Secrets.seed, "rows %s", digest(cfg.Rows))}
 }
 
 // roundSeeds returns the seeds of a round, which a restart repeats. The short one is below 2³¹, as most generators require, and

@@ -23,15 +23,17 @@ type state struct {
 const (
 	sectionHospitals = "hospitals"  // in the latest sum
 	sectionShortened = "shortened"  // how many of them shortened their change
-	sectionEvaluated = "evaluated"  // 1 if the latest sum evaluated a model
+	sectionEvaluated = "evaluated"  // 1 if the latest round completed an evaluation
 	sectionPass      = "pass"       // examples of all hospitals, as they were counted before the training
 	sectionLogLength = "log length" // mean logarithm of the lengths of the latest changes
-	sectionPhase     = "phase"      // how many rounds of this step have ranked scores
+	sectionPhase     = "phase"      // in a state of release 0.3.0: how many rounds of this step have ranked scores
 	sectionScale     = "scale"      // mean and standard deviation of the scores
 	sectionSizes     = "sizes"      // of the groups of scores, or of the cells of the confusion matrix
-	sectionRankers   = "rankers"    // numbers of the hospitals behind these sizes
 	sectionGroups    = "groups"     // of the latest evaluation: the sums from which its AUC came, or its confusion matrix
 )
+
+// transientSections are removed by the next round. All but the first are left over from release 0.3.0.
+var transientSections = []string{sectionEvaluated, sectionPhase, "rankers", "test set"}
 
 func (p *Plan) head() int { return 8 * (3 + len(p.Metrics)) }
 
@@ -69,7 +71,10 @@ func (p *Plan) begin(values []byte) []byte {
 
 // successor returns a copy of a state to change, and a function that encodes the copy.
 func (p *Plan) successor(encoded []byte, s state) (next state, encode func() []byte) {
-	const growth = 4 << 10 // of the sections, so that appending them rarely copies a large model
+	growth := 4 << 10 // of the sections, so that appending them rarely copies a large model
+	if p.Rule.Metric != "" && s.pending() == nil && p.evaluates(s) {
+		growth += len(s.model)
+	}
 	out := append(make([]byte, 0, len(encoded)+growth), encoded[:p.fixedLength()]...)
 	next, _ = p.open(out)
 	maps.Copy(next.sections, s.sections)
@@ -154,8 +159,8 @@ type Result struct {
 	Metrics  map[string]float64 // of the latest evaluation; a metric that too few hospitals had is missing
 	Model    []byte             // the shared tensors, as float32 in their order
 
-	Evaluated bool // the latest sum evaluated the model that its round began with
-	Phase     int  // rounds of the next step that have ranked scores
+	Evaluated bool // the latest round completed an evaluation
+	Phase     int  // above 0 while the next round sums metrics or scores, and does not train
 }
 
 // Result reads a state.
@@ -165,6 +170,10 @@ func (p *Plan) Result(encoded []byte) (*Result, error) {
 		return nil, err
 	}
 
+	phase := 0
+	if e := s.pending(); e != nil {
+		phase = 1 + e.Phase
+	}
 	return &Result{
 		Step:      s.step(),
 		Round:     min(s.modelRound(), p.Rounds),
@@ -173,6 +182,6 @@ func (p *Plan) Result(encoded []byte) (*Result, error) {
 		Metrics:   s.metrics(p.Metrics),
 		Model:     s.model,
 		Evaluated: s.count(sectionEvaluated) == 1,
-		Phase:     s.count(sectionPhase),
+		Phase:     phase,
 	}, nil
 }

@@ -4,18 +4,23 @@ import (
 	"fmt"
 
 	"consilium/model"
-	"consilium/node/internal/gate"
 	"consilium/protocol"
 )
 
 // The steps of a study count the examples, train, and evaluate the last model. A training step also evaluates the model that it
-// begins with. If the program reports scores, one or two short rounds group them before each evaluation.
+// begins with. Those two steps only find out who has which metric: short rounds then sum the metrics (measure), and the groups of
+// scores (rank). See evaluation.go.
 const (
 	StepCount    = "count"
 	StepTrain    = "train"
 	StepEvaluate = "evaluate"
+	StepMeasure  = "measure"
 	StepRank     = "rank"
 )
+
+// SumsMetrics reports whether a step is one of the short rounds of an evaluation. A hospital that is not in its sum may merely have
+// abstained, and the step is not repeated if it has no sum.
+func SumsMetrics(step string) bool { return step == StepMeasure || step == StepRank }
 
 // block is a stretch of the vector that a round sums.
 type block struct {
@@ -37,31 +42,35 @@ type trained struct {
 	scores   []float64 // log-odds of the test examples; with more than two classes, the predicted ones
 	labels   []float64
 
-	number    int        // of the hospital
-	keys      *gate.Keys // nil: it contributes no metrics
-	length    float64    // Euclidean, of the change of the weights; set by encode if the study bounds it
-	shortened bool       // set by encode
-	secret    []byte     // seeds the rounding of quantised tensors
-	rms       []float64  // of the change of each quantised tensor; set by encode
-	clipped   []string   // names of those whose change outgrew their scale; set by encode
+	number    int       // of the hospital
+	length    float64   // Euclidean, of the change of the weights; set by encode if the study bounds it
+	shortened bool      // set by encode
+	secret    []byte    // seeds the rounding of quantised tensors
+	rms       []float64 // of the change of each quantised tensor; set by encode
+	clipped   []string  // names of those whose change outgrew their scale; set by encode
 }
+
+// party returns the hospital's number. One without a number counts as the first.
+func (t *trained) party() protocol.Party { return protocol.Party(max(t.number, 1)) }
 
 // layout returns the name and the blocks of the round after a state. The name is empty when the study has ended.
 func (p *Plan) layout(s state) (step string, blocks []block) {
+	if e := s.pending(); e != nil {
+		return p.evaluationLayout(s, e)
+	}
+
 	switch n := s.step(); {
 	case n == 0:
 		return StepCount, []block{p.examplesBlock(s), p.normBlock(s), p.rmsBlock(s)}
 	case n > p.Rounds+1, s.count(sectionStopped) == 1, !p.trains(s) && len(p.Metrics) == 0:
 		return "", nil
-	case p.isScored() && p.evaluates(s) && s.count(sectionPhase) < rankPhases:
-		return StepRank, []block{p.rankBlock(s)}
 	case !p.trains(s):
-		return StepEvaluate, append([]block{p.hospitalsBlock()}, p.metricBlocks(s)...)
+		return StepEvaluate, []block{p.hospitalsBlock(), p.flagsBlock(s)}
 	}
 
 	shortened := p.flagBlock(sectionShortened, func(t *trained) bool { return t.shortened }) // encoding the change finds that out
 	blocks = []block{p.examplesBlock(s), p.hospitalsBlock(), p.changeBlock(s), shortened, p.normBlock(s), p.rmsBlock(s)}
-	return StepTrain, append(blocks, p.metricBlocks(s)...)
+	return StepTrain, append(blocks, p.pointBlock(s), p.flagsBlock(s))
 }
 
 // trains reports whether the program trains in the step after a state. It does when it is asked for its examples, too.
@@ -84,20 +93,27 @@ func (p *Plan) Next(state []byte) (step string, length int, err error) {
 	return step, totalLength(blocks), nil
 }
 
-// Longest returns how many values the update of a training round has, with its metrics.
+// Longest returns how many values the update of a training round has, with the flags of its metrics.
 func (p *Plan) Longest() int {
 	s := state{head: make([]byte, p.head()), sections: map[string][]byte{}}
 	s.put(0, 1)
-	s.setNumbers(sectionPhase, rankPhases)
 
 	_, blocks := p.layout(s)
 	return totalLength(blocks)
 }
 
 // encode makes the vector of a round. A hospital with too few examples has none: it must not count as one of the hospitals that
-// hide each other in the sum.
+// hide each other in the sum. For the same reason a hospital abstains, with a nil vector, from metrics that it lacks.
 func (p *Plan) encode(s state, t *trained) (protocol.Vector, error) {
-	if p.trains(s) {
+	if t.number > p.Parties {
+		return nil, fmt.Errorf("hospital %d of %d", t.number, p.Parties)
+	}
+
+	if e := s.pending(); e != nil {
+		if !p.contributes(t, e.set()) {
+			return nil, nil
+		}
+	} else if p.trains(s) {
 		if fewest := p.fewest(t); t.examples < fewest {
 			return nil, fmt.Errorf("the program learns from fewer than %d examples at this hospital", fewest)
 		}
@@ -121,19 +137,33 @@ func (p *Plan) encode(s state, t *trained) (protocol.Vector, error) {
 	return v, nil
 }
 
-// Apply returns the state after a round, with the same bits at every hospital.
+// Apply returns the state after a round, with the same bits at every hospital. sum is nil if a round of an evaluation has ended
+// without one: see [Plan.Contributors].
 func (p *Plan) Apply(encoded []byte, sum protocol.Vector) ([]byte, error) {
 	s, err := p.open(encoded)
 	if err != nil {
 		return nil, err
 	}
 	step, blocks := p.layout(s)
-	if length := totalLength(blocks); len(sum) != length {
+	pending := s.pending()
+	abandoned := pending != nil && sum == nil
+	if length := totalLength(blocks); len(sum) != length && !abandoned {
 		return nil, fmt.Errorf("a sum of %d values for step %s of %d", len(sum), step, length)
 	}
 
 	next, encode := p.successor(encoded, s)
-	next.set(sectionEvaluated, nil)
+	for _, name := range transientSections {
+		next.set(name, nil)
+	}
+	if abandoned {
+		p.abandonSet(next, pending)
+		return encode(), nil
+	}
+
+	if pending == nil {
+		next.put(0, s.word(0)+1)
+	}
+	next.set(sectionCurve, p.rows(s))
 	for _, b := range blocks {
 		if b.apply != nil {
 			if err := b.apply(next, sum[:b.length]); err != nil {
@@ -142,12 +172,6 @@ func (p *Plan) Apply(encoded []byte, sum protocol.Vector) ([]byte, error) {
 		}
 		sum = sum[b.length:]
 	}
-
-	if step != StepRank {
-		next.put(0, s.word(0)+1)
-		next.set(sectionPhase, nil)
-	}
-	p.extendCurve(s, next, step)
 	return encode(), nil
 }
 

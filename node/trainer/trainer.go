@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"consilium/internal/base/curve"
@@ -30,8 +31,7 @@ type Config struct {
 	Limit    time.Duration // for a round of the program; 0: an hour
 	Logger   *slog.Logger
 
-	// Secrets seed the program's random numbers and protect its metrics. With nil a restart draws other numbers, and a metric that
-	// too few hospitals have is withheld but not hidden.
+	// Secrets seed the program's random numbers. With nil a restart draws other numbers.
 	Secrets *Secrets
 	// Keep is a private folder for the tensors that stay at the hospital. Without one, a restart loses its own tensors.
 	Keep string
@@ -53,13 +53,14 @@ type Trainer struct {
 	ctx     context.Context
 	end     context.CancelFunc
 
-	onEvaluation func(curve.Point) // may be nil
+	onEvaluation func(curve.Point)           // may be nil
+	measured     atomic.Pointer[measurement] // of the latest evaluation
 
 	mu      sync.Mutex
 	running *process
 	ending  *process // its study has ended, and the program may finish
 	own     []byte   // the hospital's own tensors
-	early   *trained // an answer of which rounds before the training's have summed a part: its examples, or its scores
+	early   *trained // an answer whose examples have been counted, and whose change the next round sums
 	earlyIn int      // the round of training that it belongs to
 	failed  int      // rounds in a row
 	resting time.Time
@@ -71,7 +72,7 @@ func New(ctx context.Context, p *Plan, cfg Config) *Trainer {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
-	t := &Trainer{Plan: p, cfg: cfg, secrets: cfg.secrets(p.Parties)}
+	t := &Trainer{Plan: p, cfg: cfg, secrets: cfg.secrets()}
 	t.ctx, t.end = context.WithCancel(ctx)
 	context.AfterFunc(t.ctx, t.Close)
 	return t
@@ -240,13 +241,18 @@ func (cfg Config) refused(a answer, want string) error {
 var errSaysSo = errors.New("it says that it failed")
 
 // Update returns this hospital's update for a round. If a program dies, or its answer cannot be read, it is restarted once.
+// The vector is nil, without an error, if the round sums metrics that this hospital lacks: it then abstains.
 func (t *Trainer) Update(encoded []byte) (protocol.Vector, error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
 	s, err := t.open(encoded)
 	if err != nil {
 		return nil, err
 	}
+	if e := s.pending(); e != nil {
+		return t.evaluationUpdate(s, e)
+	}
+
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	step, _ := t.layout(s)
 
 	answer, err := t.answer(s, step)
@@ -255,6 +261,7 @@ func (t *Trainer) Update(encoded []byte) (protocol.Vector, error) {
 	}
 	t.failed = 0
 	t.reportEvaluation(s, answer)
+	t.keepMeasurement(s, answer)
 	if t.cfg.Trained != nil && step == StepTrain {
 		t.cfg.Trained(s.step(), answer.examples, answer.values)
 	}
@@ -306,7 +313,7 @@ func (t *Trainer) where() string {
 
 // answer lets the program train, or returns its earlier answer for the same model.
 func (t *Trainer) answer(s state, step string) (*trained, error) {
-	round, early := max(s.step(), 1), step == StepCount || step == StepRank
+	round, early := max(s.step(), 1), step == StepCount
 	if kept := t.early; kept != nil && t.earlyIn == round {
 		if !early {
 			t.early = nil
@@ -409,7 +416,7 @@ func (t *Trainer) exchange(p *process, model []byte, round task) (*trained, erro
 	if err != nil {
 		return nil, err
 	}
-	a.number, a.keys, a.secret = t.cfg.Number, t.secrets.keys, t.secrets.seed
+	a.number, a.secret = t.cfg.Number, t.secrets.seed
 	a.steps = a.steps || slices.Contains(slices.Concat(t.cfg.Command, t.Run), "consilium.nvflare") // release 0.2.0's does not say so
 	return a, nil
 }
@@ -449,6 +456,7 @@ func (t *Trainer) Apply(encoded []byte, sum protocol.Vector) ([]byte, error) {
 	if err == nil {
 		t.warnOverflow(encoded, next)
 		if step, _, _ := t.Next(next); step == "" {
+			t.forgetMeasurement()
 			go t.finish() // it may still compute a round that ended without it
 		}
 	}

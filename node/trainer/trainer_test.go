@@ -118,13 +118,14 @@ func start(t *testing.T, p *Plan, name string, change func(*Config)) *Trainer {
 	return trainer
 }
 
+// sum plays a round, and then the rounds that sum its metrics.
 func sum(t *testing.T, state []byte, hospitals []*Trainer) []byte {
 	t.Helper()
 	var all protocol.Vector
 	for _, h := range hospitals {
 		v, err := h.Update(state)
 		require.NoError(t, err)
-		if all == nil {
+		if all == nil && v != nil {
 			all = make(protocol.Vector, len(v))
 		}
 		for i, x := range v {
@@ -136,6 +137,9 @@ func sum(t *testing.T, state []byte, hospitals []*Trainer) []byte {
 	}
 	next, err := hospitals[0].Apply(state, all)
 	require.NoError(t, err)
+	if contributors, _ := hospitals[0].Contributors(next); contributors != nil {
+		return sum(t, next, hospitals)
+	}
 	return next
 }
 

@@ -14,6 +14,8 @@ type Report struct {
 	Chosen int    `json:"chosen"` // the round whose model is the result
 	End    End    `json:"end"`
 	Why    string `json:"why,omitempty"` // it was stopped
+	// LastKept is set if the result is the last model in spite of the rule, because the fullest set of hospitals missed most evaluations.
+	LastKept bool `json:"last_kept,omitempty"`
 
 	Hospitals []string  `json:"hospitals"`
 	Absences  []Absence `json:"absences"`

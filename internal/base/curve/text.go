@@ -59,6 +59,10 @@ func (r Report) summary() []string {
 		sentences = append(sentences, fmt.Sprintf("The training finished after %s.", words.Count(r.Round(), "round")))
 	}
 
+	if r.LastKept {
+		return append(sentences, "A hospital has been missing from more than half of the tests, and from all recent ones.",
+			fmt.Sprintf("So the %s cannot choose the best round, and the last model is kept.", r.Rule.Metric))
+	}
 	if !r.isChosen() {
 		if r.End == Stopped {
 			sentences = append(sentences, "The model of that round is kept.")
@@ -75,7 +79,7 @@ func (r Report) summary() []string {
 // isChosen reports whether a metric has chosen the model.
 func (r Report) isChosen() bool {
 	_, measured := At(r.Points, r.Chosen).Metrics[r.Rule.Metric]
-	return r.Rule.Metric != "" && measured
+	return r.Rule.Metric != "" && measured && !r.LastKept
 }
 
 // figures returns a table of the result's metrics, with a column for all hospitals and one for each hospital's own test examples.
@@ -126,7 +130,7 @@ func (r Report) cautions() (sentences []string) {
 			r.Rule.Metric))
 	}
 	if r.isChosen() && len(r.absences()) > 0 {
-		sentences = append(sentences, "Rounds without a hospital lack its test examples. The choice corrects for the resulting jump.")
+		sentences = append(sentences, "Rounds without a hospital lack its test examples. Only rounds with the most hospitals were compared.")
 	}
 
 	var shortened [][2]int

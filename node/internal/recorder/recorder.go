@@ -127,6 +127,7 @@ var whatIsSummed = map[string]string{
 	"ask":                 "counts and sums that the questions need",
 	model.StepStandardise: "row count, means and spreads",
 	trainer.StepRank:      "how the test patients' predictions are spread",
+	trainer.StepMeasure:   "how good the model is",
 	trainer.StepCount:     "number of examples",
 	model.StepTrain:       "a step of the model",
 	model.StepEvaluate:    "how good the model is",

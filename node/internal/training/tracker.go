@@ -12,6 +12,7 @@ import (
 	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/rounds"
+	"consilium/node/trainer"
 	"consilium/protocol"
 )
 
@@ -153,7 +154,7 @@ func (t *Tracker) observe(p rounds.Progress) {
 	noUpdate := t.noUpdate
 	t.mu.Unlock()
 
-	if p.Finished == nil || p.Finished.Unopened != "" {
+	if p.Finished == nil || p.Finished.Unopened != "" || trainer.SumsMetrics(p.Finished.Step) {
 		return
 	}
 	for _, party := range protocol.AllOf(t.hospital.Parties()).Parties() {
