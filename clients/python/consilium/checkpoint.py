@@ -18,7 +18,8 @@ def load(model: Any, results: Any, norm: Optional[str] = None, hospital: str = "
     if model is None:
         return arrays
 
-    pytorch.replace_norm(model, norm)
+    from . import norms
+    norms.replace(model, norm, keep_layers=not _is_of_old_study(file))
     kinds = pytorch.kinds(model)
     missing = [name for name, kind in kinds.items() if name not in arrays and kind != "fixed"]
     unknown = [name for name in arrays if name not in kinds]
@@ -30,6 +31,12 @@ def load(model: Any, results: Any, norm: Optional[str] = None, hospital: str = "
 
     pytorch.assign(model, arrays)
     return model.eval()
+
+
+def _is_of_old_study(file: pathlib.Path) -> bool:
+    """Whether release 0.3.0 wrote the file. It wrote no metadata."""
+    with file.open("rb") as stream:
+        return "__metadata__" not in json.loads(stream.read(int.from_bytes(stream.read(8), "little")))
 
 
 def read(file: pathlib.Path) -> dict[str, np.ndarray]:

@@ -1,10 +1,11 @@
-"""Turns the rows of a hospital's table into the examples that consilium.fit learns from."""
-import importlib, math
+"""Turns the rows of a hospital's table into the examples that the short form of consilium.fit learns from."""
+import math
 from collections.abc import Sequence
 from typing import Any, Optional
 
-import numpy as np
 import torch
+
+from .images import Reader
 
 
 class Table:
@@ -21,7 +22,8 @@ class Table:
         self._inputs, self._outcome = inputs, outcome
         self._files = [name for name in inputs if name in study.get("files", ())]
         for name in {*inputs, outcome} - {*self._files, *self._levels, *self._ranges}:
-            raise SystemExit(f"variable {name!r} is neither a number nor a category, and cannot be learnt from or predicted")
+            raise SystemExit(f"variable {name!r} is neither a number nor a category, and cannot be learnt from or predicted: "
+                             "prepare it yourself, from consilium.patients()")
 
         self.rows = len(cells[outcome])
         self.classes: list[str] = self._levels.get(outcome, [])  # none for a number
@@ -31,6 +33,14 @@ class Table:
 
     def is_complete(self, row: int) -> bool:
         return self.has_inputs(row) and self._cells[self._outcome][row] != ""
+
+    def check_outputs(self, outputs: int) -> None:
+        """Refuses a model whose number of outputs does not fit the outcome."""
+        classes = len(self.classes)
+        if outputs != max(classes, 1) and (classes, outputs) != (2, 1):
+            hint = "If this table lacks some, name the study's dictionary with --dictionary"
+            wanted = f"{classes} classes. {hint}" if classes else "one number"
+            raise SystemExit(f"the model has {outputs} outputs, and the outcome has {wanted}")
 
     def scale(self, name: Optional[str] = None) -> tuple[float, float]:
         """The middle and half the width of a number's range; by default the outcome's."""
@@ -44,7 +54,7 @@ class Table:
         middle, half = self.scale(name)
         return [(float(cell) - middle) / half]
 
-    def arguments(self, row: int, reader: "Reader") -> list[torch.Tensor]:
+    def arguments(self, row: int, reader: Reader) -> list[torch.Tensor]:
         numbers = [x for name in self._inputs if name not in self._files for x in self._encode(name, row)]
         return [reader(self._cells[name][row]) for name in self._files] + ([torch.tensor(numbers)] if numbers else [])
 
@@ -59,7 +69,7 @@ class Table:
 class Rows(torch.utils.data.Dataset):
     """Some rows of a table, each as the model's arguments followed by the target."""
 
-    def __init__(self, table: Table, rows: list[int], reader: "Reader") -> None:
+    def __init__(self, table: Table, rows: list[int], reader: Reader) -> None:
         self.table, self.rows, self.reader = table, rows, reader
 
     def __len__(self) -> int:
@@ -67,51 +77,3 @@ class Rows(torch.utils.data.Dataset):
 
     def __getitem__(self, i: int) -> tuple[torch.Tensor, ...]:
         return (*self.table.arguments(self.rows[i], self.reader), self.table.target(self.rows[i]))
-
-
-class Reader:
-    """Reads a file as a tensor. The transform gets a picture as a PIL image, and any other file as a tensor with channels first."""
-
-    def __init__(self, model: Any, transform: Any) -> None:
-        first = next((layer for layer in model.modules() if isinstance(layer, torch.nn.Conv2d)), None)
-        self._mode = {1: "L", 3: "RGB"}.get(first.in_channels) if first else None
-        self._transform = transform or (lambda image: image)
-
-    def __call__(self, path: str) -> torch.Tensor:
-        return _tensor(self._transform(self._open(path)))
-
-    def _open(self, path: str) -> Any:
-        name = path.lower()
-        if name.endswith(".npy"):
-            return _tensor(np.load(path, allow_pickle=False))
-        if name.endswith((".nii", ".nii.gz")):
-            volume = _needed("nibabel").load(path).get_fdata()
-            return _tensor(volume[None] if volume.ndim < 4 else np.moveaxis(volume, -1, 0))
-        if name.endswith((".dcm", ".dicom")):
-            file = _needed("pydicom").dcmread(path)
-            values = file.pixel_array * float(file.get("RescaleSlope", 1)) + float(file.get("RescaleIntercept", 0))
-            return _tensor(np.moveaxis(values, -1, 0) if file.get("SamplesPerPixel", 1) > 1 else values[None])
-
-        with _needed("PIL.Image").open(path) as image:
-            if image.mode.startswith(("I", "F")):  # more than 8 bits, which a conversion would clip
-                return image.copy()
-            return image.convert(self._mode or ("L" if image.mode in ("1", "L") else "RGB"))
-
-
-def _needed(module: str) -> Any:
-    try:
-        return importlib.import_module(module)
-    except ImportError:
-        raise SystemExit(f"reading the table's files needs the Python module {module}: install it at this hospital") from None
-
-
-def _tensor(value: Any) -> torch.Tensor:
-    """A PIL image becomes channels × height × width, with integers scaled to [0, 1]. An array keeps its shape and its values."""
-    if isinstance(value, torch.Tensor):
-        return value
-
-    values = np.array(value, np.float32)
-    if hasattr(value, "getbands"):
-        values /= {"I": 65535, "F": 1}.get(value.mode[0], 255)
-        values = values[None] if values.ndim == 2 else np.moveaxis(values, -1, 0)
-    return torch.from_numpy(values)

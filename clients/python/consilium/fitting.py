@@ -3,67 +3,143 @@
 In each round every hospital computes the gradient on its share of one batch. The secure sum of these, weighted by the hospitals'
 examples, is an unbiased gradient of the pooled loss, however differently the patients are distributed. The nodes take a step of Adam.
 """
-import math
-from collections.abc import Iterator, Sequence
+import functools, inspect, os, types
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any, Optional
 
 import numpy as np
 import torch
-from torch.nn import functional
 
-from . import pytorch, training
-from .examples import Reader, Rows, Table
+from . import cohort, deprecated, images, inspection, norms, pytorch, ranks, training
+from .batches import Examples
+from .examples import Rows, Table
+from .learner import Evaluation, Learner
+from .supervised import Supervised
 
 MIN_SHARE = 10  # examples of one hospital in a batch
 TEST_FRACTION = 0.2  # of a Dataset that comes without a test set
-EVALUATION_BATCH = 64
 
 
 def fit(model: Any, data: Any = None, loss: Any = None, *, inputs: Any = None, outcome: Optional[str] = None, transform: Any = None,
-        test_transform: Any = None, test: Any = None, norm: Optional[str] = None, own: Sequence[str] = ()) -> None:
-    """Trains a model on the hospital's table, or on a Dataset.
+        test_transform: Any = None, test: Any = None, norm: Optional[str] = None, own: Sequence[str] = (),
+        step: Optional[Callable[..., Any]] = None, measure: Optional[Callable[..., Any]] = None, collate: Any = None,
+        micro_batch: Optional[int] = None, workers: int = 0, autocast: Any = None) -> None:
+    """Trains a model on a Dataset, or on variables of the hospital's table.
 
-    inputs and outcome name variables of the table. transform prepares an image; if it augments, give a test_transform too.
-    data and test are Datasets instead, whose items are the model's arguments followed by the target.
+    In the general form, data and test are Datasets, usually of the rows from consilium.patients(), and collate makes a batch of their
+    items. step(model, batch) returns the mean loss; it defaults to a LightningModule's training_step, or to model(**batch).loss.
+    measure(model, batch) returns {metric: mean}, perhaps with "scores" and "labels"; without it the loss is the metric.
 
-    loss(output, target) returns the mean over a batch. The default is cross-entropy for classes, and squared error for a number.
-    norm="group" replaces BatchNorm. own has patterns, such as "head.*", of tensors that each hospital trains for itself."""
+    In the short form, inputs and outcome name variables of the table. transform prepares an image; if it augments, give a
+    test_transform too. Or else the items of data and test are the model's arguments followed by the target. loss(output, target)
+    returns the mean over a batch; the default is cross-entropy for classes, and squared error for a number.
+
+    At most micro_batch examples are in memory at once, and a hospital may lower that by the variable CONSILIUM_MICRO_BATCH. workers
+    processes load them. autocast=torch.bfloat16 trains in mixed precision. norm="group" replaces BatchNorm. own has patterns, such as
+    "head.*", of tensors that each hospital trains for itself."""
     if (data is None) == (inputs is None) or (inputs is None) != (outcome is None):
         raise TypeError("consilium.fit takes inputs and outcome, which name variables of the table, or a Dataset")
+    if step and loss:
+        raise TypeError("consilium.fit takes step(model, batch) or loss(output, target), and not both")
     study = training.start()
     if not study.get("kinds"):
         raise SystemExit("consilium.fit needs hospital-node 0.3.0 or later")
 
-    pytorch.replace_norm(model, norm)
-    learner = Learner(model, loss, pytorch.kinds(model, own))
+    is_old_model = study.get("trained_by") == "0.3.0"  # it predicts with the layers and the inputs that it was trained with
+    norms.replace(model, norm, keep_layers=not is_old_model)
+    device = _choose_device()
+    for module in (model, *(module for function in (loss, step, measure) for module in _modules_of(function))):
+        module.to(device)
+
+    table, faults = None, []
     if outcome is not None:
-        learner.table = Table(study, training.cells(), [inputs] if isinstance(inputs, str) else list(inputs), outcome)
-        reader, test_reader = Reader(model, transform), Reader(model, test_transform or transform)
-        data, test = _divide_table(learner.table, study.get("test", ""), reader, test_reader)
+        table = Table(study, training.cells(), [inputs] if isinstance(inputs, str) else list(inputs), outcome)
+        reader = functools.partial(deprecated.Reader if is_old_model else images.Reader, model,
+                                   cache_bytes=images.CACHE_BYTES // 2 // max(workers, 1))
+        data, test = _divide_table(table, reader(transform), reader(test_transform or transform))
+        patients: Any = [[cohort.patient_of(row) for row in part.rows] for part in (data, test)]
+    elif test is None and study.get("validate"):
+        data, test, patients = [], data, (None, None)
     elif test is None:
-        data, test = _divide_dataset(data)
+        (data, test), patients = _divide_dataset(data), (None, None)
+        faults.append("The Dataset comes without test=, so a fifth of its items is held out regardless of patient, and a patient on both "
+                      "sides flatters the metrics. consilium.patients() divides the table by patient.")
+    else:
+        patients = cohort.patients_of_rows()
 
-    metrics, classes = learner.choose_metrics(data) if study.get("inspect") else (study["metrics"], study.get("confusion", 0))
-    for task in training.rounds(pytorch.tensors(model).items(), metrics, learner.kinds, "auc" in metrics, "fit", classes, outcome or ""):
-        joint = task.received()
-        pytorch.assign(model, joint)
-        if task.predict:
-            learner.predict(task, test)
-            continue
+    examples = functools.partial(Examples, device=device, dtype=next(model.parameters()).dtype, collate=collate, workers=workers)
+    learn, tested = examples(data, patients=patients[0]), examples(test, patients=patients[1])
+    supervised = Supervised(loss, table, assume_logits=is_old_model and loss is None)
+    if not step and (loss or table or not _knows_its_loss(model, learn if len(learn) else tested, study)):
+        step, measure = supervised.step, measure or supervised.measure
 
-        values = learner.evaluate(test, metrics) if task.evaluate and len(test) else {}
-        arrays = learner.train(data, joint, task.fit, study["parties"]) if task.train else {}
-        if all(np.isfinite(arrays[name]).all() for name in arrays if name in joint):
-            task.answer(list(arrays.values()), len(data), len(test), values)
-        else:
-            task.fail("the gradient is not finite: look for missing or extreme inputs, or lower the rate")
+    learner = Learner(model, pytorch.kinds(model, own), learn, tested, step or _own_loss, measure, _choose_micro_batch(micro_batch),
+                      _choose_autocast(autocast, device))
+    with torch.autocast(device.type, torch.bfloat16, enabled=False):  # the learner enters it for forward passes only
+        for task in _rounds(learner, outcome or "", faults, device):
+            joint = task.received()
+            pytorch.assign(model, joint)
+            if not task.predict:
+                _answer(learner, task, joint)
+            elif table:
+                rows = Rows(table, list(filter(table.has_inputs, range(table.rows))), test.reader)
+                supervised.predict(learner, examples(rows), rows.rows, task)
+            else:
+                task.fail("a model that learnt from a Dataset does not predict for a table: use consilium.load")
 
 
-def _divide_table(table: Table, marks: str, reader: Reader, test_reader: Reader) -> tuple[Rows, Rows]:
+def _rounds(learner: Learner, outcome: str, faults: list[str], device: Any) -> Any:
+    """Describes the model to the node, and returns the iterator of tasks."""
+    study, fields = training.start(), dict[str, Any](device=_describe(device))
+    if study.get("inspect"):
+        with pytorch.unchanged(learner.model):
+            metrics, scores, classes = inspection.choose_metrics(learner)
+            fields["faults"] = faults + inspection.find_faults(learner)
+    else:
+        metrics, scores, classes = study.get("metrics", []), study.get("scores", False), study.get("confusion", 0)
+
+    return training.rounds(pytorch.tensors(learner.model).items(), metrics, learner.kinds, scores, "fit", classes, outcome, **fields)
+
+
+def _answer(learner: Learner, task: training.Task, joint: dict[str, np.ndarray]) -> None:
+    """Evaluates the joint model and trains it, as far as the task asks for either."""
+    evaluation = learner.evaluate() if task.evaluate else Evaluation(0, {}, {})
+    arrays, fields = _train(learner, task, joint) if task.train else ({}, {})
+    if not all(np.isfinite(arrays[name]).all() for name in arrays if learner.kinds[name] != "fixed"):
+        task.fail("the gradient is not finite: look for missing or extreme inputs, or lower the rate")
+        return
+
+    task.answer(list(arrays.values()), len(learner.learn) - len(learner.learn.unreadable), evaluation.tested, evaluation.values,
+                denominators=evaluation.denominators, unreadable=len(learner.learn.unreadable) + len(learner.test.unreadable), **fields)
+
+
+def _train(learner: Learner, task: training.Task, joint: dict[str, np.ndarray]) -> tuple[dict[str, np.ndarray], dict[str, Any]]:
+    """The hospital's tensors after a round, with the gradient in place of the weights unless it takes local steps, and the fields that
+    describe them to the node."""
+    settings, examples = task.fit, len(learner.learn)
+    if examples < MIN_SHARE:  # the node leaves this hospital out
+        return pytorch.trained(learner.model, joint), {}
+
+    everybody = settings["examples"] or examples * training.start()["parties"]
+    share = min(max(round(settings["batch"] * examples / everybody), MIN_SHARE), examples)
+    if settings["local_steps"] > 1:
+        learner.take_local_steps(settings["local_steps"], share, settings["rate"], task.entropy)
+        return pytorch.trained(learner.model, joint), {}
+
+    denominator = learner.backward(share, task.entropy)
+    learner.step_own(settings["rate"])
+    arrays, as_gradient = pytorch.trained(learner.model, joint), settings.get("gradient", False)
+    for name, value in pytorch.tensors(learner.model).items():
+        if learner.kinds[name] == "weight":
+            gradient = np.zeros_like(joint[name]) if value.grad is None else pytorch.array(value.grad)
+            arrays[name] = gradient if as_gradient else joint[name] - gradient
+    return arrays, {"gradient": as_gradient, "denominator": denominator}
+
+
+def _divide_table(table: Table, reader: images.Reader, test_reader: images.Reader) -> tuple[Rows, Rows]:
     """The complete rows, as the node has marked them for training and for testing."""
-    complete = [row for row in range(table.rows) if table.is_complete(row)]
-    return (Rows(table, [row for row in complete if marks[row:row + 1] != "1"], reader),
-            Rows(table, [row for row in complete if marks[row:row + 1] == "1"], test_reader))
+    learn, test = (list(filter(table.is_complete, rows)) for rows in cohort.divide(table.rows))
+    return Rows(table, learn, reader), Rows(table, test, test_reader)
 
 
 def _divide_dataset(data: Any) -> tuple[Any, Any]:
@@ -72,133 +148,73 @@ def _divide_dataset(data: Any) -> tuple[Any, Any]:
     return torch.utils.data.Subset(data, order[tested:]), torch.utils.data.Subset(data, order[:tested])
 
 
-class Learner:
-    """A model with its loss, on a GPU if there is one."""
-
-    def __init__(self, model: Any, loss: Any, kinds: dict[str, str]) -> None:
-        if torch.cuda.is_available():
-            model.cuda()
-        self.model, self.loss, self.kinds = model, loss or _default_loss, kinds
-        self.table: Optional[Table] = None
-        self._own_optimiser: Any = None
-
-    def forward(self, data: Any, indices: Any) -> tuple[Any, Any]:
-        """The model's output for some examples, and their targets."""
-        like = next(self.model.parameters())
-        *arguments, target = torch.utils.data.dataloader.default_collate([data[int(i)] for i in indices])
-        output = self.model(*(a.to(like.device, like.dtype if a.is_floating_point() else a.dtype) for a in arguments))
-        return output, target.to(like.device, torch.float32 if target.is_floating_point() else torch.int64)
-
-    def _batches(self, data: Any) -> Iterator[tuple[Any, Any]]:
-        self.model.eval()
-        for first in range(0, len(data), EVALUATION_BATCH):
-            with torch.no_grad():
-                batch = self.forward(data, range(first, min(first + EVALUATION_BATCH, len(data))))
-            yield batch
-
-    def choose_metrics(self, data: Any) -> tuple[list[str], int]:
-        """The metrics that suit the outcome, and the classes of its confusion matrix, or 0. It refuses a model whose output does not
-        fit the outcome."""
-        if not len(data):
-            raise SystemExit("there are no examples to learn from")
-        output, target = next(self._batches(data))
-        if not isinstance(output, torch.Tensor) or target.ndim != 1 or output.ndim > 2:
-            return ["loss"], 0
-
-        outputs = output[0].numel()
-        if self.table:
-            classes = len(self.table.classes)
-            if outputs != max(classes, 1) and (classes, outputs) != (2, 1):
-                hint = "If this table lacks some, name the study's dictionary with --dictionary"
-                wanted = f"{classes} classes. {hint}" if classes else "one number"
-                raise SystemExit(f"the model has {outputs} outputs, and the outcome has {wanted}")
-        if target.is_floating_point():
-            return ["loss", "absolute_error"] if self.table else ["loss"], 0
-        if outputs <= 2:
-            return ["loss", "accuracy", "auc"], 0
-        return ["loss", "accuracy"], outputs if outputs <= training.MAX_CLASSES else 0
-
-    def evaluate(self, data: Any, metrics: list[str]) -> dict[str, Any]:
-        totals, scores, labels = dict.fromkeys(set(metrics) - {"auc"}, 0.0), [], []
-        for output, target in self._batches(data):
-            totals["loss"] += float(self.loss(output, target)) * len(target)
-            if "accuracy" in totals:
-                totals["accuracy"] += float((_probabilities(output).argmax(1) == target).sum())
-                scores.append(_probabilities(output))
-                labels.append(target)
-            if "absolute_error" in totals and self.table:
-                totals["absolute_error"] += float((output.reshape(-1) - target).abs().sum()) * self.table.scale()[1]
-
-        means: dict[str, Any] = {name: total / len(data) for name, total in totals.items()}
-        return {**means, "scores": torch.cat(scores), "labels": torch.cat(labels)} if scores else means
-
-    def train(self, data: Any, joint: dict[str, np.ndarray], settings: dict[str, Any], parties: int) -> dict[str, np.ndarray]:
-        """The hospital's answer to the joint model: that model less the gradient, or the model after its local steps."""
-        if len(data) < MIN_SHARE:  # the node leaves this hospital out
-            return pytorch.trained(self.model, joint)
-
-        everybody = settings["examples"] or len(data) * parties
-        share = min(max(round(settings["batch"] * len(data) / everybody), MIN_SHARE), len(data))
-        sums_gradients = settings["local_steps"] == 1
-        optimiser = self._optimiser_of_own(settings["rate"]) if sums_gradients else self._adam(("weight", "own"), settings["rate"])
-
-        self.model.train()
-        for _ in range(settings["local_steps"]):
-            self.model.zero_grad(set_to_none=True)
-            self.loss(*self.forward(data, np.random.choice(len(data), share, replace=False))).backward()
-            if optimiser:
-                optimiser.step()
-
-        arrays = pytorch.trained(self.model, joint)
-        for name, value in pytorch.tensors(self.model).items():
-            if sums_gradients and self.kinds[name] == "weight" and value.grad is not None:
-                arrays[name] = joint[name] - pytorch.array(value.grad.to_dense() if value.grad.is_sparse else value.grad)
-        return arrays
-
-    def _adam(self, kinds: Sequence[str], rate: float) -> Any:
-        """An optimiser for the parameters of some kinds, or None without any."""
-        chosen = {id(value): value for name, value in pytorch.tensors(self.model).items()
-                  if self.kinds[name] in kinds and value.requires_grad}
-        return torch.optim.Adam(list(chosen.values()), rate) if chosen else None
-
-    def _optimiser_of_own(self, rate: float) -> Any:
-        """The hospital's own parameters take no joint step, so their moments are kept here from round to round."""
-        self._own_optimiser = self._own_optimiser or self._adam(("own",), rate)
-        return self._own_optimiser
-
-    def predict(self, task: training.Task, test: Any) -> None:
-        """Answers with the probability of the second of two classes, those of all of more classes, or the number. A row that lacks an
-        input gets NaN."""
-        table = self.table
-        if table is None:
-            task.fail("a model that learnt from a Dataset does not predict for a table: use consilium.load")
-            return
-
-        rows = [row for row in range(table.rows) if table.has_inputs(row)]
-        outputs = [output for output, _ in self._batches(Rows(table, rows, test.reader))]
-        predictions = np.full((table.rows, max(len(table.classes), 1)), math.nan)
-        if outputs and table.classes:
-            predictions[rows] = pytorch.array(_probabilities(torch.cat(outputs)))
-        elif outputs:
-            middle, half = table.scale()
-            predictions[rows] = middle + half * pytorch.array(torch.cat(outputs)).reshape(-1, 1)
-
-        if len(table.classes) > 2:
-            task.predictions(predictions, table.classes)
-        else:
-            task.predictions(predictions[:, -1])
+def _knows_its_loss(model: Any, examples: Examples, study: dict[str, Any]) -> bool:
+    """Whether the model is a LightningModule, or takes its batch as keywords."""
+    if study.get("packed_by") == "0.3.0":  # the hospitals approved the default loss of the short form
+        return False
+    if hasattr(model, "training_step"):
+        return True
+    batches = (examples.load([index], 0) for index in range(len(examples)))
+    return isinstance(next((batch for batch in batches if batch is not None), None), Mapping)
 
 
-def _probabilities(logits: Any) -> Any:
-    """A row of probabilities for each example. A single logit is that of the second class."""
-    logits = logits.float().reshape(len(logits), -1)
-    return (torch.cat([torch.zeros_like(logits), logits], 1) if logits.shape[1] == 1 else logits).softmax(1)
+def _own_loss(model: Any, batch: Any) -> Any:
+    if not hasattr(model, "training_step"):
+        result = model(**batch)
+    elif getattr(model, "automatic_optimization", True):
+        result = model.training_step(*(batch, 0)[:len(inspect.signature(model.training_step).parameters)])
+    else:
+        raise SystemExit("this LightningModule steps its optimisers itself: give consilium.fit a step that returns one loss")
+
+    loss = result.get("loss") if isinstance(result, Mapping) else getattr(result, "loss", result)
+    if loss is None:
+        raise SystemExit("the model returns no loss: put its labels into the batch, or give consilium.fit a step")
+    return loss
 
 
-def _default_loss(output: Any, target: Any) -> Any:
-    output = output.float()
-    if target.is_floating_point():
-        return functional.mse_loss(output.reshape(target.shape), target)
-    if output.numel() == target.numel():
-        return functional.binary_cross_entropy_with_logits(output.reshape(target.shape), target.float())
-    return functional.cross_entropy(output, target)
+def _modules_of(function: Any, depth: int = 3) -> list[Any]:
+    """The modules that a function is, or refers to through up to depth others. A loss may have tensors, such as class weights."""
+    if isinstance(function, torch.nn.Module):
+        return [function]
+    if isinstance(function, functools.partial):
+        used = [function.func, *function.args, *function.keywords.values()]
+    elif inspect.ismethod(function):
+        used = [function.__self__, function.__func__]
+    elif inspect.isfunction(function):
+        used = [function.__globals__.get(name) for name in function.__code__.co_names] + list(function.__defaults__ or ())
+        used += [cell.cell_contents for cell in function.__closure__ or () if cell != types.CellType()]
+    else:
+        used = []
+    return [module for value in used if depth for module in _modules_of(value, depth - 1)]
+
+
+def _choose_device() -> Any:
+    if not torch.cuda.is_available():
+        return torch.device("cpu")
+    torch.cuda.set_device(ranks.LOCAL_RANK % torch.cuda.device_count())
+    return torch.device("cuda", torch.cuda.current_device())
+
+
+def _describe(device: Any) -> str:
+    name = f"{device} ({torch.cuda.get_device_name(device)})" if device.type == "cuda" else str(device)
+    return name + (f", {ranks.COUNT} ranks" if ranks.COUNT > 1 else "")
+
+
+def _choose_micro_batch(of_program: Optional[int]) -> Optional[int]:
+    """The smaller of the program's bound and the hospital's."""
+    bounds = [str(bound) for bound in (of_program, os.environ.get("CONSILIUM_MICRO_BATCH")) if bound is not None]
+    for bound in bounds:
+        if not bound.isdecimal() or int(bound) < 1:
+            raise SystemExit(f"micro_batch and CONSILIUM_MICRO_BATCH are numbers of examples, from 1, and one is {bound!r}")
+    return min(map(int, bounds), default=None)
+
+
+def _choose_autocast(dtype: Any, device: Any) -> Any:
+    """The type that was asked for, by the argument or by a torch.autocast around the call."""
+    if dtype is None:
+        dtype = (torch.ones(1, 1, device=device) @ torch.ones(1, 1, device=device)).dtype
+    if dtype == torch.float16:
+        raise SystemExit("autocast to float16 loses small gradients, because consilium.fit does not scale the loss: use torch.bfloat16")
+    if dtype not in (torch.bfloat16, torch.float32, torch.float64):
+        raise TypeError(f"autocast={dtype!r}: torch.bfloat16, or None")
+    return dtype if dtype == torch.bfloat16 else None

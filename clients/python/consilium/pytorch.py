@@ -1,5 +1,5 @@
 """Moves tensors in and out of PyTorch modules. torch is imported only by the functions that need it."""
-import contextlib, fnmatch, math
+import contextlib, fnmatch
 from collections.abc import Iterator, Sequence
 from typing import Any
 
@@ -67,10 +67,10 @@ def assign(model: Any, arrays: dict[str, np.ndarray]) -> None:
 
 def trained(model: Any, joint: dict[str, np.ndarray]) -> dict[str, np.ndarray]:
     """A module's tensors after it has trained from the joint model. One of 16 bits holds only a rounded copy of the joint values, so
-    its change is added to these: the rounding must not count as training."""
+    its change is added to these: the rounding must not count as training. Frozen parameters are not copied."""
     import torch
-    found = {}
-    for name, value in tensors(model).items():
+    found = tensors(model)
+    for name, value in _changeable(model).items():
         found[name] = array(value)
         if name in joint and stored_type(value) in ("F16", "BF16"):
             rounded = torch.from_numpy(np.array(joint[name])).to(value.dtype).float().numpy()
@@ -78,27 +78,17 @@ def trained(model: Any, joint: dict[str, np.ndarray]) -> dict[str, np.ndarray]:
     return found
 
 
+def _changeable(model: Any) -> dict[str, Any]:
+    """A module's tensors without its frozen parameters, which may be too large to copy."""
+    import torch
+    state = tensors(model)
+    learns = any(value.requires_grad for value in state.values())
+    return {name: value for name, value in state.items() if value.requires_grad or not (learns and isinstance(value, torch.nn.Parameter))}
+
+
 @contextlib.contextmanager
 def unchanged(model: Any) -> Iterator[None]:
     """Restores a module's tensors afterwards."""
-    before = {name: array(value).copy() for name, value in tensors(model).items()}
+    before = {name: array(value).copy() for name, value in _changeable(model).items()}
     yield
     assign(model, before)
-
-
-def replace_norm(model: Any, norm: Any) -> None:
-    """With norm="group", replaces each BatchNorm in a module by a GroupNorm with the same scale and shift."""
-    import torch
-    if norm not in (None, "group"):
-        raise ValueError(f'norm={norm!r}: "group" replaces BatchNorm, and None keeps it')
-
-    for name, layer in model.named_children() if norm else ():
-        if not isinstance(layer, torch.nn.modules.batchnorm._BatchNorm):
-            replace_norm(layer, norm)
-            continue
-
-        channels = layer.num_features  # a group has at least four, since one value cannot be normalised
-        group = torch.nn.GroupNorm(math.gcd(32, channels // 4) if channels % 4 == 0 else 1, channels, layer.eps, layer.affine)
-        if layer.affine:
-            group.weight, group.bias = layer.weight, layer.bias
-        setattr(model, name, group)

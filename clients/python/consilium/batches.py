@@ -1,0 +1,117 @@
+"""Loads the examples of a Dataset in batches, and leaves out those that cannot be read."""
+import hashlib, random, sys
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any, NamedTuple, Optional
+
+import numpy as np
+import torch
+from torch.utils.data import DataLoader, default_collate
+
+from . import ranks
+
+
+class Batch(NamedTuple):
+    indices: list[int]  # of the examples in it
+    data: Any  # as collate made it; None without any example
+    failures: dict[int, str]  # why the other examples that were asked for cannot be read
+
+
+class Examples:
+    """A Dataset, of which each rank loads its part. patients has a number for each example, if it is known whose they are."""
+
+    def __init__(self, data: Any, device: Any, dtype: Any, collate: Any = None, workers: int = 0,
+                 patients: Optional[list[int]] = None) -> None:
+        self.patients = patients if patients is not None and len(patients) == len(data) else None
+        self.unreadable: set[int] = set()  # as far as they have been tried
+        self._source, self._device, self._dtype = _Source(data, collate or default_collate), device, dtype
+
+        self._requests: list[tuple[list[int], int]] = []
+        self._loader: Any = None
+        if workers:
+            self._loader = DataLoader(self._source, batch_size=None, sampler=self._requests, collate_fn=lambda batch: batch,
+                                      num_workers=workers, persistent_workers=True, multiprocessing_context="fork")
+
+    def __len__(self) -> int:
+        return len(self._source.data)
+
+    def load(self, indices: Sequence[int], seed: int) -> Any:
+        """One batch on the device, loaded by this rank alone, or None if none of its examples can be read."""
+        batch = self._source[list(indices), seed]
+        self._note(batch.failures)
+        return self._moved(batch.data)
+
+    def batches(self, indices: Sequence[int], seed: int, size: Optional[int]) -> Iterator[Batch]:
+        """This rank's part of the examples, in batches of at most size. All ranks have to exhaust the iterator."""
+        mine = list(indices[ranks.RANK::ranks.COUNT])
+        count = -(-len(mine) // (size or len(mine) or 1))
+        self._requests[:] = [(mine[i * len(mine) // count:(i + 1) * len(mine) // count], seed) for i in range(count)]
+
+        failures: dict[int, str] = {}
+        for batch in self._loader if self._loader is not None else (self._source[request] for request in self._requests):
+            failures.update(batch.failures)
+            if batch.indices:
+                yield batch._replace(data=self._moved(batch.data))
+
+        for found in ranks.gather(failures):
+            self._note(found)
+        if failures and 2 * len(self.unreadable) > len(self):
+            raise SystemExit(f"most of the {len(self)} examples cannot be read, such as this one: {next(iter(failures.values()))}")
+
+    def _note(self, failures: dict[int, str]) -> None:
+        """Logs the first few causes. They may name a patient's file, so the node learns only the count."""
+        for index, cause in failures.items():
+            if index not in self.unreadable and len(self.unreadable) < 10 and ranks.RANK == 0:
+                print(f"consilium: an example is left out, because it cannot be read: {cause}", file=sys.stderr)
+            self.unreadable.add(index)
+
+    def _moved(self, value: Any) -> Any:
+        """Moves a batch to the device. Python's floats are collated as float64, and get the model's type."""
+        if isinstance(value, torch.Tensor):
+            return value.to(self._device, self._dtype if value.dtype == torch.float64 else value.dtype)
+        if isinstance(value, Mapping):
+            moved = {key: self._moved(item) for key, item in value.items()}
+            kind: Any = type(value) if hasattr(value, "to") else dict  # such as a tokeniser's BatchEncoding
+            return kind(moved)
+        if isinstance(value, (list, tuple)):
+            items = [self._moved(item) for item in value]
+            return type(value)(*items) if hasattr(value, "_fields") else type(value)(items)
+        return value.to(self._device) if hasattr(value, "to") else value
+
+
+class _Source(torch.utils.data.Dataset):
+    """Maps a request, which is some indices and a seed, to a Batch. It runs in the worker processes, if there are any."""
+
+    def __init__(self, data: Any, collate: Any) -> None:
+        self.data, self._collate = data, collate
+
+    def __getitem__(self, request: tuple[list[int], int]) -> Batch:
+        indices, seed = request
+        items, failures = {}, {}
+        for index in indices:
+            self._seed(seed, index)
+            try:
+                items[index] = self.data[index]
+            except (ImportError, MemoryError):  # faults of the machine, and not of the example
+                raise
+            except Exception as error:
+                failures[index] = _describe(error)
+        return Batch(list(items), self._collate(list(items.values())) if items else None, failures)
+
+    def _seed(self, seed: int, index: int) -> None:
+        """Seeds the generators for one example, so that its augmentation does not depend on batches, workers or ranks."""
+        digest = hashlib.shake_256(f"example {seed} {index}".encode()).digest(76)
+        random.seed(int.from_bytes(digest[:32], "little"))
+        np.random.seed(np.frombuffer(digest[32:64], "<u4"))
+        torch.default_generator.manual_seed(int.from_bytes(digest[64:72], "little"))
+
+        data = self.data.dataset if isinstance(self.data, torch.utils.data.Subset) else self.data
+        if hasattr(getattr(data, "transform", None), "set_random_state"):  # MONAI's transforms have generators of their own
+            data.transform.set_random_state(seed=int.from_bytes(digest[72:], "little"))
+
+
+def _describe(error: BaseException) -> str:
+    """An exception with its root cause, which MONAI, for one, wraps several times."""
+    root = error
+    while root.__cause__:
+        root = root.__cause__
+    return f"{type(error).__name__}: {error}" + (f" ({type(root).__name__}: {root})" if root is not error else "")

@@ -1,0 +1,116 @@
+"""What consilium.fit finds out about a program while it is packed: its metrics, and whether its training equals the pooled one."""
+import math
+from typing import Any, Optional
+
+import torch
+
+from . import norms, ranks, training
+from .batches import Examples
+from .learner import Learner, sample_order
+
+MAX_EXAMPLES = 32  # of the batch that is compared with its parts
+DIFFERS = "the training will differ from the pooled one"
+
+
+def choose_metrics(learner: Learner) -> tuple[list[str], bool, int]:
+    """The names of the metrics, whether there are scores for an AUC, and the classes of a confusion matrix, or 0."""
+    examples = learner.test if len(learner.test) else learner.learn
+    indices = _readable(examples, min(learner.micro_batch or 2, 2))
+    learner.model.eval()
+    found = learner.measure(examples.load(indices, 0), len(indices))
+
+    names = [name for name in found if name not in ("scores", "labels")]
+    if "scores" not in found:
+        return names, False, 0
+
+    columns, outcomes = (math.prod(found[name].shape[1:]) for name in ("scores", "labels"))
+    if len(found["scores"]) != len(found["labels"]) or outcomes > 1 or columns > training.MAX_CLASSES:
+        raise SystemExit(f"measure returns scores of shape {found['scores'].shape} and labels of shape {found['labels'].shape}: an "
+                         f"example has one label, and its probability or a row with those of up to {training.MAX_CLASSES} classes")
+    return names, columns <= 2, columns if columns > 2 else 0
+
+
+def _readable(examples: Examples, count: int) -> list[int]:
+    """So many examples that can be read, or all of them."""
+    if not len(examples):
+        raise SystemExit("there are no examples to learn from")
+
+    order, found = sample_order(len(examples), 0).tolist(), list[int]()
+    while order and len(found) < count:
+        chosen, order = order[:count - len(found)], order[count - len(found):]
+        for indices in ranks.gather([i for batch in examples.batches(chosen, 0, 1) for i in batch.indices]):
+            found += indices
+    return found
+
+
+def find_faults(learner: Learner) -> list[str]:
+    """Sentences for the program's author. It runs the model in training mode, which may change the model's buffers."""
+    if not len(learner.learn):
+        return []
+    indices = _readable(learner.learn, min(max(learner.micro_batch or MAX_EXAMPLES, 2), MAX_EXAMPLES))
+    model, faults = learner.model.train(), []
+
+    has_batch_norm = any(isinstance(layer, norms.BatchNorm) and layer.training for layer in model.modules())
+    if has_batch_norm:
+        faults.append(f'The model has BatchNorm, which sees only one hospital\'s part of a batch, so {DIFFERS}. consilium.fit(…, '
+                      'norm="group") replaces it.')
+    if not _gradient(learner, [indices[:learner.micro_batch]], 0).any():
+        return [*faults, "The gradient is zero, so the model will learn nothing. Look for a detach, an argmax or a rounding in the loss, "
+                "and for frozen layers."]
+
+    autocast, learner.autocast = learner.autocast, None  # its rounding would hide the comparison
+    try:
+        fault = _compare_with_parts(learner, indices, [False] if has_batch_norm else [True, False])
+    finally:
+        learner.autocast = autocast
+    return [*faults, fault] if fault else faults
+
+
+def _compare_with_parts(learner: Learner, indices: list[int], modes: list[bool]) -> Optional[str]:
+    """Compares the gradient of a batch with the weighted mean of the gradients of two unequal parts, in the first of the model's modes
+    that draws no random numbers."""
+    unverified = f"It could not be verified that the loss is a mean over the examples, because %s. If it is not, {DIFFERS}."
+    if len(indices) < 2:
+        return unverified % "there is only one"
+
+    cut = max(len(indices) // 3, min(len(indices) // 2, 2))
+    is_coarse = any(parameter.element_size() < 4 for parameter in learner.model.parameters())
+    for mode in modes:
+        learner.model.train(mode)
+        try:
+            whole, again = _gradient(learner, [indices], 0), _gradient(learner, [indices], 1)
+            tolerance = (0.05 if is_coarse else 0.002) * whole.norm()
+            if (whole - again).norm() > tolerance:
+                continue
+            parts = _gradient(learner, [indices[:cut], indices[cut:]], 0)
+        except Exception as error:  # such as a batch of two where micro_batch=1 avoids unequal shapes
+            return unverified % f"a batch of up to {len(indices)} raised {type(error).__name__}"
+
+        if not whole.isfinite().all():
+            return "The gradient is not finite. Look for missing or extreme inputs."
+        if (whole - parts).norm() <= tolerance:
+            return None
+        return (f"The loss of a batch is not the weighted mean of the losses of its parts, so {DIFFERS}, and will depend on micro_batch. "
+                "That is so for a Dice over the whole batch, a contrastive or Cox loss, a sum, and weights normalised in the batch.")
+    return unverified % "it draws random numbers"
+
+
+def _gradient(learner: Learner, parts: list[list[int]], seed: int) -> Any:
+    """The gradient of some batches as one vector, combined as the hospitals' are. The seed is for the model's random numbers."""
+    parameters = [parameter for parameter in learner.model.parameters() if parameter.requires_grad]
+    learner.model.zero_grad(set_to_none=True)
+
+    total, unit = 0.0, 0.0
+    for part in parts:
+        batch = learner.learn.load(part, 0)
+        torch.manual_seed(seed)
+        loss = learner.loss(batch, len(part))
+        if loss.denominator and loss.mean.requires_grad:
+            unit = unit or loss.denominator
+            (loss.mean * (loss.denominator / unit)).backward()
+        total += loss.denominator
+
+    gradients = [torch.zeros_like(parameter) if parameter.grad is None else parameter.grad for parameter in parameters]
+    learner.model.zero_grad(set_to_none=True)
+    flat = [(gradient.to_dense() if gradient.is_sparse else gradient).reshape(-1).float().cpu() for gradient in gradients]
+    return torch.cat([torch.zeros(1), *flat]) * (unit / total if total else 0)

@@ -1,0 +1,171 @@
+"""A hospital's part of consilium.fit: the gradient and the metrics of a model, accumulated over micro-batches and ranks."""
+import contextlib, math
+from collections.abc import Callable, Iterator, Sequence
+from typing import Any, NamedTuple, Optional
+
+import numpy as np
+import torch
+
+from . import pytorch, ranks
+from .batches import Examples
+
+EVALUATION_BATCH = 64  # without a micro_batch
+_RESHAPING = ("Alias", "Clone", "Reshape", "Select", "Slice", "Squeeze", "ToCopy", "UnsafeView", "Unsqueeze", "View")
+
+
+class Mean(NamedTuple):
+    """A weighted mean over a batch. Means of several batches combine in proportion to their denominators."""
+    mean: Any
+    denominator: float  # the sum of the weights
+    terms: int  # how many values were averaged
+
+    @classmethod
+    def of(cls, value: Any, examples: int) -> "Mean":
+        """A value is taken as a mean over the examples, unless cross-entropy made it. That divides by the sum of the targets' class
+        weights, in which an ignored target counts as zero, and autograd has saved the sum."""
+        if isinstance(value, Mean):
+            return value
+        node = last_operation(value, skipping=("Mean",))
+        if type(node).__name__.startswith("NllLoss") and node._saved_reduction == 1:  # 1 is reduction="mean"
+            return cls(value, float(node._saved_total_weight), node._saved_target.numel())
+        return cls(value, examples, examples)
+
+
+def last_operation(value: Any, skipping: Sequence[str] = ()) -> Any:
+    """The node of autograd that computed a tensor, apart from changes of shape and type, or None."""
+    node = getattr(value, "grad_fn", None)
+    while node is not None and type(node).__name__.startswith((*_RESHAPING, *skipping)):
+        node = node.next_functions[0][0]
+    return node
+
+
+class Evaluation(NamedTuple):
+    tested: int
+    values: dict[str, Any]  # means by name, and perhaps the arrays scores and labels
+    denominators: dict[str, float]  # of each mean, divided by tested
+
+
+class Learner:
+    """A model on its device, with its examples. step and measure take the model and a batch; without measure, the loss is the metric."""
+
+    def __init__(self, model: Any, kinds: dict[str, str], learn: Examples, test: Examples, step: Callable[..., Any],
+                 measure: Optional[Callable[..., Any]] = None, micro_batch: Optional[int] = None, autocast: Any = None) -> None:
+        self.model, self.kinds, self.learn, self.test = model, kinds, learn, test
+        self.micro_batch, self.autocast = micro_batch, autocast
+        self._step, self._measure = step, measure
+        self._device_type = next(model.parameters()).device.type
+        self._own_optimiser: Any = None
+
+    @contextlib.contextmanager
+    def precision(self) -> Iterator[None]:
+        """autocast without its cache, whose copies of the weights would outlive a round inside another autocast."""
+        with torch.autocast(self._device_type, torch.bfloat16, enabled=self.autocast is not None, cache_enabled=False):
+            yield
+
+    def loss(self, batch: Any, examples: int = 1) -> Mean:
+        """The loss of a batch of so many examples, in the model's present mode."""
+        with torch.enable_grad(), self.precision():
+            loss = Mean.of(self._step(self.model, batch), examples)
+        if not isinstance(loss.mean, torch.Tensor) or loss.mean.numel() != 1:
+            found = f"has the shape {list(loss.mean.shape)}" if hasattr(loss.mean, "shape") else f"is a {type(loss.mean).__name__}"
+            raise SystemExit(f"the loss {found}: it has to be a tensor with one value, the mean over the batch")
+        return loss
+
+    def measure(self, batch: Any, examples: int = 1) -> dict[str, Any]:
+        """The metrics of a batch, each a Mean with a float, and perhaps the arrays scores and labels."""
+        if self._measure is None:
+            found = {"loss": self.loss(batch, examples)}
+        else:
+            with torch.no_grad(), self.precision():
+                found = self._measure(self.model, batch)
+        if not hasattr(found, "items") or ("scores" in found) != ("labels" in found):
+            raise SystemExit('measure returns {name: mean over the batch}, in which "scores" and "labels" come together or not at all')
+
+        values: dict[str, Any] = {}
+        for name, value in found.items():
+            if name in ("scores", "labels"):
+                values[name] = np.atleast_1d(pytorch.array(value))
+            else:
+                mean = Mean.of(value, examples)
+                values[name] = mean._replace(mean=float(np.mean(pytorch.array(mean.mean), dtype=float)))
+        return values
+
+    def evaluate(self) -> Evaluation:
+        """Measures the model on all test examples."""
+        self.model.eval()
+        batches = self.test.batches(range(len(self.test)), 0, self.micro_batch or EVALUATION_BATCH)
+        mine = [(len(batch.indices), self.measure(batch.data, len(batch.indices))) for batch in batches]
+        parts = [part for found in ranks.gather(mine) for part in found]
+
+        result = Evaluation(sum(examples for examples, _ in parts), {}, {})
+        for name in dict.fromkeys(name for _, values in parts for name in values):
+            found = [values[name] for _, values in parts if name in values]
+            if name in ("scores", "labels"):
+                result.values[name] = np.concatenate(found)
+            elif total := sum(part.denominator for part in found):
+                result.values[name] = math.fsum(part.mean * part.denominator for part in found if part.denominator) / total
+                result.denominators[name] = total / result.tested
+        return result
+
+    def backward(self, share: int, seed: int) -> float:
+        """Samples so many readable examples, and leaves the gradient of their loss in the parameters' grad at every rank. It returns
+        the loss's denominator for each example, by which the node weights the gradient."""
+        self.model.train()
+        self.model.zero_grad(set_to_none=True)
+        order = sample_order(len(self.learn), seed)
+
+        used, total, unit = 0, 0.0, 0.0
+        while used < share and len(order):
+            chosen, order = order[:share - used].tolist(), order[share - used:]
+            examples, denominator = 0, 0.0
+            for batch in self.learn.batches(chosen, seed, self.micro_batch):
+                loss = self.loss(batch.data, len(batch.indices))
+                examples, denominator = examples + len(batch.indices), denominator + loss.denominator
+                if loss.denominator:  # otherwise all targets are ignored, and the mean is NaN
+                    unit = unit or loss.denominator  # keeps the gradients within the range of 16-bit floats
+                    (loss.mean * (loss.denominator / unit)).backward()
+
+            for rank_examples, rank_denominator in ranks.gather((examples, denominator)):
+                used, total = used + rank_examples, total + rank_denominator
+
+        self._combine_ranks(unit / total if total else 0)
+        return total / max(used, 1)
+
+    def _combine_ranks(self, factor: float) -> None:
+        """Sums the ranks' gradients, each times its factor, and averages their running statistics."""
+        for parameter in self._parameters("weight", "own"):
+            gradient = torch.zeros_like(parameter) if parameter.grad is None else parameter.grad
+            parameter.grad = gradient.to_dense() if gradient.is_sparse else gradient
+            if factor != 1:
+                parameter.grad *= factor
+            ranks.add(parameter.grad)
+
+        for value in self._tensors("statistic", "own") if ranks.COUNT > 1 else ():
+            if value.is_floating_point() and not value.requires_grad:
+                ranks.add(value)
+                value /= ranks.COUNT
+
+    def step_own(self, rate: float) -> None:
+        """The hospital's own parameters take no joint step, so Adam's moments for them are kept here from round to round."""
+        if own := self._parameters("own"):
+            self._own_optimiser = self._own_optimiser or torch.optim.Adam(own, rate)
+            self._own_optimiser.param_groups[0]["lr"] = rate
+            self._own_optimiser.step()
+
+    def take_local_steps(self, steps: int, share: int, rate: float, seed: int) -> None:
+        optimiser = torch.optim.Adam(self._parameters("weight", "own"), rate)
+        for step in range(steps):
+            self.backward(share, seed + step)
+            optimiser.step()
+
+    def _tensors(self, *kinds: str) -> list[Any]:
+        """The tensors of some kinds. Tied ones occur once."""
+        return list({id(value): value for name, value in pytorch.tensors(self.model).items() if self.kinds[name] in kinds}.values())
+
+    def _parameters(self, *kinds: str) -> list[Any]:
+        return [value for value in self._tensors(*kinds) if value.requires_grad]
+
+
+def sample_order(examples: int, seed: int) -> np.ndarray:
+    """The order in which a batch takes examples. It is the same at all ranks, and after a restart."""
+    return np.random.default_rng(seed).permutation(examples)

@@ -1,0 +1,64 @@
+"""Replaces BatchNorm, whose output depends on the other examples of a hospital's batch, by GroupNorm (Wu and He, 2018)."""
+import copy, math
+from typing import Any
+
+import torch
+from torch import nn
+
+BatchNorm = nn.modules.batchnorm._BatchNorm
+
+
+class GroupNormWithLayers(nn.GroupNorm):
+    """A GroupNorm that is followed by its child modules, such as the dropout and the activation of timm's BatchNormAct2d."""
+
+    def forward(self, x: Any) -> Any:
+        return _apply_children(self, super().forward(x))
+
+
+def _apply_children(layer: Any, x: Any) -> Any:
+    for child in layer.children():
+        x = child(x)
+    return x
+
+
+def replace(model: Any, norm: Any, keep_layers: bool = True) -> None:
+    """With norm="group", replaces each BatchNorm in a module by a GroupNorm with the same scale and shift. Without keep_layers, the
+    layers inside a subclass of BatchNorm are dropped, as they were from the models that release 0.3.0 trained."""
+    if norm not in (None, "group"):
+        raise ValueError(f'norm={norm!r}: "group" replaces BatchNorm, and None keeps it')
+
+    for name, layer in list(model._modules.items()) if norm else ():
+        if isinstance(layer, BatchNorm):
+            setattr(model, name, _group_norm(layer, keep_layers))
+        elif layer is not None:
+            replace(layer, norm, keep_layers)
+
+
+def _group_norm(layer: Any, keep_layers: bool) -> Any:
+    is_extended = keep_layers and not type(layer).forward.__module__.startswith("torch.nn.")
+    if is_extended and not _normalises_then_applies_children(layer):
+        raise SystemExit(f'norm="group" cannot replace {type(layer).__name__}, which does more than BatchNorm followed by its own '
+                         "layers: build the model with GroupNorm")
+
+    channels = layer.num_features  # a group has at least four, since one value cannot be normalised
+    groups = math.gcd(32, channels // 4) if channels % 4 == 0 else 1
+    group = (GroupNormWithLayers if is_extended else nn.GroupNorm)(groups, channels, layer.eps, layer.affine)
+    if layer.affine:
+        group.weight, group.bias = layer.weight, layer.bias
+    for name, child in layer.named_children() if is_extended else ():
+        group.add_module(name, child)
+    return group
+
+
+def _normalises_then_applies_children(layer: Any) -> bool:
+    """Compares a subclass of BatchNorm with that description on random values."""
+    layer, random = copy.deepcopy(layer).float().cpu().eval(), torch.Generator().manual_seed(0)
+    axes = 0 if isinstance(layer, nn.BatchNorm1d) else 3 if isinstance(layer, nn.BatchNorm3d) else 2
+    x = 4 * torch.randn(8, layer.num_features, *[3] * axes, generator=random)
+    try:
+        with torch.no_grad():
+            plain = nn.functional.batch_norm(x, layer.running_mean, layer.running_var, layer.weight, layer.bias,
+                                             training=layer.running_mean is None, eps=layer.eps)
+            return torch.allclose(layer(x), _apply_children(layer, plain), atol=1e-5)
+    except (RuntimeError, TypeError, ValueError):  # it takes other arguments, or returns something else
+        return False

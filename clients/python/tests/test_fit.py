@@ -1,0 +1,247 @@
+"""consilium.fit against a stand-in for the node. The gradients of several hospitals are tested in node/trainer.
+
+    cd clients/python && python3 -m unittest discover -s tests
+"""
+import contextlib, functools, io, os, pathlib, random, tempfile, unittest
+from unittest import mock
+
+import numpy as np
+import torch
+from PIL import Image
+from torch import nn
+from torch.nn import functional
+from torch.utils.data import TensorDataset
+
+import consilium
+from consilium import cohort, fitting, flower, norms, training
+
+RANDOM = np.random.RandomState(0)
+MARKER = RANDOM.uniform(-1, 1, 60).round(3)
+ILL = MARKER > 0.3
+TABLE = dict(rows="marker,ill,size\n" + "".join(f"{x},{['no', 'yes'][int(y)]},{x / 2}\n" for x, y in zip(MARKER, ILL)),
+             test="0" * 40 + "1" * 20, levels={"ill": ["no", "yes"]}, ranges={"marker": [-1, 1], "size": [-1, 1]})
+X, Y = torch.tensor(MARKER, dtype=torch.float32)[:, None], torch.tensor(ILL).long()
+
+
+def run(program, rounds=({},), rows="", **start):
+    """Runs a program as it is packed, and then for some rounds. The model's values are the first ones, plus a round's "shift". It
+    returns the program's frames, each with its values, and its log."""
+    said, rounds = [], list(rounds)
+
+    def read():
+        if training._study is None:
+            return dict(seed=0, parties=1, kinds=True, inspect=True, settings={}, **start), rows.encode()
+        if not rounds:
+            raise SystemExit(0)
+        head = dict(round=1, train=True, evaluate=True, joint={}, seed=1)
+        head.update(rounds.pop(0), fit=dict(batch=999, examples=0, local_steps=1, rate=0.1, gradient=True))
+        return head, (said[0]["values"] + np.float32(head.get("shift", 0))).tobytes()
+
+    def say(head, arrays=()):
+        said.append({**head, "values": np.concatenate([np.zeros(0, "f4"), *arrays])})
+
+    cohort.patients_of_rows.cache_clear()
+    torch.manual_seed(0)
+    with mock.patch.multiple(training, _study=None, _read_frame=read, _say=say), contextlib.redirect_stderr(io.StringIO()) as log:
+        try:
+            program()
+        except SystemExit as end:
+            if end.code:
+                raise
+    return said, log.getvalue()
+
+
+def line(*after):
+    """A model that separates the table's classes."""
+    model = nn.Sequential(nn.Linear(1, 1), *after)
+    model.load_state_dict({"0.weight": torch.tensor([[5.0]]), "0.bias": torch.tensor([-1.5])})
+    return model
+
+
+def gradient(model, loss):
+    return torch.cat([g.reshape(-1) for g in torch.autograd.grad(loss, list(model.parameters()))]).numpy()
+
+
+class ShortForm(unittest.TestCase):
+    def test_a_loss_pairs_each_output_with_its_target(self):
+        model = line()
+        absolute = gradient(model, (model(X[:40]) - X[:40] / 2).abs().mean())
+        entropy = gradient(model, functional.binary_cross_entropy_with_logits(model(X[:40]), Y[:40, None].float()))
+        for outcome, loss, want in [("size", nn.L1Loss(), absolute), ("size", lambda o, t: (o - t).abs().mean(), absolute),
+                                    ("size", lambda o, t: (o[:, 0] - t).abs().mean(), absolute),
+                                    ("size", lambda o, t: (o - t[:, None]).abs().mean(), absolute),
+                                    ("ill", nn.BCEWithLogitsLoss(), entropy)]:
+            (packed, update), _ = run(lambda: consilium.fit(line(), inputs="marker", outcome=outcome, loss=loss), **TABLE)
+            np.testing.assert_allclose(update["values"][:2], want, atol=1e-6)
+            self.assertEqual(packed["faults"], [])
+
+    def test_probabilities_get_no_second_sigmoid(self):
+        def results(model, loss):
+            (_, update, prediction), _ = run(lambda: consilium.fit(model, inputs="marker", outcome="ill", loss=loss),
+                                             [{}, {"predict": True}], **TABLE)
+            return [*update["values"], *update["metrics"].values(), *prediction["values"]]
+
+        want = results(line(), None)
+        for loss in (None, nn.BCELoss(), lambda o, t: functional.binary_cross_entropy(o, t.float())):
+            np.testing.assert_allclose(results(line(nn.Sigmoid(), nn.Flatten(0)), loss), want, atol=1e-4)
+
+    def test_a_model_of_an_old_release_predicts_as_it_was_trained(self):
+        (_, prediction), _ = run(lambda: consilium.fit(line(nn.Sigmoid()), inputs="marker", outcome="ill"), [{"predict": True}],
+                                 trained_by="0.3.0", **TABLE)
+        np.testing.assert_allclose(prediction["values"], line(nn.Sigmoid(), nn.Sigmoid())(X).detach()[:, 0], atol=1e-6)
+
+    def test_an_outer_autocast_sees_new_weights(self):
+        def program():
+            with torch.autocast("cpu"):
+                consilium.fit(line(), inputs="marker", outcome="size")
+
+        rounds = [{}, {"shift": 1}]
+        got, _ = run(program, rounds, **TABLE)
+        want, _ = run(lambda: consilium.fit(line(), inputs="marker", outcome="size"), rounds, **TABLE)
+        np.testing.assert_allclose(got[2]["values"], want[2]["values"], rtol=0.03)
+        self.assertFalse(np.array_equal(got[2]["values"], want[2]["values"]), "it did not use bfloat16")
+
+    def test_unreadable_files_are_left_out_and_counted(self):
+        with tempfile.TemporaryDirectory() as folder:
+            files = [pathlib.Path(folder, f"{i}.png") for i in range(60)]
+            for file in files:
+                Image.new("L", (1, 1)).save(file)
+            table = {**TABLE, "rows": "image,ill\n" + "".join(f"{file},no\n" for file in files), "files": ["image"]}
+
+            def program():
+                consilium.fit(nn.Sequential(nn.Flatten(), line()), inputs="image", outcome="ill")
+
+            for file in files[3], files[50]:
+                file.write_bytes(b"cut")
+            (_, update, prediction), log = run(program, [{}, {"predict": True}], **table)
+            self.assertEqual((update["examples"], update["tested"], update["unreadable"]), (39, 19, 2))
+            self.assertEqual(np.flatnonzero(np.isnan(prediction["values"])).tolist(), [3, 50])
+            self.assertIn("50.png", log)
+
+            for file in files[:30]:
+                file.write_bytes(b"cut")
+            self.assertRaisesRegex(SystemExit, "most of the 40 examples.*patients", run, program, **table)
+
+
+class NormAndGate(nn.BatchNorm1d):
+    def __init__(self):
+        super().__init__(8)
+        self.drop, self.act = nn.Identity(), nn.ReLU()
+
+    def forward(self, x):
+        return self.act(self.drop(super().forward(x)))
+
+
+class Norms(unittest.TestCase):
+    def test_an_activation_is_kept_unless_the_model_is_old(self):
+        x = torch.randn(4, 8)
+        for keep in (True, False):
+            model = nn.Sequential(NormAndGate())
+            norms.replace(model, "group", keep)
+            want = functional.group_norm(x, 2)
+            torch.testing.assert_close(model(x), want.relu() if keep else want)
+            self.assertEqual(list(model.state_dict()), ["0.weight", "0.bias"])
+
+    def test_another_subclass_is_refused(self):
+        class Swish(nn.BatchNorm2d):
+            def forward(self, x):
+                return functional.silu(super().forward(x))
+
+        self.assertRaisesRegex(SystemExit, "Swish", norms.replace, nn.Sequential(Swish(4)), "group")
+
+
+class Noisy(TensorDataset):
+    def __getitem__(self, i):
+        x, y = super().__getitem__(i)
+        return x + torch.rand(1) + float(np.random.rand() + random.random()), y
+
+
+def cross_entropy(model, batch):
+    return functional.cross_entropy(model(batch[0]), batch[1], torch.tensor([1.0, 9.0]))
+
+
+class GeneralForm(unittest.TestCase):
+    def test_patients(self):
+        found = []
+        run(lambda: found.extend([consilium.patients(), cohort.patients_of_rows()]), test="010", patients=[0, 1, 0], files=["scan"],
+            rows='age,stage,scan,note\n61,III,/a.nii,"two\nlines"\n,I,/b.nii,12\n7.5,,,\n',
+            levels={"stage": ["I", "II", "III"]}, ranges={"age": [0, 99]})
+        learn = [dict(age=61, stage=2, scan="/a.nii", note="two\nlines"), dict(age=7.5, stage=None, scan=None, note=None)]
+        self.assertEqual(found, [(learn, [dict(age=None, stage=0, scan="/b.nii", note="12")]), ([0, 0], [1])])
+
+    def test_a_model_knows_its_loss(self):
+        class Keywords(nn.Linear):
+            def forward(self, marker, size, **_):
+                return {"loss": (super().forward(marker[:, None])[:, 0] - size).square().mean()}
+
+        class Lightning(Keywords):
+            def training_step(self, batch, batch_idx):
+                return self(**batch)
+
+        (_, want), _ = run(lambda: consilium.fit(nn.Linear(1, 1), inputs="marker", outcome="size"), **TABLE)
+        for kind in Keywords, Lightning:
+            (packed, got), _ = run(lambda: consilium.fit(kind(1, 1), consilium.patients()[0], test=consilium.patients()[1]), **TABLE)
+            np.testing.assert_allclose([*got["values"], got["metrics"]["loss"]], [*want["values"], want["metrics"]["loss"]], rtol=1e-5)
+            self.assertEqual((packed["metrics"], packed["faults"], packed["device"]), (["loss"], [], "cpu"))
+
+    def test_memory_changes_no_result(self):
+        def results(**options):
+            sizes, model = [], nn.Linear(1, 2)
+            model.load_state_dict({"weight": torch.tensor([[-1.0], [1]]), "bias": torch.zeros(2)})
+            model.register_forward_hook(lambda _, x, y: sizes.append(len(y)))
+            (_, update), _ = run(lambda: consilium.fit(model, Noisy(X, Y), test=Noisy(X, Y), step=cross_entropy, **options))
+            return [*update["values"], update["denominator"], update["metrics"]["loss"]], max(sizes)
+
+        want, _ = results()
+        for options, hospital, size in [({"micro_batch": 7}, "60", 7), ({"micro_batch": 7, "workers": 2}, "3", 3)]:
+            with mock.patch.dict(os.environ, CONSILIUM_MICRO_BATCH=hospital):
+                got, largest = results(**options)
+            np.testing.assert_allclose(got, want, rtol=1e-5)
+            self.assertEqual(largest, size)
+
+    def test_measure_gives_means_and_scores(self):
+        def measure(model, batch):
+            return {"mean": batch[0].mean(), "scores": model(batch[0]).sigmoid(), "labels": batch[1]}
+
+        data = TensorDataset(X, Y)
+        (packed, update), _ = run(lambda: consilium.fit(line(), data, test=data, step=lambda m, b: m(b[0]).mean(), measure=measure,
+                                                        micro_batch=7))
+        self.assertEqual((packed["metrics"], packed["scored"], update["scores"], update["metrics"]["auc"]), (["mean", "auc"], True, 60, 1))
+        self.assertAlmostEqual(update["metrics"]["mean"], MARKER.mean(), 6)
+
+    def test_modules_of_a_loss_are_found(self):
+        entropy, absolute = nn.CrossEntropyLoss(torch.ones(2)), nn.L1Loss()
+        inner = functools.partial(lambda loss, x: loss(x), absolute)
+        self.assertCountEqual(fitting._modules_of(lambda model, batch: entropy(batch) + inner(batch)), [entropy, absolute])
+
+    def test_faults_are_found(self):
+        def dice(model, batch):
+            p = model(batch[0])[:, 0].sigmoid()
+            return 1 - 2 * (p * batch[1]).sum() / (p.sum() + batch[1].sum())
+
+        data = TensorDataset(X, Y)
+        for layer, step, test, want in [
+                (nn.Dropout(), cross_entropy, data, "^$"), (nn.Identity(), dice, data, "not the weighted mean"),
+                (nn.Identity(), lambda m, b: m(b[0]).sum(), data, "not the weighted mean"),
+                (nn.BatchNorm1d(2), cross_entropy, data, "BatchNorm"),
+                (nn.Identity(), lambda m, b: m(b[0]).round().mean(), data, "gradient is zero"),
+                (nn.Identity(), lambda m, b: (m(b[0]) * torch.rand(1)).mean(), data, "could not be verified.*random"),
+                (nn.Identity(), cross_entropy, None, r"regardless of patient.*patients\(\)")]:
+            model = nn.Sequential(nn.Linear(1, 2), layer)
+            before = np.concatenate([value.reshape(-1) for value in model.state_dict().values()])
+            (packed,), _ = run(lambda: consilium.fit(model, data, test=test, step=step), [])
+            self.assertRegex("".join(packed["faults"]), want)
+            np.testing.assert_array_equal(packed["values"], before.astype("f4"), "the first model has seen data")
+
+
+class Flower(unittest.TestCase):
+    def test_a_record_is_a_copy(self):
+        weights = torch.zeros(2)
+        record = flower.ArrayRecord({"w": weights})
+        weights += 1
+        self.assertEqual(record["w"].tolist(), [0, 0])
+
+    def test_arrays_are_matched_by_name(self):
+        self.assertEqual(flower._in_order(flower.ArrayRecord({"b": [2], "a": [1]}), ["a", "b"]), [1, 2])
+        self.assertEqual(flower._in_order(flower.ArrayRecord([[1], [2]]), ["a", "b"]), [1, 2])
+        self.assertRaisesRegex(SystemExit, "b, c", flower._in_order, flower.ArrayRecord({"a": [1], "c": [2]}), ["a", "b"])
