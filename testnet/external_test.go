@@ -52,8 +52,8 @@ func TestOneProgramFails(t *testing.T) {
 			o.Wait = 3 * time.Second
 			r, err := Train(t.Context(), o, unheard())
 			require.NoError(t, err)
-			for _, round := range r.Rounds {
-				if with := slices.Contains(round.Included, "hospital-4"); with != (round.Round < 2) && round.Round < 4 ||
+			for _, round := range r.Rounds { // the count, and then two rounds for each step: its update and its metrics
+				if with := slices.Contains(round.Included, "hospital-4"); with != (round.Round < 3) && round.Round < 7 ||
 					len(round.Included) < 3 {
 					t.Errorf("round %d sums %v", round.Round, round.Included)
 				}

@@ -197,6 +197,13 @@ func (j *Job) limit() (err error) {
 			return err
 		}
 	}
+	if j.Study.Kind() == study.Program && j.Patients != nil {
+		test, err := j.testRows()
+		if err != nil {
+			return err
+		}
+		j.Sums.NoteSplit(j.Patients, j.Study.ExternalVariables(), test)
+	}
 	if j.Work, err = j.Sums.Limited(j.Work); err != nil {
 		return err
 	}
@@ -207,6 +214,15 @@ func (j *Job) limit() (err error) {
 		return nil
 	}
 	return j.Sums.Allowed(j.Work)
+}
+
+// testRows marks the rows of the table on which a program tests.
+func (j *Job) testRows() ([]bool, error) {
+	secrets, err := policy.Secrets(j.Home)
+	if err != nil {
+		return nil, err
+	}
+	return j.Patients.TestRows(*j.Study.TestFraction, secrets), nil
 }
 
 var errRepeatedPatients = errors.New(`noise hides one row, and some patients of this table have several: ` +

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"consilium/node/study"
 	"consilium/protocol"
 )
 
@@ -18,6 +19,9 @@ func (n *Node) recallSums() error {
 	}
 	if s.makeRule(s.computedAt(n.state), n.smallestSet()); s.rule.never != nil && !n.step.isOptional() {
 		return s.rule.never
+	}
+	if s.study.Kind() == study.Program { // other kinds of work remember their patients themselves
+		return s.remember(nil)
 	}
 	return nil
 }

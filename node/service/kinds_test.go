@@ -77,8 +77,10 @@ results.json
 		left: `
 began 80 of 80, 3
 round 0: 1 number of examples, of 4
-round 1: 113 a step of the model, of 4
-round 2: 107 how good the model is, of 4
+round 1: 15 a step of the model, of 4
+round 2: 10 how good the model is, of 4
+round 3: 9 how good the model is, of 4
+round 4: 10 how good the model is, of 4
 ended
 curve.csv
 here.csv
@@ -215,6 +217,7 @@ func (k *kindOfStudy) byHand(t *testing.T, files map[string][]byte) string {
 	f := nodetest.Honest(t, 4)
 	furnish(t, f.Homes[:3]...)
 	folders := make([]string, len(f.Homes))
+	var places []job.Place
 	var all sync.WaitGroup
 	for i, home := range f.Homes {
 		s, err := study.Parse(files[proposal.StudyFile], func(name string) ([]byte, error) { return files[name], nil })
@@ -236,6 +239,7 @@ func (k *kindOfStudy) byHand(t *testing.T, files map[string][]byte) string {
 			k.checked(t, place, s)
 			furnish(t, home)
 		}
+		places = append(places, place)
 		j, err := job.New(t.Context(), place, s, "")
 		require.NoError(t, err)
 		folders[i] = filepath.Join(t.TempDir(), "results")
@@ -253,7 +257,29 @@ func (k *kindOfStudy) byHand(t *testing.T, files map[string][]byte) string {
 		})
 	}
 	all.Wait()
+	if k.name == "program" {
+		warnsOfNestedTestSets(t, places, files)
+	}
 	return left(t, f.Homes[0], folders[0])
+}
+
+// warnsOfNestedTestSets checks a second study with about five more test patients at each hospital. The hospitals draw them at random,
+// and all four draw none or too many once in 10⁶ runs.
+func warnsOfNestedTestSets(t *testing.T, places []job.Place, files map[string][]byte) {
+	t.Helper()
+	text := append([]byte("test_fraction = 0.40\n"), files[proposal.StudyFile]...)
+	s, err := study.Parse(text, func(name string) ([]byte, error) { return files[name], nil })
+	require.NoError(t, err)
+
+	var warnings []string
+	for _, place := range places {
+		j, err := job.New(t.Context(), place, s, "")
+		require.NoError(t, err)
+		warnings = append(warnings, j.Earlier()...)
+	}
+	if text := strings.Join(warnings, "\n"); !strings.Contains(text, `Compared with "test"`) {
+		t.Errorf("with another test_fraction, people read: %q", text)
+	}
 }
 
 // checked is what `data check` says of a table that the hospital has not taken in, and it does not by that.

@@ -1,7 +1,9 @@
 package scheme
 
 import (
+	"encoding/binary"
 	"fmt"
+	"slices"
 
 	"consilium/protocol"
 	"consilium/sharing"
@@ -45,22 +47,48 @@ func (s *Masked) AddMasked(updates []protocol.Source, first, count int) protocol
 // checksumSize is the length of a checksum in bytes.
 const checksumSize = 256
 
-// Checksum folds a vector into checksumSize bytes by adding its lanes. Each chunk is shifted by one more lane, so that swapped
-// chunks, or the same fault in every chunk, do not cancel. It detects a faulty machine, and not an adversary.
+// Checksum folds a vector into checksumSize bytes. It cuts the vector into blocks of that size, multiplies each by an odd weight that
+// depends on its position, rotates it, and adds the blocks lane by lane. An odd weight is invertible, so a fault within one block
+// always shows. Blocks that have changed places, or the same fault in several, cancel only by chance. The weights are public: the
+// checksum detects a faulty machine, and not an adversary.
 func (s *Masked) Checksum(vector protocol.Source) ([]byte, error) {
-	sum, room := make([]byte, checksumSize), make([]byte, 0, s.chunk)
+	var sums [checksumSize / 4]uint64 // by lane; the wide ring uses half of them
+	size, room := s.ring.Size(), make([]byte, 0, s.chunk)
+
 	for i := range vector.Chunks() {
-		lanes, err := protocol.ReadChunk(vector, i, room)
+		chunk, err := protocol.ReadChunk(vector, i, room)
 		if err != nil {
 			return nil, err
 		}
-		for at := i * s.ring.Size() % checksumSize; len(lanes) > 0; at = 0 {
-			n := min(len(lanes), checksumSize-at)
-			s.ring.AddTo(sum[at:at+n], lanes[:n], false)
-			lanes = lanes[n:]
+
+		position := uint64(i) << 32
+		for block := range slices.Chunk(chunk, checksumSize) {
+			position++
+			random := splitMix(position)
+			weight, lane := random|1, random>>58
+			for ; size == 4 && len(block) >= 4; block, lane = block[4:], lane+1 {
+				sums[lane%64] += weight * uint64(binary.LittleEndian.Uint32(block))
+			}
+			for ; len(block) >= 8; block, lane = block[8:], lane+1 {
+				sums[lane%32] += weight * binary.LittleEndian.Uint64(block)
+			}
 		}
 	}
+
+	values, sum := make([]int64, checksumSize/size), make([]byte, checksumSize)
+	for i := range values {
+		values[i] = int64(sums[i])
+	}
+	s.ring.Put(sum, values)
 	return sum, nil
+}
+
+// splitMix returns output n of the generator SplitMix64 (Steele, Lea and Flood, 2014).
+func splitMix(n uint64) uint64 {
+	z := n * 0x9e3779b97f4a7c15
+	z = (z ^ z>>30) * 0xbf58476d1ce4e5b9
+	z = (z ^ z>>27) * 0x94d049bb133111eb
+	return z ^ z>>31
 }
 
 // AddChecksums returns the checksum of a sum, or nil if a term has the wrong length.

@@ -1,7 +1,9 @@
 package scheme
 
 import (
+	"bytes"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"testing"
 
@@ -130,5 +132,49 @@ func BenchmarkMasked(b *testing.B) {
 			}
 			spent()
 		})
+	}
+}
+
+func TestChecksumIsLinearAndDependsOnPosition(t *testing.T) {
+	const page = 4096
+	for _, modulus := range []uint32{32, 64} {
+		d := slicedDescription(4, 0, 1, 40_001, modulus)
+		s, err := newMasked(1, d)
+		require.NoError(t, err)
+		checksum := func(vector []byte) []byte {
+			sum, err := s.Checksum(protocol.Chunks(slices.Collect(slices.Chunk(vector, s.chunk))))
+			require.NoError(t, err)
+			return sum
+		}
+
+		random := rand.NewChaCha8([32]byte{})
+		a, b := make([]byte, 40_001*modulus/8), make([]byte, 40_001*modulus/8)
+		_, _ = random.Read(a)
+		_, _ = random.Read(b)
+		sum := slices.Clone(a)
+		s.ring.AddTo(sum, b, false)
+		want := s.AddChecksums([][]byte{checksum(a), checksum(b)})
+		if !bytes.Equal(checksum(sum), want) {
+			t.Fatalf("%d bits: the checksum of a sum is not the sum of the checksums", modulus)
+		}
+
+		for _, swap := range [][3]int{{0, page, page}, {3 * page, 9 * page, page}, {0, s.chunk, page}, {256, 512, 256}, {0, 8, 8}} {
+			faulty := slices.Clone(sum)
+			copy(faulty[swap[0]:], sum[swap[1]:][:swap[2]])
+			copy(faulty[swap[1]:], sum[swap[0]:][:swap[2]])
+			if bytes.Equal(checksum(faulty), want) {
+				t.Errorf("%d bits: %d bytes at %d and at %d are swapped unnoticed", modulus, swap[2], swap[0], swap[1])
+			}
+		}
+
+		for _, places := range [][]int{{len(sum) - 1}, {7, page + 7}, {7, s.chunk + 7}} { // the highest bit of a lane
+			faulty := slices.Clone(sum)
+			for _, at := range places {
+				faulty[at] ^= 0x80
+			}
+			if bytes.Equal(checksum(faulty), want) {
+				t.Errorf("%d bits: bits in the bytes %v are flipped unnoticed", modulus, places)
+			}
+		}
 	}
 }
