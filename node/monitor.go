@@ -105,7 +105,9 @@ var (
 	refusedMetric = prometheus.NewDesc("consilium_refused_total", "Messages of the hospital that were of no use and refused.",
 		[]string{"from"}, nil)
 	undecidedMetric = prometheus.NewDesc("consilium_studies_undecided", "Studies that wait for this hospital's decision.", nil, nil)
-	versionMetric   = prometheus.NewDesc("consilium_member_info", "1 for the version of a connected hospital.",
+	failingMetric   = prometheus.NewDesc("consilium_program_failures",
+		"Successive rounds in which the running study's program gave no answer at this hospital; 0 while it answers.", nil, nil)
+	versionMetric = prometheus.NewDesc("consilium_member_info", "1 for the version of a connected hospital.",
 		[]string{"hospital", "version"}, nil)
 	backupMetric = prometheus.NewDesc("consilium_last_backup_timestamp_seconds", "Unix time of the last backup; 0 if there is none.",
 		nil, nil)
@@ -147,7 +149,7 @@ type collector struct{ hospital *Hospital }
 // Describe lists the metrics.
 func (collector) Describe(all chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{upMetric, studiesMetric, roundMetric, secondsMetric, waitingMetric, sentMetric, refusedMetric,
-		undecidedMetric, versionMetric, backupMetric} {
+		undecidedMetric, failingMetric, versionMetric, backupMetric} {
 		all <- d
 	}
 }
@@ -167,6 +169,7 @@ func (c collector) Collect(all chan<- prometheus.Metric) {
 		gauge(studiesMetric, float64(counts[each]), each)
 	}
 	gauge(undecidedMetric, float64(len(s.Undecided)))
+	gauge(failingMetric, float64(s.Failing))
 	gauge(backupMetric, float64(max(0, backup.Latest(h.Home).Unix())))
 	for name, version := range s.Versions {
 		gauge(versionMetric, 1, name, version)

@@ -33,14 +33,15 @@ type Status struct {
 	Unreachable map[string]string    `json:"unreachable"` // why, by hospital
 	Clocks      map[string]float64   `json:"clocks"`      // of connected hospitals: seconds ahead of this one's
 	Traffic     Traffic              `json:"traffic"`
-	Version     string               `json:"version"`   // of the program
-	Versions    map[string]string    `json:"versions"`  // of connected hospitals, by name; see OtherVersions
-	Away        map[string]time.Time `json:"away"`      // since when a hospital is not connected
-	Stuck       string               `json:"stuck"`     // what is stuck in this node, or empty
-	Warnings    []string             `json:"warnings"`  // about this home, with the next command
-	Proxy       string               `json:"proxy"`     // HOST:PORT of the web proxy and where it is configured, or empty
-	Studies     map[string]int       `json:"studies"`   // how many there are in each state of `study list`; nil for a single study
-	Undecided   []string             `json:"undecided"` // studies that wait for this hospital's decision
+	Version     string               `json:"version"`          // of the program
+	Versions    map[string]string    `json:"versions"`         // of connected hospitals, by name; see OtherVersions
+	Away        map[string]time.Time `json:"away"`             // since when a hospital is not connected
+	Stuck       string               `json:"stuck"`            // what is stuck in this node, or empty
+	Warnings    []string             `json:"warnings"`         // about this home, with the next command
+	Proxy       string               `json:"proxy"`            // HOST:PORT of the web proxy and where it is configured, or empty
+	Studies     map[string]int       `json:"studies"`          // how many there are in each state of `study list`; nil for a single study
+	Undecided   []string             `json:"undecided"`        // studies that wait for this hospital's decision
+	Failing     int                  `json:"program_failures"` // rounds, up to the latest, in which the study's program gave no answer here
 	Updated     time.Time            `json:"updated"`
 }
 

@@ -44,7 +44,7 @@ type TrainReport struct {
 	Metrics   []map[string]float64 `json:"metrics"` // of the joint model: untrained, then after each round of training
 	Tested    int                  `json:"tested"`  // examples that the last metrics are of
 	// FedAvg is the largest difference between a round's joint model and plain FedAvg of the same answers. It is null with
-	// another optimiser.
+	// another optimiser, a schedule or weight decay.
 	FedAvg  *float64 `json:"fedavg_max_diff"`
 	Model   string   `json:"model,omitempty"` // file
 	Replay  string   `json:"replay"`          // the command that repeats it
@@ -240,11 +240,13 @@ func (x *programTraining) report(n *network) *TrainReport {
 		Metrics:   x.plain.Metrics,
 		Tested:    x.plain.Tested,
 	}
-	if x.plan.Optimiser == trainer.Average {
+	if p := x.plan; p.Optimiser == trainer.Average && p.Warmup == 0 && p.Schedule == "" && p.Decay == 0 {
 		r.FedAvg = &x.plain.MaxDiff
 	}
 	for number := range n.furthest + 1 {
-		r.Rounds = append(r.Rounds, n.roundResult(number))
+		if n.rounds[number] != nil { // no round has begun if no hospital could start
+			r.Rounds = append(r.Rounds, n.roundResult(number))
+		}
 	}
 	for _, h := range n.hospitals[1:] {
 		if result, err := x.plan.Result(h.state); err == nil && (r.Result == nil || result.Step > r.Result.Step) {
@@ -254,6 +256,9 @@ func (x *programTraining) report(n *network) *TrainReport {
 
 	if report, err := x.plan.Report(n.trainings.Reached.State); err == nil && report.Round() > 0 {
 		n.trainings.Complete(&report, x.Names)
+		for i, name := range x.Names {
+			_ = report.AddClipping(x.privateDir(protocol.Party(i+1)), name) // the joint remark on clipping stands without it
+		}
 		r.Training = []curve.Report{report}
 		r.Course, _ = x.plan.Course(n.trainings.Reached.State) // Report has read the same state
 	}

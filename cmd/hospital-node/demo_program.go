@@ -28,6 +28,9 @@ type programFlags struct {
 	settings   []string
 	optimiser  string
 	rate       float64
+	warmup     int
+	schedule   string
+	decay      float64
 	bits       int
 	norm       string
 	batch      int
@@ -39,12 +42,16 @@ func (f *programFlags) define(flags *pflag.FlagSet) {
 	flags.StringArrayVar(&f.settings, "setting", nil, "a setting for the program, such as lr=0.01; repeatable")
 	flags.StringVar(&f.optimiser, "optimiser", "",
 		"with --program: the joint optimiser, average, momentum or adam (default average; fit: adam)")
+	flags.StringVar(&f.optimiser, "optimizer", "", "the same as --optimiser")
 	flags.IntVar(&f.bits, "update-bits", 0,
 		"with --program: 8 quantises the updates of large tensors, to a quarter of the bytes (default 32)")
 	flags.Float64Var(&f.rate, "rate", 0, "with --program: learning rate of the joint step (default 1, for adam 0.01; fit: 0.001)")
-	flags.StringVar(&f.norm, "norm", "", "with --program: bound on the L2 norm of an update, auto, or 0 for none (fit: auto)")
+	flags.IntVar(&f.warmup, "warmup", 0, "with --program: rounds over which the learning rate rises to --rate")
+	flags.StringVar(&f.schedule, "schedule", "", "with --program: the learning rate after them, constant or cosine (default constant)")
+	flags.Float64Var(&f.decay, "decay", 0, "with --program: decoupled weight decay, as in AdamW")
+	flags.StringVar(&f.norm, "norm", "", "with --program: bound on the L2 norm of an update, or auto (default none)")
 	flags.IntVar(&f.batch, "batch", 0, "with consilium.fit: batch size, over all hospitals (default 256)")
-	flags.IntVar(&f.localSteps, "local-steps", 0, "with consilium.fit: local steps in each round (default 1)")
+	flags.IntVar(&f.localSteps, "local-steps", 0, "with consilium.fit: local steps in each round; more can ruin the model (default 1)")
 }
 
 // checkProgram refuses arguments that do not go together.
@@ -99,6 +106,7 @@ func (f *demoFlags) training(ctx context.Context, a *app) (o testnet.TrainOption
 	}
 	o.Program = trainer.Settings{Optimiser: f.program.optimiser, Rate: f.program.rate, Bits: f.program.bits}
 	o.Program.Batch, o.Program.LocalSteps = f.program.batch, f.program.localSteps
+	o.Program.Warmup, o.Program.Schedule, o.Program.Decay = f.program.warmup, f.program.schedule, f.program.decay
 	if bound, err := strconv.ParseFloat(f.program.norm, 64); err == nil {
 		o.Program.NormKey = bound
 	} else if f.program.norm != "" {

@@ -204,7 +204,7 @@ func (w *watcher) roundLine(r curve.Report, p curve.Point) string {
 		if _, measured := p.Metrics[name]; !measured {
 			continue
 		}
-		text := name + " " + curve.Format(p.Metrics, name)
+		text := words.Printable(name) + " " + curve.Format(p.Metrics, name)
 		if len(r.Own) > 0 {
 			text += " (here " + curve.Format(curve.At(r.Own[0].Points, p.Round).Metrics, name) + ")"
 		}

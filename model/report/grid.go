@@ -3,9 +3,10 @@ package report
 import (
 	"encoding/csv"
 	"slices"
-	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"consilium/internal/base/words"
 )
 
 // grid is a table for people. Its first row is the header.
@@ -49,10 +50,7 @@ func (g grid) csv() string {
 	for _, row := range g {
 		safe := make([]string, len(row))
 		for i, cell := range row {
-			if isFormula(cell) {
-				cell = "'" + cell
-			}
-			safe[i] = cell
+			safe[i] = words.Cell(cell)
 		}
 		_ = w.Write(safe) // a strings.Builder takes all
 	}
@@ -62,13 +60,4 @@ func (g grid) csv() string {
 
 func isBeyondASCII(text string) bool {
 	return strings.ContainsFunc(text, func(r rune) bool { return r >= utf8.RuneSelf })
-}
-
-// isFormula reports whether a spreadsheet would compute a cell: -2+3, but not -2.5.
-func isFormula(cell string) bool {
-	if cell == "" || !strings.Contains("=+-@\t\r", cell[:1]) {
-		return false
-	}
-	_, err := strconv.ParseFloat(cell, 64)
-	return err != nil || cell[0] == '+'
 }

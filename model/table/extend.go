@@ -108,7 +108,7 @@ func (c NewColumn) cell(row int, decimalMark string) string {
 	case row < 0 || math.IsNaN(c.Values[row]):
 		return ""
 	case c.Levels != nil:
-		return c.Levels[int(c.Values[row])]
+		return words.Cell(c.Levels[int(c.Values[row])])
 	}
 	return strings.Replace(sixDigits(c.Values[row]), ".", decimalMark, 1)
 }

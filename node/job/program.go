@@ -11,6 +11,7 @@ import (
 	"runtime/debug"
 	"time"
 
+	"consilium/internal/base/optimiser"
 	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/identity"
@@ -144,7 +145,8 @@ func (r *run) importBlobs() error {
 func spareMemoryOf(w rounds.Work) {
 	limit := int64(math.MaxInt64)
 	if work, trained := w.(rounds.External); trained && work.Size() > 5_000_000 {
-		models := 1 + map[string]int{trainer.Momentum: 1, trainer.Adam: 2}[work.Optimiser] // in a state
+		method, _ := optimiser.Find(work.Optimiser)
+		models := 1 + method.Moments // in a state
 		if work.Rule.Metric != "" {
 			models++
 		}

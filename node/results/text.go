@@ -6,6 +6,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"consilium/internal/base/words"
 	"consilium/model"
 )
 
@@ -54,7 +55,7 @@ func Number(x *float64) string {
 func Metrics(metrics map[string]float64) string {
 	var list []string
 	for name, value := range metrics {
-		list = append(list, fmt.Sprintf("%s %.4f", name, value))
+		list = append(list, fmt.Sprintf("%s %.4f", words.Printable(name), value))
 	}
 	slices.Sort(list)
 	return strings.Join(list, "  ")

@@ -1,8 +1,11 @@
 package rounds
 
 import (
+	"fmt"
 	"math"
 
+	"consilium/internal/base/words"
+	"consilium/node"
 	"consilium/node/trainer"
 	"consilium/protocol"
 )
@@ -24,4 +27,13 @@ func (e External) Next(state []byte) (Step, bool, error) {
 		step.Smallest = len(contributors)
 	}
 	return step, name != "", err
+}
+
+// tellStatus adds a program that is failing to the status of the hospital.
+func (e External) tellStatus(s *node.Status) {
+	if rounds, cause := e.Failing(); rounds > 0 {
+		s.Failing = rounds
+		s.Warnings = append(s.Warnings, fmt.Sprintf("study %s has had no update from this hospital for %s: %v", s.Study,
+			words.Count(rounds, "round"), cause))
+	}
 }

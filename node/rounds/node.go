@@ -194,6 +194,9 @@ func (n *Node) tellStatus(s *node.Status) {
 	if p.Ended != nil {
 		s.Ended = p.Ended.Error()
 	}
+	if program, trains := n.cfg.Work.(External); trains && !p.Complete && p.Ended == nil {
+		program.tellStatus(s)
+	}
 	for _, party := range p.Status.Waiting {
 		if party != n.hospital.Self {
 			s.Waiting = append(s.Waiting, n.hospital.Name(party))

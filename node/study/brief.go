@@ -64,6 +64,10 @@ func (questions) brief(s *Study, m Members) Brief {
 		Seen:     []string{"The totals that lead to these results."},
 		Possible: s.coalition(m),
 	}
+	if asked.Weights() > 0 && s.Privacy == nil {
+		b.Leaves = fmt.Sprintf("Only numbers that go into totals over %s.", s.covered(m))
+		b.Possible = append(b.Possible, reconstruction(asked.Rounds(), "all training patients")...)
+	}
 	s.briefHelpers(m, "totals", &b)
 	return s.briefQuestions(m, b, fmt.Sprintf("%s in the first of about %d steps.", words.Count(asked.Next(nil), "number"), asked.Rounds()))
 }
@@ -182,7 +186,7 @@ func cheats(m Members, other string) string {
 func (task) brief(s *Study, m Members) Brief {
 	smallest := s.exposure(m).Aggregate
 	b := Brief{
-		Leaves: fmt.Sprintf("Only numbers that go into totals over %d or more hospitals. No patient's record leaves %s.", smallest, m.Self),
+		Leaves: fmt.Sprintf("Only numbers that go into totals over %d or more hospitals.", smallest),
 		Seen: []string{"The number of patients, and the average and spread of each item.",
 			"The model after each step, and how well it predicts.",
 			fmt.Sprintf("All of this over the patients of %d or more hospitals together, never over %s alone.", smallest, m.Self)},
@@ -190,6 +194,8 @@ func (task) brief(s *Study, m Members) Brief {
 	}
 	if s.Privacy != nil {
 		b.Seen = append(b.Seen, noiseSeen)
+	} else if program, err := s.Program(m.Thresholds); err == nil {
+		b.Possible = append(b.Possible, reconstruction(program.Plan().Rounds, "all training patients")...)
 	}
 	return s.briefTraining(m, b)
 }
@@ -204,6 +210,14 @@ func (sharedTask) brief(s *Study, m Members) Brief {
 		Seen:     []string{"The model, in the end.", "How many patients each hospital has."},
 		Possible: []string{sharesRead(m, s.exposure(m).Threshold, "the records of "+m.Self+"'s patients")},
 	})
+}
+
+// reconstruction says what members can do with the exact steps of a training, each of which is computed from a batch.
+func reconstruction(rounds int, batch string) []string {
+	return []string{
+		"This training has no differential privacy. So other members may reconstruct the data of individual patients from it.",
+		fmt.Sprintf("They see up to %s, each computed from %s.", words.Count(rounds, "round"), batch),
+	}
 }
 
 // briefTraining adds to b what holds for all studies that train a model.
@@ -230,72 +244,6 @@ func outcomeOf(t *model.Task) (outcome string, items []string) {
 		outcome = t.Label.Rule
 	}
 	return outcome, items
-}
-
-func (program) brief(s *Study, m Members) Brief {
-	smallest := s.exposure(m).Aggregate
-	b := Brief{
-		Questions: []string{"The hospitals train a model with a program of their own."},
-		Leaves: fmt.Sprintf("Only numbers that go into totals over %d or more hospitals. The program decides what these numbers are.",
-			smallest),
-		Seen: []string{"The model after each step, and how well it predicts.", "How many examples the hospitals have together."},
-		Possible: append([]string{"A malicious program could hide patients' data in the model. Have somebody read the program, or know " +
-			"its author."}, s.coalition(m)...),
-	}
-	if d := s.Variables(); d != nil {
-		b.Items = plain.Labels(s.VariablesRead(), d)
-		b.Exact = s.definitions()
-	}
-	run, files := s.ExternalFiles()
-	b.Exact = append(b.Exact, Fact{"Program", []string{run, "Files: " + words.And(files),
-		fmt.Sprintf("To read it: `hospital-node study show %s --files DIR`", s.Name)}})
-
-	b.Seen = append(b.Seen, s.revealedByProgram(smallest)...)
-	if s.External.Bits == 8 {
-		b.Seen = append(b.Seen, "How far the hospitals change each large part of the model, on average. This shows how much they disagree.")
-	}
-	if start := s.StartModel(); start != nil {
-		b.Questions = append(b.Questions, "The training starts from the model “"+s.Start+"”. Every hospital that approves gets it.")
-		b.Exact = append(b.Exact, Fact{"First model", []string{words.Bytes(start.Size) + ", checksum " + start.SHA256[:16]}})
-	}
-
-	var binaries []string
-	for _, ref := range s.external.bundle.Blobs {
-		binaries = append(binaries, fmt.Sprintf("%s, %s, checksum %s", ref.Name, words.Bytes(ref.Size), ref.SHA256[:16]))
-	}
-	if binaries != nil {
-		b.Exact = append(b.Exact, Fact{"Binary files", binaries})
-		b.Possible = append(b.Possible, "The program brings binary files, which arrive after your approval. Nobody can read them as "+
-			"text, and they could contain code.")
-	}
-	return b
-}
-
-// revealedByProgram says what the rounds of a program reveal beside the model.
-func (s *Study) revealedByProgram(smallest int) (seen []string) {
-	plan, err := s.ExternalPlan(protocol.Thresholds{Parties: 1})
-	if err != nil {
-		return nil
-	}
-
-	if len(plan.Metrics) > 0 {
-		seen = append(seen, fmt.Sprintf("Which hospitals can measure how well it predicts. A figure appears only if %d or more can.",
-			smallest))
-	}
-	if plan.SumsGradients() {
-		seen = append(seen, fmt.Sprintf("Each step comes from about %s examples. It shows more about them than a step from all would.",
-			words.Thousands(plan.Batch)))
-	}
-	if plan.Scores {
-		seen = append(seen, "How many test patients have the outcome, in up to ten groups of similar predictions.")
-	}
-	if plan.Classes > 0 {
-		seen = append(seen, "How many test patients of each class get each prediction, where they are at least ten.")
-	}
-	if plan.AutoNorm() {
-		seen = append(seen, "How large the hospitals' changes to the model are on average, and how many were cut back.")
-	}
-	return seen
 }
 
 // definitions returns the population and every variable that the study reads, as the dictionary has them. A variable that a

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"consilium/internal/base/strict"
+	"consilium/internal/base/words"
 	"consilium/model"
 	"consilium/model/table"
 	"consilium/node/internal/blob"
@@ -40,7 +41,9 @@ func (s *Study) findExternal(text []byte, read func(name string) ([]byte, error)
 	} else if s.TestFraction != nil {
 		return at(errors.New("test_fraction divides a table: name its dictionary, too"), "test_fraction")
 	}
-	if key := others.forTraining(); key != "" {
+	if key := others.forTraining(); key == "rate" || key == "local_steps" || key == "decay" {
+		return at(fmt.Errorf("%s of a program stands below [program]", key), key)
+	} else if key != "" {
 		return at(fmt.Errorf("%s is about training the model of a task, and here a program trains: its own settings stand below "+
 			"[program.settings]", key), key)
 	}
@@ -63,6 +66,9 @@ func (s *Study) findExternal(text []byte, read func(name string) ([]byte, error)
 	data = bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n"))
 	found := &external{}
 	if found.bundle, err = trainer.ParseBundle(data); err != nil {
+		return fmt.Errorf("%s: %w", file, err)
+	}
+	if err := checkNames(found.bundle); err != nil && !s.file.stored {
 		return fmt.Errorf("%s: %w", file, err)
 	}
 	var dictionary protocol.Hash
@@ -94,6 +100,16 @@ func (s *Study) findExternal(text []byte, read func(name string) ([]byte, error)
 		s.External.Norm = plan.Norm
 	}
 	return err
+}
+
+// checkNames refuses a program whose metrics, which other hospitals show to people, are not printable.
+func checkNames(b *trainer.Bundle) error {
+	for _, name := range b.Metrics {
+		if words.Printable(name) != name {
+			return fmt.Errorf("the metric %+q: use printable characters only", name)
+		}
+	}
+	return nil
 }
 
 // ExternalPlan returns what the programs of all hospitals train together.

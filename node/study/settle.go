@@ -1,6 +1,7 @@
 package study
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -125,8 +126,8 @@ func (s *Study) Program(t protocol.Thresholds) (*model.Program, error) {
 		Trainer:       s.Trainer,
 		Rounds:        s.Rounds,
 		Rate:          s.Rate,
-		LocalEpochs:   s.LocalEpochs,
-		L2:            s.L2,
+		LocalEpochs:   cmp.Or(s.LocalEpochs, s.LocalSteps),
+		L2:            cmp.Or(s.L2, s.Decay),
 		Hospitals:     t.Parties,
 		Evaluate:      *s.TestFraction > 0 && t.Parties > 2,
 		SmallestGroup: model.SmallestGroup,

@@ -112,6 +112,10 @@ func (s *Study) checkTraining() error {
 	switch {
 	case s.Kind() == Program:
 		return nil
+	case s.LocalSteps != 0 && s.LocalEpochs != 0:
+		return fmt.Errorf("line %d: local_steps and local_epochs are the same key: write one of them", max(1, s.lineOf("local_steps")))
+	case s.Decay != 0 && s.L2 != 0:
+		return fmt.Errorf("line %d: decay and l2 are the same key: write one of them", max(1, s.lineOf("decay")))
 	case s.Start != "":
 		return fmt.Errorf("line %d: start is for a [program]; any other model is fitted from the beginning", max(1, s.lineOf("start")))
 	case s.Patience < 0:

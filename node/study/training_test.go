@@ -1,12 +1,14 @@
 package study
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"consilium/internal/test/require"
+	"consilium/protocol"
 )
 
 const (
@@ -42,6 +44,8 @@ func TestKeysOfATraining(t *testing.T) {
 		"start = \"../first.safetensors\"\n" + withProgram:    "a file beside this study",
 		"start = \"second.safetensors\"\n" + withProgram:      "no such file",
 		"best = \"loss\"\ntask = \"synthetic\"\n":             "need a learning curve",
+		"decay = 0.1\n" + withProgram:                         "stands below [program]",
+		"task = \"synthetic\"\ndecay = 0.1\nl2 = 0.1\n":       "the same key",
 		"test_fraction = 0.2\n" + withProgram:                 "name its dictionary",
 	} {
 		if _, err := readTraining(t, text, ""); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
@@ -58,5 +62,61 @@ func TestTheFirstModelIsPartOfTheStudy(t *testing.T) {
 
 	if one.Hash() == other.Hash() || len(one.Blobs()) != 1 {
 		t.Errorf("studies with different first models have one hash, or the model does not travel: %v", one.Blobs())
+	}
+}
+
+func TestApproversReadThatPatientsMayBeReconstructed(t *testing.T) {
+	m := Members{Self: "Bern", Others: []string{"Aachen", "Chur", "Dresden"}, Thresholds: protocol.Thresholds{Parties: 4, Dropouts: 1}}
+	read := func(text, method string) string {
+		s, err := Parse([]byte("name = \"a\"\n"+text), func(name string) ([]byte, error) {
+			if name == "dictionary.toml" {
+				return []byte("[variable]\nx = { range = [0, 9] }\ny = { levels = [\"no\", \"yes\"] }\n"), nil
+			}
+			return []byte("method = \"" + method + "\"\n" + programOfTraining), nil
+		})
+		require.NoError(t, err)
+		return fmt.Sprint(s.Brief(m))
+	}
+
+	const reconstruct = "may reconstruct the data of individual patients"
+	for brief, wanted := range map[string][]string{
+		read("rounds = 120\n"+withProgram+"batch = 64\n", "fit"): {reconstruct, "120 rounds", "batch of about 64", "describe one patient"},
+		read(withProgram+"local_steps = 8\n", "fit"):             {reconstruct, "200 rounds", "8 batches", "local_steps = 8"},
+		read(withProgram, ""):                                    {reconstruct, "10 rounds", "as the program chooses"},
+		read(withNetwork, ""):                                    {reconstruct, "all training patients"},
+		read("task = \"synthetic\"\n", ""):                       {reconstruct, "all training patients"},
+	} {
+		for _, want := range wanted {
+			if !strings.Contains(brief, want) {
+				t.Errorf("no %q in %s", want, brief)
+			}
+		}
+	}
+	if brief := read("task = \"synthetic\"\n[privacy]\nepsilon = 3\n", ""); strings.Contains(brief, reconstruct) {
+		t.Errorf("with differential privacy: %s", brief)
+	}
+}
+
+func TestAMetricWithControlCharactersIsRefusedUnlessStored(t *testing.T) {
+	text := []byte("name = \"a\"\n" + withProgram)
+	program := func(string) ([]byte, error) {
+		return []byte(strings.Replace(programOfTraining, "dice", `dice\u202e`, 1)), nil
+	}
+
+	if _, err := Parse(text, program); err == nil || !strings.Contains(err.Error(), `metric "dice\u202e"`) {
+		t.Errorf("%+q", err)
+	}
+	_, err := ParseStored(text, program)
+	require.NoError(t, err)
+}
+
+func TestATaskTakesTheWordsOfOtherTrainings(t *testing.T) {
+	s, err := readTraining(t, "task = \"synthetic\"\ntrainer = \"fedavg\"\nlocal_steps = 3\ndecay = 0.01\n", "")
+	require.NoError(t, err)
+	program, err := s.Program(protocol.Thresholds{Parties: 4})
+	require.NoError(t, err)
+
+	if plan := program.Plan(); plan.LocalEpochs != 3 || plan.L2 != 0.01 {
+		t.Errorf("%d local steps, and decay %v", plan.LocalEpochs, plan.L2)
 	}
 }

@@ -74,11 +74,12 @@ func (p *Plan) changeBlock(s state) block {
 				return nil
 			}
 
-			at, o := 0, p.optimiser(s)
+			at, o := 0, p.jointStep(s)
 			for i, tensor := range p.Tensors {
 				o.update(s, next, tensor, at, p.meanChange(s, next, i, at, sum[:p.words(tensor)]))
 				at, sum = at+tensor.Size(), sum[p.words(tensor):]
 			}
+			o.countIdle(next)
 			return nil
 		},
 	}
@@ -99,7 +100,8 @@ func (p *Plan) encodeTensor(s state, t *trained, index, at int, out protocol.Vec
 	tensor := p.Tensors[index]
 	factor, shortened := p.factor(s, t, tensor)
 	scale, shrink := factor*p.limitOf(tensor)/p.rangeOf(tensor), p.shrink(s, t)
-	if most := largest(s.model, t.values, at, tensor); most*factor > p.rangeOf(tensor) {
+	before, after := t.span(s, tensor, at)
+	if most := largest(before, after); most*factor > p.rangeOf(tensor) {
 		if p.Overflow == "refuse" {
 			return fmt.Errorf("tensor %q changes by more than the study's range of %v", tensor.Name, p.rangeOf(tensor))
 		}
@@ -114,7 +116,7 @@ func (p *Plan) encodeTensor(s state, t *trained, index, at int, out protocol.Vec
 
 	wide := tensor.isWide()
 	for i := range tensor.Size() {
-		change := int64(math.RoundToEven((float(t.values, at+i) - float(s.model, at+i)) * scale))
+		change := int64(math.RoundToEven((float(after, i) - float(before, i)) * scale))
 		if wide {
 			out[2*i], out[2*i+1] = change%(1<<lowBits), change/(1<<lowBits)
 		} else {
@@ -138,9 +140,8 @@ func (p *Plan) meanChange(s, next state, index, at int, sum protocol.Vector) fun
 	return func(i int) float64 { return float64(float64(sum[i]) * unit) }
 }
 
-// largest returns the largest change of a value in tensor t, which begins at value at.
-func largest(before, after []byte, at int, t Tensor) (most float64) {
-	before, after = before[4*at:][:4*t.Size()], after[4*at:][:4*t.Size()]
+// largest returns the largest change of a value.
+func largest(before, after []byte) (most float64) {
 	for ; len(before) >= 4 && len(after) >= 4; before, after = before[4:], after[4:] {
 		if d := math.Abs(float(after, 0) - float(before, 0)); d > most { // faster than max, which looks for NaN
 			most = d
@@ -154,7 +155,7 @@ func (p *Plan) beyondRange(s state, t *trained) (list []string) {
 	at := 0
 	for _, tensor := range p.Tensors {
 		factor, _ := p.factor(s, t, tensor)
-		if most := factor * largest(s.model, t.values, at, tensor); most > p.rangeOf(tensor) {
+		if most := factor * largest(t.span(s, tensor, at)); most > p.rangeOf(tensor) {
 			list = append(list, fmt.Sprintf("%s changes by %.3g, and its range is %g", tensor.Name, most, p.rangeOf(tensor)))
 		}
 		at += tensor.Size()
@@ -165,28 +166,33 @@ func (p *Plan) beyondRange(s state, t *trained) (list []string) {
 // WeightChange measures how two models differ in their weights: the largest difference of a value, which a study's range bounds,
 // and the Euclidean length, which its norm bounds.
 func (b *Bundle) WeightChange(before, after []byte) (most, length float64) {
-	at := 0
+	at, squares := 0, 0.0
 	for _, t := range b.Tensors {
+		end := at + 4*t.Size()
 		if t.IsWeight() {
-			most = max(most, largest(before, after, at, t))
-		}
-		at += t.Size()
-	}
-	return most, b.weightDistance(before, after)
-}
-
-// weightDistance returns the Euclidean length of the change of the weights.
-func (b *Bundle) weightDistance(before, after []byte) float64 {
-	sum, at := 0.0, 0
-	for _, t := range b.Tensors {
-		end := at + t.Size()
-		if t.IsWeight() {
-			for i := at; i < end; i++ {
-				d := float(after, i) - float(before, i)
-				sum += d * d
-			}
+			most, squares = max(most, largest(before[at:end], after[at:end])), squares+squaredDistance(before[at:end], after[at:end])
 		}
 		at = end
 	}
-	return math.Sqrt(sum)
+	return most, math.Sqrt(squares)
+}
+
+// changeLength returns the Euclidean length of a hospital's change of the weights.
+func (p *Plan) changeLength(s state, t *trained) float64 {
+	at, squares := 0, 0.0
+	for _, tensor := range p.Tensors {
+		if tensor.IsWeight() {
+			squares += squaredDistance(t.span(s, tensor, at))
+		}
+		at += tensor.Size()
+	}
+	return math.Sqrt(squares)
+}
+
+func squaredDistance(before, after []byte) (sum float64) {
+	for i := range len(after) / 4 {
+		d := float(after, i) - float(before, i)
+		sum += d * d
+	}
+	return sum
 }

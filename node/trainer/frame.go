@@ -42,7 +42,8 @@ type fitting struct {
 	Batch      int     `json:"batch"`
 	Examples   int     `json:"examples"` // of all hospitals in the last round; 0 before they are counted
 	LocalSteps int     `json:"local_steps"`
-	Rate       float64 `json:"rate"`
+	Rate       float64 `json:"rate"`               // of this round, as the schedule has it
+	Gradient   bool    `json:"gradient,omitempty"` // the update may hold the gradient itself
 }
 
 // task is the frame of a round. The joint model follows, and then the hospital's own tensors.
@@ -74,7 +75,8 @@ type answer struct {
 
 	Round    int      `json:"round"` // of an update
 	Examples int64    `json:"examples"`
-	Steps    bool     `json:"steps"` // examples counts steps of the optimiser
+	Steps    bool     `json:"steps"`    // examples counts steps of the optimiser
+	Gradient bool     `json:"gradient"` // it has the gradient in place of each weight
 	Tested   int64    `json:"tested"`
 	Scores   int      `json:"scores"`  // so many probabilities follow the tensors, and then their labels
 	Classes  []string `json:"classes"` // of a prediction that has a probability for each

@@ -69,11 +69,29 @@ func TestAutoNormStopsAFaultAndNothingElse(t *testing.T) {
 	}
 }
 
+func TestAShortChangeDoesNotStallAutoNorm(t *testing.T) {
+	for _, from := range []int{0, 5} {
+		f := newFederation(t, Settings{NormKey: "auto"}, &Bundle{Tensors: []Tensor{{Name: "w", DType: "F32", Shape: []int{2}}}})
+		for step := range 25 {
+			r := f.round(func(number int, model []byte) *trained {
+				if number == 4 && step >= from {
+					return &trained{examples: 100, gradient: true, values: floats(0, 1e-30)}
+				}
+				return &trained{examples: 100, gradient: true, values: floats(0.1, 0)}
+			})
+
+			if recovering := from == 0 && step <= 4; r.Shortened > 0 && !recovering {
+				t.Fatalf("short changes from step %d on: %d changes are clipped in step %d", from, r.Shortened, step)
+			}
+		}
+	}
+}
+
 // The joint step of consilium.fit is Adam with bias correction, and it evaluates once a pass.
 func TestFitIsAdamOnThePooledGradient(t *testing.T) {
 	b := oneWeight("loss")
 	b.Method = methodFit
-	f := newFederation(t, Settings{NormKey: int64(0)}, b)
+	f := newFederation(t, Settings{}, b)
 	answer := func(number int, model []byte) *trained {
 		gradient := float(model, 0) - float64(number)
 		return &trained{examples: int64(100 * number), values: floats(float(model, 0) - gradient), tested: 10, metrics: []float64{1}}
@@ -96,6 +114,8 @@ func TestWrongKeysAreRefused(t *testing.T) {
 	for want, settings := range map[string]Settings{
 		"norm automatic": {NormKey: "automatic"}, "norm -1": {NormKey: int64(-1)}, "norm [1]": {NormKey: []any{1}},
 		"consilium.fit": {Batch: 64}, "momentum 1": {Momentum: 1}, "adam_epsilon": {AdamEpsilon: -1}, "evaluate_every": {EvaluateEvery: -1},
+		"same key": {Optimiser: Adam, Optimizer: Adam}, `"lbfgs"`: {Optimizer: "lbfgs"}, "warmup 11": {Warmup: 11},
+		`schedule "linear"`: {Schedule: "linear"}, "decay 1": {Decay: 1}, "decay -1": {Decay: -1},
 	} {
 		if _, err := NewPlan(Plan{Settings: settings, Bundle: oneWeight()}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)

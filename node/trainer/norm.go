@@ -9,7 +9,7 @@ import (
 )
 
 // autoNorm is the value of the key norm that lets the bound follow the training: it is autoFactor times the geometric mean of the
-// lengths of the last round's changes. These are taken after shortening, so a faulty hospital cannot raise the bound by much.
+// lengths of the last round's changes.
 const (
 	autoNorm   = "auto"
 	autoFactor = 2
@@ -18,10 +18,6 @@ const (
 
 // settleNorm checks the key norm, and sets Norm if the key is a number.
 func (p *Plan) settleNorm() error {
-	if p.NormKey == nil && p.Norm == 0 && p.Fit() {
-		p.NormKey = autoNorm
-	}
-
 	known := p.NormKey == nil || p.AutoNorm()
 	switch value := p.NormKey.(type) {
 	case int64:
@@ -66,8 +62,8 @@ func (p *Plan) normBlock(s state) block {
 	return block{
 		length: 2,
 		encode: func(t *trained, v protocol.Vector) error {
-			if length := min(t.length, p.bound(s)); length > 0 {
-				v[0], v[1] = int64(math.Round(max(math.Log(length), -100)*logUnit)), 1
+			if t.length > 0 {
+				v[0], v[1] = int64(math.Round(max(math.Log(p.winsorised(s, t.length)), -100)*logUnit)), 1
 			}
 			return nil
 		},
@@ -81,4 +77,18 @@ func (p *Plan) normBlock(s state) block {
 			return nil
 		},
 	}
+}
+
+// winsorised limits a length to within autoFactor of the last mean, so that neither a very long nor a very short change moves the
+// bound far. If most changes were clipped, the bound itself is at fault, and long ones count in full.
+func (p *Plan) winsorised(s state, length float64) float64 {
+	bound := p.bound(s)
+	if math.IsInf(bound, 1) {
+		return length
+	}
+
+	if 2*s.count(sectionShortened) <= s.count(sectionHospitals) {
+		length = min(length, bound)
+	}
+	return max(length, bound/(autoFactor*autoFactor))
 }

@@ -1,97 +1,142 @@
 package trainer
 
-import "math"
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"strings"
+
+	"consilium/internal/base/optimiser"
+)
 
 // The joint step makes the next model from the hospitals' average change.
 const (
-	Average  = "average"  // the change as it is: FedAvg (McMahan et al., 2017)
-	Momentum = "momentum" // with a share of the last step: FedAvgM (Hsu et al., 2019)
-	Adam     = "adam"     // FedAdam (Reddi et al., 2021); on gradients, Adam (Kingma and Ba, 2015)
+	Average  = optimiser.Average  // the change as it is: FedAvg (McMahan et al., 2017)
+	Momentum = optimiser.Momentum // with a share of the last step: FedAvgM (Hsu et al., 2019)
+	Adam     = optimiser.Adam     // FedAdam (Reddi et al., 2021); on gradients, Adam (Kingma and Ba, 2015)
 )
 
 // Optimisers are the joint steps that this version knows.
-var Optimisers = []string{Average, Momentum, Adam}
+var Optimisers = optimiser.Names()
 
-// slots is how many values an optimiser keeps for each of the model.
-var slots = map[string]int{Average: 0, Momentum: 1, Adam: 2}
+// Values of the key schedule.
+const (
+	scheduleConstant = "constant"
+	scheduleCosine   = "cosine"
+)
 
-// optimiser holds the constants of one joint step. Each product is rounded before it is added, so that all machines compute the
-// same bits: the conversion to float64 forbids the compiler to fuse the two operations.
-type optimiser struct {
-	name    string
-	size    int // of the model
-	rate    float64
-	epsilon float64
+// sectionIdle counts the latest rounds of training in which the hospitals' mean change of every weight was zero.
+const sectionIdle = "idle"
 
-	beta1, gain1 float64 // decay of the first moment, and the weight of the new change in it
-	beta2, gain2 float64 // the same for the second moment
+// settleOptimiser reduces the spellings of the key, and of its values, to one.
+func (p *Plan) settleOptimiser() error {
+	if p.Optimiser != "" && p.Optimizer != "" {
+		return errors.New("optimiser and optimizer are the same key: write one of them")
+	}
+
+	name := cmp.Or(p.Optimiser, p.Optimizer)
+	method, known := optimiser.Find(name)
+	if !known && name != "" {
+		return fmt.Errorf("optimiser %q: this version knows %s", name, strings.Join(Optimisers, ", "))
+	}
+	p.Optimiser, p.Optimizer = method.Name, ""
+	return nil
 }
 
-// optimiser returns the joint step of the round after a state.
-func (p *Plan) optimiser(s state) optimiser {
-	o := optimiser{
-		name:    p.Optimiser,
-		size:    p.Size(),
-		rate:    p.JointRate(),
-		epsilon: p.AdamEpsilon,
-		beta1:   p.Settings.Momentum,
-		gain1:   1 - p.Settings.Momentum,
-		beta2:   0.99,
-		gain2:   0.01,
+func (p *Plan) checkSchedule() error {
+	switch {
+	case p.Schedule != "" && p.Schedule != scheduleConstant && p.Schedule != scheduleCosine:
+		return fmt.Errorf("schedule %q: %q or %q", p.Schedule, scheduleConstant, scheduleCosine)
+	case p.Warmup < 0 || p.Warmup > p.Rounds:
+		return fmt.Errorf("warmup %d: a number of rounds, at most the study's %d", p.Warmup, p.Rounds)
+	case !(p.Decay >= 0 && p.Decay*p.Rate < 1):
+		return fmt.Errorf("decay %v: at least 0, and below 1 / rate, since each step multiplies the weights by 1 − rate × decay", p.Decay)
 	}
-	if o.beta1 == defaultMomentum {
-		o.gain1 = 0.1 // 1 − 0.9 is another float64, and studies keep their bits
-	}
-
-	if o.name == Adam && p.SumsGradients() { // the bias correction, folded into the rate and ε
-		o.beta2, o.gain2 = 0.999, 0.001
-		root := math.Sqrt(1 - power(o.beta2, s.step()))
-		o.rate, o.epsilon = float64(o.rate*root)/(1-power(o.beta1, s.step())), float64(o.epsilon*root)
-	}
-	return o
+	return nil
 }
 
-// power returns xⁿ with the same bits on every machine, which math.Pow does not promise.
-func power(x float64, n int) float64 {
-	y := 1.0
-	for ; n > 0; n, x = n/2, float64(x*x) {
-		if n%2 == 1 {
-			y = float64(y * x)
-		}
+func (p *Plan) method() optimiser.Method {
+	method, _ := optimiser.Find(p.Optimiser) // NewPlan has checked it
+	return method
+}
+
+// scheduledRate returns the key rate as the schedule has it in the round after a state.
+func (p *Plan) scheduledRate(s state) float64 {
+	schedule := optimiser.Schedule{Steps: p.Rounds, Warmup: p.Warmup, Cosine: p.Schedule == scheduleCosine}
+	return float64(p.Rate * schedule.Factor(max(min(s.step(), p.Rounds), 1)))
+}
+
+// jointStep applies one round's mean change to the tensors of a state.
+type jointStep struct {
+	optimiser.Step
+	moments int
+	size    int     // of the model, and so of each moment
+	retain  float64 // what weight decay leaves of a weight
+
+	weights, moved bool // whether it has seen a weight, and a change of one that was not zero
+}
+
+// jointStep returns the step of the round after a state. Its weight decay is decoupled from the moments, as in AdamW (Loshchilov and
+// Hutter, 2019), and stands for that of all local steps.
+func (p *Plan) jointStep(s state) *jointStep {
+	rate := p.scheduledRate(s)
+	c := optimiser.Config{Method: p.method(), Rate: rate, Beta1: p.Settings.Momentum, Beta2: 0.99, Epsilon: p.AdamEpsilon}
+	if p.SumsGradients() {
+		c.Beta2, c.Unbiased = 0.999, true
 	}
-	return y
+	if p.LocalSteps > 1 { // the schedule is theirs
+		c.Rate = p.JointRate()
+	}
+
+	retain := optimiser.Power(1-float64(rate*p.Decay), max(p.LocalSteps, 1))
+	return &jointStep{Step: c.Step(s.step()), moments: c.Moments, size: p.Size(), retain: retain}
 }
 
 // update changes the tensor that begins at value first. Weights take the joint step, and statistics become the hospitals' mean.
-func (o optimiser) update(s, next state, t Tensor, first int, meanChange func(i int) float64) {
+func (o *jointStep) update(s, next state, t Tensor, first int, meanChange func(i int) float64) {
 	weight, integer := t.IsWeight(), t.DType == "I64"
+	o.weights = o.weights || weight
+
 	for i := range t.Size() {
-		change := meanChange(i)
+		value, change := float(s.model, first+i), meanChange(i)
 		if weight {
-			change = o.step(next.more, first+i, change)
+			o.moved = o.moved || change != 0
+			value, change = float64(value*o.retain), o.move(next.more, first+i, change)
 		}
 
-		value := float(s.model, first+i) + change
-		if integer {
+		if value += change; integer {
 			value = math.RoundToEven(value)
 		}
 		putFloat(next.model, first+i, value)
 	}
 }
 
-// step updates the moments of weight i, and returns what is added to the weight.
-func (o *optimiser) step(moments []byte, i int, change float64) float64 {
-	switch o.name {
-	case Momentum:
-		m := float64(o.beta1*float(moments, i)) + change
-		putFloat(moments, i, m)
-		return float64(o.rate * m)
-	case Adam:
-		m := float64(o.beta1*float(moments, i)) + float64(o.gain1*change)
-		v := float64(o.beta2*float(moments, o.size+i)) + float64(o.gain2*float64(change*change))
-		putFloat(moments, i, m)
-		putFloat(moments, o.size+i, v)
-		return float64(o.rate*m) / (math.Sqrt(v) + o.epsilon)
+// move updates the moments of weight i, and returns what is added to the weight.
+func (o *jointStep) move(moments []byte, i int, change float64) float64 {
+	var m, v float64
+	if o.moments > 0 {
+		m = float(moments, i)
 	}
-	return float64(o.rate * change)
+	if o.moments > 1 {
+		v = float(moments, o.size+i)
+	}
+
+	change, m, v = o.Move(change, m, v)
+	if o.moments > 0 {
+		putFloat(moments, i, m)
+	}
+	if o.moments > 1 {
+		putFloat(moments, o.size+i, v)
+	}
+	return change
+}
+
+// countIdle maintains sectionIdle, after all tensors were updated.
+func (o *jointStep) countIdle(next state) {
+	if o.weights && !o.moved {
+		next.setNumbers(sectionIdle, float64(next.count(sectionIdle)+1))
+	} else {
+		next.set(sectionIdle, nil)
+	}
 }

@@ -8,7 +8,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 
 	"consilium/internal/base/curve"
 )
@@ -33,6 +32,11 @@ type Settings struct {
 	Rate        float64 `toml:"rate"`                                    // of the joint step; with LocalSteps, of these steps
 	Momentum    float64 `toml:"momentum,omitzero" json:",omitempty"`     // the factor of "momentum", and β₁ of "adam"
 	AdamEpsilon float64 `toml:"adam_epsilon,omitzero" json:",omitempty"` // added to the denominator of "adam"
+	Optimizer   string  `toml:"optimizer,omitempty" json:",omitempty"`   // the other spelling; NewPlan moves it to Optimiser
+
+	Warmup   int     `toml:"warmup,omitzero" json:",omitempty"`    // rounds over which the rate rises to Rate
+	Schedule string  `toml:"schedule,omitempty" json:",omitempty"` // of the rate after them: "constant", the default, or "cosine"
+	Decay    float64 `toml:"decay,omitzero" json:",omitempty"`     // each step multiplies the weights by 1 − rate × Decay
 
 	EvaluateEvery int `toml:"evaluate_every,omitzero" json:",omitempty"` // rounds; 0: each round, or once a pass for consilium.fit
 	Batch         int `toml:"batch,omitzero" json:",omitempty"`          // of consilium.fit: examples of a step, of all hospitals
@@ -75,6 +79,9 @@ func NewPlan(p Plan) (*Plan, error) {
 	if !p.Fit() && (p.Batch != 0 || p.LocalSteps != 0) {
 		return nil, errors.New("batch and local_steps are for consilium.fit; this program's own settings stand below [program.settings]")
 	}
+	if err := p.settleOptimiser(); err != nil {
+		return nil, err
+	}
 
 	if p.Fit() {
 		p.setFitDefaults()
@@ -84,7 +91,7 @@ func NewPlan(p Plan) (*Plan, error) {
 	p.Rate = cmp.Or(p.Rate, p.defaultRate())
 	p.Settings.Momentum, p.AdamEpsilon = cmp.Or(p.Settings.Momentum, defaultMomentum), cmp.Or(p.AdamEpsilon, 1e-3)
 
-	if err := cmp.Or(p.checkKeys(), p.checkBits(), p.settleNorm()); err != nil {
+	if err := cmp.Or(p.checkKeys(), p.checkSchedule(), p.checkBits(), p.settleNorm()); err != nil {
 		return nil, err
 	}
 	return &p, checkSettings(p.Settings.Settings)
@@ -113,8 +120,6 @@ func (p *Plan) checkKeys() error {
 	switch {
 	case p.Rounds < 1 || p.Rounds > maxRounds:
 		return fmt.Errorf("rounds %d: from 1 to %d", p.Rounds, maxRounds)
-	case !slices.Contains(Optimisers, p.Optimiser):
-		return fmt.Errorf("optimiser %q: this version knows %s", p.Optimiser, strings.Join(Optimisers, ", "))
 	case p.Overflow != "shorten" && p.Overflow != "refuse":
 		return fmt.Errorf(`overflow %q: "shorten" or "refuse"`, p.Overflow)
 	case !(p.Range > 0 && p.Range <= math.MaxFloat32):

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"math"
 	"slices"
+
+	"consilium/internal/base/words"
 )
 
 const maxClasses = 10_000
@@ -79,6 +81,9 @@ func (t *Trainer) askPredictions(model []byte, rows int) (Predictions, error) {
 
 	if len(heard.Classes) == 0 {
 		return Predictions{Values: columns[0]}, nil
+	}
+	for i, class := range heard.Classes {
+		heard.Classes[i] = words.Printable(class)
 	}
 	return Predictions{mostProbable(columns), heard.Classes, columns}, nil
 }

@@ -59,9 +59,10 @@ func (p *Plan) codec(s state, i int) *quantise.Codec {
 
 // encodeQuantised writes the change of tensor i, which begins at value at, multiplied by shrink.
 func (p *Plan) encodeQuantised(s state, t *trained, i, at int, shrink float64, out protocol.Vector) {
+	before, after := t.span(s, p.Tensors[i], at)
 	rms, clipped := p.codec(s, i).Encode(out, quantise.Change{
-		Before:   s.model[4*at:],
-		After:    t.values[4*at:],
+		Before:   before,
+		After:    after,
 		Factor:   shrink,
 		Examples: t.examples,
 		Secret:   [32]byte(derive(t.secret, "rounding %d %d", s.step(), i)),
@@ -145,11 +146,7 @@ func (p *Plan) measureRMS(s state, t *trained) (all []float64) {
 	for _, tensor := range p.Tensors {
 		end := at + tensor.Size()
 		if p.isQuantised(tensor) {
-			squares := 0.0
-			for i := at; i < end; i++ {
-				d := float(t.values, i) - float(s.model, i)
-				squares += d * d
-			}
+			squares := squaredDistance(t.span(s, tensor, at))
 			all = append(all, p.shrink(s, t)*math.Sqrt(squares/float64(tensor.Size())))
 		}
 		at = end

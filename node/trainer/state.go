@@ -38,7 +38,7 @@ var transientSections = []string{sectionEvaluated, sectionPhase, "rankers", "tes
 func (p *Plan) head() int { return 8 * (3 + len(p.Metrics)) }
 
 // fixedLength returns the length of a state without its sections.
-func (p *Plan) fixedLength() int { return p.head() + 4*p.Size()*(1+slots[p.Optimiser]) }
+func (p *Plan) fixedLength() int { return p.head() + 4*p.Size()*(1+p.method().Moments) }
 
 // open decodes a state without a copy.
 func (p *Plan) open(encoded []byte) (state, error) {

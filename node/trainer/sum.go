@@ -38,6 +38,7 @@ type trained struct {
 	tested   int64
 	metrics  []float64 // in the order of the bundle; NaN where the program has none
 	values   []byte    // the new shared tensors; empty if it did not train
+	gradient bool      // values has the negative gradient in place of each weight
 	own      []byte    // the new tensors that stay at the hospital
 	scores   []float64 // log-odds of the test examples; with more than two classes, the predicted ones
 	labels   []float64
@@ -48,6 +49,7 @@ type trained struct {
 	secret    []byte    // seeds the rounding of quantised tensors
 	rms       []float64 // of the change of each quantised tensor; set by encode
 	clipped   []string  // names of those whose change outgrew their scale; set by encode
+	zeros     []byte    // see span
 }
 
 // party returns the hospital's number. One without a number counts as the first.
@@ -118,7 +120,7 @@ func (p *Plan) encode(s state, t *trained) (protocol.Vector, error) {
 			return nil, fmt.Errorf("the program learns from fewer than %d examples at this hospital", fewest)
 		}
 		if p.isBounded() {
-			t.length = p.weightDistance(s.model, t.values)
+			t.length = p.changeLength(s, t)
 		}
 	}
 

@@ -12,13 +12,13 @@ import (
 	"log/slog"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"consilium/internal/base/curve"
 	"consilium/internal/base/durable"
+	"consilium/internal/base/words"
 	"consilium/protocol"
 )
 
@@ -62,8 +62,9 @@ type Trainer struct {
 	own     []byte   // the hospital's own tensors
 	early   *trained // an answer whose examples have been counted, and whose change the next round sums
 	earlyIn int      // the round of training that it belongs to
-	failed  int      // rounds in a row
-	resting time.Time
+
+	failure atomic.Pointer[failure] // nil while the program answers
+	now     func() time.Time
 }
 
 // New prepares the program. It runs from the first round that needs it until the study or the context ends.
@@ -72,7 +73,7 @@ func New(ctx context.Context, p *Plan, cfg Config) *Trainer {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
-	t := &Trainer{Plan: p, cfg: cfg, secrets: cfg.secrets()}
+	t := &Trainer{Plan: p, cfg: cfg, secrets: cfg.secrets(), now: time.Now}
 	t.ctx, t.end = context.WithCancel(ctx)
 	context.AfterFunc(t.ctx, t.Close)
 	return t
@@ -257,50 +258,20 @@ func (t *Trainer) Update(encoded []byte) (protocol.Vector, error) {
 
 	answer, err := t.answer(s, step)
 	if err != nil {
-		return nil, t.rest(err)
+		return nil, t.fail(err)
 	}
-	t.failed = 0
+	t.failure.Store(nil)
 	t.reportEvaluation(s, answer)
 	t.keepMeasurement(s, answer)
 	if t.cfg.Trained != nil && step == StepTrain {
-		t.cfg.Trained(s.step(), answer.examples, answer.values)
+		t.cfg.Trained(s.step(), answer.examples, t.modelOf(s, answer))
 	}
 
 	v, err := t.encode(s, answer)
 	if err == nil && answer.shortened {
-		t.warnShortened(s, answer)
+		t.noteClipping(s, answer)
 	}
 	return v, err
-}
-
-// warnShortened logs which bound has acted.
-func (t *Trainer) warnShortened(s state, answer *trained) {
-	const message = "the program's change is shortened to what the study allows"
-	if beyond := t.beyondRange(s, answer); beyond != nil {
-		t.cfg.Logger.Warn(message, "round", s.step(), "tensors", strings.Join(beyond, "; "),
-			"help", "give a tensor a range of its own, where the program describes its model")
-		return
-	}
-
-	if answer.clipped != nil {
-		t.cfg.Logger.Info("the change outgrew the 8-bit scale of the round before, and is clipped", "round", s.step(),
-			"tensors", strings.Join(answer.clipped, ", "))
-		return
-	}
-
-	level := slog.LevelWarn
-	if t.AutoNorm() && answer.length < 10*t.bound(s) { // sound hospitals with unusual patients differ by less
-		level = slog.LevelDebug
-	}
-	t.cfg.Logger.Log(t.ctx, level, message, "round", s.step(), "help", "its length is beyond the study's norm")
-}
-
-// rest waits longer and longer before it restarts a program that fails in every round.
-func (t *Trainer) rest(err error) error {
-	if t.failed++; t.failed > 2 {
-		t.resting = time.Now().Add(min(time.Second<<min(t.failed-3, 10), 5*time.Minute))
-	}
-	return fmt.Errorf("the program that trains: %w%s", err, t.where())
 }
 
 // where names the file with the program's output.
@@ -322,8 +293,8 @@ func (t *Trainer) answer(s state, step string) (*trained, error) {
 	}
 	t.early = nil
 
-	if time.Now().Before(t.resting) {
-		return nil, errors.New("it failed in several rounds, and is started again later")
+	if t.isPaused() {
+		return nil, errPaused
 	}
 	if err := t.rewindOwn(s); err != nil {
 		return nil, err
@@ -369,7 +340,8 @@ func (t *Trainer) ask(ctx context.Context, s state) (a *trained, err error) {
 	}
 	round.Seed, round.Entropy = t.secrets.roundSeeds(round.Round)
 	if t.Fit() {
-		round.Fit = &fitting{Batch: t.Batch, Examples: s.examples(), LocalSteps: t.LocalSteps, Rate: t.Rate}
+		round.Fit = &fitting{Batch: t.Batch, Examples: s.examples(), LocalSteps: t.LocalSteps, Rate: t.scheduledRate(s)}
+		round.Fit.Gradient = t.SumsGradients()
 	}
 
 	p := t.running
@@ -447,6 +419,9 @@ func (p *Plan) readUpdate(r io.Reader, a answer, train bool) (*trained, error) {
 	if t.scores, t.labels, err = p.readScores(values[tensors:], a.Scores); err != nil {
 		return nil, err
 	}
+	if t.gradient = a.Gradient && train; t.gradient {
+		p.negateWeights(t.values)
+	}
 	return t, cmp.Or(checkValues(p.Tensors, t.values), checkValues(own, t.own))
 }
 
@@ -474,6 +449,10 @@ func Inspect(ctx context.Context, cfg Config, b *Bundle, s Start) error {
 		return fmt.Errorf("the program: %w", err)
 	}
 	defer p.end()
+
+	if i := slices.IndexFunc(model.metrics, func(name string) bool { return words.Printable(name) != name }); i >= 0 {
+		return fmt.Errorf("the program names a metric %+q: use printable characters only", model.metrics[i])
+	}
 
 	b.Metrics, b.Method, b.Scores = model.metrics, model.Method, model.Scored
 	b.Classes, b.Outcome = model.Confusion, model.Outcome

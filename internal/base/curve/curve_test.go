@@ -117,6 +117,7 @@ The joint model of round 2, on test examples
 The round was chosen on the same test examples, so its loss is a little too good.
 Rounds without a hospital lack its test examples. Only rounds with the most hospitals were compared.
 An update was too long, and was shortened, in round 4.
+Updates were clipped in 20 % of the rounds, so the model may differ from pooled training.
 North was in 2 of 5 rounds, and missing in rounds 2 to 3 and 5.
 West was in 0 of 5 rounds: its program takes longer than 5 minutes.
 `

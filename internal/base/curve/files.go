@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"consilium/internal/base/durable"
+	"consilium/internal/base/words"
 )
 
 // Files in the results of a training.
@@ -81,7 +82,7 @@ func (r Report) csv(curves []Own) []byte {
 		if name == "round" || name == "hospital" || slices.Contains(countColumns, name) {
 			name = "metric." + name
 		}
-		head = append(head, name)
+		head = append(head, words.Cell(words.Printable(name)))
 	}
 	if head = append(head, countColumns...); len(curves) > 1 {
 		head = append(head, "hospital")

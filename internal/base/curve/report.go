@@ -27,6 +27,11 @@ type Report struct {
 	Calibration []Group    `json:"calibration,omitempty"`
 	Confusion   *Confusion `json:"confusion,omitempty"`
 
+	// Warnings are sentences on why the model may be worse than it should be.
+	Warnings []string `json:"warnings,omitempty"`
+
+	// Clipped says how often this hospital's update was clipped, if ever. In a demonstration it covers all hospitals.
+	Clipped []Clipping `json:"clipped_here,omitempty"`
 	// Own holds the curve on this hospital's test examples. In a demonstration it holds those of all hospitals.
 	Own []Own `json:"here"`
 	// Reasons says why hospitals were missing, as this hospital last observed it.
@@ -71,7 +76,7 @@ func (r Report) MarshalJSON() ([]byte, error) {
 
 // Joint returns the report without anything that depends on one hospital's patients.
 func (r Report) Joint() Report {
-	r.Own, r.Reasons = []Own{}, nil
+	r.Own, r.Reasons, r.Clipped = []Own{}, nil, nil
 	return r
 }
 

@@ -32,7 +32,12 @@ func (r Report) Text() string {
 	if remarks := slices.Concat(r.cautions(), r.attendance()); remarks != nil {
 		b.WriteString("\n" + strings.Join(remarks, "\n") + "\n")
 	}
-	return b.String()
+
+	lines := strings.Split(b.String(), "\n")
+	for i, line := range lines { // the names of metrics and classes are another hospital's
+		lines[i] = words.Printable(line)
+	}
+	return strings.Join(lines, "\n")
 }
 
 func writeTable(b *strings.Builder, caption string, rows [][]string) {
@@ -133,20 +138,7 @@ func (r Report) cautions() (sentences []string) {
 		sentences = append(sentences, "Rounds without a hospital lack its test examples. Only rounds with the most hospitals were compared.")
 	}
 
-	var shortened [][2]int
-	for _, p := range r.Points {
-		switch last := len(shortened) - 1; {
-		case p.Shortened == 0:
-		case last >= 0 && shortened[last][1] == p.Round-1:
-			shortened[last][1] = p.Round
-		default:
-			shortened = append(shortened, [2]int{p.Round, p.Round})
-		}
-	}
-	if shortened != nil {
-		sentences = append(sentences, fmt.Sprintf("An update was too long, and was shortened, in %s.", listRuns(shortened)))
-	}
-	return sentences
+	return slices.Concat(sentences, r.clippingCautions(), r.Warnings)
 }
 
 // attendance says for each hospital that was missing in how many rounds it took part, and why not in all.

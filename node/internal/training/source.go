@@ -72,6 +72,11 @@ func (s Source) Reports(at Snapshot) (reports []curve.Report, err error) {
 		r.Hospitals = hospitals
 		at.setAttendance(r)
 		journal.complete(r)
+		if s.Roster != nil && s.Self != 0 {
+			if err := r.AddClipping(s.dir(), s.Roster.Name(s.Self)); err != nil {
+				return nil, err
+			}
+		}
 
 		if r.End == curve.Running && at.Why != "" {
 			r.End, r.Why = curve.Stopped, at.Why

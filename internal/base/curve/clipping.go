@@ -1,0 +1,96 @@
+package curve
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"consilium/internal/base/durable"
+	"consilium/internal/base/words"
+)
+
+// clippingFile, in a hospital's private folder, has a line for each of its updates that was clipped: the round, and the key of the
+// bound. It is not synced, since nothing but a remark depends on it.
+const clippingFile = "clipped.txt"
+
+// Clipping says how often one hospital's update was clipped. Other hospitals learn only how many updates of a round were.
+type Clipping struct {
+	Hospital string   `json:"hospital"`
+	Rounds   int      `json:"rounds"`
+	By       []string `json:"by"` // keys of the study: norm, range or bits
+}
+
+// NoteClipping records in a hospital's private folder that a bound has clipped its update of a round.
+func NoteClipping(dir string, round int, bound string) error {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	file, err := os.OpenFile(filepath.Join(dir, clippingFile), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
+	if err != nil {
+		return err
+	}
+
+	_, err = fmt.Fprintf(file, "\n%d %s", round, bound) // the line end comes first, to close a line that a crash has torn
+	return errors.Join(err, file.Close())
+}
+
+// AddClipping adds what NoteClipping has recorded at a hospital, without the updates that reached no sum. The report must have its
+// absences.
+func (r *Report) AddClipping(dir, hospital string) error {
+	text, err := durable.ReadFile(filepath.Join(dir, clippingFile))
+
+	c, latest := Clipping{Hospital: hospital}, 0
+	for line := range bytes.Lines(text) {
+		round, bound := 0, ""
+		if _, torn := fmt.Sscan(string(line), &round, &bound); torn != nil || round <= latest || round > r.Round() {
+			continue
+		}
+		if latest = round; !slices.Contains(r.Missing(round), hospital) {
+			c.Rounds, c.By = c.Rounds+1, words.Add(c.By, bound)
+		}
+	}
+
+	if c.Rounds > 0 {
+		r.Clipped = append(r.Clipped, c)
+	}
+	return err
+}
+
+// clippingCautions says in which rounds updates were clipped, and warns if that happened in more than a tenth. At the pooled optimum
+// the hospitals' gradients cancel, so the longest belongs to the hospital with the most unusual patients, whom clipping then neglects.
+func (r Report) clippingCautions() (sentences []string) {
+	var runs [][2]int
+	clipped, trained := 0, 0
+	for _, p := range r.Points {
+		if p.Round > 0 {
+			trained++
+		}
+		if p.Shortened == 0 {
+			continue
+		}
+
+		clipped++
+		if last := len(runs) - 1; last >= 0 && runs[last][1] == p.Round-1 {
+			runs[last][1] = p.Round
+		} else {
+			runs = append(runs, [2]int{p.Round, p.Round})
+		}
+	}
+	if clipped == 0 {
+		return nil
+	}
+
+	sentences = append(sentences, fmt.Sprintf("An update was too long, and was shortened, in %s.", listRuns(runs)))
+	if 10*clipped > trained {
+		sentences = append(sentences, fmt.Sprintf("Updates were clipped in %d %% of the rounds, so the model may differ from pooled training.",
+			100*clipped/trained))
+	}
+	for _, c := range r.Clipped {
+		sentences = append(sentences, fmt.Sprintf("%s's own update was clipped in %s, by the study's setting %s.", words.Name(c.Hospital),
+			words.Count(c.Rounds, "round"), words.And(c.By)))
+	}
+	return sentences
+}

@@ -1,0 +1,96 @@
+package study
+
+import (
+	"fmt"
+
+	"consilium/internal/base/words"
+	"consilium/model/plain"
+	"consilium/node/trainer"
+	"consilium/protocol"
+)
+
+func (program) brief(s *Study, m Members) Brief {
+	smallest := s.exposure(m).Aggregate
+	b := Brief{
+		Questions: []string{"The hospitals train a model with a program of their own."},
+		Leaves: fmt.Sprintf("Only numbers that go into totals over %d or more hospitals. The program decides what these numbers are.",
+			smallest),
+		Seen: []string{"The model after each step, and how well it predicts.", "How many examples the hospitals have together."},
+	}
+	if plan, err := s.ExternalPlan(protocol.Thresholds{Parties: 1}); err == nil {
+		s.briefPlan(plan, smallest, &b)
+	}
+	b.Possible = append(b.Possible, "A malicious program could hide patients' data in the model. Have somebody read the program, or know "+
+		"its author.")
+	b.Possible = append(b.Possible, s.coalition(m)...)
+
+	if d := s.Variables(); d != nil {
+		b.Items = plain.Labels(s.VariablesRead(), d)
+		b.Exact = append(b.Exact, s.definitions()...)
+	}
+	s.briefFiles(&b)
+	return b
+}
+
+// briefPlan adds what the rounds of a program reveal, and the warnings about its settings.
+func (s *Study) briefPlan(plan *trainer.Plan, smallest int, b *Brief) {
+	if warnings := plan.Warnings(); warnings != nil {
+		b.Exact = append(b.Exact, Fact{"Warning", warnings})
+	}
+
+	if s.Privacy == nil {
+		b.Possible = append(b.Possible, reconstruction(plan.Rounds, batchOf(plan))...)
+		b.Possible = append(b.Possible, "Whoever chose the model's first weights can make a result describe one patient.")
+	}
+
+	if len(plan.Metrics) > 0 {
+		b.Seen = append(b.Seen, fmt.Sprintf("Which hospitals can measure how well it predicts. A figure appears only if %d or more can.",
+			smallest))
+	}
+	if plan.Scores {
+		b.Seen = append(b.Seen, "How many test patients have the outcome, in up to ten groups of similar predictions.")
+	}
+	if plan.Classes > 0 {
+		b.Seen = append(b.Seen, "How many test patients of each class get each prediction, where they are at least ten.")
+	}
+	if plan.AutoNorm() {
+		b.Seen = append(b.Seen, "How large the hospitals' changes to the model are on average, and how many were cut back.")
+	}
+	if plan.Bits == 8 {
+		b.Seen = append(b.Seen, "How far the hospitals change each large part of the model, on average. This shows how much they disagree.")
+	}
+}
+
+// batchOf says which examples are behind one round of a program.
+func batchOf(plan *trainer.Plan) string {
+	switch {
+	case plan.SumsGradients():
+		return fmt.Sprintf("a batch of about %s examples", words.Thousands(plan.Batch))
+	case plan.Fit():
+		return fmt.Sprintf("%d batches of about %s examples", plan.LocalSteps, words.Thousands(plan.Batch))
+	}
+	return "as many examples as the program chooses"
+}
+
+// briefFiles adds the program's command, and the files that come with it.
+func (s *Study) briefFiles(b *Brief) {
+	run, files := s.ExternalFiles()
+	b.Exact = append(b.Exact, Fact{"Program", []string{words.Printable(run), "Files: " + words.And(files),
+		fmt.Sprintf("To read it: `hospital-node study show %s --files DIR`", s.Name)}})
+
+	if start := s.StartModel(); start != nil {
+		b.Questions = append(b.Questions, "The training starts from the model “"+words.Printable(s.Start)+"”. Every hospital that "+
+			"approves gets it.")
+		b.Exact = append(b.Exact, Fact{"First model", []string{words.Bytes(start.Size) + ", checksum " + start.SHA256[:16]}})
+	}
+
+	var binaries []string
+	for _, ref := range s.external.bundle.Blobs {
+		binaries = append(binaries, fmt.Sprintf("%s, %s, checksum %s", ref.Name, words.Bytes(ref.Size), ref.SHA256[:16]))
+	}
+	if binaries != nil {
+		b.Exact = append(b.Exact, Fact{"Binary files", binaries})
+		b.Possible = append(b.Possible, "The program brings binary files, which arrive after your approval. Nobody can read them as "+
+			"text, and they could contain code.")
+	}
+}

@@ -1,0 +1,63 @@
+package trainer
+
+import (
+	"fmt"
+	"strings"
+
+	"consilium/internal/base/curve"
+)
+
+// Warnings lists, in sentences, the settings that can make the model much worse than that of pooled training.
+func (p *Plan) Warnings() []string {
+	if p.LocalSteps <= 1 {
+		return nil
+	}
+	return []string{
+		fmt.Sprintf("With local_steps = %d, the model can be much worse than pooled training where the hospitals' patients differ.",
+			p.LocalSteps),
+		"To save rounds without that risk, try four times the batch and twice the rate.",
+	}
+}
+
+// stalledAfter is the number of rounds without a change from which a training that has begun to learn counts as stalled.
+const stalledAfter = 10
+
+// warningsAt adds to Warnings what the training has shown up to a state.
+func (p *Plan) warningsAt(s state) []string {
+	sentences := p.Warnings()
+
+	const advice = "Check that the loss depends on the weights, and that the program returns what it has trained."
+	switch idle, rounds := s.count(sectionIdle), min(s.modelRound(), p.Rounds); {
+	case idle > 0 && idle >= rounds:
+		sentences = append(sentences, "All updates were zero, so the model has learned nothing.", advice)
+	case idle >= stalledAfter:
+		sentences = append(sentences, fmt.Sprintf("All updates of the last %d rounds were zero, so the model has stopped learning.", idle))
+	}
+	return sentences
+}
+
+// noteClipping records which bound has acted on this hospital's update, for its own results and its log.
+func (t *Trainer) noteClipping(s state, answer *trained) {
+	const message = "the program's change is shortened to what the study allows"
+	log, bound := t.cfg.Logger.With("round", s.step()), "norm"
+
+	switch beyond := t.beyondRange(s, answer); {
+	case beyond != nil:
+		bound = "range"
+		log.Warn(message, "tensors", strings.Join(beyond, "; "),
+			"help", "give a tensor a range of its own, where the program describes its model")
+	case answer.clipped != nil:
+		bound = "bits"
+		log.Info("the change outgrew the 8-bit scale of the round before, and is clipped", "tensors", strings.Join(answer.clipped, ", "))
+	case t.AutoNorm() && answer.length < 10*t.bound(s): // sound hospitals with unusual patients differ by less
+		log.Debug(message, "help", "its length is beyond the study's norm")
+	default:
+		log.Warn(message, "help", "its length is beyond the study's norm")
+	}
+
+	if t.cfg.Keep != "" {
+		if err := curve.NoteClipping(t.cfg.Keep, s.step(), bound); err != nil {
+			log.Error("save that this hospital's update was clipped", "error", err)
+		}
+	}
+}
