@@ -259,6 +259,7 @@ func (x *programTraining) report(n *network) *TrainReport {
 		for i, name := range x.Names {
 			_ = report.AddClipping(x.privateDir(protocol.Party(i+1)), name) // the joint remark on clipping stands without it
 		}
+		report.Warnings = append(report.Warnings, x.packed.Faults...)
 		r.Training = []curve.Report{report}
 		r.Course, _ = x.plan.Course(n.trainings.Reached.State) // Report has read the same state
 	}

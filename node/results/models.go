@@ -135,7 +135,7 @@ func ReadTrained(folder string) (*Trained, error) {
 	}
 	tensors, err := os.ReadFile(filepath.Join(folder, TensorsFile))
 	if err == nil {
-		t.Values, err = bundle.ReadModel(tensors)
+		t.Values, err = t.Plan.ReadTrained(tensors)
 	}
 	return t, err
 }

@@ -39,6 +39,11 @@ type Bundle struct {
 	Method string `toml:"method"` // "fit" if the program calls consilium.fit
 	Scores bool   `toml:"scores"` // it reports scores of its test examples, from which the metric auc is computed
 
+	// OwnLoss says that consilium.fit was given no loss, and takes that of a LightningModule or of model(**batch).
+	OwnLoss bool `toml:"own_loss"`
+	// Faults says why the training will differ from the pooled one, or mislead. Inspect sets it, and the file does not keep it.
+	Faults []string `toml:"-"`
+
 	// Classes is the number of classes, if there are more than two and the program reports the predicted ones for a confusion
 	// matrix. Outcome is the variable of its table whose levels they are, if any.
 	Classes int    `toml:"classes"`
@@ -121,7 +126,7 @@ func (b *Bundle) check() error {
 	if b.Method != "" && !b.Fit() {
 		return fmt.Errorf("method %q: this version knows %q", b.Method, methodFit)
 	}
-	if b.Scores && !slices.Contains(b.Metrics, metricAUC) {
+	if b.Scores && b.aucMetrics() == nil {
 		return fmt.Errorf("a program that reports scores has the metric %s", metricAUC)
 	}
 	if b.Classes != 0 && (b.Classes < 3 || b.Classes > maxClassesInTable || b.Scores || len(b.Metrics) == 0) {
@@ -229,6 +234,9 @@ func (b *Bundle) Encode() []byte {
 	}
 	if b.Method != "" {
 		fmt.Fprintf(&out, "method = %s\n", quote(b.Method))
+	}
+	if b.OwnLoss {
+		out.WriteString("own_loss = true\n")
 	}
 	if b.Scores {
 		out.WriteString("scores = true\n")

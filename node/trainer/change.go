@@ -76,7 +76,7 @@ func (p *Plan) changeBlock(s state) block {
 
 			at, o := 0, p.jointStep(s)
 			for i, tensor := range p.Tensors {
-				o.update(s, next, tensor, at, p.meanChange(s, next, i, at, sum[:p.words(tensor)]))
+				o.update(s, next, tensor, at, overDenominator(next, tensor, p.meanChange(s, next, i, at, sum[:p.words(tensor)])))
 				at, sum = at+tensor.Size(), sum[p.words(tensor):]
 			}
 			o.countIdle(next)

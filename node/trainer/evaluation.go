@@ -43,6 +43,7 @@ type metricSet struct {
 	Hospitals []protocol.Party // that have flagged the metrics; after the set's first round, those in its sum
 	Metrics   []int            // indices in the bundle
 	Scores    bool
+	Outcome   int `json:",omitempty"` // whose scores they are
 }
 
 func (e *evaluation) set() *metricSet { return &e.Sets[e.Done] }
@@ -118,8 +119,8 @@ func (p *Plan) readFlags(flags protocol.Vector) (hospitals []protocol.Party, err
 func (p *Plan) metricSets(metrics [][]protocol.Party, scoring []protocol.Party) (sets []metricSet) {
 	smallest := max(p.SmallestSet, 1)
 	scored := len(scoring) >= smallest
-	if scored {
-		sets = append(sets, metricSet{Hospitals: scoring, Scores: true})
+	for outcome := 0; scored && outcome < p.outcomes(); outcome++ {
+		sets = append(sets, metricSet{Hospitals: scoring, Scores: true, Outcome: outcome})
 	}
 
 	for i, hospitals := range metrics {
@@ -146,7 +147,7 @@ func (p *Plan) metricSets(metrics [][]protocol.Party, scoring []protocol.Party) 
 func (p *Plan) judgedBy(e *evaluation) []protocol.Party {
 	i := slices.Index(p.Metrics, p.Rule.Metric)
 	for _, set := range e.Sets {
-		if i >= 0 && (slices.Contains(set.Metrics, i) || set.Scores && p.isJointAUC(i)) {
+		if i >= 0 && (slices.Contains(set.Metrics, i) || set.Scores && slices.Index(p.aucMetrics(), i) == set.Outcome) {
 			return set.Hospitals
 		}
 	}

@@ -35,6 +35,9 @@ type announcement struct {
 	Scores    bool     `json:"scores,omitempty"`    // updates have scores
 	Confusion int      `json:"confusion,omitempty"` // updates have predictions of so many classes
 	Metrics   []string `json:"metrics,omitempty"`
+
+	OwnLoss   bool   `json:"own_loss,omitempty"`   // see Bundle.OwnLoss
+	TrainedBy string `json:"trained_by,omitempty"` // the earlier release that trained the model which is to predict
 }
 
 // fitting holds the settings of consilium.fit in a round.
@@ -67,6 +70,7 @@ type answer struct {
 	Tensors []Tensor `json:"tensors"` // of model
 	Method  string   `json:"method"`
 	Scored  bool     `json:"scored"` // its updates have scores
+	OwnLoss bool     `json:"own_loss"`
 	// Confusion is the number of classes, if its updates have predicted ones in place of scores. They are the levels of Outcome.
 	Confusion int    `json:"confusion"`
 	Outcome   string `json:"outcome"`
@@ -82,6 +86,9 @@ type answer struct {
 	Classes  []string `json:"classes"` // of a prediction that has a probability for each
 	Why      string   `json:"why"`     // of an error
 	Bytes    int      `json:"bytes"`
+
+	denominators
+	remarks
 }
 
 // say writes a frame. It puts the length of the body into the header.

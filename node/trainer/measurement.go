@@ -22,6 +22,7 @@ type measurement struct {
 	Metrics []float64
 	Scores  []float64
 	Labels  []float64
+	Weights []float64 // of the metrics, for each test example
 }
 
 // keepMeasurement saves the part of an answer that the rounds of its evaluation sum.
@@ -30,7 +31,7 @@ func (t *Trainer) keepMeasurement(s state, answer *trained) {
 		return
 	}
 
-	m := &measurement{s.modelRound(), answer.tested, answer.metrics, answer.scores, answer.labels}
+	m := &measurement{s.modelRound(), answer.tested, answer.metrics, answer.scores, answer.labels, answer.metricWeights}
 	t.measured.Store(m)
 	if t.cfg.Keep == "" {
 		return
@@ -76,5 +77,7 @@ func (t *Trainer) evaluationUpdate(s state, e *evaluation) (protocol.Vector, err
 	if m == nil || m.Round != e.Round {
 		return nil, nil
 	}
-	return t.encode(s, &trained{tested: m.Tested, metrics: m.Metrics, scores: m.Scores, labels: m.Labels, number: t.cfg.Number})
+	return t.encode(s, &trained{
+		tested: m.Tested, metrics: m.Metrics, metricWeights: m.Weights, scores: m.Scores, labels: m.Labels, number: t.cfg.Number,
+	})
 }

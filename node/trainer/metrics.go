@@ -62,7 +62,7 @@ func (p *Plan) hasMetric(t *trained, i int) bool {
 	return !p.isJointAUC(i) && t.tested >= p.fewest(t) && i < len(t.metrics) && math.Abs(t.metrics[i]*float64(t.tested)) < maxTotal
 }
 
-// meansBlock averages some metrics over the test examples of the hospitals in the sum.
+// meansBlock averages some metrics over the test examples of the hospitals in the sum, or over the metrics' own denominators.
 func (p *Plan) meansBlock(metrics []int) block {
 	if len(metrics) == 0 {
 		return block{}
@@ -71,14 +71,14 @@ func (p *Plan) meansBlock(metrics []int) block {
 	part := func(t *trained) []float64 {
 		totals := []float64{float64(t.tested)}
 		for _, i := range metrics {
-			totals = append(totals, t.metrics[i]*float64(t.tested))
+			totals = append(totals, t.metrics[i]*t.metricWeight(i), t.metricWeight(i))
 		}
 		return totals
 	}
-	return realsBlock(1+len(metrics), part, func(next state, totals []float64) {
+	return realsBlock(1+2*len(metrics), part, func(next state, totals []float64) {
 		for k, i := range metrics {
-			if totals[0] >= 1 {
-				noteMetric(next, i, totals[1+k]/totals[0], totals[0])
+			if total, weight := totals[1+2*k], totals[2+2*k]; totals[0] >= 1 && weight > 0 {
+				noteMetric(next, i, total/weight, totals[0])
 			}
 		}
 	})

@@ -61,6 +61,7 @@ type Plan struct {
 	Rule curve.Rule
 
 	classNames []string // nil: classes have only numbers
+	trainedBy  string   // see ReadTrained
 }
 
 const (
@@ -176,5 +177,5 @@ func (p *Plan) LastRoundFor(examples int) int {
 
 	every := p.evaluationInterval(examples)
 	evaluations := (p.Rounds+every-1)/every + 1
-	return p.Rounds + 1 + evaluations*p.evaluationRounds()
+	return p.Rounds + 1 + evaluations*p.evaluationRounds()*p.outcomes()
 }

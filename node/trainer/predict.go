@@ -2,6 +2,8 @@ package trainer
 
 import (
 	"context"
+	"encoding/binary"
+	"encoding/json"
 	"fmt"
 	"math"
 	"slices"
@@ -17,6 +19,23 @@ type Predictions struct {
 	Values        []float64
 	Classes       []string    // nil unless the program predicts one of several classes
 	Probabilities [][]float64 // by class, then by row
+}
+
+// ReadTrained is ReadModel for the file in a study's results. Predictions with this plan then read files, and build layers, as the
+// release did that trained the model.
+func (p *Plan) ReadTrained(file []byte) ([]byte, error) {
+	values, err := p.ReadModel(file)
+	if err != nil {
+		return nil, err
+	}
+
+	var header struct {
+		Metadata json.RawMessage `json:"__metadata__"`
+	}
+	if json.Unmarshal(file[8:][:binary.LittleEndian.Uint64(file)], &header) == nil && header.Metadata == nil {
+		p.trainedBy = "0.3.0" // which wrote no metadata
+	}
+	return values, nil
 }
 
 // Predict lets a program predict a number for each row of its table, with a model that hospitals trained.

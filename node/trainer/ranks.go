@@ -2,6 +2,7 @@ package trainer
 
 import (
 	"errors"
+	"fmt"
 	"math"
 	"slices"
 
@@ -19,6 +20,9 @@ const (
 
 // readScores decodes n probabilities and their n labels. It returns the probabilities as log-odds, and nothing if one is NaN.
 func (p *Plan) readScores(values []byte, n int) (scores, labels []float64, err error) {
+	if n%p.outcomes() != 0 {
+		return nil, nil, fmt.Errorf("%d scores for %d outcomes", n, p.outcomes())
+	}
 	if p.Classes > 0 {
 		return readClasses(values, n, p.Classes)
 	}
@@ -39,13 +43,13 @@ func (p *Plan) readScores(values []byte, n int) (scores, labels []float64, err e
 }
 
 func (p *Plan) hasScores(t *trained) bool {
-	return p.isScored() && len(t.scores) >= max(p.Smallest, 1) && int64(len(t.scores)) <= p.Limit()
+	return p.isScored() && len(t.scores)/p.outcomes() >= max(p.Smallest, 1) && int64(len(t.scores)) <= p.Limit()
 }
 
 // isJointAUC reports whether metric i comes from the scores, and is no mean.
-func (p *Plan) isJointAUC(i int) bool { return p.Scores && p.Metrics[i] == metricAUC }
+func (p *Plan) isJointAUC(i int) bool { return slices.Contains(p.aucMetrics(), i) }
 
-// evaluationRounds returns how many rounds follow the flags of an evaluation in which all hospitals have the same metrics.
+// evaluationRounds returns how many rounds follow the flags of an evaluation, for each outcome, if all hospitals have the same metrics.
 func (p *Plan) evaluationRounds() int {
 	switch {
 	case p.Scores:
@@ -65,6 +69,10 @@ func (p *Plan) scale(s state) ranking.Scale {
 
 // scoresBlock returns what the present set of an evaluation sums of its scores in its next round. It is empty when nothing is left.
 func (p *Plan) scoresBlock(s state, e *evaluation) block {
+	return p.forOutcome(e.set().Outcome, p.phaseBlock(s, e))
+}
+
+func (p *Plan) phaseBlock(s state, e *evaluation) block {
 	switch {
 	case !e.set().Scores || e.Phase >= p.evaluationRounds():
 		return block{}
@@ -77,7 +85,7 @@ func (p *Plan) scoresBlock(s state, e *evaluation) block {
 	case e.Phase == 1:
 		return sizesBlock(ranking.SizesLength, func(t *trained) []float64 { return p.scale(s).Add(nil, t.scores, t.labels) })
 	}
-	return p.aucBlock(s)
+	return p.aucBlock(s, p.aucMetrics()[e.set().Outcome])
 }
 
 // scaleBlock finds the mean and the standard deviation of the scores.
@@ -102,8 +110,8 @@ func sizesBlock(length int, sizes func(*trained) []float64) block {
 	return countsBlock(length, sizes, func(next state, totals []float64) { next.setNumbers(sectionSizes, totals...) })
 }
 
-// aucBlock counts the groups of scores.
-func (p *Plan) aucBlock(s state) block {
+// aucBlock counts the groups of scores, for the metric with that index.
+func (p *Plan) aucBlock(s state, metric int) block {
 	sizes := s.numbers(sectionSizes)
 	if len(sizes) != ranking.SizesLength {
 		return block{}
@@ -116,7 +124,7 @@ func (p *Plan) aucBlock(s state) block {
 			tested += group.Patients
 		}
 		if area := ranking.Area(lots); !math.IsNaN(area) {
-			noteMetric(next, slices.Index(p.Metrics, metricAUC), area, tested)
+			noteMetric(next, metric, area, tested)
 			next.setNumbers(sectionMeasuredGroups, lots...)
 		}
 	})
@@ -124,7 +132,7 @@ func (p *Plan) aucBlock(s state) block {
 
 // calibration decodes what aucBlock has stored.
 func (p *Plan) calibration(lots []float64) []ranking.Group {
-	if !p.Scores || len(lots)%ranking.LotLength != 0 {
+	if len(p.aucMetrics()) != 1 || len(lots)%ranking.LotLength != 0 {
 		return nil
 	}
 	return ranking.Groups(lots)

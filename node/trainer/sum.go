@@ -43,6 +43,10 @@ type trained struct {
 	scores   []float64 // log-odds of the test examples; with more than two classes, the predicted ones
 	labels   []float64
 
+	denominator   *float64  // of the loss, for each example; nil: 1
+	weighed       bool      // values has been multiplied by its ratio
+	metricWeights []float64 // the same for each metric
+
 	number    int       // of the hospital
 	length    float64   // Euclidean, of the change of the weights; set by encode if the study bounds it
 	shortened bool      // set by encode
@@ -63,7 +67,7 @@ func (p *Plan) layout(s state) (step string, blocks []block) {
 
 	switch n := s.step(); {
 	case n == 0:
-		return StepCount, []block{p.examplesBlock(s), p.normBlock(s), p.rmsBlock(s)}
+		return StepCount, []block{p.examplesBlock(s), p.denominatorBlock(s), p.normBlock(s), p.rmsBlock(s)}
 	case n > p.Rounds+1, s.count(sectionStopped) == 1, !p.trains(s) && len(p.Metrics) == 0:
 		return "", nil
 	case !p.trains(s):
@@ -71,7 +75,7 @@ func (p *Plan) layout(s state) (step string, blocks []block) {
 	}
 
 	shortened := p.flagBlock(sectionShortened, func(t *trained) bool { return t.shortened }) // encoding the change finds that out
-	blocks = []block{p.examplesBlock(s), p.hospitalsBlock(), p.changeBlock(s), shortened, p.normBlock(s), p.rmsBlock(s)}
+	blocks = []block{p.examplesBlock(s), p.hospitalsBlock(), p.denominatorBlock(s), p.changeBlock(s), shortened, p.normBlock(s), p.rmsBlock(s)}
 	return StepTrain, append(blocks, p.pointBlock(s), p.flagsBlock(s))
 }
 
@@ -119,6 +123,7 @@ func (p *Plan) encode(s state, t *trained) (protocol.Vector, error) {
 		if fewest := p.fewest(t); t.examples < fewest {
 			return nil, fmt.Errorf("the program learns from fewer than %d examples at this hospital", fewest)
 		}
+		p.weighGradient(s, t)
 		if p.isBounded() {
 			t.length = p.changeLength(s, t)
 		}

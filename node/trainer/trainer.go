@@ -63,6 +63,8 @@ type Trainer struct {
 	early   *trained // an answer whose examples have been counted, and whose change the next round sums
 	earlyIn int      // the round of training that it belongs to
 
+	unreadable int // examples, as last logged
+
 	failure atomic.Pointer[failure] // nil while the program answers
 	now     func() time.Time
 }
@@ -142,6 +144,7 @@ func (t *Trainer) launch(ctx context.Context) (*untrained, error) {
 		Settings:     t.Settings.Settings,
 		announcement: announcement{Kinds: t.hasKinds(), Scores: t.Scores, Confusion: t.Classes, Metrics: t.Metrics},
 	}
+	start.OwnLoss, start.TrainedBy = t.OwnLoss, t.trainedBy
 	if t.Fixed != "" { // frozen tensors may be random, and have to be those that were approved
 		start.Seed = t.FixedSeed
 	}
@@ -158,6 +161,7 @@ func (t *Trainer) launch(ctx context.Context) (*untrained, error) {
 		return nil, err
 	}
 
+	t.logDevice(model.remarks)
 	t.running = p
 	return model, nil
 }
@@ -388,6 +392,7 @@ func (t *Trainer) exchange(p *process, model []byte, round task) (*trained, erro
 	if err != nil {
 		return nil, err
 	}
+	t.logUnreadable(heard.remarks)
 	a.number, a.secret = t.cfg.Number, t.secrets.seed
 	a.steps = a.steps || slices.Contains(slices.Concat(t.cfg.Command, t.Run), "consilium.nvflare") // release 0.2.0's does not say so
 	return a, nil
@@ -422,7 +427,7 @@ func (p *Plan) readUpdate(r io.Reader, a answer, train bool) (*trained, error) {
 	if t.gradient = a.Gradient && train; t.gradient {
 		p.negateWeights(t.values)
 	}
-	return t, cmp.Or(checkValues(p.Tensors, t.values), checkValues(own, t.own))
+	return t, cmp.Or(p.readDenominators(t, a.denominators), checkValues(p.Tensors, t.values), checkValues(own, t.own))
 }
 
 // Apply returns the state after a round. After the last one the program may end.
@@ -456,6 +461,7 @@ func Inspect(ctx context.Context, cfg Config, b *Bundle, s Start) error {
 
 	b.Metrics, b.Method, b.Scores = model.metrics, model.Method, model.Scored
 	b.Classes, b.Outcome = model.Confusion, model.Outcome
+	b.OwnLoss, b.Faults = model.OwnLoss, model.printableFaults()
 	b.Tensors, b.Untrained, b.Values = model.sharedTensors(), digest(model.shared), ""
 	if len(model.shared) <= embedded {
 		b.Values = base64.StdEncoding.EncodeToString(model.shared)

@@ -18,6 +18,7 @@ from .supervised import Supervised
 
 MIN_SHARE = 10  # examples of one hospital in a batch
 TEST_FRACTION = 0.2  # of a Dataset that comes without a test set
+OLD_NODE = "this consilium.fit needs hospital-node 0.4.0 or later"
 
 
 def fit(model: Any, data: Any = None, loss: Any = None, *, inputs: Any = None, outcome: Optional[str] = None, transform: Any = None,
@@ -43,7 +44,7 @@ def fit(model: Any, data: Any = None, loss: Any = None, *, inputs: Any = None, o
         raise TypeError("consilium.fit takes step(model, batch) or loss(output, target), and not both")
     study = training.start()
     if not study.get("kinds"):
-        raise SystemExit("consilium.fit needs hospital-node 0.3.0 or later")
+        raise SystemExit(OLD_NODE)
 
     is_old_model = study.get("trained_by") == "0.3.0"  # it predicts with the layers and the inputs that it was trained with
     norms.replace(model, norm, keep_layers=not is_old_model)
@@ -70,13 +71,14 @@ def fit(model: Any, data: Any = None, loss: Any = None, *, inputs: Any = None, o
     examples = functools.partial(Examples, device=device, dtype=next(model.parameters()).dtype, collate=collate, workers=workers)
     learn, tested = examples(data, patients=patients[0]), examples(test, patients=patients[1])
     supervised = Supervised(loss, table, assume_logits=is_old_model and loss is None)
-    if not step and (loss or table or not _knows_its_loss(model, learn if len(learn) else tested, study)):
+    own_loss = not (step or loss or table) and _knows_its_loss(model, learn if len(learn) else tested, study)
+    if not step and not own_loss:
         step, measure = supervised.step, measure or supervised.measure
 
     learner = Learner(model, pytorch.kinds(model, own), learn, tested, step or _own_loss, measure, _choose_micro_batch(micro_batch),
                       _choose_autocast(autocast, device))
     with torch.autocast(device.type, torch.bfloat16, enabled=False):  # the learner enters it for forward passes only
-        for task in _rounds(learner, outcome or "", faults, device):
+        for task in _rounds(learner, outcome or "", faults, device=_describe(device), own_loss=own_loss):
             joint = task.received()
             pytorch.assign(model, joint)
             if not task.predict:
@@ -88,9 +90,9 @@ def fit(model: Any, data: Any = None, loss: Any = None, *, inputs: Any = None, o
                 task.fail("a model that learnt from a Dataset does not predict for a table: use consilium.load")
 
 
-def _rounds(learner: Learner, outcome: str, faults: list[str], device: Any) -> Any:
+def _rounds(learner: Learner, outcome: str, faults: list[str], **fields: Any) -> Any:
     """Describes the model to the node, and returns the iterator of tasks."""
-    study, fields = training.start(), dict[str, Any](device=_describe(device))
+    study = training.start()
     if study.get("inspect"):
         with pytorch.unchanged(learner.model):
             metrics, scores, classes = inspection.choose_metrics(learner)
@@ -109,8 +111,19 @@ def _answer(learner: Learner, task: training.Task, joint: dict[str, np.ndarray])
         task.fail("the gradient is not finite: look for missing or extreme inputs, or lower the rate")
         return
 
-    task.answer(list(arrays.values()), len(learner.learn) - len(learner.learn.unreadable), evaluation.tested, evaluation.values,
+    task.answer(list(arrays.values()), len(learner.learn) - len(learner.learn.unreadable), evaluation.tested, _by_outcome(evaluation.values),
                 denominators=evaluation.denominators, unreadable=len(learner.learn.unreadable) + len(learner.test.unreadable), **fields)
+
+
+def _by_outcome(values: dict[str, Any]) -> dict[str, Any]:
+    """Lists the scores of several binary outcomes one outcome after the other, and adds this hospital's own AUC of each."""
+    labels = values.get("labels")
+    if labels is None or labels.size == len(labels):
+        return values
+
+    scores, labels = (values[name].reshape(len(labels), -1).T for name in ("scores", "labels"))
+    areas = {f"auc_{i + 1}": training._auc(*pair) for i, pair in enumerate(zip(scores, labels))}
+    return {**values, **areas, "scores": scores.reshape(-1), "labels": labels.reshape(-1)}
 
 
 def _train(learner: Learner, task: training.Task, joint: dict[str, np.ndarray]) -> tuple[dict[str, np.ndarray], dict[str, Any]]:
@@ -126,14 +139,16 @@ def _train(learner: Learner, task: training.Task, joint: dict[str, np.ndarray]) 
         learner.take_local_steps(settings["local_steps"], share, settings["rate"], task.entropy)
         return pytorch.trained(learner.model, joint), {}
 
+    if not settings.get("gradient"):
+        raise SystemExit(OLD_NODE)
+
     denominator = learner.backward(share, task.entropy)
     learner.step_own(settings["rate"])
-    arrays, as_gradient = pytorch.trained(learner.model, joint), settings.get("gradient", False)
+    arrays = pytorch.trained(learner.model, joint)
     for name, value in pytorch.tensors(learner.model).items():
         if learner.kinds[name] == "weight":
-            gradient = np.zeros_like(joint[name]) if value.grad is None else pytorch.array(value.grad)
-            arrays[name] = gradient if as_gradient else joint[name] - gradient
-    return arrays, {"gradient": as_gradient, "denominator": denominator}
+            arrays[name] = pytorch.array(torch.zeros_like(value) if value.grad is None else value.grad)
+    return arrays, {"gradient": True, "denominator": denominator}
 
 
 def _divide_table(table: Table, reader: images.Reader, test_reader: images.Reader) -> tuple[Rows, Rows]:
@@ -150,8 +165,8 @@ def _divide_dataset(data: Any) -> tuple[Any, Any]:
 
 def _knows_its_loss(model: Any, examples: Examples, study: dict[str, Any]) -> bool:
     """Whether the model is a LightningModule, or takes its batch as keywords."""
-    if study.get("packed_by") == "0.3.0":  # the hospitals approved the default loss of the short form
-        return False
+    if not study.get("inspect"):  # it was decided when the program was packed
+        return study.get("own_loss", False)
     if hasattr(model, "training_step"):
         return True
     batches = (examples.load([index], 0) for index in range(len(examples)))

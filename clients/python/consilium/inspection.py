@@ -24,10 +24,14 @@ def choose_metrics(learner: Learner) -> tuple[list[str], bool, int]:
         return names, False, 0
 
     columns, outcomes = (math.prod(found[name].shape[1:]) for name in ("scores", "labels"))
-    if len(found["scores"]) != len(found["labels"]) or outcomes > 1 or columns > training.MAX_CLASSES:
+    if len(found["scores"]) != len(found["labels"]) or outcomes not in (1, columns) or columns > training.MAX_CLASSES:
         raise SystemExit(f"measure returns scores of shape {found['scores'].shape} and labels of shape {found['labels'].shape}: an "
-                         f"example has one label, and its probability or a row with those of up to {training.MAX_CLASSES} classes")
-    return names, columns <= 2, columns if columns > 2 else 0
+                         f"example has a probability for each of up to {training.MAX_CLASSES} classes and one label, or a probability "
+                         "and a label for each binary outcome")
+    if outcomes == 1 and columns > 2:
+        return names, False, columns
+    joint = [f"auc_{i + 1}" for i in range(outcomes)] if outcomes > 1 else ["auc"]
+    return [name for name in names if name not in ("auc", *joint)] + joint, True, 0
 
 
 def _readable(examples: Examples, count: int) -> list[int]:

@@ -245,7 +245,7 @@ def rounds(named: Any, metrics: Any = (), kinds: Optional[dict[str, str]] = None
     fields are further ones of the frame that describes the model."""
     has_kinds = start().get("kinds", False)  # a study that was packed without kinds shares all tensors
     scores, metrics = scores and not classes, list(metrics)
-    metrics += [name for name, follows in (("auc", scores), ("accuracy", classes)) if follows and name not in metrics]
+    metrics += [name for name, follows in (("auc", scores and method != "fit"), ("accuracy", classes)) if follows and name not in metrics]
 
     tensors, described, untrained = [], [], []
     for name, value in named:

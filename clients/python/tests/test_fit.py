@@ -209,6 +209,15 @@ class GeneralForm(unittest.TestCase):
         self.assertEqual((packed["metrics"], packed["scored"], update["scores"], update["metrics"]["auc"]), (["mean", "auc"], True, 60, 1))
         self.assertAlmostEqual(update["metrics"]["mean"], MARKER.mean(), 6)
 
+    def test_each_binary_outcome_has_an_auc(self):
+        def measure(model, batch):
+            return {"scores": model(batch[0]).sigmoid().expand(-1, 2), "labels": torch.stack([batch[1], 1 - batch[1]], 1)}
+
+        data = TensorDataset(X, Y)
+        (packed, update), _ = run(lambda: consilium.fit(line(), data, test=data, step=lambda m, b: m(b[0]).mean(), measure=measure))
+        self.assertEqual((packed["metrics"], update["metrics"]["auc_1"], update["metrics"]["auc_2"]), (["auc_1", "auc_2"], 1, 0))
+        self.assertEqual(update["values"][-120:].tolist(), [*ILL, *~ILL])
+
     def test_modules_of_a_loss_are_found(self):
         entropy, absolute = nn.CrossEntropyLoss(torch.ones(2)), nn.L1Loss()
         inner = functools.partial(lambda loss, x: loss(x), absolute)

@@ -1,0 +1,168 @@
+package trainer
+
+import (
+	"bufio"
+	"encoding/json"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
+)
+
+// promiseCase is a training that testdata/promise.py can run.
+type promiseCase struct {
+	Model      string `json:"model"`
+	Loss       string `json:"loss"`
+	Division   string `json:"division"`
+	MicroBatch *int   `json:"micro_batch"`
+	Ranks      int    `json:"ranks"`
+	Batch      int    `json:"batch"`
+	Seed       int    `json:"seed"`
+	Folder     string `json:"folder"`
+	Reference  bool   `json:"reference"`
+}
+
+// promiseCases returns all combinations in a long run. Otherwise it draws so many, in which every pair of a model and a loss occurs
+// before any occurs twice.
+func promiseCases(t *testing.T, count int) (cases []promiseCase) {
+	models := []string{"MLP", "CNN", "UNet", "embedding", "tied weights", "frozen body"}
+	losses := []string{"default", "L1", "weighted", "pos_weight", "ignore_index", "own step"}
+	divisions := []string{"even", "skewed labels", "referral centre", "hospital of 12"}
+	microBatches := []*int{nil, new(1), new(7)}
+
+	random := rand.New(rand.NewPCG(long.Seed(t), 0))
+	pairs, others := len(models)*len(losses), len(divisions)*len(microBatches)*2
+	if long.Run() {
+		count = pairs * others
+	}
+
+	for i := range count {
+		other := random.IntN(others)
+		if long.Run() {
+			other = i / pairs
+		}
+		cases = append(cases, promiseCase{
+			Model:      models[(i+i/len(losses))%len(models)],
+			Loss:       losses[i%len(losses)],
+			Division:   divisions[other%len(divisions)],
+			MicroBatch: microBatches[other/len(divisions)%len(microBatches)],
+			Ranks:      1 + other/len(divisions)/len(microBatches),
+			Batch:      []int{64, 1000}[random.IntN(2)],
+			Seed:       random.IntN(1 << 20),
+		})
+	}
+	return cases
+}
+
+// TestFitEqualsPooledTraining compares the joint gradient of four hospitals, and their joint loss, with plain PyTorch's on the pooled
+// examples. It needs torch, and runs where CONSILIUM_PYTHON names an interpreter that has it, as in the gate's step programs.
+func TestFitEqualsPooledTraining(t *testing.T) {
+	python := os.Getenv("CONSILIUM_PYTHON")
+	if python == "" {
+		t.Skip("CONSILIUM_PYTHON is not set")
+	}
+	place := servePromise(t, python)
+
+	worst := 0.0
+	for _, c := range promiseCases(t, 36) {
+		microBatch, _ := json.Marshal(c.MicroBatch)
+		t.Run(fmt.Sprintf("%s,%s,%s,micro_batch=%s,ranks=%d", c.Model, c.Loss, c.Division, microBatch, c.Ranks), func(t *testing.T) {
+			c.Folder = t.TempDir()
+			gradient, loss := c.joint(t, place)
+			wantGradient, wantLoss := c.pooled(t, place)
+			if len(gradient) != len(wantGradient) {
+				t.Fatalf("%d values, want %d", len(gradient), len(wantGradient))
+			}
+
+			distance, length := 0.0, 0.0
+			for i, want := range wantGradient {
+				distance, length = math.Hypot(distance, gradient[i]-want), math.Hypot(length, want)
+			}
+			if worst = max(worst, distance/length); !(distance <= 1e-4*length) {
+				t.Errorf("the joint gradient is %.2g from the pooled one, whose length is %.2g", distance, length)
+			}
+			if !(math.Abs(loss-wantLoss) <= 1e-4*wantLoss) {
+				t.Errorf("the joint loss is %v, and the pooled one %v", loss, wantLoss)
+			}
+		})
+	}
+	t.Logf("the largest difference is %.2g of the gradient's length", worst)
+}
+
+// servePromise starts testdata/promise.py, and returns the place behind its socket.
+func servePromise(t *testing.T, python string) Place {
+	folder, err := os.MkdirTemp("", "promise") // the path of a socket has to be short
+	require.NoError(t, err)
+	t.Cleanup(func() { os.RemoveAll(folder) })
+
+	socket := filepath.Join(folder, "socket")
+	server := exec.Command(python, "testdata/promise.py", socket)
+	server.Env, server.Stderr = append(os.Environ(), "OMP_NUM_THREADS=1"), os.Stderr
+	require.NoError(t, provideLibrary(server, folder))
+	in, err := server.StdinPipe()
+	require.NoError(t, err)
+	out, err := server.StdoutPipe()
+	require.NoError(t, err)
+
+	require.NoError(t, server.Start())
+	t.Cleanup(func() {
+		in.Close()
+		_ = server.Wait()
+	})
+	_, err = bufio.NewReader(out).ReadString('\n')
+	require.NoError(t, err)
+	return Place{Command: []string{socketPrefix + socket}}
+}
+
+func (c promiseCase) bundle() *Bundle {
+	text, _ := json.Marshal(c)
+	return &Bundle{Run: []string{string(text)}}
+}
+
+// joint takes one step of gradient descent at four hospitals. Its rate is so large that float32 does not round the step away.
+func (c promiseCase) joint(t *testing.T, place Place) (gradient []float64, loss float64) {
+	const rate = 1000
+	b := c.bundle()
+	require.NoError(t, Inspect(t.Context(), Config{Place: place, Number: 1}, b, Start{Parties: 4}))
+	settings := Settings{Optimiser: Average, Rate: rate, Batch: c.Batch}
+	plan, err := NewPlan(Plan{Bundle: b, Settings: settings, Parties: 4, Rounds: 1, Smallest: 10})
+	require.NoError(t, err)
+
+	var hospitals []*Trainer
+	for i, secrets := range secretsOf(t, fmt.Sprint(c.Seed)) {
+		hospitals = append(hospitals, New(t.Context(), plan, Config{Place: place, Number: i + 1, Secrets: secrets}))
+		defer hospitals[i].Close()
+	}
+	state, err := hospitals[0].Start()
+	require.NoError(t, err)
+	before, err := plan.Result(state)
+	require.NoError(t, err)
+	first := append([]byte{}, before.Model...)
+
+	after, err := plan.Result(sum(t, sum(t, state, hospitals), hospitals)) // the count, and the step
+	require.NoError(t, err)
+	for i := range plan.Size() {
+		gradient = append(gradient, (float(first, i)-float(after.Model, i))/rate)
+	}
+	return gradient, after.Metrics["loss"]
+}
+
+func (c promiseCase) pooled(t *testing.T, place Place) (gradient []float64, loss float64) {
+	c.Reference = true
+	p, err := place.launch(c.bundle())
+	require.NoError(t, err)
+	defer p.kill()
+
+	var reference struct {
+		Gradient []float64
+		Loss     float64
+	}
+	require.NoError(t, json.NewDecoder(p.out).Decode(&reference))
+	return reference.Gradient, reference.Loss
+}

@@ -1,0 +1,172 @@
+"""The programs of TestFitEqualsPooledTraining, and their reference in plain PyTorch.
+
+    python3 promise.py SOCKET
+
+It listens as a sandbox does, and forks for each connection, so that torch is imported once. The bundle's only argument is a case in
+JSON. With "reference" in it, the answer is the pooled gradient of the examples that the hospitals' programs have logged.
+"""
+import json, os, re, select, signal, socket, sys, traceback
+from typing import Any
+
+import numpy as np
+import torch
+from torch import nn
+from torch.nn import functional
+
+DIVISIONS = {  # examples, and the share of positive labels
+    "even": [(40, 0.3)] * 4,
+    "skewed labels": [(50, 0), (30, 1), (40, 0.1), (45, 0.8)],
+    "referral centre": [(90, 0.05), (90, 0.05), (90, 0.05), (30, 0.6)],
+    "hospital of 12": [(150, 0.3), (100, 0.2), (80, 0.3), (12, 0.7)],
+}
+CLASS_WEIGHTS, IGNORED = torch.tensor([0.002, 0.03]), -100
+
+
+class UNet(nn.Module):
+    def __init__(self, outputs: int) -> None:
+        super().__init__()
+        self.top = nn.Sequential(nn.Conv2d(1, 4, 3, padding=1), nn.InstanceNorm2d(4, affine=True), nn.Tanh())
+        self.bottom = nn.Sequential(nn.Conv2d(4, 8, 2, 2), nn.Tanh(), nn.ConvTranspose2d(8, 4, 2, 2))
+        self.head = nn.Conv2d(8, outputs, 1)
+
+    def forward(self, x: Any) -> Any:
+        top = self.top(x)
+        return self.head(torch.cat([top, self.bottom(top)], 1))
+
+
+def make_model(case: dict[str, Any]) -> Any:
+    torch.manual_seed(case["seed"])
+    outputs = 1 if case["loss"] in ("L1", "pos_weight") else 2
+    if case["model"] == "UNet":
+        return UNet(outputs)
+    if case["model"] == "CNN":
+        return nn.Sequential(nn.Conv2d(1, 8, 3), nn.GroupNorm(2, 8), nn.ReLU(), nn.Flatten(), nn.Linear(32, outputs))
+    if case["model"] == "embedding":
+        return nn.Sequential(nn.Embedding(50, 4, sparse=True), nn.Flatten(), nn.Linear(64, outputs))
+
+    model = nn.Sequential(nn.Flatten(), nn.Linear(16, 16), nn.ReLU(), nn.Linear(16, 16), nn.Tanh(), nn.Linear(16, outputs))
+    if case["model"] == "tied weights":
+        model[3].weight = model[1].weight
+    model[1].requires_grad_(case["model"] != "frozen body")
+    return model
+
+
+def make_examples(case: dict[str, Any], hospital: int) -> tuple[Any, Any]:
+    """The inputs and the targets of a hospital, numbered from 0."""
+    count, positive = DIVISIONS[case["division"]][hospital]
+    random = torch.Generator().manual_seed(4 * case["seed"] + hospital)
+    y = (torch.rand(count, *[4, 4] * (case["model"] == "UNet"), generator=random) < positive).long()
+    x = torch.randn(count, 1, 4, 4, generator=random) + y.reshape(count, 1, *(y.shape[1:] or (1, 1)))
+
+    if case["model"] == "embedding":
+        x = (8 * x + 20).clamp(0, 49).long().reshape(count, 16)
+    if case["loss"] == "ignore_index":
+        y[torch.rand(y.shape, generator=random) < 0.3 * hospital] = IGNORED
+    return x, y + torch.randn(y.shape, generator=random) if case["loss"] == "L1" else y
+
+
+def focal(output: Any, target: Any) -> Any:
+    entropy = functional.cross_entropy(output, target, reduction="none")
+    return (1 - (-entropy).exp())**2 * entropy
+
+
+def plain_loss(name: str, output: Any, target: Any, weights: Any) -> Any:
+    """The pooled loss, in which each example counts so many times."""
+    denominators = torch.ones(target.shape)
+    if name == "L1":
+        terms = (output[:, 0] - target).abs()
+    elif name == "pos_weight":
+        terms = functional.binary_cross_entropy_with_logits(output[:, 0], target.float(), pos_weight=torch.tensor(7.0), reduction="none")
+    elif name == "own step":
+        terms = focal(output, target)
+    else:
+        terms = functional.cross_entropy(output, target, CLASS_WEIGHTS if name == "weighted" else None, reduction="none")
+        denominators = CLASS_WEIGHTS[target] if name == "weighted" else (target != IGNORED).float()
+
+    weights = weights.reshape(-1, *[1] * (target.ndim - 1))
+    return (weights * terms).sum() / (weights * denominators).sum()
+
+
+def reference(case: dict[str, Any]) -> dict[str, Any]:
+    """A sampled example stands for its hospital's examples divided by the size of its sample."""
+    inputs, targets, weights, all_inputs, all_targets = [], [], [], [], []
+    for hospital in range(4):
+        x, y = make_examples(case, hospital)
+        with open(f"{case['folder']}/{hospital}") as log:
+            chosen = [int(line) for line in log]
+        assert len(set(chosen)) == len(chosen) >= 10, chosen
+        inputs.append(x[chosen])
+        targets.append(y[chosen])
+        weights += [len(x) / len(chosen)] * len(chosen)
+        all_inputs.append(x)
+        all_targets.append(y)
+
+    model = make_model(case)
+    plain_loss(case["loss"], model(torch.cat(inputs)), torch.cat(targets), torch.tensor(weights)).backward()
+    gradients = [value.grad for value in model.state_dict(keep_vars=True).values() if value.requires_grad]
+    loss = plain_loss(case["loss"], model(torch.cat(all_inputs)), torch.cat(all_targets), torch.ones(1))
+    return {"gradient": np.concatenate([(g.to_dense() if g.is_sparse else g).reshape(-1) for g in gradients]).tolist(), "loss": loss.item()}
+
+
+class Logged(torch.utils.data.TensorDataset):
+    log: Any = None
+
+    def __getitem__(self, index: int) -> Any:
+        if self.log:
+            print(index, file=self.log, flush=True)
+        return super().__getitem__(index)
+
+
+def train(case: dict[str, Any]) -> None:
+    import consilium
+    study = consilium.start()
+    examples = make_examples(case, study["number"] - 1)
+    learn = Logged(*examples)
+    if not study.get("inspect"):
+        learn.log = open(f"{case['folder']}/{study['number'] - 1}", "a")
+
+    losses = {"L1": nn.L1Loss(), "weighted": nn.CrossEntropyLoss(CLASS_WEIGHTS), "ignore_index": nn.CrossEntropyLoss(),
+              "pos_weight": nn.BCEWithLogitsLoss(pos_weight=torch.tensor(7.0))}
+    step = (lambda model, batch: focal(model(batch[0]), batch[1]).mean()) if case["loss"] == "own step" else None
+    consilium.fit(make_model(case), learn, losses.get(case["loss"]), test=Logged(*examples), step=step, micro_batch=case["micro_batch"])
+
+
+def serve(connection: socket.socket) -> None:
+    with connection.makefile("rb", 0) as stream:
+        size, bundle = json.loads(stream.readline())["bytes"], b""
+        while len(bundle) < size:
+            bundle += stream.read(size - len(bundle)) or sys.exit("the node is gone")
+    case = json.loads(json.loads(re.findall(r"^run = (.*)$", bundle.decode(), re.M)[0])[0])
+    if case.get("reference"):
+        connection.sendall(json.dumps(reference(case)).encode())
+        return
+
+    os.dup2(connection.fileno(), 0)
+    os.dup2(connection.fileno(), 1)
+    if case["ranks"] == 2:
+        store = f"file://{case['folder']}/store-{os.getpid()}"
+        rank = int(os.fork() == 0)
+        os.environ.update(RANK=str(rank), LOCAL_RANK=str(rank), WORLD_SIZE="2")
+        torch.distributed.init_process_group("gloo", store, rank=rank, world_size=2)
+    train(case)
+
+
+def main(path: str) -> None:
+    """Ends when its standard input does."""
+    signal.signal(signal.SIGCHLD, signal.SIG_IGN)
+    listener = socket.create_server(path, family=socket.AF_UNIX)  # type: ignore[arg-type]
+    print("listening", flush=True)
+
+    while sys.stdin not in select.select([sys.stdin, listener], [], [])[0]:
+        with listener.accept()[0] as connection:
+            if os.fork() == 0:
+                try:
+                    serve(connection)
+                except BaseException as end:
+                    if not isinstance(end, SystemExit) or end.code:
+                        traceback.print_exc()
+                os._exit(0)
+
+
+if __name__ == "__main__":
+    main(sys.argv[1])
