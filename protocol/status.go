@@ -7,7 +7,8 @@ type Status struct {
 	Waiting []Party // hospitals whose messages the phase waits for
 	Needed  int     // how many of them the round needs to continue
 
-	Training Set // those in Waiting that say that they still train
+	Training  Set // those in Waiting that say that they still train; when the round is done, those that never said more
+	Abstained Set // when the round is done: those that have said that they have no update
 }
 
 // Phase returns the phase that this hospital is in.
@@ -94,6 +95,8 @@ func (r *Round) Status() Status {
 		if r.sums != nil && r.result.hash == (Hash{}) {
 			s.Waiting, s.Needed = r.sums.waiting().Parties(), 1
 		}
+	case Done:
+		s.Training, s.Abstained = r.training.Minus(r.committed), r.abstained
 	}
 	return s
 }

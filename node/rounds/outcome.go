@@ -48,6 +48,7 @@ func (n *Node) conclude(o protocol.Outcome) error {
 		Round:    report.Round,
 		Step:     report.Step,
 		Phase:    protocol.Done,
+		Status:   n.session.Round().Status(),
 		Finished: &report,
 	})
 	n.warnLeftOut(o)

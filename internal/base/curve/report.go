@@ -3,6 +3,8 @@ package curve
 import (
 	"encoding/json"
 	"slices"
+
+	"consilium/internal/base/words"
 )
 
 // Report is all that a hospital knows about one training. Its JSON form is a contract of the command line.
@@ -34,7 +36,9 @@ type Report struct {
 	Clipped []Clipping `json:"clipped_here,omitempty"`
 	// Own holds the curve on this hospital's test examples. In a demonstration it holds those of all hospitals.
 	Own []Own `json:"here"`
-	// Reasons says why hospitals were missing, as this hospital last observed it.
+	// Causes says why hospitals were missing, for the rounds in which this hospital could tell. Reasons has the hospitals that were
+	// missing for the same cause in every one of their rounds.
+	Causes  []Cause           `json:"causes,omitempty"`
 	Reasons map[string]string `json:"reasons,omitempty"`
 }
 
@@ -54,6 +58,14 @@ type Absence struct {
 	Hospital string `json:"hospital"`
 	From     int    `json:"from"`
 	To       int    `json:"to"` // inclusive
+}
+
+// Cause says why a hospital was missing from a run of training rounds.
+type Cause struct {
+	Hospital string `json:"hospital"`
+	From     int    `json:"from"`
+	To       int    `json:"to"` // inclusive
+	Reason   string `json:"reason"`
 }
 
 // Own is the joint model's curve on one hospital's test examples. It lacks the rounds in which the hospital was offline.
@@ -76,7 +88,7 @@ func (r Report) MarshalJSON() ([]byte, error) {
 
 // Joint returns the report without anything that depends on one hospital's patients.
 func (r Report) Joint() Report {
-	r.Own, r.Reasons, r.Clipped = []Own{}, nil, nil
+	r.Own, r.Causes, r.Reasons, r.Clipped = []Own{}, nil, nil, nil
 	return r
 }
 
@@ -97,6 +109,29 @@ func (r *Report) AddAbsence(hospital string, first, last int, toEnd bool) {
 	}
 	if toEnd && len(r.Metrics) > 0 && (r.End == Finished || r.End == Early) {
 		r.Untested = append(r.Untested, hospital)
+	}
+}
+
+// Explain sets Causes and Reasons from what a hospital has observed, as far as that falls within the report's absences.
+func (r *Report) Explain(observed []Cause) {
+	unexplained, reasons := map[string]int{}, map[string][]string{} // by hospital
+	for _, a := range r.absences() {
+		unexplained[a.Hospital] += a.To - a.From + 1
+		for _, c := range observed {
+			if c.From, c.To = max(c.From, a.From), min(c.To, a.To); c.Hospital == a.Hospital && c.From <= c.To {
+				r.Causes, reasons[c.Hospital] = append(r.Causes, c), words.Add(reasons[c.Hospital], c.Reason)
+				unexplained[c.Hospital] -= c.To - c.From + 1
+			}
+		}
+	}
+
+	for hospital, all := range reasons {
+		if len(all) == 1 && unexplained[hospital] == 0 {
+			if r.Reasons == nil {
+				r.Reasons = map[string]string{}
+			}
+			r.Reasons[hospital] = all[0]
+		}
 	}
 }
 

@@ -161,11 +161,27 @@ func (r Report) attendance() (sentences []string) {
 			if reason := r.Reasons[hospital]; reason != "" {
 				text += ": " + reason
 			}
-			sentences = append(sentences, text+".")
+			sentences = append(append(sentences, text+"."), r.partialCauses(hospital)...)
 		}
 		if untested {
 			sentences = append(sentences, name+" was missing from the final test.")
 		}
+	}
+	return sentences
+}
+
+// partialCauses gives each reason with its rounds, for a hospital whose absences have several reasons, or not all a known one.
+func (r Report) partialCauses(hospital string) (sentences []string) {
+	var reasons []string
+	runs := map[string][][2]int{}
+	for _, c := range r.Causes {
+		if c.Hospital == hospital && r.Reasons[hospital] == "" {
+			reasons, runs[c.Reason] = words.Add(reasons, c.Reason), append(runs[c.Reason], [2]int{c.From, c.To})
+		}
+	}
+
+	for _, reason := range reasons {
+		sentences = append(sentences, fmt.Sprintf("%s in %s: %s.", words.Name(hospital), listRuns(runs[reason]), reason))
 	}
 	return sentences
 }

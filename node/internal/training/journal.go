@@ -24,19 +24,20 @@ type entry struct {
 
 	Point  *curve.Point       `json:"point,omitempty"`  // of the joint model on the hospital's own test examples
 	Alone  map[string]float64 `json:"alone,omitempty"`  // of a model that learned at the hospital alone
-	Reason string             `json:"reason,omitempty"` // why the hospital was missing from a round
+	Reason string             `json:"reason,omitempty"` // why the hospital was missing from Round
+	Round  int                `json:"round,omitempty"`  // of the training; release 0.3.0 guessed its reasons, and noted none
 }
 
 // journal holds what only this hospital knows about the trainings of a study.
 type journal struct {
-	own     map[int]curve.Own  // by question
-	reasons map[string]string  // by hospital
-	alone   map[string]float64 // of the first network that has these metrics
+	own    map[int]curve.Own  // by question
+	causes []curve.Cause      // in the order in which they began
+	alone  map[string]float64 // of the first network that has these metrics
 }
 
 // readJournal skips lines that a crash has torn.
 func readJournal(dir string) (*journal, error) {
-	j := &journal{own: map[int]curve.Own{}, reasons: map[string]string{}}
+	j := &journal{own: map[int]curve.Own{}}
 	text, err := durable.ReadFile(filepath.Join(dir, journalFile))
 	for line := range bytes.Lines(text) {
 		var e entry
@@ -51,9 +52,7 @@ func readJournal(dir string) (*journal, error) {
 func (j *journal) add(e entry) bool {
 	switch own := j.own[e.Question]; {
 	case e.Reason != "":
-		known := j.reasons[e.Hospital] == e.Reason
-		j.reasons[e.Hospital] = e.Reason
-		return !known
+		return e.Round > 0 && j.addCause(e)
 	case e.Alone != nil:
 		j.alone = e.Alone
 	case e.Point != nil && (len(own.Points) == 0 || own.Points[len(own.Points)-1].Round < e.Point.Round):
@@ -64,9 +63,28 @@ func (j *journal) add(e entry) bool {
 	return true
 }
 
+// addCause extends the hospital's latest run of rounds if the reason is the same, and otherwise begins one.
+func (j *journal) addCause(e entry) bool {
+	for i, c := range slices.Backward(j.causes) {
+		switch {
+		case c.Hospital != e.Hospital:
+			continue
+		case e.Round <= c.To:
+			return false
+		case e.Round == c.To+1 && e.Reason == c.Reason:
+			j.causes[i].To = e.Round
+			return true
+		}
+		break
+	}
+
+	j.causes = append(j.causes, curve.Cause{Hospital: e.Hospital, From: e.Round, To: e.Round, Reason: e.Reason})
+	return true
+}
+
 // clone returns a journal that later entries do not change.
 func (j *journal) clone() *journal {
-	return &journal{maps.Clone(j.own), maps.Clone(j.reasons), j.alone}
+	return &journal{maps.Clone(j.own), slices.Clone(j.causes), j.alone}
 }
 
 // complete adds to a report what this hospital knows. It is called once for each training, in their order.
@@ -83,14 +101,7 @@ func (j *journal) complete(r *curve.Report) {
 		r.Own = append(r.Own, own)
 	}
 
-	for _, a := range r.Absences {
-		if reason := j.reasons[a.Hospital]; reason != "" {
-			if r.Reasons == nil {
-				r.Reasons = map[string]string{}
-			}
-			r.Reasons[a.Hospital] = reason
-		}
-	}
+	r.Explain(j.causes)
 }
 
 // appendEntry begins its line with a line end, which closes a line that a crash has torn.

@@ -3,7 +3,6 @@ package training
 import (
 	"context"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
@@ -12,7 +11,6 @@ import (
 	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/rounds"
-	"consilium/node/trainer"
 	"consilium/protocol"
 )
 
@@ -26,10 +24,12 @@ const (
 // Tracker follows a training that runs at this hospital.
 type Tracker struct {
 	Source
-	hospital *node.Hospital
-	changed  chan struct{}
-	stop     context.CancelFunc
-	done     chan struct{}
+	hospital  *node.Hospital
+	work      rounds.Work
+	takesPart func(protocol.Party) bool // nil: all do
+	changed   chan struct{}
+	stop      context.CancelFunc
+	done      chan struct{}
 
 	mu       sync.Mutex
 	latest   Snapshot
@@ -42,11 +42,13 @@ type Tracker struct {
 func Track(h *node.Hospital, cfg *rounds.Config, write func(Snapshot) error) *Tracker {
 	ctx, stop := context.WithCancel(h.Life())
 	t := &Tracker{
-		Source:   Source{Home: h.Home, Roster: h.Roster, Self: h.Self, Study: cfg.Study},
-		hospital: h,
-		changed:  make(chan struct{}, 1),
-		stop:     stop,
-		done:     make(chan struct{}),
+		Source:    Source{Home: h.Home, Roster: h.Roster, Self: h.Self, Study: cfg.Study},
+		hospital:  h,
+		work:      cfg.Work,
+		takesPart: cfg.TakesPart,
+		changed:   make(chan struct{}, 1),
+		stop:      stop,
+		done:      make(chan struct{}),
 	}
 	var err error
 	if t.journal, err = readJournal(t.dir()); err != nil {
@@ -145,47 +147,67 @@ func (t *Tracker) note(e entry) {
 	}
 }
 
-// observe notes why hospitals are missing from a round that has ended.
+// observe notes why hospitals are missing from a round of training that has ended.
 func (t *Tracker) observe(p rounds.Progress) {
 	t.mu.Lock()
 	if p.NoUpdate != "" {
 		t.noUpdate = p.NoUpdate
 	}
-	noUpdate := t.noUpdate
+	noUpdate, state := t.noUpdate, t.latest.State // from which the round began
 	t.mu.Unlock()
 
-	if p.Finished == nil || p.Finished.Unopened != "" || trainer.SumsMetrics(p.Finished.Step) {
+	if p.Finished == nil || p.Finished.Unopened != "" || len(p.Finished.Included) == t.hospital.Parties() {
 		return
 	}
-	for _, party := range protocol.AllOf(t.hospital.Parties()).Parties() {
-		if !slices.Contains(p.Finished.Included, party) {
-			t.note(entry{Hospital: t.hospital.Name(party), Reason: t.reason(party, p.Finished, noUpdate)})
+	step, _, err := t.work.Next(state)
+	if err != nil || step.Trains == 0 {
+		return
+	}
+
+	deadline := t.Study.TickLength() * time.Duration(t.Study.Deadlines.Training)
+	for _, party := range protocol.AllOf(t.hospital.Parties()).Minus(protocol.NewSet(p.Finished.Included...)).Parties() {
+		self := party == t.hospital.Self
+		seen := observation{
+			abstained:    p.Status.Abstained.Has(party),
+			training:     p.Status.Training.Has(party),
+			outside:      !self && t.takesPart != nil && !t.takesPart(party),
+			disconnected: !self && !t.hospital.IsConnected(party),
+			overdue:      p.Finished.Seconds >= 0.9*deadline.Seconds(),
+		}
+
+		reason := seen.reason(deadline)
+		if self && noUpdate != "" {
+			reason = noUpdate
+		}
+		if reason != "" {
+			t.note(entry{Hospital: t.hospital.Name(party), Reason: reason, Round: step.Trains})
 		}
 	}
 }
 
-// reason says why a hospital's update is not in a round's sum, as far as this hospital can tell. It returns "" if it cannot.
-func (t *Tracker) reason(party protocol.Party, round *rounds.RoundReport, noUpdate string) string {
-	deadline := t.Study.TickLength() * time.Duration(t.Study.Deadlines.Training)
-	self := party == t.hospital.Self
-
-	switch {
-	case !self && !t.hospital.IsConnected(party):
-		return "it was not connected"
-	case round.Seconds >= 0.9*deadline.Seconds():
-		return "its training takes longer than " + inWords(deadline)
-	case self:
-		return noUpdate
-	case t.hasReason(party): // a hospital that has just come back misses one more round
-		return ""
-	}
-	return "it sent no update in time, and its own log says why"
+// observation is what this hospital has seen of one whose update is not in a sum.
+type observation struct {
+	abstained    bool // it has signed that it has no update
+	training     bool // it has signed that it still trains, and nothing after that
+	outside      bool // it has not begun the study, or has left it
+	disconnected bool // at the end of the round
+	overdue      bool // the round has waited until the deadline for training
 }
 
-func (t *Tracker) hasReason(party protocol.Party) bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.journal.reasons[t.hospital.Name(party)] != ""
+// reason says why the hospital was missing, or returns "" if that is not known. Silence alone shows nothing: its disk may be full, or
+// its messages may be lost.
+func (o observation) reason(deadline time.Duration) string {
+	switch {
+	case o.abstained:
+		return "it reported that it had no update, and its own log says why"
+	case o.outside:
+		return "it was not taking part in the study"
+	case o.disconnected:
+		return "it was not connected"
+	case o.training && o.overdue:
+		return "it began to train, and no update came within " + inWords(deadline)
+	}
+	return ""
 }
 
 func inWords(d time.Duration) string {
