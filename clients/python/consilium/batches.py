@@ -54,7 +54,7 @@ class Examples:
 
         for found in ranks.gather(failures):
             self._note(found)
-        if failures and 2 * len(self.unreadable) > len(self):
+        if failures and len(self.unreadable) > max(len(self) // 2, 1):
             raise SystemExit(f"most of the {len(self)} examples cannot be read, such as this one: {next(iter(failures.values()))}")
 
     def _note(self, failures: dict[int, str]) -> None:

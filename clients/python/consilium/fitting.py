@@ -94,9 +94,10 @@ def _rounds(learner: Learner, outcome: str, faults: list[str], **fields: Any) ->
     """Describes the model to the node, and returns the iterator of tasks."""
     study = training.start()
     if study.get("inspect"):
-        with pytorch.unchanged(learner.model):
+        with pytorch.unchanged(learner.model), inspection.noting_reduced_depth(faults):
             metrics, scores, classes = inspection.choose_metrics(learner)
-            fields["faults"] = faults + inspection.find_faults(learner)
+            faults.extend(inspection.find_faults(learner))
+        fields["faults"] = faults
     else:
         metrics, scores, classes = study.get("metrics", []), study.get("scores", False), study.get("confusion", 0)
 

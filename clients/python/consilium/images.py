@@ -16,6 +16,10 @@ class Unsupported(Exception):
         super().__init__(f"{cause}: {_OWN_READER}")
 
 
+class ReducedDepth(UserWarning):
+    """A picture has lost bits on its way to a transform."""
+
+
 class Reader:
     """Reads a file as a tensor. The transform gets a picture as a PIL image, and any other file as a tensor with channels first.
 
@@ -94,7 +98,8 @@ def _read_picture(path: str, mode: Optional[str], for_transform: bool) -> Any:
         return torch.from_numpy(values).expand(3 if mode == "RGB" else 1, -1, -1)
     if image.mode == "F":
         return image
-    warnings.warn(f"a transform gets 16-bit pictures with 8 bits, since PIL and torchvision wrap or clip more. For all 16, {_OWN_READER}")
+    warnings.warn("The transform gets 16-bit pictures reduced to 8 bits, since PIL and torchvision wrap or clip larger values. To keep "
+                  f"a picture's full depth, {_OWN_READER}.", ReducedDepth)
     return pil.fromarray(np.rint(255 * values).astype("u1")).convert(mode or "L")
 
 

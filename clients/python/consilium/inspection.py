@@ -1,15 +1,32 @@
 """What consilium.fit finds out about a program while it is packed: its metrics, and whether its training equals the pooled one."""
-import math
+import contextlib, math, warnings
+from collections.abc import Iterator
 from typing import Any, Optional
 
 import torch
 
-from . import norms, ranks, training
+from . import images, norms, ranks, training
 from .batches import Examples
 from .learner import Learner, sample_order
 
 MAX_EXAMPLES = 32  # of the batch that is compared with its parts
 DIFFERS = "the training will differ from the pooled one"
+
+
+@contextlib.contextmanager
+def noting_reduced_depth(faults: list[str]) -> Iterator[None]:
+    """Turns the reader's warning into a fault, which demo shows too."""
+    show = warnings.showwarning
+
+    def note(message: Any, category: Any, *where: Any, **options: Any) -> None:
+        if category is not images.ReducedDepth:
+            show(message, category, *where, **options)
+        elif str(message) not in faults:
+            faults.append(str(message))
+
+    with warnings.catch_warnings():
+        warnings.showwarning = note
+        yield
 
 
 def choose_metrics(learner: Learner) -> tuple[list[str], bool, int]:
@@ -36,14 +53,14 @@ def choose_metrics(learner: Learner) -> tuple[list[str], bool, int]:
 
 def _readable(examples: Examples, count: int) -> list[int]:
     """So many examples that can be read, or all of them."""
-    if not len(examples):
-        raise SystemExit("there are no examples to learn from")
-
     order, found = sample_order(len(examples), 0).tolist(), list[int]()
     while order and len(found) < count:
         chosen, order = order[:count - len(found)], order[count - len(found):]
         for indices in ranks.gather([i for batch in examples.batches(chosen, 0, 1) for i in batch.indices]):
             found += indices
+
+    if not found:
+        raise SystemExit("there are no examples to learn from")
     return found
 
 

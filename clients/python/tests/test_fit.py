@@ -122,6 +122,14 @@ class ShortForm(unittest.TestCase):
                 file.write_bytes(b"cut")
             self.assertRaisesRegex(SystemExit, "most of the 40 examples.*patients", run, program, **table)
 
+    def test_reduced_depth_is_a_fault(self):
+        with tempfile.NamedTemporaryFile(suffix=".png") as file:
+            Image.fromarray(np.ones((1, 1), "u2")).save(file.name)
+            table = {**TABLE, "rows": "image,ill\n" + f"{file.name},no\n" * 60, "files": ["image"]}
+            model = nn.Sequential(nn.Flatten(), line())
+            (packed,), _ = run(lambda: consilium.fit(model, inputs="image", outcome="ill", transform=lambda x: x), [], **table)
+        self.assertRegex("|".join(packed["faults"]), "^[^|]*reduced to 8 bits[^|]*$")
+
 
 class NormAndGate(nn.BatchNorm1d):
     def __init__(self):
