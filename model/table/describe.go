@@ -37,7 +37,11 @@ func Describe(ctx context.Context, m *Mapping, d *Dictionary) (*Draft, error) {
 		}
 		d, own = drafting.dictionary, drafting.mappings[0]
 		draft.Report, draft.LeftOut = reports[0], append(draft.LeftOut, drafting.left...)
-		draft.Dictionary = d.text(m.Source(), drafting.questions)
+		source := m.Source()
+		if m.IsListing() { // the folder's name could be a patient's
+			source = "a folder of images"
+		}
+		draft.Dictionary = d.text(source, drafting.questions)
 		own.only(d)
 	}
 	// Each reading can propose more: first the columns, then their units and words.
@@ -186,7 +190,7 @@ func (m *Mapping) text(d *Dictionary, r *Report) string {
 	}
 	for _, set := range [][2]string{{"separator", m.Separator}, {"decimal", m.Decimal}, {"encoding", m.Encoding}, {"dates", m.Dates},
 		{"sheet", m.Sheet}, {"patient", m.Patient}, {"row", m.Row}, {"totals", m.Totals}, {"hidden", m.Hidden}, {"merged", m.Merged},
-		{"runs_in", filepath.ToSlash(m.RunsIn)}} {
+		{"layout", m.Layout}, {"runs_in", filepath.ToSlash(m.RunsIn)}} {
 		if set[1] != "" {
 			fmt.Fprintf(&b, "%s = %s\n", set[0], tomlText(set[1]))
 		}

@@ -31,6 +31,7 @@ type drafting struct {
 	limits     map[string][]float64 // of measurement, which the ranges of variables include
 	left       []LeftOut
 	isLeft     map[LeftOut]bool
+	locators   []*locator // of each table; nil until needed
 }
 
 // candidate is a column that may become a variable. It has the column of that name in each table, or nil if a table has none.
@@ -106,7 +107,7 @@ func (d *drafting) draft() (tables []*Table, reports []*Report, err error) {
 	d.dictionary, d.questions = &Dictionary{Missing: []string{""}}, map[string]string{}
 	d.kept = map[string][]string{}
 	for _, c := range all {
-		if !d.draftFromFiles(c) {
+		if !d.draftFiles(c) {
 			d.variable(c)
 		}
 	}
@@ -135,6 +136,9 @@ func (d *drafting) draft() (tables []*Table, reports []*Report, err error) {
 			o.report.note(name, d.notes[name])
 		}
 		tables, reports = append(tables, o.finish()), append(reports, o.report)
+		if o.interrupted != nil {
+			return nil, nil, o.interrupted
+		}
 	}
 	d.drop(empty, tables, reports)
 	if len(d.dictionary.Variables) == 0 {

@@ -1,6 +1,7 @@
 package table
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -26,22 +27,35 @@ func imageFolder(t *testing.T, names ...string) string {
 const imageDictionary = "[variable]\nscan = { file = [\"png\", \".NII.gz\"] }\n" +
 	"label = { levels = [\"normal\", \"pneumonia\", \"effusion\"] }\n"
 
+// images returns n paths for each pattern, with %d replaced by 1 to n.
+func images(n int, patterns ...string) (names []string) {
+	for _, pattern := range patterns {
+		for i := range n {
+			names = append(names, strings.ReplaceAll(pattern, "%d", fmt.Sprint(i+1)))
+		}
+	}
+	return names
+}
+
 func TestFoldersAreDraftedWithTheLevelsOfAll(t *testing.T) {
-	north := imageFolder(t, "normal/1.png", "pneumonia/1.PNG", "pneumonia/notes.txt", "normal/.hidden.png")
-	south := imageFolder(t, "train/effusion/a, b.jpg", "test/pneumonia/cafe\u0301.png")
+	north := imageFolder(t, append(images(2, "normal/%d.png", "Normal/a%d.png", "NORMAL/b%d.png", "pneumonia/%d.PNG"), "normal/3.png",
+		"pneumonia/notes.txt", "normal/.hidden.png")...)
+	south := imageFolder(t, images(5, "train/effusion/a, %d.jpg", "test/pneumonia/cafe\u0301%d.png")...)
 
 	d, tables, reports, _, err := Together(t.Context(), []*Mapping{{File: north}, {Files: south}}, nil)
 	require.NoError(t, err)
-	require.NoError(t, reports[1].Err())
+	require.NoError(t, errors.Join(reports[0].Err(), reports[1].Err()))
 
 	if got := fmt.Sprint(d.Find("image").File, d.Find("finding").Levels); got != "[jpg png] [effusion normal pneumonia]" {
 		t.Errorf("drafted %s", got)
 	}
-	if got := fmt.Sprint(tables[0].Columns["finding"], tables[1].Columns["finding"]); got != "[1 2] [2 0]" {
+	got := fmt.Sprint(tables[0].Columns["finding"], tables[1].Columns["finding"])
+	if got != "[1 1 1 1 1 1 1 2 2] [2 2 2 2 2 0 0 0 0 0]" {
 		t.Errorf("the labels are %s, and have to be numbered alike at both hospitals", got)
 	}
-	want := fmt.Sprintf("image,finding\n%[1]s/test/pneumonia/cafe\u0301.png,pneumonia\n\"%[1]s/train/effusion/a, b.jpg\",effusion\n", south)
-	if got := string(tables[1].CSV([]string{"image", "finding"})); got != want {
+
+	want := fmt.Sprintf("\n%[1]s/test/pneumonia/cafe\u03015.png,pneumonia\n\"%[1]s/train/effusion/a, 1.jpg\",effusion\n", south)
+	if got := string(tables[1].CSV([]string{"image", "finding"})); !strings.Contains(got, want) {
 		t.Errorf("a program gets\n%s", got)
 	}
 }

@@ -31,7 +31,8 @@ func (m *Mapping) Load(ctx context.Context) ([]byte, error) {
 		return m.run(ctx)
 	}
 	if m.listsFolder() {
-		return m.list(ctx)
+		data, _, err := m.list(ctx)
+		return data, err
 	}
 	if m.File == "" {
 		return nil, errors.New("table.toml names no file, command or folder")

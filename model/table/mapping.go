@@ -12,6 +12,7 @@ import (
 
 	"consilium/internal/base/account"
 	"consilium/internal/base/strict"
+	"consilium/model/table/internal/folder"
 )
 
 // Mapping says how to read a hospital's own table. It is the hospital's table.toml, and never leaves it. For a CSV file that has
@@ -25,6 +26,9 @@ type Mapping struct {
 	// Files is the folder, relative to Folder, in which the paths of file variables begin. Without File and Command, the images in
 	// it are the table. File may name such a folder, too.
 	Files string `toml:"folder"`
+	// Layout says what the levels of subfolders in a folder of images stand for, from the top: "class/patient", "*/class". It is
+	// guessed if it is empty.
+	Layout string `toml:"layout"`
 
 	// These fields are guessed where they are empty.
 	Separator string `toml:"separator"`
@@ -47,6 +51,7 @@ type Mapping struct {
 	Strict  bool     `toml:"-"` // a person has to decide about values out of range
 	Unnamed []string `toml:"-"` // names for the columns of a file that has none, where Columns says nothing
 	Lenient bool     `toml:"-"` // what does not fit is missing, and only noted: for a dictionary that was drafted, or for predictions
+	Inspect bool     `toml:"-"` // look into the files of file variables, and make those missing that are damaged or of another kind
 	Stored  Storage  `toml:"-"`
 
 	// For [Together] without a dictionary: Asked has the columns that questions use, which are variables even if they look like
@@ -171,6 +176,7 @@ func ParseMapping(text []byte) (*Mapping, error) {
 		return nil, err
 	}
 	order := strings.ToLower(m.Dates)
+	_, wrongLayout := folder.ParseLayout(m.Layout)
 	for _, c := range []struct {
 		key   string
 		wrong error
@@ -183,6 +189,7 @@ func ParseMapping(text []byte) (*Mapping, error) {
 			`years have two digits`)},
 		{"row", check(slices.Contains([]string{"", rowFirst, rowLast, rowMerge, rowAll}, m.Row),
 			`write "first", "last", "merge" or "all"`)},
+		{"layout", wrongLayout},
 		{"totals", check(m.Totals == "" || m.Totals == keepRows, `write "keep", or leave the line out`)},
 		{"hidden", check(m.Hidden == "" || m.Hidden == keepRows || m.Hidden == skipRows, `write "keep" or "skip"`)},
 		{"merged", check(m.Merged == "" || m.Merged == fillCells || m.Merged == keepCells, `write "fill" or "keep"`)},

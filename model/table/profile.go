@@ -38,6 +38,7 @@ type profile struct {
 	wanted     bool // a question of a demonstration uses it
 	declared   bool // its user has said that it is a category
 	cluster    bool // such questions use it only to group rows
+	classes    bool // it holds the names of a listing's class folders
 	offset     bool // such questions use it only in an offset
 }
 
@@ -105,7 +106,7 @@ func (s *sheet) profiles(m *Mapping) ([]*profile, error) {
 		p := &profile{name: name, texts: map[string]int{}, last: -1, patients: s.rows, uncomputed: uncomputed[i] != nil}
 		p.wanted, p.cluster = asked[variableName(name)], clusters[variableName(name)]
 		p.declared = p.wanted && categories[variableName(name)]
-		p.offset = offsets[variableName(name)]
+		p.offset, p.classes = offsets[variableName(name)], s.classes != nil && name == findingColumn
 		if s.patients != nil {
 			p.patients, p.identifies, p.repeats = s.patients.patients, s.patients.at == i, s.patients.repeats()
 		}
@@ -113,7 +114,7 @@ func (s *sheet) profiles(m *Mapping) ([]*profile, error) {
 	}
 
 	err := s.look(columns, func(i int, lines []int, cells [][]byte) {
-		patients := s.patients
+		patients := s.sharers
 		if all[i].wanted { // by the person who holds the table, so a level needs no protection from being printed
 			patients = nil
 		}
@@ -132,6 +133,7 @@ func (s *sheet) profiles(m *Mapping) ([]*profile, error) {
 func (p *profile) merge(other *profile, offset uint64) {
 	p.rows, p.more, p.counts = p.rows+other.rows, p.more || other.more, p.counts && other.counts
 	p.coded, p.identifies, p.patients = p.coded || other.coded, p.identifies || other.identifies, p.patients+other.patients
+	p.classes = p.classes || other.classes
 	p.look.merge(&other.look)
 	p.owners.merge(other.owners, offset)
 
@@ -267,6 +269,12 @@ func (p *profile) variable() (v Variable, why string) {
 	switch codes := p.holdsCodes(); {
 	case rows == 0:
 		return v, isEmpty
+	case p.classes && covered && len(levels) <= maxCodes:
+		v.Levels = inOrder(levels)
+	case p.classes && (len(levels) != 1 || shared < rows):
+		return v, "too many of its folders have fewer than 5 patients, or names that could be patients'"
+	case p.classes:
+		return v, fmt.Sprintf("all rows have %q", levels[0])
 	case p.short > 0 && 2*p.short > p.dates && p.dates > max(p.numbers, texts):
 		return v, `its years have two digits, and 24 may be 1924: write them with four, or dates = "dd/mm/yy" in table.toml`
 	case p.isDate():
@@ -286,6 +294,8 @@ func (p *profile) variable() (v Variable, why string) {
 		return v, fmt.Sprintf("all rows have %q", levels[0])
 	case isCategory:
 		v.Levels = inOrder(levels)
+	case p.namesFiles():
+		return v, `it names files that were not found: folder = "…" in table.toml says where their paths begin`
 	case p.identifies && p.repeats:
 		return v, isIdentifier
 	default:

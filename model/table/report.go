@@ -14,12 +14,13 @@ import (
 
 // Report says how a table was read, and what a person should know about it.
 type Report struct {
-	Source   string    `json:"source"` // the file, or the command
-	Rows     int       `json:"rows"`   // with at least one value
-	Account  *Account  `json:"account,omitempty"`
-	Reading  []string  `json:"reading"`  // what was guessed or set: encoding, separator, decimal mark
-	Findings []Finding `json:"findings"` // in the order of the dictionary
-	Missing  []Missing `json:"missing"`  // variables that are missing in some rows
+	Source   string         `json:"source"` // the file, or the command
+	Rows     int            `json:"rows"`   // with at least one value
+	Account  *Account       `json:"account,omitempty"`
+	Folder   *FolderSummary `json:"folder,omitempty"` // of a folder of images
+	Reading  []string       `json:"reading"`          // what was guessed or set: encoding, separator, decimal mark
+	Findings []Finding      `json:"findings"`         // in the order of the dictionary
+	Missing  []Missing      `json:"missing"`          // variables that are missing in some rows
 
 	Unused []string `json:"unused"` // columns
 
@@ -207,7 +208,9 @@ func (r *Report) Text(show bool) string {
 			}
 		}
 	}
-	if r.Account != nil {
+	if r.Folder != nil {
+		fmt.Fprintf(&b, "%s\n", strings.Join(r.Folder.Lines(), "\n"))
+	} else if r.Account != nil {
 		fmt.Fprintf(&b, "%s\n", r.Account)
 	}
 	for _, p := range r.Populations {
@@ -359,7 +362,11 @@ func (o *opening) tellReading() {
 		r.note("", warning)
 	}
 	o.tellWorkbook()
-	o.tellPatients()
+	if o.mapping.IsListing() {
+		o.reportFolder()
+	} else {
+		o.tellPatients()
+	}
 	o.tellRows()
 	if s.damaged > 0 {
 		r.note("", fmt.Sprintf("%s characters could not be read and are �", words.Thousands(s.damaged)))

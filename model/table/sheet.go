@@ -1,11 +1,14 @@
 package table
 
 import (
+	"context"
 	"errors"
 	"io"
 	"runtime"
 	"slices"
 	"sync"
+
+	"consilium/model/table/internal/folder"
 )
 
 // position is the place of a row in a file.
@@ -43,7 +46,13 @@ type sheet struct {
 	lines    []int32 // of the same rows
 	rows     int     // that each visits
 	patients *patientIndex
-	findings []Finding // about the file as a whole
+	sharers  *patientIndex // counts the patients who share a text; it differs from patients only in a listing
+	findings []Finding     // about the file as a whole
+
+	classes  []*class        // of a listing
+	doubtful map[string]bool // folded names of those classes that could be patients
+	listing  *folder.Listing // nil unless a folder has just been listed
+	ctx      context.Context // of the call that loaded the file, which ends the search for its images; nil for [Read]
 
 	visited func(cells [][]byte) // called with every row that each visits, unless nil
 	looked  map[int]*look        // results of the first reading, by column
@@ -55,7 +64,7 @@ func newSheet(data []byte, m *Mapping) (*sheet, error) { return newSheetFor(data
 
 // newSheetFor is newSheet with a dictionary, which may be nil, to choose among encodings and among a workbook's sheets.
 func newSheetFor(data []byte, m *Mapping, d *Dictionary) (*sheet, error) {
-	m = m.forListing()
+	given, m := m, m.forListing()
 	data, err := unpack(data, m)
 	if err != nil {
 		return nil, err
@@ -71,7 +80,18 @@ func newSheetFor(data []byte, m *Mapping, d *Dictionary) (*sheet, error) {
 		return nil, err
 	}
 
-	return s, s.survey(m)
+	err = s.survey(m)
+	if s.sharers = s.patients; err == nil && given.IsListing() {
+		err = s.findClasses(given)
+	}
+	return s, err
+}
+
+func (s *sheet) context() context.Context {
+	if s.ctx == nil {
+		return context.Background()
+	}
+	return s.ctx
 }
 
 func (s *sheet) readFrom(p position) rowReader {

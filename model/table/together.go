@@ -34,7 +34,7 @@ func Together(ctx context.Context, mappings []*Mapping, d *Dictionary) (*Diction
 }
 
 func (m *Mapping) sheet(ctx context.Context, d *Dictionary) (*sheet, error) {
-	data, err := m.Load(ctx)
+	data, listing, err := m.load(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -42,6 +42,7 @@ func (m *Mapping) sheet(ctx context.Context, d *Dictionary) (*sheet, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", m.Source(), err)
 	}
+	s.listing, s.ctx = listing, ctx
 	return s, nil
 }
 

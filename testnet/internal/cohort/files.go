@@ -138,6 +138,7 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 			return nil, err
 		}
 		m.Asked, m.Clusters, m.Offsets = asked.Variables, clusters, offsetsOf(asked.Questions)
+		m.Inspect = asked.Variables == nil // no question reads a file
 		for _, entry := range asked.Levels {
 			name, _, _ := strings.Cut(entry, "=")
 			m.Categories = append(m.Categories, name)
@@ -175,7 +176,11 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 func notes(reports []*table.Report, variables []string) (lines []string) {
 	of := map[string][]string{}
 	for _, r := range reports {
-		for _, note := range append([]string{r.Account.String()}, r.Notes(variables)...) {
+		account := []string{r.Account.String()}
+		if r.Folder != nil {
+			account = append([]string{r.Folder.Reading()}, r.Folder.Lines()...)
+		}
+		for _, note := range append(account, r.Notes(variables)...) {
 			if of[note] == nil {
 				lines = append(lines, note)
 			}

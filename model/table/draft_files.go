@@ -1,0 +1,104 @@
+package table
+
+import (
+	"slices"
+
+	"consilium/internal/base/words"
+	"consilium/model/table/internal/filekind"
+)
+
+// Numbers of cells that are looked up to decide whether a column names files.
+const (
+	sampledPaths = 100 // that end in a known extension, of which one has to exist
+	sampledNames = 5   // that do not, of which most have to
+)
+
+// draftFiles drafts a column that names existing files, and reports whether the column needs no further draft.
+func (d *drafting) draftFiles(c *candidate) bool {
+	if slices.Contains(c.in, nil) {
+		return false
+	}
+	if c.in[0].identifies && d.mappings[0].IsListing() {
+		return true // keeps a patient's images together, and is not a variable
+	}
+
+	v, exists := Variable{Name: c.name, Label: c.column()}, false
+	for i, p := range c.in {
+		extensions, found := d.extensionsIn(p, i)
+		v.File, exists = words.Add(v.File, extensions...), exists || found
+	}
+	if !exists {
+		return false
+	}
+
+	slices.Sort(v.File)
+	d.assign(c)
+	d.dictionary.Variables = append(d.dictionary.Variables, v)
+	return true
+}
+
+// extensionsIn returns the extensions of the files that a column of a table names, and whether such files exist.
+func (d *drafting) extensionsIn(p *profile, table int) (extensions []string, exist bool) {
+	if d.locators == nil {
+		d.locators = make([]*locator, len(d.mappings))
+	}
+	if d.locators[table] == nil {
+		d.locators[table] = newLocator(d.mappings[table].FileRoot(), filekind.Known())
+	}
+	l := d.locators[table]
+
+	var bare []string
+	tried := 0
+	for _, text := range sortedKeys(p.texts) {
+		extension := filekind.Of(text)
+		if extension == "" {
+			bare = append(bare, text)
+			continue
+		}
+
+		if extensions, tried = words.Add(extensions, extension), tried+1; !exist && tried <= sampledPaths {
+			_, state := l.locate(text)
+			exist = state.isFound()
+		}
+	}
+
+	// A category or a measurement may equal a file's name by chance.
+	if mayName := (p.more || 2*len(p.count) > p.rows) && !p.wanted && !p.cluster; mayName {
+		kinds := l.kindsOfBare(bare)
+		return words.Add(extensions, kinds...), exist || kinds != nil
+	}
+	return extensions, exist
+}
+
+// kindsOfBare returns the kinds of the files that names without a known extension stand for, or nil if most of a sample name no file.
+func (l *locator) kindsOfBare(names []string) (kinds []string) {
+	sample, found := min(len(names), sampledNames), 0
+	for i := range sample {
+		path, state := l.locate(names[i*len(names)/sample])
+		if !state.isFound() {
+			continue
+		}
+		if filekind.Of(path) == "" {
+			if is, _ := filekind.IsDICOM(path); !is {
+				continue
+			}
+		}
+		kinds, found = words.Add(kinds, l.kindOf(path)), found+1
+	}
+
+	if 2*found <= sample {
+		return nil
+	}
+	return kinds
+}
+
+// namesFiles reports whether most texts of a column end in the extension of an image or the like.
+func (p *profile) namesFiles() bool {
+	paths := 0
+	for text := range p.texts {
+		if filekind.Of(text) != "" {
+			paths++
+		}
+	}
+	return 2*paths > len(p.texts)
+}

@@ -1,0 +1,167 @@
+package filekind
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/binary"
+	"io"
+	"math"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+const preambleSize = 132
+
+func hasPreamble(head []byte) bool {
+	return len(head) >= preambleSize && string(head[128:preambleSize]) == "DICM"
+}
+
+// isDICOM also accepts a bare data set, which begins with an element of group 2 or 8.
+func isDICOM(head []byte) bool { return hasPreamble(head) || hasPrefix("\x02\x00", "\x08\x00")(head) }
+
+// longVRs are the value representations whose length takes four bytes (DICOM PS3.5, 7.1.2).
+var longVRs = strings.Fields("OB OD OF OL OV OW SQ SV UC UN UR UT UV")
+
+// cutDICOM follows the lengths of the data elements to the end of the file. It reports false where it cannot follow them: without a
+// preamble, in a big-endian or deflated data set, and in a sequence of unknown representation.
+func cutDICOM(f *file) bool {
+	const metaGroup, transferSyntax, itemGroup, item, undefined = 0x0002, 0x0010, 0xfffe, 0xe000, math.MaxUint32
+	if !hasPreamble(f.head()) {
+		return false
+	}
+
+	offset, nesting, syntax := int64(preambleSize), 0, ""
+	for offset < f.size {
+		header := f.at(offset, 12)
+		if len(header) < 8 {
+			return syntax != ""
+		}
+		group, element, vr := binary.LittleEndian.Uint16(header), binary.LittleEndian.Uint16(header[2:]), string(header[4:6])
+		if group != metaGroup && (syntax == "" || syntax == "1.2.840.10008.1.2.2" || syntax == "1.2.840.10008.1.2.1.99") {
+			return false
+		}
+
+		var length uint32
+		switch implicit := group == itemGroup || group != metaGroup && syntax == "1.2.840.10008.1.2"; {
+		case implicit:
+			length, offset, vr = binary.LittleEndian.Uint32(header[4:]), offset+8, ""
+		case min(vr[0], vr[1]) < 'A' || max(vr[0], vr[1]) > 'Z':
+			return false
+		case !slices.Contains(longVRs, vr):
+			length, offset = uint32(binary.LittleEndian.Uint16(header[6:])), offset+8
+		case len(header) < 12:
+			return true
+		default:
+			length, offset = binary.LittleEndian.Uint32(header[8:]), offset+12
+		}
+
+		switch {
+		case length == undefined && vr == "UN":
+			return false
+		case length == undefined:
+			nesting++
+			continue
+		case group == itemGroup && element != item: // a delimiter
+			nesting--
+		case group == metaGroup && element == transferSyntax:
+			syntax = string(bytes.TrimRight(f.at(offset, int(min(length, 64))), "\x00 "))
+		}
+		if offset += int64(length); group == 0x7fe0 && nesting == 0 && element == 0x0010 { // what follows the pixels does not matter
+			break
+		}
+	}
+	return offset > f.size || nesting > 0
+}
+
+// Sizes of the headers of NIfTI-1 and NIfTI-2, which are also their first field.
+const nifti1, nifti2 = 348, 540
+
+// niftiOrder returns the byte order of a NIfTI header, or nil for other data.
+func niftiOrder(head []byte) binary.ByteOrder {
+	for _, order := range []binary.ByteOrder{binary.LittleEndian, binary.BigEndian} {
+		if len(head) >= 4 && (order.Uint32(head) == nifti1 || order.Uint32(head) == nifti2) {
+			return order
+		}
+	}
+	return nil
+}
+
+func isNIfTI(head []byte) bool { return niftiOrder(head) != nil }
+
+// niftiSize returns the size that a NIfTI file needs at least. For NIfTI-2 that is only its header.
+func niftiSize(head []byte) float64 {
+	order := niftiOrder(head)
+	if order == nil || len(head) < nifti1 {
+		return nifti1
+	}
+	if order.Uint32(head) == nifti2 {
+		return nifti2
+	}
+
+	const dim, bitpix, voxOffset = 40, 72, 108
+	size := float64(order.Uint16(head[bitpix:])) / 8
+	for i := range min(7, int(order.Uint16(head[dim:]))) {
+		size *= float64(order.Uint16(head[dim+2+2*i:]))
+	}
+	return size + float64(math.Float32frombits(order.Uint32(head[voxOffset:])))
+}
+
+func cutNIfTI(f *file) bool { return niftiSize(f.head()) > float64(f.size) }
+
+// gunzipHeader returns the start of compressed data, as far as a NIfTI-1 header goes.
+func gunzipHeader(compressed []byte) []byte {
+	r, err := gzip.NewReader(bytes.NewReader(compressed))
+	if err != nil {
+		return nil
+	}
+	header := make([]byte, nifti1)
+	n, _ := io.ReadFull(r, header) // a short header is the caller's finding
+	return header[:n]
+}
+
+func isCompressedNIfTI(head []byte) bool {
+	header := gunzipHeader(head)
+	return isNIfTI(header) || len(header) < 4 && bytes.HasPrefix(head, []byte("\x1f\x8b"))
+}
+
+// cutCompressedNIfTI compares the length in gzip's trailer with the header's. It decompresses the file only if they differ, as they
+// also do when it has several members.
+func cutCompressedNIfTI(f *file) bool {
+	size := niftiSize(gunzipHeader(f.head()))
+	if trailer := f.at(f.size-4, 4); len(trailer) == 4 && float64(binary.LittleEndian.Uint32(trailer)) == size {
+		return false
+	}
+
+	r, err := gzip.NewReader(f.reader())
+	if err != nil {
+		return true
+	}
+	_, err = io.CopyN(io.Discard, r, int64(min(size, 1<<40)))
+	return err != nil
+}
+
+var (
+	numpyHeader = regexp.MustCompile(`'descr': '[<>|=][biufc](\d+)'.*'shape': \(([\d, ]*)\)`)
+	digits      = regexp.MustCompile(`\d+`)
+)
+
+func cutNumPy(f *file) bool {
+	head := f.head()
+	if len(head) < 12 {
+		return true
+	}
+	start := 10 + int64(binary.LittleEndian.Uint16(head[8:]))
+	if version := head[6]; version > 1 {
+		start = 12 + int64(binary.LittleEndian.Uint32(head[8:]))
+	}
+
+	var size float64
+	if header := numpyHeader.FindSubmatch(head[:min(start, int64(len(head)))]); header != nil {
+		size = float64(number(header[1]))
+		for _, length := range digits.FindAll(header[2], -1) {
+			size *= float64(number(length))
+		}
+	}
+	return float64(start)+size > float64(f.size)
+}
