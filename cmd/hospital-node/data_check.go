@@ -45,7 +45,7 @@ func newDataCheck(a *app) *cobra.Command {
 	flags.StringVar(&f.dictionary, "dictionary", "", "the study's dictionary (default: dictionary.toml beside table.toml, or here)")
 	flags.StringVar(&f.study, "study", "",
 		"a proposed study or a study file: check that it can run here, and which rows it uses")
-	flags.StringVar(&f.data, "data", "", "a CSV file, instead of the one that table.toml names")
+	flags.StringVar(&f.data, "data", "", "a CSV file or a folder of images, instead of what table.toml names")
 	flags.BoolVar(&f.show, "show", false, "print texts that fewer than 5 patients share")
 	return cmd
 }
@@ -83,6 +83,7 @@ func checkData(ctx context.Context, f *dataCheckFlags) (r *table.Report, err err
 		err = wrong
 	} else {
 		var rows *table.Table
+		m.Inspect = true
 		if rows, r, err = table.Open(ctx, m, d); err == nil {
 			r.Findings = append(r.Findings, rows.Implausible(nil)...)
 		}
@@ -101,6 +102,9 @@ func checkForStudy(ctx context.Context, f *dataCheckFlags) (*table.Report, error
 	m, missing := findMapping(f)
 	if missing != nil && !as[*noTableError](missing) {
 		return nil, missing
+	}
+	if missing == nil {
+		m.Inspect = true
 	}
 	s, err := findStudy(ctx, f.home, f.study)
 	if err != nil {

@@ -11,11 +11,15 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"consilium/internal/base/progress"
 	"consilium/internal/base/strict"
+	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/invitation"
 	"consilium/node/job"
@@ -108,8 +112,27 @@ func kindOf(err error, code int) string {
 // reports runs a command by do, which returns the fields of its document and its error, as finish takes them.
 func (a *app) reports(do func(cmd *cobra.Command, args []string) (any, error)) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
+		cmd.SetContext(progress.With(cmd.Context(), a.slowSteps(time.Now)))
 		fields, err := do(cmd, args)
 		return a.finish(documentName(cmd), fields, err)
+	}
+}
+
+// slowSteps returns a progress.Func that prints a line every two seconds, so that quick work prints none.
+func (a *app) slowSteps(now func() time.Time) progress.Func {
+	var mutex sync.Mutex
+	last := now()
+	return func(step string, done, total int) {
+		mutex.Lock()
+		defer mutex.Unlock()
+		if now().Sub(last) < 2*time.Second {
+			return
+		}
+
+		if last = now(); total > 0 {
+			step = "of " + words.Thousands(total) + " " + step
+		}
+		a.progressf("%s %s", words.Thousands(done), step)
 	}
 }
 

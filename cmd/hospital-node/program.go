@@ -116,9 +116,12 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 		Place:    trainer.Place{Command: []string{b.CheckedWith}, Folder: folder, Blobs: ".", Log: a.stderr},
 	}
 	if f.table != "" {
-		cohort, err := testnet.FileTables(ctx, f.dictionary, []string{f.table}, 1)
+		cohort, err := testnet.FileTables(ctx, f.dictionary, []string{f.table}, 1, testnet.Asked{Strict: true})
 		if err != nil {
 			return nil, err
+		}
+		for _, note := range cohort.Notes {
+			a.progressf("%s", note)
 		}
 		cohort.HandTo(&cfg, 0, 0)
 	}

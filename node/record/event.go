@@ -30,11 +30,14 @@ const (
 	Refused  Kind = "refused"  // Count messages of Hospital, within an hour
 	Evidence Kind = "evidence" // Hospital signed a message that no honest hospital signs
 	Exported Kind = "exported" // a person exported a receipt
+	Removed  Kind = "removed"  // Person deleted the snapshot Table
 	Page     Kind = "page"     // Person opened the page, or was refused for Reason
 	Torn     Kind = "torn"     // a power cut left half a line, which was cut off
 )
 
-var kinds = []Kind{Started, Stopped, Asked, Answered, Lifted, Began, Cost, Round, Ended, Missing, Refused, Evidence, Exported, Page, Torn}
+var kinds = []Kind{
+	Started, Stopped, Asked, Answered, Lifted, Began, Cost, Round, Ended, Missing, Refused, Evidence, Exported, Removed, Page, Torn,
+}
 
 // Event is one line of the record. It never contains a cell of a table, an update or a key. A caller that copies an error into
 // Reason has to make sure that the error quotes none. Append shortens each text to one printable line of at most 200 characters.

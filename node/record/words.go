@@ -48,6 +48,8 @@ func (e Event) Sentence() string {
 		return fmt.Sprintf("There is proof that %s broke the rules%s%s.", e.who(), e.in(), prefixed(": ", e.Reason))
 	case Exported:
 		return fmt.Sprintf("%s took a receipt of %s.", orSomebody(e.Person), e.Study)
+	case Removed:
+		return fmt.Sprintf("%s deleted a snapshot of the table%s.", orSomebody(e.Person), prefixed(", with checksum ", e.Table))
 	case Page:
 		return fmt.Sprintf("%s at the page: %s.", orSomebody(e.Person), e.Reason)
 	case Torn:

@@ -78,6 +78,8 @@ type Added struct {
 	Table   Table       // for studies that begin later
 	Changes cut.Changes // since the snapshot that studies used last
 	New     bool        // the snapshot is new
+
+	Folder *table.FolderSummary // of a folder of images; otherwise nil
 }
 
 // Add takes in a hospital's whole table. Studies that begin later use it. file is a table.toml or the rows themselves. If it is
@@ -105,13 +107,14 @@ func takeIn(ctx context.Context, home, file string, current bool) (a Added, err 
 	} else {
 		name = all.nameOf(home, name, export)
 	}
-	a, err = export.cut(home, name, all.Latest[name])
+	a, err = export.cut(home, name, all.predecessor(home, name))
 	if err != nil {
 		return a, err
 	}
 	if err := a.Table.locateFiles(export.files); err != nil {
 		return a, err
 	}
+	a.Folder = export.summary
 	if all.Latest[name] = a.Table.Hash; current {
 		all.Current = name
 	}
@@ -119,6 +122,22 @@ func takeIn(ctx context.Context, home, file string, current bool) (a Added, err 
 		return a, err
 	}
 	return a, removeUnused(home, all)
+}
+
+// predecessor returns the hash of the snapshot with which a new one of a table is compared, or "". That is its latest one or, if that has
+// been removed, the last that remains of those that studies used.
+func (c *cuts) predecessor(home, name string) (hash string) {
+	if hash = c.Latest[name]; hash != "" || name != c.Current {
+		return hash
+	}
+
+	all, _, _ := Snapshots(home) // without them the table starts anew
+	for _, t := range all {
+		if t.Cut.Name == name && began(home, t.Hash) {
+			hash = t.Hash
+		}
+	}
+	return hash
 }
 
 // locateFiles records the folder of a snapshot's files. The files are not copied, so the folder may move while the rows stay.
@@ -163,6 +182,8 @@ type export struct {
 	hash  string
 	files string         // folder in which the paths of file variables begin
 	seen  *table.Mapping // the table is only checked, and no copy is kept
+
+	summary *table.FolderSummary
 }
 
 func loadExport(ctx context.Context, home, file string) (*export, error) {
@@ -174,7 +195,7 @@ func loadExport(ctx context.Context, home, file string) (*export, error) {
 }
 
 func loadFrom(ctx context.Context, m *table.Mapping, how []byte) (*export, error) {
-	rows, err := m.Load(ctx)
+	rows, summary, err := m.LoadWithSummary(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -189,6 +210,8 @@ func loadFrom(ctx context.Context, m *table.Mapping, how []byte) (*export, error
 		lines: lines,
 		hash:  hashOf(how, rows),
 		files: m.FileRoot(),
+
+		summary: summary,
 	}
 	if m.IsListing() {
 		e.file = table.ListingFile
@@ -214,8 +237,12 @@ func (e *export) cut(home, name, latest string) (a Added, err error) {
 		if last.Cut.Before == "" { // no study has used this table
 			return e.cut(home, name, "")
 		}
-		if last, err = tableOf(home, last.Cut.Before); err != nil || last.Cut.Export == e.hash {
-			return Added{Table: last}, err
+		switch used, err := tableOf(home, last.Cut.Before); {
+		case errors.Is(err, fs.ErrNotExist): // it has been removed, and its successor is the closest to it
+		case err != nil || used.Cut.Export == e.hash:
+			return Added{Table: used}, err
+		default:
+			last = used
 		}
 	}
 	before, err := last.lines()

@@ -192,6 +192,9 @@ func Current(ctx context.Context, home string) (Table, error) {
 		a, err := Add(ctx, home, "")
 		return a.Table, err
 	}
+	if all.Latest[all.Current] == "" {
+		return Table{}, errors.New("this hospital has removed its snapshot of the table: `hospital-node data add` takes a new one")
+	}
 	t, err := tableOf(home, all.Latest[all.Current])
 	if err != nil || t.File != cutRows {
 		return t, err
@@ -242,7 +245,9 @@ func For(ctx context.Context, home, study, file string) (t Table, began bool, er
 	switch {
 	case err == nil:
 		t, err = tableOf(home, string(hash))
-		if err != nil {
+		if _, gone := os.Stat(t.Folder); errors.Is(gone, fs.ErrNotExist) {
+			err = fmt.Errorf("the copy of the table that this study began with has been removed: %w", fs.ErrNotExist)
+		} else if err != nil {
 			err = fmt.Errorf("the copy of the table that this study began with: %w", err)
 		}
 		_, absent := os.Stat(filepath.Join(study, readerFile))
@@ -273,7 +278,7 @@ func Look(ctx context.Context, home, study string, m *table.Mapping) (t Table, b
 	if name == "" {
 		name = all.nameOf(home, sourceOf(home, ""), e)
 	}
-	a, err := e.cut(home, name, all.Latest[name])
+	a, err := e.cut(home, name, all.predecessor(home, name))
 	if latest, wrong := tableOf(home, all.Latest[name]); wrong == nil && latest.holds(e.rows) {
 		a.Table.Cut.Reader = latest.Cut.Reader
 	}

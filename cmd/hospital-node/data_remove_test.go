@@ -1,0 +1,73 @@
+package main
+
+import (
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"consilium/internal/test/require"
+	"consilium/node/record"
+	"consilium/node/tables"
+)
+
+func TestSnapshotStaysWhileAStudyNeedsIt(t *testing.T) {
+	asked := record.Event{Kind: record.Asked, Hospital: "south"}
+	yes := record.Event{Kind: record.Answered, Hospital: "north", Answer: "yes"}
+	no := record.Event{Kind: record.Answered, Hospital: "north", Answer: "no"}
+	began, ended := record.Event{Kind: record.Began}, record.Event{Kind: record.Ended}
+
+	for _, c := range []struct {
+		name            string
+		events          []record.Event
+		abandon, needed bool
+	}{
+		{"undecided", []record.Event{asked}, false, false},
+		{"proposed here", []record.Event{{Kind: record.Asked, Hospital: "north"}}, false, true},
+		{"approved", []record.Event{asked, yes}, false, true},
+		{"running", []record.Event{asked, yes, began}, true, true},
+		{"withdrawn", []record.Event{asked, yes, began, no}, false, false},
+		{"finished", []record.Event{asked, yes, began, ended}, false, false},
+		{"interrupted by hand", []record.Event{yes, began}, false, true},
+		{"abandoned", []record.Event{yes, began}, true, false},
+	} {
+		home, file := t.TempDir(), filepath.Join(t.TempDir(), "export.csv")
+		require.NoError(t, os.WriteFile(filepath.Join(home, "config.toml"), []byte("name = \"north\"\n"), 0o600))
+		require.NoError(t, os.WriteFile(file, []byte("age,sex\n50,f\n"), 0o600))
+		added, err := tables.Add(t.Context(), home, file)
+		require.NoError(t, err)
+
+		r, err := record.Open(home)
+		require.NoError(t, err)
+		for _, e := range c.events {
+			e.Study, e.Hash, e.Table = "stroke", "1", added.Table.Hash
+			require.NoError(t, r.Append(e))
+		}
+		require.NoError(t, r.Close())
+
+		f := &dataRemoveFlags{home: home}
+		if c.abandon {
+			f.abandon = []string{"stroke"}
+		}
+		_, err = removeData(t.Context(), &app{stdout: io.Discard}, f, []string{added.Table.Hash[:shortHash]})
+		_, gone := os.Stat(added.Table.Folder)
+		if (gone == nil) != c.needed || (err != nil) != c.needed || c.needed && !strings.Contains(err.Error(), "needed by stroke") {
+			t.Errorf("%s: %v, %v", c.name, err, gone)
+		}
+	}
+}
+
+func TestOnlySlowStepsPrintProgress(t *testing.T) {
+	var out strings.Builder
+	var now time.Time
+	report := (&app{stderr: &out}).slowSteps(func() time.Time { return now })
+	for done := 1000; done <= 5000; done += 1000 {
+		now = now.Add(time.Second)
+		report("files checked", done, 5000)
+	}
+	if want := "2,000 of 5,000 files checked\n4,000 of 5,000 files checked\n"; out.String() != want {
+		t.Error(out.String())
+	}
+}
