@@ -198,7 +198,7 @@ func (t *fileTally) writeRemarks(inspected bool) {
 	g = &t.byState[pathExtended]
 	t.note(g, false, words.Count(g.rows, "file was", "files were")+" found by adding an extension", "")
 	g = &t.byVerdict[filekind.Renamed]
-	t.note(g, false, words.Count(g.rows, "picture has", "pictures have")+" the extension of another format, and will be read by content", "")
+	t.note(g, false, words.Count(g.rows, "picture has", "pictures have")+" the extension of another picture format", "")
 
 	most := 0
 	for _, rows := range t.rowsOf {

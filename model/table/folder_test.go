@@ -119,7 +119,8 @@ func TestFolderWithoutClassesNeedsADecision(t *testing.T) {
 
 // Release 0.3.0 took patients' folders for classes, and drafted dictionaries from them.
 func TestListingOfAnEarlierReleaseOpens(t *testing.T) {
-	d, _ := parse(t, "[variable]\nimage = { file = [\"png\"] }\nfinding = { levels = [\"PAT-1001\", \"PAT-1002\", \"Normal\", \"normal\"] }\n", "")
+	d, _ := parse(t, "[variable]\nimage = { file = [\"png\"] }\n"+
+		"finding = { levels = [\"PAT-1001\", \"PAT-1002\", \"Normal\", \"normal\"] }\n", "")
 	root := imageFolder(t, "PAT-1001/1.png", "PAT-1002/1.png", "Normal/2.png", "normal/1.png")
 	listing := "image,finding\nNormal/2.png,Normal\nPAT-1001/1.png,PAT-1001\nPAT-1002/1.png,PAT-1002\nnormal/1.png,normal\n"
 

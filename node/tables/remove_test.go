@@ -19,8 +19,8 @@ func TestTablesContinueAfterARemoval(t *testing.T) {
 		require.NoError(t, err)
 		return a.Table
 	}
-	used := add(300)
-	require.NoError(t, used.Begin(filepath.Join(home, "studies", "x")))
+	used, study := add(300), filepath.Join(home, "studies", "x")
+	require.NoError(t, used.Begin(study))
 
 	require.NoError(t, add(350).Remove(home, "Eva"))
 	if _, err := Current(t.Context(), home); err == nil || !strings.Contains(err.Error(), "data add") {
@@ -31,7 +31,7 @@ func TestTablesContinueAfterARemoval(t *testing.T) {
 	}
 
 	require.NoError(t, used.Remove(home, "Eva"))
-	if _, _, err := For(t.Context(), home, filepath.Join(home, "studies", "x"), ""); err == nil || !strings.Contains(err.Error(), "removed") {
+	if _, _, err := For(t.Context(), home, study, ""); err == nil || !strings.Contains(err.Error(), "removed") {
 		t.Errorf("a study goes on without its snapshot: %v", err)
 	}
 	if next := add(302); next.Cut.Changed == 0 {

@@ -116,7 +116,8 @@ func FuzzInspect(f *testing.F) {
 		f.Add(data[:400], Of(name))
 	}
 	f.Fuzz(func(t *testing.T, data []byte, extension string) {
-		if got := inspected(t, filepath.Join(t.TempDir(), "file"), data, extension); got == Unreadable || (got == Empty) != (len(data) == 0) {
+		got := inspected(t, filepath.Join(t.TempDir(), "file"), data, extension)
+		if got == Unreadable || (got == Empty) != (len(data) == 0) {
 			t.Errorf("verdict %d", got)
 		}
 	})

@@ -84,7 +84,8 @@ func TestLayouts(t *testing.T) {
 		{"wrappers", "export_2024/xrays/" + classes, "", "*/*/class: 4 images, 2 classes, 0 patients"},
 		{"splits", "{train_set,val,Test Data}/" + classes, "", "class: 12 images, 2 classes, 0 patients"},
 		{"splits in a wrapper", "xrays/{train,test}/" + classes, "", "*/class: 8 images, 2 classes, 0 patients"},
-		{"doubled splits", "seg_train/seg_train/" + classes + "|seg_test/seg_test/" + classes, "", "class: 8 images, 2 classes, 0 patients"},
+		{"doubled splits", "seg_train/seg_train/" + classes + "|seg_test/seg_test/" + classes, "",
+			"class: 8 images, 2 classes, 0 patients"},
 		{"splits below classes", "{cat,dog}/{train,test}/1.png", "", "class: 4 images, 2 classes, 0 patients"},
 		{"unlabelled test", "{train_set,val}/" + classes + "|test/{1..20}.png", "",
 			"class: 8 images, 2 classes, 0 patients; 20 " + withoutClass},
@@ -103,7 +104,8 @@ func TestLayouts(t *testing.T) {
 		{"views", "{cat,dog}/sub-{1..2}/{left,right}/1.png", "", "class/patient: 8 images, 2 classes, 2 patients"},
 		{"sites", "{north,south}/p{1..2}/normal/1.png|north/p3/effusion/1.png", "", "*/patient/class: 5 images, 2 classes, 3 patients"},
 		{"masks", "{covid,normal}/{images,masks}/1.png", "",
-			"class: 2 images, 2 classes, 0 patients; 2 named masks, labels or the like beside a folder of images (a table of paths can pair them)"},
+			"class: 2 images, 2 classes, 0 patients; " +
+				"2 named masks, labels or the like beside a folder of images (a table of paths can pair them)"},
 
 		{"years or patients", "{2023,2024}/" + classes, "",
 			`"patient/class" (2 classes, 2 patients) or "*/class" (2 classes, each image a patient)`},
