@@ -183,10 +183,12 @@ func TestNetworkOptionsAreChecked(t *testing.T) {
 		text, want string
 		context    Context
 	}{
-		{`nnet(died ~ age, optimizer = "lbfgs")`, "sgd or adam", Context{Dictionary: ward}},
+		{`nnet(died ~ age, optimizer = "lbfgs")`, "momentum or adam", Context{Dictionary: ward}},
 		{`nnet(died ~ age, best = "mse")`, "loss, accuracy or last", Context{Dictionary: ward}},
 		{`nnet(died ~ age, patience = 5, test = 0)`, "need test patients", Context{Dictionary: ward}},
-		{`nnet(pain ~ age, epochs = 5)`, "epochs is for", Context{Dictionary: ward}},
+		{`nnet(pain ~ age, epochs = 5, optimiser = "adam")`, "local steps are plain", Context{Dictionary: ward}},
+		{`nnet(died ~ age, epochs = 5, local_steps = 5)`, "the same option", Context{Dictionary: ward}},
+		{`nnet(died ~ age, hidden = c(1000, 1000))`, "the limit is 1000000", Context{Dictionary: ward}},
 		{`nnet(Surv(months, days, died) ~ age)`, "delayed entry", Context{Dictionary: ward}},
 		{`nnet(pain ~ age)`, "a number or two classes", closed},
 		{`nnet(died ~ age, optimizer = "adam")`, "plain gradient steps", closed},

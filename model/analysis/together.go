@@ -71,7 +71,7 @@ func (t Together) Networks(known Known) (models []string, spare int) {
 		}
 
 		models = append(models, n.ModelName(own))
-		if n.NextRound(own) > 0 {
+		if n.SumsTrainingSet(own) {
 			spare = min(spare, q.spare(own, false))
 		}
 		if n.Test > 0 {

@@ -1,5 +1,5 @@
-// Package neural is a multilayer perceptron with any number of outputs, its losses, and the Adam optimiser.
+// Package neural is a multilayer perceptron with any number of outputs, and its losses.
 //
-// [Network.Gradient] and the losses run on a hospital's own patients. [Adam.Step] runs on the aggregate, and gives the same bits
-// on every processor.
+// [Network.Gradient] and the losses run on a hospital's own patients. [Network.Start] and [Network.AddDecay] enter the
+// state that hospitals share, and give the same bits on every processor.
 package neural

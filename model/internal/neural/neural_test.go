@@ -40,15 +40,3 @@ func TestGradientsMatchFiniteDifferences(t *testing.T) {
 		}
 	}
 }
-
-// TestAdam compares three steps on w² with torch.optim.Adam(lr=0.1).
-func TestAdam(t *testing.T) {
-	var a Adam
-	weights := []float64{1}
-	for range 3 {
-		a, weights = a.Step(weights, []float64{2 * weights[0]}, 0.1)
-	}
-	if want := 0.7015862729460302; math.Abs(weights[0]-want) > 1e-12 {
-		t.Errorf("the weight is %v, want %v", weights[0], want)
-	}
-}

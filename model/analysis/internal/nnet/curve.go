@@ -31,6 +31,7 @@ func (n Network) Progress(state engine.State) (Progress, bool) {
 	p := Progress{
 		BestRound:    int(n.chosenRecord(state).round),
 		StoppedEarly: state[keyStopped] != nil,
+		Points:       n.points(state),
 		Refused:      n.refusal(state) != "",
 		Done:         n.phase(state) == phaseDone,
 		Best:         n.fittedModel(n.fitted(state, n.chosen(state))),
@@ -40,9 +41,6 @@ func (n Network) Progress(state engine.State) (Progress, bool) {
 	}
 	if n.Test > 0 {
 		p.Metrics = n.metricNames()
-	}
-	for _, r := range roundRecords(state) {
-		p.Points = append(p.Points, n.describeRound(state, r))
 	}
 	if !slices.Equal(n.chosen(state), state[fit.KeyWeights]) {
 		p.Last = n.fittedModel(n.fitted(state, state[fit.KeyWeights]))
@@ -104,11 +102,24 @@ func withNextRound(state engine.State, round, examples, hospitals float64) engin
 	return state.With(keyCurve, records...).With(keyRound, round+1).With(keyTrained, examples)
 }
 
+// keepsBest reports whether a metric chooses the model. It does not if most evaluations came after the last one over all test patients.
+func keepsBest(state engine.State) bool {
+	return state[keyBestRound] != nil && !curve.SearchOf(state[keySearch]).IsStale()
+}
+
+// points returns the learning curve.
+func (n Network) points(state engine.State) (all []curve.Point) {
+	for _, r := range roundRecords(state) {
+		all = append(all, n.describeRound(state, r))
+	}
+	return all
+}
+
 // chosenRecord returns the record of the best round, or of the latest if no metric chooses.
 func (n Network) chosenRecord(state engine.State) roundRecord {
 	all := roundRecords(state)
-	if best := state[keyBestRound]; best != nil {
-		return all[int(best[0]-all[0].round)]
+	if keepsBest(state) {
+		return all[int(state.Scalar(keyBestRound)-all[0].round)]
 	}
 	return all[len(all)-1]
 }
@@ -134,6 +145,7 @@ func (n Network) takeEvaluation(state engine.State, sums []float64) (engine.Stat
 		return nil, err
 	}
 
+	search := n.Rule.Resume(state[keySearch], func() []curve.Point { return n.points(state) })
 	records := slices.Clone(storedCurve(state))
 	copy(records[len(records)-evalLength:], sums)
 	state = state.With(keyCurve, records...).With(keyEvaluated, state.Scalar(keyRound))
@@ -142,7 +154,6 @@ func (n Network) takeEvaluation(state engine.State, sums []float64) (engine.Stat
 	if !measured {
 		return state, nil
 	}
-	search := curve.SearchOf(state[keySearch])
 	if n.Rule.Judge(&search, int(state.Scalar(keyRound))-1, value, int(sums[evalPatients])) {
 		state = state.With(keyBestRound, float64(search.Round)).With(keyBestWeights, state[fit.KeyWeights]...)
 	}

@@ -182,10 +182,12 @@ func (n Network) addTestMetrics(a *result.Answer, state engine.State) {
 
 // AccuracyAlone trains on one hospital's patients, and returns the accuracy of the chosen network on its test patients.
 func (n Network) AccuracyAlone(ctx context.Context, usable *table.Table) (share float64, ok bool) {
+	fixed := *usable
+	fixed.HeldBack, usable = n.heldBack(usable), &fixed
 	n.exact = true // nothing is revealed, so few patients may train many weights
 
 	state := engine.State{}
-	for n.phase(state) <= phaseStep {
+	for n.phase(state) <= phaseEvaluate {
 		s := n.Step(state)
 		var err error
 		if state, err = s.Apply(state, s.Local(usable)); err != nil || ctx.Err() != nil {
@@ -193,16 +195,18 @@ func (n Network) AccuracyAlone(ctx context.Context, usable *table.Table) (share 
 		}
 	}
 
-	if state[fit.KeyWeights] != nil {
-		state = state.With(fit.KeyWeights, n.chosen(state)...)
-	}
 	return n.Accuracy(state, usable)
 }
 
-// Accuracy returns the accuracy of the current weights on one hospital's test patients, and false if there is none.
+// Accuracy returns the accuracy of the current weights on one hospital's test patients, or after the training that of the chosen
+// weights. It reports false if there is none.
 func (n Network) Accuracy(state engine.State, usable *table.Table) (share float64, ok bool) {
 	if state[fit.KeyWeights] == nil {
 		return 0, false
+	}
+
+	if n.phase(state) > phaseStep {
+		state = state.With(fit.KeyWeights, n.chosen(state)...)
 	}
 
 	_, test := n.Split(usable)

@@ -2,18 +2,24 @@ package nnet
 
 // Keys of the state. Their texts are stored with every study, so they never change.
 const (
-	keyMean        = "mean"         // of the scaled columns
-	keySD          = "sd"           // of the scaled columns
-	keyRound       = "round"        // one more than the rounds taken
-	keyTrained     = "trained"      // training patients in the last round
-	keyCurve       = "curve"        // the records of the learning curve
-	keyEvaluated   = "evaluated"    // the round whose weights were evaluated last
-	keySearch      = "search"       // the state of early stopping
-	keyBestRound   = "best round"   // by the chosen metric
-	keyBestWeights = "best weights" // the weights of that round
-	keyStopped     = "stopped"      // present after early stopping
-	keyDiverged    = "diverged"     // the round in which the weights left their bound
-	keyTested      = "tested"       // sums over the test patients of the chosen model
-	keyAdamFirst   = "adam first"   // Adam's first moments
-	keyAdamSecond  = "adam second"  // Adam's second moments
+	keyMean         = "mean"              // of the scaled columns
+	keySD           = "sd"                // of the scaled columns
+	keyRound        = "round"             // one more than the rounds taken
+	keyTrained      = "trained"           // training rows in the last round
+	keyCurve        = "curve"             // the records of the learning curve
+	keyEvaluated    = "evaluated"         // the round whose weights were evaluated last
+	keySearch       = "search"            // the state of early stopping
+	keyBestRound    = "best round"        // by the chosen metric
+	keyBestWeights  = "best weights"      // the weights of that round
+	keyStopped      = "stopped"           // present after early stopping
+	keyDiverged     = "diverged"          // the round in which the weights left their bound
+	keyTested       = "tested"            // sums over the test patients of the chosen model
+	keyFirstMoment  = "adam first"        // of the optimiser
+	keySecondMoment = "adam second"       // of the optimiser
+	keyResumed      = "resumed"           // rounds that an earlier release took, after which the optimiser started afresh
+	keyPatients     = "training patients" // absent if an earlier release began the study
+	keyClasses      = "classes"           // training rows of each class; absent likewise
+	keyLossChange   = "loss change"       // in all rounds, and in the late ones
+	keyExpected     = "expected"          // a round, and the events that its weights expect in the training set
+	keyBestExpected = "best expected"     // the same for the best round
 )

@@ -1,11 +1,13 @@
 package nnet
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"consilium/internal/base/curve"
+	"consilium/internal/base/optimiser"
 	"consilium/model"
 	"consilium/model/analysis/internal/design"
 	"consilium/model/analysis/internal/engine"
@@ -20,11 +22,10 @@ import (
 // linear, logistic, multinomial or Cox regression. Each hospital holds some patients back, on whom the joint model is tested.
 type Network struct {
 	fit.Model
-	time    *table.Variable // of Surv(time, event), whose event is the outcome; else nil
-	shape   neural.Network
-	Program *model.Program
+	time  *table.Variable // of Surv(time, event), whose event is the outcome; else nil
+	shape neural.Network
 	schedule
-	Test     float64 // share of a hospital's patients that is held back
+	Test     float64 // share of the patients that a demonstration holds back; in a study, only whether it is 0 matters
 	seed     uint64  // of that choice, and of the initial weights
 	exact    bool    // it may have more weights than the patients hide
 	OnShares bool    // it is trained on secret shares, and no gradient is revealed
@@ -32,12 +33,11 @@ type Network struct {
 
 // schedule says how a network is trained.
 type schedule struct {
-	Rounds int
-	rate   float64
-	epochs int     // local steps of each hospital in a round; 0: gradients are summed
-	decay  float64 // times the sum of squared weights is added to the summed loss, as in R's nnet
-	adam   bool
-	Rule   curve.Rule
+	Rounds     int
+	optimiser  optimiser.Config
+	localSteps int     // of each hospital in a round; with 1, the gradients of all are summed
+	decay      float64 // times the sum of squared weights is added to the summed loss, as in R's nnet
+	Rule       curve.Rule
 }
 
 // classes returns the levels of an outcome that has more than two, and nil for any other.
@@ -51,58 +51,20 @@ func (n Network) classes() []string {
 // hasPlainOutcome reports whether the outcome is a number or binary.
 func (n Network) hasPlainOutcome() bool { return n.time == nil && n.classes() == nil }
 
-// usesProgram reports whether package model takes the steps, as it does for a task.
-func (n Network) usesProgram() bool { return n.hasPlainOutcome() && !n.adam && n.decay == 0 }
-
-// Split divides a hospital's usable patients, always in the same way: as the hospital has drawn them, and in a
-// demonstration by the seed and their order.
-func (n Network) Split(rows *table.Table) (train, test *table.Table) {
-	held := rows.HeldBack
-	if held == nil || n.Test == 0 {
-		held = (&model.Dataset{Y: rows.Columns[n.Outcome.Name], Binary: !n.Linear && n.classes() == nil}).Drawn(n.Test, n.seed)
-	}
-	return rows.Select(func(row int) bool { return !held[row] }), rows.Select(func(row int) bool { return held[row] })
-}
-
-func (n Network) scales(state engine.State) []design.Scale {
-	return design.Scales(n.Spans(), state[fit.KeyMoments][1:], state.Scalar(fit.KeyMoments))
-}
-
-// Dataset returns the scaled columns and outcomes.
-func (n Network) Dataset(state engine.State, rows *table.Table) *model.Dataset {
-	scaled := n.WithScales(n.scales(state))
-	x, outcomes, _ := scaled.Matrix(rows, len(scaled.Columns))
-	return &model.Dataset{Features: n.Names()[1:], X: slices.Concat(x...), Y: outcomes, Binary: !n.Linear}
-}
-
-// modelState returns the current weights and the standardiser. Its round is one more than the steps taken.
-func (n Network) modelState(state engine.State) model.State {
-	if state[fit.KeyWeights] == nil {
-		return n.Program.Start()
-	}
-	return model.State{
-		Round:        int(state.Scalar(keyRound)),
-		Weights:      state[fit.KeyWeights],
-		TrainRows:    int64(state.Scalar(keyTrained)),
-		Standardiser: &model.Standardiser{Mean: state[keyMean], SD: state[keySD]},
-	}
-}
-
 // ModelName identifies the weights at which the coming sum is computed. Sums at the same weights must cover the same hospitals. The
 // final test of an earlier round's model repeats no figure of that round, so it has a name of its own.
 func (n Network) ModelName(state engine.State) string {
-	current, suffix := n.modelState(state), ""
+	current, suffix := model.State{Weights: state[fit.KeyWeights], Standardiser: standardiser(state)}, ""
 	if n.phase(state) >= phaseMoments && !slices.Equal(n.chosen(state), current.Weights) {
 		current.Weights, suffix = n.chosen(state), "-test"
 	}
-	current.Round, current.TrainRows = 0, 0
 	return fmt.Sprintf("%x%s", current.Hash(), suffix)
 }
 
 // chosen returns the weights of the best round, or the latest if no metric chooses.
 func (n Network) chosen(state engine.State) []float64 {
-	if best := state[keyBestWeights]; best != nil {
-		return best
+	if keepsBest(state) {
+		return state[keyBestWeights]
 	}
 	return state[fit.KeyWeights]
 }
@@ -113,7 +75,8 @@ func (n Network) Reveals() string {
 		return "Each hospital's number of patients, the sizes of groups, and the mean and standard deviation of each item. No step of " +
 			"the training. In the end the network, and how it does on test patients."
 	}
-	return "In each step the joint change of the network, and how it does on test patients. In the end the network."
+	return "The mean and standard deviation of each item. In each step the joint change of the network, and how it does on test " +
+		"patients. In the end the network."
 }
 
 // Result returns the chosen network, and how it did on the test patients.
@@ -137,13 +100,31 @@ func (n Network) Result(state engine.State) result.Answer {
 	if constant != nil {
 		engine.AddNote(&a, fmt.Sprintf("Nothing is learned from %s: the same in all patients.", strings.Join(constant, ", ")))
 	}
-	if state[keyBestWeights] != nil {
+	if keepsBest(state) {
 		engine.AddNote(&a, fmt.Sprintf("This is the network after round %v of %v, which had the best %s. The same test patients "+
-			"chose it, so its figures are slightly optimistic.", state.Scalar(keyBestRound), state.Scalar(keyRound)-1, n.Rule.Metric))
+			"chose it, so its figures are slightly optimistic.", state.Scalar(keyBestRound), state.Scalar(keyRound)-1,
+			cmp.Or(n.Rule.Metric, metricLoss)))
+	} else if state[keyBestRound] != nil {
+		engine.AddNote(&a, "This is the last network and not the best, because a hospital was missing from most of the evaluations.")
 	}
 
 	n.addTestMetrics(&a, state)
+	n.addCaveats(&a, state)
 	return a
+}
+
+// addCaveats says how far the network can be trusted.
+func (n Network) addCaveats(a *result.Answer, state engine.State) {
+	engine.AddNote(a, n.convergenceWarning(state))
+	n.addExpectedEvents(a, state)
+
+	if n.OnShares && !n.Linear {
+		engine.AddNote(a, "On secret shares, the risks that it learns from are off by up to 0.05, so those of a rare outcome are unreliable.")
+	}
+	if n.localSteps > 1 {
+		engine.AddNote(a, "With local steps the network can differ from that of the pooled table, the more so the more the hospitals differ.")
+	}
+	engine.AddNote(a, n.describeSplit())
 }
 
 // patientsPerWeight is the least number of training patients for each weight. Each round reveals a number for each weight, and
@@ -152,13 +133,13 @@ const patientsPerWeight = 3
 
 // refusal says why there is no network, or returns "".
 func (n Network) refusal(state engine.State) string {
-	switch patients := state.Scalar(fit.KeyMoments); {
+	switch patients := cmp.Or(state.Scalar(keyPatients), state.Scalar(fit.KeyMoments)); {
 	case !n.exact && patientsPerWeight*float64(n.shape.Size()) > patients:
 		return fmt.Sprintf("the network has %d weights, and each needs at least %d patients to learn from: take "+
 			"fewer units in hidden = c(…)", n.shape.Size(), patientsPerWeight)
 	case state[keyDiverged] != nil && !n.OnShares:
 		return fmt.Sprintf("the weights grew without end from round %v on: take smaller steps than rate = %v, "+
-			"such as rate = %v", state.Scalar(keyDiverged), n.rate, n.rate/5)
+			"such as rate = %v", state.Scalar(keyDiverged), n.optimiser.Rate, n.optimiser.Rate/5)
 	case n.OnShares:
 		return n.refusalOnShares(state)
 	}
@@ -167,7 +148,7 @@ func (n Network) refusal(state engine.State) string {
 
 // fitted returns the network with these weights, on the columns' own scales.
 func (n Network) fitted(state engine.State, weights []float64) *result.Network {
-	z, scales := n.modelState(state).Standardiser, n.scales(state)
+	z, scales := standardiser(state), n.scales(state)
 	f := &result.Network{Outcome: n.Outcome.Name, Levels: n.classes(), Hidden: []int{}, Weights: slices.Clone(weights)}
 	if n.shape.Hidden != nil {
 		f.Hidden, f.Activation = n.shape.Hidden, "tanh"

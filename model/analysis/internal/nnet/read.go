@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"consilium/internal/base/curve"
+	"consilium/internal/base/optimiser"
 	"consilium/model"
 	"consilium/model/analysis/internal/design"
 	"consilium/model/analysis/internal/engine"
@@ -20,7 +21,7 @@ var Kind = rcall.Kind{
 	Examples: []string{"nnet(died ~ age + sex, hidden = c(8, 4))"},
 	Answers:  "a neural network for a number, classes or survival, with its accuracy in test patients",
 	InR:      "`nnet`, by gradient descent or Adam",
-	Exact:    "each step, so with `epochs = 1` the network of the pooled table",
+	Exact:    "each step, so without `local_steps` the network of the pooled table",
 	Near:     "the AUC, to 0.01",
 	Refused:  "there are fewer than 3 patients for each weight",
 	Asks:     "How well can a neural network predict {outcome} from {of}?",
@@ -36,14 +37,20 @@ const nnetExample = "nnet(readmitted ~ age + sex, hidden = c(8, 4), rounds = 300
 const (
 	defaultRounds   = 300
 	defaultPatience = 30 // with Adam, unless the number of rounds is given
-	sgdRate         = 0.1
-	adamRate        = 0.01
+	defaultRate     = 0.1
+	hiddenAdamRate  = 0.01 // of Adam in a network with hidden layers
+)
+
+// Limits of a network's shape.
+const (
+	maxLayers  = 3
+	maxWeights = 1_000_000
 )
 
 // nnet reads nnet(y ~ …) and its options.
 func nnet(c rcall.Call) (*engine.Spec, error) {
 	left, right, err := c.Formula(nnetExample, "hidden", "rounds", "rate", "epochs", "seed", "test", "decay", "optimizer", "best",
-		"patience")
+		"patience", "optimiser", "local_steps")
 	if err != nil {
 		return nil, err
 	}
@@ -105,43 +112,72 @@ func (n *Network) readOptions(c rcall.Call) error {
 		n.shape.Hidden = append(n.shape.Hidden, int(units))
 	}
 
-	optimizer, rate := "sgd", sgdRate
-	if !n.hasPlainOutcome() {
-		optimizer = "adam"
-	}
-	if n.adam = o.Choice("optimizer", optimizer, "sgd", "adam") == "adam"; n.adam {
-		rate = adamRate
-	}
-	n.Rounds, n.rate = int(o.Number("rounds", defaultRounds, 1, 10_000, 1)), o.Number("rate", rate, 1e-6, 100, 0)
-	n.epochs, n.decay = int(o.Number("epochs", 0, 0, 1000, 1)), o.Number("decay", 0, 0, 1e6, 0)
+	n.Rounds, n.decay = int(o.Number("rounds", defaultRounds, 1, 10_000, 1)), o.Number("decay", 0, 0, 1e6, 0)
 	n.seed, n.Test = uint64(o.Number("seed", 1, 0, 1<<53, 1)), o.Number("test", 0.2, 0, 0.9, 0)
+	n.readOptimiser(&o)
 	n.readRule(&o)
 
 	switch {
+	case o.Err != nil:
+	case len(n.shape.Hidden) > maxLayers:
+		o.Fail(c.Expr, "hidden has %d layers: give the units of at most %d, as in hidden = c(8, 4)", len(n.shape.Hidden), maxLayers)
+	case n.shape.Size() > maxWeights:
+		o.Fail(c.Expr, "hidden makes %d weights, and the limit is %d: take fewer units", n.shape.Size(), maxWeights)
 	case n.OnShares && !n.hasPlainOutcome():
 		o.Fail(c.Expr, `with reveal = "answer" a network predicts a number or two classes; ask this one without reveal`)
-	case n.OnShares && (n.adam || n.epochs > 0 || n.Rule.Metric != ""):
+	case n.OnShares && (n.optimiser.Moments > 0 || n.localSteps > 1 || n.Rule.Metric != ""):
 		o.Fail(c.Expr, `with reveal = "answer" a network takes plain gradient steps, and no round is evaluated: leave out optimizer, `+
-			"epochs, best and patience")
-	case n.epochs > 0 && !n.usesProgram():
-		o.Fail(c.Expr, "epochs is for plain gradient descent on a number or two classes, without decay: leave it out")
+			"local_steps, best and patience")
+	case n.localSteps > 1 && n.optimiser.Moments > 0:
+		o.Fail(c.Expr, "local steps are plain gradient steps, whose results are averaged: leave out optimizer, or the local steps")
 	}
-	if o.Err != nil {
-		return o.Err
-	}
+	return o.Err
+}
 
-	var err error
-	if n.Program, err = model.NewProgram(model.Plan{Task: n.task()}); err != nil {
-		return c.Errorf("%w", err)
+// readOptimiser reads the optimiser, its rate and the local steps. The default is Adam, but a call that sets a rate for a number or two
+// classes, or sets local steps, means plain gradient descent.
+func (n *Network) readOptimiser(o *rcall.Options) {
+	const plain = "sgd"
+	steps := spelling(o, "local_steps", "epochs")
+	n.localSteps = max(1, int(o.Number(steps, 1, 0, 1000, 1)))
+
+	name := optimiser.Adam
+	if n.OnShares || n.localSteps > 1 || n.hasPlainOutcome() && (o.Has("rate") || o.Has(steps)) {
+		name = plain
 	}
-	return nil
+	method, _ := optimiser.Find(o.Choice(spelling(o, "optimizer", "optimiser"), name, append([]string{plain}, optimiser.Names()...)...))
+
+	rate := defaultRate
+	if method.Name == optimiser.Adam && n.shape.Hidden != nil {
+		rate = hiddenAdamRate
+	}
+	n.optimiser = newOptimiser(method, o.Number("rate", rate, 1e-6, 100, 0))
+}
+
+// spelling returns the one of an option's two names that the call uses.
+func spelling(o *rcall.Options, name, other string) string {
+	if !o.Has(other) {
+		return name
+	}
+	if o.Has(name) {
+		o.Fail(o.Expr, "%s and %s are the same option: leave one out", name, other)
+	}
+	return other
+}
+
+func (n Network) usesAdam() bool { return n.optimiser.Name == optimiser.Adam }
+
+// stopsEarlyByDefault reports whether the test loss chooses the model unless the call says otherwise. A linear or logistic regression
+// is trained to its one optimum instead, where it expects as many events as were observed.
+func (n Network) stopsEarlyByDefault() bool {
+	return n.usesAdam() && n.Test > 0 && (n.shape.Hidden != nil || !n.hasPlainOutcome())
 }
 
 // readRule reads which round's model is kept, and when the training stops early.
 func (n *Network) readRule(o *rcall.Options) {
 	const last = "last"
 	best, patience := last, 0.0
-	if _, stops := o.Value("patience"); stops || o.Patience != 0 || n.adam && n.Test > 0 {
+	if _, stops := o.Value("patience"); stops || o.Patience != 0 || n.stopsEarlyByDefault() {
 		best = metricLoss
 	}
 	choices := append(n.metricNames(), last)
@@ -149,7 +185,7 @@ func (n *Network) readRule(o *rcall.Options) {
 		o.Fail(o.Expr, "the study's best = %q is not one of this network's choices: %s", o.Best, strings.Join(choices, ", "))
 	}
 	best = o.Choice("best", cmp.Or(o.Best, best), choices...)
-	if _, fixed := o.Value("rounds"); n.adam && !fixed && best != last {
+	if _, fixed := o.Value("rounds"); n.usesAdam() && !fixed && best != last {
 		patience = defaultPatience
 	}
 	patience = o.Number("patience", cmp.Or(float64(o.Patience), patience), 1, 10_000, 1)
@@ -163,33 +199,4 @@ func (n *Network) readRule(o *rcall.Options) {
 	default:
 		n.Rule = curve.Rule{Metric: best, Least: best == metricLoss || best == metricMSE, Patience: int(patience)}
 	}
-}
-
-// task describes the training to package model, which standardises the columns and takes plain gradient steps. Columns and a
-// numeric outcome come scaled, so their ranges are units only. Encode makes the integers, so the fixed point is as wide as can be.
-func (n Network) task() *model.Task {
-	task := &model.Task{
-		Name:       "nnet",
-		MaxRows:    10_000_000,
-		Table:      model.TableFormat{Header: true, Separator: ","},
-		Generator:  &model.Generator{Hospitals: 1},
-		Label:      model.Label{Column: "(outcome)", Min: -1, Max: 1},
-		Model:      model.ModelSettings{Kind: "linear"},
-		Training:   model.Training{Trainer: "fedsgd", LocalEpochs: 1, Rounds: n.Rounds, Rate: n.rate},
-		FixedPoint: model.FixedPoint{Range: 1 << 58},
-	}
-	for _, column := range n.Design.Columns {
-		task.Features = append(task.Features, model.Feature{Column: column.Name, Kind: model.Number, Min: -1, Max: 1})
-	}
-
-	if n.epochs > 0 {
-		task.Training.Trainer, task.Training.LocalEpochs = "fedavg", n.epochs
-	}
-	if !n.Linear {
-		task.Label, task.Model.Kind = model.Label{Rule: "(outcome) == 1"}, "logistic"
-	}
-	if n.shape.Hidden != nil {
-		task.Model = model.ModelSettings{Kind: "mlp", Hidden: n.shape.Hidden, Activation: "tanh", Seed: n.seed}
-	}
-	return task
 }

@@ -34,14 +34,9 @@ func (n Network) AwaitsShares(state engine.State) bool { return n.phase(state) =
 // SharedInput returns this hospital's part of that training.
 func (n Network) SharedInput(state engine.State, rows *table.Table) (SharedTraining, error) {
 	train, _ := n.Split(rows)
-	s := SharedTraining{Standardiser: *n.modelState(state).Standardiser, Rows: n.Dataset(state, train)}
+	s := SharedTraining{Standardiser: *standardiser(state), Rows: n.Dataset(state, train)}
 	s.Standardiser.Rows = int64(state.Scalar(fit.KeyMoments))
 
-	task, scales := n.task(), n.scales(state)
-	task.Training.L2 = 2 * n.decay / state.Scalar(fit.KeyMoments)
-	for j, w := range n.Design.Spans() {
-		task.Features[j].Min, task.Features[j].Max = scales[j].Standardise(w.Middle-w.Half), scales[j].Standardise(w.Middle+w.Half)
-	}
 	if n.Linear {
 		for i, y := range s.Rows.Y {
 			s.Rows.Y[i] = min(1, max(-1, y/outcomeReach))
@@ -49,8 +44,38 @@ func (n Network) SharedInput(state engine.State, rows *table.Table) (SharedTrain
 	}
 
 	var err error
-	s.Program, err = model.NewProgram(model.Plan{Task: task})
+	s.Program, err = model.NewProgram(model.Plan{Task: n.sharedTask(state)})
 	return s, err
+}
+
+// sharedTask describes the training to the engine that computes on shares, whose input is a task. A numeric outcome comes scaled to
+// its range.
+func (n Network) sharedTask(state engine.State) *model.Task {
+	task := &model.Task{
+		Name:       "nnet",
+		MaxRows:    10_000_000,
+		Table:      model.TableFormat{Header: true, Separator: ","},
+		Generator:  &model.Generator{Hospitals: 1},
+		Label:      model.Label{Column: "(outcome)", Min: -1, Max: 1},
+		Model:      model.ModelSettings{Kind: "linear"},
+		Training:   model.Training{Trainer: "fedsgd", LocalEpochs: 1, Rounds: n.Rounds, Rate: n.optimiser.Rate},
+		FixedPoint: model.FixedPoint{Range: 1 << 58},
+	}
+	task.Training.L2 = 2 * n.decay / state.Scalar(fit.KeyMoments)
+
+	scales := n.scales(state)
+	for j, w := range n.Design.Spans() {
+		low, high := scales[j].Standardise(w.Middle-w.Half), scales[j].Standardise(w.Middle+w.Half)
+		task.Features = append(task.Features, model.Feature{Column: n.Design.Columns[j].Name, Kind: model.Number, Min: low, Max: high})
+	}
+
+	if !n.Linear {
+		task.Label, task.Model.Kind = model.Label{Rule: "(outcome) == 1"}, "logistic"
+	}
+	if n.shape.Hidden != nil {
+		task.Model = model.ModelSettings{Kind: "mlp", Hidden: n.shape.Hidden, Activation: "tanh", Seed: n.seed}
+	}
+	return task
 }
 
 // WithTrained returns the state after the training. Without weights, it left the range of the fixed-point numbers.
@@ -75,7 +100,7 @@ func (n Network) refusalOnShares(state engine.State) string {
 	switch patients := state.Scalar(fit.KeyMoments); {
 	case state[keyDiverged] != nil:
 		return fmt.Sprintf("the network does not stay within the fixed-point range on secret shares: take rate = %v, add decay, take "+
-			"fewer units, or narrow the ranges in the dictionary", n.rate/5)
+			"fewer units, or narrow the ranges in the dictionary", n.optimiser.Rate/5)
 	case patients*float64(units*n.Rounds) > maxSharedWork || patients*float64(n.shape.Inputs) > mpc.MaxSharedValues:
 		return fmt.Sprintf(`too large for reveal = "answer": patients × units × rounds is at most %d, and patients × columns at most %d; `+
 			"take fewer rounds or units, or ask without reveal", maxSharedWork, mpc.MaxSharedValues)

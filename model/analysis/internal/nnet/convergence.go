@@ -1,0 +1,119 @@
+package nnet
+
+import (
+	"fmt"
+	"math"
+
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/analysis/internal/num"
+	"consilium/model/analysis/result"
+)
+
+// Convergence is judged from the gradients, which are revealed anyway, and so without a sum of the training loss. Unlike that loss,
+// they also stay comparable when a hospital drops out.
+
+// maxLateChange is the largest share of the loss's change that a converged training has in the last tenth of its rounds. A loss that
+// falls at a constant pace has 0.1, however slow the pace.
+const maxLateChange = 0.005
+
+// isLate reports whether a round is in the last tenth of the training.
+func (n Network) isLate(round float64) bool { return int(round) > n.Rounds-max(1, n.Rounds/10) }
+
+// withLossChange adds the change of the training loss from one state's weights to the next one's, to first order, to the totals of
+// all rounds and of the late ones.
+func (n Network) withLossChange(before, after engine.State, gradient []float64) engine.State {
+	var change float64
+	for i, move := range num.Subtract(after[fit.KeyWeights], before[fit.KeyWeights]) {
+		change += float64(gradient[i] * move)
+	}
+
+	totals := make([]float64, 2)
+	copy(totals, before[keyLossChange])
+	totals[0] += math.Abs(change)
+	if n.isLate(before.Scalar(keyRound)) {
+		totals[1] += math.Abs(change)
+	}
+	return after.With(keyLossChange, totals...)
+}
+
+// convergenceWarning returns "" if the loss has settled, or if the test patients chose a model well before the end.
+func (n Network) convergenceWarning(state engine.State) string {
+	if n.OnShares {
+		return "No round is revealed, so nothing shows whether the training has converged."
+	}
+
+	const rounding = 1e-12
+	totals := state[keyLossChange]
+	if totals == nil || state[keyStopped] != nil || n.chosenRecord(state).round < float64(n.Rounds-max(1, n.Rounds/10)) ||
+		totals[1] <= maxLateChange*totals[0]+rounding {
+		return ""
+	}
+	return fmt.Sprintf("The training has not converged: after %d rounds its loss was still falling, or swinging. Take more rounds, "+
+		"or another rate than %v.", n.Rounds, n.optimiser.Rate)
+}
+
+// countsEvents reports whether the outcome is binary, and its events among the training patients are known.
+func countsEvents(state engine.State) bool { return len(state[keyClasses]) == 2 }
+
+// withExpectedEvents stores how many events the current weights expect in the training set. The excess over the observed events is
+// the derivative of the summed loss by the output bias. A sum that lacks a hospital cannot be compared with the observed events.
+func withExpectedEvents(state engine.State, rows, excess float64) engine.State {
+	if !countsEvents(state) || rows != num.Sum(state[keyClasses]) {
+		return state
+	}
+
+	round := state.Scalar(keyRound) - 1
+	record := []float64{round, state[keyClasses][1] + excess}
+	if best := state[keyBestRound]; best != nil && best[0] == round {
+		state = state.With(keyBestExpected, record...)
+	}
+	return state.With(keyExpected, record...)
+}
+
+// maxMiscalibration is the relative difference between expected and observed events beyond which an answer warns.
+const maxMiscalibration = 0.1
+
+// addExpectedEvents compares the events that the chosen network expects in its training set with those observed. Counts that readers
+// may not see are left out.
+func (n Network) addExpectedEvents(a *result.Answer, state engine.State) {
+	if n.OnShares {
+		addExpectedTestEvents(a)
+		return
+	}
+
+	for _, record := range [][]float64{state[keyBestExpected], state[keyExpected]} {
+		if record == nil || record[0] != n.chosenRecord(state).round {
+			continue
+		}
+		others, observed := state[keyClasses][0], state[keyClasses][1]
+		if min(others, observed) >= result.MinCount {
+			a.Glance["nevent.expected"], a.Glance["nevent.observed"] = result.Number(record[1]), result.Number(observed)
+			engine.AddNote(a, compareEvents("training", record[1], observed, maxMiscalibration*min(others, observed)))
+		}
+		return
+	}
+}
+
+// addExpectedTestEvents makes that comparison in the test set, from the calibration, and so allows for chance.
+func addExpectedTestEvents(a *result.Answer) {
+	var expected, observed, rows float64
+	for _, bin := range a.Calibration {
+		expected, observed, rows = expected+float64(bin.N)*float64(bin.Predicted), observed+float64(bin.Event), rows+float64(bin.N)
+	}
+
+	if fewer := min(observed, rows-observed); fewer >= result.MinCount {
+		engine.AddNote(a, compareEvents("test", expected, observed, max(maxMiscalibration*fewer, num.Z95*math.Sqrt(fewer))))
+	}
+}
+
+func compareEvents(set string, expected, observed, tolerance float64) string {
+	text := fmt.Sprintf("In the %s set the network expects %.1f events, and %.0f were observed", set, expected, observed)
+	switch {
+	case expected > observed+tolerance:
+		return text + ": its risks are too high."
+	case expected < observed-tolerance:
+		return text + ": its risks are too low."
+	}
+	return text + "."
+}

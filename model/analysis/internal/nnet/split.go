@@ -1,0 +1,76 @@
+package nnet
+
+import (
+	"fmt"
+
+	"consilium/model"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/disclosure"
+	"consilium/model/table"
+)
+
+// Split divides a hospital's usable rows into a training and a test set, always in the same way. All rows of a patient are in one set.
+func (n Network) Split(rows *table.Table) (train, test *table.Table) {
+	held := n.heldBack(rows)
+	return rows.Select(func(row int) bool { return !held[row] }), rows.Select(func(row int) bool { return held[row] })
+}
+
+// heldBack marks the rows of test patients. A node has drawn them from its own secret. Without a node, they are drawn in the same way
+// from a public seed, and only a demonstration without disclosure rules follows the options test and seed.
+func (n Network) heldBack(rows *table.Table) []bool {
+	switch {
+	case n.Test == 0:
+		return make([]bool, rows.Rows)
+	case rows.HeldBack != nil:
+		return rows.HeldBack
+	}
+
+	patients := engine.RowsByPatient(rows)
+	drawn := make([]bool, len(patients))
+	if n.exact {
+		drawn = n.drawStratified(rows, patients)
+	} else {
+		for i := range drawn {
+			drawn[i] = float64(model.SplitMix64(uint64(len(patients)), uint64(i))) < disclosure.TestShare*(1<<64)
+		}
+	}
+
+	held := make([]bool, rows.Rows)
+	for i, own := range patients {
+		for _, row := range own {
+			held[row] = drawn[i]
+		}
+	}
+	return held
+}
+
+// drawStratified marks the share Test of the patients, separately for those whose first row has the event and those whose has not.
+func (n Network) drawStratified(rows *table.Table, patients [][]int) []bool {
+	first := &model.Dataset{Binary: !n.Linear && n.classes() == nil}
+	for _, own := range patients {
+		first.Y = append(first.Y, rows.Columns[n.Outcome.Name][own[0]])
+	}
+	return first.Drawn(n.Test, n.seed)
+}
+
+func (n Network) trainingSet(rows *table.Table) *table.Table {
+	train, _ := n.Split(rows)
+	return train
+}
+
+func (n Network) testSet(rows *table.Table) *table.Table {
+	_, test := n.Split(rows)
+	return test
+}
+
+// describeSplit says what share of the patients a study holds back, or returns "" without a test set.
+func (n Network) describeSplit() string {
+	const percent = 100 * disclosure.TestShare
+	switch {
+	case n.Test == 0:
+		return ""
+	case n.exact:
+		return fmt.Sprintf("This rehearsal tests on %.3g %% of the patients; a study always holds back about %v %%.", 100*n.Test, percent)
+	}
+	return fmt.Sprintf("Each hospital holds back about %v %% of its patients for testing, whatever share test = names.", percent)
+}

@@ -1,0 +1,145 @@
+package nnet
+
+import (
+	"math"
+	"slices"
+
+	"consilium/model"
+	"consilium/model/analysis/internal/design"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/analysis/internal/num"
+	"consilium/model/table"
+)
+
+// Columns are standardised in two sums. The first finds rough scales, because a declared range can be a million times as wide as the
+// values, and the second the means and standard deviations of the scaled columns.
+
+// scalesStep sums the training rows, their rough moments, and the patients to whom they belong.
+func (n Network) scalesStep() engine.Step {
+	return engine.Step{
+		Len: 2 + 2*len(n.Spans()),
+		Local: func(train *table.Table) []float64 {
+			return slices.Concat([]float64{float64(train.Rows)}, n.Moments(train), []float64{float64(engine.CountPatients(train))})
+		},
+		Apply: func(state engine.State, sum []float64) (engine.State, error) {
+			moments, patients := sum[:len(sum)-1], sum[len(sum)-1]
+			if engine.CheckCounts([]float64{moments[0], patients}) != nil || moments[0] == 0 {
+				return nil, engine.ErrBadSum
+			}
+			return state.With(fit.KeyMoments, moments...).With(keyPatients, patients), nil
+		},
+	}
+}
+
+func (n Network) scales(state engine.State) []design.Scale {
+	return design.Scales(n.Spans(), state[fit.KeyMoments][1:], state.Scalar(fit.KeyMoments))
+}
+
+// Dataset returns the scaled columns and outcomes.
+func (n Network) Dataset(state engine.State, rows *table.Table) *model.Dataset {
+	scaled := n.WithScales(n.scales(state))
+	x, outcomes, _ := scaled.Matrix(rows, len(scaled.Columns))
+	return &model.Dataset{Features: n.Names()[1:], X: slices.Concat(x...), Y: outcomes, Binary: !n.Linear}
+}
+
+// standardiser returns the means and standard deviations of the scaled columns.
+func standardiser(state engine.State) *model.Standardiser {
+	return &model.Standardiser{Mean: state[keyMean], SD: state[keySD]}
+}
+
+// countedClasses returns the number of classes whose frequencies set the initial biases. A numeric outcome is centred already, a
+// partial likelihood has no bias, and the training on shares starts from biases of 0.
+func (n Network) countedClasses() int {
+	if n.Linear || n.time != nil || n.OnShares {
+		return 0
+	}
+	return max(2, len(n.classes()))
+}
+
+// standardiseStep sums the training rows, each scaled column, its square, and the rows of each class.
+func (n Network) standardiseStep(state engine.State) engine.Step {
+	columns := n.shape.Inputs
+	length := 1 + 2*columns + n.countedClasses()
+
+	return engine.Step{Len: length, Apply: n.takeStandardiser, Local: func(train *table.Table) []float64 {
+		d, sum := n.Dataset(state, train), make([]float64, length)
+		for i, outcome := range d.Y {
+			sum[0]++
+			for j, x := range d.Row(i) {
+				sum[1+j] += x
+				sum[1+columns+j] += x * x
+			}
+			if n.countedClasses() > 0 {
+				sum[1+2*columns+int(outcome)]++
+			}
+		}
+		return sum
+	}}
+}
+
+// minVariance is the variance of a scaled column below which it is constant but for rounding.
+const minVariance = 1e-12
+
+// takeStandardiser stores the means and standard deviations, and the initial weights.
+func (n Network) takeStandardiser(state engine.State, sum []float64) (engine.State, error) {
+	columns := n.shape.Inputs
+	rows, classes := sum[0], sum[1+2*columns:]
+	if engine.CheckCounts(append([]float64{rows}, classes...)) != nil || rows == 0 {
+		return nil, engine.ErrBadSum
+	}
+
+	mean, sd := make([]float64, columns), make([]float64, columns)
+	for j := range columns {
+		mean[j] = sum[1+j] / rows
+		if variance := sum[1+columns+j]/rows - float64(mean[j]*mean[j]); variance > minVariance {
+			sd[j] = math.Sqrt(variance)
+		}
+	}
+
+	if len(classes) > 0 {
+		state = state.With(keyClasses, classes...)
+	}
+	state = state.With(keyMean, mean...).With(keySD, sd...)
+	return state.With(fit.KeyWeights, n.initialWeights(standardiser(state), classes)...).With(keyRound, 1).With(keyTrained, 0), nil
+}
+
+// initialWeights starts the output biases where they predict the frequencies of the classes, which gradient descent would take
+// thousands of rounds to reach for a rare one. The weights of a constant column are 0: nothing is learned from it, and new patients
+// in whom it varies must not be judged by chance.
+func (n Network) initialWeights(z *model.Standardiser, classes []float64) []float64 {
+	weights, first := n.shape.Start(n.seed), n.shape.Layers()[0]
+	for _, j := range z.Constant() {
+		for unit := range first.Units {
+			weights[unit*(first.Inputs+1)+1+j] = 0
+		}
+	}
+
+	const prior = 0.5 // Jeffreys's, which keeps the bias of an empty class finite
+	if len(classes) == 2 {
+		weights[n.outputBias(0)] = logarithm((classes[1] + prior) / (classes[0] + prior))
+		return weights
+	}
+	for class, count := range classes {
+		weights[n.outputBias(class)] = logarithm((count + prior) / (num.Sum(classes) + prior))
+	}
+	return weights
+}
+
+// outputBias returns the index of an output's bias among the weights.
+func (n Network) outputBias(output int) int {
+	l := n.shape.Layers()[len(n.shape.Hidden)]
+	return l.At + output*(l.Inputs+1)
+}
+
+// logarithm returns the natural logarithm of a positive number. Unlike math.Log, it gives the same bits on every processor.
+func logarithm(x float64) float64 {
+	fraction, exponent := math.Frexp(x)
+
+	// log f = 2·artanh z for z = (f − 1)/(f + 1), and |z| ≤ 1/3 makes the first omitted term smaller than 10⁻¹⁸.
+	z, series := (fraction-1)/(fraction+1), 0.0
+	for k := 35.0; k > 0; k -= 2 {
+		series = 1/k + float64(z*z*series)
+	}
+	return float64(2*z*series) + float64(float64(exponent)*math.Ln2)
+}
