@@ -32,6 +32,9 @@ type TrainOptions struct {
 	Seed    uint64
 	Wait    time.Duration // for a program, in a round; 0: 10 minutes
 	OwnDir  string        // gets a folder for each hospital with the tensors that it trained for itself; empty: they are discarded
+
+	// Epsilon, if not 0, adds differential privacy. Train then repeats the training without it, to report what it has cost.
+	Epsilon float64
 }
 
 // TrainReport is the result of such a training. Its fields are a contract of the command line.
@@ -51,6 +54,7 @@ type TrainReport struct {
 	Seconds float64  `json:"seconds"`
 
 	Training []curve.Report `json:"training,omitempty"` // one, with the own curve of every hospital
+	Privacy  *TrainPrivacy  `json:"privacy,omitempty"`
 
 	Course *trainer.Course `json:"-"`
 	Bundle *trainer.Bundle `json:"-"`
@@ -71,6 +75,14 @@ type programTraining struct {
 
 // Train lets a program train at real nodes in this process.
 func Train(ctx context.Context, o TrainOptions, opt Options) (*TrainReport, error) {
+	r, err := train(ctx, o, opt)
+	if err == nil && r.Privacy != nil {
+		err = r.compareWithoutPrivacy(ctx, o)
+	}
+	return r, err
+}
+
+func train(ctx context.Context, o TrainOptions, opt Options) (*TrainReport, error) {
 	started := time.Now()
 	dir, err := os.MkdirTemp("", "consilium-programs-*")
 	if err != nil {
@@ -172,6 +184,7 @@ func (x *programTraining) settings() study.Study {
 		Rounds:    x.Rounds,
 		Seed:      x.Seed,
 		External:  &x.Program,
+		Privacy:   x.privacy(),
 		Deadlines: deadlines,
 	}
 }
@@ -240,7 +253,8 @@ func (x *programTraining) report(n *network) *TrainReport {
 		Metrics:   x.plain.Metrics,
 		Tested:    x.plain.Tested,
 	}
-	if p := x.plan; p.Optimiser == trainer.Average && p.Warmup == 0 && p.Schedule == "" && p.Decay == 0 {
+	r.Privacy = describePrivacy(x.plan)
+	if p := x.plan; p.Privacy == nil && p.Optimiser == trainer.Average && p.Warmup == 0 && p.Schedule == "" && p.Decay == 0 {
 		r.FedAvg = &x.plain.MaxDiff
 	}
 	for number := range n.furthest + 1 {

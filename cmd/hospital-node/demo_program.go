@@ -35,6 +35,8 @@ type programFlags struct {
 	norm       string
 	batch      int
 	localSteps int
+	sampling   float64
+	clip       float64
 }
 
 func (f *programFlags) define(flags *pflag.FlagSet) {
@@ -51,6 +53,8 @@ func (f *programFlags) define(flags *pflag.FlagSet) {
 	flags.Float64Var(&f.decay, "decay", 0, "with --program: decoupled weight decay, as in AdamW")
 	flags.StringVar(&f.norm, "norm", "", "with --program: bound on the L2 norm of an update, or auto (default none)")
 	flags.IntVar(&f.batch, "batch", 0, "with consilium.fit: batch size, over all hospitals (default 256)")
+	flags.Float64Var(&f.sampling, "sampling", 0, "with consilium.fit and --privacy: a patient's chance to be in a batch (default 0.1)")
+	flags.Float64Var(&f.clip, "clip", 0, "with consilium.fit and --privacy: bound on the L2 norm of a patient's gradient (default 1)")
 	flags.IntVar(&f.localSteps, "local-steps", 0, "with consilium.fit: local steps in each round; more can ruin the model (default 1)")
 }
 
@@ -106,6 +110,7 @@ func (f *demoFlags) training(ctx context.Context, a *app) (o testnet.TrainOption
 	}
 	o.Program = trainer.Settings{Optimiser: f.program.optimiser, Rate: f.program.rate, Bits: f.program.bits}
 	o.Program.Batch, o.Program.LocalSteps = f.program.batch, f.program.localSteps
+	o.Epsilon, o.Program.Sampling, o.Program.Clip = f.Privacy, f.program.sampling, f.program.clip
 	o.Program.Warmup, o.Program.Schedule, o.Program.Decay = f.program.warmup, f.program.schedule, f.program.decay
 	if bound, err := strconv.ParseFloat(f.program.norm, 64); err == nil {
 		o.Program.NormKey = bound
@@ -184,6 +189,9 @@ func printTraining(a *app, r *testnet.TrainReport) {
 			}
 		}
 		a.printf("\n%s", training.Text())
+	}
+	if r.Privacy != nil {
+		a.printf("\n%s\n", r.Privacy.Text())
 	}
 	if r.FedAvg != nil {
 		a.printf("\nThe joint model of a round differs from plain FedAvg in the clear by at most %.1g.\n", *r.FedAvg)

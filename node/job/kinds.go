@@ -259,6 +259,8 @@ func Answers(s *study.Study, state []byte) ([]analysis.Answer, error) {
 	return s.Questions().Answer(known), nil
 }
 
+var errNoPatients = errors.New("[privacy] protects the patients of a table, and this program gets none: name a dictionary in the study")
+
 // read finds the rows that the program gets, if any. It checks that this hospital runs programs.
 func (program) read(ctx context.Context, j *Job, file string) error {
 	settings, runs := node.ReadSettings(j.Home)
@@ -268,7 +270,13 @@ func (program) read(ctx context.Context, j *Job, file string) error {
 	if _, err := j.startModel(); err != nil {
 		runs = errors.Join(runs, err)
 	}
+	if _, err := j.Study.ExternalPlan(j.Roster.Thresholds()); err != nil { // the noise depends on the federation
+		runs = errors.Join(runs, err)
+	}
 	if j.Study.Variables() == nil {
+		if j.Study.Privacy != nil {
+			return errors.Join(runs, errNoPatients)
+		}
 		return runs
 	}
 	j.Columns = len(j.Study.ExternalVariables())

@@ -18,7 +18,7 @@ var _ Work = External{}
 // Next returns the plan's next step.
 func (e External) Next(state []byte) (Step, bool, error) {
 	name, length, err := e.Trainer.Next(state)
-	step := Step{Name: name, Length: length, Limit: e.Limit(), Trains: e.TrainingRound(state)}
+	step := Step{Name: name, Length: length, Limit: e.Limit(), Trains: e.TrainingRound(state), Noisy: e.Mechanism() != nil}
 	if name == trainer.StepTrain && e.Quantises() {
 		step.Limit, step.wraps = math.MaxInt32, true
 	}

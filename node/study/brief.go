@@ -44,6 +44,9 @@ func (f Fact) Code() bool { return f.Name == "Questions" }
 // Brief describes the study to the people of m.Self. It needs no patients' data.
 func (s *Study) Brief(m Members) Brief {
 	b := kinds[s.Kind()].brief(s, m)
+	if s.Samples() {
+		s.briefSampling(&b)
+	}
 	if s.Scheme == protocol.SchemePaillier && m.DealtKey {
 		b.Possible = append(b.Possible, "One party made the encryption key. If it kept a copy, it can read "+m.Self+"'s totals.")
 	}

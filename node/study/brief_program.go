@@ -41,6 +41,8 @@ func (s *Study) briefPlan(plan *trainer.Plan, smallest int, b *Brief) {
 	if s.Privacy == nil {
 		b.Possible = append(b.Possible, reconstruction(plan.Rounds, batchOf(plan))...)
 		b.Possible = append(b.Possible, "Whoever chose the model's first weights can make a result describe one patient.")
+	} else {
+		return // the noisy rounds reveal none of the following
 	}
 
 	if len(plan.Metrics) > 0 {

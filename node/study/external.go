@@ -96,10 +96,14 @@ func (s *Study) findExternal(text []byte, read func(name string) ([]byte, error)
 	s.external = found
 
 	plan, err := s.ExternalPlan(protocol.Thresholds{Parties: 1})
-	if err == nil {
-		s.External.Norm = plan.Norm
+	if err != nil {
+		return err
 	}
-	return err
+	s.External.Norm = plan.Norm
+	if m := plan.Mechanism(); m != nil {
+		s.sampled = &m.Charge
+	}
+	return nil
 }
 
 // checkNames refuses a program whose metrics, which other hospitals show to people, are not printable.
@@ -118,7 +122,12 @@ func (s *Study) ExternalPlan(t protocol.Thresholds) (*trainer.Plan, error) {
 	if err != nil {
 		return nil, err
 	}
+	private, err := s.sampledPrivacy(t)
+	if err != nil {
+		return nil, err
+	}
 	plan, err := trainer.NewPlan(trainer.Plan{
+		Privacy:     private,
 		Rule:        rule,
 		Settings:    *s.External,
 		Bundle:      s.external.bundle,

@@ -117,10 +117,8 @@ func (sharedQuestions) noise() error { return errNoSums }
 
 func (questions) noise() error { return nil }
 
-func (program) noise() error {
-	return errors.New("[privacy] hides patients in models that the node trains itself: no bound is known for what a program makes " +
-		"of one patient; norm in [program] bounds what a hospital changes")
-}
+// noise refuses nothing, because trainer.NewPlan has checked the program and its settings.
+func (program) noise() error { return nil }
 
 func (task) betweenTwo(*Study, protocol.Thresholds) error {
 	return errors.New("this study reveals sums, and from a sum of two hospitals each could subtract its own: write scheme = \"spdz\" " +

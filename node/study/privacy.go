@@ -34,6 +34,19 @@ func (s *Study) private(t protocol.Thresholds) *model.Private {
 	return &model.Private{Epsilon: s.Privacy.Epsilon, Delta: cmp.Or(s.Privacy.Delta, DefaultDelta), Noises: s.noises(t)}
 }
 
+// sampledPrivacy returns the settings of DP-SGD that come from [privacy] and the federation, or nil if the study opens exact sums.
+// Thresholds of one party stand for a federation that is not known yet, which no setting is refused for.
+func (s *Study) sampledPrivacy(t protocol.Thresholds) (*privacy.Settings, error) {
+	p := s.private(t)
+	if p == nil {
+		return nil, nil
+	}
+	if t.Parties == 1 {
+		p.Noises = protocol.MaxParties
+	}
+	return &privacy.Settings{Epsilon: p.Epsilon, Delta: p.Delta, Noises: p.Noises}, p.Check()
+}
+
 // Noisy returns the study's questions with noise in their sums. It returns nil if the study opens exact sums.
 func (s *Study) Noisy(t protocol.Thresholds) (*analysis.Noisy, error) {
 	if s.Privacy == nil {

@@ -91,6 +91,7 @@ func NameStart(files map[string][]byte, ref blob.Ref) { files[startOfStudy] = en
 func (s *Study) rule() (curve.Rule, error) {
 	best, metrics := s.Best, s.external.bundle.Metrics
 	switch {
+	case best == "" && s.Privacy != nil && s.Patience == 0: // a noisy loss would choose by chance
 	case best == "" && s.external.bundle.Fit() && slices.Contains(metrics, "loss"):
 		best = "loss"
 	case best == "last" && !slices.Contains(metrics, best):

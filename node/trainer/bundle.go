@@ -49,6 +49,11 @@ type Bundle struct {
 	Classes int    `toml:"classes"`
 	Outcome string `toml:"outcome"`
 
+	// PerPatient is "yes" if the library of consilium.fit can clip each patient's gradient, and otherwise says why not. Tied maps a
+	// weight to an earlier one that is the same tensor, so that a clipped gradient has it once.
+	PerPatient string            `toml:"per_patient"`
+	Tied       map[string]string `toml:"tied"`
+
 	// Blobs name the program's binary files, such as pretrained weights. They lie beside the bundle.
 	Blobs []blob.Ref `toml:"binary"`
 	// CheckedWith is the interpreter that `program check` ran. A testnet uses it, and a hospital never does.
@@ -117,7 +122,7 @@ func (b *Bundle) check() error {
 			return fmt.Errorf("a file named %q: its path begins in the program's folder, and has letters, digits, '_', '-' and '.'", f.Name)
 		}
 	}
-	if err := errors.Join(b.checkBlobs(), checkTensors(slices.Concat(b.Tensors, b.Local))); err != nil {
+	if err := errors.Join(b.checkBlobs(), b.checkTies(), checkTensors(slices.Concat(b.Tensors, b.Local))); err != nil {
 		return err
 	}
 	if len(filter(b.Tensors, Tensor.isShared)) != len(b.Tensors) || slices.ContainsFunc(b.Local, Tensor.isShared) {
@@ -244,6 +249,7 @@ func (b *Bundle) Encode() []byte {
 	if b.Classes > 0 {
 		fmt.Fprintf(&out, "classes = %d\noutcome = %s\n", b.Classes, quote(b.Outcome))
 	}
+	b.encodeClipping(&out)
 
 	for _, t := range b.Tensors {
 		t.encode(&out, "tensor")

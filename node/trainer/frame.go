@@ -59,6 +59,7 @@ type task struct {
 	Seed     uint64             `json:"seed"`
 	Entropy  string             `json:"entropy,omitempty"` // a seed of 256 bits
 	Fit      *fitting           `json:"fit,omitempty"`
+	Private  *clipping          `json:"private,omitempty"`
 	Joint    map[string]float64 `json:"joint"` // the latest joint metrics
 	Bytes    int                `json:"bytes"`
 }
@@ -72,8 +73,10 @@ type answer struct {
 	Scored  bool     `json:"scored"` // its updates have scores
 	OwnLoss bool     `json:"own_loss"`
 	// Confusion is the number of classes, if its updates have predicted ones in place of scores. They are the levels of Outcome.
-	Confusion int    `json:"confusion"`
-	Outcome   string `json:"outcome"`
+	Confusion  int               `json:"confusion"`
+	Outcome    string            `json:"outcome"`
+	PerPatient string            `json:"per_patient"` // see Bundle
+	Tied       map[string]string `json:"tied"`
 	// Metrics are names in a model, and values in an update.
 	Metrics json.RawMessage `json:"metrics"`
 
@@ -84,6 +87,7 @@ type answer struct {
 	Tested   int64    `json:"tested"`
 	Scores   int      `json:"scores"`  // so many probabilities follow the tensors, and then their labels
 	Classes  []string `json:"classes"` // of a prediction that has a probability for each
+	Skipped  int      `json:"skipped"` // patients who count as zero in a clipped sum
 	Why      string   `json:"why"`     // of an error
 	Bytes    int      `json:"bytes"`
 

@@ -44,6 +44,10 @@ func (p *Plan) fewest(t *trained) int64 {
 
 // evaluates reports whether the step after a state evaluates the model that it begins with.
 func (p *Plan) evaluates(s state) bool {
+	if p.private != nil && s.modelRound() == 0 { // the untrained model is not worth a share of the budget
+		return false
+	}
+
 	every := p.evaluationInterval(s.count(sectionPass))
 	return len(p.Metrics) > 0 && (s.modelRound()%every == 0 || !p.trains(s))
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"consilium/internal/base/curve"
+	"consilium/model/privacy"
 )
 
 // Settings holds the keys below [program] in a study.
@@ -42,6 +43,12 @@ type Settings struct {
 	Batch         int `toml:"batch,omitzero" json:",omitempty"`          // of consilium.fit: examples of a step, of all hospitals
 	LocalSteps    int `toml:"local_steps,omitzero" json:",omitempty"`    // of consilium.fit: steps of a hospital in a round
 
+	// With differential privacy, Sampling is the probability that a patient is in a batch, Clip bounds the norm of a patient's
+	// gradient, and MetricRanges has the lowest and the highest value of a patient's metrics.
+	Sampling     float64               `toml:"sampling,omitzero" json:",omitempty"`
+	Clip         float64               `toml:"clip,omitzero" json:",omitempty"`
+	MetricRanges map[string][2]float64 `toml:"metric_ranges,omitempty" json:",omitempty"`
+
 	Settings map[string]any `toml:"settings"` // of the program, which gets them as they are
 }
 
@@ -59,7 +66,10 @@ type Plan struct {
 	SmallestSet int
 	// Rule chooses the best model, and ends the training early.
 	Rule curve.Rule
+	// Privacy, unless it is nil, asks for differential privacy. Its Rounds, Sampling and Clip are taken from the plan.
+	Privacy *privacy.Settings
 
+	private    *private // nil without differential privacy
 	classNames []string // nil: classes have only numbers
 	trainedBy  string   // see ReadTrained
 }
@@ -80,7 +90,7 @@ func NewPlan(p Plan) (*Plan, error) {
 	if !p.Fit() && (p.Batch != 0 || p.LocalSteps != 0) {
 		return nil, errors.New("batch and local_steps are for consilium.fit; this program's own settings stand below [program.settings]")
 	}
-	if err := p.settleOptimiser(); err != nil {
+	if err := cmp.Or(p.checkPrivateKeys(), p.settleOptimiser()); err != nil {
 		return nil, err
 	}
 
@@ -95,7 +105,7 @@ func NewPlan(p Plan) (*Plan, error) {
 	if err := cmp.Or(p.checkKeys(), p.checkSchedule(), p.checkBits(), p.settleNorm()); err != nil {
 		return nil, err
 	}
-	return &p, checkSettings(p.Settings.Settings)
+	return &p, cmp.Or(p.calibrate(), checkSettings(p.Settings.Settings))
 }
 
 // setFitDefaults completes the settings for consilium.fit. Gradients are smaller than changes of weights, so Adam needs a smaller ε.
@@ -162,8 +172,13 @@ func checkSettings(settings map[string]any) error {
 	return nil
 }
 
-// Limit returns the largest |value| of one hospital. The sum of all fits 32 bits.
-func (p *Plan) Limit() int64 { return (1<<31 - 1) / int64(p.Parties) }
+// Limit returns the largest |value| of one hospital. Without differential privacy the sum of all fits 32 bits.
+func (p *Plan) Limit() int64 {
+	if p.private != nil {
+		return p.privateLimit()
+	}
+	return (1<<31 - 1) / int64(p.Parties)
+}
 
 // LastRound returns the number of the last round, if none has to be repeated. For a program with metrics it is an estimate: an
 // evaluation takes fewer rounds if hospitals have too little to report, and more if they differ in which metrics they have.
@@ -173,6 +188,9 @@ func (p *Plan) LastRound() int { return p.LastRoundFor(0) }
 func (p *Plan) LastRoundFor(examples int) int {
 	if len(p.Metrics) == 0 {
 		return p.Rounds
+	}
+	if p.private != nil {
+		return p.Rounds + 1
 	}
 
 	every := p.evaluationInterval(examples)

@@ -43,6 +43,8 @@ type trained struct {
 	scores   []float64 // log-odds of the test examples; with more than two classes, the predicted ones
 	labels   []float64
 
+	clippedSums *clippedSums // with differential privacy, in place of values and scores
+
 	denominator   *float64  // of the loss, for each example; nil: 1
 	weighed       bool      // values has been multiplied by its ratio
 	metricWeights []float64 // the same for each metric
@@ -61,6 +63,9 @@ func (t *trained) party() protocol.Party { return protocol.Party(max(t.number, 1
 
 // layout returns the name and the blocks of the round after a state. The name is empty when the study has ended.
 func (p *Plan) layout(s state) (step string, blocks []block) {
+	if p.private != nil {
+		return p.privateLayout(s)
+	}
 	if e := s.pending(); e != nil {
 		return p.evaluationLayout(s, e)
 	}
@@ -131,6 +136,10 @@ func (p *Plan) encode(s state, t *trained) (protocol.Vector, error) {
 
 	t.rms, t.clipped = nil, nil
 	_, blocks := p.layout(s)
+	return encodeBlocks(blocks, t)
+}
+
+func encodeBlocks(blocks []block, t *trained) (protocol.Vector, error) {
 	v := make(protocol.Vector, totalLength(blocks))
 	rest := v
 	for _, b := range blocks {

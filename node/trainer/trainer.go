@@ -63,6 +63,8 @@ type Trainer struct {
 	early   *trained // an answer whose examples have been counted, and whose change the next round sums
 	earlyIn int      // the round of training that it belongs to
 
+	clipping *clipping // what a round with differential privacy asks of the program
+
 	unreadable int // examples, as last logged
 
 	failure atomic.Pointer[failure] // nil while the program answers
@@ -153,7 +155,7 @@ func (t *Trainer) launch(ctx context.Context) (*untrained, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err = t.matches(model); err == nil {
+	if err = cmp.Or(t.matches(model), t.checkClips(model)); err == nil {
 		err = t.restoreLocal(model)
 	}
 	if err != nil {
@@ -248,6 +250,9 @@ var errSaysSo = errors.New("it says that it failed")
 // Update returns this hospital's update for a round. If a program dies, or its answer cannot be read, it is restarted once.
 // The vector is nil, without an error, if the round sums metrics that this hospital lacks: it then abstains.
 func (t *Trainer) Update(encoded []byte) (protocol.Vector, error) {
+	if t.private != nil {
+		return nil, errNeedsNoise
+	}
 	s, err := t.open(encoded)
 	if err != nil {
 		return nil, err
@@ -341,6 +346,7 @@ func (t *Trainer) ask(ctx context.Context, s state) (a *trained, err error) {
 		Train:    t.trains(s),
 		Evaluate: t.evaluates(s),
 		Joint:    s.metrics(t.Metrics),
+		Private:  t.clipping,
 	}
 	round.Seed, round.Entropy = t.secrets.roundSeeds(round.Round)
 	if t.Fit() {
@@ -386,6 +392,9 @@ func (t *Trainer) exchange(p *process, model []byte, round task) (*trained, erro
 	}
 	if heard.Round != round.Round {
 		return nil, fmt.Errorf("an update of round %d, and this is %d", heard.Round, round.Round)
+	}
+	if round.Private != nil {
+		return t.readClipped(p.out, heard, round)
 	}
 
 	a, err := t.readUpdate(p.out, heard, round.Train)
@@ -461,6 +470,7 @@ func Inspect(ctx context.Context, cfg Config, b *Bundle, s Start) error {
 
 	b.Metrics, b.Method, b.Scores = model.metrics, model.Method, model.Scored
 	b.Classes, b.Outcome = model.Confusion, model.Outcome
+	b.PerPatient, b.Tied = model.PerPatient, model.Tied
 	b.OwnLoss, b.Faults = model.OwnLoss, model.printableFaults()
 	b.Tensors, b.Untrained, b.Values = model.sharedTensors(), digest(model.shared), ""
 	if len(model.shared) <= embedded {

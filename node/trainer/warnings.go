@@ -24,7 +24,7 @@ const stalledAfter = 10
 
 // warningsAt adds to Warnings what the training has shown up to a state.
 func (p *Plan) warningsAt(s state) []string {
-	sentences := p.Warnings()
+	sentences := append(p.Warnings(), p.privacyNotes()...)
 
 	const advice = "Check that the loss depends on the weights, and that the program returns what it has trained."
 	switch idle, rounds := s.count(sectionIdle), min(s.modelRound(), p.Rounds); {

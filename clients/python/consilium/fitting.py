@@ -10,7 +10,7 @@ from typing import Any, Optional
 import numpy as np
 import torch
 
-from . import cohort, deprecated, images, inspection, norms, pytorch, ranks, training
+from . import cohort, deprecated, images, inspection, norms, private, pytorch, ranks, training
 from .batches import Examples
 from .examples import Rows, Table
 from .learner import Evaluation, Learner
@@ -77,11 +77,14 @@ def fit(model: Any, data: Any = None, loss: Any = None, *, inputs: Any = None, o
 
     learner = Learner(model, pytorch.kinds(model, own), learn, tested, step or _own_loss, measure, _choose_micro_batch(micro_batch),
                       _choose_autocast(autocast, device))
+    clipper = private.Clipper(learner)
     with torch.autocast(device.type, torch.bfloat16, enabled=False):  # the learner enters it for forward passes only
-        for task in _rounds(learner, outcome or "", faults, device=_describe(device), own_loss=own_loss):
+        for task in _rounds(learner, clipper, outcome or "", faults, device=_describe(device), own_loss=own_loss):
             joint = task.received()
             pytorch.assign(model, joint)
-            if not task.predict:
+            if task.private:
+                clipper.answer(task)
+            elif not task.predict:
                 _answer(learner, task, joint)
             elif table:
                 rows = Rows(table, list(filter(table.has_inputs, range(table.rows))), test.reader)
@@ -90,16 +93,18 @@ def fit(model: Any, data: Any = None, loss: Any = None, *, inputs: Any = None, o
                 task.fail("a model that learnt from a Dataset does not predict for a table: use consilium.load")
 
 
-def _rounds(learner: Learner, outcome: str, faults: list[str], **fields: Any) -> Any:
+def _rounds(learner: Learner, clipper: private.Clipper, outcome: str, faults: list[str], **fields: Any) -> Any:
     """Describes the model to the node, and returns the iterator of tasks."""
     study = training.start()
     if study.get("inspect"):
         with pytorch.unchanged(learner.model), inspection.noting_reduced_depth(faults):
             metrics, scores, classes = inspection.choose_metrics(learner)
             faults.extend(inspection.find_faults(learner))
+            fields.update(clipper.describe(inspect=True))
         fields["faults"] = faults
     else:
         metrics, scores, classes = study.get("metrics", []), study.get("scores", False), study.get("confusion", 0)
+        fields.update(clipper.describe(inspect=False))
 
     return training.rounds(pytorch.tensors(learner.model).items(), metrics, learner.kinds, scores, "fit", classes, outcome, **fields)
 

@@ -52,7 +52,7 @@ class Learner:
                  measure: Optional[Callable[..., Any]] = None, micro_batch: Optional[int] = None, autocast: Any = None) -> None:
         self.model, self.kinds, self.learn, self.test = model, kinds, learn, test
         self.micro_batch, self.autocast = micro_batch, autocast
-        self._step, self._measure = step, measure
+        self.step, self._measure = step, measure
         self._device_type = next(model.parameters()).device.type
         self._own_optimiser: Any = None
 
@@ -65,7 +65,7 @@ class Learner:
     def loss(self, batch: Any, examples: int = 1) -> Mean:
         """The loss of a batch of so many examples, in the model's present mode."""
         with torch.enable_grad(), self.precision():
-            loss = Mean.of(self._step(self.model, batch), examples)
+            loss = Mean.of(self.step(self.model, batch), examples)
         if not isinstance(loss.mean, torch.Tensor) or loss.mean.numel() != 1:
             found = f"has the shape {list(loss.mean.shape)}" if hasattr(loss.mean, "shape") else f"is a {type(loss.mean).__name__}"
             raise SystemExit(f"the loss {found}: it has to be a tensor with one value, the mean over the batch")

@@ -152,6 +152,7 @@ class Task:
         self.seed = head["seed"]  # this hospital's own for the round, below 2**31
         self.entropy = int(head["entropy"], 16) if "entropy" in head else self.seed  # the same with 256 bits
         self.fit: Any = head.get("fit")  # the study's settings for consilium.fit
+        self.private: Any = head.get("private")  # with differential privacy: the sample, the clipping norm and the joint metrics
         self._tensors, self._body, self._scored, self._classes = tensors, body, scored, classes
 
     def arrays(self) -> list[np.ndarray]:
@@ -194,6 +195,13 @@ class Task:
         _say({"type": "update", "round": self.number, "examples": int(examples) if self.train else 0, "tested": int(tested),
               "steps": steps, "scores": len(scores), "metrics": {name: x for name, x in numbers.items() if math.isfinite(x)},
               **fields}, values)
+
+    def answer_clipped(self, gradient: np.ndarray, rows: np.ndarray, metrics: dict[str, float], skipped: int) -> None:
+        """The answer with differential privacy: the sum of the sample's clipped gradients, a row of joint metrics for each test patient,
+        this hospital's exact metrics, and the number of patients who count as zero."""
+        _say({"type": "update", "round": self.number, "tested": len(rows), "skipped": skipped,
+              "metrics": {name: x for name, x in metrics.items() if math.isfinite(x)}},
+             [np.ascontiguousarray(values, "<f8").reshape(-1) for values in (gradient, rows)])
 
     def _changed(self, arrays: Any) -> list[np.ndarray]:
         """Checks a trained model, and returns the values that go to the node."""

@@ -65,7 +65,15 @@ type recordedWork struct {
 
 // Update returns the program's part in a round.
 func (w recordedWork) Update(state []byte) (protocol.Vector, error) {
-	v, err := w.External.Update(state)
+	return w.noteFailure(w.External.Update(state))
+}
+
+// UpdateSampled is Update with differential privacy.
+func (w recordedWork) UpdateSampled(state []byte, seed [32]byte) (protocol.Vector, error) {
+	return w.noteFailure(w.External.UpdateSampled(state, seed))
+}
+
+func (w recordedWork) noteFailure(v protocol.Vector, err error) (protocol.Vector, error) {
 	if err != nil && !errors.Is(err, context.Canceled) { // as from a killed hospital
 		w.plain.mu.Lock()
 		defer w.plain.mu.Unlock()
@@ -103,7 +111,7 @@ func (x *FedAvg) Compare(p protocol.Party, included []protocol.Party) {
 		x.Metrics, x.Tested = append(x.Metrics, after.Metrics), after.Tested
 	}
 
-	if after.Round > before.Round && x.plan.Optimiser == trainer.Average {
+	if after.Round > before.Round && x.plan.Optimiser == trainer.Average && x.plan.Privacy == nil {
 		x.MaxDiff = max(x.MaxDiff, x.distanceFromPlain(before, after, included))
 	}
 	if after.Step > before.Step {

@@ -1,0 +1,26 @@
+package study
+
+import (
+	"cmp"
+	"fmt"
+)
+
+// briefSampling adds what differential privacy covers in a training by DP-SGD, and what it does not.
+func (s *Study) briefSampling(b *Brief) {
+	if s.Kind() == Program {
+		b.Seen = append(b.Seen, noiseSeen)
+		b.Possible = append(b.Possible,
+			"The noise protects a patient only if the program treats each patient separately.",
+			"It fails if the program mixes patients' data before the training, or reads their data into the model.")
+	}
+	b.Possible = append(b.Possible,
+		"A crash, a missed deadline or the duration of a step can depend on patients. The noise does not hide that.",
+		"If no column of your table identifies patients, the noise protects each row, and not each person.")
+
+	c, delta := s.sampled, cmp.Or(s.Privacy.Delta, DefaultDelta)
+	b.Exact = append(b.Exact, Fact{"Differential privacy", []string{
+		fmt.Sprintf("Epsilon = %v and delta = %v for each patient, by DP-SGD.", s.Privacy.Epsilon, delta),
+		fmt.Sprintf("At most %d steps, each with a secret random %.3g %% of the training patients.", c.Steps, 100*c.Sampling),
+		fmt.Sprintf("The noise is at least %v times the most that one patient adds to a step.", c.Multiplier),
+	}})
+}

@@ -1,0 +1,104 @@
+package testnet
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"consilium/internal/base/words"
+	"consilium/node/study"
+	"consilium/node/trainer"
+)
+
+// TrainPrivacy describes the differential privacy of a program's training, and what it has cost.
+type TrainPrivacy struct {
+	Epsilon    float64 `json:"epsilon"`
+	Delta      float64 `json:"delta"`
+	Sampling   float64 `json:"sampling"`
+	Clip       float64 `json:"clip"`
+	Multiplier float64 `json:"noise_multiplier"`
+	Noises     int     `json:"noises"` // hospitals whose noise is sure to be in every sum
+
+	// With has the last model's exact metrics, which real hospitals keep to themselves, as the mean of the hospitals' own. Without has
+	// those after the same training without clipping and noise, on batches of the expected size.
+	With    map[string]float64 `json:"with"`
+	Without map[string]float64 `json:"without"`
+}
+
+func (o TrainOptions) privacy() *study.Privacy {
+	if o.Epsilon == 0 {
+		return nil
+	}
+	return &study.Privacy{Epsilon: o.Epsilon}
+}
+
+func describePrivacy(plan *trainer.Plan) *TrainPrivacy {
+	m := plan.Mechanism()
+	if m == nil {
+		return nil
+	}
+	return &TrainPrivacy{Epsilon: m.Epsilon, Delta: m.Delta, Sampling: m.Sampling, Clip: m.Clip, Multiplier: m.Charge.Multiplier,
+		Noises: m.Noises}
+}
+
+// compareWithoutPrivacy repeats a training quietly and without faults.
+func (r *TrainReport) compareWithoutPrivacy(ctx context.Context, o TrainOptions) error {
+	rows := 0
+	for _, t := range o.Tables {
+		rows += t.Rows
+	}
+	o.Program.Batch = max(1, int(math.Round(r.Privacy.Sampling*(1-study.DefaultTestFraction)*float64(rows))))
+	o.Program.Sampling, o.Program.Clip, o.Program.MetricRanges, o.Program.EvaluateEvery = 0, 0, nil, r.Result.Round
+	o.Epsilon, o.Scheme, o.Faults, o.OwnDir = 0, "", nil, ""
+
+	plain, err := train(ctx, o, Options{Logger: slog.New(slog.DiscardHandler), Tell: func(Event) {}})
+	if err != nil {
+		return fmt.Errorf("the same training without privacy: %w", err)
+	}
+	r.Privacy.With, r.Privacy.Without = r.exactMetrics(), plain.exactMetrics()
+	return nil
+}
+
+// exactMetrics averages the hospitals' own metrics of the last model, weighted by their test examples.
+func (r *TrainReport) exactMetrics() map[string]float64 {
+	means, tested := map[string]float64{}, map[string]float64{}
+	for _, training := range r.Training {
+		for _, own := range training.Own {
+			if n := len(own.Points); n > 0 && own.Points[n-1].Round == training.Round() {
+				last := own.Points[n-1]
+				for name, value := range last.Metrics {
+					tested[name] += float64(last.Tested)
+					means[name] += (value - means[name]) * float64(last.Tested) / tested[name]
+				}
+			}
+		}
+	}
+	return means
+}
+
+// Text says what the noise protects, and what it has cost.
+func (p *TrainPrivacy) Text() string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "Differential privacy for each patient: epsilon = %v, delta = %v, sampling = %v, clip = %v.\n", p.Epsilon, p.Delta,
+		p.Sampling, p.Clip)
+	fmt.Fprintf(&b, "The noise of any %s gives the noise multiplier %v.\n", words.Count(p.Noises, "hospital"), p.Multiplier)
+	if len(p.With) == 0 {
+		return b.String()
+	}
+
+	b.WriteString("What it cost, by the mean of the hospitals' own exact metrics:\n")
+	w := tabwriter.NewWriter(&b, 0, 0, 3, ' ', tabwriter.AlignRight)
+	fmt.Fprintln(w, "\twith privacy\twithout\tdifference\t")
+	for _, name := range slices.Sorted(maps.Keys(p.With)) {
+		if without, measured := p.Without[name]; measured {
+			fmt.Fprintf(w, "%s\t%.3f\t%.3f\t%+.3f\t\n", name, p.With[name], without, p.With[name]-without)
+		}
+	}
+	_ = w.Flush() // into memory
+	return b.String()
+}
