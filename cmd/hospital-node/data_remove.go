@@ -110,7 +110,7 @@ func removeData(ctx context.Context, a *app, f *dataRemoveFlags, names []string)
 		s.Removed = true
 		a.printf("Snapshot %s is deleted. Backups that were made earlier still contain it.\n", s.name())
 		if s.Current {
-			a.printf("Studies have no table here until: hospital-node data add --home %s\n", words.Shell(f.home))
+			a.printf("Studies have no table here until: hospital-node data add FILE --home %s\n", words.Shell(f.home))
 		}
 	}
 	return r, nil

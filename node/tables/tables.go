@@ -193,7 +193,7 @@ func Current(ctx context.Context, home string) (Table, error) {
 		return a.Table, err
 	}
 	if all.Latest[all.Current] == "" {
-		return Table{}, errors.New("this hospital has removed its snapshot of the table: `hospital-node data add` takes a new one")
+		return Table{}, errors.New("this hospital has removed its snapshot of the table: `hospital-node data add FILE` takes a new one")
 	}
 	t, err := tableOf(home, all.Latest[all.Current])
 	if err != nil || t.File != cutRows {
@@ -246,7 +246,7 @@ func For(ctx context.Context, home, study, file string) (t Table, began bool, er
 	case err == nil:
 		t, err = tableOf(home, string(hash))
 		if _, gone := os.Stat(t.Folder); errors.Is(gone, fs.ErrNotExist) {
-			err = fmt.Errorf("the copy of the table that this study began with has been removed: %w", fs.ErrNotExist)
+			err = errors.New("the copy of the table that this study began with has been removed")
 		} else if err != nil {
 			err = fmt.Errorf("the copy of the table that this study began with: %w", err)
 		}
