@@ -44,3 +44,13 @@ func TestSplinesOfFewValues(t *testing.T) {
 		}
 	}
 }
+
+// An option far beyond its limit is refused before anything of that size is built.
+func TestHugeOptionsAreRefusedAtOnce(t *testing.T) {
+	for _, text := range []string{"lm(bmi ~ ns(age, df = 3000000000000))", "lm(bmi ~ ns(age, 3000000000000))",
+		"nnet(died ~ age, hidden = 3000000000000)", "pool(with(mice(m = 3000000000000), lm(bmi ~ age)))"} {
+		if _, err := Ask(text, Context{Dictionary: ward}); err == nil || !strings.Contains(err.Error(), "and not 3") {
+			t.Errorf("%s: %v", text, err)
+		}
+	}
+}

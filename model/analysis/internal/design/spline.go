@@ -65,14 +65,14 @@ func ReadSpline(c rcall.Call, e formula.Expr) (n SplineTerm, err error) {
 		n.DF = len(n.Knots) + 1
 	}
 
-	switch places := n.Places(); {
+	switch {
 	case o.Err != nil:
 		return n, o.Err
 	case n.Ends != nil && len(n.Ends) != 2:
 		return n, e.Errorf("Boundary.knots are two numbers, as in Boundary.knots = c(40, 85)")
 	case n.DF > maxSplineDF:
 		return n, e.Errorf("more than %d bends are too many", maxSplineDF)
-	case !num.IsIncreasing(places):
+	case !num.IsIncreasing(n.Places()):
 		return n, e.Errorf("the knots are different numbers between the Boundary.knots")
 	}
 

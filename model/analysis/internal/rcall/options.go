@@ -109,6 +109,7 @@ func (o *Options) Numbers(name string, low, high, step float64) (list []float64)
 				kind = "a whole number"
 			}
 			o.Fail(v, "%s is %s from %v to %v, and not %s", name, kind, low, high, v)
+			return nil // callers may go on with the default before they look at the error
 		}
 		list = append(list, x)
 	}
