@@ -164,15 +164,6 @@ func TestAnswersNameTheirEvent(t *testing.T) {
 	}
 }
 
-// A study refuses to approximate a baseline hazard by one or two intervals.
-func TestCoxOfFewEventsIsRefused(t *testing.T) {
-	d, tables := codedWard(t)
-	a := ask(t, question(t, "coxph(Surv(days, died) ~ age, subset = days < 170)", Context{Dictionary: d}), tables)[0]
-	if !strings.Contains(a.Refused, "strata(hospital)") {
-		t.Errorf("%q, with the intervals %v", a.Refused, a.Ends)
-	}
-}
-
 // Surv(time) is answered in a study as if every patient had the event.
 func TestUncensoredTimesInAStudy(t *testing.T) {
 	d, tables := codedWard(t)
@@ -186,26 +177,6 @@ func TestUncensoredTimesInAStudy(t *testing.T) {
 	a := ask(t, question(t, "survfit(Surv(days) ~ I(age == 28))", Context{Dictionary: d}), tables)[0]
 	if !strings.Contains(a.Refused, "too few") {
 		t.Errorf("a small group is refused with %q", a.Refused)
-	}
-}
-
-// With follow-up every month, quarter or year, one baseline hazard would attenuate the effect of age. Weekly visits are harmless here.
-func TestCoxOfHeavilyTiedTimesIsRefused(t *testing.T) {
-	for period, heavy := range map[float64]bool{7: false, 30: true, 90: true, 365: true} {
-		d, tables := codedWard(t)
-		for _, rows := range tables {
-			for i, days := range rows.Columns["days"] {
-				rows.Columns["days"][i] = period * math.Ceil(min(1460, days+1)/period)
-			}
-		}
-
-		for rest, refused := range map[string]bool{")": heavy, " + strata(hospital))": false, `, ties = "breslow")`: false} {
-			text := "coxph(Surv(days, died) ~ age" + rest
-			a := ask(t, question(t, text, Context{Dictionary: d}), tables)[0]
-			if refused != strings.Contains(a.Refused, "tied") || refused != (a.Terms == nil) {
-				t.Errorf("%s, every %v days: %q, %+v", text, period, a.Refused, a.Terms)
-			}
-		}
 	}
 }
 

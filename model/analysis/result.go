@@ -7,6 +7,7 @@ type (
 	Answer         = result.Answer
 	Balance        = result.Balance
 	Bin            = result.Bin
+	Bounds         = result.Bounds
 	CauseTest      = result.CauseTest
 	Cell           = result.Cell
 	Comparison     = result.Comparison

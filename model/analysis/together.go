@@ -3,12 +3,14 @@ package analysis
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
 	"consilium/internal/base/words"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/impute"
+	"consilium/model/analysis/internal/survival"
 	"consilium/model/table"
 )
 
@@ -19,7 +21,7 @@ var _ Analysis = Together{}
 
 // Next returns the length of all sums that are still needed.
 func (t Together) Next(known Known) (length int) {
-	for i, own := range t.parts(known) {
+	for i, own := range t.resumed(known) {
 		length += t[i].step(own).Len
 	}
 	return length
@@ -27,7 +29,7 @@ func (t Together) Next(known Known) (length int) {
 
 // Add joins this hospital's parts of all questions.
 func (t Together) Add(known Known, rows *table.Table) (parts []float64) {
-	for i, own := range t.parts(known) {
+	for i, own := range t.resumed(known) {
 		parts = append(parts, t[i].Add(Known(own), rows)...)
 	}
 	return parts
@@ -35,7 +37,7 @@ func (t Together) Add(known Known, rows *table.Table) (parts []float64) {
 
 // Take gives each question its part of the sum.
 func (t Together) Take(known Known, sum []float64) (Known, error) {
-	parts := t.parts(known)
+	parts := t.resumed(known)
 	for i, a := range t {
 		s := a.step(parts[i])
 		n := s.Len
@@ -60,7 +62,7 @@ func (t Together) Take(known Known, sum []float64) (Known, error) {
 // Otherwise models is nil, and none may be missing.
 func (t Together) Networks(known Known) (models []string, spare int) {
 	spare = math.MaxInt
-	for i, own := range t.parts(known) {
+	for i, own := range t.resumed(known) {
 		q := t[i]
 		if q.step(own).Len == 0 {
 			continue
@@ -126,6 +128,26 @@ func (t Together) parts(known Known) []engine.State {
 	for key, values := range known {
 		if i, rest, ok := t.locate(key); ok {
 			parts[i][rest] = values
+		}
+	}
+	return parts
+}
+
+// resumed is parts for the next sum. If a study that is not finished has life tables on the calendar grid of releases up to 0.3.0,
+// which biased them, their questions start again.
+func (t Together) resumed(known Known) []engine.State {
+	parts := t.parts(known)
+	if !slices.ContainsFunc(parts, survival.HasCalendar) {
+		return parts
+	}
+
+	finished := true
+	for i, own := range parts {
+		finished = finished && t[i].step(own).Len == 0
+	}
+	for i, own := range parts {
+		if !finished && survival.HasCalendar(own) {
+			parts[i] = engine.State{}
 		}
 	}
 	return parts

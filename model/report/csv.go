@@ -39,6 +39,16 @@ func CSV(a analysis.Answer) string {
 				g[1+i] = append(g[1+i], p.Cause)
 			}
 		}
+		if slices.ContainsFunc(a.Curve, func(p analysis.Point) bool { return hasBounds(p.Bounds) }) {
+			g[0] = append(g[0], "bound.low", "bound.high")
+			for i, p := range a.Curve {
+				bounds := []string{"", ""}
+				if hasBounds(p.Bounds) {
+					bounds = []string{exact(p.Bounds[0]), exact(p.Bounds[1])}
+				}
+				g[1+i] = append(g[1+i], bounds...)
+			}
+		}
 	case len(a.Table) > 0:
 		g = grid{{"variable", "level", "group", "n", "missing", "percent", "mean", "sd", "q1", "median", "q3"}}
 		for _, c := range a.Table {

@@ -8,19 +8,17 @@ import (
 	"consilium/model/table"
 )
 
-// curve shows survival, or the incidence of each cause, and the number at risk. The times are the same for all groups: those that
-// the question asks for, or round ones.
+// curve shows survival, or the incidence of each cause, and the number at risk. The times are the same for all groups.
 func curve(a analysis.Answer, d *table.Dictionary) grid {
-	at := a.Times
-	if at == nil {
-		at = times(a.Curve)
-	}
-
 	g := grid{{"", "time", "at risk", curveKind(a).share, "95 % interval"}}
 	for _, group := range groups(a.Curve) {
-		values := valuesOf(a, group, at)
+		values := valuesOf(a, group, shownTimes(a))
 		for _, e := range values {
-			g = append(g, []string{curveName(group[0], d), short(e.Time, 6), atRisk(e), fixed(e.Estimate, 3),
+			share := fixed(e.Estimate, 3)
+			if hasBounds(e.Bounds) {
+				share = fixed(e.Bounds[0], 3) + "–" + fixed(e.Bounds[1], 3)
+			}
+			g = append(g, []string{curveName(group[0], d), short(e.Time, 6), atRisk(e), share,
 				fixed(e.ConfLow, 3) + " to " + fixed(e.ConfHigh, 3)})
 		}
 		for _, late := range a.Times[min(len(values), len(a.Times)):] {
@@ -28,6 +26,27 @@ func curve(a analysis.Answer, d *table.Dictionary) grid {
 		}
 	}
 	return g
+}
+
+// shownTimes returns the times that the question asks for, or round ones.
+func shownTimes(a analysis.Answer) []analysis.Number {
+	if a.Times != nil {
+		return a.Times
+	}
+	return times(a.Curve)
+}
+
+func hasBounds(b analysis.Bounds) bool { return b != analysis.Bounds{} }
+
+// median writes a median, or its bounds where the intervals leave it open.
+func median(m analysis.Median) string {
+	switch {
+	case !hasBounds(m.Bounds):
+		return digits(m.Estimate, 3)
+	case math.IsNaN(float64(m.Bounds[1])):
+		return "≥ " + short(m.Bounds[0], 4)
+	}
+	return short(m.Bounds[0], 4) + "–" + short(m.Bounds[1], 4)
 }
 
 // atRisk writes a number at risk, or its bounds where so many patients leave within one interval that interpolation is a guess.
@@ -53,7 +72,7 @@ func medians(a analysis.Answer, d *table.Dictionary) grid {
 	}
 
 	for _, m := range a.Median {
-		row := []string{termName(m.Strata, d), digits(m.Estimate, 3), interval(m.ConfLow, m.ConfHigh, 3)}
+		row := []string{termName(m.Strata, d), median(m), interval(m.ConfLow, m.ConfHigh, 3)}
 		if i := slices.IndexFunc(a.Groups, func(g analysis.GroupSize) bool { return g.Strata == m.Strata }); i >= 0 {
 			events := a.Groups[i].Events.String()
 			if a.Groups[i].AtLeast {
@@ -73,7 +92,11 @@ func interpolation(a analysis.Answer) string {
 	}
 
 	text := "The curves are known at the ends of intervals. Values between them, numbers at risk and medians are approximate."
-	if from, to, found := steepInterval(a.Curve); found {
+	if slices.ContainsFunc(a.CurveAt(shownTimes(a)), func(e analysis.Estimate) bool { return hasBounds(e.Bounds) }) ||
+		slices.ContainsFunc(a.Median, func(m analysis.Median) bool { return hasBounds(m.Bounds) }) {
+		text += " A range gives the least and the greatest value that the exact times allow."
+	}
+	if from, to, found := steepInterval(a.Curve); found && a.Step == 0 { // on a fixed grid there are no bounds
 		text += " From time " + short(from, 6) + " to " + short(to, 6) + " a curve changes too fast for that: do not report a median, " +
 			"a value or a confidence interval that lies between these times."
 	}

@@ -39,6 +39,8 @@ func survivalFigure(a analysis.Answer, d *table.Dictionary) (*drawn, error) {
 		for _, p := range group {
 			if !a.Intervals {
 				add(float64(p.Time), before)
+			} else if level := p.Start - a.Step; a.Step > 0 && level > before.Time {
+				add(float64(level), before)
 			}
 			add(float64(p.Time), p)
 			before = p

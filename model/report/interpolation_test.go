@@ -1,6 +1,7 @@
 package report
 
 import (
+	"math"
 	"strings"
 	"testing"
 
@@ -18,5 +19,25 @@ func TestSteepCurvesAreFlagged(t *testing.T) {
 		if text := interpolation(a); strings.Contains(text, "From time 0 to 90 a curve changes too fast") != c.flagged {
 			t.Errorf("%+v: %s", c, text)
 		}
+	}
+}
+
+func TestBoundsStandForUncertainValues(t *testing.T) {
+	a := analysis.Answer{Intervals: true, Curve: []analysis.Point{{Strata: "all", Time: 90, Estimate: 0.34, Bounds: analysis.Bounds{0.3, 0.4}}}}
+	a.Step, a.Median = 1, []analysis.Median{
+		{Strata: "a", Estimate: 52, Bounds: analysis.Bounds{41, 60}},
+		{Strata: "b", Estimate: 88, Bounds: analysis.Bounds{80, analysis.Number(math.NaN())}},
+		{Strata: "c", Estimate: 130},
+	}
+
+	var cells []string
+	for _, row := range medians(a, nil)[1:] {
+		cells = append(cells, row[1])
+	}
+	if got := strings.Join(cells, "; "); got != "41–60; ≥ 80; 130" {
+		t.Errorf("medians %s", got)
+	}
+	if text := interpolation(a); !strings.Contains(text, "A range gives") || strings.Contains(text, "too fast") {
+		t.Error(text)
 	}
 }

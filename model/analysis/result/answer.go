@@ -82,6 +82,8 @@ type Survival struct {
 	Groups  []GroupSize `json:"groups,omitempty"`
 	Times   []Number    `json:"-"`
 	Summary []Estimate  `json:"summary,omitempty"`
+	// Step is that of the times, if the curves have intervals that follow the data.
+	Step Number `json:"step,omitzero"`
 	// ConfType is the scale of the curves' confidence intervals where the question names one. By default it is "log".
 	ConfType string `json:"conf.type,omitempty"`
 	// Means has the values by which R centres the columns of a Cox model: their means, and 0 for indicators.

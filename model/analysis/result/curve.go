@@ -2,6 +2,7 @@ package result
 
 import (
 	"math"
+	"slices"
 
 	"consilium/model/analysis/internal/num"
 )
@@ -12,6 +13,7 @@ type Period struct {
 	AtRisk  float64   // just before Time
 	Exposed float64   // the denominator of the hazard: AtRisk, or its actuarial correction
 	Ended   []float64 // the censorings, followed by the events of each cause
+	Timing  Timing
 }
 
 // point returns a point of a curve. As in R, the confidence interval is symmetric on the log scale.
@@ -45,15 +47,37 @@ func Curves(strata string, causes []string, table []Period, confType string) (po
 		}
 	}
 
-	if limit := confidenceLimits[confType]; limit != nil {
+	if confidenceLimits[confType] != nil {
 		for i, p := range points {
-			if half := num.Z95 * float64(p.StdError); half != 0 {
-				points[i].ConfLow, points[i].ConfHigh = Number(limit(float64(p.Estimate), -half)), Number(limit(float64(p.Estimate), half))
+			if p.StdError != 0 {
+				points[i] = p.withLimits(confType)
 			}
+		}
+	}
+	if hasTiming(table) {
+		for curve := range slices.Chunk(points, len(table)) {
+			addAccuracy(curve, table)
 		}
 	}
 
 	return points
+}
+
+// hasTiming reports whether a table has intervals that follow the data.
+func hasTiming(table []Period) bool { return len(table) > 0 && table[0].Timing.Step > 0 }
+
+// withLimits returns the point with the confidence interval of its estimate and standard error.
+func (p Point) withLimits(confType string) Point {
+	limit := confidenceLimits[confType]
+	if limit == nil {
+		limit = func(p, d float64) float64 { return min(1, p*math.Exp(d/p)) }
+	}
+
+	p.ConfLow, p.ConfHigh = p.Estimate, p.Estimate
+	if half := num.Z95 * float64(p.StdError); half != 0 {
+		p.ConfLow, p.ConfHigh = Number(limit(float64(p.Estimate), -half)), Number(limit(float64(p.Estimate), half))
+	}
+	return p
 }
 
 // confidenceLimits move a probability p by a distance d on another scale than the logarithm, by the delta method.
@@ -141,17 +165,27 @@ func incidence(table []Period, causes int) (curves [][]Point) {
 	return curves
 }
 
-// MedianOf returns the median survival time of one curve. With intervals, the curve is interpolated linearly between its points.
+// MedianOf returns the median survival time of one curve. With intervals, the curve is interpolated between its points.
 func MedianOf(strata string, curve []Point, intervals bool) Median {
+	if len(curve) > 0 && curve[0].accuracy.Step > 0 {
+		return interpolatedMedian(strata, curve)
+	}
+
 	when := func(height func(Point) Number) Number { return half(curve, intervals, height) }
-	return Median{strata, when(func(p Point) Number { return p.Estimate }), when(func(p Point) Number { return p.ConfLow }),
-		when(func(p Point) Number { return p.ConfHigh })}
+	return Median{
+		Strata:   strata,
+		Estimate: when(func(p Point) Number { return p.Estimate }),
+		ConfLow:  when(func(p Point) Number { return p.ConfLow }),
+		ConfHigh: when(func(p Point) Number { return p.ConfHigh }),
+	}
 }
+
+// rounding is the difference up to which two heights of a curve are equal.
+const rounding = 1e-8
 
 // half returns when a curve falls to one half. If it stays there exactly, that is the middle of that time. In wide intervals it
 // is taken to fall evenly.
 func half(curve []Point, intervals bool, height func(Point) Number) Number {
-	const rounding = 1e-8
 	before, at := Number(1), Number(0)
 	for i, p := range curve {
 		h := height(p)

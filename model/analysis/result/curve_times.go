@@ -26,10 +26,11 @@ type Estimate struct {
 	StdError Number `json:"std.error"`
 	ConfLow  Number `json:"conf.low"`
 	ConfHigh Number `json:"conf.high"`
+	Bounds   Bounds `json:"-"`
 }
 
 // CurveAt evaluates each curve of an answer at the same times, as R's summary(fit, times = …) does. Times after the end of a
-// curve are left out. A curve of intervals is interpolated linearly, and so is the number at risk. CurveAt reads only the
+// curve are left out. A curve of intervals is interpolated, and so is the number at risk. CurveAt reads only the
 // curve's points, so it reveals nothing that they do not.
 func (a Answer) CurveAt(times []Number) (values []Estimate) {
 	for rest := a.Curve; len(rest) > 0; {
@@ -50,14 +51,26 @@ func (a Answer) CurveAt(times []Number) (values []Estimate) {
 // evaluate returns one curve's value at a time that is not after its last point.
 func (a Answer) evaluate(curve []Point, time Number) Estimate {
 	i := slices.IndexFunc(curve, func(p Point) bool { return p.Time >= time })
-	next, before := curve[i], Point{Estimate: 1, ConfLow: 1, ConfHigh: 1}
-	switch {
-	case i > 0:
+	next, before := curve[i], origin(curve[i].Cause)
+	if i > 0 {
 		before = curve[i-1]
-	case next.Cause != "":
-		before = Point{}
 	}
 
+	var e Estimate
+	if next.accuracy.Step > 0 {
+		e = interpolate(before, next, a.leaving(next), time, a.ConfType)
+	} else {
+		e = a.stepOrLine(before, next, time)
+	}
+
+	if a.Rows != nil && a.Rows.Hides {
+		e.Risk, e.RiskLow, e.RiskHigh = e.Risk.protected(), e.RiskLow.protected(), e.RiskHigh.protected()
+	}
+	return e
+}
+
+// stepOrLine evaluates an exact curve, which is a step function, or one on a fixed grid, which is linear between its points.
+func (a Answer) stepOrLine(before, next Point, time Number) Estimate {
 	passed := Number(0) // of the way from the point before to the next
 	switch {
 	case time == next.Time:
@@ -82,9 +95,6 @@ func (a Answer) evaluate(curve []Point, time Number) Estimate {
 		if passed == 1 {
 			high = low
 		}
-	}
-	if a.Rows != nil && a.Rows.Hides {
-		risk, low, high = risk.protected(), low.protected(), high.protected()
 	}
 
 	return Estimate{

@@ -30,7 +30,12 @@ func (a Answer) withoutSmallSteps() Answer {
 			happened += t.Events()
 		}
 
-		if table = coarser(table); happened < MinCount || len(table) == 0 {
+		join := coarser
+		if hasTiming(table) {
+			join = joinedTable
+		}
+
+		if table = join(table); happened < MinCount || len(table) == 0 {
 			few = append(few, strata)
 		} else {
 			curve := Curves(strata, causes, table, a.ConfType)
@@ -61,7 +66,8 @@ func (a Answer) withoutSmallSteps() Answer {
 func tableOf(curves []Point) (causes []string, table []Period) {
 	for _, p := range curves {
 		if at := len(table); p.Cause == curves[0].Cause {
-			table = append(table, Period{float64(p.Time), float64(p.Risk), 0, []float64{float64(p.Censor), float64(p.Event)}})
+			table = append(table, Period{Time: float64(p.Time), AtRisk: float64(p.Risk), Exposed: p.accuracy.exposed,
+				Ended: []float64{float64(p.Censor), float64(p.Event)}, Timing: p.accuracy.Timing})
 			if at == 0 && p.Cause != "" {
 				causes = []string{p.Cause}
 			}
@@ -76,8 +82,8 @@ func tableOf(curves []Point) (causes []string, table []Period) {
 	return causes, table
 }
 
-// coarser joins a group's intervals until each has no event, or enough of them. If only a few patients were last seen at its
-// end, they are counted later. It ends before so few are left.
+// coarser joins a group's intervals on a fixed grid until each has no event, or enough of them. If only a few patients were last seen
+// at its end, they are counted later. It ends before so few are left.
 func coarser(all []Period) (table []Period) {
 	left, since := all[0].AtRisk, make([]float64, len(all[0].Ended))
 	for _, t := range all {
@@ -101,7 +107,7 @@ func coarser(all []Period) (table []Period) {
 			exposed -= gone / 2
 		}
 
-		table = append(table, Period{t.Time, left, exposed, counted})
+		table = append(table, Period{Time: t.Time, AtRisk: left, Exposed: exposed, Ended: counted})
 		carried := since[0] - gone
 		clear(since)
 		left, since[0] = rest, carried

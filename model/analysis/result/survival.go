@@ -12,6 +12,11 @@ type Point struct {
 	StdError Number `json:"std.error"`
 	ConfLow  Number `json:"conf.low"`
 	ConfHigh Number `json:"conf.high"`
+	// Start is the first time of the interval that ends at Time, in an answer that has a Step. Until then the curve is level.
+	Start  Number `json:"-"`
+	Bounds Bounds `json:"-"`
+
+	accuracy accuracy
 }
 
 // Median is the time by which half of a group had the event.
@@ -20,6 +25,7 @@ type Median struct {
 	Estimate Number `json:"estimate"`
 	ConfLow  Number `json:"conf.low"`
 	ConfHigh Number `json:"conf.high"`
+	Bounds   Bounds `json:"-"`
 }
 
 // CauseTest is Gray's test for one cause.

@@ -41,8 +41,8 @@ var CoxphKind = rcall.Kind{
 	Exact: "with `strata(hospital)`",
 	Near: "`cox.zph` with the `km` transform. Without `strata(hospital)` the baseline hazard is piecewise, in intervals of " +
 		"at least 10 events, and estimates are mostly within 0.1 standard errors",
-	Refused: "the model diverges; in a study without `strata(hospital)`: delayed entry, heavily tied times, or fewer than 3 " +
-		"intervals in a stratum",
+	Refused: "the model diverges; in a study without `strata(hospital)`: delayed entry, or intervals so coarse " +
+		"that an estimate could be off by half a standard error",
 	Asks:  "How strongly {are} {of} related to the time until {outcome}?",
 	Title: "What the time until {outcome} is related to",
 	Read:  coxph,
@@ -84,9 +84,6 @@ func (p Model) newSpec(o rcall.Options, right formula.Expr) (*engine.Spec, error
 		return nil, right.Errorf("besides strata(hospital) there is nothing to estimate")
 	case !p.Design.ByHospital && p.Entry != nil && (!p.exact || p.outcome != nil):
 		return nil, right.Errorf("add + strata(hospital): who is observed from a later day on can be alone in an interval of time")
-	case !p.Design.ByHospital && !p.exact && !p.IsDiscrete() && !(survival.LifeTable{Outcome: p.Outcome}).FitsGrid():
-		return nil, right.Errorf("without strata(hospital) time is divided into intervals: give %s its range in the dictionary",
-			p.Exit.Name)
 	}
 
 	spec := &engine.Spec{
@@ -349,7 +346,7 @@ func (p Model) model(state engine.State, terms []result.Term) *fitted.Model {
 
 func (p Model) Reveals() string {
 	return "How strongly each item is related to the time until the event, the number of events, and the totals in each step that " +
-		"lead there. How many patients were last seen in steps of 30 or 90 days."
+		"lead there. " + survival.RevealsExits
 }
 
 // HasPartialLikelihood reports whether a method is a Cox model whose nested models can be compared by a likelihood ratio test.

@@ -5,6 +5,6 @@ const (
 	keyObserved    = "observed" // moments of the follow-up times
 	keyNullLoss    = "null"     // the loss of the null model
 	keyDiagnostics = "checks"   // sums for the concordance and for cox.zph
-	keyCoarse      = "coarse"   // present if there are too few intervals
+	keyCoarse      = "coarse"   // present if a release up to 0.3.0 found too few intervals
 	keyTied        = "tied"     // the sum of the hazards at tied events
 )

@@ -36,8 +36,6 @@ const (
 	// With delayed entry or time-dependent covariates the risk set changes quickly, so that intervals have to be shorter.
 	maxEntryIntervals = 200
 
-	// With fewer than minIntervals the hazard is nearly taken as constant, which can move an estimate by most of a standard error.
-	minIntervals = 3
 	// Where one person has all tables, fewer than fewEvents get an interval for each event or two.
 	fewEvents = 100
 	// A stratum has at least intervalsPerStratum where its events suffice.
@@ -69,54 +67,17 @@ func (p Piecewise) events(t result.Period) float64 {
 	return t.Ended[p.cause]
 }
 
-// periods returns the life table up to the last event. In a study the last periods are merged until no patient has more than a tenth
-// of their person-time. The result is empty if even one period for everything is not enough.
+// periods returns the life table up to the last event.
 func (p Piecewise) periods(state engine.State) []result.Period {
 	list := p.pooledTable().Periods(p.timePoints(state), p.stratum)
 	for len(list) > 0 && p.events(list[len(list)-1]) == 0 {
 		list = list[:len(list)-1]
 	}
 
-	for !p.pooledTable().Exact && len(list) > 0 {
-		last, from := list[len(list)-1], 0.
-		if len(list) > 1 {
-			from = list[len(list)-2].Time
-		}
-		if p.observed(state, from, last.Time) >= float64(disclosure.FewestPatients*(last.Time-from)) {
-			break
-		}
-		if list = list[:len(list)-1]; len(list) > 0 {
-			list[len(list)-1] = joinPeriods(list[len(list)-1], last)
-		}
+	if p.pooledTable().OnCalendar(state) {
+		return p.calendarPeriods(state, list)
 	}
-
 	return list
-}
-
-// joinPeriods returns both periods as one.
-func joinPeriods(t result.Period, next result.Period) result.Period {
-	both := result.Period{Time: next.Time, AtRisk: t.AtRisk, Exposed: t.Exposed + next.Exposed - next.AtRisk}
-	for i, n := range t.Ended {
-		both.Ended = append(both.Ended, n+next.Ended[i])
-	}
-	return both
-}
-
-// observed returns for how long all patients together were observed, at least, between two times.
-func (p Piecewise) observed(state engine.State, from, to float64) (time float64) {
-	if p.by != nil {
-		begins := 0.
-		for _, m := range p.timePoints(state) {
-			time, begins = time+float64(num.Sum(m.Ended[p.stratum])*max(0, min(begins, to)-from)), m.Time
-		}
-		return time
-	}
-
-	for step, patients := range state[survival.KeyTimes] {
-		begins := float64(max(0, step-1)) * p.pooledTable().Width(state)
-		time += float64(patients * max(0, min(begins, to)-from))
-	}
-	return time
 }
 
 // eventsPerInterval returns how many events an interval holds at least. A small stratum gets shorter intervals than the others, as
@@ -141,18 +102,60 @@ func (p Piecewise) eventsPerInterval(state engine.State) float64 {
 	return max(fewest, least)
 }
 
-// Ends returns the end of each interval. The last one is at the last event.
-func (p Piecewise) Ends(state engine.State) (ends []float64) {
-	least, held, last := p.eventsPerInterval(state), 0., 0.
-	for _, t := range p.periods(state) {
-		held, last = held+p.events(t), t.Time
-		if held >= least {
-			ends, held = append(ends, last), 0
+// intervals joins the periods until each interval has enough events. In a study the last intervals are joined until no patient
+// dominates them; the result is empty if even one interval for everything is not enough.
+func (p Piecewise) intervals(state engine.State) (list [][]result.Period) {
+	periods, least := p.periods(state), p.eventsPerInterval(state)
+	var starts []int
+	next, held := 0, 0.
+	for i, t := range periods {
+		if held += p.events(t); held >= least {
+			starts, next, held = append(starts, next), i+1, 0
 		}
 	}
 
-	if len(ends) > 0 {
-		ends[len(ends)-1] = last
+	for len(starts) > 0 && p.isDominated(state, periods[starts[len(starts)-1]:]) {
+		starts = starts[:len(starts)-1]
+	}
+
+	for i, start := range starts {
+		end := len(periods)
+		if i+1 < len(starts) {
+			end = starts[i+1]
+		}
+		list = append(list, periods[start:end])
+	}
+	return list
+}
+
+// isDominated reports whether a patient who is at risk throughout some periods would have more than a tenth of their exposure. Where
+// the patients of a stratum exit within a period is not known, so they count as leaving at its start.
+func (p Piecewise) isDominated(state engine.State, periods []result.Period) bool {
+	one, all := 0., 0.
+	for _, t := range periods {
+		if t.Timing.Step == 0 {
+			return false
+		}
+
+		stay, passed := 0., 0. // the mean share of the period's hazard that a patient who exits in it is exposed to
+		for _, part := range p.parts(state, t) {
+			if p.by == nil || t.Timing.Last == num.Sum(t.Ended) {
+				stay += float64(part.Share * (passed + float64(part.Share*(0.5+part.Offset+0.5/part.Times))))
+			}
+			passed += part.Share
+		}
+
+		hazard := p.hazard(state, t)
+		one, all = one+hazard, all+float64(hazard*(t.AtRisk-float64(num.Sum(t.Ended)*(1-stay))))
+	}
+
+	return all < float64(disclosure.FewestPatients*one)
+}
+
+// Ends returns the end of each interval. The last one is at the last event.
+func (p Piecewise) Ends(state engine.State) (ends []float64) {
+	for _, periods := range p.intervals(state) {
+		ends = append(ends, periods[len(periods)-1].Time)
 	}
 	return ends
 }
@@ -178,21 +181,46 @@ func (p Piecewise) allEnds(state engine.State) (all []float64) {
 	return all
 }
 
-// tooCoarse reports whether a stratum with events has too few intervals. Where one person has all tables, times are exact.
-func (p Piecewise) tooCoarse(state engine.State) bool {
+// maxCoarseness is the likely error, in standard errors, up to which the intervals are accepted.
+const maxCoarseness = 0.5
+
+// coarseness estimates by how many standard errors the terms can be from the partial likelihood's. Within an interval the baseline
+// hazard has the shape of the hazard of all patients, which falls as those at high risk leave, and the order of exits is not known.
+// With a cumulative hazard h in the interval, about h²/12 of the information of its events is lost. In simulations the mean of that
+// loss is the variance of the error, and half of it the share by which a coefficient shrinks.
+func (p Piecewise) coarseness(state engine.State, terms []result.Term) float64 {
+	if p.exact || p.pooledTable().OnCalendar(state) {
+		return 0
+	}
+
+	loss := 0.
 	for s := range p.pooledTable().Groups() {
-		if n := len(p.in(s).Ends(state)); n > 0 && n < minIntervals && !p.pooledTable().Exact {
-			return true
+		for _, periods := range p.in(s).intervals(state) {
+			hazard, events := 0., 0.
+			for _, t := range periods {
+				hazard, events = hazard+p.hazard(state, t), events+p.events(t)
+			}
+			loss += events / state.Scalar(fit.KeyEvents) * hazard * min(1, hazard) / 12
 		}
 	}
 
-	return false
+	return 2.5*math.Sqrt(loss) + largestStatistic(terms)*loss/2
+}
+
+// largestStatistic returns the size of the largest estimate, in standard errors.
+func largestStatistic(terms []result.Term) (largest float64) {
+	for _, t := range terms {
+		if z := math.Abs(float64(t.Statistic)); z > largest {
+			largest = z
+		}
+	}
+	return largest
 }
 
 // maxTieBias is the bias, in standard errors, up to which tied times are accepted.
 const maxTieBias = 0.25
 
-// tiesStep sums how heavily events are tied. A study's life table does not show ties within a step of its grid, so each hospital
+// tiesStep sums how heavily events are tied. A study's life table does not show ties within its intervals, so each hospital
 // looks at its own times. It rounds its part, whose digits would show the sizes of single risk sets.
 func (p Piecewise) tiesStep() engine.Step {
 	if p.exact || p.breslow {
@@ -204,73 +232,21 @@ func (p Piecewise) tiesStep() engine.Step {
 	})
 }
 
-// tieBias estimates by how many standard errors tied times attenuate the terms. In a study ties count as in Breslow's method, which
-// shrinks a coefficient by about half the hazard at the tied times.
-func (p Piecewise) tieBias(state engine.State, terms []result.Term) (bias float64) {
-	hazard := state.Scalar(keyTied) / state.Scalar(fit.KeyEvents)
-	for _, t := range terms {
-		if own := math.Abs(float64(t.Estimate/t.StdError)) * hazard / 2; own > bias {
-			bias = own
+// tieBias estimates by how many standard errors tied times attenuate the terms. Ties that the life table does not lead one to expect
+// count as in Breslow's method, which shrinks a coefficient by about half the hazard at the tied times.
+func (p Piecewise) tieBias(state engine.State, terms []result.Term) float64 {
+	tied := state.Scalar(keyTied)
+	for s := range p.pooledTable().Groups() {
+		for _, t := range p.in(s).periods(state) {
+			for _, part := range p.parts(state, t) {
+				if !p.pooledTable().OnCalendar(state) && t.AtRisk > 1 {
+					tied -= p.events(t) * part.Share * tiedWith(p.events(t), part) / (t.AtRisk - 1)
+				}
+			}
 		}
 	}
 
-	return bias
-}
-
-// baselineHazard is the cumulative hazard of all patients at the end of each period of their life table.
-type baselineHazard struct {
-	time    []float64
-	hazard  []float64
-	staying []float64 // the same, weighted by the censoring curve, for competing events: see [cohort.subdistribution]
-	stayed  []float64 // that curve
-	tied    []float64 // Efron's correction for tied events
-}
-
-func (p Piecewise) baseline(state engine.State) baselineHazard {
-	b := baselineHazard{[]float64{0}, []float64{0}, []float64{0}, []float64{1}, []float64{0}}
-	surviving, incidence := 1., 0.
-	for i, t := range p.periods(state) {
-		events, all := p.events(t), t.Events()
-		exposed := t.Exposed - all/2 // who has an event in a period is there for half of it
-		if p.pooledTable().Exact {
-			exposed = t.Exposed - max(0, events-1)/2
-		}
-
-		there := exposed
-		if p.outcome != nil {
-			there *= (1 - incidence) / surviving // and those with another event
-		}
-
-		hazard, stayed, without := events/there, b.stayed[i], all
-		if !p.pooledTable().Exact {
-			without /= 2
-		}
-
-		after := stayed
-		if t.AtRisk > without {
-			after *= 1 - t.Ended[0]/(t.AtRisk-without)
-		}
-
-		incidence += surviving * events / t.Exposed
-		surviving *= 1 - all/t.Exposed
-		if !p.pooledTable().Exact {
-			stayed = (stayed + after) / 2
-		}
-
-		b.time, b.hazard = append(b.time, t.Time), append(b.hazard, b.hazard[i]+hazard)
-		b.staying, b.stayed = append(b.staying, b.staying[i]+hazard*stayed), append(b.stayed, after)
-		b.tied = append(b.tied, 0)
-		if p.pooledTable().Exact && events > 0 && !p.breslow {
-			b.tied[i+1] = hazard * (events - 1) / (2 * events)
-		}
-	}
-
-	return b
-}
-
-// along returns a sum up to a time. Within a period it grows evenly.
-func (b baselineHazard) along(sums []float64, time float64) float64 {
-	return survival.CurveBefore(b.time, sums, time, false)
+	return largestStatistic(terms) * tied / state.Scalar(fit.KeyEvents) / 2
 }
 
 // spell is the time that a patient was at risk in an interval, and how many events an average patient is expected to have then.
@@ -283,7 +259,7 @@ type spell struct {
 // hazard does not grow between its times.
 func (p Piecewise) entry(b baselineHazard, rows *table.Table, row int) float64 {
 	if p.Entry == nil {
-		return 0
+		return b.time[0]
 	}
 
 	at, found := slices.BinarySearch(b.time, p.pooledTable().EntryTime(rows.Columns[p.Entry.Name][row]))
@@ -296,7 +272,7 @@ func (p Piecewise) entry(b baselineHazard, rows *table.Table, row int) float64 {
 
 // spells returns the exposure, by interval, of a patient who exits at a given time.
 func (p Piecewise) spells(ends []float64, b baselineHazard, rows *table.Table, row int, to float64) (list []spell) {
-	begin := 0.
+	begin := b.time[0]
 	died := rows.Columns[p.Event.Name][row] == 1
 	other := p.outcome != nil && !died && rows.Columns[p.outcome.Name][row] != 0
 	day, _ := slices.BinarySearch(b.time, to)
@@ -332,7 +308,7 @@ type patient struct {
 func (p Piecewise) Patients(state engine.State, weights []float64, rows *table.Table) iter.Seq2[int, patient] {
 	x, count, columns := p.Design.Matrix(rows, len(p.Design.Columns)), engine.WeightsOf(rows), p.scales(state)
 	pooled := p.pooledTable()
-	width := pooled.Width(state)
+	times := pooled.ExitTimes(state, rows)
 
 	var ends [][]float64
 	var hazards []baselineHazard
@@ -348,7 +324,7 @@ func (p Piecewise) Patients(state engine.State, weights []float64, rows *table.T
 				x[i][j] = s.Standardise(x[i][j])
 			}
 
-			stratum, time := pooled.GroupOf(rows, i), pooled.ExitTime(rows.Columns[p.Exit.Name][i], width)
+			stratum, time := pooled.GroupOf(rows, i), times[i]
 			own := patient{x: x[i], weight: count[i], score: cholesky.Dot(weights[firsts[len(ends)]:], x[i]), Event: -1}
 			if rows.Columns[p.Event.Name][i] == 1 { // at the latest in the last interval
 				own.Event, _ = slices.BinarySearch(ends[stratum], time)
@@ -459,20 +435,17 @@ func (p Piecewise) begin(state engine.State) engine.State {
 	}
 
 	p.pooled = p.timePoints(state)
-	state = state.With(fit.KeyWeights, make([]float64, len(p.allEnds(state))+len(p.Design.Columns))...)
-	if p.tooCoarse(state) {
-		state = state.With(keyCoarse, 1)
-	}
-	return state
+	return state.With(fit.KeyWeights, make([]float64, len(p.allEnds(state))+len(p.Design.Columns))...)
 }
+
+const tooCoarse = ", which is too coarse for one baseline hazard of all hospitals: add + strata(hospital), which is exact"
 
 // Result returns hazard ratios, and the intervals.
 func (p Piecewise) Result(state engine.State) result.Answer {
 	p.pooled = p.timePoints(state)
 	names, ends := p.search(state).Columns, p.allEnds(state)
 	if state[keyCoarse] != nil {
-		return result.Answer{Refused: fmt.Sprintf("the events fill fewer than %d intervals of time, which is too coarse for one baseline "+
-			"hazard of all hospitals: add + strata(hospital), which is exact", minIntervals)}
+		return result.Answer{Refused: "the events fill fewer than 3 intervals of time" + tooCoarse}
 	}
 	if ends == nil {
 		return result.Answer{Refused: "too few patients have the event, or a few are observed for far longer than all others: " +
@@ -496,11 +469,15 @@ func (p Piecewise) Result(state engine.State) result.Answer {
 		a.Ends = append(a.Ends, result.Number(num.Tidy(end)))
 	}
 
+	clear(e.Missing[:len(ends)]) // the baseline hazard follows a coefficient that diverges
 	a.Note = e.Note(p.Design)
 	engine.AddNote(&a, fmt.Sprintf("These figures are approximate, though near R's: one baseline hazard for all hospitals is fitted "+
 		"in %s of time, the first until %v and the last until %v. With + strata(hospital) they are exact.",
 		words.Count(len(ends), "interval"), slices.Min(a.Ends), slices.Max(a.Ends)))
 	e.AddTerms(&a, len(ends), fit.Slopes(len(names), len(ends), p.scales(state), 1))
+	if p.coarseness(state, a.Terms) > maxCoarseness {
+		return result.Answer{Refused: "a large share of the patients at risk have the event within one interval of time" + tooCoarse}
+	}
 	if p.tieBias(state, a.Terms) > maxTieBias {
 		return result.Answer{Refused: "so many times are tied that one baseline hazard of all hospitals would bias the estimates: " +
 			"add + strata(hospital), which is exact"}
@@ -515,7 +492,6 @@ func (p Piecewise) Result(state engine.State) result.Answer {
 }
 
 func (p Piecewise) Reveals() string {
-	return "How strongly each item is related to the time until the event, the number of events, and how many patients were last seen in " +
-		"steps of 30 or 90 days. How often events fall on the same day. " +
-		"The totals in each step that lead there are for intervals with at least 10 events."
+	return "How strongly each item is related to the time until the event, and the number of events. " + survival.RevealsExits +
+		" How often events fall on the same day. The totals in each step that lead there are for intervals with at least 10 events."
 }

@@ -20,7 +20,7 @@ import (
 // transforms returns the functions g that R has: one minus the survival of all, the time itself, and its logarithm. The first
 // takes a range of times that can be counted through.
 func (p Model) transforms() []string {
-	if c := p.lifeTable(); !c.Exact && !c.FitsGrid() {
+	if c := p.lifeTable(); !c.Exact && !c.FitsCalendar() {
 		return []string{"identity", "log"}
 	}
 	return []string{"km", "identity", "log"}

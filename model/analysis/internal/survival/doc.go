@@ -2,7 +2,7 @@
 // log-rank test (Mantel 1966) and Gray's test (1988). In a study the curves are actuarial (Berkson, Gage 1950), from a
 // [LifeTable] whose intervals hold at least ten exits.
 //
-// It reveals the number of exits on a grid of 30 or 90 days, the events and censorings of each group in each interval, and the
-// summed statistics of the tests. Each hospital computes these statistics from its own exact times, which are not summed. Only
-// exact questions, which are for demonstrations, count by day.
+// It reveals the number of exits in at most 51 pieces of the time axis, the mean and variance of the times in pieces of at least ten
+// exits, the events and censorings of each group in each interval, and the summed statistics of the tests. Each hospital computes
+// these statistics from its own exact times, which are not summed. Only exact questions, which are for demonstrations, count by day.
 package survival

@@ -1,7 +1,6 @@
 package survival
 
 import (
-	"math"
 	"math/bits"
 	"slices"
 
@@ -12,61 +11,17 @@ import (
 // An exact life table has a row for every time that the variable can have. Where these are too many, the times that occur are found
 // first, as in a radix search: each round divides the blocks of the grid that have patients, until a block is a single time.
 
-const (
-	maxGrid     = 1 << 40 // times of the grid, so that their indices are exact in floating point
-	minSubBlock = 16      // parts into which a round divides a block
-)
-
-// exactWidth returns the step of the times, or for a continuous time the tenth digit of its range.
-func (l LifeTable) exactWidth() float64 {
-	if l.Exit.Step > 0 && l.Exit.Range[1]/l.Exit.Step < maxGrid {
-		return l.Exit.Step
-	}
-
-	return math.Pow10(int(math.Ceil(math.Log10(l.Exit.Range[1]))) - 10)
-}
+const minSubBlock = 16 // parts into which a round divides a block
 
 func (l LifeTable) isSparse() bool {
-	return l.Exact && l.Exit.Range[1]/l.exactWidth()*float64(l.Groups()) >= maxCells
-}
-
-// exitCell returns the place of a patient's last time on a grid.
-func (l LifeTable) exitCell(time, width float64) int {
-	if l.Exact {
-		return int(math.Round(time / width))
-	}
-
-	return stepOf(time, width)
-}
-
-// entryCell returns the place of an entry. In an exact table the patient is at risk from the next time on.
-func (l LifeTable) entryCell(time, width float64) int {
-	if l.Exact && width == l.Exit.Step {
-		return int(math.Floor(time/width + 1e-6))
-	}
-
-	return l.exitCell(time, width)
-}
-
-// ExitTime returns a patient's last time. One on the grid gets the same bits as in the table, whatever the rounding of decimals.
-func (l LifeTable) ExitTime(time, width float64) float64 {
-	if end := float64(l.exitCell(time, width)) * width; l.Exact || math.Abs(time-end) < 1e-9*width {
-		return end
-	}
-
-	return time
-}
-
-// EntryTime returns the time of an exact table after which a patient is at risk.
-func (l LifeTable) EntryTime(time float64) float64 {
-	return float64(l.entryCell(time, l.exactWidth())) * l.exactWidth()
+	return l.Exact && l.Exit.Range[1]/l.step()*float64(l.Groups()) >= maxCells
 }
 
 // blockStep divides the blocks that have patients. It is the zero Step once they are single times.
 func (l LifeTable) blockStep(state engine.State) engine.Step {
-	width, blocks, size := l.exactWidth(), state[keyBlocks], int(state.Scalar(keyBlockSize))
+	blocks, size := state[keyBlocks], int(state.Scalar(keyBlockSize))
 	if size == 0 {
-		blocks, size = []float64{0}, 1<<bits.Len(uint(l.cells(state)))
+		blocks, size = []float64{0}, 1<<bits.Len(uint(l.cells()))
 	}
 	if size == 1 || len(blocks) == 0 {
 		return engine.Step{}
@@ -82,10 +37,10 @@ func (l LifeTable) blockStep(state engine.State) engine.Step {
 				counts[at*parts+cell%size/(size/parts)]++
 			}
 
-			for i, time := range rows.Columns[l.Exit.Name] {
-				count(l.exitCell(time, width))
+			for i, cell := range l.exitCells(rows) {
+				count(cell)
 				if from := l.begins(rows, i); from > 0 {
-					count(l.entryCell(from, width))
+					count(l.entryCell(from))
 				}
 			}
 			return counts

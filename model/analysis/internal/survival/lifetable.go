@@ -1,19 +1,17 @@
 package survival
 
 import (
-	"cmp"
 	"math"
 	"slices"
 
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/analysis/result"
-	"consilium/model/disclosure"
 	"consilium/model/table"
 )
 
 // LifeTable counts the patients of all hospitals by when and how their observation ended. In studies its times are the ends of
-// intervals in which at least disclosure.FewestPatients ended. Curves are straight in between.
+// intervals in which at least disclosure.FewestPatients ended.
 type LifeTable struct {
 	Outcome
 	By    *table.Variable // nil: all patients are one group
@@ -40,76 +38,78 @@ func (l LifeTable) Groups() int {
 	return len(l.By.Levels)
 }
 
-// FitsGrid reports whether the range of times is no wider than so many intervals.
-func (l LifeTable) FitsGrid() bool { return l.wanted(engine.State{}) >= l.Exit.Range[1]/maxCells }
-
-// Width returns the spacing of the grid of times: 90 days, or 30 from 1,000 patients on, since counts by day would identify
-// patients. An exact table has the step of the time variable.
+// Width returns the spacing of the grid of times.
 func (l LifeTable) Width(state engine.State) float64 {
-	if l.Exact {
-		return l.exactWidth()
+	if l.OnCalendar(state) {
+		return max(l.calendarStep(state), l.Exit.Range[1]/maxCells)
 	}
-	return max(l.wanted(state), l.Exit.Range[1]/maxCells)
+	return l.step()
 }
 
-// wanted returns 90 days, or 30, in whole steps.
-func (l LifeTable) wanted(state engine.State) float64 {
-	days := map[string]float64{"hours": 1. / 24, "weeks": 7, "months": 365.25 / 12, "years": 365.25}[l.Exit.Unit]
-	days = cmp.Or(days, 1)
-	width := 30 / days
-	if state.Scalar(engine.KeyRows) < 1000 {
-		width = 90 / days
+// maxGrid bounds the times of the grid, so that their indices are exact in floating point.
+const maxGrid = 1 << 40
+
+// step returns the step of the times, or for a continuous time the tenth digit of its range.
+func (l LifeTable) step() float64 {
+	if l.Exit.Step > 0 && l.Exit.Range[1]/l.Exit.Step < maxGrid {
+		return l.Exit.Step
 	}
-	if l.Exit.Step == 0 {
-		return width
-	}
-	return l.Exit.Step * max(1, math.Round(width/l.Exit.Step))
+
+	return math.Pow10(int(math.Ceil(math.Log10(l.Exit.Range[1]))) - 10)
 }
 
-func (l LifeTable) cells(state engine.State) int {
-	return 1 + int(math.Ceil(l.Exit.Range[1]/l.Width(state)-1e-9))
+func (l LifeTable) cells() int { return 1 + int(math.Ceil(l.Exit.Range[1]/l.step()-1e-9)) }
+
+// exitCells returns the place of each patient's last time on the grid.
+func (l LifeTable) exitCells(rows *table.Table) []int {
+	cells, step, last := make([]int, rows.Rows), l.step(), l.cells()-1
+	for i, time := range rows.Columns[l.Exit.Name] {
+		cells[i] = max(0, min(last, int(math.Round(time/step))))
+	}
+	return cells
 }
 
-// stepOf returns the step of a time. A step includes its end.
-func stepOf(time, width float64) int { return int(math.Ceil(time/width - 1e-9)) }
+// entryCell returns the place of an entry. The patient is at risk from the next time on.
+func (l LifeTable) entryCell(time float64) int {
+	if l.step() == l.Exit.Step {
+		return int(math.Floor(time/l.step() + 1e-6))
+	}
 
-// ends returns the last step of each interval.
+	return int(math.Round(time / l.step()))
+}
+
+// ExitTimes returns the patients' last times with the same bits as in the table, whatever the rounding of decimals. None is after
+// the table's end.
+func (l LifeTable) ExitTimes(state engine.State, rows *table.Table) []float64 {
+	times, step, ends := make([]float64, rows.Rows), l.step(), l.ends(state)
+	for i, cell := range l.exitCells(rows) {
+		times[i] = min(float64(cell)*step, float64(ends[len(ends)-1])*l.Width(state))
+	}
+	return times
+}
+
+// EntryTime returns the time of an exact table after which a patient is at risk.
+func (l LifeTable) EntryTime(time float64) float64 { return float64(l.entryCell(time)) * l.step() }
+
+// ends returns the last time of each interval, as a place on the grid.
 func (l LifeTable) ends(state engine.State) (ends []int) {
-	if !l.Exact {
-		return mergeSteps(state[KeyTimes])
-	}
-	if state[keyBlockSize] != nil {
+	switch {
+	case l.OnCalendar(state):
+		return calendarEnds(state[KeyTimes])
+	case !l.Exact:
+		for _, v := range joinPieces(piecesOf(state)) {
+			ends = append(ends, v.lastPiece().last)
+		}
+	case state[keyBlockSize] != nil:
 		for _, cell := range state[keyBlocks] {
 			ends = append(ends, int(cell))
 		}
-		return ends
-	}
-
-	for cell := range l.cells(state) {
-		ends = append(ends, cell)
-	}
-	return ends
-}
-
-// mergeSteps merges steps of the grid until each interval holds FewestPatients exits, and returns the last step of each. A patient
-// alone in an interval, such as one followed for 28 years, would disclose group and event.
-func mergeSteps(patients []float64) (ends []int) {
-	held, seen := 0., 0
-	for step, n := range patients {
-		if held += n; n > 0 {
-			seen = step
-		}
-		if held >= disclosure.FewestPatients {
-			ends, held = append(ends, step), 0
+	default:
+		for cell := range l.cells() {
+			ends = append(ends, cell)
 		}
 	}
 
-	switch {
-	case held > 0 && len(ends) > 0:
-		ends[len(ends)-1] = seen
-	case held > 0:
-		ends = []int{seen}
-	}
 	return ends
 }
 
@@ -122,46 +122,42 @@ func (l LifeTable) cellWidth() int {
 	return l.endings() + 1
 }
 
-// Step sums the exits on a grid of times, from which the intervals follow, and then the table itself.
+// Step searches for the intervals, and then sums the table itself.
 func (l LifeTable) Step(state engine.State) engine.Step {
-	if l.isSparse() && state[keyCounts] == nil {
-		if s := l.blockStep(state); s.Len > 0 {
-			return s
-		}
+	if state[keyCounts] != nil {
+		return engine.Step{}
 	}
 
-	width := l.Width(state)
+	var search, positions engine.Step
 	switch {
-	case state[KeyTimes] == nil && !l.Exact:
-		return engine.StoreCounts(KeyTimes, l.cells(state), func(rows *table.Table) []float64 {
-			part := make([]float64, l.cells(state))
-			for _, time := range rows.Columns[l.Exit.Name] {
-				part[stepOf(time, width)]++
-			}
-			return part
-		})
-	case state[keyCounts] == nil:
-		ends := l.ends(state)
-		return engine.StoreCounts(keyCounts, l.cellWidth()*l.Groups()*len(ends), func(rows *table.Table) []float64 {
-			return l.count(ends, width, rows)
-		})
+	case l.isSparse():
+		search = l.blockStep(state)
+	case !l.Exact:
+		search, positions = l.halvingStep(state), l.positionStep(state)
+	}
+	if search.Len > 0 {
+		return search
 	}
 
-	return engine.Step{}
+	ends := l.ends(state)
+	counts := engine.StoreCounts(keyCounts, l.cellWidth()*l.Groups()*len(ends), func(rows *table.Table) []float64 {
+		return l.count(ends, rows)
+	})
+	return engine.Concat(counts, positions)
 }
 
 // count returns this hospital's table for the given intervals.
-func (l LifeTable) count(ends []int, width float64, rows *table.Table) []float64 {
-	part, times := make([]float64, l.cellWidth()*l.Groups()*len(ends)), rows.Columns[l.Exit.Name]
+func (l LifeTable) count(ends []int, rows *table.Table) []float64 {
+	part := make([]float64, l.cellWidth()*l.Groups()*len(ends))
 	at := func(row, cell int) int {
 		interval, _ := slices.BinarySearch(ends, cell)
-		return l.cellWidth() * (interval*l.Groups() + l.GroupOf(rows, row))
+		return l.cellWidth() * (min(interval, len(ends)-1)*l.Groups() + l.GroupOf(rows, row))
 	}
 
-	for i, time := range times {
-		part[at(i, l.exitCell(time, width))+l.ended(rows, i)]++
+	for i, cell := range l.exitCells(rows) {
+		part[at(i, cell)+l.ended(rows, i)]++
 		if from := l.begins(rows, i); from > 0 {
-			part[at(i, l.entryCell(from, width))+l.endings()]++
+			part[at(i, l.entryCell(from))+l.endings()]++
 		}
 	}
 
@@ -187,6 +183,13 @@ type TimePoint struct {
 	atRisk  []float64   // are observed just before
 	Entered []float64   // come at this time
 	Ended   [][]float64 // were last seen: without an event, and with each cause
+
+	// Parts divides the interval of a study that ends at Time. The figures below are of all groups.
+	Parts   []Part
+	times   float64 // of the grid
+	exits   float64
+	late    float64 // see [interval]
+	located float64 // the share of exits whose positions are summed
 }
 
 func (m TimePoint) events(group int) float64 { return num.Sum(m.Ended[group][1:]) }
@@ -237,7 +240,10 @@ func (l LifeTable) Pooled(state engine.State) []TimePoint {
 	for _, end := range l.ends(state) {
 		times = append(times, float64(end)*l.Width(state))
 	}
-	return l.timePoints(times, state[keyCounts])
+
+	moments := l.timePoints(times, state[keyCounts])
+	l.describeIntervals(state, moments)
+	return moments
 }
 
 func (l LifeTable) timePoints(times, sum []float64) []TimePoint {
@@ -266,14 +272,18 @@ func AtRisk(moments []TimePoint, groups int) []TimePoint {
 }
 
 // Periods returns the life table of one group, at the times at which it has exits. Patients who enter or are censored within an
-// interval count as exposed for half of it (Berkson, Gage 1950).
+// interval count as exposed for half of it (Berkson, Gage 1950), except that those censored at the time of an event are at risk of it.
 func (l LifeTable) Periods(moments []TimePoint, group int) (list []result.Period) {
 	for _, m := range moments {
 		if num.Sum(m.Ended[group]) == 0 {
 			continue
 		}
 		t := result.Period{Time: m.Time, AtRisk: m.atRisk[group], Exposed: m.atRisk[group], Ended: m.Ended[group]}
-		if !l.Exact && m.Time > 0 {
+		switch {
+		case m.Parts != nil:
+			t.Timing = m.timing(group, l.step())
+			t.Exposed += float64(m.Entered[group]/2) - min(t.Timing.Early, m.Ended[group][0]*m.untied()/2)
+		case !l.Exact && m.Time > 0:
 			t.Exposed += (m.Entered[group] - m.Ended[group][0]) / 2
 		}
 		list = append(list, t)
@@ -283,13 +293,20 @@ func (l LifeTable) Periods(moments []TimePoint, group int) (list []result.Period
 
 // FailureCurve returns the share of all patients who had an event before a time, the strata taken together.
 func (l LifeTable) FailureCurve(state engine.State) func(time float64) float64 {
-	times, shares := []float64{0}, []float64{0} // after each time
+	times, shares := []float64{-l.step()}, []float64{0} // after each time
 	left := 1.
 	for _, t := range l.Periods(l.Pooled(state), 0) {
+		if t.Timing.Step > 0 {
+			times, shares = append(times, t.Timing.From), append(shares, 1-left)
+		}
 		left *= 1 - t.Events()/t.Exposed
 		times, shares = append(times, t.Time), append(shares, 1-left)
 	}
-	return func(time float64) float64 { return CurveBefore(times, shares, time, l.Exact) }
+
+	if l.Exact {
+		return func(time float64) float64 { return CurveBefore(times, shares, time, true) }
+	}
+	return func(time float64) float64 { return CurveBefore(times, shares, time-l.step(), false) }
 }
 
 // CurveBefore returns a curve just before a time, given its values after some times. It falls on these days, or evenly in between.

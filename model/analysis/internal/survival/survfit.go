@@ -31,7 +31,7 @@ var SurvfitKind = rcall.Kind{
 		"competing risks (the first level is censoring): cumulative incidence and Gray's test",
 	InR:     "`survfit`, `survdiff`, `cuminc`",
 	Exact:   "tests stratified by hospital",
-	Near:    "curves, medians and the unstratified Gray's test, from intervals of time",
+	Near:    "curves and medians, to half a standard error or as bounds; the unstratified Gray's test",
 	Refused: "a group has fewer than 10 patients; in a study, delayed entry",
 	Title:   "Patients without {outcome} over time",
 	Results: []string{"how many patients are without the event after some time"},
@@ -138,7 +138,7 @@ func (s Curves) tests(moments []TimePoint) (list []logRankSums) {
 		for first := 0; first < s.Groups(); first += n {
 			own := make([]TimePoint, len(moments))
 			for i, m := range moments {
-				own[i] = TimePoint{m.Time, m.atRisk[first : first+n], m.Entered[first : first+n], m.Ended[first : first+n]}
+				own[i] = TimePoint{Time: m.Time, atRisk: m.atRisk[first : first+n], Ended: m.Ended[first : first+n]}
 			}
 
 			test := logRank
@@ -163,7 +163,7 @@ func (s Curves) within(sums []float64) (list []logRankSums) {
 	return list
 }
 
-// Step sums the tests within hospitals, and then the life table, whose intervals depend on the number of patients.
+// Step sums the tests within hospitals, and then the life table.
 func (s Curves) Step(state engine.State) engine.Step {
 	switch s = s.withoutEmptyCells(state); {
 	case s.hasManyCells() && state[keyCells] == nil:
@@ -187,8 +187,11 @@ func (s Curves) Reveals() string {
 	if s.Exact {
 		return "For each day and group: how many patients had the event."
 	}
-	return "For each group: how many patients had the event, in steps of 30 or 90 days. Steps with fewer than 10 patients are joined."
+	return "For each group: how many patients had the event, in intervals of time with at least 10 patients. " + RevealsExits
 }
+
+// RevealsExits describes the search for the intervals of a study's life table.
+const RevealsExits = "How many patients were last seen in each of up to 51 periods, without group or event. These numbers can be small."
 
 // maxTimes limits the times that survfit(…, times = c(…)) may ask for.
 const maxTimes = 50
@@ -200,7 +203,10 @@ func (s Curves) Result(state engine.State) result.Answer {
 	}
 
 	a := result.Answer{Glance: map[string]result.Number{"nobs": result.Number(state.Scalar(engine.KeyRows))}, Intervals: !s.Exact}
-	a.ConfType = s.confType
+	if a.ConfType = s.confType; state[keyPieces] != nil {
+		a.Step = result.Number(s.step())
+	}
+
 	moments, events := s.Pooled(state), 0.
 	if s.CauseNames() != nil {
 		a.Events = map[string]result.Count{}

@@ -1,0 +1,210 @@
+package survival
+
+import (
+	"cmp"
+	"math"
+	"math/bits"
+	"slices"
+
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/disclosure"
+	"consilium/model/table"
+)
+
+// A study finds the intervals of its life table by bisection. Each round halves some pieces of the time axis, and sums how many
+// patients exit in each half, without their group or event. Pieces with few exits are then joined into intervals, and only these
+// are counted by group and event. The search is part of the replicated state, so it uses no operation whose rounding differs
+// between processors.
+
+const (
+	minExits   = disclosure.FewestPatients // in an interval, and in a piece whose positions are summed
+	minToHalve = 4 * minExits
+	maxCuts    = 50
+	// The moments of the positions in a piece of fewer than minTimes times could be solved for the exits at each time.
+	minTimes = 16
+)
+
+// piece is a run of the grid's times that has exits.
+type piece struct {
+	first, last int
+	exits       float64
+}
+
+func (p piece) times() int { return p.last - p.first + 1 }
+
+// isCrowded reports whether the piece is a single time with many exits, such as the day of a yearly visit.
+func (p piece) isCrowded() bool { return p.times() == 1 && p.exits >= minToHalve }
+
+func (p piece) hasPositions() bool { return p.exits >= minExits && p.times() >= minTimes }
+
+// offset returns the position of a time relative to the middle of the piece, between −½ and ½.
+func (p piece) offset(cell int) float64 { return (float64(cell-p.first)+0.5)/float64(p.times()) - 0.5 }
+
+func exitsIn(pieces []piece) (exits float64) {
+	for _, p := range pieces {
+		exits += p.exits
+	}
+	return exits
+}
+
+func piecesOf(state engine.State) (pieces []piece) {
+	for p := range slices.Chunk(state[keyPieces], 3) {
+		pieces = append(pieces, piece{int(p[0]), int(p[1]), p[2]})
+	}
+	return pieces
+}
+
+// findPiece returns the index of the piece that contains a time of the grid.
+func findPiece(pieces []piece, cell int) (int, bool) {
+	at, _ := slices.BinarySearchFunc(pieces, cell, func(p piece, cell int) int { return cmp.Compare(p.last, cell) })
+	return at, at < len(pieces) && pieces[at].first <= cell
+}
+
+// halvingStep halves the pieces that need it most. It is the zero Step when the search has ended.
+func (l LifeTable) halvingStep(state engine.State) engine.Step {
+	pieces := piecesOf(state)
+	if pieces == nil {
+		pieces = []piece{{0, l.cells() - 1, minExits}}
+	}
+
+	var halves, whole []piece
+	for i, halve := range toHalve(pieces) {
+		if p, middle := pieces[i], (pieces[i].first+pieces[i].last)/2; halve {
+			halves = append(halves, piece{p.first, middle, 0}, piece{middle + 1, p.last, 0})
+		} else {
+			whole = append(whole, p)
+		}
+	}
+
+	return engine.Step{
+		Len: len(halves),
+		Local: func(rows *table.Table) []float64 {
+			exits := make([]float64, len(halves))
+			for _, cell := range l.exitCells(rows) {
+				if at, found := findPiece(halves, cell); found {
+					exits[at]++
+				}
+			}
+			return exits
+		},
+		Apply: func(state engine.State, sum []float64) (engine.State, error) {
+			next := slices.Clone(whole)
+			for i, half := range halves {
+				if half.exits = sum[i]; half.exits > 0 {
+					next = append(next, half)
+				}
+			}
+			if len(next) < len(pieces) { // a piece has lost its exits
+				return nil, engine.ErrBadSum
+			}
+			slices.SortFunc(next, func(a, b piece) int { return cmp.Compare(a.first, b.first) })
+
+			var values []float64
+			for _, p := range next {
+				values = append(values, float64(p.first), float64(p.last), p.exits)
+			}
+			return state.With(keyPieces, values...), engine.CheckCounts(sum)
+		},
+	}
+}
+
+// toHalve chooses the pieces of the next round. The last piece is halved for as long as it could be a last day of follow-up with
+// minExits patients, and cuts are reserved for that. The other cuts go to the pieces with the greatest need.
+func toHalve(pieces []piece) []bool {
+	chosen, last := make([]bool, len(pieces)), len(pieces)-1
+	cuts := maxCuts - last
+	if p := pieces[last]; p.exits >= minExits && p.times() > 1 {
+		chosen[last], cuts = true, cuts-bits.Len(uint(p.times()-1))
+	}
+
+	var candidates []int
+	need, total := needs(pieces), 0.
+	for i, p := range pieces[:last] {
+		if p.exits >= minToHalve && p.times() > 1 {
+			candidates, total = append(candidates, i), total+need[i]
+		}
+	}
+	if candidates == nil || cuts <= 0 {
+		return chosen
+	}
+
+	// If the remaining cuts were spent evenly, every piece would end with the mean need. Halves of a piece above 1.5 times that are
+	// nearer to it than the piece is.
+	slices.SortStableFunc(candidates, func(a, b int) int { return cmp.Compare(need[b], need[a]) })
+	threshold := min(1.5*total/float64(cuts+len(candidates)), need[candidates[0]]/1.5)
+	for _, i := range candidates[:min(cuts, len(candidates))] {
+		chosen[i] = need[i] >= threshold
+	}
+
+	return chosen
+}
+
+// needs returns the exits of each piece in units of the binomial standard error at its middle, up to a common factor. Pieces of equal
+// need are short at both ends of a curve, where it is known best.
+func needs(pieces []piece) []float64 {
+	need, before, all := make([]float64, len(pieces)), 0., exitsIn(pieces)
+	for i, p := range pieces {
+		middle := before + float64(p.exits/2)
+		need[i], before = p.exits/math.Sqrt(middle*(all-middle)), before+p.exits
+	}
+	return need
+}
+
+// positionStep sums the first two moments of the exits' positions within each large piece.
+func (l LifeTable) positionStep(state engine.State) engine.Step {
+	large := slices.DeleteFunc(piecesOf(state), func(p piece) bool { return !p.hasPositions() })
+	return engine.Store(keyPositions, 2*len(large), func(rows *table.Table) []float64 {
+		sums := make([]float64, 2*len(large))
+		for _, cell := range l.exitCells(rows) {
+			if at, found := findPiece(large, cell); found {
+				offset := large[at].offset(cell)
+				sums[2*at] += offset
+				sums[2*at+1] += offset * offset
+			}
+		}
+		return sums
+	})
+}
+
+// interval is a row of a study's life table: consecutive pieces that have at least minExits exits together. A patient alone in an
+// interval, such as one followed for 28 years, would disclose group and event.
+type interval struct {
+	pieces []piece
+	// late counts the last few exits, if they follow a crowded time. They are counted at that time, where the table then ends.
+	late float64
+}
+
+func (v interval) first() int       { return v.pieces[0].first }
+func (v interval) lastPiece() piece { return v.pieces[len(v.pieces)-1] }
+func (v interval) times() int       { return v.lastPiece().last - v.first() + 1 }
+
+// joinPieces returns the intervals. Pieces with few exits join the next piece, unless that is a crowded time or the last day of
+// follow-up, whose ties are only handled exactly in an interval of their own.
+func joinPieces(pieces []piece) (intervals []interval) {
+	var held []piece
+	flush := func() {
+		previous := &intervals[len(intervals)-1]
+		previous.pieces, held = append(previous.pieces, held...), nil
+	}
+	afterCrowded := func() bool { return intervals[len(intervals)-1].lastPiece().isCrowded() }
+
+	for i, p := range pieces {
+		isLastDay := i == len(pieces)-1 && p.times() == 1 && p.exits >= minExits
+		if (isLastDay || p.isCrowded()) && intervals != nil && !afterCrowded() {
+			flush()
+		}
+		if held = append(held, p); exitsIn(held) >= minExits {
+			intervals, held = append(intervals, interval{pieces: held}), nil
+		}
+	}
+
+	switch {
+	case intervals == nil && held != nil:
+		return []interval{{pieces: held}}
+	case held != nil && afterCrowded():
+		intervals[len(intervals)-1].late = exitsIn(held)
+	case held != nil:
+		flush()
+	}
+	return intervals
+}

@@ -1,0 +1,93 @@
+package survival
+
+import (
+	"math"
+
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/num"
+	"consilium/model/analysis/result"
+)
+
+// Part is a stretch of time within an interval of a life table, with what is known of the exits of all groups in it.
+type Part struct {
+	From, To float64 // the exits are after From, and at To at the latest
+	Times    float64 // of the grid
+	Share    float64 // of the interval's exits
+	// Offset is the mean position of the exits relative to the middle, between −½ and ½, and square the mean of its square. They are
+	// those of a uniform distribution where they were not summed.
+	Offset, square float64
+}
+
+// uniformSquare is the variance of the position under a uniform distribution on so many times.
+func uniformSquare(times float64) float64 { return (1 - 1/(times*times)) / 12 }
+
+// describeIntervals adds to each time point of a study what the search has found out about its interval.
+func (l LifeTable) describeIntervals(state engine.State, moments []TimePoint) {
+	step, positions := l.step(), state[keyPositions]
+	for i, v := range joinPieces(piecesOf(state)) {
+		m := &moments[i]
+		m.exits, m.late, m.times = exitsIn(v.pieces), v.late, float64(v.times())
+		for _, p := range v.pieces {
+			part := Part{From: float64(p.first-1) * step, To: float64(p.last) * step, Times: float64(p.times()), Share: p.exits / m.exits}
+			if part.square = uniformSquare(part.Times); p.hasPositions() {
+				part.Offset, part.square, positions = positions[0]/p.exits, positions[1]/p.exits, positions[2:]
+				m.located += part.Share
+			}
+			m.Parts = append(m.Parts, part)
+		}
+	}
+}
+
+// untied returns the probability that two exits of the interval are at different times.
+func (m TimePoint) untied() float64 {
+	tied := 0.
+	for _, p := range m.Parts {
+		tied += p.Share * p.Share / p.Times
+	}
+	return 1 - tied
+}
+
+// positions returns the mean offset of the exits from the middle of the interval, and the mean of its square.
+func (m TimePoint) positions() (offset, square float64) {
+	from := m.Parts[0].From
+	for _, p := range m.Parts {
+		middle, width := ((p.From+p.To)/2-from)/(m.Time-from)-0.5, p.Times/m.times
+		offset += p.Share * (middle + width*p.Offset)
+		square += p.Share * (middle*middle + 2*middle*width*p.Offset + width*width*p.square)
+	}
+	return offset, square
+}
+
+// isUneven reports whether the exits contradict a density that is linear in time, as they do around the dates of visits. Such a
+// density has a mean offset of at most 1/6, and the mean square of a uniform one, whose variance is 1/180 for each exit.
+func (m TimePoint) isUneven() bool {
+	offset, square := m.positions()
+	return math.Abs(offset) > 1./6 || math.Abs(square-uniformSquare(m.times)) > 2.5*math.Sqrt(1/(180*m.exits))
+}
+
+// timing returns what is known of the times of one group's events in the interval.
+func (m TimePoint) timing(group int, step float64) result.Timing {
+	t := result.Timing{Step: step, From: m.Parts[0].From, Mean: 0.5, Uneven: m.isUneven(), Early: m.Ended[group][0], Late: m.late}
+	if last := m.Parts[len(m.Parts)-1]; last.Times == 1 {
+		earlier := math.Round((1 - last.Share) * m.exits)
+		t.Early, t.Last = min(t.Early, earlier), max(0, num.Sum(m.Ended[group])-earlier)
+	}
+
+	events, allEvents := m.events(group), 0.
+	for g := range m.Ended {
+		allEvents += m.events(g)
+	}
+	if events == 0 {
+		return t
+	}
+
+	// The positions are those of all exits, so they say the less about events the more patients are censored. Even with all others
+	// at one end, though, the events have to make up the mean.
+	offset, _ := m.positions()
+	share := min(1, allEvents/m.exits)
+	slack := (1 - share) / 2
+	t.Mean += max((offset-slack)/share, min((offset+slack)/share, share*offset))
+	t.MeanError = math.Sqrt((1 - m.located*min(1, events/m.exits)*share) / (12 * events))
+
+	return t
+}

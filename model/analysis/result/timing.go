@@ -1,0 +1,279 @@
+package result
+
+import (
+	"math"
+	"slices"
+
+	"consilium/model/analysis/internal/num"
+)
+
+// A study knows how many patients had the event or were censored in an interval, but not their order or times. So its curves differ
+// from Kaplan and Meier's on the exact times. Each value has bounds that hold for every order, and an error that is likely if the
+// order is random. An answer states the bounds where the likely error exceeds half a standard error.
+
+const (
+	tolerance   = 0.5 // in standard errors
+	likelyError = 4   // in standard deviations under a random order
+)
+
+// Timing is what a study knows of the times of one group's exits within an interval. It is zero in exact and in noisy tables.
+type Timing struct {
+	Step      float64 // times are its multiples
+	From      float64 // the exits are after this time
+	Mean      float64 // the estimated mean position of the events, from 0 at From to 1 at the end
+	MeanError float64 // its standard error
+	Uneven    bool    // exits are heaped, so that their order is not random
+	Early     float64 // at most so many patients are censored before an event
+	Last      float64 // at least so many are at risk at the end
+	Late      float64 // at most so many are counted at the end, but exit later
+}
+
+// Bounds are the least and the greatest value that the exact times can give. They are zero where the estimate is accurate to half a
+// standard error. The upper bound of a median is undefined if the curve may never reach one half.
+type Bounds [2]Number
+
+// rate returns the rate of the truncated exponential distribution that has the events' mean position, by Cohen's approximation of
+// the inverse Langevin function (1991, Rheologica Acta 30, 270).
+func (t Timing) rate() float64 {
+	x := max(-0.95, min(0.95, 2*t.Mean-1))
+	return 2 * x * (3 - x*x) / (1 - x*x)
+}
+
+// share returns the share of the events up to a position.
+func (t Timing) share(position float64) float64 {
+	if rate := t.rate(); rate != 0 {
+		return math.Expm1(rate*position) / math.Expm1(rate)
+	}
+	return position
+}
+
+// position is the inverse of share.
+func (t Timing) position(share float64) float64 {
+	if rate := t.rate(); rate != 0 && share < 1 {
+		return math.Log1p(share*math.Expm1(rate)) / rate
+	}
+	return share
+}
+
+// accuracy is what a point of a study's curve keeps of its interval, and how far it can be from the exact curve.
+type accuracy struct {
+	Timing
+	times     float64 // of the grid in the interval
+	exposed   float64
+	low, high float64
+	variance  float64 // of the estimate around the exact curve
+	bias      float64 // the largest effect of censorings that readers do not see, and of events that may be later
+}
+
+// timeAt returns the first time of the grid at or after a position in the interval.
+func (c accuracy) timeAt(position float64) Number {
+	return Number(num.Tidy(c.From + c.Step*max(1, math.Ceil(position*c.times-1e-6))))
+}
+
+// origin returns the point that a curve has before its first.
+func origin(cause string) Point {
+	if cause != "" {
+		return Point{}
+	}
+	return Point{Estimate: 1, ConfLow: 1, ConfHigh: 1, accuracy: accuracy{low: 1, high: 1}}
+}
+
+// addAccuracy completes the points of one curve of a table. A curve is highest if events come before censorings, and lowest if they
+// come after. The number censored before the average event has the variance of Wilcoxon's statistic.
+func addAccuracy(curve []Point, table []Period) {
+	before, leastFree, mostFree := origin(curve[0].Cause), 1., 1. // of any event
+	for i, t := range table {
+		p, early := &curve[i], t.Timing.Early
+		events, change := float64(p.Event), math.Abs(float64(p.Estimate-before.Estimate))
+		fewest, late := max(t.AtRisk-early, t.Events(), 1), min(events, t.Timing.Late)
+
+		c := before.accuracy
+		c.Timing, c.exposed, c.times = t.Timing, t.Exposed, math.Round((t.Time-t.Timing.From)/t.Timing.Step)
+		c.low, c.high = c.low+leastFree*(events-late)/t.AtRisk, min(1, c.high+mostFree*events/fewest)
+		leastFree, mostFree = leastFree*(1-t.Events()/fewest), mostFree*(1-max(0, t.Events()-t.Timing.Late)/t.AtRisk)
+		if p.Cause == "" {
+			c.low, c.high = leastFree, mostFree
+			c.variance, c.bias = c.variance*math.Pow(1-events/t.Exposed, 2), c.bias*(1-events/t.Exposed)
+		}
+
+		if events > 0 {
+			censored := early * (early + events + 1) / (12 * events)
+			if t.Timing.Uneven {
+				censored = max(censored, early*early/16)
+			}
+			c.variance, c.bias = c.variance+censored*math.Pow(change/t.Exposed, 2), c.bias+change*late/events
+			if t.Ended[0] == 0 {
+				c.bias += change * early / fewest
+			}
+		}
+
+		p.accuracy, p.Start = c, c.timeAt(0)
+		p.Bounds, before = between(before, *p, 1).bounds(), *p
+	}
+}
+
+// value is a study's curve at one position of an interval.
+type value struct {
+	estimate, stdError float64
+	low, high          float64
+	likely             float64 // the likely error
+}
+
+// between interpolates from one point to the next. The share of events up to a position varies as a Brownian bridge whose integral
+// is known up to the error of the mean position.
+func between(before, next Point, position float64) value {
+	from, to := before.accuracy, next.accuracy
+	share, change := to.share(position), float64(next.Estimate-before.Estimate)
+	mix := func(a, b float64) float64 { return a + share*(b-a) }
+
+	v := value{estimate: float64(before.Estimate) + share*change, low: min(from.low, to.low), high: max(from.high, to.high)}
+	if v.stdError = float64(before.StdError); !math.IsNaN(float64(next.StdError)) { // a curve that has reached 0 has none
+		v.stdError = math.Sqrt(mix(math.Pow(v.stdError, 2), math.Pow(float64(next.StdError), 2)))
+	}
+
+	variance := mix(from.variance, to.variance)
+	switch q := position * (1 - position); {
+	case position == 0:
+		v.low, v.high = from.low, from.high
+	case position == 1:
+		v.low, v.high = to.low, to.high
+	case to.Uneven:
+		v.likely = math.Abs(change) * max(share, 1-share)
+	case next.Event > 0:
+		variance += change * change * ((q-3*q*q)/float64(next.Event) + math.Pow(6*q*to.MeanError, 2))
+	}
+
+	v.likely = min(v.likely+mix(from.bias, to.bias)+likelyError*math.Sqrt(variance), max(v.estimate-v.low, v.high-v.estimate))
+	return v
+}
+
+func (v value) bounds() Bounds {
+	if v.likely <= tolerance*v.stdError+rounding {
+		return Bounds{}
+	}
+	return Bounds{Number(v.low), Number(v.high)}
+}
+
+// interpolate evaluates a study's curve in the interval that ends at next, in which so many patients exit. Inside the interval the
+// standard error is the largest that the curve can have there. Where there are bounds, the confidence interval covers them.
+func interpolate(before, next Point, exits Count, time Number, confType string) Estimate {
+	const slack = 1e-4 // of a step, for the rounding of decimals
+	c := next.accuracy
+	steps := (float64(time)*(1+1e-9) - c.From) / c.Step
+	position, gone := max(0, min(1, math.Floor(steps+slack)/c.times)), max(0, min(c.times-1, math.Ceil(steps-slack)-1))
+	if time == next.Time {
+		position = 1
+	}
+
+	v, p := between(before, next, position), next
+	switch {
+	case position == 0:
+		p = before
+	case position < 1:
+		p = Point{Estimate: Number(v.estimate), StdError: largestError(before, next)}.withLimits(confType)
+	}
+
+	e := Estimate{Strata: next.Strata, Cause: next.Cause, Time: time, Risk: next.Risk, RiskLow: next.Risk, RiskHigh: next.Risk,
+		Estimate: p.Estimate, StdError: p.StdError, ConfLow: p.ConfLow, ConfHigh: p.ConfHigh, Bounds: v.bounds()}
+	if e.Bounds != (Bounds{}) {
+		e.ConfLow, e.ConfHigh = min(e.ConfLow, e.Bounds[0]), max(e.ConfHigh, e.Bounds[1])
+		e.StdError = max(e.StdError, (e.Bounds[1]-e.Bounds[0])/Number(2*num.Z95))
+	}
+
+	if earlier := max(0, float64(exits)-c.Last); gone > 0 {
+		e.Risk, e.RiskLow = e.Risk-Count(math.Round(earlier*gone/c.times)), e.Risk-Count(earlier)
+	}
+	return e
+}
+
+// largestError returns the largest standard error of a curve between two points. Greenwood's variance is a parabola in the survival,
+// whose vertex can lie between them.
+func largestError(before, next Point) Number {
+	largest := before.StdError
+	if next.StdError > largest {
+		largest = next.StdError
+	}
+
+	from, exposed := float64(before.Estimate), next.accuracy.exposed
+	curvature := 1/exposed - math.Pow(float64(before.StdError)/from, 2)
+	if vertex := from / (2 * exposed * curvature); next.Cause == "" && vertex < from && vertex > float64(next.Estimate) {
+		largest = max(largest, Number(vertex*math.Sqrt(curvature)))
+	}
+
+	return largest
+}
+
+// crossing returns when a study's curve, or one of its confidence limits, falls to a level, with the index of that interval's point.
+// As in R, a curve that stays at the level crosses it in the middle of that time.
+func crossing(curve []Point, level float64, height func(Point) Number) (Number, int) {
+	before := 1.
+	for i, p := range curve {
+		h := float64(height(p))
+		if !(h <= level+rounding) {
+			if h == h {
+				before = h
+			}
+			continue
+		}
+
+		time := p.accuracy.timeAt(p.accuracy.position(max(0, min(1, (before-level)/(before-h)))))
+		if h < level-rounding {
+			return time, i
+		}
+		if next := slices.IndexFunc(curve[i+1:], func(p Point) bool { return p.Event > 0 }); next >= 0 {
+			later := curve[i+1+next]
+			return (time + later.accuracy.timeAt(1/float64(later.Event+1))) / 2, i
+		}
+		return (time + curve[len(curve)-1].Time) / 2, i
+	}
+
+	return undefined, -1
+}
+
+// interpolatedMedian returns the median of a study's curve. Its standard error is taken from its confidence interval.
+func interpolatedMedian(strata string, curve []Point) Median {
+	estimate := func(p Point) Number { return p.Estimate }
+	m, at := Median{Strata: strata}, 0
+	m.Estimate, at = crossing(curve, 0.5, estimate)
+	m.ConfLow, _ = crossing(curve, 0.5, func(p Point) Number { return p.ConfLow })
+	m.ConfHigh, _ = crossing(curve, 0.5, func(p Point) Number { return p.ConfHigh })
+
+	first := slices.IndexFunc(curve, func(p Point) bool { return p.accuracy.low <= 0.5+rounding })
+	if first < 0 {
+		return m
+	}
+	bounds := Bounds{curve[first].Start, undefined}
+	if last := slices.IndexFunc(curve, func(p Point) bool { return p.accuracy.high < 0.5-rounding }); last >= 0 {
+		bounds[1] = curve[last].Time
+	}
+
+	allowed := (m.ConfHigh - m.ConfLow) / 2
+	if allowed != allowed {
+		allowed = m.Estimate - m.ConfLow
+	}
+	isNear := func(time Number) bool {
+		return math.Abs(float64(time-m.Estimate)) <= tolerance*float64(allowed)/num.Z95
+	}
+
+	if at >= 0 {
+		before, c := origin(""), curve[at].accuracy
+		if at > 0 {
+			before = curve[at-1]
+		}
+
+		likely := between(before, curve[at], 0.5).likely
+		if c.times == 1 {
+			likely = between(before, curve[at], 1).likely
+		}
+		earliest, _ := crossing(curve, 0.5+likely, estimate)
+		latest, _ := crossing(curve, 0.5-likely, estimate)
+		if isNear(earliest) && isNear(latest) && (!c.Uneven || c.times == 1) || isNear(bounds[0]) && isNear(bounds[1]) {
+			return m
+		}
+	} else if end := curve[len(curve)-1]; float64(end.Estimate)-between(end, end, 1).likely > 0.5 {
+		return m
+	}
+
+	m.Bounds, m.ConfLow, m.ConfHigh = bounds, min(m.ConfLow, bounds[0]), max(m.ConfHigh, bounds[1])
+	return m
+}

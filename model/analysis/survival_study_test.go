@@ -1,0 +1,282 @@
+package analysis
+
+import (
+	"encoding/json"
+	"fmt"
+	"math"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"consilium/internal/test/long"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/num"
+	"consilium/model/table"
+)
+
+var inDays = timeUnits[1]
+
+// changed returns a trial's patients after a change to each one's time and outcome. Times can be up to ten years.
+func changed(c trial, seed uint64, change func(row int, time, died float64) (float64, float64)) *table.Table {
+	all := c.simulate(seed)
+	all.Dictionary.Variables[0].Range[1] = 4000
+	times, died := all.Columns["time"], all.Columns["died"]
+	for i := range times {
+		times[i], died[i] = change(i, times[i], died[i])
+	}
+	return all
+}
+
+// shownAt returns what readers see of the curve of all patients at one time.
+func shownAt(t *testing.T, all *table.Table, time float64) Estimate {
+	t.Helper()
+	text := fmt.Sprintf("survfit(Surv(time, died) ~ 1, times = %v)", time)
+	a := ask(t, question(t, text, Context{Dictionary: all.Dictionary}), inThirds(all))[0].Protected()
+	if len(a.Summary) != 1 {
+		t.Fatalf("no value at %v: %q, %+v", time, a.Refused, a.Curve)
+	}
+	return a.Summary[0]
+}
+
+// Where nobody is lost before the last day, Kaplan and Meier's estimate on that day is the share of survivors.
+func TestSurvivalOnTheLastDay(t *testing.T) {
+	for _, days := range []float64{28, 90, 1826} {
+		for _, stragglers := range []int{0, 3} {
+			for seed := range uint64(4) {
+				all := changed(trial{days, false, inDays, 800, 0.2, 0.7}, seed, func(_ int, time, died float64) (float64, float64) {
+					return max(time, days*(1-died)), died
+				})
+				for i, late := 0, 0; late < stragglers; i++ { // some survivors come late to their last visit
+					if all.Columns["died"][i] == 0 {
+						late++
+						all.Columns["time"][i] += float64(late)
+					}
+				}
+
+				got, want := shownAt(t, all, days), 1-num.Sum(all.Columns["died"])/800
+				if math.Abs(float64(got.Estimate)-want) > 1e-9 || got.Bounds != (Bounds{}) || float64(got.RiskLow) < 800*want-15 {
+					t.Errorf("day %v, %d stragglers: %+v, want %v", days, stragglers, got, want)
+				}
+			}
+		}
+	}
+}
+
+// Between visits the exact curve is level. A study either finds the days of the visits, or gives bounds.
+func TestSurvivalBetweenVisits(t *testing.T) {
+	for seed := range long.Seeds(t, 1, 10) {
+		for _, patients := range []int{150, 400, 3000} {
+			for _, period := range []float64{7, 30, 91, 365} {
+				for _, jitter := range []int{1, 21} {
+					all := changed(trial{3285, true, inDays, patients, 0.4, 1}, seed, func(row int, time, died float64) (float64, float64) {
+						return period*math.Ceil(time/period) + float64(row*7919%jitter), died
+					})
+
+					name := fmt.Sprintf("seed %d, %d patients, every %v + %d days", seed, patients, period, jitter-1)
+					answered := compareCurves(t, name, "1", all, 200, 365, 500, 1000, 1826, 2400)
+					refused, _ := compareCox(t, name, "arm + age", all)
+					if patients == 3000 && period == 365 && jitter == 1 && (slices.Contains(answered, false) || refused != "") {
+						t.Errorf("%s: answered %v, Cox model %q", name, answered, refused)
+					}
+				}
+			}
+		}
+	}
+}
+
+func TestIncidenceInAStudy(t *testing.T) {
+	for seed := range long.Seeds(t, 1, 20) {
+		for _, c := range []trial{{90, false, inDays, 600, 0.3, 0.5}, {1826, true, inDays, 1500, 0.4, 1}} {
+			all := changed(c, seed, func(row int, time, died float64) (float64, float64) { return time, died * float64(1+row%7/5) })
+			all.Dictionary.Variables[1] = levels("died", "no", "of cancer", "otherwise")
+
+			name := fmt.Sprintf("seed %d, %+v", seed, c)
+			if answered := compareCurves(t, name, "arm", all, c.days/10, c.days/2, c.days); !c.open && !answered[2] {
+				t.Errorf("%s: answered %v", name, answered)
+			}
+
+			const text = `crr(Surv(time, died) ~ arm + age, failcode = "of cancer")`
+			got := ask(t, question(t, text, Context{Dictionary: all.Dictionary}), inThirds(all))[0]
+			for i, want := range ask(t, question(t, text, Context{Dictionary: all.Dictionary, Exact: true}), inThirds(all))[0].Terms {
+				if got.Terms == nil || math.Abs(float64((got.Terms[i].Estimate-want.Estimate)/want.StdError)) > 0.15 {
+					t.Errorf("%s: %q, %+v, by day %+v", name, got.Refused, got.Terms, want)
+				}
+			}
+		}
+	}
+}
+
+// Where most of few patients have the event, the intervals are too coarse for one baseline hazard. Any answer has to be near.
+func TestCoxOfFewPatients(t *testing.T) {
+	refusals := map[int]int{}
+	for seed := range long.Seeds(t, 3, 100) {
+		for _, patients := range []int{45, 70, 120, 250} {
+			for _, terms := range []string{"arm + age", "age + strata(arm)"} {
+				all := trial{1826, seed%2 == 0, inDays, patients, []float64{0.5, 0.7, 0.9}[seed%3], 1}.simulate(seed)
+				if refused, _ := compareCox(t, fmt.Sprintf("seed %d, %d patients", seed, patients), terms, all); refused != "" {
+					refusals[patients]++
+				}
+			}
+		}
+	}
+
+	if t.Log(refusals); refusals[45] == 0 || refusals[250] > refusals[45]/3 {
+		t.Errorf("refusals by the number of patients: %v", refusals)
+	}
+}
+
+func TestCoxOfALevelWithoutEvents(t *testing.T) {
+	all := trial{1826, false, inDays, 600, 0.5, 1}.simulate(1)
+	all.Dictionary.Variables[2] = levels("arm", "a", "b", "c")
+	for i, died := range all.Columns["died"] {
+		if died == 0 && i%2 == 0 {
+			all.Columns["arm"][i] = 2
+		}
+	}
+
+	a := ask(t, question(t, "coxph(Surv(time, died) ~ arm)", Context{Dictionary: all.Dictionary}), inThirds(all))[0]
+	if strings.Count(a.Note, "has no estimate") != 1 || !strings.HasPrefix(a.Note, "armc has no estimate") {
+		t.Errorf("%q, %q", a.Refused, a.Note)
+	}
+}
+
+// TestSearchRevealsFewCounts reads the state as a curious hospital would.
+func TestSearchRevealsFewCounts(t *testing.T) {
+	for seed, c := range trials() {
+		if seed%61 != 0 || c.events*float64(c.patients) < 60 {
+			continue
+		}
+
+		all := c.simulate(uint64(seed))
+		q := question(t, "survfit(Surv(time, died) ~ arm)", Context{Dictionary: all.Dictionary})
+		state, rounds := engine.State{}, 0
+		for ; q.Next(Known(state)) > 0; rounds++ {
+			sum := make([]float64, q.Next(Known(state)))
+			for _, rows := range inThirds(all) {
+				for i, x := range q.Add(Known(state), rows) {
+					sum[i] += x
+				}
+			}
+			next, err := q.Take(Known(state), sum)
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			before, after := slices.Collect(slices.Chunk(state["pieces"], 3)), slices.Collect(slices.Chunk(next["pieces"], 3))
+			for i, p := range before {
+				kept := slices.ContainsFunc(after, func(other []float64) bool { return slices.Equal(p, other) })
+				if !kept && (p[2] < 10 || p[2] < 40 && i < len(before)-1) {
+					t.Errorf("%+v: a piece of %v exits is halved", c, p[2])
+				}
+			}
+			state = engine.State(next)
+		}
+
+		large := 0
+		for p := range slices.Chunk(state["pieces"], 3) {
+			large += int(num.Indicator(p[2] >= 10 && p[1]-p[0] >= 15))
+		}
+		if pieces := len(state["pieces"]) / 3; pieces == 0 || pieces > 51 || len(state["positions"]) != 2*large || rounds > 50 {
+			t.Errorf("%+v: %d pieces, %d sums of positions in %d of them, %d rounds", c, pieces, len(state["positions"]), large, rounds)
+		}
+		for interval := range slices.Chunk(state["counts"], 4) {
+			if num.Sum(interval) < FewestPatients {
+				t.Errorf("%+v: an interval has the counts %v", c, interval)
+			}
+		}
+	}
+}
+
+// TestReadersCannotSplitAnInterval moves a few events between two visits that readers see as one interval. Whatever readers see, at
+// any time, must leave several splits possible.
+func TestReadersCannotSplitAnInterval(t *testing.T) {
+	views := map[string]bool{}
+	for early := 1; early < 5; early++ {
+		all := changed(trial{730, false, inDays, 600, 0.1, 1}, 1, func(row int, _, _ float64) (float64, float64) {
+			switch {
+			case row < 150: // so many exit at each visit that the hospitals count the visits separately
+				return 365, num.Indicator(row < early)
+			case row < 300:
+				return 730, num.Indicator(row < 150+60-early)
+			}
+			return 1095, 0
+		})
+
+		a := ask(t, question(t, "survfit(Surv(time, died) ~ 1, times = c(365, 500, 729, 730))", Context{Dictionary: all.Dictionary}),
+			inThirds(all))[0]
+		if a.Curve[0].Event != Count(early) {
+			t.Fatalf("the hospitals' curve is %+v", a.Curve)
+		}
+
+		shown := a.Protected()
+		text, _ := json.Marshal(shown)
+		if again, _ := json.Marshal(shown.Protected()); string(again) != string(text) {
+			t.Errorf("a second protection makes\n%s of\n%s", again, text)
+		}
+		views[string(text)] = true
+	}
+
+	if len(views) > 2 {
+		t.Errorf("readers tell %d of the counts from 1 to 4 apart", len(views))
+	}
+}
+
+// TestStudyCurveShowsNoSmallCount checks each count that readers see, or get by subtraction.
+func TestStudyCurveShowsNoSmallCount(t *testing.T) {
+	for seed, c := range trials() {
+		if c.patients > 800 || seed%7 != 0 {
+			continue
+		}
+
+		all := c.simulate(uint64(seed))
+		a := ask(t, question(t, "survfit(Surv(time, died) ~ arm)", Context{Dictionary: all.Dictionary}), inThirds(all))[0].Protected()
+		rest, before := Count(a.Glance["nevent"]), Point{}
+		for _, p := range a.Curve {
+			if p.Strata != before.Strata {
+				before = Point{Estimate: 1}
+			}
+
+			counts := []Count{p.Event, p.Censor, p.Risk - p.Event - p.Censor}
+			if p.Event > 0 { // the fall of the curve gives the censorings before the events
+				exposed := float64(p.Event) / float64(1-p.Estimate/before.Estimate)
+				counts = append(counts, Count(math.Round(2*(float64(p.Risk)-exposed))))
+			}
+			if slices.ContainsFunc(counts, func(n Count) bool { return n != 0 && n < 5 }) {
+				t.Errorf("%+v: the counts %v follow from %+v", c, counts, p)
+			}
+			rest, before = rest-p.Event, p
+		}
+		if rest > 0 && rest < 5 {
+			t.Errorf("%+v: %v events follow from the total", c, rest)
+		}
+	}
+}
+
+// TestCalendarGridOfEarlierReleases reads a state as 0.3.0 stored it: 800 patients, of whom 152 die and the others are censored, all
+// within the first step of 90 days.
+func TestCalendarGridOfEarlierReleases(t *testing.T) {
+	all := changed(trial{90, false, inDays, 800, 0.2, 1}, 1, func(row int, _, _ float64) (float64, float64) {
+		if row < 152 {
+			return float64(1 + row%89), 1
+		}
+		return 90, 0
+	})
+	c, tables := Context{Dictionary: all.Dictionary}, inThirds(all)
+	curves, other := question(t, "survfit(Surv(time, died) ~ 1, times = 90)", c), question(t, "lm(age ~ arm)", c)
+
+	stored := learn(t, Together{curves}, tables)
+	delete(stored, "0/pieces")
+	delete(stored, "0/positions")
+	stored["0/times"], stored["0/counts"] = append([]float64{0, 800}, make([]float64, 44)...), []float64{648, 152}
+
+	finished := Together{curves}
+	if got := finished.Answer(stored)[0].Summary[0].Estimate; finished.Next(stored) != 0 || math.Abs(float64(got)-(1-152./476)) > 1e-12 {
+		t.Errorf("a finished study is read as %v", got)
+	}
+
+	interrupted := Together{curves, other}
+	if got, want := resume(t, interrupted, tables, stored), learn(t, interrupted, tables); !reflect.DeepEqual(got, want) {
+		t.Errorf("an interrupted study ends with %v, and a new one with %v", got, want)
+	}
+}
