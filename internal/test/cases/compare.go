@@ -50,10 +50,13 @@ var checks = map[string]func(t testing.TB, got []map[string]any, r map[string]an
 }
 
 // Check compares the answers to all questions of the case with R's. They are a list of
-// analysis.Answer, or of what its JSON is read as. Those of a study are coarse: curves go in steps
-// of 90 days.
+// analysis.Answer, or of what its JSON is read as. Those of a study are coarse: curves are known in
+// intervals.
 func (c Case) Check(t testing.TB, answers any, coarse bool) {
 	t.Helper()
+	if coarse {
+		answers = withSummary(answers, c.Expected)
+	}
 	text, err := json.Marshal(answers)
 	require.NoError(t, err)
 	var got []map[string]any

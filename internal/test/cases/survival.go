@@ -2,7 +2,6 @@ package cases
 
 import (
 	"maps"
-	"math"
 	"slices"
 	"testing"
 )
@@ -86,8 +85,8 @@ func incidence(t testing.TB, got []map[string]any, r map[string]any, coarse bool
 		point["cause"] = want["cause"]
 		if !coarse {
 			Same(t, "curve", point, want)
-		} else if p := want["estimate"].(float64); point["estimate"] == nil || math.Abs(point["estimate"].(float64)-p) > off {
-			t.Errorf("%v is %v, R says %v", want, point, p)
+		} else {
+			nearSummary(t, got[0], want)
 		}
 	}
 	Same(t, "gray.strata.hospital", got[1]["gray.strata.hospital"], r["gray.strata.hospital"])

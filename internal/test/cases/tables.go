@@ -2,7 +2,10 @@ package cases
 
 import (
 	"math"
+	"slices"
 	"testing"
+
+	"consilium/model/analysis/result"
 )
 
 func table1(t testing.TB, got []map[string]any, r map[string]any, _ bool) {
@@ -43,12 +46,41 @@ func table1(t testing.TB, got []map[string]any, r map[string]any, _ bool) {
 	}
 }
 
-// step is how many days a point of a coarse curve stands for, and off how far such a point is from
-// R's at most.
-const (
-	step = 90
-	off  = 0.01
-)
+// withSummary evaluates the curves of a study's first answer at the times at which R's are known.
+func withSummary(answers any, r map[string]any) any {
+	list, ok := answers.([]result.Answer)
+	curve, _ := r["curve"].([]any)
+	if !ok || curve == nil {
+		return answers
+	}
+
+	list = slices.Clone(list)
+	for _, p := range curve {
+		list[0].Summary = append(list[0].Summary, list[0].CurveAt([]result.Number{result.Number(p.(map[string]any)["time"].(float64))})...)
+	}
+	return list
+}
+
+// nearSummary checks that a study's curve is within half a standard error of a point of R's, or has bounds that contain it.
+func nearSummary(t testing.TB, answer, want map[string]any) {
+	t.Helper()
+	for _, e := range answer["summary"].([]any) {
+		if e := e.(map[string]any); e["strata"] == want["strata"] && e["cause"] == want["cause"] && e["time"] == want["time"] {
+			nearOrBounded(t, "curve", e, want["estimate"].(float64), want["std.error"].(float64))
+			return
+		}
+	}
+	t.Errorf("there is no value for %v", want)
+}
+
+func nearOrBounded(t testing.TB, what string, got map[string]any, want, stdError float64) {
+	t.Helper()
+	if low, bounded := got["bound.low"].(float64); !bounded {
+		near(t, what, got["estimate"], want, stdError/2)
+	} else if want < low || want > got["bound.high"].(float64) {
+		t.Errorf("%s is %v, R says %v", what, got, want)
+	}
+}
 
 func kaplanMeier(t testing.TB, got []map[string]any, r map[string]any, coarse bool) {
 	t.Helper()
@@ -64,10 +96,7 @@ func kaplanMeier(t testing.TB, got []map[string]any, r map[string]any, coarse bo
 			Same(t, "curve", point, want)
 			continue
 		}
-		if math.Mod(time, step) == 0 {
-			Same(t, "curve/cum.event", point["cum.event"], want["cum.event"])
-			near(t, "curve", point["estimate"], want["estimate"], off)
-		}
+		nearSummary(t, got[0], want)
 	}
 	Same(t, "logrank.strata.hospital", got[0]["logrank.strata.hospital"], r["logrank.strata.hospital"])
 	if !coarse {
@@ -76,7 +105,9 @@ func kaplanMeier(t testing.TB, got []map[string]any, r map[string]any, coarse bo
 		return
 	}
 	for i, want := range r["median"].([]any) {
-		near(t, "median", got[0]["median"].([]any)[i].(map[string]any)["estimate"], want.(map[string]any)["estimate"], step)
+		want := want.(map[string]any)
+		stdError := (want["conf.high"].(float64) - want["conf.low"].(float64)) / 3.92
+		nearOrBounded(t, "median", got[0]["median"].([]any)[i].(map[string]any), want["estimate"].(float64), stdError)
 	}
 }
 

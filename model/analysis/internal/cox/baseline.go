@@ -1,9 +1,6 @@
 package cox
 
 import (
-	"cmp"
-	"slices"
-
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/survival"
 	"consilium/model/analysis/result"
@@ -31,14 +28,9 @@ func (b baselineHazard) along(sums []float64, time float64) float64 {
 	return survival.CurveBefore(b.time, sums, time, false)
 }
 
-// parts returns how the exits of a period are spread over it. A period of an exact table is one time.
+// parts returns how the exits of a period are spread over it.
 func (p Piecewise) parts(state engine.State, t result.Period) []survival.Part {
-	moments := p.timePoints(state)
-	at, _ := slices.BinarySearchFunc(moments, t.Time, func(m survival.TimePoint, time float64) int { return cmp.Compare(m.Time, time) })
-	if moments[at].Parts == nil {
-		return []survival.Part{{To: t.Time, Times: 1, Share: 1}}
-	}
-	return moments[at].Parts
+	return survival.PartsAt(p.timePoints(state), t.Time)
 }
 
 // isInstant reports whether all exits of a period are at one time.

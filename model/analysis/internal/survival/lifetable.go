@@ -184,8 +184,8 @@ type TimePoint struct {
 	Entered []float64   // come at this time
 	Ended   [][]float64 // were last seen: without an event, and with each cause
 
-	// Parts divides the interval of a study that ends at Time. The figures below are of all groups.
-	Parts   []Part
+	// In a study, the interval that ends at Time, with figures of all groups.
+	parts   []Part
 	times   float64 // of the grid
 	exits   float64
 	late    float64 // see [interval]
@@ -280,7 +280,7 @@ func (l LifeTable) Periods(moments []TimePoint, group int) (list []result.Period
 		}
 		t := result.Period{Time: m.Time, AtRisk: m.atRisk[group], Exposed: m.atRisk[group], Ended: m.Ended[group]}
 		switch {
-		case m.Parts != nil:
+		case m.parts != nil:
 			t.Timing = m.timing(group, l.step())
 			t.Exposed += float64(m.Entered[group]/2) - min(t.Timing.Early, m.Ended[group][0]*m.untied()/2)
 		case !l.Exact && m.Time > 0:
@@ -294,13 +294,17 @@ func (l LifeTable) Periods(moments []TimePoint, group int) (list []result.Period
 // FailureCurve returns the share of all patients who had an event before a time, the strata taken together.
 func (l LifeTable) FailureCurve(state engine.State) func(time float64) float64 {
 	times, shares := []float64{-l.step()}, []float64{0} // after each time
-	left := 1.
-	for _, t := range l.Periods(l.Pooled(state), 0) {
-		if t.Timing.Step > 0 {
-			times, shares = append(times, t.Timing.From), append(shares, 1-left)
+	moments, failed := l.Pooled(state), 0.
+	for _, t := range l.Periods(moments, 0) {
+		rise := (1 - failed) * t.Events() / t.Exposed
+		for _, p := range PartsAt(moments, t.Time) {
+			if t.Timing.Step > 0 { // a point in the middle gives the exits their mean position
+				times = append(times, p.From, (p.From+p.To)/2)
+				shares = append(shares, failed, failed+rise*p.Share*max(0, min(1, 0.5-2*p.Offset)))
+			}
+			failed += rise * p.Share
+			times, shares = append(times, p.To), append(shares, failed)
 		}
-		left *= 1 - t.Events()/t.Exposed
-		times, shares = append(times, t.Time), append(shares, 1-left)
 	}
 
 	if l.Exact {

@@ -1,7 +1,9 @@
 package survival
 
 import (
+	"cmp"
 	"math"
+	"slices"
 
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/num"
@@ -16,6 +18,15 @@ type Part struct {
 	// Offset is the mean position of the exits relative to the middle, between −½ and ½, and square the mean of its square. They are
 	// those of a uniform distribution where they were not summed.
 	Offset, square float64
+}
+
+// PartsAt returns how the exits are spread over the interval that ends at a time point. In an exact table that is one time.
+func PartsAt(moments []TimePoint, time float64) []Part {
+	at, _ := slices.BinarySearchFunc(moments, time, func(m TimePoint, time float64) int { return cmp.Compare(m.Time, time) })
+	if moments[at].parts == nil {
+		return []Part{{To: time, Times: 1, Share: 1}}
+	}
+	return moments[at].parts
 }
 
 // uniformSquare is the variance of the position under a uniform distribution on so many times.
@@ -33,7 +44,7 @@ func (l LifeTable) describeIntervals(state engine.State, moments []TimePoint) {
 				part.Offset, part.square, positions = positions[0]/p.exits, positions[1]/p.exits, positions[2:]
 				m.located += part.Share
 			}
-			m.Parts = append(m.Parts, part)
+			m.parts = append(m.parts, part)
 		}
 	}
 }
@@ -41,7 +52,7 @@ func (l LifeTable) describeIntervals(state engine.State, moments []TimePoint) {
 // untied returns the probability that two exits of the interval are at different times.
 func (m TimePoint) untied() float64 {
 	tied := 0.
-	for _, p := range m.Parts {
+	for _, p := range m.parts {
 		tied += p.Share * p.Share / p.Times
 	}
 	return 1 - tied
@@ -49,8 +60,8 @@ func (m TimePoint) untied() float64 {
 
 // positions returns the mean offset of the exits from the middle of the interval, and the mean of its square.
 func (m TimePoint) positions() (offset, square float64) {
-	from := m.Parts[0].From
-	for _, p := range m.Parts {
+	from := m.parts[0].From
+	for _, p := range m.parts {
 		middle, width := ((p.From+p.To)/2-from)/(m.Time-from)-0.5, p.Times/m.times
 		offset += p.Share * (middle + width*p.Offset)
 		square += p.Share * (middle*middle + 2*middle*width*p.Offset + width*width*p.square)
@@ -67,8 +78,8 @@ func (m TimePoint) isUneven() bool {
 
 // timing returns what is known of the times of one group's events in the interval.
 func (m TimePoint) timing(group int, step float64) result.Timing {
-	t := result.Timing{Step: step, From: m.Parts[0].From, Mean: 0.5, Uneven: m.isUneven(), Early: m.Ended[group][0], Late: m.late}
-	if last := m.Parts[len(m.Parts)-1]; last.Times == 1 {
+	t := result.Timing{Step: step, From: m.parts[0].From, Mean: 0.5, Uneven: m.isUneven(), Early: m.Ended[group][0], Late: m.late}
+	if last := m.parts[len(m.parts)-1]; last.Times == 1 {
 		earlier := math.Round((1 - last.Share) * m.exits)
 		t.Early, t.Last = min(t.Early, earlier), max(0, num.Sum(m.Ended[group])-earlier)
 	}
