@@ -67,10 +67,9 @@ const programWait = 10 * time.Minute
 type programTraining struct {
 	aggregation
 	TrainOptions
-	plan   *trainer.Plan
-	packed *trainer.Bundle // as the program made it, with its fixed tensors
-	dir    string          // of the logs
-	plain  reference.FedAvg
+	plan  *trainer.Plan
+	dir   string // of the logs
+	plain reference.FedAvg
 }
 
 // Train lets a program train at real nodes in this process.
@@ -159,10 +158,10 @@ func (x *programTraining) prepare(ctx context.Context) (*scenario, error) {
 	if x.plan, err = s.study.ExternalPlan(s.t); err != nil {
 		return nil, err
 	}
+	x.plan.Bundle = bundle // which has the values of the untrained model
 	if len(x.Tables) > 0 {
 		x.plan.NameClasses(x.Tables[0].Dictionary)
 	}
-	x.packed = bundle
 	x.plain.Follow(x.plan)
 	if err := errors.Join(s.dealKey(), s.checkScheme()); err != nil {
 		return nil, err
@@ -249,7 +248,7 @@ func (x *programTraining) report(n *network) *TrainReport {
 		Hospitals: x.Names,
 		Threshold: s.workload.threshold(),
 		Values:    x.plan.Size(),
-		Bundle:    x.packed,
+		Bundle:    x.plan.Bundle,
 		Metrics:   x.plain.Metrics,
 		Tested:    x.plain.Tested,
 	}
@@ -273,7 +272,7 @@ func (x *programTraining) report(n *network) *TrainReport {
 		for i, name := range x.Names {
 			_ = report.AddClipping(x.privateDir(protocol.Party(i+1)), name) // the joint remark on clipping stands without it
 		}
-		report.Warnings = append(report.Warnings, x.packed.Faults...)
+		report.Warnings = append(report.Warnings, x.plan.Faults...)
 		r.Training = []curve.Report{report}
 		r.Course, _ = x.plan.Course(n.trainings.Reached.State) // Report has read the same state
 	}

@@ -135,11 +135,17 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 	if err := trainer.Inspect(ctx, cfg, b, start); err != nil {
 		return nil, err
 	}
+	if err := checkInitial(ctx, a, cfg, b, start); err != nil {
+		return nil, err
+	}
 	if err := r.train(ctx, cfg, b, settings); err != nil {
 		return nil, err
 	}
 	r.File = f.out
 	if err := b.CopyBlobs(filepath.Dir(f.out), "."); err != nil {
+		return nil, err
+	}
+	if err := saveInitial(a, b, f.out); err != nil {
 		return nil, err
 	}
 	if err := durable.WriteThrough(f.out, b.Encode(), 0o644); err != nil {
@@ -217,6 +223,7 @@ func (r *programCheckReport) train(ctx context.Context, cfg trainer.Config, b *t
 	t := trainer.New(ctx, plan, cfg)
 	defer t.Close()
 	r.Values, r.Tensors, r.Metrics, r.Bytes = b.Size(), len(b.Tensors), b.Metrics, 4*plan.Longest()
+	r.Local = int(b.HashedValues)
 	for _, tensor := range b.Local {
 		r.Local += tensor.Size()
 	}

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"consilium/internal/base/panics"
 	"consilium/internal/base/words"
@@ -218,6 +219,10 @@ func (j *Job) limit() (err error) {
 
 // testRows marks the rows of the table on which a program tests.
 func (j *Job) testRows() ([]bool, error) {
+	if j.Study.External.Validate {
+		return slices.Repeat([]bool{true}, j.Patients.Rows), nil
+	}
+
 	secrets, err := policy.Secrets(j.Home)
 	if err != nil {
 		return nil, err

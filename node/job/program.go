@@ -15,7 +15,6 @@ import (
 	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/identity"
-	"consilium/node/policy"
 	"consilium/node/results"
 	"consilium/node/rounds"
 	"consilium/node/trainer"
@@ -55,7 +54,7 @@ func (r *run) startProgram(ctx context.Context) (rounds.Work, error) {
 	}
 	context.AfterFunc(ctx, func() { log.Close() })
 
-	if err := r.importBlobs(); err != nil {
+	if err := r.importBlobs(plan); err != nil {
 		return nil, err
 	}
 	cfg := trainer.Config{
@@ -77,11 +76,11 @@ func (r *run) startProgram(ctx context.Context) (rounds.Work, error) {
 		return nil, err
 	}
 	if r.Patients != nil {
-		secrets, err := policy.Secrets(r.Home)
+		test, err := r.testRows()
 		if err != nil {
 			return nil, err
 		}
-		cfg.SetTable(r.Patients, r.Study.ExternalVariables(), r.Patients.TestRows(*r.Study.TestFraction, secrets))
+		cfg.SetTable(r.Patients, r.Study.ExternalVariables(), test)
 	}
 	return rounds.External{Trainer: trainer.New(ctx, plan, cfg)}, nil
 }
@@ -128,12 +127,16 @@ func (j *Job) startModel() (string, error) {
 
 // importBlobs copies the binary files of a study that a person runs by hand into the home, from beside the study's file. The
 // service has fetched those of a proposed study.
-func (r *run) importBlobs() error {
+func (r *run) importBlobs(plan *trainer.Plan) error {
 	for _, ref := range r.Study.Blobs() {
 		if ref.IsIn(r.Home) {
 			continue
 		}
-		if err := ref.Import(r.Home, filepath.Join(r.Study.Folder(), filepath.FromSlash(ref.Name))); err != nil {
+		err := ref.Import(r.Home, filepath.Join(r.Study.Folder(), filepath.FromSlash(ref.Name)))
+		if errors.Is(err, os.ErrNotExist) && plan.Initial != nil && ref == *plan.Initial {
+			continue // the program may well make the same model
+		}
+		if err != nil {
 			return fmt.Errorf("a file of the study has to lie beside it: %w", err)
 		}
 	}
@@ -148,7 +151,7 @@ func spareMemoryOf(w rounds.Work) {
 		method, _ := optimiser.Find(work.Optimiser)
 		models := 1 + method.Moments // in a state
 		if work.Rule.Metric != "" {
-			models++
+			models += 2 // the best one, and the one that is being evaluated
 		}
 
 		// Two states, the program's answer, and the update in memory, in the log and on the line.

@@ -34,11 +34,20 @@ func (program) brief(s *Study, m Members) Brief {
 
 // briefPlan adds what the rounds of a program reveal, and the warnings about its settings.
 func (s *Study) briefPlan(plan *trainer.Plan, smallest int, b *Brief) {
-	if warnings := plan.Warnings(); warnings != nil {
+	warnings := plan.Warnings()
+	if s.Rounds == 0 && s.lineOf("rounds") > 0 && !plan.Validate {
+		warnings = append(warnings, fmt.Sprintf("rounds = 0 stands for the default, so this study trains for %d rounds.", plan.Rounds),
+			"To evaluate a model without training it, write validate = true below [program].")
+	}
+	if warnings != nil {
 		b.Exact = append(b.Exact, Fact{"Warning", warnings})
 	}
 
-	if s.Privacy == nil {
+	if plan.Validate {
+		b.Questions = []string{"How well does a given model predict for all patients of these hospitals? It is not trained."}
+		b.Seen = []string{"How well the model predicts, and on how many examples."}
+		b.Possible = append(b.Possible, "Whoever chose the model's weights can make a result describe one patient.")
+	} else if s.Privacy == nil {
 		b.Possible = append(b.Possible, reconstruction(plan.Rounds, batchOf(plan))...)
 		b.Possible = append(b.Possible, "Whoever chose the model's first weights can make a result describe one patient.")
 	} else {
@@ -84,6 +93,8 @@ func (s *Study) briefFiles(b *Brief) {
 		b.Questions = append(b.Questions, "The training starts from the model “"+words.Printable(s.Start)+"”. Every hospital that "+
 			"approves gets it.")
 		b.Exact = append(b.Exact, Fact{"First model", []string{words.Bytes(start.Size) + ", checksum " + start.SHA256[:16]}})
+	} else if initial := s.external.bundle.Initial; initial != nil {
+		b.Exact = append(b.Exact, Fact{"First model", []string{words.Bytes(initial.Size) + ", checksum " + initial.SHA256[:16]}})
 	}
 
 	var binaries []string

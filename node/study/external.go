@@ -47,6 +47,9 @@ func (s *Study) findExternal(text []byte, read func(name string) ([]byte, error)
 		return at(fmt.Errorf("%s is about training the model of a task, and here a program trains: its own settings stand below "+
 			"[program.settings]", key), key)
 	}
+	if s.External.Validate && (s.TestFraction != nil || s.Privacy != nil) {
+		return at(errors.New("validate gives exact figures for all patients: leave out test_fraction and [privacy]"), "program", "validate")
+	}
 	if s.Scheme == SchemeShares {
 		return at(fmt.Errorf("scheme %s trains on shared rows; a program's updates are summed with shamir, masked or paillier",
 			SchemeShares), "scheme")
@@ -171,6 +174,9 @@ func (s *Study) Blobs() []blob.Ref {
 		return nil
 	}
 	all := slices.Clone(s.external.bundle.Blobs)
+	if b := s.external.bundle; b.Initial != nil && (s.Start == "" || b.Fixed != "") { // start replaces the shared tensors only
+		all = append(all, *b.Initial)
+	}
 	if start := s.external.start; start != nil {
 		all = append(all, *start)
 	}

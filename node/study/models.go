@@ -46,6 +46,9 @@ func (program) computedAt(s *Study, _ protocol.Thresholds) (func(state []byte) s
 		if err != nil {
 			return AtFirst
 		}
+		if plan.Validate { // its sums count all patients and their labels, as first sums do
+			return strings.TrimSpace(AtFirst + " " + plan.Aggregate(state))
+		}
 		return cmp.Or(plan.Aggregate(state), AtFirst)
 	}, nil
 }

@@ -92,7 +92,7 @@ func (s *Study) rule() (curve.Rule, error) {
 	best, metrics := s.Best, s.external.bundle.Metrics
 	switch {
 	case best == "" && s.Privacy != nil && s.Patience == 0: // a noisy loss would choose by chance
-	case best == "" && s.external.bundle.Fit() && slices.Contains(metrics, "loss"):
+	case best == "" && s.external.bundle.Fit() && !s.External.Validate && slices.Contains(metrics, "loss"):
 		best = "loss"
 	case best == "last" && !slices.Contains(metrics, best):
 		best = ""

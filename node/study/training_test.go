@@ -83,6 +83,8 @@ func TestApproversReadThatPatientsMayBeReconstructed(t *testing.T) {
 		read("rounds = 120\n"+withProgram+"batch = 64\n", "fit"): {reconstruct, "120 rounds", "batch of about 64", "describe one patient"},
 		read(withProgram+"local_steps = 8\n", "fit"):             {reconstruct, "200 rounds", "8 batches", "local_steps = 8"},
 		read(withProgram, ""):                                    {reconstruct, "10 rounds", "as the program chooses"},
+		read("rounds = 0\n"+withProgram, "fit"):                  {"trains for 200 rounds", "validate = true"},
+		read(withProgram+"validate = true\n", "fit"):             {"It is not trained", "describe one patient"},
 		read(withNetwork, ""):                                    {reconstruct, "all training patients"},
 		read("task = \"synthetic\"\n", ""):                       {reconstruct, "all training patients"},
 	} {

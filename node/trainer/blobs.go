@@ -33,6 +33,8 @@ func (b *Bundle) AddFiles(folder string, names []string) error {
 				return filepath.SkipDir
 			case hidden || d.IsDir():
 				return nil
+			case strings.HasSuffix(path, initialSuffix) && path != filepath.Join(folder, name): // left by an earlier packing
+				return nil
 			}
 
 			relative, err := filepath.Rel(folder, path)
@@ -102,11 +104,9 @@ func (b *Bundle) checkBlobs() error {
 	return nil
 }
 
-// encodeBlobs writes the entries of the binary files.
-func (b *Bundle) encodeBlobs(out io.Writer) {
-	for _, ref := range b.Blobs {
-		fmt.Fprintf(out, "\n[[binary]]\nname = %s\nsize = %d\nsha256 = %s\n", quote(ref.Name), ref.Size, quote(ref.SHA256))
-	}
+// encodeRef writes the entry of a binary file.
+func encodeRef(out io.Writer, table string, ref blob.Ref) {
+	fmt.Fprintf(out, "\n%s\nname = %s\nsize = %d\nsha256 = %s\n", table, quote(ref.Name), ref.Size, quote(ref.SHA256))
 }
 
 // CopyBlobs copies the bundle's binary files into a folder, under their names, and verifies them. from is a home, or a folder that

@@ -2,7 +2,6 @@ package trainer
 
 import (
 	"bytes"
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"math"
@@ -23,18 +22,22 @@ type Bundle struct {
 	// Run holds the arguments of the interpreter, which each hospital names itself.
 	Run     []string `toml:"run"`
 	Metrics []string `toml:"metrics"` // names of what the program measures
-	// Untrained is the SHA-256 of the first model's values, and Values holds them in base64. Values of a large model are left
-	// out, and each hospital's program makes them.
-	Untrained string   `toml:"untrained"`
-	Values    string   `toml:"values"`
-	Tensors   []Tensor `toml:"tensor"` // that hospitals share
-	Files     []File   `toml:"file"`
+	// Untrained is the SHA-256 of the first model's values, and Values holds them in base64. Those of a large model are in the
+	// file Initial, beside the bundle, together with the fixed tensors.
+	Untrained string    `toml:"untrained"`
+	Values    string    `toml:"values"`
+	Initial   *blob.Ref `toml:"initial"`
+	Tensors   []Tensor  `toml:"tensor"` // that hospitals share
+	Files     []File    `toml:"file"`
 
 	// Local lists the tensors that never leave a hospital. Fixed is the SHA-256 of those that never change, as the program made
-	// them from the seed FixedSeed.
-	Local     []Tensor `toml:"local"`
-	Fixed     string   `toml:"fixed"`
-	FixedSeed uint64   `toml:"fixed_seed"`
+	// them from the seed FixedSeed, and FixedValues holds them in base64 if they are few. If the model would have more values than a
+	// node takes, the fixed tensors are not listed, HashedValues counts them, and Fixed is the hash that the program gives.
+	Local        []Tensor `toml:"local"`
+	Fixed        string   `toml:"fixed"`
+	FixedSeed    uint64   `toml:"fixed_seed"`
+	FixedValues  string   `toml:"fixed_values"`
+	HashedValues int64    `toml:"hashed_values"`
 
 	Method string `toml:"method"` // "fit" if the program calls consilium.fit
 	Scores bool   `toml:"scores"` // it reports scores of its test examples, from which the metric auc is computed
@@ -45,7 +48,7 @@ type Bundle struct {
 	Faults []string `toml:"-"`
 
 	// Classes is the number of classes, if there are more than two and the program reports the predicted ones for a confusion
-	// matrix. Outcome is the variable of its table whose levels they are, if any.
+	// matrix. Outcome is the variable of its table that it predicts, if it names one.
 	Classes int    `toml:"classes"`
 	Outcome string `toml:"outcome"`
 
@@ -59,7 +62,9 @@ type Bundle struct {
 	// CheckedWith is the interpreter that `program check` ran. A testnet uses it, and a hospital never does.
 	CheckedWith string `toml:"checked_with"`
 
-	fixed []byte // values of the fixed tensors, if they are known
+	initial []byte  // values of the untrained model's shared tensors, if they are known
+	fixed   []byte  // those of the fixed tensors, likewise
+	coding  *coding // of the program's variables, if they are known
 }
 
 const methodFit = "fit"
@@ -140,14 +145,7 @@ func (b *Bundle) check() error {
 	if len(b.Metrics) > 100 {
 		return fmt.Errorf("%d metrics: at most 100", len(b.Metrics))
 	}
-	if b.Values == "" {
-		return nil
-	}
-	values, err := base64.StdEncoding.DecodeString(b.Values)
-	if err != nil || len(values) != 4*b.Size() || digest(values) != b.Untrained {
-		return errors.New("values: they are not those of the untrained model that the file names")
-	}
-	return checkValues(b.Tensors, values)
+	return b.checkInitial()
 }
 
 func checkTensors(tensors []Tensor) error {
@@ -237,6 +235,12 @@ func (b *Bundle) Encode() []byte {
 	if b.Fixed != "" {
 		fmt.Fprintf(&out, "fixed = %s\nfixed_seed = %d\n", quote(b.Fixed), b.FixedSeed)
 	}
+	if b.FixedValues != "" {
+		fmt.Fprintf(&out, "fixed_values = %s\n", quote(b.FixedValues))
+	}
+	if b.HashedValues > 0 {
+		fmt.Fprintf(&out, "hashed_values = %d\n", b.HashedValues)
+	}
 	if b.Method != "" {
 		fmt.Fprintf(&out, "method = %s\n", quote(b.Method))
 	}
@@ -247,7 +251,13 @@ func (b *Bundle) Encode() []byte {
 		out.WriteString("scores = true\n")
 	}
 	if b.Classes > 0 {
-		fmt.Fprintf(&out, "classes = %d\noutcome = %s\n", b.Classes, quote(b.Outcome))
+		fmt.Fprintf(&out, "classes = %d\n", b.Classes)
+	}
+	if b.Outcome != "" {
+		fmt.Fprintf(&out, "outcome = %s\n", quote(b.Outcome))
+	}
+	if b.Initial != nil {
+		encodeRef(&out, "[initial]", *b.Initial)
 	}
 	b.encodeClipping(&out)
 
@@ -257,7 +267,9 @@ func (b *Bundle) Encode() []byte {
 	for _, t := range b.Local {
 		t.encode(&out, "local")
 	}
-	b.encodeBlobs(&out)
+	for _, ref := range b.Blobs {
+		encodeRef(&out, "[[binary]]", ref)
+	}
 	for _, f := range b.Files {
 		text := quote(f.Text)
 		if readable(f.Text) {

@@ -86,11 +86,14 @@ func (p *Plan) confusionBlock(s state) block {
 }
 
 // NameClasses takes the names of the classes from the dictionary of the program's table, which also numbers its labels. Without
-// that, reports show their numbers.
+// that, reports show their numbers, and the model's file does not record how its variables are coded.
 func (p *Plan) NameClasses(d *table.Dictionary) {
 	if d == nil {
 		return
 	}
+
+	described := *p.Bundle // other plans share it
+	described.coding, p.Bundle = codingOf(d, p.Variables), &described
 	if outcome := d.Find(p.Outcome); outcome != nil && len(outcome.Levels) == p.Classes {
 		p.classNames = outcome.Levels
 	}

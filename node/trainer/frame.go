@@ -38,6 +38,12 @@ type announcement struct {
 
 	OwnLoss   bool   `json:"own_loss,omitempty"`   // see Bundle.OwnLoss
 	TrainedBy string `json:"trained_by,omitempty"` // the earlier release that trained the model which is to predict
+	Validate  bool   `json:"validate,omitempty"`   // no round trains, and all rows are test rows
+
+	// A program that is being packed gives only a hash of its fixed tensors if the model has more than MaxValues. Later it does so if
+	// HashFixed is set.
+	MaxValues int  `json:"max_values,omitempty"`
+	HashFixed bool `json:"hash_fixed,omitempty"`
 }
 
 // fitting holds the settings of consilium.fit in a round.
@@ -56,6 +62,7 @@ type task struct {
 	Train    bool               `json:"train"`
 	Evaluate bool               `json:"evaluate"`
 	Predict  bool               `json:"predict,omitempty"` // the program predicts for each row of the table instead
+	Fixed    bool               `json:"fixed,omitempty"`   // the study's fixed tensors follow last, and replace the program's
 	Seed     uint64             `json:"seed"`
 	Entropy  string             `json:"entropy,omitempty"` // a seed of 256 bits
 	Fit      *fitting           `json:"fit,omitempty"`
@@ -68,10 +75,14 @@ type task struct {
 type answer struct {
 	Type string `json:"type"` // model, progress, update, prediction, error
 
-	Tensors []Tensor `json:"tensors"` // of model
-	Method  string   `json:"method"`
-	Scored  bool     `json:"scored"` // its updates have scores
-	OwnLoss bool     `json:"own_loss"`
+	Tensors    []Tensor `json:"tensors"` // of model
+	Method     string   `json:"method"`
+	Scored     bool     `json:"scored"` // its updates have scores
+	OwnLoss    bool     `json:"own_loss"`
+	LoadsFixed bool     `json:"loads_fixed"` // it can replace its fixed tensors
+	// HashedValues counts fixed values that are neither listed nor sent, and FixedHash is the program's hash of them.
+	HashedValues int64  `json:"hashed_values"`
+	FixedHash    string `json:"fixed_hash"`
 	// Confusion is the number of classes, if its updates have predicted ones in place of scores. They are the levels of Outcome.
 	Confusion  int               `json:"confusion"`
 	Outcome    string            `json:"outcome"`
@@ -95,8 +106,8 @@ type answer struct {
 	remarks
 }
 
-// say writes a frame. It puts the length of the body into the header.
-func say(w io.Writer, header any, body []byte) error {
+// say writes a frame: the header, which has the length of the body, and the parts of the body.
+func say(w io.Writer, header any, body ...[]byte) error {
 	line, err := json.Marshal(header)
 	if err != nil {
 		return err
@@ -104,8 +115,15 @@ func say(w io.Writer, header any, body []byte) error {
 	if _, err := w.Write(append(line, '\n')); err != nil {
 		return err
 	}
-	_, err = w.Write(body)
-	return err
+	for _, part := range body {
+		if len(part) == 0 {
+			continue
+		}
+		if _, err := w.Write(part); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // hear reads the header of the program's next frame. It skips reports of progress.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -59,7 +60,7 @@ func size(tensors []Tensor) (n int) {
 // hasKinds reports whether the program named kinds when it was packed. Otherwise its library has to share every tensor, as the
 // hospitals approved.
 func (b *Bundle) hasKinds() bool {
-	return len(b.Local) > 0 || slices.ContainsFunc(b.Tensors, func(t Tensor) bool { return t.Kind != "" })
+	return len(b.Local) > 0 || b.HashedValues > 0 || slices.ContainsFunc(b.Tensors, func(t Tensor) bool { return t.Kind != "" })
 }
 
 // untrained is the model that a program announces, with its values sorted by kind.
@@ -97,13 +98,16 @@ func (u *untrained) localTensors() []Tensor {
 
 // fixedDigest returns the SHA-256 of the fixed tensors, or nothing without any.
 func (u *untrained) fixedDigest() string {
+	if u.HashedValues > 0 {
+		return u.FixedHash
+	}
 	if len(u.fixed) == 0 {
 		return ""
 	}
 	return digest(u.fixed)
 }
 
-// matches refuses a program whose model is not the bundle's.
+// matches refuses a program whose tensors or metrics are not the bundle's.
 func (b *Bundle) matches(u *untrained) error {
 	same := func(a, b Tensor) bool {
 		return a.Name == b.Name && a.DType == b.DType && slices.Equal(a.Shape, b.Shape) && a.isOwn() == b.isOwn()
@@ -111,10 +115,6 @@ func (b *Bundle) matches(u *untrained) error {
 	if !slices.Equal(b.Metrics, u.metrics) || b.Method != u.Method || b.Classes != u.Confusion ||
 		!slices.EqualFunc(b.Tensors, u.sharedTensors(), same) || !slices.EqualFunc(b.Local, u.localTensors(), same) {
 		return errors.New("it trains another model, or measures something else, than the study says")
-	}
-
-	if u.fixedDigest() != b.Fixed {
-		return errors.New("its frozen tensors differ from the study's: compare the pretrained weights, and the versions of the libraries")
 	}
 	return nil
 }
@@ -147,15 +147,25 @@ func (b *Bundle) WithFixed(keep string) (*Bundle, error) {
 
 // checkFixed refuses a safetensors file whose fixed tensors are not the bundle's. A file without fixed tensors passes.
 func (b *Bundle) checkFixed(file []byte) error {
-	fixed := filter(b.Local, Tensor.isFixed)
-	has := func(t Tensor) bool {
-		_, err := readTensors(file, []Tensor{t})
-		return err == nil
-	}
-	if !slices.ContainsFunc(fixed, has) {
-		return nil
+	parsed, err := parseTensorFile(file)
+	if err != nil {
+		return err
 	}
 
+	if b.HashedValues > 0 {
+		for _, t := range slices.Concat(b.Tensors, b.Local) {
+			delete(parsed.entries, t.Name)
+		}
+		if len(parsed.entries) > 0 {
+			return fmt.Errorf("its tensor %q cannot be compared with the program's frozen ones: save only the tensors that are trained",
+				slices.Min(slices.Collect(maps.Keys(parsed.entries))))
+		}
+	}
+
+	fixed := filter(b.Local, Tensor.isFixed)
+	if !slices.ContainsFunc(fixed, func(t Tensor) bool { return parsed.find(t.Name) != nil }) {
+		return nil
+	}
 	values, err := readTensors(file, fixed)
 	if err == nil && digest(values) != b.Fixed {
 		return errors.New("its frozen tensors differ from the program's: let the program load them itself")

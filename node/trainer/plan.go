@@ -49,6 +49,9 @@ type Settings struct {
 	Clip         float64               `toml:"clip,omitzero" json:",omitempty"`
 	MetricRanges map[string][2]float64 `toml:"metric_ranges,omitempty" json:",omitempty"`
 
+	// Validate makes the study evaluate its first model on all patients, without training it.
+	Validate bool `toml:"validate,omitempty" json:",omitempty"`
+
 	Settings map[string]any `toml:"settings"` // of the program, which gets them as they are
 }
 
@@ -90,14 +93,16 @@ func NewPlan(p Plan) (*Plan, error) {
 	if !p.Fit() && (p.Batch != 0 || p.LocalSteps != 0) {
 		return nil, errors.New("batch and local_steps are for consilium.fit; this program's own settings stand below [program.settings]")
 	}
-	if err := cmp.Or(p.checkPrivateKeys(), p.settleOptimiser()); err != nil {
+	if err := cmp.Or(p.checkPrivateKeys(), p.settleOptimiser(), p.checkValidation()); err != nil {
 		return nil, err
 	}
 
 	if p.Fit() {
 		p.setFitDefaults()
 	}
-	p.Rounds = cmp.Or(p.Rounds, defaultRounds)
+	if p.Rounds = cmp.Or(p.Rounds, defaultRounds); p.Validate {
+		p.Rounds = 0
+	}
 	p.Range, p.Overflow, p.Optimiser = cmp.Or(p.Range, defaultRange), cmp.Or(p.Overflow, "shorten"), cmp.Or(p.Optimiser, Average)
 	p.Rate = cmp.Or(p.Rate, p.defaultRate())
 	p.Settings.Momentum, p.AdamEpsilon = cmp.Or(p.Settings.Momentum, defaultMomentum), cmp.Or(p.AdamEpsilon, 1e-3)
@@ -129,7 +134,7 @@ func (p *Plan) defaultRate() float64 {
 
 func (p *Plan) checkKeys() error {
 	switch {
-	case p.Rounds < 1 || p.Rounds > maxRounds:
+	case p.Rounds < 1 && !p.Validate || p.Rounds > maxRounds:
 		return fmt.Errorf("rounds %d: from 1 to %d", p.Rounds, maxRounds)
 	case p.Overflow != "shorten" && p.Overflow != "refuse":
 		return fmt.Errorf(`overflow %q: "shorten" or "refuse"`, p.Overflow)
@@ -191,6 +196,10 @@ func (p *Plan) LastRoundFor(examples int) int {
 	}
 	if p.private != nil {
 		return p.Rounds + 1
+	}
+
+	if p.Validate {
+		return p.evaluationRounds()
 	}
 
 	every := p.evaluationInterval(examples)

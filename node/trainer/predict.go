@@ -2,8 +2,6 @@ package trainer
 
 import (
 	"context"
-	"encoding/binary"
-	"encoding/json"
 	"fmt"
 	"math"
 	"slices"
@@ -22,18 +20,19 @@ type Predictions struct {
 }
 
 // ReadTrained is ReadModel for the file in a study's results. Predictions with this plan then read files, and build layers, as the
-// release did that trained the model.
+// release did that trained the model, and have its frozen tensors.
 func (p *Plan) ReadTrained(file []byte) ([]byte, error) {
 	values, err := p.ReadModel(file)
 	if err != nil {
 		return nil, err
 	}
 
-	var header struct {
-		Metadata json.RawMessage `json:"__metadata__"`
-	}
-	if json.Unmarshal(file[8:][:binary.LittleEndian.Uint64(file)], &header) == nil && header.Metadata == nil {
+	if parsed, _ := parseTensorFile(file); len(parsed.metadata) == 0 { // ReadModel has parsed it
 		p.trainedBy = "0.3.0" // which wrote no metadata
+	}
+	if fixed, err := readTensors(file, filter(p.Local, Tensor.isFixed)); err == nil && digest(fixed) == p.Fixed {
+		whole := *p.Bundle
+		whole.fixed, p.Bundle = fixed, &whole
 	}
 	return values, nil
 }

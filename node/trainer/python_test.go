@@ -101,6 +101,7 @@ for task in consilium.rounds([("w", np.zeros(2, "f4"))]):
 `, Config{})
 	require.NoError(t, err)
 
+	s.plan.Parties = 2
 	_, first := s.train(s.config(1, ""), nil, 1)
 	_, again := s.train(s.config(1, ""), nil, 1)
 	_, other := s.train(s.config(2, ""), nil, 1)
@@ -212,7 +213,7 @@ consilium.run(model, train, predict=lambda model: model.head.weight + model.shar
 		t.Errorf("consilium.load: %s", out)
 	}
 
-	s.plan.Fixed = digest(nil)
+	s.plan.Fixed = digest(nil) // which neither the program's nor the bundle's frozen tensors have
 	h := New(t.Context(), s.plan, s.config(1, ""))
 	defer h.Close()
 	if _, err := h.launch(t.Context()); err == nil || !strings.Contains(err.Error(), "frozen tensors differ") {
@@ -280,7 +281,7 @@ func TestLoadPairsAModelWithItsOwnTensors(t *testing.T) {
 	require.NoError(t, os.Mkdir(filepath.Join(folder, "north"), 0o700))
 	for i, name := range []string{"model", "last", "own", "last-own", "north/own"} {
 		var file bytes.Buffer
-		require.NoError(t, writeTensors(&file, []filled{{Tensor{Name: name, DType: "F32"}, floats(float64(i))}}))
+		require.NoError(t, writeTensors(&file, []filled{{Tensor{Name: name, DType: "F32"}, floats(float64(i))}}, nil))
 		require.NoError(t, os.WriteFile(filepath.Join(folder, name+".safetensors"), file.Bytes(), 0o600))
 	}
 

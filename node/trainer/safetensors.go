@@ -98,21 +98,50 @@ func (b *Bundle) ReadModel(file []byte) ([]byte, error) {
 	return values, checkValues(b.Tensors, values)
 }
 
-func readTensors(file []byte, tensors []Tensor) ([]byte, error) {
+// metadataKey names the entry of a header that is no tensor.
+const metadataKey = "__metadata__"
+
+// tensorFile is a safetensors file with its header parsed.
+type tensorFile struct {
+	entries  map[string]json.RawMessage
+	metadata map[string]string
+	data     []byte
+}
+
+func parseTensorFile(file []byte) (*tensorFile, error) {
 	if len(file) < 8 || binary.LittleEndian.Uint64(file) > uint64(len(file)-8) {
 		return nil, errors.New("the file is not in the format safetensors")
 	}
 	length := binary.LittleEndian.Uint64(file)
-	data := file[8+length:]
-	var header map[string]json.RawMessage
-	if json.Unmarshal(file[8:][:length], &header) != nil {
+	f := &tensorFile{data: file[8+length:]}
+	if json.Unmarshal(file[8:][:length], &f.entries) != nil {
 		return nil, errors.New("the file's header is damaged")
 	}
 
-	values, at := make([]byte, 4*size(tensors)), 0
+	_ = json.Unmarshal(f.entries[metadataKey], &f.metadata) // it is optional
+	delete(f.entries, metadataKey)
+	return f, nil
+}
+
+// find returns the entry of a tensor, or nil. Of tied weights, safetensors' save_model stores one, and maps the others' names to it in
+// the metadata.
+func (f *tensorFile) find(name string) json.RawMessage {
+	if stored, tied := f.metadata[name]; tied && f.entries[name] == nil {
+		return f.entries[stored]
+	}
+	return f.entries[name]
+}
+
+func readTensors(file []byte, tensors []Tensor) ([]byte, error) {
+	parsed, err := parseTensorFile(file)
+	if err != nil {
+		return nil, err
+	}
+
+	data, values, at := parsed.data, make([]byte, 4*size(tensors)), 0
 	for _, t := range tensors {
 		var e entry
-		if json.Unmarshal(header[t.Name], &e) != nil {
+		if json.Unmarshal(parsed.find(t.Name), &e) != nil {
 			return nil, fmt.Errorf("the file has no tensor %q", t.Name)
 		}
 		element, known := elementTypes[e.DType]
@@ -126,6 +155,10 @@ func readTensors(file []byte, tensors []Tensor) ([]byte, error) {
 			return nil, fmt.Errorf("tensor %q is cut off", t.Name)
 		}
 
+		if e.DType == "F32" {
+			at += copy(values[4*at:], data[from:to]) / 4
+			continue
+		}
 		for stored := range slices.Chunk(data[from:to], element.width) {
 			var bits [8]byte
 			copy(bits[:], stored)
@@ -137,13 +170,13 @@ func readTensors(file []byte, tensors []Tensor) ([]byte, error) {
 }
 
 // WriteModel writes a model in the format safetensors, which PyTorch, NumPy, R and others read. Each tensor has the type that it
-// has in the program. The fixed tensors are included if the bundle comes from Inspect or WithFixed.
+// has in the program. The fixed tensors are included if the bundle has their values, as after Inspect or WithFixed.
 func (b *Bundle) WriteModel(w io.Writer, values []byte) error {
 	all := withValues(b.Tensors, values)
 	if b.fixed != nil {
 		all = append(all, withValues(filter(b.Local, Tensor.isFixed), b.fixed)...)
 	}
-	return writeTensors(w, all)
+	return writeTensors(w, all, b.metadata())
 }
 
 // filled is a tensor with its float32 values.
@@ -159,11 +192,14 @@ func withValues(tensors []Tensor, values []byte) (all []filled) {
 	return all
 }
 
-func writeTensors(w io.Writer, tensors []filled) error {
+func writeTensors(w io.Writer, tensors []filled, metadata map[string]string) error {
 	width := func(t filled) int { return elementTypes[t.storedType()].width }
 	slices.SortStableFunc(tensors, func(a, b filled) int { return width(b) - width(a) }) // so that every tensor is aligned
 
-	header, at := map[string]entry{}, 0
+	header, at := map[string]any{}, 0
+	if len(metadata) > 0 {
+		header[metadataKey] = metadata
+	}
 	for _, t := range tensors {
 		end := at + width(t)*t.Size()
 		header[t.Name], at = entry{t.storedType(), append([]int{}, t.Shape...), [2]int{at, end}}, end

@@ -1,24 +1,46 @@
 package trainer
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"os"
 )
 
 // ReadStart reads the model from which a training starts, from a safetensors file. The file has to have every shared tensor in its
 // shape. Frozen tensors are the program's, so a file that has other values for them is refused: the result would mix two models.
-func (b *Bundle) ReadStart(path string) ([]byte, error) {
+func (b *Bundle) ReadStart(path string) ([]byte, error) { return b.readStart(path, false) }
+
+// ReadStart is that of the bundle. For a validation it also refuses a model that was trained with another coding of the variables,
+// to which a training would adapt.
+func (p *Plan) ReadStart(path string) ([]byte, error) { return p.readStart(path, p.Validate) }
+
+func (b *Bundle) readStart(path string, sameCoding bool) ([]byte, error) {
 	file, err := os.ReadFile(path)
 	if err != nil {
 		return nil, fmt.Errorf("start: %w", err)
 	}
 	values, err := b.ReadModel(file)
+	if err = cmp.Or(err, b.checkFixed(file)); err == nil && sameCoding {
+		parsed, _ := parseTensorFile(file) // ReadModel has parsed it
+		err = b.checkCoding(parsed.metadata)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("start: %w", err)
 	}
-
-	if err := b.checkFixed(file); err != nil {
-		return nil, fmt.Errorf("start: %w", err)
-	}
 	return values, nil
+}
+
+// checkValidation refuses what a study that only evaluates a model cannot do.
+func (p *Plan) checkValidation() error {
+	switch {
+	case !p.Validate:
+	case p.Rounds != 0 || p.Rule.Metric != "" || p.Rule.Patience != 0:
+		return errors.New("validate evaluates one model without training it: leave out rounds, best and patience")
+	case len(p.Metrics) == 0:
+		return errors.New("validate needs a program that reports metrics")
+	case len(filter(p.Local, Tensor.isOwn)) > 0:
+		return errors.New("validate needs a whole model, and this one has tensors that each hospital trains for itself")
+	}
+	return nil
 }

@@ -66,6 +66,9 @@ func (p *Plan) open(encoded []byte) (state, error) {
 func (p *Plan) begin(values []byte) []byte {
 	encoded := make([]byte, p.fixedLength())
 	copy(encoded[p.head():], values)
+	if p.Validate { // there are no examples to count, and no rounds to train
+		state{head: encoded}.put(0, 1)
+	}
 	return encoded
 }
 

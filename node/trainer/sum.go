@@ -124,6 +124,8 @@ func (p *Plan) encode(s state, t *trained) (protocol.Vector, error) {
 		if !p.contributes(t, e.set()) {
 			return nil, nil
 		}
+	} else if p.Validate && t.tested < p.fewest(t) {
+		return nil, fmt.Errorf("the program evaluates fewer than %d examples at this hospital", p.fewest(t))
 	} else if p.trains(s) {
 		if fewest := p.fewest(t); t.examples < fewest {
 			return nil, fmt.Errorf("the program learns from fewer than %d examples at this hospital", fewest)

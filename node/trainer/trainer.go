@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -67,6 +66,8 @@ type Trainer struct {
 
 	unreadable int // examples, as last logged
 
+	replacement []byte // the study's fixed tensors, if the running program has others and has not been sent these yet
+
 	failure atomic.Pointer[failure] // nil while the program answers
 	now     func() time.Time
 }
@@ -113,10 +114,12 @@ func (t *Trainer) Start() ([]byte, error) {
 		values, err := t.ReadStart(t.cfg.Start)
 		return t.begin(values), err
 	}
-	if t.Values != "" {
-		values, err := base64.StdEncoding.DecodeString(t.Values)
-		return t.begin(values), err
-	}
+	values, err := t.untrainedValues()
+	return t.begin(values), err
+}
+
+// makeUntrained lets the program make an untrained model that has not come with the study.
+func (t *Trainer) makeUntrained() ([]byte, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	ctx, cancel := context.WithTimeoutCause(t.ctx, t.cfg.Limit, errLate)
@@ -129,7 +132,7 @@ func (t *Trainer) Start() ([]byte, error) {
 		return nil, fmt.Errorf("this hospital's program makes another untrained model than the study's (%d tensors): its libraries, or "+
 			"their versions, differ from those of who proposed the study", len(model.Tensors))
 	}
-	return t.begin(model.shared), nil
+	return model.shared, nil
 }
 
 func digest(data []byte) string { return fmt.Sprintf("%x", sha256.Sum256(data)) }
@@ -151,11 +154,16 @@ func (t *Trainer) launch(ctx context.Context) (*untrained, error) {
 		start.Seed = t.FixedSeed
 	}
 
+	start.HashFixed, start.Validate = t.HashedValues > 0, t.Validate
+
 	p, model, err := t.cfg.greet(ctx, t.Bundle, start)
 	if err != nil {
 		return nil, err
 	}
 	if err = cmp.Or(t.matches(model), t.checkClips(model)); err == nil {
+		err = t.settleFixed(model)
+	}
+	if err == nil {
 		err = t.restoreLocal(model)
 	}
 	if err != nil {
@@ -188,7 +196,7 @@ func (t *Trainer) keep(name string, selects func(Tensor) bool, values []byte) er
 	}
 
 	var file bytes.Buffer
-	if err := writeTensors(&file, withValues(filter(t.Local, selects), values)); err != nil {
+	if err := writeTensors(&file, withValues(filter(t.Local, selects), values), nil); err != nil {
 		return err
 	}
 	return durable.WriteFile(filepath.Join(t.cfg.Keep, name), file.Bytes(), 0o600)
@@ -366,14 +374,13 @@ func (t *Trainer) ask(ctx context.Context, s state) (a *trained, err error) {
 	return a, err
 }
 
-// send writes the frame of a round, with the joint model and the hospital's own tensors.
+// send writes the frame of a round, with the joint model, the hospital's own tensors and, if they are due, the fixed ones.
 func (t *Trainer) send(p *process, round task, model []byte) error {
-	round.Bytes = len(model) + len(t.own)
-	err := say(p.in, round, model)
-	if err == nil && len(t.own) > 0 {
-		_, err = p.in.Write(t.own)
-	}
-	if err != nil {
+	fixed := t.replacement
+	round.Fixed, t.replacement = len(fixed) > 0, nil
+	round.Bytes = len(model) + len(t.own) + len(fixed)
+
+	if say(p.in, round, model, t.own, fixed) != nil {
 		return errGone
 	}
 	return nil
@@ -457,7 +464,7 @@ func Inspect(ctx context.Context, cfg Config, b *Bundle, s Start) error {
 	if err := checkSettings(s.Settings); err != nil {
 		return err
 	}
-	s.announcement = announcement{Inspect: true, Kinds: true}
+	s.announcement = announcement{Inspect: true, Kinds: true, MaxValues: cmp.Or(s.MaxValues, maxValues)}
 	p, model, err := cfg.greet(ctx, b, s)
 	if err != nil {
 		return fmt.Errorf("the program: %w", err)
@@ -472,10 +479,7 @@ func Inspect(ctx context.Context, cfg Config, b *Bundle, s Start) error {
 	b.Classes, b.Outcome = model.Confusion, model.Outcome
 	b.PerPatient, b.Tied = model.PerPatient, model.Tied
 	b.OwnLoss, b.Faults = model.OwnLoss, model.printableFaults()
-	b.Tensors, b.Untrained, b.Values = model.sharedTensors(), digest(model.shared), ""
-	if len(model.shared) <= embedded {
-		b.Values = base64.StdEncoding.EncodeToString(model.shared)
-	}
-	b.Local, b.Fixed, b.FixedSeed, b.fixed = model.localTensors(), model.fixedDigest(), s.Seed, model.fixed
+	b.Tensors, b.Local, b.FixedSeed = model.sharedTensors(), model.localTensors(), s.Seed
+	b.takeInitial(model)
 	return b.check()
 }

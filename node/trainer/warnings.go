@@ -26,6 +26,11 @@ const stalledAfter = 10
 func (p *Plan) warningsAt(s state) []string {
 	sentences := append(p.Warnings(), p.privacyNotes()...)
 
+	if p.Validate && s.step() > 1 && s.pending() == nil && len(s.metrics(p.Metrics)) < len(p.Metrics) {
+		sentences = append(sentences, "A figure is missing if a hospital could not compute it or dropped out.",
+			"It is also withheld if an earlier study has evaluated this model at other hospitals.")
+	}
+
 	const advice = "Check that the loss depends on the weights, and that the program returns what it has trained."
 	switch idle, rounds := s.count(sectionIdle), min(s.modelRound(), p.Rounds); {
 	case idle > 0 && idle >= rounds:

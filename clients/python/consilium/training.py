@@ -12,7 +12,7 @@ from typing import Any, NamedTuple, Optional
 
 import numpy as np
 
-from . import pytorch, ranks
+from . import frozen, pytorch, ranks
 from .pytorch import array
 
 # What the program prints goes to its log; the channel to the node is kept apart.
@@ -53,8 +53,8 @@ def _say(head: dict[str, Any], arrays: Any = ()) -> None:
 
 def start() -> dict[str, Any]:
     """What the study says: a dict with study, hospital, parties, rounds, seed, settings, and rows: the
-    hospital's table as CSV text, or "". The random numbers of Python, numpy and torch begin at the seed,
-    so that all hospitals make the same untrained model. Each round reseeds them with a secret."""
+    hospital's table as CSV text, or "". validate is true in a study that only evaluates. The random numbers of Python, numpy and torch
+    begin at the seed. Each round reseeds them with a secret."""
     global _study
     if _study is None:
         if _in.isatty():
@@ -86,13 +86,19 @@ def _seed_each(python: int, numpy: Any, torch: int) -> None:
 
 
 class _SeedTorch:
-    """Seeds torch when the program imports it: that takes seconds, and not every program does."""
+    """Seeds torch when the program imports it: that takes seconds, and not every program does. It stays installed, because a
+    library may look for torch without importing it."""
+    _searching = False
 
     def find_spec(self, name: str, path: Any = None, target: Any = None) -> Any:
-        if name != "torch":
+        if name != "torch" or self._searching:
             return None
-        sys.meta_path.remove(self)
-        spec = importlib.util.find_spec(name)
+        self._searching = True
+        try:
+            spec = importlib.util.find_spec(name)
+        finally:
+            self._searching = False
+
         loader: Any = spec and spec.loader
         if loader:
             execute = loader.exec_module
@@ -127,10 +133,10 @@ _seed(0)  # for a model that is made before start is called
 
 class _Tensor(NamedTuple):
     name: str
-    dtype: str  # F32 or I64
+    dtype: str  # F32 or I64; "" for a fixed one that the node knows only by a hash
     shape: list[int]
     kind: str  # weight, statistic, fixed or own; "" leaves it to the node
-    fixed: Optional[np.ndarray]  # its values, if they never change
+    fixed: Optional[frozen.Frozen]  # if its values never change
 
 
 def _in_frame_order(tensors: list[_Tensor]) -> list[int]:
@@ -138,8 +144,23 @@ def _in_frame_order(tensors: list[_Tensor]) -> list[int]:
     return sorted((i for i, t in enumerate(tensors) if t.kind != "fixed"), key=lambda i: tensors[i].kind == "own")
 
 
+def _shape(value: Any) -> list[int]:
+    return list(value.shape if hasattr(value, "shape") else np.shape(value))
+
+
 def _floats(values: Any) -> np.ndarray:
     return np.ascontiguousarray(array(values), "<f4").reshape(-1)
+
+
+def _unpack(tensors: list[_Tensor], body: Any) -> dict[str, np.ndarray]:
+    """The tensors with which a frame's body begins."""
+    flat, found, at = np.frombuffer(body, "<f4"), {}, 0
+    for t in tensors:
+        size = math.prod(t.shape)
+        values = flat[at:at + size].reshape(t.shape)
+        found[t.name] = values.copy() if t.dtype == "F32" else np.rint(values).astype("i8")
+        at += size
+    return found
 
 
 class Task:
@@ -154,21 +175,23 @@ class Task:
         self.fit: Any = head.get("fit")  # the study's settings for consilium.fit
         self.private: Any = head.get("private")  # with differential privacy: the sample, the clipping norm and the joint metrics
         self._tensors, self._body, self._scored, self._classes = tensors, body, scored, classes
+        self._replaced = self._replace_fixed() if head.get("fixed") else {}
+
+    def _replace_fixed(self) -> dict[str, np.ndarray]:
+        """Takes the study's fixed tensors from the end of the frame, and returns those that the program had made otherwise."""
+        fixed = [t for t in self._tensors if t.fixed]
+        sent = _unpack(fixed, memoryview(self._body)[len(self._body) - 4 * sum(math.prod(t.shape) for t in fixed):])
+        return {t.name: sent[t.name] for t in fixed if t.fixed and t.fixed.replace(sent[t.name])}
 
     def arrays(self) -> list[np.ndarray]:
         """The joint model: arrays in the order and with the shapes that rounds was given."""
         received = self.received()
-        return [np.array(t.fixed) if t.kind == "fixed" else received[t.name] for t in self._tensors]
+        return [received[t.name] if not t.fixed else array(t.fixed.value) if t.fixed.hashed else t.fixed.value.copy()
+                for t in self._tensors]
 
     def received(self) -> dict[str, np.ndarray]:
-        """The joint model without its fixed tensors, by name."""
-        flat, found, at = np.frombuffer(self._body, "<f4"), {}, 0
-        for t in (self._tensors[i] for i in _in_frame_order(self._tensors)):
-            size = math.prod(t.shape)
-            values = flat[at:at + size].reshape(t.shape)
-            found[t.name] = values.copy() if t.dtype == "F32" else np.rint(values).astype("i8")
-            at += size
-        return found
+        """The joint model by name. It has fixed tensors only in the first task, and only those that the study has other values for."""
+        return {**_unpack([self._tensors[i] for i in _in_frame_order(self._tensors)], self._body), **self._replaced}
 
     def answer(self, arrays: Any = None, examples: float = 0, tested: float = 0, metrics: Any = None, steps: bool = False,
                **fields: Any) -> None:
@@ -208,11 +231,10 @@ class Task:
         if arrays is None or len(arrays) != len(self._tensors):
             raise ValueError(f"{0 if arrays is None else len(arrays)} arrays for a model of {len(self._tensors)}")
 
-        arrays = [array(a) for a in arrays]
         for values, t in zip(arrays, self._tensors):
-            if list(values.shape) != t.shape:
-                raise ValueError(f"{t.name} has shape {list(values.shape)}, and the model {t.shape}")
-            if t.fixed is not None and not np.array_equal(values, t.fixed, equal_nan=values.dtype.kind == "f"):
+            if _shape(values) != t.shape:
+                raise ValueError(f"{t.name} has shape {_shape(values)}, and the model {t.shape}")
+            if t.fixed and not t.fixed.equals(values):
                 raise ValueError(f"{t.name} was frozen when the program began, and has changed: let it require a gradient from the "
                                  "beginning, or name it in run(averaged=[…])")
         return [_floats(arrays[i]) for i in _in_frame_order(self._tensors)]
@@ -245,30 +267,45 @@ def _auc(scores: np.ndarray, labels: np.ndarray) -> float:
     return float(below.mean() / 2 / len(negative))
 
 
-def rounds(named: Any, metrics: Any = (), kinds: Optional[dict[str, str]] = None, scores: bool = False,
-           method: str = "", classes: int = 0, outcome: str = "", **fields: Any) -> Iterator[Task]:
-    """Yields a Task for each round. named: [(name, array)], the untrained model; metrics: names. kinds says of a tensor that it is
-    a "weight", a "statistic", "fixed" or the hospital's "own". With scores, the metric auc is that of all hospitals' scores.
-    With the number of classes, from 3 to 32, the study has their confusion matrix; outcome is the variable that names them.
-    fields are further ones of the frame that describes the model."""
-    has_kinds = start().get("kinds", False)  # a study that was packed without kinds shares all tensors
-    scores, metrics = scores and not classes, list(metrics)
-    metrics += [name for name, follows in (("auc", scores and method != "fit"), ("accuracy", classes)) if follows and name not in metrics]
+def _announce(named: list[tuple[str, Any]], kinds: dict[str, str], head: dict[str, Any]) -> list[_Tensor]:
+    """Sends the frame that describes the untrained model, and returns its tensors."""
+    study = start()
+    kinds = kinds if study.get("kinds") else {}  # a study that was packed without kinds shares all tensors
+    sizes = {name: math.prod(_shape(value)) for name, value in named}
+    hashes = study.get("hash_fixed") or sum(sizes.values()) > study.get("max_values", math.inf)
 
     tensors, described, untrained = [], [], []
     for name, value in named:
-        values, kind = array(value), (kinds or {}).get(name, "") if has_kinds else ""
+        kind = kinds.get(name, "")
+        if kind == "fixed" and hashes:
+            tensors.append(_Tensor(name, "", _shape(value), kind, frozen.Frozen(value, hashed=True)))
+            continue
+
+        values, stored = array(value), pytorch.stored_type(value)
         t = _Tensor(name, "F32" if values.dtype.kind == "f" else "I64", list(values.shape), kind,
-                    values.copy() if kind == "fixed" else None)
-        stored = pytorch.stored_type(value)
+                    frozen.Frozen(values, hashed=False) if kind == "fixed" else None)
         tensors.append(t)
         described.append(dict(name=name, dtype=t.dtype, shape=t.shape, kind=kind, stored="" if stored == t.dtype else stored))
         untrained.append(_floats(values))
 
-    _say({"type": "model", "metrics": metrics, "tensors": described, "scored": scores, "method": method, "confusion": classes,
-          "outcome": outcome, **fields}, untrained)
-    del untrained
+    hashed = [(t.name, t.fixed.value) for t in tensors if t.fixed and t.fixed.hashed]
+    if hashed:
+        head.update(fixed_hash=frozen.digest(hashed), hashed_values=sum(sizes[name] for name, _ in hashed))
+    _say({**head, "tensors": described, "loads_fixed": True}, untrained)
+    return tensors
 
+
+def rounds(named: Any, metrics: Any = (), kinds: Optional[dict[str, str]] = None, scores: bool = False,
+           method: str = "", classes: int = 0, outcome: str = "", **fields: Any) -> Iterator[Task]:
+    """Yields a Task for each round. named: [(name, array)], the untrained model; metrics: names. kinds says of a tensor that it is
+    a "weight", a "statistic", "fixed" or the hospital's "own". With scores, the metric auc is that of all hospitals' scores.
+    With the number of classes, from 3 to 32, the study has their confusion matrix; outcome is the variable that is predicted.
+    fields are further ones of the frame that describes the model."""
+    scores, metrics = scores and not classes, list(metrics)
+    metrics += [name for name, follows in (("auc", scores and method != "fit"), ("accuracy", classes)) if follows and name not in metrics]
+
+    tensors = _announce(list(named), kinds or {}, {"type": "model", "metrics": metrics, "scored": scores, "method": method,
+                                                   "confusion": classes, "outcome": outcome, **fields})
     while True:
         task = Task(*_hear(), tensors, scores, classes)
         _seed_secretly(task.entropy + ranks.RANK)

@@ -51,6 +51,10 @@ func writeTable(b *strings.Builder, caption string, rows [][]string) {
 
 // summary says how far the training came, and which model is its result.
 func (r Report) summary() []string {
+	if r.isValidation() {
+		return []string{"The model was evaluated, and not trained."}
+	}
+
 	var sentences []string
 	switch r.End {
 	case Running:
@@ -80,6 +84,9 @@ func (r Report) summary() []string {
 	}
 	return append(sentences, fmt.Sprintf("The result is the model of round %d, the best by its %s.", r.Chosen, r.Rule.Metric))
 }
+
+// isValidation reports whether the study has only evaluated a given model.
+func (r Report) isValidation() bool { return r.Rounds == 0 && r.End == Finished }
 
 // isChosen reports whether a metric has chosen the model.
 func (r Report) isChosen() bool {
@@ -125,7 +132,10 @@ func (r Report) figures() (caption string, rows [][]string) {
 			counts = append(counts, none)
 		}
 	}
-	return fmt.Sprintf("The joint model of round %d, on test examples", joint.Round), append(rows, counts)
+	if caption = fmt.Sprintf("The joint model of round %d, on test examples", joint.Round); r.isValidation() {
+		caption = "The given model"
+	}
+	return caption, append(rows, counts)
 }
 
 // cautions lists what a reader has to know to judge the figures.

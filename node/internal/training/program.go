@@ -12,7 +12,7 @@ func (s Source) programReports(state []byte) ([]curve.Report, error) {
 	}
 
 	r, err := plan.Report(state)
-	if err != nil || r.Round() == 0 {
+	if err != nil || r.Round() == 0 && r.End != curve.Finished { // only a validation finishes without a round of training
 		return nil, err
 	}
 	return []curve.Report{r}, nil

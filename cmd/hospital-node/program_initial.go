@@ -1,0 +1,77 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/csv"
+	"errors"
+	"os"
+	"path/filepath"
+
+	"consilium/internal/base/words"
+	"consilium/node/trainer"
+)
+
+const initialFromTable = "the untrained model depends on the patients in --table, and every hospital of the study would get it. Make " +
+	"the model before the program reads the table, and take constants such as a mean from the dictionary or the literature"
+
+// checkInitial keeps the table's patients out of the untrained model. It starts the program again with other rows and, if the model
+// then differs, once more with the same rows, since a program may draw from a generator without a seed. Of such a program it can tell
+// nothing. A small model only gets a warning, because earlier releases have packed it.
+func checkInitial(ctx context.Context, a *app, cfg trainer.Config, b *trainer.Bundle, start trainer.Start) error {
+	cfg.Log = nil
+	inspect := func(rows []byte) *trainer.Bundle {
+		again := *b
+		if cfg.Rows = rows; trainer.Inspect(ctx, cfg, &again, start) != nil || again.Size() != b.Size() {
+			return nil
+		}
+		return &again
+	}
+	same := func(other *trainer.Bundle) bool {
+		return other != nil && other.Untrained == b.Untrained && other.Fixed == b.Fixed
+	}
+
+	rows := cfg.Rows
+	if rows == nil {
+		return nil
+	}
+	other := inspect(halveRows(rows))
+	if other == nil || same(other) || !same(inspect(rows)) {
+		return nil
+	}
+
+	if b.Values != "" && other.Fixed == b.Fixed {
+		a.progressf("Warning: %s.", initialFromTable)
+		return nil
+	}
+	return errors.New(initialFromTable)
+}
+
+// halveRows replaces every second row of a CSV table by the one before it.
+func halveRows(table []byte) []byte {
+	rows, err := csv.NewReader(bytes.NewReader(table)).ReadAll()
+	if err != nil {
+		return table
+	}
+	for i := 2; i < len(rows); i += 2 {
+		rows[i] = rows[i-1]
+	}
+
+	var out bytes.Buffer
+	_ = csv.NewWriter(&out).WriteAll(rows) // into memory
+	return out.Bytes()
+}
+
+// saveInitial writes a large untrained model beside the packed program, unless that goes to a pipe or a device.
+func saveInitial(a *app, b *trainer.Bundle, out string) error {
+	if info, err := os.Stat(out); err == nil && !info.Mode().IsRegular() {
+		return nil
+	}
+	if err := b.SaveInitial(out); err != nil || b.Initial == nil {
+		return err
+	}
+
+	a.printf("%s (%s) has the untrained model. Keep it beside %s: hospitals fetch it when they have approved the study.\n",
+		b.Initial.Name, words.Bytes(b.Initial.Size), filepath.Base(out))
+	return nil
+}

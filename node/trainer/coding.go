@@ -1,0 +1,94 @@
+package trainer
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+
+	"consilium/model/table"
+)
+
+// A model is of no use without the coding of its variables, so its file records that in the metadata of safetensors. Values are text
+// there, and those that are no names are JSON.
+const (
+	keyFormat  = "format"        // "pt", which libraries for PyTorch expect; its absence marks a model that release 0.3.0 trained by fit
+	keyLevels  = "levels"        // of each category, in the order of their numbers
+	keyRanges  = "ranges"        // of each number
+	keyOutcome = "outcome"       // the variable that the model predicts, if the program names it
+	keyClasses = "classes"       // the outcome's levels, in the order of the model's outputs
+	keyScale   = "outcome_scale" // of a number that consilium.fit predicts: outcome = offset + factor × output
+)
+
+// coding holds how a study's dictionary codes the variables of its program.
+type coding struct {
+	levels map[string][]string
+	ranges map[string][2]float64
+}
+
+// codingOf returns the coding of the named variables, or of all without names.
+func codingOf(d *table.Dictionary, names []string) *coding {
+	c := &coding{map[string][]string{}, map[string][2]float64{}}
+	for _, v := range d.Variables {
+		switch {
+		case len(names) > 0 && !slices.Contains(names, v.Name):
+		case v.Levels != nil:
+			c.levels[v.Name] = v.Levels
+		case v.File == nil && !v.Date && v.Range != [2]float64{}:
+			c.ranges[v.Name] = v.Range
+		}
+	}
+	return c
+}
+
+// metadata returns what the model's file says beside its tensors.
+func (b *Bundle) metadata() map[string]string {
+	all := map[string]string{}
+	if b.Fit() {
+		all[keyFormat] = "pt"
+	}
+	if b.coding == nil {
+		return all
+	}
+
+	set := func(key string, value any) {
+		if text, err := json.Marshal(value); err == nil { // JSON has no infinite range
+			all[key] = string(text)
+		}
+	}
+	set(keyLevels, b.coding.levels)
+	set(keyRanges, b.coding.ranges)
+
+	if classes, isCategory := b.coding.levels[b.Outcome]; isCategory {
+		all[keyOutcome] = b.Outcome
+		set(keyClasses, classes)
+	} else if r, isNumber := b.coding.ranges[b.Outcome]; isNumber && b.Fit() && r[1] > r[0] {
+		all[keyOutcome] = b.Outcome
+		set(keyScale, map[string]float64{"offset": (r[0] + r[1]) / 2, "factor": (r[1] - r[0]) / 2})
+	}
+	return all
+}
+
+// checkCoding refuses a model whose file says that it was trained with another coding of a variable. It would get wrong inputs, or be
+// compared with wrong labels. Ranges matter only to consilium.fit, which scales numbers by them.
+func (b *Bundle) checkCoding(metadata map[string]string) error {
+	if b.coding == nil {
+		return nil
+	}
+	var trained coding
+	_ = json.Unmarshal([]byte(metadata[keyLevels]), &trained.levels) // a file from elsewhere has neither
+	_ = json.Unmarshal([]byte(metadata[keyRanges]), &trained.ranges)
+
+	const advice = "define it as the model's study did"
+	for _, name := range slices.Sorted(maps.Keys(b.coding.levels)) {
+		if levels, known := trained.levels[name]; known && !slices.Equal(levels, b.coding.levels[name]) {
+			return fmt.Errorf("the model knows %s with the levels %q, and the dictionary has %q: %s", name, levels, b.coding.levels[name], advice)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(b.coding.ranges)) {
+		if r, known := trained.ranges[name]; known && b.Fit() && r != b.coding.ranges[name] {
+			return fmt.Errorf("the model knows %s with the range %v, and the dictionary has %v: %s", name, r, b.coding.ranges[name], advice)
+		}
+	}
+	return nil
+}

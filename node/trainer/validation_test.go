@@ -1,0 +1,55 @@
+package trainer
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+
+	"consilium/internal/base/curve"
+	"consilium/internal/test/require"
+)
+
+func validation(t *testing.T) *federation {
+	t.Helper()
+	plan, err := NewPlan(Plan{Settings: Settings{Validate: true}, Bundle: oneWeight("loss"), Parties: 4, Smallest: 10, SmallestSet: 3})
+	require.NoError(t, err)
+	return &federation{T: t, plan: plan, secrets: secretsOf(t, "study"), state: plan.begin(floats(7))}
+}
+
+func TestAValidationEvaluatesOnceAndTrainsNothing(t *testing.T) {
+	for measuring, want := range map[int]string{4: "3.000", 3: "2.333", 2: "A figure is missing"} {
+		f := validation(t)
+		r := f.round(func(number int, _ []byte) *trained {
+			if number > measuring {
+				return &trained{tested: 100}
+			}
+			return &trained{tested: int64(10 * number), metrics: []float64{float64(number)}}
+		})
+
+		report, err := f.plan.Report(f.state)
+		require.NoError(t, err)
+		text := report.Text()
+		if report.End != curve.Finished || !bytes.Equal(r.Model, floats(7)) || !strings.Contains(text, "not trained") || !strings.Contains(text, want) {
+			t.Errorf("%d hospitals have the metric: %s", measuring, text)
+		}
+	}
+}
+
+func TestAValidationNeedsEnoughExamplesAndAWholeModel(t *testing.T) {
+	f := validation(t)
+	s, _ := f.plan.open(f.state)
+	if _, err := f.plan.encode(s, &trained{tested: 9, metrics: []float64{1}}); err == nil {
+		t.Error("a hospital with nine examples takes part")
+	}
+
+	own := oneWeight("loss")
+	own.Local = []Tensor{{Name: "head", DType: "F32", Kind: kindOwn}}
+	for want, p := range map[string]Plan{
+		"leave out rounds": {Bundle: oneWeight("loss"), Rounds: 5}, "reports metrics": {Bundle: oneWeight()}, "for itself": {Bundle: own},
+	} {
+		p.Validate = true
+		if _, err := NewPlan(p); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v, want %q", err, want)
+		}
+	}
+}
