@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 )
@@ -24,7 +25,7 @@ type Place struct {
 	Folder  string    // private: the node puts the program's files there, and starts it in it
 	Blobs   string    // has the program's binary files: a home, or the folder in which they were packed
 	Library string    // gets a hidden folder with the node's Python library; default: Folder
-	Log     io.Writer // takes the program's standard error, except behind a socket; may have patients' values
+	Log     io.Writer // takes the program's standard error, which may have patients' values; behind a socket only a diagnosis
 }
 
 const farewell = 10 * time.Second // for a program whose study has ended
@@ -114,19 +115,31 @@ func (p Place) dial(path string, b *Bundle) (*process, error) {
 	if err != nil {
 		return nil, err
 	}
+	diagnosis, far, err := os.Pipe()
+	if err != nil {
+		return nil, errors.Join(err, conn.Close())
+	}
+	disconnect := sync.OnceFunc(func() {
+		_ = conn.Close()
+		logDiagnosis(p.Log, diagnosis)
+	})
+
 	text := b.Encode()
-	if err := say(conn, served{"program", len(text)}, text); err != nil {
-		return nil, errors.Join(err, conn.Close())
+	err = say(&diagnosisWriter{conn.(*net.UnixConn), far}, served{"program", len(text)}, text)
+	if _ = far.Close(); err == nil {
+		err = b.sendBlobs(conn, p.Blobs)
 	}
-	if err := b.sendBlobs(conn, p.Blobs); err != nil {
-		return nil, errors.Join(err, conn.Close())
+	if err != nil {
+		disconnect()
+		return nil, err
 	}
+
 	gone := make(chan struct{})
 	close(gone) // the service manager of the socket watches the process
 	return &process{
 		in:   halfClosed{conn.(*net.UnixConn)},
 		out:  bufio.NewReaderSize(conn, 1<<16),
-		kill: func() { _ = conn.Close() },
+		kill: disconnect,
 		gone: gone,
 	}, nil
 }

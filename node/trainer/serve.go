@@ -1,13 +1,17 @@
 package trainer
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"runtime"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -22,9 +26,26 @@ const maxBundle = 4 << 20
 
 // Serve runs the program that a node sends on standard input, and answers on standard output. Both are one socket: a service
 // manager starts Serve for each connection. The hospital chooses the interpreter, and the files go into a new folder below
-// folder. When the node disconnects, the program and all its child processes are killed.
+// folder. When the node disconnects, the program and all its child processes are killed, which is no error. If the program
+// fails by itself, the node is sent the type of its exception.
 func Serve(interpreter []string, folder string) error {
-	bundle, text, err := readServed(os.Stdin)
+	first, pipe := receivePipe(os.Stdin)
+	var stderr tail
+	err := serve(interpreter, folder, first, io.MultiWriter(&stderr, os.Stderr))
+	if err == nil || hungUp(int(os.Stdin.Fd()), 0) {
+		return nil
+	}
+
+	if pipe != nil {
+		fmt.Fprintln(pipe, diagnose(err, string(stderr)))
+		_ = pipe.Close()
+	}
+	return err
+}
+
+// serve receives a program, of whose first frame some bytes are read already, and runs it.
+func serve(interpreter []string, folder string, read []byte, stderr io.Writer) error {
+	bundle, text, err := readServed(io.MultiReader(bytes.NewReader(read), os.Stdin))
 	if err != nil {
 		return err
 	}
@@ -40,28 +61,31 @@ func Serve(interpreter []string, folder string) error {
 	if err := provideLibrary(cmd, folder); err != nil {
 		return err
 	}
-	cmd.Dir, cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = folder, os.Stdin, os.Stdout, os.Stderr, apart()
+	cmd.Dir, cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = folder, os.Stdin, os.Stdout, stderr, apart()
+	cmd.WaitDelay = time.Second // its child processes may keep standard error open
 	if err := cmd.Start(); err != nil {
 		return err
 	}
 	group := func() { _ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	go func() {
-		hungUp(int(os.Stdin.Fd()))
+		hungUp(int(os.Stdin.Fd()), -1)
 		group()
 	}()
 	err = cmd.Wait()
 	group() // kill processes that it has left
+	if errors.Is(err, exec.ErrWaitDelay) {
+		return nil
+	}
 	return err
 }
 
-// hungUp returns when the other end of a socket is closed in both directions. A node that has sent everything keeps one direction
-// open.
-func hungUp(socket int) {
+// hungUp reports whether the other end of a socket is closed in both directions, and waits for that up to timeout milliseconds, or
+// without limit for -1. A node that has sent everything keeps one direction open.
+func hungUp(socket, timeout int) bool {
 	for {
 		fds := []unix.PollFd{{Fd: int32(socket)}} // the kernel reports this event without being asked
-		n, err := unix.Poll(fds, -1)
-		if n > 0 && fds[0].Revents&(unix.POLLHUP|unix.POLLERR|unix.POLLNVAL) != 0 || err != nil && !errors.Is(err, unix.EINTR) {
-			return
+		if _, err := unix.Poll(fds, timeout); !errors.Is(err, unix.EINTR) {
+			return fds[0].Revents&unix.POLLHUP != 0
 		}
 	}
 }

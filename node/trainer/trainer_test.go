@@ -23,7 +23,11 @@ import (
 func init() {
 	trainertest.Serve()
 	if len(os.Args) == 3 && os.Args[1] == "serve" {
-		if err := Serve(trainertest.Command(), os.Args[2]); err != nil {
+		interpreter := trainertest.Command()
+		if other := os.Getenv("SERVE_WITH"); other != "" {
+			interpreter = []string{other}
+		}
+		if err := Serve(interpreter, os.Args[2]); err != nil {
 			panic(err)
 		}
 		os.Exit(0)
@@ -31,13 +35,13 @@ func init() {
 }
 
 // serviceManager starts a program for each connection to a socket, and reports each one that ends.
-func serviceManager(t *testing.T) (socket, folder string, ended <-chan struct{}) {
+func serviceManager(t *testing.T) (socket, folder string, ended <-chan error) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "s")
 	listener, err := net.Listen("unix", path)
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = listener.Close() })
-	served, over := t.TempDir(), make(chan struct{}, 10)
+	served, over := t.TempDir(), make(chan error, 10)
 	go func() {
 		for {
 			conn, err := listener.Accept()
@@ -49,10 +53,7 @@ func serviceManager(t *testing.T) (socket, folder string, ended <-chan struct{})
 			cmd.Stdin, cmd.Stdout = socket, socket
 			_ = cmd.Start()
 			_, _ = conn.Close(), socket.Close()
-			go func() {
-				_ = cmd.Wait()
-				over <- struct{}{}
-			}()
+			go func() { over <- cmd.Wait() }()
 		}
 	}()
 	return "unix:" + path, served, over

@@ -1,0 +1,102 @@
+package trainer
+
+import (
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"regexp"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// A program's standard error may contain patients' values, so a sandbox does not pass it on. When the program fails, Serve sends
+// the node a diagnosis instead: the type of the exception and the name of a missing module. It travels through a pipe that the
+// node attaches to its first byte, because on the socket it could be mistaken for the rest of a frame that the program left
+// unfinished. A node or a sandbox that knows no such pipe still works with the other.
+
+const (
+	maxTail       = 64 << 10 // bytes of standard error that are searched
+	maxDiagnosis  = 1 << 10
+	diagnosisWait = time.Second // for Serve to end after the node has disconnected
+)
+
+// tail keeps the end of what is written to it.
+type tail []byte
+
+func (t *tail) Write(p []byte) (int, error) {
+	*t = append(*t, p...)
+	*t = (*t)[max(0, len(*t)-maxTail):]
+	return len(p), nil
+}
+
+var (
+	// pythonException matches the first line that is not indented below the header of a traceback.
+	pythonException = regexp.MustCompile(`(?m)^Traceback \(most recent call last\):\n(?: .*\n)+([\w.]{1,100})(?:: (.*))?$`)
+	pythonModule    = regexp.MustCompile(`^(?:No module named|cannot import name '\w+' from) '([\w.]{1,100})'`)
+	rPackage        = regexp.MustCompile(`there is no package called ['‘]([\w.]{1,100})['’]`)
+)
+
+// diagnose describes a failure without the program's own messages.
+func diagnose(failure error, stderr string) string {
+	text := fmt.Sprintf("the program failed in the sandbox (%v)", failure)
+
+	if all := pythonException.FindAllStringSubmatch(stderr, -1); all != nil {
+		exception, message := all[len(all)-1][1], all[len(all)-1][2]
+		text += " with " + exception
+		if module := pythonModule.FindStringSubmatch(message); module != nil &&
+			(exception == "ModuleNotFoundError" || exception == "ImportError") {
+			text += " for the module " + module[1] + ": install it for the sandbox's interpreter"
+		}
+	} else if missing := rPackage.FindStringSubmatch(stderr); missing != nil && strings.Contains(stderr, "Execution halted") {
+		text += " for lack of the R package " + missing[1]
+	}
+	return text
+}
+
+// diagnosisWriter writes to a socket, and attaches the writing end of a pipe to the first bytes.
+type diagnosisWriter struct {
+	conn *net.UnixConn
+	pipe *os.File // nil once it is sent
+}
+
+func (w *diagnosisWriter) Write(p []byte) (int, error) {
+	if w.pipe == nil || len(p) == 0 {
+		return w.conn.Write(p)
+	}
+
+	_, _, err := w.conn.WriteMsgUnix(p[:1], unix.UnixRights(int(w.pipe.Fd())), nil)
+	if w.pipe = nil; err != nil {
+		return 0, err
+	}
+	n, err := w.conn.Write(p[1:])
+	return 1 + n, err
+}
+
+// logDiagnosis copies what Serve has reported, if anything, and closes the pipe.
+func logDiagnosis(log io.Writer, pipe *os.File) {
+	defer pipe.Close()
+	if log != nil && pipe.SetReadDeadline(time.Now().Add(diagnosisWait)) == nil {
+		_, _ = io.CopyN(log, pipe, maxDiagnosis)
+	}
+}
+
+// receivePipe reads the first byte of a socket, and the pipe that the node has attached to it. If there is none, it reads nothing
+// or returns a nil pipe.
+func receivePipe(socket *os.File) (first []byte, pipe *os.File) {
+	first, control := make([]byte, 1), make([]byte, unix.CmsgSpace(4))
+	n, controlLen, _, _, err := unix.Recvmsg(int(socket.Fd()), first, control, 0)
+	if err != nil {
+		return nil, nil
+	}
+
+	if messages, _ := unix.ParseSocketControlMessage(control[:controlLen]); len(messages) > 0 {
+		if fds, _ := unix.ParseUnixRights(&messages[0]); len(fds) > 0 {
+			unix.CloseOnExec(fds[0])
+			pipe = os.NewFile(uintptr(fds[0]), "diagnosis")
+		}
+	}
+	return first[:n], pipe
+}
