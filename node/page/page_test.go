@@ -40,7 +40,11 @@ type house struct {
 
 func newHouse(t *testing.T, settings Settings) *house {
 	t.Helper()
-	f := nodetest.Honest(t, 4)
+	return newHouseIn(t, nodetest.Honest(t, 4), settings)
+}
+
+func newHouseIn(t *testing.T, f *nodetest.Federation, settings Settings) *house {
+	t.Helper()
 	h := &house{t: t, home: f.Homes[1], proposer: f.Homes[0]}
 	settings.Listen = "127.0.0.1:0"
 	for i := range 2 {

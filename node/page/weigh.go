@@ -11,6 +11,7 @@ import (
 	"consilium/node/memory"
 	"consilium/node/service"
 	"consilium/node/study"
+	"consilium/protocol"
 )
 
 // mostNear is how many patients two studies differ by at most to be worth a warning. Ordinary ones differ by a few who lack a
@@ -20,6 +21,10 @@ const mostNear = 2
 // weigh returns points that need a person's judgement, each with what she can do.
 func (p *Server) weigh(f *service.Shown) (points []string) {
 	by := words.Name(f.AskedBy)
+	if f.Spec.Scheme == protocol.SchemePaillier && p.hospital.Roster.HasTestKey() {
+		points = append(points, fmt.Sprintf("The encryption key is a test key and protects nothing. Every member could read %s's own "+
+			"numbers. For real patients, ask your IT team for a new key first.", p.own()))
+	}
 	for _, n := range f.Near {
 		apart := func(e memory.Earlier) bool {
 			return e.Study == n.Study && e.Items != nil && sameItems(f, e.Items) == nil

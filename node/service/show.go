@@ -378,6 +378,7 @@ func (s *Service) describe(p *proposal.Study, j *job.Job, why error, shown *Show
 	brief := p.Spec.Brief(s.Members())
 	lines := []Line{
 		{"Cannot run", strings.Join(shown.Reasons, "\n")},
+		{"Warning", s.describeTestKey(p.Spec)},
 		{"No table", s.withoutTables(p, shown.State)},
 		{"Contact", contactOf(p.Spec)},
 		{"Legal basis", p.Spec.LegalBasis},
@@ -407,6 +408,13 @@ func (s *Service) describe(p *proposal.Study, j *job.Job, why error, shown *Show
 			shown.Lines = append(shown.Lines, line)
 		}
 	}
+}
+
+func (s *Service) describeTestKey(spec *study.Study) string {
+	if spec.Scheme != protocol.SchemePaillier || !s.hospital.Roster.HasTestKey() {
+		return ""
+	}
+	return "The encryption key is a test key and protects nothing. Every member could read " + s.Members().Self + "'s own numbers."
 }
 
 func describeConsents(all []Consent) string {
