@@ -31,7 +31,7 @@ type webProxy struct {
 }
 
 // newWebProxy returns the proxy that a home's setting names, or else HTTPS_PROXY. It returns nil if there is none. A variable that
-// names no HTTP proxy is ignored, since it may be meant for other programs.
+// names no HTTP proxy is ignored, since it may be meant for other programs; see ignoredProxy.
 func newWebProxy(setting string) (*webProxy, error) {
 	environment := httpproxy.FromEnvironment()
 	text := cmp.Or(setting, environment.HTTPSProxy)
@@ -61,13 +61,45 @@ func parseProxy(text string) (*url.URL, error) {
 		text = "http://" + text
 	}
 
-	u, err := url.Parse(text)
+	u, err := url.Parse(escapeLogin(text))
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || u.Port() != "" && !isPort(u.Port()) ||
 		strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "" {
 		return nil, errors.New(`proxy: a form is "http://proxy.example:3128", "http://USER:PASSWORD@proxy.example:3128" with ` +
 			`special characters percent-encoded, or "off"`)
 	}
 	return u, nil
+}
+
+// escapeLogin percent-encodes what curl accepts in a user or password and package url does not, such as the backslash of a Windows
+// account, DOMAIN\user. Escapes that are there stay.
+func escapeLogin(text string) string {
+	scheme, rest, _ := strings.Cut(text, "://")
+	at := strings.LastIndex(rest, "@")
+	if at < 0 || strings.ContainsAny(rest[:at], "/?#") {
+		return text
+	}
+
+	unescape := func(part string) string {
+		if plain, err := url.PathUnescape(part); err == nil {
+			return plain
+		}
+		return part
+	}
+	user, password, hasPassword := strings.Cut(rest[:at], ":")
+	login := url.User(unescape(user))
+	if hasPassword {
+		login = url.UserPassword(unescape(user), unescape(password))
+	}
+	return scheme + "://" + login.String() + rest[at:]
+}
+
+// ignoredProxy returns a sentence to append to the reason for a failed dial if HTTPS_PROXY cannot be used, and otherwise "".
+func ignoredProxy() string {
+	text := httpproxy.FromEnvironment().HTTPSProxy
+	if _, err := parseProxy(text); text == "" || err == nil {
+		return ""
+	}
+	return ". HTTPS_PROXY was ignored: it is not of the form http://USER:PASSWORD@proxy.example:3128, with / ? # percent-encoded"
 }
 
 // address returns the proxy's HOST:PORT. Messages name the proxy by it, and so never show its password.

@@ -3,6 +3,7 @@ package node_test
 import (
 	"bufio"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -22,7 +23,7 @@ import (
 )
 
 const (
-	proxyLogin = "bern:hunter2"
+	proxyLogin = `CLINIC\bern:hunter2 100%` // as curl accepts it
 	// Only the proxy of the test knows this name.
 	hiddenHost = "h2.invalid"
 )
@@ -198,5 +199,24 @@ func TestThePasswordOfAProxyIsNotShown(t *testing.T) {
 	require.NoError(t, err)
 	if read.Proxy != written.Proxy || strings.Contains(fmt.Sprint(explained), "hunter2") {
 		t.Errorf("read %q, explained as %v", read.Proxy, explained)
+	}
+}
+
+func TestAnUnusableVariableIsNamed(t *testing.T) {
+	t.Setenv("HTTPS_PROXY", "socks5://a:hunter2@127.0.0.1:1")
+	f := nodetest.Honest(t, 3)
+	closed, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, errors.Join(err, closed.Close()))
+
+	o := f.Options(0)
+	o.Dial = func(protocol.Party) []string {
+		return []string{fmt.Sprint("/ip4/127.0.0.1/tcp/", closed.Addr().(*net.TCPAddr).Port)}
+	}
+	h := listen(t, f, 0, o)
+	defer h.Close()
+
+	await.Until(t, "the dial has failed", func() bool { return h.Unreachable(2) != "no answer yet" })
+	if why := h.Unreachable(2); !strings.Contains(why, "HTTPS_PROXY was ignored") || strings.Contains(why, "hunter") {
+		t.Error(why)
 	}
 }

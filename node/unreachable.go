@@ -80,7 +80,11 @@ func explain(addresses []multiaddr.Multiaddr, err error, who func(peer.ID) strin
 	if proxied { // this machine's name server has no part in it
 		return text
 	}
+	return explainDirect(addresses, text) + ignoredProxy()
+}
 
+// explainDirect completes the text about a failed direct dial, which may be empty, with what the name server says.
+func explainDirect(addresses []multiaddr.Multiaddr, text string) string {
 	var names, places []string // TCP and QUIC share them
 	for _, a := range addresses {
 		places = words.Add(places, place(a))
@@ -122,7 +126,6 @@ func explainName(name string) string {
 	return "name " + name + " cannot be looked up; this machine's name server does not answer (`resolvectl status`, /etc/resolv.conf)"
 }
 
-// add appends a text, unless the list has it.
 const (
 	noAnswerYet   = "no answer yet"
 	maybeFirewall = "; a firewall, or the machine is off"
