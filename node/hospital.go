@@ -62,7 +62,7 @@ type Options struct {
 	// Listen has the multiaddresses to listen on. The default is those of config.toml. The port of a /tcp or /udp address may be
 	// 0 in tests.
 	Listen []string
-	// Metrics is the address for Prometheus, such as 127.0.0.1:9100. If it is empty, there are no metrics.
+	// Metrics is the address for Prometheus, such as 127.0.0.1:7412. If it is empty, there are no metrics.
 	Metrics string
 	// Relay connects other members that accept no connections with each other. Without Listen, config.toml decides.
 	Relay bool

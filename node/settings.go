@@ -2,7 +2,6 @@ package node
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -17,7 +16,6 @@ import (
 
 	"github.com/BurntSushi/toml"
 
-	"consilium/internal/base/durable"
 	"consilium/internal/base/strict"
 	"consilium/node/identity"
 	"consilium/node/roster"
@@ -74,7 +72,7 @@ var explanations = []Explanation{
 	{Key: "data", Meaning: "this hospital's table, for `data add` and for studies that are started by hand; a relative path begins " +
 		"at the home", Default: "file in table.toml", Example: `"/srv/export.csv"`},
 	{Key: "metrics", Meaning: "HOST:PORT of the unauthenticated endpoints for metrics and health", Default: "nowhere",
-		Example: `"127.0.0.1:9100"`},
+		Example: `"127.0.0.1:7412"`},
 	{Key: "program", Meaning: "how to run the training programs of studies: the socket of a sandbox, or an " +
 		"interpreter's command", Default: "this hospital runs none", Example: `"unix:/run/consilium/program.sock"`},
 	{Key: "page", Meaning: "HOST:PORT of the web page for approving studies, or \"off\"",
@@ -158,7 +156,7 @@ func ReadSettings(home string) (s Settings, err error) {
 		return s, fmt.Errorf("%s: %w", file, err)
 	}
 	if _, port, err := net.SplitHostPort(s.Metrics); s.Metrics != "" && (err != nil || !isPort(port)) {
-		return s, fmt.Errorf("%s: line %d: metrics = %q: a form is 127.0.0.1:9100", file, strict.Line(string(data), "metrics"), s.Metrics)
+		return s, fmt.Errorf("%s: line %d: metrics = %q: a form is 127.0.0.1:7412", file, strict.Line(string(data), "metrics"), s.Metrics)
 	}
 	if err := s.CheckProxy(); err != nil {
 		return s, fmt.Errorf("%s: line %d: %w", file, strict.Line(string(data), "proxy"), err)
@@ -178,45 +176,6 @@ func (s Settings) CheckProxy() error {
 func isPort(text string) bool {
 	_, err := strconv.ParseUint(text, 10, 16)
 	return err == nil
-}
-
-// Write writes the settings into a home, with a comment for each. Those that are not set become examples.
-func (s Settings) Write(home string) error {
-	all, err := s.explain()
-	if err != nil {
-		return err
-	}
-	if present, err := ReadSettings(home); err == nil {
-		if same, _ := present.explain(); slices.Equal(same, all) {
-			return nil // also if the file cannot be replaced
-		}
-	}
-
-	text := "# Settings of this hospital's node, which reads them when it starts.\n"
-	for _, e := range all {
-		line := e.Key + " = " + e.Value
-		if e.Value == "" {
-			line = "# " + e.Key + " = " + e.Example
-		}
-		text += fmt.Sprintf("\n# %s (default: %s)\n%s\n", e.Meaning, e.Default, line)
-	}
-
-	// Configuration management may keep the file elsewhere, behind a link or a mount.
-	file := filepath.Join(home, SettingsFile)
-	if target, err := filepath.EvalSymlinks(file); err == nil {
-		file = target
-	}
-	err = durable.WriteFile(file, []byte(text), 0o600)
-	if errors.Is(err, syscall.EBUSY) || errors.Is(err, syscall.EROFS) {
-		return fmt.Errorf("%w. The file is mounted or read-only: where it is managed, set %s and %s, and repeat the command", err,
-			settingLine(all, "listen"), settingLine(all, "addresses"))
-	}
-	return err
-}
-
-func settingLine(all []Explanation, key string) string {
-	e := all[slices.IndexFunc(all, func(e Explanation) bool { return e.Key == key })]
-	return fmt.Sprintf("`%s = %s`", key, cmp.Or(e.Value, "[]"))
 }
 
 var listenable = regexp.MustCompile(`^(/ip6zone/[^/]+)?/ip[46]/[^/]+/(tcp/\d+|udp/\d+/quic-v1)/?$`)

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
+	"consilium/internal/base/words"
 	"consilium/node/identity"
 	"consilium/node/roster"
 	"consilium/protocol"
@@ -95,9 +96,17 @@ func readableKey(home string) string {
 		if info.Mode().Perm()&0o007 == 0 {
 			whom = "the group " + groupOf(info)
 		}
-		return fmt.Sprintf("%s can be read or changed by %s: chmod 600 %s", file, whom, file)
+		return fmt.Sprintf("%s can be read or changed by %s: chmod 600 %s", file, whom, shellPath(file))
 	}
 	return ""
+}
+
+// shellPath quotes a path for a command that people may paste into a shell in any folder.
+func shellPath(path string) string {
+	if absolute, err := filepath.Abs(path); err == nil {
+		path = absolute
+	}
+	return words.Shell(path)
 }
 
 func groupOf(info fs.FileInfo) string {
@@ -126,7 +135,7 @@ func foreignFiles(home string) string {
 		file := filepath.Join(home, entry.Name())
 		if uid, ok := uidOf(file); ok && uid != owner && entry.Name() != "lost+found" {
 			return fmt.Sprintf("%s belongs to the account %s, and the home to %s: sudo chown -R %[3]s: %s",
-				file, accountOf(uid), accountOf(owner), home)
+				file, accountOf(uid), accountOf(owner), shellPath(home))
 		}
 	}
 	return ""
@@ -168,7 +177,7 @@ func littleDisk(home string) string {
 		return ""
 	case counted && inodes < fewInodes:
 		return fmt.Sprintf("the disk of %s has inodes for %d more files only, however many bytes are free (`df -i %s`): "+
-			"delete files there that nobody needs", home, inodes, home)
+			"make room", home, inodes, home)
 	case free>>20 == 0:
 		return noBytes(home)
 	case free < littleRoom:
@@ -188,7 +197,7 @@ func NoRoom(home string, err error) string {
 	}
 	if _, inodes, counted, err := Disk(home); err == nil && counted && inodes == 0 {
 		return fmt.Sprintf("the disk of %s takes no more files, however many bytes are free: it has no inodes left (`df -i %s`). "+
-			"Delete files there that nobody needs", home, home)
+			"Make room", home, home)
 	}
 	return noBytes(home)
 }

@@ -10,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/invitation"
@@ -73,11 +72,6 @@ func changeAddress(a *app, f *addressFlags) (*addressReport, error) {
 	if err != nil {
 		return nil, err
 	}
-	if after.Data != "" { // ReadSettings has put the home before a relative path
-		if after.Data, err = filepath.Abs(after.Data); err != nil {
-			return nil, err
-		}
-	}
 	if err := after.Write(f.home); err != nil {
 		return nil, err
 	}
@@ -98,7 +92,7 @@ func changeAddress(a *app, f *addressFlags) (*addressReport, error) {
 	if r.Running {
 		a.printf("Its node announces it now.\n")
 	} else {
-		a.printf("Its node announces it when it runs: hospital-node run --home %s\n", words.Shell(f.home))
+		a.printf("Its node announces it when it runs: %s\n", installed.startCommand(f.home))
 	}
 	return r, nil
 }

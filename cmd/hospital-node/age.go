@@ -4,13 +4,13 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
 	"filippo.io/age"
 	"github.com/spf13/cobra"
 
+	"consilium/internal/base/account"
 	"consilium/node/identity"
 )
 
@@ -32,7 +32,7 @@ func (f *ageFlags) opening(cmd *cobra.Command) {
 
 // passphrase reads the file of --passphrase-file.
 func (f *ageFlags) passphrase() (age.Recipient, age.Identity, error) {
-	text, err := os.ReadFile(f.passphraseFile)
+	text, err := account.ReadFile(f.passphraseFile)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -79,7 +79,7 @@ func (f *ageFlags) openers() ([]age.Identity, error) {
 		_, own, err := f.passphrase()
 		return []age.Identity{own}, err
 	case f.identities != "":
-		data, err := os.ReadFile(f.identities)
+		data, err := account.ReadFile(f.identities)
 		if err != nil {
 			return nil, err
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/backup"
@@ -99,7 +100,11 @@ func (f *backupFlags) mayWrite() error {
 	if err != nil {
 		return err
 	}
-	folder, err := resolvePath(filepath.Dir(f.file))
+	target, err := durable.Target(f.file)
+	if err != nil {
+		return err
+	}
+	folder, err := resolvePath(filepath.Dir(target))
 	if err != nil {
 		return err
 	}
@@ -107,7 +112,7 @@ func (f *backupFlags) mayWrite() error {
 		return fmt.Errorf("%s is in the home itself, and would be lost with it: name a file on another disk", f.file)
 	}
 
-	if _, err := os.Stat(f.file); errors.Is(err, fs.ErrNotExist) || backup.IsBackup(f.file) {
+	if info, err := os.Stat(f.file); errors.Is(err, fs.ErrNotExist) || err == nil && info.Mode().IsRegular() && backup.IsBackup(f.file) {
 		return nil
 	}
 	return fmt.Errorf("%s exists and is no backup: name another file", f.file)
@@ -175,7 +180,7 @@ func runRestore(a *app, f *backupFlags) (*backupReport, error) {
 		return nil, &usageError{fmt.Errorf("%s: %w", f.file, err)}
 	}
 	a.printf("%s is back, as of %s: %s.\n", r.Of.Hospital, r.Of.Time.Local().Format("2 January 2006, 15:04"), words.Count(r.Files, "file"))
-	a.printf("Make sure that the old home runs nowhere. Then: hospital-node run --home %s\n", words.Shell(f.home))
+	a.printf("Make sure that the old home runs nowhere. Then: %s\n", installed.startCommand(f.home))
 	if settings, err := node.ReadSettings(f.home); err == nil && settings.Data != "" && !exists(settings.Data) {
 		a.printf("Its table %s is not on this machine. Studies use the copies in the home until `data add` brings a newer one.\n",
 			settings.Data)

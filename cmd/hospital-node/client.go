@@ -36,8 +36,9 @@ func newClient(a *app) *cobra.Command {
 			"study propose -, study watch, study results and predict -. A study proposed this way is a draft,\n" +
 			"which the other hospitals do not see until somebody else here approves it. docs/clients.md explains\n" +
 			"the line for authorized_keys.",
-		Example: "  restrict,command=\"hospital-node client --home /var/lib/hospital-node --as 'Anna Weber'\" ssh-ed25519 AAAA…",
-		Args:    noArgs,
+		Example:     "  restrict,command=\"hospital-node client --home /var/lib/hospital-node --as 'Anna Weber'\" ssh-ed25519 AAAA…",
+		Args:        noArgs,
+		Annotations: map[string]string{dropsRoot: "yes"},
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if person == "" {
 				return &usageError{errors.New("--as NAME is needed: whose key this is, for those who approve her studies")}

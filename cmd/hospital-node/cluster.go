@@ -2,12 +2,10 @@ package main
 
 import (
 	"fmt"
-	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/roster"
@@ -103,8 +101,8 @@ func makeRoster(a *app, f *clusterNewFlags) (*clusterReport, error) {
 	if err != nil {
 		return nil, &usageError{err}
 	}
-	if _, err := os.Stat(f.out); err == nil {
-		return nil, &usageError{fmt.Errorf("%s exists: name another file with --out", f.out)}
+	if err := checkUnused(f.out); err != nil {
+		return nil, err
 	}
 	if err := writeRoster(f.out, r); err != nil {
 		return nil, err
@@ -131,7 +129,7 @@ func writeRoster(file string, r *roster.Roster) error {
 	if err != nil {
 		return err
 	}
-	return durable.WriteFile(file, text, 0o644)
+	return writeOutput(file, text, 0o644)
 }
 
 // signers names who has signed a roster that needs no more signatures.

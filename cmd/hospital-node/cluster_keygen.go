@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -13,6 +14,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"consilium/internal/base/account"
+	"consilium/internal/base/durable"
 	"consilium/internal/base/keyrequest"
 	"consilium/internal/base/words"
 	"consilium/node"
@@ -125,7 +128,7 @@ func makeKey(ctx context.Context, a *app, f *keygenFlags) (*keygenReport, error)
 	if err := awaitFounding(ctx, a, f); err != nil {
 		return nil, err
 	}
-	r, err := roster.Read(rosterFile(f.home, f.roster))
+	r, err := account.Access(rosterFile(f.home, f.roster), roster.Read)
 	if err != nil {
 		return nil, &usageError{err}
 	}
@@ -144,7 +147,7 @@ func makeKey(ctx context.Context, a *app, f *keygenFlags) (*keygenReport, error)
 		return nil, &usageError{err}
 	}
 	f.out = cmp.Or(f.out, filepath.Join(f.home, fmt.Sprintf("roster-%d.toml", r.Epoch+1)))
-	if err := checkOut(f.out, r); err != nil {
+	if err := account.Do(f.out, func() error { return checkOut(f.out, r) }); err != nil {
 		return nil, &usageError{err}
 	}
 	home, err := node.Open(f.home, node.Options{
@@ -200,11 +203,17 @@ func awaitFounding(ctx context.Context, a *app, f *keygenFlags) error {
 // checkOut refuses a file that cannot be written, or that holds anything but the next roster. It runs before the ceremony, which
 // would otherwise fail at its end.
 func checkOut(file string, r *roster.Roster) error {
-	if info, err := os.Stat(filepath.Dir(file)); err != nil || !info.IsDir() {
+	target, err := durable.Target(file)
+	if errors.Is(err, fs.ErrPermission) {
+		return err
+	}
+	if err != nil {
 		return fmt.Errorf("--out %s: there is no folder %s", file, filepath.Dir(file))
 	}
-	if !exists(file) {
+	if info, err := os.Stat(target); err != nil {
 		return nil
+	} else if !info.Mode().IsRegular() {
+		return fmt.Errorf("--out %s: it is no regular file, and the roster has to be kept", file)
 	}
 	if next, err := roster.Read(file); err != nil || !next.JointKey || next.Previous != r.Hash().String() {
 		return fmt.Errorf("%s exists and is no roster with a key made after %s: name another file with --out", file, r.Hash().Short())
@@ -304,8 +313,7 @@ func (p *keygenProgress) step(s keygen.Progress) {
 
 func (p *keygenProgress) again(err error) { p.app.progressf("%v: beginning again where we were", err) }
 
-// tellSearch prints how far the search is, if it has advanced. Tries are independent, so the expected rest does not shrink with
-// those already made.
+// tellSearch prints how far the search is, if it has advanced.
 func (p *keygenProgress) tellSearch() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -314,9 +322,8 @@ func (p *keygenProgress) tellSearch() {
 		return
 	}
 	p.told = p.last.Products
-	each := time.Since(p.since).Seconds() / float64(done)
-	p.app.progressf("%d candidates sieved and multiplied, %d tested; on average %.0f s more at this pace", p.last.Products,
-		p.last.Tested, each*p.last.ExpectedProducts)
+	p.app.progressf("%d candidates sieved and multiplied, %d tested; %s", p.last.Products, p.last.Tested,
+		keyrequest.TimeLeft(done, time.Since(p.since), p.last.ExpectedProducts))
 }
 
 // watch prints how far the ceremony is, and for which hospitals it waits.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"consilium/internal/base/account"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/roster"
@@ -58,12 +59,12 @@ func signRoster(a *app, f *clusterSignFlags) (*roster.Roster, error) {
 	if err != nil {
 		return nil, &usageError{err}
 	}
-	r, err := roster.Read(f.files[0])
+	r, err := account.Access(f.files[0], roster.Read)
 	if err != nil {
 		return nil, &usageError{err}
 	}
 	for _, file := range f.files[1:] {
-		other, err := roster.Read(file)
+		other, err := account.Access(file, roster.Read)
 		if err == nil {
 			err = r.Merge(other)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"consilium/internal/base/account"
 	"consilium/internal/base/words"
 	"consilium/model/table"
 )
@@ -106,7 +107,7 @@ func describeData(ctx context.Context, _ *app, f *dataDescribeFlags) (*dataDescr
 		files = append(files, filepath.Join(f.out, table.DictionaryFile))
 	}
 	for _, file := range files {
-		if _, err := os.Stat(file); !errors.Is(err, fs.ErrNotExist) {
+		if _, err := account.Access(f.out, func(string) (fs.FileInfo, error) { return os.Lstat(file) }); err == nil {
 			return nil, &usageError{fmt.Errorf("%s is there already: name another folder with --out, or --dictionary when that is "+
 				"the study's", file)}
 		}
@@ -118,19 +119,19 @@ func describeData(ctx context.Context, _ *app, f *dataDescribeFlags) (*dataDescr
 	if err := m.In(f.out); err != nil {
 		return nil, err
 	}
-	isNew := !exists(f.out)
-	if err := os.MkdirAll(f.out, 0o700); err != nil { // the mapping's paths lead through it
+	_, missing := account.Access(f.out, os.Stat)
+	if err := account.Do(f.out, func() error { return os.MkdirAll(f.out, 0o700) }); err != nil { // the mapping's paths lead through it
 		return nil, &usageError{err}
 	}
 	draft, err := table.Describe(ctx, m, d)
 	if err != nil {
-		if isNew {
-			_ = os.Remove(f.out) // it is empty
+		if missing != nil {
+			_ = account.Do(f.out, func() error { return os.Remove(f.out) }) // it is empty
 		}
 		return nil, &usageError{err}
 	}
 	for i, text := range []string{draft.Table, draft.Dictionary}[:len(files)] {
-		if err := os.WriteFile(files[i], []byte(text), 0o600); err != nil {
+		if err := account.Do(f.out, func() error { return os.WriteFile(files[i], []byte(text), 0o600) }); err != nil {
 			return nil, err
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"consilium/internal/base/account"
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
 	"consilium/model/table"
@@ -20,7 +21,7 @@ import (
 // findStudy reads a study by its file, or by the name under which a hospital has proposed it.
 func findStudy(ctx context.Context, home, name string) (s *study.Study, err error) {
 	if home == "" || exists(name) || strings.EqualFold(filepath.Ext(name), ".toml") {
-		s, err = study.Read(name)
+		s, err = account.Access(name, study.Read)
 	} else {
 		var files map[string][]byte
 		if files, err = service.NewClient(home).Files(ctx, name); err != nil {

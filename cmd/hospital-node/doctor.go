@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"consilium/internal/base/account"
 	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/identity"
@@ -43,6 +44,8 @@ type doctorReport struct {
 	Settings   []setting        `json:"settings"`
 	Problems   []string         `json:"problems"`
 	Notes      []string         `json:"notes"` // nothing is wrong, but people may want to know
+
+	testKey bool // the roster's Paillier key protects nothing
 }
 
 type doctorHospital struct {
@@ -99,7 +102,7 @@ func examine(ctx context.Context, f *doctorFlags) (*doctorReport, error) {
 	if f.roster == "" && !exists(file) && invitation.Begun(f.home) {
 		return examineJoining(ctx, f, home)
 	}
-	members, err := roster.Read(file)
+	members, err := account.Access(file, roster.Read)
 	if err != nil {
 		return nil, &usageError{err}
 	}
@@ -123,6 +126,10 @@ func examine(ctx context.Context, f *doctorFlags) (*doctorReport, error) {
 	given := slices.ContainsFunc(r.Settings, func(s setting) bool { return s.Name == "data" && s.Value != "" })
 	if without := withoutTable(f.home); without != "" && !given {
 		r.Notes = append(r.Notes, without)
+	}
+	if r.testKey = members.HasTestKey(); r.testKey {
+		r.Notes = append(r.Notes, "The federation's Paillier key is a test key and protects nothing. Before any study with scheme paillier "+
+			"on real patients, replace it: hospital-node keys make")
 	}
 	self, _ := members.Find(id.Public())
 	r.examineMachine(f.home, node.CheckHome(f.home, members, self))

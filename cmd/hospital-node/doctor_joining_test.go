@@ -40,7 +40,7 @@ func TestANetworkShareIsNamed(t *testing.T) {
 		fmt.Errorf("lock home/lock: %w", syscall.EOPNOTSUPP),
 		fmt.Errorf("write home/config.toml: %w", &fs.PathError{Op: "sync", Path: "home", Err: syscall.EINVAL}),
 	} {
-		if hint := describe(err).Hint; !strings.Contains(hint, "local disk") {
+		if hint := new(app).describe(err).Hint; !strings.Contains(hint, "local disk") {
 			t.Errorf("%v: hint %q", err, hint)
 		}
 	}

@@ -41,10 +41,13 @@ func lacksLocksOrSync(err error) bool {
 
 // print writes the report for people, with the problems first.
 func (r *doctorReport) print(a *app) {
-	if len(r.Problems) == 0 {
-		a.printf("All is well with %s of %s.\n", r.Name, r.Federation)
-	} else {
+	switch {
+	case len(r.Problems) > 0:
 		a.printf("%s of %s has a problem:\n  %s\n", r.Name, r.Federation, strings.Join(r.Problems, "\n  "))
+	case r.testKey:
+		a.printf("%s of %s works, but with an insecure test key.\n", r.Name, r.Federation)
+	default:
+		a.printf("All is well with %s of %s.\n", r.Name, r.Federation)
 	}
 	for _, note := range r.Notes {
 		a.printf("Note: %s\n", note)

@@ -16,6 +16,9 @@ import (
 	"consilium/node/roster"
 )
 
+// initListen is where a home listens unless `init` is told otherwise.
+var initListen = []string{"/ip4/0.0.0.0/tcp/4001", "/ip4/0.0.0.0/udp/4001/quic-v1"}
+
 type initFlags struct {
 	home      string
 	name      string
@@ -25,6 +28,9 @@ type initFlags struct {
 	addresses []string
 	outbound  bool
 	relay     bool
+
+	defaultListen bool // listen was not typed, so it yields to a prepared config.toml
+	member        bool // the command is found or join, which derive relay and data and can do without both
 }
 
 type initReport struct {
@@ -52,13 +58,14 @@ func newInit(a *app) *cobra.Command {
 						"one of them out", other)}
 				}
 			}
+			f.defaultListen = !cmd.Flags().Changed("listen")
 			return runInit(a, f)
 		}),
 	}
 	flags := cmd.Flags()
 	homeFlag(cmd, &f.home)
 	flags.StringVar(&f.name, "name", "", "the hospital's name in rosters (default: the folder's name)")
-	flags.StringArrayVar(&f.listen, "listen", []string{"/ip4/0.0.0.0/tcp/4001", "/ip4/0.0.0.0/udp/4001/quic-v1"},
+	flags.StringArrayVar(&f.listen, "listen", initListen,
 		"multiaddress to listen on; repeatable; a TCP address implies QUIC on the same port")
 	flags.StringArrayVar(&f.addresses, "address", nil,
 		"HOST:PORT or multiaddress at which others reach this hospital; repeatable (default: the specific ones of --listen)")
@@ -112,7 +119,7 @@ func readHome(home string) (node.Settings, *identity.Identity, error) {
 }
 
 func runInit(a *app, f *initFlags) (*initReport, error) {
-	r, err := initHome(f)
+	r, err := initHome(a, f)
 	if err == nil {
 		a.printf("%s: key %s\n", r.Home, r.Fingerprint)
 		if f.outbound {
@@ -127,8 +134,8 @@ func runInit(a *app, f *initFlags) (*initReport, error) {
 	return r, err
 }
 
-func initHome(f *initFlags) (*initReport, error) {
-	c, err := f.settings()
+func initHome(a *app, f *initFlags) (*initReport, error) {
+	before, c, err := f.merged()
 	if err != nil {
 		return nil, err
 	}
@@ -146,7 +153,7 @@ func initHome(f *initFlags) (*initReport, error) {
 	if _, err := roster.NewCard(id, c.Name, c.Addresses); err != nil {
 		return nil, errors.Join(&usageError{err}, os.Remove(filepath.Join(f.home, identity.KeyFile)))
 	}
-	if err := c.Write(f.home); err != nil {
+	if err := f.writeSettings(a, before, c); err != nil {
 		// Remove the key: without settings there is no home, and init can run again.
 		return nil, errors.Join(err, os.Remove(filepath.Join(f.home, identity.KeyFile)))
 	}

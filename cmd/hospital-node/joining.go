@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -66,7 +67,8 @@ func newFound(a *app) *cobra.Command {
 			return found(cmd.Context(), a, f)
 		}),
 	}
-	homeFlags(cmd, &f.initFlags)
+	homeFlag(cmd, &f.home)
+	memberFlags(cmd, &f.initFlags)
 	cmd.Flags().StringVar(&f.name, "name", "", "this hospital's name (default: the folder's name)")
 	cmd.Flags().StringSliceVar(
 		&f.invite,
@@ -79,9 +81,8 @@ func newFound(a *app) *cobra.Command {
 	return cmd
 }
 
-// homeFlags defines the flags of commands that make a home. They are fewer than those of init.
-func homeFlags(cmd *cobra.Command, f *initFlags) {
-	homeFlag(cmd, &f.home)
+// memberFlags defines the flags of found and join. They are fewer than those of init.
+func memberFlags(cmd *cobra.Command, f *initFlags) {
 	flags := cmd.Flags()
 	flags.StringVar(&f.data, "data", "", "this hospital's table: a CSV file, a workbook or a table.toml")
 	flags.StringArrayVar(&f.addresses, "address", nil,
@@ -91,7 +92,11 @@ func homeFlags(cmd *cobra.Command, f *initFlags) {
 }
 
 func found(ctx context.Context, a *app, f *foundFlags) (_ *foundReport, err error) {
-	if f.name = cmp.Or(f.name, nameOf(f.home)); f.name == packageHome {
+	prepared, err := existingSettings(f.home)
+	if err != nil {
+		return nil, err
+	}
+	if f.name = cmp.Or(f.name, prepared.Name, nameOf(f.home)); f.name == packageHome {
 		return nil, &usageError{fmt.Errorf("--name is needed: the other hospitals would read %q, as the package calls this "+
 			"folder", packageHome)}
 	}
@@ -102,11 +107,11 @@ func found(ctx context.Context, a *app, f *foundFlags) (_ *foundReport, err erro
 	if err := tolerated.ValidateFederation(); err != nil {
 		return nil, &usageError{err}
 	}
-	if len(f.addresses) == 0 {
+	if len(f.addresses) == 0 && len(prepared.Addresses) == 0 {
 		return nil, &usageError{errors.New("please add --address. The other hospitals need it to reach you. " +
 			"Example: /dns4/node.example.org/tcp/443")}
 	}
-	settings, end, err := prepareHome(ctx, &f.initFlags)
+	settings, end, err := prepareHome(ctx, a, &f.initFlags)
 	if err != nil {
 		return nil, err
 	}
@@ -132,13 +137,13 @@ func found(ctx context.Context, a *app, f *foundFlags) (_ *foundReport, err erro
 	if len(r.Invitations) == 1 {
 		a.printf("\n%s", study.BetweenTwo)
 	}
-	a.printf("\nThey join this hospital's node. Let it run: hospital-node run --home %s\n", words.Shell(f.home))
+	a.printf("\nThey join this hospital's node. Let it run: %s\n", installed.startCommand(f.home))
 	return r, nil
 }
 
 // prepareHome makes a home, or takes one that belongs to no federation yet. It keeps nodes from running there until the caller
 // calls end with the command's error. After an error, end restores the home.
-func prepareHome(ctx context.Context, f *initFlags) (s node.Settings, end func(error) error, err error) {
+func prepareHome(ctx context.Context, a *app, f *initFlags) (s node.Settings, end func(error) error, err error) {
 	if err := f.parseAddresses(); err != nil {
 		return s, nil, err
 	}
@@ -147,13 +152,13 @@ func prepareHome(ctx context.Context, f *initFlags) (s node.Settings, end func(e
 	if strings.EqualFold(filepath.Ext(table), ".toml") {
 		f.data = "" // config.toml names rows
 	}
-	f.outbound, f.relay = len(f.addresses) == 0, len(f.addresses) > 0
-	if len(f.listen) == 0 {
+	f.member, f.outbound, f.relay = true, len(f.addresses) == 0, len(f.addresses) > 0
+	if f.defaultListen = len(f.listen) == 0; f.defaultListen {
 		f.listen = portsOf(f.addresses)
 	}
 	isNew := !exists(filepath.Join(f.home, identity.KeyFile))
 	if isNew {
-		if _, err = initHome(f); err != nil {
+		if _, err = initHome(a, f); err != nil {
 			return s, nil, err
 		}
 	}
@@ -172,7 +177,7 @@ func prepareHome(ctx context.Context, f *initFlags) (s node.Settings, end func(e
 		return errors.Join(err, lock.Unlock())
 	}
 	if !isNew {
-		err = f.changeHome()
+		err = f.changeHome(a)
 	}
 	if err == nil && table != "" {
 		if _, err = tables.Add(ctx, f.home, table); err != nil {
@@ -200,8 +205,12 @@ func keepFiles(home string, names ...string) (restore func() error, err error) {
 	}
 	return func() (err error) {
 		for name, data := range before {
-			if path := filepath.Join(home, name); data != nil {
-				err = errors.Join(err, durable.WriteFile(path, data, 0o600))
+			path := filepath.Join(home, name)
+			if now, _ := os.ReadFile(path); bytes.Equal(now, data) {
+				continue // it may be read-only
+			}
+			if data != nil {
+				err = errors.Join(err, durable.WriteThrough(path, data, 0o600))
 			} else if removed := os.Remove(path); !errors.Is(removed, fs.ErrNotExist) {
 				err = errors.Join(err, removed)
 			}
@@ -211,24 +220,18 @@ func keepFiles(home string, names ...string) (restore func() error, err error) {
 }
 
 // changeHome writes the settings of the flags to a home that belongs to no federation yet.
-func (f *initFlags) changeHome() error {
+func (f *initFlags) changeHome(a *app) error {
 	if exists(filepath.Join(f.home, node.RosterFile)) {
 		return &usageError{fmt.Errorf("%s belongs to a federation already: name another home", f.home)}
 	}
-	before, err := node.ReadSettings(f.home)
-	if err != nil {
+	if _, err := node.ReadSettings(f.home); err != nil {
 		return &usageError{err}
 	}
-	c, err := f.settings()
+	before, after, err := f.merged()
 	if err != nil {
 		return err
 	}
-	after := before // keep settings without a flag
-	after.Name, after.Data, after.Proxy = c.Name, cmp.Or(c.Data, before.Data), cmp.Or(c.Proxy, before.Proxy)
-	if !f.outbound {
-		after.Listen, after.Addresses, after.Relay = c.Listen, c.Addresses, c.Relay
-	}
-	return after.Write(f.home)
+	return f.writeSettings(a, before, after)
 }
 
 func reportInvitations(list []*invitation.Invitation) []invitedReport {
@@ -263,11 +266,26 @@ func newJoin(a *app) *cobra.Command {
 			"the node with `run`. It takes part in studies once all members have confirmed the roster\n" +
 			"(`confirm`).",
 		Example: "  hospital-node join hn1-… --home dresden --data dresden.csv",
+		PreRunE: func(cmd *cobra.Command, args []string) error {
+			if f.home != "" {
+				return nil
+			}
+			i, err := invitation.Decode(strings.Join(args, ""))
+			if err != nil {
+				return &usageError{err}
+			}
+			f.home = installed.homeFor(i.Name)
+			a.progressf("The home is %s; --home names another.", f.home)
+			a.actAsOwner(cmd, args)
+			return nil
+		},
 		RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
 			return join(cmd.Context(), a, f, strings.Join(args, ""))
 		}),
 	}
-	homeFlags(cmd, f)
+	cmd.Flags().StringVar(&f.home, "home", "",
+		"the node's home directory (default: that of the installed service, or else a folder here with the hospital's name)")
+	memberFlags(cmd, f)
 	return cmd
 }
 
@@ -277,7 +295,7 @@ func join(ctx context.Context, a *app, f *initFlags, text string) (_ *joinReport
 		return nil, &usageError{err}
 	}
 	f.name = i.Name
-	settings, end, err := prepareHome(ctx, f)
+	settings, end, err := prepareHome(ctx, a, f)
 	if err != nil {
 		return nil, err
 	}
@@ -295,7 +313,10 @@ func join(ctx context.Context, a *app, f *initFlags, text string) (_ *joinReport
 		r.Joined = true
 		a.printf("%s has joined; %s has invited it.\n", i.Name, i.By)
 	}
-	a.printf("Let the node run: hospital-node run --home %s\n", words.Shell(f.home))
+	if tables.None(f.home) {
+		a.printf("Import the table, unless this member only helps to compute: hospital-node data add FILE --home %s\n", words.Shell(f.home))
+	}
+	a.printf("Let the node run: %s\n", installed.startCommand(f.home))
 	s, err := invitation.Read(f.home, settings.Name, settings.Addresses)
 	if err == nil {
 		r.Waiting = append(r.Waiting, s.Waiting...)

@@ -4,12 +4,11 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 
 	"github.com/spf13/cobra"
 
-	"consilium/internal/base/durable"
+	"consilium/internal/base/account"
 	"consilium/node/identity"
 	"consilium/node/roster"
 	"consilium/paillier"
@@ -102,7 +101,7 @@ func tellShare(a *app, r *keysReport, err error, done string) (*keysReport, erro
 // sharesKey returns the roster and its key, to which the share belongs.
 func sharesKey(f *keysFlags) (*roster.Roster, *paillier.ThresholdKey, error) {
 	file := rosterFile(f.home, f.roster)
-	r, err := roster.Read(file)
+	r, err := account.Access(file, roster.Read)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -150,10 +149,10 @@ func backupShare(f *keysFlags) (*keysReport, error) {
 		return nil, err
 	}
 	file := cmp.Or(f.out, filepath.Join(f.home, identity.ShareFile+".age"))
-	if exists(file) {
-		return nil, fmt.Errorf("%s exists: name another file with --out", file)
+	if err := checkUnused(file); err != nil {
+		return nil, err
 	}
-	return f.report(file, key, share), durable.WriteFile(file, sealed, 0o600)
+	return f.report(file, key, share), writeOutput(file, sealed, 0o600)
 }
 
 // ofEpoch adds to an error about another key's share which epoch's key was expected.
@@ -177,7 +176,7 @@ func restoreShare(f *keysFlags) (*keysReport, error) {
 	if err != nil {
 		return nil, err
 	}
-	data, err := os.ReadFile(f.file)
+	data, err := account.ReadFile(f.file)
 	if err != nil {
 		return nil, err
 	}

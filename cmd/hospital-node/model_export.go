@@ -5,7 +5,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
 	"consilium/model/fitted"
 	"consilium/model/onnx"
@@ -66,7 +65,7 @@ func exportModel(a *app, f *modelExportFlags) (*modelExportReport, error) {
 		a.printf("%s", data)
 		return r, nil
 	}
-	if err := durable.WriteFile(f.out, data, 0o644); err != nil {
+	if err := writeOutput(f.out, data, 0o644); err != nil {
 		return nil, &usageError{err}
 	}
 	a.printf("%s\n%s: %s\n", m.Formula, f.out, m.Predicts)

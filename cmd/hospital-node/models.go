@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"consilium/internal/base/account"
 	"consilium/internal/base/curve"
 	"consilium/internal/base/strict"
 	"consilium/model/fitted"
@@ -129,7 +130,7 @@ func unknownName(what, name string, known []string) error {
 }
 
 func readModel(file string) (*fitted.Model, error) {
-	data, err := os.ReadFile(file)
+	data, err := account.ReadFile(file)
 	if err != nil {
 		return nil, err
 	}

@@ -163,7 +163,7 @@ func (e *reported) Unwrap() error { return e.error }
 func (a *app) writeDocument(command string, fields any, err error) error {
 	frame := document{Schema: "hospital-node/" + command + "/1", Command: command, OK: err == nil}
 	if err != nil {
-		frame.Error = describe(err)
+		frame.Error = a.describe(err)
 	}
 	out, encodeErr := json.Marshal(frame)
 	if encodeErr != nil {
@@ -182,7 +182,7 @@ func (a *app) writeDocument(command string, fields any, err error) error {
 	return writeErr
 }
 
-func describe(err error) *errorInfo {
+func (a *app) describe(err error) *errorInfo {
 	info := &errorInfo{Code: exitCode(err), Message: err.Error()}
 	info.Kind = kindOf(err, info.Code)
 	_ = errors.As(err, &info.At)
@@ -190,7 +190,7 @@ func describe(err error) *errorInfo {
 		info.Hint = h.hint
 	} else if at := strings.LastIndex(info.Message, "did you mean "); at >= 0 {
 		info.Hint = info.Message[at:]
-	} else if why := denied(err); why != "" {
+	} else if why := a.denied(err); why != "" {
 		info.Hint = why
 	} else if lacksLocksOrSync(err) {
 		info.Hint = "the home needs a local disk: this file system cannot lock files or make them durable"
@@ -202,7 +202,7 @@ func describe(err error) *errorInfo {
 
 // fail prints an error and returns its exit code.
 func (a *app) fail(cmd *cobra.Command, args []string, err error) int {
-	info := describe(err)
+	info := a.describe(err)
 	if done := (*reported)(nil); !errors.As(err, &done) && (a.json || wantsJSON(args)) {
 		a.json = true
 		if writeErr := a.writeDocument(documentName(cmd), nil, err); writeErr != nil {

@@ -12,7 +12,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"consilium/internal/base/durable"
 	"consilium/model/analysis"
 	"consilium/model/fitted"
 	"consilium/model/table"
@@ -72,7 +71,7 @@ func runPredict(ctx context.Context, a *app, f *predictFlags) (*predictReport, e
 	r, rows, err := predict(ctx, a, f)
 	if err == nil && f.out != "" {
 		r.File = f.out
-		err = durable.WriteFile(f.out, rows, 0o600)
+		err = writeOutput(f.out, rows, 0o600)
 	} else if err == nil {
 		a.printf("%s", rows)
 	}

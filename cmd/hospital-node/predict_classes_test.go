@@ -11,7 +11,8 @@ import (
 	"consilium/model/table"
 )
 
-func TestPredictWritesTheProbabilityOfEachClass(t *testing.T) {
+// modelOfAge returns the file of a model with three classes.
+func modelOfAge(t *testing.T) []byte {
 	age := fitted.Column{Name: "age", Factors: []fitted.Factor{{Variable: "age"}}}
 	m := &fitted.Model{
 		Scale:      fitted.Class,
@@ -25,10 +26,13 @@ func TestPredictWritesTheProbabilityOfEachClass(t *testing.T) {
 	}
 	text, err := m.Text()
 	require.NoError(t, err)
+	return text
+}
 
+func TestPredictWritesTheProbabilityOfEachClass(t *testing.T) {
 	dir := t.TempDir()
 	model, patients := filepath.Join(dir, "model.json"), filepath.Join(dir, "new.csv")
-	require.NoError(t, os.WriteFile(model, text, 0o600))
+	require.NoError(t, os.WriteFile(model, modelOfAge(t), 0o600))
 	require.NoError(t, os.WriteFile(patients, []byte("id,age\na,60\nb,90\nc,\n"), 0o600))
 
 	out := typeCommand(t, 0, "predict", "--model", model, patients)

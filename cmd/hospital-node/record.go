@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"consilium/internal/base/durable"
+	"consilium/internal/base/account"
 	"consilium/node"
 	"consilium/node/record"
 )
@@ -162,8 +162,9 @@ func exportRecord(a *app, f *recordFlags) (*exportReport, error) {
 		return nil, &usageError{err}
 	}
 	file := cmp.Or(f.out, f.study+".zip")
-	if exists(file) {
-		return nil, &usageError{fmt.Errorf("%s exists: name another file with --out", file)}
+	account.Allow(file)
+	if err := checkUnused(file); err != nil {
+		return nil, err
 	}
 	var zip bytes.Buffer
 	receipt, err := record.Export(f.home, settings.Name, f.study, &zip)
@@ -181,20 +182,20 @@ func exportRecord(a *app, f *recordFlags) (*exportReport, error) {
 	if err := r.Append(record.Event{
 		Kind:   record.Exported,
 		Study:  f.study,
-		Person: cmp.Or(f.as, account()),
+		Person: cmp.Or(f.as, personName()),
 	}); err != nil {
 		return nil, err
 	}
-	if err := durable.WriteFile(file, zip.Bytes(), 0o600); err != nil {
+	if err := writeOutput(file, zip.Bytes(), 0o600); err != nil {
 		return nil, err
 	}
 	a.printf("%s\n%s: receipt and proof\n", receipt, file)
 	return &exportReport{file, receipt}, nil
 }
 
-// account returns the name of the person who types a command, also with sudo: the home may belong to an account that is no
+// personName returns the name of the person who types a command, also with sudo: the home may belong to an account that is no
 // person.
-func account() string {
+func personName() string {
 	u, err := user.Current()
 	name := os.Getenv("USER")
 	if by := os.Getenv("SUDO_USER"); by != "" {

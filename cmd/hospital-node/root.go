@@ -26,6 +26,9 @@ type app struct {
 	verbose bool
 	stays   bool // a node's service, whose log has a line for each turn
 	remote  bool // for a person who may ask, and not decide
+
+	home     string // of the command, or empty
+	switched bool   // root has typed the command, which runs as the owner of the home
 }
 
 // execute runs the command line and returns the exit code.
@@ -54,14 +57,14 @@ func newRoot(a *app) *cobra.Command {
 		SilenceErrors: true,
 		SilenceUsage:  true,
 		Args:          cobra.ArbitraryArgs,
-		PersistentPreRunE: func(cmd *cobra.Command, _ []string) error {
+		PersistentPreRunE: func(cmd *cobra.Command, args []string) error {
 			if err := fromEnvironment(cmd.Flags(), os.LookupEnv); err != nil {
 				return err
 			}
 			if err := checkHome(cmd); err != nil {
 				return err
 			}
-			actAsOwner(cmd)
+			a.actAsOwner(cmd, args)
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {

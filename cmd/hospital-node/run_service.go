@@ -10,6 +10,7 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/node"
+	"consilium/node/identity"
 	"consilium/node/invitation"
 	"consilium/node/joining"
 	"consilium/node/page"
@@ -80,6 +81,31 @@ func runService(ctx context.Context, a *app, f *runFlags) (*serviceReport, error
 		}
 		d.stopMonitor = node.MonitorStart(settings.Metrics)
 	}
+}
+
+// awaitHome waits until a home has founded or joined a federation, and the command that did so has ended. It reports false if the
+// node was stopped meanwhile. If the settings are there already, the health endpoints answer.
+func awaitHome(ctx context.Context, a *app, home string) bool {
+	begun := func() bool {
+		return exists(filepath.Join(home, identity.KeyFile)) && (invitation.Begun(home) || exists(filepath.Join(home, node.RosterFile)))
+	}
+	if begun() {
+		return true
+	}
+
+	settings, _ := node.ReadSettings(home) // a missing file is expected, and a wrong one is reported when the node starts
+	defer node.MonitorStart(settings.Metrics)()
+	a.progressf("%s belongs to no federation yet. Waiting for `hospital-node found`, `join` or `restore` there.", home)
+
+	for pause(ctx) {
+		if !begun() {
+			continue
+		}
+		if inUse, _ := node.IsRunning(home); !inUse {
+			return true
+		}
+	}
+	return false
 }
 
 // daemon is the node of a home, which runs until it is stopped.

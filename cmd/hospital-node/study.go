@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"consilium/internal/base/account"
 	"consilium/node/proposal"
 	"consilium/node/service"
 	"consilium/node/study"
@@ -143,12 +144,12 @@ func proposeStudy(ctx context.Context, a *app, f *studyFlags, file string) (*stu
 	if file == fromInput {
 		return proposeFromInput(ctx, a, f)
 	}
-	files, err := service.ReadStudy(file)
+	files, err := account.Access(file, service.ReadStudy)
 	if err != nil {
 		return nil, &usageError{err}
 	}
 	client := service.NewClient(f.home)
-	lacks, err := client.SendDocuments(ctx, file)
+	lacks, err := account.Access(file, func(file string) ([]string, error) { return client.SendDocuments(ctx, file) })
 	if err != nil {
 		return nil, err
 	}
@@ -157,7 +158,7 @@ func proposeStudy(ctx context.Context, a *app, f *studyFlags, file string) (*stu
 			strings.Join(lacks, "\n  "))
 	}
 	shown, err := client.Propose(ctx, service.Wanted{
-		Person: cmp.Or(f.as, account()),
+		Person: cmp.Or(f.as, personName()),
 		Files:  files,
 		Accept: f.accepts(),
 		Again:  f.again,
@@ -268,15 +269,18 @@ func writeStudyFiles(ctx context.Context, f *studyFlags, hash string) error {
 	if err != nil {
 		return err
 	}
-	if err := os.Mkdir(f.files, 0o755); err != nil {
-		return err
-	}
-	for name, data := range files { // whose names node/proposal has checked
-		if err := os.WriteFile(filepath.Join(f.files, name), data, 0o644); err != nil {
+
+	return account.Do(f.files, func() error {
+		if err := os.Mkdir(f.files, 0o755); err != nil {
 			return err
 		}
-	}
-	return nil
+		for name, data := range files { // whose names node/proposal has checked
+			if err := os.WriteFile(filepath.Join(f.files, name), data, 0o644); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }
 
 // approveStudy approves the study that the person read last under this name. If there is none, it shows the study first.
@@ -285,7 +289,7 @@ func approveStudy(ctx context.Context, a *app, f *studyFlags, name string) (*stu
 	reply := service.Reply{
 		Approve: true,
 		Accept:  f.accepts(),
-		Person:  cmp.Or(f.as, account()),
+		Person:  cmp.Or(f.as, personName()),
 		Reason:  f.reason,
 	}
 	listed, err := client.Answer(ctx, name, reply)
@@ -294,7 +298,7 @@ func approveStudy(ctx context.Context, a *app, f *studyFlags, name string) (*stu
 		if shown, err = client.Show(ctx, name, ""); err != nil {
 			return nil, err
 		}
-		a.printf("%s", shown.Text)
+		a.printf("%s", strings.TrimSuffix(shown.Text, shown.Now+"\n")) // the state before the approval
 		reply.Hash = shown.Hash
 		listed, err = client.Answer(ctx, name, reply)
 	}
@@ -311,7 +315,7 @@ func approveStudy(ctx context.Context, a *app, f *studyFlags, name string) (*stu
 
 func refuseStudy(ctx context.Context, a *app, f *studyFlags, name string) (*studyReport, error) {
 	client := service.NewClient(f.home)
-	listed, err := client.Answer(ctx, name, service.Reply{Person: cmp.Or(f.as, account()), Reason: f.reason})
+	listed, err := client.Answer(ctx, name, service.Reply{Person: cmp.Or(f.as, personName()), Reason: f.reason})
 	if err == nil {
 		listed, err = awaitResults(ctx, client, listed)
 	}

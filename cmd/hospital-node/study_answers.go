@@ -191,7 +191,7 @@ func proposeFromInput(ctx context.Context, a *app, f *studyFlags) (*studyReport,
 		return nil, err
 	}
 	shown, err := service.NewClient(f.home).Propose(ctx, service.Wanted{
-		Person: cmp.Or(f.as, account()),
+		Person: cmp.Or(f.as, personName()),
 		Files:  files,
 		Accept: f.accepts(),
 		Ask:    true,

@@ -31,8 +31,11 @@ type Saved struct {
 // Save writes a backup of a home into a file. An existing file is replaced only after the archive has passed the checks of
 // Restore and the written bytes have been read back, and only if this home wrote it. Any other file is kept as FILE.previous.
 func Save(file, home string, about About, recipients ...age.Recipient) (saved Saved, err error) {
-	if target, err := filepath.EvalSymlinks(file); err == nil {
-		file = target
+	if file, err = durable.Target(file); err != nil {
+		return saved, err
+	}
+	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
+		return saved, fmt.Errorf("%s is no regular file, so a backup could not be read back from it", file)
 	}
 	folder, err := os.Stat(filepath.Dir(file))
 	if err != nil {

@@ -20,6 +20,10 @@ func (s *State) Stand() (string, error) {
 		return "", err
 	}
 	if own != nil && !bringsKey(own) && own.Hash().String() != s.Confirmed {
+		if others := confirmedBy(own); len(others) > 0 { // so the call has taken place
+			return fmt.Sprintf("%s %s confirmed %s, and this hospital has not. Type the code here, too: hospital-node confirm CODE "+
+				"(`hospital-node code` shows it)", words.And(others), words.Plural(len(others), "has", "have"), own.Federation), nil
+		}
 		return fmt.Sprintf("%s: %s. Call all of them together, and read them the code: hospital-node code", own.Federation,
 			words.And(Names(own))), nil
 	}
@@ -72,11 +76,16 @@ func Confirmations(r *roster.Roster) (have, of int) {
 			asked[name] = true
 		}
 	}
+	return len(confirmedBy(r)), len(asked)
+}
+
+// confirmedBy returns the sorted names of the hospitals that have signed a roster, as its members or as those of the one before.
+func confirmedBy(r *roster.Roster) []string {
 	confirmed := map[string]bool{}
 	for _, g := range slices.Concat(r.Signatures, r.Consents) {
 		confirmed[g.Member] = true
 	}
-	return len(confirmed), len(asked)
+	return slices.Sorted(maps.Keys(confirmed))
 }
 
 // Signed returns how many hospitals have confirmed a roster, as far as this one knows. of is how many are asked to. Signed

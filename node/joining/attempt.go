@@ -32,6 +32,8 @@ type attempt struct {
 	mu       sync.Mutex
 	progress keygen.Progress
 	since    time.Time // of the current stage
+	reported time.Time // of progress
+	before   int       // candidates when the stage began
 }
 
 // startAttempt returns nil if a study has just started.
@@ -117,9 +119,9 @@ func (a *attempt) note(p keygen.Progress) {
 	defer a.mu.Unlock()
 
 	if p.Stage != a.progress.Stage {
-		a.since = time.Now()
+		a.since, a.before = time.Now(), p.Products
 	}
-	a.progress = p
+	a.progress, a.reported = p, time.Now()
 }
 
 func (a *attempt) ended() bool {
@@ -150,6 +152,10 @@ func (a *attempt) describe() (line string, searching bool) {
 	switch p := a.progress; p.Stage {
 	case keygen.StageSearch:
 		stage, searching = fmt.Sprintf("%d candidates so far; one in %.0f is a modulus on average", p.Products, p.ExpectedProducts), true
+		if tried := p.Products - a.before; tried > 0 {
+			left := keyrequest.TimeLeft(tried, a.reported.Sub(a.since), p.ExpectedProducts)
+			stage = fmt.Sprintf("%d candidates so far; %s", p.Products, left)
+		}
 	case keygen.StageShare:
 		stage = "a modulus is found; sharing the key"
 	case keygen.StageTrial:

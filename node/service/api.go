@@ -298,6 +298,9 @@ func (s *Service) read(ctx context.Context, p *proposal.Study, since string, j *
 		return nil, err
 	}
 	s.describe(p, j, why, shown)
+	if !shown.State.Closed() { // as in List
+		shown.RowsUsed, shown.Rows = shown.Used, shown.All
+	}
 	if since != "" {
 		before, err := s.named(ctx, since)
 		if err != nil {

@@ -1,0 +1,105 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"consilium/internal/base/strict"
+	"consilium/node"
+	"consilium/node/identity"
+)
+
+// existingSettings returns the settings of a config.toml that an administrator has prepared or an earlier command has written.
+// Without that file they are empty.
+func existingSettings(home string) (node.Settings, error) {
+	if !exists(filepath.Join(home, node.SettingsFile)) {
+		return node.Settings{}, nil
+	}
+	s, err := node.ReadSettings(home)
+	if err != nil {
+		return s, &usageError{err}
+	}
+	return s, nil
+}
+
+// merged returns the home's existing settings, and what the flags make of them. A flag that was typed replaces a setting; a
+// default only fills a gap.
+func (f *initFlags) merged() (before, after node.Settings, err error) {
+	given, err := f.settings()
+	if err != nil || !exists(filepath.Join(f.home, node.SettingsFile)) {
+		return before, given, err
+	}
+	if before, err = existingSettings(f.home); err != nil {
+		return before, after, err
+	}
+
+	after = before
+	after.Name = cmp.Or(f.name, before.Name, given.Name)
+	after.Data, after.Proxy = cmp.Or(given.Data, before.Data), cmp.Or(given.Proxy, before.Proxy)
+
+	isPrepared := !exists(filepath.Join(f.home, identity.KeyFile))
+	if onlyDials := f.outbound && !f.member; onlyDials || len(f.addresses) > 0 || len(before.Addresses) == 0 {
+		after.Addresses = unlessSame(before.Addresses, given.Addresses)
+	}
+	switch {
+	case f.outbound && !f.member || !f.outbound && !f.defaultListen:
+		after.Listen = unlessSame(before.Listen, given.Listen)
+	case len(before.Listen) == 0 && len(f.addresses) == 0 && len(before.Addresses) > 0:
+		after.Listen = node.BothKinds(portsOf(before.Addresses))
+	case f.outbound:
+	case len(before.Listen) == 0 || !isPrepared && slices.Equal(before.Listen, initListen):
+		after.Listen = given.Listen
+	case !isPrepared:
+		after.Listen = listenFor(before, after.Addresses)
+	}
+
+	if f.member && len(after.Addresses) > 0 && !f.sets("relay") || !f.member && f.relay {
+		after.Relay = true
+	}
+	return before, after, nil
+}
+
+// unlessSame returns the given addresses, unless they only spell out those that are set.
+func unlessSame(set, given []string) []string {
+	if slices.Equal(slices.Sorted(slices.Values(node.BothKinds(set))), slices.Sorted(slices.Values(given))) {
+		return set
+	}
+	return given
+}
+
+// sets reports whether the home's config.toml has a key, even with its default value.
+func (f *initFlags) sets(key string) bool {
+	text, _ := os.ReadFile(filepath.Join(f.home, node.SettingsFile))
+	return strict.Line(string(text), key) > 0
+}
+
+// writeSettings writes merged settings, and names those whose earlier value a flag or the invitation has replaced.
+func (f *initFlags) writeSettings(a *app, before, after node.Settings) error {
+	err := after.Write(f.home)
+	if errors.Is(err, fs.ErrPermission) && f.member { // the table is imported anyway, and other members can relay
+		after.Data, after.Relay = before.Data, before.Relay
+		err = after.Write(f.home)
+	}
+	if errors.Is(err, fs.ErrPermission) {
+		return &usageError{err}
+	}
+	if err != nil {
+		return err
+	}
+
+	was, errBefore := before.Explain()
+	is, errAfter := after.Explain()
+	if err := errors.Join(errBefore, errAfter); err != nil {
+		return err
+	}
+	for i, e := range was {
+		if e.Value != is[i].Value && !slices.Contains([]string{"", `""`, "[]"}, e.Value) {
+			a.progressf("%s: %s was %s, and is now %s.", filepath.Join(f.home, node.SettingsFile), e.Key, e.Value, is[i].Value)
+		}
+	}
+	return nil
+}
