@@ -1,8 +1,13 @@
 #!/usr/bin/env bash
-# Makes the packages of a release: tools/release.sh [FOLDER]
-# A tarball and a .deb for amd64 and for arm64, the packages for Python and R, and SHA256SUMS, in FOLDER (default: out). The version is that of
-# node/version.go. It needs Go, git, dpkg-deb and python3. The same commit and the same Go give the same bytes on every machine.
+# Makes the packages of a release: tools/release.sh [FOLDER [ARCHITECTURE...]]
+# A tarball and a .deb for each architecture (default: amd64 and arm64), the packages for Python and R, and SHA256SUMS, in FOLDER
+# (default: out). The version is that of node/version.go. It needs Go, git, dpkg-deb and python3. The same commit and the same Go
+# give the same bytes on every machine.
 set -euo pipefail
+architectures=${*:2}
+for arch in ${architectures:=amd64 arm64}; do
+  [[ $arch = amd64 || $arch = arm64 ]] || { echo "there are packages for amd64 and arm64, not for $arch" >&2; exit 2; }
+done
 mkdir -p "${1:-out}"
 out=$(realpath "${1:-out}")
 cd "$(dirname "$0")/.."
@@ -32,11 +37,29 @@ services() {
 # What is the same on all machines. The program writes its own completions.
 common() {
   local program=$work/$(go env GOHOSTARCH)
+  [ -e "$program" ] || build "$(go env GOHOSTARCH)"
   mkdir "$work/completions"
   "$program" completion bash >"$work/completions/hospital-node"
   "$program" completion zsh >"$work/completions/_hospital-node"
   "$program" completion fish >"$work/completions/hospital-node.fish"
   awk -v version="$version" -f $package/manual.awk docs/cli.md >"$work/hospital-node.1"
+  manual "$work/manual"
+}
+
+# The manual and the examples, with every file that their pages link to. Symbolic links become copies.
+manual() {
+  local missing
+  mkdir "$1"
+  cp -rL README.md LICENSE CHANGELOG.md SECURITY.md docs examples "$1"
+  while missing=$(cd "$1" && missing_targets) && [ -n "$missing" ]; do
+    cp -rL --parents $missing "$1"
+  done
+}
+
+# The targets of relative links in the pages below this folder that do not exist.
+missing_targets() {
+  grep -roE --include='*.md' '\]\([^):# ]+[)#]' . | sed -E 's|[^/]*:\]\((.*).$|\1|' | xargs realpath -ms --relative-to=. | sort -u |
+    while read -r target; do [ -e "$target" ] || echo "$target"; done
 }
 
 # The same on every machine: what is there, who may read it, and since when.
@@ -52,7 +75,7 @@ tarball() {
   mkdir -p "$to"
   cp "$work/$1" "$to/hospital-node"
   services "$to"
-  cp -r "$work/hospital-node.1" "$work/completions" README.md LICENSE CHANGELOG.md SECURITY.md docs examples "$to"
+  cp -r "$work/hospital-node.1" "$work/completions" "$work"/manual/* "$to"
   dated "$to"
   tar -C "$work/tar" --sort=name --owner=0 --group=0 --numeric-owner -c "$name" | gzip -n >"$out/$name.tar.gz"
 }
@@ -68,7 +91,7 @@ deb() {
   install -D -m 644 "$work/hospital-node.1" -t "$share/man/man1"
   gzip -n "$share/man/man1/hospital-node.1"
   install -D -m 644 LICENSE "$share/doc/hospital-node/copyright"
-  cp -r README.md CHANGELOG.md SECURITY.md docs examples "$share/doc/hospital-node"
+  cp -r "$work"/manual/* "$share/doc/hospital-node"
   install -D $package/postinst $package/prerm $package/postrm -t "$to/DEBIAN"
   cat >"$to/DEBIAN/control" <<END
 Package: hospital-node
@@ -100,9 +123,9 @@ r_package() {
 }
 
 rm -f "$out"/hospital-node[-_]* "$out"/consilium-*.whl "$out"/consilium_*.tar.gz "$out/SHA256SUMS"
-for arch in amd64 arm64; do build $arch; done
+for arch in $architectures; do build $arch; done
 common
-for arch in amd64 arm64; do
+for arch in $architectures; do
   say "$arch: packing"
   tarball $arch
   deb $arch

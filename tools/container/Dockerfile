@@ -19,4 +19,5 @@ VOLUME /var/lib/hospital-node
 EXPOSE 4001/tcp 4001/udp
 
 ENTRYPOINT ["/usr/bin/hospital-node"]
-CMD ["run"]
+# On an empty volume the node waits, so that `docker exec NAME hospital-node join …` can make its home.
+CMD ["run", "--wait"]

@@ -14,6 +14,7 @@ finish() {
 }
 trap finish EXIT
 tar -xzf "$1" -C "$root" --strip-components=1
+[ -z "$(find "$root" -xtype l)" ] || { echo "the tarball has dangling links" >"$root/said"; exit 1; }
 mkdir "$root/tmp"
 hn=("$(command -v env)" -i "$(command -v chroot)" "$root" /hospital-node)
 if [ "$(id -u)" != 0 ]; then

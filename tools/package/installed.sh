@@ -27,6 +27,7 @@ as_node() { setpriv --reuid=hospital-node --regid=hospital-node --init-groups ho
 said=$(dpkg --no-triggers --force-unsafe-io -i /tmp/package.deb 2>&1)
 grep -q "hospital-node found" <<<"$said" || fail "the first installation does not say what comes next: $said"
 [ "$(stat -c '%U %a' $home)" = "hospital-node 700" ] || fail "the home belongs to: $(stat -c '%U %a' $home)"
+[ -z "$(find /usr/share/doc/hospital-node -xtype l)" ] || fail "the package has dangling links"
 [ ! -e /etc/systemd/system/multi-user.target.wants/hospital-node.service ] || fail "it starts without a home"
 said=$(systemd-analyze verify --man=no $unit 2>&1) && [ -z "$said" ] || fail "systemd: $said"
 ln $unit /tmp/hospital-node@dresden.service
