@@ -1,0 +1,20 @@
+// Package sum is the README's example of the Go library.
+package sum
+
+import (
+	"context"
+
+	"consilium/node"
+	"consilium/node/rounds"
+)
+
+// Securely adds a vector to those of the other members, who call it too, and returns the sum and whose vectors it includes.
+func Securely(ctx context.Context, home string, vector []int64) ([]int64, []string, error) {
+	h, err := node.Open(home, node.Options{}) // a home that `found` or `join` has made
+	if err != nil {
+		return nil, nil, err
+	}
+	defer h.Close()
+
+	return rounds.Sum(ctx, h, "pilot", vector, 1000) // no value exceeds 1000
+}

@@ -1,0 +1,72 @@
+package sum
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"consilium/internal/test/await"
+	"consilium/internal/test/require"
+	"consilium/node"
+	"consilium/node/identity"
+	"consilium/node/roster"
+)
+
+func TestSecurely(t *testing.T) {
+	var homes []string
+	var keys []*identity.Identity
+	var cards []roster.Card
+	host := fmt.Sprintf("127.%d.%d.1", 1+rand.IntN(254), 1+rand.IntN(254)) // so that the ports are free
+	for i, name := range []string{"aachen", "bern", "chur"} {
+		home, addresses := t.TempDir(), []string{fmt.Sprintf("/ip4/%s/tcp/%d", host, 4001+i)}
+		require.NoError(t, node.Settings{Name: name, Listen: addresses, Addresses: addresses}.Write(home))
+		key, err := identity.Generate(home)
+		require.NoError(t, err)
+		card, err := roster.NewCard(key, name, addresses)
+		require.NoError(t, err)
+		homes, keys, cards = append(homes, home), append(keys, key), append(cards, card)
+	}
+
+	members, err := roster.New("example", cards, 0, 0)
+	require.NoError(t, err)
+	for _, key := range keys {
+		require.NoError(t, members.Sign(key))
+	}
+	text, err := members.Encode()
+	require.NoError(t, err)
+
+	ctx, cancel := await.Context(t)
+	defer cancel()
+	var all sync.WaitGroup
+	for i, vector := range [][]int64{{1, 2}, {10, 20}, {100, 200}} {
+		require.NoError(t, os.WriteFile(filepath.Join(homes[i], node.RosterFile), text, 0o600))
+		all.Go(func() {
+			if sum, included, err := Securely(ctx, homes[i], vector); err != nil || !slices.Equal(sum, []int64{111, 222}) {
+				t.Errorf("%v of %v: %v", sum, included, err)
+			}
+		})
+	}
+	all.Wait()
+}
+
+func TestSecurelyWithoutAHome(t *testing.T) {
+	if _, _, err := Securely(t.Context(), t.TempDir(), []int64{1}); err == nil {
+		t.Error("an empty folder has opened")
+	}
+}
+
+func TestTheReadmeShowsThisFile(t *testing.T) {
+	source, err := os.ReadFile("sum.go")
+	require.NoError(t, err)
+	readme, err := os.ReadFile(filepath.Join("..", "..", "README.md"))
+	require.NoError(t, err)
+
+	if _, code, _ := strings.Cut(string(source), "\n"); !strings.Contains(string(readme), "```go\n"+code+"```") {
+		t.Error("README.md differs from examples/sum/sum.go")
+	}
+}
