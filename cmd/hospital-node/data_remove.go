@@ -104,7 +104,7 @@ func removeData(ctx context.Context, a *app, f *dataRemoveFlags, names []string)
 	}
 
 	for _, s := range chosen {
-		if err := s.stored.Remove(f.home, cmp.Or(f.as, account())); err != nil {
+		if err := s.stored.Remove(f.home, cmp.Or(f.as, personName())); err != nil {
 			return r, fmt.Errorf("remove snapshot %s: %w", s.name(), err)
 		}
 		s.Removed = true
