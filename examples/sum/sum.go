@@ -8,8 +8,8 @@ import (
 	"consilium/node/rounds"
 )
 
-// Securely adds a vector to those of the other members, who call it too, and returns the sum and whose vectors it includes.
-func Securely(ctx context.Context, home string, vector []int64) ([]int64, []string, error) {
+// secureSum adds a vector to those of the other members, who call it too, and returns the sum and whose vectors it includes.
+func secureSum(ctx context.Context, home string, vector []int64) ([]int64, []string, error) {
 	h, err := node.Open(home, node.Options{}) // a home that `found` or `join` has made
 	if err != nil {
 		return nil, nil, err

@@ -17,7 +17,7 @@ import (
 	"consilium/node/roster"
 )
 
-func TestSecurely(t *testing.T) {
+func TestSecureSum(t *testing.T) {
 	var homes []string
 	var keys []*identity.Identity
 	var cards []roster.Card
@@ -46,7 +46,7 @@ func TestSecurely(t *testing.T) {
 	for i, vector := range [][]int64{{1, 2}, {10, 20}, {100, 200}} {
 		require.NoError(t, os.WriteFile(filepath.Join(homes[i], node.RosterFile), text, 0o600))
 		all.Go(func() {
-			if sum, included, err := Securely(ctx, homes[i], vector); err != nil || !slices.Equal(sum, []int64{111, 222}) {
+			if sum, included, err := secureSum(ctx, homes[i], vector); err != nil || !slices.Equal(sum, []int64{111, 222}) {
 				t.Errorf("%v of %v: %v", sum, included, err)
 			}
 		})
@@ -54,8 +54,8 @@ func TestSecurely(t *testing.T) {
 	all.Wait()
 }
 
-func TestSecurelyWithoutAHome(t *testing.T) {
-	if _, _, err := Securely(t.Context(), t.TempDir(), []int64{1}); err == nil {
+func TestSecureSumWithoutAHome(t *testing.T) {
+	if _, _, err := secureSum(t.Context(), t.TempDir(), []int64{1}); err == nil {
 		t.Error("an empty folder has opened")
 	}
 }
