@@ -39,8 +39,12 @@ func (f *federation) packProgram() (folder string) {
 
 // proposeProgram proposes the study "images" at the first hospital, as the command does.
 func (f *federation) proposeProgram(folder, keys string) (hash string, err error) {
+	return f.proposeProgramWith(folder, keys, "")
+}
+
+func (f *federation) proposeProgramWith(folder, keys, programKeys string) (hash string, err error) {
 	file := filepath.Join(folder, "study.toml")
-	text := "name = \"images\"\ntick = \"20ms\"\n" + keys + "[program]\nfile = \"program.toml\"\n"
+	text := "name = \"images\"\ntick = \"20ms\"\n" + keys + "[program]\nfile = \"program.toml\"\n" + programKeys
 	require.NoError(f.t, os.WriteFile(file, []byte(text), 0o600))
 
 	client := NewClient(f.Homes[0])

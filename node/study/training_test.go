@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
+	"consilium/node/trainer"
 	"consilium/protocol"
 )
 
@@ -120,5 +121,26 @@ func TestATaskTakesTheWordsOfOtherTrainings(t *testing.T) {
 
 	if plan := program.Plan(); plan.LocalEpochs != 3 || plan.L2 != 0.01 {
 		t.Errorf("%d local steps, and decay %v", plan.LocalEpochs, plan.L2)
+	}
+}
+
+// A validation counts all patients and their labels, so each of its sums is held to the set of earlier studies' first sums.
+func TestEverySumOfAValidationIsAFirstSum(t *testing.T) {
+	s, err := readTraining(t, withProgram+"validate = true\n", "")
+	require.NoError(t, err)
+	thresholds := protocol.Thresholds{Parties: 3}
+	plan, err := s.ExternalPlan(thresholds)
+	require.NoError(t, err)
+	name, err := s.ComputedAt(thresholds)
+	require.NoError(t, err)
+
+	plan.Values = "AAAAAA=="
+	state, err := trainer.New(t.Context(), plan, trainer.Config{}).Start()
+	require.NoError(t, err)
+	measuring, err := plan.Apply(state, protocol.Vector{3, 1, 1, 1, 1, 1, 1, 0, 0, 0}) // three hospitals flag two metrics, and no scores
+	require.NoError(t, err)
+
+	if name(state) != AtFirst || name(measuring) != AtFirst+" "+plan.Aggregate(measuring) {
+		t.Errorf("the sums are named %q and %q", name(state), name(measuring))
 	}
 }

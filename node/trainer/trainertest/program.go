@@ -23,6 +23,7 @@ type start struct {
 	Hospital string
 	Settings struct {
 		Values         int
+		First          float32 // value of the untrained model; the others are 0
 		At, How, Once  string
 		From           int
 		Everywhere     bool // not only at At
@@ -59,7 +60,9 @@ func Serve() {
 		metrics = "[]"
 	}
 	fmt.Printf(`{"type":"model","metrics":%s,"tensors":[{"name":"w","dtype":"F32","shape":[%d]}],"bytes":%d}`+"\n", metrics, shape, 4*shape)
-	os.Stdout.Write(make([]byte, 4*shape))
+	untrained := make([]byte, 4*shape)
+	binary.LittleEndian.PutUint32(untrained, math.Float32bits(s.Settings.First))
+	os.Stdout.Write(untrained)
 	for {
 		var r round
 		var predictions []byte
