@@ -135,6 +135,8 @@ func (d *Dictionary) text(source string, questions map[string]string) string {
 			fields = append(fields, "unit = "+tomlText(v.Unit))
 		}
 		switch {
+		case v.Text:
+			fields = append(fields, "text = true")
 		case v.File != nil:
 			fields = append(fields, "file = "+tomlList(v.File))
 		case v.Levels != nil:

@@ -28,6 +28,9 @@ func (e Entry) Values() string {
 	if e.Identifier {
 		return "an identifier, whose values stay in the hospital"
 	}
+	if e.Text {
+		return "free text"
+	}
 	if e.File != nil {
 		return "files: " + strings.Join(e.File, ", ")
 	}
@@ -74,6 +77,9 @@ func (v *Variable) file() variableFile {
 		if v.Date {
 			f.Range = []any{dayText(v.Range[0]), dayText(v.Range[1])}
 		}
+	}
+	if f.Text = v.Text; v.Text {
+		f.File = nil
 	}
 	if v.Step > 0 {
 		f.Step = &v.Step

@@ -40,7 +40,7 @@ func (v *Variable) setFile(f variableFile) error {
 func (d *Dictionary) refuseFiles(e formula.Expr) error {
 	for _, name := range e.Names() {
 		if v := d.Find(name); v != nil && v.File != nil {
-			return fmt.Errorf("%s names files, which only a program can read: use another variable", name)
+			return fmt.Errorf("%s names files or is free text, which only a program can read: use another variable", name)
 		} else if v != nil && v.Identifier {
 			return fmt.Errorf("%s is an identifier, which only groups rows, as in cluster = %[1]s: use another variable", name)
 		}

@@ -115,12 +115,12 @@ func (m *Mapping) withoutImages(l *folder.Listing) error {
 // listedColumn returns the column of a listing that a variable of another name stands for, or -1. The dictionary's only file
 // variable is the image, and its only category is the finding.
 func (o *opening) listedColumn(v *Variable) int {
-	if v == nil || v.File == nil && v.Levels == nil || !o.mapping.IsListing() {
+	if v == nil || v.Text || v.File == nil && v.Levels == nil || !o.mapping.IsListing() {
 		return -1
 	}
 	for _, other := range o.dictionary.Variables {
 		alike := (other.File != nil) == (v.File != nil) && (other.Levels != nil) == (v.Levels != nil)
-		if alike && other.Name != v.Name && other.Value == nil {
+		if alike && !other.Text && other.Name != v.Name && other.Value == nil {
 			return -1
 		}
 	}

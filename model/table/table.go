@@ -23,7 +23,7 @@ type Table struct {
 	Subjects []uint64
 	// Repeats says that a patient may have several rows. See CountPatients.
 	Repeats bool
-	// Files maps a file variable's name to absolute paths. The variable's column holds indices into them.
+	// Files maps a file variable's name to absolute paths, and that of free text to the texts. The variable's column holds indices into them.
 	Files map[string][]string
 	// HeldBack marks the patients on whom models are tested. If it is nil, a study may choose them.
 	HeldBack []bool
@@ -42,7 +42,7 @@ type Dictionary struct {
 	Populations []Population
 }
 
-// Variable is a number, a date, a category, a file or an identifier.
+// Variable is a number, a date, a category, a file, free text or an identifier.
 type Variable struct {
 	Name    string
 	Label   string
@@ -58,6 +58,8 @@ type Variable struct {
 
 	// Identifier says that the variable only groups rows. Each hospital replaces its values by serial numbers of its own.
 	Identifier bool
+	// Text says that the variable is free text. File is then empty but not nil, since only a program reads either kind.
+	Text bool
 	// Guessed says that a draft has ordered the levels by the alphabet, so the order means nothing. No dictionary's file has it.
 	Guessed bool
 	// Only a rehearsal without a dictionary sets the following. FromNumbers says that the draft has made a category of a column with

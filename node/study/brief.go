@@ -289,6 +289,8 @@ func definition(v *table.Variable) string {
 		name = v.Label
 	}
 	switch {
+	case v.Text:
+		name += ": free text, which may name people"
 	case v.File != nil:
 		name += ": a file (" + strings.Join(v.File, ", ") + ")"
 	case len(v.Levels) > 0:

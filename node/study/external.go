@@ -88,6 +88,12 @@ func (s *Study) findExternal(text []byte, read func(name string) ([]byte, error)
 			return at(fmt.Errorf("%s has no variable %q", s.Dictionary, name), "program", "variables")
 		}
 	}
+	if d := found.dictionary; d != nil && len(s.External.Variables) == 0 {
+		if i := slices.IndexFunc(d.Variables, func(v table.Variable) bool { return v.Text }); i >= 0 {
+			return at(fmt.Errorf("%s is free text, which a program reads only if the study says so: list the variables that it gets, "+
+				"as in variables = [%[1]q]", d.Variables[i].Name), "program")
+		}
+	}
 	bundle := sha256.Sum256(data)
 	found.hash = sha256.Sum256(slices.Concat(bundle[:], dictionary[:]))
 	if found.start, err = s.findStart(read); err != nil {

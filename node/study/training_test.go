@@ -144,3 +144,20 @@ func TestEverySumOfAValidationIsAFirstSum(t *testing.T) {
 		t.Errorf("the sums are named %q and %q", name(state), name(measuring))
 	}
 }
+
+func TestAProgramReadsFreeTextOnlyIfItIsListed(t *testing.T) {
+	files := map[string]string{"program.toml": programOfTraining, "d.toml": "[variable]\nx = { range = [0, 9] }\nnote = { text = true }\n"}
+	parse := func(more string) (*Study, error) {
+		text := "name = \"a\"\ndictionary = \"d.toml\"\n" + withProgram + more
+		return Parse([]byte(text), func(name string) ([]byte, error) { return []byte(files[name]), nil })
+	}
+
+	if _, err := parse(""); err == nil || !strings.Contains(err.Error(), `variables = ["note"]`) {
+		t.Errorf("without a list: %v", err)
+	}
+	s, err := parse(`variables = ["note"]`)
+	require.NoError(t, err)
+	if got := definition(s.external.dictionary.Find("note")); got != "note: free text, which may name people" {
+		t.Errorf("approvers read %q", got)
+	}
+}

@@ -22,6 +22,7 @@ func (cfg *Config) SetTable(t *table.Table, variables []string, test []bool) {
 	cfg.Rows, cfg.layout = t.CSV(variables), tableLayout{Levels: map[string][]string{}, Ranges: map[string][2]float64{}}
 	for _, name := range variables {
 		switch v := t.Dictionary.Find(name); {
+		case v.Text: // it stays as it is
 		case v.File != nil:
 			cfg.layout.Files = append(cfg.layout.Files, name)
 		case v.Levels != nil:

@@ -268,6 +268,8 @@ func Describe(d *table.Dictionary) string {
 		switch {
 		case v.Identifier:
 			list = append(list, v.Name+" (identifier)")
+		case v.Text:
+			list = append(list, v.Name+" (free text)")
 		case v.File != nil:
 			list = append(list, v.Name+" (files: "+strings.Join(v.File, ", ")+")")
 		case v.Levels != nil:

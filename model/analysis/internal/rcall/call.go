@@ -60,7 +60,7 @@ func (c Call) Variable(e formula.Expr) (*table.Variable, error) {
 		return c.derive(e)
 	}
 	if v := c.Dictionary.Find(e.Text); v != nil && v.File != nil {
-		return nil, e.Errorf("%s names files, which only a program can read: see [program] in docs/training.md", v.Name)
+		return nil, e.Errorf("%s names files or is free text, which only a program can read: see [program] in docs/training.md", v.Name)
 	} else if v != nil {
 		return v, nil
 	}
