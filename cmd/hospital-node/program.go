@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -47,6 +46,8 @@ type programCheckReport struct {
 
 	Local    int `json:"local_values"` // that are frozen or a hospital's own, and are never sent
 	Examples int `json:"examples"`     // that the program learnt from
+
+	Warnings []string `json:"warnings,omitempty"` // why the training will differ from the pooled one, or mislead
 
 	measured map[string]float64 // the metrics that had a value
 }
@@ -141,7 +142,10 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 	if err := r.train(ctx, cfg, b, settings); err != nil {
 		return nil, err
 	}
-	r.File = f.out
+	r.File, r.Warnings = f.out, programWarnings(b)
+	if info, err := os.Stat(f.out); err == nil && !info.Mode().IsRegular() && len(b.Blobs) > 0 {
+		return nil, &usageError{fmt.Errorf("--out %s: name a regular file, since the program's binary files are put beside it", f.out)}
+	}
 	if err := b.CopyBlobs(filepath.Dir(f.out), "."); err != nil {
 		return nil, err
 	}
@@ -163,8 +167,10 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 		a.printf("%s (%s) stays beside %s. Hospitals fetch it when they have approved the study.\n", binary.Name, words.Bytes(binary.Size),
 			filepath.Base(f.out))
 	}
-	a.printf("%s has the program and its model. A study beside it names it:\n\n  [program]\n  file = %q\n  norm = \"auto\"\n", f.out,
-		filepath.Base(f.out))
+	a.printf("%s has the program and its model. A study beside it names it:\n\n  [program]\n  file = %q\n", f.out, filepath.Base(f.out))
+	for _, warning := range r.Warnings {
+		a.printf("\nWarning: %s\n", warning)
+	}
 	return r, nil
 }
 
@@ -191,15 +197,22 @@ func (r *programCheckReport) advise(a *app, b *trainer.Bundle) {
 		a.printf("A pass over these %s examples takes %s: %.1f s of computing, and %s to post.\n", study.Thousands(r.Examples),
 			words.Count(rounds, "round", "rounds"), float64(rounds)*r.Seconds, words.Bytes(int64(rounds)*int64(r.Bytes)))
 		if sending := float64(r.Bytes) / bytesPerSecond; sending > max(r.Seconds, 0.1) {
-			a.printf("At 100 Mbit/s a round would send for longer than it computes: consider local_steps = %.0f in [program].\n",
-				math.Ceil(sending/max(r.Seconds, 0.01)))
+			a.printf("At 100 Mbit/s a round would send for longer than it computes: a larger batch in [program] needs fewer rounds.\n")
 		}
 	}
+}
 
-	if slices.ContainsFunc(b.Tensors, func(t trainer.Tensor) bool { return strings.HasSuffix(t.Name, "running_var") }) {
-		a.printf("The model has BatchNorm, which learns worse than GroupNorm where the hospitals' patients differ. " +
-			"consilium.fit(…, norm=\"group\") replaces it.\n")
+// programWarnings returns what consilium.fit has found in its own checks, and what the packed program shows.
+func programWarnings(b *trainer.Bundle) []string {
+	warnings := slices.Clone(b.Faults)
+	if !b.Fit() && slices.ContainsFunc(b.Tensors, func(t trainer.Tensor) bool { return strings.HasSuffix(t.Name, "running_var") }) {
+		warnings = append(warnings, "The model has BatchNorm, which learns worse than GroupNorm where the hospitals' patients differ.")
 	}
+	if filepath.Base(b.CheckedWith) == "torchrun" && len(b.Run) > 0 && strings.HasPrefix(b.Run[0], "-") {
+		warnings = append(warnings, "The options of torchrun are packed with the program, so a hospital that runs python3 cannot start it. "+
+			"Check it with python3, and let each hospital name torchrun in its config.toml.")
+	}
+	return warnings
 }
 
 // train lets the program train for two rounds, and measures it.
