@@ -1,6 +1,7 @@
 package node
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -141,23 +142,32 @@ func (h *Hospital) keepStatus() {
 		h.followOwnMove()
 		s := h.Status()
 		h.monitor.note(s)
-		h.writeStatus(s)
+		h.writeStatus(s, replaceUnsynced)
 		select {
 		case <-h.life.Done():
-			h.writeStatus(h.Status())
+			h.writeStatus(h.Status(), durable.WriteFile)
 			return
 		case <-tick.C:
 		}
 	}
 }
 
-func (h *Hospital) writeStatus(s Status) {
+// replaceUnsynced replaces a file atomically for its readers, without waiting for the disk. A power cut can leave it empty.
+func replaceUnsynced(name string, data []byte, mode fs.FileMode) error {
+	temporary := filepath.Join(filepath.Dir(name), "."+filepath.Base(name))
+	if err := os.WriteFile(temporary, data, mode); err != nil {
+		return err
+	}
+	return os.Rename(temporary, name)
+}
+
+func (h *Hospital) writeStatus(s Status, write func(string, []byte, fs.FileMode) error) {
 	if isLost(h.Home) { // a mount point has to stay empty
 		return
 	}
 	data, err := json.MarshalIndent(s, "", "  ")
 	if err == nil {
-		err = durable.WriteFile(filepath.Join(h.Home, statusFile), append(data, '\n'), 0o600)
+		err = write(filepath.Join(h.Home, statusFile), append(data, '\n'), 0o600)
 	}
 	if err != nil {
 		h.Logger.Debug("write the status", "error", err)
@@ -176,6 +186,9 @@ func ReadStatus(home string) (Status, error) {
 	}
 	if err != nil {
 		return s, err
+	}
+	if len(bytes.Trim(data, "\x00")) == 0 {
+		return s, fmt.Errorf("the node on %s has left no status, as after a power cut: start it again", home)
 	}
 	if err := json.Unmarshal(data, &s); err != nil {
 		return s, fmt.Errorf("%s: %w", filepath.Join(home, statusFile), err)

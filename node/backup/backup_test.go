@@ -32,6 +32,7 @@ func newHome(t *testing.T) (home string, kept map[string]string) {
 	}
 	gone := []string{
 		"status.json", "joining.lock", ".config.toml.123", "studies/cd/round-000003.key", "studies/cd/parts/ef", "tables/gh.half/rows.csv",
+		"studies/cd/round-000002.sum",
 	}
 	for name, text := range kept {
 		write(t, home, name, text)

@@ -115,7 +115,7 @@ func TestSlowAnnouncerIsGoneAround(t *testing.T) {
 					return
 				}
 				q, _ := frame.DecodePartRequest(data)
-				_ = x.answer(s, q, nil)
+				_ = x.answer(s, 1, q, nil)
 				_, _ = io.Copy(io.Discard, s)
 			}
 		},

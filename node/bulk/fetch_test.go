@@ -204,3 +204,17 @@ func (s *slowStream) Write(b []byte) (int, error) {
 	<-s.line
 	return s.Stream.Write(b)
 }
+
+func TestPartsGoOnlyToHospitalsThatAreAdmitted(t *testing.T) {
+	virtually(t, 3, func(ctx context.Context, t *testing.T, all []*Exchange) {
+		all[0] = NewFor(all[0].hospital, all[0].parts, func(p protocol.Party) bool { return p == 2 })
+		_, ref := has(t, 1, all[0])
+
+		briefly, cancel := context.WithTimeout(ctx, 5*time.Second)
+		defer cancel()
+		if _, err := all[2].Fetch(briefly, 1, ref); err == nil {
+			t.Error("a hospital that is not admitted gets the part")
+		}
+		all[1].mustFetch(ctx, t, 1, ref)
+	})
+}

@@ -23,6 +23,7 @@ const (
 type Exchange struct {
 	hospital *node.Hospital
 	parts    *store.Parts
+	admits   func(protocol.Party) bool
 	large    *places
 	small    *places
 
@@ -38,7 +39,13 @@ type fetchKey struct {
 
 // New serves the parts of a store to the other hospitals.
 func New(h *node.Hospital, parts *store.Parts) *Exchange {
+	return NewFor(h, parts, func(protocol.Party) bool { return true })
+}
+
+// NewFor serves them only to the hospitals that admits accepts at the time of a request. The others are told that a part is not here.
+func NewFor(h *node.Hospital, parts *store.Parts, admits func(protocol.Party) bool) *Exchange {
 	x := &Exchange{
+		admits:   admits,
 		hospital: h,
 		parts:    parts,
 		large:    newPlaces(fetchAtOnce),

@@ -8,6 +8,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 
 	"consilium/node/frame"
+	"consilium/protocol"
 )
 
 // Parts of bodies that do not fit into a message are fetched by their Merkle root. Each chunk is checked by itself. Parts come
@@ -40,14 +41,18 @@ func (x *Exchange) serve(s network.Stream) {
 			_ = s.Reset()
 			return
 		}
-		if err := x.answer(s, request, room); err != nil {
+		if err := x.answer(s, party, request, room); err != nil {
 			_ = s.Reset()
 			return
 		}
 	}
 }
 
-func (x *Exchange) answer(s network.Stream, q frame.PartRequest, room []byte) error {
+func (x *Exchange) answer(s network.Stream, party protocol.Party, q frame.PartRequest, room []byte) error {
+	if !x.admits(party) {
+		return x.writePart(s, nil)
+	}
+
 	part, err := x.parts.Held(q.Root)
 	if err != nil {
 		return x.writePart(s, nil)

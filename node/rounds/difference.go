@@ -29,10 +29,13 @@ func (n *Node) noteDifference(ctx context.Context, r *protocol.Refusal) error {
 		return nil
 	}
 	err := n.differs(r.From, theirs.Hash(), r.Why)
+	if n.replacing { // the quorum's model is on its way
+		return nil
+	}
 	if quorum := (*DiffersError)(nil); errors.As(err, &quorum) && n.replaced != theirs.Round+1 {
 		mine, describeErr := n.describe()
 		if describeErr == nil && mine.State != theirs.State && theirs.Study == mine.Study {
-			n.replaced = theirs.Round + 1
+			n.replaced, n.replacing = theirs.Round+1, true
 			return n.follow(ctx, theirs)
 		}
 	}

@@ -28,6 +28,7 @@ type inbox struct {
 	comparisons chan comparison
 	queries     chan chan<- protocol.Query
 	requests    chan request
+	bases       chan chan<- position
 	positions   chan fetched
 	failures    chan error
 }
@@ -73,6 +74,8 @@ func (n *Node) drive(ctx context.Context) error {
 			err = n.deal(ctx, u)
 		case c := <-n.contents: // that the current round wanted
 			err = n.takeContent(ctx, c)
+		case reply := <-n.bases: // from which a later position is rebuilt
+			reply <- n.position
 		case p := <-n.positions: // of a later round, which a quorum has begun
 			err = n.takePosition(p)
 		case err = <-n.held: // a testnet lets the round begin

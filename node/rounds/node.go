@@ -14,6 +14,7 @@ import (
 	"consilium/node"
 	"consilium/node/bulk"
 	"consilium/node/store"
+	"consilium/node/study"
 	"consilium/protocol"
 )
 
@@ -32,13 +33,14 @@ type Node struct {
 	strangers strangers
 	progress  atomic.Pointer[Progress] // the latest step
 
-	life     context.Context // ends with Close
-	stop     context.CancelFunc
-	tasks    node.Tasks
-	driving  sync.Mutex    // held while there is a driver
-	erasing  chan struct{} // full while secrets of earlier rounds are erased
-	studying bool          // this is the hospital's study
-	unwatch  func()        // ends the watch of connections
+	life       context.Context // ends with Close
+	stop       context.CancelFunc
+	tasks      node.Tasks
+	driving    sync.Mutex    // held while there is a driver
+	rebuilding sync.Mutex    // held while a fetched position is rebuilt
+	erasing    chan struct{} // full while secrets of earlier rounds are erased
+	studying   bool          // this is the hospital's study
+	unwatch    func()        // ends the watch of connections
 }
 
 // New prepares a study on a hospital, and lets the others connect. Close ends what New began, and Run does so too. Errors are
@@ -48,8 +50,8 @@ func New(h *node.Hospital, cfg Config) (_ *Node, err error) {
 		cfg:      cfg,
 		hospital: h,
 		dir:      h.StudyDir(cfg.Study.Hash()),
-		inbox: inbox{make(chan delivery), make(chan comparison), make(chan chan<- protocol.Query), make(chan request), make(chan fetched),
-			make(chan error)},
+		inbox: inbox{make(chan delivery), make(chan comparison), make(chan chan<- protocol.Query), make(chan request),
+			make(chan chan<- position), make(chan fetched), make(chan error)},
 		erasing: make(chan struct{}, 1),
 	}
 	n.progress.Store(&Progress{})
@@ -70,7 +72,7 @@ func New(h *node.Hospital, cfg Config) (_ *Node, err error) {
 		return nil, err
 	}
 	n.studying = true
-	if n.parts, err = store.OpenParts(filepath.Join(n.dir, "parts")); err != nil {
+	if n.parts, err = store.OpenParts(filepath.Join(n.dir, partsFolder)); err != nil {
 		return nil, err
 	}
 	// The roster is checked last: a study that is refused has not begun.
@@ -89,7 +91,11 @@ func (n *Node) open() (err error) {
 	if n.gossip, err = joinGossip(n); err != nil {
 		return err
 	}
-	n.bulk = bulk.New(h, n.parts)
+	admits := func(protocol.Party) bool { return true }
+	if n.cfg.Study.Kind() == study.Program { // logged sums of gradients can reveal patients
+		admits = n.takesPart
+	}
+	n.bulk = bulk.NewFor(h, n.parts, admits)
 	size := h.Parties() + 1
 	n.present, n.reached, n.differing = make([]presence, size), make([]uint64, size), make([]protocol.Hash, size)
 	n.comparing, n.unsigned = make([]atomic.Bool, size), make([]atomic.Int32, size)
@@ -171,6 +177,9 @@ func (n *Node) Close() error {
 		n.unwatch()
 	}
 	err := errors.Join(n.closeRound(), n.eraseRounds(n.round)) // the background may not have come to that
+	if n.parts != nil {
+		err = errors.Join(err, n.parts.DropEntries())
+	}
 	if n.gossip != nil {
 		err = errors.Join(err, n.gossip.leave())
 	}
@@ -211,7 +220,9 @@ func (n *Node) loadState() error {
 		return err
 	}
 	if found {
-		n.position, err = decodePosition(kept)
+		if n.position, err = decodePosition(kept); err == nil {
+			err = n.replayLog()
+		}
 	} else {
 		n.state, err = n.cfg.Work.Start()
 	}
@@ -221,11 +232,17 @@ func (n *Node) loadState() error {
 	if err == nil {
 		n.aborted, err = node.ReadEnd(n.dir)
 	}
+	if err == nil {
+		err = n.endAbortedLog() // after a crash
+	}
 	if err != nil {
 		return fmt.Errorf("read the state of %s: %w", n.dir, err)
 	}
 	return nil
 }
+
+// partsFolder, in the folder of a study, has the large parts of its latest rounds.
+const partsFolder = "parts"
 
 // rosterFile, in the folder of a study, names the roster that it began under.
 const rosterFile = "roster"

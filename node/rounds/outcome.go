@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -56,7 +57,8 @@ func (n *Node) conclude(o protocol.Outcome) error {
 	if err != nil {
 		return err
 	}
-	return n.turnTo(next, posts)
+	next, changes := n.logOrCheckpoint(next, o.Sum)
+	return n.turnTo(next, changes, posts)
 }
 
 // apply returns the position after a round, or a *node.AbortedError. Every hospital comes to the same one. The study does not
@@ -124,7 +126,7 @@ func (n *Node) applySum(sum protocol.Vector) *applied {
 
 // turnTo advances to a position. It first makes the position durable, with the files that others or the next round need, and then
 // erases the previous round's secrets in the background.
-func (n *Node) turnTo(next position, files ...durable.File) error {
+func (n *Node) turnTo(next position, changes unsaved, files ...durable.File) error {
 	step, more, err := n.cfg.Work.Next(next.state)
 	if err == nil && more {
 		var begins []durable.File
@@ -132,12 +134,18 @@ func (n *Node) turnTo(next position, files ...durable.File) error {
 		files = append(files, begins...)
 	}
 	if err == nil {
-		err = durable.WriteFiles(0o600, append(files, next.encode().File(n.dir, next.round))...)
+		err = durable.WriteFiles(0o600, append(files, changes.files(n.dir, next)...)...)
+	}
+	if err == nil {
+		next.pieces, err = n.servePieces(next, changes)
 	}
 	if err != nil {
 		return err
 	}
 	errs := []error{n.closeRound()}
+	if changes.checkpoint != nil && len(n.pieces) > 1 {
+		errs = append(errs, store.SumLog(n.dir).Trim(changes.checkpoint.round))
+	}
 	n.tasks.Go(func() {
 		if err := n.eraseRounds(next.round); err != nil {
 			hand(n.life, n.failures, err)
@@ -150,8 +158,11 @@ func (n *Node) turnTo(next position, files ...durable.File) error {
 			delete(n.kept, root)
 		}
 	}
+	for _, piece := range slices.Concat(n.pieces, next.pieces) {
+		keep[piece.Root] = true
+	}
 	errs = append(errs, n.parts.Clear(keep))
-	n.position, n.step, n.more, n.due = next, step, more, true
+	n.position, n.step, n.more, n.due, n.replacing = next, step, more, true, false
 	n.tellReached()
 	return errors.Join(errs...)
 }
@@ -193,7 +204,15 @@ func (n *Node) abort(why *node.AbortedError) error {
 		return err
 	}
 	n.aborted, n.due = why, true
-	return errors.Join(n.closeRound(), n.eraseRounds(n.round+1))
+	return errors.Join(n.closeRound(), n.eraseRounds(n.round+1), n.endAbortedLog())
+}
+
+// endAbortedLog leaves only a checkpoint of a study that was aborted.
+func (n *Node) endAbortedLog() error {
+	if n.aborted == nil || len(n.pieces) < 2 {
+		return nil
+	}
+	return saveCheckpoint(n.dir, n.position)
 }
 
 // endStudy reports the end of the study. The node stays for hospitals that are slower: see linger.

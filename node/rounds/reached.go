@@ -1,9 +1,12 @@
 package rounds
 
 import (
+	"path/filepath"
+
 	"consilium/internal/base/curve"
 	"consilium/model/analysis"
 	"consilium/node/store"
+	"consilium/protocol"
 )
 
 // Reached is where a study stands between two rounds. It is the same at all hospitals. Its slices must not be changed.
@@ -17,15 +20,56 @@ func (p position) public() Reached {
 	return Reached{Round: p.round, State: p.state, Absences: p.absences}
 }
 
-// ReadReached returns the position that is saved in the folder of a study. found is false before the first round has ended.
+// ReadReached returns the checkpoint that is saved in the folder of a study. found is false before the first round has ended. A
+// program with a large model may have come further: see [Replay].
 func ReadReached(dir string) (r Reached, found bool, err error) {
+	p, found, err := readCheckpoint(dir)
+	return p.public(), found, err
+}
+
+func readCheckpoint(dir string) (p position, found bool, err error) {
 	_, encoded, found, err := store.ReadState(dir)
-	if !found || err != nil {
-		return r, false, err
+	if found {
+		p, err = decodePosition(encoded)
+	}
+	return p, found && err == nil, err
+}
+
+// Replay returns the latest position that is saved in the folder of a study. apply is the Apply of its Work.
+func Replay(dir string, apply func([]byte, protocol.Vector) ([]byte, error)) (r Reached, found bool, err error) {
+	p, found, err := replay(dir, apply)
+	return p.public(), found, err
+}
+
+func replay(dir string, apply applyFunc) (p position, found bool, err error) {
+	if p, found, err = readCheckpoint(dir); found {
+		err = store.SumLog(dir).Read(p.round, func(entry []byte) (err error) {
+			p, err = p.replay(entry, apply)
+			return err
+		})
+	}
+	return p, found && err == nil, err
+}
+
+// EndLog replaces the log of sums in the folder of a study by a checkpoint. A node does that itself when it finishes. EndLog is for
+// a study that has ended otherwise, and will not be resumed here.
+func EndLog(dir string, apply func([]byte, protocol.Vector) ([]byte, error)) error {
+	if store.SumLog(dir).IsEmpty() {
+		return nil
 	}
 
-	p, err := decodePosition(encoded)
-	return p.public(), err == nil, err
+	parts, err := store.OpenParts(filepath.Join(dir, partsFolder))
+	if err != nil {
+		return err
+	}
+	if err := parts.DropEntries(); err != nil {
+		return err
+	}
+	p, found, err := replay(dir, apply)
+	if !found {
+		return err
+	}
+	return saveCheckpoint(dir, p)
 }
 
 // tellReached reports the present position.

@@ -27,14 +27,15 @@ type rounds struct {
 	current      // the round that runs
 	begun   int  // rounds since the start
 
-	kept     map[protocol.Hash]uint64 // parts on disk, by the round that they belong to
-	proved   map[string]bool          // evidence that is on the disk
-	hooked   [protocol.Done + 1]bool  // phases of the round that a testnet has let begin
-	quiet    int                      // ticks since something new came
-	late     bool                     // this hospital's last update came too late for its sum
-	shown    protocol.Status          // the last that was reported
-	follows  uint64                   // the latest round whose model was asked for
-	replaced uint64                   // one more than the last round that is restarted from the others' model
+	kept      map[protocol.Hash]uint64 // parts on disk, by the round that they belong to
+	proved    map[string]bool          // evidence that is on the disk
+	hooked    [protocol.Done + 1]bool  // phases of the round that a testnet has let begin
+	quiet     int                      // ticks since something new came
+	late      bool                     // this hospital's last update came too late for its sum
+	shown     protocol.Status          // the last that was reported
+	follows   uint64                   // the latest round whose model was asked for
+	replaced  uint64                   // one more than the last round that is restarted from the others' model
+	replacing bool                     // that model is being fetched
 
 	memoryLoss
 	ending
@@ -243,11 +244,10 @@ func (n *Node) takeContent(ctx context.Context, c content) error {
 
 // describe returns the round as this hospital sees it, and serves the state that it names to hospitals that are behind.
 func (n *Node) describe() (protocol.Description, error) {
-	ref, err := n.parts.PutState(n.dir, n.position.encode())
+	ref, err := n.nameState()
 	if err != nil {
 		return protocol.Description{}, err
 	}
-	n.kept[ref.Root] = n.round
 
 	r, s := n.hospital.Roster.Settled(), n.cfg.Study
 	d := protocol.Description{

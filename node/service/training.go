@@ -178,12 +178,21 @@ func (s *Service) isStoppedTraining(p *proposal.Study) bool {
 	return mine.Begun || mine.Stage == proposal.Began && p.State() == proposal.Over
 }
 
-// keepStopped writes the results of each stopped training, once.
+// keepStopped writes the results of each stopped training, once. It also deletes the log of sums of a training that has ended while
+// this hospital was behind.
 func (s *Service) keepStopped(ctx context.Context) {
 	for _, p := range s.book.Studies() {
-		if _, begun := s.trainings.stopped[p.ID]; begun || !s.isStoppedTraining(p) || s.running != nil && s.running.study.ID == p.ID {
+		if _, begun := s.trainings.stopped[p.ID]; begun || s.running != nil && s.running.study.ID == p.ID {
 			continue
 		}
+		if _, ended := p.End(); ended && p.Spec.HasCurve() {
+			s.trainings.stopped[p.ID] = true
+			s.tasks.Go(func() { s.endLog(p) })
+		}
+		if !s.isStoppedTraining(p) {
+			continue
+		}
+
 		_, about := partialResultsOf(s.hospital.Home, p)
 		if s.trainings.stopped[p.ID] = about.Why != ""; about.Why != "" {
 			continue
@@ -191,6 +200,7 @@ func (s *Service) keepStopped(ctx context.Context) {
 
 		why := s.list(p).Now
 		s.tasks.Go(func() {
+			s.endLog(p)
 			err := panics.Catch(func() error {
 				at, found, err := s.source(p, s.hospital.Roster).Stopped(why)
 				if !found {
@@ -203,6 +213,16 @@ func (s *Service) keepStopped(ctx context.Context) {
 			}
 			s.post(ctx, func() { s.trainings.stopped[p.ID] = true })
 		})
+	}
+}
+
+// endLog deletes the logged sums of a study, from which patients can be reconstructed.
+func (s *Service) endLog(p *proposal.Study) {
+	s.trainings.writing.Lock() // the results of an aborted study are written from the log
+	defer s.trainings.writing.Unlock()
+
+	if err := panics.Catch(s.source(p, s.hospital.Roster).EndLog); err != nil {
+		s.hospital.Logger.Error("delete the log of sums of a training that has ended", "study", p.Name, "error", err)
 	}
 }
 

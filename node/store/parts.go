@@ -294,7 +294,7 @@ func readIndex(f *os.File, root protocol.Hash, size int64) (*Part, error) {
 func (s *Parts) Clear(keep map[protocol.Hash]bool) error {
 	kept := map[string]bool{}
 	for root := range keep {
-		for _, suffix := range []string{"", sparseSuffix, linkSuffix} {
+		for _, suffix := range []string{"", sparseSuffix, linkSuffix, entrySuffix} {
 			kept[root.String()+suffix] = true
 		}
 	}

@@ -42,6 +42,11 @@ func (s State) chunks() protocol.Chunks {
 // PutState serves a state as a part, and returns its name. If the study's folder dir has a state file, that must hold this state.
 // A large state is then served from a hard link to the file, which outlives its replacement in the next round.
 func (s *Parts) PutState(dir string, state State) (protocol.Ref, error) {
+	return s.putLinked(stateName(dir), linkSuffix, state)
+}
+
+// putLinked serves the content of a file that has the layout of a state file.
+func (s *Parts) putLinked(file, suffix string, state State) (protocol.Ref, error) {
 	chunks := state.chunks()
 	var x Index
 	for _, chunk := range chunks {
@@ -49,11 +54,11 @@ func (s *Parts) PutState(dir string, state State) (protocol.Ref, error) {
 	}
 	ref := protocol.Ref{Root: protocol.Root(x.Leaves), Chunks: uint32(len(chunks)), Size: uint64(len(state.Head) + len(state.Body))}
 
-	link := s.name(ref.Root) + linkSuffix
+	link := s.name(ref.Root) + suffix
 	if ref.Size <= smallPart {
 		return ref, s.Put(ref, chunks)
 	}
-	if err := os.Link(stateName(dir), link); err != nil && !errors.Is(err, fs.ErrExist) { // before the first round, or no hard links
+	if err := os.Link(file, link); err != nil && !errors.Is(err, fs.ErrExist) { // before the first round, or no hard links
 		return ref, s.Put(ref, chunks)
 	}
 
@@ -61,7 +66,7 @@ func (s *Parts) PutState(dir string, state State) (protocol.Ref, error) {
 	for i := range p.offsets {
 		p.offsets[i] = int64(len(stateMagic) + 8 + i*protocol.ChunkSize)
 	}
-	p.suffix = linkSuffix
+	p.suffix = suffix
 	s.remember(ref.Root, p)
 	return ref, nil
 }
@@ -70,8 +75,12 @@ func (s *Parts) PutState(dir string, state State) (protocol.Ref, error) {
 const linkSuffix = ".state"
 
 // ReadState returns the round to run and the state that it starts from. found is false when there is no file.
+// The [SumLog] of a training may lead on to a later round.
 func ReadState(dir string) (round uint64, state []byte, found bool, err error) {
-	name := stateName(dir)
+	return readStateFile(stateName(dir))
+}
+
+func readStateFile(name string) (round uint64, state []byte, found bool, err error) {
 	b, err := durable.ReadFile(name)
 	if b == nil || err != nil {
 		return 0, nil, false, err
@@ -79,7 +88,7 @@ func ReadState(dir string) (round uint64, state []byte, found bool, err error) {
 	if bytes.HasPrefix(b, []byte(stateMagicOld)) {
 		return 0, nil, false,
 			fmt.Errorf("%s is of an earlier version of this program: finish the study with that, or restart it in a home without %s",
-				name, dir)
+				name, filepath.Dir(name))
 	}
 	end := len(b) - 4
 	if end < len(stateMagic)+8 || !bytes.HasPrefix(b, []byte(stateMagic)) ||

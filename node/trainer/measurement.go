@@ -13,7 +13,8 @@ import (
 
 // measurementFile, in Config.Keep, lets a hospital that restarts during an evaluation contribute what it has flagged: the model has
 // moved on by then. The file is not synced, since a hospital that has lost it only abstains.
-const measurementFile = "measurement"
+// Its name keeps it out of backups.
+const measurementFile = "round-measurement"
 
 // measurement is what a program has found on this hospital's test examples.
 type measurement struct {

@@ -3,6 +3,7 @@ package modelfile
 import (
 	"encoding/json"
 	"errors"
+	"io"
 	"os"
 	"path/filepath"
 
@@ -61,10 +62,10 @@ func WriteProgram(folder string, s *study.Study, state []byte, studyDir string, 
 	}
 
 	return errors.Join(
-		durable.WriteFile(filepath.Join(folder, ManifestFile), append(manifest, '\n'), 0o600),
+		writeChanged(filepath.Join(folder, ManifestFile), append(manifest, '\n')),
 		WriteShared(folder, whole, course),
 		CopyOwn(folder, studyDir, course),
-		durable.WriteFile(filepath.Join(folder, ProgramFile), plan.Encode(), 0o600),
+		writeChanged(filepath.Join(folder, ProgramFile), plan.Encode()),
 	)
 }
 
@@ -111,12 +112,16 @@ func copyOwnOf(file, keep string, round int) error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return err
 	}
-	return durable.WriteFile(file, own, 0o600)
+	return writeChanged(file, own)
 }
 
 // Write replaces a safetensors file atomically, since people may read it while the training continues. The model is not copied in
-// memory.
+// memory. A file that has this model already stays as it is.
 func Write(name string, b *trainer.Bundle, values []byte) error {
+	if hasContent(name, func(w io.Writer) error { return b.WriteModel(w, values) }) {
+		return nil
+	}
+
 	partial := filepath.Join(filepath.Dir(name), "."+filepath.Base(name)+".partial")
 	file, err := os.OpenFile(partial, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {

@@ -2,6 +2,7 @@ package training
 
 import (
 	"consilium/internal/base/curve"
+	"consilium/node/rounds"
 	"consilium/protocol"
 )
 
@@ -16,4 +17,16 @@ func (s Source) programReports(state []byte) ([]curve.Report, error) {
 		return nil, err
 	}
 	return []curve.Report{r}, nil
+}
+
+// EndLog deletes the log of sums of a study that will not be resumed, and keeps the state that it leads to.
+func (s Source) EndLog() error { return rounds.EndLog(s.dir(), s.applySum) }
+
+// applySum repeats a round of a program, the only kind of study that logs its sums.
+func (s Source) applySum(state []byte, sum protocol.Vector) ([]byte, error) {
+	plan, err := s.Study.ExternalPlan(s.Roster.Thresholds())
+	if err != nil {
+		return nil, err
+	}
+	return plan.Apply(state, sum)
 }

@@ -39,7 +39,7 @@ func (s Source) snapshot(r rounds.Reached) Snapshot {
 // Stopped returns the last state that this hospital reached in a study that ended without finishing. found is false if there is
 // none.
 func (s Source) Stopped(why string) (snapshot Snapshot, found bool, err error) {
-	reached, found, err := rounds.ReadReached(s.dir())
+	reached, found, err := rounds.Replay(s.dir(), s.applySum)
 	snapshot = s.snapshot(reached)
 	snapshot.Why = why
 	return snapshot, found, err

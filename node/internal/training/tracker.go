@@ -14,12 +14,21 @@ import (
 	"consilium/protocol"
 )
 
-// Results are written beside the rounds, and never hold one up. After each write the tracker pauses, so that writing takes at most
-// a tenth of the time however large the model is. It then writes only the latest round.
+// Results are written beside the rounds, and never hold one up. After each write the tracker pauses, and then writes only the latest
+// round. Writing thus takes at most a tenth of the time, and little of the disk's life, however large the model is. The longer a
+// training has run, the less a few seconds matter to its reader.
 const (
-	minPause    = 250 * time.Millisecond
-	pauseFactor = 9
+	minPause       = 250 * time.Millisecond
+	pauseFactor    = 9
+	bytesPerSecond = 4 << 20 // of the state
+	ageFactor      = 20
+	maxAgePause    = 10 * time.Second
 )
+
+// pause returns how long to wait after writing the results of a state, which took some time, in a training of some age.
+func pause(stateSize int, took, age time.Duration) time.Duration {
+	return max(minPause, pauseFactor*took, time.Duration(stateSize)*time.Second/bytesPerSecond, min(age/ageFactor, maxAgePause))
+}
 
 // Tracker follows a training that runs at this hospital.
 type Tracker struct {
@@ -110,7 +119,7 @@ func (t *Tracker) reach(r rounds.Reached) {
 }
 
 func (t *Tracker) keepWriting(ctx context.Context, write func(Snapshot) error) {
-	logged := ""
+	logged, started := "", time.Now()
 	for {
 		select {
 		case <-ctx.Done():
@@ -118,8 +127,8 @@ func (t *Tracker) keepWriting(ctx context.Context, write func(Snapshot) error) {
 		case <-t.changed:
 		}
 
-		began := time.Now()
-		if err := panics.Catch(func() error { return write(t.now()) }); err != nil && err.Error() != logged {
+		began, at := time.Now(), t.now()
+		if err := panics.Catch(func() error { return write(at) }); err != nil && err.Error() != logged {
 			logged = err.Error()
 			t.hospital.Logger.Error("write the results of a round; the training continues", "study", t.Study.Name, "error", err)
 		}
@@ -127,7 +136,7 @@ func (t *Tracker) keepWriting(ctx context.Context, write func(Snapshot) error) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(max(minPause, pauseFactor*time.Since(began))):
+		case <-time.After(pause(len(at.State), time.Since(began), time.Since(started))):
 		}
 	}
 }

@@ -111,7 +111,7 @@ func (x *FedAvg) Compare(p protocol.Party, included []protocol.Party) {
 		x.Metrics, x.Tested = append(x.Metrics, after.Metrics), after.Tested
 	}
 
-	if after.Round > before.Round && x.plan.Optimiser == trainer.Average && x.plan.Privacy == nil {
+	if after.Round > before.Round && included != nil && x.plan.Optimiser == trainer.Average && x.plan.Privacy == nil {
 		x.MaxDiff = max(x.MaxDiff, x.distanceFromPlain(before, after, included))
 	}
 	if after.Step > before.Step {

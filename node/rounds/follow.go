@@ -1,0 +1,174 @@
+package rounds
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"consilium/node/store"
+	"consilium/protocol"
+)
+
+// fetched is the position from which a quorum has begun a round.
+type fetched struct {
+	position
+	unsaved unsaved
+	anew    bool // this hospital is in that round, and came to it from another model
+}
+
+// follow fetches the position of a round that a quorum has begun. The driver continues from there.
+func (n *Node) follow(ctx context.Context, d protocol.Description) error {
+	anew := n.round == d.Round
+	if n.follows >= d.Round && !anew {
+		return nil
+	}
+	r := n.hospital.Roster.Settled()
+	if d.Federation != r.Federation || d.Epoch != r.Epoch || d.Roster != r.Hash() || d.Study != n.cfg.Study.Hash() {
+		mine := d
+		mine.Federation, mine.Epoch, mine.Roster, mine.Study = r.Federation, r.Epoch, r.Hash(), n.cfg.Study.Hash()
+		return &DiffersError{r.Thresholds().Quorum(), mine.Differences(d)}
+	}
+
+	n.follows = d.Round
+	n.hospital.Logger.Info("behind: fetching the model of a later round", "round", n.round, "later", d.Round)
+	held := n.pieces
+	n.tasks.Go(func() {
+		if err := n.catchUp(ctx, d, held, anew); err != nil {
+			hand(ctx, n.failures, fmt.Errorf("fetch the model of round %d: %w", d.Round, err))
+		}
+	})
+	return nil
+}
+
+// takePosition continues from a fetched position, unless this hospital has reached its round meanwhile.
+func (n *Node) takePosition(f fetched) error {
+	if n.finished || n.round > f.round || n.round == f.round && !f.anew {
+		return nil
+	}
+	return n.turnTo(f.position, f.unsaved)
+}
+
+// catchUp gets the position that a description names, from any hospitals, and hands it to the driver. held has the pieces of this
+// hospital's own position.
+//
+// The others move on meanwhile, so several calls may download at once. Only one at a time builds a state in memory, and it begins
+// from what the one before it has reached.
+func (n *Node) catchUp(ctx context.Context, d protocol.Description, held []protocol.Ref, anew bool) error {
+	pieces, parts, err := n.fetchPieces(ctx, d.State, held)
+	defer func() {
+		for _, part := range parts {
+			part.Close()
+		}
+	}()
+	if err != nil {
+		return err
+	}
+
+	n.rebuilding.Lock()
+	defer n.rebuilding.Unlock()
+	reply := make(chan position, 1)
+	if !hand(ctx, n.bases, chan<- position(reply)) {
+		return ctx.Err()
+	}
+	base := <-reply
+	if base.round > d.Round || base.round == d.Round && !anew {
+		return nil
+	}
+
+	f, err := rebuild(base, pieces, parts, n.cfg.Work.Apply)
+	switch {
+	case errors.Is(err, errMoved): // the next round of the others calls for another try
+		return nil
+	case err != nil:
+		return err
+	case f.round != d.Round:
+		return fmt.Errorf("it is of round %d", f.round)
+	}
+	f.anew = anew
+	hand(ctx, n.positions, f)
+	return nil
+}
+
+// fetchPieces returns the checkpoint and the entries of a position, and the open parts of those that do not begin with held.
+func (n *Node) fetchPieces(ctx context.Context, name protocol.Ref, held []protocol.Ref) ([]protocol.Ref, fetchedParts, error) {
+	part, err := n.bulk.Fetch(ctx, 0, name)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	var pieces []protocol.Ref
+	parts := fetchedParts{name: part}
+	if small := part.InMemory(); len(small) == 1 {
+		pieces = decodeManifest(small[0])
+	}
+	if pieces == nil {
+		return []protocol.Ref{name}, parts, nil
+	}
+
+	for _, ref := range pieces[sharedPieces(held, pieces):] {
+		if part, err = n.bulk.Fetch(ctx, 0, ref); err != nil {
+			return nil, parts, err
+		}
+		parts[ref] = part
+	}
+	return pieces, parts, nil
+}
+
+// sharedPieces returns the number of held pieces if others continue them, and else 0.
+func sharedPieces(held, pieces []protocol.Ref) int {
+	if len(held) < len(pieces) && slices.Equal(held, pieces[:len(held)]) {
+		return len(held)
+	}
+	return 0
+}
+
+// rebuild makes a position from its pieces. It begins with base if that is on the way.
+func rebuild(base position, pieces []protocol.Ref, parts fetchedParts, apply applyFunc) (f fetched, err error) {
+	shared := sharedPieces(base.pieces, pieces)
+	if f.position = base; shared == 0 {
+		encoded, err := parts.read(pieces[0])
+		if err == nil {
+			f.position, err = decodePosition(encoded)
+		}
+		if err != nil {
+			return f, err
+		}
+		f.unsaved = whole(f.position)
+	}
+
+	for _, ref := range pieces[max(shared, 1):] {
+		entry, err := parts.read(ref)
+		if err == nil {
+			f.position, err = f.replay(entry, apply)
+		}
+		if err != nil {
+			return f, err
+		}
+		f.unsaved.entries = append(f.unsaved.entries, entry)
+	}
+	f.pieces = pieces[:shared]
+	return f, nil
+}
+
+// fetchedParts holds open parts, which stay readable when the driver clears the store.
+type fetchedParts map[protocol.Ref]*store.Part
+
+var errMoved = errors.New("this hospital has left the position that the fetched entries continue")
+
+func (f fetchedParts) read(ref protocol.Ref) ([]byte, error) {
+	part := f[ref]
+	if part == nil {
+		return nil, errMoved
+	}
+
+	content, room := make([]byte, 0, ref.Size), make([]byte, protocol.ChunkSize)
+	for i := range part.Chunks() {
+		chunk, err := part.ChunkInto(i, room)
+		if err != nil {
+			return nil, err
+		}
+		content = append(content, chunk...)
+	}
+	return content, nil
+}
