@@ -1,0 +1,88 @@
+package terminal
+
+import (
+	"regexp"
+	"strings"
+
+	"github.com/charmbracelet/x/ansi"
+)
+
+// maxMeasure limits the width of prose, since very long lines are hard to read.
+const maxMeasure = 110
+
+var (
+	// hanging matches the indentation of a line, with the mark of an event or a list item.
+	hanging = regexp.MustCompile(`^ *(?:[-+!…*] )?`)
+	// pasted matches a line that ends with a command. A newline in it would break the command when it is pasted.
+	pasted = regexp.MustCompile("(?:^ *|: )(?:sudo )?(?:hospital-node|systemctl) [a-z]")
+	// word matches what is never split: a run without spaces, in which a `quoted command` counts as one character.
+	word = regexp.MustCompile("(?:`[^`]*`|\\S)+")
+)
+
+// isProse reports whether a line is running text, and neither a row of a table nor a command.
+func isProse(line string) bool {
+	return !strings.Contains(strings.TrimLeft(line, " "), "  ") && !strings.Contains(line, "\t") && !pasted.MatchString(line)
+}
+
+// isSentence reports whether a line is prose that ends like a sentence. A comment of a printed file is none.
+func isSentence(line string) bool {
+	end := strings.TrimRight(line, ")”`")
+	return isProse(line) && end != "" && strings.ContainsAny(end[len(end)-1:], ".:?") && !strings.HasPrefix(line, "#")
+}
+
+// wrap breaks a line at spaces, and indents the rest like its first word. Unlike ansi.Wordwrap it does not break at hyphens, which
+// would cut flags and paths in two.
+func wrap(line string, columns int) string {
+	limit := min(columns-1, maxMeasure)
+	if ansi.StringWidth(line) <= limit {
+		return line
+	}
+
+	prefix := hanging.FindString(line)
+	indent := ansi.StringWidth(prefix)
+
+	var b strings.Builder
+	b.WriteString(prefix)
+	column := indent
+	for i, w := range word.FindAllString(line[len(prefix):], -1) {
+		width := ansi.StringWidth(w)
+		switch {
+		case i == 0:
+		case column+1+width > limit:
+			b.WriteString("\n" + strings.Repeat(" ", indent))
+			column = indent
+		default:
+			b.WriteByte(' ')
+			column++
+		}
+		b.WriteString(w)
+		column += width
+	}
+	return b.String()
+}
+
+// marks are the beginnings of lines that stand out.
+var marks = []struct {
+	text  string
+	style ansi.Style
+}{
+	{"!", ansi.Style{}.Bold().ForegroundColor(ansi.Yellow)},
+	{"+", ansi.Style{}.Bold().ForegroundColor(ansi.Green)},
+	{"Warning:", ansi.Style{}.Bold().ForegroundColor(ansi.Yellow)},
+	{"warning:", ansi.Style{}.Bold().ForegroundColor(ansi.Yellow)},
+	{"hospital-node:", ansi.Style{}.Bold().ForegroundColor(ansi.Red)},
+	{"FAILED", ansi.Style{}.Bold().ForegroundColor(ansi.Red)},
+	{"hint:", ansi.Style{}.Bold()},
+	{"all together", ansi.Style{}.Bold()},
+}
+
+// highlight styles the mark with which a line begins, if it has one.
+func highlight(line string) string {
+	text := strings.TrimLeft(line, " ")
+	for _, m := range marks {
+		if strings.HasPrefix(text, m.text+" ") {
+			return line[:len(line)-len(text)] + m.style.Styled(m.text) + text[len(m.text):]
+		}
+	}
+	return line
+}
