@@ -1,0 +1,58 @@
+package analysis
+
+import (
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"testing"
+
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
+	"consilium/model/table"
+)
+
+// The guide ends by comparing the joint network with a hospital's own. On average over the test patients that nodes may choose the
+// joint one is better everywhere, even if Chur, which the guide kills, contributes nothing.
+func TestTheGuideEndsWithAWin(t *testing.T) {
+	folder, hospitals := filepath.Join("..", "..", "examples", "guide"), []string{"aachen", "bern", "chur", "dresden"}
+	d, err := table.ReadDictionary(filepath.Join(folder, "dictionary.toml"))
+	require.NoError(t, err)
+	guide, err := os.ReadFile(filepath.Join("..", "..", "docs", "guide.md"))
+	require.NoError(t, err)
+	q := question(t, regexp.MustCompile(`"(nnet\(.*\))"`).FindStringSubmatch(string(guide))[1], Context{Dictionary: d})
+
+	var tables []*table.Table
+	for _, name := range hospitals {
+		rows, _, err := table.Open(t.Context(), &table.Mapping{File: name + ".csv", Folder: folder}, d)
+		require.NoError(t, err)
+		tables = append(tables, rows)
+	}
+
+	joint, alone, runs := make([]float64, len(tables)), make([]float64, len(tables)), 0.0
+	for seed := range long.Seeds(t, 2, 30) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		for _, rows := range tables {
+			rows.HeldBack = make([]bool, rows.Rows)
+			for i := range rows.HeldBack {
+				rows.HeldBack[i] = random.Float64() < 0.34
+			}
+		}
+
+		known := Together{}.With(Known{}, 0, learn(t, q, slices.Delete(slices.Clone(tables), 2, 3)))
+		for i, rows := range tables {
+			together, _ := Together{q}.Right(known, rows)
+			own, _ := Together{q}.RightAlone(t.Context(), rows)
+			joint[i], alone[i] = joint[i]+together, alone[i]+own
+		}
+		runs++
+	}
+
+	for i, name := range hospitals {
+		t.Logf("%s: joint %.3f, alone %.3f", name, joint[i]/runs, alone[i]/runs)
+		if alone[i] == 0 || (joint[i]-alone[i])/runs < 0.02 {
+			t.Errorf("the joint network is not 2 points better at %s", name)
+		}
+	}
+}
