@@ -371,7 +371,7 @@ func TestBadOptions(t *testing.T) {
 		"kind not there":     {DemoOptions{Faults: []string{"burn:1@1:open"}}, "unknown kind"},
 		"phase unknown":      {DemoOptions{Faults: []string{"kill:1@1:lunch"}}, "unknown phase"},
 		"no round":           {DemoOptions{Faults: []string{"kill:1"}}, "it does not say when"},
-		"no phase":           {DemoOptions{Faults: []string{"kill:1@2"}}, "no :PHASE"},
+		"empty phase":        {DemoOptions{Faults: []string{"kill:1@2:"}}, "phase"},
 		"for no rounds":      {DemoOptions{Faults: []string{"kill:1@2:open+0"}}, "not a number of rounds"},
 		"a clock of its own": {DemoOptions{Faults: []string{"clock-skew:1@1:deal"}}, "share a clock"},
 		"too many of one table": {DemoOptions{

@@ -18,31 +18,33 @@ import (
 // Unlimited is the notice for people who ask tables that are all on one machine.
 const Unlimited = "You hold all tables here. So the rules that protect single patients are switched off."
 
-// Text returns the report for people.
+// Text returns the report for people: what happened in this run, then the table of results and one sentence of caveats.
 func (r *DemoReport) Text() string {
 	b := &demoText{DemoReport: r}
+	b.line("")
+
 	switch {
 	case r.Ended != nil:
-		b.line("\nAs you asked, %v.", r.Ended)
+		b.line("As you asked, %v.", r.Ended)
 		b.line("The study ended at all hospitals alike. No total was shown after that, and all totals before are exact.")
 		b.dropouts()
+		b.line("Again: %s", r.Replay)
+		return b.String()
 	case r.Shares != nil:
-		b.metrics()
 		b.shares()
 	default:
-		b.metrics()
-		b.WriteString(results.Coefficients(r.Coefficients, r.MSE == nil))
-		if r.Privacy != nil {
-			b.noise()
-		} else {
-			b.line("\nCheck: all totals are exact. The largest difference from the plain totals is %d.", r.AggregateError)
-			b.line("The weights are at most %.1e from the same training in the clear%s.", r.WeightsMaxDiff, allowed(r.WeightsBound))
-		}
 		b.dropouts()
-		b.visibility()
-		b.traffic()
+		b.check()
 	}
-	b.line("\nAgain: %s", r.Replay)
+	b.line("Again: %s", r.Replay)
+
+	b.WriteString(results.Coefficients(r.Coefficients, r.MSE == nil))
+	b.metrics()
+	b.line("")
+	if r.page != "" {
+		b.line("Report: %s", r.page)
+	}
+	b.line("%s", b.caveat())
 	return b.String()
 }
 
@@ -53,10 +55,23 @@ type demoText struct {
 
 func (b *demoText) line(format string, args ...any) { fmt.Fprintf(b, format+"\n", args...) }
 
+// check compares the run with the same training in the clear, and says what it cost.
+func (b *demoText) check() {
+	if b.Privacy != nil {
+		b.noise()
+	} else if b.AggregateError == 0 {
+		b.line("Check: all totals are exact, and the weights are within %.1e of the same training in the clear%s.",
+			b.WeightsMaxDiff, allowed(b.WeightsBound))
+	} else {
+		b.line("Check: a total differs from the plain one by %d.", b.AggregateError)
+	}
+	b.traffic()
+}
+
 // noise says how much accuracy the noise costs, and what it protects.
 func (b *demoText) noise() {
 	p := b.Privacy
-	b.line("\nNoise (differential privacy) protects each patient: epsilon = %v, delta = %v. The noise of any %s is enough.",
+	b.line("Noise (differential privacy) protects each patient: epsilon = %v, delta = %v. The noise of any %s is enough.",
 		p.Epsilon, p.Delta, words.Count(p.Noises, "hospital"))
 	b.line("%s", privacy.Sentence(p.Rho, privacy.Rho(budget.Epsilon, budget.Delta)))
 	if b.Accuracy != nil && b.Accuracy.Joint != nil && b.Accuracy.Pooled != nil {
@@ -72,15 +87,17 @@ func (b *demoText) metrics() {
 	}
 	columns := slices.DeleteFunc([]column{{"accuracy", b.Accuracy}, {"AUC", b.AUC}, {"MSE", b.MSE}},
 		func(c column) bool { return c.of == nil })
-	all, test := 0, 0
+	all, joint, test := 0, 0, 0
 	for _, h := range b.Rows {
-		all, test = all+h.Train, test+h.Test
+		if all, test = all+h.Train, test+h.Test; b.trained(h.Name) {
+			joint += h.Train
+		}
 	}
 	if test == 0 {
 		b.line("\nThere are no test patients, so nothing is measured.")
 		return
 	}
-	b.line("")
+	b.line("\nOn the %d test patients of all hospitals:", test)
 	w := tabwriter.NewWriter(b, 0, 0, 3, ' ', tabwriter.AlignRight)
 	head := []string{"", "patients"}
 	for _, c := range columns {
@@ -97,10 +114,14 @@ func (b *demoText) metrics() {
 	for _, h := range b.Rows {
 		row(h.Name+" alone", h.Train, func(c *Comparison) *float64 { return c.Local[h.Name] })
 	}
-	row("all together", all, func(c *Comparison) *float64 { return c.Joint })
+	row("all together", joint, func(c *Comparison) *float64 { return c.Joint })
 	row("in one table", all, func(c *Comparison) *float64 { return c.Pooled })
 	w.Flush()
-	b.line("All were measured on the same %d test patients of all hospitals.", test)
+}
+
+// trained reports whether a hospital's patients are in any round of the training. On secret shares all rows are dealt at the start.
+func (b *demoText) trained(hospital string) bool {
+	return b.Shares != nil || slices.ContainsFunc(b.Rounds, func(r RoundResult) bool { return slices.Contains(r.Included, hospital) })
 }
 
 func allowed(bound *float64) string {
@@ -135,6 +156,11 @@ func (b *demoText) dropouts() {
 			}
 		}
 	}
+	for _, h := range b.Rows {
+		if !b.trained(h.Name) {
+			b.line("Warning: the %s of %s are in no round of training.", words.Count(h.Train, "patient"), h.Name)
+		}
+	}
 	for _, name := range slices.Sorted(maps.Keys(b.Named)) {
 		b.line("The other hospitals hold %s that %s lied.", words.Count(b.Named[name], "proof"), name)
 	}
@@ -149,34 +175,35 @@ func (b *demoText) dropouts() {
 	}
 }
 
-// visibility says what each hospital could see.
-func (b *demoText) visibility() {
+// caveat says in one sentence what a hospital could learn, and who could learn more.
+func (b *demoText) caveat() string {
+	if s := b.Shares; s != nil {
+		moments, deviation := "the pooled", "is detected"
+		if len(b.Hospitals) == 2 {
+			moments = "the other's rounded"
+		}
+		if s.Security == "passive" {
+			deviation = "can make the model wrong"
+		}
+		return fmt.Sprintf("Each hospital saw the numbers of patients, %s means and standard deviations, the range checks and the "+
+			"model; from the shares any %s nothing, and a deviation from the protocol %s (docs/spdz.md).",
+			moments, LearnTogether(s.Threshold), deviation)
+	}
+
 	e := b.exposure
 	if e == (study.Exposure{}) { // the report was read from JSON
 		defaults := study.Study{}
 		defaults.Scheme = b.Scheme
 		e = defaults.Exposure(protocol.Thresholds{Parties: len(b.Hospitals), Liars: b.Liars}, 0)
 	}
-
-	if b.Key != "" {
-		b.line("\n%s.", b.Key)
+	key := ""
+	if strings.Contains(b.Key, "test key") {
+		key = ", and the test key protects nothing"
+	} else if b.Key != "" {
+		key = ", and this process knows the key's factors"
 	}
-	b.line(
-		"\nEach hospital saw its own patients, the totals over %d or more hospitals, and the model. It could not read the others' "+
-			"numbers.",
-		e.Aggregate,
-	)
-	if e.Coalition < e.Threshold {
-		b.line("%s hospitals that combine their numbers could work out another one's, where a total covers only %d.",
-			words.Capital(words.Number(e.Coalition)), e.Aggregate)
-	}
-	b.line("Any %s together could read everybody's.", words.Number(e.Threshold))
-	if b.Liars > 0 {
-		b.line("This federation tolerates %s that may do anything at all. They can still contribute false numbers (SECURITY.md).",
-			words.Count(b.Liars, "hospital"))
-		return
-	}
-	b.line("This federation tolerates crashes and lost connections, but no dishonest hospital (SECURITY.md).")
+	return fmt.Sprintf("Each hospital saw only the sums and the model, but %s that collude could work out another's update%s "+
+		"(SECURITY.md).", words.Number(min(e.Coalition, e.Threshold)), key)
 }
 
 func (b *demoText) traffic() {
@@ -185,14 +212,14 @@ func (b *demoText) traffic() {
 		gossip, stream = gossip+round.BytesGossip, stream+round.BytesStream
 	}
 	n := int64(max(1, len(b.Rounds)*len(b.Hospitals)))
-	b.line("\n%s of training took %.1f s. In each, a hospital sent %s.", words.Count(len(b.Rounds), "round"), b.Seconds,
+	b.line("%s of training took %.1f s. In each, a hospital sent %s.", words.Count(len(b.Rounds), "round"), b.Seconds,
 		words.Bytes((gossip+stream)/n))
 }
 
-// shares says what training on shares cost, and what each hospital saw.
+// shares says how a training on shares went, and what it cost.
 func (b *demoText) shares() {
 	s := b.Shares
-	b.line("\nThe weights are at most %.1e from the same training in the clear%s.", b.WeightsMaxDiff, allowed(b.WeightsBound))
+	b.line("The weights are at most %.1e from the same training in the clear%s.", b.WeightsMaxDiff, allowed(b.WeightsBound))
 	if b.ReplayMaxDiff != nil {
 		b.line("With the same roundings as on shares they are %g apart.", *b.ReplayMaxDiff)
 	}
@@ -208,19 +235,6 @@ func (b *demoText) shares() {
 	}
 	if s.Halvings > 0 {
 		b.line("The training left its range, and the rate was halved %s.", words.Count(s.Halvings, "time"))
-	}
-	b.line("\nEach hospital saw its own patients, and one secret share of each other patient. From these shares any %s nothing.",
-		LearnTogether(s.Threshold))
-	if len(b.Hospitals) == 2 {
-		b.line("It also saw how many patients the other has, the other's rounded means and standard deviations, and the model.")
-	} else {
-		b.line("It also saw how many patients each hospital has, the pooled means and standard deviations, the model, and its metrics.")
-	}
-	b.line("In each step all saw whether a number came near the end of its range. No gradient and no total of one step was shown.")
-	if s.Security == "passive" {
-		b.line("A hospital that does not follow the protocol can make the model wrong.")
-	} else {
-		b.line("Where a hospital does not follow the protocol, all others notice it and stop before the model is shown.")
 	}
 	b.line("\nRange and bits of each intermediate result:")
 	for _, v := range s.Ranges {

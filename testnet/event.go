@@ -25,7 +25,11 @@ type Event struct {
 	For      uint64 // rounds that a fault lasts; 0 for good, or for Seconds
 
 	// loss is that of the joint model on all test patients, after a training round of a demonstration. Otherwise it is nil.
-	loss *float64
+	loss    *float64
+	hasLoss bool // of its training rounds
+
+	hospitals      []string // all of them
+	trainingRounds int      // that are planned; 0 if that is unknown
 }
 
 // Kinds of events. Hospital, Round and Phase say where it happened.
@@ -51,7 +55,12 @@ const (
 
 // emit reports an event, and keeps it for the timeline. The caller holds the network's lock.
 func (n *network) emit(e Event) {
-	e.Time, e.Rounds, e.AtMost = n.now(), n.scenario.workload.lastRound(), n.scenario.workload.traits().mayEndEarly
+	s, traits := n.scenario, n.scenario.workload.traits()
+	e.Time, e.Rounds, e.AtMost = n.now(), s.workload.lastRound(), traits.mayEndEarly
+	if e.trainingRounds = traits.trainingRounds; e.What == RoundDone {
+		e.hospitals, e.hasLoss = s.names(), s.curve != nil
+	}
+
 	n.timeline = append(n.timeline, e)
 	n.onEvent(e)
 }

@@ -35,6 +35,9 @@ type TrainOptions struct {
 
 	// Epsilon, if not 0, adds differential privacy. Train then repeats the training without it, to report what it has cost.
 	Epsilon float64
+
+	Bits     int  // of the Paillier key; 0: TestKeyBits
+	FreshKey bool // deal a Paillier key instead of using the published one
 }
 
 // TrainReport is the result of such a training. Its fields are a contract of the command line.
@@ -129,6 +132,7 @@ func (x *programTraining) saveOwn(course *trainer.Course) (err error) {
 func (x *programTraining) prepare(ctx context.Context) (*scenario, error) {
 	s := newScenario(x.Names, x.Scheme)
 	s.name, s.workload, x.scenario = "demo", x, s
+	s.keyBits, s.freshKey = x.Bits, x.FreshKey
 	if err := s.t.Validate(); err != nil {
 		return nil, err
 	}
@@ -269,6 +273,7 @@ func (x *programTraining) report(n *network) *TrainReport {
 
 	if report, err := x.plan.Report(n.trainings.Reached.State); err == nil && report.Round() > 0 {
 		n.trainings.Complete(&report, x.Names)
+		report.Scheme = r.Scheme
 		for i, name := range x.Names {
 			_ = report.AddClipping(x.privateDir(protocol.Party(i+1)), name) // the joint remark on clipping stands without it
 		}
@@ -288,7 +293,9 @@ func (x *programTraining) work(p protocol.Party, logger *slog.Logger) rounds.Wor
 
 func (x *programTraining) lastRound() uint64 { return uint64(x.plan.LastRoundFor(x.plain.Counted)) }
 
-func (x *programTraining) traits() traits { return traits{computeTime: x.Wait} }
+func (x *programTraining) traits() traits {
+	return traits{trainingRounds: x.plan.Rounds, mayEndEarly: x.plan.Rule.Patience > 0, computeTime: x.Wait}
+}
 
 func (x *programTraining) summary() string {
 	return x.describeRounds("A training program", study.Dropouts(x.t))

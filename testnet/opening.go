@@ -26,12 +26,16 @@ func (s *scenario) headline(subject string) string {
 
 // describeRounds returns the summary of a study by secure aggregation. dropouts is a sentence about the dropouts that it tolerates.
 func (s *scenario) describeRounds(subject, dropouts string) string {
-	threshold := s.workload.threshold()
 	lines := []string{
 		s.headline(subject),
 		fmt.Sprintf("Scheme %s: %s. %s", s.study.Scheme, hiding[s.study.Scheme], dropouts),
-		s.study.Secrecy(s.t, threshold, threshold-1),
 	}
+	if s.caveatAtEnd {
+		return strings.Join(lines, "\n")
+	}
+
+	threshold := s.workload.threshold()
+	lines = append(lines, s.study.Secrecy(s.t, threshold, threshold-1))
 	if s.key != nil {
 		lines = append(lines, s.key.Describe()+".")
 	}

@@ -48,6 +48,9 @@ type DemoOptions struct {
 	// Model is "mlp" for a neural network in place of the task's regression. Empty, or the kind of the task's model, keeps that.
 	Model string
 
+	Rate       float64 // learning rate; 0: the task's
+	LocalSteps int     // in a round of fedavg; 0: the task's
+
 	quorumTimeout time.Duration // for a quorum to come back; 0: quorumWait
 }
 
@@ -66,6 +69,7 @@ func prepare(opt DemoOptions) (*scenario, error) {
 		quorumTimeout: cmp.Or(opt.quorumTimeout, quorumWait),
 		keyBits:       opt.Bits,
 		freshKey:      opt.FreshKey,
+		caveatAtEnd:   true,
 	}
 	steps := []func() error{opt.check, func() error { return s.makeDemoStudy(opt) }, func() error { return s.load(opt) }, s.plan}
 	for _, step := range steps {
@@ -197,6 +201,8 @@ func (s *scenario) makeDemoStudy(opt DemoOptions) error {
 		Scheme:       opt.Scheme,
 		Trainer:      opt.Trainer,
 		Rounds:       opt.Rounds,
+		Rate:         opt.Rate,
+		LocalEpochs:  opt.LocalSteps,
 		TestFraction: opt.TestFraction,
 		Seed:         opt.Seed,
 		Deadlines:    demoDeadlines,

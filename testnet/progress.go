@@ -7,17 +7,24 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
+	"consilium/model"
 	"consilium/node/trainer"
 )
 
-// Progress prints the events of a running testnet, in lines. Of a series of rounds with the same step and the same hospitals it
-// prints the first, the last before something happens, and a few in between.
+// Progress prints the events of a running testnet, in lines. Only training rounds are numbered, from 1. Of a series of rounds with
+// the same step and the same hospitals it prints the first, the last before something happens, and a few in between.
 type Progress struct {
 	Tell func(format string, args ...any)
+	// Status, if set, replaces a line that is updated in place, and removes it when called with "". It then gets the rounds, and
+	// Tell only the events and the last training round.
+	Status func(line string)
 
-	started time.Time
-	shown   Event // the last round that was printed
-	skipped Event // the last round since then, or the zero value
+	started    time.Time
+	trained    int       // rounds of training that have a sum
+	trainStart time.Time // when the first of them ended
+	latest     uint64    // number of the last round that has ended, of any step
+	shown      Event     // the last round that was printed
+	pending    string    // the line of a later round that Tell has not had yet
 }
 
 const (
@@ -32,7 +39,14 @@ func (p *Progress) Event(e Event) {
 	}
 
 	switch e.What {
-	case Strike, Back, Waiting, Ended:
+	case Strike, Back, Waiting:
+		if p.Status == nil {
+			p.flush()
+		}
+	case Complete, Ended:
+		if p.Status != nil {
+			p.Status("")
+		}
 		p.flush()
 	}
 
@@ -44,68 +58,129 @@ func (p *Progress) Event(e Event) {
 		if e.Detail == "kill" {
 			fault = " is killed"
 		}
-		p.Tell("  ! %s%s in phase %s of round %d", e.Hospital, fault, e.Phase, e.Round)
+		p.Tell("  ! %s%s in phase %s of %s", e.Hospital, fault, e.Phase, p.roundOf(e))
 	case Back:
-		p.Tell("  + %s is back before round %d", e.Hospital, e.Round)
+		p.Tell("  + %s is back before %s", e.Hospital, p.roundOf(e))
 	case Waiting:
-		p.Tell("  … round %d, phase %s: waiting for %s", e.Round, e.Phase, e.Detail)
+		p.Tell("  … %s, phase %s: waiting for %s", p.roundOf(e), e.Phase, e.Detail)
 	case Resumed:
 		p.Tell("  + %s resume, at round %d", e.Detail, e.Round)
 	case Regrouped:
 		p.Tell("  + without the hospitals that are gone for good, the secrets are reshared among %s", e.Detail)
 	case Shared:
-		at := ""
-		if e.Step == "train" {
-			at = fmt.Sprintf("%d of %d steps", e.Round, e.Rounds-1)
-		}
-		p.Tell("%-12s %-16s %6.0f ms  %9s sent", e.Step, at, 1000*e.Time.Sub(p.started).Seconds(), words.Bytes(e.Bytes))
+		p.stepOnShares(e)
 	case RoundDone:
 		p.round(e)
 	}
 }
 
+// roundOf names the round of an event by the number with which faults address it. That number includes rounds that count or
+// evaluate, so the training's own number follows where the two differ.
+func (p *Progress) roundOf(e Event) string {
+	text := fmt.Sprintf("round %d", e.Round)
+	if p.trained > 0 && p.trained < e.trainingRounds && p.latest > uint64(p.trained) {
+		text += fmt.Sprintf(" (after training round %d)", p.trained)
+	}
+	return text
+}
+
+func (p *Progress) stepOnShares(e Event) {
+	at := ""
+	if e.Step == model.StepTrain {
+		at = fmt.Sprintf("%d of %d steps", e.Round, e.Rounds-1)
+	}
+	line := fmt.Sprintf("%-12s %-16s %6.0f ms  %9s sent", e.Step, at, 1000*e.Time.Sub(p.started).Seconds(), words.Bytes(e.Bytes))
+
+	if p.Status != nil {
+		p.Status(line)
+	} else {
+		p.Tell("%s", line)
+	}
+}
+
 // round prints a finished round, or holds it back if it is like the one before.
 func (p *Progress) round(e Event) {
-	undisturbed := p.shown.What != "" && slices.Equal(e.Included, p.shown.Included) && e.Detail == "" && p.shown.Detail == ""
-	if e.Detail == "" && trainer.SumsMetrics(e.Step) { // it would interrupt every series of rounds
+	trains, aborted := e.Step == model.StepTrain, e.Detail != ""
+	if trains && !aborted {
+		if p.trained++; p.trained == 1 {
+			p.trainStart = e.Time
+		}
+	}
+	p.latest = e.Round
+	if !aborted && trainer.SumsMetrics(e.Step) { // it would interrupt every series of rounds
 		return
 	}
 
-	alike := undisturbed && e.Step == p.shown.Step
-	if !alike {
+	line := p.line(e)
+	if p.Status != nil && !aborted {
+		if p.Status(line); trains {
+			p.pending = line
+		}
+		return
+	}
+
+	alike := !aborted && p.shown.Detail == "" && e.Step == p.shown.Step && slices.Equal(e.Included, p.shown.Included)
+	stride := max(10, (e.trainingRounds/maxRoundsShown+5)/10*10)
+	switch due := e.Time.Sub(p.shown.Time) >= maxSilence || trains && p.trained%stride == 0; {
+	case alike && !due && trains:
+		p.pending = line
+		return
+	case alike && !due:
+		return
+	case !alike && p.Status == nil:
 		p.flush()
 	}
-
-	stride := max(10, (e.Rounds/maxRoundsShown+5)/10*10)
-	if alike && e.Round%stride != 0 && e.Time.Sub(p.shown.Time) < maxSilence {
-		p.skipped = e
-		return
-	}
-	p.print(e)
+	p.shown, p.pending = e, ""
+	p.Tell("%s", line)
 }
 
 // flush prints the round that was held back.
 func (p *Progress) flush() {
-	if p.skipped.What != "" {
-		p.print(p.skipped)
+	if p.pending != "" {
+		p.Tell("%s", p.pending)
+		p.pending = ""
 	}
 }
 
-func (p *Progress) print(e Event) {
-	p.shown, p.skipped = e, Event{}
+// line describes a finished round. The hospitals come last, so that the columns stay aligned however many there are.
+func (p *Progress) line(e Event) string {
+	number := p.trained
+	if e.Detail != "" {
+		number++
+	}
 
-	loss := ""
+	label, total := e.Step, fmt.Sprint(e.trainingRounds)
+	switch {
+	case e.Step == model.StepTrain && e.trainingRounds > 0:
+		label = fmt.Sprintf("round %*d/%s", len(total), number, total)
+	case e.Step == model.StepTrain:
+		label = fmt.Sprintf("round %d", number)
+	}
+
+	columns := []string{fmt.Sprintf("%-*s", max(len(model.StepStandardise), len("round /")+2*len(total)), label)}
 	if e.loss != nil {
-		loss = fmt.Sprintf("test loss %#.4g", *e.loss)
+		columns = append(columns, fmt.Sprintf("test loss %-#7.4g", *e.loss))
+	} else if e.hasLoss {
+		columns = append(columns, strings.Repeat(" ", len("test loss ")+7))
 	}
-	summed := Summed(e.Included, e.Detail)
-	if e.Detail != "" && trainer.SumsMetrics(e.Step) {
-		summed = "no sum, so its metrics are empty"
+	columns = append(columns, fmt.Sprintf("%4.0f ms %8s", 1000*e.Seconds, words.Bytes(e.Bytes)), summed(e))
+	return strings.Join(columns, "  ") + p.remaining(e)
+}
+
+// summed says whose updates are in the sum of a round.
+func summed(e Event) string {
+	missing := slices.DeleteFunc(slices.Clone(e.hospitals), func(name string) bool { return slices.Contains(e.Included, name) })
+	switch {
+	case e.Detail != "" && trainer.SumsMetrics(e.Step):
+		return "no sum, so its metrics are empty"
+	case e.Detail != "" || e.hospitals == nil:
+		return Summed(e.Included, e.Detail)
+	case len(missing) == 0:
+		return fmt.Sprintf("sum of all %d", len(e.hospitals))
+	case len(missing) <= 3:
+		return "sum without " + words.And(missing)
 	}
-	last := max(e.Round, e.Rounds) // that of questions is an estimate
-	line := fmt.Sprintf("round %*d/%d  %-11s %-32s %-17s %4.0f ms %8s  %s", len(fmt.Sprint(last)), e.Round, last, e.Step,
-		summed, loss, 1000*e.Seconds, words.Bytes(e.Bytes), p.remaining(e))
-	p.Tell("%s", strings.TrimRight(line, " "))
+	return fmt.Sprintf("sum of %d of %d", len(e.Included), len(e.hospitals))
 }
 
 // Summed describes the result of a round, in a line.
@@ -116,19 +191,15 @@ func Summed(included []string, unopened string) string {
 	return "sum of " + words.Listed(included, nil)
 }
 
-// remaining estimates the remaining time from the time that has passed, if it is long enough to matter.
+// remaining estimates the remaining time of a training from its pace so far. In a log it is left out unless it is long.
 func (p *Progress) remaining(e Event) string {
-	done := e.Time.Sub(p.started)
-	if e.Round >= e.Rounds {
+	if p.trained < 2 || p.trained >= e.trainingRounds {
 		return ""
 	}
 
-	left := done * time.Duration(e.Rounds-e.Round) / time.Duration(e.Round+1)
-	if e.Round == 0 || left < 2*maxSilence { // round 0 includes the start of the nodes
+	left := e.Time.Sub(p.trainStart) * time.Duration(e.trainingRounds-p.trained) / time.Duration(p.trained-1)
+	if left < time.Second || left < 2*maxSilence && p.Status == nil {
 		return ""
 	}
-	if e.AtMost {
-		return fmt.Sprintf("at most %.0f s left", left.Seconds())
-	}
-	return fmt.Sprintf("%.0f s left", left.Seconds())
+	return ", " + words.TimeLeft(left, e.AtMost)
 }

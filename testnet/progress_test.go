@@ -3,6 +3,7 @@ package testnet
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -10,42 +11,63 @@ import (
 	"consilium/model"
 )
 
+// playTraining tells the events of thirty training rounds between a standardisation and an evaluation. d misses rounds 4 to 6.
+func playTraining(p *Progress, each time.Duration) {
+	all := []string{"a", "b", "c", "d"}
+	for round := uint64(0); round <= 33; round++ {
+		e := Event{What: RoundDone, Time: time.Unix(1, 0).Add(time.Duration(round) * each), Round: round, Rounds: 33}
+		e.Step, e.Included, e.hospitals, e.trainingRounds = model.StepTrain, all, all, 30
+		switch {
+		case round == 0:
+			e.Step = model.StepStandardise
+		case round == 4:
+			p.Event(Event{What: Strike, Hospital: "d", Detail: "kill", Round: round})
+			fallthrough
+		case round > 4 && round < 7:
+			e.Included = all[:3]
+		case round == 7:
+			p.Event(Event{What: Back, Hospital: "d", Round: round})
+		case round > 30:
+			e.Step = model.StepEvaluate
+		}
+		p.Event(e)
+	}
+	p.Event(Event{What: Complete})
+}
+
 func TestProgressFoldsEqualRounds(t *testing.T) {
-	for _, c := range []struct {
-		name string
-		each time.Duration
-		want string
-	}{
-		{"quick", time.Millisecond, "1 3 ! 4 6 + 7 10 20 30 31"},
-		{"slow", 3 * time.Second, "1 3 ! 4 6 + 7 9 10 12 14 16 18 20 22 24 26 28 30 31 33"},
+	for each, want := range map[time.Duration]string{
+		time.Millisecond: "standardise 1 3 ! 4 6 + 7 10 20 30 evaluate",
+		3 * time.Second:  "standardise 1 3 ! 4 6 + 7 9 10 12 14 16 18 20 22 24 26 28 30 evaluate evaluate",
 	} {
 		var shown []string
-		first := regexp.MustCompile(`[0-9!+]+`)
-		p := &Progress{Tell: func(format string, args ...any) {
+		first := regexp.MustCompile(`standardise|evaluate|[0-9!+]+`)
+		playTraining(&Progress{Tell: func(format string, args ...any) {
 			shown = append(shown, first.FindString(fmt.Sprintf(format, args...)))
-		}}
+		}}, each)
 
-		for round := uint64(1); round <= 33; round++ {
-			e := Event{Time: time.Unix(1, 0).Add(time.Duration(round) * c.each), Round: round, Rounds: 33, Step: model.StepTrain}
-			e.Included = []string{"a", "b", "c", "d"}
-			switch {
-			case round == 4:
-				p.Event(Event{What: Strike, Hospital: "d", Detail: "kill", Round: round})
-				fallthrough
-			case round > 4 && round < 7:
-				e.Included = e.Included[:3]
-			case round == 7:
-				p.Event(Event{What: Back, Hospital: "d", Round: round})
-			case round > 30:
-				e.Step = model.StepEvaluate
-			}
-
-			e.What = RoundDone
-			p.Event(e)
+		if got := strings.Join(shown, " "); got != want {
+			t.Errorf("%v a round: shown %s, want %s", each, got, want)
 		}
+	}
+}
 
-		if got := strings.Join(shown, " "); got != c.want {
-			t.Errorf("%s: shown %s, want %s", c.name, got, c.want)
-		}
+func TestProgressOnATerminalKeepsOneLine(t *testing.T) {
+	var kept, updates []string
+	playTraining(&Progress{
+		Tell:   func(format string, args ...any) { kept = append(kept, fmt.Sprintf(format, args...)) },
+		Status: func(line string) { updates = append(updates, line) },
+	}, time.Second)
+
+	want := []string{
+		"  ! d is killed in phase describe of round 4",
+		"  + d is back before round 7",
+		"round 30/30     0 ms  0 bytes  sum of all 4",
+	}
+	if !slices.Equal(kept, want) {
+		t.Errorf("kept %q", kept)
+	}
+	if updates[5] != "round  5/30     0 ms  0 bytes  sum without d, 25 s left" || updates[len(updates)-1] != "" {
+		t.Errorf("updates %q", updates)
 	}
 }

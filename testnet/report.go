@@ -2,6 +2,7 @@ package testnet
 
 import (
 	"maps"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -49,11 +50,18 @@ type DemoReport struct {
 
 	exposure study.Exposure
 	training []curve.Report // of a demonstration that ended with a model
+	page     string         // the file that WritePage has written
 }
 
 // WritePage writes report.html into a folder, with the learning curves and who was in which round, and the curves as CSV files.
 // It writes nothing for a run that ended without a model.
-func (r *DemoReport) WritePage(folder string) error { return curve.Write(folder, "demo", r.training) }
+func (r *DemoReport) WritePage(folder string) error {
+	err := curve.Write(folder, "demo", r.training)
+	if err == nil && r.training != nil {
+		r.page = filepath.Join(folder, curve.PageFile)
+	}
+	return err
+}
 
 // Privacy has the parameters of differential privacy.
 type Privacy struct {
@@ -193,7 +201,7 @@ func (n *network) addVerdict(r *Report, v *verdict) {
 	r.Features, r.Weights = s.program.WeightNames(), v.joint.Weights
 	r.WeightsMaxDiff, r.WeightsBound, r.ReplayMaxDiff = v.weightsMaxDiff, v.bound, v.replayMaxDiff
 	r.Coefficients = s.program.Coefficients(v.joint)
-	r.training = s.curve.Finish(v.joint)
+	r.training = s.curve.Finish(v.joint, s.study.Scheme)
 	if r.Evaluate != nil && v.joint.Metrics != nil {
 		r.SecureMetrics = &Secure{r.Evaluate.Included, *v.joint.Metrics}
 	}

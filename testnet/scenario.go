@@ -52,6 +52,8 @@ type scenario struct {
 	key           *rig.Key                 // of scheme paillier
 	curve         *reference.LearningCurve // of a demonstration; nil elsewhere
 	why           string                   // how the scheme was chosen, empty when it was given
+
+	caveatAtEnd bool // the report says what the scheme reveals, so the first lines do not
 }
 
 // demoDeadlines are in ticks, for hospitals on one machine.

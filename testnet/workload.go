@@ -50,6 +50,7 @@ type workload interface {
 
 // traits are the ways in which a workload departs from plain rounds of secure aggregation.
 type traits struct {
+	trainingRounds int           // that are planned, without those that count or evaluate
 	mayEndEarly    bool          // before lastRound
 	waitsForAll    bool          // no round passes while a hospital is away
 	solvesOnShares bool          // the nodes solve regressions on secret shares, without rounds
@@ -137,7 +138,9 @@ func (t taskTraining) lastRound() uint64 {
 	return uint64(t.program.Plan().Rounds + t.program.Evaluations())
 }
 
-func (t taskTraining) traits() traits { return traits{mayEndEarly: t.program.EndsByItself()} }
+func (t taskTraining) traits() traits {
+	return traits{trainingRounds: t.program.Plan().Rounds, mayEndEarly: t.program.EndsByItself()}
+}
 
 func (t taskTraining) summary() string {
 	return t.describeRounds(t.describeModel(), study.Dropouts(t.t))

@@ -322,7 +322,7 @@ func (p *keygenProgress) tellSearch() {
 		return
 	}
 	p.told = p.last.Products
-	p.app.progressf("%d candidates sieved and multiplied, %d tested; %s", p.last.Products, p.last.Tested,
+	p.app.statusf("%d candidates sieved and multiplied, %d tested; %s", p.last.Products, p.last.Tested,
 		keyrequest.TimeLeft(done, time.Since(p.since), p.last.ExpectedProducts))
 }
 

@@ -26,11 +26,14 @@ type demoFlags struct {
 	out          string
 	ask          askFlags
 	program      programFlags
+	mode         demoMode
 	chosen       []string // as typed, for the command that repeats the demonstration
 }
 
-func newDemo(a *app) *cobra.Command {
-	f := &demoFlags{}
+func newDemo(a *app) *cobra.Command { return (&demoFlags{}).command(a) }
+
+// command returns demo, with its flags bound to f. Each of them has a rule in [demoFlagGroups].
+func (f *demoFlags) command(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "demo [TABLE...]",
 		Short: "Train a model among libp2p nodes on this machine while one drops out, or ask them questions",
@@ -54,12 +57,18 @@ func newDemo(a *app) *cobra.Command {
 			"  hospital-node demo aachen.csv bern.csv chur.csv --dictionary dictionary.toml --ask 'table1(age + sex ~ arm)'",
 		Args: cobra.ArbitraryArgs,
 		RunE: a.reports(func(cmd *cobra.Command, tables []string) (any, error) {
-			if err := f.read(cmd, tables); err != nil {
+			warnings, err := f.read(cmd, tables)
+			if err != nil {
 				return nil, err
+			}
+			for _, warning := range warnings {
+				a.warnf("%s", warning)
 			}
 			return runDemo(cmd.Context(), a, f)
 		}),
 	}
+	cmd.SetUsageFunc(func(cmd *cobra.Command) error { printDemoUsage(cmd.OutOrStderr(), cmd); return nil })
+
 	flags := cmd.Flags()
 	flags.StringVar(&f.Task, "task", "", "task to train: heart, pima, diabetes442, synthetic, or a task file (default synthetic)")
 	flags.StringVar(&f.Model, "model", "", "mlp trains a neural network with 8 hidden units (default: the task's regression)")
@@ -75,8 +84,8 @@ func newDemo(a *app) *cobra.Command {
 	flags.StringVar(&f.Trainer, "trainer", "", "fedsgd, fedavg or newton (default: the task's)")
 	flags.IntVar(&f.Rounds, "rounds", 0, "training rounds; newton ends by itself (default: the task's)")
 	flags.Float64Var(&f.testFraction, "test-fraction", 0.34, "fraction of each hospital's rows held out for testing, in [0, 1)")
-	flags.StringArrayVar(&f.drops, "drop", nil, "NAME@ROUND:PHASE[+N]: kill a hospital, for N rounds or for good; repeatable")
-	flags.StringArrayVar(&f.Faults, "fault", nil, "KIND:NAME@ROUND:PHASE[+N]: inject a fault (docs/testnet.md); repeatable")
+	flags.StringArrayVar(&f.drops, "drop", nil, "NAME@ROUND[:PHASE][+N]: kill a hospital, for N rounds or for good; repeatable")
+	flags.StringArrayVar(&f.Faults, "fault", nil, "KIND:NAME@ROUND[:PHASE][+N]: inject a fault (docs/testnet.md); repeatable")
 	flags.StringVar(&f.Mode, "mode", "",
 		"inprocess, process (one for each hospital) or virtual (simulated time and network) (default inprocess)")
 	flags.Uint64Var(&f.Seed, "seed", 1, "seed of the train/test split and of synthetic rows")
@@ -87,8 +96,8 @@ func newDemo(a *app) *cobra.Command {
 	return cmd
 }
 
-// read checks the arguments, and completes them.
-func (f *demoFlags) read(cmd *cobra.Command, tables []string) error {
+// read checks the arguments and completes them. It returns a warning for each flag that has no effect.
+func (f *demoFlags) read(cmd *cobra.Command, tables []string) (warnings []string, err error) {
 	f.chosen = typed(cmd, "json", "quiet", "verbose", "out") // before they are turned into faults
 	for _, drop := range f.drops {
 		f.Faults = append(f.Faults, "kill:"+drop)
@@ -100,12 +109,32 @@ func (f *demoFlags) read(cmd *cobra.Command, tables []string) error {
 	if f.ask.onlyReveal() && !cmd.Flags().Changed("task") && !cmd.Flags().Changed("program") {
 		f.ask.Questions = []string{questionOfInvented}
 	}
-	if cmd.Flags().Changed("program") {
-		return f.checkProgram(cmd)
+
+	check := f.checkTask
+	switch f.mode = taskMode; {
+	case cmd.Flags().Changed("program"):
+		f.mode, check = programMode, f.checkProgram
+	case f.ask.Study != "":
+		f.mode, check = studyMode, f.ask.check
+	case f.ask.given():
+		f.mode, check = askMode, f.ask.check
 	}
-	if f.ask.given() {
-		return f.ask.check(cmd)
+
+	if warnings, err = f.checkFlags(cmd.Flags()); err != nil {
+		return nil, err
 	}
+	return warnings, check(cmd)
+}
+
+// checkTask checks and completes the arguments for training the model of a task.
+func (f *demoFlags) checkTask(cmd *cobra.Command) error {
+	if f.acts("rate") {
+		f.Rate = f.program.rate
+	}
+	if f.acts("local-steps") {
+		f.LocalSteps = f.program.localSteps
+	}
+
 	if cmd.Flags().Changed("test-fraction") {
 		f.TestFraction = &f.testFraction
 	}
@@ -153,20 +182,20 @@ func typed(cmd *cobra.Command, except ...string) []string {
 }
 
 func runDemo(ctx context.Context, a *app, f *demoFlags) (any, error) {
-	if f.program.command != "" {
+	if f.mode == programMode {
 		return runProgramDemo(ctx, a, f)
 	}
 	if f.program.bits != 0 {
 		return nil, &usageError{errors.New("--update-bits is for the updates of a program: name one with --program")}
 	}
-	if f.ask.given() {
-		if f.ask.Study == "" { // a study file is asked under the disclosure rules
+	if f.mode != taskMode {
+		if f.mode == askMode { // a study file is asked under the disclosure rules
 			a.printNoRulesNotice()
 		}
 		return runAsk(ctx, a, f)
 	}
 
-	show := &testnet.Progress{Tell: a.progressf}
+	show := a.testnetProgress()
 	opt, err := a.testnetOptions(f.out, func(e testnet.Event) {
 		if show.Event(e); e.What == testnet.Start {
 			a.printNoRulesNotice()
@@ -184,11 +213,37 @@ func runDemo(ctx context.Context, a *app, f *demoFlags) (any, error) {
 	}
 	if err == nil && f.out != "" {
 		err = errors.Join(durable.WriteJSON(filepath.Join(f.out, "report.json"), report), report.WritePage(f.out))
+	} else if folder := a.demoReportFolder(); err == nil && folder != "" {
+		_ = report.WritePage(folder) // nobody has asked for it, and the text names it only if it was written
 	}
 	if err == nil {
 		a.printf("%s", report.Text())
 	}
 	return report, err
+}
+
+// demoReportFolder returns where a demonstration without --out leaves its report, in place of that of the one before. It returns ""
+// if no person is there to open the report.
+func (a *app) demoReportFolder() string {
+	cache, err := os.UserCacheDir()
+	if err != nil || a.json || !a.screen().Live() {
+		return ""
+	}
+
+	folder := filepath.Join(cache, "hospital-node", "demo")
+	if os.MkdirAll(folder, 0o700) != nil {
+		return ""
+	}
+	return folder
+}
+
+// testnetProgress returns what shows the events of a testnet.
+func (a *app) testnetProgress() *testnet.Progress {
+	p := &testnet.Progress{Tell: a.progressf}
+	if a.live() {
+		p.Status = a.screen().Status
+	}
+	return p
 }
 
 // testnetOptions returns the options that demo and testnet run share. out is the folder for results; empty keeps none.

@@ -43,31 +43,27 @@ func (f *programFlags) define(flags *pflag.FlagSet) {
 	flags.StringVar(&f.command, "program", "", "command of a training program, such as 'python3 train.py' (docs/programs.md)")
 	flags.StringArrayVar(&f.settings, "setting", nil, "a setting for the program, such as lr=0.01; repeatable")
 	flags.StringVar(&f.optimiser, "optimiser", "",
-		"with --program: the joint optimiser, average, momentum or adam (default average; fit: adam)")
+		"the joint optimiser, average, momentum or adam (default average; fit: adam)")
 	flags.StringVar(&f.optimiser, "optimizer", "", "the same as --optimiser")
 	flags.IntVar(&f.bits, "update-bits", 0,
-		"with --program: 8 quantises the updates of large tensors, to a quarter of the bytes (default 32)")
-	flags.Float64Var(&f.rate, "rate", 0, "with --program: learning rate of the joint step (default 1, for adam 0.01; fit: 0.001)")
-	flags.IntVar(&f.warmup, "warmup", 0, "with --program: rounds over which the learning rate rises to --rate")
-	flags.StringVar(&f.schedule, "schedule", "", "with --program: the learning rate after them, constant or cosine (default constant)")
-	flags.Float64Var(&f.decay, "decay", 0, "with --program: decoupled weight decay, as in AdamW")
-	flags.StringVar(&f.norm, "norm", "", "with --program: bound on the L2 norm of an update, or auto (default none)")
+		"8 quantises the updates of large tensors, to a quarter of the bytes (default 32)")
+	flags.Float64Var(&f.rate, "rate", 0,
+		"learning rate of the joint step (default: the task's; of a program 1, for adam 0.01, of fit 0.001)")
+	flags.IntVar(&f.warmup, "warmup", 0, "rounds over which the learning rate rises to --rate")
+	flags.StringVar(&f.schedule, "schedule", "", "the learning rate after them, constant or cosine (default constant)")
+	flags.Float64Var(&f.decay, "decay", 0, "decoupled weight decay, as in AdamW")
+	flags.StringVar(&f.norm, "norm", "", "bound on the L2 norm of an update, or auto (default none)")
 	flags.IntVar(&f.batch, "batch", 0, "with consilium.fit: batch size, over all hospitals (default 256)")
 	flags.Float64Var(&f.sampling, "sampling", 0, "with consilium.fit and --privacy: a patient's chance to be in a batch (default 0.1)")
 	flags.Float64Var(&f.clip, "clip", 0, "with consilium.fit and --privacy: bound on the L2 norm of a patient's gradient (default 1)")
-	flags.IntVar(&f.localSteps, "local-steps", 0, "with consilium.fit: local steps in each round; more can ruin the model (default 1)")
+	flags.IntVar(&f.localSteps, "local-steps", 0,
+		"local steps in each round, of fedavg or consilium.fit; more can ruin the model (default 1)")
 }
 
 // checkProgram refuses arguments that do not go together.
-func (f *demoFlags) checkProgram(cmd *cobra.Command) error {
+func (f *demoFlags) checkProgram(*cobra.Command) error {
 	var err error
-	cmd.Flags().Visit(func(flag *pflag.Flag) {
-		if slices.Contains([]string{"model", "passive", "trainer", "test-fraction", "mode", "ask", "study"}, flag.Name) {
-			err = fmt.Errorf("--%s does not go with --program: leave one of them out", flag.Name)
-		}
-	})
 	switch {
-	case err != nil:
 	case len(words.SplitCommand(f.program.command)) == 0:
 		err = errors.New("--program: a command, such as 'python3 train.py'")
 	case len(f.ask.Tables) == 0 && f.ask.Dictionary != "":
@@ -108,6 +104,9 @@ func (f *demoFlags) training(ctx context.Context, a *app) (o testnet.TrainOption
 		Seed:    f.Seed,
 		OwnDir:  f.out,
 	}
+	if f.acts("bits") {
+		o.Bits, o.FreshKey = f.Bits, f.FreshKey
+	}
 	o.Program = trainer.Settings{Optimiser: f.program.optimiser, Rate: f.program.rate, Bits: f.program.bits}
 	o.Program.Batch, o.Program.LocalSteps = f.program.batch, f.program.localSteps
 	o.Epsilon, o.Program.Sampling, o.Program.Clip = f.Privacy, f.program.sampling, f.program.clip
@@ -121,6 +120,10 @@ func (f *demoFlags) training(ctx context.Context, a *app) (o testnet.TrainOption
 		return o, &usageError{err}
 	}
 	switch {
+	case f.ask.Levels != nil && f.acts("levels"):
+		var read testnet.AskOptions
+		read, _, err = testnet.Asking{Tables: f.ask.Tables, Levels: f.ask.Levels}.Read(ctx, f.DemoOptions, func(string, ...any) {})
+		o.Cohort = read.Cohort
 	case len(f.ask.Tables) > 0:
 		o.Cohort, err = testnet.FileTables(ctx, f.ask.Dictionary, f.ask.Tables, f.Hospitals)
 	case f.Task != "":
@@ -167,7 +170,7 @@ func trainProgram(ctx context.Context, a *app, f *demoFlags) (*testnet.TrainRepo
 	if err != nil {
 		return nil, err
 	}
-	show := &testnet.Progress{Tell: a.progressf}
+	show := a.testnetProgress()
 	opt, err := a.testnetOptions(f.out, show.Event)
 	if err != nil {
 		return nil, err

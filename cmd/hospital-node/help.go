@@ -16,7 +16,7 @@ type commandGroup struct {
 
 // commandGroups are what the help shows. All other commands appear in `help all`, under Advanced.
 var commandGroups = []commandGroup{
-	{"Try it on this machine", []string{"demo", "testnet"}},
+	{"Try it on this machine", []string{"demo", "testnet", "sim"}},
 	{"Set up a hospital", []string{"found", "join", "run", "code", "confirm", "data", "keys"}},
 	{"Studies", []string{"study", "page", "predict", "record"}},
 	{"Keep it running", []string{"status", "doctor", "backup", "restore", "invite", "remove", "address"}},

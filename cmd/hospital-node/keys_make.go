@@ -248,14 +248,21 @@ func (w *keyWatch) check() error {
 	return nil
 }
 
-// show prints a new line. Lines that differ only in a count come at a slower pace.
+// show prints a new line. Lines with counts replace each other on a terminal, and elsewhere come at a slower pace.
 func (w *keyWatch) show(line string) {
 	withoutDigits := strings.NewReplacer("0", "", "1", "", "2", "", "3", "", "4", "", "5", "", "6", "", "7", "", "8", "", "9", "").Replace
-	if line == "" || line == w.shown || withoutDigits(line) == withoutDigits(w.shown) && time.Since(w.shownAt) < showSearchEvery {
+	counting := withoutDigits(line) == withoutDigits(w.shown)
+	if line == "" || line == w.shown || counting && !w.app.live() && time.Since(w.shownAt) < showSearchEvery {
 		return
 	}
+
 	w.shown, w.shownAt = line, time.Now()
-	w.app.progressf("%s", line)
+	if w.app.live() && !strings.ContainsAny(line, "0123456789") || strings.Contains(line, "hospital-node ") {
+		w.app.screen().Clear()
+		w.app.progressf("%s", line)
+	} else {
+		w.app.statusf("%s", line)
+	}
 }
 
 func (w *keyWatch) withdraw(why string) error {

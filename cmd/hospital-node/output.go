@@ -132,7 +132,7 @@ func (a *app) slowSteps(now func() time.Time) progress.Func {
 		if last = now(); total > 0 {
 			step = "of " + words.Thousands(total) + " " + step
 		}
-		a.progressf("%s %s", words.Thousands(done), step)
+		a.statusf("%s %s", words.Thousands(done), step)
 	}
 }
 
@@ -178,6 +178,7 @@ func (a *app) writeDocument(command string, fields any, err error) error {
 			out = slices.Concat(out[:len(out)-1], []byte(","), more[1:])
 		}
 	}
+	a.screen().Clear()
 	_, writeErr := fmt.Fprintf(a.stdout, "%s\n", out)
 	return writeErr
 }
@@ -209,9 +210,9 @@ func (a *app) fail(cmd *cobra.Command, args []string, err error) int {
 			return exitInternal
 		}
 	}
-	fmt.Fprintf(a.stderr, "hospital-node: %s\n", info.Message)
+	a.screen().Note("hospital-node: " + info.Message)
 	if info.Hint != "" && !strings.Contains(info.Message, info.Hint) {
-		fmt.Fprintf(a.stderr, "hint: %s\n", info.Hint)
+		a.screen().Note("hint: " + info.Hint)
 	}
 	return info.Code
 }

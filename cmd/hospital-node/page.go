@@ -26,7 +26,7 @@ func openPage(ctx context.Context, a *app, s *service.Service, home *node.Hospit
 			home.Logger.Error("the page", "error", err)
 		}
 	})
-	a.progressf("its page: %s; `hospital-node page --for \"Your Name\" --home %s` lets you in", pages.URL(), words.Shell(home.Home))
+	a.progressf("its page: %s; `hospital-node page --for 'Your Name' --home %s` lets you in", pages.URL(), words.Shell(home.Home))
 	return pages, nil
 }
 

@@ -5,13 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"os"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"consilium/internal/app/terminal"
 	"consilium/internal/base/strict"
 	"consilium/testnet"
 )
@@ -29,6 +30,9 @@ type app struct {
 
 	home     string // of the command, or empty
 	switched bool   // root has typed the command, which runs as the owner of the home
+
+	screenOnce sync.Once
+	terminal   *terminal.Screen // see screen
 }
 
 // execute runs the command line and returns the exit code.
@@ -37,6 +41,7 @@ func execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	root := newRoot(a)
 	root.SetArgs(args)
 	command, err := root.ExecuteContextC(ctx)
+	a.screen().Clear()
 	code := exitOK
 	if err != nil {
 		code = a.fail(command, args, err)
@@ -136,35 +141,9 @@ func noArgs(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// logger writes diagnostics to standard error: plain lines.
-func (a *app) logger() *slog.Logger {
-	level := slog.LevelWarn
-	switch {
-	case a.verbose:
-		level = slog.LevelDebug
-	case a.stays && !a.quiet:
-		level = slog.LevelInfo
-	}
-	return slog.New(slog.NewTextHandler(a.stderr, &slog.HandlerOptions{Level: level}))
-}
-
-// progressf writes a line of progress.
-func (a *app) progressf(format string, args ...any) {
-	if !a.quiet {
-		fmt.Fprintf(a.stderr, format+"\n", args...)
-	}
-}
-
 // printNoRulesNotice prints that no disclosure rules apply, since one person has all tables on this machine.
 func (a *app) printNoRulesNotice() {
 	a.progressf("%s", testnet.Unlimited)
-}
-
-// printf writes a result for people. With --json it writes nothing: there is only the document.
-func (a *app) printf(format string, args ...any) {
-	if !a.json {
-		fmt.Fprintf(a.stdout, format, args...)
-	}
 }
 
 // environment is the annotation of a flag that a variable has set. Its value is the variable's name.

@@ -25,8 +25,7 @@ func newSim(a *app) *cobra.Command {
 			if !cmd.Flags().Changed("tolerate-dropouts") {
 				f.Dropouts = max(0, scheme.MostDropouts(f.Scheme, f.Hospitals, f.Liars))
 			}
-			a.printNoRulesNotice()
-			report, err := f.Run(cmd.Context(), a.progressf, a.logger())
+			report, err := f.Run(cmd.Context(), a.statusf, a.logger())
 			if report != nil {
 				a.printf("%s", report.Text())
 			}
@@ -44,8 +43,8 @@ func newSim(a *app) *cobra.Command {
 	flags.IntVar(&f.Dropouts, "tolerate-dropouts", 0, "how many further hospitals may be offline (default: as many as possible)")
 	flags.IntVar(&f.Colluders, "colluders", 0,
 		"privacy threshold; 0 is the largest, and a lower one lets scheme shamir pack")
-	flags.StringArrayVar(&f.Faults, "fault", nil, "KIND:NUMBER@ROUND:PHASE[+N]; rounds count from 1; repeatable")
-	flags.StringArrayVar(&f.Drops, "drop", nil, "NUMBER@ROUND:PHASE[+N]: short for --fault kill:…; repeatable")
+	flags.StringArrayVar(&f.Faults, "fault", nil, "KIND:NUMBER@ROUND[:PHASE][+N]; rounds count from 1; repeatable")
+	flags.StringArrayVar(&f.Drops, "drop", nil, "NUMBER@ROUND[:PHASE][+N]: short for --fault kill:…; repeatable")
 	flags.Float64Var(&f.RandomFaults, "random-faults", 0, "probability that a hospital suffers a random fault")
 	flags.Uint64Var(&f.Seed, "seed", 1, "seed of the first run")
 	flags.IntVar(&f.Runs, "runs", 100, "number of runs, with consecutive seeds")

@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -73,7 +74,7 @@ func (a *app) stay() {
 		return
 	}
 	if a.stderr == os.Stderr { // tests read what is written at once
-		a.stderr = newSteadyWriter(a.stderr)
+		a.stderr, a.screenOnce = newSteadyWriter(a.stderr), sync.Once{}
 	}
 	signals := make(chan os.Signal, 8)
 	signal.Notify(signals, syscall.SIGHUP, syscall.SIGPIPE)

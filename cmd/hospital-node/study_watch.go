@@ -14,7 +14,10 @@ import (
 )
 
 const (
-	watchEvery = 500 * time.Millisecond
+	watchEvery = 250 * time.Millisecond
+
+	// restartWait is how long watch waits for a node that has stopped while it was watched.
+	restartWait = 5 * time.Minute
 
 	// slowRound is how long a round lasts before watch names the hospitals that it waits for. Every healthy round waits for some.
 	slowRound = 5 * time.Second
@@ -27,9 +30,19 @@ const (
 func watchStudy(ctx context.Context, a *app, f *studyFlags, name string) (*studyReport, error) {
 	client, enough := service.NewClient(f.home), f.deadline()
 	w := &watcher{tell: a.progressf}
-	waits := 10 // for results
-	for {
+	if a.live() {
+		w.status = a.statusf
+	}
+
+	waits := 20 // for results
+	for seen := false; ; seen = true {
 		shown, err := client.Look(ctx, name)
+		if seen && errors.Is(err, service.ErrNotRunning) {
+			a.progressf("  ! The node has stopped. Waiting for it to start again.")
+			if shown, err = awaitRestart(ctx, client, name, enough); err == nil {
+				a.progressf("  + The node is back.")
+			}
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -45,12 +58,15 @@ func watchStudy(ctx context.Context, a *app, f *studyFlags, name string) (*study
 
 		var trainings []curve.Report
 		if shown.Trains && (w.following || !shown.State.Closed()) {
-			if trainings, err = readTraining(ctx, a, client, name, w.next); err != nil {
+			if trainings, err = readTraining(ctx, a, client, name, w.next); errors.Is(err, service.ErrNotRunning) {
+				continue
+			} else if err != nil {
 				return nil, err
 			}
 		}
 		w.show(shown, trainings, time.Now())
 		if ended {
+			a.screen().Clear()
 			return &studyReport{Listed: *shown}, printEnd(ctx, a, client, shown)
 		}
 
@@ -62,6 +78,28 @@ func watchStudy(ctx context.Context, a *app, f *studyFlags, name string) (*study
 				return &studyReport{Listed: *shown}, &stillOpenError{shown.Now}
 			}
 			waits = 0
+		case <-time.After(watchEvery):
+		}
+	}
+}
+
+// awaitRestart returns a study once its node answers again. After restartWait, or when the person has waited enough, it returns the
+// error that says that the node is not running.
+func awaitRestart(ctx context.Context, client *service.Client, name string, enough <-chan time.Time) (*service.Listed, error) {
+	limit := time.After(restartWait)
+	for {
+		shown, err := client.Look(ctx, name)
+		if !errors.Is(err, service.ErrNotRunning) {
+			return shown, err
+		}
+
+		select {
+		case <-ctx.Done():
+			return nil, err
+		case <-enough:
+			return nil, err
+		case <-limit:
+			return nil, err
 		case <-time.After(watchEvery):
 		}
 	}
@@ -116,6 +154,10 @@ func printEnd(ctx context.Context, a *app, client *service.Client, l *service.Li
 // watcher decides which lines a person sees while a study runs.
 type watcher struct {
 	tell func(format string, args ...any)
+	// status, if set, gets the rounds and shows only the latest. tell then gets the changes in who takes part.
+	status  func(format string, args ...any)
+	missing []string // from the latest round that was shown
+	metrics []string // of the latest evaluation that was shown
 
 	said  string    // the last sentence
 	round uint64    // of the protocol
@@ -159,10 +201,14 @@ func (w *watcher) show(l *service.Listed, trainings []curve.Report, now time.Tim
 		sentence = round + "."
 	}
 
-	if sentence != w.said {
-		w.said = sentence
+	switch {
+	case sentence == w.said:
+	case w.status != nil && strings.HasPrefix(sentence, "Round "):
+		w.status("%s: %s", l.Name, sentence)
+	default:
 		w.tell("%s: %s", l.Name, sentence)
 	}
+	w.said = sentence
 }
 
 // showRounds prints a line for each new round. A round's model is evaluated in the next round, and its line waits for that.
@@ -184,53 +230,86 @@ func (w *watcher) showRounds(r curve.Report, closed bool, now time.Time) {
 
 	for _, p := range r.Points {
 		if p.Round >= w.next && p.Round <= last && (p.Round > 0 || len(p.Metrics) > 0) {
-			w.tell("%s", w.roundLine(r, p))
+			w.showRound(r, p)
 			w.next = p.Round + 1
 		}
 	}
 }
 
-// roundLine writes "round  4 of 24   all four   loss 0.412 (here 0.398)   2.1 s   42 s left".
-func (w *watcher) roundLine(r curve.Report, p curve.Point) string {
+func (w *watcher) showRound(r curve.Report, p curve.Point) {
+	if w.status == nil {
+		w.tell("%s", w.roundLine(r, p, watchedMetrics(r, p)))
+		return
+	}
+
+	missing := r.Missing(p.Round)
+	for _, name := range r.Hospitals {
+		switch was, is := slices.Contains(w.missing, name), slices.Contains(missing, name); {
+		case is && !was:
+			w.tell("  ! %s is missing from round %d", words.Name(name), p.Round)
+		case was && !is:
+			w.tell("  + %s is back in round %d", words.Name(name), p.Round)
+		}
+	}
+	w.missing = missing
+
+	if metrics := watchedMetrics(r, p); metrics != nil {
+		w.metrics = metrics
+	}
+	w.status("%s", w.roundLine(r, p, w.metrics))
+}
+
+// watchedMetrics writes the first metrics of a round, each with its value on this hospital's test examples.
+func watchedMetrics(r curve.Report, p curve.Point) (texts []string) {
+	for _, name := range r.Metrics[:min(len(r.Metrics), maxWatchedMetrics)] {
+		if _, measured := p.Metrics[name]; !measured {
+			continue
+		}
+
+		text := words.Printable(name) + " " + curve.Format(p.Metrics, name)
+		if len(r.Own) > 0 {
+			text += " (here " + curve.Format(curve.At(r.Own[0].Points, p.Round).Metrics, name) + ")"
+		}
+		texts = append(texts, text)
+	}
+	return texts
+}
+
+// roundLine writes "round  4 of 24    2.1 s     42 s left   loss 0.412 (here 0.398)   all four". The hospitals come last, so that
+// the columns stay aligned however many are missing.
+func (w *watcher) roundLine(r curve.Report, p curve.Point, metrics []string) string {
+	took, left := "", ""
+	if own, known := w.durationOf(p.Round); known {
+		took = fmt.Sprintf("%.1f s", own.Seconds())
+	}
+	if first, latest := w.pace[0], w.pace[len(w.pace)-1]; latest.rounds > first.rounds && p.Round > 0 && r.End == curve.Running {
+		each := latest.at.Sub(first.at) / time.Duration(latest.rounds-first.rounds)
+		if rest := each * time.Duration(r.Rounds-r.Round()); rest >= time.Second {
+			left = words.TimeLeft(rest, r.Rule.Patience > 0)
+		}
+	}
+
 	who := "all " + words.Number(len(r.Hospitals))
 	if missing := r.Missing(p.Round); p.Round == 0 {
 		who = "at the start"
 	} else if missing != nil {
 		who = "without " + words.And(words.Names(missing))
 	}
-	parts := []string{fmt.Sprintf("round %*d of %d", len(fmt.Sprint(r.Rounds)), p.Round, r.Rounds), fmt.Sprintf("%-14s", who)}
 
-	for _, name := range r.Metrics[:min(len(r.Metrics), maxWatchedMetrics)] {
-		if _, measured := p.Metrics[name]; !measured {
-			continue
-		}
-		text := words.Printable(name) + " " + curve.Format(p.Metrics, name)
-		if len(r.Own) > 0 {
-			text += " (here " + curve.Format(curve.At(r.Own[0].Points, p.Round).Metrics, name) + ")"
-		}
-		parts = append(parts, text)
+	width := len("99 min left")
+	if r.Rule.Patience > 0 {
+		width += len("at most ")
 	}
-
-	if first, latest := w.pace[0], w.pace[len(w.pace)-1]; latest.rounds > first.rounds && p.Round > 0 {
-		each := latest.at.Sub(first.at) / time.Duration(latest.rounds-first.rounds)
-		parts = append(parts, fmt.Sprintf("%.1f s", each.Seconds()))
-		if left := each * time.Duration(r.Rounds-r.Round()); left >= time.Second && r.End == curve.Running {
-			parts = append(parts, timeLeft(left, r.Rule.Patience > 0))
-		}
-	}
-	return strings.TrimRight(strings.Join(parts, "   "), " ")
+	head := fmt.Sprintf("round %*d of %d  %7s  %*s", len(fmt.Sprint(r.Rounds)), p.Round, r.Rounds, took, width, left)
+	return strings.Join(slices.Concat([]string{head}, metrics, []string{who}), "   ")
 }
 
-func timeLeft(left time.Duration, mayEndEarly bool) string {
-	text := fmt.Sprintf("%.0f s left", left.Seconds())
-	if left >= 100*time.Minute {
-		text = fmt.Sprintf("%.1f h left", left.Hours())
-	} else if left >= 100*time.Second {
-		text = fmt.Sprintf("%.0f min left", left.Minutes())
+// durationOf returns how long a round took. Rounds that ended between the same two looks share that time.
+func (w *watcher) durationOf(round int) (time.Duration, bool) {
+	for i := 1; i < len(w.pace); i++ {
+		if before, after := w.pace[i-1], w.pace[i]; before.rounds < round && round <= after.rounds {
+			return after.at.Sub(before.at) / time.Duration(after.rounds-before.rounds), true
+		}
 	}
-
-	if mayEndEarly {
-		return "at most " + text
-	}
-	return text
+	return 0, false
 }

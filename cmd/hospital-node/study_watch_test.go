@@ -31,16 +31,16 @@ func TestWatchPrintsALineForEachRound(t *testing.T) {
 		r.Own[0].Points = append(r.Own[0].Points, curve.Point{Round: round, Metrics: map[string]float64{"loss": 0.25}})
 		r.Points = append(r.Points, curve.Point{Round: round + 1})
 
-		look(2*round, "Round 1, waiting for Aachen, Chur and Dresden.", r.Since(w.next))
-		look(2*round+1, "Round 1, waiting for Chur.", r.Since(w.next))
+		look(round*round, "Round 1, waiting for Aachen, Chur and Dresden.", r.Since(w.next))
+		look(round*round, "Round 1, waiting for Chur.", r.Since(w.next))
 	}
 	look(10, "Round 4, waiting for Chur.", r.Since(w.next))
 	look(11, "Round 4, waiting for Chur.", r.Since(w.next))
 
 	want := `net: The training begins.
-round  0 of 24   at the start     loss 1.000 (here 0.250)
-round  1 of 24   all four         loss 0.500 (here 0.250)   2.0 s   44 s left
-round  2 of 24   without Chur     loss 0.333 (here 0.250)   2.0 s   42 s left
+round  0 of 24                         loss 1.000 (here 0.250)   at the start
+round  1 of 24             22 s left   loss 0.500 (here 0.250)   all four
+round  2 of 24    1.0 s    42 s left   loss 0.333 (here 0.250)   without Chur
 net: Waiting for Chur.
 `
 	if out.String() != want {

@@ -64,7 +64,7 @@ func runTestnet(ctx context.Context, a *app, f *testnetFlags) (any, error) {
 	if lives != nil || err != nil {
 		return runLives(ctx, a, f, lives, err)
 	}
-	show := &testnet.Progress{Tell: a.progressf}
+	show := a.testnetProgress()
 	opt, err := a.testnetOptions(f.out, show.Event)
 	if err != nil {
 		return nil, err

@@ -55,7 +55,7 @@ func runExplore(ctx context.Context, a *app, e *testnet.Exploration) (*exploreRe
 			a.progressf("%s: %s", found.Kind, found.Manifest)
 			return
 		}
-		a.progressf("%d runs in %.0f s", runs, time.Since(started).Seconds())
+		a.statusf("%d runs in %.0f s", runs, time.Since(started).Seconds())
 	}
 	found, runs, err := e.Run(ctx)
 	if ctx.Err() != nil {
@@ -126,7 +126,7 @@ func newTestnetMatrix(a *app) *cobra.Command {
 }
 
 func runMatrix(ctx context.Context, a *app, cells []protocoltest.Cell, seeds int) (any, error) {
-	rows, err := testnet.StrikeAll(ctx, cells, seeds, a.progressf)
+	rows, err := testnet.StrikeAll(ctx, cells, seeds, a.statusf)
 	lines := [][]string{{"scheme", "fault", "phase", "runs", "completed", "aborted", "wrong", "split", "hung"}}
 	for _, r := range rows {
 		lines = append(lines, append([]string{r.Scheme, r.Fault, r.Phase},

@@ -28,9 +28,12 @@ func newTestnetUp(a *app) *cobra.Command {
 		Short: "Start an interactive federation on this machine",
 		Long: "Starts a node for each hospital, with your tables or synthetic patients, and proposes a study that\n" +
 			"waits for approval. It runs until Ctrl-C or `testnet down`, while the other testnet commands inject\n" +
-			"faults and inspect it. The homes remain in the directory, and a later `up` resumes from them.",
-		Example: "  hospital-node testnet up\n  hospital-node testnet up aachen.csv bern.csv chur.csv --study study.toml",
-		Args:    cobra.ArbitraryArgs,
+			"faults and inspect it. The homes remain in the directory, and a later `up` resumes from them.\n\n" +
+			"With --model mlp the study is approved at once, and trains a neural network for about five minutes.\n" +
+			"Each hospital's page draws the curve while it grows.",
+		Example: "  hospital-node testnet up\n  hospital-node testnet up --model mlp\n" +
+			"  hospital-node testnet up aachen.csv bern.csv chur.csv --study study.toml",
+		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			f.Tables = args
 			return runTestnetUp(cmd.Context(), a, f)
@@ -38,6 +41,7 @@ func newTestnetUp(a *app) *cobra.Command {
 	}
 	dirFlag(cmd, &f.Dir)
 	cmd.Flags().IntVar(&f.Hospitals, "hospitals", 0, "number of hospitals with synthetic patients (default: 4)")
+	cmd.Flags().StringVar(&f.Model, "model", "", "mlp trains a neural network on the synthetic patients, slowly enough to watch")
 	cmd.Flags().StringVar(&f.Study, "study", "", "a study to propose, which the last two hospitals still have to approve")
 	cmd.Flags().StringVar(&f.Interpreter, "interpreter", "",
 		"interpreter for the study's program, such as python3 (default: the one that program check used)")
@@ -47,7 +51,7 @@ func newTestnetUp(a *app) *cobra.Command {
 type upReport struct {
 	Folder    string             `json:"folder"`
 	Hospitals []testnet.Standing `json:"hospitals"`
-	Study     string             `json:"study,omitempty"` // that waits for approval
+	Study     string             `json:"study,omitempty"` // that was proposed
 }
 
 func runTestnetUp(ctx context.Context, a *app, f *testnet.Playground) error {
@@ -74,51 +78,63 @@ func runTestnetUp(ctx context.Context, a *app, f *testnet.Playground) error {
 			return err
 		}
 	}
-	var links [][]string
+	if f.Model != "" {
+		for _, m := range federation.Members() {
+			if err := m.Approve(ctx, r.Study); err != nil {
+				return err
+			}
+		}
+	}
+
+	var links []string
 	for _, m := range federation.Members() { // each lets the person who started the testnet sign in, once
 		link, err := m.Invite(ctx, "you")
 		if err != nil {
 			return err
 		}
-		links = append(links, []string{link, "you at " + m.Name})
+		links = append(links, link)
 	}
-	printUp(a, f.Dir, r, links)
+	printUp(a, f, r, links)
 	if err := a.finish("testnet-up", r, nil); err != nil {
 		return err
 	}
 	return federation.Serve(ctx)
 }
 
-func printUp(a *app, dir string, r *upReport, links [][]string) {
+// printUp says how to look at a testnet, and what to try. Each command stands on a line of its own, ready to be pasted.
+func printUp(a *app, f *testnet.Playground, r *upReport, links []string) {
 	var names []string
 	for _, h := range r.Hospitals {
 		names = append(names, h.Name)
 	}
 	a.printf("%s run on this machine, until Ctrl-C here or `hospital-node testnet down`.\n\n", words.And(names))
 	printStanding(a, r.Hospitals)
-	flag := ""
-	if dir != defaultTestnet {
-		flag = " --dir " + words.Shell(dir)
+
+	var pages [][]string
+	for i, link := range links {
+		pages = append(pages, []string{names[i], link})
 	}
-	last := r.Hospitals[len(r.Hospitals)-2:]
-	a.printf("\nIn a browser, each link once, with a passphrase that you choose there:\n\n%s", aligned(links))
-	a.printf("\nOr in another terminal:\n\n")
-	var lines [][]string
-	if r.Study != "" {
-		lines = append(lines,
-			[]string{fmt.Sprintf("hospital-node study show %s --home %s", r.Study, words.Shell(last[0].Home)),
-				"what " + last[0].Name + " has to know before it says yes"})
-		for _, h := range last {
-			lines = append(lines,
-				[]string{fmt.Sprintf("hospital-node study approve %s --home %s", r.Study, words.Shell(h.Home)), "the others have"})
-		}
-		lines = append(lines,
-			[]string{fmt.Sprintf("hospital-node study watch %s --home %s", r.Study, words.Shell(r.Hospitals[0].Home)), "how it goes"})
+	a.printf("\nEach hospital's page, for a browser. A link works once, and you choose a passphrase there:\n\n%s", aligned(pages))
+
+	dir := ""
+	if f.Dir != defaultTestnet {
+		dir = " --dir " + words.Shell(f.Dir)
 	}
-	a.printf("%s", aligned(append(lines,
-		[]string{fmt.Sprintf("hospital-node testnet strike pause:%s%s", last[1].Name, flag),
-			"a hospital that says nothing; or kill, or disconnect"},
-		[]string{fmt.Sprintf("hospital-node testnet heal %s%s", last[1].Name, flag), "and is back"})))
+	study := func(verb string, at testnet.Standing) string {
+		return fmt.Sprintf("  hospital-node study %s %s --home %s\n", verb, r.Study, words.Shell(at.Home))
+	}
+	first, last, fault := r.Hospitals[0], r.Hospitals[len(r.Hospitals)-2:], "pause"
+
+	switch {
+	case f.Model != "":
+		fault = "kill"
+		a.printf("\nThe network is training. Follow it on a page, or in another terminal:\n\n%s", study("watch", first))
+	case r.Study != "":
+		a.printf("\nIn another terminal, read the study, approve it at the two hospitals that have not, and follow it:\n\n%s",
+			study("show", last[0])+study("approve", last[0])+study("approve", last[1])+study("watch", first))
+	}
+	a.printf("\nInject a fault (kill, pause or disconnect), and end it:\n\n")
+	a.printf("  hospital-node testnet strike %s:%s%s\n  hospital-node testnet heal %[2]s%[3]s\n", fault, last[1].Name, dir)
 }
 
 func printStanding(a *app, all []testnet.Standing) {

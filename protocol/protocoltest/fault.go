@@ -82,7 +82,7 @@ func ParseFault(text string, names []string) (Fault, error) { return Grammar{Nam
 func (g Grammar) Parse(text string) (Fault, error) {
 	f, err := g.parse(text)
 	if err != nil {
-		form := "KIND:NAME@ROUND:PHASE[+N]"
+		form := "KIND:NAME@ROUND[:PHASE][+N]"
 		if g.Moments != nil {
 			form = "KIND:NAME@MOMENT[+SECONDS]"
 		}
@@ -119,7 +119,7 @@ func (g Grammar) parse(text string) (f Fault, err error) {
 	return f, g.span(&f, span)
 }
 
-// when parses ROUND:PHASE or a moment.
+// when parses ROUND[:PHASE] or a moment.
 func (g Grammar) when(f *Fault, text string) (err error) {
 	if g.Moments != nil {
 		if f.Moment = text; !slices.Contains(g.Moments, text) {
@@ -128,8 +128,8 @@ func (g Grammar) when(f *Fault, text string) (err error) {
 		return nil
 	}
 	round, phase, found := strings.Cut(text, ":")
-	if !found {
-		return fmt.Errorf("no :PHASE")
+	if !found { // the hospital misses the whole round
+		phase = protocol.Describe.String()
 	}
 	if f.Round, err = strconv.ParseUint(round, 10, 32); err != nil {
 		return fmt.Errorf("round %q is not a number", round)

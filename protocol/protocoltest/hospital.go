@@ -321,6 +321,7 @@ func (h *hospital) carryOut(e protocol.Effects) error {
 	for _, rec := range e.Save {
 		h.disk.records = append(h.disk.records, rec)
 		if h.saved++; h.saved == h.crashAt {
+			h.note(Note{What: Struck, Fault: &Fault{Kind: Kill, Party: h.party}})
 			h.blackout()
 			return nil
 		}

@@ -214,6 +214,7 @@ func (s *sim) drawFaults() {
 
 func (s *sim) strikeAtRandom(h *hospital, f Fault, span int64) {
 	s.log(h.party, "random fault %s for %d ms", f.Kind, span)
+	h.note(Note{What: Struck, Fault: &f})
 	switch f.Kind {
 	case Pause:
 		h.paused = true

@@ -30,13 +30,15 @@ type chart struct {
 	X, Y         []tick
 	Bands        []span // rounds without some hospital
 	Joint        string // vertices of a polyline
-	Own          []string
+	Pooled       string // likewise, or ""
+	Own          []line
 	Best         *dot
 	Alone        string // height of the line of a hospital alone, or ""
 }
 
 type (
 	tick struct{ At, Text string }
+	line struct{ Class, Name, Points string }
 	dot  struct{ X, Y string }
 	span struct{ X, Width, Class, Says string }
 )
@@ -111,7 +113,7 @@ func measured(points []Point, metric string) []Point {
 }
 
 func (r Report) chart(metric string, joint []Point) chart {
-	lines := [][]Point{joint}
+	lines, pooled := [][]Point{joint}, measured(r.Pooled, metric)
 	var values []float64
 	for _, own := range r.Own {
 		lines = append(lines, measured(own.Points, metric))
@@ -119,7 +121,7 @@ func (r Report) chart(metric string, joint []Point) chart {
 			values = append(values, alone)
 		}
 	}
-	for _, p := range slices.Concat(lines...) {
+	for _, p := range slices.Concat(append(lines, pooled)...) {
 		values = append(values, p.Metrics[metric])
 	}
 
@@ -133,10 +135,10 @@ func (r Report) chart(metric string, joint []Point) chart {
 	for _, a := range r.absences() {
 		c.Bands = append(c.Bands, newSpan(x, a.From, a.To, 0, ""))
 	}
-	c.Joint = polyline(joint, metric, x, y)
+	c.Joint, c.Pooled = polyline(joint, metric, x, y), polyline(pooled, metric, x, y)
 	for i, own := range r.Own {
 		for _, part := range unbroken(lines[1+i], joint) {
-			c.Own = append(c.Own, polyline(part, metric, x, y))
+			c.Own = append(c.Own, line{r.ownClass(i), words.Name(own.Hospital), polyline(part, metric, x, y)})
 		}
 		if alone, known := own.Alone[metric]; known {
 			c.Alone = coordinate(y.at(alone))
@@ -146,6 +148,20 @@ func (r Report) chart(metric string, joint []Point) chart {
 		c.Best = &dot{coordinate(x.at(float64(r.Chosen))), coordinate(y.at(value))}
 	}
 	return c
+}
+
+// hues is the number of colours that the style sheet has for hospitals.
+const hues = 5
+
+// ownClass returns the style of the i-th own curve. Five colours, solid or dashed, tell ten hospitals apart.
+func (r Report) ownClass(i int) string {
+	switch {
+	case len(r.Own) == 1 || len(r.Own) > 2*hues:
+		return "here"
+	case i < hues:
+		return fmt.Sprintf("here hue%d", i)
+	}
+	return fmt.Sprintf("here hue%d dashed", i-hues)
 }
 
 // unbroken splits a hospital's own curve where it lacks a point that the joint curve has, so that no line is drawn through rounds

@@ -34,6 +34,10 @@ type Report struct {
 
 	// Clipped says how often this hospital's update was clipped, if ever. In a demonstration it covers all hospitals.
 	Clipped []Clipping `json:"clipped_here,omitempty"`
+	// Scheme and Pooled are set in a demonstration. Pooled is the curve of the same training on one table with all rows.
+	Scheme string  `json:"scheme,omitempty"`
+	Pooled []Point `json:"pooled,omitempty"`
+
 	// Own holds the curve on this hospital's test examples. In a demonstration it holds those of all hospitals.
 	Own []Own `json:"here"`
 	// Causes says why hospitals were missing, for the rounds in which this hospital could tell. Reasons has the hospitals that were

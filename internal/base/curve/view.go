@@ -27,6 +27,9 @@ type view struct {
 	Figures, Groups *table
 	Charts          []chart
 	Own, Alone      string // what the legend calls these lines; "" without them
+	Hospitals       []line // the legend of own curves that have a style each
+	Scheme          string
+	Pooled          bool
 	Private         string // who sees the own curve
 	Best, Bands     bool   // the charts have them
 	Cautions        []string
@@ -60,6 +63,8 @@ func (r Report) view(titled bool) view {
 	v := view{
 		Summary:    strings.Join(r.summary(), " "),
 		Charts:     r.charts(),
+		Scheme:     r.Scheme,
+		Pooled:     len(r.Pooled) > 1,
 		Bands:      len(r.absences()) > 0,
 		Cautions:   r.cautions(),
 		Groups:     r.groupTable(),
@@ -75,6 +80,10 @@ func (r Report) view(titled bool) view {
 	v.Best = slices.ContainsFunc(v.Charts, func(c chart) bool { return c.Best != nil })
 
 	switch {
+	case len(r.Own) > 1 && len(r.Own) <= 2*hues:
+		for i, own := range r.Own {
+			v.Hospitals = append(v.Hospitals, line{Class: r.ownClass(i), Name: words.Name(own.Hospital)})
+		}
 	case len(r.Own) > 1:
 		v.Own = "Each hospital's own test examples"
 	case len(r.Own) == 1:

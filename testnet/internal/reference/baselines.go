@@ -49,14 +49,18 @@ func Compare(program *model.Program, splits []model.Split, joint *model.State, d
 	return b, nil
 }
 
-// learnAlone runs a plan in the clear on one table.
-func learnAlone(plan model.Plan, train, test *model.Dataset) (model.Metrics, error) {
+// alonePlan returns the plan for training on one table.
+func alonePlan(plan model.Plan) model.Plan {
 	if plan.Private != nil { // a hospital alone needs no noise
 		plan = model.Plan{Task: plan.Task}
 	}
 	plan.Hospitals, plan.Evaluate = 1, false
+	return plan
+}
 
-	program, err := model.NewProgram(plan)
+// learnAlone runs a plan in the clear on one table.
+func learnAlone(plan model.Plan, train, test *model.Dataset) (model.Metrics, error) {
+	program, err := model.NewProgram(alonePlan(plan))
 	if err != nil {
 		return model.Metrics{}, err
 	}

@@ -108,7 +108,7 @@ func (c *LearningCurve) absent(hospital string, round int) {
 }
 
 // Finish returns the report of a training that ended with this model. On secret shares no sum opens, so its curve is one point.
-func (c *LearningCurve) Finish(joint model.State) []curve.Report {
+func (c *LearningCurve) Finish(joint model.State, scheme string) []curve.Report {
 	if c == nil {
 		return nil
 	}
@@ -116,7 +116,44 @@ func (c *LearningCurve) Finish(joint model.State) []curve.Report {
 	if len(c.report.Points) == 0 {
 		c.state = joint
 		c.record(c.report.Rounds)
+	} else {
+		c.report.Pooled = c.pooledCurve()
 	}
-	c.report.End = curve.Finished
+	c.report.End, c.report.Scheme = curve.Finished, scheme
 	return []curve.Report{c.report}
+}
+
+// pooledCurve trains on one table with all rows, and returns that training's curve as far as it succeeds.
+func (c *LearningCurve) pooledCurve() (points []curve.Point) {
+	var trains []*model.Dataset
+	for _, split := range c.splits {
+		trains = append(trains, split.Train)
+	}
+	train, err := model.Pool(trains...)
+	if err != nil {
+		return nil
+	}
+
+	plan, task := alonePlan(c.program.Plan()), *c.program.Plan().Task
+	task.MaxRows, plan.Task = max(task.MaxRows, train.Rows()), &task
+	program, err := model.NewProgram(plan)
+	if err != nil {
+		return nil
+	}
+
+	alone := LearningCurve{program: program, state: program.Start()}
+	for len(points) < len(c.report.Points) {
+		if _, more := program.Next(alone.state); !more {
+			break
+		}
+		update, err := program.Update(alone.state, train, train)
+		if err == nil {
+			alone.state, err = program.Apply(alone.state, update)
+		}
+		if err != nil {
+			break
+		}
+		points = append(points, alone.evaluate(len(points), c.pooled))
+	}
+	return points
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"consilium/node"
 	"consilium/node/job"
@@ -100,10 +101,28 @@ func (c *Control) Follow(ctx context.Context) context.Context {
 	return c.followOrders(ctx)
 }
 
-// Mangle applies the testnet's message faults to a study of a long-running node.
-func (c *Control) Mangle(ctx context.Context, _ string, cfg *rounds.Config) context.Context {
-	if c != nil {
-		cfg.Hooks.Outgoing = func(data []byte) [][]byte { return c.faults.Load().Apply(data) }
+// SlowMotion is the name of the study that people watch in a testnet. Its nodes pause for slowPause before each round.
+const (
+	SlowMotion = "slow-motion"
+	slowPause  = 600 * time.Millisecond
+)
+
+// Mangle applies the testnet's message faults to a study of a long-running node, and slows the study [SlowMotion] down.
+func (c *Control) Mangle(ctx context.Context, study string, cfg *rounds.Config) context.Context {
+	if c == nil {
+		return ctx
+	}
+
+	cfg.Hooks.Outgoing = func(data []byte) [][]byte { return c.faults.Load().Apply(data) }
+	if study == SlowMotion {
+		cfg.Hooks.BeforeRound = func(ctx context.Context, _ uint64) error {
+			select {
+			case <-ctx.Done():
+				return ctx.Err()
+			case <-time.After(slowPause):
+				return nil
+			}
+		}
 	}
 	return ctx
 }

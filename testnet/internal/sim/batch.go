@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"consilium/internal/base/words"
@@ -50,6 +51,7 @@ type Report struct {
 	Hung      int            `json:"hung"`
 	LeftOut   int            `json:"left_out"` // runs in which an honest hospital that was there in every phase is not in the sum
 	Named     map[string]int `json:"named"`
+	Faults    map[string]int `json:"faults"` // that were injected, by kind
 	Bytes     float64        `json:"bytes_per_hospital"`
 	Messages  float64        `json:"messages_per_hospital"`
 	Virtual   float64        `json:"virtual_ms"` // mean of a run
@@ -63,14 +65,31 @@ type Report struct {
 // Text returns the report for people.
 func (r *Report) Text() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%d runs in %.2f s: %d completed, %d aborted, wrong %d, split %d, hung %d, left out %d\n",
+	fmt.Fprintf(&b, "%d runs in %.2f s: %d completed, %d aborted.\nViolations: wrong %d, split %d, hung %d, left out %d.\n",
 		r.Runs, r.Seconds, r.Completed, r.Runs-r.Completed-r.Hung, r.Wrong, r.Split, r.Hung, r.LeftOut)
 	for _, reason := range slices.Sorted(maps.Keys(r.Aborted)) {
 		fmt.Fprintf(&b, "  aborted %s: %s\n", words.Count(r.Aborted[reason], "time"), reason)
 	}
-	fmt.Fprintf(&b, "a hospital posted %s in %.1f messages a run; %.0f virtual ms a run\ntrace %s\n",
+	fmt.Fprintln(&b, r.injected())
+	fmt.Fprintf(&b, "In a run a hospital posted %s in %.1f messages, in %.0f virtual ms.\ntrace %s\n",
 		words.Bytes(int64(r.Bytes)), r.Messages, r.Virtual, r.Trace)
 	return b.String()
+}
+
+// injected says how many faults of each kind the runs had, the commonest first.
+func (r *Report) injected() string {
+	kinds := slices.Sorted(maps.Keys(r.Faults))
+	slices.SortStableFunc(kinds, func(a, b string) int { return r.Faults[b] - r.Faults[a] })
+
+	total := 0
+	for i, kind := range kinds {
+		total += r.Faults[kind]
+		kinds[i] = fmt.Sprintf("%d %s", r.Faults[kind], kind)
+	}
+	if total == 0 {
+		return "No fault was injected; --random-faults and --fault add some."
+	}
+	return fmt.Sprintf("Injected %s: %s.", words.Count(total, "fault"), strings.Join(kinds, ", "))
 }
 
 // batch is a series of runs while it is being set up.
@@ -92,12 +111,23 @@ func (settings *Settings) Run(ctx context.Context, progress func(format string, 
 	}
 	defer debug.SetGCPercent(debug.SetGCPercent(400)) // many small short-lived messages
 
+	var mu sync.Mutex
+	faults := map[string]int{}
+	opt.Watch = func(note protocoltest.Note) {
+		if note.What == protocoltest.Struck {
+			mu.Lock()
+			defer mu.Unlock()
+			faults[note.Fault.Kind]++
+		}
+	}
+
 	opt.Stop = ctx.Err
 	started, shown := time.Now(), time.Now()
 	summary, err := protocoltest.Batch(opt, f.Runs, func(done int) {
 		if time.Since(shown) >= time.Second {
 			shown = time.Now()
-			progress("%d of %d runs, %.0f a second", done, f.Runs, float64(done)/time.Since(started).Seconds())
+			left := time.Since(started) * time.Duration(f.Runs-done) / time.Duration(done)
+			progress("%d of %d runs, %s", done, f.Runs, words.TimeLeft(left, false))
 		}
 	})
 	if ctx.Err() != nil {
@@ -108,6 +138,7 @@ func (settings *Settings) Run(ctx context.Context, progress func(format string, 
 	}
 
 	report := f.report(opt, summary, time.Since(started))
+	report.Faults = faults
 	if n := len(report.BadSeeds); n > 0 {
 		err = fmt.Errorf("%d runs broke an invariant; the seeds are %v", n, report.BadSeeds)
 	}

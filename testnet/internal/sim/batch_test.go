@@ -56,3 +56,23 @@ func TestSimulationSlices(t *testing.T) {
 		}
 	}
 }
+
+func TestSimulationCountsItsFaults(t *testing.T) {
+	f := &Settings{
+		Hospitals: 7, Dropouts: 3, Values: 1, Runs: 5, Modulus: 64, Scheme: protocol.SchemeShamir, Crypto: "fast",
+		Drops: []string{"1@1", "2@1:deal"}, Faults: []string{"pause:3@1:deal+1"},
+	}
+	r, err := f.Run(t.Context(), func(string, ...any) {}, slog.New(slog.DiscardHandler))
+	require.NoError(t, err)
+
+	if want := "Injected 15 faults: 10 kill, 5 pause."; !strings.Contains(r.Text(), want) {
+		t.Errorf("%q is not in:\n%s", want, r.Text())
+	}
+
+	f.Drops, f.Faults, f.RandomFaults, f.Runs = nil, nil, 0.5, 20
+	r, err = f.Run(t.Context(), func(string, ...any) {}, slog.New(slog.DiscardHandler))
+	require.NoError(t, err)
+	if r.Faults["kill"] == 0 || len(r.Faults) < 4 {
+		t.Errorf("random faults are counted as %v", r.Faults)
+	}
+}

@@ -13,14 +13,16 @@ import (
 	"consilium/node/service"
 	"consilium/node/study"
 	"consilium/testnet/internal/input"
+	"consilium/testnet/internal/rig"
 )
 
-// Playground has the flags of `hospital-node testnet up`. It converts from testnet.Playground.
+// Playground has the flags of `hospital-node testnet up`.
 type Playground struct {
 	Dir       string
 	Study     string // a file to propose; empty: of invented hospitals, one that fits them
 	Hospitals int    // with invented patients; 0: four
 	Tables    []string
+	Model     string // "mlp": the study of invented hospitals trains a neural network, slowly enough to watch
 
 	Interpreter string // that runs the study's program; empty: the one with which it was checked
 }
@@ -32,9 +34,9 @@ func (f Playground) Found(ctx context.Context, program string) (federation *Fede
 			"names another folder", f.Dir)}
 	}
 	if federation, err = Reopen(f.Dir, program); federation != nil || err != nil {
-		if err == nil && (len(f.Tables) > 0 || f.Hospitals > 0) {
-			err = &input.Error{Cause: fmt.Errorf("%s has a testnet from before, which goes on as it was: leave tables and --hospitals "+
-				"out, or name another folder with --dir", f.Dir)}
+		if err == nil && (len(f.Tables) > 0 || f.Hospitals > 0 || f.Model != "") {
+			err = &input.Error{Cause: fmt.Errorf("%s has a testnet from before, which goes on as it was: leave out tables, "+
+				"--hospitals and --model, or name another folder with --dir", f.Dir)}
 		}
 		if err == nil {
 			err = f.allowPrograms(federation)
@@ -60,8 +62,12 @@ func (f Playground) Found(ctx context.Context, program string) (federation *Fede
 			return nil, "", err
 		}
 		if f.Study == "" {
-			f.Study = filepath.Join(f.Dir, "pilot.toml")
-			err = durable.WriteFile(f.Study, []byte(pilot), 0o600)
+			name, text := "pilot", pilot
+			if f.Model != "" {
+				name, text = rig.SlowMotion, network
+			}
+			f.Study = filepath.Join(f.Dir, name+".toml")
+			err = durable.WriteFile(f.Study, []byte(text), 0o600)
 		}
 	}
 
@@ -94,6 +100,13 @@ func (f Playground) members() ([]Table, error) {
 
 // check reports what is wrong with the settings of a new testnet, before any file is written.
 func (f Playground) check() error {
+	if f.Model != "" && f.Model != "mlp" {
+		return input.Choice("model", f.Model, []string{"mlp"})
+	}
+	if f.Model != "" && (f.Study != "" || len(f.Tables) > 0) {
+		return errors.New("--model trains on invented patients: for your own tables, write nnet(…) into the file of --study")
+	}
+
 	if n := cmp.Or(f.Hospitals, len(f.Tables)); n > 0 {
 		if err := invitation.Founders("testnet", "first", make([]string, n-1)); err != nil {
 			return err
@@ -124,6 +137,16 @@ tick = "20ms"
 [analysis]
 "Patients"   = "table1(age + sex + chol ~ disease)"
 "Odds ratios" = "glm(disease ~ age + sex + cp, binomial)"
+`
+
+// network is the study for synthetic hospitals with --model mlp. Its low learning rate lets the curve fall for most of the rounds.
+const network = `name = "` + rig.SlowMotion + `"
+purpose = "Watch a neural network learn while hospitals come and go."
+dictionary = "dictionary.toml"
+tick = "20ms"
+
+[analysis]
+"Heart disease" = "nnet(disease ~ ., hidden = c(4), optimizer = 'adam', rate = 0.001, rounds = 400)"
 `
 
 // ProposeHalf proposes a study at the first hospital, and lets all but the last two approve it.

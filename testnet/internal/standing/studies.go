@@ -178,9 +178,9 @@ func (r *Resident) Approve(ctx context.Context, hash string) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	for {
-		shown, err := r.Client().Show(ctx, hash[:16], "")
+		shown, err := r.Client().Show(ctx, hash[:min(16, len(hash))], "")
 		if err == nil && shown.Mine == "" {
-			_, err = r.Client().Answer(ctx, hash[:16], service.Reply{Approve: true, Person: "testnet", Hash: shown.Hash})
+			_, err = r.Client().Answer(ctx, shown.Hash, service.Reply{Approve: true, Person: "testnet", Hash: shown.Hash})
 		}
 		if err == nil || pollDelay(ctx) != nil { // it may not have heard of the study yet
 			return err
