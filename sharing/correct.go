@@ -2,12 +2,12 @@ package sharing
 
 import "fmt"
 
-// Correct finds the polynomial of degree below k on which most of the points (xᵢ, yᵢ) lie. It returns which points lie on it, and
-// how many. It tolerates ⌊(m−k)/2⌋ wrong points of m. If more are wrong, or there is no such polynomial, count is 0.
+// Correct decodes m points (xᵢ, yᵢ) as a Reed–Solomon codeword of a polynomial of degree below k. It reports which points lie on
+// that polynomial, and how many. It corrects up to ⌊(m−k)/2⌋ errors; if no polynomial is within that distance, count is 0.
 //
-// This is Gao's decoder for Reed–Solomon codes ("A new algorithm for decoding Reed–Solomon codes", 2003, algorithm 1). The
-// interpolation polynomial of all points is the wanted one times an error locator, modulo ∏(x−xᵢ). The extended Euclidean
-// algorithm separates the two. It takes m² multiplications. The time depends on the values, which are public.
+// This is Gao's decoder ("A new algorithm for decoding Reed–Solomon codes", 2003, algorithm 1). Modulo ∏(x−xᵢ), the interpolant of
+// all points times the error locator equals the wanted polynomial times the error locator, and the extended Euclidean algorithm
+// recovers both. It takes O(m²) multiplications. It is not constant-time, so the values must be public.
 func Correct(xs []int, ys []Element, k int) (agrees []bool, count int, err error) {
 	m := len(xs)
 	if k < 1 || m < k || len(ys) != m {
@@ -16,16 +16,19 @@ func Correct(xs []int, ys []Element, k int) (agrees []bool, count int, err error
 	if _, err := Lagrange(xs, 0); err != nil {
 		return nil, 0, err // abscissae out of range or repeated
 	}
+
 	agrees = make([]bool, m)
-	found := locate(xs, ys, k)
+	found := decodeGao(xs, ys, k)
 	if len(found) > k {
 		return agrees, 0, nil
 	}
+
 	for i, x := range xs {
-		if agrees[i] = found.at(Element(x)) == ys[i]; agrees[i] {
+		if agrees[i] = found.eval(Element(x)) == ys[i]; agrees[i] {
 			count++
 		}
 	}
+
 	if 2*(m-count) > m-k {
 		clear(agrees)
 		return agrees, 0, nil
@@ -33,24 +36,27 @@ func Correct(xs []int, ys []Element, k int) (agrees []bool, count int, err error
 	return agrees, count, nil
 }
 
-// locate returns the polynomial, or one of a higher degree if there is none.
-func locate(xs []int, ys []Element, k int) polynomial {
-	product, all := interpolation(xs, ys)
-	r0, r1 := product, all.trim()
+// decodeGao runs the extended Euclidean algorithm until the remainder's degree is below (m+k)/2, and divides the remainder by the
+// error locator. If decoding fails, it returns a polynomial of degree k or more.
+func decodeGao(xs []int, ys []Element, k int) polynomial {
+	vanishing, interpolant := interpolation(xs, ys)
+
+	r0, r1 := vanishing, interpolant.trim()
 	v0, v1 := polynomial(nil), polynomial{1}
 	for 2*(len(r1)-1) >= len(xs)+k {
-		quotient, rest := r0.divide(r1)
-		r0, r1 = r1, rest
+		quotient, remainder := r0.divide(r1)
+		r0, r1 = r1, remainder
 		v0, v1 = v1, v0.minusProduct(quotient, v1)
 	}
-	found, rest := r1.divide(v1)
-	if len(rest) > 0 {
-		return product
+
+	found, remainder := r1.divide(v1)
+	if len(remainder) > 0 {
+		return vanishing
 	}
 	return found
 }
 
-// polynomial lists coefficients, beginning with the constant. The last one is not 0.
+// polynomial lists coefficients in ascending order of degree, without trailing zeros.
 type polynomial []Element
 
 func (p polynomial) trim() polynomial {
@@ -60,7 +66,7 @@ func (p polynomial) trim() polynomial {
 	return p
 }
 
-func (p polynomial) at(x Element) Element {
+func (p polynomial) eval(x Element) Element {
 	y := Element(0)
 	for i := len(p) - 1; i >= 0; i-- {
 		y = Add(Mul(y, x), p[i])
@@ -68,22 +74,23 @@ func (p polynomial) at(x Element) Element {
 	return y
 }
 
-// divide returns the quotient and the rest. d must not be zero.
-func (p polynomial) divide(d polynomial) (quotient, rest polynomial) {
-	rest = append(polynomial{}, p...)
+// divide returns the quotient and the remainder of p by d, which must not be zero.
+func (p polynomial) divide(d polynomial) (quotient, remainder polynomial) {
+	remainder = append(polynomial{}, p...)
 	if len(p) < len(d) {
-		return nil, rest.trim()
+		return nil, remainder.trim()
 	}
+
 	quotient = make(polynomial, len(p)-len(d)+1)
 	lead := InvVarTime(d[len(d)-1])
 	for i := len(quotient) - 1; i >= 0; i-- {
-		factor := Mul(rest[i+len(d)-1], lead)
+		factor := Mul(remainder[i+len(d)-1], lead)
 		quotient[i] = factor
 		for j, c := range d {
-			rest[i+j] = Sub(rest[i+j], Mul(factor, c))
+			remainder[i+j] = Sub(remainder[i+j], Mul(factor, c))
 		}
 	}
-	return quotient.trim(), rest[:len(d)-1].trim()
+	return quotient.trim(), remainder[:len(d)-1].trim()
 }
 
 // minusProduct returns p − a·b.
@@ -98,20 +105,21 @@ func (p polynomial) minusProduct(a, b polynomial) polynomial {
 	return out.trim()
 }
 
-// interpolation returns ∏(x−xᵢ) and the polynomial through all points. It uses Newton's divided differences.
-func interpolation(xs []int, ys []Element) (product, through polynomial) {
-	product, through = polynomial{1}, make(polynomial, len(xs))
+// interpolation returns the vanishing polynomial ∏(x−xᵢ) and the interpolant of all points, which it builds in Newton's form.
+func interpolation(xs []int, ys []Element) (vanishing, interpolant polynomial) {
+	vanishing, interpolant = polynomial{1}, make(polynomial, len(xs))
 	for i, x := range xs {
 		at := Element(x)
-		step := Mul(Sub(ys[i], through.at(at)), InvVarTime(product.at(at)))
-		for j, c := range product {
-			through[j] = Add(through[j], Mul(step, c))
+		step := Mul(Sub(ys[i], interpolant.eval(at)), InvVarTime(vanishing.eval(at)))
+		for j, c := range vanishing {
+			interpolant[j] = Add(interpolant[j], Mul(step, c))
 		}
-		product = append(product, 0)
-		for j := len(product) - 1; j > 0; j-- {
-			product[j] = Sub(product[j-1], Mul(at, product[j]))
+
+		vanishing = append(vanishing, 0)
+		for j := len(vanishing) - 1; j > 0; j-- {
+			vanishing[j] = Sub(vanishing[j-1], Mul(at, vanishing[j]))
 		}
-		product[0] = Sub(0, Mul(at, product[0]))
+		vanishing[0] = Sub(0, Mul(at, vanishing[0]))
 	}
-	return product, through
+	return vanishing, interpolant
 }

@@ -21,7 +21,7 @@ func TestCorrect(t *testing.T) {
 		xs := rapid.Permutation(seq(40)).Draw(t, "xs")[:m]
 		ys := make([]Element, m)
 		for i, x := range xs {
-			ys[i] = polynomial(coefficients).at(Element(x))
+			ys[i] = polynomial(coefficients).eval(Element(x))
 		}
 		wrong := rapid.IntRange(0, (m-k)/2).Draw(t, "wrong")
 		for i := range wrong {

@@ -16,8 +16,8 @@ func Append(dst []byte, v []Element) []byte {
 	return dst
 }
 
-// Decode fills dst from its canonical encoding. It refuses another length, and numbers that are not below p. Otherwise an element
-// would have two encodings, and a share could be posted under two hashes.
+// Decode fills dst from its canonical encoding. It rejects any other length and any number that is not below p, since an element
+// with two encodings would let one share be posted under two hashes.
 func Decode(dst []Element, data []byte) error {
 	if len(data) != Size*len(dst) {
 		return fmt.Errorf("decode shares: %d bytes for %d elements of %d", len(data), len(dst), Size)

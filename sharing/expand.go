@@ -9,27 +9,28 @@ import (
 // SeedSize is the length of a seed in bytes: an AES-256 key.
 const SeedSize = 32
 
-// Expander turns a seed into uniform field elements. It uses AES-256 in counter mode (NIST SP 800-38A), takes 61 bits of every 8
-// bytes, and skips p itself. The same seed and stream give the same elements everywhere.
+// Expander is a pseudorandom generator of uniform field elements. It runs AES-256 in counter mode (NIST SP 800-38A), takes 61 bits
+// of every 8 bytes, and rejects the value p. A seed and stream give the same elements on every platform.
 type Expander struct {
 	keystream cipher.Stream
-	buffer    [expansion]byte
+	buffer    [keystreamSize]byte
 	used      int
 }
 
-// expansion is how many bytes of keystream are made at a time. That is enough to make the call's cost negligible, and fits into
-// the first-level cache.
-const expansion = 4096
+// keystreamSize is the number of keystream bytes generated at a time: enough to amortise the call, and small enough for the
+// first-level cache.
+const keystreamSize = 4096
 
 // zeros is XORed with a keystream to get the keystream itself.
-var zeros [expansion]byte
+var zeros [keystreamSize]byte
 
-// NewExpander expands one of the 2⁶⁴ independent streams of a seed. A stream gives up to 2⁶⁴ blocks of 16 bytes.
+// NewExpander returns the generator of one of a seed's 2⁶⁴ independent streams, each of which has 2⁶⁴ blocks of 16 bytes.
 func NewExpander(seed [SeedSize]byte, stream uint64) *Expander {
 	block, err := aes.NewCipher(seed[:])
 	if err != nil {
 		panic("sharing: " + err.Error()) // the key length is fixed by the type
 	}
+
 	var iv [aes.BlockSize]byte
 	binary.BigEndian.PutUint64(iv[:], stream)
 	x := &Expander{keystream: cipher.NewCTR(block, iv[:])}
@@ -56,27 +57,29 @@ func (x *Expander) Fill(dst []Element) {
 	}
 }
 
-// unpack fills dst from keystream, as far as that is long enough. It returns how many elements it made from how many bytes. A
-// value of p occurs once in 2⁶¹, and is skipped.
+// unpack fills dst from keystream by rejection sampling, and returns the numbers of elements made and bytes used. Only the value p
+// is rejected, once in 2⁶¹ draws, so the first pass assumes that it does not occur and the second runs only if it did.
 func unpack(dst []Element, keystream []byte) (made, used int) {
 	dst = dst[:min(len(dst), len(keystream)/8)]
-	drawn, rest, bytes := uint64(0), dst, keystream
+	overflow, rest, bytes := uint64(0), dst, keystream
 	for ; len(rest) >= 4 && len(bytes) >= 32; rest, bytes = rest[4:], bytes[32:] {
 		a := binary.LittleEndian.Uint64(bytes) & Prime
 		b := binary.LittleEndian.Uint64(bytes[8:]) & Prime
 		c := binary.LittleEndian.Uint64(bytes[16:]) & Prime
 		d := binary.LittleEndian.Uint64(bytes[24:]) & Prime
 		rest[0], rest[1], rest[2], rest[3] = Element(a), Element(b), Element(c), Element(d)
-		drawn |= (a + 1) | (b + 1) | (c + 1) | (d + 1)
+		overflow |= (a + 1) | (b + 1) | (c + 1) | (d + 1) // bit 61 is set only if a value was p
 	}
 	for i := range rest {
 		v := binary.LittleEndian.Uint64(bytes[8*i:]) & Prime
 		rest[i] = Element(v)
-		drawn |= v + 1
+		overflow |= v + 1
 	}
-	if drawn <= Prime {
+
+	if overflow <= Prime {
 		return len(dst), 8 * len(dst)
 	}
+
 	for ; used < 8*len(dst); used += 8 {
 		if v := binary.LittleEndian.Uint64(keystream[used:]) & Prime; v != Prime {
 			dst[made] = Element(v)

@@ -6,12 +6,12 @@ import (
 	"github.com/gtank/ristretto255"
 )
 
-// GroupSize is the length in bytes of a scalar, and of an element of ristretto255 (RFC 9496). That group has a prime order of
-// about 2²⁵². Both have only one encoding each.
+// GroupSize is the length in bytes of the canonical encoding of a scalar or an element of ristretto255 (RFC 9496), a group of prime
+// order about 2²⁵².
 const GroupSize = 32
 
-// Scalar is an integer modulo the order of the group: a secret, or a share of one. Secrets must be uniform in the whole range,
-// because Pollard's kangaroos find short exponents.
+// Scalar is an integer modulo the order of the group: a secret, or a share of one. Secrets must be uniform over the whole range,
+// because Pollard's kangaroo algorithm recovers a short one from its commitment.
 type Scalar struct{ s *ristretto255.Scalar }
 
 // DecodeScalar reads a scalar. It accepts only the canonical encoding.
@@ -29,16 +29,18 @@ func DecodeScalar(data []byte) (Scalar, error) {
 // Append appends the canonical encoding of a.
 func (a Scalar) Append(dst []byte) []byte { return append(dst, a.s.Bytes()...) }
 
-// scalar converts a small public number.
+// scalar converts a small public integer to a scalar.
 func scalar(v int) *ristretto255.Scalar {
 	var wide [64]byte
 	negative := v < 0
 	if negative {
 		v = -v
 	}
+
 	for i := range 8 {
 		wide[i] = byte(uint64(v) >> (8 * i))
 	}
+
 	s, err := ristretto255.NewScalar().SetUniformBytes(wide[:])
 	if err != nil {
 		panic("sharing: " + err.Error()) // 64 bytes are always accepted
@@ -49,8 +51,8 @@ func scalar(v int) *ristretto255.Scalar {
 	return s
 }
 
-// SharedSecret is a verifiably shared secret (Feldman, FOCS 1987). It is a random polynomial of degree below k, whose value at 0
-// is the secret.
+// SharedSecret is a secret under Feldman's verifiable secret sharing (FOCS 1987): a random polynomial of degree below k, whose
+// value at 0 is the secret.
 type SharedSecret struct{ coefficients []*ristretto255.Scalar }
 
 // NewSharedSecret draws the polynomial from random.
@@ -89,7 +91,8 @@ func (p SharedSecret) AppendCommitments(dst []byte) []byte {
 	return dst
 }
 
-// Commitment commits to a coefficient, or to the value of a polynomial. A commitment to a secret is also a public key.
+// Commitment is the Feldman commitment a·G to a coefficient or a share a. The commitment to a secret doubles as a Diffie–Hellman
+// public key.
 type Commitment struct{ e *ristretto255.Element }
 
 // DecodeCommitment reads a commitment. It accepts only the canonical encoding.
@@ -112,25 +115,26 @@ func (c Commitment) Opens(a Scalar) bool {
 	return ristretto255.NewIdentityElement().ScalarBaseMult(a.s).Equal(c.e) == 1
 }
 
-// ShareCommitmentVarTime returns the commitment to the share of party x, from the commitments to the coefficients. All of these
-// are public.
+// ShareCommitmentVarTime returns the commitment to the share of party x, by evaluating the committed polynomial in the exponent
+// with Horner's rule. All inputs must be public.
 func ShareCommitmentVarTime(coefficients []Commitment, x int) Commitment {
 	sum := ristretto255.NewIdentityElement()
 	for i := len(coefficients) - 1; i >= 0; i-- {
-		sum = timesVarTime(sum, x)
+		sum = mulSmallVarTime(sum, x)
 		sum.Add(sum, coefficients[i].e)
 	}
 	return Commitment{sum}
 }
 
-// timesVarTime returns x·e for a small public x > 0, by doubling and adding. That takes a twentieth of the time of a
-// multiplication by a scalar.
-func timesVarTime(e *ristretto255.Element, x int) *ristretto255.Element {
+// mulSmallVarTime returns x·e for a small public x > 0 by double-and-add, in about a twentieth of the time of a full scalar
+// multiplication.
+func mulSmallVarTime(e *ristretto255.Element, x int) *ristretto255.Element {
 	product := ristretto255.NewIdentityElement().Set(e)
 	top := 0
 	for x>>(top+1) > 0 {
 		top++
 	}
+
 	for bit := top - 1; bit >= 0; bit-- {
 		product.Add(product, product)
 		if x>>bit&1 == 1 {
@@ -145,12 +149,13 @@ func Agree(a Scalar, public Commitment) []byte {
 	return ristretto255.NewIdentityElement().ScalarMult(a.s, public.e).Bytes()
 }
 
-// LagrangeScalars returns the coefficients λ with f(0) = Σ λᵢ·f(xᵢ), for every polynomial over the scalars of degree below
-// len(xs). It refuses the same abscissae as Lagrange.
+// LagrangeScalars returns the coefficients λ with f(0) = Σ λᵢ·f(xᵢ), for every polynomial over the scalars of degree below len(xs).
+// It rejects the same abscissae as Lagrange.
 func LagrangeScalars(xs []int) ([]Scalar, error) {
 	if _, err := Lagrange(xs, 0); err != nil {
 		return nil, err
 	}
+
 	lambda := make([]Scalar, len(xs))
 	for i, xi := range xs {
 		num, den := scalar(1), scalar(1)

@@ -9,14 +9,14 @@ import (
 // and reduction needs only a shift and an addition.
 const Prime = 1<<61 - 1
 
-// MaxInt is the largest magnitude that FromInt and Int carry, (p−1)/2.
+// MaxInt is (p−1)/2, the largest magnitude of an integer that the field represents.
 const MaxInt = (Prime - 1) / 2
 
-// Element is a member of GF(p) in canonical form, 0 ≤ x < p. The time of arithmetic on elements does not depend on their values.
+// Element is an element of GF(p) in canonical form, 0 ≤ x < p. Arithmetic on elements is constant-time.
 type Element uint64
 
-// FromInt maps a signed integer to the field: a negative v becomes p−|v|. It refuses |v| > MaxInt, which Int would return as
-// another number.
+// FromInt maps a signed integer to the field, a negative v to p−|v|. It returns an error if |v| > MaxInt, since Int could not
+// invert that.
 func FromInt(v int64) (Element, error) {
 	if v > MaxInt || v < -MaxInt {
 		return 0, fmt.Errorf("%d does not fit the field: the largest magnitude is %d", v, int64(MaxInt))
@@ -44,12 +44,12 @@ func Mul(a, b Element) Element {
 	return reduceOnce((hi<<3 | lo>>61) + lo&Prime)
 }
 
-// InvVarTime returns 1/a by Fermat's theorem. Use it only on public abscissae. It panics at 0: the caller has checked that
-// abscissae differ.
+// InvVarTime returns 1/a by Fermat's little theorem. It is meant for public values only, and panics if a is 0.
 func InvVarTime(a Element) Element {
 	if a == 0 {
 		panic("sharing: inverse of zero")
 	}
+
 	r := Element(1)
 	for e := uint64(Prime - 2); e > 0; e >>= 1 {
 		if e&1 == 1 {

@@ -6,8 +6,8 @@ import (
 	"encoding/binary"
 )
 
-// Ring is the number of bits in a lane of masked vectors: 32 or 64. A vector is the bytes of its lanes, least significant first.
-// It is added up modulo 2³² or 2⁶⁴.
+// Ring is the ring of integers modulo 2³² or 2⁶⁴ in which vectors are masked, given by its number of bits. A vector is stored as
+// bytes, one little-endian lane for each value.
 type Ring int
 
 // The rings.
@@ -19,7 +19,8 @@ const (
 // Size returns the length of a lane in bytes.
 func (r Ring) Size() int { return int(r) / 8 }
 
-// MaskKeySize is the length of a mask's key in bytes: AES-128. Keys come from a group of 2²⁵² elements, which is no stronger.
+// MaskKeySize is the length of a mask's AES-128 key in bytes. A longer key would add nothing, because keys are derived in a group
+// with about 126 bits of security.
 const MaskKeySize = 16
 
 // Mask is a pseudorandom vector: the keystream of AES-128 in counter mode (NIST SP 800-38A).
@@ -37,19 +38,19 @@ func NewMask(key [MaskKeySize]byte, negative bool) Mask {
 	return Mask{block, negative}
 }
 
-// maskTile is how many bytes of masks are made at a time. Four masks and the vector under them fit into the first-level cache.
-const maskTile = expansion
+// maskTile is the number of bytes of a mask generated at a time. Four such tiles and the vector's fit into the first-level cache.
+const maskTile = keystreamSize
 
-// Masker adds masks to vectors. It holds the memory for that.
+// Masker adds masks to vectors, and holds the scratch space for their keystreams. The zero value is ready to use.
 type Masker struct{ keystream [4][maskTile]byte }
 
-// Add adds the masks to a section of a vector, which begins at byte offset, a multiple of 16. The section has whole lanes.
+// Add adds the masks to lanes, a whole number of lanes that starts at byte offset of a vector. The offset must be a multiple of 16.
 func (m *Masker) Add(r Ring, lanes []byte, offset int, masks []Mask) {
 	m.add(r, lanes, offset, masks, false)
 	m.add(r, lanes, offset, masks, true)
 }
 
-// add does the same as Add, for the masks of one sign.
+// add applies the masks of one sign, four at a time.
 func (m *Masker) add(r Ring, lanes []byte, offset int, masks []Mask, negative bool) {
 	var streams [len(m.keystream)]cipher.Stream
 	used := 0
@@ -65,12 +66,14 @@ func (m *Masker) add(r Ring, lanes []byte, offset int, masks []Mask, negative bo
 	}
 }
 
+// addStreams adds or subtracts up to four keystreams, tile by tile.
 func (m *Masker) addStreams(r Ring, lanes []byte, streams []cipher.Stream, negative bool) {
 	for len(lanes) > 0 {
 		part := lanes[:min(maskTile, len(lanes))]
 		for i, stream := range streams {
 			stream.XORKeyStream(m.keystream[i][:len(part)], zeros[:len(part)])
 		}
+
 		if len(streams) == 4 {
 			k := &m.keystream
 			r.addFour(part, k[0][:], k[1][:], k[2][:], k[3][:], negative)
@@ -93,28 +96,30 @@ func (m Mask) stream(offset int) cipher.Stream {
 	return cipher.NewCTR(m.block, iv[:])
 }
 
-// AddTo adds b to a, or subtracts it, lane by lane. They have the same length and whole lanes.
+// AddTo adds b to a, or subtracts it, lane by lane. Both have the same whole number of lanes.
 //
-// Two lanes of 32 bits are added in one word of 64. The upper ones are added separately, so that the lower ones do not carry into
-// them. Subtraction is addition between two complements: a−b = ¬(¬a+b).
+// Two 32-bit lanes are processed in one 64-bit word, with the upper lanes added separately so that no carry crosses. Subtraction
+// uses the identity a−b = ¬(¬a+b).
 func (r Ring) AddTo(a, b []byte, subtract bool) {
 	flip := complement(subtract)
-	word := r.word()
+	word := r.lowLaneMask()
 	for len(a) >= 8 && len(b) >= 8 {
 		x, y := binary.LittleEndian.Uint64(a)^flip, binary.LittleEndian.Uint64(b)
 		low, high := x+y, x&^word+y&^word
 		binary.LittleEndian.PutUint64(a, (low&word|high)^flip)
 		a, b = a[8:], b[8:]
 	}
+
 	if len(a) == 4 && len(b) >= 4 {
 		x := binary.LittleEndian.Uint32(a) ^ uint32(flip)
 		binary.LittleEndian.PutUint32(a, (x+binary.LittleEndian.Uint32(b))^uint32(flip))
 	}
 }
 
+// addFour is AddTo for four terms, in one pass over sum.
 func (r Ring) addFour(sum, a, b, c, d []byte, subtract bool) {
 	flip := complement(subtract)
-	word := r.word()
+	word := r.lowLaneMask()
 	for len(sum) >= 8 && len(a) >= 8 && len(b) >= 8 && len(c) >= 8 && len(d) >= 8 {
 		v := binary.LittleEndian.Uint64(sum) ^ flip
 		w, x := binary.LittleEndian.Uint64(a), binary.LittleEndian.Uint64(b)
@@ -124,6 +129,7 @@ func (r Ring) addFour(sum, a, b, c, d []byte, subtract bool) {
 		binary.LittleEndian.PutUint64(sum, (low&word|high)^flip)
 		sum, a, b, c, d = sum[8:], a[8:], b[8:], c[8:], d[8:]
 	}
+
 	if len(sum) == 4 {
 		for _, b := range [][]byte{a, b, c, d} {
 			r.AddTo(sum, b[:4], subtract)
@@ -131,8 +137,8 @@ func (r Ring) addFour(sum, a, b, c, d []byte, subtract bool) {
 	}
 }
 
-// word returns a mask for the lowest lane in a word of 64 bits.
-func (r Ring) word() uint64 {
+// lowLaneMask returns the bit mask of the lowest lane in a 64-bit word.
+func (r Ring) lowLaneMask() uint64 {
 	if r == Ring32 {
 		return 1<<32 - 1
 	}
@@ -172,12 +178,12 @@ func (r Ring) Values(values []int64, lanes []byte) {
 	}
 }
 
-// Fits reports whether Values can return the sum of n values of magnitude up to limit. The wide ring uses at most 60 bits, as
-// many as the prime field.
+// Fits reports whether a sum of n values of magnitude up to limit can be decoded without overflow. Ring64 is limited to 60 bits,
+// like the prime field.
 func (r Ring) Fits(n int, limit uint64) bool {
-	most := uint64(1<<60 - 1)
+	maxSum := uint64(1<<60 - 1)
 	if r == Ring32 {
-		most = 1<<31 - 1
+		maxSum = 1<<31 - 1
 	}
-	return n > 0 && limit <= most/uint64(n)
+	return n > 0 && limit <= maxSum/uint64(n)
 }

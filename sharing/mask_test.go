@@ -44,8 +44,8 @@ func TestMasksAgainstPlainSum(t *testing.T) {
 			from = to
 		}
 		for i := range want {
-			if got := laneOf(r, lanes, i); got != want[i]&r.word() {
-				t.Fatalf("lane %d of %d is %x, want %x", i, length, got, want[i]&r.word())
+			if got := laneOf(r, lanes, i); got != want[i]&r.lowLaneMask() {
+				t.Fatalf("lane %d of %d is %x, want %x", i, length, got, want[i]&r.lowLaneMask())
 			}
 		}
 	})

@@ -2,24 +2,22 @@ package sharing
 
 import "fmt"
 
-// MaxParties limits the abscissae: the roster's numbers are 1…MaxParties.
+// MaxParties is the largest abscissa of a share. Parties are numbered from 1.
 const MaxParties = 1 << 10
 
-// Dealer shares secrets (Shamir 1979) by polynomials of degree below k. A polynomial is given by its values at the secrets and at
-// some parties. The shares of these parties are drawn at random, and can therefore be sent as a seed. With fixed secrets there is
-// a bijection between polynomials and their values at k−l further points. So the shares have the same distribution as with random
-// coefficients.
+// Dealer computes Shamir shares (1979) with polynomials of degree below k. It defines a polynomial by its values at the l secrets
+// and at k−l seeded parties, whose shares are drawn at random and can therefore be sent as a seed. For fixed secrets, polynomials
+// correspond one to one to their values at k−l further points, so the shares are distributed as with random coefficients.
 type Dealer struct {
 	n       int
-	seeded  int
-	behind  int
-	weights [][]Element // of the given values, for each other party, in order
+	seeded  int         // number of seeded parties, k−l
+	offset  int         // the seeded parties follow this one
+	weights [][]Element // Lagrange coefficients, for each of the other parties in order
 }
 
-// NewDealer deals to parties 1…n, so that k shares determine l secrets, and k−l reveal nothing about them. A single secret is at
-// 0. Several are packed into one polynomial (Franklin and Yung, STOC 1992), at −1…−l. The k−l parties after number behind have
-// random shares, where 1 follows n. If every party deals with its own number as behind, all get equally many shares that are not
-// seeds.
+// NewDealer returns a dealer for parties 1…n, such that k shares determine l secrets and k−l reveal nothing about them. A single
+// secret is the value at 0, and packed secrets (Franklin and Yung, STOC 1992) are the values at −1…−l. The seeded parties are the
+// k−l that follow party behind, cyclically. If every party passes its own number as behind, all receive equally many full shares.
 func NewDealer(n, k, l, behind int) (*Dealer, error) {
 	if k < 1 || k > n || n > MaxParties {
 		return nil, fmt.Errorf("deal shares: threshold %d of %d parties", k, n)
@@ -27,19 +25,21 @@ func NewDealer(n, k, l, behind int) (*Dealer, error) {
 	if l < 1 || l > 1 && l >= k {
 		return nil, fmt.Errorf("deal shares: %d secrets in a polynomial of %d coefficients leave nothing to chance", l, k)
 	}
-	d := &Dealer{n: n, seeded: k - l, behind: behind}
+
+	d := &Dealer{n: n, seeded: k - l, offset: behind}
 	given := SecretsAt(l)
 	for i := range d.seeded {
 		given = append(given, d.party(i)+1)
 	}
+
 	for i := d.seeded; i < n; i++ {
 		d.weights = append(d.weights, lagrange(given, d.party(i)+1))
 	}
 	return d, nil
 }
 
-// party returns the index, from 0, of the i-th party after behind.
-func (d *Dealer) party(i int) int { return (d.behind + i) % d.n }
+// party returns the index, from 0, of the i-th party after the offset.
+func (d *Dealer) party(i int) int { return (d.offset + i) % d.n }
 
 // Seeded reports whether NewDealer(n, k, l, behind) draws the shares of party x at random.
 func Seeded(n, k, l, behind, x int) bool { return (x-1-behind%n+n)%n < k-l }
@@ -54,10 +54,11 @@ func (d *Dealer) Extend(shares, secrets [][]Element) {
 	for i := range d.seeded {
 		given = append(given, shares[d.party(i)])
 	}
+
 	rows := make([][]Element, len(given))
 	length := len(secrets[0])
-	for from := 0; from < length; from += tile {
-		to := min(from+tile, length)
+	for from := 0; from < length; from += tileSize {
+		to := min(from+tileSize, length)
 		for j := range given {
 			rows[j] = given[j][from:to]
 		}
@@ -67,8 +68,8 @@ func (d *Dealer) Extend(shares, secrets [][]Element) {
 	}
 }
 
-// tile is how many values of all parties are processed at a time. So the inputs stay in the first-level cache.
-const tile = 256
+// tileSize is the number of values that Extend processes at a time, so that its inputs stay in the first-level cache.
+const tileSize = 256
 
 // SecretsAt returns the abscissae of l secrets.
 func SecretsAt(l int) []int {
@@ -83,7 +84,7 @@ func SecretsAt(l int) []int {
 }
 
 // Lagrange returns the coefficients λ with f(at) = Σ λᵢ·f(xᵢ), for every polynomial of degree below len(xs). The abscissae are
-// public roster numbers. It refuses 0, a repeated one, and one above MaxParties.
+// public, and must be distinct and in 1…MaxParties.
 func Lagrange(xs []int, at int) ([]Element, error) {
 	seen := make(map[int]bool, len(xs))
 	for _, x := range xs {
@@ -95,10 +96,11 @@ func Lagrange(xs []int, at int) ([]Element, error) {
 		}
 		seen[x] = true
 	}
+
 	return lagrange(xs, at), nil
 }
 
-// lagrange does the same for abscissae that are known to differ.
+// lagrange is Lagrange without the checks. The abscissae must be distinct, but may be negative.
 func lagrange(xs []int, at int) []Element {
 	lambda := make([]Element, len(xs))
 	for i, xi := range xs {
@@ -124,6 +126,7 @@ func Dot(a, b []Element) Element {
 	return sum
 }
 
+// difference returns a−b as a field element.
 func difference(a, b int) Element {
 	if a >= b {
 		return Element(a - b)

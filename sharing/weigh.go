@@ -2,8 +2,8 @@ package sharing
 
 import "math/bits"
 
-// Weigh sets dst to Σ weights[j]·rows[j], element by element. All rows are as long as dst, and none of them is dst. It adds up to
-// six products in 128 bits before it reduces them. Only the last sum is made canonical.
+// Weigh sets dst to the linear combination Σ weights[j]·rows[j]. All rows are as long as dst, and none may alias it. Reduction is
+// lazy: up to six products are accumulated in 128 bits, and only the final sum is made canonical.
 func Weigh(dst []Element, weights []Element, rows [][]Element) {
 	clear(dst)
 	for len(rows) > 0 {
@@ -23,6 +23,7 @@ func Weigh(dst []Element, weights []Element, rows [][]Element) {
 		}
 		weights, rows = weights[used:], rows[used:]
 	}
+
 	for i, sum := range dst {
 		dst[i] = reduceOnce(uint64(sum))
 	}
@@ -68,6 +69,7 @@ func weighOne(dst []Element, w Element, a []Element) {
 	}
 }
 
+// multiplyAdd returns the 128-bit sum (hi, lo) + a·b.
 func multiplyAdd(hi, lo uint64, a, b Element) (uint64, uint64) {
 	h, l := bits.Mul64(uint64(a), uint64(b))
 	lo, carry := bits.Add64(lo, l, 0)
@@ -75,12 +77,12 @@ func multiplyAdd(hi, lo uint64, a, b Element) (uint64, uint64) {
 	return hi, lo
 }
 
-// fold returns hi·2⁶⁴ + lo mod p, or p more. It is correct for such a sum and at most six products of numbers below 2⁶¹. hi is at
-// most 6·2⁵⁸, and hi·2⁶⁴ = 8·hi·2⁶¹ = 8·hi.
+// fold partially reduces hi·2⁶⁴ + lo, to a congruent value below p+8. The input must be at most one such value plus six products of
+// numbers below 2⁶¹, so that hi ≤ 6·2⁵⁸ and the shift does not overflow. It uses 2⁶⁴ = 8·2⁶¹ ≡ 8 (mod p).
 func fold(hi, lo uint64) Element {
 	x := hi<<3 | lo>>61                              // below 2⁶⁴
 	return Element(foldOnce(foldOnce(x) + lo&Prime)) // below p+8, of which reduceOnce leaves less than p
 }
 
-// foldOnce maps x below 2⁶⁴ to the same value mod p, below p+8.
+// foldOnce maps a 64-bit x to a congruent value below p+8.
 func foldOnce(x uint64) uint64 { return x&Prime + x>>61 }

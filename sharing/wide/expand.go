@@ -9,28 +9,28 @@ import (
 // SeedSize is the length of a seed in bytes: an AES-256 key.
 const SeedSize = 32
 
-// Expander turns a seed into random numbers: AES-256 in counter mode (NIST SP
-// 800-38A). The same seed and stream give the same numbers everywhere, and no
-// number is given twice.
+// Expander is a pseudorandom generator: AES-256 in counter mode (NIST SP 800-38A). A seed and stream give the same output on every
+// platform, and no keystream is used twice.
 type Expander struct {
 	keystream cipher.Stream
 	buffer    [4096]byte
 	used      int
 }
 
-// NewExpander expands one of the 2⁶⁴ independent streams of a seed.
+// NewExpander returns the generator of one of a seed's 2⁶⁴ independent streams.
 func NewExpander(seed [SeedSize]byte, stream uint64) *Expander {
 	x := new(Expander)
 	x.Reset(seed, stream)
 	return x
 }
 
-// Reset makes an expander one of another seed or stream.
+// Reset restarts the generator with another seed and stream, reusing its buffer.
 func (x *Expander) Reset(seed [SeedSize]byte, stream uint64) {
 	block, err := aes.NewCipher(seed[:])
 	if err != nil {
 		panic("wide: " + err.Error()) // the key length is fixed by the type
 	}
+
 	var iv [aes.BlockSize]byte
 	binary.BigEndian.PutUint64(iv[:], stream)
 	x.keystream = cipher.NewCTR(block, iv[:])
@@ -43,14 +43,15 @@ func (x *Expander) refill() {
 	x.used = 0
 }
 
-// Element draws an element; zero is more likely than another by 2⁻¹²⁷.
+// Element returns a random element. Its only bias is that zero has probability 2⁻¹²⁶ instead of 2⁻¹²⁷.
 func (x *Expander) Element() Element { return x.Below(Bits) }
 
-// Below draws an integer below 2ⁿ, 1 ≤ n ≤ 127.
+// Below returns a uniform integer below 2ⁿ, for 1 ≤ n ≤ 127.
 func (x *Expander) Below(n int) Element {
 	if x.used == len(x.buffer) {
 		x.refill()
 	}
+
 	lo := binary.LittleEndian.Uint64(x.buffer[x.used:])
 	hi := binary.LittleEndian.Uint64(x.buffer[x.used+8:])
 	x.used += 16
@@ -75,9 +76,9 @@ func (x *Expander) Words(dst []uint64) {
 		}
 		dst[i] = binary.LittleEndian.Uint64(x.buffer[x.used:])
 		x.used += 8
-		// Elements are read 16 bytes at a time.
 	}
-	x.used += x.used & 8
+
+	x.used += x.used & 8 // realign, since Below reads 16 bytes at a time
 }
 
 // Bytes fills p with random bytes.

@@ -7,10 +7,9 @@ import (
 // Bits is the length of the prime p = 2¹²⁷−1.
 const Bits = 127
 
-const topHi = 1<<63 - 1 // the upper word of p; the lower is all ones
+const primeHi = 1<<63 - 1 // the upper word of p; the lower is all ones
 
-// Element is a member of GF(p) in canonical form, 0 ≤ x < p, as Hi·2⁶⁴ + Lo.
-// Arithmetic on elements takes the same time whatever they are.
+// Element is an element of GF(p) in canonical form, 0 ≤ x < p, with x = Hi·2⁶⁴ + Lo. Arithmetic on elements is constant-time.
 type Element struct{ Lo, Hi uint64 }
 
 // FromInt maps a signed integer to the field: negative v becomes p−|v|.
@@ -18,15 +17,15 @@ func FromInt(v int64) Element {
 	sign := uint64(v >> 63) // all ones for negative numbers
 	// v mod 2¹²⁸ in two's complement, plus p for negative numbers.
 	lo, borrow := bits.Sub64(uint64(v), sign&1, 0)
-	hi := (sign - borrow) & topHi
+	hi := (sign - borrow) & primeHi
 	return Element{lo, hi}
 }
 
-// FromUint is the element of an integer hi·2⁶⁴ + lo < 2¹²⁷; p itself is zero.
-func FromUint(lo, hi uint64) Element { return reduce(lo, hi&topHi) }
+// FromUint returns the element for the low 127 bits of hi·2⁶⁴ + lo; p maps to zero.
+func FromUint(lo, hi uint64) Element { return reduce(lo, hi&primeHi) }
 
-// Int is the signed integer that e stands for, e or e−p, whichever is smaller
-// in magnitude, and whether it fits.
+// Int returns the signed representative of e, which is e or e−p, whichever is smaller in magnitude, and reports whether it fits an
+// int64.
 func (e Element) Int() (v int64, fits bool) {
 	sign := -(e.Hi >> 62) // all ones in the upper half
 	lo, carry := bits.Add64(e.Lo, sign&1, 0)
@@ -34,7 +33,7 @@ func (e Element) Int() (v int64, fits bool) {
 	return int64(lo), hi == uint64(int64(lo)>>63)
 }
 
-// Float is the signed integer that e stands for, rounded.
+// Float returns the signed representative of e, rounded to a float64.
 func (e Element) Float() float64 {
 	if e.Hi>>62 == 1 {
 		return -Neg(e).Float()
@@ -42,16 +41,15 @@ func (e Element) Float() float64 {
 	return float64(e.Hi)*0x1p64 + float64(e.Lo)
 }
 
-// IsZero is for public elements.
+// IsZero reports whether e is zero. It is not constant-time, so e must be public.
 func (e Element) IsZero() bool { return e == Element{} }
 
-// reduce maps x ≤ 2p to x mod p, without a branch: x ≥ p exactly when x+1 has
-// bit 127, and then x−p is x+1 without that bit.
+// reduce maps x < 2p to x mod p without a branch: x ≥ p exactly if bit 127 of x+1 is set, and then x−p is x+1 without that bit.
 func reduce(lo, hi uint64) Element {
 	_, carry := bits.Add64(lo, 1, 0)
 	over := (hi + carry) >> 63
 	lo, carry = bits.Add64(lo, over, 0)
-	return Element{lo, (hi + carry) & topHi}
+	return Element{lo, (hi + carry) & primeHi}
 }
 
 // Add returns a+b.
@@ -63,11 +61,11 @@ func Add(a, b Element) Element {
 // Sub returns a−b.
 func Sub(a, b Element) Element {
 	lo, carry := bits.Add64(a.Lo, ^b.Lo, 0)
-	return reduce(lo, a.Hi+(b.Hi^topHi)+carry)
+	return reduce(lo, a.Hi+(b.Hi^primeHi)+carry)
 }
 
 // Neg returns −a.
-func Neg(a Element) Element { return reduce(^a.Lo, a.Hi^topHi) }
+func Neg(a Element) Element { return reduce(^a.Lo, a.Hi^primeHi) }
 
 // Mul returns a·b.
 func Mul(a, b Element) Element {
@@ -75,23 +73,25 @@ func Mul(a, b Element) Element {
 	h01, l01 := bits.Mul64(a.Lo, b.Hi)
 	h10, l10 := bits.Mul64(a.Hi, b.Lo)
 	h11, l11 := bits.Mul64(a.Hi, b.Hi)
+
 	// The cross terms are below 2¹²⁷ each, so their sum has two words.
 	lc, carry := bits.Add64(l01, l10, 0)
 	hc := h01 + h10 + carry
 	w1, carry := bits.Add64(h00, lc, 0)
 	w2, carry := bits.Add64(l11, hc, carry)
 	w3 := h11 + carry
+
 	// x = low 127 bits + 2¹²⁷·rest, and 2¹²⁷ = 1.
 	lo, carry := bits.Add64(l00, w2<<1|w1>>63, 0)
-	return reduce(lo, w1&topHi+(w3<<1|w2>>63)+carry)
+	return reduce(lo, w1&primeHi+(w3<<1|w2>>63)+carry)
 }
 
-// Shift returns ⌊x/2ˢ⌋ of the integer 0 ≤ x < p, 0 ≤ s < 64.
+// Shift returns ⌊e/2ˢ⌋, where e is taken as an integer in [0, p) and s < 64.
 func (e Element) Shift(s uint) Element {
 	return Element{e.Lo>>s | e.Hi<<(64-s), e.Hi >> s}
 }
 
-// PowerOfTwo is 2ᵉ, 0 ≤ e < 127.
+// PowerOfTwo returns 2ᵉ, for 0 ≤ e < 127.
 func PowerOfTwo(e int) Element {
 	if e < 64 {
 		return Element{Lo: 1 << e}
@@ -99,13 +99,13 @@ func PowerOfTwo(e int) Element {
 	return Element{Hi: 1 << (e - 64)}
 }
 
-// InvVarTime returns 1/a by Fermat's theorem; it is used on public numbers
-// only. It panics at 0: the caller has checked that abscissae differ.
+// InvVarTime returns 1/a by Fermat's little theorem. It is meant for public values only, and panics if a is 0.
 func InvVarTime(a Element) Element {
 	if a.IsZero() {
 		panic("wide: inverse of zero")
 	}
-	// p−2 = 2¹²⁷−3: ones but for bit 1.
+
+	// The exponent p−2 = 2¹²⁷−3 has all bits set but bit 1.
 	r := a
 	for i := Bits - 2; i >= 0; i-- {
 		r = Mul(r, r)

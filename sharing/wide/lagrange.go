@@ -2,9 +2,8 @@ package wide
 
 import "fmt"
 
-// Lagrange returns the coefficients λ with f(at) = Σ λᵢ·f(xᵢ) for every
-// polynomial of degree below len(xs). The abscissae are public, at least 0, and
-// differ.
+// Lagrange returns the coefficients λ with f(at) = Σ λᵢ·f(xᵢ), for every polynomial of degree below len(xs). The abscissae are
+// public, and must be distinct and not negative.
 func Lagrange(xs []int, at int) ([]Element, error) {
 	lambda := make([]Element, len(xs))
 	for i, xi := range xs {

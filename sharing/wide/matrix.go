@@ -2,9 +2,9 @@ package wide
 
 import "math/bits"
 
-// sum is a sum of up to 2⁶⁰ products, not yet reduced, by columns: of low
-// words, of low and high ones, of high ones.
-type sum struct {
+// accumulator is an unreduced sum of up to 2⁶⁰ products. It has three words for each column of the schoolbook multiplication: l for
+// low·low, c for the cross terms, and h for high·high.
+type accumulator struct {
 	l0 uint64
 	l1 uint64
 	l2 uint64
@@ -16,12 +16,14 @@ type sum struct {
 	h2 uint64
 }
 
-func (s *sum) add(a, b Element) {
+// add adds a·b.
+func (s *accumulator) add(a, b Element) {
 	var carry uint64
 	hi, lo := bits.Mul64(a.Lo, b.Lo)
 	s.l0, carry = bits.Add64(s.l0, lo, 0)
 	s.l1, carry = bits.Add64(s.l1, hi, carry)
 	s.l2 += carry
+
 	h1, l1 := bits.Mul64(a.Lo, b.Hi)
 	hi, lo = bits.Mul64(a.Hi, b.Lo)
 	lo, carry = bits.Add64(lo, l1, 0)
@@ -29,21 +31,23 @@ func (s *sum) add(a, b Element) {
 	s.c0, carry = bits.Add64(s.c0, lo, 0)
 	s.c1, carry = bits.Add64(s.c1, hi, carry)
 	s.c2 += carry
+
 	hi, lo = bits.Mul64(a.Hi, b.Hi)
 	s.h0, carry = bits.Add64(s.h0, lo, 0)
 	s.h1, carry = bits.Add64(s.h1, hi, carry)
 	s.h2 += carry
 }
 
-// reduced is the sum mod p: 2⁶⁴·2⁶⁴ = 2, so column c counts 2⁶⁴ and column h
-// counts 2, and of each the third word counts twice its first.
-func (s *sum) reduced() Element {
-	// Two columns of 2⁶⁴: of ones, and above them. Third words are below 2⁶⁰.
+// reduced returns the sum mod p. Column c has weight 2⁶⁴, and since 2¹²⁸ ≡ 2, column h has weight 2 and the third word of each
+// column twice the weight of its first.
+func (s *accumulator) reduced() Element {
+	// Collect the words of weight 1 in lo and those of weight 2⁶⁴ in hi. Third words are below 2⁶⁰.
 	lo, up := bits.Add64(s.l0, s.l2<<1+s.h2<<2, 0)
 	lo, carry := bits.Add64(lo, s.h0<<1, 0)
 	up += carry + s.h0>>63
 	lo, carry = bits.Add64(lo, s.c1<<1, 0)
 	up += carry + s.c1>>63
+
 	hi, over := bits.Add64(s.l1, s.c2<<1, 0)
 	hi, carry = bits.Add64(hi, s.h1<<1, 0)
 	over += carry + s.h1>>63
@@ -51,27 +55,27 @@ func (s *sum) reduced() Element {
 	over += carry
 	hi, carry = bits.Add64(hi, up, 0)
 	over += carry
+
 	lo, carry = bits.Add64(lo, over<<1|hi>>63, 0)
-	return reduce(lo, hi&topHi+carry)
+	return reduce(lo, hi&primeHi+carry)
 }
 
 // Dot returns Σ a[i]·b[i]. The slices have the same length.
 func Dot(a, b []Element) Element {
 	b = b[:len(a)]
-	var s sum
+	var s accumulator
 	for i := range a {
 		s.add(a[i], b[i])
 	}
 	return s.reduced()
 }
 
-// MatMul writes the product of a, rows×inner, and b, inner×cols, both by rows,
-// to dst, rows×cols.
+// MatMul sets dst (rows×cols) to the product of a (rows×inner) and b (inner×cols). All are in row-major order.
 func MatMul(dst, a, b []Element, rows, inner, cols int) {
 	for i := range rows {
 		row := a[i*inner : (i+1)*inner]
 		for j := range cols {
-			var s sum
+			var s accumulator
 			for k, at := 0, j; k < inner; k, at = k+1, at+cols {
 				s.add(row[k], b[at])
 			}
@@ -80,7 +84,7 @@ func MatMul(dst, a, b []Element, rows, inner, cols int) {
 	}
 }
 
-// Transpose writes a, rows×cols, as dst, cols×rows.
+// Transpose sets dst (cols×rows) to the transpose of a (rows×cols).
 func Transpose(dst, a []Element, rows, cols int) {
 	for i := range rows {
 		for j := range cols {
@@ -97,7 +101,7 @@ func AddTo(a, b []Element) {
 	}
 }
 
-// SubTo takes b from a, element by element.
+// SubTo subtracts b from a, element by element.
 func SubTo(a, b []Element) {
 	b = b[:len(a)]
 	for i := range a {
@@ -113,10 +117,10 @@ func Accumulate(a []Element, factor Element, b []Element) {
 	}
 }
 
-// Combine writes Σ factors[j]·v[j·len(dst)+i] to dst[i]: a sum of the parts of v.
+// Combine sets dst to the linear combination Σ factors[j]·vⱼ, where v is the concatenation of vectors vⱼ as long as dst.
 func Combine(dst, factors, v []Element) {
 	for i := range dst {
-		var s sum
+		var s accumulator
 		for j, at := 0, i; j < len(factors); j, at = j+1, at+len(dst) {
 			s.add(factors[j], v[at])
 		}
@@ -124,14 +128,13 @@ func Combine(dst, factors, v []Element) {
 	}
 }
 
-// CubicDots takes the four quarters of a for the values at 0, 1, 2, 3 of as many
-// cubic polynomials, and so with b, and returns the inner products of a and b at
-// 1…6.
+// CubicDots treats the four quarters of a as the values at 0, 1, 2 and 3 of a vector of cubic polynomials, and likewise b. It
+// returns the inner product of the two vectors at the points 1…6.
 func CubicDots(a, b []Element) (dots [6]Element) {
 	length := len(a) / 4
-	var s [6]sum
+	var s [6]accumulator
 	for i := range length {
-		p, q := quarters(a, i, length), quarters(b, i, length)
+		p, q := cubicAt(a, i, length), cubicAt(b, i, length)
 		s[0].add(p.at1, q.at1)
 		s[1].add(p.at2, q.at2)
 		s[2].add(p.last, q.last)
@@ -139,13 +142,15 @@ func CubicDots(a, b []Element) (dots [6]Element) {
 			s[j].add(p.next(), q.next())
 		}
 	}
+
 	for j := range dots {
 		dots[j] = s[j].reduced()
 	}
 	return dots
 }
 
-// cubic is a cubic polynomial at the last place, with its differences.
+// cubic extrapolates a cubic polynomial by finite differences. It holds the values at 1, at 2 and at the latest point, and the
+// backward differences at that point.
 type cubic struct {
 	at1    Element
 	at2    Element
@@ -155,14 +160,15 @@ type cubic struct {
 	third  Element
 }
 
-func quarters(v []Element, i, length int) cubic {
+// cubicAt returns the polynomial through element i of each quarter of v, positioned at the point 3.
+func cubicAt(v []Element, i, length int) cubic {
 	v0, v1, v2, v3 := v[i], v[i+length], v[i+2*length], v[i+3*length]
 	d1, d2, d3 := Sub(v1, v0), Sub(v2, v1), Sub(v3, v2)
 	second := Sub(d3, d2)
 	return cubic{v1, v2, v3, d3, second, Sub(second, Sub(d2, d1))}
 }
 
-// next goes to the next place, and returns the value there.
+// next advances to the next integer point and returns the value there.
 func (c *cubic) next() Element {
 	c.second = Add(c.second, c.third)
 	c.first = Add(c.first, c.second)
