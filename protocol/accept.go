@@ -6,73 +6,76 @@ import (
 	"slices"
 )
 
-// PartShape describes a part of a deal, which all hospitals know before the part is here.
+// PartShape gives the dimensions of one part of a deal, which all hospitals know in advance.
 type PartShape struct {
 	For    Party  // 0: for all
 	Chunks int    // number of chunks
 	Size   uint64 // bytes in all chunks
 }
 
-// rules judges a message by its payload, the description of the round and the scheme. It uses nothing that only this hospital has
-// seen. So all hospitals judge alike, and a refused message proves that its signer has lied.
-type rules struct {
+// validator checks a message against the round's description and scheme. It uses no local state, so every hospital and any third
+// party reaches the same verdict, and a rejected message is evidence against its signer.
+type validator struct {
 	description Description
 	hash        Hash // of the description
 	scheme      Scheme
 	sealer      Sealer
 }
 
-func (r *Round) rules() rules { return rules{r.cfg.Description, r.hash, r.scheme, r.cfg.Sealer} }
+func (r *Round) validator() validator {
+	return validator{r.cfg.Description, r.hash, r.scheme, r.cfg.Sealer}
+}
 
-// accept refuses a message that no honest hospital signs.
-func (r rules) accept(m Message, content any) error {
+// check returns an error for a message that no honest hospital signs.
+func (r validator) check(m Message, content any) error {
 	d := r.description
 	if m.Slot.Phase == Mask && d.Scheme != SchemeMasked {
 		return fmt.Errorf("scheme %s has no phase mask", d.Scheme)
 	}
+
 	switch p := content.(type) {
 	case describePayload:
-		return r.described(p)
+		return r.checkDescription(p)
 	case commitPayload:
-		if !d.commits() && p.Commitment != (Hash{}) {
+		if !d.commitsFirst() && p.Commitment != (Hash{}) {
 			return fmt.Errorf("a commitment, and scheme %s has none", d.Scheme)
 		}
 	case listPayload:
-		if !d.commits() {
+		if !d.commitsFirst() {
 			return fmt.Errorf("a list of commitments, and scheme %s has none", d.Scheme)
 		}
-		return inRoster(p.Commitments, d.Thresholds.Parties)
+		return checkRoster(p.Commitments, d.Thresholds.Parties)
 	case dealPayload:
-		return r.dealt(m.From, p)
+		return r.checkDeal(m.From, p)
 	case boxPayload:
-		return r.boxed(m, p)
+		return r.checkBox(m, p)
 	case answerPayload:
-		return r.answered(m, p)
-	case uselessPayload:
-		return r.called(m)
+		return r.checkAnswer(m, p)
+	case rejectPayload:
+		return r.checkRejection(m)
 	case attestPayload:
-		return r.attested(m.Slot, p)
+		return r.checkAttestation(m.Slot, p)
 	case maskedPayload:
-		return p.fits(d)
+		return p.check(d)
 	case presumPayload, holdsSumPayload:
 		if !d.mayPresum() {
 			return fmt.Errorf("a masked sum in a round that does not add before it opens")
 		}
 	case sumPayload:
-		return p.fits(d.slicing(), m)
+		return p.check(d.slicing(), m)
 	case openPayload:
-		return r.opened(p)
+		return r.checkOpening(p)
 	case resultPayload:
 		if size := 8 * d.Length; p.At != (Ref{}) && p.At.Size != size {
 			return fmt.Errorf("a sum of %d bytes instead of %d", p.At.Size, size)
 		}
 	case proposalPayload:
-		return r.proposed(m, p)
+		return r.checkProposal(m, p)
 	}
 	return nil
 }
 
-func (r rules) described(p describePayload) error {
+func (r validator) checkDescription(p describePayload) error {
 	if Digest("consilium/description/1", p.Description) != r.hash {
 		return fmt.Errorf("the description is not the one that the message is signed for")
 	}
@@ -82,36 +85,38 @@ func (r rules) described(p describePayload) error {
 	return nil
 }
 
-// dealt refuses a deal whose parts differ from those of every deal of its scheme. A deal that lacks a part would be agreed on and
-// never opened. One with an additional part could prevent some hospitals from holding what all others hold.
-func (r rules) dealt(from Party, p dealPayload) error {
+// checkDeal rejects a deal whose parts do not have the shape that the scheme prescribes. A deal that lacks a part could be
+// certified and then never opened, and an extra part could keep some hospitals from holding a deal that all others hold.
+func (r validator) checkDeal(from Party, p dealPayload) error {
 	shape := r.scheme.Shape(from)
 	public := len(shape) > 0 && shape[0].For == 0
-	if part := p.Body.Part; public != (part != Ref{}) || public && !shape[0].has(part) {
+	if part := p.Body.Part; public != (part != Ref{}) || public && !shape[0].matches(part) {
 		return fmt.Errorf("a deal with %d bytes in %d chunks for everybody, which is not what scheme %s deals", part.Size, part.Chunks,
 			r.scheme.Name())
 	}
+
 	if private := len(shape) > 1; private != (p.Body.Private != Hash{}) {
 		return fmt.Errorf("scheme %s deals single hospitals something: %v", r.scheme.Name(), private)
 	}
+
 	if !public {
 		return nil
 	}
-	return withheld(p.Body.Part, p.Body.Inline, InlinePublic)
+	return checkInlined(p.Body.Part, p.Body.Inline, InlinePublic)
 }
 
-func (s PartShape) has(ref Ref) bool { return int(ref.Chunks) == s.Chunks && ref.Size == s.Size }
+func (s PartShape) matches(ref Ref) bool { return int(ref.Chunks) == s.Chunks && ref.Size == s.Size }
 
-// withheld returns an error for small content that is not in the message that names it. Honest hospitals put it there, and
-// otherwise it may exist nowhere.
-func withheld(ref Ref, inline Chunks, most uint64) error {
-	if inline == nil && ref.Size <= most {
+// checkInlined rejects a reference to content of at most limit bytes that is not inline. Honest hospitals always inline such
+// content, so the reference may point to nothing.
+func checkInlined(ref Ref, inline Chunks, limit uint64) error {
+	if inline == nil && ref.Size <= limit {
 		return fmt.Errorf("%d bytes are named and not sent along", ref.Size)
 	}
 	return nil
 }
 
-// partFor returns the part of a deal for one hospital, or false if there is none.
+// partFor returns the shape of the private part for a hospital, or false if it gets none.
 func partFor(to Party, shape []PartShape) (PartShape, bool) {
 	i, found := slices.BinarySearchFunc(shape, to, func(s PartShape, p Party) int { return cmp.Compare(s.For, p) })
 	if !found || to == 0 {
@@ -120,8 +125,8 @@ func partFor(to Party, shape []PartShape) (PartShape, bool) {
 	return shape[i], true
 }
 
-// boxed refuses a box for a hospital that gets no part, and one that is larger than its content allows.
-func (r rules) boxed(m Message, p boxPayload) error {
+// checkBox rejects a box for a hospital that gets no part, a second retransmission, and a box too large for its plaintext.
+func (r validator) checkBox(m Message, p boxPayload) error {
 	shape, ok := partFor(m.Slot.Subject, r.scheme.Shape(m.From))
 	if !ok || m.Slot.Subject == m.From {
 		return fmt.Errorf("a box of hospital %d for hospital %d, to whom it deals nothing", m.From, m.Slot.Subject)
@@ -129,23 +134,24 @@ func (r rules) boxed(m Message, p boxPayload) error {
 	if m.Slot.View > 1 {
 		return fmt.Errorf("a box that is sent %d times, at most 2", m.Slot.View+1)
 	}
-	if most := 2*shape.Size + maxKey + 1024; p.Ref.Size > most {
-		return fmt.Errorf("a box of %d bytes, at most %d", p.Ref.Size, most)
+	if limit := 2*shape.Size + maxKey + 1024; p.Ref.Size > limit {
+		return fmt.Errorf("a box of %d bytes, at most %d", p.Ref.Size, limit)
 	}
-	return withheld(p.Ref, p.Inline, InlineBox)
+	return checkInlined(p.Ref, p.Inline, InlineBox)
 }
 
-func (r rules) answered(m Message, p answerPayload) error {
+// checkAnswer rejects a published part that does not have the shape of the complainant's part.
+func (r validator) checkAnswer(m Message, p answerPayload) error {
 	shape, ok := partFor(m.Slot.Subject, r.scheme.Shape(m.From))
-	if !ok || m.Slot.Subject == m.From || !shape.has(p.Body.Part) {
+	if !ok || m.Slot.Subject == m.From || !shape.matches(p.Body.Part) {
 		return fmt.Errorf("a published part that is none of the deal for hospital %d", m.Slot.Subject)
 	}
-	return withheld(p.Body.Part, p.Body.Inline, InlinePublic)
+	return checkInlined(p.Body.Part, p.Body.Inline, InlinePublic)
 }
 
-// called refuses a call for a part that does not exist, or that is published without a call. Such a call would make an old
-// complaint young.
-func (r rules) called(m Message) error {
+// checkRejection rejects a rejectPayload about a dealer that sends no boxes, and any if f > 0, where dealers publish parts on a
+// timeout instead. Such a message would restart the timeout of an old complaint.
+func (r validator) checkRejection(m Message) error {
 	dealer := m.Slot.Subject
 	if r.description.Thresholds.Liars > 0 || int(dealer) > r.description.Thresholds.Parties || dealer == m.From ||
 		len(r.scheme.Shape(dealer)) <= 1 {
@@ -154,29 +160,31 @@ func (r rules) called(m Message) error {
 	return nil
 }
 
-func (r rules) attested(slot Slot, p attestPayload) error {
+// checkAttestation bounds the sequence number of an attestation, and checks its claim and its dealers.
+func (r validator) checkAttestation(slot Slot, p attestPayload) error {
 	n, slicing := r.description.Thresholds.Parties, r.description.slicingAt(slot)
-	if most := uint32(n + 64 + 8*slicing.claimSize()); slot.View > most { // an honest one attests again only for another deal or slice
-		return fmt.Errorf("attestation %d, at most %d", slot.View, most)
+	if limit := uint32(n + 64 + 8*slicing.claimSize()); slot.View > limit { // each needs a further deal or slice
+		return fmt.Errorf("attestation %d, at most %d", slot.View, limit)
 	}
 	if !slicing.fits(p.Claim) {
 		return fmt.Errorf("a claim of %d bytes on slices; %d belong there", len(p.Claim), slicing.claimSize())
 	}
-	return inRoster(p.Held, n)
+	return checkRoster(p.Held, n)
 }
 
-// opened refuses an opening that could not be shown to a third party, or that is larger than the sum.
-func (r rules) opened(p openPayload) error {
+// checkOpening rejects an opening that has private parts, which could not serve as evidence, or that exceeds the scheme's size.
+func (r validator) checkOpening(p openPayload) error {
 	if p.Body.Part == (Ref{}) || p.Body.Private != (Hash{}) {
 		return fmt.Errorf("an opening has one part, for everybody")
 	}
-	if size, most := p.Body.Part.Size, r.scheme.PartSize(); size > most {
-		return fmt.Errorf("an opening of %d bytes, at most %d", size, most)
+	if size, limit := p.Body.Part.Size, r.scheme.PartSize(); size > limit {
+		return fmt.Errorf("an opening of %d bytes, at most %d", size, limit)
 	}
-	return withheld(p.Body.Part, p.Body.Inline, InlinePublic)
+	return checkInlined(p.Body.Part, p.Body.Inline, InlinePublic)
 }
 
-func (r rules) proposed(m Message, p proposalPayload) error {
+// checkProposal rejects a proposal that is not from the view's leader, or whose valid view does not precede its own view.
+func (r validator) checkProposal(m Message, p proposalPayload) error {
 	if leader := r.description.leader(m.Slot.View); m.From != leader {
 		return fmt.Errorf("a proposal in view %d, which hospital %d leads", m.Slot.View, leader)
 	}
@@ -186,8 +194,8 @@ func (r rules) proposed(m Message, p proposalPayload) error {
 	return nil
 }
 
-// inRoster refuses a list with a hospital that is not in the roster.
-func inRoster(list []named, parties int) error {
+// checkRoster rejects an ascending list that names a hospital outside the roster.
+func checkRoster(list []partyHash, parties int) error {
 	if last := len(list) - 1; last >= 0 && int(list[last].Party) > parties {
 		return fmt.Errorf("hospital %d is not in a roster of %d", list[last].Party, parties)
 	}

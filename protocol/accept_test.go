@@ -14,10 +14,10 @@ func TestNothingFollowsTheLastField(t *testing.T) {
 	w.run(Done)
 	kinds := 0
 	for p := 1; p <= 4; p++ {
-		for _, held := range w.rounds[1].sorted(Party(p)) {
+		for _, held := range w.rounds[1].postsOf(Party(p)) {
 			m := held.message
 			content, err := decodePayload(m.Slot, append(slices.Clone(m.Payload), 0))
-			if err == nil && w.rounds[1].rules().accept(m, content) == nil {
+			if err == nil && w.rounds[1].validator().check(m, content) == nil {
 				t.Errorf("slot %v: a byte behind the last field", m.Slot)
 			}
 			if _, err := DecodeMessage(append(m.Encode(), 0)); err == nil {
@@ -38,7 +38,7 @@ func TestUnacceptableMessagesCountForNothing(t *testing.T) {
 	whole.run(Agree)
 	answered := liarWorld(t)
 	sliced := slicedDescription(8, 1, 0, 16*8, 32)
-	adder := sliced.slicing().at(0, 0)
+	adder := sliced.slicing().partyAt(0, 0)
 	for what, c := range map[string]struct {
 		d    Description
 		r    *Round
@@ -57,19 +57,20 @@ func TestUnacceptableMessagesCountForNothing(t *testing.T) {
 		}.encode()},
 		"a call for nobody's part": {whole.d, newWorld(t, 4).rounds[1], 3, Slot{
 			Phase:   Check,
-			Step:    stepUseless,
+			Step:    stepReject,
 			Subject: 9,
 		}, nil},
 		"a call where none is needed": {answered.d, answered.rounds[1], 3, Slot{
 			Phase:   Check,
-			Step:    stepUseless,
+			Step:    stepReject,
 			Subject: 2,
 		}, nil},
-		"too few sums": {sliced, slicedRound(t, sliced, sliced.slicing().at(0, 7)), adder, sumSlot(0), sumPayload{[]Hash{{2}}}.encode()},
+		"too few sums": {sliced, slicedRound(t, sliced, sliced.slicing().partyAt(0, 7)), adder, sumSlot(0),
+			sumPayload{[]Hash{{2}}}.encode()},
 	} {
 		t.Run(what, func(t *testing.T) {
 			if c.r.sums != nil {
-				require.NoError(t, c.r.says(sliced.slicing().at(0, 1), 0, Hash{1}))
+				require.NoError(t, c.r.says(sliced.slicing().partyAt(0, 1), 0, Hash{1}))
 			}
 			m := signedMessage(c.d, c.from, c.slot, c.load)
 			effects, err := c.r.Step(Received{m})

@@ -1,18 +1,18 @@
 package protocol
 
-// A hospital complains by attesting without a deal that counts: its part of that deal did not come, or is not valid. The dealer
-// first answers by sending the same box again, which costs no secrecy.
+// This file implements the complaint phase of verifiable secret sharing. A hospital complains by attesting without a deal, because
+// its part of that deal is missing or invalid. The dealer first answers by retransmitting the same box, which reveals nothing.
 //
-// Where liars are tolerated the box may not help: it was lost twice, or one of the two hospitals lies. Then the dealer publishes
-// that one share, which all can check, and the hospital holds it. So a false complaint reveals only the share that the liar had
-// anyway. Where no liars are tolerated a box may just be late. Then its dealer publishes a share only when the recipient has
-// signed that the box is useless. One of the two lies in that case.
+// With f > 0 that may not help: the box was lost twice, or one of the two hospitals is Byzantine. The dealer then publishes that
+// one part, which everybody can verify, so a false complaint reveals only a share that the adversary already had. With f = 0 a box
+// may merely be late, so the dealer publishes a part only after the recipient has signed a rejection of the box, which proves that
+// one of the two deviates.
 //
-// A hospital cannot prove to others that a sealed box was invalid. The proof would need its private key, which opens the boxes of
-// all dealers. So a complaint has no proof, and it stays open which of the two lied about the box. An invalid answer is evidence.
+// A recipient cannot prove that a box was invalid without disclosing its private key, which decrypts the boxes of all dealers. A
+// complaint therefore convicts nobody, whereas an invalid answer is evidence against the dealer.
 
-// answerPayload publishes the sender's part for the hospital that is the subject of the slot. It has the part's place in the
-// deal, and its content as part 0.
+// answerPayload publishes the sender's part for the complainant, who is the subject of the slot. It carries the part's Merkle
+// proof, and its content as part 0.
 type answerPayload struct {
 	Membership membership
 	Body       header
@@ -29,17 +29,17 @@ func decodeAnswer(data []byte) (p answerPayload, err error) {
 	return p, r.end()
 }
 
-// of reports whether this is the part that a deal has for a hospital.
-func (p answerPayload) of(deal dealPayload, shape []PartShape, to Party) bool {
-	return p.Membership.names(deal.Body.Private, shape, to, p.Body.Part)
+// belongsTo reports whether the published part is the one that the deal commits to for hospital to.
+func (p answerPayload) belongsTo(deal dealPayload, shape []PartShape, to Party) bool {
+	return p.Membership.verify(deal.Body.Private, shape, to, p.Body.Part)
 }
 
-// uselessPayload says that the subject's second box for the sender is as invalid as the first.
-type uselessPayload struct{}
+// rejectPayload states that the box that the subject retransmitted to the sender is as invalid as the first.
+type rejectPayload struct{}
 
-func (uselessPayload) encode() []byte { return nil }
+func (rejectPayload) encode() []byte { return nil }
 
-func decodeUseless(data []byte) (p uselessPayload, err error) {
+func decodeReject(data []byte) (p rejectPayload, err error) {
 	r := reader{data: data}
 	return p, r.end()
 }
@@ -52,50 +52,54 @@ type answerState struct {
 	content Source
 }
 
-// unasked reports whether a dealer publishes a part without being asked, when a hospital has lacked it for long. Where no liars
-// are tolerated, the recipient has to ask for it: a slow honest one must not cost its dealer a share.
-func (r *Round) unasked() bool { return r.t.Liars > 0 && r.scheme.MostAnswers() > 0 }
+// publishesOnTimeout reports whether a dealer publishes a part when a complaint has been open for some time. With f = 0 it waits
+// for a signed rejection instead, so that a slow but honest recipient does not cost it a share.
+func (r *Round) publishesOnTimeout() bool { return r.t.Liars > 0 && r.scheme.MostAnswers() > 0 }
 
-// complain tells the others that a dealer's box is useless, although it was sent twice.
-func (r *Round) complain() error {
-	if r.t.Liars > 0 || !r.private || r.dealBallot().decided != nil {
+// rejectBoxes signs a rejection for every dealer whose box is still invalid after its retransmission. It applies only if f = 0.
+func (r *Round) rejectBoxes() error {
+	if r.t.Liars > 0 || !r.usesBoxes || r.dealAgreement().decided != nil {
 		return nil
 	}
-	for _, p := range r.dealers(dealInvalid).Parties() {
-		if !r.sentAgain(p, r.cfg.Self) {
+
+	for _, p := range r.dealersWith(dealInvalid).Parties() {
+		if !r.retransmitted(p, r.cfg.Self) {
 			continue
 		}
-		if err := r.say(Slot{Phase: Check, Step: stepUseless, Subject: p}, nil); err != nil {
+		if err := r.broadcast(Slot{Phase: Check, Step: stepReject, Subject: p}, nil); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// answerComplaints helps hospitals that attest without this hospital's deal. It sends the same box again at once. If that does
-// not help for half a view, it publishes their part. A hospital that attested before the deal has lost no box, and gets the same
-// time. A dealer must not publish more parts than MostAnswers. If more hospitals complain, it answers no further ones, and its
-// deal is in no set.
+// answerComplaints answers the hospitals that attest without this hospital's deal. It retransmits the box at once, and publishes
+// the part when mustPublish requires it. To preserve secrecy it publishes at most Scheme.MostAnswers parts; further complaints stay
+// unanswered and keep the deal out of every set.
 func (r *Round) answerComplaints() error {
-	if r.own.deal == nil || !r.said(Slot{Phase: Deal}) || r.dealBallot().decided != nil && !r.dealBallot().decided.set().Has(r.cfg.Self) {
+	if r.own.deal == nil || !r.hasPosted(Slot{Phase: Deal}) ||
+		r.dealAgreement().decided != nil && !r.dealAgreement().decided.set().Has(r.cfg.Self) {
 		return nil
 	}
+
 	for _, j := range r.all.Parties() {
 		part, private := r.own.deal.body.Parts[j]
-		if !private || !r.lacks(j, r.cfg.Self) {
+		if !private || !r.hasComplaint(j, r.cfg.Self) {
 			continue
 		}
-		if err := r.sealAgain(j); err != nil {
+
+		if err := r.retransmitBox(j); err != nil {
 			return err
 		}
-		if !r.owesPart(j) || len(r.peers[r.cfg.Self].answers) >= r.scheme.MostAnswers() {
+		if !r.mustPublish(j) || len(r.peers[r.cfg.Self].answers) >= r.scheme.MostAnswers() {
 			continue
 		}
-		h, posted, err := r.announce(Body{Parts: map[Party]Source{0: part}}, r.room(InlinePublic))
+
+		h, posted, err := r.announce(Body{Parts: map[Party]Source{0: part}}, r.inlineLimit(InlinePublic))
 		if err != nil {
 			return err
 		}
-		if err := r.say(Slot{Phase: Check, Subject: j}, answerPayload{r.own.deal.membership(j), h}.encode()); err != nil {
+		if err := r.broadcast(Slot{Phase: Check, Subject: j}, answerPayload{r.own.deal.membership(j), h}.encode()); err != nil {
 			return err
 		}
 		r.serve(h, posted)
@@ -103,100 +107,105 @@ func (r *Round) answerComplaints() error {
 	return nil
 }
 
-// owesPart reports whether a hospital still lacks its part although the box was sent again.
-func (r *Round) owesPart(to Party) bool {
-	if !r.unasked() {
-		_, asked := r.peers[to].useless[r.cfg.Self]
-		return asked
+// mustPublish reports whether a complaint needs a published part: with f = 0 after a rejection, and otherwise after half a view.
+// That timeout starts no earlier than the deal, since a hospital that attested before then has lost no box.
+func (r *Round) mustPublish(to Party) bool {
+	if !r.publishesOnTimeout() {
+		_, rejected := r.peers[to].rejectedAt[r.cfg.Self]
+		return rejected
 	}
 	return r.tick-max(r.attests.latest[to].since[r.cfg.Self], r.began[Check]) >= uint64(r.cfg.Description.Deadlines.View)/2
 }
 
-// sealAgain posts the box for a hospital once more, to all, who pass it on.
-func (r *Round) sealAgain(to Party) error {
-	if !r.own.boxed.Has(to) || r.sentAgain(r.cfg.Self, to) {
+// retransmitBox broadcasts the box for a hospital, once, so that others can relay it.
+func (r *Round) retransmitBox(to Party) error {
+	if !r.own.boxed.Has(to) || r.retransmitted(r.cfg.Self, to) {
 		return nil
 	}
 	return r.sealFor(NewSet(to), 1)
 }
 
-// sealForSilent sends boxes again to hospitals that have attested nothing. They may lack theirs. They may also have to open a set
-// that this hospital votes for, or that is decided, when it has gone.
-func (b *ballot) sealForSilent() error {
+// retransmitToSilent retransmits the boxes of hospitals that have attested nothing. They may lack theirs, and may have to open the
+// set that this hospital votes for after this hospital has dropped out.
+func (b *byzantineAgreement) retransmitToSilent() error {
 	r := b.r
-	if b != r.dealBallot() || r.own.deal == nil || !r.private {
+	if b != r.dealAgreement() || r.own.deal == nil || !r.usesBoxes {
 		return nil
 	}
-	for _, j := range r.all.Minus(r.attests.said).Minus(NewSet(r.cfg.Self)).Parties() {
-		if err := r.sealAgain(j); err != nil {
+	for _, j := range r.all.Minus(r.attests.senders).Minus(NewSet(r.cfg.Self)).Parties() {
+		if err := r.retransmitBox(j); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// unboxed returns the hospitals that may still need a box from this one. They have not described the round, or have lost their
-// data. They may have to open what others cannot.
-func (r *Round) unboxed() (set Set) {
+// mayNeedBox returns the hospitals that have neither attested this hospital's deal nor had their box retransmitted. They may be
+// late or have lost their data, and their openings may still be needed.
+func (r *Round) mayNeedBox() (set Set) {
 	for _, j := range r.all.Minus(NewSet(r.cfg.Self)).Parties() {
 		a := r.attests.latest[j]
-		if r.private && (a == nil || !a.set.Has(r.cfg.Self)) && !r.sentAgain(r.cfg.Self, j) {
+		if r.usesBoxes && (a == nil || !a.set.Has(r.cfg.Self)) && !r.retransmitted(r.cfg.Self, j) {
 			set.Add(j)
 		}
 	}
 	return set
 }
 
-// lacks reports whether hospital j attests without the deal of p, and p has not answered.
-func (r *Round) lacks(j, p Party) bool {
+// hasComplaint reports whether hospital j has an open complaint about dealer p: it attests without a deal of p that counts, and p
+// has not published a valid part for it.
+func (r *Round) hasComplaint(j, p Party) bool {
 	a := r.attests.latest[j]
 	if a == nil || j == p || a.set.Has(p) {
 		return false
 	}
-	if _, counts := r.counted(p); !counts && (r.cfg.Description.commits() || r.peers[p].deal == nil || r.cfg.Barred.Has(p)) {
+
+	if _, counts := r.quorumCommitment(p); !counts && (r.cfg.Description.commitsFirst() || r.peers[p].deal == nil || r.cfg.Barred.Has(p)) {
 		return false
 	}
 	known := r.peers[p].answers[j]
 	return known == nil || known.status != dealHeld
 }
 
-// disputed returns the dealers that an open complaint keeps out of a set. A complaint is late if it began after this hospital had
-// begun to vote. A late one prevents no vote, because a liar could otherwise stop one view after another. A leader respects it
-// after the dealer has had time to answer. Where no liars are tolerated all hospitals do, and delay their vote until then
-// (hasty).
+// disputed returns the dealers that open complaints keep out of a set; leading selects the leader's stricter rule.
+//
+// With f > 0, a complaint that was raised after this hospital began to vote blocks no vote, or a Byzantine hospital could spoil one
+// view after another. Only a leader respects it, once the dealer has had time to answer. With f = 0 every hospital respects a
+// complaint that the dealer has left unanswered for that long, and delays its vote until then (see premature).
 func (r *Round) disputed(leading bool) Set {
 	var dealers Set
-	r.eachComplaint(func(by, about Party, early, young bool) {
-		out := early || leading && !young
-		if !r.unasked() {
-			out = !r.helped(by, about) && (!young || leading && r.absent.Has(about))
+	r.eachComplaint(func(by, about Party, early, recent bool) {
+		excluded := early || leading && !recent
+		if !r.publishesOnTimeout() {
+			excluded = !r.boxRelayable(by, about) && (!recent || leading && r.absent.Has(about))
 		}
-		if out {
+		if excluded {
 			dealers.Add(about)
 		}
 	})
 	return dealers
 }
 
-// helped reports whether a dealer has done enough for a hospital where no liars are tolerated. Its box was sent again and is
-// here, so the hospital gets it even if the dealer disappears. A useless box needs an answer, which ends the complaint.
-func (r *Round) helped(to, by Party) bool {
-	if _, useless := r.peers[to].useless[by]; useless && r.scheme.MostAnswers() > 0 {
+// boxRelayable reports whether, with f = 0, a dealer has done enough for a complainant. This hospital then holds the retransmitted
+// box, and can relay it even if the dealer drops out. A rejected box is not enough if the scheme allows publishing the part.
+func (r *Round) boxRelayable(complainant, dealer Party) bool {
+	if _, rejected := r.peers[complainant].rejectedAt[dealer]; rejected && r.scheme.MostAnswers() > 0 {
 		return false
 	}
-	return r.sentAgain(by, to) && !r.coming(by, to)
+	return r.retransmitted(dealer, complainant) && !r.answerInTransit(dealer, complainant)
 }
 
-// coming reports whether a dealer's second box or published part for another hospital is announced, but not here yet.
-func (r *Round) coming(from, to Party) bool {
+// answerInTransit reports whether a dealer has announced a retransmitted box or a published part that has not arrived yet.
+func (r *Round) answerInTransit(from, to Party) bool {
 	if a := r.peers[from].answers[to]; a != nil {
 		return a.status == dealPending
 	}
-	box, sent := r.boxAgain(from, to)
-	return sent && from != r.cfg.Self && r.contentHere(box.Ref, box.Inline) == nil
+	box, sent := r.retransmittedBox(from, to)
+	return sent && from != r.cfg.Self && r.localContent(box.Ref, box.Inline) == nil
 }
 
-func (r *Round) boxAgain(from, to Party) (box boxPayload, sent bool) {
+// retransmittedBox returns the announcement of the box that a dealer has retransmitted for a hospital.
+func (r *Round) retransmittedBox(from, to Party) (box boxPayload, sent bool) {
 	again, sent := r.peers[from].posts[Slot{
 		Phase:   Deal,
 		View:    1,
@@ -209,22 +218,23 @@ func (r *Round) boxAgain(from, to Party) (box boxPayload, sent bool) {
 	return box, sent
 }
 
-// relay fetches boxes that were sent again and do not fit into a message. So all hospitals can pass them on, even if the dealer
-// disappears. Where liars are tolerated the part is published instead.
-func (r *Round) relay() error {
-	if r.t.Liars > 0 || r.dealBallot().decided != nil {
+// fetchForRelay fetches the retransmitted boxes that are too large to be inline, so that every hospital can relay them if the
+// dealer drops out. With f > 0 the part is published instead.
+func (r *Round) fetchForRelay() error {
+	if r.t.Liars > 0 || r.dealAgreement().decided != nil {
 		return nil
 	}
+
 	r.eachComplaint(func(by, about Party, _, _ bool) {
-		if box, sent := r.boxAgain(about, by); sent && about != r.cfg.Self {
-			r.content(about, box.Ref, box.Inline)
+		if box, sent := r.retransmittedBox(about, by); sent && about != r.cfg.Self {
+			r.fetch(about, box.Ref, box.Inline)
 		}
 	})
 	return nil
 }
 
-// sentAgain reports whether a dealer's box for another hospital was sent to all.
-func (r *Round) sentAgain(from, to Party) bool {
+// retransmitted reports whether a dealer has broadcast its box for a hospital.
+func (r *Round) retransmitted(from, to Party) bool {
 	_, sent := r.peers[from].posts[Slot{
 		Phase:   Deal,
 		View:    1,
@@ -234,45 +244,48 @@ func (r *Round) sentAgain(from, to Party) bool {
 	return sent
 }
 
-// awaitsAnswer reports whether an open complaint is so young that it may still be answered.
-func (b *ballot) awaitsAnswer() (awaits bool) {
-	if b != b.r.dealBallot() {
+// awaitsAnswer reports whether a recent complaint may still be answered by a reachable dealer.
+func (b *byzantineAgreement) awaitsAnswer() (awaits bool) {
+	if b != b.r.dealAgreement() {
 		return false
 	}
-	b.r.eachComplaint(func(_, about Party, _, young bool) { awaits = awaits || young && !b.r.absent.Has(about) })
+	b.r.eachComplaint(func(_, about Party, _, recent bool) { awaits = awaits || recent && !b.r.absent.Has(about) })
 	return awaits
 }
 
-// eachComplaint calls do for each open complaint. Those of a proved liar do not count: it may have told the dealer that it holds
-// the deal.
-func (r *Round) eachComplaint(do func(by, about Party, early, young bool)) {
-	if !r.private {
+// eachComplaint calls visit for each open complaint. early means that it was raised before this hospital began to vote, and recent
+// that the dealer's time to answer has not run out. Complaints of convicted hospitals are ignored, since these may have sent the
+// dealer an attestation that includes its deal.
+func (r *Round) eachComplaint(visit func(by, about Party, early, recent bool)) {
+	if !r.usesBoxes {
 		return
 	}
-	for _, j := range r.attests.said.Minus(r.liars).Parties() {
+
+	for _, j := range r.attests.senders.Minus(r.convicted).Parties() {
 		a := r.attests.latest[j]
 		for _, p := range r.all.Minus(a.set).Parties() {
-			if r.lacks(j, p) {
-				since, patience := max(a.since[p], r.peers[j].useless[p]), r.cfg.Description.Deadlines.View
-				if r.t.Liars == 0 && r.coming(p, j) { // the content may be as large as a deal
-					patience += r.cfg.Description.Deadlines.Deal
+			if r.hasComplaint(j, p) {
+				since, timeout := max(a.since[p], r.peers[j].rejectedAt[p]), r.cfg.Description.Deadlines.View
+				if r.t.Liars == 0 && r.answerInTransit(p, j) { // the content may be as large as a deal
+					timeout += r.cfg.Description.Deadlines.Deal
 				}
-				do(j, p, a.early.Has(p), r.tick-since < uint64(patience))
+				visit(j, p, a.early.Has(p), r.tick-since < uint64(timeout))
 			}
 		}
 	}
 }
 
-// checkAnswers verifies the answers to complaints, as all hospitals do.
+// checkAnswers verifies the published parts. Every hospital checks all of them until the decision, and then only its own.
 func (r *Round) checkAnswers() error {
 	for _, p := range r.all.Parties() {
 		d := r.peers[p].deal
-		if d == nil || len(r.peers[p].answers) == 0 || r.counts(p, d) != dealHeld {
+		if d == nil || len(r.peers[p].answers) == 0 || r.bindingStatus(p, d) != dealHeld {
 			continue
 		}
+
 		for _, j := range r.all.Parties() {
 			a := r.peers[p].answers[j]
-			if a == nil || a.status != dealPending || r.dealBallot().decided != nil && j != r.cfg.Self {
+			if a == nil || a.status != dealPending || r.dealAgreement().decided != nil && j != r.cfg.Self {
 				continue
 			}
 			if err := r.checkAnswer(p, j, d, a); err != nil {
@@ -284,29 +297,33 @@ func (r *Round) checkAnswers() error {
 	return nil
 }
 
+// checkAnswer verifies the part that dealer p published for hospital j, first its Merkle proof and then the share itself.
 func (r *Round) checkAnswer(p, j Party, d *dealState, a *answerState) error {
 	if p == r.cfg.Self {
 		a.status = dealHeld
 		return nil
 	}
+
 	ref := a.payload.Body.Part
-	if !a.payload.of(d.payload, r.scheme.Shape(p), j) {
+	if !a.payload.belongsTo(d.payload, r.scheme.Shape(p), j) {
 		r.blameAnswer(p, d, a)
 		return nil
 	}
-	content := r.content(p, ref, a.payload.Body.Inline)
+
+	content := r.fetch(p, ref, a.payload.Body.Inline)
 	if content == nil {
 		return nil
 	}
 	a.content = content
 	parts := map[Party]Source{j: content}
-	if ref := d.payload.Body.Part; ref != (Ref{}) { // answers are verified against it
-		if parts[0] = r.content(p, ref, d.payload.Body.Inline); parts[0] == nil {
+	if ref := d.payload.Body.Part; ref != (Ref{}) { // the share is verified against the public part
+		if parts[0] = r.fetch(p, ref, d.payload.Body.Inline); parts[0] == nil {
 			return nil
 		}
 	}
+
 	err := r.scheme.Check(p, Body{Public: d.payload.Body.Public, Parts: parts, Name: d.payload.Body.dealName(r.hash, p)})
-	if invalid(err) {
+	if isInvalid(err) {
 		r.blameAnswer(p, d, a)
 		return nil
 	}
@@ -316,14 +333,16 @@ func (r *Round) checkAnswer(p, j Party, d *dealState, a *answerState) error {
 	return err
 }
 
-// blameAnswer records an answer that differs from the deal, or is not valid.
+// blameAnswer marks a published part as invalid and accuses its dealer, attaching the content that a third party needs.
 func (r *Round) blameAnswer(p Party, d *dealState, a *answerState) {
 	a.status = dealInvalid
+
 	deal, ok := r.dealMessage(p, d.root())
 	if !ok {
 		return
 	}
 	r.accuse(InvalidAnswer, p, deal, a.message)
+
 	var parts []Part
 	if ref := a.payload.Body.Part; a.payload.Body.Inline == nil && a.content != nil {
 		parts = append(parts, Part{ref, a.content})
@@ -331,11 +350,11 @@ func (r *Round) blameAnswer(p Party, d *dealState, a *answerState) {
 	if ref := d.payload.Body.Part; d.payload.Body.Inline == nil && r.fetched[ref] != nil {
 		parts = append(parts, Part{ref, r.fetched[ref]})
 	}
-	r.attach(p, parts...)
+	r.attachParts(p, parts...)
 }
 
-// answered returns the valid part that p published for this hospital, or nil.
-func (r *Round) answered(p Party) Source {
+// publishedPart returns the valid part that p published for this hospital, or nil.
+func (r *Round) publishedPart(p Party) Source {
 	if a := r.peers[p].answers[r.cfg.Self]; a != nil && a.status == dealHeld {
 		return a.content
 	}

@@ -63,7 +63,7 @@ func (w *world) named() Set {
 // answers returns the published parts.
 func (w *world) answers() (list []Slot, from []Party) {
 	for p := 1; p < len(w.rounds); p++ {
-		for _, posted := range w.rounds[p].sorted(Party(p)) {
+		for _, posted := range w.rounds[p].postsOf(Party(p)) {
 			if slot := posted.message.Slot; slot.Phase == Check && slot.Step == stepAnswer {
 				list, from = append(list, posted.message.Slot), append(from, Party(p))
 			}
@@ -114,7 +114,7 @@ func TestLostBoxesAreSentAgain(t *testing.T) {
 		if slots, _ := w.answers(); len(slots) > 0 {
 			t.Errorf("%s: published %v", name, slots)
 		}
-		if !w.rounds[1].ballot.decided.Holders.Has(4) {
+		if !w.rounds[1].agreement.decided.Holders.Has(4) {
 			t.Errorf("%s: nobody waited for the box that was sent again", name)
 		}
 	}
@@ -282,33 +282,33 @@ func TestOpenComplaintsGetNoVote(t *testing.T) {
 		w := liarWorld(t)
 		w.run(Agree)
 		r := w.rounds[1]
-		r.ballot.started = !c.early
+		r.agreement.started = !c.early
 		lacking := attestPayload{}
 		for _, e := range r.attests.latest[5].payload.Held {
 			if e.Party != 3 {
 				lacking.Held = append(lacking.Held, e)
 			}
 		}
-		r.attests.keep(Message{From: 5, Slot: Slot{Phase: Attest, View: 9}}, lacking)
-		r.ballot.started = true
+		r.attests.record(Message{From: 5, Slot: Slot{Phase: Attest, View: 9}}, lacking)
+		r.agreement.started = true
 		if c.answered {
 			r.peers[3].answers[5] = &answerState{status: dealHeld}
 		}
 		choice := choice{Holders: AllOf(6)}
 		for p := Party(1); p <= 6; p++ {
-			choice.Included = append(choice.Included, named{p, r.peers[p].deal.payload.Body.root()})
+			choice.Included = append(choice.Included, partyHash{p, r.peers[p].deal.payload.Body.root()})
 		}
-		r.ballot.views = map[uint32]*ballotView{}
+		r.agreement.views = map[uint32]*viewState{}
 		p := &proposalState{payload: proposalPayload{Choice: choice}, id: choice.id(r.hash), checked: true, ok: true}
 		if c.leans {
 			p.payload.ValidView = 1
-			cast(r.ballot, 0, stepPrevote, p.id, 4)
-			r.ballot.enter(1)
+			cast(r.agreement, 0, stepPrevote, p.id, 4)
+			r.agreement.enterView(1)
 		}
-		delete(r.peers[1].posts, Slot{Phase: Agree, View: r.ballot.view, Step: stepPrevote}.key())
-		v := r.ballot.at(r.ballot.view)
+		delete(r.peers[1].posts, Slot{Phase: Agree, View: r.agreement.view, Step: stepPrevote}.key())
+		v := r.agreement.viewAt(r.agreement.view)
 		v.proposals = []*proposalState{p}
-		require.NoError(t, r.ballot.prevote(v))
+		require.NoError(t, r.agreement.prevote(v))
 		if votes := v.votes[stepPrevote][1]; len(votes) != 1 || (votes[0] == p.id) != c.votes {
 			t.Errorf("%+v: votes %v", c, votes)
 		}

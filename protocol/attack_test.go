@@ -23,11 +23,11 @@ func atAgreement(t *testing.T) (*world, *Round, proposalPayload) {
 }
 
 // withRow replaces the attestation of hospital 3 by another one that it signed, for these deals.
-func withRow(w *world, p proposalPayload, held []named) proposalPayload {
+func withRow(w *world, p proposalPayload, held []partyHash) proposalPayload {
 	m := w.message(3, Slot{Phase: Attest, View: 1}, attestPayload{Held: held}.encode())
 	row := attestRow{From: 3, View: 1, Held: make([]byte, (len(p.Roots)+7)/8), Signature: m.Signature}
 	for i, e := range p.Roots {
-		if root, ok := find(held, e.Party); ok && root == e.Hash {
+		if root, ok := findHash(held, e.Party); ok && root == e.Hash {
 			row.Held[i/8] |= 1 << (i % 8)
 		}
 	}
@@ -41,7 +41,7 @@ func badProposals(w *world, good proposalPayload) map[string]proposalPayload {
 	change := func(change func(*proposalPayload)) proposalPayload {
 		p := good
 		p.Attests = append([]attestRow{}, good.Attests...)
-		p.Choice.Included = append([]named{}, good.Choice.Included...)
+		p.Choice.Included = append([]partyHash{}, good.Choice.Included...)
 		change(&p)
 		return p
 	}
@@ -68,11 +68,11 @@ func badProposals(w *world, good proposalPayload) map[string]proposalPayload {
 // TestBadProposalsAreNotAcceptable: only the proposal itself decides whether it is acceptable.
 func TestBadProposalsAreNotAcceptable(t *testing.T) {
 	w, r, good := atAgreement(t)
-	if !r.ballot.justified(good) || !r.ballot.justified(withRow(w, good, good.Choice.Included)) {
+	if !r.agreement.justified(good) || !r.agreement.justified(withRow(w, good, good.Choice.Included)) {
 		t.Fatal("a good proposal is not acceptable: the test shows nothing")
 	}
 	for name, bad := range badProposals(w, good) {
-		if r.ballot.justified(bad) {
+		if r.agreement.justified(bad) {
 			t.Errorf("%s is acceptable", name)
 		}
 	}
@@ -91,7 +91,7 @@ func (w *world) deliver(to Party, messages ...Message) {
 
 // voted returns the vote of hospital 1 in a view, or nil.
 func voted(r *Round, view uint32, step uint8) *Hash {
-	if votes := r.ballot.at(view).votes[step][1]; len(votes) > 0 {
+	if votes := r.agreement.viewAt(view).votes[step][1]; len(votes) > 0 {
 		return &votes[0]
 	}
 	return nil
@@ -120,7 +120,7 @@ func TestBadProposalsGetNoVote(t *testing.T) {
 		for _, from := range []Party{2, 3, 4} {
 			w.deliver(1, w.vote(from, 0, stepPrecommit, id))
 		}
-		if r.ballot.decided != nil {
+		if r.agreement.decided != nil {
 			t.Errorf("%s: decided", name)
 		}
 	}
@@ -161,17 +161,17 @@ func TestDealMustFitItsCommitment(t *testing.T) {
 		w.carryOne()
 	}
 	w.deliver(1, w.message(2, deals[0].Slot, p.encode()))
-	if _, ok := w.rounds[1].counted(2); !ok {
+	if _, ok := w.rounds[1].quorumCommitment(2); !ok {
 		t.Fatal("the commitment of hospital 2 does not count: the test shows nothing")
 	}
 	if s := w.rounds[1].peers[2].deal.status; s != dealInvalid {
 		t.Fatalf("a deal with another nonce has status %d", s)
 	}
 	r := paillierWorld(t).rounds[1]
-	list := listPayload{[]named{{2, Hash{1}}}}
+	list := listPayload{[]partyHash{{2, Hash{1}}}}
 	for lists := Party(1); lists <= 3; lists++ {
-		r.keepList(lists, list)
-		if _, ok := r.counted(2); ok != (lists == 3) {
+		r.tallyList(lists, list)
+		if _, ok := r.quorumCommitment(2); ok != (lists == 3) {
 			t.Fatalf("a commitment on %d lists of four counts: %v", lists, ok)
 		}
 	}
@@ -180,9 +180,9 @@ func TestDealMustFitItsCommitment(t *testing.T) {
 // TestDescriptionIsBoundEverywhere: the description's hash is in every signature, sealed box, mask label and proof.
 func TestDescriptionIsBoundEverywhere(t *testing.T) {
 	a, b := Hash{1}, Hash{2}
-	sum, c := Vector{1}, choice{Holders: NewSet(1, 2, 3), Included: []named{{1, a}, {2, a}, {3, a}}}
+	sum, c := Vector{1}, choice{Holders: NewSet(1, 2, 3), Included: []partyHash{{1, a}, {2, a}, {3, a}}}
 	d := c
-	d.Included = []named{{1, b}, {2, a}, {3, a}}
+	d.Included = []partyHash{{1, b}, {2, a}, {3, a}}
 	m := Message{Description: a}
 	signed := string(m.signedBytes("f", 1))
 	same := func(change func(*Message)) bool {
@@ -319,7 +319,7 @@ func TestPartsAreSalted(t *testing.T) {
 		for to := Party(1); to <= 4; to++ {
 			plain, err := RefOf(d.body.Parts[to])
 			require.NoError(t, err)
-			if leaf, ok := find(d.leaves, to); !ok || leaf == plain.Root || leaf == plain.leaf(Hash{}) {
+			if leaf, ok := findHash(d.leaves, to); !ok || leaf == plain.Root || leaf == plain.leaf(Hash{}) {
 				t.Errorf("the part of hospital %d for %d can be tried", p, to)
 			}
 			if to > 1 && d.salt(to) == d.salt(1) {
@@ -335,9 +335,9 @@ func TestSlotIsFilledOnce(t *testing.T) {
 	w := newWorld(t, 4)
 	r := w.rounds[1]
 	for _, value := range []Hash{{1}, {2}} {
-		require.NoError(t, r.say(Slot{Phase: Commit}, commitPayload{value}.encode()))
+		require.NoError(t, r.broadcast(Slot{Phase: Commit}, commitPayload{value}.encode()))
 	}
-	if out := r.effects(); len(out.Send) != 1 || len(out.Save) != 1 || r.peers[1].commit.Commitment != (Hash{1}) {
+	if out := r.takeEffects(); len(out.Send) != 1 || len(out.Save) != 1 || r.peers[1].commit.Commitment != (Hash{1}) {
 		t.Fatalf("two messages in one slot: %d sent, %d saved", len(out.Send), len(out.Save))
 	}
 	w = newWorld(t, 4)
@@ -345,7 +345,7 @@ func TestSlotIsFilledOnce(t *testing.T) {
 	var err error
 	w.rounds[1], err = Follow(testConfig(1, d), w.rounds[1].scheme)
 	require.NoError(t, err)
-	if err := w.rounds[1].say(Slot{Phase: Commit}, commitPayload{}.encode()); err != nil || len(w.rounds[1].effects().Send) > 0 {
+	if err := w.rounds[1].broadcast(Slot{Phase: Commit}, commitPayload{}.encode()); err != nil || len(w.rounds[1].takeEffects().Send) > 0 {
 		t.Fatal("it speaks")
 	}
 	w.run(Done)
@@ -371,18 +371,18 @@ func TestALeaderLeavesNobodyOut(t *testing.T) {
 		d.Thresholds.Liars, d.Thresholds.Dropouts = liars, 0
 		w := newWorldOf(t, d)
 		w.run(Agree)
-		b := w.rounds[1].ballot
+		b := w.rounds[1].agreement
 		c, ok := b.attests.candidate()
 		if !ok || len(c.Included) != 6 {
 			t.Fatalf("the test shows nothing: %+v", c)
 		}
 		part := choice{Holders: c.Holders, Included: c.Included[1:]}
 		for view := range uint32(7) {
-			if b.view = view; b.excludes(part) != (view < 6) || b.excludes(c) {
+			if b.view = view; b.objectsTo(part) != (view < 6) || b.objectsTo(c) {
 				t.Errorf("%d liars, view %d: it votes against a sum without hospital 1: %v; against all: %v", liars, view,
-					b.excludes(part), b.excludes(c))
+					b.objectsTo(part), b.objectsTo(c))
 			}
-			b.at(view).votes[stepPrecommit][1] = []Hash{{}}
+			b.viewAt(view).votes[stepPrecommit][1] = []Hash{{}}
 		}
 	}
 }

@@ -14,31 +14,31 @@ const ChunkSize = 64 << 10
 // maxChunk limits a chunk on the wire: content and tag, or an encapsulated key.
 const maxChunk = ChunkSize + 4096
 
-// Content up to these sizes always travels inside the message that announces it. A message that only names such content is
-// refused. Larger content is also inside if the message has room. Otherwise it is fetched by its root over streams, which takes a
-// round trip.
+// Content up to these sizes must travel inline, in the message that announces it, and a message that only refers to such content is
+// rejected. Larger content is also inlined if the message has room. Otherwise it is fetched by its Merkle root over a stream, which
+// costs a round trip.
 const (
 	InlinePublic = 16 << 10 // part 0 of a body
 	InlineBox    = 32 << 10 // a box of a deal
 )
 
-// inlineOpenings limits the openings that a hospital gets without asking, in bytes, if each is larger than InlinePublic. A
-// hospital needs about half of them, and sending the other half takes as long as asking.
-const inlineOpenings = 2 << 20
+// maxInlineOpenings limits the total bytes of large openings (above InlinePublic) that are pushed to a hospital. It needs only
+// about half of them, and at this size sending the other half takes as long as a request would.
+const maxInlineOpenings = 2 << 20
 
-// aroundContent is how many bytes of a message its other fields may take.
-const aroundContent = maxPublic + 2048
+// maxOverhead bounds the bytes of a message other than its inline content.
+const maxOverhead = maxPublic + 2048
 
-// MostInline is how many bytes of content fit into a message.
-const MostInline = MaxMessage - aroundContent
+// MostInline is the maximum size of a message's inline content, in bytes.
+const MostInline = MaxMessage - maxOverhead
 
-// room returns the same for this round, whose messages may be shorter. It is at least always.
-func (r *Round) room(always uint64) uint64 {
-	return max(always, uint64(max(aroundContent, cmp.Or(r.cfg.Longest, MaxMessage))-aroundContent))
+// inlineLimit returns the maximum size of inline content under Config.Longest, but no less than atLeast.
+func (r *Round) inlineLimit(atLeast uint64) uint64 {
+	return max(atLeast, uint64(max(maxOverhead, cmp.Or(r.cfg.Longest, MaxMessage))-maxOverhead))
 }
 
-// Source returns the chunks of one part of a body. An index returns the same bytes each time. So chunks can be computed on
-// request, and need not all be in memory.
+// Source gives random access to the chunks of one part of a body. An index always returns the same bytes, so chunks can be computed
+// on demand and need not all be in memory.
 type Source interface {
 	Chunks() int
 	Chunk(i int) ([]byte, error)
@@ -58,17 +58,17 @@ func (c Chunks) Chunk(i int) ([]byte, error) {
 	return c[i], nil
 }
 
-// Body is the content of a post: public bytes that fit into a message, and parts of any size. Part 0 is for all hospitals, and
-// part j only for hospital j.
+// Body is the content of a post: public bytes that fit into a message, and parts of any size. Part 0 is public, and part j is
+// private to hospital j.
 type Body struct {
 	Public []byte
 	Parts  map[Party]Source
-	// Name is set in a deal. It binds the dealer to the names of all parts, the round and itself. It does not cover Public.
-	// Challenges are derived from it.
+	// Name is set in a deal. It is a hash of the round's description, the dealer and the roots of all parts, from which Fiat–Shamir
+	// challenges are derived. It does not cover Public, which holds the response.
 	Name Hash
 }
 
-// Ref names a part by its content: the Merkle root over its chunks.
+// Ref is the content address of a part: the Merkle root over its chunks, and its dimensions.
 type Ref struct {
 	Root   Hash
 	Chunks uint32
@@ -78,29 +78,29 @@ type Ref struct {
 // Leaf returns the Merkle leaf of a chunk (RFC 6962, section 2.1).
 func Leaf(chunk []byte) Hash { return Digest("consilium/chunk/1", chunk) }
 
-// Root returns the Merkle root over leaves. It also depends on their number.
-func Root(leaves []Hash) Hash { return rootOf(len(leaves), subtree(leaves)) }
+// Root returns the Merkle root over leaves. The root also commits to their number.
+func Root(leaves []Hash) Hash { return rootOf(len(leaves), subtreeHash(leaves)) }
 
 func rootOf(leaves int, top []byte) Hash {
 	return Digest("consilium/tree/1", binary.BigEndian.AppendUint64(nil, uint64(leaves)), top)
 }
 
-func subtree(leaves []Hash) []byte {
+func subtreeHash(leaves []Hash) []byte {
 	switch len(leaves) {
 	case 0:
 		return nil
 	case 1:
 		return leaves[0][:]
 	}
-	split := fork(len(leaves))
-	node := Digest("consilium/node/1", subtree(leaves[:split]), subtree(leaves[split:]))
+	split := splitPoint(len(leaves))
+	node := Digest("consilium/node/1", subtreeHash(leaves[:split]), subtreeHash(leaves[split:]))
 	return node[:]
 }
 
-// fork returns how many leaves are on the left side: the largest power of two below their number.
-func fork(leaves int) int { return 1 << (bits.Len(uint(leaves-1)) - 1) }
+// splitPoint returns the number of leaves in the left subtree: the largest power of two below the total (RFC 6962).
+func splitPoint(leaves int) int { return 1 << (bits.Len(uint(leaves-1)) - 1) }
 
-// RefOf reads a source once, and names it.
+// RefOf reads a source once and returns its content address.
 func RefOf(s Source) (Ref, error) {
 	refs, err := RefsOf([]Source{s})
 	if err != nil {
@@ -109,7 +109,8 @@ func RefOf(s Source) (Ref, error) {
 	return refs[0], nil
 }
 
-// RefsOf names several sources. It reads them side by side, because the parts of a deal compute their chunks together.
+// RefsOf returns the content addresses of several sources. It reads chunk i of all of them before chunk i+1, because the parts of a
+// deal compute their chunks together.
 func RefsOf(sources []Source) ([]Ref, error) {
 	leaves := make([][]Hash, len(sources))
 	refs := make([]Ref, len(sources))
@@ -119,6 +120,7 @@ func RefsOf(sources []Source) ([]Ref, error) {
 		leaves[i] = make([]Hash, s.Chunks())
 		refs[i].Chunks = uint32(s.Chunks())
 	}
+
 	for c := range longest {
 		for i, s := range sources {
 			if c >= len(leaves[i]) {
@@ -132,14 +134,15 @@ func RefsOf(sources []Source) ([]Ref, error) {
 			refs[i].Size += uint64(len(chunk))
 		}
 	}
+
 	for i := range refs {
 		refs[i].Root = Root(leaves[i])
 	}
 	return refs, nil
 }
 
-// header announces a body. It has the public bytes, the name of the part for all, and that part itself if it is small. The parts
-// for single hospitals have one name together (see membership).
+// header announces a body in a message. It carries the public bytes, the address of part 0, that part itself if it is small, and
+// one Merkle root over all private parts (see membership).
 type header struct {
 	Public  []byte
 	Part    Ref  // zero if there is none
@@ -147,8 +150,8 @@ type header struct {
 	Inline  Chunks
 }
 
-// announce makes the header of a body, except for Private, and spools part 0 so that it can be served. The header includes part 0
-// if that has at most inline bytes.
+// announce returns the header of a body, except for Private, and the body with part 0 spooled so that it can be served. Part 0 is
+// inlined if it has at most inline bytes.
 func (r *Round) announce(b Body, inline uint64) (header, Body, error) {
 	h := header{Public: b.Public}
 	posted := Body{Public: b.Public, Parts: maps.Clone(b.Parts)}
@@ -156,6 +159,7 @@ func (r *Round) announce(b Body, inline uint64) (header, Body, error) {
 	if !ok {
 		return h, posted, nil
 	}
+
 	spooled, err := r.spool(part)
 	if err != nil {
 		return header{}, Body{}, err
@@ -169,8 +173,8 @@ func (r *Round) announce(b Body, inline uint64) (header, Body, error) {
 	return h, posted, nil
 }
 
-// Spool reads parts once, side by side and chunk by chunk. It returns each under its name, from a place that needs no memory.
-// These are boxes and parts for all, which others may request. Nothing reads the result before it is served.
+// Spool moves parts that others may request, such as boxes, out of memory. It reads the sources once, interleaved as in RefsOf, and
+// returns each with its content address. The results are not read before they are served.
 type Spool func(parts []Source) ([]Part, error)
 
 // spool stores parts of posts until the round has ended.
@@ -182,6 +186,7 @@ func (r *Round) spool(parts ...Source) ([]Part, error) {
 		}
 		return spooled, nil
 	}
+
 	spooled := make([]Part, len(parts))
 	for i, part := range parts {
 		chunks, err := ReadAll(part)
@@ -196,13 +201,13 @@ func (r *Round) spool(parts ...Source) ([]Part, error) {
 	return spooled, nil
 }
 
-// ReadChunk returns chunk i of s. It reads into room if the source can do that and room is large enough. That saves memory when a
-// million values of each hospital are added up.
-func ReadChunk(s Source, i int, room []byte) ([]byte, error) {
+// ReadChunk returns chunk i of s, using buf as storage if the source supports that and buf is large enough. This avoids an
+// allocation for each chunk when long vectors are added up.
+func ReadChunk(s Source, i int, buf []byte) ([]byte, error) {
 	if from, ok := s.(interface {
 		ChunkInto(i int, room []byte) ([]byte, error)
 	}); ok {
-		return from.ChunkInto(i, room)
+		return from.ChunkInto(i, buf)
 	}
 	return s.Chunk(i)
 }
@@ -221,31 +226,32 @@ func ReadAll(s Source) (Chunks, error) {
 
 // dealName returns Body.Name of a deal.
 func (h header) dealName(description Hash, dealer Party) Hash {
-	return Digest("consilium/deal/1", description[:], dealer.Append(nil), header{Part: h.Part, Private: h.Private}.appendNames(nil))
+	return Digest("consilium/deal/1", description[:], dealer.Append(nil), header{Part: h.Part, Private: h.Private}.appendDigests(nil))
 }
 
-// root returns the name of the whole body. It is the same whether parts are inline or not.
-func (h header) root() Hash { return Digest("consilium/body/1", h.appendNames(nil)) }
+// root returns the hash that identifies the whole body, whether or not part 0 is inline.
+func (h header) root() Hash { return Digest("consilium/body/1", h.appendDigests(nil)) }
 
-// Bits for the names that a header has.
+// Flags for the optional fields of an encoded header.
 const (
 	hasPart    = 1
 	hasPrivate = 2
 )
 
-func (h header) appendNames(dst []byte) []byte {
-	names := uint8(0)
+func (h header) appendDigests(dst []byte) []byte {
+	flags := uint8(0)
 	if h.Part != (Ref{}) {
-		names |= hasPart
+		flags |= hasPart
 	}
 	if h.Private != (Hash{}) {
-		names |= hasPrivate
+		flags |= hasPrivate
 	}
-	dst = append(appendBytes(dst, h.Public), names)
-	if names&hasPart != 0 {
+
+	dst = append(appendBytes(dst, h.Public), flags)
+	if flags&hasPart != 0 {
 		dst = h.Part.Append(dst)
 	}
-	if names&hasPrivate != 0 {
+	if flags&hasPrivate != 0 {
 		dst = append(dst, h.Private[:]...)
 	}
 	return dst
@@ -259,10 +265,10 @@ func (ref Ref) Append(dst []byte) []byte {
 }
 
 func (h header) append(dst []byte) []byte {
-	return appendInline(h.appendNames(dst), h.Inline)
+	return appendInline(h.appendDigests(dst), h.Inline)
 }
 
-// appendInline appends content that may be absent. It omits empty content, because that saves nothing.
+// appendInline appends optional inline content. Empty content is encoded as absent.
 func appendInline(dst []byte, inline Chunks) []byte {
 	if len(inline) == 0 {
 		return append(dst, 0)
@@ -288,18 +294,20 @@ func (r *reader) ref() Ref {
 	return ref
 }
 
+// header reads a header, and verifies inline content against its address.
 func (r *reader) header() (h header) {
 	h.Public = r.bytes(maxPublic)
-	names := r.uint8()
-	if names&hasPart != 0 {
+	flags := r.uint8()
+	if flags&hasPart != 0 {
 		h.Part = r.ref()
 	}
-	if names&hasPrivate != 0 {
+	if flags&hasPrivate != 0 {
 		h.Private = r.hash()
 	}
-	if names > hasPart|hasPrivate || names&hasPart != 0 && h.Part == (Ref{}) || names&hasPrivate != 0 && h.Private == (Hash{}) {
+	if flags > hasPart|hasPrivate || flags&hasPart != 0 && h.Part == (Ref{}) || flags&hasPrivate != 0 && h.Private == (Hash{}) {
 		r.fail("a header that names nothing")
 	}
+
 	h.Inline = r.inline(h.Part)
 	if h.Inline != nil && r.err == nil {
 		if got, err := RefOf(h.Inline); err != nil || got != h.Part {
@@ -309,7 +317,7 @@ func (r *reader) header() (h header) {
 	return h
 }
 
-// inline reads optional content after its name.
+// inline reads the optional inline content of the part that ref addresses.
 func (r *reader) inline(ref Ref) (chunks Chunks) {
 	switch r.uint8() {
 	case 0:
@@ -318,9 +326,10 @@ func (r *reader) inline(ref Ref) (chunks Chunks) {
 	default:
 		r.fail("inline flag is neither 0 nor 1")
 	}
+
 	for range ref.Chunks {
 		chunk := r.bytes(maxChunk)
-		if r.err != nil { // a peer may lie about the count: stop where the bytes end
+		if r.err != nil { // the count is untrusted, so stop where the input ends
 			return nil
 		}
 		chunks = append(chunks, chunk)

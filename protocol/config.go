@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// Config holds what one hospital contributes to one round.
+// Config is one hospital's configuration for one round.
 type Config struct {
 	// Self is this hospital's number in the roster.
 	Self Party
@@ -15,40 +15,41 @@ type Config struct {
 	Description Description
 	// Signer signs for Self, and verifies signatures of all.
 	Signer Signer
-	// Sealer agrees on the keys of sealed boxes.
+	// Sealer encapsulates the keys of boxes.
 	Sealer Sealer
 	// Random is the source of seeds and nonces: crypto/rand, or a seeded source in a simulation.
 	Random io.Reader
-	// Admits reports whether this hospital agrees to open a sum of this set; nil admits all. Its answer must not change within a
-	// round. A hospital neither proposes nor votes for a set that it does not admit. It still opens such a set if a quorum has
-	// certified it. A certified set that is not opened would end the study for all.
+	// Admits reports whether this hospital consents to revealing the sum of a set; nil admits every set. The answer must not change
+	// within a round. A hospital neither proposes nor votes for a set that it does not admit, but it still opens one that a quorum
+	// has certified, because refusing would end the study for all.
 	Admits func(Set) bool
-	// Barred are hospitals that this one leaves out of the sum even if they are connected.
+	// Barred lists hospitals that this one excludes from the sum even if they are connected.
 	Barred Set
-	// GoesOn reports whether another round follows one with this sum, the same at every hospital; nil means that none may. If it
-	// does and no liars are tolerated, the round ends with the sum. The next round's description, which a quorum must sign,
-	// proves that all have found the same. The last result is signed by itself.
+	// GoesOn reports whether the study continues after a round with this sum, and must give the same answer at every hospital; nil
+	// means that it never does. If the study continues and f = 0, the round ends without a result certificate: the next round's
+	// description, which a quorum must sign, confirms the sum implicitly. The last round always has a certificate.
 	GoesOn func(sum Vector) bool
-	// Longest limits a message with content, in bytes; 0 stands for MaxMessage. Content is fetched if it is larger than that,
-	// InlinePublic and InlineBox.
+	// Longest is the maximum size in bytes of a message with inline content; 0 stands for MaxMessage. Content that does not fit is
+	// fetched separately, unless it is within InlinePublic or InlineBox.
 	Longest int
 	// Spool stores the large parts of this hospital's own posts; nil keeps them in memory.
 	Spool Spool
-	// AddFirst adds up the masked updates of a sliced round before the opening, so that they need no spare copies unless a
-	// hospital drops out. It has no effect where liars are tolerated, or unless all hospitals set it. Releases up to 0.2.0 take
-	// its messages for malformed, so it must not be set where they can take part.
+	// AddFirst adds up the masked updates of a sliced round before the opening, so that they need no replicas unless a hospital
+	// drops out. It takes effect only if f = 0 and all hospitals set it. Releases up to 0.2.0 reject its messages as malformed, so
+	// it must not be set where they can take part.
 	AddFirst bool
 }
 
-// maxLimit limits the values of an update, so that every scheme can add them up.
+// maxLimit is the largest Description.Limit that a round accepts.
 const maxLimit = 1 << 60
 
-// Validate returns what is missing or wrong.
+// Validate returns an error if the configuration is incomplete or inconsistent.
 func (c Config) Validate() error {
 	t := c.Description.Thresholds
 	if err := t.Validate(); err != nil {
 		return err
 	}
+
 	switch {
 	case c.Self < 1 || int(c.Self) > t.Parties:
 		return fmt.Errorf("hospital %d is not in a roster of %d", c.Self, t.Parties)
@@ -68,18 +69,17 @@ func (c Config) Validate() error {
 	return nil
 }
 
-// admits reports whether this hospital agrees to open a sum of a set. The empty set ends a round without a sum, and is always
-// admitted.
+// admits applies Admits. The empty set, which ends a round without a sum, is always admitted.
 func (c Config) admits(s Set) bool { return c.Admits == nil || s == Set{} || c.Admits(s) }
 
 // Event is an input to a round: Received, Fetched, Trained or Ticked.
 type Event interface{ event() }
 
-// Received is a message from the network. Any hospital may have delivered it.
+// Received delivers a message from the network. Any hospital may have relayed it.
 type Received struct{ Message Message }
 
-// Fetched is a part that the round wanted, or the wanted chunks of it, verified against its name. It must be durable before
-// messages of a later step are sent.
+// Fetched delivers a requested part, or the requested chunks of it, verified against its Merkle root. The content must be durable
+// before the messages of a later step are sent.
 type Fetched struct {
 	Ref    Ref // as in the Want
 	First  uint32
@@ -87,13 +87,13 @@ type Fetched struct {
 	Source Source // has at least these chunks
 }
 
-// Trained is this hospital's own update. Without one the hospital takes part in the round and does not deal.
+// Trained delivers this hospital's own update. A hospital without one still votes and opens, but does not deal.
 type Trained struct {
 	Update Vector // nil: there is none
 }
 
-// Ticked says that one tick has passed. Absent are hospitals that are known to be unreachable. It only saves waiting, and no
-// result depends on it.
+// Ticked advances the round's local clock by one tick. Absent is the output of a failure detector: the hospitals that are believed
+// to be unreachable. It only shortens timeouts, and safety does not depend on it.
 type Ticked struct{ Absent Set }
 
 func (Received) event() {}
@@ -105,19 +105,20 @@ func (Ticked) event()   {}
 type Effects struct {
 	// Save must be durable, in this order, before any message is sent.
 	Save []Record
-	// Serve are parts of this hospital's posts that others will request. Read them at once: the sources may change later.
+	// Serve lists parts of this hospital's posts that others will request. Read them at once, since the sources may change later.
 	Serve []Part
-	// Send goes to every hospital, except for messages that are For one.
+	// Send lists messages to broadcast, except that a message goes only to its recipient if [Message.For] names one.
 	Send []Message
-	// Want are parts to fetch. Each is answered with Fetched, at any time.
+	// Want lists parts to fetch. Each is answered with Fetched, at any time.
 	Want []Want
-	// Outcome ends the round. It is given once.
+	// Outcome ends the round. It is returned once.
 	Outcome *Outcome
-	// Behind says that a quorum has begun a later round, and how it describes that. Fetch the State named there, then begin that
-	// round. Only a Session sets it.
+	// Behind is the description of a later round that a quorum has begun. Fetch its State, then begin that round. Only a Session
+	// sets it.
 	Behind *Description
 }
 
+// add appends the effects of a later step.
 func (e *Effects) add(more Effects) {
 	e.Save = append(e.Save, more.Save...)
 	e.Serve = append(e.Serve, more.Serve...)
@@ -131,14 +132,14 @@ func (e *Effects) add(more Effects) {
 	}
 }
 
-// Part is content with its name.
+// Part is content together with its content address.
 type Part struct {
 	Ref    Ref
 	Source Source
 }
 
-// Want is a part, or some chunks of it, to fetch. It comes from the hospital that announced it, or from any other that has it. A
-// part with other chunk lengths than wanted is not fetched.
+// Want requests a part, or a range of its chunks, from the hospital that announced it or from any other that has it. A part whose
+// chunks do not have the expected length must not be delivered.
 type Want struct {
 	From  Party
 	Ref   Ref
@@ -147,8 +148,8 @@ type Want struct {
 	Each  uint32 // bytes of every chunk but the part's last; 0 if all are wanted
 }
 
-// Split divides the effects before the first message of a phase or a later one. The end of the round counts, too. found is false
-// if there is no such place, and then everything is in before. A fault at a phase happens between the two parts.
+// Split divides the effects just before the first message of the given phase or a later one, or else before the end of the round,
+// so that a fault can be injected at that point. If there is no such point, found is false and before holds everything.
 func (e Effects) Split(phase Phase) (before, after Effects, found bool) {
 	reaches := func(m Message) bool { return m.Slot.Phase >= phase }
 	send := slices.IndexFunc(e.Send, reaches)
@@ -160,11 +161,13 @@ func (e Effects) Split(phase Phase) (before, after Effects, found bool) {
 	if send < 0 {
 		return e, Effects{}, false
 	}
+
 	self := e.Send[send].From
 	save := slices.IndexFunc(e.Save, func(rec Record) bool {
 		return rec.Message != nil && rec.Message.From == self && reaches(*rec.Message)
 	})
 	save = max(save, 0)
+
 	before = Effects{
 		Save:  e.Save[:save],
 		Send:  e.Send[:send],
@@ -182,35 +185,35 @@ func (e Effects) Split(phase Phase) (before, after Effects, found bool) {
 
 // Outcome says how the round ended.
 type Outcome struct {
-	Sum      Vector  // nil if there is none, for one of the reasons below
+	Sum      Vector  // nil if there is no sum, for one of the reasons below
 	Hash     Hash    // of the sum, or of a spoiled result; signed by a quorum unless the study continues (GoesOn)
-	Set      Hash    // names the certified set
+	Set      Hash    // identifies the certified set
 	Included []Party // hospitals whose updates are in the sum
-	Holders  []Party
+	Holders  []Party // hospitals that attested all included updates
 	Aborted  string  // why the round was aborted, or empty
 	Unopened string  // why a quorum ended the round without a set, or empty: no sum of it was opened, or ever will be
 	Idle     []Party // hospitals without an update, if that is why
 	Spoiled  string  // why the opened values cannot be a sum of honest updates, or empty
 }
 
-// Record is an entry of the store: a message that was sent or received, or a secret. Secrets must be encrypted under a key that
-// is erased when the round ends.
+// Record is an entry of the write-ahead log: a message that was sent or received, or a secret. Secrets must be encrypted under a
+// key that is erased when the round ends.
 type Record struct {
 	Message *Message // nil for a secret
 	Secret  []byte
 }
 
-// Refusal says that an event was refused and changed nothing. From is the hospital that caused it, or 0 if it is unknown.
+// Refusal is the error for a rejected message, after which the round continues. From is the sender, or 0 if that is unknown.
 type Refusal struct {
 	From Party
 	Why  string
-	// Lie means that From signed a message that no honest hospital signs. Without it the message may have been damaged on its
-	// way.
+	// Lie reports Byzantine behaviour: From signed a message that no honest hospital signs. Otherwise the message may merely have
+	// been damaged in transit.
 	Lie bool
-	// Unsigned means that nothing proves who wrote the message. The hospital that passed it on is to blame.
+	// Unsigned reports an invalid signature, which proves nothing about From. The hospital that relayed the message is at fault.
 	Unsigned bool
-	// Own means that this hospital's own key has signed a message that the hospital does not remember. Its store was restored
-	// from a backup, or another process runs with the key.
+	// Own reports that this hospital's own key has signed a message that is not in its log: the log was restored from a backup, or
+	// another process uses the key.
 	Own bool
 	// Described is the sender's description of the round, if it differs.
 	Described *Description

@@ -84,7 +84,7 @@ func TestUnjustifiedProposalIsEvidence(t *testing.T) {
 	}
 	p := r.attests.justify(c)
 	p.Attests = p.Attests[1:]
-	leader := r.ballot.leader(0)
+	leader := r.agreement.leader(0)
 	w.deliver(1, w.message(leader, Slot{Phase: Agree}, p.encode()))
 	w.convicted(t, "unjustified", 1, leader, UnjustifiedProposal)
 	good := Evidence{

@@ -47,7 +47,7 @@ func TestACertificateThatComesBehindAVote(t *testing.T) {
 		w.describeTwice()
 		var late []Message
 		for range 300 {
-			if w.rounds[1].said(Slot{Phase: Open}) {
+			if w.rounds[1].hasPosted(Slot{Phase: Open}) {
 				break
 			}
 			w.until(1, func(to Party, m *Message) bool {
@@ -66,7 +66,7 @@ func TestACertificateThatComesBehindAVote(t *testing.T) {
 			})
 		}
 		r := w.rounds[1]
-		if !r.said(Slot{Phase: Open}) || !r.ballot.started {
+		if !r.hasPosted(Slot{Phase: Open}) || !r.agreement.started {
 			t.Fatalf("%s: hospital 1 has opened nothing that was voted on: the test shows nothing", d.Scheme)
 		}
 		for _, m := range late {
@@ -85,7 +85,7 @@ func TestABackupHearsItsOwnOutline(t *testing.T) {
 	w.train()
 	var backup []Record
 	w.until(1, func(Party, *Message) bool {
-		if backup == nil && w.rounds[1].said(Slot{Phase: Deal}) {
+		if backup == nil && w.rounds[1].hasPosted(Slot{Phase: Deal}) {
 			backup = slices.Clone(w.saved[1])
 		}
 		return true
@@ -95,7 +95,7 @@ func TestABackupHearsItsOwnOutline(t *testing.T) {
 	require.NoError(t, err)
 	w.rounds[1] = again
 	refused(t, w.step(1, Received{own.Outlined(w.d.Thresholds)}), 1, false, "does not remember")
-	if !again.own.amnesiac {
+	if !again.own.lostLog {
 		t.Fatal("it goes on signing")
 	}
 }

@@ -187,7 +187,7 @@ func TestEveryFieldOfEveryMessage(t *testing.T) {
 		}
 	}
 	for i, of := range messageTypes {
-		if of.phase == Commit && of.step == stepTraining || of.phase == Check && of.step == stepUseless {
+		if of.phase == Commit && of.step == stepTraining || of.phase == Check && of.step == stepReject {
 			continue // it has no field
 		}
 		if long.Run() && corrupted[i] < 2 {

@@ -6,40 +6,41 @@ import (
 	"slices"
 )
 
-// dealState holds a hospital's deal, and which of its parts are here.
+// dealState holds a dealer's announcement, and what this hospital has verified of the deal.
 type dealState struct {
-	payload dealPayload
-	status  dealStatus
-	held    Body // the parts for this hospital, opened
-	name    Hash // of the body, after the first call of root
+	payload    dealPayload
+	status     dealStatus
+	held       Body // the public part and this hospital's part, decrypted
+	cachedRoot Hash // of the body; set by root
 }
 
-// root returns the name of the deal's body.
+// root returns the hash by which the deal is attested.
 func (d *dealState) root() Hash {
-	if d.name == (Hash{}) {
-		d.name = d.payload.Body.root()
+	if d.cachedRoot == (Hash{}) {
+		d.cachedRoot = d.payload.Body.root()
 	}
-	return d.name
+	return d.cachedRoot
 }
 
 type dealStatus uint8
 
 const (
 	dealPending dealStatus = iota
-	dealHeld               // this hospital's part is here and verified
-	dealInvalid            // this hospital's part is not valid
+	dealHeld               // this hospital's part has arrived and is valid
+	dealInvalid            // this hospital's part is invalid
 )
 
-// reveal posts this hospital's deal. A deal with a commitment waits until the commitment counts.
+// reveal broadcasts this hospital's deal. With commitments it waits until its own is on q lists.
 func (r *Round) reveal() error {
 	slot := Slot{Phase: Deal, Step: stepDeal}
-	if r.own.deal == nil || r.said(slot) {
+	if r.own.deal == nil || r.hasPosted(slot) {
 		return nil
 	}
-	if c, ok := r.counted(r.cfg.Self); r.cfg.Description.commits() && (!ok || c != r.own.deal.commitment) || !r.mayDeal() {
+	if c, ok := r.quorumCommitment(r.cfg.Self); r.cfg.Description.commitsFirst() && (!ok || c != r.own.deal.commitment) || !r.mayDeal() {
 		return nil
 	}
-	if err := r.say(slot, dealPayload{Nonce: r.own.deal.nonce, Body: r.own.deal.header}.encode()); err != nil {
+
+	if err := r.broadcast(slot, dealPayload{Nonce: r.own.deal.nonce, Body: r.own.deal.header}.encode()); err != nil {
 		return err
 	}
 	r.began[Check] = r.tick
@@ -47,16 +48,16 @@ func (r *Round) reveal() error {
 	return nil
 }
 
-// seal sends boxes to all hospitals whose keys are here. Some describe the round after this one has dealt, because they were
-// offline or their description was late. They get their boxes later, even after the decision: if a liar does not open, all others
-// may have to.
+// seal sends a box to every recipient whose public key has arrived. A hospital that describes the round late still gets its box,
+// even after the decision, because every honest opening may be needed if Byzantine hospitals withhold theirs.
 func (r *Round) seal() error {
-	if r.own.deal == nil || !r.said(Slot{
+	if r.own.deal == nil || !r.hasPosted(Slot{
 		Phase: Deal,
 		Step:  stepDeal,
-	}) || r.dealBallot().decided != nil && !r.dealBallot().decided.set().Has(r.cfg.Self) {
+	}) || r.dealAgreement().decided != nil && !r.dealAgreement().decided.set().Has(r.cfg.Self) {
 		return nil
 	}
+
 	missing := r.recipients().Minus(r.own.boxed)
 	if missing == (Set{}) {
 		return nil
@@ -75,7 +76,7 @@ func (r *Round) recipients() Set {
 	return s
 }
 
-// sealFor posts the boxes for some hospitals, each in its own message.
+// sealFor sends a box to each recipient in a message of its own. view is 0 for the first transmission and 1 for the second.
 func (r *Round) sealFor(recipients Set, view uint32) error {
 	var boxes []Source
 	for _, to := range recipients.Parties() {
@@ -85,20 +86,22 @@ func (r *Round) sealFor(recipients Set, view uint32) error {
 		}
 		boxes = append(boxes, box)
 	}
+
 	parts, err := r.spool(boxes...)
 	if err != nil {
 		return err
 	}
+
 	for i, to := range recipients.Parties() {
 		b := boxPayload{Ref: parts[i].Ref}
-		if b.Ref.Size <= r.room(InlineBox) {
+		if b.Ref.Size <= r.inlineLimit(InlineBox) {
 			if b.Inline, err = ReadAll(parts[i].Source); err != nil {
 				return err
 			}
 		} else {
 			r.out.Serve = append(r.out.Serve, parts[i])
 		}
-		if err := r.say(Slot{
+		if err := r.broadcast(Slot{
 			Phase:   Deal,
 			View:    view,
 			Step:    stepBox,
@@ -110,19 +113,21 @@ func (r *Round) sealFor(recipients Set, view uint32) error {
 	return nil
 }
 
-// serve offers part 0 of a body, unless the announcement contains it. Announcements from before an upgrade may lack it.
+// serve offers part 0 of a body for fetching, unless it is small and inline. Large parts are offered even if inline, because the
+// message that an older release logged before an upgrade may lack them.
 func (r *Round) serve(h header, b Body) {
 	if h.Part != (Ref{}) && (h.Inline == nil || h.Part.Size > InlinePublic) {
 		r.out.Serve = append(r.out.Serve, Part{h.Part, b.Parts[0]})
 	}
 }
 
-// serveAgain offers the same parts again after a restart.
+// serveAgain offers this hospital's boxes, deal and published parts again after a restart.
 func (r *Round) serveAgain() error {
 	if r.own.deal == nil || r.peers[r.cfg.Self].deal == nil {
 		return nil
 	}
-	for _, p := range r.sorted(r.cfg.Self) {
+
+	for _, p := range r.postsOf(r.cfg.Self) {
 		slot := p.message.Slot
 		if slot.Phase != Deal || slot.Step != stepBox {
 			continue
@@ -139,6 +144,7 @@ func (r *Round) serveAgain() error {
 			r.out.Serve = append(r.out.Serve, Part{posted.Ref, box})
 		}
 	}
+
 	r.serve(r.own.deal.header, r.own.deal.body)
 	for _, j := range slices.Sorted(maps.Keys(r.peers[r.cfg.Self].answers)) {
 		a := r.peers[r.cfg.Self].answers[j]
@@ -147,17 +153,19 @@ func (r *Round) serveAgain() error {
 	return nil
 }
 
-// hold takes in the deals that count. This hospital's part must be here, be opened, and pass the scheme's check.
-func (r *Round) hold() error {
-	r.follow()
+// verifyDeals verifies every pending deal that binds its dealer. An invalid deal is verified again once its dealer has published
+// this hospital's part.
+func (r *Round) verifyDeals() error {
+	r.adoptDecidedDeals()
 	for _, p := range r.all.Parties() {
 		d := r.peers[p].deal
-		if d == nil || d.status == dealHeld || d.status == dealInvalid && (r.answered(p) == nil || r.counts(p, d) != dealHeld) {
+		if d == nil || d.status == dealHeld || d.status == dealInvalid && (r.publishedPart(p) == nil || r.bindingStatus(p, d) != dealHeld) {
 			continue
 		}
-		switch r.counts(p, d) {
+
+		switch r.bindingStatus(p, d) {
 		case dealHeld:
-			if err := r.takeIn(p, d); err != nil {
+			if err := r.verifyDeal(p, d); err != nil {
 				return err
 			}
 		case dealInvalid:
@@ -169,49 +177,52 @@ func (r *Round) hold() error {
 	return nil
 }
 
-// follow adopts the agreed deals where a dealer had sent this hospital another one.
-func (r *Round) follow() {
-	c := r.dealBallot().decided
+// adoptDecidedDeals switches to the certified deal of any dealer that equivocated and sent this hospital another one first.
+func (r *Round) adoptDecidedDeals() {
+	c := r.dealAgreement().decided
 	if c == nil {
 		return
 	}
+
 	for _, e := range c.Included {
 		if d := r.peers[e.Party].deal; d != nil && d.root() == e.Hash {
 			continue
 		}
 		if m, ok := r.dealMessage(e.Party, e.Hash); ok {
 			content, _ := decodeDeal(m.Payload) // it was checked when it was accepted
-			r.file(m, content)
+			r.dispatch(m, content)
 		}
 	}
 }
 
-// counts reports whether a deal is the one that its dealer committed to. It returns dealHeld, dealInvalid, or dealPending while
-// that is unknown. A dealer that sends each hospital something else can leave this one without the commitment that the others
-// have. So counts also accepts a deal that f+1 hospitals attest: one of them is honest and has seen the lists. Even more
-// hospitals attest the deals of a certified set.
+// bindingStatus reports whether a deal is the one that binds its dealer: dealHeld if so, dealInvalid if it contradicts the
+// commitment on q lists, and dealPending while that is unknown. An equivocating dealer can leave this hospital without the quorum
+// of lists that others have, so a deal that f+1 hospitals attest is also accepted: one of them is honest and has seen the lists.
+// This covers every deal of a certified set.
 //
-// Without commitments the first deal to arrive counts, until one is agreed on. If a dealer sends different deals to different
-// hospitals, too few attest each of them for a set.
-func (r *Round) counts(p Party, deal *dealState) dealStatus {
+// Without commitments, any deal binds until another is certified. If a dealer equivocates, too few hospitals attest each of its
+// deals for a set.
+func (r *Round) bindingStatus(p Party, deal *dealState) dealStatus {
 	root := deal.root()
-	if !r.cfg.Description.commits() {
-		if c := r.dealBallot().decided; c != nil {
-			if agreed, in := find(c.Included, p); in && agreed != root {
+	if !r.cfg.Description.commitsFirst() {
+		if c := r.dealAgreement().decided; c != nil {
+			if agreed, in := findHash(c.Included, p); in && agreed != root {
 				return dealPending
 			}
 		}
 		return dealHeld
 	}
-	if c, ok := r.counted(p); ok {
+
+	if c, ok := r.quorumCommitment(p); ok {
 		if commitment(r.hash, p, deal.payload.Nonce, root) == c {
 			return dealHeld
 		}
 		return dealInvalid
 	}
+
 	attesting := 0
-	for _, h := range r.attests.said.Parties() {
-		if attestsAll(r.attests.latest[h].payload, []named{{p, root}}) {
+	for _, h := range r.attests.senders.Parties() {
+		if attestsAll(r.attests.latest[h].payload, []partyHash{{p, root}}) {
 			attesting++
 		}
 	}
@@ -221,24 +232,27 @@ func (r *Round) counts(p Party, deal *dealState) dealStatus {
 	return dealPending
 }
 
-// takeIn checks one deal when all parts for this hospital are here.
-func (r *Round) takeIn(p Party, d *dealState) error {
+// verifyDeal fetches the public part of a deal and this hospital's private part, and runs the scheme's check once both have
+// arrived.
+func (r *Round) verifyDeal(p Party, d *dealState) error {
 	if p == r.cfg.Self {
 		if r.own.deal != nil {
 			d.held, d.status = r.own.deal.body, dealHeld
 		}
 		return nil
 	}
+
 	held := Body{Public: d.payload.Body.Public, Parts: map[Party]Source{}}
 	complete := true
 	if ref := d.payload.Body.Part; ref != (Ref{}) {
-		held.Parts[0] = r.content(p, ref, d.payload.Body.Inline)
+		held.Parts[0] = r.fetch(p, ref, d.payload.Body.Inline)
 		complete = held.Parts[0] != nil
 	}
+
 	if _, ok := partFor(r.cfg.Self, r.scheme.Shape(p)); ok {
-		content, err := r.dealt(p, d)
+		content, err := r.ownPart(p, d)
 		if err != nil {
-			return r.judge(p, d, err)
+			return r.recordVerdict(p, d, err)
 		}
 		if content == nil || !complete {
 			return nil
@@ -248,45 +262,50 @@ func (r *Round) takeIn(p Party, d *dealState) error {
 	if !complete {
 		return nil
 	}
+
 	held.Name = d.payload.Body.dealName(r.hash, p)
 	d.held = held
-	return r.judge(p, d, r.scheme.Check(p, held))
+	return r.recordVerdict(p, d, r.scheme.Check(p, held))
 }
 
-// dealt returns what p dealt to this hospital: the published part, or the content of the first or second box. It returns nil
-// while that is not here.
-func (r *Round) dealt(p Party, d *dealState) (content Source, err error) {
-	names := func(m membership, ref Ref) bool {
-		return m.names(d.payload.Body.Private, r.scheme.Shape(p), r.cfg.Self, ref)
+// ownPart returns this hospital's part of the deal of p: the published part if there is one, or else the plaintext of the first
+// valid box. It returns nil while a box is outstanding, and *Invalid if all boxes that have arrived are invalid.
+func (r *Round) ownPart(p Party, d *dealState) (content Source, err error) {
+	committed := func(m membership, ref Ref) bool {
+		return m.verify(d.payload.Body.Private, r.scheme.Shape(p), r.cfg.Self, ref)
 	}
-	if content = r.answered(p); content != nil {
+
+	if content = r.publishedPart(p); content != nil {
 		return content, nil
 	}
-	coming := false
+
+	fetching := false
 	for _, b := range r.peers[p].boxes {
-		sealed := r.content(p, b.Ref, b.Inline)
+		sealed := r.fetch(p, b.Ref, b.Inline)
 		if sealed == nil {
-			coming = true
+			fetching = true
 			continue
 		}
-		if content, err = openBox(r.cfg.Sealer, r.own.key, sealed, sealInfo(r.hash, p, r.cfg.Self), names); !invalid(err) {
+		if content, err = openBox(r.cfg.Sealer, r.own.key, sealed, sealInfo(r.hash, p, r.cfg.Self), committed); !isInvalid(err) {
 			return content, err
 		}
 	}
-	if coming {
+
+	if fetching {
 		return nil, nil
 	}
 	return nil, err
 }
 
-// judge sets the status of a checked deal. If this hospital cannot read its own copy, that is not the dealer's fault.
-func (r *Round) judge(from Party, d *dealState, err error) error {
-	if invalid(err) {
+// recordVerdict sets the status of a deal from the result of its check, and accuses the dealer if third parties can verify the
+// fault. An error other than *Invalid is a local read failure and is returned.
+func (r *Round) recordVerdict(from Party, d *dealState, err error) error {
+	if isInvalid(err) {
 		d.status = dealInvalid
-		if m, all := r.invalidForAll(from, d); all {
+		if m, provable := r.publiclyInvalid(from, d); provable {
 			r.accuse(InvalidDeal, from, m)
 			if ref := d.payload.Body.Part; ref != (Ref{}) && d.payload.Body.Inline == nil {
-				r.attach(from, Part{ref, r.content(from, ref, nil)})
+				r.attachParts(from, Part{ref, r.fetch(from, ref, nil)})
 			}
 		}
 		return nil
@@ -294,13 +313,15 @@ func (r *Round) judge(from Party, d *dealState, err error) error {
 	if err != nil {
 		return fmt.Errorf("check the deal of hospital %d: %w", from, err)
 	}
+
 	d.status = dealHeld
 	return nil
 }
 
-// content returns what a reference names, or nil while it is being fetched from the hospital that announced it.
-func (r *Round) content(from Party, ref Ref, inline Chunks) Source {
-	source := r.contentHere(ref, inline)
+// fetch returns the content that ref addresses. If that has not arrived, it requests it once from the given hospital and returns
+// nil.
+func (r *Round) fetch(from Party, ref Ref, inline Chunks) Source {
+	source := r.localContent(ref, inline)
 	if source == nil && !r.wanted[ref] {
 		r.wanted[ref] = true
 		r.out.Want = append(r.out.Want, Want{From: from, Ref: ref})
@@ -308,23 +329,23 @@ func (r *Round) content(from Party, ref Ref, inline Chunks) Source {
 	return source
 }
 
-// noContent names a part without chunks.
-var noContent = Ref{Root: Root(nil)}
+// emptyRef is the address of a part without chunks.
+var emptyRef = Ref{Root: Root(nil)}
 
-// contentHere returns what a reference names, or nil if it is not here. The size has to match, too. A liar can announce the root
-// of another hospital's content with a wrong size, which no hospital can serve. The right content must still arrive.
-func (r *Round) contentHere(ref Ref, inline Chunks) Source {
+// localContent returns the content that ref addresses, or nil if it has not arrived. Content is keyed by the whole Ref, because a
+// Byzantine hospital can announce another's root with a wrong size, and that unanswerable request must not block the right one.
+func (r *Round) localContent(ref Ref, inline Chunks) Source {
 	switch {
 	case inline != nil:
 		return inline
-	case ref == noContent:
+	case ref == emptyRef:
 		return Chunks{}
 	}
 	return r.fetched[ref]
 }
 
-// dealers returns the parties whose deals have a status.
-func (r *Round) dealers(status dealStatus) Set {
+// dealersWith returns the dealers whose deals have the given status.
+func (r *Round) dealersWith(status dealStatus) Set {
 	var s Set
 	for _, p := range r.all.Parties() {
 		if r.peers[p].deal != nil && r.peers[p].deal.status == status {
@@ -337,13 +358,14 @@ func (r *Round) dealers(status dealStatus) Set {
 // expectedDeals returns the parties that have dealt. With commitments, these are the parties whose commitment is on q lists, or
 // may still get there.
 func (r *Round) expectedDeals() Set {
-	if !r.cfg.Description.commits() {
+	if !r.cfg.Description.commitsFirst() {
 		return r.committed.Minus(r.abstained).Minus(r.cfg.Barred)
 	}
+
 	var s Set
-	open := r.t.Parties - r.listed.Len()
+	outstanding := r.t.Parties - r.listed.Len()
 	for _, p := range r.all.Parties() {
-		if on := r.peers[p].onLists.any; on > 0 && on+open >= r.t.Quorum() {
+		if on := r.peers[p].onLists.total; on > 0 && on+outstanding >= r.t.Quorum() {
 			s.Add(p)
 		}
 	}

@@ -8,35 +8,36 @@ import (
 	"slices"
 )
 
-// dealing is this hospital's own deal, with the secrets that produce the same bytes again after a crash.
+// dealing is this hospital's own deal, with the secrets from which the same bytes are derived again after a crash.
 type dealing struct {
 	seed   Seed
 	nonce  Hash
 	update Vector
 	keys   []boxKey // by recipient
-	room   Vector   // memory of the update, to be reused for the sum
+	spare  Vector   // memory of the update, to be reused for the sum
 
 	body       Body // as the scheme made it
 	header     header
-	leaves     []named  // names of the parts for single hospitals
-	paths      [][]Hash // by leaf
+	leaves     []partyHash // salted hashes of the private parts
+	paths      [][]Hash    // Merkle paths, by leaf
 	commitment Hash
 }
 
-// boxKey is the key shared with one recipient. Without an encapsulation there is none yet.
+// boxKey is the symmetric key for one recipient's box, with its encapsulation. It is zero until the box is first sealed.
 type boxKey struct {
 	encapsulation []byte
 	key           []byte
 }
 
-// prepare makes this hospital's deal, and saves the secrets behind it.
-func (r *Round) prepare() error {
+// prepareDeal checks the range of the update, draws the deal's randomness, derives the deal and logs its secrets.
+func (r *Round) prepareDeal() error {
 	limit := int64(r.cfg.Description.Limit)
 	for i, v := range r.own.update {
 		if v > limit || v < -limit {
 			return fmt.Errorf("value %d of the update is beyond the limit of the round", i)
 		}
 	}
+
 	d := &dealing{update: r.own.update}
 	if _, err := io.ReadFull(r.cfg.Random, d.seed[:]); err != nil {
 		return fmt.Errorf("draw a seed: %w", err)
@@ -44,9 +45,11 @@ func (r *Round) prepare() error {
 	if _, err := io.ReadFull(r.cfg.Random, d.nonce[:]); err != nil {
 		return fmt.Errorf("draw a nonce: %w", err)
 	}
-	if err := r.build(d); err != nil {
+
+	if err := r.deriveDeal(d); err != nil {
 		return err
 	}
+
 	for _, record := range d.encode(r.updateWidth()) {
 		r.saveSecret(record)
 	}
@@ -54,27 +57,27 @@ func (r *Round) prepare() error {
 	return nil
 }
 
-// forgetUpdate drops the update when it is no longer needed, which saves the memory of a vector. Overwriting is best effort, see
+// forgetUpdate erases the update once it is no longer needed, and keeps its memory for the sum. Erasure is best effort, as in
 // Round.forget.
 func (d *dealing) forgetUpdate() {
 	clear(d.update)
 	if d.update != nil {
-		d.room = d.update
+		d.spare = d.update
 	}
 	d.update = nil
 }
 
-// roomFor returns a vector for a sum of length values. It reuses the memory of the update, once. Otherwise it makes a new vector.
-func (d *dealing) roomFor(length uint64) Vector {
-	if d == nil || uint64(len(d.room)) != length {
+// sumBuffer returns a zero vector of the given length. The first call reuses the memory of the erased update, if there is one.
+func (d *dealing) sumBuffer(length uint64) Vector {
+	if d == nil || uint64(len(d.spare)) != length {
 		return make(Vector, length)
 	}
-	room := d.room
-	d.room = nil
-	return room
+	spare := d.spare
+	d.spare = nil
+	return spare
 }
 
-// forgetParts drops what only a deal needs that may still be opened or sealed in boxes.
+// forgetParts drops the update and the private parts, once no box or answer can be needed any more.
 func (d *dealing) forgetParts() {
 	d.forgetUpdate()
 	for p := range d.body.Parts {
@@ -84,18 +87,20 @@ func (d *dealing) forgetParts() {
 	}
 }
 
-// build derives the body of a deal from its secrets.
-func (r *Round) build(d *dealing) (err error) {
+// deriveDeal computes the body of a deal, its proof and its commitment deterministically from the deal's secrets.
+func (r *Round) deriveDeal(d *dealing) (err error) {
 	d.keys = make([]boxKey, r.t.Parties+1)
 	if d.body, err = r.scheme.Deal(d.update, d.seed); err != nil {
 		return fmt.Errorf("deal: %w", err)
 	}
-	if d.header, d.body, err = r.announce(d.body, r.room(InlinePublic)); err != nil {
+	if d.header, d.body, err = r.announce(d.body, r.inlineLimit(InlinePublic)); err != nil {
 		return err
 	}
-	if err := d.nameParts(); err != nil {
+
+	if err := d.commitToParts(); err != nil {
 		return err
 	}
+
 	d.body.Name = d.header.dealName(r.hash, r.cfg.Self)
 	if d.body.Public, err = r.scheme.Prove(d.body, d.seed); err != nil {
 		return fmt.Errorf("prove the deal: %w", err)
@@ -105,8 +110,8 @@ func (r *Round) build(d *dealing) (err error) {
 	return nil
 }
 
-// nameParts computes the names of the parts for single hospitals.
-func (d *dealing) nameParts() error {
+// commitToParts builds the Merkle tree over the salted private parts, and puts its root into the header.
+func (d *dealing) commitToParts() error {
 	var recipients []Party
 	var parts []Source
 	for _, p := range slices.Sorted(maps.Keys(d.body.Parts)) {
@@ -114,13 +119,15 @@ func (d *dealing) nameParts() error {
 			recipients, parts = append(recipients, p), append(parts, d.body.Parts[p])
 		}
 	}
+
 	refs, err := RefsOf(parts)
 	if err != nil {
 		return fmt.Errorf("read a deal: %w", err)
 	}
+
 	d.leaves, d.paths = nil, nil
 	for i, p := range recipients {
-		d.leaves = append(d.leaves, named{p, refs[i].leaf(d.salt(p))})
+		d.leaves = append(d.leaves, partyHash{p, refs[i].leaf(d.salt(p))})
 	}
 	if len(parts) > 0 {
 		d.header.Private = Root(d.hashes())
@@ -136,23 +143,23 @@ func (d *dealing) hashes() []Hash {
 	return list
 }
 
-// membership proves that the part for hospital p belongs to this deal.
+// membership returns the Merkle proof for the part of hospital p.
 func (d *dealing) membership(p Party) membership {
-	i := slices.IndexFunc(d.leaves, func(leaf named) bool { return leaf.Party == p })
+	i := slices.IndexFunc(d.leaves, func(leaf partyHash) bool { return leaf.Party == p })
 	if d.paths == nil {
-		d.paths = paths(d.hashes())
+		d.paths = merklePaths(d.hashes())
 	}
 	return membership{d.salt(p), d.paths[i]}
 }
 
-// salt returns the salt of the part for one hospital.
+// salt derives the salt that makes the leaf of p's part a hiding commitment.
 func (d *dealing) salt(p Party) Hash {
 	return Digest("consilium/salt/1", d.seed[:], p.Append(nil))
 }
 
-// box seals the part for hospital p, under the key agreed on with p.
+// box returns the part for hospital p with its Merkle proof, encrypted to p.
 func (r *Round) box(p Party) (Source, error) {
-	if err := r.agreeKey(p); err != nil {
+	if err := r.encapsulateKey(p); err != nil {
 		return nil, err
 	}
 	d := r.own.deal
@@ -160,7 +167,7 @@ func (r *Round) box(p Party) (Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	return sealed{
+	return sealedBox{
 		encapsulation: d.keys[p].encapsulation,
 		membership:    d.membership(p).encode(),
 		aead:          aead,
@@ -168,15 +175,17 @@ func (r *Round) box(p Party) (Source, error) {
 	}, nil
 }
 
-// agreeKey makes the key of one box, once, and saves it. So the same box results after a restart.
-func (r *Round) agreeKey(p Party) error {
+// encapsulateKey creates the key of p's box on first use and logs it, so that the box has the same bytes after a restart.
+func (r *Round) encapsulateKey(p Party) error {
 	if r.own.deal.keys[p].encapsulation != nil {
 		return nil
 	}
+
 	encapsulation, key, err := r.cfg.Sealer.Seal(r.peers[p].key, sealInfo(r.hash, r.cfg.Self, p))
 	if err != nil {
 		return fmt.Errorf("seal a box for hospital %d: %w", p, err)
 	}
+
 	r.own.deal.keys[p] = boxKey{encapsulation, key}
 	secret := p.Append([]byte{secretBox})
 	r.saveSecret(appendBytes(appendBytes(secret, encapsulation), key))
@@ -191,8 +200,9 @@ const (
 	secretUpdate  byte = 4 // further values, in order
 )
 
-// updatePiece limits the values of an update in one record. So the store needs memory for one record, and not for another update.
-const updatePiece = 8 << 10
+// valuesPerRecord limits the values of an update in one log record, so that the store never needs memory for a second copy of the
+// update.
+const valuesPerRecord = 8 << 10
 
 // updateWidth returns how many bytes a value of an update takes in a record.
 func (r *Round) updateWidth() int {
@@ -202,10 +212,11 @@ func (r *Round) updateWidth() int {
 	return 8
 }
 
+// encode returns the log records of the deal's secrets, with width bytes for each value of the update.
 func (d *dealing) encode(width int) (records [][]byte) {
 	record := append(append([]byte{secretDealing}, d.seed[:]...), d.nonce[:]...)
-	for at := 0; at < len(d.update); at += updatePiece {
-		for _, v := range d.update[at:min(at+updatePiece, len(d.update))] {
+	for at := 0; at < len(d.update); at += valuesPerRecord {
+		for _, v := range d.update[at:min(at+valuesPerRecord, len(d.update))] {
 			if width == 4 {
 				record = binary.BigEndian.AppendUint32(record, uint32(v))
 			} else {
@@ -213,18 +224,19 @@ func (d *dealing) encode(width int) (records [][]byte) {
 			}
 		}
 		records = append(records, record)
-		record = append(make([]byte, 0, 1+width*updatePiece), secretUpdate)
+		record = append(make([]byte, 0, 1+width*valuesPerRecord), secretUpdate)
 	}
 	return records
 }
 
-// restoreUpdate reads values of an update, and makes the deal again with the last of them. The store may end before those. Then
-// no part of the deal was posted, and there is no deal.
+// restoreUpdate reads the values of one record, and derives the deal again after the last of them. If the log ends earlier, nothing
+// of the deal was sent, and the round continues without one.
 func (r *Round) restoreUpdate(from *reader) error {
 	d, width := r.own.restoring, r.updateWidth()
 	if d == nil || len(from.data)%width != 0 || len(d.update)+len(from.data)/width > cap(d.update) {
 		return fmt.Errorf("values that belong to no deal")
 	}
+
 	for len(from.data) > 0 {
 		if width == 4 {
 			d.update = append(d.update, int64(int32(from.uint32())))
@@ -232,13 +244,15 @@ func (r *Round) restoreUpdate(from *reader) error {
 			d.update = append(d.update, int64(from.uint64()))
 		}
 	}
+
 	if len(d.update) < cap(d.update) {
 		return nil
 	}
 	r.own.deal, r.own.restoring = d, nil
-	return r.build(d)
+	return r.deriveDeal(d)
 }
 
+// restoreSecret replays a secret record of the log.
 func (r *Round) restoreSecret(data []byte) error {
 	from := reader{data: data}
 	switch kind := from.uint8(); kind {

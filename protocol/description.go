@@ -7,20 +7,21 @@ import (
 	"strings"
 )
 
-// Description is what the hospitals must agree on before a round begins. Its hash is in every signature, box and proof of the
-// round. So hospitals that see the round differently cannot combine anything (model inconsistency, arXiv 2111.07380).
+// Description is what the hospitals must agree on before a round begins. Its hash is bound into every signature, box and proof of
+// the round, so hospitals with different descriptions cannot combine anything. This prevents the model inconsistency attack (arXiv
+// 2111.07380).
 type Description struct {
 	Federation   string // name of the federation
 	Epoch        uint64 // of the roster
 	Roster       Hash   // of the roster
 	Study        Hash   // of the study and its task: data columns, model, trainer, quantiser
 	Round        uint64
-	Step         string // what is summed, for people: "standardise", "train", …
+	Step         string // a label for what is summed: "standardise", "train", …
 	State        Ref    // the model that the round starts from
 	Scheme       string
 	Key          Hash // of the key that the scheme needs; zero if it needs none
 	Thresholds   Thresholds
-	Smallest     uint32 // fewest hospitals in a sum, if the study asks for more than the thresholds do
+	Smallest     uint32 // minimum number of hospitals in a sum, if the study asks for more than the thresholds do
 	Length       uint64 // values in an update
 	Limit        uint64 // largest |value| in an update
 	FractionBits uint32 // of the fixed-point encoding of a value
@@ -57,40 +58,43 @@ func (r *reader) flags(d *Description) {
 	d.Sliced, d.Wraps = flags&flagSliced != 0, flags&flagWraps != 0
 }
 
-// Deadlines says how many ticks a hospital waits in a phase for hospitals that may be missing. Each is at least 1, except for
-// Stall. Deadlines are local, and clocks are never compared.
+// Deadlines holds the timeouts of the phases, in ticks. Each is at least 1, except for Stall. Timeouts are local and affect only
+// liveness; clocks are never compared.
 type Deadlines struct {
-	Commit   uint32 // for commitments of missing hospitals, from one's own
-	Training uint32 // the same for hospitals that say that they still train; longer
+	Commit   uint32 // for the descriptions and commitments of others, from this hospital's own
+	Training uint32 // replaces Commit for hospitals that report that they are still training
 	Deal     uint32 // for deals and their boxes, from the list of commitments
-	Attest   uint32 // for attestations, from one's own
+	Attest   uint32 // for attestations, from this hospital's own
 	View     uint32 // for each step of an agreement; grows with the view
-	// Stall is how many ticks a hospital waits before it wants to end a round that cannot continue. It counts from its own
-	// commitment, or from the openings. 0 stands for the value that Again chooses.
+	// Stall is the timeout after which a hospital votes to end a round that makes no progress. It runs from the hospital's own
+	// commitment, or from the openings. 0 lets Again choose it.
 	Stall uint32
-	// Patient rounds do not end because hospitals are offline: another try would lack them, too.
+	// Patient keeps a round waiting when too many hospitals are offline, since a retry would lack them as well.
 	Patient bool
 }
 
-// Again returns the deadlines of a round after unopened rounds without a result. It always sets Stall. Without it a hospital
-// could wait for ever for messages that were too late for the others. A liar could stop a round that was late once. Hospitals
-// that were disconnected while they committed might have no common set later. Stall is longer where liars are tolerated. It
-// doubles with every round without a result, so it eventually exceeds the delays of the network.
+// Again returns the deadlines for a round that follows the given number of rounds without a result. It always sets Stall, because a
+// round could otherwise block for ever: a hospital may wait for messages that came too late for the others, a Byzantine hospital
+// can hold up a round that was late once, and hospitals that were partitioned while they committed may share no possible set. Stall
+// is longer if f > 0. It doubles with every round without a result, so it eventually exceeds the network's delay (partial
+// synchrony).
 func (d Deadlines) Again(unopened int, t Thresholds) Deadlines {
 	phases := uint64(d.Commit) + uint64(d.Deal) + uint64(d.Attest)
 	switch {
 	case d.Stall != 0:
 	case t.Liars > 0:
-		d.Stall = saturated(3*phases + 20*uint64(d.View))
+		d.Stall = saturate32(3*phases + 20*uint64(d.View))
 	default:
-		d.Stall, d.Patient = saturated(2*phases+5*uint64(d.View)), true
+		d.Stall, d.Patient = saturate32(2*phases+5*uint64(d.View)), true
 	}
-	d.Stall = saturated(uint64(d.Stall) << min(unopened, 20))
+
+	d.Stall = saturate32(uint64(d.Stall) << min(unopened, 20))
 	return d
 }
 
-func saturated(v uint64) uint32 { return uint32(min(v, math.MaxUint32)) }
+func saturate32(v uint64) uint32 { return uint32(min(v, math.MaxUint32)) }
 
+// maxName limits the strings of a description, in bytes.
 const maxName = 256
 
 // Encode returns the canonical encoding of d.
@@ -106,9 +110,11 @@ func (d Description) Encode() []byte {
 	b = binary.BigEndian.AppendUint64(b, d.State.Size)
 	b = appendBytes(b, []byte(d.Scheme))
 	b = append(b, d.Key[:]...)
+
 	for _, v := range []int{d.Thresholds.Parties, d.Thresholds.Liars, d.Thresholds.Dropouts} {
 		b = binary.BigEndian.AppendUint16(b, uint16(v))
 	}
+
 	b = binary.BigEndian.AppendUint32(b, d.Smallest)
 	b = binary.BigEndian.AppendUint64(b, d.Length)
 	b = binary.BigEndian.AppendUint64(b, d.Limit)
@@ -116,6 +122,7 @@ func (d Description) Encode() []byte {
 	b = binary.BigEndian.AppendUint32(b, d.Modulus)
 	b = binary.BigEndian.AppendUint32(b, d.Packing)
 	b = append(b, d.flags())
+
 	for _, v := range []uint32{d.Deadlines.Commit, d.Deadlines.Training, d.Deadlines.Deal, d.Deadlines.Attest, d.Deadlines.View,
 		d.Deadlines.Stall} {
 		b = binary.BigEndian.AppendUint32(b, v)
@@ -144,6 +151,7 @@ func DecodeDescription(data []byte) (Description, error) {
 		Modulus:      r.uint32(),
 		Packing:      r.uint32(),
 	}
+
 	r.flags(&d)
 	d.Deadlines = Deadlines{
 		Commit:   r.uint32(),
@@ -154,19 +162,20 @@ func DecodeDescription(data []byte) (Description, error) {
 		Stall:    r.uint32(),
 		Patient:  r.bool(),
 	}
+
 	if err := r.end(); err != nil {
 		return Description{}, fmt.Errorf("decode round description: %w", err)
 	}
 	return d, nil
 }
 
-// SmallestSet returns the least number of hospitals in an opened sum of the round.
+// SmallestSet returns the minimum number of hospitals in a sum that this round may reveal.
 func (d Description) SmallestSet() int { return max(d.Thresholds.SmallestSet(), int(d.Smallest)) }
 
 // Hash identifies d.
 func (d Description) Hash() Hash { return Digest("consilium/description/1", d.Encode()) }
 
-// Differences lists for people how another hospital's description differs.
+// Differences describes, for an error message, how another hospital's description differs from d.
 func (d Description) Differences(other Description) string {
 	var diffs []string
 	note := func(what string, mine, theirs any) {
@@ -174,6 +183,7 @@ func (d Description) Differences(other Description) string {
 			diffs = append(diffs, fmt.Sprintf("%s is %v there and %v here", what, theirs, mine))
 		}
 	}
+
 	note("the federation", d.Federation, other.Federation)
 	note("the epoch", d.Epoch, other.Epoch)
 	note("the roster", d.Roster.Short(), other.Roster.Short())

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// EvidenceKind says how a hospital is proved to have lied.
+// EvidenceKind is the kind of Byzantine behaviour that an Evidence proves.
 type EvidenceKind uint8
 
 // Kinds of behaviour that no honest hospital shows, whatever it receives and however often it crashes.
@@ -31,70 +31,76 @@ func (k EvidenceKind) String() string {
 	return fmt.Sprintf("evidence kind %d", uint8(k))
 }
 
-// Evidence proves that a hospital lied in a round, to anybody who knows the roster. It never invalidates a certificate.
+// Evidence is a transferable proof that a hospital, Liar, was Byzantine in a round. Anybody who knows the roster can verify it. It
+// never invalidates a certificate.
 type Evidence struct {
 	Kind        EvidenceKind
 	Liar        Party
 	Description Description
 	Messages    []Message // in the order that the kind names, and then the messages that they refer to
-	Parts       []Part    // content of these messages that was not inside them
+	Parts       []Part    // content of these messages that was not inline
 }
 
-// accuse records that a hospital is proved to have lied, once a round. It keeps the liar's messages among these and passes them
-// on, so that others learn of the lie. A message for this hospital alone is kept only as evidence. Otherwise a liar to one
-// hospital would make it vote against all sets that the others vote for.
-func (r *Round) accuse(kind EvidenceKind, liar Party, messages ...Message) {
-	if liar == r.cfg.Self || r.liars.Has(liar) {
+// accuse records evidence against a hospital and convicts it, at most once a round. The culprit's messages are stored and relayed,
+// so that the others convict it too. Evidence that contains a private message convicts nobody: the others cannot see it, and this
+// hospital would vote against every set that they vote for.
+func (r *Round) accuse(kind EvidenceKind, culprit Party, messages ...Message) {
+	if culprit == r.cfg.Self || r.convicted.Has(culprit) {
 		return
 	}
+
 	if !slices.ContainsFunc(messages, func(m Message) bool { return m.For() != 0 }) {
-		r.liars.Add(liar)
-	} else if slices.ContainsFunc(r.evidence, func(e Evidence) bool { return e.Liar == liar }) {
+		r.convicted.Add(culprit)
+	} else if slices.ContainsFunc(r.evidence, func(e Evidence) bool { return e.Liar == culprit }) {
 		return
 	}
+
 	r.evidence = append(r.evidence, Evidence{
 		Kind:        kind,
-		Liar:        liar,
+		Liar:        culprit,
 		Description: r.cfg.Description,
 		Messages:    messages,
 	})
+
 	for _, m := range messages {
-		if m.From == liar && !r.holds(&m) {
-			r.keepSecond(m)
+		if m.From == culprit && !r.hasMessage(&m) {
+			r.storeConflict(m)
 		}
 	}
 	r.changed = true
 }
 
-// judge checks every proposal, even if this hospital has no vote for it. All must know that the leader of an unjustified proposal
-// is a liar. Otherwise some would always vote for a set with its deal, and others for one without it.
-func (b *ballot) judge() {
+// validateProposals checks every proposal, including those on which this hospital does not vote. All hospitals must convict the
+// leader of an unjustified proposal, or some would keep voting for sets with its deal and others for sets without it.
+func (b *byzantineAgreement) validateProposals() {
 	for _, v := range b.order {
 		for _, p := range v.proposals {
-			b.acceptable(p)
+			b.isValid(p)
 		}
 	}
 }
 
-// excludes reports whether to vote against a choice that is not certified. That is so if it ends a round that has not stalled.
-// Another reason is a deal with an open complaint, or a liar that the set does not need.
-func (b *ballot) excludes(c choice) bool {
+// objectsTo reports whether to prevote nil on a fresh choice. The empty choice is refused unless the round has stalled here too. A
+// set is refused if this hospital could not open it or does not admit it, if it censors a dealer, or if it includes a disputed
+// dealer or a convicted one that it does not need.
+func (b *byzantineAgreement) objectsTo(c choice) bool {
 	r := b.r
 	if c.aborts() {
 		return !b.stalled() || !c.Holders.Within(r.abstained)
 	}
-	if b.lacksBoxes(c) || b.leavesOut(c) || !r.cfg.admits(c.set()) || b.attests == r.attests && c.set().And(r.disputed(false)) != (Set{}) {
+
+	if b.lacksBoxes(c) || b.censors(c) || !r.cfg.admits(c.set()) || b.attests == r.attests && c.set().And(r.disputed(false)) != (Set{}) {
 		return true
 	}
-	return c.set().And(b.attests.shunned()) != (Set{}) && r.heldFor(b).Minus(r.liars).Len() >= r.smallest
+	return c.set().And(b.attests.toExclude()) != (Set{}) && r.heldFor(b).Minus(r.convicted).Len() >= r.minSet
 }
 
-// lacksBoxes reports whether this hospital could not open a choice, because a dealer's box has not come. Hospitals do not vote
-// for such a choice. So enough hospitals hold all of a set before any is locked on it, even if dealers disappear later. Where
-// liars are tolerated, complaints ensure that.
-func (b *ballot) lacksBoxes(c choice) bool {
-	return b.r.private && b.r.t.Liars == 0 && b == b.r.dealBallot() && slices.ContainsFunc(c.Included, func(e named) bool {
-		if int(e.Party) >= len(b.r.peers) { // a liar has proposed it, and the choice is not checked yet
+// lacksBoxes reports whether, with f = 0, this hospital lacks its part of a deal in the choice. Since nobody prevotes such a
+// choice, a quorum holds all deals of a set before anyone locks on it, and the set can be opened even if dealers drop out. With f >
+// 0 the complaints ensure this.
+func (b *byzantineAgreement) lacksBoxes(c choice) bool {
+	return b.r.usesBoxes && b.r.t.Liars == 0 && b == b.r.dealAgreement() && slices.ContainsFunc(c.Included, func(e partyHash) bool {
+		if int(e.Party) >= len(b.r.peers) { // the choice has not been validated yet
 			return true
 		}
 		_, _, held := b.r.dealOf(e)
@@ -102,28 +108,28 @@ func (b *ballot) lacksBoxes(c choice) bool {
 	})
 }
 
-// leavesOut reports whether a choice lacks a hospital without need. Enough holders attest that hospital's deal, it is not a
-// proved liar, and no complaint about it is open. One hospital must not decide who is in the set, by its attestation or as a
-// leader. If a hospital is in only one of two sums of nearly the same step, these reveal its update. Also, too few may remain if
-// a hospital that joined does not mask.
+// censors reports whether a choice omits an eligible hospital: one that is neither convicted nor disputed, and whose deal enough
+// holders attest. No single leader or attester may determine the set, because two sums of nearly the same step that differ in one
+// hospital reveal its update. Omitting maskers may also leave too few survivors.
 //
-// Attestations reach some hospitals first, so after each hospital has led once any choice is allowed. But where liars are
-// tolerated, a hospital whose deal fits in by the present attestations is never kept from masking.
-func (b *ballot) leavesOut(c choice) bool {
+// Attestations reach hospitals at different times, so for liveness the rule lapses once every hospital has led a view. With f > 0
+// it never lapses for a masker whose deal could be added to the choice without losing too many holders.
+func (b *byzantineAgreement) censors(c choice) bool {
 	r, a := b.r, b.attests
-	enough := func(included ...named) bool { return a.holdersOf(included).Len() >= r.t.LeastHolders() }
-	out := r.all.Minus(c.set()).Minus(r.liars)
+	enough := func(included ...partyHash) bool { return a.holdersOf(included).Len() >= r.t.LeastHolders() }
+
+	omitted := r.all.Minus(c.set()).Minus(r.convicted)
 	if a == r.attests {
-		out = out.Minus(r.disputed(true))
+		omitted = omitted.Minus(r.disputed(true))
 	}
-	return slices.ContainsFunc(a.commonRoots(out), func(e named) bool {
+	return slices.ContainsFunc(a.commonRoots(omitted), func(e partyHash) bool {
 		return !b.allHaveLed() && enough(e) || b.phase == Mask && r.t.Liars > 0 && enough(append(slices.Clone(c.Included), e)...)
 	})
 }
 
-// allHaveLed reports whether this hospital has voted in a view of each leader. Skipped views do not count: a liar can claim to be
-// in any view.
-func (b *ballot) allHaveLed() bool {
+// allHaveLed reports whether this hospital has precommitted in a view of every leader. Skipped views do not count, because a
+// Byzantine hospital can claim to be in any view.
+func (b *byzantineAgreement) allHaveLed() bool {
 	var led Set
 	for view, v := range b.views {
 		if v.votes[stepPrecommit][b.r.cfg.Self] != nil {
@@ -133,21 +139,21 @@ func (b *ballot) allHaveLed() bool {
 	return led == b.r.all
 }
 
-// hasty reports whether a vote for a choice would come too early. Others may still attest what they hold, and the choice lacks a
-// hospital that could be in it. So a fast leader gets no votes before it is clear which hospitals its choice leaves out. It is
-// also too early while a dealer may still answer a complaint, or learn of it. If others may have opened a set without a vote, any
-// other choice is too early.
-func (b *ballot) hasty(c choice) bool {
+// premature reports whether it is too early to vote on a fresh choice, so that a fast leader gains nothing by proposing before the
+// objections are known. That is so while another set may have been decided on the fast path, while a relevant complaint may still
+// be answered, and while the choice omits an expected hospital and attestations are still outstanding.
+func (b *byzantineAgreement) premature(c choice) bool {
 	r := b.r
-	if own, _ := b.attests.mayBeOpen(); own != nil && (!slices.Equal(own, c.Included) ||
-		c.set().And(r.liars) != (Set{}) && b.attests.holdersOf(own).Minus(r.liars).Len() < r.t.LeastHolders()) {
+	if own, _ := b.attests.possiblyDecided(); own != nil && (!slices.Equal(own, c.Included) ||
+		c.set().And(r.convicted) != (Set{}) && b.attests.holdersOf(own).Minus(r.convicted).Len() < r.t.LeastHolders()) {
 		return true
 	}
-	if b == r.dealBallot() && !c.aborts() {
+
+	if b == r.dealAgreement() && !c.aborts() {
 		awaited := false
 		r.eachComplaint(func(by, about Party, _, young bool) {
 			if r.t.Liars == 0 {
-				awaited = awaited || young && c.set().Has(about) && !r.helped(by, about)
+				awaited = awaited || young && c.set().Has(about) && !r.boxRelayable(by, about)
 				return
 			}
 			awaited = awaited || young && !r.absent.Has(about) && !c.set().Has(about)
@@ -156,6 +162,7 @@ func (b *ballot) hasty(c choice) bool {
 			return true
 		}
 	}
+
 	expected := r.expectedDeals()
 	if b.attests != r.attests {
 		expected = Set{}
@@ -163,13 +170,14 @@ func (b *ballot) hasty(c choice) bool {
 			expected = joined.set()
 		}
 	}
-	return !c.aborts() && b.attests.own() != nil && expected.Minus(c.set()).Minus(r.liars) != (Set{}) &&
+
+	return !c.aborts() && b.attests.own() != nil && expected.Minus(c.set()).Minus(r.convicted) != (Set{}) &&
 		!b.attests.complete(uint64(r.cfg.Description.Deadlines.Attest))
 }
 
-// invalidForAll returns the message of a deal that any third party can recognise as invalid. All of the deal is public, or its
-// public part is invalid by itself.
-func (r *Round) invalidForAll(p Party, d *dealState) (Message, bool) {
+// publiclyInvalid returns the message of an invalid deal if a third party can verify the fault, because the deal has no private
+// parts or its public part is invalid by itself.
+func (r *Round) publiclyInvalid(p Party, d *dealState) (Message, bool) {
 	if d.payload.Body.Private != (Hash{}) {
 		ref := d.payload.Body.Part
 		if ref == (Ref{}) {
@@ -177,33 +185,35 @@ func (r *Round) invalidForAll(p Party, d *dealState) (Message, bool) {
 		}
 		public := Body{
 			Public: d.payload.Body.Public,
-			Parts:  map[Party]Source{0: r.contentHere(ref, d.payload.Body.Inline)},
+			Parts:  map[Party]Source{0: r.localContent(ref, d.payload.Body.Inline)},
 			Name:   d.payload.Body.dealName(r.hash, p),
 		}
-		if public.Parts[0] == nil || !invalid(r.scheme.Check(p, public)) {
+		if public.Parts[0] == nil || !isInvalid(r.scheme.Check(p, public)) {
 			return Message{}, false
 		}
 	}
+
 	return r.dealMessage(p, d.root())
 }
 
 // dealMessage returns the message of the deal with this root.
 func (r *Round) dealMessage(p Party, root Hash) (Message, bool) {
-	return r.messageOf(p, Slot{Phase: Deal}, func(content any) bool {
+	return r.findMessage(p, Slot{Phase: Deal}, func(content any) bool {
 		deal, ok := content.(dealPayload)
 		return ok && deal.Body.root() == root
 	})
 }
 
-// messageOf finds the message of p for a slot. If there are two, it returns the one for which meant is true.
-func (r *Round) messageOf(p Party, slot Slot, meant func(content any) bool) (Message, bool) {
+// findMessage returns the message of p for a slot whose content satisfies match, searching conflicting messages too.
+func (r *Round) findMessage(p Party, slot Slot, match func(content any) bool) (Message, bool) {
 	if first, filled := r.peers[p].posts[slot.key()]; filled {
-		if content, err := decodePayload(slot, first.message.Payload); err == nil && meant(content) {
+		if content, err := decodePayload(slot, first.message.Payload); err == nil && match(content) {
 			return first.message, true
 		}
 	}
-	for _, s := range r.peers[p].seconds {
-		if s.message.Slot == slot && s.content != nil && meant(s.content) {
+
+	for _, s := range r.peers[p].conflicts {
+		if s.message.Slot == slot && s.content != nil && match(s.content) {
 			return s.message, true
 		}
 	}
@@ -213,20 +223,23 @@ func (r *Round) messageOf(p Party, slot Slot, meant func(content any) bool) (Mes
 // blameDealer records a deal that does not match its commitment.
 func (r *Round) blameDealer(p Party, deal dealPayload) {
 	root := deal.Body.root()
-	committed, ok := r.messageOf(p, Slot{Phase: Commit}, func(content any) bool {
+	committed, ok := r.findMessage(p, Slot{Phase: Commit}, func(content any) bool {
 		c := content.(commitPayload).Commitment
 		return c != commitment(r.hash, p, deal.Nonce, root)
 	})
-	dealt, found := r.messageOf(p, Slot{Phase: Deal}, func(content any) bool {
+
+	dealt, found := r.findMessage(p, Slot{Phase: Deal}, func(content any) bool {
 		d := content.(dealPayload)
 		return d.Nonce == deal.Nonce && d.Body.root() == root
 	})
+
 	if ok && found {
 		r.accuse(BrokenCommitment, p, committed, dealt)
 	}
 }
 
-// blameOpener records an opening that does not verify, with the deals of the set, which prove it.
+// blameOpener accuses the sender of a wrong opening. The evidence consists of the opening, the certified choice and the deals
+// against which it fails to verify, or of the other openings if the scheme cannot verify one alone.
 func (r *Round) blameOpener(p Party, c choice) {
 	if _, ok := r.scheme.(OpeningsChecker); ok {
 		r.blameByOthers(p)
@@ -235,22 +248,24 @@ func (r *Round) blameOpener(p Party, c choice) {
 	if _, ok := r.scheme.(OpeningChecker); !ok {
 		return
 	}
+
 	opened := r.peers[p].posts[Slot{Phase: Open}.key()]
-	named, ok := r.ballot.naming()
+	decision, ok := r.agreement.decisionMessage()
 	if !ok {
 		return
 	}
-	messages := []Message{opened.message, named}
+	messages := []Message{opened.message, decision}
 	if r.masking != nil {
-		masked, ok := r.messageOf(c.Included[0].Party, Slot{Phase: Mask, Step: stepMasked}, func(content any) bool {
-			return content.(maskedPayload).name() == c.Included[0].Hash
+		masked, ok := r.findMessage(c.Included[0].Party, Slot{Phase: Mask, Step: stepMasked}, func(content any) bool {
+			return content.(maskedPayload).id() == c.Included[0].Hash
 		})
-		joined, known := r.masking.join.naming()
+		joined, known := r.masking.join.decisionMessage()
 		if !ok || !known {
 			return
 		}
 		messages, c = append(messages, masked, joined), *r.masking.join.decided
 	}
+
 	var parts []Part
 	attach := func(h header, held Body) {
 		if ref := h.Part; ref != (Ref{}) && h.Inline == nil {
@@ -267,16 +282,17 @@ func (r *Round) blameOpener(p Party, c choice) {
 		messages = append(messages, m)
 		attach(r.peers[e.Party].deal.payload.Body, post.Body)
 	}
+
 	r.accuse(WrongOpening, p, messages...)
-	r.attach(p, parts...)
+	r.attachParts(p, parts...)
 }
 
-// blameByOthers records an opening that contradicts those of others.
+// blameByOthers accuses the sender of an opening that is inconsistent with the other openings, which form the evidence.
 func (r *Round) blameByOthers(p Party) {
 	slot := Slot{Phase: Open}
 	messages := []Message{r.peers[p].posts[slot.key()].message}
 	var parts []Part
-	for _, post := range append([]Post{{p, *r.peers[p].opening.held}}, r.openingsHere()...) {
+	for _, post := range append([]Post{{p, *r.peers[p].opening.held}}, r.usableOpenings()...) {
 		h := r.peers[post.From].opening.payload.Body
 		if ref := h.Part; ref != (Ref{}) && h.Inline == nil {
 			parts = append(parts, Part{ref, post.Body.Parts[0]})
@@ -285,15 +301,16 @@ func (r *Round) blameByOthers(p Party) {
 			messages = append(messages, r.peers[post.From].posts[slot.key()].message)
 		}
 	}
+
 	r.accuse(WrongOpening, p, messages...)
-	r.attach(p, parts...)
+	r.attachParts(p, parts...)
 }
 
-// confirm returns how many others must have signed the same result to prove a different one wrong. Of f+1 hospitals one is
-// honest. Where no liars are tolerated it takes two, because one hospital could be wrong itself.
-func (t Thresholds) confirm() int { return max(2, t.Liars+1) }
+// minWitnesses returns how many hospitals must sign the same result to prove a different one wrong. Among f+1 one is honest. With f
+// = 0 it takes two, since a single witness could be the faulty machine.
+func (t Thresholds) minWitnesses() int { return max(2, t.Liars+1) }
 
-// blameResult records a result that differs from a quorum's, once enough others have signed another one.
+// blameResult accuses a hospital whose result differs from this hospital's, once enough witnesses have signed the latter.
 func (r *Round) blameResult(p Party) {
 	slot := Slot{Phase: Combine}
 	if len(r.peers[p].results) == 0 || r.result.hash == (Hash{}) {
@@ -302,21 +319,23 @@ func (r *Round) blameResult(p Party) {
 	if wrong := r.peers[p].results[0]; wrong.Reason != "" || wrong.Sum == r.result.hash {
 		return
 	}
+
 	messages := []Message{r.peers[p].posts[slot.key()].message}
-	for _, other := range r.resulted().Parties() {
-		if r.peers[other].results[0].Sum == r.result.hash && len(messages) <= r.t.confirm() {
+	for _, other := range r.resultSenders().Parties() {
+		if r.peers[other].results[0].Sum == r.result.hash && len(messages) <= r.t.minWitnesses() {
 			messages = append(messages, r.peers[other].posts[slot.key()].message)
 		}
 	}
-	if len(messages) == r.t.confirm()+1 {
+
+	if len(messages) == r.t.minWitnesses()+1 {
 		r.accuse(WrongResult, p, messages...)
 	}
 }
 
-// attach adds content to the latest evidence.
-func (r *Round) attach(liar Party, parts ...Part) {
+// attachParts adds content to the latest evidence, if that is against the culprit and has none yet.
+func (r *Round) attachParts(culprit Party, parts ...Part) {
 	last := len(r.evidence) - 1
-	if last >= 0 && r.evidence[last].Liar == liar && r.evidence[last].Parts == nil {
+	if last >= 0 && r.evidence[last].Liar == culprit && r.evidence[last].Parts == nil {
 		r.evidence[last].Parts = parts
 	}
 }

@@ -2,19 +2,20 @@ package protocol
 
 import "slices"
 
-// Forge makes another message of the same sender for the slot of m, with a valid signature. It is garbage, or a message that an
-// honest hospital could have sent in another situation. Lying hospitals use it in simulations, and have no power but the
-// signer's. pick chooses among the possibilities, and vote is the value of a forged vote. Forge returns false if it knows no
-// other message for the slot.
+// Forge returns a validly signed message that conflicts with m, for a Byzantine hospital in a simulation. Its payload is garbage,
+// or one that an honest hospital could have sent in another situation. pick selects among the forgeries, and vote is the value of a
+// forged vote. Forge returns false if m does not decode.
 func Forge(m Message, d Description, signer Signer, pick uint64, vote Hash) (Message, bool) {
 	content, err := decodePayload(m.Slot, m.Payload)
 	if err != nil {
 		return m, false
 	}
+
 	flip := func(h Hash) Hash { h[0] ^= 1; return h }
 	if pick%16 == 15 {
 		content = garbage{byte(pick >> 8), 2, 3}
 	}
+
 	switch p := content.(type) {
 	case describePayload:
 		if p.Key = slices.Clone(p.Key); pick%4 == 0 {
@@ -27,7 +28,7 @@ func Forge(m Message, d Description, signer Signer, pick uint64, vote Hash) (Mes
 		p.Commitment = flip(p.Commitment)
 		content = p
 	case listPayload:
-		content = listPayload{forgeNamed(p.Commitments, pick)}
+		content = listPayload{forgePartyHashes(p.Commitments, pick)}
 	case dealPayload:
 		content = p.forged(pick)
 	case boxPayload:
@@ -36,7 +37,7 @@ func Forge(m Message, d Description, signer Signer, pick uint64, vote Hash) (Mes
 		p.Membership.Salt = flip(p.Membership.Salt)
 		content = p
 	case attestPayload:
-		content = attestPayload{forgeNamed(p.Held, pick), p.Claim}
+		content = attestPayload{forgePartyHashes(p.Held, pick), p.Claim}
 	case proposalPayload:
 		content = p.forged(d.SmallestSet(), pick)
 	case maskedPayload:
@@ -67,23 +68,24 @@ func Forge(m Message, d Description, signer Signer, pick uint64, vote Hash) (Mes
 			content = resultPayload{Sum: flip(p.Sum)}
 		}
 	}
+
 	return Resigned(m, content.(payload).encode(), d, signer), true
 }
 
-// FalseUpdate returns an update that no honest sum contains. Its first value is larger than the sum of all hospitals' values may
-// be.
+// FalseUpdate returns a copy of an update whose first value is out of range, by more than the honest updates can cancel.
 func FalseUpdate(update Vector, d Description) Vector {
 	update = slices.Clone(update)
 	update[0] = 2 * int64(d.Limit) * int64(d.Thresholds.Parties)
 	return update
 }
 
+// garbage is a payload of arbitrary bytes.
 type garbage []byte
 
 func (g garbage) encode() []byte { return g }
 
-// forgeNamed drops an entry, or falsifies one.
-func forgeNamed(list []named, pick uint64) []named {
+// forgePartyHashes drops or alters one entry of a list.
+func forgePartyHashes(list []partyHash, pick uint64) []partyHash {
 	if len(list) == 0 {
 		return nil
 	}
@@ -109,7 +111,7 @@ func (p dealPayload) forged(pick uint64) dealPayload {
 	return p
 }
 
-// forged returns a box that does not open, or one that no hospital has.
+// forged returns a box that does not decrypt, or a reference to a box that nobody can serve.
 func (p boxPayload) forged(pick uint64) boxPayload {
 	if len(p.Inline) > 0 && pick%2 == 0 {
 		p.Inline = slices.Clone(p.Inline)
@@ -121,8 +123,8 @@ func (p boxPayload) forged(pick uint64) boxPayload {
 	return p
 }
 
-// forged returns a masked update for other hospitals that joined, or one whose content no hospital has. With other content it
-// would be another valid update.
+// forged returns an update that is masked for another set, or a reference to content that nobody can serve. Merely changing the
+// content would give another valid update.
 func (p maskedPayload) forged(pick uint64) maskedPayload {
 	if pick%2 == 0 {
 		p.Joined[0] ^= 1
@@ -133,15 +135,15 @@ func (p maskedPayload) forged(pick uint64) maskedPayload {
 	return p
 }
 
-// forged returns another set that the same attestations allow, an empty set, or the same set with too few attestations. It may
-// also refer to votes that were never cast.
+// forged returns another set that the same attestations allow, the empty choice, the same set with too few attestations, or a
+// proposal that cites prevotes that were never cast.
 func (p proposalPayload) forged(smallest int, pick uint64) proposalPayload {
 	switch included := p.Choice.Included; {
 	case p.Choice.aborts():
-		p.Roots = []named{{Party: 1}}
+		p.Roots = []partyHash{{Party: 1}}
 	case pick%16 == 10:
 		return proposalPayload{} // to end the round
-	case pick>>40%2 == 1 && p.ValidView == 0: // alone it is as good as the original
+	case pick>>40%2 == 1 && p.ValidView == 0: // fewer holders, which leaves the ID unchanged
 		p.Choice.Holders = NewSet(p.Choice.Holders.Parties()[1:]...)
 	case pick%4 == 0:
 		p.Attests = p.Attests[:len(p.Attests)-1]
@@ -161,7 +163,7 @@ func IsVote(m Message) bool {
 	return (m.Slot.Phase == Agree || m.Slot.Phase == Mask) && (m.Slot.Step == stepPrevote || m.Slot.Step == stepPrecommit)
 }
 
-// ProposedSet returns the name of the set that a message proposes, or false for other messages.
+// ProposedSet returns the ID of the set that a message proposes, or false if the message is no proposal.
 func ProposedSet(m Message) (Hash, bool) {
 	if m.Slot.Phase != Agree && m.Slot.Phase != Mask || m.Slot.Step != stepPropose {
 		return Hash{}, false

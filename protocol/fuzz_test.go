@@ -105,7 +105,7 @@ func FuzzSlicedGarbage(f *testing.F) {
 	d := slicedDescription(4, 0, 1, 2, 64)
 	s := d.slicing()
 	f.Add(uint8(Mask), stepAttestMasked, uint32(0), uint16(0), attestPayload{Claim: s.newClaim(0)}.encode())
-	f.Add(uint8(Combine), stepSum, uint32(0), uint16(0), sumPayload{make([]Hash, len(s.within(4, s.adders())))}.encode())
+	f.Add(uint8(Combine), stepSum, uint32(0), uint16(0), sumPayload{make([]Hash, len(s.slicesRanked(4, s.adders())))}.encode())
 	f.Add(uint8(Combine), stepSum, uint32(0), uint16(1), sumPayload{make([]Hash, 1)}.encode())
 	f.Fuzz(func(t *testing.T, phase, step uint8, view uint32, subject uint16, payload []byte) {
 		standsGarbage(t, d, Slot{Phase(phase), view, step, Party(subject)}, payload)

@@ -26,11 +26,11 @@ func (h *Hash) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Short returns the beginning of h, for people.
+// Short returns an abbreviation of h for logs and error messages.
 func (h Hash) Short() string { return hex.EncodeToString(h[:6]) }
 
-// Digest hashes fields under a domain, each after its length. So different lists of fields, or different domains, never give the
-// same bytes to hash.
+// Digest is a domain-separated hash of a list of fields. The domain and each field are prefixed with their length, which makes the
+// encoding injective.
 func Digest(domain string, fields ...[]byte) Hash {
 	d := newDigest(domain)
 	for _, f := range fields {
@@ -39,7 +39,7 @@ func Digest(domain string, fields ...[]byte) Hash {
 	return Hash(d.Sum(nil))
 }
 
-// digester computes a Digest whose fields are written one after another.
+// digester computes a Digest incrementally.
 type digester struct{ hash.Hash }
 
 func newDigest(domain string) digester {
@@ -48,14 +48,14 @@ func newDigest(domain string) digester {
 	return d
 }
 
-// begin begins a field, whose bytes are written next.
-func (d digester) begin(length int) {
+// beginField writes the length prefix of a field whose bytes follow.
+func (d digester) beginField(length int) {
 	var b [4]byte
 	binary.BigEndian.PutUint32(b[:], uint32(length))
 	d.Write(b[:])
 }
 
 func (d digester) field(b []byte) {
-	d.begin(len(b))
+	d.beginField(len(b))
 	d.Write(b)
 }

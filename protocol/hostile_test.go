@@ -72,14 +72,14 @@ func TestJunkAttestationsStopNoLeader(t *testing.T) {
 		r, err := NewRound(testConfig(1, d), modelScheme{})
 		require.NoError(t, err)
 		honest := parties.n - parties.f
-		var real []named
+		var real []partyHash
 		for p := range honest - parties.absent {
-			real = append(real, named{Party(p + 1), Hash{byte(p), byte(p >> 8), 1}})
+			real = append(real, partyHash{Party(p + 1), Hash{byte(p), byte(p >> 8), 1}})
 		}
 		for p := 1; p <= parties.n; p++ {
 			held := slices.Clone(real)
 			for q := len(real) + 1; q <= MaxParties && p > honest; q++ { // hospitals outside the set
-				held = append(held, named{Party(q), Hash{byte(q), byte(p), 2}})
+				held = append(held, partyHash{Party(q), Hash{byte(q), byte(p), 2}})
 			}
 			m := Message{
 				Round:       d.Round,
@@ -90,7 +90,7 @@ func TestJunkAttestationsStopNoLeader(t *testing.T) {
 			}
 			m.Signature = testSigner{self: m.From}.Sign(m.signedBytes(d.Federation, d.Epoch))
 			if m.From == 1 {
-				r.keep(m, attestPayload{Held: held})
+				r.store(m, attestPayload{Held: held})
 			} else if _, err := r.Step(Received{m}); err != nil && !errors.As(err, new(*Refusal)) {
 				t.Fatal(err)
 			}
@@ -100,10 +100,10 @@ func TestJunkAttestationsStopNoLeader(t *testing.T) {
 			t.Fatalf("n %d: candidate %v, %v", parties.n, c, ok)
 		}
 		p := r.attests.justify(c)
-		if err := r.say(Slot{Phase: Agree, View: 0, Step: stepPropose}, p.encode()); err != nil {
+		if err := r.broadcast(Slot{Phase: Agree, View: 0, Step: stepPropose}, p.encode()); err != nil {
 			t.Fatalf("n %d, f %d: %v", parties.n, parties.f, err)
 		}
-		if !r.ballot.justified(p) {
+		if !r.agreement.justified(p) {
 			t.Fatalf("n %d, f %d: what it proposes is not justified", parties.n, parties.f)
 		}
 	}
@@ -114,8 +114,8 @@ func TestListsNameTheRosterOnly(t *testing.T) {
 	w := paillierWorld(t)
 	w.run(Attest)
 	for slot, payload := range map[Slot][]byte{
-		{Phase: Commit, Step: stepList}: listPayload{[]named{{5, Hash{1}}}}.encode(),
-		{Phase: Attest, View: 1}:        attestPayload{Held: []named{{1, Hash{1}}, {200, Hash{1}}}}.encode(),
+		{Phase: Commit, Step: stepList}: listPayload{[]partyHash{{5, Hash{1}}}}.encode(),
+		{Phase: Attest, View: 1}:        attestPayload{Held: []partyHash{{1, Hash{1}}, {200, Hash{1}}}}.encode(),
 	} {
 		refused(t, w.step(1, Received{w.message(3, slot, payload)}), 3, true, "is not in a roster of 4")
 	}
@@ -132,7 +132,7 @@ func TestDigestsOfWhatLiarsPostFitAQuery(t *testing.T) {
 		for view := range uint32(3000) {
 			for _, slot := range []Slot{{Phase: Attest, View: view}, {Phase: Agree, View: view, Step: stepPrevote},
 				{Phase: Agree, View: view, Step: stepPrecommit}} {
-				payload := attestPayload{Held: []named{{1, Hash{byte(view), byte(view >> 8)}}}}.encode()
+				payload := attestPayload{Held: []partyHash{{1, Hash{byte(view), byte(view >> 8)}}}}.encode()
 				if slot.Phase == Agree {
 					payload = votePayload{}.encode()
 				}
@@ -154,7 +154,7 @@ func TestDigestsOfWhatLiarsPostFitAQuery(t *testing.T) {
 	if _, err := DecodeQuery(query); err != nil || len(query) > MaxQuery(13) || len(query) > 64<<10 {
 		t.Fatalf("%d bytes, %v", len(query), err)
 	}
-	if views := len(r.ballot.views); views > 2*maxAhead {
+	if views := len(r.agreement.views); views > 2*maxViewsAhead {
 		t.Errorf("%d views are kept", views)
 	}
 }
@@ -185,10 +185,10 @@ func TestFarBehindCatchesUp(t *testing.T) {
 			t.Fatalf("in view %d after a vote in view %d", b.view, c.view)
 		}
 	}
-	if _, any := b.at(300).count(stepPrevote, Hash{}); any != 1 {
+	if _, any := b.viewAt(300).count(stepPrevote, Hash{}); any != 1 {
 		t.Fatalf("%d votes in view 300", any)
 	}
-	if _, any := b.at(5000).count(stepPrevote, Hash{}); any != 0 {
+	if _, any := b.viewAt(5000).count(stepPrevote, Hash{}); any != 0 {
 		t.Fatal("a vote far ahead is kept")
 	}
 }
@@ -208,7 +208,7 @@ func TestResultReachesThoseWhoWouldAbort(t *testing.T) {
 	}
 	for _, p := range []Party{1, 2} {
 		abort := w.message(p, slot, resultPayload{Reason: "too few of the openings agree"}.encode())
-		w.rounds[p].keep(abort, resultPayload{Reason: "too few of the openings agree"}) // as giveUp does
+		w.rounds[p].store(abort, resultPayload{Reason: "too few of the openings agree"}) // as abortIfStalled does
 	}
 	lie := w.message(6, slot, resultPayload{Reason: "the others are to blame"}.encode())
 	r := w.rounds[1]
@@ -259,7 +259,7 @@ func TestResultOfOthersIsTakenOver(t *testing.T) {
 	}
 	r.fetched[out.Want[0].Ref] = vectorSource(sum)
 	wait()
-	if !r.said(Slot{Phase: Combine}) || !slices.Equal(r.result.sum, sum) {
+	if !r.hasPosted(Slot{Phase: Combine}) || !slices.Equal(r.result.sum, sum) {
 		t.Fatalf("it has %v", r.result.sum)
 	}
 	w.deliver(1, result(4))
@@ -281,7 +281,7 @@ func TestSecondOpeningCountsWhereTheFirstIsWrong(t *testing.T) {
 	p.Set[0] ^= 1
 	w.deliver(1, w.message(6, right.Slot, p.encode()))
 	refused(t, w.step(1, Received{right}), 6, true, "a second message")
-	if got := r.peers[6].opening; got.payload.Set != r.ballot.decidedID {
+	if got := r.peers[6].opening; got.payload.Set != r.agreement.decidedID {
 		t.Fatal("the opening of another set stands")
 	}
 	p.Set[0] ^= 1
@@ -306,7 +306,7 @@ func TestSecondMessagesSurviveARestart(t *testing.T) {
 	p.Set[0] ^= 1
 	w.deliver(1, w.message(6, right.Slot, p.encode()))
 	refused(t, w.step(1, Received{right}), 6, true, "a second message")
-	if r.peers[6].opening.payload.Set != r.ballot.decidedID {
+	if r.peers[6].opening.payload.Set != r.agreement.decidedID {
 		t.Fatal("the second opening does not count: the test shows nothing")
 	}
 	again, err := Restore(testConfig(1, w.d), r.scheme, w.saved[1])
@@ -314,7 +314,7 @@ func TestSecondMessagesSurviveARestart(t *testing.T) {
 		_, err = again.Step(Ticked{})
 	}
 	require.NoError(t, err)
-	if !slices.Equal(again.digest(), r.digest()) || again.peers[6].opening.payload.Set != again.ballot.decidedID {
+	if !slices.Equal(again.digest(), r.digest()) || again.peers[6].opening.payload.Set != again.agreement.decidedID {
 		t.Fatal("after a restart it has forgotten the second opening")
 	}
 }
@@ -341,11 +341,11 @@ func TestNothingIsRevealedEarly(t *testing.T) {
 				w.deliver(p, m)
 			}
 		}
-		if w.rounds[1].said(Slot{Phase: Deal}) {
+		if w.rounds[1].hasPosted(Slot{Phase: Deal}) {
 			t.Fatalf("hospital 1 reveals its deal with %d lists", lists)
 		}
 	}
-	if lists < 2 || !w.rounds[1].said(Slot{Phase: Commit, Step: stepList}) {
+	if lists < 2 || !w.rounds[1].hasPosted(Slot{Phase: Commit, Step: stepList}) {
 		t.Fatal("the test shows nothing")
 	}
 }

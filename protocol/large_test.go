@@ -35,19 +35,19 @@ func TestDealIsRestoredFromItsRecords(t *testing.T) {
 
 func testDealIsRestored(t *testing.T, limit uint64) {
 	t.Helper()
-	const length = 2*updatePiece + 100
+	const length = 2*valuesPerRecord + 100
 	cfg, scheme := largeRound(t, 3, length)
 	cfg.Description.Limit = limit
 	r, err := NewRound(cfg, scheme)
 	require.NoError(t, err)
 	r.own.update = largeUpdate(length)
-	require.NoError(t, r.prepare())
+	require.NoError(t, r.prepareDeal())
 	records := r.out.Save
 	if len(records) != 3 {
 		t.Fatalf("%d records", len(records))
 	}
 	for i := range records {
-		if size := len(records[i].Secret); size > 100+8*updatePiece {
+		if size := len(records[i].Secret); size > 100+8*valuesPerRecord {
 			t.Errorf("record %d has %d bytes", i, size)
 		}
 		part, err := Restore(cfg, scheme, records[:i])
@@ -85,7 +85,7 @@ func TestNoMoreOpeningsAreFetchedThanItTakes(t *testing.T) {
 	}
 	wants := func(count int, why string) []Want {
 		t.Helper()
-		r.openingsHere()
+		r.usableOpenings()
 		if len(r.out.Want) != count {
 			t.Fatalf("%s: %d openings are wanted, not %d", why, len(r.out.Want), count)
 		}
@@ -100,9 +100,9 @@ func TestNoMoreOpeningsAreFetchedThanItTakes(t *testing.T) {
 	wants(needed+1, "one is away")
 	r.fetched[first[1].Ref] = Chunks{{1}, {2}, {3}}
 	wants(needed+1, "one has come")
-	r.peers[first[1].From].opening.bad = "wrong"
+	r.peers[first[1].From].opening.fault = "wrong"
 	wants(needed+2, "that was wrong")
-	r.peers[first[2].From].opening.bad = "wrong"
+	r.peers[first[2].From].opening.fault = "wrong"
 	r.tick += uint64(cfg.Description.Deadlines.Deal) // hospital 1 requests none of its own
 	wants(n-1, "they do not come")
 }
@@ -119,12 +119,12 @@ func TestTheRootOfAnotherWithAnotherSize(t *testing.T) {
 		5: right} {
 		r.peers[p].opening = &openingState{payload: openPayload{Body: header{Part: ref}}}
 	}
-	if r.openingsHere(); len(r.out.Want) != 4 ||
+	if r.usableOpenings(); len(r.out.Want) != 4 ||
 		!slices.ContainsFunc(r.out.Want, func(w Want) bool { return w.From == 5 && w.Ref == right }) {
 		t.Fatalf("hospital 1 wants %+v", r.out.Want)
 	}
-	require.NoError(t, r.take(Fetched{Ref: right, Source: Chunks{{1}, {2}, {3}}}))
-	if here := r.openingsHere(); len(here) != 1 || here[0].From != 5 {
+	require.NoError(t, r.applyEvent(Fetched{Ref: right, Source: Chunks{{1}, {2}, {3}}}))
+	if here := r.usableOpenings(); len(here) != 1 || here[0].From != 5 {
 		t.Fatalf("it has %+v", here)
 	}
 }

@@ -18,7 +18,7 @@ func TestLateDealsAreNotPublished(t *testing.T) {
 			}
 			return to != 3
 		})
-		if !w.rounds[1].said(Slot{Phase: Attest}) || w.rounds[3].said(Slot{Phase: Deal}) {
+		if !w.rounds[1].hasPosted(Slot{Phase: Attest}) || w.rounds[3].hasPosted(Slot{Phase: Deal}) {
 			t.Fatal("hospital 3 is not late: the test shows nothing")
 		}
 		for _, m := range late {

@@ -22,7 +22,7 @@ func TestALateDescriptionGetsItsBoxes(t *testing.T) {
 			}
 			return !silent(m)
 		})
-		if w.rounds[1].ballot.decided == nil || w.rounds[1].Outcome() != nil {
+		if w.rounds[1].agreement.decided == nil || w.rounds[1].Outcome() != nil {
 			t.Fatalf("%s: hospital %d is not late: the test shows nothing", name, late)
 		}
 		for _, l := range held {

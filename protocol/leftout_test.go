@@ -76,7 +76,7 @@ func TestALeaderAloneLeavesNobodyOut(t *testing.T) {
 				return false
 			}
 			if m.From == leader && attests { // the others do not vote either
-				said.Held = slices.DeleteFunc(slices.Clone(said.Held), func(e named) bool { return e.Party == 4 })
+				said.Held = slices.DeleteFunc(slices.Clone(said.Held), func(e partyHash) bool { return e.Party == 4 })
 				*m = w.message(leader, m.Slot, said.encode())
 			}
 			if m.From != leader || m.Slot != (Slot{Phase: Agree, Step: stepPropose}) {
@@ -84,7 +84,7 @@ func TestALeaderAloneLeavesNobodyOut(t *testing.T) {
 			}
 			p, err := decodeProposal(m.Payload)
 			require.NoError(t, err)
-			p.Choice.Included = slices.DeleteFunc(slices.Clone(p.Choice.Included), func(e named) bool { return e.Party == 4 })
+			p.Choice.Included = slices.DeleteFunc(slices.Clone(p.Choice.Included), func(e partyHash) bool { return e.Party == 4 })
 			id := p.Choice.id(d.Hash())
 			if _, ok := forged[id]; !ok {
 				forged[id] = w.message(leader, m.Slot, p.encode())
@@ -203,7 +203,7 @@ func TestNobodyIsLeftOutByJumpingAhead(t *testing.T) {
 				}
 				return m.From != liar || m.Slot != held && m.Slot.Phase != agreement
 			})
-			if len(attested) == 0 || w.rounds[1].ballotOf(agreement).started {
+			if len(attested) == 0 || w.rounds[1].agreementOf(agreement).started {
 				t.Fatalf("%s, agreement %v: the liar is too late: %+v", d.Scheme, agreement, w.rounds[1].Status())
 			}
 			w.sent = append(attested[:1], w.jumps(liar, victim, agreement, jump)...)
@@ -220,8 +220,8 @@ func TestNobodyIsLeftOutByJumpingAhead(t *testing.T) {
 // jumps returns a proposal without the victim in a view, and the liar's votes for it.
 func (w *world) jumps(liar, victim Party, agreement Phase, view uint32) []Message {
 	r := w.rounds[liar]
-	a := r.ballotOf(agreement).attests
-	c, ok := a.candidateOf(r.all.Minus(NewSet(victim)))
+	a := r.agreementOf(agreement).attests
+	c, ok := a.candidateAmong(r.all.Minus(NewSet(victim)))
 	if !ok {
 		w.t.Fatal("there is nothing to propose")
 	}

@@ -12,15 +12,15 @@ import (
 func TestLockedValueIsProposedAfterARestart(t *testing.T) {
 	b, values := modelBallot(t, Thresholds{Parties: 4, Liars: 1}, 0, 1)
 	p := values[0]
-	b.at(0).proposals = []*proposalState{p}
+	b.viewAt(0).proposals = []*proposalState{p}
 	cast(b, 0, stepPrevote, p.id, 4)
 	for view := uint32(1); ; view++ {
-		b.enter(view)
+		b.enterView(view)
 		if b.leader(view) != b.r.cfg.Self {
 			continue
 		}
 		require.NoError(t, b.advance())
-		proposed := b.at(view).proposals
+		proposed := b.viewAt(view).proposals
 		if len(proposed) != 1 || proposed[0].id != p.id || proposed[0].payload.ValidView != 1 {
 			t.Fatalf("in view %d it proposes %+v", view, proposed)
 		}
@@ -37,14 +37,14 @@ func TestOneLiarDoesNotStartTheBallot(t *testing.T) {
 	if b.mayStart() {
 		t.Fatal("one hospital in view 7 made it begin")
 	}
-	if b.catchUp(); b.view != 0 {
+	if b.skipAhead(); b.view != 0 {
 		t.Fatalf("one hospital in view 7 moved it to view %d", b.view)
 	}
 	b.highest[3] = 2
 	if !b.mayStart() {
 		t.Fatal("two hospitals, one of them honest, have begun")
 	}
-	if b.catchUp(); b.view != 2 {
+	if b.skipAhead(); b.view != 2 {
 		t.Fatalf("it catches up to view %d, no honest hospital need be beyond 2", b.view)
 	}
 }
@@ -67,7 +67,7 @@ func TestSecondVotesCountWhereOthersFollow(t *testing.T) {
 	}
 	send(Hash{1})
 	send(values[0].id)
-	if same, any := b.at(0).count(stepPrevote, values[0].id); same != 0 || any != 1 {
+	if same, any := b.viewAt(0).count(stepPrevote, values[0].id); same != 0 || any != 1 {
 		t.Fatalf("a vote for what nobody proposed counts: %d of %d", same, any)
 	}
 	proposal := Message{
@@ -81,17 +81,17 @@ func TestSecondVotesCountWhereOthersFollow(t *testing.T) {
 	if _, err := b.r.Step(Received{proposal}); err != nil {
 		t.Fatal(err)
 	}
-	if same, any := b.at(0).count(stepPrevote, values[0].id); same != 1 || any != 2 { // one vote is this hospital's own
+	if same, any := b.viewAt(0).count(stepPrevote, values[0].id); same != 1 || any != 2 { // one vote is this hospital's own
 		t.Fatalf("%d of %d votes", same, any)
 	}
 	for i := range 100 {
 		send(Hash{2, byte(i)})
 	}
-	if len(b.r.peers[3].seconds) > 2 {
-		t.Fatalf("%d second votes are kept", len(b.r.peers[3].seconds))
+	if len(b.r.peers[3].conflicts) > 2 {
+		t.Fatalf("%d second votes are kept", len(b.r.peers[3].conflicts))
 	}
-	if b.r.liars != NewSet(2, 3) || len(b.r.evidence) != 2 { // 2 led with a set that it did not justify
-		t.Fatalf("liars %v, %d pieces of evidence", b.r.liars, len(b.r.evidence))
+	if b.r.convicted != NewSet(2, 3) || len(b.r.evidence) != 2 { // 2 led with a set that it did not justify
+		t.Fatalf("liars %v, %d pieces of evidence", b.r.convicted, len(b.r.evidence))
 	}
 }
 
@@ -100,14 +100,14 @@ func TestSecondVotesCountWhereOthersFollow(t *testing.T) {
 func TestSecondProposalCountsWhenVotedFor(t *testing.T) {
 	b, values := modelBallot(t, Thresholds{Parties: 4, Liars: 1}, 0, 0)
 	p := values[1].payload
-	if cast(b, 0, stepPrecommit, values[1].id, 1); b.admitsProposal(0, p) {
+	if cast(b, 0, stepPrecommit, values[1].id, 1); b.needsProposal(0, p) {
 		t.Fatal("one hospital, which may be its leader, votes for it")
 	}
 	cast(b, 0, stepPrecommit, values[1].id, 2)
-	if b.admitsProposal(0, p) {
+	if b.needsProposal(0, p) {
 		t.Fatal("it has no attestations")
 	}
-	b.at(0).proposals = []*proposalState{{payload: p, id: values[1].id, checked: true}}
+	b.viewAt(0).proposals = []*proposalState{{payload: p, id: values[1].id, checked: true}}
 	if b.decide() {
 		t.Fatal("decided an unjustified proposal")
 	}
@@ -119,16 +119,16 @@ func TestLiarsAreOutOfWhatIsNotCertified(t *testing.T) {
 	vote := func(lean uint32, held int) Hash {
 		b, values := modelBallot(t, Thresholds{Parties: 5, Liars: 1}, 1, 0)
 		p := values[0]
-		p.payload.Choice.Included = []named{{Party: 2}}
+		p.payload.Choice.Included = []partyHash{{Party: 2}}
 		p.payload.ValidView = lean
 		cast(b, 0, stepPrevote, p.id, 4)
-		b.at(1).proposals = []*proposalState{p}
-		b.r.liars = NewSet(2)
+		b.viewAt(1).proposals = []*proposalState{p}
+		b.r.convicted = NewSet(2)
 		for q := 1; q <= held; q++ {
 			b.r.peers[q].deal = &dealState{status: dealHeld}
 		}
-		require.NoError(t, b.prevote(b.at(1)))
-		return b.at(1).votes[stepPrevote][1][0]
+		require.NoError(t, b.prevote(b.viewAt(1)))
+		return b.viewAt(1).votes[stepPrevote][1][0]
 	}
 	if vote(0, 5) != (Hash{}) {
 		t.Error("a fresh set with a liar in it gets a vote")
@@ -153,8 +153,8 @@ func TestOversizedPartsAreNotFetched(t *testing.T) {
 // TestWhatALiarPostsIsBounded: the others keep only a limited amount of what a hospital signs.
 func TestWhatALiarPostsIsBounded(t *testing.T) {
 	b, _ := modelBallot(t, Thresholds{Parties: 4, Liars: 1}, 0, 0)
-	for view := range uint32(2 * b.r.t.mostPosts()) {
-		b.enter(view) // what is further ahead is not kept
+	for view := range uint32(2 * b.r.t.maxPosts()) {
+		b.enterView(view) // what is further ahead is not kept
 		m := Message{
 			Round:       5,
 			Description: b.r.hash,
@@ -165,7 +165,7 @@ func TestWhatALiarPostsIsBounded(t *testing.T) {
 		}
 		_ = b.r.receive(m)
 	}
-	if held := len(b.r.peers[3].posts); held != b.r.t.mostPosts() {
+	if held := len(b.r.peers[3].posts); held != b.r.t.maxPosts() {
 		t.Fatalf("%d messages of one hospital are kept", held)
 	}
 }
@@ -185,21 +185,21 @@ func TestAttestedDealsCount(t *testing.T) {
 	b.r.cfg.Description.Scheme = SchemePaillier
 	deal := dealPayload{Nonce: Hash{1}}
 	attest := func(p Party) {
-		held := attestPayload{Held: []named{{4, deal.Body.root()}}}
-		b.r.attests.keep(Message{From: p, Slot: Slot{Phase: Attest}}, held)
+		held := attestPayload{Held: []partyHash{{4, deal.Body.root()}}}
+		b.r.attests.record(Message{From: p, Slot: Slot{Phase: Attest}}, held)
 	}
 	attest(3)
-	if got := b.r.counts(4, &dealState{payload: deal}); got != dealPending {
+	if got := b.r.bindingStatus(4, &dealState{payload: deal}); got != dealPending {
 		t.Fatalf("with one attestation: %v", got)
 	}
 	attest(2)
-	if got := b.r.counts(4, &dealState{payload: deal}); got != dealHeld {
+	if got := b.r.bindingStatus(4, &dealState{payload: deal}); got != dealHeld {
 		t.Fatalf("with two attestations: %v", got)
 	}
 	for p := range Party(3) {
-		b.r.keepList(p+1, listPayload{[]named{{4, Hash{9}}, {200, Hash{9}}}})
+		b.r.tallyList(p+1, listPayload{[]partyHash{{4, Hash{9}}, {200, Hash{9}}}})
 	}
-	if got := b.r.counts(4, &dealState{payload: deal}); got != dealInvalid {
+	if got := b.r.bindingStatus(4, &dealState{payload: deal}); got != dealInvalid {
 		t.Fatalf("with another commitment on a quorum of lists: %v", got)
 	}
 }
@@ -238,7 +238,7 @@ func TestEvidenceIsPassedOn(t *testing.T) {
 	if known := w.rounds[1].peers[3].commit.Commitment; known == (Hash{1}) {
 		t.Fatal("the second message replaced the first")
 	}
-	missing, err := lackedBy(w.rounds[1].held(), w.rounds[2].digest())
+	missing, err := missingFrom(w.rounds[1].allPosts(), w.rounds[2].digest())
 	require.NoError(t, err)
 	for _, m := range missing {
 		_ = w.step(2, Received{m}) // one of them is refused
@@ -246,7 +246,7 @@ func TestEvidenceIsPassedOn(t *testing.T) {
 	if evidence := w.rounds[2].Evidence(); len(evidence) != 1 || evidence[0].Liar != 3 || len(evidence[0].Messages) != 2 {
 		t.Fatalf("hospital 2 holds %+v", evidence)
 	}
-	if missing, err = lackedBy(w.rounds[1].held(), w.rounds[2].digest()); err != nil || len(missing) > 0 {
+	if missing, err = missingFrom(w.rounds[1].allPosts(), w.rounds[2].digest()); err != nil || len(missing) > 0 {
 		t.Fatalf("it is told again and again: %d messages, %v", len(missing), err)
 	}
 	again, err := Restore(testConfig(2, w.d), w.rounds[2].scheme, w.saved[2])
@@ -262,7 +262,7 @@ func TestGarbageIsPassedOn(t *testing.T) {
 	w.run(Agree)
 	m := w.message(3, Slot{Phase: Open}, []byte("garbage"))
 	refused(t, w.step(1, Received{m}), 3, true, "slot open")
-	missing, err := lackedBy(w.rounds[1].held(), w.rounds[2].digest())
+	missing, err := missingFrom(w.rounds[1].allPosts(), w.rounds[2].digest())
 	if err != nil || len(missing) != 1 {
 		t.Fatalf("%d messages are passed on, %v", len(missing), err)
 	}
@@ -283,7 +283,7 @@ func TestLeaderLeavesLiarsOut(t *testing.T) {
 	for _, c := range []struct{ liars, included Set }{
 		{Set{}, AllOf(5)}, {NewSet(2), NewSet(1, 3, 4, 5)}, {NewSet(2, 3), NewSet(1, 4, 5)}, {NewSet(2, 3, 4), AllOf(5)},
 	} {
-		r.liars = c.liars
+		r.convicted = c.liars
 		if got, ok := r.attests.candidate(); !ok || got.set() != c.included {
 			t.Errorf("with liars %v it proposes %v, %v", c.liars, got.set(), ok)
 		}

@@ -18,7 +18,7 @@ func lockedOn(t *testing.T) (w *world, r *Round, other proposalPayload) {
 	}
 	other = good
 	other.Choice.Included = good.Choice.Included[:3]
-	if !r.ballot.justified(other) {
+	if !r.agreement.justified(other) {
 		t.Fatal("the other proposal is not acceptable: the test shows nothing")
 	}
 	return w, r, other
@@ -71,7 +71,7 @@ func TestOpeningsOfAnotherSetDoNotCount(t *testing.T) {
 	w.run(Combine)
 	r := w.rounds[1]
 	counts := func() bool {
-		return slices.ContainsFunc(r.openingsHere(), func(p Post) bool { return p.From == 2 })
+		return slices.ContainsFunc(r.usableOpenings(), func(p Post) bool { return p.From == 2 })
 	}
 	if !counts() {
 		t.Fatal("the opening of hospital 2 is not here: the test shows nothing")

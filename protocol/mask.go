@@ -4,35 +4,36 @@ import (
 	"fmt"
 )
 
-// masking is the phase of scheme masked between the deals and the agreement on the set. The hospitals first agree on who masks,
-// by which deals. Each of these posts its update, masked for exactly that set. All attest which of these posts they hold. They
-// then agree on the set among those, and open its sum.
+// masking is the phase that scheme masked adds between the deals and the agreement on the set (Bonawitz et al., CCS 2017, with
+// Byzantine agreement in place of their server). A first agreement fixes the hospitals that join, with their deals. Each of them
+// posts its update under pairwise masks for exactly that set. The hospitals attest the masked updates that they hold, and the
+// second agreement picks the survivors, whose sum is opened.
 type masking struct {
 	r       *Round
-	join    *ballot          // on who masks
-	posts   [][]*maskedState // by party; of a liar there can be several
-	attests *attestations    // of masked updates
-	joined  bool             // this hospital knows who masks
-	began   uint64           // tick at which joined was set
-	made    bool             // this hospital's own update is masked, and served if necessary
-	slicing *slicing         // nil: all hospitals hold all of every update
-	duty    *duty
-	presum  *presum // nil unless the round may add before it opens
+	join    *byzantineAgreement // on the hospitals that join
+	posts   [][]*maskedState    // by party; several if it equivocated
+	attests *attestations       // of masked updates
+	joined  bool                // the first agreement has decided
+	began   uint64              // tick at which joined was set
+	masked  bool                // this hospital's own update is masked, and served if necessary
+	slicing *slicing            // nil: all hospitals hold all of every update
+	duty    *duty               // the slices that this hospital replicates
+	presum  *presum             // nil unless the round may add before it opens
 }
 
-// maskedState holds a masked update, and which of its parts are here.
+// maskedState holds the announcement of a masked update, and as much of its content as has arrived.
 type maskedState struct {
-	payload maskedPayload
-	name    Hash
-	held    Source   // the whole update
-	slices  []Source // in a sliced round, by slice
-	asked   claim    // the requested slices
+	payload   maskedPayload
+	id        Hash
+	held      Source   // the whole update
+	slices    []Source // in a sliced round, by slice
+	requested claim    // slices that have been requested
 }
 
 func newMasking(r *Round) *masking {
 	m := &masking{
 		r:       r,
-		join:    newBallot(r, Mask, r.attests),
+		join:    newAgreement(r, Mask, r.attests),
 		posts:   make([][]*maskedState, r.t.Parties+1),
 		attests: newAttestations(r, r.cfg.Description.attestSlot(Agree)),
 		slicing: r.cfg.Description.slicing(),
@@ -46,15 +47,15 @@ func newMasking(r *Round) *masking {
 	return m
 }
 
-func (m *masking) keep(from Party, p maskedPayload) {
-	state := &maskedState{payload: p, name: p.name()}
+func (m *masking) record(from Party, p maskedPayload) {
+	state := &maskedState{payload: p, id: p.id()}
 	if m.slicing != nil {
-		state.slices, state.asked = make([]Source, m.slicing.count), m.slicing.newClaim()
+		state.slices, state.requested = make([]Source, m.slicing.count), m.slicing.newClaim()
 	}
 	m.posts[from] = append(m.posts[from], state)
 }
 
-// advance takes the next steps of the phase. It does nothing in other schemes.
+// advance applies the rules of the masking phase. It does nothing on a nil receiver, that is, in other schemes.
 func (m *masking) advance() error {
 	if m == nil {
 		return nil
@@ -63,6 +64,7 @@ func (m *masking) advance() error {
 	if err := m.join.advance(); err != nil || m.join.decided == nil || m.join.decided.aborts() {
 		return err
 	}
+
 	if !m.joined {
 		m.joined, m.began = true, r.tick
 	}
@@ -73,8 +75,8 @@ func (m *masking) advance() error {
 		return err
 	}
 
-	m.hold(*m.join.decided)
-	if r.ballot.decided != nil {
+	m.fetchUpdates(*m.join.decided)
+	if r.agreement.decided != nil {
 		return nil
 	}
 	if m.slicing != nil {
@@ -84,32 +86,34 @@ func (m *masking) advance() error {
 	return m.attest(attestPayload{Held: held}, m.join.decided.set().Minus(parties))
 }
 
-// attest says which masked updates this hospital holds.
+// attest attests the masked updates that this hospital holds.
 func (m *masking) attest(p attestPayload, missing Set) error {
 	deadline := m.r.cfg.Description.Deadlines.Deal
-	overdue := m.r.waited(missing, m.began, deadline)
-	if s := m.presum; s != nil { // copies of the posted updates were only requested at the fallback
+	overdue := m.r.doneWaiting(missing, m.began, deadline)
+	if s := m.presum; s != nil { // replicas were first requested at the fallback, so their timeout starts there
 		var posted Set
 		for _, from := range missing.Parties() {
 			if s.update(from) != nil {
 				posted.Add(from)
 			}
 		}
-		overdue = overdue && m.r.waited(posted, s.fellBackAt, deadline)
+		overdue = overdue && m.r.doneWaiting(posted, s.fellBackAt, deadline)
 	}
 	return m.attests.attest(p, missing, overdue)
 }
 
-// post masks this hospital's update over the hospitals that joined. If others have agreed without this one, because it was late,
-// it does not post: its masks are being removed. Its post may already be on the way. Then its own mask still hides the update,
-// because that mask's seed is opened only for members of the set.
+// post masks this hospital's update for the hospitals that joined, and broadcasts it. It does not if the set was already decided
+// without it, because its pairwise masks are then being reconstructed. An update that was already in transit stays hidden by its
+// self mask, whose seed is opened only for members of the set.
 func (m *masking) post(c choice) error {
 	r, slot := m.r, Slot{Phase: Mask, Step: stepMasked}
-	root, joined := find(c.Included, r.cfg.Self)
-	said := r.said(slot)
-	if m.made || !joined || r.own.deal == nil || r.own.deal.header.root() != root || r.own.amnesiac || r.ballot.decided != nil && !said {
+	root, joined := findHash(c.Included, r.cfg.Self)
+	posted := r.hasPosted(slot)
+	if m.masked || !joined || r.own.deal == nil || r.own.deal.header.root() != root || r.own.lostLog ||
+		r.agreement.decided != nil && !posted {
 		return nil
 	}
+
 	set := Certified{JoinedID: m.join.decidedID}
 	for _, e := range c.Included {
 		deal, public, _ := r.dealOf(e)
@@ -118,38 +122,41 @@ func (m *masking) post(c choice) error {
 		}
 		set.Joined = append(set.Joined, deal)
 	}
+
 	body, err := r.scheme.Mask(set, r.own.deal.update, r.own.deal.seed)
 	if err != nil {
 		return fmt.Errorf("mask the update: %w", err)
 	}
-	h, body, err := r.announce(body, r.room(InlinePublic))
+	h, body, err := r.announce(body, r.inlineLimit(InlinePublic))
 	if err != nil {
 		return err
 	}
 	if m.slicing != nil { // no hospital needs the whole update
 		h.Inline = nil
 	}
+
 	mine := maskedPayload{Joined: m.join.decidedID, Body: h}
 	if mine.Checksum, err = m.presum.checksum(body.Parts[0]); err != nil {
 		return fmt.Errorf("compute the checksum of the masked update: %w", err)
 	}
-	if said && m.posts[r.cfg.Self][0].name != mine.name() {
+	if posted && m.posts[r.cfg.Self][0].id != mine.id() {
 		return fmt.Errorf("the update masked after the restart is not the one that was posted")
 	}
-	m.made = true
-	r.own.deal.forgetUpdate() // the post contains it
+
+	m.masked = true
+	r.own.deal.forgetUpdate() // the masked update replaces it
 	r.serve(h, body)
-	if err := r.say(slot, mine.encode()); err != nil {
+	if err := r.broadcast(slot, mine.encode()); err != nil {
 		return err
 	}
 	m.posts[r.cfg.Self][0].held = body.Parts[0]
 	return nil
 }
 
-// hold fetches the posts of hospitals that joined.
-func (m *masking) hold(c choice) {
+// fetchUpdates fetches the masked updates of the hospitals that joined, or this hospital's slices of them.
+func (m *masking) fetchUpdates(c choice) {
 	if m.slicing != nil {
-		m.holdSlices(c)
+		m.fetchSlices(c)
 		return
 	}
 	for _, p := range c.set().Parties() {
@@ -158,20 +165,20 @@ func (m *masking) hold(c choice) {
 				continue
 			}
 			ref := state.payload.Body.Part
-			state.held = m.r.content(p, ref, state.payload.Body.Inline)
+			state.held = m.r.fetch(p, ref, state.payload.Body.Inline)
 			m.r.changed = m.r.changed || state.held != nil
 		}
 	}
 }
 
-// held lists the masked updates that are here. In a sliced round these are the updates of which this hospital has all slices of
-// its first claim.
-func (m *masking) held() (list []named, parties Set) {
+// held lists the masked updates that have arrived. In a sliced round an update counts once all slices of this hospital's initial
+// duty have.
+func (m *masking) held() (list []partyHash, parties Set) {
 	for p, states := range m.posts {
 		for _, state := range states {
-			here := state.held != nil || m.slicing != nil && state.payload.Joined == m.join.decidedID && state.has(m.duty.first)
-			if here && !parties.Has(Party(p)) {
-				list = append(list, named{Party(p), state.name})
+			available := state.held != nil || m.slicing != nil && state.payload.Joined == m.join.decidedID && state.has(m.duty.initial)
+			if available && !parties.Has(Party(p)) {
+				list = append(list, partyHash{Party(p), state.id})
 				parties.Add(Party(p))
 			}
 		}
@@ -179,8 +186,8 @@ func (m *masking) held() (list []named, parties Set) {
 	return list, parties
 }
 
-// named returns the masked update with this name, as far as it is here.
-func (m *masking) named(e named) Post {
+// postOf returns the masked update with this ID. Its body is empty until the content has arrived.
+func (m *masking) postOf(e partyHash) Post {
 	post := Post{From: e.Party}
 	if state := m.stateOf(e); state != nil && state.held != nil {
 		post.Body = Body{Parts: map[Party]Source{0: state.held}}
@@ -188,45 +195,46 @@ func (m *masking) named(e named) Post {
 	return post
 }
 
-func (m *masking) stateOf(e named) *maskedState {
+func (m *masking) stateOf(e partyHash) *maskedState {
 	for _, state := range m.posts[e.Party] {
-		if state.name == e.Hash {
+		if state.id == e.Hash {
 			return state
 		}
 	}
 	return nil
 }
 
-// admits reports whether a hospital's second masked update is needed to follow others. That is so if others attest it, or if it
-// is in the decided set.
-func (m *masking) admits(from Party, p maskedPayload) bool {
-	e := named{from, p.name()}
+// needsConflict reports whether a conflicting masked update must count: it is in the decided set or, before the decision, more than
+// f hospitals attest it.
+func (m *masking) needsConflict(from Party, p maskedPayload) bool {
+	e := partyHash{from, p.id()}
 	for _, state := range m.posts[from] {
-		if state.name == e.Hash {
+		if state.id == e.Hash {
 			return false
 		}
 	}
-	if c := m.r.ballot.decided; c != nil {
-		name, ok := find(c.Included, from)
-		return ok && name == e.Hash
+
+	if c := m.r.agreement.decided; c != nil {
+		id, ok := findHash(c.Included, from)
+		return ok && id == e.Hash
 	}
-	return m.attests.holdersOf([]named{e}).Len() > m.r.t.Liars
+	return m.attests.holdersOf([]partyHash{e}).Len() > m.r.t.Liars
 }
 
-// ballotOf returns the agreement to which messages of a phase belong.
-func (r *Round) ballotOf(phase Phase) *ballot {
+// agreementOf returns the agreement to which messages of a phase belong.
+func (r *Round) agreementOf(phase Phase) *byzantineAgreement {
 	if phase == Mask {
 		return r.masking.join
 	}
-	return r.ballot
+	return r.agreement
 }
 
-// dealBallot returns the agreement on deals.
-func (r *Round) dealBallot() *ballot {
+// dealAgreement returns the agreement on deals, which is the first of the two in scheme masked and the only one elsewhere.
+func (r *Round) dealAgreement() *byzantineAgreement {
 	if r.masking != nil {
 		return r.masking.join
 	}
-	return r.ballot
+	return r.agreement
 }
 
 // attestSlot returns the slot of the attestations that an agreement uses.
@@ -245,17 +253,17 @@ func (r *Round) attestsOf(phase Phase) *attestations {
 }
 
 // heldFor returns the hospitals whose deals or masked updates this one holds, for an agreement.
-func (r *Round) heldFor(b *ballot) Set {
+func (r *Round) heldFor(b *byzantineAgreement) Set {
 	if b.attests == r.attests {
-		return r.dealers(dealHeld)
+		return r.dealersWith(dealHeld)
 	}
 	_, parties := r.masking.held()
 	return parties
 }
 
-// dealOf returns the deal with this root. public means that its public content is here. held means that this hospital's part is
-// here and verified, too.
-func (r *Round) dealOf(e named) (post Post, public, held bool) {
+// dealOf returns the deal with this root. public reports that its public part has arrived, and held that this hospital's private
+// part has also been verified.
+func (r *Round) dealOf(e partyHash) (post Post, public, held bool) {
 	post, d := Post{From: e.Party}, r.peers[e.Party].deal
 	switch {
 	case d == nil || d.root() != e.Hash:
@@ -264,11 +272,12 @@ func (r *Round) dealOf(e named) (post Post, public, held bool) {
 		post.Body = d.held
 		return post, true, true
 	}
+
 	ref := d.payload.Body.Part
-	if ref == (Ref{}) || r.masking == nil { // other schemes use a deal as soon as it is verified
+	if ref == (Ref{}) || r.masking == nil { // only scheme masked has a use for the public part alone
 		return post, false, false
 	}
-	content := r.content(e.Party, ref, d.payload.Body.Inline)
+	content := r.fetch(e.Party, ref, d.payload.Body.Inline)
 	if content == nil {
 		return post, false, false
 	}
@@ -294,15 +303,15 @@ func decodeMasked(data []byte) (p maskedPayload, err error) {
 	return p, r.end()
 }
 
-// name returns the hash that is attested and agreed on. It covers who joined. So an agreement on a set of masked updates includes
-// an agreement on that.
-func (p maskedPayload) name() Hash {
+// id returns the hash by which the masked update is attested and certified. It covers Joined, so agreement on a set of masked
+// updates implies agreement on their masks.
+func (p maskedPayload) id() Hash {
 	root := p.Body.root()
 	return Digest("consilium/masked/1", p.Joined[:], root[:])
 }
 
-// fits refuses a masked update whose size differs from the round's.
-func (p maskedPayload) fits(d Description) error {
+// check rejects a masked update that does not have the shape that the description prescribes.
+func (p maskedPayload) check(d Description) error {
 	size, chunk := d.maskedSize(), uint64(d.MaskedChunk())
 	switch {
 	case chunk == 0:
@@ -312,6 +321,7 @@ func (p maskedPayload) fits(d Description) error {
 	case d.Sliced && p.Body.Inline != nil:
 		return fmt.Errorf("a masked update inside its announcement, of which everybody takes some slices only")
 	}
+
 	want := Ref{Chunks: uint32((size + chunk - 1) / chunk), Size: size}
 	if len(p.Body.Public) > 0 || p.Body.Private != (Hash{}) {
 		return fmt.Errorf("a masked update is one part")
@@ -320,8 +330,9 @@ func (p maskedPayload) fits(d Description) error {
 	if got := p.Body.Part; got != want {
 		return fmt.Errorf("a masked update of %d bytes in %d chunks instead of %d in %d", got.Size, got.Chunks, want.Size, want.Chunks)
 	}
+
 	if !d.Sliced {
-		return withheld(p.Body.Part, p.Body.Inline, InlinePublic)
+		return checkInlined(p.Body.Part, p.Body.Inline, InlinePublic)
 	}
 	return nil
 }

@@ -80,10 +80,10 @@ func TestInvalidAnswerSettlesNoComplaint(t *testing.T) {
 	w.run(Attest)
 	r := w.rounds[1]
 	w.deliver(1, w.message(2, Slot{Phase: Attest},
-		attestPayload{Held: []named{{1, r.peers[1].deal.root()}, {2, r.peers[2].deal.root()}, {4, r.peers[4].deal.root()}}}.encode()))
+		attestPayload{Held: []partyHash{{1, r.peers[1].deal.root()}, {2, r.peers[2].deal.root()}, {4, r.peers[4].deal.root()}}}.encode()))
 	for status, open := range map[dealStatus]bool{dealPending: true, dealInvalid: true, dealHeld: false} {
 		r.peers[3].answers[2] = &answerState{status: status}
-		if r.lacks(2, 3) != open {
+		if r.hasComplaint(2, 3) != open {
 			t.Errorf("with an answer of status %d the complaint is open: %v", status, !open)
 		}
 	}
@@ -91,19 +91,19 @@ func TestInvalidAnswerSettlesNoComplaint(t *testing.T) {
 
 // whoMasks returns hospital 1 with the attestations of all. Its function reports whether that hospital votes against a new choice
 // of who masks.
-func whoMasks(t *testing.T, d Description) (*Round, func(included []named, view uint32) bool) {
+func whoMasks(t *testing.T, d Description) (*Round, func(included []partyHash, view uint32) bool) {
 	t.Helper()
 	w := newWorldOf(t, d)
 	w.run(Mask)
 	r := w.rounds[1]
-	return r, func(included []named, view uint32) bool {
+	return r, func(included []partyHash, view uint32) bool {
 		b := r.masking.join
 		b.view = view
 		clear(b.views)
 		for led := range view {
-			b.at(led).votes[stepPrecommit][1] = []Hash{{}}
+			b.viewAt(led).votes[stepPrecommit][1] = []Hash{{}}
 		}
-		return b.excludes(choice{Holders: r.attests.holdersOf(included), Included: included})
+		return b.objectsTo(choice{Holders: r.attests.holdersOf(included), Included: included})
 	}
 }
 
@@ -141,7 +141,7 @@ func TestNobodyIsLeftOutOfWhoMasks(t *testing.T) {
 			t.Errorf("in view %d it votes against all", view)
 		}
 	}
-	r.liars.Add(4)
+	r.convicted.Add(4)
 	if excludes(c.Included[:3], 4) {
 		t.Error("it wants a proved liar in")
 	}

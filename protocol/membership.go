@@ -2,14 +2,12 @@ package protocol
 
 import "slices"
 
-// membership proves that a part is what a deal has for one hospital. All that have the deal and the part can check it. The parts
-// for single hospitals are the leaves of a tree, and the deal names only its root. So a deal is as short among a hundred
-// hospitals as among four.
-//
-// A salt hides each leaf, so that other hospitals cannot test candidates for a part's content.
+// membership is a Merkle inclusion proof for one recipient's part of a deal. The private parts are the leaves of a tree whose root
+// is in the deal, so the size of a deal does not grow with n. Each leaf is salted, so that other hospitals cannot test guesses of a
+// part against it.
 type membership struct {
 	Salt Hash
-	Path []Hash // hashes beside the path to the leaf, from the root down
+	Path []Hash // sibling hashes, from the root down
 }
 
 // maxPath is the longest path to a leaf: ⌈log₂ MaxParties⌉.
@@ -37,53 +35,56 @@ func (r *reader) membership() membership {
 	return m
 }
 
-// leaf names a part in the tree.
+// leaf returns the salted Merkle leaf of a part.
 func (ref Ref) leaf(salt Hash) Hash { return Digest("consilium/part/1", salt[:], ref.Append(nil)) }
 
-// names reports whether a deal with this root has this part for a hospital. The scheme determines which hospitals get a part, and
-// its size. The leaves are in the order of shape.
-func (m membership) names(root Hash, shape []PartShape, to Party, ref Ref) bool {
+// verify reports whether ref is the part for hospital to under a deal's root. shape determines which hospitals get a part, its size
+// and the order of the leaves.
+func (m membership) verify(root Hash, shape []PartShape, to Party, ref Ref) bool {
 	want, ok := partFor(to, shape)
-	if !ok || !want.has(ref) {
+	if !ok || !want.matches(ref) {
 		return false
 	}
+
 	private := slices.DeleteFunc(slices.Clone(shape), func(s PartShape) bool { return s.For == 0 })
-	top, rest := climb(ref.leaf(m.Salt), slices.Index(private, want), len(private), m.Path)
+	top, rest := rootFromPath(ref.leaf(m.Salt), slices.Index(private, want), len(private), m.Path)
 	return rest == 0 && rootOf(len(private), top[:]) == root
 }
 
-// paths returns the hashes beside the path to each leaf, from the root down.
-func paths(leaves []Hash) [][]Hash {
+// merklePaths returns, for each leaf, the sibling hashes from the root down.
+func merklePaths(leaves []Hash) [][]Hash {
 	if len(leaves) <= 1 {
 		return make([][]Hash, len(leaves))
 	}
-	split := fork(len(leaves))
-	left, right := Hash(subtree(leaves[:split])), Hash(subtree(leaves[split:]))
-	all := append(paths(leaves[:split]), paths(leaves[split:])...)
+
+	split := splitPoint(len(leaves))
+	left, right := Hash(subtreeHash(leaves[:split])), Hash(subtreeHash(leaves[split:]))
+	all := append(merklePaths(leaves[:split]), merklePaths(leaves[split:])...)
 	for i := range all {
-		beside := right
+		sibling := right
 		if i >= split {
-			beside = left
+			sibling = left
 		}
-		all[i] = append([]Hash{beside}, all[i]...)
+		all[i] = append([]Hash{sibling}, all[i]...)
 	}
 	return all
 }
 
-// climb returns the top of a tree with count leaves, of which this one is at place i. rest is how much of the path was left over,
-// or −1 if the path was too short.
-func climb(leaf Hash, i, count int, path []Hash) (top Hash, rest int) {
+// rootFromPath recomputes the top of a tree of count leaves from leaf i and its path. rest is the number of unused hashes, which is
+// 0 for a valid proof, or −1 if the path is too short.
+func rootFromPath(leaf Hash, i, count int, path []Hash) (top Hash, rest int) {
 	if count == 1 {
 		return leaf, len(path)
 	}
 	if len(path) == 0 {
 		return Hash{}, -1
 	}
-	split := fork(count)
+
+	split := splitPoint(count)
 	if i < split {
-		top, rest = climb(leaf, i, split, path[1:])
+		top, rest = rootFromPath(leaf, i, split, path[1:])
 		return Digest("consilium/node/1", top[:], path[0][:]), rest
 	}
-	top, rest = climb(leaf, i-split, count-split, path[1:])
+	top, rest = rootFromPath(leaf, i-split, count-split, path[1:])
 	return Digest("consilium/node/1", path[0][:], top[:]), rest
 }

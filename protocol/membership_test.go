@@ -14,13 +14,13 @@ func TestAPartIsOfItsDeal(t *testing.T) {
 		d := dealing{seed: Seed{byte(n)}}
 		for p := Party(1); int(p) <= n; p++ {
 			shape = append(shape, PartShape{For: p, Chunks: 1, Size: 3})
-			d.leaves = append(d.leaves, named{p, ref.leaf(d.salt(p))})
+			d.leaves = append(d.leaves, partyHash{p, ref.leaf(d.salt(p))})
 		}
 		root := Root(d.hashes())
 		for p := Party(1); int(p) <= n; p++ {
 			m := d.membership(p)
 			for to := Party(0); int(to) <= n+1; to++ {
-				if m.names(root, shape, to, ref) != (to == p) {
+				if m.verify(root, shape, to, ref) != (to == p) {
 					t.Errorf("of %d hospitals, the part of %d for %d: %v", n, p, to, to != p)
 				}
 			}
@@ -29,8 +29,8 @@ func TestAPartIsOfItsDeal(t *testing.T) {
 			longer.Path = append(slices.Clone(m.Path), Hash{})
 			shorter.Path = m.Path[1:]
 			salted.Salt[0]++
-			if m.names(root, shape, p, other) || longer.names(root, shape, p, ref) || shorter.names(root, shape, p, ref) ||
-				salted.names(root, shape, p, ref) {
+			if m.verify(root, shape, p, other) || longer.verify(root, shape, p, ref) || shorter.verify(root, shape, p, ref) ||
+				salted.verify(root, shape, p, ref) {
 				t.Errorf("of %d hospitals, something else passes for the part for %d", n, p)
 			}
 		}

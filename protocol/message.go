@@ -8,10 +8,10 @@ import (
 // MaxMessage limits an encoded message, so that it fits into a gossip message.
 const MaxMessage = 224 << 10
 
-// ShortMessage was that limit in release 0.1.0.
+// ShortMessage is the value that MaxMessage had in release 0.1.0.
 const ShortMessage = 64 << 10
 
-// Message is one signed post of a hospital.
+// Message is a payload that a hospital has signed for one slot of one round.
 type Message struct {
 	Round       uint64
 	Description Hash // of the round, as the sender describes it
@@ -24,8 +24,8 @@ type Message struct {
 	outline *outline // sent instead of Payload
 }
 
-// For returns the one hospital that a message is for, or 0 for all. A sealed box is useless to others. A box that is sent again
-// goes to all, who pass it on: the connection between the two may be broken, or the dealer may soon be gone.
+// For returns the single recipient of a private message, or 0 for a broadcast. Only the first transmission of a box is private. A
+// retransmitted box is broadcast so that others can relay it, since the direct link may be broken or the dealer may soon drop out.
 func (m Message) For() Party {
 	if s := m.Slot; s.Phase == Deal && s.Step == stepBox && s.View == 0 {
 		return s.Subject
@@ -47,12 +47,12 @@ func (m *Message) payloadHash() Hash {
 // signedBytes returns what a signature covers: domain, federation, epoch, round, description, slot, sender and payload hash.
 func (m *Message) signedBytes(federation string, epoch uint64) []byte {
 	payload := m.payloadHash()
-	var place []byte
-	place = binary.BigEndian.AppendUint64(place, epoch)
-	place = binary.BigEndian.AppendUint64(place, m.Round)
-	place = appendSlot(place, m.Slot)
-	place = m.From.Append(place)
-	signed := Digest("consilium/message/1", []byte(federation), place, m.Description[:], payload[:])
+	var position []byte
+	position = binary.BigEndian.AppendUint64(position, epoch)
+	position = binary.BigEndian.AppendUint64(position, m.Round)
+	position = appendSlot(position, m.Slot)
+	position = m.From.Append(position)
+	signed := Digest("consilium/message/1", []byte(federation), position, m.Description[:], payload[:])
 	return signed[:]
 }
 
@@ -63,19 +63,19 @@ func appendSlot(dst []byte, s Slot) []byte {
 	return s.Subject.Append(dst)
 }
 
-// envelope is the size of a message without its payload.
-const envelope = 8 + 32 + (1 + 4 + 1 + 2) + 2 + 4 + SignatureSize
+// envelopeSize is the size of an encoded message without its payload.
+const envelopeSize = 8 + 32 + (1 + 4 + 1 + 2) + 2 + 4 + SignatureSize
 
 // Size returns the length of the encoding of m.
 func (m Message) Size() int {
 	if m.outline != nil {
-		return envelope + len(m.outline.encode())
+		return envelopeSize + len(m.outline.encode())
 	}
-	return envelope + len(m.Payload)
+	return envelopeSize + len(m.Payload)
 }
 
-// outlined is the bit in the length that marks an outline instead of a payload.
-const outlined = 1 << 31
+// outlineFlag is set in the length field of a message that carries an outline instead of a payload.
+const outlineFlag = 1 << 31
 
 // Encode returns the canonical encoding of m.
 func (m Message) Encode() []byte {
@@ -84,9 +84,10 @@ func (m Message) Encode() []byte {
 	b = append(b, m.Description[:]...)
 	b = appendSlot(b, m.Slot)
 	b = m.From.Append(b)
+
 	if m.outline != nil {
 		content := m.outline.encode()
-		b = binary.BigEndian.AppendUint32(b, outlined|uint32(len(content)))
+		b = binary.BigEndian.AppendUint32(b, outlineFlag|uint32(len(content)))
 		b = append(b, content...)
 	} else {
 		b = appendBytes(b, m.Payload)
@@ -99,6 +100,7 @@ func DecodeMessage(data []byte) (Message, error) {
 	if len(data) > MaxMessage {
 		return Message{}, fmt.Errorf("decode message: %d bytes, at most %d", len(data), MaxMessage)
 	}
+
 	r := reader{data: data}
 	m := Message{
 		Round:       r.uint64(),
@@ -111,19 +113,21 @@ func DecodeMessage(data []byte) (Message, error) {
 		},
 		From: r.party(),
 	}
+
 	length := r.uint32()
-	if m.Payload = r.take(int(length &^ outlined)); length&outlined != 0 {
+	if m.Payload = r.take(int(length &^ outlineFlag)); length&outlineFlag != 0 {
 		m.outline = r.outline(m.Slot, m.Payload)
 		m.Payload = nil
 	}
 	m.Signature = r.take(SignatureSize)
+
 	if err := r.end(); err != nil {
 		return Message{}, fmt.Errorf("decode message: %w", err)
 	}
 	return m, nil
 }
 
-// id returns the same value for the same message of a round, at all hospitals.
+// id returns the identifier by which anti-entropy refers to a message. It is the same for a message and its outline.
 func (m *Message) id() (id messageID) {
 	payload := m.payloadHash()
 	full := Digest("consilium/id/1", m.From.Append(appendSlot(nil, m.Slot)), payload[:], m.Signature)

@@ -106,8 +106,8 @@ func (m *model) precommits(s modelState, view, lock int, cast [2]int) {
 	}
 }
 
-// modelBallot returns the ballot of one hospital, which is in a view and holds a lock.
-func modelBallot(t *testing.T, th Thresholds, view, lock int) (*ballot, [2]*proposalState) {
+// modelBallot returns the agreement of one hospital, which is in a view and holds a lock.
+func modelBallot(t *testing.T, th Thresholds, view, lock int) (*byzantineAgreement, [2]*proposalState) {
 	t.Helper()
 	d := testDescription(th.Parties)
 	d.Thresholds, d.Scheme = th, "model"
@@ -119,24 +119,24 @@ func modelBallot(t *testing.T, th Thresholds, view, lock int) (*ballot, [2]*prop
 		Random:      &counter{},
 	}, modelScheme{})
 	require.NoError(t, err)
-	b := r.ballot
+	b := r.agreement
 	var values [2]*proposalState
 	for i := range values {
-		c := choice{Holders: NewSet(1), Included: []named{{Party(i + 1), Hash{1}}}}
+		c := choice{Holders: NewSet(1), Included: []partyHash{{Party(i + 1), Hash{1}}}}
 		values[i] = &proposalState{payload: proposalPayload{Choice: c}, id: c.id(r.hash), checked: true, ok: true}
 	}
 	if lock > 0 {
 		slot := Slot{Phase: Agree, View: uint32(lock-1) / 2, Step: stepPrecommit}
-		require.NoError(t, r.say(slot, votePayload{values[(lock-1)%2].id}.encode()))
+		require.NoError(t, r.broadcast(slot, votePayload{values[(lock-1)%2].id}.encode()))
 	}
 	b.started = true
-	b.enter(uint32(view))
+	b.enterView(uint32(view))
 	return b, values
 }
 
-func cast(b *ballot, view int, step uint8, id Hash, votes int) {
+func cast(b *byzantineAgreement, view int, step uint8, id Hash, votes int) {
 	for p := range votes {
-		b.at(uint32(view)).votes[step][b.r.t.Parties-p] = []Hash{id}
+		b.viewAt(uint32(view)).votes[step][b.r.t.Parties-p] = []Hash{id}
 	}
 }
 
@@ -151,9 +151,9 @@ func rulesOfTheCode(t *testing.T, th Thresholds) ruleTable {
 					if p.payload.ValidView = uint32(lean); lean > 0 {
 						cast(b, lean-1, stepPrevote, p.id, th.Quorum())
 					}
-					b.at(uint32(view)).proposals = []*proposalState{p}
-					require.NoError(t, b.prevote(b.at(uint32(view))))
-					mine := b.at(uint32(view)).votes[stepPrevote][1]
+					b.viewAt(uint32(view)).proposals = []*proposalState{p}
+					require.NoError(t, b.prevote(b.viewAt(uint32(view))))
+					mine := b.viewAt(uint32(view)).votes[stepPrevote][1]
 					rules.prevotes[view][lock][value][lean] = len(mine) > 0 && mine[0] == p.id
 				}
 			}
@@ -161,18 +161,18 @@ func rulesOfTheCode(t *testing.T, th Thresholds) ruleTable {
 	}
 	rules.precommit = func(prevotes int) bool {
 		b, values := modelBallot(t, th, 0, 0)
-		b.at(0).proposals = values[:1]
+		b.viewAt(0).proposals = values[:1]
 		cast(b, 0, stepPrevote, values[0].id, min(prevotes, th.Parties))
-		if len(b.at(0).votes[stepPrevote][1]) == 0 {
-			b.at(0).votes[stepPrevote][1] = []Hash{{}}
+		if len(b.viewAt(0).votes[stepPrevote][1]) == 0 {
+			b.viewAt(0).votes[stepPrevote][1] = []Hash{{}}
 		}
-		require.NoError(t, b.precommit(b.at(0)))
-		mine := b.at(0).votes[stepPrecommit][1]
+		require.NoError(t, b.precommit(b.viewAt(0)))
+		mine := b.viewAt(0).votes[stepPrecommit][1]
 		return len(mine) > 0 && mine[0] == values[0].id
 	}
 	rules.decides = func(precommits int) bool {
 		b, values := modelBallot(t, th, 0, 0)
-		b.at(0).proposals = values[:1]
+		b.viewAt(0).proposals = values[:1]
 		cast(b, 0, stepPrecommit, values[0].id, min(precommits, th.Parties))
 		return b.decide()
 	}

@@ -8,28 +8,30 @@ import (
 // openingState holds a hospital's opening of the certified set.
 type openingState struct {
 	payload openPayload
-	held    *Body
-	bad     string // why it is wrong, or empty
+	held    *Body  // nil until the content has arrived
+	fault   string // why the opening is wrong, or empty
 }
 
-// open makes this hospital's opening, once the choice is certified. No other code makes one. The message with the opening is a
-// lock. It names the set and the exact bytes, and fills the only slot for openings. It is durable before it is sent. After a
-// restart an opening that travels over streams is computed again, and served under the posted name.
+// open computes and broadcasts this hospital's opening of the certified set, and is the only code that does. The message acts as a
+// durable lock: it fixes the set and the exact bytes, fills the only slot for openings, and is logged before it is sent. A hospital
+// therefore never opens two sets, whose difference could reveal an update. After a restart the opening is computed again, checked
+// against the logged message and served under the same address.
 func (r *Round) open() error {
-	c := r.ballot.decided
+	c := r.agreement.decided
 	openers, _ := r.scheme.Openers()
-	if c == nil || c.aborts() || !openers.Has(r.cfg.Self) || r.own.amnesiac || r.own.opened {
+	if c == nil || c.aborts() || !openers.Has(r.cfg.Self) || r.own.lostLog || r.own.opened {
 		return nil
 	}
 	mine := r.peers[r.cfg.Self].opening
-	if mine != nil && mine.payload.Set != r.ballot.decidedID {
+	if mine != nil && mine.payload.Set != r.agreement.decidedID {
 		return fmt.Errorf("this hospital is locked on another set than the certified one")
 	}
-	body, err := r.opening(*c)
+
+	body, err := r.computeOpening(*c)
 	if err != nil || body == nil {
 		return err
 	}
-	inline := min(r.room(InlinePublic), max(InlinePublic, inlineOpenings/uint64(r.t.Parties)))
+	inline := min(r.inlineLimit(InlinePublic), max(InlinePublic, maxInlineOpenings/uint64(r.t.Parties)))
 	h, posted, err := r.announce(Body{Public: body.Public, Parts: map[Party]Source{0: body.Parts[0]}}, inline)
 	if err != nil {
 		return err
@@ -37,25 +39,28 @@ func (r *Round) open() error {
 	if mine != nil && mine.payload.Body.root() != h.root() {
 		return fmt.Errorf("the opening computed after the restart is not the one that was posted")
 	}
+
 	r.own.opened = true
-	if r.own.deal != nil && !r.unasked() && r.unboxed() == (Set{}) {
+	if r.own.deal != nil && !r.publishesOnTimeout() && r.mayNeedBox() == (Set{}) {
 		r.own.deal.forgetParts()
 	}
+
 	r.serve(h, posted)
-	if err := r.say(Slot{Phase: Open}, openPayload{r.ballot.decidedID, h}.encode()); err != nil {
+	if err := r.broadcast(Slot{Phase: Open}, openPayload{r.agreement.decidedID, h}.encode()); err != nil {
 		return err
 	}
 	r.peers[r.cfg.Self].opening.held = &posted
 	return nil
 }
 
-// opening computes this hospital's opening. It returns nil while a deal that this hospital attested has not been read again after
-// a restart.
-func (r *Round) opening(c choice) (*Body, error) {
+// computeOpening returns this hospital's opening, or nil until it holds its parts of all the deals, which after a restart must be
+// read again.
+func (r *Round) computeOpening(c choice) (*Body, error) {
 	set, complete, _ := r.certified(c)
 	if !complete {
 		return nil, nil
 	}
+
 	var seed Seed
 	if r.own.deal != nil {
 		seed = r.own.deal.seed
@@ -67,48 +72,51 @@ func (r *Round) opening(c choice) (*Body, error) {
 	return &body, nil
 }
 
-// certified returns the agreed set for the scheme. complete means that all content for this hospital's opening is here. here
-// counts the content that is here to combine the sum.
-func (r *Round) certified(c choice) (set Certified, complete bool, here int) {
-	set.ID = r.ballot.decidedID
+// certified returns the decided choice in the form that a Scheme takes. complete reports whether this hospital holds everything
+// that its own opening needs. available counts the content that has arrived, so that withOpenings can detect progress.
+func (r *Round) certified(c choice) (set Certified, complete bool, available int) {
+	set.ID = r.agreement.decidedID
 	joined := &c
 	if r.masking != nil {
 		joined = r.masking.join.decided
 		for _, e := range c.Included {
-			post := r.masking.named(e)
+			post := r.masking.postOf(e)
 			set.Included = append(set.Included, post)
-			here += len(post.Body.Parts)
+			available += len(post.Body.Parts)
 		}
 		if joined == nil {
-			return set, false, here
+			return set, false, available
 		}
 		set.JoinedID = r.masking.join.decidedID
 	}
+
 	complete = true
 	for _, e := range joined.Included {
 		post, public, held := r.dealOf(e)
 		set.Joined = append(set.Joined, post)
 		complete = complete && held
 		if public {
-			here++
+			available++
 		}
 		if held {
-			here++
+			available++
 		}
 	}
+
 	if r.masking == nil {
 		set.Included = set.Joined
 	}
-	return set, complete, here
+	return set, complete, available
 }
 
-// combine reconstructs the sum from the openings that are here. It posts the sum's hash, or the reason why there is none, and
-// both fill the same slot. A hospital that has posted an abort continues, because a quorum may have signed the sum.
+// combine reconstructs the sum from the openings and signs its hash, or an abort. A hospital that has signed an abort keeps trying,
+// because a quorum may still certify the sum.
 func (r *Round) combine() error {
-	c := r.ballot.decided
+	c := r.agreement.decided
 	if c == nil || c.aborts() || r.result.hash != (Hash{}) {
 		return nil
 	}
+
 	if r.sums != nil {
 		return r.sums.combine(*c)
 	}
@@ -124,9 +132,9 @@ func (r *Round) combine() error {
 	})
 }
 
-// postSum posts the opened sum of a choice, or that honest updates cannot have it.
+// postSum checks that a reconstructed sum is within the range of honest updates, and posts the result.
 func (r *Round) postSum(sum Vector, c choice) error {
-	spoiled := sum.plausible(len(c.Included), r.cfg.Description.Limit)
+	spoiled := sum.checkRange(len(c.Included), r.cfg.Description.Limit)
 	if r.cfg.Description.Wraps {
 		for i, x := range sum {
 			sum[i] = int64(int32(x))
@@ -135,58 +143,61 @@ func (r *Round) postSum(sum Vector, c choice) error {
 	return r.postResult(sum, spoiled)
 }
 
-// withOpenings passes the openings that are here to use, as soon as there may be enough. After a failure it tries again when more
-// have come.
+// withOpenings calls use with the usable openings once there may be enough, and handles its errors: it waits for more openings,
+// discards and blames a wrong one, or signs an abort. After a failure it tries again only when the inputs have changed.
 func (r *Round) withOpenings(c choice, use func(set Certified, openings []Post) error) error {
-	openings := r.openingsHere()
+	openings := r.usableOpenings()
 	if _, needed := r.scheme.Openers(); len(openings) < needed {
 		return nil
 	}
-	set, _, here := r.certified(c)
-	if len(openings)+here == r.result.combined {
-		return r.giveUp(len(openings))
+
+	set, _, available := r.certified(c)
+	if len(openings)+available == r.result.lastInputs {
+		return r.abortIfStalled(len(openings))
 	}
-	r.result.combined = len(openings) + here
+
+	r.result.lastInputs = len(openings) + available
 	err := use(set, openings)
 	switch bad, inconsistent := (*BadOpening)(nil), (*Inconsistent)(nil); {
 	case errors.Is(err, ErrMoreOpenings):
-		r.result.lacking = len(openings) + 1
+		r.result.minOpenings = len(openings) + 1
 		return nil
 	case errors.As(err, &bad):
-		r.peers[bad.From].opening.bad = bad.Why
+		r.peers[bad.From].opening.fault = bad.Why
 		r.blameOpener(bad.From, c)
-		r.result.combined, r.changed = 0, true
+		r.result.lastInputs, r.changed = 0, true
 		return nil
 	case errors.As(err, &inconsistent):
-		return r.say(Slot{Phase: Combine}, resultPayload{Reason: cut(inconsistent.Why, maxReason)}.encode())
+		return r.broadcast(Slot{Phase: Combine}, resultPayload{Reason: truncate(inconsistent.Why, maxReason)}.encode())
 	case err != nil:
 		return fmt.Errorf("combine: %w", err)
 	}
 	return nil
 }
 
-// openingsHere lists the usable openings, by party. Hospitals that are not holders may open, too, if they hold the deals: holders
-// that lied may never open.
-func (r *Round) openingsHere() []Post {
+// usableOpenings returns the openings of the certified set that have arrived and are not known to be wrong, and requests more if
+// needed. It accepts them from any opener, not only the holders, because Byzantine holders may never open.
+func (r *Round) usableOpenings() []Post {
 	var list []Post
-	coming := 0
+	requested := 0
 	openers, needed := r.scheme.Openers()
 	for _, p := range openers.Parties() {
 		o := r.peers[p].opening
-		if o == nil || o.bad != "" || o.payload.Set != r.ballot.decidedID {
+		if o == nil || o.fault != "" || o.payload.Set != r.agreement.decidedID {
 			continue
 		}
 		if ref, content := r.openingContent(p, o); content {
 			list = append(list, Post{p, *o.held})
 		} else if r.wanted[ref] && !r.absent.Has(p) {
-			coming++
+			requested++
 		}
 	}
-	r.wantOpenings(openers, max(needed, r.result.lacking)-len(list)-coming)
+
+	r.wantOpenings(openers, max(needed, r.result.minOpenings)-len(list)-requested)
 	return list
 }
 
-// openingContent reports whether an opening is here. Otherwise it returns the reference to fetch.
+// openingContent returns the address of an opening's content, and reports whether that content has arrived.
 func (r *Round) openingContent(p Party, o *openingState) (Ref, bool) {
 	ref := o.payload.Body.Part
 	switch {
@@ -195,9 +206,10 @@ func (r *Round) openingContent(p Party, o *openingState) (Ref, bool) {
 	case p == r.cfg.Self: // it has to be computed again after a restart
 		return ref, false
 	}
+
 	held := Body{Public: o.payload.Body.Public, Parts: map[Party]Source{}}
 	if ref != (Ref{}) {
-		content := r.contentHere(ref, o.payload.Body.Inline)
+		content := r.localContent(ref, o.payload.Body.Inline)
 		if content == nil {
 			return ref, false
 		}
@@ -207,8 +219,8 @@ func (r *Round) openingContent(p Party, o *openingState) (Ref, bool) {
 	return ref, true
 }
 
-// wantOpenings requests as many openings as are missing, because each may be as large as an update. If they do not come, it
-// requests all. Every hospital begins after its own number, so that the requests spread.
+// wantOpenings requests only as many openings as are missing, since each may be as large as an update, and all of them after a
+// timeout. Each hospital starts with its successor in the roster, which spreads the load.
 func (r *Round) wantOpenings(openers Set, missing int) {
 	if r.began[Open] == 0 {
 		r.began[Open] = r.tick
@@ -216,28 +228,30 @@ func (r *Round) wantOpenings(openers Set, missing int) {
 	if r.tick-r.began[Open] >= uint64(r.cfg.Description.Deadlines.Deal) {
 		missing = r.t.Parties
 	}
+
 	for i := range r.t.Parties {
 		p := Party((int(r.cfg.Self)+i)%r.t.Parties) + 1
 		o := r.peers[p].opening
-		if missing <= 0 || !openers.Has(p) || o == nil || o.held != nil || p == r.cfg.Self || o.bad != "" ||
-			o.payload.Set != r.ballot.decidedID {
+		if missing <= 0 || !openers.Has(p) || o == nil || o.held != nil || p == r.cfg.Self || o.fault != "" ||
+			o.payload.Set != r.agreement.decidedID {
 			continue
 		}
 		if ref := o.payload.Body.Part; !r.wanted[ref] {
-			r.content(p, ref, nil)
+			r.fetch(p, ref, nil)
 			missing--
 		}
 	}
 }
 
+// endWithoutSet ends the round after the empty choice was decided.
 func (r *Round) endWithoutSet(c *choice, id Hash) {
 	o := &Outcome{
 		Set:      id,
 		Idle:     c.Holders.Parties(),
-		Unopened: fmt.Sprintf("fewer than %d hospitals dealt, or too few hold what was dealt", r.smallest),
+		Unopened: fmt.Sprintf("fewer than %d hospitals dealt, or too few hold what was dealt", r.minSet),
 	}
 	if len(o.Idle) > 0 {
-		o.Unopened = fmt.Sprintf("fewer than %d hospitals have an update", r.smallest)
+		o.Unopened = fmt.Sprintf("fewer than %d hospitals have an update", r.minSet)
 	}
 	r.end(o)
 }
@@ -247,32 +261,35 @@ func (r *Round) end(o *Outcome) {
 	r.forget()
 }
 
-// idle reports whether so many hospitals have no update that there can be no sum.
-func (r *Round) idle() bool { return r.t.Parties-r.abstained.Len() < r.smallest }
+// tooFewUpdates reports whether so many hospitals have abstained that no set is possible.
+func (r *Round) tooFewUpdates() bool { return r.t.Parties-r.abstained.Len() < r.minSet }
 
-// stalled reports whether this hospital wants to end the round without a set. It has nothing to propose, and its deadline has
-// passed since it had its own update. Until it is agreed who masks, only that agreement ends the round.
-func (b *ballot) stalled() bool {
-	if b.r.idle() {
-		return b == b.r.dealBallot()
+// stalled reports whether this hospital supports the empty choice. It does if too few hospitals have an update, or if it has
+// nothing to propose when Deadlines.Stall has passed since its own deal. In scheme masked the second agreement cannot stall before
+// the first has decided.
+func (b *byzantineAgreement) stalled() bool {
+	if b.r.tooFewUpdates() {
+		return b == b.r.dealAgreement()
 	}
+
 	deadline := b.r.cfg.Description.Deadlines.Stall
 	if deadline == 0 || !b.r.hasDealt() || b.r.tick-b.r.began[Commit] < uint64(deadline) {
 		return false
 	}
-	if deals := b.r.dealBallot(); b != deals && deals.decided == nil {
+	if deals := b.r.dealAgreement(); b != deals && deals.decided == nil {
 		return false
 	}
-	if b.r.cfg.Description.Deadlines.Patient && b.r.all.Minus(b.r.absent).Len() < b.r.smallest {
+	if b.r.cfg.Description.Deadlines.Patient && b.r.all.Minus(b.r.absent).Len() < b.r.minSet {
 		return false
 	}
+
 	_, ok := b.attests.candidate()
 	_, presummed := b.presumProposal()
 	return !ok && !presummed
 }
 
-// forget drops secrets and large content of the round. Only the posts stay, for slower hospitals. Overwriting is best effort: the
-// runtime may have copied data.
+// forget erases the round's secrets and drops its large content. Only the messages remain, for hospitals that lag. Erasure is best
+// effort, since the runtime may have copied the data.
 func (r *Round) forget() {
 	clear(r.own.key)
 	if s, remembers := r.cfg.Sealer.(interface{ Forget() }); remembers {
@@ -286,6 +303,7 @@ func (r *Round) forget() {
 		}
 	}
 	r.own.key, r.own.deal, r.own.update, r.result.sum = nil, nil, nil, nil
+
 	clear(r.fetched)
 	for i := range r.peers {
 		p := &r.peers[i]
@@ -298,7 +316,7 @@ func (r *Round) forget() {
 	r.sums = nil
 }
 
-func cut(s string, limit int) string {
+func truncate(s string, limit int) string {
 	if len(s) > limit {
 		return s[:limit]
 	}

@@ -23,7 +23,7 @@ func TestAttestationsAreSentWithoutTheirLists(t *testing.T) {
 			t.Fatal("it is not signed")
 		}
 		for q := Party(1); q <= 4; q++ {
-			if written, ok := w.rounds[q].write(decoded); !ok || string(written.Payload) != string(full.Payload) {
+			if written, ok := w.rounds[q].expandOutline(decoded); !ok || string(written.Payload) != string(full.Payload) {
 				t.Errorf("hospital %d writes another attestation than hospital %d has signed", q, p)
 			}
 		}
@@ -65,12 +65,12 @@ func TestOutlinesWaitForWhatTheyAreAbout(t *testing.T) {
 		t.Fatal("an attestation in full does not count")
 	}
 	for i, m := range deals {
-		if got := r.attests.said.Len(); got != 1 {
+		if got := r.attests.senders.Len(); got != 1 {
 			t.Fatalf("with %d deals %d attestations count", i, got)
 		}
 		require.NoError(t, w.step(4, Received{m}))
 	}
-	if r.attests.said.Len() < 3 || len(r.peers[1].outlines) > 0 {
+	if r.attests.senders.Len() < 3 || len(r.peers[1].outlines) > 0 {
 		t.Fatal("the deals are here, and the attestations do not count")
 	}
 }

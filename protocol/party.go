@@ -79,7 +79,7 @@ func (s Set) Or(t Set) Set {
 	return s
 }
 
-// Within reports whether every party of s is in t.
+// Within reports whether s is a subset of t.
 func (s Set) Within(t Set) bool { return s.Minus(t) == Set{} }
 
 // Parties lists s in ascending order.
@@ -101,35 +101,35 @@ func (s Set) String() string {
 	return "{" + strings.Join(names, " ") + "}"
 }
 
-// Thresholds holds the numbers that a federation fixes when it is founded (docs/protocol.md, Thresholds).
+// Thresholds is the fault model that a federation fixes when it is founded (docs/protocol.md, Thresholds).
 type Thresholds struct {
 	Parties  int // n: hospitals in the roster
-	Liars    int // f: hospitals that may deviate in any way
+	Liars    int // f: Byzantine hospitals, which may deviate in any way
 	Dropouts int // c: further hospitals that may be offline or slow
 }
 
-// Quorum returns q = ⌊(n+f)/2⌋+1. Any two quorums share more than f hospitals, so two sets cannot both be certified.
+// Quorum returns q = ⌊(n+f)/2⌋+1. Any two quorums intersect in more than f hospitals, hence in an honest one, so two sets cannot
+// both be certified.
 func (t Thresholds) Quorum() int { return (t.Parties+t.Liars)/2 + 1 }
 
-// Openings returns k, the number of openings that reconstruct a sum. k−1 reveal nothing. k equals the quorum, so a set that was
-// not certified cannot be opened.
+// Openings returns the reconstruction threshold k: k openings determine a sum, and k−1 reveal nothing. It equals the quorum, so a
+// set that was not certified cannot be opened.
 func (t Thresholds) Openings() int { return t.Quorum() }
 
-// SmallestSet returns the least number of hospitals in an opened sum. Hospitals that combine their numbers always learn the sum
-// of the others in the set. With fewer than three in the set, that would be one hospital's own update.
+// SmallestSet returns the minimum number of hospitals in a revealed sum. A hospital can always subtract its own update, so a sum
+// over two would reveal the other's.
 func (t Thresholds) SmallestSet() int { return max(t.Openings(), 3) }
 
-// Missing returns f+c, the number of hospitals without which a phase may continue.
+// Missing returns f+c, the number of hospitals that a phase may proceed without.
 func (t Thresholds) Missing() int { return t.Liars + t.Dropouts }
 
-// LeastHolders returns n−f−c, the number of hospitals that must hold every deal of a set. Where no liars are tolerated one fewer
-// is enough, as long as a quorum remains. Otherwise a single hospital could decide who is in the sum, by claiming that it lacks a
-// deal.
+// LeastHolders returns n−f−c, the minimum number of hospitals that must hold every deal of a set. With f = 0 it returns one fewer,
+// as long as a quorum remains, because a single hospital could otherwise exclude a dealer by claiming to lack its deal.
 func (t Thresholds) LeastHolders() int {
 	return max(t.Quorum(), t.Parties-max(t.Liars, 1)-t.Dropouts)
 }
 
-// Validate says why a federation cannot have these thresholds, and what it needs.
+// Validate returns an error, which names the remedy, unless the thresholds allow secure aggregation: n ≥ 3 and n ≥ q+f+c.
 func (t Thresholds) Validate() error {
 	n, f, c := t.Parties, t.Liars, t.Dropouts
 	switch {
@@ -144,19 +144,19 @@ func (t Thresholds) Validate() error {
 		return fmt.Errorf("the number of liars, %d, must not be negative", f)
 	case c < 0:
 		return fmt.Errorf("the number of dropouts, %d, must not be negative", c)
-	case f > MaxParties || c > MaxParties || leastParties(f, c) > MaxParties:
+	case f > MaxParties || c > MaxParties || minParties(f, c) > MaxParties:
 		return fmt.Errorf("no federation tolerates %d dishonest and %d offline hospitals: it has at most %d hospitals, more than three "+
 			"for each liar and two for each dropout", f, c, MaxParties)
 	case n < t.Quorum()+f+c:
 		return fmt.Errorf("%d hospitals do not tolerate %d dishonest and %d offline ones: a quorum of %d must remain; %d hospitals "+
 			"would do",
-			n, f, c, t.Quorum(), leastParties(f, c))
+			n, f, c, t.Quorum(), minParties(f, c))
 	}
 	return nil
 }
 
-// ValidateFederation does the same for a roster, which may also have two hospitals. These open no sum. They compute on shares,
-// where either may deviate.
+// ValidateFederation is like Validate, but also accepts a roster of two. Two hospitals cannot use secure aggregation, but they can
+// run a two-party computation in which either may be malicious.
 func (t Thresholds) ValidateFederation() error {
 	if t.Parties != 2 {
 		return t.Validate()
@@ -168,17 +168,16 @@ func (t Thresholds) ValidateFederation() error {
 	return nil
 }
 
-// leastParties returns the smallest n with n ≥ q+f+c.
-func leastParties(f, c int) int { return max(3, 3*f+2*c+1) }
+// minParties returns the smallest n with n ≥ q+f+c.
+func minParties(f, c int) int { return max(3, 3*f+2*c+1) }
 
-// MostDropouts returns the largest c for n hospitals and f liars. It returns −1 if n hospitals cannot tolerate f liars.
+// MostDropouts returns the largest c that n hospitals tolerate beside f Byzantine ones, or −1 if n is too small for f.
 func MostDropouts(n, f int) int {
 	c := n - Thresholds{Parties: n, Liars: f}.Quorum() - f
 	return max(c, -1)
 }
 
-// append adds s to a canonical encoding: its length in bytes, and then one bit for each party. Party 0 is the lowest bit of the
-// first byte.
+// append adds s to a canonical encoding as a bitmap, preceded by its length in bytes. Party 0 is the lowest bit of the first byte.
 func (s Set) append(dst []byte) []byte {
 	var bits []byte
 	for _, p := range s.Parties() {
@@ -190,6 +189,7 @@ func (s Set) append(dst []byte) []byte {
 	return append(append(dst, uint8(len(bits))), bits...)
 }
 
+// set reads a bitmap of parties. It rejects trailing zero bytes, so that every set has one encoding.
 func (r *reader) set() (s Set) {
 	bits := r.take(int(r.uint8()))
 	for i := range 8 * len(bits) {
@@ -202,6 +202,7 @@ func (r *reader) set() (s Set) {
 		}
 		s.Add(Party(i))
 	}
+
 	if last := len(bits) - 1; last >= 0 && bits[last] == 0 {
 		r.fail("a set that is longer than it takes")
 	}

@@ -14,13 +14,13 @@ import (
 const (
 	stepCommitment uint8 = 0 // Commit: the sender's own commitment
 	stepList       uint8 = 1 // Commit: the commitments that the sender holds
-	stepTraining   uint8 = 2 // Commit: a commitment will come
+	stepTraining   uint8 = 2 // Commit: the sender is still training, and will commit later
 
 	stepDeal uint8 = 0 // Deal: the deal itself
-	stepBox  uint8 = 1 // Deal: a box for the subject; in view 1 it is sent again, to all
+	stepBox  uint8 = 1 // Deal: a box for the subject; view 1 is its retransmission to all
 
-	stepAnswer  uint8 = 0 // Check: the subject's part, published
-	stepUseless uint8 = 1 // Check: the subject's second box is invalid, like the first
+	stepAnswer uint8 = 0 // Check: the subject's part, published in answer to its complaint
+	stepReject uint8 = 1 // Check: the subject's retransmitted box is invalid, like the first
 
 	stepPropose   uint8 = 0 // agreements
 	stepPrevote   uint8 = 1
@@ -39,60 +39,63 @@ type payload interface{ encode() []byte }
 
 // messageType describes one kind of message, and the slots that it fills.
 type messageType struct {
-	phase  Phase
-	step   uint8
-	viewed bool    // the slot has a view, or a number for repeated messages
-	about  subject // whether the slot is about a hospital
-	decode func([]byte) (payload, error)
+	phase   Phase
+	step    uint8
+	hasView bool        // the slot has a view or a sequence number
+	subject subjectRule // whether the slot names a hospital
+	decode  func([]byte) (payload, error)
 }
 
-type subject uint8
+// subjectRule says whether the slot of a message type has a Subject.
+type subjectRule uint8
 
 const (
-	aboutNobody subject = iota
-	aboutSomebody
-	aboutEither
+	noSubject subjectRule = iota
+	needsSubject
+	optionalSubject
 )
 
 // messageTypes lists all kinds of message. No others can be sent.
 var messageTypes = []messageType{
-	{Describe, 0, false, aboutNobody, decoder(decodeDescribe)},
-	{Commit, stepCommitment, false, aboutNobody, decoder(decodeCommit)},
-	{Commit, stepList, false, aboutNobody, decoder(decodeList)},
-	{Commit, stepTraining, false, aboutNobody, decoder(decodeTraining)},
-	{Deal, stepDeal, false, aboutNobody, decoder(decodeDeal)},
-	{Deal, stepBox, true, aboutSomebody, decoder(decodeBox)},
-	{Check, stepAnswer, false, aboutSomebody, decoder(decodeAnswer)},
-	{Check, stepUseless, false, aboutSomebody, decoder(decodeUseless)},
-	{Attest, 0, true, aboutNobody, decoder(decodeAttest)},
-	{Mask, stepPropose, true, aboutNobody, decoder(decodeProposal)},
-	{Mask, stepPrevote, true, aboutNobody, decoder(decodeVote)},
-	{Mask, stepPrecommit, true, aboutNobody, decoder(decodeVote)},
-	{Mask, stepMasked, false, aboutNobody, decoder(decodeMasked)},
-	{Mask, stepAttestMasked, true, aboutNobody, decoder(decodeAttest)},
-	{Mask, stepPresum, false, aboutNobody, decoder(decodePresum)},
-	{Mask, stepHoldsSum, false, aboutNobody, decoder(decodeHoldsSum)},
-	{Agree, stepPropose, true, aboutNobody, decoder(decodeProposal)},
-	{Agree, stepPrevote, true, aboutNobody, decoder(decodeVote)},
-	{Agree, stepPrecommit, true, aboutNobody, decoder(decodeVote)},
-	{Open, 0, false, aboutNobody, decoder(decodeOpen)},
-	{Combine, 0, false, aboutNobody, decoder(decodeResult)},
-	{Combine, stepSum, false, aboutEither, decoder(decodeSum)},
+	{Describe, 0, false, noSubject, decoder(decodeDescribe)},
+	{Commit, stepCommitment, false, noSubject, decoder(decodeCommit)},
+	{Commit, stepList, false, noSubject, decoder(decodeList)},
+	{Commit, stepTraining, false, noSubject, decoder(decodeTraining)},
+	{Deal, stepDeal, false, noSubject, decoder(decodeDeal)},
+	{Deal, stepBox, true, needsSubject, decoder(decodeBox)},
+	{Check, stepAnswer, false, needsSubject, decoder(decodeAnswer)},
+	{Check, stepReject, false, needsSubject, decoder(decodeReject)},
+	{Attest, 0, true, noSubject, decoder(decodeAttest)},
+	{Mask, stepPropose, true, noSubject, decoder(decodeProposal)},
+	{Mask, stepPrevote, true, noSubject, decoder(decodeVote)},
+	{Mask, stepPrecommit, true, noSubject, decoder(decodeVote)},
+	{Mask, stepMasked, false, noSubject, decoder(decodeMasked)},
+	{Mask, stepAttestMasked, true, noSubject, decoder(decodeAttest)},
+	{Mask, stepPresum, false, noSubject, decoder(decodePresum)},
+	{Mask, stepHoldsSum, false, noSubject, decoder(decodeHoldsSum)},
+	{Agree, stepPropose, true, noSubject, decoder(decodeProposal)},
+	{Agree, stepPrevote, true, noSubject, decoder(decodeVote)},
+	{Agree, stepPrecommit, true, noSubject, decoder(decodeVote)},
+	{Open, 0, false, noSubject, decoder(decodeOpen)},
+	{Combine, 0, false, noSubject, decoder(decodeResult)},
+	{Combine, stepSum, false, optionalSubject, decoder(decodeSum)},
 }
 
 func decoder[P payload](decode func([]byte) (P, error)) func([]byte) (payload, error) {
 	return func(data []byte) (payload, error) { return decode(data) }
 }
 
-// decodePayload decodes the payload of a slot. It refuses slots that no message fills.
+// decodePayload decodes the payload of a slot, and rejects slots that match no message type.
 func decodePayload(s Slot, data []byte) (any, error) {
 	for _, t := range messageTypes {
 		if t.phase != s.Phase || t.step != s.Step {
 			continue
 		}
-		if (s.Subject != 0) != (t.about == aboutSomebody) && t.about != aboutEither || s.View != 0 && !t.viewed || s.View > maxView {
+		if (s.Subject != 0) != (t.subject == needsSubject) && t.subject != optionalSubject ||
+			s.View != 0 && !t.hasView || s.View > maxView {
 			break
 		}
+
 		content, err := t.decode(data)
 		if err != nil {
 			return nil, fmt.Errorf("slot %v: %w", s, err)
@@ -102,8 +105,8 @@ func decodePayload(s Slot, data []byte) (any, error) {
 	return nil, fmt.Errorf("no message fills slot %v", s)
 }
 
-// describePayload opens a round. It has the full description, so that a hospital with another one can name the differences. It
-// also has the sender's key for boxes.
+// describePayload begins a round. It carries the sender's ephemeral public key for boxes, and the full description, so that a
+// hospital with a different one can report the differences.
 type describePayload struct {
 	Description []byte
 	Key         []byte
@@ -124,7 +127,7 @@ func decodeDescribe(data []byte) (p describePayload, err error) {
 	return p, r.end()
 }
 
-// commitPayload binds the sender to the deal that it will post. The zero hash means that it will not deal in this round.
+// commitPayload binds the sender to the deal that it will reveal. The zero hash means that it abstains in this round.
 type commitPayload struct{ Commitment Hash }
 
 func (p commitPayload) encode() []byte { return p.Commitment[:] }
@@ -135,7 +138,7 @@ func decodeCommit(data []byte) (p commitPayload, err error) {
 	return p, r.end()
 }
 
-// trainingPayload says that its sender still computes its update.
+// trainingPayload reports that its sender is still computing its update.
 type trainingPayload struct{}
 
 func (trainingPayload) encode() []byte { return nil }
@@ -145,18 +148,18 @@ func decodeTraining(data []byte) (p trainingPayload, err error) {
 	return p, r.end()
 }
 
-// commitment returns H(sender, round, nonce, payload root). The hash of the description identifies the round.
+// commitment returns the hash commitment H(description, sender, nonce, root) to the deal with that root.
 func commitment(description Hash, from Party, nonce, root Hash) Hash {
 	return Digest("consilium/commitment/1", description[:], from.Append(nil), nonce[:], root[:])
 }
 
-// named holds a hash of one hospital: a commitment, or the root of a deal.
-type named struct {
+// partyHash pairs a hospital with a hash: its commitment, or the root of its deal or masked update.
+type partyHash struct {
 	Party Party
 	Hash  Hash
 }
 
-func appendNamed(dst []byte, list []named) []byte {
+func appendPartyHashes(dst []byte, list []partyHash) []byte {
 	dst = binary.BigEndian.AppendUint16(dst, uint16(len(list)))
 	for _, e := range list {
 		dst = append(e.Party.Append(dst), e.Hash[:]...)
@@ -164,11 +167,11 @@ func appendNamed(dst []byte, list []named) []byte {
 	return dst
 }
 
-// named reads a list with each hospital at most once, in ascending order.
-func (r *reader) named() []named {
-	list := make([]named, 0, 8)
+// partyHashes reads a list in strictly ascending order of hospitals.
+func (r *reader) partyHashes() []partyHash {
+	list := make([]partyHash, 0, 8)
 	for range r.count(MaxParties) {
-		e := named{r.party(), r.hash()}
+		e := partyHash{r.party(), r.hash()}
 		if r.err != nil {
 			return nil
 		}
@@ -180,9 +183,9 @@ func (r *reader) named() []named {
 	return list
 }
 
-// find returns the hash of p in an ascending list.
-func find(list []named, p Party) (Hash, bool) {
-	i, found := slices.BinarySearchFunc(list, p, func(e named, p Party) int { return cmp.Compare(e.Party, p) })
+// findHash returns the hash of p in an ascending list.
+func findHash(list []partyHash, p Party) (Hash, bool) {
+	i, found := slices.BinarySearchFunc(list, p, func(e partyHash, p Party) int { return cmp.Compare(e.Party, p) })
 	if !found {
 		return Hash{}, false
 	}
@@ -190,13 +193,13 @@ func find(list []named, p Party) (Hash, bool) {
 }
 
 // listPayload is the signed list of commitments that the sender holds.
-type listPayload struct{ Commitments []named }
+type listPayload struct{ Commitments []partyHash }
 
-func (p listPayload) encode() []byte { return appendNamed(nil, p.Commitments) }
+func (p listPayload) encode() []byte { return appendPartyHashes(nil, p.Commitments) }
 
 func decodeList(data []byte) (p listPayload, err error) {
 	r := reader{data: data}
-	p.Commitments = r.named()
+	p.Commitments = r.partyHashes()
 	return p, r.end()
 }
 
@@ -214,8 +217,8 @@ func decodeDeal(data []byte) (p dealPayload, err error) {
 	return p, r.end()
 }
 
-// boxPayload announces the box for the subject of its slot, and contains a small box. The content is checked against the deal, so
-// the box's own name needs no proof.
+// boxPayload announces the box for the subject of its slot, and carries it inline if it is small. The recipient verifies the
+// plaintext against the deal, so Ref itself needs no proof.
 type boxPayload struct {
 	Ref    Ref
 	Inline Chunks
@@ -230,18 +233,18 @@ func decodeBox(data []byte) (p boxPayload, err error) {
 	return p, r.end()
 }
 
-// attestPayload lists, by root, the deals that the sender holds and has verified. It may also list masked updates. In a sliced
-// round the sender holds the claimed slices of these.
+// attestPayload lists, by root, the deals or the masked updates that the sender holds and has verified. In a sliced round it holds
+// only the claimed slices of the masked updates.
 type attestPayload struct {
-	Held  []named
+	Held  []partyHash
 	Claim claim
 }
 
-func (p attestPayload) encode() []byte { return append(appendNamed(nil, p.Held), p.Claim...) }
+func (p attestPayload) encode() []byte { return append(appendPartyHashes(nil, p.Held), p.Claim...) }
 
 func decodeAttest(data []byte) (p attestPayload, err error) {
 	r := reader{data: data}
-	p.Held = r.named()
+	p.Held = r.partyHashes()
 	p.Claim = r.claim(len(r.data))
 	return p, r.end()
 }
@@ -257,7 +260,7 @@ func (r *reader) claim(size int) claim {
 	return r.take(size)
 }
 
-// votePayload is a prevote or precommit: the hash of a value, or zero for none.
+// votePayload is a prevote or precommit for the ID of a choice. The zero hash is Tendermint's nil.
 type votePayload struct{ Value Hash }
 
 func (p votePayload) encode() []byte { return p.Value[:] }
@@ -282,11 +285,11 @@ func decodeOpen(data []byte) (p openPayload, err error) {
 	return p, r.end()
 }
 
-// resultPayload ends the round for its sender. It has the hash of the sum, or the reason to abort. Both share one slot, so an
-// honest hospital signs only one.
+// resultPayload is a hospital's vote on the outcome: the hash of the sum, or a reason to abort. Both use one slot, so an honest
+// hospital signs only one, and a round cannot have both certificates.
 type resultPayload struct {
 	Sum    Hash
-	At     Ref    // where the sum is served; zero if no liars are tolerated, or there is no sum
+	At     Ref    // where the sum is served; zero if f = 0 or there is no sum
 	Reason string // not empty means an abort, and then Sum is zero
 }
 
@@ -304,6 +307,7 @@ func (p resultPayload) agrees(other resultPayload) bool {
 func decodeResult(data []byte) (p resultPayload, err error) {
 	r := reader{data: data}
 	p = resultPayload{r.hash(), r.ref(), string(r.bytes(maxReason))}
+
 	if (p.Sum == Hash{}) == (p.Reason == "") || p.Reason != "" && p.At != (Ref{}) {
 		r.fail("neither a result nor an abort")
 	}
@@ -313,7 +317,7 @@ func decodeResult(data []byte) (p resultPayload, err error) {
 	return p, r.end()
 }
 
-// printable reports whether another hospital's text can be shown to people.
+// printable reports whether a peer's text is safe to print.
 func printable(s string) bool {
 	return utf8.ValidString(s) && !strings.ContainsFunc(s, func(c rune) bool { return !unicode.IsPrint(c) })
 }

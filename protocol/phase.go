@@ -5,8 +5,7 @@ import "fmt"
 // Phase is a step of the round, in the order of docs/protocol.md.
 type Phase uint8
 
-// The phases of a round. In Check dealers answer hospitals whose part did not come, or is not valid. Only scheme masked uses
-// Mask.
+// The phases of a round. In Check, dealers answer complaints about missing or invalid shares. Only scheme masked uses Mask.
 const (
 	Describe Phase = iota
 	Commit
@@ -39,11 +38,10 @@ func ParsePhase(name string) (Phase, error) {
 	return 0, fmt.Errorf("unknown phase %q: the phases are describe, commit, deal, check, attest, mask, agree, open, combine", name)
 }
 
-// Slot identifies the place in a round that a message fills. Two different signed messages of one hospital for one slot prove
-// that it lied.
+// Slot identifies a message's position in a round. Two different signed messages of one hospital for one slot prove equivocation.
 type Slot struct {
 	Phase   Phase
-	View    uint32 // of an agreement; counts repeated attestations; 0 elsewhere
+	View    uint32 // of an agreement; the sequence number of an attestation or a box; 0 elsewhere
 	Step    uint8  // within the phase, see the constants beside the payloads
 	Subject Party  // the hospital that the message is about, or 0
 }
@@ -62,7 +60,7 @@ func (s Slot) String() string {
 	return text
 }
 
-// key returns a number that sorts slots in the order of a round, and is fast to look up.
+// key packs a slot into an integer for use as a map key. Keys sort in the order of the round.
 func (s Slot) key() slotKey {
 	return slotKey(s.Phase)<<56 | slotKey(s.View)<<24 | slotKey(s.Step)<<16 | slotKey(s.Subject)
 }

@@ -46,14 +46,14 @@ type presum struct {
 
 	choice  choice // without holders; empty until all updates and roots are posted
 	id      Hash   // of choice
-	checked bool   // the masked sum is here and was compared with the checksums
+	checked bool   // the masked sum has arrived and was compared with the checksums
 	faulty  bool   // an adder or a checksum is wrong, or a hospital does not take part
 
 	fellBack   bool
 	fellBackAt uint64 // tick
 }
 
-// mayPresum reports whether a round may add before it opens. With liars a slice needs f+1 adders, which saves little.
+// mayPresum reports whether a round may add before it opens. With f > 0 a slice would need f+1 adders, which saves little.
 func (d Description) mayPresum() bool { return d.Thresholds.Liars == 0 && d.slicing() != nil }
 
 func newPresum(m *masking) *presum {
@@ -76,7 +76,7 @@ func (s *slicing) assignAdders(joined Set) []Party {
 	members, adders := joined.Parties(), make([]Party, s.count)
 	next := int(s.round % uint64(len(members)))
 	for i := range adders {
-		if adders[i] = s.at(i, 0); !joined.Has(adders[i]) {
+		if adders[i] = s.partyAt(i, 0); !joined.Has(adders[i]) {
 			adders[i], next = members[next], (next+1)%len(members)
 		}
 	}
@@ -102,7 +102,7 @@ func (s *presum) advance(joined Set) error {
 		s.adders = s.m.slicing.assignAdders(joined)
 	}
 
-	decided := r.ballot.decided
+	decided := r.agreement.decided
 	if s.adder != nil && (decided == nil || decided.presummed()) {
 		if err := s.add(joined); err != nil {
 			return err
@@ -124,10 +124,10 @@ func (s *presum) advance(joined Set) error {
 // same, so it takes them along.
 func (s *presum) mustFallBack(joined Set) bool {
 	r := s.m.r
-	if c := r.ballot.decided; c != nil {
+	if c := r.agreement.decided; c != nil {
 		return !c.presummed()
 	}
-	if s.adder == nil || s.faulty || s.m.attests.said != (Set{}) || joined.And(r.liars) != (Set{}) {
+	if s.adder == nil || s.faulty || s.m.attests.senders != (Set{}) || joined.And(r.convicted) != (Set{}) {
 		return true
 	}
 	dropout := joined.And(r.absent) != (Set{}) && s.holders().Len() < r.t.LeastHolders()
@@ -139,7 +139,7 @@ func (s *presum) sparesCopies() bool {
 	if s == nil {
 		return false
 	}
-	c := s.m.r.ballot.decided
+	c := s.m.r.agreement.decided
 	return !s.fellBack || c != nil && c.presummed()
 }
 
@@ -179,7 +179,7 @@ func (s *presum) add(joined Set) error {
 			continue
 		}
 		if p != r.cfg.Self {
-			m.ask(p, state, wanted.has)
+			m.requestSlices(p, state, wanted.has)
 		}
 		if state.has(wanted) {
 			states = append(states, state)
@@ -204,18 +204,18 @@ func (s *presum) add(joined Set) error {
 		r.out.Serve = append(r.out.Serve, parts[0])
 	}
 	r.changed = true
-	return r.say(Slot{Phase: Mask, Step: stepPresum}, presumPayload{roots}.encode())
+	return r.broadcast(Slot{Phase: Mask, Step: stepPresum}, presumPayload{roots}.encode())
 }
 
-// attest fetches the slices of the masked sum as their roots are posted. When all are here and match the checksums, it attests the
-// choice. Fetched parts are durable before that message is sent.
+// attest fetches the slices of the masked sum as their roots are posted. When all have arrived and match the checksums, it attests
+// the choice. Fetched parts are durable before that message is sent.
 func (s *presum) attest(joined Set) error {
 	r := s.m.r
 	if s.checked || s.faulty {
 		return nil
 	}
 
-	var included []named
+	var included []partyHash
 	var checksums [][]byte
 	for _, p := range joined.Parties() {
 		state, roots := s.update(p), s.roots[p]
@@ -224,7 +224,7 @@ func (s *presum) attest(joined Set) error {
 			return nil
 		}
 		if state != nil {
-			included, checksums = append(included, named{p, state.name}), append(checksums, state.payload.Checksum)
+			included, checksums = append(included, partyHash{p, state.id}), append(checksums, state.payload.Checksum)
 		}
 	}
 
@@ -244,22 +244,22 @@ func (s *presum) attest(joined Set) error {
 		s.choice = choice{Included: included, Sums: roots}
 		s.id, r.changed = s.choice.id(r.hash), true
 	}
-	if lacking(contents) {
+	if anyMissing(contents) {
 		return nil
 	}
 
 	got, err := s.adder.Checksum(slicedVector{s.m.slicing, contents})
-	if err != nil && !invalid(err) {
+	if err != nil && !isInvalid(err) {
 		return fmt.Errorf("check the masked sum: %w", err)
 	}
 	s.checked, s.faulty = true, err != nil || !bytes.Equal(got, s.adder.AddChecksums(checksums))
 	if s.faulty {
 		return nil
 	}
-	return r.say(Slot{Phase: Mask, Step: stepHoldsSum}, holdsSumPayload{s.id}.encode())
+	return r.broadcast(Slot{Phase: Mask, Step: stepHoldsSum}, holdsSumPayload{s.id}.encode())
 }
 
-func lacking(contents []Source) bool {
+func anyMissing(contents []Source) bool {
 	return slices.ContainsFunc(contents, func(s Source) bool { return s == nil })
 }
 
@@ -268,7 +268,7 @@ func (s *presum) content(slice int, root Hash, from Party) Source {
 	if own := s.own[slice]; own != nil && own.Ref.Root == root {
 		return own.Source
 	}
-	return s.m.r.content(from, s.m.slicing.sumRef(slice, root), nil)
+	return s.m.r.fetch(from, s.m.slicing.sumRef(slice, root), nil)
 }
 
 // certifiedSum returns the masked sum of the certified choice, or nil while some of it is being fetched from its holders.
@@ -278,7 +278,7 @@ func (s *presum) certifiedSum(c choice) Source {
 	for i, root := range c.Sums {
 		contents[i] = s.content(i, root, holders[(int(self)+i)%len(holders)])
 	}
-	if lacking(contents) {
+	if anyMissing(contents) {
 		return nil
 	}
 	return slicedVector{s.m.slicing, contents}
@@ -305,15 +305,15 @@ func (s *presum) delivered(joined Set) (set Set) {
 }
 
 // presumProposal returns the proposal of the masked sum, if enough hospitals hold it and this is the agreement on the set.
-func (b *ballot) presumProposal() (p proposalPayload, ok bool) {
+func (b *byzantineAgreement) presumProposal() (p proposalPayload, ok bool) {
 	r := b.r
-	if b != r.ballot || r.masking == nil || r.masking.presum == nil {
+	if b != r.agreement || r.masking == nil || r.masking.presum == nil {
 		return p, false
 	}
 	s := r.masking.presum
 	p.Choice = s.choice
 	p.Choice.Holders = s.holders()
-	if set := p.Choice.set(); p.Choice.Holders.Len() < r.t.LeastHolders() || set.And(r.liars) != (Set{}) || !r.cfg.admits(set) {
+	if set := p.Choice.set(); p.Choice.Holders.Len() < r.t.LeastHolders() || set.And(r.convicted) != (Set{}) || !r.cfg.admits(set) {
 		return p, false
 	}
 

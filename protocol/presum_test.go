@@ -101,8 +101,8 @@ func TestProposalOfAMaskedSumNeedsItsHolders(t *testing.T) {
 		if forge != nil {
 			forge(&p)
 		}
-		if r.ballot.justified(p) != (forge == nil) || r.masking.join.justified(p) {
-			t.Errorf("%s: justified %v, and for who masks %v", name, r.ballot.justified(p), r.masking.join.justified(p))
+		if r.agreement.justified(p) != (forge == nil) || r.masking.join.justified(p) {
+			t.Errorf("%s: justified %v, and for who masks %v", name, r.agreement.justified(p), r.masking.join.justified(p))
 		}
 	}
 }
@@ -150,7 +150,7 @@ func TestRoundResumesWithAddFirst(t *testing.T) {
 func TestAddFirstNeedsAllHospitals(t *testing.T) {
 	w := addFirstWorld(t, NewSet(2))
 	w.carryUpTo(func(Message) bool { return false })
-	if o := w.rounds[1].Outcome(); o == nil || len(o.Included) != 5 || w.rounds[1].ballot.decided.presummed() {
+	if o := w.rounds[1].Outcome(); o == nil || len(o.Included) != 5 || w.rounds[1].agreement.decided.presummed() {
 		t.Errorf("outcome %+v in %+v", o, w.rounds[1].Status())
 	}
 }

@@ -7,14 +7,15 @@ import (
 	"fmt"
 )
 
-// Verify proves to a third party that the hospital lied. verify checks signatures of the roster's hospitals, and sealer knows
-// their keys for boxes. scheme belongs to the described round, at any hospital, with the roster's key. An error says what is not
-// proved. Verify needs no other hospital.
+// Verify returns nil if the evidence proves that e.Liar was Byzantine, and otherwise an error that says what is not proved. It
+// needs only public data: verify checks signatures against the roster, sealer validates public keys for boxes, and scheme is that
+// of the described round, instantiated for any hospital with the roster's key.
 func (e Evidence) Verify(verify func(from Party, message, signature []byte) bool, sealer Sealer, scheme Scheme) error {
 	d, hash := e.Description, e.Description.Hash()
 	if err := d.Thresholds.Validate(); err != nil {
 		return err
 	}
+
 	for i := range e.Messages {
 		m := &e.Messages[i]
 		if m.Round != d.Round || m.Description != hash || m.From < 1 || int(m.From) > d.Thresholds.Parties {
@@ -24,19 +25,22 @@ func (e Evidence) Verify(verify func(from Party, message, signature []byte) bool
 			return fmt.Errorf("message %d is not signed by hospital %d", i+1, m.From)
 		}
 	}
-	own := map[EvidenceKind]int{
+
+	// The evidence begins with a fixed number of messages from the accused. Some kinds add messages of other hospitals.
+	byAccused := map[EvidenceKind]int{
 		Equivocation: 2, Malformed: 1, BrokenCommitment: 2, InvalidDeal: 1, WrongOpening: 1,
 		InvalidAnswer: 2, UnjustifiedProposal: 1, WrongResult: 1, WrongSum: 1,
 	}[e.Kind]
-	more := e.Kind == WrongOpening || e.Kind == WrongResult || e.Kind == WrongSum
-	if own == 0 || len(e.Messages) < own || !more && len(e.Messages) > own {
+	hasWitnesses := e.Kind == WrongOpening || e.Kind == WrongResult || e.Kind == WrongSum
+	if byAccused == 0 || len(e.Messages) < byAccused || !hasWitnesses && len(e.Messages) > byAccused {
 		return fmt.Errorf("%v with %d messages", e.Kind, len(e.Messages))
 	}
-	for _, m := range e.Messages[:own] {
+	for _, m := range e.Messages[:byAccused] {
 		if m.From != e.Liar {
 			return fmt.Errorf("a message of hospital %d in evidence against hospital %d", m.From, e.Liar)
 		}
 	}
+
 	if e.Kind == UnjustifiedProposal {
 		return e.verifyProposal(hash, func(m Message) bool {
 			return m.From >= 1 && int(m.From) <= d.Thresholds.Parties && verify(m.From, m.signedBytes(d.Federation, d.Epoch), m.Signature)
@@ -45,6 +49,7 @@ func (e Evidence) Verify(verify func(from Party, message, signature []byte) bool
 	return e.verifyKind(hash, sealer, scheme)
 }
 
+// verifyKind checks the claim of the evidence, once its signatures and senders are known to be right.
 func (e Evidence) verifyKind(hash Hash, sealer Sealer, scheme Scheme) error {
 	first := &e.Messages[0]
 	switch e.Kind {
@@ -56,14 +61,14 @@ func (e Evidence) verifyKind(hash Hash, sealer Sealer, scheme Scheme) error {
 	case Malformed:
 		content, err := decodePayload(first.Slot, first.Payload)
 		if err == nil {
-			err = rules{e.Description, hash, scheme, sealer}.accept(*first, content)
+			err = validator{e.Description, hash, scheme, sealer}.check(*first, content)
 		}
 		if err == nil {
 			return errors.New("the message is well-formed")
 		}
 		return nil
 	case BrokenCommitment:
-		return e.verifyBroken(hash)
+		return e.verifyBrokenCommitment(hash)
 	case InvalidDeal:
 		deal, err := e.deal(*first)
 		if err != nil {
@@ -77,6 +82,7 @@ func (e Evidence) verifyKind(hash Hash, sealer Sealer, scheme Scheme) error {
 	case WrongSum:
 		return e.verifySum()
 	}
+
 	if convicting, ok := scheme.(OpeningsChecker); ok {
 		return e.verifyAgainstOthers(convicting)
 	}
@@ -91,7 +97,7 @@ func (e Evidence) verifyProposal(hash Hash, signed func(Message) bool) error {
 	return err
 }
 
-// verifyAnswer checks a deal, and the part of it that its dealer published.
+// verifyAnswer checks that a published part does not belong to its deal, or fails the scheme's check.
 func (e Evidence) verifyAnswer(hash Hash, scheme Scheme) error {
 	deal, err := contentOf[dealPayload](e.Messages[0])
 	if err != nil {
@@ -101,10 +107,12 @@ func (e Evidence) verifyAnswer(hash Hash, scheme Scheme) error {
 	if err != nil {
 		return err
 	}
+
 	subject := e.Messages[1].Slot.Subject
-	if !answer.of(deal, scheme.Shape(e.Liar), subject) {
+	if !answer.belongsTo(deal, scheme.Shape(e.Liar), subject) {
 		return nil
 	}
+
 	published, err := e.body(answer.Body)
 	if err != nil {
 		return err
@@ -124,12 +132,13 @@ func (e Evidence) verifyAnswer(hash Hash, scheme Scheme) error {
 	return mustBeInvalid(scheme.Check(e.Liar, part), "answer")
 }
 
-// verifyResult compares a result with those of f+1 others, one of which is honest.
+// verifyResult checks that a result contradicts those of enough witnesses, which agree with each other.
 func (e Evidence) verifyResult() error {
 	wrong, err := contentOf[resultPayload](e.Messages[0])
 	if err != nil {
 		return err
 	}
+
 	others, signers := e.Messages[1:], NewSet(e.Liar)
 	var right Hash
 	for _, m := range others {
@@ -143,13 +152,14 @@ func (e Evidence) verifyResult() error {
 		right = result.Sum
 		signers.Add(m.From)
 	}
-	if len(others) < e.Description.Thresholds.confirm() || wrong.Reason != "" || right == (Hash{}) || wrong.Sum == right {
+
+	if len(others) < e.Description.Thresholds.minWitnesses() || wrong.Reason != "" || right == (Hash{}) || wrong.Sum == right {
 		return errors.New("too few others have another result")
 	}
 	return nil
 }
 
-// verifyAgainstOthers compares an opening with those of others for the same set.
+// verifyAgainstOthers checks that an opening is inconsistent with other openings of the same set.
 func (e Evidence) verifyAgainstOthers(scheme OpeningsChecker) error {
 	var posts []Post
 	var set Hash
@@ -168,10 +178,11 @@ func (e Evidence) verifyAgainstOthers(scheme OpeningsChecker) error {
 		}
 		posts = append(posts, Post{m.From, body})
 	}
+
 	return mustBeInvalid(scheme.Convicts(set, posts[0], posts[1:]), "opening")
 }
 
-func (e Evidence) verifyBroken(hash Hash) error {
+func (e Evidence) verifyBrokenCommitment(hash Hash) error {
 	committed, err := contentOf[commitPayload](e.Messages[0])
 	if err != nil {
 		return err
@@ -180,14 +191,16 @@ func (e Evidence) verifyBroken(hash Hash) error {
 	if err != nil {
 		return err
 	}
+
 	if commitment(hash, e.Liar, deal.Nonce, deal.Body.root()) == committed.Commitment {
 		return errors.New("the deal is the one that was committed to")
 	}
 	return nil
 }
 
-// verifyOpening checks an opening by the messages behind it. These are a message that names its set, and the deals. Scheme masked
-// also needs a masked update of the set, and a message that names the hospitals that joined.
+// verifyOpening checks that an opening fails to verify against its set. The opening is followed by a message that spells out the
+// set, and by the deals. In scheme masked, a masked update of the set and a message that spells out the maskers come before the
+// deals.
 func (e Evidence) verifyOpening(hash Hash, scheme Scheme) error {
 	checker, ok := scheme.(OpeningChecker)
 	if !ok {
@@ -197,21 +210,23 @@ func (e Evidence) verifyOpening(hash Hash, scheme Scheme) error {
 	if err != nil {
 		return err
 	}
+
 	rest := e.Messages[1:]
-	c, err := choiceNamed(rest, hash, opened.Set)
+	c, err := choiceWithID(rest, hash, opened.Set)
 	if err != nil {
 		return err
 	}
 	rest = rest[1:]
+
 	set := Certified{ID: opened.Set}
 	if e.Description.Scheme == SchemeMasked {
 		for _, in := range c.Included {
 			set.Included = append(set.Included, Post{From: in.Party})
 		}
-		if set.JoinedID, err = joinedBy(rest, c); err != nil {
+		if set.JoinedID, err = joinedIDOf(rest, c); err != nil {
 			return err
 		}
-		if c, err = choiceNamed(rest[1:], hash, set.JoinedID); err != nil {
+		if c, err = choiceWithID(rest[1:], hash, set.JoinedID); err != nil {
 			return err
 		}
 		rest = rest[2:]
@@ -222,6 +237,7 @@ func (e Evidence) verifyOpening(hash Hash, scheme Scheme) error {
 	if set.Included == nil {
 		set.Included = set.Joined
 	}
+
 	body, err := e.body(opened.Body)
 	if err != nil {
 		return err
@@ -229,23 +245,24 @@ func (e Evidence) verifyOpening(hash Hash, scheme Scheme) error {
 	return mustBeInvalid(checker.CheckOpening(set, Post{e.Liar, body}), "opening")
 }
 
-// joinedBy returns the hash of who joined. It is in the masked update of the set's first hospital, which the set names.
-func joinedBy(messages []Message, c choice) (joined Hash, err error) {
+// joinedIDOf returns the ID of the maskers, which it reads from the masked update of the set's first hospital.
+func joinedIDOf(messages []Message, c choice) (joined Hash, err error) {
 	if len(messages) == 0 || len(c.Included) == 0 {
 		return joined, errors.New("a masked update is missing")
 	}
 	masked, err := contentOf[maskedPayload](messages[0])
-	if err == nil && (messages[0].From != c.Included[0].Party || masked.name() != c.Included[0].Hash) {
+	if err == nil && (messages[0].From != c.Included[0].Party || masked.id() != c.Included[0].Hash) {
 		err = errors.New("the masked update is of another set")
 	}
 	return masked.Joined, err
 }
 
-// deals returns the deals that a choice names.
+// deals returns the deals of a choice from their messages, and checks that each has the certified root and is valid.
 func (e Evidence) deals(c choice, messages []Message, scheme Scheme) (list []Post, err error) {
 	if len(c.Included) != len(messages) {
 		return nil, errors.New("the opening is of another set")
 	}
+
 	for i, in := range c.Included {
 		m := messages[i]
 		deal, err := e.deal(m)
@@ -263,6 +280,7 @@ func (e Evidence) deals(c choice, messages []Message, scheme Scheme) (list []Pos
 	return list, nil
 }
 
+// mustBeInvalid turns the result of a scheme's check into a verdict on evidence: it returns nil only for *Invalid.
 func mustBeInvalid(err error, what string) error {
 	if invalid := (*Invalid)(nil); errors.As(err, &invalid) {
 		return nil
@@ -273,6 +291,7 @@ func mustBeInvalid(err error, what string) error {
 	return err
 }
 
+// contentOf decodes the payload of m, which must be of type T.
 func contentOf[T any](m Message) (T, error) {
 	content, err := decodePayload(m.Slot, m.Payload)
 	typed, ok := content.(T)
@@ -292,12 +311,13 @@ func (e Evidence) deal(m Message) (Post, error) {
 	return Post{m.From, body}, err
 }
 
-// body returns what a header announces to all hospitals.
+// body returns the public content that a header announces, taken from the header itself or from e.Parts.
 func (e Evidence) body(h header) (Body, error) {
 	body := Body{Public: h.Public, Parts: map[Party]Source{}}
 	if h.Private != (Hash{}) && e.Description.Scheme != SchemeMasked { // masked updates are verified separately
 		return Body{}, errors.New("there are parts for single hospitals")
 	}
+
 	switch {
 	case h.Part == (Ref{}):
 		return body, nil
@@ -305,6 +325,7 @@ func (e Evidence) body(h header) (Body, error) {
 		body.Parts[0] = h.Inline
 		return body, nil
 	}
+
 	for _, p := range e.Parts {
 		if ref, err := RefOf(p.Source); err == nil && ref == h.Part {
 			body.Parts[0] = p.Source
@@ -321,10 +342,12 @@ func (e Evidence) Encode() ([]byte, error) {
 	b := appendBytes(nil, []byte(evidenceMagic))
 	b = appendBytes(b, e.Description.Encode())
 	b = e.Liar.Append(append(b, uint8(e.Kind)))
+
 	b = binary.BigEndian.AppendUint16(b, uint16(len(e.Messages)))
 	for _, m := range e.Messages {
 		b = appendBytes(b, m.Encode())
 	}
+
 	b = binary.BigEndian.AppendUint16(b, uint16(len(e.Parts)))
 	for _, part := range e.Parts {
 		chunks, err := ReadAll(part.Source)
@@ -337,7 +360,7 @@ func (e Evidence) Encode() ([]byte, error) {
 	return b, nil
 }
 
-// maxEvidence limits the messages and the parts of one evidence: an opening, a set, and all deals.
+// maxEvidence limits the messages and the parts of one Evidence. The largest has an opening, the sets and all deals.
 const maxEvidence = MaxParties + 4
 
 // DecodeEvidence is the inverse of Encode, and accepts nothing else. It verifies nothing.
@@ -346,6 +369,7 @@ func DecodeEvidence(data []byte) (Evidence, error) {
 	if magic := r.bytes(len(evidenceMagic)); r.err != nil || string(magic) != evidenceMagic {
 		return Evidence{}, errors.New("decode evidence: this is no evidence file")
 	}
+
 	encoded := r.bytes(maxDescription)
 	e := Evidence{Kind: EvidenceKind(r.uint8()), Liar: r.party()}
 	for range r.count(maxEvidence) {
@@ -358,6 +382,7 @@ func DecodeEvidence(data []byte) (Evidence, error) {
 		}
 		e.Messages = append(e.Messages, m)
 	}
+
 	for range r.count(maxEvidence) {
 		ref := r.ref()
 		chunks := r.inline(ref)
@@ -366,6 +391,7 @@ func DecodeEvidence(data []byte) (Evidence, error) {
 		}
 		e.Parts = append(e.Parts, Part{ref, chunks})
 	}
+
 	if err := r.end(); err != nil {
 		return Evidence{}, fmt.Errorf("decode evidence: %w", err)
 	}

@@ -6,17 +6,18 @@ import (
 	"errors"
 )
 
-// choice is what a round agrees on: the holders, which hold every included deal and will open, and the deals in the sum, by root.
+// choice is the value of an agreement: the deals or masked updates in the sum, by root, and the holders that attest all of them.
+// The empty choice ends the round without a sum.
 type choice struct {
-	Holders  Set     // in an empty choice: hospitals without an update, if that is why
-	Included []named // ascending by party
-	Sums     []Hash  // roots of the slices of their masked sum, if the holders hold that instead of the updates
+	Holders  Set         // in an empty choice: the hospitals that abstained, if that is the reason
+	Included []partyHash // ascending by party
+	Sums     []Hash      // roots of the slices of their masked sum, if the holders hold that instead of the updates
 }
 
 // presummed reports whether the included updates were added up before the agreement.
 func (c choice) presummed() bool { return len(c.Sums) > 0 }
 
-// aborts reports whether the choice ends the round without a set. Then no hospital has opened one, and none ever will.
+// aborts reports whether the choice is empty. Once that is decided, no set of the round has been or will be opened.
 func (c choice) aborts() bool { return len(c.Included) == 0 }
 
 func (c choice) encode() []byte {
@@ -25,7 +26,7 @@ func (c choice) encode() []byte {
 	for _, p := range holders {
 		b = p.Append(b)
 	}
-	b = appendNamed(b, c.Included)
+	b = appendPartyHashes(b, c.Included)
 	if c.presummed() {
 		b = appendHashes(b, c.Sums)
 	}
@@ -46,14 +47,16 @@ func decodeChoice(data []byte) (c choice, err error) {
 		c.Holders.Add(p)
 		last = p
 	}
-	c.Included = r.named()
+
+	c.Included = r.partyHashes()
 	if r.err == nil && len(r.data) > 0 {
 		c.Sums = r.roots()
 	}
 	return c, r.end()
 }
 
-// id returns the name of the choice in votes, openings and the certificate. A set has the same name with any holders.
+// id identifies the choice in votes, openings and the certificate. The holders of a non-empty choice are only its justification,
+// and do not affect the ID.
 func (c choice) id(description Hash) Hash {
 	if !c.aborts() {
 		c.Holders = Set{}
@@ -69,15 +72,16 @@ func (c choice) set() Set {
 	return s
 }
 
-// proposalPayload is a leader's proposal, with the signed attestations that justify it. The attestations of a hundred hospitals
-// have to fit into one message. So each is a row of bits over one table of roots.
+// proposalPayload is a leader's proposal with the signed attestations that justify it. Each is compressed to a bitmap over one
+// shared table of roots, so that those of a hundred hospitals fit into one message.
 type proposalPayload struct {
-	ValidView uint32 // 1 + the view whose prevotes carry it, 0 for a fresh value
+	ValidView uint32 // 1 + the paper's validRound, so 0 for a fresh choice
 	Choice    choice
-	Roots     []named // ascending by party, then by hash
+	Roots     []partyHash // ascending by party, then by hash
 	Attests   []attestRow
 }
 
+// attestRow is one compressed attestation in a proposal.
 type attestRow struct {
 	From      Party
 	View      uint32
@@ -92,14 +96,16 @@ const maxRoots = 2 * MaxParties
 func (p proposalPayload) encode() []byte {
 	b := binary.BigEndian.AppendUint32(nil, p.ValidView)
 	b = appendBytes(b, p.Choice.encode())
-	b = appendNamed(b, p.Roots)
+	b = appendPartyHashes(b, p.Roots)
 	b = binary.BigEndian.AppendUint16(b, uint16(len(p.Attests)))
+
 	for _, row := range p.Attests {
 		b = row.From.Append(b)
 		b = binary.BigEndian.AppendUint32(b, row.View)
 		b = append(b, row.Held...)
 		b = append(b, row.Signature...)
 	}
+
 	if len(p.Attests) > 0 && len(p.Attests[0].Claim) > 0 {
 		b = append(b, uint8(len(p.Attests[0].Claim)))
 		for _, row := range p.Attests {
@@ -119,9 +125,10 @@ func decodeProposal(data []byte) (p proposalPayload, err error) {
 	if p.Choice, err = decodeChoice(encoded); err != nil {
 		return p, err
 	}
+
 	for range r.count(maxRoots) {
-		e := named{r.party(), r.hash()}
-		if last := len(p.Roots) - 1; r.err == nil && (e.Party < 1 || last >= 0 && !before(p.Roots[last], e)) {
+		e := partyHash{r.party(), r.hash()}
+		if last := len(p.Roots) - 1; r.err == nil && (e.Party < 1 || last >= 0 && !lessPartyHash(p.Roots[last], e)) {
 			r.fail("roots are not in ascending order")
 		}
 		if r.err != nil {
@@ -129,6 +136,7 @@ func decodeProposal(data []byte) (p proposalPayload, err error) {
 		}
 		p.Roots = append(p.Roots, e)
 	}
+
 	for range r.count(MaxParties) {
 		row := attestRow{
 			From:      r.party(),
@@ -141,6 +149,7 @@ func decodeProposal(data []byte) (p proposalPayload, err error) {
 		}
 		p.Attests = append(p.Attests, row)
 	}
+
 	if len(p.Attests) > 0 && r.err == nil && len(r.data) > 0 {
 		size := int(r.uint8())
 		if size == 0 {
@@ -153,18 +162,19 @@ func decodeProposal(data []byte) (p proposalPayload, err error) {
 	return p, r.end()
 }
 
-func before(a, b named) bool {
+func lessPartyHash(a, b partyHash) bool {
 	return a.Party < b.Party || a.Party == b.Party && bytes.Compare(a.Hash[:], b.Hash[:]) < 0
 }
 
-// attestation returns the message that a row represents.
+// attestation expands a row into the message that its signature covers.
 func (p proposalPayload) attestation(slot Slot, row attestRow, description Hash, round uint64) Message {
-	var held []named
+	var held []partyHash
 	for i, e := range p.Roots {
 		if row.Held[i/8]>>(i%8)&1 == 1 {
 			held = append(held, e)
 		}
 	}
+
 	slot.View = row.View
 	return Message{
 		Round:       round,
@@ -176,7 +186,9 @@ func (p proposalPayload) attestation(slot Slot, row attestRow, description Hash,
 	}
 }
 
-// justified checks a proposal in the agreement of its phase.
+// justified is the external validity predicate of the agreement in the given phase. A non-empty choice needs enough deals and
+// enough holders, each with a signed attestation of all those deals, and enough replicas of every slice. An empty choice carries no
+// attestations, and may list abstainers only if they leave too few hospitals for a sum.
 func (p proposalPayload) justified(d Description, hash Hash, phase Phase, signed func(Message) bool) bool {
 	c, t := p.Choice, d.Thresholds
 	all := AllOf(t.Parties)
@@ -184,6 +196,7 @@ func (p proposalPayload) justified(d Description, hash Hash, phase Phase, signed
 		idle := c.Holders == Set{} || c.Holders.Within(all) && t.Parties-c.Holders.Len() < d.SmallestSet()
 		return len(p.Attests) == 0 && len(p.Roots) == 0 && !c.presummed() && idle
 	}
+
 	if c.Holders.Len() < t.LeastHolders() || !c.Holders.Within(all) ||
 		len(c.Included) < d.SmallestSet() || !c.set().Within(all) {
 		return false
@@ -209,12 +222,13 @@ func (p proposalPayload) justified(d Description, hash Hash, phase Phase, signed
 	return c.Holders.Within(attesting) && len(slicing.uncovered(c.Holders, func(p Party) claim { return claims[p] })) == 0
 }
 
-// choiceNamed returns the choice with this name from the first of these messages. That is a proposal of it or, without a vote, an
-// attestation.
-func choiceNamed(messages []Message, description, id Hash) (c choice, err error) {
+// choiceWithID extracts a choice from the first message, which is a proposal or, on the fast path, an attestation. It returns an
+// error unless the choice has the given ID.
+func choiceWithID(messages []Message, description, id Hash) (c choice, err error) {
 	if len(messages) == 0 {
 		return c, errors.New("the set is missing")
 	}
+
 	content, err := decodePayload(messages[0].Slot, messages[0].Payload)
 	if err != nil {
 		return c, err
@@ -225,6 +239,7 @@ func choiceNamed(messages []Message, description, id Hash) (c choice, err error)
 	case attestPayload:
 		c.Included = p.Held
 	}
+
 	if c.aborts() || c.id(description) != id {
 		return c, errors.New("the opening is of another set")
 	}

@@ -2,7 +2,7 @@ package protocol
 
 import "fmt"
 
-// receive accepts a message, or returns why not.
+// receive authenticates a message and passes it on, or returns a *Refusal. Duplicates are dropped before the signature is verified.
 func (r *Round) receive(m Message) error {
 	if m.From < 1 || int(m.From) >= len(r.peers) {
 		return &Refusal{Why: fmt.Sprintf("sender %d is not in a roster of %d", m.From, r.t.Parties)}
@@ -10,31 +10,35 @@ func (r *Round) receive(m Message) error {
 	if m.Round != r.cfg.Description.Round {
 		return &Refusal{From: m.From, Why: fmt.Sprintf("round %d in round %d", m.Round, r.cfg.Description.Round)}
 	}
-	if r.holds(&m) {
+
+	if r.hasMessage(&m) {
 		return nil
 	}
 	if !r.cfg.Signer.Verify(m.From, m.signedBytes(r.cfg.Description.Federation, r.cfg.Description.Epoch), m.Signature) {
-		return unsigned(m)
+		return badSignature(m)
 	}
 	if m.Description != r.hash {
-		return r.refuseOther(m)
+		return r.refuseOtherDescription(m)
 	}
+
 	if m.outline != nil {
 		return r.receiveOutline(m)
 	}
 	return r.acceptSigned(m)
 }
 
-func unsigned(m Message) *Refusal {
+func badSignature(m Message) *Refusal {
 	return &Refusal{From: m.From, Unsigned: true, Why: "the signature does not verify in this federation and epoch"}
 }
 
-// refuseOther explains a message that was signed for another description of this round.
-func (r *Round) refuseOther(m Message) error {
+// refuseOtherDescription refuses a message that was signed for another description of this round, and lists the differences if the
+// message carries that description.
+func (r *Round) refuseOtherDescription(m Message) error {
 	refusal := &Refusal{From: m.From, Why: "it describes the round differently"}
 	if m.Slot.Phase != Describe {
 		return refusal
 	}
+
 	p, err := decodeDescribe(m.Payload)
 	if err != nil {
 		return refusal
@@ -43,43 +47,50 @@ func (r *Round) refuseOther(m Message) error {
 	if err != nil || other.Hash() != m.Description {
 		return refusal
 	}
+
 	refusal.Why += ": " + r.cfg.Description.Differences(other)
 	refusal.Described = &other
 	return refusal
 }
 
-// acceptSigned keeps a message whose signature was verified.
+// acceptSigned validates and stores a message whose signature was verified. A malformed or conflicting message becomes evidence
+// against its sender.
 func (r *Round) acceptSigned(m Message) error {
 	known, filled := r.peers[m.From].posts[m.Slot.key()]
 	if filled && known.message.payloadHash() == m.payloadHash() {
 		return nil // the same message, signed again
 	}
+
 	if m.From == r.cfg.Self && !filled {
-		// This hospital signed the message, and has no record of it. Its store was lost, or restored from a backup. It must not
-		// sign in this round again.
-		r.own.amnesiac = true
+		// This hospital signed the message but has no record of it, so its log was lost or restored from a backup. Signing anything
+		// else in this round could be an equivocation.
+		r.own.lostLog = true
 		return &Refusal{
 			From: m.From,
 			Own:  true,
 			Why:  fmt.Sprintf("this hospital signed slot %v and does not remember: it sits out round %d", m.Slot, m.Round),
 		}
 	}
+
 	content, err := decodePayload(m.Slot, m.Payload)
 	if err == nil {
-		err = r.rules().accept(m, content)
+		err = r.validator().check(m, content)
 	}
 	if err != nil {
 		r.accuse(Malformed, m.From, m)
 		return &Refusal{From: m.From, Lie: true, Why: err.Error()}
 	}
-	if len(r.peers[m.From].posts)+len(r.peers[m.From].seconds) >= r.t.mostPosts() || r.peers[m.From].weight+len(m.Payload) > maxWeight {
+
+	if len(r.peers[m.From].posts)+len(r.peers[m.From].conflicts) >= r.t.maxPosts() ||
+		r.peers[m.From].storedBytes+len(m.Payload) > maxStoredBytes {
 		return &Refusal{From: m.From, Why: "more messages in one round than an honest hospital sends"}
 	}
-	if b := r.ballotFor(m.Slot); b != nil && m.Slot.View > b.view+maxAhead {
-		b.highest[m.From] = max(b.highest[m.From], int64(m.Slot.View)) // L55 needs no more
+	if b := r.agreementOfSlot(m.Slot); b != nil && m.Slot.View > b.view+maxViewsAhead {
+		b.highest[m.From] = max(b.highest[m.From], int64(m.Slot.View)) // enough for the view change of L55
 		r.changed = true
 		return nil
 	}
+
 	r.accept(m, content)
 	if filled {
 		return &Refusal{
@@ -92,48 +103,49 @@ func (r *Round) acceptSigned(m Message) error {
 	return nil
 }
 
-// accept saves and keeps a message. For a slot that is filled already it keeps what is needed of the second message.
+// accept logs and stores a valid message, or treats it as an equivocation if its slot is already filled.
 func (r *Round) accept(m Message, content any) {
 	if known, filled := r.peers[m.From].posts[m.Slot.key()]; filled {
-		r.acceptSecond(known.message, m, content)
+		r.acceptConflict(known.message, m, content)
 		return
 	}
 	r.out.Save = append(r.out.Save, Record{Message: &m})
-	r.peers[m.From].weight += len(m.Payload)
-	r.keep(m, content)
+	r.peers[m.From].storedBytes += len(m.Payload)
+	r.store(m, content)
 }
 
-// maxView limits the views of an agreement. An honest hospital would need months of timeouts to get there.
+// maxView limits the views of an agreement. An honest hospital would need months of timeouts to reach it.
 const maxView = 1 << 20
 
-// maxAhead is how many views ahead of its own a hospital keeps messages. A hospital that is further behind first moves up. It
-// then receives the messages of that view again.
-const maxAhead = 64
+// maxViewsAhead limits how far beyond its own view a hospital stores votes and proposals. A hospital that lags further first skips
+// ahead (L55), and then obtains the messages of that view by anti-entropy.
+const maxViewsAhead = 64
 
-// ballotFor returns the agreement to which a message of this slot belongs, or nil.
-func (r *Round) ballotFor(s Slot) *ballot {
+// agreementOfSlot returns the agreement to which a message of this slot belongs, or nil.
+func (r *Round) agreementOfSlot(s Slot) *byzantineAgreement {
 	if s.Phase == Agree || s.Phase == Mask && s.Step <= stepPrecommit {
-		return r.ballotOf(s.Phase)
+		return r.agreementOf(s.Phase)
 	}
 	return nil
 }
 
-// keep files a message under its sender and slot, and its content for the rules.
-func (r *Round) keep(m Message, content any) {
+// store records a message under its sender and slot, and dispatches its content.
+func (r *Round) store(m Message, content any) {
 	r.peers[m.From].posts[m.Slot.key()] = post{m, m.id()}
-	r.file(m, content)
+	r.dispatch(m, content)
 }
 
-// file stores the content of a message where the rules look for it.
-func (r *Round) file(m Message, content any) {
+// dispatch puts the content of a message into the state that the rules read.
+func (r *Round) dispatch(m Message, content any) {
 	from, peer := m.From, &r.peers[m.From]
-	if r.outcome != nil { // it is only passed on
+	if r.outcome != nil { // after the outcome only a wrong result matters, as evidence
 		if p, ok := content.(resultPayload); ok {
 			peer.results = append(peer.results, p)
 			r.blameResult(from)
 		}
 		return
 	}
+
 	r.changed = true
 	switch p := content.(type) {
 	case describePayload:
@@ -148,13 +160,13 @@ func (r *Round) file(m Message, content any) {
 			r.abstained.Add(from)
 		}
 	case listPayload:
-		r.keepList(from, p)
+		r.tallyList(from, p)
 		r.own.listed = r.own.listed || from == r.cfg.Self
 	case dealPayload:
 		peer.deal = &dealState{payload: p}
-		if !r.cfg.Description.commits() {
+		if !r.cfg.Description.commitsFirst() {
 			r.committed.Add(from)
-			r.abstained = r.abstained.Minus(NewSet(from)) // a hospital that says both is in the sum, or a proved liar
+			r.abstained = r.abstained.Minus(NewSet(from)) // a deal overrides an abstention, whatever their order
 		}
 	case boxPayload:
 		if from == r.cfg.Self {
@@ -163,19 +175,19 @@ func (r *Round) file(m Message, content any) {
 		if m.Slot.Subject == r.cfg.Self {
 			peer.boxes = append(peer.boxes, p)
 			if d := peer.deal; d != nil && d.status == dealInvalid {
-				d.status = dealPending // this box may open
+				d.status = dealPending // try again with this box
 			}
 		}
-	case uselessPayload:
-		peer.useless[m.Slot.Subject] = r.tick
+	case rejectPayload:
+		peer.rejectedAt[m.Slot.Subject] = r.tick
 	case answerPayload:
 		peer.answers[m.Slot.Subject] = &answerState{message: m, payload: p}
 	case attestPayload:
-		r.attestsOf(m.Slot.Phase).keep(m, p)
+		r.attestsOf(m.Slot.Phase).record(m, p)
 	case proposalPayload, votePayload:
-		r.ballotOf(m.Slot.Phase).keep(m, content)
+		r.agreementOf(m.Slot.Phase).record(m, content)
 	case maskedPayload:
-		r.masking.keep(from, p)
+		r.masking.record(from, p)
 	case presumPayload:
 		r.masking.presum.roots[from] = p.Roots
 	case holdsSumPayload:
@@ -183,7 +195,7 @@ func (r *Round) file(m Message, content any) {
 	case openPayload:
 		peer.opening = &openingState{payload: p}
 	case sumPayload:
-		r.sums.keep(m, p)
+		r.sums.record(m, p)
 	case resultPayload:
 		peer.results = append(peer.results, p)
 	}

@@ -6,17 +6,18 @@ import (
 	"slices"
 )
 
-// postResult posts the hash of a sum, or says that the opened values are no sum. It posts nothing if the next round proves the
-// sum (Config.GoesOn). Where liars are tolerated the sum is also served, for hospitals that cannot combine it (adopt).
+// postResult signs the hash of a sum, or that the sum is spoiled. It signs nothing if the next round will confirm the sum
+// (Config.GoesOn). With f > 0 it also serves the sum, for hospitals that cannot reconstruct it (adoptResult).
 func (r *Round) postResult(sum Vector, spoiled *Spoiled) error {
-	p := resultPayload{Sum: sum.hash(r.hash, r.ballot.decidedID)}
+	p := resultPayload{Sum: sum.hash(r.hash, r.agreement.decidedID)}
 	if goesOn := r.cfg.GoesOn; spoiled == nil && r.t.Liars == 0 && goesOn != nil && goesOn(sum) {
-		r.result.sum, r.result.hash, r.result.alone, r.changed = sum, p.Sum, true, true
+		r.result.sum, r.result.hash, r.result.implicit, r.changed = sum, p.Sum, true, true
 		return nil
 	}
+
 	switch {
 	case spoiled != nil:
-		sum, r.result.spoiled, p.Sum = nil, spoiled.Why, spoiledHash(r.hash, r.ballot.decidedID)
+		sum, r.result.spoiled, p.Sum = nil, spoiled.Why, spoiledHash(r.hash, r.agreement.decidedID)
 	case r.t.Liars > 0:
 		var err error
 		if p.At, err = RefOf(vectorSource(sum)); err != nil {
@@ -24,8 +25,9 @@ func (r *Round) postResult(sum Vector, spoiled *Spoiled) error {
 		}
 		r.out.Serve = append(r.out.Serve, Part{p.At, vectorSource(sum)})
 	}
+
 	r.result.sum, r.result.hash, r.changed = sum, p.Sum, true
-	return r.say(Slot{Phase: Combine}, p.encode())
+	return r.broadcast(Slot{Phase: Combine}, p.encode())
 }
 
 // signers returns the hospitals that signed this result.
@@ -38,30 +40,34 @@ func (r *Round) signers(sum Hash) (set Set) {
 	return set
 }
 
-// adopt accepts a result that f+1 hospitals have signed, after this hospital has had time to find it itself. One of them is
-// honest. It has found the result, or has adopted it from an honest hospital. A liar can open for some hospitals only, or send
-// them different openings. If that leaves a hospital without enough openings, the others could not continue without it.
-func (r *Round) adopt() error {
+// adoptResult takes over a result that f+1 hospitals have signed, once this hospital has had time to reconstruct it itself. One of
+// the signers is honest, so the result is correct. This is needed for liveness: by withholding its opening from some hospitals, or
+// by equivocating, a Byzantine hospital can leave one without enough openings, and the others cannot form a quorum without that
+// one.
+func (r *Round) adoptResult() error {
 	if r.t.Liars == 0 || r.result.hash != (Hash{}) || r.began[Open] == 0 ||
 		r.tick-r.began[Open] < uint64(r.cfg.Description.Deadlines.Deal) {
 		return nil
 	}
-	places := map[resultPayload]Set{}
+
+	byResult := map[resultPayload]Set{}
 	for p, peer := range r.peers {
 		for _, v := range peer.results {
-			set := places[v]
+			set := byResult[v]
 			set.Add(Party(p))
-			places[v] = set
+			byResult[v] = set
 		}
 	}
-	for v, signers := range places {
+
+	for v, signers := range byResult {
 		if signers.Len() <= r.t.Liars || v.Reason != "" {
 			continue
 		}
-		if v.Sum == spoiledHash(r.hash, r.ballot.decidedID) {
+		if v.Sum == spoiledHash(r.hash, r.agreement.decidedID) {
 			return r.postResult(nil, &Spoiled{"others have opened what cannot be a sum"})
 		}
-		content := r.content(signers.Parties()[0], v.At, nil)
+
+		content := r.fetch(signers.Parties()[0], v.At, nil)
 		if content == nil {
 			return nil
 		}
@@ -69,29 +75,31 @@ func (r *Round) adopt() error {
 		if err != nil {
 			return fmt.Errorf("read the sum that others signed: %w", err)
 		}
-		if sum != nil && sum.hash(r.hash, r.ballot.decidedID) == v.Sum {
+		if sum != nil && sum.hash(r.hash, r.agreement.decidedID) == v.Sum {
 			return r.postResult(sum, nil)
 		}
 	}
 	return nil
 }
 
-// finish ends the round when a quorum has signed the same result, or an abort. It also ends the round with the sum alone, if the
-// next round proves that.
+// finish ends the round when the empty choice is decided, when a quorum has signed the same result or an abort, or when the sum
+// needs no certificate because the next round confirms it.
 func (r *Round) finish() error {
-	if c := r.dealBallot().decided; r.outcome == nil && c != nil && c.aborts() {
-		r.endWithoutSet(c, r.dealBallot().decidedID)
+	if c := r.dealAgreement().decided; r.outcome == nil && c != nil && c.aborts() {
+		r.endWithoutSet(c, r.dealAgreement().decidedID)
 	}
-	if r.outcome != nil || r.ballot.decided == nil {
+	if r.outcome != nil || r.agreement.decided == nil {
 		return nil
 	}
-	if r.ballot.decided.aborts() {
-		r.endWithoutSet(r.ballot.decided, r.ballot.decidedID)
+	if r.agreement.decided.aborts() {
+		r.endWithoutSet(r.agreement.decided, r.agreement.decidedID)
 		return nil
 	}
-	if err := r.adopt(); err != nil {
+
+	if err := r.adoptResult(); err != nil {
 		return err
 	}
+
 	aborts, reason := 0, ""
 	for _, peer := range r.peers {
 		for _, v := range peer.results {
@@ -101,12 +109,13 @@ func (r *Round) finish() error {
 			}
 		}
 	}
-	c, q := r.ballot.decided, r.t.Quorum()
-	o := &Outcome{Set: r.ballot.decidedID, Included: c.set().Parties(), Holders: c.Holders.Parties()}
+
+	c, q := r.agreement.decided, r.t.Quorum()
+	o := &Outcome{Set: r.agreement.decidedID, Included: c.set().Parties(), Holders: c.Holders.Parties()}
 	switch {
-	case r.result.alone, r.result.hash != (Hash{}) && r.signers(r.result.hash).Len() >= q:
+	case r.result.implicit, r.result.hash != (Hash{}) && r.signers(r.result.hash).Len() >= q:
 		o.Sum, o.Hash, o.Spoiled = r.result.sum, r.result.hash, r.result.spoiled
-		for _, p := range r.resulted().Parties() {
+		for _, p := range r.resultSenders().Parties() {
 			r.blameResult(p)
 		}
 	case aborts >= q:
@@ -118,24 +127,25 @@ func (r *Round) finish() error {
 	return nil
 }
 
-// giveUp posts an abort when the openings are here and still do not give the sum. Dealers may have lied, and hospitals may have
-// complained too late. Missing hospitals are waited for. A result and an abort share one slot, so a quorum can sign only one of
-// them.
-func (r *Round) giveUp(openings int) error {
+// abortIfStalled signs an abort if n−f−c openings have arrived and still give no sum after Deadlines.Stall. That can happen when a
+// Byzantine dealer's invalid shares drew complaints too late. A result and an abort share one slot, so a quorum can sign only one
+// of them.
+func (r *Round) abortIfStalled(openings int) error {
 	deadline := r.cfg.Description.Deadlines.Stall
-	if r.cfg.Description.Deadlines.Patient { // no hospital has dealt anything false
+	if r.cfg.Description.Deadlines.Patient { // set only with f = 0, where all deals are valid
 		return nil
 	}
+
 	if r.began[Open] == 0 {
 		r.began[Open] = r.tick + 1
 	}
 	if deadline == 0 || openings < r.t.Parties-r.t.Missing() || r.tick+1-r.began[Open] < uint64(deadline) {
 		return nil
 	}
-	return r.say(Slot{Phase: Combine}, resultPayload{Reason: "too few of the openings agree"}.encode())
+	return r.broadcast(Slot{Phase: Combine}, resultPayload{Reason: "too few of the openings agree"}.encode())
 }
 
-// vectorSource is a vector in chunks, with eight bytes for each value.
+// vectorSource is a Source that encodes a vector with eight bytes for each value.
 type vectorSource Vector
 
 const vectorChunk = ChunkSize / 8
@@ -146,6 +156,7 @@ func (v vectorSource) Chunk(i int) ([]byte, error) {
 	if i < 0 || i >= v.Chunks() {
 		return nil, fmt.Errorf("read chunk %d of %d", i, v.Chunks())
 	}
+
 	values := v[i*vectorChunk : min((i+1)*vectorChunk, len(v))]
 	chunk := make([]byte, 0, 8*len(values))
 	for _, x := range values {
@@ -169,18 +180,20 @@ func readVector(s Source, length uint64) (Vector, error) {
 			v = append(v, int64(binary.BigEndian.Uint64(chunk)))
 		}
 	}
+
 	if uint64(len(v)) != length {
 		return nil, nil
 	}
 	return v, nil
 }
 
-// hash returns the name of a sum of a set: the digest of its values, with eight bytes each.
+// hash returns the digest of a sum, bound to the round and the certified set.
 func (v Vector) hash(description, set Hash) Hash {
 	d := newDigest("consilium/sum/1")
 	d.field(description[:])
 	d.field(set[:])
-	d.begin(8 * len(v))
+
+	d.beginField(8 * len(v))
 	buffer := make([]byte, 0, 8<<10)
 	for i, x := range v {
 		buffer = binary.BigEndian.AppendUint64(buffer, uint64(x))
@@ -192,8 +205,8 @@ func (v Vector) hash(description, set Hash) Hash {
 	return Hash(d.Sum(nil))
 }
 
-// spoiledHash returns the hash that is signed instead of a sum's. It does not depend on the reason, because all hospitals have
-// opened the same values.
+// spoiledHash returns the hash that is signed in place of a spoiled sum's. It omits the reason, because all hospitals have
+// reconstructed the same values.
 func spoiledHash(description, set Hash) Hash {
 	return Digest("consilium/spoiled/1", description[:], set[:])
 }

@@ -5,84 +5,84 @@ import (
 	"fmt"
 )
 
-// Round is one hospital's view of one round. It changes only in Step.
+// Round is one hospital's state in one round of secure aggregation. It changes only in Step.
 //
-// A round remembers what its hospital has posted: every rule first looks for this hospital's own message in the slot that it
-// would fill. So a restored round resumes where it was, and can never say two things in one slot.
+// The hospital's own messages are part of that state: every rule first checks whether the slot that it would fill is already
+// filled. A round that is restored from its log therefore resumes where it stopped, and never equivocates.
 type Round struct {
-	cfg      Config
-	scheme   Scheme
-	private  bool // the scheme deals parts to single hospitals
-	hash     Hash // of the description
-	t        Thresholds
-	all      Set
-	smallest int // least number of hospitals in a set
+	cfg       Config
+	scheme    Scheme
+	usesBoxes bool // the scheme's deals have a private part for each recipient
+	hash      Hash // of the description
+	t         Thresholds
+	all       Set
+	minSet    int // minimum number of hospitals in a set
 
 	peers     []peer // by party; this hospital is one of them
-	described Set
-	training  Set // hospitals that still train
-	committed Set // hospitals that have dealt, or have said whether they will
-	abstained Set // hospitals that will not deal
-	listed    Set // hospitals whose lists are here
-	liars     Set // proved to have lied in this round
+	described Set    // hospitals whose description has arrived
+	training  Set    // hospitals that have reported that they are still training
+	committed Set    // hospitals that have dealt, committed to a deal, or abstained
+	abstained Set    // hospitals that will not deal
+	listed    Set    // hospitals whose list of commitments has arrived
+	convicted Set    // hospitals proved Byzantine in this round
 	evidence  []Evidence
 
-	attests *attestations // of deals
-	masking *masking      // scheme masked only
-	sums    *sums         // sliced rounds only
-	ballot  *ballot       // on the set whose sum is opened
+	attests   *attestations       // of deals
+	masking   *masking            // scheme masked only
+	sums      *sliceSums          // sliced rounds only
+	agreement *byzantineAgreement // on the set whose sum is opened
 
-	own     own
+	own     ownState
 	fetched map[Ref]Source
 	wanted  map[Ref]bool
 	tick    uint64
-	began   [Done + 1]uint64 // by phase: when this hospital began to wait in it
-	absent  Set
-	changed bool // a rule has acted in this pass
+	began   [Done + 1]uint64 // by phase: the tick at which its timeout started
+	absent  Set              // according to the failure detector
+	changed bool             // a rule has acted in this pass
 	result  result
 	outcome *Outcome
 	out     Effects
 }
 
-// peer holds what this hospital knows of another one.
+// peer holds the messages of one hospital, and the state derived from them.
 type peer struct {
-	posts    map[slotKey]post
-	seconds  []second // further messages for filled slots
-	weight   int      // bytes of its messages that are kept
-	key      []byte   // to seal boxes to
-	commit   *commitPayload
-	onLists  tally // how many lists have its commitments
-	deal     *dealState
-	boxes    []boxPayload           // for this hospital; two if the first was lost, or from a liar
-	answers  map[Party]*answerState // by the hospital that each is for
-	useless  map[Party]uint64       // by dealer: the tick at which it called that dealer's boxes useless
-	opening  *openingState
-	results  []resultPayload // a liar may have several
-	outlines []Message       // waiting for the deals that they list
+	posts       map[slotKey]post
+	conflicts   []conflictingMessage // equivocations and malformed messages
+	storedBytes int                  // payload bytes stored for it
+	key         []byte               // its ephemeral public key for boxes
+	commit      *commitPayload
+	onLists     tally // how many lists have its commitments
+	deal        *dealState
+	boxes       []boxPayload           // for this hospital; two if the box was retransmitted, or the dealer equivocated
+	answers     map[Party]*answerState // by complainant
+	rejectedAt  map[Party]uint64       // by dealer: the tick at which its rejection of that dealer's boxes arrived
+	opening     *openingState
+	results     []resultPayload // several if it equivocated
+	outlines    []Message       // compressed attestations that cannot be expanded yet
 }
 
-// own holds what only this hospital knows, and what it has done.
-type own struct {
-	key       []byte // opens the boxes of this round
+// ownState holds this hospital's secrets and its progress through the round.
+type ownState struct {
+	key       []byte // ephemeral private key, which decrypts the boxes of this round
 	update    Vector // until it is dealt
-	trained   bool   // there is an update, or there will be none
+	trained   bool   // Trained has arrived, with or without an update
 	deal      *dealing
-	restoring *dealing // not all its values are restored yet
+	restoring *dealing // a deal whose update is only partly read from the log
 	boxed     Set      // hospitals for which a box is posted
-	listed    bool     // list has settled who deals
+	listed    bool     // closeDealers has acted
 	opened    bool     // the opening is made, and served if necessary
-	amnesiac  bool     // it has received a message of its own that it does not remember
-	restored  bool     // its messages have to be sent again
+	lostLog   bool     // the log lacks messages that this hospital signed, so it must sign no more
+	restored  bool     // its messages must be retransmitted after a restart
 }
 
-// result holds what the openings give, as far as this hospital knows.
+// result is the state of the reconstruction.
 type result struct {
-	sum      Vector
-	hash     Hash   // of the sum, or of a spoiled result
-	spoiled  string // why there is none
-	alone    bool   // it can end the round without the results of others
-	combined int    // number of openings and deals in the last attempt to combine
-	lacking  int    // number of openings that are still needed, as far as is known
+	sum         Vector
+	hash        Hash   // of the sum, or of a spoiled result
+	spoiled     string // why the reconstructed values are no valid sum
+	implicit    bool   // the next round's description confirms the sum, so no result certificate is needed
+	lastInputs  int    // number of openings and deals available to the last attempt
+	minOpenings int    // lower bound on the openings needed, raised by each failed attempt
 }
 
 // post is an accepted message.
@@ -91,14 +91,14 @@ type post struct {
 	id      messageID
 }
 
-// maxWeight limits what one hospital can make the others keep in a round, in bytes.
-const maxWeight = 16 << 20
+// maxStoredBytes limits the payload bytes that one hospital can make another store in a round.
+const maxStoredBytes = 16 << 20
 
-// mostPosts limits the same in messages. For each hospital there are a box, an answer, a complaint and two attestations. There
-// are also the votes of a few hundred views.
-func (t Thresholds) mostPosts() int { return 5*t.Parties + 2048 }
+// maxPosts limits the messages that one hospital can make another store in a round. It allows a box, an answer, a complaint and two
+// attestations for each hospital, and the votes of a few hundred views.
+func (t Thresholds) maxPosts() int { return 5*t.Parties + 2048 }
 
-// NewRound begins a round. It does nothing before the first Step.
+// NewRound returns a round in its initial state. The round sends nothing before the first Step.
 func NewRound(cfg Config, s Scheme) (*Round, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
@@ -106,53 +106,59 @@ func NewRound(cfg Config, s Scheme) (*Round, error) {
 	if s.Name() != cfg.Description.Scheme {
 		return nil, fmt.Errorf("scheme %s in a round described as %s", s.Name(), cfg.Description.Scheme)
 	}
+
 	n := cfg.Description.Thresholds.Parties
 	r := &Round{
-		cfg:      cfg,
-		scheme:   s,
-		private:  len(s.Shape(cfg.Self)) > 1,
-		hash:     cfg.Description.Hash(),
-		t:        cfg.Description.Thresholds,
-		all:      AllOf(n),
-		smallest: cfg.Description.SmallestSet(),
-		peers:    make([]peer, n+1),
-		fetched:  map[Ref]Source{},
-		wanted:   map[Ref]bool{},
+		cfg:       cfg,
+		scheme:    s,
+		usesBoxes: len(s.Shape(cfg.Self)) > 1,
+		hash:      cfg.Description.Hash(),
+		t:         cfg.Description.Thresholds,
+		all:       AllOf(n),
+		minSet:    cfg.Description.SmallestSet(),
+		peers:     make([]peer, n+1),
+		fetched:   map[Ref]Source{},
+		wanted:    map[Ref]bool{},
 	}
 	for p := range r.peers {
-		r.peers[p].posts, r.peers[p].answers, r.peers[p].useless = map[slotKey]post{}, map[Party]*answerState{}, map[Party]uint64{}
+		r.peers[p].posts, r.peers[p].answers, r.peers[p].rejectedAt = map[slotKey]post{}, map[Party]*answerState{}, map[Party]uint64{}
 	}
+
 	r.attests = newAttestations(r, cfg.Description.attestSlot(Attest))
-	r.ballot = newBallot(r, Agree, r.attests)
+	r.agreement = newAgreement(r, Agree, r.attests)
 	if s.Name() == SchemeMasked {
 		r.masking = newMasking(r)
-		r.ballot = newBallot(r, Agree, r.masking.attests)
+		r.agreement = newAgreement(r, Agree, r.masking.attests)
 	}
+
 	if slicing := cfg.Description.slicing(); slicing != nil {
 		var err error
-		if r.sums, err = newSums(r, slicing); err != nil {
+		if r.sums, err = newSliceSums(r, slicing); err != nil {
 			return nil, err
 		}
 	}
 	return r, nil
 }
 
-// Restore continues a round from the records in its store, in the order in which they were saved. Records after some point may be
-// missing. They are this hospital's own, and are trusted.
+// Restore rebuilds a round by replaying the records of its log in the order in which they were saved. A crash may have cut off the
+// end of the log. The records are trusted, so their signatures are not verified again.
 func Restore(cfg Config, s Scheme, records []Record) (*Round, error) {
 	r, err := NewRound(cfg, s)
 	if err != nil {
 		return nil, err
 	}
+
 	for i, rec := range records {
 		if err := r.restore(rec); err != nil {
 			return nil, fmt.Errorf("restore record %d: %w", i, err)
 		}
 	}
+
 	r.own.restored = true
 	return r, nil
 }
 
+// restore replays one record, and derives again any evidence that the message gave.
 func (r *Round) restore(rec Record) error {
 	if rec.Message == nil {
 		return r.restoreSecret(rec.Secret)
@@ -161,10 +167,11 @@ func (r *Round) restore(rec Record) error {
 	if m.Description != r.hash || m.From < 1 || int(m.From) >= len(r.peers) {
 		return fmt.Errorf("a message of hospital %d for another round", m.From)
 	}
+
 	content, err := decodePayload(m.Slot, m.Payload)
 	if m.From != r.cfg.Self {
 		if err == nil {
-			err = r.rules().accept(m, content)
+			err = r.validator().check(m, content)
 		}
 		if err != nil { // the message was kept as evidence
 			r.accuse(Malformed, m.From, m)
@@ -172,8 +179,8 @@ func (r *Round) restore(rec Record) error {
 		}
 		if first, filled := r.peers[m.From].posts[m.Slot.key()]; filled {
 			r.accuse(Equivocation, m.From, first.message, m)
-			if !r.holds(&m) { // it counted, and counts again when the rules have reached that state
-				r.keepSecond(m)
+			if !r.hasMessage(&m) { // accuse has not stored it, but it may have counted before the restart
+				r.storeConflict(m)
 			}
 			return nil
 		}
@@ -181,45 +188,50 @@ func (r *Round) restore(rec Record) error {
 	if err != nil {
 		return err
 	}
-	r.keep(m, content)
+
+	r.store(m, content)
 	return nil
 }
 
-// Step handles one event. A *Refusal is about a peer's message, which does not count. The message may be kept as evidence, so
-// carry out the effects even then. Any other error means that this hospital cannot continue, because of its disk, its randomness
+// Step handles one event and returns its effects. A *Refusal rejects a peer's message; carry out the effects even then, because the
+// message may be stored as evidence. Any other error means that this hospital cannot continue, because of its disk, its randomness
 // or its keys.
 func (r *Round) Step(e Event) (Effects, error) {
 	r.out = Effects{}
 	r.changed = false
-	refused := r.take(e)
+	refused := r.applyEvent(e)
+
 	if !r.changed && !r.own.restored || refused != nil && !errors.As(refused, new(*Refusal)) {
-		return r.effects(), refused
+		return r.takeEffects(), refused
 	}
+
 	if r.own.restored {
 		r.own.restored = false
 		if err := r.resend(); err != nil {
 			return Effects{}, err
 		}
 	}
+
 	if err := r.advance(); err != nil {
 		return Effects{}, err
 	}
-	return r.effects(), refused
+	return r.takeEffects(), refused
 }
 
-func (r *Round) effects() Effects {
+func (r *Round) takeEffects() Effects {
 	out := r.out
 	r.out = Effects{}
 	return out
 }
 
-func (r *Round) take(e Event) error {
+// applyEvent records an event in the state, and sets r.changed if the rules need to run.
+func (r *Round) applyEvent(e Event) error {
 	switch e := e.(type) {
 	case Received:
 		return r.receive(e.Message)
 	case Fetched:
 		if e.Count > 0 && r.masking != nil {
-			r.masking.arrived(e)
+			r.masking.receiveChunks(e)
 		} else if r.wanted[e.Ref] {
 			r.fetched[e.Ref] = e.Source
 			r.changed = true
@@ -241,18 +253,19 @@ func (r *Round) take(e Event) error {
 	return nil
 }
 
-// Answered reports whether this hospital has an update in the round, or has said that it has none. That also holds after a
-// restart, and then there is nothing to compute.
+// Answered reports whether this hospital has supplied its update for the round, or abstained. After a restart, true means that the
+// caller need not compute the update again.
 func (r *Round) Answered() bool {
-	return r.own.trained || r.own.deal != nil || r.said(Slot{Phase: Commit, Step: stepCommitment})
+	return r.own.trained || r.own.deal != nil || r.hasPosted(Slot{Phase: Commit, Step: stepCommitment})
 }
 
-// advance applies the rules until none of them acts. They are idempotent: each looks at the messages that are here, and at what
-// this hospital has posted.
+// advance applies the rules, which are listed in the order of the phases, until none of them acts. Each rule is idempotent: it
+// depends on the messages received and on the slots that this hospital has filled.
 func (r *Round) advance() error {
 	rules := []func() error{
-		r.reconsider, r.fill, r.describe, r.promise, r.commit, r.list, r.reveal, r.seal, r.checkAnswers, r.hold, r.attest, r.complain,
-		r.answerComplaints, r.relay, r.masking.advance, r.ballot.advance,
+		r.admitConflicts, r.expandOutlines, r.describe, r.reportTraining, r.commit, r.closeDealers,
+		r.reveal, r.seal, r.checkAnswers, r.verifyDeals, r.attest, r.rejectBoxes,
+		r.answerComplaints, r.fetchForRelay, r.masking.advance, r.agreement.advance,
 		r.open, r.combine, r.finish,
 	}
 	for r.changed = true; r.changed && r.outcome == nil; {
@@ -266,11 +279,13 @@ func (r *Round) advance() error {
 	return nil
 }
 
-// say fills a slot with a payload. The message is saved, then sent, and kept like those of others. A filled slot does not change.
-func (r *Round) say(slot Slot, payload []byte) error {
-	if _, said := r.peers[r.cfg.Self].posts[slot.key()]; said || r.own.amnesiac {
+// broadcast signs a payload for a slot, logs and sends the message, and stores it like a peer's. It is the only place where a round
+// signs, and it does nothing if the slot is already filled, so an honest hospital cannot equivocate.
+func (r *Round) broadcast(slot Slot, payload []byte) error {
+	if _, said := r.peers[r.cfg.Self].posts[slot.key()]; said || r.own.lostLog {
 		return nil
 	}
+
 	m := Message{
 		Round:       r.cfg.Description.Round,
 		Description: r.hash,
@@ -286,9 +301,10 @@ func (r *Round) say(slot Slot, payload []byte) error {
 	if err != nil {
 		return fmt.Errorf("a message of one's own for slot %v: %w", slot, err)
 	}
+
 	r.out.Save = append(r.out.Save, Record{Message: &m})
 	r.out.Send = append(r.out.Send, m)
-	r.keep(m, content)
+	r.store(m, content)
 	return nil
 }
 
@@ -296,36 +312,39 @@ func (r *Round) saveSecret(data []byte) {
 	r.out.Save = append(r.out.Save, Record{Secret: data})
 }
 
-// resend repeats the messages from before a restart. Other hospitals ignore those that they already have.
+// resend retransmits the messages from before a restart. Peers ignore duplicates.
 func (r *Round) resend() error {
-	for _, p := range r.sorted(r.cfg.Self) {
+	for _, p := range r.postsOf(r.cfg.Self) {
 		r.out.Send = append(r.out.Send, p.message)
 	}
 	return r.serveAgain()
 }
 
-func (r *Round) said(slot Slot) bool {
+// hasPosted reports whether this hospital has filled a slot.
+func (r *Round) hasPosted(slot Slot) bool {
 	_, ok := r.peers[r.cfg.Self].posts[slot.key()]
 	return ok
 }
 
-// ready reports whether a phase can continue with the hospitals in have. It never can with more than f+c missing. Otherwise it
-// can when no further hospital is expected, or when the deadline has passed.
-func (r *Round) ready(have, expected Set, began uint64, deadline uint32) bool {
-	return r.all.Minus(have).Len() <= r.t.Missing() && r.waited(expected.Minus(have), began, deadline)
+// phaseComplete reports whether a phase can proceed with the hospitals in have: at most f+c may be missing, and the expected ones
+// among them must be absent or past the deadline.
+func (r *Round) phaseComplete(have, expected Set, began uint64, deadline uint32) bool {
+	return r.all.Minus(have).Len() <= r.t.Missing() && r.doneWaiting(expected.Minus(have), began, deadline)
 }
 
-// waited reports whether these hospitals need not be waited for.
-func (r *Round) waited(missing Set, began uint64, deadline uint32) bool {
+// doneWaiting reports whether all missing hospitals are believed to be unreachable, or the timeout that started at began has
+// expired.
+func (r *Round) doneWaiting(missing Set, began uint64, deadline uint32) bool {
 	return missing.Within(r.absent) || r.tick-began >= uint64(deadline)
 }
 
-// Follow makes a round in which this hospital posts nothing, because it has forgotten what it signed. It still learns the sum.
+// Follow returns a round in which this hospital is a passive learner: it signs nothing, but still obtains the sum. It is for a
+// hospital that has lost its log, and could otherwise equivocate.
 func Follow(cfg Config, s Scheme) (*Round, error) {
 	r, err := NewRound(cfg, s)
 	if err != nil {
 		return nil, err
 	}
-	r.own.amnesiac = true
+	r.own.lostLog = true
 	return r, nil
 }

@@ -79,7 +79,7 @@ func TestBadMessagesAreRefused(t *testing.T) {
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) { refused(t, w.step(1, Received{c.m}), c.from, c.lie, c.why) })
 	}
-	if len(r.peers[2].posts) != before || len(r.peers[2].seconds) != 1 { // one of them is evidence
+	if len(r.peers[2].posts) != before || len(r.peers[2].conflicts) != 1 { // one of them is evidence
 		t.Fatal("a refused message was kept")
 	}
 }
@@ -199,7 +199,7 @@ func TestLateCommitmentDoesNotCount(t *testing.T) {
 	attack := []Message{
 		w.message(attacker, Slot{Phase: Commit}, commitPayload{c}.encode()),
 		// This list was still open.
-		w.message(attacker, Slot{Phase: Commit, Step: stepList}, listPayload{[]named{{attacker, c}}}.encode()),
+		w.message(attacker, Slot{Phase: Commit, Step: stepList}, listPayload{[]partyHash{{attacker, c}}}.encode()),
 		w.message(attacker, Slot{Phase: Deal}, copied.encode()),
 	}
 	w.rounds = w.rounds[:attacker]
@@ -207,7 +207,7 @@ func TestLateCommitmentDoesNotCount(t *testing.T) {
 		for _, m := range attack {
 			require.NoError(t, w.step(p, Received{m}))
 		}
-		if _, counts := w.rounds[p].counted(attacker); counts || w.rounds[p].peers[attacker].deal.status != dealPending {
+		if _, counts := w.rounds[p].quorumCommitment(attacker); counts || w.rounds[p].peers[attacker].deal.status != dealPending {
 			t.Fatalf("hospital %d counts a deal that was committed to after the others were seen", p)
 		}
 	}
@@ -275,7 +275,7 @@ func TestRoundForgetsItsSecrets(t *testing.T) {
 			t.Fatal("a share is left")
 		}
 	}
-	if missing, err := lackedBy(r.held(), nil); err != nil || len(missing) < 4*8 {
+	if missing, err := missingFrom(r.allPosts(), nil); err != nil || len(missing) < 4*8 {
 		t.Fatalf("it cannot answer slower hospitals any more: %d messages, %v", len(missing), err)
 	}
 }
@@ -298,11 +298,11 @@ func TestRestoredHospitalOpensNoOtherSet(t *testing.T) {
 	}
 	again, err := Restore(testConfig(1, d), w.rounds[1].scheme, mine)
 	require.NoError(t, err)
-	forged := choice{Holders: NewSet(1, 2, 3), Included: r.ballot.decided.Included[:3]}
-	again.ballot.decided, again.ballot.decidedID = &forged, forged.id(r.hash)
+	forged := choice{Holders: NewSet(1, 2, 3), Included: r.agreement.decided.Included[:3]}
+	again.agreement.decided, again.agreement.decidedID = &forged, forged.id(r.hash)
 	effects, err := again.Step(Ticked{})
 	for _, m := range effects.Send {
-		if p, e := decodeOpen(m.Payload); m.Slot.Phase == Open && e == nil && p.Set == again.ballot.decidedID {
+		if p, e := decodeOpen(m.Payload); m.Slot.Phase == Open && e == nil && p.Set == again.agreement.decidedID {
 			t.Fatal("it opened a second set")
 		}
 	}

@@ -10,8 +10,8 @@ import (
 // Vector is an update in fixed point, or a sum of updates: Description.Length values.
 type Vector []int64
 
-// Seed is the randomness of one hospital in one round. A scheme derives everything from it, so the same bytes result after a
-// crash.
+// Seed is one hospital's randomness for one round. A scheme derives all its random choices from it, so that it produces the same
+// bytes after a crash.
 type Seed [32]byte
 
 // Post is a body and the hospital that posted it: a deal or an opening.
@@ -20,18 +20,19 @@ type Post struct {
 	Body Body
 }
 
-// Certified is the only set whose sum may be opened in this round. A body is empty until it is here.
+// Certified is the set that the agreement has decided, the only one whose sum may be opened in this round. The body of a post is
+// empty until its content has arrived.
 type Certified struct {
-	ID       Hash   // identifies the set, its holders and all that they hold
+	ID       Hash   // identifies the set and its posts
 	JoinedID Hash   // identifies the hospitals that masked, and their deals; zero in other schemes
 	Joined   []Post // deals of the hospitals that masked; in other schemes those of the included
 	Included []Post // masked updates in the sum; in other schemes deals
 }
 
-// Scheme hides updates and opens sums. A scheme is pure: it has no clock and no network, and gets its randomness as an argument.
-// It neither signs nor seals: the caller delivers part j of a body only to hospital j.
+// Scheme is the cryptography of a round: it hides updates and reconstructs sums. A scheme has no clock or network, and takes its
+// randomness as an argument. It neither signs nor encrypts for recipients; the caller delivers part j of a body to hospital j only.
 //
-// Bodies that a scheme gets back are those that hospitals posted: Public and part 0, and part j at hospital j.
+// At hospital j, a body that the scheme gets back has the Public bytes, part 0 and part j of the body that was posted.
 type Scheme interface {
 	// Name returns the name for --scheme.
 	Name() string
@@ -39,26 +40,26 @@ type Scheme interface {
 	PartSize() uint64
 	// Shape lists the parts of every deal of a hospital, part 0 first.
 	Shape(dealer Party) []PartShape
-	// Deal hides an update. Equal arguments give equal bodies.
+	// Deal shares or encrypts an update. It is deterministic in its arguments.
 	Deal(update Vector, seed Seed) (Body, error)
-	// Prove returns the public bytes of an own deal whose parts are named. These are the bytes from Deal, or a proof bound to
-	// Body.Name.
+	// Prove returns the public bytes of this hospital's deal once Body.Name commits to its parts: either the bytes from Deal, or a
+	// proof whose challenge is derived from the name.
 	Prove(deal Body, seed Seed) ([]byte, error)
-	// Check verifies the parts of a deal that are here, as their recipient has to. *Invalid means that the dealer is at fault.
+	// Check verifies those parts of a deal that are present. *Invalid means that the dealer is at fault.
 	Check(from Party, deal Body) error
-	// Mask returns the update in part 0, masked over the hospitals that joined. joined has no Included yet. Only scheme masked
+	// Mask returns, in part 0, the update under masks for the hospitals that joined. joined has no Included yet. Only scheme masked
 	// needs Mask.
 	Mask(joined Certified, update Vector, seed Seed) (Body, error)
-	// MostAnswers returns how many parts for single hospitals a dealer may publish, for hospitals that a box does not help. It
-	// returns 0 if there are no such parts.
+	// MostAnswers returns the maximum number of private parts that a dealer may publish in answer to complaints without losing
+	// secrecy. It returns 0 if deals have no private parts.
 	MostAnswers() int
 	// Openers returns the hospitals that can open, and how many of them are needed.
 	Openers() (Set, int)
 	// Open returns this hospital's opening in part 0. The hospital holds all included deals. Round calls Open once, after the set
 	// is certified, and never for another set.
 	Open(set Certified, seed Seed) (Body, error)
-	// Combine reconstructs the sum. ErrMoreOpenings asks for another opening, or for the deals. *BadOpening names a hospital
-	// whose opening is proved wrong. *Spoiled is the same for all hospitals.
+	// Combine reconstructs the sum. It returns ErrMoreOpenings if it needs more openings or deals, *BadOpening for an opening that
+	// is provably wrong, and *Spoiled, at all hospitals alike, if correct openings give no valid sum.
 	Combine(set Certified, openings []Post) (Vector, error)
 }
 
@@ -69,13 +70,13 @@ const (
 	SchemePaillier = "paillier"
 )
 
-// OpeningChecker is a Scheme that can verify each opening by itself. A wrong one is evidence against its sender.
+// OpeningChecker is a Scheme whose openings can be verified one by one. A wrong opening is evidence against its sender.
 type OpeningChecker interface {
 	// CheckOpening returns *Invalid for a wrong opening, the same at all hospitals.
 	CheckOpening(set Certified, opening Post) error
 }
 
-// OpeningsChecker is a Scheme that recognises wrong openings by those of others.
+// OpeningsChecker is a Scheme that identifies wrong openings by error correction over all of them.
 type OpeningsChecker interface {
 	// Convicts returns *Invalid for an opening that contradicts k+f of the others.
 	Convicts(set Hash, opening Post, others []Post) error
@@ -84,15 +85,15 @@ type OpeningsChecker interface {
 // ErrMoreOpenings says that the openings so far do not determine the sum.
 var ErrMoreOpenings = fmt.Errorf("more openings are needed")
 
-// Invalid says that a hospital's post is wrong for every reader. Any other error from a body means that this hospital could not
-// read its own copy.
+// Invalid is the error for a post that every reader would reject. Any other error from reading a body means that this hospital
+// could not read its own copy.
 type Invalid struct{ Why string }
 
 func (e *Invalid) Error() string { return e.Why }
 
-func invalid(err error) bool { return errors.As(err, new(*Invalid)) }
+func isInvalid(err error) bool { return errors.As(err, new(*Invalid)) }
 
-// BadOpening says that an opening is proved wrong.
+// BadOpening is the error for an opening that is provably wrong.
 type BadOpening struct {
 	From Party
 	Why  string
@@ -102,27 +103,27 @@ func (e *BadOpening) Error() string {
 	return fmt.Sprintf("the opening of hospital %d is wrong: %s", e.From, e.Why)
 }
 
-// Spoiled says that the right openings of a set do not give a sum of honest updates. A hospital in the set has contributed a
-// false update, and it is unknown which. All hospitals find the same, so this is as final as a sum.
+// Spoiled is the error for correct openings that reconstruct values which honest updates cannot add up to. Some hospital in the set
+// has contributed an invalid update, and it is unknown which. All hospitals reach this verdict, so it is as final as a sum.
 type Spoiled struct{ Why string }
 
 func (e *Spoiled) Error() string { return e.Why }
 
-// plausible refuses a sum that is too large for that many updates with |value| ≤ limit.
-func (v Vector) plausible(updates int, limit uint64) *Spoiled {
-	high, most := bits.Mul64(uint64(updates), limit)
-	if high > 0 || most > math.MaxInt64 {
+// checkRange returns a *Spoiled if v cannot be the sum of that many updates with |value| ≤ limit.
+func (v Vector) checkRange(updates int, limit uint64) *Spoiled {
+	high, bound := bits.Mul64(uint64(updates), limit)
+	if high > 0 || bound > math.MaxInt64 {
 		return nil
 	}
 	for i, x := range v {
-		if x > int64(most) || x < -int64(most) {
+		if x > int64(bound) || x < -int64(bound) {
 			return &Spoiled{fmt.Sprintf("value %d is beyond what %d updates add up to", i, updates)}
 		}
 	}
 	return nil
 }
 
-// Inconsistent says that openings contradict each other, and that it is unknown which one is wrong. It ends the round.
+// Inconsistent is the error for openings that contradict each other without showing which is wrong. It aborts the round.
 type Inconsistent struct{ Why string }
 
 func (e *Inconsistent) Error() string { return e.Why }

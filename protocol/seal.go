@@ -20,38 +20,38 @@ type Signer interface {
 // SignatureSize is the length of a signature (Ed25519).
 const SignatureSize = 64
 
-// Sealer agrees on keys for sealed boxes. Every hospital makes a fresh key pair for every round, and erases it when the round
-// ends. So recorded boxes cannot be opened later.
+// Sealer is the key encapsulation mechanism (KEM) for boxes. Every hospital generates an ephemeral key pair for each round and
+// erases it when the round ends, which gives recorded boxes forward secrecy.
 //
-// info is bound into the key: another description, slot, sender or recipient gives another key.
+// The derived key is bound to info, which covers the description, the sender and the recipient.
 type Sealer interface {
 	NewKey() (private, public []byte, err error)
-	// CheckKey returns why a public key cannot be used. The result depends only on the key. So a hospital that posts a refused
-	// one is a liar to all.
+	// CheckKey returns an error for an unusable public key. The verdict must depend on the key alone, because posting a rejected
+	// key is evidence against its owner.
 	CheckKey(public []byte) error
-	// Seal returns a fresh key of KeySize bytes, and its encapsulation. Only the owner of public can recover the key from that.
+	// Seal returns a fresh key of KeySize bytes and its encapsulation to the owner of public.
 	Seal(public, info []byte) (encapsulation, key []byte, err error)
-	// Open recovers that key. It fails for another private key or another info.
+	// Open decapsulates the key. It fails for another private key or another info.
 	Open(private, encapsulation, info []byte) (key []byte, err error)
 }
 
-// sealed is a part encrypted for one hospital. Chunk 0 is the encapsulated key. The part's place in the deal and its content
-// follow, chunk by chunk. They are under AES-256-GCM, with the chunk number as nonce. The key is used only for these chunks, and
-// each has one content, so no nonce is used twice.
-type sealed struct {
+// sealedBox is a part under hybrid encryption to one hospital. Chunk 0 is the encapsulated key, chunk 1 the part's Merkle proof,
+// and the part itself follows. All but chunk 0 are encrypted with AES-256-GCM, with the chunk number as nonce. The key serves this
+// box only and each chunk has a fixed plaintext, so no nonce is reused for different data.
+type sealedBox struct {
 	encapsulation []byte
-	membership    []byte // of the content, in the deal
+	membership    []byte // encoded Merkle proof of the content
 	aead          cipher.AEAD
 	content       Source
 }
 
-// unsealed is the content of a sealed part.
-type unsealed struct {
+// openedBox is a Source that decrypts the content of a box chunk by chunk.
+type openedBox struct {
 	aead cipher.AEAD
 	box  Source
 }
 
-// membershipChunk and contentChunk are the first chunks of these in a box.
+// Indices of the Merkle proof and of the first chunk of content in a box.
 const (
 	membershipChunk = 1
 	contentChunk    = 2
@@ -68,15 +68,16 @@ func newAEAD(key []byte) (cipher.AEAD, error) {
 	return cipher.NewGCM(block)
 }
 
-func (s sealed) Chunks() int { return contentChunk + s.content.Chunks() }
+func (s sealedBox) Chunks() int { return contentChunk + s.content.Chunks() }
 
-func (s sealed) Chunk(i int) ([]byte, error) {
+func (s sealedBox) Chunk(i int) ([]byte, error) {
 	switch i {
 	case 0:
 		return s.encapsulation, nil
 	case membershipChunk:
 		return s.aead.Seal(nil, chunkNonce(i), s.membership, nil), nil
 	}
+
 	content, err := s.content.Chunk(i - contentChunk)
 	if err != nil {
 		return nil, err
@@ -84,15 +85,16 @@ func (s sealed) Chunk(i int) ([]byte, error) {
 	return s.aead.Seal(nil, chunkNonce(i), content, nil), nil
 }
 
-func (o unsealed) Chunks() int { return o.box.Chunks() - contentChunk }
+func (o openedBox) Chunks() int { return o.box.Chunks() - contentChunk }
 
-func (o unsealed) Chunk(i int) ([]byte, error) { return o.open(i + contentChunk) }
+func (o openedBox) Chunk(i int) ([]byte, error) { return o.open(i + contentChunk) }
 
-func (o unsealed) open(i int) ([]byte, error) {
+func (o openedBox) open(i int) ([]byte, error) {
 	chunk, err := o.box.Chunk(i)
 	if err != nil {
 		return nil, err
 	}
+
 	content, err := o.aead.Open(nil, chunkNonce(i), chunk, nil)
 	if err != nil {
 		return nil, &Invalid{fmt.Sprintf("chunk %d of a box does not open", i)}
@@ -112,12 +114,13 @@ func sealInfo(description Hash, from, to Party) []byte {
 	return info[:]
 }
 
-// openBox returns the content of a box. It returns *Invalid if the box has no key for this recipient. It does so, too, if names
-// does not accept the content as the dealer's.
-func openBox(s Sealer, private []byte, box Source, info []byte, names func(membership, Ref) bool) (Source, error) {
+// openBox decrypts a box and returns its content. It returns *Invalid if the box does not decrypt under this recipient's key, or if
+// committed rejects the Merkle proof that ties the content to the deal.
+func openBox(s Sealer, private []byte, box Source, info []byte, committed func(membership, Ref) bool) (Source, error) {
 	if box.Chunks() < contentChunk {
 		return nil, &Invalid{"a box is too short"}
 	}
+
 	encapsulation, err := box.Chunk(0)
 	if err != nil {
 		return nil, err
@@ -130,21 +133,23 @@ func openBox(s Sealer, private []byte, box Source, info []byte, names func(membe
 	if err != nil {
 		return nil, err
 	}
-	content := unsealed{aead, box}
-	place, err := content.open(membershipChunk)
+
+	content := openedBox{aead, box}
+	proof, err := content.open(membershipChunk)
 	if err != nil {
 		return nil, err
 	}
-	from := reader{data: place}
+	from := reader{data: proof}
 	member := from.membership()
 	if from.end() != nil {
 		return nil, &Invalid{"a box does not say where its content is in the deal"}
 	}
+
 	ref, err := RefOf(content)
 	if err != nil {
 		return nil, err
 	}
-	if !names(member, ref) {
+	if !committed(member, ref) {
 		return nil, &Invalid{"a box holds something else than the dealer committed to"}
 	}
 	return content, nil

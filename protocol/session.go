@@ -6,16 +6,16 @@ import (
 	"slices"
 )
 
-// Session leads one hospital through the rounds of a study. It passes messages to their round, and keeps those of the next round
-// until that begins. It answers hospitals that are behind, and notices when this hospital is behind itself. Like a Round it is a
-// pure machine.
+// Session runs one hospital's rounds of a study in sequence. It routes messages to their round, buffers those of the next round
+// until that begins, serves hospitals that lag behind, and detects when this hospital lags itself. Like a Round, it is a pure state
+// machine.
 type Session struct {
 	cfg      SessionConfig
-	next     uint64  // the round to begin next
-	current  *Round  // nil before the first
-	previous archive // posts of the last round, for slower hospitals
-	ahead    []ahead
-	behind   uint64 // ticks for which a quorum has been in a later round
+	next     uint64           // the round to begin next
+	current  *Round           // nil before the first
+	previous archive          // posts of the last round, for slower hospitals
+	future   []futureMessages // by party
+	lagTicks uint64           // ticks for which a quorum has been in a later round
 }
 
 // SessionConfig holds what stays the same in all rounds of a study.
@@ -25,11 +25,11 @@ type SessionConfig struct {
 	Epoch      uint64
 	Thresholds Thresholds
 	Signer     Signer
-	// Patience is how many ticks to continue a round after a quorum has left it. After that this hospital gives the round up, and
-	// follows the others.
+	// Patience is the timeout, in ticks, for finishing a round that a quorum has already left. When it expires, this hospital
+	// abandons the round and catches up with the others.
 	Patience uint64
-	// Past reports whether a description belongs to another study, and to a round that has ended here. A hospital may send
-	// messages again that were signed then. Nil means that there was no other study.
+	// Past reports whether a description belongs to a finished round of another study. Peers may retransmit messages that were
+	// signed then, and these are ignored. Nil means that there was no other study.
 	Past func(Description) bool
 }
 
@@ -39,32 +39,35 @@ type archive struct {
 	posts []post
 }
 
-// ahead holds one hospital's messages about rounds that this one has not begun.
-type ahead struct {
-	described *Message // the latest description
-	payload   describePayload
-	early     []Message // of the next round
+// futureMessages holds one peer's messages for rounds that this hospital has not begun.
+type futureMessages struct {
+	description *Message // of the latest round that the peer has begun
+	payload     describePayload
+	buffered    []Message // of the next round
 }
 
-// maxEarly limits the messages kept of one hospital for the next round. It can post a few per phase before the slowest has begun.
-const maxEarly = 32
+// maxBuffered limits the messages of one peer that are buffered for the next round. An honest peer sends only a few in each phase
+// before the slowest hospital has begun.
+const maxBuffered = 32
 
 // NewSession makes a session whose first round will be next.
 func NewSession(cfg SessionConfig, next uint64) *Session {
-	return &Session{cfg: cfg, next: next, ahead: make([]ahead, cfg.Thresholds.Parties+1)}
+	return &Session{cfg: cfg, next: next, future: make([]futureMessages, cfg.Thresholds.Parties+1)}
 }
 
-// Begin makes r the current round, and passes it the messages that came early. Errors are those of Step for these messages.
+// Begin makes r the current round and replays the messages that were buffered for it. It returns the errors of those steps.
 func (s *Session) Begin(r *Round) (Effects, []error) {
 	if s.current != nil && s.current.outcome != nil {
-		s.previous = archive{s.current.cfg.Description.Round, s.current.held()}
+		s.previous = archive{s.current.cfg.Description.Round, s.current.allPosts()}
 	}
-	s.current, s.next, s.behind = r, r.cfg.Description.Round+1, 0
+	s.current, s.next, s.lagTicks = r, r.cfg.Description.Round+1, 0
+
 	early := []Message{}
-	for p := range s.ahead {
-		early = append(early, s.ahead[p].early...)
-		s.ahead[p].early = nil
+	for p := range s.future {
+		early = append(early, s.future[p].buffered...)
+		s.future[p].buffered = nil
 	}
+
 	var out Effects
 	var errs []error
 	for _, m := range early {
@@ -80,9 +83,9 @@ func (s *Session) Begin(r *Round) (Effects, []error) {
 	return out, errs
 }
 
-// Recall sets the posts of a finished round. A hospital that finished it answers slower ones with them, and may be the only one
-// that can. So the posts must survive a crash. The caller keeps them, with the parts that they name, until the next round has
-// ended, too.
+// Recall restores the posts of a finished round after a restart. A hospital that finished the round serves them to slower ones, and
+// may be the only one that can, so the caller must store them, with the parts that they refer to, until the next round has ended
+// too.
 func (s *Session) Recall(round uint64, posts []Message) {
 	s.previous = archive{round: round}
 	for _, m := range posts {
@@ -96,32 +99,37 @@ func (s *Session) Round() *Round { return s.current }
 // Step passes an event to its round. Errors are those of Round.Step.
 func (s *Session) Step(e Event) (Effects, error) {
 	if m, ok := e.(Received); ok && (s.current == nil || m.Message.Round != s.current.cfg.Description.Round) {
-		return Effects{}, s.receiveOther(m.Message)
+		return Effects{}, s.receiveOtherRound(m.Message)
 	}
+
 	var out Effects
 	var err error
 	if s.current != nil {
 		out, err = s.current.Step(e)
 	}
+
 	if _, ok := e.(Ticked); ok && err == nil {
-		out.Behind = s.lagging()
+		out.Behind = s.catchUpTarget()
 	}
 	return out, err
 }
 
-// receiveOther files a message of another round than the current one.
-func (s *Session) receiveOther(m Message) error {
-	if m.From < 1 || int(m.From) >= len(s.ahead) {
+// receiveOtherRound handles a message for another round than the current one. It records the sender's latest description, and
+// buffers the message if it belongs to the next round.
+func (s *Session) receiveOtherRound(m Message) error {
+	if m.From < 1 || int(m.From) >= len(s.future) {
 		return &Refusal{Why: fmt.Sprintf("sender %d is not in a roster of %d", m.From, s.cfg.Thresholds.Parties)}
 	}
 	if m.Round < s.next || m.From == s.cfg.Self {
 		return nil // of a finished round, or this hospital's own
 	}
+
 	if !s.cfg.Signer.Verify(m.From, m.signedBytes(s.cfg.Federation, s.cfg.Epoch), m.Signature) {
-		return unsigned(m)
+		return badSignature(m)
 	}
-	a := &s.ahead[m.From]
-	if m.Slot == (Slot{Phase: Describe}) && (a.described == nil || m.Round > a.described.Round) {
+
+	a := &s.future[m.From]
+	if m.Slot == (Slot{Phase: Describe}) && (a.description == nil || m.Round > a.description.Round) {
 		p, err := decodeDescribe(m.Payload)
 		if err != nil || Digest("consilium/description/1", p.Description) != m.Description {
 			return &Refusal{From: m.From, Lie: true, Why: "the description is not the one that the message is signed for"}
@@ -131,31 +139,36 @@ func (s *Session) receiveOther(m Message) error {
 				return nil
 			}
 		}
-		a.described, a.payload = &m, p
+		a.description, a.payload = &m, p
 	}
-	if m.Round == s.next && len(a.early) < maxEarly && !slices.ContainsFunc(a.early, func(e Message) bool { return e.id() == m.id() }) {
-		a.early = append(a.early, m)
+
+	if m.Round == s.next && len(a.buffered) < maxBuffered &&
+		!slices.ContainsFunc(a.buffered, func(e Message) bool { return e.id() == m.id() }) {
+		a.buffered = append(a.buffered, m)
 	}
 	return nil
 }
 
-// lagging returns the description of a round that a quorum has begun, and that this hospital cannot reach by itself.
-func (s *Session) lagging() *Description {
+// catchUpTarget returns the description of a round that a quorum has begun and that this hospital cannot reach by itself, or nil.
+// It is called once a tick, and counts how long this hospital has lagged.
+func (s *Session) catchUpTarget() *Description {
 	votes := map[Hash]int{}
-	for p := range s.ahead {
-		a := &s.ahead[p]
-		if a.described == nil || a.described.Round < s.next {
+	for p := range s.future {
+		a := &s.future[p]
+		if a.description == nil || a.description.Round < s.next {
 			continue
 		}
-		if votes[a.described.Description]++; votes[a.described.Description] < s.cfg.Thresholds.Quorum() {
+		if votes[a.description.Description]++; votes[a.description.Description] < s.cfg.Thresholds.Quorum() {
 			continue
 		}
-		if a.described.Round == s.next && (s.current == nil || s.current.outcome != nil) {
+
+		if a.description.Round == s.next && (s.current == nil || s.current.outcome != nil) {
 			return nil // this hospital is about to begin it
 		}
-		if s.behind++; s.behind <= s.cfg.Patience && a.described.Round == s.next {
-			return nil // its messages may still come
+		if s.lagTicks++; s.lagTicks <= s.cfg.Patience && a.description.Round == s.next {
+			return nil // the missing messages of the current round may still arrive
 		}
+
 		d, err := DecodeDescription(a.payload.Description)
 		if err != nil {
 			return nil
@@ -165,15 +178,16 @@ func (s *Session) lagging() *Description {
 	return nil
 }
 
-// Query asks another hospital for messages that this one has missed.
+// Query is an anti-entropy request. Digest lists the IDs of the messages that the sender holds of that round.
 type Query struct {
 	Round  uint64
 	Digest []byte
 }
 
-// MaxQuery limits an encoded query among that many hospitals. The messages kept of a round fit, whatever liars post.
+// MaxQuery returns the maximum size of an encoded query among that many hospitals. It has room for all messages that a round
+// stores, whatever Byzantine hospitals send.
 func MaxQuery(parties int) int {
-	return 8 + len(messageID{})*parties*Thresholds{Parties: parties}.mostPosts()
+	return 8 + len(messageID{})*parties*Thresholds{Parties: parties}.maxPosts()
 }
 
 // Encode returns the canonical encoding of q.
@@ -189,8 +203,7 @@ func DecodeQuery(data []byte) (Query, error) {
 	return Query{binary.BigEndian.Uint64(data), data[8:]}, nil
 }
 
-// Query returns this hospital's round, and the messages that it holds. After a finished round it names the next one, of which it
-// holds nothing.
+// Query returns the anti-entropy request for the current round. Between rounds it names the next one, with an empty digest.
 func (s *Session) Query() Query {
 	if s.current == nil || s.current.outcome != nil {
 		return Query{Round: s.next}
@@ -198,9 +211,9 @@ func (s *Session) Query() Query {
 	return Query{s.current.cfg.Description.Round, s.current.digest()}
 }
 
-// Answer lists the messages that a querying hospital needs. These are the ones that it lacks of its round. If this hospital is
-// further, they also include the descriptions of its round. recipients are the hospitals whose private messages may be in the
-// list: the one that asks, and those that this hospital cannot reach itself.
+// Answer returns the messages of the query's round that its sender lacks. If this hospital is in a later round, it adds the
+// descriptions of that round, from which the sender learns that it must catch up. Private messages are included only if they are
+// addressed to one of the recipients, which should be the sender and the hospitals that this one cannot reach itself.
 func (s *Session) Answer(q Query, recipients Set) ([]Message, error) {
 	messages, err := s.answer(q)
 	return slices.DeleteFunc(messages, func(m Message) bool { return m.For() != 0 && !recipients.Has(m.For()) }), err
@@ -208,22 +221,24 @@ func (s *Session) Answer(q Query, recipients Set) ([]Message, error) {
 
 func (s *Session) answer(q Query) ([]Message, error) {
 	if s.current != nil && q.Round == s.current.cfg.Description.Round {
-		return lackedBy(s.current.held(), q.Digest)
+		return missingFrom(s.current.allPosts(), q.Digest)
 	}
+
 	var answer []Message
 	if q.Round == s.previous.round {
-		missing, err := lackedBy(s.previous.posts, q.Digest)
+		missing, err := missingFrom(s.previous.posts, q.Digest)
 		if err != nil {
 			return nil, err
 		}
 		answer = missing
 	} else if s.current == nil && q.Round < s.previous.round {
-		for _, p := range s.previous.posts { // the querying hospital can follow from there
+		for _, p := range s.previous.posts { // between rounds, these descriptions let the sender catch up
 			if p.message.Slot == (Slot{Phase: Describe}) {
 				answer = append(answer, p.message)
 			}
 		}
 	}
+
 	if s.current == nil || q.Round > s.current.cfg.Description.Round {
 		return answer, nil
 	}

@@ -5,20 +5,19 @@ import (
 	"slices"
 )
 
-// slicing says how the masked updates of a sliced round are divided. Each slice has whole chunks, and a few hospitals hold it and
-// add it up. So a hospital's traffic does not grow with n (reduce-scatter and all-gather). The chunks of a sliced round are small
-// enough for slices of equal size.
+// slicing divides the masked updates of a sliced round into slices of whole chunks. Only a few hospitals replicate and add up each
+// slice (reduce-scatter, then all-gather), so a hospital's traffic does not grow with n. The chunk size is chosen to make the
+// slices nearly equal.
 //
-// Every slice has its own order of all hospitals. The first f+c+1 are its holders: with f liars and c more missing, one of them
-// is honest and connected. The first f+1 of these, but at least two, add the slice up. The later ones take over when they are
-// needed.
+// Every slice ranks all hospitals in its own order. The first f+c+1 replicate it, so that one replica is at an honest hospital that
+// stays online. The first max(2, f+1) of them add it up, and hospitals of later rank take over when needed.
 type slicing struct {
-	t     Thresholds
-	round uint64
-	size  int // of a vector, bytes
-	chunk int // of every chunk but the last, bytes
-	per   int // chunks in every slice but the last
-	count int // slices, at most one for each hospital
+	t              Thresholds
+	round          uint64
+	size           int // of a vector, bytes
+	chunk          int // of every chunk but the last, bytes
+	chunksPerSlice int // in every slice but the last
+	count          int // slices, at most one for each hospital
 }
 
 // slicing returns how the vectors of the round are divided, or nil if the round is not sliced.
@@ -26,16 +25,17 @@ func (d Description) slicing() *slicing {
 	if !d.Sliced || d.Thresholds.Validate() != nil || d.Length > MaxPart || d.maskedSize() < 1 || d.maskedSize() > MaxPart {
 		return nil
 	}
-	const block = 16 // AES block: a mask can begin only there
+
+	const block = 16 // bytes of an AES block; a mask's keystream can start only at a block
 	n, size := d.Thresholds.Parties, int(d.maskedSize())
 	s := &slicing{
-		t:     d.Thresholds,
-		round: d.Round,
-		size:  size,
-		per:   max(1, ceilDiv(size, n*ChunkSize)),
+		t:              d.Thresholds,
+		round:          d.Round,
+		size:           size,
+		chunksPerSlice: max(1, ceilDiv(size, n*ChunkSize)),
 	}
-	s.chunk = block * ceilDiv(size, n*s.per*block)
-	s.count = ceilDiv(s.chunks(), s.per)
+	s.chunk = block * ceilDiv(size, n*s.chunksPerSlice*block)
+	s.count = ceilDiv(s.chunks(), s.chunksPerSlice)
 	return s
 }
 
@@ -46,23 +46,23 @@ func (s *slicing) chunks() int { return ceilDiv(s.size, s.chunk) }
 
 // span returns the first chunk of a slice, and how many there are.
 func (s *slicing) span(slice int) (first, count int) {
-	first = slice * s.per
-	return first, min(s.per, s.chunks()-first)
+	first = slice * s.chunksPerSlice
+	return first, min(s.chunksPerSlice, s.chunks()-first)
 }
 
-// length returns how many bytes a chunk has.
-func (s *slicing) length(chunk int) int { return min(s.chunk, s.size-chunk*s.chunk) }
+// chunkLength returns how many bytes a chunk has.
+func (s *slicing) chunkLength(chunk int) int { return min(s.chunk, s.size-chunk*s.chunk) }
 
-// bytes returns how many bytes a slice has.
-func (s *slicing) bytes(slice int) int {
+// sliceLength returns how many bytes a slice has.
+func (s *slicing) sliceLength(slice int) int {
 	first, count := s.span(slice)
 	return min(s.size, (first+count)*s.chunk) - first*s.chunk
 }
 
-// sumRef returns the name of the sum of a slice.
+// sumRef returns the content address of a slice's sum with this root.
 func (s *slicing) sumRef(slice int, root Hash) Ref {
 	_, count := s.span(slice)
-	return Ref{Root: root, Chunks: uint32(count), Size: uint64(s.bytes(slice))}
+	return Ref{Root: root, Chunks: uint32(count), Size: uint64(s.sliceLength(slice))}
 }
 
 // slicedVector is a Source of a whole vector, read from a part for each slice. A chunk of the wrong length is *Invalid.
@@ -75,49 +75,48 @@ func (v slicedVector) Chunks() int { return v.slicing.chunks() }
 
 func (v slicedVector) Chunk(i int) ([]byte, error) { return v.ChunkInto(i, nil) }
 
-func (v slicedVector) ChunkInto(i int, room []byte) ([]byte, error) {
-	chunk, err := ReadChunk(v.slices[i/v.slicing.per], i%v.slicing.per, room)
-	if err == nil && len(chunk) != v.slicing.length(i) {
-		return nil, &Invalid{fmt.Sprintf("%d bytes instead of %d", len(chunk), v.slicing.length(i))}
+func (v slicedVector) ChunkInto(i int, buf []byte) ([]byte, error) {
+	chunk, err := ReadChunk(v.slices[i/v.slicing.chunksPerSlice], i%v.slicing.chunksPerSlice, buf)
+	if err == nil && len(chunk) != v.slicing.chunkLength(i) {
+		return nil, &Invalid{fmt.Sprintf("%d bytes instead of %d", len(chunk), v.slicing.chunkLength(i))}
 	}
 	return chunk, err
 }
 
-// at returns the hospital at a place of a slice's order, from 0. The orders begin evenly spread over the roster, and move on with
-// the round.
-func (s *slicing) at(slice, place int) Party {
+// partyAt returns the hospital with the given rank, from 0, in a slice's order. The orders start evenly spaced around the roster,
+// and rotate with the round.
+func (s *slicing) partyAt(slice, rank int) Party {
 	n := s.t.Parties
-	return Party((slice*n/s.count+int(s.round%uint64(n))+place)%n) + 1
+	return Party((slice*n/s.count+int(s.round%uint64(n))+rank)%n) + 1
 }
 
-// place returns a hospital's place in a slice's order, from 0.
-func (s *slicing) place(slice int, p Party) int {
+// rank is the inverse of partyAt.
+func (s *slicing) rank(slice int, p Party) int {
 	n := s.t.Parties
-	return (int(p) - int(s.at(slice, 0)) + n) % n
+	return (int(p) - int(s.partyAt(slice, 0)) + n) % n
 }
 
-// holders returns how many hospitals hold every slice. With this many, one of them is honest and connected.
-func (s *slicing) holders() int { return s.t.Missing() + 1 }
+// replicas returns f+c+1, the number of hospitals that must hold each slice for one of them to be honest and online.
+func (s *slicing) replicas() int { return s.t.Missing() + 1 }
 
-// reserve returns how many hospitals may be asked to hold a slice. With this many, holders() of them are honest and connected.
-func (s *slicing) reserve() int { return 2*s.t.Missing() + 1 }
+// maxReplicas returns how many hospitals may be called on to hold a slice. Among that many, f+c+1 are honest and online.
+func (s *slicing) maxReplicas() int { return 2*s.t.Missing() + 1 }
 
-// adders returns how many hospitals must post the same sum of a slice. One of them is honest. Where no liars are tolerated it
-// takes two, so that one faulty machine cannot give all a wrong sum.
-func (s *slicing) adders() int { return s.t.confirm() }
+// adders returns how many hospitals must post the same sum of a slice: f+1, so that one is honest, and at least two, so that a
+// single faulty machine cannot give everybody a wrong sum.
+func (s *slicing) adders() int { return s.t.minWitnesses() }
 
-// within lists the slices in whose order a hospital has one of the first places.
-func (s *slicing) within(p Party, places int) (list []int) {
+// slicesRanked lists the slices in which a hospital's rank is below ranks.
+func (s *slicing) slicesRanked(p Party, ranks int) (list []int) {
 	for i := range s.count {
-		if s.place(i, p) < places {
+		if s.rank(i, p) < ranks {
 			list = append(list, i)
 		}
 	}
 	return list
 }
 
-// claim is a set of slices: bit i%8 of byte i/8 is slice i. It has enough bytes for all slices of the round, and none if the
-// round is not sliced.
+// claim is a bitmap of the slices that a hospital holds: slice i is bit i%8 of byte i/8. It is empty if the round is not sliced.
 type claim []byte
 
 const maxClaim = MaxParties / 8
@@ -138,7 +137,7 @@ func (s *slicing) claimSize() int {
 	return ceilDiv(s.count, 8)
 }
 
-// fits reports whether c can be a claim in this round.
+// fits reports whether c has the right length for this round, and no bit beyond the last slice.
 func (s *slicing) fits(c claim) bool {
 	return len(c) == s.claimSize() && (s == nil || s.count%8 == 0 || c[len(c)-1]>>(s.count%8) == 0)
 }
@@ -147,7 +146,7 @@ func (c claim) add(slice int) { c[slice/8] |= 1 << (slice % 8) }
 
 func (c claim) has(slice int) bool { return c[slice/8]>>(slice%8)&1 == 1 }
 
-// within reports whether all slices of c are in another claim of the round.
+// within reports whether c is a subset of another claim of the round.
 func (c claim) within(other claim) bool {
 	for i := range c {
 		if c[i]&^other[i] != 0 {
@@ -157,11 +156,12 @@ func (c claim) within(other claim) bool {
 	return true
 }
 
-// uncovered lists the slices that too few of the holders claim. It lists none if the round is not sliced.
+// uncovered lists the slices that fewer than f+c+1 of the holders claim. It lists none if the round is not sliced.
 func (s *slicing) uncovered(holders Set, claimed func(Party) claim) (list []int) {
 	if s == nil {
 		return nil
 	}
+
 	count := make([]int, s.count)
 	for _, p := range holders.Parties() {
 		c := claimed(p)
@@ -171,8 +171,9 @@ func (s *slicing) uncovered(holders Set, claimed func(Party) claim) (list []int)
 			}
 		}
 	}
-	for i, by := range count {
-		if by < s.holders() {
+
+	for i, replicas := range count {
+		if replicas < s.replicas() {
 			list = append(list, i)
 		}
 	}
@@ -187,8 +188,8 @@ func (d Description) slicingAt(slot Slot) *slicing {
 	return nil
 }
 
-// sumSlot returns the slot for sums of slices. Subject 0 has the slices in whose order the hospital is among the first, in one
-// message. Subject slice+1 has another slice, which the hospital has taken over.
+// sumSlot returns the slot for sums of slices. Subject 0 carries all slices of which the sender is a regular adder, and subject i+1
+// carries slice i if the sender has taken it over.
 func sumSlot(subject Party) Slot { return Slot{Phase: Combine, Step: stepSum, Subject: subject} }
 
 // sumPayload has the roots of sums of slices, in ascending order.
@@ -207,40 +208,40 @@ func decodeSum(data []byte) (p sumPayload, err error) {
 	return p, r.end()
 }
 
-// summed lists the slices whose sums are in a message, or says why there is no such message. So a hospital cannot post two sums
-// of one slice in different slots.
-func (s *slicing) summed(from, subject Party) ([]int, error) {
+// slicesIn lists the slices whose sums belong in a sender's slot, or returns an error if the sender has no such slot. Each slice
+// has exactly one slot for each sender, so two different sums are always an equivocation.
+func (s *slicing) slicesIn(from, subject Party) ([]int, error) {
 	switch slice := int(subject) - 1; {
 	case s == nil:
 		return nil, fmt.Errorf("sums of slices in a round that is not sliced")
 	case subject == 0:
-		return s.within(from, s.adders()), nil
-	case slice >= s.count || s.place(slice, from) < s.adders():
+		return s.slicesRanked(from, s.adders()), nil
+	case slice >= s.count || s.rank(slice, from) < s.adders():
 		return nil, fmt.Errorf("a sum of slice %d, which hospital %d does not step in for", slice, from)
 	default:
 		return []int{slice}, nil
 	}
 }
 
-func (p sumPayload) fits(s *slicing, m Message) error {
-	of, err := s.summed(m.From, m.Slot.Subject)
-	if err == nil && len(of) != len(p.Roots) {
-		err = fmt.Errorf("%d sums of %d slices", len(p.Roots), len(of))
+func (p sumPayload) check(s *slicing, m Message) error {
+	covered, err := s.slicesIn(m.From, m.Slot.Subject)
+	if err == nil && len(covered) != len(p.Roots) {
+		err = fmt.Errorf("%d sums of %d slices", len(p.Roots), len(covered))
 	}
 	return err
 }
 
-// blame records the hospitals that have posted another sum of a slice than f+1 others.
-func (s *sums) blame(i int, right Hash, by Set) {
+// blame accuses every hospital whose sum of slice i differs from right, the root that the witnesses in by have posted.
+func (s *sliceSums) blame(i int, right Hash, by Set) {
 	r := s.r
 	messageOf := func(p Party, right bool, root Hash) (Message, bool) {
 		subject := Party(0)
-		if s.slicing.place(i, p) >= s.slicing.adders() {
+		if s.slicing.rank(i, p) >= s.slicing.adders() {
 			subject = Party(i + 1)
 		}
-		return r.messageOf(p, sumSlot(subject), func(content any) bool {
-			of, _ := s.slicing.summed(p, subject)
-			for at, slice := range of {
+		return r.findMessage(p, sumSlot(subject), func(content any) bool {
+			covered, _ := s.slicing.slicesIn(p, subject)
+			for at, slice := range covered {
 				if slice == i {
 					return (content.(sumPayload).Roots[at] == root) == right
 				}
@@ -248,7 +249,8 @@ func (s *sums) blame(i int, right Hash, by Set) {
 			return false
 		})
 	}
-	for _, p := range r.all.Minus(r.liars).Parties() {
+
+	for _, p := range r.all.Minus(r.convicted).Parties() {
 		if !slices.ContainsFunc(s.slices[i].posted[p], func(root Hash) bool { return root != right }) {
 			continue
 		}
@@ -256,8 +258,9 @@ func (s *sums) blame(i int, right Hash, by Set) {
 		if !ok {
 			continue
 		}
+
 		messages := []Message{wrong}
-		for _, other := range by.Parties()[:s.slicing.adders()] { // p is not one of them: a hospital with two roots is a proved liar
+		for _, other := range by.Parties()[:s.slicing.adders()] { // p is not among them, as two roots would have convicted it
 			m, _ := messageOf(other, true, right)
 			messages = append(messages, m)
 		}
@@ -265,29 +268,30 @@ func (s *sums) blame(i int, right Hash, by Set) {
 	}
 }
 
-// verifySum compares sums of slices with those of f+1 others, one of which is honest. These agree on a slice, and differ from the
-// first.
+// verifySum checks that the first message contradicts enough witnesses, which agree with each other on the sum of some slice.
 func (e Evidence) verifySum() error {
 	slicing := e.Description.slicing()
 	roots := func(m Message) (map[int]Hash, error) {
 		p, err := contentOf[sumPayload](m)
 		if err == nil {
-			err = p.fits(slicing, m)
+			err = p.check(slicing, m)
 		}
 		if err != nil {
 			return nil, err
 		}
-		of, _ := slicing.summed(m.From, m.Slot.Subject)
+		covered, _ := slicing.slicesIn(m.From, m.Slot.Subject)
 		sums := map[int]Hash{}
-		for i, slice := range of {
+		for i, slice := range covered {
 			sums[slice] = p.Roots[i]
 		}
 		return sums, nil
 	}
+
 	wrong, err := roots(e.Messages[0])
 	if err != nil {
 		return err
 	}
+
 	agree := map[int]map[Hash]Set{} // by slice and root: the hospitals that posted it
 	for _, m := range e.Messages[1:] {
 		others, err := roots(m)
@@ -303,6 +307,7 @@ func (e Evidence) verifySum() error {
 			agree[slice][root] = set.Minus(NewSet(e.Liar))
 		}
 	}
+
 	for slice, root := range wrong {
 		for other, by := range agree[slice] {
 			if other != root && by.Len() >= slicing.adders() {
@@ -313,30 +318,30 @@ func (e Evidence) verifySum() error {
 	return fmt.Errorf("no slice of which %d others have another sum", slicing.adders())
 }
 
-// These functions decide which hospitals hold which slices of the masked updates. A hospital holds the slices in whose order it
-// is among the first f+c+1, and claims them in its attestation. It holds the claimed slices of every update that it attests.
+// The functions below replicate the slices of the masked updates. A hospital fetches the slices in which it ranks among the first
+// f+c+1 and claims them in its attestation, which asserts that it holds those slices of every update listed.
 //
-// A set is acceptable when f+c+1 of its holders claim each slice. So one of them is honest and connected, whatever liars do and
-// whichever hospitals leave. A slice has too few holders if hospitals are missing or silent, or attest less than the others. Then
-// the next ones in its order take over, up to place 2(f+c)+1.
+// A choice is valid only if f+c+1 of its holders claim each slice, so that one replica survives Byzantine hospitals and dropouts.
+// If hospitals are offline, silent or attest less than the others, a slice has too few claims, and the next in its order take it
+// over, up to rank 2(f+c)+1.
 
-// duty says which slices this hospital has to hold.
+// duty is the set of slices that this hospital must replicate.
 type duty struct {
-	first   claim    // in any case
-	more    claim    // taken over from others
-	since   []uint64 // by slice: tick at which it was taken over
-	checked uint64   // tick of the last check by cover
+	initial   claim    // by its rank
+	takenOver claim    // from hospitals that failed to claim them
+	since     []uint64 // by slice: tick at which it was taken over
+	checked   uint64   // tick of the last repairCoverage
 }
 
 func (s *slicing) newDuty(self Party) *duty {
-	return &duty{first: s.newClaim(s.within(self, s.holders())...), more: s.newClaim(), since: make([]uint64, s.count)}
+	return &duty{initial: s.newClaim(s.slicesRanked(self, s.replicas())...), takenOver: s.newClaim(), since: make([]uint64, s.count)}
 }
 
-func (d *duty) has(slice int) bool { return d.first.has(slice) || d.more.has(slice) }
+func (d *duty) has(slice int) bool { return d.initial.has(slice) || d.takenOver.has(slice) }
 
-func (m *masking) stepIn(slice int) {
+func (m *masking) takeOver(slice int) {
 	if d := m.duty; !d.has(slice) {
-		d.more.add(slice)
+		d.takenOver.add(slice)
 		d.since[slice] = m.r.tick
 		m.r.changed = true
 	}
@@ -350,7 +355,7 @@ func (state *maskedState) slice(i int) Source {
 	return state.slices[i]
 }
 
-// has reports whether all these slices of a masked update are here.
+// has reports whether all these slices of a masked update have arrived.
 func (state *maskedState) has(c claim) bool {
 	for i := range state.slices {
 		if c.has(i) && state.slice(i) == nil {
@@ -360,13 +365,14 @@ func (state *maskedState) has(c claim) bool {
 	return true
 }
 
-// ask requests the wanted slices of a masked update that are neither here nor requested. It combines neighbouring slices.
-func (m *masking) ask(from Party, state *maskedState, wanted func(slice int) bool) {
+// requestSlices requests the wanted slices of a masked update that it has neither received nor requested, merging adjacent slices
+// into one range.
+func (m *masking) requestSlices(from Party, state *maskedState, wanted func(slice int) bool) {
 	ref := state.payload.Body.Part
 	begin := -1
 	for i := range m.slicing.count + 1 {
-		if i < m.slicing.count && wanted(i) && !state.asked.has(i) && state.slice(i) == nil {
-			state.asked.add(i)
+		if i < m.slicing.count && wanted(i) && !state.requested.has(i) && state.slice(i) == nil {
+			state.requested.add(i)
 			if begin < 0 {
 				begin = i
 			}
@@ -385,8 +391,8 @@ func (m *masking) ask(from Party, state *maskedState, wanted func(slice int) boo
 	}
 }
 
-// arrived takes in chunks of masked updates.
-func (m *masking) arrived(e Fetched) {
+// receiveChunks records the slices of masked updates that a fetched range of chunks covers.
+func (m *masking) receiveChunks(e Fetched) {
 	for _, states := range m.posts {
 		for _, state := range states {
 			if state.payload.Body.Part != e.Ref {
@@ -402,43 +408,46 @@ func (m *masking) arrived(e Fetched) {
 	}
 }
 
-// holdSlices requests this hospital's slices of the posts of all that joined. Each hospital begins after its own number, so that
-// the requests spread.
-func (m *masking) holdSlices(c choice) {
+// fetchSlices requests this hospital's slices of all masked updates. Each hospital starts at its own position in the roster, which
+// spreads the load.
+func (m *masking) fetchSlices(c choice) {
 	parties := c.set().Parties()
 	next, _ := slices.BinarySearch(parties, m.r.cfg.Self)
 	for i := range parties {
 		p := parties[(next+i)%len(parties)]
 		for _, state := range m.posts[p] {
-			all := m.duty.first.within(state.asked) && m.duty.more.within(state.asked)
+			all := m.duty.initial.within(state.requested) && m.duty.takenOver.within(state.requested)
 			if p != m.r.cfg.Self && state.payload.Joined == m.join.decidedID && !all {
-				m.ask(p, state, m.duty.has)
+				m.requestSlices(p, state, m.duty.has)
 			}
 		}
 	}
 }
 
-// attestSlices attests the masked updates that are here, and claims this hospital's slices of them.
+// attestSlices attests the masked updates that have arrived, and claims this hospital's slices of them. A slice that was taken over
+// is claimed once it has arrived for all those updates, or after a timeout for enough of them.
 func (m *masking) attestSlices(c choice) error {
 	r, d, last := m.r, m.duty, m.attests.latest[m.r.cfg.Self]
-	lacking := m.cover()
+	lacking := m.repairCoverage()
+
 	held, _ := m.held()
-	p := attestPayload{Held: held, Claim: slices.Clone(d.first)}
+	p := attestPayload{Held: held, Claim: slices.Clone(d.initial)}
 	for i := range m.slicing.count {
 		claimed := last != nil && last.payload.Claim.has(i)
-		if claimed { // also after a restart
-			m.stepIn(i)
+		if claimed { // recovers the duty after a restart
+			m.takeOver(i)
 		}
-		if !d.more.has(i) {
+		if !d.takenOver.has(i) {
 			continue
 		}
-		some := slices.DeleteFunc(slices.Clone(p.Held), func(e named) bool { return m.stateOf(e).slice(i) == nil })
+		withSlice := slices.DeleteFunc(slices.Clone(p.Held), func(e partyHash) bool { return m.stateOf(e).slice(i) == nil })
 		overdue := r.tick-d.since[i] >= uint64(r.cfg.Description.Deadlines.Attest) && slices.Contains(lacking, i)
-		if claimed || len(some) == len(p.Held) || overdue && len(some) >= r.smallest {
+		if claimed || len(withSlice) == len(p.Held) || overdue && len(withSlice) >= r.minSet {
 			p.Claim.add(i)
-			p.Held = some // without updates that no hospital serves
+			p.Held = withSlice // omit updates of which nobody serves this slice
 		}
 	}
+
 	var parties Set
 	for _, e := range p.Held {
 		parties.Add(e.Party)
@@ -446,28 +455,30 @@ func (m *masking) attestSlices(c choice) error {
 	return m.attest(p, c.set().Minus(parties))
 }
 
-// cover checks once a tick whether enough possible holders of a set have each slice. It takes over a slice if that is this
-// hospital's turn.
+// repairCoverage returns the slices that too few holders of the current candidate claim, and takes over those for which this
+// hospital ranks high enough. It runs at most once a tick.
 //
-// Only a liar's update cannot be fetched. Of the first 2(f+c)+1 hospitals in a slice's order, at least f+c+1 are honest and
-// connected. These then attest without the update. So too few attest it for any set, and it is left out as the least attested.
-func (m *masking) cover() (lacking []int) {
+// Only a Byzantine hospital's update can stay unavailable. At least f+c+1 of the first 2(f+c)+1 hospitals in a slice's order are
+// honest and online, and they then attest without that update, so it has too few holders and is dropped as the least attested.
+func (m *masking) repairCoverage() (lacking []int) {
 	a, r := m.attests, m.r
 	if m.duty.checked == r.tick || !a.complete(uint64(r.cfg.Description.Deadlines.Attest)) {
 		return nil
 	}
 	m.duty.checked = r.tick
-	c, ok := a.candidateOf(r.all.Minus(r.liars))
+
+	c, ok := a.candidateAmong(r.all.Minus(r.convicted))
 	if !ok {
-		c, ok = a.candidateOf(r.all)
+		c, ok = a.candidateAmong(r.all)
 	}
 	if !ok {
 		return nil
 	}
+
 	lacking = a.uncovered(c.Holders)
 	for _, i := range lacking {
-		if m.slicing.place(i, r.cfg.Self) < m.slicing.reserve() {
-			m.stepIn(i)
+		if m.slicing.rank(i, r.cfg.Self) < m.slicing.maxReplicas() {
+			m.takeOver(i)
 		}
 	}
 	return lacking

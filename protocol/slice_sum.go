@@ -5,11 +5,12 @@ import (
 	"slices"
 )
 
-// Slicer is a Scheme whose masked updates can be added up slice by slice.
+// Slicer is a Scheme whose masked updates can be unmasked and added up slice by slice.
 type Slicer interface {
-	// Unmask reconstructs, from openings of a set, the masks that still hide its sum. Errors are those of Scheme.Combine.
+	// Unmask reconstructs from the openings the masks that remain in a set's sum, and returns the function that adds up a slice and
+	// removes them. Its errors are those of Scheme.Combine.
 	Unmask(set Certified, openings []Post) (AddUp, error)
-	// Values reads chunks of a sum.
+	// Values decodes a chunk of a sum into integers.
 	Values(into Vector, lanes []byte)
 }
 
@@ -17,72 +18,74 @@ type Slicer interface {
 // and has their length.
 type AddUp func(updates []Source, first, count int) Source
 
-// sums replaces one large sum in a sliced round. The first f+1 hospitals of a slice's order add it up, and post the root of their
-// sum. A root that f+1 hospitals post is right, because one of them is honest. All hospitals then fetch that slice from one of
-// them. Hospitals may be silent or missing, or contradict each other. Then the next ones in the order also add the slice up from
-// the committed updates, until f+1 agree. A hospital that had posted another root is a liar, and the others' signatures prove it.
-type sums struct {
+// sliceSums computes the sum of a sliced round after the opening. The first max(2, f+1) hospitals in a slice's order add it up and
+// post the Merkle root of their sum. A root on which that many agree is correct, because one of them is honest, and everybody
+// fetches the slice from one of them. If adders are silent or disagree, the next hospitals in the order add the slice up from the
+// certified updates too, until enough agree. Their signatures are then evidence against any hospital that posted another root.
+type sliceSums struct {
 	r       *Round
 	slicing *slicing
 	slicer  Slicer
-	addUp   AddUp // nil until enough openings are here
-	slices  []*slicedSum
+	addUp   AddUp // nil until enough openings have arrived
+	slices  []*sliceState
 }
 
-// slicedSum holds the sum of one slice.
-type slicedSum struct {
-	posted  map[Party][]Hash // roots; a liar may have several
-	best    Hash             // the root that most have posted
-	by      Set              // hospitals that have posted best
-	called  []uint64         // by place: 1 + the tick at which it was that hospital's turn
-	mine    *Part            // this hospital's own sum
-	root    Hash             // the right root
-	settled bool             // the right root is known
-	content Source           // of the right root
+// sliceState holds what is known about the sum of one slice.
+type sliceState struct {
+	posted    map[Party][]Hash // roots; several from a hospital that equivocated
+	best      Hash             // the root that most have posted
+	witnesses Set              // hospitals that have posted best
+	calledAt  []uint64         // by rank: 1 + the tick at which that hospital's turn began
+	mine      *Part            // this hospital's own sum
+	root      Hash             // the right root
+	settled   bool             // the right root is known
+	content   Source           // of the right root
 }
 
-func newSums(r *Round, slicing *slicing) (*sums, error) {
+func newSliceSums(r *Round, slicing *slicing) (*sliceSums, error) {
 	slicer, ok := r.scheme.(Slicer)
 	if !ok {
 		return nil, fmt.Errorf("scheme %s has no slices", r.scheme.Name())
 	}
-	s := &sums{r: r, slicing: slicing, slicer: slicer}
+	s := &sliceSums{r: r, slicing: slicing, slicer: slicer}
 	for range slicing.count {
-		s.slices = append(s.slices, &slicedSum{posted: map[Party][]Hash{}, called: make([]uint64, r.t.Parties)})
+		s.slices = append(s.slices, &sliceState{posted: map[Party][]Hash{}, calledAt: make([]uint64, r.t.Parties)})
 	}
 	return s, nil
 }
 
-func (s *sums) keep(m Message, p sumPayload) {
-	of, _ := s.slicing.summed(m.From, m.Slot.Subject) // it was checked when the message was accepted
-	for i, slice := range of {
-		s.count(slice, m.From, p.Roots[i])
+func (s *sliceSums) record(m Message, p sumPayload) {
+	covered, _ := s.slicing.slicesIn(m.From, m.Slot.Subject) // it was checked when the message was accepted
+	for i, slice := range covered {
+		s.recordRoot(slice, m.From, p.Roots[i])
 	}
 }
 
-// count records that a hospital has posted a root of a slice. If f+1 then agree, it accuses the hospitals that have posted
-// another root.
-func (s *sums) count(i int, from Party, root Hash) {
+// recordRoot records a hospital's root of a slice. Once enough witnesses agree, it accuses those that posted another.
+func (s *sliceSums) recordRoot(i int, from Party, root Hash) {
 	sum := s.slices[i]
 	sum.posted[from] = append(sum.posted[from], root)
+
 	var by Set
 	for p, roots := range sum.posted {
 		if slices.Contains(roots, root) {
 			by.Add(p)
 		}
 	}
-	if by.Len() > sum.by.Len() {
-		sum.best, sum.by = root, by
+	if by.Len() > sum.witnesses.Len() {
+		sum.best, sum.witnesses = root, by
 	}
-	if sum.by.Len() >= s.slicing.adders() {
-		s.blame(i, sum.best, sum.by)
+
+	if sum.witnesses.Len() >= s.slicing.adders() {
+		s.blame(i, sum.best, sum.witnesses)
 	}
 }
 
-// admits reports whether a hospital's second root must count. Others post the same root, and may already rely on it.
-func (s *sums) admits(m Message, p sumPayload) bool {
-	of, _ := s.slicing.summed(m.From, m.Slot.Subject)
-	for i, slice := range of {
+// needsConflict reports whether a conflicting message must count, because it supports a root of an unsettled slice that others have
+// posted too.
+func (s *sliceSums) needsConflict(m Message, p sumPayload) bool {
+	covered, _ := s.slicing.slicesIn(m.From, m.Slot.Subject)
+	for i, slice := range covered {
 		sum, agree, known := s.slices[slice], 0, false
 		for from, roots := range sum.posted {
 			for _, h := range roots {
@@ -100,8 +103,8 @@ func (s *sums) admits(m Message, p sumPayload) bool {
 	return false
 }
 
-// combine does the next steps for the sums of the certified set. It puts the result together when all slices are here.
-func (s *sums) combine(c choice) error {
+// combine advances the sum of every slice of the certified set, and assembles the result when all have arrived.
+func (s *sliceSums) combine(c choice) error {
 	r := s.r
 	if s.addUp == nil {
 		if err := r.withOpenings(c, func(set Certified, openings []Post) (err error) {
@@ -117,7 +120,7 @@ func (s *sums) combine(c choice) error {
 
 	contents := make([]Source, len(s.slices))
 	for i, sum := range s.slices {
-		if s.addUp != nil && sum.mine == nil && s.turn(i) {
+		if s.addUp != nil && sum.mine == nil && s.mustAdd(i) {
 			if err := s.add(i, c); err != nil {
 				return err
 			}
@@ -127,50 +130,54 @@ func (s *sums) combine(c choice) error {
 		}
 		contents[i] = sum.content
 	}
+
 	if err := s.post(); err != nil {
 		return err
 	}
-	if lacking(contents) {
-		return r.giveUp(r.openers().Len())
+
+	if anyMissing(contents) {
+		return r.abortIfStalled(r.openers().Len())
 	}
 	return s.finish(c, slicedVector{s.slicing, contents})
 }
 
-// turn reports whether this hospital has to add up a slice. Enough hospitals must have their turn for f+1 to agree. Missing
-// hospitals, liars and silent ones are skipped. A liar may send one root to some hospitals and another root to others. Then a
-// hospital may lack a root that satisfies others, and adopts the result from them (Round.adopt).
-func (s *sums) turn(i int) bool {
+// mustAdd reports whether this hospital has to add up a slice. The regular adders always do. Others take turns by rank, skipping
+// absent, convicted and timed-out hospitals, until enough roots can be expected. An equivocating adder can leave a hospital without
+// the root that satisfied the others; that hospital then adopts their result (Round.adoptResult).
+func (s *sliceSums) mustAdd(i int) bool {
 	r, sum := s.r, s.slices[i]
-	patience := uint64(r.cfg.Description.Deadlines.Attest)
-	if s.slicing.place(i, r.cfg.Self) < s.slicing.adders() {
-		return !r.own.amnesiac
+	timeout := uint64(r.cfg.Description.Deadlines.Attest)
+	if s.slicing.rank(i, r.cfg.Self) < s.slicing.adders() {
+		return !r.own.lostLog
 	}
 	if sum.settled {
 		return false
 	}
-	coming := sum.by.Len()
-	for place := range r.t.Parties {
-		p := s.slicing.at(i, place)
+
+	expected := sum.witnesses.Len()
+	for rank := range r.t.Parties {
+		p := s.slicing.partyAt(i, rank)
 		switch {
-		case coming >= s.slicing.adders():
+		case expected >= s.slicing.adders():
 			return false
 		case sum.posted[p] != nil:
 			continue
-		case sum.called[place] == 0:
-			sum.called[place] = r.tick + 1
+		case sum.calledAt[rank] == 0:
+			sum.calledAt[rank] = r.tick + 1
 		}
+
 		if p == r.cfg.Self {
-			return !r.own.amnesiac
+			return !r.own.lostLog
 		}
-		if !r.absent.Has(p) && !r.liars.Has(p) && r.tick+1-sum.called[place] < patience {
-			coming++
+		if !r.absent.Has(p) && !r.convicted.Has(p) && r.tick+1-sum.calledAt[rank] < timeout {
+			expected++
 		}
 	}
 	return false
 }
 
-// add adds up a slice when it is here for all updates in the set. It requests what is missing.
-func (s *sums) add(i int, c choice) error {
+// add adds up and unmasks slice i once it has arrived for all updates of the set, and requests what is missing.
+func (s *sliceSums) add(i int, c choice) error {
 	r, m := s.r, s.r.masking
 	updates := make([]Source, 0, len(c.Included))
 	for _, e := range c.Included {
@@ -180,88 +187,95 @@ func (s *sums) add(i int, c choice) error {
 		}
 		if content := state.slice(i); content != nil {
 			updates = append(updates, content)
-		} else if !state.asked.has(i) && (e.Party != r.cfg.Self || r.own.deal == nil) { // this hospital's own update is computed again
-			m.ask(e.Party, state, func(slice int) bool { return slice == i })
+		} else if !state.requested.has(i) && (e.Party != r.cfg.Self || r.own.deal == nil) { // this hospital's own update is computed again
+			m.requestSlices(e.Party, state, func(slice int) bool { return slice == i })
 		}
 	}
 	if len(updates) < len(c.Included) {
 		return nil
 	}
+
 	first, count := s.slicing.span(i)
 	parts, err := r.spool(s.addUp(updates, first, count))
 	if err != nil {
 		return fmt.Errorf("add up slice %d: %w", i, err)
 	}
-	for _, said := range s.slices[i].posted[r.cfg.Self] {
-		if said != parts[0].Ref.Root {
+
+	for _, posted := range s.slices[i].posted[r.cfg.Self] {
+		if posted != parts[0].Ref.Root {
 			return fmt.Errorf("the sum of slice %d computed after the restart is not the one that was posted", i)
 		}
 	}
+
 	s.slices[i].mine = &parts[0]
 	r.out.Serve = append(r.out.Serve, parts[0])
 	r.changed = true
 	return nil
 }
 
-// post posts the sums that this hospital has added up.
-func (s *sums) post() error {
+// post broadcasts the roots of this hospital's sums: its regular slices in one message, and each slice that it took over in its
+// own.
+func (s *sliceSums) post() error {
 	var first []Hash
-	own := s.slicing.within(s.r.cfg.Self, s.slicing.adders())
+	own := s.slicing.slicesRanked(s.r.cfg.Self, s.slicing.adders())
 	for _, i := range own {
 		if mine := s.slices[i].mine; mine != nil {
 			first = append(first, mine.Ref.Root)
 		}
 	}
 	if len(first) == len(own) && len(own) > 0 {
-		if err := s.r.say(sumSlot(0), sumPayload{first}.encode()); err != nil {
+		if err := s.r.broadcast(sumSlot(0), sumPayload{first}.encode()); err != nil {
 			return err
 		}
 	}
+
 	for i, sum := range s.slices {
-		if sum.mine == nil || s.slicing.place(i, s.r.cfg.Self) < s.slicing.adders() {
+		if sum.mine == nil || s.slicing.rank(i, s.r.cfg.Self) < s.slicing.adders() {
 			continue
 		}
-		if err := s.r.say(sumSlot(Party(i+1)), sumPayload{[]Hash{sum.mine.Ref.Root}}.encode()); err != nil {
+		if err := s.r.broadcast(sumSlot(Party(i+1)), sumPayload{[]Hash{sum.mine.Ref.Root}}.encode()); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// settle determines the right sum of a slice, and fetches it.
-func (s *sums) settle(i int) error {
+// settle determines the correct sum of a slice and fetches it. If enough witnesses contradict this hospital's own sum, its hardware
+// is faulty and it must stop.
+func (s *sliceSums) settle(i int) error {
 	r, sum := s.r, s.slices[i]
-	agreed := sum.by.Len() >= s.slicing.adders()
+	agreed := sum.witnesses.Len() >= s.slicing.adders()
 	switch {
 	case agreed && sum.mine != nil && sum.mine.Ref.Root != sum.best:
-		return fmt.Errorf("%d hospitals have another sum of slice %d than this one: its disk or its memory is damaged", sum.by.Len(), i)
+		return fmt.Errorf("%d hospitals have another sum of slice %d than this one: its disk or its memory is damaged",
+			sum.witnesses.Len(), i)
 	case sum.content != nil:
 	case sum.mine != nil:
 		sum.root, sum.settled, sum.content = sum.mine.Ref.Root, true, sum.mine.Source
 	case agreed:
 		sum.root, sum.settled = sum.best, true
-		from := sum.by.Parties()
-		sum.content = r.content(from[(int(r.cfg.Self)+i)%len(from)], s.slicing.sumRef(i, sum.root), nil)
+		from := sum.witnesses.Parties()
+		sum.content = r.fetch(from[(int(r.cfg.Self)+i)%len(from)], s.slicing.sumRef(i, sum.root), nil)
 	}
 	return nil
 }
 
 // unmask removes the masks from a sum that was added up before the opening.
-func (s *sums) unmask(c choice) error {
+func (s *sliceSums) unmask(c choice) error {
 	masked := s.r.masking.presum.certifiedSum(c)
 	if masked == nil || s.addUp == nil {
-		return s.r.giveUp(s.r.openers().Len())
+		return s.r.abortIfStalled(s.r.openers().Len())
 	}
 	return s.finish(c, s.addUp([]Source{masked}, 0, masked.Chunks()))
 }
 
 // finish decodes the sum of the certified set, and posts the result.
-func (s *sums) finish(c choice, vector Source) error {
+func (s *sliceSums) finish(c choice, vector Source) error {
 	r := s.r
-	sum := r.own.deal.roomFor(r.cfg.Description.Length)
-	rest, room := sum, make([]byte, 0, s.slicing.chunk)
+	sum := r.own.deal.sumBuffer(r.cfg.Description.Length)
+	rest, buf := sum, make([]byte, 0, s.slicing.chunk)
 	for i := range vector.Chunks() {
-		lanes, err := ReadChunk(vector, i, room)
+		lanes, err := ReadChunk(vector, i, buf)
 		if err != nil {
 			return fmt.Errorf("read chunk %d of the sum: %w", i, err)
 		}
@@ -269,25 +283,27 @@ func (s *sums) finish(c choice, vector Source) error {
 		s.slicer.Values(values, lanes)
 		rest = rest[len(values):]
 	}
+
 	return r.postSum(sum, c)
 }
 
-// waiting returns hospitals of which at least one is needed to continue. They have posted the sum of a missing slice, or hold the
-// slice.
-func (s *sums) waiting() Set {
+// waitingFor returns, for Status, hospitals of which at least one must respond: those that have posted the sum of the first missing
+// slice, or that hold the slice.
+func (s *sliceSums) waitingFor() Set {
 	r := s.r
-	if c := r.ballot.decided; c != nil && c.presummed() {
+	if c := r.agreement.decided; c != nil && c.presummed() {
 		return c.Holders.Minus(NewSet(r.cfg.Self))
 	}
+
 	for i, sum := range s.slices {
 		if sum.content != nil {
 			continue
 		}
-		by := sum.by
+		by := sum.witnesses
 		if sum.settled {
 			return by
 		}
-		for _, p := range r.masking.attests.said.Parties() {
+		for _, p := range r.masking.attests.senders.Parties() {
 			if r.masking.attests.latest[p].payload.Claim.has(i) {
 				by.Add(p)
 			}

@@ -11,7 +11,7 @@ import (
 func slicedRound(t *testing.T, d Description, self Party) *Round {
 	t.Helper()
 	r := newTestRound(t, testConfig(self, d), Schemes(&d))
-	r.ballot.decided = &choice{Holders: AllOf(d.Thresholds.Parties), Included: []named{{Party: 1}}}
+	r.agreement.decided = &choice{Holders: AllOf(d.Thresholds.Parties), Included: []partyHash{{Party: 1}}}
 	return r
 }
 
@@ -25,10 +25,10 @@ func signedMessage(d Description, from Party, slot Slot, payload []byte) Message
 func (r *Round) says(from Party, i int, root Hash) error {
 	d, s := r.cfg.Description, r.sums.slicing
 	subject := Party(0)
-	if s.place(i, from) >= s.adders() {
+	if s.rank(i, from) >= s.adders() {
 		subject = Party(i + 1)
 	}
-	of, _ := s.summed(from, subject)
+	of, _ := s.slicesIn(from, subject)
 	p := sumPayload{}
 	for range of {
 		p.Roots = append(p.Roots, root)
@@ -41,11 +41,11 @@ func (r *Round) says(from Party, i int, root Hash) error {
 // another root are named.
 func TestRootsOfSumsTakeOneHonest(t *testing.T) {
 	d := slicedDescription(8, 2, 0, 16*8, 32)
-	r := slicedRound(t, d, d.slicing().at(0, 7))
+	r := slicedRound(t, d, d.slicing().partyAt(0, 7))
 	s := r.sums.slicing
 	post := func(place int, root Hash) {
 		t.Helper()
-		require.NoError(t, r.says(s.at(0, place), 0, root))
+		require.NoError(t, r.says(s.partyAt(0, place), 0, root))
 	}
 	wrong, right := Hash{66}, Hash{1}
 	post(0, wrong)
@@ -70,7 +70,7 @@ func TestRootsOfSumsTakeOneHonest(t *testing.T) {
 		named.Add(e.Liar)
 		verifySums(t, d, e)
 	}
-	if named != NewSet(s.at(0, 0), s.at(0, 1)) {
+	if named != NewSet(s.partyAt(0, 0), s.partyAt(0, 1)) {
 		t.Fatalf("named: %v", named)
 	}
 }
@@ -118,7 +118,7 @@ func verifySums(t *testing.T, d Description, e Evidence) {
 }
 
 // posts records a root of slice 0.
-func posts(r *Round, p Party, root byte) { r.sums.count(0, p, Hash{root}) }
+func posts(r *Round, p Party, root byte) { r.sums.recordRoot(0, p, Hash{root}) }
 
 // TestWhoseTurnItIsToAddUp: the first f+1 hospitals add up a slice. For each of them that is offline, a liar, silent for long, or
 // contradicted, the next one follows.
@@ -132,7 +132,7 @@ func TestWhoseTurnItIsToAddUp(t *testing.T) {
 		"nothing":              {func(*Round, func(int) Party) {}, 2},
 		"the first is away":    {func(r *Round, at func(int) Party) { r.absent.Add(at(0)) }, 3},
 		"both are away":        {func(r *Round, at func(int) Party) { r.absent = NewSet(at(0), at(1)) }, 4},
-		"the second has lied":  {func(r *Round, at func(int) Party) { r.liars.Add(at(1)) }, 3},
+		"the second has lied":  {func(r *Round, at func(int) Party) { r.convicted.Add(at(1)) }, 3},
 		"the first has posted": {func(r *Round, at func(int) Party) { posts(r, at(0), 1) }, 2},
 		"both are silent":      {func(r *Round, _ func(int) Party) { r.tick += patience }, 4},
 		"one is silent":        {func(r *Round, at func(int) Party) { posts(r, at(0), 1); r.tick += patience }, 3},
@@ -145,19 +145,19 @@ func TestWhoseTurnItIsToAddUp(t *testing.T) {
 		}, 2},
 		"four are silent, one after the other": {func(r *Round, _ func(int) Party) {
 			r.tick += patience
-			r.sums.turn(0)
+			r.sums.mustAdd(0)
 			r.tick += patience
 		}, 6},
 	} {
 		for place := range 10 {
-			self := d.slicing().at(0, place)
+			self := d.slicing().partyAt(0, place)
 			r := slicedRound(t, d, self)
-			r.sums.turn(0)
-			c.befalls(r, func(place int) Party { return d.slicing().at(0, place) })
-			if turn := r.sums.turn(0); turn != (place < c.places) {
+			r.sums.mustAdd(0)
+			c.befalls(r, func(place int) Party { return d.slicing().partyAt(0, place) })
+			if turn := r.sums.mustAdd(0); turn != (place < c.places) {
 				t.Errorf("%s: at place %d it is its turn: %v", what, place, turn)
 			}
-			if r.own.amnesiac = true; r.sums.turn(0) && place < 2 {
+			if r.own.lostLog = true; r.sums.mustAdd(0) && place < 2 {
 				t.Errorf("%s: a hospital that has forgotten what it signed adds up", what)
 			}
 		}
@@ -169,8 +169,8 @@ func TestWhoseTurnItIsToAddUp(t *testing.T) {
 // it.
 func TestSecondRootsCountWhereOthersAgree(t *testing.T) {
 	d := slicedDescription(8, 1, 0, 16*8, 32)
-	r := slicedRound(t, d, d.slicing().at(0, 7))
-	liar, honest := r.sums.slicing.at(0, 0), r.sums.slicing.at(0, 1)
+	r := slicedRound(t, d, d.slicing().partyAt(0, 7))
+	liar, honest := r.sums.slicing.partyAt(0, 0), r.sums.slicing.partyAt(0, 1)
 	_ = r.says(liar, 0, Hash{2})
 	_ = r.says(liar, 0, Hash{9}) // no other hospital posts it
 	if r.sums.slices[0].settled || len(r.sums.slices[0].posted[liar]) != 1 {
@@ -194,20 +194,20 @@ func TestSlicesAfterARestart(t *testing.T) {
 	s, self := d.slicing(), Party(3)
 	r := slicedRound(t, d, self)
 	m := r.masking
-	extra := slices.IndexFunc(s.within(self, 8), func(i int) bool { return !m.duty.has(i) })
-	claimed := s.newClaim(append(s.within(self, s.holders()), extra)...)
-	held := []named{{1, Hash{1}}, {2, Hash{2}}, {4, Hash{4}}, {5, Hash{5}}, {6, Hash{6}}}
+	extra := slices.IndexFunc(s.slicesRanked(self, 8), func(i int) bool { return !m.duty.has(i) })
+	claimed := s.newClaim(append(s.slicesRanked(self, s.replicas()), extra)...)
+	held := []partyHash{{1, Hash{1}}, {2, Hash{2}}, {4, Hash{4}}, {5, Hash{5}}, {6, Hash{6}}}
 	slot := Slot{Phase: Mask, Step: stepAttestMasked}
-	require.NoError(t, r.say(slot, attestPayload{held, claimed}.encode()))
+	require.NoError(t, r.broadcast(slot, attestPayload{held, claimed}.encode()))
 	r.tick = 1000
 	require.NoError(t, m.attestSlices(choice{Included: held}))
 	if !m.duty.has(extra) {
 		t.Error("it does not want the slice that it had stepped in for")
 	}
-	less := s.newClaim(s.within(self, s.holders())...)
-	require.NoError(t, m.attests.attest(attestPayload{append(held, named{7, Hash{7}}), less}, Set{}, true))
+	less := s.newClaim(s.slicesRanked(self, s.replicas())...)
+	require.NoError(t, m.attests.attest(attestPayload{append(held, partyHash{7, Hash{7}}), less}, Set{}, true))
 	slot.View = 1
-	if r.said(slot) {
+	if r.hasPosted(slot) {
 		t.Error("it takes a claim back")
 	}
 
@@ -215,18 +215,18 @@ func TestSlicesAfterARestart(t *testing.T) {
 	for range s.chunks() {
 		content = append(content, make([]byte, s.chunk))
 	}
-	state := &maskedState{held: content, name: Hash{9}}
+	state := &maskedState{held: content, id: Hash{9}}
 	m.posts[1] = []*maskedState{state}
 	for _, same := range []bool{true, false} {
 		r.sums.addUp = func(updates []Source, first, count int) Source { return updates[0].(Chunks)[first : first+count] }
 		r.sums.slices[0].mine, r.sums.slices[0].posted = nil, map[Party][]Hash{}
-		ref, err := RefOf(content[:s.per])
+		ref, err := RefOf(content[:s.chunksPerSlice])
 		require.NoError(t, err)
 		if !same {
 			ref.Root[0] ^= 1
 		}
 		r.sums.slices[0].posted[self] = []Hash{ref.Root}
-		if err := r.sums.add(0, choice{Included: []named{{1, Hash{9}}}}); (err == nil) != same {
+		if err := r.sums.add(0, choice{Included: []partyHash{{1, Hash{9}}}}); (err == nil) != same {
 			t.Errorf("the sum that was posted is the same: %v, %v", same, err)
 		}
 	}

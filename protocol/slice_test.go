@@ -31,14 +31,15 @@ func TestSlicesCoverTheVector(t *testing.T) {
 					first, count := s.span(i)
 					size := 0
 					for c := first; c < first+count; c++ {
-						size += s.length(c)
+						size += s.chunkLength(c)
 					}
-					if first != next || count < 1 || size != s.bytes(i) || i < s.count-1 && size != s.per*s.chunk {
+					if first != next || count < 1 || size != s.sliceLength(i) || i < s.count-1 && size != s.chunksPerSlice*s.chunk {
 						t.Fatalf("%s: slice %d has %d chunks from %d on, %d bytes", name, i, count, first, size)
 					}
 					next, total = first+count, total+size
 				}
-				if next != s.chunks() || total != int(d.maskedSize()) || s.count*s.per*s.chunk > total+s.count*s.per*16+s.per*s.chunk {
+				if next != s.chunks() || total != int(d.maskedSize()) ||
+					s.count*s.chunksPerSlice*s.chunk > total+s.count*s.chunksPerSlice*16+s.chunksPerSlice*s.chunk {
 					t.Fatalf("%s: %d of %d chunks, %d bytes", name, next, s.chunks(), total)
 				}
 			}
@@ -54,8 +55,8 @@ func TestNumbersOfSlices(t *testing.T) {
 		for f := 0; MostDropouts(n, f) >= 0; f++ {
 			for c := range MostDropouts(n, f) + 1 {
 				s := slicedDescription(n, f, c, 16*n, 32).slicing()
-				if s.holders() <= f+c || s.reserve()-(f+c) < s.holders() || s.adders() <= f || s.adders() < 2 || s.reserve() > n {
-					t.Fatalf("n %d, f %d, c %d: %d hold, %d may, %d add up", n, f, c, s.holders(), s.reserve(), s.adders())
+				if s.replicas() <= f+c || s.maxReplicas()-(f+c) < s.replicas() || s.adders() <= f || s.adders() < 2 || s.maxReplicas() > n {
+					t.Fatalf("n %d, f %d, c %d: %d hold, %d may, %d add up", n, f, c, s.replicas(), s.maxReplicas(), s.adders())
 				}
 			}
 		}
@@ -72,9 +73,9 @@ func TestOrdersOfSlices(t *testing.T) {
 			for i := range s.count {
 				var all Set
 				for place := range n {
-					p := s.at(i, place)
-					if s.place(i, p) != place {
-						t.Fatalf("hospital %d is at place %d and %d", p, place, s.place(i, p))
+					p := s.partyAt(i, place)
+					if s.rank(i, p) != place {
+						t.Fatalf("hospital %d is at place %d and %d", p, place, s.rank(i, p))
 					}
 					all.Add(p)
 				}
@@ -83,16 +84,16 @@ func TestOrdersOfSlices(t *testing.T) {
 				}
 			}
 			for p := 1; p <= n; p++ {
-				held[p] = len(s.within(Party(p), s.holders()))
-				if held[p] != s.holders() {
-					t.Errorf("n %d: hospital %d holds %d slices, not %d", n, p, held[p], s.holders())
+				held[p] = len(s.slicesRanked(Party(p), s.replicas()))
+				if held[p] != s.replicas() {
+					t.Errorf("n %d: hospital %d holds %d slices, not %d", n, p, held[p], s.replicas())
 				}
 			}
 		}
 	}
 	moved, d := Set{}, slicedDescription(7, 0, 1, 100, 32)
 	for d.Round = range 7 {
-		moved.Add(d.slicing().at(0, 0))
+		moved.Add(d.slicing().partyAt(0, 0))
 	}
 	if moved != AllOf(7) {
 		t.Errorf("over seven rounds slice 0 begins with %v", moved)
@@ -103,7 +104,7 @@ func TestOrdersOfSlices(t *testing.T) {
 func covering(d Description, holders Set, claims map[Party]claim) proposalPayload {
 	p := proposalPayload{Choice: choice{Holders: holders}}
 	for _, from := range AllOf(d.Thresholds.Parties).Parties() {
-		p.Roots = append(p.Roots, named{from, Hash{byte(from)}})
+		p.Roots = append(p.Roots, partyHash{from, Hash{byte(from)}})
 	}
 	p.Choice.Included = p.Roots
 	for _, from := range AllOf(d.Thresholds.Parties).Parties() {
@@ -127,7 +128,7 @@ func TestEverySliceMustBeHeld(t *testing.T) {
 	claims := func() map[Party]claim {
 		m := map[Party]claim{}
 		for _, p := range all.Parties() {
-			m[p] = s.newClaim(s.within(p, s.holders())...)
+			m[p] = s.newClaim(s.slicesRanked(p, s.replicas())...)
 		}
 		return m
 	}
@@ -139,13 +140,13 @@ func TestEverySliceMustBeHeld(t *testing.T) {
 		t.Fatal("everybody holds what it should, and the set is refused")
 	}
 	for i := range s.count {
-		for place := range s.holders() {
+		for place := range s.replicas() {
 			m := claims()
-			m[s.at(i, place)][i/8] &^= 1 << (i % 8)
+			m[s.partyAt(i, place)][i/8] &^= 1 << (i % 8)
 			if accepted(all, m) {
-				t.Fatalf("slice %d is claimed by %d only, and the set is accepted", i, s.holders()-1)
+				t.Fatalf("slice %d is claimed by %d only, and the set is accepted", i, s.replicas()-1)
 			}
-			m[s.at(i, s.holders())].add(i)
+			m[s.partyAt(i, s.replicas())].add(i)
 			if !accepted(all, m) {
 				t.Fatalf("somebody has stepped in for slice %d, and the set is refused", i)
 			}
@@ -186,8 +187,8 @@ func TestMalformedSlices(t *testing.T) {
 	whole.Sliced = false
 	attest := func(c claim) []byte { return attestPayload{Claim: c}.encode() }
 	roots := func(n int) []byte { return sumPayload{make([]Hash, n)}.encode() }
-	foreign := slices.IndexFunc([]int{0, 1, 2, 3, 4, 5, 6, 7}, func(i int) bool { return s.place(i, 1) >= s.adders() })
-	own := s.within(1, s.adders())[0]
+	foreign := slices.IndexFunc([]int{0, 1, 2, 3, 4, 5, 6, 7}, func(i int) bool { return s.rank(i, 1) >= s.adders() })
+	own := s.slicesRanked(1, s.adders())[0]
 	for what, c := range map[string]struct {
 		slot    Slot
 		payload []byte
@@ -212,7 +213,7 @@ func TestMalformedSlices(t *testing.T) {
 	} {
 		content, err := decodePayload(c.slot, c.payload)
 		if err == nil {
-			err = rules{description: c.d, hash: c.d.Hash(), sealer: testSealer{}}.accept(Message{From: 1, Slot: c.slot}, content)
+			err = validator{description: c.d, hash: c.d.Hash(), sealer: testSealer{}}.check(Message{From: 1, Slot: c.slot}, content)
 		}
 		if (err == nil) != c.ok {
 			t.Errorf("%s: %v", what, err)
@@ -220,24 +221,24 @@ func TestMalformedSlices(t *testing.T) {
 	}
 	for view, ok := range map[uint32]bool{8 + 64 + 8: true, 8 + 64 + 9: false} { // a claim can grow by each slice
 		m := Message{From: 1, Slot: Slot{Phase: Mask, Step: stepAttestMasked, View: view}}
-		if err := (rules{
+		if err := (validator{
 			description: d,
 			hash:        d.Hash(),
 			sealer:      testSealer{},
-		}).accept(m, attestPayload{Claim: s.newClaim()}); (err == nil) != ok {
+		}).check(m, attestPayload{Claim: s.newClaim()}); (err == nil) != ok {
 			t.Errorf("attestation %d: %v", view, err)
 		}
 	}
 	h := header{Part: Ref{Chunks: uint32(s.chunks()), Size: d.maskedSize()}}
-	if err := (maskedPayload{Body: h}).fits(d); err != nil {
+	if err := (maskedPayload{Body: h}).check(d); err != nil {
 		t.Error(err)
 	}
 	h.Inline = Chunks{{1}}
-	if (maskedPayload{Body: h}).fits(d) == nil {
+	if (maskedPayload{Body: h}).check(d) == nil {
 		t.Error("everybody would get all of a masked update that is in its announcement")
 	}
 	h.Inline, h.Part.Chunks = nil, 1
-	if (maskedPayload{Body: h}).fits(d) == nil {
+	if (maskedPayload{Body: h}).check(d) == nil {
 		t.Error("a masked update in chunks of another number")
 	}
 }
@@ -247,8 +248,8 @@ func TestLargestSlicedProposal(t *testing.T) {
 	d := slicedDescription(MaxParties, 85, 0, 16*MaxParties, 32)
 	a := newAttestations(slicedRound(t, d, 1), Slot{Phase: Mask, Step: stepAttestMasked})
 	p := proposalPayload{Choice: choice{Holders: AllOf(MaxParties)}}
-	for i := range a.mostRoots() {
-		p.Roots = append(p.Roots, named{Party(1 + i%MaxParties), Hash{byte(i / MaxParties), byte(i)}})
+	for i := range a.maxTableSize() {
+		p.Roots = append(p.Roots, partyHash{Party(1 + i%MaxParties), Hash{byte(i / MaxParties), byte(i)}})
 	}
 	p.Choice.Included = p.Roots[:MaxParties]
 	for from := range Party(MaxParties) {
@@ -269,7 +270,7 @@ func TestLargestSlicedProposal(t *testing.T) {
 
 func FuzzSum(f *testing.F) {
 	f.Add(sumPayload{[]Hash{{1}, {2}}}.encode())
-	f.Add(attestPayload{[]named{{1, Hash{2}}}, claim{7}}.encode())
+	f.Add(attestPayload{[]partyHash{{1, Hash{2}}}, claim{7}}.encode())
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if p, err := decodeSum(data); err == nil && !bytes.Equal(p.encode(), data) {
 			t.Fatalf("%x decodes and encodes to %x", data, p.encode())

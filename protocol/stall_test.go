@@ -15,12 +15,12 @@ func TestStalledRoundEndsByName(t *testing.T) {
 	w.train()
 	lost := func(_ Party, m *Message) bool { return m.From <= 2 || m.Slot.Phase != Deal }
 	w.until(20, lost)
-	if w.rounds[1].ballot.started {
+	if w.rounds[1].agreement.started {
 		t.Fatal("it ends before its deadline")
 	}
 	w.until(60, lost)
 	for p := 1; p <= 4; p++ {
-		if o := w.rounds[p].Outcome(); o == nil || o.Unopened == "" || o.Sum != nil || w.rounds[p].said(Slot{Phase: Open}) {
+		if o := w.rounds[p].Outcome(); o == nil || o.Unopened == "" || o.Sum != nil || w.rounds[p].hasPosted(Slot{Phase: Open}) {
 			t.Fatalf("hospital %d: %+v", p, o)
 		}
 	}
@@ -35,7 +35,7 @@ func TestNobodyEndsARoundThatGoesOn(t *testing.T) {
 	w.run(Agree)
 	r := w.rounds[1]
 	r.tick = 1000
-	end := w.message(r.ballot.leader(0), Slot{Phase: Agree}, proposalPayload{}.encode())
+	end := w.message(r.agreement.leader(0), Slot{Phase: Agree}, proposalPayload{}.encode())
 	w.sent = nil
 	require.NoError(t, w.step(1, Received{end}))
 	if v := voted(r, 0, stepPrevote); v == nil || *v != (Hash{}) {
@@ -44,8 +44,8 @@ func TestNobodyEndsARoundThatGoesOn(t *testing.T) {
 	if named := r.Evidence(); len(named) > 0 {
 		t.Fatalf("an honest leader that holds less is named: %+v", named)
 	}
-	padded := proposalPayload{Roots: []named{{Party: 1}}}
-	if r.ballot.justified(padded) || !r.ballot.justified(proposalPayload{}) {
+	padded := proposalPayload{Roots: []partyHash{{Party: 1}}}
+	if r.agreement.justified(padded) || !r.agreement.justified(proposalPayload{}) {
 		t.Fatal("the end of a round has two encodings")
 	}
 }
@@ -65,10 +65,10 @@ func TestGivingUpIsForOpeningsThatDisagree(t *testing.T) {
 		w.run(Agree)
 		r := w.rounds[1]
 		r.cfg.Description.Deadlines.Stall = c.stall
-		require.NoError(t, r.giveUp(c.openings))
+		require.NoError(t, r.abortIfStalled(c.openings))
 		r.tick += c.tick
-		require.NoError(t, r.giveUp(c.openings))
-		if r.said(Slot{Phase: Combine}) != c.gives {
+		require.NoError(t, r.abortIfStalled(c.openings))
+		if r.hasPosted(Slot{Phase: Combine}) != c.gives {
 			t.Errorf("%+v", c)
 		}
 	}
@@ -114,10 +114,10 @@ func TestNobodyTakesALeadersWordForIdleHospitals(t *testing.T) {
 	r := w.rounds[1]
 	for _, idle := range []Set{NewSet(2), NewSet(2, 3), AllOf(4)} {
 		p := proposalPayload{Choice: choice{Holders: idle}}
-		if possible := 4-idle.Len() < r.smallest; r.ballot.justified(p) != possible {
+		if possible := 4-idle.Len() < r.minSet; r.agreement.justified(p) != possible {
 			t.Errorf("%v: a reason to end the round is %v", idle, !possible)
 		}
-		if !r.ballot.excludes(p.Choice) {
+		if !r.agreement.objectsTo(p.Choice) {
 			t.Errorf("%v: it would end the round", idle)
 		}
 	}
@@ -134,7 +134,7 @@ func TestNobodyIsPulledBehindTheLastView(t *testing.T) {
 	w.until(1000, func(_ Party, m *Message) bool { // it fails if a hospital cannot continue
 		return m.From != liar || m.Slot.Phase < Agree || m.Slot.View == maxView
 	})
-	if view := w.rounds[1+liar%4].ballot.view; view != maxView {
+	if view := w.rounds[1+liar%4].agreement.view; view != maxView {
 		t.Errorf("the test shows nothing: view %d", view)
 	}
 }

@@ -7,22 +7,22 @@ import (
 	"slices"
 )
 
-// messageID names a message, so that two hospitals can compare what they hold. It is so long that two messages with one name
-// cannot be found.
+// messageID identifies a message in anti-entropy. It is a hash truncated to 128 bits.
 type messageID [16]byte
 
-// digest lists the messages of the round that this hospital holds, in a form for lackedBy. Gossip does not repeat lost messages,
-// or those from a time of broken connections. So hospitals compare digests.
+// digest returns the sorted IDs of all stored messages of the round. Gossip does not retransmit what was lost or sent during a
+// partition, so hospitals reconcile their messages by exchanging digests (anti-entropy).
 func (r *Round) digest() []byte {
 	var ids []messageID
 	for _, peer := range r.peers {
 		for _, p := range peer.posts {
 			ids = append(ids, p.id)
 		}
-		for _, s := range peer.seconds {
+		for _, s := range peer.conflicts {
 			ids = append(ids, s.id)
 		}
 	}
+
 	slices.SortFunc(ids, func(a, b messageID) int { return bytes.Compare(a[:], b[:]) })
 	out := make([]byte, 0, len(ids)*len(messageID{}))
 	for _, id := range ids {
@@ -34,30 +34,32 @@ func (r *Round) digest() []byte {
 // Posts lists the messages that this hospital holds, in the order of parties and slots.
 func (r *Round) Posts() []Message {
 	var all []Message
-	for _, held := range r.held() {
+	for _, held := range r.allPosts() {
 		all = append(all, held.message)
 	}
 	return all
 }
 
-func (r *Round) held() []post {
+func (r *Round) allPosts() []post {
 	var all []post
 	for p := range r.peers {
-		all = append(all, r.sorted(Party(p))...)
+		all = append(all, r.postsOf(Party(p))...)
 	}
 	return all
 }
 
-// lackedBy lists the posts that the owner of the digest does not hold.
-func lackedBy(posts []post, digest []byte) ([]Message, error) {
+// missingFrom returns the posts whose IDs are not in a peer's digest.
+func missingFrom(posts []post, digest []byte) ([]Message, error) {
 	size := len(messageID{})
 	if len(digest)%size != 0 {
 		return nil, fmt.Errorf("a digest of %d bytes", len(digest))
 	}
+
 	theirs := make(map[messageID]bool, len(digest)/size)
 	for ; len(digest) > 0; digest = digest[size:] {
 		theirs[messageID(digest)] = true
 	}
+
 	var lacked []Message
 	for _, held := range posts {
 		if !theirs[held.id] {
@@ -67,16 +69,17 @@ func lackedBy(posts []post, digest []byte) ([]Message, error) {
 	return lacked, nil
 }
 
-// sorted lists the messages of a party by slot. Second messages of a slot follow the first, so that all hospitals get the
-// evidence.
-func (r *Round) sorted(p Party) []post {
-	posts := make([]post, 0, len(r.peers[p].posts)+len(r.peers[p].seconds))
+// postsOf returns the stored messages of a hospital in the order of their slots. Conflicting messages follow the first of their
+// slot, so that relaying them spreads the evidence.
+func (r *Round) postsOf(p Party) []post {
+	posts := make([]post, 0, len(r.peers[p].posts)+len(r.peers[p].conflicts))
 	for _, held := range r.peers[p].posts {
 		posts = append(posts, held)
 	}
-	for _, s := range r.peers[p].seconds {
+	for _, s := range r.peers[p].conflicts {
 		posts = append(posts, s.post)
 	}
+
 	slices.SortStableFunc(posts, func(a, b post) int {
 		return cmp.Compare(a.message.Slot.key(), b.message.Slot.key())
 	})

@@ -2,57 +2,58 @@ package protocol
 
 import "slices"
 
-// The first attestations of all hospitals may name the deals of all, and the same ones. Then there is nothing left to agree on. A
-// hospital that holds these attestations opens at once, which saves the three steps of a vote. This is consensus in one step, as
-// in Brasileiro, Greve, Mostefaoui and Raynal 2001, "Consensus in one communication step". Here all hospitals are needed, and not
-// n−f. docs/protocol.md explains under "The fast path" why no other set is certified then.
+// This file implements the fast path. If the first attestations of all n hospitals list the same n deals, they form a certificate
+// by themselves, and a hospital that holds them opens without the three steps of a vote. This is one-step consensus (Brasileiro,
+// Greve, Mostefaoui and Raynal, "Consensus in one communication step", 2001), except that it needs all n hospitals instead of n−f.
+// "The fast path" in docs/protocol.md explains why no other set can then be certified.
 
-// firstList holds a hospital's first attestation. A hospital that contradicts itself has two.
-type firstList struct {
-	held []named
-	name Hash // of the payload
+// firstAttestation is an attestation with sequence number 0. An equivocating hospital has more than one.
+type firstAttestation struct {
+	held   []partyHash
+	digest Hash // of the payload
 }
 
-// firstBy returns the hospitals that have attested this first.
-func (a *attestations) firstBy(name Hash) (set Set) {
+// firstBy returns the hospitals whose first attestation has this payload digest.
+func (a *attestations) firstBy(digest Hash) (set Set) {
 	for p, lists := range a.first {
-		if slices.ContainsFunc(lists, func(l firstList) bool { return l.name == name }) {
+		if slices.ContainsFunc(lists, func(l firstAttestation) bool { return l.digest == digest }) {
 			set.Add(Party(p))
 		}
 	}
 	return set
 }
 
-// admits reports whether a second first attestation must count. Most hospitals attest the same, and some may have opened that
-// because of this attestation.
-func (a *attestations) admits(m Message) bool {
+// needsConflict reports whether a conflicting first attestation must count. It does if a majority attests the same, because others
+// may have taken the fast path with it.
+func (a *attestations) needsConflict(m Message) bool {
 	by := a.firstBy(m.payloadHash())
-	return a.voteless() && m.Slot.View == 0 && 2*by.Len() > a.r.t.Parties && !by.Has(m.From)
+	return a.allowsFastPath() && m.Slot.View == 0 && 2*by.Len() > a.r.t.Parties && !by.Has(m.From)
 }
 
-// voteless reports whether the round may do without a vote. No liars may be tolerated. In scheme paillier the lists decide which
-// deals count, and they need a vote. Holders of slices attest again after they have taken over another one.
-func (a *attestations) voteless() bool {
-	return a.r.t.Liars == 0 && !a.r.cfg.Description.commits() && a.slicing == nil
+// allowsFastPath reports whether the agreement may decide without a vote. That requires f = 0. It excludes scheme paillier, where
+// the lists of commitments decide which deals count, and sliced updates, whose holders attest again when they take over a slice.
+func (a *attestations) allowsFastPath() bool {
+	return a.r.t.Liars == 0 && !a.r.cfg.Description.commitsFirst() && a.slicing == nil
 }
 
-// unanimous returns what all hospitals have attested first.
-func (b *ballot) unanimous() (choice, bool) {
+// fastPathChoice returns the full set if the first attestations of all hospitals agree on it.
+func (b *byzantineAgreement) fastPathChoice() (choice, bool) {
 	a := b.attests
-	if !a.voteless() || a.said != b.r.all {
+	if !a.allowsFastPath() || a.senders != b.r.all {
 		return choice{}, false
 	}
-	for _, l := range a.first[1] { // hospital 1 has attested what all have
-		if len(l.held) == b.r.t.Parties && a.firstBy(l.name) == b.r.all {
+
+	for _, l := range a.first[1] { // a unanimous attestation is also that of hospital 1
+		if len(l.held) == b.r.t.Parties && a.firstBy(l.digest) == b.r.all {
 			return choice{Holders: b.r.all, Included: l.held}, true
 		}
 	}
 	return choice{}, false
 }
 
-// actedOnAnother reports whether this hospital has opened another choice, or masked for it. That can happen before a restart,
-// when it had not yet received all attestations.
-func (b *ballot) actedOnAnother(id Hash) bool {
+// actedOnAnother reports whether this hospital has already opened, or masked its update for, another choice. That can have happened
+// before a restart, when it had not yet received all attestations.
+func (b *byzantineAgreement) actedOnAnother(id Hash) bool {
 	r := b.r
 	if m := r.masking; m != nil && b == m.join {
 		mine := m.posts[r.cfg.Self]
@@ -62,26 +63,29 @@ func (b *ballot) actedOnAnother(id Hash) bool {
 	return mine != nil && mine.payload.Set != id
 }
 
-// mayBeOpen returns this hospital's first attestation, if others may have opened that without a vote. sure means to vote for
-// nothing else: all hospitals but proved liars have attested the same, or the others have attested nothing yet.
-func (a *attestations) mayBeOpen() (list []named, sure bool) {
+// possiblyDecided returns this hospital's first attestation if others may have decided it on the fast path. locked means that this
+// hospital must vote for nothing else: every other hospital has attested the same or is convicted, or none of the rest has attested
+// yet.
+func (a *attestations) possiblyDecided() (list []partyHash, locked bool) {
 	r := a.r
 	own := a.first[r.cfg.Self]
-	if !a.voteless() || len(own) == 0 || len(own[0].held) < r.t.Parties {
+	if !a.allowsFastPath() || len(own) == 0 || len(own[0].held) < r.t.Parties {
 		return nil, false
 	}
-	others := r.all.Minus(a.firstBy(own[0].name))
-	sure = others.Within(r.liars) || others.And(a.said) == (Set{})
-	if !sure && a.complete(uint64(r.cfg.Description.Deadlines.Attest)) {
+
+	others := r.all.Minus(a.firstBy(own[0].digest))
+	locked = others.Within(r.convicted) || others.And(a.senders) == (Set{})
+	if !locked && a.complete(uint64(r.cfg.Description.Deadlines.Attest)) {
 		return nil, false
 	}
-	return own[0].held, sure
+	return own[0].held, locked
 }
 
-// shunned returns the proved liars, whose deals are left out. It returns none while a set with them may be open.
-func (a *attestations) shunned() Set {
-	if _, sure := a.mayBeOpen(); sure {
+// toExclude returns the convicted hospitals, whose deals are kept out of a set. It returns none while the full set may have been
+// decided on the fast path.
+func (a *attestations) toExclude() Set {
+	if _, locked := a.possiblyDecided(); locked {
 		return Set{}
 	}
-	return a.r.liars
+	return a.r.convicted
 }

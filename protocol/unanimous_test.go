@@ -14,7 +14,7 @@ func (w *world) compare() {
 	w.t.Helper()
 	for p := 1; p < len(w.rounds); p++ {
 		for q := 1; q < len(w.rounds); q++ {
-			lacked, err := lackedBy(w.rounds[p].held(), w.rounds[q].digest())
+			lacked, err := missingFrom(w.rounds[p].allPosts(), w.rounds[q].digest())
 			require.NoError(w.t, err)
 			for _, m := range lacked {
 				if m.For() == 0 || m.For() == Party(q) {
@@ -31,10 +31,12 @@ func TestTwoFirstAttestationsSplitNobody(t *testing.T) {
 	long.SkipIfShort(t)
 
 	const liar = 2
-	lies := map[string]func([]named) []named{
-		"without one":  func(l []named) []named { return slices.DeleteFunc(l, func(e named) bool { return e.Party == 1 }) },
-		"another deal": func(l []named) []named { l[2].Hash[0] ^= 1; return l },
-		"silence":      func([]named) []named { return nil },
+	lies := map[string]func([]partyHash) []partyHash{
+		"without one": func(l []partyHash) []partyHash {
+			return slices.DeleteFunc(l, func(e partyHash) bool { return e.Party == 1 })
+		},
+		"another deal": func(l []partyHash) []partyHash { l[2].Hash[0] ^= 1; return l },
+		"silence":      func([]partyHash) []partyHash { return nil },
 	}
 	voted := 0
 	for _, d := range []Description{testDescription(4), testDescription(5), maskedDescription(4, 0, 2, 64)} {
@@ -50,7 +52,7 @@ func TestTwoFirstAttestationsSplitNobody(t *testing.T) {
 						break
 					}
 					w.until(3, func(to Party, m *Message) bool {
-						if m.From != liar || !attests(m.Slot) || dark>>(to-1)&1 == 0 {
+						if m.From != liar || !isAttestation(m.Slot) || dark>>(to-1)&1 == 0 {
 							return true
 						}
 						p, err := contentOf[attestPayload](*m)
@@ -104,7 +106,7 @@ func TestWhatWasOpenedWithoutAVoteIsFoundAgain(t *testing.T) {
 	w.train()
 	w.until(5, func(to Party, m *Message) bool { return m.Slot.Phase < Open })
 	r := w.rounds[1]
-	if !r.said(Slot{Phase: Open}) || r.ballot.started {
+	if !r.hasPosted(Slot{Phase: Open}) || r.agreement.started {
 		t.Fatal("it has not opened without a vote: the test shows nothing")
 	}
 	p, err := contentOf[attestPayload](r.peers[liar].posts[Slot{Phase: Attest}.key()].message)
@@ -114,7 +116,7 @@ func TestWhatWasOpenedWithoutAVoteIsFoundAgain(t *testing.T) {
 	w.rounds[1] = again
 	refused(t, w.step(1, Received{w.message(liar, Slot{Phase: Attest}, attestPayload{Held: p.Held[1:]}.encode())}), liar, true,
 		"second message")
-	if again.ballot.decidedID != r.ballot.decidedID {
+	if again.agreement.decidedID != r.agreement.decidedID {
 		t.Fatal("it does not know what it has opened")
 	}
 	w.compare()
@@ -157,7 +159,7 @@ func TestNobodyEndsARoundThatSomebodyOpened(t *testing.T) {
 	w := newWorldOf(t, d)
 	w.train()
 	w.until(200, func(to Party, m *Message) bool { return m.Slot.Phase != Attest || to == 1 })
-	if !w.rounds[1].said(Slot{Phase: Open}) {
+	if !w.rounds[1].hasPosted(Slot{Phase: Open}) {
 		t.Fatal("nobody has opened anything: the test shows nothing")
 	}
 	for p := Party(2); p <= 4; p++ {
@@ -180,7 +182,7 @@ func TestWithoutTheConsentOfAllThereIsAVote(t *testing.T) {
 			w.train()
 			w.until(100, nil)
 			w.openedOnce(fmt.Sprintf("%s, hospital %d refuses", d.Scheme, refuses), 0)
-			if !w.rounds[refuses%4+1].ballot.started {
+			if !w.rounds[refuses%4+1].agreement.started {
 				t.Errorf("%s: nobody has voted, and hospital %d does not agree", d.Scheme, refuses)
 			}
 		}

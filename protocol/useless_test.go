@@ -65,7 +65,7 @@ func TestNothingSmallIsWithheld(t *testing.T) {
 	w := newWorldOf(t, maskedDescription(4, 0, 2, 64))
 	w.run(Combine)
 	kinds := 0
-	for _, held := range w.rounds[1].sorted(2) {
+	for _, held := range w.rounds[1].postsOf(2) {
 		m := held.message
 		content, err := decodePayload(m.Slot, m.Payload)
 		if err != nil {
@@ -85,7 +85,7 @@ func TestNothingSmallIsWithheld(t *testing.T) {
 			continue
 		}
 		kinds++
-		if w.rounds[1].rules().accept(m, content) == nil {
+		if w.rounds[1].validator().check(m, content) == nil {
 			t.Errorf("slot %v: nothing is sent along", m.Slot)
 		}
 	}

@@ -16,13 +16,13 @@ func appendBytes(dst, b []byte) []byte {
 	return append(dst, b...)
 }
 
-// reader reads the fields of a message. After the first error it returns zeros, and end returns that error.
+// reader decodes the fields of a message. Its error is sticky: after the first failure it returns zeros, and end returns the error.
 type reader struct {
 	data cryptobyte.String
 	err  error
 }
 
-func (r *reader) read(ok bool) {
+func (r *reader) check(ok bool) {
 	if !ok {
 		r.fail("message ends early")
 	}
@@ -30,15 +30,15 @@ func (r *reader) read(ok bool) {
 
 func (r *reader) take(n int) (b []byte) {
 	if r.err == nil && n != 0 {
-		r.read(r.data.ReadBytes(&b, n))
+		r.check(r.data.ReadBytes(&b, n))
 	}
 	return slices.Clip(b)
 }
 
-func (r *reader) uint8() (v uint8)   { r.read(r.data.ReadUint8(&v)); return v }
-func (r *reader) uint16() (v uint16) { r.read(r.data.ReadUint16(&v)); return v }
-func (r *reader) uint32() (v uint32) { r.read(r.data.ReadUint32(&v)); return v }
-func (r *reader) uint64() (v uint64) { r.read(r.data.ReadUint64(&v)); return v }
+func (r *reader) uint8() (v uint8)   { r.check(r.data.ReadUint8(&v)); return v }
+func (r *reader) uint16() (v uint16) { r.check(r.data.ReadUint16(&v)); return v }
+func (r *reader) uint32() (v uint32) { r.check(r.data.ReadUint32(&v)); return v }
+func (r *reader) uint64() (v uint64) { r.check(r.data.ReadUint64(&v)); return v }
 
 func appendBool(dst []byte, b bool) []byte {
 	if b {
@@ -93,6 +93,7 @@ func (r *reader) fail(format string, args ...any) {
 	}
 }
 
+// end returns the first error, or an error if input remains.
 func (r *reader) end() error {
 	if r.err == nil && len(r.data) > 0 {
 		r.fail("%d bytes after the last field", len(r.data))

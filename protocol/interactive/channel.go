@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// Channel is how a program talks with the other parties.
+// Channel is a program's connection to the other parties.
 type Channel struct {
 	self    int
 	parties int
@@ -19,18 +19,16 @@ type Channel struct {
 	stopped bool
 }
 
-// Self is this party's number, 1…n.
+// Self returns this party's number, in 1…n.
 func (c *Channel) Self() int { return c.self }
 
-// Parties is n.
+// Parties returns n, the number of parties.
 func (c *Channel) Parties() int { return c.parties }
 
-// Depth is the number of rounds up to here: the longest chain of messages that
-// had to follow each other.
+// Depth returns the number of communication rounds so far: the length of the longest causal chain of messages.
 func (c *Channel) Depth() int { return c.depth }
 
-// Send hands body to a party. It does not wait. The caller leaves body alone
-// from then on.
+// Send queues body for a party without blocking. The caller must not modify body afterwards.
 func (c *Channel) Send(party int, body []byte) {
 	if party < 1 || party > c.parties || party == c.self {
 		panic(fmt.Sprintf("interactive: party %d sends to %d of %d", c.self, party, c.parties))
@@ -43,12 +41,14 @@ func (c *Channel) Receive(party int) ([]byte, error) {
 	if party < 1 || party > c.parties || party == c.self {
 		panic(fmt.Sprintf("interactive: party %d receives from %d of %d", c.self, party, c.parties))
 	}
+
 	for len(c.inbox[party]) == 0 {
 		if c.stopped || !c.wait(party) {
 			c.stopped = true
 			return nil, ErrStopped
 		}
 	}
+
 	m := c.inbox[party][0]
 	c.inbox[party][0] = Message{}
 	c.inbox[party] = c.inbox[party][1:]
@@ -56,15 +56,15 @@ func (c *Channel) Receive(party int) ([]byte, error) {
 	return m.Body, nil
 }
 
-// Exchange sends to[j] to every other party j and returns what each of them
-// sent: both are indexed by party, 0 is unused, and one's own entry comes back
-// as it is.
+// Exchange sends to[j] to every other party j, and returns what each of them sent. Both slices are indexed by party, with 0 unused,
+// and this party's own entry is returned unchanged.
 func (c *Channel) Exchange(to [][]byte) ([][]byte, error) {
 	for party := 1; party <= c.parties; party++ {
 		if party != c.self {
 			c.Send(party, to[party])
 		}
 	}
+
 	from := make([][]byte, c.parties+1)
 	from[c.self] = to[c.self]
 	for party := 1; party <= c.parties; party++ {
@@ -80,43 +80,42 @@ func (c *Channel) Exchange(to [][]byte) ([][]byte, error) {
 	return from, nil
 }
 
-// Tell sends the same body to everybody and returns what each party sent, by
-// party. A malicious party may equivocate: see Broadcast.
+// Tell sends the same body to every party, and returns what each sent, by party. It does not detect equivocation; Broadcast does.
 func (c *Channel) Tell(body []byte) ([][]byte, error) {
 	return c.Exchange(slices.Repeat([][]byte{body}, c.parties+1))
 }
 
-// DifferentError says that a party reports to have heard otherwise in a
-// broadcast: some sender equivocated, or the reporting party lies. Who of
-// them it was cannot be known, so it is an abort.
+// DifferentError is the error for a mismatched echo in Broadcast. Either some sender equivocated or the reporting party is
+// malicious, and since it cannot be known which, the computation aborts.
 type DifferentError struct {
-	Party int // who reports it
+	Party int // whose echo differed
 }
 
 func (e *DifferentError) Error() string {
 	return fmt.Sprintf("party %d was told something else in a broadcast", e.Party)
 }
 
-// Broadcast is Tell, and then compares what everybody heard, by a hash that all
-// send to all (the echo of Goldwasser, Lindell: Secure Multi-Party Computation
-// without Agreement, 2005). When it returns without an error, every honest party
-// whose call did so, too, holds the same messages.
+// Broadcast is an echo broadcast with abort (Goldwasser and Lindell, "Secure Multi-Party Computation without Agreement", 2005):
+// after Tell, the parties exchange a hash of everything that they received. All honest parties for which it succeeds hold the same
+// messages.
 func (c *Channel) Broadcast(body []byte) ([][]byte, error) {
-	heard, err := c.Tell(body)
+	received, err := c.Tell(body)
 	if err != nil {
 		return nil, err
 	}
-	digest := digestOf(heard)
+
+	digest := digestOf(received)
 	echoes, err := c.Tell(digest)
 	if err != nil {
 		return nil, err
 	}
+
 	for party := 1; party <= c.parties; party++ {
 		if string(echoes[party]) != string(digest) {
 			return nil, &DifferentError{Party: party}
 		}
 	}
-	return heard, nil
+	return received, nil
 }
 
 func digestOf(bodies [][]byte) []byte {

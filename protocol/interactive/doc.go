@@ -1,10 +1,8 @@
-// Package interactive runs computations in which the parties answer each other
-// many times: training on shares, making a key, multiplying ciphertexts. What
-// one party does is ordinary code that sends and receives; the Machine around
-// it is a value like a round: events in, effects out, no network, no clock, and
-// the same events give the same effects. So every delay, crash and lie is
-// replayed from a seed (protocoltest/interactivetest).
+// Package interactive runs multiparty protocols with many rounds of communication, such as computation on secret shares and
+// distributed key generation. A party's [Program] is sequential code that sends and receives on a [Channel]. A [Machine] runs it as
+// a coroutine and presents it as a deterministic state machine, with messages in and effects out, and without a network or clock.
+// Every delay, crash and attack can therefore be replayed from a seed (protocoltest/interactivetest).
 //
-// Channels are private, authenticated and in order between each pair: that is
-// the caller's duty. What a party sent to everybody is compared in Broadcast.
+// The caller must provide private, authenticated FIFO channels between each pair of parties. [Channel.Broadcast] detects
+// equivocation.
 package interactive

@@ -6,31 +6,29 @@ import (
 	"iter"
 )
 
-// ErrStopped is what a program gets from its channel once its machine was
-// stopped. It gives up what it does and returns.
+// ErrStopped is returned by a Channel once its machine has been stopped. The program must then return.
 var ErrStopped = errors.New("the computation was stopped")
 
-// Program is what one party does. It talks through its channel only, draws its
-// randomness from what it was made with, and hands every error of the channel
-// back. It may use goroutines of its own between two calls of the channel.
+// Program is one party's side of a protocol. It must communicate only through its channel, take its randomness from a source that
+// it was constructed with, and return any error of the channel. It may use goroutines between two calls of the channel.
 type Program func(*Channel) error
 
-// Message goes to one party or came from one.
+// Message is a message to or from one other party.
 type Message struct {
 	Party int // the other end, 1…n
-	Depth int // how many messages had to follow each other up to this one
+	Depth int // length of the longest causal chain that ends with this message
 	Body  []byte
 }
 
-// Effects are what a step asks of the caller: send the messages, in order for
-// each party. Done is set once, with the program's own error.
+// Effects are the results of a step. The caller must send the messages, in order for each party. Done is set once, when the program
+// returns Err.
 type Effects struct {
 	Send []Message
 	Done bool
 	Err  error
 }
 
-// Machine is one party's part of a computation. It is used by one goroutine.
+// Machine runs one party's program. It is not safe for concurrent use.
 type Machine struct {
 	channel *Channel
 	resume  func() (int, bool)
@@ -40,12 +38,12 @@ type Machine struct {
 	done    bool
 }
 
-// New makes the machine of party self among parties 1…n. Nothing happens until
-// Start.
+// New returns the machine of party self among parties 1…n. The program does not run until Start.
 func New(self, parties int, program Program) (*Machine, error) {
 	if parties < 1 || self < 1 || self > parties {
 		return nil, fmt.Errorf("party %d of %d: parties count from 1", self, parties)
 	}
+
 	m := &Machine{channel: &Channel{self: self, parties: parties, inbox: make([][]Message, parties+1)}}
 	m.resume, m.stop = iter.Pull(func(yield func(int) bool) {
 		m.channel.wait = yield
@@ -63,8 +61,8 @@ func (m *Machine) Start() Effects {
 	return m.run()
 }
 
-// Receive takes a message. One from a party that does not exist is refused and
-// changes nothing; one that comes after the end, or before Start, waits unread.
+// Receive delivers a message, and resumes the program if it was waiting for that sender. A message from an unknown party is an
+// error and changes nothing. Messages are buffered before Start, and dropped after the program has returned.
 func (m *Machine) Receive(msg Message) (Effects, error) {
 	c := m.channel
 	if msg.Party < 1 || msg.Party > c.parties || msg.Party == c.self {
@@ -73,6 +71,7 @@ func (m *Machine) Receive(msg Message) (Effects, error) {
 	if m.done {
 		return Effects{}, nil
 	}
+
 	c.inbox[msg.Party] = append(c.inbox[msg.Party], msg)
 	if !m.started || c.awaited != msg.Party {
 		return Effects{}, nil
@@ -80,30 +79,31 @@ func (m *Machine) Receive(msg Message) (Effects, error) {
 	return m.run(), nil
 }
 
-// Awaits is the party whose message the program waits for, 0 for none.
+// Awaits returns the party whose message the program is waiting for, or 0.
 func (m *Machine) Awaits() int {
 	return m.channel.awaited
 }
 
-// Depth is the longest chain of messages that had to follow each other so far:
-// the number of rounds.
+// Depth returns the number of communication rounds so far, as Channel.Depth does.
 func (m *Machine) Depth() int {
 	return m.channel.depth
 }
 
-// Stop ends the program: its channel gives ErrStopped. It is called in the end
-// of every machine; after Done it does nothing.
+// Stop ends the program by making its channel return ErrStopped. It must be called on every machine to release the coroutine, and
+// does nothing after Done.
 func (m *Machine) Stop() {
 	m.channel.stopped = true
 	m.stop()
 	m.done = true
 }
 
+// run resumes the program until it blocks in Receive or returns.
 func (m *Machine) run() Effects {
 	awaited, running := m.resume()
 	m.channel.awaited = awaited
 	e := Effects{Send: m.channel.outbox}
 	m.channel.outbox = nil
+
 	if !running {
 		m.done = true
 		e.Done, e.Err = true, m.err

@@ -16,32 +16,33 @@ type Summary struct {
 	Wrong     int
 	Split     int
 	Hung      int
-	LeftOut   int // runs in which an honest hospital that was there in every phase is not in a sum
+	LeftOut   int // runs in which a sum omits an honest hospital that had no fault
 	Named     map[protocol.Party]int
 	Bytes     int64 // posted by all hospitals in all runs
 	Messages  int64
-	Virtual   int64    // milliseconds, of all runs
-	Unopened  int      // rounds without a result that were retried, of all runs
-	Bad       []uint64 // seeds of runs that broke an invariant
-	Trace     [sha256.Size]byte
+	Virtual   int64             // milliseconds, of all runs
+	Unopened  int               // rounds without a result that were retried, of all runs
+	Bad       []uint64          // seeds of runs that broke an invariant
+	Trace     [sha256.Size]byte // hash of all runs' traces
 }
 
 // Batch runs the seeds opt.Seed, opt.Seed+1, … on all processors. It calls done, if set, with the number of finished runs.
 func Batch(opt Options, runs int, done func(int)) (Summary, error) {
 	return BatchOf(opt.Seed, runs, func(seed uint64) Options {
-		own := opt // others read it at the same time
+		own := opt // opt is shared between the goroutines
 		own.Seed = seed
 		return own
 	}, done)
 }
 
-// BatchOf does the same with options that depend on the seed. Several goroutines call of.
-func BatchOf(first uint64, runs int, of func(seed uint64) Options, done func(int)) (Summary, error) {
+// BatchOf is like Batch with options that depend on the seed. It calls options concurrently.
+func BatchOf(first uint64, runs int, options func(seed uint64) Options, done func(int)) (Summary, error) {
 	results := make([]Result, runs)
 	errs := make([]error, runs)
 	next, finished := 0, 0
 	var mu sync.Mutex
 	var workers sync.WaitGroup
+
 	for range min(runs, runtime.GOMAXPROCS(0)) {
 		workers.Go(func() {
 			for {
@@ -49,10 +50,12 @@ func BatchOf(first uint64, runs int, of func(seed uint64) Options, done func(int
 				i := next
 				next++
 				mu.Unlock()
+
 				if i >= runs {
 					return
 				}
-				results[i], errs[i] = Run(of(first + uint64(i)))
+
+				results[i], errs[i] = Run(options(first + uint64(i)))
 				mu.Lock()
 				finished++
 				if done != nil {
@@ -63,6 +66,7 @@ func BatchOf(first uint64, runs int, of func(seed uint64) Options, done func(int
 		})
 	}
 	workers.Wait()
+
 	s := Summary{Runs: runs, Aborted: map[string]int{}, Named: map[protocol.Party]int{}}
 	trace := sha256.New()
 	for i, r := range results {
@@ -72,6 +76,7 @@ func BatchOf(first uint64, runs int, of func(seed uint64) Options, done func(int
 		s.add(r, first+uint64(i))
 		trace.Write(r.Trace[:])
 	}
+
 	copy(s.Trace[:], trace.Sum(nil))
 	return s, nil
 }
@@ -88,12 +93,14 @@ func (s *Summary) add(r Result, seed uint64) {
 			*count++
 		}
 	}
+
 	if r.Wrong || r.Split || r.Hung || r.Slandered || r.Unproved {
 		s.Bad = append(s.Bad, seed)
 	}
 	for _, p := range r.Named {
 		s.Named[p]++
 	}
+
 	s.Bytes += r.Bytes
 	s.Messages += r.Messages
 	s.Virtual += r.Virtual

@@ -6,14 +6,14 @@ import (
 	"consilium/protocol"
 )
 
-// partial holds the chunks that a hospital has of a part. It wants only some of them.
-type partial map[int][]byte
+// partialSource holds some chunks of a part, by index.
+type partialSource map[int][]byte
 
-// Chunks returns how many chunks are here. The part's own number is unknown.
-func (p partial) Chunks() int { return len(p) }
+// Chunks returns the number of chunks held, not that of the whole part.
+func (p partialSource) Chunks() int { return len(p) }
 
-// Chunk returns a chunk that is here.
-func (p partial) Chunk(i int) ([]byte, error) {
+// Chunk returns chunk i, or an error if it is not held.
+func (p partialSource) Chunk(i int) ([]byte, error) {
 	chunk, ok := p[i]
 	if !ok {
 		return nil, fmt.Errorf("chunk %d is not here", i)
@@ -21,31 +21,34 @@ func (p partial) Chunk(i int) ([]byte, error) {
 	return chunk, nil
 }
 
-// fetchChunks asks all hospitals for chunks of a part, until it has every one that h wants.
+// fetchChunks simulates the download of a range of chunks. It collects them from all reachable hospitals, and retries until h has
+// them all.
 func (s *sim) fetchChunks(h *hospital, want protocol.Want) {
-	life := h.life
+	incarnation := h.incarnation
 	s.after(s.delay(h, h), "fetch", h.party, want.Ref.Root, func() error {
-		if h.life != life {
+		if h.incarnation != incarnation {
 			return nil
 		}
-		if s.opt.FalseHolders && s.liars().Has(h.party) {
+
+		if s.opt.FalseHolders && s.byzantine().Has(h.party) {
 			return h.deliver(protocol.Fetched{
 				Ref:    want.Ref,
 				First:  want.First,
 				Count:  want.Count,
-				Source: nothing(want.Each),
+				Source: zeroSource(want.Each),
 			})
 		}
-		here := h.disk.partial(want.Ref.Root)
-		wait, found := int64(0), len(here)
+
+		stored := h.disk.chunksOf(want.Ref.Root)
+		wait, found := int64(0), len(stored)
 		for _, other := range s.hospitals[1:] {
 			if other == h || !s.connected(h, other) || other.paused {
 				continue
 			}
 			size := 0
 			for i := int(want.First); i < int(want.First+want.Count); i++ {
-				if chunk := other.offerChunk(want, i, h); here[i] == nil && chunk != nil {
-					here[i] = append([]byte{}, chunk...)
+				if chunk := other.offerChunk(want, i, h); stored[i] == nil && chunk != nil {
+					stored[i] = append([]byte{}, chunk...)
 					size += len(chunk)
 				}
 			}
@@ -53,16 +56,18 @@ func (s *sim) fetchChunks(h *hospital, want protocol.Want) {
 				wait = max(wait, s.transmit(other, size))
 			}
 		}
+
 		complete := true
 		for i := int(want.First); i < int(want.First+want.Count); i++ {
-			complete = complete && here[i] != nil
+			complete = complete && stored[i] != nil
 		}
-		s.res.Fetched += int64(len(here)-found) * int64(want.Each)
+		s.res.Fetched += int64(len(stored)-found) * int64(want.Each)
 		if !complete {
 			wait = retryFetch
 		}
+
 		s.after(wait, "fetched", h.party, want.Ref.Root, func() error {
-			if h.life != life {
+			if h.incarnation != incarnation {
 				return nil
 			}
 			if !complete {
@@ -73,40 +78,43 @@ func (s *sim) fetchChunks(h *hospital, want protocol.Want) {
 				Ref:    want.Ref,
 				First:  want.First,
 				Count:  want.Count,
-				Source: here,
+				Source: stored,
 			})
 		})
 		return nil
 	})
 }
 
-// nothing is a part without its chunks. It only says how many there are.
-type nothing int
+// zeroSource returns zero chunks of the given length. It stands in for slices that a Byzantine hospital claims without fetching
+// them.
+type zeroSource int
 
-func (n nothing) Chunks() int { return 0 }
+func (n zeroSource) Chunks() int { return 0 }
 
-func (n nothing) Chunk(int) ([]byte, error) { return make([]byte, n), nil }
+func (n zeroSource) Chunk(int) ([]byte, error) { return make([]byte, n), nil }
 
-// partial returns the chunks of a part that are on the disk.
-func (d *disk) partial(root protocol.Hash) partial {
-	here, ok := d.parts[root].(partial)
+// chunksOf returns the stored chunks of a part, creating the entry if necessary.
+func (d *disk) chunksOf(root protocol.Hash) partialSource {
+	stored, ok := d.parts[root].(partialSource)
 	if !ok {
-		here = partial{}
-		d.parts[root] = here
+		stored = partialSource{}
+		d.parts[root] = stored
 	}
-	return here
+	return stored
 }
 
 // offerChunk returns a chunk for another hospital. It returns nil if this one has none of the wanted length.
 func (h *hospital) offerChunk(want protocol.Want, i int, to *hospital) []byte {
 	withholds := h.withholds(to)
 	if hide := h.sim.opt.Withhold; hide != nil {
-		withholds = h.sim.liars().Has(h.party) && hide(h.party, want.From, to.party, i)
+		withholds = h.sim.byzantine().Has(h.party) && hide(h.party, want.From, to.party, i)
 	}
+
 	content := h.has(want.Ref.Root)
 	if withholds || content == nil {
 		return nil
 	}
+
 	chunk, err := content.Chunk(i)
 	last := want.Ref.Size - uint64(want.Ref.Chunks-1)*uint64(want.Each)
 	if err != nil || len(chunk) != int(want.Each) && !(i == int(want.Ref.Chunks)-1 && len(chunk) == int(last)) {

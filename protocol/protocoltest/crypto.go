@@ -8,8 +8,8 @@ import (
 	"consilium/protocol"
 )
 
-// standInSigner signs with a hash of a known key. That is fast, repeatable, and as long as a real signature. It detects damage,
-// but not forgery: no simulated hospital forges a signature.
+// standInSigner is a fast, deterministic fake whose signatures are unkeyed hashes of the real length. It detects corruption but not
+// forgery, which no simulated hospital attempts.
 type standInSigner struct{ self protocol.Party }
 
 func (s standInSigner) Sign(message []byte) []byte { return standInSignature(s.self, message) }
@@ -31,7 +31,7 @@ const (
 	encapsulationSize = 1120
 )
 
-// standInSealer derives keys by hashing, from a seeded source, in the sizes of the real one.
+// standInSealer is a fast, deterministic fake KEM with the sizes of the real one. It provides no secrecy.
 type standInSealer struct{ random *random }
 
 func (s standInSealer) NewKey() (private, public []byte, err error) {

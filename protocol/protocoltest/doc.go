@@ -1,7 +1,10 @@
-// Package protocoltest runs many hospitals of package protocol in one thread of virtual time. Its seeded simulator has delays,
-// losses, restarts, and crashes at any save point. It also has the faults of the command line, and scripts with golden output.
-// Equal seeds give equal runs, bit for bit.
+// Package protocoltest is a deterministic discrete-event simulator for package protocol. It runs many hospitals in one goroutine of
+// virtual time, injects delays, losses, partitions, crashes after any log record and Byzantine behaviour, and checks the protocol's
+// invariants. Equal seeds give equal runs, bit for bit.
 //
-// hospital-node links it only for simulations; no node uses it. Its signatures and boxes are stand-ins unless the caller provides
-// others.
+// [Run] runs one simulation and [Batch] many. [Matrix] enumerates every fault in every phase, [Draw] generates a random [Schedule],
+// and [Schedule.Shrink] minimises one that fails. [Fault] is the grammar of faults that the command line shares.
+//
+// hospital-node links the package only for simulations. Signatures and boxes are insecure fakes unless the caller provides real
+// ones.
 package protocoltest

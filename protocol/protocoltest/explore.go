@@ -7,21 +7,24 @@ import (
 	"consilium/protocol/scheme"
 )
 
-// Draw returns a random schedule with no more faults than the federation tolerates, so it should break nothing.
+// Draw returns a random schedule whose faults stay within the federation's thresholds, so any failure of it is a bug.
 func Draw(seed uint64) Schedule {
 	r := newRandom(seed, 1)
 	if r.chance(0.75) {
 		return drawNarrow(seed, r)
 	}
+
 	s := Schedule{Liars: min(r.IntN(3), 1)}
 	m := &s.Simulation
 	m.Seed, m.Rounds, m.Values = seed, 1+r.IntN(6)/4, 3+r.IntN(6)
 	m.Scheme = []string{protocol.SchemeShamir, protocol.SchemeMasked, protocol.SchemePaillier, protocol.SchemePaillier}[r.IntN(4)]
+
 	for s.Hospitals = 4; scheme.MostDropouts(m.Scheme, s.Hospitals, s.Liars) < 0; {
 		s.Hospitals++
 	}
 	s.Hospitals += []int{0, 0, 0, 0, 1, 2, 3}[r.IntN(7)]
 	s.Dropouts = r.IntN(scheme.MostDropouts(m.Scheme, s.Hospitals, s.Liars) + 1)
+
 	if m.Scheme == protocol.SchemeMasked {
 		m.Modulus, m.Sliced = []int{32, 64}[r.IntN(2)], r.chance(0.3)
 	}
@@ -35,14 +38,16 @@ func Draw(seed uint64) Schedule {
 	if m.Sliced {
 		m.Values = 4 * s.Hospitals
 	}
-	if r.chance(0.03) { // too many for a message
+	if r.chance(0.03) { // large enough to be fetched separately
 		m.Values = 2000
 	}
+
 	s.drawNetwork(r)
-	s.drawStrikes(r)
+	s.drawFaults(r)
 	return s
 }
 
+// drawNetwork adds at most one kind of network trouble, where the thresholds leave room for it.
 func (s *Schedule) drawNetwork(r *random) {
 	m := &s.Simulation
 	switch r.IntN(5) {
@@ -51,9 +56,9 @@ func (s *Schedule) drawNetwork(r *random) {
 			return
 		}
 		m.Late, m.LateBy = 0.1*float64(1+r.IntN(5)), 500<<r.IntN(4)
-	case 0: // beyond the deadlines, too: a round without a result is retried
-		m.Spite = r.between(20, 8*spiteDelay)
-	case 1: // hospitals wait for messages of one that then drops out
+	case 0: // delays may exceed the deadlines, since a stalled round is retried
+		m.Spite = r.between(20, 8*maxAdversarialDelay)
+	case 1: // with dropouts, a lost message could die with its sender
 		if s.Dropouts > 0 {
 			return
 		}
@@ -63,14 +68,15 @@ func (s *Schedule) drawNetwork(r *random) {
 	}
 }
 
-// drawStrikes adds lies, faults and power cuts. Hospitals that are away, slow, on bad links, or have a clock that jumps count as
-// dropouts. A hospital that returns before the others miss it does not count.
-func (s *Schedule) drawStrikes(r *random) {
+// drawFaults adds Byzantine faults, dropouts and power cuts. Hospitals that are offline, slow, on bad links or with a jumping clock
+// count as dropouts, unless they return before the failure detector notices.
+func (s *Schedule) drawFaults(r *random) {
 	m := &s.Simulation
 	m.RestartAfter = r.between(5, noticeAfter/2)
 	order := r.Perm(s.Hospitals)
 	phases, _ := scheme.Phases(m.Scheme)
-	hit := func(party int, kinds []string, span uint64) {
+
+	addFault := func(party int, kinds []string, span uint64) {
 		f := Fault{
 			Kind:  kinds[r.IntN(len(kinds))],
 			Party: protocol.Party(party + 1),
@@ -83,23 +89,26 @@ func (s *Schedule) drawStrikes(r *random) {
 			s.Faults = append(s.Faults, f.String())
 		}
 	}
+
 	if s.Liars > 0 {
-		liar := order[0]
+		byzantine := order[0]
 		for range 1 + r.IntN(2) {
-			hit(liar, lieKinds, 0)
+			addFault(byzantine, lieKinds, 0)
 		}
 		m.ServeNobody, m.FalseHolders = r.chance(0.2), m.Sliced && r.chance(0.3)
 	}
-	if r.chance(0.3) { // no hospital drops out, but for a while not all reach all
+
+	if r.chance(0.3) { // transient partitions instead of dropouts
 		s.drawPartitions(r, phases)
 		return
 	}
+
 	for _, party := range order[s.Liars : s.Liars+s.Dropouts] {
-		hit(party, dropoutKinds, uint64(r.IntN(3)))
+		addFault(party, dropoutKinds, uint64(r.IntN(3)))
 	}
 	for _, party := range order[s.Liars+s.Dropouts:] {
 		if r.chance(0.1) {
-			hit(party, mildKinds, uint64(r.IntN(2)))
+			addFault(party, mildKinds, uint64(r.IntN(2)))
 		}
 		if r.chance(0.25) {
 			m.PowerCuts = append(m.PowerCuts, PowerCut{protocol.Party(party + 1), int(r.between(1, 25*int64(m.Rounds))), false})
@@ -116,6 +125,7 @@ func (s *Schedule) drawPartitions(r *random, phases []protocol.Phase) {
 			Phase: phases[r.IntN(len(phases))],
 			Lasts: r.between(50, 5000),
 		}
+
 		var names []string
 		for _, party := range r.Perm(s.Hospitals)[:1+r.IntN(s.Hospitals-1)] {
 			names = append(names, protocol.Party(party+1).String())

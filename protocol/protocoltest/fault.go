@@ -11,8 +11,8 @@ import (
 	"consilium/protocol/scheme"
 )
 
-// Fault is something that happens to a hospital: KIND:NAME@WHEN[+SPAN]. A partition has several names, separated by commas. WHEN
-// is ROUND:PHASE, or a moment in a study, such as runs.
+// Fault is a fault to inject at a hospital, written KIND:NAME@WHEN[+SPAN]. A partition has several names, separated by commas. WHEN
+// is ROUND:PHASE, or a moment in a study, such as "runs".
 type Fault struct {
 	Kind   string
 	Name   string // as written: a hospital's name or its roster number
@@ -20,18 +20,18 @@ type Fault struct {
 	Round  uint64
 	Phase  protocol.Phase
 	Moment string       // instead of Round and Phase
-	For    uint64       // rounds that it lasts; 0 for good
+	For    uint64       // rounds that it lasts; 0 if it is permanent
 	Apart  protocol.Set // of a partition: the hospitals that can only reach each other
 	Lasts  int64        // milliseconds after which a fault is over, whatever the round; 0: see For
 }
 
-// Lie reports whether the fault makes its hospital lie.
+// Lie reports whether the fault is Byzantine.
 func (f Fault) Lie() bool { return KindOf(f.Kind).Lie != Honest }
 
-// Harmless reports whether the fault is a lie that does no harm in any federation.
+// Harmless reports whether the fault is Byzantine, but tolerated even with f = 0.
 func (f Fault) Harmless() bool { return KindOf(f.Kind).Lie == Harmless }
 
-// NeedsTolerance reports whether the federation must tolerate liars to withstand the fault. A false update ends the study in any
+// NeedsTolerance reports whether the fault is tolerated only with f > 0. A false update is not, since it ends the study in any
 // federation.
 func (f Fault) NeedsTolerance() bool { return KindOf(f.Kind).Lie == Harmful }
 
@@ -49,7 +49,7 @@ func (f Fault) String() string {
 	return text
 }
 
-// Parties returns the hospitals that suffer the fault.
+// Parties returns the hospitals that the fault affects.
 func (f Fault) Parties() []protocol.Party {
 	if f.Apart != (protocol.Set{}) {
 		return f.Apart.Parties()
@@ -57,7 +57,7 @@ func (f Fault) Parties() []protocol.Party {
 	return []protocol.Party{f.Party}
 }
 
-// ForGood reports whether the fault never ends.
+// ForGood reports whether the fault is permanent.
 func (f Fault) ForGood() bool { return f.For == 0 && f.Lasts == 0 }
 
 // End returns the first round in which the fault is over, or 0 if it never ends.
@@ -68,9 +68,9 @@ func (f Fault) End() uint64 {
 	return f.Round + f.For
 }
 
-// Grammar parses faults as people write them.
+// Grammar parses faults in the notation of the command line.
 type Grammar struct {
-	Kinds   []string // that can happen; nil: all
+	Kinds   []string // allowed kinds; nil for all
 	Names   []string // of the hospitals, in roster order; a number is a place in the roster
 	Moments []string // in the course of a study; nil: a fault is injected in a round and phase
 }
@@ -100,6 +100,7 @@ func (g Grammar) parse(text string) (f Fault, err error) {
 		return f, unknown("kind", kind, g.Kinds)
 	}
 	f.Kind = kind
+
 	name, when, found := strings.Cut(rest, "@")
 	if !found {
 		return f, fmt.Errorf("it does not say when, after an @")
@@ -112,6 +113,7 @@ func (g Grammar) parse(text string) (f Fault, err error) {
 	if err != nil {
 		return f, err
 	}
+
 	when, span, spans := strings.Cut(when, "+")
 	if err := g.when(&f, when); err != nil || !spans {
 		return f, err
@@ -127,6 +129,7 @@ func (g Grammar) when(f *Fault, text string) (err error) {
 		}
 		return nil
 	}
+
 	round, phase, found := strings.Cut(text, ":")
 	if !found { // the hospital misses the whole round
 		phase = protocol.Describe.String()
@@ -138,7 +141,7 @@ func (g Grammar) when(f *Fault, text string) (err error) {
 	return err
 }
 
-// span parses how long a fault lasts: N rounds, or seconds where rounds may stop.
+// span parses the duration of a fault: a number of rounds, or of seconds for a fault during which rounds may not advance.
 func (g Grammar) span(f *Fault, text string) (err error) {
 	seconds, timed := strings.CutSuffix(text, "s")
 	if g.Moments != nil || timed && f.Kind == Partition {
@@ -148,6 +151,7 @@ func (g Grammar) span(f *Fault, text string) (err error) {
 		}
 		return nil
 	}
+
 	if f.For, err = strconv.ParseUint(text, 10, 32); err != nil || f.For == 0 {
 		return fmt.Errorf("%q is not a number of rounds", text)
 	}
@@ -177,6 +181,7 @@ func (g Grammar) party(name string) (protocol.Party, error) {
 	return 0, unknown("hospital", name, g.Names)
 }
 
+// unknown returns the error for an unknown name, with a suggestion if a known one is close.
 func unknown(what, name string, known []string) error {
 	if nearest := strict.Nearest(name, known); nearest != "" {
 		return fmt.Errorf("unknown %s %q; did you mean %q?", what, name, nearest)
@@ -184,7 +189,7 @@ func unknown(what, name string, known []string) error {
 	return fmt.Errorf("unknown %s %q: there are %s", what, name, strings.Join(known, ", "))
 }
 
-// CheckFault refuses a fault in a phase that the scheme does not have.
+// CheckFault returns an error for a fault in a phase that the named scheme does not have.
 func CheckFault(f Fault, name string) error {
 	phases, err := scheme.Phases(name)
 	if err == nil && !slices.Contains(phases, f.Phase) {

@@ -10,64 +10,66 @@ import (
 	"consilium/protocol/scheme"
 )
 
-// hospital is one simulated node: the pure machine, a disk that survives crashes, and the faults that it suffers.
+// hospital is one simulated node: a protocol session, a disk that survives crashes, and the state of its faults.
 type hospital struct {
-	sim     *sim
-	party   protocol.Party
-	session *protocol.Session
-	random  *random // for keys and seeds
-	disk    disk
-	serving map[protocol.Hash]protocol.Source
-	phase   protocol.Phase
-	view    uint32
-	life    int // counts restarts: events of an earlier life are void
-	away0   int64
+	sim         *sim
+	party       protocol.Party
+	session     *protocol.Session
+	random      *random // for keys and seeds
+	disk        disk
+	serving     map[protocol.Hash]protocol.Source
+	phase       protocol.Phase
+	view        uint32
+	incarnation int   // incremented by each crash and start, which cancels pending events
+	awaySince   int64 // when it last crashed, paused or was disconnected
 
-	alive    bool
-	finished bool
-	waits    bool // at the gate of the disk's round
-	paused   bool
-	isolated bool
-	suffers  map[string]bool // by kind: faults under which it keeps running
-	forGood  bool            // killed, paused or cut off and never back
-	held     []protocol.Event
-	frozen   *protocol.Effects // what a paused hospital was about to do
-	faults   []*Fault
-	saved    int   // records saved in all lives
-	crashAt  int   // −1 for never
-	uplink   int64 // microseconds: when it will have sent everything
-	seen     []protocol.Evidence
+	alive        bool
+	finished     bool
+	atGate       bool // at the gate of the disk's round
+	paused       bool
+	isolated     bool
+	activeFaults map[string]bool   // by kind: faults under which it keeps running
+	permanent    bool              // its current fault never ends
+	pending      []protocol.Event  // events that arrived while it was paused
+	frozen       *protocol.Effects // what a paused hospital was about to do
+	scheduled    []*Fault          // faults still to inject; nil once injected
+	saved        int               // records saved in all incarnations
+	crashAt      int               // −1 for never
+	uplink       int64             // microseconds: when it will have sent everything
+	pastEvidence []protocol.Evidence
 }
 
 // disk holds what survives a crash.
 type disk struct {
-	round   uint64 // the round to run
-	state   protocol.Hash
-	records []protocol.Record // of that round
-	parts   map[protocol.Hash]protocol.Source
-	before  map[protocol.Hash]protocol.Source // parts of the round before, for slower hospitals
-	posts   []protocol.Message                // and what was posted in it
+	round         uint64 // the round to run
+	state         protocol.Hash
+	records       []protocol.Record // of that round
+	parts         map[protocol.Hash]protocol.Source
+	previousParts map[protocol.Hash]protocol.Source // of the previous round, for hospitals that lag
+	posts         []protocol.Message                // of the previous round
 }
 
 func newHospital(s *sim, p protocol.Party) (*hospital, error) {
 	h := &hospital{
-		sim:     s,
-		party:   p,
-		random:  newRandom(s.opt.Seed, 1000+uint64(p)),
-		crashAt: -1,
-		suffers: map[string]bool{},
+		sim:          s,
+		party:        p,
+		random:       newRandom(s.opt.Seed, 1000+uint64(p)),
+		crashAt:      -1,
+		activeFaults: map[string]bool{},
 	}
 	h.disk = disk{round: s.first, parts: map[protocol.Hash]protocol.Source{}}
+
 	if at, ok := s.opt.CrashAt[p]; ok {
 		h.crashAt = at
-		s.struck.Add(p)
+		s.faulty.Add(p)
 	}
 	if s.opt.Blackout != (protocol.Set{}) {
-		s.struck.Add(p)
+		s.faulty.Add(p)
 	}
+
 	for i := range s.opt.Faults {
 		if s.opt.Faults[i].Party == p {
-			h.faults = append(h.faults, &s.opt.Faults[i])
+			h.scheduled = append(h.scheduled, &s.opt.Faults[i])
 		}
 	}
 	return h, nil
@@ -87,36 +89,39 @@ func (h *hospital) sealer() protocol.Sealer {
 	return standInSealer{h.random}
 }
 
-// start starts a hospital from its disk.
+// start boots a hospital from its disk, after a random delay.
 func (h *hospital) start() error {
-	h.life++
-	h.alive, h.paused, h.waits, h.frozen, h.held = true, false, false, nil, nil
+	h.incarnation++
+	h.alive, h.paused, h.atGate, h.frozen, h.pending = true, false, false, nil, nil
 	h.serving = map[protocol.Hash]protocol.Source{}
+
 	h.session = protocol.NewSession(protocol.SessionConfig{
 		Self:       h.party,
 		Federation: "simulation",
 		Epoch:      1,
 		Thresholds: h.sim.opt.Thresholds,
 		Signer:     h.signer(),
-		Patience:   uint64(patience * tickEvery / h.sim.tick()),
+		Patience:   uint64(catchUpTicks * tickEvery / h.sim.tick()),
 	}, h.disk.round)
 	h.session.Recall(h.disk.round-1, h.disk.posts)
-	life := h.life
+
+	incarnation := h.incarnation
 	h.sim.after(h.sim.random.between(1, tickEvery), "start", h.party, [32]byte{}, func() error {
-		if h.life != life {
+		if h.incarnation != incarnation {
 			return nil
 		}
 		if err := h.begin(); err != nil {
 			return err
 		}
-		h.ticking(life)
-		h.syncing(life)
+		h.scheduleTick(incarnation)
+		h.scheduleSync(incarnation)
 		return nil
 	})
 	return nil
 }
 
-// begin comes to the round that the disk names. The hospital finishes if there is none, or waits at the gate.
+// begin proceeds to the round that the disk names. The hospital finishes if the study is over, and otherwise waits at the gate or
+// enters the round.
 func (h *hospital) begin() error {
 	if h.sim.over(h.disk.round, h.disk.state) {
 		h.finished = true
@@ -125,6 +130,7 @@ func (h *hospital) begin() error {
 		h.sim.reached(h.disk.round)
 		return nil
 	}
+
 	if h.sim.opt.Gate {
 		return h.sim.arrive(h)
 	}
@@ -133,23 +139,27 @@ func (h *hospital) begin() error {
 
 // enter begins the round that the disk names, or resumes it.
 func (h *hospital) enter() error {
-	round, err := h.round()
+	round, err := h.restoreRound()
 	if err != nil {
 		return err
 	}
+
 	effects, refused := h.session.Begin(round)
-	if err := h.own(refused...); err != nil {
+	if err := h.fatal(refused...); err != nil {
 		return err
 	}
+
 	h.phase = protocol.Describe
 	h.note(Note{What: Began})
 	h.sim.reached(h.disk.round)
-	life, number := h.life, h.disk.round
+
+	incarnation, number := h.incarnation, h.disk.round
 	if err := h.apply(effects); err != nil || h.disk.round != number {
-		return err // messages of others ended the round at its beginning
+		return err // the buffered messages were enough to end the round
 	}
+
 	h.sim.after(h.sim.random.between(minDelay, maxDelay), "train", h.party, [32]byte{}, func() error {
-		if h.life != life || h.disk.round != number {
+		if h.incarnation != incarnation || h.disk.round != number {
 			return nil
 		}
 		update, err := h.sim.update(h.party, number)
@@ -161,7 +171,8 @@ func (h *hospital) enter() error {
 	return h.deliver(protocol.Ticked{})
 }
 
-func (h *hospital) round() (*protocol.Round, error) {
+// restoreRound builds the round that the disk names, with this hospital's Byzantine faults, and replays its log.
+func (h *hospital) restoreRound() (*protocol.Round, error) {
 	values, limit := h.sim.shape(h.disk.round)
 	d := protocol.Description{
 		Federation: "simulation",
@@ -179,6 +190,7 @@ func (h *hospital) round() (*protocol.Round, error) {
 		Wraps:      h.sim.opt.Wraps,
 	}
 	d.Sliced = h.sim.opt.Sliced != nil && h.sim.opt.Sliced(values, limit)
+
 	var key *scheme.PaillierKey
 	if h.sim.opt.Key != nil {
 		key = h.sim.opt.Key(h.party)
@@ -188,20 +200,22 @@ func (h *hospital) round() (*protocol.Round, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	cfg := protocol.Config{
 		Self:        h.party,
 		Description: d,
 		Signer:      h.signer(),
 		Sealer:      h.sealer(),
 		Random:      h.random,
-		Longest:     1, // some thousand values are fetched
+		Longest:     1, // so that a few thousand values are already fetched separately
 		AddFirst:    h.sim.opt.AddFirst,
 		GoesOn:      func(protocol.Vector) bool { return !h.sim.over(d.Round+1, h.disk.state) },
 	}
+
 	if h.sim.opt.wrongAdders.Has(h.party) {
 		scheme = miscomputing(scheme)
 	}
-	scheme = Lying(&cfg, scheme, h.lies(d.Round), h.sim.opt.Seed)
+	scheme = Lying(&cfg, scheme, h.byzantineFaults(d.Round), h.sim.opt.Seed)
 	return protocol.Restore(cfg, scheme, h.disk.records)
 }
 
@@ -213,23 +227,23 @@ func honestScheme(self protocol.Party, d protocol.Description, key *scheme.Paill
 	return scheme.New(self, d, key)
 }
 
-// limit is the largest value in a simulated update, if the ring has room for it.
-const limit = 1 << 50
+// defaultLimit is the largest value in a simulated update, if the ring has room for it.
+const defaultLimit = 1 << 50
 
-// Limit returns the largest value in the updates of a run. If there are false updates, it leaves room in the ring to recognise
-// them.
+// Limit returns the largest magnitude in the updates of a run. If there are false updates, it leaves enough of the ring unused to
+// detect them.
 func (o Options) Limit() int64 {
 	if o.Wraps {
 		return math.MaxInt32
 	}
 	if o.Modulus == 32 && o.Scheme == protocol.SchemeMasked {
-		room := int64(1<<31 - 1)
+		maxSum := int64(1<<31 - 1)
 		if slices.ContainsFunc(o.Faults, func(f Fault) bool { return f.Kind == FalseUpdate }) {
-			room /= 4
+			maxSum /= 4
 		}
-		return room / int64(o.Thresholds.Parties)
+		return maxSum / int64(o.Thresholds.Parties)
 	}
-	return limit
+	return defaultLimit
 }
 
 // modulus returns the modulus of a description for values up to a limit.
@@ -248,6 +262,7 @@ func (s *sim) update(p protocol.Party, round uint64) (protocol.Vector, error) {
 	if s.opt.Work != nil {
 		return s.opt.Work.Update(p, round)
 	}
+
 	r := newRandom(s.opt.Seed, round<<16|uint64(p))
 	v := make(protocol.Vector, s.opt.Values)
 	for i := range v {
@@ -263,24 +278,25 @@ func (h *hospital) deliver(e protocol.Event) error {
 	}
 	if h.paused {
 		if _, tick := e.(protocol.Ticked); !tick {
-			h.held = append(h.held, e)
+			h.pending = append(h.pending, e)
 		}
 		return nil
 	}
+
 	effects, err := h.session.Step(e)
-	if err := h.own(err); err != nil || !h.alive {
+	if err := h.fatal(err); err != nil || !h.alive {
 		return err
 	}
 	return h.apply(effects)
 }
 
-// own returns the first error that is not about another hospital's message.
-func (h *hospital) own(errs ...error) error {
+// fatal returns the first error that is not a refusal of a peer's message. A Byzantine hospital crashes instead.
+func (h *hospital) fatal(errs ...error) error {
 	for _, err := range errs {
 		refusal := (*protocol.Refusal)(nil)
 		if err != nil && !errors.As(err, &refusal) {
-			if h.sim.liars().Has(h.party) {
-				h.crash() // a liar's lies may break its own machine
+			if h.sim.byzantine().Has(h.party) {
+				h.crash() // its own faults may have broken its state
 				return nil
 			}
 			return fmt.Errorf("hospital %d: %w", h.party, err)
@@ -289,23 +305,25 @@ func (h *hospital) own(errs ...error) error {
 	return nil
 }
 
-// apply carries out the effects of a step, up to the point where a fault strikes.
+// apply carries out the effects of a step, and injects a scheduled fault if its phase begins within them.
 func (h *hospital) apply(e protocol.Effects) error {
-	for i, f := range h.faults {
-		if f == nil || h.waits || h.session.Round() == nil || h.disk.round < f.Round {
+	for i, f := range h.scheduled {
+		if f == nil || h.atGate || h.session.Round() == nil || h.disk.round < f.Round {
 			continue
 		}
 		before, after, due := e.Split(f.Phase)
 		if h.disk.round == f.Round && !due {
 			continue
 		}
-		h.faults[i] = nil
+
+		h.scheduled[i] = nil
 		if err := h.carryOut(before); err != nil || !h.alive {
 			return err
 		}
+
 		h.sim.log(h.party, "fault %s", f)
 		h.note(Note{What: Struck, Fault: f})
-		if h.suffer(*f, after) {
+		if h.inject(*f, after) {
 			return nil
 		}
 		return h.carryOut(after)
@@ -313,11 +331,13 @@ func (h *hospital) apply(e protocol.Effects) error {
 	return h.carryOut(e)
 }
 
-// carryOut saves, then sends. A crash at a save point may happen in between.
+// carryOut performs effects in the order that the protocol requires of a driver. A scheduled crash can interrupt it after any
+// record, before anything is sent.
 func (h *hospital) carryOut(e protocol.Effects) error {
-	if h.waits {
+	if h.atGate {
 		e.Save = nil // of the round before
 	}
+
 	for _, rec := range e.Save {
 		h.disk.records = append(h.disk.records, rec)
 		if h.saved++; h.saved == h.crashAt {
@@ -326,6 +346,7 @@ func (h *hospital) carryOut(e protocol.Effects) error {
 			return nil
 		}
 	}
+
 	for _, part := range e.Serve {
 		if _, ok := h.serving[part.Ref.Root]; !ok {
 			content, err := copyOf(part.Source)
@@ -336,32 +357,37 @@ func (h *hospital) carryOut(e protocol.Effects) error {
 			h.sim.res.Bytes += int64(part.Ref.Size)
 		}
 	}
+
 	for _, m := range e.Send {
-		h.sim.posted(m)
+		h.sim.recordPost(m)
 		h.sim.broadcast(h, m)
 	}
+
 	for _, want := range e.Want {
 		h.sim.fetch(h, want)
 	}
-	h.watch()
+
+	h.observe()
 	if e.Outcome != nil {
 		return h.conclude(*e.Outcome)
 	}
 	if e.Behind != nil {
 		h.sim.log(h.party, "follows to round %d", e.Behind.Round)
-		h.turn(e.Behind.Round, e.Behind.State.Root)
+		h.resetDisk(e.Behind.Round, e.Behind.State.Root)
 		return h.begin()
 	}
 	return nil
 }
 
-func (h *hospital) watch() {
-	if h.session.Round() == nil || h.waits {
+// observe reports a hospital's status, and counts a new view or phase as progress of the run.
+func (h *hospital) observe() {
+	if h.session.Round() == nil || h.atGate {
 		return
 	}
 	if !h.finished {
 		h.note(Note{What: Stepped})
 	}
+
 	if view := h.session.Round().Status().View; view != h.view {
 		h.view = view
 		h.sim.progress = h.sim.now
@@ -373,33 +399,37 @@ func (h *hospital) watch() {
 	}
 }
 
-func (h *hospital) ticking(life int) {
+// scheduleTick schedules the next tick. A skewed clock runs much too fast or too slow.
+func (h *hospital) scheduleTick(incarnation int) {
 	every := h.sim.tick()
-	if h.suffers[ClockSkew] {
+	if h.activeFaults[ClockSkew] {
 		every = []int64{1, 20 * every}[h.party%2]
 	}
+
 	h.sim.after(every, "tick", h.party, [32]byte{}, func() error {
-		if h.life != life {
+		if h.incarnation != incarnation {
 			return nil
 		}
-		h.ticking(life)
-		return h.deliver(protocol.Ticked{Absent: h.sim.knownAway(h)})
+		h.scheduleTick(incarnation)
+		return h.deliver(protocol.Ticked{Absent: h.sim.suspectedBy(h)})
 	})
 }
 
-func (h *hospital) syncing(life int) {
+// scheduleSync schedules the next pass of anti-entropy.
+func (h *hospital) scheduleSync(incarnation int) {
 	every := int64(syncEvery)
-	if h.sim.opt.Late > 0 { // no hospital receives a late message earlier
+	if h.sim.opt.Late > 0 { // anti-entropy cannot speed up late messages anyway
 		every *= 3
 	}
+
 	h.sim.after(every+h.sim.random.between(0, every), "sync", h.party, [32]byte{}, func() error {
-		if h.life != life {
+		if h.incarnation != incarnation {
 			return nil
 		}
 		if !h.paused {
-			h.sim.exchange(h)
+			h.sim.antiEntropy(h)
 		}
-		h.syncing(life)
+		h.scheduleSync(incarnation)
 		return nil
 	})
 }

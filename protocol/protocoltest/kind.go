@@ -2,14 +2,15 @@ package protocoltest
 
 import "slices"
 
-// Kind is a kind of fault: who can suffer it, and how reports describe it. network.go and strike.go of this package carry it out.
-// For real nodes faults.go of package testnet does.
+// Kind describes a kind of fault: where it can be injected, and how reports word it. The simulator injects faults in inject.go,
+// network.go and byzantine.go, and package testnet injects them into real nodes in its faults.go.
 type Kind struct {
 	Name string
 	Away bool // the others have to continue without the hospital
 	Mild bool // the others still get what they need from it
-	Lie  Lie  // the hospital breaks the rules
-	// SimOnly and NoProcess say why real nodes, or separate processes, cannot suffer it. They are empty if they can.
+	Lie  Lie  // whether and how badly it is Byzantine
+	// SimOnly and NoProcess say why the fault cannot be injected into real nodes, or into separate processes. They are empty if it
+	// can.
 	SimOnly, NoProcess string
 
 	Noun      string // what it is called
@@ -17,17 +18,18 @@ type Kind struct {
 	Means     string
 }
 
-// Lie says how much harm a hospital does by breaking the rules.
+// Lie classifies a Byzantine fault by the harm that it does.
 type Lie int
 
 // Degrees of harm.
 const (
 	Honest   Lie = iota
 	Harmless     // none, in any federation
-	Harmful      // only a federation that tolerates liars continues
+	Harmful      // tolerated only with f > 0
 	Fatal        // the study ends in any federation
 )
 
+// Names of the kinds of fault. All describes them.
 const (
 	Kill        = "kill"
 	Pause       = "pause"
@@ -48,7 +50,7 @@ const (
 	FalseUpdate = "false-update"
 )
 
-const asItIs = "a process runs the program as it is"
+const unmodifiedProgram = "a process runs the program as it is"
 
 // All lists all kinds of faults.
 var All = []Kind{
@@ -73,19 +75,19 @@ var All = []Kind{
 	{Name: ClockSkew, Noun: "wrong clock", One: "had a wrong clock", Many: "had wrong clocks",
 		Means: "Its deadlines were not those of the others.", SimOnly: "hospitals on one machine share a clock"},
 	{Name: Malformed, Lie: Harmless, Noun: "nonsense", One: "sent nonsense", Many: "sent nonsense",
-		Means: "It signed messages that mean nothing.", NoProcess: asItIs},
+		Means: "It signed messages that mean nothing.", NoProcess: unmodifiedProgram},
 	{Name: LeaveOut, Lie: Harmless, Noun: "leaving out", One: "tried to leave another hospital out", Many: "tried to leave others out",
-		Means: "It said that it had heard nothing of one of the others.", NoProcess: asItIs},
+		Means: "It said that it had heard nothing of one of the others.", NoProcess: unmodifiedProgram},
 	{Name: Equivocate, Lie: Harmful, Noun: "two stories", One: "told two stories", Many: "told two stories",
-		Means: "It signed different messages where there must be one.", NoProcess: asItIs},
+		Means: "It signed different messages where there must be one.", NoProcess: unmodifiedProgram},
 	{Name: WrongShare, Lie: Harmful, Noun: "false parts", One: "handed out false parts", Many: "handed out false parts",
-		Means: "What it gave the others did not fit together.", NoProcess: asItIs},
+		Means: "What it gave the others did not fit together.", NoProcess: unmodifiedProgram},
 	{Name: WrongOpen, Lie: Harmful, Noun: "false opening", One: "falsified the total", Many: "falsified the total",
-		Means: "It gave a false part when the total was opened.", NoProcess: asItIs},
+		Means: "It gave a false part when the total was opened.", NoProcess: unmodifiedProgram},
 	{Name: BadProof, Lie: Harmful, Noun: "false proof", One: "gave a false proof", Many: "gave false proofs",
-		Means: "Its proof that its numbers are in order was none.", NoProcess: asItIs},
+		Means: "Its proof that its numbers are in order was none.", NoProcess: unmodifiedProgram},
 	{Name: FalseUpdate, Lie: Fatal, Noun: "false update", One: "sent a false update", Many: "sent false updates",
-		Means: "Its numbers were far from what any patients give.", NoProcess: asItIs},
+		Means: "Its numbers were far from what any patients give.", NoProcess: unmodifiedProgram},
 }
 
 // KindOf returns the kind of that name, or the zero Kind.
@@ -99,31 +101,31 @@ func KindOf(name string) Kind {
 }
 
 // Kinds lists the names of all kinds.
-func Kinds() []string { return kindsThat(func(Kind) bool { return true }) }
+func Kinds() []string { return kindsWhere(func(Kind) bool { return true }) }
 
-// ProcessKinds lists the faults that a separate process can suffer.
+// ProcessKinds lists the faults that can be injected into a separate process.
 func ProcessKinds() []string {
-	return kindsThat(func(k Kind) bool { return k.SimOnly == "" && k.NoProcess == "" })
+	return kindsWhere(func(k Kind) bool { return k.SimOnly == "" && k.NoProcess == "" })
 }
 
-func kindsThat(are func(Kind) bool) (names []string) {
+func kindsWhere(match func(Kind) bool) (names []string) {
 	for _, k := range All {
-		if are(k) {
+		if match(k) {
 			names = append(names, k.Name)
 		}
 	}
 	return names
 }
 
-// Explorations draw from these lists.
+// Draw picks kinds from these lists.
 var (
-	dropoutKinds = often(Kill, func(k Kind) bool { return k.Lie == Honest && !k.Mild })
-	lieKinds     = often(Equivocate, func(k Kind) bool { return k.Lie == Harmless || k.Lie == Harmful })
-	mildKinds    = kindsThat(func(k Kind) bool { return k.Mild })
+	dropoutKinds = kindsFavouring(Kill, func(k Kind) bool { return k.Lie == Honest && !k.Mild })
+	lieKinds     = kindsFavouring(Equivocate, func(k Kind) bool { return k.Lie == Harmless || k.Lie == Harmful })
+	mildKinds    = kindsWhere(func(k Kind) bool { return k.Mild })
 )
 
-// often lists kinds, one of them twice.
-func often(kind string, are func(Kind) bool) []string {
-	names := kindsThat(are)
+// kindsFavouring lists the matching kinds with one of them repeated, so that it is drawn twice as often.
+func kindsFavouring(kind string, match func(Kind) bool) []string {
+	names := kindsWhere(match)
 	return slices.Insert(names, slices.Index(names, kind), kind)
 }

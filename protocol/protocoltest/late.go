@@ -6,27 +6,28 @@ import (
 	"consilium/protocol"
 )
 
-// copyTo identifies a message on its way to one hospital.
-type copyTo struct {
+// delivery identifies a message on its way to one hospital.
+type delivery struct {
 	to protocol.Party
 	id [32]byte
 }
 
-// calm is the time, in milliseconds, from which no message is late.
-const calm = 20_000
+// stabilisationTime is the global stabilisation time of partial synchrony, in milliseconds: messages sent after it are not late.
+const stabilisationTime = 20_000
 
-// lateness returns the shortest time in milliseconds until a message reaches a hospital, and whether it is already on its way. A
-// late message is late on every path. Otherwise the next hospital asked would forward it at once, and no hospital would ever have
-// to proceed without it.
-func (s *sim) lateness(to *hospital, m protocol.Message) (late int64, coming bool) {
+// lateness returns the minimum delay in milliseconds before a message reaches a hospital, and whether a copy is already in transit.
+// A late message is late on every path, since anti-entropy would otherwise deliver it at once and no hospital would ever have to
+// proceed without it.
+func (s *sim) lateness(to *hospital, m protocol.Message) (late int64, inTransit bool) {
 	if s.opt.Late == 0 {
 		return 0, false
 	}
-	key := copyTo{to.party, [32]byte(m.Signature[protocol.SignatureSize-32:])}
+
+	key := delivery{to.party, [32]byte(m.Signature[protocol.SignatureSize-32:])}
 	until, known := s.late[key]
 	if !known {
 		r := newRandom(s.opt.Seed^binary.BigEndian.Uint64(key.id[:8]), 7000+uint64(to.party))
-		if s.now < calm && s.mayBeLate(m.Slot) && r.chance(s.opt.Late) {
+		if s.now < stabilisationTime && s.mayBeLate(m.Slot) && r.chance(s.opt.Late) {
 			until = s.now + s.opt.LateBy
 		}
 		s.late[key] = until

@@ -7,15 +7,15 @@ import (
 
 // Matrix combines every fault with every phase of every scheme. Its other fields apply to all of these runs.
 type Matrix struct {
-	Hospitals int    // 0 for the fewest that tolerate the fault
-	Liars     int    // that collude, if the fault is a lie; 0 as 1
-	Beside    string // a kind of fault that hits another hospital besides, in a phase drawn from the seed
+	Hospitals int    // 0 for the minimum that tolerates the fault
+	Liars     int    // number of colluding hospitals, if the fault is Byzantine; 0 means 1
+	Beside    string // the kind of a second fault, at another hospital and in a phase drawn from the seed
 	Large     int    // one run in this many has bodies too large for messages; 0 for none
 	Sliced    bool   // rounds of scheme masked
-	// AddFirst slices half the runs of scheme masked without liars, and adds before opening in them. In a quarter of these an adder
-	// miscomputes as well.
+	// AddFirst slices half of the runs of scheme masked with f = 0, and adds before opening in them. In a quarter of these an adder
+	// also miscomputes.
 	AddFirst bool
-	Spite    int64 // ms by which an adversary delays important messages for a minute; 0: 450 in a fourth of the lies
+	Spite    int64 // maximum adversarial delay in ms; 0 means 450 in a quarter of the Byzantine runs
 }
 
 // Cell is a fault in a phase of a scheme.
@@ -25,7 +25,7 @@ type Cell struct {
 	Phase  protocol.Phase
 }
 
-// Lie reports whether the fault makes its hospital lie.
+// Lie reports whether the fault is Byzantine.
 func (c Cell) Lie() bool { return Fault{Kind: c.Kind}.Lie() }
 
 // Cells returns the meaningful combinations of some schemes and kinds of faults.
@@ -53,20 +53,23 @@ func (m Matrix) Cells(schemes, kinds []string) (list []Cell, err error) {
 	return list, nil
 }
 
-// Thresholds returns those of the smallest federation that tolerates a cell's fault.
+// Thresholds returns the thresholds of the smallest federation that tolerates a cell's fault.
 func (m Matrix) Thresholds(c Cell) protocol.Thresholds {
 	t := protocol.Thresholds{Dropouts: 1}
+
 	if c.Lie() && !(Fault{Kind: c.Kind}).Harmless() {
 		t.Liars, t.Dropouts = max(m.Liars, 1), 0
 		if m.Beside != "" {
 			t.Dropouts = 1
 		}
 	}
+
 	t.Parties = 3*t.Liars + 2*t.Dropouts + 1
 	if c.Scheme == protocol.SchemeShamir && t.Liars > 0 {
 		t.Parties += 2 * t.Liars
 	}
-	t.Parties = max(t.Parties, 4, m.Hospitals) // three have to get as far as the deal, all of them
+
+	t.Parties = max(t.Parties, 4, m.Hospitals) // three must remain to deal after a dropout
 	return t
 }
 
@@ -81,9 +84,11 @@ func (m Matrix) Options(c Cell, seed uint64) Options {
 		Seed:       seed,
 	}
 	opt.Adaptive, opt.Spite = m.Spite > 0 || c.Lie() && seed%4 == 3, m.Spite
+
 	if m.Large > 0 && seed%uint64(m.Large) == 0 {
 		opt.Values = 2000
 	}
+
 	if c.Scheme == protocol.SchemeMasked {
 		opt.Modulus = []int{32, 64}[seed%2]
 		if opt.AddFirst = m.AddFirst && t.Liars == 0 && seed/8%2 == 1; opt.AddFirst && seed/16%4 == 3 {
@@ -93,7 +98,8 @@ func (m Matrix) Options(c Cell, seed uint64) Options {
 			opt.Sliced, opt.Values = func(int, int64) bool { return true }, max(opt.Values, 4*t.Parties)
 		}
 	}
-	hit := func(kind string, at uint64, phase protocol.Phase, span uint64) {
+
+	addFault := func(kind string, at uint64, phase protocol.Phase, span uint64) {
 		p := protocol.Party(1 + at%n)
 		opt.Faults = append(opt.Faults, Fault{
 			Kind:  kind,
@@ -104,16 +110,18 @@ func (m Matrix) Options(c Cell, seed uint64) Options {
 			For:   span,
 		})
 	}
+
 	if !c.Lie() {
-		hit(c.Kind, seed/2, c.Phase, seed%2) // for good, or for a round
+		addFault(c.Kind, seed/2, c.Phase, seed%2) // permanent, or for one round
 		return opt
 	}
+
 	for i := range uint64(max(m.Liars, 1)) {
-		hit(c.Kind, seed+3*i, c.Phase, 0)
+		addFault(c.Kind, seed+3*i, c.Phase, 0)
 	}
 	if m.Beside != "" {
 		phases, _ := scheme.Phases(c.Scheme) // which Cells has checked
-		hit(m.Beside, seed+1, phases[seed/n%uint64(len(phases))], 0)
+		addFault(m.Beside, seed+1, phases[seed/n%uint64(len(phases))], 0)
 	}
 	return opt
 }

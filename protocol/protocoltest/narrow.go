@@ -5,9 +5,9 @@ import (
 	"consilium/protocol/scheme"
 )
 
-// drawNarrow returns one round of the smallest federation with a strike or two, in which many messages are late from some phase
-// on. If messages come in a bad order, few hospitals and few faults reveal most mistakes in an agreement (Winter and others,
-// "Randomized Testing of Byzantine Fault Tolerant Algorithms", OOPSLA 2023). Such a run also costs a tenth.
+// drawNarrow returns one round of the smallest federation with one or two faults, in which many messages of one phase are late.
+// Under adverse message orders, few processes and few faults expose most bugs of a consensus protocol (Winter et al., "Randomized
+// Testing of Byzantine Fault Tolerant Algorithms", OOPSLA 2023), and such a run costs a tenth as much.
 func drawNarrow(seed uint64, r *random) Schedule {
 	s := Schedule{Hospitals: 4, Liars: min(r.IntN(4), 1)}
 	m := &s.Simulation
@@ -19,6 +19,7 @@ func drawNarrow(seed uint64, r *random) Schedule {
 	if m.Scheme == protocol.SchemeMasked {
 		m.Modulus = 64
 	}
+
 	phases, _ := scheme.Phases(m.Scheme)
 	phase := protocol.Agree
 	if r.chance(0.5) {
@@ -31,16 +32,17 @@ func drawNarrow(seed uint64, r *random) Schedule {
 	if s.tooSlow(phase) {
 		m.Late, m.LateBy, m.LatePhase, m.LateView = 0, 0, "", 0
 	}
+
 	if s.Liars > 0 {
-		liar := protocol.Party(2) // leads the first view
+		byzantine := protocol.Party(2) // leads the first view
 		if r.chance(0.3) {
-			liar = protocol.Party(1 + r.IntN(s.Hospitals))
+			byzantine = protocol.Party(1 + r.IntN(s.Hospitals))
 		}
-		lies := []string{Equivocate, Equivocate, Equivocate, Malformed, LeaveOut, WrongShare, WrongOpen, BadProof}
+		kinds := []string{Equivocate, Equivocate, Equivocate, Malformed, LeaveOut, WrongShare, WrongOpen, BadProof}
 		f := Fault{
-			Kind:  lies[r.IntN(len(lies))],
-			Name:  liar.String(),
-			Party: liar,
+			Kind:  kinds[r.IntN(len(kinds))],
+			Name:  byzantine.String(),
+			Party: byzantine,
 			Round: 1,
 			Phase: phase,
 		}
@@ -48,16 +50,18 @@ func drawNarrow(seed uint64, r *random) Schedule {
 			s.Faults = append(s.Faults, f.String())
 		}
 	}
+
 	if s.Liars == 0 || r.chance(0.2) {
 		for range 1 + r.IntN(2) {
 			m.PowerCuts = append(m.PowerCuts, PowerCut{protocol.Party(1 + r.IntN(s.Hospitals)), int(r.between(1, 60)), r.chance(0.5)})
 		}
 	}
+
 	return s
 }
 
-// tooSlow reports whether late messages in a phase make more hospitals slow than the federation tolerates beside its liars. If
-// each hospital is dealt a part, only as many as may drop out may lack theirs when the set is agreed on.
+// tooSlow reports whether late messages in a phase would exceed the fault model. With f > 0 and private shares, at most c honest
+// hospitals may still lack theirs when the set is agreed on.
 func (s *Schedule) tooSlow(phase protocol.Phase) bool {
 	return s.Simulation.Scheme != protocol.SchemePaillier && s.Liars > 0 && phase < protocol.Mask
 }

@@ -8,7 +8,7 @@ import (
 	"consilium/protocol"
 )
 
-// event happens to a hospital at a time.
+// event is an action scheduled at a point in virtual time.
 type event struct {
 	at       int64
 	sequence uint64 // breaks ties
@@ -18,6 +18,7 @@ type event struct {
 	do       func() error
 }
 
+// queue is a min-heap of events by time.
 type queue []*event
 
 func (q queue) Len() int { return len(q) }
@@ -34,6 +35,7 @@ func (q *queue) Pop() any {
 	return e
 }
 
+// after schedules do to run after delay milliseconds. what, to and id go into the trace.
 func (s *sim) after(delay int64, what string, to protocol.Party, id [32]byte, do func() error) {
 	s.sequence++
 	heap.Push(&s.queue, &event{
@@ -48,25 +50,25 @@ func (s *sim) after(delay int64, what string, to protocol.Party, id [32]byte, do
 
 // connected reports whether two hospitals can reach each other.
 func (s *sim) connected(a, b *hospital) bool {
-	return a.alive && b.alive && !a.isolated && !b.isolated && !s.parted(a, b)
+	return a.alive && b.alive && !a.isolated && !b.isolated && !s.partitioned(a, b)
 }
 
 // delay returns the delay of one message between two hospitals.
 func (s *sim) delay(a, b *hospital) int64 {
 	low, high := int64(minDelay), int64(maxDelay)
 	if links := s.opt.Links; links != nil {
-		low, _ = links.of(a, b)
+		low, _ = links.between(a, b)
 		high = low + 1
 	}
+
 	d := s.random.between(low, high)
-	if a.suffers[Slow] || b.suffers[Slow] {
+	if a.activeFaults[Slow] || b.activeFaults[Slow] {
 		d *= slowdown
 	}
 	return d
 }
 
-// transmit returns how many milliseconds it takes until that many bytes have left a hospital, after those that it is already
-// sending.
+// transmit queues size bytes on a hospital's uplink, and returns the milliseconds until they have left.
 func (s *sim) transmit(from *hospital, size int) int64 {
 	if s.opt.Links == nil {
 		return 0
@@ -75,36 +77,38 @@ func (s *sim) transmit(from *hospital, size int) int64 {
 	return from.uplink/1000 - s.now
 }
 
-// spite returns the extra delay that an adaptive adversary gives a message. It delays messages that complete a quorum at their
-// recipient, and a leader's proposal to one half.
-func (s *sim) spite(to *hospital, m protocol.Message) int64 {
+// adversarialDelay returns the extra delay that an adaptive adversary gives a message. It targets the message that would complete a
+// quorum at its recipient, and proposals on their way to the deceived half.
+func (s *sim) adversarialDelay(to *hospital, m protocol.Message) int64 {
 	r := to.session.Round()
-	if !s.opt.Adaptive || s.now > spiteful || r == nil {
+	if !s.opt.Adaptive || s.now > adversaryEnd || r == nil {
 		return 0
 	}
+
 	_, proposal := protocol.ProposedSet(m)
 	status := r.Status()
-	if status.Needed <= 1 && slices.Contains(status.Waiting, m.From) || proposal && s.plot.dark.Has(to.party) {
-		s.struck.Add(m.From) // it may be too late for a phase
-		return s.random.between(0, cmp.Or(s.opt.Spite, spiteDelay))
+	if status.Needed <= 1 && slices.Contains(status.Waiting, m.From) || proposal && s.adversary.deceived.Has(to.party) {
+		s.faulty.Add(m.From) // the sender may now legitimately miss the sum
+		return s.random.between(0, cmp.Or(s.opt.Spite, maxAdversarialDelay))
 	}
 	return 0
 }
 
-// An adaptive adversary delays messages by up to spiteDelay, until the time spiteful. The deadline of the commitment is 1000 ms.
-// Then the lists of commitments close, and later ones are not in the round.
+// An adaptive adversary delays messages by up to maxAdversarialDelay milliseconds, until the time adversaryEnd. That stays below
+// the deadline for commitments, 1000 ms, after which a late hospital is not in the round.
 const (
-	spiteDelay = 450
-	spiteful   = 60_000
+	maxAdversarialDelay = 450
+	adversaryEnd        = 60_000
 )
 
+// lost draws whether a message between two hospitals is lost.
 func (s *sim) lost(a, b *hospital) bool {
 	p := s.opt.RandomFaults / 5
 	if links := s.opt.Links; links != nil {
-		_, loss := links.of(a, b)
+		_, loss := links.between(a, b)
 		p = max(p, loss)
 	}
-	if a.suffers[Lossy] || b.suffers[Lossy] {
+	if a.activeFaults[Lossy] || b.activeFaults[Lossy] {
 		p = lossyShare
 	}
 	return s.random.chance(p)
@@ -116,23 +120,26 @@ func (s *sim) broadcast(h *hospital, m protocol.Message) {
 		if to == h || m.For() != 0 && m.For() != to.party {
 			continue
 		}
+
 		copies := 1
-		if h.suffers[Duplicate] {
+		if h.activeFaults[Duplicate] {
 			copies = int(s.random.between(2, 4))
 		}
 		for range copies {
-			for _, told := range s.told(h, to, m) {
-				s.send(h, to, told.Outlined(s.opt.Thresholds))
+			for _, sent := range s.tamper(h, to, m) {
+				s.send(h, to, sent.Outlined(s.opt.Thresholds))
 			}
 		}
 	}
 }
 
+// send schedules the delivery of one copy of a message, subject to loss, corruption and delay.
 func (s *sim) send(from, to *hospital, m protocol.Message) {
 	if !s.connected(from, to) || s.lost(from, to) {
 		return
 	}
-	if from.suffers[Corrupt] && s.random.chance(corruptShare) {
+
+	if from.activeFaults[Corrupt] && s.random.chance(corruptShare) {
 		encoded := m.Encode()
 		encoded[s.random.IntN(len(encoded))] ^= byte(1 << s.random.IntN(8))
 		damaged, err := protocol.DecodeMessage(encoded)
@@ -141,17 +148,19 @@ func (s *sim) send(from, to *hospital, m protocol.Message) {
 		}
 		m = damaged
 	}
-	late, coming := s.lateness(to, m)
-	if coming {
+
+	late, inTransit := s.lateness(to, m)
+	if inTransit {
 		return
 	}
+
 	id := [32]byte(m.Signature[protocol.SignatureSize-32:])
-	s.after(max(s.transmit(from, m.Size())+s.delay(from, to)+s.spite(to, m), late), "message", to.party, id,
+	s.after(max(s.transmit(from, m.Size())+s.delay(from, to)+s.adversarialDelay(to, m), late), "message", to.party, id,
 		func() error { return to.deliver(protocol.Received{Message: m}) })
 }
 
-// apartFrom returns the hospitals that a hospital cannot reach now.
-func (s *sim) apartFrom(h *hospital) (set protocol.Set) {
+// unreachableFrom returns the hospitals that a hospital cannot reach now.
+func (s *sim) unreachableFrom(h *hospital) (set protocol.Set) {
 	for _, other := range s.hospitals[1:] {
 		if other != h && !s.connected(h, other) {
 			set.Add(other.party)
@@ -160,69 +169,76 @@ func (s *sim) apartFrom(h *hospital) (set protocol.Set) {
 	return set
 }
 
-// exchange is one pass of anti-entropy. h asks a random hospital for the messages that it lacks, and also those that owe it a
-// box.
-func (s *sim) exchange(h *hospital) {
-	s.ask(h, s.hospitals[1+s.random.IntN(len(s.hospitals)-1)])
+// antiEntropy runs one pass for h, which queries a random hospital and those that Round.Owing names.
+func (s *sim) antiEntropy(h *hospital) {
+	s.query(h, s.hospitals[1+s.random.IntN(len(s.hospitals)-1)])
 	if r := h.session.Round(); r != nil {
 		for _, p := range r.Owing().Parties() {
-			s.ask(h, s.hospitals[p])
+			s.query(h, s.hospitals[p])
 		}
 	}
 }
 
-func (s *sim) ask(h, other *hospital) {
+// query sends the anti-entropy query of h to another hospital, which replies with the messages that h lacks.
+func (s *sim) query(h, other *hospital) {
 	if other == h || !s.connected(h, other) || s.lost(h, other) {
 		return
 	}
+
 	query := h.session.Query()
 	s.after(s.delay(h, other), "query", other.party, [32]byte{}, func() error {
 		if !s.connected(h, other) || other.paused {
 			return nil
 		}
-		answer, err := other.session.Answer(query, s.apartFrom(other).Or(protocol.NewSet(h.party)))
+
+		answer, err := other.session.Answer(query, s.unreachableFrom(other).Or(protocol.NewSet(h.party)))
 		if err != nil {
 			return err
 		}
 		for _, m := range answer {
-			for _, told := range s.told(other, h, m) {
-				s.send(other, h, told)
+			for _, sent := range s.tamper(other, h, m) {
+				s.send(other, h, sent)
 			}
 		}
 		return nil
 	})
 }
 
-// fetch asks the hospitals that serve a part, until one has it.
+// fetch simulates the download of a part from any reachable hospital that serves it, and retries until one does.
 func (s *sim) fetch(h *hospital, want protocol.Want) {
 	if want.Count > 0 {
 		s.fetchChunks(h, want)
 		return
 	}
-	life := h.life
+
+	incarnation := h.incarnation
 	s.after(s.delay(h, h), "fetch", h.party, want.Ref.Root, func() error {
-		if h.life != life {
+		if h.incarnation != incarnation {
 			return nil
 		}
-		if content, ok := h.disk.parts[want.Ref.Root]; ok { // what was wanted in part is never wanted whole
+		if content, ok := h.disk.parts[want.Ref.Root]; ok { // never a partialSource: no part is wanted both whole and in chunks
 			return h.deliver(protocol.Fetched{Ref: want.Ref, Source: content})
 		}
+
 		for _, other := range s.hospitals[1:] {
 			content, ok := other.offer(want.Ref.Root, h)
 			if !ok || !s.connected(h, other) || other.paused {
 				continue
 			}
+
 			copied, err := copyOf(content)
 			if err != nil {
 				return err
 			}
+
 			wait := s.transmit(other, int(want.Ref.Size))
 			if wait == 0 {
 				h.disk.parts[want.Ref.Root] = copied
 				return h.deliver(protocol.Fetched{Ref: want.Ref, Source: copied})
 			}
+
 			s.after(wait, "fetched", h.party, want.Ref.Root, func() error {
-				if h.life != life {
+				if h.incarnation != incarnation {
 					return nil
 				}
 				h.disk.parts[want.Ref.Root] = copied
@@ -230,8 +246,9 @@ func (s *sim) fetch(h *hospital, want protocol.Want) {
 			})
 			return nil
 		}
+
 		s.after(retryFetch, "retry", h.party, want.Ref.Root, func() error {
-			if h.life == life {
+			if h.incarnation == incarnation {
 				s.fetch(h, want)
 			}
 			return nil
@@ -240,28 +257,29 @@ func (s *sim) fetch(h *hospital, want protocol.Want) {
 	})
 }
 
-// offer returns a part for another hospital: its own, or one that it has fetched. Liars serve only one half.
+// offer returns a whole part that this hospital has made or fetched, unless it withholds it from the requester.
 func (h *hospital) offer(root protocol.Hash, to *hospital) (protocol.Source, bool) {
 	if h.withholds(to) {
 		return nil, false
 	}
 	content := h.has(root)
-	_, some := content.(partial)
-	return content, content != nil && !some
+	_, incomplete := content.(partialSource)
+	return content, content != nil && !incomplete
 }
 
-// has returns a part, or the chunks of it that are here, or nil.
+// has returns a part, or the stored chunks of it, or nil.
 func (h *hospital) has(root protocol.Hash) protocol.Source {
-	for _, here := range []map[protocol.Hash]protocol.Source{h.serving, h.disk.parts, h.disk.before} {
-		if content, ok := here[root]; ok {
+	for _, stored := range []map[protocol.Hash]protocol.Source{h.serving, h.disk.parts, h.disk.previousParts} {
+		if content, ok := stored[root]; ok {
 			return content
 		}
 	}
 	return nil
 }
 
-func (h *hospital) withholds(from *hospital) bool {
-	return h.sim.liars().Has(h.party) && (h.sim.opt.ServeNobody || h.sim.plot.dark.Has(from.party))
+// withholds reports whether this hospital is Byzantine and refuses to serve another.
+func (h *hospital) withholds(to *hospital) bool {
+	return h.sim.byzantine().Has(h.party) && (h.sim.opt.ServeNobody || h.sim.adversary.deceived.Has(to.party))
 }
 
 func copyOf(s protocol.Source) (protocol.Chunks, error) {

@@ -8,7 +8,7 @@ import (
 	"consilium/protocol"
 )
 
-// Schedule describes one run of the pure machine with random updates, in the form of a file. Equal schedules have equal runs.
+// Schedule is the serialisable description of one simulated run with random updates. Equal schedules give equal runs.
 type Schedule struct {
 	Hospitals  int        `toml:"hospitals"`
 	Liars      int        `toml:"tolerate_liars"`
@@ -17,7 +17,7 @@ type Schedule struct {
 	Simulation Simulation `toml:"simulation"`
 }
 
-// Simulation has the settings that a testnet of real hospitals does not have.
+// Simulation holds the settings of a Schedule that have no counterpart in a testnet of real nodes.
 type Simulation struct {
 	Seed         uint64     `toml:"seed"`
 	Scheme       string     `toml:"scheme"`
@@ -30,23 +30,23 @@ type Simulation struct {
 	RestartAfter int64      `toml:"restart_after_ms,omitzero"`   // after a power cut
 	Loss         float64    `toml:"loss,omitzero"`               // share of messages
 	Latency      int64      `toml:"latency_ms,omitzero"`         // 0: from 1 to 40
-	Spite        int64      `toml:"hurtful_delays_ms,omitzero"`  // milliseconds by which an adversary delays important messages
+	Spite        int64      `toml:"hurtful_delays_ms,omitzero"`  // maximum delay by an adaptive adversary
 	Late         float64    `toml:"late,omitzero"`               // share of messages that are late on every path
-	LateBy       int64      `toml:"late_by_ms,omitzero"`         // at most
+	LateBy       int64      `toml:"late_by_ms,omitzero"`         // delay of the late messages
 	LatePhase    string     `toml:"late_phase,omitzero"`         // only messages of this phase; empty: of all
 	LateView     uint32     `toml:"late_view,omitzero"`          // and in this view of it
-	ServeNobody  bool       `toml:"liars_serve_nobody,omitzero"` // what they announce
-	FalseHolders bool       `toml:"liars_attest_blind,omitzero"` // slices that they do not hold
+	ServeNobody  bool       `toml:"liars_serve_nobody,omitzero"` // Byzantine hospitals withhold the content that they announce
+	FalseHolders bool       `toml:"liars_attest_blind,omitzero"` // Byzantine hospitals claim slices that they do not hold
 }
 
-// PowerCut cuts the power of a hospital after it has written that many records, in the middle of a step.
+// PowerCut crashes a hospital in the middle of a step, after it has written that many records.
 type PowerCut struct {
 	Hospital protocol.Party `toml:"hospital"`
 	Records  int            `toml:"records"`
-	Everyone bool           `toml:"everyone,omitzero"` // loses power then
+	Everyone bool           `toml:"everyone,omitzero"` // all hospitals crash at that moment
 }
 
-// Strikes returns how many faults and power cuts the hospitals suffer. Late messages count as one.
+// Strikes returns the number of injected faults and power cuts. Late messages count as one.
 func (s Schedule) Strikes() int {
 	n := len(s.Faults) + len(s.Simulation.PowerCuts)
 	if s.Simulation.Late > 0 {
@@ -55,7 +55,7 @@ func (s Schedule) Strikes() int {
 	return n
 }
 
-// Options returns the options of Run. An error says what does not fit together.
+// Options converts the schedule to options for Run, or returns an error if it is inconsistent.
 func (s Schedule) Options() (Options, error) {
 	m := s.Simulation
 	opt := Options{
@@ -77,6 +77,7 @@ func (s Schedule) Options() (Options, error) {
 		ServeNobody:  m.ServeNobody,
 		FalseHolders: m.FalseHolders,
 	}
+
 	if err := opt.Thresholds.Validate(); err != nil {
 		return opt, err
 	}
@@ -86,12 +87,14 @@ func (s Schedule) Options() (Options, error) {
 			return opt, err
 		}
 	}
+
 	if m.Sliced {
 		opt.Sliced = func(int, int64) bool { return true }
 	}
 	if m.Loss > 0 || m.Latency > 0 {
 		opt.Links = &Links{Latency: max(m.Latency, 1), Bits: 1e9, Loss: m.Loss}
 	}
+
 	names := make([]string, s.Hospitals)
 	for i := range names {
 		names[i] = strconv.Itoa(i + 1)
@@ -106,10 +109,11 @@ func (s Schedule) Options() (Options, error) {
 		}
 		opt.Faults = append(opt.Faults, f)
 	}
-	return opt, s.cutPower(&opt)
+
+	return opt, s.addPowerCuts(&opt)
 }
 
-func (s Schedule) cutPower(opt *Options) error {
+func (s Schedule) addPowerCuts(opt *Options) error {
 	for _, cut := range s.Simulation.PowerCuts {
 		if cut.Hospital < 1 || int(cut.Hospital) > s.Hospitals || cut.Records < 1 {
 			return fmt.Errorf("power cut of hospital %d after %d records: hospitals are 1 to %d, records count from 1",
@@ -125,34 +129,38 @@ func (s Schedule) cutPower(opt *Options) error {
 	return nil
 }
 
-// Failures that a run can have.
+// Failures that Broke reports.
 const (
 	BrokeNothing = ""
 	WrongSum     = "wrong"     // a hospital holds a sum that is not that of its set
 	TwoResults   = "split"     // hospitals hold different results, or one holds none
 	Hangs        = "hung"      // there is no progress, though enough hospitals are there
-	Copies       = "copied"    // a hospital is in a sum that could have copied another's update
-	Slander      = "slandered" // an honest hospital is proved to have lied
+	Copies       = "copied"    // a hospital in a sum could have copied another's update
+	Slander      = "slandered" // there is evidence against an honest hospital
 	NoProof      = "unproved"  // evidence does not convince a third party
 	Stops        = "aborted"   // though the federation tolerates the faults
 	LeavesOut    = "left-out"  // an honest hospital without a fault is not in a sum
-	Crashes      = "crashed"   // the machine fails
+	Crashes      = "crashed"   // the state machine returns an error or panics
 )
 
-// Broke runs a schedule, and says what failed. The error is about the schedule itself, or comes from stop.
+// Broke runs a schedule and returns the first invariant that it violates, or BrokeNothing. An error means that the schedule is
+// invalid, or comes from stop.
 func (s Schedule) Broke(stop func() error) (what string, err error) {
 	opt, err := s.Options()
 	if err != nil {
 		return BrokeNothing, err
 	}
+
 	opt.Stop = stop
 	r, failed := runSafely(opt)
 	if stop != nil && stop() != nil {
 		return BrokeNothing, stop()
 	}
-	// Hospitals that are hard to reach may be late for a round, and a lying leader may leave one out.
+
+	// An honest hospital may be left out legitimately on a bad network, or by a censoring leader.
 	quiet := s.Simulation.Loss == 0 && s.Simulation.Late == 0 && s.Simulation.Spite == 0 &&
 		!slices.ContainsFunc(opt.Faults, func(f Fault) bool { return f.Kind == LeaveOut || f.Kind == Partition })
+
 	for _, c := range []struct {
 		broken bool
 		what   string
@@ -168,7 +176,7 @@ func (s Schedule) Broke(stop func() error) (what string, err error) {
 	return BrokeNothing, nil
 }
 
-// runSafely does the same as Run, and turns a panic of the protocol into an error.
+// runSafely is like Run, but converts a panic into an error.
 func runSafely(opt Options) (r Result, err error) {
 	defer func() {
 		if why := recover(); why != nil {
@@ -178,9 +186,10 @@ func runSafely(opt Options) (r Result, err error) {
 	return Run(opt)
 }
 
-// without returns the schedule without its i-th strike.
+// without returns the schedule without fault i, in the order in which Strikes counts them.
 func (s Schedule) without(i int) Schedule {
 	s.Faults, s.Simulation.PowerCuts = slices.Clone(s.Faults), slices.Clone(s.Simulation.PowerCuts)
+
 	cut := i - len(s.Faults)
 	switch m := &s.Simulation; {
 	case cut < 0:

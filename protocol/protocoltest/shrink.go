@@ -1,16 +1,17 @@
 package protocoltest
 
-// chances are the numbers of seeds with which a smaller schedule is tried, since every removal changes all later random draws.
-// All candidates first get a few seeds, because most that fail do so soon.
-var chances = []uint64{10, 300}
+// seedsPerPass lists how many seeds each smaller schedule is tried with. Several are needed because a removal changes all later
+// random draws. A first pass uses only a few, since most candidates that fail do so soon.
+var seedsPerPass = []uint64{10, 300}
 
-// Shrink removes faults and other trouble from a schedule, as long as the rest still fails with some seed.
+// Shrink minimises a failing schedule: it removes faults and network trouble as long as the rest still fails with some seed.
 func (s Schedule) Shrink(stop func() error) (smallest Schedule, what string, err error) {
 	if what, err = s.Broke(stop); what == BrokeNothing || err != nil {
 		return s, what, err
 	}
+
 	for {
-		smaller, broke, err := s.less(stop)
+		smaller, broke, err := s.shrinkOnce(stop)
 		if broke == BrokeNothing || err != nil {
 			return s, what, err
 		}
@@ -18,11 +19,11 @@ func (s Schedule) Shrink(stop func() error) (smallest Schedule, what string, err
 	}
 }
 
-// less returns a smaller schedule that fails, too.
-func (s Schedule) less(stop func() error) (smaller Schedule, what string, err error) {
-	for _, seeds := range chances {
-		for _, candidate := range s.smaller() {
-			if smaller, what, err = candidate.somehow(seeds, stop); what != BrokeNothing || err != nil {
+// shrinkOnce returns the first smaller schedule that still fails.
+func (s Schedule) shrinkOnce(stop func() error) (smaller Schedule, what string, err error) {
+	for _, seeds := range seedsPerPass {
+		for _, candidate := range s.candidates() {
+			if smaller, what, err = candidate.failsWithSomeSeed(seeds, stop); what != BrokeNothing || err != nil {
 				return smaller, what, err
 			}
 		}
@@ -30,18 +31,19 @@ func (s Schedule) less(stop func() error) (smaller Schedule, what string, err er
 	return s, BrokeNothing, nil
 }
 
-// smaller returns schedules that each lack one strike or trouble, with the preferred ones first.
-func (s Schedule) smaller() (all []Schedule) {
+// candidates returns the schedules that are simpler than s in one respect, most promising first.
+func (s Schedule) candidates() (all []Schedule) {
 	for i := range s.Strikes() {
 		all = append(all, s.without(i))
 	}
-	for _, calm := range []func(*Simulation){
+
+	for _, simplify := range []func(*Simulation){
 		func(m *Simulation) { m.Spite = 0 }, func(m *Simulation) { m.Loss = 0 }, func(m *Simulation) { m.Latency = 0 },
 		func(m *Simulation) { m.Rounds = 1 },
 	} {
-		less := s
-		if calm(&less.Simulation); less.Simulation.differs(s.Simulation) {
-			all = append(all, less)
+		simpler := s
+		if simplify(&simpler.Simulation); simpler.Simulation.differs(s.Simulation) {
+			all = append(all, simpler)
 		}
 	}
 	return all
@@ -51,8 +53,8 @@ func (m Simulation) differs(o Simulation) bool {
 	return m.Spite != o.Spite || m.Loss != o.Loss || m.Latency != o.Latency || m.Rounds != o.Rounds
 }
 
-// somehow tries that many seeds, until the schedule fails with one.
-func (s Schedule) somehow(seeds uint64, stop func() error) (Schedule, string, error) {
+// failsWithSomeSeed tries that many consecutive seeds, and returns the first with which the schedule fails.
+func (s Schedule) failsWithSomeSeed(seeds uint64, stop func() error) (Schedule, string, error) {
 	for i := range seeds {
 		one := s
 		one.Simulation.Seed += i

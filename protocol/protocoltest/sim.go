@@ -11,7 +11,7 @@ import (
 	"consilium/protocol/scheme"
 )
 
-// Options describe the hospitals and their faults.
+// Options configure a simulation: the federation, its network and its faults.
 type Options struct {
 	Thresholds protocol.Thresholds
 	Values     int // in an update
@@ -30,58 +30,56 @@ type Options struct {
 	// Key returns one hospital's key, for a scheme that needs one. It may be nil.
 	Key    func(self protocol.Party) *scheme.PaillierKey
 	Faults []Fault
-	// RandomFaults is the probability that a hospital suffers a random fault. A fifth of it is the probability that a message is
-	// lost.
+	// RandomFaults is the probability that a hospital gets a random fault. Messages are lost with a fifth of that probability.
 	RandomFaults float64
 	// CrashAt crashes a hospital after it has saved that many records in all. It restarts RestartAfter milliseconds later,
 	// or never if that is negative.
 	CrashAt      map[protocol.Party]int
 	RestartAfter int64
 	Seed         uint64
-	// Signer and Sealer return those of one hospital. nil selects fast stand-ins.
+	// Signer and Sealer return the cryptography of one hospital. nil selects fast, insecure fakes.
 	Signer func(self protocol.Party) protocol.Signer
 	Sealer func(self protocol.Party) protocol.Sealer
-	// Log, if set, receives events as text for people.
+	// Log, if set, receives events as text.
 	Log func(at int64, hospital protocol.Party, what string)
-	// Watch, if set, receives events for programs.
+	// Watch, if set, receives events as structured notes.
 	Watch func(Note)
 	// Stop, if set, is called before each event. An error ends the run.
 	Stop func() error
 	// Work, if set, replaces Values and Rounds.
 	Work Work
-	// Gate begins a round only when every hospital that is not away has reached it. So a fault that ends after N rounds is over
-	// for the whole next round.
+	// Gate puts a barrier before each round, which opens when every hospital that is not away has reached it. A fault that lasts N
+	// rounds is then over for the whole next round.
 	Gate bool
 	// Links, if set, replaces delays of 1 to 40 ms without a limit on bandwidth.
 	Links *Links
-	// Adaptive delays the most important messages during the first minute: those that would complete what their recipient waits
-	// for.
+	// Adaptive enables an adversarial scheduler for the first minute, which delays the messages that would complete a quorum.
 	Adaptive bool
 	Hardship
-	// ServeNobody makes liars serve no hospital the bodies that they announce. Otherwise they serve one half.
+	// ServeNobody makes Byzantine hospitals withhold the content that they announce from everybody, instead of from one half.
 	ServeNobody bool
-	// Stall is the deadline of that name. 0 means never.
+	// Stall is Deadlines.Stall. 0 leaves it to Deadlines.Again.
 	Stall uint32
-	// FalseHolders makes liars attest slices of masked updates that they do not hold.
+	// FalseHolders makes Byzantine hospitals claim slices of masked updates that they do not hold.
 	FalseHolders bool
-	// Withhold, if set, reports whether a liar keeps chunks of an owner's masked update from a hospital. If it is nil, the half
-	// that liars deceive gets none.
+	// Withhold, if set, reports whether a Byzantine hospital withholds a chunk of owner's masked update from a hospital. If it is
+	// nil, the deceived half gets no chunks.
 	Withhold func(liar, owner, from protocol.Party, chunk int) bool
-	// Evidence, if set, receives the evidence of honest hospitals against liars.
+	// Evidence, if set, receives the evidence that honest hospitals have collected.
 	Evidence func(protocol.Evidence)
 }
 
-// Hardship has the troubles of a run that only testnet explore adds.
+// Hardship holds the further adversities that testnet explore uses.
 type Hardship struct {
-	Spite int64 // milliseconds by which Adaptive delays at most; 0 for less than the deadlines
-	// Late is the share of messages that reach a hospital late, by up to LateBy milliseconds, whichever hospital forwards them.
-	// This ends after a while.
+	Spite int64 // maximum delay by Adaptive in milliseconds; 0 stays below the deadlines
+	// Late is the fraction of messages that reach a hospital LateBy milliseconds late, whoever relays them. Messages are late only
+	// during the first 20 seconds.
 	Late      float64
 	LateBy    int64
 	LatePhase protocol.Phase // only messages of this phase, in its view LateView; Done: of all
 	LateView  uint32
-	// Coarse uses a fifth of the ticks, with deadlines of the same length in time. Most of a run's cost is ticks in which nothing
-	// happens.
+	// Coarse makes ticks five times as long and keeps the deadlines' duration. That saves time, since most of a run's cost is ticks
+	// in which nothing happens.
 	Coarse   bool
 	Blackout protocol.Set // if one of them crashes by CrashAt, all do
 }
@@ -97,34 +95,34 @@ type Result struct {
 	Wrong     bool   // a hospital holds a sum that is not that of its set
 	Split     bool   // two sets were opened, or two hospitals hold different results, or one none
 	Copied    bool   // a hospital in a sum committed after it could have seen another's update
-	Slandered bool   // an honest hospital is named
+	Slandered bool   // there is evidence against an honest hospital
 	Unproved  bool   // evidence does not convince a third party
-	LeftOut   bool   // an honest hospital that was there in every phase is not in the sum
+	LeftOut   bool   // a sum omits an honest hospital that had no fault
 	Named     []protocol.Party
 	Bytes     int64 // posted by all hospitals together, each post once
-	Fetched   int64 // bytes of chunks that hospitals fetched, where they fetch some only
+	Fetched   int64 // bytes fetched as ranges of chunks
 	Messages  int64 // posted
 	Virtual   int64 // milliseconds of virtual time
-	Unopened  int   // rounds that a quorum ended without a set, and whose step was taken again
+	Unopened  int   // rounds that ended without a set and were retried
 	Included  []protocol.Set
 	Trace     [sha256.Size]byte
 }
 
 // Times of the simulated world, in milliseconds of virtual time.
 const (
-	tickEvery    = 20
-	coarse       = 5   // as many in one
-	syncEvery    = 100 // at least: a node that hears nothing new asks another one after ten ticks
-	minDelay     = 1
-	maxDelay     = 40
-	noticeAfter  = 200    // a crashed or disconnected hospital is known to be away
-	stallAfter   = 30_000 // the run ends if nothing new happens for this long
-	longestRun   = 3_600_000
-	longEnough   = 600_000 // where ticks are coarse: far more than any run took
-	retryFetch   = 100
-	slowdown     = 30
-	lossyShare   = 0.5
-	corruptShare = 0.5
+	tickEvery        = 20
+	coarseFactor     = 5   // ticks that Hardship.Coarse merges into one
+	syncEvery        = 100 // minimum interval of anti-entropy
+	minDelay         = 1
+	maxDelay         = 40
+	noticeAfter      = 200    // delay of the failure detector
+	stallAfter       = 30_000 // the run ends if nothing new happens for this long
+	maxRunTime       = 3_600_000
+	maxCoarseRunTime = 600_000 // far more than any such run needs
+	retryFetch       = 100
+	slowdown         = 30
+	lossyShare       = 0.5
+	corruptShare     = 0.5
 )
 
 var deadlines = protocol.Deadlines{
@@ -134,12 +132,13 @@ var deadlines = protocol.Deadlines{
 	View:   25,
 }
 
-// deadlines returns those of a round that begins with a state.
+// deadlines returns the deadlines of the round that begins with a state.
 func (s *sim) deadlines(state protocol.Hash) protocol.Deadlines {
 	d := deadlines
 	d.Stall = s.opt.Stall
 	if s.opt.Coarse {
-		d.Commit, d.Deal, d.Attest, d.View, d.Stall = d.Commit/coarse, d.Deal/coarse, d.Attest/coarse, d.View/coarse, d.Stall/coarse
+		d.Commit, d.Deal, d.Attest, d.View, d.Stall =
+			d.Commit/coarseFactor, d.Deal/coarseFactor, d.Attest/coarseFactor, d.View/coarseFactor, d.Stall/coarseFactor
 	}
 	d = d.Again(s.tries[state], s.opt.Thresholds)
 	s.stall = max(s.stall, s.tick()*int64(d.Stall))
@@ -149,40 +148,41 @@ func (s *sim) deadlines(state protocol.Hash) protocol.Deadlines {
 // tick returns the length of a tick in milliseconds.
 func (s *sim) tick() int64 {
 	if s.opt.Coarse {
-		return coarse * tickEvery
+		return coarseFactor * tickEvery
 	}
 	return tickEvery
 }
 
-const patience = 50
+// catchUpTicks is SessionConfig.Patience, in fine ticks.
+const catchUpTicks = 50
 
 // sim is the state of one run.
 type sim struct {
-	opt       Options
-	random    *random
-	now       int64
-	sequence  uint64
-	queue     queue
-	first     uint64      // round
-	hospitals []*hospital // by party; 0 is nil
-	furthest  uint64      // the latest round that any hospital has begun
-	progress  int64       // when a new message was last sent
-	stall     int64       // the longest deadline of that name so far: milliseconds
-	waiting   []waiting
-	plot      plot
-	late      map[copyTo]int64 // when a late message may arrive
-	apart     protocol.Set     // by a partition, from the rest
-	partedAt  int64
-	healsAt   int64                                     // no progress is expected before
-	struck    protocol.Set                              // by a fault that is no lie
-	said      map[[2]uint64]int64                       // by round and hospital: see firstSaid
-	aborted   map[uint64]string                         // by round: why the study ended there
-	unopened  map[protocol.Hash]uint64                  // by state: how many rounds before it had no result
-	tries     map[protocol.Hash]int                     // by state: how many of these just before it
-	opened    map[uint64]map[protocol.Hash]bool         // by round
-	results   map[uint64]map[protocol.Hash]protocol.Set // by round: result hash to included
-	res       Result
-	trace     hash.Hash
+	opt           Options
+	random        *random
+	now           int64
+	sequence      uint64
+	queue         queue
+	first         uint64      // round
+	hospitals     []*hospital // by party; 0 is nil
+	furthest      uint64      // the latest round that any hospital has begun
+	progress      int64       // when a new message was last sent
+	stall         int64       // the longest Deadlines.Stall so far, in milliseconds
+	recoveries    []recovery
+	adversary     adversary
+	late          map[delivery]int64 // when a late message may arrive
+	apart         protocol.Set       // one side of the current partition
+	partitionedAt int64
+	healsAt       int64                                     // no progress is expected before
+	faulty        protocol.Set                              // hospitals with a fault that is not Byzantine
+	firstPostAt   map[[2]uint64]int64                       // by round and hospital: see recordFirstPost
+	aborted       map[uint64]string                         // by round: why the study ended there
+	unopened      map[protocol.Hash]uint64                  // by state: how many rounds before it had no result
+	tries         map[protocol.Hash]int                     // by state: how many of these just before it
+	opened        map[uint64]map[protocol.Hash]bool         // by round
+	results       map[uint64]map[protocol.Hash]protocol.Set // by round: result hash to included
+	res           Result
+	trace         hash.Hash
 }
 
 // Run runs one simulation.
@@ -197,13 +197,14 @@ func Run(opt Options) (Result, error) {
 	return s.finish(), nil
 }
 
-// newSim starts all hospitals.
+// newSim validates the faults and starts all hospitals.
 func newSim(opt Options) (*sim, error) {
 	opt.Rounds = max(opt.Rounds, 1)
 	first := uint64(1)
 	if opt.Work != nil {
 		first, opt.Rounds = 0, int(opt.Work.Last())
 	}
+
 	for _, f := range opt.Faults {
 		if f.NeedsTolerance() && opt.Thresholds.Liars == 0 {
 			return nil, fmt.Errorf("fault %s makes a hospital lie, and this federation tolerates no liar", f)
@@ -221,6 +222,7 @@ func newSim(opt Options) (*sim, error) {
 			opt.Rounds = max(opt.Rounds, int(f.Round), int(f.End()))
 		}
 	}
+
 	s := &sim{
 		opt:     opt,
 		first:   first,
@@ -230,6 +232,7 @@ func newSim(opt Options) (*sim, error) {
 	}
 	s.unopened, s.tries = map[protocol.Hash]uint64{}, map[protocol.Hash]int{}
 	s.opened, s.results = map[uint64]map[protocol.Hash]bool{}, map[uint64]map[protocol.Hash]protocol.Set{}
+
 	s.hospitals = make([]*hospital, opt.Thresholds.Parties+1)
 	for p := 1; p < len(s.hospitals); p++ {
 		h, err := newHospital(s, protocol.Party(p))
@@ -238,12 +241,14 @@ func newSim(opt Options) (*sim, error) {
 		}
 		s.hospitals[p] = h
 	}
-	s.newPlot()
-	s.said = map[[2]uint64]int64{}
-	if s.late = map[copyTo]int64{}; opt.Late > 0 {
-		s.healsAt = calm + opt.LateBy
+
+	s.newAdversary()
+	s.firstPostAt = map[[2]uint64]int64{}
+	if s.late = map[delivery]int64{}; opt.Late > 0 {
+		s.healsAt = stabilisationTime + opt.LateBy
 	}
 	s.drawFaults()
+
 	for _, h := range s.hospitals[1:] {
 		if err := h.start(); err != nil {
 			return nil, err
@@ -252,7 +257,7 @@ func newSim(opt Options) (*sim, error) {
 	return s, nil
 }
 
-// loop processes events until every hospital that can finish has done so, or no hospital has sent anything new for long.
+// loop processes events until every honest hospital that can finish has done so, or the run has made no progress for a long time.
 func (s *sim) loop() error {
 	for len(s.queue) > 0 && !s.finished() {
 		if s.opt.Stop != nil {
@@ -260,12 +265,14 @@ func (s *sim) loop() error {
 				return err
 			}
 		}
+
 		e := heap.Pop(&s.queue).(*event)
 		s.now = e.at
-		if s.now-max(s.progress, s.healsAt) > max(stallAfter, 2*s.stall) || s.now > s.longest() {
+		if s.now-max(s.progress, s.healsAt) > max(stallAfter, 2*s.stall) || s.now > s.maxTime() {
 			return nil
 		}
-		s.note(e)
+
+		s.traceEvent(e)
 		if err := e.do(); err != nil {
 			return fmt.Errorf("seed %d, at %d ms: %w", s.opt.Seed, s.now, err)
 		}
@@ -273,25 +280,26 @@ func (s *sim) loop() error {
 	return nil
 }
 
-func (s *sim) longest() int64 {
+func (s *sim) maxTime() int64 {
 	if s.opt.Coarse {
-		return longEnough
+		return maxCoarseRunTime
 	}
-	return longestRun
+	return maxRunTime
 }
 
-// note adds an event to the trace.
-func (s *sim) note(e *event) {
+// traceEvent adds an event to the trace.
+func (s *sim) traceEvent(e *event) {
 	b := binary.BigEndian.AppendUint64([]byte(e.what), uint64(e.at))
 	b = binary.BigEndian.AppendUint16(b, uint16(e.to))
 	s.trace.Write(b)
 	s.trace.Write(e.id[:])
 }
 
+// finished reports whether every honest hospital has finished or is permanently away.
 func (s *sim) finished() bool {
-	liars := s.liars()
+	byzantine := s.byzantine()
 	for _, h := range s.hospitals[1:] {
-		if !h.finished && !h.goneForGood() && !liars.Has(h.party) {
+		if !h.finished && !h.goneForGood() && !byzantine.Has(h.party) {
 			return false
 		}
 	}
@@ -304,12 +312,13 @@ func (s *sim) log(p protocol.Party, format string, args ...any) {
 	}
 }
 
-// finish judges the run.
+// finish checks the invariants that span hospitals and rounds, and returns the result.
 func (s *sim) finish() Result {
 	s.res.Virtual = s.now
 	for _, count := range s.unopened {
 		s.res.Unopened = max(s.res.Unopened, int(count))
 	}
+
 	for round := s.first; round <= s.furthest; round++ {
 		if len(s.results[round]) > 1 || len(s.opened[round]) > 1 {
 			s.res.Split = true
@@ -318,27 +327,29 @@ func (s *sim) finish() Result {
 			if set != (protocol.Set{}) {
 				s.res.Included = append(s.res.Included, set)
 			} else if len(s.opened[round]) > 0 {
-				s.res.Split = true // a hospital opened a sum that should never open
+				s.res.Split = true // a set was opened in a round that ended without one
 			}
 		}
 	}
 	s.res.LeftOut = s.leftOut()
+
 	var named protocol.Set
-	liars := s.liars()
+	byzantine := s.byzantine()
 	for _, h := range s.hospitals[1:] {
-		if liars.Has(h.party) {
-			continue // a liar's statements about others prove nothing
+		if byzantine.Has(h.party) {
+			continue // only the evidence of honest hospitals is checked
 		}
 		for _, e := range h.evidence() {
 			named.Add(e.Liar)
 			if s.opt.Evidence != nil {
 				s.opt.Evidence(e)
 			}
-			s.res.Unproved = s.res.Unproved || h.proves(e) != nil
+			s.res.Unproved = s.res.Unproved || h.verifyEvidence(e) != nil
 		}
 	}
 	s.res.Named = named.Parties()
-	s.res.Slandered = !named.Within(liars)
+	s.res.Slandered = !named.Within(byzantine)
+
 	for round, why := range s.aborted {
 		s.res.Aborted = why
 		if why != SpoiledSum && len(s.results[round]) > 0 {
@@ -348,6 +359,7 @@ func (s *sim) finish() Result {
 			s.res.Split = s.res.Split || len(s.opened[later])+len(s.results[later]) > 0 // a hospital continued
 		}
 	}
+
 	s.res.Completed = s.finished() && len(s.aborted) == 0
 	if !s.res.Completed && !s.finished() {
 		s.res.Aborted = s.noQuorum()
@@ -359,16 +371,17 @@ func (s *sim) finish() Result {
 
 // leftOut reports whether a sum lacks an honest hospital that suffered no fault.
 func (s *sim) leftOut() bool {
-	there := protocol.AllOf(len(s.hospitals) - 1).Minus(s.liars()).Minus(s.struck)
+	healthy := protocol.AllOf(len(s.hospitals) - 1).Minus(s.byzantine()).Minus(s.faulty)
 	for _, included := range s.res.Included {
-		if !there.Within(included) {
+		if !healthy.Within(included) {
 			return true
 		}
 	}
 	return false
 }
 
-// noQuorum explains a stall by the hospitals that are away. It returns "" if they do not explain it.
+// noQuorum returns why the run stopped if too many hospitals are away for some phase. It returns "" if the run should have
+// continued.
 func (s *sim) noQuorum() string {
 	var away protocol.Set
 	for p, h := range s.hospitals {
@@ -376,18 +389,20 @@ func (s *sim) noQuorum() string {
 			away.Add(protocol.Party(p))
 		}
 	}
+
 	for _, h := range s.hospitals[1:] {
-		if h.away() || h.finished || h.session.Round() == nil || s.liars().Has(h.party) {
+		if h.away() || h.finished || h.session.Round() == nil || s.byzantine().Has(h.party) {
 			continue
 		}
+
 		status := h.session.Round().Status()
-		here := 0
+		reachable := 0
 		for _, p := range status.Waiting {
 			if !away.Has(p) {
-				here++
+				reachable++
 			}
 		}
-		if status.Needed > here {
+		if status.Needed > reachable {
 			return "quorum not reached in " + status.Phase.String()
 		}
 	}

@@ -11,9 +11,9 @@ import (
 	"consilium/protocol/scheme"
 )
 
-// standIn replaces scheme paillier in tests with many runs. It has the same sizes and the same rules for validity, but no
-// arithmetic, and it hides nothing. A deal is the plain update with a digest that binds it to sender and round. An opening is a
-// digest of the sum, the set and its opener.
+// standIn is a fast, insecure fake of scheme paillier for tests with many runs. It has the same sizes and rules of validity. A deal
+// is the plaintext update with a digest that binds it to sender and round, and an opening is a digest of the sum, the set and its
+// sender.
 type standIn struct {
 	self        protocol.Party
 	description protocol.Description
@@ -36,6 +36,7 @@ func newStandIn(self protocol.Party, d protocol.Description) (*standIn, error) {
 	if err := scheme.CheckHolders(d.Thresholds, holders, k); err != nil {
 		return nil, err
 	}
+
 	packing, err := paillier.NewPacking(standInBits, int64(d.Limit), d.Thresholds.Parties, int(d.Length))
 	if err != nil {
 		return nil, err
@@ -66,6 +67,7 @@ func (s *standIn) Deal(update protocol.Vector, seed protocol.Seed) (protocol.Bod
 	if len(update)*8+len(seed) > int(s.PartSize()) {
 		return protocol.Body{}, errors.New("the stand-in has no room for the update")
 	}
+
 	content := append([]byte{}, seed[:]...) // two deals of one update differ
 	for _, v := range update {
 		content = binary.BigEndian.AppendUint64(content, uint64(v))
@@ -85,7 +87,7 @@ func (s *standIn) chunks(content []byte) protocol.Chunks {
 	return append(chunks, content)
 }
 
-// proof binds a part to a place.
+// proof returns a fake proof that binds a part to its purpose, sender, round and the given hashes.
 func (s *standIn) proof(what string, from protocol.Party, part protocol.Chunks, places ...protocol.Hash) []byte {
 	d := sha256.New()
 	d.Write([]byte(what))
@@ -104,10 +106,12 @@ func (s *standIn) verify(what string, from protocol.Party, body protocol.Body, p
 	if body.Parts[0] == nil {
 		return nil, &protocol.Invalid{Why: "no content"}
 	}
+
 	part, err := copyOf(body.Parts[0])
 	if err != nil {
 		return nil, err
 	}
+
 	if string(body.Public) != string(s.proof(what, from, part, places...)) {
 		return nil, &protocol.Invalid{Why: "the proof of a " + what + " does not verify"}
 	}
@@ -126,10 +130,12 @@ func (s *standIn) sum(set protocol.Certified) (protocol.Vector, error) {
 		if deal.Body.Parts == nil {
 			return nil, protocol.ErrMoreOpenings
 		}
+
 		part, err := copyOf(deal.Body.Parts[0])
 		if err != nil {
 			return nil, err
 		}
+
 		var content []byte
 		for _, chunk := range part {
 			content = append(content, chunk...)
@@ -162,10 +168,12 @@ func (s *standIn) CheckOpening(set protocol.Certified, opening protocol.Post) er
 	if err != nil {
 		return err
 	}
+
 	part, err := s.verify("opening", opening.From, opening.Body, set.ID)
 	if err != nil {
 		return err
 	}
+
 	want := s.partial(opening.From, sum, set.ID)
 	for i := range want {
 		if len(part) != len(want) || string(part[i]) != string(want[i]) {
@@ -179,10 +187,12 @@ func (s *standIn) Combine(set protocol.Certified, openings []protocol.Post) (pro
 	if len(openings) < s.k {
 		return nil, protocol.ErrMoreOpenings
 	}
+
 	sum, err := s.sum(set)
 	if err != nil {
 		return nil, err
 	}
+
 	for _, opening := range openings[:s.k] {
 		err := s.CheckOpening(set, opening)
 		if invalid := (*protocol.Invalid)(nil); errors.As(err, &invalid) {

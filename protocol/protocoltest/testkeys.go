@@ -19,6 +19,7 @@ func TestKeys(bits int, t protocol.Thresholds) ([]*scheme.PaillierKey, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	keys := make([]*scheme.PaillierKey, t.Parties+1)
 	for party := range keys {
 		key := *first

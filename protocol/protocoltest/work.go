@@ -2,7 +2,7 @@ package protocoltest
 
 import "consilium/protocol"
 
-// Work says what the rounds 0 to Last sum, in place of random values.
+// Work supplies the updates of the rounds 0 to Last, in place of random values.
 type Work interface {
 	Last() uint64
 	// Over reports whether the study ends before this round, which a hospital has reached. That may be before Last.
@@ -27,20 +27,20 @@ func (s *sim) shape(round uint64) (values int, limit int64) {
 // Links describe the connections between any two hospitals.
 type Links struct {
 	Latency int64   // milliseconds, one way
-	Bits    int64   // a second, out of each hospital; above 0
+	Bits    int64   // per second, of each hospital's uplink; above 0
 	Loss    float64 // share of messages
 	// Between, if set, replaces Latency and Loss.
 	Between func(a, b protocol.Party) (latency int64, loss float64)
 }
 
-func (l *Links) of(a, b *hospital) (latency int64, loss float64) {
+func (l *Links) between(a, b *hospital) (latency int64, loss float64) {
 	if l.Between != nil {
 		return l.Between(a.party, b.party)
 	}
 	return l.Latency, l.Loss
 }
 
-// Note is something that happened in a run.
+// Note is an event of a run, for Options.Watch.
 type Note struct {
 	At       int64 // milliseconds of virtual time
 	Hospital protocol.Party
@@ -51,14 +51,14 @@ type Note struct {
 	Fault    *Fault            // with Struck and Recovered
 }
 
-// Subjects of a note.
+// Values of Note.What.
 const (
 	Arrived   = "arrived" // a hospital has come to the gate of a round
 	Began     = "began"   // a hospital begins a round, or resumes it
-	Stepped   = "stepped" // something happened to it in the round
+	Stepped   = "stepped" // it has processed an event of the round
 	Summed    = "summed"  // it holds the sum
-	Ended     = "ended"   // the study has ended before its end
-	Struck    = "struck"
+	Ended     = "ended"   // the study has ended early
+	Struck    = "struck"  // a fault was injected
 	Recovered = "recovered"
 	Completed = "completed" // it has finished the last round
 )

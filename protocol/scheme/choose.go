@@ -12,26 +12,27 @@ import (
 type Choice struct {
 	Scheme  string
 	Packing int    // values in one polynomial of scheme shamir, elsewhere 1
-	Why     string // for people
+	Why     string // the reason, for display
 }
 
-// Choose picks the cheaper of the two schemes that need no key, and says why. An update has length values of magnitude up to
-// limit. Any colluders hospitals together must learn nothing: 0 stands for the most, k−1, and fewer let scheme shamir pack.
-// Where liars are tolerated and n is too small to find wrong openings, only masked works.
+// Choose picks the faster of the two schemes that need no key, shamir and masked, for updates of length values of magnitude up to
+// limit. colluders is the size of a coalition that must learn nothing: 0 stands for the maximum, k−1, and smaller values let shamir
+// pack. If f > 0 and n is too small for error correction, only masked works.
 func Choose(t protocol.Thresholds, length, limit uint64, colluders int) (Choice, error) {
-	return choose(t, length, limit, colluders, today)
+	return choose(t, length, limit, colluders, currentCosts)
 }
 
 // ChooseFirst chooses as release 0.1.0 does, for studies that must resume under the scheme with which they began.
 func ChooseFirst(t protocol.Thresholds, length, limit uint64, colluders int) (Choice, error) {
-	return choose(t, length, limit, colluders, first)
+	return choose(t, length, limit, colluders, firstCosts)
 }
 
-func choose(t protocol.Thresholds, length, limit uint64, colluders int, by pace) (Choice, error) {
+func choose(t protocol.Thresholds, length, limit uint64, colluders int, costs costModel) (Choice, error) {
 	packing, err := Packing(t, colluders)
 	if err != nil {
 		return Choice{}, err
 	}
+
 	shamir, masked := Choice{Scheme: protocol.SchemeShamir, Packing: packing}, Choice{Scheme: protocol.SchemeMasked, Packing: 1}
 	if _, err := newMasked(1, protocol.Description{
 		Thresholds: t,
@@ -46,8 +47,9 @@ func choose(t protocol.Thresholds, length, limit uint64, colluders int, by pace)
 		masked.Why = fmt.Sprintf("scheme shamir cannot find the wrong answers of %d dishonest hospitals among %d", t.Liars, t.Parties)
 		return masked, nil
 	}
-	s, m := shamir.estimate(t, length, limit, today), masked.estimate(t, length, limit, today)
-	if worthIt*shamir.estimate(t, length, limit, by) <= masked.estimate(t, length, limit, by) {
+
+	s, m := shamir.estimate(t, length, limit, currentCosts), masked.estimate(t, length, limit, currentCosts)
+	if shamirDiscount*shamir.estimate(t, length, limit, costs) <= masked.estimate(t, length, limit, costs) {
 		shamir.Why = fmt.Sprintf("about %s a round (masked: %s)", milliseconds(s), milliseconds(m))
 		return shamir, nil
 	}
@@ -62,29 +64,27 @@ func milliseconds(seconds float64) string {
 	return fmt.Sprintf("%.2g ms", 1e3*seconds)
 }
 
-// Packing returns how many values scheme shamir may pack into one polynomial when any colluders hospitals together must learn
-// nothing. 0 stands for the most, k−1, which allows no packing.
+// Packing returns how many values scheme shamir may pack into one polynomial while staying private against a coalition of colluders
+// hospitals. 0 stands for the maximum, k−1, which allows no packing.
 func Packing(t protocol.Thresholds, colluders int) (int, error) {
 	k := t.Openings()
 	switch {
 	case colluders < 0 || colluders >= k:
 		return 0, fmt.Errorf("%d hospitals that combine their numbers and must learn nothing: from 1 to %d, since %d open a sum; 0 "+
 			"takes the most", colluders, k-1, k)
-	case colluders == 0 || t.Liars > 0 || t.Parties < leastPacked:
+	case colluders == 0 || t.Liars > 0 || t.Parties < minPackingParties:
 		return 1, nil
 	}
-	return k - max(colluders, leastSecret), nil
+	return k - max(colluders, minPrivacyThreshold), nil
 }
 
-// Colluders returns how many hospitals may combine what they know and still see only sums over two other hospitals or more.
-// They are fewer than open an update, and two fewer than the smallest set has. One of them may be missing from the sum, so even
-// the smallest set does not help them.
+// Colluders returns the size of the largest coalition that learns nothing finer than a sum over two other hospitals. It must be
+// below the privacy threshold of the sharing, and at least two smaller than the smallest set.
 func Colluders(openings, packing, smallestSet int) int {
 	return min(openings-max(1, packing), smallestSet-2)
 }
 
-// Modulus returns the size of the ring that a round's description names, in bits. Scheme masked takes the smaller one in which
-// sums fit. Other schemes have none.
+// Modulus returns Description.Modulus for a scheme: for masked, the bits of the smaller ring in which sums fit, and otherwise 0.
 func Modulus(scheme string, t protocol.Thresholds, limit uint64) uint32 {
 	switch {
 	case scheme != protocol.SchemeMasked:
@@ -95,8 +95,8 @@ func Modulus(scheme string, t protocol.Thresholds, limit uint64) uint32 {
 	return 64
 }
 
-// Costs of a hospital's work, in nanoseconds of one core, and of moving bodies, as measured on the machine of
-// docs/performance.md.
+// Constants of the cost model: computation in nanoseconds of one core, as measured on the machine of docs/performance.md, and the
+// assumed network.
 const (
 	costWeigh  = 0.9   // one share, times one coefficient
 	costFill   = 1.6   // one random element
@@ -106,92 +106,96 @@ const (
 	costShare  = 80_000
 	nanosecond = 1e-9
 
-	linkBytes = 12.5e6 // a second: 100 Mbit/s
-	linkDelay = 0.02   // seconds one way
-	boxAround = 1200   // bytes of a box beside its content
+	linkBytes   = 12.5e6 // bytes per second: 100 Mbit/s
+	linkDelay   = 0.02   // seconds one way
+	boxOverhead = 1200   // bytes of a box beside its content
 
-	// worthIt asks for a saving of a twentieth before a study rests on a further assumption.
-	worthIt = 0.95
+	// shamirDiscount makes masked, which rests on further assumptions, the choice only if it is at least 5 % faster.
+	shamirDiscount = 0.95
 )
 
-// pace is what a release's rounds take beside their work, as measured over a simulated line.
-type pace struct {
-	common      float64 // seconds of a round with either scheme
-	maskedSlots float64 // messages that a round of masked has in sequence beyond one of shamir
-	slicedSlots float64 // and one in slices beyond those
-	box         float64 // bytes of a box that travel inside its message
-	public      float64 // the same for all other content
-	ask         float64 // seconds to ask for content that does not
-	waste       float64 // factor by which a line is slower that many streams share
-	window      float64 // bytes that a stream sends before it hears from the other side
+// costModel holds the communication costs of a release's rounds, as measured over a simulated link.
+type costModel struct {
+	common       float64 // seconds that a round takes under either scheme
+	maskedDelays float64 // message delays that masked needs beyond shamir
+	slicedDelays float64 // further message delays of a sliced round
+	box          float64 // largest inline box, in bytes
+	public       float64 // largest other inline content, in bytes
+	request      float64 // seconds to request content that is not inline
+	contention   float64 // slowdown of a link that many streams share
+	window       float64 // initial window of a stream, in bytes
 }
 
 var (
-	first = pace{
-		maskedSlots: 5,
-		slicedSlots: 2,
-		box:         protocol.InlineBox,
-		public:      protocol.InlinePublic,
-		ask:         0.08,
-		waste:       1.3,
-		window:      40e3,
+	firstCosts = costModel{
+		maskedDelays: 5,
+		slicedDelays: 2,
+		box:          protocol.InlineBox,
+		public:       protocol.InlinePublic,
+		request:      0.08,
+		contention:   1.3,
+		window:       40e3,
 	}
-	today = pace{
-		common:      0.1,
-		maskedSlots: 2,
-		slicedSlots: 3,
-		box:         protocol.MostInline,
-		public:      protocol.MostInline,
-		ask:         0.04,
-		waste:       1.4,
-		window:      60e3,
+	currentCosts = costModel{
+		common:       0.1,
+		maskedDelays: 2,
+		slicedDelays: 3,
+		box:          protocol.MostInline,
+		public:       protocol.MostInline,
+		request:      0.04,
+		contention:   1.4,
+		window:       60e3,
 	}
 )
 
-// travel estimates how many seconds parts of so many bytes take from each hospital to each, where one sends so many bytes in
-// all. A stream takes some round trips until it is up to speed.
-func (by pace) travel(part, sent float64, inline bool) float64 {
-	seconds := by.waste*sent/linkBytes + linkDelay*max(0, math.Log2(part/by.window))
+// transfer estimates the seconds of an all-to-all exchange in which each hospital sends parts of part bytes, and sent bytes in all.
+// The logarithm accounts for the slow start of a stream.
+func (m costModel) transfer(part, sent float64, inline bool) float64 {
+	seconds := m.contention*sent/linkBytes + linkDelay*max(0, math.Log2(part/m.window))
 	if !inline {
-		seconds += by.ask
+		seconds += m.request
 	}
 	return seconds
 }
 
 // estimate returns how many seconds a round takes with all hospitals connected.
-func (c Choice) estimate(t protocol.Thresholds, length, limit uint64, by pace) float64 {
+func (c Choice) estimate(t protocol.Thresholds, length, limit uint64, m costModel) float64 {
 	n, k, d := float64(t.Parties), float64(t.Openings()), float64(length)
 	if c.Scheme == protocol.SchemeShamir {
 		l, seeds := float64(c.Packing), 0.0
 		if t.Liars == 0 {
 			seeds = k - l
 		}
+
 		polynomials := math.Ceil(d / l)
 		part := 8 * polynomials
 		dealt, opened := (n-1-seeds)*part, (k-1)*part
 		work := polynomials*((n-k+l)*k*costWeigh+2*(k-l)*costFill+l*k*costWeigh) + 2*(dealt+opened)*costBytes
-		return by.common + work*nanosecond + by.travel(part, dealt, part+boxAround <= by.box) + by.travel(part, opened, part <= by.public)
+		return m.common + work*nanosecond + m.transfer(part, dealt, part+boxOverhead <= m.box) +
+			m.transfer(part, opened, part <= m.public)
 	}
+
 	modulus := Modulus(c.Scheme, t, limit)
 	sliced, _ := Sliced(t, length, modulus)
 	work := n * (2*k*costPoint + costShare)
-	return by.common + work*nanosecond + estimateSums(t, length, modulus, sliced, by) + by.maskedSlots*linkDelay
+	return m.common + work*nanosecond + estimateSums(t, length, modulus, sliced, m) + m.maskedDelays*linkDelay
 }
 
-// estimateSums returns the part of that estimate for masked updates and their sum. In a sliced round a hospital receives f+c+1
-// vectors and sends as many, and adds up f+1 slices of n. Their roots are posted, and the sum goes around.
-func estimateSums(t protocol.Thresholds, length uint64, modulus uint32, sliced bool, by pace) float64 {
+// estimateSums estimates the seconds spent on the masked updates and their sum. In a sliced round a hospital sends and receives
+// f+c+1 vectors and adds up max(2, f+1) of the n slices, after which the roots are posted and the sum is gathered.
+func estimateSums(t protocol.Thresholds, length uint64, modulus uint32, sliced bool, m costModel) float64 {
 	n, part := float64(t.Parties), float64(modulus)/8*float64(length)
 	if !sliced {
-		return (2*n*part/4*costMask+2*n*part*costBytes)*nanosecond + by.travel(part, (n-1)*part, part <= by.public)
+		return (2*n*part/4*costMask+2*n*part*costBytes)*nanosecond + m.transfer(part, (n-1)*part, part <= m.public)
 	}
+
 	held, added := float64(t.Missing()+1), float64(max(2, t.Liars+1))
 	work := (n+added)*part/4*costMask + 2*(held+1)*part*costBytes
-	return work*nanosecond + by.travel(held*part/n, held*part, false) + by.slicedSlots*linkDelay + by.travel(part/n, part, false)
+	return work*nanosecond + m.transfer(held*part/n, held*part, false) + m.slicedDelays*linkDelay + m.transfer(part/n, part, false)
 }
 
-// Vectors returns how many vectors as long as an update a hospital sends in a round of scheme masked. In slices these are f+c+1
-// for its update, and what it adds up of the sum.
+// Vectors returns how much a hospital sends in a round of scheme masked, in multiples of an update. In a sliced round that is about
+// f+c+1 for the replicas of its update, and one for its slices of the sum.
 func Vectors(t protocol.Thresholds, sliced bool) float64 {
 	n := float64(t.Parties)
 	if !sliced {
@@ -200,19 +204,20 @@ func Vectors(t protocol.Thresholds, sliced bool) float64 {
 	return (float64(t.Missing()+1)*(n-1) + n - float64(max(2, t.Liars+1))) / n
 }
 
-// Sent returns how many bytes these vectors have, for updates of length values of 32 bits.
+// Sent returns the bytes that a hospital sends in a round of scheme masked with length values of 32 bits.
 func Sent(t protocol.Thresholds, length uint64) float64 {
 	sliced, _ := Sliced(t, length, 32)
 	return 4 * float64(length) * Vectors(t, sliced)
 }
 
-// Sliced reports whether to slice the rounds of scheme masked, and says why. Slices take a few more messages, so they have to
-// save a fifth of the time. It reckons as release 0.1.0 does, which may run at other hospitals.
+// Sliced reports whether to slice the rounds of scheme masked, and why. Slicing adds message delays, so it must save a fifth of the
+// time. The estimate uses the costs of release 0.1.0, which may run at other hospitals and must reach the same answer.
 func Sliced(t protocol.Thresholds, length uint64, modulus uint32) (sliced bool, why string) {
-	whole, slices := estimateSums(t, length, modulus, false, first), estimateSums(t, length, modulus, true, first)
+	whole, slices := estimateSums(t, length, modulus, false, firstCosts), estimateSums(t, length, modulus, true, firstCosts)
 	traffic := fmt.Sprintf("a hospital sends %.1f vectors of %d values instead of %.0f, which takes %.3g ms a round at 100 Mbit/s "+
 		"instead of %.3g",
 		Vectors(t, true), length, Vectors(t, false), 1e3*slices, 1e3*whole)
+
 	if slices > 0.8*whole {
 		return false, "not sliced: in slices " + traffic
 	}

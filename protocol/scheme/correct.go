@@ -8,12 +8,13 @@ import (
 	"consilium/sharing"
 )
 
-// findWrong returns a *BadOpening for an opening that does not lie on the polynomials of the others. At most f hospitals lie:
-// where k+f openings agree, k of them are honest, and determine the polynomials. ErrMoreOpenings says that too few agree so
-// far.
+// findWrong decodes the openings as a Reed–Solomon code, and returns a *BadOpening for one that is not on the polynomials of the
+// others. If k+f openings are consistent, k of them are honest and determine the polynomials. With fewer it returns
+// ErrMoreOpenings.
 //
-// It decodes random combinations of all values instead of each value, repeated as in the degree check. An opening that is wrong
-// anywhere is wrong in these. Their coefficients depend on all openings, so no hospital can choose its opening after them.
+// Instead of each value it decodes a few random linear combinations of all values, as in the degree check; an error anywhere shows
+// in these with overwhelming probability. The coefficients are hashed from all openings (Fiat–Shamir), so nobody can choose an
+// opening after them.
 func (s *Shamir) findWrong(set protocol.Hash, openings []protocol.Post) error {
 	parts := make([]protocol.Source, len(openings))
 	transcript := append([]byte{}, set[:]...)
@@ -28,18 +29,21 @@ func (s *Shamir) findWrong(set protocol.Hash, openings []protocol.Post) error {
 		}
 		transcript = ref.Append(opening.From.Append(transcript))
 	}
+
 	sums, err := s.combinations(parts, s.length, 0, protocol.Digest("consilium/openings/1", transcript))
-	if wrong := (*wrongPart)(nil); errors.As(err, &wrong) {
+	if wrong := (*malformedPart)(nil); errors.As(err, &wrong) {
 		return &protocol.BadOpening{From: openings[wrong.index].From, Why: wrong.Why}
 	}
 	if err != nil {
 		return err
 	}
+
 	for rep := range repetitions {
 		values := make([]sharing.Element, len(openings))
 		for i := range values {
 			values[i] = sums[i][rep]
 		}
+
 		agrees, count, err := sharing.Correct(abscissae(openings), values, s.k)
 		if err != nil {
 			return err
@@ -47,6 +51,7 @@ func (s *Shamir) findWrong(set protocol.Hash, openings []protocol.Post) error {
 		if count < s.k+s.f {
 			return protocol.ErrMoreOpenings
 		}
+
 		for i, ok := range agrees {
 			if !ok {
 				return &protocol.BadOpening{From: openings[i].From, Why: fmt.Sprintf("it is not on the polynomials of %d others", count)}
@@ -56,7 +61,7 @@ func (s *Shamir) findWrong(set protocol.Hash, openings []protocol.Post) error {
 	return nil
 }
 
-// Convicts proves to a third party that an opening is wrong, by the others of the same set. The proof is an *Invalid.
+// Convicts returns *Invalid if an opening contradicts k+f others of the same set, which any third party can check.
 func (s *Shamir) Convicts(set protocol.Hash, opening protocol.Post, others []protocol.Post) error {
 	bad := (*protocol.BadOpening)(nil)
 	err := s.findWrong(set, append([]protocol.Post{opening}, others...))

@@ -184,7 +184,7 @@ func TestColludingOpenings(t *testing.T) {
 	s, body := checked(t, th, protocol.Vector{5}, protocol.Seed{3})
 	k := th.Openings()
 	value := func(p protocol.Party) sharing.Element {
-		e := make([]sharing.Element, s.dealt())
+		e := make([]sharing.Element, s.dealtLength())
 		part, err := protocol.ReadAll(body.Parts[p])
 		if err == nil {
 			err = sharing.Decode(e, part[0])
@@ -236,13 +236,13 @@ func TestCorrectionNeedsEnoughHospitals(t *testing.T) {
 				if _, err := newShamir(1, th, 1, 1); (err == nil) != enough {
 					t.Fatalf("%+v: %v", th, err)
 				}
-				if f > 0 && enough != (n >= leastCorrecting(f, c)) && n != leastCorrecting(f, c) {
-					t.Fatalf("%+v: %d hospitals are said to do", th, leastCorrecting(f, c))
+				if f > 0 && enough != (n >= minPartiesToCorrect(f, c)) && n != minPartiesToCorrect(f, c) {
+					t.Fatalf("%+v: %d hospitals are said to do", th, minPartiesToCorrect(f, c))
 				}
 			}
 			if f > 0 {
 				if _, err := newShamir(1, protocol.Thresholds{
-					Parties:  leastCorrecting(f, c),
+					Parties:  minPartiesToCorrect(f, c),
 					Liars:    f,
 					Dropouts: c,
 				}, 1, 1); err != nil {

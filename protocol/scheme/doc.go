@@ -1,6 +1,6 @@
-// Package scheme hides the updates of a round, and chooses how. Each way is a protocol.Scheme: shares (Shamir), masks that
-// vanish from the sum (Masked), and ciphertexts under a key that many hold together (Paillier).
+// Package scheme implements the cryptography of secure aggregation, as three implementations of [protocol.Scheme]: [Shamir] secret
+// sharing, [Masked] updates under pairwise masks, and threshold [Paillier] encryption.
 //
-// New makes the scheme that a round is described with. A new scheme is a file here, a case in New and in Phases, and a name
-// beside protocol.SchemeShamir.
+// [New] returns the scheme of a round's description, and [Choose] picks the faster of the first two. A new scheme needs a file
+// here, a case in New and in [Phases], and a name beside protocol.SchemeShamir.
 package scheme

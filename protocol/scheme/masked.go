@@ -9,17 +9,17 @@ import (
 	"consilium/sharing"
 )
 
-// Masked hides an update under masks that vanish from the sum (Bonawitz and others, CCS 2017, without their server). Each pair
-// of hospitals has a mask, which one adds and the other subtracts, and each hospital has one of its own.
+// Masked is the double-masking scheme of Bonawitz et al. (CCS 2017), without their server. Each pair of hospitals shares a pairwise
+// mask, which one adds and the other subtracts, so that it cancels in the sum. Each hospital also adds a self mask.
 //
-// A deal holds the shares of two secrets, s and b, from which these masks come. The masked update follows when the hospitals
-// have agreed on who masks. An opening holds shares of b for hospitals in the set, which remove their own masks. For hospitals
-// that dropped out it holds shares of s, which remove their pairwise masks from the others' updates. It never holds both for
-// one hospital: together they show its update.
+// A deal holds verifiable shares of two secrets: s, the Diffie–Hellman key of the pairwise masks, and b, the seed of the self mask.
+// The masked update follows once the hospitals have agreed on who masks. An opening holds shares of b for the hospitals in the set,
+// which remove their self masks, and shares of s for those that dropped out, which remove the pairwise masks that no longer cancel.
+// It never holds both for one hospital, since together they reveal its update.
 //
-// Any k hospitals that collude can open an update, and k−1 learn nothing. Secrecy assumes that discrete logarithms in
-// ristretto255 are hard, and AES. Shares are verified one by one (Feldman), so a wrong one names a liar. It cannot be verified
-// that a hospital masked its true update.
+// Any k colluding hospitals can recover an update, and k−1 learn nothing, under the Diffie–Hellman assumption in ristretto255 and
+// the security of AES. Feldman commitments let each share be verified, so a wrong one convicts its sender. Nothing proves that a
+// hospital masked its true update.
 type Masked struct {
 	self        protocol.Party
 	n           int
@@ -35,7 +35,7 @@ type Masked struct {
 
 var _ protocol.OpeningChecker = (*Masked)(nil)
 
-// newMasked makes the scheme at hospital self for the round that d describes.
+// newMasked returns the scheme of hospital self for the round that d describes.
 func newMasked(self protocol.Party, d protocol.Description) (*Masked, error) {
 	t, ring := d.Thresholds, sharing.Ring(d.Modulus)
 	switch {
@@ -51,6 +51,7 @@ func newMasked(self protocol.Party, d protocol.Description) (*Masked, error) {
 	case d.MaskedChunk() == 0:
 		return nil, fmt.Errorf("a vector of %d bytes cannot be sliced; at most %d", d.Length*uint64(ring.Size()), protocol.MaxPart)
 	}
+
 	s := &Masked{
 		self:        self,
 		n:           t.Parties,
@@ -61,6 +62,7 @@ func newMasked(self protocol.Party, d protocol.Description) (*Masked, error) {
 		description: d.Hash(),
 		chunk:       d.MaskedChunk(),
 	}
+
 	commitments := 2 * s.k * sharing.GroupSize
 	shape := []protocol.PartShape{{
 		Chunks: (commitments + protocol.ChunkSize - 1) / protocol.ChunkSize,
@@ -69,6 +71,7 @@ func newMasked(self protocol.Party, d protocol.Description) (*Masked, error) {
 	for p := range s.n {
 		shape = append(shape, protocol.PartShape{For: protocol.Party(p + 1), Chunks: 1, Size: 2 * sharing.GroupSize})
 	}
+
 	s.shape = &shape
 	return s, nil
 }
@@ -82,23 +85,24 @@ func (s *Masked) PartSize() uint64 { return sharing.GroupSize * uint64(s.n) }
 // Shape lists the commitments for all hospitals, and two shares for each.
 func (s *Masked) Shape(protocol.Party) []protocol.PartShape { return *s.shape }
 
-// Streams of a deal's seed.
+// Indices of the pseudorandom streams that are expanded from a deal's seed.
 const (
 	streamPairSecret uint64 = iota // s
 	streamSelfSecret               // b
 )
 
-// secrets derives s and b of this hospital.
+// secrets derives this hospital's s and b, with their sharing polynomials.
 func (s *Masked) secrets(seed protocol.Seed) (pair, self sharing.SharedSecret) {
 	return sharing.NewSharedSecret(s.k, sharing.NewExpander(seed, streamPairSecret)),
 		sharing.NewSharedSecret(s.k, sharing.NewExpander(seed, streamSelfSecret))
 }
 
-// Deal shares s and b. Part 0 has the commitments to both polynomials, part j the two shares of hospital j.
+// Deal shares s and b. Part 0 holds the Feldman commitments to both polynomials, and part j the two shares of hospital j.
 func (s *Masked) Deal(update protocol.Vector, seed protocol.Seed) (protocol.Body, error) {
 	if len(update) != s.length {
 		return protocol.Body{}, fmt.Errorf("deal an update of %d values in a round of %d", len(update), s.length)
 	}
+
 	pair, self := s.secrets(seed)
 	body := protocol.Body{Parts: map[protocol.Party]protocol.Source{0: inChunks(self.AppendCommitments(pair.AppendCommitments(nil)))}}
 	for j := 1; j <= s.n; j++ {
@@ -115,12 +119,14 @@ func inChunks(content []byte) (chunks protocol.Chunks) {
 	return append(chunks, content)
 }
 
-// commitments reads those of a deal, to s and to b: all k, or only the first count. The first ones are to the secrets.
+// commitments decodes the first count of a deal's k commitments to s and to b. The first of each list commits to the secret itself,
+// and must not be the identity.
 func (s *Masked) commitments(deal protocol.Body, count int) (pair, self []sharing.Commitment, err error) {
-	content, err := wholePart(deal.Parts[0], 2*s.k*sharing.GroupSize)
+	content, err := readPart(deal.Parts[0], 2*s.k*sharing.GroupSize)
 	if err != nil {
 		return nil, nil, err
 	}
+
 	decode := func(from int) (list []sharing.Commitment) {
 		for i := from; i < from+count && err == nil; i++ {
 			var c sharing.Commitment
@@ -132,17 +138,19 @@ func (s *Masked) commitments(deal protocol.Body, count int) (pair, self []sharin
 		}
 		return list
 	}
+
 	if pair, self = decode(0), decode(s.k); err != nil {
 		return nil, nil, &protocol.Invalid{Why: err.Error()}
 	}
 	return pair, self, nil
 }
 
-// wholePart reads a part, which has to have so many bytes.
-func wholePart(part protocol.Source, size int) ([]byte, error) {
+// readPart reads a whole part, and returns *Invalid unless it has exactly size bytes in full chunks.
+func readPart(part protocol.Source, size int) ([]byte, error) {
 	if part == nil || part.Chunks() != (size+protocol.ChunkSize-1)/protocol.ChunkSize {
 		return nil, &protocol.Invalid{Why: fmt.Sprintf("not %d bytes", size)}
 	}
+
 	var content []byte
 	for i := range part.Chunks() {
 		chunk, err := part.Chunk(i)
@@ -157,20 +165,22 @@ func wholePart(part protocol.Source, size int) ([]byte, error) {
 	return content, nil
 }
 
-// Check verifies the shares that are here against the commitments.
+// Check verifies the given shares against the dealer's Feldman commitments.
 func (s *Masked) Check(_ protocol.Party, deal protocol.Body) error {
 	if len(deal.Public) > 0 {
 		return &protocol.Invalid{Why: fmt.Sprintf("a deal of masks has no public bytes, this one has %d", len(deal.Public))}
 	}
+
 	pair, self, err := s.commitments(deal, s.k)
 	if err != nil {
 		return err
 	}
+
 	for p, part := range deal.Parts {
 		if p == 0 {
 			continue
 		}
-		shares, err := wholePart(part, 2*sharing.GroupSize)
+		shares, err := readPart(part, 2*sharing.GroupSize)
 		if err != nil {
 			return err
 		}
@@ -191,18 +201,19 @@ func (s *Masked) Check(_ protocol.Party, deal protocol.Body) error {
 func (s *Masked) Prove(deal protocol.Body, _ protocol.Seed) ([]byte, error) { return deal.Public, nil }
 
 // MostAnswers returns how many shares a dealer may publish.
-func (s *Masked) MostAnswers() int { return mostAnswers(s.k, s.f) }
+func (s *Masked) MostAnswers() int { return maxAnswers(s.k, s.f) }
 
 // Openers returns all hospitals: any k of them open a sum.
 func (s *Masked) Openers() (protocol.Set, int) { return protocol.AllOf(s.n), s.k }
 
-// maskKey derives the key of a mask. It binds the mask to the round, to the deals of those who joined, and to its hospitals.
+// maskKey derives the key of a mask by HKDF, bound to the round, to the set of maskers and to the mask's hospitals.
 func (s *Masked) maskKey(secret []byte, joined protocol.Hash, what string, parties ...protocol.Party) [sharing.MaskKeySize]byte {
 	label := []byte("consilium/mask/1/" + what)
 	label = append(label, joined[:]...)
 	for _, p := range parties {
 		label = p.Append(label)
 	}
+
 	key, err := hkdf.Key(sha256.New, secret, s.description[:], string(label), sharing.MaskKeySize)
 	if err != nil {
 		panic("protocol: " + err.Error()) // the length is fixed
@@ -210,20 +221,20 @@ func (s *Masked) maskKey(secret []byte, joined protocol.Hash, what string, parti
 	return [sharing.MaskKeySize]byte(key)
 }
 
-// pairMask returns the mask of two hospitals as it is in the update of one of them: the lower party adds it, the higher
-// subtracts it. undo returns its inverse.
-func (s *Masked) pairMask(secret sharing.Scalar, public sharing.Commitment, joined protocol.Hash, in, other protocol.Party,
+// pairMask returns the pairwise mask of two hospitals with the sign that it has in owner's update: the lower-numbered hospital adds
+// it, and the higher subtracts it. undo selects its inverse.
+func (s *Masked) pairMask(secret sharing.Scalar, public sharing.Commitment, joined protocol.Hash, owner, other protocol.Party,
 	undo bool) sharing.Mask {
-	key := s.maskKey(sharing.Agree(secret, public), joined, "pair", min(in, other), max(in, other))
-	return sharing.NewMask(key, (in > other) != undo)
+	key := s.maskKey(sharing.Agree(secret, public), joined, "pair", min(owner, other), max(owner, other))
+	return sharing.NewMask(key, (owner > other) != undo)
 }
 
-// selfMask returns the mask that a hospital shares with no other.
-func (s *Masked) selfMask(secret sharing.Scalar, joined protocol.Hash, of protocol.Party, undo bool) sharing.Mask {
-	return sharing.NewMask(s.maskKey(secret.Append(nil), joined, "self", of), undo)
+// selfMask returns a hospital's self mask, or with undo its inverse.
+func (s *Masked) selfMask(secret sharing.Scalar, joined protocol.Hash, owner protocol.Party, undo bool) sharing.Mask {
+	return sharing.NewMask(s.maskKey(secret.Append(nil), joined, "self", owner), undo)
 }
 
-// Mask masks the update over those who joined: y = x + PRG(b) ± PRG(DH).
+// Mask returns y = x + PRG(b) + Σ ±PRG(DH(s, sⱼ)), where j runs over the other hospitals that joined.
 func (s *Masked) Mask(joined protocol.Certified, update protocol.Vector, seed protocol.Seed) (protocol.Body, error) {
 	pair, self := s.secrets(seed)
 	masks := []sharing.Mask{s.selfMask(self.Secret(), joined.JoinedID, s.self, false)}
@@ -237,10 +248,11 @@ func (s *Masked) Mask(joined protocol.Certified, update protocol.Vector, seed pr
 		}
 		masks = append(masks, s.pairMask(pair.Secret(), public[0], joined.JoinedID, s.self, deal.From, false))
 	}
+
 	return protocol.Body{Parts: map[protocol.Party]protocol.Source{0: maskedUpdate{s.ring, update, masks, s.chunk}}}, nil
 }
 
-// maskedUpdate masks an update chunk by chunk when it is read.
+// maskedUpdate is a Source that masks each chunk of an update on demand.
 type maskedUpdate struct {
 	ring   sharing.Ring
 	update protocol.Vector
@@ -256,6 +268,7 @@ func (u maskedUpdate) Chunk(i int) ([]byte, error) {
 	if i < 0 || i >= u.Chunks() {
 		return nil, fmt.Errorf("mask chunk %d of %d", i, u.Chunks())
 	}
+
 	values := u.update[i*u.perChunk() : min((i+1)*u.perChunk(), len(u.update))]
 	lanes := make([]byte, len(values)*u.ring.Size())
 	u.ring.Put(lanes, values)

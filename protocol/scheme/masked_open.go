@@ -17,13 +17,13 @@ func included(set protocol.Certified) protocol.Set {
 	return s
 }
 
-// Open returns one share for each hospital that joined: of b when its update is in the set, and of s when it is not. It never
-// returns both. The public bytes name those who joined, so the opening can be checked later.
+// Open returns one share for each hospital that joined: of b if its update is in the set, and of s otherwise, never both. The
+// public bytes identify the maskers, so that the opening can be verified later.
 func (s *Masked) Open(set protocol.Certified, _ protocol.Seed) (protocol.Body, error) {
 	in := included(set)
 	var shares []byte
 	for _, deal := range set.Joined {
-		both, err := wholePart(deal.Body.Parts[s.self], 2*sharing.GroupSize)
+		both, err := readPart(deal.Body.Parts[s.self], 2*sharing.GroupSize)
 		if err != nil {
 			return protocol.Body{}, fmt.Errorf("read the shares of hospital %d: %w", deal.From, err)
 		}
@@ -33,18 +33,20 @@ func (s *Masked) Open(set protocol.Certified, _ protocol.Seed) (protocol.Body, e
 			shares = append(shares, both[:sharing.GroupSize]...)
 		}
 	}
+
 	return protocol.Body{Public: set.JoinedID[:], Parts: map[protocol.Party]protocol.Source{0: inChunks(shares)}}, nil
 }
 
-// shares reads an opening: one share for each hospital that joined.
+// shares decodes an opening into one share for each hospital that joined.
 func (s *Masked) shares(set protocol.Certified, opening protocol.Body) ([]sharing.Scalar, error) {
 	if string(opening.Public) != string(set.JoinedID[:]) {
 		return nil, &protocol.Invalid{Why: "an opening of other masks"}
 	}
-	content, err := wholePart(opening.Parts[0], len(set.Joined)*sharing.GroupSize)
+	content, err := readPart(opening.Parts[0], len(set.Joined)*sharing.GroupSize)
 	if err != nil {
 		return nil, err
 	}
+
 	shares := make([]sharing.Scalar, len(set.Joined))
 	for i := range shares {
 		if shares[i], err = sharing.DecodeScalar(content[i*sharing.GroupSize : (i+1)*sharing.GroupSize]); err != nil {
@@ -54,12 +56,14 @@ func (s *Masked) shares(set protocol.Certified, opening protocol.Body) ([]sharin
 	return shares, nil
 }
 
-// CheckOpening returns *Invalid for a wrong opening of a set whose deals are all here.
+// CheckOpening verifies every share of an opening against its dealer's commitments, which the set must contain, and returns
+// *Invalid for a wrong one.
 func (s *Masked) CheckOpening(set protocol.Certified, opening protocol.Post) error {
 	shares, err := s.shares(set, opening.Body)
 	if err != nil {
 		return err
 	}
+
 	in := included(set)
 	for i, deal := range set.Joined {
 		pair, self, err := s.commitments(deal.Body, s.k)
@@ -76,8 +80,8 @@ func (s *Masked) CheckOpening(set protocol.Certified, opening protocol.Post) err
 	return nil
 }
 
-// Combine reconstructs the secrets from k openings, removes the masks and adds up. It compares each secret with its commitment,
-// and verifies single shares only when one is wrong. It needs all masked updates, and the commitments of all who joined.
+// Combine reconstructs the secrets from k openings, adds up the masked updates and removes the remaining masks. It needs all masked
+// updates of the set, and the commitments of all hospitals that joined.
 func (s *Masked) Combine(set protocol.Certified, openings []protocol.Post) (protocol.Vector, error) {
 	if len(set.Joined) == 0 || len(openings) < s.k {
 		return nil, protocol.ErrMoreOpenings
@@ -87,20 +91,23 @@ func (s *Masked) Combine(set protocol.Certified, openings []protocol.Post) (prot
 			return nil, protocol.ErrMoreOpenings
 		}
 	}
-	masks, err := s.leftOver(set, openings[:s.k])
+
+	masks, err := s.remainingMasks(set, openings[:s.k])
 	if err != nil {
 		return nil, err
 	}
 	return s.addUp(set.Included, masks)
 }
 
-// leftOver returns the inverses of the masks that are left in the sum.
-func (s *Masked) leftOver(set protocol.Certified, openings []protocol.Post) ([]sharing.Mask, error) {
+// remainingMasks returns the inverses of the masks that do not cancel in the sum: the self masks of the included hospitals, and
+// their pairwise masks with those that dropped out.
+func (s *Masked) remainingMasks(set protocol.Certified, openings []protocol.Post) ([]sharing.Mask, error) {
 	in := included(set)
 	secrets, public, err := s.reconstruct(set, openings)
 	if err != nil {
 		return nil, err
 	}
+
 	var masks []sharing.Mask
 	for i, deal := range set.Joined {
 		if in.Has(deal.From) {
@@ -116,7 +123,8 @@ func (s *Masked) leftOver(set protocol.Certified, openings []protocol.Post) ([]s
 	return masks, nil
 }
 
-// reconstruct returns the opened secret of each hospital that joined, and its public key for pairwise masks.
+// reconstruct returns the opened secret of each hospital that joined, and its public key for pairwise masks. It verifies
+// optimistically: each secret is checked against its commitment, and the single shares only if that fails.
 func (s *Masked) reconstruct(set protocol.Certified, openings []protocol.Post) (secrets []sharing.Scalar, public []sharing.Commitment,
 	err error) {
 	in, xs := included(set), make([]int, len(openings))
@@ -127,23 +135,27 @@ func (s *Masked) reconstruct(set protocol.Certified, openings []protocol.Post) (
 			return nil, nil, blame(opening.From, err)
 		}
 	}
+
 	lambda, err := sharing.LagrangeScalars(xs)
 	if err != nil {
 		return nil, nil, err
 	}
-	of := make([]sharing.Scalar, len(openings))
+
+	column := make([]sharing.Scalar, len(openings))
 	for v, deal := range set.Joined {
 		pair, self, err := s.commitments(deal.Body, 1)
 		if err != nil {
 			return nil, nil, fmt.Errorf("read the commitments of hospital %d: %w", deal.From, err)
 		}
-		for i := range of {
-			of[i] = shares[i][v]
+
+		for i := range column {
+			column[i] = shares[i][v]
 		}
-		secret, committed := sharing.Interpolate(lambda, of), pair[0]
+		secret, committed := sharing.Interpolate(lambda, column), pair[0]
 		if in.Has(deal.From) {
 			committed = self[0]
 		}
+
 		if !committed.Opens(secret) {
 			return nil, nil, s.findWrong(set, openings)
 		}
@@ -152,30 +164,32 @@ func (s *Masked) reconstruct(set protocol.Certified, openings []protocol.Post) (
 	return secrets, public, nil
 }
 
-// findWrong names a hospital whose opening is wrong.
+// findWrong returns a *BadOpening for the first opening that fails verification.
 func (s *Masked) findWrong(set protocol.Certified, openings []protocol.Post) error {
 	for _, opening := range openings {
 		if err := s.CheckOpening(set, opening); err != nil {
 			return blame(opening.From, err)
 		}
 	}
-	return fmt.Errorf("openings that are right reconstruct a wrong secret") // against Feldman
+	return fmt.Errorf("openings that are right reconstruct a wrong secret") // impossible, as the commitments are binding
 }
 
-// addUp adds the masked updates and the inverse masks, chunk by chunk. The result is the only vector in memory.
+// addUp adds up the masked updates and the inverse masks, chunk by chunk, so that the result is the only whole vector in memory.
 func (s *Masked) addUp(updates []protocol.Post, masks []sharing.Mask) (protocol.Vector, error) {
 	sum := make(protocol.Vector, s.length)
-	room := make([]byte, protocol.ChunkSize)
+	buf := make([]byte, protocol.ChunkSize)
 	var m sharing.Masker
-	streams := make([]stream, len(updates))
+	streams := make([]partReader, len(updates))
 	for i, post := range updates {
-		streams[i] = stream{source: post.Body.Parts[0]}
+		streams[i] = partReader{source: post.Body.Parts[0]}
 	}
+
 	perChunk := protocol.ChunkSize / s.ring.Size()
 	for b := 0; b*perChunk < s.length; b++ {
 		values := sum[b*perChunk : min((b+1)*perChunk, s.length)]
-		lanes := room[:len(values)*s.ring.Size()]
+		lanes := buf[:len(values)*s.ring.Size()]
 		clear(lanes)
+
 		for i := range streams {
 			content, err := streams[i].next(len(lanes))
 			if err != nil {
@@ -183,33 +197,36 @@ func (s *Masked) addUp(updates []protocol.Post, masks []sharing.Mask) (protocol.
 			}
 			s.ring.AddTo(lanes, content, false)
 		}
+
 		m.Add(s.ring, lanes, b*protocol.ChunkSize, masks)
 		s.ring.Values(values, lanes)
 	}
 	return sum, nil
 }
 
-// stream reads a part as one run of bytes, however it was cut into chunks: a liar must not stop the others by cutting its own
-// otherwise. Zeros follow its end.
-type stream struct {
-	source protocol.Source
-	chunk  int
-	rest   []byte
-	read   []byte // where rest lies
-	room   []byte
+// partReader reads a part as a byte stream, padded with zeros. It ignores chunk boundaries, so that a Byzantine hospital cannot
+// stop the round by chunking its update irregularly.
+type partReader struct {
+	source   protocol.Source
+	chunk    int
+	rest     []byte // unread bytes of the current chunk
+	chunkBuf []byte // storage of rest
+	joinBuf  []byte // storage for reads that span chunks
 }
 
 // next returns the next n bytes. They are valid until the next call.
-func (s *stream) next(n int) ([]byte, error) {
+func (s *partReader) next(n int) ([]byte, error) {
 	if err := s.fill(); err != nil {
 		return nil, err
 	}
+
 	if len(s.rest) >= n {
 		content := s.rest[:n]
 		s.rest = s.rest[n:]
 		return content, nil
 	}
-	s.room = append(s.room[:0], make([]byte, n)...)
+
+	s.joinBuf = append(s.joinBuf[:0], make([]byte, n)...)
 	for got := 0; got < n; {
 		if err := s.fill(); err != nil {
 			return nil, err
@@ -217,19 +234,20 @@ func (s *stream) next(n int) ([]byte, error) {
 		if len(s.rest) == 0 {
 			break
 		}
-		copied := copy(s.room[got:], s.rest)
+		copied := copy(s.joinBuf[got:], s.rest)
 		got, s.rest = got+copied, s.rest[copied:]
 	}
-	return s.room, nil
+	return s.joinBuf, nil
 }
 
-// fill reads the next chunk that is not empty, when nothing is left.
-func (s *stream) fill() (err error) {
-	if s.read == nil {
-		s.read = make([]byte, 0, protocol.ChunkSize)
+// fill reads the next non-empty chunk if the current one is used up.
+func (s *partReader) fill() (err error) {
+	if s.chunkBuf == nil {
+		s.chunkBuf = make([]byte, 0, protocol.ChunkSize)
 	}
+
 	for len(s.rest) == 0 && s.chunk < s.source.Chunks() && err == nil {
-		s.rest, err = protocol.ReadChunk(s.source, s.chunk, s.read)
+		s.rest, err = protocol.ReadChunk(s.source, s.chunk, s.chunkBuf)
 		s.chunk++
 	}
 	return err

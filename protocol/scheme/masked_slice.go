@@ -14,7 +14,8 @@ var (
 	_ protocol.Adder  = (*Masked)(nil)
 )
 
-// Unmask returns how to add up slices. It needs the commitments of all who joined, and no masked update.
+// Unmask returns a function that adds up a slice and removes the remaining masks from it. It needs the commitments of all hospitals
+// that joined, but no masked update.
 func (s *Masked) Unmask(set protocol.Certified, openings []protocol.Post) (protocol.AddUp, error) {
 	if len(set.Joined) == 0 || len(openings) < s.k {
 		return nil, protocol.ErrMoreOpenings
@@ -24,10 +25,12 @@ func (s *Masked) Unmask(set protocol.Certified, openings []protocol.Post) (proto
 			return nil, protocol.ErrMoreOpenings
 		}
 	}
-	masks, err := s.leftOver(set, openings[:s.k])
+
+	masks, err := s.remainingMasks(set, openings[:s.k])
 	if err != nil {
 		return nil, err
 	}
+
 	return func(updates []protocol.Source, first, count int) protocol.Source {
 		return &sliceSum{
 			s:       s,
@@ -53,10 +56,10 @@ const checksumSize = 256
 // checksum detects a faulty machine, and not an adversary.
 func (s *Masked) Checksum(vector protocol.Source) ([]byte, error) {
 	var sums [checksumSize / 4]uint64 // by lane; the wide ring uses half of them
-	size, room := s.ring.Size(), make([]byte, 0, s.chunk)
+	size, buf := s.ring.Size(), make([]byte, 0, s.chunk)
 
 	for i := range vector.Chunks() {
-		chunk, err := protocol.ReadChunk(vector, i, room)
+		chunk, err := protocol.ReadChunk(vector, i, buf)
 		if err != nil {
 			return nil, err
 		}
@@ -106,7 +109,7 @@ func (s *Masked) AddChecksums(checksums [][]byte) []byte {
 // Values decodes lanes of the ring.
 func (s *Masked) Values(into protocol.Vector, lanes []byte) { s.ring.Values(into, lanes) }
 
-// sliceSum adds up a slice chunk by chunk when it is read.
+// sliceSum is a Source that computes each chunk of a slice's sum on demand.
 type sliceSum struct {
 	s       *Masked
 	updates []protocol.Source
@@ -114,24 +117,26 @@ type sliceSum struct {
 	first   int
 	count   int
 	masker  sharing.Masker
-	room    []byte
+	buf     []byte
 }
 
 func (a *sliceSum) Chunks() int { return a.count }
 
 func (a *sliceSum) Chunk(i int) ([]byte, error) { return a.ChunkInto(i, nil) }
 
-func (a *sliceSum) ChunkInto(i int, room []byte) ([]byte, error) {
+func (a *sliceSum) ChunkInto(i int, buf []byte) ([]byte, error) {
 	if i < 0 || i >= a.count {
 		return nil, fmt.Errorf("add up chunk %d of %d", i, a.count)
 	}
+
 	at := a.first + i
-	lanes := append(room[:0], make([]byte, min(a.s.chunk, a.s.length*a.s.ring.Size()-at*a.s.chunk))...)
-	if a.room == nil {
-		a.room = make([]byte, 0, a.s.chunk)
+	lanes := append(buf[:0], make([]byte, min(a.s.chunk, a.s.length*a.s.ring.Size()-at*a.s.chunk))...)
+	if a.buf == nil {
+		a.buf = make([]byte, 0, a.s.chunk)
 	}
+
 	for _, update := range a.updates {
-		content, err := protocol.ReadChunk(update, at, a.room)
+		content, err := protocol.ReadChunk(update, at, a.buf)
 		if err != nil {
 			return nil, fmt.Errorf("read a masked update: %w", err)
 		}
@@ -140,6 +145,7 @@ func (a *sliceSum) ChunkInto(i int, room []byte) ([]byte, error) {
 		}
 		a.s.ring.AddTo(lanes, content, false)
 	}
+
 	a.masker.Add(a.s.ring, lanes, at*a.s.chunk, a.masks)
 	return lanes, nil
 }

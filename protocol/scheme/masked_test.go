@@ -117,10 +117,10 @@ func TestMaskedOpeningNeverHasBothShares(t *testing.T) {
 		}
 		set := w.set(included...)
 		body := w.open(set, 2)[0].Body
-		content, err := wholePart(body.Parts[0], 4*sharing.GroupSize)
+		content, err := readPart(body.Parts[0], 4*sharing.GroupSize)
 		require.NoError(t, err)
 		for i, deal := range set.Joined {
-			both, err := wholePart(deal.Body.Parts[2], 2*sharing.GroupSize)
+			both, err := readPart(deal.Body.Parts[2], 2*sharing.GroupSize)
 			require.NoError(t, err)
 			s, b := both[:sharing.GroupSize], both[sharing.GroupSize:]
 			in := slices.Contains(included, i+1)
@@ -188,7 +188,7 @@ func TestMaskedWrongOpeningsAreNamed(t *testing.T) {
 	set := w.set(1, 2, 3)
 	honest := w.open(set, 1, 2, 3, 4, 5)
 	other := w.set(2, 3, 4)
-	content, err := wholePart(honest[1].Body.Parts[0], 4*sharing.GroupSize)
+	content, err := readPart(honest[1].Body.Parts[0], 4*sharing.GroupSize)
 	require.NoError(t, err)
 	flipped := slices.Clone(content)
 	flipped[sharing.GroupSize] ^= 1
@@ -294,7 +294,7 @@ func TestMasksAreBoundToTheirPlace(t *testing.T) {
 // stop the others.
 func TestMaskedOddChunks(t *testing.T) {
 	w := newMaskedWorld(t, maskedDescription(3, 0, 40, 32), 1, 2, 3)
-	content, err := wholePart(w.masked[2].Body.Parts[0], 160)
+	content, err := readPart(w.masked[2].Body.Parts[0], 160)
 	require.NoError(t, err)
 	w.masked[2].Body.Parts[0] = protocol.Chunks{content[:3], {}, content[3:90], content[90:]}
 	set := w.set(1, 2, 3)

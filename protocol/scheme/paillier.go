@@ -9,11 +9,12 @@ import (
 	"consilium/sharing"
 )
 
-// PaillierKey holds a hospital's part of the federation's threshold key. The first hospitals of the roster hold the shares:
+// PaillierKey is a hospital's view of the federation's threshold key. The first hospitals of the roster are the key holders, and
 // hospital i holds share i.
 type PaillierKey struct {
 	Public *paillier.ThresholdKey
-	// Encryptor encrypts under Public, with the same context at all hospitals. Its table is large, and one serves all rounds.
+	// Encryptor encrypts under Public, with the same context at all hospitals. Its precomputed table is large, and is reused in all
+	// rounds.
 	Encryptor *paillier.Encryptor
 	// Share is nil at a hospital that contributes and does not decrypt.
 	Share *paillier.KeyShare
@@ -30,32 +31,32 @@ func NewPaillierKey(public *paillier.ThresholdKey, share *paillier.KeyShare) (*P
 	return &PaillierKey{public, encryptor, share}, nil
 }
 
-// Digest names the public part.
+// Digest returns the hash of the public key, as in Description.Key.
 func (k *PaillierKey) Digest() protocol.Hash { return k.Public.Digest() }
 
-// Paillier hides an update in ciphertexts under a key that k hospitals must use together (Damgård and Jurik, PKC 2001; package
-// paillier). A deal holds the packed ciphertexts, which every hospital adds up, and a proof that the dealer knows what is in
-// them. An opening holds the partial decryptions of the sum, with one proof of them all. Up to k−1 holders of the key learn
-// nothing. Secrecy assumes that N cannot be factored.
+// Paillier is secure aggregation by additively homomorphic threshold encryption (Damgård and Jurik, PKC 2001; package paillier). A
+// deal holds the packed ciphertexts of an update and a proof of plaintext knowledge. Every hospital adds up the ciphertexts of the
+// set, and an opening holds its partial decryptions of that sum with one batched proof of correctness. Up to k−1 key holders learn
+// nothing, under the decisional composite residuosity assumption and that of the short exponents in package paillier.
 type Paillier struct {
 	self        protocol.Party
 	key         *PaillierKey
 	length      int
 	packing     *paillier.Packing
 	description protocol.Hash
-	verified    map[protocol.Party]*paillier.Partials // openings whose proof holds
+	verified    map[protocol.Party]*paillier.Partials // openings whose proofs have been verified
 }
 
 var _ protocol.OpeningChecker = (*Paillier)(nil)
 
-// Streams of a deal's seed.
+// Indices of the pseudorandom streams that are expanded from a deal's seed.
 const (
 	streamEncryption uint64 = iota
 	streamPlaintextProof
 	streamDecryptionProof
 )
 
-// newPaillier makes the scheme at hospital self for the round that d describes.
+// newPaillier returns the scheme of hospital self for the round that d describes.
 func newPaillier(self protocol.Party, d protocol.Description, key *PaillierKey) (*Paillier, error) {
 	t := d.Thresholds
 	switch {
@@ -67,16 +68,19 @@ func newPaillier(self protocol.Party, d protocol.Description, key *PaillierKey) 
 	case int(self) < 1 || int(self) > t.Parties:
 		return nil, fmt.Errorf("hospital %d is not in 1…%d", self, t.Parties)
 	}
+
 	if err := CheckHolders(t, key.Public.Holders(), key.Public.Threshold()); err != nil {
 		return nil, err
 	}
 	if key.Share != nil && key.Share.Holder() != int(self) {
 		return nil, fmt.Errorf("hospital %d has the key share of hospital %d", self, key.Share.Holder())
 	}
+
 	packing, err := paillier.NewPacking(key.Public.Bits(), int64(d.Limit), t.Parties, int(d.Length))
 	if err != nil {
 		return nil, fmt.Errorf("lay out the update: %w", err)
 	}
+
 	return &Paillier{
 		self:        self,
 		key:         key,
@@ -87,8 +91,8 @@ func newPaillier(self protocol.Party, d protocol.Description, key *PaillierKey) 
 	}, nil
 }
 
-// CheckHolders says why a key with so many holders, any k of whom decrypt, does not fit the thresholds. Two sets must not both
-// find k honest holders, and the dropouts that the federation tolerates must leave k.
+// CheckHolders returns an error unless a k-of-holders key suits the thresholds. Any two groups of k holders must share an honest
+// one, so that two sets cannot both be decrypted, and k holders must remain when f+c are missing.
 func CheckHolders(t protocol.Thresholds, holders, k int) error {
 	switch {
 	case holders < 1 || holders > t.Parties || holders > paillier.MaxHolders:
@@ -113,52 +117,55 @@ func HolderThreshold(t protocol.Thresholds) int { return (Holders(t)+t.Liars)/2 
 // Name returns "paillier".
 func (s *Paillier) Name() string { return protocol.SchemePaillier }
 
-// PartSize returns the size of the ciphertexts, which partial decryptions share.
+// PartSize returns the size of an update's ciphertexts, which is also that of their partial decryptions.
 func (s *Paillier) PartSize() uint64 {
 	return uint64(s.packing.Plaintexts()) * uint64(s.key.Public.CiphertextSize())
 }
 
 // Shape lists the ciphertexts, the same for all hospitals.
 func (s *Paillier) Shape(protocol.Party) []protocol.PartShape {
-	return []protocol.PartShape{{For: 0, Chunks: s.numbers(nil).Chunks(), Size: s.PartSize()}}
+	return []protocol.PartShape{{For: 0, Chunks: s.chunked(nil).Chunks(), Size: s.PartSize()}}
 }
 
-// Deal packs and encrypts. The proof binds the ciphertexts to this hospital and this round: copied, inverted or replayed they
-// are refused.
+// Deal packs and encrypts the update. The proof of plaintext knowledge binds the ciphertexts to this hospital and round, so that
+// they cannot be copied, negated or replayed.
 func (s *Paillier) Deal(update protocol.Vector, seed protocol.Seed) (protocol.Body, error) {
 	messages, err := s.packing.Pack(update)
 	if err != nil {
 		return protocol.Body{}, fmt.Errorf("pack the update: %w", err)
 	}
-	return s.encrypted(messages, seed)
+	return s.encryptDeal(messages, seed)
 }
 
-// encrypted makes the deal of these plaintexts.
-func (s *Paillier) encrypted(messages []*big.Int, seed protocol.Seed) (protocol.Body, error) {
+// encryptDeal encrypts packed plaintexts and proves knowledge of them.
+func (s *Paillier) encryptDeal(messages []*big.Int, seed protocol.Seed) (protocol.Body, error) {
 	ciphertexts, witness, err := s.key.Encryptor.Encrypt(sharing.NewExpander(seed, streamEncryption), messages)
 	if err != nil {
 		return protocol.Body{}, fmt.Errorf("encrypt the update: %w", err)
 	}
+
 	proof, err := s.key.Encryptor.ProvePlaintexts(sharing.NewExpander(seed, streamPlaintextProof), ciphertexts, witness,
 		s.proofContext(s.self))
 	if err != nil {
 		return protocol.Body{}, fmt.Errorf("prove the update: %w", err)
 	}
+
 	return protocol.Body{
 		Public: s.key.Encryptor.EncodePlaintextProof(proof),
-		Parts:  map[protocol.Party]protocol.Source{0: s.numbers(ciphertexts.Append)},
+		Parts:  map[protocol.Party]protocol.Source{0: s.chunked(ciphertexts.Append)},
 	}, nil
 }
 
-// proofContext names who proves, and in which round.
+// proofContext binds a proof to its prover and round.
 func (s *Paillier) proofContext(from protocol.Party) []byte { return from.Append(s.description[:]) }
 
 // Check verifies the proof of plaintext knowledge.
 func (s *Paillier) Check(from protocol.Party, deal protocol.Body) error {
-	ciphertexts, err := s.ciphertexts(deal)
+	ciphertexts, err := s.decodeDeal(deal)
 	if err != nil {
 		return err
 	}
+
 	proof, err := s.key.Encryptor.DecodePlaintextProof(deal.Public)
 	if err != nil {
 		return &protocol.Invalid{Why: err.Error()}
@@ -169,8 +176,8 @@ func (s *Paillier) Check(from protocol.Party, deal protocol.Body) error {
 	return nil
 }
 
-// ciphertexts reads those of a deal.
-func (s *Paillier) ciphertexts(deal protocol.Body) (*paillier.Ciphertexts, error) {
+// decodeDeal decodes the ciphertexts of a deal.
+func (s *Paillier) decodeDeal(deal protocol.Body) (*paillier.Ciphertexts, error) {
 	all, err := s.key.Public.DecodeCiphertexts(nil)
 	if err != nil {
 		return nil, err
@@ -178,13 +185,14 @@ func (s *Paillier) ciphertexts(deal protocol.Body) (*paillier.Ciphertexts, error
 	return all, s.eachChunk(deal.Parts[0], all.Extend)
 }
 
-// eachChunk gives extend the chunks of a deal or an opening. Every chunk has to hold as many numbers as this hospital would put
-// there.
+// eachChunk passes the chunks of a deal or an opening to extend. It returns *Invalid unless each chunk has the canonical length and
+// extend accepts it.
 func (s *Paillier) eachChunk(part protocol.Source, extend func([]byte) error) error {
 	perChunk, total := s.perChunk(), s.packing.Plaintexts()
 	if part == nil || part.Chunks() != (total+perChunk-1)/perChunk {
 		return &protocol.Invalid{Why: fmt.Sprintf("another number of ciphertexts than %d", total)}
 	}
+
 	for i := range part.Chunks() {
 		chunk, err := part.Chunk(i)
 		if err != nil {
@@ -202,9 +210,9 @@ func (s *Paillier) eachChunk(part protocol.Source, extend func([]byte) error) er
 
 func (s *Paillier) perChunk() int { return protocol.ChunkSize / s.key.Public.CiphertextSize() }
 
-// numbers returns the ciphertexts or partial decryptions that appended encodes, as a source.
-func (s *Paillier) numbers(appended func(dst []byte, from, to int) []byte) protocol.Source {
-	return paillierPart{appended, s.packing.Plaintexts(), s.perChunk()}
+// chunked returns a Source of the ciphertexts or partial decryptions that encode appends.
+func (s *Paillier) chunked(encode func(dst []byte, from, to int) []byte) protocol.Source {
+	return paillierPart{encode, s.packing.Plaintexts(), s.perChunk()}
 }
 
 type paillierPart struct {
@@ -232,7 +240,7 @@ func (s *Paillier) Prove(deal protocol.Body, _ protocol.Seed) ([]byte, error) {
 	return deal.Public, nil
 }
 
-// MostAnswers returns 0: a deal is the same for all hospitals, and so is its fault.
+// MostAnswers returns 0: a deal has no private parts, so there are no complaints to answer.
 func (s *Paillier) MostAnswers() int { return 0 }
 
 // Openers returns the holders of the key.
@@ -240,32 +248,35 @@ func (s *Paillier) Openers() (protocol.Set, int) {
 	return protocol.AllOf(s.key.Public.Holders()), s.key.Public.Threshold()
 }
 
-// Open decrypts the sum of the included deals partially.
+// Open returns this hospital's partial decryption of the sum of the included deals, with its proof.
 func (s *Paillier) Open(set protocol.Certified, seed protocol.Seed) (protocol.Body, error) {
 	if s.key.Share == nil {
 		return protocol.Body{}, fmt.Errorf("hospital %d holds no share of the key: put the one that it was dealt into its home", s.self)
 	}
+
 	sum, err := s.sum(set)
 	if err != nil {
 		return protocol.Body{}, err
 	}
+
 	partials, proof, err := s.key.Public.PartialDecrypt(sharing.NewExpander(seed, streamDecryptionProof), s.key.Share, sum,
 		s.description[:], set.ID[:])
 	if err != nil {
 		return protocol.Body{}, fmt.Errorf("decrypt partially: %w", err)
 	}
-	s.verified[s.self] = partials // no need to convince oneself
+	s.verified[s.self] = partials // this hospital's own proof needs no check
+
 	return protocol.Body{
 		Public: s.key.Public.EncodeDecryptionProof(proof),
-		Parts:  map[protocol.Party]protocol.Source{0: s.numbers(partials.Append)},
+		Parts:  map[protocol.Party]protocol.Source{0: s.chunked(partials.Append)},
 	}, nil
 }
 
-// sum adds up the included deals.
+// sum adds up the ciphertexts of the included deals homomorphically.
 func (s *Paillier) sum(set protocol.Certified) (*paillier.Ciphertexts, error) {
 	var sum *paillier.Ciphertexts
 	for _, deal := range set.Included {
-		ciphertexts, err := s.ciphertexts(deal.Body)
+		ciphertexts, err := s.decodeDeal(deal.Body)
 		if err == nil && sum != nil {
 			err = sum.AddTo(ciphertexts)
 		}
@@ -279,8 +290,8 @@ func (s *Paillier) sum(set protocol.Certified) (*paillier.Ciphertexts, error) {
 	return sum, nil
 }
 
-// Combine verifies openings until k hold, decrypts with those, and unpacks. It needs all included deals: partial decryptions
-// are verified against their sum.
+// Combine verifies k openings, combines their partial decryptions and unpacks the sum. It needs all included deals, because partial
+// decryptions are verified against their encrypted sum.
 func (s *Paillier) Combine(set protocol.Certified, openings []protocol.Post) (protocol.Vector, error) {
 	for _, deal := range set.Included {
 		if deal.Body.Parts == nil {
@@ -290,18 +301,21 @@ func (s *Paillier) Combine(set protocol.Certified, openings []protocol.Post) (pr
 	if len(openings) < s.key.Public.Threshold() {
 		return nil, protocol.ErrMoreOpenings
 	}
+
 	sum, err := s.sum(set)
 	if err != nil {
 		return nil, err
 	}
-	valid, err := s.valid(set, sum, openings)
+	valid, err := s.validPartials(set, sum, openings)
 	if err != nil {
 		return nil, err
 	}
+
 	messages, err := s.key.Public.Combine(valid)
 	if err != nil {
 		return nil, fmt.Errorf("combine partial decryptions: %w", err)
 	}
+
 	values, err := s.packing.Unpack(messages, len(set.Included))
 	if err != nil {
 		return nil, &protocol.Spoiled{Why: err.Error()}
@@ -309,13 +323,14 @@ func (s *Paillier) Combine(set protocol.Certified, openings []protocol.Post) (pr
 	return values, nil
 }
 
-// CheckOpening returns *Invalid for a wrong opening of a set whose deals are all here.
+// CheckOpening verifies the proof of an opening against the deals, which the set must contain, and returns *Invalid if it fails.
 func (s *Paillier) CheckOpening(set protocol.Certified, opening protocol.Post) error {
 	sum, err := s.sum(set)
 	if err != nil {
 		return err
 	}
-	partials, proof, err := s.opening(opening)
+
+	partials, proof, err := s.decodeOpening(opening)
 	if err != nil {
 		return err
 	}
@@ -325,9 +340,10 @@ func (s *Paillier) CheckOpening(set protocol.Certified, opening protocol.Post) e
 	return nil
 }
 
-// valid returns the partial decryptions of k openings. It verifies as many as are still needed, all at once: that takes hardly
-// longer than one.
-func (s *Paillier) valid(set protocol.Certified, sum *paillier.Ciphertexts, openings []protocol.Post) ([]*paillier.Partials, error) {
+// validPartials returns the partial decryptions of k verified openings. It verifies those that are still needed in one batch, which
+// takes little longer than verifying one.
+func (s *Paillier) validPartials(set protocol.Certified, sum *paillier.Ciphertexts,
+	openings []protocol.Post) ([]*paillier.Partials, error) {
 	var valid, unverified []*paillier.Partials
 	var proofs []*paillier.DecryptionProof
 	for _, opening := range openings {
@@ -335,17 +351,19 @@ func (s *Paillier) valid(set protocol.Certified, sum *paillier.Ciphertexts, open
 			valid = append(valid, known)
 		}
 	}
+
 	threshold := s.key.Public.Threshold()
 	for _, opening := range openings {
 		if s.verified[opening.From] != nil || len(valid)+len(unverified) >= threshold {
 			continue
 		}
-		partials, proof, err := s.opening(opening)
+		partials, proof, err := s.decodeOpening(opening)
 		if err != nil {
 			return nil, blame(opening.From, err)
 		}
 		unverified, proofs = append(unverified, partials), append(proofs, proof)
 	}
+
 	var bad error
 	for i, err := range s.key.Public.VerifyAllPartials(sum, unverified, proofs, s.description[:], set.ID[:]) {
 		from := protocol.Party(unverified[i].Holder())
@@ -358,8 +376,8 @@ func (s *Paillier) valid(set protocol.Certified, sum *paillier.Ciphertexts, open
 	return append(valid, unverified...), bad
 }
 
-// opening decodes one opening.
-func (s *Paillier) opening(opening protocol.Post) (*paillier.Partials, *paillier.DecryptionProof, error) {
+// decodeOpening decodes the partial decryptions and the proof of an opening.
+func (s *Paillier) decodeOpening(opening protocol.Post) (*paillier.Partials, *paillier.DecryptionProof, error) {
 	partials, err := s.key.Public.DecodePartials(int(opening.From), nil)
 	if err != nil {
 		return nil, nil, &protocol.Invalid{Why: err.Error()}
@@ -367,6 +385,7 @@ func (s *Paillier) opening(opening protocol.Post) (*paillier.Partials, *paillier
 	if err := s.eachChunk(opening.Body.Parts[0], partials.Extend); err != nil {
 		return nil, nil, err
 	}
+
 	proof, err := s.key.Public.DecodeDecryptionProof(opening.Body.Public)
 	if err != nil {
 		return nil, nil, &protocol.Invalid{Why: err.Error()}
@@ -374,14 +393,16 @@ func (s *Paillier) opening(opening protocol.Post) (*paillier.Partials, *paillier
 	return partials, proof, nil
 }
 
-// SpoiledDeal makes a deal of scheme paillier that is valid and counts twice. What it is added to does not open to a sum.
+// SpoiledDeal returns a deal for simulated attacks. Its proof is valid, but the packing's counter is raised, so any sum that
+// includes it fails to unpack.
 func SpoiledDeal(s *Paillier, update protocol.Vector, seed protocol.Seed) (protocol.Body, error) {
 	messages, err := s.packing.Pack(update)
 	if err != nil {
 		return protocol.Body{}, err
 	}
+
 	for _, m := range messages {
 		m.Add(m, new(big.Int).Lsh(big.NewInt(1), uint(s.packing.Lanes()*s.packing.Width()))) // the counter
 	}
-	return s.encrypted(messages, seed)
+	return s.encryptDeal(messages, seed)
 }

@@ -19,8 +19,8 @@ func Phases(name string) ([]protocol.Phase, error) {
 	return nil, fmt.Errorf("scheme %q is none of %s, %s, %s", name, protocol.SchemeShamir, protocol.SchemeMasked, protocol.SchemePaillier)
 }
 
-// New makes the scheme that a round is described with, at hospital self. Only scheme paillier needs key, the federation's. An
-// error says why the description's thresholds, limit, length or key do not fit the scheme.
+// New returns the scheme of a round's description for hospital self. Only scheme paillier needs key. It returns an error if the
+// description's thresholds, limit, length or key do not suit the scheme.
 func New(self protocol.Party, d protocol.Description, key *PaillierKey) (protocol.Scheme, error) {
 	switch d.Scheme {
 	case protocol.SchemeShamir:
@@ -34,7 +34,8 @@ func New(self protocol.Party, d protocol.Description, key *PaillierKey) (protoco
 	return nil, err
 }
 
-// MostDropouts returns the largest c for n hospitals and f liars with a scheme, or −1 when n hospitals do not tolerate f liars.
+// MostDropouts returns the largest c that a scheme tolerates among n hospitals of which f are Byzantine, or a negative number if n
+// is too small for f.
 func MostDropouts(scheme string, n, f int) int {
 	c, t := protocol.MostDropouts(n, f), protocol.Thresholds{Parties: n, Liars: f}
 	switch {

@@ -12,20 +12,20 @@ import (
 // blockLength is how many elements a chunk carries.
 const blockLength = protocol.ChunkSize / sharing.Size
 
-// Shamir hides an update as shares over 2⁶¹−1 (Shamir, CACM 1979). Any k hospitals that collude can open it, and k−1 learn
-// nothing. An opening is the sum of the shares of the included deals. A polynomial can hold several values (Franklin and Yung,
-// STOC 1992): then fewer than k−1 learn nothing.
+// Shamir is secure aggregation by secret sharing over the field of order 2⁶¹−1 (Shamir, CACM 1979). A deal shares the update with
+// threshold k, and an opening is the sum of a hospital's shares of the included deals. Any k colluding hospitals can recover an
+// update, and k−1 learn nothing. Packing l values into a polynomial (Franklin and Yung, STOC 1992) lowers that privacy threshold to
+// k−l.
 //
-// Openings cannot be verified one by one. With f > 0 liars each deal is checked to lie on polynomials (degree.go), and wrong
-// openings are found among the others (correct.go). That takes k+f openings that agree, of which k are honest, and so n ≥
-// k+2f+c hospitals.
+// Openings cannot be verified one by one. With f > 0, a degree check makes the sharing verifiable (degree.go), and wrong openings
+// are found by error correction (correct.go). That takes k+f consistent openings, of which k are honest, and hence n ≥ k+2f+c.
 type Shamir struct {
 	self   protocol.Party
 	n      int
 	k      int
-	f      int // liars
+	f      int // Byzantine hospitals
 	length int // of an update
-	blinds int // values that are dealt behind the update, to hide it in the degree check
+	blinds int // random values appended to the update, which hide it in the degree check
 	packed int // values in one polynomial
 	dealer *sharing.Dealer
 	shapes *[][]protocol.PartShape // by dealer; behind a pointer, so that Shamir stays comparable
@@ -33,30 +33,32 @@ type Shamir struct {
 
 var _ protocol.OpeningsChecker = (*Shamir)(nil)
 
-// Least numbers with packed secrets: of hospitals, and of colluders that learn nothing.
+// Packed sharing needs at least this many hospitals, and must stay private against at least this many colluders.
 const (
-	leastPacked = 7
-	leastSecret = 2
+	minPackingParties   = 7
+	minPrivacyThreshold = 2
 )
 
-// newShamir makes the scheme with packed values in each polynomial. k openings still reconstruct all of them, and only k−packed
-// hospitals that collude learn nothing.
+// newShamir returns the scheme with packed values in each polynomial. Reconstruction still takes k openings, but privacy holds
+// against only k−packed colluders.
 func newShamir(self protocol.Party, t protocol.Thresholds, length, packed int) (*Shamir, error) {
 	switch {
 	case packed > 1 && t.Liars > 0:
 		return nil, fmt.Errorf("packed secrets tolerate no dishonest hospital")
-	case packed > 1 && (t.Parties < leastPacked || t.Openings()-packed < leastSecret):
+	case packed > 1 && (t.Parties < minPackingParties || t.Openings()-packed < minPrivacyThreshold):
 		return nil, fmt.Errorf("packing %d values takes %d hospitals or more, of whom 2 that combine their numbers learn nothing: %d "+
 			"open, and %d would be protected against",
-			packed, leastPacked, t.Openings(), t.Openings()-packed)
+			packed, minPackingParties, t.Openings(), t.Openings()-packed)
 	case length < 1:
 		return nil, fmt.Errorf("an update has at least one value, not %d", length)
 	case int(self) < 1 || int(self) > t.Parties:
 		return nil, fmt.Errorf("hospital %d is not in 1…%d", self, t.Parties)
 	}
+
 	if err := CheckCorrection(t); err != nil {
 		return nil, err
 	}
+
 	s := &Shamir{
 		self:   self,
 		n:      t.Parties,
@@ -80,30 +82,33 @@ func newShamir(self protocol.Party, t protocol.Thresholds, length, packed int) (
 	return s, err
 }
 
-// drawn reports whether a dealer draws a hospital's shares at random. Those are the k−packed hospitals behind the dealer.
-func (s *Shamir) drawn(dealer, p protocol.Party) bool {
+// hasRandomShares reports whether a dealer draws the shares of hospital p at random, instead of interpolating them. It does for the
+// k−packed hospitals that follow it in the roster.
+func (s *Shamir) hasRandomShares(dealer, p protocol.Party) bool {
 	return sharing.Seeded(s.n, s.k, s.packed, int(dealer), int(p))
 }
 
-// seeded reports whether these shares are sent as the seed that they are drawn from. Where a hospital may lie all have shares,
-// which the degree check reads.
-func (s *Shamir) seeded(dealer, p protocol.Party) bool { return s.f == 0 && s.drawn(dealer, p) }
+// getsSeed reports whether p receives the seed of its random shares instead of the shares. With f > 0 everybody receives shares,
+// because the degree check reads them.
+func (s *Shamir) getsSeed(dealer, p protocol.Party) bool {
+	return s.f == 0 && s.hasRandomShares(dealer, p)
+}
 
-// polynomials returns how many a deal has, which is the length of a vector of shares.
-func (s *Shamir) polynomials() int { return (s.dealt() + s.packed - 1) / s.packed }
+// polynomials returns the number of polynomials in a deal, which is the length of a vector of shares.
+func (s *Shamir) polynomials() int { return (s.dealtLength() + s.packed - 1) / s.packed }
 
-// CheckCorrection says why scheme shamir does not tolerate so many liars. It takes n ≥ k+2f+c: after f wrong openings and c
-// that never come, k+f remain.
+// CheckCorrection returns an error unless scheme shamir can correct f wrong openings. That takes n ≥ k+2f+c, so that k+f consistent
+// openings remain beside f wrong and c missing ones.
 func CheckCorrection(t protocol.Thresholds) error {
 	if n, k, f, c := t.Parties, t.Openings(), t.Liars, t.Dropouts; f > 0 && n < k+2*f+c {
 		return fmt.Errorf("scheme shamir does not find %d wrong openings among %d hospitals with %d dropouts: "+
-			"it takes %d, or scheme masked or paillier, whose openings are verified one by one", f, n, c, leastCorrecting(f, c))
+			"it takes %d, or scheme masked or paillier, whose openings are verified one by one", f, n, c, minPartiesToCorrect(f, c))
 	}
 	return nil
 }
 
-// leastCorrecting returns the smallest n with n ≥ k+2f+c.
-func leastCorrecting(f, c int) int { return 5*f + 2*c + 1 }
+// minPartiesToCorrect returns the smallest n with n ≥ k+2f+c.
+func minPartiesToCorrect(f, c int) int { return 5*f + 2*c + 1 }
 
 // Name returns "shamir".
 func (s *Shamir) Name() string { return protocol.SchemeShamir }
@@ -124,20 +129,21 @@ func (s *Shamir) shape(dealer protocol.Party) []protocol.PartShape {
 			Chunks: blocks(s.polynomials()),
 			Size:   sharing.Size * uint64(s.polynomials()),
 		}
-		if s.seeded(dealer, shape[i].For) {
+		if s.getsSeed(dealer, shape[i].For) {
 			shape[i].Chunks, shape[i].Size = 1, sharing.SeedSize
 		}
 	}
 	return shape
 }
 
-// dealt returns how many values a deal shares.
-func (s *Shamir) dealt() int { return s.length + s.blinds }
+// dealtLength returns the number of values that a deal shares, including the blinds.
+func (s *Shamir) dealtLength() int { return s.length + s.blinds }
 
-// streamBlinds of a seed gives the blinds of a deal. Streams from 0 give its blocks.
+// streamBlinds is the index of the pseudorandom stream that yields a deal's blinds.
 const streamBlinds = 1 << 62
 
-// Deal gives part j the shares of hospital j, or the seed of which stream b is chunk b of them. Blinds follow the update.
+// Deal shares the update, followed by the blinds. Part j holds the shares of hospital j, or a seed whose stream b expands to block
+// b of them. The shares are computed on demand.
 func (s *Shamir) Deal(update protocol.Vector, seed protocol.Seed) (protocol.Body, error) {
 	if len(update) != s.length {
 		return protocol.Body{}, fmt.Errorf("deal an update of %d values in a round of %d", len(update), s.length)
@@ -147,6 +153,7 @@ func (s *Shamir) Deal(update protocol.Vector, seed protocol.Seed) (protocol.Body
 			return protocol.Body{}, fmt.Errorf("deal value %d: %w", i, err)
 		}
 	}
+
 	d := &shamirDeal{
 		scheme: s,
 		update: update,
@@ -154,11 +161,12 @@ func (s *Shamir) Deal(update protocol.Vector, seed protocol.Seed) (protocol.Body
 		shares: map[int][][]sharing.Element{},
 	}
 	sharing.NewExpander(seed, streamBlinds).Fill(d.blinds)
+
 	body := protocol.Body{Parts: map[protocol.Party]protocol.Source{}}
 	for j := range s.n {
 		p := protocol.Party(j + 1)
 		d.seeds = append(d.seeds, protocol.Seed(protocol.Digest("consilium/shares/1", seed[:], p.Append(nil))))
-		if s.seeded(s.self, p) {
+		if s.getsSeed(s.self, p) {
 			body.Parts[p] = protocol.Chunks{d.seeds[j][:]}
 		} else {
 			body.Parts[p] = shamirPart{d, j}
@@ -167,27 +175,29 @@ func (s *Shamir) Deal(update protocol.Vector, seed protocol.Seed) (protocol.Body
 	return body, nil
 }
 
-// Check reads the shares that are here: the right number of canonical elements, and on polynomials of degree below k when a
-// hospital may lie.
+// Check verifies that the given parts hold the right number of canonical field elements and, with f > 0, that they pass the degree
+// check.
 func (s *Shamir) Check(from protocol.Party, deal protocol.Body) error {
 	if len(deal.Parts) == 0 {
 		return &protocol.Invalid{Why: "no shares"}
 	}
+
 	if s.f > 0 {
 		return s.checkDegree(deal)
 	}
+
 	if len(deal.Public) > 0 {
 		return &protocol.Invalid{Why: fmt.Sprintf("a Shamir deal has no public bytes, this one has %d", len(deal.Public))}
 	}
 	for p, part := range deal.Parts {
-		if s.seeded(from, p) {
-			if _, err := wholePart(part, sharing.SeedSize); err != nil {
+		if s.getsSeed(from, p) {
+			if _, err := readPart(part, sharing.SeedSize); err != nil {
 				return err
 			}
 			continue
 		}
 		for i := range blocks(s.polynomials()) {
-			if err := read(part, s.polynomials(), i, room(s.polynomials(), i)); err != nil {
+			if err := readBlock(part, s.polynomials(), i, newBlock(s.polynomials(), i)); err != nil {
 				return err
 			}
 		}
@@ -195,13 +205,14 @@ func (s *Shamir) Check(from protocol.Party, deal protocol.Body) error {
 	return nil
 }
 
-// shares reads block i of this hospital's shares in a deal.
-func (s *Shamir) shares(deal protocol.Post, i int, block []sharing.Element) error {
+// readShares fills block with block i of this hospital's shares of a deal, expanding a seed if necessary.
+func (s *Shamir) readShares(deal protocol.Post, i int, block []sharing.Element) error {
 	part := deal.Body.Parts[s.self]
-	if !s.seeded(deal.From, s.self) {
-		return read(part, s.polynomials(), i, block)
+	if !s.getsSeed(deal.From, s.self) {
+		return readBlock(part, s.polynomials(), i, block)
 	}
-	seed, err := wholePart(part, sharing.SeedSize)
+
+	seed, err := readPart(part, sharing.SeedSize)
 	if err != nil {
 		return err
 	}
@@ -209,11 +220,12 @@ func (s *Shamir) shares(deal protocol.Post, i int, block []sharing.Element) erro
 	return nil
 }
 
-// read decodes block i of a part of length elements.
-func read(part protocol.Source, length, i int, block []sharing.Element) error {
+// readBlock decodes block i of a part of length elements.
+func readBlock(part protocol.Source, length, i int, block []sharing.Element) error {
 	if part == nil || part.Chunks() != blocks(length) {
 		return &protocol.Invalid{Why: fmt.Sprintf("another number of elements than %d", length)}
 	}
+
 	chunk, err := part.Chunk(i)
 	if err != nil {
 		return err
@@ -224,8 +236,8 @@ func read(part protocol.Source, length, i int, block []sharing.Element) error {
 	return nil
 }
 
-// room allocates block i of length elements.
-func room(length, i int) []sharing.Element {
+// newBlock allocates block i of a vector of length elements.
+func newBlock(length, i int) []sharing.Element {
 	return make([]sharing.Element, min(blockLength, length-i*blockLength))
 }
 
@@ -235,12 +247,12 @@ func (s *Shamir) Mask(protocol.Certified, protocol.Vector, protocol.Seed) (proto
 }
 
 // MostAnswers returns how many shares a dealer may publish.
-func (s *Shamir) MostAnswers() int { return mostAnswers(s.k, s.f) }
+func (s *Shamir) MostAnswers() int { return maxAnswers(s.k, s.f) }
 
-// Openers returns all hospitals. k of them determine a sum. With liars among them it takes f more that agree.
+// Openers returns all hospitals, and k+f: k openings determine the sum, and f more are needed to rule out wrong ones.
 func (s *Shamir) Openers() (protocol.Set, int) { return protocol.AllOf(s.n), s.k + s.f }
 
-// Open adds up this hospital's shares of the included deals, block by block when they are read.
+// Open returns the sum of this hospital's shares of the included deals, computed block by block on demand.
 func (s *Shamir) Open(set protocol.Certified, _ protocol.Seed) (protocol.Body, error) {
 	for _, deal := range set.Included {
 		if deal.Body.Parts[s.self] == nil {
@@ -250,25 +262,26 @@ func (s *Shamir) Open(set protocol.Certified, _ protocol.Seed) (protocol.Body, e
 	return protocol.Body{Parts: map[protocol.Party]protocol.Source{0: shamirOpening{s, set.Included}}}, nil
 }
 
-// shamirOpening leaves out the blinds behind the update.
+// shamirOpening is the Source of an opening. It omits the shares of the blinds.
 type shamirOpening struct {
 	scheme *Shamir
 	deals  []protocol.Post
 }
 
-func (o shamirOpening) Chunks() int { return blocks(o.scheme.opened()) }
+func (o shamirOpening) Chunks() int { return blocks(o.scheme.openingLength()) }
 
-// opened returns how many elements an opening has.
-func (s *Shamir) opened() int { return (s.length + s.packed - 1) / s.packed }
+// openingLength returns the number of elements in an opening.
+func (s *Shamir) openingLength() int { return (s.length + s.packed - 1) / s.packed }
 
 func (o shamirOpening) Chunk(i int) ([]byte, error) {
 	if i < 0 || i >= o.Chunks() {
 		return nil, fmt.Errorf("open block %d of %d", i, o.Chunks())
 	}
+
 	s := o.scheme
-	sum, block := room(s.opened(), i), room(s.polynomials(), i)
+	sum, block := newBlock(s.openingLength(), i), newBlock(s.polynomials(), i)
 	for _, deal := range o.deals {
-		if err := s.shares(deal, i, block); err != nil {
+		if err := s.readShares(deal, i, block); err != nil {
 			return nil, fmt.Errorf("sum the shares of hospital %d: %w", deal.From, err)
 		}
 		sharing.AddTo(sum, block[:len(sum)])
@@ -276,45 +289,49 @@ func (o shamirOpening) Chunk(i int) ([]byte, error) {
 	return sharing.Append(make([]byte, 0, sharing.Size*len(sum)), sum), nil
 }
 
-// Combine interpolates at 0. With liars it first finds wrong openings. Without, openings that contradict each other end the
-// round. Beside the sum it has one block of each opening in memory.
+// Combine reconstructs the sum by Lagrange interpolation. With f > 0 it first identifies wrong openings. With f = 0 it returns
+// *Inconsistent if surplus openings contradict the first k. Beside the sum it keeps only one block of each opening in memory.
 func (s *Shamir) Combine(set protocol.Certified, openings []protocol.Post) (protocol.Vector, error) {
 	if len(openings) < s.k+s.f {
 		return nil, protocol.ErrMoreOpenings
 	}
+
 	if s.f > 0 {
 		if err := s.findWrong(set.ID, openings); err != nil {
 			return nil, err
 		}
-		openings = openings[:s.k] // all agree
+		openings = openings[:s.k] // all are consistent
 	}
+
 	c, err := s.combination(openings)
 	if err != nil {
 		return nil, err
 	}
+
 	sum := make(protocol.Vector, s.length)
 	var inconsistent error
 	perBlock := blockLength * s.packed
-	for i := range blocks(s.opened()) {
+	for i := range blocks(s.openingLength()) {
 		err := c.block(i, sum[i*perBlock:min((i+1)*perBlock, s.length)])
 		if errors.As(err, new(*protocol.Inconsistent)) {
-			inconsistent = err // a bad opening further on is worth more: it has a sender
+			inconsistent = err // read on, since a later *BadOpening would name the culprit
 		} else if err != nil {
 			return nil, err
 		}
 	}
+
 	if inconsistent != nil {
 		return nil, inconsistent
 	}
 	return sum, nil
 }
 
-// shamirCombination holds what is the same in all blocks. The first k openings determine the polynomials, and the others are
-// compared with them.
+// shamirCombination holds the interpolation weights, which are the same for all blocks. The first k openings determine the
+// polynomials, and the others are checked against them.
 type shamirCombination struct {
 	scheme   *Shamir
 	openings []protocol.Post
-	at       [][]sharing.Element // Lagrange coefficients: at the secrets, then at each further opening
+	lagrange [][]sharing.Element // Lagrange coefficients: at the secrets, then at each further opening
 }
 
 func (s *Shamir) combination(openings []protocol.Post) (*shamirCombination, error) {
@@ -324,7 +341,7 @@ func (s *Shamir) combination(openings []protocol.Post) (*shamirCombination, erro
 		if err != nil {
 			return nil, err
 		}
-		c.at = append(c.at, lambda)
+		c.lagrange = append(c.lagrange, lambda)
 	}
 	return c, nil
 }
@@ -337,18 +354,19 @@ func abscissae(posts []protocol.Post) []int {
 	return xs
 }
 
-// block combines block i of the openings into sum.
+// block reconstructs block i into sum, and checks the surplus openings.
 func (c *shamirCombination) block(i int, sum []int64) error {
-	k, packed, length := c.scheme.k, c.scheme.packed, c.scheme.opened()
+	k, packed, length := c.scheme.k, c.scheme.packed, c.scheme.openingLength()
 	shares := make([][]sharing.Element, len(c.openings))
 	for j, opening := range c.openings {
-		shares[j] = room(length, i)
-		if err := read(opening.Body.Parts[0], length, i, shares[j]); err != nil {
+		shares[j] = newBlock(length, i)
+		if err := readBlock(opening.Body.Parts[0], length, i, shares[j]); err != nil {
 			return blame(opening.From, err)
 		}
 	}
-	value := room(length, i)
-	for point, weights := range c.at {
+
+	value := newBlock(length, i)
+	for point, weights := range c.lagrange {
 		sharing.Weigh(value, weights, shares[:k])
 		if point < packed {
 			for at, e := range value[:min(len(value), len(sum))] {
@@ -363,7 +381,7 @@ func (c *shamirCombination) block(i int, sum []int64) error {
 	return nil
 }
 
-// blame turns invalid content into a bad opening of its sender. An error from reading this hospital's own copy stays as it is.
+// blame converts an *Invalid into a *BadOpening of the sender. Other errors are local read failures and are returned unchanged.
 func blame(from protocol.Party, err error) error {
 	if invalid := (*protocol.Invalid)(nil); errors.As(err, &invalid) {
 		return &protocol.BadOpening{From: from, Why: invalid.Why}
@@ -373,9 +391,9 @@ func blame(from protocol.Party, err error) error {
 
 func blocks(length int) int { return (length + blockLength - 1) / blockLength }
 
-// mostAnswers returns how many of its shares a dealer may publish, for hospitals that cannot open their boxes. With them f liars
-// must still hold fewer than k. Without liars one may be published: another hospital then holds two.
-func mostAnswers(k, f int) int {
+// maxAnswers returns how many shares a dealer may publish in answer to complaints, so that f colluders still know fewer than k.
+// With f = 0 it may publish one, provided that the two shares which every other hospital then knows are fewer than k.
+func maxAnswers(k, f int) int {
 	if f == 0 {
 		return max(0, min(1, k-2))
 	}

@@ -30,7 +30,7 @@ func BenchmarkWork(b *testing.B) {
 		for _, n := range []int{3, 5, 10, 20, 30, 50, 100} {
 			for _, length := range []int{1_000, 10_000, 100_000, 1_000_000, 10_000_000} {
 				tooLarge := n*length > 200_000_000 || c.name == "shamir" && n*n*length > 2_000_000_000 ||
-					c.name == "paillier" && (n > 10 || n*length > 1_000_000) || c.name == "packed" && n < leastPacked
+					c.name == "paillier" && (n > 10 || n*length > 1_000_000) || c.name == "packed" && n < minPackingParties
 				if tooLarge {
 					continue
 				}
@@ -51,7 +51,7 @@ func BenchmarkWork(b *testing.B) {
 // halfPacked is the packing that leaves half of the colluders.
 func halfPacked(n int) int {
 	k := protocol.Thresholds{Parties: n, Liars: 0, Dropouts: protocol.MostDropouts(n, 0)}.Openings()
-	return max(1, k-max(leastSecret, (k-1)/2))
+	return max(1, k-max(minPrivacyThreshold, (k-1)/2))
 }
 
 // zeros is a part of so many bytes that takes no memory.
@@ -96,7 +96,7 @@ func shamirWork(b *testing.B, n, length, packed int) (time.Duration, int) {
 		Body: protocol.Body{Parts: map[protocol.Party]protocol.Source{1: zeros(s.PartSize())}}}}}
 	for p := 2; p <= n; p++ {
 		part := protocol.Source(zeros(s.PartSize()))
-		if s.seeded(protocol.Party(p), 1) {
+		if s.getsSeed(protocol.Party(p), 1) {
 			part = protocol.Chunks{make([]byte, len(protocol.Seed{}))}
 		}
 		digested(b, part)

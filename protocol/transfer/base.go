@@ -11,12 +11,11 @@ import (
 	"consilium/sharing/wide"
 )
 
-// Base transfers are those of Masny and Rindal ("Endemic oblivious transfer", CCS
-// 2019, the one from Diffie and Hellman's key exchange), in the group ristretto255.
-// They are secure against both parties in the random oracle model: the choices can
-// be read off what a chooser has hashed, which Chou and Orlandi's (2015) do not give.
-// A party that deviates may determine its own keys ("endemic"). That is enough for
-// an extension, which takes nothing of a party's own keys but what they hide from it.
+// The base OTs follow Masny and Rindal ("Endemic oblivious transfer", CCS 2019), instantiated with Diffie–Hellman key agreement in
+// ristretto255. They are secure against a malicious sender or receiver in the random oracle model, where a simulator can extract
+// the receiver's choices from its oracle queries, which Chou and Orlandi's protocol (2015) does not allow. Security is endemic: a
+// malicious party may choose its own output keys. That suffices for OT extension, which relies only on the secrecy of the keys that
+// a party does not get.
 const (
 	baseTransfers = 128
 	pointSize     = 32
@@ -28,14 +27,14 @@ const (
 	BaseChoiceSize = 2 * baseTransfers * pointSize
 )
 
-// BaseOffer is the offerer's end of the base transfers: for one Chooser.
+// BaseOffer is the sender of the base OTs. The roles swap in the extension, so it becomes a Chooser.
 type BaseOffer struct {
 	session []byte
 	secrets [baseTransfers]*ristretto255.Scalar
 	message []byte
 }
 
-// NewBaseOffer begins: session names this pair and direction, and no other ever.
+// NewBaseOffer starts the base OTs as their sender. session must be unique to this pair of parties, direction and run.
 func NewBaseOffer(random *wide.Expander, session []byte) *BaseOffer {
 	o := &BaseOffer{session: session}
 	for i := range o.secrets {
@@ -45,14 +44,15 @@ func NewBaseOffer(random *wide.Expander, session []byte) *BaseOffer {
 	return o
 }
 
-// Message is for the other party.
+// Message returns the message for the receiver.
 func (o *BaseOffer) Message() []byte { return o.message }
 
-// Chooser takes the other's choice: this party chooses in what is extended.
+// Chooser completes the base OTs with the receiver's message, and returns the receiver of the extension.
 func (o *BaseOffer) Chooser(choice []byte) (*Chooser, error) {
 	if len(choice) != BaseChoiceSize {
 		return nil, fmt.Errorf("base transfers: %d bytes, not %d", len(choice), BaseChoiceSize)
 	}
+
 	pairs := make([][2]Key, baseTransfers)
 	for i := range pairs {
 		encoded := choice[2*pointSize*i : 2*pointSize*(i+1)]
@@ -61,15 +61,17 @@ func (o *BaseOffer) Chooser(choice []byte) (*Chooser, error) {
 			if err != nil {
 				return nil, fmt.Errorf("base transfers: no point: %w", err)
 			}
+
 			other := encoded[(1-side)*pointSize : (2-side)*pointSize]
 			sent.Add(sent, hashToGroup(o.session, i, side, other))
 			pairs[i][side] = baseKey(o.session, i, side, o.message, encoded, sent.ScalarMult(o.secrets[i], sent))
 		}
 	}
+
 	return NewChooser(pairs, o.session), nil
 }
 
-// BaseChoice is the chooser's end of the base transfers: for one Offerer.
+// BaseChoice is the receiver of the base OTs. The roles swap in the extension, so it becomes an Offerer.
 type BaseChoice struct {
 	session []byte
 	choices Key
@@ -77,36 +79,40 @@ type BaseChoice struct {
 	message []byte
 }
 
-// NewBaseChoice begins, with random choices.
+// NewBaseChoice starts the base OTs as their receiver, with random choice bits.
 func NewBaseChoice(random *wide.Expander, session []byte) *BaseChoice {
 	c := &BaseChoice{session: session, message: make([]byte, 0, BaseChoiceSize)}
 	var choices [KeySize]byte
 	random.Bytes(choices[:])
 	c.choices = keyAt(choices[:])
+
 	for i := range c.secrets {
 		side := c.choices.bit(i)
-		// The point of the other side is random, and nobody knows its logarithm.
+
+		// The other side's point is random, so that nobody knows the discrete logarithm of its public key.
 		var seed [64]byte
 		random.Bytes(seed[:])
-		other := uniform(seed[:]).Bytes()
+		other := pointFromSeed(seed[:]).Bytes()
 		c.secrets[i] = newScalar(random)
 		own := point().ScalarBaseMult(c.secrets[i])
 		own.Subtract(own, hashToGroup(session, i, side, other))
+
 		first, second := own.Bytes(), other
-		swap(side, first, second)
+		conditionalSwap(side, first, second)
 		c.message = append(append(c.message, first...), second...)
 	}
 	return c
 }
 
-// Message is for the other party.
+// Message returns the message for the sender.
 func (c *BaseChoice) Message() []byte { return c.message }
 
-// Offerer takes the other's offer: this party offers in what is extended.
+// Offerer completes the base OTs with the sender's message, and returns the sender of the extension.
 func (c *BaseChoice) Offerer(offer []byte) (*Offerer, error) {
 	if len(offer) != BaseOfferSize {
 		return nil, fmt.Errorf("base transfers: %d bytes, not %d", len(offer), BaseOfferSize)
 	}
+
 	keys := make([]Key, baseTransfers)
 	for i := range keys {
 		sent, err := point().SetCanonicalBytes(offer[i*pointSize : (i+1)*pointSize])
@@ -116,10 +122,11 @@ func (c *BaseChoice) Offerer(offer []byte) (*Offerer, error) {
 		keys[i] = baseKey(c.session, i, c.choices.bit(i), offer, c.message[2*pointSize*i:2*pointSize*(i+1)],
 			sent.ScalarMult(c.secrets[i], sent))
 	}
+
 	return NewOfferer(c.choices, keys, c.session), nil
 }
 
-// bit is 0 or 1, 0 ≤ i < 128.
+// bit returns bit i of k, for 0 ≤ i < 128.
 func (k Key) bit(i int) int {
 	if i < 64 {
 		return int(k.Lo >> i & 1)
@@ -127,11 +134,11 @@ func (k Key) bit(i int) int {
 	return int(k.Hi >> (i - 64) & 1)
 }
 
-// swap exchanges a and b if yes is 1, in the same time whatever it is.
-func swap(yes int, a, b []byte) {
-	kept := append([]byte(nil), a...)
-	subtle.ConstantTimeCopy(yes, a, b)
-	subtle.ConstantTimeCopy(yes, b, kept)
+// conditionalSwap exchanges a and b if cond is 1, in constant time.
+func conditionalSwap(cond int, a, b []byte) {
+	saved := append([]byte(nil), a...)
+	subtle.ConstantTimeCopy(cond, a, b)
+	subtle.ConstantTimeCopy(cond, b, saved)
 }
 
 func newScalar(random *wide.Expander) *ristretto255.Scalar {
@@ -146,7 +153,7 @@ func newScalar(random *wide.Expander) *ristretto255.Scalar {
 
 func point() *ristretto255.Element { return ristretto255.NewIdentityElement() }
 
-func uniform(seed []byte) *ristretto255.Element {
+func pointFromSeed(seed []byte) *ristretto255.Element {
 	e, err := point().SetUniformBytes(seed)
 	if err != nil {
 		panic(err) // the length is right
@@ -155,17 +162,17 @@ func uniform(seed []byte) *ristretto255.Element {
 }
 
 func hashToGroup(session []byte, i, side int, other []byte) *ristretto255.Element {
-	return uniform(hashOf("point", session, place(i, side), other))
+	return pointFromSeed(hashOf("point", session, transferIndex(i, side), other))
 }
 
-// baseKey hashes all that was said about a transfer, and the point that both know.
-func baseKey(session []byte, i, side int, offer, choice []byte, known *ristretto255.Element) Key {
-	return keyAt(hashOf("key", session, place(i, side), offer[i*pointSize:(i+1)*pointSize], choice, known.Bytes()))
+// baseKey derives the key of one side of a base OT from its transcript and the Diffie–Hellman secret.
+func baseKey(session []byte, i, side int, offer, choice []byte, shared *ristretto255.Element) Key {
+	return keyAt(hashOf("key", session, transferIndex(i, side), offer[i*pointSize:(i+1)*pointSize], choice, shared.Bytes()))
 }
 
-func place(i, side int) []byte { return []byte{byte(i), byte(side)} }
+func transferIndex(i, side int) []byte { return []byte{byte(i), byte(side)} }
 
-// hashOf hashes fields, each behind its length.
+// hashOf is a domain-separated SHA-512 of length-prefixed fields.
 func hashOf(purpose string, fields ...[]byte) []byte {
 	h := sha512.New()
 	for _, f := range append([][]byte{[]byte("consilium/transfer/1 " + purpose)}, fields...) {

@@ -1,18 +1,16 @@
-// Package transfer is oblivious transfer between two parties, and what it is for
-// here: products of what one knows with what the other knows. Nobody in it sends
-// anything; the caller carries the messages (package protocol/spdz/dishonest).
+// Package transfer implements oblivious transfer (OT) between two parties, and the oblivious multiplication that package
+// protocol/spdz/dishonest builds on it. It only computes messages; the caller delivers them.
 //
-// In a transfer one party, the offerer, has two keys, and the other, the chooser,
-// gets one of them: the offerer does not learn which, and the chooser nothing of
-// the other key. Both may deviate.
+// In a random OT the sender, called the offerer here, obtains two keys, and the receiver, called the chooser, obtains the one that
+// it selects. The sender does not learn the choice, and the receiver learns nothing about the other key. Either party may be
+// malicious.
 //
-//   - Chooser and Offerer begin with 128 transfers by Diffie and Hellman's
-//     exchange (Masny, Rindal 2019) and extend them to any number with hashes alone
-//     (Ishai, Kilian, Nissim, Petrank 2003, with Roy's check of 2022).
-//   - Factor and Vectors multiply a secret number of one party by numbers of the
-//     other, so that both hold a part of each product (Gilboa 1999; COPEe of Keller,
-//     Orsini, Scholl 2016), several bits at a time (Roy 2022).
+//   - [BaseOffer] and [BaseChoice] run 128 base OTs (Masny and Rindal 2019).
+//   - [Chooser] and [Offerer] extend them to any number with symmetric cryptography (Ishai, Kilian, Nissim and Petrank 2003, with
+//     Roy's consistency check of 2022).
+//   - [Factor] and [Numbers] compute additive shares of the products of one party's secret factor with the other's numbers (Gilboa
+//     1999; COPEe of Keller, Orsini and Scholl 2016), four bits at a time (Roy 2022).
+//   - [Bits] and [BitKeys] authenticate one party's bits to the other.
 //
-// What a party can still do with wrong messages is said at each type, and what
-// becomes of it is the caller's.
+// The comment on each construction states what a malicious party can still achieve. The caller must account for that.
 package transfer

@@ -10,46 +10,41 @@ import (
 	"fmt"
 )
 
-// An extension makes many transfers of 128 (Ishai, Kilian, Nissim, Petrank, "Extending
-// oblivious transfers efficiently", Crypto 2003): the offerer of the many has chosen s in
-// the few. The chooser sends for each of its 128 pairs of keys the sum u of both key
-// streams and of its choices x. So the offerer has columns q = t ⊕ s·u' with u' = x, and
-// of row i both hold t and q = t ⊕ x·s, which they hash.
+// This file implements IKNP OT extension (Ishai, Kilian, Nissim and Petrank, "Extending oblivious transfers efficiently", Crypto
+// 2003). The extension's sender was the receiver of 128 base OTs, with choice bits s. For each base OT, the extension's receiver
+// expands its two keys to columns t and t', and sends u = t ⊕ t' ⊕ x, where x is its vector of choices. The sender derives a matrix
+// whose row i is qᵢ = tᵢ ⊕ xᵢ·s. Its keys are the hashes of qᵢ and qᵢ ⊕ s, and the receiver's is the hash of tᵢ.
 //
-// A chooser that puts different choices into different columns would learn s. So it
-// shows for a linear hash R, drawn afterwards, R(x) and R(t) of every column, and the
-// offerer looks whether they fit (Roy, "SoftSpokenOT", Crypto 2022, for the repetition
-// code: figure 10 of Keller, Orsini, Scholl, "Actively secure OT extension with optimal
-// overhead", in the revised version. The first one, of 2015, hashed rows, and its proof was
-// wrong). Each column that is
-// wrong must have met a bit of s: who learns k bits is caught but for 2⁻ᵏ of all runs,
-// and has 128−k left to guess. Behind the choices there are 128 random ones that hide
-// what the hash shows.
+// A receiver that used different choices in different columns could learn s. As a consistency check it sends R(x), and R(t) for
+// every column, under a linear hash R that is derived from its message (Roy, "SoftSpokenOT", Crypto 2022, for the repetition code;
+// figure 10 in the revised version of Keller, Orsini and Scholl, "Actively secure OT extension with optimal overhead", whose
+// version of 2015 hashed rows and had a flawed proof). Each inconsistent column passes only if the receiver guesses a bit of s, so
+// it learns k bits with probability 2⁻ᵏ and still lacks 128−k. An extra block of 128 random choices hides x in R(x).
 
-// block is what transfers are counted in: bits of the hash's blocks.
-const block = 128
+// blockBits is the number of OTs in one block of the linear hash.
+const blockBits = 128
 
-// ErrTransfers is a chooser's message whose check fails.
+// ErrTransfers is returned for a receiver's message that fails the consistency check.
 var ErrTransfers = errors.New("transfers whose choices do not agree")
 
-// Chooser is the end of the party that chooses.
+// Chooser is the receiver of an OT extension.
 type Chooser struct {
 	session []byte
 	streams [baseTransfers][2]cipher.Stream
-	mixer   mixer
+	hasher  fixedKeyHash
 	count   uint64 // of transfers so far
 }
 
-// Offerer is the end of the party that has both keys.
+// Offerer is the sender of an OT extension.
 type Offerer struct {
 	session []byte
 	choices Key // s
 	streams [baseTransfers]cipher.Stream
-	mixer   mixer
+	hasher  fixedKeyHash
 	count   uint64
 }
 
-// NewChooser begins with 128 transfers in which this party had both keys.
+// NewChooser returns a receiver, given both keys of 128 base OTs in which this party was the sender.
 func NewChooser(pairs [][2]Key, session []byte) *Chooser {
 	c := &Chooser{session: session}
 	for i, pair := range pairs {
@@ -58,7 +53,7 @@ func NewChooser(pairs [][2]Key, session []byte) *Chooser {
 	return c
 }
 
-// NewOfferer begins with 128 transfers in which this party has chosen.
+// NewOfferer returns a sender, given the choices and keys of 128 base OTs in which this party was the receiver.
 func NewOfferer(choices Key, keys []Key, session []byte) *Offerer {
 	o := &Offerer{session: session, choices: choices}
 	for i, k := range keys {
@@ -75,25 +70,26 @@ func newStream(k Key) cipher.Stream {
 	return cipher.NewCTR(b, make([]byte, aes.BlockSize))
 }
 
-// blocks is how many blocks so many transfers take, with the random ones.
-func blocks(count int) int { return (count+block-1)/block + 1 }
+// blocks returns the length of a column for count OTs, in blocks, including the random one.
+func blocks(count int) int { return (count+blockBits-1)/blockBits + 1 }
 
-// ChoiceSize is the length of the message for so many transfers, in bytes.
+// ChoiceSize returns the length in bytes of the receiver's message for count OTs.
 func ChoiceSize(count int) int {
 	return KeySize * (baseTransfers*blocks(count) + 1 + baseTransfers)
 }
 
-// Choose makes a transfer for each of the choices, 128 to a key, from its lowest bit:
-// what the offerer has to get, and the keys. hiding are 128 random bits.
+// Choose runs count OTs, whose choice bits are packed 128 to a Key, lowest bit first. hiding is 128 random bits. It returns the
+// message for the sender and the chosen keys.
 func (c *Chooser) Choose(choices []Key, count int, hiding Key) (message []byte, keys []Key) {
 	rows, message := c.choose(choices, count, hiding)
 	for i := range rows {
-		rows[i] = c.mixer.hash(rows[i], c.count)
+		rows[i] = c.hasher.hash(rows[i], c.count)
 		c.count++
 	}
 	return message, rows
 }
 
+// choose returns the unhashed rows t, and the message: the columns u, then R(x) and each R(t).
 func (c *Chooser) choose(choices []Key, count int, hiding Key) (rows []Key, message []byte) {
 	x := AppendKeys(AppendKeys(nil, choices[:blocks(count)-1]...), hiding)
 	columns := make([]byte, baseTransfers*len(x))
@@ -104,36 +100,42 @@ func (c *Chooser) choose(choices []Key, count int, hiding Key) (rows []Key, mess
 		c.streams[i][1].XORKeyStream(u, x)
 		subtle.XORBytes(u, u, column)
 	}
-	h := newLinear(c.session, c.count, message, len(x))
-	message = AppendKeys(message, h.of(x))
+
+	h := newLinearHash(c.session, c.count, message, len(x))
+	message = AppendKeys(message, h.sum(x))
 	for i := range c.streams {
-		message = AppendKeys(message, h.of(columns[i*len(x):(i+1)*len(x)]))
+		message = AppendKeys(message, h.sum(columns[i*len(x):(i+1)*len(x)]))
 	}
+
 	return transposed(columns, len(x), count), message
 }
 
-// Offer takes the chooser's message: both keys of each transfer, or ErrTransfers.
+// Offer processes the receiver's message and returns both keys of each OT, or ErrTransfers.
 func (o *Offerer) Offer(message []byte, count int) ([][2]Key, error) {
 	rows, err := o.offer(message, count)
 	if err != nil {
 		return nil, err
 	}
+
 	pairs := make([][2]Key, count)
 	for i, q := range rows {
-		pairs[i] = [2]Key{o.mixer.hash(q, o.count), o.mixer.hash(q.xor(o.choices), o.count)}
+		pairs[i] = [2]Key{o.hasher.hash(q, o.count), o.hasher.hash(q.xor(o.choices), o.count)}
 		o.count++
 	}
 	return pairs, nil
 }
 
+// offer runs the consistency check, in constant time with respect to s, and returns the unhashed rows q.
 func (o *Offerer) offer(message []byte, count int) ([]Key, error) {
 	if len(message) != ChoiceSize(count) {
 		return nil, fmt.Errorf("decode transfers: %d bytes for %d, not %d", len(message), count, ChoiceSize(count))
 	}
+
 	size := KeySize * blocks(count)
 	check := message[baseTransfers*size:]
-	h := newLinear(o.session, o.count, message[:baseTransfers*size], size)
+	h := newLinearHash(o.session, o.count, message[:baseTransfers*size], size)
 	choices, columns := keyAt(check), make([]byte, baseTransfers*size)
+
 	var wrong Key
 	masked := make([]byte, size)
 	for i := range o.streams {
@@ -142,50 +144,53 @@ func (o *Offerer) offer(message []byte, count int) ([]Key, error) {
 		clear(masked)
 		subtle.ConstantTimeCopy(o.choices.bit(i), masked, u)
 		subtle.XORBytes(column, column, masked)
-		difference := h.of(column).xor(keyAt(check[KeySize*(i+1):])).xor(choices.and(-uint64(o.choices.bit(i))))
+		difference := h.sum(column).xor(keyAt(check[KeySize*(i+1):])).xor(choices.and(-uint64(o.choices.bit(i))))
 		wrong.Lo, wrong.Hi = wrong.Lo|difference.Lo, wrong.Hi|difference.Hi
 	}
+
 	if wrong != (Key{}) {
 		return nil, ErrTransfers
 	}
 	return transposed(columns, size, count), nil
 }
 
-// linear is the hash R: a polynomial over GF(2¹²⁸) whose coefficients are the blocks of a
-// column, at a point that follows from all that the chooser has sent. It is that of
-// AES-GCM (NIST SP 800-38D, section 6.4), less what it gives for zeros, which leaves
-// nothing of AES. Columns of L blocks that differ have one hash for L+1 of 2¹²⁸ points,
-// and the last block, which is random, hides all others.
-type linear struct {
+// linearHash is the universal hash R: the polynomial over GF(2¹²⁸) whose coefficients are a column's blocks, evaluated at a point
+// that is derived from the receiver's columns (Fiat–Shamir). It is GHASH (NIST SP 800-38D, section 6.4), obtained as the AES-GCM
+// tag of the column minus the tag of zeros. Two different columns of L blocks collide at no more than L+1 of the 2¹²⁸ points, and a
+// random last block makes the hash uniform.
+type linearHash struct {
 	gcm   cipher.AEAD
 	zeros Key
 }
 
-func newLinear(session []byte, at uint64, sent []byte, size int) *linear {
+func newLinearHash(session []byte, at uint64, sent []byte, size int) *linearHash {
 	h := sha256.New()
 	h.Write([]byte("consilium/transfer/1 check"))
 	h.Write(binary.BigEndian.AppendUint64(nil, uint64(len(session))))
 	h.Write(session)
 	h.Write(binary.BigEndian.AppendUint64(nil, at))
 	h.Write(sent)
+
 	b, err := aes.NewCipher(h.Sum(nil)[:16])
 	if err != nil {
 		panic(err) // the length is right
 	}
-	l := &linear{}
+
+	l := &linearHash{}
 	if l.gcm, err = cipher.NewGCM(b); err != nil {
 		panic(err) // AES has blocks of 16 bytes
 	}
-	l.zeros = l.of(make([]byte, size))
+
+	l.zeros = l.sum(make([]byte, size))
 	return l
 }
 
-func (l *linear) of(column []byte) Key {
+func (l *linearHash) sum(column []byte) Key {
 	var nonce [12]byte
 	return keyAt(l.gcm.Seal(nil, nonce[:], nil, column)).xor(l.zeros)
 }
 
-// transposed are the first rows of 128 columns of so many bytes.
+// transposed returns the first count rows of a bit matrix that is stored as 128 columns of size bytes.
 func transposed(columns []byte, size, count int) []Key {
 	rows := make([]Key, (count+63)/64*64)
 	for at := 0; at < len(rows); at += 64 {
@@ -196,6 +201,7 @@ func transposed(columns []byte, size, count int) []Key {
 		}
 		transpose(&low)
 		transpose(&high)
+
 		for i := range 64 {
 			rows[at+i] = Key{low[i], high[i]}
 		}
@@ -203,7 +209,7 @@ func transposed(columns []byte, size, count int) []Key {
 	return rows[:count]
 }
 
-// transpose turns 64×64 bits over, halves first (Warren, "Hacker's Delight", 7-3).
+// transpose transposes a 64×64 bit matrix by recursive block swaps (Warren, "Hacker's Delight", 7-3).
 func transpose(m *[64]uint64) {
 	mask := uint64(1<<32 - 1)
 	for width := 32; width > 0; width >>= 1 {

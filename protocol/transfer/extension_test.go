@@ -91,10 +91,10 @@ func lied(c *Chooser, message []byte, size, column int) []byte {
 	}
 	message[column*size+5] ^= 8
 	x := AppendKeys(AppendKeys(nil, randomKeys(3, 2)...), randomKeys(4, 1)...)
-	h := newLinear(c.session, c.count, message[:baseTransfers*size], size)
-	message = AppendKeys(message[:baseTransfers*size], h.of(x))
+	h := newLinearHash(c.session, c.count, message[:baseTransfers*size], size)
+	message = AppendKeys(message[:baseTransfers*size], h.sum(x))
 	for i := range baseTransfers {
-		message = AppendKeys(message, h.of(columns[i*size:(i+1)*size]))
+		message = AppendKeys(message, h.sum(columns[i*size:(i+1)*size]))
 	}
 	return message
 }

@@ -12,12 +12,12 @@ import (
 // KeySize is the length of a key in bytes.
 const KeySize = 16
 
-// Key is what a transfer gives: 128 bits.
+// Key is a 128-bit string, such as an output of an OT.
 type Key struct{ Lo, Hi uint64 }
 
 func (k Key) xor(other Key) Key { return Key{k.Lo ^ other.Lo, k.Hi ^ other.Hi} }
 
-// and keeps the key where mask is all ones, and clears it where it is zero.
+// and returns k if mask is all ones, and zero if it is zero.
 func (k Key) and(mask uint64) Key { return Key{k.Lo & mask, k.Hi & mask} }
 
 // AppendKeys appends keys to dst, KeySize bytes each.
@@ -29,11 +29,12 @@ func AppendKeys(dst []byte, keys ...Key) []byte {
 	return dst
 }
 
-// DecodeKeys reads so many keys, and refuses another length.
+// DecodeKeys decodes exactly count keys.
 func DecodeKeys(count int, data []byte) ([]Key, error) {
 	if len(data) != count*KeySize {
 		return nil, fmt.Errorf("decode keys: %d bytes for %d keys", len(data), count)
 	}
+
 	keys := make([]Key, count)
 	for i := range keys {
 		keys[i] = keyAt(data[i*KeySize:])
@@ -45,10 +46,9 @@ func keyAt(data []byte) Key {
 	return Key{binary.LittleEndian.Uint64(data), binary.LittleEndian.Uint64(data[8:])}
 }
 
-// permutation is AES with a key that everybody knows. To an attacker it is a random
-// permutation π (Guo, Katz, Wang, Yu, "Efficient and secure multiparty computation
-// from fixed-key block ciphers", S&P 2020): who has computed it 2ᵗ times has met one of N
-// keys with probability N·2^(t−128).
+// permutation is fixed-key AES, modelled as a random permutation π (Guo, Katz, Wang and Yu, "Efficient and secure multiparty
+// computation from fixed-key block ciphers", S&P 2020). An adversary that evaluates it 2ᵗ times hits one of N keys with probability
+// N·2^(t−128).
 var permutation = func() cipher.Block {
 	b, err := aes.NewCipher([]byte("consilium/move/1"))
 	if err != nil {
@@ -57,52 +57,51 @@ var permutation = func() cipher.Block {
 	return b
 }()
 
-// mixer hashes keys. It is a value to be kept, because its blocks would otherwise be
-// allocated for every hash.
-type mixer struct {
+// fixedKeyHash computes the correlation-robust hashes of that paper. It holds their buffers, which would otherwise be allocated for
+// every hash.
+type fixedKeyHash struct {
 	block [KeySize]byte
-	many  [manyKeys * KeySize]byte
+	batch [batchSize * KeySize]byte
 }
 
-// manyKeys is how many expandMany makes at once.
-const manyKeys = 64
+// batchSize is the maximum number of blocks in one call of encryptBatch.
+const batchSize = 64
 
-func (m *mixer) permuted(k Key) Key {
+func (m *fixedKeyHash) permuted(k Key) Key {
 	binary.LittleEndian.PutUint64(m.block[:], k.Lo)
 	binary.LittleEndian.PutUint64(m.block[8:], k.Hi)
 	permutation.Encrypt(m.block[:], m.block[:])
 	return keyAt(m.block[:])
 }
 
-// hash is π(π(x)⊕i)⊕π(x): of numbers that differ by a secret, and that an attacker
-// may have chosen, it gives keys that have nothing to do with each other, if no i
-// comes twice (TMMO, the paper's tweakable, circular correlation-robust hash).
-func (m *mixer) hash(x Key, i uint64) Key {
+// hash returns π(π(x)⊕i)⊕π(x), the paper's tweakable circular correlation-robust hash (TMMO). Its outputs look independent even if
+// an adversary chooses inputs that differ by an unknown offset, provided that no tweak i is reused.
+func (m *fixedKeyHash) hash(x Key, i uint64) Key {
 	x = m.permuted(x)
 	return m.permuted(x.xor(Key{Lo: i})).xor(x)
 }
 
-// expand is the i-th of a key's many: π(k⊕i)⊕k⊕i, a correlation-robust hash (MMO)
-// of numbers that differ from each other as is known, but all by an unknown k.
-func (m *mixer) expand(k Key, i uint64) Key {
+// expand returns output i of the pseudorandom generator with seed k: π(k⊕i)⊕k⊕i, the correlation-robust hash MMO.
+func (m *fixedKeyHash) expand(k Key, i uint64) Key {
 	k = k.xor(Key{Lo: i})
 	return m.permuted(k).xor(k)
 }
 
-// expandMany are so many of these, from the i-th on. Processors do one while they are
-// still at the last, if it lies somewhere else.
-func (m *mixer) expandMany(k Key, i uint64, count int) []byte {
-	many := m.many[:count*KeySize]
-	for at := 0; at < len(many); at += KeySize {
-		binary.LittleEndian.PutUint64(many[at:], k.Lo^i)
-		binary.LittleEndian.PutUint64(many[at+8:], k.Hi)
+// encryptBatch returns π(k⊕j) for count consecutive j from i, which the caller completes to outputs of expand. Separate buffers for
+// the blocks let the processor pipeline the encryptions.
+func (m *fixedKeyHash) encryptBatch(k Key, i uint64, count int) []byte {
+	batch := m.batch[:count*KeySize]
+	for at := 0; at < len(batch); at += KeySize {
+		binary.LittleEndian.PutUint64(batch[at:], k.Lo^i)
+		binary.LittleEndian.PutUint64(batch[at+8:], k.Hi)
 		i++
 	}
-	for at := 0; at < len(many); at += KeySize {
-		permutation.Encrypt(many[at:at+KeySize], many[at:at+KeySize])
+
+	for at := 0; at < len(batch); at += KeySize {
+		permutation.Encrypt(batch[at:at+KeySize], batch[at:at+KeySize])
 	}
-	return many
+	return batch
 }
 
-// element is a key as a number of the field.
+// element maps a key to a field element.
 func (k Key) element() wide.Element { return wide.FromUint(k.Lo, k.Hi) }

@@ -6,35 +6,30 @@ import (
 	"consilium/sharing/wide"
 )
 
-// A product of a secret factor b of one party and a number x of the other: each ends with
-// a part, and b·x is their sum. In Gilboa's way ("Two party RSA key generation", Crypto
-// 1999), which is MASCOT's COPEe (Keller, Orsini, Scholl 2016, protocol Π_COPEe), a transfer for
-// each bit of b gives its holder one of two random numbers r₀, r₁, and the other sends
-// r₀ − r₁ + x: 127 numbers for one product.
+// This file computes additive shares of b·x, where one party holds the secret factor b and the other holds x. In Gilboa's
+// multiplication ("Two party RSA key generation", Crypto 1999), which is COPEe in MASCOT (Keller, Orsini and Scholl 2016, protocol
+// Π_COPEe), an OT for each bit of b gives its holder one of two random elements r₀ and r₁, and the other party sends r₀ − r₁ + x.
+// That costs 127 elements for each product.
 //
-// Here a digit of four bits takes what there a bit takes, as in Roy's vector products
-// with a factor from a small set (SoftSpokenOT, sections 3.1 and 3.2): one party has 16 random
-// numbers r, the other all but number d, its digit. So d·Σr − Σi·r is known to the
-// second, whose number d has the factor 0, and x − Σr makes d·x of it. That is a
-// quarter of the bytes. All but one of 16 keys come from four transfers and a tree
-// (Goldreich, Goldwasser, Micali 1986), as there.
+// Here one element covers a digit of four bits, as in Roy's small-field VOLE (SoftSpokenOT, sections 3.1 and 3.2), which saves
+// three quarters of the traffic. The holder of x has 16 random elements rᵢ, and the holder of digit d has all but r_d. The latter
+// can still compute Σ(d−i)·rᵢ, in which r_d has coefficient 0, and the correction x − Σrᵢ turns that into a share of d·x. The
+// all-but-one OT of 16 seeds is built from four OTs and a GGM tree (Goldreich, Goldwasser and Micali 1986).
 //
-// Who has x can take another x for one digit, or send wrong sums for the tree: then the
-// product is off by a number that depends on b, and it learns something of b by
-// whether the others notice. Nothing is checked here. Where b is a key of MACs, it has
-// to guess the rest of it all the same; where it hides something, b is combined of
-// several factors afterwards (MASCOT, Π_Triple, Combine).
+// Nothing is checked here. A malicious holder of x can use another x for one digit, or send wrong sums for a tree. The product then
+// has an error that depends on b, and whether the error is noticed leaks bits of b (selective failure). If b is a MAC key, the
+// adversary must still guess the rest of it. If b hides a value, it must afterwards be combined from several factors (MASCOT,
+// Π_Triple, Combine).
 const (
 	digitBits = 4
 	leaves    = 1 << digitBits
 	digits    = 128 / digitBits
 )
 
-// FactorTransfers is how many transfers a factor takes.
+// FactorTransfers is the number of OTs that one factor consumes.
 const FactorTransfers = 128
 
-// TreeSize is the length in bytes of what the holder of x sends for a factor once,
-// and ProductSize what it sends for each number.
+// TreeSize is the number of bytes that the holder of x sends once for each factor, and ProductSize the number for each product.
 const (
 	TreeSize    = digits * (digitBits - 1) * 2 * KeySize
 	ProductSize = digits * wide.Size
@@ -42,29 +37,28 @@ const (
 
 var errLength = errors.New("decode products: a wrong length")
 
-// FactorChoices are what the holder of a factor chooses in its transfers: of each pair
-// the key that its own bit does not name.
+// FactorChoices returns the choice bits for the OTs of factor b. They are the complement of b, so that its holder learns the
+// siblings of the path to each digit's leaf.
 func FactorChoices(b wide.Element) Key { return Key{^b.Lo, ^b.Hi} }
 
-// forest has the keys of all digits. A leaf's number has the choice of the first level in
-// its lowest bit.
+// forest holds the leaves of one GGM tree for each digit. The lowest bit of a leaf's index is its branch at the first level.
 type forest struct {
-	nodes [digits][leaves]Key
-	taken uint64 // of each key's many numbers
-	mixer mixer
+	nodes  [digits][leaves]Key
+	used   uint64 // outputs of each leaf's generator so far
+	hasher fixedKeyHash
 }
 
-// Factor is a secret number that another party's numbers are multiplied by.
+// Factor is the side of the party that holds the secret factor b.
 type Factor struct {
 	forest
 	value wide.Element
 }
 
-// Numbers is the other end of a Factor.
+// Numbers is the side of the party whose numbers x are multiplied by another's Factor.
 type Numbers struct{ forest }
 
-// NewNumbers grows the trees of a factor's transfers, and appends to message what the
-// holder of the factor needs.
+// NewNumbers builds the GGM trees from the sender's keys of a factor's OTs. It appends to message the XOR of the left and of the
+// right nodes of each level, encrypted under that level's two keys.
 func NewNumbers(pairs [][2]Key, message []byte) (*Numbers, []byte) {
 	n := &Numbers{}
 	for d := range digits {
@@ -78,22 +72,23 @@ func NewNumbers(pairs [][2]Key, message []byte) (*Numbers, []byte) {
 	return n, message
 }
 
-// grow replaces each node by its children, and returns the sums of first and second ones.
+// grow replaces each node by its two children, and returns the XOR of all left and of all right children.
 func (f *forest) grow(nodes *[leaves]Key, level int) (first, second Key) {
 	for i := range 1 << level {
 		k := nodes[i]
-		nodes[i], nodes[i+1<<level] = f.mixer.expand(k, 0), f.mixer.expand(k, 1)
+		nodes[i], nodes[i+1<<level] = f.hasher.expand(k, 0), f.hasher.expand(k, 1)
 		first, second = first.xor(nodes[i]), second.xor(nodes[i+1<<level])
 	}
 	return first, second
 }
 
-// NewFactor has the keys of the transfers of FactorChoices(value), and the first TreeSize
-// bytes of the other's message.
+// NewFactor rebuilds the GGM trees, except for each digit's own leaf, in constant time. keys are the outputs of the OTs with
+// FactorChoices(value), and message is the TreeSize bytes from NewNumbers.
 func NewFactor(value wide.Element, keys []Key, message []byte) (*Factor, error) {
 	if len(message) != TreeSize {
 		return nil, errLength
 	}
+
 	f := &Factor{value: value}
 	bits := Key(value)
 	for d := range digits {
@@ -101,30 +96,34 @@ func NewFactor(value wide.Element, keys []Key, message []byte) (*Factor, error) 
 		digit := bits.digit(d)
 		one := -(digit & 1)
 		nodes[0], nodes[1] = keys[0].and(one), keys[0].and(^one)
+
 		for level := 1; level < digitBits; level++ {
-			// The node on the digit's path is not known, and is zero. Of its children
-			// one is what the sum of all others on that side lacks.
+			// The node on the digit's path is unknown and kept at zero. Its child off the path is the decrypted XOR of that side,
+			// minus all the known nodes of that side.
 			path, second := digit&(1<<level-1), ^-(digit >> level & 1)
 			sums := [2]Key{keyAt(message), keyAt(message[KeySize:])}
 			message = message[2*KeySize:]
 			missing := keys[level].xor(sums[0].and(^second)).xor(sums[1].and(second))
+
 			f.grow(nodes, level)
 			for i := range 1 << level {
-				known := ^equal(uint64(i), path)
+				known := ^equalMask(uint64(i), path)
 				nodes[i], nodes[i+1<<level] = nodes[i].and(known), nodes[i+1<<level].and(known)
 				missing = missing.xor(nodes[i].and(^second)).xor(nodes[i+1<<level].and(second))
 			}
+
 			for i := range 1 << level {
-				here := equal(uint64(i), path)
-				nodes[i] = nodes[i].xor(missing.and(here &^ second))
-				nodes[i+1<<level] = nodes[i+1<<level].xor(missing.and(here & second))
+				onPath := equalMask(uint64(i), path)
+				nodes[i] = nodes[i].xor(missing.and(onPath &^ second))
+				nodes[i+1<<level] = nodes[i+1<<level].xor(missing.and(onPath & second))
 			}
 		}
 	}
+
 	return f, nil
 }
 
-// digit is number d of those with digitBits bits, which lie within a word.
+// digit returns digit d of k in base 16.
 func (k Key) digit(d int) uint64 {
 	if d < digits/2 {
 		return k.Lo >> (d * digitBits) & (leaves - 1)
@@ -132,22 +131,22 @@ func (k Key) digit(d int) uint64 {
 	return k.Hi >> (d*digitBits - 64) & (leaves - 1)
 }
 
-// equal is all ones if a = b, both small, and otherwise zero.
-func equal(a, b uint64) uint64 { return -(((a ^ b) - 1) >> 63) }
+// equalMask returns all ones if a = b and otherwise zero, in constant time. Both must be below 2⁶³.
+func equalMask(a, b uint64) uint64 { return -(((a ^ b) - 1) >> 63) }
 
-// sums writes Σr and Σi·r of digit d to sum and weighted, for as many numbers as these
-// have places.
+// sums draws the next len(sum) elements rᵢ from each leaf i of digit d, and sets sum to Σrᵢ and weighted to Σi·rᵢ. The latter is a
+// sum of suffix sums, which needs no multiplication.
 func (f *forest) sums(d int, sum, weighted []wide.Element) {
 	clear(sum)
 	clear(weighted)
-	for from := 0; from < len(sum); from += manyKeys {
+	for from := 0; from < len(sum); from += batchSize {
 		sum, weighted := sum[from:], weighted[from:]
-		sum = sum[:min(manyKeys, len(sum))]
+		sum = sum[:min(batchSize, len(sum))]
 		for i := leaves - 1; i >= 0; i-- {
-			k, first := f.nodes[d][i], f.taken+uint64(from)
-			many := f.mixer.expandMany(k, first, len(sum))
+			k, first := f.nodes[d][i], f.used+uint64(from)
+			batch := f.hasher.encryptBatch(k, first, len(sum))
 			for at := range sum {
-				r := keyAt(many[at*KeySize:]).xor(k).xor(Key{Lo: first + uint64(at)}).element()
+				r := keyAt(batch[at*KeySize:]).xor(k).xor(Key{Lo: first + uint64(at)}).element()
 				sum[at] = wide.Add(sum[at], r)
 				if i > 0 {
 					weighted[at] = wide.Add(weighted[at], sum[at])
@@ -157,45 +156,48 @@ func (f *forest) sums(d int, sum, weighted []wide.Element) {
 	}
 }
 
-var base = wide.Element{Lo: leaves}
+var radix = wide.Element{Lo: leaves}
 
-// Multiply gives this party's parts of the products of x and the other's factor, and
-// appends to message what the other needs for its own.
+// Multiply returns this party's additive shares of b·x for each x, and appends to message the corrections from which the holder of
+// b computes its own.
 func (n *Numbers) Multiply(x []wide.Element, message []byte) ([]wide.Element, []byte) {
 	parts, sum, weighted := make([]wide.Element, len(x)), make([]wide.Element, len(x)), make([]wide.Element, len(x))
 	for d := digits - 1; d >= 0; d-- {
 		n.sums(d, sum, weighted)
 		for i := range parts {
-			parts[i] = wide.Add(wide.Mul(parts[i], base), weighted[i])
+			parts[i] = wide.Add(wide.Mul(parts[i], radix), weighted[i])
 			sum[i] = wide.Sub(x[i], sum[i])
 		}
 		message = wide.Append(message, sum)
 	}
-	n.taken += uint64(len(x))
+
+	n.used += uint64(len(x))
 	return parts, message
 }
 
-// Multiply gives this party's parts of the products of its factor and so many numbers of
-// the other, of its message of ProductSize bytes for each.
+// Multiply returns this party's additive shares of the products of its factor with count numbers of the other party, whose message
+// has ProductSize bytes for each.
 func (f *Factor) Multiply(count int, message []byte) ([]wide.Element, error) {
 	if len(message) != count*ProductSize {
 		return nil, errLength
 	}
+
 	parts, sum, weighted := make([]wide.Element, count), make([]wide.Element, count), make([]wide.Element, count)
-	told := make([]wide.Element, count)
+	corrections := make([]wide.Element, count)
 	for d := digits - 1; d >= 0; d-- {
 		f.sums(d, sum, weighted)
-		if err := wide.Decode(told, message[:count*wide.Size]); err != nil {
+		if err := wide.Decode(corrections, message[:count*wide.Size]); err != nil {
 			return nil, err
 		}
 		message = message[count*wide.Size:]
 		digit := wide.Element{Lo: Key(f.value).digit(d)}
 		for i := range parts {
-			// What stands for the key that is not known has the factor digit − digit.
-			product := wide.Sub(wide.Mul(digit, wide.Add(sum[i], told[i])), weighted[i])
-			parts[i] = wide.Add(wide.Mul(parts[i], base), product)
+			// The placeholder for the unknown leaf cancels, since its coefficient is digit − digit.
+			product := wide.Sub(wide.Mul(digit, wide.Add(sum[i], corrections[i])), weighted[i])
+			parts[i] = wide.Add(wide.Mul(parts[i], radix), product)
 		}
 	}
-	f.taken += uint64(count)
+
+	f.used += uint64(count)
 	return parts, nil
 }

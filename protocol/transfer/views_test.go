@@ -33,9 +33,9 @@ func TestTheHolderOfAFactorOpensNothing(t *testing.T) {
 				wide.AddTo(sum, told[2*(digits-1-d):][:2])
 				opened = append(opened, sum...)
 			}
-			factor.taken += 2
+			factor.used += 2
 			if reused {
-				factor.taken, numbers.taken = 0, 0
+				factor.used, numbers.used = 0, 0
 			}
 		}
 		if found := found(opened, secrets); found != reused {
@@ -72,7 +72,7 @@ func TestAnOffererOpensNothing(t *testing.T) {
 			if reused {
 				chooser, offerer = endsOf(1)
 			}
-			message, _ := chooser.Choose([]Key{c}, block, randomKeys(4, 1)[0])
+			message, _ := chooser.Choose([]Key{c}, blockBits, randomKeys(4, 1)[0])
 			for i := range baseTransfers {
 				column := make([]byte, 2*KeySize)
 				offerer.streams[i].XORKeyStream(column, column)

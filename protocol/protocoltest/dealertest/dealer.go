@@ -8,7 +8,7 @@ import (
 	"consilium/sharing/wide"
 )
 
-// New begins a computation. All parties share one seed, because each plays the dealer for itself.
+// New returns one party's engine. All parties must pass the same seed, from which each simulates the trusted dealer locally.
 func New(c *interactive.Channel, seed [wide.SeedSize]byte) (*spdz.Engine, error) {
 	p := &party{
 		channel: c,
@@ -22,14 +22,15 @@ func New(c *interactive.Channel, seed [wide.SeedSize]byte) (*spdz.Engine, error)
 	return spdz.NewOn(c, spdz.Config{Dishonest: true, Seed: seed}, p)
 }
 
+// party implements spdz.Backend for one party.
 type party struct {
 	channel  *interactive.Channel
 	self     int
 	n        int
 	run      [wide.SeedSize]byte
-	dealer   *wide.Expander
-	ideal    *wide.Expander
-	delta    wide.Element
+	dealer   *wide.Expander // draws shares
+	ideal    *wide.Expander // draws the dealer's secret values
+	delta    wide.Element   // the global MAC key
 	bytes    int64
 	messages int64
 }
@@ -37,7 +38,7 @@ type party struct {
 func (p *party) Run() [32]byte                 { return p.run }
 func (p *party) Sent() (bytes, messages int64) { return p.bytes, p.messages }
 
-// One gives the number 1 to the first party, and a part of its MAC to each.
+// One returns a sharing of 1 in which party 1 holds the value and its whole MAC.
 func (p *party) One() spdz.Shares {
 	one := spdz.Shares{Value: make([]wide.Element, 1), MAC: make([]wide.Element, 1)}
 	if p.self == 1 {
@@ -46,16 +47,17 @@ func (p *party) One() spdz.Shares {
 	return one
 }
 
-// deal shares numbers that the dealer knows.
+// deal returns this party's authenticated shares of values that the dealer knows.
 func (p *party) deal(numbers []wide.Element) spdz.Shares {
 	own := spdz.Shares{Value: make([]wide.Element, len(numbers)), MAC: make([]wide.Element, len(numbers))}
 	for i, v := range numbers {
-		own.Value[i], own.MAC[i] = p.part(v), p.part(wide.Mul(p.delta, v))
+		own.Value[i], own.MAC[i] = p.additiveShare(v), p.additiveShare(wide.Mul(p.delta, v))
 	}
 	return own
 }
 
-func (p *party) part(v wide.Element) (own wide.Element) {
+// additiveShare splits v into n random summands and returns this party's.
+func (p *party) additiveShare(v wide.Element) (own wide.Element) {
 	for j := 1; j <= p.n; j++ {
 		share := v
 		if j < p.n {
@@ -74,10 +76,10 @@ func (p *party) random(count int) []wide.Element {
 	return list
 }
 
-// Draw returns random numbers that only the dealer knows.
+// Draw returns shares of random values that only the dealer knows.
 func (p *party) Draw(count int) (spdz.Shares, error) { return p.deal(p.random(count)), nil }
 
-// exchange sends this party's list to all others, and returns the lists of all.
+// exchange sends this party's list to all others, and returns every party's list. counts gives their lengths.
 func (p *party) exchange(own []wide.Element, counts []int) ([][]wide.Element, error) {
 	body := wide.Append(nil, own)
 	lists := make([][]wide.Element, p.n+1)
@@ -87,6 +89,7 @@ func (p *party) exchange(own []wide.Element, counts []int) ([][]wide.Element, er
 			p.bytes, p.messages = p.bytes+int64(len(body)), p.messages+1
 		}
 	}
+
 	for j := 1; j <= p.n; j++ {
 		if lists[j] = own; j == p.self {
 			continue
@@ -103,22 +106,24 @@ func (p *party) exchange(own []wide.Element, counts []int) ([][]wide.Element, er
 	return lists, nil
 }
 
-// Input shares the parties' own numbers. The dealer gives each party a random number, and the party tells all how much its own
-// differs.
+// Input shares each party's own values. The dealer gives the owner a random mask, and the owner broadcasts its value minus the
+// mask.
 func (p *party) Input(counts []int, own []wide.Element, width int) ([]spdz.Shares, error) {
 	masks := make([][]wide.Element, p.n+1)
 	for j := 1; j <= p.n; j++ {
 		masks[j] = p.random(counts[j])
 	}
-	off := append([]wide.Element(nil), own...)
-	wide.SubTo(off, masks[p.self])
-	told, err := p.exchange(off, counts)
+
+	masked := append([]wide.Element(nil), own...)
+	wide.SubTo(masked, masks[p.self])
+	received, err := p.exchange(masked, counts)
 	if err != nil {
 		return nil, err
 	}
+
 	list := make([]spdz.Shares, p.n+1)
 	for j := 1; j <= p.n; j++ {
-		numbers := append([]wide.Element(nil), told[j]...)
+		numbers := append([]wide.Element(nil), received[j]...)
 		wide.AddTo(numbers, masks[j])
 		for _, v := range numbers {
 			if up := wide.Add(v, wide.PowerOfTwo(width)); width > 0 && !up.Shift(uint(width+1)).IsZero() {
@@ -130,7 +135,7 @@ func (p *party) Input(counts []int, own []wide.Element, width int) ([]spdz.Share
 	return list, nil
 }
 
-// Open shows numbers to all parties, and checks the MACs.
+// Open reveals shared values to all parties, and checks their MACs.
 func (p *party) Open(s spdz.Shares) ([]wide.Element, error) {
 	counts := make([]int, p.n+1)
 	for j := range counts {
@@ -140,10 +145,12 @@ func (p *party) Open(s spdz.Shares) ([]wide.Element, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	sum := make([]wide.Element, 2*s.Len())
 	for _, list := range lists[1:] {
 		wide.AddTo(sum, list)
 	}
+
 	for i, v := range sum[:s.Len()] {
 		if wide.Mul(p.delta, v) != sum[s.Len()+i] {
 			return nil, &spdz.CheatError{What: "opened a wrong share"}
@@ -152,7 +159,7 @@ func (p *party) Open(s spdz.Shares) ([]wide.Element, error) {
 	return sum[:s.Len()], nil
 }
 
-// OpenTo returns an error: this dealer serves computations that open numbers to all.
+// OpenTo returns an error, because this backend only reveals values to all parties.
 func (p *party) OpenTo(int, spdz.Shares) ([]wide.Element, error) {
 	return nil, fmt.Errorf("open to one party: not with this dealer")
 }

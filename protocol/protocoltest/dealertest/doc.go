@@ -1,4 +1,4 @@
-// Package dealertest computes on shares where all but one party may deviate. It is a spdz.Backend for tests. A dealer that all
-// parties trust takes the place of oblivious transfer, so it hides nothing from a party that knows its seed. Numbers open as they
-// do in package dishonest.
+// Package dealertest is an insecure spdz.Backend for tests of computation with a dishonest majority. A simulated trusted dealer
+// replaces the preprocessing by oblivious transfer, so nothing is hidden from a party that knows the seed. It opens the same values
+// as package dishonest.
 package dealertest

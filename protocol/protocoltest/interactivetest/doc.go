@@ -1,3 +1,3 @@
-// Package interactivetest runs the machines of all parties in one goroutine,
-// with delays drawn from a seed, and lets tests lie, lose and crash.
+// Package interactivetest runs the interactive machines of all parties in one goroutine, in a delivery order drawn from a seed.
+// Tests can tamper with messages, drop them and crash parties.
 package interactivetest

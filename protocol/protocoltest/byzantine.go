@@ -8,18 +8,18 @@ import (
 	"consilium/protocol/scheme"
 )
 
-// A lying hospital runs the honest machine and lies about its work. It tells one half of the hospitals something else than the
-// other half, or deals and opens invalid values. All liars of a run know of each other.
+// A Byzantine hospital runs the honest state machine, with its inputs and outputs tampered with. This file corrupts its deals and
+// openings, and tamper.go its messages. All Byzantine hospitals of a run collude.
 
-// schemer is a liar's scheme. Its wrong deals and openings are signed like honest ones.
-type schemer struct {
+// byzantineScheme wraps an honest scheme and corrupts its output, which the round then signs as usual.
+type byzantineScheme struct {
 	protocol.Scheme
 	self        protocol.Party
 	description protocol.Description
-	kinds       map[string]protocol.Phase // of the present faults
+	kinds       map[string]protocol.Phase // active faults, with the phase at which each starts
 }
 
-// Lies returns the kinds of a hospital's lies in a round, and the phase from which each is told.
+// Lies returns the kinds of a hospital's Byzantine faults in a round, each with the phase at which it starts.
 func Lies(faults []Fault, p protocol.Party, round uint64) map[string]protocol.Phase {
 	kinds := map[string]protocol.Phase{}
 	for _, f := range faults {
@@ -30,35 +30,38 @@ func Lies(faults []Fault, p protocol.Party, round uint64) map[string]protocol.Ph
 	return kinds
 }
 
-// Lying returns the scheme of a lying hospital. It does not cover two messages in one slot, which protocol.Forge makes.
+// Lying wraps a scheme, and possibly cfg.Sealer, so that it commits the given Byzantine faults. It does not cover equivocation, for
+// which there is protocol.Forge.
 func Lying(cfg *protocol.Config, scheme protocol.Scheme, kinds map[string]protocol.Phase, seed uint64) protocol.Scheme {
 	if len(kinds) == 0 {
 		return scheme
 	}
+
 	if phase, ok := kinds[WrongShare]; ok && phase == protocol.Check {
 		cfg.Sealer = badSealer{cfg.Sealer, newRandom(seed, 6000+uint64(cfg.Self))}
 	}
-	liar := schemer{scheme, cfg.Self, cfg.Description, kinds}
+
+	byzantine := byzantineScheme{scheme, cfg.Self, cfg.Description, kinds}
 	if adder, ok := scheme.(addingScheme); ok {
-		return addingSchemer{slicedSchemer{liar, adder}, adder}
+		return byzantineAdder{byzantineSlicer{byzantine, adder}, adder}
 	}
 	if slicer, ok := scheme.(protocol.Slicer); ok {
-		return slicedSchemer{liar, slicer}
+		return byzantineSlicer{byzantine, slicer}
 	}
-	return liar
+	return byzantine
 }
 
-// slicedSchemer also lies about sums of slices.
-type slicedSchemer struct {
-	schemer
+// byzantineSlicer also corrupts the sums of slices.
+type byzantineSlicer struct {
+	byzantineScheme
 	protocol.Slicer
 }
 
-func (s slicedSchemer) Unmask(set protocol.Certified, openings []protocol.Post) (protocol.AddUp, error) {
+func (s byzantineSlicer) Unmask(set protocol.Certified, openings []protocol.Post) (protocol.AddUp, error) {
 	addUp, err := s.Slicer.Unmask(set, openings)
 	if phase, ok := s.kinds[WrongOpen]; ok && phase == protocol.Combine && err == nil {
 		return func(updates []protocol.Source, first, count int) protocol.Source {
-			return wrong{addUp(updates, first, count)}
+			return corruptedSource{addUp(updates, first, count)}
 		}, nil
 	}
 	return addUp, err
@@ -72,9 +75,10 @@ type addingScheme interface {
 	protocol.Adder
 }
 
-// addingSchemer keeps a liar in rounds that add before they open.
-type addingSchemer struct {
-	slicedSchemer
+// byzantineAdder keeps the Adder methods of the wrapped scheme, so that the hospital takes part in rounds that add before they
+// open.
+type byzantineAdder struct {
+	byzantineSlicer
 	protocol.Adder
 }
 
@@ -89,15 +93,15 @@ func miscomputing(s protocol.Scheme) protocol.Scheme {
 type wrongAdder struct{ addingScheme }
 
 func (a wrongAdder) AddMasked(updates []protocol.Source, first, count int) protocol.Source {
-	return wrong{a.addingScheme.AddMasked(updates, first, count)}
+	return corruptedSource{a.addingScheme.AddMasked(updates, first, count)}
 }
 
-func (h *hospital) lies(round uint64) map[string]protocol.Phase {
+func (h *hospital) byzantineFaults(round uint64) map[string]protocol.Phase {
 	return Lies(h.sim.opt.Faults, h.party, round)
 }
 
-// liars returns the hospitals that ever lie in this run.
-func (s *sim) liars() protocol.Set {
+// byzantine returns the hospitals that have a Byzantine fault at any time of this run.
+func (s *sim) byzantine() protocol.Set {
 	var set protocol.Set
 	for _, f := range s.opt.Faults {
 		if f.Lie() {
@@ -107,7 +111,7 @@ func (s *sim) liars() protocol.Set {
 	return set
 }
 
-func (s schemer) Deal(update protocol.Vector, seed protocol.Seed) (protocol.Body, error) {
+func (s byzantineScheme) Deal(update protocol.Vector, seed protocol.Seed) (protocol.Body, error) {
 	var body protocol.Body
 	var err error
 	if paillier, ok := s.Scheme.(*scheme.Paillier); ok && s.has(FalseUpdate) {
@@ -118,19 +122,20 @@ func (s schemer) Deal(update protocol.Vector, seed protocol.Seed) (protocol.Body
 	if err != nil {
 		return body, err
 	}
+
 	if phase, ok := s.kinds[WrongShare]; ok && (phase == protocol.Deal || s.Scheme.MostAnswers() == 0) {
 		for p, part := range body.Parts {
-			body.Parts[p] = wrong{part}
+			body.Parts[p] = corruptedSource{part}
 		}
 	}
 	if phase, ok := s.kinds[BadProof]; ok && phase < protocol.Open && s.Scheme.Name() == protocol.SchemeMasked {
-		body.Parts[0] = wrong{body.Parts[0]} // what shares are verified against
+		body.Parts[0] = corruptedSource{body.Parts[0]} // the Feldman commitments
 	}
 	return body, nil
 }
 
-// Check calls the deal of a victim useless, from the first box to the last, so that the dealer has to publish the part.
-func (s schemer) Check(from protocol.Party, deal protocol.Body) error {
+// Check rejects every box of the victim's deal. This false complaint forces the dealer to publish the part.
+func (s byzantineScheme) Check(from protocol.Party, deal protocol.Body) error {
 	if phase, ok := s.kinds[LeaveOut]; ok && phase <= protocol.Check && from == Victim(s.self, s.description.Thresholds.Parties) &&
 		deal.Parts[s.self] != nil {
 		return &protocol.Invalid{Why: "none"}
@@ -138,7 +143,7 @@ func (s schemer) Check(from protocol.Party, deal protocol.Body) error {
 	return s.Scheme.Check(from, deal)
 }
 
-func (s schemer) Prove(deal protocol.Body, seed protocol.Seed) ([]byte, error) {
+func (s byzantineScheme) Prove(deal protocol.Body, seed protocol.Seed) ([]byte, error) {
 	public, err := s.Scheme.Prove(deal, seed)
 	if phase, ok := s.kinds[BadProof]; ok && phase < protocol.Open && len(public) > 0 {
 		public = slices.Clone(public)
@@ -147,13 +152,14 @@ func (s schemer) Prove(deal protocol.Body, seed protocol.Seed) ([]byte, error) {
 	return public, err
 }
 
-func (s schemer) Open(set protocol.Certified, seed protocol.Seed) (protocol.Body, error) {
+func (s byzantineScheme) Open(set protocol.Certified, seed protocol.Seed) (protocol.Body, error) {
 	body, err := s.Scheme.Open(set, seed)
 	if err != nil {
 		return body, err
 	}
+
 	if phase, ok := s.kinds[WrongOpen]; ok && phase == protocol.Open {
-		body.Parts[0] = wrong{body.Parts[0]}
+		body.Parts[0] = corruptedSource{body.Parts[0]}
 	}
 	if _, ok := s.kinds[BadProof]; ok && len(body.Public) > 0 {
 		body.Public = slices.Clone(body.Public)
@@ -162,25 +168,24 @@ func (s schemer) Open(set protocol.Certified, seed protocol.Seed) (protocol.Body
 	return body, nil
 }
 
-// Mask masks the update, or another one if the hospital lies about it.
-func (s schemer) Mask(joined protocol.Certified, update protocol.Vector, seed protocol.Seed) (protocol.Body, error) {
+// Mask masks the update, or a false one under the fault FalseUpdate.
+func (s byzantineScheme) Mask(joined protocol.Certified, update protocol.Vector, seed protocol.Seed) (protocol.Body, error) {
 	return s.Scheme.Mask(joined, s.falsify(update), seed)
 }
 
-func (s schemer) has(kind string) bool {
+func (s byzantineScheme) has(kind string) bool {
 	_, ok := s.kinds[kind]
 	return ok
 }
 
-func (s schemer) falsify(update protocol.Vector) protocol.Vector {
+func (s byzantineScheme) falsify(update protocol.Vector) protocol.Vector {
 	if s.has(FalseUpdate) {
 		return protocol.FalseUpdate(update, s.description)
 	}
 	return update
 }
 
-// badSealer seals some boxes so that they do not open. For the recipient, a wrong share in the check phase is one that arrived
-// damaged.
+// badSealer encrypts some boxes under a wrong key, so that they do not decrypt. It implements WrongShare in phase check.
 type badSealer struct {
 	protocol.Sealer
 	random *random
@@ -195,10 +200,10 @@ func (s badSealer) Seal(public, info []byte) (encapsulation, key []byte, err err
 	return encapsulation, key, err
 }
 
-// wrong changes the last bit of every chunk.
-type wrong struct{ protocol.Source }
+// corruptedSource flips a bit in the last byte of every chunk.
+type corruptedSource struct{ protocol.Source }
 
-func (w wrong) Chunk(i int) ([]byte, error) {
+func (w corruptedSource) Chunk(i int) ([]byte, error) {
 	chunk, err := w.Source.Chunk(i)
 	if err != nil {
 		return nil, err
@@ -211,49 +216,50 @@ func (w wrong) Chunk(i int) ([]byte, error) {
 // falsifiers returns the hospitals that contribute a false update in a round.
 func (s *sim) falsifiers(round uint64) (set protocol.Set) {
 	for _, h := range s.hospitals[1:] {
-		if _, ok := h.lies(round)[FalseUpdate]; ok {
+		if _, ok := h.byzantineFaults(round)[FalseUpdate]; ok {
 			set.Add(h.party)
 		}
 	}
 	return set
 }
 
-// plot is what the liars of a run have agreed on.
-type plot struct {
-	dark      protocol.Set                        // the half that receives the other messages
-	agreeable bool                                // they vote for all that is proposed
-	proposed  map[[2]uint64][]protocol.Hash       // by round and view: the sets that were proposed
-	forged    map[protocol.Hash]*protocol.Message // by the payload's signature: the other message
+// adversary is the shared state of a run's Byzantine hospitals.
+type adversary struct {
+	deceived    protocol.Set                        // the random half of the honest hospitals that gets the forged messages
+	votesForAll bool                                // equivocators vote for every proposal
+	proposed    map[[2]uint64][]protocol.Hash       // by round and view: the sets that were proposed
+	forged      map[protocol.Hash]*protocol.Message // by the signature of the original; nil to withhold it
 }
 
-func (s *sim) newPlot() {
-	s.plot = plot{proposed: map[[2]uint64][]protocol.Hash{}, forged: map[protocol.Hash]*protocol.Message{}}
-	liars := s.liars()
-	if liars == (protocol.Set{}) {
+func (s *sim) newAdversary() {
+	s.adversary = adversary{proposed: map[[2]uint64][]protocol.Hash{}, forged: map[protocol.Hash]*protocol.Message{}}
+	byzantine := s.byzantine()
+	if byzantine == (protocol.Set{}) {
 		return
 	}
-	s.plot.agreeable = s.opt.Coarse && newRandom(s.opt.Seed, 4999).chance(0.7)
+
+	s.adversary.votesForAll = s.opt.Coarse && newRandom(s.opt.Seed, 4999).chance(0.7)
 	for _, h := range s.hospitals[1:] {
-		if !liars.Has(h.party) && newRandom(s.opt.Seed, 5000+uint64(h.party)).chance(0.5) {
-			s.plot.dark.Add(h.party)
+		if !byzantine.Has(h.party) && newRandom(s.opt.Seed, 5000+uint64(h.party)).chance(0.5) {
+			s.adversary.deceived.Add(h.party)
 		}
 	}
 }
 
-// agreement identifies the vote to which a message belongs: by round, and by phase and view.
-func agreement(m protocol.Message) [2]uint64 {
+// viewKey identifies the round, agreement and view to which a message belongs.
+func viewKey(m protocol.Message) [2]uint64 {
 	return [2]uint64{m.Round, uint64(m.Slot.Phase)<<32 | uint64(m.Slot.View)}
 }
 
-// overhear notes a proposal. Liars see all messages.
-func (s *sim) overhear(m protocol.Message) {
+// observeProposal records a proposal for the adversary, which sees all messages.
+func (s *sim) observeProposal(m protocol.Message) {
 	id, ok := protocol.ProposedSet(m)
-	if at := agreement(m); ok && !slices.Contains(s.plot.proposed[at], id) {
-		s.plot.proposed[at] = append(s.plot.proposed[at], id)
+	if at := viewKey(m); ok && !slices.Contains(s.adversary.proposed[at], id) {
+		s.adversary.proposed[at] = append(s.adversary.proposed[at], id)
 	}
 }
 
-// CheckLie refuses a lie in a phase where it has no meaning.
+// CheckLie returns an error for a Byzantine fault in a phase or scheme where it has no meaning.
 func CheckLie(f Fault, scheme string) error {
 	phases := map[string][]protocol.Phase{
 		WrongShare: {protocol.Deal, protocol.Check}, WrongOpen: {protocol.Open, protocol.Combine},
@@ -268,7 +274,7 @@ func CheckLie(f Fault, scheme string) error {
 	return nil
 }
 
-// CheckSums refuses wrong sums of slices in rounds without slices.
+// CheckSums returns an error for a fault that corrupts sums of slices if the rounds are not sliced.
 func CheckSums(f Fault, sliced bool) error {
 	if f.Kind == WrongOpen && f.Phase == protocol.Combine && !sliced {
 		return fmt.Errorf("fault %s: sums of slices are posted in sliced rounds only", f)
@@ -276,8 +282,8 @@ func CheckSums(f Fault, sliced bool) error {
 	return nil
 }
 
-// proves verifies evidence as a third party would, from the file and the roster alone.
-func (h *hospital) proves(e protocol.Evidence) error {
+// verifyEvidence verifies evidence as a third party would, from its encoding and the roster alone.
+func (h *hospital) verifyEvidence(e protocol.Evidence) error {
 	encoded, err := e.Encode()
 	if err != nil {
 		return err
@@ -285,6 +291,7 @@ func (h *hospital) proves(e protocol.Evidence) error {
 	if e, err = protocol.DecodeEvidence(encoded); err != nil {
 		return err
 	}
+
 	var key *scheme.PaillierKey
 	if h.sim.opt.Key != nil {
 		key = h.sim.opt.Key(1)
@@ -293,5 +300,6 @@ func (h *hospital) proves(e protocol.Evidence) error {
 	if err != nil {
 		return err
 	}
+
 	return e.Verify(h.signer().Verify, h.sealer(), scheme)
 }

@@ -6,32 +6,33 @@ import (
 	"consilium/protocol"
 )
 
-// told returns what a liar sends one hospital in place of m: nothing, another message, or two, in the order in which they are
-// sent.
-func (s *sim) told(h, to *hospital, m protocol.Message) []protocol.Message {
-	if m.From != h.party || h.session.Round() == nil { // it passes on what others said, or what it said before the end
+// tamper returns what h really sends to one recipient in place of m. For a Byzantine hospital that may be nothing, a forged
+// message, or several messages.
+func (s *sim) tamper(h, to *hospital, m protocol.Message) []protocol.Message {
+	if m.From != h.party || h.session.Round() == nil { // only its own messages, and only during a round
 		return []protocol.Message{m}
 	}
-	kinds := h.lies(m.Round)
-	on := func(kind string) bool { phase, lies := kinds[kind]; return lies && m.Slot.Phase >= phase }
+
+	kinds := h.byzantineFaults(m.Round)
+	active := func(kind string) bool { phase, ok := kinds[kind]; return ok && m.Slot.Phase >= phase }
 	switch {
-	case on(LeaveOut):
-		return []protocol.Message{s.without(h, m)}
-	case on(Malformed):
+	case active(LeaveOut):
+		return []protocol.Message{s.censor(h, m)}
+	case active(Malformed):
 		return s.malformed(h, to, m)
-	case on(Equivocate) && s.plot.agreeable && protocol.IsVote(m):
+	case active(Equivocate) && s.adversary.votesForAll && protocol.IsVote(m):
 		return s.everyVote(h, m)
-	case on(Equivocate) && s.plot.dark.Has(to.party):
-		return s.otherStory(h, m)
+	case active(Equivocate) && s.adversary.deceived.Has(to.party):
+		return s.equivocate(h, m)
 	}
 	return []protocol.Message{m}
 }
 
-// Victim returns the hospital that a liar tries to keep out of the sum. parties is the number of hospitals.
+// Victim returns the hospital that a censoring one tries to keep out of the sum: its successor among that many parties.
 func Victim(of protocol.Party, parties int) protocol.Party { return of%protocol.Party(parties) + 1 }
 
-// without returns the message of a hospital that tries to keep its victim out of the sum. All others receive the same one.
-func (s *sim) without(h *hospital, m protocol.Message) protocol.Message {
+// censor returns m with the sender's victim omitted. Every recipient gets the same message, so this is no equivocation.
+func (s *sim) censor(h *hospital, m protocol.Message) protocol.Message {
 	return protocol.WithoutHospital(m, h.session.Round().Described(), h.signer(), Victim(h.party, s.opt.Thresholds.Parties))
 }
 
@@ -42,24 +43,26 @@ func (s *sim) malformed(h, to *hospital, m protocol.Message) []protocol.Message 
 	if pick%4 == 0 {
 		return []protocol.Message{m}
 	}
+
 	key := protocol.Hash(m.Signature[protocol.SignatureSize-32:])
-	if _, known := s.plot.forged[key]; !known {
-		s.plot.forged[key] = &m // where there is nothing to corrupt
+	if _, known := s.adversary.forged[key]; !known {
+		s.adversary.forged[key] = &m // where there is nothing to corrupt
 		if list := protocol.Corruptions(m); len(list) > 0 {
 			other := protocol.Resigned(m, list[pick>>8%uint64(len(list))], h.session.Round().Described(), h.signer())
-			s.plot.forged[key] = &other
+			s.adversary.forged[key] = &other
 		}
 	}
-	bad := *s.plot.forged[key]
-	switch dark := s.plot.dark.Has(to.party); pick >> 2 % 4 {
+
+	bad := *s.adversary.forged[key]
+	switch deceived := s.adversary.deceived.Has(to.party); pick >> 2 % 4 {
 	case 0:
 		return []protocol.Message{bad}
 	case 1:
-		if dark {
+		if deceived {
 			return []protocol.Message{bad}
 		}
 	case 2:
-		if dark {
+		if deceived {
 			return []protocol.Message{bad, m}
 		}
 		return []protocol.Message{m, bad}
@@ -69,10 +72,10 @@ func (s *sim) malformed(h, to *hospital, m protocol.Message) []protocol.Message 
 	return []protocol.Message{m}
 }
 
-// everyVote returns a vote, followed by one for each other proposed set. So the liar votes for the winner in any case.
+// everyVote returns a vote followed by one for each other proposed set, so that the Byzantine hospital supports any winner.
 func (s *sim) everyVote(h *hospital, m protocol.Message) []protocol.Message {
 	votes := []protocol.Message{m}
-	for _, set := range s.plot.proposed[agreement(m)] {
+	for _, set := range s.adversary.proposed[viewKey(m)] {
 		if vote, ok := protocol.Forge(m, h.session.Round().Described(), h.signer(), 0, set); ok &&
 			string(vote.Payload) != string(m.Payload) {
 			votes = append(votes, vote)
@@ -81,24 +84,26 @@ func (s *sim) everyVote(h *hospital, m protocol.Message) []protocol.Message {
 	return votes
 }
 
-// otherStory returns what the deceived half receives. It is the same for each of these hospitals.
-func (s *sim) otherStory(h *hospital, m protocol.Message) []protocol.Message {
+// equivocate returns what the deceived half receives in place of m, which is the same for each of them.
+func (s *sim) equivocate(h *hospital, m protocol.Message) []protocol.Message {
 	key := protocol.Hash(m.Signature[protocol.SignatureSize-32:])
-	other, known := s.plot.forged[key]
+	other, known := s.adversary.forged[key]
 	if !known {
 		pick := newRandom(s.opt.Seed, uint64(h.party)<<32|uint64(m.Slot.Phase)<<24|uint64(m.Slot.View)<<8|uint64(m.Slot.Step)).Uint64()
 		var vote protocol.Hash // for another set that was proposed, or for none
-		if sets := s.plot.proposed[agreement(m)]; len(sets) > 1 || pick&64 > 0 && len(sets) > 0 {
+		if sets := s.adversary.proposed[viewKey(m)]; len(sets) > 1 || pick&64 > 0 && len(sets) > 0 {
 			vote = sets[len(sets)-1]
 		}
+
 		if pick&(7<<20) != 0 { // else it stays silent
 			if forged, ok := protocol.Forge(m, h.session.Round().Described(), h.signer(), pick, vote); ok {
 				other = &forged
-				s.overhear(forged)
+				s.observeProposal(forged)
 			}
 		}
-		s.plot.forged[key] = other
+		s.adversary.forged[key] = other
 	}
+
 	if other == nil {
 		return nil
 	}
