@@ -6,8 +6,10 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/num"
 	"consilium/model/analysis/internal/rcall"
 	"consilium/model/disclosure"
+	"consilium/model/table"
 )
 
 // R drops the levels that no patient has, so that the first level with patients is the reference. Here the first sum, which counts
@@ -42,6 +44,39 @@ func (q *Question) findEmpty(sizes []float64) (empty []float64) {
 	}
 
 	return empty
+}
+
+// emptyLevelsStep follows a regression on shares that has no unique fit. Such a question has not revealed the sizes of its groups, so
+// an empty reference level may be the cause. The step counts the hospitals that have each level, and starts the fit again without the
+// empty ones. Newton's method is invariant under that change of columns, so the new steps show the same fits as the old ones.
+func (q *Question) emptyLevelsStep(state engine.State) engine.Step {
+	r := q.shared()
+	if r == nil || state[keyLevels] != nil || !r.IsSingular(state) {
+		return engine.Step{}
+	}
+
+	var plain []int
+	for at, g := range q.spec.Groups {
+		if !g.IsDerived() && !g.Clusters && slices.ContainsFunc(q.scope.Coded, g.IsOf) && len(g.Variable().Levels) > 2 {
+			plain = append(plain, at)
+		}
+	}
+
+	return engine.StoreCounts(keyLevels, len(plain), func(rows *table.Table) (part []float64) {
+		for _, at := range plain {
+			part = append(part, num.Indicator(q.spec.Groups[at].Count(q.usable(rows)) > 0))
+		}
+		return part
+	}).Then(func(state engine.State) engine.State {
+		sizes := slices.Repeat([]float64{1}, disclosure.Steps*len(q.spec.Groups)) // levels that were not counted are not empty
+		for i, at := range plain {
+			sizes[disclosure.Steps*at] = state[keyLevels][i]
+		}
+		if empty := q.findEmpty(sizes); empty != nil {
+			return r.Restart(state).With(engine.KeyEmpty, empty...)
+		}
+		return state
+	})
 }
 
 // given returns the question without the levels that are known to be empty.

@@ -21,12 +21,13 @@ func (q *Question) Solves(known Known) bool {
 
 // Equations is this hospital's part of the coming step.
 func (q *Question) Equations(known Known, rows *table.Table, room float64) Equations {
+	q = q.given(engine.State(known))
 	return Equations(q.shared().Equations(engine.State(known), q.usable(q.contributed(rows)), room))
 }
 
 // Solved returns the state after such a step, with the same bits at every hospital.
 func (q *Question) Solved(known Known, s Solution, room float64) Known {
-	return Known(q.shared().WithSolution(engine.State(known), mpc.Solution(s), room))
+	return Known(q.given(engine.State(known)).shared().WithSolution(engine.State(known), mpc.Solution(s), room))
 }
 
 // Equations are this hospital's part of a Newton step: its gradient and Hessian, divided by the number of all patients.

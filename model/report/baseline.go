@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -47,7 +48,7 @@ func variable(cells []analysis.Cell, groups []string, tests []analysis.Compariso
 	}
 	behind, whole := digitsBehind(cells)
 	decimal := func(x analysis.Number) string { return fixed(x, behind) }
-	mean, value := decimal, decimal
+	mean, value := decimal, func(x analysis.Number) string { return fixed(x, max(behind, quartileDigits(cells))) }
 	if whole {
 		value = func(x analysis.Number) string { return fixed(x, 0) }
 	}
@@ -109,6 +110,21 @@ func digitsBehind(cells []analysis.Cell) (behind int, whole bool) {
 		return 0, whole
 	}
 	return max(1, 1-int(math.Floor(math.Log10(sd)))), whole
+}
+
+// quartileDigits returns the decimals that the quartiles of a skewed variable need, such as a troponin, whose standard deviation comes
+// from a few large values. They give two digits to the distance between the quartiles, or to the median if those are equal.
+func quartileDigits(cells []analysis.Cell) (behind int) {
+	all := slices.IndexFunc(cells, func(c analysis.Cell) bool { return c.Group == "" && c.SD != nil })
+	for _, c := range cells {
+		if all < 0 || c.Median == nil {
+			continue
+		}
+		if spread := math.Abs(float64(cmp.Or(*c.Q3-*c.Q1, *c.Median))); spread > 0 && spread < float64(*cells[all].SD)/2 {
+			behind = max(behind, 1-int(math.Floor(math.Log10(spread))))
+		}
+	}
+	return behind
 }
 
 // day returns a date. Tables count dates in days since 1970-01-01.

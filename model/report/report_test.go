@@ -186,3 +186,13 @@ Fisher's exact test: odds ratio 2.00, 95 % interval 1.00 to 3.00, p = 0.500.
 		Refused:  "too few patients",
 	}, nil), "table(a, b)\n\nNot answered: too few patients.")
 }
+
+func TestQuartilesOfASkewedVariable(t *testing.T) {
+	p := func(x analysis.Number) *analysis.Number { return &x }
+	a := analysis.Answer{Table: []analysis.Cell{
+		{Variable: "troponin", N: 450, Mean: p(0.41), SD: p(2.3), Q1: p(0.006), Median: p(0.018), Q3: p(0.071)},
+	}}
+	if text := Text(a, nil); !strings.Contains(text, "0.018 [0.006 to 0.071]") || !strings.Contains(text, "0.4 (2.3)") {
+		t.Error(text)
+	}
+}

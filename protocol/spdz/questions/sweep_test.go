@@ -233,9 +233,10 @@ func (s sweep) checkInvariance(c cell, a analysis.Answer) error {
 		return sameStatistics(a, want, 0.02)
 	case c.mode.context.Coefficients && strings.Contains(c.table.name, "wide") && strings.Contains(a.Refused, "range"):
 		return nil
-	case c.mode.context.Coefficients && c.table.name == "empty reference" && strings.Contains(a.Refused, "sex = unknown"):
+	case c.mode.context.Closed && c.table.name == "empty reference" && strings.Contains(a.Refused, "sex = unknown"):
 		return nil
-	case c.mode.members > 0 && c.table.name == "empty reference" && strings.Contains(c.text, "sex*"): // its cells are small groups
+	case c.mode.context.Coefficients && c.table.name == "empty reference" && strings.Contains(a.Refused, "sex = unknown and"),
+		c.mode.members > 0 && c.table.name == "empty reference" && strings.Contains(c.text, "sex*"): // its cells are small groups
 		return nil
 	}
 

@@ -217,3 +217,24 @@ func TestNobodyIsLedAway(t *testing.T) {
 		t.Errorf("it ends with %v", err)
 	}
 }
+
+// TestTwoWithoutTheReferenceLevel: as in R, the first level that has patients is the reference.
+func TestTwoWithoutTheReferenceLevel(t *testing.T) {
+	withDealer(t)
+	d, four := tables(t, "ward")
+	for i, rows := range four {
+		four[i] = rows.Select(func(row int) bool { return rows.Columns["smoker"][row] > 0 })
+	}
+
+	texts := []string{"lm(bmi ~ age + smoker)", "glm(sex ~ smoker + age, binomial)"}
+	all := ask(t, analysis.Context{Dictionary: d, Coefficients: true}, texts...)
+	results, report := run(all, []*table.Table{together(four[:2]...), together(four[2:]...)}, interactivetest.Options{Seed: 1})
+	require.NoError(t, report.Err())
+
+	for i, got := range all.Answer(results[0].Known) {
+		if got.Reference["smoker"] != "former" {
+			t.Fatalf("%s: %q, references %v", texts[i], got.Refused, got.Reference)
+		}
+		asBySums(t, texts[i], got, bySums(t, analysis.Context{Dictionary: d, Exact: true}, four, texts[i]))
+	}
+}

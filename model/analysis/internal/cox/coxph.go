@@ -89,6 +89,7 @@ func (p Model) newSpec(o rcall.Options, right formula.Expr) (*engine.Spec, error
 	spec := &engine.Spec{
 		Needs:      slices.Concat(p.Outcome.Variables(), p.Design.Variables(), p.sandwich.Variables()),
 		Invalid:    p.Outcome.Invalid(),
+		Advice:     p.Advice(),
 		MustVary:   p.Event.Name,
 		Groups:     slices.Concat(p.Design.InteractionGroups(), p.Design.StrataGroups(), p.sandwich.Groups()),
 		Method:     p,
@@ -100,6 +101,7 @@ func (p Model) newSpec(o rcall.Options, right formula.Expr) (*engine.Spec, error
 	}
 	if p.outcome != nil {
 		spec.Needs = append(spec.Needs, p.outcome.Name)
+		spec.Advice = survival.Outcome{Event: p.outcome}.Advice()
 	}
 	if !p.Design.ByHospital {
 		model := Piecewise{Model: p}

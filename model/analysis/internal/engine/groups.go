@@ -263,6 +263,12 @@ func (spec *Spec) advice(state State, i int) string {
 		return "; leave the variable out"
 	}
 
+	if advise := spec.Advice[g.Variable().Name]; advise != nil && len(g.Levels) == 1 {
+		if advice := advise(g.Levels[0].Index); advice != "" {
+			return "; " + advice
+		}
+	}
+
 	for _, l := range slices.Backward(g.Levels) {
 		if len(l.Variable.Levels) < 3 {
 			continue

@@ -21,6 +21,9 @@ type Spec struct {
 	// Invalid reports, by variable, the values that count as missing, such as an exit before the entry.
 	Invalid map[string]func(rows *table.Table, row int) bool
 
+	// Advice says, by variable, what to do if one of its levels is too small, where leaving it out or joining levels makes no sense.
+	Advice map[string]func(level int) string
+
 	Groups     []Group
 	By         *table.Variable // the columns of a Table 1, which are merged if one of them is small
 	Tabulates  bool            // only counts are revealed, so a small cell is no reason to refuse

@@ -54,6 +54,18 @@ func (r StepwiseFit) AwaitsShares(state engine.State) bool {
 	return state[keyVariances] != nil && IsSearching(state)
 }
 
+// IsSingular reports whether the search has ended with a Hessian that has no inverse.
+func (r StepwiseFit) IsSingular(state engine.State) bool { return state.Part(fit.KeyModel)[keySingular] != nil }
+
+// Restart returns the state without the fit and the scales of its columns.
+func (r StepwiseFit) Restart(state engine.State) engine.State {
+	state = state.Join(fit.KeyModel, nil)
+	for _, key := range []string{keyMeans, keyVariances, keyCentred} {
+		delete(state, key)
+	}
+	return state
+}
+
 // StepsOfTwo returns the largest number of steps between two hospitals.
 func (r StepwiseFit) StepsOfTwo() int {
 	if r.Linear {

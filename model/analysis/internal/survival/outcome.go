@@ -1,6 +1,7 @@
 package survival
 
 import (
+	"fmt"
 	"math"
 	"slices"
 
@@ -116,6 +117,21 @@ func (l Outcome) Invalid() map[string]func(rows *table.Table, row int) bool {
 	}
 	return map[string]func(rows *table.Table, row int) bool{l.Exit.Name: func(rows *table.Table, row int) bool {
 		return rows.Columns[l.Exit.Name][row] <= rows.Columns[l.Entry.Name][row]
+	}}
+}
+
+// Advice says what to do if too few patients are censored or have the event. A rare cause can be joined with another, as any level.
+func (l Outcome) Advice() map[string]func(level int) string {
+	return map[string]func(int) string{l.Event.Name: func(level int) string {
+		switch {
+		case level == 0 && l.CauseNames() == nil && l.Entry == nil:
+			return fmt.Sprintf("so few are censored that you can count all as events, with Surv(%s), or ask about more patients", l.Exit.Name)
+		case level == 0:
+			return "too few are censored: ask about more patients"
+		case l.CauseNames() == nil:
+			return "too few have the event: ask about more patients, or a longer follow-up"
+		}
+		return ""
 	}}
 }
 

@@ -110,7 +110,7 @@ func survfit(c rcall.Call) (*engine.Spec, error) {
 		s.labels, cells = s.By.Levels, engine.CrossedGroups(groups...)
 	}
 
-	return &engine.Spec{Needs: needs, Groups: cells, Invalid: s.Outcome.Invalid(), Method: s}, nil
+	return &engine.Spec{Needs: needs, Groups: cells, Invalid: s.Outcome.Invalid(), Advice: s.Advice(), Method: s}, nil
 }
 
 // readTimes reads times = c(…), in ascending order.
