@@ -21,7 +21,7 @@ var asking = map[string][]string{
 	"study results":   nil,
 	"study propose":   {"again"},
 	"study watch":     {"timeout"},
-	"predict":         {"study", "title"},
+	"predict":         {"study", "title", "time"},
 }
 
 // sshCommand is the variable in which sshd puts the command that a person typed after `ssh HOST`.

@@ -22,6 +22,7 @@ type predictFlags struct {
 	modelChoice
 	patients string
 	out      string
+	time     *float64 // nil: the hazard ratio, and not a risk
 }
 
 // predictReport is the result of predict.
@@ -40,7 +41,7 @@ type predictReport struct {
 }
 
 func newPredict(a *app) *cobra.Command {
-	f := &predictFlags{}
+	f, time := &predictFlags{}, 0.
 	cmd := &cobra.Command{
 		Use:   "predict FILE",
 		Short: "Apply a fitted model to new patients",
@@ -50,7 +51,8 @@ func newPredict(a *app) *cobra.Command {
 			"out-of-range value get no prediction, and are counted. Nothing leaves this machine. With - as FILE,\n" +
 			"the rows come from standard input under the dictionary's names.",
 		Example: "  hospital-node predict --home north --study readmission-30d new.csv --out scored.csv\n" +
-			"  hospital-node predict --model readmission.json new.csv",
+			"  hospital-node predict --model readmission.json new.csv\n" +
+			"  hospital-node predict --model survival.json --time 365 new.csv",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
 				return &usageError{errors.New("name one file with new patients: a CSV file, or a table.toml that says how to read one")}
@@ -58,12 +60,15 @@ func newPredict(a *app) *cobra.Command {
 			return nil
 		},
 		RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
-			f.patients = args[0]
+			if f.patients = args[0]; cmd.Flags().Changed("time") {
+				f.time = &time
+			}
 			return runPredict(cmd.Context(), a, f)
 		}),
 	}
 	f.define(cmd)
 	cmd.Flags().StringVar(&f.out, "out", "", "file for the rows with their predictions (default: standard output)")
+	cmd.Flags().Float64Var(&time, "time", 0, "for a Cox model without strata: predict the risk of the event up to this time")
 	return cmd
 }
 
@@ -83,6 +88,8 @@ func predict(ctx context.Context, a *app, f *predictFlags) (*predictReport, []by
 	f.warnIfUnfinished(a)
 	if folder, trained := f.trainedFolder(); trained && a.remote {
 		return nil, nil, &notAllowedError{"Whoever asks", "predict", errors.New("a program of the hospitals' own trained this model")}
+	} else if trained && f.time != nil {
+		return nil, nil, &usageError{errors.New("--time is for a Cox model, and a program trained this one: leave it out")}
 	} else if trained {
 		return predictByProgram(ctx, a, f, folder)
 	}
@@ -108,6 +115,13 @@ func predict(ctx context.Context, a *app, f *predictFlags) (*predictReport, []by
 		Patients: patients.Rows,
 		Missing:  read.Missing,
 	}
+	if f.time != nil {
+		if values, err = m.Risk(patients, *f.time); err != nil {
+			return nil, nil, &usageError{fmt.Errorf("--time %v: %w", *f.time, err)}
+		}
+		r.Predicts = fmt.Sprintf("probability of %s up to %s = %v", m.Outcome, m.Baseline.Variable, *f.time)
+	}
+
 	predictions := trainer.Predictions{Values: values}
 	if m.Scale == fitted.Class {
 		predictions.Classes, predictions.Probabilities = m.Network.Levels, make([][]float64, len(m.Network.Levels))

@@ -13,7 +13,7 @@ import (
 var notInName = regexp.MustCompile(`[^\pL\pN_.]+`)
 
 // defineInModel makes the derived variables of a model's factors variables of its dictionary, so that it predicts from the
-// patients' own columns. It reports false if a factor cannot be written so, as a spline or cut(…).
+// patients' own columns. It reports false if a factor cannot be written so.
 func (q *Question) defineInModel(m *fitted.Model) bool {
 	d := *q.context.Dictionary
 	d.Variables = slices.Clone(d.Variables)
@@ -21,7 +21,7 @@ func (q *Question) defineInModel(m *fitted.Model) bool {
 	for _, f := range modelFactors(m) {
 		made := q.scope.FindDerived(f.Variable)
 		switch {
-		case f.Function == "ns" || made != nil && made.Definitions == nil:
+		case made != nil && made.Definitions == nil:
 			return false
 		case made == nil:
 			continue

@@ -31,8 +31,9 @@ type Model struct {
 	Scale        Scale         `json:"scale"`
 	Outcome      Outcome       `json:"outcome"`
 	Coefficients []Coefficient `json:"coefficients,omitempty"`
-	Offset       *Factor       `json:"offset,omitempty"`  // is added to the score without a coefficient
-	Network      *Network      `json:"network,omitempty"` // instead of coefficients
+	Offset       *Factor       `json:"offset,omitempty"`   // is added to the score without a coefficient
+	Network      *Network      `json:"network,omitempty"`  // instead of coefficients
+	Baseline     *Baseline     `json:"baseline,omitempty"` // of a Cox model that has one for all patients
 
 	// Dictionary has the variables that the model needs, with their units, ranges and levels. The model predicts nothing outside
 	// these ranges.
@@ -65,9 +66,10 @@ type Column struct {
 
 // Factor is a number, a function of a number, or an indicator: 1 for patients with a level and 0 for others.
 type Factor struct {
-	Variable string `json:"variable"`
-	Level    string `json:"level,omitempty"`
-	Function string `json:"function,omitempty"` // log or sqrt
+	Variable string  `json:"variable"`
+	Level    string  `json:"level,omitempty"`
+	Function string  `json:"function,omitempty"` // log, sqrt or ns
+	Spline   *Spline `json:"spline,omitempty"`   // if the function is ns
 }
 
 // Coefficient is a column's weight. It is null where the study had no patients whose column is not 0, or all of them had the same
@@ -129,6 +131,11 @@ func (m *Model) check() error {
 			return fmt.Errorf("network: %w", err)
 		}
 	}
+	if m.Baseline != nil {
+		if err := m.Baseline.check(m.Scale); err != nil {
+			return fmt.Errorf("baseline: %w", err)
+		}
+	}
 	if _, err := formula.Parse(m.Population); err != nil && m.Population != "" {
 		return fmt.Errorf("population: %w", err)
 	}
@@ -153,8 +160,12 @@ func (m *Model) checkFactor(f Factor) error {
 		return unknown("level of "+v.Name, f.Level, v.Levels)
 	case v.Levels == nil && f.Level != "" || v.Levels != nil && f.Function != "":
 		return fmt.Errorf("%s is no category and has a level, or is one and has a function", v.Name)
+	case (f.Function == "ns") != (f.Spline != nil):
+		return fmt.Errorf("%s: the function ns and a spline belong together", v.Name)
+	case f.Spline != nil:
+		return f.Spline.check()
 	case f.Function != "" && functions[f.Function] == nil:
-		return unknown("function", f.Function, []string{"log", "sqrt"})
+		return unknown("function", f.Function, []string{"log", "sqrt", "ns"})
 	}
 	return nil
 }

@@ -129,3 +129,31 @@ func FuzzRead(f *testing.F) {
 		}
 	})
 }
+
+const cox = `{"question": "coxph(Surv(years, died) ~ ns(age, 2))", "scale": "hazard ratio", "outcome": {"variable": "died", "level": "yes"},
+	"coefficients": [{"name": "ns(age)1", "estimate": 1,
+		"factors": [{"variable": "age", "function": "ns", "spline": {"knots": [60], "boundary": [40, 80], "column": 1}}]}],
+	"baseline": {"variable": "years", "step": 1, "times": [0, 2, 3], "hazards": [0, 0.2, 0.5]},
+	"dictionary": {"variables": [{"name": "age", "range": [18, 110]}]}}`
+
+func TestRiskChangesOnlyAtTheStepsOfTime(t *testing.T) {
+	m := read(t, cox)
+	atBoundary := &table.Table{Dictionary: m.Dictionary, Rows: 1, Columns: map[string][]float64{"age": {40}}}
+	for time, hazard := range map[float64]float64{0: 0, 1: 0.1, 2.9: 0.2, 3: 0.5} {
+		risks, err := m.Risk(atBoundary, time)
+		if require.NoError(t, err); math.Abs(risks[0]-(1-math.Exp(-hazard))) > 1e-12 {
+			t.Errorf("at %v the risk is %v", time, risks[0])
+		}
+	}
+}
+
+func TestDamagedSplinesAndBaselinesAreRefused(t *testing.T) {
+	for _, c := range [][2]string{
+		{`"column": 1`, `"column": 3`}, {`[60]`, `[80]`}, {`"function": "ns"`, `"function": "log"`}, {`"knots"`, `"of": "exp", "knots"`},
+		{`[0, 2, 3]`, `[0, 3, 3]`}, {`0.2, 0.5]`, `0.2]`}, {`0.2, 0.5]`, `0.5, 0.2]`}, {`"hazard ratio"`, `"count"`},
+	} {
+		if _, err := Read([]byte(strings.Replace(cox, c[0], c[1], 1))); err == nil {
+			t.Errorf("%s is accepted", c[1])
+		}
+	}
+}

@@ -115,11 +115,16 @@ func (c Column) values(t *table.Table) []float64 {
 func (f Factor) values(t *table.Table) []float64 {
 	values := slices.Clone(t.Columns[f.Variable])
 	level := slices.Index(t.Dictionary.Find(f.Variable).Levels, f.Level)
+	function := functions[f.Function]
+	if f.Spline != nil {
+		function = f.Spline.function()
+	}
+
 	for i, x := range values {
 		switch {
 		case x != x:
-		case f.Function != "":
-			values[i] = functions[f.Function](x)
+		case function != nil:
+			values[i] = function(x)
 		case level >= 0 && x == float64(level):
 			values[i] = 1
 		case level >= 0:

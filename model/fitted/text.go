@@ -6,11 +6,13 @@ import (
 	"strings"
 )
 
-// String returns a factor as people write it: age, log(crp), [sex = male].
+// String returns a factor as people write it: age, log(crp), ns(age)2, [sex = male].
 func (f Factor) String() string {
 	switch {
 	case f.Level != "":
 		return "[" + f.Variable + " = " + f.Level + "]"
+	case f.Spline != nil:
+		return "ns(" + Factor{Variable: f.Variable, Function: f.Spline.Of}.String() + ")" + strconv.Itoa(f.Spline.Column)
 	case f.Function != "":
 		return f.Function + "(" + f.Variable + ")"
 	}

@@ -3,9 +3,11 @@ package onnx
 import (
 	"errors"
 	"math"
+	"slices"
 	"strconv"
 
 	"consilium/model/fitted"
+	"consilium/model/internal/spline"
 	"consilium/model/table"
 )
 
@@ -89,12 +91,36 @@ func about(v *table.Variable) string {
 }
 
 func (b *builder) factor(f fitted.Factor) string {
+	if f.Spline != nil {
+		return b.spline(b.factor(fitted.Factor{Variable: f.Variable, Function: f.Spline.Of}), f.Spline)
+	}
+
 	operator := map[string]string{"log": "Log", "sqrt": "Sqrt"}[f.Function]
 	f.Function = ""
 	if operator == "" {
 		return b.values[f]
 	}
 	return b.call(operator, b.values[f])
+}
+
+// spline is one column of a natural spline of x: from each knot on, another polynomial.
+func (b *builder) spline(x string, s *fitted.Spline) string {
+	places := slices.Concat(s.Boundary[:1], s.Knots, s.Boundary[1:])
+	basis := spline.New(places...)
+	from := func(place float64) string {
+		p, origin := basis.Piece(s.Column-1, place)
+		distance, value := b.call("Sub", x, b.double(origin)), b.double(p[3])
+		for power := 2; power >= 0; power-- {
+			value = b.call("Add", b.call("Mul", value, distance), b.double(p[power]))
+		}
+		return value
+	}
+
+	value := from(math.Inf(-1))
+	for _, place := range places {
+		value = b.call("Where", b.call("GreaterOrEqual", x, b.double(place)), from(place), value)
+	}
+	return value
 }
 
 // column is the product of its factors, of which there is one at least.

@@ -166,6 +166,7 @@ func TestWardInAnotherRuntime(t *testing.T) {
 		"glm(readmitted ~ age + sex*arm + log(hba1c), binomial)",
 		"glm(visits ~ age + hba1c + smoker + offset(log(months)), poisson)",
 		"lm(bmi ~ age*sex + sqrt(hba1c))",
+		"glm(readmitted ~ ns(age, 3)*sex + ns(log(hba1c), 2), binomial)",
 		"coxph(Surv(days, died) ~ age + sex + arm + hba1c + strata(hospital))",
 	} {
 		same(t, fit(t, d, hospitals, question), together(hospitals))

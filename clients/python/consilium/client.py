@@ -224,9 +224,10 @@ class Answer:
         """nobs, AIC, logLik and so on, as in glance() of R's broom. A table has none."""
         return self._need("glance") if "glance" in self.raw or "refused" in self.raw else {}
 
-    def predict(self, patients: Any) -> Any:
+    def predict(self, patients: Any, time: Optional[float] = None) -> Any:
         """For new patients, in a DataFrame or a list of dicts: a probability, an expected number, or the hazard as a multiple of the
-        average patient's, or the most probable of several levels. None or NaN where the study had no such patients."""
+        average patient's, or the most probable of several levels. None or NaN where the study had no such patients. With time, a
+        Cox model without strata gives the risk of the event up to then."""
         if "refused" in self.raw or "model" not in self.raw:
             raise NoAnswer(self.raw.get("refused", f"the answer to {self.raw['question']} is no formula for new patients"))
         is_frame = hasattr(patients, "to_csv")
@@ -238,7 +239,8 @@ class Answer:
                 model = ["--model", os.path.join(folder, "model.json")]
                 with open(model[1], "w", encoding="utf-8") as file:
                     json.dump(self.raw["model"], file)
-            report = self._program("predict", "-", *model, text=text)
+            at = [] if time is None else ["--time", repr(float(time))]
+            report = self._program("predict", "-", *model, *at, text=text)
         found, levels = report["predictions"], report.get("levels")
         if levels:
             found = [None if index is None else levels[int(index)] for index in found]

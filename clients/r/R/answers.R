@@ -162,9 +162,13 @@ confint.consilium_fit <- function(object, parm, level = 0.95, ...) {
 }
 
 # Types and their defaults are R's: the linear predictor of a regression, the response of a network. The reference of a hazard
-# is as in predict.coxph.
-predict.consilium_answer <- function(object, newdata, type = c("link", "response", "lp", "risk"), reference = "strata", ...) {
+# is as in predict.coxph. With a time, a Cox model without strata gives the probability of the event up to then.
+predict.consilium_answer <- function(object, newdata, type = c("link", "response", "lp", "risk"), reference = "strata", ...,
+                                     time = NULL) {
   no_other_arguments(...)
+  if (!is.null(time) && !(is.numeric(time) && length(time) == 1 && missing(type) && missing(reference))) {
+    fail("input", "time is one number, and gives a probability: leave out type and reference")
+  }
   if (!is.null(object$refused)) fail("no_answer", object$refused)
   if (is.null(object$model)) fail("no_model", paste("the answer to", object$question, "is no formula for new patients"))
   type <- if (missing(type)) { if (object$kind %in% c("nnet", "multinom", "polr")) "response" else "link" } else match.arg(type)
@@ -174,12 +178,13 @@ predict.consilium_answer <- function(object, newdata, type = c("link", "response
   }
 
   text <- utils::capture.output(write.csv(newdata, row.names = FALSE, na = ""))
-  found <- run(object$program, c("predict", "-", object$where), text)
+  found <- run(object$program, c("predict", "-", object$where, if (!is.null(time)) c("--time", format(time, digits = 15))), text)
   p <- vapply(found$predictions, or_na, 0)
   if (length(p) != NROW(newdata)) { # an older node skips rows without values
     fail("failed", sprintf("the node returned %d predictions for %d rows: remove the rows without any value", length(p), NROW(newdata)))
   }
   if (anyNA(p)) warning(sum(is.na(p)), " of ", length(p), " patients have no prediction: the study had nobody like them", call. = FALSE)
+  if (!is.null(time)) return(p)
 
   if (object$model$scale == "class") { # a matrix of probabilities, as nnet gives
     by_level <- unlist(lapply(found$probabilities, function(level) vapply(level, or_na, 0)))

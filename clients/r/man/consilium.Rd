@@ -46,7 +46,7 @@ rehearse(tables, ..., program = "hospital-node", dictionary = NULL, population =
 
   All answers have \code{as.data.frame} and \code{nobs}. Regressions have \code{coef}, \code{vcov}, \code{confint},
   \code{summary}, \code{formula}, \code{deviance}, \code{df.residual}, \code{logLik}, and \code{tidy} and \code{glance} of package
-  broom. Formulas for new patients have \code{predict}.
+  broom. Formulas for new patients have \code{predict}; with \code{time =} a Cox model gives a risk.
   Survival curves have \code{summary(fit, times =)}, \code{plot} and \code{tidy}.
 
   \code{training} returns the learning curve of a program or a network, also while it runs and after it was stopped: the data

@@ -68,3 +68,13 @@ point <- list(strata = "all", time = 90, n.risk = 360, n.event = 220, n.censor =
 steep <- structure(list(curve = list(point), interpolated = TRUE), class = c("consilium_curve", "consilium_answer"))
 warns <- function(time) inherits(tryCatch(summary(steep, times = time), warning = identity), "warning")
 stopifnot(warns(50), !warns(90))
+
+# A study's curve is level until an interval starts. Inside one it has bounds, unless the node has evaluated that time.
+visits <- as_answer(list(interpolated = TRUE, step = 1, summary = data.frame(strata = "all", time = 410, n.risk = 75, estimate = 0.77,
+  std.error = 0.05, conf.low = 0.6, conf.high = 0.9), curve = data.frame(strata = "all", time = c(365, 500), start = c(365, 401),
+  n.risk = c(100, 80), n.event = 20, n.censor = c(0, 60), estimate = c(0.8, 0.6), std.error = c(0.04, 0.05), conf.low = 0.5, conf.high = 0.9)))
+got <- summary(visits, times = c(364, 365, 400, 410, 450))
+stopifnot(near(got$estimate, c(1, 0.8, 0.8, 0.77, 0.7)), near(got$std.error, c(0, 0.04, 0.04, 0.05, 0.05)), near(got$n.risk[1:4], c(100, 100, 80, 75)),
+          near(got$bound.low, c(NA, NA, NA, NA, 0.6)), near(got$bound.high[5], 0.8), NROW(summary(visits, times = 999)) == 0)
+plot(visits)
+stopifnot(near(predict(hazards, new, time = 365), exp(0.5)), class_of(predict(hazards, new, type = "lp", time = 365)) == "consilium_input")

@@ -18,6 +18,7 @@ import (
 	"consilium/model/analysis/result"
 	"consilium/model/disclosure"
 	"consilium/model/formula"
+	"consilium/model/internal/spline"
 	"consilium/model/table"
 )
 
@@ -255,7 +256,7 @@ func numbers(values []float64) []result.Number {
 
 // addEffectCurve compares round values between the ends with the round value that is next to the mean.
 func addEffectCurve(n design.SplineTerm, effect *result.Spline, a *result.Answer, mean float64) {
-	s, back := design.NewSplineBasis(n.Places()...), inverses[n.Inner.Applied]
+	s, back := spline.New(n.Places()...), inverses[n.Inner.Applied]
 	low, high := back(n.Ends[0]), back(n.Ends[1])
 	unit := max(n.Inner.Variable.Step, roundUnit(high-low))
 	effect.Reference = result.Number(num.Tidy(unit * math.Round(mean/unit)))

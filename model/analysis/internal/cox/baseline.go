@@ -1,9 +1,14 @@
 package cox
 
 import (
+	"math"
+
 	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/analysis/internal/num"
 	"consilium/model/analysis/internal/survival"
 	"consilium/model/analysis/result"
+	"consilium/model/fitted"
 )
 
 // baselineHazard is the cumulative hazard of all patients, which is linear between its times. It gives the baseline hazard of
@@ -89,5 +94,58 @@ func (p Piecewise) baseline(state engine.State) baselineHazard {
 		}
 	}
 
+	return b
+}
+
+// fittedBaseline returns the baseline hazard for the model's file, or nil if each stratum has its own. Readers get that file, so in a
+// study it has a point only after every minEvents events. It ends with the follow-up.
+func (p Piecewise) fittedBaseline(state engine.State, terms []result.Term) *fitted.Baseline {
+	if p.by != nil || p.pooledTable().OnCalendar(state) {
+		return nil
+	}
+
+	weights, shape, intervals := state[fit.KeyWeights], p.baseline(state), p.intervals(state)
+	shift := 0. // the model's score leaves out the columns without an estimate, which are 0 in the patients that it predicts for
+	for j, s := range p.scales(state) {
+		if math.IsNaN(float64(terms[j].Estimate)) {
+			shift += weights[len(intervals)+j] * s.Standardise(0)
+		}
+	}
+
+	b, step := &fitted.Baseline{Variable: p.Exit.Name, Unit: p.Exit.Unit, Step: p.Exit.Step}, p.pooledTable().Width(state)
+	total := 0.
+	add := func(time float64) {
+		if time = num.Tidy(time); len(b.Times) == 0 || time > b.Times[len(b.Times)-1] {
+			b.Times, b.Hazards = append(b.Times, time), append(b.Hazards, total)
+		}
+	}
+
+	for i, periods := range intervals {
+		left, held := 0., 0.
+		for _, t := range periods {
+			left += p.events(t)
+		}
+
+		from := 0.
+		for _, t := range periods {
+			events := p.events(t)
+			if held == 0 {
+				from = p.parts(state, t)[0].From
+				if p.exact {
+					from = t.Time - step
+				}
+			}
+
+			if left, held = left-events, held+events; events > 0 && (p.exact || left == 0 || min(left, held) >= minEvents) {
+				add(from)
+				total += math.Exp(weights[i]+shift) * (shape.along(shape.hazard, t.Time) - shape.along(shape.hazard, from))
+				add(t.Time)
+				held = 0
+			}
+		}
+	}
+
+	all := p.pooledTable().Periods(p.timePoints(state), 0)
+	add(all[len(all)-1].Time)
 	return b
 }

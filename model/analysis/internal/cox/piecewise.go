@@ -488,6 +488,7 @@ func (p Piecewise) Result(state engine.State) result.Answer {
 		p.sandwich.Describe(&a, state)
 	}
 	a.Model, a.Means = p.model(state, a.Terms), p.means(state)
+	a.Model.Baseline = p.fittedBaseline(state, a.Terms)
 	return a
 }
 

@@ -11,6 +11,7 @@ import (
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/analysis/internal/rcall"
+	"consilium/model/fitted"
 	"consilium/model/formula"
 	"consilium/model/table"
 )
@@ -47,6 +48,7 @@ type Factor struct {
 	stratum   bool                   // strata(x) in an interaction: the baseline hazards take the place of its main effect
 	prefix    string                 // of the levels in the names of columns
 	contrasts []contrast             // nil: a category has treatment contrasts
+	basis     *fitted.Spline         // of a spline, for model files
 	intervals []*engine.KnotInterval // of a spline, with its first column
 }
 

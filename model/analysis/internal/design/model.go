@@ -12,12 +12,8 @@ import (
 
 // Models for new patients are made of answers: the formula's columns and offset, with the estimates.
 
-// FittedModel takes the coefficients of terms, whose intercept comes first. There is none with splines.
+// FittedModel takes the coefficients of terms, whose intercept comes first.
 func (d *Design) FittedModel(scale fitted.Scale, outcome *table.Variable, terms []result.Term) *fitted.Model {
-	if slices.ContainsFunc(d.Factors, func(f Factor) bool { return f.Spline != "" }) {
-		return nil
-	}
-
 	m := &fitted.Model{Scale: scale, Outcome: OutcomeOf(outcome)}
 	add := func(column fitted.Column, estimate float64) {
 		at := slices.IndexFunc(m.Coefficients, func(c fitted.Coefficient) bool { return slices.Equal(c.Factors, column.Factors) })
@@ -88,15 +84,20 @@ func (d *Design) FactorsOf(count int) []string {
 	return all
 }
 
-// FactorsText returns factors as JSON.
+// FactorsText returns factors as JSON. It leaves out the knots of splines, which an answer lists once.
 func FactorsText(factors ...fitted.Factor) string {
+	factors = slices.Clone(factors)
+	for i := range factors {
+		factors[i].Spline = nil
+	}
+
 	text, _ := json.Marshal(factors) // of texts alone
 	return string(text)
 }
 
 // FittedFactor describes the factor at a level for a model file.
 func (f Factor) FittedFactor(level int) fitted.Factor {
-	found := fitted.Factor{Variable: f.Variable.Name, Function: f.Applied}
+	found := fitted.Factor{Variable: f.Variable.Name, Function: f.Applied, Spline: f.basis}
 	if level >= 0 {
 		found.Level = f.Variable.Levels[level]
 	}

@@ -8,7 +8,9 @@ import (
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/analysis/internal/rcall"
+	"consilium/model/fitted"
 	"consilium/model/formula"
+	"consilium/model/internal/spline"
 )
 
 // SplineTerm is ns(age, 3) or ns(age, knots = c(58, 70), Boundary.knots = c(40, 85)). As in R, knots that are not given lie at
@@ -116,14 +118,16 @@ func splineFactors(c rcall.Call, e formula.Expr) (columns []Factor, err error) {
 		return nil, err
 	}
 
-	s := NewSplineBasis(n.Places()...)
-	bound := s.bound(n.Inner.Low, n.Inner.High)
+	places := n.Places()
+	s := spline.New(places...)
+	bound := s.Bound(n.Inner.Low, n.Inner.High)
 	for j := range s.Columns {
 		columns = append(columns, Factor{
 			Name:     n.Name() + strconv.Itoa(j+1),
 			Spline:   n.Name(),
 			Variable: n.Inner.Variable,
 			Applied:  "ns",
+			basis:    &fitted.Spline{Of: n.Inner.Applied, Knots: places[1:n.DF], Boundary: [2]float64{places[0], places[n.DF]}, Column: j + 1},
 			function: func(x float64) float64 { return s.Value(j, n.Inner.At(x)) },
 			Low:      -bound,
 			High:     bound,

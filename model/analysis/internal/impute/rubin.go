@@ -149,7 +149,7 @@ func meanModel(all []result.Answer) *fitted.Model {
 	}
 
 	pooled := *m
-	pooled.Coefficients = slices.Clone(m.Coefficients)
+	pooled.Coefficients, pooled.Baseline = slices.Clone(m.Coefficients), nil // each table has a baseline hazard of its own
 	for i := range pooled.Coefficients {
 		mean := 0.
 		for _, one := range all {

@@ -261,14 +261,21 @@ func (c Call) cut(e formula.Expr) (*table.Variable, error) {
 
 	values, reads := c.valuesOf(source)
 	v := &table.Variable{Name: Deparse(e), Levels: bins.labels(), Value: &e}
-	v = c.define(&Derivation{Variable: v, Reads: reads, Evaluate: func(rows *table.Table) []float64 {
+	d := &Derivation{Variable: v, Reads: reads, Evaluate: func(rows *table.Table) []float64 {
 		levels := slices.Clone(values(rows))
 		for i, x := range levels {
 			levels[i] = bins.of(x)
 		}
 		return levels
-	}})
+	}}
 
+	if made := c.FindDerived(source.Name); made == nil {
+		d.Definitions = bins.conditions(formula.Expr{Kind: formula.Name, Text: source.Name}, source.Range)
+	} else if made.Definitions != nil {
+		d.Definitions = bins.conditions(made.Definitions[0], source.Range)
+	}
+
+	v = c.define(d)
 	return v, setLabels(v, args)
 }
 
@@ -295,6 +302,37 @@ func (b intervals) of(x float64) float64 {
 	}
 
 	return math.NaN()
+}
+
+// conditions returns for each interval the condition that a value in a range lies in it. As in R, they are missing for a value that
+// is in no interval: there they divide 0 by 0.
+func (b intervals) conditions(x formula.Expr, within [2]float64) (list []formula.Expr) {
+	between := func(first, last int) formula.Expr {
+		left, _ := b.closed(first)
+		_, right := b.closed(last)
+		low, high := b.breaks[first], b.breaks[last+1]
+
+		above := Operator(map[bool]string{false: ">", true: ">="}[left], x, NumberExpr(low, 0))
+		below := Operator(map[bool]string{false: "<", true: "<="}[right], x, NumberExpr(high, 0))
+		switch {
+		case math.IsInf(low, -1):
+			return below
+		case math.IsInf(high, 1):
+			return above
+		}
+		return Operator("and", above, below)
+	}
+
+	last := len(b.breaks) - 2
+	for i := range last + 1 {
+		condition := between(i, i)
+		if math.IsNaN(b.of(within[0]) + b.of(within[1])) {
+			condition = Operator("==", Operator("/", condition, between(0, last)), NumberExpr(1, 0))
+		}
+		list = append(list, condition)
+	}
+
+	return list
 }
 
 func (b intervals) labels() (labels []string) {

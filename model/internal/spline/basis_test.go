@@ -1,4 +1,4 @@
-package design
+package spline
 
 import (
 	"math"
@@ -30,7 +30,7 @@ func TestSplineAsR(t *testing.T) {
 			95: {0, 0, -1.2123613312202852, 0.368462757527733, 1.8438985736925515},
 		}},
 	} {
-		s := NewSplineBasis(c.places...)
+		s := New(c.places...)
 		for x, want := range c.values {
 			if len(s.Columns) != len(want) {
 				t.Fatalf("%v has %d columns, R has %d", c.places, len(s.Columns), len(want))
@@ -39,8 +39,8 @@ func TestSplineAsR(t *testing.T) {
 				if got := s.Value(j, x); math.Abs(got-w) > 1e-12 {
 					t.Errorf("%v: column %d at %v is %v, R says %v", c.places, j+1, x, got, w)
 				}
-				if got := s.Value(j, x); math.Abs(got) > s.bound(x, x) {
-					t.Errorf("%v: %v at %v is more than %v", c.places, got, x, s.bound(x, x))
+				if got := s.Value(j, x); math.Abs(got) > s.Bound(x, x) {
+					t.Errorf("%v: %v at %v is more than %v", c.places, got, x, s.Bound(x, x))
 				}
 			}
 		}

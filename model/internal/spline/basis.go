@@ -1,15 +1,14 @@
-package design
+// Package spline is the natural cubic spline basis that regressions fit and that model files predict with.
+package spline
 
 import (
 	"math"
 	"slices"
-
-	"consilium/model/analysis/internal/num"
 )
 
-// SplineBasis is the basis of R's ns: cubic B-splines constrained to be linear beyond the boundary knots (de Boor 1978, A Practical
+// Basis is the basis of R's ns: cubic B-splines constrained to be linear beyond the boundary knots (de Boor 1978, A Practical
 // Guide to Splines; Hastie 1992, in Chambers, Hastie, Statistical Models in S, chapter 7).
-type SplineBasis struct {
+type Basis struct {
 	places  []float64      // one end, the knots, the other end
 	Columns [][]Polynomial // for each basis function, its polynomial in each interval between knots
 }
@@ -23,9 +22,9 @@ func (p Polynomial) slope(x float64) float64 { return p[1] + x*(2*p[2]+x*3*p[3])
 
 func (p Polynomial) curvature(x float64) float64 { return 2*p[2] + 6*x*p[3] }
 
-// NewSplineBasis takes the knots in ascending order, the boundary knots included.
-func NewSplineBasis(places ...float64) SplineBasis {
-	s, last := SplineBasis{places: places}, len(places)-2 // the last interval
+// New takes the knots in ascending order, the boundary knots included.
+func New(places ...float64) Basis {
+	s, last := Basis{places: places}, len(places)-2 // the last interval
 	low, high := places[0], places[len(places)-1]
 	knots := slices.Concat([]float64{low, low, low}, places, []float64{high, high, high})
 	var free [][]Polynomial
@@ -68,7 +67,10 @@ func NewSplineBasis(places ...float64) SplineBasis {
 // bSpline returns a derivative at x, from the right, of the B-spline of an order that begins at knot i.
 func bSpline(knots []float64, i, order, derivative int, x float64) float64 {
 	if order == 1 {
-		return num.Indicator(knots[i] <= x && x < knots[i+1])
+		if knots[i] <= x && x < knots[i+1] {
+			return 1
+		}
+		return 0
 	}
 
 	sum := 0.0
@@ -123,27 +125,33 @@ func mirror(column []float64, from int, values []float64) {
 	}
 }
 
-// Value evaluates one basis function.
-func (s SplineBasis) Value(column int, x float64) float64 {
+// Piece returns the polynomial of one basis function at x, and the value from which it counts. Beyond the ends it is linear.
+func (s Basis) Piece(column int, x float64) (p Polynomial, origin float64) {
 	pieces, last := s.Columns[column], len(s.places)-2
 	switch end := s.places[last+1]; {
-	case x <= s.places[0]:
-		return pieces[0][0] + (x-s.places[0])*pieces[0][1]
+	case x < s.places[0]:
+		return Polynomial{pieces[0][0], pieces[0][1]}, s.places[0]
 	case x >= end:
 		width := end - s.places[last]
-		return pieces[last].at(width) + (x-end)*pieces[last].slope(width)
+		return Polynomial{pieces[last].at(width), pieces[last].slope(width)}, end
 	}
 
 	i := 0
 	for x >= s.places[i+1] {
 		i++
 	}
-	return pieces[i].at(x - s.places[i])
+	return pieces[i], s.places[i]
 }
 
-// bound returns a number that no value of a column exceeds from low to high. Between the ends that is 1, and beyond them a
+// Value evaluates one basis function.
+func (s Basis) Value(column int, x float64) float64 {
+	p, origin := s.Piece(column, x)
+	return p.at(x - origin)
+}
+
+// Bound returns a number that no value of a column exceeds from low to high. Between the ends that is 1, and beyond them a
 // column rises at most by 6 in the length of the interval beside it. The bits are the same at all hospitals.
-func (s SplineBasis) bound(low, high float64) float64 {
+func (s Basis) Bound(low, high float64) float64 {
 	last := len(s.places) - 1
 	before := max(0, s.places[0]-low) / (s.places[1] - s.places[0])
 	behind := max(0, high-s.places[last]) / (s.places[last] - s.places[last-1])
