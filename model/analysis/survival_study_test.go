@@ -286,7 +286,9 @@ func TestAdviceWhereFewAreCensoredOrHaveTheEvent(t *testing.T) {
 		all := changed(trial{365, false, inDays, 300, 0.5, 1}, 1, func(row int, time, _ float64) (float64, float64) {
 			return time, num.Indicator(row < 6 == (few == 1))
 		})
-		for _, text := range []string{"survfit(Surv(time, died) ~ arm)", "coxph(Surv(time, died) ~ arm)", "coxph(Surv(time, died == 'yes') ~ age)"} {
+		for _, text := range []string{
+			"survfit(Surv(time, died) ~ arm)", "coxph(Surv(time, died) ~ arm)", "coxph(Surv(time, died == 'yes') ~ age)",
+		} {
 			if a := ask(t, question(t, text, Context{Dictionary: all.Dictionary}), inThirds(all))[0]; !strings.Contains(a.Refused, advice) {
 				t.Errorf("%s: %q", text, a.Refused)
 			}

@@ -167,7 +167,7 @@ func interpolate(before, next Point, exits Count, time Number, confType string) 
 
 	v, p := between(before, next, position), next
 	switch {
-	case position == 0:
+	case position == 0, position < 1 && time == 0: // events at time 0 are possible, as the bounds say, but rare
 		p = before
 	case position < 1:
 		p = Point{Estimate: Number(v.estimate), StdError: largestError(before, next)}.withLimits(confType)

@@ -137,7 +137,7 @@ func (p Piecewise) fittedBaseline(state engine.State, terms []result.Term) *fitt
 			}
 
 			if left, held = left-events, held+events; events > 0 && (p.exact || left == 0 || min(left, held) >= minEvents) {
-				add(from)
+				add(min(max(0, from), t.Time-step)) // time 0 has a hazard only if it is an interval of its own
 				total += math.Exp(weights[i]+shift) * (shape.along(shape.hazard, t.Time) - shape.along(shape.hazard, from))
 				add(t.Time)
 				held = 0

@@ -55,7 +55,9 @@ func (r StepwiseFit) AwaitsShares(state engine.State) bool {
 }
 
 // IsSingular reports whether the search has ended with a Hessian that has no inverse.
-func (r StepwiseFit) IsSingular(state engine.State) bool { return state.Part(fit.KeyModel)[keySingular] != nil }
+func (r StepwiseFit) IsSingular(state engine.State) bool {
+	return state.Part(fit.KeyModel)[keySingular] != nil
+}
 
 // Restart returns the state without the fit and the scales of its columns.
 func (r StepwiseFit) Restart(state engine.State) engine.State {
