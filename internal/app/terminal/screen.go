@@ -49,16 +49,15 @@ func newStream(w io.Writer) stream {
 // Live reports whether Status updates a line in place.
 func (s *Screen) Live() bool { return s.err.columns() > 0 }
 
-// Print writes a result to standard output, which ends the progress line. Of the result's lines only sentences are wrapped, so
-// tables and files stay as they are.
+// Print writes a result to standard output, which ends the progress line.
 func (s *Screen) Print(text string) {
 	s.Clear()
-	s.above(func() { s.out.render(text, isSentence) })
+	s.above(func() { s.out.render(text) })
 }
 
 // Note writes a message to standard error, above the progress line.
 func (s *Screen) Note(text string) {
-	s.above(func() { s.err.render(text+"\n", isProse) })
+	s.above(func() { s.err.render(text + "\n") })
 }
 
 // Status replaces the progress line. It does nothing unless the screen is Live.
@@ -109,8 +108,8 @@ func (s *Screen) draw(line string) {
 	s.status = line
 }
 
-// render writes text. On a terminal it wraps the whole lines that wraps selects.
-func (s *stream) render(text string, wraps func(line string) bool) {
+// render writes text. On a terminal it wraps and highlights the lines that it gets whole.
+func (s *stream) render(text string) {
 	columns := s.columns()
 	if columns == 0 || text == "" {
 		_, _ = io.WriteString(s, text)
@@ -121,9 +120,7 @@ func (s *stream) render(text string, wraps func(line string) bool) {
 	for line := range strings.Lines(text) {
 		content, whole := strings.CutSuffix(line, "\n")
 		if whole && !s.midLine {
-			if wraps(content) {
-				content = wrap(content, columns)
-			}
+			content = wrap(content, columns)
 			if s.colour {
 				content = highlight(content)
 			}

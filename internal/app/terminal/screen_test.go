@@ -30,6 +30,7 @@ func TestOnlyProseIsWrapped(t *testing.T) {
 	for text, want := range map[string]string{
 		"The sum of these three hospitals is exact.":     "The sum of these three\nhospitals is exact.",
 		"  - Raise --test-fraction for a better figure.": "  - Raise --test-fraction for\n    a better figure.",
+		"  Uses   age, sex, smoking and blood pressure":  "  Uses   age, sex, smoking\n         and blood pressure",
 		"Type now and here `study show pilot` there.":    "Type now and here\n`study show pilot` there.",
 		"病院 病院 病院 病院 病院 病院 病院 病院.":                       "病院 病院 病院 病院 病院 病院\n病院 病院.",
 

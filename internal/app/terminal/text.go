@@ -11,30 +11,27 @@ import (
 const maxMeasure = 110
 
 var (
-	// hanging matches the indentation of a line, with the mark of an event or a list item.
-	hanging = regexp.MustCompile(`^ *(?:[-+!…*] )?`)
+	// hanging matches what precedes the text of a line: its indentation, with the mark of an event or a list item, or with a label.
+	hanging = regexp.MustCompile(`^ *(?:[-+!…*] |\S(?:\S| \S){0,19} {2,})?`)
+	// fileLine matches a line of a printed TOML or JSON file.
+	fileLine = regexp.MustCompile(`^ *(?:[#\[{]|(?:[\w.-]+|"[^"]*") += )`)
 	// pasted matches a line that ends with a command. A newline in it would break the command when it is pasted.
-	pasted = regexp.MustCompile("(?:^ *|: )(?:sudo )?(?:hospital-node|systemctl) [a-z]")
+	pasted = regexp.MustCompile("(?:^ *|: |  )(?:sudo )?(?:hospital-node|systemctl) [a-z]")
 	// word matches what is never split: a run without spaces, in which a `quoted command` counts as one character.
 	word = regexp.MustCompile("(?:`[^`]*`|\\S)+")
 )
 
-// isProse reports whether a line is running text, and neither a row of a table nor a command.
+// isProse reports whether a line is running text, perhaps behind a label, and no row of a table, line of a file or command.
 func isProse(line string) bool {
-	return !strings.Contains(strings.TrimLeft(line, " "), "  ") && !strings.Contains(line, "\t") && !pasted.MatchString(line)
+	text := line[len(hanging.FindString(line)):]
+	return !strings.Contains(text, "  ") && !strings.Contains(line, "\t") && !fileLine.MatchString(line) && !pasted.MatchString(line)
 }
 
-// isSentence reports whether a line is prose that ends like a sentence. A comment of a printed file is none.
-func isSentence(line string) bool {
-	end := strings.TrimRight(line, ")”`")
-	return isProse(line) && end != "" && strings.ContainsAny(end[len(end)-1:], ".:?") && !strings.HasPrefix(line, "#")
-}
-
-// wrap breaks a line at spaces, and indents the rest like its first word. Unlike ansi.Wordwrap it does not break at hyphens, which
+// wrap breaks prose at spaces, and indents the rest like its first word. Unlike ansi.Wordwrap it does not break at hyphens, which
 // would cut flags and paths in two.
 func wrap(line string, columns int) string {
 	limit := min(columns-1, maxMeasure)
-	if ansi.StringWidth(line) <= limit {
+	if ansi.StringWidth(line) <= limit || !isProse(line) {
 		return line
 	}
 

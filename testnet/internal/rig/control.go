@@ -8,7 +8,6 @@ import (
 	"os"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"consilium/node"
 	"consilium/node/job"
@@ -101,12 +100,6 @@ func (c *Control) Follow(ctx context.Context) context.Context {
 	return c.followOrders(ctx)
 }
 
-// SlowMotion is the name of the study that people watch in a testnet. Its nodes pause for slowPause before each round.
-const (
-	SlowMotion = "slow-motion"
-	slowPause  = 600 * time.Millisecond
-)
-
 // Mangle applies the testnet's message faults to a study of a long-running node, and slows the study [SlowMotion] down.
 func (c *Control) Mangle(ctx context.Context, study string, cfg *rounds.Config) context.Context {
 	if c == nil {
@@ -115,14 +108,7 @@ func (c *Control) Mangle(ctx context.Context, study string, cfg *rounds.Config) 
 
 	cfg.Hooks.Outgoing = func(data []byte) [][]byte { return c.faults.Load().Apply(data) }
 	if study == SlowMotion {
-		cfg.Hooks.BeforeRound = func(ctx context.Context, _ uint64) error {
-			select {
-			case <-ctx.Done():
-				return ctx.Err()
-			case <-time.After(slowPause):
-				return nil
-			}
-		}
+		cfg.Hooks.BeforeRound = inSlowMotion()
 	}
 	return ctx
 }
