@@ -1,0 +1,164 @@
+"""Compares a training with [privacy] at five real nodes with DP-SGD at a trusted server, on the same patients with the same settings.
+
+    python3 compare_privacy.py table             # 4,000 invented patients, of whom 4 % have the event
+    python3 compare_privacy.py images [FOLDER]   # the README's network on 3,000 images of Fashion-MNIST
+
+It runs in an empty folder, and needs torch 2 and hospital-node on the PATH. The nodes use the interpreter that PYTHON names, or
+this one. Every model is scored on patients whom no hospital has.
+"""
+import itertools, json, os, pathlib, subprocess, sys, time
+from typing import Any, NamedTuple
+
+import consilium, numpy as np, torch
+from torch.nn.functional import cross_entropy
+
+from fashion import prepare
+
+EPSILONS, SEEDS, ROUNDS, BATCH, RATE = (1, 3, 8), (0, 1, 2), 160, 256, 0.01
+INPUTS = [f"x{i}" for i in range(10)]
+PROGRAM = """import consilium, torch
+from torch import nn
+torch.manual_seed({seed})
+model = {model}
+if __name__ == "__main__": consilium.fit(model, {variables})
+"""
+
+
+class Problem(NamedTuple):
+    model: str
+    variables: str
+    train: tuple[Any, Any]  # inputs and labels
+    test: tuple[Any, Any]
+
+
+def table() -> Problem:
+    random = np.random.RandomState(1)
+    x = random.normal(0, 0.3, (104_000, len(INPUTS))).clip(-1, 1).round(3)
+    y = random.uniform(size=len(x)) < 1 / (1 + np.exp(4 - x[:, :5] @ [3, -2, 2, 1, -1] - 3 * x[:, 0] * x[:, 5]))
+
+    os.mkdir("data")
+    for name, rows in zip(prepare.HOSPITALS, np.split(np.arange(4000), len(prepare.HOSPITALS))):
+        lines = [",".join([*INPUTS, "event"]), *(",".join([*map(str, x[i]), "yes" if y[i] else "no"]) for i in rows)]
+        pathlib.Path("data", name + ".csv").write_text("\n".join(lines) + "\n")
+    variables = [*(f"{name} = {{ range = [-1, 1] }}" for name in INPUTS), 'event = { levels = ["no", "yes"] }']
+    pathlib.Path("dictionary.toml").write_text("\n".join(["[variable]", *variables]) + "\n")
+
+    inputs, labels = torch.tensor(x).float(), torch.tensor(y).long()
+    return Problem("nn.Sequential(nn.Linear(10, 16), nn.ReLU(), nn.Linear(16, 2))", f'inputs={INPUTS}, outcome="event"',
+                   (inputs[:4000], labels[:4000]), (inputs[4000:], labels[4000:]))
+
+
+def images(source: str = prepare.DEBIAN) -> Problem:
+    def tensors(part: str, count: int) -> tuple[Any, Any]:
+        pixels, labels = prepare.read(source, part)
+        levels = [sorted(prepare.CLASSES).index(prepare.CLASSES[label]) for label in labels[:count]]
+        return torch.tensor(pixels[:count] / 255).float()[:, None], torch.tensor(levels)
+
+    prepare.main(source)
+    pathlib.Path("dictionary.toml").write_text(pathlib.Path(prepare.__file__).with_name("dictionary.toml").read_text())
+    model = ("nn.Sequential(nn.Conv2d(1, 16, 3, padding=1), nn.GroupNorm(4, 16), nn.ReLU(), nn.MaxPool2d(2), nn.Conv2d(16, 32, 3), "
+             "nn.GroupNorm(4, 32), nn.ReLU(), nn.MaxPool2d(2), nn.Flatten(), nn.Linear(128, 10))")
+    return Problem(model, 'inputs="image", outcome="finding"', tensors("train", 3000), tensors("t10k", 10_000))
+
+
+def untrained(problem: Problem, seed: int) -> Any:
+    """Writes the program for a seed, and returns its model."""
+    text, scope = PROGRAM.format(seed=seed, model=problem.model, variables=problem.variables), dict[str, Any](__name__="train")
+    pathlib.Path("train.py").write_text(text)
+    exec(text, scope)
+    return scope["model"]
+
+
+def train_centrally(problem: Problem, seed: int, multiplier: float) -> Any:
+    """DP-SGD with Adam and the clipping norm 1. With a multiplier of 0 it neither clips nor adds noise."""
+    model, (inputs, labels), func = untrained(problem, seed), problem.train, getattr(torch, "func")
+    adam = torch.optim.Adam(model.parameters(), RATE, eps=1e-6)
+
+    def loss(weights: dict[str, Any], x: Any, y: Any) -> Any:
+        return cross_entropy(func.functional_call(model, weights, x[None]), y[None])
+
+    for _ in range(ROUNDS):
+        batch = torch.rand(len(labels)) < BATCH / len(labels)
+        weights = {name: value.detach() for name, value in model.named_parameters()}
+        each = list(func.vmap(func.grad(loss), (None, 0, 0))(weights, inputs[batch], labels[batch]).values())
+        factors = 1 / torch.cat([g.flatten(1) for g in each], 1).norm(dim=1).clamp(1, None if multiplier else 1)
+        for parameter, gradients in zip(model.parameters(), each):
+            parameter.grad = (torch.tensordot(factors, gradients, 1) + multiplier * torch.randn_like(parameter)) / BATCH
+        adam.step()
+    return model
+
+
+def score(problem: Problem, model: Any) -> str:
+    inputs, labels = problem.test
+    with torch.no_grad():
+        probabilities = torch.cat([model(batch) for batch in inputs.split(500)]).softmax(1)
+    if probabilities.shape[1] > 2:
+        return f"accuracy {float((probabilities.argmax(1) == labels).float().mean()):.4f}"
+
+    risks, events = probabilities[:, 1], int(labels.sum())
+    auc = (risks.argsort().argsort()[labels == 1].double().mean() - (events - 1) / 2) / (len(labels) - events)
+    return f"auc {auc:.4f} predicted {risks.sum():.0f} of {events} events"
+
+
+def node(*words: str, wait: bool = False) -> str:
+    """Runs a command, with wait until it succeeds."""
+    while (done := subprocess.run(["hospital-node", *words], capture_output=True, text=True)).returncode:
+        if not wait:
+            raise SystemExit(done.stdout + done.stderr)
+        time.sleep(2)
+    return done.stdout
+
+
+def train_at_nodes(problem: Problem, seed: int, epsilon: int, smallest_set: int) -> tuple[Any, float]:
+    """The model, and the noise multiplier that the hospital's record has charged."""
+    name, homes = f"e{epsilon}-m{smallest_set}-s{seed}", [f"testnet/{hospital}" for hospital in prepare.HOSPITALS]
+    pathlib.Path("study.toml").write_text(
+        f'name = "{name}"\ndictionary = "dictionary.toml"\nrounds = {ROUNDS}\ntest_fraction = 0\nsmallest_set = {smallest_set}\n'
+        f'[program]\nfile = "program.toml"\nrate = {RATE}\nsampling = {BATCH / len(problem.train[1])}\n[privacy]\nepsilon = {epsilon}\n')
+    node("study", "propose", "study.toml", "--home", homes[0])
+    for home in homes[1:]:
+        node("study", "approve", name, "--home", home, wait=True)
+    node("study", "watch", name, "--home", homes[0])
+
+    model = untrained(problem, seed)
+    consilium.load(model, f"{homes[0]}/results/{name}")
+    events = map(json.loads, pathlib.Path(homes[0], "record.jsonl").read_text().splitlines())
+    return model, next(event["sampled"]["noise_multiplier"] for event in events if event.get("study") == name and "sampled" in event)
+
+
+def compare(problem: Problem, tables: list[str], python: str) -> None:
+    for hospital in prepare.HOSPITALS:
+        pathlib.Path("testnet", hospital, "policy.toml").write_text("[budget]\nepsilon = 100\n")
+
+    for smallest_set, seed in itertools.product((5, 3), SEEDS):
+        untrained(problem, seed)
+        node("program", "check", "--table", tables[0], "--dictionary", "dictionary.toml", "--", python, "train.py")
+        if smallest_set == 5:
+            print(f"seed {seed}, without privacy:", score(problem, train_centrally(problem, seed, 0)), flush=True)
+
+        for epsilon in EPSILONS:
+            model, multiplier = train_at_nodes(problem, seed, epsilon, smallest_set)
+            print(f"seed {seed}, epsilon {epsilon}, smallest_set {smallest_set}:", score(problem, model), flush=True)
+            if smallest_set == 5:
+                print(f"seed {seed}, epsilon {epsilon}, server:", score(problem, train_centrally(problem, seed, multiplier)), flush=True)
+
+
+def main(kind: str, *source: str) -> None:
+    problem, python = table() if kind == "table" else images(*source), os.environ.get("PYTHON", sys.executable)
+    tables = sorted(map(str, pathlib.Path("data").iterdir()))
+
+    untrained(problem, 0)  # a testnet lets its nodes run programs if its first study has one; nobody approves it
+    node("program", "check", "--table", tables[0], "--dictionary", "dictionary.toml", "--", python, "train.py")
+    pathlib.Path("study.toml").write_text('name = "first"\ndictionary = "dictionary.toml"\n[program]\nfile = "program.toml"\n')
+    with open("testnet.log", "w") as log, subprocess.Popen(["hospital-node", "testnet", "up", *tables, "--study", "study.toml"],
+                                                           stdout=log, stderr=log) as testnet:
+        try:
+            for hospital in prepare.HOSPITALS:
+                node("study", "show", "first", "--home", f"testnet/{hospital}", wait=True)
+            compare(problem, tables, python)
+        finally:
+            testnet.terminate()
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
