@@ -29,6 +29,7 @@ type start struct {
 		Everywhere     bool // not only at At
 		WithoutMetrics bool
 		Alone          bool // only At has examples
+		Clips          bool // it stands for consilium.fit, which can train with differential privacy
 	}
 }
 
@@ -37,6 +38,10 @@ type round struct {
 	Bytes   int
 	Train   bool
 	Predict bool
+	Private *struct {
+		Sample []int
+		Clip   float64
+	}
 }
 
 // Serve becomes the program, if this process was started as it.
@@ -59,6 +64,9 @@ func Serve() {
 	if s.Settings.WithoutMetrics {
 		metrics = "[]"
 	}
+	if s.Settings.Clips {
+		metrics += `,"method":"fit","per_patient":"yes"`
+	}
 	fmt.Printf(`{"type":"model","metrics":%s,"tensors":[{"name":"w","dtype":"F32","shape":[%d]}],"bytes":%d}`+"\n", metrics, shape, 4*shape)
 	untrained := make([]byte, 4*shape)
 	binary.LittleEndian.PutUint32(untrained, math.Float32bits(s.Settings.First))
@@ -79,8 +87,23 @@ func Serve() {
 			os.Stdout.Write(predictions)
 			continue
 		}
+		if r.Private != nil {
+			answerClipped(r, len(model)/4)
+			continue
+		}
 		s.train(r, model)
 	}
+}
+
+// answerClipped gives every patient a gradient of the full norm in the first value, and has no test patients.
+func answerClipped(r round, values int) {
+	var sum []byte
+	if r.Train {
+		sum = make([]byte, 8*values)
+		binary.LittleEndian.PutUint64(sum, math.Float64bits(float64(len(r.Private.Sample))*r.Private.Clip))
+	}
+	fmt.Printf(`{"type":"update","round":%d,"bytes":%d}`+"\n", r.Round, len(sum))
+	os.Stdout.Write(sum)
 }
 
 func read(in *bufio.Reader, into any) []byte {

@@ -1,0 +1,86 @@
+package rounds
+
+import (
+	"errors"
+	"math"
+	"slices"
+	"testing"
+
+	"consilium/internal/test/require"
+	"consilium/model/privacy"
+	"consilium/node/study"
+	"consilium/protocol"
+)
+
+// zeroGradients is a sampled work whose update is zero but for its last word. It keeps the seeds that it gets.
+type zeroGradients struct {
+	Work
+	last  int64
+	seeds [][32]byte
+}
+
+const zeroLength = 20_000
+
+func (w *zeroGradients) Update([]byte) (protocol.Vector, error) { return nil, errors.New("no sample") }
+
+func (w *zeroGradients) UpdateSampled(_ []byte, seed [32]byte) (protocol.Vector, error) {
+	w.seeds = append(w.seeds, seed)
+	return append(make(protocol.Vector, zeroLength), w.last), nil
+}
+
+func meanProduct(a, b protocol.Vector) (mean float64) {
+	for i := range zeroLength {
+		mean += float64(a[i]) * float64(b[i]) / zeroLength
+	}
+	return mean
+}
+
+// Any noise defeats the reading of rows, so this test is about its amount. The keys are random, hence the bound of six standard errors.
+func TestEverySampledRoundHasItsOwnSampleAndNoise(t *testing.T) {
+	f := newFederation(t, 3, study.Study{Rounds: 3})
+	other, err := study.New(study.Study{Task: "synthetic", Rounds: 4})
+	require.NoError(t, err)
+
+	work := &zeroGradients{}
+	var nodes []*Node
+	for i := range 2 {
+		h, err := f.Open(i, f.Options(i))
+		require.NoError(t, err)
+		defer h.Close()
+		nodes = append(nodes, &Node{hospital: h, cfg: Config{Study: f.study, Work: work}})
+	}
+	otherStudy := &Node{hospital: nodes[0].hospital, cfg: Config{Study: other, Work: work}}
+	otherTable := &Node{hospital: nodes[0].hospital, cfg: Config{Study: f.study, Work: work,
+		Sums: &Sums{content: func() (string, error) { return "another table", nil }}}}
+
+	draw := func(n *Node, round uint64, state string) protocol.Vector {
+		v, err := n.noisyUpdate(round, []byte(state))
+		require.NoError(t, err)
+		return v
+	}
+	names := []string{"the first round", "its retry", "the next round", "another state", "another hospital", "another study", "another table"}
+	noises := []protocol.Vector{draw(nodes[0], 1, "a"), draw(nodes[0], 2, "a"), draw(nodes[0], 2, "b"), draw(nodes[0], 1, "b"),
+		draw(nodes[1], 1, "a"), draw(otherStudy, 1, "a"), draw(otherTable, 1, "a")}
+	for i, seed := range work.seeds {
+		if j := slices.Index(work.seeds, seed); j != i {
+			t.Errorf("%s has the sample of %s", names[i], names[j])
+		}
+	}
+
+	if again := draw(nodes[0], 1, "a"); !slices.Equal(again, noises[0]) || work.seeds[len(names)] != work.seeds[0] {
+		t.Error("a restart draws another sample or other noise")
+	}
+	work.last = 1
+	names, noises = append(names, "a restart with another update"), append(noises, draw(nodes[0], 1, "a"))
+
+	for i, a := range noises {
+		if ratio := meanProduct(a, a) / (privacy.Width * privacy.Width); math.Abs(ratio-1) > 6*math.Sqrt(2./zeroLength) {
+			t.Errorf("%s has %v times the variance that is charged", names[i], ratio)
+		}
+		for j, b := range noises[:i] {
+			if r := meanProduct(a, b) / (privacy.Width * privacy.Width); math.Abs(r) > 6/math.Sqrt(zeroLength) {
+				t.Errorf("the noises of %s and of %s have the correlation %v", names[i], names[j], r)
+			}
+		}
+	}
+}

@@ -1,0 +1,85 @@
+package study
+
+import (
+	"strings"
+	"testing"
+
+	"consilium/internal/test/require"
+	"consilium/model/privacy"
+	"consilium/protocol"
+)
+
+const (
+	clippingProgram = "method = \"fit\"\nper_patient = \"yes\"\n" + programOfTraining
+	withEpsilon     = "[privacy]\nepsilon = 3\n"
+)
+
+func parsePrivateProgram(top, settings, bundle string) (*Study, error) {
+	return Parse([]byte("name = \"a\"\n"+top+withProgram+settings), func(string) ([]byte, error) { return []byte(bundle), nil })
+}
+
+func TestPrivacyRefusesWhatItWouldNotCover(t *testing.T) {
+	own := clippingProgram + "[[local]]\nname = \"head\"\ndtype = \"F32\"\nshape = [1]\nkind = \"own\"\n"
+	for _, c := range []struct{ top, settings, bundle, want string }{
+		{"patience = 2\n", "sampling = 0.2\nclip = 2\n" + withEpsilon, clippingProgram, ""},
+		{"best = \"dice\"\n", "metric_ranges = { dice = [0, 1] }\n" + withEpsilon, clippingProgram, ""},
+		{"", withEpsilon, programOfTraining, "calls consilium.fit"},
+		{"", withEpsilon, "method = \"fit\"\n" + programOfTraining, "older than 0.4.0"},
+		{"", withEpsilon, strings.Replace(clippingProgram, "yes", "statistics", 1), "BatchNorm"},
+		{"", withEpsilon, strings.Replace(clippingProgram, "yes", "unknown patients", 1), "consilium.patients()"},
+		{"", withEpsilon, own, "own tensors"},
+		{"", withEpsilon, "tied = { w = \"w\" }\n" + clippingProgram, "tied"},
+		{"", "local_steps = 2\n" + withEpsilon, clippingProgram, "local_steps"},
+		{"", "bits = 8\n" + withEpsilon, clippingProgram, "bits = 8"},
+		{"", "norm = \"auto\"\n" + withEpsilon, clippingProgram, "with norm"},
+		{"", "batch = 256\n" + withEpsilon, clippingProgram, "write sampling"},
+		{"", "sampling = 2\n" + withEpsilon, clippingProgram, "sampling 2"},
+		{"", "sampling = 0.2\n", clippingProgram, "for a study with [privacy]"},
+		{"", withEpsilon + "delta = 0.1\n", clippingProgram, "delta = 0.1"},
+		{"best = \"dice\"\n", withEpsilon, clippingProgram, "dice has none"},
+		{"", "metric_ranges = { dice = [1, 1] }\n" + withEpsilon, clippingProgram, "lowest and the highest"},
+		{"", "metric_ranges = { size = [0, 1] }\n" + withEpsilon, clippingProgram, "no mean over patients"},
+	} {
+		_, err := parsePrivateProgram(c.top, c.settings, c.bundle)
+		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%q with %q: %v, want %q", c.top, c.settings, err, c.want)
+		}
+	}
+}
+
+func TestTheNoiseOfAProgramSurvivesDropoutsAndColluders(t *testing.T) {
+	seven := protocol.Thresholds{Parties: 7, Dropouts: 2}
+	for top, want := range map[string]int{"": 3, "smallest_set = 7\n": 6, "colluders = 3\n": 1} {
+		s, err := parsePrivateProgram(top, withEpsilon, clippingProgram)
+		require.NoError(t, err)
+		plan, err := s.ExternalPlan(seven)
+		require.NoError(t, err)
+
+		m := plan.Mechanism()
+		if epsilon := privacy.Compose(DefaultDelta, s.Charge()); m.Noises != want || m.Charge != s.Charge() || epsilon > 3 || epsilon < 2.99 {
+			t.Errorf("%q: the noise of %d hospitals, want %d; %+v is charged as %+v", top, m.Noises, want, m.Charge, s.Charge())
+		}
+		if plan.Rule.Metric != "" {
+			t.Errorf("by default the noisy %s chooses the model", plan.Rule.Metric)
+		}
+	}
+}
+
+func TestApproversReadWhatPrivacyTrusts(t *testing.T) {
+	s, err := parsePrivateProgram("", withEpsilon, clippingProgram)
+	require.NoError(t, err)
+	b := s.Brief(Members{Self: "Bern", Others: []string{"Aachen", "Chur", "Dresden"}, Thresholds: protocol.Thresholds{Parties: 4, Dropouts: 1}})
+
+	all := strings.Join(append(b.Seen, b.Possible...), " ")
+	for _, fact := range b.Exact {
+		all += strings.Join(fact.Lines, " ")
+	}
+	for _, want := range []string{"contain noise", "mixes patients", "A crash", "protects each row", "200 steps", "10 % of the training"} {
+		if !strings.Contains(all, want) {
+			t.Errorf("%q is missing in %s", want, all)
+		}
+	}
+	if strings.Contains(all, "reconstruct") || strings.Contains(all, "Which hospitals can measure") {
+		t.Errorf("the text is that of a study without privacy: %s", all)
+	}
+}

@@ -1,0 +1,84 @@
+package testnet
+
+import (
+	"encoding/binary"
+	"math"
+	"strings"
+	"testing"
+
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
+	"consilium/node/trainer"
+)
+
+// privateProgram gives every patient the gradient (1, 0, 0, …), and steps by its mean.
+func privateProgram(t *testing.T, values int) TrainOptions {
+	t.Helper()
+	o := programAt("", map[string]any{"clips": true, "values": values})
+	var err error
+	o.Cohort, err = TaskTables(t.Context(), "synthetic", "", 4, 1)
+	require.NoError(t, err)
+
+	o.Epsilon, o.Rounds, o.Program.Optimiser, o.Program.Rate, o.Program.Sampling = 3, 4, trainer.Average, 1, 0.5
+	return o
+}
+
+// The weights without a gradient end as the sum of all noise, divided by the expected size of a batch.
+func TestAPrivateProgramSurvivesADropoutUnderEveryScheme(t *testing.T) {
+	long.SkipIfShort(t)
+
+	for scheme, values := range map[string]int{"shamir": 4000, "masked": 4000, "paillier": 60} {
+		if scheme == "paillier" && !long.Run() {
+			continue
+		}
+		t.Run(scheme, func(t *testing.T) {
+			t.Parallel()
+			o := privateProgram(t, values)
+			o.Scheme, o.Faults = scheme, []string{"kill:3@2:open+2"}
+			r, err := train(t.Context(), o, unheard())
+			require.NoError(t, err)
+
+			updates := 0
+			for _, round := range r.Rounds[1 : 1+o.Rounds] {
+				updates += len(round.Included)
+			}
+			if updates == 4*o.Rounds || len(r.Rounds[len(r.Rounds)-1].Included) != 4 {
+				t.Errorf("no hospital has left and come back: %+v", r.Rounds)
+			}
+
+			weights := make([]float32, values)
+			_, err = binary.Decode(r.Result.Model, binary.LittleEndian, weights)
+			require.NoError(t, err)
+			if want := -float64(updates) / 4; math.Abs(float64(weights[0])/want-1) > 0.4 {
+				t.Errorf("the first weight is %v, want about %v", weights[0], want)
+			}
+
+			squares := 0.0
+			for _, w := range weights[1:] {
+				squares += math.Pow(float64(w)*r.Privacy.Sampling*float64(r.Result.Examples)/r.Privacy.Multiplier, 2)
+			}
+			want := float64(updates) / float64(r.Privacy.Noises)
+			if variance := squares / float64(values-1); math.Abs(variance/want-1) > 6*math.Sqrt(2/float64(values)) {
+				t.Errorf("the noise has %v times the variance that one round is charged for, want %v", variance, want)
+			}
+		})
+	}
+}
+
+func TestAPrivateDemonstrationSaysWhatItCost(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	o := privateProgram(t, 4)
+	o.Rounds = 1
+	r, err := Train(t.Context(), o, unheard())
+	require.NoError(t, err)
+	if r.Privacy.Without["loss"] != 0.5 || !strings.Contains(r.Training[0].Text(), "rare outcome") {
+		t.Errorf("%+v, with the warnings %q", r.Privacy, r.Training[0].Warnings)
+	}
+
+	r.Privacy.With = map[string]float64{"loss": 0.625}
+	if text := r.Privacy.Text(); !strings.Contains(text, "epsilon = 3") || !strings.Contains(text, "+0.125") {
+		t.Error(text)
+	}
+}
