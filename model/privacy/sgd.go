@@ -50,17 +50,21 @@ func Calibrate(s Settings) (*SGD, error) {
 	}
 
 	charge := Charge{Rho: float64(s.Setup * Rho(s.Epsilon, s.Delta)), Steps: s.Rounds, Sampling: s.Sampling}
-	at := func(i int) Charge {
-		charge.Multiplier = float64(i+1) / multiplierGrid
-		return charge
+	suffices := func(multiples int) bool {
+		charge.Multiplier = float64(multiples) / multiplierGrid
+		return Compose(s.Delta, charge) <= s.Epsilon
 	}
-	const candidates = maxMultiplier * multiplierGrid
-	least := sort.Search(candidates, func(i int) bool { return Compose(s.Delta, at(i)) <= s.Epsilon })
-	if least == candidates {
-		return nil, fmt.Errorf("privacy: no noise makes %d rounds with sampling = %v cost only epsilon = %v: raise epsilon, or "+
-			"lower rounds or sampling", s.Rounds, s.Sampling, s.Epsilon)
+
+	enough := multiplierGrid // the search goes upwards, because Compose needs more orders for more noise
+	for ; !suffices(enough); enough *= 2 {
+		if enough > maxMultiplier*multiplierGrid {
+			return nil, fmt.Errorf("privacy: no noise makes %d rounds with sampling = %v cost only epsilon = %v: raise epsilon, or "+
+				"lower rounds or sampling", s.Rounds, s.Sampling, s.Epsilon)
+		}
 	}
-	return &SGD{s, at(least)}, nil
+	least := sort.Search(enough, func(multiples int) bool { return multiples > 0 && suffices(multiples) })
+	charge.Multiplier = float64(least) / multiplierGrid
+	return &SGD{s, charge}, nil
 }
 
 func (s Settings) check() error {
