@@ -114,16 +114,24 @@ def train_at_nodes(problem: Problem, seed: int, epsilon: int, smallest_set: int)
     name, homes = f"e{epsilon}-m{smallest_set}-s{seed}", [f"testnet/{hospital}" for hospital in prepare.HOSPITALS]
     pathlib.Path("study.toml").write_text(
         f'name = "{name}"\ndictionary = "dictionary.toml"\nrounds = {ROUNDS}\ntest_fraction = 0\nsmallest_set = {smallest_set}\n'
-        f'[program]\nfile = "program.toml"\nrate = {RATE}\nsampling = {BATCH / len(problem.train[1])}\n[privacy]\nepsilon = {epsilon}\n')
+        f'tick = "1s"\n[program]\nfile = "program.toml"\nrate = {RATE}\nsampling = {BATCH / len(problem.train[1])}\n'
+        f'[privacy]\nepsilon = {epsilon}\n')
     node("study", "propose", "study.toml", "--home", homes[0])
     for home in homes[1:]:
         node("study", "approve", name, "--home", home, wait=True)
-    node("study", "watch", name, "--home", homes[0])
+    while not any(event.get("study") == name and event["event"] == "ended" for event in read_record(homes[0])):
+        time.sleep(3)
+    node("study", "watch", name, "--home", homes[0])  # it fails if the study has
 
     model = untrained(problem, seed)
     consilium.load(model, f"{homes[0]}/results/{name}")
-    events = map(json.loads, pathlib.Path(homes[0], "record.jsonl").read_text().splitlines())
-    return model, next(event["sampled"]["noise_multiplier"] for event in events if event.get("study") == name and "sampled" in event)
+    charge = next(event for event in read_record(homes[0]) if event.get("study") == name and "sampled" in event)
+    return model, charge["sampled"]["noise_multiplier"]
+
+
+def read_record(home: str) -> list[dict[str, Any]]:
+    """The lines that are complete, without those of rounds."""
+    return [json.loads(line) for line in pathlib.Path(home, "record.jsonl").read_text().split("\n")[:-1] if '"event":"round"' not in line]
 
 
 def compare(problem: Problem, tables: list[str], python: str) -> None:
