@@ -31,6 +31,7 @@ type programCheckFlags struct {
 	files      []string
 	settings   []string
 	command    []string
+	estimate   estimateFlags
 }
 
 // programCheckReport is the result of program check.
@@ -47,7 +48,8 @@ type programCheckReport struct {
 	Local    int `json:"local_values"` // that are frozen or a hospital's own, and are never sent
 	Examples int `json:"examples"`     // that the program learnt from
 
-	Warnings []string `json:"warnings,omitempty"` // why the training will differ from the pooled one, or mislead
+	Warnings []string       `json:"warnings,omitempty"` // why the training will differ from the pooled one, or mislead
+	Costs    []trainingCost `json:"estimates"`          // of a whole training: with the stated settings, and with cheaper ones
 
 	measured map[string]float64 // the metrics that had a value
 }
@@ -81,6 +83,7 @@ func newProgramCheck(a *app) *cobra.Command {
 		"a file or folder of the program, text or binary; repeatable (default: the files that the command names)")
 	flags.StringArrayVar(&f.settings, "setting", nil, "a setting for the program, such as lr=0.01; repeatable")
 	flags.StringVar(&f.out, "out", "program.toml", "file for the packed program")
+	f.estimate.define(flags)
 	return cmd
 }
 
@@ -93,7 +96,7 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 		}
 	}
 	settings, err := parseSettings(f.settings)
-	if err != nil {
+	if err := cmp.Or(err, f.estimate.check()); err != nil {
 		return nil, &usageError{err}
 	}
 	b := &trainer.Bundle{Run: f.command[1:], CheckedWith: f.command[0]}
@@ -142,6 +145,10 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 	if err := r.train(ctx, cfg, b, settings); err != nil {
 		return nil, err
 	}
+	if r.Costs, err = f.estimate.estimate(b, r.Seconds, r.Examples); err != nil {
+		return nil, &usageError{err}
+	}
+
 	r.File, r.Warnings = f.out, programWarnings(b)
 	if info, err := os.Stat(f.out); err == nil && !info.Mode().IsRegular() && len(b.Blobs) > 0 {
 		return nil, &usageError{fmt.Errorf("--out %s: name a regular file, since the program's binary files are put beside it", f.out)}
@@ -149,7 +156,7 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 	if err := b.CopyBlobs(filepath.Dir(f.out), "."); err != nil {
 		return nil, err
 	}
-	if err := saveInitial(a, b, f.out); err != nil {
+	if err := saveInitial(b, f.out); err != nil {
 		return nil, err
 	}
 	if err := durable.WriteThrough(f.out, b.Encode(), 0o644); err != nil {
@@ -160,8 +167,10 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 		study.Thousands(r.Values), r.Tensors, cmp.Or(strings.Join(r.Metrics, ", "), "none"), r.Seconds, words.Bytes(int64(r.Bytes)),
 		r.Change, r.Norm)
 	r.advise(a, b)
-	if r.Values >= 100_000 {
-		a.printf("With bits = 8 below [program], up to 16 hospitals send about a quarter of the bytes (docs/programs.md).\n")
+	a.printf("%s", f.estimate.describe(b, r.Costs))
+	if b.Initial != nil {
+		a.printf("%s (%s) has the untrained model. Keep it beside %s: hospitals fetch it when they have approved the study.\n",
+			b.Initial.Name, words.Bytes(b.Initial.Size), filepath.Base(f.out))
 	}
 	for _, binary := range b.Blobs {
 		a.printf("%s (%s) stays beside %s. Hospitals fetch it when they have approved the study.\n", binary.Name, words.Bytes(binary.Size),
@@ -174,11 +183,8 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 	return r, nil
 }
 
-// The cost of a round of consilium.fit is estimated for its default batch, and a line of 100 Mbit/s.
-const (
-	fitBatch       = 256
-	bytesPerSecond = 100e6 / 8
-)
+// fitBatch is the default batch of consilium.fit, with which a round is timed.
+const fitBatch = 256
 
 // advise prints what stays at the hospitals, and what would make the training better.
 func (r *programCheckReport) advise(a *app, b *trainer.Bundle) {
@@ -194,11 +200,7 @@ func (r *programCheckReport) advise(a *app, b *trainer.Bundle) {
 
 	if b.Fit() {
 		rounds := (r.Examples + fitBatch - 1) / fitBatch
-		a.printf("A pass over these %s examples takes %s: %.1f s of computing, and %s to post.\n", study.Thousands(r.Examples),
-			words.Count(rounds, "round", "rounds"), float64(rounds)*r.Seconds, words.Bytes(int64(rounds)*int64(r.Bytes)))
-		if sending := float64(r.Bytes) / bytesPerSecond; sending > max(r.Seconds, 0.1) {
-			a.printf("At 100 Mbit/s a round would send for longer than it computes: a larger batch in [program] needs fewer rounds.\n")
-		}
+		a.printf("A pass over these %s examples takes %s.\n", study.Thousands(r.Examples), words.Count(rounds, "round", "rounds"))
 	}
 }
 

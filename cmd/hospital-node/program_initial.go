@@ -6,9 +6,7 @@ import (
 	"encoding/csv"
 	"errors"
 	"os"
-	"path/filepath"
 
-	"consilium/internal/base/words"
 	"consilium/node/trainer"
 )
 
@@ -63,15 +61,9 @@ func halveRows(table []byte) []byte {
 }
 
 // saveInitial writes a large untrained model beside the packed program, unless that goes to a pipe or a device.
-func saveInitial(a *app, b *trainer.Bundle, out string) error {
+func saveInitial(b *trainer.Bundle, out string) error {
 	if info, err := os.Stat(out); err == nil && !info.Mode().IsRegular() {
 		return nil
 	}
-	if err := b.SaveInitial(out); err != nil || b.Initial == nil {
-		return err
-	}
-
-	a.printf("%s (%s) has the untrained model. Keep it beside %s: hospitals fetch it when they have approved the study.\n",
-		b.Initial.Name, words.Bytes(b.Initial.Size), filepath.Base(out))
-	return nil
+	return b.SaveInitial(out)
 }

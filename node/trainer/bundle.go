@@ -256,11 +256,11 @@ func (b *Bundle) Encode() []byte {
 	if b.Outcome != "" {
 		fmt.Fprintf(&out, "outcome = %s\n", quote(b.Outcome))
 	}
+	b.encodeClipping(&out)
+
 	if b.Initial != nil {
 		encodeRef(&out, "[initial]", *b.Initial)
 	}
-	b.encodeClipping(&out)
-
 	for _, t := range b.Tensors {
 		t.encode(&out, "tensor")
 	}

@@ -67,6 +67,21 @@ func TestTheUntrainedModelTravelsWithTheStudy(t *testing.T) {
 	}
 }
 
+// A key that is written after a table would belong to that table.
+func TestEveryKeyOfABundleComesBack(t *testing.T) {
+	b := fitBundle(20_000)
+	b.Metrics, b.Classes, b.Outcome, b.OwnLoss, b.PerPatient = []string{"loss"}, 3, "stage", true, "yes"
+	b.Local = []Tensor{{Name: "body", DType: "F32", Kind: kindFixed}}
+	b.takeInitial(&untrained{shared: make([]byte, 4*b.Size()), fixed: floats(1)})
+	require.NoError(t, b.SaveInitial(filepath.Join(t.TempDir(), "program.toml")))
+
+	read, err := ParseBundle(b.Encode())
+	require.NoError(t, err)
+	if !bytes.Equal(read.Encode(), b.Encode()) || read.Initial == nil || read.FixedValues == "" {
+		t.Errorf("%s", read.Encode())
+	}
+}
+
 func TestAnotherUntrainedModelIsRefused(t *testing.T) {
 	b, folder := &Bundle{Tensors: []Tensor{{Name: "w", DType: "F32", Shape: []int{20_000}}}}, t.TempDir()
 	b.takeInitial(&untrained{shared: make([]byte, 4*b.Size())})

@@ -1,0 +1,145 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/spf13/pflag"
+
+	"consilium/internal/base/words"
+	"consilium/node/trainer"
+	"consilium/protocol"
+	"consilium/protocol/scheme"
+)
+
+// estimateFlags describe the training whose cost program check estimates.
+type estimateFlags struct {
+	rounds, batch, hospitals int
+	line                     float64 // Mbit/s
+}
+
+func (f *estimateFlags) define(flags *pflag.FlagSet) {
+	flags.IntVar(&f.rounds, "rounds", 0, "for the estimate: rounds of training (default 10; fit: 200)")
+	flags.IntVar(&f.batch, "batch", 0, "for the estimate: batch size of consilium.fit, over all hospitals (default 256)")
+	flags.IntVar(&f.hospitals, "hospitals", 4, "for the estimate: number of hospitals")
+	flags.Float64Var(&f.line, "line", 100, "for the estimate: Mbit/s of the slowest hospital's line")
+}
+
+func (f *estimateFlags) check() error {
+	switch {
+	case f.hospitals < 3 || f.hospitals > protocol.MaxParties:
+		return fmt.Errorf("--hospitals %d: from 3 to %d", f.hospitals, protocol.MaxParties)
+	case !(f.line >= 0.01):
+		return fmt.Errorf("--line %v: a number of Mbit/s, such as 100", f.line)
+	case f.rounds < 0 || f.batch < 0:
+		return fmt.Errorf("--rounds %d and --batch %d: neither can be negative", f.rounds, f.batch)
+	}
+	return nil
+}
+
+// trainingCost is what a whole training costs each hospital, without its evaluations and without dropouts.
+type trainingCost struct {
+	Settings string  `json:"settings"`
+	Seconds  float64 `json:"seconds"`
+	Sent     int64   `json:"bytes_sent"`
+	Written  int64   `json:"bytes_written"`
+}
+
+// The constants of the estimate are fitted to docs/performance.md, which assumes a delay of 20 ms.
+const (
+	roundDelay      = 0.1     // seconds of a round's messages
+	slicingDelay    = 0.3     // seconds that a sliced sum adds
+	slicingSaves    = 1 << 20 // bytes of a hospital, from which the node slices a sum
+	lineOverhead    = 1.1     // factor by which a shared line is slower
+	secondsPerValue = 0.1e-6  // of the node's processor time
+	bytesPerPeer    = 10e3    // of signatures and keys in a round
+	writtenPerWord  = 22      // bytes: the parts of the update and of the sum, the log of sums, and a share of its checkpoint
+	writtenPerRound = 300e3   // bytes of the round's messages, the status and the results
+)
+
+// estimate returns the cost of a training with the stated settings, and with those that would make it cheaper. seconds is the time of a
+// round that was measured with the default batch, out of so many examples.
+func (f *estimateFlags) estimate(b *trainer.Bundle, seconds float64, examples int) (costs []trainingCost, err error) {
+	stated, err := trainer.NewPlan(trainer.Plan{Bundle: b, Parties: f.hospitals, Rounds: f.rounds, Settings: trainer.Settings{Batch: f.batch}})
+	if err != nil {
+		return nil, err
+	}
+
+	plans := []*trainer.Plan{stated}
+	eight := *stated
+	eight.Bits = 8
+	if plan, err := trainer.NewPlan(eight); err == nil && plan.Quantises() {
+		plans = append(plans, plan)
+	}
+	if b.Fit() { // at twice the rate, four times the batch needs about half the rounds
+		larger := *stated
+		larger.Batch, larger.Rounds = 4*stated.Batch, (stated.Rounds+1)/2
+		plans = append(plans, &larger)
+	}
+
+	for _, plan := range plans {
+		computing := seconds
+		if b.Fit() {
+			computing *= float64(plan.Batch) / float64(f.hospitals) / float64(cmp.Or(min(examples, fitBatch), fitBatch))
+		}
+		costs = append(costs, f.costOf(plan, computing))
+	}
+	return costs, nil
+}
+
+// costOf returns the cost of a plan whose program computes for so many seconds in a round.
+func (f *estimateFlags) costOf(plan *trainer.Plan, computing float64) trainingCost {
+	t := protocol.Thresholds{Parties: f.hospitals}
+	t.Dropouts = t.Parties - t.SmallestSet()
+	length, peers := uint64(plan.Longest()), float64(f.hospitals-1)
+
+	perWord, delay := 4*peers, roundDelay
+	inSlices := 2 * perWord / float64(f.hospitals) // a slice to each adder, and its own slice's sum to each peer
+	if choice, err := scheme.ChooseFirst(t, length, uint64(plan.Limit()), 0); err == nil && choice.Scheme == protocol.SchemeShamir {
+		perWord = 8 * peers
+	} else if (perWord-inSlices)*float64(length) >= slicingSaves {
+		perWord, delay = inSlices, roundDelay+slicingDelay
+	}
+	sent := perWord*float64(length) + bytesPerPeer*peers
+	seconds := computing + secondsPerValue*float64(plan.Size()) + delay + lineOverhead*8*sent/(f.line*1e6)
+
+	settings := fmt.Sprintf("rounds = %d", plan.Rounds)
+	if plan.Fit() {
+		settings += fmt.Sprintf(", batch = %d", plan.Batch)
+	}
+	if plan.Quantises() {
+		settings += ", bits = 8"
+	}
+	rounds := float64(plan.Rounds)
+	return trainingCost{settings, rounds * seconds, int64(rounds * sent), int64(rounds * (writtenPerWord*float64(length) + writtenPerRound))}
+}
+
+// describe writes the costs as a table.
+func (f *estimateFlags) describe(b *trainer.Bundle, costs []trainingCost) string {
+	var text strings.Builder
+	fmt.Fprintf(&text, "\nEach of %d hospitals with machines like this one, on lines of %v Mbit/s, would spend about:\n", f.hospitals, f.line)
+
+	w := tabwriter.NewWriter(&text, 0, 0, 3, ' ', 0)
+	fmt.Fprintln(w, "\ttime\tsent\twritten to disk")
+	for _, c := range costs {
+		fmt.Fprintf(w, "  %s\t%s\t%s\t%s\n", c.Settings, roughTime(c.Seconds), words.Bytes(c.Sent), words.Bytes(c.Written))
+	}
+	_ = w.Flush() // into memory
+
+	if b.Fit() {
+		text.WriteString("The last row assumes twice the rate, at which the larger batch tends to need half the rounds.\n")
+	}
+	return text.String() + "\n"
+}
+
+func roughTime(seconds float64) string {
+	switch {
+	case seconds < 100:
+		return fmt.Sprintf("%.0f s", seconds)
+	case seconds < 100*60:
+		return fmt.Sprintf("%.0f min", seconds/60)
+	}
+	return fmt.Sprintf("%.1f h", seconds/3600)
+}
