@@ -20,8 +20,9 @@ import (
 	"consilium/protocol"
 )
 
-// BenchmarkNodeProcesses measures what a round of training costs a whole node: processor time and peak memory, without the
-// program that trains. Each hospital is a process on the loopback interface, and tolerates the most dropouts. It needs Linux.
+// BenchmarkNodeProcesses measures what a round of training costs a whole node: processor time, peak memory and bytes
+// written to the disk, without the program that trains. Each hospital is a process on the loopback interface, and tolerates the most
+// dropouts. It needs Linux.
 //
 // HOSPITAL_NODE lists the builds of hospital-node to measure, separated by colons, so that releases can be compared in one run.
 func BenchmarkNodeProcesses(b *testing.B) {
@@ -31,12 +32,13 @@ func BenchmarkNodeProcesses(b *testing.B) {
 	}
 
 	for _, c := range []nodeCost{
-		{4, 1_000_000, "quic"}, {10, 1_000_000, "quic"}, {4, 1_000_000, "tcp"}, {10, 1_000_000, "tcp"},
-		{4, 10_000_000, "quic"}, {4, 100_000_000, "tcp"},
+		{4, 1_000_000, "quic", "average"}, {10, 1_000_000, "quic", "average"}, {4, 10_000_000, "quic", "average"},
+		{4, 1_000_000, "tcp", "average"}, {10, 1_000_000, "tcp", "average"}, {4, 100_000_000, "tcp", "average"},
+		{5, 60_000, "quic", "adam"}, {4, 2_000_000, "quic", "adam"}, {4, 11_000_000, "quic", "adam"},
 	} {
 		for _, bits := range []int{32, 8} {
 			for _, build := range builds {
-				name := fmt.Sprintf("n=%d/d=%d/%s/bits=%d/%s", c.hospitals, c.values, c.transport, bits, filepath.Base(build))
+				name := fmt.Sprintf("n=%d/d=%d/%s/%s/bits=%d/%s", c.hospitals, c.values, c.transport, c.optimiser, bits, filepath.Base(build))
 				b.Run(name, func(b *testing.B) { c.measure(b, build, bits) })
 			}
 		}
@@ -47,16 +49,20 @@ type nodeCost struct {
 	hospitals int
 	values    int
 	transport string
+	optimiser string
 }
 
 func (c nodeCost) measure(b *testing.B, build string, bits int) {
 	const warmUp = 2 // rounds: the count, and one of training
 	rounds := min(8, max(1, 30_000_000/c.values))
+	if c.optimiser == "adam" {
+		rounds = 12 * max(1, 200_000/c.values) // whole cycles of the log of sums
+	}
 	dir := b.TempDir()
-	members := c.prepare(b, dir, build, bits, rounds+1)
+	members := c.prepare(b, dir, build, bits, rounds+2) // the last round writes the results
 
 	var all sync.WaitGroup
-	costs, peaks := make([]time.Duration, len(members)), make([]int, len(members))
+	before, after := make([]usage, len(members)), make([]usage, len(members))
 	for i, m := range members {
 		cmd := exec.Command(build, "run", "--quiet", "--serve", "--home", m.Home, "--roster", "roster.toml", "--study", "study.toml")
 		cmd.Dir, cmd.Env, cmd.Stderr = dir, []string{"PATH=" + os.Getenv("PATH")}, os.Stderr
@@ -64,23 +70,23 @@ func (c nodeCost) measure(b *testing.B, build string, bits int) {
 		defer func() { _, _ = cmd.Process.Kill(), cmd.Wait() }()
 
 		all.Go(func() {
-			before, _ := usageAfter(cmd.Process.Pid, m.Home, warmUp)
-			costs[i], peaks[i] = usageAfter(cmd.Process.Pid, m.Home, warmUp+rounds)
-			costs[i] -= before
+			before[i], after[i] = usageAfter(cmd.Process.Pid, m.Home, warmUp), usageAfter(cmd.Process.Pid, m.Home, warmUp+rounds)
 		})
 	}
 	all.Wait()
 
 	var cost time.Duration
-	peak := 0
+	peak, written := 0, 0
 	for i := range members {
-		cost, peak = cost+costs[i], max(peak, peaks[i])
+		cost, written = cost+after[i].processor-before[i].processor, written+after[i].written-before[i].written
+		peak = max(peak, after[i].peak)
 	}
 	if peak == 0 {
 		b.Skip("this build does not run the study")
 	}
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(cost.Seconds()*1000/float64(rounds*len(members)), "cpu-ms/round")
+	b.ReportMetric(float64(written)/1e6/float64(rounds*len(members)), "MB-written/round")
 	b.ReportMetric(float64(peak)/1e6, "MB-peak")
 }
 
@@ -108,10 +114,12 @@ func (c nodeCost) prepare(b *testing.B, dir, build string, bits, rounds int) []M
 	key := map[int]string{8: "bits = 8"}[bits]
 	study := fmt.Sprintf("name = \"bench\"\nrounds = %d\nscheme = \"masked\"\n"+
 		"[deadlines]\ncommit = 3000\ndeal = 3000\nattest = 3000\nview = 500\n"+
-		"[program]\nfile = \"program.toml\"\n%s\n[program.settings]\nValues = %d\n", rounds, key, c.values)
+		"[program]\nfile = \"program.toml\"\noptimiser = %q\n%s\n[program.settings]\nValues = %d\nWithoutMetrics = true\n",
+		rounds, c.optimiser, key, c.values)
 	require.NoError(b, os.WriteFile(filepath.Join(dir, "study.toml"), []byte(study), 0o600))
 
-	check := exec.Command(build, append([]string{"program", "check", "--setting", fmt.Sprint("Values=", c.values), "--"}, program...)...)
+	arguments := []string{"program", "check", "--setting", fmt.Sprint("Values=", c.values), "--setting", "WithoutMetrics=true", "--"}
+	check := exec.Command(build, append(arguments, program...)...)
 	check.Dir = dir
 	if out, err := check.CombinedOutput(); err != nil {
 		b.Fatalf("program check: %v\n%s", err, out)
@@ -119,15 +127,20 @@ func (c nodeCost) prepare(b *testing.B, dir, build string, bits, rounds int) []M
 	return members
 }
 
-// usageAfter waits until a node has finished some rounds. It returns the processor time and the peak resident bytes of its process,
-// or zeros if that has ended.
-func usageAfter(pid int, home string, rounds int) (time.Duration, int) {
+// usage is what a process has used so far.
+type usage struct {
+	processor     time.Duration
+	peak, written int // bytes resident, and sent to the disk
+}
+
+// usageAfter waits until a node has finished some rounds. It returns zeros if its process has ended.
+func usageAfter(pid int, home string, rounds int) usage {
 	const tick = 10 * time.Millisecond // USER_HZ
 	for poll := time.Tick(tick); ; <-poll {
 		status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 		_, peak, runs := strings.Cut(string(status), "VmHWM:")
 		if !runs {
-			return 0, 0
+			return usage{}
 		}
 		files, _ := filepath.Glob(filepath.Join(home, "studies", "*", "history.jsonl"))
 		if history, _ := os.ReadFile(cmp.Or(files...)); bytes.Count(history, []byte("\n")) < rounds {
@@ -139,6 +152,10 @@ func usageAfter(pid int, home string, rounds int) (time.Duration, int) {
 		user, _ := strconv.Atoi(fields[11])
 		system, _ := strconv.Atoi(fields[12])
 		kilobytes, _ := strconv.Atoi(strings.Fields(peak)[0])
-		return time.Duration(user+system) * tick, 1024 * kilobytes
+		counters, _ := os.ReadFile(fmt.Sprintf("/proc/%d/io", pid))
+		_, rest, _ := strings.Cut(string(counters), "\nwrite_bytes: ")
+		number, _, _ := strings.Cut(rest, "\n")
+		written, _ := strconv.Atoi(number)
+		return usage{time.Duration(user+system) * tick, 1024 * kilobytes, written}
 	}
 }
