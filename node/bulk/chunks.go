@@ -42,7 +42,8 @@ func (d *download) readAll(s network.Stream, party protocol.Party) error {
 	if all.count < int(d.ref.Chunks) { // another hospital was faster
 		return nil
 	}
-	room := make([]byte, 0, maxChunkFrame)
+	room, release := borrowRoom()
+	defer release()
 	for i := range all.count {
 		if err := d.receive(s, party, i, room); err != nil {
 			return err
@@ -136,7 +137,8 @@ func (d *download) readHeld(s network.Stream, party protocol.Party) ([]bool, err
 // pull requests chunks as long as some are missing. It sends the next request before the last one is answered.
 func (d *download) pull(s network.Stream, party protocol.Party, held []bool) (came bool, err error) {
 	var spans []span
-	room := make([]byte, 0, maxChunkFrame)
+	room, release := borrowRoom()
+	defer release()
 	defer func() {
 		for _, left := range spans {
 			d.giveBack(left)

@@ -3,6 +3,7 @@ package bulk
 import (
 	"errors"
 	"io"
+	"sync"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/network"
@@ -20,11 +21,20 @@ const (
 	maxChunkFrame = 80 << 10
 )
 
+var rooms = sync.Pool{New: func() any { return new([maxChunkFrame]byte) }}
+
+// borrowRoom returns an empty buffer for one chunk at a time. A round of a small model opens many streams, each for a few chunks.
+func borrowRoom() (room []byte, release func()) {
+	array := rooms.Get().(*[maxChunkFrame]byte)
+	return array[:0], func() { rooms.Put(array) }
+}
+
 // serve answers requests one after the other. An empty frame means that the requested content, or the rest of it, is not here.
 func (x *Exchange) serve(s network.Stream) {
 	defer s.Close()
 	party := x.hospital.PartyOf(s.Conn().RemotePeer())
-	room := make([]byte, 0, maxChunkFrame)
+	room, release := borrowRoom()
+	defer release()
 	for {
 		_ = s.SetDeadline(time.Now().Add(chunkTimeout))
 		data, err := frame.Read(s, 64)

@@ -30,7 +30,7 @@ func (n *Node) postsFile() (durable.File, error) {
 			return durable.File{}, err
 		}
 	}
-	return store.PostsFile(n.dir, n.round, posts)
+	return posts.File(n.dir, n.round)
 }
 
 // recallPosts takes up after a restart what was posted in the round before.

@@ -22,6 +22,14 @@ func StateFile(dir string, round uint64, state []byte) durable.File {
 	return durable.File{Name: f.Name, Data: slices.Concat(f.Data, f.More[0], f.More[1])}
 }
 
+// PostsFile returns the file that keeps the posts of a round.
+//
+// Deprecated: use Posts.File.
+func PostsFile(dir string, round uint64, p Posts) (durable.File, error) {
+	f, err := p.File(dir, round)
+	return durable.File{Name: f.Name, Data: slices.Concat(f.Data, slices.Concat(f.More...))}, err
+}
+
 // askedFile is where a home of release 0.1.0 lists the columns of its studies.
 const askedFile = "asked.jsonl"
 

@@ -312,29 +312,27 @@ func (l *Log) Keep(part protocol.Chunks) error {
 	if l.broken != nil {
 		return l.broken
 	}
-	data, err := l.encodePart(slices.Grow(l.room[:0], partRecordSize(part)), part)
-	if err != nil {
-		return err
-	}
-	l.room = data[:0]
-	return l.write(data, false)
-}
-
-func partRecordSize(part protocol.Chunks) int {
-	size := frameSize + 1
-	for _, chunk := range part {
-		size += 4 + len(chunk)
-	}
-	return size
-}
-
-func (l *Log) encodePart(dst []byte, part protocol.Chunks) ([]byte, error) {
-	return l.frame(dst, kindPart, func(b []byte) ([]byte, error) {
-		for _, chunk := range part {
-			b = append(binary.BigEndian.AppendUint32(b, uint32(len(chunk))), chunk...)
+	for _, piece := range partRecord(part) {
+		if err := l.write(piece, false); err != nil {
+			return err
 		}
-		return b, nil
-	})
+	}
+	return nil
+}
+
+// partRecord returns the record of a small part in pieces, so that its chunks are not copied.
+func partRecord(part protocol.Chunks) [][]byte {
+	head := append(make([]byte, frameSize, frameSize+1), kindPart)
+	pieces, size, sum := [][]byte{head}, 1, crc32.Checksum(head[frameSize:], castagnoli)
+	for _, chunk := range part {
+		length := binary.BigEndian.AppendUint32(nil, uint32(len(chunk)))
+		pieces, size = append(pieces, length, chunk), size+len(length)+len(chunk)
+		sum = crc32.Update(crc32.Update(sum, castagnoli, length), castagnoli, chunk)
+	}
+
+	binary.BigEndian.PutUint32(head, uint32(size))
+	binary.BigEndian.PutUint32(head[4:], sum)
+	return pieces
 }
 
 // Append adds records. With sync they are durable on return. Otherwise they become durable with a later call. After an error the

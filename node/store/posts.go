@@ -7,7 +7,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"consilium/internal/base/durable"
 	"consilium/protocol"
@@ -27,8 +26,8 @@ type Posts struct {
 	Parts    []protocol.Chunks // small ones; large parts are files already
 }
 
-// PostsFile returns the file that keeps the posts of a round.
-func PostsFile(dir string, round uint64, p Posts) (durable.File, error) {
+// File returns the file that keeps the posts of a round. It does not copy their parts.
+func (p Posts) File(dir string, round uint64) (durable.File, error) {
 	l := Log{}
 	data := []byte(postsMagic)
 	for i := range p.Messages {
@@ -38,18 +37,11 @@ func PostsFile(dir string, round uint64, p Posts) (durable.File, error) {
 		}
 	}
 
-	size := 0
+	file := durable.File{Name: postsName(dir, round), Data: data}
 	for _, part := range p.Parts {
-		size += partRecordSize(part)
+		file.More = append(file.More, partRecord(part)...)
 	}
-	data = slices.Grow(data, size)
-	for _, part := range p.Parts {
-		var err error
-		if data, err = l.encodePart(data, part); err != nil {
-			return durable.File{}, err
-		}
-	}
-	return durable.File{Name: postsName(dir, round), Data: data}, nil
+	return file, nil
 }
 
 // ReadPosts returns the posts of a round, or none if the file is missing.

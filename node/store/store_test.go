@@ -298,7 +298,7 @@ func FuzzLog(f *testing.F) {
 
 func writePosts(t *testing.T, dir string, p Posts) {
 	t.Helper()
-	file, err := PostsFile(dir, 3, p)
+	file, err := p.File(dir, 3)
 	require.NoError(t, err)
 	require.NoError(t, durable.WriteFiles(0o600, file))
 }

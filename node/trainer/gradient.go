@@ -34,7 +34,14 @@ func (b *Bundle) eachWeight(f func(i int)) {
 
 // negateWeights turns a gradient into the direction of descent.
 func (b *Bundle) negateWeights(values []byte) {
-	b.eachWeight(func(i int) { values[4*i+3] ^= 0x80 })
+	for _, t := range b.Tensors {
+		tensor := values[:4*t.Size()]
+		if values = values[len(tensor):]; t.IsWeight() {
+			for sign := 3; sign < len(tensor); sign += 4 {
+				tensor[sign] ^= 0x80
+			}
+		}
+	}
 }
 
 // modelOf returns the shared tensors after a hospital's change.

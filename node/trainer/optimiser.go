@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 
 	"consilium/internal/base/optimiser"
@@ -93,43 +94,57 @@ func (p *Plan) jointStep(s state) *jointStep {
 	return &jointStep{Step: c.Step(s.step()), moments: c.Moments, size: p.Size(), retain: retain}
 }
 
+// batchSize is how many values a joint step converts and updates together.
+const batchSize = 256
+
 // update changes the tensor that begins at value first. Weights take the joint step, and statistics become the hospitals' mean.
 func (o *jointStep) update(s, next state, t Tensor, first int, meanChange func(i int) float64) {
-	weight, integer := t.IsWeight(), t.DType == "I64"
+	weight, integer, size := t.IsWeight(), t.DType == "I64", t.Size()
 	o.weights = o.weights || weight
 
-	for i := range t.Size() {
-		value, change := float(s.model, first+i), meanChange(i)
-		if weight {
-			o.moved = o.moved || change != 0
-			value, change = float64(value*o.retain), o.move(next.more, first+i, change)
+	// Each loop over a batch is short and free of calls, so that the processor overlaps the roots and divisions of many weights.
+	var batch [batchSize]float64
+	for at := 0; at < size; at += len(batch) {
+		changes := batch[:min(len(batch), size-at)]
+		for i := range changes {
+			changes[i] = meanChange(at + i)
 		}
 
-		if value += change; integer {
-			value = math.RoundToEven(value)
+		retain := 1.0
+		if weight {
+			o.moved = o.moved || slices.ContainsFunc(changes, func(change float64) bool { return change != 0 })
+			o.move(next.more, first+at, changes)
+			retain = o.retain
 		}
-		putFloat(next.model, first+i, value)
+
+		before, after := s.model[4*(first+at):], next.model[4*(first+at):]
+		for i, change := range changes {
+			value := float64(float(before, i)*retain) + change
+			if integer {
+				value = math.RoundToEven(value)
+			}
+			putFloat(after, i, value)
+		}
 	}
 }
 
-// move updates the moments of weight i, and returns what is added to the weight.
-func (o *jointStep) move(moments []byte, i int, change float64) float64 {
-	var m, v float64
-	if o.moments > 0 {
-		m = float(moments, i)
-	}
-	if o.moments > 1 {
-		v = float(moments, o.size+i)
+// move updates the moments of the weights from first on, and replaces their changes by what is added to them.
+func (o *jointStep) move(moments []byte, first int, changes []float64) {
+	var batch [2][batchSize]float64
+	for k := range o.moments {
+		stored := moments[4*(k*o.size+first):]
+		for i := range changes {
+			batch[k][i] = float(stored, i)
+		}
 	}
 
-	change, m, v = o.Move(change, m, v)
-	if o.moments > 0 {
-		putFloat(moments, i, m)
+	o.MoveAll(changes, batch[0][:], batch[1][:])
+	for k := range o.moments {
+		stored := moments[4*(k*o.size+first):]
+		for i := range changes {
+			putFloat(stored, i, batch[k][i])
+		}
 	}
-	if o.moments > 1 {
-		putFloat(moments, o.size+i, v)
-	}
-	return change
 }
 
 // countIdle maintains sectionIdle, after all tensors were updated.

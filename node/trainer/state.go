@@ -146,11 +146,11 @@ func (s state) metrics(names []string) map[string]float64 {
 }
 
 func float(b []byte, i int) float64 {
-	return float64(math.Float32frombits(binary.LittleEndian.Uint32(b[4*i:])))
+	return float64(math.Float32frombits(binary.LittleEndian.Uint32(b[4*i : 4*i+4])))
 }
 
 func putFloat(b []byte, i int, value float64) {
-	binary.LittleEndian.PutUint32(b[4*i:], math.Float32bits(float32(value)))
+	binary.LittleEndian.PutUint32(b[4*i:4*i+4], math.Float32bits(float32(value)))
 }
 
 // Result describes a study's state, at its end or during it.

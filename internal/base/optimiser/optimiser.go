@@ -108,6 +108,14 @@ func (s *Step) Move(direction, m, v float64) (delta, nextM, nextV float64) {
 	return float64(s.rate*m) / (math.Sqrt(v) + s.epsilon), m, v
 }
 
+// MoveAll is Move for many weights, in place: each direction becomes what is added to its weight. m and v are at least as long.
+func (s Step) MoveAll(directions, m, v []float64) {
+	m, v = m[:len(directions)], v[:len(directions)]
+	for i, direction := range directions {
+		directions[i], m[i], v[i] = s.Move(direction, m[i], v[i])
+	}
+}
+
 // Power returns xⁿ for n ≥ 0. Unlike math.Pow, it gives the same bits on every processor.
 func Power(x float64, n int) float64 {
 	y := 1.0
