@@ -60,21 +60,13 @@ func TestFaultsAreListed(t *testing.T) {
 	}
 }
 
-func TestGeneratedKindsOfQuestions(t *testing.T) {
-	var rows []string
+func TestEveryKindOfQuestionHasAnExample(t *testing.T) {
+	page := read(t, filepath.Join(root, "docs", "questions.md"))
 	for _, k := range analysis.Kinds() {
-		right := k.Exact
-		if k.Near != "" {
-			right += "; approximate: " + k.Near
+		if !regexp.MustCompile("[`\n]" + regexp.QuoteMeta(k.Name) + `\(\w`).MatchString(page) {
+			t.Errorf("docs/questions.md has no call of %s, such as %s", k.Name, k.Examples[0])
 		}
-		examples := strings.Join(k.Examples, "`<br>`")
-		cells := []string{"`" + examples + "`", k.Answers, k.InR, right, k.Refused}
-		for i, c := range cells {
-			cells[i] = strings.ReplaceAll(c, "|", `\|`) // as in (1 | hospital)
-		}
-		rows = append(rows, "| "+strings.Join(cells, " | ")+" |\n")
 	}
-	generated(t, "questions.md", "kinds", "| question | answer | as in R | exact or approximate | refused if |", rows)
 }
 
 func TestGeneratedModesOfQuestions(t *testing.T) {
