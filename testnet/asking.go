@@ -79,7 +79,7 @@ func (a Asking) Read(ctx context.Context, from DemoOptions, progress func(format
 		)
 	}
 	if len(o.Names) == 2 && !o.Coefficients {
-		if o.Questions, err = a.read(o.Dictionary, false); err == nil && !o.Questions.Regressions() {
+		if o.Questions, err = a.read(o.Dictionary, false, o.Epsilon != 0); err == nil && !o.Questions.Regressions() {
 			err = &InputError{Cause: analysis.ErrSumOfTwo}
 		}
 		if err != nil {
@@ -91,17 +91,18 @@ func (a Asking) Read(ctx context.Context, from DemoOptions, progress func(format
 		)
 		o.Coefficients = true
 	}
-	if o.Questions, err = a.read(o.Dictionary, o.Coefficients); err == nil {
+	if o.Questions, err = a.read(o.Dictionary, o.Coefficients, o.Epsilon != 0); err == nil {
 		o.Questions, err = a.complete(o.Questions, o.Dictionary)
 	}
 	return o, page, err
 }
 
-func (a Asking) read(d *table.Dictionary, coefficients bool) (all analysis.Together, err error) {
+func (a Asking) read(d *table.Dictionary, coefficients, private bool) (all analysis.Together, err error) {
 	for _, text := range a.Questions {
 		q, err := analysis.Ask(text, analysis.Context{
 			Dictionary:   d,
 			Exact:        true,
+			Private:      private,
 			Coefficients: coefficients,
 			Closed:       a.Reveal == study.RevealAnswer,
 		})
@@ -150,6 +151,9 @@ func (a Asking) rehearse(ctx context.Context, o AskOptions, hospitals int) (AskO
 	}
 	if s.Privacy != nil {
 		o.Epsilon, o.Delta = s.Privacy.Epsilon, s.Privacy.Delta
+	}
+	if s.Samples() {
+		o.smallestSet, o.colluders = s.SmallestSet, s.Colluders
 	}
 	o.Cohort, err = FileTables(ctx, filepath.Join(filepath.Dir(a.Study), s.Dictionary), a.Tables, hospitals,
 		Asked{Variables: s.Questions().Variables(), questions: slices.Sorted(maps.Values(s.Analysis)), Population: s.Population,

@@ -111,8 +111,9 @@ func (a aggregation) judge(n *network) (*verdict, error) {
 		}
 
 		v.sums = append(v.sums, view.sums[0])
-		var plain protocol.Vector
-		if plain, v.state, err = a.plain().Round(v.state, view.included); err != nil {
+		plain, recomputed := protocol.Vector(nil), a.plain()
+		recomputed.Number = number
+		if plain, v.state, err = recomputed.Round(v.state, view.included); err != nil {
 			return v, err
 		}
 		v.aggregateError = max(v.aggregateError, view.difference(plain))

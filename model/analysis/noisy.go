@@ -29,6 +29,9 @@ type Noisy struct {
 // WithNoise returns the questions with differential privacy. It refuses a question whose sums have no bounded sensitivity.
 func (t Together) WithNoise(n Noise) (*Noisy, error) {
 	for _, q := range t {
+		if q.network() != nil {
+			return nil, fmt.Errorf("%s: %w", q.Text, errPrivateNetworkAlone)
+		}
 		if err := q.checkMode(rcall.ModeNoise); err != nil {
 			return nil, err
 		}

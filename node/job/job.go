@@ -147,7 +147,7 @@ func With(p Place, s *study.Study, w rounds.Work, onShares bool) *Job {
 		if j.kind = (questions{}); onShares {
 			j.kind = sharedQuestions{}
 		}
-	case rounds.NoisyQuestions:
+	case rounds.NoisyQuestions, rounds.PrivateNetwork:
 		j.kind = questions{}
 	}
 	return j

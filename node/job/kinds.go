@@ -152,6 +152,11 @@ func (questions) read(ctx context.Context, j *Job, file string) error {
 	}
 	j.Missing = slices.DeleteFunc(j.Missing, func(m table.Missing) bool { return !slices.Contains(asked.Variables(), m.Variable) })
 	j.Work = rounds.Questions{Ask: asked, Rows: j.Patients, Hospitals: t.Parties, Helpers: j.helpers}
+	if j.Study.Samples() {
+		network, err := j.Study.WithSampling(asked, t)
+		j.Work = rounds.PrivateNetwork{Network: network, Rows: j.Patients}
+		return err
+	}
 	if noisy, err := j.Study.Noisy(t); noisy != nil || err != nil {
 		j.Work = rounds.NoisyQuestions{Ask: noisy, Rows: j.Patients, Hospitals: t.Parties}
 		return err
@@ -204,8 +209,11 @@ type MisfitError struct{ error }
 
 // last returns about how many rounds the slowest question takes.
 func (questions) last(j *Job) (number uint64, early bool) {
-	if _, noisy := j.Work.(rounds.NoisyQuestions); noisy {
+	switch w := j.Work.(type) {
+	case rounds.NoisyQuestions:
 		return analysis.NoisyRounds, true
+	case rounds.PrivateNetwork:
+		return uint64(w.Network.Questions().Rounds()), true
 	}
 	return uint64(j.Work.(rounds.Questions).Ask.Rounds()), true
 }
@@ -249,7 +257,7 @@ func Answers(s *study.Study, state []byte) ([]analysis.Answer, error) {
 	if err := known.UnmarshalBinary(state); err != nil {
 		return nil, err
 	}
-	if s.Privacy != nil {
+	if s.Privacy != nil && !s.Samples() {
 		noisy, err := s.Questions().WithNoise(analysis.Noise{}) // its strength is part of what is known
 		if err != nil {
 			return nil, err

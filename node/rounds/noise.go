@@ -81,13 +81,13 @@ func (n *Node) noisyUpdate(round uint64, state []byte) (protocol.Vector, error) 
 
 	// A restart repeats the sample and the noise of its round. A retry has the same state and another number, and draws both anew,
 	// as does a run on another table.
-	study, table, err := n.cfg.Study.Hash(), "", error(nil)
+	table, err := "", error(nil)
 	if n.cfg.Sums != nil {
 		if table, err = n.cfg.Sums.content(); err != nil {
 			return nil, err
 		}
 	}
-	purpose := protocol.Digest("consilium/sampled round/1", study[:], binary.BigEndian.AppendUint64(nil, round), []byte(table))
+	purpose := SamplePurpose(n.cfg.Study.Hash(), round, table)
 
 	seed, err := n.hospital.SampleSeed(purpose, state)
 	if err != nil {
@@ -98,6 +98,12 @@ func (n *Node) noisyUpdate(round uint64, state []byte) (protocol.Vector, error) 
 		return nil, err
 	}
 	return update, n.hospital.AddNoise(purpose, state, update)
+}
+
+// SamplePurpose names the round for which a hospital draws a sample and its noise. table is the checksum of the hospital's table, and
+// empty in a testnet, which repeats the draws to check the sums.
+func SamplePurpose(study protocol.Hash, round uint64, table string) protocol.Hash {
+	return protocol.Digest("consilium/sampled round/1", study[:], binary.BigEndian.AppendUint64(nil, round), []byte(table))
 }
 
 // hide adds this hospital's noise to its update. The seed depends on the study, so no two studies share noise, and only a restart

@@ -5,6 +5,7 @@ import (
 
 	"consilium/internal/base/curve"
 	"consilium/model/analysis"
+	"consilium/model/table"
 	"consilium/node/store"
 	"consilium/protocol"
 )
@@ -86,19 +87,27 @@ func Evaluating(w Work, f func(question int, p curve.Point)) Work {
 		program.OnEvaluation(func(p curve.Point) { f(0, p) })
 	}
 
-	q, asks := w.(Questions)
-	if !asks || q.Ask.Weights() == 0 {
-		return w
-	}
-	seen := q.Seen
-	q.Seen = func(known analysis.Known) {
-		for index, e := range q.Ask.EvaluateHere(known, q.Rows) {
+	evaluate := func(asked analysis.Together, known analysis.Known, rows *table.Table) {
+		for index, e := range asked.EvaluateHere(known, rows) {
 			p := e.Point()
 			if p.Round == 0 { // no sum has led to it
 				p.Examples, p.Hospitals = 0, 0
 			}
 			f(index+1, p)
 		}
+	}
+
+	if private, trains := w.(PrivateNetwork); trains {
+		private.seen = func(known analysis.Known) { evaluate(private.Network.Questions(), known, private.Rows) }
+		return private
+	}
+	q, asks := w.(Questions)
+	if !asks || q.Ask.Weights() == 0 {
+		return w
+	}
+	seen := q.Seen
+	q.Seen = func(known analysis.Known) {
+		evaluate(q.Ask, known, q.Rows)
 		if seen != nil {
 			seen(known)
 		}

@@ -67,12 +67,16 @@ func (questions) brief(s *Study, m Members) Brief {
 		Seen:     []string{"The totals that lead to these results."},
 		Possible: s.coalition(m),
 	}
+	numbers := asked.Next(nil)
+	if network, err := s.WithSampling(asked, m.Thresholds); err == nil {
+		numbers = network.Next(nil)
+	}
 	if asked.Weights() > 0 && s.Privacy == nil {
 		b.Leaves = fmt.Sprintf("Only numbers that go into totals over %s.", s.covered(m))
 		b.Possible = append(b.Possible, reconstruction(asked.Rounds(), "all training patients")...)
 	}
 	s.briefHelpers(m, "totals", &b)
-	return s.briefQuestions(m, b, fmt.Sprintf("%s in the first of about %d steps.", words.Count(asked.Next(nil), "number"), asked.Rounds()))
+	return s.briefQuestions(m, b, fmt.Sprintf("%s in the first of about %d steps.", words.Count(numbers, "number"), asked.Rounds()))
 }
 
 func (sharedQuestions) brief(s *Study, m Members) Brief {

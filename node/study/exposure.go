@@ -35,7 +35,7 @@ func (s *Study) Exposure(t protocol.Thresholds, keyHolders int) Exposure {
 }
 
 func (s *Study) smallestAggregate(t protocol.Thresholds) int {
-	waitsForAll := s.Kind().OnShares() || s.Asks() && (s.Privacy != nil || s.Questions().Weights() == 0)
+	waitsForAll := s.Kind().OnShares() || s.Asks() && s.Questions().Weights() == 0
 	if waitsForAll {
 		return s.WithPatients(t.Parties)
 	}

@@ -89,6 +89,14 @@ func (task) size(s *Study, t protocol.Thresholds) (length, limit uint64, err err
 
 // size returns the size of the first round, or of the rounds in which networks learn.
 func (questions) size(s *Study, t protocol.Thresholds) (length, limit uint64, err error) {
+	if s.Samples() {
+		network, err := s.WithSampling(s.Questions(), t)
+		if err != nil {
+			return 0, 0, err
+		}
+		length, limit := network.Size()
+		return uint64(length), uint64(limit), nil
+	}
 	if s.Privacy != nil {
 		n, err := s.Noisy(t)
 		if err != nil {

@@ -61,6 +61,9 @@ func (questions) computedAt(s *Study, _ protocol.Thresholds) (func(state []byte)
 		if err := known.UnmarshalBinary(state); err != nil {
 			return AtFirst
 		}
+		if s.Samples() {
+			return cmp.Or(s.Questions().SumName(known), AtFirst)
+		}
 		models, _ := s.Questions().Networks(known)
 		if models == nil {
 			return AtFirst

@@ -2,6 +2,7 @@ package study
 
 import (
 	"cmp"
+	"errors"
 
 	"consilium/model"
 	"consilium/model/analysis"
@@ -45,6 +46,18 @@ func (s *Study) sampledPrivacy(t protocol.Thresholds) (*privacy.Settings, error)
 		p.Noises = protocol.MaxParties
 	}
 	return &privacy.Settings{Epsilon: p.Epsilon, Delta: p.Delta, Noises: p.Noises}, p.Check()
+}
+
+// WithSampling calibrates a network for the study's [privacy], smallest set and colluders.
+func (s *Study) WithSampling(asked analysis.Together, t protocol.Thresholds) (*analysis.PrivateNetwork, error) {
+	settings, err := s.sampledPrivacy(t)
+	switch {
+	case err != nil:
+		return nil, err
+	case settings == nil:
+		return nil, errors.New("a network with differential privacy needs a study with [privacy]")
+	}
+	return asked.WithSampling(*settings, t.Parties)
 }
 
 // Noisy returns the study's questions with noise in their sums. It returns nil if the study opens exact sums.

@@ -122,12 +122,12 @@ func (s *Study) checkTraining() error {
 	case s.Patience < 0:
 		return fmt.Errorf("line %d: patience %d: write a number of rounds, or leave it out", max(1, s.lineOf("patience")), s.Patience)
 	case (s.Best != "" || s.Patience != 0) && !s.HasCurve():
-		return fmt.Errorf("line %d: best and patience need a learning curve: a [program], or nnet without reveal and [privacy]", line)
+		return fmt.Errorf("line %d: best and patience need a learning curve: a [program], or nnet without reveal", line)
 	}
 	return nil
 }
 
 // HasCurve reports whether the study has a learning curve: it has a program, or a network that is trained by sums without noise.
 func (s *Study) HasCurve() bool {
-	return s.Kind() == Program || s.Kind() == Questions && s.Privacy == nil && s.Questions().Weights() > 0
+	return s.Kind() == Program || s.Kind() == Questions && s.Questions().Weights() > 0
 }

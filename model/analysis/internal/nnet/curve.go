@@ -144,7 +144,11 @@ func (n Network) takeEvaluation(state engine.State, sums []float64) (engine.Stat
 	if err := engine.CheckCounts([]float64{sums[evalPatients], sums[evalDenominator]}); err != nil {
 		return nil, err
 	}
+	return n.recordEvaluation(state, sums, int(sums[evalPatients])), nil
+}
 
+// recordEvaluation does that for sums that are valid. size tells test sets apart, and is largest for the fullest.
+func (n Network) recordEvaluation(state engine.State, sums []float64, size int) engine.State {
 	search := n.Rule.Resume(state[keySearch], func() []curve.Point { return n.points(state) })
 	records := slices.Clone(storedCurve(state))
 	copy(records[len(records)-evalLength:], sums)
@@ -152,10 +156,10 @@ func (n Network) takeEvaluation(state engine.State, sums []float64) (engine.Stat
 
 	value, measured := n.metrics(state, sums)[n.Rule.Metric]
 	if !measured {
-		return state, nil
+		return state
 	}
-	if n.Rule.Judge(&search, int(state.Scalar(keyRound))-1, value, int(sums[evalPatients])) {
+	if n.Rule.Judge(&search, int(state.Scalar(keyRound))-1, value, size) {
 		state = state.With(keyBestRound, float64(search.Round)).With(keyBestWeights, state[fit.KeyWeights]...)
 	}
-	return state.With(keySearch, search.Numbers()...), nil
+	return state.With(keySearch, search.Numbers()...)
 }

@@ -64,19 +64,16 @@ func (n Network) meanGradient(weights, sum []float64, rows float64) []float64 {
 
 // descend returns the state with the weights and the optimiser's moments after one step.
 func (n Network) descend(state engine.State, gradient []float64) engine.State {
-	round := state.Scalar(keyRound)
-	resumed := round > 1 && state[keyLossChange] == nil
-	if resumed { // from an earlier release, whose moments, if any, are inflated by the gradients at biases of 0
-		state = state.With(keyResumed, round-1)
+	number, config := int(state.Scalar(keyRound)-state.Scalar(keyResumed)), n.optimiser
+	if n.IsPrivate { // a rate that falls to 0 averages the noise of the last rounds
+		config.Rate *= optimiser.Schedule{Steps: n.Rounds, Cosine: true}.Factor(number)
 	}
-	step := n.optimiser.Step(int(round - state.Scalar(keyResumed)))
+	step := config.Step(number)
 
 	weights := slices.Clone(state[fit.KeyWeights])
 	first, second := make([]float64, len(weights)), make([]float64, len(weights))
-	if !resumed {
-		copy(first, state[keyFirstMoment])
-		copy(second, state[keySecondMoment])
-	}
+	copy(first, state[keyFirstMoment])
+	copy(second, state[keySecondMoment])
 	for i, g := range gradient {
 		var delta float64
 		delta, first[i], second[i] = step.Move(-g, first[i], second[i])

@@ -3,5 +3,5 @@
 //
 // It reveals the moments of the columns and the sizes of the classes, in each round the summed gradient with the test metrics, and
 // finally the counts for the AUC. With reveal = "answer" the rounds run on secret shares, and neither gradients nor intermediate
-// weights are revealed.
+// weights are revealed. With differential privacy, [Private] trains by DP-SGD, and reveals noisy sums only.
 package nnet

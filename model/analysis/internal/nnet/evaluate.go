@@ -5,6 +5,8 @@ import (
 	"math"
 	"slices"
 
+	"gonum.org/v1/gonum/blas/blas64"
+
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/fit"
 	"consilium/model/analysis/internal/num"
@@ -55,9 +57,14 @@ func (n Network) evaluate(state engine.State, test *table.Table) []float64 {
 		return nil
 	}
 	x, outcomes := n.inputs(state, test)
-	scores := n.shape.Scores(state[fit.KeyWeights], x)
+	return n.evaluateRows(state[fit.KeyWeights], x, outcomes, test)
+}
 
-	sums := []float64{evalPatients: float64(test.Rows), evalDenominator: float64(test.Rows)}
+// evaluateRows evaluates weights on standardised rows. Their table is needed only for survival times.
+func (n Network) evaluateRows(weights []float64, x blas64.General, outcomes []float64, test *table.Table) []float64 {
+	scores := n.shape.Scores(weights, x)
+
+	sums := []float64{evalPatients: float64(x.Rows), evalDenominator: float64(x.Rows)}
 	for i, y := range outcomes {
 		switch s := neural.Row(scores, i); {
 		case n.Linear:

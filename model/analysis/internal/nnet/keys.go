@@ -21,5 +21,8 @@ const (
 	keyClasses      = "classes"           // training rows of each class; absent likewise
 	keyLossChange   = "loss change"       // in all rounds, and in the late ones
 	keyExpected     = "expected"          // a round, and the events that its weights expect in the training set
+	keyHidden       = "hidden"            // present if the noise hides the training patients
+	keyUnresolved   = "unresolved"        // the columns whose variance the noise hides
+	keyRisks        = "risks"             // the test set's mean risk, its share of events, and their noise; a single 0 if hidden
 	keyBestExpected = "best expected"     // the same for the best round
 )

@@ -25,10 +25,11 @@ type Network struct {
 	time  *table.Variable // of Surv(time, event), whose event is the outcome; else nil
 	shape neural.Network
 	schedule
-	Test     float64 // share of the patients that a demonstration holds back; in a study, only whether it is 0 matters
-	seed     uint64  // of that choice, and of the initial weights
-	exact    bool    // it may have more weights than the patients hide
-	OnShares bool    // it is trained on secret shares, and no gradient is revealed
+	Test      float64 // share of the patients that a demonstration holds back; in a study, only whether it is 0 matters
+	seed      uint64  // of that choice, and of the initial weights
+	exact     bool    // it may have more weights than the patients hide
+	OnShares  bool    // it is trained on secret shares, and no gradient is revealed
+	IsPrivate bool    // it is trained by [Private]
 }
 
 // schedule says how a network is trained.
@@ -38,6 +39,8 @@ type schedule struct {
 	localSteps int     // of each hospital in a round; with 1, the gradients of all are summed
 	decay      float64 // times the sum of squared weights is added to the summed loss, as in R's nnet
 	Rule       curve.Rule
+
+	sampling, clip float64 // of DP-SGD
 }
 
 // classes returns the levels of an outcome that has more than two, and nil for any other.
@@ -50,6 +53,8 @@ func (n Network) classes() []string {
 
 // hasPlainOutcome reports whether the outcome is a number or binary.
 func (n Network) hasPlainOutcome() bool { return n.time == nil && n.classes() == nil }
+
+func (n Network) isBinary() bool { return n.hasPlainOutcome() && !n.Linear }
 
 // ModelName identifies the weights at which the coming sum is computed. Sums at the same weights must cover the same hospitals. The
 // final test of an earlier round's model repeats no figure of that round, so it has a name of its own.
@@ -71,6 +76,10 @@ func (n Network) chosen(state engine.State) []float64 {
 
 // Reveals names what the hospitals learn.
 func (n Network) Reveals() string {
+	if n.IsPrivate {
+		return "With noise: the mean and standard deviation of each item, and in each step the joint change of the network. A few " +
+			"times, with noise, how it does on test patients. In the end the network."
+	}
 	if n.OnShares {
 		return "Each hospital's number of patients, the sizes of groups, and the mean and standard deviation of each item. No step of " +
 			"the training. In the end the network, and how it does on test patients."
@@ -108,6 +117,11 @@ func (n Network) Result(state engine.State) result.Answer {
 		engine.AddNote(&a, "This is the last network and not the best, because a hospital was missing from most of the evaluations.")
 	}
 
+	if n.IsPrivate {
+		n.addPrivateResults(&a, state)
+		return a
+	}
+
 	n.addTestMetrics(&a, state)
 	n.addCaveats(&a, state)
 	return a
@@ -119,22 +133,25 @@ func (n Network) addCaveats(a *result.Answer, state engine.State) {
 	n.addExpectedEvents(a, state)
 
 	if n.OnShares && !n.Linear {
-		engine.AddNote(a, "On secret shares, the risks that it learns from are off by up to 0.05, so those of a rare outcome are unreliable.")
+		engine.AddNote(a, "On secret shares, the risks that it learns from are off by up to 0.05, so those "+
+			"of a rare outcome are unreliable.")
 	}
 	if n.localSteps > 1 {
-		engine.AddNote(a, "With local steps the network can differ from that of the pooled table, the more so the more the hospitals differ.")
+		engine.AddNote(a, "With local steps the network can differ from that of the pooled table, especially if hospitals differ.")
 	}
 	engine.AddNote(a, n.describeSplit())
 }
 
 // patientsPerWeight is the least number of training patients for each weight. Each round reveals a number for each weight, and
-// from more numbers than the patients have values, those values could be computed.
+// from more numbers than the patients have values, those values could be computed. Differential privacy needs no such rule.
 const patientsPerWeight = 3
 
 // refusal says why there is no network, or returns "".
 func (n Network) refusal(state engine.State) string {
 	switch patients := cmp.Or(state.Scalar(keyPatients), state.Scalar(fit.KeyMoments)); {
-	case !n.exact && patientsPerWeight*float64(n.shape.Size()) > patients:
+	case state[keyHidden] != nil:
+		return "too few patients for noise of this strength: allow a larger epsilon, or take fewer variables"
+	case !n.exact && !n.IsPrivate && patientsPerWeight*float64(n.shape.Size()) > patients:
 		return fmt.Sprintf("the network has %d weights, and each needs at least %d patients to learn from: take "+
 			"fewer units in hidden = c(…)", n.shape.Size(), patientsPerWeight)
 	case state[keyDiverged] != nil && !n.OnShares:

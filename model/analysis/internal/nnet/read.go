@@ -2,6 +2,7 @@ package nnet
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"strings"
 
@@ -28,7 +29,7 @@ var Kind = rcall.Kind{
 	Title:    "A network that predicts {outcome}",
 	Results:  []string{"a neural network", "how well it predicts"},
 	Read:     nnet,
-	Modes:    rcall.Modes{rcall.ModeSums: rcall.FixedTerms, rcall.ModeAnswer: rcall.FixedTerms},
+	Modes:    rcall.Modes{rcall.ModeSums: rcall.FixedTerms, rcall.ModeNoise: rcall.FixedTerms, rcall.ModeAnswer: rcall.FixedTerms},
 }
 
 const nnetExample = "nnet(readmitted ~ age + sex, hidden = c(8, 4), rounds = 300)"
@@ -39,6 +40,8 @@ const (
 	defaultPatience = 30 // with Adam, unless the number of rounds is given
 	defaultRate     = 0.1
 	hiddenAdamRate  = 0.01 // of Adam in a network with hidden layers
+	privateRounds   = 200
+	privateAdamRate = 0.03 // the same with differential privacy, where it is the peak of a cosine schedule
 )
 
 // Limits of a network's shape.
@@ -50,12 +53,12 @@ const (
 // nnet reads nnet(y ~ …) and its options.
 func nnet(c rcall.Call) (*engine.Spec, error) {
 	left, right, err := c.Formula(nnetExample, "hidden", "rounds", "rate", "epochs", "seed", "test", "decay", "optimizer", "best",
-		"patience", "optimiser", "local_steps")
+		"patience", "optimiser", "local_steps", "sampling", "clip")
 	if err != nil {
 		return nil, err
 	}
 
-	n := Network{exact: c.Exact, OnShares: c.Closed}
+	n := Network{exact: c.Exact && !c.Private, OnShares: c.Closed, IsPrivate: c.Private && !c.Closed}
 	outcomes, err := n.readOutcome(c, left)
 	if err != nil {
 		return nil, err
@@ -112,10 +115,15 @@ func (n *Network) readOptions(c rcall.Call) error {
 		n.shape.Hidden = append(n.shape.Hidden, int(units))
 	}
 
-	n.Rounds, n.decay = int(o.Number("rounds", defaultRounds, 1, 10_000, 1)), o.Number("decay", 0, 0, 1e6, 0)
+	rounds := defaultRounds
+	if n.IsPrivate {
+		rounds = privateRounds
+	}
+	n.Rounds, n.decay = int(o.Number("rounds", float64(rounds), 1, 10_000, 1)), o.Number("decay", 0, 0, 1e6, 0)
 	n.seed, n.Test = uint64(o.Number("seed", 1, 0, 1<<53, 1)), o.Number("test", 0.2, 0, 0.9, 0)
 	n.readOptimiser(&o)
 	n.readRule(&o)
+	n.readSampling(&o)
 
 	switch {
 	case o.Err != nil:
@@ -148,10 +156,31 @@ func (n *Network) readOptimiser(o *rcall.Options) {
 	method, _ := optimiser.Find(o.Choice(spelling(o, "optimizer", "optimiser"), name, append([]string{plain}, optimiser.Names()...)...))
 
 	rate := defaultRate
-	if method.Name == optimiser.Adam && n.shape.Hidden != nil {
+	switch hidden := method.Name == optimiser.Adam && n.shape.Hidden != nil; {
+	case hidden && n.IsPrivate:
+		rate = privateAdamRate
+	case hidden:
 		rate = hiddenAdamRate
 	}
 	n.optimiser = newOptimiser(method, o.Number("rate", rate, 1e-6, 100, 0))
+}
+
+// readSampling reads the options of DP-SGD, and refuses what its guarantee would not cover.
+func (n *Network) readSampling(o *rcall.Options) {
+	// The gradient of a regression is the residual times the standardised row, whose norm is about √(1 + columns). A smaller bound would
+	// shorten the gradient of every patient with a rare outcome and of no other, and so divide the predicted risks by the same factor.
+	clip := math.Sqrt(float64(1 + n.shape.Inputs))
+	n.sampling, n.clip = o.Number("sampling", 0, 1e-6, 1, 0), o.Number("clip", clip, 1e-6, 1e6, 0)
+
+	switch {
+	case !n.IsPrivate && (o.Has("sampling") || o.Has("clip")):
+		o.Fail(o.Expr, "sampling and clip are for a study with [privacy]: leave them out")
+	case n.IsPrivate && n.time != nil:
+		o.Fail(o.Expr, "with [privacy] a network predicts a number or classes: the partial likelihood of survival times couples "+
+			"the patients, so no bound holds for what one adds to the gradient")
+	case n.IsPrivate && n.localSteps > 1:
+		o.Fail(o.Expr, "[privacy] does not go with local steps: after a step without noise, one patient changes the gradients of all")
+	}
 }
 
 // spelling returns the one of an option's two names that the call uses.
@@ -168,9 +197,9 @@ func spelling(o *rcall.Options, name, other string) string {
 func (n Network) usesAdam() bool { return n.optimiser.Name == optimiser.Adam }
 
 // stopsEarlyByDefault reports whether the test loss chooses the model unless the call says otherwise. A linear or logistic regression
-// is trained to its one optimum instead, where it expects as many events as were observed.
+// is trained to its one optimum instead, where it expects as many events as were observed. With differential privacy the loss is too noisy.
 func (n Network) stopsEarlyByDefault() bool {
-	return n.usesAdam() && n.Test > 0 && (n.shape.Hidden != nil || !n.hasPlainOutcome())
+	return n.usesAdam() && n.Test > 0 && !n.IsPrivate && (n.shape.Hidden != nil || !n.hasPlainOutcome())
 }
 
 // readRule reads which round's model is kept, and when the training stops early.
@@ -185,7 +214,7 @@ func (n *Network) readRule(o *rcall.Options) {
 		o.Fail(o.Expr, "the study's best = %q is not one of this network's choices: %s", o.Best, strings.Join(choices, ", "))
 	}
 	best = o.Choice("best", cmp.Or(o.Best, best), choices...)
-	if _, fixed := o.Value("rounds"); n.usesAdam() && !fixed && best != last {
+	if _, fixed := o.Value("rounds"); n.usesAdam() && !n.IsPrivate && !fixed && best != last {
 		patience = defaultPatience
 	}
 	patience = o.Number("patience", cmp.Or(float64(o.Patience), patience), 1, 10_000, 1)

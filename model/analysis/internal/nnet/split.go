@@ -23,6 +23,8 @@ func (n Network) heldBack(rows *table.Table) []bool {
 		return make([]bool, rows.Rows)
 	case rows.HeldBack != nil:
 		return rows.HeldBack
+	case n.IsPrivate: // no patient's side may depend on another patient
+		return rows.TestRows(disclosure.TestShare, rows.Secrets)
 	}
 
 	patients := engine.RowsByPatient(rows)

@@ -1,7 +1,6 @@
 package nnet
 
 import (
-	"maps"
 	"math"
 	"slices"
 
@@ -28,6 +27,8 @@ const (
 
 func (n Network) phase(state engine.State) trainingPhase {
 	switch {
+	case n.IsPrivate:
+		return n.privatePhase(state)
 	case state[fit.KeyMoments] == nil:
 		return phaseScales
 	case n.refusal(state) != "":
@@ -108,6 +109,15 @@ func (n Network) expectedEventsStep(state engine.State) engine.Step {
 // be encoded, and all questions would wait for it.
 const maxWeight = 100
 
+func hasDiverged(state engine.State) bool {
+	return slices.ContainsFunc(state[fit.KeyWeights], func(w float64) bool { return !(math.Abs(w) <= maxWeight) })
+}
+
+// isExhausted reports whether the training stops early.
+func (n Network) isExhausted(state engine.State) bool {
+	return n.Rule.Exhausted(curve.SearchOf(state[keySearch]))
+}
+
 // takeStep records the evaluation of the current weights, and moves them unless the training stops early.
 func (n Network) takeStep(state engine.State, sum []float64) (engine.State, error) {
 	hospitals, rows, gradient, evaluation := sum[0], sum[1], sum[2:2+n.shape.Size()], sum[2+n.shape.Size():]
@@ -115,34 +125,39 @@ func (n Network) takeStep(state engine.State, sum []float64) (engine.State, erro
 		return nil, engine.ErrBadSum
 	}
 
-	state, err := n.takeEvaluation(n.withoutUnwantedBest(state), evaluation)
+	state, err := n.takeEvaluation(n.resumed(state), evaluation)
 	if err != nil {
 		return nil, err
 	}
 	if n.localSteps == 1 {
 		state = withExpectedEvents(state, rows, gradient[n.outputBias(0)])
 	}
-	if n.Rule.Exhausted(curve.SearchOf(state[keySearch])) {
+	if n.isExhausted(state) {
 		return state.With(keyStopped, 1), nil
 	}
 
 	gradient = n.meanGradient(state[fit.KeyWeights], gradient, rows)
 	next := n.descend(state, gradient)
-	if slices.ContainsFunc(next[fit.KeyWeights], func(w float64) bool { return !(math.Abs(w) <= maxWeight) }) {
+	if hasDiverged(next) {
 		return state.With(keyDiverged, state.Scalar(keyRound)), nil
 	}
 	return withNextRound(n.withLossChange(state, next, gradient), state.Scalar(keyRound), rows, hospitals), nil
 }
 
-// withoutUnwantedBest forgets the best model of a training that keeps its last one. Release 0.3.0 chose a best model for every
-// training with Adam, and its studies may still be running.
-func (n Network) withoutUnwantedBest(state engine.State) engine.State {
-	if n.Rule.Metric != "" || state[keyBestRound] == nil {
+// resumed adapts the state of a training that an earlier release began. The optimiser starts afresh, since its moments are inflated by
+// the gradients at biases of 0, and a training that now keeps its last model forgets its best one.
+func (n Network) resumed(state engine.State) engine.State {
+	taken := state.Scalar(keyRound) - 1
+	if taken == 0 || state[keyLossChange] != nil {
 		return state
 	}
 
-	state = maps.Clone(state)
-	for _, key := range []string{keyBestRound, keyBestWeights, keySearch} {
+	state = state.With(keyResumed, taken) // a copy
+	obsolete := []string{keyFirstMoment, keySecondMoment}
+	if n.Rule.Metric == "" {
+		obsolete = append(obsolete, keyBestRound, keyBestWeights, keySearch)
+	}
+	for _, key := range obsolete {
 		delete(state, key)
 	}
 	return state

@@ -158,6 +158,7 @@ type Context struct {
 	Closed       bool
 	Best         string
 	Patience     int
+	Private      bool
 }
 
 // Strata reads strata(hospital), strata(sex) or strata(hospital, sex). found reports whether the hospital is among them.

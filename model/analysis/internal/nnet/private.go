@@ -1,0 +1,261 @@
+package nnet
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"consilium/model"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/privacy"
+	"consilium/model/table"
+)
+
+// Private trains a network by DP-SGD. It takes the place of [Network.Step], and keeps its state under the same keys, so that the
+// network's curve, models and answer are read as those of any other. Every number in that state is a function of noisy sums.
+type Private struct {
+	Network
+	Mechanism *privacy.SGD
+	Hospitals int // in the federation
+
+	setup, gradient privacy.Scale
+	metrics, risks  privacy.Metrics
+}
+
+const (
+	// setupShare is the share of the study's cost that the means and variances of the columns take.
+	setupShare = 0.1
+	// maxEvaluations is how often the test metrics are summed at most. They share one budget with the final sum of the risks.
+	maxEvaluations = 5
+	// maxLoss is the value to which a test patient's loss is clipped.
+	maxLoss = 5
+)
+
+// Calibrate finds the noise of a network that was read with differential privacy. The settings give ε, δ and the number of noises.
+func (n Network) Calibrate(s privacy.Settings, hospitals int) (_ *Private, err error) {
+	p := &Private{Network: n, Hospitals: hospitals}
+	s.Rounds, s.Sampling, s.Clip, s.Setup = n.Rounds, n.sampling, n.clip, setupShare
+	if p.Mechanism, err = privacy.Calibrate(s); err != nil {
+		return nil, err
+	}
+
+	if p.setup, err = p.Mechanism.SetupScale(n.setupSize()); err != nil {
+		return nil, err
+	}
+	if p.gradient, err = p.Mechanism.GradientScale(n.shape.Size()); err != nil {
+		return nil, err
+	}
+
+	second := [2]float64{0, 1}
+	if n.Linear {
+		second[1] = 2 * maxLoss
+	}
+	if p.metrics, err = p.Mechanism.Metrics([][2]float64{{0, maxLoss}, second}, maxEvaluations+1); err != nil {
+		return nil, err
+	}
+	p.risks, err = p.Mechanism.Metrics([][2]float64{{0, 1}, {0, 1}}, maxEvaluations+1)
+	return p, err
+}
+
+// privatePhase is phase with differential privacy. phaseMoments stands for the sum of the test patients' risks and events.
+func (n Network) privatePhase(state engine.State) trainingPhase {
+	switch {
+	case state[fit.KeyMoments] == nil:
+		return phaseScales
+	case n.refusal(state) != "":
+		return phaseDone
+	case state[keyStopped] == nil && int(state.Scalar(keyRound)) <= n.Rounds:
+		return phaseStep
+	case n.Test > 0 && !n.isEvaluated(state):
+		return phaseEvaluate
+	case n.Test > 0 && n.isBinary() && state[keyRisks] == nil:
+		return phaseMoments
+	}
+	return phaseDone
+}
+
+// block is the part of a sum that one scale covers.
+type block struct {
+	scale privacy.Scale
+	// add adds the vectors of a hospital's patients to sum.
+	add func(sum []float64, train, test *table.Table, seed [32]byte)
+	// apply returns the state after the noisy sum of so many hospitals.
+	apply func(state engine.State, sum []int64, hospitals int) engine.State
+}
+
+// blocks returns the parts of the next sum, or nil at the end. They do not depend on any hospital's patients.
+func (p *Private) blocks(state engine.State) []block {
+	switch p.phase(state) {
+	case phaseScales:
+		return []block{p.setupBlock()}
+	case phaseStep:
+		every := (p.Rounds + maxEvaluations - 1) / maxEvaluations
+		if taken := int(state.Scalar(keyRound)) - 1; p.Test > 0 && taken > 0 && taken%every == 0 {
+			return []block{p.metricsBlock(state), p.gradientBlock(state)}
+		}
+		return []block{p.gradientBlock(state)}
+	case phaseEvaluate:
+		return []block{p.metricsBlock(state)}
+	case phaseMoments:
+		return []block{p.risksBlock(state)}
+	}
+	return nil
+}
+
+// presence is the first word of every hospital's vector. The noise of all hospitals is less than half of it, so the sum says how many
+// they are, which the protocol makes public anyway.
+func (p *Private) presence() int64 { return 2*privacy.Most*int64(p.Hospitals) + 2 }
+
+// Length returns the number of words in the next sum, or 0 at the end.
+func (p *Private) Length(state engine.State) (length int) {
+	for _, b := range p.blocks(state) {
+		length += b.scale.Length
+	}
+	return length + min(1, length)
+}
+
+// Longest returns the largest length of any sum.
+func (p *Private) Longest() int { return 1 + max(p.setup.Length, p.metrics.Length+p.gradient.Length) }
+
+// Limit returns the largest magnitude of a hospital's word, with its noise.
+func (p *Private) Limit() int64 {
+	return max(p.setup.Limit(), p.gradient.Limit(), p.metrics.Limit(), p.risks.Limit(), p.presence()+privacy.Most)
+}
+
+// Add returns a hospital's words without their noise. The seed draws the batch.
+func (p *Private) Add(state engine.State, usable *table.Table, seed [32]byte) []int64 {
+	train, test := p.Split(usable)
+
+	words := []int64{p.presence()}
+	for _, b := range p.blocks(state) {
+		sum := make([]float64, b.scale.Length)
+		b.add(sum, train, test, seed)
+		words = append(words, b.scale.Encode(sum)...)
+	}
+	return words
+}
+
+// Take returns the state after a noisy sum.
+func (p *Private) Take(state engine.State, sum []int64) (engine.State, error) {
+	if len(sum) == 0 || len(sum) != p.Length(state) {
+		return nil, engine.ErrBadSum
+	}
+	hospitals, sum := int((sum[0]+p.presence()/2)/p.presence()), sum[1:]
+	if hospitals < 1 || hospitals > p.Hospitals {
+		return nil, engine.ErrBadSum
+	}
+
+	for _, b := range p.blocks(state) {
+		state, sum = b.apply(state, sum[:b.scale.Length], hospitals), sum[b.scale.Length:]
+	}
+	return state, nil
+}
+
+// eachPatient calls visit with the standardised columns and the outcomes of each of some patients, who are given by their rows.
+func (n Network) eachPatient(state engine.State, rows *table.Table, patients [][]int, visit func(own model.Design)) {
+	x, outcomes := n.inputs(state, rows)
+	for _, own := range patients {
+		d := model.Design{X: model.NewMatrix(len(own), x.Cols)}
+		for i, row := range own {
+			copy(d.X.Data[i*x.Cols:], x.Data[row*x.Stride:][:x.Cols])
+			d.Y = append(d.Y, outcomes[row])
+		}
+		visit(d)
+	}
+}
+
+// gradientBlock sums the clipped gradients of a Poisson sample of the training patients, and takes a step. A patient's loss is the mean
+// over the patient's rows.
+func (p *Private) gradientBlock(state engine.State) block {
+	add := func(sum []float64, train, _ *table.Table, seed [32]byte) {
+		all, sampled := engine.RowsByPatient(train), make([]bool, train.Rows)
+		for _, patient := range p.Mechanism.Sample(seed, len(all)) {
+			for _, row := range all[patient] {
+				sampled[row] = true
+			}
+		}
+
+		batch := train.Select(func(row int) bool { return sampled[row] })
+		p.eachPatient(state, batch, engine.RowsByPatient(batch), func(own model.Design) {
+			gradient := p.shape.Gradient(state[fit.KeyWeights], own.X, p.loss(nil, own.Y))
+			for i := range gradient {
+				gradient[i] /= float64(own.Rows())
+			}
+			p.gradient.Add(sum, gradient)
+		})
+	}
+
+	apply := func(state engine.State, words []int64, hospitals int) engine.State {
+		if p.isExhausted(state) {
+			return state.With(keyStopped, 1)
+		}
+
+		total := make([]float64, len(words)) // estimates the sum over all training patients
+		for i, word := range words {
+			total[i] = p.gradient.Decode(word) / p.Mechanism.Sampling
+		}
+		patients := state.Scalar(fit.KeyMoments)
+		next := p.descend(state, p.meanGradient(state[fit.KeyWeights], total, patients))
+		if hasDiverged(next) {
+			return state.With(keyDiverged, state.Scalar(keyRound))
+		}
+		return withNextRound(next, state.Scalar(keyRound), patients, float64(hospitals))
+	}
+
+	return block{p.gradient, add, apply}
+}
+
+// metricsBlock averages the test patients' clipped metrics at the current weights. The number of hospitals tells test sets apart,
+// since the number of patients is noisy.
+func (p *Private) metricsBlock(state engine.State) block {
+	add := func(sum []float64, _, test *table.Table, _ [32]byte) {
+		p.eachPatient(state, test, engine.RowsByPatient(test), func(own model.Design) {
+			e := p.evaluateRows(state[fit.KeyWeights], own.X, own.Y, nil)
+			p.metrics.AddPatient(sum, []float64{e[evalLoss] / e[evalPatients], e[evalNumerator] / e[evalDenominator]})
+		})
+	}
+
+	apply := func(state engine.State, words []int64, hospitals int) engine.State {
+		sums := make([]float64, evalLength)
+		if means, count := p.metrics.Means(words, hospitals); !slices.ContainsFunc(means, math.IsNaN) {
+			patients := float64(count)
+			sums[evalPatients], sums[evalDenominator] = patients, patients
+			sums[evalLoss], sums[evalNumerator] = means[0]*patients, means[1]*patients
+		}
+		return p.recordEvaluation(state, sums, hospitals)
+	}
+
+	return block{p.metrics.Scale, add, apply}
+}
+
+// risksBlock averages the chosen network's risks and the events over the test patients, to show the bias that clipping causes.
+func (p *Private) risksBlock(state engine.State) block {
+	add := func(sum []float64, _, test *table.Table, _ [32]byte) {
+		p.eachPatient(state, test, engine.RowsByPatient(test), func(own model.Design) {
+			var risk, event float64
+			for i, score := range p.shape.Scores(p.chosen(state), own.X).Data {
+				risk, event = risk+model.Sigmoid(score), event+own.Y[i]
+			}
+			p.risks.AddPatient(sum, []float64{risk / float64(own.Rows()), event / float64(own.Rows())})
+		})
+	}
+
+	apply := func(state engine.State, words []int64, hospitals int) engine.State {
+		means, patients := p.risks.Means(words, hospitals)
+		if slices.ContainsFunc(means, math.IsNaN) {
+			return state.With(keyRisks, 0)
+		}
+		return state.With(keyRisks, means[0], means[1], p.risks.Noise(hospitals)/float64(patients))
+	}
+
+	return block{p.risks.Scale, add, apply}
+}
+
+// SumName identifies the next sum of a private training, or returns "" for the first.
+func (n Network) SumName(state engine.State) string {
+	if state[fit.KeyWeights] == nil {
+		return ""
+	}
+	return fmt.Sprintf("%s-%d", n.ModelName(state), n.phase(state))
+}

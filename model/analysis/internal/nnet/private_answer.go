@@ -1,0 +1,115 @@
+package nnet
+
+import (
+	"fmt"
+
+	"consilium/internal/base/words"
+	"consilium/model"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/analysis/internal/num"
+	"consilium/model/analysis/result"
+	"consilium/model/table"
+)
+
+// addPrivateResults adds the noisy figures of the test patients to an answer, and says what noise and clipping have done.
+func (n Network) addPrivateResults(a *result.Answer, state engine.State) {
+	e := n.chosenRecord(state).evaluation
+	a.Rows = &result.Rows{Used: int(state.Scalar(fit.KeyMoments) + e[evalPatients]), About: true}
+	for name, value := range n.metrics(state, e) {
+		a.Glance[name], a.Glance["nobs.test"] = result.Number(value), result.Number(e[evalPatients])
+	}
+
+	engine.AddNote(a, "Noise protects each patient: the network and all figures contain it, and convergence is not checked.")
+	if n.Test > 0 && e[evalPatients] == 0 {
+		engine.AddNote(a, "The test patients are too few to be told from the noise.")
+	}
+
+	var unresolved []string
+	for _, j := range state[keyUnresolved] {
+		unresolved = append(unresolved, append(n.Design.Names(), n.Outcome.Name)[int(j)])
+	}
+	if unresolved != nil {
+		engine.AddNote(a, fmt.Sprintf("The spread of %s is too small for the declared range to be measured with this noise, which "+
+			"weakens the network: narrow the ranges in the dictionary.", words.And(unresolved)))
+	}
+
+	if n.Linear {
+		engine.AddNote(a, "Clipping each patient's gradient pulls the predictions from the mean towards the median, and large errors "+
+			"count less in the mean squared error.")
+	} else {
+		engine.AddNote(a, "Clipping each patient's gradient biases the predicted risks, and those of a rare outcome can be far too low: "+
+			"calibrate the network on other patients before you read its output as a risk.")
+	}
+
+	if risks := state[keyRisks]; len(risks) == 3 {
+		a.Glance["risk.expected"], a.Glance["risk.observed"] = result.Number(risks[0]), result.Number(risks[1])
+		engine.AddNote(a, fmt.Sprintf("In the test set its mean risk is %.1f %%, and %.1f %% had the event; the noise moves "+
+			"each figure by up to about %.1f points.", 100*risks[0], 100*risks[1], 100*num.Z95*risks[2]))
+	}
+	engine.AddNote(a, n.describeSplit())
+}
+
+// Cost compares the chosen network with one that was trained in as many rounds without sampling, clipping and noise, by their exact
+// figures on all test patients. It is for a rehearsal, in which one person holds all tables. It returns "" if either is missing.
+func (n Network) Cost(state engine.State, usable []*table.Table) string {
+	if n.Test == 0 || n.refusal(state) != "" {
+		return ""
+	}
+
+	var divided []*table.Table
+	for _, rows := range usable {
+		own := *rows
+		own.HeldBack = n.heldBack(rows)
+		divided = append(divided, &own)
+	}
+
+	plain, trained := n, engine.State{}
+	plain.IsPrivate, plain.exact = false, true
+	for plain.phase(trained) <= phaseEvaluate {
+		step := plain.Step(trained)
+		sum := make([]float64, step.Len)
+		for _, rows := range divided {
+			for i, x := range step.Local(rows) {
+				sum[i] += x
+			}
+		}
+
+		var err error
+		if trained, err = step.Apply(trained, sum); err != nil || plain.refusal(trained) != "" {
+			return ""
+		}
+	}
+
+	return fmt.Sprintf("Only this rehearsal can show the exact test figures: %s with privacy, and %s without.",
+		n.exactFigures(state, divided), plain.exactFigures(trained, divided))
+}
+
+// exactFigures describes the chosen network on the pooled test sets.
+func (n Network) exactFigures(state engine.State, tables []*table.Table) string {
+	state = state.With(fit.KeyWeights, n.chosen(state)...)
+
+	sums, scores, events := make([]float64, evalLength), []float64(nil), []float64(nil)
+	for _, rows := range tables {
+		test := n.testSet(rows)
+		for i, x := range n.evaluate(state, test) {
+			sums[i] += x
+		}
+		own, outcomes := n.predict(state, test)
+		scores, events = append(scores, own...), append(events, outcomes...)
+	}
+
+	name := n.metricNames()[1]
+	text := fmt.Sprintf("%s %.4g", name, n.metrics(state, sums)[name])
+	if !n.isBinary() {
+		return text
+	}
+
+	times, expected := make([]float64, len(events)), 0.0 // the AUC is the concordance if all events come first
+	for i, score := range scores {
+		times[i], expected = 1-events[i], expected+model.Sigmoid(score)
+	}
+	concordant, pairs := concordantPairs(scores, times, events)
+	auc := concordant / max(1, pairs)
+	return fmt.Sprintf("%s, AUC %.3f and %.0f expected events for %.0f observed", text, auc, expected, num.Sum(events))
+}

@@ -1,0 +1,124 @@
+package nnet
+
+import (
+	"math"
+	"slices"
+
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/analysis/internal/num"
+	"consilium/model/table"
+)
+
+// With differential privacy, one noisy sum standardises the columns. A row's part consists of 1, the position u of each column in its
+// declared range from −1 to 1, 2u² − 1 for each column that is no indicator, and its class. A numeric outcome is a further column.
+
+// classWeight is the value that marks a row's class. It is larger than the others, because the frequency of a rare class is small.
+const classWeight = 2
+
+// isIndicator reports whether a span belongs to a column of zeros and ones.
+func (n Network) isIndicator(span int) bool {
+	return span < len(n.Design.Columns) && n.Design.Columns[span].IsLevel()
+}
+
+// setupSize returns the length of a patient's part, and a bound on its norm.
+func (n Network) setupSize() (length int, norm float64) {
+	length = 1
+	for j := range n.Spans() {
+		if length++; !n.isIndicator(j) {
+			length++
+		}
+	}
+
+	if n.Linear {
+		return length, math.Sqrt(float64(length))
+	}
+	return length + n.countedClasses(), math.Sqrt(float64(length) + classWeight*classWeight)
+}
+
+// setupBlock sums the mean part of each training patient's rows.
+func (p *Private) setupBlock() block {
+	add := func(sum []float64, train, _ *table.Table, _ [32]byte) {
+		x, outcomes, spans := p.Design.Matrix(train, len(p.Design.Columns)), train.Columns[p.Outcome.Name], p.Spans()
+
+		for _, own := range engine.RowsByPatient(train) {
+			mean := make([]float64, len(sum))
+			for _, row := range own {
+				part, values := []float64{1}, append(x[row], outcomes[row])
+				for j, span := range spans {
+					u := span.Position(values[j])
+					if part = append(part, u); !p.isIndicator(j) {
+						part = append(part, 2*u*u-1)
+					}
+				}
+				for class := range p.countedClasses() {
+					part = append(part, classWeight*num.Indicator(outcomes[row] == float64(class)))
+				}
+
+				for i, value := range part {
+					mean[i] += value / float64(len(own))
+				}
+			}
+			p.setup.Add(sum, mean)
+		}
+	}
+	return block{p.setup, add, p.takeSetup}
+}
+
+// Where noise hides a column, its scale shrinks towards these priors for u. They are those of tasks with differential privacy.
+const (
+	priorMeanSD      = 1.0 / 4
+	priorVariance    = 1.0 / 36
+	priorVarianceSD  = 1.0 / 16
+	smallestVariance = 1.0 / 256
+)
+
+// minSignal is how many standard deviations of its noise the number of training patients has to reach.
+const minSignal = 3
+
+// takeSetup stores the noisy number of patients, the scales of the columns, and the initial weights.
+func (p *Private) takeSetup(state engine.State, words []int64, hospitals int) engine.State {
+	patients, noise := p.setup.Count(words[0], hospitals), p.setup.Noise(hospitals)
+	state = state.With(engine.KeyRows, patients).With(engine.KeyStrata, float64(hospitals))
+	if patients < minSignal*noise {
+		return state.With(fit.KeyMoments, patients).With(keyHidden, 1)
+	}
+
+	next := func() float64 {
+		words = words[1:]
+		return p.setup.Decode(words[0]) / patients
+	}
+
+	moments, blur, unresolved := []float64{patients}, noise/patients, []float64(nil)
+	for j := range p.Spans() {
+		mean, variance := min(1, max(-1, next())), 1.0 // of an indicator with two equal halves
+		if !p.isIndicator(j) {
+			mean = shrink(mean, blur, 0, priorMeanSD)
+			varianceBlur := float64(blur * (0.5 + float64(2*math.Abs(mean))))
+			measured := float64((next()+1)/2) - float64(mean*mean)
+			variance = max(smallestVariance, varianceBlur, shrink(measured, varianceBlur, priorVariance, priorVarianceSD))
+			if measured < max(smallestVariance, varianceBlur) {
+				unresolved = append(unresolved, float64(j))
+			}
+		}
+		moments = append(moments, mean*patients, math.Sqrt(variance)*patients) // as design.Scales reads them
+	}
+
+	var classes []float64
+	for range p.countedClasses() {
+		classes = append(classes, max(next(), blur)*patients/classWeight)
+	}
+
+	if unresolved != nil {
+		state = state.With(keyUnresolved, unresolved...)
+	}
+	state = state.With(fit.KeyMoments, moments...).With(keyRound, 1).With(keyTrained, 0)
+	state = state.With(keyMean, make([]float64, p.shape.Inputs)...).With(keySD, slices.Repeat([]float64{1}, p.shape.Inputs)...)
+	return state.With(fit.KeyWeights, p.initialWeights(standardiser(state), classes)...)
+}
+
+// shrink returns the posterior mean of a quantity with a normal prior, given a measurement with normal noise.
+func shrink(measured, noise, prior, priorSD float64) float64 {
+	a, b := float64(priorSD*priorSD), float64(noise*noise)
+	return (float64(measured*a) + float64(prior*b)) / (a + b)
+}

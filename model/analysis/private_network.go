@@ -1,0 +1,87 @@
+package analysis
+
+import (
+	"errors"
+	"fmt"
+
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/nnet"
+	"consilium/model/privacy"
+	"consilium/model/table"
+)
+
+// PrivateNetwork trains the network of a study's only question by DP-SGD. Each hospital adds the noise of [privacy.AddNoise] to every
+// word of every sum. As with [Noisy], the guarantee holds whatever the question selects, so no rule on small groups applies.
+// [Together.Answer] and [Together.Trainings] read its state.
+type PrivateNetwork struct {
+	questions Together
+	training  *nnet.Private
+}
+
+var errPrivateNetworkAlone = errors.New("with [privacy] a network takes the whole budget of its study: ask it in a study of its own")
+
+// TrainsPrivately reports whether the only question is a network that was read with [Context.Private].
+func (t Together) TrainsPrivately() bool { return len(t) == 1 && t[0].trainsPrivately() }
+
+func (q *Question) trainsPrivately() bool { return q.network() != nil && q.network().IsPrivate }
+
+// WithSampling calibrates the noise of a private network for a federation of so many hospitals. The settings give ε, δ and the number
+// of noises; the others come from the question.
+func (t Together) WithSampling(s privacy.Settings, hospitals int) (*PrivateNetwork, error) {
+	if !t.TrainsPrivately() {
+		return nil, errPrivateNetworkAlone
+	}
+
+	training, err := t[0].network().Calibrate(s, hospitals)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", t[0].Text, err)
+	}
+	return &PrivateNetwork{t, training}, nil
+}
+
+// SumName identifies the coming sum of a private network, so that no two different ones have the same name. It is "" for the first.
+func (t Together) SumName(known Known) string {
+	return t[0].network().SumName(engine.State(t.Of(known, 0)))
+}
+
+// Questions returns the one question.
+func (n *PrivateNetwork) Questions() Together { return n.questions }
+
+// Charge returns the privacy cost of all sums together.
+func (n *PrivateNetwork) Charge() privacy.Charge { return n.training.Mechanism.Charge }
+
+// Size returns the length of the longest sum, and the largest magnitude of a hospital's word with its noise.
+func (n *PrivateNetwork) Size() (length int, limit int64) {
+	return n.training.Longest(), n.training.Limit()
+}
+
+// Next returns the length of the coming sum, or 0 at the end.
+func (n *PrivateNetwork) Next(known Known) int { return n.training.Length(n.state(known)) }
+
+// Add returns this hospital's part of the coming sum, without noise. The seed draws the batch: it must be secret, and must not be used
+// for another sum that is revealed. Test patients are those of rows.HeldBack, or else are drawn by rows.Secrets.
+func (n *PrivateNetwork) Add(known Known, rows *table.Table, seed [32]byte) []int64 {
+	return n.training.Add(n.state(known), n.questions[0].usable(rows), seed)
+}
+
+// Take returns what is known after a noisy sum.
+func (n *PrivateNetwork) Take(known Known, sum []int64) (Known, error) {
+	next, err := n.training.Take(n.state(known), sum)
+	if err != nil {
+		return nil, err
+	}
+	return n.questions.With(known, 0, Known(next)), nil
+}
+
+// Cost says what the privacy has cost against the same training without it. It needs all tables, so it is for rehearsals.
+func (n *PrivateNetwork) Cost(known Known, tables []*table.Table) string {
+	var usable []*table.Table
+	for _, rows := range tables {
+		usable = append(usable, n.questions[0].usable(rows))
+	}
+	return n.training.Cost(n.state(known), usable)
+}
+
+func (n *PrivateNetwork) state(known Known) engine.State {
+	return engine.State(n.questions.Of(known, 0))
+}

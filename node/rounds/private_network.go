@@ -1,0 +1,73 @@
+package rounds
+
+import (
+	"errors"
+
+	"consilium/model"
+	"consilium/model/analysis"
+	"consilium/model/disclosure"
+	"consilium/model/table"
+	"consilium/protocol"
+)
+
+// PrivateNetwork is the work of a study that trains an nnet by DP-SGD. The node draws the seed of each batch, adds the noise, and
+// charges the whole study when it begins.
+type PrivateNetwork struct {
+	Network *analysis.PrivateNetwork
+	Rows    *table.Table
+
+	seen func(analysis.Known) // is called before each round; may be nil
+}
+
+var (
+	_ Work    = PrivateNetwork{}
+	_ sampler = PrivateNetwork{}
+)
+
+// Start returns empty knowledge.
+func (w PrivateNetwork) Start() ([]byte, error) { return analysis.Known{}.MarshalBinary() }
+
+// Next returns the sum that the training needs. The noise is sized for the study's smallest set, so any hospital may be missing.
+func (w PrivateNetwork) Next(state []byte) (Step, bool, error) {
+	var known analysis.Known
+	if err := known.UnmarshalBinary(state); err != nil {
+		return Step{}, false, err
+	}
+
+	_, limit := w.Network.Size()
+	step := Step{Name: "ask", Length: w.Network.Next(known), Limit: limit, Noisy: true, Trains: w.Network.Questions().TrainingRound(known)}
+	if step.Trains > 0 {
+		step.Name = model.StepTrain
+	}
+	return step, step.Length > 0, nil
+}
+
+// Update fails, because every sum needs a secret seed and noise.
+func (w PrivateNetwork) Update([]byte) (protocol.Vector, error) {
+	return nil, errors.New("a network with differential privacy has no update without a sample and noise")
+}
+
+// UpdateSampled returns this hospital's part, without noise.
+func (w PrivateNetwork) UpdateSampled(state []byte, seed [32]byte) (protocol.Vector, error) {
+	var known analysis.Known
+	if err := known.UnmarshalBinary(state); err != nil {
+		return nil, err
+	}
+	if w.seen != nil {
+		w.seen(known)
+	}
+	return w.Network.Add(known, w.Rows, seed), nil
+}
+
+// Apply returns what is known after the sum.
+func (w PrivateNetwork) Apply(state []byte, sum protocol.Vector) ([]byte, error) {
+	return afterSum(state, func(known analysis.Known) (analysis.Known, error) { return w.Network.Take(known, sum) })
+}
+
+// holdingBack draws the test patients from the hospital's secret, each by the patient's own identifier alone.
+func (w PrivateNetwork) holdingBack(secrets disclosure.Secrets) PrivateNetwork {
+	rows := *w.Rows
+	rows.HeldBack = rows.TestRows(disclosure.TestShare, secrets)
+	w.Rows = &rows
+	return w
+}
