@@ -6,7 +6,7 @@
 It runs in an empty folder, and needs torch 2 and hospital-node on the PATH. The nodes use the interpreter that PYTHON names, or
 this one. Every model is scored on patients whom no hospital has.
 """
-import itertools, json, os, pathlib, subprocess, sys, time
+import itertools, json, os, pathlib, re, subprocess, sys, time
 from typing import Any, NamedTuple
 
 import consilium, numpy as np, torch
@@ -14,7 +14,7 @@ from torch.nn.functional import cross_entropy
 
 from fashion import prepare
 
-EPSILONS, SEEDS, ROUNDS, BATCH, RATE = (1, 3, 8), (0, 1, 2), 160, 256, 0.01
+EPSILONS, SEEDS, ROUNDS, BATCH = (1, 3, 8), (0, 1, 2), 80, 256
 INPUTS = [f"x{i}" for i in range(10)]
 PROGRAM = """import consilium, torch
 from torch import nn
@@ -27,6 +27,7 @@ if __name__ == "__main__": consilium.fit(model, {variables})
 class Problem(NamedTuple):
     model: str
     variables: str
+    rate: float
     train: tuple[Any, Any]  # inputs and labels
     test: tuple[Any, Any]
 
@@ -44,7 +45,7 @@ def table() -> Problem:
     pathlib.Path("dictionary.toml").write_text("\n".join(["[variable]", *variables]) + "\n")
 
     inputs, labels = torch.tensor(x).float(), torch.tensor(y).long()
-    return Problem("nn.Sequential(nn.Linear(10, 16), nn.ReLU(), nn.Linear(16, 2))", f'inputs={INPUTS}, outcome="event"',
+    return Problem("nn.Sequential(nn.Linear(10, 16), nn.ReLU(), nn.Linear(16, 2))", f'inputs={INPUTS}, outcome="event"', 0.02,
                    (inputs[:4000], labels[:4000]), (inputs[4000:], labels[4000:]))
 
 
@@ -58,7 +59,7 @@ def images(source: str = prepare.DEBIAN) -> Problem:
     pathlib.Path("dictionary.toml").write_text(pathlib.Path(prepare.__file__).with_name("dictionary.toml").read_text())
     model = ("nn.Sequential(nn.Conv2d(1, 16, 3, padding=1), nn.GroupNorm(4, 16), nn.ReLU(), nn.MaxPool2d(2), nn.Conv2d(16, 32, 3), "
              "nn.GroupNorm(4, 32), nn.ReLU(), nn.MaxPool2d(2), nn.Flatten(), nn.Linear(128, 10))")
-    return Problem(model, 'inputs="image", outcome="finding"', tensors("train", 3000), tensors("t10k", 10_000))
+    return Problem(model, 'inputs="image", outcome="finding"', 0.01, tensors("train", 3000), tensors("t10k", 10_000))
 
 
 def untrained(problem: Problem, seed: int) -> Any:
@@ -72,7 +73,7 @@ def untrained(problem: Problem, seed: int) -> Any:
 def train_centrally(problem: Problem, seed: int, multiplier: float) -> Any:
     """DP-SGD with Adam and the clipping norm 1. With a multiplier of 0 it neither clips nor adds noise."""
     model, (inputs, labels), func = untrained(problem, seed), problem.train, getattr(torch, "func")
-    adam = torch.optim.Adam(model.parameters(), RATE, eps=1e-6)
+    adam = torch.optim.Adam(model.parameters(), problem.rate, eps=1e-6)
 
     def loss(weights: dict[str, Any], x: Any, y: Any) -> Any:
         return cross_entropy(func.functional_call(model, weights, x[None]), y[None])
@@ -110,13 +111,15 @@ def node(*words: str, wait: bool = False) -> str:
 
 
 def train_at_nodes(problem: Problem, seed: int, epsilon: int, smallest_set: int) -> tuple[Any, float]:
-    """The model, and the noise multiplier that the hospital's record has charged."""
+    """The model, and the noise multiplier that its approvers read."""
     name, homes = f"e{epsilon}-m{smallest_set}-s{seed}", [f"testnet/{hospital}" for hospital in prepare.HOSPITALS]
     pathlib.Path("study.toml").write_text(
         f'name = "{name}"\ndictionary = "dictionary.toml"\nrounds = {ROUNDS}\ntest_fraction = 0\nsmallest_set = {smallest_set}\n'
-        f'tick = "1s"\n[program]\nfile = "program.toml"\nrate = {RATE}\nsampling = {BATCH / len(problem.train[1])}\n'
+        f'tick = "1s"\n[program]\nfile = "program.toml"\nrate = {problem.rate}\nsampling = {BATCH / len(problem.train[1])}\n'
         f'[privacy]\nepsilon = {epsilon}\n')
     node("study", "propose", "study.toml", "--home", homes[0])
+    shown = node("study", "show", name, "--home", homes[1], "--json", wait=True)
+    multiplier = float(re.findall(r"noise is at least ([\d.]+) times", shown)[0])
     for home in homes[1:]:
         node("study", "approve", name, "--home", home, wait=True)
     while not any(event.get("study") == name and event["event"] == "ended" for event in read_record(homes[0])):
@@ -125,8 +128,7 @@ def train_at_nodes(problem: Problem, seed: int, epsilon: int, smallest_set: int)
 
     model = untrained(problem, seed)
     consilium.load(model, f"{homes[0]}/results/{name}")
-    charge = next(event for event in read_record(homes[0]) if event.get("study") == name and "sampled" in event)
-    return model, charge["sampled"]["noise_multiplier"]
+    return model, multiplier
 
 
 def read_record(home: str) -> list[dict[str, Any]]:
@@ -135,9 +137,6 @@ def read_record(home: str) -> list[dict[str, Any]]:
 
 
 def compare(problem: Problem, tables: list[str], python: str) -> None:
-    for hospital in prepare.HOSPITALS:
-        pathlib.Path("testnet", hospital, "policy.toml").write_text("[budget]\nepsilon = 100\n")
-
     for smallest_set, seed in itertools.product((5, 3), SEEDS):
         untrained(problem, seed)
         node("program", "check", "--table", tables[0], "--dictionary", "dictionary.toml", "--", python, "train.py")
