@@ -24,7 +24,8 @@ func TestATrainingMayTakeTheWholeBudget(t *testing.T) {
 	require.NoError(t, training(t, 0, Epsilon).Pay(home))
 
 	spent := (*SpentError)(nil)
-	if err := study(1).bill().Pay(home); !errors.As(err, &spent) || !strings.Contains(err.Error(), "of 8.00, with this one it would be 8.1") {
+	err := study(1).bill().Pay(home)
+	if !errors.As(err, &spent) || !strings.Contains(err.Error(), "of 8.00, with this one it would be 8.1") {
 		t.Errorf("a study after it: %v", err)
 	}
 }

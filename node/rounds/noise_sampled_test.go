@@ -58,7 +58,7 @@ func TestEverySampledRoundHasItsOwnSampleAndNoise(t *testing.T) {
 		require.NoError(t, err)
 		return v
 	}
-	names := []string{"the first round", "its retry", "the next round", "another state", "another hospital", "another study", "another table"}
+	names := []string{"a round", "its retry", "the next round", "another state", "another hospital", "another study", "another table"}
 	noises := []protocol.Vector{draw(nodes[0], 1, "a"), draw(nodes[0], 2, "a"), draw(nodes[0], 2, "b"), draw(nodes[0], 1, "b"),
 		draw(nodes[1], 1, "a"), draw(otherStudy, 1, "a"), draw(otherTable, 1, "a")}
 	for i, seed := range work.seeds {

@@ -3,6 +3,8 @@ package study
 import (
 	"cmp"
 	"fmt"
+
+	"consilium/internal/base/words"
 )
 
 // briefSampling adds what differential privacy covers in a training by DP-SGD, and what it does not.
@@ -18,9 +20,10 @@ func (s *Study) briefSampling(b *Brief) {
 		"If no column of your table identifies patients, the noise protects each row, and not each person.")
 
 	c, delta := s.sampled, cmp.Or(s.Privacy.Delta, DefaultDelta)
-	b.Exact = append(b.Exact, Fact{"Differential privacy", []string{
+	b.Exact = append(b.Exact, Fact{"Privacy", []string{
 		fmt.Sprintf("Epsilon = %v and delta = %v for each patient, by DP-SGD.", s.Privacy.Epsilon, delta),
 		fmt.Sprintf("At most %d steps, each with a secret random %.3g %% of the training patients.", c.Steps, 100*c.Sampling),
 		fmt.Sprintf("The noise is at least %v times the most that one patient adds to a step.", c.Multiplier),
+		fmt.Sprintf("That allows for %s whose own noise is left out or subtracted.", words.Count(max(1, s.Colluders), "hospital")),
 	}})
 }

@@ -55,8 +55,8 @@ func TestTheNoiseOfAProgramSurvivesDropoutsAndColluders(t *testing.T) {
 		plan, err := s.ExternalPlan(seven)
 		require.NoError(t, err)
 
-		m := plan.Mechanism()
-		if epsilon := privacy.Compose(DefaultDelta, s.Charge()); m.Noises != want || m.Charge != s.Charge() || epsilon > 3 || epsilon < 2.99 {
+		m, epsilon := plan.Mechanism(), privacy.Compose(DefaultDelta, s.Charge())
+		if m.Noises != want || m.Charge != s.Charge() || epsilon > 3 || epsilon < 2.99 {
 			t.Errorf("%q: the noise of %d hospitals, want %d; %+v is charged as %+v", top, m.Noises, want, m.Charge, s.Charge())
 		}
 		if plan.Rule.Metric != "" {
@@ -68,7 +68,8 @@ func TestTheNoiseOfAProgramSurvivesDropoutsAndColluders(t *testing.T) {
 func TestApproversReadWhatPrivacyTrusts(t *testing.T) {
 	s, err := parsePrivateProgram("", withEpsilon, clippingProgram)
 	require.NoError(t, err)
-	b := s.Brief(Members{Self: "Bern", Others: []string{"Aachen", "Chur", "Dresden"}, Thresholds: protocol.Thresholds{Parties: 4, Dropouts: 1}})
+	four := protocol.Thresholds{Parties: 4, Dropouts: 1}
+	b := s.Brief(Members{Self: "Bern", Others: []string{"Aachen", "Chur", "Dresden"}, Thresholds: four})
 
 	all := strings.Join(append(b.Seen, b.Possible...), " ")
 	for _, fact := range b.Exact {

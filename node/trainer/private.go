@@ -153,7 +153,7 @@ func (p *Plan) boundedMetrics() (names []string, ranges [][2]float64, err error)
 		}
 	}
 	if best := p.Rule.Metric; best != "" && !slices.Contains(names, best) {
-		return nil, nil, fmt.Errorf("best: with [privacy], only a mean with a range in metric_ranges has a joint value, and %s has none", best)
+		return nil, nil, fmt.Errorf("best: with [privacy], a joint metric is a mean with a range in metric_ranges, and %s has none", best)
 	}
 	return names, ranges, nil
 }

@@ -135,7 +135,7 @@ func TestNeighbouringTablesRevealTheSameUpToTheSensitivity(t *testing.T) {
 		for round, state := range states {
 			v, err := h.UpdateSampled(state, [32]byte{})
 			if err != nil || len(v) != len(before[round]) || !slices.Equal(v[:p.Parties], before[round][:p.Parties]) {
-				t.Fatalf("%s, round %d: an error, the length or the flags show the patient: %v\n%s", name, round, err, Last(s.log.Name(), 20))
+				t.Fatalf("%s, round %d: the length, a flag or an error differs: %v\n%s", name, round, err, Last(s.log.Name(), 20))
 			}
 
 			at := p.Parties
@@ -210,7 +210,8 @@ func TestTheFirstLayerShowsRowsOnlyWithoutPrivacy(t *testing.T) {
 			for offset := 0; offset < 8 && round > 0; offset++ {
 				weights, biases := sum[offset:], sum[offset+units*columns:]
 				for j := range units {
-					read[slices.IndexFunc(all, func(row patientRow) bool { return isQuotient(row.x, weights[j*columns:], biases[j]) })] = true
+					matches := func(row patientRow) bool { return isQuotient(row.x, weights[j*columns:], biases[j]) }
+					read[slices.IndexFunc(all, matches)] = true
 				}
 			}
 			state = next

@@ -138,7 +138,7 @@ func TestEveryEvaluationIsCharged(t *testing.T) {
 
 			want, err := p.private.Metrics(p.private.metrics.Ranges, evaluations)
 			if err != nil || want.Sensitivity != p.private.metrics.Sensitivity || gradients != p.private.Charge.Steps {
-				t.Errorf("%d rounds, evaluate_every = %d: %d gradients and %d evaluations are revealed", rounds, every, gradients, evaluations)
+				t.Errorf("%d rounds, evaluate_every = %d: %d gradients and %d evaluations", rounds, every, gradients, evaluations)
 			}
 		}
 	}

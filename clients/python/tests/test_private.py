@@ -84,6 +84,14 @@ class ClippedSums(unittest.TestCase):
         _, update = clipped(network(), [])
         self.assertFalse(update["values"][:-10].any())
 
+    def test_a_table_without_complete_rows_sums_to_zero(self):
+        private_round = {"private": dict(sample=[0], clip=CLIP, metrics=["loss"])}
+        for rows, marks in [("x,y\n", ""), ("x,y\n,no\n0.5,\n", "01")]:
+            with mock.patch("consilium.inspection.choose_metrics", return_value=(["loss"], False, 0)):
+                (_, update), _ = run(lambda: consilium.fit(nn.Linear(1, 1), inputs="x", outcome="y"), [private_round], rows, test=marks,
+                                     levels={"y": ["no", "yes"]}, ranges={"x": [0, 1]})
+            self.assertEqual((list(update["values"]), update["tested"]), ([0, 0], 0))
+
     def test_a_patient_who_fails_counts_as_zero(self):
         def step(model, batch):
             if (batch[0] == 77).any():
