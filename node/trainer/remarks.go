@@ -1,6 +1,10 @@
 package trainer
 
-import "consilium/internal/base/words"
+import (
+	"os"
+
+	"consilium/internal/base/words"
+)
 
 // remarks are the fields of a program's frames that are only for people.
 type remarks struct {
@@ -24,6 +28,20 @@ func (t *Trainer) logUnreadable(r remarks) {
 		t.unreadable = r.Unreadable
 		t.cfg.Logger.Warn("the program leaves out examples that it cannot read", "examples", r.Unreadable,
 			"help", "`hospital-node data check` finds damaged files, and the program's log names the causes")
+	}
+}
+
+// warnOfOldStart says that a first model may have learnt from other inputs than it gets now. A file of release 0.3.0 has no metadata,
+// but neither need one from elsewhere, so its origin cannot choose the reader as it does for predictions.
+func (t *Trainer) warnOfOldStart() {
+	if !t.Fit() {
+		return
+	}
+
+	file, _ := os.ReadFile(t.cfg.Start)
+	if parsed, err := parseTensorFile(file); err == nil && len(parsed.metadata) == 0 {
+		t.cfg.Logger.Warn("if release 0.3.0 trained the model of start, it gets other inputs or layers now: images are turned upright, " +
+			`MONOCHROME1 is inverted, and norm="group" keeps the activations inside BatchNorm`)
 	}
 }
 

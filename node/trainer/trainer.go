@@ -112,6 +112,9 @@ func (t *Trainer) finish() {
 func (t *Trainer) Start() ([]byte, error) {
 	if t.cfg.Start != "" {
 		values, err := t.ReadStart(t.cfg.Start)
+		if err == nil {
+			t.warnOfOldStart()
+		}
 		return t.begin(values), err
 	}
 	values, err := t.untrainedValues()

@@ -1,5 +1,5 @@
 """Replaces BatchNorm, whose output depends on the other examples of a hospital's batch, by GroupNorm (Wu and He, 2018)."""
-import copy, math
+import copy, math, warnings
 from typing import Any
 
 import torch
@@ -35,7 +35,11 @@ def replace(model: Any, norm: Any, keep_layers: bool = True) -> None:
 
 
 def _group_norm(layer: Any, keep_layers: bool) -> Any:
-    is_extended = keep_layers and not type(layer).forward.__module__.startswith("torch.nn.")
+    is_extended = not type(layer).forward.__module__.startswith("torch.nn.")
+    if is_extended and not keep_layers:
+        is_extended = False
+        warnings.warn(f"the model's file has no metadata, as those of release 0.3.0, which dropped the layers inside {type(layer).__name__}"
+                      ": they are dropped here too")
     if is_extended and not _normalises_then_applies_children(layer):
         raise SystemExit(f'norm="group" cannot replace {type(layer).__name__}, which does more than BatchNorm followed by its own '
                          "layers: build the model with GroupNorm")

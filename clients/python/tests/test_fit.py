@@ -145,7 +145,8 @@ class Norms(unittest.TestCase):
         x = torch.randn(4, 8)
         for keep in (True, False):
             model = nn.Sequential(NormAndGate())
-            norms.replace(model, "group", keep)
+            with contextlib.nullcontext() if keep else self.assertWarnsRegex(UserWarning, "0.3.0.*NormAndGate"):
+                norms.replace(model, "group", keep)
             want = functional.group_norm(x, 2)
             torch.testing.assert_close(model(x), want.relu() if keep else want)
             self.assertEqual(list(model.state_dict()), ["0.weight", "0.bias"])

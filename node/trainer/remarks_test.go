@@ -1,0 +1,56 @@
+package trainer
+
+import (
+	"bytes"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"consilium/internal/test/require"
+)
+
+func TestTheLogNamesTheDeviceAndCountsUnreadableExamples(t *testing.T) {
+	var log strings.Builder
+	s, err := packPython(t, "numpy", `
+import consilium, numpy as np
+for task in consilium.rounds([("w", np.zeros(1, "f4"))], device="cuda:0"):
+    task.answer(task.arrays(), 100, unreadable=min(task.number, 2))
+`, Config{Logger: slog.New(slog.NewTextHandler(&log, nil))})
+	require.NoError(t, err)
+
+	s.train(s.config(1, ""), nil, 4)
+	if text := log.String(); !strings.Contains(text, "device=cuda:0") || strings.Count(text, "cannot read") != 2 {
+		t.Errorf("the log should have the device, and a line for each new count:\n%s", text)
+	}
+}
+
+func TestAModelOfAnOldReleaseIsKnownAsOne(t *testing.T) {
+	s, err := packPython(t, "numpy", `
+import consilium, numpy as np
+for task in consilium.rounds([("w", np.zeros(1, "f4"))], method="fit"):
+    task.predictions([consilium.start().get("trained_by") == "0.3.0"])
+`, Config{})
+	require.NoError(t, err)
+
+	var present, old bytes.Buffer
+	require.NoError(t, s.plan.WriteModel(&present, floats(1)))
+	require.NoError(t, writeTensors(&old, withValues(s.plan.Tensors, floats(1)), nil))
+	for isOld, file := range [][]byte{present.Bytes(), old.Bytes()} {
+		var log strings.Builder
+		cfg := s.config(1, "")
+		cfg.Start, cfg.Logger = filepath.Join(t.TempDir(), "start.safetensors"), slog.New(slog.NewTextHandler(&log, nil))
+		require.NoError(t, os.WriteFile(cfg.Start, file, 0o600))
+		_, err := New(t.Context(), s.plan, cfg).Start()
+		if err != nil || strings.Count(log.String(), "0.3.0") != isOld {
+			t.Errorf("old %d, as start: %v, %s", isOld, err, &log)
+		}
+
+		model, err := s.plan.ReadTrained(file)
+		require.NoError(t, err)
+		if got, err := Predict(t.Context(), s.plan, s.config(1, ""), model, 1); err != nil || got[0] != float64(isOld) {
+			t.Errorf("old %d: the program is told %v, %v", isOld, got, err)
+		}
+	}
+}
