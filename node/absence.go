@@ -7,37 +7,39 @@ import (
 )
 
 const (
-	// noticedAfter is how long a hospital is away before the log says so. Short breaks are normal.
-	noticedAfter = 10 * time.Second
-	// explainedAfter replaces noticedAfter until the first dial has failed.
-	explainedAfter = dialTimeout + lookupTime + time.Second
-	// apartAfter is how long two hospitals try to connect before others pass messages on between them.
+	// logAbsenceAfter is how long a hospital must be disconnected before that is logged. Short interruptions are normal.
+	logAbsenceAfter = 10 * time.Second
+	// logUnexplainedAfter applies instead while no dial has failed yet, so that the log line can give a reason.
+	logUnexplainedAfter = dialTimeout + lookupTimeout + time.Second
+	// apartAfter is how long two hospitals try to connect before they ask others to forward their messages.
 	apartAfter = 3 * time.Second
 )
 
-// absence says since when a hospital is away, and whether the log has said so.
+// absence records since when a hospital has been disconnected, and whether that was logged.
 type absence struct {
-	since time.Time // zero while it is connected
-	told  bool
+	since  time.Time // zero while it is connected
+	logged bool
 }
 
-// noteAbsences is called once a second. It logs a line when a hospital is lost, and one when it is back.
-func (h *Hospital) noteAbsences(now time.Time) {
+// trackAbsences updates the absences at every tick of the status. It logs one line when a hospital is lost, and one when it is
+// back.
+func (h *Hospital) trackAbsences(now time.Time) {
 	for _, party := range h.Others() {
 		a, line := h.absenceOf(party), ""
 		switch {
 		case h.IsConnected(party):
-			if a.told {
+			if a.logged {
 				line = h.Name(party) + " is connected again"
 			}
 			a = absence{}
 		case a.since.IsZero():
 			a.since = now
-		case !a.told && now.Sub(a.since) >= noticedAfter:
-			if why := h.Unreachable(party); why != noAnswerYet || now.Sub(a.since) >= explainedAfter {
-				a.told, line = true, h.Name(party)+" is not connected: "+why
+		case !a.logged && now.Sub(a.since) >= logAbsenceAfter:
+			if why := h.Unreachable(party); why != noAnswerYet || now.Sub(a.since) >= logUnexplainedAfter {
+				a.logged, line = true, h.Name(party)+" is not connected: "+why
 			}
 		}
+
 		h.peers.mu.Lock()
 		h.peers.away[party] = a
 		h.peers.mu.Unlock()
@@ -53,21 +55,21 @@ func (h *Hospital) absenceOf(p protocol.Party) absence {
 	return h.peers.away[p]
 }
 
-// Apart returns the hospitals that this one has failed to connect to for a while. Those that may just be starting are left out.
+// Apart returns the hospitals that this one has been failing to dial for a while. It omits those that may just be starting.
 func (h *Hospital) Apart() (set protocol.Set) {
-	patience := h.Every(apartAfter)
+	threshold := h.Every(apartAfter)
 	h.peers.mu.Lock()
 	defer h.peers.mu.Unlock()
 	for party, a := range h.peers.away {
-		if !a.since.IsZero() && time.Since(a.since) >= patience && h.peers.failed[party] != "" {
+		if !a.since.IsZero() && time.Since(a.since) >= threshold && h.peers.dialFailure[party] != "" {
 			set.Add(protocol.Party(party))
 		}
 	}
 	return set
 }
 
-// away returns since when each missing hospital is away, by name.
-func (h *Hospital) away() map[string]time.Time {
+// awaySince returns, by name, when each disconnected hospital's absence began.
+func (h *Hospital) awaySince() map[string]time.Time {
 	all := map[string]time.Time{}
 	h.peers.mu.Lock()
 	defer h.peers.mu.Unlock()

@@ -13,9 +13,9 @@ import (
 	"github.com/multiformats/go-multiaddr"
 )
 
-// circuits is libp2p's transport through relays. It can have several connections with one hospital, each through another relay.
-// libp2p dials no hospital that is already connected. So circuits dials itself, and passes the connection to libp2p as if it had
-// accepted it.
+// circuits is a circuit relay v2 transport that can hold several connections to one hospital, each through a different relay.
+// libp2p never dials a peer that is already connected, so circuits dials by itself and hands the connection to libp2p's listener as
+// if it had been accepted.
 type circuits struct {
 	*client.Client
 	host     host.Host
@@ -23,13 +23,14 @@ type circuits struct {
 	ready    chan transport.CapableConn
 }
 
-// newCircuits adds the transport to a host.
+// newCircuits registers the transport with a host and starts to accept circuits.
 func newCircuits(h host.Host, u transport.Upgrader) (*circuits, error) {
 	c, err := client.New(h, u)
 	if err != nil {
 		return nil, err
 	}
 	t := &circuits{c, h, u, make(chan transport.CapableConn)}
+
 	n, ok := h.Network().(transport.TransportNetwork)
 	if !ok {
 		return nil, errors.New("this network takes no further transport")
@@ -40,26 +41,30 @@ func newCircuits(h host.Host, u transport.Upgrader) (*circuits, error) {
 	if err := n.Listen(multiaddr.StringCast("/p2p-circuit")); err != nil {
 		return nil, err
 	}
+
 	t.Start()
 	return t, nil
 }
 
 // dial connects to a hospital through a connected relay with which that hospital has a reservation.
 func (t *circuits) dial(ctx context.Context, relay, to peer.ID) error {
-	// A client dials a hospital through one relay at a time, and a silent relay would block the others. So each dial has its own
-	// client.
-	own, err := client.New(t.host, t.upgrader)
+	// A relay client dials a peer through one relay at a time, so a silent relay would block the others. Each dial therefore has a
+	// client of its own.
+	dialer, err := client.New(t.host, t.upgrader)
 	if err != nil {
 		return err
 	}
+
 	through, err := multiaddr.NewMultiaddr(fmt.Sprintf("/p2p/%s/p2p-circuit", relay))
 	if err != nil {
 		return err
 	}
-	conn, err := own.Dial(network.WithNoDial(ctx, "through a relay that is connected"), through, to)
+
+	conn, err := dialer.Dial(network.WithNoDial(ctx, "through a relay that is connected"), through, to)
 	if err != nil {
 		return err
 	}
+
 	select {
 	case t.ready <- conn:
 		return nil
@@ -68,27 +73,27 @@ func (t *circuits) dial(ctx context.Context, relay, to peer.ID) error {
 	}
 }
 
-// Listen begins to accept circuits.
+// Listen implements transport.Transport. Its listener also yields the connections that dial has made.
 func (t *circuits) Listen(a multiaddr.Multiaddr) (transport.Listener, error) {
 	l, err := t.Client.Listen(a)
 	if err != nil {
 		return nil, err
 	}
-	both := &circuitListener{Listener: l, ready: t.ready, over: make(chan struct{})}
+	both := &circuitListener{Listener: l, ready: t.ready, done: make(chan struct{})}
 	go both.accept()
 	return both, nil
 }
 
-// circuitListener returns circuits that others have dialled, and those that this hospital has.
+// circuitListener merges inbound circuits with those that this hospital has dialled.
 type circuitListener struct {
 	transport.Listener
 	ready chan transport.CapableConn
-	over  chan struct{}
+	done  chan struct{}
 	err   error // set when the listener has ended
 }
 
 func (l *circuitListener) accept() {
-	defer close(l.over)
+	defer close(l.done)
 	for {
 		c, err := l.Listener.Accept()
 		if err != nil {
@@ -99,12 +104,12 @@ func (l *circuitListener) accept() {
 	}
 }
 
-// Accept waits for the next one.
+// Accept returns the next circuit of either direction.
 func (l *circuitListener) Accept() (transport.CapableConn, error) {
 	select {
 	case c := <-l.ready:
 		return c, nil
-	case <-l.over:
+	case <-l.done:
 		return nil, l.err
 	}
 }
@@ -123,6 +128,6 @@ func relayOf(c network.Conn) peer.ID {
 	if err != nil {
 		return ""
 	}
-	id, _ := peer.Decode(text) // libp2p wrote it
+	id, _ := peer.Decode(text) // cannot fail: libp2p made the address
 	return id
 }

@@ -13,14 +13,14 @@ import (
 	"consilium/protocol"
 )
 
-// clockProtocol sends members the time here: 8 bytes, Unix time in milliseconds. Studies do not need it. It helps people to
-// understand why the times in two hospitals' logs differ.
+// clockProtocol serves this node's time as 8 bytes of Unix milliseconds. No study depends on clocks; the offsets only help
+// operators to compare two hospitals' logs.
 const clockProtocol = libp2p.ID("/consilium/clock/1")
 
 const clockTimeout = 5 * time.Second
 
-// tellTime answers a hospital that asks for the time.
-func tellTime(s network.Stream) {
+// serveClock handles a stream of clockProtocol.
+func serveClock(s network.Stream) {
 	_ = s.SetDeadline(time.Now().Add(clockTimeout))
 	if _, err := s.Write(binary.BigEndian.AppendUint64(nil, uint64(time.Now().UnixMilli()))); err != nil {
 		_ = s.Reset()
@@ -29,8 +29,8 @@ func tellTime(s network.Stream) {
 	_ = s.Close()
 }
 
-// askTime returns how far a connected hospital's clock is ahead of this one.
-func (h *Hospital) askTime(p protocol.Party) (time.Duration, error) {
+// measureClockOffset estimates how far a connected hospital's clock is ahead of this one, assuming a symmetric delay.
+func (h *Hospital) measureClockOffset(p protocol.Party) (time.Duration, error) {
 	ctx, cancel := context.WithTimeout(h.life, clockTimeout)
 	defer cancel()
 	s, err := h.NewStream(ctx, p, clockProtocol)
@@ -39,31 +39,33 @@ func (h *Hospital) askTime(p protocol.Party) (time.Duration, error) {
 	}
 	defer s.Reset()
 	_ = s.SetDeadline(time.Now().Add(clockTimeout))
+
 	asked := time.Now()
 	var answer [8]byte
 	if _, err := io.ReadFull(s, answer[:]); err != nil {
 		return 0, err
 	}
-	way := time.Since(asked) / 2
-	return time.UnixMilli(int64(binary.BigEndian.Uint64(answer[:]))).Sub(asked.Add(way)), nil
+
+	oneWay := time.Since(asked) / 2
+	return time.UnixMilli(int64(binary.BigEndian.Uint64(answer[:]))).Sub(asked.Add(oneWay)), nil
 }
 
-// clocks returns how many seconds the clocks of connected hospitals are ahead of this one, by name.
-func (h *Hospital) clocks() map[string]float64 {
+// clockOffsets returns, by name, how many seconds the clocks of connected hospitals are ahead of this one.
+func (h *Hospital) clockOffsets() map[string]float64 {
 	all := map[string]float64{}
 	connected := h.Connected()
 	h.peers.mu.Lock()
 	defer h.peers.mu.Unlock()
 	for _, party := range connected {
-		if ahead := h.peers.ahead[party]; ahead != nil {
+		if ahead := h.peers.clockOffset[party]; ahead != nil {
 			all[h.Name(party)] = ahead.Seconds()
 		}
 	}
 	return all
 }
 
-// ClockAhead returns by how many seconds this hospital's clock is ahead of the others'. It takes the median, so that one wrong
-// clock does not count. clocks is Status.Clocks.
+// ClockAhead estimates from Status.Clocks by how many seconds this hospital's clock is ahead of the others'. It takes the median,
+// which one wrong clock cannot move far.
 func ClockAhead(clocks map[string]float64) float64 {
 	var ahead []float64
 	for _, seconds := range clocks {
@@ -72,7 +74,8 @@ func ClockAhead(clocks map[string]float64) float64 {
 	if len(ahead) == 0 {
 		return 0
 	}
+
 	slices.Sort(ahead)
 	low, high := ahead[(len(ahead)-1)/2], ahead[len(ahead)/2]
-	return max(low, 0) + min(high, 0) // the smaller one of the middle two, and 0 when they contradict each other
+	return max(low, 0) + min(high, 0) // of the middle two the one nearer to 0, or 0 if their signs differ
 }

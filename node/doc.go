@@ -28,11 +28,46 @@
 //
 // # Packages below node
 //
-//   - rounds: secure aggregation, as one Sum or as many rounds of a Work of your own. It applies no disclosure rules by itself.
-//   - programs: interactive multi-party protocols, such as training on secret shares and distributed key generation.
-//   - job: a study file at one hospital, with its table, disclosure rules, record and results.
-//   - identity, roster and study: keys, members and study files, without any network.
+// Federations: who the members are.
 //
-// The others, such as service, page, proposal and store, are parts of the hospital-node command. So are the methods of Hospital
-// beyond Open, Listen, Addresses and Close.
+//   - identity: a hospital's Ed25519 key, and the signatures and sealed boxes made with it.
+//   - roster: the signed list of members, with its epoch and fault thresholds.
+//   - invitation: the rules and messages by which hospitals agree on a roster.
+//   - joining: the same over the network, for new and for running nodes.
+//   - ceremony: the stored state of a distributed Paillier key generation.
+//
+// Studies: what is computed, and who has agreed to it.
+//
+//   - study: the study file and its hash.
+//   - proposal: signed proposals and decisions, and the state that follows from them.
+//   - service: the daemon that exchanges them and runs approved studies, with its local API.
+//   - page: the web interface to that daemon.
+//   - job: one study at one hospital, from its table to its results.
+//
+// Computation: protocols driven over network and disk.
+//
+//   - rounds: secure aggregation, as one Sum or as many rounds of a Work of your own. It applies no disclosure rules by itself.
+//   - programs: interactive multi-party computation on secret shares, and key generation. It runs no training programs.
+//   - trainer: federated training with a user's program, such as a PyTorch script.
+//   - bulk: chunked peer-to-peer transfer of large updates and models.
+//   - frame: the encoding of streams.
+//
+// Disclosure control: what may leave the hospital.
+//
+//   - policy: the hospital's own disclosure rules, which no study overrides.
+//   - tables: snapshots of the patient table, and the comparison of one with the next.
+//   - memory: which patients earlier questions used, to warn of differencing attacks.
+//   - budget: the differential privacy accountant.
+//   - record: the hash-chained audit log.
+//
+// The home directory.
+//
+//   - store: the lock, and the write-ahead logs and state from which a study resumes.
+//   - results: the output files of a finished study.
+//   - documents: PDF attachments of studies.
+//   - backup: encrypted backups of a whole home.
+//   - nodetest: homes and federations for tests.
+//
+// A user of the library needs identity, roster and study, and then rounds, programs or job. The other packages are parts of the
+// hospital-node command, as are the methods of Hospital beyond Open, Listen, Addresses and Close.
 package node

@@ -13,12 +13,12 @@ import (
 	"consilium/model"
 )
 
-// AbortedError says that a study has ended without results, the same at all hospitals.
+// AbortedError reports that a study has ended permanently and without results. All hospitals reach the same verdict.
 type AbortedError struct {
 	Round       uint64   `json:"round"`
 	Why         string   `json:"why"`
 	Included    []string `json:"included,omitempty"` // hospitals whose updates are in the unusable sum
-	FalseUpdate bool     `json:"false_update"`       // one of these updates is not one that an honest hospital computes
+	FalseUpdate bool     `json:"false_update"`       // the sum proves that one of them is not an honest update
 }
 
 func (e *AbortedError) Error() string {
@@ -32,15 +32,15 @@ func (e *AbortedError) Error() string {
 	return text
 }
 
-// Unusable ends a study that cannot use the sum of a round.
+// Unusable returns the error that aborts a study because the sum of a round cannot be used.
 func Unusable(round uint64, included []string, err error) *AbortedError {
 	return &AbortedError{round, err.Error(), included, errors.Is(err, model.ErrFalseUpdate)}
 }
 
-// endedFile, in the folder of a study, says that the study has ended without results.
+// endedFile holds the AbortedError in the folder of an aborted study.
 const endedFile = "ended.json"
 
-// Keep makes the end of a study durable, in its folder.
+// Keep saves the error in the study's folder, so that the study stays aborted after a restart.
 func (e *AbortedError) Keep(dir string) error {
 	data, err := json.Marshal(e)
 	if err != nil {
@@ -49,7 +49,7 @@ func (e *AbortedError) Keep(dir string) error {
 	return durable.WriteFile(filepath.Join(dir, endedFile), data, 0o600)
 }
 
-// ReadEnd returns how a study has ended without results, or nil.
+// ReadEnd returns the error that Keep has saved in a study's folder, or nil if the study was not aborted.
 func ReadEnd(dir string) (*AbortedError, error) {
 	data, err := os.ReadFile(filepath.Join(dir, endedFile))
 	if errors.Is(err, fs.ErrNotExist) {

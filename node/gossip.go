@@ -15,13 +15,13 @@ import (
 )
 
 const (
-	maxGossip   = 256 << 10 // of a whole gossip message; ours are at most protocol.MaxMessage
+	maxGossip   = 256 << 10 // bytes of a pubsub message; a post has at most protocol.MaxMessage
 	gossipQueue = 1024
-	seenFor     = time.Minute // several hospitals may pass on the same message within it
+	seenTTL     = time.Minute // long enough to drop the copies that several hospitals forward
 )
 
-// messageID names a gossip message by its content. The signature in a post proves who wrote it, and TLS who sent it, so pubsub
-// signs nothing and its author field is never read.
+// messageID identifies a pubsub message by its topic and content. A post's own signature authenticates its author, and TLS its
+// sender, so pubsub signs nothing and its author field is never read.
 func messageID(m *pb.Message) string {
 	d := sha256.New()
 	d.Write([]byte(m.GetTopic()))
@@ -29,43 +29,45 @@ func messageID(m *pb.Message) string {
 	return string(d.Sum(nil)[:20])
 }
 
-// straight sends this hospital's messages to all connected subscribers, and forwards none.
-type straight struct {
+// directRouter is a pubsub router that floods this hospital's own messages to all connected subscribers and forwards nobody else's.
+// The members form a full mesh, where forwarding would only multiply the traffic.
+type directRouter struct {
 	pubsub.FloodSubRouter
 	self peer.ID
 }
 
-// GossipProtocol carries what hospitals post to all others.
+// GossipProtocol is the libp2p protocol ID of pubsub.
 const GossipProtocol = "/consilium/gossip/1"
 
-// Protocols returns the protocols of its streams.
-func (r *straight) Protocols() []libp2p.ID { return []libp2p.ID{GossipProtocol} }
+// Protocols implements pubsub.PubSubRouter.
+func (r *directRouter) Protocols() []libp2p.ID { return []libp2p.ID{GossipProtocol} }
 
-// Publish is called for every message that is new to this hospital.
-func (r *straight) Publish(m *pubsub.Message) {
+// Publish implements pubsub.PubSubRouter. It is called for every new message, including received ones.
+func (r *directRouter) Publish(m *pubsub.Message) {
 	if m.ReceivedFrom == r.self {
 		r.FloodSubRouter.Publish(m)
 	}
 }
 
-// Greet makes gossip open its stream to a connected hospital, if there is none. The library does that when the other hospital has
-// said which protocols it speaks. It never does if that took longer than five seconds, as on a busy machine.
+// Greet makes pubsub open its stream to a connected hospital, if there is none. The library does so when the identify protocol has
+// listed the peer's protocols, and never if that took more than five seconds, as it can on a busy machine. Greet therefore emits
+// the event that the library waits for.
 func (h *Hospital) Greet(p protocol.Party) {
-	speaks, err := h.Host.EventBus().Emitter(new(event.EvtPeerProtocolsUpdated))
+	emitter, err := h.Host.EventBus().Emitter(new(event.EvtPeerProtocolsUpdated))
 	if err != nil {
 		return // the host is closed
 	}
-	defer speaks.Close()
-	_ = speaks.Emit(event.EvtPeerProtocolsUpdated{Peer: h.PeerID(p), Added: []libp2p.ID{GossipProtocol}})
+	defer emitter.Close()
+	_ = emitter.Emit(event.EvtPeerProtocolsUpdated{Peer: h.PeerID(p), Added: []libp2p.ID{GossipProtocol}})
 }
 
-// newGossip makes the router for all studies. Each study has its own topics.
+// newGossip creates the pubsub instance that all studies share, each with topics of its own.
 //
 // pubsub.WithNoAuthor must stay out: it also rejects every message that names an author, as those of releases 0.1.0 and 0.2.0 do.
 func newGossip(h *Hospital) (*pubsub.PubSub, error) {
-	router, err := pubsub.NewPubSub(h.life, h.Host, &straight{self: h.Host.ID()}, pubsub.WithMaxMessageSize(maxGossip),
+	router, err := pubsub.NewPubSub(h.life, h.Host, &directRouter{self: h.Host.ID()}, pubsub.WithMaxMessageSize(maxGossip),
 		pubsub.WithPeerOutboundQueueSize(gossipQueue), pubsub.WithValidateQueueSize(gossipQueue),
-		pubsub.WithMessageSignaturePolicy(pubsub.StrictNoSign), pubsub.WithMessageIdFn(messageID), pubsub.WithSeenMessagesTTL(seenFor),
+		pubsub.WithMessageSignaturePolicy(pubsub.StrictNoSign), pubsub.WithMessageIdFn(messageID), pubsub.WithSeenMessagesTTL(seenTTL),
 		pubsub.WithRawTracer(&tracer{&h.Traffic}),
 	)
 	if err != nil {

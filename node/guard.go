@@ -16,17 +16,18 @@ import (
 )
 
 const (
-	mostHandshakes  = 1024 // over TCP at a time, from members' addresses, and as many from all others
-	memberAddresses = 8    // remembered for each member, which can announce any number
+	maxHandshakes      = 1024 // concurrent TCP handshakes from members' addresses, and as many from all others
+	maxMemberAddresses = 8    // allow-listed addresses of one member, which could announce any number
 )
 
-// guard prevents strangers from taking the places of members. Only a handshake shows who is calling. So guard limits handshakes,
-// and reserves places for those from members' addresses.
+// guard is the host's connection gater and resource manager, and keeps a flood of connections from locking members out. A caller's
+// identity is unknown until its handshake completes, so guard limits pending handshakes and keeps a separate pool for those from
+// members' addresses.
 //
-// Over TCP a new handshake is always accepted, in place of an old one. A QUIC handshake cannot be ended here, so libp2p refuses
-// new ones above its limits. The limits of TCP and QUIC are separate: a flood of one leaves the other open.
+// A new TCP handshake is always accepted, and evicts an old one if its pool is full. A QUIC handshake cannot be evicted from here,
+// so libp2p refuses new ones above its limits. TCP and QUIC are accounted separately, so a flood of one leaves the other usable.
 type guard struct {
-	coreconnmgr.ConnectionGater // knows the roster
+	coreconnmgr.ConnectionGater // decides who may connect
 	network.ResourceManager     // limits QUIC connections and all streams
 	tcp                         network.ResourceManager
 
@@ -40,6 +41,7 @@ type guard struct {
 	listed    map[peer.ID][]multiaddr.Multiaddr
 }
 
+// newGuard wraps a gater. If relays is set, the limits have room for the circuits of other members.
 func newGuard(roster coreconnmgr.ConnectionGater, relays bool) (*guard, error) {
 	scaling := rcmgr.DefaultLimits
 	allowCircuits(&scaling, relays)
@@ -49,38 +51,40 @@ func newGuard(roster coreconnmgr.ConnectionGater, relays bool) (*guard, error) {
 	if err != nil {
 		return nil, err
 	}
-	// guard limits the handshakes, and libp2p limits the connections of each member.
-	none := rcmgr.ResourceLimits{
+
+	// TCP has no system-wide limit on connections: the pools limit pending handshakes, and libp2p the connections of each member.
+	unlimited := rcmgr.ResourceLimits{
 		Conns:         rcmgr.Unlimited,
 		ConnsInbound:  rcmgr.Unlimited,
 		ConnsOutbound: rcmgr.Unlimited,
 		FD:            rcmgr.Unlimited,
 	}
-	tcp, err := newResources(rcmgr.PartialLimitConfig{System: none, Transient: none}.Build(limits))
+	tcp, err := newResources(rcmgr.PartialLimitConfig{System: unlimited, Transient: unlimited}.Build(limits))
 	if err != nil {
 		return nil, errors.Join(err, quic.Close())
 	}
-	most := min(mostHandshakes, rcmgr.NewFixedLimiter(limits).GetSystemLimits().GetFDLimit()/2)
+
+	limit := min(maxHandshakes, rcmgr.NewFixedLimiter(limits).GetSystemLimits().GetFDLimit()/2)
 	return &guard{
 		ConnectionGater: roster,
 		ResourceManager: quic,
 		tcp:             tcp,
-		members:         newHandshakes(most),
-		others:          newHandshakes(most),
+		members:         newHandshakes(limit),
+		others:          newHandshakes(limit),
 		allowlist:       rcmgr.GetAllowlist(quic),
 		listed:          map[peer.ID][]multiaddr.Multiaddr{},
 	}, nil
 }
 
-// newResources sets no limits for one address, because many hospitals may share it.
+// newResources returns a resource manager without per-address limits, because many hospitals may share one address.
 func newResources(limits rcmgr.ConcreteLimitConfig) (network.ResourceManager, error) {
 	none := []rcmgr.ConnLimitPerSubnet{}
 	return rcmgr.NewResourceManager(rcmgr.NewFixedLimiter(limits),
 		rcmgr.WithMetricsDisabled(), rcmgr.WithLimitPerSubnet(none, none), rcmgr.WithConnRateLimiters(&rate.Limiter{}))
 }
 
-// OpenConnection counts QUIC connections separately from the others. TCP connections use a descriptor each. Circuits through
-// relays use none.
+// OpenConnection charges QUIC connections to one resource manager, and TCP connections and circuits to the other. Only TCP
+// connections use a file descriptor.
 func (g *guard) OpenConnection(d network.Direction, descriptor bool, a multiaddr.Multiaddr) (network.ConnManagementScope, error) {
 	if isCircuit(a) {
 		return g.tcp.OpenConnection(d, false, a)
@@ -91,58 +95,61 @@ func (g *guard) OpenConnection(d network.Direction, descriptor bool, a multiaddr
 	return g.ResourceManager.OpenConnection(d, descriptor, a)
 }
 
-// VerifySourceAddress demands that a QUIC caller first proves to receive packets at its address. So no stranger can take places
-// under a member's address.
+// VerifySourceAddress demands address validation from every QUIC caller, so that nobody can spoof a member's address to fill its
+// pool.
 func (g *guard) VerifySourceAddress(net.Addr) bool { return true }
 
-// Close ends the accounting.
+// Close closes both resource managers.
 func (g *guard) Close() error { return errors.Join(g.ResourceManager.Close(), g.tcp.Close()) }
 
-// InterceptAddrDial learns members' addresses. libp2p looks up names before each dial, and asks about each address that it finds.
+// InterceptAddrDial learns the addresses of members. libp2p resolves names before each dial, and calls it with every result.
 func (g *guard) InterceptAddrDial(p peer.ID, a multiaddr.Multiaddr) bool {
 	if !g.ConnectionGater.InterceptAddrDial(p, a) {
 		return false
 	}
-	g.list(p, a)
+	g.allowAddress(p, a)
 	return true
 }
 
-// InterceptSecured is called after a handshake. A member may call from an address that the roster does not have.
+// InterceptSecured learns the address from which a member has completed a handshake, which need not be in the roster.
 func (g *guard) InterceptSecured(d network.Direction, p peer.ID, c network.ConnMultiaddrs) bool {
 	if !g.ConnectionGater.InterceptSecured(d, p, c) {
 		return false
 	}
-	g.list(p, c.RemoteMultiaddr())
+	g.allowAddress(p, c.RemoteMultiaddr())
 	return true
 }
 
-// list adds a member's address to the allow-list, in place of its oldest one if the list is full. It ignores circuits, which have
-// the relay's address.
-func (g *guard) list(p peer.ID, a multiaddr.Multiaddr) {
+// allowAddress adds a member's address to the allow-list, and evicts that member's oldest one beyond maxMemberAddresses. It ignores
+// guests, and circuits, whose address is the relay's.
+func (g *guard) allowAddress(p peer.ID, a multiaddr.Multiaddr) {
 	if isCircuit(a) || g.isGuest(p) {
 		return
 	}
+
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.allowlist.AllowedPeerAndMultiaddr(p, a) {
 		return
 	}
+
 	entry, err := peer.AddrInfoToP2pAddrs(&peer.AddrInfo{ID: p, Addrs: []multiaddr.Multiaddr{a}})
 	if err != nil || g.allowlist.Add(entry[0]) != nil {
 		return // not an IP address
 	}
+
 	listed := append(g.listed[p], entry[0])
-	if len(listed) > memberAddresses {
+	if len(listed) > maxMemberAddresses {
 		_ = g.allowlist.Remove(listed[0]) // it is in the list, so this cannot fail
 		listed = listed[1:]
 	}
 	g.listed[p] = listed
 }
 
-// begin accepts a TCP connection, and returns the scope that libp2p informs about its progress.
-func (g *guard) begin(c manet.Conn, scope network.ConnManagementScope) network.ConnManagementScope {
+// trackHandshake puts an inbound TCP connection into its pool, and returns a scope that removes it when the handshake ends.
+func (g *guard) trackHandshake(c manet.Conn, scope network.ConnManagementScope) network.ConnManagementScope {
 	if g.allowlist.Allowed(c.RemoteMultiaddr()) {
-		return g.members.begin(c, scope)
+		return g.members.add(c, scope)
 	}
-	return g.others.begin(c, scope)
+	return g.others.add(c, scope)
 }

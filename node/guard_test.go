@@ -67,12 +67,12 @@ func TestPlacesFollowAName(t *testing.T) {
 func TestMembersHaveFewAddresses(t *testing.T) {
 	g, member := guardOf(t)
 	address := func(i int) multiaddr.Multiaddr { return multiaddr.StringCast(fmt.Sprintf("/ip4/10.0.0.%d/tcp/1", i)) }
-	for i := range 3 * memberAddresses {
+	for i := range 3 * maxMemberAddresses {
 		g.InterceptAddrDial(member, address(i))
 	}
 	g.InterceptAddrDial("a stranger", address(100))
 	for i := range 101 {
-		if known := g.allowlist.Allowed(address(i)); known != (i >= 2*memberAddresses && i < 3*memberAddresses) {
+		if known := g.allowlist.Allowed(address(i)); known != (i >= 2*maxMemberAddresses && i < 3*maxMemberAddresses) {
 			t.Errorf("%v: %v", address(i), known)
 		}
 	}
@@ -106,7 +106,7 @@ func TestAFloodCrowdsOutItself(t *testing.T) {
 		c := &caller{from: from}
 		scope, err := g.OpenConnection(network.DirInbound, true, c.RemoteMultiaddr())
 		require.NoError(t, err)
-		return c, g.begin(c, scope)
+		return c, g.trackHandshake(c, scope)
 	}
 	g.InterceptAddrDial(member, multiaddr.StringCast("/ip4/10.0.0.1/tcp/1"))
 	known, _ := call("/ip4/10.0.0.1/tcp/5000")
@@ -114,7 +114,7 @@ func TestAFloodCrowdsOutItself(t *testing.T) {
 	through, scope := call("/ip4/10.0.0.3/tcp/5000")
 	require.NoError(t, scope.SetPeer(member))
 	var flood []*caller
-	for i := range 3 * g.others.most {
+	for i := range 3 * g.others.limit {
 		from := "/ip4/10.0.0.3/tcp/%d"
 		if i%2 == 0 {
 			from = "/ip6/2001:db8::%x/tcp/1" // one customer can have any number of addresses
@@ -137,11 +137,11 @@ func TestAFloodCrowdsOutItself(t *testing.T) {
 			open++
 		}
 	}
-	if open != g.others.most-2 {
-		t.Errorf("%d of the flood are open, of %d places", open, g.others.most)
+	if open != g.others.limit-2 {
+		t.Errorf("%d of the flood are open, of %d places", open, g.others.limit)
 	}
 	// A caller with many addresses takes no place of a member's address.
-	for i := range 2 * g.others.most {
+	for i := range 2 * g.others.limit {
 		call(fmt.Sprintf("/ip4/11.0.%d.%d/tcp/1", i/256, i%256))
 	}
 	if known.closed {
@@ -153,10 +153,10 @@ func TestAFloodCrowdsOutItself(t *testing.T) {
 func TestFailedHandshakesLeaveNothing(t *testing.T) {
 	g, _ := guardOf(t)
 	c := &caller{from: "/ip4/10.0.0.1/tcp/1"}
-	for range 2 * g.others.most {
+	for range 2 * g.others.limit {
 		scope, err := g.OpenConnection(network.DirInbound, true, c.RemoteMultiaddr())
 		require.NoError(t, err)
-		g.begin(c, scope).Done()
+		g.trackHandshake(c, scope).Done()
 	}
 	if c.closed || g.others.count != 0 || len(g.others.from) != 0 {
 		t.Errorf("%+v is left", g.others)

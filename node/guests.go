@@ -16,30 +16,30 @@ import (
 	"github.com/multiformats/go-multiaddr"
 )
 
-// JoinProtocol is for hospitals that join, and for members that send each other a new roster. Guests may use no other protocol.
+// JoinProtocol carries invitations and new rosters. It is the only protocol open to guests, the peers that hold an invitation and
+// are not in the roster.
 const JoinProtocol = libp2p.ID("/consilium/join/1")
 
-// ErrNotInvited says that a hospital refuses a guest.
+// ErrNotInvited reports that the inviting hospital does not admit this guest.
 var ErrNotInvited = errors.New("it answers, and does not know this invitation; it was withdrawn, or replaced by a later one")
 
-// errGuest refuses a stream from or to a guest.
+// errGuest refuses a guest's stream of any other protocol.
 var errGuest = errors.New("a guest speaks " + string(JoinProtocol) + " alone")
 
-// Admit admits the holders of these keys as guests, for JoinProtocol only. They replace the guests before them, whose connections
-// end.
-func (h *Hospital) Admit(guests []ed25519.PublicKey) error { return h.gate.invite(h.Host, guests) }
+// Admit replaces the set of guests by the holders of these keys, and disconnects former guests. Guests may use only JoinProtocol.
+func (h *Hospital) Admit(guests []ed25519.PublicKey) error { return h.gate.setGuests(h.Host, guests) }
 
-// Lobby is the network of a home that has no roster yet, where all hospitals are guests.
+// Lobby is the libp2p host of a home that has no roster yet, to which every peer is a guest.
 type Lobby struct {
 	Host host.Host
 	gate *gate
 	sent sentBytes
 }
 
-// NewLobby makes a lobby with a key. It does not listen yet.
+// NewLobby returns a lobby whose identity is key. It does not listen yet.
 func NewLobby(key ed25519.PrivateKey) (*Lobby, error) { return Settings{}.NewLobby(key) }
 
-// NewLobby makes a lobby that dials through the proxy of these settings.
+// NewLobby is like the function NewLobby, but dials through the proxy of these settings.
 func (s Settings) NewLobby(key ed25519.PrivateKey) (*Lobby, error) {
 	proxy, err := newWebProxy(s.Proxy)
 	if err != nil {
@@ -57,17 +57,17 @@ func (s Settings) NewLobby(key ed25519.PrivateKey) (*Lobby, error) {
 	return l, nil
 }
 
-// Admit does the same as Hospital.Admit. This home can also dial these guests.
-func (l *Lobby) Admit(guests []ed25519.PublicKey) error { return l.gate.invite(l.Host, guests) }
+// Admit is like Hospital.Admit. The lobby can dial only peers that it has admitted.
+func (l *Lobby) Admit(guests []ed25519.PublicKey) error { return l.gate.setGuests(l.Host, guests) }
 
-// Listen opens the addresses. An error is a *ListenError.
+// Listen listens on multiaddresses. Failure to bind one is a *ListenError.
 func (l *Lobby) Listen(addresses []string) error { return listen(l.Host, addresses) }
 
-// Close ends the connections.
+// Close closes the host and its connections.
 func (l *Lobby) Close() error { return l.Host.Close() }
 
-// Call opens a stream for JoinProtocol to the hospital with a key, at a multiaddress. An error says in plain words why that
-// failed, such as ErrNotInvited.
+// Call dials the hospital with the given key at a multiaddress, over TCP and QUIC, and opens a stream of JoinProtocol. An error is
+// ErrNotInvited, or a diagnosis for the operator.
 func (l *Lobby) Call(ctx context.Context, key ed25519.PublicKey, address string) (network.Stream, error) {
 	id, err := peerID(key)
 	if err != nil {
@@ -81,18 +81,20 @@ func (l *Lobby) Call(ctx context.Context, key ed25519.PublicKey, address string)
 		}
 		at.Addrs = append(at.Addrs, a)
 	}
+
 	if s, ok := l.Host.Network().(*swarm.Swarm); ok {
-		s.Backoff().Clear(id) // the caller waits between its attempts
+		s.Backoff().Clear(id) // the caller has a backoff of its own
 	}
 	var stream network.Stream
 	if err = l.Host.Connect(ctx, at); err == nil {
 		if stream, err = l.Host.NewStream(ctx, id, JoinProtocol); err == nil {
 			return stream, nil
 		}
-		if ctx.Err() == nil { // a refused hospital learns that only after the handshake
-			err = errTurnedAway
+		if ctx.Err() == nil { // the peer's gater closes the connection only after the handshake
+			err = errRejected
 		}
 	}
+
 	why := explain(at.Addrs, err, func(peer.ID) string { return anotherNode })
 	if why == refusesUs {
 		return nil, ErrNotInvited
@@ -105,7 +107,8 @@ func (g *gate) isGuest(p peer.ID) bool {
 	return guests != nil && (*guests)[p] && g.members.parties[p] == 0
 }
 
-func (g *gate) invite(h host.Host, keys []ed25519.PublicKey) error {
+// setGuests replaces the guests, and closes the connections that the gate no longer admits.
+func (g *gate) setGuests(h host.Host, keys []ed25519.PublicKey) error {
 	guests := map[peer.ID]bool{}
 	for _, key := range keys {
 		id, err := peerID(key)
@@ -114,16 +117,17 @@ func (g *gate) invite(h host.Host, keys []ed25519.PublicKey) error {
 		}
 		guests[id] = true
 	}
+
 	g.guests.Store(&guests)
 	for _, c := range h.Network().Conns() {
-		if !g.letsIn(c.RemotePeer()) {
+		if !g.admitsPeer(c.RemotePeer()) {
 			_ = c.Close()
 		}
 	}
 	return nil
 }
 
-// OpenStream is called before every stream, in both directions.
+// OpenStream restricts the streams of guests, in both directions, by wrapping their scope.
 func (g *guard) OpenStream(p peer.ID, d network.Direction) (network.StreamManagementScope, error) {
 	scope, err := g.ResourceManager.OpenStream(p, d)
 	if err == nil && g.isGuest(p) {
@@ -138,10 +142,10 @@ func (g *guard) isGuest(p peer.ID) bool {
 	return ok && gate.isGuest(p)
 }
 
-// guestStream is a stream with a guest. libp2p calls SetProtocol before any data is read.
+// guestStream is the resource scope of a guest's stream. libp2p calls its SetProtocol before any handler reads data.
 type guestStream struct{ network.StreamManagementScope }
 
-// SetProtocol admits only JoinProtocol, and the protocols that announce it.
+// SetProtocol allows only JoinProtocol and libp2p's identify protocols, which announce it.
 func (s guestStream) SetProtocol(id libp2p.ID) error {
 	if id != JoinProtocol && id != identify.ID && id != identify.IDPush {
 		return errGuest

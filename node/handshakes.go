@@ -12,21 +12,21 @@ import (
 	manet "github.com/multiformats/go-multiaddr/net"
 )
 
-// handshakes holds incoming TCP connections whose caller is not known yet. When there are too many, the address with the most of
-// them loses its oldest. So a flood displaces itself, and a member's handshake takes only a moment.
+// handshakes is a bounded pool of inbound TCP connections that are not authenticated yet. When it overflows, the source with the
+// most pending handshakes loses its oldest. A flood thus evicts itself, while a member's brief handshake gets through.
 type handshakes struct {
-	most int
+	limit int
 
 	mu    sync.Mutex
 	count int
 	from  map[netip.Prefix][]*handshake // oldest first
 }
 
-func newHandshakes(most int) *handshakes {
-	return &handshakes{most: most, from: map[netip.Prefix][]*handshake{}}
+func newHandshakes(limit int) *handshakes {
+	return &handshakes{limit: limit, from: map[netip.Prefix][]*handshake{}}
 }
 
-// handshake replaces libp2p's accounting of a connection, which is informed when the handshake has ended.
+// handshake wraps the resource scope of a connection, through which libp2p reports the end of the handshake.
 type handshake struct {
 	network.ConnManagementScope
 	conn manet.Conn
@@ -34,33 +34,35 @@ type handshake struct {
 	all  *handshakes
 }
 
-func (h *handshakes) begin(c manet.Conn, scope network.ConnManagementScope) *handshake {
-	n := &handshake{scope, c, source(c.RemoteMultiaddr()), h}
+func (h *handshakes) add(c manet.Conn, scope network.ConnManagementScope) *handshake {
+	n := &handshake{scope, c, sourcePrefix(c.RemoteMultiaddr()), h}
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.from[n.from] = append(h.from[n.from], n)
 	h.count++
-	if h.count > h.most {
-		var crowd []*handshake
+	if h.count > h.limit {
+		var largest []*handshake
 		for _, list := range h.from {
-			if len(list) > len(crowd) {
-				crowd = list
+			if len(list) > len(largest) {
+				largest = list
 			}
 		}
-		oldest := crowd[0]
+		oldest := largest[0]
 		h.remove(oldest)
-		_ = oldest.conn.Close() // its reader gets an error
+		_ = oldest.conn.Close() // fails the pending handshake
 	}
 	return n
 }
 
-// remove drops a handshake, if it is in the list. The caller holds h.mu.
+// remove takes a handshake out of the pool, if it is still there. The caller holds h.mu.
 func (h *handshakes) remove(n *handshake) {
 	list := h.from[n.from]
 	i := slices.Index(list, n)
 	if i < 0 {
 		return
 	}
+
 	h.count--
 	if len(list) == 1 {
 		delete(h.from, n.from)
@@ -69,26 +71,26 @@ func (h *handshakes) remove(n *handshake) {
 	h.from[n.from] = slices.Delete(list, i, i+1)
 }
 
-func (n *handshake) over() {
+func (n *handshake) finish() {
 	n.all.mu.Lock()
 	defer n.all.mu.Unlock()
 	n.all.remove(n)
 }
 
-// SetPeer is called when the handshake has shown who is calling.
+// SetPeer is called when the handshake has authenticated the caller.
 func (n *handshake) SetPeer(p peer.ID) error {
-	n.over()
+	n.finish()
 	return n.ConnManagementScope.SetPeer(p)
 }
 
 // Done is called when the connection has ended or failed.
 func (n *handshake) Done() {
-	n.over()
+	n.finish()
 	n.ConnManagementScope.Done()
 }
 
-// source returns an IPv4 address, or the IPv6 network of one customer.
-func source(a multiaddr.Multiaddr) netip.Prefix {
+// sourcePrefix returns the unit by which callers are counted: an IPv4 address, or the /64 of an IPv6 address.
+func sourcePrefix(a multiaddr.Multiaddr) netip.Prefix {
 	ip, _ := manet.ToIP(a) // TCP addresses have one
 	address, _ := netip.AddrFromSlice(ip)
 	address = address.Unmap()
@@ -116,5 +118,5 @@ func (l guardedListener) Accept() (manet.Conn, network.ConnManagementScope, erro
 	if err != nil {
 		return nil, nil, err
 	}
-	return c, l.guard.begin(c, scope), nil
+	return c, l.guard.trackHandshake(c, scope), nil
 }

@@ -11,65 +11,68 @@ import (
 )
 
 const (
-	pulseEvery = time.Second
-	// busyShare is the share of one processor above which a node computes: it is busy then, and not stuck. A waiting node uses
-	// less.
+	probeInterval = time.Second
+	// busyShare is the share of one processor above which a silent node counts as computing rather than stuck.
 	busyShare = 0.05
-	// longestComputing is how long a busy node may stay silent before it counts as stuck.
-	longestComputing = 15 * time.Minute
+	// maxBusySilence is how long a busy node may stay silent before it counts as stuck.
+	maxBusySilence = 15 * time.Minute
 )
 
-// pulse watches a loop in this process. The loop is stuck if it has not answered for long, and the process does not compute
-// either.
-type pulse struct {
+// watchdog tracks the liveness of one loop in this process. The loop is stuck if it has not answered for stuckAfter while the
+// process was nearly idle, or for maxBusySilence in any case.
+type watchdog struct {
 	what     string
 	answered time.Time
-	used     time.Duration // processor time until then
+	cpuTime  time.Duration // of the process at the last answer
 }
 
-type pulses struct {
+type watchdogs struct {
 	sync.Mutex
-	all []*pulse
+	all []*watchdog
 }
 
-// Watch calls alive repeatedly to see whether a loop still works, until the context ends. If the loop is stuck, /healthz,
-// `status` and `doctor` say so.
+// Watch probes a loop by calling alive once a second, until that fails or ctx ends. alive should block until the loop responds. A
+// loop that stops responding is reported under the name what by /healthz, `status` and `doctor`.
 func (h *Hospital) Watch(ctx context.Context, what string, alive func(context.Context) error) {
-	p := &pulse{what, time.Now(), processorTime()}
-	h.pulses.Lock()
-	h.pulses.all = append(h.pulses.all, p)
-	h.pulses.Unlock()
+	p := &watchdog{what, time.Now(), processorTime()}
+	h.watchdogs.Lock()
+	h.watchdogs.all = append(h.watchdogs.all, p)
+	h.watchdogs.Unlock()
+
 	h.Go(func() {
 		defer func() {
-			h.pulses.Lock()
-			defer h.pulses.Unlock()
-			h.pulses.all = slices.DeleteFunc(h.pulses.all, func(other *pulse) bool { return other == p })
+			h.watchdogs.Lock()
+			defer h.watchdogs.Unlock()
+			h.watchdogs.all = slices.DeleteFunc(h.watchdogs.all, func(other *watchdog) bool { return other == p })
 		}()
+
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
 		defer context.AfterFunc(h.life, cancel)()
+
 		for alive(ctx) == nil {
-			h.pulses.Lock()
-			p.answered, p.used = time.Now(), processorTime()
-			h.pulses.Unlock()
+			h.watchdogs.Lock()
+			p.answered, p.cpuTime = time.Now(), processorTime()
+			h.watchdogs.Unlock()
 			select {
 			case <-ctx.Done():
 				return
-			case <-time.After(pulseEvery):
+			case <-time.After(probeInterval):
 			}
 		}
 	})
 }
 
-// stuck names the loop that is stuck, or returns "".
-func (h *Hospital) stuck(now time.Time, used time.Duration) string {
-	h.pulses.Lock()
-	defer h.pulses.Unlock()
+// stuck describes the loops that are stuck, or returns "".
+func (h *Hospital) stuck(now time.Time, cpuTime time.Duration) string {
+	h.watchdogs.Lock()
+	defer h.watchdogs.Unlock()
+
 	var all []string
-	for _, p := range h.pulses.all {
+	for _, p := range h.watchdogs.all {
 		silent := now.Sub(p.answered)
-		computes := float64(used-p.used) >= busyShare*float64(silent) && silent < longestComputing
-		if silent >= stuckAfter && !computes {
+		busy := float64(cpuTime-p.cpuTime) >= busyShare*float64(silent) && silent < maxBusySilence
+		if silent >= stuckAfter && !busy {
 			all = append(all, fmt.Sprintf("%s: no step for %.0f s", p.what, silent.Seconds()))
 		}
 	}

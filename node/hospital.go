@@ -22,8 +22,9 @@ import (
 	"consilium/protocol"
 )
 
-// Hospital is one institution in its federation: its home, its key, and its connections with the other members. No other process
-// can open the home meanwhile. Studies run on a Hospital by rounds (package rounds) or by a program (package programs).
+// Hospital is one member of a federation: its open home directory, its identity, and its libp2p host with the connections to the
+// other members. It holds the home's lock until Close. Studies run on it by secure aggregation (package rounds) or by interactive
+// multi-party computation (package programs).
 type Hospital struct {
 	Home    string
 	Self    protocol.Party // its number in the roster
@@ -33,7 +34,7 @@ type Hospital struct {
 	Gossip  *pubsub.PubSub // each study has its own topics
 	Logger  *slog.Logger
 	Traffic Counters // of all studies
-	Tasks            // end before the hospital does
+	Tasks            // goroutines that Close waits for
 
 	identity  *identity.Identity
 	options   Options
@@ -48,48 +49,49 @@ type Hospital struct {
 	stop      context.CancelFunc
 	listen    sync.Once
 	listenErr error
-	study     studying
+	study     studySlot
 	monitor   monitor
 	moves     moves
-	pulses    pulses
+	watchdogs watchdogs
 	warnings  warnings
 }
 
-// Options replaces settings of a home. All fields are optional.
+// Options overrides the settings of a home. All fields are optional.
 type Options struct {
 	// Roster is the federation, signed by the members. The default is roster.toml in the home.
 	Roster *roster.Roster
-	// Listen has the multiaddresses to listen on. The default is those of config.toml. The port of a /tcp or /udp address may be
-	// 0 in tests.
+	// Listen lists the multiaddresses to listen on, by default those of config.toml. Tests may use port 0.
 	Listen []string
 	// Metrics is the address for Prometheus, such as 127.0.0.1:7412. If it is empty, there are no metrics.
 	Metrics string
-	// Relay connects other members that accept no connections with each other. Without Listen, config.toml decides.
+	// Relay makes this node a circuit relay between members that accept no inbound connections. If Listen is nil, config.toml
+	// decides.
 	Relay bool
-	// Logger receives what operators need. It never receives a patient's value, an update, a share or a key.
+	// Logger receives the operator's log, which never contains a patient's value, an update, a share or a key.
 	Logger *slog.Logger
 	// Dial replaces the roster's addresses of some hospitals, in tests.
 	Dial func(protocol.Party) []string
-	// Connected receives the connected hospitals after each change, in order. A testnet uses it.
+	// Connected is called with the connected hospitals after each change, in the order of the changes. Testnets use it.
 	Connected func([]protocol.Party)
-	// Dials limits how many dials run at a time among hospitals that share a process. Nil limits those of this hospital alone.
+	// Dials limits the concurrent dials of hospitals that share a process. If it is nil, this hospital has a limit of its own.
 	Dials *Turns
 	// NewHost replaces the libp2p host, in tests on a simulated network.
 	NewHost func(key crypto.PrivKey, gate coreconnmgr.ConnectionGater) (host.Host, error)
 }
 
-// NotAdmittedError says that the federation does not admit this hospital.
+// NotAdmittedError reports that this hospital cannot take part under its roster.
 type NotAdmittedError struct{ Why string }
 
 func (e *NotAdmittedError) Error() string { return "not admitted: " + e.Why }
 
-// RemovedError says that the others have agreed to continue without this hospital. A restart does not change that.
+// RemovedError reports that the other members have agreed on a roster without this hospital. A restart does not help.
 type RemovedError struct{ NotAdmittedError }
 
 func (e *RemovedError) Unwrap() error { return &e.NotAdmittedError }
 
-// Open opens a home. There are no connections before Listen. The error is store.ErrInUse if another process has the home open, or
-// a *NotAdmittedError. Otherwise it says what is wrong with the home's files.
+// Open locks a home, loads its identity and roster, and creates the libp2p host, which makes no connections before Listen. The
+// error is store.ErrInUse if another process has the home open, a *NotAdmittedError, or a description of what is wrong with the
+// home's files.
 func Open(home string, o Options) (_ *Hospital, err error) {
 	h := &Hospital{
 		Home:    home,
@@ -103,15 +105,18 @@ func Open(home string, o Options) (_ *Hospital, err error) {
 			_ = h.Close()
 		}
 	}()
+
 	if h.Logger == nil {
 		h.Logger = slog.New(slog.DiscardHandler)
 	}
+
 	if h.lock, err = store.LockHome(home); err != nil {
 		if why := NoRoom(home, err); why != "" {
 			err = errors.New(why)
 		}
 		return nil, err
 	}
+
 	if h.identity, err = identity.Load(home); err != nil {
 		return nil, err
 	}
@@ -128,15 +133,16 @@ func Open(home string, o Options) (_ *Hospital, err error) {
 		}
 		h.options.Listen, h.options.Relay = settings.Listen, settings.Relay
 	}
+
 	proxy, err := newWebProxy(settings.Proxy)
 	if err != nil {
 		return nil, err
 	}
-	return h, h.join(proxy)
+	return h, h.initHost(proxy)
 }
 
-// join finds this hospital in the roster, and makes its libp2p host.
-func (h *Hospital) join(proxy *webProxy) error {
+// initHost verifies the roster's signatures, finds this hospital in it, and creates the libp2p host and pubsub.
+func (h *Hospital) initHost(proxy *webProxy) error {
 	missing, err := h.Roster.Unsigned()
 	if err != nil {
 		return &NotAdmittedError{err.Error()}
@@ -145,11 +151,13 @@ func (h *Hospital) join(proxy *webProxy) error {
 		return &NotAdmittedError{fmt.Sprintf("the roster is not signed by %s: each runs `hospital-node cluster sign`",
 			strings.Join(missing, ", "))}
 	}
+
 	self, ok := h.Roster.Find(h.identity.Public())
 	if !ok {
 		return &NotAdmittedError{fmt.Sprintf("the key %s of this home is not in the roster of %s",
 			identity.Fingerprint(h.identity.Public()), h.Roster.Federation)}
 	}
+
 	h.Self, h.Signer = self, identity.NewSigner(h.identity, h.Roster.Keys())
 	if h.members, err = newMembers(h.Roster); err != nil {
 		return err
@@ -157,26 +165,31 @@ func (h *Hospital) join(proxy *webProxy) error {
 	if err := h.loadMoves(); err != nil {
 		return err
 	}
+
 	h.gate, h.refusals.count = &gate{members: h.members, proxy: proxy}, make([]int, h.Parties()+1)
 	h.peers = newPeers(h)
+
 	key, err := crypto.UnmarshalEd25519PrivateKey(h.identity.Private())
 	if err != nil {
 		return err
 	}
-	make := func(key crypto.PrivKey, g coreconnmgr.ConnectionGater) (host.Host, error) {
+
+	makeHost := func(key crypto.PrivKey, g coreconnmgr.ConnectionGater) (host.Host, error) {
 		return newHost(key, g, h.options.Relay, &h.monitor.sent)
 	}
 	if h.options.NewHost != nil {
-		make = h.options.NewHost
+		makeHost = h.options.NewHost
 	}
-	if h.Host, err = make(key, h.gate); err != nil {
+	if h.Host, err = makeHost(key, h.gate); err != nil {
 		return fmt.Errorf("make a libp2p host: %w", err)
 	}
+
 	h.Gossip, err = newGossip(h)
 	return err
 }
 
-// MayStudy returns an error if this hospital has consented to a successor of the roster.
+// MayStudy returns a *NotAdmittedError if this hospital has consented to a successor of the roster, after which it must not compute
+// under the old one.
 func (h *Hospital) MayStudy() error {
 	successor, err := roster.Consented(h.Home, h.Roster)
 	if err != nil || successor != "" {
@@ -186,31 +199,34 @@ func (h *Hospital) MayStudy() error {
 	return nil
 }
 
-// Listen accepts connections, and keeps this hospital connected to the others until it is closed. Register all handlers before: a
-// hospital that connects earlier finds no gossip here, and does not look again. Further calls do nothing.
+// Listen accepts connections, and keeps this hospital connected to the others until it is closed. Register all stream handlers
+// first, because a peer that finds no handler when it connects does not look again. Further calls return the result of the first.
 func (h *Hospital) Listen() error {
 	h.listen.Do(func() {
-		if h.listenErr = h.open(); h.listenErr == nil {
+		if h.listenErr = h.startListening(); h.listenErr == nil {
 			h.startMoves()
 			h.peers.start()
-			h.Go(h.keepStatus)
+			h.Go(h.statusLoop)
 		}
 	})
 	return h.listenErr
 }
 
-// open listens, or makes reservations with relays, and starts the metrics.
-func (h *Hospital) open() (err error) {
+// startListening starts the relay service, the transport through relays, the listeners and the metrics, as far as each is
+// configured.
+func (h *Hospital) startListening() (err error) {
 	if h.options.Relay {
 		if h.relay, err = newRelay(h.Host, h.gate); err != nil {
 			return fmt.Errorf("relay: %w", err)
 		}
 	}
-	if h.letsNobodyIn() {
+
+	if h.isOutboundOnly() {
 		if h.outbound, err = newOutbound(h); err != nil {
 			return fmt.Errorf("reach others through relays: %w", err)
 		}
 	}
+
 	if err := listen(h.Host, h.options.Listen); err != nil {
 		return err
 	}
@@ -223,7 +239,7 @@ func (h *Hospital) open() (err error) {
 // StudyDir returns the folder in the home for one study.
 func (h *Hospital) StudyDir(study protocol.Hash) string { return StudyDir(h.Home, study) }
 
-// StudyDir does the same for a home that is not open.
+// StudyDir returns the folder for one study in a home that need not be open.
 func StudyDir(home string, study protocol.Hash) string {
 	return filepath.Join(home, "studies", study.String()[:16])
 }
@@ -239,7 +255,7 @@ func (h *Hospital) Others() []protocol.Party {
 	return protocol.AllOf(h.Parties()).Minus(protocol.NewSet(h.Self)).Parties()
 }
 
-// Name returns a hospital's name, for people.
+// Name returns a hospital's name in the roster, for messages. Party 0 is any peer outside the roster.
 func (h *Hospital) Name(p protocol.Party) string {
 	if p == 0 {
 		return "a stranger"
@@ -250,11 +266,12 @@ func (h *Hospital) Name(p protocol.Party) string {
 // Addresses returns the addresses that the hospital listens on.
 func (h *Hospital) Addresses() []string { return addresses(h.Host) }
 
-// Close ends the connections. It releases the home when all tasks have ended.
+// Close closes the connections, waits for all tasks, and releases the home's lock. Further calls do nothing.
 func (h *Hospital) Close() error {
 	if !h.Tasks.Close() {
 		return nil
 	}
+
 	h.stop()
 	var errs []error
 	if h.relay != nil {
@@ -263,6 +280,7 @@ func (h *Hospital) Close() error {
 	if h.Host != nil {
 		errs = append(errs, h.Host.Close())
 	}
+
 	h.Wait()
 	if h.lock != nil {
 		errs = append(errs, h.lock.Unlock())
@@ -270,7 +288,7 @@ func (h *Hospital) Close() error {
 	return errors.Join(errs...)
 }
 
-// Sign signs bytes of a domain with this hospital's key: see identity.Identity.Sign.
+// Sign signs a message with this hospital's key, under a domain separator: see identity.Identity.Sign.
 func (h *Hospital) Sign(domain string, message []byte) []byte {
 	return h.identity.Sign(domain, message)
 }
@@ -280,7 +298,7 @@ func (h *Hospital) AddNoise(study protocol.Hash, state []byte, part protocol.Vec
 	return h.identity.AddNoise(study, state, part)
 }
 
-// DrawNoise does the same as AddNoise, and names the noise: see identity.Identity.DrawNoise.
+// DrawNoise is like AddNoise, and also returns an identifier of the noise: see identity.Identity.DrawNoise.
 func (h *Hospital) DrawNoise(study protocol.Hash, state []byte, part protocol.Vector) (name string, err error) {
 	return h.identity.DrawNoise(study, state, part)
 }
@@ -290,10 +308,10 @@ func (h *Hospital) SampleSeed(purpose protocol.Hash, state []byte) ([32]byte, er
 	return h.identity.SampleSeed(purpose, state)
 }
 
-// Public returns the key by which the roster names this hospital.
+// Public returns this hospital's public key, as listed in the roster.
 func (h *Hospital) Public() ed25519.PublicKey { return h.identity.Public() }
 
-// Isolate disconnects the hospital from the network, or connects it again. A testnet uses it.
+// Isolate disconnects the hospital from all peers, or lifts that. Testnets use it to inject faults.
 func (h *Hospital) Isolate(cut bool) {
 	if cut {
 		h.CutOff(Everybody)
@@ -302,12 +320,12 @@ func (h *Hospital) Isolate(cut bool) {
 	}
 }
 
-// CutOff disconnects the hospital from these others, and connects it to the rest again.
+// CutOff simulates a network partition: it blocks and disconnects the given hospitals, and unblocks all others.
 func (h *Hospital) CutOff(others protocol.Set) {
-	h.gate.apart.Store(&others)
+	h.gate.blocked.Store(&others)
 	h.peers.wake()
 	for _, c := range h.Host.Network().Conns() {
-		if h.gate.isAlone() || h.gate.isApart(h.gate.members.parties[c.RemotePeer()]) {
+		if h.gate.isIsolated() || h.gate.isBlocked(h.gate.members.parties[c.RemotePeer()]) {
 			_ = c.Close()
 		}
 	}

@@ -29,7 +29,7 @@ import (
 	"consilium/protocol"
 )
 
-// members maps the peer IDs of hospitals to their numbers.
+// members maps between party numbers and libp2p peer IDs.
 type members struct {
 	ids     []peer.ID // by party; 0 is empty
 	parties map[peer.ID]protocol.Party
@@ -56,58 +56,61 @@ func peerID(key ed25519.PublicKey) (peer.ID, error) {
 	return peer.IDFromPublicKey(public)
 }
 
-// gate admits the members of the roster, and guests for one protocol. libp2p calls it before it dials, and after a handshake has
-// shown who is calling.
+// gate is the connection gater. It admits the members of the roster and the current guests, and nobody else. libp2p consults it
+// before each dial and after each handshake.
 type gate struct {
 	members *members
 	proxy   *webProxy // nil: none
 	guests  atomic.Pointer[map[peer.ID]bool]
-	apart   atomic.Pointer[protocol.Set] // hospitals from which a testnet has disconnected this one
+	blocked atomic.Pointer[protocol.Set] // hospitals cut off by a simulated partition
 }
 
 var _ coreconnmgr.ConnectionGater = (*gate)(nil)
 
-// Everybody is the set of all possible hospitals.
+// Everybody is the set of all possible hospitals. Passed to CutOff, it blocks guests, too.
 var Everybody = protocol.AllOf(protocol.MaxParties)
 
-func (g *gate) isApart(p protocol.Party) bool {
-	apart := g.apart.Load()
+func (g *gate) isBlocked(p protocol.Party) bool {
+	apart := g.blocked.Load()
 	return apart != nil && apart.Has(p)
 }
 
-func (g *gate) isAlone() bool {
-	apart := g.apart.Load()
+func (g *gate) isIsolated() bool {
+	apart := g.blocked.Load()
 	return apart != nil && *apart == Everybody
 }
 
-func (g *gate) admits(p peer.ID) bool {
+func (g *gate) admitsMember(p peer.ID) bool {
 	party := g.members.parties[p]
-	return party != 0 && !g.isApart(party)
+	return party != 0 && !g.isBlocked(party)
 }
 
-func (g *gate) letsIn(p peer.ID) bool { return g.admits(p) || g.isGuest(p) && !g.isAlone() }
+func (g *gate) admitsPeer(p peer.ID) bool {
+	return g.admitsMember(p) || g.isGuest(p) && !g.isIsolated()
+}
 
-// InterceptPeerDial is called before a peer is dialled.
-func (g *gate) InterceptPeerDial(p peer.ID) bool { return g.letsIn(p) }
+// InterceptPeerDial allows dials to members and guests.
+func (g *gate) InterceptPeerDial(p peer.ID) bool { return g.admitsPeer(p) }
 
-// InterceptAddrDial is called before an address is dialled.
+// InterceptAddrDial also refuses addresses that would bypass a mandatory proxy.
 func (g *gate) InterceptAddrDial(p peer.ID, a multiaddr.Multiaddr) bool {
-	return g.letsIn(p) && !g.proxy.bypassedBy(a)
+	return g.admitsPeer(p) && !g.proxy.bypassedBy(a)
 }
 
-// InterceptAccept is called before it is known who is calling.
-func (g *gate) InterceptAccept(network.ConnMultiaddrs) bool { return !g.isAlone() }
+// InterceptAccept runs before the handshake, when the caller is unknown, so it refuses only while the hospital is isolated.
+func (g *gate) InterceptAccept(network.ConnMultiaddrs) bool { return !g.isIsolated() }
 
-// InterceptSecured is called when that is known.
+// InterceptSecured refuses an authenticated peer that is neither a member nor a guest.
 func (g *gate) InterceptSecured(_ network.Direction, p peer.ID, _ network.ConnMultiaddrs) bool {
-	return g.letsIn(p)
+	return g.admitsPeer(p)
 }
 
-// InterceptUpgraded accepts all, because the other methods have decided.
+// InterceptUpgraded allows every connection that has passed the other checks.
 func (g *gate) InterceptUpgraded(network.Conn) (bool, control.DisconnectReason) { return true, 0 }
 
-// newHost makes a libp2p host that does not listen yet. It uses TLS 1.3 (X25519MLKEM768) over TCP, and QUIC, with the roster as
-// allow-list. relays makes room for circuits of other hospitals. sent counts the bytes sent to each hospital.
+// newHost creates a libp2p host that does not listen yet. Its transports are TCP with TLS 1.3 (X25519MLKEM768) and QUIC, and g
+// decides who may connect. If relays is set, the resource limits have room for other hospitals' circuits. sent counts the bytes
+// sent to each hospital.
 func newHost(key crypto.PrivKey, g coreconnmgr.ConnectionGater, relays bool, sent metrics.Reporter) (host.Host, error) {
 	connections, err := connmgr.NewConnManager(2*protocol.MaxParties, 3*protocol.MaxParties)
 	if err != nil {
@@ -122,7 +125,7 @@ func newHost(key crypto.PrivKey, g coreconnmgr.ConnectionGater, relays bool, sen
 	resolver := libp2p.ChainOptions()
 	if gate, ok := g.(*gate); ok && gate.proxy != nil {
 		proxy = gate.proxy
-		resolver = libp2p.MultiaddrResolver(impatientResolver{swarm.ResolverFromMaDNS{Resolver: madns.DefaultResolver}})
+		resolver = libp2p.MultiaddrResolver(timeoutResolver{swarm.ResolverFromMaDNS{Resolver: madns.DefaultResolver}})
 	}
 
 	return libp2p.New(
@@ -135,9 +138,9 @@ func newHost(key crypto.PrivKey, g coreconnmgr.ConnectionGater, relays bool, sen
 				return direct, err
 			}
 			return &proxyTransport{direct, proxy, guard.upgrader, r}, nil
-		}), libp2p.Transport(quic.NewTransport, quic.WithTLSIdentityOption(timeless())),
+		}), libp2p.Transport(quic.NewTransport, quic.WithTLSIdentityOption(timelessCertificate())),
 		libp2p.WithDialTimeout(dialTimeout), libp2p.SwarmOpts(swarm.WithDialTimeoutLocal(dialTimeout)),
-		// After failures with some hospitals, these filters would block whole kinds of addresses for all.
+		// libp2p's black hole detection would block UDP or IPv6 for all hospitals after failures with some.
 		libp2p.UDPBlackHoleSuccessCounter(nil), libp2p.IPv6BlackHoleSuccessCounter(nil),
 		libp2p.ConnectionGater(guard), libp2p.ConnectionManager(connections), libp2p.ResourceManager(guard),
 		libp2p.DisableRelay(), libp2p.DisableMetrics(), libp2p.BandwidthReporter(sent), libp2p.DisableIdentifyAddressDiscovery(),
@@ -146,7 +149,7 @@ func newHost(key crypto.PrivKey, g coreconnmgr.ConnectionGater, relays bool, sen
 	)
 }
 
-// listen opens every address. Its error names the one that cannot be opened.
+// listen listens on every address, and names the first that fails.
 func listen(h host.Host, addresses []string) error {
 	for _, text := range addresses {
 		a, err := multiaddr.NewMultiaddr(text)
@@ -171,7 +174,7 @@ func addresses(h host.Host) []string {
 	return list
 }
 
-// ListenError says why an address cannot be opened.
+// ListenError reports an address that cannot be bound. Its text suggests a remedy for the common causes.
 type ListenError struct {
 	Address string
 	Cause   error
@@ -179,7 +182,7 @@ type ListenError struct {
 
 func (e *ListenError) Error() string {
 	what := e.Cause.Error()
-	is := func(errno syscall.Errno) bool { // libp2p wraps only the texts of several errors
+	is := func(errno syscall.Errno) bool { // libp2p keeps only the text of some errors
 		return errors.Is(e.Cause, errno) || strings.Contains(e.Cause.Error(), errno.Error())
 	}
 	switch {

@@ -11,9 +11,9 @@ import (
 	"consilium/node/store"
 )
 
-// Look says which hospitals this one reaches, for a person with a problem. If a node runs on the home, Look asks it and does not
-// disturb it. Otherwise Look dials all hospitals once. The others do not count that as a node that has started and stopped.
-// Errors are those of Open.
+// Look diagnoses which hospitals this one can reach. If a node runs on the home, Look reads its status without disturbing it.
+// Otherwise it dials every hospital once, in a way that the others do not mistake for a node that has started and stopped. Errors
+// are those of Open.
 func Look(ctx context.Context, home string, o Options) (Status, error) {
 	h, err := Open(home, o)
 	if errors.Is(err, store.ErrInUse) {
@@ -22,23 +22,26 @@ func Look(ctx context.Context, home string, o Options) (Status, error) {
 	if err != nil {
 		return Status{}, err
 	}
+
 	defer context.AfterFunc(ctx, h.stop)()
 	var all sync.WaitGroup
 	for _, party := range h.Others() {
-		all.Go(func() { h.peers.reach(party) })
+		all.Go(func() { h.peers.dial(party) })
 	}
 	all.Wait()
+
 	s := h.Status()
 	s.Running = false
 	return s, errors.Join(ctx.Err(), h.Close())
 }
 
-// lookAtRunning waits until a node that may have just started has tried all hospitals.
+// lookAtRunning returns the status of a running node, after waiting for the first dials of one that has just started.
 func lookAtRunning(ctx context.Context, home string) (Status, error) {
-	ctx, cancel := context.WithTimeout(ctx, dialTimeout+lookupTime)
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout+lookupTimeout)
 	defer cancel()
-	tick := time.NewTicker(statusEvery / 4)
+	tick := time.NewTicker(statusInterval / 4)
 	defer tick.Stop()
+
 	for {
 		s, err := ReadStatus(home)
 		if err != nil || !s.Running || !slices.Contains(slices.Collect(maps.Values(s.Unreachable)), noAnswerYet) {

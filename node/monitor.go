@@ -20,16 +20,16 @@ import (
 )
 
 const (
-	stuckAfter  = 30 * time.Second // without a status, which is due every second
-	scrapeLimit = 10 * time.Second
+	stuckAfter    = 30 * time.Second // silence after which the node counts as stuck; a status is due every second
+	scrapeTimeout = 10 * time.Second
 
-	metricsAgain = 30 * time.Second
+	metricsRetry = 30 * time.Second
 )
 
-// monitor holds what monitoring needs beyond the status. It contains no secrets and no counts of rows.
+// monitor holds what the metrics need beyond the status. It contains no secrets and no counts of rows.
 type monitor struct {
-	sent sentBytes
-	beat atomic.Pointer[time.Time] // of the last status; nil before the first
+	sent      sentBytes
+	heartbeat atomic.Pointer[time.Time] // time of the last status; nil before the first
 
 	mu      sync.Mutex
 	round   uint64
@@ -37,18 +37,20 @@ type monitor struct {
 	waiting map[string]time.Time // the missing hospitals, and since when each is missing
 }
 
-// note records a status, once a second.
-func (m *monitor) note(s Status) {
+// observe updates the heartbeat, and the start times of the current round and of each wait, from a new status.
+func (m *monitor) observe(s Status) {
 	now := time.Now()
-	m.beat.Store(&now)
+	m.heartbeat.Store(&now)
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if s.Round != m.round || m.since.IsZero() {
 		m.round, m.since = s.Round, now
 	}
+
 	waiting := map[string]time.Time{}
 	for _, name := range s.Waiting {
-		if since, before := m.waiting[name]; before {
+		if since, ok := m.waiting[name]; ok {
 			waiting[name] = since
 		} else {
 			waiting[name] = now
@@ -57,8 +59,8 @@ func (m *monitor) note(s Status) {
 	m.waiting = waiting
 }
 
-// sentBytes counts the bytes sent to each hospital. It implements only that part of libp2p's reporter, because the other methods
-// are never called.
+// sentBytes is a libp2p bandwidth reporter that counts the bytes sent to each peer. The embedded Reporter is nil: the host calls
+// only the four methods below.
 type sentBytes struct {
 	metrics.Reporter
 	to sync.Map // peer.ID to *atomic.Int64
@@ -73,7 +75,7 @@ func (*sentBytes) LogRecvMessage(int64) {}
 // LogRecvMessageStream does nothing.
 func (*sentBytes) LogRecvMessageStream(int64, libp2p.ID, peer.ID) {}
 
-// LogSentMessageStream is called for each write.
+// LogSentMessageStream counts the bytes of one write to a stream.
 func (b *sentBytes) LogSentMessageStream(n int64, _ libp2p.ID, to peer.ID) {
 	count, known := b.to.Load(to)
 	if !known {
@@ -89,7 +91,7 @@ func (b *sentBytes) read(to peer.ID) int64 {
 	return 0
 }
 
-// SentTo returns how many bytes this node has sent to a hospital, without encryption.
+// SentTo returns how many bytes this node has sent to a hospital, counted before encryption.
 func (h *Hospital) SentTo(party protocol.Party) int64 { return h.monitor.sent.read(h.PeerID(party)) }
 
 var (
@@ -117,19 +119,19 @@ var (
 
 var processStart = time.Now()
 
-// collectProcess returns the metrics that exist before a hospital does.
+// collectProcess emits the metrics of the process, which exist before a hospital is open.
 func collectProcess(all chan<- prometheus.Metric) {
 	all <- prometheus.MustNewConstMetric(buildMetric, prometheus.GaugeValue, 1, Version)
 	all <- prometheus.MustNewConstMetric(startMetric, prometheus.GaugeValue, float64(processStart.Unix()))
 }
 
-// metricsRoutes returns routes that have GET /metrics.
+// metricsRoutes returns a mux that serves the collectors at GET /metrics.
 func metricsRoutes(collectors ...prometheus.Collector) *http.ServeMux {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(collectors...)
 
 	routes := http.NewServeMux()
-	routes.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{MaxRequestsInFlight: 4, Timeout: scrapeLimit}))
+	routes.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{MaxRequestsInFlight: 4, Timeout: scrapeTimeout}))
 	return routes
 }
 
@@ -137,16 +139,16 @@ func newMonitorServer(routes http.Handler) *http.Server {
 	return &http.Server{
 		Handler:        routes,
 		ReadTimeout:    5 * time.Second,
-		WriteTimeout:   2 * scrapeLimit,
+		WriteTimeout:   2 * scrapeTimeout,
 		IdleTimeout:    time.Minute,
 		MaxHeaderBytes: 8 << 10,
 	}
 }
 
-// collector takes the metrics from the status when Prometheus asks for them.
+// collector derives the metrics from the status at each scrape.
 type collector struct{ hospital *Hospital }
 
-// Describe lists the metrics.
+// Describe implements prometheus.Collector.
 func (collector) Describe(all chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{upMetric, studiesMetric, roundMetric, secondsMetric, waitingMetric, sentMetric, refusedMetric,
 		undecidedMetric, failingMetric, versionMetric, backupMetric} {
@@ -154,12 +156,13 @@ func (collector) Describe(all chan<- *prometheus.Desc) {
 	}
 }
 
-// Collect returns the current values.
+// Collect implements prometheus.Collector.
 func (c collector) Collect(all chan<- prometheus.Metric) {
 	h := c.hospital
 	gauge := func(d *prometheus.Desc, value float64, labels ...string) {
 		all <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, labels...)
 	}
+
 	s := h.Status()
 	state, counts := s.state(), s.Studies
 	if counts == nil {
@@ -168,6 +171,7 @@ func (c collector) Collect(all chan<- prometheus.Metric) {
 	for _, each := range []string{"asked", "waiting", "running", "finished", "over"} {
 		gauge(studiesMetric, float64(counts[each]), each)
 	}
+
 	gauge(undecidedMetric, float64(len(s.Undecided)))
 	gauge(failingMetric, float64(s.Failing))
 	gauge(backupMetric, float64(max(0, backup.Latest(h.Home).Unix())))
@@ -184,27 +188,28 @@ func (c collector) Collect(all chan<- prometheus.Metric) {
 		seconds = time.Since(m.since).Seconds()
 	}
 	gauge(secondsMetric, seconds)
+
 	refused := h.Refusals()
 	for _, party := range h.Others() {
 		name, waited := h.Name(party), 0.0
 		if since, waiting := m.waiting[name]; waiting && slices.Contains(s.Waiting, name) {
 			waited = time.Since(since).Seconds()
 		}
-		gauge(upMetric, one(h.IsConnected(party)), name)
+		gauge(upMetric, indicator(h.IsConnected(party)), name)
 		gauge(waitingMetric, waited, name)
 		all <- prometheus.MustNewConstMetric(sentMetric, prometheus.CounterValue, float64(h.SentTo(party)), name)
 		all <- prometheus.MustNewConstMetric(refusedMetric, prometheus.CounterValue, float64(refused[name]), name)
 	}
 }
 
-func one(is bool) float64 {
+func indicator(is bool) float64 {
 	if is {
 		return 1
 	}
 	return 0
 }
 
-// state returns the state of the study, or "" if there is none.
+// state returns the label of the current study in studiesMetric, or "" if there is no study.
 func (s *Status) state() string {
 	switch {
 	case s.Study == "":
@@ -217,10 +222,12 @@ func (s *Status) state() string {
 	return "running"
 }
 
-// Monitor answers GET /metrics, for Prometheus, GET /healthz and GET /readyz. /healthz fails only if the node itself is stuck: a
-// restart would not bring missing hospitals back. /readyz fails while no quorum is connected.
+// Monitor serves GET /metrics for Prometheus, GET /healthz and GET /readyz. The liveness probe /healthz fails only if the node
+// itself is stuck, since a restart would not bring missing hospitals back. The readiness probe /readyz fails while no quorum is
+// connected.
 func (h *Hospital) Monitor() http.Handler {
 	all := metricsRoutes(collector{h}, prometheus.CollectorFunc(collectProcess))
+
 	all.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
 		if here, quorum := 1+len(h.Connected()), h.Roster.Thresholds().Quorum(); here < quorum {
 			http.Error(w, fmt.Sprintf("%d of %d hospitals are connected, and a quorum is %d", here, h.Parties(), quorum),
@@ -229,8 +236,9 @@ func (h *Hospital) Monitor() http.Handler {
 		}
 		fmt.Fprintln(w, "ok")
 	})
+
 	all.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) {
-		if beat := h.monitor.beat.Load(); beat != nil && time.Since(*beat) >= stuckAfter {
+		if beat := h.monitor.heartbeat.Load(); beat != nil && time.Since(*beat) >= stuckAfter {
 			http.Error(w, fmt.Sprintf("the node is stuck: no status for %.0f s", time.Since(*beat).Seconds()),
 				http.StatusServiceUnavailable)
 			return
@@ -241,6 +249,7 @@ func (h *Hospital) Monitor() http.Handler {
 		}
 		fmt.Fprintln(w, "ok")
 	})
+
 	return all
 }
 
@@ -249,17 +258,18 @@ func (h *Hospital) Monitor() http.Handler {
 func (h *Hospital) serveMonitor(address string) {
 	server := newMonitorServer(h.Monitor())
 	h.Go(func() { <-h.life.Done(); _ = server.Close() })
+
 	l, err := net.Listen("tcp", address)
-	h.warnings.noMetrics(address, err)
+	h.warnings.setMetricsError(address, err)
 	h.Go(func() {
 		for err != nil {
 			select {
 			case <-h.life.Done():
 				return
-			case <-time.After(metricsAgain):
+			case <-time.After(metricsRetry):
 			}
 			l, err = net.Listen("tcp", address)
-			h.warnings.noMetrics(address, err)
+			h.warnings.setMetricsError(address, err)
 		}
 		_ = server.Serve(l) // returns after Close
 	})

@@ -24,8 +24,9 @@ import (
 	"consilium/protocol"
 )
 
-// A hospital with a new address announces it in a signed move, which the others pass on. The roster stays, and studies are not
-// affected. Each home keeps the latest move of each hospital in addresses/NAME.json.
+// A move is a hospital's signed, numbered announcement of new addresses, which the members gossip to each other. It overrides the
+// roster's addresses without changing the roster, so studies are not affected. Each home keeps the latest move of each hospital in
+// addresses/NAME.json.
 const (
 	movesDir     = "addresses"
 	moveProtocol = libp2p.ID("/consilium/addresses/1")
@@ -37,12 +38,12 @@ const (
 type moves struct {
 	sync.Mutex
 	latest []*roster.Move // by party; nil if the roster's addresses are right
-	seen   time.Time      // last change of this hospital's own file
+	seen   time.Time      // modification time of this hospital's own file when it was last read
 }
 
 func moveFile(home, name string) string { return filepath.Join(home, movesDir, name+".json") }
 
-// KeepMove signs new addresses for this home's hospital. Its running node announces them.
+// KeepMove signs and saves new addresses for the home's own hospital. Its running node notices the file and announces them.
 func KeepMove(home string, r *roster.Roster, addresses []string) error {
 	id, err := identity.Load(home)
 	if err != nil {
@@ -52,12 +53,14 @@ func KeepMove(home string, r *roster.Roster, addresses []string) error {
 	if !ok {
 		return &NotAdmittedError{fmt.Sprintf("the key of %s is not in the roster of %s", home, r.Federation)}
 	}
+
 	number := uint64(time.Now().UnixMilli())
 	if last, err := readMove(home, r, p); err != nil {
 		return err
 	} else if last != nil { // the clock may have gone back
 		number = max(number, last.Number+1)
 	}
+
 	m, err := r.NewMove(id, number, addresses)
 	if err != nil {
 		return err
@@ -70,6 +73,7 @@ func writeMove(home, name string, m *roster.Move) error {
 	if err != nil {
 		return err
 	}
+
 	if err := os.MkdirAll(filepath.Join(home, movesDir), 0o700); err != nil {
 		return err
 	}
@@ -83,8 +87,9 @@ func readMove(home string, r *roster.Roster, p protocol.Party) (*roster.Move, er
 	if data == nil || err != nil {
 		return nil, err
 	}
+
 	m := &roster.Move{}
-	if json.Unmarshal(data, m) != nil { // the hospital sends it again
+	if json.Unmarshal(data, m) != nil { // the others will send the move again
 		return nil, nil
 	}
 	if of, err := r.CheckMove(m); err != nil || of != p || !r.Holds(p, m) {
@@ -93,7 +98,7 @@ func readMove(home string, r *roster.Roster, p protocol.Party) (*roster.Move, er
 	return m, nil
 }
 
-// AddressesIn returns the addresses at which others reach a member, as a home knows them.
+// AddressesIn returns a member's current addresses as a home knows them: those of its latest move, or else those of the roster.
 func AddressesIn(home string, r *roster.Roster, p protocol.Party) ([]string, error) {
 	m, err := readMove(home, r, p)
 	if err != nil || m == nil {
@@ -115,8 +120,8 @@ func (h *Hospital) loadMoves() error {
 	return nil
 }
 
-// textsOf returns the multiaddresses of a member.
-func (h *Hospital) textsOf(p protocol.Party) []string {
+// currentAddresses returns the multiaddresses of a member's latest move, or else those of the roster.
+func (h *Hospital) currentAddresses(p protocol.Party) []string {
 	h.moves.Lock()
 	defer h.moves.Unlock()
 	if m := h.moves.latest[p]; m != nil {
@@ -125,11 +130,11 @@ func (h *Hospital) textsOf(p protocol.Party) []string {
 	return h.Roster.Members[p-1].Addresses
 }
 
-// startMoves begins to exchange moves with the others.
+// startMoves registers the handler for moves, and sends the known moves over every new connection.
 func (h *Hospital) startMoves() {
 	h.Host.SetStreamHandler(moveProtocol, func(s network.Stream) {
 		h.Go(func() {
-			if err := h.hearMoves(s); err != nil {
+			if err := h.receiveMoves(s); err != nil {
 				h.Logger.Debug("hear where hospitals are", "error", err)
 				_ = s.Reset()
 				return
@@ -137,21 +142,23 @@ func (h *Hospital) startMoves() {
 			_ = s.Close()
 		})
 	})
-	h.OnConnect(func(p protocol.Party) { h.Go(func() { h.tellMoves(p) }) })
+	h.OnConnect(func(p protocol.Party) { h.Go(func() { h.sendMoves(p) }) })
 }
 
-// tellMoves sends a hospital all known moves. It sends nothing if there are none.
-func (h *Hospital) tellMoves(to protocol.Party) {
+// sendMoves sends a hospital all known moves, if there are any.
+func (h *Hospital) sendMoves(to protocol.Party) {
 	h.moves.Lock()
 	known := slices.DeleteFunc(slices.Clone(h.moves.latest), func(m *roster.Move) bool { return m == nil })
 	h.moves.Unlock()
 	if len(known) == 0 {
 		return
 	}
+
 	data, err := json.Marshal(known)
 	if err != nil {
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(h.life, moveTimeout)
 	defer cancel()
 	s, err := h.NewStream(ctx, to, moveProtocol)
@@ -159,6 +166,7 @@ func (h *Hospital) tellMoves(to protocol.Party) {
 		h.Logger.Debug("tell where hospitals are", "hospital", h.Name(to), "error", err)
 		return
 	}
+
 	_ = s.SetDeadline(time.Now().Add(moveTimeout))
 	if err := frame.Write(s, data); err != nil {
 		_ = s.Reset()
@@ -167,7 +175,8 @@ func (h *Hospital) tellMoves(to protocol.Party) {
 	_ = s.Close()
 }
 
-func (h *Hospital) hearMoves(s network.Stream) error {
+// receiveMoves verifies and applies a member's list of moves, and forwards the known moves if any was new.
+func (h *Hospital) receiveMoves(s network.Stream) error {
 	from := h.PartyOf(s.Conn().RemotePeer())
 	if from == 0 {
 		return errors.New("not in the roster")
@@ -177,65 +186,72 @@ func (h *Hospital) hearMoves(s network.Stream) error {
 	if err != nil {
 		return err
 	}
-	var heard []*roster.Move
-	if err := json.Unmarshal(data, &heard); err != nil || len(heard) > h.Parties() || slices.Contains(heard, nil) {
+
+	var received []*roster.Move
+	if err := json.Unmarshal(data, &received); err != nil || len(received) > h.Parties() || slices.Contains(received, nil) {
 		h.Refused(from, "addresses that cannot be read")
 		return errors.New("addresses that cannot be read")
 	}
-	news := false
-	for _, m := range heard {
+
+	changed := false
+	for _, m := range received {
 		if !slices.ContainsFunc(h.Roster.Members, func(member roster.Member) bool { return member.Key == m.Key }) {
-			continue // a new roster reaches one hospital after another
+			continue // the sender may have adopted a new roster already
 		}
 		p, err := h.Roster.CheckMove(m)
 		if err != nil {
 			h.Refused(from, err.Error())
 			return err
 		}
-		isNew, err := h.take(p, m)
+		isNew, err := h.applyMove(p, m)
 		if err != nil {
 			return err
 		}
-		news = news || isNew
+		changed = changed || isNew
 	}
-	if news {
-		h.spreadMoves(from)
+
+	if changed {
+		h.broadcastMoves(from)
 	}
 	return nil
 }
 
-// take keeps a new move, and dials the hospital at its new address.
-func (h *Hospital) take(p protocol.Party, m *roster.Move) (isNew bool, err error) {
+// applyMove saves a verified move if it is newer than the known one, and triggers a dial to the new address.
+func (h *Hospital) applyMove(p protocol.Party, m *roster.Move) (isNew bool, err error) {
 	h.moves.Lock()
 	defer h.moves.Unlock()
 	old := h.moves.latest[p]
 	if !h.Roster.Holds(p, m) || old != nil && old.Number >= m.Number {
 		return false, nil
 	}
+
 	if err := writeMove(h.Home, h.Name(p), m); err != nil {
 		return false, err
 	}
 	h.moves.latest[p] = m
+
 	h.Logger.Info(fmt.Sprintf("%s has another address: %s", h.Name(p), strings.Join(m.Addresses, ", ")))
 	h.peers.signal(p)
 	return true, nil
 }
 
-func (h *Hospital) spreadMoves(from protocol.Party) {
+// broadcastMoves sends the known moves to all connected hospitals except from.
+func (h *Hospital) broadcastMoves(from protocol.Party) {
 	for _, p := range h.Connected() {
 		if p != from {
-			h.Go(func() { h.tellMoves(p) })
+			h.Go(func() { h.sendMoves(p) })
 		}
 	}
 }
 
-// followOwnMove adopts addresses that `hospital-node address` has written since the node began. The node listens there, and
-// announces them. Existing connections stay.
+// followOwnMove picks up a move that `hospital-node address` has written while the node runs: it listens on the new addresses and
+// announces them. Existing connections stay open.
 func (h *Hospital) followOwnMove() {
 	info, err := os.Stat(moveFile(h.Home, h.Name(h.Self)))
 	if err != nil {
 		return
 	}
+
 	h.moves.Lock()
 	changed := !info.ModTime().Equal(h.moves.seen)
 	h.moves.seen = info.ModTime()
@@ -243,10 +259,12 @@ func (h *Hospital) followOwnMove() {
 	if !changed {
 		return
 	}
+
 	m, err := readMove(h.Home, h.Roster, h.Self)
 	if err != nil || m == nil {
 		return
 	}
+
 	h.moves.Lock()
 	old := h.moves.latest[h.Self]
 	isNew := old == nil || old.Number < m.Number
@@ -257,18 +275,21 @@ func (h *Hospital) followOwnMove() {
 	if !isNew {
 		return
 	}
-	h.listenAnew()
+
+	h.listenOnNewAddresses()
 	h.Logger.Info("this hospital has another address, and tells the others: " + strings.Join(m.Addresses, ", "))
-	h.spreadMoves(0)
+	h.broadcastMoves(0)
 }
 
-// listenAnew opens addresses that were added to config.toml since the node began. Old addresses stay open until the next start.
-func (h *Hospital) listenAnew() {
+// listenOnNewAddresses listens on the addresses that were added to config.toml since the node started. Removed ones stay open until
+// the next start.
+func (h *Hospital) listenOnNewAddresses() {
 	settings, err := ReadSettings(h.Home)
 	if err != nil {
 		h.Logger.Warn("read the new address", "error", err)
 		return
 	}
+
 	for _, address := range settings.Listen {
 		if slices.Contains(h.options.Listen, address) {
 			continue
@@ -281,19 +302,22 @@ func (h *Hospital) listenAnew() {
 	}
 }
 
-// AddressWarning says how a home's settings differ from the addresses that the other hospitals know. It returns "" if they agree.
+// AddressWarning returns a warning if the addresses in a home's settings differ from those that the other hospitals know, or else
+// "".
 func AddressWarning(home string, s Settings, r *roster.Roster, self protocol.Party) string {
 	known, err := AddressesIn(home, r, self)
 	if err != nil {
 		return ""
 	}
+
 	mine := BothKinds(s.Addresses)
-	same := func(a, b []string) bool {
+	subset := func(a, b []string) bool {
 		return !slices.ContainsFunc(a, func(x string) bool { return !slices.Contains(b, x) })
 	}
-	if same(mine, BothKinds(known)) && same(known, mine) {
+	if subset(mine, BothKinds(known)) && subset(known, mine) {
 		return ""
 	}
+
 	if len(s.Addresses) == 0 {
 		return fmt.Sprintf("the others dial this hospital at %s, and addresses in %s is empty: write them there again, "+
 			"or have the others dial no more with `hospital-node address none --home %s`",

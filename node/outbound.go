@@ -18,22 +18,22 @@ import (
 )
 
 const (
-	mostCircuits = 4 // with one hospital: libp2p allows 8 connections, and both sides may open some
-	askAgain     = 10 * time.Second
-	tryNext      = time.Second // a circuit that has not taken a stream by then may be stuck
+	maxCircuits    = 4 // dialled to one hospital: libp2p allows 8 connections, and both sides may dial
+	reserveRetry   = 10 * time.Second
+	circuitTimeout = time.Second // to open a stream on one circuit before the next is tried
 )
 
-// outbound is for a hospital that accepts no connections. It connects to the members that have an address. Others of its kind
-// reach it through members that relay. It has a reservation with all relays, and connections through several at once. So one slow
-// or broken relay does not delay it. It finds out who relays by asking.
+// outbound manages the relays of a hospital that accepts no inbound connections. Such a hospital dials the members that have an
+// address, and reaches other outbound-only members through relays. It discovers the relays by asking every member for a
+// reservation, and keeps circuits through several at once, so that one slow or broken relay does not delay it.
 type outbound struct {
-	hospital *Hospital
-	circuits *circuits
-	again    []chan struct{} // by party: signalled when it connects again, which may have cost the reservation
+	hospital    *Hospital
+	circuits    *circuits
+	reconnected []chan struct{} // by party: signalled at a new connection, since the old reservation may be gone
 
 	mu       sync.Mutex
-	asked    protocol.Set
-	relays   protocol.Set // members of asked that relay
+	asked    protocol.Set // members that were asked for a reservation
+	relays   protocol.Set // those that granted it
 	dialling map[circuit]bool
 	slow     map[circuit]bool // circuits that were slow to open a stream
 	warned   sync.Once
@@ -41,12 +41,12 @@ type outbound struct {
 
 type circuit struct{ relay, to protocol.Party }
 
-// letsNobodyIn reports whether others cannot dial this hospital.
-func (h *Hospital) letsNobodyIn() bool {
+// isOutboundOnly reports whether others cannot dial this hospital, because it does not listen or has no address.
+func (h *Hospital) isOutboundOnly() bool {
 	return len(h.options.Listen) == 0 || h.options.Dial == nil && !h.hasAddress(h.Self)
 }
 
-func (h *Hospital) hasAddress(p protocol.Party) bool { return len(h.dialled(p)) > 0 }
+func (h *Hospital) hasAddress(p protocol.Party) bool { return len(h.dialAddresses(p)) > 0 }
 
 func newOutbound(h *Hospital) (*outbound, error) {
 	guard, ok := h.Host.Network().ResourceManager().(*guard)
@@ -57,76 +57,84 @@ func newOutbound(h *Hospital) (*outbound, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	o := &outbound{
-		hospital: h,
-		circuits: circuits,
-		again:    make([]chan struct{}, h.Parties()+1),
-		dialling: map[circuit]bool{},
-		slow:     map[circuit]bool{},
+		hospital:    h,
+		circuits:    circuits,
+		reconnected: make([]chan struct{}, h.Parties()+1),
+		dialling:    map[circuit]bool{},
+		slow:        map[circuit]bool{},
 	}
-	for party := range o.again {
-		o.again[party] = make(chan struct{}, 1)
+	for party := range o.reconnected {
+		o.reconnected[party] = make(chan struct{}, 1)
 	}
 	return o, nil
 }
 
-// start asks all members to relay.
+// start asks every member for a reservation, and schedules the warning about too few relays.
 func (o *outbound) start() {
 	h := o.hospital
 	h.OnConnect(func(p protocol.Party) {
 		select {
-		case o.again[p] <- struct{}{}:
+		case o.reconnected[p] <- struct{}{}:
 		default:
 		}
 	})
+
 	for _, party := range h.Others() {
 		h.Go(func() { o.keepReservation(party) })
 	}
+
 	h.Go(func() {
 		select {
 		case <-h.life.Done():
-		case <-time.After(askAgain): // the hospital is offline, and so does not relay
+		case <-time.After(reserveRetry): // an offline member is never asked, so do not wait for all answers
 			o.warned.Do(o.warn)
 		}
 	})
 }
 
-// keepReservation keeps a reservation with a hospital, if that relays at all.
+// keepReservation requests and renews a reservation with one member, whenever there is a direct connection to it.
 func (o *outbound) keepReservation(relay protocol.Party) {
 	h, wait := o.hospital, time.Duration(0)
 	for {
 		select {
 		case <-h.life.Done():
 			return
-		case <-o.again[relay]:
+		case <-o.reconnected[relay]:
 		case <-time.After(wait):
 		}
-		wait = askAgain
+
+		wait = reserveRetry
 		if !h.isDirect(relay) {
 			continue
 		}
+
 		ctx := network.WithNoDial(h.life, "ask who is connected")
 		err := reserve(ctx, h.Host, h.members.ids[relay])
 		if err == nil {
 			wait = renewAfter
 		}
-		o.answered(relay, err == nil)
+		o.recordRelay(relay, err == nil)
 	}
 }
 
-// answered records whether a hospital relays.
-func (o *outbound) answered(party protocol.Party, relays bool) {
+// recordRelay records whether a member has granted a reservation. Once all members with an address have been asked, it warns if too
+// few did.
+func (o *outbound) recordRelay(party protocol.Party, relays bool) {
 	o.mu.Lock()
 	o.asked.Add(party)
 	o.relays = o.relays.Minus(protocol.NewSet(party))
 	if relays {
 		o.relays.Add(party)
 	}
+
 	all := true
 	for _, other := range o.hospital.Others() {
 		all = all && (o.asked.Has(other) || !o.hospital.hasAddress(other))
 	}
 	o.mu.Unlock()
+
 	if relays {
 		o.hospital.Logger.Debug("relays", "hospital", o.hospital.Name(party))
 		o.hospital.peers.wake() // other hospitals may be reachable through it now
@@ -141,19 +149,20 @@ func (o *outbound) warn() {
 	o.mu.Lock()
 	relays := o.relays.Parties()
 	o.mu.Unlock()
-	if text := o.hospital.fewRelays(relays); text != "" {
+	if text := o.hospital.relayWarning(relays); text != "" {
 		o.hospital.Logger.Warn(text)
 	}
 }
 
-// fewRelays says what follows if only these hospitals relay. It returns "" if they are enough.
-func (h *Hospital) fewRelays(relays []protocol.Party) string {
+// relayWarning describes the consequences of having only these relays. It returns "" if there are at least two, or none is needed.
+func (h *Hospital) relayWarning(relays []protocol.Party) string {
 	var others []string
 	for _, p := range h.Others() {
 		if !h.hasAddress(p) {
 			others = append(others, h.Name(p))
 		}
 	}
+
 	const cure = "relay = true in the config.toml of a hospital that others can reach"
 	switch {
 	case len(others) == 0 || len(relays) > 1:
@@ -166,8 +175,8 @@ func (h *Hospital) fewRelays(relays []protocol.Party) string {
 	}
 }
 
-// awaited says why a hospital that accepts no connections is not connected.
-func (h *Hospital) awaited(lost bool) string {
+// explainOutboundOnly explains why a member without an address is not connected. lost says that it was connected before.
+func (h *Hospital) explainOutboundOnly(lost bool) string {
 	if o := h.outbound; o != nil {
 		o.mu.Lock()
 		defer o.mu.Unlock()
@@ -181,9 +190,9 @@ func (h *Hospital) awaited(lost bool) string {
 	return "it connects to the others by itself, and has not come yet"
 }
 
-// connect opens missing circuits to a hospital that accepts no connections either. It returns when there is one.
+// connect dials the missing circuits to another outbound-only hospital in parallel, and returns as soon as there is a connection.
 func (o *outbound) connect(ctx context.Context, p protocol.Party) error {
-	h, free := o.hospital, o.free(p)
+	h, free := o.hospital, o.claimRelays(p)
 	results := make(chan error, len(free))
 	for _, relay := range free {
 		h.Go(func() {
@@ -194,6 +203,7 @@ func (o *outbound) connect(ctx context.Context, p protocol.Party) error {
 			results <- err
 		})
 	}
+
 	errs := []error{errors.New("no relay has a connection to it")}
 	for range free {
 		if h.IsConnected(p) {
@@ -209,23 +219,25 @@ func (o *outbound) connect(ctx context.Context, p protocol.Party) error {
 			return ctx.Err()
 		}
 	}
+
 	if h.IsConnected(p) {
 		return nil
 	}
 	return errors.Join(errs...)
 }
 
-// free returns relays through which a hospital can be dialled now. The caller has to dial them, because they are marked as being
-// dialled.
-func (o *outbound) free(to protocol.Party) []protocol.Party {
+// claimRelays picks random unused relays to a hospital, up to maxCircuits with those in use, and marks them as being dialled. The
+// caller must dial them and clear the marks.
+func (o *outbound) claimRelays(to protocol.Party) []protocol.Party {
 	h, used := o.hospital, map[peer.ID]bool{}
 	for _, c := range h.Host.Network().ConnsToPeer(h.members.ids[to]) {
 		relay := relayOf(c)
 		if relay == "" {
-			return nil // a direct connection is better than any
+			return nil // a direct connection needs no circuits
 		}
 		used[relay] = true
 	}
+
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	var free []protocol.Party
@@ -234,8 +246,9 @@ func (o *outbound) free(to protocol.Party) []protocol.Party {
 			free = append(free, relay)
 		}
 	}
+
 	rand.Shuffle(len(free), func(i, j int) { free[i], free[j] = free[j], free[i] })
-	free = free[:min(len(free), max(0, mostCircuits-len(used)))]
+	free = free[:min(len(free), max(0, maxCircuits-len(used)))]
 	for _, relay := range free {
 		o.dialling[circuit{relay, to}] = true
 	}
@@ -247,13 +260,14 @@ func (h *Hospital) isDirect(p protocol.Party) bool {
 	return slices.ContainsFunc(h.Host.Network().ConnsToPeer(h.members.ids[p]), func(c network.Conn) bool { return relayOf(c) == "" })
 }
 
-// newStream opens a stream through one of the relays. If that takes too long, it tries another one, and a slow relay comes last
-// from then on. newStream returns nil if no circuit is needed.
+// newStream opens a stream on a random circuit to a hospital. It moves on to the next circuit after circuitTimeout, and tries a
+// circuit that has failed last from then on. It returns nil and no error if the hospital is connected directly, or not at all.
 func (o *outbound) newStream(ctx context.Context, p protocol.Party, id libp2p.ID) (network.Stream, error) {
 	conns := o.hospital.Host.Network().ConnsToPeer(o.hospital.members.ids[p])
 	if len(conns) == 0 || o.hospital.isDirect(p) {
 		return nil, nil
 	}
+
 	through := func(c network.Conn) circuit { return circuit{o.hospital.PartyOf(relayOf(c)), p} }
 	var quick, slow []network.Conn
 	o.mu.Lock()
@@ -265,11 +279,12 @@ func (o *outbound) newStream(ctx context.Context, p protocol.Party, id libp2p.ID
 		}
 	}
 	o.mu.Unlock()
+
 	conns = append(quick, slow...)
 	last := len(conns) - 1
 	for _, c := range conns[:last] {
-		soon, cancel := context.WithTimeout(ctx, tryNext)
-		s, err := streamOn(soon, c, id)
+		attempt, cancel := context.WithTimeout(ctx, circuitTimeout)
+		s, err := streamOn(attempt, c, id)
 		cancel()
 		if err == nil {
 			return s, nil
@@ -281,15 +296,18 @@ func (o *outbound) newStream(ctx context.Context, p protocol.Party, id libp2p.ID
 	return streamOn(ctx, conns[last], id)
 }
 
+// streamOn opens a stream on a given connection and negotiates its protocol. Host.NewStream would choose the connection itself.
 func streamOn(ctx context.Context, c network.Conn, id libp2p.ID) (network.Stream, error) {
 	s, err := c.NewStream(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	stop := context.AfterFunc(ctx, func() { _ = s.Reset() })
 	if err = s.SetProtocol(id); err == nil {
 		err = multistream.SelectProtoOrFail(id, s)
 	}
+
 	if !stop() {
 		return nil, ctx.Err()
 	}

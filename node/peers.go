@@ -19,72 +19,76 @@ import (
 )
 
 const (
-	dialTimeout = 15 * time.Second // for one address: four round trips, and a slow line may take seconds for each
-	lookupTime  = 5 * time.Second  // in addition: for the name, and for addresses that are dialled later than others
-	firstRetry  = 200 * time.Millisecond
-	lastRetry   = 10 * time.Second
-	yieldDial   = 500 * time.Millisecond // the lower number lets the higher one dial first
-	dialsAtOnce = 8                      // a handshake takes milliseconds of the processor at both ends
-	dialTurn    = 2 * time.Second        // a dial that takes longer does not hold up the others
-	askEvery    = 10 * time.Minute       // how often to ask a hospital for its time
-	awayAfter   = 500 * time.Millisecond // a lost connection may be back before that
+	dialTimeout   = 15 * time.Second // for one address: four round trips, and a slow line may take seconds for each
+	lookupTimeout = 5 * time.Second  // on top of that: for DNS, and for addresses that libp2p dials late
+	minBackoff    = 200 * time.Millisecond
+	maxBackoff    = 10 * time.Second
+	dialDelay     = 500 * time.Millisecond // of the lower party number, so that two hospitals do not dial each other at once
+	maxDials      = 8                      // at a time: a handshake costs both ends milliseconds of processor time
+	dialTurn      = 2 * time.Second        // after which a slow dial no longer counts towards maxDials
+	clockInterval = 10 * time.Minute       // between two measurements of a hospital's clock
+	offlineAfter  = 500 * time.Millisecond // a lost connection may be back sooner
 )
 
 // peers keeps this hospital connected to the others, and knows which are offline.
 type peers struct {
-	hospital  *Hospital
-	mu        sync.Mutex
-	lost      []time.Time             // by party: when the last connection was lost; zero while connected or never seen
-	failed    []string                // by party: why the last dial failed
-	trouble   []string                // by party: why it takes no part although it is connected
-	ahead     []*time.Duration        // by party: how far its clock is ahead of this one; nil: not known yet
-	asked     []time.Time             // by party: when it was last asked for its time; zero after each new connection
-	away      []absence               // by party, as the log has reported it
-	versions  []string                // by party: its last known version of the program
-	otherwise []string                // by party: in what way it computes a study differently
-	watchers  []*func(protocol.Party) // called at each new connection
-	up        []chan struct{}         // by party: signalled when a connection is lost, to dial again
-	dials     *Turns
+	hospital      *Hospital
+	mu            sync.Mutex
+	lost          []time.Time             // by party: when the last connection was lost; zero while connected or never seen
+	dialFailure   []string                // by party: why the last dial failed
+	problem       []string                // by party: why it cannot take part although it is connected
+	clockOffset   []*time.Duration        // by party: how far its clock is ahead of this one; nil: not known yet
+	clockMeasured []time.Time             // by party; zero after each new connection
+	away          []absence               // by party, as the log has reported it
+	versions      []string                // by party: its last known version of the program
+	incompatible  []string                // by party: the last result of checkCompatibility
+	watchers      []*func(protocol.Party) // called at each new connection
+	redial        []chan struct{}         // by party: signalled when a connection is lost, to dial again
+	dials         *Turns
 
-	telling sync.Mutex // keeps the calls of a testnet's Connected in order
+	notifyMu sync.Mutex // keeps the calls of Options.Connected in order
 }
 
-// NewDials returns a limit on the dials at a time, for Options.Dials.
-func NewDials() *Turns { return NewTurns(dialsAtOnce, dialTurn) }
+// NewDials returns a limit on concurrent dials, to be shared through Options.Dials.
+func NewDials() *Turns { return NewTurns(maxDials, dialTurn) }
 
 func newPeers(h *Hospital) *peers {
 	size := h.Parties() + 1
 	p := &peers{
-		hospital:  h,
-		lost:      make([]time.Time, size),
-		away:      make([]absence, size),
-		versions:  make([]string, size),
-		otherwise: make([]string, size),
-		failed:    make([]string, size),
-		trouble:   make([]string, size),
-		ahead:     make([]*time.Duration, size),
-		asked:     make([]time.Time, size),
-		up:        make([]chan struct{}, size),
-		dials:     cmp.Or(h.options.Dials, NewDials()),
+		hospital:      h,
+		lost:          make([]time.Time, size),
+		away:          make([]absence, size),
+		versions:      make([]string, size),
+		incompatible:  make([]string, size),
+		dialFailure:   make([]string, size),
+		problem:       make([]string, size),
+		clockOffset:   make([]*time.Duration, size),
+		clockMeasured: make([]time.Time, size),
+		redial:        make([]chan struct{}, size),
+		dials:         cmp.Or(h.options.Dials, NewDials()),
 	}
-	for i := range p.up {
-		p.up[i] = make(chan struct{}, 1)
+
+	for i := range p.redial {
+		p.redial[i] = make(chan struct{}, 1)
 	}
 	return p
 }
 
-// start dials all hospitals, and continues to dial missing ones.
+// start subscribes to connection events, and starts a dialling loop for every other member.
 func (p *peers) start() {
 	h := p.hospital
-	h.Host.SetStreamHandler(clockProtocol, tellTime)
+	h.Host.SetStreamHandler(clockProtocol, serveClock)
+
 	h.Host.Network().Notify(&network.NotifyBundle{
 		ConnectedF:    func(_ network.Network, c network.Conn) { p.connected(h.PartyOf(c.RemotePeer())) },
 		DisconnectedF: func(_ network.Network, c network.Conn) { p.disconnected(h.PartyOf(c.RemotePeer())) },
 	})
+
 	for _, party := range h.Connected() { // these connected before the notifications began
-		p.tellWatchers(party)
+		p.notifyWatchers(party)
 	}
-	p.tell()
+	p.notifyConnected()
+
 	for _, party := range h.Others() {
 		h.Go(func() { p.keepDialling(party) })
 	}
@@ -97,15 +101,17 @@ func (p *peers) connected(party protocol.Party) {
 	if party == 0 {
 		return
 	}
+
 	p.mu.Lock()
-	p.lost[party], p.failed[party], p.trouble[party], p.asked[party] = time.Time{}, "", "", time.Time{}
+	p.lost[party], p.dialFailure[party], p.problem[party], p.clockMeasured[party] = time.Time{}, "", "", time.Time{}
 	p.mu.Unlock()
+
 	p.hospital.Logger.Debug("connected", "hospital", p.hospital.Name(party))
-	p.tell()
-	p.tellWatchers(party)
+	p.notifyConnected()
+	p.notifyWatchers(party)
 }
 
-func (p *peers) tellWatchers(party protocol.Party) {
+func (p *peers) notifyWatchers(party protocol.Party) {
 	p.mu.Lock()
 	watchers := p.watchers
 	p.mu.Unlock()
@@ -122,103 +128,113 @@ func (p *peers) disconnected(party protocol.Party) {
 	if p.hospital.IsConnected(party) {
 		return
 	}
+
 	p.mu.Lock()
-	if told, _ := p.hospital.Host.Peerstore().SupportsProtocols(p.hospital.PeerID(party), clockProtocol); len(told) > 0 {
-		p.lost[party] = time.Now() // a person's `doctor` does not count: its node may just be starting
+	if supported, _ := p.hospital.Host.Peerstore().SupportsProtocols(p.hospital.PeerID(party), clockProtocol); len(supported) > 0 {
+		p.lost[party] = time.Now() // only a node serves clockProtocol: the visit of `doctor` is no dropout
 	}
 	p.mu.Unlock()
+
 	p.hospital.Logger.Debug("disconnected", "hospital", p.hospital.Name(party))
-	p.tell()
+	p.notifyConnected()
 }
 
-// tell gives a testnet the connected hospitals.
-func (p *peers) tell() {
-	if told := p.hospital.options.Connected; told != nil {
-		p.telling.Lock()
-		defer p.telling.Unlock()
-		told(p.hospital.Connected())
+// notifyConnected passes the connected hospitals to Options.Connected, if that is set.
+func (p *peers) notifyConnected() {
+	if notify := p.hospital.options.Connected; notify != nil {
+		p.notifyMu.Lock()
+		defer p.notifyMu.Unlock()
+		notify(p.hospital.Connected())
 	}
 }
 
+// signal wakes the dialling loop of one hospital.
 func (p *peers) signal(party protocol.Party) {
 	select {
-	case p.up[party] <- struct{}{}:
+	case p.redial[party] <- struct{}{}:
 	default:
 	}
 }
 
 // wake dials all missing hospitals now.
 func (p *peers) wake() {
-	for party := range p.up {
+	for party := range p.redial {
 		p.signal(protocol.Party(party))
 	}
 }
 
-// keepDialling connects to one hospital whenever there is no connection. One side of a pair has to be reachable, so failures are
-// normal.
+// keepDialling redials one hospital whenever it is disconnected, with jittered exponential backoff. Only one side of a pair needs
+// to be reachable, so failures are normal.
 func (p *peers) keepDialling(party protocol.Party) {
-	h, retry := p.hospital, firstRetry
-	yield := time.Duration(0)
+	h, retry := p.hospital, minBackoff
+	delay := time.Duration(0)
 	if h.Self < party {
-		yield = h.Every(yieldDial)
+		delay = h.Every(dialDelay)
 	}
-	wait := yield
-	up := p.up[party]
+
+	wait := delay
+	redial := p.redial[party]
 	for {
 		select {
 		case <-h.life.Done():
 			return
-		case <-up:
-			retry = firstRetry
+		case <-redial:
+			retry = minBackoff
 		case <-time.After(wait):
 		}
-		err := p.reach(party)
-		if up = p.up[party]; err == nil {
-			retry, wait = firstRetry, h.Every(lastRetry)
+
+		err := p.dial(party)
+		if redial = p.redial[party]; err == nil {
+			retry, wait = minBackoff, h.Every(maxBackoff)
 			continue
 		}
-		if errors.Is(err, errTurnedAway) {
-			up = nil // the end of this connection is no reason to dial at once
+
+		if errors.Is(err, errRejected) {
+			redial = nil // a refused connection closes at once, which must not cut the backoff short
 		}
-		wait = yield + retry/2 + rand.N(retry)
-		retry = min(2*retry, lastRetry)
+		wait = delay + retry/2 + rand.N(retry)
+		retry = min(2*retry, maxBackoff)
 	}
 }
 
-// reach connects to a hospital, and asks it for the time now and then. If it cannot be reached, reach records why.
-func (p *peers) reach(party protocol.Party) error {
+// dial makes one attempt to connect, within the limit on concurrent dials. It records the diagnosis of a failure, or else refreshes
+// what is known of the hospital's clock and version.
+func (p *peers) dial(party protocol.Party) error {
 	h := p.hospital
-	over, ok := p.dials.Take(h.life)
+	release, ok := p.dials.Take(h.life)
 	if !ok {
 		return h.life.Err()
 	}
-	err := h.reach(h.life, party)
-	over()
+
+	err := h.dial(h.life, party)
+	release()
 	if err != nil {
 		h.Logger.Debug("dial", "hospital", h.Name(party), "error", err)
 		why := h.explain(party, err)
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.failed[party] = why
+		p.dialFailure[party] = why
 		return err
 	}
-	p.askTime(party)
-	h.noteVersion(party) // the connection has brought it by now
+
+	p.refreshClockOffset(party)
+	h.checkVersion(party) // identify has completed by now
 	return nil
 }
 
-// askTime records how far a hospital's clock is ahead, unless that was done recently.
-func (p *peers) askTime(party protocol.Party) {
+// refreshClockOffset measures a hospital's clock, unless that was done within clockInterval.
+func (p *peers) refreshClockOffset(party protocol.Party) {
 	p.mu.Lock()
-	due := time.Since(p.asked[party]) >= askEvery
+	due := time.Since(p.clockMeasured[party]) >= clockInterval
 	p.mu.Unlock()
 	if !due {
 		return
 	}
-	if ahead, err := p.hospital.askTime(party); err == nil {
+
+	if ahead, err := p.hospital.measureClockOffset(party); err == nil {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.ahead[party], p.asked[party] = &ahead, time.Now()
+		p.clockOffset[party], p.clockMeasured[party] = &ahead, time.Now()
 	}
 }
 
@@ -244,25 +260,26 @@ func (h *Hospital) Connected() []protocol.Party {
 	return list
 }
 
-// Offline returns the hospitals whose connection was lost and did not come back. One that has never connected may just be
-// starting.
+// Offline returns the hospitals whose connection was lost and has not come back. It omits those that have never connected, which
+// may just be starting.
 func (h *Hospital) Offline() (set protocol.Set) {
 	h.peers.mu.Lock()
 	defer h.peers.mu.Unlock()
 	for party, since := range h.peers.lost {
-		if !since.IsZero() && time.Since(since) >= awayAfter {
+		if !since.IsZero() && time.Since(since) >= offlineAfter {
 			set.Add(protocol.Party(party))
 		}
 	}
 	return set
 }
 
-// OnConnect calls f for every hospital that connects later, until remove is called.
+// OnConnect calls f at every new connection to a member, until remove is called.
 func (h *Hospital) OnConnect(f func(protocol.Party)) (remove func()) {
 	p := h.peers
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.watchers = append(slices.Clone(p.watchers), &f)
+
 	return func() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
@@ -275,30 +292,32 @@ func (h *Hospital) Connect(ctx context.Context, p protocol.Party) error {
 	if h.IsConnected(p) {
 		return nil
 	}
-	return h.reach(ctx, p)
+	return h.dial(ctx, p)
 }
 
-// reach connects to a hospital, directly or through several relays.
-func (h *Hospital) reach(ctx context.Context, p protocol.Party) error {
-	ctx, cancel := context.WithTimeout(ctx, dialTimeout+lookupTime)
+// dial connects to a hospital directly, or through relays if neither side accepts inbound connections.
+func (h *Hospital) dial(ctx context.Context, p protocol.Party) error {
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout+lookupTimeout)
 	defer cancel()
+
 	if h.outbound != nil && !h.hasAddress(p) {
 		return h.outbound.connect(ctx, p)
 	}
 	if h.IsConnected(p) {
 		return nil
 	}
+
 	if s, ok := h.Host.Network().(*swarm.Swarm); ok {
-		s.Backoff().Clear(h.members.ids[p]) // keepDialling waits between its attempts
+		s.Backoff().Clear(h.members.ids[p]) // keepDialling has a backoff of its own
 	}
 	err := h.Host.Connect(ctx, peer.AddrInfo{ID: h.members.ids[p], Addrs: h.addressesOf(p)})
 	if err == nil && !h.IsConnected(p) {
-		return errTurnedAway
+		return errRejected
 	}
 	return err
 }
 
-// NewStream opens a stream to a hospital.
+// NewStream opens a stream to a hospital, spreading streams over the circuits if there is no direct connection.
 func (h *Hospital) NewStream(ctx context.Context, p protocol.Party, id libp2p.ID) (network.Stream, error) {
 	if h.outbound != nil {
 		if s, err := h.outbound.newStream(ctx, p, id); s != nil || err != nil {
@@ -311,7 +330,7 @@ func (h *Hospital) NewStream(ctx context.Context, p protocol.Party, id libp2p.ID
 // addressesOf returns the multiaddresses of a hospital.
 func (h *Hospital) addressesOf(p protocol.Party) []multiaddr.Multiaddr {
 	var list []multiaddr.Multiaddr
-	for _, text := range h.dialled(p) {
+	for _, text := range h.dialAddresses(p) {
 		if a, err := multiaddr.NewMultiaddr(text); err == nil { // validated with the roster
 			list = append(list, a)
 		}
@@ -319,10 +338,10 @@ func (h *Hospital) addressesOf(p protocol.Party) []multiaddr.Multiaddr {
 	return list
 }
 
-// dialled returns the same addresses as texts.
-func (h *Hospital) dialled(p protocol.Party) []string {
+// dialAddresses returns the unparsed multiaddresses at which to dial a hospital.
+func (h *Hospital) dialAddresses(p protocol.Party) []string {
 	if h.options.Dial != nil {
 		return h.options.Dial(p)
 	}
-	return h.textsOf(p)
+	return h.currentAddresses(p)
 }

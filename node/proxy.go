@@ -25,8 +25,8 @@ const maxProxyHeader = 64 << 10
 // keys, so the proxy sees only who talks to whom, when and how much.
 type webProxy struct {
 	url       *url.URL
-	origin    string // where it was configured, for people
-	exclusive bool   // it is a setting of the home, so nothing is dialled directly that it applies to
+	origin    string // where it was configured, for messages
+	exclusive bool   // set in config.toml: addresses to which it applies are never dialled directly
 	choose    func(*url.URL) (*url.URL, error)
 }
 
@@ -122,7 +122,7 @@ func (p *webProxy) applies(target string) bool {
 	return err == nil && u != nil
 }
 
-// proxyError says why the proxy opened no tunnel.
+// proxyError reports why the proxy opened no tunnel.
 type proxyError struct{ text string }
 
 func (e *proxyError) Error() string { return e.text }
@@ -180,6 +180,7 @@ type byteByByte struct{ io.Reader }
 
 func (r byteByByte) Read(p []byte) (int, error) { return r.Reader.Read(p[:min(1, len(p))]) }
 
+// adviceFor suggests a remedy for the status with which a proxy has refused CONNECT.
 func adviceFor(status int) string {
 	switch {
 	case status == http.StatusProxyAuthRequired:

@@ -17,9 +17,9 @@ import (
 const (
 	// directHeadStart is how long a direct dial runs alone before the proxy of the environment is tried, too.
 	directHeadStart = 500 * time.Millisecond
-	// proxiedLookup bounds the lookup of a name for QUIC. Behind a proxy there is often no name server, and libp2p dials no address
+	// proxiedLookupTimeout bounds the lookup of a name for QUIC. Behind a proxy there is often no name server, and libp2p dials no address
 	// before it has resolved all.
-	proxiedLookup = 2 * time.Second
+	proxiedLookupTimeout = 2 * time.Second
 )
 
 // proxyTransport is the TCP transport of a node that has a proxy. It listens as usual.
@@ -41,7 +41,7 @@ func (t *proxyTransport) target(a multiaddr.Multiaddr) (string, bool) {
 	return target, err == nil && t.proxy.applies(target)
 }
 
-// CanDial also accepts names.
+// CanDial also accepts unresolved DNS names, if the proxy applies to them.
 func (t *proxyTransport) CanDial(a multiaddr.Multiaddr) bool {
 	_, proxied := t.target(a)
 	return proxied || t.Transport.CanDial(a)
@@ -170,7 +170,7 @@ func (c *tunnelConn) Stat() network.ConnStats {
 	return network.ConnStats{Stats: network.Stats{Extra: map[any]any{tunnelled{}: true}}}
 }
 
-// proxiedDialError says why an address was reached neither through the proxy nor directly.
+// proxiedDialError reports why an address was reached neither through the proxy nor directly.
 type proxiedDialError struct {
 	proxy  *webProxy
 	tunnel error
@@ -179,7 +179,7 @@ type proxiedDialError struct {
 
 func (e *proxiedDialError) Error() string { return errors.Join(e.tunnel, e.direct).Error() }
 
-// explain does what explainAt does. The proxy's answer outranks all that a dial without a handshake can show.
+// explain returns a diagnosis and its rank, like explainAt. The proxy's answer outranks every failure that precedes a handshake.
 func (e *proxiedDialError) explain(a multiaddr.Multiaddr, who func(peer.ID) string) (rank int, why string) {
 	const proxyRank = 4
 	_, where, _ := manet.DialArgs(a) // the transport has dialled it
@@ -209,11 +209,11 @@ func (p *webProxy) bypassedBy(a multiaddr.Multiaddr) bool {
 	return p.applies(net.JoinHostPort(a[0].Value(), a[1].Value()))
 }
 
-// impatientResolver gives up on a name after proxiedLookup.
-type impatientResolver struct{ network.MultiaddrDNSResolver }
+// timeoutResolver limits DNS lookups to proxiedLookupTimeout.
+type timeoutResolver struct{ network.MultiaddrDNSResolver }
 
-func (r impatientResolver) ResolveDNSComponent(ctx context.Context, a multiaddr.Multiaddr, limit int) ([]multiaddr.Multiaddr, error) {
-	ctx, cancel := context.WithTimeout(ctx, proxiedLookup)
+func (r timeoutResolver) ResolveDNSComponent(ctx context.Context, a multiaddr.Multiaddr, limit int) ([]multiaddr.Multiaddr, error) {
+	ctx, cancel := context.WithTimeout(ctx, proxiedLookupTimeout)
 	defer cancel()
 	return r.MultiaddrDNSResolver.ResolveDNSComponent(ctx, a, limit)
 }

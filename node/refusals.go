@@ -6,14 +6,14 @@ import (
 	"consilium/protocol"
 )
 
-// refusals counts useless messages of other hospitals.
+// refusals counts the invalid messages of each peer.
 type refusals struct {
 	sync.Mutex
 	count []int // by party
 }
 
-// Refused counts an invalid message of a hospital; 0 is a stranger. It logs only the first of a kind, so that a malicious peer
-// cannot fill the log.
+// Refused counts an invalid message from a hospital, or from a stranger if from is 0. Only the first three of each sender are
+// logged, so that a malicious peer cannot fill the log.
 func (h *Hospital) Refused(from protocol.Party, why string) {
 	h.refusals.Lock()
 	defer h.refusals.Unlock()

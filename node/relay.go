@@ -14,20 +14,19 @@ import (
 	"consilium/protocol"
 )
 
-// reservedFor is how long a relay keeps a reservation that is not renewed.
-const reservedFor = time.Hour
+// reservationTTL is how long a relay keeps a reservation that is not renewed.
+const reservationTTL = time.Hour
 
 // relayBuffer is the size of a buffer for copying between two hospitals. Each circuit has two.
 const relayBuffer = 16 << 10
 
-// streamWindow is what libp2p counts for each stream from its start, used or not.
+// streamWindow is the memory that libp2p reserves for every stream, whether it is used or not.
 const streamWindow = 256 << 10
 
-// relayResources has room for every member, even if all share one address. It also has room for as many circuits as a hospital
-// has with all others. There is no Limit: libp2p marks circuits that have one as limited, and then neither gossip nor streams use
-// them.
+// relayResources allows a reservation for every member, even if all share one IP address, and a hospital's circuits to all others.
+// It sets no Limit, because libp2p marks circuits with one as limited, and then uses them neither for pubsub nor for streams.
 var relayResources = relay.Resources{
-	ReservationTTL:        reservedFor,
+	ReservationTTL:        reservationTTL,
 	MaxReservations:       protocol.MaxParties,
 	MaxReservationsPerIP:  protocol.MaxParties,
 	MaxReservationsPerASN: protocol.MaxParties,
@@ -35,24 +34,24 @@ var relayResources = relay.Resources{
 	BufferSize:            relayBuffer,
 }
 
-// newRelay connects members that accept no connections with each other.
+// newRelay starts a circuit relay v2 service that only members may use.
 func newRelay(h host.Host, members *gate) (*relay.Relay, error) {
 	return relay.New(h, relay.WithResources(relayResources), relay.WithACL(members))
 }
 
-// AllowReserve reports whether others may reach a hospital through this one.
-func (g *gate) AllowReserve(p peer.ID, _ multiaddr.Multiaddr) bool { return g.admits(p) }
+// AllowReserve implements relay.ACLFilter: only members get a reservation.
+func (g *gate) AllowReserve(p peer.ID, _ multiaddr.Multiaddr) bool { return g.admitsMember(p) }
 
-// AllowConnect reports whether one hospital may reach another through this one.
+// AllowConnect implements relay.ACLFilter: both ends of a circuit must be members.
 func (g *gate) AllowConnect(from peer.ID, _ multiaddr.Multiaddr, to peer.ID) bool {
-	return g.admits(from) && g.admits(to)
+	return g.admitsMember(from) && g.admitsMember(to)
 }
 
-// allowCircuits makes room for the streams that carry circuits, which only members have. A relay has two for each pair of
-// hospitals, and a hospital has one for each other hospital.
+// allowCircuits raises the resource limits for the streams that carry circuits, which only members can open. A relay has two such
+// streams for each pair of hospitals, and an endpoint one for each peer.
 func allowCircuits(limits *rcmgr.ScalingLimitConfig, relays bool) {
 	const one, all = 4 * protocol.MaxParties, protocol.MaxParties * protocol.MaxParties
-	of := func(streams int) rcmgr.BaseLimit {
+	limit := func(streams int) rcmgr.BaseLimit {
 		return rcmgr.BaseLimit{
 			Streams:         2 * streams,
 			StreamsInbound:  streams,
@@ -60,13 +59,15 @@ func allowCircuits(limits *rcmgr.ScalingLimitConfig, relays bool) {
 			Memory:          int64(streams) * 3 * relayBuffer,
 		}
 	}
+
 	none := rcmgr.BaseLimitIncrease{}
-	limits.AddServiceLimit(relay.ServiceName, of(all), none)
-	limits.AddServicePeerLimit(relay.ServiceName, of(one), none)
+	limits.AddServiceLimit(relay.ServiceName, limit(all), none)
+	limits.AddServicePeerLimit(relay.ServiceName, limit(one), none)
 	for _, id := range []libp2p.ID{proto.ProtoIDv2Hop, proto.ProtoIDv2Stop} {
-		limits.AddProtocolLimit(id, of(all), none)
-		limits.AddProtocolPeerLimit(id, of(one), none)
+		limits.AddProtocolLimit(id, limit(all), none)
+		limits.AddProtocolPeerLimit(id, limit(one), none)
 	}
+
 	if system := &limits.SystemBaseLimit; relays {
 		system.Streams, system.StreamsInbound, system.StreamsOutbound = 2*all, all, all
 		system.Memory += all * streamWindow

@@ -13,34 +13,37 @@ import (
 )
 
 const (
-	reserveTimeout = 20 * time.Second
-	maxReserved    = 64 << 10 // bytes of an answer
-	// renewAfter is measured by this hospital's clock, and reservedFor by the relay's.
-	renewAfter = reservedFor / 2
+	reserveTimeout  = 20 * time.Second
+	maxReserveReply = 64 << 10 // bytes
+	// renewAfter is measured on this hospital's clock and reservationTTL on the relay's, so clock offsets do not matter.
+	renewAfter = reservationTTL / 2
 )
 
-// reserve asks a connected relay to let others reach this hospital through it. client.Reserve of libp2p compares the relay's time
-// with this machine's clock. So it refuses a relay whose clock is an hour behind.
+// reserve requests a reservation from a connected relay. It replaces libp2p's client.Reserve, which compares the expiry time with
+// the local clock and so rejects a relay whose clock is an hour behind.
 func reserve(ctx context.Context, h host.Host, relay peer.ID) error {
 	ctx, cancel := context.WithTimeout(ctx, reserveTimeout)
 	defer cancel()
+
 	s, err := h.NewStream(ctx, relay, proto.ProtoIDv2Hop)
 	if err != nil {
 		return err
 	}
 	defer s.Close()
 	_ = s.SetDeadline(time.Now().Add(reserveTimeout))
-	answer := util.NewDelimitedReader(s, maxReserved)
-	defer answer.Close()
+
+	reader := util.NewDelimitedReader(s, maxReserveReply)
+	defer reader.Close()
 	m := &pb.HopMessage{Type: pb.HopMessage_RESERVE.Enum()}
 	if err = util.NewDelimitedWriter(s).WriteMsg(m); err == nil {
 		m.Reset()
-		err = answer.ReadMsg(m)
+		err = reader.ReadMsg(m)
 	}
 	if err != nil {
 		_ = s.Reset()
 		return fmt.Errorf("ask a relay: %w", err)
 	}
+
 	if m.GetType() != pb.HopMessage_STATUS || m.GetStatus() != pb.Status_OK {
 		return fmt.Errorf("the relay answers %s", m.GetStatus())
 	}

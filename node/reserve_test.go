@@ -24,7 +24,7 @@ import (
 func answersWith(t *testing.T, relay host.Host, status pb.Status, until time.Time) {
 	relay.SetStreamHandler(proto.ProtoIDv2Hop, func(s network.Stream) {
 		defer s.Close()
-		asked := util.NewDelimitedReader(s, maxReserved)
+		asked := util.NewDelimitedReader(s, maxReserveReply)
 		defer asked.Close()
 		var m pb.HopMessage
 		if err := asked.ReadMsg(&m); err != nil || m.GetType() != pb.HopMessage_RESERVE {
@@ -59,7 +59,7 @@ func TestARelayWhoseClockIsBehind(t *testing.T) {
 		at := peer.AddrInfo{ID: relay.ID(), Addrs: relay.Addrs()}
 		require.NoError(t, hospital.Connect(t.Context(), at))
 
-		answersWith(t, relay, pb.Status_OK, time.Now().Add(reservedFor-2*time.Hour))
+		answersWith(t, relay, pb.Status_OK, time.Now().Add(reservationTTL-2*time.Hour))
 		if _, err := client.Reserve(t.Context(), hospital, at); err == nil {
 			t.Error("libp2p takes that relay, too: this program needs no reserve of its own")
 		}

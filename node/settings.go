@@ -21,13 +21,13 @@ import (
 	"consilium/node/roster"
 )
 
-// SettingsFile, in a home, has the settings that no flag overrides.
+// SettingsFile is the name of the configuration file in a home.
 const SettingsFile = "config.toml"
 
-// RosterFile, in a home, is the roster, unless another file is named.
+// RosterFile is the default name of the roster in a home.
 const RosterFile = "roster.toml"
 
-// Settings holds the settings of a home. explanations says what each of them means.
+// Settings is the content of SettingsFile. Explain documents each field.
 type Settings struct {
 	Name      string   `toml:"name"`
 	Listen    []string `toml:"listen"`
@@ -50,7 +50,7 @@ type Settings struct {
 	TechnicalContact      string `toml:"technical_contact,omitempty"`
 }
 
-// Explanation describes one setting for people: in a home's config.toml, in docs/cli.md and in `doctor`.
+// Explanation documents one setting for operators: in a home's config.toml, in docs/cli.md and in `doctor`.
 type Explanation struct {
 	Key     string
 	Meaning string
@@ -105,6 +105,7 @@ func (s Settings) explain() ([]Explanation, error) {
 	if err := toml.NewEncoder(&text).Encode(s); err != nil {
 		return nil, err
 	}
+
 	all := slices.Clone(explanations)
 	for line := range strings.Lines(text.String()) { // one for each setting that is not empty
 		key, value, _ := strings.Cut(strings.TrimSpace(line), " = ")
@@ -117,10 +118,10 @@ func (s Settings) explain() ([]Explanation, error) {
 	return all, nil
 }
 
-// ErrNoHome says that a folder is not a hospital's home.
+// ErrNoHome reports that a folder has no SettingsFile, and so is not a hospital's home.
 var ErrNoHome = errors.New("is missing")
 
-// whyNoHome says what a folder without settings may be, and what to do.
+// whyNoHome diagnoses a folder without settings, and suggests the next step.
 func whyNoHome(home string) string {
 	const help = "A new hospital's home is made by `hospital-node join`, `found` or `init`"
 	entries, err := os.ReadDir(home)
@@ -139,7 +140,7 @@ func whyNoHome(home string) string {
 	return fmt.Sprintf("%s is no hospital's folder. Look at --home. %s", home, help)
 }
 
-// ReadSettings reads the settings of a home. It makes Data a path that can be opened.
+// ReadSettings reads and validates the settings of a home. It resolves a relative Data path against the home.
 func ReadSettings(home string) (s Settings, err error) {
 	file := filepath.Join(home, SettingsFile)
 	data, err := os.ReadFile(file)
@@ -152,6 +153,7 @@ func ReadSettings(home string) (s Settings, err error) {
 	if err != nil {
 		return s, err
 	}
+
 	if err := strict.TOML(data, &s); err != nil {
 		return s, fmt.Errorf("%s: %w", file, err)
 	}
@@ -161,13 +163,14 @@ func ReadSettings(home string) (s Settings, err error) {
 	if err := s.CheckProxy(); err != nil {
 		return s, fmt.Errorf("%s: line %d: %w", file, strict.Line(string(data), "proxy"), err)
 	}
+
 	if s.Data != "" && !filepath.IsAbs(s.Data) {
 		s.Data = filepath.Join(home, s.Data)
 	}
 	return s, nil
 }
 
-// CheckProxy refuses a proxy through which no node can dial. The error does not show its password.
+// CheckProxy validates the proxy setting. The error does not show its password.
 func (s Settings) CheckProxy() error {
 	_, err := newWebProxy(s.Proxy)
 	return err
@@ -180,7 +183,7 @@ func isPort(text string) bool {
 
 var listenable = regexp.MustCompile(`^(/ip6zone/[^/]+)?/ip[46]/[^/]+/(tcp/\d+|udp/\d+/quic-v1)/?$`)
 
-// CheckListen refuses addresses on which a program cannot listen.
+// CheckListen validates listen addresses: each must be TCP or QUIC at an IP address and a port.
 func CheckListen(addresses []string) error {
 	for _, address := range addresses {
 		if err := roster.CheckAddress(address); err != nil {
@@ -194,8 +197,8 @@ func CheckListen(addresses []string) error {
 	return nil
 }
 
-// BothKinds adds a QUIC address for each TCP address, at the same port, and the other way round. Some VPNs drop large packets,
-// which breaks the handshake over TCP but not over QUIC. Some firewalls let only TCP through.
+// BothKinds adds the QUIC address with the same port for each TCP address, and vice versa. Either transport may fail alone: some
+// VPNs drop the large packets of the TCP handshake, and some firewalls pass only TCP.
 func BothKinds(addresses []string) []string {
 	all := slices.Clone(addresses)
 	for _, address := range addresses {

@@ -58,6 +58,7 @@ func (s Settings) Write(home string) error {
 	return err
 }
 
+// readOnlyError is an fs.ErrPermission with instructions for the operator as its text.
 type readOnlyError string
 
 func (e readOnlyError) Error() string { return string(e) }
@@ -108,6 +109,7 @@ func (s Settings) instructions(changes []int) string {
 	return strings.Join(steps, ", ") + ", and repeat the command"
 }
 
+// commented renders a new settings file, with each setting's meaning and default as a comment.
 func commented(all []Explanation) string {
 	text := "# Settings of this hospital's node, which reads them when it starts.\n"
 	for _, e := range all {

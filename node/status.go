@@ -15,7 +15,7 @@ import (
 	"consilium/node/store"
 )
 
-// Status says what a hospital does now. It contains no secrets.
+// Status is a snapshot of a node's activity, as printed by `status --json`. It contains no secrets.
 type Status struct {
 	Running     bool                 `json:"running"`
 	Finished    bool                 `json:"finished"` // the study
@@ -47,42 +47,42 @@ type Status struct {
 }
 
 const (
-	statusFile  = "status.json"
-	statusEvery = time.Second
+	statusFile     = "status.json"
+	statusInterval = time.Second
 )
 
-// studying holds the running study, as far as the status describes it.
-type studying struct {
+// studySlot lets one study or key ceremony at a time claim the hospital, and holds the callbacks that complete the status.
+type studySlot struct {
 	sync.Mutex
 	busy     bool
-	tell     func(*Status) // describes the last study
+	describe func(*Status) // describes the last study
 	overview func(*Status, bool)
 }
 
-// ErrStudying says that a hospital takes part in another study.
+// ErrStudying reports that the hospital is claimed by another study or by a key ceremony.
 var ErrStudying = errors.New("this hospital takes part in another study, or makes a key")
 
-// Study begins a study. tell adds its state to the status. One study runs at a time, until EndStudy. Otherwise Study returns
-// ErrStudying.
-func (h *Hospital) Study(tell func(*Status)) error {
+// Study claims the hospital for one study until EndStudy, or returns ErrStudying if it is claimed already. The callback adds the
+// study's state to each Status.
+func (h *Hospital) Study(describe func(*Status)) error {
 	h.study.Lock()
 	defer h.study.Unlock()
 	if h.study.busy {
 		return ErrStudying
 	}
-	h.study.busy, h.study.tell = true, tell
+	h.study.busy, h.study.describe = true, describe
 	return nil
 }
 
-// EndStudy makes room for the next study. Until that begins, the status describes this one.
+// EndStudy releases the hospital. The status still describes the last study until the next one begins.
 func (h *Hospital) EndStudy() {
 	h.study.Lock()
 	defer h.study.Unlock()
 	h.study.busy = false
 }
 
-// Overview lets whoever knows all studies complete each status, after the last study has described itself. studying is false if
-// that study no longer runs here. complete must not block.
+// Overview registers a callback through which the scheduler of studies completes each Status, after the last study has added its
+// state. studying is false if that study has ended. complete must not block.
 func (h *Hospital) Overview(complete func(s *Status, studying bool)) {
 	h.study.Lock()
 	defer h.study.Unlock()
@@ -110,8 +110,8 @@ func (h *Hospital) Status() Status {
 		Traffic:     h.Traffic.Read(),
 		Updated:     time.Now().UTC(),
 		Unreachable: h.unreachable(),
-		Clocks:      h.clocks(),
-		Away:        h.away(),
+		Clocks:      h.clockOffsets(),
+		Away:        h.awaySince(),
 		Stuck:       h.stuck(time.Now(), processorTime()),
 		Warnings:    h.Warnings(),
 		Version:     Version,
@@ -122,10 +122,11 @@ func (h *Hospital) Status() Status {
 	if differ := s.OtherVersions(); differ != "" {
 		s.Warnings = append(s.Warnings, differ)
 	}
+
 	h.study.Lock()
 	defer h.study.Unlock()
-	if h.study.tell != nil {
-		h.study.tell(&s)
+	if h.study.describe != nil {
+		h.study.describe(&s)
 	}
 	if h.study.overview != nil {
 		h.study.overview(&s, h.study.busy)
@@ -133,15 +134,17 @@ func (h *Hospital) Status() Status {
 	return s
 }
 
-// keepStatus writes the status into the home for `hospital-node status`, and once more at the end.
-func (h *Hospital) keepStatus() {
-	tick := time.NewTicker(h.Every(statusEvery))
+// statusLoop does the node's periodic work until it closes: it tracks absences and moves, and writes the status file for
+// `hospital-node status`. Only the last write is synced to disk.
+func (h *Hospital) statusLoop() {
+	tick := time.NewTicker(h.Every(statusInterval))
 	defer tick.Stop()
 	for {
-		h.noteAbsences(time.Now())
+		h.trackAbsences(time.Now())
 		h.followOwnMove()
 		s := h.Status()
-		h.monitor.note(s)
+		h.monitor.observe(s)
+
 		h.writeStatus(s, replaceUnsynced)
 		select {
 		case <-h.life.Done():
@@ -162,7 +165,7 @@ func replaceUnsynced(name string, data []byte, mode fs.FileMode) error {
 }
 
 func (h *Hospital) writeStatus(s Status, write func(string, []byte, fs.FileMode) error) {
-	if isLost(h.Home) { // a mount point has to stay empty
+	if isHomeMissing(h.Home) { // write nothing into an empty mount point
 		return
 	}
 	data, err := json.MarshalIndent(s, "", "  ")
@@ -174,12 +177,13 @@ func (h *Hospital) writeStatus(s Status, write func(string, []byte, fs.FileMode)
 	}
 }
 
-// ReadStatus reads the last status of a home's node, and whether the node runs now. A stopped node has no connections.
+// ReadStatus reads the last status that a home's node has written, and checks whether the node still runs. If not, it clears the
+// connections.
 func ReadStatus(home string) (Status, error) {
 	var s Status
 	data, err := os.ReadFile(filepath.Join(home, statusFile))
 	if errors.Is(err, fs.ErrNotExist) {
-		if _, missing := ReadSettings(home); isLost(home) && missing != nil {
+		if _, missing := ReadSettings(home); isHomeMissing(home) && missing != nil {
 			return s, missing
 		}
 		return s, fmt.Errorf("no node has run on %s", home)
@@ -187,12 +191,14 @@ func ReadStatus(home string) (Status, error) {
 	if err != nil {
 		return s, err
 	}
+
 	if len(bytes.Trim(data, "\x00")) == 0 {
 		return s, fmt.Errorf("the node on %s has left no status, as after a power cut: start it again", home)
 	}
 	if err := json.Unmarshal(data, &s); err != nil {
 		return s, fmt.Errorf("%s: %w", filepath.Join(home, statusFile), err)
 	}
+
 	s.Running, err = IsRunning(home)
 	if !s.Running {
 		s.Connected, s.Unreachable, s.Clocks, s.Versions = []string{}, map[string]string{}, map[string]float64{}, map[string]string{}
@@ -201,7 +207,7 @@ func ReadStatus(home string) (Status, error) {
 	return s, err
 }
 
-// IsRunning reports whether a node runs on a home.
+// IsRunning reports whether a process holds the lock of a home.
 func IsRunning(home string) (bool, error) {
 	lock, err := store.LockHome(home)
 	if errors.Is(err, store.ErrInUse) {

@@ -2,14 +2,15 @@ package node
 
 import "sync"
 
-// Tasks runs goroutines that end before their owner does. The zero value is ready.
+// Tasks is a group of goroutines that its owner waits for. Unlike a sync.WaitGroup, it may be added to during shutdown, when it
+// ignores new tasks. The zero value is ready to use.
 type Tasks struct {
 	mu     sync.Mutex
 	closed bool
 	all    sync.WaitGroup
 }
 
-// Go runs f, unless the owner is being closed.
+// Go runs f in a new goroutine, unless Close has been called.
 func (t *Tasks) Go(f func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -18,10 +18,10 @@ import (
 	libp2ptls "github.com/libp2p/go-libp2p/p2p/security/tls"
 )
 
-// timeless makes a certificate that is valid at any time. libp2p's own begins an hour before it was made, and excludes hospitals
-// whose clock is further behind. Its dates protect nothing: each process makes a new certificate, and only the signature with the
-// hospital's key counts.
-func timeless() libp2ptls.IdentityOption {
+// timelessCertificate makes the TLS certificate valid at all times. libp2p's own is valid from an hour before its creation, which
+// locks out hospitals whose clock is further behind. The dates protect nothing: each process makes a new certificate, and only its
+// signature by the hospital's key counts.
+func timelessCertificate() libp2ptls.IdentityOption {
 	return libp2ptls.WithCertTemplate(&x509.Certificate{
 		SerialNumber: big.NewInt(1),
 		Subject:      pkix.Name{SerialNumber: "1"},
@@ -30,8 +30,8 @@ func timeless() libp2ptls.IdentityOption {
 	})
 }
 
-// security is libp2p's TLS 1.3 over TCP, with a timeless certificate, which libp2ptls.New does not accept. The multiplexer is
-// chosen after the handshake.
+// security is libp2p's TLS 1.3 security transport for TCP with timelessCertificate, an option that libp2ptls.New does not accept.
+// The stream multiplexer is negotiated after the handshake.
 type security struct {
 	id       libp2p.ID
 	self     peer.ID
@@ -45,19 +45,19 @@ func newSecurity(id libp2p.ID, key crypto.PrivKey) (*security, error) {
 	if err != nil {
 		return nil, err
 	}
-	identity, err := libp2ptls.NewIdentity(key, timeless())
+	identity, err := libp2ptls.NewIdentity(key, timelessCertificate())
 	return &security{id, self, identity}, err
 }
 
 // ID returns the name of the protocol.
 func (s *security) ID() libp2p.ID { return s.id }
 
-// SecureInbound answers a handshake. It accepts any caller if p is empty.
+// SecureInbound runs the server side of the handshake. It accepts any peer if p is empty.
 func (s *security) SecureInbound(ctx context.Context, c net.Conn, p peer.ID) (sec.SecureConn, error) {
 	return s.handshake(ctx, c, p, tls.Server)
 }
 
-// SecureOutbound begins a handshake with p.
+// SecureOutbound runs the client side of the handshake, and verifies that the server is p.
 func (s *security) SecureOutbound(ctx context.Context, c net.Conn, p peer.ID) (sec.SecureConn, error) {
 	return s.handshake(ctx, c, p, tls.Client)
 }
@@ -69,10 +69,12 @@ func (s *security) handshake(ctx context.Context, c net.Conn, p peer.ID, side fu
 	if err := secured.HandshakeContext(ctx); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
+
 	key := <-verified // the handshake has put it there, and closed the channel
 	if key == nil {
 		return nil, errors.Join(errors.New("a handshake without a key"), c.Close())
 	}
+
 	remote, err := peer.IDFromPublicKey(key)
 	if err != nil {
 		return nil, errors.Join(err, c.Close())
@@ -80,7 +82,7 @@ func (s *security) handshake(ctx context.Context, c net.Conn, p peer.ID, side fu
 	return &secureConn{secured, s.self, remote, key}, nil
 }
 
-// secureConn is a connection whose other end has proved its key.
+// secureConn is a TLS connection to an authenticated peer.
 type secureConn struct {
 	*tls.Conn
 	self   peer.ID
@@ -97,5 +99,5 @@ func (c *secureConn) RemotePeer() peer.ID { return c.remote }
 // RemotePublicKey returns the key of the other end.
 func (c *secureConn) RemotePublicKey() crypto.PubKey { return c.key }
 
-// ConnState names no multiplexer.
+// ConnState is empty, since the handshake negotiates no multiplexer.
 func (c *secureConn) ConnState() network.ConnectionState { return network.ConnectionState{} }

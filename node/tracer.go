@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// tracer counts messages that gossip drops without an error.
+// tracer counts the bytes that pubsub sends, and the messages that it silently drops or rejects.
 type tracer struct{ *Counters }
 
 var _ pubsub.RawTracer = (*tracer)(nil)
@@ -22,7 +22,7 @@ func (t *tracer) SendRPC(rpc *pubsub.RPC, _ peer.ID) {
 // DropRPC counts messages for which an outbound queue had no room.
 func (t *tracer) DropRPC(*pubsub.RPC, peer.ID) { t.Dropped.Add(1) }
 
-// UndeliverableMessage counts messages for a subscriber that is too slow.
+// UndeliverableMessage counts messages dropped because a local subscriber was too slow.
 func (t *tracer) UndeliverableMessage(*pubsub.Message) { t.Dropped.Add(1) }
 
 // RejectMessage counts messages that validation refused or had no room for.

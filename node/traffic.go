@@ -2,27 +2,27 @@ package node
 
 import "sync/atomic"
 
-// Counters counts bytes, and messages that the network dropped without an error.
+// Counters counts a node's traffic, and the messages that pubsub has silently lost.
 type Counters struct {
-	GossipOut  atomic.Int64
-	StreamOut  atomic.Int64 // bytes sent
-	PartsOut   atomic.Int64 // of StreamOut, parts of bodies
-	Dropped    atomic.Int64 // gossip lost to full queues
-	Rejected   atomic.Int64 // gossip refused
+	GossipOut  atomic.Int64 // bytes sent by pubsub
+	StreamOut  atomic.Int64 // bytes sent on streams
+	PartsOut   atomic.Int64 // the share of StreamOut that is bulk transfer
+	Dropped    atomic.Int64 // pubsub messages lost to full queues
+	Rejected   atomic.Int64 // pubsub messages that failed validation
 	Reconnects atomic.Int64 // of connected but silent hospitals
 }
 
-// Traffic holds the values of Counters.
+// Traffic is a snapshot of Counters.
 type Traffic struct {
 	GossipBytes int64 `json:"gossip_bytes"`
 	StreamBytes int64 `json:"stream_bytes"`
-	PartBytes   int64 `json:"part_bytes"` // of StreamBytes, parts of bodies and their indices
+	PartBytes   int64 `json:"part_bytes"` // the share of StreamBytes that is bulk transfer, with indices
 	Dropped     int64 `json:"gossip_dropped"`
 	Rejected    int64 `json:"gossip_rejected"`
 	Reconnects  int64 `json:"reconnects"`
 }
 
-// Read reads the counters.
+// Read returns the current values.
 func (c *Counters) Read() Traffic {
 	return Traffic{c.GossipOut.Load(), c.StreamOut.Load(), c.PartsOut.Load(), c.Dropped.Load(), c.Rejected.Load(), c.Reconnects.Load()}
 }

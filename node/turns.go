@@ -6,28 +6,29 @@ import (
 	"time"
 )
 
-// Turns lets only a few tasks run at a time. So a hundred hospitals cost no more at once than ten. When a task takes longer than
-// a turn, the next one starts beside it.
+// Turns is a semaphore whose slots expire. It bounds the load of work that involves every hospital, while a slow task cannot hold
+// up the others: when its turn expires, the next task starts beside it.
 type Turns struct {
-	taken chan struct{}
-	each  time.Duration
+	slots chan struct{}
+	lease time.Duration
 }
 
-// NewTurns lets count tasks run at a time, and each keeps its turn for at most each.
+// NewTurns returns a semaphore with count slots, each of which is held for at most the given duration.
 func NewTurns(count int, each time.Duration) *Turns { return &Turns{make(chan struct{}, count), each} }
 
-// Take waits for a turn, and returns false if ctx ends first. The task calls over when it is done.
-func (t *Turns) Take(ctx context.Context) (over func(), ok bool) {
+// Take waits for a slot, and returns false if ctx ends first. The task calls release when it is done.
+func (t *Turns) Take(ctx context.Context) (release func(), ok bool) {
 	select {
-	case t.taken <- struct{}{}:
+	case t.slots <- struct{}{}:
 	case <-ctx.Done():
 		return nil, false
 	}
-	give := sync.OnceFunc(func() { <-t.taken })
-	timer := time.AfterFunc(t.each, give)
-	return func() { timer.Stop(); give() }, true
+
+	free := sync.OnceFunc(func() { <-t.slots })
+	timer := time.AfterFunc(t.lease, free)
+	return func() { timer.Stop(); free() }, true
 }
 
-// Every stretches an interval for work that involves all other hospitals. It is twice as long with twenty hospitals, and six
-// times with a hundred.
+// Every scales the interval of periodic work that involves all other hospitals to the size of the federation: twice as long with
+// twenty hospitals, and six times with a hundred.
 func (h *Hospital) Every(d time.Duration) time.Duration { return d * time.Duration(1+h.Parties()/20) }

@@ -17,38 +17,39 @@ import (
 	"consilium/protocol"
 )
 
-// errTurnedAway says that the other hospital ended a connection at once.
-var errTurnedAway = errors.New("turned away")
+// errRejected reports that the peer closed the connection right after the handshake, as its gater does to strangers.
+var errRejected = errors.New("turned away")
 
-// Trouble records why a connected hospital takes no part, until it connects again.
+// Trouble records and logs why a connected hospital cannot take part. A new connection clears the reason.
 func (h *Hospital) Trouble(p protocol.Party, why string) {
 	h.peers.mu.Lock()
 	defer h.peers.mu.Unlock()
-	if h.peers.trouble[p] != why {
-		h.peers.trouble[p] = why
+	if h.peers.problem[p] != why {
+		h.peers.problem[p] = why
 		h.Logger.Warn(h.Name(p) + " " + why)
 	}
 }
 
-// Unreachable says why a hospital cannot be reached, and what that means. An example is "connection refused at 10.0.0.4:4001; its
-// node is off, or the port is wrong". It also says why a connected hospital takes no part. It returns "" if nothing is wrong.
+// Unreachable returns a diagnosis of why a hospital cannot be reached, such as "connection refused at 10.0.0.4:4001; its node is
+// off, or the port is wrong". For a connected hospital it returns the reason given to Trouble, or "".
 func (h *Hospital) Unreachable(p protocol.Party) string {
 	connected := h.IsConnected(p)
 	h.peers.mu.Lock()
 	defer h.peers.mu.Unlock()
 	if connected {
-		return h.peers.trouble[p]
+		return h.peers.problem[p]
 	}
+
 	if !h.hasAddress(p) {
-		return h.awaited(!h.peers.lost[p].IsZero())
+		return h.explainOutboundOnly(!h.peers.lost[p].IsZero())
 	}
-	if why := h.peers.failed[p]; why != "" {
+	if why := h.peers.dialFailure[p]; why != "" {
 		return why
 	}
 	return noAnswerYet
 }
 
-// unreachable returns that for all other hospitals, by name.
+// unreachable returns the non-empty diagnoses of all other hospitals, by name.
 func (h *Hospital) unreachable() map[string]string {
 	all := map[string]string{}
 	for _, party := range h.Others() {
@@ -59,62 +60,66 @@ func (h *Hospital) unreachable() map[string]string {
 	return all
 }
 
-// explain says in plain words why a hospital could not be dialled.
+// explain turns the error of a dial to a member into a diagnosis for the operator.
 func (h *Hospital) explain(p protocol.Party, err error) string {
 	return explain(h.addressesOf(p), err, h.whoAnswers)
 }
 
-// explain does the same for any addresses. Of several failures it reports the one that says most.
+// explain diagnoses a failed dial to any addresses. Of several failures it reports the most specific. who names an unexpected peer.
 func explain(addresses []multiaddr.Multiaddr, err error, who func(peer.ID) string) string {
-	if errors.Is(err, errTurnedAway) {
+	if errors.Is(err, errRejected) {
 		return refusesUs
 	}
+
 	best, text, proxied := -1, "", false
 	if failed := (*swarm.DialError)(nil); errors.As(err, &failed) {
 		for _, e := range failed.DialErrors {
-			if tells, why := explainAddress(e.Address, e.Cause, who); tells > best {
-				best, text, proxied = tells, why, errors.As(e.Cause, new(*proxiedDialError))
+			if rank, why := explainAddress(e.Address, e.Cause, who); rank > best {
+				best, text, proxied = rank, why, errors.As(e.Cause, new(*proxiedDialError))
 			}
 		}
 	}
-	if proxied { // this machine's name server has no part in it
+
+	if proxied { // the proxy resolves names, so local DNS is irrelevant
 		return text
 	}
 	return explainDirect(addresses, text) + ignoredProxy()
 }
 
-// explainDirect completes the text about a failed direct dial, which may be empty, with what the name server says.
+// explainDirect adds what DNS says to the diagnosis of a direct dial. text is empty if no address was dialled at all.
 func explainDirect(addresses []multiaddr.Multiaddr, text string) string {
-	var names, places []string // TCP and QUIC share them
+	var names, endpoints []string // without the duplicates of TCP and QUIC
 	for _, a := range addresses {
-		places = words.Add(places, place(a))
+		endpoints = words.Add(endpoints, hostPort(a))
 		if first, _ := multiaddr.SplitFirst(a); first != nil && strings.HasPrefix(first.Protocol().Name, "dns") {
 			names = words.Add(names, first.Value())
 		}
 	}
+
 	if text != "" && names != nil { // name servers differ, and some answer for every name
 		text += ". This machine finds that address for " + strings.Join(names, ", ")
 	}
 	if text != "" {
 		return text
 	}
+
 	for _, name := range names {
 		if why := explainName(name); why != "" {
 			return why
 		}
 	}
-	return "no answer at " + strings.Join(places, ", ") + maybeFirewall
+	return "no answer at " + strings.Join(endpoints, ", ") + maybeFirewall
 }
 
-// lookUp asks this machine's name servers.
+// lookUp resolves a host name. It is a variable so that tests can replace it.
 var lookUp = func(name string) error {
-	ctx, cancel := context.WithTimeout(context.Background(), lookupTime)
+	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
 	defer cancel()
 	_, err := net.DefaultResolver.LookupHost(ctx, name)
 	return err
 }
 
-// explainName says why a name has no address. It returns "" if it has one.
+// explainName diagnoses a host name that does not resolve. It returns "" if the name resolves.
 func explainName(name string) string {
 	unknown := (*net.DNSError)(nil)
 	switch err := lookUp(name); {
@@ -133,25 +138,26 @@ const (
 	refusesUs     = "it answers, and refuses this hospital; its roster is another one"
 )
 
-// explainAddress explains the failure at one address. tells is higher for a more specific reason.
-func explainAddress(a multiaddr.Multiaddr, err error, who func(peer.ID) string) (tells int, why string) {
+// explainAddress diagnoses the failure at one multiaddress. A higher rank means a more specific diagnosis.
+func explainAddress(a multiaddr.Multiaddr, err error, who func(peer.ID) string) (rank int, why string) {
 	if proxied := (*proxiedDialError)(nil); errors.As(err, &proxied) {
 		return proxied.explain(a, who)
 	}
-	return explainAt(place(a), err, who)
+	return explainAt(hostPort(a), err, who)
 }
 
-// explainAt does the same for HOST:PORT.
-func explainAt(where string, err error, who func(peer.ID) string) (tells int, why string) {
+// explainAt diagnoses the failure of a direct dial to HOST:PORT, and ranks it like explainAddress.
+func explainAt(where string, err error, who func(peer.ID) string) (rank int, why string) {
 	text := err.Error()
 	other, timeout := sec.ErrPeerIDMismatch{}, net.Error(nil)
-	late := errors.As(err, &timeout) && timeout.Timeout() || errors.Is(err, context.DeadlineExceeded)
+	timedOut := errors.As(err, &timeout) && timeout.Timeout() || errors.Is(err, context.DeadlineExceeded)
+
 	switch {
 	case errors.As(err, &other):
 		return 6, who(other.Actual) + " answers at " + where + "; the address is wrong, or the key in the roster is an old one"
 	case errors.Is(err, swarm.ErrDialToSelf):
 		return 6, "this hospital's own node answers at " + where + "; the address is wrong"
-	case strings.Contains(text, "negotiate stream multiplexer") && !late:
+	case strings.Contains(text, "negotiate stream multiplexer") && !timedOut:
 		return 5, refusesUs
 	case strings.Contains(text, "certificate has expired or is not yet valid"): // from a node without timeless certificates
 		return 4, "the clock there and this one differ by more than an hour, at " + where
@@ -159,9 +165,9 @@ func explainAt(where string, err error, who func(peer.ID) string) (tells int, wh
 		return 3, "connection refused at " + where + "; its node is off, or the port is wrong"
 	case errors.Is(err, syscall.EHOSTUNREACH), errors.Is(err, syscall.ENETUNREACH):
 		return 2, "no route to " + where + "; the machine is off, or this one is not in its network"
-	case late && strings.Contains(text, "negotiate"):
+	case timedOut && strings.Contains(text, "negotiate"):
 		return 2, "a connection to " + where + ", and then no answer; its node hangs, or a VPN drops large packets"
-	case late:
+	case timedOut:
 		return 1, "no answer at " + where + maybeFirewall
 	case strings.Contains(text, "negotiate"):
 		return 2, "no hospital's node answers at " + where + "; another program, or another version"
@@ -177,8 +183,8 @@ func (h *Hospital) whoAnswers(id peer.ID) string {
 	return anotherNode
 }
 
-// place writes an address as people do: 10.0.0.4:4001.
-func place(a multiaddr.Multiaddr) string {
+// hostPort formats a multiaddress as HOST:PORT, such as 10.0.0.4:4001.
+func hostPort(a multiaddr.Multiaddr) string {
 	if address, err := manet.ToNetAddr(a); err == nil {
 		return address.String()
 	}

@@ -15,25 +15,25 @@ import (
 // Version is the version of the program. CHANGELOG.md says what is in it.
 const Version = "0.4.0"
 
-const agent = "hospital-node/" // followed by the version
+const agentPrefix = "hospital-node/" // followed by the version
 
-var versions = regexp.MustCompile(`^[0-9A-Za-z.+-]{1,30}$`)
+var versionPattern = regexp.MustCompile(`^[0-9A-Za-z.+-]{1,30}$`)
 
-// ReadableVersion returns the version that a hospital names, or "unknown" if people cannot read it.
+// ReadableVersion sanitises the version that a peer claims: it returns text if that looks like a version, and otherwise "unknown".
 func ReadableVersion(text string) string {
-	if !versions.MatchString(text) {
+	if !versionPattern.MatchString(text) {
 		return "unknown"
 	}
 	return text
 }
 
-// VersionOf returns the version of the program at a connected hospital, or "" until that has named it.
+// VersionOf returns the version in a connected hospital's user agent, or "" until identify has delivered that.
 func (h *Hospital) VersionOf(p protocol.Party) string {
-	said, err := h.Host.Peerstore().Get(h.PeerID(p), "AgentVersion")
+	agent, err := h.Host.Peerstore().Get(h.PeerID(p), "AgentVersion")
 	if err != nil || !h.IsConnected(p) {
 		return ""
 	}
-	return ReadableVersion(strings.TrimPrefix(fmt.Sprint(said), agent))
+	return ReadableVersion(strings.TrimPrefix(fmt.Sprint(agent), agentPrefix))
 }
 
 // versionsOf returns the versions of all connected hospitals, by name.
@@ -47,8 +47,7 @@ func (h *Hospital) versionsOf() map[string]string {
 	return all
 }
 
-// OtherVersions says which hospitals run another version of the program than this one, and what follows from that. It returns ""
-// if all have the same.
+// OtherVersions returns a warning that lists the hospitals whose version differs from this one's, or "" if there are none.
 func (s Status) OtherVersions() string {
 	byVersion := map[string][]string{}
 	for name, version := range s.Versions {
@@ -59,6 +58,7 @@ func (s Status) OtherVersions() string {
 	if len(byVersion) == 0 {
 		return ""
 	}
+
 	var all []string
 	for version, names := range byVersion {
 		slices.Sort(names)
@@ -69,19 +69,21 @@ func (s Status) OtherVersions() string {
 		"studies that the versions compute differently wait for that", words.And(all), s.Version)
 }
 
-// noteVersion logs once that a hospital runs another version. It also records whether that hospital computes the current study
-// differently.
-func (h *Hospital) noteVersion(p protocol.Party) {
-	version, why := h.VersionOf(p), h.computesOtherwise(p)
+// checkVersion logs once that a hospital runs a different version, and reports it to Trouble while it is incompatible with the
+// current study.
+func (h *Hospital) checkVersion(p protocol.Party) {
+	version, why := h.VersionOf(p), h.checkCompatibility(p)
 	if why != "" {
 		h.Trouble(p, why)
 	}
+
 	h.peers.mu.Lock()
 	defer h.peers.mu.Unlock()
-	if before := h.peers.otherwise[p]; before != why && h.peers.trouble[p] == before {
-		h.peers.trouble[p] = "" // that study has ended
+	if before := h.peers.incompatible[p]; before != why && h.peers.problem[p] == before {
+		h.peers.problem[p] = "" // that study has ended
 	}
-	h.peers.otherwise[p] = why
+	h.peers.incompatible[p] = why
+
 	if version == "" || version == h.peers.versions[p] {
 		return
 	}
@@ -90,34 +92,34 @@ func (h *Hospital) noteVersion(p protocol.Party) {
 	}
 }
 
-// computesOtherwise says that a connected hospital computes a study like another version: its protocol has another number. It
-// returns "" if that is not so.
-func (h *Hospital) computesOtherwise(p protocol.Party) string {
+// checkCompatibility returns a warning if a connected hospital offers a protocol of the current study under a different computation
+// number, and otherwise "".
+func (h *Hospital) checkCompatibility(p protocol.Party) string {
 	theirs, err := h.Host.Peerstore().GetProtocols(h.PeerID(p))
-	if err != nil || !differs(h.Host.Mux().Protocols(), theirs) {
+	if err != nil || !protocolsConflict(h.Host.Mux().Protocols(), theirs) {
 		return ""
 	}
 	return fmt.Sprintf("runs version %s, which computes this study differently from version %s here: "+
 		"install the newer one at all hospitals", h.VersionOf(p), Version)
 }
 
-// computing lists the protocols of studies, without the number of the computation.
-var computing = []string{"/consilium/exchange/", "/consilium/compute/", "/consilium/part/"}
+// studyProtocols lists the prefixes of the protocol IDs that studies use, each of which is followed by a version number.
+var studyProtocols = []string{"/consilium/exchange/", "/consilium/compute/", "/consilium/part/"}
 
-// differs reports whether a hospital speaks a protocol of our studies with another number.
-func differs(ours, theirs []libp2p.ID) bool {
-	speaks := map[string]bool{}
+// protocolsConflict reports whether a peer supports one of our study protocols only in a different version.
+func protocolsConflict(ours, theirs []libp2p.ID) bool {
+	supported := map[string]bool{}
 	for _, id := range theirs {
-		speaks[string(id)] = true
-		speaks[family(id)] = true
+		supported[string(id)] = true
+		supported[protocolFamily(id)] = true
 	}
 	return slices.ContainsFunc(ours, func(id libp2p.ID) bool {
-		return slices.Contains(computing, family(id)) && speaks[family(id)] && !speaks[string(id)]
+		return slices.Contains(studyProtocols, protocolFamily(id)) && supported[protocolFamily(id)] && !supported[string(id)]
 	})
 }
 
-// family returns a protocol without its number.
-func family(id libp2p.ID) string { return string(id)[:strings.LastIndex(string(id), "/")+1] }
+// protocolFamily returns a protocol ID without its version number.
+func protocolFamily(id libp2p.ID) string { return string(id)[:strings.LastIndex(string(id), "/")+1] }
 
-// UserAgent returns how a node introduces itself. Simulated hosts need it too, so that others learn their version.
-func UserAgent() string { return agent + Version }
+// UserAgent returns the libp2p user agent, from which peers learn this node's version. Simulated hosts must set it, too.
+func UserAgent() string { return agentPrefix + Version }

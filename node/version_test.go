@@ -18,7 +18,7 @@ func TestAnotherVersionIsToldFromAnotherStudy(t *testing.T) {
 		{[]libp2p.ID{"/consilium/exchange/2", "/consilium/part/2"}, true},
 		{[]libp2p.ID{"/consilium/exchange/2", "/consilium/exchange/1", "/consilium/part/2"}, false},
 	} {
-		if got := differs(ours, c.theirs); got != c.differs {
+		if got := protocolsConflict(ours, c.theirs); got != c.differs {
 			t.Errorf("%v: %v", c.theirs, got)
 		}
 	}

@@ -22,12 +22,12 @@ import (
 )
 
 const (
-	littleRoom   = 100 << 20 // bytes
-	fewInodes    = 100
-	warningsEach = 10 * time.Second
+	minFreeBytes     = 100 << 20 // bytes
+	minFreeInodes    = 100
+	warningsInterval = 10 * time.Second
 )
 
-// warnings holds the warnings about this home for the log, `status` and the page.
+// warnings caches the warnings about this home for the log, `status` and the page.
 type warnings struct {
 	sync.Mutex
 	at      time.Time
@@ -35,12 +35,12 @@ type warnings struct {
 	metrics string // why there are no metrics
 }
 
-// NoMetrics says why Prometheus gets no answer.
+// NoMetrics returns the warning that the address of the metrics cannot be bound.
 func NoMetrics(address string, err error) string {
 	return "there are no metrics (metrics in " + SettingsFile + "): " + (&ListenError{address, err}).Error()
 }
 
-func (w *warnings) noMetrics(address string, err error) {
+func (w *warnings) setMetricsError(address string, err error) {
 	w.Lock()
 	defer w.Unlock()
 	w.metrics, w.at = "", time.Time{}
@@ -49,11 +49,12 @@ func (w *warnings) noMetrics(address string, err error) {
 	}
 }
 
-// Warnings says what is wrong with this home although its node runs, and what to do about each problem.
+// Warnings lists the problems of this home that do not stop its node, each with a remedy. It checks at most every ten seconds, and
+// logs new problems.
 func (h *Hospital) Warnings() []string {
 	h.warnings.Lock()
 	defer h.warnings.Unlock()
-	if now := time.Now(); now.Sub(h.warnings.at) >= warningsEach {
+	if now := time.Now(); now.Sub(h.warnings.at) >= warningsInterval {
 		found := CheckHome(h.Home, h.Roster, h.Self)
 		if h.warnings.metrics != "" {
 			found = append(found, h.warnings.metrics)
@@ -63,12 +64,14 @@ func (h *Hospital) Warnings() []string {
 				h.Logger.Warn(w)
 			}
 		}
+
 		h.warnings.at, h.warnings.all = now, found
 	}
 	return slices.Clone(h.warnings.all)
 }
 
-// CheckHome checks the files of a home, and its disk. self is the hospital's number in the roster.
+// CheckHome returns warnings about a home's permissions, ownership, disk space and addresses. self is the hospital's number in the
+// roster, or 0.
 func CheckHome(home string, r *roster.Roster, self protocol.Party) []string {
 	all := []string{}
 	add := func(text string) {
@@ -76,22 +79,24 @@ func CheckHome(home string, r *roster.Roster, self protocol.Party) []string {
 			all = append(all, text)
 		}
 	}
-	add(readableKey(home))
-	add(foreignFiles(home))
-	add(littleDisk(home))
+	add(keyPermissionWarning(home))
+	add(ownershipWarning(home))
+	add(diskWarning(home))
 	if settings, err := ReadSettings(home); err == nil && self != 0 {
 		add(AddressWarning(home, settings, r, self))
 	}
 	return all
 }
 
-func readableKey(home string) string {
+// keyPermissionWarning warns if other accounts have access to the identity key or the Paillier share.
+func keyPermissionWarning(home string) string {
 	for _, name := range []string{identity.KeyFile, identity.ShareFile} {
 		file := filepath.Join(home, name)
 		info, err := os.Stat(file)
 		if err != nil || info.Mode().Perm()&0o077 == 0 {
 			continue
 		}
+
 		whom := "everybody on this machine"
 		if info.Mode().Perm()&0o007 == 0 {
 			whom = "the group " + groupOf(info)
@@ -101,7 +106,7 @@ func readableKey(home string) string {
 	return ""
 }
 
-// shellPath quotes a path for a command that people may paste into a shell in any folder.
+// shellPath makes a path absolute and quotes it, for a command that the operator may paste into a shell.
 func shellPath(path string) string {
 	if absolute, err := filepath.Abs(path); err == nil {
 		path = absolute
@@ -121,12 +126,14 @@ func groupOf(info fs.FileInfo) string {
 	return id
 }
 
-// foreignFiles names files in a home that belong to another account than its key. Root may have made them.
-func foreignFiles(home string) string {
+// ownershipWarning names the first entry of a home that belongs to a different account than its key, typically after a command as
+// root.
+func ownershipWarning(home string) string {
 	owner, ok := uidOf(filepath.Join(home, identity.KeyFile))
 	if !ok {
 		return ""
 	}
+
 	entries, err := os.ReadDir(home)
 	if err != nil {
 		return ""
@@ -161,7 +168,7 @@ func accountOf(uid uint32) string {
 	return id
 }
 
-// Disk returns how many bytes and files the disk of a home has room for. Some file systems do not count files.
+// Disk returns the free bytes and inodes of a home's file system. counted is false if it has no fixed number of inodes.
 func Disk(home string) (free, inodes uint64, counted bool, err error) {
 	var disk syscall.Statfs_t
 	if err := syscall.Statfs(home, &disk); err != nil {
@@ -170,23 +177,23 @@ func Disk(home string) (free, inodes uint64, counted bool, err error) {
 	return uint64(disk.Bavail) * uint64(disk.Bsize), uint64(disk.Ffree), disk.Files > 0, nil
 }
 
-func littleDisk(home string) string {
+func diskWarning(home string) string {
 	free, inodes, counted, err := Disk(home)
 	switch {
 	case err != nil:
 		return ""
-	case counted && inodes < fewInodes:
+	case counted && inodes < minFreeInodes:
 		return fmt.Sprintf("the disk of %s has inodes for %d more files only, however many bytes are free (`df -i %s`): "+
 			"make room", home, inodes, home)
 	case free>>20 == 0:
-		return noBytes(home)
-	case free < littleRoom:
+		return diskFullText(home)
+	case free < minFreeBytes:
 		return fmt.Sprintf("the disk of %s has %d MB left (`df -h %s`): make room", home, free>>20, home)
 	}
 	return ""
 }
 
-// NoRoom explains why a home cannot be written to. It returns "" for errors of another kind.
+// NoRoom diagnoses an error that comes from a full or read-only disk. It returns "" for any other error.
 func NoRoom(home string, err error) string {
 	if errors.Is(err, syscall.EROFS) {
 		return fmt.Sprintf("the disk of %s is read-only (`findmnt -T %s`): that happens after a fault, too, and then `dmesg` has it. "+
@@ -199,14 +206,14 @@ func NoRoom(home string, err error) string {
 		return fmt.Sprintf("the disk of %s takes no more files, however many bytes are free: it has no inodes left (`df -i %s`). "+
 			"Make room", home, home)
 	}
-	return noBytes(home)
+	return diskFullText(home)
 }
 
-func noBytes(home string) string {
+func diskFullText(home string) string {
 	return fmt.Sprintf("the disk of %s is full (`df -h %s`): make room", home, home)
 }
 
-// CanWrite returns why a home cannot be written to, or nil.
+// CanWrite writes and removes a test file in a home, and explains a failure.
 func CanWrite(home string) error {
 	file := filepath.Join(home, "doctor.tmp")
 	err := durable.WriteFile(file, make([]byte, 64<<10), 0o600)

@@ -29,14 +29,14 @@ type attempt struct {
 	report *programs.KeyReport // valid once done is closed
 	err    error               // likewise
 
-	mu       sync.Mutex
-	progress keygen.Progress
-	since    time.Time // of the current stage
-	reported time.Time // of progress
-	before   int       // candidates when the stage began
+	mu              sync.Mutex
+	progress        keygen.Progress
+	since           time.Time // of the current stage
+	reported        time.Time // key candidates tried before the current stage
+	stageStartCount int       // candidates when the stage began
 }
 
-// startAttempt returns nil if a study has just started.
+// startAttempt claims the hospital and runs the ceremony in a goroutine. It returns nil if a study has claimed the hospital first.
 func (k *keyMaker) startAttempt(ctx context.Context, terms keyrequest.Terms) *attempt {
 	if k.hospital.Study(func(*node.Status) {}) != nil {
 		return nil
@@ -48,7 +48,7 @@ func (k *keyMaker) startAttempt(ctx context.Context, terms keyrequest.Terms) *at
 		defer close(a.done)
 		defer a.mesh.Close() // delivers this hospital's last messages
 
-		a.err = k.takePart(ctx, a)
+		a.err = k.runCeremony(ctx, a)
 		if errors.Is(a.err, context.Canceled) || errors.Is(a.err, programs.ErrMeshClosed) {
 			a.err = nil
 		}
@@ -56,8 +56,8 @@ func (k *keyMaker) startAttempt(ctx context.Context, terms keyrequest.Terms) *at
 	return a
 }
 
-// takePart runs the ceremony, and hands the signed roster to the code that adopts any successor.
-func (k *keyMaker) takePart(ctx context.Context, a *attempt) error {
+// runCeremony generates the key, and hands the signed roster to the code that adopts any successor.
+func (k *keyMaker) runCeremony(ctx context.Context, a *attempt) error {
 	id, err := identity.Load(k.home)
 	if err != nil {
 		return err
@@ -68,7 +68,7 @@ func (k *keyMaker) takePart(ctx context.Context, a *attempt) error {
 	}
 
 	var next *roster.Roster
-	next, a.report, err = a.mesh.MakeKey(ctx, c, a.note, func(err error) { k.Logger.Info("resume the key ceremony", "after", err) })
+	next, a.report, err = a.mesh.MakeKey(ctx, c, a.setProgress, func(err error) { k.Logger.Info("resume the key ceremony", "after", err) })
 	if err != nil {
 		return err
 	}
@@ -114,12 +114,12 @@ func (k *keyMaker) stopAttempt() error {
 	return a.err
 }
 
-func (a *attempt) note(p keygen.Progress) {
+func (a *attempt) setProgress(p keygen.Progress) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 
 	if p.Stage != a.progress.Stage {
-		a.since, a.before = time.Now(), p.Products
+		a.since, a.stageStartCount = time.Now(), p.Products
 	}
 	a.progress, a.reported = p, time.Now()
 }
@@ -140,10 +140,10 @@ func (a *attempt) finishing() bool {
 	defer a.mu.Unlock()
 
 	last := a.progress.Stage == keygen.StageEndorse || a.progress.Stage == keygen.StageDone
-	return last && time.Since(a.since) < lastWord && !a.ended()
+	return last && time.Since(a.since) < finishGrace && !a.ended()
 }
 
-// describe returns a line for people, and whether it is one of the many lines of the search for a modulus.
+// describe returns a line of progress for the operator, and whether it is one of the many lines of the search for a modulus.
 func (a *attempt) describe() (line string, searching bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -152,7 +152,7 @@ func (a *attempt) describe() (line string, searching bool) {
 	switch p := a.progress; p.Stage {
 	case keygen.StageSearch:
 		stage, searching = fmt.Sprintf("%d candidates so far; one in %.0f is a modulus on average", p.Products, p.ExpectedProducts), true
-		if tried := p.Products - a.before; tried > 0 {
+		if tried := p.Products - a.stageStartCount; tried > 0 {
 			left := keyrequest.TimeLeft(tried, a.reported.Sub(a.since), p.ExpectedProducts)
 			stage = fmt.Sprintf("%d candidates so far; %s", p.Products, left)
 		}
@@ -170,7 +170,7 @@ func (a *attempt) describe() (line string, searching bool) {
 func (a *attempt) waiting() map[string]time.Time {
 	all := map[string]time.Time{}
 	for _, w := range a.mesh.Waiting() {
-		if time.Since(w.Since) >= keepingUp {
+		if time.Since(w.Since) >= pollInterval {
 			all[w.Hospital] = w.Since
 		}
 	}

@@ -16,28 +16,30 @@ import (
 )
 
 const (
-	talkTimeout = 20 * time.Second
-	tick        = 500 * time.Millisecond
+	exchangeTimeout = 20 * time.Second
+	tick            = 500 * time.Millisecond
 )
 
-// Options adds to the settings in a home's files.
+// Options supplements the settings of a home.
 type Options struct {
 	Listen []string // replaces the listen addresses of the settings
 	Logger *slog.Logger
-	// Tell receives the progress for people, one line at a time; nil: it is not reported.
+	// Tell receives progress messages for the operator, one line at a time. It may be nil.
 	Tell func(string)
 }
 
-// desk handles hospitals that join a home's federation, and changes of the members.
-type desk struct {
+// joiner runs the join protocol for one home, as a client and as a server. All of its state is in the home's invitation file, which
+// the commands of operators change, too.
+type joiner struct {
 	home     string
 	settings node.Settings
 	Options
-	told string
+	lastLine string
 }
 
-func newDesk(home string, o Options) (*desk, error) {
+func newJoiner(home string, o Options) (*joiner, error) {
 	settings, err := node.ReadSettings(home)
+
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
@@ -45,13 +47,14 @@ func newDesk(home string, o Options) (*desk, error) {
 	if len(o.Listen) == 0 {
 		o.Listen = settings.Listen
 	}
-	return &desk{home: home, settings: settings, Options: o}, err
+
+	return &joiner{home: home, settings: settings, Options: o}, err
 }
 
-// serialised returns a function that calls tell, unless that is nil, for one goroutine at a time. A key is made beside the other
-// changes of the roster, and both report their progress.
-func serialised(tell func(string)) func(string) {
-	if tell == nil {
+// serialised wraps a callback, which may be nil, in a mutex. The key ceremony and other changes of the roster run in separate
+// goroutines, and both report their progress.
+func serialised(report func(string)) func(string) {
+	if report == nil {
 		return func(string) {}
 	}
 
@@ -59,47 +62,52 @@ func serialised(tell func(string)) func(string) {
 	return func(line string) {
 		mu.Lock()
 		defer mu.Unlock()
-		tell(line)
+		report(line)
 	}
 }
 
-func (d *desk) update(f func(*invitation.State) error) error {
-	return invitation.Update(d.home, d.settings.Name, d.settings.Addresses, f)
+// update runs f on the home's invitation state, and saves the result.
+func (j *joiner) update(f func(*invitation.State) error) error {
+	return invitation.Update(j.home, j.settings.Name, j.settings.Addresses, f)
 }
 
-// tell reports a line to people, once.
-func (d *desk) tell(line string) {
-	if line != "" && line != d.told {
-		d.told = line
-		d.Tell(line)
+// printOnce reports a line of progress, unless it is empty or repeats the previous one.
+func (j *joiner) printOnce(line string) {
+	if line != "" && line != j.lastLine {
+		j.lastLine = line
+		j.Tell(line)
 	}
 }
 
-// serve answers another hospital: a guest, or a member.
-func (d *desk) serve(s network.Stream) {
-	if err := d.answer(s); err != nil {
-		d.Logger.Debug("answer a hospital that joins, or one that tells of a roster", "error", err)
+// serve handles a stream of the join protocol from a guest or a member.
+func (j *joiner) serve(s network.Stream) {
+	if err := j.answer(s); err != nil {
+		j.Logger.Debug("answer a hospital that joins, or one that tells of a roster", "error", err)
 		_ = s.Reset()
 		return
 	}
 	_ = s.Close()
 }
 
-func (d *desk) answer(s network.Stream) error {
-	_ = s.SetDeadline(time.Now().Add(talkTimeout))
-	from, err := keyOf(s)
+// answer merges the peer's message into the invitation state, and replies with this home's message for that peer, or with a
+// refusal.
+func (j *joiner) answer(s network.Stream) error {
+	_ = s.SetDeadline(time.Now().Add(exchangeTimeout))
+	from, err := remoteKey(s)
 	if err != nil {
 		return err
 	}
-	m, err := read(s)
+
+	m, err := readMessage(s)
 	if err != nil {
 		return err
 	}
+
 	var answer *invitation.Message
-	err = d.update(func(state *invitation.State) error {
+	err = j.update(func(state *invitation.State) error {
 		refused, err := state.Hear(from, m)
 		if refused != nil {
-			d.Logger.Warn("an invitation was refused", "why", refused.Why)
+			j.Logger.Warn("an invitation was refused", "why", refused.Why)
 			answer = &invitation.Message{Refused: refused}
 			return nil
 		}
@@ -109,34 +117,38 @@ func (d *desk) answer(s network.Stream) error {
 		return err
 	})
 	if err != nil {
-		d.Logger.Warn("refused what a hospital says about members", "why", err)
+		j.Logger.Warn("refused what a hospital says about members", "why", err)
 		return err
 	}
-	return write(s, answer)
+
+	return writeMessage(s, answer)
 }
 
-// call sends another hospital a message, and takes in its answer.
-func (d *desk) call(s network.Stream, m *invitation.Message) error {
-	_ = s.SetDeadline(time.Now().Add(talkTimeout))
+// request sends a message and merges the reply into the invitation state.
+func (j *joiner) request(s network.Stream, m *invitation.Message) error {
+	_ = s.SetDeadline(time.Now().Add(exchangeTimeout))
 	defer s.Reset()
-	from, err := keyOf(s)
+
+	from, err := remoteKey(s)
 	if err != nil {
 		return err
 	}
-	if err := write(s, m); err != nil {
+
+	if err := writeMessage(s, m); err != nil {
 		return err
 	}
-	answer, err := read(s)
+	answer, err := readMessage(s)
 	if err != nil {
 		return err
 	}
-	return d.update(func(state *invitation.State) error {
+
+	return j.update(func(state *invitation.State) error {
 		_, err := state.Hear(from, answer)
 		return err
 	})
 }
 
-func write(s network.Stream, m *invitation.Message) error {
+func writeMessage(s network.Stream, m *invitation.Message) error {
 	data, err := m.Encode()
 	if err != nil {
 		return err
@@ -144,7 +156,7 @@ func write(s network.Stream, m *invitation.Message) error {
 	return frame.Write(s, data)
 }
 
-func read(s network.Stream) (*invitation.Message, error) {
+func readMessage(s network.Stream) (*invitation.Message, error) {
 	data, err := frame.Read(s, invitation.MaxMessage)
 	if err != nil {
 		return nil, err
@@ -152,8 +164,8 @@ func read(s network.Stream) (*invitation.Message, error) {
 	return invitation.DecodeMessage(data)
 }
 
-// keyOf returns the key of the other end, which TLS has verified.
-func keyOf(s network.Stream) (ed25519.PublicKey, error) {
+// remoteKey returns the peer's public key, as authenticated by TLS.
+func remoteKey(s network.Stream) (ed25519.PublicKey, error) {
 	key := s.Conn().RemotePublicKey()
 	if key == nil {
 		return nil, errors.New("a connection without a key")
@@ -161,8 +173,8 @@ func keyOf(s network.Stream) (ed25519.PublicKey, error) {
 	return key.Raw()
 }
 
-// wait waits for pause, and reports whether the context is still valid.
-func wait(ctx context.Context, pause time.Duration) bool {
+// sleep waits for pause, and returns false if ctx ends first.
+func sleep(ctx context.Context, pause time.Duration) bool {
 	select {
 	case <-ctx.Done():
 		return false

@@ -11,7 +11,7 @@ import (
 
 func TestTellGetsOneLineAtATime(t *testing.T) {
 	var inside, overlaps atomic.Int32
-	d, err := newDesk(newHospital(t, "bern", false).home, Options{Tell: func(string) {
+	d, err := newJoiner(newHospital(t, "bern", false).home, Options{Tell: func(string) {
 		if inside.Add(1) > 1 {
 			overlaps.Add(1)
 		}

@@ -21,25 +21,26 @@ import (
 )
 
 const (
-	askAgain   = 30 * time.Second // a hospital that did not answer
-	lastWord   = 10 * time.Second // for hospitals that do not know yet that a roster is complete
-	keepingUp  = time.Second
-	talkAtOnce = 8
+	retryInterval = 30 * time.Second // before a message is resent to a hospital that did not answer
+	finishGrace   = 10 * time.Second // for other hospitals to learn that a roster is complete
+	pollInterval  = time.Second
+	maxExchanges  = 8
 )
 
-// Members lets hospitals join, makes a Paillier key when all members ask for one, and agrees with the members on the next roster,
-// while studies run.
+// Members manages the membership of a running node, concurrently with its studies: it admits invited hospitals, generates a
+// Paillier key when all members ask for one, and agrees with them on the next roster.
 type Members struct {
-	*desk
-	hospital *node.Hospital
-	keys     *keyMaker
-	heard    map[protocol.Party]*word // the last message to each hospital
-	arrived  newcomers
-	complete time.Time // when the next roster was complete
-	seen     string    // the stamp of the last look that found nothing to do
+	*joiner
+	hospital        *node.Hospital
+	keys            *keyMaker
+	delivered       map[protocol.Party]*delivery // the last message sent to each hospital
+	arrived         newcomers
+	completeAt      time.Time // when the next roster was first seen with all its signatures
+	idleFingerprint string    // of the last poll that left nothing to do, or ""
 }
 
-// newcomers are hospitals that have connected since the last look. One that has restored an older home needs all messages again.
+// newcomers is the set of hospitals that have connected since the last poll. They are sent everything again, since they may have
+// been restored from an older backup.
 type newcomers struct {
 	sync.Mutex
 	set protocol.Set
@@ -59,26 +60,29 @@ func (n *newcomers) take() protocol.Set {
 	return set
 }
 
-type word struct {
-	said [sha256.Size]byte
-	at   time.Time
-	ok   bool
+// delivery records an attempt to send a message to a member, and whether it succeeded.
+type delivery struct {
+	digest [sha256.Size]byte
+	at     time.Time
+	ok     bool
 }
 
-// Open begins to answer guests and members. Call it before the hospital listens. The error is a *node.NotAdmittedError if this
-// hospital has consented to another roster, and does not have it.
+// Open registers the handlers for guests and members, and must be called before the hospital listens. It returns a
+// *node.NotAdmittedError if this hospital has consented to a successor of the roster that it does not have.
 func Open(h *node.Hospital, o Options) (*Members, error) {
-	d, err := newDesk(h.Home, o)
+	j, err := newJoiner(h.Home, o)
 	if err != nil {
 		return nil, err
 	}
-	m := &Members{desk: d, hospital: h, keys: newKeyMaker(d, h), heard: map[protocol.Party]*word{}}
-	h.Host.SetStreamHandler(node.JoinProtocol, d.serve)
+
+	m := &Members{joiner: j, hospital: h, keys: newKeyMaker(j, h), delivered: map[protocol.Party]*delivery{}}
+	h.Host.SetStreamHandler(node.JoinProtocol, j.serve)
 	h.OnConnect(m.arrived.add)
 	return m, m.update(func(s *invitation.State) error {
 		if _, err := s.Settle(true); err != nil { // offers a key that this hospital endorsed before it stopped
 			return err
 		}
+
 		if expected, err := s.Consented(); err != nil {
 			return err
 		} else if !expected {
@@ -86,12 +90,13 @@ func Open(h *node.Hospital, o Options) (*Members, error) {
 				return err
 			}
 		}
+
 		return h.Admit(s.Guests())
 	})
 }
 
-// Run returns true when this home has another roster, and false when the context has ended. It waits until no study runs. The
-// error is a *node.NotAdmittedError if the others continue without this hospital.
+// Run processes changes of membership. It returns true once the home has adopted a new roster, which happens only between studies,
+// and false when ctx ends. It returns a *node.NotAdmittedError if the new roster excludes this hospital.
 func (m *Members) Run(ctx context.Context) (changed bool, err error) {
 	var making sync.WaitGroup
 	ctx, cancel := context.WithCancel(ctx)
@@ -99,10 +104,10 @@ func (m *Members) Run(ctx context.Context) (changed bool, err error) {
 	defer cancel()
 	making.Go(func() { m.keys.run(ctx) })
 
-	for wait(ctx, keepingUp) {
-		changed, err = m.look(ctx)
+	for sleep(ctx, pollInterval) {
+		changed, err = m.poll(ctx)
 		if err != nil && m.homeIsMissing() { // Hospital.AwaitLoss ends the node with that reason, unless the home returns
-			m.seen = ""
+			m.idleFingerprint = ""
 			continue
 		}
 		if changed || err != nil {
@@ -117,21 +122,24 @@ func (m *Members) homeIsMissing() bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// look acts on requests of people here, and on messages of other hospitals.
-func (m *Members) look(ctx context.Context) (changed bool, err error) {
+// poll acts on what operators' commands and other hospitals have written to the invitation state. It sends the members what they
+// lack, and adopts a complete successor of the roster once no study runs and the members have it, or finishGrace has passed.
+func (m *Members) poll(ctx context.Context) (changed bool, err error) {
 	connected := m.hospital.Connected()
 	for _, p := range m.arrived.take().Parties() {
-		delete(m.heard, p)
-		m.seen = ""
+		delete(m.delivered, p)
+		m.idleFingerprint = ""
 	}
-	if now := m.stamp(connected); now == m.seen {
+
+	if now := m.fingerprint(connected); now == m.idleFingerprint {
 		return false, nil
 	} else {
-		m.seen = now
+		m.idleFingerprint = now
 	}
-	say := map[protocol.Party]*invitation.Message{}
+
+	messages := map[protocol.Party]*invitation.Message{}
 	var next *roster.Roster
-	waits := false
+	pending := false
 	err = m.update(func(s *invitation.State) (err error) {
 		if next, err = s.Settle(m.hospital.Studying()); err != nil {
 			return err
@@ -139,38 +147,42 @@ func (m *Members) look(ctx context.Context) (changed bool, err error) {
 		for _, p := range connected {
 			key := m.key(p)
 			s.Arrived(key)
-			if say[p], err = s.Say(key); err != nil {
+			if messages[p], err = s.Say(key); err != nil {
 				return err
 			}
 		}
-		waits = len(s.Offers) > 0
+		pending = len(s.Offers) > 0
 		line, err := s.Stand()
-		m.tell(line)
+		m.printOnce(line)
 		return errors.Join(err, m.hospital.Admit(s.Guests()))
 	})
 	if err != nil {
 		return false, err
 	}
-	told := m.spread(ctx, say)
-	if waits || !told {
-		m.seen = "" // look again
+
+	delivered := m.broadcast(ctx, messages)
+	if pending || !delivered {
+		m.idleFingerprint = "" // the next poll must not be skipped
 	}
+
 	if next == nil {
 		return false, nil
 	}
-	if m.complete.IsZero() {
-		m.complete = time.Now()
+
+	if m.completeAt.IsZero() {
+		m.completeAt = time.Now()
 		m.keys.complete.Store(true)
 	}
-	if m.hospital.Studying() || !told && time.Since(m.complete) < lastWord {
+	if m.hospital.Studying() || !delivered && time.Since(m.completeAt) < finishGrace {
 		return false, nil
 	}
+
 	return m.adopt(next)
 }
 
-// stamp returns a text that changes with File, with this hospital's consent to a successor, and with the connected hospitals.
-// Commands and messages of other hospitals change the file.
-func (m *Members) stamp(connected []protocol.Party) string {
+// fingerprint summarises the inputs of poll, so that an idle poll can be skipped: the time and size of invitation.File, this
+// hospital's consent to a successor, and the connected hospitals.
+func (m *Members) fingerprint(connected []protocol.Party) string {
 	consented, _ := roster.Consented(m.home, m.hospital.Roster) // Settle reports the error
 	info, err := os.Stat(filepath.Join(m.home, invitation.File))
 	if err != nil {
@@ -183,60 +195,67 @@ func (m *Members) key(p protocol.Party) ed25519.PublicKey {
 	return m.hospital.Roster.Members[p-1].PublicKey()
 }
 
+// adopt installs the next roster in the home, or returns a *node.RemovedError if this hospital is not in it.
 func (m *Members) adopt(next *roster.Roster) (changed bool, err error) {
 	if _, in := next.Find(m.key(m.hospital.Self)); !in {
 		why := fmt.Sprintf("%s goes on without this hospital: %s have confirmed that", next.Federation,
 			words.And(invitation.Names(next)))
 		return false, &node.RemovedError{NotAdmittedError: node.NotAdmittedError{Why: why}}
 	}
+
 	if next.JointKey && next.Paillier != m.hospital.Roster.Paillier {
-		m.tell(fmt.Sprintf("%s has a new Paillier key. Back up this hospital's share: hospital-node keys backup", next.Federation))
+		m.printOnce(fmt.Sprintf("%s has a new Paillier key. Back up this hospital's share: hospital-node keys backup", next.Federation))
 	} else {
-		m.tell(fmt.Sprintf("%s is %s now.", next.Federation, words.And(invitation.Names(next))))
+		m.printOnce(fmt.Sprintf("%s is %s now.", next.Federation, words.And(invitation.Names(next))))
 	}
 	return true, m.update(func(s *invitation.State) error { return s.Adopt(next) })
 }
 
-// spread sends each hospital the news that it lacks, and reports whether all have them.
-func (m *Members) spread(ctx context.Context, say map[protocol.Party]*invitation.Message) (all bool) {
-	var talks sync.WaitGroup
-	places := make(chan struct{}, talkAtOnce)
-	words := map[protocol.Party]*word{}
+// broadcast sends each hospital its message, if that has rosters and was not delivered before, and reports whether all are
+// delivered. A failed delivery of the same message is retried after retryInterval.
+func (m *Members) broadcast(ctx context.Context, messages map[protocol.Party]*invitation.Message) (all bool) {
+	var exchanges sync.WaitGroup
+	slots := make(chan struct{}, maxExchanges)
+	deliveries := map[protocol.Party]*delivery{}
 	all = true
-	for party, message := range say {
+
+	for party, message := range messages {
 		data, err := message.Encode()
 		if len(message.Rosters) == 0 || err != nil {
 			continue
 		}
-		last, said := m.heard[party], sha256.Sum256(data)
-		if last != nil && last.said == said && (last.ok || time.Since(last.at) < askAgain) {
+
+		last, digest := m.delivered[party], sha256.Sum256(data)
+		if last != nil && last.digest == digest && (last.ok || time.Since(last.at) < retryInterval) {
 			all = all && last.ok
 			continue
 		}
-		w := &word{said: said, at: time.Now()}
-		words[party] = w
-		talks.Go(func() {
-			places <- struct{}{}
-			defer func() { <-places }()
-			err := m.talk(ctx, party, message)
-			if w.ok = err == nil; err != nil {
+
+		d := &delivery{digest: digest, at: time.Now()}
+		deliveries[party] = d
+		exchanges.Go(func() {
+			slots <- struct{}{}
+			defer func() { <-slots }()
+			err := m.exchange(ctx, party, message)
+			if d.ok = err == nil; err != nil {
 				m.Logger.Debug("tell of a roster", "hospital", m.hospital.Name(party), "error", err)
 			}
 		})
 	}
-	talks.Wait()
-	for party, w := range words {
-		m.heard[party], all = w, all && w.ok
+
+	exchanges.Wait()
+	for party, d := range deliveries {
+		m.delivered[party], all = d, all && d.ok
 	}
 	return all
 }
 
-func (m *Members) talk(ctx context.Context, party protocol.Party, message *invitation.Message) error {
-	ctx, cancel := context.WithTimeout(ctx, talkTimeout)
+func (m *Members) exchange(ctx context.Context, party protocol.Party, message *invitation.Message) error {
+	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
 	defer cancel()
 	stream, err := m.hospital.NewStream(ctx, party, node.JoinProtocol)
 	if err != nil {
 		return err
 	}
-	return m.call(stream, message)
+	return m.request(stream, message)
 }

@@ -43,7 +43,7 @@ type keyNotice struct {
 // keyMaker runs the key ceremony inside a running node. An attempt runs only while every member consents to the same terms, is
 // connected and has no study running. Otherwise studies continue, and the next attempt resumes from the checkpoint.
 type keyMaker struct {
-	*desk
+	*joiner
 	hospital *node.Hospital
 	roster   string      // hash
 	complete atomic.Bool // a successor of the roster has enough signatures
@@ -60,13 +60,13 @@ type keyMaker struct {
 	logged   time.Time
 }
 
-func newKeyMaker(d *desk, h *node.Hospital) *keyMaker {
-	k := &keyMaker{desk: d, hospital: h, roster: h.Roster.Hash().String(), notices: map[protocol.Party]keyNotice{}}
+func newKeyMaker(j *joiner, h *node.Hospital) *keyMaker {
+	k := &keyMaker{joiner: j, hospital: h, roster: h.Roster.Hash().String(), notices: map[protocol.Party]keyNotice{}}
 	k.own.Roster = k.roster
 
 	var err error
 	if k.progress, err = keyrequest.ReadProgress(h.Home, k.roster); err != nil {
-		d.Logger.Warn("read how far the making of a key was", "error", err)
+		j.Logger.Warn("read how far the making of a key was", "error", err)
 	}
 	k.saved = k.progress
 
@@ -81,7 +81,7 @@ func (k *keyMaker) run(ctx context.Context) {
 	defer k.stopAttempt()
 
 	reported := ""
-	for wait(ctx, tick) {
+	for sleep(ctx, tick) {
 		err := k.step(ctx)
 		if err != nil && err.Error() != reported {
 			reported = err.Error()
@@ -132,7 +132,8 @@ func (k *keyMaker) step(ctx context.Context) error {
 	return k.report(request, notices, blockers)
 }
 
-// failureOf reports why a request has ended: it was withdrawn, the ceremony has failed here, or another member has ended it.
+// failureOf returns why a request has ended, or nil if it is still open. It may have been withdrawn, or the ceremony may have
+// failed here or at another member.
 func (k *keyMaker) failureOf(request *keyrequest.Request, notices map[protocol.Party]keyNotice) *keyrequest.Failure {
 	why := request.Withdrawn
 	if k.attempt != nil && k.attempt.ended() {
@@ -172,7 +173,7 @@ func (k *keyMaker) blockers(request *keyrequest.Request, notices map[protocol.Pa
 		case !k.hospital.IsConnected(party):
 			all[name] = "is not connected"
 		case k.runsCeremonyAlone(party):
-		case k.speaks(party, node.JoinProtocol) && !k.speaks(party, keyProtocol):
+		case k.supports(party, node.JoinProtocol) && !k.supports(party, keyProtocol):
 			all[name] = "runs an older version, whose node has to be stopped for `hospital-node cluster keygen`"
 		case n.Request == nil:
 			all[name] = "has not agreed"
@@ -188,16 +189,16 @@ func (k *keyMaker) blockers(request *keyrequest.Request, notices map[protocol.Pa
 // runsCeremonyAlone reports whether a member runs `cluster keygen` in place of its node. Such a process sends no notices: typing the
 // command is the consent, and the first message of the ceremony compares the terms.
 func (k *keyMaker) runsCeremonyAlone(party protocol.Party) bool {
-	return k.speaks(party, computeProtocol) && !k.speaks(party, node.JoinProtocol)
+	return k.supports(party, computeProtocol) && !k.supports(party, node.JoinProtocol)
 }
 
-// speaks reports whether a member has announced a protocol.
-func (k *keyMaker) speaks(party protocol.Party, id libp2p.ID) bool {
+// supports reports whether a member has announced a libp2p protocol.
+func (k *keyMaker) supports(party protocol.Party, id libp2p.ID) bool {
 	supported, _ := k.hospital.Host.Peerstore().SupportsProtocols(k.hospital.PeerID(party), id)
 	return len(supported) > 0
 }
 
-// report writes the progress file and the log, if there is news.
+// report updates the progress file and the log if anything has changed.
 func (k *keyMaker) report(request *keyrequest.Request, notices map[protocol.Party]keyNotice, blockers map[string]string) error {
 	p := &k.progress
 	p.Proposals = nil
@@ -289,7 +290,7 @@ func (k *keyMaker) partiesToCall() (parties []protocol.Party) {
 		switch {
 		case !k.hospital.IsConnected(party):
 			delete(k.notices, party)
-		case k.calling.Has(party) || !k.speaks(party, keyProtocol):
+		case k.calling.Has(party) || !k.supports(party, keyProtocol):
 		case k.own.Request != nil || k.notices[party].Request != nil:
 			k.calling.Add(party)
 			parties = append(parties, party)
@@ -306,7 +307,7 @@ func (k *keyMaker) call(ctx context.Context, party protocol.Party) {
 		k.calling = k.calling.Minus(protocol.NewSet(party))
 	}()
 
-	ctx, cancel := context.WithTimeout(ctx, talkTimeout)
+	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
 	defer cancel()
 	stream, err := k.hospital.NewStream(ctx, party, keyProtocol)
 	if err == nil {
@@ -324,14 +325,14 @@ func (k *keyMaker) answer(stream network.Stream) {
 	}
 }
 
-// exchange sends this hospital's notice and keeps that of the other end. Both ends do the same.
+// exchange sends this hospital's notice and stores the peer's. The protocol is symmetric.
 func (k *keyMaker) exchange(stream network.Stream) error {
 	defer stream.Close()
 	party := k.hospital.PartyOf(stream.Conn().RemotePeer())
 	if party == 0 {
 		return errors.New("not in the roster")
 	}
-	_ = stream.SetDeadline(time.Now().Add(talkTimeout))
+	_ = stream.SetDeadline(time.Now().Add(exchangeTimeout))
 
 	k.mu.Lock()
 	data, err := json.Marshal(k.own)

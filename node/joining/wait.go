@@ -16,23 +16,25 @@ import (
 )
 
 const (
-	longestWait = 5 * time.Second // between two questions to the inviting hospital
-	justInvited = 3 * time.Second // its node may not know of the invitation yet
+	maxAskInterval  = 5 * time.Second // between two requests to the inviter
+	invitationGrace = 3 * time.Second // for the inviter's node to read a new invitation
 )
 
-// Wait runs a home without a roster until all hospitals have confirmed one, and puts that into the home. A founder lets the
-// others join, and the others ask the founder. Wait returns nil if the context ends before.
+// Wait runs a home that has no roster yet, until all hospitals have confirmed one, and then installs that roster. The founder
+// listens for the invited hospitals, and they poll the founder. Wait returns nil if ctx ends first.
 func Wait(ctx context.Context, home string, o Options) (err error) {
-	d, err := newDesk(home, o)
+	j, err := newJoiner(home, o)
 	if err != nil {
 		return err
 	}
+
 	lock, err := store.LockHome(home)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, lock.Unlock()) }()
-	state, err := invitation.Read(home, d.settings.Name, d.settings.Addresses)
+
+	state, err := invitation.Read(home, j.settings.Name, j.settings.Addresses)
 	if err != nil {
 		return err
 	}
@@ -41,85 +43,91 @@ func Wait(ctx context.Context, home string, o Options) (err error) {
 	case err != nil:
 		return err
 	case i != nil:
-		return d.askUntilMember(ctx, i)
+		return j.askUntilMember(ctx, i)
 	case state.Federation != "":
-		return d.receive(ctx)
+		return j.runLobby(ctx)
 	}
 	return fmt.Errorf("%s belongs to no federation: join one with `hospital-node join INVITATION --home %s`, or begin one with "+
 		"`hospital-node found`", home, words.Shell(home))
 }
 
-// receive lets invited hospitals join.
-func (d *desk) receive(ctx context.Context) error {
-	id, err := identity.Load(d.home)
+// runLobby is the founder's side of Wait: it admits invited hospitals as guests until a roster is complete.
+func (j *joiner) runLobby(ctx context.Context) error {
+	id, err := identity.Load(j.home)
 	if err != nil {
 		return err
 	}
+
 	lobby, err := node.NewLobby(id.Private())
 	if err != nil {
 		return err
 	}
 	defer lobby.Close()
-	lobby.Host.SetStreamHandler(node.JoinProtocol, d.serve)
-	if err := lobby.Listen(d.Listen); err != nil {
+	lobby.Host.SetStreamHandler(node.JoinProtocol, j.serve)
+	if err := lobby.Listen(j.Listen); err != nil {
 		return err
 	}
+
 	for {
 		var r *roster.Roster
-		err := d.update(func(s *invitation.State) (err error) {
+		err := j.update(func(s *invitation.State) (err error) {
 			if err := lobby.Admit(s.Guests()); err != nil {
 				return err
 			}
-			if r, err = d.settle(s); err != nil || r == nil {
+			if r, err = j.settle(s); err != nil || r == nil {
 				return err
 			}
 			return s.Adopt(r)
 		})
-		if err != nil || r != nil || !wait(ctx, tick) {
+		if err != nil || r != nil || !sleep(ctx, tick) {
 			return err
 		}
 	}
 }
 
-// settle returns the roster that all have confirmed, or tells people which hospitals it waits for.
-func (d *desk) settle(s *invitation.State) (*roster.Roster, error) {
+// settle returns the roster once all have confirmed it. Until then it returns nil and reports whose confirmation is missing.
+func (j *joiner) settle(s *invitation.State) (*roster.Roster, error) {
 	r, err := s.Settle(false)
 	if err != nil {
 		return nil, err
 	}
+
 	if r != nil {
-		d.tell(fmt.Sprintf("%s is complete: %s.", r.Federation, words.And(invitation.Names(r))))
+		j.printOnce(fmt.Sprintf("%s is complete: %s.", r.Federation, words.And(invitation.Names(r))))
 		return r, nil
 	}
 	line, err := s.Stand()
-	d.tell(line)
+	j.printOnce(line)
 	return nil, err
 }
 
-// askUntilMember joins with an invitation, and stays until the roster is in force.
-func (d *desk) askUntilMember(ctx context.Context, i *invitation.Invitation) error {
-	inviter, err := d.inviter(i)
+// askUntilMember is the invitee's side of Wait: it polls the inviter with backoff until the roster is complete. It adopts the
+// roster only after one more successful exchange, so that the inviter is sure to have this hospital's signature.
+func (j *joiner) askUntilMember(ctx context.Context, i *invitation.Invitation) error {
+	inviter, err := j.inviter(i)
 	if err != nil {
 		return err
 	}
 	defer inviter.Close()
-	signed := false // by all, as far as this home knows: the inviter has to learn that first
-	trouble := ""   // why the inviter cannot be reached, as people read it last
-	for pause := tick; ; pause = min(2*pause, longestWait) {
-		unheard := inviter.ask(ctx)
-		if refused := (*invitation.RefusedError)(nil); errors.As(unheard, &refused) {
-			return &node.NotAdmittedError{Why: unheard.Error()}
+
+	signed := false // the roster was complete at the previous iteration
+	lastErr := ""   // the last reported reason why the inviter cannot be reached
+	for pause := tick; ; pause = min(2*pause, maxAskInterval) {
+		askErr := inviter.ask(ctx)
+		if refused := (*invitation.RefusedError)(nil); errors.As(askErr, &refused) {
+			return &node.NotAdmittedError{Why: askErr.Error()}
 		}
-		if unheard == nil {
-			trouble = ""
-		} else if ctx.Err() == nil && unheard.Error() != trouble {
-			trouble = unheard.Error()
-			d.Tell(trouble)
+		if askErr == nil {
+			lastErr = ""
+		} else if ctx.Err() == nil && askErr.Error() != lastErr {
+			lastErr = askErr.Error()
+			j.Tell(lastErr)
 		}
-		member, before := false, d.told
-		err := d.update(func(s *invitation.State) error {
-			r, err := d.settle(s)
-			if member = signed && r != nil && unheard == nil; member {
+
+		member, before := false, j.lastLine
+		err := j.update(func(s *invitation.State) error {
+			r, err := j.settle(s)
+			if member = signed && r != nil && askErr == nil; member {
 				return s.Adopt(r)
 			}
 			signed = r != nil
@@ -128,23 +136,25 @@ func (d *desk) askUntilMember(ctx context.Context, i *invitation.Invitation) err
 		if err != nil || member {
 			return err
 		}
-		if signed || d.told != before {
+
+		if signed || j.lastLine != before {
 			pause = tick
 		}
-		if !wait(ctx, pause) {
+		if !sleep(ctx, pause) {
 			return nil
 		}
 	}
 }
 
-// Join uses the home's own invitation, once. An error is an *invitation.RefusedError, or says why the inviting hospital cannot be
-// reached.
+// Join presents the home's invitation to the inviter, without waiting for a roster. An error is an *invitation.RefusedError, or
+// explains why the inviter cannot be reached.
 func Join(ctx context.Context, home string) error {
-	d, err := newDesk(home, Options{})
+	j, err := newJoiner(home, Options{})
 	if err != nil {
 		return err
 	}
-	state, err := invitation.Read(home, d.settings.Name, d.settings.Addresses)
+
+	state, err := invitation.Read(home, j.settings.Name, j.settings.Addresses)
 	if err != nil {
 		return err
 	}
@@ -152,53 +162,59 @@ func Join(ctx context.Context, home string) error {
 	if err != nil {
 		return err
 	}
-	inviter, err := d.inviter(i)
+
+	inviter, err := j.inviter(i)
 	if err != nil {
 		return err
 	}
 	defer inviter.Close()
-	for end := time.Now().Add(justInvited); ; {
+
+	for end := time.Now().Add(invitationGrace); ; {
 		err = inviter.ask(ctx)
-		if !errors.Is(err, node.ErrNotInvited) || time.Now().After(end) || !wait(ctx, tick) {
+		if !errors.Is(err, node.ErrNotInvited) || time.Now().After(end) || !sleep(ctx, tick) {
 			return err
 		}
 	}
 }
 
-// inviter is the hospital that has invited this home, reached with the invitation's key.
+// inviter is a connection to the inviting hospital, authenticated by the invitation's secret key rather than by the home's
+// identity.
 type inviter struct {
 	*node.Lobby
-	desk       *desk
+	joiner     *joiner
 	invitation *invitation.Invitation
 }
 
-func (d *desk) inviter(i *invitation.Invitation) (*inviter, error) {
-	lobby, err := d.settings.NewLobby(i.Secret)
+func (j *joiner) inviter(i *invitation.Invitation) (*inviter, error) {
+	lobby, err := j.settings.NewLobby(i.Secret)
 	if err != nil {
 		return nil, err
 	}
-	return &inviter{lobby, d, i}, lobby.Admit([]ed25519.PublicKey{i.ByKey})
+	return &inviter{lobby, j, i}, lobby.Admit([]ed25519.PublicKey{i.ByKey})
 }
 
-// ask sends the inviter this home's card and what people here have signed. It takes in the answer.
+// ask sends the inviter this home's card and signatures, and merges the reply into the invitation state.
 func (v *inviter) ask(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, talkTimeout)
+	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
 	defer cancel()
+
 	var m *invitation.Message
-	if err := v.desk.update(func(s *invitation.State) (err error) { m, err = s.Say(v.invitation.ByKey); return err }); err != nil {
+	if err := v.joiner.update(func(s *invitation.State) (err error) { m, err = s.Say(v.invitation.ByKey); return err }); err != nil {
 		return err
 	}
+
 	stream, err := v.Call(ctx, v.invitation.ByKey, v.invitation.Address)
 	if err != nil {
 		return &UnreachedError{v.invitation.By, err}
 	}
-	if err := v.desk.call(stream, m); err != nil {
+	if err := v.joiner.request(stream, m); err != nil {
 		return &UnreachedError{v.invitation.By, err}
 	}
-	return v.desk.update(func(s *invitation.State) error { return s.NotIn(v.invitation) })
+
+	return v.joiner.update(func(s *invitation.State) error { return s.NotIn(v.invitation) })
 }
 
-// UnreachedError says why the inviting hospital did not answer.
+// UnreachedError reports why the inviting hospital did not answer.
 type UnreachedError struct {
 	By    string
 	Cause error

@@ -55,7 +55,7 @@ func TestAnswersSurviveARestart(t *testing.T) {
 			group, tell = &killed, func(at questions.Progress) {
 				if at.Step == questions.StepSolve {
 					dead.Do(func() { close(die) })
-					<-m.life.Done()
+					<-m.ctx.Done()
 				}
 			}
 		}

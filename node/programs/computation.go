@@ -11,47 +11,49 @@ import (
 	"consilium/protocol/interactive"
 )
 
-// computation is one run at this party. It exists from when the first party begins it until it ends here.
+// computation is the local state of one run of a program. It exists from the moment that any party starts the run until the run
+// ends locally, so it can buffer messages that arrive before the local start.
 type computation struct {
 	mesh   *Mesh
 	key    runKey
-	report Report        // the goroutine in Compute writes it
-	waited time.Duration // the goroutine in Compute writes it
-	wake   chan struct{} // the awaited message has come, or err is set
+	report Report        // written only by the goroutine in Compute
+	waited time.Duration // time spent blocked on messages; likewise
+	wake   chan struct{} // signalled when the awaited message arrives or err is set
 
-	mu      sync.Mutex
-	inbox   [][]interactive.Message // by party
-	began   []bool                  // by party
-	endings []uint64                // by party: its ending plus 1; 0 while it runs
-	ids     []uint64                // by party: the number of the run on that link; 0: nothing may be sent
-	begun   bool                    // here
-	over    bool
-	awaits  int // party; 0: none
-	since   time.Time
-	err     error // why the run cannot continue
+	mu        sync.Mutex
+	inbox     [][]interactive.Message // by party
+	startedBy []bool                  // by party: it has announced the run
+	endings   []uint64                // by party: its encodeEnding plus 1; 0 while it runs
+	ids       []uint64                // by party: the run's ID on that link; 0 if nothing may be sent
+	started   bool                    // Compute has started the run locally
+	closed    bool                    // the run has ended locally, and further messages are dropped
+	awaits    int                     // the party whose message the program waits for, or 0
+	since     time.Time
+	err       error // why the run cannot continue
 }
 
 func newComputation(m *Mesh, key runKey) *computation {
 	size := len(m.links)
 	return &computation{
-		mesh:    m,
-		key:     key,
-		wake:    make(chan struct{}, 1),
-		inbox:   make([][]interactive.Message, size),
-		began:   make([]bool, size),
-		endings: make([]uint64, size),
-		ids:     make([]uint64, size),
+		mesh:      m,
+		key:       key,
+		wake:      make(chan struct{}, 1),
+		inbox:     make([][]interactive.Message, size),
+		startedBy: make([]bool, size),
+		endings:   make([]uint64, size),
+		ids:       make([]uint64, size),
 	}
 }
 
-// run steps the machine until it ends.
+// run drives the state machine to its end: it sends the output of each step, and feeds in the message that the step awaits.
 func (c *computation) run(ctx context.Context, machine *interactive.Machine) error {
 	for e := machine.Start(); ; {
 		c.send(e.Send)
 		if e.Done {
 			return e.Err
 		}
-		message, err := c.take(ctx, machine.Awaits())
+
+		message, err := c.receive(ctx, machine.Awaits())
 		if err != nil {
 			return err
 		}
@@ -61,16 +63,18 @@ func (c *computation) run(ctx context.Context, machine *interactive.Machine) err
 	}
 }
 
-// send adds messages to their links, so that each link writes once.
+// send queues messages on their links and then flushes each link once, so that the messages of a step share a write.
 func (c *computation) send(messages []interactive.Message) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	var touched protocol.Set
 	for _, message := range messages {
 		party := protocol.Party(message.Party)
 		if c.ids[party] == 0 {
-			continue // its part has finished, and its process is a new one
+			continue // that party has finished its part and restarted since
 		}
+
 		i := frame.Item{
 			Kind:  frame.Message,
 			ID:    c.ids[party],
@@ -78,21 +82,23 @@ func (c *computation) send(messages []interactive.Message) {
 			Body:  message.Body,
 		}
 		c.report.Messages++
-		c.report.BytesSent += int64(c.mesh.links[party].add(i))
+		c.report.BytesSent += int64(c.mesh.links[party].enqueue(i))
 		touched.Add(party)
 	}
+
 	for _, party := range touched.Parties() {
 		c.mesh.links[party].flush()
 	}
 }
 
-// take waits for the next message of a party.
-func (c *computation) take(ctx context.Context, party int) (interactive.Message, error) {
+// receive blocks until the next message of a party arrives, the run fails, or ctx ends.
+func (c *computation) receive(ctx context.Context, party int) (interactive.Message, error) {
 	for {
-		message, err, ok := c.next(party)
+		message, err, ok := c.tryReceive(party)
 		if ok || err != nil {
 			return message, err
 		}
+
 		select {
 		case <-c.wake:
 		case <-ctx.Done():
@@ -101,7 +107,9 @@ func (c *computation) take(ctx context.Context, party int) (interactive.Message,
 	}
 }
 
-func (c *computation) next(party int) (message interactive.Message, err error, ok bool) {
+// tryReceive pops the next message of a party and releases its buffer space. If there is none, it records that the program waits
+// for that party, and returns the run's error, if any.
+func (c *computation) tryReceive(party int) (message interactive.Message, err error, ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if queue := c.inbox[party]; c.err == nil && len(queue) > 0 {
@@ -111,20 +119,22 @@ func (c *computation) next(party int) (message interactive.Message, err error, o
 			c.awaits, c.waited = 0, c.waited+time.Since(c.since)
 		}
 		c.report.BytesReceived += int64(len(message.Body))
-		c.mesh.links[party].in.release(heldItem + len(message.Body))
+		c.mesh.links[party].in.release(itemOverhead + len(message.Body))
 		return message, nil, true
 	}
+
 	if c.err == nil && c.endings[party] != 0 {
-		c.err = c.mesh.endedBy(protocol.Party(party), c.endings[party]-1)
+		c.err = c.mesh.endingError(protocol.Party(party), c.endings[party]-1)
 	}
+
 	if c.awaits == 0 {
 		c.awaits, c.since = party, time.Now()
 	}
 	return message, c.err, false
 }
 
-// endedBy returns the error for messages that a party will not send.
-func (m *Mesh) endedBy(party protocol.Party, ending uint64) error {
+// endingError returns the error for a message that will never come, because the party's part has ended with the given code.
+func (m *Mesh) endingError(party protocol.Party, ending uint64) error {
 	if ending > 1 && ending-1 < uint64(len(m.links)) {
 		restarted := protocol.Party(ending - 1)
 		return &RestartedError{restarted, m.name(restarted)}
@@ -132,8 +142,9 @@ func (m *Mesh) endedBy(party protocol.Party, ending uint64) error {
 	return &EndedError{party, m.name(party), ending == 0}
 }
 
-// ending encodes how a part ended.
-func ending(err error) uint64 {
+// encodeEnding returns the code with which a party reports the end of its part: 0 for success, 1 for a failure, and 1+p if it
+// stopped because party p restarted. The last lets all parties blame the same restart.
+func encodeEnding(err error) uint64 {
 	restarted := (*RestartedError)(nil)
 	switch {
 	case err == nil:
@@ -145,11 +156,11 @@ func ending(err error) uint64 {
 	}
 }
 
-// deliver queues a message for the program. It returns false if the run has ended here.
+// deliver queues a message for the program. It returns false if the run has already ended locally.
 func (c *computation) deliver(m interactive.Message) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.over {
+	if c.closed {
 		return false
 	}
 	c.inbox[m.Party] = append(c.inbox[m.Party], m)
@@ -164,24 +175,25 @@ func (c *computation) wakeFor(party protocol.Party) {
 	}
 }
 
-// end records that a party's part has ended. It comes after the party's last message.
-func (c *computation) end(party protocol.Party, ending uint64) {
+// peerEnded records that a party's part has ended. Links are ordered, so all of that party's messages have been delivered.
+func (c *computation) peerEnded(party protocol.Party, ending uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.endings[party] = ending + 1
 	c.wakeFor(party)
 }
 
-// restarted records that a party has a new process. The caller holds mesh.mu.
-func (c *computation) restarted(party protocol.Party) {
+// peerRestarted handles a new incarnation of a party. A pending run that the old one announced is discarded, and a started run
+// fails unless the party had finished its part. The caller holds mesh.mu.
+func (c *computation) peerRestarted(party protocol.Party) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {
-	case !c.begun && c.began[party]:
-		delete(c.mesh.open, c.key) // no party can begin this run again
+	case !c.started && c.startedBy[party]:
+		delete(c.mesh.open, c.key) // no party can start this run any more
 		c.dropLocked()
-	case c.begun:
-		c.ids[party] = 0 // the number belongs to a link that is gone
+	case c.started:
+		c.ids[party] = 0 // the ID was valid only for the old incarnation
 		if c.endings[party] == 1 {
 			return // its part had finished
 		}
@@ -189,11 +201,11 @@ func (c *computation) restarted(party protocol.Party) {
 	}
 }
 
-// garbled records that a party sent an invalid message.
-func (c *computation) garbled(party protocol.Party, why string) {
+// peerGarbled fails a started run because a party that is still in it has sent a malformed item.
+func (c *computation) peerGarbled(party protocol.Party, why string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.begun && c.endings[party] == 0 {
+	if c.started && c.endings[party] == 0 {
 		c.failLocked(&GarbledError{party, c.mesh.name(party), why})
 	}
 }
@@ -204,6 +216,7 @@ func (c *computation) fail(err error) {
 	c.failLocked(err)
 }
 
+// failLocked records the run's first error and wakes the program. The caller holds c.mu.
 func (c *computation) failLocked(err error) {
 	if c.err == nil {
 		c.err = err
@@ -211,7 +224,7 @@ func (c *computation) failLocked(err error) {
 	signal(c.wake)
 }
 
-// drop discards messages that the program has not taken.
+// drop closes the run, discards its unread messages and releases their buffer space.
 func (c *computation) drop() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -219,11 +232,11 @@ func (c *computation) drop() {
 }
 
 func (c *computation) dropLocked() {
-	c.over = true
+	c.closed = true
 	for party, queue := range c.inbox {
 		held := 0
 		for _, m := range queue {
-			held += heldItem + len(m.Body)
+			held += itemOverhead + len(m.Body)
 		}
 		if held > 0 {
 			c.mesh.links[party].in.release(held)
@@ -232,26 +245,26 @@ func (c *computation) dropLocked() {
 	}
 }
 
-func (c *computation) beganAt(party protocol.Party) {
+func (c *computation) peerStarted(party protocol.Party) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.began[party] = true
+	c.startedBy[party] = true
 }
 
-func (c *computation) isBegun() bool {
+func (c *computation) isStarted() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.begun
+	return c.started
 }
 
-// heldFrom reports whether a party has begun the run and this one has not.
-func (c *computation) heldFrom(party protocol.Party) bool {
+// pendingFrom reports whether a party has announced the run while it has not started locally.
+func (c *computation) pendingFrom(party protocol.Party) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return !c.begun && c.began[party]
+	return !c.started && c.startedBy[party]
 }
 
-// awaited returns the party that the program waits for, or 0, and since when.
+// awaited returns the party that the program waits for, or 0, and when the wait began.
 func (c *computation) awaited() (protocol.Party, time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

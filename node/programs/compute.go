@@ -11,18 +11,18 @@ import (
 	"consilium/protocol/interactive"
 )
 
-// Report is what a computation cost this hospital.
+// Report is the cost of a computation at this hospital.
 type Report struct {
-	Rounds        int // the longest chain of messages that had to follow each other
+	Rounds        int // communication rounds: the longest causal chain of messages
 	Messages      int // sent
 	BytesSent     int64
 	BytesReceived int64         // both directions are counted before encryption
 	Elapsed       time.Duration // from the first step to the end
-	Computing     time.Duration // of that, in the program; the rest was waiting
+	Computing     time.Duration // the part of Elapsed that was not spent waiting for messages
 }
 
-// RestartedError says that a hospital's process has restarted, and lost what it had computed. Begin again, from a checkpoint if
-// there is one.
+// RestartedError reports that a hospital's process has restarted and lost its state of the computation. The caller should run the
+// computation again, from a checkpoint if there is one.
 type RestartedError struct {
 	Party    protocol.Party
 	Hospital string
@@ -30,11 +30,11 @@ type RestartedError struct {
 
 func (e *RestartedError) Error() string { return fmt.Sprintf("%s has started again", e.Hospital) }
 
-// EndedError says that a hospital's part ended while this one waited for its message.
+// EndedError reports that a hospital's part ended while this one was still waiting for a message from it.
 type EndedError struct {
 	Party    protocol.Party
 	Hospital string
-	Finished bool // it says that its part has finished
+	Finished bool // it ended without an error
 }
 
 func (e *EndedError) Error() string {
@@ -44,7 +44,7 @@ func (e *EndedError) Error() string {
 	return fmt.Sprintf("%s has given up: see what its log says", e.Hospital)
 }
 
-// GarbledError says that a hospital sent a message that no correct program sends.
+// GarbledError reports that a hospital sent a malformed message, which no correct implementation does.
 type GarbledError struct {
 	Party    protocol.Party
 	Hospital string
@@ -53,30 +53,34 @@ type GarbledError struct {
 
 func (e *GarbledError) Error() string { return fmt.Sprintf("%s sent garbage: %s", e.Hospital, e.Why) }
 
-// Compute runs this hospital's part of a computation, which every member of the roster begins under the same name. It returns
-// when the part has ended, with the program's error or the reason why it could not continue. That is a *RestartedError,
-// *EndedError, *GarbledError, ErrMeshClosed or the context's error.
+// Compute runs this hospital's part of a computation, which every member of the roster must start under the same name. It returns
+// when the part has ended. The error is the program's own, or else a *RestartedError, *EndedError, *GarbledError, ErrMeshClosed or
+// the context's error.
 //
-// A name may be used again when its run has ended, as after a *RestartedError. The runs are told apart. Compute waits for offline
-// hospitals until ctx ends: see Waiting. Messages of a computation that has not begun here are held, up to 64 MiB from each
-// hospital. Beyond that the sender has to wait.
+// A name may be reused once its run has ended, for example after a *RestartedError; the messages of different runs never mix.
+// Compute waits for offline hospitals until ctx ends, and Waiting lists them. Messages that arrive before the local start are
+// buffered, up to 64 MiB for each hospital, beyond which the sender is blocked.
 func (m *Mesh) Compute(ctx context.Context, name string, program interactive.Program) (Report, error) {
 	if err := frame.CheckName(name); err != nil {
 		return Report{}, err
 	}
+
 	guarded := func(c *interactive.Channel) error { return panics.Catch(func() error { return program(c) }) }
 	machine, err := interactive.New(int(m.hospital.Self), m.hospital.Parties(), guarded)
 	if err != nil {
 		return Report{}, err
 	}
 	defer machine.Stop()
+
 	c, err := m.begin(ctx, name)
 	if err != nil {
 		return Report{}, fmt.Errorf("begin computation %s: %w", name, err)
 	}
+
 	began := time.Now()
 	err = c.run(ctx, machine)
 	m.end(c, err)
+
 	c.report.Rounds, c.report.Elapsed = machine.Depth(), time.Since(began)
 	c.report.Computing = c.report.Elapsed - c.waited
 	if err != nil {
@@ -85,9 +89,10 @@ func (m *Mesh) Compute(ctx context.Context, name string, program interactive.Pro
 	return c.report, err
 }
 
-// begin waits until it has met every other process. It then announces the run to all of them.
+// begin waits until the incarnations of all parties are known, since they are part of the run's key, and then announces the run.
 func (m *Mesh) begin(ctx context.Context, name string) (*computation, error) {
 	m.start()
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if _, waits := m.waiting[name]; waits || m.isRunning(name) {
@@ -95,20 +100,22 @@ func (m *Mesh) begin(ctx context.Context, name string) (*computation, error) {
 	}
 	m.waiting[name] = time.Now()
 	defer delete(m.waiting, name)
+
 	for {
-		if m.closed || m.life.Err() != nil {
+		if m.closed || m.ctx.Err() != nil {
 			return nil, ErrMeshClosed
 		}
 		digest, missing := m.incarnations()
 		if len(missing) == 0 {
 			return m.announce(name, digest), nil
 		}
+
 		changed := m.changed
 		m.mu.Unlock()
 		select {
 		case <-changed:
 		case <-ctx.Done():
-		case <-m.life.Done():
+		case <-m.ctx.Done():
 		}
 		m.mu.Lock()
 		if err := ctx.Err(); err != nil {
@@ -117,16 +124,18 @@ func (m *Mesh) begin(ctx context.Context, name string) (*computation, error) {
 	}
 }
 
+// isRunning reports whether a run of that name has started locally and not ended. The caller holds m.mu.
 func (m *Mesh) isRunning(name string) bool {
 	for key, c := range m.open {
-		if key.name == name && c.isBegun() {
+		if key.name == name && c.isStarted() {
 			return true
 		}
 	}
 	return false
 }
 
-// announce numbers the run. The caller holds m.mu.
+// announce starts the next run of a name under the given incarnations, adopting any messages that were buffered for it, and queues
+// a Begin item on every link. The caller holds m.mu.
 func (m *Mesh) announce(name string, digest [8]byte) *computation {
 	last := m.runs[name]
 	if last.incarnations != digest {
@@ -134,15 +143,17 @@ func (m *Mesh) announce(name string, digest [8]byte) *computation {
 	}
 	last.run++
 	m.runs[name] = last
+
 	key := runKey{name, digest, last.run}
 	c := m.open[key]
 	if c == nil {
 		c = newComputation(m, key)
 		m.open[key] = c
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.begun = true
+	c.started = true
 	for _, l := range m.links {
 		if l != nil {
 			c.ids[l.party] = l.begin(key)
@@ -151,22 +162,23 @@ func (m *Mesh) announce(name string, digest [8]byte) *computation {
 	return c
 }
 
-// end tells the other hospitals, and drops the run.
+// end closes the run locally, and sends every other party an End item with the outcome.
 func (m *Mesh) end(c *computation, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.drop(c)
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, l := range m.links {
 		if l != nil && c.ids[l.party] != 0 {
-			c.report.BytesSent += int64(l.add(frame.Item{Kind: frame.End, ID: c.ids[l.party], Ending: ending(err)}))
+			c.report.BytesSent += int64(l.enqueue(frame.Item{Kind: frame.End, ID: c.ids[l.party], Ending: encodeEnding(err)}))
 			l.flush()
 		}
 	}
 }
 
-// drop ends a computation here. The caller holds m.mu.
+// drop removes a run from the mesh and discards its messages. The caller holds m.mu.
 func (m *Mesh) drop(c *computation) {
 	delete(m.open, c.key)
 	c.drop()

@@ -1,4 +1,5 @@
-// Package programs runs interactive multi-party computations (protocol/interactive) over libp2p: training and regressions on secret
-// shares, and distributed key generation. A Mesh has a link to every other member of the roster. Messages on it arrive once and in
-// order.
+// Package programs runs interactive multi-party computation (MPC) over libp2p: training and regressions on secret shares, and
+// distributed key generation. Its programs are those of protocol/interactive; users' training programs are run by package trainer.
+//
+// A [Mesh] has a reliable, ordered link to every other member of the roster, and [Mesh.Compute] runs a program over these links.
 package programs

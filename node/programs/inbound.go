@@ -17,51 +17,53 @@ import (
 )
 
 const (
-	maxHeld     = 64 << 20 // bytes of one hospital that programs have not taken yet
-	heldItem    = 64       // bytes that a message takes beside its body
-	maxUnbegun  = 64       // runs of one hospital that were not begun here
-	maxRuns     = 1024     // runs of one hospital that it has not ended
-	ackAfter    = 64 << 10 // bytes
-	ackWait     = 100 * time.Millisecond
-	readBuffer  = 64 << 10
-	helloLength = 40
+	maxBuffered    = 64 << 20 // bytes from one hospital that no program has read yet
+	itemOverhead   = 64       // bytes charged for a buffered message beyond its body
+	maxPendingRuns = 64       // runs that one hospital has announced and that have not started locally
+	maxRuns        = 1024     // runs that one hospital has announced and not ended
+	ackBytes       = 64 << 10 // received bytes that trigger an acknowledgement without ackDelay
+	ackDelay       = 100 * time.Millisecond
+	readBuffer     = 64 << 10
+	helloLength    = 40
 )
 
-// inbound receives from one hospital. It serves one stream at a time.
+// inbound is the receiving half of a link. It serves one stream at a time, and a new stream from the same hospital evicts the old.
 type inbound struct {
 	link *link
 
-	mu     sync.Mutex
-	change *sync.Cond
-	stream network.Stream // the served stream
-	leave  bool           // the serving goroutine has to leave it
-	ended  bool
-	held   int // bytes received and not taken
+	mu       sync.Mutex
+	change   *sync.Cond
+	stream   network.Stream // the stream being served, or nil
+	evicted  bool           // the serving goroutine must give up that stream
+	closed   bool
+	buffered int // bytes received that no program has read yet
 
 	// Only the goroutine that serves the stream uses these.
 	incarnation uint64
-	begun       uint64                  // runs that the other hospital has numbered
-	runs        map[uint64]*computation // by number; nil: the run has ended, or does not concern this hospital
-	next        atomic.Uint64           // items received
+	lastID      uint64                  // ID of the last run that the peer has announced
+	runs        map[uint64]*computation // by ID; nil once the run has ended locally
+	next        atomic.Uint64           // number of items received, and so the sequence number of the next
 	unacked     int                     // bytes
-	soon        chan struct{}
-	now         chan struct{} // wakes acknowledge
+	ackSoon     chan struct{}           // requests a delayed acknowledgement
+	ackNow      chan struct{}           // requests an immediate one
 }
 
 func newInbound(l *link) *inbound {
-	in := &inbound{link: l, soon: make(chan struct{}, 1), now: make(chan struct{}, 1)}
+	in := &inbound{link: l, ackSoon: make(chan struct{}, 1), ackNow: make(chan struct{}, 1)}
 	in.change = sync.NewCond(&in.mu)
 	return in
 }
 
-// serve handles a stream of the protocol.
+// serve is the handler of incoming streams. It checks that the peer is a member with the same roster, and hands the stream to that
+// member's link.
 func (m *Mesh) serve(s network.Stream) {
 	defer s.Reset()
 	party := m.hospital.PartyOf(s.Conn().RemotePeer())
 	if party == 0 || party == m.hospital.Self {
-		m.complain(0, "not in the roster")
+		m.refuse(0, "not in the roster")
 		return
 	}
+
 	_ = s.SetDeadline(time.Now().Add(helloTimeout))
 	data, err := frame.Read(s, helloLength)
 	if err != nil {
@@ -69,58 +71,63 @@ func (m *Mesh) serve(s network.Stream) {
 	}
 	hello, err := frame.DecodeHello(data)
 	if err != nil {
-		m.complain(party, err.Error())
+		m.refuse(party, err.Error())
 		return
 	}
 	if hello.Roster != m.hospital.Roster.Settled().Hash() {
-		m.complain(party, "its roster is another: compare roster.toml with theirs")
+		m.refuse(party, "its roster is another: compare roster.toml with theirs")
 		return
 	}
+
 	done := make(chan struct{})
-	m.goes(func() { <-done }) // Close waits for this
+	m.spawn(func() { <-done }) // makes Close wait for this handler
 	defer close(done)
+
 	in := m.links[party].in
-	if in.enter(s) {
+	if in.attach(s) {
 		err := in.serve(s, hello.Incarnation)
-		in.exit()
-		in.blame(err)
+		in.detach()
+		in.reportMalformed(err)
 	}
 }
 
-// blame logs the fault, and ends the runs with a hospital that sends invalid items. They would wait forever.
-func (in *inbound) blame(err error) {
+// reportMalformed acts on a *frame.FormError: it logs the refusal and fails the runs with that hospital, which would otherwise wait
+// forever. Other errors are broken streams, which the sender reopens.
+func (in *inbound) reportMalformed(err error) {
 	m, form := in.link.mesh, (*frame.FormError)(nil)
 	if !errors.As(err, &form) {
 		return
 	}
-	m.complain(in.link.party, form.Why)
+
+	m.refuse(in.link.party, form.Why)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, c := range m.open {
-		c.garbled(in.link.party, form.Why)
+		c.peerGarbled(in.link.party, form.Why)
 	}
 }
 
-// enter makes s the served stream, after the stream before it has ended.
-func (in *inbound) enter(s network.Stream) bool {
-	in.turnOut()
+// attach evicts the current stream, waits until its goroutine has detached, and installs s. It returns false if the link is closed.
+func (in *inbound) attach(s network.Stream) bool {
+	in.evict()
+
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	for in.stream != nil && !in.ended {
+	for in.stream != nil && !in.closed {
 		in.change.Wait()
 	}
-	if in.ended {
+	if in.closed {
 		return false
 	}
-	in.stream, in.leave = s, false
+	in.stream, in.evicted = s, false
 	return true
 }
 
-// turnOut makes the serving goroutine leave its stream.
-func (in *inbound) turnOut() {
+// evict resets the current stream and wakes its goroutine, which may be blocked in reserve.
+func (in *inbound) evict() {
 	in.mu.Lock()
 	s := in.stream
-	in.leave = true
+	in.evicted = true
 	in.change.Broadcast()
 	in.mu.Unlock()
 	if s != nil {
@@ -128,58 +135,63 @@ func (in *inbound) turnOut() {
 	}
 }
 
-func (in *inbound) exit() {
+func (in *inbound) detach() {
 	in.mu.Lock()
 	in.stream = nil
 	in.change.Broadcast()
 	in.mu.Unlock()
 }
 
-// end stops serving, for good.
-func (in *inbound) end() {
+// close stops serving permanently.
+func (in *inbound) close() {
 	in.mu.Lock()
-	in.ended = true
+	in.closed = true
 	in.mu.Unlock()
-	in.turnOut()
+	in.evict()
 }
 
-// hold reserves room for a message, and waits while there is none. Meanwhile nothing is read from the other hospital.
-func (in *inbound) hold(bytes int) bool {
+// reserve charges a message to the buffer, blocking while that is full. Nothing is read from the stream meanwhile, which gives the
+// sender back-pressure. It returns false if the stream was evicted; the caller must release the bytes in either case.
+func (in *inbound) reserve(bytes int) bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	for in.held >= maxHeld && !in.leave {
+	for in.buffered >= maxBuffered && !in.evicted {
 		in.change.Wait()
 	}
-	in.held += bytes
-	return !in.leave
+	in.buffered += bytes
+	return !in.evicted
 }
 
 func (in *inbound) release(bytes int) {
 	in.mu.Lock()
-	if in.held >= maxHeld {
+	if in.buffered >= maxBuffered {
 		in.change.Broadcast()
 	}
-	in.held -= bytes
+	in.buffered -= bytes
 	in.mu.Unlock()
 }
 
-// serve sends the Welcome, and takes items until the stream breaks.
+// serve sends the Welcome, which tells the sender where to resume, and reads items until the stream breaks. A new incarnation of
+// the sender starts again at item 0.
 func (in *inbound) serve(s network.Stream, incarnation uint64) error {
 	m := in.link.mesh
 	if incarnation != in.incarnation {
-		in.incarnation, in.begun, in.runs = incarnation, 0, map[uint64]*computation{}
+		in.incarnation, in.lastID, in.runs = incarnation, 0, map[uint64]*computation{}
 		in.next.Store(0)
 	}
-	m.meet(in.link.party, incarnation)
+
+	m.recordIncarnation(in.link.party, incarnation)
 	if err := frame.Write(s, frame.Welcome{Incarnation: m.incarnation, Next: in.next.Load()}.Encode()); err != nil {
 		return err
 	}
 	_ = s.SetDeadline(time.Time{})
+
 	done, acker := make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(acker)
 		in.acknowledge(s, done)
 	}()
+
 	err := in.read(bufio.NewReaderSize(s, readBuffer))
 	_ = s.Reset()
 	close(done)
@@ -187,52 +199,58 @@ func (in *inbound) serve(s network.Stream, incarnation uint64) error {
 	return err
 }
 
-var errGivenWay = errors.New("another stream took over")
+var errSuperseded = errors.New("another stream took over")
 
+// read dispatches items and schedules their acknowledgement. An End is acknowledged at once, since its sender may be waiting to
+// close.
 func (in *inbound) read(r *bufio.Reader) error {
 	for {
 		i, err := frame.ReadItem(r)
 		if err != nil {
 			return err
 		}
-		if err := in.take(i); err != nil {
+		if err := in.dispatch(i); err != nil {
 			return err
 		}
+
 		in.next.Add(1)
 		in.unacked += 8 + len(i.Body)
-		if i.Kind == frame.End || in.unacked >= ackAfter {
+		if i.Kind == frame.End || in.unacked >= ackBytes {
 			in.unacked = 0
-			signal(in.now)
+			signal(in.ackNow)
 		} else {
-			signal(in.soon)
+			signal(in.ackSoon)
 		}
 	}
 }
 
-// take passes an item to its computation.
-func (in *inbound) take(i frame.Item) error {
+// dispatch passes an item to its run. Messages of a run that has ended locally are dropped.
+func (in *inbound) dispatch(i frame.Item) error {
 	if i.Kind == frame.Begin {
 		return in.begin(i)
 	}
+
 	c, known := in.runs[i.ID]
 	if !known {
 		return &frame.FormError{Why: fmt.Sprintf("an item of computation %d, which has not begun or has ended", i.ID)}
 	}
+
 	party := in.link.party
 	if i.Kind == frame.End {
 		delete(in.runs, i.ID)
 		if c != nil {
-			c.end(party, i.Ending)
+			c.peerEnded(party, i.Ending)
 		}
 		return nil
 	}
 	if c == nil {
 		return nil
 	}
-	size := heldItem + len(i.Body)
-	if !in.hold(size) {
+
+	size := itemOverhead + len(i.Body)
+	if !in.reserve(size) {
 		in.release(size)
-		return errGivenWay
+		return errSuperseded
 	}
 	if !c.deliver(interactive.Message{Party: int(party), Depth: i.Depth, Body: i.Body}) {
 		in.release(size)
@@ -241,71 +259,76 @@ func (in *inbound) take(i frame.Item) error {
 	return nil
 }
 
-// begin records a run that the other hospital has begun.
+// begin handles a Begin item, which binds the link's next ID to a run.
 func (in *inbound) begin(i frame.Item) error {
-	if i.ID != in.begun+1 {
-		return &frame.FormError{Why: fmt.Sprintf("computation %d begins after %d", i.ID, in.begun)}
+	if i.ID != in.lastID+1 {
+		return &frame.FormError{Why: fmt.Sprintf("computation %d begins after %d", i.ID, in.lastID)}
 	}
-	if len(in.runs) >= maxRuns { // this also counts runs that are open or ended here
+	if len(in.runs) >= maxRuns { // including those that have ended locally
 		return &frame.FormError{Why: fmt.Sprintf("it has begun %d computations that it has not ended", maxRuns+1)}
 	}
-	c, err := in.link.mesh.heard(in.link.party, runKey{i.Name, i.Incarnations, i.Run})
+
+	c, err := in.link.mesh.findOrCreateRun(in.link.party, runKey{i.Name, i.Incarnations, i.Run})
 	if err != nil {
 		return err
 	}
-	in.begun++
+	in.lastID++
 	in.runs[i.ID] = c
 	return nil
 }
 
-// acknowledge sends from time to time how many items have arrived.
+// acknowledge sends cumulative acknowledgements, the number of items received, until done is closed.
 func (in *inbound) acknowledge(s network.Stream, done <-chan struct{}) {
 	for {
 		select {
-		case <-in.now:
-		case <-in.soon:
+		case <-in.ackNow:
+		case <-in.ackSoon:
 			select {
-			case <-in.now:
-			case <-time.After(ackWait):
+			case <-in.ackNow:
+			case <-time.After(ackDelay):
 			case <-done:
 				return
 			}
 		case <-done:
 			return
 		}
+
 		if _, err := s.Write(binary.BigEndian.AppendUint64(nil, in.next.Load())); err != nil {
 			return
 		}
 	}
 }
 
-// heard finds the run that a party has begun, or makes one that waits until it begins here. It returns nil if the run has ended
-// here.
-func (m *Mesh) heard(party protocol.Party, key runKey) (*computation, error) {
+// findOrCreateRun returns the run that a party has announced, creating a pending one if it has not started locally. It returns nil
+// if the run has already ended locally.
+func (m *Mesh) findOrCreateRun(party protocol.Party, key runKey) (*computation, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	unbegun := 0
+
+	pending := 0
 	for _, c := range m.open {
 		switch {
-		case !c.heldFrom(party):
+		case !c.pendingFrom(party):
 		case c.key.incarnations != key.incarnations:
-			m.drop(c) // the party has learned of a restart since
+			m.drop(c) // the party has seen a restart since, and will never continue that run
 		default:
-			unbegun++
+			pending++
 		}
 	}
+
 	c := m.open[key]
 	if c == nil {
 		if last := m.runs[key.name]; last.incarnations == key.incarnations && key.run <= last.run {
 			return nil, nil
 		}
-		if unbegun >= maxUnbegun {
-			m.complain(party, "computations that were not begun here")
-			return nil, fmt.Errorf("%d computations of %s were not begun here", unbegun, m.name(party))
+		if pending >= maxPendingRuns {
+			m.refuse(party, "computations that were not begun here")
+			return nil, fmt.Errorf("%d computations of %s were not begun here", pending, m.name(party))
 		}
 		c = newComputation(m, key)
 		m.open[key] = c
 	}
-	c.beganAt(party)
+
+	c.peerStarted(party)
 	return c, nil
 }

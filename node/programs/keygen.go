@@ -13,21 +13,21 @@ import (
 	"consilium/protocol/keygen"
 )
 
-// keygenName names the computation. The hospitals compare what the key is for when they have met. So a hospital that was started
-// for another key is named, and the others do not wait for it.
+// keygenName is the name of every key generation. It omits the key's parameters, which the hospitals compare in the first message
+// instead, so that a hospital with different ones is reported rather than waited for.
 const keygenName = "keygen"
 
-// KeyReport says what making a key cost this hospital.
+// KeyReport is the result of a key generation and its cost at this hospital.
 type KeyReport struct {
 	Result   keygen.Result
-	Cost     Report // of all attempts
-	Attempts int    // one more than restarts
+	Cost     Report // summed over all attempts
+	Attempts int    // 1 plus the number of retries
 }
 
-// MakeKey makes a Paillier key for the epoch after the mesh's roster, together with all members. It returns the next roster,
-// signed by all. When a hospital restarts or stops, MakeKey calls again with the reason, and resumes the ceremony. It returns an
-// error of the ceremony or of the context.
-func (m *Mesh) MakeKey(ctx context.Context, c *ceremony.Ceremony, report func(keygen.Progress), again func(error)) (*roster.Roster,
+// MakeKey runs the distributed generation of a threshold Paillier key with all members, and returns the roster of the next epoch,
+// which contains the key and is signed by all. If a hospital restarts or stops, MakeKey passes the reason to the last callback and
+// resumes the ceremony from its checkpoint. Any error is the ceremony's or the context's.
+func (m *Mesh) MakeKey(ctx context.Context, c *ceremony.Ceremony, report func(keygen.Progress), onRetry func(error)) (*roster.Roster,
 	*KeyReport, error) {
 	r := &KeyReport{}
 	for {
@@ -38,14 +38,16 @@ func (m *Mesh) MakeKey(ctx context.Context, c *ceremony.Ceremony, report func(ke
 			next, err := c.Finish(&r.Result)
 			return next, r, err
 		}
+
 		restarted, ended := (*RestartedError)(nil), (*EndedError)(nil)
 		if ctx.Err() != nil || !errors.As(err, &restarted) && !errors.As(err, &ended) {
-			return nil, r, m.named(err)
+			return nil, r, m.withNames(err)
 		}
+
 		if restarted != nil {
-			again(restarted)
+			onRetry(restarted)
 		} else {
-			again(ended)
+			onRetry(ended)
 		}
 		if err := c.Reload(); err != nil {
 			return nil, r, err
@@ -53,7 +55,7 @@ func (m *Mesh) MakeKey(ctx context.Context, c *ceremony.Ceremony, report func(ke
 	}
 }
 
-// ceremonyError is an error of a ceremony, with names in place of numbers.
+// ceremonyError wraps an error of the ceremony in a text that has hospitals' names instead of party numbers.
 type ceremonyError struct {
 	text  string
 	cause error
@@ -62,10 +64,12 @@ type ceremonyError struct {
 func (e *ceremonyError) Error() string { return e.text }
 func (e *ceremonyError) Unwrap() error { return e.cause }
 
-func (m *Mesh) named(err error) error {
+// withNames rewrites the errors that blame a party so that they name the hospital. It returns other errors unchanged.
+func (m *Mesh) withNames(err error) error {
 	cheat, dispute := (*keygen.CheatError)(nil), (*keygen.DisputeError)(nil)
 	mismatch, different := (*keygen.MismatchError)(nil), (*interactive.DifferentError)(nil)
 	name := func(party int) string { return m.name(protocol.Party(party)) }
+
 	text := ""
 	switch {
 	case errors.As(err, &cheat):

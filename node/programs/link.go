@@ -16,37 +16,37 @@ import (
 	"consilium/protocol"
 )
 
-// Each side of a link opens its own stream for what it sends: a Hello, and then items. The other side answers with a Welcome.
-// From time to time it adds the number of items that have arrived, in eight bytes. Unacknowledged items are kept, and the next
-// stream after a break begins with them.
+// A link has one stream for each direction, opened by the sender. The sender writes a Hello and then items. The receiver answers
+// with a Welcome and then with cumulative acknowledgements, each an eight-byte count of the items received. The sender keeps
+// unacknowledged items and retransmits them on the next stream, so every item arrives exactly once and in order.
 
 const (
-	computeProtocol = "/consilium/compute/" // the number of the computation follows
+	computeProtocol = "/consilium/compute/" // followed by the version number of the computation
 	helloTimeout    = 10 * time.Second
-	firstReopen     = 20 * time.Millisecond
-	lastReopen      = 5 * time.Second
-	writeAtOnce     = 256 << 10              // bytes collected for one write
-	yieldDial       = 500 * time.Millisecond // the lower number lets the higher one dial first
+	minBackoff      = 20 * time.Millisecond
+	maxBackoff      = 5 * time.Second
+	maxBatch        = 256 << 10              // bytes gathered into one write
+	dialDelay       = 500 * time.Millisecond // of the lower party number, so that two hospitals do not dial each other at once
 )
 
-// link sends to one hospital. Its inbound receives from it.
+// link is the sending half of the channel to one hospital, and owns the receiving half.
 type link struct {
 	mesh  *Mesh
 	party protocol.Party
 	in    *inbound
-	wake  chan struct{} // there are items to write, or the stream has gone
-	dial  chan struct{} // a connection has come
+	wake  chan struct{} // signalled when there are items to write
+	dial  chan struct{} // signalled at a new connection, to cut the backoff short
 
 	mu     sync.Mutex
-	first  uint64 // number of queue[0]
-	queue  []outgoing
-	sent   int            // items of the queue that were sent on this stream
-	stream network.Stream // nil: none
-	ids    uint64         // runs numbered on this link
-	empty  chan struct{}  // closed when the queue is empty; nil: drain does not wait
+	first  uint64         // sequence number of queue[0]
+	queue  []outgoing     // unacknowledged items
+	sent   int            // how many of them were written to the current stream
+	stream network.Stream // nil between streams
+	lastID uint64         // ID of the last run announced on this link
+	empty  chan struct{}  // closed when the queue empties; nil unless drain waits
 }
 
-// outgoing is an encoded item. The body is separate because it may be large.
+// outgoing is an encoded item. The body is kept apart from the head to avoid copying a large one.
 type outgoing struct{ head, body []byte }
 
 func newLink(m *Mesh, party protocol.Party) *link {
@@ -60,6 +60,7 @@ func newLink(m *Mesh, party protocol.Party) *link {
 	return l
 }
 
+// signal does a non-blocking send, so that signals coalesce.
 func signal(c chan struct{}) {
 	select {
 	case c <- struct{}{}:
@@ -69,24 +70,24 @@ func signal(c chan struct{}) {
 
 func (l *link) connected() { signal(l.dial) }
 
-// begin numbers a run on this link, and announces it.
+// begin assigns the link's next ID to a run, and queues its Begin item.
 func (l *link) begin(key runKey) (id uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.ids++
+	l.lastID++
 	i := frame.Item{
 		Kind:         frame.Begin,
-		ID:           l.ids,
+		ID:           l.lastID,
 		Name:         key.name,
 		Run:          key.run,
 		Incarnations: key.incarnations,
 	}
 	l.queue = append(l.queue, outgoing{head: i.AppendHead(nil)})
-	return l.ids
+	return l.lastID
 }
 
-// add puts an item into the queue, and returns its size in bytes. flush sends the queue.
-func (l *link) add(i frame.Item) int {
+// enqueue adds an item to the queue and returns its encoded size. Call flush to have it written.
+func (l *link) enqueue(i frame.Item) int {
 	o := outgoing{i.AppendHead(make([]byte, 0, 16)), i.Body}
 	l.mu.Lock()
 	l.queue = append(l.queue, o)
@@ -96,51 +97,54 @@ func (l *link) add(i frame.Item) int {
 
 func (l *link) flush() { signal(l.wake) }
 
-// forget drops items for a process that has ended. It returns the stream to reset, or nil.
-func (l *link) forget() network.Stream {
+// reset discards the queue and the numbering, which were meant for an incarnation that is gone. It returns the stream, if any,
+// which the caller must reset.
+func (l *link) reset() network.Stream {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.first, l.queue, l.sent, l.ids = 0, nil, 0, 0
-	l.emptied()
+	l.first, l.queue, l.sent, l.lastID = 0, nil, 0, 0
+	l.signalIfDrained()
 	s := l.stream
 	l.stream = nil
 	return s
 }
 
-func (l *link) emptied() {
+func (l *link) signalIfDrained() {
 	if l.empty != nil && len(l.queue) == 0 {
 		close(l.empty)
 		l.empty = nil
 	}
 }
 
-// cut ends both directions.
-func (l *link) cut() {
+// close shuts down both directions of the link.
+func (l *link) close() {
 	l.mu.Lock()
 	s := l.stream
 	l.mu.Unlock()
 	if s != nil {
 		_ = s.Reset()
 	}
-	l.in.end()
+	l.in.close()
 }
 
-// drain waits until everything is acknowledged. It gives up soon after the stream has gone.
+// drain waits until all items are acknowledged. It gives up after a few polls that find no stream, as the peer is probably gone.
 func (l *link) drain(ctx context.Context) {
-	for gone := 0; ctx.Err() == nil; {
+	for misses := 0; ctx.Err() == nil; {
 		l.mu.Lock()
 		if l.stream == nil {
-			gone++
+			misses++
 		}
-		if len(l.queue) == 0 || gone > 3 {
+		if len(l.queue) == 0 || misses > 3 {
 			l.mu.Unlock()
 			return
 		}
+
 		if l.empty == nil {
 			l.empty = make(chan struct{})
 		}
 		empty := l.empty
 		l.mu.Unlock()
+
 		select {
 		case <-empty:
 		case <-time.After(100 * time.Millisecond): // check whether the stream still exists
@@ -149,42 +153,45 @@ func (l *link) drain(ctx context.Context) {
 	}
 }
 
-// keep opens the stream again whenever it breaks.
-func (l *link) keep() {
-	ctx, wait := l.mesh.life, time.Duration(0)
+// maintain keeps a stream open until the mesh closes. It retries with jittered exponential backoff, which is reset by progress.
+func (l *link) maintain() {
+	ctx, wait := l.mesh.ctx, time.Duration(0)
 	if l.mesh.hospital.Self < l.party && !l.mesh.hospital.IsConnected(l.party) {
-		wait = yieldDial // the other one dials first
+		wait = dialDelay // the other one dials first
 	}
-	for retry := firstReopen; ; {
+
+	for retry := minBackoff; ; {
 		select {
 		case <-ctx.Done():
 			return
 		case <-l.dial:
 		case <-time.After(wait):
 		}
-		before := l.progress()
-		err := l.talk(ctx)
+
+		before := l.ackCount()
+		err := l.runStream(ctx)
 		if ctx.Err() != nil {
 			return
 		}
 		l.mesh.hospital.Logger.Debug("link", "hospital", l.mesh.name(l.party), "error", err)
-		if l.progress() != before {
-			retry = firstReopen
+
+		if l.ackCount() != before {
+			retry = minBackoff
 		}
 		wait = retry/2 + rand.N(retry)
-		retry = min(2*retry, lastReopen)
+		retry = min(2*retry, maxBackoff)
 	}
 }
 
-// progress returns how many items the other hospital has acknowledged.
-func (l *link) progress() uint64 {
+// ackCount returns how many items the peer has acknowledged.
+func (l *link) ackCount() uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.first
 }
 
-// talk opens a stream, and sends on it until it breaks.
-func (l *link) talk(ctx context.Context) error {
+// runStream opens one stream, and writes items to it and reads acknowledgements from it until it breaks.
+func (l *link) runStream(ctx context.Context) error {
 	s, welcome, err := l.open(ctx)
 	if err != nil {
 		return err
@@ -193,26 +200,30 @@ func (l *link) talk(ctx context.Context) error {
 	if err := l.resume(s, welcome); err != nil {
 		return err
 	}
-	broken, heard := make(chan struct{}), error(nil)
+
+	broken, readErr := make(chan struct{}), error(nil)
 	go func() {
 		defer close(broken)
-		heard = l.readAcknowledgements(s)
+		readErr = l.readAcknowledgements(s)
 		_ = s.Reset()
 	}()
+
 	err = l.write(ctx, s, broken)
 	_ = s.Reset()
 	<-broken
+
 	l.mu.Lock()
 	l.stream = nil
 	l.mu.Unlock()
-	return errors.Join(err, heard)
+	return errors.Join(err, readErr)
 }
 
-// open sends the Hello, and reads the Welcome, which says where to resume.
+// open connects and performs the handshake: it sends the Hello and returns the peer's Welcome, which says where to resume.
 func (l *link) open(ctx context.Context) (_ network.Stream, welcome frame.Welcome, err error) {
 	m := l.mesh
 	ctx, cancel := context.WithTimeout(ctx, helloTimeout)
 	defer cancel()
+
 	if err := m.hospital.Connect(ctx, l.party); err != nil {
 		return nil, welcome, err
 	}
@@ -227,46 +238,52 @@ func (l *link) open(ctx context.Context) (_ network.Stream, welcome frame.Welcom
 			_ = s.Reset()
 		}
 	}()
+
 	if err := frame.Write(s, frame.Hello{Roster: m.hospital.Roster.Settled().Hash(), Incarnation: m.incarnation}.Encode()); err != nil {
 		return nil, welcome, err
 	}
+
 	data, err := frame.Read(s, 16)
 	if err != nil {
 		return nil, welcome, err
 	}
 	if welcome, err = frame.DecodeWelcome(data); err != nil {
-		m.complain(l.party, err.Error())
+		m.refuse(l.party, err.Error())
 		return nil, welcome, err
 	}
-	m.meet(l.party, welcome.Incarnation)
+
+	m.recordIncarnation(l.party, welcome.Incarnation)
 	return s, welcome, nil
 }
 
-// resume writes on this stream from the first item that the other hospital lacks.
+// resume installs a new stream, and rewinds the queue to the first item that the peer lacks.
 func (l *link) resume(s network.Stream, w frame.Welcome) error {
 	l.mesh.mu.Lock()
 	defer l.mesh.mu.Unlock()
-	if l.mesh.met[l.party] != w.Incarnation {
+	if l.mesh.peerIncarnations[l.party] != w.Incarnation {
 		return errors.New("another process was met meanwhile")
 	}
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.stream, l.sent = s, len(l.queue)
-	err := l.acknowledged(w.Next)
+	l.stream, l.sent = s, len(l.queue) // any queued item may have arrived over an earlier stream
+	err := l.dropAcknowledged(w.Next)
 	l.sent = 0
 	return err
 }
 
-// acknowledged drops items that the other hospital has. The caller holds l.mu.
-func (l *link) acknowledged(next uint64) error {
+// dropAcknowledged removes the items before next from the queue, and rejects an acknowledgement that goes back or covers unsent
+// items. The caller holds l.mu.
+func (l *link) dropAcknowledged(next uint64) error {
 	if next < l.first || next > l.first+uint64(l.sent) {
-		l.mesh.complain(l.party, "an acknowledgement of what was not sent")
+		l.mesh.refuse(l.party, "an acknowledgement of what was not sent")
 		return fmt.Errorf("acknowledged %d of %d to %d", next, l.first, l.first+uint64(l.sent))
 	}
+
 	n := int(next - l.first)
 	clear(l.queue[:n])
 	l.queue, l.first, l.sent = l.queue[n:], next, l.sent-n
-	l.emptied()
+	l.signalIfDrained()
 	return nil
 }
 
@@ -276,12 +293,13 @@ func (l *link) readAcknowledgements(s network.Stream) error {
 		if _, err := io.ReadFull(s, b[:]); err != nil {
 			return err
 		}
+
 		l.mu.Lock()
 		if l.stream != s {
 			l.mu.Unlock()
 			return nil // the link has dropped this stream
 		}
-		err := l.acknowledged(binary.BigEndian.Uint64(b[:]))
+		err := l.dropAcknowledged(binary.BigEndian.Uint64(b[:]))
 		l.mu.Unlock()
 		if err != nil {
 			return err
@@ -289,12 +307,12 @@ func (l *link) readAcknowledgements(s network.Stream) error {
 	}
 }
 
-// write sends the queue as it fills, with as much as possible in one write.
+// write sends queued items in batches until the stream breaks or ctx ends.
 func (l *link) write(ctx context.Context, s network.Stream, broken <-chan struct{}) error {
 	var buffer []byte
 	for {
 		var body []byte
-		buffer, body = l.collect(s, buffer[:0])
+		buffer, body = l.nextBatch(s, buffer[:0])
 		for _, data := range [][]byte{buffer, body} {
 			if len(data) > 0 {
 				if _, err := s.Write(data); err != nil {
@@ -302,6 +320,7 @@ func (l *link) write(ctx context.Context, s network.Stream, broken <-chan struct
 				}
 			}
 		}
+
 		if len(buffer) > 0 {
 			continue
 		}
@@ -315,16 +334,16 @@ func (l *link) write(ctx context.Context, s network.Stream, broken <-chan struct
 	}
 }
 
-// collect takes items that were not sent on this stream yet, up to writeAtOnce bytes. It returns a large body without copying it,
-// to be written after the buffer.
-func (l *link) collect(s network.Stream, buffer []byte) (_, body []byte) {
+// nextBatch appends unsent items to buffer until it holds maxBatch bytes. A large body ends the batch, and is returned without
+// being copied, to be written after the buffer.
+func (l *link) nextBatch(s network.Stream, buffer []byte) (_, body []byte) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for l.stream == s && l.sent < len(l.queue) && len(buffer) < writeAtOnce {
+	for l.stream == s && l.sent < len(l.queue) && len(buffer) < maxBatch {
 		o := l.queue[l.sent]
 		l.sent++
 		buffer = append(buffer, o.head...)
-		if len(o.body) > writeAtOnce/4 {
+		if len(o.body) > maxBatch/4 {
 			return buffer, o.body
 		}
 		buffer = append(buffer, o.body...)

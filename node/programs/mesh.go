@@ -19,81 +19,86 @@ import (
 	"consilium/protocol"
 )
 
-// Mesh carries interactive computations. It has one link to every other member of the roster. Messages arrive once and in order
-// as long as both processes live, even if the connection breaks. A restarted process is another incarnation, and runs with the
-// one before it end.
+// Mesh carries interactive computations over one link to every other member of the roster. While both processes of a link live, its
+// messages arrive exactly once and in order, even across broken connections. Each mesh draws a random incarnation number, by which
+// its peers detect a restart and fail the runs that involved the previous incarnation.
 //
-// Secrecy and authenticity are those of the libp2p connection: TLS 1.3 between the keys of the roster.
+// Confidentiality and authenticity are those of the libp2p connection: TLS 1.3 between the keys of the roster.
 type Mesh struct {
 	hospital *node.Hospital
 	protocol libp2p.ID
-	refusals sync.Map // by party: why its streams are refused, until it is met
+	refusals sync.Map // by party: why its streams are refused; cleared by the handshake of a new incarnation
 
 	incarnation uint64
 	links       []*link // by party; 0 and self are nil
-	life        context.Context
+	ctx         context.Context
 	stop        context.CancelFunc
 	background  sync.WaitGroup
 	unwatch     func() // stops watching connections
 
-	mu      sync.Mutex
-	started bool // the links are open or being opened
-	closed  bool
-	met     []uint64 // by party: the other's incarnation; 0: not met yet
-	changed chan struct{}
-	runs    map[string]lastRun      // by name
-	open    map[runKey]*computation // runs that have begun here, or only at another hospital
-	waiting map[string]time.Time    // names of runs that wait until all parties are met, and since when
+	mu               sync.Mutex
+	started          bool // the links are open or being opened
+	closed           bool
+	peerIncarnations []uint64                // by party; 0 before the first handshake
+	changed          chan struct{}           // closed and replaced when one of them changes
+	runs             map[string]lastRun      // by name
+	open             map[runKey]*computation // runs that have started locally or are pending
+	waiting          map[string]time.Time    // by name: since when a run has waited for all handshakes
 }
 
-// runKey names one run of a computation, the same at all parties. The run after a restart has another key.
+// runKey identifies one run of a computation at all parties. It covers everybody's incarnation, so no message from before a restart
+// can enter a later run.
 type runKey struct {
 	name         string
-	incarnations [8]byte // digest of those of all parties
-	run          uint64  // from 1, with these incarnations
+	incarnations [8]byte // digest of all parties' incarnations
+	run          uint64  // counts the runs of that name under these incarnations, from 1
 }
 
+// lastRun is the latest run of a name that has started locally.
 type lastRun struct {
 	incarnations [8]byte
 	run          uint64
 }
 
-// New offers computations on a hospital. The first computation opens the links. The mesh ends with the hospital, or with Close.
+// New returns a mesh on a hospital. Its links are opened by the first computation, and it is closed with the hospital at the
+// latest.
 func New(h *node.Hospital) *Mesh { return ForStudy(h, 1) }
 
-// ForStudy makes the mesh of a study. number is that of its computation: hospitals whose version computes the study differently
-// have another number, and do not connect.
+// ForStudy is New for a study whose computation has the given version number. The number is part of the protocol ID, so hospitals
+// whose releases compute the study differently cannot open links to each other.
 func ForStudy(h *node.Hospital, number int) *Mesh {
 	size := h.Parties() + 1
 	m := &Mesh{
-		hospital:    h,
-		protocol:    libp2p.ID(fmt.Sprint(computeProtocol, number)),
-		incarnation: newIncarnation(),
-		changed:     make(chan struct{}),
-		links:       make([]*link, size),
-		met:         make([]uint64, size),
-		runs:        map[string]lastRun{},
-		open:        map[runKey]*computation{},
-		waiting:     map[string]time.Time{},
+		hospital:         h,
+		protocol:         libp2p.ID(fmt.Sprint(computeProtocol, number)),
+		incarnation:      newIncarnation(),
+		changed:          make(chan struct{}),
+		links:            make([]*link, size),
+		peerIncarnations: make([]uint64, size),
+		runs:             map[string]lastRun{},
+		open:             map[runKey]*computation{},
+		waiting:          map[string]time.Time{},
 	}
-	m.life, m.stop = context.WithCancel(h.Life())
+
+	m.ctx, m.stop = context.WithCancel(h.Life())
 	for _, p := range h.Others() {
 		m.links[p] = newLink(m, p)
 	}
+
 	m.unwatch = h.OnConnect(func(p protocol.Party) { m.links[p].connected() })
 	h.Host.SetStreamHandler(m.protocol, m.serve)
-	h.Go(func() { <-m.life.Done(); _ = m.Close() })
+	h.Go(func() { <-m.ctx.Done(); _ = m.Close() })
 	return m
 }
 
-// complain records why the streams of a hospital are refused. It logs only when the reason is new, because the hospital retries.
-func (m *Mesh) complain(party protocol.Party, why string) {
+// refuse records why a hospital's streams are refused. The hospital will retry, so only a new reason is counted and logged.
+func (m *Mesh) refuse(party protocol.Party, why string) {
 	if before, _ := m.refusals.Swap(party, why); before != why {
 		m.hospital.Refused(party, why)
 	}
 }
 
-// newIncarnation draws a random number that is not 0. A clock would not do: it may go back between two starts.
+// newIncarnation returns a random non-zero number. A timestamp would not do, since the clock may go back between two starts.
 func newIncarnation() uint64 {
 	for {
 		var b [8]byte
@@ -104,13 +109,13 @@ func newIncarnation() uint64 {
 	}
 }
 
-// Parties returns how many hospitals compute.
+// Parties returns the number of hospitals in the mesh.
 func (m *Mesh) Parties() int { return m.hospital.Parties() }
 
 func (m *Mesh) name(party protocol.Party) string { return m.hospital.Name(party) }
 
-// goes runs f in the background, unless the mesh is being closed.
-func (m *Mesh) goes(f func()) {
+// spawn runs f in a goroutine that Close waits for. It does nothing once the mesh is closing.
+func (m *Mesh) spawn(f func()) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if !m.closed {
@@ -127,20 +132,21 @@ func (m *Mesh) start() {
 	if already {
 		return
 	}
+
 	for _, l := range m.links {
 		if l != nil {
-			m.goes(l.keep)
+			m.spawn(l.maintain)
 		}
 	}
 }
 
-// Abandon ends all runs without telling the others, as a killed process does. The caller still has to Close the mesh. A testnet
-// uses it.
+// Abandon stops the mesh without notifying its peers, which simulates a killed process in a testnet. The caller must still Close
+// it.
 func (m *Mesh) Abandon() { m.stop() }
 
-const lastWords = 5 * time.Second // time for items that others have not acknowledged yet
+const drainTimeout = 5 * time.Second // how long Close waits for acknowledgements
 
-// Close waits a moment until the others have what was sent to them. It then ends all runs.
+// Close fails all runs with ErrMeshClosed, waits briefly until the peers have acknowledged what was sent, and closes the links.
 func (m *Mesh) Close() error {
 	m.mu.Lock()
 	already := m.closed
@@ -150,58 +156,65 @@ func (m *Mesh) Close() error {
 	if already {
 		return nil
 	}
+
 	for _, c := range running {
 		c.fail(ErrMeshClosed)
 	}
-	deadline, cancel := context.WithTimeout(m.life, lastWords)
+
+	deadline, cancel := context.WithTimeout(m.ctx, drainTimeout)
 	for _, l := range m.links {
 		if l != nil {
 			l.drain(deadline)
 		}
 	}
 	cancel()
+
 	m.hospital.Host.RemoveStreamHandler(m.protocol)
 	m.unwatch()
 	m.stop()
 	for _, l := range m.links {
 		if l != nil {
-			l.cut()
+			l.close()
 		}
 	}
+
 	m.background.Wait()
 	return nil
 }
 
-// ErrMeshClosed ends the computations of a closed mesh.
+// ErrMeshClosed is the error of a computation whose mesh was closed.
 var ErrMeshClosed = errors.New("the mesh is closed")
 
-// meet records which incarnation of another process is connected. A new one ends the runs with the incarnation before it.
-func (m *Mesh) meet(party protocol.Party, incarnation uint64) {
+// recordIncarnation stores the incarnation that a party has named in a handshake. If it replaces another, the party has restarted:
+// the runs with it fail, and its link starts afresh.
+func (m *Mesh) recordIncarnation(party protocol.Party, incarnation uint64) {
 	m.mu.Lock()
-	before, old := m.met[party], network.Stream(nil)
+	before, old := m.peerIncarnations[party], network.Stream(nil)
 	if before != incarnation {
-		m.met[party] = incarnation
+		m.peerIncarnations[party] = incarnation
 		m.refusals.Delete(party)
 		close(m.changed)
 		m.changed = make(chan struct{})
 		if before != 0 {
 			for _, c := range m.open {
-				c.restarted(party)
+				c.peerRestarted(party)
 			}
-			old = m.links[party].forget()
+			old = m.links[party].reset()
 		}
 	}
 	m.mu.Unlock()
+
 	if old != nil {
 		_ = old.Reset() // after Unlock, because it writes to the network
 	}
 }
 
-// incarnations returns a digest of all parties' incarnations, and the parties that were not met yet. The caller holds m.mu.
+// incarnations returns a digest of all parties' incarnations, and the parties whose incarnation is still unknown. The caller holds
+// m.mu.
 func (m *Mesh) incarnations() (digest [8]byte, missing []protocol.Party) {
 	h := sha256.New()
-	for party := range m.met {
-		incarnation := m.met[party]
+	for party := range m.peerIncarnations {
+		incarnation := m.peerIncarnations[party]
 		switch p := protocol.Party(party); {
 		case p == 0:
 			continue
@@ -212,11 +225,12 @@ func (m *Mesh) incarnations() (digest [8]byte, missing []protocol.Party) {
 		}
 		h.Write(binary.BigEndian.AppendUint64(nil, incarnation))
 	}
+
 	copy(digest[:], h.Sum(nil))
 	return digest, missing
 }
 
-// Wait says which hospital a computation waits for.
+// Wait describes a hospital that a computation is waiting for.
 type Wait struct {
 	Computation string
 	Party       protocol.Party
@@ -226,11 +240,12 @@ type Wait struct {
 	Since       time.Time
 }
 
-// Waiting lists the hospitals that the running computations wait for. Each waits for one or, before its first message, for all
-// that were not met yet.
+// Waiting lists the hospitals that computations are waiting for. A running computation waits for one hospital at a time, and one
+// that is about to start waits for all with which there has been no handshake.
 func (m *Mesh) Waiting() []Wait {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	var list []Wait
 	add := func(name string, party protocol.Party, since time.Time) {
 		connected := m.hospital.IsConnected(party)
@@ -238,6 +253,7 @@ func (m *Mesh) Waiting() []Wait {
 		refused, _ := why.(string)
 		list = append(list, Wait{name, party, m.name(party), connected, refused, since})
 	}
+
 	_, missing := m.incarnations()
 	for name, since := range m.waiting {
 		for _, party := range missing {

@@ -149,11 +149,11 @@ func TestMessagesAreHeldUntilItBegins(t *testing.T) {
 	await.Until(t, "the receiver holds all that it may", func() bool {
 		in.mu.Lock()
 		defer in.mu.Unlock()
-		return in.held >= maxHeld
+		return in.buffered >= maxBuffered
 	})
 	in.mu.Lock()
-	if in.held > maxHeld+size+heldItem {
-		t.Errorf("%d bytes are held", in.held)
+	if in.buffered > maxBuffered+size+itemOverhead {
+		t.Errorf("%d bytes are held", in.buffered)
 	}
 	in.mu.Unlock()
 	report, err := p.meshes[2].Compute(t.Context(), "flood", func(c *interactive.Channel) error {
@@ -167,8 +167,8 @@ func TestMessagesAreHeldUntilItBegins(t *testing.T) {
 	if err != nil || report.BytesReceived != messages*size {
 		t.Errorf("%+v, %v", report, err)
 	}
-	if in.held != 0 {
-		t.Errorf("%d bytes are held in the end", in.held)
+	if in.buffered != 0 {
+		t.Errorf("%d bytes are held in the end", in.buffered)
 	}
 }
 

@@ -18,40 +18,43 @@ import (
 	"consilium/protocol/spdz/learning"
 )
 
-// resultWait is how long a hospital with the result waits for others that may need its help.
+// resultWait is how long a hospital that already has the result waits for the others, which may need it in order to finish.
 const resultWait = 5 * time.Second
 
-// LearnOnShares runs this hospital's part of a study on shares. It waits for offline hospitals until ctx ends. When one has
-// restarted, all resume from the last checkpoint that all have. Checkpoints are secret, are stored in the study's folder, and are
-// erased when the study ends. Two hospitals keep none: their study restarts, up to learning.MostBegunBetweenTwo times.
+// LearnOnShares runs this hospital's part of a training on secret shares. It waits for offline hospitals until ctx ends. If one
+// restarts, all resume from their last common checkpoint. Checkpoints contain secret shares; they are stored in the study's folder
+// and erased when the study ends. A two-party study has no checkpoints and starts over, up to learning.MostBegunBetweenTwo times.
 //
-// No hospital ends before all have the result, which stays in the folder. A hospital that restarts later reads it there, even if
-// the others are gone. A study that asks about too few patients ends with a *node.AbortedError, for good. LearnOnShares sets
-// part's Kept, Keep and Finish. It also sets the Seed, unless part draws it.
+// No hospital returns before all have the result. It is saved in the study's folder, where a hospital that restarts later finds it
+// even if the others are gone. A study that concerns too few patients ends permanently with a *node.AbortedError. LearnOnShares
+// sets part's Kept, Keep and Finish, and also Seed unless part has a DrawSeed.
 func (m *Mesh) LearnOnShares(ctx context.Context, study protocol.Hash, part learning.Study) (*learning.Result, Report, error) {
 	name, dir := "study "+study.String()[:16], filepath.Join(m.hospital.StudyDir(study), "shares")
 	if end, err := node.ReadEnd(filepath.Dir(dir)); err != nil {
 		return nil, Report{}, err
 	} else if end != nil {
-		return nil, Report{}, errors.Join(end, eraseShares(dir)) // a crash may have come before they were erased
+		return nil, Report{}, errors.Join(end, eraseCheckpoints(dir)) // in case a crash came before the erasure
 	}
+
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, Report{}, err
 	}
-	part.Keep = func(data []byte) error { return keepShares(dir, data) }
-	part.Finish = func(r *learning.Result) error { return keepResult(dir, r) }
+	part.Keep = func(data []byte) error { return saveCheckpoint(dir, data) }
+	part.Finish = func(r *learning.Result) error { return saveResult(dir, r) }
+
 	for {
-		before, err := keptResult(dir)
+		saved, err := loadResult(dir)
 		if err != nil {
 			return nil, Report{}, err
 		}
-		result, report, err := m.learnOnce(ctx, name, dir, part, before != nil)
+
+		result, report, err := m.learnOnce(ctx, name, dir, part, saved != nil)
 		restarted, rare := (*RestartedError)(nil), (*model.RareError)(nil)
 		switch {
 		case err == nil:
-			err = eraseShares(dir)
-		case errors.Is(err, errNobodyNeeds):
-			return before, report, eraseShares(dir)
+			err = eraseCheckpoints(dir)
+		case errors.Is(err, errPeersFinished):
+			return saved, report, eraseCheckpoints(dir)
 		case errors.As(err, &restarted) && ctx.Err() == nil:
 			from := "resuming from the last checkpoint"
 			if part.BetweenTwo() {
@@ -60,52 +63,56 @@ func (m *Mesh) LearnOnShares(ctx context.Context, study protocol.Hash, part lear
 			m.hospital.Logger.Info("a hospital has restarted: "+from, "hospital", restarted.Hospital)
 			continue
 		case errors.As(err, &rare):
-			err = endShares(dir, rare)
+			err = abortStudy(dir, rare)
 		case errors.Is(err, learning.ErrBegunTooOften):
-			err = endShares(dir, learning.ErrBegunTooOften)
+			err = abortStudy(dir, learning.ErrBegunTooOften)
 		}
 		return result, report, err
 	}
 }
 
-// endShares ends a study for good after its first sum.
-func endShares(dir string, why error) error {
+// abortStudy records that the study has ended permanently without a result, and erases its checkpoints.
+func abortStudy(dir string, why error) error {
 	end := node.Unusable(0, nil, why)
-	return errors.Join(end, end.Keep(filepath.Dir(dir)), eraseShares(dir))
+	return errors.Join(end, end.Keep(filepath.Dir(dir)), eraseCheckpoints(dir))
 }
 
-var errNobodyNeeds = errors.New("the others have ended")
+var errPeersFinished = errors.New("the others have ended")
 
-// attempt runs one computation. If this hospital has the result, it waits only resultWait for the others. The program calls met
-// when all have connected.
-func (m *Mesh) attempt(ctx context.Context, name string, has bool, program func(c *interactive.Channel, met func()) error) (Report, error) {
+// attempt runs one computation. A hospital that already has the result gives up with errPeersFinished after resultWait, unless the
+// program has called met by then to report that all parties are present.
+func (m *Mesh) attempt(ctx context.Context, name string, hasResult bool,
+	program func(c *interactive.Channel, met func()) error) (Report, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
+
 	met := func() {}
-	if has {
-		timer := time.AfterFunc(resultWait, func() { cancel(errNobodyNeeds) })
+	if hasResult {
+		timer := time.AfterFunc(resultWait, func() { cancel(errPeersFinished) })
 		defer timer.Stop()
 		met = func() { timer.Stop() }
 	}
+
 	report, err := m.Compute(ctx, name, func(c *interactive.Channel) error { return program(c, met) })
-	if err != nil && context.Cause(ctx) == errNobodyNeeds {
-		err = errNobodyNeeds
+	if err != nil && context.Cause(ctx) == errPeersFinished {
+		err = errPeersFinished
 	}
 	return report, err
 }
 
-// learnOnce makes one attempt at training on shares.
-func (m *Mesh) learnOnce(ctx context.Context, name, dir string, work learning.Study, has bool) (result *learning.Result, report Report,
+// learnOnce makes one attempt at the training, from the saved checkpoints.
+func (m *Mesh) learnOnce(ctx context.Context, name, dir string, work learning.Study, saved bool) (result *learning.Result, report Report,
 	err error) {
-	report, err = m.attempt(ctx, name, has, func(c *interactive.Channel, met func()) (err error) {
+	report, err = m.attempt(ctx, name, saved, func(c *interactive.Channel, met func()) (err error) {
 		part := work
-		if part.Begun, err = begunBefore(filepath.Dir(dir)); err != nil {
+		if part.Begun, err = readAttempts(filepath.Dir(dir)); err != nil {
 			return err
 		}
+
 		part.Before = func(at learning.Moment) error {
 			met()
 			if part.BetweenTwo() && at.Round == 0 {
-				if err := begun(filepath.Dir(dir), part.Begun); err != nil {
+				if err := incrementAttempts(filepath.Dir(dir), part.Begun); err != nil {
 					return err
 				}
 			}
@@ -114,7 +121,8 @@ func (m *Mesh) learnOnce(ctx context.Context, name, dir string, work learning.St
 			}
 			return work.Before(at)
 		}
-		if part.Kept, err = keptShares(dir); err != nil {
+
+		if part.Kept, err = loadCheckpoints(dir); err != nil {
 			return err
 		}
 		if part.DrawSeed == nil {
@@ -122,16 +130,17 @@ func (m *Mesh) learnOnce(ctx context.Context, name, dir string, work learning.St
 				return err
 			}
 		}
+
 		result, err = part.Run(c)
 		return err
 	})
 	return result, report, err
 }
 
-// resultFile lies beside the folder of checkpoints, and stays.
+// resultFile returns the path of the result. It is outside dir, the folder of checkpoints, and so survives their erasure.
 func resultFile(dir string) string { return filepath.Join(filepath.Dir(dir), "result.json") }
 
-func keepResult(dir string, r *learning.Result) error {
+func saveResult(dir string, r *learning.Result) error {
 	data, err := r.Encode()
 	if err != nil {
 		return err
@@ -139,18 +148,19 @@ func keepResult(dir string, r *learning.Result) error {
 	return durable.WriteFile(resultFile(dir), data, 0o600)
 }
 
-// Learned returns the result that a study on shares has left in its folder, with this hospital's predictions. It returns nil if
-// there is none.
+// Learned returns the result of a training on shares, with this hospital's predictions, from the study's folder. It returns nil if
+// the training has not finished.
 func Learned(study string) (*learning.Result, error) {
-	return keptResult(filepath.Join(study, "shares"))
+	return loadResult(filepath.Join(study, "shares"))
 }
 
-// keptResult returns nil if there is none.
-func keptResult(dir string) (*learning.Result, error) {
+// loadResult returns the saved result, or nil if there is none.
+func loadResult(dir string) (*learning.Result, error) {
 	data, err := durable.ReadFile(resultFile(dir))
 	if data == nil || err != nil {
 		return nil, err
 	}
+
 	r, err := learning.DecodeResult(data)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", resultFile(dir), err)
@@ -158,12 +168,15 @@ func keptResult(dir string) (*learning.Result, error) {
 	return r, nil
 }
 
-// checkpointFiles returns the files of the last checkpoint, the one before it, and one that is being erased.
+// checkpointFiles returns the paths of the latest checkpoint, of the previous one, and of one that is being erased.
 func checkpointFiles(dir string) [3]string {
 	return [3]string{filepath.Join(dir, "last"), filepath.Join(dir, "before"), filepath.Join(dir, "erased")}
 }
 
-func keepShares(dir string, data []byte) error {
+// saveCheckpoint rotates the checkpoint files and writes a new latest one. The previous one is kept because another party may be
+// one checkpoint behind. The oldest is renamed before it is overwritten, so that a crash cannot leave a half-erased file to be
+// loaded.
+func saveCheckpoint(dir string, data []byte) error {
 	files := checkpointFiles(dir)
 	for _, to := range []int{2, 1} {
 		if err := os.Rename(files[to-1], files[to]); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -173,10 +186,12 @@ func keepShares(dir string, data []byte) error {
 			return fmt.Errorf("erase a checkpoint: %w", err)
 		}
 	}
+
 	return durable.WriteFile(files[0], data, 0o600)
 }
 
-func keptShares(dir string) (kept [][]byte, err error) {
+// loadCheckpoints returns the saved checkpoints, the latest first.
+func loadCheckpoints(dir string) (kept [][]byte, err error) {
 	files := checkpointFiles(dir)
 	for _, file := range files[:2] {
 		data, err := durable.ReadFile(file)
@@ -190,8 +205,8 @@ func keptShares(dir string) (kept [][]byte, err error) {
 	return kept, nil
 }
 
-// eraseShares overwrites the checkpoints, as far as the file system allows, and removes them.
-func eraseShares(dir string) error {
+// eraseCheckpoints overwrites the checkpoints, as far as the file system allows, and removes their folder.
+func eraseCheckpoints(dir string) error {
 	for _, file := range checkpointFiles(dir) {
 		if err := durable.Erase(file); err != nil {
 			return fmt.Errorf("erase a checkpoint: %w", err)

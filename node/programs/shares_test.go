@@ -44,7 +44,7 @@ func TestSharesSurviveARestart(t *testing.T) {
 				if party == 2 && fresh && at.Epoch == 15 {
 					dead.Do(func() { close(die) })
 					mu.Unlock()
-					<-m.life.Done()
+					<-m.ctx.Done()
 					mu.Lock()
 				}
 			},
@@ -139,7 +139,7 @@ func TestSharesSurviveARestartInTheEnd(t *testing.T) {
 					before = func(at learning.Moment) error {
 						if at.Round == 6 && at.Phase == phase {
 							close(die)
-							<-m.life.Done()
+							<-m.ctx.Done()
 						}
 						return nil
 					}
