@@ -1,2 +1,2 @@
-// Package backup copies a hospital's whole home into one encrypted file while its node runs, and puts it back.
+// Package backup writes an encrypted archive of a hospital's whole home, even while its node runs, and restores a home from one.
 package backup

@@ -1,3 +1,3 @@
-// Package documents keeps the documents that belong to studies, such as an ethics vote: PDF files, each under its SHA-256. They
-// come from other hospitals. The program never opens them, and gives them to people as they came.
+// Package documents stores the PDF attachments of studies, such as an ethics approval, under their SHA-256. They come from other
+// hospitals, so the program never parses them, and hands them to readers unchanged.
 package documents

@@ -1,3 +1,3 @@
-// Package frame encodes what a stream between two hospitals carries: length-prefixed frames, and the request for a part. It does
-// not use the network.
+// Package frame defines the encodings on the streams between two hospitals: length-prefixed frames, requests for parts, and the
+// items of interactive computations. It does not use the network.
 package frame

@@ -1,4 +1,4 @@
-// Package invitation brings hospitals into one roster without exchanging files. It defines invitations, the code that people
-// compare in a call, and the messages between hospitals. It also keeps the state of these in a home. The package uses no network.
-// Package joining does.
+// Package invitation defines how hospitals agree on a roster without exchanging files: invitations, the code that their operators
+// compare in a call, the messages between hospitals, and the state of all this in a home. It uses no network; package joining
+// carries the messages.
 package invitation

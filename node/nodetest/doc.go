@@ -1,3 +1,3 @@
-// Package nodetest makes federations for tests: homes with keys and a roster that all have
-// signed, on loopback or on a simulated network in virtual time.
+// Package nodetest creates federations for tests: homes with keys and a fully signed roster, on loopback or on a simulated network
+// in virtual time.
 package nodetest

@@ -1,4 +1,4 @@
-// Package page is what people of a hospital open in a browser: the studies that wait for them, all studies, the other
-// hospitals, and the record. It works without script and by keyboard. A person who decides there has signed in. The sentences
-// are those of the command line.
+// Package page is the node's web interface, where a hospital's staff approve studies and see their results, the other hospitals and
+// the audit record. It works without scripts and by keyboard, and a decision needs a signed-in person. Its texts are the same as on
+// the command line.
 package page

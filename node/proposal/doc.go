@@ -1,4 +1,4 @@
-// Package proposal holds the signed notices of hospitals about studies: proposals, decisions, who takes part, and how studies
-// ended. All hospitals draw the same conclusions from the same signed notices, in any order. The package uses no network, disk or
-// clock.
+// Package proposal is the replicated state of who has proposed, approved, begun and ended which study. It consists of the
+// hospitals' signed notices, from which all derive the same state in any order of delivery. The package uses no network, disk or
+// clock; package service exchanges the notices.
 package proposal

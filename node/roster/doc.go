@@ -1,3 +1,4 @@
-// Package roster says which hospitals belong to a federation: it has cards of hospitals, and the roster that they sign. Both are
-// TOML files that people read, and pass on in any way that they trust. The package uses no network.
+// Package roster defines the membership of a federation: each hospital's card with its key and addresses, and the roster of cards
+// that all members sign. Both are readable TOML files, which operators may pass on over any channel that they trust. The package
+// uses no network.
 package roster

@@ -1,4 +1,4 @@
-// Package store keeps what a hospital needs on disk. It replaces whole files atomically. It appends to the log of a round, with
-// its secrets encrypted. It keeps the parts of bodies under the hash of their content. Acknowledged data survives a crash. A
-// round's secrets cannot be read after the round. The package uses no network.
+// Package store is the crash-safe storage from which a study resumes: the lock of a home, the state between rounds, each round's
+// write-ahead log with its secrets encrypted, and large parts under the hash of their content. Acknowledged writes survive a crash,
+// and a round's secrets cannot be read after the round. The package uses no network.
 package store

@@ -1,0 +1,17 @@
+package memory
+
+import (
+	"os"
+	"path/filepath"
+)
+
+// askedFile is what release 0.1.0 remembered: sums of random numbers, which do not show which patients were used.
+const askedFile = "asked.jsonl"
+
+// Unknown returns a note if all earlier studies ran under release 0.1.0, so that their patients are not known, and otherwise "".
+func (m *Memory) Unknown() string {
+	if _, err := os.Stat(filepath.Join(m.home, askedFile)); err != nil || len(m.before) > 0 {
+		return ""
+	}
+	return "Which patients earlier studies used is known from the next study on: this version remembers it in another way."
+}
