@@ -1,6 +1,7 @@
 package protocol
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"slices"
@@ -16,6 +17,7 @@ type Session struct {
 	previous archive          // posts of the last round, for slower hospitals
 	future   []futureMessages // by party
 	lagTicks uint64           // ticks for which a quorum has been in a later round
+	stranded uint64           // ticks for which no quorum has described the current round
 }
 
 // SessionConfig holds what stays the same in all rounds of a study.
@@ -28,6 +30,9 @@ type SessionConfig struct {
 	// Patience is the timeout, in ticks, for finishing a round that a quorum has already left. When it expires, this hospital
 	// abandons the round and catches up with the others.
 	Patience uint64
+	// Stranded is the timeout, in ticks, for a round that no quorum has begun. When it expires, this hospital also catches up with
+	// fewer hospitals than a quorum, which may be waiting for it. 0 means never.
+	Stranded uint64
 	// Past reports whether a description belongs to a finished round of another study. Peers may retransmit messages that were
 	// signed then, and these are ignored. Nil means that there was no other study.
 	Past func(Description) bool
@@ -60,7 +65,7 @@ func (s *Session) Begin(r *Round) (Effects, []error) {
 	if s.current != nil && s.current.outcome != nil {
 		s.previous = archive{s.current.cfg.Description.Round, s.current.allPosts()}
 	}
-	s.current, s.next, s.lagTicks = r, r.cfg.Description.Round+1, 0
+	s.current, s.next, s.lagTicks, s.stranded = r, r.cfg.Description.Round+1, 0, 0
 
 	early := []Message{}
 	for p := range s.future {
@@ -109,7 +114,7 @@ func (s *Session) Step(e Event) (Effects, error) {
 	}
 
 	if _, ok := e.(Ticked); ok && err == nil {
-		out.Behind = s.catchUpTarget()
+		out.Behind = cmp.Or(s.catchUpTarget(), s.minorityTarget())
 	}
 	return out, err
 }
@@ -176,6 +181,35 @@ func (s *Session) catchUpTarget() *Description {
 		return &d
 	}
 	return nil
+}
+
+// minorityTarget returns, to a hospital that is stranded, the latest round of its study that max(2, f+1) others describe alike, so that
+// neither a liar nor one faulty machine can have made it up. Without that rule, hospitals that were stopped in different rounds might
+// never form a quorum again: an upgrade that changes a round's sum keeps them from finishing it with the posts of those ahead.
+func (s *Session) minorityTarget() (latest *Description) {
+	r, t := s.current, s.cfg.Thresholds
+	if s.cfg.Stranded == 0 || r == nil || r.outcome != nil || r.described.Len() >= t.Quorum() {
+		return nil
+	}
+	if s.stranded++; s.stranded < s.cfg.Stranded {
+		return nil
+	}
+
+	votes := map[Hash]int{}
+	for _, a := range s.future {
+		if a.description == nil || a.description.Round < s.next {
+			continue
+		}
+		if votes[a.description.Description]++; votes[a.description.Description] < max(2, t.Liars+1) {
+			continue
+		}
+
+		d, err := DecodeDescription(a.payload.Description)
+		if own := r.cfg.Description; err == nil && d.Study == own.Study && d.Roster == own.Roster && (latest == nil || d.Round > latest.Round) {
+			latest = &d
+		}
+	}
+	return latest
 }
 
 // Query is an anti-entropy request. Digest lists the IDs of the messages that the sender holds of that round.

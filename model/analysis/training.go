@@ -38,8 +38,8 @@ type Training struct {
 	BestRound    int    // of Model
 	StoppedEarly bool
 
-	refused, done bool
-	auc           Number // of Model, once the network is done; else 0
+	refused, done, lastKept bool
+	auc                     Number // of Model, once the network is done; else 0
 
 	Model *fitted.Model // nil if a model file cannot hold a term, such as a spline
 	Last  *fitted.Model // nil if that is Model
@@ -65,7 +65,7 @@ func (t Together) Trainings(known Known) (all []Training) {
 		training := Training{
 			Question: i, Title: q.Title, Metrics: p.Metrics, Rounds: n.Rounds,
 			Best: n.Rule.Metric, Least: n.Rule.Least, Patience: n.Rule.Patience, BestRound: p.BestRound, StoppedEarly: p.StoppedEarly,
-			refused: p.Refused, done: p.Done, auc: p.AUC,
+			refused: p.Refused, done: p.Done, lastKept: p.LastKept, auc: p.AUC,
 			Model: finish(p.Best), Last: finish(p.Last),
 		}
 		for _, point := range p.Points {
@@ -84,7 +84,7 @@ func evaluationOf(p curve.Point) Evaluation {
 // Report returns the part of a training's report that all hospitals share. It reports false before the first round, and for a
 // network that is refused, whose models must not be used.
 func (t Training) Report() (curve.Report, bool) {
-	r := curve.Report{Title: t.Title, Question: t.Question + 1, Chosen: t.BestRound}
+	r := curve.Report{Title: t.Title, Question: t.Question + 1, Chosen: t.BestRound, LastKept: t.lastKept}
 	r.Metrics, r.Rounds = append([]string{}, t.Metrics...), t.Rounds
 	r.Rule = curve.Rule{Metric: t.Best, Least: t.Least, Patience: t.Patience}
 	for _, e := range t.Curve {

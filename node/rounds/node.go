@@ -112,6 +112,7 @@ func (n *Node) open() (err error) {
 		Thresholds: h.Roster.Thresholds(),
 		Signer:     h.Signer,
 		Patience:   patience,
+		Stranded:   2 * patience,
 		Past:       n.past,
 	}, next)
 	if err := n.eraseRounds(next); err != nil { // after a crash they can still be there

@@ -412,3 +412,35 @@ func upgradeBehindOne(t *testing.T, k *keepers) {
 		}
 	})
 }
+
+// Two of four hospitals have ended a sum when all upgrade to a version that computes it otherwise. Neither round has a quorum.
+func TestHalfOfTheHospitalsWereAheadOfAnUpgrade(t *testing.T) {
+	virtually(t, 4, study.Study{Rounds: 2}, func(t *testing.T, f *federation) {
+		var ahead sync.WaitGroup
+		ahead.Add(2)
+		f.runAll(func(ctx context.Context, i int) ([]byte, error) {
+			cfg := f.config(i)
+			cfg.Hooks.BeforePhase = func(_ context.Context, round uint64, p protocol.Phase) error {
+				switch {
+				case i < 2 && round == 1:
+					ahead.Done()
+				case i < 2 || p < protocol.Combine:
+					return nil
+				}
+				ahead.Wait()
+				return errCrash
+			}
+			if _, err := f.run(ctx, cfg, i); !errors.Is(err, errCrash) {
+				return nil, fmt.Errorf("it was not stopped: %w", err)
+			}
+			return nil, nil
+		})
+
+		f.wait = time.Minute
+		f.runAll(func(ctx context.Context, i int) ([]byte, error) {
+			cfg := f.config(i)
+			cfg.Work = renamed{f.work[i].(Training)}
+			return f.run(ctx, cfg, i)
+		})
+	})
+}

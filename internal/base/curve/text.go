@@ -70,7 +70,7 @@ func (r Report) summary() []string {
 
 	if r.LastKept {
 		return append(sentences, "A hospital has been missing from more than half of the tests, and from all recent ones.",
-			fmt.Sprintf("So the %s cannot choose the best round, and the last model is kept.", r.Rule.Metric))
+			"So the rounds cannot be compared, and the last model is kept.")
 	}
 	if !r.isChosen() {
 		if r.End == Stopped {

@@ -17,6 +17,7 @@ type Progress struct {
 	Points                      []curve.Point
 	BestRound                   int
 	StoppedEarly, Refused, Done bool
+	LastKept                    bool          // see curve.Report
 	AUC                         result.Number // of the best model, once the training is done; else 0
 	Best                        *fitted.Model
 	Last                        *fitted.Model // nil if it is the best
@@ -31,6 +32,7 @@ func (n Network) Progress(state engine.State) (Progress, bool) {
 	p := Progress{
 		BestRound:    int(n.chosenRecord(state).round),
 		StoppedEarly: state[keyStopped] != nil,
+		LastKept:     state[keyBestRound] != nil && !keepsBest(state),
 		Points:       n.points(state),
 		Refused:      n.refusal(state) != "",
 		Done:         n.phase(state) == phaseDone,
