@@ -131,3 +131,19 @@ func TestNodesAnswerWithCoefficientsAlone(t *testing.T) {
 		})
 	}
 }
+
+func TestRehearsalSaysWhereAStudyDiffers(t *testing.T) {
+	const line = "A study computes survival curves and quartiles otherwise"
+	median := analysis.Number(60)
+	answers := []analysis.Answer{
+		{Curve: []analysis.Point{{Strata: "all", Time: 9, Estimate: 0.5}}},
+		{Table: []analysis.Cell{{Variable: "age", N: 50, Mean: &median, SD: &median, Q1: &median, Median: &median, Q3: &median}}},
+	}
+
+	for _, r := range []AskReport{{Answers: answers, exact: true}, {Answers: answers}, {Answers: []analysis.Answer{{}}, exact: true}} {
+		if text, differs := r.Text(nil), r.exact && len(r.Answers) == 2; strings.Contains(text, line) != differs ||
+			strings.Contains(text, "A study computes") != differs {
+			t.Error(text)
+		}
+	}
+}

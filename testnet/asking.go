@@ -51,6 +51,8 @@ func (a Asking) Read(ctx context.Context, from DemoOptions, progress func(format
 	if a.Study != "" {
 		return a.rehearse(ctx, o, from.Hospitals)
 	}
+
+	o.exact = true
 	var err error
 	if len(a.Tables) > 0 {
 		o.Cohort, err = FileTables(ctx, a.Dictionary, a.Tables, from.Hospitals,
@@ -178,6 +180,24 @@ func (a Asking) rehearse(ctx context.Context, o AskOptions, hospitals int) (AskO
 	return o, page, err
 }
 
+// approximatedInAStudy names the figures of exact answers that a study takes from intervals, or perturbs.
+func approximatedInAStudy(answers []analysis.Answer) (figures []string) {
+	for _, a := range answers {
+		add := func(name string, present bool) {
+			if present {
+				figures = words.Add(figures, name)
+			}
+		}
+		add("survival curves", a.Curve != nil)
+		add("Cox models without strata(hospital)", a.Ends != nil)
+		add("quartiles", slices.ContainsFunc(a.Table, func(c analysis.Cell) bool { return c.Median != nil }))
+		add("ranks", a.Kind == "wilcox.test")
+		add("the knots of splines", a.Splines != nil && !strings.Contains(a.Question, "Boundary.knots"))
+		add("imputations", a.Imputation != nil)
+	}
+	return figures
+}
+
 // Text returns the answers for people.
 func (r *AskReport) Text(d *table.Dictionary) string {
 	var b strings.Builder
@@ -209,6 +229,9 @@ func (r *AskReport) Text(d *table.Dictionary) string {
 	}
 	if r.Key != "" {
 		fmt.Fprintf(&b, "%s.\n", r.Key)
+	}
+	if figures := approximatedInAStudy(r.Answers); figures != nil && r.exact && !r.Noise {
+		fmt.Fprintf(&b, "A study computes %s otherwise, to protect patients: --study rehearses that.\n", words.And(figures))
 	}
 	b.WriteString("Counts below 5 are not shown to readers. The hospitals that take part know the totals.\n")
 	fmt.Fprintf(&b, "\n%s in %.1f s.\n\nAgain: %s\n", words.Count(rounds, "round"), r.Seconds, r.Replay)

@@ -102,6 +102,7 @@ func askOnShares(ctx context.Context, ask AskOptions, opt Options, where inProce
 	}
 
 	r := &AskReport{
+		exact:     ask.exact,
 		Scheme:    study.SchemeShares,
 		Hospitals: ask.Names,
 		Threshold: q.workload.threshold(),
