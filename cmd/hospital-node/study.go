@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"consilium/internal/base/account"
+	"consilium/internal/base/words"
 	"consilium/node/proposal"
 	"consilium/node/service"
 	"consilium/node/study"
@@ -233,7 +234,9 @@ func listStudies(ctx context.Context, a *app, f *studyFlags, name []string) (*st
 			l.Name += " " + l.Hash[:12]
 		}
 		rows := ""
-		if l.Rows > 0 {
+		if l.AllPatients > 0 {
+			rows = fmt.Sprintf("%s of your %s", study.Thousands(l.RowsUsed), words.RowsOf(l.Rows, l.AllPatients))
+		} else if l.Rows > 0 {
 			rows = fmt.Sprintf("%s of your %s patients", study.Thousands(l.RowsUsed), study.Thousands(l.Rows))
 		}
 		a.printf("%-24s %-10s %s, %s  %s  %s\n", l.Name, l.State, l.AskedBy, l.Asked, rows, l.Now)

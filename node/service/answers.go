@@ -195,7 +195,7 @@ func (s *Service) alone(ctx context.Context, p *proposal.Study, err error) (*Sho
 
 // Outside returns what a person may read who may ask, and not decide. Nothing of it depends on this hospital's patients.
 func (l Listed) Outside() Listed {
-	l.Rows, l.RowsUsed, l.Curve, l.Results = 0, 0, nil, ""
+	l.Rows, l.RowsUsed, l.AllPatients, l.Curve, l.Results = 0, 0, 0, nil, ""
 	if l.Troubled {
 		l.Now, _, _ = strings.Cut(l.Now, ":")
 		l.Now += "."

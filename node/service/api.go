@@ -39,9 +39,8 @@ type Shown struct {
 	Used    int             `json:"used"`    // of this hospital's patients
 	All     int             `json:"all"`     // of them
 	Missing []table.Missing `json:"missing"` // variables that leave patients out
-	// Where patients have several rows, Used and All count rows, and these count their patients. Otherwise they are 0.
+	// UsedPatients counts the patients of the rows that Used counts, where some have several. Otherwise it is 0.
 	UsedPatients int `json:"used_patients,omitempty"`
-	AllPatients  int `json:"all_patients,omitempty"`
 
 	Reasons []string      `json:"reasons"` // every one why the study cannot run here
 	Near    []memory.Near `json:"-"`       // earlier questions that used nearly the same patients
@@ -242,7 +241,7 @@ func (s *Service) List(ctx context.Context) (all []Listed, err error) {
 	})
 	for i := range all {
 		if l := &all[i]; err == nil && !l.State.Closed() {
-			l.RowsUsed, l.Rows = s.counts.of(ctx, s, open[i])
+			l.RowsUsed, l.Rows, l.AllPatients = s.counts.of(ctx, s, open[i])
 		}
 	}
 	return slices.Concat(earlier, all), err

@@ -76,13 +76,13 @@ func labelOf(s *study.Study, variable string) string {
 // counts remember how many patients studies use of a table, which takes seconds to read.
 type counts struct {
 	sync.Mutex
-	known map[string][2]int // by table and study
+	known map[string][3]int // rows used, rows, and patients if some have several rows; by table and study
 }
 
-func (c *counts) of(ctx context.Context, s *Service, study *proposal.Study) (used, all int) {
+func (c *counts) of(ctx context.Context, s *Service, study *proposal.Study) (used, all, patients int) {
 	t, err := tables.Current(ctx, s.hospital.Home)
 	if err != nil {
-		return 0, 0 // it is said where the study is shown
+		return 0, 0, 0 // it is said where the study is shown
 	}
 	c.Lock()
 	defer c.Unlock()
@@ -91,14 +91,15 @@ func (c *counts) of(ctx context.Context, s *Service, study *proposal.Study) (use
 		j, _ := job.New(ctx, s.place(), study.Spec, "") // why it cannot run is said there, too
 		known = c.keep(t.Hash, study, j)
 	}
-	return known[0], known[1]
+	return known[0], known[1], known[2]
 }
 
-func (c *counts) keep(table string, study *proposal.Study, j *job.Job) [2]int {
+func (c *counts) keep(table string, study *proposal.Study, j *job.Job) [3]int {
 	if c.known == nil || len(c.known) > 1000 {
-		c.known = map[string][2]int{}
+		c.known = map[string][3]int{}
 	}
-	c.known[table+study.ID.String()] = [2]int{j.Used, j.Rows}
+	_, patients := countRepeated(j)
+	c.known[table+study.ID.String()] = [3]int{j.Used, j.Rows, patients}
 	return c.known[table+study.ID.String()]
 }
 

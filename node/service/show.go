@@ -25,24 +25,25 @@ import (
 
 // Listed is a study in a list.
 type Listed struct {
-	Name     string             `json:"name"`
-	Title    string             `json:"title"` // or empty
-	Hash     string             `json:"hash"`
-	State    proposal.State     `json:"state"`
-	AskedBy  string             `json:"asked_by"`
-	Asked    string             `json:"asked"` // day
-	Purpose  string             `json:"purpose"`
-	Answers  map[string]*string `json:"answers"` // "yes", "no" or null, by hospital
-	Mine     string             `json:"mine"`    // this hospital's answer, or empty
-	RowsUsed int                `json:"rows_used"`
-	Rows     int                `json:"rows"`
-	Now      string             `json:"now"`             // one sentence
-	Round    uint64             `json:"round"`           // that it is in, while it runs here
-	Rounds   uint64             `json:"rounds"`          // that it has at most, where that is known
-	Included []string           `json:"included"`        // in its last sum
-	Curve    *Curve             `json:"curve,omitempty"` // of a network, while it learns here
-	Results  string             `json:"results"`         // folder in the home, empty before there are any
-	Ended    *Ended             `json:"ended,omitempty"` // why there are none, and never will be
+	Name        string             `json:"name"`
+	Title       string             `json:"title"` // or empty
+	Hash        string             `json:"hash"`
+	State       proposal.State     `json:"state"`
+	AskedBy     string             `json:"asked_by"`
+	Asked       string             `json:"asked"` // day
+	Purpose     string             `json:"purpose"`
+	Answers     map[string]*string `json:"answers"` // "yes", "no" or null, by hospital
+	Mine        string             `json:"mine"`    // this hospital's answer, or empty
+	RowsUsed    int                `json:"rows_used"`
+	Rows        int                `json:"rows"`
+	AllPatients int                `json:"all_patients,omitempty"` // of those rows, where some have several; else 0
+	Now         string             `json:"now"`                    // one sentence
+	Round       uint64             `json:"round"`                  // that it is in, while it runs here
+	Rounds      uint64             `json:"rounds"`                 // that it has at most, where that is known
+	Included    []string           `json:"included"`               // in its last sum
+	Curve       *Curve             `json:"curve,omitempty"`        // of a network, while it learns here
+	Results     string             `json:"results"`                // folder in the home, empty before there are any
+	Ended       *Ended             `json:"ended,omitempty"`        // why there are none, and never will be
 
 	Consents  []Consent  `json:"consents"`    // what a yes has to accept by name
 	Decisions []Decision `json:"decisions"`   // of all hospitals, in the order of the roster
