@@ -51,8 +51,8 @@ func TestProgramCheckKeepsTheTableOutOfTheUntrainedModel(t *testing.T) {
 			"    task.answer(task.arrays(), 40)\n"
 		require.NoError(t, os.WriteFile("train.py", []byte(text), 0o600))
 
-		f := &programCheckFlags{table: "table.csv", dictionary: "dictionary.toml", out: "program.toml", command: []string{python, "train.py"}}
-		f.estimate = estimateFlags{hospitals: 4, line: 100}
+		f := &programCheckFlags{table: "table.csv", dictionary: "dictionary.toml", out: "program.toml"}
+		f.command, f.estimate = []string{python, "train.py"}, estimateFlags{hospitals: 4, line: 100}
 		_, err := checkProgram(t.Context(), &app{stdout: io.Discard, stderr: io.Discard}, f)
 		return err
 	}

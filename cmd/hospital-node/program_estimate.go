@@ -62,7 +62,8 @@ const (
 // estimate returns the cost of a training with the stated settings, and with those that would make it cheaper. seconds is the time of a
 // round that was measured with the default batch, out of so many examples.
 func (f *estimateFlags) estimate(b *trainer.Bundle, seconds float64, examples int) (costs []trainingCost, err error) {
-	stated, err := trainer.NewPlan(trainer.Plan{Bundle: b, Parties: f.hospitals, Rounds: f.rounds, Settings: trainer.Settings{Batch: f.batch}})
+	settings := trainer.Settings{Batch: f.batch}
+	stated, err := trainer.NewPlan(trainer.Plan{Bundle: b, Parties: f.hospitals, Rounds: f.rounds, Settings: settings})
 	if err != nil {
 		return nil, err
 	}
@@ -112,14 +113,14 @@ func (f *estimateFlags) costOf(plan *trainer.Plan, computing float64) trainingCo
 	if plan.Quantises() {
 		settings += ", bits = 8"
 	}
-	rounds := float64(plan.Rounds)
-	return trainingCost{settings, rounds * seconds, int64(rounds * sent), int64(rounds * (writtenPerWord*float64(length) + writtenPerRound))}
+	rounds, written := float64(plan.Rounds), writtenPerWord*float64(length)+writtenPerRound
+	return trainingCost{settings, rounds * seconds, int64(rounds * sent), int64(rounds * written)}
 }
 
 // describe writes the costs as a table.
 func (f *estimateFlags) describe(b *trainer.Bundle, costs []trainingCost) string {
 	var text strings.Builder
-	fmt.Fprintf(&text, "\nEach of %d hospitals with machines like this one, on lines of %v Mbit/s, would spend about:\n", f.hospitals, f.line)
+	fmt.Fprintf(&text, "\nEach of %d hospitals, with this machine and %v Mbit/s, would spend about:\n", f.hospitals, f.line)
 
 	w := tabwriter.NewWriter(&text, 0, 0, 3, ' ', 0)
 	fmt.Fprintln(w, "\ttime\tsent\twritten to disk")

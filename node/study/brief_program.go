@@ -90,8 +90,11 @@ func (s *Study) briefFiles(b *Brief) {
 		fmt.Sprintf("To read it: `hospital-node study show %s --files DIR`", s.Name)}})
 
 	if start := s.StartModel(); start != nil {
-		b.Questions = append(b.Questions, "The training starts from the model “"+words.Printable(s.Start)+"”. Every hospital that "+
-			"approves gets it.")
+		role := "The training starts from the model"
+		if s.External.Validate {
+			role = "The model is"
+		}
+		b.Questions = append(b.Questions, fmt.Sprintf("%s “%s”. Every hospital that approves gets it.", role, words.Printable(s.Start)))
 		b.Exact = append(b.Exact, Fact{"First model", []string{words.Bytes(start.Size) + ", checksum " + start.SHA256[:16]}})
 	} else if initial := s.external.bundle.Initial; initial != nil {
 		b.Exact = append(b.Exact, Fact{"First model", []string{words.Bytes(initial.Size) + ", checksum " + initial.SHA256[:16]}})

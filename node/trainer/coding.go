@@ -82,7 +82,8 @@ func (b *Bundle) checkCoding(metadata map[string]string) error {
 	const advice = "define it as the model's study did"
 	for _, name := range slices.Sorted(maps.Keys(b.coding.levels)) {
 		if levels, known := trained.levels[name]; known && !slices.Equal(levels, b.coding.levels[name]) {
-			return fmt.Errorf("the model knows %s with the levels %q, and the dictionary has %q: %s", name, levels, b.coding.levels[name], advice)
+			return fmt.Errorf("the model knows %s with the levels %q, and the dictionary has %q: %s",
+				name, levels, b.coding.levels[name], advice)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(b.coding.ranges)) {

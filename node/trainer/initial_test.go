@@ -144,8 +144,12 @@ func writeStart(t *testing.T, header string, values ...float64) (path string) {
 
 // The header is as safetensors.torch.save_model writes it.
 func TestStartAcceptsTiedWeights(t *testing.T) {
-	b := &Bundle{Tensors: []Tensor{{Name: "embed.weight", DType: "F32", Shape: []int{2}}, {Name: "head.weight", DType: "F32", Shape: []int{2}}}}
-	path := writeStart(t, `{"__metadata__":{"head.weight":"embed.weight"},"embed.weight":{"dtype":"F32","shape":[2],"data_offsets":[0,8]}}`, 1, 2)
+	b := &Bundle{Tensors: []Tensor{
+		{Name: "embed.weight", DType: "F32", Shape: []int{2}},
+		{Name: "head.weight", DType: "F32", Shape: []int{2}},
+	}}
+	path := writeStart(t, `{"__metadata__":{"head.weight":"embed.weight"},`+
+		`"embed.weight":{"dtype":"F32","shape":[2],"data_offsets":[0,8]}}`, 1, 2)
 
 	if values, err := b.ReadStart(path); err != nil || !bytes.Equal(values, floats(1, 2, 1, 2)) {
 		t.Error(values, err)
@@ -158,7 +162,10 @@ func TestTheModelsFileRecordsItsCoding(t *testing.T) {
 		b.Outcome, b.Metrics = outcome, []string{"loss"}
 		p, err := NewPlan(Plan{Bundle: b, Settings: settings})
 		require.NoError(t, err)
-		p.NameClasses(&table.Dictionary{Variables: []table.Variable{{Name: "stage", Levels: stages}, {Name: "age", Range: [2]float64{20, oldest}}}})
+		p.NameClasses(&table.Dictionary{Variables: []table.Variable{
+			{Name: "stage", Levels: stages},
+			{Name: "age", Range: [2]float64{20, oldest}},
+		}})
 		return p
 	}
 	stages, path := []string{"II", "I"}, filepath.Join(t.TempDir(), "model.safetensors")

@@ -65,7 +65,8 @@ func TestDefaultsPredictThePooledEventsWithAReferralCentre(t *testing.T) {
 			if random.Float64() < risk*(1+x/2) {
 				event = 1
 			}
-			markers[number], events[number], observedEvents = append(markers[number], x), append(events[number], event), observedEvents+event
+			markers[number], events[number] = append(markers[number], x), append(events[number], event)
+			observedEvents += event
 		}
 	}
 	risk := func(model []byte, x float64) float64 { return 1 / (1 + math.Exp(-float(model, 0)*x-float(model, 1))) }

@@ -29,7 +29,8 @@ func TestAValidationEvaluatesOnceAndTrainsNothing(t *testing.T) {
 		report, err := f.plan.Report(f.state)
 		require.NoError(t, err)
 		text := report.Text()
-		if report.End != curve.Finished || !bytes.Equal(r.Model, floats(7)) || !strings.Contains(text, "not trained") || !strings.Contains(text, want) {
+		if report.End != curve.Finished || !bytes.Equal(r.Model, floats(7)) ||
+			!strings.Contains(text, "not trained") || !strings.Contains(text, want) {
 			t.Errorf("%d hospitals have the metric: %s", measuring, text)
 		}
 	}

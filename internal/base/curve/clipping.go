@@ -85,8 +85,8 @@ func (r Report) clippingCautions() (sentences []string) {
 
 	sentences = append(sentences, fmt.Sprintf("An update was too long, and was shortened, in %s.", listRuns(runs)))
 	if 10*clipped > trained {
-		sentences = append(sentences, fmt.Sprintf("Updates were clipped in %d %% of the rounds, so the model may differ from pooled training.",
-			100*clipped/trained))
+		sentences = append(sentences,
+			fmt.Sprintf("Updates were clipped in %d %% of the rounds, so the model may differ from pooled training.", 100*clipped/trained))
 	}
 	for _, c := range r.Clipped {
 		sentences = append(sentences, fmt.Sprintf("%s's own update was clipped in %s, by the study's setting %s.", words.Name(c.Hospital),
