@@ -55,8 +55,13 @@ const (
 	lineOverhead    = 1.1     // factor by which a shared line is slower
 	secondsPerValue = 0.1e-6  // of the node's processor time
 	bytesPerPeer    = 10e3    // of signatures and keys in a round
-	writtenPerWord  = 22      // bytes: the parts of the update and of the sum, the log of sums, and a share of its checkpoint
-	writtenPerRound = 300e3   // bytes of the round's messages, the status and the results
+)
+
+// Those for the disk are fitted to within a factor of 1.6, to models of 200 to 600,000 weights at four hospitals.
+const (
+	writtenPerSent  = 2.5   // a round keeps what it sends and receives, for restarts
+	writtenPerWord  = 6     // bytes of the log of sums, and of its checkpoints
+	writtenPerRound = 100e3 // bytes of small messages and of the status
 )
 
 // estimate returns the cost of a training with the stated settings, and with those that would make it cheaper. seconds is the time of a
@@ -113,7 +118,7 @@ func (f *estimateFlags) costOf(plan *trainer.Plan, computing float64) trainingCo
 	if plan.Quantises() {
 		settings += ", bits = 8"
 	}
-	rounds, written := float64(plan.Rounds), writtenPerWord*float64(length)+writtenPerRound
+	rounds, written := float64(plan.Rounds), writtenPerSent*sent+writtenPerWord*float64(length)+writtenPerRound
 	return trainingCost{settings, rounds * seconds, int64(rounds * sent), int64(rounds * written)}
 }
 
