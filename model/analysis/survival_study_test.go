@@ -173,6 +173,10 @@ func TestSearchRevealsFewCounts(t *testing.T) {
 			state = engine.State(next)
 		}
 
+		if expected := (Together{q}).Rounds(); c.unit.step > 0 && (rounds < expected/3 || rounds > expected*2) {
+			t.Errorf("%+v: %d rounds, and about %d are announced", c, rounds, expected)
+		}
+
 		large := 0
 		for p := range slices.Chunk(state["pieces"], 3) {
 			large += int(num.Indicator(p[2] >= 10 && p[1]-p[0] >= 15))

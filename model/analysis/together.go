@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
+	"consilium/model/analysis/internal/cox"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/impute"
 	"consilium/model/analysis/internal/survival"
@@ -94,8 +95,13 @@ func (t Together) Rounds() int {
 		if n := q.network(); n != nil {
 			rounds = max(rounds, n.Rounds+4)
 		}
-		if a, ok := q.spec.Method.(impute.ChainedEquations); ok {
-			rounds = max(rounds, a.Rounds())
+		switch m := q.spec.Method.(type) {
+		case impute.ChainedEquations:
+			rounds = max(rounds, m.Rounds())
+		case survival.Curves, cox.Model, cox.Piecewise:
+			if !q.context.Exact { // the search for the intervals of its life table
+				rounds = max(rounds, 20)
+			}
 		}
 	}
 	return rounds
