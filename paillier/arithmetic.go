@@ -8,18 +8,18 @@ import (
 	"consilium/paillier/internal/kernel"
 )
 
-// This file and powers.go have all arithmetic mod N², in batches. Package kernel computes it, on several numbers at once where
-// the processor can. A batch holds public residues, and a secretBatch secret ones. Operations on the latter, and exponents given
-// as bytes, take the same time for all values of one length. The names of all others contain VarTime.
+// This file and powers.go hold the batched arithmetic mod N². Package kernel performs it, with SIMD where the processor allows. A
+// batch holds public residues and a secretBatch secret ones. Operations on secret batches and on exponents given as bytes are
+// constant-time. The names of variable-time operations contain VarTime.
 //
-// With kernel ifma eight powers cost as much as one, and with fma four. So independent ones go into one batch if there is a
-// choice.
+// Eight exponentiations cost as much as one with the ifma kernel, and four with fma, so independent ones are batched wherever
+// possible.
 
-// lanes is the largest number of residues that cost as much as one. Work is divided at multiples of it.
+// lanes is the widest SIMD width of any kernel. Work is divided at multiples of it.
 const lanes = 8
 
-// blockSize is the number of residues in a block of a batch, a multiple of lanes. With that many, allocating a block costs little
-// compared to a product for each residue. A block also stays in the second-level cache.
+// blockSize is the number of residues in a block of a batch, a multiple of lanes. It is large enough that allocating a block is
+// cheap compared with one multiplication per residue, and small enough that a block stays in the L2 cache.
 const blockSize = 64
 
 // modulus is N² with its precomputed values. It is safe for concurrent use.
@@ -55,8 +55,8 @@ func newModulus(n *big.Int) *modulus {
 
 func (b batch) len() int { return b.count }
 
-// empty returns a batch with room for count residues.
-func (m *modulus) empty(count int) batch {
+// newBatch returns a batch of count zeros.
+func (m *modulus) newBatch(count int) batch {
 	b := batch{count: count}
 	for from := 0; from < count; from += blockSize {
 		b.blocks = append(b.blocks, m.kernel.NewBatch(min(blockSize, count-from)))
@@ -64,9 +64,8 @@ func (m *modulus) empty(count int) batch {
 	return b
 }
 
-// cut splits the residues into parts of up to size, a multiple of lanes. They share their memory with b. Batches of one length
-// are split alike.
-func (b batch) cut(size int) []*kernel.Batch {
+// split divides b into views of up to size residues, where size is a multiple of lanes. Batches of equal length are divided alike.
+func (b batch) split(size int) []*kernel.Batch {
 	var parts []*kernel.Batch
 	for _, block := range b.blocks {
 		for from := 0; from < block.Len(); from += size {
@@ -76,10 +75,9 @@ func (b batch) cut(size int) []*kernel.Batch {
 	return parts
 }
 
-// fill sets the residues of a new batch to big-endian numbers of m.size bytes
-// each. It refuses values ≥ N².
-func (m *modulus) fill(data []byte) (batch, error) {
-	b := m.empty(len(data) / m.size)
+// fromBytes decodes big-endian numbers of m.size bytes each. It rejects values ≥ N².
+func (m *modulus) fromBytes(data []byte) (batch, error) {
+	b := m.newBatch(len(data) / m.size)
 	for i, block := range b.blocks {
 		from := i * blockSize
 		if err := block.SetBytes(data[from*m.size : (from+block.Len())*m.size]); err != nil {
@@ -89,13 +87,13 @@ func (m *modulus) fill(data []byte) (batch, error) {
 	return b, nil
 }
 
-// of returns the batch of these residues in [0, N²).
-func (m *modulus) of(values ...*big.Int) batch {
+// fromInts returns a batch of the given residues, which must lie in [0, N²).
+func (m *modulus) fromInts(values ...*big.Int) batch {
 	data := make([]byte, len(values)*m.size)
 	for i, v := range values {
 		v.FillBytes(data[i*m.size : (i+1)*m.size])
 	}
-	b, err := m.fill(data)
+	b, err := m.fromBytes(data)
 	if err != nil {
 		panic("paillier: " + err.Error())
 	}
@@ -111,13 +109,13 @@ func (m *modulus) ints(b batch) []*big.Int {
 	return out
 }
 
-// put sets residue i of a new batch to residue j of another.
+// put sets residue i of b, which must still be under construction, to residue j of from.
 func (b batch) put(i int, from batch, j int) {
 	b.blocks[i/blockSize].Put(i%blockSize, from.blocks[j/blockSize], j%blockSize)
 }
 
-// flat returns residues from…to−1 in one piece.
-func (m *modulus) flat(b batch, from, to int) *kernel.Batch {
+// contiguous copies the residues [from, to) into a single kernel batch.
+func (m *modulus) contiguous(b batch, from, to int) *kernel.Batch {
 	out := batch{to - from, []*kernel.Batch{m.kernel.NewBatch(to - from)}}
 	for i := range out.count {
 		out.blocks[0].Put(i, b.blocks[(from+i)/blockSize], (from+i)%blockSize)
@@ -125,15 +123,15 @@ func (m *modulus) flat(b batch, from, to int) *kernel.Batch {
 	return out.blocks[0]
 }
 
-// slice returns the batch of residues from…to−1, at most blockSize.
+// slice returns a copy of the residues [from, to), of which there may be at most blockSize.
 func (m *modulus) slice(b batch, from, to int) batch {
-	return batch{to - from, []*kernel.Batch{m.flat(b, from, to)}}
+	return batch{to - from, []*kernel.Batch{m.contiguous(b, from, to)}}
 }
 
-// at returns the batch of the single residue i.
+// at returns a batch that holds only residue i.
 func (m *modulus) at(b batch, i int) batch { return m.slice(b, i, i+1) }
 
-// join returns a, followed by b.
+// join returns the concatenation of a and b.
 func (m *modulus) join(a, b batch) batch {
 	whole := a.count / blockSize
 	out := batch{a.count + b.count, a.blocks[:whole:whole]}
@@ -141,7 +139,8 @@ func (m *modulus) join(a, b batch) batch {
 		out.blocks = append(out.blocks, b.blocks...)
 		return out
 	}
-	rest := m.empty(out.count - whole*blockSize)
+
+	rest := m.newBatch(out.count - whole*blockSize)
 	for i := range a.count % blockSize {
 		rest.put(i, a, whole*blockSize+i)
 	}
@@ -152,16 +151,17 @@ func (m *modulus) join(a, b batch) batch {
 	return out
 }
 
-// decode reads units of m.size big-endian bytes each. It refuses values ≥ N², and those that share a factor with N, such as 0.
+// decode is fromBytes for untrusted input: it also rejects values that are not units, such as 0.
 func (m *modulus) decode(data []byte) (batch, error) {
 	if len(data)%m.size != 0 {
 		return batch{}, fmt.Errorf("%d bytes are not a number of residues of %d", len(data), m.size)
 	}
-	b, err := m.fill(data)
+	b, err := m.fromBytes(data)
 	if err != nil {
 		return batch{}, err
 	}
-	// One greatest common divisor covers all of them.
+
+	// All values are units if and only if their product is, so one gcd suffices.
 	product := m.ints(m.product(b))[0]
 	if new(big.Int).GCD(nil, nil, product.Mod(product, m.n), m.n).Cmp(one) != 0 {
 		return batch{}, errors.New("a number shares a factor with N")
@@ -182,24 +182,24 @@ func (m *modulus) appendTo(dst []byte, b batch, from, to int) []byte {
 	return dst
 }
 
-// mulVarTime returns the products of residues at the same place.
+// mulVarTime returns the elementwise product of public residues.
 func (m *modulus) mulVarTime(a, b batch) batch {
 	return batch(m.mul(secretBatch(a), secretBatch(b)))
 }
 
-// mul returns the products of secret residues at the same place.
+// mul returns the elementwise product of secret residues.
 func (m *modulus) mul(a, b secretBatch) secretBatch {
-	out := m.empty(a.count)
+	out := m.newBatch(a.count)
 	parallel(len(out.blocks), func(i int) { m.kernel.Mul(out.blocks[i], a.blocks[i], b.blocks[i]) })
 	return secretBatch(out)
 }
 
-// product returns the batch of one residue that is the product of all.
+// product returns the product of all residues, as a batch of one.
 func (m *modulus) product(b batch) batch {
 	if b.count == 0 {
-		return m.of(one)
+		return m.fromInts(one)
 	}
-	factors := m.empty(len(b.blocks))
+	factors := m.newBatch(len(b.blocks))
 	for i, block := range b.blocks {
 		factors.put(i, batch{1, []*kernel.Batch{m.kernel.Product(block)}}, 0)
 	}
@@ -209,18 +209,18 @@ func (m *modulus) product(b batch) batch {
 	return m.product(factors)
 }
 
-// inverseVarTime returns inverses of units, with one inversion for each block.
+// inverseVarTime inverts a batch of units, with one modular inversion per block.
 func (m *modulus) inverseVarTime(b batch) batch {
-	out := m.empty(b.count)
+	out := m.newBatch(b.count)
 	parallel(len(out.blocks), func(i int) {
 		if err := m.kernel.InvertVarTime(out.blocks[i], b.blocks[i]); err != nil {
-			panic("paillier: " + err.Error()) // what is read from others are units, and so are their powers
+			panic("paillier: " + err.Error()) // decoded values are units, and so are their powers
 		}
 	})
 	return out
 }
 
-// logarithmsVarTime returns x with b[i] = 1 + x·N. It refuses other residues.
+// logarithmsVarTime returns Paillier's L(b[i]), the x with b[i] = 1 + x·N. It fails on a residue of another form.
 func (m *modulus) logarithmsVarTime(b batch) ([]*big.Int, error) {
 	out := m.ints(b)
 	rest := new(big.Int)
@@ -233,17 +233,17 @@ func (m *modulus) logarithmsVarTime(b batch) ([]*big.Int, error) {
 	return out, nil
 }
 
-// hideBytes makes a secret batch of big-endian numbers below N².
-func (m *modulus) hideBytes(values [][]byte) secretBatch {
-	b, err := m.fill(aligned(values, m.size))
+// secretFromBytes returns a secret batch of big-endian numbers below N².
+func (m *modulus) secretFromBytes(values [][]byte) secretBatch {
+	b, err := m.fromBytes(concatPadded(values, m.size))
 	if err != nil {
 		panic("paillier: " + err.Error())
 	}
 	return secretBatch(b)
 }
 
-// aligned concatenates the big-endian numbers, with size bytes each.
-func aligned(values [][]byte, size int) []byte {
+// concatPadded concatenates big-endian numbers, each padded to size bytes.
+func concatPadded(values [][]byte, size int) []byte {
 	data := make([]byte, len(values)*size)
 	for i, v := range values {
 		copy(data[(i+1)*size-len(v):], v)
@@ -253,20 +253,20 @@ func aligned(values [][]byte, size int) []byte {
 
 // onePlus returns 1 + x·N for big-endian messages x below N.
 func (m *modulus) onePlus(messages [][]byte) secretBatch {
-	out := m.empty(len(messages))
+	out := m.newBatch(len(messages))
 	for i, block := range out.blocks {
 		own := messages[i*blockSize:][:block.Len()]
-		if err := m.kernel.OnePlusN(block, aligned(own, m.kernel.HalfBytes())); err != nil {
+		if err := m.kernel.OnePlusN(block, concatPadded(own, m.kernel.HalfBytes())); err != nil {
 			panic("paillier: " + err.Error()) // callers have checked that x < N
 		}
 	}
 	return secretBatch(out)
 }
 
-// hide makes a secret batch of residues that were public.
-func (m *modulus) hide(b batch) secretBatch { return secretBatch(b) }
+// asSecret converts a public batch for use in constant-time operations.
+func (m *modulus) asSecret(b batch) secretBatch { return secretBatch(b) }
 
-// publish returns the residues as a public batch. From here on they may be known.
-func (m *modulus) publish(b secretBatch) batch { return batch(b) }
+// declassify marks a secret batch as public, which allows variable-time operations on it.
+func (m *modulus) declassify(b secretBatch) batch { return batch(b) }
 
 var one = big.NewInt(1)

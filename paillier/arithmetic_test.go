@@ -28,7 +28,7 @@ func TestBatches(t *testing.T) {
 	m := key.modulus
 	for _, count := range []int{1, 7, 8, 9, 63, 64, 65, 130, 200} {
 		values := residues(t, m, count)
-		b := m.of(values...)
+		b := m.fromInts(values...)
 		product, exponents, weights := big.NewInt(1), make([]*big.Int, count), []byte{}
 		combination := big.NewInt(1)
 		want := map[string][]*big.Int{"squares": nil, "inverses": nil, "powers": nil}
@@ -65,10 +65,10 @@ func TestBatches(t *testing.T) {
 func TestBatchesCutAndJoined(t *testing.T) {
 	m := testPrivateKey(t).Public().modulus
 	values := residues(t, m, 200)
-	whole := m.of(values...)
+	whole := m.fromInts(values...)
 	data := m.appendTo(nil, whole, 0, 200)
 	for _, cut := range []int{0, 1, 8, 63, 64, 65, 85, 128, 170, 200} {
-		joined := m.join(m.of(values[:cut]...), m.of(values[cut:]...))
+		joined := m.join(m.fromInts(values[:cut]...), m.fromInts(values[cut:]...))
 		if !bytes.Equal(m.appendTo(nil, joined, 0, 200), data) || !sameInts(m.ints(joined), values) {
 			t.Errorf("joined at %d: another batch", cut)
 		}
@@ -91,7 +91,7 @@ func TestBatchesCutAndJoined(t *testing.T) {
 func TestFixedBase(t *testing.T) {
 	m := testPrivateKey(t).Public().modulus
 	base := residues(t, m, 1)[0]
-	f := m.newFixedBase(m.of(base), 680)
+	f := m.newFixedBase(m.fromInts(base), 680)
 	for _, length := range []int{1, 32, 85} {
 		exponents, want := make([][]byte, 150), make([]*big.Int, 150)
 		random := seeded("exponents")
@@ -101,7 +101,7 @@ func TestFixedBase(t *testing.T) {
 			require.NoError(t, err)
 			want[i] = new(big.Int).Exp(base, new(big.Int).SetBytes(exponents[i]), m.square)
 		}
-		if got := m.ints(m.publish(f.exp(exponents))); !sameInts(got, want) {
+		if got := m.ints(m.declassify(f.exp(exponents))); !sameInts(got, want) {
 			t.Errorf("exponents of %d bytes: wrong powers", length)
 		}
 	}

@@ -25,7 +25,7 @@ func TestDivisionAttack(t *testing.T) {
 	for i, s := range shares {
 		secret := new(big.Int).SetBytes(s.value)
 
-		short := make([]byte, key.proofNoiseBits()/8)
+		short := make([]byte, key.proofNonceBits()/8)
 		short[len(short)-1] = 5 // below 2^k, k = 3
 		statement := key.statement(c, partials[i], []byte("round"), []byte("set"))
 		broken := key.proveWith(short, statement, s, c)
@@ -54,7 +54,7 @@ func TestRepeatedRandomnessDoesNotGiveTheShareAway(t *testing.T) {
 		require.NoError(t, err)
 		proofs = append(proofs, proof)
 	}
-	x := new(big.Int).SetBytes(scaled(shares[0].value, factorial(3)))
+	x := new(big.Int).SetBytes(mulSmall(shares[0].value, factorial(3)))
 	e := func(i int) *big.Int { return new(big.Int).SetBytes(proofs[i].challenge) }
 	left := x.Mul(x, new(big.Int).Sub(e(0), e(1)))
 	right := new(big.Int).Sub(proofs[0].response, proofs[1].response)
@@ -124,7 +124,7 @@ func TestSharesAreFarAboveTheSecret(t *testing.T) {
 // tamper returns partial decryptions with number 0 replaced.
 func tamper(p *Partials, v *big.Int) *Partials {
 	values := append([]*big.Int{v}, p.ints()[1:]...)
-	return &Partials{p.key, p.holder, p.key.modulus.of(values...)}
+	return &Partials{p.key, p.holder, p.key.modulus.fromInts(values...)}
 }
 
 // A partial decryption times −1 gives the same opened value, or is refused.
@@ -135,7 +135,7 @@ func TestMinusOneChangesNothing(t *testing.T) {
 	p := tamper(partials[0], new(big.Int).Sub(key.modulus.square, partials[0].ints()[0]))
 	// The holder can even prove it.
 	statement := key.statement(c, p, []byte("round"), []byte("set"))
-	noise, err := read(rand.Reader, key.proofNoiseBits()/8)
+	noise, err := read(rand.Reader, key.proofNonceBits()/8)
 	require.NoError(t, err)
 	if err := key.VerifyPartials(c, p, key.proveWith(noise, statement, shares[0], c), []byte("round"), []byte("set")); err != nil {
 		t.Logf("refused: %v", err)
@@ -157,7 +157,7 @@ func TestWrongPartialsAreRefused(t *testing.T) {
 	good := partials[0].ints()
 	onePlusN := new(big.Int).Add(key.n, one)
 	inverse := new(big.Int).ModInverse(onePlusN, key.modulus.square)
-	product, of := key.PublicKey.times, key.modulus.of
+	product, of := key.PublicKey.times, key.modulus.fromInts
 	cases := map[string]*Partials{
 		"times 1+N":           tamper(partials[0], product(good[0], onePlusN)),
 		"times c":             tamper(partials[0], product(good[0], c.ints()[0])),
@@ -171,7 +171,7 @@ func TestWrongPartialsAreRefused(t *testing.T) {
 	}
 	for name, p := range cases {
 		statement := key.statement(c, p, []byte("round"), []byte("set"))
-		noise, err := read(rand.Reader, key.proofNoiseBits()/8)
+		noise, err := read(rand.Reader, key.proofNonceBits()/8)
 		require.NoError(t, err)
 		// The holder tries to prove it with its true share, and with another holder's.
 		for _, s := range shares[:2] {
@@ -235,7 +235,7 @@ func TestWhoeverKnowsTheFactorsCanCheat(t *testing.T) {
 	c, _ := encrypt(t, testEncryptor(t, key.PublicKey), 9)
 	partials, _ := opened(t, key, shares, c)
 	p := tamper(partials[0], key.times(partials[0].ints()[0], root))
-	noise := make([]byte, key.proofNoiseBits()/8)
+	noise := make([]byte, key.proofNonceBits()/8)
 	for try := range 50 {
 		set := []byte{byte(try)}
 		proof := key.proveWith(noise, key.statement(c, p, nil, set), shares[0], c)

@@ -22,7 +22,7 @@ func commitments(key *ThresholdKey, statement []byte, c *Ciphertexts, p *Partial
 		image := new(big.Int).Exp(images[i], challenge, m.square)
 		base.Mod(base.Mul(base, image.ModInverse(image, m.square)), m.square)
 	}
-	return m.of(bases...)
+	return m.fromInts(bases...)
 }
 
 // If a statement leaves out the round, the set, the holder or the key's digest, its proof is also valid for another one.
@@ -59,7 +59,7 @@ func TestReplaysAgainstShorterStatements(t *testing.T) {
 			return hashed(at.key, at.key.digest[:], []byte(at.round+at.set))
 		}},
 	} {
-		noise := make([]byte, key.proofNoiseBits()/8)
+		noise := make([]byte, key.proofNonceBits()/8)
 		noise[0] = 1
 		broken := made.key.proveWith(noise, attack.statement(made), shares[0], c)
 		statement := attack.statement(attack.to)
@@ -88,7 +88,7 @@ func TestShortChallengesAreGuessed(t *testing.T) {
 	wrong := key.partials(shares[0], c)
 	wrong = tamper(wrong, key.times(wrong.ints()[0], new(big.Int).Add(key.n, one)))
 	statement := key.statement(c, wrong, []byte("round"), []byte("set"))
-	response := new(big.Int).Lsh(one, uint(key.proofNoiseBits()-1))
+	response := new(big.Int).Lsh(one, uint(key.proofNonceBits()-1))
 	for range 4096 {
 		response.Add(response, one)
 		guess := []byte{7}
@@ -109,7 +109,7 @@ func TestShortChallengesAreGuessed(t *testing.T) {
 func TestZeroAndTwoEncodingsWouldHurt(t *testing.T) {
 	key, shares := testDeal(t, 3, 2)
 	c, _ := encrypt(t, testEncryptor(t, key.PublicKey), 77)
-	zero := &Ciphertexts{key.PublicKey, key.modulus.of(new(big.Int))}
+	zero := &Ciphertexts{key.PublicKey, key.modulus.fromInts(new(big.Int))}
 	sum, err := c.Add(zero)
 	require.NoError(t, err)
 	partials := []*Partials{key.partials(shares[0], sum), key.partials(shares[1], sum)}

@@ -5,14 +5,14 @@ import (
 	"fmt"
 )
 
-// Ciphertexts is a list of ciphertexts under one key. Their order matters.
+// Ciphertexts is an ordered list of ciphertexts under one key.
 type Ciphertexts struct {
 	key    *PublicKey
 	values batch
 }
 
-// DecodeCiphertexts reads ciphertexts of CiphertextSize bytes each, big-endian. It refuses values ≥ N², and those without an
-// inverse mod N, such as 0.
+// DecodeCiphertexts decodes big-endian ciphertexts of CiphertextSize bytes each. It rejects values ≥ N² and values that are not
+// units, such as 0.
 func (k *PublicKey) DecodeCiphertexts(data []byte) (*Ciphertexts, error) {
 	c := &Ciphertexts{key: k}
 	if err := c.Extend(data); err != nil {
@@ -21,8 +21,7 @@ func (k *PublicKey) DecodeCiphertexts(data []byte) (*Ciphertexts, error) {
 	return c, nil
 }
 
-// Extend decodes a chunk as DecodeCiphertexts does, and appends it. A chunk holds whole ciphertexts. After an error c is
-// unchanged.
+// Extend decodes a chunk of whole ciphertexts as DecodeCiphertexts does, and appends them. After an error c is unchanged.
 func (c *Ciphertexts) Extend(chunk []byte) error {
 	values, err := c.key.modulus.decode(chunk)
 	if err != nil {
@@ -35,8 +34,8 @@ func (c *Ciphertexts) Extend(chunk []byte) error {
 // Len returns the number of ciphertexts.
 func (c *Ciphertexts) Len() int { return c.values.len() }
 
-// Append appends the canonical encoding of ciphertexts from…to−1 to dst: CiphertextSize bytes each, big-endian. A chunk of a body
-// is one such range.
+// Append appends the canonical encoding of the ciphertexts [from, to) to dst, as big-endian numbers of CiphertextSize bytes each.
+// Extend decodes such a chunk.
 func (c *Ciphertexts) Append(dst []byte, from, to int) []byte {
 	return c.key.modulus.appendTo(dst, c.values, from, to)
 }
@@ -44,8 +43,8 @@ func (c *Ciphertexts) Append(dst []byte, from, to int) []byte {
 // Encode returns the canonical encoding of all ciphertexts.
 func (c *Ciphertexts) Encode() []byte { return c.Append(nil, 0, c.Len()) }
 
-// Add returns encryptions of the sums mod N of what c and other encrypt. The sum of fresh ciphertexts is hidden as well as they
-// are.
+// Add returns the elementwise homomorphic sum of c and other, which encrypts the sums of their plaintexts mod N. The result is not
+// rerandomised.
 func (c *Ciphertexts) Add(other *Ciphertexts) (*Ciphertexts, error) {
 	sum := &Ciphertexts{c.key, c.values}
 	if err := sum.AddTo(other); err != nil {
@@ -54,7 +53,7 @@ func (c *Ciphertexts) Add(other *Ciphertexts) (*Ciphertexts, error) {
 	return sum, nil
 }
 
-// AddTo adds other to c, place by place. To add up a set of hospitals' ciphertexts, call it with each but the first.
+// AddTo is Add in place: it adds other to c.
 func (c *Ciphertexts) AddTo(other *Ciphertexts) error {
 	switch {
 	case !c.key.Equal(other.key):

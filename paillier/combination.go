@@ -7,14 +7,14 @@ import (
 	"math/big"
 )
 
-// Term is a place in a list of ciphertexts and a public weight, of any sign.
+// Term is the index of a ciphertext and a public weight, which may be negative.
 type Term struct {
 	Index  int
 	Weight *big.Int
 }
 
-// CombineVarTime returns encryptions of Σ weight·m over the terms of each row, mod N. An empty row gives an encryption of 0
-// without randomness, which anyone can read. The results hide only what c hides.
+// CombineVarTime returns, for each row, an encryption of the linear combination Σ weight·m mod N over the row's terms. The results
+// are not rerandomised; an empty row gives the trivial encryption of 0.
 func (c *Ciphertexts) CombineVarTime(rows [][]Term) (*Ciphertexts, error) {
 	m := c.key.modulus
 	longest, negative := 0, false
@@ -27,10 +27,12 @@ func (c *Ciphertexts) CombineVarTime(rows [][]Term) (*Ciphertexts, error) {
 			negative = negative || t.Weight.Sign() < 0
 		}
 	}
+
 	inverses := c.values
 	if negative {
 		inverses = m.inverseVarTime(c.values)
 	}
+
 	sum := m.repeatOne(len(rows))
 	for at := range longest {
 		bases, weights := m.repeatOne(len(rows)), make([]*big.Int, len(rows))
@@ -52,36 +54,36 @@ func (c *Ciphertexts) CombineVarTime(rows [][]Term) (*Ciphertexts, error) {
 
 // repeatOne returns a batch of ones.
 func (m *modulus) repeatOne(count int) batch {
-	ones, single := m.empty(count), m.of(one)
+	ones, single := m.newBatch(count), m.fromInts(one)
 	for i := range count {
 		ones.put(i, single, 0)
 	}
 	return ones
 }
 
-// Constants returns encryptions of messages 0 ≤ m < N without randomness. They are public numbers, which can be added to
-// ciphertexts.
+// Constants returns trivial encryptions of public messages 0 ≤ m < N, for adding them to ciphertexts. They have no randomness and
+// hide nothing.
 func (k *PublicKey) Constants(messages []*big.Int) (*Ciphertexts, error) {
 	encoded, err := k.encodeMessages(messages)
 	if err != nil {
 		return nil, fmt.Errorf("encode constants: %w", err)
 	}
-	return &Ciphertexts{k, k.modulus.publish(k.modulus.onePlus(encoded))}, nil
+	return &Ciphertexts{k, k.modulus.declassify(k.modulus.onePlus(encoded))}, nil
 }
 
-// SecretTerm is a place in a list of ciphertexts, and a secret factor that is not negative, big-endian. All factors of a call
-// have one length.
+// SecretTerm is the index of a ciphertext and a secret, non-negative, big-endian factor. The factor's length is public.
 type SecretTerm struct {
 	Index  int
 	Factor []byte
 }
 
-// Multiply returns fresh-looking encryptions of Σ factor·m over the terms of each row, mod N. It reads random as Encrypt does for
-// each row. Its time depends only on the rows' shape and the factors' length.
+// Multiply returns, for each row, a rerandomised encryption of Σ factor·m mod N over the row's terms. It reads as much from random
+// as Encrypt does for one message per row. Its time depends only on the shape of the rows and the length of the factors.
 func (e *Encryptor) Multiply(random io.Reader, c *Ciphertexts, rows [][]SecretTerm) (*Ciphertexts, error) {
 	if !e.key.Equal(c.key) {
 		return nil, errors.New("multiply ciphertexts: they are under another key")
 	}
+
 	longest, length := 0, 1
 	for i, row := range rows {
 		longest = max(longest, len(row))
@@ -92,10 +94,12 @@ func (e *Encryptor) Multiply(random io.Reader, c *Ciphertexts, rows [][]SecretTe
 			length = max(length, len(t.Factor))
 		}
 	}
+
 	exponents, err := e.drawExponents(random, len(rows))
 	if err != nil {
 		return nil, fmt.Errorf("multiply ciphertexts: %w", err)
 	}
+
 	m := e.key.modulus
 	sum := e.table.exp(exponents)
 	for at := range longest {
@@ -107,15 +111,15 @@ func (e *Encryptor) Multiply(random io.Reader, c *Ciphertexts, rows [][]SecretTe
 				copy(factors[i][length-len(row[at].Factor):], row[at].Factor)
 			}
 		}
-		sum = m.mul(sum, m.exp(m.hide(bases), factors))
+		sum = m.mul(sum, m.exp(m.asSecret(bases), factors))
 	}
-	return &Ciphertexts{c.key, m.publish(sum)}, nil
+	return &Ciphertexts{c.key, m.declassify(sum)}, nil
 }
 
-// PartialDecryptUnproved does the work of PartialDecrypt without the proof, for parties that follow the protocol. A wrong partial
-// decryption leads to wrong messages, or to an error of Combine that does not name its holder.
+// PartialDecryptUnproved is PartialDecrypt without the proof, for semi-honest holders. A wrong partial decryption causes wrong
+// plaintexts, or an error from Combine that does not identify its holder.
 func (k *ThresholdKey) PartialDecryptUnproved(s *KeyShare, c *Ciphertexts) (*Partials, error) {
-	if err := k.owns(s); err != nil {
+	if err := k.checkOwner(s); err != nil {
 		return nil, fmt.Errorf("decrypt partially: %w", err)
 	}
 	if !k.PublicKey.Equal(c.key) || c.Len() == 0 {
@@ -124,7 +128,7 @@ func (k *ThresholdKey) PartialDecryptUnproved(s *KeyShare, c *Ciphertexts) (*Par
 	return k.partials(s, c), nil
 }
 
-// Join returns c, followed by other.
+// Join returns the concatenation of c and other.
 func (c *Ciphertexts) Join(other *Ciphertexts) (*Ciphertexts, error) {
 	if !c.key.Equal(other.key) {
 		return nil, errors.New("join ciphertexts: they are under different keys")
@@ -132,12 +136,12 @@ func (c *Ciphertexts) Join(other *Ciphertexts) (*Ciphertexts, error) {
 	return &Ciphertexts{c.key, c.key.modulus.join(c.values, other.values)}, nil
 }
 
-// Slice returns a copy of ciphertexts from…to−1.
+// Slice returns a copy of the ciphertexts [from, to).
 func (c *Ciphertexts) Slice(from, to int) (*Ciphertexts, error) {
 	if from < 0 || to < from || to > c.Len() {
 		return nil, fmt.Errorf("slice ciphertexts: %d to %d of %d", from, to, c.Len())
 	}
-	out := c.key.modulus.empty(to - from)
+	out := c.key.modulus.newBatch(to - from)
 	for i := range out.count {
 		out.put(i, c.values, from+i)
 	}

@@ -9,20 +9,20 @@ import (
 	"filippo.io/bigmod"
 )
 
-// Deal shares a private key among n holders, any k of whom decrypt. The dealer knows the factors and all shares, and can read
-// everything that will ever be encrypted under the key. So the holders either trust the dealer with their data, or use a key made
-// without one. The dealer erases the private key, and each share once it is delivered. Go cannot promise that nothing is left in
-// memory.
+// Deal shares a private key among n holders as a trusted dealer, so that any k of them can decrypt. The dealer knows the factors
+// and all shares, and can decrypt everything under the key; package protocol/keygen needs no such trust. The dealer should erase
+// the private key and each delivered share, although Go cannot guarantee that no copy remains in memory.
 //
-// The shares are points of f(x) = n!·β·φ(N) + a_1·x + … + a_(k−1)·x^(k−1) over the integers. β is uniform in [1, N), so θ = f(0)
-// mod N is a uniform unit, and reveals nothing about φ(N). The secret is a multiple of n! because a share f(i) reveals f(0) mod
-// i. The a_j are uniform below 2^(|f(0)|+128)·n!². So any k−1 shares are within 2⁻¹²⁸ of what they would be for another φ(N).
+// The shares are points of f(x) = n!·β·φ(N) + a_1·x + … + a_(k−1)·x^(k−1) over the integers. β is uniform in [1, N), so the public
+// θ = f(0) mod N reveals nothing about φ(N). The secret is a multiple of n! because a share f(i) reveals f(0) mod i. The a_j are
+// uniform below 2^(|f(0)|+128)·n!², so any k−1 shares are within statistical distance 2⁻¹²⁸ of those for another φ(N).
 //
-// Deal reads |N|/8+16 bytes for β, then the a_j of equal length, in order.
+// Deal reads |N|/8+16 bytes from random for β, and then the a_j in order.
 func Deal(random io.Reader, key *PrivateKey, n, k int) (*ThresholdKey, []*KeyShare, error) {
 	if err := checkThreshold(n, k); err != nil {
 		return nil, nil, fmt.Errorf("deal key: %w", err)
 	}
+
 	public := key.public
 	z := newIntegers(dealtShareBits(public, n, k) + 1)
 	coefficients := make([]*bigmod.Nat, k)
@@ -37,12 +37,13 @@ func Deal(random io.Reader, key *PrivateKey, n, k int) (*ThresholdKey, []*KeySha
 		}
 		coefficients[j] = z.from(a)
 	}
+
 	theta := new(big.Int).SetBytes(reduced(z.bytes(coefficients[0]), key.n).Bytes(key.n))
 	t, shares := dealPolynomial(public, z, coefficients, theta, n, dealtShareBits(public, n, k))
 	return t, shares, nil
 }
 
-// dealPolynomial evaluates f at 1…n; the values have shareBits bits.
+// dealPolynomial returns the shares f(1), …, f(n), of shareBits bits each, and the threshold key with their verification values.
 func dealPolynomial(key *PublicKey, z *integers, coefficients []*bigmod.Nat, theta *big.Int, n, shareBits int) (*ThresholdKey,
 	[]*KeyShare) {
 	k := len(coefficients)
@@ -55,14 +56,16 @@ func dealPolynomial(key *PublicKey, z *integers, coefficients []*bigmod.Nat, the
 		}
 		encoded := z.bytes(value)
 		shares[i] = &KeyShare{holder: i + 1, value: encoded[len(encoded)-shareBits/8:]}
-		exponents[i] = scaled(shares[i].value, factorial(n))
+		exponents[i] = mulSmall(shares[i].value, factorial(n))
 	}
+
 	m := key.modulus
-	bases := m.of()
+	bases := m.fromInts()
 	for range n {
 		bases = m.join(bases, verificationBase(key))
 	}
-	verification := m.publish(m.exp(m.hide(bases), exponents))
+	verification := m.declassify(m.exp(m.asSecret(bases), exponents))
+
 	t := newThresholdKey(key, n, k, shareBits, theta, verification)
 	for _, s := range shares {
 		s.key = t.digest
@@ -77,23 +80,23 @@ func drawSecret(random io.Reader, key *PrivateKey, z *integers, n int) (*bigmod.
 		return nil, err
 	}
 	beta := reduced(wide, key.n)
-	if beta.IsZero() == 1 { // once in 2^|N|; 1 is as good as any other
+	if beta.IsZero() == 1 { // has probability about 2^−|N|, so the bias is negligible
 		beta = natOf([]byte{1}, key.n)
 	}
-	none := z.from(nil)
-	phi := z.mulAdd(z.fromBig(new(big.Int).Sub(key.p, one)), z.fromBig(new(big.Int).Sub(key.q, one)), none)
-	secret := z.mulAdd(z.from(beta.Bytes(key.n)), phi, none)
-	return z.mulAdd(secret, z.fromBig(new(big.Int).SetUint64(factorial(n))), none), nil
+
+	zero := z.from(nil)
+	phi := z.mulAdd(z.fromBig(new(big.Int).Sub(key.p, one)), z.fromBig(new(big.Int).Sub(key.q, one)), zero)
+	secret := z.mulAdd(z.from(beta.Bytes(key.n)), phi, zero)
+	return z.mulAdd(secret, z.fromBig(new(big.Int).SetUint64(factorial(n))), zero), nil
 }
 
-// coefficientBits returns the length of the a_j: 128 bits more than n!²·f(0), in whole bytes.
+// coefficientBits returns the bit length of the a_j: 128 bits more than n!²·f(0), rounded up to whole bytes.
 func coefficientBits(key *PublicKey, n int) int {
 	secret := 2*key.Bits() + bits.Len64(factorial(n))
 	return 8 * bytesFor(secret+hidingBits+2*bits.Len64(factorial(n)))
 }
 
-// dealtShareBits bounds the length of f(i) ≤ 2^coefficientBits·(1+n+…+n^(k−1)),
-// in whole bytes.
+// dealtShareBits bounds the bit length of f(i) ≤ 2^coefficientBits·(1+n+…+n^(k−1)), rounded up to whole bytes.
 func dealtShareBits(key *PublicKey, n, k int) int {
 	return 8 * bytesFor(coefficientBits(key, n)+1+(k-1)*bits.Len(uint(n)))
 }

@@ -14,18 +14,19 @@ type Partials struct {
 	values batch
 }
 
-// PartialDecrypt makes holder i's partial decryptions of c, and one proof for all of them. round and set bind the proof to its
-// purpose: they are the hashes of the round's description and of the agreed set. A holder may open only one set a round.
+// PartialDecrypt returns a holder's partial decryptions of c, with one proof for all of them. The proof is bound to round and set,
+// the hashes of the round's description and of the agreed set of contributors. A holder must decrypt only one set per round.
 //
-// It reads 32 bytes from random, for the proof.
+// It reads 32 bytes from random for the proof.
 func (k *ThresholdKey) PartialDecrypt(random io.Reader, s *KeyShare, c *Ciphertexts, round, set []byte) (*Partials, *DecryptionProof,
 	error) {
-	if err := k.owns(s); err != nil {
+	if err := k.checkOwner(s); err != nil {
 		return nil, nil, fmt.Errorf("decrypt partially: %w", err)
 	}
 	if !k.PublicKey.Equal(c.key) || c.Len() == 0 {
 		return nil, nil, errors.New("decrypt partially: the ciphertexts are under another key, or there are none")
 	}
+
 	seed, err := read(random, 32)
 	if err != nil {
 		return nil, nil, fmt.Errorf("decrypt partially: %w", err)
@@ -37,12 +38,11 @@ func (k *ThresholdKey) PartialDecrypt(random io.Reader, s *KeyShare, c *Cipherte
 // partials returns c^(2·n!·f(i)) for each ciphertext.
 func (k *ThresholdKey) partials(s *KeyShare, c *Ciphertexts) *Partials {
 	m := k.modulus
-	exponent := scaled(s.value, 2*factorial(k.holders))
-	return &Partials{k, s.holder, m.publish(m.exp(m.hide(c.values), [][]byte{exponent}))}
+	exponent := mulSmall(s.value, 2*factorial(k.holders))
+	return &Partials{k, s.holder, m.declassify(m.exp(m.asSecret(c.values), [][]byte{exponent}))}
 }
 
-// DecodePartials reads a holder's partial decryptions as DecodeCiphertexts reads
-// ciphertexts.
+// DecodePartials decodes a holder's partial decryptions, with the checks of DecodeCiphertexts.
 func (k *ThresholdKey) DecodePartials(holder int, data []byte) (*Partials, error) {
 	if holder < 1 || holder > k.holders {
 		return nil, fmt.Errorf("open partial decryptions: holder %d is not in 1…%d", holder, k.holders)
@@ -70,29 +70,31 @@ func (p *Partials) Holder() int { return p.holder }
 // Len returns the number of partial decryptions.
 func (p *Partials) Len() int { return p.values.len() }
 
-// Append appends the canonical encoding of numbers from…to−1 to dst:
-// CiphertextSize bytes each, big-endian.
+// Append appends the canonical encoding of the partial decryptions [from, to) to dst, as big-endian numbers of CiphertextSize bytes
+// each.
 func (p *Partials) Append(dst []byte, from, to int) []byte {
 	return p.key.modulus.appendTo(dst, p.values, from, to)
 }
 
-// Encode returns the canonical encoding of all. It does not contain the holder's number and the proof.
+// Encode returns the canonical encoding of all partial decryptions, without the holder's number or the proof.
 func (p *Partials) Encode() []byte { return p.Append(nil, 0, p.Len()) }
 
-// Combine opens ciphertexts from the partial decryptions of k different holders. If there are more it uses the first k. The
-// caller has to verify each with VerifyPartials first. A wrong one leads to wrong messages, or to an error that does not name its
+// Combine recovers the plaintexts from the partial decryptions of k distinct holders; if there are more, it uses the first k. The
+// caller must first verify each with VerifyPartials. A wrong one causes wrong plaintexts, or an error that does not identify its
 // holder.
 //
-// With λ_i = n!·∏_(j≠i) j/(j−i), an integer, ∏ c_i^(2λ_i) = c^(4·n!²·f(0)) = 1 + 4·n!²·θ·m·N (Damgård, Jurik 2001, section 4.1).
+// With the integers λ_i = n!·∏_(j≠i) j/(j−i), ∏ c_i^(2λ_i) = c^(4·n!²·f(0)) = 1 + 4·n!²·θ·m·N (Damgård, Jurik 2001, section 4.1).
 func (k *ThresholdKey) Combine(partials []*Partials) ([]*big.Int, error) {
 	if len(partials) < k.threshold {
 		return nil, fmt.Errorf("combine: %d partial decryptions; %d are needed", len(partials), k.threshold)
 	}
+
 	partials = partials[:k.threshold]
 	positive, negative, err := k.sortBySign(partials)
 	if err != nil {
 		return nil, fmt.Errorf("combine: %w", err)
 	}
+
 	m := k.modulus
 	opened := m.powersVarTime(positive.bases, positive.exponents)
 	if len(negative.bases) > 0 {
@@ -102,6 +104,7 @@ func (k *ThresholdKey) Combine(partials []*Partials) ([]*big.Int, error) {
 	if err != nil {
 		return nil, errors.New("combine: the partial decryptions do not fit together; verify each")
 	}
+
 	scale := new(big.Int).SetUint64(factorial(k.holders))
 	scale.Mul(scale, scale)
 	scale.Mul(scale.Lsh(scale, 2), k.theta)
@@ -112,14 +115,14 @@ func (k *ThresholdKey) Combine(partials []*Partials) ([]*big.Int, error) {
 	return messages, nil
 }
 
-// powers has bases of batches and an exponent for each.
+// powers is the input of a multi-exponentiation: batches of bases, with one exponent per batch.
 type powers struct {
 	bases     []batch
 	exponents []*big.Int
 }
 
-// sortBySign checks the partial decryptions, and separates those with a positive coefficient 2λ_i from those with a negative one.
-// That of the lowest holder is always positive.
+// sortBySign checks that the partial decryptions belong together, and separates them by the sign of their coefficient 2λ_i, so that
+// one inversion suffices. The lowest holder's coefficient is always positive.
 func (k *ThresholdKey) sortBySign(partials []*Partials) (positive, negative powers, err error) {
 	holders := make([]int, len(partials))
 	for i, p := range partials {
@@ -137,6 +140,7 @@ func (k *ThresholdKey) sortBySign(partials []*Partials) (positive, negative powe
 		}
 		holders[i] = p.holder
 	}
+
 	for i, p := range partials {
 		exponent := lagrange(holders, i, k.holders)
 		side := &positive

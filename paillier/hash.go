@@ -10,8 +10,8 @@ import (
 // digestSize is the length of a statement's digest in bytes.
 const digestSize = 32
 
-// transcript hashes fields under a domain with SHAKE256, each after its length. So different lists of fields, or different
-// domains, never have the same input.
+// transcript hashes a domain and length-prefixed fields with SHAKE256, so that different domains or lists of fields never give the
+// same input.
 type transcript struct{ shake *sha3.SHAKE }
 
 func newTranscript(domain string, fields ...[]byte) transcript {
@@ -44,11 +44,11 @@ func (t transcript) length(n int) { t.write(binary.BigEndian.AppendUint64(nil, u
 
 func (t transcript) write(b []byte) {
 	if _, err := t.shake.Write(b); err != nil {
-		panic("paillier: hash: " + err.Error()) // a SHAKE never refuses input before output
+		panic("paillier: hash: " + err.Error()) // SHAKE accepts any input before the first read
 	}
 }
 
-// expand ends the transcript and returns its next bytes.
+// expand finishes the transcript and returns the next bytes of its output.
 func (t transcript) expand(length int) []byte {
 	out := make([]byte, length)
 	if _, err := t.shake.Read(out); err != nil {

@@ -102,7 +102,7 @@ func (p *Partials) ints() []*big.Int { return p.key.modulus.ints(p.values) }
 
 // ciphertextsOf makes ciphertexts of any numbers.
 func ciphertextsOf(key *PublicKey, values ...*big.Int) *Ciphertexts {
-	return &Ciphertexts{key, key.modulus.of(values...)}
+	return &Ciphertexts{key, key.modulus.fromInts(values...)}
 }
 
 func (k *PublicKey) times(a, b *big.Int) *big.Int {
@@ -122,5 +122,5 @@ func (e *Encryptor) Rerandomise(random io.Reader, c *Ciphertexts) (*Ciphertexts,
 		return nil, err
 	}
 	m := e.key.modulus
-	return &Ciphertexts{c.key, m.publish(m.mul(m.hide(c.values), e.table.exp(exponents)))}, nil
+	return &Ciphertexts{c.key, m.declassify(m.mul(m.asSecret(c.values), e.table.exp(exponents)))}, nil
 }

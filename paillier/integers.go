@@ -6,19 +6,19 @@ import (
 	"filippo.io/bigmod"
 )
 
-// integers computes with secret integers in [0, 2^bits−1) in constant time. They are residues modulo the odd number 2^bits−1,
-// which no result reaches. The caller has to choose bits accordingly.
+// integers is constant-time arithmetic on secret integers in [0, 2^bits−1). They are represented as residues modulo the odd number
+// 2^bits−1, so the caller must choose bits such that no result reaches it.
 //
-// This package, arithmetic mod N in the proofs, and decryption with the factors need sums and reductions of secrets, but little
-// speed. The kernel has no such operations, so they use bigmod.
+// Dealing, the proofs and decryption with the factors need sums and reductions of secrets, but little speed. The kernel has no such
+// operations, so they use bigmod.
 type integers struct {
 	modulus *bigmod.Modulus
 	size    int // bytes of an encoded integer
 }
 
 func newIntegers(bits int) *integers {
-	all := new(big.Int).Lsh(big.NewInt(1), uint(bits))
-	m, err := bigmod.NewModulus(all.Sub(all, big.NewInt(1)).Bytes())
+	power := new(big.Int).Lsh(big.NewInt(1), uint(bits))
+	m, err := bigmod.NewModulus(power.Sub(power, big.NewInt(1)).Bytes())
 	if err != nil {
 		panic("paillier: " + err.Error()) // 2^bits−1 is odd and above 1
 	}
@@ -28,10 +28,10 @@ func newIntegers(bits int) *integers {
 // from reads a big-endian integer that is known to be in range.
 func (z *integers) from(b []byte) *bigmod.Nat { return natOf(b, z.modulus) }
 
-// fromBig reads a public integer, or one of which only the length is public.
+// fromBig converts an integer whose length is public.
 func (z *integers) fromBig(v *big.Int) *bigmod.Nat { return z.from(v.Bytes()) }
 
-// mulAdd returns a·b + c, and changes none of them.
+// mulAdd returns a·b + c without modifying its arguments.
 func (z *integers) mulAdd(a, b, c *bigmod.Nat) *bigmod.Nat {
 	return z.from(z.bytes(a)).Mul(b, z.modulus).Add(c, z.modulus)
 }
@@ -50,7 +50,7 @@ func natOf(b []byte, m *bigmod.Modulus) *bigmod.Nat {
 
 // reduced returns b mod m in constant time, for b of any length.
 func reduced(b []byte, m *bigmod.Modulus) *bigmod.Nat {
-	// The modulus is a power of 256 above b, so that b stays unchanged.
+	// bigmod needs a modulus to hold b. A power of 256 above b leaves it unchanged.
 	wide := make([]byte, len(b)+2)
 	wide[0] = 1
 	container, err := bigmod.NewModulus(wide)
@@ -60,7 +60,7 @@ func reduced(b []byte, m *bigmod.Modulus) *bigmod.Nat {
 	return bigmod.NewNat().Mod(natOf(b, container), m)
 }
 
-// modulusOf returns n for bigmod. Either n is public, or its length is.
+// modulusOf converts n to a bigmod modulus. The length of n must be public.
 func modulusOf(n *big.Int) *bigmod.Modulus {
 	m, err := bigmod.NewModulus(n.Bytes())
 	if err != nil {

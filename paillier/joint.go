@@ -7,40 +7,41 @@ import (
 	"math/bits"
 )
 
-// This file has the arithmetic of a key that its holders make together, so that no party ever holds the whole key.
-// protocol/keygen is the ceremony. θ' = βφ(N) + N·R is public, and f_R is a polynomial over the integers with f_R(0) = n!·R. Then
+// This file holds the arithmetic of a key generated without a dealer, by the ceremony of protocol/keygen. θ' = βφ(N) + N·R is
+// public, and f_R is a shared polynomial over the integers with f_R(0) = n!·R. Then
 //
 //	f(x) = N·(f_R(x) + A·x) − n!·θ'
 //
-// has f(0) = −n!·βφ(N), and holder i can compute f(i) from f_R(i). A is public and keeps f(i) positive (Nishide, Sakurai, WISA
-// 2010, over the integers).
+// has f(0) = −n!·βφ(N), and holder i can compute f(i) from f_R(i). The public constant A keeps f(i) positive (Nishide, Sakurai,
+// WISA 2010, over the integers).
 
-// JointSizes has the lengths, in bits, of the numbers that the n holders of a key draw together, for N of a given length. k
-// holders decrypt. The name of each length describes the sum of n such numbers.
+// JointSizes holds the bit lengths of the values in a distributed key generation. Mask, Coefficient and Masked are the lengths of
+// one holder's summand; Opened and Share bound values computed from the summands of all n.
 type JointSizes struct {
-	Mask        int // R, 128 bits above βφ(N)/N
-	Coefficient int // of f_R except the lowest: 128 bits above n!²·(n!·R)
-	Masked      int // f_R(i)
-	Opened      int // bound of θ', no sum
-	Share       int // bound of f(i), in whole bytes, no sum
+	Mask        int // of R: 128 bits more than βφ(N)/N
+	Coefficient int // of the non-constant coefficients of f_R: 128 bits more than n!²·(n!·R)
+	Masked      int // of f_R(i)
+	Opened      int // of θ'
+	Share       int // of f(i), in whole bytes
 }
 
-// NewJointSizes computes the lengths.
+// NewJointSizes returns the sizes for an N of length bits and a threshold of k among n holders.
 func NewJointSizes(length, n, k int) (JointSizes, error) {
 	if err := checkThreshold(n, k); err != nil {
 		return JointSizes{}, err
 	}
-	parties, permutations := bits.Len(uint(n)), bits.Len64(factorial(n))
+
+	partyBits, factorialBits := bits.Len(uint(n)), bits.Len64(factorial(n))
 	var s JointSizes
-	s.Mask = 8 * bytesFor(length+hidingBits+parties)
-	s.Coefficient = 8 * bytesFor(s.Mask+parties+permutations+hidingBits+2*permutations)
-	s.Masked = s.Coefficient + 1 + (k-1)*parties // a_1·i + … + a_(k−1)·i^(k−1) < 2^(Coefficient+1)·n^(k−1)
-	s.Opened = length + s.Mask + parties + 1
-	s.Share = 8 * bytesFor(length+s.Masked+parties+1)
+	s.Mask = 8 * bytesFor(length+hidingBits+partyBits)
+	s.Coefficient = 8 * bytesFor(s.Mask+partyBits+factorialBits+hidingBits+2*factorialBits)
+	s.Masked = s.Coefficient + 1 + (k-1)*partyBits // a_1·i + … + a_(k−1)·i^(k−1) < 2^(Coefficient+1)·n^(k−1)
+	s.Opened = length + s.Mask + partyBits + 1
+	s.Share = 8 * bytesFor(length+s.Masked+partyBits+1)
 	return s, nil
 }
 
-// JointShare returns f(i) of holder i, from f_R(i) and θ'.
+// JointShare returns holder i's key share f(i), given the modulus n, masked = f_R(i) and opened = θ'.
 func JointShare(n *big.Int, sizes JointSizes, holders, i int, masked, opened *big.Int) ([]byte, error) {
 	offset := new(big.Int).Lsh(big.NewInt(int64(i)), uint(sizes.Coefficient)) // A·i
 	share := new(big.Int).Mul(offset.Add(offset, masked), n)
@@ -54,18 +55,19 @@ func JointShare(n *big.Int, sizes JointSizes, holders, i int, masked, opened *bi
 // JointVerification returns the encoded verification value V^(n!·f(i)) of a share.
 func JointVerification(key *PublicKey, holders int, share []byte) []byte {
 	m := key.modulus
-	v := m.publish(m.exp(m.hide(verificationBase(key)), [][]byte{scaled(share, factorial(holders))}))
+	v := m.declassify(m.exp(m.asSecret(verificationBase(key)), [][]byte{mulSmall(share, factorial(holders))}))
 	return m.appendTo(nil, v, 0, 1)
 }
 
-// JoinKey makes the public part from θ' and the verification values of all holders. It refuses values that are not those of a
-// polynomial of degree k−1. It also refuses a polynomial whose value at 0 is no multiple of the order modulo N. Then a party has
-// dealt or sent something wrong. JoinKey cannot know which, and a trial decryption must follow.
+// JoinKey assembles the threshold key from opened = θ' and the verification values of all holders. It checks in the exponent that
+// the shares lie on a polynomial of degree k−1, and that V^(n!·f(0)) = 1 mod N. A failure means that some party deviated, but does
+// not show which. Success must still be confirmed by a trial decryption.
 func JoinKey(key *PublicKey, k int, sizes JointSizes, opened *big.Int, verification [][]byte) (*ThresholdKey, error) {
 	n := len(verification)
 	if err := checkThreshold(n, k); err != nil {
 		return nil, fmt.Errorf("join key: %w", err)
 	}
+
 	var encoded []byte
 	for i, v := range verification {
 		if len(v) != key.modulus.size {
@@ -77,12 +79,14 @@ func JoinKey(key *PublicKey, k int, sizes JointSizes, opened *big.Int, verificat
 	if err != nil {
 		return nil, fmt.Errorf("join key: verification values: %w", err)
 	}
+
 	// θ = f(0) mod N = −n!·θ' mod N.
 	theta := new(big.Int).Mul(opened, new(big.Int).SetUint64(factorial(n)))
 	theta.Mod(theta.Neg(theta), key.n)
 	if new(big.Int).GCD(nil, nil, theta, key.n).Cmp(one) != 0 {
 		return nil, errors.New("join key: θ is not a unit mod N")
 	}
+
 	t := newThresholdKey(key, n, k, sizes.Share, theta, values)
 	if err := t.checkPolynomial(); err != nil {
 		return nil, fmt.Errorf("join key: %w", err)
@@ -90,17 +94,19 @@ func JoinKey(key *PublicKey, k int, sizes JointSizes, opened *big.Int, verificat
 	return t, nil
 }
 
-// checkPolynomial computes v_(k+1)…v_n from v_1…v_k, and compares them. It also checks that V^(n!·f(0)) = 1 mod N.
+// checkPolynomial checks by Lagrange interpolation in the exponent that v_(k+1), …, v_n follow from v_1, …, v_k, and that
+// V^(n!·f(0)) = 1 mod N.
 func (k *ThresholdKey) checkPolynomial() error {
 	values := k.modulus.ints(k.verification)
-	permutations := new(big.Int).SetUint64(factorial(k.holders))
+	delta := new(big.Int).SetUint64(factorial(k.holders))
 	for x := 0; x <= k.holders; x++ {
 		if x >= 1 && x <= k.threshold {
 			continue
 		}
+
 		left, right := big.NewInt(1), big.NewInt(1)
 		if x > 0 {
-			left.Exp(values[x-1], permutations, k.modulus.square)
+			left.Exp(values[x-1], delta, k.modulus.square)
 		}
 		for i := 1; i <= k.threshold; i++ {
 			exponent := lagrangeAt(x, i, k.threshold, k.holders)
@@ -111,6 +117,7 @@ func (k *ThresholdKey) checkPolynomial() error {
 			side.Mul(side, new(big.Int).Exp(values[i-1], exponent.Abs(exponent), k.modulus.square))
 			side.Mod(side, k.modulus.square)
 		}
+
 		difference := left.Sub(left, right)
 		if x == 0 {
 			difference.Mod(difference, k.n)
@@ -134,21 +141,20 @@ func lagrangeAt(x, i, k, n int) *big.Int {
 	return numerator.Quo(numerator, denominator)
 }
 
-// NewKeyShare returns a holder's own share of a key that was made together. It checks the share with the key's verification
-// value.
+// NewKeyShare returns a holder's share of a jointly generated key, after checking it against the holder's verification value.
 func (k *ThresholdKey) NewKeyShare(holder int, value []byte) (*KeyShare, error) {
 	s := &KeyShare{holder: holder, key: k.digest, value: append([]byte(nil), value...)}
 	return s, k.CheckShare(s)
 }
 
-// PowersModulo returns bases[i][j]^exponents[i] mod moduli[i], for odd moduli and secret exponents. Its time depends only on
-// their lengths. Up to eight bases of one modulus cost little more than one.
+// PowersModulo returns bases[i][j]^exponents[i] mod moduli[i], for odd moduli and secret exponents. Its time depends only on their
+// lengths. With a SIMD kernel, up to eight bases of one modulus cost little more than one.
 func PowersModulo(moduli []*big.Int, bases [][]*big.Int, exponents [][]byte) [][]*big.Int {
 	out := make([][]*big.Int, len(moduli))
 	parallel(len(moduli), func(i int) {
 		m := newModulus(moduli[i])
-		// It computes modulo N² first, since the kernel has no other arithmetic.
-		out[i] = m.ints(m.publish(m.exp(m.hide(m.of(bases[i]...)), [][]byte{exponents[i]})))
+		// The kernel computes only modulo N², so the result is reduced afterwards.
+		out[i] = m.ints(m.declassify(m.exp(m.asSecret(m.fromInts(bases[i]...)), [][]byte{exponents[i]})))
 		for _, v := range out[i] {
 			v.Mod(v, moduli[i])
 		}

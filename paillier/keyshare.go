@@ -8,8 +8,7 @@ import (
 	"math/bits"
 )
 
-// KeyShare is one holder's share f(i) of a threshold key. It is secret, and
-// never printed.
+// KeyShare is one holder's share f(i) of a threshold key. It is secret, and never printed.
 type KeyShare struct {
 	holder int // 1…n
 	key    [digestSize]byte
@@ -26,8 +25,7 @@ func (s *KeyShare) Encode() []byte {
 	return append(out, s.value...)
 }
 
-// DecodeKeyShare reads the output of Encode for a share of this key, and nothing else. CheckShare checks whether the share is
-// right.
+// DecodeKeyShare decodes the output of Encode for a share of this key. It checks only the form; CheckShare checks the value.
 func (k *ThresholdKey) DecodeKeyShare(data []byte) (*KeyShare, error) {
 	if len(data) <= 1+digestSize {
 		return nil, fmt.Errorf("open key share: %d bytes are too few", len(data))
@@ -35,30 +33,30 @@ func (k *ThresholdKey) DecodeKeyShare(data []byte) (*KeyShare, error) {
 	s := &KeyShare{holder: int(data[0])}
 	copy(s.key[:], data[1:])
 	s.value = append([]byte(nil), data[1+digestSize:]...)
-	if err := k.owns(s); err != nil {
+	if err := k.checkOwner(s); err != nil {
 		return nil, fmt.Errorf("open key share: %w", err)
 	}
 	return s, nil
 }
 
-// CheckShare compares a share with the key's verification value: v_i = V^(n!·f(i)). A holder calls it when the share arrives.
+// CheckShare checks a share against its verification value v_i = V^(n!·f(i)). A holder should call it on receiving the share.
 func (k *ThresholdKey) CheckShare(s *KeyShare) error {
-	if err := k.owns(s); err != nil {
+	if err := k.checkOwner(s); err != nil {
 		return fmt.Errorf("check key share: %w", err)
 	}
 	m := k.modulus
-	v := m.publish(m.exp(m.hide(k.base), [][]byte{scaled(s.value, factorial(k.holders))}))
+	v := m.declassify(m.exp(m.asSecret(k.base), [][]byte{mulSmall(s.value, factorial(k.holders))}))
 	if m.ints(v)[0].Cmp(m.ints(k.verification)[s.holder-1]) != 0 {
 		return errors.New("check key share: it is not the share that the key was dealt with; ask for it again")
 	}
 	return nil
 }
 
-// ErrOtherKey says that a share belongs to another key.
+// ErrOtherKey reports that a share belongs to another key.
 var ErrOtherKey = errors.New("it is of another key")
 
-// owns returns an error unless a share says that it belongs to this key.
-func (k *ThresholdKey) owns(s *KeyShare) error {
+// checkOwner checks that a share's key digest, holder and length match this key.
+func (k *ThresholdKey) checkOwner(s *KeyShare) error {
 	switch {
 	case s.key != k.digest:
 		return ErrOtherKey
@@ -70,8 +68,8 @@ func (k *ThresholdKey) owns(s *KeyShare) error {
 	return nil
 }
 
-// scaled returns value·factor in big-endian bytes, in constant time for value. factor is public and at least 2.
-func scaled(value []byte, factor uint64) []byte {
+// mulSmall returns value·factor in big-endian bytes, in constant time with respect to value. factor is public and at least 2.
+func mulSmall(value []byte, factor uint64) []byte {
 	z := newIntegers(8*len(value) + bits.Len64(factor))
 	return z.bytes(z.mulAdd(z.from(value), z.fromBig(new(big.Int).SetUint64(factor)), z.from(nil)))
 }

@@ -7,35 +7,34 @@ import (
 	"math/bits"
 )
 
-// Packing puts many signed integers into one plaintext, each into its own lane, so that adding ciphertexts adds all lanes. From
-// the low end, a plaintext is
+// Packing packs many signed integers into one plaintext, each into its own lane (slot), so that adding ciphertexts adds all lanes.
+// From the least significant end, a plaintext is
 //
-//	lane 0 | lane 1 | … | counter | zeros (the top 64 bits and what is left over)
+//	lane 0 | lane 1 | … | counter | zeros (the top 64 bits and any remainder)
 //
-// In one contribution, a lane holds value + maxAbs, which is not negative, and the counter is 1. A lane is one bit wider than the
-// largest honest sum, and so is the counter.
+// In a single contribution a lane holds the non-negative value + maxAbs, and the counter is 1. Lanes and counter are one bit wider
+// than their largest honest sum.
 //
-// Every plaintext has a counter, for two reasons. The bias of each lane is subtracted once for each contribution to that very
-// ciphertext, so their number has to be right. And a sum that overflows the highest lane changes the counter above it. A counter
-// takes some ten bits.
+// Every plaintext has its own counter of about ten bits, for two reasons. The bias must be subtracted once for each contribution to
+// that particular ciphertext, and a sum that overflows the highest lane changes the counter above it.
 type Packing struct {
 	maxAbs        int64
 	contributions int
 	length        int
-	width         int
-	lanes         int // bits of a lane; lanes of a plaintext
+	width         int // bits per lane
+	lanes         int // lanes per plaintext
 	counter       int // bits of the counter
 }
 
-// headroomBits is how many top bits of a plaintext stay empty, so that no sum reaches N.
+// headroomBits is the number of top bits of a plaintext that stay empty, so that no sum reaches N.
 const headroomBits = 64
 
-// maxSumBits bounds a sum, in either direction, so that it fits into an int64 with room to spare.
+// maxSumBits bounds the absolute value of a sum, so that its biased lane fits in an int64.
 const maxSumBits = 60
 
-// NewPacking lays out vectors of length values with |value| ≤ maxAbs, under an N of modulusBits bits, for sums of up to
-// contributions vectors. If contributions are weighted (MulSmallVarTime), that is the largest sum of weights. It refuses vectors
-// that do not fit.
+// NewPacking returns the layout for vectors of length values with |value| ≤ maxAbs, under an N of modulusBits bits, for sums of up
+// to contributions vectors. If the vectors are weighted (see Ciphertexts.CombineVarTime), contributions is the largest sum of the
+// weights. It fails if a sum does not fit.
 func NewPacking(modulusBits int, maxAbs int64, contributions, length int) (*Packing, error) {
 	if maxAbs < 1 || contributions < 1 || length < 1 {
 		return nil, fmt.Errorf("lay out plaintexts: %d values up to ±%d from %d contributions", length, maxAbs, contributions)
@@ -45,13 +44,15 @@ func NewPacking(modulusBits int, maxAbs int64, contributions, length int) (*Pack
 			"fewer bits",
 			contributions, maxAbs, bits.Len64(uint64(maxAbs))+bits.Len64(uint64(contributions)), maxSumBits)
 	}
+
 	p := &Packing{maxAbs: maxAbs, contributions: contributions, length: length}
 	p.width = bits.Len64(2*uint64(maxAbs)*uint64(contributions)) + 1
 	p.counter = bits.Len64(uint64(contributions)) + 1
-	room := modulusBits - headroomBits - p.counter
-	if p.lanes = room / p.width; room < p.width {
+
+	available := modulusBits - headroomBits - p.counter
+	if p.lanes = available / p.width; available < p.width {
 		return nil, fmt.Errorf("lay out plaintexts: N of %d bits leaves %d after a headroom of %d and a counter of %d; a lane has %d",
-			modulusBits, max(room, 0), headroomBits, p.counter, p.width)
+			modulusBits, max(available, 0), headroomBits, p.counter, p.width)
 	}
 	return p, nil
 }
@@ -65,7 +66,7 @@ func (p *Packing) Width() int { return p.width }
 // Plaintexts returns the number of plaintexts that hold a vector.
 func (p *Packing) Plaintexts() int { return (p.length + p.lanes - 1) / p.lanes }
 
-// Pack lays out one contribution of exactly length values, in Plaintexts() plaintexts.
+// Pack packs one contribution of exactly length values into Plaintexts() plaintexts.
 func (p *Packing) Pack(values []int64) ([]*big.Int, error) {
 	if len(values) != p.length {
 		return nil, fmt.Errorf("pack: %d values, not %d", len(values), p.length)
@@ -75,6 +76,7 @@ func (p *Packing) Pack(values []int64) ([]*big.Int, error) {
 			return nil, fmt.Errorf("pack: value %d is beyond ±%d", i, p.maxAbs)
 		}
 	}
+
 	out := make([]*big.Int, p.Plaintexts())
 	for i := range out {
 		lanes := make(laneWords, p.words())
@@ -87,8 +89,8 @@ func (p *Packing) Pack(values []int64) ([]*big.Int, error) {
 	return out, nil
 }
 
-// LaneError says that honest contributions cannot have a given sum. It names no contributor: any of them could have caused it,
-// and the sum does not show which.
+// LaneError reports a sum that honest contributions cannot produce. It names no contributor, because the sum does not show who
+// caused it.
 type LaneError struct {
 	Plaintext int
 	Lane      int // −1: the counter
@@ -102,24 +104,27 @@ func (e *LaneError) Error() string {
 	return fmt.Sprintf("unpack: plaintext %d, lane %d: %s", e.Plaintext, e.Lane, e.Why)
 }
 
-// Unpack returns the sums in the plaintexts, to which that many contributions were added. With weights, contributions is their
-// sum. A *LaneError says that honest contributions cannot have these sums: another number of them was added, or a lane
-// overflowed. Unpack cannot notice a contributor whose false values stay within the lane.
+// Unpack returns the sums held by plaintexts to which that many contributions were added; with weights, contributions is their sum.
+// It returns a *LaneError if the counter is wrong or a lane has overflowed. It cannot detect false values that stay within their
+// lanes.
 func (p *Packing) Unpack(plaintexts []*big.Int, contributions int) ([]int64, error) {
 	if len(plaintexts) != p.Plaintexts() || contributions < 1 || contributions > p.contributions {
 		return nil, fmt.Errorf("unpack: %d plaintexts of %d contributions, laid out for %d of up to %d",
 			len(plaintexts), contributions, p.Plaintexts(), p.contributions)
 	}
+
 	out := make([]int64, 0, p.length)
 	bias := uint64(p.maxAbs) * uint64(contributions)
 	for i, plaintext := range plaintexts {
 		if plaintext.Sign() < 0 || plaintext.BitLen() > p.lanes*p.width+p.counter {
 			return nil, &LaneError{i, -1, "it is longer than any sum"}
 		}
+
 		lanes := p.split(plaintext)
 		if got := lanes.get(p.lanes*p.width, p.counter); got != uint64(contributions) {
 			return nil, &LaneError{i, -1, fmt.Sprintf("its counter says %d contributions, not %d", got, contributions)}
 		}
+
 		for j := range p.lanes {
 			sum := lanes.get(j*p.width, p.width)
 			switch {
@@ -147,8 +152,8 @@ func (p *Packing) split(v *big.Int) laneWords {
 	return lanes
 }
 
-// laneWords is a plaintext as 64-bit words, least significant first. A lane is at most 64 bits wide, so it lies in two of them. A
-// shift by 64 gives 0 in Go.
+// laneWords is a plaintext as 64-bit words, least significant first. A lane has at most 64 bits, so it spans at most two words. put
+// and get rely on a shift by 64 giving 0.
 type laneWords []uint64
 
 func (w laneWords) put(at int, v uint64) {

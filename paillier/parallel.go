@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 )
 
-// parallel calls work(0)…work(count−1) on as many threads as Go may use, and returns when all calls have.
+// parallel calls work(0), …, work(count−1) on up to GOMAXPROCS goroutines, and waits for all calls.
 func parallel(count int, work func(i int)) {
 	workers := min(runtime.GOMAXPROCS(0), count)
 	if workers <= 1 {
@@ -15,6 +15,7 @@ func parallel(count int, work func(i int)) {
 		}
 		return
 	}
+
 	var next atomic.Int64
 	var done sync.WaitGroup
 	for range workers {
@@ -27,9 +28,9 @@ func parallel(count int, work func(i int)) {
 	done.Wait()
 }
 
-// shareOfWork returns how many of count residues a thread gets, for work that is cheaper in large parts. It is a multiple of
-// lanes.
-func shareOfWork(count int) int {
+// perThread returns the number of residues for each thread, rounded up to a multiple of lanes, for work that is cheaper in large
+// parts.
+func perThread(count int) int {
 	threads := runtime.GOMAXPROCS(0)
 	return ((count+threads-1)/threads + lanes - 1) / lanes * lanes
 }

@@ -7,51 +7,51 @@ import (
 	"math/big"
 )
 
-// Lengths in the proofs.
+// Parameters of the proofs.
 const (
 	challengeBits = 128
-	hidingBits    = 128 // statistical distance of a response from one without the secret: 2⁻¹²⁸
-	countBits     = 32  // more ciphertexts than fit any memory
+	hidingBits    = 128 // a response is within statistical distance 2⁻¹²⁸ of one that is independent of the secret
+	countBits     = 32  // bounds the number of ciphertexts in one proof
 
 	challengeSize = challengeBits / 8
 	weightSize    = challengeSize
 )
 
-// PlaintextProof is a proof of knowledge of the messages of a list of ciphertexts.
+// PlaintextProof is a zero-knowledge proof of knowledge of the plaintexts of a list of ciphertexts.
 //
-// The weights ρ_j of 128 bits are hashed from everything that is public. With C = ∏ c_j^ρ_j, it shows knowledge of M and R with C
-// = (1+N)^M·hᴺ^R (Schnorr's protocol with the Fiat–Shamir transform):
+// The ciphertexts are batched with 128-bit weights ρ_j that are hashed from the statement. For C = ∏ c_j^ρ_j, the proof shows
+// knowledge of M and R with C = (1+N)^M·hᴺ^R (Schnorr's protocol with the Fiat–Shamir transform):
 //
 //	a = (1+N)^s·hᴺ^t    s uniform mod N, t < 2^(|r|+416)
 //	e = hash(statement, a), 128 bits
 //	z = s + e·M mod N, w = t + e·R over the integers
 //
-// (e, z, w) is accepted when e is the hash of a = (1+N)^z·hᴺ^w·C^−e.
+// The verifier accepts (e, z, w) if e is the hash of a = (1+N)^z·hᴺ^w·C^−e.
 //
-// Soundness: two answers to one a give C^(e−e') = (1+N)^(z−z')·(an N-th power), because hᴺ is an N-th power for every w. 1+N has
-// the known order N, whose factors are above 2¹²⁸. So e−e' has an inverse, and (z−z')/(e−e') mod N is the decryption of C. The
-// proof assumes nothing about the unknown order of hᴺ. Factors −1 or of another low order are N-th powers, and change no message.
-// So w needs no range, and nothing has to be a square.
+// Special soundness: two responses to one commitment a give C^(e−e') = (1+N)^(z−z')·(an N-th power), because every power of hᴺ is
+// an N-th power. 1+N has the known order N, whose factors exceed 2¹²⁸, so e−e' is invertible and (z−z')/(e−e') mod N is the
+// plaintext of C. Nothing is assumed about the unknown order of hᴺ. Factors of low order, such as −1, are N-th powers and do not
+// change a plaintext. Hence w needs no range check, and nothing needs to be squared.
 //
-// Answers for as many independent lists of weights as there are ciphertexts give each message. If the sender does not know all
-// messages of a list, it passes with probability 2⁻¹²⁸ for each try of the hash.
+// Extracting M for as many independent weight vectors as there are ciphertexts gives every plaintext. A sender who does not know
+// them all passes with probability 2⁻¹²⁸ per hash query.
 //
-// Zero knowledge: s hides M perfectly. e·R has |r|+128 (weights) + 32 (their number) + 128 (e) bits, and t has 128 more.
+// Zero knowledge: s hides M perfectly. e·R has at most |r| + 128 (weights) + 32 (their number) + 128 (e) bits, and t has 128 more.
 type PlaintextProof struct {
 	challenge []byte   // e
 	message   *big.Int // z
 	exponent  *big.Int // w
 }
 
-// noiseBits returns the length of t.
-func (e *Encryptor) noiseBits() int {
+// nonceBits returns the bit length of t.
+func (e *Encryptor) nonceBits() int {
 	return e.exponentBits + 8*weightSize + countBits + challengeBits + hidingBits
 }
 
-// ProvePlaintexts proves that the maker of c knows its messages. context names the sender, the round, and everything else that
-// must differ for the proof to be invalid elsewhere. w is Encrypt's witness of exactly c.
+// ProvePlaintexts proves knowledge of the plaintexts of c. context must identify the sender, the round, and whatever else prevents
+// a replay of the proof. w must be the witness that Encrypt returned with c.
 //
-// It reads 32 bytes from random. s and t come from these, the witness and the statement.
+// It reads 32 bytes from random, and derives the nonces s and t from them, the witness and the statement.
 func (e *Encryptor) ProvePlaintexts(random io.Reader, c *Ciphertexts, w *Witness, context []byte) (*PlaintextProof, error) {
 	if !e.key.Equal(c.key) || c.Len() != w.Len() || c.Len() == 0 {
 		return nil, errors.New("prove plaintexts: the witness is not of these ciphertexts, or there are none")
@@ -60,13 +60,14 @@ func (e *Encryptor) ProvePlaintexts(random io.Reader, c *Ciphertexts, w *Witness
 	if err != nil {
 		return nil, fmt.Errorf("prove plaintexts: %w", err)
 	}
+
 	n := modulusOf(e.key.n)
-	z := newIntegers(e.noiseBits() + 1)
+	z := newIntegers(e.nonceBits() + 1)
 	statement := e.statement(c, context)
 	message, exponent := w.combine(plaintextWeights(statement, c.Len()), n, z)
 
 	nonce := newTranscript("plaintext proof nonce", seed, statement, message.Bytes(n), z.bytes(exponent))
-	wide := nonce.expand(e.key.size + 16 + e.noiseBits()/8)
+	wide := nonce.expand(e.key.size + 16 + e.nonceBits()/8)
 	maskMessage := reduced(wide[:e.key.size+16], n)
 	maskExponent := wide[e.key.size+16:]
 	a := e.commitment(maskMessage.Bytes(n), maskExponent)
@@ -81,15 +82,17 @@ func (e *Encryptor) ProvePlaintexts(random io.Reader, c *Ciphertexts, w *Witness
 	}, nil
 }
 
-// VerifyPlaintexts reports whether the proof shows, for this context, that its maker knows the messages of c.
+// VerifyPlaintexts returns an error unless p proves knowledge of the plaintexts of c for this context.
 func (e *Encryptor) VerifyPlaintexts(c *Ciphertexts, p *PlaintextProof, context []byte) error {
 	if !e.key.Equal(c.key) || c.Len() == 0 {
 		return errors.New("verify plaintexts: the ciphertexts are under another key, or there are none")
 	}
+
 	m := e.key.modulus
 	statement := e.statement(c, context)
 	combination := m.combinationVarTime(c.values, plaintextWeights(statement, c.Len()))
 	challenge := new(big.Int).SetBytes(p.challenge)
+
 	a := e.commitment(p.message.Bytes(), p.exponent.Bytes())
 	a = m.mulVarTime(a, m.expVarTime(m.inverseVarTime(combination), challenge))
 	if string(e.challenge(statement, a)) != string(p.challenge) {
@@ -101,10 +104,10 @@ func (e *Encryptor) VerifyPlaintexts(c *Ciphertexts, p *PlaintextProof, context 
 // commitment returns (1+N)^message·hᴺ^exponent, in constant time.
 func (e *Encryptor) commitment(message, exponent []byte) batch {
 	m := e.key.modulus
-	return m.publish(m.mul(m.onePlus([][]byte{message}), e.table.exp([][]byte{exponent})))
+	return m.declassify(m.mul(m.onePlus([][]byte{message}), e.table.exp([][]byte{exponent})))
 }
 
-// statement returns the digest of everything that is public.
+// statement returns the digest of all public inputs.
 func (e *Encryptor) statement(c *Ciphertexts, context []byte) []byte {
 	t := newTranscript("plaintext proof", e.key.nBytes(), e.context, context)
 	t.number(e.exponentBits)
@@ -128,8 +131,8 @@ func (e *Encryptor) PlaintextProofSize() int {
 	return challengeSize + e.key.size + e.exponentSize()
 }
 
-// exponentSize returns the length of w < 2^(noiseBits+1) in bytes.
-func (e *Encryptor) exponentSize() int { return bytesFor(e.noiseBits() + 1) }
+// exponentSize returns the length of w < 2^(nonceBits+1) in bytes.
+func (e *Encryptor) exponentSize() int { return bytesFor(e.nonceBits() + 1) }
 
 // EncodePlaintextProof returns the canonical encoding: e in 16 bytes, z in as many as N, and w in exponentBits/8+53, all
 // big-endian.
@@ -139,15 +142,16 @@ func (e *Encryptor) EncodePlaintextProof(p *PlaintextProof) []byte {
 	return append(out, p.exponent.FillBytes(make([]byte, e.exponentSize()))...)
 }
 
-// DecodePlaintextProof reads the output of EncodePlaintextProof. It refuses another length, and numbers that are out of range.
+// DecodePlaintextProof decodes the output of EncodePlaintextProof. It rejects a wrong length and numbers that are out of range.
 func (e *Encryptor) DecodePlaintextProof(data []byte) (*PlaintextProof, error) {
 	if len(data) != e.PlaintextProofSize() {
 		return nil, fmt.Errorf("open plaintext proof: %d bytes, not %d", len(data), e.PlaintextProofSize())
 	}
+
 	p := &PlaintextProof{challenge: append([]byte(nil), data[:challengeSize]...)}
 	p.message = new(big.Int).SetBytes(data[challengeSize : challengeSize+e.key.size])
 	p.exponent = new(big.Int).SetBytes(data[challengeSize+e.key.size:])
-	if p.message.Cmp(e.key.n) >= 0 || p.exponent.BitLen() > e.noiseBits()+1 {
+	if p.message.Cmp(e.key.n) >= 0 || p.exponent.BitLen() > e.nonceBits()+1 {
 		return nil, errors.New("open plaintext proof: a number is out of range")
 	}
 	return p, nil

@@ -108,7 +108,7 @@ func victimCommitment(e *Encryptor, c *Ciphertexts, p *PlaintextProof, context [
 	weights := plaintextWeights(e.statement(c, context), c.Len())
 	combination := m.inverseVarTime(m.combinationVarTime(c.values, weights))
 	a := m.mulVarTime(m.expVarTime(combination, new(big.Int).SetBytes(p.challenge)), m.expVarTime(e.base, p.exponent))
-	return m.mulVarTime(a, m.expVarTime(m.of(new(big.Int).Add(e.key.n, one)), p.message))
+	return m.mulVarTime(a, m.expVarTime(m.fromInts(new(big.Int).Add(e.key.n, one)), p.message))
 }
 
 // A party that could choose the weights could hide one bad ciphertext behind another. So they come from a hash of all.

@@ -10,8 +10,8 @@ import (
 	"filippo.io/bigmod"
 )
 
-// PrivateKey has the factors of N, with which all ciphertexts can be read. A group that trusts no single party with it shares it
-// (see Deal). It is never printed.
+// PrivateKey holds the factors of N, which decrypt every ciphertext. Deal turns it into shares of a threshold key. It is never
+// printed.
 type PrivateKey struct {
 	public *PublicKey
 	p      *big.Int
@@ -19,12 +19,10 @@ type PrivateKey struct {
 	n      *bigmod.Modulus
 }
 
-// GenerateKey makes two primes of bits/2 bits, both 3 mod 4 and with their two
-// highest bits set, so that N has exactly bits bits. bits is a multiple of 128,
-// at least minBits (MinBits, or InsecureTestBits by name).
+// GenerateKey generates a key from two primes of bits/2 bits. Both are 3 mod 4 and have their two top bits set, so that N has
+// exactly bits bits. bits must be a multiple of 128 and at least minBits, which should be MinBits or InsecureTestBits.
 //
-// It reads bits/16 bytes a candidate until both primes are found, so the same
-// random bytes give the same key.
+// It reads bits/16 bytes per candidate until it has found both primes, so the same random bytes give the same key.
 func GenerateKey(random io.Reader, bits, minBits int) (*PrivateKey, error) {
 	if err := checkBits(bits, minBits); err != nil {
 		return nil, fmt.Errorf("generate key: %w", err)
@@ -32,6 +30,7 @@ func GenerateKey(random io.Reader, bits, minBits int) (*PrivateKey, error) {
 	if bits%128 != 0 {
 		return nil, fmt.Errorf("generate key: N of %d bits is not a multiple of 128 bits", bits)
 	}
+
 	for {
 		p, err := blumPrime(random, bits/2)
 		if err != nil {
@@ -63,8 +62,8 @@ func blumPrime(random io.Reader, bits int) (*big.Int, error) {
 	}
 }
 
-// NewPrivateKey makes a key from two different primes of equal length. Both are 3 mod 4, and their product has at least minBits
-// bits.
+// NewPrivateKey returns the key for two distinct primes of equal length. Both must be 3 mod 4, and their product must have at least
+// minBits bits.
 func NewPrivateKey(p, q *big.Int, minBits int) (*PrivateKey, error) {
 	if err := checkBits(new(big.Int).Mul(p, q).BitLen(), minBits); err != nil {
 		return nil, fmt.Errorf("open private key: %w", err)
@@ -80,8 +79,8 @@ func NewPrivateKey(p, q *big.Int, minBits int) (*PrivateKey, error) {
 	return newPrivateKey(p, q), nil
 }
 
-// checkFactors refuses factors so close that Fermat's method finds them (FIPS 186-5, A.1.1: |p−q| > 2^(|p|−100)). Factors of
-// equal length also give gcd(N, φ(N)) = 1, without which decryption fails.
+// checkFactors rejects factors so close that Fermat's method finds them (FIPS 186-5, A.1.1: |p−q| > 2^(|p|−100)). Equal lengths
+// also ensure gcd(N, φ(N)) = 1, which decryption needs.
 func checkFactors(p, q *big.Int) error {
 	switch {
 	case p.BitLen() != q.BitLen():
@@ -92,7 +91,7 @@ func checkFactors(p, q *big.Int) error {
 	return nil
 }
 
-// newPrivateKey accepts any two odd primes that do not divide each other's φ.
+// newPrivateKey checks nothing. It works for any two odd primes with gcd(N, φ(N)) = 1.
 func newPrivateKey(p, q *big.Int) *PrivateKey {
 	n := new(big.Int).Mul(p, q)
 	return &PrivateKey{
@@ -111,10 +110,10 @@ func (k *PrivateKey) Factors() (p, q *big.Int) {
 	return new(big.Int).Set(k.p), new(big.Int).Set(k.q)
 }
 
-// Decrypt returns the messages of c, each in [0, N): L(c^φ mod N²)·φ⁻¹ mod N, with L(u) = (u−1)/N (Paillier 1999, section 4).
+// Decrypt returns the plaintexts of c, each in [0, N): L(c^φ mod N²)·φ⁻¹ mod N, with L(u) = (u−1)/N (Paillier 1999, section 4).
 //
-// The arithmetic takes the same time for all keys and messages of one size, until the messages become big.Ints. It is portable
-// and unhurried: a federation decrypts by [ThresholdKey.PartialDecrypt], which uses the fast kernels.
+// It is constant-time for keys and messages of one size, up to the conversion to big.Int. It is portable and slow; a federation
+// decrypts with [ThresholdKey.PartialDecrypt], which uses the fast kernels.
 func (k *PrivateKey) Decrypt(c *Ciphertexts) (messages []*big.Int, err error) {
 	if !k.public.Equal(c.key) {
 		return nil, errors.New("decrypt: the ciphertexts are under another key")
@@ -124,8 +123,8 @@ func (k *PrivateKey) Decrypt(c *Ciphertexts) (messages []*big.Int, err error) {
 	square := modulusOf(new(big.Int).Mul(n, n))
 
 	// φ = (p−1)(q−1) is below N. By Euler's theorem its inverse is φ^(φ−1), which needs no variable-time gcd.
-	less := func(x *big.Int) *bigmod.Nat { return natOf(x.Bytes(), k.n).Sub(natOf(unit, k.n), k.n) }
-	phi := less(k.p).Mul(less(k.q), k.n)
+	minusOne := func(x *big.Int) *bigmod.Nat { return natOf(x.Bytes(), k.n).Sub(natOf(unit, k.n), k.n) }
+	phi := minusOne(k.p).Mul(minusOne(k.q), k.n)
 	exponent := phi.Bytes(k.n)
 	inverse := bigmod.NewNat().Exp(phi, natOf(exponent, k.n).Sub(natOf(unit, k.n), k.n).Bytes(k.n), k.n)
 

@@ -14,38 +14,40 @@ const (
 	MinBits     = 2048 // about 112-bit security; the shortest outside tests
 	MaxBits     = 8192
 
-	// InsecureTestBits replaces MinBits in tests and simulations that need speed and protect nothing. With a shorter N, the
-	// factors would no longer be much longer than the challenges of 128 bits.
+	// InsecureTestBits replaces MinBits in tests and simulations that need speed and protect nothing. With a shorter N the factors
+	// would no longer be much longer than the 128-bit challenges.
 	InsecureTestBits = 512
 
-	// InsecureCeremonyBits does the same for tests that make thousands of keys. Their factors are no longer than the challenges.
+	// InsecureCeremonyBits replaces MinBits in tests that generate thousands of keys. Their factors are no longer than the
+	// challenges.
 	InsecureCeremonyBits = 256
 )
 
-// PublicKey is N. It encrypts and adds, and is safe for concurrent use.
+// PublicKey is the modulus N. It is safe for concurrent use.
 type PublicKey struct {
 	n       *big.Int
 	size    int // bytes of N
 	modulus *modulus
 }
 
-// NewPublicKey makes a key from another party's N. It refuses an N that cannot be a product of two primes ≡ 3 mod 4 of the right
-// length. That is one with fewer than minBits bits (MinBits, InsecureTestBits or InsecureCeremonyBits by name), more than
-// MaxBits, a length that is no multiple of 64, or N ≢ 1 mod 4. It also refuses a prime, a square, and an N with a factor below
-// 1000.
+// NewPublicKey returns the key for a modulus received from elsewhere, after sanity checks. The length of N must be a multiple of 64
+// between minBits (MinBits, InsecureTestBits or InsecureCeremonyBits) and MaxBits. N must be 1 mod 4, and must not be prime, a
+// square, or divisible by a number below 1000.
 //
-// It cannot know whether N has more or other factors (CVE-2023-33241). So accept only an N that the group itself has made, or a
-// dealer whom the group trusts.
+// These checks cannot show that N is a biprime (CVE-2023-33241). Accept only an N from the group's own ceremony or from a dealer
+// whom it trusts.
 func NewPublicKey(n *big.Int, minBits int) (*PublicKey, error) {
 	if err := checkBits(n.BitLen(), minBits); err != nil {
 		return nil, fmt.Errorf("open public key: %w", err)
 	}
+
 	switch {
 	case n.Sign() <= 0 || n.Bit(0) != 1 || n.Bit(1) != 0:
 		return nil, errors.New("open public key: N is not a product of two primes that are 3 mod 4")
 	case n.ProbablyPrime(0):
 		return nil, errors.New("open public key: N is prime")
 	}
+
 	if root := new(big.Int).Sqrt(n); root.Mul(root, root).Cmp(n) == 0 {
 		return nil, errors.New("open public key: N is a square")
 	}
@@ -57,7 +59,7 @@ func NewPublicKey(n *big.Int, minBits int) (*PublicKey, error) {
 	return newPublicKey(n), nil
 }
 
-// newPublicKey accepts any odd N, also that of a textbook.
+// newPublicKey checks nothing. It works for any odd N, including textbook examples.
 func newPublicKey(n *big.Int) *PublicKey {
 	n = new(big.Int).Set(n)
 	return &PublicKey{n: n, size: bytesFor(n.BitLen()), modulus: newModulus(n)}
@@ -102,37 +104,39 @@ func decodePublicKey(data []byte, minBits int) (*PublicKey, []byte, error) {
 	if size > MaxBits/8 || len(data) < 2+size {
 		return nil, nil, fmt.Errorf("open public key: N of %d bytes in %d", size, len(data))
 	}
+
 	n := new(big.Int).SetBytes(data[2 : 2+size])
-	if n.BitLen() != 8*size { // one encoding only, and NewPublicKey wants whole words
+	if n.BitLen() != 8*size { // keeps the encoding canonical
 		return nil, nil, errors.New("open public key: N begins with zeros")
 	}
 	k, err := NewPublicKey(n, minBits)
 	return k, data[2+size:], err
 }
 
-// Encrypt is the textbook's encryption (1+m·N)·r^N of messages 0 ≤ m < N, with r uniform modulo N. It needs no assumption beyond
-// Paillier's. An Encryptor is seven times as fast, and can prove that it knows the messages.
+// Encrypt is textbook Paillier encryption, (1+m·N)·r^N with r uniform modulo N, of messages 0 ≤ m < N. It needs only Paillier's
+// assumption. An Encryptor is seven times as fast, and can prove knowledge of the plaintexts.
 //
-// It reads ⌈|N|/8⌉+16 bytes for each message from random, in order. r is their value mod N, at most 2⁻¹²⁸ away from uniform.
+// For each message in turn it reads ⌈|N|/8⌉+16 bytes from random. r is their value mod N, which is within 2⁻¹²⁸ of uniform.
 func (k *PublicKey) Encrypt(random io.Reader, messages []*big.Int) (*Ciphertexts, error) {
 	encoded, err := k.encodeMessages(messages)
 	if err != nil {
 		return nil, fmt.Errorf("encrypt: %w", err)
 	}
-	noise := make([][]byte, len(messages))
-	for i := range noise {
-		if noise[i], err = read(random, k.size+16); err != nil {
+
+	randomness := make([][]byte, len(messages))
+	for i := range randomness {
+		if randomness[i], err = read(random, k.size+16); err != nil {
 			return nil, fmt.Errorf("encrypt: %w", err)
 		}
 	}
-	return k.encryptWith(encoded, noise), nil
+	return k.encryptWith(encoded, randomness), nil
 }
 
 // encryptWith returns (1+m·N)·r^N for encoded m and r < N². r^N mod N² depends only on r mod N.
-func (k *PublicKey) encryptWith(messages, noise [][]byte) *Ciphertexts {
+func (k *PublicKey) encryptWith(messages, randomness [][]byte) *Ciphertexts {
 	m := k.modulus
-	powers := m.expPublicVarTime(m.hideBytes(noise), k.n)
-	return &Ciphertexts{k, m.publish(m.mul(m.onePlus(messages), powers))}
+	powers := m.expPublicVarTime(m.secretFromBytes(randomness), k.n)
+	return &Ciphertexts{k, m.declassify(m.mul(m.onePlus(messages), powers))}
 }
 
 // encodeMessages checks the range of messages, and encodes each in k.size bytes. Its time depends on how many of a message's

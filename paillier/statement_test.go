@@ -26,7 +26,7 @@ func TestDecryptionStatementCoversEverything(t *testing.T) {
 	key, _ := testDeal(t, 3, 2)
 	again, _, err := Deal(seeded("other deal"), testPrivateKey(t), 3, 2)
 	require.NoError(t, err)
-	numbers := func(values ...int64) batch { return key.modulus.of(bigs(values...)...) }
+	numbers := func(values ...int64) batch { return key.modulus.fromInts(bigs(values...)...) }
 	c := &Ciphertexts{key.PublicKey, numbers(5, 6)}
 	p := &Partials{key, 1, numbers(7, 8)}
 	base := key.statement(c, p, []byte("round"), []byte("set"))

@@ -74,7 +74,7 @@ func TestVerifyAllPartials(t *testing.T) {
 			case wrong>>i&1 == 0:
 			case i%2 == 0: // each the other's: their product is right
 				values := given[i].ints()
-				given[i] = &Partials{key, i + 1, key.modulus.of(values[1], values[0])}
+				given[i] = &Partials{key, i + 1, key.modulus.fromInts(values[1], values[0])}
 			default: // refused before any arithmetic
 				given[i] = &Partials{key, i + 1, key.modulus.at(given[i].values, 0)}
 			}

@@ -8,23 +8,23 @@ import (
 	"math/bits"
 )
 
-// MaxHolders limits the holders of a key, since the exponents of partial decryptions and of their combination grow with n!.
+// MaxHolders limits the number of holders, because the exponents of partial decryptions and of their combination grow with n!.
 const MaxHolders = 16
 
-// ThresholdKey is the public part of a key that n holders share. It encrypts, verifies partial decryptions, and combines any k of
-// them. Holders are numbered 1…n. It is safe for concurrent use.
+// ThresholdKey is the public part of a key that is shared among n holders, numbered 1…n. It encrypts, verifies partial decryptions,
+// and combines any k of them. It is safe for concurrent use.
 type ThresholdKey struct {
 	*PublicKey
 	holders      int
 	threshold    int
-	shareBits    int // length of a share f(i)
+	shareBits    int // bit length of a share f(i)
 	theta        *big.Int
 	base         batch // V = H(N)², one residue
-	verification batch // v_i = V^(n!·f(i)), of holder i at i−1
+	verification batch // v_i = V^(n!·f(i)), at index i−1
 	digest       [digestSize]byte
 }
 
-// newThresholdKey computes the values that follow from the other fields.
+// newThresholdKey assembles a key, and derives V and the digest.
 func newThresholdKey(key *PublicKey, n, k, shareBits int, theta *big.Int, verification batch) *ThresholdKey {
 	t := &ThresholdKey{
 		PublicKey:    key,
@@ -40,18 +40,18 @@ func newThresholdKey(key *PublicKey, n, k, shareBits int, theta *big.Int, verifi
 	return t
 }
 
-// verificationBase returns V = H(N)² mod N², a square whose order no party has chosen.
+// verificationBase returns V = H(N)² mod N², a square that no party can choose.
 func verificationBase(key *PublicKey) batch {
 	wide := newTranscript("verification base", key.nBytes()).expand(2*key.size + 16)
 	v := new(big.Int).SetBytes(wide)
 	v.Mul(v, v)
-	return key.modulus.of(v.Mod(v, key.modulus.square))
+	return key.modulus.fromInts(v.Mod(v, key.modulus.square))
 }
 
 // Holders returns n.
 func (k *ThresholdKey) Holders() int { return k.holders }
 
-// Threshold returns k. That many holders can decrypt, and one fewer learn nothing.
+// Threshold returns k, the number of holders needed to decrypt. Fewer learn nothing.
 func (k *ThresholdKey) Threshold() int { return k.threshold }
 
 // Digest returns a hash of the whole key, which identifies it in a round's description.
@@ -73,15 +73,15 @@ func factorial(n int) uint64 {
 	return f
 }
 
-// exponentBits and proofNoiseBits return the lengths of secret exponents in bits.
+// exponentBits and proofNonceBits return the bit lengths of the secret exponent n!·f(i) and of the nonce that hides it.
 func (k *ThresholdKey) exponentBits() int { return k.shareBits + bits.Len64(factorial(k.holders)) }
-func (k *ThresholdKey) proofNoiseBits() int {
-	// It is rounded up to whole bytes, since the nonce is read as bytes.
+func (k *ThresholdKey) proofNonceBits() int {
+	// The nonce is read as bytes.
 	return 8 * bytesFor(k.exponentBits()+challengeBits+hidingBits)
 }
 
-// maxShareBits limits the length of shares in a decoded key. Deal makes shares of up to dealtShareBits, and a key made without a
-// dealer may have 384 bits more.
+// maxShareBits limits the length of shares in a decoded key. Deal's shares have dealtShareBits, and those of a jointly generated
+// key up to 384 bits more.
 func maxShareBits(key *PublicKey, n, k int) int { return dealtShareBits(key, n, k) + 384 }
 
 // Encode returns the canonical encoding, big-endian: the public key, n, k (one byte each), the length of a share in bits (two
@@ -93,8 +93,8 @@ func (k *ThresholdKey) Encode() []byte {
 	return k.modulus.appendTo(out, k.verification, 0, k.holders)
 }
 
-// DecodeThresholdKey reads the output of Encode and nothing else, and checks N as NewPublicKey does. It cannot check that the
-// shares fit. The holders check that by a trial decryption.
+// DecodeThresholdKey decodes the output of Encode, and checks N as NewPublicKey does. It cannot check that the shares decrypt; the
+// holders verify that by a trial decryption.
 func DecodeThresholdKey(data []byte, minBits int) (*ThresholdKey, error) {
 	if len(data) > 2+MaxBits/8*(2+2*MaxHolders)+4 {
 		return nil, fmt.Errorf("open threshold key: %d bytes are too many", len(data))
@@ -103,6 +103,7 @@ func DecodeThresholdKey(data []byte, minBits int) (*ThresholdKey, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if len(rest) < 4 {
 		return nil, errors.New("open threshold key: it is cut short")
 	}
@@ -117,10 +118,12 @@ func DecodeThresholdKey(data []byte, minBits int) (*ThresholdKey, error) {
 	case len(rest) != key.size*(1+2*n):
 		return nil, fmt.Errorf("open threshold key: %d bytes for %d holders", len(rest), n)
 	}
+
 	theta := new(big.Int).SetBytes(rest[:key.size])
 	if theta.Cmp(key.n) >= 0 || new(big.Int).GCD(nil, nil, theta, key.n).Cmp(one) != 0 {
 		return nil, errors.New("open threshold key: θ is not a unit mod N")
 	}
+
 	verification, err := key.modulus.decode(rest[key.size:])
 	if err != nil {
 		return nil, fmt.Errorf("open threshold key: %w", err)

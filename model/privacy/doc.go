@@ -1,13 +1,11 @@
-// Package privacy hides single patients in sums that are opened: noise of a fixed width,
-// contributions of a bounded length, and an account of what that costs.
+// Package privacy implements differential privacy for securely aggregated sums: discrete Gaussian noise of a fixed standard
+// deviation, clipping of each patient's contribution, and the accounting of the privacy loss.
 //
-// Neighbours are two sets of patients that differ in one: his contribution is there, or is
-// zero. A sum in which it is at most B long, among m independent noises of width S, costs
-// ρ = B²/2mS² of zero-concentrated differential privacy (Bun, Steinke 2016; for the discrete
-// Gaussian Canonne, Kamath, Steinke 2020). The costs of all sums add up; [Epsilon] and
-// [Sentence] say what they mean.
+// Neighbouring tables differ by one added or removed patient. A sum with L2 sensitivity B, to which m independent noise terms of
+// standard deviation S are added, satisfies ρ-zero-concentrated differential privacy (zCDP) with ρ = B²/(2mS²) (Bun, Steinke 2016;
+// for the discrete Gaussian, Canonne, Kamath, Steinke 2020). The ρ of several sums add up. [Epsilon] converts the total to (ε, δ),
+// and [Sentence] explains it in plain words.
 //
-// A network learns from sums over secret random samples of the patients, which cost far less.
-// [Calibrate] finds their noise, and [Compose] adds up the costs of both kinds in Rényi
-// differential privacy.
+// Networks are trained by DP-SGD, whose sums over secret Poisson samples of the patients cost far less. [Calibrate] finds their
+// noise, and [Compose] composes both kinds of sum in Rényi differential privacy.
 package privacy

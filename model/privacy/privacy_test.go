@@ -43,12 +43,12 @@ func TestNoiseHasKnownAnswers(t *testing.T) {
 func TestNarrowNumbersHaveTheirProbabilities(t *testing.T) {
 	total := 1.0
 	for x := 1.0; x < 500; x++ {
-		total += 2 * math.Exp(-x*x/(2*narrow*narrow))
+		total += 2 * math.Exp(-x*x/(2*baseSigma*baseSigma))
 	}
-	table, before := steps(), 0.0
+	table, before := cumulativeTable(), 0.0
 	for i := range 200 {
 		up := math.Ldexp(float64(table[i][0]), -64) + math.Ldexp(float64(table[i][1]), -128)
-		want := 2 * math.Exp(-float64(i*i)/(2*narrow*narrow)) / total
+		want := 2 * math.Exp(-float64(i*i)/(2*baseSigma*baseSigma)) / total
 		if i == 0 {
 			want /= 2
 		}
@@ -57,7 +57,7 @@ func TestNarrowNumbersHaveTheirProbabilities(t *testing.T) {
 		}
 		before = up
 	}
-	if last := table[entries-1]; last != [2]uint64{math.MaxUint64, math.MaxUint64} {
+	if last := table[tableSize-1]; last != [2]uint64{math.MaxUint64, math.MaxUint64} {
 		t.Errorf("the table ends with %x", last)
 	}
 }
@@ -98,7 +98,7 @@ func TestNoiseIsTheWideGaussian(t *testing.T) {
 	if z := chiSquare(shape, inCell, n); math.Abs(z) > 5 {
 		t.Errorf("the shape is %.1f standard deviations from what it should be", z)
 	}
-	for _, step := range []int64{first, second, first * second} {
+	for _, step := range []int64{innerFactor, outerFactor, innerFactor * outerFactor} {
 		rests := make([]int, step)
 		for _, x := range values {
 			rests[(x%step+step)%step]++
@@ -115,13 +115,13 @@ func TestDrawTakesTheSameTimeForAll(t *testing.T) {
 	if !long.Run() {
 		t.Skip("measures time: CONSILIUM_LONG=1")
 	}
-	table := steps()
+	table := cumulativeTable()
 	fastest := [2]time.Duration{time.Hour, time.Hour}
 	for range 200 {
 		for side, high := range []uint64{0, math.MaxUint64} {
 			start := time.Now()
 			for range 1000 {
-				draw(table, high, high, 0)
+				sampleBase(table, high, high, 0)
 			}
 			fastest[side] = min(fastest[side], time.Since(start))
 		}
@@ -132,15 +132,15 @@ func TestDrawTakesTheSameTimeForAll(t *testing.T) {
 }
 
 func TestDrawTakesItsSign(t *testing.T) {
-	table := steps()
+	table := cumulativeTable()
 	for _, c := range []struct {
 		high     uint64
 		low      uint64
 		negative uint64
 		want     int64
 	}{{0, 0, 0, 0}, {0, 0, 1, 0}, {table[0][0], table[0][1], 1, -1}, {table[6][0], table[6][1] - 1, 0, 6},
-		{math.MaxUint64, math.MaxUint64, 1, -entries}} {
-		if got := draw(table, c.high, c.low, c.negative); got != c.want {
+		{math.MaxUint64, math.MaxUint64, 1, -tableSize}} {
+		if got := sampleBase(table, c.high, c.low, c.negative); got != c.want {
 			t.Errorf("%x %x with sign %d gives %d, not %d", c.high, c.low, c.negative, got, c.want)
 		}
 	}

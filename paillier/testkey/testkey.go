@@ -11,8 +11,8 @@ import (
 	"consilium/paillier"
 )
 
-// primes has two lines for each length of N: p and q in hexadecimal. paillier.GenerateKey found them in published bytes. go test
-// ./paillier/testkey -update writes the file.
+// primes holds p and q in hexadecimal, on two lines for each length of N. paillier.GenerateKey derived them from a published seed;
+// go test ./paillier/testkey -update rewrites the file.
 //
 //go:embed insecure-primes.txt
 var primes string
@@ -39,7 +39,7 @@ func Private(bits int) (*paillier.PrivateKey, error) {
 	return nil, fmt.Errorf("there is no test key of %d bits, only of %v", bits, lengths)
 }
 
-// Deal returns the threshold key of k among n holders, 2 ≤ k ≤ n ≤ 16, and all its shares. Equal arguments give equal keys.
+// Deal returns a k-of-n threshold key, for 2 ≤ k ≤ n ≤ 16, and all its shares. Equal arguments give equal keys.
 func Deal(bits, n, k int) (*paillier.ThresholdKey, []*paillier.KeyShare, error) {
 	key, err := Private(bits)
 	if err != nil {
@@ -48,8 +48,8 @@ func Deal(bits, n, k int) (*paillier.ThresholdKey, []*paillier.KeyShare, error) 
 	return paillier.Deal(seed(fmt.Sprintf("deal %d %d %d", bits, n, k)), key, n, k)
 }
 
-// Joint does the same with shares as long as those of a key that holders make together (protocol/keygen): f(x) = N·(f_R(x)+A·x) −
-// n!·θ', as in paillier/joint.go.
+// Joint is Deal with shares of the form and length that protocol/keygen produces: f(x) = N·(f_R(x)+A·x) − n!·θ', as in
+// paillier/joint.go.
 func Joint(bits, n, k int) (*paillier.ThresholdKey, []*paillier.KeyShare, error) {
 	private, err := Private(bits)
 	if err != nil {
@@ -59,24 +59,28 @@ func Joint(bits, n, k int) (*paillier.ThresholdKey, []*paillier.KeyShare, error)
 	if err != nil {
 		return nil, nil, err
 	}
+
 	random := seed(fmt.Sprintf("joint %d %d %d", bits, n, k))
 	draw := func(bits int) *big.Int {
 		b := make([]byte, bits/8)
 		if _, err := io.ReadFull(random, b); err != nil {
-			panic("testkey: " + err.Error()) // SHAKE has no end
+			panic("testkey: " + err.Error()) // SHAKE's output is unlimited
 		}
 		return new(big.Int).SetBytes(b)
 	}
+
 	p, q := private.Factors()
 	one, modulus := big.NewInt(1), private.Public().N()
 	phi := new(big.Int).Mul(p.Sub(p, one), q.Sub(q, one))
 	mask := draw(sizes.Mask)
 	opened := phi.Mul(phi, draw(bits)) // θ' = βφ(N) + N·R
 	opened.Add(opened, new(big.Int).Mul(modulus, mask))
+
 	polynomial := []*big.Int{mask.Mul(mask, new(big.Int).MulRange(1, int64(n)))}
 	for len(polynomial) < k {
 		polynomial = append(polynomial, draw(sizes.Coefficient))
 	}
+
 	var values, verification [][]byte
 	for i := 1; i <= n; i++ {
 		masked := new(big.Int)
@@ -89,10 +93,12 @@ func Joint(bits, n, k int) (*paillier.ThresholdKey, []*paillier.KeyShare, error)
 		}
 		values, verification = append(values, value), append(verification, paillier.JointVerification(private.Public(), n, value))
 	}
+
 	key, err := paillier.JoinKey(private.Public(), k, sizes, opened, verification)
 	if err != nil {
 		return nil, nil, err
 	}
+
 	shares := make([]*paillier.KeyShare, n)
 	for i, value := range values {
 		if shares[i], err = key.NewKeyShare(i+1, value); err != nil {
@@ -102,7 +108,7 @@ func Joint(bits, n, k int) (*paillier.ThresholdKey, []*paillier.KeyShare, error)
 	return key, shares, nil
 }
 
-// seed returns a stream of bytes that anyone can compute.
+// seed returns a public deterministic stream of bytes for a label.
 func seed(what string) io.Reader {
 	shake := sha3.NewSHAKE256()
 	if _, err := io.WriteString(shake, "consilium insecure test key: "+what); err != nil {

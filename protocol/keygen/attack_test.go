@@ -36,11 +36,11 @@ func passes(p, q *big.Int, n, repetitions int) int {
 	ps, qs := split(p, n, "p"), split(q, n, "q")
 	bases := make([]*big.Int, repetitions)
 	for r := range bases {
-		bases[r] = base([]byte("transcript"), modulus, r)
+		bases[r] = testBase([]byte("transcript"), modulus, r)
 	}
 	powers := make([][]*big.Int, n+1)
 	for party := 1; party <= n; party++ {
-		e := l.exponent(modulus, parts{ps[party], qs[party]}, party == 1)
+		e := l.exponent(modulus, summands{ps[party], qs[party]}, party == 1)
 		powers[party] = paillier.PowersModulo([]*big.Int{modulus}, [][]*big.Int{bases}, [][]byte{e})[0]
 	}
 	passed := 0
@@ -133,7 +133,7 @@ func TestLastMoverOfTheProduct(t *testing.T) {
 	last := new(big.Int).Sub(wanted, new(big.Int).Mul(l[0], shares[1]))
 	last.Sub(last, new(big.Int).Mul(l[1], shares[2]))
 	shares[3] = last.Mod(last.Mul(last, new(big.Int).ModInverse(l[2], r.m)), r.m)
-	if n, err := r.opening(shares, 2); err != nil || n.Cmp(wanted) != 0 {
+	if n, err := r.reconstruct(shares, 2); err != nil || n.Cmp(wanted) != 0 {
 		t.Fatal("the attack is wrong")
 	}
 	expectCheat(t, 3, "product", func(step string, body []byte) []byte {
@@ -172,7 +172,7 @@ func TestPowersMustBeUnits(t *testing.T) {
 	b := &batch{layout: &layout{bits: 64}, moduli: []*big.Int{n}}
 	g := test{candidates: []int{0}, bases: [][]*big.Int{{big.NewInt(2)}}}
 	for value, ok := range map[int64]bool{1: true, 2: true, 0: false, 7: false, 35: false, n.Int64(): false, n.Int64() + 1: false} {
-		if _, err := b.unitsOf(g, appendNumber(nil, big.NewInt(value), 8)); (err == nil) != ok {
+		if _, err := b.decodePowers(g, appendNumber(nil, big.NewInt(value), 8)); (err == nil) != ok {
 			t.Errorf("power %d: %v", value, err)
 		}
 	}
@@ -299,7 +299,7 @@ func TestPrivateLiesNameTwo(t *testing.T) {
 // same numbers again that it has opened. Seeds that do not depend on the ceremony and the batch would reveal its part of p.
 func TestOpenedSeedsAreNotDrawnAgain(t *testing.T) {
 	root := make([]byte, seedSize)
-	broken := func(session string, batch int) []byte { return growSeeds(root, nil, 1, 0, 1).list[0] }
+	broken := func(session string, batch int) []byte { return deriveSeeds(root, nil, 1, 0, 1).list[0] }
 	if !bytes.Equal(broken("first", 0), broken("second", 1)) {
 		t.Fatal("the attack is wrong")
 	}
@@ -307,7 +307,7 @@ func TestOpenedSeedsAreNotDrawnAgain(t *testing.T) {
 	for _, session := range []string{"first", "second"} {
 		for batch := range 2 {
 			for party := 1; party <= 2; party++ {
-				seed := string(growSeeds(root, []byte(session), party, batch, 1).list[0])
+				seed := string(deriveSeeds(root, []byte(session), party, batch, 1).list[0])
 				if seen[seed] {
 					t.Errorf("session %s, batch %d, party %d draws what was drawn before", session, batch, party)
 				}
@@ -338,13 +338,13 @@ func TestBasesHaveJacobiSymbolOne(t *testing.T) {
 	n := new(big.Int).Mul(primeAbove(1<<40, 4, 3), primeAbove(1<<41, 4, 3))
 	seen := map[string]bool{}
 	for r := range repetitions {
-		g := base([]byte("transcript"), n, r)
+		g := testBase([]byte("transcript"), n, r)
 		if big.Jacobi(g, n) != 1 || seen[g.String()] {
 			t.Errorf("base %d is %v", r, g)
 		}
 		seen[g.String()] = true
 	}
-	if base([]byte("another"), n, 0).Cmp(base([]byte("transcript"), n, 0)) == 0 {
+	if testBase([]byte("another"), n, 0).Cmp(testBase([]byte("transcript"), n, 0)) == 0 {
 		t.Error("a base does not depend on what was said before")
 	}
 }

@@ -14,23 +14,23 @@ import (
 func openedWith(t *testing.T, l *layout, p, q, more *big.Int, try byte) *big.Int {
 	t.Helper()
 	ps, qs := split(p, l.parties, "p"), split(q, l.parties, "q")
-	s := &sharing{ceremony: &ceremony{layout: l}, n: new(big.Int).Mul(p, q), leads: 1}
+	s := &sharing{ceremony: &ceremony{layout: l}, n: new(big.Int).Mul(p, q), leader: 1}
 	dealt := make([][][]byte, l.parties+1)
 	for party := 1; party <= l.parties; party++ {
-		d := s.draw([]byte{try, byte(party)}, party, parts{ps[party], qs[party]})
+		d := s.draw([]byte{try, byte(party)}, party, summands{ps[party], qs[party]})
 		if party == l.parties {
 			beta := d.product[0][0]
-			beta.Mod(beta.Add(beta, more), l.opened.m)
+			beta.Mod(beta.Add(beta, more), l.thetaRing.m)
 		}
 		dealt[party] = s.deal(d)
 	}
 	products := make([]*big.Int, l.parties+1)
 	for party := 1; party <= l.parties; party++ {
-		product, _, err := s.answer(transposed(dealt, party))
+		product, _, err := s.thetaShare(messagesTo(dealt, party))
 		require.NoError(t, err)
 		products[party] = new(big.Int).SetBytes(product)
 	}
-	theta, err := l.opened.opening(products, 2*l.degree)
+	theta, err := l.thetaRing.reconstruct(products, 2*l.degree)
 	require.NoError(t, err)
 	return theta
 }
@@ -57,13 +57,13 @@ func TestBrokenOffSharingsGiveTheFactorsAway(t *testing.T) {
 	n := new(big.Int).Mul(p, q)
 
 	high := uint(l.sizes.Opened) // θ' has no bits above these
-	window := l.opened.bits - high
+	window := l.thetaRing.bits - high
 	phi, known, tries := new(big.Int), uint(0), 0
 	for ; known < 130; tries++ { // p+q < 2¹²⁹
 		s := high - known
 		theta := openedWith(t, l, p, q, new(big.Int).Lsh(one, s), byte(tries))
 		theta.Sub(theta, new(big.Int).Lsh(phi, s))
-		theta.Mod(theta, l.opened.m)
+		theta.Mod(theta, l.thetaRing.m)
 		phi.Add(phi, theta.Lsh(theta.Rsh(theta, high), known))
 		known += window
 	}

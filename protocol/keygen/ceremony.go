@@ -11,17 +11,17 @@ import (
 	"consilium/protocol/interactive"
 )
 
-// ceremony is one party's part in making a key.
+// ceremony is one party's state in the distributed key generation.
 type ceremony struct {
 	*layout
 	config Config
-	talk   *talk
+	net    *echoBroadcast
 	state  Checkpoint
 	result *Result
 }
 
-// Program returns one party's part of a ceremony. It sets result if it ends without an error. Possible errors include
-// *CheatError, *DisputeError, *interactive.DifferentError and *MismatchError.
+// Program returns one party's side of a ceremony, which sets result if it succeeds. Its errors include *CheatError, *DisputeError,
+// *interactive.DifferentError and *MismatchError.
 func Program(config Config, result *Result) interactive.Program {
 	return func(channel *interactive.Channel) error {
 		c, err := newCeremony(config, channel, result)
@@ -36,6 +36,7 @@ func newCeremony(config Config, channel *interactive.Channel, result *Result) (*
 	if err := config.validate(); err != nil {
 		return nil, err
 	}
+
 	l, err := newLayout(channel.Parties(), config.Threshold, config.Bits, config.Candidates)
 	if err != nil {
 		return nil, err
@@ -43,27 +44,30 @@ func newCeremony(config Config, channel *interactive.Channel, result *Result) (*
 	if err := config.Resume.Found.check(l); err != nil {
 		return nil, fmt.Errorf("resume the making of a key: %w", err)
 	}
+
 	return &ceremony{
 		layout: l,
 		config: config,
-		talk:   newTalk(channel),
+		net:    newEchoBroadcast(channel),
 		state:  config.Resume,
 		result: result,
 	}, nil
 }
 
-// MismatchError names the parties that were started with another configuration than this one.
+// MismatchError lists the parties whose configuration differs from this party's.
 type MismatchError struct{ Parties []int }
 
 func (e *MismatchError) Error() string {
 	return fmt.Sprintf("parties %v were started for another key: another roster, length or version", e.Parties)
 }
 
+// run skips the stages that all parties completed in an earlier attempt, and runs the others.
 func (c *ceremony) run() error {
-	found, made, err := c.meet()
+	found, made, err := c.handshake()
 	if err != nil {
 		return err
 	}
+
 	if !made {
 		c.state.Made = nil
 		if !found {
@@ -78,49 +82,53 @@ func (c *ceremony) run() error {
 	return c.endorse()
 }
 
-// A party's first message has four hashes. They are its configuration, some randomness, and two digests of what it has from an
-// earlier attempt. A digest of nothing is zeros.
+// helloSize is the length of a party's first message: the hash of its configuration, a nonce, and the digests of the Found and the
+// Made in its checkpoint. The digest of a missing one is all zeros.
 const helloSize = 4 * sha256.Size
 
-// meet names the ceremony, and finds out what all parties have from an earlier attempt.
-func (c *ceremony) meet() (found, made bool, err error) {
+// handshake compares the configurations and derives the session identifier. It reports whether all parties hold the same candidate,
+// and the same key, from an earlier attempt.
+func (c *ceremony) handshake() (found, made bool, err error) {
 	c.report(StageMeet, 0)
-	c.talk.step = "meet"
+	c.net.step = "meet"
 	configuration := newStream("consilium/keygen/1/configuration", c.config.Context)
 	for _, v := range []int{c.bits, c.threshold, c.candidates, c.parties} {
 		configuration.write(binary.BigEndian.AppendUint32(nil, uint32(v)))
 	}
-	nonce, err := c.random()
+
+	nonce, err := c.drawSeed()
 	if err != nil {
 		return false, false, err
 	}
 	own := append(configuration.bytes(sha256.Size), nonce...)
 	own = append(own, c.state.Found.digest()...)
 	own = append(own, c.state.Made.digest()...)
-	all, err := c.talk.broadcast(own)
+	all, err := c.net.broadcast(own)
 	if err != nil {
 		return false, false, err
 	}
+
 	found, made = c.state.Found != nil, c.state.Made != nil
 	var others []int
 	for party := 1; party <= c.parties; party++ {
-		their := all[party]
-		if len(their) != helloSize || string(their[:sha256.Size]) != string(own[:sha256.Size]) {
+		hello := all[party]
+		if len(hello) != helloSize || string(hello[:sha256.Size]) != string(own[:sha256.Size]) {
 			others = append(others, party)
 			continue
 		}
-		found = found && string(their[2*sha256.Size:3*sha256.Size]) == string(c.state.Found.digest())
-		made = made && string(their[3*sha256.Size:]) == string(c.state.Made.digest())
+		found = found && string(hello[2*sha256.Size:3*sha256.Size]) == string(c.state.Found.digest())
+		made = made && string(hello[3*sha256.Size:]) == string(c.state.Made.digest())
 	}
 	if len(others) > 0 {
 		return false, false, &MismatchError{others}
 	}
-	c.talk.session = append([]byte(nil), c.talk.heard[:]...)
+
+	c.net.session = append([]byte(nil), c.net.transcript[:]...)
 	return found, made, nil
 }
 
-// random draws a seed.
-func (c *ceremony) random() ([]byte, error) {
+// drawSeed reads a fresh seed from the configured source.
+func (c *ceremony) drawSeed() ([]byte, error) {
 	seed := make([]byte, seedSize)
 	if _, err := io.ReadFull(c.config.Random, seed); err != nil {
 		return nil, fmt.Errorf("read randomness: %w", err)
@@ -128,7 +136,7 @@ func (c *ceremony) random() ([]byte, error) {
 	return seed, nil
 }
 
-// digest returns a hash of what all parties have in common of a found candidate.
+// digest returns a hash of the public part of a found candidate.
 func (f *Found) digest() []byte {
 	if f == nil {
 		return make([]byte, sha256.Size)
@@ -146,7 +154,7 @@ func (m *Made) digest() []byte {
 func digestOf(values ...any) []byte {
 	text, err := json.Marshal(values)
 	if err != nil {
-		panic("keygen: " + err.Error()) // bytes and numbers
+		panic("keygen: " + err.Error()) // byte slices and numbers always marshal
 	}
 	sum := sha256.Sum256(text)
 	return sum[:]
@@ -157,13 +165,14 @@ func (c *ceremony) search() error {
 	c.state.Found = nil
 	for number := 0; c.state.Found == nil; number++ {
 		c.report(StageSearch, number)
-		root, err := c.random()
+		root, err := c.drawSeed()
 		if err != nil {
 			return err
 		}
-		b := &batch{layout: c.layout, talk: c.talk, number: number}
-		b.own = growSeeds(root, c.talk.session, c.talk.self(), number, c.seeds)
-		if err := c.look(b); err != nil {
+
+		b := &batch{layout: c.layout, net: c.net, number: number}
+		b.own = deriveSeeds(root, c.net.session, c.net.self(), number, c.seeds)
+		if err := c.runBatch(b); err != nil {
 			return err
 		}
 		if err := c.save(); err != nil {
@@ -173,35 +182,37 @@ func (c *ceremony) search() error {
 	return nil
 }
 
-// look runs the steps of a batch.
-func (c *ceremony) look(b *batch) error {
+// runBatch runs the steps of a batch, and records the chosen candidate in the checkpoint if there is one.
+func (c *ceremony) runBatch(b *batch) error {
 	chosen := -1
 	err := b.sieve()
-	if err == nil && !b.unexplained {
+	if err == nil && !b.deviated {
 		err = b.multiply()
 	}
-	if err == nil && !b.unexplained {
+	if err == nil && !b.deviated {
 		c.state.Products += b.count()
-		c.state.Tested += len(b.with(untested))
+		c.state.Tested += len(b.withStatus(untested))
 		chosen, err = b.choose()
 	}
 	if err != nil {
 		return err
 	}
-	all, err := b.open(chosen)
+
+	all, err := b.audit(chosen)
 	if err != nil || chosen < 0 {
 		return err
 	}
-	places := b.places(b.picks, chosen)
+
+	indexes := b.seedIndexes(b.picks, chosen)
 	f := &Found{
-		Session: c.talk.session,
+		Session: c.net.session,
 		Batch:   b.number,
 		N:       b.moduli[chosen].Bytes(),
-		Seeds:   b.own.at(places),
+		Seeds:   b.own.at(indexes),
 	}
 	for party := 1; party <= b.parties; party++ {
 		var hashes [][]byte
-		for _, place := range places {
+		for _, place := range indexes {
 			hashes = append(hashes, all[party].hashes[place][:])
 		}
 		f.Hashes = append(f.Hashes, hashes)
@@ -234,10 +245,11 @@ func (c *ceremony) report(stage Stage, batch int) {
 	c.config.Report(p)
 }
 
-// endorse exchanges signatures of the key, and ends the ceremony.
+// endorse exchanges signatures on the key, and sets the result.
 func (c *ceremony) endorse() error {
 	c.report(StageEndorse, 0)
-	c.talk.step = "confirm"
+	c.net.step = "confirm"
+
 	made := c.state.Made
 	key, err := paillier.DecodeThresholdKey(made.Key, c.config.MinBits)
 	if err != nil {
@@ -249,33 +261,37 @@ func (c *ceremony) endorse() error {
 			return err
 		}
 	}
-	// An endorsement may bind its signer permanently. So parties sign only after all have saved the key, with which they continue
-	// after a restart.
-	all, err := c.talk.broadcast(made.digest())
+
+	// An endorsement may bind its signer permanently, so the parties sign only after all have confirmed that they saved the same
+	// key.
+	all, err := c.net.broadcast(made.digest())
 	if err != nil {
 		return err
 	}
 	for party := 1; party <= c.parties; party++ {
 		if string(all[party]) != string(made.digest()) {
-			return &CheatError{party, c.talk.step, "it has another key"}
+			return &CheatError{party, c.net.step, "it has another key"}
 		}
 	}
+
 	var own []byte
 	if c.config.Endorse != nil {
 		if own, err = c.config.Endorse(key, made.Transcript); err != nil {
 			return fmt.Errorf("sign the key: %w", err)
 		}
 	}
-	c.talk.step = "endorse"
-	endorsements, err := c.talk.broadcast(own)
+
+	c.net.step = "endorse"
+	endorsements, err := c.net.broadcast(own)
 	if err != nil {
 		return err
 	}
 	for party := 1; party <= c.parties && c.config.Verify != nil; party++ {
 		if err := c.config.Verify(party, key, made.Transcript, endorsements[party]); err != nil {
-			return &CheatError{party, c.talk.step, err.Error()}
+			return &CheatError{party, c.net.step, err.Error()}
 		}
 	}
+
 	*c.result = Result{
 		Key:          key,
 		Share:        share,

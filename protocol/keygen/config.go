@@ -9,24 +9,24 @@ import (
 	"consilium/paillier"
 )
 
-// Config holds what a party contributes to a ceremony. Context, Bits, Threshold and Candidates are the same at all parties.
+// Config holds one party's parameters for a ceremony. Context, Bits, Threshold and Candidates must be the same at all parties.
 type Config struct {
-	Context    []byte // names what the key is for: federation, epoch, members in their order
+	Context    []byte // identifies the key's purpose: federation, epoch and the ordered members
 	Bits       int    // length of N, a multiple of 128
 	MinBits    int    // the shortest accepted N; paillier.MinBits outside tests
-	Threshold  int    // k: the number of parties that decrypt; more than half
-	Candidates int    // in a batch; 0: DefaultCandidates
+	Threshold  int    // k: the number of parties needed to decrypt; should exceed n/2, which is not checked here
+	Candidates int    // per batch; 0 selects DefaultCandidates
 	Random     io.Reader
 
-	// Resume is the last argument of Save, if the ceremony was interrupted.
+	// Resume is the last checkpoint passed to Save, if the ceremony was interrupted.
 	Resume Checkpoint
-	// Save makes a checkpoint durable before the ceremony continues. Checkpoints contain secrets. nil keeps none.
+	// Save must make a checkpoint durable before it returns. Checkpoints contain secrets. It may be nil.
 	Save func(Checkpoint) error
-	// Report receives the progress of the ceremony; nil: it is not reported.
+	// Report receives the progress of the ceremony. It may be nil.
 	Report func(Progress)
 
-	// Endorse signs the key and a digest of all broadcasts. Verify checks another party's signature. If they are nil, there is
-	// nothing to sign.
+	// Endorse signs the key and the transcript, a digest of all broadcasts. Verify checks another party's signature. If both are
+	// nil, nothing is signed.
 	Endorse func(key *paillier.ThresholdKey, transcript []byte) ([]byte, error)
 	Verify  func(party int, key *paillier.ThresholdKey, transcript, endorsement []byte) error
 }
@@ -36,13 +36,14 @@ const DefaultCandidates = 128
 
 const minCandidates = 16
 
-// Progress says how far a ceremony is. Tries have no memory: the expected number of remaining candidates never decreases.
+// Progress reports the state of a ceremony. The search is memoryless, so the expected number of remaining candidates never
+// decreases.
 type Progress struct {
 	Stage            Stage
 	Batch            int
-	Products         int
-	Tested           int     // candidates multiplied, and tested, so far
-	ExpectedProducts float64 // until one is found, on average
+	Products         int     // candidates multiplied so far
+	Tested           int     // candidates tested for biprimality so far
+	ExpectedProducts float64 // expected totals until a biprime is found
 	ExpectedTested   float64
 }
 
@@ -61,30 +62,30 @@ const (
 
 // Checkpoint is what a party saves to resume after a restart. It is as secret as a key share.
 type Checkpoint struct {
-	Products int
-	Tested   int    // candidates so far
+	Products int    // candidates multiplied so far
+	Tested   int    // candidates tested so far
 	Found    *Found `json:",omitempty"`
 	Made     *Made  `json:",omitempty"`
 }
 
-// Found is a candidate that passed all tests. It leaves the checkpoint before its sharing begins. A ceremony that is interrupted
-// after that looks for another candidate.
+// Found is a candidate that has passed all tests. It is removed from the checkpoint before its key is shared, so a ceremony that is
+// interrupted during the sharing searches for a new one.
 type Found struct {
 	Session []byte
 	Batch   int
 	N       []byte
 	Seeds   [][]byte   // this party's own
-	Hashes  [][][]byte // of all parties' seeds: [0] is party 1's
+	Hashes  [][][]byte // of all parties' seeds; index 0 is party 1
 }
 
-// Made is a key that decrypts, and that perhaps not all parties have signed.
+// Made is a key that has passed the trial decryption, but that not all parties may have signed yet.
 type Made struct {
 	Key        []byte
-	Share      []byte `json:",omitempty"` // empty: its owner keeps it elsewhere
+	Share      []byte `json:",omitempty"` // empty if its owner stores it elsewhere
 	Transcript []byte
 }
 
-// Result holds what a party has at the end.
+// Result is a party's output.
 type Result struct {
 	Key          *paillier.ThresholdKey
 	Share        *paillier.KeyShare // nil after a resumption without it
@@ -103,6 +104,7 @@ func (c *Config) validate() error {
 	case (c.Endorse == nil) != (c.Verify == nil):
 		return errors.New("make a key: endorsements are made and verified, or neither")
 	}
+
 	if c.Candidates == 0 {
 		c.Candidates = DefaultCandidates
 	}
@@ -113,21 +115,23 @@ func (c *Config) validate() error {
 	return nil
 }
 
-// check refuses a candidate that cannot have been found with this layout, as in a damaged file.
+// check rejects a candidate that does not match the layout, as in a damaged checkpoint.
 func (f *Found) check(l *layout) error {
 	if f == nil {
 		return nil
 	}
+
 	seeds := 1 + 2*len(l.groups)
 	lists := append([][][]byte{f.Seeds}, f.Hashes...)
-	right := f.Batch >= 0 && f.modulus().BitLen() == l.bits && len(f.Hashes) == l.parties
+	valid := f.Batch >= 0 && f.modulus().BitLen() == l.bits && len(f.Hashes) == l.parties
 	for _, list := range lists {
-		right = right && len(list) == seeds
+		valid = valid && len(list) == seeds
 		for _, entry := range list {
-			right = right && len(entry) == seedSize
+			valid = valid && len(entry) == seedSize
 		}
 	}
-	if !right {
+
+	if !valid {
 		return errors.New("the checkpoint is damaged: delete it to restart")
 	}
 	return nil

@@ -1,34 +1,31 @@
-// Package keygen makes a threshold Paillier key among n parties that need not trust each other. No party ever has its factors,
-// and neither have ⌊(n−1)/2⌋ of them together. It is an interactive.Program (Boneh, Franklin 1997/2001; Nishide, Sakurai 2010;
-// the shares over the integers as in paillier/joint.go).
+// Package keygen generates a threshold Paillier key among n parties without a trusted dealer. No coalition of up to t' = ⌊(n−1)/2⌋
+// semi-honest parties learns the factors of N. [Program] returns one party's side of the ceremony (Boneh, Franklin 1997/2001;
+// Nishide, Sakurai 2010, with shares over the integers as in paillier/joint.go).
 //
-// Parties test batches of candidates. The steps of a batch are:
+// The parties test candidates for N in batches. The steps of a batch are:
 //
-//   - commit: every party commits to a seed for each thing that it will draw.
-//   - sieve: p = Σpᵢ and q = Σqᵢ are made coprime to all primes up to a bound. The parties
-//     multiply the sum with a random mask, modulo products of small primes, and open the
-//     product. If it is a unit, so is the sum.
-//   - product: N = p·q is computed by one secure product of degree t' = ⌊(n−1)/2⌋
-//     (Ben-Or, Goldwasser, Wigderson 1988). It is opened, and divided by all primes
-//     below 2¹⁶.
-//   - test: g^((N+1−p−q)/4) = ±1 mod N (Boneh, Franklin, section 4), once for each
-//     candidate, and 80 times for one that passes.
-//   - open: the seeds of every candidate but the chosen one are opened. All parties compute
-//     what each should have sent, and name those that deviated.
+//   - commit: every party commits to one seed for each random value that it will draw.
+//   - sieve: distributed sieving makes p = Σpᵢ and q = Σqᵢ coprime to the small primes. Modulo a product of such primes the parties
+//     open the product of a shared residue and a random mask. If that is a unit, so is the residue.
+//   - product: N = p·q is computed by one multiplication of sharings of degree t' (Ben-Or, Goldwasser, Wigderson 1988), opened, and
+//     trial-divided by all primes below 2¹⁶.
+//   - test: the biprimality test g^((N+1−p−q)/4) = ±1 mod N (Boneh, Franklin, section 4) runs once for each remaining candidate,
+//     and 80 times for one that passes.
+//   - open: the seeds of all candidates but the chosen one are opened and audited. If a result does not match them, the parties
+//     recompute every message and identify the party that deviated.
 //
-// Parties commit to their broadcasts before any is revealed. So no party can choose its value after the others'.
+// The shares of N and the powers of the test are committed to before any is revealed, so no party can choose its own after seeing
+// the others'.
 //
-// # What is promised
+// # Security
 //
-// Up to t' parties that follow the protocol and collude learn nothing about the factors. t'+1 can compute them (two of four, five
-// of ten). A party that deviates cannot make the others accept a wrong key. That is an N that is no product of two primes, or a
-// key that does not decrypt. The probability of an exception is below 2⁻⁸⁰.
+// Up to t' semi-honest parties learn nothing about the factors. t'+1 can compute them (two of four, five of ten). Except with
+// probability 2⁻⁸⁰, a malicious party cannot make the others accept an N that is not a biprime, or a key that does not decrypt.
 //
-// A party can make the ceremony fail. A party that stops is always known. One that deviates in a broadcast is known, too. A
-// private message has no witness, so after a deviation there the party is one of two (CheatError, DisputeError). A deviation
-// during the last steps makes the candidate useless.
+// Any party can abort the ceremony. It is identified if it stops or if it deviates in a broadcast ([CheatError]). A private message
+// has no witness, so a wrong one leaves two suspects ([DisputeError]). After a deviation in the last steps the candidate is
+// discarded.
 //
-// One guess is possible, at the risk of being named. A party may deal shares that leave N unchanged only for some values of the
-// others' secrets. The result reveals at most one bit about them. With any other value its opened seeds convict it. So every
-// wrong guess names the party.
+// A selective-failure attack is possible: a party may deal shares that leave N unchanged only for some values of the others'
+// secrets. It learns at most one bit if its guess is right, and its opened seeds convict it if the guess is wrong.
 package keygen

@@ -13,15 +13,15 @@ import (
 func FuzzMessages(f *testing.F) {
 	l, err := newLayout(3, 2, 256, 1)
 	require.NoError(f, err)
-	own := growSeeds(make([]byte, seedSize), nil, 1, 0, l.seeds)
+	own := deriveSeeds(make([]byte, seedSize), nil, 1, 0, l.seeds)
 	commitment := own.commitment()
 	kept := map[int]bool{0: true}
 	key, _, err := testkey.Deal(512, 3, 2)
 	require.NoError(f, err)
 	s := &sharing{
-		ceremony:    &ceremony{layout: l, talk: newTalk(nil)},
+		ceremony:    &ceremony{layout: l, net: newEchoBroadcast(nil)},
 		n:           big.NewInt(1 << 40),
-		leads:       1,
+		leader:      1,
 		commitments: [][]byte{nil, make([]byte, sha256.Size)},
 		found:       &Found{Hashes: [][][]byte{{make([]byte, 32), make([]byte, 32), make([]byte, 32)}}},
 	}
@@ -29,7 +29,7 @@ func FuzzMessages(f *testing.F) {
 	f.Add(l.dealSieve(own)[1])
 	f.Add(own.open(nil))
 	f.Add(own.open(kept))
-	f.Add(make([]byte, 3*l.opened.bytes+s.maskBytes()))
+	f.Add(make([]byte, 3*l.thetaRing.bytes+s.maskBytes()))
 	f.Add(make([]byte, 4*seedSize))
 	f.Add(make([]byte, key.CiphertextSize()+key.DecryptionProofSize()))
 	f.Fuzz(func(t *testing.T, data []byte) {
@@ -50,13 +50,13 @@ func FuzzMessages(f *testing.F) {
 				t.Error("seeds have two encodings")
 			}
 		}
-		if _, mask, err := s.shares(data); err == nil && mask.BitLen() > l.sizes.Masked {
+		if _, mask, err := s.decodeShares(data); err == nil && mask.BitLen() > l.sizes.Masked {
 			t.Error("a share of R is too large")
 		}
 		if _, err := s.decodeSeeds(1, data); err == nil {
 			t.Error("seeds for hashes that nobody has seeds of")
 		}
 		_, _, _ = decodeTrial(key, 1, data)
-		_, _ = b.unitsOf(test{candidates: []int{0}, bases: [][]*big.Int{{one}}}, data)
+		_, _ = b.decodePowers(test{candidates: []int{0}, bases: [][]*big.Int{{one}}}, data)
 	})
 }

@@ -60,7 +60,7 @@ func newParties(n, k, bits int, seed uint64, change func(party int, c *Config)) 
 			if err != nil {
 				return err
 			}
-			own.talk.lie = p.lies[party]
+			own.net.tamper = p.lies[party]
 			return own.run()
 		})
 	}
@@ -76,7 +76,7 @@ func (p *parties) factors(t testing.TB, k, bits int) (*big.Int, *big.Int) {
 	a, b := new(big.Int), new(big.Int)
 	for party := 1; party <= n; party++ {
 		f := p.found(party)
-		own, _ := l.partsOf(f.Seeds, party == leader(f.Batch, n))
+		own, _ := l.summandsOf(f.Seeds, party == leader(f.Batch, n))
 		a.Add(a, own.p)
 		b.Add(b, own.q)
 	}

@@ -9,49 +9,53 @@ import (
 )
 
 const (
-	// fixed is the modulus at which one party, the batch's leader, makes p and q units. The others' parts are multiples of it. It
-	// contains 4 for p ≡ q ≡ 3 mod 4. It also contains the primes up to 16: modulo these, 16 points do not differ by units.
-	fixed = 4 * 3 * 5 * 7 * 11 * 13
+	// baseModulus is the modulus for which the batch's leader alone makes p and q units; the other parties' summands are multiples
+	// of it. The factor 4 gives p ≡ q ≡ 3 mod 4. The primes below 16 cannot be sieved, because Shamir sharing needs the differences
+	// of the points 1…16 to be invertible.
+	baseModulus = 4 * 3 * 5 * 7 * 11 * 13
 
-	// trialBound is the limit of the primes by which N is divided.
+	// trialBound is the bound of the trial division of N.
 	trialBound = 1 << 16
 
-	// repetitions is how often the chosen candidate is tested. An N that is no product of two primes passes each with probability
-	// 1/2 at most.
+	// repetitions is the number of biprimality tests of the chosen candidate. An N that is not a biprime passes each with
+	// probability at most 1/2.
 	repetitions = 80
 
-	// spanBits is how many bits each party draws at least for a factor, beside those that the sieve determines.
+	// spanBits is the least number of random bits that each party adds to a factor, beyond the residues that the sieve fixes.
 	spanBits = 32
 )
 
-// layout holds what follows from the number of parties and the length of N.
+// layout holds the public parameters that follow from the number of parties and the length of N.
+//
+// A party's summand of a factor is a random multiple of step, plus one residue for each group times that group's cofactor. The
+// leader adds low·step and a unit modulo baseModulus.
 type layout struct {
-	parties    int
-	degree     int // t' = ⌊(n−1)/2⌋: this many colluders learn nothing
-	threshold  int // k
-	bits       int // of N
-	candidates int // in a batch
-	groups     []group
-	seeds      int // of one party in a batch
-	step       *big.Int
-	parts      []*big.Int // by group: 0 modulo everything but the group's primes
-	fixedPart  *big.Int   // 0 modulo all groups
-	fixedUnit  uint64     // 1/fixedPart mod fixed
-	low        *big.Int   // number of steps that the leader adds
-	span       int        // bits of the number of steps that each party draws
-	product    bigRing    // of N
-	sizes      paillier.JointSizes
-	opened     bigRing  // of θ'
-	primes     *big.Int // product of the primes that may not divide a factor
+	parties      int
+	degree       int // t' = ⌊(n−1)/2⌋, the privacy threshold
+	threshold    int // k
+	bits         int // of N
+	candidates   int // per batch
+	groups       []group
+	seeds        int        // per party and batch
+	step         *big.Int   // baseModulus times the products of all groups
+	cofactors    []*big.Int // by group: step divided by the group's product
+	baseCofactor *big.Int   // step/baseModulus
+	baseInverse  uint64     // 1/baseCofactor mod baseModulus
+	low          *big.Int   // the multiple of step that the leader adds
+	span         int        // bit length of the multiple of step that each party draws
+	product      bigRing    // in which N is computed
+	sizes        paillier.JointSizes
+	thetaRing    bigRing  // in which θ' is computed
+	primes       *big.Int // product of the odd primes below trialBound
 }
 
-// group holds primes that the sieve handles together.
+// group is a set of primes whose product fits in a word, and that are sieved together.
 type group struct {
-	ring    wordRing
-	product *big.Int
-	tries   int
-	first   int      // index of the seed of its first try
-	open    []uint64 // coefficients to interpolate at 0 with degree 2t'
+	ring     wordRing
+	product  *big.Int
+	tries    int
+	first    int      // index of the seed of its first try
+	lagrange []uint64 // coefficients that interpolate a polynomial of degree 2t' at 0
 }
 
 func newLayout(parties, threshold, length, candidates int) (*layout, error) {
@@ -66,6 +70,7 @@ func newLayout(parties, threshold, length, candidates int) (*layout, error) {
 	if err != nil {
 		return nil, fmt.Errorf("make a key: %w", err)
 	}
+
 	l := &layout{
 		parties:    parties,
 		degree:     (parties - 1) / 2,
@@ -74,20 +79,21 @@ func newLayout(parties, threshold, length, candidates int) (*layout, error) {
 		candidates: candidates,
 		product:    newBigRing(length + 1),
 		sizes:      sizes,
-		opened:     newBigRing(sizes.Opened + 1),
+		thetaRing:  newBigRing(sizes.Opened + 1),
 	}
-	l.sieve()
+	l.chooseSievePrimes()
 	return l, nil
 }
 
-// sieve chooses the primes of the sieve: as many as the length of a factor has room for.
-func (l *layout) sieve() {
+// chooseSievePrimes packs as many small primes into groups as the length of a factor allows.
+func (l *layout) chooseSievePrimes() {
 	half := l.bits / 2
-	room := half - 4 - bits.Len(uint(l.parties)) - spanBits - 8
-	l.step = big.NewInt(fixed)
+	maxBits := half - 4 - bits.Len(uint(l.parties)) - spanBits - 8
+	l.step = big.NewInt(baseModulus)
 	word, seeds := uint64(1), l.candidates
-	all := primesBelow(trialBound)
+	all := oddPrimesBelow(trialBound)
 	l.primes = productOf(all)
+
 	flush := func() {
 		if word == 1 {
 			return
@@ -96,16 +102,17 @@ func (l *layout) sieve() {
 		l.step.Mul(l.step, m)
 		ring := newWordRing(word)
 		g := group{
-			ring:    ring,
-			product: m,
-			tries:   triesFor(word, all, 2*l.candidates),
-			first:   seeds,
-			open:    ring.lagrangeAt(0, 2*l.degree+1),
+			ring:     ring,
+			product:  m,
+			tries:    triesFor(word, all, 2*l.candidates),
+			first:    seeds,
+			lagrange: ring.lagrangeAt(0, 2*l.degree+1),
 		}
 		seeds += g.tries
 		l.groups = append(l.groups, g)
 		word = 1
 	}
+
 	for _, r := range all {
 		if r <= paillier.MaxHolders {
 			continue
@@ -113,7 +120,7 @@ func (l *layout) sieve() {
 		if bits.Len64(word)+bits.Len64(r) > 61 {
 			flush()
 		}
-		if l.step.BitLen()+bits.Len64(word)+bits.Len64(r) <= room {
+		if l.step.BitLen()+bits.Len64(word)+bits.Len64(r) <= maxBits {
 			word *= r
 		} else {
 			break
@@ -121,16 +128,18 @@ func (l *layout) sieve() {
 	}
 	flush()
 	l.seeds = seeds
+
 	for _, g := range l.groups {
-		l.parts = append(l.parts, new(big.Int).Div(l.step, g.product))
+		l.cofactors = append(l.cofactors, new(big.Int).Div(l.step, g.product))
 	}
-	l.fixedPart = new(big.Int).Div(l.step, big.NewInt(fixed))
-	l.fixedUnit = new(big.Int).ModInverse(new(big.Int).Mod(l.fixedPart, big.NewInt(fixed)), big.NewInt(fixed)).Uint64()
-	l.spread(half)
+	l.baseCofactor = new(big.Int).Div(l.step, big.NewInt(baseModulus))
+	l.baseInverse = new(big.Int).ModInverse(new(big.Int).Mod(l.baseCofactor, big.NewInt(baseModulus)), big.NewInt(baseModulus)).Uint64()
+	l.divideInterval(half)
 }
 
-// spread divides the interval from ¾·2^half to 2^half among the parties, in steps.
-func (l *layout) spread(half int) {
+// divideInterval chooses low and span so that the sum of all parties' summands lies between ¾·2^half and 2^half, which gives N its
+// exact length.
+func (l *layout) divideInterval(half int) {
 	l.low = new(big.Int).Lsh(big.NewInt(3), uint(half-2))
 	l.low.Add(l.low.Div(l.low, l.step), big.NewInt(1))
 	rest := new(big.Int).Lsh(big.NewInt(1), uint(half))
@@ -140,7 +149,8 @@ func (l *layout) spread(half int) {
 	l.span = (rest.BitLen() - 1) / 8 * 8
 }
 
-// triesFor returns how many tries very probably give that many units modulo m. Both the sum and its mask must be units.
+// triesFor returns a number of tries that yields wanted units modulo m with high probability. A try succeeds if both the residue
+// and its mask are units.
 func triesFor(m uint64, primes []uint64, wanted int) int {
 	success := 1.0
 	for _, r := range primes {
@@ -148,13 +158,14 @@ func triesFor(m uint64, primes []uint64, wanted int) int {
 			success *= (1 - 1/float64(r)) * (1 - 1/float64(r))
 		}
 	}
-	// The result adds three standard deviations of the negative binomial distribution.
-	deviation := new(big.Float).Sqrt(big.NewFloat(float64(wanted) * (1 - success)))
-	three, _ := deviation.Float64()
-	return int((float64(wanted)+3*three)/success) + 2
+
+	// Add three standard deviations of the negative binomial distribution to its mean.
+	root := new(big.Float).Sqrt(big.NewFloat(float64(wanted) * (1 - success)))
+	sd, _ := root.Float64()
+	return int((float64(wanted)+3*sd)/success) + 2
 }
 
-func primesBelow(bound int) []uint64 {
+func oddPrimesBelow(bound int) []uint64 {
 	composite := make([]bool, bound)
 	var primes []uint64
 	for i := 2; i < bound; i++ {
@@ -171,7 +182,7 @@ func primesBelow(bound int) []uint64 {
 	return primes
 }
 
-// productOf multiplies the products of both halves, so that the numbers grow evenly.
+// productOf multiplies the factors in a balanced tree.
 func productOf(factors []uint64) *big.Int {
 	if len(factors) == 1 {
 		return new(big.Int).SetUint64(factors[0])
@@ -180,15 +191,16 @@ func productOf(factors []uint64) *big.Int {
 	return new(big.Int).Mul(productOf(factors[:half]), productOf(factors[half:]))
 }
 
-// expected returns how many products and how many tests a ceremony takes on average. It uses Mertens' theorem and the prime
-// number theorem. A number that is coprime to all primes up to b is prime with probability e^γ·ln b / ln p.
+// expected returns the expected numbers of multiplied and of tested candidates. By Mertens' theorem and the prime number theorem, a
+// number p without prime factors up to b is prime with probability e^γ·ln b / ln p.
 func (l *layout) expected() (products, tests float64) {
-	chance := 1.0 // that a number has no factor among the primes that the sieve leaves out
-	for _, r := range primesBelow(trialBound) {
+	chance := 1.0 // that a number has no factor among the trial primes that are not sieved
+	for _, r := range oddPrimesBelow(trialBound) {
 		if new(big.Int).Mod(l.step, new(big.Int).SetUint64(r)).Sign() != 0 {
 			chance *= 1 - 1/float64(r)
 		}
 	}
+
 	const eGammaLn = 1.7810724 * 11.0903549 // e^γ·ln 2¹⁶
 	density := eGammaLn / (float64(l.bits/2) * 0.6931472)
 	tests = 1 / (density * density)

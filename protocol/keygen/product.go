@@ -5,63 +5,68 @@ import (
 	"math/big"
 )
 
-// parts holds a party's parts of p and q for one candidate.
-type parts struct{ p, q *big.Int }
+// summands holds a party's additive shares of p and q for one candidate.
+type summands struct{ p, q *big.Int }
 
-// partsOf derives these parts from the party's seeds for the candidate, in the order of places. The returned stream continues
-// with the polynomials.
-func (l *layout) partsOf(seeds [][]byte, leads bool) (parts, *stream) {
+// summandsOf derives a party's summands from its seeds for a candidate, which are in the order of seedIndexes. The returned stream
+// continues with the coefficients of the sharing polynomials.
+func (l *layout) summandsOf(seeds [][]byte, isLeader bool) (summands, *stream) {
 	random := newStream("consilium/keygen/1/candidate", seeds[0])
 	factor := func(which int) *big.Int {
 		value := random.integer(l.span)
-		unit := fixedUnitFrom(random)
-		if leads {
+		unit := drawBaseUnit(random)
+		if isLeader {
 			value.Add(value, l.low)
 		}
+
 		value.Mul(value, l.step)
-		if leads {
-			term := new(big.Int).SetUint64(unit * l.fixedUnit % fixed)
-			value.Add(value, term.Mul(term, l.fixedPart))
+		if isLeader {
+			term := new(big.Int).SetUint64(unit * l.baseInverse % baseModulus)
+			value.Add(value, term.Mul(term, l.baseCofactor))
 		}
+
 		for g, group := range l.groups {
-			part := l.try(group.ring, seeds[1+2*g+which]).part[0]
+			part := l.try(group.ring, seeds[1+2*g+which]).residue[0]
 			term := new(big.Int).SetUint64(part)
-			value.Add(value, term.Mul(term, l.parts[g]))
+			value.Add(value, term.Mul(term, l.cofactors[g]))
 		}
 		return value
 	}
-	return parts{p: factor(0), q: factor(1)}, random
+
+	return summands{p: factor(0), q: factor(1)}, random
 }
 
-// places returns the indices of a candidate's seeds: its own, and then for each group the tries for p and for q.
-func (l *layout) places(picks [][]int, candidate int) []int {
-	places := []int{candidate}
+// seedIndexes returns the indexes of a candidate's seeds: its own, and then for each group those of the tries for p and for q.
+func (l *layout) seedIndexes(picks [][]int, candidate int) []int {
+	indexes := []int{candidate}
 	for g, group := range l.groups {
-		places = append(places, group.first+picks[g][2*candidate], group.first+picks[g][2*candidate+1])
+		indexes = append(indexes, group.first+picks[g][2*candidate], group.first+picks[g][2*candidate+1])
 	}
-	return places
+	return indexes
 }
 
-// fixedUnitFrom draws a unit modulo fixed that is 3 mod 4. It draws until it has one. The number of draws does not depend on the
-// result. Neither does the time of a remainder by a constant. coprime is only for public numbers.
-func fixedUnitFrom(s *stream) uint64 {
+// drawBaseUnit draws a unit modulo baseModulus that is 3 mod 4, by rejection sampling. Neither the number of draws nor the time of
+// a remainder by a constant depends on the result. It does not use coprime, which is variable-time.
+func drawBaseUnit(s *stream) uint64 {
 	for {
-		if u := s.word() % fixed; u%4 == 3 && u%3 > 0 && u%5 > 0 && u%7 > 0 && u%11 > 0 && u%13 > 0 {
+		if u := s.word() % baseModulus; u%4 == 3 && u%3 > 0 && u%5 > 0 && u%7 > 0 && u%11 > 0 && u%13 > 0 {
 			return u
 		}
 	}
 }
 
-// dealProduct returns a party's shares of p, q and 0 for all candidates, by recipient. They have degrees t', t' and 2t'.
-func (l *layout) dealProduct(s *seeds, picks [][]int, count int, leads bool) [][]byte {
+// dealProduct returns a party's Shamir shares of its summands of p and q, and of 0, for all candidates, by recipient. The sharings
+// have degrees t', t' and 2t'.
+func (l *layout) dealProduct(s *seeds, picks [][]int, count int, isLeader bool) [][]byte {
 	to := make([][]byte, l.parties+1)
 	for candidate := range count {
-		own, random := l.partsOf(s.at(l.places(picks, candidate)), leads)
+		own, random := l.summandsOf(s.at(l.seedIndexes(picks, candidate)), isLeader)
 		sharing := [][]*big.Int{
 			l.product.polynomial(random, own.p, l.degree),
 			l.product.polynomial(random, own.q, l.degree),
 			l.product.polynomial(random, new(big.Int), 2*l.degree),
 		}
+
 		for party := 1; party <= l.parties; party++ {
 			for _, p := range sharing {
 				to[party] = appendNumber(to[party], l.product.evaluate(p, party), l.product.bytes)
@@ -71,8 +76,8 @@ func (l *layout) dealProduct(s *seeds, picks [][]int, count int, leads bool) [][
 	return to
 }
 
-// answerProduct returns a party's shares of all N, computed from the shares that it received.
-func (l *layout) answerProduct(shares [][]byte, count int) []byte {
+// productShares returns a party's shares of p·q + 0 for all candidates, from the shares that it received.
+func (l *layout) productShares(shares [][]byte, count int) []byte {
 	var out []byte
 	for candidate := range count {
 		sums := l.sums(shares, candidate)
@@ -82,7 +87,7 @@ func (l *layout) answerProduct(shares [][]byte, count int) []byte {
 	return out
 }
 
-// sums adds up the parties' shares of p, q and 0 for one candidate.
+// sums adds up the received shares of p, q and 0 for one candidate.
 func (l *layout) sums(shares [][]byte, candidate int) (sums [3]*big.Int) {
 	size := l.product.bytes
 	for i := range sums {
@@ -96,7 +101,7 @@ func (l *layout) sums(shares [][]byte, candidate int) (sums [3]*big.Int) {
 	return sums
 }
 
-// readNumbers decodes count numbers of size bytes below a bound.
+// readNumbers decodes count big-endian numbers of size bytes each, which must be below bound.
 func readNumbers(data []byte, count, size int, bound *big.Int) ([]*big.Int, error) {
 	if len(data) != count*size {
 		return nil, fmt.Errorf("%d bytes instead of %d numbers of %d", len(data), count, size)
@@ -115,29 +120,32 @@ func appendNumber(dst []byte, v *big.Int, size int) []byte {
 	return append(dst, v.FillBytes(make([]byte, size))...)
 }
 
-// multiply opens N of every candidate, and divides it by the small primes.
+// multiply opens N for every candidate and trial-divides it.
 func (b *batch) multiply() error {
-	b.talk.step = "product"
-	count, leads := b.count(), leader(b.number, b.parties) == b.talk.self()
-	dealt, err := b.talk.exchange(b.dealProduct(b.own, b.picks, count, leads))
+	b.net.step = "product"
+	count, isLeader := b.count(), leader(b.number, b.parties) == b.net.self()
+	dealt, err := b.net.exchange(b.dealProduct(b.own, b.picks, count, isLeader))
 	if err != nil {
 		return err
 	}
 	b.dealt = dealt
 	for party := 1; party <= b.parties; party++ {
 		if _, err := readNumbers(dealt[party], 3*count, b.product.bytes, b.product.m); err != nil {
-			return b.talk.accuse(party, err.Error())
+			return b.net.accuse(party, err.Error())
 		}
 	}
-	if b.products, err = b.talk.reveal(b.answerProduct(dealt, count)); err != nil {
+
+	if b.products, err = b.net.commitAndReveal(b.productShares(dealt, count)); err != nil {
 		return err
 	}
+
 	shares := make([][]*big.Int, b.parties+1)
 	for party := 1; party <= b.parties; party++ {
 		if shares[party], err = readNumbers(b.products[party], count, b.product.bytes, b.product.m); err != nil {
-			return &CheatError{party, b.talk.step, err.Error()}
+			return &CheatError{party, b.net.step, err.Error()}
 		}
 	}
+
 	b.moduli, b.status = make([]*big.Int, count), make([]status, count)
 	column := make([]*big.Int, b.parties+1)
 	for candidate := range count {
@@ -149,13 +157,15 @@ func (b *batch) multiply() error {
 	return nil
 }
 
-// openProduct interpolates N. An N that is no product of numbers of the right length shows that a party deviated.
+// openProduct reconstructs N and trial-divides it. Inconsistent shares, or an N that is even or has the wrong length, prove that a
+// party deviated.
 func (b *batch) openProduct(shares []*big.Int) (*big.Int, status) {
-	n, err := b.product.opening(shares, 2*b.degree)
+	n, err := b.product.reconstruct(shares, 2*b.degree)
 	if err != nil || n.BitLen() != b.bits || n.Bit(0) == 0 {
-		b.unexplained = true
+		b.deviated = true
 		return new(big.Int), divisible
 	}
+
 	if new(big.Int).GCD(nil, nil, n, new(big.Int).Mod(b.primes, n)).Cmp(one) != 0 {
 		return n, divisible
 	}

@@ -5,9 +5,9 @@ import (
 	"math/big"
 )
 
-// bigRing is arithmetic modulo m = 2^bits − c, with the smallest c that leaves m coprime to 16!. So points 1…16 differ by units,
-// which is all that Shamir's sharing needs of a field. Sums and products use math/big. Their time depends on lengths in words.
-// These are public, except for numbers with leading zero words, one in 2⁶⁴.
+// bigRing is the ring of integers modulo m = 2^bits − c, for the smallest c that makes m coprime to 16!. The differences of the
+// points 1…16 are then units, which is all that Shamir sharing needs of a field. The arithmetic uses math/big, whose time depends
+// on the lengths of the operands in words. These are public, except when a number has a leading zero word, with probability 2⁻⁶⁴.
 type bigRing struct {
 	m     *big.Int
 	bits  uint
@@ -28,7 +28,7 @@ func newBigRing(bits int) bigRing {
 	}
 }
 
-// reduce reduces x ≥ 0 below m, in place, with 2^bits = c.
+// reduce reduces x ≥ 0 modulo m in place, using 2^bits ≡ c.
 func (r bigRing) reduce(x *big.Int) *big.Int {
 	high := new(big.Int)
 	for x.BitLen() > int(r.bits) {
@@ -43,10 +43,10 @@ func (r bigRing) reduce(x *big.Int) *big.Int {
 	return x
 }
 
-// draw reads a uniform number. The difference between 2^bits and m is negligible.
+// draw returns an element from s. Its bias is negligible, because m is close to 2^bits.
 func (r bigRing) draw(s *stream) *big.Int { return r.reduce(s.integer(int(r.bits))) }
 
-// polynomial returns the coefficients: constant, and then degree ones drawn from s.
+// polynomial returns the coefficients of a random polynomial of the given degree and constant term.
 func (r bigRing) polynomial(s *stream, constant *big.Int, degree int) []*big.Int {
 	p := []*big.Int{constant}
 	for range degree {
@@ -69,8 +69,9 @@ func horner(p []*big.Int, x int) *big.Int {
 	return value
 }
 
-// opening interpolates opened shares of degree 2t', by party. It checks all shares after the first 2t'+1.
-func (r bigRing) opening(shares []*big.Int, degree int) (*big.Int, error) {
+// reconstruct interpolates the secret from the shares of all parties, indexed from 1. It fails unless they lie on a polynomial of
+// the given degree.
+func (r bigRing) reconstruct(shares []*big.Int, degree int) (*big.Int, error) {
 	at := func(x int) *big.Int {
 		value := new(big.Int)
 		for i, c := range lagrangeModulo(r.m, x, firstPoints(degree+1)) {
@@ -78,6 +79,7 @@ func (r bigRing) opening(shares []*big.Int, degree int) (*big.Int, error) {
 		}
 		return value.Mod(value, r.m)
 	}
+
 	for x := degree + 2; x < len(shares); x++ {
 		if at(x).Cmp(shares[x]) != 0 {
 			return nil, fmt.Errorf("the shares are of no polynomial of degree %d", degree)

@@ -11,7 +11,7 @@ import (
 
 const seedSize = 32
 
-// stream returns the bytes that follow from a seed.
+// stream is a SHAKE256 output stream, seeded with a domain and length-prefixed fields.
 type stream struct{ shake *sha3.SHAKE }
 
 func newStream(domain string, fields ...[]byte) *stream {
@@ -27,7 +27,7 @@ func newStream(domain string, fields ...[]byte) *stream {
 
 func (s *stream) write(b []byte) {
 	if _, err := s.shake.Write(b); err != nil {
-		panic("keygen: hash: " + err.Error()) // a SHAKE never refuses input before output
+		panic("keygen: hash: " + err.Error()) // SHAKE accepts any input before the first read
 	}
 }
 
@@ -50,11 +50,10 @@ func (s *stream) word() uint64 {
 	return binary.BigEndian.Uint64(b[:])
 }
 
-// integer returns a uniform number with a whole number of bytes.
+// integer returns a uniform number of that many bits, rounded down to whole bytes.
 func (s *stream) integer(bits int) *big.Int { return new(big.Int).SetBytes(s.bytes(bits / 8)) }
 
-// below returns a uniform number in [0, n). It draws until a number of n's length is below n. The number of draws does not depend
-// on the result.
+// below returns a uniform number in [0, n), by rejection sampling. The number of draws is independent of the result.
 func (s *stream) below(n *big.Int) *big.Int {
 	size := (n.BitLen() + 7) / 8
 	for {
@@ -66,15 +65,15 @@ func (s *stream) below(n *big.Int) *big.Int {
 	}
 }
 
-// seeds holds a party's seeds for one batch, one for each thing that it draws. Opening some reveals nothing about the others.
+// seeds holds a party's seeds for one batch, one for each random value. Opening some of them reveals nothing about the others.
 type seeds struct {
-	root   []byte   // all seeds follow from it; nil if it is unknown
-	list   [][]byte // nil if a seed is unknown
+	root   []byte   // from which all seeds are derived; nil if unknown
+	list   [][]byte // an entry is nil if that seed was not opened
 	hashes [][sha256.Size]byte
 }
 
-// growSeeds derives count seeds of a party in a batch from one.
-func growSeeds(root, session []byte, party, batch, count int) *seeds {
+// deriveSeeds expands root into a party's count seeds for a batch.
+func deriveSeeds(root, session []byte, party, batch, count int) *seeds {
 	s := &seeds{root: root, list: make([][]byte, count), hashes: make([][sha256.Size]byte, count)}
 	grown := newStream("consilium/keygen/1/seeds", root, session,
 		binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(nil, uint32(party)), uint32(batch)))
@@ -86,10 +85,10 @@ func growSeeds(root, session []byte, party, batch, count int) *seeds {
 	return s
 }
 
-// at returns the seeds at these places.
-func (s *seeds) at(places []int) [][]byte {
-	out := make([][]byte, len(places))
-	for i, place := range places {
+// at returns the seeds with the given indexes.
+func (s *seeds) at(indexes []int) [][]byte {
+	out := make([][]byte, len(indexes))
+	for i, place := range indexes {
 		out[i] = s.list[place]
 	}
 	return out
@@ -106,7 +105,7 @@ func commitmentOf(hashes [][sha256.Size]byte) (c [sha256.Size]byte) {
 	return [sha256.Size]byte(h.Sum(c[:0]))
 }
 
-// open encodes all seeds but the kept ones, of which it gives only the hash. If none are kept, it returns the root.
+// open encodes the opening of the commitment: every seed, or only its hash if it is kept. If none is kept, the root suffices.
 func (s *seeds) open(kept map[int]bool) []byte {
 	if len(kept) == 0 {
 		return s.root
@@ -122,15 +121,15 @@ func (s *seeds) open(kept map[int]bool) []byte {
 	return out
 }
 
-// errNotCommitted says that a party's opened seeds do not match its commitment.
+// errNotCommitted reports that a party's opened seeds do not match its commitment.
 var errNotCommitted = errors.New("it opens other seeds than it has committed to")
 
-// decodeSeeds reads what another party's open returned.
+// decodeSeeds decodes the output of another party's open, and checks it against that party's commitment.
 func decodeSeeds(data, session []byte, party, batch, count int, kept map[int]bool, commitment []byte) (*seeds, error) {
 	var s *seeds
 	switch {
 	case len(kept) == 0 && len(data) == seedSize:
-		s = growSeeds(data, session, party, batch, count)
+		s = deriveSeeds(data, session, party, batch, count)
 	case len(kept) > 0 && len(data) == count*seedSize:
 		s = &seeds{list: make([][]byte, count), hashes: make([][sha256.Size]byte, count)}
 		for i := range count {
@@ -144,6 +143,7 @@ func decodeSeeds(data, session []byte, party, batch, count int, kept map[int]boo
 	default:
 		return nil, fmt.Errorf("%d bytes open %d seeds", len(data), count)
 	}
+
 	if c := s.commitment(); string(c[:]) != string(commitment) {
 		return nil, errNotCommitted
 	}

@@ -7,42 +7,42 @@ import (
 	"slices"
 )
 
-// batch holds one batch of candidates at one party.
+// batch is one party's state for one batch of candidates.
 type batch struct {
 	*layout
-	talk   *talk
+	net    *echoBroadcast
 	number int
 	own    *seeds
 
 	commitments [][]byte // by party
 	sieved      [][]byte // received shares for the sieve, by party
-	units       [][]byte // what each party opened in the sieve
-	picks       [][]int  // by group: the tries that gave units, in order; two for each candidate
+	units       [][]byte // shares opened in the sieve, by party
+	picks       [][]int  // by group: the tries that gave units, of which each candidate uses two
 	dealt       [][]byte // received shares of p, q and 0, by party
 	products    [][]byte // opened shares of all N, by party
 	moduli      []*big.Int
 	status      []status
 	tests       []test
-	unexplained bool // a party has deviated already, and explain has to find it
+	deviated    bool // a party has deviated, and identifyCheater must find it
 }
 
-// status is the result of a candidate.
+// status is the outcome of a candidate's tests.
 type status int
 
 const (
 	untested  status = iota // N has no small factor
 	divisible               // N has a small factor, or the wrong length
-	composite               // N did not pass a test
+	composite               // N failed a biprimality test
 	passed                  // N passed all tests
 )
 
-// leader returns the party whose part of p and q is no multiple of fixed. Its test takes twice as long, so the parties take
-// turns.
+// leader returns the party whose summands of p and q are not multiples of baseModulus. Its exponent in the biprimality test is
+// twice as long, so the role rotates.
 func leader(batch, parties int) int { return 1 + batch%parties }
 
-// try holds what a party draws for one try of the sieve. These are polynomials for its part of the number, for its part of the
-// mask, and for zero.
-type try struct{ part, mask, zero []uint64 }
+// try holds a party's polynomials for one try of the sieve. They share its summand of the residue, its summand of the mask, and
+// zero.
+type try struct{ residue, mask, zero []uint64 }
 
 func (l *layout) try(r wordRing, seed []byte) try {
 	s := newStream("consilium/keygen/1/try", seed)
@@ -65,7 +65,7 @@ func (l *layout) dealSieve(s *seeds) [][]byte {
 		for i := range g.tries {
 			t := l.try(g.ring, s.list[g.first+i])
 			for party := 1; party <= l.parties; party++ {
-				for _, p := range [][]uint64{t.part, t.mask, t.zero} {
+				for _, p := range [][]uint64{t.residue, t.mask, t.zero} {
 					to[party] = binary.BigEndian.AppendUint64(to[party], g.ring.evaluate(p, party))
 				}
 			}
@@ -74,8 +74,8 @@ func (l *layout) dealSieve(s *seeds) [][]byte {
 	return to
 }
 
-// answerSieve returns what a party opens in the sieve, computed from the shares that it received. Each try has one word.
-func (l *layout) answerSieve(shares [][]byte) []byte {
+// sieveShares returns a party's share of residue·mask + 0 for every try, one word each, from the shares that it received.
+func (l *layout) sieveShares(shares [][]byte) []byte {
 	var out []byte
 	at := 0
 	for _, g := range l.groups {
@@ -93,11 +93,11 @@ func (l *layout) answerSieve(shares [][]byte) []byte {
 	return out
 }
 
-// checkWords refuses words that are not below their modulus. Every try has each words.
-func (l *layout) checkWords(data []byte, each int) error {
+// checkWords checks that data holds perTry words for every try, each below its group's modulus.
+func (l *layout) checkWords(data []byte, perTry int) error {
 	at := 0
 	for _, g := range l.groups {
-		for range g.tries * each {
+		for range g.tries * perTry {
 			if len(data) < at+8 {
 				return fmt.Errorf("%d bytes are too few", len(data))
 			}
@@ -107,14 +107,15 @@ func (l *layout) checkWords(data []byte, each int) error {
 			at += 8
 		}
 	}
+
 	if at != len(data) {
 		return fmt.Errorf("%d bytes instead of %d", len(data), at)
 	}
 	return nil
 }
 
-// pickUnits interpolates the opened words. It returns the tries that gave units, by group. With n > 2t'+1 words it also checks
-// the last one.
+// pickUnits reconstructs the masked residues and returns, by group, the tries that gave units. If n > 2t'+1, it also reports
+// whether the last party's shares are consistent with the others.
 func (l *layout) pickUnits(opened [][]byte) (picks [][]int, consistent bool) {
 	consistent = true
 	at := 0
@@ -125,14 +126,16 @@ func (l *layout) pickUnits(opened [][]byte) (picks [][]int, consistent bool) {
 		if last := 2*l.degree + 2; last <= l.parties {
 			beyond = g.ring.lagrangeAt(last, 2*l.degree+1)
 		}
+
 		for i := range g.tries {
 			value, extra := uint64(0), uint64(0)
-			for j, c := range g.open {
+			for j, c := range g.lagrange {
 				value = g.ring.add(value, g.ring.mul(c, word(j+1, at)))
 				if beyond != nil {
 					extra = g.ring.add(extra, g.ring.mul(beyond[j], word(j+1, at)))
 				}
 			}
+
 			if beyond != nil && extra != word(l.parties, at) {
 				consistent = false
 			}
@@ -146,6 +149,7 @@ func (l *layout) pickUnits(opened [][]byte) (picks [][]int, consistent bool) {
 	return picks, consistent
 }
 
+// coprime reports whether gcd(a, b) = 1. It is variable-time.
 func coprime(a, b uint64) bool {
 	for a != 0 {
 		a, b = b%a, a
@@ -153,49 +157,53 @@ func coprime(a, b uint64) bool {
 	return b == 1
 }
 
-// sieve leaves the batch with candidates that have no factors among the sieve's primes.
+// sieve commits to the seeds and runs the distributed sieve, which picks residues that make p and q coprime to the sieve's primes.
 func (b *batch) sieve() error {
-	b.talk.step = "commit"
+	b.net.step = "commit"
 	own := b.own.commitment()
-	commitments, err := b.talk.broadcast(own[:])
+	commitments, err := b.net.broadcast(own[:])
 	if err != nil {
 		return err
 	}
 	b.commitments = commitments
 	for party := 1; party <= b.parties; party++ {
 		if len(commitments[party]) != len(own) {
-			return &CheatError{party, b.talk.step, "a commitment of another length"}
+			return &CheatError{party, b.net.step, "a commitment of another length"}
 		}
 		if i := slices.IndexFunc(commitments[1:party], func(c []byte) bool { return string(c) == string(commitments[party]) }); i >= 0 {
-			return &CheatError{party, b.talk.step, fmt.Sprintf("it commits to what party %d has committed to", i+1)}
+			return &CheatError{party, b.net.step, fmt.Sprintf("it commits to what party %d has committed to", i+1)}
 		}
 	}
-	b.talk.step = "sieve"
-	if b.sieved, err = b.talk.exchange(b.dealSieve(b.own)); err != nil {
+
+	b.net.step = "sieve"
+	if b.sieved, err = b.net.exchange(b.dealSieve(b.own)); err != nil {
 		return err
 	}
 	for party := 1; party <= b.parties; party++ {
 		if err := b.checkWords(b.sieved[party], 3); err != nil {
-			return b.talk.accuse(party, err.Error())
+			return b.net.accuse(party, err.Error())
 		}
 	}
-	if b.units, err = b.talk.broadcast(b.answerSieve(b.sieved)); err != nil {
+
+	if b.units, err = b.net.broadcast(b.sieveShares(b.sieved)); err != nil {
 		return err
 	}
 	for party := 1; party <= b.parties; party++ {
 		if err := b.checkWords(b.units[party], 1); err != nil {
-			return &CheatError{party, b.talk.step, err.Error()}
+			return &CheatError{party, b.net.step, err.Error()}
 		}
 	}
+
 	picks, consistent := b.pickUnits(b.units)
 	b.picks = picks
-	// Chance almost never leaves less than half of a batch. But the last party to send can make every try fail, and the search
-	// would continue for ever.
-	b.unexplained = !consistent || 2*b.count() < b.candidates
+
+	// Bad luck almost never leaves fewer than half of the candidates. The last party to send, however, could make every try fail
+	// and so prolong the search for ever.
+	b.deviated = !consistent || 2*b.count() < b.candidates
 	return nil
 }
 
-// count returns how many candidates the sieve has left.
+// count returns the number of candidates for which the sieve has found enough units.
 func (b *batch) count() int {
 	count := b.candidates
 	for _, picked := range b.picks {

@@ -6,8 +6,8 @@ import "testing"
 func TestFixedUnitsAreUnits(t *testing.T) {
 	seen := map[uint64]bool{}
 	for i := range 200_000 {
-		u := fixedUnitFrom(newStream("test", []byte{byte(i), byte(i >> 8), byte(i >> 16)}))
-		if u >= fixed || u%4 != 3 || !coprime(u, fixed) {
+		u := drawBaseUnit(newStream("test", []byte{byte(i), byte(i >> 8), byte(i >> 16)}))
+		if u >= baseModulus || u%4 != 3 || !coprime(u, baseModulus) {
 			t.Fatalf("%d is no unit that is 3 mod 4", u)
 		}
 		seen[u] = true

@@ -229,7 +229,7 @@ func TestNoMessageHoldsAFactor(t *testing.T) {
 		f := p.found(to)
 		l, err := newLayout(3, 2, 256, 32)
 		require.NoError(t, err)
-		own, _ := l.partsOf(f.Seeds, to == leader(f.Batch, 3))
+		own, _ := l.summandsOf(f.Seeds, to == leader(f.Batch, 3))
 		for _, v := range []*big.Int{own.p, own.q, new(big.Int).Add(own.p, own.q)} {
 			if isFactor(v, n) {
 				t.Errorf("party %d's own part is a factor", to)

@@ -162,7 +162,7 @@ func (f *folding) suit(parts, claimed int, q uint64) {
 	places := 2*parts - 1
 	off := f.c
 	for j := range claimed {
-		a, b := f.at(j, parts, len(f.a)/parts)
+		a, b := f.evaluateAt(j, parts, len(f.a)/parts)
 		off = wide.Sub(off, wide.Dot(a, b))
 	}
 	if off.IsZero() {
@@ -172,7 +172,7 @@ func (f *folding) suit(parts, claimed int, q uint64) {
 	for j := range values {
 		values[j] = wide.FromInt(1)
 		for k := range min(q, uint64(places-1)) {
-			root := wide.Element{Lo: 2*foldAtOnce + 2 + k}
+			root := wide.Element{Lo: 2*maxFinalFold + 2 + k}
 			values[j] = wide.Mul(values[j], wide.Sub(wide.FromInt(int64(j)), root))
 		}
 		if j < claimed {
@@ -194,7 +194,7 @@ func addToProduct(e *Engine, cols int, add wide.Element) error {
 	if e.Self() == 3 {
 		p.share[0] = wide.Add(p.share[0], add)
 	}
-	y, err := e.one(p)
+	y, err := e.reduceOne(p)
 	if err != nil {
 		return err
 	}
@@ -229,7 +229,7 @@ func TestInputsOfAnotherDegreeAreNoticed(t *testing.T) {
 				if e.Self() == liar { // as if it had another share than the others think
 					in.share[0] = wide.Add(in.share[0], wide.FromInt(1))
 				}
-				y, err := e.one(e.Hadamard(in, in))
+				y, err := e.reduceOne(e.Hadamard(in, in))
 				if err != nil {
 					return err
 				}
@@ -284,7 +284,7 @@ func TestNothingOpensOverAWrongFactor(t *testing.T) {
 				liar := 2*size[1] + 1
 				report := runWith(size[0], Config{Threshold: size[1]}, interactivetest.Options{Seed: seed}, func(e *Engine) (err error) {
 					if !guarded {
-						for _, row := range e.guarding {
+						for _, row := range e.blindingCoeffs {
 							clear(row)
 						}
 					}
@@ -324,9 +324,9 @@ func openOverAWrongFactor(e *Engine, liar int, secret float64) (wide.Element, er
 	}
 	p := e.Hadamard(x, x)
 	if e.Self() == liar {
-		p.share[0] = wide.Add(p.share[0], wide.Mul(wide.PowerOfTwo(126), e.inverse[liar]))
+		p.share[0] = wide.Add(p.share[0], wide.Mul(wide.PowerOfTwo(126), e.lagrangeInv[liar]))
 	}
-	y, err := e.one(p)
+	y, err := e.reduceOne(p)
 	if err != nil {
 		return wide.Element{}, err
 	}
@@ -362,7 +362,7 @@ func TestWhoWasToldOtherThingsHidesOtherwise(t *testing.T) {
 						return body, true
 					},
 				}, func(e *Engine) error {
-					for _, row := range e.guarding {
+					for _, row := range e.blindingCoeffs {
 						clear(row)
 					}
 					sum, err := openTwo(e, bound)
@@ -388,7 +388,7 @@ func openTwo(e *Engine, bound bool) (wide.Element, error) {
 	if err != nil {
 		return wide.Element{}, err
 	}
-	y, err := e.one(e.Hadamard(x, x))
+	y, err := e.reduceOne(e.Hadamard(x, x))
 	if err != nil {
 		return wide.Element{}, err
 	}

@@ -7,13 +7,13 @@ import (
 	"consilium/sharing/wide"
 )
 
-// bitShare is a list of words of secret bits, with 64 values side by side. It is the exclusive or of one number for each set of
-// n−t parties, which all members of the set know (replicated sharing: Ito, Saito, Nishizeki 1987). Exclusive or and public
-// numbers are local operations. An and costs a round and one bit from every sender.
-type bitShare [][]uint64 // by the sets with this party
+// bitShare is this party's replicated share of a list of 64-bit words (Ito, Saito, Nishizeki 1987). The secret is the XOR of one
+// summand per PRSS set, which all members of the set know. XOR and operations with public values are local. An AND costs one round
+// and one bit from every sender.
+type bitShare [][]uint64 // indexed like Engine.ownSets
 
-func (e *Engine) bitShare(words int) bitShare {
-	b := make(bitShare, len(e.mine))
+func (e *Engine) newBitShare(words int) bitShare {
+	b := make(bitShare, len(e.ownSets))
 	for i := range b {
 		b[i] = make([]uint64, words)
 	}
@@ -22,7 +22,7 @@ func (e *Engine) bitShare(words int) bitShare {
 
 // xor returns a⊕b.
 func (e *Engine) xor(a, b bitShare) bitShare {
-	r := e.bitShare(len(a[0]))
+	r := e.newBitShare(len(a[0]))
 	for k := range r {
 		for i := range r[k] {
 			r[k][i] = a[k][i] ^ b[k][i]
@@ -31,12 +31,12 @@ func (e *Engine) xor(a, b bitShare) bitShare {
 	return r
 }
 
-// xorPublic returns a⊕p. Only the first set's number changes.
+// xorPublic returns a⊕p for a public p. Only the summand of the first set changes.
 func (e *Engine) xorPublic(a bitShare, p []uint64) bitShare {
-	r := e.bitShare(len(p))
+	r := e.newBitShare(len(p))
 	for k := range r {
 		copy(r[k], a[k])
-		if e.mine[k].index == 0 {
+		if e.ownSets[k].index == 0 {
 			for i := range p {
 				r[k][i] ^= p[i]
 			}
@@ -45,9 +45,9 @@ func (e *Engine) xorPublic(a bitShare, p []uint64) bitShare {
 	return r
 }
 
-// andPublic returns a∧p.
+// andPublic returns a∧p for a public p.
 func (e *Engine) andPublic(a bitShare, p []uint64) bitShare {
-	r := e.bitShare(len(p))
+	r := e.newBitShare(len(p))
 	for k := range r {
 		for i := range p {
 			r[k][i] = a[k][i] & p[i]
@@ -56,7 +56,7 @@ func (e *Engine) andPublic(a bitShare, p []uint64) bitShare {
 	return r
 }
 
-// part returns a view of the words from up to before to.
+// part returns a view of the words [from, to).
 func (b bitShare) part(from, to int) bitShare {
 	r := make(bitShare, len(b))
 	for k := range b {
@@ -65,8 +65,8 @@ func (b bitShare) part(from, to int) bitShare {
 	return r
 }
 
-// joined concatenates lists of words.
-func joined(list ...bitShare) bitShare {
+// concatBits returns the concatenation of lists of words, as a copy.
+func concatBits(list ...bitShare) bitShare {
 	r := make(bitShare, len(list[0]))
 	for _, b := range list {
 		for k := range b {
@@ -76,11 +76,11 @@ func joined(list ...bitShare) bitShare {
 	return r
 }
 
-// and returns a∧b, in one round. The parties that hold a_A and b_B add up their products, hidden by a random secret, and open the
-// sum to the first set.
+// and returns a∧b, in one round. Each cross term a_A∧b_B is computed by one party that belongs to both sets. The XOR of all cross
+// terms is masked with a random sharing and opened to the first set, which adds it to its summand.
 func (e *Engine) and(a, b bitShare) (bitShare, error) {
 	words := len(a[0])
-	result := e.bitShare(words)
+	result := e.newBitShare(words)
 	message := make([]uint64, words)
 	for _, pair := range e.crossTerms {
 		x, y := a[pair[0]], b[pair[1]]
@@ -88,17 +88,20 @@ func (e *Engine) and(a, b bitShare) (bitShare, error) {
 			message[i] ^= x[i] & y[i]
 		}
 	}
-	for k, set := range e.mine {
+
+	for k, set := range e.ownSets {
 		set.bits.Words(result[k])
-		if set.adds {
+		if set.designated {
 			xorWords(message, result[k])
 		}
 	}
+
 	opened, err := e.openBits(message, e.sets[0].members)
 	if err != nil {
 		return nil, fmt.Errorf("and of bits: %w", err)
 	}
-	for k, set := range e.mine {
+
+	for k, set := range e.ownSets {
 		if set.index == 0 {
 			xorWords(result[k], opened)
 		}
@@ -112,10 +115,10 @@ func xorWords(a, b []uint64) {
 	}
 }
 
-// findCrossTerms lists the pairs of sets whose product this party adds. It is the first party that belongs to both.
+// findCrossTerms lists the pairs of sets whose cross term this party computes, because it is their first common member.
 func (e *Engine) findCrossTerms() {
-	for k, a := range e.mine {
-		for l, b := range e.mine {
+	for k, a := range e.ownSets {
+		for l, b := range e.ownSets {
 			first := 1
 			for !a.has(first) || !b.has(first) {
 				first++
@@ -127,9 +130,9 @@ func (e *Engine) findCrossTerms() {
 	}
 }
 
-// openBits shows some parties the exclusive or of the senders' messages. The others get nil.
+// openBits reveals the XOR of the senders' messages to the given parties. The others get nil.
 func (e *Engine) openBits(message []uint64, to []int) ([]uint64, error) {
-	if e.sender() {
+	if e.isSender() {
 		for _, j := range e.senders {
 			if j != e.self {
 				zeros := make([]uint64, len(message))
@@ -140,17 +143,19 @@ func (e *Engine) openBits(message []uint64, to []int) ([]uint64, error) {
 	} else {
 		clear(message)
 	}
-	listens := false
+
+	receives := false
 	for _, j := range to {
 		if j == e.self {
-			listens = true
-		} else if e.sender() {
+			receives = true
+		} else if e.isSender() {
 			e.send(j, appendWords(message))
 		}
 	}
-	if !listens {
+	if !receives {
 		return nil, nil
 	}
+
 	for _, j := range e.senders {
 		if j == e.self {
 			continue
@@ -186,8 +191,9 @@ func firstParties(count int) []int {
 	return list
 }
 
-// planes writes the low bits of numbers side by side. Word w of plane p, at p·words + w, has bit p of 64 numbers.
-func planes(dst []uint64, numbers []wide.Element, width int) {
+// bitSlice transposes the low width bits of numbers into bit planes. Word w of plane p, at index p·words + w, holds bit p of the
+// numbers 64w to 64w+63.
+func bitSlice(dst []uint64, numbers []wide.Element, width int) {
 	words := (len(numbers) + 63) / 64
 	for i, v := range numbers {
 		at, bit := i/64, uint(i%64)

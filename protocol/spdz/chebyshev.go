@@ -2,18 +2,18 @@ package spdz
 
 import "math"
 
-// The sigmoid of a closed fit is a Chebyshev series, because powers of t would lose too many bits. At degree 63 the largest
-// coefficient of a power has 40. A series Σ cₘTₘ(t) of 2h terms is low(t) + T_h(t)·high(t), since T_{h+j} = 2·T_h·T_j − T_{h−j}.
-// So it takes ⌈log₂ terms⌉ rounds. The number of products is about twice the root of the number of terms (Paterson, Stockmeyer
-// 1973, "On the number of nonscalar multiplications necessary to evaluate polynomials").
+// The sigmoid of a regression is evaluated as a Chebyshev series, because the monomial basis would lose too much precision: at
+// degree 63 its largest coefficient has 40 bits. Since T_{h+j} = 2·T_h·T_j − T_{h−j}, a series Σ cₘTₘ(t) of 2h terms splits into
+// low(t) + T_h(t)·high(t). Splitting recursively takes ⌈log₂ terms⌉ rounds and about 2·√terms products (Paterson, Stockmeyer 1973,
+// "On the number of nonscalar multiplications necessary to evaluate polynomials").
 
 const (
-	sigmoidReach = 16 // of scores: beyond that the outcome is certain for seven digits
-	sigmoidTerms = 64 // off by 10⁻⁵ at most
-	leafTerms    = 8  // so few need no product
+	sigmoidReach = 16 // bound on the linear predictor; beyond it the sigmoid is 0 or 1 to seven digits
+	sigmoidTerms = 64 // the approximation error is below 10⁻⁵
+	leafTerms    = 8  // a series this short is a linear combination of precomputed Tₘ
 )
 
-// sigmoidSeries returns the series of 1/(1+exp(−16t)) − ½, which has no even terms.
+// sigmoidSeries returns the Chebyshev coefficients of 1/(1+exp(−16t)) − ½. The function is odd, so the even coefficients are zero.
 func sigmoidSeries() []float64 {
 	const points = 4 * sigmoidTerms
 	c := make([]float64, sigmoidTerms)
@@ -26,11 +26,11 @@ func sigmoidSeries() []float64 {
 	return c
 }
 
-// series is a node of the sum: low + T_h·high, or Σ cₘTₘ itself if it has few terms.
+// series is a node of the recursive splitting: low + T_h·high, or Σ cₘTₘ at a leaf.
 type series struct {
 	c         []float64
 	low, high *series
-	value     *Secret // of a high part that has products
+	value     *Secret // of a high part that is not a leaf, once it has been reduced
 }
 
 func newSeries(c []float64) *series {
@@ -38,6 +38,7 @@ func newSeries(c []float64) *series {
 	if len(c) <= leafTerms {
 		return s
 	}
+
 	h := len(c) / 2
 	low, high := make([]float64, h), make([]float64, h)
 	copy(low, c)
@@ -50,26 +51,28 @@ func newSeries(c []float64) *series {
 	return s
 }
 
-// inside returns the high parts with that many terms.
-func (s *series) inside(terms int) (list []*series) {
+// highParts returns all high parts below s that have the given number of terms.
+func (s *series) highParts(terms int) (list []*series) {
 	if s.low == nil {
 		return nil
 	}
 	if len(s.high.c) == terms {
 		list = append(list, s.high)
 	}
-	return append(append(list, s.low.inside(terms)...), s.high.inside(terms)...)
+	return append(append(list, s.low.highParts(terms)...), s.high.highParts(terms)...)
 }
 
-// Sigmoid returns 1/(1+exp(−16t)) of each entry, for |t| ≤ 1. It is exact to about 10⁻⁴, has as many bits as t, and takes six
-// rounds.
+// Sigmoid returns 1/(1+exp(−16t)) for every entry, which must satisfy |t| ≤ 1. The result is accurate to about 10⁻⁴ and has as many
+// fractional bits as t. It takes six rounds.
 func (e *Engine) Sigmoid(t *Secret) (*Secret, error) {
 	e.Name("sigmoid")
+
+	// Three rounds give T₂ to T₈, without the unused T₆. Each triple is {i+j, i, j}.
 	c := e.chebyshev(t)
 	for _, next := range [][][3]int{{{2, 1, 1}}, {{3, 2, 1}, {4, 2, 2}}, {{5, 4, 1}, {7, 4, 3}, {8, 4, 4}}} {
 		var products []*Product
 		for _, p := range next {
-			products = append(products, c.times(p[1], p[2]))
+			products = append(products, c.product(p[1], p[2]))
 		}
 		results, err := e.Reduce(products...)
 		if err != nil {
@@ -79,9 +82,11 @@ func (e *Engine) Sigmoid(t *Secret) (*Secret, error) {
 			c.t[p[0]] = results[i].Within(1)
 		}
 	}
+
+	// Two more give T₁₆ and T₃₂, together with the high parts that they multiply.
 	whole := newSeries(sigmoidSeries())
 	for terms := 2 * leafTerms; terms < sigmoidTerms; terms *= 2 {
-		nodes, products := whole.inside(terms), []*Product{c.times(terms/2, terms/2)}
+		nodes, products := whole.highParts(terms), []*Product{c.product(terms/2, terms/2)}
 		for _, s := range nodes {
 			products = append(products, c.sum(s))
 		}
@@ -94,36 +99,37 @@ func (e *Engine) Sigmoid(t *Secret) (*Secret, error) {
 			s.value = results[1+i]
 		}
 	}
-	p, err := e.one(c.sum(whole))
+
+	p, err := e.reduceOne(c.sum(whole))
 	if err != nil {
 		return nil, err
 	}
 	return e.AddConstant(p, 0.5).Within(1), nil
 }
 
-// chebyshev holds the polynomials Tₘ(t) that are already computed, by m.
+// chebyshev holds the values Tₘ(t) computed so far, by m.
 type chebyshev struct {
 	*Engine
-	t     map[int]*Secret
-	whole int // bits of t
-	fine  int // bits of coefficients
+	t         map[int]*Secret
+	valueBits int // fractional bits of t
+	coeffBits int // fractional bits of the coefficients
 }
 
 func (e *Engine) chebyshev(t *Secret) *chebyshev {
 	return &chebyshev{e, map[int]*Secret{1: t.Within(1)}, t.Bits, e.magnitude - 2*t.Bits - 2}
 }
 
-// times returns T_{i+j} = 2·Tᵢ·Tⱼ − T_{i−j}, for i ≥ j.
-func (c *chebyshev) times(i, j int) *Product {
+// product returns T_{i+j} = 2·Tᵢ·Tⱼ − T_{i−j}, for i ≥ j.
+func (c *chebyshev) product(i, j int) *Product {
 	p := c.Hadamard(c.t[i], c.t[j]).Times(2, 0)
 	if i == j {
-		one := c.AddConstant(c.secret(c.t[1].Rows, c.t[1].Cols, c.whole, 0), -1)
+		one := c.AddConstant(c.newSecret(c.t[1].Rows, c.t[1].Cols, c.valueBits, 0), -1)
 		p.PlusSecret(c.Engine, one)
 	} else {
 		p.PlusSecret(c.Engine, c.Negate(c.t[i-j]))
 	}
 	p.reach = 1.01
-	return p.Keep(c.whole)
+	return p.Keep(c.valueBits)
 }
 
 // sum returns the series before its reduction.
@@ -133,7 +139,7 @@ func (c *chebyshev) sum(s *series) *Product {
 		h := c.t[len(s.low.c)]
 		var p *Product
 		if s.high.value != nil {
-			p = c.Hadamard(h, s.high.value).Times(1, c.fine)
+			p = c.Hadamard(h, s.high.value).Times(1, c.coeffBits)
 		} else {
 			p = c.Hadamard(h, c.leaf(s.high))
 		}
@@ -143,19 +149,20 @@ func (c *chebyshev) sum(s *series) *Product {
 			all.Plus(p)
 		}
 	}
+
 	all.PlusSecret(c.Engine, c.leaf(s))
-	all.reach = 1.5 // of the sigmoid's parts: none is larger
-	return all.Keep(c.whole)
+	all.reach = 1.5 // bounds every partial series of the sigmoid
+	return all.Keep(c.valueBits)
 }
 
-// leaf returns a sum of a few odd terms.
+// leaf returns the sum of the odd terms of a leaf, which needs no communication.
 func (c *chebyshev) leaf(s *series) *Secret {
-	sum := c.secret(c.t[1].Rows, c.t[1].Cols, c.whole+c.fine, 0)
+	sum := c.newSecret(c.t[1].Rows, c.t[1].Cols, c.valueBits+c.coeffBits, 0)
 	for m := 1; m < len(s.c); m += 2 {
-		sum = c.Add(sum, c.Scale(c.t[m], s.c[m], c.fine))
+		sum = c.Add(sum, c.Scale(c.t[m], s.c[m], c.coeffBits))
 	}
 	return sum
 }
 
-// sigmoidBits returns the fraction bits of t and of the curve.
+// sigmoidBits returns the fractional bits of the sigmoid's argument and result.
 func (e *Engine) sigmoidBits() int { return (e.magnitude - 18) / 2 }

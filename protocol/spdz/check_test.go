@@ -24,10 +24,10 @@ func TestDividedProofTellsNothing(t *testing.T) {
 			if e.Self() == 3 {
 				last = true
 			}
-			if _, err = e.one(e.Hadamard(x, x)); err != nil {
+			if _, err = e.reduceOne(e.Hadamard(x, x)); err != nil {
 				return err
 			}
-			settled[e.Self()] = e.checker.settled[3]
+			settled[e.Self()] = e.checker.proofResults[3]
 			return e.Check()
 		}
 		report := runWith(3, Config{Threshold: 1}, interactivetest.Options{
@@ -72,7 +72,7 @@ func TestDividedDealingTellsNothing(t *testing.T) {
 			shapes := []Shape{{}, {1, 2}, {1, 2}, {1, 2}}
 			_, err := e.Input(shapes, []float64{0.5, 0.25}, 1)
 			if e.Self() == 3 {
-				own = e.checker.dealers[1]
+				own = e.checker.dealerResults[1]
 			}
 			return err
 		}
@@ -135,8 +135,8 @@ func TestAnotherNumberOfBeforeTellsNothing(t *testing.T) {
 	}
 	row, err := wide.Lagrange([]int{1, 2}, 0)
 	require.NoError(t, err)
-	factor := wide.NewExpander(seedOf("challenge", wide.Append(nil, weighted(row, coin[1:]))), 0).Element()
-	if opened := weighted(row, last[1:])[0]; opened == wide.Mul(factor, wide.Sub(shareOf(3), shareOf(4))) {
+	factor := wide.NewExpander(deriveSeed("challenge", wide.Append(nil, linearCombination(row, coin[1:]))), 0).Element()
+	if opened := linearCombination(row, last[1:])[0]; opened == wide.Mul(factor, wide.Sub(shareOf(3), shareOf(4))) {
 		t.Error("party 3 learns what share party 4 would have")
 	}
 }

@@ -10,15 +10,15 @@ import (
 	"consilium/sharing/wide"
 )
 
-// Checkpoint is what a party keeps of a training that may have to continue without another party. It has the party's shares of
-// the rows, the labels and the weights after an epoch. Whoever reads t+1 checkpoints can read the rows.
+// Checkpoint is a party's saved state of a training: its shares of the features, the labels and the weights after an epoch. Anyone
+// who obtains the checkpoints of t+1 parties can reconstruct the rows.
 type Checkpoint struct {
 	Party     int
 	Parties   int
 	Threshold int
-	Run       [32]byte // names the computation that the shares are of
-	Epoch     int      // behind
-	Rate      float64  // of the next
+	Run       [32]byte // session identifier of the computation that made the shares
+	Epoch     int      // number of completed epochs
+	Rate      float64  // learning rate of the next epoch
 	Shares    []Held
 }
 
@@ -36,6 +36,7 @@ func (c *Checkpoint) MarshalBinary() ([]byte, error) {
 	}
 	b = append(b, c.Run[:]...)
 	b = binary.LittleEndian.AppendUint64(b, math.Float64bits(c.Rate))
+
 	for _, h := range c.Shares {
 		for _, v := range []int{h.Rows, h.Cols, h.Bits} {
 			b = binary.LittleEndian.AppendUint32(b, uint32(v))
@@ -52,6 +53,7 @@ func (c *Checkpoint) UnmarshalBinary(data []byte) error {
 	if string(d.take(len(checkpointMagic))) != checkpointMagic {
 		return fmt.Errorf("decode checkpoint: unsupported version")
 	}
+
 	r := Checkpoint{
 		Party:     d.number(),
 		Parties:   d.number(),
@@ -65,6 +67,7 @@ func (c *Checkpoint) UnmarshalBinary(data []byte) error {
 		!(r.Rate > 0) || math.IsInf(r.Rate, 0) {
 		return fmt.Errorf("decode checkpoint: numbers out of range")
 	}
+
 	for range count {
 		h := Held{Rows: d.number(), Cols: d.number(), Bits: d.number()}
 		h.Reach = math.Float64frombits(d.word())
@@ -72,12 +75,14 @@ func (c *Checkpoint) UnmarshalBinary(data []byte) error {
 			!(h.Reach >= 0) || math.IsInf(h.Reach, 0) {
 			return fmt.Errorf("decode checkpoint: a matrix out of range")
 		}
+
 		h.Share = make([]wide.Element, h.Rows*h.Cols)
 		if err := wide.Decode(h.Share, d.take(wide.Size*len(h.Share))); err != nil {
 			return fmt.Errorf("decode checkpoint: %w", err)
 		}
 		r.Shares = append(r.Shares, h)
 	}
+
 	if len(d.rest) > 0 {
 		return fmt.Errorf("decode checkpoint: %d bytes too many", len(d.rest))
 	}
@@ -85,7 +90,7 @@ func (c *Checkpoint) UnmarshalBinary(data []byte) error {
 	return nil
 }
 
-// decoder reads fields from the front. failed stays set once a field was too short.
+// decoder reads fields from the front of its input. Past the end it returns zeros and sets failed.
 type decoder struct {
 	rest   cryptobyte.String
 	failed bool

@@ -8,8 +8,8 @@ import (
 	"consilium/sharing/wide"
 )
 
-// sumBits adds numbers mod 2^width, given as planes of that many words. While there are three or more, it turns three into two
-// (carry-save). It adds the last two with all carries at once (Sklansky 1960).
+// sumBits adds bit-sliced numbers mod 2^width. Carry-save adders reduce three summands to two until only two are left, which a
+// parallel-prefix adder then adds (Sklansky 1960).
 func (e *Engine) sumBits(list []bitShare, width, words int) (bitShare, error) {
 	for len(list) > 2 {
 		var x, y, z, next []bitShare
@@ -17,39 +17,43 @@ func (e *Engine) sumBits(list []bitShare, width, words int) (bitShare, error) {
 			x, y, z = append(x, list[0]), append(y, list[1]), append(z, list[2])
 			list = list[3:]
 		}
-		a, b, c := joined(x...), joined(y...), joined(z...)
+
+		a, b, c := concatBits(x...), concatBits(y...), concatBits(z...)
 		ac, bc := e.xor(a, c), e.xor(b, c)
 		carry, err := e.and(ac, bc)
 		if err != nil {
 			return nil, err
 		}
+
 		carry, sum := e.xor(carry, c), e.xor(ac, b)
 		for i := range x {
 			from, to := i*width*words, (i+1)*width*words
-			zero := e.bitShare(words)
-			next = append(next, sum.part(from, to), joined(zero, carry.part(from, to-words)))
+			zero := e.newBitShare(words)
+			next = append(next, sum.part(from, to), concatBits(zero, carry.part(from, to-words)))
 		}
 		list = append(next, list...)
 	}
 	if len(list) == 1 {
 		return list[0], nil
 	}
+
 	generate, err := e.and(list[0], list[1])
 	if err != nil {
 		return nil, err
 	}
+
 	half := e.xor(list[0], list[1])
 	carries, err := e.carries(generate, half, width, words)
 	if err != nil {
 		return nil, err
 	}
-	return e.xor(half, joined(e.bitShare(words), carries.part(0, (width-1)*words))), nil
+	return e.xor(half, concatBits(e.newBitShare(words), carries.part(0, (width-1)*words))), nil
 }
 
-// carries finds the carry out of each plane. It joins blocks of 1, 2, 4… planes, and the upper half of each takes the carry out
-// of the lower.
+// carries returns the carry out of every bit plane. It merges blocks of 1, 2, 4, … planes, in which the upper half takes the carry
+// out of the lower half.
 func (e *Engine) carries(generate, propagate bitShare, width, words int) (bitShare, error) {
-	g, p := joined(generate), joined(propagate)
+	g, p := concatBits(generate), concatBits(propagate)
 	for block := 1; block < width; block *= 2 {
 		var upper, lower []int
 		for plane := range width {
@@ -57,11 +61,13 @@ func (e *Engine) carries(generate, propagate bitShare, width, words int) (bitSha
 				upper, lower = append(upper, plane), append(lower, plane&^(block-1)-1)
 			}
 		}
+
 		pu := e.gather(p, upper, words)
-		products, err := e.and(joined(pu, pu), joined(e.gather(g, lower, words), e.gather(p, lower, words)))
+		products, err := e.and(concatBits(pu, pu), concatBits(e.gather(g, lower, words), e.gather(p, lower, words)))
 		if err != nil {
 			return nil, err
 		}
+
 		for i, plane := range upper {
 			for k := range g {
 				xorWords(g[k][plane*words:(plane+1)*words], products[k][i*words:(i+1)*words])
@@ -72,6 +78,7 @@ func (e *Engine) carries(generate, propagate bitShare, width, words int) (bitSha
 	return g, nil
 }
 
+// gather returns the listed bit planes of b.
 func (e *Engine) gather(b bitShare, list []int, words int) bitShare {
 	r := make(bitShare, len(b))
 	for k := range b {
@@ -82,12 +89,13 @@ func (e *Engine) gather(b bitShare, list []int, words int) bitShare {
 	return r
 }
 
-// Negative returns for each entry whether it is below zero: one or zero, without fraction bits. It takes 2 + ⌈log₂(bits)⌉ rounds
-// for all matrices together, if Prepare has run.
+// Negative returns, for every entry, a shared integer that is 1 if the entry is negative and 0 otherwise. After Prepare it takes
+// 2 + ⌈log₂(bits)⌉ rounds for all matrices together.
 func (e *Engine) Negative(list ...*Secret) ([]*Secret, error) {
 	if e.backend != nil {
 		return nil, ErrNoComparison
 	}
+
 	results := make([]*Secret, len(list))
 	if e.plain {
 		for i, s := range list {
@@ -95,37 +103,40 @@ func (e *Engine) Negative(list ...*Secret) ([]*Secret, error) {
 		}
 		return results, nil
 	}
-	numbers, width := e.flat(list)
+
+	numbers, width := e.flatten(list)
 	signs, err := e.sign(numbers, width)
 	if err != nil {
 		return nil, fmt.Errorf("compare: %w", err)
 	}
+
 	at := 0
 	for i, s := range list {
-		results[i] = e.secret(s.Rows, s.Cols, 0, 1)
+		results[i] = e.newSecret(s.Rows, s.Cols, 0, 1)
 		at += copy(results[i].share, signs[at:])
 	}
 	return results, nil
 }
 
-// sign returns 1 for each negative number, and 0 for the others.
+// sign returns shares of 1 for the negative numbers and of 0 for the others.
 func (e *Engine) sign(numbers *Secret, width int) ([]wide.Element, error) {
 	if e.active() {
-		signs, err := e.signNumbers(numbers, width)
+		signs, err := e.signArithmetic(numbers, width)
 		if err != nil {
 			return nil, err
 		}
 		return signs.share, nil
 	}
+
 	bits, err := e.signBits(numbers, width)
 	if err != nil {
 		return nil, err
 	}
-	return e.numbersOf(bits, numbers.Len())
+	return e.bitsToField(bits, numbers.Len())
 }
 
-// flat returns all entries as one column, and the bits of the widest, including its sign.
-func (e *Engine) flat(list []*Secret) (*Secret, int) {
+// flatten returns all entries as one column, and the bit length of the widest, including its sign bit.
+func (e *Engine) flatten(list []*Secret) (*Secret, int) {
 	width := 2
 	all := &Secret{Cols: 1}
 	for _, s := range list {
@@ -138,100 +149,110 @@ func (e *Engine) flat(list []*Secret) (*Secret, int) {
 	return all, width
 }
 
-// signBits opens m = x + r, and finds the sign of m − r from their low bits.
+// signBits returns replicated shares of the sign bits, with semi-honest security. It opens m = x + r and computes the top bit of
+// m − r mod 2^width with a binary circuit on the bits of r.
 func (e *Engine) signBits(x *Secret, width int) (bitShare, error) {
 	if width > e.magnitude {
 		return nil, &RangeError{Range{Name: "a comparison", Needed: width, Available: e.magnitude}}
 	}
-	h, err := e.takeHider(x.Len(), width)
+
+	h, err := e.takeMask(x.Len(), width)
 	if err != nil {
 		return nil, err
 	}
+
 	message := make([]wide.Element, len(x.share))
-	if e.sender() {
+	if e.isSender() {
 		wide.Accumulate(message, e.lagrange[e.self], x.share)
 	}
-	for _, r := range h.adds {
+	for _, r := range h.summands {
 		wide.AddTo(message, r[:len(message)])
 	}
 	m, err := e.openMasked(message)
 	if err != nil {
 		return nil, err
 	}
+
 	offset := wide.PowerOfTwo(e.magnitude) // 0 mod 2^width
 	for i := range m {
 		m[i] = wide.Add(m[i], offset)
 	}
 	low := make([]uint64, width*h.words)
-	planes(low, m, width)
+	bitSlice(low, m, width)
 	borrow, err := e.borrow(low[:(width-1)*h.words], h.low, width-1, h.words)
 	if err != nil {
 		return nil, err
 	}
+
 	top := h.low.part((width-1)*h.words, width*h.words)
 	return e.xorPublic(e.xor(top, borrow), low[(width-1)*h.words:]), nil
 }
 
-// borrow returns whether the public m is below the shared r. It joins neighbouring planes until one is left.
+// borrow returns shares of the bit [m < r] for a public m. It merges adjacent bit planes until one is left.
 func (e *Engine) borrow(m []uint64, r bitShare, width, words int) (bitShare, error) {
 	r = r.part(0, width*words)
 	not := make([]uint64, len(m))
 	for i := range m {
 		not[i] = ^m[i]
 	}
-	g := e.andPublic(r, not) // r is one and m zero here
-	p := e.xorPublic(r, not) // they are equal here
+	g := e.andPublic(r, not) // generate: r has a one where m has a zero
+	p := e.xorPublic(r, not) // propagate: the bits are equal
+
 	for width > 1 {
 		var upper, lower []int
 		for plane := 0; plane+1 < width; plane += 2 {
 			lower, upper = append(lower, plane), append(upper, plane+1)
 		}
+
 		pu := e.gather(p, upper, words)
-		products, err := e.and(joined(pu, pu), joined(e.gather(g, lower, words), e.gather(p, lower, words)))
+		products, err := e.and(concatBits(pu, pu), concatBits(e.gather(g, lower, words), e.gather(p, lower, words)))
 		if err != nil {
 			return nil, err
 		}
+
 		half := len(upper) * words
 		ng, np := e.xor(e.gather(g, upper, words), products.part(0, half)), products.part(half, 2*half)
 		if width%2 == 1 {
 			last := []int{width - 1}
-			ng, np = joined(ng, e.gather(g, last, words)), joined(np, e.gather(p, last, words))
+			ng, np = concatBits(ng, e.gather(g, last, words)), concatBits(np, e.gather(p, last, words))
 		}
 		g, p, width = ng, np, (width+1)/2
 	}
 	return g, nil
 }
 
-// additive returns this party's part of the exclusive or of all sets' numbers.
+// additive converts a replicated share to this party's share in a plain XOR sharing.
 func (e *Engine) additive(b bitShare) []uint64 {
 	sum := make([]uint64, len(b[0]))
-	for k, set := range e.mine {
-		if set.adds {
+	for k, set := range e.ownSets {
+		if set.designated {
 			xorWords(sum, b[k])
 		}
 	}
 	return sum
 }
 
+// negativeClear implements Negative in the clear.
 func (e *Engine) negativeClear(s *Secret) *Secret {
-	r := e.secret(s.Rows, s.Cols, 0, 1)
+	r := e.newSecret(s.Rows, s.Cols, 0, 1)
 	for i := range r.share {
 		v := s.value(i)
 		if v < 0 {
 			r.share[i] = wide.FromInt(1)
 		}
 		if s.err != nil && math.Abs(v) <= s.err[i] {
-			r.err[i] = 1 // on shares it may be the other
+			r.err[i] = 1 // on shares the sign may differ
 		}
 	}
 	return r
 }
 
-// AnyBeyond opens whether any entry of the matrices is beyond ±limit, and nothing else.
+// AnyBeyond reveals whether any entry of the matrices exceeds limit in absolute value, and nothing else.
 func (e *Engine) AnyBeyond(limit float64, list ...*Secret) (bool, error) {
 	if e.backend != nil {
 		return false, ErrNoComparison
 	}
+
 	var sides []*Secret
 	for _, s := range list {
 		sides = append(sides, e.AddConstant(s, limit), e.AddConstant(e.Negate(s), limit))
@@ -239,19 +260,22 @@ func (e *Engine) AnyBeyond(limit float64, list ...*Secret) (bool, error) {
 	if e.plain {
 		return slices.ContainsFunc(sides, e.anyNegative), nil
 	}
-	numbers, width := e.flat(sides)
+
+	numbers, width := e.flatten(sides)
 	if e.active() {
-		signs, err := e.signNumbers(numbers, width)
+		signs, err := e.signArithmetic(numbers, width)
 		if err != nil {
 			return false, fmt.Errorf("compare with a limit: %w", err)
 		}
-		return e.anyNumber(signs)
+		return e.openAnyNonZero(signs)
 	}
+
 	sign, err := e.signBits(numbers, width)
 	if err != nil {
 		return false, fmt.Errorf("compare with a limit: %w", err)
 	}
-	if tail := len(numbers.share) % 64; tail > 0 { // the last word's empty places
+
+	if tail := len(numbers.share) % 64; tail > 0 { // clear the padding of the last word
 		for k := range sign {
 			sign[k][len(sign[k])-1] &= 1<<tail - 1
 		}

@@ -62,7 +62,7 @@ func compareAll(e *Engine, values []float64, reach, limit float64) error {
 	if err != nil {
 		return err
 	}
-	beyond, rounded := false, math.Ldexp(fixed(limit, e.Fraction).Float(), -e.Fraction)
+	beyond, rounded := false, math.Ldexp(toFixed(limit, e.Fraction).Float(), -e.Fraction)
 	for i, v := range numbers {
 		if (v < 0) != (opened[i] == 1) || opened[i] != 0 && opened[i] != 1 {
 			return fmt.Errorf("%v negative: %v", v, opened[i])
@@ -83,9 +83,9 @@ func TestPreparedNumbersAreUsedOnce(t *testing.T) {
 		}
 		seen := map[uint64]bool{}
 		for range 6 { // 6·64 are more than were prepared
-			h, err := e.takeHider(64, 20)
+			h, err := e.takeMask(64, 20)
 			require.NoError(t, err)
-			for _, list := range h.adds {
+			for _, list := range h.summands {
 				for _, r := range list {
 					if seen[r.Lo] {
 						return errors.New("a mask came twice")

@@ -6,54 +6,59 @@ import (
 	"consilium/sharing/wide"
 )
 
-// signNumbers does the work of Negative where parties may lie. All bits are numbers, 0 or 1, and their products are checked as
-// all others are. It takes about 4·width products for a number. Bits of the passive engine take 10 bytes.
-func (e *Engine) signNumbers(x *Secret, width int) (*Secret, error) {
+// signArithmetic implements Negative with malicious security. It is the circuit of signBits on Shamir-shared bits, whose products
+// are proved like all others. A comparison costs about 4·width products, against 10 bytes in the passive engine.
+func (e *Engine) signArithmetic(x *Secret, width int) (*Secret, error) {
 	if width >= e.magnitude {
 		return nil, &RangeError{Range{Name: "a comparison", Needed: width, Available: e.magnitude}}
 	}
+
 	count := x.Len()
 	padded := (count + 63) / 64 * 64
-	c, err := e.takeCoins(padded / 64 * width)
+	c, err := e.takeDaBits(padded / 64 * width)
 	if err != nil {
 		return nil, err
 	}
+
+	// Open m = x + r, where the low bits of r are shared random bits and the rest is a bounded PRSS value.
 	bit := make([]*Secret, width)
-	hidden := e.secret(count, 1, 0, 0)
-	copy(hidden.share, x.share)
+	masked := e.newSecret(count, 1, 0, 0)
+	copy(masked.share, x.share)
 	for p := range bit {
 		bit[p] = c.numbers.Part(p*padded, p*padded+count)
-		wide.Accumulate(hidden.share, wide.PowerOfTwo(p), bit[p].share)
+		wide.Accumulate(masked.share, wide.PowerOfTwo(p), bit[p].share)
 	}
-	for _, k := range e.mine {
+	for _, k := range e.ownSets {
 		times := wide.Mul(k.weight, wide.PowerOfTwo(width))
-		for i := range hidden.share {
-			high := k.hiders.Below(e.magnitude + e.Hiding - width)
-			hidden.share[i] = wide.Add(hidden.share[i], wide.Mul(times, high))
+		for i := range masked.share {
+			high := k.comparisons.Below(e.magnitude + e.Hiding - width)
+			masked.share[i] = wide.Add(masked.share[i], wide.Mul(times, high))
 		}
 	}
-	m, err := e.openProven([]*Product{e.linear(hidden)}, make([]wide.Element, count))
+	m, err := e.openProven([]*Product{e.asProduct(masked)}, make([]wide.Element, count))
 	if err != nil {
 		return nil, err
 	}
 	for i := range m {
 		m[i] = wide.Add(m[i], wide.PowerOfTwo(e.magnitude))
 	}
-	borrow, err := e.borrowNumbers(m, bit[:width-1])
+
+	// The sign is the XOR of the top bits of m and r and the borrow out of the lower bits.
+	borrow, err := e.borrowArithmetic(m, bit[:width-1])
 	if err != nil {
 		return nil, err
 	}
-	top := e.flipped(bit[width-1], m, width-1)
-	sign, err := e.one(e.Hadamard(top, borrow).Times(-2, 0).PlusSecret(e, e.Add(top, borrow)))
+	top := e.xorPublicBit(bit[width-1], m, width-1)
+	sign, err := e.reduceOne(e.Hadamard(top, borrow).Times(-2, 0).PlusSecret(e, e.Add(top, borrow)))
 	if err != nil {
 		return nil, err
 	}
 	return sign.Within(1), nil
 }
 
-// flipped returns s⊕(bit p of m), for a public m.
-func (e *Engine) flipped(s *Secret, m []wide.Element, p int) *Secret {
-	r := e.secret(s.Rows, 1, 0, 1)
+// xorPublicBit returns s⊕(bit p of m), for a shared bit s and a public m.
+func (e *Engine) xorPublicBit(s *Secret, m []wide.Element, p int) *Secret {
+	r := e.newSecret(s.Rows, 1, 0, 1)
 	for i := range r.share {
 		b := wide.Element{Lo: bitOf(m[i], p)}
 		r.share[i] = wide.Add(b, wide.Mul(wide.Sub(wide.FromInt(1), wide.Add(b, b)), s.share[i]))
@@ -61,16 +66,17 @@ func (e *Engine) flipped(s *Secret, m []wide.Element, p int) *Secret {
 	return r
 }
 
-// borrowNumbers returns whether m is below the number with these bits.
-func (e *Engine) borrowNumbers(m []wide.Element, bit []*Secret) (*Secret, error) {
+// borrowArithmetic returns shares of [m < r], where bit holds the shared bits of r and m is taken mod 2^len(bit).
+func (e *Engine) borrowArithmetic(m []wide.Element, bit []*Secret) (*Secret, error) {
 	generate, propagate := make([]*Secret, len(bit)), make([]*Secret, len(bit))
 	for p, s := range bit {
-		generate[p] = e.secret(s.Rows, 1, 0, 1)
+		generate[p] = e.newSecret(s.Rows, 1, 0, 1)
 		for i := range m {
 			generate[p].share[i] = wide.Mul(wide.Element{Lo: 1 - bitOf(m[i], p)}, s.share[i])
 		}
-		propagate[p] = e.AddConstant(e.Negate(e.flipped(s, m, p)), 1).Within(1)
+		propagate[p] = e.AddConstant(e.Negate(e.xorPublicBit(s, m, p)), 1).Within(1)
 	}
+
 	for len(bit) > 1 {
 		half := len(bit) / 2
 		upper, g, p := make([]*Secret, half), make([]*Secret, half), make([]*Secret, half)
@@ -82,10 +88,11 @@ func (e *Engine) borrowNumbers(m []wide.Element, bit []*Secret) (*Secret, error)
 		if err != nil {
 			return nil, err
 		}
+
 		rows := len(m)
 		var nextG, nextP []*Secret
 		for i := range half {
-			// No bit both generates and propagates, so the two can be added.
+			// A block never both generates and propagates a borrow, so their OR is a sum.
 			nextG = append(nextG, e.Add(generate[2*i+1], list[0].Part(i*rows, (i+1)*rows)).Within(1))
 			nextP = append(nextP, list[1].Part(i*rows, (i+1)*rows))
 		}
@@ -104,21 +111,22 @@ func bitOf(v wide.Element, p int) uint64 {
 	return v.Lo >> p & 1
 }
 
-// anyNumber opens whether any of the numbers is not zero. It adds them up, each times a random number.
-func (e *Engine) anyNumber(numbers *Secret) (bool, error) {
+// openAnyNonZero reveals whether any of the numbers is non-zero, by opening their inner product with a secret random vector.
+func (e *Engine) openAnyNonZero(numbers *Secret) (bool, error) {
 	numbers = numbers.Within(0)
-	random, err := e.random(numbers.Rows)
+	random, err := e.randomSecret(numbers.Rows)
 	if err != nil {
 		return false, err
 	}
-	hidden, err := e.one(e.groupDots(numbers, random, numbers.Rows))
+	product, err := e.reduceOne(e.groupDots(numbers, random, numbers.Rows))
 	if err != nil {
 		return false, err
 	}
+
 	if err := e.Check(); err != nil {
 		return false, err
 	}
-	opened, err := e.openElements(hidden)
+	opened, err := e.openElements(product)
 	if err != nil {
 		return false, fmt.Errorf("open a comparison: %w", err)
 	}

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// PausedError says that too few parties are left to continue. No data is lost: training resumes when enough have returned.
+// PausedError reports that too few parties remain to continue. No data is lost: training resumes when enough have returned.
 type PausedError struct {
 	Left   int
 	Needed int
@@ -19,9 +19,9 @@ func (e *PausedError) Error() string {
 	return fmt.Sprintf("training pauses: %d parties are left, %d are needed; it resumes when enough are back", e.Left, e.Needed)
 }
 
-// ThresholdAfter returns the threshold with which the remaining parties continue from shares of another threshold. It is the same
-// if possible, and otherwise the largest possible. It is never below least, which the study signed, nor below 1. With fewer
-// parties the training pauses.
+// ThresholdAfter returns the threshold with which the left remaining parties can continue from shares of the given threshold. It
+// keeps the threshold if an honest majority allows that, and otherwise lowers it, but never below 1 or below least, the minimum
+// that the study signed. If too few parties remain, it returns a PausedError.
 func ThresholdAfter(left, threshold, least int, passive bool) (int, error) {
 	least = max(1, least)
 	now := min(threshold, (left-1)/2)
@@ -35,9 +35,9 @@ func ThresholdAfter(left, threshold, least int, passive bool) (int, error) {
 	return now, nil
 }
 
-// Continued is a training in the state of a checkpoint.
+// Continued is the state of a training, restored from a checkpoint.
 type Continued struct {
-	Kept    int // index among the checkpoints that were kept
+	Kept    int // index of that checkpoint among the arguments of Continue
 	Epoch   int
 	Rate    float64
 	X       *Secret
@@ -45,33 +45,33 @@ type Continued struct {
 	Weights Weights
 }
 
-// meet prepares a checkpoint. It checks everything computed so far, since a run that resumes from there does not. It also waits
-// until all parties have reached this point, so that none is ahead by more than one checkpoint. Where some parties send no sums
-// and there are no checks, this takes a message from each.
-func (e *Engine) meet() error {
+// syncForCheckpoint prepares a checkpoint. It verifies everything computed so far, because a resumed run will not. It also acts as
+// a barrier, so that no party gets more than one checkpoint ahead. That needs an extra round only if the engine is passive and some
+// parties are not senders.
+func (e *Engine) syncForCheckpoint() error {
 	if e.active() || e.plain || len(e.senders) == e.n {
 		return e.Check()
 	}
 	return e.Meet()
 }
 
-// Meet waits until all parties have reached this point.
+// Meet is a barrier: it returns when all parties have called it.
 func (e *Engine) Meet() error {
-	_, err := e.hear(nil)
+	_, err := e.exchangeAll(nil)
 	return err
 }
 
-// Apply sets the point from which the training continues.
+// Apply returns t set to resume at the epoch and the learning rate of c.
 func (c *Continued) Apply(t Training) Training {
 	t.First, t.Rate = c.Epoch, c.Rate
 	return t
 }
 
-// maxKept limits how many checkpoints a party announces.
-const maxKept = 8
+// maxAnnounced limits the number of checkpoints that a party announces.
+const maxAnnounced = 8
 
-// moment describes a checkpoint to the other parties.
-type moment struct {
+// checkpointID identifies a checkpoint to the other parties.
+type checkpointID struct {
 	epoch     int
 	party     int
 	parties   int
@@ -79,59 +79,62 @@ type moment struct {
 	run       [32]byte
 }
 
-const momentSize = 4*4 + 32
+const checkpointIDSize = 4*4 + 32
 
-func (c *Checkpoint) moment() moment {
-	return moment{c.Epoch, c.Party, c.Parties, c.Threshold, c.Run}
+func (c *Checkpoint) id() checkpointID {
+	return checkpointID{c.Epoch, c.Party, c.Parties, c.Threshold, c.Run}
 }
 
-func (m moment) append(b []byte) []byte {
+func (m checkpointID) append(b []byte) []byte {
 	for _, v := range []int{m.epoch, m.party, m.parties, m.threshold} {
 		b = binary.LittleEndian.AppendUint32(b, uint32(v))
 	}
 	return append(b, m.run[:]...)
 }
 
-func decodeMoments(body []byte) (list []moment, ok bool) {
-	if len(body) == 0 || len(body)%momentSize != 0 || len(body) > maxKept*momentSize {
+func decodeCheckpointIDs(body []byte) (list []checkpointID, ok bool) {
+	if len(body) == 0 || len(body)%checkpointIDSize != 0 || len(body) > maxAnnounced*checkpointIDSize {
 		return nil, false
 	}
 	for d := (decoder{rest: body}); len(d.rest) > 0; {
-		list = append(list, moment{d.number(), d.number(), d.number(), d.number(), [32]byte(d.take(32))})
+		list = append(list, checkpointID{d.number(), d.number(), d.number(), d.number(), [32]byte(d.take(32))})
 	}
 	return list, true
 }
 
-// ErrBeginAnew says that each party has only a first checkpoint, and these belong to different computations. That happens when
-// parties crash repeatedly while they save it. No progress is lost.
+// ErrBeginAnew reports that the parties hold only initial checkpoints, none of them common to all. That happens when parties crash
+// repeatedly while saving the first one. The training can restart without losing progress.
 var ErrBeginAnew = errors.New("resume: the parties have no common computation yet")
 
-// Continue returns to the latest epoch of which every party holds a checkpoint of the same computation. kept has this party's, in
-// any order. Parties that stopped at slightly different times differ by one checkpoint, so each has to keep two.
+// Continue restores the latest epoch for which every party holds a checkpoint of the same computation. kept holds this party's
+// checkpoints in any order. Parties that stopped at slightly different times may be one checkpoint apart, so each must keep two.
 //
-// Shares of two computations do not fit together, even if they are of the same epoch. So Continue refuses a home that was
-// restored from an old copy. If there are other or fewer parties than at the checkpoint, they share their shares again. Masks
-// come from this computation's fresh seeds, so none is used twice, however often a training resumes.
+// Shares from different computations are incompatible even at the same epoch, so Continue rejects a home restored from an old
+// backup. If the parties or the threshold have changed since the checkpoint, the secrets are reshared. Masks come from this
+// computation's fresh seeds, so none is reused, however often a training resumes.
 func (e *Engine) Continue(kept ...*Checkpoint) (*Continued, error) {
 	var body []byte
 	for _, c := range kept {
-		body = c.moment().append(body)
+		body = c.id().append(body)
 	}
-	if len(kept) == 0 || len(kept) > maxKept {
+	if len(kept) == 0 || len(kept) > maxAnnounced {
 		return nil, errors.New("resume: no checkpoint; reshare to restore this party")
 	}
+
 	bodies, err := e.broadcast(body)
 	if err != nil {
 		return nil, fmt.Errorf("resume: %w", err)
 	}
-	all := make([][]moment, e.n+1)
+
+	all := make([][]checkpointID, e.n+1)
 	for party := 1; party <= e.n; party++ {
 		var ok bool
-		if all[party], ok = decodeMoments(bodies[party]); !ok {
+		if all[party], ok = decodeCheckpointIDs(bodies[party]); !ok {
 			return nil, &CheatError{Party: party, What: "sent a malformed list of checkpoints"}
 		}
 	}
-	chosen, before := common(all)
+
+	chosen, before := latestCommon(all)
 	if chosen != nil {
 		at, err := e.restore(kept[chosen[e.self]], before)
 		if err != nil {
@@ -140,21 +143,22 @@ func (e *Engine) Continue(kept ...*Checkpoint) (*Continued, error) {
 		at.Kept = chosen[e.self]
 		return at, nil
 	}
-	if !slices.ContainsFunc(slices.Concat(all...), func(m moment) bool { return m.epoch > 0 }) {
+
+	if !slices.ContainsFunc(slices.Concat(all...), func(m checkpointID) bool { return m.epoch > 0 }) {
 		return nil, ErrBeginAnew
 	}
 	return nil, fmt.Errorf("resume: no checkpoint is common to all: %s; a home was restored from an old copy, or is another study's",
-		epochsOf(all))
+		describeEpochs(all))
 }
 
-// common finds the latest checkpoint that all parties have. It returns its index in each list, and the parties' numbers at that
-// time.
-func common(all [][]moment) (chosen, before []int) {
-	latest := moment{epoch: -1}
+// latestCommon finds the latest checkpoint that all parties hold. It returns, by party, its index in that party's list and the
+// number that the party had at the time. Both are nil if there is none.
+func latestCommon(all [][]checkpointID) (chosen, before []int) {
+	latest := checkpointID{epoch: -1}
 	for _, m := range all[1] {
 		indexes, parties := []int{0}, []int{0}
 		for _, list := range all[1:] {
-			i := slices.IndexFunc(list, func(o moment) bool {
+			i := slices.IndexFunc(list, func(o checkpointID) bool {
 				return o.epoch == m.epoch && o.run == m.run && o.parties == m.parties && o.threshold == m.threshold
 			})
 			if i < 0 {
@@ -162,6 +166,7 @@ func common(all [][]moment) (chosen, before []int) {
 			}
 			indexes, parties = append(indexes, i), append(parties, list[i].party)
 		}
+
 		newer := m.epoch > latest.epoch || m.epoch == latest.epoch && string(m.run[:]) > string(latest.run[:])
 		if len(indexes) == len(all) && newer {
 			latest, chosen, before = m, indexes, parties
@@ -170,7 +175,7 @@ func common(all [][]moment) (chosen, before []int) {
 	return chosen, before
 }
 
-func epochsOf(all [][]moment) string {
+func describeEpochs(all [][]checkpointID) string {
 	var parts []string
 	for party, list := range all {
 		var epochs []string
@@ -184,15 +189,17 @@ func epochsOf(all [][]moment) string {
 	return strings.Join(parts, ", ")
 }
 
-// restore takes over the shares of a checkpoint.
+// restore imports the shares of a checkpoint, resharing them if the parties or the threshold have changed.
 func (e *Engine) restore(c *Checkpoint, before []int) (*Continued, error) {
 	if len(c.Shares) < 3 {
 		return nil, errors.New("resume: a checkpoint without rows, labels and weights")
 	}
+
 	same := c.Parties == e.n && c.Threshold == e.Threshold
 	for party := 1; party <= e.n; party++ {
 		same = same && before[party] == party
 	}
+
 	list := e.Resume(c.Shares...)
 	if !same {
 		var err error
@@ -200,6 +207,7 @@ func (e *Engine) restore(c *Checkpoint, before []int) (*Continued, error) {
 			return nil, err
 		}
 	}
+
 	return &Continued{
 		Epoch:   c.Epoch,
 		Rate:    c.Rate,

@@ -1,16 +1,20 @@
-// Package spdz computes on secret shares. Each party holds a share of matrices of fixed-point numbers, and models are trained on
-// them. It is ordinary code over an interactive.Channel.
+// Package spdz implements secure multiparty computation on matrices of fixed-point numbers, with the training of neural networks
+// and regressions built on it. Every party calls [New] on its interactive.Channel, and then the same methods of the [Engine] in the
+// same order.
 //
-// The sharing is Shamir's with threshold t among n ≥ 2t+1 parties (field: package sharing/wide). Sums are local. A product is
-// local too, of degree 2t, and costs one reduction. That opens m = xy + r, with r random and shared, and [xy] = m − [r].
-// Truncation is part of it: (m≫f) − [r≫f] is the result. A dot product of any length is one reduction, and all reductions of a
-// step share one round.
+// Values are Shamir-shared with threshold t among n ≥ 2t+1 parties, in the field of package sharing/wide. Addition is local. So is
+// multiplication, but it yields a sharing of degree 2t (a [Product]) that needs a degree reduction: the parties open m = xy + r for
+// a shared random mask r and set [xy] = m − [r]. Taking (m≫f) − [r≫f] instead truncates f fractional bits in the same step. A dot
+// product of any length needs one reduction, and independent reductions share one round.
 //
-// Everything prepared comes from seeds that every set of n−t parties shares (pseudo-random secret sharing: Cramer, Damgård, Ishai
-// 2005, "Share conversion, pseudorandom secret-sharing and applications to secure computation", and their section on bounded
-// integers). So the offline phase sends nothing, and there is no dealer. [r] and [r≫f] belong together by construction, whichever
-// party lies. It takes C(n, t) seeds, so n is at most 10.
+// All correlated randomness comes from pseudorandom secret sharing (PRSS), in which every set of n−t parties shares a seed (Cramer,
+// Damgård, Ishai 2005, "Share conversion, pseudorandom secret-sharing and applications to secure computation", with its section on
+// bounded integers). The masks therefore need neither messages nor a dealer, and no malicious party can make [r] and [r≫f]
+// inconsistent. The C(n, t) seeds limit n to 10.
 //
-// Each element of a Secret knows its fraction bits and its largest possible value. An operation whose result would not fit into
-// the field is refused before anything is sent.
+// The engine is secure with abort against t malicious parties, or against t semi-honest ones if Config.Passive is set. Package
+// dishonest supplies a [Backend] for a dishonest majority.
+//
+// Every [Secret] carries its number of fractional bits and a public bound on its absolute values, called its reach. An operation
+// whose result could outgrow its mask is refused before anything is sent. A range check is called a promise in the exported names.
 package spdz

@@ -22,4 +22,4 @@ func (c Training) InTheClear(t *testing.T, parties int, count int) (weights, bou
 }
 
 // PromiseTogether makes a promise about pre-activations, where all parties but one may deviate.
-func (e *Engine) PromiseTogether(t *Secret) error { return e.promiseTogether(t) }
+func (e *Engine) PromiseTogether(t *Secret) error { return e.checkRangeBatched(t) }

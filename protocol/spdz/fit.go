@@ -6,133 +6,138 @@ import (
 	"math"
 )
 
-// A regression of which only the end opens takes Newton's steps on shares. These are w ← w + H⁻¹g with g = Xᵀ(y−p) and H = XᵀDX,
-// which is iteratively reweighted least squares (McCullagh, Nelder 1989, 2.5). From w = 0 the first step is that of Böhning and
-// Lindsay (1988, "Monotonicity of quadratic-approximation algorithms"), because no D is above ¼. With their H in every step a fit
-// would take about 20 steps. This one takes eight.
+// A logistic regression that reveals only its result runs Newton's method on shares: w ← w + H⁻¹g with g = Xᵀ(y−p) and H = XᵀDX,
+// which is iteratively reweighted least squares (McCullagh, Nelder 1989, 2.5). At w = 0 all entries of D have their maximum ¼, so
+// the first step is that of Böhning and Lindsay (1988, "Monotonicity of quadratic-approximation algorithms"). Keeping their H
+// throughout would take about 20 steps; Newton's method takes eight.
 //
-// The ranges of all numbers hold whatever rows a liar shares. Weights and scores are promised to be small before anything is
-// computed with them. If a promise is broken, all that opens is random, and the fit ends without an answer.
+// All bounds hold whatever rows a malicious party shares, because weights and linear predictors (scores) are range-checked before
+// anything is computed from them. If a check fails, all later openings are blinded and the fit ends without a result.
 
 const (
-	fitSteps     = 8  // of a logistic regression; then one patient in 50 may have the event
-	columnBits   = 18 // fraction bits of columns with an average square of 1
-	weightBits   = 20 // of their weights
-	weightReach  = 5  // these are below 2⁵
-	scoreReach   = 4  // scores are below 2⁴: see sigmoidReach
-	finalBits    = 12
-	estimateBits = 25 // of a linear regression, whose standard errors can be tiny beside the range of the outcome
-	leastBits    = 9  // of a score that is promised to be small
+	fitSteps     = 8  // Newton steps of a logistic regression; enough for an event rate of 1 in 50
+	columnBits   = 18 // fractional bits of the standardised columns
+	weightBits   = 20 // fractional bits of their weights
+	weightExp    = 5  // these weights are below 2⁵
+	scoreExp     = 4  // scores are below 2⁴: see sigmoidReach
+	finalBits    = 12 // fractional bits of the variances
+	estimateBits = 25 // of a linear regression, whose standard errors can be tiny relative to the outcome's range
+	minScoreBits = 9  // fractional bits that a score needs for its range check
 )
 
-// ErrNoFit ends a fit that is not unique, or too far away. Nothing of it has opened.
+// ErrNoFit reports a fit that is not unique or has not converged. No estimate has been revealed.
 var ErrNoFit = errors.New("there is no unique fit, or it predicts some patients' outcomes with near certainty")
 
-// Fit has the coefficients of the columns of X, and their squared errors. In a linear regression the errors still have to be
-// multiplied by the variance of the residuals, whose squares add up to Residuals.
+// Fit holds the estimated coefficients and their variances. For a linear regression the variances must still be multiplied by the
+// residual variance, and Residuals is the residual sum of squares.
 type Fit struct {
 	Estimates []float64
 	Variances []float64
 	Residuals float64
 }
 
-// fitting is the state of a fit.
+// fitting is the state of a regression on shares.
 type fitting struct {
 	*Engine
 	Rows
-	scale   int     // bits that averages are shifted by
-	shrink  int     // and the Hessian, so that its trace is below 1
-	back    *Secret // from the weights to the coefficients
-	columns *Secret // X·back
-	turned  *Secret // the same, transposed
-	second  *Secret // derivatives
-	inverse *Secret
-	weights *Secret
-	rounded *Secret // the same with few bits
-	reach   int     // they are promised to be below 2^reach
-	moved   *Secret // the last step
+	scale      int     // sums over the patients are divided by 2^scale
+	shrink     int     // the Hessian is further divided by 2^shrink, so that its trace is below 1
+	transform  *Secret // T, which standardises the columns and maps weights to coefficients
+	columns    *Secret // X·T
+	transposed *Secret // (X·T)ᵀ
+	hessian    *Secret
+	inverse    *Secret
+	weights    *Secret
+	rounded    *Secret // the weights in low precision, for the range check
+	boundExp   int     // the weights must be below 2^boundExp
+	lastStep   *Secret
 }
 
-// fitting begins a fit. largest bounds the Hessian of one patient's loss.
-func (e *Engine) fitting(r Rows, largest float64) (*fitting, error) {
-	back, err := e.standardRows(r)
+// newFitting standardises the columns and starts at zero weights. largest bounds the second derivative of one patient's loss.
+func (e *Engine) newFitting(r Rows, largest float64) (*fitting, error) {
+	transform, err := e.standardiseRows(r)
 	if err != nil {
 		return nil, err
 	}
+
 	e.Name("columns of one size")
-	f := &fitting{Engine: e, Rows: r, scale: e.rowScale(r.Patients), back: back}
+	f := &fitting{Engine: e, Rows: r, scale: e.rowScale(r.Patients), transform: transform}
 	f.shrink = int(math.Ceil(math.Log2(1.1 * largest * float64(r.X.Cols))))
-	f.columns, err = e.one(e.MatMul(r.X, back).bounded(1.1 * math.Ldexp(1, (f.scale+1)/2)).Keep(columnBits))
+	f.columns, err = e.reduceOne(e.MatMul(r.X, transform).bounded(1.1 * math.Ldexp(1, (f.scale+1)/2)).Keep(columnBits))
 	if err != nil {
 		return nil, err
 	}
-	f.turned, f.weights = e.Transpose(f.columns), e.secret(r.X.Cols, 1, weightBits, 0)
-	f.rounded = e.secret(r.X.Cols, 1, 1, 0)
+
+	f.transposed, f.weights = e.Transpose(f.columns), e.newSecret(r.X.Cols, 1, weightBits, 0)
+	f.rounded = e.newSecret(r.X.Cols, 1, 1, 0)
 	return f, nil
 }
 
-// Logistic fits a logistic regression to rows whose columns vary. It takes about 220 rounds.
+// Logistic fits a logistic regression in about 220 rounds. No column but the intercept may be constant.
 func (e *Engine) Logistic(r Rows) (*Fit, error) {
-	f, err := e.fitting(r, 0.25)
+	f, err := e.newFitting(r, 0.25)
 	if err != nil {
 		return nil, err
 	}
-	if err := f.begin(); err != nil {
+	if err := f.firstSteps(); err != nil {
 		return nil, err
 	}
+
 	for step := range fitSteps - 1 {
 		gradient, err := f.derivatives()
 		if err == nil {
 			err = f.invert(step+2 < fitSteps)
 		}
 		if err == nil {
-			err = f.move(gradient, weightBits, weightReach)
+			err = f.step(gradient, weightBits, weightExp)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("step %d: %w", step+2, err)
 		}
 	}
-	return f.open(nil)
+	return f.revealFit(nil)
 }
 
 func (f *fitting) invert(rough bool) (err error) {
-	f.inverse, err = f.Invert(&Normal{size: f.back.Cols, steps: f.second}, rough)
+	f.inverse, err = f.Invert(&Normal{size: f.transform.Cols, steps: f.hessian}, rough)
 	return err
 }
 
-// average returns approximately the average over the patients.
-func (f *fitting) average(p *Product) *Product { return p.over(f.scale).bounded(1.1) }
+// average divides a sum over the patients by 2^scale, which is somewhat more than their number.
+func (f *fitting) average(p *Product) *Product { return p.divPow2(f.scale).bounded(1.1) }
 
-// curvature returns a sum of products of columns: the Hessian.
-func (f *fitting) curvature(a, b *Secret) *Product {
-	return f.average(f.MatMul(a, b)).over(f.shrink).Keep(f.stepBits())
+// hessianProduct returns a·b on the scale of the Hessian.
+func (f *fitting) hessianProduct(a, b *Secret) *Product {
+	return f.average(f.MatMul(a, b)).divPow2(f.shrink).Keep(f.stepBits())
 }
 
-// begin takes the first step, or the first three if there are offsets, with D = ¼ for all patients. Such a step never overshoots,
-// however large the offsets are.
-func (f *fitting) begin() error {
+// firstSteps takes one step with D = ¼ for all patients, or three if there are offsets. That D bounds the curvature, so the steps
+// never overshoot, however large the offsets are.
+func (f *fitting) firstSteps() error {
 	f.Name("derivatives")
-	list, err := f.Reduce(f.curvature(f.turned, f.columns).over(2), f.gradient(f.half()))
+	list, err := f.Reduce(f.hessianProduct(f.transposed, f.columns).divPow2(2), f.gradient(f.half()))
 	if err != nil {
 		return err
 	}
-	f.second = list[0]
+
+	f.hessian = list[0]
 	if err := f.invert(true); err != nil {
 		return err
 	}
 	if f.Offsets == nil {
-		return f.move(list[1], weightBits, weightReach)
+		return f.step(list[1], weightBits, weightExp)
 	}
+
 	for range 3 {
 		p, err := f.probabilities()
 		if err != nil {
 			return err
 		}
-		gradient, err := f.one(f.gradient(p))
+		gradient, err := f.reduceOne(f.gradient(p))
 		if err != nil {
 			return err
 		}
-		if err := f.move(gradient, weightBits, weightReach); err != nil {
+		if err := f.step(gradient, weightBits, weightExp); err != nil {
 			return err
 		}
 	}
@@ -140,82 +145,88 @@ func (f *fitting) begin() error {
 }
 
 // half returns a probability of ½ for every patient.
-func (f *fitting) half() *Secret { return f.AddConstant(f.secret(f.Y.Rows, 1, f.Y.Bits, 0), 0.5) }
+func (f *fitting) half() *Secret { return f.AddConstant(f.newSecret(f.Y.Rows, 1, f.Y.Bits, 0), 0.5) }
 
+// gradient returns the average of Xᵀ(y−p).
 func (f *fitting) gradient(p *Secret) *Product {
-	return f.average(f.MatMul(f.turned, f.Sub(f.Y, p))).Keep(meanBits)
+	return f.average(f.MatMul(f.transposed, f.Sub(f.Y, p))).Keep(meanBits)
 }
 
-// derivatives returns the first derivatives at the present weights, and keeps the second.
+// derivatives returns the gradient at the current weights and stores the Hessian.
 func (f *fitting) derivatives() (gradient *Secret, err error) {
 	p, err := f.probabilities()
 	if err != nil {
 		return nil, err
 	}
+
 	f.Name("derivatives")
 	list, err := f.Reduce(f.scaleRows(f.columns, p).Keep(columnBits), f.gradient(p))
 	if err != nil {
 		return nil, err
 	}
-	f.second, err = f.one(f.curvature(f.Transpose(list[0]), f.Sub(f.columns, list[0]))) // D is p(1−p)
+	f.hessian, err = f.reduceOne(f.hessianProduct(f.Transpose(list[0]), f.Sub(f.columns, list[0]))) // D is p(1−p)
 	return list[1], err
 }
 
-// probabilities returns the patients' probabilities of the event.
+// probabilities returns the fitted probabilities, after range-checking the weights and the scores.
 func (f *fitting) probabilities() (*Secret, error) {
 	f.Name("scores")
-	if few := f.scores(); f.squareBits(few.reach) < leastBits || few.bits+math.Ilogb(few.reach)+1 > f.magnitude {
-		if err := f.promised(); err != nil { // there is no room for scores of weights that could be large
+	if trial := f.scores(); f.squareBits(trial.reach) < minScoreBits || trial.bits+math.Ilogb(trial.reach)+1 > f.magnitude {
+		if err := f.checkRanges(); err != nil { // the scores of unchecked weights would not fit
 			return nil, err
 		}
 	}
-	few := f.scores()
-	list, err := f.Reduce(f.scores().Keep(f.sigmoidBits()), few.Keep(f.squareBits(few.reach)))
+
+	coarse := f.scores()
+	list, err := f.Reduce(f.scores().Keep(f.sigmoidBits()), coarse.Keep(f.squareBits(coarse.reach)))
 	if err != nil {
 		return nil, err
 	}
-	if err := f.promised(list[1]); err != nil {
+
+	if err := f.checkRanges(list[1]); err != nil {
 		return nil, err
 	}
 	return f.Sigmoid(list[0].Within(1))
 }
 
-// scores returns those of the patients, divided by sigmoidReach.
+// scores returns the linear predictors, divided by sigmoidReach.
 func (f *fitting) scores() *Product {
 	p := f.MatMul(f.columns, f.weights)
 	if f.Offsets != nil {
-		p.PlusSecret(f.Engine, f.Offsets.over(-offsetReach))
+		p.PlusSecret(f.Engine, f.Offsets.divPow2(-offsetExp))
 	}
-	return p.over(scoreReach)
+	return p.divPow2(scoreExp)
 }
 
-// squareBits returns how many fraction bits a number of that size may have, so that a promise about its square is possible.
+// squareBits returns the most fractional bits that a value of this bound may have, so that its square still fits in a range check.
 func (e *Engine) squareBits(reach float64) int {
-	return min(16, (e.magnitude-e.promiseUnits().bits-2*(math.Ilogb(reach)+1))/2)
+	return min(16, (e.magnitude-e.rangeUnits().bits-2*(math.Ilogb(reach)+1))/2)
 }
 
-// move takes a step. A later promise makes sure that the weights are below a power of two.
-func (f *fitting) move(gradient *Secret, bits, reach int) error {
+// step adds H⁻¹·gradient to the weights, with bits fractional bits. The next checkRanges bounds them by 2^reach.
+func (f *fitting) step(gradient *Secret, bits, reach int) error {
 	f.Name("step")
-	step := func() *Product {
+	delta := func() *Product {
 		largest := 1.1 * f.inverse.Reach * math.Sqrt(float64(gradient.Rows))
-		return f.MatMul(f.inverse, gradient).bounded(largest).over(f.shrink)
+		return f.MatMul(f.inverse, gradient).bounded(largest).divPow2(f.shrink)
 	}
-	few := f.squareBits(math.Ldexp(f.weights.Reach+step().reach, -reach)) - reach
-	list, err := f.Reduce(step().Keep(bits), step().Keep(few))
+
+	coarseBits := f.squareBits(math.Ldexp(f.weights.Reach+delta().reach, -reach)) - reach
+	list, err := f.Reduce(delta().Keep(bits), delta().Keep(coarseBits))
 	if err != nil {
 		return err
 	}
-	f.moved, f.weights, f.rounded, f.reach = list[0], f.Add(f.weights, list[0]), f.Add(f.rounded, list[1]), reach
+
+	f.lastStep, f.weights, f.rounded, f.boundExp = list[0], f.Add(f.weights, list[0]), f.Add(f.rounded, list[1]), reach
 	return nil
 }
 
-// promised makes the pending promises, and one that further numbers are within ±1.
-func (f *fitting) promised(others ...*Secret) error {
-	if f.weights.Reach > math.Ldexp(1, f.reach) {
-		others = append(others, f.rounded.over(f.reach))
-		f.weights, f.rounded = f.weights.Within(math.Ldexp(1, f.reach)), f.rounded.Within(math.Ldexp(1, f.reach))
-		f.moved = f.moved.Within(math.Ldexp(2, f.reach))
+// checkRanges range-checks the weights if they have changed, and checks that the other values lie in [−1, 1].
+func (f *fitting) checkRanges(others ...*Secret) error {
+	if f.weights.Reach > math.Ldexp(1, f.boundExp) {
+		others = append(others, f.rounded.divPow2(f.boundExp))
+		f.weights, f.rounded = f.weights.Within(math.Ldexp(1, f.boundExp)), f.rounded.Within(math.Ldexp(1, f.boundExp))
+		f.lastStep = f.lastStep.Within(math.Ldexp(2, f.boundExp))
 	}
 	if len(others) == 0 {
 		return nil
@@ -223,19 +234,20 @@ func (f *fitting) promised(others ...*Secret) error {
 	return f.Promise(others...)
 }
 
-// open opens the coefficients and their errors. Before that, the last step has to be smaller than a quarter of an error, and the
-// inverse has to be valid.
-func (f *fitting) open(residuals *Product) (*Fit, error) {
-	if err := f.promised(); err != nil {
+// revealFit reveals the coefficients and their variances. It first range-checks that the last step was below a quarter of a
+// standard error and that the inverse of the Hessian is accurate, and returns ErrNoFit if any range check has failed.
+func (f *fitting) revealFit(residuals *Product) (*Fit, error) {
+	if err := f.checkRanges(); err != nil {
 		return nil, err
 	}
+
 	f.Name("coefficients")
-	k := f.back.Cols
+	k := f.transform.Cols
 	products := []*Product{
-		f.MatMul(f.second, f.inverse).bounded(1.1).Keep(restBits),
-		f.linear(f.Scale(f.moved, 2, 0).over(-f.scale / 2)).Keep(f.squareBits(2 * math.Ldexp(f.moved.Reach, f.scale/2))),
-		f.MatMul(f.back, f.weights).Keep(max(weightBits, min(estimateBits, f.weights.Bits))),
-		f.MatMul(f.inverse, f.Transpose(f.back)).Keep(finalBits),
+		f.MatMul(f.hessian, f.inverse).bounded(1.1).Keep(residualBits),
+		f.asProduct(f.Scale(f.lastStep, 2, 0).divPow2(-f.scale / 2)).Keep(f.squareBits(2 * math.Ldexp(f.lastStep.Reach, f.scale/2))),
+		f.MatMul(f.transform, f.weights).Keep(max(weightBits, min(estimateBits, f.weights.Bits))),
+		f.MatMul(f.inverse, f.Transpose(f.transform)).Keep(finalBits),
 	}
 	if residuals != nil {
 		products = append(products, residuals)
@@ -244,39 +256,45 @@ func (f *fitting) open(residuals *Product) (*Fit, error) {
 	if err != nil {
 		return nil, err
 	}
-	left := f.Scale(f.AddConstant(f.entries(list[0], diagonalOf(k)...), -1), 4*float64(k), 0)
-	few, err := f.one(f.linear(left).Keep(f.squareBits(left.Reach)))
+
+	// The diagonal of H·H⁻¹ − I must be small.
+	residual := f.Scale(f.AddConstant(f.entries(list[0], diagonalOf(k)...), -1), 4*float64(k), 0)
+	coarse, err := f.reduceOne(f.asProduct(residual).Keep(f.squareBits(residual.Reach)))
 	if err != nil {
 		return nil, err
 	}
-	if err := f.Promise(list[1], few); err != nil {
+	if err := f.Promise(list[1], coarse); err != nil {
 		return nil, err
 	}
+
 	f.Name("errors")
-	open, back, half, combine := []*Secret{list[2], nil}, f.back, list[3], newCombination(f.Combine)
+	outputs, transform, half, combine := []*Secret{list[2], nil}, f.transform, list[3], newCombination(f.Combine)
 	if f.Combine != nil {
-		if open[0], back, half, err = f.combined(combine, list[2], list[3]); err != nil {
+		if outputs[0], transform, half, err = f.applyCombination(combine, list[2], list[3]); err != nil {
 			return nil, err
 		}
 	}
 
-	open = append(open, list[4:]...)
-	if open[1], err = f.one(f.groupDots(f.column(back), f.column(f.Transpose(half)), k).Keep(finalBits)); err != nil {
+	outputs = append(outputs, list[4:]...)
+	if outputs[1], err = f.reduceOne(f.groupDots(f.column(transform), f.column(f.Transpose(half)), k).Keep(finalBits)); err != nil {
 		return nil, err
 	}
+
 	if broken, err := f.Broken(); err != nil {
 		return nil, err
 	} else if broken {
 		return nil, ErrNoFit
 	}
+
 	if f.Told != nil {
 		k = len(f.Told)
-		open[0], open[1] = f.Select(open[0], f.Told), f.Select(open[1], f.Told)
+		outputs[0], outputs[1] = f.Select(outputs[0], f.Told), f.Select(outputs[1], f.Told)
 	}
-	opened, err := f.Open(f.Stack(open...))
+	opened, err := f.Open(f.Stack(outputs...))
 	if err != nil {
 		return nil, err
 	}
+
 	fit := &Fit{Estimates: opened[:k], Variances: opened[k : 2*k]}
 	for j := range fit.Variances {
 		fit.Variances[j] = math.Ldexp(fit.Variances[j], -f.scale-f.shrink)
@@ -290,7 +308,7 @@ func (f *fitting) open(residuals *Product) (*Fit, error) {
 	return fit, nil
 }
 
-// column returns all entries as one column.
+// column returns a view of all entries as one column.
 func (e *Engine) column(s *Secret) *Secret {
 	c := *s
 	c.Rows, c.Cols = s.Len(), 1

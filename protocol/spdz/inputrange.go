@@ -7,51 +7,53 @@ import (
 	"consilium/sharing/wide"
 )
 
-// rangeRows is the number of random sums of a dealer's numbers that are proved small. A number out of range is in half of them,
-// so it passes once in 2⁴⁰.
-const rangeRows = 40
+// subsetSums is the number of random subset sums of a dealer's inputs that are proved small. If an input is far out of range, each
+// sum is out of range with probability at least ½, so the proof passes with probability 2⁻⁴⁰.
+const subsetSums = 40
 
-// proveRanges makes sure that all shared numbers are small. Products are hidden by masks that fit small numbers. Without this
-// check, a party that shares 2¹⁰⁰ would see in the openings the numbers that it is multiplied with.
+// proveRanges proves that the inputs of all parties are small. The masks of later products hide only small values: without this
+// proof, a party that shares 2¹⁰⁰ could read from the openings whatever its input is multiplied by.
 //
-// The dealer shares the bits of forty random sums of its numbers. That they are bits, and give the sums, are claims for Check. A
-// dealer with N numbers below B proves them below 4·N·B.
+// Each dealer shares the bits of forty random subset sums of its inputs, and proves that they are bits and add up to those sums.
+// The proof has slack: for N inputs with the bound B it establishes the bound 4·N·B.
 func (e *Engine) proveRanges(own []wide.Element, list []*Secret) error {
-	if err := e.Check(); err != nil { // all have what was dealt
+	if err := e.Check(); err != nil { // the inputs must be fixed before the subsets are chosen
 		return err
 	}
-	coins, err := e.toss()
+	coins, err := e.tossChallenge()
 	if err != nil {
 		return err
 	}
+
 	dealt, sums := make([]*Secret, e.n+1), make([][]wide.Element, e.n+1)
-	var mine, ownSums []wide.Element
+	var ownBits, ownSums []wide.Element
 	for party := 1; party <= e.n; party++ {
 		width, offset := rangeWidth(list[party])
-		choices := make([]uint64, rangeRows*((list[party].Len()+63)/64))
+		choices := make([]uint64, subsetSums*((list[party].Len()+63)/64))
 		coins.Words(choices)
-		sums[party] = chosenSums(list[party].share, choices, offset)
-		dealt[party] = e.secret(rangeRows*width, 1, 0, 1)
+		sums[party] = sumSubsets(list[party].share, choices, offset)
+		dealt[party] = e.newSecret(subsetSums*width, 1, 0, 1)
 		switch {
 		case list[party].Len() == 0:
-			dealt[party] = e.secret(0, 1, 0, 1)
+			dealt[party] = e.newSecret(0, 1, 0, 1)
 		case party == e.self:
-			ownSums = chosenSums(own, choices, offset)
-			mine = bitsOf(ownSums, width)
+			ownSums = sumSubsets(own, choices, offset)
+			ownBits = bitsOf(ownSums, width)
 		}
 	}
-	if err := e.shareOut(mine, dealt); err != nil {
+
+	if err := e.dealShares(ownBits, dealt); err != nil {
 		return err
 	}
-	if err := e.proveBits(mine, ownSums, dealt, sums); err != nil {
+	if err := e.proveBits(ownBits, ownSums, dealt, sums); err != nil {
 		return err
 	}
 	return e.Check()
 }
 
-// PromiseRows is a range check that no party has shared much too large rows. The sums above only bound all numbers of a party
-// together. Here the length of each row may be three times its maximum. With a Backend each number has been checked, and a
-// passive engine trusts.
+// PromiseRows range-checks the norm of every row, which may be up to about three times what the bound of its entries allows. That
+// removes most of the slack of the proof in Input. It does nothing in a passive engine, or on a Backend, which bounds each input
+// separately.
 func (e *Engine) PromiseRows(list ...*Secret) error {
 	if e.Passive || e.Dishonest {
 		return nil
@@ -62,6 +64,7 @@ func (e *Engine) PromiseRows(list ...*Secret) error {
 		if s.Len() == 0 {
 			continue
 		}
+
 		flat := *s
 		flat.Rows, flat.Cols = s.Len(), 1
 		p := e.groupDots(&flat, &flat, s.Cols)
@@ -69,23 +72,26 @@ func (e *Engine) PromiseRows(list ...*Secret) error {
 		exponent = max(0, exponent) + 2
 		lengths = append(lengths, p.Times(math.Ldexp(1, -exponent), exponent))
 	}
+
 	if len(lengths) == 0 {
 		return nil
 	}
-	if err := e.promise(lengths); err != nil {
+	if err := e.checkAtMostOne(lengths); err != nil {
 		return err
 	}
+
 	if broken, err := e.Broken(); err != nil || !broken {
 		return err
 	}
 	return &CheatError{What: "shared rows out of range"}
 }
 
-// proveBits proves, for each party, that it has dealt bits, and that they give the sums. The claims are about the values at 0.
+// proveBits runs every dealer's proof that it has shared bits, and that they add up to its subset sums. The claims are about the
+// values at 0.
 //
-// Challenges come only from the dealer's own messages. Whether all parties received the same from the others in this round is not
-// yet known. With different challenges, an honest proof would become a function of the proved numbers. No cover hides it here,
-// and Check would publish it.
+// A proof's challenges depend on no other party's message of this round, since it is not yet known whether all parties received
+// those alike. With different challenges the result of an honest proof would be a function of the inputs, and Check would reveal
+// it, because it is not masked like the senders' results.
 func (e *Engine) proveBits(own, ownSums []wide.Element, dealt []*Secret, sums [][]wide.Element) error {
 	masks, proofs := make([][]wide.Element, e.n+1), make([][]wide.Element, e.n+1)
 	for party := 1; party <= e.n; party++ {
@@ -94,42 +100,46 @@ func (e *Engine) proveBits(own, ownSums []wide.Element, dealt []*Secret, sums []
 			masks[party] = e.proofMasks(party, 0, len(proofs[party]))
 		}
 	}
-	told := e.checker.dealt[e.self]
-	told.absorb(e.self, nil)
-	if len(proofs[e.self]) > 0 { // before others are waited for
-		e.tell(wide.Append(nil, e.prove(&told, e.claimBits(own, ownSums, &told), masks[e.self])))
+
+	ownTranscript := e.checker.dealt[e.self]
+	ownTranscript.absorb(e.self, nil)
+	if len(proofs[e.self]) > 0 { // send before waiting for the others
+		e.sendAll(wide.Append(nil, e.prove(&ownTranscript, e.claimBits(own, ownSums, &ownTranscript), masks[e.self])))
 	}
-	settled := make([]wide.Element, e.n+1)
+
+	results := make([]wide.Element, e.n+1)
 	for party := 1; party <= e.n; party++ {
 		if len(proofs[party]) == 0 {
 			continue
 		}
-		t := told
+
+		t := ownTranscript
 		if party != e.self {
 			t = e.checker.dealt[party]
 			t.absorb(party, nil)
 			if err := e.receiveElements(party, proofs[party]); err != nil {
 				return err
 			}
-			settled[party] = e.verify(party, &t, e.claimBits(dealt[party].share, sums[party], &t), masks[party], proofs[party])
+			results[party] = e.verify(party, &t, e.claimBits(dealt[party].share, sums[party], &t), masks[party], proofs[party])
 		}
 		e.checker.view.absorb(party, t[:])
 	}
-	e.settle(e.checker.dealers, settled)
+
+	e.accumulateResults(e.checker.dealerResults, results)
 	return nil
 }
 
-// rangeWidth returns how many bits a sum of some of the numbers has, and the offset that makes it positive.
+// rangeWidth returns the bit length of a subset sum of the entries of s, and the offset that makes such a sum non-negative.
 func rangeWidth(s *Secret) (width int, offset wide.Element) {
-	most := math.Ceil(math.Ldexp(s.Reach, s.Bits)) * float64(max(1, s.Len()))
-	_, exponent := math.Frexp(most)
+	bound := math.Ceil(math.Ldexp(s.Reach, s.Bits)) * float64(max(1, s.Len()))
+	_, exponent := math.Frexp(bound)
 	return exponent + 1, wide.PowerOfTwo(exponent)
 }
 
-// chosenSums returns sums of the chosen numbers, one for each row of choices, plus the offset.
-func chosenSums(numbers []wide.Element, choices []uint64, offset wide.Element) []wide.Element {
-	words := len(choices) / rangeRows
-	sums := make([]wide.Element, rangeRows)
+// sumSubsets returns offset plus a subset sum of numbers for each row of choices, which is a bit mask.
+func sumSubsets(numbers []wide.Element, choices []uint64, offset wide.Element) []wide.Element {
+	words := len(choices) / subsetSums
+	sums := make([]wide.Element, subsetSums)
 	for row := range sums {
 		sums[row] = offset
 		for w, word := range choices[row*words : (row+1)*words] {
@@ -144,6 +154,7 @@ func chosenSums(numbers []wide.Element, choices []uint64, offset wide.Element) [
 	return sums
 }
 
+// bitsOf returns the low width bits of each number, least significant first.
 func bitsOf(numbers []wide.Element, width int) []wide.Element {
 	var list []wide.Element
 	for _, v := range numbers {
@@ -154,13 +165,14 @@ func bitsOf(numbers []wide.Element, width int) []wide.Element {
 	return list
 }
 
-// claimBits claims b·(b−1) = 0 for all bits, and Σ 2ᵖ·b = sum for each row.
+// claimBits returns a random linear combination of the claims b·(b−1) = 0 for every bit and Σ 2ᵖ·bₚ = sum for every subset sum.
 func (e *Engine) claimBits(bit, sums []wide.Element, t *transcript) claim {
 	x := wide.NewExpander(t.seed(), 0)
 	c := claim{a: make([]wide.Element, len(bit)), b: make([]wide.Element, len(bit))}
 	for i, v := range bit {
 		c.a[i], c.b[i] = wide.Mul(e.coefficient(x.Element()), v), wide.Sub(v, wide.FromInt(1))
 	}
+
 	width := len(bit) / len(sums)
 	for row, sum := range sums {
 		for p := range width {

@@ -8,69 +8,73 @@ import (
 	"consilium/sharing/wide"
 )
 
-// Streams of a seed that a set shares, one for each use.
+// Stream numbers that separate the uses of a PRSS set's seed.
 const (
-	streamMasks   = iota // numbers that hide a product that is truncated
-	streamUniform        // random secrets
-	streamBits           // words
-	streamHiders         // numbers that hide one that is compared
+	streamMasks       = iota // bounded masks for truncation
+	streamUniform            // uniform field elements
+	streamBits               // random bits
+	streamComparisons        // bounded masks for comparisons
 )
 
-// Streams of a seed that two parties share.
+// Stream numbers that separate the uses of a pairwise seed.
 const (
 	streamZeros = iota
 	streamZeroBits
 )
 
-// keyed is a set with its streams.
-type keyed struct {
+// keyedSet is a PRSS set that contains this party, with its seed and pseudorandom streams.
+type keyedSet struct {
 	*subset
-	index   int
-	seed    [wide.SeedSize]byte
-	masks   *wide.Expander
-	uniform *wide.Expander
-	bits    *wide.Expander
-	hiders  *wide.Expander
-	adds    bool           // this party adds the set's number where one of it must
-	scaled  []wide.Element // weight, by the party or 0 at whose place the set's polynomial is to be 1
+	index       int
+	seed        [wide.SeedSize]byte
+	masks       *wide.Expander
+	uniform     *wide.Expander
+	bits        *wide.Expander
+	comparisons *wide.Expander
+	designated  bool           // this party is the one member that adds the set's value to an additive sharing
+	scaled      []wide.Element // by x, 0 or a member: weight, with the set's polynomial normalised to 1 at x
 }
 
-// pairKeys has the streams that this party shares with one other.
+// pairKeys holds the streams from which this party and one other draw sharings of zero.
 type pairKeys struct {
 	zeros    *wide.Expander
 	zeroBits *wide.Expander
 }
 
-// exchangeKeys draws all seeds. Each member of a set contributes to its seed, so a seed is fresh if one member is honest. The
-// members then compare their seeds. Each party also sends all others a random number of its own, and these name the computation.
+// exchangeKeys generates the seeds of all PRSS sets and of all pairs. Every member of a set contributes to its seed, so the seed is
+// fresh if one member is honest. Each party also sends a nonce, and the hash of all nonces is the session identifier.
 func (e *Engine) exchangeKeys() error {
-	own := e.drawSeeds(e.private)
-	name := own[len(e.sets)+e.self][:]
-	to, names := make([][]byte, e.n+1), make([][]byte, e.n)
+	contributions := e.drawSeeds(e.private)
+	nonce := contributions[len(e.sets)+e.self][:]
+	to, nonces := make([][]byte, e.n+1), make([][]byte, e.n)
 	for j := 1; j <= e.n; j++ {
-		to[j] = append(append([]byte(nil), name...), own[len(e.sets)+j][:]...)
+		to[j] = append(append([]byte(nil), nonce...), contributions[len(e.sets)+j][:]...)
 		for i := range e.sets {
 			if s := &e.sets[i]; s.has(e.self) && s.has(j) {
-				to[j] = append(to[j], own[i][:]...)
+				to[j] = append(to[j], contributions[i][:]...)
 			}
 		}
 	}
+
 	from, err := e.exchange(to)
 	if err != nil {
 		return err
 	}
+
 	for j := 1; j <= e.n; j++ {
-		if len(from[j]) != wide.SeedSize*(2+e.common(j)) {
+		if len(from[j]) != wide.SeedSize*(2+e.commonSets(j)) {
 			return &CheatError{Party: j, What: "sent seeds of another length"}
 		}
-		names[j-1], from[j] = from[j][:wide.SeedSize], from[j][wide.SeedSize:]
+		nonces[j-1], from[j] = from[j][:wide.SeedSize], from[j][wide.SeedSize:]
 	}
-	e.run = seedOf("run", names...)
+
+	e.run = deriveSeed("run", nonces...)
 	e.checker.view = e.run
-	return e.deriveKeys(own, from)
+	return e.deriveKeys(contributions, from)
 }
 
-// drawSeeds draws what a party contributes to the seed of each set, and of each pair.
+// drawSeeds draws a party's contribution to the seed of each set, followed by its contribution for each party. The entry for the
+// party itself is its nonce.
 func (e *Engine) drawSeeds(private *wide.Expander) [][wide.SeedSize]byte {
 	own := make([][wide.SeedSize]byte, len(e.sets)+e.n+1)
 	for i := range own {
@@ -79,8 +83,8 @@ func (e *Engine) drawSeeds(private *wide.Expander) [][wide.SeedSize]byte {
 	return own
 }
 
-// common returns the number of sets with this party and another.
-func (e *Engine) common(other int) int {
+// commonSets returns the number of sets that contain both this party and other.
+func (e *Engine) commonSets(other int) int {
 	count := 0
 	for i := range e.sets {
 		if e.sets[i].has(e.self) && e.sets[i].has(other) {
@@ -90,6 +94,8 @@ func (e *Engine) common(other int) int {
 	return count
 }
 
+// deriveKeys hashes the contributions into seeds, and then checks them against the other parties' seeds. from[j] holds party j's
+// contribution to the pairwise seed, followed by those to the common sets.
 func (e *Engine) deriveKeys(own [][wide.SeedSize]byte, from [][]byte) error {
 	e.pairs = make([]*pairKeys, e.n+1)
 	digests := make([][]byte, e.n+1)
@@ -97,21 +103,24 @@ func (e *Engine) deriveKeys(own [][wide.SeedSize]byte, from [][]byte) error {
 		if j == e.self {
 			continue
 		}
+
 		lower, higher := own[len(e.sets)+j][:], from[j][:wide.SeedSize]
 		if j < e.self {
 			lower, higher = higher, lower
 		}
-		pair := seedOf("pair", lower, higher)
-		e.pairs[j] = newPair(pair)
-		check := seedOf("check", pair[:])
+		pair := deriveSeed("pair", lower, higher)
+		e.pairs[j] = newPairKeys(pair)
+		check := deriveSeed("check", pair[:])
 		digests[j] = append(append(digests[j], e.run[:]...), check[:]...)
 		from[j] = from[j][wide.SeedSize:]
 	}
+
 	for i := range e.sets {
 		s := &e.sets[i]
 		if !s.has(e.self) {
 			continue
 		}
+
 		var parts [][]byte
 		for _, j := range s.members {
 			part := own[i][:]
@@ -120,47 +129,52 @@ func (e *Engine) deriveKeys(own [][wide.SeedSize]byte, from [][]byte) error {
 			}
 			parts = append(parts, part)
 		}
-		seed := seedOf("set", parts...)
-		e.mine = append(e.mine, e.newKeyed(s, i, seed))
-		check := seedOf("check", seed[:])
+
+		seed := deriveSeed("set", parts...)
+		e.ownSets = append(e.ownSets, e.newKeyedSet(s, i, seed))
+		check := deriveSeed("check", seed[:])
 		for _, j := range s.members {
 			digests[j] = append(digests[j], check[:]...)
 		}
 	}
+
 	e.findCrossTerms()
 	return e.compareKeys(digests)
 }
 
-// compareKeys makes sure that all members of a set have one seed. Numbers drawn from two seeds would not lie on one polynomial.
+// compareKeys checks that all members of each set derived the same seed. Shares drawn from different seeds would not lie on one
+// polynomial.
 func (e *Engine) compareKeys(digests [][]byte) error {
 	for j, text := range digests {
 		digest := sha256.Sum256(text)
 		digests[j] = digest[:]
 	}
-	heard, err := e.exchange(digests)
+
+	received, err := e.exchange(digests)
 	if err != nil {
 		return err
 	}
 	for j := 1; j <= e.n; j++ {
-		if subtle.ConstantTimeCompare(heard[j], digests[j]) != 1 {
+		if subtle.ConstantTimeCompare(received[j], digests[j]) != 1 {
 			return &CheatError{Party: j, What: "has another seed"}
 		}
 	}
 	return nil
 }
 
-func (e *Engine) newKeyed(s *subset, index int, seed [wide.SeedSize]byte) *keyed {
-	k := &keyed{
-		subset:  s,
-		index:   index,
-		seed:    seed,
-		adds:    s.members[0] == e.self,
-		scaled:  make([]wide.Element, e.n+1),
-		masks:   wide.NewExpander(seed, streamMasks),
-		uniform: wide.NewExpander(seed, streamUniform),
-		bits:    wide.NewExpander(seed, streamBits),
-		hiders:  wide.NewExpander(seed, streamHiders),
+func (e *Engine) newKeyedSet(s *subset, index int, seed [wide.SeedSize]byte) *keyedSet {
+	k := &keyedSet{
+		subset:      s,
+		index:       index,
+		seed:        seed,
+		designated:  s.members[0] == e.self,
+		scaled:      make([]wide.Element, e.n+1),
+		masks:       wide.NewExpander(seed, streamMasks),
+		uniform:     wide.NewExpander(seed, streamUniform),
+		bits:        wide.NewExpander(seed, streamBits),
+		comparisons: wide.NewExpander(seed, streamComparisons),
 	}
+
 	s.weight = s.weightOf(e.self, e.n)
 	k.scaled[0] = s.weight
 	for _, j := range s.members {
@@ -169,12 +183,13 @@ func (e *Engine) newKeyed(s *subset, index int, seed [wide.SeedSize]byte) *keyed
 	return k
 }
 
-func newPair(seed [wide.SeedSize]byte) *pairKeys {
+func newPairKeys(seed [wide.SeedSize]byte) *pairKeys {
 	return &pairKeys{zeros: wide.NewExpander(seed, streamZeros), zeroBits: wide.NewExpander(seed, streamZeroBits)}
 }
 
-// seedOf hashes the parts, all of one length, to a seed.
-func seedOf(purpose string, parts ...[]byte) (seed [wide.SeedSize]byte) {
+// deriveSeed hashes the parts to a seed, with purpose as domain separator. The parts are not delimited, so their lengths must be
+// fixed.
+func deriveSeed(purpose string, parts ...[]byte) (seed [wide.SeedSize]byte) {
 	h := sha256.New()
 	h.Write([]byte("consilium/spdz/" + purpose + "/1"))
 	for _, p := range parts {
@@ -184,8 +199,8 @@ func seedOf(purpose string, parts ...[]byte) (seed [wide.SeedSize]byte) {
 	return seed
 }
 
-// CheatError says that the computation stopped because of a message that the protocol cannot produce. Party is 0 if the sender
-// cannot be known.
+// CheatError reports an abort caused by a message that no honest party would send. Party is the sender, or 0 if the sender cannot
+// be identified.
 type CheatError struct {
 	Party int
 	What  string

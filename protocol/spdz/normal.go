@@ -7,79 +7,83 @@ import (
 	"consilium/sharing/wide"
 )
 
-// A regression takes steps H⁻¹g, with H the second and g the first derivatives of its loss. Both are sums over the parties, and
-// neither opens: H is inverted on shares.
+// A regression takes Newton steps H⁻¹g, where H is the Hessian and g the gradient of its loss. Both are sums over the parties and
+// stay secret, so H is inverted on shares.
 //
-// Each party shares a triangular factor L of its own part of H. So no liar can make H = Σ L·Lᵀ indefinite. Before anything is
-// computed with H, a range check makes sure that its trace is at most 1. Then no eigenvalue leaves [0, 1], and everything that
-// follows stays in a known range. That holds also if columns follow from others and H has no inverse.
+// Each party shares a Cholesky factor L of its summand, so no malicious party can make H = Σ L·Lᵀ indefinite. A range check bounds
+// the trace of H by 1 before H is used. All eigenvalues then lie in [0, 1], which bounds every later value, even if the columns are
+// collinear and H is singular.
 //
-// X ← z·X(2−z·M) and M ← z·M(2−z·M), from X = 1 and M = H, lead to X = H⁻¹ and M = 1 without a division. This is Schulz 1933 with
-// the factors z of Pan and Schreiber 1991 ("An improved Newton iteration for the generalized inverse of a matrix, with
-// applications"). It computes both sides at once, as in Goldschmidt's division (1964), which takes one round instead of two.
+// Starting from X = I and M = H, the iteration X ← z·X(2−z·M), M ← z·M(2−z·M) converges to X = H⁻¹ and M = I without a division.
+// This is the Newton–Schulz iteration (Schulz 1933) with the acceleration factors z of Pan and Schreiber (1991, "An improved Newton
+// iteration for the generalized inverse of a matrix, with applications"). Updating M along with X, as in Goldschmidt's division
+// (1964), takes one round per iteration instead of two.
 
-// weakest returns the smallest eigenvalue of H for which the steps are made. Along a weaker one X is too small.
-func weakest(size int) float64 { return 1 / (128 * max(16, float64(size))) }
+// minEigenvalue returns the smallest eigenvalue of H for which the iteration is run to convergence. In the direction of a smaller
+// one, X underestimates the inverse.
+func minEigenvalue(size int) float64 { return 1 / (128 * max(16, float64(size))) }
 
-// Errors that an inverse may have.
+// Relative errors allowed for an inverse.
 const (
-	roughly = 0.05
-	nearly  = 1e-4
+	roughTolerance = 0.05
+	fineTolerance  = 1e-4
 )
 
-// factorBits is the number of bits to which the factors z are rounded.
+// factorBits is the number of fractional bits of the acceleration factors z.
 const factorBits = 3
 
-// goal says how exact an inverse has to be. Its relative error is at most rest, along eigenvalues from weakest on.
-type goal struct{ weakest, rest float64 }
+// accuracy requires a relative error of at most tolerance for all eigenvalues from minEigenvalue to 1.
+type accuracy struct{ minEigenvalue, tolerance float64 }
 
-// pace returns the factors z, and the largest possible X after each step.
-func (g goal) pace() (factors, reach []float64) {
+// schedule returns the acceleration factor z of every iteration, and a bound on X after it.
+func (g accuracy) schedule() (factors, reach []float64) {
 	x := 1.0
-	for a := g.weakest; 1-a > g.rest; {
+	for a := g.minEigenvalue; 1-a > g.tolerance; {
 		z := math.Floor(math.Ldexp(2/(1+a), factorBits)) / (1 << factorBits)
 		a = z * a * (2 - z*a)
-		x *= 2 * z // along an eigenvalue of 0
+		x *= 2 * z // the growth of X for an eigenvalue of 0
 		factors, reach = append(factors, z), append(reach, x)
 	}
 	return factors, reach
 }
 
-// Normal is a matrix H = Σ L·Lᵀ on shares, in the precisions that its inversion needs.
+// Normal is the shared matrix H = Σ L·Lᵀ of the normal equations, in the precisions that its inversion needs.
 type Normal struct {
 	size     int
-	steps    *Secret // for the steps
-	accurate *Secret // for Refine, if it was asked for
+	steps    *Secret // H with stepBits fractional bits, for Invert
+	accurate *Secret // H in higher precision, for Refine; nil unless requested
 }
 
-// Room returns a trace that a Normal may always have. A trace above 1 is always noticed.
+// Room returns the largest trace of a Normal that always passes the range check. A trace above 1 always fails.
 func (e *Engine) Room() float64 {
-	u := e.promiseUnits()
-	return float64(u.high+u.low-1) / float64(u.whole)
+	u := e.rangeUnits()
+	return float64(u.high+u.low-1) / float64(u.one)
 }
 
-// NormalFraction returns the number of fraction bits of factors and right sides.
+// NormalFraction returns the number of fractional bits for Cholesky factors and right-hand sides.
 func (e *Engine) NormalFraction() int { return e.magnitude / 2 }
 
-// stepBits returns the fraction bits of M, and inverseBits those of X.
+// stepBits returns the fractional bits of M in the Newton–Schulz iteration.
 func (e *Engine) stepBits() int { return e.magnitude/2 - factorBits*2 }
 
+// inverseBits returns the fractional bits of X, for a matrix with size columns.
 func (e *Engine) inverseBits(size int) int {
-	_, reach := goal{weakest(size), nearly}.pace()
+	_, reach := accuracy{minEigenvalue(size), fineTolerance}.schedule()
 	return e.magnitude - e.NormalFraction() - math.Ilogb(reach[len(reach)-1]*math.Sqrt(float64(size))) - 1
 }
 
-// Normal adds up L·Lᵀ of all parties. factors are by party from 1, and 0 is unused. Each is a column with the lower triangle row
-// by row, or nil if a party has none. own has this party's numbers in it. accurate is needed for Refine.
+// Normal returns Σ L·Lᵀ over all parties, in about six rounds. factors is indexed by party from 1. Each factor is a lower triangle
+// packed row by row into a column, or nil if the party has none. own holds this party's factor in the clear. accurate must be set
+// for Refine.
 //
-// The trace may be at most 1. This is a range check as in Promise: if it fails, all that opens afterwards is random. Normal takes
-// about six rounds.
+// The trace must be at most 1. It is range-checked as by Promise: if the check fails, all later openings are blinded.
 func (e *Engine) Normal(size int, factors []*Secret, own []float64, accurate bool) (*Normal, error) {
 	e.Name("second derivatives")
 	sum, err := e.sumOfSquares(size, factors, own)
 	if err != nil {
 		return nil, fmt.Errorf("invert the Hessian: %w", err)
 	}
+
 	products := []*Product{sum(e.stepBits())}
 	if accurate {
 		products = append(products, sum(e.NormalFraction()))
@@ -88,28 +92,31 @@ func (e *Engine) Normal(size int, factors []*Secret, own []float64, accurate boo
 	if err != nil {
 		return nil, err
 	}
+
 	if e.backend != nil {
 		for i, r := range results {
 			results[i] = e.mirrored(r, size)
 		}
 	}
+
 	n := &Normal{size: size, steps: results[0]}
 	if accurate {
 		n.accurate = results[1]
 	}
-	return n, e.promiseTrace(n.steps)
+	return n, e.checkTrace(n.steps)
 }
 
-// sumOfSquares returns Σ L·Lᵀ before it is truncated to that many bits. With a Backend it returns the lower triangle, in a
-// column.
+// sumOfSquares returns a function that builds the product Σ L·Lᵀ, to be truncated to keep fractional bits. On a Backend the product
+// is the packed lower triangle.
 func (e *Engine) sumOfSquares(size int, factors []*Secret, own []float64) (func(keep int) *Product, error) {
 	if e.backend != nil {
-		squares, err := e.squares(size, factors, own)
+		squares, err := e.verifiedSquares(size, factors, own)
 		if err != nil {
 			return nil, err
 		}
-		return func(keep int) *Product { return e.linear(squares).Keep(keep) }, nil
+		return func(keep int) *Product { return e.asProduct(squares).Keep(keep) }, nil
 	}
+
 	return func(keep int) *Product {
 		var all *Product
 		for _, f := range factors[1:] {
@@ -128,9 +135,9 @@ func (e *Engine) sumOfSquares(size int, factors []*Secret, own []float64) (func(
 	}, nil
 }
 
-// triangle returns the matrix of a lower triangle.
+// triangle unpacks a lower triangular matrix.
 func (e *Engine) triangle(packed *Secret, size int) *Secret {
-	l, at := e.secret(size, size, packed.Bits, packed.Reach), 0
+	l, at := e.newSecret(size, size, packed.Bits, packed.Reach), 0
 	for i := range size {
 		l.copyFrom(packed, i*size, at, i+1)
 		at += i + 1
@@ -138,53 +145,55 @@ func (e *Engine) triangle(packed *Secret, size int) *Secret {
 	return l
 }
 
-// promiseTrace makes sure that the trace, which is not negative, is at most 1.
-func (e *Engine) promiseTrace(h *Secret) error {
+// checkTrace range-checks that the trace of the positive semi-definite h is at most 1.
+func (e *Engine) checkTrace(h *Secret) error {
 	e.Name("promise")
-	trace := e.secret(1, 1, h.Bits, float64(e.n*h.Rows)) // of a liar's
-	each(trace, h, func(dst, src []wide.Element) {
+	trace := e.newSecret(1, 1, h.Bits, float64(e.n*h.Rows)) // the bound if parties are malicious
+	applyToShares(trace, h, func(dst, src []wide.Element) {
 		for i := range h.Rows {
 			dst[0] = wide.Add(dst[0], src[i*h.Cols+i])
 		}
 	})
-	return e.promiseShares(trace)
+	return e.checkUnitInterval(trace)
 }
 
-// promiseShares makes sure that numbers are between 0 and 1, within the error of truncation. Numbers up to Room always pass.
-func (e *Engine) promiseShares(column *Secret) error {
-	u := e.promiseUnits()
-	units, err := e.one(e.linear(e.Scale(column, float64(u.whole), 0)).Keep(0))
+// checkUnitInterval range-checks that all entries lie in [0, 1], up to the truncation error. Entries from 0 to Room always pass.
+func (e *Engine) checkUnitInterval(column *Secret) error {
+	u := e.rangeUnits()
+	units, err := e.reduceOne(e.asProduct(e.Scale(column, float64(u.one), 0)).Keep(0))
 	if err != nil {
 		return fmt.Errorf("range check: %w", err)
 	}
+
 	if e.plain {
-		return e.keepClear(units, u)
+		return e.recordViolationClear(units, u)
 	}
+
 	var factors []*Secret
 	for v := u.low; v <= u.high; v++ {
 		factors = append(factors, e.AddConstant(units, -float64(v)))
 	}
-	broken, err := e.zeroOrRandom(factors)
+	violation, err := e.zeroOrRandom(factors)
 	if err != nil {
 		return fmt.Errorf("range check: %w", err)
 	}
-	return e.keep(e.groupSums(broken, broken.Rows))
+	return e.recordViolation(e.groupSums(violation, violation.Rows))
 }
 
-// Invert returns H⁻¹ with a relative error of about 10⁻³, in eight rounds. With rough the error is a twentieth, which is enough
-// for a step that others follow, and it takes seven rounds.
+// Invert returns H⁻¹ with a relative error of about 10⁻³, in nine rounds for up to 16 columns. With rough it takes seven rounds and
+// the error is 5 %, which suffices for a Newton step that is not the last.
 func (e *Engine) Invert(n *Normal, rough bool) (*Secret, error) {
 	e.Name("inverse")
-	g := goal{weakest(n.size), nearly}
+	g := accuracy{minEigenvalue(n.size), fineTolerance}
 	if rough {
-		g.rest = roughly
+		g.tolerance = roughTolerance
 	}
-	return e.iterate(n.steps, n.size, g)
+	return e.newtonSchulz(n.steps, n.size, g)
 }
 
-// iterate inverts m, in the ranges that belong to matrices of size columns.
-func (e *Engine) iterate(m *Secret, size int, g goal) (*Secret, error) {
-	factors, reach := g.pace()
+// newtonSchulz inverts m, with the precision that suits a matrix with size columns.
+func (e *Engine) newtonSchulz(m *Secret, size int, g accuracy) (*Secret, error) {
+	factors, reach := g.schedule()
 	x := e.diagonal(m.Rows, e.inverseBits(size), 1)
 	for i, z := range factors {
 		q := e.Sub(e.diagonal(m.Rows, m.Bits, 2*z), e.Scale(m, z*z, 2*factorBits))
@@ -192,8 +201,9 @@ func (e *Engine) iterate(m *Secret, size int, g goal) (*Secret, error) {
 		products[0].reach = reach[i]
 		if i+1 < len(factors) {
 			products = append(products, e.MatMul(m, q).Keep(e.stepBits()))
-			products[1].reach = 1.01 // and what rounding adds
+			products[1].reach = 1.01 // allowing for rounding
 		}
+
 		results, err := e.Reduce(products...)
 		if err != nil {
 			return nil, fmt.Errorf("invert: %w", err)
@@ -205,7 +215,7 @@ func (e *Engine) iterate(m *Secret, size int, g goal) (*Secret, error) {
 	return x, nil
 }
 
-// diagonal returns v times the unit matrix.
+// diagonal returns v times the identity matrix.
 func (e *Engine) diagonal(size, fraction int, v float64) *Secret {
 	values := make([]float64, size*size)
 	for i := range size {
@@ -214,20 +224,20 @@ func (e *Engine) diagonal(size, fraction int, v float64) *Secret {
 	return e.Constant(size, size, fraction, values)
 }
 
-// moreBits is the number of bits that Remainder adds.
-const moreBits = 12
+// remainderBits is the number of bits of precision that Remainder adds.
+const remainderBits = 12
 
-// Remainder returns what rounding has removed from a right side, times 2¹². If there are many patients, the small difference of
-// large sums would be lost without it.
+// Remainder returns the error of rounding an entry of the gradient to fixed point, times 2¹². With many patients the pooled
+// gradient is a small difference of large sums, which would be lost without it.
 func (e *Engine) Remainder(g float64) float64 {
 	whole := math.RoundToEven(math.Ldexp(g, e.Fraction))
-	return math.Ldexp(g-math.Ldexp(whole, -e.Fraction), moreBits)
+	return math.Ldexp(g-math.Ldexp(whole, -e.Fraction), remainderBits)
 }
 
-// Towards returns the step X·g. g is the sum of the right sides, and remainders that of their remainders, which may be empty. All
-// are columns.
+// Towards returns the Newton step X·g. g is the pooled gradient, and remainders the sum of the parties' values of Remainder, which
+// may be empty. Both are columns.
 func (e *Engine) Towards(x, g, remainders *Secret) (*Secret, error) {
-	both := e.secret(x.Cols, 2, g.Bits, 1) // one product of a matrix takes less than two of columns
+	both := e.newSecret(x.Cols, 2, g.Bits, 1) // one product with two columns is cheaper than two products
 	if remainders.Rows == 0 {
 		both = g
 	}
@@ -235,50 +245,55 @@ func (e *Engine) Towards(x, g, remainders *Secret) (*Secret, error) {
 		both.copyFrom(g, 2*i, i, 1)
 		both.copyFrom(remainders, 2*i+1, i, 1)
 	}
+
 	p := e.MatMul(x, both).Keep(g.Bits)
 	p.reach = x.Reach * math.Sqrt(float64(x.Rows))
-	result, err := e.one(p)
+	result, err := e.reduceOne(p)
 	if err != nil {
 		return nil, fmt.Errorf("step: %w", err)
 	}
+
 	if remainders.Rows == 0 {
 		return result, nil
 	}
 	columns := e.Transpose(result)
 	rest := e.Transpose(columns.Part(1, 2))
-	rest.Bits += moreBits
+	rest.Bits += remainderBits
 	return e.Add(e.Transpose(columns.Part(0, 1)), rest), nil
 }
 
-// restBits is the number of bits that the diagonal of 1 − H·X keeps.
-const restBits = 16
+// residualBits is the number of fractional bits of the diagonal of I − H·X.
+const residualBits = 16
 
-// Refine takes one more step of Newton's method, X + X(1 − H·X), in higher precision. After it the relative error of X is about
-// 10⁻⁷. rest is the rounded diagonal of 1 − H·X. Beyond RestLimit a column has no inverse, or it was not found. Refine takes two
-// rounds.
+// Refine takes one more Newton–Schulz step, X + X(I − H·X), in higher precision and two rounds. The relative error of the result is
+// about 10⁻⁷. rest is the rounded diagonal of the residual I − H·X. An entry above RestLimit means that H is singular or that the
+// iteration has not converged.
 func (e *Engine) Refine(n *Normal, x *Secret) (refined, rest *Secret, err error) {
 	e.Name("refine")
 	p := e.MatMul(n.accurate, x).Keep(e.magnitude - x.Bits - math.Ilogb(x.Reach) - 1)
 	p.reach = 1.01
-	hx, err := e.one(p)
+	hx, err := e.reduceOne(p)
 	if err != nil {
 		return nil, nil, err
 	}
+
 	r := e.Sub(e.diagonal(n.size, hx.Bits, 1), hx)
 	p = e.MatMul(x, r).PlusSecret(e, x).Keep(e.NormalFraction() - 4)
 	p.reach = x.Reach
-	diagonal := e.secret(n.size, 1, r.Bits, 1.01)
+
+	diagonal := e.newSecret(n.size, 1, r.Bits, 1.01)
 	for i := range n.size {
 		diagonal.copyFrom(r, i, i*n.size+i, 1)
 	}
-	results, err := e.Reduce(p, e.linear(diagonal).Keep(restBits))
+
+	results, err := e.Reduce(p, e.asProduct(diagonal).Keep(residualBits))
 	if err != nil {
 		return nil, nil, err
 	}
 	return results[0], results[1], nil
 }
 
-// RestLimit returns the largest rest of a valid inverse. The refined inverse is off by the square of rest, 10⁻⁶.
+// RestLimit returns the largest residual of a valid inverse. The error of the refined inverse is the square of the residual, 10⁻⁶.
 func (e *Engine) RestLimit() float64 {
-	return math.Ldexp(64, -restBits) + e.TruncationError(restBits)
+	return math.Ldexp(64, -residualBits) + e.TruncationError(residualBits)
 }

@@ -157,7 +157,7 @@ func TestInvertSingular(t *testing.T) {
 		}
 		return q
 	})
-	_, reach := goal{weakest(5), nearly}.pace()
+	_, reach := accuracy{minEigenvalue(5), fineTolerance}.schedule()
 	for _, v := range got.rough {
 		if got.broken || math.Abs(v) > reach[len(reach)-1] {
 			t.Errorf("the inverse has %v, broken %v", v, got.broken)

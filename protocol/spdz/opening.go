@@ -16,9 +16,11 @@ type Shape struct {
 	Cols int
 }
 
-// Input shares one matrix of every party. All know shapes, by party from 1, with 0 unused. values are this party's own, by rows,
-// and none is beyond reach. All parties prove that unless the engine is passive. Input takes one round, and 16 bytes an entry to
-// each other party. With the proof it takes six rounds.
+// Input secret-shares one matrix from every party. shapes is public and, like the result, indexed by party from 1. values holds
+// this party's matrix in row-major order, bounded by reach in absolute value. Unless the engine is passive, every party proves that
+// its input is small.
+//
+// Input sends 16 bytes per entry to each other party. It takes one round, or six with the range proof.
 func (e *Engine) Input(shapes []Shape, values []float64, reach float64) ([]*Secret, error) {
 	if e.plain {
 		return nil, fmt.Errorf("share inputs: in the clear, use Constant")
@@ -27,15 +29,17 @@ func (e *Engine) Input(shapes []Shape, values []float64, reach float64) ([]*Secr
 	if len(values) != own.Rows*own.Cols {
 		return nil, fmt.Errorf("share inputs: %d values for %d×%d", len(values), own.Rows, own.Cols)
 	}
+
 	secrets := make([]wide.Element, len(values))
 	for i, v := range values {
 		if !(math.Abs(v) <= reach) {
 			return nil, fmt.Errorf("share inputs: value %d is beyond %v", i, reach)
 		}
-		secrets[i] = fixed(v, e.Fraction)
+		secrets[i] = toFixed(v, e.Fraction)
 	}
+
 	if e.backend != nil {
-		return e.inputOn(shapes, secrets, reach)
+		return e.inputOnBackend(shapes, secrets, reach)
 	}
 	list, err := e.inputElements(shapes, secrets, e.Fraction, reach+math.Ldexp(0.5, -e.Fraction))
 	if err == nil && e.active() {
@@ -47,24 +51,26 @@ func (e *Engine) Input(shapes []Shape, values []float64, reach float64) ([]*Secr
 	return list, nil
 }
 
+// inputElements shares field elements without a range proof.
 func (e *Engine) inputElements(shapes []Shape, secrets []wide.Element, fraction int, reach float64) ([]*Secret, error) {
 	list := make([]*Secret, e.n+1)
 	for party := 1; party <= e.n; party++ {
-		list[party] = e.secret(shapes[party].Rows, shapes[party].Cols, fraction, reach)
+		list[party] = e.newSecret(shapes[party].Rows, shapes[party].Cols, fraction, reach)
 	}
+
 	if e.backend != nil {
-		return list, e.dealOn(shapes, secrets, list, 0)
+		return list, e.dealOnBackend(shapes, secrets, list, 0)
 	}
-	return list, e.shareOut(secrets, list)
+	return list, e.dealShares(secrets, list)
 }
 
-// Sum opens the sum of one list of integers of every party, and nothing else. All lists have one length, and their sums are below
-// 2^Magnitude.
+// Sum reveals the elementwise sum of one list of integers from every party, and nothing else. All lists must have the same length,
+// and the sums must be below 2^Magnitude.
 func (e *Engine) Sum(values []int64) ([]int64, error) {
 	return e.SumOf(slices.Repeat([]Shape{{len(values), 1}}, e.n+1), values)
 }
 
-// SumOf does the same where some parties share nothing. Their shapes are empty.
+// SumOf is Sum where some parties contribute nothing, which they show by an empty shape.
 func (e *Engine) SumOf(shapes []Shape, values []int64) ([]int64, error) {
 	secrets := make([]wide.Element, len(values))
 	for i, v := range values {
@@ -74,6 +80,7 @@ func (e *Engine) SumOf(shapes []Shape, values []int64) ([]int64, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if err := e.Check(); err != nil {
 		return nil, err
 	}
@@ -81,6 +88,7 @@ func (e *Engine) SumOf(shapes []Shape, values []int64) ([]int64, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open a sum: %w", err)
 	}
+
 	sums := make([]int64, len(opened))
 	for i, v := range opened {
 		var fits bool
@@ -91,14 +99,14 @@ func (e *Engine) SumOf(shapes []Shape, values []int64) ([]int64, error) {
 	return sums, nil
 }
 
-// shareOut deals this party's elements, and fills list with the shares of what each party deals. Each share comes from a random
-// secret that the dealer knows, from the seeds that it shares. The dealer sends all parties the difference. So no liar can deal
-// shares that lie on no polynomial of degree t.
-func (e *Engine) shareOut(secrets []wide.Element, list []*Secret) error {
-	before, off := e.checker.view, append([]wide.Element(nil), secrets...)
-	for dealer := 1; dealer <= e.n; dealer++ { // in one order everywhere
+// dealShares shares this party's secrets, and stores its shares of party j's input in list[j]. For each input the parties draw a
+// PRSS value from the sets that contain the dealer, who therefore knows it. The dealer sends everyone the difference between the
+// input and that value. A malicious dealer can only send different differences to different parties, which Check detects.
+func (e *Engine) dealShares(secrets []wide.Element, list []*Secret) error {
+	before, correction := e.checker.view, append([]wide.Element(nil), secrets...)
+	for dealer := 1; dealer <= e.n; dealer++ { // in the same order at every party
 		share := list[dealer].share
-		for _, k := range e.mine {
+		for _, k := range e.ownSets {
 			if !k.has(dealer) {
 				continue
 			}
@@ -106,29 +114,32 @@ func (e *Engine) shareOut(secrets []wide.Element, list []*Secret) error {
 				r := k.uniform.Element()
 				share[i] = wide.Add(share[i], wide.Mul(k.weight, r))
 				if dealer == e.self {
-					off[i] = wide.Sub(off[i], r)
+					correction[i] = wide.Sub(correction[i], r)
 				}
 			}
 		}
 	}
-	if len(off) > 0 {
-		e.tell(wide.Append(make([]byte, 0, wide.Size*len(off)), off))
+
+	if len(correction) > 0 {
+		e.sendAll(wide.Append(make([]byte, 0, wide.Size*len(correction)), correction))
 	}
+
 	for dealer := 1; dealer <= e.n; dealer++ {
 		share := list[dealer].share
-		told := off
+		received := correction
 		switch {
 		case len(share) == 0:
 			continue
 		case dealer != e.self:
-			told = make([]wide.Element, len(share))
-			if err := e.receiveElements(dealer, told); err != nil {
+			received = make([]wide.Element, len(share))
+			if err := e.receiveElements(dealer, received); err != nil {
 				return err
 			}
 		}
-		wide.AddTo(share, told)
+
+		wide.AddTo(share, received)
 		if e.active() {
-			body := wide.Append(nil, told)
+			body := wide.Append(nil, received)
 			e.checker.dealt[dealer] = before
 			e.checker.dealt[dealer].absorb(dealer, body)
 			e.checker.view.absorb(dealer, body)
@@ -138,12 +149,13 @@ func (e *Engine) shareOut(secrets []wide.Element, list []*Secret) error {
 	return nil
 }
 
-// Open shows all parties the numbers. Shares that do not lie on one polynomial of degree t are an error. With 2t+1 parties, t
-// liars cannot move theirs to another polynomial.
+// Open reveals the values to all parties, after a Check. It fails if the shares do not lie on one polynomial of degree t. The
+// honest parties' shares determine that polynomial, so t malicious parties cannot change the result.
 func (e *Engine) Open(s *Secret) ([]float64, error) {
 	if e.plain {
 		return s.floats(s.share), nil
 	}
+
 	if err := e.Check(); err != nil {
 		return nil, err
 	}
@@ -154,11 +166,12 @@ func (e *Engine) Open(s *Secret) ([]float64, error) {
 	return s.floats(opened), nil
 }
 
-// OpenTo shows one party the numbers. The others get nil.
+// OpenTo reveals the values to one party. The others get nil.
 func (e *Engine) OpenTo(party int, s *Secret) ([]float64, error) {
 	if e.plain {
 		return s.floats(s.share), nil
 	}
+
 	if e.backend != nil {
 		opened, err := e.backend.OpenTo(party, s.Shares())
 		if err != nil || opened == nil {
@@ -166,6 +179,7 @@ func (e *Engine) OpenTo(party int, s *Secret) ([]float64, error) {
 		}
 		return s.floats(opened), nil
 	}
+
 	if err := e.Check(); err != nil {
 		return nil, err
 	}
@@ -173,6 +187,7 @@ func (e *Engine) OpenTo(party int, s *Secret) ([]float64, error) {
 		e.send(party, wide.Append(nil, s.share))
 		return nil, nil
 	}
+
 	opened, err := e.collectElements(s)
 	if err != nil {
 		return nil, fmt.Errorf("open: %w", err)
@@ -180,6 +195,7 @@ func (e *Engine) OpenTo(party int, s *Secret) ([]float64, error) {
 	return s.floats(opened), nil
 }
 
+// collectElements receives the other parties' shares of s and reconstructs it.
 func (e *Engine) collectElements(s *Secret) ([]wide.Element, error) {
 	shares := make([][]wide.Element, e.n+1)
 	for j := 1; j <= e.n; j++ {
@@ -195,22 +211,23 @@ func (e *Engine) collectElements(s *Secret) ([]wide.Element, error) {
 	return e.interpolate(shares)
 }
 
-// interpolate returns the secrets of shares by party. It refuses shares that lie on no polynomial of degree t.
+// interpolate reconstructs secrets from the shares of all parties, indexed by party. It fails if the shares do not lie on a
+// polynomial of degree t.
 func (e *Engine) interpolate(shares [][]wide.Element) ([]wide.Element, error) {
 	first := shares[1 : e.Threshold+2]
-	for i, row := range e.vanishing {
-		predicted := weighted(row, first)
+	for i, row := range e.parityChecks {
+		predicted := linearCombination(row, first)
 		for k, v := range shares[e.Threshold+2+i] {
 			if predicted[k] != v {
 				return nil, &CheatError{What: "opened a wrong share"}
 			}
 		}
 	}
-	return weighted(e.combine, first), nil
+	return linearCombination(e.reconstruction, first), nil
 }
 
-// weighted returns Σ row[i]·lists[i].
-func weighted(row []wide.Element, lists [][]wide.Element) []wide.Element {
+// linearCombination returns Σ row[i]·lists[i].
+func linearCombination(row []wide.Element, lists [][]wide.Element) []wide.Element {
 	sum := make([]wide.Element, len(lists[0]))
 	for i, c := range row {
 		wide.Accumulate(sum, c, lists[i])
@@ -218,6 +235,7 @@ func weighted(row []wide.Element, lists [][]wide.Element) []wide.Element {
 	return sum
 }
 
+// floats decodes opened elements with the precision of s.
 func (s *Secret) floats(elements []wide.Element) []float64 {
 	values := make([]float64, len(elements))
 	for i, v := range elements {
@@ -226,13 +244,14 @@ func (s *Secret) floats(elements []wide.Element) []float64 {
 	return values
 }
 
-// Announce sends all parties a public count, and returns the counts of all, with 0 unused. It notices a party that sends two
-// different ones.
+// Announce broadcasts a public count and returns the counts of all parties, indexed from 1. It detects a party that sends different
+// counts to different parties.
 func (e *Engine) Announce(count int) ([]int, error) {
 	bodies, err := e.broadcast(binary.LittleEndian.AppendUint32(nil, uint32(count)))
 	if err != nil {
 		return nil, fmt.Errorf("announce: %w", err)
 	}
+
 	counts := make([]int, e.n+1)
 	for party := 1; party <= e.n; party++ {
 		if len(bodies[party]) != 4 {
@@ -243,7 +262,7 @@ func (e *Engine) Announce(count int) ([]int, error) {
 	return counts, nil
 }
 
-// broadcast sends all parties the same, and makes sure that they received it.
+// broadcast is an echo broadcast: every party sends body to all others, and they compare hashes of what they received.
 func (e *Engine) broadcast(body []byte) ([][]byte, error) {
 	e.cost.Bytes += int64((e.n - 1) * (len(body) + sha256.Size))
 	e.cost.Messages += int64(2 * (e.n - 1))

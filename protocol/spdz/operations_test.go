@@ -25,7 +25,7 @@ func local(do func(e *Engine, a, b *Secret, choice int) *Secret) func(*Engine, *
 }
 
 func reduced(do func(e *Engine, a, b *Secret, choice int) *Product) func(*Engine, *Secret, *Secret, int) (*Secret, error) {
-	return func(e *Engine, a, b *Secret, choice int) (*Secret, error) { return e.one(do(e, a, b, choice)) }
+	return func(e *Engine, a, b *Secret, choice int) (*Secret, error) { return e.reduceOne(do(e, a, b, choice)) }
 }
 
 // operations are on matrices of 2×2.
@@ -44,7 +44,7 @@ var operations = []operation{
 	{"sum of products", reduced(func(e *Engine, a, b *Secret, c int) *Product {
 		return e.MatMul(a, b).Plus(e.Hadamard(a, b)).Times(float64(c)-2.5, 2).PlusSecret(e, a)
 	})},
-	{"truncation", reduced(func(e *Engine, a, _ *Secret, c int) *Product { return e.linear(a).Keep(e.Fraction - c) })},
+	{"truncation", reduced(func(e *Engine, a, _ *Secret, c int) *Product { return e.asProduct(a).Keep(e.Fraction - c) })},
 	{"sign", func(e *Engine, a, _ *Secret, _ int) (*Secret, error) {
 		list, err := e.Negative(a)
 		if err != nil {

@@ -6,61 +6,66 @@ import (
 	"consilium/sharing/wide"
 )
 
-// hider has the random numbers for a comparison. For each of 64·words numbers, it has r = Σ r_A with its low bits shared as bits.
-type hider struct {
-	words int
-	adds  [][]wide.Element // the r_A that this party adds
-	low   bitShare         // planes of r
+// comparisonMask holds the masks r = Σ r_A of 64·words comparisons, where r_A is the bounded value of PRSS set A. Each mask is
+// shared additively, and its low bits are also shared as bits.
+type comparisonMask struct {
+	words    int
+	summands [][]wide.Element // the r_A of the sets for which this party is designated
+	low      bitShare         // bit planes of r
 }
 
-// coins are random bits that are shared both as bits and as numbers.
-type coins struct {
+// daBits are random bits that are shared both in binary and in the field (doubly shared bits).
+type daBits struct {
 	bits    bitShare
 	numbers *Secret
 }
 
-// stock holds what was prepared for comparisons. Whatever is taken is deleted, so nothing is used twice.
+// stock holds the preprocessed randomness for comparisons. Whatever is taken is removed, so nothing is used twice.
 type stock struct {
-	hiders map[int]*hider // by width
-	coins  *coins
-	taken  map[int]int // numbers compared, by width, since the last Refill
-	tossed int         // coins taken
+	masks       map[int]*comparisonMask // by width
+	daBits      *daBits
+	taken       map[int]int // comparisons since the last Refill, by width
+	daBitsTaken int         // since the last Refill
 }
 
-// Prepare makes the random numbers for the next comparisons of count numbers of width bits, and coins for results that stay
-// secret. Without it, comparisons make them when needed, in 4 + ⌈log₂(bits)⌉ more rounds.
+// Prepare preprocesses the masks for count comparisons of width bits, and coins random bits for converting their results to field
+// elements. Without it a comparison makes both on demand, in 4 + ⌈log₂(bits)⌉ more rounds.
 func (e *Engine) Prepare(count, width, coins int) error {
 	if e.plain {
 		return nil
 	}
+
 	if count > 0 {
-		h, err := e.makeHider((count+63)/64, width)
+		h, err := e.makeMask((count+63)/64, width)
 		if err != nil {
 			return fmt.Errorf("prepare comparisons: %w", err)
 		}
-		e.stock.hiders[width] = h
+		e.stock.masks[width] = h
 	}
+
 	if coins > 0 {
-		c, err := e.tossCoins((coins + 63) / 64)
+		c, err := e.makeDaBits((coins + 63) / 64)
 		if err != nil {
 			return fmt.Errorf("prepare comparisons: %w", err)
 		}
-		e.stock.coins = c
+		e.stock.daBits = c
 	}
 	return nil
 }
 
-// Refill prepares times as much as was taken since the last call. With a Backend, see Rehearse.
+// Refill preprocesses times as much randomness as was used since the last call. For a Backend, see Rehearse.
 func (e *Engine) Refill(times int) error {
 	if e.backend != nil {
 		return nil
 	}
-	taken, tossed := e.stock.taken, e.stock.tossed
-	e.stock.taken, e.stock.tossed = map[int]int{}, 0
+
+	taken, tossed := e.stock.taken, e.stock.daBitsTaken
+	e.stock.taken, e.stock.daBitsTaken = map[int]int{}, 0
 	if times < 1 {
 		return nil
 	}
-	for width := range e.magnitude + 1 { // in one order everywhere
+
+	for width := range e.magnitude + 1 { // in the same order at every party
 		if err := e.Prepare(times*taken[width], width, 0); err != nil {
 			return err
 		}
@@ -68,68 +73,73 @@ func (e *Engine) Refill(times int) error {
 	return e.Prepare(0, 0, times*tossed)
 }
 
-func (e *Engine) makeHider(words, width int) (*hider, error) {
-	h := &hider{words: words}
+// makeMask draws the masks of 64·words comparisons, and adds up the low bits of their summands in a binary circuit.
+func (e *Engine) makeMask(words, width int) (*comparisonMask, error) {
+	h := &comparisonMask{words: words}
 	numbers := make([]bitShare, len(e.sets))
 	for i := range numbers {
-		numbers[i] = e.bitShare(width * words)
+		numbers[i] = e.newBitShare(width * words)
 	}
-	for k, set := range e.mine {
+	for k, set := range e.ownSets {
 		own := make([]wide.Element, 64*words)
 		for i := range own {
-			own[i] = set.hiders.Below(e.magnitude + e.Hiding)
+			own[i] = set.comparisons.Below(e.magnitude + e.Hiding)
 		}
-		planes(numbers[set.index][k], own, width)
-		if set.adds {
-			h.adds = append(h.adds, own)
+		bitSlice(numbers[set.index][k], own, width)
+		if set.designated {
+			h.summands = append(h.summands, own)
 		}
 	}
+
 	var err error
 	h.low, err = e.sumBits(numbers, width, words)
 	return h, err
 }
 
-// takeHider removes a hider for count numbers from the stock.
-func (e *Engine) takeHider(count, width int) (*hider, error) {
+// takeMask removes the masks for count comparisons from the stock, or makes new ones if it has too few.
+func (e *Engine) takeMask(count, width int) (*comparisonMask, error) {
 	words := (count + 63) / 64
 	e.stock.taken[width] += 64 * words
-	h := e.stock.hiders[width]
+	h := e.stock.masks[width]
 	if h == nil || h.words < words {
-		return e.makeHider(words, width)
+		return e.makeMask(words, width)
 	}
-	first, rest := &hider{words: words}, &hider{words: h.words - words}
-	for _, r := range h.adds {
-		first.adds, rest.adds = append(first.adds, r[:64*words]), append(rest.adds, r[64*words:])
+
+	first, rest := &comparisonMask{words: words}, &comparisonMask{words: h.words - words}
+	for _, r := range h.summands {
+		first.summands, rest.summands = append(first.summands, r[:64*words]), append(rest.summands, r[64*words:])
 	}
-	first.low, rest.low = e.bitShare(0), e.bitShare(0)
+	first.low, rest.low = e.newBitShare(0), e.newBitShare(0)
 	for p := range width {
-		first.low = joined(first.low, h.low.part(p*h.words, p*h.words+words))
-		rest.low = joined(rest.low, h.low.part(p*h.words+words, (p+1)*h.words))
+		first.low = concatBits(first.low, h.low.part(p*h.words, p*h.words+words))
+		rest.low = concatBits(rest.low, h.low.part(p*h.words+words, (p+1)*h.words))
 	}
-	e.stock.hiders[width] = rest
+
+	e.stock.masks[width] = rest
 	return first, nil
 }
 
-// takeCoins removes that many words of coins from the stock.
-func (e *Engine) takeCoins(words int) (*coins, error) {
-	e.stock.tossed += 64 * words
-	c := e.stock.coins
+// takeDaBits removes 64·words doubly shared bits from the stock, or makes new ones if it has too few.
+func (e *Engine) takeDaBits(words int) (*daBits, error) {
+	e.stock.daBitsTaken += 64 * words
+	c := e.stock.daBits
 	if c == nil || c.numbers.Rows < 64*words {
-		return e.tossCoins(words)
+		return e.makeDaBits(words)
 	}
 	all := c.numbers.Rows / 64
-	e.stock.coins = &coins{bits: c.bits.part(words, all), numbers: c.numbers.Part(64*words, 64*all)}
-	return &coins{bits: c.bits.part(0, words), numbers: c.numbers.Part(0, 64*words)}, nil
+	e.stock.daBits = &daBits{bits: c.bits.part(words, all), numbers: c.numbers.Part(64*words, 64*all)}
+	return &daBits{bits: c.bits.part(0, words), numbers: c.numbers.Part(0, 64*words)}, nil
 }
 
-// tossCoins draws random bits. Each set has one, and their exclusive or is computed on numbers, two at a time.
-func (e *Engine) tossCoins(words int) (*coins, error) {
-	c := &coins{bits: e.bitShare(words)}
+// makeDaBits draws 64·words doubly shared bits. Each PRSS set draws a bit, and their XOR is computed in the field as a + b − 2ab,
+// in a binary tree.
+func (e *Engine) makeDaBits(words int) (*daBits, error) {
+	c := &daBits{bits: e.newBitShare(words)}
 	list := make([]*Secret, len(e.sets))
 	for i := range list {
-		list[i] = e.secret(64*words, 1, 0, 1)
+		list[i] = e.newSecret(64*words, 1, 0, 1)
 	}
-	for k, set := range e.mine {
+	for k, set := range e.ownSets {
 		set.bits.Words(c.bits[k])
 		share := list[set.index].share
 		for i := range share {
@@ -137,12 +147,14 @@ func (e *Engine) tossCoins(words int) (*coins, error) {
 			share[i] = wide.Mul(set.weight, bit)
 		}
 	}
+
 	for len(list) > 1 {
 		var products []*Product
 		for i := 0; i+1 < len(list); i += 2 {
 			sum := e.Add(list[i], list[i+1])
 			products = append(products, e.Hadamard(list[i], list[i+1]).Times(-2, 0).PlusSecret(e, sum))
 		}
+
 		next, err := e.Reduce(products...)
 		if err != nil {
 			return nil, err
@@ -155,13 +167,14 @@ func (e *Engine) tossCoins(words int) (*coins, error) {
 		}
 		list = next
 	}
+
 	c.numbers = list[0]
 	return c, nil
 }
 
-// numbersOf turns bits into numbers, 0 or 1. It opens their exclusive or with coins.
-func (e *Engine) numbersOf(b bitShare, count int) ([]wide.Element, error) {
-	c, err := e.takeCoins(len(b[0]))
+// bitsToField converts shared bits to shares of the field elements 0 and 1, by opening their XOR with doubly shared bits.
+func (e *Engine) bitsToField(b bitShare, count int) ([]wide.Element, error) {
+	c, err := e.takeDaBits(len(b[0]))
 	if err != nil {
 		return nil, err
 	}
@@ -169,35 +182,37 @@ func (e *Engine) numbersOf(b bitShare, count int) ([]wide.Element, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	numbers := make([]wide.Element, count)
 	for i := range numbers {
 		bit := wide.Element{Lo: opened[i/64] >> (i % 64) & 1}
-		// The number is c + b − 2cb, for a public c.
+		// For the opened bit c and the shared random bit b, the result is c + b − 2cb.
 		flipped := wide.Sub(wide.FromInt(1), wide.Add(bit, bit))
 		numbers[i] = wide.Add(bit, wide.Mul(flipped, c.numbers.share[i]))
 	}
 	return numbers, nil
 }
 
-// anyRepeats is the number of random sums that openAny opens. By chance all are zero once in 2⁴⁰.
+// anyRepeats is the number of random parities that openAny opens. If a bit is set, all are zero with probability 2⁻⁴⁰.
 const anyRepeats = 40
 
-// openAny opens whether any bit is set. It opens the parities of secret random choices of the bits. These are random bits if any
-// bit is set, and zero otherwise.
+// openAny reveals whether any bit is set. It opens the parities of secret random subsets of the bits, which are uniform if a bit is
+// set and zero otherwise.
 func (e *Engine) openAny(b bitShare) (bool, error) {
 	words := len(b[0])
-	choices, repeated := e.bitShare(anyRepeats*words), e.bitShare(0)
-	for k, set := range e.mine {
+	choices, repeated := e.newBitShare(anyRepeats*words), e.newBitShare(0)
+	for k, set := range e.ownSets {
 		set.bits.Words(choices[k])
 	}
 	for range anyRepeats {
-		repeated = joined(repeated, b)
+		repeated = concatBits(repeated, b)
 	}
 	chosen, err := e.and(choices, repeated)
 	if err != nil {
 		return false, err
 	}
-	sums := e.bitShare(anyRepeats)
+
+	sums := e.newBitShare(anyRepeats)
 	for k := range sums {
 		for i, w := range chosen[k] {
 			sums[k][i/words] ^= w
@@ -206,6 +221,7 @@ func (e *Engine) openAny(b bitShare) (bool, error) {
 			sums[k][i] = parity(w)
 		}
 	}
+
 	opened, err := e.openBits(e.additive(sums), firstParties(e.n))
 	if err != nil {
 		return false, err
@@ -218,7 +234,7 @@ func (e *Engine) openAny(b bitShare) (bool, error) {
 	return false, nil
 }
 
-// parity returns the exclusive or of all bits, in the lowest bit.
+// parity returns the XOR of all bits of w.
 func parity(w uint64) uint64 {
 	for shift := 32; shift > 0; shift /= 2 {
 		w ^= w >> shift

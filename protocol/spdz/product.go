@@ -7,30 +7,31 @@ import (
 	"consilium/sharing/wide"
 )
 
-// Product is a sum of products before its reduction, as shares of degree 2t. Adding to it costs nothing more.
+// Product is a sum of products before its degree reduction, held as shares of degree 2t. Further terms can be added without
+// communication. Its methods modify it in place.
 type Product struct {
 	rows      int
 	cols      int
 	bits      int
-	keep      int // fraction bits after the reduction
+	keep      int // fractional bits after the reduction
 	reach     float64
 	share     []wide.Element
 	err       []float64
 	factors   []factor
-	linear    []wide.Element // what of share is of degree t, nil for nothing
-	linearMAC []wide.Element // with a Backend, beside linear
+	linear    []wide.Element // the summand of share that has degree t; nil if there is none
+	linearMAC []wide.Element // with a Backend: the MACs of linear
 }
 
-// factor is one of the products in the sum, times a public number.
+// factor records the operands and the public coefficient of one product in the sum. Proofs and backends need them.
 type factor struct {
-	a       *Secret
-	b       *Secret
-	entries bool // entry by entry; otherwise a·b of matrices
-	group   int  // how many neighbouring entries are added up; 0 is 1
-	times   wide.Element
+	a           *Secret
+	b           *Secret
+	elementwise bool // a∘b; otherwise the matrix product a·b
+	group       int  // number of consecutive entries summed; 0 means 1
+	coefficient wide.Element
 }
 
-func (e *Engine) product(rows, cols, fraction int, reach float64) *Product {
+func (e *Engine) newProduct(rows, cols, fraction int, reach float64) *Product {
 	p := &Product{
 		rows:  rows,
 		cols:  cols,
@@ -39,7 +40,7 @@ func (e *Engine) product(rows, cols, fraction int, reach float64) *Product {
 		reach: reach,
 		share: make([]wide.Element, rows*cols),
 	}
-	if e.bounds() {
+	if e.tracksErrors() {
 		p.err = make([]float64, rows*cols)
 	}
 	return p
@@ -50,8 +51,9 @@ func (e *Engine) MatMul(a, b *Secret) *Product {
 	if a.Cols != b.Rows {
 		panic(fmt.Sprintf("spdz: %d×%d times %d×%d", a.Rows, a.Cols, b.Rows, b.Cols))
 	}
-	p := e.product(a.Rows, b.Cols, a.Bits+b.Bits, float64(a.Cols)*a.Reach*b.Reach)
-	p.factors = []factor{{a: a, b: b, times: wide.FromInt(1)}}
+
+	p := e.newProduct(a.Rows, b.Cols, a.Bits+b.Bits, float64(a.Cols)*a.Reach*b.Reach)
+	p.factors = []factor{{a: a, b: b, coefficient: wide.FromInt(1)}}
 	wide.MatMul(p.share, a.share, b.share, a.Rows, a.Cols, b.Cols)
 	for i := range p.err {
 		for k := range a.Cols {
@@ -61,11 +63,12 @@ func (e *Engine) MatMul(a, b *Secret) *Product {
 	return p
 }
 
-// Hadamard returns the product a∘b, entry by entry.
+// Hadamard returns the elementwise product a∘b.
 func (e *Engine) Hadamard(a, b *Secret) *Product {
-	sameShape("multiply", a, b)
-	p := e.product(a.Rows, a.Cols, a.Bits+b.Bits, a.Reach*b.Reach)
-	p.factors = []factor{{a: a, b: b, entries: true, times: wide.FromInt(1)}}
+	mustMatchShape("multiply", a, b)
+	p := e.newProduct(a.Rows, a.Cols, a.Bits+b.Bits, a.Reach*b.Reach)
+
+	p.factors = []factor{{a: a, b: b, elementwise: true, coefficient: wide.FromInt(1)}}
 	for i := range p.share {
 		p.share[i] = wide.Mul(a.share[i], b.share[i])
 	}
@@ -75,27 +78,29 @@ func (e *Engine) Hadamard(a, b *Secret) *Product {
 	return p
 }
 
-// productError bounds |a'b'−ab| for |a'−a| and |b'−b| within their errors.
+// productError bounds the error of the product of entry i of a and entry j of b, given their error bounds.
 func productError(a, b *Secret, i, j int) float64 {
 	if a.err[i] == 0 && b.err[j] == 0 {
-		return 0 // the other may be infinite
+		return 0 // the other factor may be infinite
 	}
 	return a.err[i]*(math.Abs(b.value(j))+b.err[j]) + math.Abs(a.value(i))*b.err[j]
 }
 
-// value returns an entry in the clear.
+// value returns entry i. It is meaningful only in the clear.
 func (s *Secret) value(i int) float64 { return math.Ldexp(s.share[i].Float(), -s.Bits) }
 
-// Plus adds another product with as many fraction bits.
+// Plus adds a product with the same number of fractional bits.
 func (p *Product) Plus(q *Product) *Product {
 	if p.rows != q.rows || p.cols != q.cols || p.bits != q.bits {
 		panic(fmt.Sprintf("spdz: add products %d×%d with %d bits and %d×%d with %d", p.rows, p.cols, p.bits, q.rows, q.cols, q.bits))
 	}
+
 	wide.AddTo(p.share, q.share)
 	p.reach += q.reach
 	for i := range p.err {
 		p.err[i] += q.err[i]
 	}
+
 	p.factors = append(p.factors, q.factors...)
 	if q.linear != nil {
 		p.addLinear(q.linear, q.linearMAC)
@@ -103,13 +108,14 @@ func (p *Product) Plus(q *Product) *Product {
 	return p
 }
 
-// PlusSecret adds a secret with at most as many fraction bits.
+// PlusSecret adds a secret with at most as many fractional bits as p.
 func (p *Product) PlusSecret(e *Engine, s *Secret) *Product {
 	if p.rows != s.Rows || p.cols != s.Cols || p.bits < s.Bits {
 		panic(fmt.Sprintf("spdz: add a secret %d×%d with %d bits to a product %d×%d with %d", s.Rows, s.Cols, s.Bits, p.rows, p.cols,
 			p.bits))
 	}
-	up := e.raised(s, p.bits)
+
+	up := e.withFraction(s, p.bits)
 	wide.AddTo(p.share, up.share)
 	p.addLinear(up.share, up.mac)
 	p.reach += s.Reach
@@ -127,12 +133,13 @@ func (p *Product) addLinear(share, mac []wide.Element) {
 	wide.AddTo(p.linearMAC, mac)
 }
 
-// Times multiplies by a public factor, which is rounded to that many fraction bits.
+// Times multiplies p by a public value, which is rounded to fraction fractional bits.
 func (p *Product) Times(value float64, fraction int) *Product {
-	c := fixed(value, fraction)
+	c := toFixed(value, fraction)
 	exact := math.Abs(math.Ldexp(c.Float(), -fraction))
 	p.bits += fraction
 	p.reach *= exact
+
 	for i := range p.share {
 		p.share[i] = wide.Mul(p.share[i], c)
 	}
@@ -142,16 +149,17 @@ func (p *Product) Times(value float64, fraction int) *Product {
 	for i := range p.linearMAC {
 		p.linearMAC[i] = wide.Mul(p.linearMAC[i], c)
 	}
+
 	for i := range p.err {
 		p.err[i] *= exact
 	}
 	for i := range p.factors {
-		p.factors[i].times = wide.Mul(p.factors[i].times, c)
+		p.factors[i].coefficient = wide.Mul(p.factors[i].coefficient, c)
 	}
 	return p
 }
 
-// Keep sets the number of fraction bits after the reduction, in place of the engine's.
+// Keep sets the number of fractional bits after the reduction, overriding the engine's.
 func (p *Product) Keep(fraction int) *Product {
 	p.keep = fraction
 	return p

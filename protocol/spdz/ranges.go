@@ -5,16 +5,16 @@ import (
 	"math"
 )
 
-// Range says how much of the field an intermediate result uses.
+// Range describes how many of the available bits an intermediate result needs.
 type Range struct {
 	Name      string  `json:"name"`
-	Reach     float64 `json:"reach"`     // no |value| is larger
-	Fraction  int     `json:"fraction"`  // fraction bits before truncation
-	Needed    int     `json:"needed"`    // whole and fraction bits together
-	Available int     `json:"available"` // of them
+	Reach     float64 `json:"reach"`     // bound on the absolute value
+	Fraction  int     `json:"fraction"`  // fractional bits before truncation
+	Needed    int     `json:"needed"`    // integer and fractional bits together
+	Available int     `json:"available"` // Engine.Magnitude
 }
 
-// RangeError says that a result could be too large for the field. Nothing was sent.
+// RangeError reports that a result could exceed the available bits. Nothing was sent.
 type RangeError struct{ Range }
 
 func (e *RangeError) Error() string {
@@ -29,14 +29,14 @@ type rangeTable struct {
 	index map[string]int
 }
 
-// Name names the results of the next operations in the table of ranges.
+// Name labels the results of the following operations, in Ranges and in errors.
 func (e *Engine) Name(name string) { e.name = name }
 
-// Ranges lists all results so far.
+// Ranges returns the widest range so far for each name.
 func (e *Engine) Ranges() []Range { return e.ranges.list }
 
-// fit refuses a result that is too large.
-func (e *Engine) fit(reach float64, fraction int) error {
+// checkFits returns a RangeError if a result with this bound and precision is too wide, and otherwise records its range.
+func (e *Engine) checkFits(reach float64, fraction int) error {
 	needed := fraction
 	if reach > 0 {
 		needed = math.Ilogb(reach) + 1 + fraction
@@ -51,13 +51,16 @@ func (e *Engine) fit(reach float64, fraction int) error {
 	if r.Name == "" {
 		r.Name = "a product"
 	}
+
 	if needed > e.magnitude || math.IsNaN(reach) {
 		return &RangeError{r}
 	}
+
 	t := &e.ranges
 	if t.index == nil {
 		t.index = map[string]int{}
 	}
+
 	at, known := t.index[r.Name]
 	switch {
 	case !known:

@@ -7,63 +7,72 @@ import (
 	"consilium/sharing/wide"
 )
 
-// Reduce makes secrets of products, all in one round. It truncates those with more than the engine's fraction bits to these, or
-// to the bits of Keep.
+// Reduce performs the degree reduction of all products in one round. It truncates each result to the engine's fractional bits, or
+// to those set by Keep.
 func (e *Engine) Reduce(products ...*Product) ([]*Secret, error) {
-	riders := e.riders
-	e.riders = nil
-	for _, r := range riders {
+	deferred := e.deferred
+	e.deferred = nil
+	for _, r := range deferred {
 		products = append(products, r.product)
 	}
+
 	results, err := e.reduce(products)
 	if err != nil {
 		return nil, err
 	}
-	own := len(results) - len(riders)
-	for i, r := range riders {
+
+	own := len(results) - len(deferred)
+	for i, r := range deferred {
 		*r.to = results[own+i]
 	}
 	return results[:own], nil
 }
 
-// Later reduces a product in the round of the next Reduce.
-func (e *Engine) Later(p *Product, to **Secret) { e.riders = append(e.riders, rider{p, to}) }
+// Later defers the reduction of p to the round of the next Reduce, which stores the result in *to.
+func (e *Engine) Later(p *Product, to **Secret) {
+	e.deferred = append(e.deferred, deferredProduct{p, to})
+}
 
-type rider struct {
+type deferredProduct struct {
 	product *Product
 	to      **Secret
 }
 
+// reduce checks that every product fits under its mask, opens the masked products, and removes the masks.
 func (e *Engine) reduce(products []*Product) ([]*Secret, error) {
 	total := 0
 	for _, p := range products {
-		if err := e.fit(p.reach, p.bits); err != nil {
+		if err := e.checkFits(p.reach, p.bits); err != nil {
 			return nil, err
 		}
 		total += len(p.share)
 	}
 	e.cost.Reductions += int64(total)
+
 	if e.plain {
 		return e.reduceClear(products), nil
 	}
 	if e.backend != nil {
-		return e.reduceOn(products)
+		return e.reduceOnBackend(products)
 	}
+
 	results, masks := make([]*Secret, len(products)), make([]wide.Element, total)
 	at := 0
 	for i, p := range products {
-		results[i] = e.secret(p.rows, p.cols, min(p.bits, p.keep), p.reach)
+		results[i] = e.newSecret(p.rows, p.cols, min(p.bits, p.keep), p.reach)
 		e.drawMasks(masks[at:at+len(p.share)], results[i].share, uint(p.bits-results[i].Bits))
 		at += len(p.share)
 	}
+
 	open := e.openProven
 	if e.Passive {
-		open = e.openTrusting
+		open = e.openSemiHonest
 	}
 	opened, err := open(products, masks)
 	if err != nil {
 		return nil, fmt.Errorf("reduce products: %w", err)
 	}
+
 	for i, p := range products {
 		e.unmask(p, results[i], opened[:len(p.share)])
 		opened = opened[len(p.share):]
@@ -71,11 +80,12 @@ func (e *Engine) reduce(products []*Product) ([]*Secret, error) {
 	return results, nil
 }
 
-// drawMasks draws numbers r, and subtracts this party's points of r≫s from share. It adds its points of r to masks. In the
-// passive engine it adds the numbers of those sets for which this party is the one to do so.
+// drawMasks draws a PRSS mask r for each entry. It subtracts this party's share of r≫shift from share and adds its share of r to
+// masks. The share of r is a Shamir share with malicious security, and an additive share in the passive engine. Without truncation
+// r is uniform in the field.
 func (e *Engine) drawMasks(masks, share []wide.Element, shift uint) {
 	width := e.magnitude + e.Hiding
-	for _, k := range e.mine {
+	for _, k := range e.ownSets {
 		minus, x := wide.Neg(k.weight), k.masks
 		if shift == 0 {
 			width, x = wide.Bits, k.uniform
@@ -86,16 +96,16 @@ func (e *Engine) drawMasks(masks, share []wide.Element, shift uint) {
 			switch {
 			case !e.Passive:
 				masks[i] = wide.Add(masks[i], wide.Mul(k.weight, r))
-			case k.adds:
+			case k.designated:
 				masks[i] = wide.Add(masks[i], r)
 			}
 		}
 	}
 }
 
-// openTrusting opens products plus masks, if all parties follow the protocol.
-func (e *Engine) openTrusting(products []*Product, masks []wide.Element) ([]wide.Element, error) {
-	if e.sender() {
+// openSemiHonest opens the masked products, without proofs.
+func (e *Engine) openSemiHonest(products []*Product, masks []wide.Element) ([]wide.Element, error) {
+	if e.isSender() {
 		at := 0
 		for _, p := range products {
 			wide.Accumulate(masks[at:at+len(p.share)], e.lagrange[e.self], p.share)
@@ -105,19 +115,20 @@ func (e *Engine) openTrusting(products []*Product, masks []wide.Element) ([]wide
 	return e.openMasked(masks)
 }
 
-// openMasked adds up the senders' numbers, so that all parties learn the sum and nothing else. Each pair of senders hides its
-// messages by numbers that cancel.
+// openMasked opens an additive sharing among the senders. They first rerandomise it with pairwise sharings of zero, so that only
+// the sum is revealed.
 func (e *Engine) openMasked(message []wide.Element) ([]wide.Element, error) {
-	if e.sender() {
+	if e.isSender() {
 		for _, j := range e.senders {
 			if j != e.self {
-				e.addZeros(message, j)
+				e.addZeroShares(message, j)
 			}
 		}
-		e.tell(wide.Append(make([]byte, 0, wide.Size*len(message)), message))
+		e.sendAll(wide.Append(make([]byte, 0, wide.Size*len(message)), message))
 	} else {
 		clear(message)
 	}
+
 	from := make([]wide.Element, len(message))
 	for _, j := range e.senders {
 		if j == e.self {
@@ -131,7 +142,8 @@ func (e *Engine) openMasked(message []wide.Element) ([]wide.Element, error) {
 	return message, nil
 }
 
-func (e *Engine) addZeros(message []wide.Element, other int) {
+// addZeroShares adds this party's half of a sharing of zero with other to every entry.
+func (e *Engine) addZeroShares(message []wide.Element, other int) {
 	zeros := e.pairs[other].zeros
 	for i := range message {
 		z := zeros.Element()
@@ -154,38 +166,40 @@ func (e *Engine) receiveElements(from int, dst []wide.Element) error {
 	return nil
 }
 
-// unmask completes result, which holds the share of −(r≫s), from the opened m. With C sets, the low bits of their numbers add C/2
-// ulp on average. The constant subtracts that, and rounds.
+// unmask completes result, which holds the share of −(r≫s), by adding m≫s for the opened m. The C summands of r are shifted
+// separately, so their low bits bias the result by C/2 ulp on average. The offset removes that bias and rounds to nearest.
 func (e *Engine) unmask(p *Product, result *Secret, m []wide.Element) {
 	shift := p.bits - result.Bits
 	if shift == 0 {
 		wide.AddTo(result.share, m)
 		return
 	}
-	offset, back := e.offset(shift, len(e.sets))
+
+	offset, shiftedOffset := e.truncationOffset(shift, len(e.sets))
 	for i := range m {
 		high := wide.Add(m[i], offset).Shift(uint(shift))
-		result.share[i] = wide.Add(result.share[i], wide.Sub(high, back))
+		result.share[i] = wide.Add(result.share[i], wide.Sub(high, shiftedOffset))
 	}
 }
 
-// offset returns a number that makes others positive before the shift, and its value after it: 2ᵏ + 2ˢ⁻¹ − masks·2ˢ⁻¹, and 2ᵏ⁻ˢ.
-func (e *Engine) offset(shift, masks int) (offset, back wide.Element) {
+// truncationOffset returns 2ᵏ + 2ˢ⁻¹ − masks·2ˢ⁻¹, to add before a shift by s, and 2ᵏ⁻ˢ, to subtract after it. The term 2ᵏ makes a
+// k-bit value positive, and the other terms round it and remove the bias of the masks.
+func (e *Engine) truncationOffset(shift, masks int) (offset, shiftedOffset wide.Element) {
 	half := wide.PowerOfTwo(shift - 1)
 	offset = wide.Add(wide.PowerOfTwo(e.magnitude), half)
 	offset = wide.Sub(offset, wide.Mul(half, wide.FromInt(int64(masks))))
 	return offset, wide.PowerOfTwo(e.magnitude - shift)
 }
 
-// reduceClear does the work of Reduce in the clear.
+// reduceClear implements Reduce in the clear.
 func (e *Engine) reduceClear(products []*Product) []*Secret {
 	results := make([]*Secret, len(products))
 	for i, p := range products {
-		r := e.secret(p.rows, p.cols, min(p.bits, p.keep), p.reach)
+		r := e.newSecret(p.rows, p.cols, min(p.bits, p.keep), p.reach)
 		copy(r.err, p.err)
 		copy(r.share, p.share)
 		results[i] = r
-		e.measure(p)
+		e.recordMagnitude(p)
 		if shift := p.bits - r.Bits; shift > 0 {
 			e.truncate(r.share, shift)
 			for j := range r.err {
@@ -196,9 +210,9 @@ func (e *Engine) reduceClear(products []*Product) []*Secret {
 	return results
 }
 
-// measure notes how large results were in the clear, by name and relative to their limits, as long as no promise was broken.
-func (e *Engine) measure(p *Product) {
-	if e.largest == nil || e.checker.broke || p.reach == 0 {
+// recordMagnitude records, for each named step, the largest ratio of a result to its bound. It stops once a range check has failed.
+func (e *Engine) recordMagnitude(p *Product) {
+	if e.largest == nil || e.checker.violated || p.reach == 0 {
 		return
 	}
 	for _, v := range p.share {
@@ -206,8 +220,8 @@ func (e *Engine) measure(p *Product) {
 	}
 }
 
-// TruncationError bounds the difference between a number truncated to that many bits on shares and in the clear. The low bits of
-// C numbers and rounding cause C/2 + ½ ulp on shares, and rounding causes ½ ulp in the clear.
+// TruncationError bounds the difference between truncating to fraction bits on shares and in the clear. On shares the C masks and
+// the rounding contribute C/2 + ½ ulp, and in the clear the rounding contributes ½ ulp.
 func (e *Engine) TruncationError(fraction int) float64 {
 	return math.Ldexp(float64(len(e.sets))/2+1, -fraction)
 }

@@ -41,11 +41,11 @@ func TestStandard(t *testing.T) {
 				t.Errorf("%v vary", columns)
 			}
 			s = e.Columns(s, columns)
-			scale, err := e.standardRows(Rows{X: s, Patients: count})
+			scale, err := e.standardiseRows(Rows{X: s, Patients: count})
 			if err != nil {
 				return err
 			}
-			z, err := e.one(e.MatMul(s, scale).bounded(30).Keep(18))
+			z, err := e.reduceOne(e.MatMul(s, scale).bounded(30).Keep(18))
 			if err != nil {
 				return err
 			}

@@ -7,23 +7,24 @@ import (
 	"consilium/sharing/wide"
 )
 
-// Secret is a matrix of fixed-point numbers, of which this party holds a share of degree t. It is immutable: operations return a
-// new one.
+// Secret is this party's share of a matrix of fixed-point numbers, in row-major order. It is immutable: operations return a new
+// Secret.
 type Secret struct {
 	Rows   int
 	Cols   int
-	Bits   int     // fraction bits
-	Reach  float64 // no |entry| is larger; operations add it up
+	Bits   int     // fractional bits
+	Reach  float64 // public bound on the absolute value of every entry
 	share  []wide.Element
 	mac    []wide.Element // this party's share of the MACs; nil without a Backend
-	err    []float64      // in the clear: how far a run on shares may be from it
-	square *Secret        // of each entry, where it has been computed
+	err    []float64      // in the clear: bound on each entry's distance from a computation on shares
+	square *Secret        // elementwise square, if a range check has already computed it
 }
 
 // Len returns the number of entries.
 func (s *Secret) Len() int { return s.Rows * s.Cols }
 
-func (e *Engine) secret(rows, cols, fraction int, reach float64) *Secret {
+// newSecret returns a sharing of the zero matrix with the given precision and bound.
+func (e *Engine) newSecret(rows, cols, fraction int, reach float64) *Secret {
 	s := &Secret{
 		Rows:  rows,
 		Cols:  cols,
@@ -31,7 +32,7 @@ func (e *Engine) secret(rows, cols, fraction int, reach float64) *Secret {
 		Reach: reach,
 		share: make([]wide.Element, rows*cols),
 	}
-	if e.bounds() {
+	if e.tracksErrors() {
 		s.err = make([]float64, rows*cols)
 	}
 	if e.backend != nil {
@@ -40,33 +41,33 @@ func (e *Engine) secret(rows, cols, fraction int, reach float64) *Secret {
 	return s
 }
 
-// Constant returns a matrix that all parties know. Its entries are in fixed point with that many bits, by rows.
+// Constant returns a sharing of a public matrix. values is in row-major order and is rounded to fraction fractional bits.
 func (e *Engine) Constant(rows, cols, fraction int, values []float64) *Secret {
-	s := e.secret(rows, cols, fraction, 0)
+	s := e.newSecret(rows, cols, fraction, 0)
 	for i, v := range values {
-		e.addKnown(s, i, fixed(v, fraction))
+		e.addPublic(s, i, toFixed(v, fraction))
 		s.Reach = max(s.Reach, math.Abs(v)+math.Ldexp(0.5, -fraction))
 	}
 	return s
 }
 
-// fixed returns v in fixed point, rounded to the nearest; |v|·2^fraction < 2⁶².
-func fixed(v float64, fraction int) wide.Element {
+// toFixed converts v to fixed point, rounding to nearest. It requires |v|·2^fraction < 2⁶².
+func toFixed(v float64, fraction int) wide.Element {
 	return wide.FromInt(int64(math.RoundToEven(math.Ldexp(v, fraction))))
 }
 
-// Within returns the same secret with a smaller reach. The caller has to be sure of it, from what it knows, or by a check such as
-// Engine.AnyBeyond.
+// Within returns the same secret with its bound lowered to reach. It checks nothing: the bound must follow from the computation, or
+// from a check such as Engine.AnyBeyond.
 func (s *Secret) Within(reach float64) *Secret {
 	c := *s
 	c.Reach = min(reach, s.Reach)
 	return &c
 }
 
-// Add returns a+b, entry by entry.
+// Add returns a+b.
 func (e *Engine) Add(a, b *Secret) *Secret { return e.combineWith(a, b, wide.AddTo) }
 
-// Total adds up what the parties have shared, by party from 1. It skips parties that share nothing.
+// Total returns the sum of the parties' inputs, which are indexed by party from 1. It skips empty inputs.
 func (e *Engine) Total(list []*Secret) (total *Secret) {
 	for _, s := range list[1:] {
 		switch {
@@ -80,26 +81,27 @@ func (e *Engine) Total(list []*Secret) (total *Secret) {
 	return total
 }
 
-// Sub returns a−b, entry by entry.
+// Sub returns a−b.
 func (e *Engine) Sub(a, b *Secret) *Secret { return e.combineWith(a, b, wide.SubTo) }
 
+// combineWith aligns the fractional bits of a and b, and adds or subtracts them with combine.
 func (e *Engine) combineWith(a, b *Secret, combine func(a, b []wide.Element)) *Secret {
-	sameShape("add", a, b)
+	mustMatchShape("add", a, b)
 	fraction := max(a.Bits, b.Bits)
-	r := e.raised(a, fraction)
+	r := e.withFraction(a, fraction)
 	r.Reach += b.Reach
-	each(r, e.raised(b, fraction), combine)
+	applyToShares(r, e.withFraction(b, fraction), combine)
 	for i := range r.err {
 		r.err[i] += b.err[i]
 	}
 	return r
 }
 
-// raised returns a copy of a with more fraction bits.
-func (e *Engine) raised(a *Secret, fraction int) *Secret {
-	r := e.secret(a.Rows, a.Cols, fraction, a.Reach)
+// withFraction returns a copy of a with fraction ≥ a.Bits fractional bits.
+func (e *Engine) withFraction(a *Secret, fraction int) *Secret {
+	r := e.newSecret(a.Rows, a.Cols, fraction, a.Reach)
 	copy(r.err, a.err)
-	each(r, a, func(dst, src []wide.Element) {
+	applyToShares(r, a, func(dst, src []wide.Element) {
 		if fraction == a.Bits {
 			copy(dst, src)
 			return
@@ -109,64 +111,64 @@ func (e *Engine) raised(a *Secret, fraction int) *Secret {
 	return r
 }
 
-// Scale returns factor·a. The factor is rounded to that many fraction bits, and the result has that many more.
+// Scale returns factor·a. The factor is rounded to fraction fractional bits, which the result gains because it is not truncated.
 func (e *Engine) Scale(a *Secret, factor float64, fraction int) *Secret {
-	c := fixed(factor, fraction)
+	c := toFixed(factor, fraction)
 	exact := math.Abs(math.Ldexp(c.Float(), -fraction))
-	r := e.secret(a.Rows, a.Cols, a.Bits+fraction, a.Reach*exact)
-	each(r, a, func(dst, src []wide.Element) { wide.Accumulate(dst, c, src) })
+	r := e.newSecret(a.Rows, a.Cols, a.Bits+fraction, a.Reach*exact)
+	applyToShares(r, a, func(dst, src []wide.Element) { wide.Accumulate(dst, c, src) })
 	for i := range r.err {
 		r.err[i] = a.err[i] * exact
 	}
 	return r
 }
 
-// AddConstant returns a+c in every entry, c rounded to a's bits.
+// AddConstant adds c, rounded to the precision of a, to every entry.
 func (e *Engine) AddConstant(a *Secret, c float64) *Secret {
-	r, k := e.raised(a, a.Bits), fixed(c, a.Bits)
+	r, k := e.withFraction(a, a.Bits), toFixed(c, a.Bits)
 	r.Reach += math.Abs(math.Ldexp(k.Float(), -a.Bits))
 	for i := range r.share {
-		e.addKnown(r, i, k)
+		e.addPublic(r, i, k)
 	}
 	return r
 }
 
 // Negate returns −a.
 func (e *Engine) Negate(a *Secret) *Secret {
-	r := e.secret(a.Rows, a.Cols, a.Bits, a.Reach)
+	r := e.newSecret(a.Rows, a.Cols, a.Bits, a.Reach)
 	copy(r.err, a.err)
-	each(r, a, wide.SubTo)
+	applyToShares(r, a, wide.SubTo)
 	return r
 }
 
 // Transpose returns aᵀ.
 func (e *Engine) Transpose(a *Secret) *Secret {
-	r := e.secret(a.Cols, a.Rows, a.Bits, a.Reach)
-	each(r, a, func(dst, src []wide.Element) { wide.Transpose(dst, src, a.Rows, a.Cols) })
+	r := e.newSecret(a.Cols, a.Rows, a.Bits, a.Reach)
+	applyToShares(r, a, func(dst, src []wide.Element) { wide.Transpose(dst, src, a.Rows, a.Cols) })
 	for i := range a.err {
 		r.err[i%a.Cols*a.Rows+i/a.Cols] = a.err[i]
 	}
 	return r
 }
 
-// copyFrom copies count entries of a, with their errors.
+// copyFrom copies count entries of a, starting at index from, to index to of s. MACs and error bounds are copied with them.
 func (s *Secret) copyFrom(a *Secret, to, from, count int) {
-	each(s, a, func(dst, src []wide.Element) { copy(dst[to:to+count], src[from:]) })
+	applyToShares(s, a, func(dst, src []wide.Element) { copy(dst[to:to+count], src[from:]) })
 	if a.err != nil {
 		copy(s.err[to:to+count], a.err[from:])
 	}
 }
 
-// Select returns some rows, in this order.
+// Select returns the given rows of a, in the given order.
 func (e *Engine) Select(a *Secret, rows []int) *Secret {
-	r := e.secret(len(rows), a.Cols, a.Bits, a.Reach)
+	r := e.newSecret(len(rows), a.Cols, a.Bits, a.Reach)
 	for i, row := range rows {
 		r.copyFrom(a, i*a.Cols, row*a.Cols, a.Cols)
 	}
 	return r
 }
 
-// Part returns rows from up to before to.
+// Part returns the rows [from, to) as a view.
 func (s *Secret) Part(from, to int) *Secret {
 	c := *s
 	c.Rows = to - from
@@ -180,7 +182,7 @@ func (s *Secret) Part(from, to int) *Secret {
 	return &c
 }
 
-// Stack stacks matrices with the same number of columns.
+// Stack concatenates the rows of matrices that have the same number of columns.
 func (e *Engine) Stack(list ...*Secret) *Secret {
 	rows, fraction, reach := 0, 0, 0.0
 	for _, s := range list {
@@ -188,24 +190,25 @@ func (e *Engine) Stack(list ...*Secret) *Secret {
 		fraction = max(fraction, s.Bits)
 		reach = max(reach, s.Reach)
 	}
-	r := e.secret(0, list[0].Cols, fraction, reach)
+
+	r := e.newSecret(0, list[0].Cols, fraction, reach)
 	r.Rows = rows
 	for _, s := range list {
 		if s.Cols != r.Cols {
 			panic(fmt.Sprintf("spdz: stack %d columns on %d", s.Cols, r.Cols))
 		}
-		up := e.raised(s, fraction)
+		up := e.withFraction(s, fraction)
 		r.share, r.mac, r.err = append(r.share, up.share...), append(r.mac, up.mac...), append(r.err, up.err...)
 	}
 	return r
 }
 
-// WithOnes puts a column of ones before a.
+// WithOnes returns a with a leading column of ones.
 func (e *Engine) WithOnes(a *Secret) *Secret {
-	r := e.secret(a.Rows, a.Cols+1, a.Bits, max(1, a.Reach))
+	r := e.newSecret(a.Rows, a.Cols+1, a.Bits, max(1, a.Reach))
 	one := wide.PowerOfTwo(a.Bits)
 	for i := range a.Rows {
-		e.addKnown(r, i*r.Cols, one)
+		e.addPublic(r, i*r.Cols, one)
 		r.copyFrom(a, i*r.Cols+1, i*a.Cols, a.Cols)
 	}
 	return r
@@ -213,23 +216,23 @@ func (e *Engine) WithOnes(a *Secret) *Secret {
 
 // WithoutFirst returns a without its first column.
 func (e *Engine) WithoutFirst(a *Secret) *Secret {
-	r := e.secret(a.Rows, a.Cols-1, a.Bits, a.Reach)
+	r := e.newSecret(a.Rows, a.Cols-1, a.Bits, a.Reach)
 	for i := range a.Rows {
 		r.copyFrom(a, i*r.Cols, i*a.Cols+1, r.Cols)
 	}
 	return r
 }
 
-// each applies do to the shares of numbers, and to those of their MACs.
-func each(dst, src *Secret, do func(dst, src []wide.Element)) {
+// applyToShares applies the linear map do to the shares of the values and to the shares of their MACs.
+func applyToShares(dst, src *Secret, do func(dst, src []wide.Element)) {
 	do(dst.share, src.share)
 	if src.mac != nil {
 		do(dst.mac, src.mac)
 	}
 }
 
-// addKnown adds a number that all parties know to an entry. In Shamir's sharing it is its own share.
-func (e *Engine) addKnown(s *Secret, i int, v wide.Element) {
+// addPublic adds the public value v to entry i. In Shamir sharing a constant is its own share.
+func (e *Engine) addPublic(s *Secret, i int, v wide.Element) {
 	if e.backend == nil {
 		s.share[i] = wide.Add(s.share[i], v)
 		return
@@ -238,7 +241,7 @@ func (e *Engine) addKnown(s *Secret, i int, v wide.Element) {
 	s.mac[i] = wide.Add(s.mac[i], wide.Mul(v, e.unit.MAC[0]))
 }
 
-func sameShape(action string, a, b *Secret) {
+func mustMatchShape(action string, a, b *Secret) {
 	if a.Rows != b.Rows || a.Cols != b.Cols {
 		panic(fmt.Sprintf("spdz: %s %d×%d and %d×%d", action, a.Rows, a.Cols, b.Rows, b.Cols))
 	}

@@ -6,39 +6,41 @@ import (
 	"consilium/sharing/wide"
 )
 
-// squares returns the lower triangle of Σ L·Lᵀ with a Backend, exactly, with twice the bits of L. A party that knows L also knows
-// its square, and shares that, too. This takes 105 numbers for 14 columns, and replaces 560 products.
+// verifiedSquares returns the packed lower triangle of Σ L·Lᵀ on a Backend, exactly, with twice the fractional bits of L. Each
+// party computes its own L·Lᵀ and shares that too. For 14 columns, 105 inputs then replace 560 products.
 //
-// A random combination of all entries, χᵀ·L·Lᵀ·ψ, shows that the two belong together. It takes a product for each column
-// (Freivalds 1977, "Probabilistic machines can use less running time"). A wrong square passes with probability 2⁻¹²⁵.
-func (e *Engine) squares(size int, factors []*Secret, own []float64) (*Secret, error) {
+// Freivalds' check shows that the shared square matches L: χᵀ·L·Lᵀ·ψ is compared for random vectors χ and ψ, at one product per
+// column (Freivalds 1977, "Probabilistic machines can use less running time"). A wrong square passes with probability 2⁻¹²⁵.
+func (e *Engine) verifiedSquares(size int, factors []*Secret, own []float64) (*Secret, error) {
 	triangles, err := e.shareSquares(size, factors, own)
 	if err != nil {
 		return nil, err
 	}
-	coins, err := e.toss()
+	coins, err := e.tossChallenge()
 	if err != nil {
 		return nil, err
 	}
+
 	left, right := make([]wide.Element, size), make([]wide.Element, size)
-	var off *Product
-	sum := e.secret(size*(size+1)/2, 1, 2*factors[1].Bits, 0.99) // a liar can double it, which takes one bit off its mask
+	var difference *Product
+	sum := e.newSecret(size*(size+1)/2, 1, 2*factors[1].Bits, 0.99) // a malicious party can double it, which costs one bit of κ
 	for party := 1; party <= e.n; party++ {
 		coins.Fill(left)
 		coins.Fill(right)
 		l, square := e.triangle(factors[party], size), e.mirrored(triangles[party], size)
-		row, column := e.combined(left, l), e.combined(right, l)
-		all := e.combined(right, e.Transpose(e.combined(left, square)))
+		row, column := e.combineRows(left, l), e.combineRows(right, l)
+		all := e.combineRows(right, e.Transpose(e.combineRows(left, square)))
 		p := e.groupDots(e.Transpose(row), e.Transpose(column), size).PlusSecret(e, e.Negate(all))
 		p.reach = 0 // it is not truncated
-		if off == nil {
-			off = p
+		if difference == nil {
+			difference = p
 		} else {
-			off.Plus(p)
+			difference.Plus(p)
 		}
-		each(sum, triangles[party], wide.AddTo)
+		applyToShares(sum, triangles[party], wide.AddTo)
 	}
-	zero, err := e.one(off.Keep(off.bits))
+
+	zero, err := e.reduceOne(difference.Keep(difference.bits))
 	if err != nil {
 		return nil, err
 	}
@@ -52,21 +54,23 @@ func (e *Engine) squares(size int, factors []*Secret, own []float64) (*Secret, e
 	return sum, nil
 }
 
-// shareSquares shares the lower triangles of L·Lᵀ.
+// shareSquares shares every party's L·Lᵀ as a packed lower triangle.
 func (e *Engine) shareSquares(size int, factors []*Secret, own []float64) ([]*Secret, error) {
 	bits := factors[e.self].Bits
-	l, turned, square := make([]wide.Element, size*size), make([]wide.Element, size*size), make([]wide.Element, size*size)
+	l, transposed, square := make([]wide.Element, size*size), make([]wide.Element, size*size), make([]wide.Element, size*size)
 	shapes, triangle := make([]Shape, e.n+1), []wide.Element(nil)
 	for i := range size {
 		for j := range i + 1 {
-			l[i*size+j] = fixed(own[i*(i+1)/2+j], bits)
+			l[i*size+j] = toFixed(own[i*(i+1)/2+j], bits)
 		}
 	}
-	wide.Transpose(turned, l, size, size)
-	wide.MatMul(square, l, turned, size, size, size)
+
+	wide.Transpose(transposed, l, size, size)
+	wide.MatMul(square, l, transposed, size, size, size)
 	for i := range size {
 		triangle = append(triangle, square[i*size:i*size+i+1]...)
 	}
+
 	for party := range shapes {
 		shapes[party] = Shape{len(triangle), 1}
 	}
@@ -77,7 +81,7 @@ func (e *Engine) shareSquares(size int, factors []*Secret, own []float64) ([]*Se
 	return list, nil
 }
 
-// mirrored returns the symmetric matrix of a lower triangle.
+// mirrored unpacks a symmetric matrix from its lower triangle.
 func (e *Engine) mirrored(packed *Secret, size int) *Secret {
 	l := e.triangle(packed, size)
 	upper := e.Transpose(l)
@@ -87,10 +91,10 @@ func (e *Engine) mirrored(packed *Secret, size int) *Secret {
 	return l
 }
 
-// combined returns the row vᵀ·a, for a public v of any elements.
-func (e *Engine) combined(v []wide.Element, a *Secret) *Secret {
-	r := e.secret(1, a.Cols, a.Bits, 0)
-	each(r, a, func(dst, src []wide.Element) {
+// combineRows returns the row vector vᵀ·a, for a public vector v of arbitrary field elements.
+func (e *Engine) combineRows(v []wide.Element, a *Secret) *Secret {
+	r := e.newSecret(1, a.Cols, a.Bits, 0)
+	applyToShares(r, a, func(dst, src []wide.Element) {
 		for i, f := range v {
 			wide.Accumulate(dst, f, src[i*a.Cols:(i+1)*a.Cols])
 		}

@@ -8,19 +8,19 @@ import (
 	"consilium/sharing/wide"
 )
 
-// MaxParties limits n, since the number of seeds grows as C(n, t).
+// MaxParties limits n, because the number of PRSS seeds grows as C(n, t).
 const MaxParties = 10
 
-// subset is a set of n−t parties that share a seed. The t other parties together do not know what is drawn from it.
+// subset is a set of n−t parties that share a PRSS seed. The remaining t parties know nothing about the values drawn from it.
 type subset struct {
 	members []int
-	weight  wide.Element // f(self), f of degree t with f(0) = 1 and f(j) = 0 outside
+	weight  wide.Element // f(self) for the f of degree t with f(0) = 1 that vanishes at the parties outside
 }
 
 // has reports whether a party belongs to the set.
 func (s *subset) has(party int) bool { return slices.Contains(s.members, party) }
 
-// subsets lists all sets of n−t of n parties, in the same order everywhere.
+// subsets lists all sets of n−t out of n parties, in an order that is the same at every party.
 func subsets(n, t int) []subset {
 	var list []subset
 	for mask := range 1 << n {
@@ -38,7 +38,7 @@ func subsets(n, t int) []subset {
 	return list
 }
 
-// weightOf returns f(self) for the set's polynomial: Π (j−self)/j over the parties j outside.
+// weightOf evaluates the set's polynomial at self: Π (j−self)/j over the parties j outside the set.
 func (s *subset) weightOf(self, n int) wide.Element {
 	num, den := wide.FromInt(1), wide.FromInt(1)
 	for j := 1; j <= n; j++ {
@@ -50,7 +50,7 @@ func (s *subset) weightOf(self, n int) wide.Element {
 	return wide.Mul(num, wide.InvVarTime(den))
 }
 
-// checkSizes refuses sizes with which Shamir's sharing cannot multiply.
+// checkSizes rejects thresholds and numbers of parties for which Shamir shares cannot be multiplied.
 func checkSizes(n, t int) error {
 	switch {
 	case t < 1:

@@ -8,22 +8,22 @@ import (
 	"consilium/sharing/wide"
 )
 
-// Training says how a network learns. It is the same at all parties.
+// Training configures minibatch gradient descent on a network. It must be the same at all parties.
 type Training struct {
 	Network
 	Rate   float64
-	L2     float64 // weight decay, of all but the biases
-	Batch  int     // rows of a step, 0 for all
-	First  int     // epochs finished before, when a run resumes
-	Epochs int     // number of the epoch to end with
-	Seed   uint64  // of the order of rows in each epoch, when there are batches
+	L2     float64 // weight decay; biases are exempt
+	Batch  int     // rows per step; 0 for all
+	First  int     // epochs already completed, when a run resumes
+	Epochs int     // total number of epochs
+	Seed   uint64  // of the public shuffle of the rows into batches
 
-	Limit float64 // of a |weight|; between two checks none may grow beyond four times that
+	Limit float64 // bound on |weight| at a check; between checks the bound is four times that
 	Guard Guard
-	Every int // epochs from check to check, 1 unless said
+	Every int // epochs between checks; 1 by default
 
-	// Before is called before an epoch, and at its end, before the result is checked. Tests and demonstrations pause a party
-	// there.
+	// Before is called before an epoch, and again with end set before its result is checked. Tests and demonstrations use it to
+	// pause a party.
 	Before func(epoch int, end bool) error
 
 	// Each is called after every checked epoch, with the weights.
@@ -36,17 +36,18 @@ type Training struct {
 
 // Outcome is the result of a training.
 type Outcome struct {
-	Weights  Weights
+	Weights  Weights // the final learning rate
 	Rate     float64 // in the end
 	Halvings int
-	Epochs   int // computed, those that were rolled back included
+	Epochs   int // epochs computed, including those that were rolled back
 }
 
-// Train learns from the rows of x, features without a column of ones, and the labels y. It begins with the weights start.
+// Train runs gradient descent from the weights start. x holds the features, without a column of ones, and y the labels.
 func (c Training) Train(e *Engine, x, y *Secret, start Weights) (*Outcome, error) {
 	if err := c.validate(x, y, start); err != nil {
 		return nil, err
 	}
+
 	if c.Batch == 0 || c.Batch > x.Rows {
 		c.Batch = x.Rows
 	}
@@ -54,6 +55,7 @@ func (c Training) Train(e *Engine, x, y *Secret, start Weights) (*Outcome, error
 		c.Before = func(int, bool) error { return nil }
 	}
 	c.Every = max(1, c.Every)
+
 	r := &trainer{
 		Training: c,
 		engine:   e,
@@ -62,8 +64,9 @@ func (c Training) Train(e *Engine, x, y *Secret, start Weights) (*Outcome, error
 		weights:  start.within(slack * c.Limit),
 		outcome:  &Outcome{Rate: c.Rate},
 	}
-	r.safe = checked{weights: r.weights, epoch: c.First}
-	r.given = append([]*Secret{x, y}, start...)
+	r.lastChecked = checkedWeights{weights: r.weights, epoch: c.First}
+	r.state = append([]*Secret{x, y}, start...)
+
 	if c.Guard != Unsafe {
 		if err := e.PromiseRows(x, y); err != nil {
 			return nil, err
@@ -72,21 +75,23 @@ func (c Training) Train(e *Engine, x, y *Secret, start Weights) (*Outcome, error
 	if err := r.save(c.First); err != nil {
 		return nil, err
 	}
+
 	for epoch := c.First; epoch < c.Epochs; epoch++ {
 		var err error
 		if epoch, err = r.epoch(epoch); err != nil {
 			return nil, fmt.Errorf("epoch %d: %w", epoch+1, err)
 		}
 	}
-	if e.bounds() && c.Guard != Unsafe {
+
+	if e.tracksErrors() && c.Guard != Unsafe {
 		r.boundByLimit()
 	}
 	r.outcome.Weights = r.weights
 	return r.outcome, nil
 }
 
-// boundByLimit uses the guard's result for the error bounds. The guard has found no weight beyond the limit, here and on shares.
-// So they differ by at most twice the limit.
+// boundByLimit caps the error bounds at twice the limit. The guard accepts no weight beyond the limit, in the clear or on shares,
+// so the two cannot differ by more.
 func (r *trainer) boundByLimit() {
 	for _, w := range r.weights {
 		for i, bound := range w.err {
@@ -98,7 +103,7 @@ func (r *trainer) boundByLimit() {
 }
 
 func (c *Training) validate(x, y *Secret, start Weights) error {
-	layers := c.inTheClear().Layers()
+	layers := c.mlp().Layers()
 	switch {
 	case x.Cols != c.Inputs || y.Cols != 1 || x.Rows != y.Rows || x.Rows == 0:
 		return fmt.Errorf("train: %d×%d features and %d×%d labels for %d inputs", x.Rows, x.Cols, y.Rows, y.Cols, c.Inputs)
@@ -107,6 +112,7 @@ func (c *Training) validate(x, y *Secret, start Weights) error {
 	case len(start) != len(layers):
 		return fmt.Errorf("train: weights of %d layers for %d", len(start), len(layers))
 	}
+
 	for l, w := range start {
 		if w.Rows != layers[l].Inputs+1 || w.Cols != layers[l].Units {
 			return fmt.Errorf("train: layer %d has %d×%d weights, want %d×%d", l+1, w.Rows, w.Cols, layers[l].Inputs+1, layers[l].Units)
@@ -118,42 +124,47 @@ func (c *Training) validate(x, y *Secret, start Weights) error {
 // trainer is the state of a training.
 type trainer struct {
 	Training
-	engine    *Engine
-	x         *Secret
-	y         *Secret
-	given     []*Secret // features, labels and checked weights, as a checkpoint has them
-	weights   Weights
-	safe      checked // what the last check has passed
-	before    checked // and the one before; nil weights for none
-	watched   []*Secret
-	spread    float64 // in the clear: bounds the length of the difference to the weights on shares
-	outcome   *Outcome
-	predicted []float64 // in the clear: the errors of the step's predictions
+	engine           *Engine
+	x                *Secret
+	y                *Secret
+	state            []*Secret // features, labels and checked weights, as stored in a checkpoint
+	weights          Weights
+	lastChecked      checkedWeights // the weights that passed the last check
+	prevChecked      checkedWeights // those of the check before; its weights are nil if there is none
+	guarded          []*Secret
+	errorNorm        float64 // in the clear: bounds the norm of the difference from the weights on shares
+	outcome          *Outcome
+	predictionErrors []float64 // in the clear: error bounds of the last step's predictions
 }
 
-// epoch processes all rows once. It returns the epoch that it has processed, or the last safe one if it went back.
+// epoch makes one pass over the rows, and runs the guard if it is due. It returns its argument or, after a rollback, the epoch
+// before the one to run next.
 func (r *trainer) epoch(epoch int) (int, error) {
 	if err := r.Before(epoch, false); err != nil {
 		return epoch, err
 	}
+
 	order := r.order(epoch)
 	if err := r.rehearse(order); err != nil {
 		return epoch, err
 	}
+
 	err := r.steps(order)
-	if errors.Is(err, ErrOutOfRange) { // a promise was broken, and opened at once
+	if errors.Is(err, ErrOutOfRange) { // a Backend reports a failed range check at once
 		return r.rollBack(epoch)
 	}
 	if err != nil {
 		return epoch, err
 	}
 	r.outcome.Epochs++
+
 	if err := r.Before(epoch, true); err != nil {
 		return epoch, err
 	}
 	if (epoch+1)%r.Every != 0 && epoch+1 < r.Epochs {
 		return epoch, nil
 	}
+
 	beyond, err := r.check()
 	if beyond || errors.Is(err, ErrOutOfRange) {
 		return r.rollBack(epoch)
@@ -161,11 +172,13 @@ func (r *trainer) epoch(epoch int) (int, error) {
 	if err != nil {
 		return epoch, err
 	}
-	r.safe, r.before = checked{weights: r.weights, epoch: epoch + 1}, r.safe
-	copy(r.given[2:], r.weights)
+
+	r.lastChecked, r.prevChecked = checkedWeights{weights: r.weights, epoch: epoch + 1}, r.lastChecked
+	copy(r.state[2:], r.weights)
 	if err := r.save(epoch + 1); err != nil {
 		return epoch, err
 	}
+
 	if r.Each != nil {
 		return epoch, r.Each(epoch+1, r.weights)
 	}
@@ -183,7 +196,7 @@ func (r *trainer) steps(order []int) error {
 		if err := r.step(x, y); err != nil {
 			return err
 		}
-		if from == 0 && r.outcome.Epochs == 0 { // now it is known what a step takes
+		if from == 0 && r.outcome.Epochs == 0 { // the first step has shown how many comparisons a step needs
 			if err := r.engine.Refill((len(order) - 1) / r.Batch); err != nil {
 				return err
 			}
@@ -192,11 +205,11 @@ func (r *trainer) steps(order []int) error {
 	return nil
 }
 
-// rehearse prepares everything for an epoch at once, if that takes messages.
+// rehearse runs a Backend's preprocessing for a whole epoch in one batch.
 func (r *trainer) rehearse(order []int) error {
 	return r.engine.Rehearse(func(e *Engine) error {
 		dry := *r
-		dry.engine, dry.watched = e, nil
+		dry.engine, dry.guarded = e, nil
 		if err := dry.steps(order); err != nil {
 			return err
 		}
@@ -211,9 +224,10 @@ func (r *trainer) save(epoch int) error {
 		return nil
 	}
 	e := r.engine
-	if err := e.meet(); err != nil {
+	if err := e.syncForCheckpoint(); err != nil {
 		return err
 	}
+
 	c := &Checkpoint{
 		Party:     e.self,
 		Parties:   e.n,
@@ -222,16 +236,17 @@ func (r *trainer) save(epoch int) error {
 		Epoch:     epoch,
 		Rate:      r.Rate,
 	}
-	for _, s := range r.given {
+	for _, s := range r.state {
 		c.Shares = append(c.Shares, s.Hold())
 	}
+
 	if err := r.Save(c); err != nil {
 		return fmt.Errorf("keep a checkpoint: %w", err)
 	}
 	return nil
 }
 
-// order returns the order of rows in an epoch. A full batch keeps their order.
+// order returns the order of the rows in an epoch: a public pseudorandom permutation, or the identity for a full batch.
 func (r *trainer) order(epoch int) []int {
 	order := make([]int, r.x.Rows)
 	for i := range order {
@@ -240,6 +255,7 @@ func (r *trainer) order(epoch int) []int {
 	if r.Batch == r.x.Rows {
 		return order
 	}
+
 	random := wide.NewExpander([wide.SeedSize]byte{}, r.Seed<<20|uint64(epoch)) // public
 	for i := len(order) - 1; i > 0; i-- {
 		j := int(random.Below(32).Lo % uint64(i+1))
@@ -250,78 +266,83 @@ func (r *trainer) order(epoch int) []int {
 
 // step takes one step of gradient descent on a batch.
 func (r *trainer) step(x, y *Secret) error {
-	if r.engine.bounds() && r.contracts() {
-		return r.stepWithSpread(x, y)
+	if r.engine.tracksErrors() && r.hasContractionBound() {
+		return r.stepWithErrorBound(x, y)
 	}
 	return r.descend(x, y)
 }
 
+// descend runs the forward pass and backpropagation on a batch, and updates the weights.
 func (r *trainer) descend(x, y *Secret) error {
 	e := r.engine
-	p := &pass{trusts: r.Guard == Unsafe, weights: r.weights, limit: slack * r.Limit}
-	if !e.Passive && !p.trusts {
+	p := &forwardPass{unguarded: r.Guard == Unsafe, weights: r.weights, limit: slack * r.Limit}
+	if !e.Passive && !p.unguarded {
 		p.pending = r.scaledWeights(p.limit)
 	}
 	if err := r.forward(e, p, x, true); err != nil {
 		return err
 	}
-	r.weights = p.weights // none is beyond the limit
+	r.weights = p.weights // now known to be within the limit
 	if r.Guard != Unsafe {
-		r.watched = append(r.watched, p.watched...)
+		r.guarded = append(r.guarded, p.guarded...)
 	}
+
 	updates := make([]*Product, len(r.weights))
 	delta := e.Sub(p.output, y)
-	r.predicted = delta.err
+	r.predictionErrors = delta.err
 	var err error
 	if p.outputSlope != nil {
-		if delta, err = e.one(e.Hadamard(delta, p.outputSlope)); err != nil {
+		if delta, err = e.reduceOne(e.Hadamard(delta, p.outputSlope)); err != nil {
 			return err
 		}
 	}
+
 	for l := len(r.weights) - 1; l >= 0; l-- {
 		updates[l] = r.update(l, e.MatMul(e.Transpose(p.inputs[l]), delta), x.Rows)
 		if l == 0 {
 			break
 		}
-		if delta, err = r.back(p, delta, l); err != nil {
+		if delta, err = r.backpropagate(p, delta, l); err != nil {
 			return err
 		}
 	}
+
 	e.Name("update")
 	list, err := e.Reduce(updates...)
 	if err != nil {
 		return err
 	}
 	r.weights = list
-	if e.Passive || p.trusts { // there is no check
+	if e.Passive || p.unguarded { // the bound is assumed, not checked
 		r.weights = r.weights.within(p.limit)
 	}
 	return nil
 }
 
-// back propagates the errors of layer l to the layer before.
-func (r *trainer) back(p *pass, delta *Secret, l int) (*Secret, error) {
+// backpropagate returns the gradient with respect to the pre-activations of layer l−1, given that of layer l.
+func (r *trainer) backpropagate(p *forwardPass, delta *Secret, l int) (*Secret, error) {
 	e := r.engine
 	e.Name("errors of hidden units")
 	slope := p.slopes[l-1]
-	if l == len(r.weights)-1 && p.pulled != nil {
-		return e.one(e.scaleRows(e.Transpose(p.pulled), delta))
+	if l == len(r.weights)-1 && p.weightedSlopes != nil {
+		return e.reduceOne(e.scaleRows(e.Transpose(p.weightedSlopes), delta))
 	}
-	back, err := e.one(e.MatMul(delta, e.WithoutFirst(e.Transpose(r.weights[l]))))
+
+	propagated, err := e.reduceOne(e.MatMul(delta, e.WithoutFirst(e.Transpose(r.weights[l]))))
 	if err != nil || slope == nil {
-		return back, err
+		return propagated, err
 	}
-	return e.one(e.Hadamard(back, slope))
+	return e.reduceOne(e.Hadamard(propagated, slope))
 }
 
-// scaleRows multiplies each row of a by its number in a column.
+// scaleRows multiplies each row of a by the corresponding entry of column.
 func (e *Engine) scaleRows(a, column *Secret) *Product {
-	wide := e.secret(a.Rows, a.Cols, column.Bits, column.Reach)
+	repeated := e.newSecret(a.Rows, a.Cols, column.Bits, column.Reach)
 	for i := range a.Len() {
-		wide.copyFrom(column, i, i/a.Cols, 1)
+		repeated.copyFrom(column, i, i/a.Cols, 1)
 	}
-	p := e.Hadamard(a, wide)
-	if e.backend != nil { // it takes less where numbers have a factor in common
+	p := e.Hadamard(a, repeated)
+	if e.backend != nil { // a Backend is cheaper if it knows that a row shares one factor
 		p.factors[0].b = column
 	}
 	return p
@@ -334,7 +355,7 @@ func (r *trainer) update(l int, gradient *Product, rows int) *Product {
 	w := r.weights[l]
 	p := gradient.Times(-rate, r.rateBits(gradient, rate, w.Reach)).PlusSecret(e, w)
 	if shrink := r.Rate * r.L2; shrink > 0 {
-		decay := e.Scale(w, -shrink, min(fineness(shrink), p.bits-w.Bits))
+		decay := e.Scale(w, -shrink, min(factorPrecision(shrink), p.bits-w.Bits))
 		clear(decay.share[:w.Cols])
 		clear(decay.mac[:min(w.Cols, len(decay.mac))])
 		clear(decay.err[:min(w.Cols, len(decay.err))])
@@ -343,11 +364,11 @@ func (r *trainer) update(l int, gradient *Product, rows int) *Product {
 	return p
 }
 
-// rateBits returns how many bits the rate has: those of fineness, or fewer if only then the update fits. A halved rate needs more
-// bits, but the weights take part of the room. The relative error is at most 2⁻³, and a power of two is exact.
+// rateBits returns the fractional bits of the learning rate: those of factorPrecision, or fewer if the update would not fit
+// otherwise, as happens after repeated halving. The relative error is at most 2⁻³, and a power of two is exact.
 func (r *trainer) rateBits(gradient *Product, rate, weights float64) int {
-	most := fineness(rate)
-	room := r.engine.magnitude - gradient.bits - math.Ilogb(2*rate*gradient.reach+weights) - 1
+	wanted := factorPrecision(rate)
+	available := r.engine.magnitude - gradient.bits - math.Ilogb(2*rate*gradient.reach+weights) - 1
 	_, exponent := math.Frexp(rate)
-	return min(most, max(room, 4-exponent, 0))
+	return min(wanted, max(available, 4-exponent, 0))
 }

@@ -2,21 +2,21 @@ package kernel
 
 import "fmt"
 
-// Mul sets dst[i] = a[i]·b[i]. The batches have the same count; dst may be a or b.
+// Mul sets dst[i] = a[i]·b[i]. The batches must have the same length; dst may alias a or b.
 func (m *Modulus) Mul(dst, a, b *Batch) {
 	dst.mustMatch(a, b)
 	scratch := m.borrow()
-	defer m.giveBack(scratch)
+	defer m.release(scratch)
 	for g := range dst.groups() {
 		m.core.mul(dst.group(g), a.group(g), b.group(g), *scratch)
 	}
 }
 
-// Square sets dst[i] = a[i]². The batches have the same count; dst may be a.
+// Square sets dst[i] = a[i]². The batches must have the same length; dst may alias a.
 func (m *Modulus) Square(dst, a *Batch) {
 	dst.mustMatch(a)
 	scratch := m.borrow()
-	defer m.giveBack(scratch)
+	defer m.release(scratch)
 	for g := range dst.groups() {
 		m.core.square(dst.group(g), a.group(g), *scratch)
 	}
@@ -29,8 +29,8 @@ func (m *Modulus) SetOne(dst *Batch) {
 	}
 }
 
-// OnePlusN sets dst[i] = (1 + N)^mᵢ = 1 + mᵢ·N. The messages mᵢ are below N, and each is HalfBytes long, big-endian. In dual form
-// this number is the pair (1, mᵢ). The time does not depend on the messages unless one is too large.
+// OnePlusN sets dst[i] = (1 + N)^mᵢ = 1 + mᵢ·N, which in dual form is the pair (1, mᵢ). The messages mᵢ must be below N, and are
+// big-endian with HalfBytes bytes each. The time does not depend on them unless one is too large.
 func (m *Modulus) OnePlusN(dst *Batch, messages []byte) error {
 	lanes, size := m.core.lanes(), m.HalfBytes()
 	if len(messages) != dst.count*size {
@@ -41,8 +41,9 @@ func (m *Modulus) OnePlusN(dst *Batch, messages []byte) error {
 			return fmt.Errorf("encode messages: message %d is not below N", i)
 		}
 	}
+
 	scratch := m.borrow()
-	defer m.giveBack(scratch)
+	defer m.release(scratch)
 	high := m.core.digits() * lanes
 	for g := range dst.groups() {
 		group := dst.group(g)
@@ -52,7 +53,7 @@ func (m *Modulus) OnePlusN(dst *Batch, messages []byte) error {
 			group[lane] = 1
 			digitsOf(group[high+lane:], lanes, messages[i*size:(i+1)*size], m.core.radix())
 		}
-		m.core.mul(group, group, m.enterHalf, *scratch)
+		m.core.mul(group, group, m.rSquared, *scratch)
 	}
 	return nil
 }

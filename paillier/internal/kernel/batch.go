@@ -8,26 +8,26 @@ import (
 	"unsafe"
 )
 
-// Batch is a list of numbers modulo N² in the kernel's own form. Only batches of the same N and kernel work together. A batch
-// costs as much as one whose count is the next multiple of eight.
+// Batch is a list of residues modulo N² in a kernel's internal form. Batches can be combined only if they have the same N and
+// kernel. A batch is padded to whole groups, of up to eight numbers, and the padding costs as much as real numbers.
 type Batch struct {
 	m     *Modulus
 	count int
-	words []uint64 // groups, see core; numbers behind the last are valid too
+	words []uint64 // groups (see core); the padding lanes also hold valid residues
 }
 
-// NewBatch returns count numbers, all 0.
+// NewBatch returns a batch of count zeros.
 func (m *Modulus) NewBatch(count int) *Batch {
 	lanes := m.core.lanes()
 	groups := (count + lanes - 1) / lanes
 	return &Batch{m: m, count: count, words: alignedWords(groups * m.groupWords())}
 }
 
-// Len returns the count of numbers.
+// Len returns the number of residues.
 func (b *Batch) Len() int { return b.count }
 
-// Slice returns the numbers from i to before j. They share their memory with b, so that several goroutines can work on parts of
-// one batch. i must be a multiple of eight, and so must j unless it is b.Len().
+// Slice returns a view of the numbers [i, j), so that several goroutines can work on parts of one batch. i must be a multiple of
+// eight, and so must j unless it is b.Len().
 func (b *Batch) Slice(i, j int) *Batch {
 	if i < 0 || i > j || j > b.count || i%groupAlignment != 0 || j%groupAlignment != 0 && j != b.count {
 		panic(fmt.Sprintf("kernel: slice of a batch of %d from %d to %d", b.count, i, j))
@@ -37,7 +37,7 @@ func (b *Batch) Slice(i, j int) *Batch {
 	return &Batch{m: b.m, count: j - i, words: b.words[from*size : to*size : to*size]}
 }
 
-// Copy sets b to a, which has the same count.
+// Copy copies a, which must have the same length, into b.
 func (b *Batch) Copy(a *Batch) {
 	b.mustMatch(a)
 	copy(b.words, a.words)
@@ -45,7 +45,7 @@ func (b *Batch) Copy(a *Batch) {
 
 // Put sets number i of b to number j of a.
 func (b *Batch) Put(i int, a *Batch, j int) {
-	if !a.m.alike(b.m) || i < 0 || i >= b.count || j < 0 || j >= a.count {
+	if !a.m.compatible(b.m) || i < 0 || i >= b.count || j < 0 || j >= a.count {
 		panic(fmt.Sprintf("kernel: put number %d of %d at %d of %d", j, a.count, i, b.count))
 	}
 	lanes := b.m.core.lanes()
@@ -55,8 +55,8 @@ func (b *Batch) Put(i int, a *Batch, j int) {
 	}
 }
 
-// SetBytes sets b to the numbers in data, which are below N². Each is NumberBytes long, big-endian. The time does not depend on
-// them unless one is too large.
+// SetBytes sets b to the big-endian numbers in data, which have NumberBytes bytes each and must be below N². The time does not
+// depend on them unless one is too large.
 func (b *Batch) SetBytes(data []byte) error {
 	m, lanes, size := b.m, b.m.core.lanes(), b.m.NumberBytes()
 	if len(data) != b.count*size {
@@ -67,8 +67,9 @@ func (b *Batch) SetBytes(data []byte) error {
 			return fmt.Errorf("read numbers: number %d is not below N²", i)
 		}
 	}
+
 	scratch := m.borrow()
-	defer m.giveBack(scratch)
+	defer m.release(scratch)
 	wide := alignedWords(m.groupWords())
 	for g := range b.groups() {
 		clear(wide)
@@ -78,17 +79,17 @@ func (b *Batch) SetBytes(data []byte) error {
 		}
 		group := b.group(g)
 		m.core.split(group, wide, *scratch)
-		m.core.mul(group, group, m.enter, *scratch)
+		m.core.mul(group, group, m.rCubed, *scratch)
 	}
 	return nil
 }
 
-// Bytes returns the numbers, each NumberBytes long, big-endian. The time does not depend on them.
+// Bytes returns the numbers, big-endian with NumberBytes bytes each, in constant time.
 func (b *Batch) Bytes() []byte {
 	m, lanes, size := b.m, b.m.core.lanes(), b.m.NumberBytes()
 	data := make([]byte, b.count*size)
 	scratch := m.borrow()
-	defer m.giveBack(scratch)
+	defer m.release(scratch)
 	wide := alignedWords(m.groupWords())
 	for g := range b.groups() {
 		m.core.join(wide, b.group(g), *scratch)
@@ -100,11 +101,12 @@ func (b *Batch) Bytes() []byte {
 	return data
 }
 
-// SetInts sets b to numbers 0 … N²−1, as many as b has.
+// SetInts sets b to numbers in [0, N²), of which there must be b.Len().
 func (b *Batch) SetInts(numbers []*big.Int) error {
 	if len(numbers) != b.count {
 		return fmt.Errorf("read numbers: %d for a batch of %d", len(numbers), b.count)
 	}
+
 	size := b.m.NumberBytes()
 	data := make([]byte, b.count*size)
 	for i, x := range numbers {
@@ -136,13 +138,13 @@ func (b *Batch) group(i int) []uint64 {
 
 func (b *Batch) mustMatch(others ...*Batch) {
 	for _, o := range others {
-		if !o.m.alike(b.m) || o.count != b.count {
+		if !o.m.compatible(b.m) || o.count != b.count {
 			panic(fmt.Sprintf("kernel: batches of %d and %d numbers, or of two moduli", b.count, o.count))
 		}
 	}
 }
 
-// less reports whether a is below b. Both are big-endian and of the same length, and the time depends only on that length.
+// less reports in constant time whether a < b, for big-endian numbers of equal length.
 func less(a, b []byte) bool {
 	var borrow uint64
 	for len(a) >= 8 {
@@ -156,8 +158,7 @@ func less(a, b []byte) bool {
 	return borrow == 1
 }
 
-// alignedWords returns n zero words that begin at a multiple of 64 bytes. A 512-bit load that crosses two cache lines costs as
-// much as two.
+// alignedWords returns n zero words aligned to 64 bytes. A 512-bit load that crosses a cache line costs as much as two.
 func alignedWords(n int) []uint64 {
 	const line = 8
 	words := make([]uint64, n+line-1)

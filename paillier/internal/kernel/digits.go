@@ -5,10 +5,10 @@ import (
 	"math/big"
 )
 
-// A digit of radix bits begins at bit radix·j. radix is 64 or at most 57, so one load of eight bytes holds all of it.
+// Digit j of a number starts at bit radix·j. radix is 64 or at most 57, so one eight-byte load holds a whole digit.
 
-// digitsOf writes the big-endian number b as digits of radix bits to dst[0], dst[stride], … up to the end of dst. It reads and
-// writes the same places for all numbers. b must fit.
+// digitsOf splits the big-endian number b into digits of radix bits, and writes them to dst[0], dst[stride], … up to the end of
+// dst. b must fit. The memory accesses do not depend on its value.
 func digitsOf(dst []uint64, stride int, b []byte, radix int) {
 	const word = 8
 	padded := make([]byte, word+len(b))
@@ -25,8 +25,8 @@ func digitsOf(dst []uint64, stride int, b []byte, radix int) {
 	clear(padded)
 }
 
-// bytesOf reverses digitsOf. It fills b, big-endian, with the number whose digits are src[0], src[stride], … The number must fit
-// into b, and b into the digits.
+// bytesOf is the inverse of digitsOf: it fills b with the big-endian number whose digits are src[0], src[stride], …. The number
+// must fit in b, and b must be no longer than the digits.
 func bytesOf(b []byte, src []uint64, stride, radix int) {
 	digit := func(j int) uint64 {
 		if j*stride >= len(src) {
@@ -34,9 +34,10 @@ func bytesOf(b []byte, src []uint64, stride, radix int) {
 		}
 		return src[j*stride]
 	}
+
 	for bit := 0; bit < 8*len(b); bit += 64 {
-		j, begun := bit/radix, bit%radix
-		word := digit(j)>>begun | digit(j+1)<<(radix-begun) | digit(j+2)<<(2*radix-begun)
+		j, shift := bit/radix, bit%radix
+		word := digit(j)>>shift | digit(j+1)<<(radix-shift) | digit(j+2)<<(2*radix-shift)
 		end := len(b) - bit/8
 		if end >= 8 {
 			binary.BigEndian.PutUint64(b[end-8:end], word)
@@ -49,7 +50,7 @@ func bytesOf(b []byte, src []uint64, stride, radix int) {
 	}
 }
 
-// publicDigits writes x ≥ 0 as digits. It is only for public numbers, since math/big is not constant-time.
+// publicDigits splits x ≥ 0 into digits. x must be public, because math/big is not constant-time.
 func publicDigits(dst []uint64, x *big.Int, radix int) {
 	digitsOf(dst, 1, x.FillBytes(make([]byte, (x.BitLen()+7)/8)), radix)
 }

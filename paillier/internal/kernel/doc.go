@@ -2,55 +2,54 @@
 //
 // # Dual form
 //
-// A number x modulo N² is stored as two halves, x = x₀ + x₁·N, in Montgomery form. A product needs only a₀b₀ and a₀b₁ + a₁b₀,
-// since a₁b₁ is a multiple of N². Montgomery's reduction of the low product finds r and q with a₀b₀ = r·R − q·N. r is the new low
-// half, and −q is added to the sum that becomes the new high half. The unit of cost is an operation on numbers of the length of
-// N. A product costs three products and two reductions, so five units. A product modulo N² in one piece costs eight. A square
-// costs three and a half, instead of six.
+// A residue modulo N² is stored as two halves, x = x₀ + x₁·N, in Montgomery form. A product needs only a₀b₀ and a₀b₁ + a₁b₀,
+// because the term a₁b₁·N² vanishes. Montgomery reduction of the low product finds r and q with a₀b₀ = r·R − q·N. r is the new low
+// half, and −q is added to the sum that becomes the new high half. Counted in operations on numbers of the length of N, a product
+// costs five (three multiplications and two reductions) instead of eight, and a square three and a half instead of six.
 //
 // # Kernels
 //
-// "ifma" computes on eight numbers at once with AVX-512 IFMA, with digit j of all eight in one register. "fma" computes on four,
-// with AVX2 and the exact products of two doubles that FMA gives. The program in folder gen writes the assembly of both.
-// "portable" computes on one number at a time, in Go. "adx" does the same, with its inner loops in assembly for processors with
-// two carry chains.
+// "ifma" processes eight numbers at once with AVX-512 IFMA, with digit j of all eight in one register. "fma" processes four, using
+// AVX2 and the exact products of doubles that FMA provides. The command in folder gen generates the assembly of both. "portable"
+// processes one number at a time in Go. "adx" is portable with its inner loops in assembly, for processors with two carry chains.
 //
-// A new Modulus uses the first kernel of [Kernels]. Everything that leaves a Batch is canonical, so every kernel gives the same
-// bytes. The order depends only on the processor's type and the environment. If it were measured at the start, a busy machine
-// could choose another kernel. So fma comes before adx only where measurements showed it to be faster: on AMD's Zen 3. A kernel
-// in assembly is left out if it gets a known product wrong, as fma does under valgrind.
+// A new Modulus uses the first kernel of [Kernels]. Values leave a Batch only in canonical form, so all kernels give the same
+// bytes. Their order depends only on the processor model and the environment, because a benchmark at start-up could choose
+// differently on a busy machine. fma precedes adx only where it was measured to be faster, on AMD's Zen 3. An assembly kernel is
+// skipped if it fails a known-answer test, as fma does under valgrind.
 //
-// # Time
+// # Timing
 //
-// The time of a method depends only on sizes: the length of N, the count of a batch, the length of exponents in bytes, a window.
-// So methods may be used on secret numbers and secret exponents. There are no branches on data, and no loads from places that
-// depend on data (tables are read in full). On the processors that we know, the time of no instruction depends on its operands.
+// Methods are constant-time, so bases and exponents may be secret. Their time depends only on sizes: the length of N, the size of a
+// batch, the length of the exponents in bytes, and the window. No branch or memory address depends on data, and tables are scanned
+// in full. On the processors known to us, none of the instructions used has operand-dependent timing.
 //
-// Functions whose name contains VarTime take public exponents, and their time depends on these. The bases may be secret where the
-// function says so. Conversions from and to math/big leak the length of a number in words. Those from and to bytes leak nothing.
-// Working memory is reused, not erased.
+// Functions whose name contains VarTime are variable-time in their exponents, which must be public. Their bases may be secret where
+// the function says so. Conversions from and to math/big leak the length of a number in words; conversions from and to bytes leak
+// nothing. Scratch memory is reused and not erased.
 //
-// BenchmarkLeak compares times for secrets of two classes. The place of a secret in memory makes more difference than its value,
-// so all are copied to one place first. |t| stays below 3 for every operation on secrets, as for random numbers in both classes.
-// It is above 100 for functions with VarTime. The benchmark would not notice a small leak of an exponentiation, of which there
-// are only some thousands.
+// BenchmarkLeak compares the timings of two classes of secrets with a t-test. The address of a secret affects the time more than
+// its value, so all secrets are first copied to the same buffer. |t| stays below 3 for every constant-time operation, as it does
+// with random numbers in both classes, and exceeds 100 for the VarTime functions. The benchmark times only a few thousand
+// exponentiations, so it would miss a small leak in them.
 //
-// # Choices
+// # Design choices
 //
 // Each was measured against the alternative, at 2048 bits.
 //
-//   - One level of Karatsuba's method from 40 digits on makes a product a tenth cheaper. At 20 digits squares become more
-//     expensive.
-//   - Tables are read in full with permutations. A masked load that selects nothing takes a microcode assist on a page that was
+//   - One level of Karatsuba multiplication, used from 40 digits, makes a product a tenth cheaper. At 20 digits it makes squares
+//     more expensive.
+//   - Tables are scanned in full with permutations. A masked load that selects nothing incurs a microcode assist on a page that was
 //     never written.
-//   - Go code works on four rows of limbs at a time. Alone it does not reach 2.5 times the speed of math/big, whose inner loop is
-//     assembly. With two carry chains it does.
-//   - Products of many powers share squarings (Straus) for up to 36 groups of eight numbers, and use buckets (Pippenger) above.
-//   - An exponent longer than N is divided by N, and the power for the quotient is computed modulo N. Partial decryptions take a
-//     fifth less time.
-//   - Conversions cost more than two products, so keep ciphertexts in a Batch.
-//   - In fma, the order of instructions and the number of rows in registers make no difference. The loop needs a sixth more
-//     cycles than its instructions take on four pipes, and never waits for memory.
+//   - The Go code processes four rows of limbs at a time. It does not reach 2.5 times the speed of math/big, whose inner loop is
+//     assembly; the adx kernel does.
+//   - Products of many powers share their squarings (Straus) for up to 36 groups of eight numbers, and use buckets (Pippenger) for
+//     more.
+//   - An exponent longer than N is divided by N, and the power for the quotient is computed modulo N. That saves a fifth of the
+//     time of a partial decryption.
+//   - A conversion costs more than two products, so ciphertexts should stay in a Batch.
+//   - In fma, neither the order of the instructions nor the number of rows held in registers matters. The loop takes a sixth more
+//     cycles than its instructions need on four pipes, and never waits for memory.
 //
 // Not tried: Karatsuba within the reduction, a second level of it, code for processors with IFMA whose units are half as wide,
 // and arithmetic modulo N alone in ifma.

@@ -5,14 +5,15 @@ import (
 	"math/big"
 )
 
-// Exp sets dst[i] = bases[i]^exponents[i], or bases[i]^exponents[0] if there is only one exponent. Exponents are big-endian, and
-// may be longer than N. dst may be bases. Exponents and bases may be secret: the time depends only on the count, and on the
-// length of the longest exponent in bytes.
+// Exp sets dst[i] = bases[i]^exponents[i], or bases[i]^exponents[0] if there is only one exponent. The exponents are big-endian and
+// may be longer than N. dst may alias bases. Bases and exponents may be secret: the time depends only on the size of the batch and
+// on the byte length of the longest exponent.
 //
-// It uses a fixed window (Handbook of Applied Cryptography, algorithm 14.82), and reads the whole table for every digit.
+// It uses a fixed window (Handbook of Applied Cryptography, algorithm 14.82), and scans the whole table for every digit.
 func (m *Modulus) Exp(dst, bases *Batch, exponents [][]byte) {
 	dst.mustMatch(bases)
-	mustFitExponents(len(exponents), dst.count)
+	mustMatchExponents(len(exponents), dst.count)
+
 	length := 0
 	for _, e := range exponents {
 		length = max(length, len(e))
@@ -21,15 +22,18 @@ func (m *Modulus) Exp(dst, bases *Batch, exponents [][]byte) {
 		m.SetOne(dst)
 		return
 	}
+
 	groups := dst.groups()
-	if m.isAlone(dst, 8*length) {
+	if m.usesScalarForLast(dst, 8*length) {
 		groups--
-		m.expAlone(dst, bases, exponentAt(exponents, dst.count-1), length)
+		m.expLast(dst, bases, exponentAt(exponents, dst.count-1), length)
 	}
+
 	if c, ok := m.core.(halfCore); ok && length > m.HalfBytes()*5/4 {
 		m.expLong(c, dst, bases, groups, exponents, length)
 		return
 	}
+
 	e := m.newExponentiation(fixedWindow(8 * length))
 	defer e.close()
 	for g := range groups {
@@ -37,28 +41,30 @@ func (m *Modulus) Exp(dst, bases *Batch, exponents [][]byte) {
 		first := (8*length - 1) / e.window * e.window
 		for bit := first; bit >= 0; bit -= e.window {
 			e.pickFor(exponents, g, bit)
-			e.shiftIn(dst.group(g), bit == first)
+			e.squareAndMultiply(dst.group(g), bit == first)
 		}
 	}
 }
 
-// ExpVarTime does the same for public exponents ≥ 0, and its time depends on them. It is faster if all numbers have the same
-// exponent. Bases may be secret. To multiply the message of a ciphertext by a small number, use that number as exponent.
+// ExpVarTime is Exp for public non-negative exponents, on which its time depends. The bases may be secret. It is faster with a
+// single exponent for all bases. Raising a ciphertext to a small exponent multiplies its plaintext by that number.
 func (m *Modulus) ExpVarTime(dst, bases *Batch, exponents []*big.Int) {
 	dst.mustMatch(bases)
-	mustFitExponents(len(exponents), dst.count)
+	mustMatchExponents(len(exponents), dst.count)
+
 	if _, ok := m.core.(halfCore); ok && maxBitLen(exponents) > 10*m.HalfBytes() {
 		encoded := make([][]byte, len(exponents))
 		for i, x := range exponents {
 			encoded[i] = x.Bytes()
 		}
-		m.Exp(dst, bases, encoded) // its way to long exponents is the shorter one
+		m.Exp(dst, bases, encoded) // for exponents this long, expLong is faster
 		return
 	}
 	if len(exponents) == 1 {
 		m.MultiExpVarTime(dst, []*Batch{bases}, exponents)
 		return
 	}
+
 	e := m.newExponentiation(fixedWindow(maxBitLen(exponents)))
 	defer e.close()
 	lanes := len(e.index)
@@ -71,38 +77,39 @@ func (m *Modulus) ExpVarTime(dst, bases *Batch, exponents []*big.Int) {
 				e.index[lane] = bitsOf(x, bit, e.window)
 			}
 			gather(e.picked, e.table, e.index)
-			e.shiftIn(dst.group(g), bit == first)
+			e.squareAndMultiply(dst.group(g), bit == first)
 		}
 	}
 }
 
-// isAlone reports whether the last number of a batch is alone in its group, and m.alone computes its power faster. Conversions
-// cost some ten products.
-func (m *Modulus) isAlone(b *Batch, exponentBits int) bool {
-	return m.alone != nil && b.count%m.core.lanes() == 1 && exponentBits >= 64
+// usesScalarForLast reports whether the last number of a batch is alone in its group, and is faster to exponentiate with the scalar
+// kernel. The conversions cost about ten products.
+func (m *Modulus) usesScalarForLast(b *Batch, exponentBits int) bool {
+	return m.scalar != nil && b.count%m.core.lanes() == 1 && exponentBits >= 64
 }
 
-// expAlone does the work of Exp for the last number. Its exponent takes as long as one of length bytes.
-func (m *Modulus) expAlone(dst, bases *Batch, exponent []byte, length int) {
+// expLast exponentiates the last number with the scalar kernel. The exponent is padded to length bytes, so that its own length does
+// not leak.
+func (m *Modulus) expLast(dst, bases *Batch, exponent []byte, length int) {
 	padded := make([]byte, length)
 	copy(padded[length-len(exponent):], exponent)
-	own, other := m.NewBatch(1), m.alone.NewBatch(1)
-	own.Put(0, bases, bases.count-1)
-	convert(other, own)
-	m.alone.Exp(other, other, [][]byte{padded})
-	convert(own, other)
-	dst.Put(dst.count-1, own, 0)
+	single, scalar := m.NewBatch(1), m.scalar.NewBatch(1)
+	single.Put(0, bases, bases.count-1)
+	convert(scalar, single)
+	m.scalar.Exp(scalar, scalar, [][]byte{padded})
+	convert(single, scalar)
+	dst.Put(dst.count-1, single, 0)
 	clear(padded)
 }
 
-// convert sets dst to the numbers of a batch of another kernel.
+// convert copies a batch of another kernel to dst.
 func convert(dst, src *Batch) {
 	if err := dst.SetBytes(src.Bytes()); err != nil {
-		panic("kernel: " + err.Error()) // both have one N
+		panic("kernel: " + err.Error()) // both have the same N
 	}
 }
 
-// exponentiation is the working memory of fixed-window exponentiations.
+// exponentiation holds the scratch memory of fixed-window exponentiations.
 type exponentiation struct {
 	m       *Modulus
 	window  int
@@ -124,8 +131,9 @@ func (m *Modulus) newExponentiation(window int) *exponentiation {
 	}
 }
 
-func (e *exponentiation) close() { e.m.giveBack(e.scratch) }
+func (e *exponentiation) close() { e.m.release(e.scratch) }
 
+// fillTable sets entry i of table to base^i, for i below 2^window.
 func (e *exponentiation) fillTable(table, base []uint64) {
 	size := len(base)
 	entry := func(i int) []uint64 { return table[i*size : (i+1)*size] }
@@ -140,7 +148,7 @@ func (e *exponentiation) fillTable(table, base []uint64) {
 	}
 }
 
-// pickFor sets picked to the powers for the digits at bit of group g's exponents.
+// pickFor sets picked to the table entries for the exponent digits of group g that start at bit.
 func (e *exponentiation) pickFor(exponents [][]byte, g, bit int) {
 	for lane := range e.index {
 		e.index[lane] = windowOf(exponentAt(exponents, g*len(e.index)+lane), bit, e.window)
@@ -148,8 +156,8 @@ func (e *exponentiation) pickFor(exponents [][]byte, g, bit int) {
 	e.m.core.pick(e.picked, e.table, e.index)
 }
 
-// shiftIn sets power = power^(2^window)·picked, or picked for the first digit.
-func (e *exponentiation) shiftIn(power []uint64, first bool) {
+// squareAndMultiply sets power = power^(2^window)·picked, or picked for the first digit.
+func (e *exponentiation) squareAndMultiply(power []uint64, first bool) {
 	if first {
 		copy(power, e.picked)
 		return
@@ -160,8 +168,7 @@ func (e *exponentiation) shiftIn(power []uint64, first bool) {
 	e.m.core.mul(power, power, e.picked, *e.scratch)
 }
 
-// gather sets lane l of dst to lane l of group index[l] of table. It does so like pick, but reads from places that depend on the
-// index.
+// gather is a variable-time pick: it sets lane l of dst to lane l of group index[l] of table, and reads only those entries.
 func gather(dst, table, index []uint64) {
 	lanes := len(index)
 	for lane, i := range index {
@@ -172,8 +179,9 @@ func gather(dst, table, index []uint64) {
 	}
 }
 
-// fixedWindow returns the width of the window that costs least. The table takes 2^w products, and each digit a product and
-// reading the table. An entry costs a 65th of a product with ifma and a 100th with adx; fixedWindow uses an 80th.
+// fixedWindow returns the cheapest window width w for exponents of that many bits. The table costs 2^w products, and each digit
+// costs one product and one scan of the table. Scanning an entry costs 1/65 of a product with ifma and 1/100 with adx; the estimate
+// uses 1/80.
 func fixedWindow(bits int) int {
 	best, bestCost := 1, 1<<62
 	for w := 1; w <= 8; w++ {
@@ -185,7 +193,7 @@ func fixedWindow(bits int) int {
 	return best
 }
 
-// windowOf returns bits bit … bit+width−1 of a big-endian number, width ≤ 8.
+// windowOf returns width ≤ 8 bits of a big-endian number, starting at bit.
 func windowOf(number []byte, bit, width int) uint64 {
 	at := func(i int) uint64 {
 		if i >= len(number) {
@@ -197,7 +205,7 @@ func windowOf(number []byte, bit, width int) uint64 {
 	return two >> (bit % 8) & (1<<width - 1)
 }
 
-// bitsOf does the same for public numbers.
+// bitsOf is windowOf for a public big.Int.
 func bitsOf(x *big.Int, bit, width int) uint64 {
 	var v uint64
 	for i := width - 1; i >= 0; i-- {
@@ -206,12 +214,12 @@ func bitsOf(x *big.Int, bit, width int) uint64 {
 	return v
 }
 
-// exponentAt returns the exponent of number i. The numbers after the last, which fill a group, get the last exponent.
+// exponentAt returns the exponent of number i. Padding lanes get the last exponent.
 func exponentAt[E any](exponents []E, i int) E {
 	return exponents[min(i, len(exponents)-1)]
 }
 
-func mustFitExponents(exponents, numbers int) {
+func mustMatchExponents(exponents, numbers int) {
 	if exponents != numbers && exponents != 1 {
 		panic(fmt.Sprintf("kernel: %d exponents for %d numbers", exponents, numbers))
 	}

@@ -2,25 +2,28 @@ package kernel
 
 import "math/bits"
 
-// expLong does the work of Exp for exponents that are longer than N, on the first groups of a batch. With x = u·N + v,
+// expLong implements Exp for exponents longer than N, on the first groups of a batch. With x = u·N + v,
 //
 //	b^x = (b^u mod N)^N · b^v mod N²,
 //
-// because an N-th power modulo N² depends on its base only modulo N: every term of (a + k·N)^N but a^N has a factor N². A
-// squaring modulo N costs less than half of one modulo N². The other two powers share their squarings.
+// because an N-th power modulo N² depends only on its base modulo N: every term of (a + k·N)^N except a^N is divisible by N². A
+// squaring modulo N costs less than half of one modulo N², and the other two powers share their squarings.
 func (m *Modulus) expLong(c halfCore, dst, bases *Batch, groups int, exponents [][]byte, length int) {
 	quotients, remainders := make([][]byte, len(exponents)), make([][]byte, len(exponents))
 	for i, x := range exponents {
 		quotients[i], remainders[i] = m.divide(x, length)
 	}
+
 	own := m.newExponentiation(fixedWindow(8 * m.HalfBytes()))
 	defer own.close()
 	half := m.newHalfPower(c, quotients)
 	nth := m.newSlidingTerm(m.n)
+
 	for g := range groups {
 		half.compute(bases.group(g), g, *own.scratch)
 		nth.fillTable(c, half.power, *own.scratch)
 		own.fillTable(own.table, bases.group(g))
+
 		power := dst.group(g)
 		copy(power, m.one)
 		for bit := m.n.BitLen() - 1; bit >= 0; bit-- {
@@ -62,7 +65,7 @@ func (m *Modulus) newHalfPower(c halfCore, exponents [][]byte) *halfPower {
 	}
 }
 
-// compute sets power for group g, whose numbers are in base.
+// compute sets power to base^exponents mod N for group g, with a fixed window.
 func (h *halfPower) compute(base []uint64, g int, scratch []uint64) {
 	size := len(h.picked)
 	entry := func(i int) []uint64 { return h.table[i*size : (i+1)*size] }
@@ -71,6 +74,7 @@ func (h *halfPower) compute(base []uint64, g int, scratch []uint64) {
 	for i := 2; i < 1<<h.window; i++ {
 		h.core.mulHalf(entry(i), entry(i-1), entry(1), scratch)
 	}
+
 	power := h.power[:size]
 	copy(power, h.one)
 	for bit := (8*len(h.exponents[0]) - 1) / h.window * h.window; bit >= 0; bit -= h.window {
@@ -85,33 +89,35 @@ func (h *halfPower) compute(base []uint64, g int, scratch []uint64) {
 	}
 }
 
-// divide returns a big-endian number divided by N, and the remainder. Its time depends on length, which is at least that of the
-// number and of N.
+// divide returns the quotient and the remainder of a big-endian number divided by N, by bitwise long division. Its time depends
+// only on length, which must be at least the byte length of x and of N.
 func (m *Modulus) divide(x []byte, length int) (quotient, remainder []byte) {
 	words, head := (m.HalfBytes()+7)/8+1, m.HalfBytes()-1
-	n, rest, less := make([]uint64, words), make([]uint64, words), make([]uint64, words)
+	n, rem, reduced := make([]uint64, words), make([]uint64, words), make([]uint64, words)
 	publicDigits(n, m.n, 64)
 	padded := make([]byte, length)
 	copy(padded[length-len(x):], x)
-	digitsOf(rest, 1, padded[:head], 64) // one byte shorter than N, so below it
+	digitsOf(rem, 1, padded[:head], 64) // one byte shorter than N, and therefore below it
+
 	quotient = make([]byte, length-head)
 	for i, b := range padded[head:] {
 		for bit := 7; bit >= 0; bit-- {
 			carry, borrow := uint64(b>>bit&1), uint64(0)
-			for j, v := range rest {
-				rest[j] = v<<1 | carry
+			for j, v := range rem {
+				rem[j] = v<<1 | carry
 				carry = v >> 63
-				less[j], borrow = bits.Sub64(rest[j], n[j], borrow)
+				reduced[j], borrow = bits.Sub64(rem[j], n[j], borrow)
 			}
-			for j, v := range less {
-				rest[j] ^= (rest[j] ^ v) & (borrow - 1) // all ones where the rest is not below N
+			for j, v := range reduced {
+				rem[j] ^= (rem[j] ^ v) & (borrow - 1) // the mask is all ones if rem ≥ N
 			}
 			quotient[i] |= byte(1-borrow) << bit
 		}
 	}
+
 	remainder = make([]byte, 8*words)
-	bytesOf(remainder, rest, 1, 64)
-	for _, secret := range [][]uint64{rest, less} {
+	bytesOf(remainder, rem, 1, 64)
+	for _, secret := range [][]uint64{rem, reduced} {
 		clear(secret)
 	}
 	clear(padded)

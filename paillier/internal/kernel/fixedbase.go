@@ -5,9 +5,8 @@ import (
 	"math/big"
 )
 
-// FixedBase holds the powers of one number. With them, raising it to an exponent of b bits takes b/window products and no
-// squaring (Brickell, Gordon, McCurley and Wilson 1992, with all digits). It is immutable, and several goroutines may use it at
-// once.
+// FixedBase holds precomputed powers of one base, with which a b-bit exponentiation takes b/window products and no squarings
+// (Brickell, Gordon, McCurley, Wilson 1992, with a table entry for every digit). It is immutable and safe for concurrent use.
 type FixedBase struct {
 	m      *Modulus
 	length int        // of exponents, in bytes
@@ -15,27 +14,26 @@ type FixedBase struct {
 	tables [][]uint64 // table i holds base^(v·2^(window·i)) for v below 2^window
 }
 
-// fixedBaseStretch is the number of groups that use a table before the next one is loaded. Their powers fit into the second-level
-// cache.
-const fixedBaseStretch = 32
+// groupsPerPass is the number of groups that use one table before the next is loaded. Their partial powers fit in the L2 cache.
+const groupsPerPass = 32
 
-// DefaultWindow is the width of the window that suits every kernel. With one bit more, the table is twice as large and hardly
-// faster.
+// DefaultWindow is a window width that suits every kernel. One more bit nearly doubles the table and gains little speed.
 const DefaultWindow = 6
 
-// NewFixedBase makes the table of base, 0 … N²−1, for exponents of at most
-// exponentBits bits, with windows of 1 to 8 bits. It takes about 2^window ·
-// exponentBits/window products. The base is public.
+// NewFixedBase precomputes the tables of a public base in [0, N²), for exponents of at most exponentBits bits and a window of 1 to
+// 8 bits. It takes about 2^window·exponentBits/window products.
 func NewFixedBase(m *Modulus, base *big.Int, exponentBits, window int) (*FixedBase, error) {
 	if exponentBits < 1 || window < 1 || window > 8 {
 		return nil, fmt.Errorf("make table of a base: exponents of %d bits with windows of %d, want at least 1 and 1 to 8", exponentBits,
 			window)
 	}
+
 	f := &FixedBase{m: m, length: exponentBytes(exponentBits), window: window}
 	first := m.NewBatch(1)
 	if err := first.SetInts([]*big.Int{base}); err != nil {
 		return nil, fmt.Errorf("make table of a base: %w", err)
 	}
+
 	count := (8*f.length + window - 1) / window
 	steps := m.NewBatch(count) // base^(2^(window·i))
 	for i := range count {
@@ -44,6 +42,7 @@ func NewFixedBase(m *Modulus, base *big.Int, exponentBits, window int) (*FixedBa
 			m.Square(first, first)
 		}
 	}
+
 	powers := make([]*Batch, 1<<window)
 	powers[0] = m.NewBatch(count)
 	m.SetOne(powers[0])
@@ -51,6 +50,7 @@ func NewFixedBase(m *Modulus, base *big.Int, exponentBits, window int) (*FixedBa
 		powers[v] = m.NewBatch(count)
 		m.Mul(powers[v], powers[v-1], steps)
 	}
+
 	f.tables = make([][]uint64, count)
 	for i := range f.tables {
 		f.tables[i] = f.table(powers, i)
@@ -58,7 +58,7 @@ func NewFixedBase(m *Modulus, base *big.Int, exponentBits, window int) (*FixedBa
 	return f, nil
 }
 
-// table combines number i of all batches into a table.
+// table collects number i of every batch into a table for pickShared.
 func (f *FixedBase) table(powers []*Batch, i int) []uint64 {
 	lanes, size := f.m.core.lanes(), 2*f.m.core.digits()
 	numbers := make([]uint64, 0, size*len(powers))
@@ -71,15 +71,16 @@ func (f *FixedBase) table(powers []*Batch, i int) []uint64 {
 	return f.m.core.share(numbers)
 }
 
-// TableBytes returns how much memory the table takes.
+// TableBytes returns the size of the tables in bytes.
 func (f *FixedBase) TableBytes() int { return 8 * len(f.tables) * len(f.tables[0]) }
 
-// Exp sets dst[i] = base^exponents[i]. There are as many exponents as numbers. They are big-endian, and at most as long as the
-// table allows. They may be secret: the time depends only on the count and on the longest one's length.
+// Exp sets dst[i] = base^exponents[i], with one big-endian exponent per number. It fails if an exponent is longer than the tables
+// allow. The exponents may be secret: the time depends only on their number and on the length of the longest.
 func (f *FixedBase) Exp(dst *Batch, exponents [][]byte) error {
-	if len(exponents) != dst.count || !dst.m.alike(f.m) {
+	if len(exponents) != dst.count || !dst.m.compatible(f.m) {
 		panic(fmt.Sprintf("kernel: %d exponents for %d numbers, or two moduli", len(exponents), dst.count))
 	}
+
 	length := 1
 	for i, e := range exponents {
 		length = max(length, len(e))
@@ -87,15 +88,17 @@ func (f *FixedBase) Exp(dst *Batch, exponents [][]byte) error {
 			return fmt.Errorf("raise a fixed base: exponent %d has %d bytes, the table is made for %d", i, len(e), f.length)
 		}
 	}
+
 	lanes := f.m.core.lanes()
 	scratch := f.m.borrow()
-	defer f.m.giveBack(scratch)
+	defer f.m.release(scratch)
 	picked := alignedWords(f.m.groupWords())
 	index := make([]uint64, lanes)
 	tables := f.tables[:(8*length+f.window-1)/f.window]
-	for from := 0; from < dst.groups(); from += fixedBaseStretch {
+
+	for from := 0; from < dst.groups(); from += groupsPerPass {
 		for i, table := range tables {
-			for g := from; g < min(from+fixedBaseStretch, dst.groups()); g++ {
+			for g := from; g < min(from+groupsPerPass, dst.groups()); g++ {
 				for lane := range index {
 					index[lane] = windowOf(exponentAt(exponents, g*lanes+lane), i*f.window, f.window)
 				}

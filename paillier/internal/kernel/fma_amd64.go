@@ -11,19 +11,19 @@ import (
 
 func hasFMA() bool { return cpu.X86.HasAVX2 && cpu.X86.HasFMA }
 
-// prefersFMA reports whether fma is known to be faster than adx. Measurements showed that on AMD's Zen 3, family 19h. Without
-// adx, fma always comes before Go.
+// prefersFMA reports whether fma is expected to be faster than adx, as it was measured to be on AMD's Zen 3 (family 19h). fma
+// always precedes the portable kernel.
 func prefersFMA() bool { return cpuid.CPU.IsVendor(cpuid.AMD) && cpuid.CPU.Family >= 0x19 }
 
-// fma computes on four numbers at once in digits of 52 bits, with AVX2 and FMA. Digit j of the four is a row of four words.
-// gen/fma.go describes the computation.
+// fma processes four numbers at once in 52-bit digits, with AVX2 and FMA. Digit j of the four is a row of four words. gen/fma.go
+// describes the algorithm.
 //
-// Sizes and bounds are those of ifma: halves are below 2N, and R ≥ 64·N. With n digits, less than (2n+2)·2^52 is subtracted from
-// a column, and less than (8n+5)·2^52 is added. With the 160 digits of 8192 bits, columns are within −2^62 and 3·2^62. Carries
-// without signed shifts need that range.
+// Sizes and bounds are those of ifma: halves are below 2N, and R ≥ 64·N. With n digits, less than (2n+2)·2^52 is subtracted from a
+// column and less than (8n+5)·2^52 is added. For the 160 digits of 8192 bits a column therefore stays between −2^62 and 3·2^62,
+// which is the range that carry propagation without a signed shift requires.
 type fma struct {
 	lanes52
-	rows []uint64 // −1/N mod R, zero, and N: doubles, a row a digit, scaled
+	rows []uint64 // −1/N mod R, zero, and N, as scaled doubles with one row per digit
 }
 
 const (
@@ -46,11 +46,11 @@ func newFMA(modulus *big.Int) core {
 	return c
 }
 
-// part returns half the length of a group's half, in words. It is the unit for places in a workspace.
+// part returns a quarter of a group's length in words, which is the unit of offsets in the scratch memory.
 func (c *fma) part() int    { return c.half() / 2 }
 func (c *fma) scratch() int { return fmaHeader*fmaLanes + fmaEnd*c.part() }
 
-// columns returns the two sums in a workspace that reduceFMA reads.
+// columns returns the two sums of products in scratch that reduceFMA reads.
 func (c *fma) columns(scratch []uint64) (low, high []uint64) {
 	arrays, p := scratch[fmaHeader*fmaLanes:], c.part()
 	return arrays[fmaLow*p : fmaHigh*p], arrays[fmaHigh*p : (fmaHigh+4)*p]
@@ -138,7 +138,7 @@ func pickFMA(dst, table, index *uint64, entries, rows int)
 //go:noescape
 func pickSharedFMA(dst, table, index *uint64, fours, rows int)
 
-// swapModeFMA sets the thread's floating-point mode (MXCSR), and returns the one before. Only tests may call it, since Go code
+// swapModeFMA sets the thread's floating-point mode (MXCSR) and returns the previous one. Only tests may call it, because Go code
 // may rely on the mode that the runtime sets.
 //
 //go:noescape

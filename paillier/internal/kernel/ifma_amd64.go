@@ -12,30 +12,30 @@ import (
 
 func hasIFMA() bool { return cpu.X86.HasAVX512F && cpu.X86.HasAVX512IFMA }
 
-// ifma computes on eight numbers at once in digits of 52 bits. Digit j of the eight is a row of eight words. gen/doc.go describes
-// the computation.
+// ifma processes eight numbers at once in 52-bit digits. Digit j of the eight is a row of eight words. gen/doc.go describes the
+// algorithm.
 //
 // # Bounds
 //
-// R ≥ 64·N, because digits are counted for six bits more than N has. Halves of operands are below 2N. That is enough for a
-// product, and no number is compared with N and reduced until it leaves the batch. The product's low half is
+// R ≥ 64·N, because the digits hold six bits more than N. The halves of all operands are below 2N, and multiplication preserves
+// that, so no conditional subtraction of N is needed until a number leaves the batch. The low half of a product is
 //
-//	r = (a₀b₀ + q·N)/R < (4N² + R·N)/R ≤ N/16 + N < 2N,
+//	r = (a₀b₀ + q·N)/R < (4N² + R·N)/R ≤ N/16 + N < 2N.
 //
-// As q < R, the sum from which the high half is reduced is above −R and below 8N²:
+// Since q < R, the sum from which the high half is reduced lies between −R and 8N², so
 //
-//	−1 < −R/R < (a₀b₁ + a₁b₀ − q + q′·N)/R < (8N² + R·N)/R ≤ N/8 + N < 2N,
+//	−1 = −R/R < (a₀b₁ + a₁b₀ − q + q′·N)/R < (8N² + R·N)/R ≤ N/8 + N < 2N.
 //
-// It is an integer, so it is not negative.
+// The high half is an integer, and therefore not negative.
 //
-// Columns are sums without carries until the end. A column of a sum of two products gets at most 4·digits halves of digit
-// products, and the reduction adds 2·digits. Each is below 2^52, a carry is below 2^12, and a column begins above −2^52. So it
-// stays between −2^52 and (6·digits+1)·2^52. With the 160 digits of 8192 bits that is below 2^62, so columns are signed 64-bit
-// numbers. In a square, a column gets half of the products, doubled, which is no more. VPMADD52 uses the low 52 bits of its
-// factors. These are whole digits: halves are normal, with digits below 2^52, and so is q.
+// Columns accumulate without carry propagation until the end. A column of a sum of two products receives at most 4·digits halves of
+// digit products, and the reduction adds 2·digits. Each is below 2^52, a carry is below 2^12, and a column starts above −2^52, so
+// it stays between −2^52 and (6·digits+1)·2^52. For the 160 digits of 8192 bits that is below 2^62, so a column fits in a signed
+// word. In a square a column receives half as many products, doubled. VPMADD52 uses only the low 52 bits of its operands, which
+// suffices because the halves and q are normalised to digits below 2^52.
 type ifma struct {
 	lanes52
-	rows    []uint64 // N, a row a digit
+	rows    []uint64 // N, one row per digit
 	inverse uint64   // −1/N mod 2^52
 }
 
@@ -53,8 +53,8 @@ func newIFMA(modulus *big.Int) core {
 
 func (c *ifma) steps() int { return c.n / 5 }
 
-// scratch returns the room for two sums of products, two quotients, and the working memory of multiplyParts. The code reads, but
-// does not use, a block after each sum, and subtracts a block of zeros after the first quotient.
+// scratch returns the words needed for two sums of products, two quotients, and multiplyParts. The assembly reads one unused block
+// past each sum, and subtracts a block of zeros past the first quotient.
 func (c *ifma) scratch() int { return (6*c.n+3*digitBlock)*ifmaLanes + c.partsScratch() }
 
 func (c *ifma) buffers(scratch []uint64) (low, high, quotient, rest []uint64) {
@@ -114,6 +114,7 @@ func (c *ifma) join(wide, a, scratch []uint64) {
 	copy(low, a[:h])
 	copy(high, a[h:2*h])
 	c.reduce(wide, scratch)
+
 	// Both halves are at most N, since (2N + (R−1)·N)/R < N + 1.
 	canonical[[ifmaLanes]uint64](wide, c.modulus)
 	productIFMA(&low[0], &wide[h], &c.rows[0], c.steps())
@@ -126,14 +127,14 @@ func (c *ifma) pick(dst, table, index []uint64) {
 	pickIFMA(&dst[0], &table[0], &index[0], len(table)/size, 2*c.n)
 }
 
-// share arranges the table as pickSharedIFMA reads it: by blocks of twenty
-// digits, then by sixteen entries, then by digit, then by entry.
+// share arranges the table as pickSharedIFMA reads it: by blocks of twenty digits, then by sixteen entries, then by digit, then by
+// entry.
 func (c *ifma) share(numbers []uint64) []uint64 { return c.shareTable(numbers, 20, 16) }
 
 func (c *ifma) pickShared(dst, table, index []uint64) {
-	const some = 16
+	const perRow = 16
 	dst, index = dst[:2*c.half()], index[:ifmaLanes]
-	pickSharedIFMA(&dst[0], &table[0], &index[0], len(table)/(2*c.n*some), 2*c.n)
+	pickSharedIFMA(&dst[0], &table[0], &index[0], len(table)/(2*c.n*perRow), 2*c.n)
 }
 
 //go:noescape

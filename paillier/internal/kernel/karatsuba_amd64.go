@@ -2,28 +2,26 @@
 
 package kernel
 
-// Karatsuba's method saves a quarter of a product's instructions. With the lower and the upper part of both factors, x = x₀ +
-// x₁·B,
+// Karatsuba multiplication saves a quarter of a product's instructions. With both factors split as x = x₀ + x₁·B,
 //
 //	x·y = x₀y₀ + (x₀y₀ + x₁y₁ − (x₀−x₁)·(y₀−y₁))·B + x₁y₁·B².
 //
-// One level pays from 40 digits on. It saves a tenth of a product and a twentieth of a square.
+// One level pays off from 40 digits, where it saves a tenth of the time of a product and a twentieth of that of a square.
 //
-// These are the bounds of columns. With n digits a half, a column of one of the three sums of products gets at most 4·n/2 halves
-// of digit products. So the combined column gets three times that and loses one, and 4 more digits for the signs. It lies within
-// ±(6n+4)·2^52. A reduction adds 2n·2^52 and a carry below 2^12. The result is within ±(8n+5)·2^52, which is below 2^63 for the
+// With n digits per half, a column of each of the three sums of products receives at most 4·n/2 halves of digit products. The
+// recombined column adds three such columns, subtracts one, and receives 4 more digits for the signs, so it lies within
+// ±(6n+4)·2^52. The reduction adds 2n·2^52 and a carry below 2^12. The result is within ±(8n+5)·2^52, which is below 2^63 for the
 // 160 digits of 8192 bits.
 
-// karatsuba reports whether the method is used. Parts must be whole blocks.
+// karatsuba reports whether Karatsuba multiplication is used. The split parts must consist of whole blocks.
 func (c *ifma) karatsuba() bool { return c.n >= 40 && c.n%(2*digitBlock) == 0 }
 
-// partsScratch returns the room for a sum of products of parts and four differences.
+// partsScratch returns the words needed for the middle product and four differences.
 func (c *ifma) partsScratch() int {
 	return (c.n + 4*(c.n/2+1)) * ifmaLanes
 }
 
-// parts returns working memory: the middle product, and four differences, each
-// of n/2 digits and a sign.
+// parts returns the scratch buffers for the middle product and for four differences of n/2 digits and a sign each.
 func (c *ifma) parts(scratch []uint64) (middle []uint64, differences [4]*uint64) {
 	scratch = scratch[c.scratch()-c.partsScratch():]
 	middle, scratch = scratch[:c.n*ifmaLanes], scratch[c.n*ifmaLanes:]
@@ -40,10 +38,12 @@ func (c *ifma) multiplyParts(low, high, a, b, scratch []uint64) {
 	for i, x := range []*uint64{&a[0], &a[h], &b[0], &b[h]} {
 		differenceIFMA(d[i], x, digits)
 	}
+
 	productSumIFMA(&high[0], &a[0], &b[h], &a[h], &b[0], m)
 	productSumIFMA(&high[h], &a[p], &b[h+p], &a[h+p], &b[p], m)
 	productSumIFMA(&middle[0], d[0], d[3], d[1], d[2], m)
 	recombineSumIFMA(&high[0], &middle[0], digits, d[0], d[3], d[1], d[2])
+
 	productIFMA(&low[0], &a[0], &b[0], m)
 	productIFMA(&low[h], &a[p], &b[p], m)
 	productIFMA(&middle[0], d[0], d[2], m)
@@ -56,10 +56,12 @@ func (c *ifma) squareParts(low, high, a, scratch []uint64) {
 	h, p, digits, m := c.half(), c.half()/2, c.n/2, c.steps()/2
 	differenceIFMA(d[0], &a[0], digits)
 	differenceIFMA(d[1], &a[h], digits)
+
 	productIFMA(&high[0], &a[0], &a[h], m)
 	productIFMA(&high[h], &a[p], &a[h+p], m)
 	productIFMA(&middle[0], d[0], d[1], m)
 	recombineTwiceIFMA(&high[0], &middle[0], digits, d[0], d[1])
+
 	squareIFMA(&low[0], &a[0], m)
 	squareIFMA(&low[h], &a[p], m)
 	squareIFMA(&middle[0], d[0], m)

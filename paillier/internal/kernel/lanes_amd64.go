@@ -7,12 +7,11 @@ import (
 	"math/big"
 )
 
-// lanes52 has the common part of the kernels that compute on several numbers at once: digits of 52 bits, with digit j of all
-// numbers in a row.
+// lanes52 is the common part of the SIMD kernels: 52-bit digits, with digit j of all numbers of a group in one row.
 type lanes52 struct {
 	n       int      // digits of a half, a multiple of ten
-	width   int      // numbers
-	modulus []uint64 // N, a word a digit
+	width   int      // numbers in a group
+	modulus []uint64 // N, one word per digit
 }
 
 const (
@@ -35,16 +34,16 @@ func (c *lanes52) digits() int { return c.n }
 func (c *lanes52) radix() int  { return digitBits }
 func (c *lanes52) half() int   { return c.n * c.width } // words
 
-// shareTable arranges numbers by blocks of digits, then by entries that lie side by side, then by digit, then by entry.
-func (c *lanes52) shareTable(numbers []uint64, block, beside int) []uint64 {
+// shareTable arranges numbers by blocks of digits, then by runs of perRow entries, then by digit, then by entry.
+func (c *lanes52) shareTable(numbers []uint64, block, perRow int) []uint64 {
 	digits := 2 * c.n
 	count := len(numbers) / digits
-	rows := (count + beside - 1) / beside
-	table := alignedWords(digits * rows * beside)
+	rows := (count + perRow - 1) / perRow
+	table := alignedWords(digits * rows * perRow)
 	for i, x := range numbers {
 		entry, d := i/digits, i%digits
-		at := (d/block*rows+entry/beside)*block + d%block
-		table[at*beside+entry%beside] = x
+		at := (d/block*rows+entry/perRow)*block + d%block
+		table[at*perRow+entry%perRow] = x
 	}
 	return table
 }
@@ -52,7 +51,7 @@ func (c *lanes52) shareTable(numbers []uint64, block, beside int) []uint64 {
 // row is digit j of all numbers.
 type row interface{ [4]uint64 | [8]uint64 }
 
-// canonical makes numbers x₀ + x₁·N canonical. Their halves are at most N, with normal digits.
+// canonical reduces both halves of the numbers x₀ + x₁·N below N. The halves must be at most N, with normalised digits.
 func canonical[R row](x, modulus []uint64) {
 	var none, carry R
 	h := len(modulus) * len(carry)
@@ -60,8 +59,8 @@ func canonical[R row](x, modulus []uint64) {
 	subtractFrom(x[h:2*h], modulus, &carry, &none)
 }
 
-// subtractFrom adds plus to numbers of normal digits. It then subtracts N from those that are not below N, and sets subtracted to
-// 1 for these, and to 0 for the others.
+// subtractFrom adds plus to numbers with normalised digits, and then subtracts N in constant time from those that are at least N.
+// It sets subtracted to 1 in those lanes and to 0 in the others.
 func subtractFrom[R row](x, modulus []uint64, plus, subtracted *R) {
 	carry := *plus
 	var borrow, keep R
@@ -74,11 +73,13 @@ func subtractFrom[R row](x, modulus []uint64, plus, subtracted *R) {
 			borrow[l] = (row[l] - n - borrow[l]) >> 63
 		}
 	}
+
 	for l := range len(carry) {
 		keep[l] = borrow[l] - 1 // all ones to subtract
 		(*subtracted)[l] = 1 - borrow[l]
 		borrow[l] = 0
 	}
+
 	for i, n := range modulus {
 		row := x[i*len(carry):][:len(carry)]
 		for l, v := range row {
@@ -89,8 +90,7 @@ func subtractFrom[R row](x, modulus []uint64, plus, subtracted *R) {
 	}
 }
 
-// addColumns adds columns that are not negative to the lower half of x. The sum
-// has normal digits and fills all of x.
+// addColumns adds non-negative columns to the lower half of x. The sum has normalised digits and fills all of x.
 func addColumns[R row](x, columns []uint64) {
 	var carry R
 	clear(x[len(x)/2:])

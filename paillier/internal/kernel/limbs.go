@@ -2,12 +2,11 @@ package kernel
 
 import "math/bits"
 
-// The time of the loops below depends only on the lengths: bits.Mul64 and bits.Add64 are intrinsics without branches on every
-// 64-bit architecture.
+// The loops below are constant-time: bits.Mul64 and bits.Add64 are branch-free intrinsics on every 64-bit architecture.
 
-// addFour adds x·y to z, which is as long as y, and sets carry to the four limbs that belong above it. Multiplying by four limbs
-// at once keeps the carries in registers. It also loads and stores a limb of z only once for four products. That is 1.2 times as
-// fast as a row at a time.
+// addFour adds x·y to z, which is as long as y, and sets carry to the four limbs above z. Multiplying by four limbs at once keeps
+// the carries in registers, and loads and stores each limb of z once per four products. That is 1.2 times as fast as one limb at a
+// time.
 func addFour(z, y []uint64, x, carry *[4]uint64) {
 	var c0, c1, c2, c3 uint64
 	z = z[:len(y)]
@@ -16,12 +15,14 @@ func addFour(z, y []uint64, x, carry *[4]uint64) {
 		h1, l1 := bits.Mul64(x[1], w)
 		h2, l2 := bits.Mul64(x[2], w)
 		h3, l3 := bits.Mul64(x[3], w)
+
 		var k uint64
 		l0, k = bits.Add64(l0, c0, 0)
 		l1, k = bits.Add64(l1, c1, k)
 		l2, k = bits.Add64(l2, c2, k)
 		l3, k = bits.Add64(l3, c3, k)
 		h3 += k
+
 		z[j], k = bits.Add64(z[j], l0, 0)
 		c0, k = bits.Add64(l1, h0, k)
 		c1, k = bits.Add64(l2, h1, k)
@@ -67,7 +68,7 @@ func multiplyLow(z, x, y *[4]uint64) {
 // squareFour returns x².
 func squareFour(x *[4]uint64) (z [8]uint64) {
 	var k uint64
-	z[2], z[1] = bits.Mul64(x[0], x[1]) // beside the diagonal …
+	z[2], z[1] = bits.Mul64(x[0], x[1]) // the off-diagonal products …
 	z[4], z[3] = bits.Mul64(x[0], x[3])
 	z[6], z[5] = bits.Mul64(x[2], x[3])
 	h, l := bits.Mul64(x[0], x[2])
@@ -83,13 +84,13 @@ func squareFour(x *[4]uint64) (z [8]uint64) {
 	z[5], k = bits.Add64(z[5], 0, k)
 	z[6] += k
 
-	z[7] = z[6] >> 63 // … twice …
+	z[7] = z[6] >> 63 // … doubled …
 	for i := 6; i > 1; i-- {
 		z[i] = z[i]<<1 | z[i-1]>>63
 	}
 	z[1] <<= 1
 
-	h, z[0] = bits.Mul64(x[0], x[0]) // … and the diagonal
+	h, z[0] = bits.Mul64(x[0], x[0]) // … plus the diagonal
 	z[1], k = bits.Add64(z[1], h, 0)
 	h, l = bits.Mul64(x[1], x[1])
 	z[2], k = bits.Add64(z[2], l, k)
@@ -103,7 +104,7 @@ func squareFour(x *[4]uint64) (z [8]uint64) {
 	return z
 }
 
-// doubleAdd sets z = 2·z + x + carry + top. It returns the new carry and the new top, both 0 or 1, which belong above z.
+// doubleAdd sets z = 2·z + x + carry + top. It returns the carry out of the addition and the bit shifted out of z.
 func doubleAdd(z, x *[8]uint64, carry, top uint64) (uint64, uint64) {
 	z0, z3, z4, z7 := z[0], z[3], z[4], z[7]
 	z1, z2, z5, z6 := z[1], z[2], z[5], z[6]
@@ -118,16 +119,16 @@ func doubleAdd(z, x *[8]uint64, carry, top uint64) (uint64, uint64) {
 	return carry, z7 >> 63
 }
 
-// The functions below process four limbs at a time, so the carry stays in the flag.
+// The functions below process four limbs at a time, so that the carry stays in the processor's flag.
 
-// addDifference adds x·R to the 2n+1 limbs of z, and subtracts y, which has n limbs, a multiple of four. x is 0 or 1, and R =
-// 2^(64n).
+// addDifference adds x·R − y to the 2n+1 limbs of z. y has n limbs, a multiple of four, x is 0 or 1, and R = 2^(64n).
 func addDifference(z, y []uint64, x uint64) {
 	n := len(y)
 	var borrow uint64
 	for i := 0; i < n; i += 4 {
 		borrow = subtractFour((*[4]uint64)(z[i:]), (*[4]uint64)(z[i:]), (*[4]uint64)(y[i:]), borrow)
 	}
+
 	// x − borrow is −1, 0 or 1: the sum of x−1 ≤ 0 and 1−borrow ≥ 0.
 	minus := [4]uint64{x - 1, x - 1, x - 1, x - 1}
 	carry := 1 - borrow
@@ -146,6 +147,7 @@ func subtractOnce(t, n []uint64) uint64 {
 		borrow = subtractFour(&ignored, (*[4]uint64)(t[i:]), (*[4]uint64)(n[i:]), borrow)
 	}
 	_, borrow = bits.Sub64(t[len(n)], 0, borrow)
+
 	mask := borrow - 1 // all ones if t ≥ n
 	borrow = 0
 	for i := 0; i < len(n); i += 4 {

@@ -4,7 +4,7 @@ package kernel
 
 import "golang.org/x/sys/cpu"
 
-// hasADX reports whether the processor multiplies with two carry chains (Intel from Broadwell, AMD from Zen on).
+// hasADX reports whether the processor has MULX and two carry chains (Intel since Broadwell, AMD since Zen).
 func hasADX() bool { return cpu.X86.HasADX && cpu.X86.HasBMI2 }
 
 //go:noescape

@@ -2,10 +2,10 @@
 
 #include "textflag.h"
 
-// The functions multiply by four limbs at once, with MULX and two carry chains
-// side by side: CF adds what came from the column before, OF the high words of
-// this one. In a row of columns, R8–R11 hold the four limbs, R12, R13, R15 and
-// BX the carry, DI and SI the ends of z and y, CX minus the columns to go.
+// The functions multiply by four limbs at once, with MULX and two independent
+// carry chains: CF adds the carry from the previous column, and OF the high words
+// of this one. R8–R11 hold the four limbs, R12, R13, R15 and BX the carry, DI and
+// SI the ends of z and y, and CX the negated number of remaining columns.
 
 // COLUMN adds x·y[i] to the carry and z[i]; of the carry, c3 is used up and new
 // takes its place. XORL clears both flags.
@@ -39,8 +39,8 @@
 	XORL R15, R15 \
 	XORL BX, BX
 
-// ADD_CARRY adds the carry to the four limbs at DI. What does not fit, and did
-// not fit before, is in the variable above.
+// ADD_CARRY adds the carry to the four limbs at DI. The variable above holds the
+// carry into this addition, and receives the carry out of it.
 #define ADD_CARRY \
 	MOVQ above-8(SP), DX \
 	NEGQ DX \
@@ -68,7 +68,7 @@
 
 // func squareADX(t, a *uint64, n int)
 //
-// t is zero and gets 2n limbs. First what lies beside the diagonal.
+// t is zero and gets 2n limbs. The off-diagonal products come first.
 TEXT ·squareADX(SB), NOSPLIT, $8-24
 	MOVQ t+0(FP), DI
 	MOVQ a+8(FP), SI
@@ -107,9 +107,9 @@ row:
 	MOVQ  R15, R13
 	ADCQ  $0, BX
 	MOVQ  BX, R15
-	XORL  BX, BX // nothing: the six products are below 2^448 − 2^383
+	XORL  BX, BX // no carry: the six products are below 2^448 − 2^383
 
-	// The four limbs by those above them.
+	// Multiply the four limbs by all higher ones.
 	MOVQ  rows-8(SP), CX
 	SUBQ  $4, CX
 	LEAQ  32(SI)(CX*8), SI
@@ -136,7 +136,7 @@ carry:
 	TESTQ CX, CX
 	JNZ  row
 
-	// Twice that, and the diagonal.
+	// Double the sum and add the diagonal.
 	MOVQ t+0(FP), DI
 	MOVQ a+8(FP), SI
 	MOVQ n+16(FP), CX

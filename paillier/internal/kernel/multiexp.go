@@ -5,8 +5,8 @@ import (
 	"math/big"
 )
 
-// MultiExpVarTime sets dst[i] = ∏ₖ bases[k][i]^exponents[k]. Exponents are public, ≥ 0, and the same for all numbers of a batch.
-// The bases may be secret. dst may be one of the bases.
+// MultiExpVarTime sets dst[i] = ∏ₖ bases[k][i]^exponents[k]. The exponents are public and non-negative. The bases may be secret,
+// and dst may alias one of them.
 //
 // It uses Straus's interleaving with sliding windows (Möller 2001), in which all bases share the squarings.
 func (m *Modulus) MultiExpVarTime(dst *Batch, bases []*Batch, exponents []*big.Int) {
@@ -18,18 +18,21 @@ func (m *Modulus) MultiExpVarTime(dst *Batch, bases []*Batch, exponents []*big.I
 		m.selectedProduct(dst, bases, exponents)
 		return
 	}
+
 	terms := make([]slidingTerm, len(bases))
 	for k, x := range exponents {
 		terms[k] = m.newSlidingTerm(x)
 	}
+
 	scratch := m.borrow()
-	defer m.giveBack(scratch)
+	defer m.release(scratch)
 	power := alignedWords(m.groupWords())
 	top := maxBitLen(exponents) - 1
 	for g := range dst.groups() {
 		for k := range terms {
 			terms[k].fillTable(m.core, bases[k].group(g), *scratch)
 		}
+
 		started := false
 		for bit := top; bit >= 0; bit-- {
 			if started {
@@ -51,7 +54,7 @@ func (m *Modulus) MultiExpVarTime(dst *Batch, bases []*Batch, exponents []*big.I
 	}
 }
 
-// selectedProduct does the same for exponents that are 0 or 1.
+// selectedProduct is MultiExpVarTime for exponents that are 0 or 1.
 func (m *Modulus) selectedProduct(dst *Batch, bases []*Batch, exponents []*big.Int) {
 	product := m.NewBatch(dst.count)
 	m.SetOne(product)
@@ -63,10 +66,10 @@ func (m *Modulus) selectedProduct(dst *Batch, bases []*Batch, exponents []*big.I
 	dst.Copy(product)
 }
 
-// slidingTerm is one base^exponent of a product. The exponent is a sum of odd digits, and the table holds the odd powers of the
-// base.
+// slidingTerm is one factor base^exponent of a multi-exponentiation. The exponent is recoded into odd digits, and the table holds
+// the odd powers of the base.
 type slidingTerm struct {
-	digits []uint64 // odd or 0, by the bit where the digit ends
+	digits []uint64 // odd or 0, indexed by the digit's lowest bit
 	table  []uint64 // groups base^1, base^3, …
 	size   int
 }
@@ -109,7 +112,7 @@ func (t *slidingTerm) fillTable(c core, base, scratch []uint64) {
 	}
 }
 
-// entryAt returns the power of the base that belongs to bit, or nil.
+// entryAt returns the power of the base for the digit at bit, or nil if there is none.
 func (t *slidingTerm) entryAt(bit int) []uint64 {
 	if bit >= len(t.digits) || t.digits[bit] == 0 {
 		return nil

@@ -2,15 +2,15 @@ package kernel
 
 import "math/big"
 
-// portable computes on one number at a time in 64-bit limbs.
+// portable processes one number at a time in 64-bit limbs.
 //
-// Both halves of a number are always below N. R may be as small as N+1, so there is no room for more. This also makes the form
-// canonical.
+// Both halves of a number are always fully reduced below N, because R may be as small as N+1 and leaves no slack. The dual form is
+// therefore canonical.
 type portable struct {
 	n       int       // limbs of a half, a multiple of four; R = 2^(64n) > N
 	modulus []uint64  // N
 	inverse [4]uint64 // −1/N mod 2^256
-	adx     bool      // computes with assembly where the time goes
+	adx     bool      // the inner loops run in assembly
 }
 
 func newPortable(modulus *big.Int, adx bool) *portable {
@@ -26,7 +26,7 @@ func (c *portable) digits() int  { return c.n }
 func (c *portable) radix() int   { return 64 }
 func (c *portable) scratch() int { return 5*c.n + 2 }
 
-// buffers splits scratch into two sums of products and a quotient. The sums may have two bits more than 2n limbs, so they get one
+// buffers splits scratch into two zeroed sums of products and a quotient. The sums may exceed 2n limbs by two bits, so they get one
 // more limb.
 func (c *portable) buffers(scratch []uint64) (low, high, quotient []uint64) {
 	k := 2*c.n + 1
@@ -67,7 +67,7 @@ func (c *portable) squareHalf(dst, a, scratch []uint64) {
 	c.reduceHalf(dst, low, quotient)
 }
 
-// reduceHalf sets dst = low/R mod N, and returns whether N was subtracted.
+// reduceHalf sets dst = low/R mod N. It returns 1 if it subtracted N, and 0 otherwise.
 func (c *portable) reduceHalf(dst, low, quotient []uint64) uint64 {
 	c.montgomery(low, quotient)
 	subtracted := subtractOnce(low[c.n:], c.modulus)
@@ -87,6 +87,7 @@ func (c *portable) join(wide, a, scratch []uint64) {
 	copy(low, a[:n])
 	copy(high, a[n:2*n])
 	c.reduce(wide, low, high, quotient)
+
 	low, high, _ = c.buffers(scratch)
 	copy(low, wide[:n])
 	copy(high, wide[n:2*n])
@@ -94,19 +95,19 @@ func (c *portable) join(wide, a, scratch []uint64) {
 	copy(wide, low)
 }
 
-// reduce sets dst to the dual form of (low + high·N)/R mod N². Montgomery's reduction gives low = r·R − q·N. The low half is r,
-// and −q is added to the high half. If N is subtracted from r, R is added, too.
+// reduce sets dst to the dual form of (low + high·N)/R mod N². Montgomery reduction gives low = r·R − q·N. The low half is r, and
+// −q is added to the high half, together with R if N is subtracted from r.
 //
-// These are its bounds. Operands have halves at most N−1, and N ≤ R−1. So low ≤ (N−1)² and
+// The halves of the operands are at most N−1, and N ≤ R−1. So low ≤ (N−1)², and
 //
-//	r = (low + q·N)/R < (N² + R·N)/R < 2N: one subtraction of N.
+//	r = (low + q·N)/R < (N² + R·N)/R < 2N
 //
-// high is at most 2(N−1)² + R, and at least −q > −R. Its reduction is above −R/R = −1. So it is an integer that is not negative,
-// and at most
+// needs one conditional subtraction. high lies between −q > −R and 2(N−1)² + R. Its reduction is an integer above −R/R = −1, hence
+// not negative, and it is at most
 //
-//	(2(N−1)² + R + (R−1)·N)/R ≤ 2(N−1) − 4(N−1)/R + 1 + N < 3N: two.
+//	(2(N−1)² + R + (R−1)·N)/R ≤ 2(N−1) − 4(N−1)/R + 1 + N < 3N,
 //
-// In between, high is a number modulo 2^(64(2n+1)).
+// which needs two. In between, high is held modulo 2^(64(2n+1)).
 func (c *portable) reduce(dst, low, high, quotient []uint64) {
 	n := c.n
 	subtracted := c.reduceHalf(dst, low, quotient)
@@ -117,13 +118,14 @@ func (c *portable) reduce(dst, low, high, quotient []uint64) {
 	copy(dst[n:2*n], high[n:])
 }
 
-// addProduct adds a·b to t. Both have n limbs, and t has one more than both together.
+// addProduct adds a·b to t. a and b have n limbs, and t has 2n+1.
 func (c *portable) addProduct(t, a, b []uint64) {
 	t, a, b = t[:2*c.n+1], a[:c.n], b[:c.n]
 	if c.adx {
 		addProductADX(&t[0], &a[0], &b[0], c.n)
 		return
 	}
+
 	var above [4]uint64
 	var carry uint64
 	for i := 0; i < c.n; i += 4 {
@@ -133,7 +135,7 @@ func (c *portable) addProduct(t, a, b []uint64) {
 	t[2*c.n] += carry
 }
 
-// addSquare sets t = a². a has n limbs, and t is zero and has 2n or more. Products beside the diagonal are computed once and
+// addSquare sets t = a². a has n limbs, and t must be zero and have at least 2n. The off-diagonal products are computed once and
 // doubled.
 func (c *portable) addSquare(t, a []uint64) {
 	n := c.n
@@ -142,9 +144,11 @@ func (c *portable) addSquare(t, a []uint64) {
 		squareADX(&t[0], &a[0], n)
 		return
 	}
+
 	for i := 0; i+4 < n; i += 4 {
 		addFour(t[2*i+4:], a[i+4:], (*[4]uint64)(a[i:]), (*[4]uint64)(t[i+n:]))
 	}
+
 	var carry, top uint64
 	for i := 0; i < n; i += 4 {
 		diagonal := squareFour((*[4]uint64)(a[i:]))
@@ -152,8 +156,8 @@ func (c *portable) addSquare(t, a []uint64) {
 	}
 }
 
-// montgomery adds quotient·N to t, so that the low n limbs of the sum are 0. The rest is t/R mod N. This is Montgomery's
-// reduction (1985) with digits of 256 bits.
+// montgomery computes quotient and adds quotient·N to t, such that the low n limbs become 0. The remaining limbs are t/R mod N.
+// This is Montgomery reduction (1985) with 256-bit digits.
 func (c *portable) montgomery(t, quotient []uint64) {
 	n := c.n
 	t, quotient = t[:2*n+1], quotient[:n]
@@ -161,6 +165,7 @@ func (c *portable) montgomery(t, quotient []uint64) {
 		montgomeryADX(&t[0], &c.modulus[0], n, &c.inverse, &quotient[0])
 		return
 	}
+
 	var above [4]uint64
 	var carry uint64
 	for i := 0; i < n; i += 4 {
@@ -182,7 +187,7 @@ func (c *portable) pickShared(dst, table, index []uint64) {
 	scan(dst, table, index[0])
 }
 
-// scan copies entry number index of table to dst. It also reads all others.
+// scan copies entry index of table to dst in constant time, by reading every entry.
 func scan(dst, table []uint64, index uint64) {
 	clear(dst)
 	for entry := uint64(0); len(table) >= len(dst); entry++ {

@@ -6,27 +6,28 @@ import (
 	"math/big"
 )
 
-// Product returns a batch with the product of all numbers of b, or 1 if there are none. They may be secret.
+// Product returns the product of all numbers of b as a batch of one; an empty product is 1. The numbers may be secret.
 func (m *Modulus) Product(b *Batch) *Batch {
 	scratch := m.borrow()
-	defer m.giveBack(scratch)
+	defer m.release(scratch)
 	product := m.NewBatch(1)
 	power := product.group(0)
 	copy(power, m.one)
 	for g := range b.groups() {
-		m.core.mul(power, power, m.filledUp(b, g), *scratch)
+		m.core.mul(power, power, m.paddedGroup(b, g), *scratch)
 	}
 	m.foldLanes(power, *scratch)
 	return product
 }
 
-// filledUp returns group g, with 1 in the lanes that have no number of the batch.
-func (m *Modulus) filledUp(b *Batch, g int) []uint64 {
+// paddedGroup returns group g with 1 in its padding lanes.
+func (m *Modulus) paddedGroup(b *Batch, g int) []uint64 {
 	lanes := m.core.lanes()
 	held := min(lanes, b.count-g*lanes)
 	if held == lanes {
 		return b.group(g)
 	}
+
 	group := alignedWords(m.groupWords())
 	copy(group, b.group(g))
 	for k := range group {
@@ -46,79 +47,88 @@ func (m *Modulus) foldLanes(group, scratch []uint64) {
 	}
 }
 
-// InvertVarTime sets dst[i] = 1/a[i], with one inversion for all (Montgomery 1987, section 10.3.1). dst may be a. The numbers are
-// public. It refuses batches with a number that shares a factor with N.
+// InvertVarTime sets dst[i] = 1/a[i] for public numbers, by Montgomery's batch inversion (1987, section 10.3.1). dst may alias a.
+// It fails if a number is not a unit.
 func (m *Modulus) InvertVarTime(dst, a *Batch) error {
 	dst.mustMatch(a)
 	if a.count == 0 {
 		return nil
 	}
+
 	scratch := m.borrow()
-	defer m.giveBack(scratch)
-	// before[g] is the product of the groups before g, lane by lane.
-	before := alignedWords(m.groupWords() * dst.groups())
+	defer m.release(scratch)
+
+	// prefix[g] is the lanewise product of the groups before g.
+	prefix := alignedWords(m.groupWords() * dst.groups())
 	size := m.groupWords()
 	all := m.NewBatch(m.core.lanes())
 	running := all.group(0)
 	copy(running, m.one)
 	for g := range a.groups() {
-		copy(before[g*size:], running)
-		m.core.mul(running, running, m.filledUp(a, g), *scratch)
+		copy(prefix[g*size:], running)
+		m.core.mul(running, running, m.paddedGroup(a, g), *scratch)
 	}
+
 	if err := m.invertLanes(all); err != nil {
 		return err
 	}
+
 	for g := a.groups() - 1; g >= 0; g-- {
-		own := m.filledUp(a, g)
+		own := m.paddedGroup(a, g)
 		inverse := alignedWords(size)
-		m.core.mul(inverse, running, before[g*size:(g+1)*size], *scratch)
+		m.core.mul(inverse, running, prefix[g*size:(g+1)*size], *scratch)
 		m.core.mul(running, running, own, *scratch)
 		copy(dst.group(g), inverse)
 	}
 	return nil
 }
 
-// invertLanes inverts the numbers of one group with one inversion.
+// invertLanes inverts the numbers of one group, again with a single inversion.
 func (m *Modulus) invertLanes(b *Batch) error {
 	numbers := b.Ints()
-	before := make([]*big.Int, len(numbers))
+	prefix := make([]*big.Int, len(numbers))
 	running := big.NewInt(1)
 	for i, x := range numbers {
-		before[i] = running
+		prefix[i] = running
 		running = new(big.Int).Mul(running, x)
 		running.Mod(running, m.square)
 	}
+
 	if running.ModInverse(running, m.square) == nil {
 		return errors.New("invert numbers: one of them shares a factor with N")
 	}
+
 	for i := len(numbers) - 1; i >= 0; i-- {
 		x := numbers[i]
-		numbers[i] = new(big.Int).Mul(running, before[i])
+		numbers[i] = new(big.Int).Mul(running, prefix[i])
 		numbers[i].Mod(numbers[i], m.square)
 		running.Mul(running, x).Mod(running, m.square)
 	}
 	return b.SetInts(numbers)
 }
 
-// ProductOfPowersVarTime returns a batch with ∏ᵢ bases[i]^exponents[i], or 1 if there are none. Bases and exponents are public,
-// and exponents ≥ 0. The time depends on them.
+// ProductOfPowersVarTime returns ∏ᵢ bases[i]^exponents[i] as a batch of one; an empty product is 1. Bases and exponents must be
+// public, and the exponents non-negative.
 //
-// For many numbers it uses Pippenger's buckets, with an independent set for every lane (Bernstein, Doumen, Lange and Oosterwijk
+// For many numbers it uses Pippenger's bucket method, with separate buckets in every lane (Bernstein, Doumen, Lange, Oosterwijk
 // 2012). For fewer it uses Straus's interleaving in every lane.
 func (m *Modulus) ProductOfPowersVarTime(bases *Batch, exponents []*big.Int) *Batch {
 	if len(exponents) != bases.count {
 		panic(fmt.Sprintf("kernel: %d exponents for %d numbers", len(exponents), bases.count))
 	}
+
 	length := maxBitLen(exponents)
 	window := bucketWindow(length, bases.groups())
 	if window == 0 {
 		return m.interleaved(bases, exponents)
 	}
+
 	scratch := m.borrow()
-	defer m.giveBack(scratch)
+	defer m.release(scratch)
 	product := m.NewBatch(1)
 	power := product.group(0)
 	copy(power, m.one)
+
 	buckets := m.newBuckets(window)
 	for bit := (length - 1) / window * window; bit >= 0; bit -= window {
 		for range window {
@@ -127,12 +137,13 @@ func (m *Modulus) ProductOfPowersVarTime(bases *Batch, exponents []*big.Int) *Ba
 		buckets.fill(bases, exponents, bit, *scratch)
 		buckets.multiplyInto(power, *scratch)
 	}
+
 	m.foldLanes(power, *scratch)
 	return product
 }
 
-// interleaved does the same with a table of sixteen powers for each group, and squarings that all groups share. It picks entries
-// in constant time, because that is faster than gathering them from eight places.
+// interleaved is Straus's method, with a table of sixteen powers per group and squarings that all groups share. It uses the
+// constant-time pick, which is faster here than gathering from eight addresses.
 func (m *Modulus) interleaved(bases *Batch, exponents []*big.Int) *Batch {
 	const window = 4
 	e := m.newExponentiation(window)
@@ -142,6 +153,7 @@ func (m *Modulus) interleaved(bases *Batch, exponents []*big.Int) *Batch {
 		tables[g] = alignedWords(len(e.table))
 		e.fillTable(tables[g], bases.group(g))
 	}
+
 	product := m.NewBatch(1)
 	power, lanes := product.group(0), len(e.index)
 	copy(power, m.one)
@@ -151,7 +163,7 @@ func (m *Modulus) interleaved(bases *Batch, exponents []*big.Int) *Batch {
 			m.core.square(power, power, *e.scratch)
 		}
 		for g, table := range tables {
-			clear(e.index) // numbers that only fill up a group are left out
+			clear(e.index) // padding lanes get the exponent 0
 			for lane, x := range exponents[g*lanes : min((g+1)*lanes, len(exponents))] {
 				e.index[lane] = bitsOf(x, bit, window)
 			}
@@ -159,12 +171,13 @@ func (m *Modulus) interleaved(bases *Batch, exponents []*big.Int) *Batch {
 			m.core.mul(power, power, e.picked, *e.scratch)
 		}
 	}
+
 	m.foldLanes(power, *e.scratch)
 	return product
 }
 
-// bucketWindow returns the width of the window with which buckets need the fewest products, or 0 if interleaving needs fewer.
-// Interleaving needs a table of sixteen for each group, and a product and a half for each digit, including reading the table.
+// bucketWindow returns the window width with which the bucket method needs the fewest products, or 0 if interleaving needs fewer.
+// Interleaving costs sixteen products per group for the table, and one and a half per digit, including the scan.
 func bucketWindow(bits, groups int) int {
 	best, bestCost := 0, groups*(bits/4+bits/8+16)
 	for w := 2; w <= 10; w++ {
@@ -197,13 +210,13 @@ func (m *Modulus) newBuckets(window int) *buckets {
 	}
 }
 
-// fill sorts the numbers by the digit of their exponents at bit. Numbers that only fill a group have digit 0, which does not
-// count.
+// fill multiplies every number into the bucket for its exponent's digit at bit. Padding lanes go to bucket 0, which is ignored.
 func (b *buckets) fill(bases *Batch, exponents []*big.Int, bit int, scratch []uint64) {
 	size, lanes := len(b.picked), len(b.index)
 	for at := 0; at < len(b.words); at += size {
 		copy(b.words[at:], b.m.one)
 	}
+
 	for g := range bases.groups() {
 		clear(b.index)
 		for lane, e := range exponents[g*lanes : min((g+1)*lanes, len(exponents))] {
@@ -211,6 +224,7 @@ func (b *buckets) fill(bases *Batch, exponents []*big.Int, bit int, scratch []ui
 		}
 		gather(b.picked, b.words, b.index)
 		b.m.core.mul(b.picked, b.picked, bases.group(g), scratch)
+
 		for lane, i := range b.index {
 			to := b.words[int(i)*size:][:size]
 			for k := lane; k < size; k += lanes {
@@ -220,7 +234,7 @@ func (b *buckets) fill(bases *Batch, exponents []*big.Int, bit int, scratch []ui
 	}
 }
 
-// multiplyInto multiplies power by ∏ᵥ bucket[v]^v, since bucket v is in the running product v times.
+// multiplyInto multiplies power by ∏ᵥ bucket[v]^v, as the product of the running products from the highest bucket down.
 func (b *buckets) multiplyInto(power, scratch []uint64) {
 	size := len(b.picked)
 	copy(b.running, b.m.one)

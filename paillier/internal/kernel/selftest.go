@@ -6,10 +6,10 @@ import (
 	"sync"
 )
 
-// selfTests holds the verdict on each kernel that has been tested in this process.
+// selfTests caches the result of each kernel's self-test in this process.
 var selfTests sync.Map
 
-// passesSelfTest reports whether a kernel that the processor claims to support computes correctly.
+// passesSelfTest reports whether a kernel that the processor claims to support passes a known-answer test.
 func passesSelfTest(kernel string) bool {
 	verdict, known := selfTests.Load(kernel)
 	if !known {

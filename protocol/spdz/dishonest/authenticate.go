@@ -6,44 +6,45 @@ import (
 	"consilium/sharing/wide"
 )
 
-// owned has numbers that one party knows. Every other party holds a key for each, and the owner has the tag: tag + key =
-// Δ_j·number for the part Δ_j of party j (MASCOT, Π_COPEe). One more random number follows them, which hides what proveTags
-// publishes.
-type owned struct {
+// authenticated is a list of values that one party owns, with pairwise MACs. For every value x, each other party j holds a key and
+// the owner holds a tag, such that tag + key = Δ_j·x for j's share Δ_j of the global key (MASCOT, Π_COPEe). The list ends with an
+// extra random value, which masks the combination that proveTags opens.
+type authenticated struct {
 	owner int
-	value []wide.Element   // the owner's; zeros elsewhere
-	tags  [][]wide.Element // the owner's, by party
-	key   []wide.Element   // of the others
+	value []wide.Element   // zeros except at the owner
+	tags  [][]wide.Element // at the owner, by party
+	key   []wide.Element   // at the other parties
 
-	opened wide.Element // the sum of proveTags
+	opened wide.Element // the combination that proveTags opened
 }
 
-// tag authenticates numbers. own are this party's, and all know counts, the length of each party's list. Nothing may be computed
-// with them before proveTags.
-func (p *party) tag(own []wide.Element, counts []int) ([]*owned, error) {
-	list, to := p.tagOwn(own, counts)
+// authenticate computes the MACs of one list from every party. own is this party's list, and counts holds the public lengths of
+// all. The values must not be used before proveTags.
+func (p *party) authenticate(own []wide.Element, counts []int) ([]*authenticated, error) {
+	list, to := p.authenticateOwn(own, counts)
 	from, err := p.exchange(to)
 	if err != nil {
 		return nil, err
 	}
-	return list, p.tagOthers(list, from)
+	return list, p.authenticateOthers(list, from)
 }
 
-// tagOwn is the first half of tag. It returns what each other party needs.
-func (p *party) tagOwn(own []wide.Element, counts []int) ([]*owned, [][]byte) {
-	list, to := make([]*owned, p.n+1), make([][]byte, p.n+1)
+// authenticateOwn is the sending half of authenticate. It returns the message for each other party.
+func (p *party) authenticateOwn(own []wide.Element, counts []int) ([]*authenticated, [][]byte) {
+	list, to := make([]*authenticated, p.n+1), make([][]byte, p.n+1)
 	for j := 1; j <= p.n; j++ {
 		if counts[j] > 0 {
-			list[j] = &owned{owner: j, value: make([]wide.Element, counts[j]+1), tags: make([][]wide.Element, p.n+1)}
+			list[j] = &authenticated{owner: j, value: make([]wide.Element, counts[j]+1), tags: make([][]wide.Element, p.n+1)}
 		}
 	}
+
 	if o := list[p.self]; o != nil {
 		copy(o.value, own)
 		o.value[len(own)] = p.expander.Element()
-		if p.spoil != nil {
-			p.spoil(o.value)
+		if p.tamper != nil {
+			p.tamper(o.value)
 		}
-		_ = p.others(func(j int, q *peer) error {
+		_ = p.forEachPeer(func(j int, q *peer) error {
 			o.tags[j], to[j] = q.numbers.Multiply(o.value, nil)
 			return nil
 		})
@@ -51,8 +52,9 @@ func (p *party) tagOwn(own []wide.Element, counts []int) ([]*owned, [][]byte) {
 	return list, to
 }
 
-func (p *party) tagOthers(list []*owned, from [][]byte) error {
-	return p.others(func(j int, q *peer) (err error) {
+// authenticateOthers is the receiving half of authenticate: it derives this party's keys for the other parties' values.
+func (p *party) authenticateOthers(list []*authenticated, from [][]byte) error {
+	return p.forEachPeer(func(j int, q *peer) (err error) {
 		if list[j] == nil {
 			return nil
 		}
@@ -63,21 +65,23 @@ func (p *party) tagOthers(list []*owned, from [][]byte) error {
 	})
 }
 
-// proveTags shows that each owner has sent all others the same numbers, and the same in all digits of Δ. A random combination of
-// them opens with its tag (MASCOT, Π_⟦·⟧, Input). The caller has to toss a coin first. A liar passes only with the digits of Δ
-// that it has guessed, and has to guess the others to forge a MAC.
-func (p *party) proveTags(list []*owned) error {
+// proveTags checks that each owner has used the same values with all parties and for all digits of their keys, by opening a random
+// linear combination with its tag (MASCOT, Π_⟦·⟧, Input). The caller must toss a coin first. A malicious owner passes only by
+// guessing the digits of Δ in which it cheated, and must still guess the other digits to forge a MAC.
+func (p *party) proveTags(list []*authenticated) error {
 	sums, to := make([][]wide.Element, p.n+1), make([][]byte, p.n+1)
 	for j, o := range list {
 		if o == nil {
 			continue
 		}
+
 		coins := p.coins("tags", []byte{byte(j)})
 		factors := make([]wide.Element, len(o.value))
 		for i := range factors {
 			factors[i] = p.coefficient(coins)
 		}
 		factors[len(factors)-1] = wide.FromInt(1)
+
 		if j != p.self {
 			sums[j] = []wide.Element{wide.Dot(factors, o.key)}
 			continue
@@ -89,34 +93,36 @@ func (p *party) proveTags(list []*owned) error {
 			}
 		}
 	}
+
 	from, err := p.exchange(to)
 	if err != nil {
 		return err
 	}
+
 	for j, o := range list {
 		if o == nil {
 			continue
 		}
 		sum := sums[j][0]
 		if j != p.self {
-			var told [2]wide.Element
-			if err := wide.Decode(told[:], from[j]); err != nil {
+			var received [2]wide.Element
+			if err := wide.Decode(received[:], from[j]); err != nil {
 				return cheat(j, "sent what is no sum", err)
 			}
-			if wide.Add(told[1], sum) != wide.Mul(p.delta, told[0]) {
+			if wide.Add(received[1], sum) != wide.Mul(p.delta, received[0]) {
 				return cheat(j, "told different numbers", nil)
 			}
-			sum = told[0]
+			sum = received[0]
 		}
 		o.opened = sum
-		p.hear(wide.Append(nil, []wide.Element{sum})) // the same for all others
+		p.absorb(wide.Append(nil, []wide.Element{sum})) // all parties must have received the same combination
 	}
 	return nil
 }
 
-// deal authenticates numbers and proves their tags.
-func (p *party) deal(own []wide.Element, counts []int) ([]*owned, error) {
-	list, err := p.tag(own, counts)
+// deal authenticates one list from every party and checks the tags.
+func (p *party) deal(own []wide.Element, counts []int) ([]*authenticated, error) {
+	list, err := p.authenticate(own, counts)
 	if err != nil {
 		return nil, err
 	}
@@ -126,8 +132,8 @@ func (p *party) deal(own []wide.Element, counts []int) ([]*owned, error) {
 	return list, p.proveTags(list)
 }
 
-// same returns this count for every party.
-func (p *party) same(count int) []int {
+// equalCounts returns a list with the same count for every party.
+func (p *party) equalCounts(count int) []int {
 	counts := make([]int, p.n+1)
 	for j := range counts {
 		counts[j] = count
@@ -135,14 +141,15 @@ func (p *party) same(count int) []int {
 	return counts
 }
 
-// sharesOf returns this party's shares of an owner's numbers from…to−1. The owner has the numbers themselves, and the MACs are
-// Δ_owner·x + Σ (tags + keys) = Δ·x.
-func (p *party) sharesOf(o *owned, from, to int) spdz.Shares {
+// sharesOf converts the values [from, to) of an owner into this party's SPDZ shares. The owner's share is the value itself, and the
+// shares of the MAC sum to Δ_owner·x + Σ (tags + keys) = Δ·x.
+func (p *party) sharesOf(o *authenticated, from, to int) spdz.Shares {
 	s := newShares(to - from)
 	if o.owner != p.self {
 		copy(s.MAC, o.key[from:to])
 		return s
 	}
+
 	copy(s.Value, o.value[from:to])
 	wide.Accumulate(s.MAC, p.delta, s.Value)
 	for _, tags := range o.tags {
@@ -153,8 +160,8 @@ func (p *party) sharesOf(o *owned, from, to int) spdz.Shares {
 	return s
 }
 
-// sum adds up the numbers of all parties at the same places.
-func (p *party) sum(list []*owned, from, to int) spdz.Shares {
+// sum returns shares of the elementwise sum of all parties' values [from, to).
+func (p *party) sum(list []*authenticated, from, to int) spdz.Shares {
 	s := newShares(to - from)
 	for _, o := range list[1:] {
 		addTo(s, p.sharesOf(o, from, to))
@@ -162,18 +169,18 @@ func (p *party) sum(list []*owned, from, to int) spdz.Shares {
 	return s
 }
 
-// Draw returns numbers that no party knows, since each has drawn a part.
+// Draw returns shares of random values that no party knows, because each contributes a summand.
 func (p *party) Draw(count int) (spdz.Shares, error) {
 	own := make([]wide.Element, count)
 	p.expander.Fill(own)
-	list, err := p.deal(own, p.same(count))
+	list, err := p.deal(own, p.equalCounts(count))
 	if err != nil {
 		return spdz.Shares{}, err
 	}
 	return p.sum(list, 0, count), nil
 }
 
-// bytesOfProduct returns how many bytes a party sends for another's factor and that many numbers.
+// bytesOfProduct returns the bytes that a party sends to multiply that many values by another party's factor.
 func bytesOfProduct(numbers int) int {
 	return transfer.TreeSize + transfer.FactorTransfers*transfer.KeySize + numbers*transfer.ProductSize
 }

@@ -8,29 +8,29 @@ import (
 	"consilium/sharing/wide"
 )
 
-// A number that has to be in range, such as the mask of a truncation, is dealt twice: as a number with its MAC, and bit by bit,
-// in transfers that choose its bits (transfer.Bits). A random combination of all numbers of a party opens, with a tag of either
-// kind. So both are equal, and bits are bits whatever a liar does. It cannot deal a number that is too long, nor one that depends
-// on another party's.
+// A value that must be in range, such as a truncation mask, is input twice: as a field element with its MAC, and as the choice bits
+// of OTs (transfer.Bits). The owner opens a random linear combination of its values with a tag of each kind, which proves that both
+// inputs are equal. Choice bits are bits whatever a malicious party does, so it can neither input a value that is too long nor one
+// that depends on another party's input.
 //
-// A bit takes 32 bytes in both directions together, and a mask 5 kB with its tags. Ranges that are proved digit by digit would
-// take 9 kB, and thousands of products a digit (QuickSilver: Yang, Sarkar, Weng, Wang, CCS 2021).
+// A bit costs 32 bytes in both directions together, and a mask 5 kB with its tags. A range proof digit by digit would cost 9 kB,
+// and thousands of products per digit (QuickSilver: Yang, Sarkar, Weng, Wang, CCS 2021).
 
-// hidingBits is the length of the random number after a party's list.
+// hidingBits is the bit length of the random value that ends a party's list.
 const hidingBits = wide.Bits
 
-// bounded is a list of numbers while it is dealt. counts is by party, and number i of each has widths[i] bits.
-type bounded struct {
+// boundedInput is the state of dealBounded. counts is indexed by party, and value i of every party has widths[i] bits.
+type boundedInput struct {
 	counts   []int
 	widths   []int
 	own      []*transfer.Bits    // this party's, by verifier
-	keys     []*transfer.BitKeys // of others', by prover
-	list     []*owned
+	keys     []*transfer.BitKeys // for the other parties' bits, by prover
+	list     []*authenticated
 	openings [][]byte // this party's, by verifier
 }
 
-// bits returns how many bits a party's numbers have together, including the random number that hides them.
-func (b *bounded) bits(party int) int {
+// bits returns the total bit length of a party's values, including the random one that masks them.
+func (b *boundedInput) bits(party int) int {
 	total := hidingBits
 	for _, width := range b.widths[:b.counts[party]] {
 		total += width
@@ -38,16 +38,17 @@ func (b *bounded) bits(party int) int {
 	return total
 }
 
-// dealBounded shares numbers of every party, as integers of the given widths. It returns, by party, this party's shares of each
-// number. It takes eight message rounds.
+// dealBounded shares integers of the given bit widths from every party, in eight rounds. It returns this party's shares, indexed by
+// owner.
 func (p *party) dealBounded(numbers []wide.Element, counts, widths []int) ([]spdz.Shares, error) {
-	b := &bounded{
+	b := &boundedInput{
 		counts:   counts,
 		widths:   widths,
 		own:      make([]*transfer.Bits, p.n+1),
 		keys:     make([]*transfer.BitKeys, p.n+1),
 		openings: make([][]byte, p.n+1),
 	}
+
 	if err := p.tagBits(b, numbers); err != nil {
 		return nil, err
 	}
@@ -60,6 +61,7 @@ func (p *party) dealBounded(numbers []wide.Element, counts, widths []int) ([]spd
 	if err := p.proveBits(b); err != nil {
 		return nil, err
 	}
+
 	out := make([]spdz.Shares, p.n+1)
 	for j := 1; j <= p.n; j++ {
 		if counts[j] > 0 {
@@ -69,8 +71,8 @@ func (p *party) dealBounded(numbers []wide.Element, counts, widths []int) ([]spd
 	return out, nil
 }
 
-// tagBits sends bits and numbers, and receives the verifiers' numbers for the bits.
-func (p *party) tagBits(b *bounded, numbers []wide.Element) error {
+// tagBits authenticates the values and their bits. The OTs for the bits travel in the same messages as the MACs.
+func (p *party) tagBits(b *boundedInput, numbers []wide.Element) error {
 	p.sessions++
 	choices := make([][]transfer.Key, p.n+1)
 	for j := range choices {
@@ -80,23 +82,26 @@ func (p *party) tagBits(b *bounded, numbers []wide.Element) error {
 	if err != nil {
 		return err
 	}
-	list, to := p.tagOwn(numbers, b.counts)
+
+	list, to := p.authenticateOwn(numbers, b.counts)
 	b.list = list
 	if o := list[p.self]; o != nil {
-		bits := b.packed(numbers, o.value[len(numbers)])
-		_ = p.others(func(j int, _ *peer) error {
+		bits := b.packBits(numbers, o.value[len(numbers)])
+		_ = p.forEachPeer(func(j int, _ *peer) error {
 			var message []byte
 			b.own[j], message = transfer.NewBits(pairs[j], p.session("bits", j, p.self), bits, b.bits(p.self), p.randomKey())
 			to[j] = append(message, to[j]...)
 			return nil
 		})
 	}
+
 	from, err := p.exchange(to)
 	if err != nil {
 		return err
 	}
+
 	answers := make([][]byte, p.n+1)
-	err = p.others(func(j int, _ *peer) error {
+	err = p.forEachPeer(func(j int, _ *peer) error {
 		if list[j] == nil {
 			return nil
 		}
@@ -104,6 +109,7 @@ func (p *party) tagBits(b *bounded, numbers []wide.Element) error {
 		if len(from[j]) < size {
 			return cheat(j, "sent no bits", nil)
 		}
+
 		b.keys[j], answers[j],
 			err = transfer.NewBitKeys(choices[j][0], chosen[j], p.session("bits", p.self, j), from[j][:size], b.bits(j),
 			p.expander.Element())
@@ -116,27 +122,29 @@ func (p *party) tagBits(b *bounded, numbers []wide.Element) error {
 	if err != nil {
 		return err
 	}
-	if err := p.tagOthers(list, from); err != nil {
+
+	if err := p.authenticateOthers(list, from); err != nil {
 		return err
 	}
 	return p.answerBits(b, answers)
 }
 
-func (p *party) answerBits(b *bounded, answers [][]byte) error {
-	told, err := p.exchange(answers)
+// answerBits exchanges the verifiers' answers, from which each prover obtains the tags of its bits.
+func (p *party) answerBits(b *boundedInput, answers [][]byte) error {
+	received, err := p.exchange(answers)
 	if err != nil || b.list[p.self] == nil {
 		return err
 	}
-	return p.others(func(j int, _ *peer) error {
-		if err := b.own[j].Answer(told[j]); err != nil {
+	return p.forEachPeer(func(j int, _ *peer) error {
+		if err := b.own[j].Answer(received[j]); err != nil {
 			return cheat(j, "sent no numbers for bits", err)
 		}
 		return nil
 	})
 }
 
-// packed returns the bits of a party's numbers and of the one that hides them, from the lowest, 128 to a key.
-func (b *bounded) packed(numbers []wide.Element, hiding wide.Element) []transfer.Key {
+// packBits returns the bits of the values and of their mask, least significant first, 128 to a key.
+func (b *boundedInput) packBits(numbers []wide.Element, hiding wide.Element) []transfer.Key {
 	var bits []transfer.Key
 	at := 0
 	widths := append(b.widths[:len(numbers):len(numbers)], hidingBits)
@@ -164,8 +172,9 @@ func bitOf(v wide.Element, i int) uint64 {
 	return v.Hi >> (i - 64) & 1
 }
 
-// combined returns the sum of a party's numbers, or of the tags or keys of their bits, each with its factor from proveTags.
-func (p *party) combined(b *bounded, of int, bits []wide.Element) wide.Element {
+// combineBits recomposes a party's values from the tags or keys of their bits, and returns the linear combination with the
+// coefficients of proveTags.
+func (p *party) combineBits(b *boundedInput, of int, bits []wide.Element) wide.Element {
 	coins := p.coins("tags", []byte{byte(of)})
 	var sum wide.Element
 	for i := range b.counts[of] + 1 {
@@ -175,6 +184,7 @@ func (p *party) combined(b *bounded, of int, bits []wide.Element) wide.Element {
 		} else {
 			width = b.widths[i]
 		}
+
 		var number wide.Element
 		for k := width - 1; k >= 0; k-- {
 			number = wide.Add(wide.Add(number, number), bits[k])
@@ -184,15 +194,15 @@ func (p *party) combined(b *bounded, of int, bits []wide.Element) wide.Element {
 	return sum
 }
 
-// proveBits shows that the sum that proveTags has opened also belongs to the bits. The prover commits to the tags, the verifiers
-// then show all that they have done, and then the tags open (see transfer.Bits).
-func (p *party) proveBits(b *bounded) error {
+// proveBits proves that the combination opened by proveTags also matches the bits. The prover commits to its tag, the verifier
+// reveals its randomness so that the prover can check its messages, and only then does the prover open the tag (see transfer.Bits).
+func (p *party) proveBits(b *boundedInput) error {
 	to := make([][]byte, p.n+1)
 	if b.list[p.self] != nil {
-		_ = p.others(func(j int, _ *peer) error {
+		_ = p.forEachPeer(func(j int, _ *peer) error {
 			var nonce [nonceSize]byte
 			p.expander.Bytes(nonce[:])
-			b.openings[j] = append(nonce[:], wide.Append(nil, []wide.Element{p.combined(b, p.self, b.own[j].Tags)})...)
+			b.openings[j] = append(nonce[:], wide.Append(nil, []wide.Element{p.combineBits(b, p.self, b.own[j].Tags)})...)
 			commitment := p.commitTag(p.self, j, b.openings[j])
 			to[j] = commitment[:]
 			return nil
@@ -202,19 +212,21 @@ func (p *party) proveBits(b *bounded) error {
 	if err != nil {
 		return err
 	}
+
 	to = make([][]byte, p.n+1)
 	for j, k := range b.keys {
 		if k != nil {
 			to[j] = k.Show()
 		}
 	}
-	shown, err := p.exchange(to)
+	revealed, err := p.exchange(to)
 	if err != nil {
 		return err
 	}
+
 	if b.list[p.self] != nil {
-		err = p.others(func(j int, _ *peer) error {
-			if err := b.own[j].Check(shown[j]); err != nil {
+		err = p.forEachPeer(func(j int, _ *peer) error {
+			if err := b.own[j].Check(revealed[j]); err != nil {
 				return cheat(j, "asked for bits", err)
 			}
 			return nil
@@ -223,6 +235,7 @@ func (p *party) proveBits(b *bounded) error {
 			return err
 		}
 	}
+
 	opened, err := p.exchange(b.openings)
 	if err != nil {
 		return err
@@ -234,7 +247,8 @@ func (p *party) commitTag(from, to int, opening []byte) digest {
 	return hashOf("tag of bits", p.coin.seed[:], []byte{byte(from), byte(to)}, opening)
 }
 
-func (p *party) verifyBits(b *bounded, commitments, opened [][]byte) error {
+// verifyBits checks each prover's opened tag against its commitment and against this party's keys.
+func (p *party) verifyBits(b *boundedInput, commitments, opened [][]byte) error {
 	for j, k := range b.keys {
 		if k == nil {
 			continue
@@ -245,7 +259,8 @@ func (p *party) verifyBits(b *bounded, commitments, opened [][]byte) error {
 			wide.Decode(tag[:], opened[j][nonceSize:]) != nil {
 			return cheat(j, "did not show what it had committed to", nil)
 		}
-		if tag[0] != wide.Add(p.combined(b, j, k.Keys), wide.Mul(k.Delta, b.list[j].opened)) {
+
+		if tag[0] != wide.Add(p.combineBits(b, j, k.Keys), wide.Mul(k.Delta, b.list[j].opened)) {
 			return cheat(j, "dealt numbers out of range", nil)
 		}
 	}

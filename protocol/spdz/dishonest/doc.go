@@ -1,18 +1,18 @@
-// Package dishonest implements SPDZ proper: secret shares of which any n−1 of n parties learn nothing, whatever they send. It is
-// a spdz.Backend. So regressions run on it as on Shamir's sharing, and also between two parties. A deviation is caught before
-// anything opens, and all stop (security with abort). Any party can make the computation fail.
+// Package dishonest implements SPDZ for a dishonest majority, as a spdz.Backend: up to n−1 malicious parties learn nothing from
+// their shares. Trainings and regressions run on it as on Shamir shares, and also between two parties. It is secure with abort: a
+// deviation is detected before a result is revealed, but any party can make the computation fail.
 //
-// A number is the sum of one share of each party, in the field of package sharing/wide. Beside it are shares of its MAC, the
-// number times a key Δ. Δ is itself a sum, of which each party knows its part (Damgård, Pastro, Smart, Zakarias, "Multiparty
-// computation from somewhat homomorphic encryption", Crypto 2012; with the MACs of "Practical covertly secure MPC for dishonest
-// majority", ESORICS 2013). There is no dealer. Oblivious transfer (package protocol/transfer) multiplies the secrets of two
-// parties, as in MASCOT (Keller, Orsini, Scholl, CCS 2016).
+// A value x is shared additively in the field of package sharing/wide, together with its MAC Δ·x. The global key Δ is itself shared
+// additively (Damgård, Pastro, Smart, Zakarias, "Multiparty computation from somewhat homomorphic encryption", Crypto 2012; with
+// the MACs of "Practical covertly secure MPC for dishonest majority", ESORICS 2013). There is no dealer: the preprocessing
+// multiplies the secrets of two parties by oblivious transfer (OT, package protocol/transfer), as in MASCOT (Keller, Orsini,
+// Scholl, CCS 2016).
 //
-//   - authenticate.go: MACs, and the check that a party has sent all others the same numbers (MASCOT, Π_COPEe and Π_⟦·⟧);
-//   - triples.go: random matrices a, b and a·b (Π_Triple);
-//   - bounded.go: numbers that are in range, whichever party deals them;
-//   - check.go: openings;
-//   - rehearse.go: preparing at once everything that a program needs.
+//   - authenticate.go: MACs on inputs, and their consistency check (MASCOT, Π_COPEe and Π_⟦·⟧);
+//   - triples.go: matrix multiplication triples (Π_Triple);
+//   - bounded.go: inputs and masks with a range proof;
+//   - check.go: openings and the MAC check;
+//   - rehearse.go: the preprocessing of a whole program in one batch.
 //
-// Operations take the same time for all secrets, on processors with instructions for AES.
+// Operations are constant-time in all secrets on processors with AES instructions.
 package dishonest

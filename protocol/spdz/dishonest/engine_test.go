@@ -214,40 +214,41 @@ func TestPolynomials(t *testing.T) {
 // A product too large for one proof is made of several triples.
 func TestLargeProductsAreCut(t *testing.T) {
 	const rows, inner, cols = 7, 5, 2
-	report := runWith(2, Config{}, interactivetest.Options{}, func(p *party) { p.most = 1 << 17 }, func(p *party, e *spdz.Engine) error {
-		long := make([]float64, 300)
-		for i := range long {
-			long[i] = float64(i) / 4
-		}
-		s, err := shared(e, len(long), 1, long, 80)
-		if err != nil {
-			return err
-		}
-		if err := opensTo(e, "a long list", s, long, 0); err != nil {
-			return err
-		}
-		a, b := make([]float64, rows*inner), make([]float64, inner*cols)
-		for i := range a {
-			a[i] = float64(i % 3)
-		}
-		for i := range b {
-			b[i] = float64(i % 2)
-		}
-		list, err := e.Reduce(e.MatMul(e.Constant(rows, inner, e.Fraction, a), e.Constant(inner, cols, e.Fraction, b)))
-		if err != nil {
-			return err
-		}
-		if made := len(p.stock.made.triples); made < 2 {
-			return fmt.Errorf("%d kinds of triples", made)
-		}
-		want := make([]float64, rows*cols)
-		for i := range rows {
-			for k := range inner {
-				want[i*cols+1] += a[i*inner+k]
+	report := runWith(2, Config{}, interactivetest.Options{}, func(p *party) { p.maxBatch = 1 << 17 },
+		func(p *party, e *spdz.Engine) error {
+			long := make([]float64, 300)
+			for i := range long {
+				long[i] = float64(i) / 4
 			}
-		}
-		return opensTo(e, "a large product", list[0], want, 0.001)
-	})
+			s, err := shared(e, len(long), 1, long, 80)
+			if err != nil {
+				return err
+			}
+			if err := opensTo(e, "a long list", s, long, 0); err != nil {
+				return err
+			}
+			a, b := make([]float64, rows*inner), make([]float64, inner*cols)
+			for i := range a {
+				a[i] = float64(i % 3)
+			}
+			for i := range b {
+				b[i] = float64(i % 2)
+			}
+			list, err := e.Reduce(e.MatMul(e.Constant(rows, inner, e.Fraction, a), e.Constant(inner, cols, e.Fraction, b)))
+			if err != nil {
+				return err
+			}
+			if made := len(p.stock.made.triples); made < 2 {
+				return fmt.Errorf("%d kinds of triples", made)
+			}
+			want := make([]float64, rows*cols)
+			for i := range rows {
+				for k := range inner {
+					want[i*cols+1] += a[i*inner+k]
+				}
+			}
+			return opensTo(e, "a large product", list[0], want, 0.001)
+		})
 	if err := errors.Join(report.Errors...); err != nil {
 		t.Fatal(err)
 	}

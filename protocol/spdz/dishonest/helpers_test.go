@@ -51,7 +51,7 @@ func program(cfg Config, seed uint64, prepare func(*party), code func(p *party, 
 		if err != nil {
 			return err
 		}
-		p.begin = dealt(seed)
+		p.fakeBaseOTs = dealt(seed)
 		if prepare != nil {
 			prepare(p)
 		}

@@ -11,16 +11,16 @@ import (
 	"consilium/sharing/wide"
 )
 
-// DefaultHiding is κ: an opened masked number is within 2^(1−κ) of random.
+// DefaultHiding is the default statistical security κ: an opened masked value is within statistical distance 2^(1−κ) of random.
 const DefaultHiding = spdz.DefaultHiding
 
-// Config is the same at all parties, except for Random.
+// Config holds the parameters of a computation. All parties must use the same values, except for Random.
 type Config struct {
-	spdz.Config           // Dishonest, Threshold and Seed are set here
-	Random      io.Reader // cryptographic
+	spdz.Config           // New sets Dishonest, Threshold and Seed
+	Random      io.Reader // a cryptographic generator
 }
 
-// party is one party's end.
+// party is one party's state. It implements spdz.Backend.
 type party struct {
 	Config
 	channel  *interactive.Channel
@@ -29,37 +29,38 @@ type party struct {
 	expander *wide.Expander
 	peers    []*peer // by party; nil for this one
 	run      digest
-	delta    wide.Element // this party's part of Δ
-	sessions uint64       // how many names session has given
+	delta    wide.Element // this party's share of the MAC key Δ
+	sessions uint64       // counter that makes the identifiers from session unique
 
-	coin     coin
-	zeros    []*wide.Expander // by party: what hides opened shares from the others; none between two
-	pending  pending
+	coin     coinToss
+	zeros    []*wide.Expander // by party: the pairwise streams of rerandomise; nil between two parties
+	pending  macCheck
 	stock    stock
 	bytes    int64
 	messages int64
 
-	most int // bytes of a message that makes triples or masks, about
+	maxBatch int // approximate size limit of one preprocessing message
 
-	// These fields are for tests: the number of challenges and keys, 0 for the whole field; a replacement for base transfers; and
-	// a liar's change to numbers before it tags them.
-	challenges uint64
-	begin      func(p *party, other int) (*transfer.Chooser, *transfer.Offerer)
-	spoil      func(numbers []wide.Element)
+	// Test hooks: the size of the space of challenges and keys (0 for the whole field), a replacement for the base OTs, and a
+	// function by which a malicious party alters its values before it authenticates them.
+	challenges  uint64
+	fakeBaseOTs func(p *party, other int) (*transfer.Chooser, *transfer.Offerer)
+	tamper      func(numbers []wide.Element)
 }
 
-// peer has what this party shares with another.
+// peer holds this party's OT state with one other party.
 type peer struct {
-	chooser *transfer.Chooser // transfers in which this party chooses
-	offerer *transfer.Offerer // and in which the other does
-	key     *transfer.Factor  // this party's part of Δ, for the other's numbers
-	numbers *transfer.Numbers // for this party's numbers and the other's part of Δ
+	chooser *transfer.Chooser // OTs in which this party is the receiver
+	offerer *transfer.Offerer // OTs in which it is the sender
+	key     *transfer.Factor  // multiplies this party's share of Δ by the peer's values
+	numbers *transfer.Numbers // multiplies this party's values by the peer's share of Δ
 }
 
 type digest [sha256.Size]byte
 
-// New sets up a computation among all parties of the channel. It makes the base transfers and the MAC key, and takes five message
-// rounds. After an error the caller must drop the engine: a caught liar that may try again can read the MAC key.
+// New starts a computation among all parties of the channel. It runs the base OTs and generates the MAC key, in five rounds. After
+// any error the caller must discard the engine, because a malicious party that may retry after a failed check can learn the MAC
+// key.
 func New(c *interactive.Channel, cfg Config) (*spdz.Engine, error) {
 	p, err := newParty(c, cfg)
 	if err != nil {
@@ -76,6 +77,7 @@ func newParty(c *interactive.Channel, cfg Config) (*party, error) {
 	if cfg.Hiding == 0 {
 		cfg.Hiding = DefaultHiding
 	}
+
 	if cfg.Random == nil {
 		return nil, fmt.Errorf("begin computing: no source of randomness")
 	}
@@ -85,6 +87,7 @@ func newParty(c *interactive.Channel, cfg Config) (*party, error) {
 	if _, err := io.ReadFull(cfg.Random, cfg.Seed[:]); err != nil {
 		return nil, fmt.Errorf("read randomness: %w", err)
 	}
+
 	p := &party{
 		Config:   cfg,
 		channel:  c,
@@ -92,18 +95,18 @@ func newParty(c *interactive.Channel, cfg Config) (*party, error) {
 		n:        c.Parties(),
 		expander: wide.NewExpander(cfg.Seed, 1),
 		stock:    newStock(),
-		most:     mostBytes / (c.Parties() - 1),
+		maxBatch: maxBatchBytes / (c.Parties() - 1),
 	}
-	p.pending.heard = sha256.New()
+	p.pending.transcript = sha256.New()
 	p.coin.committed = make([]digest, p.n+1)
 	p.peers = make([]*peer, p.n+1)
 	return p, nil
 }
 
-// Run returns the name of the computation.
+// Run returns the session identifier.
 func (p *party) Run() [32]byte { return p.run }
 
-// Sent returns how much this party has sent.
+// Sent returns the bytes and messages that this party has sent.
 func (p *party) Sent() (bytes, messages int64) { return p.bytes, p.messages }
 
 // One returns this party's share of the number 1.
@@ -116,8 +119,8 @@ func (p *party) One() spdz.Shares {
 	return one
 }
 
-// others calls do for each other party, in order, until one fails.
-func (p *party) others(do func(j int, q *peer) error) error {
+// forEachPeer calls do for each other party in order, and stops at the first error.
+func (p *party) forEachPeer(do func(j int, q *peer) error) error {
 	for j, q := range p.peers {
 		if q == nil {
 			continue
@@ -140,8 +143,8 @@ func (p *party) exchange(to [][]byte) ([][]byte, error) {
 	return p.channel.Exchange(to)
 }
 
-// tellAll sends body to all others, and returns what each of them sent.
-func (p *party) tellAll(body []byte) ([][]byte, error) {
+// exchangeAll sends body to all other parties and returns what each of them sent.
+func (p *party) exchangeAll(body []byte) ([][]byte, error) {
 	to := make([][]byte, p.n+1)
 	for j := range to {
 		to[j] = body
@@ -149,7 +152,7 @@ func (p *party) tellAll(body []byte) ([][]byte, error) {
 	return p.exchange(to)
 }
 
-// hashOf hashes fields, each after its length.
+// hashOf hashes length-prefixed fields, with purpose as domain separator.
 func hashOf(purpose string, fields ...[]byte) (sum digest) {
 	h := sha256.New()
 	write := func(b []byte) {
@@ -157,6 +160,7 @@ func hashOf(purpose string, fields ...[]byte) (sum digest) {
 		h.Write([]byte{byte(length >> 24), byte(length >> 16), byte(length >> 8), byte(length)})
 		h.Write(b)
 	}
+
 	write([]byte("consilium/spdz/dishonest/2 " + purpose))
 	for _, f := range fields {
 		write(f)
@@ -165,6 +169,7 @@ func hashOf(purpose string, fields ...[]byte) (sum digest) {
 	return sum
 }
 
+// cheat returns a spdz.CheatError that blames party, or nobody if party is 0.
 func cheat(party int, what string, why error) error {
 	if why != nil {
 		what += " (" + why.Error() + ")"

@@ -5,92 +5,96 @@ import (
 	"consilium/sharing/wide"
 )
 
-// product is one of the matrix products that make up the sums.
+// product is a matrix product a·b, whose rows may belong to different sums.
 type product struct {
 	shape
 	a    spdz.Shares
 	b    spdz.Shares
-	rows []place // where its rows go
+	rows []destination // of each row of the result
 }
 
-// place is a part of a result. times is the factor of what is added to it.
-type place struct {
-	result int
-	at     int
-	times  wide.Element
-	column int // that alone goes there; −1: all of them, beside each other
+// destination says where a row of a product is added: at index at of sum result, times coefficient.
+type destination struct {
+	result      int
+	at          int
+	coefficient wide.Element
+	column      int // the only column to add; −1 for the whole row
 }
 
-// products returns those of all sums. It stacks matrices that are multiplied by the very same one. That one is then masked once,
-// which halves the transfers. It does the same with single numbers that have a factor in common.
-func products(sums []spdz.Sum) []*product {
+// groupProducts returns the products of all sums. Left operands that are multiplied by the same right operand are stacked, so that
+// the right operand is masked only once, which halves the OTs. Elementwise products with a common factor are grouped in the same
+// way.
+func groupProducts(sums []spdz.Sum) []*product {
 	var list, single []*product
-	same := map[*wide.Element]*product{}
+	byFactor := map[*wide.Element]*product{}
 	for i, s := range sums {
 		for _, t := range s.Terms {
 			if t.Inner == 0 {
 				for k := range t.A.Len() {
 					at := k * t.B.Len() / t.A.Len()
-					q := same[&t.B.Value[at]]
+					q := byFactor[&t.B.Value[at]]
 					if q == nil || q.inner != 1 || q.cols != 1 {
 						q = &product{shape: shape{0, 1, 1}, b: part(t.B, at, at+1)}
-						same[&t.B.Value[at]] = q
+						byFactor[&t.B.Value[at]] = q
 						single = append(single, q)
 					}
-					q.add(part(t.A, k, k+1), place{i, k / t.Group, t.PublicTimes, 0})
+					q.add(part(t.A, k, k+1), destination{i, k / t.Group, t.PublicTimes, 0})
 				}
 				continue
 			}
-			q := same[&t.B.Value[0]]
+
+			q := byFactor[&t.B.Value[0]]
 			if q == nil || q.inner != t.Inner || q.cols != s.Cols {
 				q = &product{shape: shape{0, t.Inner, s.Cols}, b: t.B}
-				same[&t.B.Value[0]] = q
+				byFactor[&t.B.Value[0]] = q
 				list = append(list, q)
 			}
 			for row := range s.Rows {
-				q.add(part(t.A, row*t.Inner, (row+1)*t.Inner), place{i, row * s.Cols, t.PublicTimes, -1})
+				q.add(part(t.A, row*t.Inner, (row+1)*t.Inner), destination{i, row * s.Cols, t.PublicTimes, -1})
 			}
 		}
 	}
-	return append(list, packed(single)...)
+	return append(list, packScalars(single)...)
 }
 
-// add appends a row.
-func (q *product) add(row spdz.Shares, to place) {
+// add appends a row to the left operand.
+func (q *product) add(row spdz.Shares, to destination) {
 	q.a, q.rows = join(q.a, row), append(q.rows, to)
 	q.shape.rows++
 }
 
-// packed joins products with a single number, and uses only the wanted entries of the result. That makes three single products a
-// quarter cheaper, since each factor of a triple costs as much as ten numbers.
-func packed(single []*product) (list []*product) {
-	open := map[int]*product{} // by how many rows each column has
+// packScalars merges products that have a scalar right operand into outer products, of which only the wanted entries are used. A
+// factor of a triple costs as much as ten values, so merging three scalar products saves a quarter.
+func packScalars(single []*product) (list []*product) {
+	unfilled := map[int]*product{} // by number of rows per column
 	for _, q := range single {
 		rows := len(q.rows)
 		best := 1
 		for count := 2; count <= 4; count++ {
-			if (shape{count * rows, 1, count}).all()*best < (shape{best * rows, 1, best}).all()*count {
+			if (shape{count * rows, 1, count}).totalBytes()*best < (shape{best * rows, 1, best}).totalBytes()*count {
 				best = count
 			}
 		}
-		p := open[rows]
+
+		p := unfilled[rows]
 		if p == nil {
 			p = &product{shape: shape{0, 1, 0}}
-			open[rows], list = p, append(list, p)
+			unfilled[rows], list = p, append(list, p)
 		}
+
 		for i, to := range q.rows {
 			to.column = p.cols
 			p.add(part(q.a, i, i+1), to)
 		}
 		p.b = join(p.b, q.b)
 		if p.shape.cols++; p.cols == best {
-			delete(open, rows)
+			delete(unfilled, rows)
 		}
 	}
 	return list
 }
 
-// piece is a part of a product that takes one triple. It begins at row, inner place k and column.
+// piece is a block of a product that uses one triple. row, k and col are its offsets in the three dimensions.
 type piece struct {
 	shape
 	of     *product
@@ -100,11 +104,11 @@ type piece struct {
 	triple *triple
 }
 
-// cut splits products into pieces that take a triple each, none of more than about most bytes.
-func cut(list []*product, most int) []*piece {
+// splitProducts splits products into pieces whose triples cost about maxBytes at most.
+func splitProducts(list []*product, maxBytes int) []*piece {
 	var pieces []*piece
 	for _, q := range list {
-		block := q.shape.block(most)
+		block := q.shape.block(maxBytes)
 		for row := 0; row < q.shape.rows; row += block.rows {
 			for k := 0; k < q.inner; k += block.inner {
 				for col := 0; col < q.cols; col += block.cols {
@@ -123,7 +127,7 @@ func cut(list []*product, most int) []*piece {
 	return pieces
 }
 
-// window copies rows×cols numbers from a place in a matrix that has width columns.
+// window copies the rows×cols block at (row, col) from a matrix with width columns.
 func window(a spdz.Shares, width, row, col, rows, cols int) spdz.Shares {
 	r := spdz.Shares{Value: make([]wide.Element, 0, rows*cols), MAC: make([]wide.Element, 0, rows*cols)}
 	for i := range rows {
@@ -133,7 +137,7 @@ func window(a spdz.Shares, width, row, col, rows, cols int) spdz.Shares {
 	return r
 }
 
-// multiply computes the sums before truncation, in one round, from prepared triples.
+// multiply computes the sums before truncation, by Beaver's method. It takes one round, and the triples must be in stock.
 func (p *party) multiply(sums []spdz.Sum, pieces []*piece) ([]spdz.Shares, error) {
 	results := make([]spdz.Shares, len(sums))
 	for i, s := range sums {
@@ -145,6 +149,8 @@ func (p *party) multiply(sums []spdz.Sum, pieces []*piece) ([]spdz.Shares, error
 	if len(pieces) == 0 {
 		return results, nil
 	}
+
+	// Open ε = x − a and δ = y − b for every piece.
 	differences := spdz.Shares{}
 	for _, q := range pieces {
 		var err error
@@ -157,10 +163,12 @@ func (p *party) multiply(sums []spdz.Sum, pieces []*piece) ([]spdz.Shares, error
 		subFrom(b, q.triple.b)
 		differences = join(join(differences, a), b)
 	}
-	opened, err := p.reveal(differences)
+
+	opened, err := p.partialOpen(differences)
 	if err != nil {
 		return nil, err
 	}
+
 	for _, q := range pieces {
 		sizeA, sizeB := q.rows*q.inner, q.inner*q.cols
 		product := q.triple.product(p, opened[:sizeA], opened[sizeA:sizeA+sizeB])
@@ -168,26 +176,27 @@ func (p *party) multiply(sums []spdz.Sum, pieces []*piece) ([]spdz.Shares, error
 			to := q.of.rows[q.row+i]
 			if k := to.column - q.col; to.column >= 0 {
 				if k >= 0 && k < q.cols {
-					accumulate(part(results[to.result], to.at, to.at+1), to.times, part(product, i*q.cols+k, i*q.cols+k+1))
+					accumulate(part(results[to.result], to.at, to.at+1), to.coefficient, part(product, i*q.cols+k, i*q.cols+k+1))
 				}
 				continue
 			}
-			accumulate(part(results[to.result], to.at+q.col, to.at+q.col+q.cols), to.times, part(product, i*q.cols, (i+1)*q.cols))
+			accumulate(part(results[to.result], to.at+q.col, to.at+q.col+q.cols), to.coefficient, part(product, i*q.cols, (i+1)*q.cols))
 		}
 		opened = opened[sizeA+sizeB:]
 	}
 	return results, nil
 }
 
-// product returns c + ε·b + a·δ + ε·δ.
+// product returns shares of x·y = c + ε·b + a·δ + ε·δ.
 func (t *triple) product(p *party, epsilon, delta []wide.Element) spdz.Shares {
 	r := newShares(t.rows * t.cols)
 	addTo(r, t.c)
-	addTo(r, knownTimes(epsilon, t.b, t.rows, t.inner, t.cols))
-	addTo(r, timesKnown(t.a, delta, t.rows, t.inner, t.cols))
-	known, one := make([]wide.Element, t.rows*t.cols), p.One()
-	wide.MatMul(known, epsilon, delta, t.rows, t.inner, t.cols)
-	wide.Accumulate(r.Value, one.Value[0], known)
-	wide.Accumulate(r.MAC, one.MAC[0], known)
+	addTo(r, publicTimes(epsilon, t.b, t.rows, t.inner, t.cols))
+	addTo(r, timesPublic(t.a, delta, t.rows, t.inner, t.cols))
+
+	public, one := make([]wide.Element, t.rows*t.cols), p.One()
+	wide.MatMul(public, epsilon, delta, t.rows, t.inner, t.cols)
+	wide.Accumulate(r.Value, one.Value[0], public)
+	wide.Accumulate(r.MAC, one.MAC[0], public)
 	return r
 }

@@ -9,31 +9,33 @@ import (
 	"consilium/sharing/wide"
 )
 
-// Input shares one list of every party (see spdz.Backend). Numbers with a width are shared bit by bit. A long list takes several
-// messages.
+// Input shares one list from every party (see spdz.Backend). With a width, the values are also input bit by bit as their range
+// proof. A long list is split into batches.
 func (p *party) Input(counts []int, own []wide.Element, width int) ([]spdz.Shares, error) {
-	most := 1 + p.most/(transfer.ProductSize+(width+1)*transfer.KeySize)
+	perBatch := 1 + p.maxBatch/(transfer.ProductSize+(width+1)*transfer.KeySize)
 	out := make([]spdz.Shares, p.n+1)
 	for {
-		now, rest := make([]int, p.n+1), false
+		batch, more := make([]int, p.n+1), false
 		for j := 1; j <= p.n; j++ {
-			now[j] = min(most, counts[j]-out[j].Len())
-			rest = rest || now[j] > 0
+			batch[j] = min(perBatch, counts[j]-out[j].Len())
+			more = more || batch[j] > 0
 		}
-		if !rest {
+		if !more {
 			return out, nil
 		}
-		list, err := p.input(now, own[:now[p.self]], width)
+
+		list, err := p.input(batch, own[:batch[p.self]], width)
 		if err != nil {
 			return nil, err
 		}
-		own = own[now[p.self]:]
+		own = own[batch[p.self]:]
 		for j := 1; j <= p.n; j++ {
 			out[j] = join(out[j], list[j])
 		}
 	}
 }
 
+// input shares one batch.
 func (p *party) input(counts []int, own []wide.Element, width int) ([]spdz.Shares, error) {
 	if width == 0 {
 		dealt, err := p.deal(own, counts)
@@ -48,6 +50,8 @@ func (p *party) input(counts []int, own []wide.Element, width int) ([]spdz.Share
 		}
 		return out, nil
 	}
+
+	// Shift the signed values into [0, 2^(width+1)) for the range proof, and back afterwards.
 	offset := wide.PowerOfTwo(width)
 	numbers := make([]wide.Element, len(own))
 	for i, v := range own {
@@ -56,10 +60,12 @@ func (p *party) input(counts []int, own []wide.Element, width int) ([]spdz.Share
 			return nil, fmt.Errorf("number %d is not below 2^%d", i, width)
 		}
 	}
+
 	out, err := p.dealBounded(numbers, counts, slices.Repeat([]int{width + 1}, slices.Max(counts)))
 	if err != nil {
 		return nil, err
 	}
+
 	one := p.One()
 	for j := 1; j <= p.n; j++ {
 		for i := range out[j].Value {
@@ -69,7 +75,7 @@ func (p *party) input(counts []int, own []wide.Element, width int) ([]spdz.Share
 	return out, nil
 }
 
-// fits reports whether a number has at most that many bits.
+// fits reports whether v has at most that many bits.
 func fits(v wide.Element, bits int) bool {
 	if bits < 64 {
 		return v.Lo>>bits|v.Hi == 0
@@ -77,44 +83,47 @@ func fits(v wide.Element, bits int) bool {
 	return v.Hi>>(bits-64) == 0
 }
 
-// Reduce computes sums of products and truncates them (see spdz.Backend). With a triple each, x·y = c + ε·b + a·δ + ε·δ of the
-// opened ε = x−a and δ = y−b (Beaver 1991). Then the number plus a mask opens.
+// Reduce computes sums of products and truncates them (see spdz.Backend). Each product uses a triple: x·y = c + ε·b + a·δ + ε·δ for
+// the opened ε = x−a and δ = y−b (Beaver 1991). The truncation then opens each sum plus a mask.
 //
-// ε and δ are uniform, whichever party deviates. What opens in the second step is hidden by κ bits only if the number is as small
-// as it should be. So MACs are checked in between. Otherwise a party that changes ε by 2¹⁰⁰ would see y before it is caught.
+// ε and δ are uniform whatever a party does, but the mask hides a sum only if the sum is within its bound. The MACs are therefore
+// checked between the two openings. Otherwise a party that adds 2¹⁰⁰ to ε would learn y before it is detected.
 func (p *party) Reduce(sums []spdz.Sum) ([]spdz.Shares, error) {
-	pieces, n, err := p.needs(sums)
+	pieces, n, err := p.demandOf(sums)
 	if err != nil {
 		return nil, err
 	}
-	if err := p.take(n); err != nil {
+	if err := p.ensureStock(n); err != nil {
 		return nil, err
 	}
+
 	results, err := p.multiply(sums, pieces)
 	if err != nil {
 		return nil, err
 	}
+
 	masked, masks := spdz.Shares{}, make([][]*mask, len(sums))
 	for i, s := range sums {
 		if s.Shift == 0 {
 			continue
 		}
-		hidden := newShares(results[i].Len())
-		addTo(hidden, results[i])
-		for k := range hidden.Value {
+		sum := newShares(results[i].Len())
+		addTo(sum, results[i])
+		for k := range sum.Value {
 			m, err := p.takeMask(s.Shift)
 			if err != nil {
 				return nil, err
 			}
 			masks[i] = append(masks[i], m)
-			addTo(part(hidden, k, k+1), m.whole)
+			addTo(part(sum, k, k+1), m.whole)
 		}
-		masked = join(masked, hidden)
+		masked = join(masked, sum)
 	}
 	if masked.Len() == 0 {
 		return results, nil
 	}
-	opened, err := p.revealChecked(masked)
+
+	opened, err := p.checkThenOpen(masked)
 	if err != nil {
 		return nil, err
 	}
@@ -127,12 +136,13 @@ func (p *party) Reduce(sums []spdz.Sum) ([]spdz.Shares, error) {
 	return results, nil
 }
 
-// needs returns what sums require: their products in pieces, and triples and masks.
-func (p *party) needs(sums []spdz.Sum) ([]*piece, need, error) {
-	n, pieces := newNeed(), cut(products(sums), p.most)
+// demandOf splits the products of the sums into pieces, and counts the triples and masks that they need.
+func (p *party) demandOf(sums []spdz.Sum) ([]*piece, demand, error) {
+	n, pieces := newDemand(), splitProducts(groupProducts(sums), p.maxBatch)
 	for _, q := range pieces {
-		n.triples[q.upright()]++
+		n.triples[q.canonical()]++
 	}
+
 	for _, s := range sums {
 		if s.Shift < 0 || s.Shift > 63 || s.Shift > 0 && s.Bits+p.Hiding > p.maskBits() {
 			return nil, n, fmt.Errorf("a number of %d bits, of which %d are to go: at most %d and 63", s.Bits, s.Shift,
@@ -145,17 +155,18 @@ func (p *party) needs(sums []spdz.Sum) ([]*piece, need, error) {
 	return pieces, n, nil
 }
 
-// truncate returns (m≫shift) − Σ(r≫shift) for the opened m = x + Σ r. The low bits of the n parties' r add n/2 units of the last
-// place on average. These are subtracted, and the result is rounded, so it is off by n/2 + ½ at most. A deviating party cannot
-// increase that, since the r are in range.
+// truncate sets result to (m≫shift) − Σ(r≫shift), for the opened m = x + Σ r. The low bits of the n parties' masks add n/2 ulp on
+// average. That bias is subtracted and the result is rounded, so its error is at most n/2 + ½ ulp. A malicious party cannot
+// increase the error, because its r is proved to be in range.
 func (p *party) truncate(result spdz.Shares, m []wide.Element, masks []*mask, s spdz.Sum) {
 	one := p.One()
 	half := wide.PowerOfTwo(s.Shift - 1)
-	back := wide.PowerOfTwo(max(0, s.Bits-s.Shift) + 4) // makes numbers positive before the shift, for up to 10 parties
-	offset := wide.Mul(back, wide.PowerOfTwo(s.Shift))
+	shiftedOffset := wide.PowerOfTwo(max(0, s.Bits-s.Shift) + 4) // makes the value positive before the shift, for up to 10 parties
+	offset := wide.Mul(shiftedOffset, wide.PowerOfTwo(s.Shift))
 	offset = wide.Sub(offset, wide.Mul(half, wide.FromInt(int64(p.n-1))))
+
 	for i, v := range m {
-		high := wide.Sub(wide.Add(v, offset).Shift(uint(s.Shift)), back)
+		high := wide.Sub(wide.Add(v, offset).Shift(uint(s.Shift)), shiftedOffset)
 		own := newShares(1)
 		accumulate(own, high, one)
 		subFrom(own, masks[i].high)

@@ -8,15 +8,16 @@ import (
 	"consilium/sharing/wide"
 )
 
-// Rehearse prepares what times runs of a program need. It runs the program on zeros and without messages, up to its end or first
-// error, and counts. Preparing everything at once takes some twenty message rounds. Without it, the program would need as many
-// each time that something is missing.
+// Rehearse preprocesses the triples and masks for times runs of a program. It counts them in a dry run on zeros, which sends
+// nothing and lasts until the program ends or fails. One batch takes about twenty rounds, which the program would otherwise spend
+// every time that its stock runs out.
 func (p *party) Rehearse(times int, program func(e *spdz.Engine) error) error {
-	r := &rehearsal{party: p, need: newNeed()}
+	r := &rehearsal{party: p, need: newDemand()}
 	e, err := spdz.NewOn(p.channel, p.Config.Config, r)
 	if err != nil {
 		return err
 	}
+
 	_ = program(e) // on zeros it may stop early
 	for s, count := range r.need.triples {
 		r.need.triples[s] = times*count - len(p.stock.triples[s])
@@ -24,49 +25,54 @@ func (p *party) Rehearse(times int, program func(e *spdz.Engine) error) error {
 	for shift, count := range r.need.masks {
 		r.need.masks[shift] = times*count - len(p.stock.masks[shift])
 	}
-	return p.make(r.need)
+	return p.preprocess(r.need)
 }
 
-// Forecast returns what a program will cost among that many parties, up to its end or first error. It says what each sends, and
-// how often messages wait for others. It sends nothing.
+// Forecast estimates the bytes that each party sends and the rounds that a program takes among that many parties, up to its end or
+// first error. It sends nothing.
 func Forecast(parties int, cfg spdz.Config, program func(e *spdz.Engine) error) (cost spdz.Cost, err error) {
 	m, err := interactive.New(1, parties, func(c *interactive.Channel) error {
 		p, err := newParty(c, Config{Config: cfg, Random: bytes.NewReader(make([]byte, wide.SeedSize))})
 		if err != nil {
 			return err
 		}
-		r := &rehearsal{party: p, need: newNeed()}
+
+		r := &rehearsal{party: p, need: newDemand()}
 		e, err := spdz.NewOn(c, p.Config.Config, r)
 		if err != nil {
 			return err
 		}
+
 		err = program(e)
 		r.sent += r.need.bytes()
-		cost = spdz.Cost{Bytes: r.sent * int64(parties-1), Rounds: r.waits + making*(2+int(r.need.bytes()/int64(p.most)))}
+		cost = spdz.Cost{Bytes: r.sent * int64(parties-1), Rounds: r.rounds + batchRounds*(2+int(r.need.bytes()/int64(p.maxBatch)))}
 		return err
 	})
 	if err != nil {
 		return cost, err
 	}
+
 	defer m.Stop()
 	return cost, m.Start().Err
 }
 
-// making is the number of message rounds that it takes to make triples, or masks.
-const making = 8
+// batchRounds is the number of rounds for one batch of triples or masks.
+const batchRounds = 8
 
-// rehearsal is a Backend that holds zeros and only counts.
+// rehearsal is a Backend for dry runs: it computes on zeros and counts the cost.
 type rehearsal struct {
 	*party
-	need  need
-	sent  int64 // bytes to each other party, without what need takes
-	waits int
+	need   demand
+	sent   int64 // bytes to each other party, excluding the preprocessing for need
+	rounds int
 }
 
 // Rehearse does nothing, since a rehearsal needs no preparation.
 func (r *rehearsal) Rehearse(int, func(*spdz.Engine) error) error { return nil }
 
-func (r *rehearsal) opens(numbers int) { r.sent, r.waits = r.sent+int64(wide.Size*numbers), r.waits+1 }
+func (r *rehearsal) countOpening(numbers int) {
+	r.sent, r.rounds = r.sent+int64(wide.Size*numbers), r.rounds+1
+}
 
 func (r *rehearsal) One() spdz.Shares { return newShares(1) }
 
@@ -76,27 +82,30 @@ func (r *rehearsal) Input(counts []int, _ []wide.Element, width int) ([]spdz.Sha
 		out[j] = newShares(count)
 		r.sent += int64(count * bytesOfNumber(width+1) / r.n)
 	}
-	r.waits += making
+	r.rounds += batchRounds
 	return out, nil
 }
 
 func (r *rehearsal) Reduce(sums []spdz.Sum) ([]spdz.Shares, error) {
-	pieces, n, err := r.needs(sums)
+	pieces, n, err := r.demandOf(sums)
 	if err != nil {
 		return nil, err
 	}
+
 	if len(pieces) > 0 {
-		r.opens(n.opened())
+		r.countOpening(n.opened())
 	}
 	if len(n.masks) > 0 {
-		r.opens(n.truncated())
+		r.countOpening(n.truncated())
 	}
+
 	for s, count := range n.triples {
 		r.need.triples[s] += count
 	}
 	for shift, count := range n.masks {
 		r.need.masks[shift] += count
 	}
+
 	out := make([]spdz.Shares, len(sums))
 	for i, s := range sums {
 		out[i] = newShares(s.Rows * s.Cols)
@@ -105,12 +114,12 @@ func (r *rehearsal) Reduce(sums []spdz.Sum) ([]spdz.Shares, error) {
 }
 
 func (r *rehearsal) Draw(count int) (spdz.Shares, error) {
-	r.sent, r.waits = r.sent+int64(count*bytesOfNumber(0)), r.waits+3
+	r.sent, r.rounds = r.sent+int64(count*bytesOfNumber(0)), r.rounds+3
 	return newShares(count), nil
 }
 
 func (r *rehearsal) Open(s spdz.Shares) ([]wide.Element, error) {
-	r.opens(s.Len())
+	r.countOpening(s.Len())
 	return make([]wide.Element, s.Len()), nil
 }
 

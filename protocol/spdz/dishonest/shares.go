@@ -25,7 +25,7 @@ func accumulate(a spdz.Shares, factor wide.Element, b spdz.Shares) {
 	wide.Accumulate(a.MAC, factor, b.MAC)
 }
 
-// part returns a view to which nothing can be appended.
+// part returns a view of the shares [from, to). Appending to it does not overwrite s.
 func part(s spdz.Shares, from, to int) spdz.Shares {
 	return spdz.Shares{Value: s.Value[from:to:to], MAC: s.MAC[from:to:to]}
 }
@@ -41,17 +41,18 @@ func transposed(a spdz.Shares, rows, cols int) spdz.Shares {
 	return r
 }
 
-// knownTimes returns a product of matrices, of which all parties know one.
-func knownTimes(known []wide.Element, b spdz.Shares, rows, inner, cols int) spdz.Shares {
+// publicTimes returns the product of a public rows×inner matrix and a shared inner×cols matrix.
+func publicTimes(public []wide.Element, b spdz.Shares, rows, inner, cols int) spdz.Shares {
 	r := newShares(rows * cols)
-	wide.MatMul(r.Value, known, b.Value, rows, inner, cols)
-	wide.MatMul(r.MAC, known, b.MAC, rows, inner, cols)
+	wide.MatMul(r.Value, public, b.Value, rows, inner, cols)
+	wide.MatMul(r.MAC, public, b.MAC, rows, inner, cols)
 	return r
 }
 
-func timesKnown(a spdz.Shares, known []wide.Element, rows, inner, cols int) spdz.Shares {
+// timesPublic returns the product of a shared rows×inner matrix and a public inner×cols matrix.
+func timesPublic(a spdz.Shares, public []wide.Element, rows, inner, cols int) spdz.Shares {
 	r := newShares(rows * cols)
-	wide.MatMul(r.Value, a.Value, known, rows, inner, cols)
-	wide.MatMul(r.MAC, a.MAC, known, rows, inner, cols)
+	wide.MatMul(r.Value, a.Value, public, rows, inner, cols)
+	wide.MatMul(r.MAC, a.MAC, public, rows, inner, cols)
 	return r
 }

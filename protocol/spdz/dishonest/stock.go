@@ -12,66 +12,67 @@ import (
 	"consilium/sharing/wide"
 )
 
-// mask hides a number before its truncation. It consists of r and r≫shift of each party, added up. The low bits of each r are
-// truncated separately. So the sum of r≫shift is below the shifted sum of r by up to n units of the last place.
+// mask is a truncation pair: the sums of r and of r≫shift over one random r from each party. Each r is shifted separately, so the
+// second sum is below the shifted first sum by up to n ulp.
 type mask struct {
-	whole spdz.Shares
-	high  spdz.Shares // one number each
+	whole spdz.Shares // Σ r
+	high  spdz.Shares // Σ (r≫shift)
 	used  bool
 }
 
-// stock holds what was prepared, and counts what was taken. Whatever is taken is deleted, so nothing is used twice.
+// stock holds the preprocessed triples and masks. Whatever is taken is removed, so nothing is used twice.
 type stock struct {
 	triples map[shape][]*triple
-	masks   map[int][]*mask // by the bits that go
-	made    need            // ever
+	masks   map[int][]*mask // by shift
+	made    demand          // total produced so far
 }
 
-// need counts the triples and masks for an operation.
-type need struct {
+// demand counts triples by shape and masks by shift.
+type demand struct {
 	triples map[shape]int
 	masks   map[int]int
 }
 
-func newNeed() need { return need{map[shape]int{}, map[int]int{}} }
+func newDemand() demand { return demand{map[shape]int{}, map[int]int{}} }
 
-// bytes returns how much a party sends to each other for all of it.
-func (n need) bytes() (sum int64) {
+// bytes returns the bytes that a party sends to each other party to produce the triples and masks.
+func (n demand) bytes() (sum int64) {
 	for s, count := range n.triples {
-		sum += int64(count * s.all())
+		sum += int64(count * s.totalBytes())
 	}
 	return sum + int64(n.truncated()*(bytesOfNumber(wide.Bits-2)+bytesOfNumber(0)))
 }
 
-// opened returns how many numbers open when products are computed.
-func (n need) opened() (sum int) {
+// opened returns the number of values that are opened when the triples are used.
+func (n demand) opened() (sum int) {
 	for s, count := range n.triples {
 		sum += count * s.inner * (s.rows + s.cols)
 	}
 	return sum
 }
 
-func (n need) truncated() (sum int) {
+// truncated returns the number of masks.
+func (n demand) truncated() (sum int) {
 	for _, count := range n.masks {
 		sum += count
 	}
 	return sum
 }
 
-// bytesOfNumber returns the cost of authenticating a number, and each of its bits.
+// bytesOfNumber returns the bytes needed to authenticate a value and that many of its bits.
 func bytesOfNumber(bits int) int { return transfer.ProductSize + 2*transfer.KeySize*bits }
 
 func newStock() stock {
-	return stock{triples: map[shape][]*triple{}, masks: map[int][]*mask{}, made: newNeed()}
+	return stock{triples: map[shape][]*triple{}, masks: map[int][]*mask{}, made: newDemand()}
 }
 
-// errReused reports a mistake in this party's own program, not in another's.
+// errReused reports a bug in this party's own program, not a malicious peer.
 var errReused = errors.New("a triple or a mask was to be used a second time; both uses together would show what it hides")
 
-var errCut = errors.New("a wrong length")
+var errLength = errors.New("a wrong length")
 
-// take marks a triple as used.
-func (t *triple) take() error {
+// markUsed marks a triple as used, and fails if it already was.
+func (t *triple) markUsed() error {
 	if t.used {
 		return errReused
 	}
@@ -79,7 +80,7 @@ func (t *triple) take() error {
 	return nil
 }
 
-func (m *mask) take() error {
+func (m *mask) markUsed() error {
 	if m.used {
 		return errReused
 	}
@@ -87,24 +88,24 @@ func (m *mask) take() error {
 	return nil
 }
 
-// mostBytes limits, approximately, the messages to all others together that make triples or masks at once.
-const mostBytes = 32 << 20
+// maxBatchBytes is the approximate limit of what a party sends to all others in one round of preprocessing.
+const maxBatchBytes = 32 << 20
 
-// bytes returns how much a party sends to each other for a triple.
+// bytes returns the bytes that a party sends to each other party for the OT products of a triple.
 func (s shape) bytes() int {
-	s = s.upright()
-	return s.inner * (s.cols + moreCols) * bytesOfProduct(s.rows)
+	s = s.canonical()
+	return s.inner * (s.cols + extraCols) * bytesOfProduct(s.rows)
 }
 
-// all returns the same with the authentication of the numbers in the triple.
-func (s shape) all() int {
-	s = s.upright()
+// totalBytes is bytes plus the cost of authenticating the triple.
+func (s shape) totalBytes() int {
+	s = s.canonical()
 	return s.bytes() + (s.rows*s.inner+(s.rows+s.inner)*(s.cols+1))*bytesOfNumber(0)
 }
 
-// block splits a product so that a triple for each part fits into a message.
-func (s shape) block(most int) shape {
-	for s.bytes() > most && s != (shape{1, 1, 1}) {
+// block halves the dimensions of s until a triple of that shape costs at most maxBytes, and returns the shape.
+func (s shape) block(maxBytes int) shape {
+	for s.bytes() > maxBytes && s != (shape{1, 1, 1}) {
 		switch {
 		case s.inner > 1:
 			s.inner = (s.inner + 1) / 2
@@ -117,14 +118,14 @@ func (s shape) block(most int) shape {
 	return s
 }
 
-// upright returns the shape with at least as many rows as columns, since the cost grows with the numbers of b. The other shape
-// uses a transposed triple.
-func (s shape) upright() shape { return shape{max(s.rows, s.cols), s.inner, min(s.rows, s.cols)} }
+// canonical returns the shape with at least as many rows as columns, because the cost grows with the size of b. A product of the
+// other shape uses a transposed triple.
+func (s shape) canonical() shape { return shape{max(s.rows, s.cols), s.inner, min(s.rows, s.cols)} }
 
-// take makes sure that everything is there that a step needs. If something runs out that was made before, it makes the same
-// amount again. So a program that continues like this needs new ones less and less often.
-func (p *party) take(n need) error {
-	missing := newNeed()
+// ensureStock produces whatever n needs beyond the stock. It produces at least as many of each kind as it has so far, so that a
+// program without a rehearsal needs only logarithmically many batches.
+func (p *party) ensureStock(n demand) error {
+	missing := newDemand()
 	for s, count := range n.triples {
 		if lack := count - len(p.stock.triples[s]); lack > 0 {
 			missing.triples[s] = max(lack, p.stock.made.triples[s])
@@ -135,30 +136,32 @@ func (p *party) take(n need) error {
 			missing.masks[shift] = max(lack, p.stock.made.masks[shift])
 		}
 	}
-	return p.make(missing)
+	return p.preprocess(missing)
 }
 
-func (p *party) make(missing need) error {
-	if err := p.moreTriples(missing.triples); err != nil {
+func (p *party) preprocess(missing demand) error {
+	if err := p.stockTriples(missing.triples); err != nil {
 		return fmt.Errorf("make triples: %w", err)
 	}
-	if err := p.moreMasks(missing.masks); err != nil {
+	if err := p.stockMasks(missing.masks); err != nil {
 		return fmt.Errorf("make masks: %w", err)
 	}
 	return nil
 }
 
-// moreTriples makes triples, as many at once as fit into a message.
-func (p *party) moreTriples(missing map[shape]int) error {
-	list := listed(missing, func(a, b shape) int {
+// stockTriples adds the missing triples to the stock, in batches that fit into a message.
+func (p *party) stockTriples(missing map[shape]int) error {
+	list := sortedMultiset(missing, func(a, b shape) int {
 		return cmp.Or(cmp.Compare(a.rows, b.rows), cmp.Compare(a.inner, b.inner), cmp.Compare(a.cols, b.cols))
 	})
+
 	for len(list) > 0 {
 		count, size := 1, list[0].bytes()
-		for count < len(list) && size+list[count].bytes() <= p.most {
+		for count < len(list) && size+list[count].bytes() <= p.maxBatch {
 			size += list[count].bytes()
 			count++
 		}
+
 		made, err := p.makeTriples(list[:count])
 		if err != nil {
 			return err
@@ -172,8 +175,8 @@ func (p *party) moreTriples(missing map[shape]int) error {
 	return nil
 }
 
-// listed repeats each key as often as its count says, in the same order everywhere.
-func listed[K comparable](counts map[K]int, compare func(a, b K) int) []K {
+// sortedMultiset repeats each key as often as its count says, in an order that is the same at every party.
+func sortedMultiset[K comparable](counts map[K]int, compare func(a, b K) int) []K {
 	var list []K
 	for k, count := range counts {
 		for range count {
@@ -184,15 +187,16 @@ func listed[K comparable](counts map[K]int, compare func(a, b K) int) []K {
 	return list
 }
 
-// takeTriple removes a triple from the stock.
+// takeTriple removes a triple from the stock, and transposes it if s is not canonical.
 func (p *party) takeTriple(s shape) (*triple, error) {
-	kind := s.upright()
+	kind := s.canonical()
 	list := p.stock.triples[kind]
 	t := list[0]
 	p.stock.triples[kind] = list[1:]
-	if err := t.take(); err != nil || s == kind {
+	if err := t.markUsed(); err != nil || s == kind {
 		return t, err
 	}
+
 	return &triple{
 		shape: s,
 		used:  true,
@@ -202,13 +206,13 @@ func (p *party) takeTriple(s shape) (*triple, error) {
 	}, nil
 }
 
-// maskBits returns the length of a mask. n of them and a number together fit into the field.
+// maskBits returns the bit length of one party's mask, such that n masks and a value together fit in the field.
 func (p *party) maskBits() int { return wide.Bits - 1 - bits.Len(uint(p.n-1)) }
 
-func (p *party) moreMasks(missing map[int]int) error {
-	list := listed(missing, cmp.Compare[int])
+func (p *party) stockMasks(missing map[int]int) error {
+	list := sortedMultiset(missing, cmp.Compare[int])
 	for len(list) > 0 {
-		count := min(len(list), 1+p.most/(p.maskBits()*wide.Size))
+		count := min(len(list), 1+p.maxBatch/(p.maskBits()*wide.Size))
 		if err := p.makeMasks(list[:count]); err != nil {
 			return err
 		}
@@ -217,8 +221,8 @@ func (p *party) moreMasks(missing map[int]int) error {
 	return nil
 }
 
-// makeMasks makes a mask for each shift. Each party draws a number and deals it in two parts: the low bits, which are cut off,
-// and the rest. So r and r≫shift belong together by construction.
+// makeMasks produces one mask for each shift. Every party inputs the low and the high bits of its r as two bounded values, so r and
+// r≫shift are consistent by construction.
 func (p *party) makeMasks(shifts []int) error {
 	var numbers []wide.Element
 	var widths []int
@@ -227,10 +231,12 @@ func (p *party) makeMasks(shifts []int) error {
 			widths, numbers = append(widths, width), append(numbers, p.expander.Below(width))
 		}
 	}
-	dealt, err := p.dealBounded(numbers, p.same(len(numbers)), widths)
+
+	dealt, err := p.dealBounded(numbers, p.equalCounts(len(numbers)), widths)
 	if err != nil {
 		return err
 	}
+
 	sum := newShares(len(numbers))
 	for _, s := range dealt[1:] {
 		addTo(sum, s)
@@ -249,5 +255,5 @@ func (p *party) takeMask(shift int) (*mask, error) {
 	list := p.stock.masks[shift]
 	m := list[0]
 	p.stock.masks[shift] = list[1:]
-	return m, m.take()
+	return m, m.markUsed()
 }

@@ -61,7 +61,7 @@ func TestViewsOfAllButOneHoldNothing(t *testing.T) {
 	v := &view{}
 	var secrets, hiding []wide.Element
 	code := func(p *party, _ *spdz.Engine) error {
-		p.spoil = func(numbers []wide.Element) {
+		p.tamper = func(numbers []wide.Element) {
 			if p.self != 1 {
 				v.opened = append(v.opened, numbers...)
 				return
@@ -138,7 +138,7 @@ func TestABitOfAFactorIsNoneOfTheTriple(t *testing.T) {
 			},
 		}
 		report := runWith(2, Config{}, o, nil, func(p *party, _ *spdz.Engine) error {
-			err := p.moreTriples(map[shape]int{{1, 1, 1}: 1})
+			err := p.stockTriples(map[shape]int{{1, 1, 1}: 1})
 			if p.self == 1 && err == nil {
 				b = p.stock.triples[shape{1, 1, 1}][0].b.Value[0]
 			}

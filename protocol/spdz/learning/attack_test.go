@@ -39,11 +39,11 @@ func TestFalseScales(t *testing.T) {
 				continue
 			}
 			trained++
-			reach := p.reach(*state.Standardiser)
-			if reach > 1/smallestSpread+0.01 {
+			reach := p.featureBound(*state.Standardiser)
+			if reach > 1/minRelativeSD+0.01 {
 				t.Fatalf("features may be %v, with means %v and spreads %v", reach, state.Standardiser.Mean, state.Standardiser.SD)
 			}
-			x, _ := p.rows(*state.Standardiser, c.splits[0].Train)
+			x, _ := p.encodeRows(*state.Standardiser, c.splits[0].Train)
 			for _, v := range x {
 				if !(math.Abs(v) <= reach) {
 					t.Fatalf("a feature is %v, and should be within %v", v, reach)
@@ -73,7 +73,7 @@ func (l liar) program(p *Plan) interactive.Program {
 			return err
 		}
 		r := &run{Study: &Study{Plan: p}, engine: e, result: &Result{State: p.Program.Start()}}
-		if err := r.agreeToBegin(); err != nil {
+		if err := r.checkAttempts(); err != nil {
 			return err
 		}
 		update, d, rows := make([]float64, len(l.known)), p.Training.Inputs, l.known[0]+float64(l.first)
@@ -85,17 +85,17 @@ func (l liar) program(p *Plan) interactive.Program {
 			update[1+j], update[1+d+j] = 0.5*rows-l.known[1+j], (0.25+variance)*rows-l.known[1+d+j]
 		}
 		update[0] = float64(l.first)
-		if err := r.add(p.Program.Unlimited(), update); err != nil {
+		if err := r.aggregate(p.Program.Unlimited(), update); err != nil {
 			return err
 		}
 		z := *r.result.State.Standardiser
 		if r.result.Rows, err = e.Announce(l.says); err != nil {
 			return err
 		}
-		if err := r.fit(z, r.result.Rows[1]+l.rows); err != nil {
+		if err := r.chooseFraction(z, r.result.Rows[1]+l.rows); err != nil {
 			return err
 		}
-		most := math.Ldexp(1, math.Ilogb(r.reach(z))+1) - 1 // its proof lets pass that
+		most := math.Ldexp(1, math.Ilogb(r.featureBound(z))+1) - 1 // its proof lets pass that
 		x, y := make([]float64, l.rows*d), make([]float64, l.rows)
 		for i := range x {
 			x[i] = most

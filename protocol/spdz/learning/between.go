@@ -11,29 +11,29 @@ import (
 	"consilium/protocol/spdz/dishonest"
 )
 
-// If two hospitals train, either may deviate, and numbers are multiplied by oblivious transfer. Only rounded means and SDs,
-// numbers of rows, the results of range checks, and the weights open. No joint metrics do, since they would show the other's. If
-// one hospital loses its shares they cannot be recovered, so an interrupted training restarts.
+// Two hospitals have no honest majority, so they train with package dishonest. They reveal only rounded means and standard
+// deviations, the numbers of rows, the results of the range checks, and the weights. Pooled metrics would expose the other
+// hospital's, so there are none. Lost shares cannot be recovered, so an interrupted training restarts.
 
-// The sigmoid between two hospitals has degree 5 on [−8, 8], and is off by at most 0.07. Each product of a prediction takes some
-// 15 kB.
+// Between two hospitals every product costs about 15 kB per prediction, so the sigmoid is a polynomial of degree 5 on [−8, 8]. Its
+// error is at most 0.07.
 const (
-	lowDegree     = 5
-	shortInterval = 8
+	twoPartyDegree   = 5
+	twoPartyInterval = 8
 )
 
-// MostBegunBetweenTwo limits how often two hospitals begin a study. Each time, one of them could use other rows, and compare the
-// weights.
+// MostBegunBetweenTwo is the maximum number of attempts at a study between two hospitals. In each attempt one of them could use
+// different rows and compare the resulting weights.
 const MostBegunBetweenTwo = 3
 
-// ErrBegunTooOften ends a study for good.
+// ErrBegunTooOften reports that a study has used up its attempts. It is permanent.
 var ErrBegunTooOften = errors.New("the training between these two hospitals has begun three times and did not end: make a new study " +
 	"when both can stay")
 
-// BetweenTwo reports whether two hospitals train.
+// BetweenTwo reports whether exactly two hospitals train.
 func (p *Plan) BetweenTwo() bool { return p.Parties == 2 }
 
-// checkBetweenTwo refuses settings that two hospitals cannot use. Its errors are for people.
+// checkBetweenTwo rejects settings that two hospitals cannot use. Its errors are shown to the study's author.
 func (s *Settings) checkBetweenTwo(t *model.Task) error {
 	switch {
 	case len(t.Model.Hidden) > 0 && t.Model.Activation == "relu":
@@ -53,13 +53,13 @@ func (s *Settings) checkBetweenTwo(t *model.Task) error {
 	return nil
 }
 
-// engineOfTwo begins a computation in which either party may deviate.
-var engineOfTwo = func(c *interactive.Channel, cfg spdz.Config) (*spdz.Engine, error) {
+// newTwoPartyEngine starts a computation that is secure against either party.
+var newTwoPartyEngine = func(c *interactive.Channel, cfg spdz.Config) (*spdz.Engine, error) {
 	return dishonest.New(c, dishonest.Config{Config: cfg, Random: bytes.NewReader(cfg.Seed[:])})
 }
 
-// agreeToBegin tells the other hospital how often this one has begun.
-func (r *run) agreeToBegin() error {
+// checkAttempts exchanges the numbers of earlier attempts, and fails if either hospital has reached the limit.
+func (r *run) checkAttempts() error {
 	begun, err := r.engine.Announce(r.Begun)
 	if err != nil || slices.Max(begun) < MostBegunBetweenTwo {
 		return err
@@ -67,17 +67,18 @@ func (r *run) agreeToBegin() error {
 	return errors.Join(ErrBegunTooOften, r.engine.Meet()) // no hospital leaves before both know
 }
 
-// scaleOfTwo opens the sum of round 0 (see model.Program.UpdateOfTwo).
-func (r *run) scaleOfTwo() error {
+// standardiseBetweenTwo reveals the aggregate of round 0, which gives the means and standard deviations (see
+// model.Program.UpdateOfTwo).
+func (r *run) standardiseBetweenTwo() error {
 	update, err := r.Program.UpdateOfTwo(r.Train)
 	if err != nil {
 		return err
 	}
-	return r.add(r.Program.Unlimited(), update)
+	return r.aggregate(r.Program.Unlimited(), update)
 }
 
-// Forecast returns what the training will cost two hospitals: what each sends, and how often messages wait for others. rows
-// counts those of both. Their values do not change the cost.
+// Forecast estimates the bytes that each of two hospitals sends, and the rounds that the training takes. rows is the number of rows
+// of both; the cost does not depend on their values.
 func (p *Plan) Forecast(rows int) (spdz.Cost, error) {
 	z := model.Standardiser{}
 	for _, r := range p.Program.Plan().Task.Ranges() {
@@ -87,7 +88,8 @@ func (p *Plan) Forecast(rows int) (spdz.Cost, error) {
 	if err != nil {
 		return spdz.Cost{}, err
 	}
-	first := p.Training // and every other pass is like it
+
+	first := p.Training // all epochs cost the same
 	first.Epochs = 1
 	cost, err := dishonest.Forecast(p.Parties, p.Config(), func(e *spdz.Engine) error {
 		e.SetFraction(fraction)
@@ -98,5 +100,6 @@ func (p *Plan) Forecast(rows int) (spdz.Cost, error) {
 		_, err = first.Train(e, at.X, at.Y, at.Weights)
 		return err
 	})
+
 	return spdz.Cost{Bytes: cost.Bytes * int64(p.Training.Epochs), Rounds: cost.Rounds * p.Training.Epochs}, err
 }

@@ -19,11 +19,11 @@ import (
 
 // withDealer lets two hospitals compute with a trusted dealer, which takes less time.
 func withDealer(t *testing.T) {
-	before := engineOfTwo
-	engineOfTwo = func(c *interactive.Channel, _ spdz.Config) (*spdz.Engine, error) {
+	before := newTwoPartyEngine
+	newTwoPartyEngine = func(c *interactive.Channel, _ spdz.Config) (*spdz.Engine, error) {
 		return dealertest.New(c, [32]byte{1})
 	}
-	t.Cleanup(func() { engineOfTwo = before })
+	t.Cleanup(func() { newTwoPartyEngine = before })
 }
 
 // ofTwo returns two hospitals whose model has one hidden layer or none. Their steps are short. So no number comes near the end of

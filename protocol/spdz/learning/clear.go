@@ -10,17 +10,18 @@ import (
 	"consilium/sharing/wide"
 )
 
-// Clear trains on the same rows in the clear, with one engine. It returns the weights, and how far those of a study on shares may
-// be from them.
+// Clear runs the same training in the clear on the pooled rows. It returns the weights, and a bound on their distance from the
+// weights of a training on shares.
 func (p *Plan) Clear(z model.Standardiser, rows []*model.Dataset) (weights []float64, bound float64, err error) {
 	e, err := spdz.Clear(p.Parties, p.Config())
 	if err != nil {
 		return nil, 0, err
 	}
-	at, err := p.begin(e, z, rows)
+	at, err := p.clearInputs(e, z, rows)
 	if err != nil {
 		return nil, 0, err
 	}
+
 	out, err := p.Training.Train(e, at.X, at.Y, at.Weights)
 	if err != nil {
 		return nil, 0, err
@@ -28,25 +29,27 @@ func (p *Plan) Clear(z model.Standardiser, rows []*model.Dataset) (weights []flo
 	if weights, err = out.Weights.Open(e); err != nil {
 		return nil, 0, err
 	}
+
 	for _, v := range out.Weights.Errors(e) {
 		if math.IsNaN(v) {
 			v = math.Inf(1)
 		}
 		bound = max(bound, v)
 	}
-	if p.linear() {
+	if p.isLinear() {
 		bound *= p.label.half
 	}
 	return p.unscaled(z, weights), bound, nil
 }
 
-// begin uses rows and weights in the clear where a study has shared ones.
-func (p *Plan) begin(e *spdz.Engine, z model.Standardiser, rows []*model.Dataset) (*spdz.Continued, error) {
+// clearInputs returns the pooled rows and the initial weights as constants, in place of the inputs that a study shares.
+func (p *Plan) clearInputs(e *spdz.Engine, z model.Standardiser, rows []*model.Dataset) (*spdz.Continued, error) {
 	pooled, err := model.Pool(rows...)
 	if err != nil {
 		return nil, err
 	}
-	x, y := p.rows(z, pooled)
+
+	x, y := p.encodeRows(z, pooled)
 	fraction, err := p.fraction(z, len(y))
 	if err != nil {
 		return nil, err
@@ -55,15 +58,18 @@ func (p *Plan) begin(e *spdz.Engine, z model.Standardiser, rows []*model.Dataset
 	return p.constants(e, z, x, y)
 }
 
+// constants wraps x, y and the initial weights as public secrets, with the bounds that shared inputs would have.
 func (p *Plan) constants(e *spdz.Engine, z model.Standardiser, x, y []float64) (*spdz.Continued, error) {
-	start, err := p.Training.Constant(e, p.start())
+	start, err := p.Training.Constant(e, p.initialWeights())
 	if err != nil {
 		return nil, err
 	}
+
 	features := e.Constant(len(y), p.Training.Inputs, e.Fraction, x)
-	features.Reach = p.reach(z) + math.Ldexp(0.5, -e.Fraction)
+	features.Reach = p.featureBound(z) + math.Ldexp(0.5, -e.Fraction)
 	labels := e.Constant(len(y), 1, e.Fraction, y)
 	labels.Reach = 1 + math.Ldexp(0.5, -e.Fraction)
+
 	return &spdz.Continued{
 		Rate:    p.Training.Rate,
 		X:       features,
@@ -72,16 +78,17 @@ func (p *Plan) constants(e *spdz.Engine, z model.Standardiser, x, y []float64) (
 	}, nil
 }
 
-// fraction finds how many fraction bits fit. It tries two steps on that many rows in the clear, since the range of the results
-// does not depend on the rows' values.
+// fraction returns the largest number of fractional bits with which the training fits in the field. It tries two steps in the clear
+// on rows of zeros, because the bounds depend only on the number of rows.
 func (p *Plan) fraction(z model.Standardiser, rows int) (int, error) {
 	if b := p.Training.Batch; b > 0 {
 		rows = min(rows, b)
 	}
 	training := p.Training
 	training.Epochs, training.Every, training.Batch = 2, 2, 0
+
 	var tooLarge *spdz.RangeError
-	for fraction := mostFraction; fraction >= leastFraction; fraction-- {
+	for fraction := maxFraction; fraction >= minFraction; fraction-- {
 		cfg := p.Config()
 		cfg.Fraction = fraction
 		e, err := spdz.Clear(p.Parties, cfg)
@@ -92,33 +99,35 @@ func (p *Plan) fraction(z model.Standardiser, rows int) (int, error) {
 		if err != nil {
 			return 0, err
 		}
+
 		_, err = training.Train(e, at.X, at.Y, at.Weights)
 		switch {
 		case errors.As(err, &tooLarge):
-		case err == nil || errors.Is(err, spdz.ErrOutOfRange): // rows of zeros tell nothing of that
+		case err == nil || errors.Is(err, spdz.ErrOutOfRange): // only the bounds matter, not what the guard finds on zeros
 			return fraction, nil
 		default:
 			return 0, err
 		}
 	}
+
 	r := tooLarge.Range
 	return 0, fmt.Errorf("the model does not fit the field: %s may reach %.3g, which takes %d bits of %d even with %d fractional bits; "+
 		"take fewer units, narrower declared ranges of the features, or smaller batches", r.Name, r.Reach, r.Needed, r.Available,
-		leastFraction)
+		minFraction)
 }
 
-// Replayed is a part of a study that ran in one computation with known seeds. It ends where the next computation resumed, or at
-// the end.
+// Replayed describes one computation of a study, whose seeds are known. It ends where the next computation resumed, or with the
+// training.
 type Replayed struct {
 	*Plan
 	Seeds [][wide.SeedSize]byte // by party, from 1
-	First int                   // epochs behind
+	First int                   // epochs completed before it
 }
 
 var errReplayed = errors.New("the next computation resumes from here")
 
-// Replay trains in the clear with the roundings of a study that consisted of these computations, in order. Its weights are the
-// same, bit for bit.
+// Replay repeats in the clear a training that consisted of the given computations, with the same roundings. It returns the same
+// weights, bit for bit.
 func (p *Plan) Replay(z model.Standardiser, rows []*model.Dataset, list []Replayed) ([]float64, error) {
 	kept := map[int]*spdz.Checkpoint{}
 	for i, c := range list {
@@ -126,10 +135,11 @@ func (p *Plan) Replay(z model.Standardiser, rows []*model.Dataset, list []Replay
 		if err != nil {
 			return nil, err
 		}
-		at, err := p.begin(e, z, rows)
+		at, err := p.clearInputs(e, z, rows)
 		if err != nil {
 			return nil, err
 		}
+
 		if k := kept[c.First]; k != nil {
 			shares := e.Resume(k.Shares...)
 			at = &spdz.Continued{
@@ -142,6 +152,7 @@ func (p *Plan) Replay(z model.Standardiser, rows []*model.Dataset, list []Replay
 		} else if c.First > 0 {
 			return nil, fmt.Errorf("computation %d resumes from epoch %d, which no earlier one has saved", i+1, c.First)
 		}
+
 		training := at.Apply(c.Training)
 		training.Save = func(k *spdz.Checkpoint) error {
 			kept[k.Epoch] = k
@@ -150,6 +161,7 @@ func (p *Plan) Replay(z model.Standardiser, rows []*model.Dataset, list []Replay
 			}
 			return nil
 		}
+
 		out, err := training.Train(e, at.X, at.Y, at.Weights)
 		switch {
 		case errors.Is(err, errReplayed):

@@ -1,4 +1,5 @@
-// Package learning runs a hospital's part of a study on secret shares, from its table to the model. It standardises features by
-// joint means and standard deviations, from a secure sum as in every scheme. Then it shares the rows themselves, and trains on the
-// shares. At the end the weights open, or only each hospital's own predictions, as the study says.
+// Package learning runs one hospital's side of a training on secret shares, from its table to the model. The features are
+// standardised with pooled means and standard deviations, obtained by secure aggregation as in every scheme. The hospitals then
+// share the rows themselves and train on the shares. Depending on the study, the result is the weights or only each hospital's own
+// predictions.
 package learning

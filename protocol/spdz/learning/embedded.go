@@ -5,9 +5,9 @@ import (
 	"consilium/protocol/spdz"
 )
 
-// TrainOn trains on an engine that another program has begun, and reveals the weights. z standardises the rows of all hospitals.
-// There are no checkpoints: after a restart the other program starts from the beginning. The error is [spdz.ErrOutOfRange] if the training
-// leaves its range at every learning rate.
+// TrainOn trains on an engine that another protocol has started, and reveals the weights. z standardises the rows of all hospitals.
+// It saves no checkpoints, so after a restart the calling protocol starts over. It returns [spdz.ErrOutOfRange] if the training
+// diverges at every learning rate.
 func (p *Plan) TrainOn(e *spdz.Engine, z model.Standardiser, rows *model.Dataset) ([]float64, error) {
 	r := &run{Study: &Study{Plan: p, Train: rows}, engine: e, result: &Result{State: model.State{Round: 1, Standardiser: &z}}}
 	for _, step := range []func() error{r.share, r.train, r.open} {

@@ -10,14 +10,14 @@ import (
 	"consilium/protocol/spdz"
 )
 
-// kept is what a hospital stores of a study, in case it is interrupted: the public data, and its shares. Enough hospitals' shares
-// together reveal the rows.
-type kept struct {
-	state      model.State // standardised
+// savedState is what a hospital stores so that an interrupted study can resume: the public state and its shares. The saved states
+// of t+1 hospitals reveal all rows.
+type savedState struct {
+	state      model.State // after standardisation
 	checkpoint spdz.Checkpoint
 }
 
-func (k *kept) encode() ([]byte, error) {
+func (k *savedState) encode() ([]byte, error) {
 	state, err := k.state.MarshalBinary()
 	if err != nil {
 		return nil, err
@@ -26,14 +26,16 @@ func (k *kept) encode() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	b := binary.LittleEndian.AppendUint32(nil, uint32(len(state)))
 	return append(append(b, state...), checkpoint...), nil
 }
 
-func decodeKept(data []byte) (k kept, err error) {
+func decodeSavedState(data []byte) (k savedState, err error) {
 	if len(data) < 4 || uint64(binary.LittleEndian.Uint32(data)) > uint64(len(data)-4) {
 		return k, errors.New("decode what was kept: too short")
 	}
+
 	length, data := binary.LittleEndian.Uint32(data), data[4:]
 	if k.state, err = model.UnmarshalState(data[:length]); err != nil {
 		return k, fmt.Errorf("decode what was kept: %w", err)
@@ -41,15 +43,16 @@ func decodeKept(data []byte) (k kept, err error) {
 	if k.state.Standardiser == nil {
 		return k, errors.New("decode what was kept: not standardised")
 	}
+
 	return k, k.checkpoint.UnmarshalBinary(data[length:])
 }
 
-// keep passes a checkpoint to the caller.
-func (r *run) keep(c *spdz.Checkpoint) error {
+// saveCheckpoint encodes a checkpoint with the public state and passes it to Keep.
+func (r *run) saveCheckpoint(c *spdz.Checkpoint) error {
 	if r.Keep == nil {
 		return nil
 	}
-	k := kept{state: r.result.State, checkpoint: *c}
+	k := savedState{state: r.result.State, checkpoint: *c}
 	data, err := k.encode()
 	if err != nil {
 		return err
@@ -57,38 +60,42 @@ func (r *run) keep(c *spdz.Checkpoint) error {
 	return r.Keep(data)
 }
 
-// agreeToResume tells the others whether this hospital has stored anything. The study resumes only if all have.
+// agreeToResume announces whether this hospital has a checkpoint, and reports whether all hospitals have one.
 func (r *run) agreeToResume() (bool, error) {
 	for _, data := range r.Kept {
-		k, err := decodeKept(data)
+		k, err := decodeSavedState(data)
 		if err != nil {
 			return false, err
 		}
-		r.kept = append(r.kept, k)
+		r.saved = append(r.saved, k)
 	}
+
 	have := 0
-	if len(r.kept) > 0 {
+	if len(r.saved) > 0 {
 		have = 1
 	}
 	all, err := r.engine.Announce(have)
 	if err != nil {
 		return false, err
 	}
+
 	for _, other := range all[1:] {
 		have = min(have, other)
 	}
 	return have > 0, nil
 }
 
-// resume returns to the last epoch that all have stored.
+// resume restores the latest checkpoint that all hospitals hold. If none has got past a first checkpoint and these differ, it
+// standardises and shares the rows again.
 func (r *run) resume() error {
 	var checkpoints []*spdz.Checkpoint
-	for i := range r.kept {
-		checkpoints = append(checkpoints, &r.kept[i].checkpoint)
+	for i := range r.saved {
+		checkpoints = append(checkpoints, &r.saved[i].checkpoint)
 	}
+
 	var err error
 	if r.resumed, err = r.engine.Continue(checkpoints...); errors.Is(err, spdz.ErrBeginAnew) {
-		if err := r.sum(); err != nil {
+		if err := r.aggregateRound(); err != nil {
 			return err
 		}
 		return r.share()
@@ -96,18 +103,20 @@ func (r *run) resume() error {
 	if err != nil {
 		return err
 	}
-	if at := r.resumed.Kept; at > 0 && r.Keep != nil { // the next checkpoint must not replace it
+
+	if at := r.resumed.Kept; at > 0 && r.Keep != nil { // save it as the latest, so that the next checkpoint does not evict it
 		if err := r.Keep(r.Kept[at]); err != nil {
 			return err
 		}
 	}
-	r.result.State = r.kept[0].state
+
+	r.result.State = r.saved[0].state
 	r.x, r.y, r.weights = r.resumed.X, r.resumed.Y, r.resumed.Weights
-	return r.fit(*r.result.State.Standardiser, r.x.Rows)
+	return r.chooseFraction(*r.result.State.Standardiser, r.x.Rows)
 }
 
-// resultForm is the form of a result in a file.
-type resultForm struct {
+// resultJSON is the stored form of a Result.
+type resultJSON struct {
 	State       []byte       `json:"state"`
 	Rows        []int        `json:"rows"`
 	Predictions []float64    `json:"predictions"`
@@ -116,18 +125,18 @@ type resultForm struct {
 	Halvings    int          `json:"halvings"`
 }
 
-// Encode returns the form in which a hospital stores a result.
+// Encode returns the stored form of a result.
 func (r *Result) Encode() ([]byte, error) {
 	state, err := r.State.MarshalBinary()
 	if err != nil {
 		return nil, err
 	}
-	return json.Marshal(resultForm{state, r.Rows, r.Predictions, r.Ranges, r.Rate, r.Halvings})
+	return json.Marshal(resultJSON{state, r.Rows, r.Predictions, r.Ranges, r.Rate, r.Halvings})
 }
 
 // DecodeResult reads the output of Encode, which does not contain the cost.
 func DecodeResult(data []byte) (*Result, error) {
-	var f resultForm
+	var f resultJSON
 	if err := json.Unmarshal(data, &f); err != nil {
 		return nil, fmt.Errorf("decode a result: %w", err)
 	}
@@ -135,6 +144,7 @@ func DecodeResult(data []byte) (*Result, error) {
 	if err != nil {
 		return nil, fmt.Errorf("decode a result: %w", err)
 	}
+
 	return &Result{
 		State:       state,
 		Rows:        f.Rows,

@@ -8,65 +8,68 @@ import (
 	"consilium/protocol/spdz"
 )
 
-// Values of Reveal: what opens at the end.
+// Values of Settings.Reveal, which selects the output of a study.
 const (
 	RevealWeights     = "weights"
-	RevealPredictions = "predictions" // of each hospital's test rows, to itself
+	RevealPredictions = "predictions" // each hospital learns only the predictions for its own test rows
 )
 
-// Values of Guard: what happens when a weight or a pre-activation is outside its range.
+// Values of Settings.Guard, which selects what happens when a weight or a pre-activation leaves its range.
 const (
-	GuardHalve = "halve" // back to the last check, and half the rate
-	GuardStop  = "stop"
-	GuardClip  = "clip" // pre-activations never leave it; for weights, as halve
+	GuardHalve = "halve" // roll back to the last check, and halve the learning rate
+	GuardStop  = "stop"  // fail
+	GuardClip  = "clip"  // clip the pre-activations; for weights, as GuardHalve
 )
 
-// Settings are what a study on shares says in addition to its task.
+// Settings are the parameters of a study on shares, beyond those of its task.
 type Settings struct {
-	// Threshold is the number of hospitals that learn nothing together. 0 takes the most, (n−1)/2. After hospitals have left for
-	// good it may shrink, but never below Least, whose default is 1.
+	// Threshold is the privacy threshold t: a coalition of this many hospitals learns nothing. 0 selects the largest, ⌊(n−1)/2⌋. It
+	// may be lowered when hospitals leave permanently, but never below Least, which defaults to 1.
 	Threshold int
 	Least     int
 
-	Passive bool   // assume that all follow the protocol
-	Batch   int    // rows of a step, of all hospitals together; 0: all
-	Seed    uint64 // of the order of rows in batches
+	Passive bool   // semi-honest security
+	Batch   int    // rows per step, over all hospitals; 0 for all
+	Seed    uint64 // of the shuffle of the rows into batches
 	Guard   string // GuardHalve by default
 	Reveal  string // RevealWeights by default
 }
 
-// Plan is what all hospitals agree on.
+// Plan is the validated configuration of a training, which is the same at all hospitals.
 type Plan struct {
 	Settings
 	Program  *model.Program
 	Training spdz.Training
 	Parties  int
-	label    scale
+	label    labelScale
 }
 
-// scale turns a label that is a number into one in [−1, 1].
-type scale struct{ middle, half float64 }
+// labelScale maps a numeric label to [−1, 1], as (label − middle)/half. It is zero for a binary label.
+type labelScale struct{ middle, half float64 }
 
-// The sigmoid on shares has degree 9 on [−12, 12], and is off by at most 0.05. The range guard watches it.
+// The sigmoid is approximated by a polynomial of degree 9 on [−12, 12], with an error of at most 0.05. The range guard keeps its
+// argument in that interval.
 const (
 	sigmoidDegree   = 9
 	sigmoidInterval = 12
-	mostFraction    = 18 // fraction bits, if that many fit
-	leastFraction   = 12
-	weightLimit     = 4 // of standardised features
-	numberLimit     = 8 // of a predicted number, in half the label's range from its middle; watched too
-	guardEvery      = 5 // steps from one check of the ranges to the next; with batches and between two, it comes with every round
+	maxFraction     = 18 // fractional bits, if the model allows that many
+	minFraction     = 12
+	weightLimit     = 4 // bound on the weights, for standardised features
+	outputLimit     = 8 // bound on a numeric prediction, on the scale of labelScale
+	guardEvery      = 5 // epochs between range checks; 1 with minibatches or between two hospitals
 )
 
-// NewPlan checks that the study can run on shares.
+// NewPlan returns the plan for training p among that many parties, or an error if the training cannot run on shares.
 func NewPlan(p *model.Program, parties int, s Settings) (*Plan, error) {
 	plan := p.Plan()
 	if plan.Trainer != "fedsgd" {
 		return nil, fmt.Errorf("train on shares: trainer %q works on sums of updates; on shares it is fedsgd", plan.Trainer)
 	}
+
 	if s.Reveal == "" {
 		s.Reveal = RevealWeights
 	}
+
 	if parties == 2 {
 		if err := s.checkBetweenTwo(plan.Task); err != nil {
 			return nil, fmt.Errorf("train between two hospitals: %w", err)
@@ -81,17 +84,20 @@ func NewPlan(p *model.Program, parties int, s Settings) (*Plan, error) {
 	if s.Batch < 0 {
 		return nil, fmt.Errorf("train on shares: batches of %d rows; 0 takes all", s.Batch)
 	}
+
 	r := &Plan{Settings: s, Program: p, Parties: parties}
 	if _, err := spdz.Clear(parties, r.Config()); err != nil {
 		return nil, fmt.Errorf("train on shares: %w", err)
 	}
+
 	network, err := r.network(plan.Task)
 	if err != nil {
 		return nil, err
 	}
 	if label := plan.Task.Label; !label.Binary() {
-		r.label = scale{middle: (label.Min + label.Max) / 2, half: (label.Max - label.Min) / 2}
+		r.label = labelScale{middle: (label.Min + label.Max) / 2, half: (label.Max - label.Min) / 2}
 	}
+
 	r.Training = spdz.Training{
 		Network: network,
 		Rate:    plan.Rate,
@@ -106,11 +112,11 @@ func NewPlan(p *model.Program, parties int, s Settings) (*Plan, error) {
 	if s.Batch > 0 || r.BetweenTwo() {
 		r.Training.Every = 1
 	}
-	return r, r.guard()
+	return r, r.setGuard()
 }
 
-// guard sets what happens when numbers leave their range.
-func (p *Plan) guard() error {
+// setGuard translates Settings.Guard into the training's guard and clipping.
+func (p *Plan) setGuard() error {
 	switch t := &p.Training; p.Guard {
 	case "", GuardHalve:
 	case GuardStop:
@@ -126,15 +132,16 @@ func (p *Plan) guard() error {
 	return nil
 }
 
-// setThreshold sets the largest threshold that this number of hospitals allows.
+// setThreshold lowers the threshold to the largest that this many parties allow, which is also its default. It fails if that is
+// below Least.
 func (s *Settings) setThreshold(parties int) error {
-	most := max(1, (parties-1)/2)
-	if s.Least = max(1, s.Least); most < s.Least || s.Threshold > 0 && s.Threshold < s.Least {
+	largest := max(1, (parties-1)/2)
+	if s.Least = max(1, s.Least); largest < s.Least || s.Threshold > 0 && s.Threshold < s.Least {
 		return fmt.Errorf("%d hospitals and threshold %d, at least %d, which takes %d hospitals", parties, s.Threshold, s.Least,
 			2*s.Least+1)
 	}
-	if s.Threshold == 0 || s.Threshold > most {
-		s.Threshold = most
+	if s.Threshold == 0 || s.Threshold > largest {
+		s.Threshold = largest
 	}
 	return nil
 }
@@ -144,20 +151,21 @@ func (p *Plan) Config() spdz.Config {
 	return spdz.Config{
 		Threshold: p.Threshold,
 		Passive:   p.Passive,
-		Fraction:  mostFraction,
+		Fraction:  maxFraction,
 		Dishonest: p.BetweenTwo(),
 	}
 }
 
-// network returns the task's model on shares.
+// network translates the task's model into a network on shares.
 func (p *Plan) network(t *model.Task) (n spdz.Network, err error) {
-	n = spdz.Network{Inputs: len(t.FeatureNames()), Hidden: t.Model.Hidden, Output: spdz.Activation{Limit: numberLimit}}
+	n = spdz.Network{Inputs: len(t.FeatureNames()), Hidden: t.Model.Hidden, Output: spdz.Activation{Limit: outputLimit}}
 	if t.Label.Binary() {
-		n.Output, err = p.curve("sigmoid")
+		n.Output, err = p.approximate("sigmoid")
 	}
 	if err != nil || len(n.Hidden) == 0 {
 		return n, err
 	}
+
 	switch t.Model.Activation {
 	case "relu":
 		n.Activation = spdz.Activation{Rectifier: true}
@@ -167,20 +175,21 @@ func (p *Plan) network(t *model.Task) (n spdz.Network, err error) {
 			n.Activation.Polynomial = model.SigmoidPolynomial()
 		}
 	default:
-		n.Activation, err = p.curve(t.Model.Activation)
+		n.Activation, err = p.approximate(t.Model.Activation)
 	}
 	return n, err
 }
 
-// curve returns the polynomial that stands for a sigmoid or tanh.
-func (p *Plan) curve(name string) (spdz.Activation, error) {
+// approximate returns the polynomial approximation of the sigmoid or of tanh.
+func (p *Plan) approximate(name string) (spdz.Activation, error) {
 	interval, degree := float64(sigmoidInterval), sigmoidDegree
 	if p.BetweenTwo() {
-		interval, degree = shortInterval, lowDegree
+		interval, degree = twoPartyInterval, twoPartyDegree
 	}
-	if name == "tanh" { // is 2σ(2x) − 1
+	if name == "tanh" { // tanh x = 2σ(2x) − 1
 		interval /= 2
 	}
+
 	a, err := model.Approximate(model.ApproximationSettings{
 		Function: name,
 		Method:   "interpolation",
@@ -194,35 +203,39 @@ func (p *Plan) curve(name string) (spdz.Activation, error) {
 	return spdz.Activation{Polynomial: a.Polynomial}, nil
 }
 
-// start returns the weights before training. They are those of the model, for scaled labels. Hidden units with an interval start
-// with half of them, so that outlying rows stay inside.
-func (p *Plan) start() []float64 {
+// initialWeights returns the model's initial weights, adapted to the scaled label. The weights of hidden layers with a polynomial
+// activation are halved, so that outliers stay inside its interval.
+func (p *Plan) initialWeights() []float64 {
 	w := slices.Clone(p.Program.Start().Weights)
 	if t := &p.Training; t.Activation.Curved() {
 		for i := range w[:t.Size()-t.Hidden[len(t.Hidden)-1]-1] {
 			w[i] /= 2
 		}
 	}
-	if p.linear() {
-		w[0] = -p.label.middle / p.label.half // predicts zero in the label's unit
+
+	if p.isLinear() {
+		w[0] = -p.label.middle / p.label.half // predicts zero on the label's original scale
 	}
 	return w
 }
 
-// linear reports whether weights are in the label's unit. A network's are not.
-func (p *Plan) linear() bool {
+// isLinear reports whether the model is a linear regression, whose weights are reported on the label's original scale. The weights
+// of a network are not.
+func (p *Plan) isLinear() bool {
 	return p.label.half != 0 && len(p.Training.Hidden) == 0
 }
 
-// unscaled converts weights to the label's unit, and to the features' own spreads.
+// unscaled converts trained weights to the scales of the stored model: the unclamped standard deviations and, for a linear
+// regression, the original label.
 func (p *Plan) unscaled(z model.Standardiser, w []float64) []float64 {
-	r, wide := slices.Clone(w), p.widened(z)
+	r, clamped := slices.Clone(w), p.clampSDs(z)
 	for unit := range append(p.Training.Hidden, 1)[0] {
 		for j := range z.SD {
-			r[unit*(len(z.SD)+1)+1+j] *= z.Scale(j) / wide.Scale(j)
+			r[unit*(len(z.SD)+1)+1+j] *= z.Scale(j) / clamped.Scale(j)
 		}
 	}
-	if p.linear() {
+
+	if p.isLinear() {
 		for i := range r {
 			r[i] *= p.label.half
 		}
@@ -231,17 +244,18 @@ func (p *Plan) unscaled(z model.Standardiser, w []float64) []float64 {
 	return r
 }
 
-// rows returns a data set in the engine's form: standardised features without the column of ones, and labels in [−1, 1] or 0 and
-// 1.
-func (p *Plan) rows(z model.Standardiser, d *model.Dataset) (x, y []float64) {
-	design := p.widened(z).Design(d)
+// encodeRows returns the standardised features in row-major order, without the intercept, and the labels: 0 or 1 if binary, and
+// otherwise scaled to [−1, 1].
+func (p *Plan) encodeRows(z model.Standardiser, d *model.Dataset) (x, y []float64) {
+	design := p.clampSDs(z).Design(d)
 	constant := z.Constant()
 	for i := range design.Rows() {
 		row := design.X.Data[i*design.X.Stride+1 : (i+1)*design.X.Stride]
 		for _, j := range constant {
-			row[j] = 0 // also where others said falsely that it does not vary
+			row[j] = 0 // even if a malicious party has falsely made it appear constant
 		}
 		x = append(x, row...)
+
 		label := design.Y[i]
 		if p.label.half != 0 {
 			label = (label - p.label.middle) / p.label.half
@@ -251,25 +265,26 @@ func (p *Plan) rows(z model.Standardiser, d *model.Dataset) (x, y []float64) {
 	return x, y
 }
 
-// smallestSpread is the smallest part of a declared range by which a feature is divided. A liar could claim in the first sum that
-// others' features hardly vary. Without this limit, these would become numbers so large that they leave no room for anything
-// else.
-const smallestSpread = 1.0 / 32
+// minRelativeSD is the smallest standard deviation by which a feature is divided, as a fraction of its declared range. A malicious
+// party could falsify the pooled moments so that a feature hardly seems to vary. Without this floor the standardised values would
+// then be so large that nothing else fits in the field.
+const minRelativeSD = 1.0 / 32
 
-// widened returns the scales in which rows are shared. Their spreads are at least smallestSpread.
-func (p *Plan) widened(z model.Standardiser) model.Standardiser {
+// clampSDs returns the standardiser with which rows are shared: z with every non-zero standard deviation raised to the floor.
+func (p *Plan) clampSDs(z model.Standardiser) model.Standardiser {
 	z.SD = slices.Clone(z.SD)
 	for j, r := range p.Program.Plan().Task.Ranges() {
 		if z.SD[j] > 0 {
-			z.SD[j] = max(z.SD[j], smallestSpread*(r[1]-r[0]))
+			z.SD[j] = max(z.SD[j], minRelativeSD*(r[1]-r[0]))
 		}
 	}
 	return z
 }
 
-// reach bounds the standardised features. It uses the declared ranges and the opened scales, which are public.
-func (p *Plan) reach(z model.Standardiser) float64 {
-	z = p.widened(z)
+// featureBound returns a public bound on the standardised features, from their declared ranges and the revealed means and standard
+// deviations.
+func (p *Plan) featureBound(z model.Standardiser) float64 {
+	z = p.clampSDs(z)
 	reach := 1.0
 	for j, r := range p.Program.Plan().Task.Ranges() {
 		if z.SD[j] > 0 {

@@ -10,68 +10,67 @@ import (
 	"consilium/sharing/wide"
 )
 
-// Study is one hospital's part.
+// Study is one hospital's side of a training on shares.
 type Study struct {
 	*Plan
 	Train    *model.Dataset
 	Test     *model.Dataset
-	Seed     [wide.SeedSize]byte        // fresh from a cryptographic source
-	DrawSeed func() [wide.SeedSize]byte // instead of Seed, where a testnet wants to know it; may be nil
-	Tell     func(Progress)             // may be nil
-	Before   func(Moment) error         // is called at each Moment, and may pause or end the study; may be nil
-	Begun    int                        // between two: how often this hospital has begun the study before
+	Seed     [wide.SeedSize]byte        // must be drawn afresh from a cryptographic generator
+	DrawSeed func() [wide.SeedSize]byte // replaces Seed where a testnet needs to record it; may be nil
+	Tell     func(Progress)             // reports progress; may be nil
+	Before   func(Moment) error         // called at each Moment, and may pause or end the study; may be nil
+	Begun    int                        // between two hospitals: this hospital's number of earlier attempts
 
-	// Kept has the last two checkpoints that Keep received in earlier runs of the same study, the latest first. If every hospital
-	// has one, the study resumes from there. If there are fewer hospitals than before, they share the shares again. Otherwise the
-	// study restarts.
+	// Kept holds the last two checkpoints that Keep received in earlier runs of the same study, latest first. If every hospital has
+	// one, the study resumes, after resharing if hospitals have left. If one has none, the study restarts.
 	Kept [][]byte
-	Keep func([]byte) error // may be nil
+	Keep func([]byte) error // stores a checkpoint; may be nil
 
-	// Finish receives the result before the other hospitals learn that this one has it. No hospital's part ends before all have
-	// it. It may be nil.
+	// Finish stores the result. Run succeeds only after Finish has succeeded at every hospital. It may be nil.
 	Finish func(*Result) error
 }
 
-// Moment is a point at which a study can be paused. Round 0 standardises and shares the rows, each step of the training is a
-// round, and the last round opens the model.
+// Moment is a point at which a study can be paused. Round 0 standardises and shares the rows, each epoch is one round, and the last
+// round reveals the model.
 type Moment struct {
 	Round int
 	Phase string   // PhaseDeal in round 0; PhaseOpen and PhaseCombine in others
-	Run   [32]byte // names the computation
+	Run   [32]byte // session identifier
 	Cost  spdz.Cost
 }
 
-// Phases of a study. Rows are dealt. Then sums open, under masks, and in the last round the model. Then the results are checked,
-// combined and stored.
+// Phases of a round. The rows are shared in PhaseDeal. Masked products, and in the last round the model, are opened in PhaseOpen.
+// The results are checked and stored in PhaseCombine.
 const (
 	PhaseDeal    = "deal"
 	PhaseOpen    = "open"
 	PhaseCombine = "combine"
 )
 
-// Progress describes how far the study is.
+// Progress reports the step that a study has reached.
 type Progress struct {
 	Step  string // "standardise" and "share", or "resume"; "train", "open", "evaluate"
-	Epoch int    // behind, while training
+	Epoch int    // completed epochs
 	Cost  spdz.Cost
 }
 
-// Result is what a hospital has at the end.
+// Result is a hospital's output.
 type Result struct {
-	State       model.State // weights zero where only predictions open
-	Rows        []int       // training rows of each party, from 1: public
-	Predictions []float64   // of this hospital's test rows, where they open
+	State       model.State // without trained weights if only predictions are revealed
+	Rows        []int       // public number of training rows, by party from 1
+	Predictions []float64   // for this hospital's test rows, with RevealPredictions
 	Ranges      []spdz.Range
 	Cost        spdz.Cost
-	Rate        float64 // in the end: the range guard halves it
+	Rate        float64 // the final learning rate, which the range guard may have halved
 	Halvings    int
 }
 
-// Run runs the study as a program for a channel.
+// Run runs this hospital's side of the study on c.
 func (s *Study) Run(c *interactive.Channel) (*Result, error) {
 	if c.Parties() != s.Parties {
 		return nil, fmt.Errorf("%d hospitals for a plan of %d", c.Parties(), s.Parties)
 	}
+
 	cfg := s.Config()
 	cfg.Seed = s.Seed
 	if s.DrawSeed != nil {
@@ -81,24 +80,28 @@ func (s *Study) Run(c *interactive.Channel) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	r := &run{Study: s, engine: e, result: &Result{State: s.Program.Start()}}
 	steps, err := r.steps()
 	if err != nil {
 		return nil, err
 	}
+
 	for _, step := range steps {
 		if err := r.beforeStep(step.name); err != nil {
 			return nil, err
 		}
+
 		first := r.Training.First
 		if r.resumed != nil {
 			first = r.resumed.Epoch
 		}
-		r.tell(step.name, first)
+		r.report(step.name, first)
 		if err := step.do(); err != nil {
 			return nil, fmt.Errorf("%s: %w", step.name, err)
 		}
 	}
+
 	if err := r.finish(); err != nil {
 		return nil, err
 	}
@@ -107,17 +110,18 @@ func (s *Study) Run(c *interactive.Channel) (*Result, error) {
 
 func newEngine(c *interactive.Channel, cfg spdz.Config) (*spdz.Engine, error) {
 	if cfg.Dishonest {
-		return engineOfTwo(c, cfg)
+		return newTwoPartyEngine(c, cfg)
 	}
 	return spdz.New(c, cfg)
 }
 
-// steps returns those from the beginning, or from the checkpoint that all have stored.
+// steps returns the steps to run: all of them, or those after a checkpoint if every hospital has one.
 func (r *run) steps() ([]step, error) {
 	if r.BetweenTwo() {
-		return []step{{"standardise", r.scaleOfTwo}, {"share", r.share}, {"train", r.train}, {"open", r.open}}, r.agreeToBegin()
+		return []step{{"standardise", r.standardiseBetweenTwo}, {"share", r.share}, {"train", r.train}, {"open", r.open}}, r.checkAttempts()
 	}
-	steps := []step{{"standardise", r.sum}, {"share", r.share}, {"train", r.train}, {"open", r.open}, {"evaluate", r.evaluate}}
+
+	steps := []step{{"standardise", r.aggregateRound}, {"share", r.share}, {"train", r.train}, {"open", r.open}, {"evaluate", r.evaluate}}
 	resumes, err := r.agreeToResume()
 	if err != nil || !resumes {
 		return steps, err
@@ -125,6 +129,7 @@ func (r *run) steps() ([]step, error) {
 	return append([]step{{"resume", r.resume}}, steps[2:]...), nil
 }
 
+// finish stores the result and waits until all hospitals have stored theirs.
 func (r *run) finish() error {
 	r.result.Ranges, r.result.Cost = r.engine.Ranges(), r.engine.Cost()
 	if r.Finish != nil {
@@ -135,7 +140,7 @@ func (r *run) finish() error {
 	return r.engine.Meet()
 }
 
-// beforeStep calls Before where a step begins a round.
+// beforeStep calls Before for the steps that start a round.
 func (r *run) beforeStep(name string) error {
 	switch name {
 	case "standardise":
@@ -163,6 +168,7 @@ type step struct {
 	do   func() error
 }
 
+// run is the state of one attempt at a study.
 type run struct {
 	*Study
 	engine  *spdz.Engine
@@ -170,18 +176,18 @@ type run struct {
 	x       *spdz.Secret
 	y       *spdz.Secret
 	weights spdz.Weights
-	kept    []kept
+	saved   []savedState
 	resumed *spdz.Continued
 }
 
-func (r *run) tell(step string, epoch int) {
+func (r *run) report(step string, epoch int) {
 	if r.Tell != nil {
 		r.Tell(Progress{Step: step, Epoch: epoch, Cost: r.engine.Cost()})
 	}
 }
 
-// sum runs a round of the program by a secure sum.
-func (r *run) sum() error {
+// aggregateRound runs the program's next round, if there is one, by secure aggregation.
+func (r *run) aggregateRound() error {
 	if _, more := r.Program.Next(r.result.State); !more {
 		return nil
 	}
@@ -189,30 +195,31 @@ func (r *run) sum() error {
 	if err != nil {
 		return err
 	}
-	return r.add(r.Program, update)
+	return r.aggregate(r.Program, update)
 }
 
-// add opens the sum of all updates, and applies it.
-func (r *run) add(p *model.Program, update []float64) error {
+// aggregate reveals the sum of all hospitals' updates and applies it to the state.
+func (r *run) aggregate(p *model.Program, update []float64) error {
 	step, _ := p.Next(r.result.State)
 	encoded := make([]int64, step.Length)
 	if err := step.Codec.Encode(encoded, update); err != nil {
 		return err
 	}
+
 	sums, err := r.engine.Sum(encoded)
 	if err != nil {
 		return err
 	}
 	if r.result.State, err = p.Open(r.result.State, sums); err != nil {
-		return errors.Join(err, r.engine.Meet()) // no hospital leaves before all know
+		return errors.Join(err, r.engine.Meet()) // no hospital leaves before all have seen the error
 	}
 	return nil
 }
 
-// share shares the rows. The number of each hospital's rows is public.
+// share secret-shares the training rows of all hospitals. The number of each hospital's rows is public.
 func (r *run) share() error {
 	z := *r.result.State.Standardiser
-	x, y := r.rows(z, r.Train)
+	x, y := r.encodeRows(z, r.Train)
 	var err error
 	if r.result.Rows, err = r.announceRows(r.Train); err != nil {
 		return err
@@ -220,18 +227,21 @@ func (r *run) share() error {
 	if err := r.checkRows(z); err != nil {
 		return err
 	}
+
 	features, labels := make([]spdz.Shape, r.Parties+1), make([]spdz.Shape, r.Parties+1)
 	for party, rows := range r.result.Rows {
 		features[party], labels[party] = spdz.Shape{Rows: rows, Cols: r.Training.Inputs}, spdz.Shape{Rows: rows, Cols: 1}
 	}
+
 	total := 0
 	for _, rows := range r.result.Rows {
 		total += rows
 	}
-	if err := r.fit(z, total); err != nil {
+	if err := r.chooseFraction(z, total); err != nil {
 		return err
 	}
-	xs, err := r.engine.Input(features, x, r.reach(z))
+
+	xs, err := r.engine.Input(features, x, r.featureBound(z))
 	if err != nil {
 		return err
 	}
@@ -243,8 +253,8 @@ func (r *run) share() error {
 	return nil
 }
 
-// announceRows tells the others how many rows this hospital has. It refuses more than the task allows, since all hospitals
-// allocate memory for them.
+// announceRows exchanges the hospitals' numbers of rows. It rejects more than the task's maximum, because every hospital allocates
+// memory for all rows.
 func (r *run) announceRows(own *model.Dataset) ([]int, error) {
 	all, err := r.engine.Announce(own.Rows())
 	if err != nil {
@@ -259,26 +269,28 @@ func (r *run) announceRows(own *model.Dataset) ([]int, error) {
 	return all, nil
 }
 
-// checkRows refuses other rows than those from which the scales were computed. It also refuses hospitals with hardly any rows,
-// since the model would be that of the others' patients.
+// checkRows rejects row counts that disagree with the total behind the standardisation. It also rejects a hospital with very few
+// rows, which would obtain a model of the other hospitals' patients alone.
 func (r *run) checkRows(z model.Standardiser) error {
-	least, total := r.Program.Plan().SmallestGroup, 0
+	minRows, total := r.Program.Plan().SmallestGroup, 0
 	if r.BetweenTwo() {
-		least = model.SmallestGroup
+		minRows = model.SmallestGroup
 	}
+
 	for party, rows := range r.result.Rows[1:] {
-		if total += rows; rows < least {
-			return fmt.Errorf("party %d announces %d rows, it takes at least %d", party+1, rows, least)
+		if total += rows; rows < minRows {
+			return fmt.Errorf("party %d announces %d rows, it takes at least %d", party+1, rows, minRows)
 		}
 	}
+
 	if int64(total) != z.Rows {
 		return fmt.Errorf("hospitals announce %d rows, and had %d in the sum of means and spreads", total, z.Rows)
 	}
 	return nil
 }
 
-// fit sets as many fraction bits as the model leaves room for.
-func (r *run) fit(z model.Standardiser, rows int) error {
+// chooseFraction sets the engine to the most fractional bits that the model allows.
+func (r *run) chooseFraction(z model.Standardiser, rows int) error {
 	fraction, err := r.fraction(z, rows)
 	if err == nil {
 		r.engine.SetFraction(fraction)
@@ -286,21 +298,24 @@ func (r *run) fit(z model.Standardiser, rows int) error {
 	return err
 }
 
+// train runs the training from the initial or the restored weights.
 func (r *run) train() error {
 	start := r.weights
 	if start == nil {
 		var err error
-		if start, err = r.Training.Constant(r.engine, r.start()); err != nil {
+		if start, err = r.Training.Constant(r.engine, r.initialWeights()); err != nil {
 			return err
 		}
 	}
+
 	training := r.Training
 	if r.resumed != nil {
 		training = r.resumed.Apply(training)
 	}
 	if !r.BetweenTwo() {
-		training.Save = r.keep
+		training.Save = r.saveCheckpoint
 	}
+
 	training.Before = func(epoch int, end bool) error {
 		if end {
 			return r.before(epoch+1, PhaseCombine)
@@ -308,9 +323,10 @@ func (r *run) train() error {
 		return r.before(epoch+1, PhaseOpen)
 	}
 	training.Each = func(epoch int, _ spdz.Weights) error {
-		r.tell("train", epoch)
+		r.report("train", epoch)
 		return nil
 	}
+
 	out, err := training.Train(r.engine, r.x, r.y, start)
 	if err != nil {
 		return err
@@ -319,38 +335,43 @@ func (r *run) train() error {
 	return nil
 }
 
-// open opens the weights, or shows each hospital only its own predictions.
+// open reveals the weights to all hospitals, or to each hospital only its own predictions.
 func (r *run) open() error {
 	if r.Reveal == RevealPredictions {
 		return r.predict()
 	}
+
 	w, err := r.weights.Open(r.engine)
 	if err != nil {
 		return err
 	}
+
 	r.result.State.Weights = r.unscaled(*r.result.State.Standardiser, w)
 	r.result.State.Round = r.Program.Plan().Rounds + 1
 	r.result.State.TrainRows = int64(r.x.Rows)
 	return nil
 }
 
+// predict shares every hospital's test rows and reveals their predictions to that hospital alone.
 func (r *run) predict() error {
-	x, _ := r.rows(*r.result.State.Standardiser, r.Test)
+	x, _ := r.encodeRows(*r.result.State.Standardiser, r.Test)
 	rows, err := r.announceRows(r.Test)
 	if err != nil {
 		return err
 	}
+
 	shapes := make([]spdz.Shape, r.Parties+1)
 	for party, count := range rows {
 		shapes[party] = spdz.Shape{Rows: count, Cols: r.Training.Inputs}
 	}
-	xs, err := r.engine.Input(shapes, x, r.reach(*r.result.State.Standardiser))
+	xs, err := r.engine.Input(shapes, x, r.featureBound(*r.result.State.Standardiser))
 	if err != nil {
 		return err
 	}
 	if err := r.engine.PromiseRows(xs[1:]...); err != nil {
 		return err
 	}
+
 	for party := 1; party <= r.Parties; party++ {
 		if rows[party] == 0 {
 			continue
@@ -367,6 +388,7 @@ func (r *run) predict() error {
 			r.result.Predictions = opened
 		}
 	}
+
 	if r.label.half != 0 {
 		for i, v := range r.result.Predictions {
 			r.result.Predictions[i] = r.label.middle + v*r.label.half
@@ -375,13 +397,13 @@ func (r *run) predict() error {
 	return nil
 }
 
-// evaluate computes joint metrics, if the weights are known.
+// evaluate computes the pooled metrics, unless the weights stay secret.
 func (r *run) evaluate() error {
 	if r.Reveal == RevealPredictions {
 		return nil
 	}
 	for _, more := r.Program.Next(r.result.State); more; _, more = r.Program.Next(r.result.State) {
-		if err := r.sum(); err != nil {
+		if err := r.aggregateRound(); err != nil {
 			return err
 		}
 	}

@@ -174,7 +174,7 @@ func FuzzKept(f *testing.F) {
 	f.Add(disks[0][0])
 	f.Add([]byte{1, 0, 0, 0})
 	f.Fuzz(func(t *testing.T, data []byte) {
-		k, err := decodeKept(data)
+		k, err := decodeSavedState(data)
 		if err != nil {
 			return
 		}
@@ -251,7 +251,7 @@ func TestSharesOfTwoRunsAreRefused(t *testing.T) {
 	}
 
 	for i := range mixed {
-		k, err := decodeKept(mixed[i][0])
+		k, err := decodeSavedState(mixed[i][0])
 		require.NoError(t, err)
 		k.checkpoint.Epoch = 0
 		data, err := k.encode()

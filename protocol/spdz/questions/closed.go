@@ -10,30 +10,32 @@ import (
 	"consilium/protocol/spdz"
 )
 
-// StepFit is a whole logistic regression of which no step opens. Its patients are put on shares.
+// StepFit is the step that fits a whole model on shared rows, without revealing any iterate.
 const StepFit = "fit"
 
-// fit answers question i on shares to its end.
+// fit fits the regression of question i entirely on shares.
 func (r *run) fit(i int, q *analysis.Question) error {
-	known, fits := r.part(i), r.logistic
+	known, fits := r.known(i), r.logistic
 	if q.Linear() {
 		fits = r.linear
 	}
 	varying, found, err := fits(q, int(known["rows"][0]))
 	switch {
 	case errors.Is(err, spdz.ErrOtherRows):
-		return r.end(fmt.Errorf("%w: %w", err, model.ErrFalseUpdate))
+		return r.abort(fmt.Errorf("%w: %w", err, model.ErrFalseUpdate))
 	case errors.Is(err, spdz.ErrNoFit):
-		r.learn(i, q.Fitted(known, nil))
+		r.setKnown(i, q.Fitted(known, nil))
 		return nil
 	case err != nil:
 		return err
 	}
+
 	r.result.Solved += len(found.Estimates) + len(found.Variances)
 	if q.Linear() {
 		r.result.Solved++
 	}
-	r.learn(i, q.Fitted(known, &analysis.Fitted{
+
+	r.setKnown(i, q.Fitted(known, &analysis.Fitted{
 		Varying:   varying,
 		Estimates: found.Estimates,
 		Variances: found.Variances,
@@ -42,7 +44,8 @@ func (r *run) fit(i int, q *analysis.Question) error {
 	return nil
 }
 
-// linear shares averages over this hospital's patients.
+// linear fits a linear regression from the shared second moments of each hospital's patients. It also returns the columns whose
+// coefficients were revealed.
 func (r *run) linear(q *analysis.Question, patients int) (varying []int, fit *spdz.Fit, err error) {
 	e := r.engine
 	own := q.Moments(r.Rows, e.MomentScale(patients))
@@ -51,40 +54,47 @@ func (r *run) linear(q *analysis.Question, patients int) (varying []int, fit *sp
 	if err != nil {
 		return nil, nil, err
 	}
+
 	all, k := e.Total(list), len(own.Sums)
 	if varying, err = e.VaryingSums(all.Part(0, k), all.Part(k, 2*k), patients, analysis.MomentBits); err != nil {
 		return nil, nil, err
 	}
+
 	shapes = r.shapes(len(own.Factor))
-	r.tell(StepSolve, shapes[e.Self()].Rows)
+	r.report(StepSolve, shapes[e.Self()].Rows)
 	e.SetFraction(e.NormalFraction())
 	if list, err = e.Input(shapes, own.Factor[:shapes[e.Self()].Rows], 1); err != nil {
 		return nil, nil, err
 	}
+
 	for party, s := range list {
 		if party > 0 && s.Len() == 0 {
 			list[party] = nil
 		}
 	}
-	moments, told := spdz.Moments{Size: own.Size, Factors: list, Own: own.Factor, Patients: patients}, varying
-	moments.Combine = among(own.Combine, varying)
+
+	moments, revealed := spdz.Moments{Size: own.Size, Factors: list, Own: own.Factor, Patients: patients}, varying
+	moments.Combine = submatrix(own.Combine, varying)
 	if own.Strata {
-		moments.Told, told = slopes(len(varying)), varying[1:]
+		moments.Told, revealed = slopes(len(varying)), varying[1:]
 	}
 	fit, err = e.Linear(moments, varying)
-	return told, fit, err
+	return revealed, fit, err
 }
 
-// logistic shares this hospital's patients.
+// logistic fits a logistic regression on the shared rows of all hospitals. It also returns the columns whose coefficients were
+// revealed.
 func (r *run) logistic(q *analysis.Question, patients int) (varying []int, fit *spdz.Fit, err error) {
 	own := q.Patients(r.Rows)
-	if r.invent != nil {
-		r.invent(&own)
+	if r.tamperPatients != nil {
+		r.tamperPatients(&own)
 	}
+
 	columns := own.Columns
 	if own.Strata {
-		own = own.Within(r.hospital())
+		own = own.Within(r.hospitalIndex())
 	}
+
 	rows, err := r.shareRows(own, patients)
 	if err != nil {
 		return nil, nil, err
@@ -92,7 +102,8 @@ func (r *run) logistic(q *analysis.Question, patients int) (varying []int, fit *
 	if varying, err = r.engine.Varying(rows); err != nil {
 		return nil, nil, err
 	}
-	rows.X, rows.Combine = r.engine.Columns(rows.X, varying), among(own.Combine, varying)
+
+	rows.X, rows.Combine = r.engine.Columns(rows.X, varying), submatrix(own.Combine, varying)
 	if own.Strata {
 		varying = slices.DeleteFunc(varying[1:], func(j int) bool { return j >= columns })
 		rows.Told = slopes(1 + len(varying))
@@ -101,9 +112,9 @@ func (r *run) logistic(q *analysis.Question, patients int) (varying []int, fit *
 	return varying, fit, err
 }
 
-// among restricts a square matrix to some columns and their rows. Columns beyond it, the hospitals' own intercepts, are left as
-// they are.
-func among(matrix [][]float64, columns []int) [][]float64 {
+// submatrix restricts a square matrix to the given rows and columns. For indexes beyond the matrix, which are the hospitals' own
+// intercepts, it is extended by the identity.
+func submatrix(matrix [][]float64, columns []int) [][]float64 {
 	if matrix == nil {
 		return nil
 	}
@@ -122,8 +133,8 @@ func among(matrix [][]float64, columns []int) [][]float64 {
 	return part
 }
 
-// slopes returns all columns but the first, since hospitals' own intercepts do not open. The list is never nil, which would mean
-// all.
+// slopes returns the indexes of all columns but the intercept, which stays secret in a stratified fit. The list is never nil, which
+// would mean all columns.
 func slopes(columns int) []int {
 	list := []int{}
 	for j := 1; j < columns; j++ {
@@ -132,49 +143,52 @@ func slopes(columns int) []int {
 	return list
 }
 
-// hospital returns this one's place among the hospitals with patients, and how many there are. A helper takes no place: it
-// gets 0, for the width of the rows, and shares none.
-func (r *run) hospital() (at, of int) {
+// hospitalIndex returns this hospital's index among the hospitals with patients, and their number. A helper gets index 0, which
+// gives its rows the right width; it shares none.
+func (r *run) hospitalIndex() (at, of int) {
 	for party := 1; party <= r.engine.Parties(); party++ {
-		if party == r.engine.Self() && !r.helps(party) {
+		if party == r.engine.Self() && !r.isHelper(party) {
 			at = of
 		}
-		if !r.helps(party) {
+		if !r.isHelper(party) {
 			of++
 		}
 	}
 	return at, of
 }
 
-// shareRows puts the patients of all hospitals on shares. Every hospital shares at least as many rows as the largest one has.
+// shareRows secret-shares the patients of all hospitals. Every hospital pads its rows with zeros to the same number.
 func (r *run) shareRows(own analysis.Patients, patients int) (spdz.Rows, error) {
 	e, count := r.engine, len(own.Outcomes)
-	room, err := r.roomFor(count)
+	padded, err := r.paddedRows(count)
 	if err != nil {
 		return spdz.Rows{}, err
 	}
+
 	width := own.Columns + 1
 	if own.Offsets != nil {
 		width++
 	}
-	values := make([]float64, 0, room*width)
+	values := make([]float64, 0, padded*width)
 	for row := range count {
 		values = append(append(values, own.Values[row*own.Columns:(row+1)*own.Columns]...), own.Outcomes[row])
 		if own.Offsets != nil {
 			values = append(values, own.Offsets[row]/spdz.OffsetUnit)
 		}
 	}
-	shapes := r.shapes(room)
+
+	shapes := r.shapes(padded)
 	for party := range shapes {
 		shapes[party].Cols = width
 	}
 	mine := shapes[e.Self()]
-	r.tell(StepFit, mine.Rows*mine.Cols)
+	r.report(StepFit, mine.Rows*mine.Cols)
 	e.SetFraction(e.RowFraction(patients, own.Columns))
-	list, err := e.Input(shapes, append(values, make([]float64, room*width-len(values))...)[:mine.Rows*mine.Cols], 1)
+	list, err := e.Input(shapes, append(values, make([]float64, padded*width-len(values))...)[:mine.Rows*mine.Cols], 1)
 	if err != nil {
 		return spdz.Rows{}, err
 	}
+
 	var shared []*spdz.Secret
 	for _, s := range list[1:] {
 		if s.Len() > 0 {
@@ -185,6 +199,7 @@ func (r *run) shareRows(own analysis.Patients, patients int) (spdz.Rows, error) 
 	if err := e.PromiseRows(all); err != nil {
 		return spdz.Rows{}, err
 	}
+
 	rows := spdz.Rows{X: e.FirstColumns(all, own.Columns), Y: e.Columns(all, []int{own.Columns}), Patients: patients}
 	if own.Offsets != nil {
 		rows.Offsets = e.Columns(all, []int{own.Columns + 1})
@@ -192,24 +207,24 @@ func (r *run) shareRows(own analysis.Patients, patients int) (spdz.Rows, error) 
 	return rows, nil
 }
 
-// sizes returns the numbers of rows that a hospital can share.
-func sizes() (list []int) {
+// paddedSizes returns the numbers of rows to which hospitals may pad: four in every doubling.
+func paddedSizes() (list []int) {
 	for n := 16; n <= 1<<18; n *= 2 {
 		list = append(list, 4*n, 5*n, 6*n, 7*n)
 	}
 	return list
 }
 
-// roomFor returns the smallest of these sizes that is enough for every hospital. Nothing else opens about each hospital's number
-// of patients.
-func (r *run) roomFor(count int) (int, error) {
-	all := sizes()
+// paddedRows returns the smallest of these sizes that holds every hospital's patients. It reveals nothing else about their numbers.
+func (r *run) paddedRows(count int) (int, error) {
+	all := paddedSizes()
 	larger := make([]int64, len(all))
 	for i, size := range all {
 		if count > size {
 			larger[i] = 1
 		}
 	}
+
 	shapes := r.shapes(len(all))
 	list, err := r.engine.Integers(shapes, larger[:shapes[r.engine.Self()].Rows])
 	if err != nil {
@@ -219,6 +234,7 @@ func (r *run) roomFor(count int) (int, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	for i, yes := range enough {
 		if yes && count <= all[i] {
 			return all[i], nil

@@ -1,6 +1,7 @@
-// Package questions answers a study's questions on shares, as a program for a channel. Sums open one by one. Of a regression that
-// asks for it, only the coefficients open.
+// Package questions answers the statistical questions of a study on secret shares. Most questions need only totals, which are
+// revealed one after another. A regression can instead reveal only its coefficients (solve.go) or only its final result
+// (closed.go).
 //
-// Each step of such a regression is Newton's. Every hospital puts the derivatives of its own rows' loss on shares. These are
-// added and solved there (see spdz.Normal), and the new weights open.
+// In the first case every hospital shares the gradient and the Hessian of its own loss in each Newton step. The step is solved on
+// shares (see spdz.Normal), and only the new weights are revealed.
 package questions

@@ -9,13 +9,13 @@ import (
 
 // WithDealer lets two hospitals compute with a trusted dealer, which takes less time. end restores the real computation.
 func WithDealer(begin func(*interactive.Channel, [wide.SeedSize]byte) (*spdz.Engine, error)) (end func()) {
-	before := betweenTwo
-	betweenTwo = begin
-	return func() { betweenTwo = before }
+	before := newTwoPartyEngine
+	newTwoPartyEngine = begin
+	return func() { newTwoPartyEngine = before }
 }
 
 // Lie makes a hospital share false equations.
-func (s *Study) Lie(lie func(*analysis.Equations)) { s.lie = lie }
+func (s *Study) Lie(lie func(*analysis.Equations)) { s.tamperEquations = lie }
 
 // Invent makes a hospital share invented patients.
-func (s *Study) Invent(invent func(*analysis.Patients)) { s.invent = invent }
+func (s *Study) Invent(invent func(*analysis.Patients)) { s.tamperPatients = invent }

@@ -7,8 +7,8 @@ import (
 	"consilium/protocol/spdz/dishonest"
 )
 
-// Forecast returns what these regressions cost two hospitals alone: what each sends, and how often messages wait for others. It
-// counts as many steps as a fit may take, and sends nothing.
+// Forecast estimates the bytes that each hospital sends and the rounds that these regressions take between two hospitals without
+// helpers. It assumes the maximum number of steps, and sends nothing.
 func Forecast(ask analysis.Together, d *table.Dictionary) (all spdz.Cost, err error) {
 	for i, need := range ask.Needs(table.Empty(d)) {
 		k, steps := need.Parameters, ask[i].StepsOfTwo()
@@ -16,7 +16,7 @@ func Forecast(ask analysis.Together, d *table.Dictionary) (all spdz.Cost, err er
 			own := analysis.Equations{
 				Factor:   make([]float64, k*(k+1)/2),
 				Gradient: make([]float64, k),
-				Rough:    step < steps-2, // as in most
+				Rough:    step < steps-2, // typical of a fit
 				Last:     step == steps-1,
 			}
 			if own.Last {
@@ -26,6 +26,7 @@ func Forecast(ask analysis.Together, d *table.Dictionary) (all spdz.Cost, err er
 					own.Combinations[i][i] = 1
 				}
 			}
+
 			cost, err := dishonest.Forecast(2, spdz.Config{}, func(e *spdz.Engine) error {
 				r := run{engine: e}
 				_, err := r.newStep(e, own).run()

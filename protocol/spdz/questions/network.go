@@ -10,23 +10,23 @@ import (
 
 // train trains the network of question i on shares of the patients' rows. Only the final weights are revealed.
 func (r *run) train(i int, q *analysis.Question) error {
-	known := r.part(i)
+	known := r.known(i)
 	own, err := q.SharedTraining(known, r.Rows)
 	if err != nil {
 		return err
 	}
 	plan, err := learning.NewPlan(own.Program, r.engine.Parties(), learning.Settings{Threshold: r.Threshold})
 	if err != nil {
-		return r.end(err)
+		return r.abort(err)
 	}
 
-	r.tell(StepFit, len(own.Rows.X)+len(own.Rows.Y))
+	r.report(StepFit, len(own.Rows.X)+len(own.Rows.Y))
 	weights, err := plan.TrainOn(r.engine, own.Standardiser, own.Rows)
 	if err != nil && !errors.Is(err, spdz.ErrOutOfRange) {
 		return err
 	}
 
 	r.result.Solved += len(weights)
-	r.learn(i, q.Trained(known, weights))
+	r.setKnown(i, q.Trained(known, weights))
 	return nil
 }

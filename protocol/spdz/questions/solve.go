@@ -11,108 +11,115 @@ import (
 	"consilium/protocol/spdz"
 )
 
-// EndedError ends a study for good. All hospitals conclude it from what opened, and would do so again.
+// EndedError ends a study permanently, because a new attempt would fail in the same way.
 type EndedError struct{ Cause error }
 
 func (e *EndedError) Error() string { return e.Cause.Error() }
 func (e *EndedError) Unwrap() error { return e.Cause }
 
-// end returns after all hospitals know that the study ends.
-func (r *run) end(cause error) error { return errors.Join(&EndedError{cause}, r.engine.Meet()) }
+// abort returns an EndedError, after waiting until all hospitals have reached the same conclusion.
+func (r *run) abort(cause error) error { return errors.Join(&EndedError{cause}, r.engine.Meet()) }
 
-// ErrTooLarge ends a study in which a hospital's Hessian is larger than any patients could make it.
+// ErrTooLarge ends a study in which a hospital has shared a Hessian larger than any patients could produce.
 var ErrTooLarge = fmt.Errorf("a hospital's Hessian is larger than any patients could make it, and no coefficient was opened: %w",
 	model.ErrFalseUpdate)
 
-// ErrSteered ends a study between two hospitals. At the present weights, almost none of this hospital's patients contribute. A
-// hospital that had led there with false derivatives could read the few others from the next step.
+// ErrSteered ends a study between two hospitals when almost none of this hospital's patients contribute at the current weights. A
+// hospital that had steered the fit there with false derivatives could read the remaining few patients from the next step.
 var ErrSteered = errors.New("the outcome of nearly all of this hospital's patients is certain by now, and the few others could be " +
 	"read off the next step: a variable predicts the outcome, or the other hospital's numbers are false")
 
-// leastTold is the share of a hospital's patients that must count as much as in the first step. In the true fits examined, more
-// than half do.
-const leastTold = 1.0 / 20
+// minInformation is the smallest contribution of a hospital's patients to a step, as a fraction of their contribution to the first
+// step. In the honest fits examined it stays above one half.
+const minInformation = 1.0 / 20
 
-// steered reports whether this hospital stops, before it shares anything of a step.
-func (r *run) steered(i int, told float64) bool {
-	first, known := r.told[i]
+// isSteered reports whether this hospital must stop with ErrSteered. It is called before anything of a step is shared.
+func (r *run) isSteered(i int, information float64) bool {
+	first, known := r.firstInformation[i]
 	if !known {
-		r.told[i] = told
+		r.firstInformation[i] = information
 	}
-	return known && r.pair && told < leastTold*first
+	return known && r.pair && information < minInformation*first
 }
 
-// roomOfTwo fits the engines of two parties and of more.
-const roomOfTwo = 0.5
+// twoPartyTrace is a trace that passes the range check of both engines.
+const twoPartyTrace = 0.5
 
-// room returns the scale of the Hessian. Between two hospitals it is the same with helpers and without, and so are the
-// steps. So repeating a study the other way reveals nothing more.
-func (r *run) room() float64 {
+// maxTrace returns the bound to which the trace of the Hessian is scaled. For two hospitals it is the same with and without
+// helpers, and so are the steps. Repeating a study in the other setting therefore reveals nothing new.
+func (r *run) maxTrace() float64 {
 	if r.pair {
-		return min(roomOfTwo, r.engine.Room())
+		return min(twoPartyTrace, r.engine.Room())
 	}
 	return r.engine.Room()
 }
 
-// solve takes a step of question i.
+// solve takes one Newton step of question i.
 func (r *run) solve(i int, q *analysis.Question) error {
-	known, e := r.part(i), r.engine
-	own := q.Equations(known, r.Rows, r.room())
-	if r.steered(i, own.Told) {
+	known, e := r.known(i), r.engine
+	own := q.Equations(known, r.Rows, r.maxTrace())
+	if r.isSteered(i, own.Told) {
 		return &EndedError{ErrSteered}
 	}
-	if r.lie != nil {
-		r.lie(&own)
+
+	if r.tamperEquations != nil {
+		r.tamperEquations(&own)
 	}
+
 	s := r.newStep(e, own)
 	if err := s.rehearse(); err != nil {
 		return err
 	}
-	r.tell(StepSolve, s.shapes[e.Self()].Rows)
+
+	r.report(StepSolve, s.shapes[e.Self()].Rows)
 	opened, err := s.run()
-	if errors.Is(err, spdz.ErrOutOfRange) { // between two it is known before anything is computed with it
-		return r.end(ErrTooLarge)
+	if errors.Is(err, spdz.ErrOutOfRange) { // the two-party engine reports a failed range check at once
+		return r.abort(ErrTooLarge)
 	}
 	if err != nil {
 		return err
 	}
 	if implausible(opened) {
-		return r.broken()
+		return r.explainImplausible()
 	}
+
 	r.result.Solved += len(opened)
 	r.result.Steps++
-	r.learn(i, q.Solved(known, r.solution(own, opened), r.room()))
+	r.setKnown(i, q.Solved(known, r.solution(own, opened), r.maxTrace()))
 	return nil
 }
 
-// implausible reports whether numbers are random elements of the field, as they are after a broken promise.
+// implausible reports whether the values look like random field elements, as they do after a failed range check.
 func implausible(opened []float64) bool {
 	return slices.ContainsFunc(opened, func(v float64) bool { return math.Abs(v) > 1<<40 })
 }
 
-func (r *run) broken() error {
+// explainImplausible ends the study after an implausible step, with ErrTooLarge if a range check has failed.
+func (r *run) explainImplausible() error {
 	broken, err := r.engine.Broken()
 	switch {
 	case err != nil:
 		return err
 	case broken:
-		return r.end(ErrTooLarge)
+		return r.abort(ErrTooLarge)
 	}
-	return r.end(fmt.Errorf("what opened can be no step: %w", model.ErrFalseUpdate))
+	return r.abort(fmt.Errorf("what opened can be no step: %w", model.ErrFalseUpdate))
 }
 
-// solution splits what opened into its parts.
+// solution splits the revealed values into their parts, and undoes the normalisation of the combinations.
 func (r *run) solution(own analysis.Equations, opened []float64) analysis.Solution {
 	k := len(own.Gradient)
 	s := analysis.Solution{Step: opened[:k]}
 	if !own.Last {
 		return s
 	}
-	_, scales := scaled(own.Combinations)
+
+	_, scales := normalise(own.Combinations)
 	s.Variances, s.Figures, s.Without = opened[k:2*k], opened[2*k:2*k+len(own.Figures)], opened[2*k+len(own.Figures):]
 	for i, scale := range scales {
 		s.Variances[i] *= scale * scale
 	}
+
 	for i, v := range s.Without {
 		if math.Abs(v) <= r.engine.RestLimit() {
 			s.Without[i] = 0
@@ -121,13 +128,14 @@ func (r *run) solution(own analysis.Equations, opened []float64) analysis.Soluti
 	return s
 }
 
-// scaled divides each list so that its largest number is 1, and returns the divisors.
-func scaled(lists [][]float64) (divided [][]float64, scales []float64) {
+// normalise divides each list by its largest absolute value, and returns the divisors.
+func normalise(lists [][]float64) (divided [][]float64, scales []float64) {
 	for _, list := range lists {
 		largest := 0.0
 		for _, v := range list {
 			largest = max(largest, math.Abs(v))
 		}
+
 		own := make([]float64, len(list))
 		for i, v := range list {
 			own[i] = v / largest

@@ -1,7 +1,7 @@
-// Command gen writes ifma_amd64.s, the kernel for AVX-512 IFMA, and fma_amd64.s, the one for AVX2 and FMA. go generate runs it.
-// fma.go describes the latter kernel.
+// Command gen generates ifma_amd64.s, the kernel for AVX-512 IFMA, and fma_amd64.s, the kernel for AVX2 and FMA, which fma.go
+// describes. It is run by go generate.
 //
-// # Shape of the kernel ifma
+// # Structure of the ifma kernel
 //
 // Digit j of eight numbers is a row: one 512-bit register, or 64 bytes. The number of digits of a half is a multiple of ten. A
 // tile is the product of five rows by ten rows. It adds to the fifteen columns that begin at the sum of both factors' first
@@ -9,10 +9,10 @@
 // a tile is 100 instructions for 15 loads. Fifteen columns, ten rows of one factor and a few of the other fit into the 32
 // registers.
 //
-// A tile is five by ten for this reason. Ten additions go to a column in its middle, each after the one before, four cycles
-// apart. That takes 40 cycles, fewer than the 50 of 100 instructions at two a cycle. In a tile of eight by eight both are 64, and
-// every delay counts.
+// The shape of five by ten hides the latency of the multiplications. A column in the middle of a tile receives ten dependent
+// additions, four cycles apart. Those 40 cycles are fewer than the 50 that 100 instructions take at two per cycle. In a tile of
+// eight by eight both figures are 64, so every stall would cost time.
 //
-// A product is computed column by column in steps of five. Its columns stay in registers for all tiles that begin at column 5c.
-// Then the lowest five are finished and stored. Nothing is added to memory.
+// A product is computed by product scanning, in steps of five columns. The columns stay in registers for all tiles that begin at
+// column 5c, after which the lowest five are complete and are stored. Nothing is accumulated in memory.
 package main

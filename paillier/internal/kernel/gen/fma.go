@@ -2,24 +2,23 @@ package main
 
 import "fmt"
 
-// The kernel fma is for processors with AVX2 and FMA. It computes on four numbers at once, with digit j of the four in a row of
-// 32 bytes.
+// The fma kernel needs AVX2 and FMA. It processes four numbers at once, with digit j of the four in one row of 32 bytes.
 //
 // # A product of two digits
 //
-// x and y are whole numbers below 2^52. Doubles hold x and y′ = y·2^−77, and numbers are rounded toward zero:
+// Let x and y be integers below 2^52, held in doubles as x and y′ = y·2^−77. With rounding toward zero,
 //
 //	h = x·y′ + 2^27              the bits of h are c + ⌊xy/2^52⌋
 //	l = (h − 2^27 − 2^−25) − x·y′  the bits of l are −c + (xy mod 2^52)
 //
-// with c = 0x41a·2^52, modulo 2^64. No result is approximate: h is x·y′ + 2^27 cut off at 2^−25, and l is a negative number of 53
-// bits. The factor 2^−77 makes the two constants cancel. In a sum of products, each column but the lowest and the highest gets
-// both. A column below the middle keeps −c, and one from the middle on c, whatever their number of products.
+// with c = 0x41a·2^52, modulo 2^64. Both results are exact: h is x·y′ + 2^27 truncated at 2^−25, and l is a negative number of 53
+// bits. The factor 2^−77 is chosen so that the two constants cancel. In a sum of products a column below the middle is left with
+// −c, and a column from the middle on with c, however many products it has.
 //
 // # Registers
 //
-// Six columns are summed at once: all products that begin in the first five. Then these are stored, and the sixth becomes the
-// first.
+// Six columns are accumulated at once, for all products that begin in the first five. These five are then stored, and the sixth
+// becomes the first.
 
 const (
 	fmaRow  = 32
@@ -28,7 +27,7 @@ const (
 
 const (
 	factorFMA = "Y11"
-	carryFMA  = "Y12" // of what goes out
+	carryFMA  = "Y12" // carry of the output digits
 	otherFMA  = "Y13"
 	highFMA   = "Y14" // 2^27
 	lowFMA    = "Y15" // 2^27 + 2^−25
@@ -44,8 +43,8 @@ var fmaConstants = []struct {
 }{
 	{"high", 0x41a << 52},
 	{"low", 0x41a<<52 + 1},
-	{"whole", 0x433 << 52},  // 2^52: what makes a double of a digit x
-	{"scaled", 0x3e6 << 52}, // 2^−25: the same for x·2^−77
+	{"whole", 0x433 << 52},  // 2^52, which converts a digit x to a double
+	{"scaled", 0x3e6 << 52}, // 2^−25, which converts it to x·2^−77
 	{"mask", 1<<52 - 1},
 	{"carried", carried},
 	{"lift", lift},
@@ -57,20 +56,20 @@ var fmaConstants = []struct {
 	{"upperLift", (-(0x41a << 52) + lift) & (1<<64 - 1)},
 }
 
-// AVX2 shifts 64-bit numbers only without sign. So carries are stored 2^10 too large. column + lift + carry is then 2^62 too
-// large, and becomes the next carry when shifted by 52. Columns may be between −2^62 and 3·2^62.
+// AVX2 has no arithmetic right shift of 64-bit words, so carries are stored with a bias of 2^10. column + lift + carry then has a
+// bias of 2^62, and a logical shift by 52 gives the next biased carry. Columns may lie between −2^62 and 3·2^62.
 const (
 	carried = 1 << 10
 	lift    = 1<<62 - carried
 )
 
-// A workspace begins with rows for the signs of the four operands, and for one digit. Arrays follow, at multiples of the rows of
-// half an operand's half, whose bytes are in R10. Reductions reuse the operands' memory.
+// The scratch memory starts with rows for the signs of the four operands and for one digit. Arrays follow at multiples of a unit,
+// which is a quarter of a group; R10 holds its size in bytes. Reductions reuse the operands' arrays.
 const (
 	fmaTop    = 4 * fmaRow
 	fmaArrays = 8 * fmaRow
 
-	operandUnits = 4 // all digits, those of the difference of their halves, the same as integers
+	operandUnits = 4 // all digits (two units), the digits of the Karatsuba difference, and the same as integers
 	unitLow      = 4 * operandUnits
 	unitHigh     = unitLow + 4
 	unitMiddle   = unitHigh + 4
@@ -81,7 +80,7 @@ const (
 	unitUnused    = 6
 )
 
-// fma writes the file of the kernel.
+// fma emits the fma kernel.
 func (a *assembler) fma() {
 	for _, c := range fmaConstants {
 		a.WriteString("\n")
@@ -91,6 +90,7 @@ func (a *assembler) fma() {
 		fmt.Fprintf(a, "GLOBL %sFMA<>(SB), RODATA|NOPTR, $%d\n", c.name, fmaRow)
 	}
 	a.WriteString("\n// Toward zero, no exceptions.\nDATA modeFMA<>+0(SB)/4, $0x7f80\nGLOBL modeFMA<>(SB), RODATA|NOPTR, $4\n")
+
 	a.fmaPrepare()
 	a.fmaProducts()
 	a.fmaSquare()
@@ -103,14 +103,14 @@ func (a *assembler) fma() {
 // constantFMA returns the operand for one of fmaConstants.
 func constantFMA(name string) string { return name + "FMA<>(SB)" }
 
-// local begins a function that only this file calls, with arguments in registers.
+// local begins a file-local function that takes its arguments in registers.
 func (a *assembler) local(name string) {
 	fmt.Fprintf(a, "\nTEXT %sFMA<>(SB), NOSPLIT|NOFRAME, $0-0\n", name)
 }
 
 func (a *assembler) call(name string) { a.op("CALL %sFMA<>(SB)", name) }
 
-// unit sets a register to an array of the workspace.
+// unit loads the address of an array of the scratch memory into a register.
 func (a *assembler) unit(number int, register string) {
 	if number == 0 {
 		a.op("LEAQ %d(BX), %s", fmaArrays, register)
@@ -120,10 +120,10 @@ func (a *assembler) unit(number int, register string) {
 	a.op("LEAQ %d(BX)(%s*1), %s", fmaArrays, register, register)
 }
 
-// cell is a product of the row in factorFMA with one at DI, and its column.
+// cell names one digit product: a row at DI to multiply by factorFMA, and the column that receives it.
 type cell struct{ row, column int }
 
-// multiply adds up to five products with the row at SI to the columns.
+// multiply emits up to five products with the given row at SI, and adds them to their columns.
 func (a *assembler) multiply(row int, cells ...cell) {
 	a.op("VMOVUPD %d(SI), %s", row*fmaRow, factorFMA)
 	for i, c := range cells {
@@ -144,8 +144,7 @@ func (a *assembler) multiply(row int, cells ...cell) {
 
 func (a *assembler) add(what, to string) { a.op("VPADDQ %s, %s, %s", what, to, to) }
 
-// rows emits the loop over CX > 0 rows at SI, upwards, each times the five at DI,
-// downwards.
+// rows emits a loop over CX > 0 rows, ascending from SI, that multiplies each by five rows descending from DI.
 func (a *assembler) rows(name string) {
 	a.label(name)
 	a.multiply(0, cell{0, 0}, cell{1, 1}, cell{2, 2}, cell{3, 3}, cell{4, 4})
@@ -155,8 +154,8 @@ func (a *assembler) rows(name string) {
 	a.op("JNZ %s", name)
 }
 
-// open makes the sixth column the first, and begins the others with a constant.
-func (a *assembler) open(constant string) {
+// beginColumns moves the sixth column to the first, and initialises the first five with a constant.
+func (a *assembler) beginColumns(constant string) {
 	a.op("VPADDQ %s, %s, %s", constantFMA(constant), columnFMA(5), columnFMA(0))
 	for k := 1; k < 5; k++ {
 		a.op("VMOVDQU %s, %s", constantFMA(constant), columnFMA(k))
@@ -166,7 +165,7 @@ func (a *assembler) open(constant string) {
 
 func (a *assembler) clear(register string) { a.op("VPXOR %s, %s, %s", register, register, register) }
 
-// below adds the products of the step at column R9/32 < n of x·y.
+// below emits the products of x·y for the step at column R9/32 < n.
 func (a *assembler) below(name, x, y string) {
 	a.op("MOVQ %s, SI", x)
 	a.op("LEAQ (%s)(R9*1), DI", y)
@@ -174,6 +173,7 @@ func (a *assembler) below(name, x, y string) {
 	a.op("SHRQ $5, CX")
 	a.op("INCQ CX")
 	a.rows(name)
+
 	a.op("ADDQ $%d, DI", fmaRow)
 	a.multiply(0, cell{0, 1}, cell{1, 2}, cell{2, 3}, cell{3, 4})
 	a.multiply(1, cell{0, 2}, cell{1, 3}, cell{2, 4})
@@ -181,8 +181,7 @@ func (a *assembler) below(name, x, y string) {
 	a.multiply(3, cell{0, 4})
 }
 
-// above adds the products of the step at column n + R9/32 of x·y; size holds the
-// bytes of n rows.
+// above emits the products of x·y for the step at column n + R9/32. The register size holds the bytes of n rows.
 func (a *assembler) above(name, x, y, size string) {
 	a.corner5(x, y, size)
 	a.op("MOVQ %s, CX", size)
@@ -207,15 +206,15 @@ func (a *assembler) corner5(x, y, size string) {
 	a.multiply(3, cell{0, 0}, cell{1, 1}, cell{2, 2}, cell{3, 3})
 }
 
-// normal emits digit = register + carry mod 2^52, and the new carry.
-func (a *assembler) normal(register, carry string) {
+// normalise emits one step of carry propagation: register = (register + carry) mod 2^52, and the new carry.
+func (a *assembler) normalise(register, carry string) {
 	a.add(carry, register)
 	a.op("VPSRLQ $52, %s, %s", register, carry)
 	a.op("VPAND %s, %s, %s", constantFMA("mask"), register, register)
 }
 
-// real turns a digit into a double. scale is whole or scaled.
-func (a *assembler) real(register, scale string) {
+// toDouble converts a digit to a double. scale is the constant "whole" or "scaled".
+func (a *assembler) toDouble(register, scale string) {
 	a.op("VPOR %s, %s, %s", scale, register, register)
 	a.op("VSUBPD %s, %s, %s", scale, register, register)
 }

@@ -10,8 +10,7 @@ const (
 	operandB1
 )
 
-// fmaEntries emits the functions that Go calls. Each sets the rounding mode once,
-// and restores it.
+// fmaEntries emits the functions that Go calls. Each sets the rounding mode on entry and restores it on return.
 func (a *assembler) fmaEntries() {
 	a.entry("mulFMA", "dst, a, b, scratch, modulus *uint64, half int", 6)
 	a.prepare("a", 0, operandA0, "whole")
@@ -20,7 +19,7 @@ func (a *assembler) fmaEntries() {
 	a.prepare("b", 2, operandB1, "scaled")
 	a.karatsubaProduct("product", unitLow, []int{operandA0, operandB0})
 	a.karatsubaProduct("sum", unitHigh, []int{operandA0, operandB1, operandA1, operandB0})
-	a.leave()
+	a.reduceAndReturn()
 
 	a.entry("squareFMA", "dst, a, scratch, modulus *uint64, half int", 5)
 	a.prepare("a", 0, 0, "whole")
@@ -35,7 +34,7 @@ func (a *assembler) fmaEntries() {
 		a.add("Y0", "Y0")
 		a.op("VMOVDQU Y0, (DI)")
 	})
-	a.leave()
+	a.reduceAndReturn()
 
 	a.entry("mulHalfFMA", "dst, a, b, scratch, modulus *uint64, half int", 6)
 	a.prepare("a", 0, operandA0, "whole")
@@ -52,7 +51,7 @@ func (a *assembler) fmaEntries() {
 	a.restore()
 
 	a.entry("reduceFMA", "dst, scratch, modulus *uint64, half int", 4)
-	a.leave()
+	a.reduceAndReturn()
 
 	a.entry("timesModulusFMA", "x, scratch, modulus *uint64, half int", 4)
 	a.prepare("x", 0, 0, "whole")
@@ -72,8 +71,8 @@ func (a *assembler) fmaEntries() {
 	a.op("RET")
 }
 
-// entry begins a function that Go calls. Its last three arguments are the same for all functions: BX is the workspace, R8 the
-// modulus, and R10 the bytes of half an operand's half.
+// entry begins a function that Go calls. The last three arguments of all such functions go to the same registers: the scratch
+// memory to BX, the modulus to R8, and the bytes of a unit to R10.
 func (a *assembler) entry(name, arguments string, count int) {
 	fmt.Fprintf(a, "\n// func %s(%s)\nTEXT ·%s(SB), NOSPLIT, $8-%d\n", name, arguments, name, 8*count)
 	a.op("STMXCSR mode-8(SP)")
@@ -85,7 +84,7 @@ func (a *assembler) entry(name, arguments string, count int) {
 	a.op("VMOVUPD %s, %s", constantFMA("low"), lowFMA)
 }
 
-// prepare makes an operand from half of an argument, which begins at the given unit.
+// prepare converts the half of an argument that starts at the given unit into an operand.
 func (a *assembler) prepare(argument string, half, operand int, scale string) {
 	offset := map[string]int{"a": 8, "b": 16, "x": 0}[argument]
 	a.op("MOVQ %s+%d(FP), SI", argument, offset)
@@ -98,8 +97,7 @@ func (a *assembler) prepare(argument string, half, operand int, scale string) {
 	a.call("prepare")
 }
 
-// karatsubaProduct sets the columns of a unit to the sum of products of pairs of
-// operands, by Karatsuba's method.
+// karatsubaProduct emits the sum of the products of pairs of operands by Karatsuba multiplication, into the columns at unit to.
 func (a *assembler) karatsubaProduct(function string, to int, operands []int) {
 	registers := []string{"R12", "R13", "R14", "R15"}
 	for part, target := range []int{to, to + 2, unitMiddle} { // lower digits, upper digits, differences
@@ -109,9 +107,11 @@ func (a *assembler) karatsubaProduct(function string, to int, operands []int) {
 		}
 		a.call(function)
 	}
+
 	a.unit(to, "R11")
 	a.unit(unitMiddle, "R12")
 	a.call("recombine")
+
 	for i := 0; i < len(operands); i += 2 {
 		a.unit(to, "R11")
 		for j, o := range operands[i : i+2] {
@@ -122,7 +122,7 @@ func (a *assembler) karatsubaProduct(function string, to int, operands []int) {
 	}
 }
 
-// eachRow emits a loop over as many units of rows at DI.
+// eachRow emits a loop over the rows of that many units at DI.
 func (a *assembler) eachRow(name string, units int, work func()) {
 	a.op("IMUL3Q $%d, R10, CX", units)
 	a.op("SHRQ $5, CX")
@@ -135,7 +135,7 @@ func (a *assembler) eachRow(name string, units int, work func()) {
 	a.op("JNZ %s", name)
 }
 
-// reduceLow sets the low half of dst.
+// reduceLow emits the Montgomery reduction that gives the low half of dst.
 func (a *assembler) reduceLow() {
 	a.unit(unitLow, "R11")
 	a.unit(unitSubtract, "R15")
@@ -143,8 +143,8 @@ func (a *assembler) reduceLow() {
 	a.call("reduce")
 }
 
-// leave sets dst to the dual form of the columns, and returns.
-func (a *assembler) leave() {
+// reduceAndReturn emits both reductions, which set dst to the dual form of the columns, and the return.
+func (a *assembler) reduceAndReturn() {
 	a.reduceLow()
 	a.comment("the quotient leaves the high half")
 	a.unit(unitHigh, "DI")

@@ -2,9 +2,9 @@ package main
 
 import "fmt"
 
-// fmaPrepare emits code that makes an operand from D digits at SI. With the lower and the upper half of the digits, x = x₀ +
-// x₁·B. It writes all digits as doubles to R11, followed by those of x₀ − x₁ = d + s·B, and by d as integers. s, 0 or −1, goes to
-// AX. Y8 has the scale of the doubles.
+// fmaPrepare emits the conversion of D digits at SI into an operand. Split the number as x = x₀ + x₁·B, and write x₀ − x₁ = d + s·B
+// with s = 0 or −1. The code stores all digits as doubles at R11, followed by d as doubles and by d as integers, and stores s at
+// AX. Y8 holds the scale of the doubles.
 func (a *assembler) fmaPrepare() {
 	a.local("prepare")
 	a.op("VMOVDQU %s, %s", constantFMA("carried"), carryFMA)
@@ -12,16 +12,17 @@ func (a *assembler) fmaPrepare() {
 	a.op("LEAQ (R11)(R10*2), DI")
 	a.op("MOVQ R10, CX")
 	a.op("SHRQ $5, CX")
+
 	a.label("prepare_digit")
 	a.op("VMOVDQU (SI), Y0")
 	a.op("VMOVDQU (SI)(R10*1), Y1")
 	a.op("VPSUBQ Y1, Y0, Y2")
 	a.add("Y9", "Y2")
-	a.normal("Y2", carryFMA)
+	a.normalise("Y2", carryFMA)
 	a.op("VMOVDQU Y2, (DI)(R10*1)")
 	for k, to := range []string{"(R11)", "(R11)(R10*1)", "(DI)"} {
 		x := fmt.Sprintf("Y%d", k)
-		a.real(x, "Y8")
+		a.toDouble(x, "Y8")
 		a.op("VMOVUPD %s, %s", x, to)
 	}
 	a.op("ADDQ $%d, SI", fmaRow)
@@ -29,19 +30,21 @@ func (a *assembler) fmaPrepare() {
 	a.op("ADDQ $%d, R11", fmaRow)
 	a.op("DECQ CX")
 	a.op("JNZ prepare_digit")
+
 	a.op("VPSUBQ %s, %s, %s", constantFMA("carried"), carryFMA, carryFMA)
 	a.op("VMOVDQU %s, (AX)", carryFMA)
 	a.op("RET")
 }
 
-// fmaKaratsuba emits the two steps from products of half the length to the whole one. recombine sets t = l + (l + u − v)·B +
-// u·B². t holds the columns of l and u, and v, at R12, is the product of the differences' digits. signs corrects v by the
-// differences' signs, as in the kernel ifma.
+// fmaKaratsuba emits the two routines that assemble a product from three products of half the length. recombine sets
+// t = l + (l + u − v)·B + u·B², where t holds the columns of l and u, and v, at R12, is the product of the differences' digits.
+// signs corrects v for the differences' signs, as in the ifma kernel.
 func (a *assembler) fmaKaratsuba() {
 	a.local("recombine")
 	a.op("LEAQ (R11)(R10*2), DI")
 	a.op("MOVQ R10, CX")
 	a.op("SHRQ $5, CX")
+
 	a.label("recombine_column")
 	a.op("VMOVDQU (R11)(R10*1), Y0")
 	a.op("VPADDQ (DI), Y0, Y0")
@@ -63,6 +66,7 @@ func (a *assembler) fmaKaratsuba() {
 	a.op("LEAQ (R11)(R10*2), DI")
 	a.op("MOVQ R10, CX")
 	a.op("SHRQ $5, CX")
+
 	a.label("signs_column")
 	a.op("VPAND (R13), Y0, Y2")
 	a.op("VPAND (R12), Y1, Y3")
@@ -74,6 +78,7 @@ func (a *assembler) fmaKaratsuba() {
 	}
 	a.op("DECQ CX")
 	a.op("JNZ signs_column")
+
 	a.op("VPAND Y0, Y1, Y0")
 	a.op("VPADDQ (DI), Y0, Y0")
 	a.op("VMOVDQU Y0, (DI)")

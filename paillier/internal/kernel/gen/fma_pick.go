@@ -2,11 +2,11 @@ package main
 
 import "fmt"
 
-// someRows is the number of rows of a table that are read at once. There are registers for that many.
-const someRows = 10
+// pickRows is the number of table rows that are scanned at once, one per available register.
+const pickRows = 10
 
-// fmaPicks emits the scans of a table of groups and of one of single numbers. They load all entries, and mask those that are not
-// chosen.
+// fmaPicks emits the constant-time lookups in a table of groups and in a shared table. Both load every entry and mask those that
+// are not selected.
 func (a *assembler) fmaPicks() {
 	const index, number, one, chosen, found = "Y10", "Y11", "Y12", "Y13", "Y14"
 	a.function("pickFMA", "dst, table, index *uint64, entries, rows int", 5)
@@ -15,13 +15,15 @@ func (a *assembler) fmaPicks() {
 	a.op("SHLQ $5, R8") // bytes of an entry
 	a.op("VMOVDQU (AX), %s", index)
 	a.ones(one)
+
 	a.label("pick_rows")
 	a.op("MOVQ SI, R9")
 	a.op("MOVQ entries+24(FP), CX")
 	a.clearRows(number)
+
 	a.label("pick_entry")
 	a.op("VPCMPEQQ %s, %s, %s", number, index, chosen)
-	for k := range someRows {
+	for k := range pickRows {
 		a.op("VPAND %d(R9), %s, %s", k*fmaRow, chosen, found)
 		a.op("VPOR %s, Y%d, Y%d", found, k, k)
 	}
@@ -44,18 +46,20 @@ func (a *assembler) fmaPicks() {
 	a.op("VPSLLQ $32, %s, %s", found, found)
 	a.op("VPOR %s, %s, %s", found, places, places)
 	a.op("VPSRLQ $2, %s, %s", index, index)
+
 	a.label("shared_rows")
 	a.op("MOVQ fours+24(FP), CX")
 	a.clearRows(number)
+
 	a.label("shared_entries")
 	a.op("VPCMPEQQ %s, %s, %s", number, index, chosen)
-	for k := range someRows {
+	for k := range pickRows {
 		a.op("VPERMD %d(SI), %s, %s", k*fmaRow, places, found)
 		a.op("VPAND %s, %s, %s", chosen, found, found)
 		a.op("VPOR %s, Y%d, Y%d", found, k, k)
 	}
 	a.op("VPSUBQ %s, %s, %s", one, number, number)
-	a.op("ADDQ $%d, SI", someRows*fmaRow)
+	a.op("ADDQ $%d, SI", pickRows*fmaRow)
 	a.op("DECQ CX")
 	a.op("JNZ shared_entries")
 	a.storeRows("shared_rows", false)
@@ -73,22 +77,22 @@ func (a *assembler) ones(register string) { a.op("VPCMPEQQ %s, %s, %s", register
 
 func (a *assembler) clearRows(number string) {
 	a.clear(number)
-	for k := range someRows {
+	for k := range pickRows {
 		a.clear(fmt.Sprintf("Y%d", k))
 	}
 }
 
-// storeRows stores the chosen rows, and goes to the next ones. These belong to the same entries if the table is arranged by
-// entry.
+// storeRows stores the selected rows and advances to the next block of rows. byEntry is set for a table of groups, in which SI must
+// advance within the first entry.
 func (a *assembler) storeRows(loop string, byEntry bool) {
-	for k := range someRows {
+	for k := range pickRows {
 		a.op("VMOVDQU Y%d, %d(DI)", k, k*fmaRow)
 	}
 	if byEntry {
-		a.op("ADDQ $%d, SI", someRows*fmaRow)
+		a.op("ADDQ $%d, SI", pickRows*fmaRow)
 	}
-	a.op("ADDQ $%d, DI", someRows*fmaRow)
-	a.op("SUBQ $%d, BX", someRows)
+	a.op("ADDQ $%d, DI", pickRows*fmaRow)
+	a.op("SUBQ $%d, BX", pickRows)
 	a.op("JNZ %s", loop)
 	a.finish()
 }

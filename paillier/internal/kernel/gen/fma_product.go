@@ -1,7 +1,7 @@
 package main
 
-// fmaProducts emits t = x·y, and t = x·y + z·w, for factors of R10 bytes. t is at
-// R11, x and y are at R12 and R13, z and w at R14 and R15.
+// fmaProducts emits t = x·y and t = x·y + z·w, for factors of R10 bytes. t is at R11, x and y are at R12 and R13, and z and w at
+// R14 and R15.
 func (a *assembler) fmaProducts() {
 	a.local("product")
 	a.fmaProduct("product", "", [][2]string{{"R12", "R13"}})
@@ -12,17 +12,19 @@ func (a *assembler) fmaProducts() {
 func (a *assembler) fmaProduct(name, times string, pairs [][2]string) {
 	a.clear(columnFMA(5))
 	a.op("XORL R9, R9")
+
 	a.label(name + "_below")
-	a.open("lower" + times)
+	a.beginColumns("lower" + times)
 	for i, p := range pairs {
 		a.below(name+"_below"+digitName(i), p[0], p[1])
 	}
 	a.storeColumns()
 	a.op("CMPQ R9, R10")
 	a.op("JLT %s_below", name)
+
 	a.op("XORL R9, R9")
 	a.label(name + "_above")
-	a.open("upper" + times)
+	a.beginColumns("upper" + times)
 	for i, p := range pairs {
 		a.above(name+"_above"+digitName(i), p[0], p[1], "R10")
 	}
@@ -34,7 +36,7 @@ func (a *assembler) fmaProduct(name, times string, pairs [][2]string) {
 
 func digitName(i int) string { return string(rune('0' + i)) }
 
-// storeColumns stores five columns and goes to the next step.
+// storeColumns stores five columns and advances to the next step.
 func (a *assembler) storeColumns() {
 	for k := range 5 {
 		a.op("VMOVDQU %s, %d(R11)", columnFMA(k), k*fmaRow)
@@ -43,12 +45,13 @@ func (a *assembler) storeColumns() {
 	a.op("ADDQ $%d, R9", fmaStep)
 }
 
-// fmaSquare emits t = x² for a factor of R10 bytes: t at R11, x at R12, and x
-// scaled at R13. Products of different digits are computed once and doubled.
+// fmaSquare emits t = x² for a factor of R10 bytes, with t at R11, x at R12, and the scaled x at R13. The off-diagonal products are
+// computed once and doubled.
 func (a *assembler) fmaSquare() {
 	a.local("square")
 	a.clear(carryFMA) // the sixth column, doubled
 	a.op("XORL R9, R9")
+
 	a.label("square_below")
 	a.clearColumns()
 	a.op("MOVQ R12, SI")
@@ -57,6 +60,7 @@ func (a *assembler) fmaSquare() {
 	a.op("SHRQ $6, CX")
 	a.op("JZ square_even")
 	a.rows("square_rows_below")
+
 	a.comment("rows in the middle meet themselves: a step begins at an even column or at an odd one")
 	a.op("TESTQ $%d, R9", fmaRow)
 	a.op("JNZ square_odd")
@@ -65,10 +69,12 @@ func (a *assembler) fmaSquare() {
 	a.op("CMPQ R9, R10")
 	a.op("JLT square_below")
 	a.op("JMP square_half")
+
 	a.label("square_odd")
 	a.squareMiddle(false, "lower")
 	a.op("CMPQ R9, R10")
 	a.op("JLT square_below")
+
 	a.label("square_half")
 	a.squareAbove()
 }
@@ -76,11 +82,13 @@ func (a *assembler) fmaSquare() {
 // squareAbove emits the steps from column n on.
 func (a *assembler) squareAbove() {
 	a.op("XORL R9, R9")
+
 	a.label("square_above")
 	a.clearColumns()
 	a.op("LEAQ %d(R9), AX", fmaStep)
 	a.op("CMPQ AX, R10")
 	a.op("JEQ square_last")
+
 	a.corner5("R12", "R13", "R10")
 	a.op("ADDQ $%d, SI", 4*fmaRow)
 	a.op("SUBQ $%d, DI", fmaRow)
@@ -94,6 +102,7 @@ func (a *assembler) squareAbove() {
 	a.op("SUBQ $5, CX")
 	a.op("JZ square_above_middle")
 	a.rows("square_rows_above")
+
 	a.label("square_above_middle")
 	a.op("TESTQ $%d, DX", fmaRow)
 	a.op("JNZ square_above_odd")
@@ -120,8 +129,8 @@ func (a *assembler) clearColumns() {
 	}
 }
 
-// squareMiddle adds the rest of a step. SI is at row i, the first that is not below half of the step's column k, and DI at row
-// k−i.
+// squareMiddle emits the products of a step that lie next to the diagonal. For the step at column k, SI points to the first row
+// i ≥ k/2, and DI to row k−i.
 func (a *assembler) squareMiddle(even bool, constant string) {
 	if even {
 		a.multiply(0, cell{1, 1}, cell{2, 2}, cell{3, 3}, cell{4, 4})
@@ -134,8 +143,8 @@ func (a *assembler) squareMiddle(even bool, constant string) {
 	a.finishSquare([][2]int{{1, 1}, {2, 3}}, constant)
 }
 
-// finishSquare doubles the columns and adds squares of digits: row i at SI times
-// a row at DI, to a column.
+// finishSquare doubles the columns and adds the diagonal products. Entry i of squares gives the row at DI that multiplies row i at
+// SI, and the column.
 func (a *assembler) finishSquare(squares [][2]int, constant string) {
 	for k := range 6 {
 		a.add(columnFMA(k), columnFMA(k))

@@ -1,9 +1,10 @@
 package main
 
-// karatsuba emits the additions and subtractions with which three products of h digits make one of two factors of 2h digits.
+// karatsuba emits the additions and subtractions that assemble a product of 2h-digit factors from three products of h-digit
+// factors.
 //
-// With x = x₀ + x₁·B and B = 2^(52h), a difference is stored as h whole digits d and, in the row after them, a sign s that is 0
-// or −1 in each lane: x₀ − x₁ = d + s·B.
+// With x = x₀ + x₁·B and B = 2^(52h), a difference x₀ − x₁ = d + s·B is stored as the h normalised digits of d, followed by a row
+// with the sign s, which is 0 or −1 in each lane.
 func (a *assembler) karatsuba() {
 	a.difference()
 	a.recombination("recombineIFMA", "t, m *uint64, h int, x, y *uint64", []string{"x", "y"}, false)
@@ -20,6 +21,7 @@ func (a *assembler) difference() {
 	a.op("SHLQ $6, BX")
 	a.loadMask()
 	a.zero(carry)
+
 	a.label("difference_digit")
 	for range 2 {
 		a.op("VMOVDQU64 (SI), Z0")
@@ -33,6 +35,7 @@ func (a *assembler) difference() {
 	}
 	a.op("SUBQ $2, CX")
 	a.op("JNZ difference_digit")
+
 	a.op("VMOVDQU64 %s, (DI)", carry)
 	a.finish()
 }
@@ -53,12 +56,14 @@ func (a *assembler) recombination(name, arguments string, factors []string, twic
 		a.op("MOVQ %s+%d(FP), %s", f, 24+8*i, registers[i])
 		a.op("VMOVDQU64 (%s)(BX*1), Z%d", registers[i], 20+i)
 	}
-	// This is the signs' product, at column 3h.
+
+	// Z24 accumulates the product of the signs, which belongs to column 3h.
 	a.zero("Z24")
 	for i := 0; i < len(factors); i += 2 {
 		a.op("VPANDQ Z%d, Z%d, Z19", 20+i, 20+i+1)
 		a.op("VPADDQ Z19, Z24, Z24")
 	}
+
 	a.label(name + "_column")
 	a.op("VMOVDQU64 (DI), Z0")       // l, lower half
 	a.op("VMOVDQU64 (DI)(BX*1), Z1") // l, upper half
@@ -73,6 +78,7 @@ func (a *assembler) recombination(name, arguments string, factors []string, twic
 		a.op("VPADDQ Z6, Z5, Z5")
 		a.op("ADDQ $%d, %s", row, registers[i])
 	}
+
 	if twice {
 		for _, k := range []int{0, 3, 4, 5} {
 			a.op("VPADDQ Z%d, Z%d, Z%d", k, k, k)
@@ -80,6 +86,7 @@ func (a *assembler) recombination(name, arguments string, factors []string, twic
 		a.op("VMOVDQU64 Z0, (DI)")
 		a.op("VMOVDQU64 Z3, (DX)(BX*1)")
 	}
+
 	a.op("VMOVDQU64 Z4, (DI)(BX*1)")
 	a.op("VMOVDQU64 Z5, (DX)")
 	a.op("ADDQ $%d, DI", row)
@@ -87,6 +94,7 @@ func (a *assembler) recombination(name, arguments string, factors []string, twic
 	a.op("ADDQ $%d, SI", row)
 	a.op("DECQ CX")
 	a.op("JNZ %s_column", name)
+
 	if twice {
 		a.op("VPADDQ Z24, Z24, Z24")
 	}

@@ -19,7 +19,7 @@ func main() {
 	}
 }
 
-// ifma writes the functions of the kernel for AVX-512 IFMA.
+// ifma emits the kernel for AVX-512 IFMA.
 func (a *assembler) ifma() {
 	a.products()
 	a.square()
@@ -35,7 +35,7 @@ const (
 	block = 10 * row
 )
 
-// Registers of all functions.
+// column, factor and other name the registers that all functions use.
 func column(k int) string { return fmt.Sprintf("Z%d", k) }      // 0 … 14
 func factor(k int) string { return fmt.Sprintf("Z%d", 15+k) }   // ten rows of one factor
 func other(k int) string  { return fmt.Sprintf("Z%d", 25+k%3) } // a row of the other
@@ -47,10 +47,10 @@ const (
 	spare   = "Z31"
 )
 
-// assembler collects the text of the file.
+// assembler collects the text of an assembly file.
 type assembler struct {
 	bytes.Buffer
-	loops int // to name loops that a file has several of
+	loops int // counter that makes loop labels unique
 }
 
 func (a *assembler) header() {
@@ -82,12 +82,12 @@ func (a *assembler) finish() {
 	a.op("RET")
 }
 
-// low and high add the product of two digits to columns k and k+1.
+// low and high add the two halves of a digit product to columns k and k+1.
 func (a *assembler) low(x, y string, k int)  { a.op("VPMADD52LUQ %s, %s, %s", x, y, column(k)) }
 func (a *assembler) high(x, y string, k int) { a.op("VPMADD52HUQ %s, %s, %s", x, y, column(k+1)) }
 
-// tiles emits the loop over CX > 0 tiles. SI points to five rows of one factor, and moves up by ten. DI points to ten rows of the
-// other, and moves down by ten. load is the instruction that loads a row of the latter, and digit has its bytes.
+// tiles emits a loop over CX > 0 tiles. SI points to five rows of one factor and ascends by ten. DI points to ten rows of the other
+// and descends by ten. load is the instruction that loads a row of the latter, and digit is the size of such a row in memory.
 func (a *assembler) tiles(name, load string, digit int) {
 	a.label(name)
 	for j := range 10 {

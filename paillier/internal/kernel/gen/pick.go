@@ -2,7 +2,7 @@ package main
 
 import "fmt"
 
-// blockRows is the number of rows of a table that are read at once.
+// blockRows is the number of table rows that are scanned at once.
 const blockRows = 20
 
 func (a *assembler) picks() {
@@ -10,8 +10,8 @@ func (a *assembler) picks() {
 	a.pickShared()
 }
 
-// pick emits the scan of a table of groups. It loads all entries, and masks those that are not chosen: a masked load of nothing
-// would not touch its page.
+// pick emits the constant-time lookup in a table of groups. It loads every entry and then masks it, because a masked load that
+// selects nothing would not touch its page.
 func (a *assembler) pick() {
 	const index, number, one, chosen = "Z20", "Z21", "Z22", "Z23"
 	a.function("pickIFMA", "dst, table, index *uint64, entries, rows int", 5)
@@ -24,6 +24,7 @@ func (a *assembler) pick() {
 	a.op("VMOVDQU64 (AX), %s", index)
 	a.op("MOVL $1, AX")
 	a.op("VPBROADCASTQ AX, %s", one)
+
 	a.label("pick_rows")
 	a.op("MOVQ SI, R9")
 	a.op("MOVQ entries+24(FP), CX")
@@ -31,6 +32,7 @@ func (a *assembler) pick() {
 	for k := range blockRows {
 		a.zero(fmt.Sprintf("Z%d", k))
 	}
+
 	a.label("pick_entry")
 	a.op("VPCMPEQQ %s, %s, K1", number, index)
 	a.op("VPTERNLOGQ.Z $0xff, %s, %s, K1, %s", chosen, chosen, chosen)
@@ -41,6 +43,7 @@ func (a *assembler) pick() {
 	a.op("ADDQ R8, R9")
 	a.op("DECQ CX")
 	a.op("JNZ pick_entry")
+
 	for k := range blockRows {
 		a.op("VMOVDQU64 Z%d, %d(DI)", k, k*row)
 	}
@@ -51,8 +54,8 @@ func (a *assembler) pick() {
 	a.finish()
 }
 
-// pickShared emits the scan of a table of single numbers. For every block of rows and every sixteen entries it reads sixteen
-// words of each row. A permutation brings the right word to each lane.
+// pickShared emits the constant-time lookup in a shared table. For every block of rows and every sixteen entries it loads sixteen
+// words per row, and a permutation moves the selected word to each lane.
 func (a *assembler) pickShared() {
 	const index, wanted, sixteens, one = "Z20", "Z21", "Z22", "Z23"
 	a.function("pickSharedIFMA", "dst, table, index *uint64, sixteens, rows int", 5)
@@ -64,12 +67,14 @@ func (a *assembler) pickShared() {
 	a.op("VPSRLQ $4, %s, %s", index, wanted)
 	a.op("MOVL $1, AX")
 	a.op("VPBROADCASTQ AX, %s", one)
+
 	a.label("shared_rows")
 	a.op("MOVQ sixteens+24(FP), CX")
 	a.zero(sixteens)
 	for k := range blockRows {
 		a.zero(fmt.Sprintf("Z%d", k))
 	}
+
 	a.label("shared_entries")
 	a.op("VPCMPEQQ %s, %s, K1", sixteens, wanted)
 	for k := range blockRows {
@@ -82,6 +87,7 @@ func (a *assembler) pickShared() {
 	a.op("ADDQ $%d, SI", 2*blockRows*row)
 	a.op("DECQ CX")
 	a.op("JNZ shared_entries")
+
 	for k := range blockRows {
 		a.op("VMOVDQU64 Z%d, %d(DI)", k, k*row)
 	}

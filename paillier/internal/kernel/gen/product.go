@@ -1,6 +1,6 @@
 package main
 
-// In the functions below R8 is the step c, from 0 to 2m−1. A half has m times five digits, and R10 is m. t is in R11 and advances
+// In the functions below R8 is the step c, from 0 to 2m−1. A half has 5m digits, and R10 holds m. R11 points into t and advances
 // with c. The tiles of step c have their five rows at 5I and their ten rows at 5J, with I+J = c and J even.
 
 func (a *assembler) products() {
@@ -14,8 +14,7 @@ func (a *assembler) products() {
 
 var argumentNames = map[int]string{0: "t", 8: "a", 16: "b", 24: "c", 32: "d"}
 
-// productLoop emits t = Σ of the products of pairs of arguments, each given by
-// its offset.
+// productLoop emits t = Σ x·y over pairs of arguments, which are given by their frame offsets.
 func (a *assembler) productLoop(name string, pairs [][2]int, m int, twice bool) {
 	a.op("MOVQ t+0(FP), R11")
 	a.op("MOVQ m+%d(FP), R10", m)
@@ -23,6 +22,7 @@ func (a *assembler) productLoop(name string, pairs [][2]int, m int, twice bool) 
 	for k := range 15 {
 		a.zero(column(k))
 	}
+
 	a.label(name + "_step")
 	a.comment("I from AX = max(c mod 2, c−m+2), J from BX = c−AX down, R9 = min(c/2+1, (2m−1−c)/2) tiles")
 	a.firstTile()
@@ -36,6 +36,7 @@ func (a *assembler) productLoop(name string, pairs [][2]int, m int, twice bool) 
 	a.op("CMOVQLT DX, R9")
 	a.op("TESTQ R9, R9")
 	a.op("JZ %s_done", name)
+
 	a.op("IMULQ $%d, AX", step)
 	a.op("IMULQ $%d, BX", step)
 	for i, p := range pairs {
@@ -46,6 +47,7 @@ func (a *assembler) productLoop(name string, pairs [][2]int, m int, twice bool) 
 		a.op("MOVQ R9, CX")
 		a.tiles(name+"_tile"+string(rune('0'+i)), "VMOVDQU64", row)
 	}
+
 	a.label(name + "_done")
 	for k := range 5 {
 		if twice {
@@ -53,6 +55,7 @@ func (a *assembler) productLoop(name string, pairs [][2]int, m int, twice bool) 
 		}
 		a.op("VMOVDQU64 %s, %d(R11)", column(k), k*row)
 	}
+
 	a.shift()
 	a.op("ADDQ $%d, R11", step)
 	a.op("INCQ R8")
@@ -74,9 +77,9 @@ func (a *assembler) firstTile() {
 	a.op("SUBQ AX, BX")
 }
 
-// square emits t = a². Tiles with J > I are computed once, and their columns are doubled when they are finished. Then the squares
-// of the digits are added. On the diagonal, a step of five rows meets itself. An even one also meets the other half of its block
-// of ten.
+// square emits t = a². The tiles with J > I are computed once, their columns are doubled when complete, and the squares of the
+// digits are then added. On the diagonal a step of five rows is multiplied by itself and, if it is even, also by the other half of
+// its block of ten.
 func (a *assembler) square() {
 	a.function("squareIFMA", "t, a *uint64, m int", 3)
 	a.op("MOVQ t+0(FP), R11")
@@ -85,10 +88,12 @@ func (a *assembler) square() {
 	for k := range 15 {
 		a.zero(column(k))
 	}
+
 	a.label("square_step")
 	a.squareTiles()
 	a.op("TESTQ $1, R8")
 	a.op("JNZ square_odd")
+
 	a.comment("rows 5c/2 to 5c/2+4 meet themselves, and the five behind them where c/2 is even")
 	a.op("MOVQ R8, SI")
 	a.op("IMULQ $%d, SI", step/2)
@@ -101,6 +106,7 @@ func (a *assembler) square() {
 	a.corner(5)
 	a.label("square_even")
 	a.finishSquares([][3]int{{0, 0, 0}, {0, 1, 1}, {1, 2, 0}, {1, 3, 1}, {2, 4, 0}})
+
 	a.label("square_odd")
 	a.op("LEAQ -1(R8), SI")
 	a.op("IMULQ $%d, SI", step/2)
@@ -120,6 +126,7 @@ func (a *assembler) squareTiles() {
 	a.op("SARQ $1, CX") // one less than the number of tiles; negative for none
 	a.op("ADDQ $1, CX")
 	a.op("JLE square_tiled")
+
 	a.op("IMULQ $%d, AX", step)
 	a.op("IMULQ $%d, BX", step)
 	a.op("MOVQ a+8(FP), SI")
@@ -150,6 +157,7 @@ func (a *assembler) finishSquares(squares [][3]int) {
 	for k := range 5 {
 		a.op("VPADDQ %s, %s, %s", column(k), column(k), column(k))
 	}
+
 	loaded := -1
 	for _, s := range squares {
 		if s[0] != loaded {
@@ -162,9 +170,11 @@ func (a *assembler) finishSquares(squares [][3]int) {
 			a.high(other(loaded), other(loaded), s[1]-1)
 		}
 	}
+
 	for k := range 5 {
 		a.op("VMOVDQU64 %s, %d(R11)", column(k), k*row)
 	}
+
 	a.shift()
 	a.op("ADDQ $%d, R11", step)
 	a.op("INCQ R8")

@@ -1,7 +1,8 @@
 package main
 
-// reductions emits r = (t + q·N)/R, which also stores q, and for the high half r = (t − s + q·N)/R. t has 2m steps, r, q and s
-// have m, and n is N in single words. R8 is the step c, and R11 points to column 5c of t, as in a product.
+// reductions emits the Montgomery reductions: r = (t + q·N)/R, which also stores q, and r = (t − s + q·N)/R for the high half. t
+// has 2m steps, r, q and s have m, and n holds N with one word per digit. R8 is the step c, and R11 points to column 5c of t, as in
+// a product.
 func (a *assembler) reductions() {
 	a.reduction("reduceIFMA", "r, t, n *uint64, m int, inverse uint64, q *uint64", 6, false)
 	a.reduction("reduceHighIFMA", "r, t, n *uint64, m int, inverse uint64, q, s *uint64", 7, true)
@@ -38,6 +39,7 @@ func (a *assembler) reduction(name, arguments string, count int, subtract bool) 
 	a.op("MOVQ R8, BX")
 	a.op("SUBQ AX, BX")
 	a.tilesOfQuotient(name + "_below")
+
 	a.label(name + "_digits")
 	a.quotientDigits()
 	a.shift()
@@ -54,9 +56,11 @@ func (a *assembler) reduction(name, arguments string, count int, subtract bool) 
 	a.finish()
 }
 
-// result emits the code after the digits of q: the remaining columns are summed, and stored with normal digits.
+// result emits the second half of a reduction, after q is known: it sums the remaining columns and stores them as normalised
+// digits.
 func (a *assembler) result(name string) {
 	a.zero(carry)
+
 	a.label(name + "_result")
 	for k := 10; k < 15; k++ {
 		a.loadColumn(k, false)
@@ -71,6 +75,7 @@ func (a *assembler) result(name string) {
 	a.op("ADDQ $2, AX")
 	a.op("LEAQ -2(R10), BX")
 	a.tilesOfQuotient(name + "_above")
+
 	a.label(name + "_normal")
 	for k := range 5 {
 		a.op("VPADDQ %s, %s, %s", carry, column(k), spare)
@@ -78,6 +83,7 @@ func (a *assembler) result(name string) {
 		a.op("VPANDQ %s, %s, %s", mask, spare, spare)
 		a.op("VMOVDQU64 %s, %d(R12)", spare, k*row)
 	}
+
 	a.shift()
 	a.op("ADDQ $%d, R11", step)
 	a.op("ADDQ $%d, R12", step)
@@ -105,16 +111,17 @@ func (a *assembler) tilesOfQuotient(name string) {
 	a.tiles(name, "VPBROADCASTQ", digit)
 }
 
-// quotientDigits finds the five digits of q that make the lowest columns 0, and multiplies them by the lowest ten digits of N.
+// quotientDigits emits the five digits of q that cancel the lowest columns, and their products with the lowest ten digits of N.
 //
-// With u = column + carry, the digit is q = u·inverse mod 2^52, and u + low(q·n₀) is a multiple of 2^52. So the carry is u/2^52
-// rounded up, and that product is not computed. The next digit waits for low(q·n₁) and, on a second path, for high(q·n₀). This
-// takes nine cycles a digit, in which the products of the digit before are computed.
+// With u = column + carry, the digit is q = u·inverse mod 2^52, and u + low(q·n₀) is a multiple of 2^52. The carry is therefore
+// u/2^52 rounded up, and that product is not computed. The next digit depends on low(q·n₁) and, in parallel, on high(q·n₀). That
+// takes nine cycles per digit, which overlap with the remaining products of the previous digit.
 func (a *assembler) quotientDigits() {
 	a.op("MOVQ n+16(FP), DI")
 	for j := range 10 {
 		a.op("VPBROADCASTQ %d(DI), %s", j*digit, factor(j))
 	}
+
 	for i := range 5 {
 		q := other(i)
 		a.zero(q)
@@ -132,7 +139,7 @@ func (a *assembler) quotientDigits() {
 	a.restOfDigit(4)
 }
 
-// restOfDigit adds the products of quotient digit i for which the next digit does not wait.
+// restOfDigit emits the products of quotient digit i on which the next digit does not depend.
 func (a *assembler) restOfDigit(i int) {
 	for j := 2; j < 10; j++ {
 		a.low(factor(j), other(i), i+j)

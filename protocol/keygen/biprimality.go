@@ -7,16 +7,16 @@ import (
 	"consilium/paillier"
 )
 
-// test is one or several repetitions of the test of some candidates.
+// test records one or more repetitions of the biprimality test for some candidates.
 type test struct {
 	candidates []int
-	bases      [][]*big.Int // by place in candidates
-	values     [][]byte     // by party: its powers, one after another
+	bases      [][]*big.Int // by index into candidates, then by repetition
+	values     [][]byte     // by party: its concatenated powers
 }
 
-// base returns the g of a repetition: a number with Jacobi symbol 1 that no party can choose. With another symbol, half of all
-// products of two primes would not pass.
-func base(transcript []byte, n *big.Int, repetition int) *big.Int {
+// testBase derives the base g of one repetition from the transcript, so that no party can choose it. Its Jacobi symbol must be 1,
+// or a biprime could fail the test.
+func testBase(transcript []byte, n *big.Int, repetition int) *big.Int {
 	s := newStream("consilium/keygen/1/base", transcript, n.Bytes(), []byte{byte(repetition)})
 	for {
 		g := s.integer((n.BitLen() + 128 + 7) / 8 * 8)
@@ -27,24 +27,25 @@ func base(transcript []byte, n *big.Int, repetition int) *big.Int {
 }
 
 // exponent returns a party's exponent: (pᵢ+qᵢ)/4, or (N+1−pᵢ−qᵢ)/4 for the leader. Its length in bytes is public.
-func (l *layout) exponent(n *big.Int, p parts, leads bool) []byte {
+func (l *layout) exponent(n *big.Int, p summands, isLeader bool) []byte {
 	sum := new(big.Int).Add(p.p, p.q)
 	size := l.bits/16 + 1
-	if leads {
+	if isLeader {
 		sum.Sub(new(big.Int).Add(n, one), sum)
 		size = l.bits / 8
 	}
 	return sum.Rsh(sum, 2).FillBytes(make([]byte, size))
 }
 
-// powers returns what a party sends in a test.
-func (b *batch) powers(s *seeds, t test, leads bool) []byte {
+// powers returns a party's message in a test: every base raised to its secret exponent.
+func (b *batch) powers(s *seeds, t test, isLeader bool) []byte {
 	moduli, exponents := make([]*big.Int, len(t.candidates)), make([][]byte, len(t.candidates))
 	for i, candidate := range t.candidates {
 		moduli[i] = b.moduli[candidate]
-		own, _ := b.partsOf(s.at(b.places(b.picks, candidate)), leads)
-		exponents[i] = b.exponent(moduli[i], own, leads)
+		own, _ := b.summandsOf(s.at(b.seedIndexes(b.picks, candidate)), isLeader)
+		exponents[i] = b.exponent(moduli[i], own, isLeader)
 	}
+
 	var out []byte
 	for _, values := range paillier.PowersModulo(moduli, t.bases, exponents) {
 		for _, v := range values {
@@ -54,8 +55,8 @@ func (b *batch) powers(s *seeds, t test, leads bool) []byte {
 	return out
 }
 
-// biprimal reports whether the parties' powers multiply to ±1. That is so if the leader's is ± the product of the others'. values
-// are by party.
+// biprimal reports whether g^((N+1−p−q)/4) = ±1 mod N, that is, whether the leader's power is ± the product of the other parties'
+// powers. values is indexed by party.
 func biprimal(n *big.Int, values []*big.Int, leader int) bool {
 	product := big.NewInt(1)
 	for party := 1; party < len(values); party++ {
@@ -63,53 +64,58 @@ func biprimal(n *big.Int, values []*big.Int, leader int) bool {
 			product.Mod(product.Mul(product, values[party]), n)
 		}
 	}
+
 	if product.Cmp(values[leader]) == 0 {
 		return true
 	}
 	return product.Add(product, values[leader]).Cmp(n) == 0
 }
 
-// test tests candidates. Those that fail a repetition become composite.
+// test runs the biprimality test repetitions times on each candidate, and marks those that fail as composite.
 func (b *batch) test(candidates []int, repetitions int) error {
 	if len(candidates) == 0 {
 		return nil
 	}
-	b.talk.step = "test"
-	leads := leader(b.number, b.parties)
+
+	b.net.step = "test"
+	lead := leader(b.number, b.parties)
 	t := test{candidates: candidates}
 	for _, candidate := range candidates {
 		var bases []*big.Int
 		for r := range repetitions {
-			bases = append(bases, base(b.talk.heard[:], b.moduli[candidate], r))
+			bases = append(bases, testBase(b.net.transcript[:], b.moduli[candidate], r))
 		}
 		t.bases = append(t.bases, bases)
 	}
+
 	var err error
-	if t.values, err = b.talk.reveal(b.powers(b.own, t, leads == b.talk.self())); err != nil {
+	if t.values, err = b.net.commitAndReveal(b.powers(b.own, t, lead == b.net.self())); err != nil {
 		return err
 	}
 	b.tests = append(b.tests, t)
+
 	values := make([][]*big.Int, b.parties+1)
 	for party := 1; party <= b.parties; party++ {
-		if values[party], err = b.unitsOf(t, t.values[party]); err != nil {
-			return &CheatError{party, b.talk.step, err.Error()}
+		if values[party], err = b.decodePowers(t, t.values[party]); err != nil {
+			return &CheatError{party, b.net.step, err.Error()}
 		}
 	}
+
 	column := make([]*big.Int, b.parties+1)
 	for i := range len(candidates) * repetitions {
 		for party := 1; party <= b.parties; party++ {
 			column[party] = values[party][i]
 		}
 		candidate := candidates[i/repetitions]
-		if !biprimal(b.moduli[candidate], column, leads) {
+		if !biprimal(b.moduli[candidate], column, lead) {
 			b.status[candidate] = composite
 		}
 	}
 	return nil
 }
 
-// unitsOf reads a party's powers. All must be units: two parties that send 0 would make any N pass.
-func (b *batch) unitsOf(t test, data []byte) ([]*big.Int, error) {
+// decodePowers decodes a party's powers. All must be units, or two parties could make any N pass by sending 0.
+func (b *batch) decodePowers(t test, data []byte) ([]*big.Int, error) {
 	size, at := b.bits/8, 0
 	var out []*big.Int
 	for i, candidate := range t.candidates {
@@ -121,6 +127,7 @@ func (b *batch) unitsOf(t test, data []byte) ([]*big.Int, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		product := big.NewInt(1)
 		for _, v := range numbers {
 			product.Mod(product.Mul(product, v), n)
@@ -128,39 +135,43 @@ func (b *batch) unitsOf(t test, data []byte) ([]*big.Int, error) {
 		if new(big.Int).GCD(nil, nil, product, n).Cmp(one) != 0 {
 			return nil, fmt.Errorf("a power for candidate %d is no unit", candidate)
 		}
+
 		at += count * size
 		out = append(out, numbers...)
 	}
+
 	if at != len(data) {
 		return nil, fmt.Errorf("%d bytes instead of %d", len(data), at)
 	}
 	return out, nil
 }
 
-// with returns the candidates with a status.
-func (b *batch) with(s status) []int {
+// withStatus returns the candidates that have status s.
+func (b *batch) withStatus(s status) []int {
 	var out []int
-	for candidate, its := range b.status {
-		if its == s {
+	for candidate, got := range b.status {
+		if got == s {
 			out = append(out, candidate)
 		}
 	}
 	return out
 }
 
-// choose runs the tests. It returns the candidate that passed all, or −1.
+// choose tests every candidate once and the survivors fully. It returns the first that passes, or −1.
 func (b *batch) choose() (int, error) {
-	if err := b.test(b.with(untested), 1); err != nil {
+	if err := b.test(b.withStatus(untested), 1); err != nil {
 		return 0, err
 	}
-	finalists := b.with(untested)
+
+	finalists := b.withStatus(untested)
 	if err := b.test(finalists, repetitions); err != nil {
 		return 0, err
 	}
-	for _, candidate := range b.with(untested) {
+
+	for _, candidate := range b.withStatus(untested) {
 		b.status[candidate] = passed
 	}
-	if good := b.with(passed); len(good) > 0 {
+	if good := b.withStatus(passed); len(good) > 0 {
 		return good[0], nil
 	}
 	return -1, nil

@@ -5,8 +5,8 @@ import (
 	"math/bits"
 )
 
-// wordRing is arithmetic modulo an odd m < 2⁶² that is a product of primes above MaxHolders. Its time does not depend on the
-// numbers. Points 1…16 differ by units there, so Shamir's sharing works as in a field.
+// wordRing is constant-time arithmetic modulo an odd m < 2⁶² that is a product of primes above MaxHolders. The differences of the
+// points 1…16 are units, so Shamir sharing works as in a field.
 type wordRing struct {
 	m       uint64
 	inverse uint64 // 1/m mod 2⁶⁴
@@ -15,10 +15,11 @@ type wordRing struct {
 }
 
 func newWordRing(m uint64) wordRing {
-	inverse := m // right modulo 8; each step doubles the correct bits
+	inverse := m // correct modulo 8; each Newton step doubles the number of correct bits
 	for range 5 {
 		inverse *= 2 - m*inverse
 	}
+
 	_, r := bits.Div64(1, 0, m) // 2⁶⁴ mod m; m is public
 	hi, lo := bits.Mul64(r, r)
 	_, square := bits.Div64(hi, lo, m)
@@ -42,7 +43,7 @@ func (r wordRing) add(a, b uint64) uint64 {
 	return d + r.m&-borrow
 }
 
-// draw makes a number from 16 random bytes, within 2⁻⁶⁰ of uniform.
+// draw returns an element from 16 bytes of s, within statistical distance 2⁻⁶⁰ of uniform.
 func (r wordRing) draw(s *stream) uint64 {
 	hi, lo := s.word(), s.word()
 	return r.reduce(hi&r.mask, lo)
@@ -57,7 +58,7 @@ func (r wordRing) evaluate(coefficients []uint64, x int) uint64 {
 	return value
 }
 
-// lagrangeAt returns the coefficients that give the value at x from the values at 1…count.
+// lagrangeAt returns the Lagrange coefficients for evaluating at x from the points 1…count.
 func (r wordRing) lagrangeAt(x, count int) []uint64 {
 	m := new(big.Int).SetUint64(r.m)
 	out := make([]uint64, count)
@@ -67,8 +68,7 @@ func (r wordRing) lagrangeAt(x, count int) []uint64 {
 	return out
 }
 
-// lagrangeModulo returns the coefficients that give, modulo m, a polynomial's value at x. They apply to its values at points, of
-// which there are as many as coefficients.
+// lagrangeModulo returns the Lagrange coefficients modulo m for evaluating at x from the given points.
 func lagrangeModulo(m *big.Int, x int, points []int) []*big.Int {
 	out := make([]*big.Int, len(points))
 	for k, i := range points {

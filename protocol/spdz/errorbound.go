@@ -6,20 +6,22 @@ import (
 	"consilium/model"
 )
 
-// Entry-wise error bounds of a training grow with every step, since they ignore that gradient descent contracts. Without hidden
-// layers that can be used. With weights w and w+δ, a step ends at w' and w' + (I − η/m·XᵀDX − ηλI)·δ + noise. D has slopes of the
-// output between both predictions.
+// Entrywise error bounds grow with every training step, because they ignore that gradient descent is a contraction. Without hidden
+// layers a bound on the Euclidean norm of the error can use that. If a step takes w to w', it takes w+δ to
+// w' + (I − η/m·XᵀDX − ηλI)·δ plus its own rounding error, where the diagonal D holds slopes of the output activation between the
+// two predictions.
 
 // rateError is the largest relative rounding error of the learning rate (see rateBits).
 const rateError = 1.0 / (1 << 7)
 
-// contracts reports whether the output has slopes everywhere, and there is no hidden layer.
-func (r *trainer) contracts() bool {
+// hasContractionBound reports whether that bound applies: the network has no hidden layer, and its output is differentiable.
+func (r *trainer) hasContractionBound() bool {
 	return len(r.Hidden) == 0 && !r.Output.Clip && !r.Output.Rectifier
 }
 
-// stepWithSpread takes a step in the clear. The noise is the error that the step makes with exact weights.
-func (r *trainer) stepWithSpread(x, y *Secret) error {
+// stepWithErrorBound takes a step in the clear from weights treated as exact, and then updates the bound on the norm of their
+// error.
+func (r *trainer) stepWithErrorBound(x, y *Secret) error {
 	before := r.weights[0]
 	exact := *before
 	exact.err = make([]float64, len(before.err))
@@ -27,32 +29,34 @@ func (r *trainer) stepWithSpread(x, y *Secret) error {
 	if err := r.descend(x, y); err != nil {
 		return err
 	}
-	r.spread = r.contraction(x, before)*r.spread + r.noise(x)
+
+	r.errorNorm = r.contraction(x, before)*r.errorNorm + r.stepError(x)
 	for i := range r.weights[0].err {
-		r.weights[0].err[i] = r.spread
+		r.weights[0].err[i] = r.errorNorm
 	}
 	return nil
 }
 
-// noise bounds the length of the error that a step makes with exact weights. It is η/m·‖X‖ times the length of the errors of its
-// predictions.
-func (r *trainer) noise(x *Secret) float64 {
+// stepError bounds the norm of the error of one step from exact weights: η/m·‖X‖ times the norm of the errors of the predictions,
+// plus the truncation error.
+func (r *trainer) stepError(x *Secret) float64 {
 	d := x.Cols
 	squares, predictions := make([]float64, d*d), 0.0
 	for i := range x.Rows {
-		predictions += r.predicted[i] * r.predicted[i]
+		predictions += r.predictionErrors[i] * r.predictionErrors[i]
 		for j := range d {
 			for k := range d {
 				squares[j*d+k] += x.value(i*d+j) * x.value(i*d+k)
 			}
 		}
 	}
+
 	rounded := r.engine.TruncationError(r.weights[0].Bits) * math.Sqrt(float64(d))
 	return (1+rateError)*r.Rate/float64(x.Rows)*math.Sqrt(largestEigenvalue(squares, d)*predictions) + rounded
 }
 
-// contraction bounds the length of (I − η/m·XᵀDX − ηλI)·δ by that of δ. D's entries lie between two diagonals. The matrix falls
-// with D, so it lies between two matrices. No eigenvalue is above the largest of one, or below the smallest of the other.
+// contraction bounds the spectral norm of I − η/m·XᵀDX − ηλI. The matrix decreases with D in the Loewner order, so its eigenvalues
+// lie between those for the smallest and for the largest possible D.
 func (r *trainer) contraction(x, w *Secret) float64 {
 	d, rate := x.Cols, r.Rate/float64(x.Rows)
 	flat, steep := make([]float64, d*d), make([]float64, d*d)
@@ -63,7 +67,8 @@ func (r *trainer) contraction(x, w *Secret) float64 {
 			z += x.value(i*d+j) * w.value(j)
 			square += x.value(i*d+j) * x.value(i*d+j)
 		}
-		off := math.Sqrt(square) * r.spread
+
+		off := math.Sqrt(square) * r.errorNorm
 		slope, curvature := r.Output.slopeAt(z, off, maxCurvature)
 		within := curvature*off + rateError*(math.Abs(slope)+curvature*off)
 		for j := range d {
@@ -74,6 +79,7 @@ func (r *trainer) contraction(x, w *Secret) float64 {
 			}
 		}
 	}
+
 	for j := range d {
 		decay := r.Rate * r.L2 * (1 - rateError)
 		if j == 0 {
@@ -85,39 +91,40 @@ func (r *trainer) contraction(x, w *Secret) float64 {
 	return max(largestEigenvalue(flat, d), largestEigenvalue(steep, d))
 }
 
-// slopeAt returns the slope of the activation at z, and a bound for its change within the given distance. It uses the second
-// derivative at z, and the largest third, or, inside the interval, maxCurvature.
+// slopeAt returns the derivative of the activation at z, and a bound on its second derivative within the given distance of z. The
+// bound comes from the second derivative at z and a bound on the third, or from maxCurvature inside the interval.
 func (a Activation) slopeAt(z, within, maxCurvature float64) (slope, curvature float64) {
-	if a.identity() {
+	if a.isIdentity() {
 		return 1, 0
 	}
 	_, slope = a.Polynomial.At(z)
 	reach := (math.Abs(z) + within) / a.Polynomial.Interval
-	second, third := bends(a.Polynomial, z/a.Polynomial.Interval, reach)
+	second, third := higherDerivatives(a.Polynomial, z/a.Polynomial.Interval, reach)
 	if curvature = math.Abs(second) + third*within; reach <= 1 {
 		curvature = min(curvature, maxCurvature)
 	}
 	return slope, curvature
 }
 
-// maxCurvature bounds the second derivative within the interval. It takes the largest at many points, and adds what the third can add
-// between two of them.
+// maxCurvature bounds the absolute second derivative on the interval: its maximum on a grid, plus what the third derivative can add
+// between grid points.
 func (a Activation) maxCurvature() float64 {
-	if a.identity() {
+	if a.isIdentity() {
 		return 0
 	}
+
 	const points = 1 << 13
 	largest, third := 0.0, 0.0
 	for i := range points + 1 {
 		var second float64
-		second, third = bends(a.Polynomial, 2*float64(i)/points-1, 1)
+		second, third = higherDerivatives(a.Polynomial, 2*float64(i)/points-1, 1)
 		largest = max(largest, math.Abs(second))
 	}
 	return largest + third*a.Polynomial.Interval/points
 }
 
-// bends returns the second derivative of a polynomial at t, and a bound for the third up to reach.
-func bends(p model.Polynomial, t, reach float64) (second, third float64) {
+// higherDerivatives returns the second derivative of p at t, and a bound on the third for |t| ≤ reach, both with respect to x.
+func higherDerivatives(p model.Polynomial, t, reach float64) (second, third float64) {
 	for k := len(p.Coefficients) - 1; k >= 2; k-- {
 		c := float64(k*(k-1)) * p.Coefficients[k]
 		second = second*t + c
@@ -129,8 +136,8 @@ func bends(p model.Polynomial, t, reach float64) (second, third float64) {
 	return second / square, third / (square * p.Interval)
 }
 
-// largestEigenvalue returns a tight upper bound for the magnitudes of a symmetric matrix's eigenvalues. It uses the trace of a
-// high power: |λ| ≤ (Σλ^(2p))^(1/2p).
+// largestEigenvalue returns a tight upper bound on the spectral radius of a symmetric d×d matrix, from the trace of a high power:
+// |λ| ≤ (Σλ^(2p))^(1/2p).
 func largestEigenvalue(m []float64, d int) float64 {
 	const doublings = 10 // p = 2⁹: d^(1/1024) is a factor of 1.003 for d = 14
 	scale, power := 1.0, m
@@ -142,6 +149,7 @@ func largestEigenvalue(m []float64, d int) float64 {
 		if norm == 0 {
 			return 0
 		}
+
 		next := make([]float64, d*d)
 		for i := range d {
 			for j := range d {
@@ -153,6 +161,7 @@ func largestEigenvalue(m []float64, d int) float64 {
 		scale *= math.Pow(norm, math.Ldexp(1, -k))
 		power = next
 	}
+
 	trace := 0.0
 	for i := range d {
 		trace += power[i*d+i]

@@ -34,7 +34,7 @@ func TestPromises(t *testing.T) {
 			require.NoError(t, e.Promise(x, x.Part(0, 1)))
 			half := e.Constant(1, 1, e.Fraction, []float64{0.5})
 			product := func() (float64, error) {
-				y, err := e.one(e.Hadamard(x.Part(0, 1), half))
+				y, err := e.reduceOne(e.Hadamard(x.Part(0, 1), half))
 				if err != nil {
 					return 0, err
 				}
@@ -132,7 +132,7 @@ func shareBeyond(e *Engine, rows, cols int, values []float64) (*Secret, error) {
 	var secrets []wide.Element
 	for _, v := range values {
 		if e.self == 1 {
-			secrets = append(secrets, fixed(v, e.Fraction))
+			secrets = append(secrets, toFixed(v, e.Fraction))
 		}
 	}
 	list, err := e.inputElements(shapes, secrets, e.Fraction, 1)
@@ -149,7 +149,7 @@ func TestRatesAreNotZero(t *testing.T) {
 	r := &trainer{engine: e}
 	for _, rate := range []float64{1.0 / 256, 1.0 / 3, 0.001, 4, 24} {
 		for bits := 20; bits < 70; bits++ {
-			if fixed(rate, r.rateBits(&Product{bits: bits, reach: 1000}, rate, 16)).IsZero() {
+			if toFixed(rate, r.rateBits(&Product{bits: bits, reach: 1000}, rate, 16)).IsZero() {
 				t.Errorf("a rate of %v has no bit left beside %d", rate, bits)
 			}
 		}
