@@ -2,7 +2,9 @@ package model
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 
 	"consilium/internal/base/strict"
@@ -112,6 +114,21 @@ type Training struct {
 	Rate        float64 `toml:"rate"`         // step length on standardised features, > 0
 	LocalEpochs int     `toml:"local_epochs"` // steps of a hospital within one round of fedavg; the default is 1
 	L2          float64 `toml:"l2"`           // penalty l2/2·Σw² on the mean loss, intercept excepted, at least 0
+
+	// LocalSteps and Decay are the names that other trainings have for the last two keys. ParseTask moves their values there.
+	LocalSteps int     `toml:"local_steps,omitzero" json:",omitempty"`
+	Decay      float64 `toml:"decay,omitzero" json:",omitempty"`
+}
+
+// settleNames moves the values of LocalSteps and Decay to LocalEpochs and L2.
+func (t *Training) settleNames() error {
+	if t.LocalSteps != 0 && t.LocalEpochs != 1 || t.Decay != 0 && t.L2 != 0 {
+		return errors.New("in [training], local_steps is the same key as local_epochs, and decay as l2: write one of each")
+	}
+
+	t.LocalEpochs, t.L2 = cmp.Or(t.LocalSteps, t.LocalEpochs), cmp.Or(t.Decay, t.L2)
+	t.LocalSteps, t.Decay = 0, 0
+	return nil
 }
 
 // FixedPoint says how numbers become integers; see [Codec].
@@ -148,7 +165,7 @@ func ParseTask(name string, data []byte) (*Task, error) {
 	if err := strict.TOML(data, &t); err != nil {
 		return nil, fmt.Errorf("parse task %s: %w", name, err)
 	}
-	if err := t.Validate(); err != nil {
+	if err := cmp.Or(t.Training.settleNames(), t.Validate()); err != nil {
 		return nil, fmt.Errorf("parse task %s: %w", name, err)
 	}
 	t.Hash = sha256.Sum256(data)
