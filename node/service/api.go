@@ -320,6 +320,7 @@ func (s *Service) named(ctx context.Context, name string) (p *proposal.Study, er
 
 // Propose proposes a study to the other hospitals, and approves it here: the person who proposes it has read it.
 func (s *Service) Propose(ctx context.Context, w Wanted) (*Shown, error) {
+	s.settleInitial(w.Files)
 	if err := s.settleStart(ctx, w.Files); err != nil {
 		return nil, wrong(err)
 	}

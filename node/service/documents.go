@@ -154,7 +154,7 @@ func (c *Client) SendDocuments(ctx context.Context, file string) (lacks []string
 		}
 		err = errors.Join(err, wrong)
 	}
-	return s.Lacks(), errors.Join(err, c.sendBlobs(ctx, s.Folder(), s.Blobs()))
+	return s.Lacks(), errors.Join(err, c.sendBlobs(ctx, s.Folder(), blobsToSend(s)))
 }
 
 // understood refuses a study with keys that some hospitals' programs do not know: these would ignore the study.

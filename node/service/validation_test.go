@@ -65,6 +65,27 @@ func TestAModelTravelsAndIsValidated(t *testing.T) {
 	}
 }
 
+func TestAProgramIsProposedWithoutItsUntrainedModel(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	f := newFederation(t, 3)
+	folder, bundle := f.packProgram(), &trainer.Bundle{}
+	cfg := trainer.Config{Place: trainer.Place{Command: trainertest.Command(), Folder: t.TempDir()}}
+	require.NoError(t, trainer.Inspect(t.Context(), cfg, bundle, trainer.Start{Settings: map[string]any{"values": 20_000}}))
+	require.NoError(t, bundle.SaveInitial(filepath.Join(t.TempDir(), "program.toml")))
+	require.NoError(t, os.WriteFile(filepath.Join(folder, "program.toml"), bundle.Encode(), 0o600))
+
+	hash := f.runProgram(folder, "rounds = 1\n", "[program.settings]\nvalues = 20000\n")
+	f.look(1, hash, func(l *Listed) bool { return l.Results != "" })
+
+	shown, err := NewClient(f.Homes[1]).Show(t.Context(), hash, "")
+	require.NoError(t, err)
+	if !strings.Contains(shown.Text, "The untrained model does not come with this study.") {
+		t.Error(shown.Text)
+	}
+}
+
 func TestStatusAndMetricsShowAFailingProgram(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()

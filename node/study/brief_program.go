@@ -39,6 +39,10 @@ func (s *Study) briefPlan(plan *trainer.Plan, smallest int, b *Brief) {
 		warnings = append(warnings, fmt.Sprintf("rounds = 0 stands for the default, so this study trains for %d rounds.", plan.Rounds),
 			"To evaluate a model without training it, write validate = true below [program].")
 	}
+	if plan.Values == "" && plan.Initial == nil && s.Start == "" {
+		warnings = append(warnings, "The untrained model does not come with this study. "+
+			"A hospital whose program makes another one cannot take part.")
+	}
 	if warnings != nil {
 		b.Exact = append(b.Exact, Fact{"Warning", warnings})
 	}
