@@ -80,8 +80,8 @@ func (p *Plan) layout(s state) (step string, blocks []block) {
 	}
 
 	shortened := p.flagBlock(sectionShortened, func(t *trained) bool { return t.shortened }) // encoding the change finds that out
-	blocks = []block{p.examplesBlock(s), p.hospitalsBlock(), p.denominatorBlock(s), p.changeBlock(s), shortened, p.normBlock(s), p.rmsBlock(s)}
-	return StepTrain, append(blocks, p.pointBlock(s), p.flagsBlock(s))
+	blocks = []block{p.examplesBlock(s), p.hospitalsBlock(), p.denominatorBlock(s), p.changeBlock(s), shortened}
+	return StepTrain, append(blocks, p.normBlock(s), p.rmsBlock(s), p.pointBlock(s), p.flagsBlock(s))
 }
 
 // trains reports whether the program trains in the step after a state. It does when it is asked for its examples, too.

@@ -117,7 +117,8 @@ def _answer(learner: Learner, task: training.Task, joint: dict[str, np.ndarray])
         task.fail("the gradient is not finite: look for missing or extreme inputs, or lower the rate")
         return
 
-    task.answer(list(arrays.values()), len(learner.learn) - len(learner.learn.unreadable), evaluation.tested, _by_outcome(evaluation.values),
+    examples = len(learner.learn) - len(learner.learn.unreadable)
+    task.answer(list(arrays.values()), examples, evaluation.tested, _by_outcome(evaluation.values),
                 denominators=evaluation.denominators, unreadable=len(learner.learn.unreadable) + len(learner.test.unreadable), **fields)
 
 
