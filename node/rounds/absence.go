@@ -15,7 +15,7 @@ import (
 )
 
 // Absence is a run of consecutive rounds whose aggregates lack one hospital's update. All hospitals agree on the absences of a
-// study, including the hospital that was offline. Only in a study of a task does each know just what it has witnessed.
+// study, including the hospital that was offline. The exception is a study of a task, where each knows only what it has witnessed.
 type Absence struct {
 	Party protocol.Party
 	From  uint64 // the first of these rounds
@@ -63,7 +63,7 @@ func (s Step) missingFrom(o protocol.Outcome, p position) protocol.Set {
 	return p.stillAbsent().Or(s.contributors).Minus(protocol.NewSet(o.Included...))
 }
 
-// finalAbsences returns those of a study that has finished.
+// finalAbsences returns the absences of a study that has finished.
 func (n *Node) finalAbsences() []Absence {
 	if n.cfg.Study.Kind() != study.Task {
 		return n.absences
@@ -76,8 +76,9 @@ func (n *Node) finalAbsences() []Absence {
 	return witnessedAbsences(history, n.hospital.Self, n.hospital.Parties())
 }
 
-// witnessedAbsences reads absences from the history of the rounds that this hospital finished. It was itself missing from the
-// rounds that it skipped, except perhaps from the first, in which it may have posted its update before it went offline.
+// witnessedAbsences reconstructs the absences of a task from the history of the rounds that this hospital finished. They cannot be
+// part of the position, whose encoding is shared with release 0.2.0. This hospital was itself missing from the rounds that it
+// skipped, except perhaps from the first, in which it may have posted its update before it went offline.
 func witnessedAbsences(history []byte, self protocol.Party, parties int) []Absence {
 	var p position
 	for line := range bytes.Lines(history) {
@@ -113,7 +114,7 @@ func appendAbsences(b []byte, all []Absence) []byte {
 	return b
 }
 
-// cutAbsences decodes what appendAbsences wrote for a list that is not empty, and returns the bytes after it.
+// cutAbsences decodes a non-empty list that appendAbsences wrote, and returns the remaining bytes.
 func cutAbsences(data []byte) (all []Absence, rest []byte, err error) {
 	invalid := errors.New("a state with an invalid list of absences")
 	if len(data) < 4 {

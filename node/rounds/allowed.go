@@ -12,15 +12,16 @@ import (
 	"consilium/node/study"
 )
 
-// Allowed refuses a study whose first sum this hospital would never help to open, because of earlier ones: others would wait
-// for it in vain. w is nil where a program trains.
+// Allowed returns a *SetError if earlier sums leave no admissible set for the study's first sum. Such a study is refused early,
+// since the others would wait for this hospital in vain. w is nil for a study with a training program.
 func (s *Sums) Allowed(w Work) error {
 	if s.study.Kind().OnShares() {
-		return s.admitAll()
+		return s.checkFullSet()
 	}
-	if err := s.recall(); err != nil {
+	if err := s.loadPast(); err != nil {
 		return err
 	}
+
 	smallest := s.study.SmallestSet
 	if w != nil {
 		state, err := w.Start()
@@ -33,62 +34,66 @@ func (s *Sums) Allowed(w Work) error {
 		}
 		smallest = max(smallest, step.Smallest)
 	}
-	if s.makeRule(atFirst, smallest); s.rule.never != nil {
-		return s.rule.never
+
+	if s.makeRule(atFirst, smallest); s.rule.impossible != nil {
+		return s.rule.impossible
 	}
 	return nil
 }
 
-// EarlierSet names the hospitals in a first sum over a hospital's table. Other hospitals get nothing else from its memory.
+// EarlierSet is the set of hospitals in an earlier first sum over a hospital's table. It is all that other hospitals learn about
+// that sum.
 type EarlierSet struct {
 	Time    time.Time      `json:"time"`
 	Members []store.Member `json:"members"`
-	Missing []store.Member `json:"missing,omitempty"` // the others of the roster of then
+	Missing []store.Member `json:"missing,omitempty"` // the other members of the roster at that time
 }
 
-// mostSets bounds the sets that a hospital sends, and reads. Nearly all sums over a table have one set.
-const mostSets = 32
+// maxSets limits the sets that a hospital sends or reads. Nearly all sums over a table have the same set.
+const maxSets = 32
 
-// EarlierSets returns those of the latest first sums over a table, each once. name and file are those of [OpenSums].
+// EarlierSets returns the distinct sets of the latest first sums over a table. name and file are as for [OpenSums].
 func EarlierSets(home, name, file string) (all []EarlierSet, err error) {
 	s := &Sums{home: home}
 	if s.table, err = filepath.Abs(name); err != nil {
 		return nil, err
 	}
 	s.content = sync.OnceValues(func() (string, error) { return hashOf(file) })
-	if err := s.recall(); err != nil {
+	if err := s.loadPast(); err != nil {
 		return nil, err
 	}
+
 	for _, p := range slices.Backward(s.past) {
 		known := func(e EarlierSet) bool {
 			return slices.Equal(e.Members, p.Members) && slices.Equal(e.Missing, p.Missing)
 		}
-		if sameModel(p.At, atFirst) && len(all) < mostSets && !slices.ContainsFunc(all, known) {
+		if sameModel(p.At, atFirst) && len(all) < maxSets && !slices.ContainsFunc(all, known) {
 			all = append(all, EarlierSet{p.Time, p.Members, p.Missing})
 		}
 	}
 	return all, nil
 }
 
-// AllowedBy refuses a study whose first sum a hospital with these sets would never help to open.
+// AllowedBy is like [Sums.Allowed] for another hospital, given that hospital's earlier sets.
 func AllowedBy(r *roster.Roster, s *study.Study, sets []EarlierSet) error {
 	sums := &Sums{study: s, members: membersOf(r)}
-	for _, set := range sets[:min(len(sets), mostSets)] {
+	for _, set := range sets[:min(len(sets), maxSets)] {
 		if slices.ContainsFunc(set.Members, func(m store.Member) bool { return roster.CheckName(m.Name) != nil }) {
-			continue // people read these names
+			continue // the names come from a peer, and end up in an error's text
 		}
 		sums.past = append(sums.past, store.Sum{Time: set.Time, At: atFirst, Members: set.Members, Missing: set.Missing})
 	}
+
 	if s.Kind().OnShares() {
-		return sums.admitsAll()
+		return sums.checkFullSetLoaded()
 	}
-	if sums.makeRule(atFirst, s.SmallestSet); sums.rule.never != nil {
-		return sums.rule.never
+	if sums.makeRule(atFirst, s.SmallestSet); sums.rule.impossible != nil {
+		return sums.rule.impossible
 	}
 	return nil
 }
 
-// membersOf returns those of a roster, in its order.
+// membersOf returns the members of a roster, in its order.
 func membersOf(r *roster.Roster) (all []store.Member) {
 	for _, m := range r.Members {
 		all = append(all, store.Member{Key: identity.Fingerprint(m.PublicKey()), Name: m.Name})

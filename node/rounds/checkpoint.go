@@ -26,8 +26,8 @@ const (
 	maxEntries     = 64        // bounds the time of a replay where sums are short
 )
 
-// logging is a Work whose sums are logged. Its Apply is called again for a sum that is replayed.
-type logging interface{ logsSums() }
+// sumLogger marks a Work whose sums are logged. Its Apply must be a pure function, because a replay calls it again.
+type sumLogger interface{ logsSums() }
 
 func (External) logsSums() {}
 
@@ -40,16 +40,16 @@ type unsaved struct {
 	entries    [][]byte  // of the rounds just before the position
 }
 
-// whole returns what has to be saved to make a position a checkpoint.
-func whole(p position) unsaved { return unsaved{checkpoint: &p} }
+// asCheckpoint returns what has to be saved to make a position a checkpoint.
+func asCheckpoint(p position) unsaved { return unsaved{checkpoint: &p} }
 
 // logOrCheckpoint decides how to save the position after the present round, whose sum may be nil. The decision depends only on what
 // all hospitals have in common.
 func (n *Node) logOrCheckpoint(next position, sum protocol.Vector) (position, unsaved) {
-	_, logs := n.cfg.Work.(logging)
+	_, logs := n.cfg.Work.(sumLogger)
 	ends := n.applied != nil && !n.applied.more
 	if !logs || n.round == 0 || ends || len(next.state) <= minLoggedState || len(n.pieces) > maxEntries {
-		return next, whole(next)
+		return next, asCheckpoint(next)
 	}
 
 	size := uint64(wordSize(sum) * len(sum))
@@ -57,7 +57,7 @@ func (n *Node) logOrCheckpoint(next position, sum protocol.Vector) (position, un
 		size += entry.Size
 	}
 	if size >= uint64(len(next.state)) {
-		return next, whole(next)
+		return next, asCheckpoint(next)
 	}
 
 	next.pieces = n.pieces
@@ -75,8 +75,8 @@ func (u unsaved) files(dir string, next position) (files []durable.File) {
 	return files
 }
 
-// servePieces serves the pieces of a position that have just been saved, and returns the names of all. A checkpoint without entries
-// is left to nameState.
+// servePieces offers the newly saved pieces of a position to other hospitals, and returns the references of all its pieces. A
+// checkpoint without entries is left to nameState.
 func (n *Node) servePieces(next position, u unsaved) ([]protocol.Ref, error) {
 	if len(u.entries) == 0 {
 		return nil, nil
@@ -100,14 +100,15 @@ func (n *Node) servePieces(next position, u unsaved) ([]protocol.Ref, error) {
 	return pieces, nil
 }
 
-// nameState returns the name of the position for the description of its round, and serves it to hospitals that are behind.
+// nameState returns the reference by which the round's description names the position, and serves the position to hospitals that
+// are behind.
 func (n *Node) nameState() (protocol.Ref, error) {
 	if len(n.pieces) > 1 {
 		return n.putPart(protocol.Chunks{encodeManifest(n.pieces)}, n.round)
 	}
 
 	ref, err := n.parts.PutState(n.dir, n.position.encode())
-	n.kept[ref.Root], n.pieces = n.round, []protocol.Ref{ref}
+	n.partRounds[ref.Root], n.pieces = n.round, []protocol.Ref{ref}
 	return ref, err
 }
 

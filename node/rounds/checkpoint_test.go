@@ -224,7 +224,7 @@ func linkPosition(from, to string) bool {
 func loggedFolder(t *testing.T) (string, position) {
 	dir := t.TempDir()
 	p := position{round: 1, state: make([]byte, heavyState)}
-	u := whole(p)
+	u := asCheckpoint(p)
 	for _, value := range []int64{-7, 0, -1<<40 - 3} {
 		var sum protocol.Vector
 		if next := p.again(); value == 0 {

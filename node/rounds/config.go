@@ -14,33 +14,33 @@ import (
 type Config struct {
 	// Study is what the federation computes.
 	Study *study.Study
-	// Paillier is this hospital's part of the roster's key, for scheme paillier.
+	// Paillier is the roster's public key with this hospital's share, for the scheme paillier.
 	Paillier *scheme.PaillierKey
 	// Work computes this hospital's updates from its rows, which never leave it.
 	Work Work
-	// Linger is how long to stay for slower hospitals after the last round; 0: 10 seconds.
+	// Linger is how long to keep serving slower hospitals after the last round. The default is 10 seconds.
 	Linger time.Duration
-	// Serve says to stay after the last round until the context ends.
+	// Serve keeps the node serving after the last round until the context ends.
 	Serve bool
-	// SitOut says to miss the rounds whose log is damaged, instead of stopping.
+	// SitOut makes the node follow a round whose log is damaged without sending anything, instead of stopping.
 	SitOut bool
-	// Sums remembers earlier sums over this hospital's table, and decides to which sets it agrees. Nil where rows are invented,
-	// or belong to a testnet.
+	// Sums guards against differencing: it remembers earlier sums over this hospital's table, and decides which sets of hospitals
+	// are admissible. It is nil for synthetic rows and in testnets.
 	Sums *Sums
-	// Recorded is the hash by which the home's record names the study; zero: the study's own.
+	// Recorded is the hash under which the home's audit record knows the study. The default is the study's own hash.
 	Recorded protocol.Hash
-	// TakesPart reports whether a hospital takes part in a study that was proposed. This one asks the others for nothing. Nil: all
-	// do, and a hospital with another study reads what differs.
+	// TakesPart reports whether a hospital takes part in a proposed study; the node requests nothing from those that do not. If it
+	// is nil, all members take part, and one that runs a different study is reported with the differences.
 	TakesPart func(protocol.Party) bool
-	// Progress is called with every step, in the driver's goroutine.
+	// Progress is called at every step, in the driver's goroutine. It may be nil.
 	Progress func(Progress)
 	// Reached is called when the node starts and whenever it comes to another round, in the driver's goroutine. It may be nil.
 	Reached func(Reached)
-	// Hooks let a testnet interfere. Zero in production.
+	// Hooks let a testnet inject faults. They are zero in production.
 	Hooks Hooks
 }
 
-// Hooks are the places where a testnet interferes with a study.
+// Hooks are the points at which a testnet injects faults into a study.
 type Hooks struct {
 	// BeforeRound is called before a round begins.
 	BeforeRound func(ctx context.Context, round uint64) error
@@ -49,26 +49,26 @@ type Hooks struct {
 	BeforePhase func(ctx context.Context, round uint64, phase protocol.Phase) error
 	// Outgoing returns what is published in place of a message.
 	Outgoing func(data []byte) [][]byte
-	// Round changes what a round is made of, in a hospital that is to lie.
+	// Round may change a round's configuration and replace its scheme, to make this hospital Byzantine.
 	Round func(cfg *protocol.Config, scheme protocol.Scheme) protocol.Scheme
 }
 
-// Progress is a step of a node.
+// Progress is a node's report of one step.
 type Progress struct {
 	Round    uint64
 	Step     string // standardise, train, evaluate
 	Phase    protocol.Phase
 	Status   protocol.Status
-	Missed   *SetError          // hospitals that this round cannot do without, and why
-	Finished *RoundReport       // the round is over
-	Complete bool               // the study is finished, and the node stays for slower hospitals
-	State    []byte             // the last one, when the study is finished
-	Absences []Absence          // of the whole study, when it is finished
-	Ended    *node.AbortedError // why the study was aborted, and the node stays for slower hospitals
+	Missed   *SetError          // the hospitals that this round needs because of earlier sums
+	Finished *RoundReport       // set when the round is over
+	Complete bool               // the study has finished, and the node only serves slower hospitals
+	State    []byte             // the final state, with Complete
+	Absences []Absence          // of the whole study, with Complete
+	Ended    *node.AbortedError // set when the study was aborted
 	NoUpdate string             // why this hospital has no update in this round
 }
 
-// RoundReport describes a round that is over. Nothing in it is secret.
+// RoundReport describes a finished round. It holds nothing that the protocol has not revealed to all hospitals.
 type RoundReport struct {
 	Round    uint64           `json:"round"`
 	Step     string           `json:"step"`
@@ -77,5 +77,5 @@ type RoundReport struct {
 	Set      protocol.Hash    `json:"-"`
 	Started  time.Time        `json:"started"`
 	Seconds  float64          `json:"seconds"`
-	Unopened string           `json:"unopened,omitempty"` // why it has no sum and the next round repeats its step, or empty
+	Unopened string           `json:"unopened,omitempty"` // why the round has no sum, or empty
 }

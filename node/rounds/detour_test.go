@@ -31,7 +31,7 @@ func TestFewPassOn(t *testing.T) {
 		for author := protocol.Party(1); author <= n; author++ {
 			var passOn protocol.Set
 			for self := protocol.Party(1); self <= n; self++ {
-				if self != author && !apart[self].Has(author) && seenBy(self, apart).passesOn(self, author) {
+				if self != author && !apart[self].Has(author) && seenBy(self, apart).forwards(self, author) {
 					passOn.Add(self)
 				}
 			}
@@ -44,19 +44,19 @@ func TestFewPassOn(t *testing.T) {
 				}
 			}
 		}
-		if broken == 1 && passing != 2*passers {
-			t.Errorf("one pair is apart, and %d posts are passed on for one of each, not %d", passing, 2*passers)
+		if broken == 1 && passing != 2*forwarders {
+			t.Errorf("one pair is apart, and %d posts are passed on for one of each, not %d", passing, 2*forwarders)
 		}
 		t.Logf("%d pairs apart: each post is passed on by %d hospitals on average", pairs/2, passing/n)
 	}
 }
 
 // seenBy is what a hospital knows of who is apart: what those that it is connected with subscribe to.
-func seenBy(self protocol.Party, apart []protocol.Set) *heard {
+func seenBy(self protocol.Party, apart []protocol.Set) *topology {
 	here := protocol.AllOf(len(apart) - 1).Minus(apart[self])
-	h := &heard{here: here, deaf: make([]protocol.Set, len(apart))}
+	h := &topology{subscribers: here, cutOffFrom: make([]protocol.Set, len(apart))}
 	for p := range apart {
-		h.deaf[p] = apart[p].And(here)
+		h.cutOffFrom[p] = apart[p].And(here)
 	}
 	return h
 }

@@ -15,24 +15,26 @@ import (
 	"consilium/protocol"
 )
 
-// studyProtocol gives a member the text of the study, so that it can say what differs.
+// studyProtocol serves the text of the running study, so that a member with a different one can report the differences.
 const (
 	studyProtocol = "/consilium/study/1"
 	studyTimeout  = 10 * time.Second
 )
 
-// noteDifference records that a hospital describes the round otherwise. It follows a quorum that has come to this round from
-// another model, once: this hospital alone had ended the round before, and then all have upgraded and recomputed it.
-func (n *Node) noteDifference(ctx context.Context, r *protocol.Refusal) error {
+// handleDifference handles a hospital whose description of the current round differs from this one's. If a quorum agrees on a
+// description that differs in its state, the node fetches that state, once for each round. That happens when this hospital alone
+// had finished the previous round, and the others then upgraded and recomputed it.
+func (n *Node) handleDifference(ctx context.Context, r *protocol.Refusal) error {
 	theirs := *r.Described
-	if n.past(theirs) || theirs.Round != n.round { // it is of a round that has ended meanwhile
+	if n.isStale(theirs) || theirs.Round != n.round { // that round has ended meanwhile
 		return nil
 	}
-	err := n.differs(r.From, theirs.Hash(), r.Why)
-	if n.replacing { // the quorum's model is on its way
+
+	err := n.countDifference(r.From, theirs.Hash(), r.Why)
+	if n.replacing { // the quorum's state is being fetched
 		return nil
 	}
-	if quorum := (*DiffersError)(nil); errors.As(err, &quorum) && n.replaced != theirs.Round+1 {
+	if differs := (*DiffersError)(nil); errors.As(err, &differs) && n.replaced != theirs.Round+1 {
 		mine, describeErr := n.describe()
 		if describeErr == nil && mine.State != theirs.State && theirs.Study == mine.Study {
 			n.replaced, n.replacing = theirs.Round+1, true
@@ -42,15 +44,16 @@ func (n *Node) noteDifference(ctx context.Context, r *protocol.Refusal) error {
 	return err
 }
 
-// differs counts the hospitals that compute something else. It returns an error when a quorum agrees on that: then this
-// hospital is wrong.
-func (n *Node) differs(from protocol.Party, with protocol.Hash, why string) error {
+// countDifference records the hash of what a hospital computes instead. Once a quorum agrees on the same hash, this hospital is the
+// one in the wrong, and the result is a *DiffersError.
+func (n *Node) countDifference(from protocol.Party, theirs protocol.Hash, why string) error {
 	n.hospital.Refused(from, why)
 	n.hospital.Trouble(from, why)
-	n.differing[from] = with
+
+	n.differing[from] = theirs
 	same := 0
 	for _, hash := range n.differing {
-		if hash == with {
+		if hash == theirs {
 			same++
 		}
 	}
@@ -60,40 +63,41 @@ func (n *Node) differs(from protocol.Party, with protocol.Hash, why string) erro
 	return &DiffersError{Hospitals: same, What: why}
 }
 
-// strangers explains how other studies differ from this one.
-type strangers struct {
+// otherStudies caches how other hospitals' studies differ from this one.
+type otherStudies struct {
 	sync.Mutex
-	differ map[protocol.Hash]string // by study
+	differences map[protocol.Hash]string // by study
 }
 
-// reportOtherStudy tells the driver of a hospital in another study, and how that differs. Nothing differs between proposed
-// studies, whose members take part in several: only files that were given by hand should have been the same.
+// reportOtherStudy informs the driver that a hospital runs a different study. That is a fault only for studies started by hand,
+// whose files should have been identical; hospitals move through proposed studies at their own pace.
 func (n *Node) reportOtherStudy(ctx context.Context, party protocol.Party, theirs protocol.Hash) {
 	if n.cfg.TakesPart != nil || n.tookPartIn(theirs) {
 		return
 	}
-	hand(ctx, n.comparisons, comparison{party: party, study: theirs, differs: n.explain(ctx, party, theirs)})
+	sendOrDone(ctx, n.exchangeReports, exchangeReport{party: party, study: theirs, differs: n.explainOtherStudy(ctx, party, theirs)})
 }
 
-// explain says how another study differs. It fetches the text of each study once, and tries again with the next hospital where
-// one does not give it.
-func (n *Node) explain(ctx context.Context, from protocol.Party, theirs protocol.Hash) string {
-	n.strangers.Lock()
-	defer n.strangers.Unlock()
-	if why := n.strangers.differ[theirs]; why != "" {
+// explainOtherStudy describes how another study differs from this one. It fetches each study's text once, and does not cache a
+// failure.
+func (n *Node) explainOtherStudy(ctx context.Context, from protocol.Party, theirs protocol.Hash) string {
+	n.otherStudies.Lock()
+	defer n.otherStudies.Unlock()
+	if why := n.otherStudies.differences[theirs]; why != "" {
 		return why
 	}
+
 	const why = "it has another study"
 	text, err := n.fetchStudy(ctx, from)
 	if err != nil {
 		n.hospital.Logger.Debug("fetch another study", "hospital", n.hospital.Name(from), "error", err)
 		return why
 	}
-	n.strangers.differ[theirs] = why + ": " + n.cfg.Study.Differences(text)
-	return n.strangers.differ[theirs]
+	n.otherStudies.differences[theirs] = why + ": " + n.cfg.Study.Differences(text)
+	return n.otherStudies.differences[theirs]
 }
 
-// tookPartIn reports whether this home has computed in a study. Others may still serve it.
+// tookPartIn reports whether this home has state of a study, which others may still be serving.
 func (n *Node) tookPartIn(study protocol.Hash) bool {
 	_, _, found, err := store.ReadState(n.hospital.StudyDir(study))
 	return err == nil && found
@@ -102,6 +106,7 @@ func (n *Node) tookPartIn(study protocol.Hash) bool {
 func (n *Node) fetchStudy(ctx context.Context, from protocol.Party) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, studyTimeout)
 	defer cancel()
+
 	s, err := n.hospital.NewStream(ctx, from, studyProtocol)
 	if err != nil {
 		return nil, err
@@ -120,9 +125,10 @@ func (n *Node) serveStudy(s network.Stream) {
 	}
 }
 
-// past reports whether a description is of another study, and of a round that is over here. Otherwise a member that keeps such
-// messages could stop every later study with them. A hospital that still serves an earlier study sends them in good faith.
-func (n *Node) past(d protocol.Description) bool {
+// isStale reports whether a description belongs to another study, in a round that this home has finished. Such messages are
+// ignored: a member could otherwise replay them to stop every later study, and an honest one sends them while it serves an earlier
+// study.
+func (n *Node) isStale(d protocol.Description) bool {
 	if d.Study == n.cfg.Study.Hash() {
 		return false
 	}
@@ -130,7 +136,7 @@ func (n *Node) past(d protocol.Description) bool {
 	return err == nil && found && round > d.Round
 }
 
-// DiffersError says that a quorum describes the round otherwise than this hospital.
+// DiffersError reports that a quorum agrees on a description of the round that differs from this hospital's.
 type DiffersError struct {
 	Hospitals int
 	What      string

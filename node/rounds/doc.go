@@ -1,5 +1,5 @@
-// Package rounds runs secure aggregation over libp2p. It drives the state machine of package protocol, posts its messages over
-// pubsub, fetches over streams what gossip lost, and logs every message before it leaves, so that a restarted node resumes.
+// Package rounds runs secure aggregation over libp2p. It drives the state machine of package protocol, publishes its messages over
+// pubsub, recovers lost ones by anti-entropy, and logs every message before it is sent, so that a restarted node resumes.
 //
 // [Sum] adds one vector to those of the other members. For an iterative computation, implement [Work], which says what each round
 // sums and what follows from the sum, and run it with [New] and [Node.Run].

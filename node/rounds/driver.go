@@ -12,35 +12,35 @@ import (
 )
 
 const (
-	patience     = 50               // ticks to finish a round by oneself when a quorum has left it
-	idleExchange = 10               // ticks without anything new before comparing with a hospital
-	farewell     = 10               // ticks to stay when all others are known to have finished
-	calmExchange = 10 * time.Second // between comparisons when all is well
+	catchUpTicks     = 50               // to finish a round unaided after a quorum has left it
+	idleTicks        = 10               // without a new message before an exchange is started
+	farewellTicks    = 10               // to stay after all others are known to have finished
+	exchangeInterval = 10 * time.Second // between exchanges while messages keep arriving
 )
 
-// errFinished ends the driver when the study is over and no hospital needs this one.
+// errFinished stops the driver when the study is over and no hospital needs this one any more.
 var errFinished = errors.New("finished")
 
-// inbox is what other goroutines hand to the driver. Its channels have no buffers: what one goroutine hands over, on
-// whichever of them, is handled in that order.
+// inbox holds the channels through which other goroutines reach the driver. They are unbuffered, so what one goroutine sends is
+// handled in that order, even across channels.
 type inbox struct {
-	messages    chan delivery
-	comparisons chan comparison
-	queries     chan chan<- protocol.Query
-	requests    chan request
-	bases       chan chan<- position
-	positions   chan fetched
-	failures    chan error
+	messages        chan delivery
+	exchangeReports chan exchangeReport
+	queries         chan chan<- protocol.Query
+	requests        chan request
+	bases           chan chan<- position
+	positions       chan fetched
+	failures        chan error
 }
 
-// delivery is a message, and the hospital that brought it: its author, or one that passes it on.
+// delivery is a message and the hospital that delivered it, which is its author or a forwarder.
 type delivery struct {
 	by      protocol.Party
 	message protocol.Message
 }
 
-// hand gives the driver a value. It returns false when ctx ends before the driver takes it.
-func hand[T any](ctx context.Context, to chan<- T, value T) bool {
+// sendOrDone sends a value on a channel, and returns false if ctx ends first.
+func sendOrDone[T any](ctx context.Context, to chan<- T, value T) bool {
 	select {
 	case to <- value:
 		return true
@@ -49,11 +49,12 @@ func hand[T any](ctx context.Context, to chan<- T, value T) bool {
 	}
 }
 
-// drive runs the study until it is finished, ctx ends, or this hospital cannot continue. It is the one goroutine that touches the
-// session and the log.
+// drive is the driver's event loop. It runs the study until it is finished, ctx ends, or this hospital cannot continue. No other
+// goroutine touches the session or the log.
 func (n *Node) drive(ctx context.Context) error {
 	tick := time.NewTicker(n.cfg.Study.TickLength())
 	defer tick.Stop()
+
 	var err error
 	for n.due = true; err == nil; {
 		if n.due { // at the start, and when the last event has ended a round
@@ -61,34 +62,35 @@ func (n *Node) drive(ctx context.Context) error {
 			continue
 		}
 		select {
-		case d := <-n.messages: // by gossip, a detour or an exchange
-			n.recallOwn(d.message)
+		case d := <-n.messages: // from pubsub or an exchange
+			n.collectOwn(d.message)
 			err = n.handle(ctx, d.by, protocol.Received{Message: d.message})
-		case c := <-n.comparisons: // an exchange has got somewhere
-			err = n.noteComparison(ctx, c)
-		case reply := <-n.queries: // an exchange begins, or the hospital checks that the driver runs
+		case c := <-n.exchangeReports: // the progress of an exchange
+			err = n.handleExchangeReport(ctx, c)
+		case reply := <-n.queries: // an exchange begins, or the watchdog probes
 			reply <- n.query()
 		case r := <-n.requests: // another hospital lacks messages
-			r.reply <- n.lackedBy(r)
-		case u := <-n.updates: // this hospital's, for the current round
+			r.reply <- n.missingAt(r)
+		case u := <-n.updates: // this hospital's update for the current round
 			err = n.deal(ctx, u)
-		case c := <-n.contents: // that the current round wanted
-			err = n.takeContent(ctx, c)
-		case reply := <-n.bases: // from which a later position is rebuilt
+		case c := <-n.contents: // a part that the current round has requested
+			err = n.handleContent(ctx, c)
+		case reply := <-n.bases: // catchUp needs the position to replay from
 			reply <- n.position
-		case p := <-n.positions: // of a later round, which a quorum has begun
-			err = n.takePosition(p)
-		case err = <-n.held: // a testnet lets the round begin
+		case p := <-n.positions: // catchUp has rebuilt a later position
+			err = n.adoptPosition(p)
+		case err = <-n.held: // Hooks.BeforeRound has returned
 			if err == nil {
 				err = n.approachRound(ctx)
 			}
-		case err = <-n.failures: // of this hospital's disk, in the background
+		case err = <-n.failures: // a background task has failed
 		case <-tick.C:
 			err = n.tick(ctx)
 		case <-ctx.Done():
 			err = ctx.Err()
 		}
 	}
+
 	switch {
 	case errors.Is(err, errFinished):
 		return nil
@@ -98,50 +100,52 @@ func (n *Node) drive(ctx context.Context) error {
 	return err
 }
 
-// handle applies one event to the session and carries out its effects. The hospital that brought a message is by, 0 for other
-// events. Misbehaviour of peers is counted, not returned: an error is always local.
+// handle applies one event to the session and carries out its effects. by is the hospital that delivered a message, and 0 for other
+// events. Misbehaviour of peers is counted, not returned, so an error means that this hospital cannot continue.
 func (n *Node) handle(ctx context.Context, by protocol.Party, e protocol.Event) error {
 	effects, refused := n.session.Step(e)
-	if err := n.noteRefusal(ctx, by, refused); err != nil {
+	if err := n.handleRefusal(ctx, by, refused); err != nil {
 		return err
 	}
-	if err := n.keepEvidence(); err != nil {
+	if err := n.saveEvidence(); err != nil {
 		return err
 	}
+
 	if received, ok := e.(protocol.Received); ok && refused == nil {
-		n.present[received.Message.From].heard(received.Message)
+		n.present[received.Message.From].observe(received.Message)
 	}
 	if len(effects.Save) > 0 {
-		n.quiet = 0
+		n.quietTicks = 0
 	}
 	return n.carryOut(ctx, effects)
 }
 
-// noteRefusal blames a refused message on its author, or on the hospital that brought it unsigned. It returns errors that are
-// no refusal, and refusals that show that this hospital is wrong.
-func (n *Node) noteRefusal(ctx context.Context, by protocol.Party, err error) error {
+// handleRefusal attributes a refused message to its author or, if its signature is invalid, to the hospital that forwarded it. It
+// returns errors that are not refusals, and those refusals that prove a fault of this hospital.
+func (n *Node) handleRefusal(ctx context.Context, by protocol.Party, err error) error {
 	refusal := (*protocol.Refusal)(nil)
 	if !errors.As(err, &refusal) {
 		return err
 	}
-	passedOn := by != 0 && by != refusal.From
+
+	forwarded := by != 0 && by != refusal.From
 	switch {
 	case refusal.Own:
 		return n.detectClonedHome()
-	case refusal.Unsigned && passedOn:
+	case refusal.Unsigned && forwarded:
 		n.unsigned[by].Add(1)
 		n.hospital.Refused(by, fmt.Sprintf("it passes on what hospital %d did not sign", refusal.From))
-	case refusal.Described != nil && passedOn: // its author may have upgraded since, and describes the round again
+	case refusal.Described != nil && forwarded: // possibly outdated: its author may have upgraded and restarted the round
 	case refusal.Described != nil:
-		return n.noteDifference(ctx, refusal)
+		return n.handleDifference(ctx, refusal)
 	default:
 		n.hospital.Refused(refusal.From, refusal.Why)
 	}
 	return nil
 }
 
-// carryOut does what the session asks for. A restart relies on the order: what a message rests on is durable before it is
-// sent, and the round ends last.
+// carryOut executes the effects of a step. Crash recovery relies on the order: everything that a message depends on is durable
+// before the message is sent, and the round is concluded last. With Hooks.BeforePhase, the effects are split where a phase begins.
 func (n *Node) carryOut(ctx context.Context, e protocol.Effects) error {
 	if phase := n.nextHook(e); phase < protocol.Done {
 		n.hooked[phase] = true
@@ -154,6 +158,7 @@ func (n *Node) carryOut(ctx context.Context, e protocol.Effects) error {
 		}
 		return n.carryOut(ctx, after)
 	}
+
 	if err := n.persist(e); err != nil {
 		return err
 	}
@@ -161,12 +166,13 @@ func (n *Node) carryOut(ctx context.Context, e protocol.Effects) error {
 	return n.finish(ctx, e)
 }
 
-// nextHook returns the first phase that begins with these effects and that a testnet waits for, or Done.
+// nextHook returns the first phase that begins with these effects and whose hook has not run, or Done if there is none.
 func (n *Node) nextHook(e protocol.Effects) protocol.Phase {
 	next := protocol.Done
 	if n.cfg.Hooks.BeforePhase == nil || n.finished {
 		return next
 	}
+
 	if e.Outcome != nil && !n.hooked[protocol.Combine] { // a round can end without a message of that phase
 		next = protocol.Combine
 	}
@@ -178,23 +184,25 @@ func (n *Node) nextHook(e protocol.Effects) protocol.Phase {
 	return next
 }
 
-// persist makes durable what the messages of a step rest on: the records, the parts that they announce, and who is in the sum.
+// persist is the write-ahead step. It saves the log records, the parts that the messages announce, and the set of the sum. The log
+// is synced only if something is about to be sent or the round ends.
 func (n *Node) persist(e protocol.Effects) error {
 	if len(e.Save) > 0 && n.log != nil {
 		if err := n.log.Append(e.Save, len(e.Send) > 0 || e.Outcome != nil); err != nil {
 			return err
 		}
 	}
+
 	for _, part := range e.Serve {
 		if err := n.parts.Put(part.Ref, part.Source); err != nil {
 			return err
 		}
-		n.kept[part.Ref.Root] = n.round
+		n.partRounds[part.Ref.Root] = n.round
 	}
-	return n.keepSum(e)
+	return n.recordSum(e)
 }
 
-// send publishes messages and asks for content. It waits for neither.
+// send publishes messages and starts the downloads of parts. It waits for neither.
 func (n *Node) send(ctx context.Context, e protocol.Effects) {
 	for _, m := range e.Send {
 		n.gossip.publish(ctx, m)
@@ -202,10 +210,10 @@ func (n *Node) send(ctx context.Context, e protocol.Effects) {
 	for _, want := range e.Want {
 		n.fetch(want)
 	}
-	n.showProgress()
+	n.reportPhase()
 }
 
-// finish ends a round that has an outcome, and leaves one that a quorum has left. The driver begins the next.
+// finish concludes a round that has an outcome, or starts to catch up if a quorum has moved on. The driver begins the next round.
 func (n *Node) finish(ctx context.Context, e protocol.Effects) error {
 	switch {
 	case e.Outcome != nil:
@@ -216,46 +224,51 @@ func (n *Node) finish(ctx context.Context, e protocol.Effects) error {
 	return nil
 }
 
-// tick passes time. It compares with other hospitals when nothing new has come for a while.
+// tick advances the protocol's clock. When no new message has arrived for a while, it first starts exchanges with a random hospital
+// and with those that owe messages.
 func (n *Node) tick(ctx context.Context) error {
-	n.quiet++
-	if n.quiet%idleExchange == 0 || time.Since(n.compared) >= calmExchange {
-		n.compared = time.Now()
+	n.quietTicks++
+	if n.quietTicks%idleTicks == 0 || time.Since(n.lastExchange) >= exchangeInterval {
+		n.lastExchange = time.Now()
 		if connected := n.connected(); len(connected) > 0 {
-			n.compare(ctx, connected[rand.IntN(len(connected))])
+			n.startExchange(ctx, connected[rand.IntN(len(connected))])
 		}
 		if r := n.session.Round(); r != nil {
 			for _, party := range r.Owing().And(protocol.NewSet(n.connected()...)).Parties() {
-				n.compare(ctx, party)
+				n.startExchange(ctx, party)
 			}
 		}
 	}
+
 	if n.finished {
 		return n.linger(ctx)
 	}
-	if n.isAsking() {
-		if err := n.keepAsking(ctx); err != nil {
+	if n.isRecovering() {
+		if err := n.tickRecovery(ctx); err != nil {
 			return err
 		}
 	}
+
 	if err := n.awaitSum(); err != nil {
 		return err
 	}
 	return n.handle(ctx, 0, protocol.Ticked{Absent: n.absent()})
 }
 
-// showProgress reports a new phase, or a change in who is waited for.
-func (n *Node) showProgress() {
+// reportPhase reports progress if the phase, or the number of awaited hospitals, has changed.
+func (n *Node) reportPhase() {
 	r := n.session.Round()
 	if r == nil || n.finished {
 		return
 	}
+
 	status := r.Status()
-	if status.Phase == n.shown.Phase && len(status.Waiting) == len(n.shown.Waiting) {
+	if status.Phase == n.lastReported.Phase && len(status.Waiting) == len(n.lastReported.Waiting) {
 		return
 	}
-	n.shown = status
-	n.tell(Progress{
+
+	n.lastReported = status
+	n.report(Progress{
 		Round:  n.round,
 		Step:   n.step.Name,
 		Phase:  status.Phase,

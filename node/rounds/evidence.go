@@ -14,36 +14,39 @@ import (
 	"consilium/protocol/scheme"
 )
 
-// EvidenceDir is the folder of a home that holds the proofs of lies. Anybody who has the roster can check them.
+// EvidenceDir is the folder in a home that holds proofs of misbehaviour. Anybody with the roster can verify them.
 const EvidenceDir = "evidence"
 
-// mostEvidence bounds the files about one hospital in a study, so that a malicious one cannot fill the disk. One is enough to expel
-// it, and each can hold all deals of a round.
-const mostEvidence = 8
+// maxEvidence limits the files about one hospital in a study, so that a malicious one cannot fill the disk. One proof is enough to
+// expel it, and each can hold all deals of a round.
+const maxEvidence = 8
 
-// keepEvidence saves the proofs of misbehaviour that the round has found since the last call. The culprits have signed them, and
-// they contain no secret.
-func (n *Node) keepEvidence() error {
+// saveEvidence saves the proofs of misbehaviour that the round has found since the last call. They consist of the culprits' signed
+// messages, and contain no secret.
+func (n *Node) saveEvidence() error {
 	round := n.session.Round()
 	if round == nil {
 		return nil
 	}
+
 	number := round.Described().Round
 	for _, e := range round.Evidence() {
 		name := filepath.Join(n.hospital.Home, EvidenceDir,
 			fmt.Sprintf("%s-round-%d-%s.evidence", n.cfg.Study.Hash().String()[:16], number, n.hospital.Roster.Name(e.Liar)))
-		if n.proved[name] {
+		if n.savedEvidence[name] {
 			continue
 		}
-		n.proved[name] = true
+		n.savedEvidence[name] = true
+
 		pattern := fmt.Sprintf("%s-round-*-%s.evidence", n.cfg.Study.Hash().String()[:16], n.hospital.Roster.Name(e.Liar))
-		kept, err := fs.Glob(os.DirFS(filepath.Dir(name)), pattern)
+		existing, err := fs.Glob(os.DirFS(filepath.Dir(name)), pattern)
 		if err != nil {
 			return err
 		}
-		if len(kept) >= mostEvidence {
+		if len(existing) >= maxEvidence {
 			continue
 		}
+
 		encoded, err := e.Encode()
 		if err != nil {
 			return err
@@ -54,6 +57,7 @@ func (n *Node) keepEvidence() error {
 		if err := durable.WriteFile(name, encoded, 0o644); err != nil {
 			return fmt.Errorf("keep evidence: %w", err)
 		}
+
 		n.hospital.Logger.Warn("a hospital is proved to have lied", "liar", n.hospital.Roster.Name(e.Liar), "round", number, "kind",
 			e.Kind.String(), "evidence", name)
 	}
@@ -62,7 +66,7 @@ func (n *Node) keepEvidence() error {
 
 // EvidenceFiles reads all evidence of a home.
 func EvidenceFiles(home string) (files [][]byte, err error) {
-	folder := os.DirFS(filepath.Join(home, EvidenceDir)) // a home's name may have brackets in it
+	folder := os.DirFS(filepath.Join(home, EvidenceDir)) // keeps the home's name, which may contain brackets, out of the pattern
 	names, err := fs.Glob(folder, "*.evidence")
 	if err != nil {
 		return nil, err
@@ -77,14 +81,15 @@ func EvidenceFiles(home string) (files [][]byte, err error) {
 	return files, nil
 }
 
-// VerifyEvidence checks a file of evidence with the roster of its epoch, or of a later one. It returns the roster that the round was
-// run with. The error is a *NotEvidenceError when the file is not about a round of these rosters. Any other error says that
-// it proves nothing.
+// VerifyEvidence verifies a file of evidence, given the roster of its epoch or of a later one. It returns the roster under which
+// the round ran. The error is a *NotEvidenceError if the file is not about a round of these rosters, and any other error means that
+// the proof is invalid.
 func VerifyEvidence(r *roster.Roster, file []byte) (protocol.Evidence, *roster.Roster, error) {
 	e, err := protocol.DecodeEvidence(file)
 	if err != nil {
 		return e, r, &NotEvidenceError{err}
 	}
+
 	d := e.Description
 	for r != nil && d.Roster != r.Hash() {
 		r = r.Before
@@ -92,6 +97,7 @@ func VerifyEvidence(r *roster.Roster, file []byte) (protocol.Evidence, *roster.R
 	if r == nil || d.Thresholds != r.Thresholds() || d.Federation != r.Federation || d.Epoch != r.Epoch {
 		return e, r, &NotEvidenceError{errors.New("it is about a round of another roster")}
 	}
+
 	scheme, err := schemeOf(r, d)
 	if err != nil {
 		return e, r, err
@@ -99,7 +105,7 @@ func VerifyEvidence(r *roster.Roster, file []byte) (protocol.Evidence, *roster.R
 	return e, r, e.Verify(identity.NewSigner(nil, r.Keys()).Verify, identity.Sealer{}, scheme)
 }
 
-// NotEvidenceError says that a file is no evidence about a round of a roster.
+// NotEvidenceError reports that a file cannot be decoded as evidence, or belongs to another roster.
 type NotEvidenceError struct{ Cause error }
 
 func (e *NotEvidenceError) Error() string { return e.Cause.Error() }
@@ -110,6 +116,7 @@ func schemeOf(r *roster.Roster, d protocol.Description) (protocol.Scheme, error)
 	if d.Scheme != protocol.SchemePaillier {
 		return scheme.New(1, d, nil)
 	}
+
 	public, err := r.PaillierKey()
 	if err != nil {
 		return nil, err
@@ -117,6 +124,7 @@ func schemeOf(r *roster.Roster, d protocol.Description) (protocol.Scheme, error)
 	if public == nil {
 		return nil, errors.New("the round is of scheme paillier and the roster has no Paillier key")
 	}
+
 	key, err := scheme.NewPaillierKey(public, nil)
 	if err != nil {
 		return nil, err

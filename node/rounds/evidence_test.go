@@ -23,7 +23,7 @@ func TestEvidenceIsKept(t *testing.T) {
 
 	rounds := 1
 	if long.Run() {
-		rounds = mostEvidence + 2
+		rounds = maxEvidence + 2
 	}
 	f := newFederation(t, 4, study.Study{Rounds: rounds})
 	const liar = 4
@@ -46,7 +46,7 @@ func TestEvidenceIsKept(t *testing.T) {
 	})
 	for i, home := range f.Homes[:liar-1] {
 		files, err := filepath.Glob(filepath.Join(home, EvidenceDir, "*-h4.evidence"))
-		if err != nil || len(files) == 0 || len(files) > mostEvidence { // it lies in every round
+		if err != nil || len(files) == 0 || len(files) > maxEvidence { // it lies in every round
 			t.Errorf("hospital %d keeps %d pieces of evidence: %v", i+1, len(files), err)
 		}
 		for _, file := range files {

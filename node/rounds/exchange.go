@@ -14,25 +14,23 @@ import (
 	"consilium/protocol"
 )
 
-// Two hospitals compare what they hold of a round, and each sends what the
-// other lacks. Gossip never sends again what was lost: this is how a healed
-// partition, or a restarted hospital, catches up.
+// An exchange is the anti-entropy of a round: two hospitals tell each other which messages they hold, and each sends what the other
+// lacks. Pubsub never retransmits, so this is how a restarted hospital or a healed partition catches up.
 const (
-	exchangeProtocol = "/consilium/exchange/" // and the number of what is computed
+	exchangeProtocol = "/consilium/exchange/" // followed by the version number of the computation
 	exchangeTimeout  = 20 * time.Second
 	maxExchange      = 64 << 20 // bytes of messages in one direction
-	maxUnsigned      = 16       // messages without a valid signature in an answer, before it is read no further
-	exchangesAtOnce  = 4        // that this hospital begins: what one brings, the next need not bring again
+	maxUnsigned      = 16       // messages with invalid signatures, after which an answer is abandoned
+	maxExchanges     = 4        // initiated at a time; few, so that they do not all fetch the same messages
 	exchangeTurn     = time.Second
 )
 
-// exchangeProtocol is that of hospitals whose version computes the study in the same way.
+// exchangeProtocol returns the protocol ID, which only hospitals that compute the study in the same way share.
 func (n *Node) exchangeProtocol() libp2p.ID {
 	return libp2p.ID(fmt.Sprint(exchangeProtocol, n.cfg.Study.Computation()))
 }
 
-// exchangeWith compares with one hospital. Failures are normal: there will be
-// another time.
+// exchangeWith initiates an exchange with one hospital. Failures are normal, and a later exchange repairs them.
 func (n *Node) exchangeWith(ctx context.Context, party protocol.Party) {
 	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
 	defer cancel()
@@ -41,6 +39,7 @@ func (n *Node) exchangeWith(ctx context.Context, party protocol.Party) {
 		return
 	}
 	defer s.Close()
+
 	if err := n.exchange(ctx, s, party, true); err != nil {
 		_ = s.Reset()
 		if ctx.Err() == nil {
@@ -51,29 +50,30 @@ func (n *Node) exchangeWith(ctx context.Context, party protocol.Party) {
 	n.answered[party].Add(1)
 }
 
-// serveExchange is the other end.
+// serveExchange handles an exchange that another hospital has initiated.
 func (n *Node) serveExchange(s network.Stream) {
 	defer s.Close()
 	ctx, cancel := context.WithTimeout(n.life, exchangeTimeout)
 	defer cancel()
+
 	party := n.hospital.PartyOf(s.Conn().RemotePeer())
 	if party != 0 {
-		n.hospital.Greet(party) // whoever does not hear this hospital compares with it
+		n.hospital.Greet(party) // the peer may be asking because pubsub does not reach it
 	}
 	if err := n.exchange(ctx, s, party, false); err != nil {
 		_ = s.Reset()
 	}
 }
 
-// exchange runs both ends: queries cross first, then the one that called is
-// answered, then it answers.
+// exchange runs either side of the protocol. Both send their queries; then the responder sends its answer, and then the caller.
 func (n *Node) exchange(ctx context.Context, s network.Stream, party protocol.Party, caller bool) error {
 	if party == 0 {
 		return fmt.Errorf("not in the roster")
 	}
 	_ = s.SetDeadline(time.Now().Add(exchangeTimeout))
-	defer context.AfterFunc(ctx, func() { _ = s.Reset() })() // a study that ends does not wait for it
-	mine, err := n.askQuery(ctx)
+	defer context.AfterFunc(ctx, func() { _ = s.Reset() })() // the end of the study must not wait for the deadline
+
+	mine, err := n.currentQuery(ctx)
 	if err != nil {
 		return err
 	}
@@ -81,31 +81,34 @@ func (n *Node) exchange(ctx context.Context, s network.Stream, party protocol.Pa
 	if err != nil {
 		return err
 	}
-	c := comparison{party: party, mine: mine.Round, theirs: theirs.Round}
-	hand(ctx, n.comparisons, c)
+
+	c := exchangeReport{party: party, mine: mine.Round, theirs: theirs.Round}
+	sendOrDone(ctx, n.exchangeReports, c)
+
 	if !caller {
-		if err := n.answer(ctx, s, party, theirs); err != nil {
+		if err := n.sendMissing(ctx, s, party, theirs); err != nil {
 			return err
 		}
 	}
-	if err := n.takeAnswer(ctx, s, party); err != nil {
+	if err := n.receiveMissing(ctx, s, party); err != nil {
 		return err
 	}
 	c.complete = true
-	hand(ctx, n.comparisons, c)
+	sendOrDone(ctx, n.exchangeReports, c)
 	if caller {
-		return n.answer(ctx, s, party, theirs)
+		return n.sendMissing(ctx, s, party, theirs)
 	}
 	return nil
 }
 
-// exchangeQueries sends a query behind the name of the study, and reads the other's.
+// exchangeQueries sends the study's hash and a query, and reads the peer's. It fails if the peer runs another study.
 func (n *Node) exchangeQueries(ctx context.Context, s io.ReadWriter, party protocol.Party, mine protocol.Query) (theirs protocol.Query,
 	err error) {
 	study := n.cfg.Study.Hash()
 	if err := n.writeFrame(s, append(study[:], mine.Encode()...)); err != nil {
 		return theirs, err
 	}
+
 	data, err := frame.Read(s, len(study)+protocol.MaxQuery(n.hospital.Parties()))
 	if err != nil {
 		return theirs, err
@@ -115,6 +118,7 @@ func (n *Node) exchangeQueries(ctx context.Context, s io.ReadWriter, party proto
 		n.hospital.Refused(party, "a query that cannot be decoded")
 		return theirs, err
 	}
+
 	if other != study {
 		n.reportOtherStudy(ctx, party, other)
 		return theirs, errors.New("it is in another study")
@@ -122,10 +126,10 @@ func (n *Node) exchangeQueries(ctx context.Context, s io.ReadWriter, party proto
 	return theirs, nil
 }
 
-// answer sends what the other lacks, and an empty frame.
-func (n *Node) answer(ctx context.Context, w io.Writer, party protocol.Party, q protocol.Query) error {
+// sendMissing sends the messages that the peer's query lacks, and an empty frame to end the list.
+func (n *Node) sendMissing(ctx context.Context, w io.Writer, party protocol.Party, q protocol.Query) error {
 	reply := make(chan []protocol.Message, 1)
-	if !hand(ctx, n.requests, request{party, q, reply}) {
+	if !sendOrDone(ctx, n.requests, request{party, q, reply}) {
 		return ctx.Err()
 	}
 	for _, m := range <-reply {
@@ -136,8 +140,8 @@ func (n *Node) answer(ctx context.Context, w io.Writer, party protocol.Party, q 
 	return n.writeFrame(w, nil)
 }
 
-// takeAnswer hands what the other sends to the driver.
-func (n *Node) takeAnswer(ctx context.Context, r io.Reader, party protocol.Party) error {
+// receiveMissing passes the messages of the peer's answer to the driver, up to the empty frame.
+func (n *Node) receiveMissing(ctx context.Context, r io.Reader, party protocol.Party) error {
 	before := n.unsigned[party].Load()
 	for total := 0; ; {
 		data, err := frame.Read(r, protocol.MaxMessage)
@@ -154,12 +158,13 @@ func (n *Node) takeAnswer(ctx context.Context, r io.Reader, party protocol.Party
 		if n.unsigned[party].Load()-before > maxUnsigned {
 			return errors.New("an answer of messages that nobody signed")
 		}
+
 		m, err := protocol.DecodeMessage(data)
 		if err != nil {
 			n.hospital.Refused(party, "an answer that cannot be decoded")
 			return err
 		}
-		hand(ctx, n.messages, delivery{party, m})
+		sendOrDone(ctx, n.messages, delivery{party, m})
 	}
 }
 
@@ -168,25 +173,26 @@ func (n *Node) writeFrame(w io.Writer, data []byte) error {
 	return frame.Write(w, data)
 }
 
-// comparison reports to the driver how far an exchange has come: the queries have crossed, or the other's messages are delivered.
-type comparison struct {
+// exchangeReport informs the driver of an exchange: once when the queries have crossed, and again, with complete set, when the
+// peer's messages have been delivered.
+type exchangeReport struct {
 	party    protocol.Party
-	mine     uint64 // the round of this hospital
-	theirs   uint64 // the round of the other
+	mine     uint64 // this hospital's round
+	theirs   uint64 // the peer's round
 	complete bool
-	study    protocol.Hash // of the other, if it is in another study
-	differs  string        // what is different in that
+	study    protocol.Hash // the peer's study, if it is a different one
+	differs  string        // how that study differs
 }
 
-// noteComparison updates what the driver knows of the other hospital.
-func (n *Node) noteComparison(ctx context.Context, c comparison) error {
+// handleExchangeReport updates what the driver knows about the peer.
+func (n *Node) handleExchangeReport(ctx context.Context, c exchangeReport) error {
 	switch {
 	case c.differs == "" && c.complete:
-		return n.recallFrom(ctx, c)
+		return n.countAnswer(ctx, c)
 	case c.differs == "":
-		n.meet(c.party, c.theirs)
+		n.recordPeerRound(c.party, c.theirs)
 	case !n.finished && n.differing[c.party] != c.study:
-		return n.differs(c.party, c.study, c.differs)
+		return n.countDifference(c.party, c.study, c.differs)
 	}
 	return nil
 }
@@ -198,8 +204,9 @@ type request struct {
 	reply chan<- []protocol.Message
 }
 
-// lackedBy lists the messages that a hospital lacks, with those for hospitals that this one cannot connect with.
-func (n *Node) lackedBy(r request) []protocol.Message {
+// missingAt returns the messages that a peer lacks. They include those addressed to hospitals that this one cannot reach, which the
+// peer may be able to forward.
+func (n *Node) missingAt(r request) []protocol.Message {
 	n.reached[r.party] = max(n.reached[r.party], r.query.Round)
 	apart := n.hospital.Apart()
 	apart.Add(r.party)
@@ -210,23 +217,23 @@ func (n *Node) lackedBy(r request) []protocol.Message {
 	return messages
 }
 
-// askQuery returns what this hospital asks others for.
-func (n *Node) askQuery(ctx context.Context) (protocol.Query, error) {
+// currentQuery asks the driver for this hospital's query. It doubles as the watchdog's probe.
+func (n *Node) currentQuery(ctx context.Context) (protocol.Query, error) {
 	reply := make(chan protocol.Query, 1)
-	if !hand(ctx, n.queries, reply) {
+	if !sendOrDone(ctx, n.queries, reply) {
 		return protocol.Query{}, ctx.Err()
 	}
 	return <-reply, nil
 }
 
-// compare begins an exchange with a hospital, unless one is under way.
-func (n *Node) compare(ctx context.Context, party protocol.Party) {
-	if n.comparing[party].CompareAndSwap(false, true) {
+// startExchange starts an exchange with a hospital in the background, unless one is running or queued.
+func (n *Node) startExchange(ctx context.Context, party protocol.Party) {
+	if n.exchanging[party].CompareAndSwap(false, true) {
 		n.tasks.Go(func() {
-			defer n.comparing[party].Store(false)
-			if over, ok := n.exchanges.Take(ctx); ok {
+			defer n.exchanging[party].Store(false)
+			if release, ok := n.exchanges.Take(ctx); ok {
 				n.exchangeWith(ctx, party)
-				over()
+				release()
 			}
 		})
 	}

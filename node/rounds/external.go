@@ -10,7 +10,7 @@ import (
 	"consilium/protocol"
 )
 
-// External is the work of a study that a program of the hospital trains.
+// External is the Work of a study that trains with a user's program, such as a PyTorch script.
 type External struct{ *trainer.Trainer }
 
 var _ Work = External{}
@@ -29,8 +29,8 @@ func (e External) Next(state []byte) (Step, bool, error) {
 	return step, name != "", err
 }
 
-// tellStatus adds a program that is failing to the status of the hospital.
-func (e External) tellStatus(s *node.Status) {
+// addToStatus adds a warning to the hospital's status while the program is failing.
+func (e External) addToStatus(s *node.Status) {
 	if rounds, cause := e.Failing(); rounds > 0 {
 		s.Failing = rounds
 		s.Warnings = append(s.Warnings, fmt.Sprintf("study %s has had no update from this hospital for %s: %v", s.Study,

@@ -13,16 +13,17 @@ import (
 // fetched is the position from which a quorum has begun a round.
 type fetched struct {
 	position
-	unsaved unsaved
-	anew    bool // this hospital is in that round, and came to it from another model
+	unsaved  unsaved
+	replaces bool // this hospital is in the same round already, but with a different state
 }
 
-// follow fetches the position of a round that a quorum has begun. The driver continues from there.
+// follow starts a state transfer: it fetches, in the background, the position of a round that a quorum has begun.
 func (n *Node) follow(ctx context.Context, d protocol.Description) error {
-	anew := n.round == d.Round
-	if n.follows >= d.Round && !anew {
+	replaces := n.round == d.Round
+	if n.fetchingRound >= d.Round && !replaces {
 		return nil
 	}
+
 	r := n.hospital.Roster.Settled()
 	if d.Federation != r.Federation || d.Epoch != r.Epoch || d.Roster != r.Hash() || d.Study != n.cfg.Study.Hash() {
 		mine := d
@@ -30,31 +31,31 @@ func (n *Node) follow(ctx context.Context, d protocol.Description) error {
 		return &DiffersError{r.Thresholds().Quorum(), mine.Differences(d)}
 	}
 
-	n.follows = d.Round
+	n.fetchingRound = d.Round
 	n.hospital.Logger.Info("behind: fetching the model of a later round", "round", n.round, "later", d.Round)
 	held := n.pieces
 	n.tasks.Go(func() {
-		if err := n.catchUp(ctx, d, held, anew); err != nil {
-			hand(ctx, n.failures, fmt.Errorf("fetch the model of round %d: %w", d.Round, err))
+		if err := n.catchUp(ctx, d, held, replaces); err != nil {
+			sendOrDone(ctx, n.failures, fmt.Errorf("fetch the model of round %d: %w", d.Round, err))
 		}
 	})
 	return nil
 }
 
-// takePosition continues from a fetched position, unless this hospital has reached its round meanwhile.
-func (n *Node) takePosition(f fetched) error {
-	if n.finished || n.round > f.round || n.round == f.round && !f.anew {
+// adoptPosition continues from a fetched position, unless this hospital has reached its round meanwhile.
+func (n *Node) adoptPosition(f fetched) error {
+	if n.finished || n.round > f.round || n.round == f.round && !f.replaces {
 		return nil
 	}
 	return n.turnTo(f.position, f.unsaved)
 }
 
-// catchUp gets the position that a description names, from any hospitals, and hands it to the driver. held has the pieces of this
-// hospital's own position.
+// catchUp downloads the position that a description names from any hospitals, and hands it to the driver. held lists the pieces of
+// this hospital's own position, which need not be fetched.
 //
 // The others move on meanwhile, so several calls may download at once. Only one at a time builds a state in memory, and it begins
 // from what the one before it has reached.
-func (n *Node) catchUp(ctx context.Context, d protocol.Description, held []protocol.Ref, anew bool) error {
+func (n *Node) catchUp(ctx context.Context, d protocol.Description, held []protocol.Ref, replaces bool) error {
 	pieces, parts, err := n.fetchPieces(ctx, d.State, held)
 	defer func() {
 		for _, part := range parts {
@@ -68,29 +69,29 @@ func (n *Node) catchUp(ctx context.Context, d protocol.Description, held []proto
 	n.rebuilding.Lock()
 	defer n.rebuilding.Unlock()
 	reply := make(chan position, 1)
-	if !hand(ctx, n.bases, chan<- position(reply)) {
+	if !sendOrDone(ctx, n.bases, chan<- position(reply)) {
 		return ctx.Err()
 	}
 	base := <-reply
-	if base.round > d.Round || base.round == d.Round && !anew {
+	if base.round > d.Round || base.round == d.Round && !replaces {
 		return nil
 	}
 
 	f, err := rebuild(base, pieces, parts, n.cfg.Work.Apply)
 	switch {
-	case errors.Is(err, errMoved): // the next round of the others calls for another try
+	case errors.Is(err, errMoved): // the others' next round triggers another attempt
 		return nil
 	case err != nil:
 		return err
 	case f.round != d.Round:
 		return fmt.Errorf("it is of round %d", f.round)
 	}
-	f.anew = anew
-	hand(ctx, n.positions, f)
+	f.replaces = replaces
+	sendOrDone(ctx, n.positions, f)
 	return nil
 }
 
-// fetchPieces returns the checkpoint and the entries of a position, and the open parts of those that do not begin with held.
+// fetchPieces returns the references of a position's checkpoint and entries, and downloads those that are not a held prefix.
 func (n *Node) fetchPieces(ctx context.Context, name protocol.Ref, held []protocol.Ref) ([]protocol.Ref, fetchedParts, error) {
 	part, err := n.bulk.Fetch(ctx, 0, name)
 	if err != nil {
@@ -115,7 +116,7 @@ func (n *Node) fetchPieces(ctx context.Context, name protocol.Ref, held []protoc
 	return pieces, parts, nil
 }
 
-// sharedPieces returns the number of held pieces if others continue them, and else 0.
+// sharedPieces returns len(held) if held is a proper prefix of pieces, and otherwise 0.
 func sharedPieces(held, pieces []protocol.Ref) int {
 	if len(held) < len(pieces) && slices.Equal(held, pieces[:len(held)]) {
 		return len(held)
@@ -123,7 +124,7 @@ func sharedPieces(held, pieces []protocol.Ref) int {
 	return 0
 }
 
-// rebuild makes a position from its pieces. It begins with base if that is on the way.
+// rebuild replays a position from its pieces, starting from base if that is a prefix of them and otherwise from the checkpoint.
 func rebuild(base position, pieces []protocol.Ref, parts fetchedParts, apply applyFunc) (f fetched, err error) {
 	shared := sharedPieces(base.pieces, pieces)
 	if f.position = base; shared == 0 {
@@ -134,7 +135,7 @@ func rebuild(base position, pieces []protocol.Ref, parts fetchedParts, apply app
 		if err != nil {
 			return f, err
 		}
-		f.unsaved = whole(f.position)
+		f.unsaved = asCheckpoint(f.position)
 	}
 
 	for _, ref := range pieces[max(shared, 1):] {
@@ -162,9 +163,9 @@ func (f fetchedParts) read(ref protocol.Ref) ([]byte, error) {
 		return nil, errMoved
 	}
 
-	content, room := make([]byte, 0, ref.Size), make([]byte, protocol.ChunkSize)
+	content, buffer := make([]byte, 0, ref.Size), make([]byte, protocol.ChunkSize)
 	for i := range part.Chunks() {
-		chunk, err := part.ChunkInto(i, room)
+		chunk, err := part.ChunkInto(i, buffer)
 		if err != nil {
 			return nil, err
 		}

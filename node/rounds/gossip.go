@@ -15,43 +15,42 @@ import (
 )
 
 const (
-	postQueue     = 1024
-	lookEvery     = time.Second
-	watchEvery    = 5 * time.Second
-	silentTooLong = 15 * time.Second
-	answersEnough = 5 // comparisons, each of which has the other hospital open a stream for gossip
-	passers       = 3 // hospitals that pass on a post between two others; exchange replaces what all of them lose
+	postQueue        = 1024
+	topologyInterval = time.Second
+	watchInterval    = 5 * time.Second
+	maxSilence       = 15 * time.Second
+	minExchanges     = 5 // completed exchanges, each of which makes the peer reopen its pubsub stream
+	forwarders       = 3 // of a post between two unconnected hospitals; an exchange repairs what all of them lose
 )
 
-// gossip carries posts to everybody, and those for one hospital to that one. Each hospital
-// sends its own to all that it is connected to, and nobody forwards what everybody has. Where
-// two are not connected with each other, whoever is connected with both passes on between
-// them: see detour.
+// gossip is a study's use of pubsub. There is a broadcast topic, and a topic for each recipient of private posts. Every hospital
+// sends its own posts directly to its peers, and nobody forwards them, except between two hospitals that cannot connect: see
+// detour.
 type gossip struct {
-	node    *Node
-	topic   *pubsub.Topic // posts, straight from their authors
-	sub     *pubsub.Subscription
-	private []*pubsub.Topic      // by party: posts for that one, who alone subscribes to it
-	own     *pubsub.Subscription // to this hospital's
-	detours []detour             // by party
-	heard   atomic.Pointer[heard]
+	node     *Node
+	topic    *pubsub.Topic // broadcasts, directly from their authors
+	sub      *pubsub.Subscription
+	private  []*pubsub.Topic      // by party: the posts for that hospital, its only subscriber
+	own      *pubsub.Subscription // to this hospital's private topic
+	detours  []detour             // by party
+	topology atomic.Pointer[topology]
 }
 
-// heard records who hears whom, as of the last look.
-type heard struct {
-	here protocol.Set   // this hospital, and those that hear it
-	deaf []protocol.Set // by party: those that cannot connect with it
+// topology is a snapshot of who is connected to whom, derived from the subscriptions.
+type topology struct {
+	subscribers protocol.Set   // this hospital and its peers on the broadcast topic
+	cutOffFrom  []protocol.Set // by party: the hospitals that cannot connect to it
 }
 
-// detour carries the posts of one hospital to those that are not connected with it. They
-// subscribe to it, and so the others know who they are.
+// detour is the topic on which one author's posts are forwarded. Hospitals subscribe to it only while they cannot connect to that
+// author, so its subscribers tell the others for whom to forward.
 type detour struct {
 	topic *pubsub.Topic
 	leave context.CancelFunc // nil while this hospital needs no detour
 }
 
-// topicName is one for a study, what is computed in it, and the members of its federation. Below it are those for what is of,
-// or for, one of them.
+// topicName returns the broadcast topic, which is specific to the roster, the study and the version of its computation. The private
+// topics and the detours append /for/N and /of/N to it.
 func topicName(n *Node) string {
 	r, what := n.hospital.Roster.Settled(), n.cfg.Study.Hash().Short()
 	if number := n.cfg.Study.Computation(); number != study.FirstComputation {
@@ -60,11 +59,13 @@ func topicName(n *Node) string {
 	return fmt.Sprintf("/consilium/%s/%d/%s/%s", r.Federation, r.Epoch, r.Hash().Short(), what)
 }
 
-// joinGossip begins what leave ends, also after an error.
+// joinGossip joins all topics of the study, and subscribes to the broadcasts and to this hospital's private topic. The caller must
+// call leave even after an error.
 func joinGossip(n *Node) (g *gossip, err error) {
 	parties, name := n.hospital.Parties(), topicName(n)
 	g = &gossip{node: n, private: make([]*pubsub.Topic, parties+1), detours: make([]detour, parties+1)}
-	g.heard.Store(&heard{deaf: make([]protocol.Set, parties+1)})
+	g.topology.Store(&topology{cutOffFrom: make([]protocol.Set, parties+1)})
+
 	join := func(below string, detour protocol.Party) (topic *pubsub.Topic) {
 		if err == nil {
 			err = n.hospital.Gossip.RegisterTopicValidator(name+below, g.validator(detour), pubsub.WithValidatorInline(true))
@@ -74,6 +75,7 @@ func joinGossip(n *Node) (g *gossip, err error) {
 		}
 		return topic
 	}
+
 	g.topic = join("", 0)
 	for party := 1; party <= parties; party++ {
 		g.private[party] = join(fmt.Sprintf("/for/%d", party), 0)
@@ -82,6 +84,7 @@ func joinGossip(n *Node) (g *gossip, err error) {
 	if err != nil {
 		return g, fmt.Errorf("join gossip: %w", err)
 	}
+
 	if g.sub, err = g.topic.Subscribe(pubsub.WithBufferSize(postQueue)); err == nil {
 		g.own, err = g.private[n.hospital.Self].Subscribe(pubsub.WithBufferSize(postQueue))
 	}
@@ -91,17 +94,19 @@ func joinGossip(n *Node) (g *gossip, err error) {
 	return g, nil
 }
 
-// leave ends what joinGossip began. The subscriptions to detours have ended before.
+// leave cancels the subscriptions and closes the topics. The subscriptions to detours must have ended already.
 func (g *gossip) leave() error {
 	topics := append([]*pubsub.Topic{g.topic}, g.private...)
 	for _, d := range g.detours {
 		topics = append(topics, d.topic)
 	}
+
 	for _, sub := range []*pubsub.Subscription{g.sub, g.own} {
 		if sub != nil {
 			sub.Cancel()
 		}
 	}
+
 	var errs []error
 	for _, topic := range topics {
 		if topic != nil {
@@ -111,8 +116,8 @@ func (g *gossip) leave() error {
 	return errors.Join(errs...)
 }
 
-// validator is cheap: it lets through what a member of the roster brings of its own, or on
-// a detour of the hospital that the detour is for. Signatures are verified by the round.
+// validator returns a cheap check for a topic: a message must come from a member, and its author must be that member or, on a
+// detour, the detour's hospital. Signatures are verified later, by the round.
 func (g *gossip) validator(detour protocol.Party) pubsub.ValidatorEx {
 	return func(_ context.Context, from peer.ID, m *pubsub.Message) pubsub.ValidationResult {
 		by := g.node.hospital.PartyOf(from)
@@ -120,6 +125,7 @@ func (g *gossip) validator(detour protocol.Party) pubsub.ValidatorEx {
 		if detour > 0 {
 			author = detour
 		}
+
 		decoded, err := protocol.DecodeMessage(m.GetData())
 		if err != nil || by == 0 || decoded.From != author {
 			g.node.hospital.Refused(by, "gossip that is no message of its author")
@@ -130,7 +136,7 @@ func (g *gossip) validator(detour protocol.Party) pubsub.ValidatorEx {
 	}
 }
 
-// receive hands what is gossiped to the driver, and passes on what others cannot hear.
+// receive passes the messages of a subscription to the driver, and forwards broadcasts to those who are cut off from their author.
 func (g *gossip) receive(ctx context.Context, sub *pubsub.Subscription) {
 	for {
 		m, err := sub.Next(ctx)
@@ -141,8 +147,9 @@ func (g *gossip) receive(ctx context.Context, sub *pubsub.Subscription) {
 		if !ok || m.Local {
 			continue
 		}
-		hand(ctx, g.node.messages, delivery{decoded.From, decoded})
-		if sub == g.sub && g.heard.Load().passesOn(g.node.hospital.Self, decoded.From) {
+
+		sendOrDone(ctx, g.node.messages, delivery{decoded.From, decoded})
+		if sub == g.sub && g.topology.Load().forwards(g.node.hospital.Self, decoded.From) {
 			if err := g.detours[decoded.From].topic.Publish(ctx, m.GetData()); err != nil && ctx.Err() == nil {
 				g.node.hospital.Logger.Debug("pass on", "slot", decoded.Slot, "error", err)
 			}
@@ -150,47 +157,50 @@ func (g *gossip) receive(ctx context.Context, sub *pubsub.Subscription) {
 	}
 }
 
-// passesOn reports whether a hospital is among the first that can pass on an author's posts to one that cannot hear it. They are
-// counted from the author, so that the work is shared.
-func (h *heard) passesOn(self, author protocol.Party) bool {
-	parties := protocol.Party(len(h.deaf) - 1)
-	for _, to := range h.deaf[author].Parties() {
-		able, before := h.here.Minus(h.deaf[author]).Minus(h.deaf[to]).Minus(protocol.NewSet(author, to)), 0
+// forwards reports whether self is among the first hospitals that are connected both to the author and to some hospital that is cut
+// off from it. They are counted cyclically from the author, which spreads the work.
+func (h *topology) forwards(self, author protocol.Party) bool {
+	parties := protocol.Party(len(h.cutOffFrom) - 1)
+	for _, to := range h.cutOffFrom[author].Parties() {
+		candidates, before := h.subscribers.Minus(h.cutOffFrom[author]).Minus(h.cutOffFrom[to]).Minus(protocol.NewSet(author, to)), 0
 		for p := author%parties + 1; p != self; p = p%parties + 1 {
-			if able.Has(p) {
+			if candidates.Has(p) {
 				before++
 			}
 		}
-		if before < passers {
+		if before < forwarders {
 			return true
 		}
 	}
 	return false
 }
 
-// lookAround notes now and then who hears whom, until ctx ends. It hears by way of others whoever cannot be reached, and compares
-// with those that are connected and do not hear this hospital yet.
-func (g *gossip) lookAround(ctx context.Context) {
-	tick := time.NewTicker(g.node.hospital.Every(lookEvery))
+// trackTopology periodically refreshes the topology, until ctx ends. It subscribes to the detours of unreachable hospitals, and
+// starts exchanges with connected ones that pubsub does not reach yet.
+func (g *gossip) trackTopology(ctx context.Context) {
+	tick := time.NewTicker(g.node.hospital.Every(topologyInterval))
 	defer tick.Stop()
 	for ctx.Err() == nil {
-		now, apart := &heard{here: g.subscribed(), deaf: make([]protocol.Set, len(g.detours))}, g.node.hospital.Apart()
-		now.here.Add(g.node.hospital.Self)
+		now, apart := &topology{subscribers: g.subscribed(), cutOffFrom: make([]protocol.Set, len(g.detours))}, g.node.hospital.Apart()
+		now.subscribers.Add(g.node.hospital.Self)
+
 		for _, party := range g.node.hospital.Others() {
 			d := &g.detours[party]
-			now.deaf[party] = g.parties(d.topic)
+			now.cutOffFrom[party] = g.parties(d.topic)
 			switch needed := apart.Has(party); {
 			case !needed && d.leave != nil:
 				d.leave()
 				d.leave = nil
 			case needed && d.leave == nil:
-				g.takeDetour(ctx, d)
+				g.subscribeDetour(ctx, d)
 			}
 		}
-		g.heard.Store(now)
-		for _, party := range g.deaf() {
-			g.node.compare(ctx, party)
+		g.topology.Store(now)
+
+		for _, party := range g.unsubscribed() {
+			g.node.startExchange(ctx, party)
 		}
+
 		select {
 		case <-ctx.Done():
 		case <-tick.C:
@@ -198,11 +208,13 @@ func (g *gossip) lookAround(ctx context.Context) {
 	}
 }
 
-func (g *gossip) takeDetour(ctx context.Context, d *detour) {
+// subscribeDetour passes the messages of a detour to the driver until d.leave is called. They are attributed to their forwarder.
+func (g *gossip) subscribeDetour(ctx context.Context, d *detour) {
 	sub, err := d.topic.Subscribe(pubsub.WithBufferSize(postQueue))
 	if err != nil {
-		return // gossip ends
+		return // pubsub is shutting down
 	}
+
 	ctx, d.leave = context.WithCancel(ctx)
 	g.node.tasks.Go(func() {
 		defer sub.Cancel()
@@ -212,23 +224,25 @@ func (g *gossip) takeDetour(ctx context.Context, d *detour) {
 				return
 			}
 			if decoded, ok := m.ValidatorData.(protocol.Message); ok && !m.Local {
-				hand(ctx, g.node.messages, delivery{g.node.hospital.PartyOf(m.ReceivedFrom), decoded})
+				sendOrDone(ctx, g.node.messages, delivery{g.node.hospital.PartyOf(m.ReceivedFrom), decoded})
 			}
 		}
 	})
 }
 
-// publish sends a post to whom it is for: everybody, also where it is for one hospital that
-// cannot connect with this one. An exchange brings what is lost on the way, and what was posted before two connected.
+// publish sends a post on its recipient's private topic, or else on the broadcast topic. A private post is also broadcast if its
+// recipient is unreachable, so that others forward it. Exchanges recover what is lost, or was posted before a peer connected.
 func (g *gossip) publish(ctx context.Context, m protocol.Message) {
 	all := [][]byte{m.Outlined(g.node.hospital.Roster.Thresholds()).Encode()}
 	if g.node.cfg.Hooks.Outgoing != nil {
 		all = g.node.cfg.Hooks.Outgoing(m.Encode())
 	}
+
 	topic := g.topic
 	if to := m.For(); to > 0 && !g.node.hospital.Apart().Has(to) {
 		topic = g.private[to]
 	}
+
 	for _, data := range all {
 		if err := topic.Publish(ctx, data); err != nil && ctx.Err() == nil {
 			g.node.hospital.Logger.Debug("publish", "slot", m.Slot, "error", err)
@@ -236,10 +250,9 @@ func (g *gossip) publish(ctx context.Context, m protocol.Message) {
 	}
 }
 
-// deaf are the hospitals that are connected and that gossip does not reach. For
-// a hospital that comes back that may last seconds: the library waits before it
-// opens a stream to a peer whose last one died.
-func (g *gossip) deaf() []protocol.Party {
+// unsubscribed returns the connected hospitals that are not on the broadcast topic. That can last seconds for one that has come
+// back, because the library backs off before it reopens a stream that has died.
+func (g *gossip) unsubscribed() []protocol.Party {
 	var list []protocol.Party
 	subscribed := g.subscribed()
 	for _, party := range g.node.connected() {
@@ -252,7 +265,7 @@ func (g *gossip) deaf() []protocol.Party {
 
 func (g *gossip) subscribed() protocol.Set { return g.parties(g.topic) }
 
-// parties are the connected hospitals that subscribe to a topic.
+// parties returns the connected hospitals that subscribe to a topic.
 func (g *gossip) parties(topic *pubsub.Topic) protocol.Set {
 	var set protocol.Set
 	for _, id := range topic.ListPeers() {
@@ -261,38 +274,43 @@ func (g *gossip) parties(topic *pubsub.Topic) protocol.Set {
 	return set
 }
 
-// watch cures one-way silence: when a gossip stream is reset while its connection lives, the other side forgets our subscription
-// for ever, and publishing to us continues without an error. Whoever is missing from the topic for long, and has answered
-// comparisons meanwhile, is disconnected and reconnects. One that answers nothing has too much to do, and would have more.
-func (g *gossip) watch(ctx context.Context) {
+// repairSilence works around a one-way failure of pubsub: if its stream is reset while the connection lives, one side forgets the
+// other's subscriptions permanently, and publishes without an error. A hospital that has been missing from the topic for
+// maxSilence, although it completed exchanges meanwhile, is disconnected, and so reconnects. One that completes no exchange is
+// merely overloaded, which a reconnection would make worse.
+func (g *gossip) repairSilence(ctx context.Context) {
 	type silence struct {
 		since    time.Time
 		answered int32
 	}
 	missing := map[protocol.Party]silence{}
-	tick := time.NewTicker(watchEvery)
+	tick := time.NewTicker(watchInterval)
 	defer tick.Stop()
+
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
 		}
-		deaf := protocol.NewSet(g.deaf()...)
+
+		unsubscribed := protocol.NewSet(g.unsubscribed()...)
 		for party := range missing {
-			if !deaf.Has(party) {
+			if !unsubscribed.Has(party) {
 				delete(missing, party)
 			}
 		}
-		for _, party := range deaf.Parties() {
+
+		for _, party := range unsubscribed.Parties() {
 			answered := g.node.answered[party].Load()
 			silent, known := missing[party]
 			if !known {
 				missing[party] = silence{time.Now(), answered}
 			}
-			if !known || time.Since(silent.since) < silentTooLong || answered-silent.answered < answersEnough {
+			if !known || time.Since(silent.since) < maxSilence || answered-silent.answered < minExchanges {
 				continue
 			}
+
 			delete(missing, party)
 			g.node.hospital.Traffic.Reconnects.Add(1)
 			g.node.hospital.Logger.Warn("connected but silent: reconnecting", "hospital", g.node.hospital.Name(party))

@@ -18,8 +18,8 @@ import (
 	"consilium/protocol"
 )
 
-// Node takes a hospital through the rounds of one study. Its driver is the one goroutine in which events, disk and network meet in
-// the pure machine of package protocol: see drive.
+// Node runs the rounds of one study at one hospital. A single goroutine, the driver, feeds events to the pure state machine of
+// package protocol and carries out its effects on disk and network: see drive.
 type Node struct {
 	cfg      Config
 	hospital *node.Hospital
@@ -28,55 +28,59 @@ type Node struct {
 	bulk     *bulk.Exchange
 	gossip   *gossip
 
-	inbox     // what other goroutines hand to the driver
-	rounds    // what only the driver touches
-	strangers strangers
-	progress  atomic.Pointer[Progress] // the latest step
+	inbox        // channels to the driver
+	driverState  // state that only the driver touches
+	otherStudies otherStudies
+	progress     atomic.Pointer[Progress] // the latest step
 
 	life       context.Context // ends with Close
 	stop       context.CancelFunc
 	tasks      node.Tasks
-	driving    sync.Mutex    // held while there is a driver
+	driving    sync.Mutex    // held while the driver runs
 	rebuilding sync.Mutex    // held while a fetched position is rebuilt
-	erasing    chan struct{} // full while secrets of earlier rounds are erased
-	studying   bool          // this is the hospital's study
-	unwatch    func()        // ends the watch of connections
+	erasing    chan struct{} // a lock, held while the secrets of earlier rounds are erased
+	studying   bool          // the node has claimed the hospital
+	unwatch    func()        // removes the callback for new connections
 }
 
-// New prepares a study on a hospital, and lets the others connect. Close ends what New began, and Run does so too. Errors are
-// *node.NotAdmittedError, *SetError, or what is wrong with the files of the study.
+// New claims the hospital for a study, loads any saved state, and lets the other hospitals connect. The node is released by Close,
+// or when Run returns. An error is a *node.NotAdmittedError or a *SetError, or describes a fault in the study's files.
 func New(h *node.Hospital, cfg Config) (_ *Node, err error) {
 	n := &Node{
 		cfg:      cfg,
 		hospital: h,
 		dir:      h.StudyDir(cfg.Study.Hash()),
-		inbox: inbox{make(chan delivery), make(chan comparison), make(chan chan<- protocol.Query), make(chan request),
+		inbox: inbox{make(chan delivery), make(chan exchangeReport), make(chan chan<- protocol.Query), make(chan request),
 			make(chan chan<- position), make(chan fetched), make(chan error)},
 		erasing: make(chan struct{}, 1),
 	}
+
 	n.progress.Store(&Progress{})
 	n.cfg.Linger = cmp.Or(cfg.Linger, 10*time.Second)
 	if n.cfg.Progress == nil {
 		n.cfg.Progress = func(Progress) {}
 	}
 	n.life, n.stop = context.WithCancel(h.Life())
+
 	defer func() {
 		if err != nil {
 			_ = n.Close()
 		}
 	}()
+
 	if err := h.MayStudy(); err != nil {
 		return nil, err
 	}
-	if err := h.Study(n.tellStatus); err != nil {
+	if err := h.Study(n.addToStatus); err != nil {
 		return nil, err
 	}
 	n.studying = true
 	if n.parts, err = store.OpenParts(filepath.Join(n.dir, partsFolder)); err != nil {
 		return nil, err
 	}
-	// The roster is checked last: a study that is refused has not begun.
-	for _, prepare := range []func() error{n.loadState, n.recallSums, n.openRecall, n.chargeBudget, n.checkRoster, n.open} {
+
+	// The roster is checked after everything that may refuse the study, because that check also marks the study as begun.
+	for _, prepare := range []func() error{n.loadState, n.checkEarlierSums, n.checkRestored, n.chargeBudget, n.checkRoster, n.open} {
 		if err := prepare(); err != nil {
 			return nil, err
 		}
@@ -84,23 +88,26 @@ func New(h *node.Hospital, cfg Config) (_ *Node, err error) {
 	return n, nil
 }
 
-// open joins the gossip, offers the stream protocols, and only then listens. A hospital that connects earlier finds no gossip here
-// and does not look again.
+// open joins the topics, creates the session, registers the stream handlers, and only then listens: a peer that connects earlier
+// would find no handler and not look again.
 func (n *Node) open() (err error) {
 	h := n.hospital
 	if n.gossip, err = joinGossip(n); err != nil {
 		return err
 	}
+
 	admits := func(protocol.Party) bool { return true }
 	if n.cfg.Study.Kind() == study.Program { // logged sums of gradients can reveal patients
 		admits = n.takesPart
 	}
 	n.bulk = bulk.NewFor(h, n.parts, admits)
+
 	size := h.Parties() + 1
 	n.present, n.reached, n.differing = make([]presence, size), make([]uint64, size), make([]protocol.Hash, size)
-	n.comparing, n.unsigned = make([]atomic.Bool, size), make([]atomic.Int32, size)
-	n.exchanges, n.answered = node.NewTurns(exchangesAtOnce, exchangeTurn), make([]atomic.Int32, size)
-	n.strangers.differ, n.kept, n.proved = map[protocol.Hash]string{}, map[protocol.Hash]uint64{}, map[string]bool{}
+	n.exchanging, n.unsigned = make([]atomic.Bool, size), make([]atomic.Int32, size)
+	n.exchanges, n.answered = node.NewTurns(maxExchanges, exchangeTurn), make([]atomic.Int32, size)
+	n.otherStudies.differences, n.partRounds, n.savedEvidence = map[protocol.Hash]string{}, map[protocol.Hash]uint64{}, map[string]bool{}
+
 	next := n.round
 	if n.aborted != nil {
 		next++
@@ -111,101 +118,112 @@ func (n *Node) open() (err error) {
 		Epoch:      h.Roster.Settled().Epoch,
 		Thresholds: h.Roster.Thresholds(),
 		Signer:     h.Signer,
-		Patience:   patience,
-		Stranded:   2 * patience,
-		Past:       n.past,
+		Patience:   catchUpTicks,
+		Stranded:   2 * catchUpTicks,
+		Past:       n.isStale,
 	}, next)
-	if err := n.eraseRounds(next); err != nil { // after a crash they can still be there
+
+	if err := n.eraseRounds(next); err != nil { // a crash may have left them
 		return err
 	}
-	if err := n.recallPosts(next - 1); err != nil {
+	if err := n.loadPosts(next - 1); err != nil {
 		return err
 	}
+
 	h.Host.SetStreamHandler(n.exchangeProtocol(), n.serveExchange)
 	h.Host.SetStreamHandler(studyProtocol, n.serveStudy)
 	return h.Listen()
 }
 
-// Run takes part in the study until it is finished and the slower hospitals have what they need, or until ctx ends. It returns the
-// last state that this hospital reached.
+// Run takes part in the study until it has finished and the slower hospitals have what they need, or until ctx ends. It returns the
+// last state that this hospital reached, and closes the node.
 func (n *Node) Run(ctx context.Context) (state []byte, err error) {
 	done := make(chan struct{})
 	defer close(done)
 	n.hospital.Go(func() { <-done }) // the home stays locked until then
+
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(n.life, cancel)()
 	defer n.Close()
 	n.driving.Lock()
 	defer n.driving.Unlock()
+
 	n.tasks.Go(func() { n.gossip.receive(ctx, n.gossip.sub) })
 	n.tasks.Go(func() { n.gossip.receive(ctx, n.gossip.own) })
-	n.tasks.Go(func() { n.gossip.watch(ctx) })
-	n.tasks.Go(func() { n.gossip.lookAround(ctx) })
+	n.tasks.Go(func() { n.gossip.repairSilence(ctx) })
+	n.tasks.Go(func() { n.gossip.trackTopology(ctx) })
+
 	n.unwatch = n.hospital.OnConnect(func(p protocol.Party) {
-		if n.hospital.Self < p { // each may have missed something of the other, and one comparison tells both
-			n.compare(ctx, p)
+		if n.hospital.Self < p { // an exchange serves both sides, so only one starts it
+			n.startExchange(ctx, p)
 		}
 	})
 	for _, party := range n.connected() {
-		n.compare(ctx, party)
+		n.startExchange(ctx, party)
 	}
-	n.hospital.Watch(ctx, "rounds", func(ctx context.Context) error { _, err := n.askQuery(ctx); return err })
-	n.tellReached()
+
+	n.hospital.Watch(ctx, "rounds", func(ctx context.Context) error { _, err := n.currentQuery(ctx); return err })
+	n.reportReached()
 	err = n.drive(ctx)
 	cancel()
 	return n.state, err
 }
 
-// Close ends the study here. The hospital stays open.
+// Close stops the study at this hospital, which stays open. A later node resumes from the saved state.
 func (n *Node) Close() error {
 	if !n.tasks.Close() {
 		return nil
 	}
+
 	n.stop()
-	if work, busy := n.cfg.Work.(interface{ Close() }); busy { // it may be in the middle of an update
+	if work, busy := n.cfg.Work.(interface{ Close() }); busy { // interrupts a running Update
 		work.Close()
 	}
 	n.tasks.Wait()
 	n.driving.Lock()
 	defer n.driving.Unlock()
+
 	if !n.studying {
 		return nil
 	}
+
 	n.hospital.Host.RemoveStreamHandler(n.exchangeProtocol())
 	n.hospital.Host.RemoveStreamHandler(studyProtocol)
 	if n.unwatch != nil {
 		n.unwatch()
 	}
-	err := errors.Join(n.closeRound(), n.eraseRounds(n.round)) // the background may not have come to that
+
+	err := errors.Join(n.closeRound(), n.eraseRounds(n.round)) // the background erasure may not have run
 	if n.parts != nil {
 		err = errors.Join(err, n.parts.DropEntries())
 	}
 	if n.gossip != nil {
 		err = errors.Join(err, n.gossip.leave())
 	}
+
 	n.hospital.EndStudy()
 	return err
 }
 
-// Progress returns the latest step.
+// Progress returns the latest report.
 func (n *Node) Progress() Progress { return *n.progress.Load() }
 
-// tell reports a step.
-func (n *Node) tell(p Progress) {
+// report publishes a step to Progress and Config.Progress.
+func (n *Node) report(p Progress) {
 	n.progress.Store(&p)
 	n.cfg.Progress(p)
 }
 
-// tellStatus adds the study to the status of the hospital.
-func (n *Node) tellStatus(s *node.Status) {
+// addToStatus adds the study to the status of the hospital.
+func (n *Node) addToStatus(s *node.Status) {
 	p := n.Progress()
 	s.Study, s.Finished, s.Round, s.Step, s.Phase = n.cfg.Study.Name, p.Complete, p.Round, p.Step, p.Phase.String()
 	if p.Ended != nil {
 		s.Ended = p.Ended.Error()
 	}
 	if program, trains := n.cfg.Work.(External); trains && !p.Complete && p.Ended == nil {
-		program.tellStatus(s)
+		program.addToStatus(s)
 	}
 	for _, party := range p.Status.Waiting {
 		if party != n.hospital.Self {
@@ -214,14 +232,15 @@ func (n *Node) tellStatus(s *node.Status) {
 	}
 }
 
-// loadState finds the position to resume from, in the store or at the start.
+// loadState restores the position from the checkpoint and the log of sums, or takes the work's initial state.
 func (n *Node) loadState() error {
-	_, kept, found, err := store.ReadState(n.dir)
+	_, saved, found, err := store.ReadState(n.dir)
 	if err != nil {
 		return err
 	}
+
 	if found {
-		if n.position, err = decodePosition(kept); err == nil {
+		if n.position, err = decodePosition(saved); err == nil {
 			err = n.replayLog()
 		}
 	} else {
@@ -245,20 +264,20 @@ func (n *Node) loadState() error {
 // partsFolder, in the folder of a study, has the large parts of its latest rounds.
 const partsFolder = "parts"
 
-// rosterFile, in the folder of a study, names the roster that it began under.
+// rosterFile, in the folder of a study, holds the hash of the roster under which it began.
 const rosterFile = "roster"
 
 // checkRoster refuses to resume a study under a roster with other members, keys or thresholds: messages that were signed under the
 // old one do not count there. A study that is over can be shown under any.
 func (n *Node) checkRoster() error {
 	file, hash := filepath.Join(n.dir, rosterFile), n.hospital.Roster.Settled().Hash().String()
-	began, err := durable.ReadFile(file)
+	stored, err := durable.ReadFile(file)
 	switch {
 	case err != nil:
 		return err
-	case began == nil:
+	case stored == nil:
 		return durable.WriteFile(file, []byte(hash), 0o600)
-	case string(began) == hash || !n.more || n.aborted != nil:
+	case string(stored) == hash || !n.more || n.aborted != nil:
 		return nil
 	}
 	return &node.NotAdmittedError{

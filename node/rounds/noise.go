@@ -13,7 +13,7 @@ import (
 	"consilium/protocol"
 )
 
-// NoisyQuestions is the work of a study that asks questions with noise, which the node adds.
+// NoisyQuestions is the Work of statistical questions under differential privacy. The node adds the noise.
 type NoisyQuestions struct {
 	Ask       *analysis.Noisy
 	Rows      *table.Table
@@ -22,7 +22,7 @@ type NoisyQuestions struct {
 
 var _ Work = NoisyQuestions{}
 
-// Start returns empty knowledge.
+// Start returns a state in which nothing is known.
 func (q NoisyQuestions) Start() ([]byte, error) { return analysis.Known{}.MarshalBinary() }
 
 // Next returns the sum that the questions need.
@@ -40,7 +40,7 @@ func (q NoisyQuestions) Next(state []byte) (Step, bool, error) {
 	return step, step.Length > 0, err
 }
 
-// Update returns this hospital's part, without noise.
+// Update returns this hospital's contribution, before noise.
 func (q NoisyQuestions) Update(state []byte) (protocol.Vector, error) {
 	var known analysis.Known
 	if err := known.UnmarshalBinary(state); err != nil {
@@ -76,11 +76,11 @@ func (n *Node) noisyUpdate(round uint64, state []byte) (protocol.Vector, error) 
 		if err != nil {
 			return nil, err
 		}
-		return update, n.hide(state, update)
+		return update, n.addNoise(state, update)
 	}
 
-	// A restart repeats the sample and the noise of its round. A retry has the same state and another number, and draws both anew,
-	// as does a run on another table.
+	// A restart repeats the sample and the noise of its round. A retry has the same state but a new round number, and draws both
+	// afresh, as does a run on another table.
 	table, err := "", error(nil)
 	if n.cfg.Sums != nil {
 		if table, err = n.cfg.Sums.content(); err != nil {
@@ -106,17 +106,18 @@ func SamplePurpose(study protocol.Hash, round uint64, table string) protocol.Has
 	return protocol.Digest("consilium/sampled round/1", study[:], binary.BigEndian.AppendUint64(nil, round), []byte(table))
 }
 
-// hide adds this hospital's noise to its update. The seed depends on the study, so no two studies share noise, and only a restart
-// within one study repeats it. Questions pay for each sum before it leaves; a training has paid when it began.
-func (n *Node) hide(state []byte, update protocol.Vector) error {
+// addNoise adds this hospital's share of the noise to its update. The seed depends on the study, so no two studies share noise, and
+// only a restart within one study repeats it. Questions are charged for each sum before it leaves; a training was charged when it
+// began.
+func (n *Node) addNoise(state []byte, update protocol.Vector) error {
 	q, asks := n.cfg.Work.(NoisyQuestions)
 	study := n.cfg.Study.Hash()
 	if !asks || n.cfg.Sums == nil {
 		return n.hospital.AddNoise(study, state, update)
 	}
 
-	// A study that is started by hand can be restarted on another table. Equal answers must not show that the same patients are in
-	// it.
+	// A study that was started by hand can be restarted on another table. The noise depends on the table, so that equal answers
+	// cannot disclose that its patients are the same.
 	table, err := n.cfg.Sums.content()
 	if err != nil {
 		return err
@@ -134,6 +135,7 @@ func (n *Node) hide(state []byte, update protocol.Vector) error {
 	for _, p := range parts {
 		sum.Rho += p.Cost
 	}
+
 	fresh, err := budget.Fresh(n.hospital.Home, []budget.Sum{sum})
 	if err != nil || len(fresh) == 0 {
 		return err
@@ -143,16 +145,16 @@ func (n *Node) hide(state []byte, update protocol.Vector) error {
 	})
 }
 
-// chargeBudget takes the cost of a training with noise from the budget of this home, before it computes anything. It does so once,
-// unless the study is restarted or resumed with another table. Invented rows, and those of a testnet, cost nothing. Questions pay
-// for each sum (see hide), but a restored home that resumes them cannot know for which, and pays for all.
+// chargeBudget charges a training with differential privacy to the home's budget, before anything is computed. It does so once,
+// unless the study is resumed on another table. Synthetic rows and testnets cost nothing. Questions are charged for each sum (see
+// addNoise), but a restored home that resumes them cannot know which were paid, and is charged for all.
 func (n *Node) chargeBudget() error {
 	if n.cfg.Study.Privacy == nil || n.cfg.Sums == nil || !n.more || n.aborted != nil {
 		return nil
 	}
 
 	if _, asks := n.cfg.Work.(NoisyQuestions); asks {
-		if _, err := os.Stat(n.paidFile()); err != nil || n.recall == nil {
+		if _, err := os.Stat(n.paidFile()); err != nil || n.recovery == nil {
 			return nil
 		}
 		return n.paying(func(b budget.Bill) error { return b.Recall(n.hospital.Home) })
@@ -168,12 +170,14 @@ func (n *Node) chargeBudget() error {
 
 func (n *Node) paidFile() string { return filepath.Join(n.dir, budget.PaidFile) }
 
-// paying leaves a mark in the study's folder when it is paid, so that a line cut from the record is missed.
+// paying calls pay with the study's bill, and then leaves a mark in the study's folder, by which a charge that was cut from the
+// audit record can be detected.
 func (n *Node) paying(pay func(budget.Bill) error) error {
 	content, err := n.cfg.Sums.content()
 	if err != nil {
 		return err
 	}
+
 	s := n.cfg.Study
 	b := budget.Bill{Study: s.Name, Hash: cmp.Or(n.cfg.Recorded, s.Hash()).String(), Table: content, Charge: s.Charge()}
 	if err := pay(b); err != nil {

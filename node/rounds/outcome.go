@@ -19,11 +19,11 @@ import (
 )
 
 const (
-	mostIdle    = 3               // rounds in a row without enough updates, after which the study ends
-	historyFile = "history.jsonl" // in the study's folder, a line for each round that this hospital finished
+	maxIdleRounds = 3               // consecutive rounds without enough updates, after which the study is aborted
+	historyFile   = "history.jsonl" // in the study's folder, a line for each round that this hospital finished
 )
 
-// conclude turns the outcome of a round into the next position, and makes that durable. Then the round's secrets go.
+// conclude turns the outcome of a round into the next position, reports the round, and advances to that position.
 func (n *Node) conclude(o protocol.Outcome) error {
 	next, err := n.apply(o)
 	if aborted := (*node.AbortedError)(nil); errors.As(err, &aborted) {
@@ -32,6 +32,7 @@ func (n *Node) conclude(o protocol.Outcome) error {
 	if err != nil {
 		return err
 	}
+
 	report := RoundReport{
 		Round:    n.round,
 		Step:     n.step.Name,
@@ -45,7 +46,8 @@ func (n *Node) conclude(o protocol.Outcome) error {
 	if err := n.appendHistory(report); err != nil {
 		return err
 	}
-	n.tell(Progress{
+
+	n.report(Progress{
 		Round:    report.Round,
 		Step:     report.Step,
 		Phase:    protocol.Done,
@@ -53,6 +55,7 @@ func (n *Node) conclude(o protocol.Outcome) error {
 		Finished: &report,
 	})
 	n.warnLeftOut(o)
+
 	posts, err := n.postsFile()
 	if err != nil {
 		return err
@@ -61,9 +64,9 @@ func (n *Node) conclude(o protocol.Outcome) error {
 	return n.turnTo(next, changes, posts)
 }
 
-// apply returns the position after a round, or a *node.AbortedError. Every hospital comes to the same one. The study does not
-// discard a wrong sum and retry from the same model: if one hospital were in only one of two sums, their difference would be its
-// update.
+// apply returns the position after a round, or a *node.AbortedError, identically at every hospital. An unusable sum aborts the
+// study instead of being retried from the same model: if one hospital were in only one of the two sums, their difference would be
+// its update.
 func (n *Node) apply(o protocol.Outcome) (position, error) {
 	included := n.hospital.Roster.Names(o.Included)
 	switch {
@@ -79,13 +82,14 @@ func (n *Node) apply(o protocol.Outcome) (position, error) {
 	case o.Unopened != "" && n.step.isOptional():
 		n.hospital.Logger.Warn("the round has no sum, and its metrics stay empty", "round", n.round, "why", o.Unopened)
 		n.applied = n.applySum(nil)
-	case len(o.Idle) > 0 && n.tries+1 >= mostIdle:
+	case len(o.Idle) > 0 && n.tries+1 >= maxIdleRounds:
 		why := "three rounds in a row have no sum: too many hospitals have no update (%s). Each has the reason in its own log"
 		return position{}, &node.AbortedError{Round: n.round, Why: fmt.Sprintf(why, strings.Join(n.hospital.Roster.Names(o.Idle), ", "))}
 	case o.Unopened != "":
 		n.hospital.Logger.Warn("the round has no sum, and the next one repeats its step", "round", n.round, "why", o.Unopened)
 		return n.position.again(), nil
 	}
+
 	if n.applied == nil {
 		n.applied = n.applySum(o.Sum)
 	}
@@ -107,14 +111,14 @@ func (n *Node) missingFrom(o protocol.Outcome) protocol.Set {
 	return protocol.AllOf(n.hospital.Parties()).Minus(protocol.NewSet(o.Included...))
 }
 
-// applied is what the work makes of a sum.
+// applied is the result of Work.Apply for a round's sum.
 type applied struct {
 	state []byte
 	more  bool // another round follows
 	err   error
 }
 
-// applySum computes the state after a sum of this round. It changes nothing.
+// applySum computes the state after this round's sum, without changing the node.
 func (n *Node) applySum(sum protocol.Vector) *applied {
 	state, err := n.cfg.Work.Apply(n.state, sum)
 	if err != nil {
@@ -142,32 +146,35 @@ func (n *Node) turnTo(next position, changes unsaved, files ...durable.File) err
 	if err != nil {
 		return err
 	}
+
 	errs := []error{n.closeRound()}
 	if changes.checkpoint != nil && len(n.pieces) > 1 {
 		errs = append(errs, store.SumLog(n.dir).Trim(changes.checkpoint.round))
 	}
 	n.tasks.Go(func() {
 		if err := n.eraseRounds(next.round); err != nil {
-			hand(n.life, n.failures, err)
+			sendOrDone(n.life, n.failures, err)
 		}
 	})
-	// Slower hospitals still fetch parts of the round that has just ended.
+
+	// Keep the parts of the round that has just ended, which slower hospitals still fetch, and delete older ones.
 	keep := map[protocol.Hash]bool{}
-	for root, round := range n.kept {
+	for root, round := range n.partRounds {
 		if keep[root] = round+1 >= next.round; !keep[root] {
-			delete(n.kept, root)
+			delete(n.partRounds, root)
 		}
 	}
 	for _, piece := range slices.Concat(n.pieces, next.pieces) {
 		keep[piece.Root] = true
 	}
 	errs = append(errs, n.parts.Clear(keep))
+
 	n.position, n.step, n.more, n.due, n.replacing = next, step, more, true, false
-	n.tellReached()
+	n.reportReached()
 	return errors.Join(errs...)
 }
 
-// eraseRounds erases the secrets of all rounds before one.
+// eraseRounds erases the secrets of all rounds before the given one.
 func (n *Node) eraseRounds(before uint64) error {
 	n.erasing <- struct{}{}
 	defer func() { <-n.erasing }()
@@ -191,7 +198,8 @@ func (n *Node) appendHistory(r RoundReport) error {
 	return errors.Join(err, f.Close())
 }
 
-// abort ends the study early, as every hospital does that finishes this round. That is durable before the round's secrets go.
+// abort ends the study early, as does every hospital that finishes this round. The abort is durable before the round's secrets are
+// erased.
 func (n *Node) abort(why *node.AbortedError) error {
 	posts, err := n.postsFile()
 	if err == nil {
@@ -203,11 +211,12 @@ func (n *Node) abort(why *node.AbortedError) error {
 	if err != nil {
 		return err
 	}
+
 	n.aborted, n.due = why, true
 	return errors.Join(n.closeRound(), n.eraseRounds(n.round+1), n.endAbortedLog())
 }
 
-// endAbortedLog leaves only a checkpoint of a study that was aborted.
+// endAbortedLog replaces the log of sums of an aborted study by a checkpoint.
 func (n *Node) endAbortedLog() error {
 	if n.aborted == nil || len(n.pieces) < 2 {
 		return nil
@@ -220,10 +229,10 @@ func (n *Node) endStudy() {
 	n.finished, n.done = true, time.Now()
 	if n.aborted != nil {
 		n.hospital.Logger.Warn(n.aborted.Error())
-		n.tell(Progress{Round: n.aborted.Round, Phase: protocol.Done, Ended: n.aborted})
+		n.report(Progress{Round: n.aborted.Round, Phase: protocol.Done, Ended: n.aborted})
 		return
 	}
-	n.tell(Progress{
+	n.report(Progress{
 		Round:    n.round,
 		Phase:    protocol.Done,
 		Complete: true,
@@ -232,30 +241,33 @@ func (n *Node) endStudy() {
 	})
 }
 
-// linger ends the driver when every other hospital has finished, or after Config.Linger: one that is offline may come back for
-// the last model. A hospital that knows that all have finished stays for some ticks more, so the others learn it too.
+// linger runs at every tick after the study's end, and stops the driver once all others have finished or Config.Linger has passed.
+// Until then an offline hospital may come back for the final state. After seeing that all have finished, a hospital stays for
+// farewellTicks so that the others see it too.
 func (n *Node) linger(ctx context.Context) error {
-	end, serve, reached := errFinished, n.cfg.Serve, n.round
+	end, serve, target := errFinished, n.cfg.Serve, n.round
 	if n.aborted != nil {
-		end, serve, reached = n.aborted, false, n.round+1
+		end, serve, target = n.aborted, false, n.round+1
 	}
 	if !serve && time.Since(n.done) >= n.cfg.Linger {
 		return end
 	}
+
 	slower := 0
 	for _, p := range n.hospital.Others() {
-		if n.takesPart(p) && n.reached[p] < reached && !(n.present[p].done >= reached && n.apart(p)) {
+		if n.takesPart(p) && n.reached[p] < target && !(n.present[p].done >= target && n.neverConnected(p)) {
 			slower++
 			if n.hospital.IsConnected(p) {
-				n.compare(ctx, p)
+				n.startExchange(ctx, p)
 			}
 		}
 	}
+
 	if slower > 0 || serve {
-		n.farewell = 0
+		n.farewellCount = 0
 		return nil
 	}
-	if n.farewell++; n.farewell > farewell {
+	if n.farewellCount++; n.farewellCount > farewellTicks {
 		return end
 	}
 	return nil

@@ -8,11 +8,11 @@ import (
 	"consilium/protocol"
 )
 
-// position is where a study stands before a round. It is the same at all hospitals, byte for byte: one that was offline fetches
-// it from any other.
+// position is the replicated state of a study before a round. Its encoding is identical at all hospitals, so one that was offline
+// can fetch it from any other.
 type position struct {
 	round    uint64
-	tries    uint32    // rounds just before it that have no sum
+	tries    uint32    // consecutive rounds without a sum just before this one
 	state    []byte    // of the work
 	absences []Absence // in all earlier rounds
 

@@ -8,14 +8,15 @@ import (
 	"consilium/node/store"
 )
 
-// postsFile keeps what was posted in the round: others may need it, and have it from
-// nobody else.
+// postsFile returns the file that preserves the round's messages and small parts. A slower hospital may need them after this one
+// has restarted, and may get them from nobody else.
 func (n *Node) postsFile() (durable.File, error) {
 	posts := store.Posts{Messages: n.session.Round().Posts()}
-	for root, round := range n.kept {
+	for root, round := range n.partRounds {
 		if round != n.round {
 			continue
 		}
+
 		part, err := n.parts.Open(root)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
@@ -33,9 +34,9 @@ func (n *Node) postsFile() (durable.File, error) {
 	return posts.File(n.dir, n.round)
 }
 
-// recallPosts takes up after a restart what was posted in the round before.
-// Only others need it: what is damaged is left out.
-func (n *Node) recallPosts(before uint64) error {
+// loadPosts reloads the messages of the previous round after a restart. Only other hospitals need them, so a damaged file is
+// skipped.
+func (n *Node) loadPosts(before uint64) error {
 	posts, err := store.ReadPosts(n.dir, before)
 	if damaged := (*store.DamagedError)(nil); errors.As(err, &damaged) {
 		n.hospital.Logger.Warn("cannot help others with the round before", "round", before, "why", damaged)
@@ -44,6 +45,7 @@ func (n *Node) recallPosts(before uint64) error {
 	if err != nil {
 		return err
 	}
+
 	n.session.Recall(before, posts.Messages)
 	for _, part := range posts.Parts {
 		if _, err := n.putPart(part, before); err != nil {

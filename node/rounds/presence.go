@@ -7,18 +7,17 @@ import (
 	"consilium/protocol"
 )
 
-// presence is what is known of a hospital's part in the rounds. One that greets each of
-// them and never has anything to deal, because its network loses what is long or its
-// training hangs, costs the others two rounds' wait, once.
+// presence tracks a hospital's participation, to decide whether to wait for it. One that joins every round but never deals, because
+// its network drops large messages or its training hangs, costs the others two rounds of waiting, once.
 type presence struct {
-	last uint64 // round in which it was there
-	idle int    // rounds since its last deal, or its word that it has none, in which it said something
+	last uint64 // the latest round in which it counts as present
+	idle int    // rounds in which it has sent something since it last committed or dealt
 	next uint64 // the round after the latest of these
-	done uint64 // the round after the latest whose result it has
+	done uint64 // the round after the latest for which it has sent a result
 }
 
-// heard notes a message of the hospital.
-func (p *presence) heard(m protocol.Message) {
+// observe updates the record with a valid message from the hospital.
+func (p *presence) observe(m protocol.Message) {
 	if m.Slot.Phase == protocol.Combine {
 		p.done = max(p.done, m.Round+1)
 	}
@@ -33,17 +32,17 @@ func (p *presence) heard(m protocol.Message) {
 	}
 }
 
-// apart records that a hospital was never connected with this one: only others can help it.
-func (n *Node) apart(p protocol.Party) bool {
+// neverConnected reports whether a hospital is neither connected nor known to have dropped out. Only others can serve it.
+func (n *Node) neverConnected(p protocol.Party) bool {
 	return !n.hospital.IsConnected(p) && !n.hospital.Offline().Has(p)
 }
 
-// absent are the hospitals that need not be waited for: their connection is lost, or they
-// were not there for two rounds.
+// absent returns the hospitals that a round need not wait for: those whose connection was lost, and those not present for two
+// rounds.
 func (n *Node) absent() protocol.Set {
 	set := n.hospital.Offline()
 	for _, p := range n.hospital.Others() {
-		if n.begun >= 2 && n.present[p].last+1 < n.round {
+		if n.roundsEntered >= 2 && n.present[p].last+1 < n.round {
 			set.Add(p)
 		}
 	}

@@ -90,7 +90,7 @@ func TestPresence(t *testing.T) {
 	var p presence
 	hear := func(round uint64, slots ...protocol.Slot) {
 		for _, slot := range slots {
-			p.heard(protocol.Message{Round: round, Slot: slot})
+			p.observe(protocol.Message{Round: round, Slot: slot})
 		}
 	}
 	greeting, commitment, vote := protocol.Slot{Phase: protocol.Describe}, protocol.Slot{Phase: protocol.Commit},

@@ -24,7 +24,7 @@ var (
 	_ sampler = PrivateNetwork{}
 )
 
-// Start returns empty knowledge.
+// Start returns a state in which nothing is known.
 func (w PrivateNetwork) Start() ([]byte, error) { return analysis.Known{}.MarshalBinary() }
 
 // Next returns the sum that the training needs. The noise is sized for the study's smallest set, so any hospital may be missing.
@@ -47,7 +47,7 @@ func (w PrivateNetwork) Update([]byte) (protocol.Vector, error) {
 	return nil, errors.New("a network with differential privacy has no update without a sample and noise")
 }
 
-// UpdateSampled returns this hospital's part, without noise.
+// UpdateSampled returns this hospital's contribution over the batch that seed selects, before noise.
 func (w PrivateNetwork) UpdateSampled(state []byte, seed [32]byte) (protocol.Vector, error) {
 	var known analysis.Known
 	if err := known.UnmarshalBinary(state); err != nil {

@@ -10,7 +10,7 @@ import (
 	"consilium/protocol"
 )
 
-// Reached is where a study stands between two rounds. It is the same at all hospitals. Its slices must not be changed.
+// Reached is the replicated state of a study between two rounds, identical at all hospitals. Its slices must not be modified.
 type Reached struct {
 	Round    uint64 // the next one
 	State    []byte
@@ -73,8 +73,8 @@ func EndLog(dir string, apply func([]byte, protocol.Vector) ([]byte, error)) err
 	return saveCheckpoint(dir, p)
 }
 
-// tellReached reports the present position.
-func (n *Node) tellReached() {
+// reportReached passes the current position to Config.Reached.
+func (n *Node) reportReached() {
 	if n.cfg.Reached != nil {
 		n.cfg.Reached(n.position.public())
 	}

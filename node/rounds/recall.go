@@ -8,161 +8,170 @@ import (
 	"consilium/protocol"
 )
 
-// A home that was put back from a backup may have said more in this study than it remembers, and two different messages in one
-// slot are a lie. So it asks the others for its own messages before it enters a round, and says nothing in a round in which
-// there are some.
+// A home that was restored from a backup may have signed messages in this study that it no longer has, and signing a different one
+// for the same slot would be equivocation. So before it enters a round it asks the others for its own messages, and stays silent in
+// any round for which they have some.
 
-// memoryLoss is what the driver knows of messages that this home has signed and forgotten.
+// memoryLoss is the driver's state for detecting messages that this home has signed and forgotten.
 type memoryLoss struct {
-	recall *recall      // nil unless the home was put back from a backup
-	met    protocol.Set // hospitals that have said in which round they are, since the start
-	before uint64       // the latest of these rounds, as each said it first
-	forgot uint64       // one more than the last round that this hospital sits out
+	recovery     *recovery    // nil unless the home was restored from a backup
+	peersSeen    protocol.Set // hospitals that have reported their round since this node started
+	roundAtStart uint64       // the highest of their first reports
+	sitOutUntil  uint64       // one more than the last round that this hospital sits out
 }
 
-// recall is the search for what this home has said in a round.
-type recall struct {
-	asking   bool // it has not entered the round yet
+// recovery is the search for this home's own messages in one round.
+type recovery struct {
+	asking   bool // the round has not been entered yet
 	answered protocol.Set
-	ahead    bool               // another hospital has ended the round: this one may have spoken in the next, too
+	ahead    bool               // a peer has finished the round, so this home may have signed in the next, too
 	waited   int                // ticks
-	said     []protocol.Message // by this hospital in this round, as others hold it
+	own      []protocol.Message // this hospital's messages of the round, as others hold them
 }
 
-// mostRecalled bounds what is kept: one message is enough to sit a round out.
-const mostRecalled = 16
+// maxRecovered limits the collected messages. One valid message is enough to sit a round out.
+const maxRecovered = 16
 
-// errCopied says that two nodes are one hospital.
+// errCopied reports that two running nodes share one identity.
 var errCopied = errors.New("another node runs with this home's key: stop one of the two, and never run a copy of a home. " +
 	"If you know of no copy, somebody has the key: warn the other hospitals, and give this one a new key")
 
-// openRecall finds out whether the home was put back.
-func (n *Node) openRecall() error {
+// checkRestored starts the recovery if the home is marked as restored from a backup.
+func (n *Node) checkRestored() error {
 	restored, err := store.IsRestored(n.hospital.Home)
 	if restored {
-		n.recall = &recall{}
+		n.recovery = &recovery{}
 	}
 	return err
 }
 
-// meet notes the round in which a hospital was when it first said so. What this home has forgotten is not of a later one.
-func (n *Node) meet(party protocol.Party, round uint64) {
-	if !n.met.Has(party) {
-		n.met.Add(party)
-		n.before = max(n.before, round)
+// recordPeerRound records the first round that a peer reports after this node's start. Messages that this home has merely forgotten
+// cannot belong to a later round than the highest of these.
+func (n *Node) recordPeerRound(party protocol.Party, round uint64) {
+	if !n.peersSeen.Has(party) {
+		n.peersSeen.Add(party)
+		n.roundAtStart = max(n.roundAtStart, round)
 	}
 }
 
-// detectClonedHome handles a message that this home's key has signed, and this node has not. A home that was set back has
-// forgotten it, and sits the round out. It returns errCopied when the message is too late for that.
+// detectClonedHome handles a message that was signed with this home's key but not by this node. If it may stem from before a
+// rollback of the home, the hospital sits the round out. If its round is too recent for that, a second node is running, and the
+// result is errCopied.
 func (n *Node) detectClonedHome() error {
-	if n.cfg.Hooks.Outgoing != nil || n.forgot == n.round+1 { // a testnet has it lie, or it sits out already
+	if n.cfg.Hooks.Outgoing != nil || n.sitOutUntil == n.round+1 { // a testnet forges its messages, or it sits out already
 		return nil
 	}
-	last := n.before
-	if n.recall != nil { // the home that was lost may have been a round ahead of all others
+
+	last := n.roundAtStart
+	if n.recovery != nil { // the home that was lost may have been a round ahead of all others
 		last++
 	}
-	if n.begun > 1 && n.round > last {
+	if n.roundsEntered > 1 && n.round > last {
 		return errCopied
 	}
-	n.forgot = n.round + 1
+
+	n.sitOutUntil = n.round + 1
 	n.hospital.Logger.Info("this home is older than what it has said in this study, as after a restore: "+
 		"it sits out a round and goes on with the next", "round", n.round)
 	return nil
 }
 
-// approachRound enters the round, or first asks for what this hospital has said in it.
+// approachRound enters the round. A restored home first asks the others for its own messages.
 func (n *Node) approachRound(ctx context.Context) error {
-	if n.recall == nil {
+	if n.recovery == nil {
 		return n.enterRound(ctx)
 	}
-	*n.recall = recall{asking: true}
-	n.tell(Progress{Round: n.round, Step: n.step.Name, Status: protocol.Status{Waiting: n.unheard().Parties()}})
-	n.askUnheard(ctx)
+
+	*n.recovery = recovery{asking: true}
+	n.report(Progress{Round: n.round, Step: n.step.Name, Status: protocol.Status{Waiting: n.unanswered().Parties()}})
+	n.askUnanswered(ctx)
 	return nil
 }
 
-// unheard returns the hospitals that have not said yet what they hold of this round.
-func (n *Node) unheard() (set protocol.Set) {
+// unanswered returns the participants that have not yet delivered their messages of this round.
+func (n *Node) unanswered() (set protocol.Set) {
 	for _, party := range n.hospital.Others() {
 		if n.takesPart(party) {
 			set.Add(party)
 		}
 	}
-	return set.Minus(n.recall.answered)
+	return set.Minus(n.recovery.answered)
 }
 
-func (n *Node) askUnheard(ctx context.Context) {
-	for _, party := range n.unheard().And(protocol.NewSet(n.connected()...)).Parties() {
-		n.compare(ctx, party)
+func (n *Node) askUnanswered(ctx context.Context) {
+	for _, party := range n.unanswered().And(protocol.NewSet(n.connected()...)).Parties() {
+		n.startExchange(ctx, party)
 	}
 }
 
-// isAsking reports whether this hospital waits for its own messages.
-func (n *Node) isAsking() bool { return n.recall != nil && n.recall.asking }
+// isRecovering reports whether this hospital is still asking for its own messages.
+func (n *Node) isRecovering() bool { return n.recovery != nil && n.recovery.asking }
 
-// query returns what this hospital lacks. While it waits for its own messages, that is everything of the round.
+// query returns this hospital's query for an exchange. During the recovery it asks for every message of the round.
 func (n *Node) query() protocol.Query {
-	if n.isAsking() {
+	if n.isRecovering() {
 		return protocol.Query{Round: n.round}
 	}
 	return n.session.Query()
 }
 
-// recallOwn keeps what this hospital has said in the round, as another one reports it. The round checks the signature.
-func (n *Node) recallOwn(m protocol.Message) {
-	if n.isAsking() && m.From == n.hospital.Self && m.Round == n.round && len(n.recall.said) < mostRecalled {
-		n.recall.said = append(n.recall.said, m)
+// collectOwn keeps a message of this round that claims to be this hospital's. The round verifies the signature later.
+func (n *Node) collectOwn(m protocol.Message) {
+	if n.isRecovering() && m.From == n.hospital.Self && m.Round == n.round && len(n.recovery.own) < maxRecovered {
+		n.recovery.own = append(n.recovery.own, m)
 	}
 }
 
-// recallFrom counts a hospital that has delivered what it holds. One that has not come to the round cannot know what it will hold
-// there. One that is further than the next round has forgotten: this hospital follows a quorum there.
-func (n *Node) recallFrom(ctx context.Context, c comparison) error {
-	if !n.isAsking() || c.mine != n.round || c.theirs < c.mine || c.theirs > c.mine+1 {
+// countAnswer counts a completed exchange towards the recovery, if the peer is in this round or the next. A peer in an earlier
+// round cannot know yet what it will hold. One further ahead has discarded the messages, and this hospital will catch up with a
+// quorum instead.
+func (n *Node) countAnswer(ctx context.Context, c exchangeReport) error {
+	if !n.isRecovering() || c.mine != n.round || c.theirs < c.mine || c.theirs > c.mine+1 {
 		return nil
 	}
-	n.recall.answered.Add(c.party)
-	n.recall.ahead = n.recall.ahead || c.theirs > c.mine
-	return n.enterWhenHeard(ctx)
+	n.recovery.answered.Add(c.party)
+	n.recovery.ahead = n.recovery.ahead || c.theirs > c.mine
+	return n.enterIfRecovered(ctx)
 }
 
-// enterWhenHeard enters the round when a quorum has answered, and every hospital that can. It waits for connected hospitals that
-// do not answer as long as any phase does.
-func (n *Node) enterWhenHeard(ctx context.Context) error {
-	r := n.recall
+// enterIfRecovered enters the round once a quorum has answered, and so has every hospital that is not absent; for those it waits up
+// to the commit deadline. The first round without forgotten messages ends the recovery, and clears the home's mark.
+func (n *Node) enterIfRecovered(ctx context.Context) error {
+	r := n.recovery
 	enough := r.answered.Len()+1 >= n.hospital.Roster.Thresholds().Quorum()
-	if !enough || !n.unheard().Within(n.absent()) && r.waited < int(n.cfg.Study.Deadlines.Commit) {
+	if !enough || !n.unanswered().Within(n.absent()) && r.waited < int(n.cfg.Study.Deadlines.Commit) {
 		return nil
 	}
+
 	r.asking = false
-	if len(r.said) > 0 || r.ahead {
+	if len(r.own) > 0 || r.ahead {
 		return n.enterRound(ctx)
 	}
+
 	if err := store.ForgetRestored(n.hospital.Home); err != nil {
 		return err
 	}
-	n.recall = nil
+	n.recovery = nil
 	return n.enterRound(ctx)
 }
 
-// keepAsking passes time while this hospital waits for its own messages.
-func (n *Node) keepAsking(ctx context.Context) error {
-	if n.recall.waited++; n.recall.waited%idleExchange == 0 {
-		n.askUnheard(ctx)
+// tickRecovery advances the recovery by one tick, and repeats its requests every idleTicks.
+func (n *Node) tickRecovery(ctx context.Context) error {
+	if n.recovery.waited++; n.recovery.waited%idleTicks == 0 {
+		n.askUnanswered(ctx)
 	}
-	return n.enterWhenHeard(ctx)
+	return n.enterIfRecovered(ctx)
 }
 
-// remind gives a round what this hospital has said in it and forgotten. The hospital then says nothing more there.
-func (n *Node) remind(ctx context.Context, r *protocol.Round) error {
-	if n.recall == nil {
+// replayOwn feeds the recovered messages to a round, which then sends nothing more.
+func (n *Node) replayOwn(ctx context.Context, r *protocol.Round) error {
+	if n.recovery == nil {
 		return nil
 	}
-	for _, m := range n.recall.said {
+
+	for _, m := range n.recovery.own {
 		effects, refused := r.Step(protocol.Received{Message: m})
-		if err := n.noteRefusal(ctx, 0, refused); err != nil {
+		if err := n.handleRefusal(ctx, 0, refused); err != nil {
 			return err
 		}
 		if err := n.carryOut(ctx, effects); err != nil {

@@ -226,11 +226,11 @@ func TestMessagesOfAnEarlierStudyStopNobody(t *testing.T) {
 	for _, data := range said {
 		m, err := protocol.DecodeMessage(data)
 		if err == nil && m.From != 1 {
-			hand(ctx, n.messages, delivery{m.From, m})
+			sendOrDone(ctx, n.messages, delivery{m.From, m})
 		}
 		require.NoError(t, err)
 	}
-	_, err = n.askQuery(ctx) // an error would have ended the driver
+	_, err = n.currentQuery(ctx) // an error would have ended the driver
 	require.NoError(t, err)
 }
 

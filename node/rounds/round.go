@@ -17,90 +17,94 @@ import (
 	"consilium/protocol/scheme"
 )
 
-// rounds is the state of the study. Only the driver's goroutine touches it.
-type rounds struct {
+// driverState is the state of the study at this node. Only the driver's goroutine touches it.
+type driverState struct {
 	session *protocol.Session
 	position
-	step    Step // the round that the position calls for
-	more    bool // there is such a round
-	due     bool // the driver has not begun it
-	current      // the round that runs
-	begun   int  // rounds since the start
+	step          Step // what the position's round sums
+	more          bool // there is such a round
+	due           bool // the driver has yet to begin it
+	current            // the running round
+	roundsEntered int  // since this node started
 
-	kept      map[protocol.Hash]uint64 // parts on disk, by the round that they belong to
-	proved    map[string]bool          // evidence that is on the disk
-	hooked    [protocol.Done + 1]bool  // phases of the round that a testnet has let begin
-	quiet     int                      // ticks since something new came
-	late      bool                     // this hospital's last update came too late for its sum
-	shown     protocol.Status          // the last that was reported
-	follows   uint64                   // the latest round whose model was asked for
-	replaced  uint64                   // one more than the last round that is restarted from the others' model
-	replacing bool                     // that model is being fetched
+	partRounds    map[protocol.Hash]uint64 // the round to which each stored part belongs, by root
+	savedEvidence map[string]bool          // by file name
+	hooked        [protocol.Done + 1]bool  // phases of this round whose Hooks.BeforePhase has run
+	quietTicks    int                      // since the last new message
+	late          bool                     // this hospital's last update came too late for its sum
+	lastReported  protocol.Status          // by reportPhase
+	fetchingRound uint64                   // the latest round whose position was requested
+	replaced      uint64                   // one more than the last round that was restarted from the quorum's state
+	replacing     bool                     // that state is being fetched
 
 	memoryLoss
 	ending
 	others
 }
 
-// current belongs to the round that runs. Its channels go with it, so nothing that a round has asked for reaches the next.
+// current is the state of the running round. Its channels are replaced with it, so nothing that one round has requested reaches the
+// next.
 type current struct {
 	ctx      context.Context
 	end      context.CancelFunc
-	held     chan error   // the testnet's hook before the round
-	updates  chan update  // this hospital's, when it is computed
-	contents chan content // what was fetched
+	held     chan error   // the result of Hooks.BeforeRound
+	updates  chan update  // this hospital's update, once computed
+	contents chan content // finished downloads
 	log      *store.Log
-	opened   []*store.Part // fetched for the round, or made for it
+	opened   []*store.Part // parts to close with the round
 	started  time.Time
-	trained  bool     // there is an update, or none will come
-	applied  *applied // the sum, if it is known
+	trained  bool     // the round has its update, or none will come
+	applied  *applied // set once the sum is known
 }
 
-// ending is how the study ends here.
+// ending is the state of a study that has ended here.
 type ending struct {
-	finished bool
-	aborted  *node.AbortedError // why it ended early
-	done     time.Time          // when it finished
-	farewell int                // ticks since all others were known to have finished
+	finished      bool
+	aborted       *node.AbortedError // why it ended early
+	done          time.Time          // when it finished
+	farewellCount int                // ticks since all others were known to have finished
 }
 
-// others is what is known of the other hospitals, by party.
+// others is what the driver knows about the other hospitals. The slices are indexed by party.
 type others struct {
-	present   []presence
-	reached   []uint64        // the round that each says it is in
-	differing []protocol.Hash // how each describes this round, if otherwise
-	compared  time.Time       // when this hospital last compared with one of them
-	comparing []atomic.Bool   // an exchange is under way, or waits for its turn
-	exchanges *node.Turns
-	answered  []atomic.Int32 // exchanges that this hospital began and each has completed
-	unsigned  []atomic.Int32 // messages that each passed on and their authors did not sign
+	present      []presence
+	reached      []uint64        // the round that each has reported
+	differing    []protocol.Hash // each one's description of this round, if it differs
+	lastExchange time.Time       // when tick last started one
+	exchanging   []atomic.Bool   // an exchange is running or queued
+	exchanges    *node.Turns
+	answered     []atomic.Int32 // completed exchanges that this hospital initiated
+	unsigned     []atomic.Int32 // forwarded messages with invalid signatures
 }
 
-// beginRound begins the round that the position calls for, or ends the study. While a testnet holds the beginning up, the driver
-// answers the others.
+// beginRound begins the position's round, or ends the study if there is none. Hooks.BeforeRound runs in the background, so that the
+// driver keeps answering the others while a testnet delays it.
 func (n *Node) beginRound(ctx context.Context) error {
 	n.due, n.held = false, nil
 	if n.aborted != nil || !n.more {
 		n.endStudy()
 		return nil
 	}
+
 	hook, number := n.cfg.Hooks.BeforeRound, n.round
 	if hook == nil {
 		return n.approachRound(ctx)
 	}
+
 	held := make(chan error, 1)
 	n.held = held
 	n.tasks.Go(func() { held <- hook(ctx, number) })
 	return nil
 }
 
-// enterRound begins a round, or resumes it after a restart. Messages that came early can end it at once.
+// enterRound starts a round, or resumes it from its log. Messages that were buffered for it may end it at once.
 func (n *Node) enterRound(ctx context.Context) error {
 	n.current = current{contents: make(chan content), started: time.Now()}
 	n.current.ctx, n.current.end = context.WithCancel(ctx)
-	n.quiet, n.hooked = 0, [protocol.Done + 1]bool{}
-	n.begun++
+	n.quietTicks, n.hooked = 0, [protocol.Done + 1]bool{}
+	n.roundsEntered++
 	clear(n.differing)
+
 	description, err := n.describe()
 	if err != nil {
 		return err
@@ -109,19 +113,21 @@ func (n *Node) enterRound(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := n.remind(ctx, round); err != nil {
+	if err := n.replayOwn(ctx, round); err != nil {
 		return err
 	}
+
 	effects, refusals := n.session.Begin(round)
 	for _, refused := range refusals {
-		if err := n.noteRefusal(ctx, 0, refused); err != nil {
+		if err := n.handleRefusal(ctx, 0, refused); err != nil {
 			return err
 		}
 	}
 	if err := n.carryOut(ctx, effects); err != nil || n.due {
 		return err
 	}
-	if n.trained = round.Answered(); !n.trained { // before a restart
+
+	if n.trained = round.Answered(); !n.trained { // true if the log has its answer from before a restart
 		n.train()
 	}
 	return n.handle(ctx, 0, protocol.Ticked{Absent: n.absent()})
@@ -143,13 +149,13 @@ func (n *Node) closeRound() error {
 	return errors.Join(errs...)
 }
 
-// update is what this hospital adds to the sum, or why it adds nothing.
+// update is this hospital's contribution to the sum, or the reason why it has none.
 type update struct {
 	values protocol.Vector
 	err    error
 }
 
-// train computes this hospital's update in the background. It adds the noise, so no sum that wants noise lacks it.
+// train computes this hospital's update in the background. The noise is added here, so that no Work can forget it.
 func (n *Node) train() {
 	updates, round, state, noisy := make(chan update, 1), n.round, n.state, n.step.Noisy
 	n.updates = updates
@@ -172,8 +178,8 @@ func (n *Node) train() {
 	})
 }
 
-// deal gives the round this hospital's update. Without one the hospital takes part all the same, and its operator reads why.
-// After a panic it leaves the study.
+// deal gives the round this hospital's update. If the update has failed, the hospital logs why and takes part without one. Only a
+// panic makes it leave the study.
 func (n *Node) deal(ctx context.Context, u update) error {
 	if bug := (*panics.Error)(nil); errors.As(u.err, &bug) {
 		return u.err
@@ -183,7 +189,7 @@ func (n *Node) deal(ctx context.Context, u update) error {
 		u.values = nil
 		n.hospital.Logger.Error("no update in this round: taking part without one", "round", n.round, "error", u.err)
 		status := n.session.Round().Status()
-		n.tell(Progress{
+		n.report(Progress{
 			Round:    n.round,
 			Step:     n.step.Name,
 			Phase:    status.Phase,
@@ -191,11 +197,12 @@ func (n *Node) deal(ctx context.Context, u update) error {
 			NoUpdate: u.err.Error(),
 		})
 	}
+
 	n.trained = true
 	return n.handle(ctx, 0, protocol.Trained{Update: u.values})
 }
 
-// content is what was fetched for the round: a part, or some of its chunks.
+// content is a finished download for the round: a whole part, or a range of its chunks.
 type content struct {
 	want   protocol.Want
 	source protocol.Source
@@ -203,10 +210,10 @@ type content struct {
 	err    error
 }
 
-// fetch gets content in the background. It is durable when the driver has it.
+// fetch downloads content in the background, and hands it to the driver once it is durable.
 func (n *Node) fetch(want protocol.Want) {
 	ctx, contents := n.current.ctx, n.contents
-	n.kept[want.Ref.Root] = n.round
+	n.partRounds[want.Ref.Root] = n.round
 	n.tasks.Go(func() {
 		c := content{want: want}
 		if want.Count > 0 {
@@ -215,14 +222,14 @@ func (n *Node) fetch(want protocol.Want) {
 			c.part, c.err = n.bulk.Fetch(ctx, want.From, want.Ref)
 			c.source = c.part
 		}
-		if !hand(ctx, contents, c) && c.part != nil {
+		if !sendOrDone(ctx, contents, c) && c.part != nil {
 			c.part.Close()
 		}
 	})
 }
 
-// takeContent gives the round what it wanted, and keeps small parts in the log.
-func (n *Node) takeContent(ctx context.Context, c content) error {
+// handleContent passes a download to the round. Small parts exist only in memory, so they are first added to the log.
+func (n *Node) handleContent(ctx context.Context, c content) error {
 	if c.err != nil {
 		return fmt.Errorf("fetch a part: %w", c.err)
 	}
@@ -234,6 +241,7 @@ func (n *Node) takeContent(ctx context.Context, c content) error {
 			}
 		}
 	}
+
 	return n.handle(ctx, 0, protocol.Fetched{
 		Ref:    c.want.Ref,
 		First:  c.want.First,
@@ -242,7 +250,7 @@ func (n *Node) takeContent(ctx context.Context, c content) error {
 	})
 }
 
-// describe returns the round as this hospital sees it, and serves the state that it names to hospitals that are behind.
+// describe returns this hospital's description of the round, and serves the state that it names to hospitals that are behind.
 func (n *Node) describe() (protocol.Description, error) {
 	ref, err := n.nameState()
 	if err != nil {
@@ -266,6 +274,7 @@ func (n *Node) describe() (protocol.Description, error) {
 		Deadlines:    n.deadlines(),
 		Wraps:        n.step.wraps,
 	}
+
 	d.Packing, d.Smallest = s.Packing, uint32(n.smallestSet())
 	d.Modulus = scheme.Modulus(d.Scheme, d.Thresholds, d.Limit)
 	d.Sliced, _ = s.Slices(d.Thresholds, d.Length, d.Limit)
@@ -278,8 +287,8 @@ func (n *Node) describe() (protocol.Description, error) {
 	return d, nil
 }
 
-// deadlines returns those of the coming round. An optional sum is given up sooner than another round is repeated, and does not wait
-// for a hospital that it needs and the training does not.
+// deadlines returns the deadlines of the coming round. An optional sum is given up sooner than another round is repeated, and does
+// not wait for a hospital that it needs and the training does not.
 func (n *Node) deadlines() protocol.Deadlines {
 	planned := n.cfg.Study.RoundDeadlines()
 	d := planned.Again(int(n.tries), n.hospital.Roster.Settled().Thresholds())
@@ -289,7 +298,7 @@ func (n *Node) deadlines() protocol.Deadlines {
 	return d
 }
 
-// smallestSet is how many hospitals the coming sum needs. The federation may ask for more.
+// smallestSet returns the minimum number of hospitals in the coming sum. The roster's thresholds may demand more.
 func (n *Node) smallestSet() int { return max(n.cfg.Study.SmallestSet, n.step.Smallest) }
 
 // minSaving is how many bytes slices must spare each hospital to be worth their further round trips.
@@ -309,31 +318,34 @@ func slicesWords(s *study.Study, t protocol.Thresholds, length uint64) bool {
 	return (scheme.Vectors(t, false)-vectors)*4*float64(length) >= minSaving
 }
 
-// putPart serves a small part, until the round after the one that it belongs to is over.
+// putPart serves a small part until the end of the round after its own.
 func (n *Node) putPart(part protocol.Chunks, round uint64) (protocol.Ref, error) {
 	ref, err := protocol.RefOf(part)
 	if err != nil {
 		return ref, err
 	}
-	n.kept[ref.Root] = round
+	n.partRounds[ref.Root] = round
 	return ref, n.parts.Put(ref, part)
 }
 
-// restore makes the round from what the log holds of it. It restarts a round that an earlier version has described differently.
+// restore creates the round and replays its log, if there is one. A round that an earlier release logged under a different
+// description starts afresh.
 func (n *Node) restore(d protocol.Description) (*protocol.Round, error) {
 	scheme, err := scheme.New(n.hospital.Self, d, n.cfg.Paillier)
 	if err != nil {
 		return nil, err
 	}
 	cfg, scheme := n.roundConfig(d, scheme)
-	log, kept, err := store.OpenLog(n.dir, d.Round, d.Hash())
+
+	log, saved, err := store.OpenLog(n.dir, d.Round, d.Hash())
 	if errors.Is(err, store.ErrOtherRound) {
 		n.hospital.Logger.Info("this version sums other numbers: the round restarts", "round", d.Round)
 		if err := store.ForgetRound(n.dir, d.Round); err != nil {
 			return nil, err
 		}
-		log, kept, err = store.OpenLog(n.dir, d.Round, d.Hash())
+		log, saved, err = store.OpenLog(n.dir, d.Round, d.Hash())
 	}
+
 	damaged := (*store.DamagedError)(nil)
 	if errors.As(err, &damaged) && n.cfg.SitOut {
 		n.hospital.Logger.Warn("sitting out a round", "round", d.Round, "why", damaged.Why)
@@ -342,18 +354,20 @@ func (n *Node) restore(d protocol.Description) (*protocol.Round, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	n.log = log
-	for _, part := range kept.Parts {
+	for _, part := range saved.Parts {
 		if _, err := n.putPart(part, d.Round); err != nil {
 			return nil, err
 		}
 	}
-	if len(kept.Records) > 0 {
-		n.hospital.Logger.Info("going on with a round", "round", d.Round, "records", len(kept.Records))
+	if len(saved.Records) > 0 {
+		n.hospital.Logger.Info("going on with a round", "round", d.Round, "records", len(saved.Records))
 	}
-	return protocol.Restore(cfg, scheme, kept.Records)
+	return protocol.Restore(cfg, scheme, saved.Records)
 }
 
+// roundConfig returns the configuration of a round, and its scheme as Hooks.Round leaves it.
 func (n *Node) roundConfig(d protocol.Description, scheme protocol.Scheme) (protocol.Config, protocol.Scheme) {
 	cfg := protocol.Config{
 		Self:        n.hospital.Self,
@@ -375,12 +389,12 @@ func (n *Node) roundConfig(d protocol.Description, scheme protocol.Scheme) (prot
 	return cfg, scheme
 }
 
-// spool writes the large parts of this hospital's posts to the disk. They stay open until the round is over.
+// spool writes the large parts of this hospital's posts to disk. They stay open until the round is over.
 func (n *Node) spool(sources []protocol.Source) ([]protocol.Part, error) {
 	parts, err := n.parts.Spool(sources)
 	for _, part := range parts {
 		n.opened = append(n.opened, part.Source.(*store.Part))
-		n.kept[part.Ref.Root] = n.round
+		n.partRounds[part.Ref.Root] = n.round
 	}
 	return parts, err
 }

@@ -19,7 +19,7 @@ func TestServingStays(t *testing.T) {
 		}
 		n.finished, n.done, n.reached = true, time.Now(), make([]uint64, 2)
 		var err error
-		for range farewell + 1 {
+		for range farewellTicks + 1 {
 			if err = n.linger(t.Context()); err != nil {
 				break
 			}

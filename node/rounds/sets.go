@@ -8,17 +8,18 @@ import (
 	"consilium/protocol"
 )
 
-// recallSums reads the earlier sums, and refuses a study that can have no admissible set, before any hospital is connected.
-func (n *Node) recallSums() error {
+// checkEarlierSums loads the earlier sums, and refuses a study that has no admissible set before any peer connects.
+func (n *Node) checkEarlierSums() error {
 	s := n.cfg.Sums
-	if s == nil || !n.more || n.aborted != nil { // nothing will be opened any more
+	if s == nil || !n.more || n.aborted != nil { // no further sum will be revealed
 		return nil
 	}
-	if err := s.recall(); err != nil {
+	if err := s.loadPast(); err != nil {
 		return err
 	}
-	if s.makeRule(s.computedAt(n.state), n.smallestSet()); s.rule.never != nil && !n.step.isOptional() {
-		return s.rule.never
+
+	if s.makeRule(s.computedAt(n.state), n.smallestSet()); s.rule.impossible != nil && !n.step.isOptional() {
+		return s.rule.impossible
 	}
 	if s.study.Kind() == study.Program { // other kinds of work remember their patients themselves
 		return s.remember(nil)
@@ -26,7 +27,7 @@ func (n *Node) recallSums() error {
 	return nil
 }
 
-// restrictSets gives a round the sets that this hospital agrees to.
+// restrictSets configures a round to accept only the sets of hospitals that earlier sums and the step allow.
 func (n *Node) restrictSets(cfg *protocol.Config) {
 	if s := n.cfg.Sums; s != nil {
 		s.makeRule(s.computedAt(n.state), n.smallestSet())
@@ -49,25 +50,27 @@ func (n *Node) abstains() bool {
 	possible := n.step.contributors
 	if s := n.cfg.Sums; s != nil {
 		possible = possible.Minus(s.rule.barred.parties())
-		if s.rule.never != nil || !s.rule.must.parties().Within(possible) {
+		if s.rule.impossible != nil || !s.rule.required.parties().Within(possible) {
 			return true
 		}
 	}
 	return !possible.Has(n.hospital.Self)
 }
 
-// keepSum remembers the hospitals in the sum of this round: before this hospital's opening leaves it, or at the end where
-// others have opened.
-func (n *Node) keepSum(e protocol.Effects) error {
+// recordSum records the round's certified set before this hospital sends its opening, or at the end of a round that others have
+// opened.
+func (n *Node) recordSum(e protocol.Effects) error {
 	s := n.cfg.Sums
 	opens := func(m protocol.Message) bool { return m.Slot.Phase == protocol.Open }
 	if s == nil || e.Outcome == nil && !slices.ContainsFunc(e.Send, opens) {
 		return nil
 	}
+
 	set := n.session.Round().Certified()
 	if set == (protocol.Set{}) { // no sum was revealed
 		return nil
 	}
+
 	for _, party := range s.rule.barred.parties().Minus(set).Minus(s.warned).Parties() {
 		if !n.step.isOptional() && (party == n.hospital.Self || n.hospital.IsConnected(party)) {
 			s.warned.Add(party)
@@ -75,47 +78,48 @@ func (n *Node) keepSum(e protocol.Effects) error {
 			n.hospital.Logger.Warn("left out of the sum", "hospital", name, "why", setError(s.rule.barred[party], setAdded, name).Earlier())
 		}
 	}
-	return s.keep(n.round, set)
+	return s.record(n.round, set)
 }
 
-// awaitSum ends this run of the node, and not the study, when a hospital that must be in the sum does not come. It waits as
-// long as a round waits for any hospital, from when a quorum is connected. Until then the round stands still. It also ends a
-// run that has come to a model at which earlier sums leave no admissible set.
+// awaitSum returns a *SetError, which ends this run of the node but not the study, if a hospital that earlier sums require does not
+// come. It waits as long as a round waits for any hospital, counted from when a quorum is connected. It also ends a run that has
+// reached a model at which earlier sums leave no admissible set.
 func (n *Node) awaitSum() error {
 	s, r := n.cfg.Sums, n.session.Round()
 	if s == nil || r == nil || n.step.isOptional() {
 		return nil
 	}
+
 	rule, phase := &s.rule, r.Phase()
 	if phase != protocol.Commit && (rule.refused == nil || phase >= protocol.Open) {
 		rule.waited = 0
 		return nil
 	}
 	if rule.waited++; rule.waited == 1 && phase != protocol.Commit {
-		n.shown = protocol.Status{} // say now why it waits
+		n.lastReported = protocol.Status{} // makes reportPhase report the reason
 	}
 
 	tick, deadlines := n.cfg.Study.TickLength(), n.cfg.Study.RoundDeadlines().Again(0, n.hospital.Roster.Thresholds())
-	if rule.never != nil && rule.waited > int(deadlines.Stall) { // the others have found no set either
-		return rule.never
+	if rule.impossible != nil && rule.waited > int(deadlines.Stall) { // the others have found no set either
+		return rule.impossible
 	}
 
 	wait := max(s.Wait, time.Duration(deadlines.Commit)*tick)
-	if rule.refused == nil || time.Duration(rule.waited)*tick < wait || n.areHere(rule.refused.Hospitals) {
+	if rule.refused == nil || time.Duration(rule.waited)*tick < wait || n.allConnected(rule.refused.Hospitals) {
 		return nil
 	}
 	return rule.refused
 }
 
-// areHere reports whether all of these hospitals are connected. One that has come back and says nothing in this round, as after
-// a restore, takes part in the next: this round has no sum, and the next one repeats its step.
-func (n *Node) areHere(names []string) bool {
+// allConnected reports whether all named hospitals are connected. One that is back but silent in this round, as after a restore,
+// needs no further wait: this round ends without a sum, and it takes part in the retry.
+func (n *Node) allConnected(names []string) bool {
 	return !slices.ContainsFunc(n.hospital.Others(), func(p protocol.Party) bool {
 		return slices.Contains(names, n.hospital.Roster.Name(p)) && !n.hospital.IsConnected(p)
 	})
 }
 
-// missed says why a round waits for a hospital that other rounds would leave out, or returns nil.
+// missed explains why a round is waiting for a hospital that it would otherwise drop, or returns nil.
 func (s *Sums) missed(status protocol.Status) *SetError {
 	if s == nil || status.Phase < protocol.Commit || status.Phase >= protocol.Open {
 		return nil
@@ -123,9 +127,10 @@ func (s *Sums) missed(status protocol.Status) *SetError {
 	if s.rule.refused != nil || status.Phase > protocol.Commit {
 		return s.rule.refused
 	}
-	missing := s.rule.must.parties().And(protocol.NewSet(status.Waiting...)).Parties()
+
+	missing := s.rule.required.parties().And(protocol.NewSet(status.Waiting...)).Parties()
 	if len(missing) == 0 {
 		return nil
 	}
-	return setError(s.rule.must[missing[0]], setMissing, s.names(missing...)...)
+	return setError(s.rule.required[missing[0]], setMissing, s.names(missing...)...)
 }

@@ -144,7 +144,7 @@ func TestWatchdogCuresOneWaySilence(t *testing.T) {
 		if !f.Hospital(0).IsConnected(2) {
 			t.Fatal("the connection is gone: the test shows nothing")
 		}
-		<-time.After(silentTooLong + 2*watchEvery + 5*time.Second)
+		<-time.After(maxSilence + 2*watchInterval + 5*time.Second)
 		if !reaches() {
 			t.Error("hospital 1 is still deaf for hospital 2")
 		}

@@ -26,46 +26,48 @@ import (
 	"consilium/protocol"
 )
 
-// Results are the answers of a finished study, for programs and people elsewhere. The home holds them as files.
+// Results holds the answers of a finished study, as the API returns them. The home has the same as files.
 type Results struct {
 	Study     string          `json:"study"`
 	Hash      string          `json:"hash"`
 	Hospitals []string        `json:"hospitals"`
-	Answers   json.RawMessage `json:"answers"` // those of [results.ForPrograms]
-	Text      string          `json:"text"`    // the same for people
+	Answers   json.RawMessage `json:"answers"` // as encoded by [results.ForPrograms]
+	Text      string          `json:"text"`    // the same as printed text
 
 	Attendance *report.Attendance `json:"attendance,omitempty"` // nil: no hospital was missing from any round
 }
 
-// Results returns the answers of a study, recomputed from its final state. With exact, small counts are not hidden.
+// Results returns the answers of a study, recomputed from its final state. Small counts are suppressed unless exact is set.
 func (s *Service) Results(ctx context.Context, name string, exact bool) (*Results, error) {
 	var p *proposal.Study
-	var now Listed
+	var listed Listed
 	members := s.hospital.Roster
-	err := s.ask(ctx, func() (err error) {
+	err := s.call(ctx, func() (err error) {
 		if p, err = s.find(name); err == nil {
-			now = s.list(p)
+			listed = s.list(p)
 		} else if e, earlier := s.findEarlier(name); earlier != nil {
-			p, members, now, err = earlier, e.roster, e.list(s.hospital.Home, earlier), nil
+			p, members, listed, err = earlier, e.roster, e.list(s.hospital.Home, earlier), nil
 		}
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
-	if now.Results == "" || now.StoppedAfter > 0 && now.State != proposal.Finished {
-		return nil, fmt.Errorf("%s has no results here: %s", now.Name, now.Now)
+
+	if listed.Results == "" || listed.StoppedAfter > 0 && listed.State != proposal.Finished {
+		return nil, fmt.Errorf("%s has no results here: %s", listed.Name, listed.Now)
 	}
-	page, err := s.page(p, members, now.Results)
+	page, err := s.resultsPage(p, members, listed.Results)
 	if err != nil {
-		return nil, fmt.Errorf("%w: read the files in %s", err, now.Results)
+		return nil, fmt.Errorf("%w: read the files in %s", err, listed.Results)
 	}
-	r := &Results{Study: now.Name, Hash: now.Hash, Hospitals: page.Hospitals, Attendance: page.Attendance}
+
+	r := &Results{Study: listed.Name, Hash: listed.Hash, Hospitals: page.Hospitals, Attendance: page.Attendance}
 	var text strings.Builder
 	for _, answer := range page.Answers {
 		text.WriteString(report.Text(answer, page.Dictionary) + "\n")
 	}
-	if now.Trains { // its report says who was missing, in the rounds of its curve
+	if listed.Trains { // a training's own report lists the absences, numbered by training round
 		page.Attendance = nil
 	}
 	for _, sentence := range page.Attendance.Sentences() {
@@ -76,18 +78,20 @@ func (s *Service) Results(ctx context.Context, name string, exact bool) (*Result
 	return r, err
 }
 
-// page returns the answers of a study, and the hospitals that took part.
-func (s *Service) page(p *proposal.Study, members *roster.Roster, folder string) (page report.Page, err error) {
+// resultsPage collects what a report of a study shows: its answers, its hospitals and their attendance.
+func (s *Service) resultsPage(p *proposal.Study, members *roster.Roster, folder string) (page report.Page, err error) {
 	page = report.Page{Name: p.Name, Population: p.Spec.Population, Dictionary: p.Spec.Variables()}
 	for _, m := range members.Members {
 		page.Hospitals = append(page.Hospitals, m.Name)
 	}
+
 	text, err := os.ReadFile(filepath.Join(folder, AboutFile))
 	var about About
 	if err := errors.Join(err, json.Unmarshal(text, &about)); err != nil {
 		return page, err
 	}
 	page.When = about.Ended
+
 	if page.Attendance, err = attendance.Read(s.hospital.Home, p.Spec); err != nil {
 		return page, err
 	}
@@ -109,13 +113,13 @@ func (s *Service) Answers(spec *study.Study, folder string) ([]analysis.Answer, 
 	return results.Checked(folder, answers), err
 }
 
-// Dictionary says what people can ask about: the home's dictionary.toml, or that of the latest study that it approved. It is empty
-// where there is neither.
+// Dictionary returns the data dictionary for new questions: the home's dictionary.toml, or else that of the latest study that this
+// hospital approved. It returns nothing if there is neither.
 func (s *Service) Dictionary(ctx context.Context) (text []byte, err error) {
 	if text, err = os.ReadFile(filepath.Join(s.hospital.Home, table.DictionaryFile)); err == nil {
 		return text, nil
 	}
-	err = s.ask(ctx, func() error {
+	err = s.call(ctx, func() error {
 		text = s.latestDictionary()
 		return nil
 	})
@@ -141,42 +145,46 @@ func (s *Service) latestDictionary() (text []byte) {
 	return text
 }
 
-// askedBefore finds an earlier study with the same files, so a notebook's cell that runs again proposes no new one. Where there
-// is none, it adds the dictionary that the files lack.
-func (s *Service) askedBefore(ctx context.Context, w *Wanted) (*Shown, error) {
+// findOrPrepare implements Wanted.Ask. It returns an earlier study with the same files, so that running a notebook's cell again
+// proposes nothing new. If there is none it returns nil, after adding this hospital's dictionary to files that lack theirs.
+func (s *Service) findOrPrepare(ctx context.Context, w *Wanted) (*Shown, error) {
 	var text struct{ Dictionary string }
-	_, _ = toml.Decode(string(w.Files[proposal.StudyFile]), &text) // Propose parses the study, and says what is wrong
+	_, _ = toml.Decode(string(w.Files[proposal.StudyFile]), &text) // Propose reports syntax errors
 	given := text.Dictionary == "" || w.Files[text.Dictionary] != nil
 	if own, err := os.ReadFile(filepath.Join(s.hospital.Home, table.DictionaryFile)); err == nil && !given {
 		w.Files[text.Dictionary], given = own, true
 	}
+
 	same := func(files map[string][]byte) bool {
 		if given {
 			return maps.EqualFunc(files, w.Files, bytes.Equal)
 		}
 		return bytes.Equal(files[proposal.StudyFile], w.Files[proposal.StudyFile])
 	}
+
 	name := ""
-	err := s.ask(ctx, func() error {
+	err := s.call(ctx, func() error {
 		for _, p := range s.studies() {
 			l := s.list(p)
-			there := l.State != proposal.Over && l.Mine != "no" && (l.State != proposal.Finished || l.Mine != "" && !w.Again)
-			if there && same(p.Proposal.Files) {
+			reusable := l.State != proposal.Over && l.Mine != "no" && (l.State != proposal.Finished || l.Mine != "" && !w.Again)
+			if reusable && same(p.Proposal.Files) {
 				name = l.Hash
 			}
 		}
 		return nil
 	})
+
 	if err == nil && name == "" && !given {
 		w.Files[text.Dictionary], err = s.Dictionary(ctx)
 		if err == nil && w.Files[text.Dictionary] == nil {
-			err = wrong(fmt.Errorf("%s has no dictionary yet, which says what the variables are. Send one with the question, or put "+
+			err = invalid(fmt.Errorf("%s has no dictionary yet, which says what the variables are. Send one with the question, or put "+
 				"%s into the hospital's folder", s.Members().Self, table.DictionaryFile))
 		}
 	}
 	if err != nil || name == "" {
 		return nil, err
 	}
+
 	shown, err := s.Read(ctx, name, "")
 	if err == nil {
 		shown.Known = true
@@ -184,16 +192,17 @@ func (s *Service) askedBefore(ctx context.Context, w *Wanted) (*Shown, error) {
 	return shown, err
 }
 
-// alone returns where a study stands, without what only a person reads who decides.
-func (s *Service) alone(ctx context.Context, p *proposal.Study, err error) (*Shown, error) {
+// showListing returns only the listing of a study, without the text for approvers, which depends on this hospital's patients.
+func (s *Service) showListing(ctx context.Context, p *proposal.Study, err error) (*Shown, error) {
 	if err != nil {
 		return nil, err
 	}
 	shown := &Shown{}
-	return shown, s.ask(ctx, func() error { shown.Listed = s.list(p); return nil })
+	return shown, s.call(ctx, func() error { shown.Listed = s.list(p); return nil })
 }
 
-// Outside returns what a person may read who may ask, and not decide. Nothing of it depends on this hospital's patients.
+// Outside redacts a listing for a user who may propose studies but not approve them: nothing that remains depends on this
+// hospital's patients.
 func (l Listed) Outside() Listed {
 	l.Rows, l.RowsUsed, l.AllPatients, l.Curve, l.Results = 0, 0, 0, nil, ""
 	if l.Troubled {

@@ -24,47 +24,46 @@ import (
 	"consilium/protocol"
 )
 
-// SocketFile, in a home, is the socket on which its running node answers the commands of hospital-node. Only the home's user
-// can open it.
+// SocketFile is the Unix socket in a home on which its node serves the HTTP API for commands. Only the home's owner can open it.
 const SocketFile = "node.sock"
 
-// Shown is what a person reads before deciding.
+// Shown is the approval text of a study: what a person reads before deciding.
 type Shown struct {
 	Listed
 	Head  string `json:"head"` // who asks for what
 	Lines []Line `json:"lines"`
-	Text  string `json:"text"` // all of it, as the record knows it
+	Text  string `json:"text"` // Head, Lines and Now as plain text, whose hash enters the audit record
 
 	Spec    *study.Study    `json:"-"`
-	Used    int             `json:"used"`    // of this hospital's patients
-	All     int             `json:"all"`     // of them
-	Missing []table.Missing `json:"missing"` // variables that leave patients out
+	Used    int             `json:"used"`    // this hospital's patients that the study uses
+	All     int             `json:"all"`     // patients in its table
+	Missing []table.Missing `json:"missing"` // variables whose missing values exclude patients
 	// UsedPatients counts the patients of the rows that Used counts, where some have several. Otherwise it is 0.
 	UsedPatients int `json:"used_patients,omitempty"`
 
-	Reasons []string      `json:"reasons"` // every one why the study cannot run here
+	Reasons []string      `json:"reasons"` // all reasons why the study cannot run here
 	Near    []memory.Near `json:"-"`       // earlier questions that used nearly the same patients
 
 	Earlier []memory.Earlier `json:"-"` // studies of the same patients, the latest first
-	Unknown string           `json:"-"` // why some are not known, or empty
+	Unknown string           `json:"-"` // why Earlier may be incomplete, or empty
 
-	Repeats []string `json:"repeats,omitempty"` // sentences about earlier studies that asked what this one with noise asks
+	Repeats []string `json:"repeats,omitempty"` // earlier studies that asked the same as this one with differential privacy
 	// Implausible has sentences about values in this hospital's table that may be codes for "not measured".
 	Implausible []string `json:"implausible,omitempty"`
 
-	Documents []Document `json:"documents"` // that belong to the study
+	Documents []Document `json:"documents"` // attached to the study
 
-	Known bool `json:"known,omitempty"` // it had been proposed already
+	Known bool `json:"known,omitempty"` // Propose has found this study instead of making a new one
 }
 
-// Line is one thing that a person reads: its name, and what there is to know.
+// Line is one titled entry of the approval text.
 type Line struct {
 	Title string `json:"title"`
 	Text  string `json:"text"` // some have several lines
 }
 
-// write makes the text of the head and the lines.
-func (s *Shown) write() {
+// render sets Text from the head, the lines and the study's state.
+func (s *Shown) render() {
 	var b strings.Builder
 	b.WriteString(s.Head + "\n")
 	for _, line := range s.Lines {
@@ -76,7 +75,7 @@ func (s *Shown) write() {
 // Reply is a person's decision about a study.
 type Reply struct {
 	Approve bool     `json:"approve"`
-	Accept  []string `json:"accept,omitempty"` // of a yes: codes of what it accepts beside the study as a whole; see [Consent]
+	Accept  []string `json:"accept,omitempty"` // for an approval: the codes of the consents given; see [Consent]
 	Person  string   `json:"person"`
 	Reason  string   `json:"reason"`
 	Note    string   `json:"note,omitempty"` // the person's own file number, for the record of this hospital
@@ -84,57 +83,58 @@ type Reply struct {
 	Text    string   `json:"text"`           // SHA-256 of what was read of it; empty: what was shown last
 }
 
-// Wanted is a study that a person here proposes.
+// Wanted is a request to propose a study.
 type Wanted struct {
 	Person string            `json:"person"`
 	Files  map[string][]byte `json:"files"`
-	Accept []string          `json:"accept,omitempty"` // codes of what this hospital's yes accepts; see [Consent]
+	Accept []string          `json:"accept,omitempty"` // the codes of the consents given with this hospital's approval; see [Consent]
 
-	// Ask wants the answer, and no new study: one with the same files is returned if it waits, runs or has finished. Without a
-	// dictionary among the files, the home's is added.
+	// Ask makes the request idempotent: a study with the same files that waits, runs or has finished is returned instead of a new
+	// one. If the files lack their dictionary, the home's is added.
 	Ask   bool `json:"ask,omitempty"`
-	Again bool `json:"again,omitempty"` // with Ask, or of a study with noise: a new study, even if one has finished
-	Draft bool `json:"draft,omitempty"` // the person may not decide: another one here has to approve it first
+	Again bool `json:"again,omitempty"` // with Ask or differential privacy: propose a new study even if one has finished
+	Draft bool `json:"draft,omitempty"` // the proposer may not approve, so the study stays local until somebody here does
 }
 
-// serveSocket answers commands until ctx ends.
+// serveSocket starts to serve the API on SocketFile, until ctx ends.
 func (s *Service) serveSocket(ctx context.Context) error {
 	l, err := socket.Listen(s.hospital.Home, SocketFile)
 	if err != nil {
 		return err
 	}
+
 	server := &http.Server{Handler: s.api(), ReadHeaderTimeout: 5 * time.Second, MaxHeaderBytes: 16 << 10}
 	s.tasks.Go(func() { _ = server.Serve(l) })
 	s.tasks.Go(func() { <-ctx.Done(); _ = server.Close() })
 	return nil
 }
 
-// api returns the commands. Their errors are JSON, too.
+// api returns the routes of the API. Results and errors are JSON.
 func (s *Service) api() http.Handler {
-	all := http.NewServeMux()
-	all.HandleFunc("GET /studies", answer(func(r *http.Request) (any, error) { return s.List(r.Context()) }))
-	all.HandleFunc("GET /studies/{name}", answer(func(r *http.Request) (any, error) {
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET /studies", jsonHandler(func(r *http.Request) (any, error) { return s.List(r.Context()) }))
+	mux.HandleFunc("GET /studies/{name}", jsonHandler(func(r *http.Request) (any, error) {
 		return s.Show(r.Context(), r.PathValue("name"), r.URL.Query().Get("since"))
 	}))
-	all.HandleFunc("GET /studies/{name}/now",
-		answer(func(r *http.Request) (any, error) { return s.Look(r.Context(), r.PathValue("name")) }))
-	all.HandleFunc("GET /studies/{name}/files",
-		answer(func(r *http.Request) (any, error) { return s.Files(r.Context(), r.PathValue("name")) }))
-	all.HandleFunc("GET /studies/{name}/results", answer(func(r *http.Request) (any, error) {
+	mux.HandleFunc("GET /studies/{name}/now",
+		jsonHandler(func(r *http.Request) (any, error) { return s.Look(r.Context(), r.PathValue("name")) }))
+	mux.HandleFunc("GET /studies/{name}/files",
+		jsonHandler(func(r *http.Request) (any, error) { return s.Files(r.Context(), r.PathValue("name")) }))
+	mux.HandleFunc("GET /studies/{name}/results", jsonHandler(func(r *http.Request) (any, error) {
 		return s.Results(r.Context(), r.PathValue("name"), r.URL.Query().Has("exact"))
 	}))
-	all.HandleFunc("GET /studies/{name}/training", answer(s.serveTraining))
-	all.HandleFunc("GET /dictionary", answer(func(r *http.Request) (any, error) { return s.Dictionary(r.Context()) }))
-	all.HandleFunc("POST /studies", answer(func(r *http.Request) (any, error) {
+	mux.HandleFunc("GET /studies/{name}/training", jsonHandler(s.serveTraining))
+	mux.HandleFunc("GET /dictionary", jsonHandler(func(r *http.Request) (any, error) { return s.Dictionary(r.Context()) }))
+	mux.HandleFunc("POST /studies", jsonHandler(func(r *http.Request) (any, error) {
 		var w Wanted
 		if err := json.NewDecoder(http.MaxBytesReader(nil, r.Body, 2*study.MaxFile)).Decode(&w); err != nil {
 			return nil, err
 		}
 		return s.Propose(r.Context(), w)
 	}))
-	all.HandleFunc("POST /binaries", answer(s.addBlob))
-	all.HandleFunc("POST /documents", answer(s.addDocument))
-	all.HandleFunc("POST /studies/{name}/answer", answer(func(r *http.Request) (any, error) {
+	mux.HandleFunc("POST /binaries", jsonHandler(s.addBlob))
+	mux.HandleFunc("POST /documents", jsonHandler(s.addDocument))
+	mux.HandleFunc("POST /studies/{name}/answer", jsonHandler(func(r *http.Request) (any, error) {
 		var reply Reply
 		if err := json.NewDecoder(http.MaxBytesReader(nil, r.Body, 16<<10)).Decode(&reply); err != nil {
 			return nil, err
@@ -142,12 +142,14 @@ func (s *Service) api() http.Handler {
 		return s.Answer(r.Context(), r.PathValue("name"), reply)
 	}))
 	if s.options.Routes != nil {
-		s.options.Routes(all)
+		s.options.Routes(mux)
 	}
-	return all
+
+	return mux
 }
 
-type failure struct {
+// errorBody is the JSON form of an error. The typed fields let a Client reconstruct the errors that callers inspect.
+type errorBody struct {
 	Error   string        `json:"error"`
 	Unread  *UnreadError  `json:"unread,omitempty"`
 	Consent *ConsentError `json:"consent,omitempty"`
@@ -156,8 +158,8 @@ type failure struct {
 	Wrong   *WrongError    `json:"wrong,omitempty"`
 }
 
-// typed returns the error as its type, so that a program can tell what went wrong.
-func (f *failure) typed() error {
+// asError returns the typed error, if there is one, and otherwise the text.
+func (f *errorBody) asError() error {
 	switch {
 	case f.Unread != nil:
 		return f.Unread
@@ -171,10 +173,10 @@ func (f *failure) typed() error {
 	return errors.New(f.Error)
 }
 
-// WrongError refuses a study for what its files say.
+// WrongError reports that a study's files are invalid.
 type WrongError struct {
 	Why      string               `json:"why"`
-	Question *study.QuestionError `json:"question,omitempty"` // that is wrong
+	Question *study.QuestionError `json:"question,omitempty"` // the invalid question, if it is one
 }
 
 func (e *WrongError) Error() string { return e.Why }
@@ -185,8 +187,9 @@ func (e *WrongError) Unwrap() error {
 	return e.Question
 }
 
-// wrong names no line of a file, for studies that were not written as files.
-func wrong(err error) error {
+// invalid wraps an error in a study's files in a *WrongError. For an invalid question it drops the file and line, since a client
+// may have generated the file.
+func invalid(err error) error {
 	e := &WrongError{}
 	if errors.As(err, &e.Question) {
 		err = e.Question
@@ -195,10 +198,10 @@ func wrong(err error) error {
 	return e
 }
 
-// UnreadError refuses a decision about a study that no person here has read.
+// UnreadError refuses a decision about a study that has not been shown to anybody here.
 type UnreadError struct {
 	Study string `json:"study"`
-	Other bool   `json:"other"` // another one of that name was read
+	Other bool   `json:"other"` // a different study of that name was shown
 }
 
 func (e *UnreadError) Error() string {
@@ -208,14 +211,16 @@ func (e *UnreadError) Error() string {
 	return fmt.Sprintf("read %s first: `hospital-node study show %[1]s`", e.Study)
 }
 
-func answer(f func(*http.Request) (any, error)) http.HandlerFunc {
+// jsonHandler adapts f to HTTP. It encodes f's result as JSON, and an error or a panic as an errorBody with status 422.
+func jsonHandler(f func(*http.Request) (any, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		var result any
 		err := panics.Catch(func() (err error) { result, err = f(r); return err })
+
 		w.Header().Set("Content-Type", "application/json")
 		if err != nil {
 			w.WriteHeader(http.StatusUnprocessableEntity)
-			f := failure{Error: err.Error()}
+			f := errorBody{Error: err.Error()}
 			_ = errors.As(err, &f.Unread)
 			_ = errors.As(err, &f.Consent)
 			_ = errors.As(err, &f.Unknown)
@@ -226,31 +231,31 @@ func answer(f func(*http.Request) (any, error)) http.HandlerFunc {
 	}
 }
 
-// List returns all studies, the latest last. Of those that wait for a decision it says how many patients of this hospital they
-// use.
+// List returns the studies of all epochs, the latest last. For those that have not ended it counts this hospital's patients.
 func (s *Service) List(ctx context.Context) (all []Listed, err error) {
 	all = []Listed{}
 	var open []*proposal.Study
 	var earlier []Listed
-	err = s.ask(ctx, func() error {
-		earlier = s.earlier()
+	err = s.call(ctx, func() error {
+		earlier = s.listHistory()
 		for _, study := range s.studies() {
 			all, open = append(all, s.list(study)), append(open, study)
 		}
 		return nil
 	})
+
 	for i := range all {
 		if l := &all[i]; err == nil && !l.State.Closed() {
-			l.RowsUsed, l.Rows, l.AllPatients = s.counts.of(ctx, s, open[i])
+			l.RowsUsed, l.Rows, l.AllPatients = s.counts.get(ctx, s, open[i])
 		}
 	}
 	return slices.Concat(earlier, all), err
 }
 
-// Look returns where a study stands.
+// Look returns the current listing of one study, without counting patients.
 func (s *Service) Look(ctx context.Context, name string) (l *Listed, err error) {
 	l = &Listed{}
-	return l, s.ask(ctx, func() error {
+	return l, s.call(ctx, func() error {
 		study, err := s.find(name)
 		if err == nil {
 			*l = s.list(study)
@@ -261,20 +266,20 @@ func (s *Service) Look(ctx context.Context, name string) (l *Listed, err error) 
 	})
 }
 
-// Show is Read for a person at the command line, who decides next: the record says what she was shown.
+// Show is like Read, and also remembers what was shown, so that the decision that follows is bound to this study and this text.
 func (s *Service) Show(ctx context.Context, name, since string) (*Shown, error) {
 	shown, err := s.Read(ctx, name, since)
 	if err != nil {
 		return nil, err
 	}
-	return shown, s.ask(ctx, func() error { return s.show(shown.Name, shown.Hash, shown.TextHash()) })
+	return shown, s.call(ctx, func() error { return s.rememberShown(shown.Name, shown.Hash, shown.TextHash()) })
 }
 
-// Read returns what a person has to know before deciding. since names a study to compare with.
+// Read returns the approval text of a study. If since names another study, the text includes the changes from that one.
 func (s *Service) Read(ctx context.Context, name, since string) (*Shown, error) {
 	var p *proposal.Study
 	var earlier *Shown // of an earlier epoch
-	err := s.ask(ctx, func() (err error) {
+	err := s.call(ctx, func() (err error) {
 		if p, err = s.find(name); err != nil {
 			if e, study := s.findEarlier(name); study != nil {
 				earlier, err = e.showEarlier(s.hospital.Home, study)
@@ -285,97 +290,110 @@ func (s *Service) Read(ctx context.Context, name, since string) (*Shown, error) 
 	if err != nil || earlier != nil {
 		return earlier, err
 	}
+
 	j, why := job.New(ctx, s.place(), p.Spec, "")
-	s.counts.note(p, j)
-	return s.read(ctx, p, since, j, why)
+	s.counts.put(p, j)
+	return s.readJob(ctx, p, since, j, why)
 }
 
-// read does what Read does, for a job that is known.
-func (s *Service) read(ctx context.Context, p *proposal.Study, since string, j *job.Job, why error) (*Shown, error) {
+// readJob builds the approval text from a job that the caller has made. why is the error of job.New.
+func (s *Service) readJob(ctx context.Context, p *proposal.Study, since string, j *job.Job, why error) (*Shown, error) {
 	shown := &Shown{}
-	if err := s.ask(ctx, func() error { shown.Listed, shown.Repeats = s.list(p), s.describeRepeats(p); return nil }); err != nil {
+	if err := s.call(ctx, func() error { shown.Listed, shown.Repeats = s.list(p), s.describeRepeats(p); return nil }); err != nil {
 		return nil, err
 	}
+
 	s.describe(p, j, why, shown)
 	if !shown.State.Closed() { // as in List
 		shown.RowsUsed, shown.Rows = shown.Used, shown.All
 	}
+
 	if since != "" {
-		before, err := s.named(ctx, since)
+		before, err := s.lookUp(ctx, since)
 		if err != nil {
 			return nil, err
 		}
 		shown.Lines = append(shown.Lines,
 			Line{"Changed", "since " + before.Name + ": " + study.Since(before.Proposal.Files, p.Proposal.Files)})
 	}
-	shown.write()
+
+	shown.render()
 	return shown, nil
 }
 
-// named finds the study that a person means.
-func (s *Service) named(ctx context.Context, name string) (p *proposal.Study, err error) {
-	err = s.ask(ctx, func() (err error) { p, err = s.find(name); return err })
-	return p, err // not in one line: p could be read first
+// lookUp is find for goroutines other than the main loop.
+func (s *Service) lookUp(ctx context.Context, name string) (p *proposal.Study, err error) {
+	err = s.call(ctx, func() (err error) { p, err = s.find(name); return err })
+	return p, err // on its own line, because `return p, s.call(…)` might read p before the call
 }
 
-// Propose proposes a study to the other hospitals, and approves it here: the person who proposes it has read it.
+// Propose validates a study, proposes it to the other hospitals, and approves it here, since the proposer has read it. The approval
+// is left open if the study is a draft or needs consents that w does not give.
 func (s *Service) Propose(ctx context.Context, w Wanted) (*Shown, error) {
 	s.settleInitial(w.Files)
-	if err := s.settleStart(ctx, w.Files); err != nil {
-		return nil, wrong(err)
+	if err := s.resolveStartModel(ctx, w.Files); err != nil {
+		return nil, invalid(err)
 	}
 	if w.Ask {
-		if shown, err := s.askedBefore(ctx, &w); shown != nil || err != nil {
+		if shown, err := s.findOrPrepare(ctx, &w); shown != nil || err != nil {
 			return shown, err
 		}
 	}
+
 	p := &proposal.Proposal{Person: w.Person, Files: w.Files}
 	spec, err := p.Parse(protocol.Hash{})
 	if err != nil {
-		return nil, wrong(err)
+		return nil, invalid(err)
 	}
 	if spec.Privacy != nil && !w.Again { // sending the files twice must not spend the budget twice
-		if shown, err := s.readAnswered(ctx, w.Files); shown != nil || err != nil {
+		if shown, err := s.findFinishedDuplicate(ctx, w.Files); shown != nil || err != nil {
 			return shown, err
 		}
 	}
+
 	if _, err := spec.Settle(s.hospital.Roster.Thresholds()); err != nil {
 		return nil, fmt.Errorf("no hospital of this federation could run %s: %w", spec.Name, err)
 	}
 	documents, err := p.Documents()
-	if err := errors.Join(err, s.hasDocuments(documents), s.hasBlobs(spec), s.knowsRevealed(spec)); err != nil {
+	if err := errors.Join(err, s.checkDocuments(documents), s.checkBlobs(spec), s.checkRevealedNames(spec)); err != nil {
 		return nil, err
 	}
-	waits := (*ConsentError)(nil) // then the study waits for a yes that accepts all
-	if err := s.accepts(spec, w.Accept); err != nil && !errors.As(err, &waits) {
+
+	needsConsent := (*ConsentError)(nil) // then the study is proposed, and waits here for an approval with all consents
+	if err := s.checkConsents(spec, w.Accept); err != nil && !errors.As(err, &needsConsent) {
 		return nil, err
 	}
-	if w.Draft { // who decides reads whether it can run here, and on how many patients
+
+	if w.Draft { // the approver will see whether it can run here, and on how many patients
 		study, _, err := s.proposeNew(ctx, p, spec, true)
-		return s.alone(ctx, study, err)
+		return s.showListing(ctx, study, err)
 	}
+
 	j, err := job.New(ctx, s.place(), spec, "")
-	if err := errors.Join(s.place().Refuse(spec.Name, err), s.othersAllow(ctx, j)); err != nil {
+	if err := errors.Join(s.place().Refuse(spec.Name, err), s.checkOthersSets(ctx, j)); err != nil {
 		return nil, err
 	}
 	study, known, err := s.proposeNew(ctx, p, spec, false)
 	if err != nil {
 		return nil, err
 	}
-	s.counts.note(study, j)
-	shown, err := s.read(ctx, study, "", j, nil)
+
+	s.counts.put(study, j)
+	shown, err := s.readJob(ctx, study, "", j, nil)
 	if err != nil {
 		return nil, err
 	}
-	err = s.ask(ctx, func() error {
-		err := s.show(study.Name, shown.Hash, shown.TextHash())
-		if err != nil || waits != nil {
+
+	err = s.call(ctx, func() error {
+		err := s.rememberShown(study.Name, shown.Hash, shown.TextHash())
+		if err != nil || needsConsent != nil {
 			return err
 		}
-		return s.answer(study, Reply{Approve: true, Accept: w.Accept, Person: w.Person})
+		return s.recordDecision(study, Reply{Approve: true, Accept: w.Accept, Person: w.Person})
 	})
-	if err == nil && waits == nil {
-		shown, err = s.read(ctx, study, "", j, nil)
+
+	if err == nil && needsConsent == nil {
+		shown, err = s.readJob(ctx, study, "", j, nil)
 	}
 	if err == nil {
 		shown.Known = known
@@ -383,24 +401,26 @@ func (s *Service) Propose(ctx context.Context, w Wanted) (*Shown, error) {
 	return shown, err
 }
 
-// proposeNew proposes a study, or keeps a draft of it. It returns an open study of this hospital with the same files, for a
-// command that was given twice.
+// proposeNew signs and publishes a proposal, or stores it as a draft. If this hospital has an open study with the same files, as
+// after a repeated command, it returns that one with known set.
 func (s *Service) proposeNew(ctx context.Context, p *proposal.Proposal, spec *study.Study, draft bool) (found *proposal.Study,
 	known bool, err error) {
-	err = s.ask(ctx, func() (err error) {
-		if found = s.askedAlready(p.Files); found != nil && !draft {
+	err = s.call(ctx, func() (err error) {
+		if found = s.findOpenDuplicate(p.Files); found != nil && !draft {
 			known = true
 			return nil
 		}
+
 		if p.Place, p.Number, err = s.book.FreePlaceBut(s.hospital.Self, s.draftPlaces()); err != nil {
 			return err
 		}
-		if err := s.understood(spec); err != nil {
+		if err := s.checkKeysKnown(spec); err != nil {
 			return err
 		}
+
 		p.Time = time.Now().UTC().Truncate(time.Second)
 		if draft {
-			found, err = s.draft(p)
+			found, err = s.addDraft(p)
 		} else {
 			found, err = s.propose(p)
 		}
@@ -409,8 +429,8 @@ func (s *Service) proposeNew(ctx context.Context, p *proposal.Proposal, spec *st
 	return found, known, err
 }
 
-// askedAlready finds an open study of this hospital with the same files.
-func (s *Service) askedAlready(files map[string][]byte) *proposal.Study {
+// findOpenDuplicate returns this hospital's open proposal with the same files, or nil.
+func (s *Service) findOpenDuplicate(files map[string][]byte) *proposal.Study {
 	for _, study := range s.book.Studies() {
 		if mine := study.Said(s.hospital.Self); mine != nil && mine.Stage == proposal.No || study.State().Closed() {
 			continue
@@ -422,44 +442,49 @@ func (s *Service) askedAlready(files map[string][]byte) *proposal.Study {
 	return nil
 }
 
-// Answer approves a study, or rejects it for good. A rejection withdraws this hospital from a study that runs. That of the
-// hospital that proposed it stops it everywhere.
+// Answer approves a study or rejects it. A rejection is final, and withdraws this hospital from a running study; the proposer's
+// rejection stops the study everywhere.
 func (s *Service) Answer(ctx context.Context, name string, reply Reply) (*Listed, error) {
 	var listed Listed
-	study, err := s.named(ctx, name)
+	study, err := s.lookUp(ctx, name)
 	if err != nil {
 		return nil, err
 	}
-	decided := false // or over
-	if err := s.ask(ctx, func() error {
+
+	decided := false // or the study has ended
+	if err := s.call(ctx, func() error {
 		decided = study.State().Closed() || study.Said(s.hospital.Self) != nil
-		return s.readIt(study, name, reply)
+		return s.checkWasRead(study, name, reply)
 	}); err != nil {
 		return nil, err
 	}
+
 	if reply.Approve && !decided {
-		if err := errors.Join(s.accepts(study.Spec, reply.Accept), s.hasDocuments(study.Documents)); err != nil {
+		if err := errors.Join(s.checkConsents(study.Spec, reply.Accept), s.checkDocuments(study.Documents)); err != nil {
 			return nil, err
 		}
 		if _, err := job.New(ctx, s.place(), study.Spec, ""); err != nil {
 			return nil, s.place().Refuse(study.Name, err)
 		}
 	}
-	err = s.ask(ctx, func() (err error) {
+
+	err = s.call(ctx, func() (err error) {
 		if reply.Text != "" {
-			if err := s.show(study.Name, study.ID.String(), reply.Text); err != nil {
+			if err := s.rememberShown(study.Name, study.ID.String(), reply.Text); err != nil {
 				return err
 			}
 		}
+
 		if d := s.draftOf(study.ID); d != nil {
-			if study, err = s.settle(d, reply); err != nil {
+			if study, err = s.decideDraft(d, reply); err != nil {
 				return err
 			}
 			if listed = s.list(study); !reply.Approve {
 				return nil
 			}
 		}
-		if err := s.answer(study, reply); err != nil {
+
+		if err := s.recordDecision(study, reply); err != nil {
 			return err
 		}
 		listed = s.list(study)
@@ -468,9 +493,9 @@ func (s *Service) Answer(ctx context.Context, name string, reply Reply) (*Listed
 	return &listed, err
 }
 
-// readIt refuses a decision about another study than the one that was read: a hospital may have proposed one of the same name
-// meanwhile. A hash names one study only, which can be rejected unread.
-func (s *Service) readIt(study *proposal.Study, name string, reply Reply) error {
+// checkWasRead refuses a decision unless this very study was shown, because another hospital may have proposed one of the same name
+// since. A study named by its hash is unambiguous, and may be rejected unread.
+func (s *Service) checkWasRead(study *proposal.Study, name string, reply Reply) error {
 	hash := cmp.Or(reply.Hash, s.shown[study.Name].Study)
 	switch {
 	case hash == study.ID.String():
@@ -483,7 +508,8 @@ func (s *Service) readIt(study *proposal.Study, name string, reply Reply) error 
 	return nil
 }
 
-func (s *Service) answer(study *proposal.Study, reply Reply) error {
+// recordDecision publishes this hospital's approval or rejection. It runs in the main loop.
+func (s *Service) recordDecision(study *proposal.Study, reply Reply) error {
 	mine := study.Said(s.hospital.Self)
 	statement := proposal.Statement{
 		Study:  study.ID,
@@ -491,9 +517,10 @@ func (s *Service) answer(study *proposal.Study, reply Reply) error {
 		Person: reply.Person,
 		Reason: reply.Reason,
 	}
-	if err := statement.Check(); err != nil { // before anything is written down, or left
+	if err := statement.Check(); err != nil { // before anything is recorded or stopped
 		return err
 	}
+
 	switch {
 	case study.State().Closed():
 		return fmt.Errorf("%s is %s", study.Name, study.State())
@@ -505,12 +532,13 @@ func (s *Service) answer(study *proposal.Study, reply Reply) error {
 	case !reply.Approve:
 		statement.Stage, statement.Begun = proposal.No, mine != nil && mine.Stage != proposal.Yes
 		statement.Reason = cmp.Or(reply.Reason, "no reason given")
-		if s.running != nil && s.running.study == study { // nothing leaves the hospital after its rejection
+		if s.running != nil && s.running.study == study { // stop first, so that nothing leaves the hospital after its rejection
 			if err := s.leave(); err != nil {
 				return err
 			}
 		}
 	}
+
 	if err := s.declare(statement, reply.Note); err != nil {
 		return err
 	}

@@ -35,8 +35,8 @@ func (s *Service) missingBlobs(spec *study.Study) []blob.Ref {
 	return slices.DeleteFunc(spec.Blobs(), func(r blob.Ref) bool { return r.IsIn(s.hospital.Home) })
 }
 
-// hasBlobs refuses to propose a study whose binary files this hospital could not serve.
-func (s *Service) hasBlobs(spec *study.Study) error {
+// checkBlobs refuses to propose a study whose binary files this hospital could not serve.
+func (s *Service) checkBlobs(spec *study.Study) error {
 	if missing := s.missingBlobs(spec); len(missing) > 0 {
 		return fmt.Errorf("the node does not have %s of this study: put it beside the study file, and run `hospital-node study propose "+
 			"FILE` on the node's machine", missing[0].Name)
@@ -77,6 +77,7 @@ func (s *Service) fetchBlobs(ctx context.Context) {
 	}
 }
 
+// fetchBlob tries the hospitals in order until one has delivered the file. An error of the local disk ends the attempt.
 func (s *Service) fetchBlob(ctx context.Context, p *proposal.Study, ref blob.Ref, from []protocol.Party) {
 	hash, _ := hex.DecodeString(ref.SHA256) // was checked when the study was parsed
 	for _, party := range from {
@@ -96,7 +97,7 @@ func (s *Service) fetchBlob(ctx context.Context, p *proposal.Study, ref blob.Ref
 	}
 }
 
-// awaitBlobs returns when the binary files of a study are here.
+// awaitBlobs blocks until all binary files of a study are in the home.
 func (s *Service) awaitBlobs(ctx context.Context, spec *study.Study) error {
 	for len(s.missingBlobs(spec)) > 0 {
 		select {
@@ -118,7 +119,7 @@ func (s *Service) serveBlob(ctx context.Context, stream network.Stream, party pr
 	}
 
 	var refs []blob.Ref
-	err := s.ask(ctx, func() error {
+	err := s.call(ctx, func() error {
 		if p := s.book.Study(wanted[0]); p != nil && party != 0 && p.Approved().Has(party) {
 			refs = p.Spec.Blobs()
 		}
@@ -143,7 +144,7 @@ func (s *Service) serveBlob(ctx context.Context, stream network.Stream, party pr
 	return err
 }
 
-// addBlob stores a binary file that a person here is about to propose with a study.
+// addBlob stores an uploaded binary file of a study that is about to be proposed.
 func (s *Service) addBlob(r *http.Request) (any, error) {
 	query := r.URL.Query()
 	size, err := strconv.ParseInt(query.Get("size"), 10, 64)
@@ -159,7 +160,7 @@ func (s *Service) addBlob(r *http.Request) (any, error) {
 	return ref, err
 }
 
-// sendBlobs gives the node the binary files that lie in the folder of a study.
+// sendBlobs uploads the binary files in a study's folder that the home does not have yet.
 func (c *Client) sendBlobs(ctx context.Context, folder string, refs []blob.Ref) error {
 	for _, ref := range refs {
 		if ref.IsIn(c.home) {

@@ -19,13 +19,13 @@ import (
 	"consilium/node"
 )
 
-// Client sends commands to the running node of a home.
+// Client calls the API of a home's running node over its Unix socket.
 type Client struct {
 	home string
 	http http.Client
 }
 
-// ErrNotRunning says that no node runs on a home.
+// ErrNotRunning reports that no node runs on a home.
 var ErrNotRunning = errors.New("the node is not running")
 
 // NewClient returns a client for the node of a home.
@@ -85,15 +85,15 @@ func (c *Client) Answer(ctx context.Context, name string, reply Reply) (listed *
 	return listed, err
 }
 
-// Do posts a command that Options.Routes has added.
+// Do posts to a route that Options.Routes has added, and decodes the reply into result.
 func (c *Client) Do(ctx context.Context, path string, body, result any) error {
 	return c.do(ctx, http.MethodPost, path, body, result)
 }
 
-// patience is how long a node may take to answer. It reads a large table several times.
-var patience = 2 * time.Minute
+// clientTimeout limits a request. It is generous because the node may have to read a large table several times.
+var clientTimeout = 2 * time.Minute
 
-// SilentError says that a node runs and does not answer.
+// SilentError reports that a node has accepted a request and not answered in time.
 type SilentError struct{ home string }
 
 func (e *SilentError) Error() string {
@@ -103,9 +103,12 @@ func (e *SilentError) Error() string {
 
 func (e *SilentError) Unwrap() error { return context.DeadlineExceeded }
 
+// do sends a request and decodes the JSON reply into result. A body of type []byte or io.Reader is sent as it is, and any other as
+// JSON. If the socket cannot be reached, the error diagnoses the state of the home.
 func (c *Client) do(ctx context.Context, method, path string, body, result any) error {
-	waits, cancel := context.WithTimeout(ctx, patience)
+	limited, cancel := context.WithTimeout(ctx, clientTimeout)
 	defer cancel()
+
 	data, raw := body.([]byte)
 	content, streamed := body.(io.Reader)
 	if !raw && !streamed {
@@ -117,7 +120,8 @@ func (c *Client) do(ctx context.Context, method, path string, body, result any) 
 	if !streamed {
 		content = bytes.NewReader(data)
 	}
-	r, err := http.NewRequestWithContext(waits, method, "http://node"+path, content)
+
+	r, err := http.NewRequestWithContext(limited, method, "http://node"+path, content)
 	if err != nil {
 		return err
 	}
@@ -125,11 +129,12 @@ func (c *Client) do(ctx context.Context, method, path string, body, result any) 
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	if err != nil && waits.Err() != nil {
+	if err != nil && limited.Err() != nil {
 		return &SilentError{c.home}
 	}
+
 	if _, missing := os.Stat(filepath.Join(c.home, node.RosterFile)); err != nil && errors.Is(missing, fs.ErrNotExist) {
-		if _, err := node.ReadSettings(c.home); err != nil { // a slip in --home
+		if _, err := node.ReadSettings(c.home); err != nil { // probably a mistyped --home
 			return err
 		}
 
@@ -143,12 +148,13 @@ func (c *Client) do(ctx context.Context, method, path string, body, result any) 
 		return fmt.Errorf("%w on %s: start it with `hospital-node run --home %s`", ErrNotRunning, c.home, words.Shell(c.home))
 	}
 	defer response.Body.Close()
+
 	if response.StatusCode != http.StatusOK {
-		var f failure
+		var f errorBody
 		if err := json.NewDecoder(response.Body).Decode(&f); err != nil || f.Error == "" {
 			return fmt.Errorf("the node answers %s", response.Status)
 		}
-		return f.typed()
+		return f.asError()
 	}
 	return json.NewDecoder(response.Body).Decode(result)
 }

@@ -20,8 +20,8 @@ func TestANodeThatHangs(t *testing.T) {
 	server := &http.Server{Handler: http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-end })}
 	go func() { _ = server.Serve(l) }()
 	defer server.Close()
-	defer func(before time.Duration) { patience = before }(patience)
-	patience = 50 * time.Millisecond
+	defer func(before time.Duration) { clientTimeout = before }(clientTimeout)
+	clientTimeout = 50 * time.Millisecond
 	_, err = NewClient(home).List(t.Context())
 	if silent := (*SilentError)(nil); !errors.As(err, &silent) {
 		t.Errorf("a node that hangs: %v", err)

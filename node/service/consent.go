@@ -12,15 +12,15 @@ import (
 	"consilium/node/study"
 )
 
-// Consent is something that an approval has to accept by name.
+// Consent is a disclosure that an approval must accept explicitly, by its code.
 type Consent struct {
-	Code     string `json:"code"`     // that a [Reply] accepts, such as "reveals:chur"
-	Hospital string `json:"hospital"` // that it is about
+	Code     string `json:"code"`     // for [Reply].Accept, such as "reveals:chur"
+	Hospital string `json:"hospital"` // whose totals are disclosed
 	Member   bool   `json:"member"`   // false: it has left, and cannot be asked here
-	Text     string `json:"text"`     // what is accepted, for people
+	Text     string `json:"text"`     // for the approver
 }
 
-// Reveals is the code of the consent that all hospitals see a hospital's own totals.
+// Reveals returns the code of the consent to reveal a hospital's own totals to all members.
 func Reveals(hospital string) string { return "reveals:" + hospital }
 
 // Flags returns the arguments of `study approve` that give these consents.
@@ -31,7 +31,7 @@ func Flags(consents []Consent) (flags string) {
 	return flags
 }
 
-// ConsentError refuses an approval without all consents.
+// ConsentError refuses an approval that lacks some of the required consents.
 type ConsentError struct {
 	Study   string    `json:"study"`
 	Missing []Consent `json:"missing"`
@@ -45,7 +45,7 @@ func (e *ConsentError) Error() string {
 	return fmt.Sprintf("%s If you agree: `hospital-node study approve %s%s`", strings.Join(texts, " "), e.Study, Flags(e.Missing))
 }
 
-// consents lists what an approval of a study has to accept.
+// consents lists the consents that an approval of a study requires.
 func (s *Service) consents(spec *study.Study) []Consent {
 	all, members := []Consent{}, s.memberNames()
 	for _, name := range spec.Reveals {
@@ -60,14 +60,15 @@ func (s *Service) consents(spec *study.Study) []Consent {
 	return all
 }
 
-// accepts refuses an approval with fewer consents than a study asks for, or with others.
-func (s *Service) accepts(spec *study.Study, codes []string) error {
+// checkConsents verifies that codes are exactly the consents that a study requires. Missing ones are a *ConsentError.
+func (s *Service) checkConsents(spec *study.Study, codes []string) error {
 	all := s.consents(spec)
 	for _, code := range codes {
 		if !slices.ContainsFunc(all, func(c Consent) bool { return c.Code == code }) {
 			return fmt.Errorf("%s does not ask you to accept %q: leave that out", spec.Name, code)
 		}
 	}
+
 	missing := slices.DeleteFunc(all, func(c Consent) bool { return slices.Contains(codes, c.Code) })
 	if len(missing) > 0 {
 		return &ConsentError{spec.Name, missing}
@@ -75,18 +76,21 @@ func (s *Service) accepts(spec *study.Study, codes []string) error {
 	return nil
 }
 
-// knowsRevealed refuses a study that reveals a hospital which no sum ever had. That is a typing error.
-func (s *Service) knowsRevealed(spec *study.Study) error {
+// checkRevealedNames refuses a name in `reveals` that is neither a member nor in any earlier aggregate, and so must be a typing
+// error.
+func (s *Service) checkRevealedNames(spec *study.Study) error {
 	known := s.memberNames()
 	sums, err := store.ReadSums(s.hospital.Home)
 	if err != nil {
 		return err
 	}
+
 	for _, sum := range sums {
 		for _, m := range sum.Members {
 			known = append(known, m.Name)
 		}
 	}
+
 	for _, name := range spec.Reveals {
 		if !slices.Contains(known, name) {
 			return fmt.Errorf("reveals = [%q]: no hospital here has this name%s", name, strict.DidYouMean(name, known))

@@ -11,58 +11,59 @@ import (
 	"consilium/node/rounds"
 )
 
-// Curve says how well a network predicts this hospital's own test patients: the share of right predictions after each round.
-// Only people here read it.
+// Curve is the accuracy of a network on this hospital's own test patients. It never leaves the hospital.
 type Curve struct {
-	Joint []float64 `json:"joint"` // after each round that this node has seen
-	Alone *float64  `json:"alone"` // of one that learns from this hospital's patients only; null before that has learned
+	Joint []float64 `json:"joint"` // of the federated model, after each round that this node has seen
+	Alone *float64  `json:"alone"` // of a baseline trained on this hospital's patients only; null until it is trained
 }
 
-// trial makes the curve of a study while that runs.
-type trial struct {
+// accuracyLog collects the Curve of a running study.
+type accuracyLog struct {
 	mu    sync.Mutex
 	curve Curve
 }
 
-// watch has each round of a study with a network add to the curve. It also gives the tracker, if there is one, the accuracy of
-// this hospital alone.
-func (t *trial) watch(ctx context.Context, work rounds.Work, tracker *training.Tracker) rounds.Work {
+// watch wraps the work of a study that trains a network, so that each round adds a point to the curve. It also trains the local
+// baseline in the background, and gives its accuracy to the tracker, if there is one. Other work is returned unchanged.
+func (a *accuracyLog) watch(ctx context.Context, work rounds.Work, tracker *training.Tracker) rounds.Work {
 	q, asks := work.(rounds.Questions)
 	if !asks || q.Ask.Weights() == 0 {
 		return work
 	}
+
 	rows := q.Rows
 	go panics.Catch(func() error { // the study does not depend on this baseline
 		if share, ok := q.Ask.RightAlone(ctx, rows); ok {
 			if tracker != nil {
 				tracker.NoteAlone(share)
 			}
-			t.mu.Lock()
-			defer t.mu.Unlock()
-			t.curve.Alone = &share
+			a.mu.Lock()
+			defer a.mu.Unlock()
+			a.curve.Alone = &share
 		}
 		return nil
 	})
+
 	seen := q.Seen
 	q.Seen = func(known analysis.Known) {
 		if seen != nil {
 			seen(known)
 		}
 		if share, ok := q.Ask.Right(known, rows); ok {
-			t.mu.Lock()
-			defer t.mu.Unlock()
-			t.curve.Joint = append(t.curve.Joint, share)
+			a.mu.Lock()
+			defer a.mu.Unlock()
+			a.curve.Joint = append(a.curve.Joint, share)
 		}
 	}
 	return q
 }
 
-// now returns the curve so far, or nil.
-func (t *trial) now() *Curve {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.curve.Joint == nil {
+// snapshot returns a copy of the curve so far, or nil before the first point.
+func (a *accuracyLog) snapshot() *Curve {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.curve.Joint == nil {
 		return nil
 	}
-	return &Curve{slices.Clone(t.curve.Joint), t.curve.Alone}
+	return &Curve{slices.Clone(a.curve.Joint), a.curve.Alone}
 }

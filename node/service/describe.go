@@ -14,7 +14,7 @@ import (
 	"consilium/node/tables"
 )
 
-// describePatients says how many of this hospital's patients a study would use. Nothing of it leaves the hospital.
+// describePatients reports how many of this hospital's patients a study would use. The counts do not leave the hospital.
 func describePatients(j *job.Job) string {
 	switch {
 	case j.Helps():
@@ -24,20 +24,21 @@ func describePatients(j *job.Job) string {
 	case j.Rows == 0 && j.Study.Variables() == nil:
 		return "not used: the program finds its data by itself, where this hospital lets it"
 	case j.Used == 0 && j.Patients == nil && j.Work == nil:
-		return "" // the reasons say why
+		return "" // Shown.Reasons explains this
 	}
 	text := fmt.Sprintf("%s of %s patients.", words.Thousands(j.Used), words.Thousands(j.Rows))
 	if used, all := countRepeated(j); all > 0 {
 		text = words.SomeRowsOf(j.Used, used, j.Rows, all) + "."
 	}
+
 	for _, m := range j.Missing {
 		text += fmt.Sprintf(" %s is missing for %s.", labelOf(j.Study, m.Variable), words.Thousands(m.Rows))
 	}
 	return text
 }
 
-// countRepeated returns the patients whose rows a study uses, and those of the table, if some have several rows. Otherwise both are 0.
-// The first is also 0 for a task, whose examples do not say whose they are.
+// countRepeated counts the distinct patients that a study uses, and those in the table, if some patients have several rows.
+// Otherwise both are 0. used is also 0 for a task, whose examples carry no patient identifier.
 func countRepeated(j *job.Job) (used, all int) {
 	if j.Fit == nil || j.Fit.Account == nil || j.Fit.Account.Patients >= j.Rows {
 		return 0, 0
@@ -73,28 +74,30 @@ func labelOf(s *study.Study, variable string) string {
 	return variable
 }
 
-// counts remember how many patients studies use of a table, which takes seconds to read.
-type counts struct {
+// countCache caches how many patients each study uses, because reading a table takes seconds.
+type countCache struct {
 	sync.Mutex
 	known map[string][3]int // rows used, rows, and patients if some have several rows; by table and study
 }
 
-func (c *counts) of(ctx context.Context, s *Service, study *proposal.Study) (used, all, patients int) {
+// get returns the counts of a study on the current table, making its job if they are not cached.
+func (c *countCache) get(ctx context.Context, s *Service, study *proposal.Study) (used, all, patients int) {
 	t, err := tables.Current(ctx, s.hospital.Home)
 	if err != nil {
-		return 0, 0, 0 // it is said where the study is shown
+		return 0, 0, 0 // the approval text reports the error
 	}
+
 	c.Lock()
 	defer c.Unlock()
 	known, ok := c.known[t.Hash+study.ID.String()]
 	if !ok {
-		j, _ := job.New(ctx, s.place(), study.Spec, "") // why it cannot run is said there, too
-		known = c.keep(t.Hash, study, j)
+		j, _ := job.New(ctx, s.place(), study.Spec, "") // likewise
+		known = c.putLocked(t.Hash, study, j)
 	}
 	return known[0], known[1], known[2]
 }
 
-func (c *counts) keep(table string, study *proposal.Study, j *job.Job) [3]int {
+func (c *countCache) putLocked(table string, study *proposal.Study, j *job.Job) [3]int {
 	if c.known == nil || len(c.known) > 1000 {
 		c.known = map[string][3]int{}
 	}
@@ -103,14 +106,14 @@ func (c *counts) keep(table string, study *proposal.Study, j *job.Job) [3]int {
 	return c.known[table+study.ID.String()]
 }
 
-// note keeps the counts of a job that was made for another reason.
-func (c *counts) note(study *proposal.Study, j *job.Job) {
+// put caches the counts of a job that was made for another purpose.
+func (c *countCache) put(study *proposal.Study, j *job.Job) {
 	c.Lock()
 	defer c.Unlock()
-	c.keep(j.Table.Hash, study, j)
+	c.putLocked(j.Table.Hash, study, j)
 }
 
-// describeNoise says what a study with noise costs this hospital's patients.
+// describeNoise reports what a study with differential privacy takes from this hospital's budget.
 func describeNoise(j *job.Job) string {
 	if j.Study.Privacy == nil {
 		return ""
@@ -122,19 +125,22 @@ func describeNoise(j *job.Job) string {
 	return text
 }
 
-// withoutTables names other members that have no table, and whom a study does not name as helpers: it would wait for them.
-func (s *Service) withoutTables(p *proposal.Study, state proposal.State) string {
+// describeMissingTables warns of other members that have no table and are not listed as helpers, since the study would wait for
+// them. Where the remaining hospitals suffice, it suggests the keys that make them helpers.
+func (s *Service) describeMissingTables(p *proposal.Study, state proposal.State) string {
 	var names []string
 	for _, party := range s.hospital.Others() {
 		if name := s.hospital.Name(party); s.Hospital(party).NoTable && p.Spec.Asks() && !p.Spec.Helps(name) {
 			names = append(names, name)
 		}
 	}
+
 	if names == nil || state != proposal.Asked {
 		return ""
 	}
 	text := fmt.Sprintf("%s %s no table, and the study waits for one.", words.And(words.Names(names)),
 		words.Plural(len(names), "has", "have"))
+
 	reveal, with := "", p.Spec.WithPatients(s.hospital.Parties())-len(names)
 	switch {
 	case with < 2 || with == 2 && !p.Spec.Questions().Regressions():

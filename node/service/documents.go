@@ -23,8 +23,8 @@ import (
 	"consilium/protocol"
 )
 
-// The documents of a study are too large for its notice, which names them. Each hospital fetches those that it lacks from any
-// other, and no person can approve before all are here.
+// The documents of a study are too large for its notice, which lists only their hashes. Each hospital fetches those that it lacks
+// from any other, and refuses an approval until it has all.
 const (
 	documentProtocol = "/consilium/document/1"
 	documentTimeout  = 5 * time.Minute
@@ -32,7 +32,7 @@ const (
 	lastWithoutForeword = "0.1.0" // version of this program that does not know study.Foreword
 )
 
-// Document is one of a study's documents, and says whether this hospital has it.
+// Document is an attachment of a study, and whether this hospital has fetched it.
 type Document struct {
 	proposal.Document
 	Here bool
@@ -45,12 +45,12 @@ func (s *Service) documentsOf(study *proposal.Study) (all []Document) {
 	return all
 }
 
-// Document opens a document that is here.
+// Document opens an attachment that this hospital has.
 func (s *Service) Document(d Document) (io.ReadSeekCloser, error) {
 	return s.documents.Read(d.Document)
 }
 
-// fetchDocuments fetches documents of open studies that are not here.
+// fetchDocuments starts to download the missing documents of open studies.
 func (s *Service) fetchDocuments(ctx context.Context) {
 	for _, study := range s.book.Studies() {
 		if study.State().Closed() || s.fetching[study.ID] {
@@ -60,9 +60,10 @@ func (s *Service) fetchDocuments(ctx context.Context) {
 		if len(missing) == 0 || len(from) == 0 {
 			continue
 		}
-		if at := slices.Index(from, study.By); at > 0 { // it has them for sure
+		if at := slices.Index(from, study.By); at > 0 { // the proposer is sure to have them
 			from[0], from[at] = from[at], from[0]
 		}
+
 		s.fetching[study.ID] = true
 		s.tasks.Go(func() {
 			for _, d := range missing {
@@ -93,7 +94,7 @@ func (s *Service) askForDocument(ctx context.Context, party protocol.Party, stud
 	})
 }
 
-// serveDocument sends a document of a study that the other hospital decides about.
+// serveDocument sends a member a document that is attached to a known study.
 func (s *Service) serveDocument(ctx context.Context, stream network.Stream, party protocol.Party) error {
 	var wanted [2]protocol.Hash // study and document
 	for i := range wanted {
@@ -101,17 +102,20 @@ func (s *Service) serveDocument(ctx context.Context, stream network.Stream, part
 			return err
 		}
 	}
+
 	var found *proposal.Study
-	if err := s.ask(ctx, func() error { found = s.book.Study(wanted[0]); return nil }); err != nil {
+	if err := s.call(ctx, func() error { found = s.book.Study(wanted[0]); return nil }); err != nil {
 		return err
 	}
 	if party == 0 || found == nil {
 		return errors.New("it asks for a document of a study that is not known here")
 	}
+
 	at := slices.IndexFunc(found.Documents, func(d proposal.Document) bool { return d.SHA256 == hex.EncodeToString(wanted[1][:]) })
 	if at < 0 {
 		return errors.New("it asks for a document that belongs to no study")
 	}
+
 	file, err := s.documents.Read(found.Documents[at])
 	if err != nil {
 		return err
@@ -121,8 +125,8 @@ func (s *Service) serveDocument(ctx context.Context, stream network.Stream, part
 	return err
 }
 
-// hasDocuments refuses an approval before all documents are here: no person can have read them.
-func (s *Service) hasDocuments(all []proposal.Document) error {
+// checkDocuments returns an error if any of the documents is missing here, since nobody can have read it then.
+func (s *Service) checkDocuments(all []proposal.Document) error {
 	var titles []string
 	for _, d := range s.documents.Missing(all) {
 		titles = append(titles, d.Title)
@@ -134,34 +138,37 @@ func (s *Service) hasDocuments(all []proposal.Document) error {
 	return nil
 }
 
-// addDocument stores a document that a person here wants to propose with a study.
+// addDocument stores an uploaded document of a study that is about to be proposed.
 func (s *Service) addDocument(r *http.Request) (any, error) {
 	return s.documents.Add(r.URL.Query().Get("title"), r.Body)
 }
 
-// SendDocuments gives the node the documents and binary files that a study file names, before it is proposed. It returns what
-// people who decide will miss in the study.
+// SendDocuments uploads the documents and binary files that a study file names, before it is proposed. lacks lists the information
+// that approvers will expect and the study omits.
 func (c *Client) SendDocuments(ctx context.Context, file string) (lacks []string, err error) {
 	s, err := study.Read(file)
 	if err != nil {
 		return nil, err
 	}
+
 	list, paths, err := documents.Attached(filepath.Dir(file), s)
 	for i, d := range list {
-		data, wrong := os.ReadFile(paths[i])
-		if wrong == nil {
-			wrong = c.do(ctx, http.MethodPost, "/documents?title="+url.QueryEscape(d.Title), data, &d)
+		data, sendErr := os.ReadFile(paths[i])
+		if sendErr == nil {
+			sendErr = c.do(ctx, http.MethodPost, "/documents?title="+url.QueryEscape(d.Title), data, &d)
 		}
-		err = errors.Join(err, wrong)
+		err = errors.Join(err, sendErr)
 	}
 	return s.Lacks(), errors.Join(err, c.sendBlobs(ctx, s.Folder(), blobsToSend(s)))
 }
 
-// understood refuses a study with keys that some hospitals' programs do not know: these would ignore the study.
-func (s *Service) understood(spec *study.Study) error {
+// checkKeysKnown refuses a study with keys that release 0.1.0 does not know, if a member runs that release: it would ignore the
+// study.
+func (s *Service) checkKeysKnown(spec *study.Study) error {
 	if spec.Foreword.Keys() == nil {
 		return nil
 	}
+
 	var old []string
 	s.presence.Lock()
 	defer s.presence.Unlock()
@@ -170,6 +177,7 @@ func (s *Service) understood(spec *study.Study) error {
 			old = append(old, words.Name(s.hospital.Name(party)))
 		}
 	}
+
 	if old == nil {
 		return nil
 	}

@@ -14,11 +14,11 @@ import (
 	"consilium/protocol"
 )
 
-// draft is a study that was proposed by a person who may ask, and not decide. The other hospitals see it only after a person
-// here has approved it. It is kept as the notice that is sent then, so its hash stays.
+// draft is a study proposed by a user who may not approve. The other hospitals see it only once somebody here has approved it. It
+// is stored as the signed notice that is published then, so that its hash does not change.
 type draft struct {
 	Notice  json.RawMessage `json:"notice"`
-	Refused *Ended          `json:"refused,omitempty"` // by a person here, for good
+	Refused *Ended          `json:"refused,omitempty"` // the final rejection by somebody here
 
 	study  *proposal.Study
 	notice *proposal.Notice
@@ -27,42 +27,42 @@ type draft struct {
 const (
 	draftsFile = "drafts.json"
 
-	// Draft is the state of a draft for people and programs here.
+	// Draft is the state under which a draft is listed. Other hospitals never see it.
 	Draft = proposal.State("draft")
 
-	mostDrafts = proposal.Places / 2 // that wait, so that others here can still propose
-	mostKept   = 5 * mostDrafts      // with those that were rejected
+	maxOpenDrafts   = proposal.Places / 2 // leaves places for those who may propose directly
+	maxStoredDrafts = 5 * maxOpenDrafts   // including rejected ones
 )
 
-// openDrafts reads the drafts of this federation. When the members change, or the file is damaged, drafts are lost and can be
-// proposed again.
+// openDrafts loads the stored drafts. Those of an earlier roster, or in a damaged file, are dropped and can be proposed again.
 func (s *Service) openDrafts() error {
 	text, err := durable.ReadFile(filepath.Join(s.hospital.Home, draftsFile))
 	var all []*draft
 	if err != nil || json.Unmarshal(text, &all) != nil {
 		return err
 	}
+
 	for _, d := range all {
 		n, err := proposal.Decode(d.Notice)
-		if d.notice = &n; err == nil && s.readDraft(d) == nil {
+		if d.notice = &n; err == nil && s.parseDraft(d) == nil {
 			s.drafts = append(s.drafts, d)
 		}
 	}
 	return nil
 }
 
-// readDraft makes the study of a draft, as the other hospitals would.
-func (s *Service) readDraft(d *draft) error {
+// parseDraft derives a draft's study in a scratch book, so that it is validated as the other hospitals will validate it.
+func (s *Service) parseDraft(d *draft) error {
 	members := s.hospital.Roster.Settled()
-	alone := proposal.NewBook(members.Thresholds(), members.Hash(), members.Keys())
-	if _, errs := alone.Add(d.notice); len(errs) > 0 {
+	scratch := proposal.NewBook(members.Thresholds(), members.Hash(), members.Keys())
+	if _, errs := scratch.Add(d.notice); len(errs) > 0 {
 		return errors.Join(errs...)
 	}
-	d.study, d.Notice = alone.Proposed(d.notice), d.notice.Encode()
+	d.study, d.Notice = scratch.Proposed(d.notice), d.notice.Encode()
 	return nil
 }
 
-func (s *Service) keepDrafts() error {
+func (s *Service) saveDrafts() error {
 	data, err := json.Marshal(s.drafts)
 	if err != nil {
 		return err
@@ -70,17 +70,19 @@ func (s *Service) keepDrafts() error {
 	return durable.WriteFile(filepath.Join(s.hospital.Home, draftsFile), data, 0o600)
 }
 
-// draft keeps a study until a person here decides about it.
-func (s *Service) draft(p *proposal.Proposal) (*proposal.Study, error) {
-	if len(s.draftPlaces()) == mostDrafts {
-		return nil, fmt.Errorf("%d drafts wait at %s already. Somebody there has to approve or reject one first", mostDrafts,
+// addDraft signs a proposal and stores it, unpublished, until somebody here decides. It may evict the oldest rejected draft.
+func (s *Service) addDraft(p *proposal.Proposal) (*proposal.Study, error) {
+	if len(s.draftPlaces()) == maxOpenDrafts {
+		return nil, fmt.Errorf("%d drafts wait at %s already. Somebody there has to approve or reject one first", maxOpenDrafts,
 			s.Members().Self)
 	}
+
 	d := &draft{notice: s.book.Sign(proposal.Notice{By: s.hospital.Self, Proposal: p}, s.hospital.Sign)}
-	if err := s.readDraft(d); err != nil {
+	if err := s.parseDraft(d); err != nil {
 		return nil, err
 	}
-	if len(s.drafts) == mostKept {
+
+	if len(s.drafts) == maxStoredDrafts {
 		oldest := slices.IndexFunc(s.drafts, func(d *draft) bool { return d.Refused != nil })
 		s.drafts = slices.Delete(s.drafts, oldest, oldest+1)
 	}
@@ -88,10 +90,10 @@ func (s *Service) draft(p *proposal.Proposal) (*proposal.Study, error) {
 	if s.options.Asked != nil {
 		s.options.Asked(d.study, cmp.Or(p.Person, "somebody"))
 	}
-	return d.study, s.keepDrafts()
+	return d.study, s.saveDrafts()
 }
 
-// draftPlaces returns the places that drafts will have among the studies of this hospital.
+// draftPlaces returns the proposal slots of this hospital that open drafts have reserved.
 func (s *Service) draftPlaces() (places []int) {
 	for _, d := range s.drafts {
 		if d.Refused == nil {
@@ -109,7 +111,7 @@ func (s *Service) draftOf(id protocol.Hash) *draft {
 	return nil
 }
 
-// studies returns those of the federation, and then the drafts of this hospital.
+// studies returns the federation's studies, followed by this hospital's drafts.
 func (s *Service) studies() []*proposal.Study {
 	all := s.book.Studies()
 	for _, d := range s.drafts {
@@ -118,8 +120,8 @@ func (s *Service) studies() []*proposal.Study {
 	return all
 }
 
-// settle carries out a decision about a draft: the study is proposed, or never will be.
-func (s *Service) settle(d *draft, reply Reply) (*proposal.Study, error) {
+// decideDraft publishes an approved draft as a proposal, or marks a rejected one and records that.
+func (s *Service) decideDraft(d *draft, reply Reply) (*proposal.Study, error) {
 	if d.Refused != nil {
 		return nil, fmt.Errorf("%s was rejected here. Somebody can propose it again", d.study.Name)
 	}
@@ -127,16 +129,18 @@ func (s *Service) settle(d *draft, reply Reply) (*proposal.Study, error) {
 	if err := statement.Check(); err != nil {
 		return nil, err
 	}
+
 	if reply.Approve {
 		study, err := s.announce(d.notice)
 		if err != nil {
 			return nil, err
 		}
 		s.drafts = slices.DeleteFunc(s.drafts, func(other *draft) bool { return other == d })
-		return study, s.keepDrafts()
+		return study, s.saveDrafts()
 	}
+
 	d.Refused = &Ended{By: s.hospital.Name(s.hospital.Self), Person: reply.Person, Reason: cmp.Or(reply.Reason, "no reason given")}
-	return d.study, errors.Join(s.keepDrafts(), s.record.Append(record.Event{
+	return d.study, errors.Join(s.saveDrafts(), s.record.Append(record.Event{
 		Kind:     record.Answered,
 		Study:    d.study.Name,
 		Hash:     d.study.ID.String(),
@@ -147,7 +151,7 @@ func (s *Service) settle(d *draft, reply Reply) (*proposal.Study, error) {
 	}))
 }
 
-// describeDraft says where a draft stands.
+// describeDraft overrides the state in the listing of a draft.
 func (s *Service) describeDraft(d *draft, l *Listed) {
 	if l.State, l.Ended = Draft, d.Refused; d.Refused != nil {
 		l.State, l.Mine, l.Now = proposal.Over, "no", d.Refused.String()

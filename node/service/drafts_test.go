@@ -67,12 +67,12 @@ func TestADraftWaitsForAPersonHere(t *testing.T) {
 // Whoever may ask cannot fill the places of those who decide.
 func TestDraftsLeavePlaces(t *testing.T) {
 	f := newFederation(t, 3)
-	for i := range mostDrafts + 1 {
+	for i := range maxOpenDrafts + 1 {
 		_, err := NewClient(f.Homes[0]).Propose(t.Context(), Wanted{
 			Files: map[string][]byte{proposal.StudyFile: []byte("name = \"d" + strings.Repeat("x", i) + "\"\n" + small)},
 			Draft: true,
 		})
-		if (err == nil) != (i < mostDrafts) {
+		if (err == nil) != (i < maxOpenDrafts) {
 			t.Errorf("draft %d: %v", i+1, err)
 		}
 	}

@@ -43,7 +43,7 @@ func (w buggy) Apply(state []byte, sum protocol.Vector) ([]byte, error) {
 // alter changes the service of a hospital in its own goroutine.
 func (f *federation) alter(i int, change func(*Service)) {
 	f.t.Helper()
-	require.NoError(f.t, f.services[i].ask(f.t.Context(), func() error { change(f.services[i]); return nil }))
+	require.NoError(f.t, f.services[i].call(f.t.Context(), func() error { change(f.services[i]); return nil }))
 }
 
 // approved proposes a small study at the first hospital and approves it at all others.
@@ -125,9 +125,9 @@ func TestResultsThatCannotBeWrittenHoldUpNoStudy(t *testing.T) {
 
 // forgetWhenItFailed makes the next attempt due.
 func forgetWhenItFailed(s *Service) {
-	for id, t := range s.trouble {
+	for id, t := range s.failures {
 		t.since = time.Time{}
-		s.trouble[id] = t
+		s.failures[id] = t
 	}
 }
 

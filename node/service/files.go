@@ -12,9 +12,9 @@ import (
 	"consilium/node/study"
 )
 
-// Files returns a study as it was proposed: its settings, and the program that would run.
+// Files returns the files of a study as they were proposed, including the source of any training program.
 func (s *Service) Files(ctx context.Context, name string) (files map[string][]byte, err error) {
-	err = s.ask(ctx, func() error {
+	err = s.call(ctx, func() error {
 		p, err := s.find(name)
 		if _, earlier := s.findEarlier(name); err != nil && earlier != nil {
 			p, err = earlier, nil
@@ -27,13 +27,13 @@ func (s *Service) Files(ctx context.Context, name string) (files map[string][]by
 	return files, err
 }
 
-// ReadStudy reads a study that is to be proposed, and the files that it names, as `run --study` does. An error names the file
-// and the line.
+// ReadStudy reads and validates a study file and the files that it names, for Wanted.Files. An error names the file and the line.
 func ReadStudy(file string) (map[string][]byte, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return nil, err
 	}
+
 	files := map[string][]byte{proposal.StudyFile: text}
 	s, err := study.Parse(text, func(name string) ([]byte, error) {
 		data, err := study.Beside(filepath.Dir(file))(name)
@@ -45,9 +45,11 @@ func ReadStudy(file string) (map[string][]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
+
 	if err := s.Propose([32]byte{}); err != nil {
 		return nil, fmt.Errorf("%s: line %d: %w", file, max(1, strict.Line(string(text), "name")), err)
 	}
+
 	if list, _, err := documents.Attached(filepath.Dir(file), s); err != nil {
 		return nil, err
 	} else if list != nil {

@@ -14,18 +14,19 @@ import (
 	"consilium/protocol"
 )
 
-// When a study has ended, hospitals confirm each other's records. After that, no hospital can truncate or rewrite its record
-// unnoticed.
+// When a study has ended, each hospital has the others countersign the head of its hash-chained audit record. It can then no longer
+// truncate or rewrite the record unnoticed.
 const (
 	headProtocol = "/consilium/record/1"
-	// headsHere is what a hospital offers, and stands for headProtocol, too. Version 0.1.0 names the versions of others only
-	// where they offer another number of a protocol, and people there should read that they have to upgrade.
-	headsHere   = "/consilium/record/2"
+	// headOffer is the ID that a node announces, while its handler also accepts headProtocol. Release 0.1.0 reports a peer's
+	// version only if that peer announces another number of some protocol, and its operators should learn that they have to
+	// upgrade.
+	headOffer   = "/consilium/record/2"
 	headTimeout = 30 * time.Second
 	maxHead     = 4 << 10
 )
 
-// confirmRecord has all connected hospitals confirm the head of this hospital's record.
+// confirmRecord asks all connected hospitals, in the background, to countersign the head of this hospital's record.
 func (s *Service) confirmRecord(ctx context.Context) {
 	lines, hash := s.record.Head()
 	head := record.SignHead(s.hospital, lines, hash)
@@ -38,15 +39,17 @@ func (s *Service) confirmRecord(ctx context.Context) {
 	}
 }
 
+// askToConfirm sends the signed head to one hospital, verifies its countersignature, and stores it.
 func (s *Service) askToConfirm(ctx context.Context, party protocol.Party, head record.Head) error {
-	return s.talk(ctx, party, headProtocol, headTimeout, func(stream network.Stream) error {
+	return s.withStream(ctx, party, headProtocol, headTimeout, func(stream network.Stream) error {
 		data, err := json.Marshal(head)
 		if err != nil {
 			return err
 		}
-		if err := s.write(stream, data); err != nil {
+		if err := s.writeFrame(stream, data); err != nil {
 			return err
 		}
+
 		answer, err := readHead(stream)
 		if err != nil {
 			return err
@@ -57,20 +60,22 @@ func (s *Service) askToConfirm(ctx context.Context, party protocol.Party, head r
 		if answer.Lines != head.Lines || answer.Hash != head.Hash {
 			return errors.New("it confirms another head than it was shown")
 		}
+
 		answer.Hospital = s.hospital.Name(party)
 		return record.Confirm(s.hospital.Home, answer)
 	})
 }
 
-// serveHead confirms another hospital's record, and keeps its head as proof.
+// serveHead verifies the head of another hospital's record, stores it as evidence, and returns it countersigned.
 func (s *Service) serveHead(ctx context.Context, stream network.Stream, party protocol.Party) error {
 	if party == 0 {
 		return errors.New("not in the roster")
 	}
-	if err := s.ask(ctx, func() error { return s.admitHead(party) }); err != nil {
+	if err := s.call(ctx, func() error { return s.admitHead(party) }); err != nil {
 		s.hospital.Refused(party, err.Error())
 		return err
 	}
+
 	head, err := readHead(stream)
 	if err != nil {
 		return err
@@ -79,18 +84,20 @@ func (s *Service) serveHead(ctx context.Context, stream network.Stream, party pr
 		s.hospital.Refused(party, err.Error())
 		return err
 	}
+
 	head.Hospital = s.hospital.Name(party)
 	if err := record.Confirm(s.hospital.Home, head); err != nil {
 		return err
 	}
+
 	data, err := json.Marshal(head.Countersign(s.hospital))
 	if err != nil {
 		return err
 	}
-	return s.write(stream, data)
+	return s.writeFrame(stream, data)
 }
 
-// spareHeads is how many more heads than ended studies a hospital may show: each takes room here.
+// spareHeads is how many heads a hospital may submit beyond one for each study that it has ended. Each takes disk space here.
 const spareHeads = 100
 
 func (s *Service) admitHead(party protocol.Party) error {

@@ -5,19 +5,21 @@ import (
 	"consilium/node/proposal"
 )
 
-// help approves the studies that this member only helps to compute, where its policy.toml says so: none of its patients is in
-// them. A study that shows a hospital's own totals waits for a person.
-func (s *Service) help() error {
+// approveAsHelper automatically approves the studies in which this member only helps to compute and contributes no patients, if its
+// policy.toml allows that. A study that reveals a hospital's own totals still needs a person's approval.
+func (s *Service) approveAsHelper() error {
 	self := s.hospital.Self
 	for _, study := range s.book.Studies() {
 		if study.State() != proposal.Asked || study.Said(self) != nil || !study.Spec.Helps(s.hospital.Name(self)) ||
-			len(study.Spec.Reveals) > 0 || s.hasDocuments(study.Documents) != nil {
+			len(study.Spec.Reveals) > 0 || s.checkDocuments(study.Documents) != nil {
 			continue
 		}
+
 		rules, err := policy.Of(s.hospital.Home)
-		if err != nil || rules.Help == nil { // `doctor` says what is wrong with the file
+		if err != nil || rules.Help == nil { // `doctor` reports a faulty file
 			return nil
 		}
+
 		yes := proposal.Statement{
 			Study:  study.ID,
 			Stage:  proposal.Yes,

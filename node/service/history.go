@@ -20,14 +20,15 @@ import (
 	"consilium/protocol"
 )
 
-// historyProtocol gives members of an earlier epoch its notices. Studies belong to the members who made them. When these
-// change, the notices stay in the home, and a hospital that has lost some gets them from another member of then.
+// historyProtocol serves the notices of an earlier epoch to its members. Studies belong to the roster under which they were made.
+// Their notices stay in the home when the roster changes, and a hospital that has lost some fetches them from another member of
+// that epoch.
 const historyProtocol = "/consilium/history/1"
 
-// epoch holds the notices of a time with other members.
+// epoch holds the notices made under an earlier roster.
 type epoch struct {
 	roster  *roster.Roster
-	self    protocol.Party // this hospital's number then
+	self    protocol.Party // this hospital's number in that roster
 	book    *proposal.Book
 	notices *noticeFile
 }
@@ -44,6 +45,7 @@ func (s *Service) openHistory() error {
 		if !was {
 			continue
 		}
+
 		e := &epoch{roster: r, self: self, book: proposal.NewBook(r.Thresholds(), r.Hash(), r.Keys())}
 		var err error
 		if e.notices, err = openNotices(noticesOf(s.hospital.Home, r), e.book); err != nil {
@@ -61,14 +63,14 @@ func (s *Service) closeHistory() (err error) {
 	return err
 }
 
-// number returns the number of a present member in an earlier epoch, or 0.
-func (e *epoch) number(s *Service, party protocol.Party) protocol.Party {
+// partyOf returns the number that a current member had in this epoch, or 0 if it was no member.
+func (e *epoch) partyOf(s *Service, party protocol.Party) protocol.Party {
 	then, _ := e.roster.Find(s.hospital.Roster.Members[party-1].PublicKey())
 	return then
 }
 
-// earlier returns the studies of all epochs before this one, the oldest first.
-func (s *Service) earlier() (all []Listed) {
+// listHistory lists the studies of all earlier epochs, the oldest first.
+func (s *Service) listHistory() (all []Listed) {
 	for _, e := range s.history {
 		for _, study := range e.book.Studies() {
 			all = append(all, e.list(s.hospital.Home, study))
@@ -77,7 +79,7 @@ func (s *Service) earlier() (all []Listed) {
 	return all
 }
 
-// list describes a study as it ended under its members.
+// list returns the listing of a study of this epoch. One that had not ended counts as stopped by the change of roster.
 func (e *epoch) list(home string, study *proposal.Study) Listed {
 	l := Listed{
 		Name:    study.Name,
@@ -90,12 +92,14 @@ func (e *epoch) list(home string, study *proposal.Study) Listed {
 		Results: resultsOf(home, study),
 		Trains:  study.Spec.HasCurve(),
 	}
+
 	for p := range e.roster.Members {
 		l.Answers[e.roster.Name(protocol.Party(p+1))] = answerOf(study.Said(protocol.Party(p + 1)))
 	}
 	if mine := l.Answers[e.roster.Name(e.self)]; mine != nil {
 		l.Mine = *mine
 	}
+
 	end, _ := study.End()
 	switch {
 	case l.State == proposal.Finished:
@@ -125,52 +129,56 @@ func (s *Service) findEarlier(name string) (*epoch, *proposal.Study) {
 	return nil, nil
 }
 
-// showEarlier returns what there is to read of a study that is over, with its members.
+// showEarlier returns a short description of a study of this epoch, in place of the approval text.
 func (e *epoch) showEarlier(home string, p *proposal.Study) (*Shown, error) {
 	shown := &Shown{Listed: e.list(home, p)}
 	shown.Head = fmt.Sprintf("%s, proposed by %s on %s", p.Name, e.roster.Name(p.By), p.Proposal.Time.Format("2 January 2006"))
 	if p.Purpose != "" {
 		shown.Head += fmt.Sprintf(": %q", p.Purpose)
 	}
+
 	names := e.roster.Names(protocol.AllOf(len(e.roster.Members)).Parties())
 	shown.Lines = []Line{{"Members", strings.Join(names, ", ") + ", until the members changed"}}
 	brief := p.Spec.Brief(study.Members{Self: words.Name(e.roster.Name(e.self)), Thresholds: e.roster.Thresholds()})
 	shown.Lines = append(shown.Lines, Line{"Wants to know", strings.Join(brief.Questions, "\n")})
-	shown.write()
+	shown.render()
 	return shown, nil
 }
 
-// catchUp gets notices of earlier epochs from a hospital that has connected and was a member, too.
+// catchUp fetches the missing notices of the earlier epochs that a newly connected hospital shared, and then any missing results.
 func (s *Service) catchUp(ctx context.Context, party protocol.Party) {
-	s.recalling.Lock() // two would write one result
-	defer s.recalling.Unlock()
+	s.historyMu.Lock() // two calls could write the same result
+	defer s.historyMu.Unlock()
+
 	for _, e := range s.history {
-		if e.number(s, party) == 0 {
+		if e.partyOf(s, party) == 0 {
 			continue
 		}
-		if err := s.askHistory(ctx, party, e); err != nil && ctx.Err() == nil {
+		if err := s.fetchHistory(ctx, party, e); err != nil && ctx.Err() == nil {
 			s.hospital.Logger.Debug("ask for earlier studies", "hospital", s.hospital.Name(party), "error", err)
 		}
 	}
 	s.fetchEarlier(ctx)
 }
 
-// askHistory gets the notices of an epoch from one hospital.
-func (s *Service) askHistory(ctx context.Context, party protocol.Party, e *epoch) error {
+// fetchHistory fetches the missing notices of an epoch from one hospital, and stores them.
+func (s *Service) fetchHistory(ctx context.Context, party protocol.Party, e *epoch) error {
 	var ids []byte
-	if err := s.ask(ctx, func() error { ids = e.book.IDs(); return nil }); err != nil {
+	if err := s.call(ctx, func() error { ids = e.book.IDs(); return nil }); err != nil {
 		return err
 	}
-	return s.talk(ctx, party, historyProtocol, exchangeTimeout, func(stream network.Stream) error {
+
+	return s.withStream(ctx, party, historyProtocol, exchangeTimeout, func(stream network.Stream) error {
 		hash := e.roster.Hash()
-		if err := s.write(stream, append(hash[:], ids...)); err != nil {
+		if err := s.writeFrame(stream, append(hash[:], ids...)); err != nil {
 			return err
 		}
+
 		notices, err := s.readNotices(stream, party)
 		if err != nil || len(notices) == 0 {
 			return err
 		}
-		return s.ask(ctx, func() error {
+		return s.call(ctx, func() error {
 			news, errs := e.book.Add(notices...)
 			for _, err := range errs {
 				s.hospital.Refused(party, err.Error())
@@ -183,7 +191,7 @@ func (s *Service) askHistory(ctx context.Context, party protocol.Party, e *epoch
 	})
 }
 
-// serveHistory answers a hospital that was a member in an earlier epoch.
+// serveHistory reads a roster's hash and a list of IDs, and sends the other notices of that epoch if the peer was a member of it.
 func (s *Service) serveHistory(ctx context.Context, stream network.Stream, party protocol.Party) error {
 	if party == 0 {
 		return errors.New("not in the roster")
@@ -192,20 +200,22 @@ func (s *Service) serveHistory(ctx context.Context, stream network.Stream, party
 	if err != nil {
 		return err
 	}
+
 	hash := protocol.Hash{}
 	ids := asked[min(len(asked), copy(hash[:], asked)):]
-	var lacked []*proposal.Notice
-	if err := s.ask(ctx, func() (err error) {
+	var missing []*proposal.Notice
+	if err := s.call(ctx, func() (err error) {
 		for _, e := range s.history {
-			if e.roster.Hash() == hash && e.number(s, party) != 0 {
-				lacked, err = e.book.Lacked(ids)
+			if e.roster.Hash() == hash && e.partyOf(s, party) != 0 {
+				missing, err = e.book.Lacked(ids)
 			}
 		}
 		return err
 	}); err != nil {
 		return err
 	}
-	return s.sendNotices(stream, lacked)
+
+	return s.sendNotices(stream, missing)
 }
 
 // fetchEarlier fetches results of earlier epochs that this hospital may read and does not have.
@@ -216,17 +226,18 @@ func (s *Service) fetchEarlier(ctx context.Context) {
 		end   proposal.Statement
 		from  []protocol.Party
 	}
+
 	var all []lost
-	if err := s.ask(ctx, func() error {
+	if err := s.call(ctx, func() error {
 		for _, e := range s.history {
 			for _, study := range e.book.Studies() {
 				end, ended := study.End()
-				if !ended || !study.MayRead(e.self) || s.isKept(study) {
+				if !ended || !study.MayRead(e.self) || s.isStored(study) {
 					continue
 				}
 				have, missing := study.Have(end.Result), lost{e, study, end, nil}
 				for _, party := range s.hospital.Connected() {
-					if then := e.number(s, party); then != 0 && have.Has(then) {
+					if then := e.partyOf(s, party); then != 0 && have.Has(then) {
 						missing.from = append(missing.from, party)
 					}
 				}
@@ -237,9 +248,10 @@ func (s *Service) fetchEarlier(ctx context.Context) {
 	}); err != nil {
 		return
 	}
+
 	for _, each := range all {
 		for _, party := range each.from {
-			err := s.takeEarlier(ctx, party, each.epoch, each.study, each.end.Result)
+			err := s.fetchEarlierResult(ctx, party, each.epoch, each.study, each.end.Result)
 			if err == nil {
 				break
 			}
@@ -248,27 +260,27 @@ func (s *Service) fetchEarlier(ctx context.Context) {
 	}
 }
 
-// takeEarlier fetches a result and keeps it. It sends no notice: those of earlier epochs are complete.
-func (s *Service) takeEarlier(ctx context.Context, party protocol.Party, e *epoch, p *proposal.Study, want protocol.Hash) error {
+// fetchEarlierResult fetches and saves a result. Unlike fetchResult it publishes no notice, because earlier epochs are closed.
+func (s *Service) fetchEarlierResult(ctx context.Context, party protocol.Party, e *epoch, p *proposal.Study, want protocol.Hash) error {
 	r, data, err := s.getResult(ctx, party, p, want)
 	if err != nil {
 		return err
 	}
-	return s.keep(p, e.roster, r, data)
+	return s.saveResult(p, e.roster, r, data)
 }
 
-// isKept reports whether the result of a study is on this hospital's disk. It looks once for each: what people delete while the
-// node runs stays deleted.
-func (s *Service) isKept(study *proposal.Study) bool {
-	if !s.kept[study.ID] {
-		_, err := os.Stat(s.resultOf(study))
-		s.kept[study.ID] = err == nil && resultsOf(s.hospital.Home, study) != ""
+// isStored reports whether the result of a study is in the home. A positive answer is cached, so results that the operator deletes
+// while the node runs are not fetched again.
+func (s *Service) isStored(study *proposal.Study) bool {
+	if !s.stored[study.ID] {
+		_, err := os.Stat(s.resultPath(study))
+		s.stored[study.ID] = err == nil && resultsOf(s.hospital.Home, study) != ""
 	}
-	return s.kept[study.ID]
+	return s.stored[study.ID]
 }
 
-// mayHave finds the study whose result another hospital may get, of any epoch.
-func (s *Service) mayHave(id protocol.Hash, party protocol.Party) *proposal.Study {
+// findReadable returns the study with an ID, of any epoch, if the given member may read its result, and otherwise nil.
+func (s *Service) findReadable(id protocol.Hash, party protocol.Party) *proposal.Study {
 	if study := s.book.Study(id); study != nil {
 		if study.MayRead(party) {
 			return study
@@ -277,7 +289,7 @@ func (s *Service) mayHave(id protocol.Hash, party protocol.Party) *proposal.Stud
 	}
 	for _, e := range s.history {
 		if study := e.book.Study(id); study != nil {
-			if then := e.number(s, party); then != 0 && study.MayRead(then) {
+			if then := e.partyOf(s, party); then != 0 && study.MayRead(then) {
 				return study
 			}
 		}

@@ -7,7 +7,7 @@ import (
 	"consilium/protocol"
 )
 
-// Hospital is what people elsewhere read about a hospital. It says so itself, in its config.toml.
+// Hospital is a hospital's description of itself, taken from its config.toml and shown to the other members.
 type Hospital struct {
 	Title   string `json:"title,omitempty"` // its full name
 	Country string `json:"country,omitempty"`
@@ -18,22 +18,22 @@ type Hospital struct {
 func hospitalOf(home string) Hospital {
 	s, err := node.ReadSettings(home)
 	if err != nil {
-		return Hospital{} // the person who starts the node reads that
+		return Hospital{} // the error is reported when the node starts
 	}
-	return Hospital{s.Title, s.Country, s.TechnicalContact, tables.None(home)}.plain()
+	return Hospital{s.Title, s.Country, s.TechnicalContact, tables.None(home)}.sanitised()
 }
 
-// plain makes each text one printable line.
-func (h Hospital) plain() Hospital {
+// sanitised reduces each text to one printable line.
+func (h Hospital) sanitised() Hospital {
 	return Hospital{record.Line(h.Title), record.Line(h.Country), record.Line(h.Contact), h.NoTable}
 }
 
-// Hospital returns what a hospital has said about itself since this program started.
+// Hospital returns a member's description from its latest hello, or the zero value if there has been none since this node started.
 func (s *Service) Hospital(party protocol.Party) Hospital {
 	if party == s.hospital.Self {
 		return hospitalOf(s.hospital.Home)
 	}
 	s.presence.Lock()
 	defer s.presence.Unlock()
-	return s.presence.hellos[party].About.plain()
+	return s.presence.hellos[party].About.sanitised()
 }

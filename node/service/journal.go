@@ -10,14 +10,14 @@ import (
 	"consilium/protocol"
 )
 
-// The log has a line for each turn that a study takes, so its operator need not ask.
+// The log gets a line for every change in the state of a study, so that an operator can follow studies from the log alone.
 
 const (
-	patientFor = 10 * time.Second // a study may stand still before the log says which hospitals it waits for
-	sayAgain   = 5 * time.Minute  // when it waits for others in the same round
+	logWaitAfter      = 10 * time.Second // a study may stall this long before the log names the hospitals that it waits for
+	logWaitAgainAfter = 5 * time.Minute  // before it names different ones in the same round
 )
 
-// journal is what the log says already.
+// journal remembers what has been logged about each study.
 type journal struct {
 	logged map[protocol.Hash]*loggedStudy
 }
@@ -27,7 +27,7 @@ type loggedStudy struct {
 	answers map[protocol.Party]string
 	round   uint64
 	since   time.Time // when the round, or the state, began
-	waits   string    // the hospitals that it waits for, as the log says
+	waits   string    // the logged names of the hospitals that it waits for
 }
 
 // logStudies logs what has happened to each study since the last call.
@@ -36,12 +36,13 @@ func (s *Service) logStudies(now time.Time) {
 	if first {
 		s.journal.logged = map[protocol.Hash]*loggedStudy{}
 	}
+
 	for _, study := range s.book.Studies() {
 		logged := s.journal.logged[study.ID]
 		if logged == nil {
 			logged = &loggedStudy{answers: map[protocol.Party]string{}, since: now}
 			s.journal.logged[study.ID] = logged
-			if first { // before a restart
+			if first { // the study was known before this start, so its past is not logged again
 				logged.state = study.State()
 				s.answersSince(logged, study)
 				if !logged.state.Closed() {
@@ -51,6 +52,7 @@ func (s *Service) logStudies(now time.Time) {
 			}
 			s.log(study, "proposed by "+s.person(study.By, study.Proposal.Person))
 		}
+
 		for _, line := range s.answersSince(logged, study) {
 			s.log(study, line)
 		}
@@ -75,7 +77,7 @@ func (s *Service) person(p protocol.Party, name string) string {
 	return fmt.Sprintf("%s (%s)", s.hospital.Name(p), name)
 }
 
-// answersSince returns the decisions since the last call.
+// answersSince returns a log line for each decision that has not been logged, and marks it as logged.
 func (s *Service) answersSince(logged *loggedStudy, study *proposal.Study) (lines []string) {
 	for p := range s.hospital.Parties() {
 		party := protocol.Party(p + 1)
@@ -83,6 +85,7 @@ func (s *Service) answersSince(logged *loggedStudy, study *proposal.Study) (line
 		if answer == nil || logged.answers[party] == *answer {
 			continue
 		}
+
 		before := logged.answers[party]
 		logged.answers[party] = *answer
 		said := study.Said(party)
@@ -113,15 +116,15 @@ func (s *Service) logState(study *proposal.Study) {
 	case proposal.Over:
 		why := end.Reason
 		if why == "" {
-			why = s.over(study).String()
+			why = s.whyOver(study).String()
 		}
 		s.log(study, "stopped without results: "+why)
 	}
 }
 
-// logWaiting says which hospitals a study waits for and why, when it does so for a while, and when it resumes.
+// logWaiting logs which hospitals a stalled study waits for and why, and logs again when it resumes.
 func (s *Service) logWaiting(study *proposal.Study, logged *loggedStudy, now time.Time) {
-	missing, round := s.missing(study)
+	missing, round := s.waitingFor(study)
 	if round != logged.round {
 		logged.round, logged.since = round, now
 		if logged.waits != "" {
@@ -129,6 +132,7 @@ func (s *Service) logWaiting(study *proposal.Study, logged *loggedStudy, now tim
 			s.log(study, "goes on")
 		}
 	}
+
 	if len(missing) == 0 {
 		if logged.waits != "" && study.State() == proposal.Running {
 			s.log(study, "goes on")
@@ -136,14 +140,16 @@ func (s *Service) logWaiting(study *proposal.Study, logged *loggedStudy, now tim
 		logged.waits, logged.since = "", now
 		return
 	}
+
 	waits := strings.Join(s.hospital.Roster.Names(missing), ", ")
-	patience := patientFor
+	delay := logWaitAfter
 	if logged.waits != "" {
-		patience = sayAgain
+		delay = logWaitAgainAfter
 	}
-	if waits == logged.waits || now.Sub(logged.since) < patience {
+	if waits == logged.waits || now.Sub(logged.since) < delay {
 		return
 	}
+
 	logged.waits, logged.since = waits, now
 	whom := make([]string, len(missing))
 	for i, party := range missing {
@@ -155,12 +161,12 @@ func (s *Service) logWaiting(study *proposal.Study, logged *loggedStudy, now tim
 	s.log(study, "waits for "+strings.Join(whom, ", "))
 }
 
-// missing returns the hospitals without which an approved study cannot continue, and the round that it is in.
-func (s *Service) missing(study *proposal.Study) (missing []protocol.Party, round uint64) {
+// waitingFor returns the hospitals without which an approved study cannot continue, and its current round.
+func (s *Service) waitingFor(study *proposal.Study) (missing []protocol.Party, round uint64) {
 	r := s.running
 	switch state := study.State(); {
-	case state == proposal.Running && r != nil && r.study.ID == study.ID && r.at.Load() != nil:
-		p := r.at.Load()
+	case state == proposal.Running && r != nil && r.study.ID == study.ID && r.progress.Load() != nil:
+		p := r.progress.Load()
 		missing = slices.DeleteFunc(slices.Clone(p.Status.Waiting), func(p protocol.Party) bool { return p == s.hospital.Self })
 		if p.Missed != nil && len(missing) == 0 {
 			for _, party := range s.hospital.Others() {
@@ -171,7 +177,7 @@ func (s *Service) missing(study *proposal.Study) (missing []protocol.Party, roun
 		}
 		return missing, p.Round
 	case state == proposal.Running || state == proposal.Waiting:
-		return study.Approved().Minus(s.here()).Parties(), 0
+		return study.Approved().Minus(s.reachable()).Parties(), 0
 	}
 	return nil, 0
 }

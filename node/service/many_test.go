@@ -101,7 +101,7 @@ func TestManyStudiesAreNoFlood(t *testing.T) {
 
 	f := newFederation(t, 4)
 	f.end(3)
-	for i := range mostProposals + 10 {
+	for i := range maxReplacements + 10 {
 		name := f.propose(0, fmt.Sprintf("name = \"study-%d\"\n%s", i, small))
 		f.wait(1, name, proposal.Asked)
 		f.answer(1, name, true) // what people have answered is kept

@@ -18,20 +18,21 @@ import (
 	"consilium/protocol"
 )
 
-// A hospital that joined later does not know which hospitals were in earlier sums over the others' tables. It asks them before
-// it proposes a study that they would reject. It leaves out hospitals that are not connected, or run an earlier version.
+// A hospital that joined later does not know which sets of hospitals were in earlier aggregates over the others' tables, and so
+// cannot tell whether they would reject a study as a differencing risk. It asks them before it proposes. Hospitals that are
+// offline, or whose release lacks the protocol, are skipped.
 const (
 	setsProtocol = "/consilium/sets/1"
-	setsTimeout  = 5 * time.Second // a person waits
+	setsTimeout  = 5 * time.Second // short, because the proposer is waiting
 	maxSets      = 256 << 10
 )
 
-// asksSets is the question of the proposing hospital.
-type asksSets struct {
-	FindsData bool `json:"finds_data"` // the study's program does so, and no table is read
+// setsRequest is the request of setsProtocol.
+type setsRequest struct {
+	FindsData bool `json:"finds_data"` // the study's program finds its own data, and no table is read
 }
 
-// serveSets sends a member the sets of earlier first sums.
+// serveSets sends a member the sets of hospitals in earlier first aggregates over this hospital's table.
 func (s *Service) serveSets(ctx context.Context, stream network.Stream, party protocol.Party) error {
 	if party == 0 {
 		return errors.New("not in the roster")
@@ -40,10 +41,11 @@ func (s *Service) serveSets(ctx context.Context, stream network.Stream, party pr
 	if err != nil {
 		return err
 	}
-	var asked asksSets
+	var asked setsRequest
 	if err := json.Unmarshal(data, &asked); err != nil {
 		return err
 	}
+
 	sets, err := job.EarlierSets(ctx, s.hospital.Home, asked.FindsData)
 	if err != nil {
 		return err
@@ -51,15 +53,15 @@ func (s *Service) serveSets(ctx context.Context, stream network.Stream, party pr
 	if data, err = json.Marshal(sets); err != nil {
 		return err
 	}
-	return s.write(stream, data)
+	return s.writeFrame(stream, data)
 }
 
-// askSets gets these sets from one hospital.
-func (s *Service) askSets(ctx context.Context, party protocol.Party, asked asksSets) (sets []rounds.EarlierSet, err error) {
-	err = s.talk(ctx, party, setsProtocol, setsTimeout, func(stream network.Stream) error {
+// fetchSets requests these sets from one hospital.
+func (s *Service) fetchSets(ctx context.Context, party protocol.Party, asked setsRequest) (sets []rounds.EarlierSet, err error) {
+	err = s.withStream(ctx, party, setsProtocol, setsTimeout, func(stream network.Stream) error {
 		data, err := json.Marshal(asked)
 		if err == nil {
-			err = s.write(stream, data)
+			err = s.writeFrame(stream, data)
 		}
 		if err == nil {
 			data, err = frame.Read(stream, maxSets)
@@ -72,20 +74,22 @@ func (s *Service) askSets(ctx context.Context, party protocol.Party, asked asksS
 	return sets, err
 }
 
-// othersAllow refuses a study that connected hospitals would reject, with each of their reasons once.
-func (s *Service) othersAllow(ctx context.Context, j *job.Job) error {
+// checkOthersSets asks all connected hospitals in parallel, and returns an error if any would reject the study. The error groups
+// the hospitals by reason.
+func (s *Service) checkOthersSets(ctx context.Context, j *job.Job) error {
 	connected := s.hospital.Connected()
 	answers := make([][]rounds.EarlierSet, len(connected))
 	var all sync.WaitGroup
 	for i, party := range connected {
 		all.Go(func() {
 			var err error
-			if answers[i], err = s.askSets(ctx, party, asksSets{j.FindsData()}); err != nil {
+			if answers[i], err = s.fetchSets(ctx, party, setsRequest{j.FindsData()}); err != nil {
 				s.hospital.Logger.Debug("ask for earlier sums", "hospital", s.hospital.Name(party), "error", err)
 			}
 		})
 	}
 	all.Wait()
+
 	by, reasons := map[string][]string{}, []string{}
 	for i, party := range connected {
 		err := j.AllowedBy(answers[i])
@@ -97,6 +101,7 @@ func (s *Service) othersAllow(ctx context.Context, j *job.Job) error {
 		}
 		by[err.Error()] = append(by[err.Error()], words.Name(s.hospital.Name(party)))
 	}
+
 	slices.Sort(reasons)
 	var errs []error
 	for _, reason := range reasons {

@@ -40,7 +40,7 @@ func TestANewcomerIsToldWhatOthersRemember(t *testing.T) {
 		return err
 	}
 	s, name := f.services[3], f.Roster.Members[3].Name
-	await.Until(t, "all four are connected", func() bool { return s.here().Len() == 4 })
+	await.Until(t, "all four are connected", func() bool { return s.reachable().Len() == 4 })
 	err = propose("")
 	if err == nil {
 		t.Fatal("it is proposed")

@@ -5,8 +5,8 @@ import (
 	"consilium/node/proposal"
 )
 
-// overview is what the book says about all studies, in a form that other goroutines may read. The status and the metrics take it
-// from here, so they agree with `study list` and the page, also about studies that ended while this hospital was away.
+// overview is an immutable summary of all studies, which other goroutines may read. The status and the metrics are taken from it,
+// so they agree with `study list` and the page, even about studies that ended while this hospital was offline.
 type overview struct {
 	counts    map[string]int // by state
 	undecided []string       // names of the studies that wait for this hospital's decision
@@ -14,7 +14,7 @@ type overview struct {
 	ended     map[string]string // why there are no results here, by name
 }
 
-// publishOverview makes the present state of the book that of the status.
+// publishOverview summarises the book, and installs the summary in the hospital's status.
 func (s *Service) publishOverview() {
 	o := &overview{counts: map[string]int{}, undecided: []string{}, finished: map[string]bool{}, ended: map[string]string{}}
 	for _, e := range s.history {
@@ -37,7 +37,7 @@ func (s *Service) publishOverview() {
 		o.finished[study.Name], o.ended[study.Name] = state == proposal.Finished, ""
 		switch {
 		case state == proposal.Over:
-			o.ended[study.Name] = s.over(study).String()
+			o.ended[study.Name] = s.whyOver(study).String()
 		case state == proposal.Finished:
 		case mine == nil:
 			o.undecided = append(o.undecided, study.Name)
@@ -49,7 +49,7 @@ func (s *Service) publishOverview() {
 	s.hospital.Overview(o.apply)
 }
 
-// apply completes a status. A study that no longer runs here has left its last round in it, and the book knows how it ended.
+// apply completes a status. A study that no longer runs here has left its last round there, which is corrected by how it ended.
 func (o *overview) apply(status *node.Status, studying bool) {
 	status.Studies, status.Undecided = o.counts, o.undecided
 	if studying || status.Study == "" {

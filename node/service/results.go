@@ -22,18 +22,18 @@ import (
 	"consilium/protocol"
 )
 
-// A hospital that was offline when a study ended fetches the result from any other. More than f hospitals, so at least one honest
-// one, have signed its hash.
+// A hospital that was offline when a study ended fetches the result from any other. It verifies the result against a hash that more
+// than f hospitals, and so at least one honest one, have signed.
 const (
 	resultProtocol = "/consilium/result/1"
 	resultTimeout  = 10 * time.Minute
 	maxResult      = 1 << 30
 
-	ResultFile = "result"     // in the folder of a study: how it ended
-	AboutFile  = "study.json" // in its results
+	ResultFile = "result"     // in the folder of a study: the encoded result, as it is signed and served
+	AboutFile  = "study.json" // in the folder of its results: an About
 )
 
-// About says, in results/NAME, which study the results are of.
+// About is the metadata in results/NAME that identifies the study.
 type About struct {
 	Name    string    `json:"name"`
 	Title   string    `json:"title,omitempty"`
@@ -41,10 +41,11 @@ type About struct {
 	Purpose string    `json:"purpose,omitempty"`
 	AskedBy string    `json:"asked_by"`
 	Asked   time.Time `json:"asked"`
-	Ended   time.Time `json:"ended"`         // here
-	Why     string    `json:"why,omitempty"` // it has no answer
+	Ended   time.Time `json:"ended"`         // by this hospital's clock
+	Why     string    `json:"why,omitempty"` // why there is no answer
 
-	// Partial says that a training has not finished: it runs, or Why says what stopped it. Round is the last one that its files have.
+	// Partial marks a training that has not finished: it is still running, or was stopped for the reason Why. Round is the last
+	// round in its files.
 	Partial bool `json:"partial,omitempty"`
 	Round   int  `json:"round,omitempty"`
 }
@@ -52,8 +53,8 @@ type About struct {
 // Called returns the study's title, or its name.
 func (a About) Called() string { return cmp.Or(a.Title, a.Name) }
 
-// keep writes a result into the home: as it travels, and as people read it.
-func (s *Service) keep(p *proposal.Study, of *roster.Roster, r result, data []byte) error {
+// saveResult stores a result twice: encoded in the study's folder, to be served to others, and as the files under results/.
+func (s *Service) saveResult(p *proposal.Study, of *roster.Roster, r result, data []byte) error {
 	dir := s.hospital.StudyDir(p.Hash)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
@@ -93,7 +94,7 @@ func aboutOf(p *proposal.Study, of *roster.Roster) About {
 	}
 }
 
-// readAbout returns the zero value for a folder without results.
+// readAbout reads a folder's AboutFile. It returns the zero value if that is missing or damaged.
 func readAbout(folder string) (about About) {
 	if folder == "" {
 		return About{}
@@ -104,7 +105,7 @@ func readAbout(folder string) (about About) {
 	return about
 }
 
-// resultsOf returns the folder of a study's complete results, or nothing.
+// resultsOf returns the folder of a study's complete results, or "".
 func resultsOf(home string, p *proposal.Study) string {
 	if folder, about := partialResultsOf(home, p); !about.Partial {
 		return folder
@@ -120,12 +121,12 @@ func resultsFolder(home, name string, number int) string {
 	return filepath.Join(home, "results", name)
 }
 
-// findResults finds the folder of a study: results/NAME, or results/NAME-2 for a second one of that name. Without one it
-// returns a name that is free.
+// findResults searches results/NAME, results/NAME-2 and so on for the folder of the study with the given ID. If there is none, it
+// returns the first free name instead.
 func findResults(home, name, study string) (found, free string) {
 	for i := 1; ; i++ {
 		folder := resultsFolder(home, name, i)
-		if _, err := os.Stat(folder); err != nil { // whoever writes there gets any other error again
+		if _, err := os.Stat(folder); err != nil { // any error but absence recurs when the folder is written
 			return "", folder
 		}
 		if study != "" && readAbout(folder).Study == study {
@@ -134,25 +135,27 @@ func findResults(home, name, study string) (found, free string) {
 	}
 }
 
-// fetchResults fetches the results of studies that ended while this hospital was offline. It also says that it has a result
-// that was kept right before a crash: otherwise no other hospital could get it here.
+// fetchResults starts to fetch the results that this hospital lacks of studies that have ended. It tries the local disk first: a
+// result saved just before a crash may not have been announced, and then no other hospital would fetch it from here.
 func (s *Service) fetchResults(ctx context.Context) {
 	for _, study := range s.book.Studies() {
 		end, ended := study.End()
 		mine := study.Said(s.hospital.Self)
-		if !ended || !study.MayRead(s.hospital.Self) || mine.Stage == proposal.Ended && s.isKept(study) || s.fetching[study.ID] {
+		if !ended || !study.MayRead(s.hospital.Self) || mine.Stage == proposal.Ended && s.isStored(study) || s.fetching[study.ID] {
 			continue
 		}
-		if t := s.trouble[study.ID]; t.unwritten && time.Since(t.since) < retryAfter {
+		if t := s.failures[study.ID]; t.unwritten && time.Since(t.since) < retryAfter {
 			continue
 		}
+
 		from := study.Have(end.Result).And(protocol.NewSet(s.hospital.Connected()...)).Parties()
-		if _, err := os.Stat(s.resultOf(study)); err == nil {
+		if _, err := os.Stat(s.resultPath(study)); err == nil {
 			from = append([]protocol.Party{s.hospital.Self}, from...)
 		}
 		if len(from) == 0 {
 			continue
 		}
+
 		s.fetching[study.ID] = true
 		s.tasks.Go(func() {
 			for _, party := range from {
@@ -167,11 +170,12 @@ func (s *Service) fetchResults(ctx context.Context) {
 	}
 }
 
-// resultOf returns the file in which a study's result travels.
-func (s *Service) resultOf(study *proposal.Study) string {
+// resultPath returns the path of a study's ResultFile.
+func (s *Service) resultPath(study *proposal.Study) string {
 	return filepath.Join(s.hospital.StudyDir(study.Hash), ResultFile)
 }
 
+// fetchResult obtains a result, saves it, and announces that this hospital has it.
 func (s *Service) fetchResult(ctx context.Context, party protocol.Party, p *proposal.Study, want protocol.Hash) error {
 	r, _, err := s.getResult(ctx, party, p, want)
 	if err == nil {
@@ -180,11 +184,11 @@ func (s *Service) fetchResult(ctx context.Context, party protocol.Party, p *prop
 	return err
 }
 
-// getResult returns the result that was signed, from this hospital's disk or from another hospital.
+// getResult reads a result from the local disk or from another hospital, and verifies it against the signed hash.
 func (s *Service) getResult(ctx context.Context, party protocol.Party, p *proposal.Study, want protocol.Hash) (r result, data []byte,
 	err error) {
 	if party == s.hospital.Self {
-		data, err = os.ReadFile(s.resultOf(p))
+		data, err = os.ReadFile(s.resultPath(p))
 	} else {
 		err = s.fetch(ctx, party, resultProtocol, resultTimeout, p.ID[:], func(content io.Reader) (err error) {
 			data, err = io.ReadAll(io.LimitReader(content, maxResult))
@@ -194,34 +198,39 @@ func (s *Service) getResult(ctx context.Context, party protocol.Party, p *propos
 	if err != nil {
 		return r, nil, err
 	}
+
 	if sha256.Sum256(data) != want {
 		if party != s.hospital.Self {
 			s.hospital.Refused(party, "a result that is not the one that was signed")
 		}
 		return r, nil, errors.New("it is not the result that was signed")
 	}
+
 	if err := json.Unmarshal(data, &r); err != nil {
 		return r, nil, fmt.Errorf("a result that cannot be read: %w", err)
 	}
 	return r, data, nil
 }
 
+// serveResult sends the encoded result of a study to a member that may read it.
 func (s *Service) serveResult(ctx context.Context, stream network.Stream, party protocol.Party) error {
 	var id protocol.Hash
 	if _, err := io.ReadFull(stream, id[:]); err != nil {
 		return err
 	}
+
 	var file string
-	if err := s.ask(ctx, func() error {
-		study := s.mayHave(id, party)
+	if err := s.call(ctx, func() error {
+		study := s.findReadable(id, party)
 		if study == nil {
 			return errors.New("it asks for the result of a study in which it has no part")
 		}
-		file = s.resultOf(study)
+		file = s.resultPath(study)
 		return nil
 	}); err != nil {
 		return err
 	}
+
 	f, err := os.Open(file)
 	if err != nil {
 		return err

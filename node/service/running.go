@@ -20,23 +20,23 @@ import (
 	"consilium/protocol"
 )
 
-// running is the study that this hospital takes part in.
+// running is the state of the study that this hospital is computing. The atomic fields are shared with the study's goroutine.
 type running struct {
-	study  *proposal.Study
-	since  time.Time
-	stop   context.CancelFunc
-	done   chan struct{}
-	others atomic.Pointer[protocol.Set] // who takes part, as the notices say
-	at     atomic.Pointer[job.Progress] // nil before the first step
-	summed atomic.Pointer[protocol.Set] // who was in the last sum
-	trial  trial
+	study        *proposal.Study
+	since        time.Time
+	stop         context.CancelFunc
+	done         chan struct{}
+	participants atomic.Pointer[protocol.Set] // according to the notices
+	progress     atomic.Pointer[job.Progress] // nil before the first step
+	lastIncluded atomic.Pointer[protocol.Set] // the hospitals in the last aggregate
+	accuracy     accuracyLog
 
 	tracker atomic.Pointer[training.Tracker] // nil unless the study trains
 
-	failures int // attempts before this one that have failed
+	failures int // failed attempts before this one
 }
 
-// begin takes part in a study, also after a restart.
+// begin starts or resumes this hospital's part in a study, in a goroutine of its own.
 func (s *Service) begin(ctx context.Context, study *proposal.Study) {
 	ctx, cancel := context.WithCancel(ctx)
 	r := &running{
@@ -45,14 +45,16 @@ func (s *Service) begin(ctx context.Context, study *proposal.Study) {
 		stop:  cancel,
 		done:  make(chan struct{}),
 
-		failures: s.trouble[study.ID].attempts,
+		failures: s.failures[study.ID].attempts,
 	}
-	r.others.Store(new(study.TakePart()))
+
+	r.participants.Store(new(study.TakePart()))
 	s.running = r
-	delete(s.trouble, study.ID)
+	delete(s.failures, study.ID)
+
 	go func() {
 		defer close(r.done)
-		defer cancel() // what hangs on it goes, also after an error
+		defer cancel() // releases what depends on ctx, also after an error
 		err := panics.Catch(func() error { return s.compute(ctx, r) })
 		if ctx.Err() != nil {
 			return
@@ -66,7 +68,7 @@ func (s *Service) begin(ctx context.Context, study *proposal.Study) {
 	}()
 }
 
-// leave ends this hospital's part in the study that runs. When it returns, nothing more of it is sent.
+// leave cancels the running study and waits for its goroutine. When leave returns, nothing more of that study is sent.
 func (s *Service) leave() error {
 	r := s.running
 	if r == nil {
@@ -74,7 +76,8 @@ func (s *Service) leave() error {
 	}
 	r.stop()
 	s.running = nil
-	for { // it may be handing something over
+
+	for { // keep serving calls, or the study could block on the main loop
 		select {
 		case <-r.done:
 			return nil
@@ -84,7 +87,7 @@ func (s *Service) leave() error {
 	}
 }
 
-// place describes this hospital to jobs.
+// place returns this hospital's environment for package job.
 func (s *Service) place() job.Place {
 	return job.Place{
 		Home:     s.hospital.Home,
@@ -102,6 +105,7 @@ func (s *Service) compute(ctx context.Context, r *running) error {
 			tracker.Close()
 		}
 	}()
+
 	if err := s.awaitBlobs(ctx, r.study.Spec); err != nil {
 		return err
 	}
@@ -110,68 +114,71 @@ func (s *Service) compute(ctx context.Context, r *running) error {
 	if err != nil {
 		return err
 	}
-	if j.Sums != nil && j.Sums.Beyond() != nil { // not why: it says how many patients there are
+	if j.Sums != nil && j.Sums.Beyond() != nil { // the error itself stays out of the log, since it contains counts of patients
 		s.hospital.Logger.Warn("this hospital has too few patients for some questions: `hospital-node study show` says why",
 			"study", r.study.Name)
 	}
+
 	_, err = j.Run(ctx, s.hospital, job.Options{
 		Record:    s.record,
 		Hash:      r.study.ID,
 		Serve:     true,
-		TakesPart: func(p protocol.Party) bool { return r.others.Load().Has(p) },
-		Progress:  r.note,
+		TakesPart: func(p protocol.Party) bool { return r.participants.Load().Has(p) },
+		Progress:  r.setProgress,
 		Over: func(state []byte, end *node.AbortedError) {
 			outcome := result{State: state, Ended: end}
-			if at := r.at.Load(); at != nil && r.study.Spec.Kind() != study.Task { // that of a task differs between hospitals
+			if at := r.progress.Load(); at != nil && r.study.Spec.Kind() != study.Task { // a task's attendance differs between hospitals
 				outcome.Attendance = at.Attendance
 			}
 			s.conclude(ctx, r.study, outcome)
 		},
 		Rounds: func(ctx context.Context, cfg *rounds.Config) context.Context {
 			s.track(r, cfg)
-			cfg.Work = r.trial.watch(ctx, cfg.Work, r.tracker.Load())
+			cfg.Work = r.accuracy.watch(ctx, cfg.Work, r.tracker.Load())
 			if s.options.Rounds != nil {
 				ctx = s.options.Rounds(ctx, r.study.Name, cfg)
 			}
 			return ctx
 		},
 	})
+
 	if end := (*node.AbortedError)(nil); err == nil || errors.As(err, &end) {
-		<-ctx.Done() // the notices tell all hospitals
+		<-ctx.Done() // the main loop ends the study once the notices say so
 	}
 	return err
 }
 
-// note keeps the latest step. The study's own goroutine calls it.
-func (r *running) note(p job.Progress) {
+// setProgress stores the latest step. It is called from the study's goroutine.
+func (r *running) setProgress(p job.Progress) {
 	if p.Finished != nil && !trainer.SumsMetrics(p.Finished.Step) {
-		r.summed.Store(new(protocol.NewSet(p.Finished.Included...)))
+		r.lastIncluded.Store(new(protocol.NewSet(p.Finished.Included...)))
 	}
-	r.at.Store(&p)
+	r.progress.Store(&p)
 }
 
-// result says how a study ended. It has the same bytes at every hospital.
+// result is the outcome of a study. Its JSON is identical at every hospital, and its hash is signed.
 type result struct {
-	State []byte             `json:"state,omitempty"` // the last one
+	State []byte             `json:"state,omitempty"` // the final state
 	Ended *node.AbortedError `json:"ended,omitempty"` // why there is no answer
 
 	Attendance *report.Attendance `json:"attendance,omitempty"`
 }
 
-// conclude keeps the result of a study, and then says that the study has ended. It says so even if the results cannot be written,
-// so that the next study begins; fetchResults writes them later.
+// conclude saves the result of a study, and then announces that the study has ended here. It does so even if the results cannot be
+// written, so that the next study can begin; fetchResults writes them later.
 func (s *Service) conclude(ctx context.Context, study *proposal.Study, r result) {
-	data, unwritten := json.Marshal(r)
-	if unwritten == nil {
-		unwritten = s.keep(study, s.hospital.Roster, r, data)
+	data, writeErr := json.Marshal(r)
+	if writeErr == nil {
+		writeErr = s.saveResult(study, s.hospital.Roster, r, data)
 	}
 
 	statement := proposal.Statement{Study: study.ID, Stage: proposal.Ended, Result: sha256.Sum256(data)}
 	if r.Ended != nil {
-		statement.Broken, statement.Reason = true, line(r.Ended.Error())
+		statement.Broken, statement.Reason = true, oneLine(r.Ended.Error())
 	}
+
 	s.post(ctx, func() {
-		s.noteWritten(study, unwritten)
+		s.recordWriteOutcome(study, writeErr)
 		if err := s.declare(statement, ""); err != nil {
 			s.hospital.Logger.Error("say that a study has ended", "study", study.Name, "error", err)
 		}
@@ -179,8 +186,8 @@ func (s *Service) conclude(ctx context.Context, study *proposal.Study, r result)
 	})
 }
 
-// line makes a program's text one line that other hospitals accept.
-func line(text string) string {
+// oneLine replaces control characters and truncates a text, so that other hospitals accept it in a notice.
+func oneLine(text string) string {
 	var short []rune
 	for _, r := range text {
 		if len(short) == study.MaxLine-1 {

@@ -24,59 +24,60 @@ import (
 )
 
 const (
-	decideEvery = time.Second      // when nothing happens
-	retryAfter  = 30 * time.Second // when this hospital could not take part, for a reason of its own
+	idleInterval = time.Second      // between two iterations of the main loop without events
+	retryAfter   = 30 * time.Second // after a local failure
 )
 
-// Service takes a hospital through its studies. One goroutine, that of Run, decides. All others hand it calls.
+// Service runs a hospital's studies. The goroutine of Run is its main loop and owns the book of notices; other goroutines reach
+// that state only through call and post.
 type Service struct {
 	hospital *node.Hospital
 	options  Options
 	record   *record.Record
 	notices  *noticeFile
 	calls    chan func()
-	news     chan struct{}
+	wakeups  chan struct{}
 	tasks    node.Tasks
 	presence presence
-	counts   counts
+	counts   countCache
 
 	trainings trainings
 	// writeResults writes the results of a finished study into a folder.
 	writeResults func(place job.Place, folder string, s *study.Study, state []byte) error
-	// compare begins an exchange with a hospital, in the background.
-	compare   func(protocol.Party)
-	documents *documents.Store
-	computes  map[study.Kind]int // study.Computations; nil in tests: as version 0.1.0, which does not compare them
-	recalling sync.Mutex         // held while results of earlier epochs are fetched
+	// startExchange starts an exchange of notices with a hospital, in the background.
+	startExchange func(protocol.Party)
+	documents     *documents.Store
+	computes      map[study.Kind]int // study.Computations; tests set nil to act as release 0.1.0, which ignores them
+	historyMu     sync.Mutex         // held while results of earlier epochs are fetched
 
 	// Only the goroutine of Run touches these.
-	book     *proposal.Book
-	drafts   []*draft
-	running  *running
-	complete map[protocol.Hash]time.Time // since when enough hospitals have approved a study
-	trouble  map[protocol.Hash]trouble
-	shown    map[string]shown // by name: what people here have read last
-	proposed map[protocol.Party][]time.Time
-	fetching map[protocol.Hash]bool
-	pauses   map[protocol.Hash]time.Duration // between attempts to fetch a study's binary files
-	heads    map[protocol.Party]int          // of records that others have shown
-	kept     map[protocol.Hash]bool          // results that are on the disk
-	history  []*epoch                        // with other members, the earliest first
-	journal  journal
-	ended    bool // a study has, and the others have not confirmed the record since
+	book            *proposal.Book
+	drafts          []*draft
+	running         *running
+	approvedAt      map[protocol.Hash]time.Time // since when a study has had enough approvals
+	failures        map[protocol.Hash]localFailure
+	shown           map[string]shownText            // by name: what was last shown here
+	replacements    map[protocol.Party][]time.Time  // when each hospital recently replaced an open study
+	fetching        map[protocol.Hash]bool          // studies with a download in progress
+	pauses          map[protocol.Hash]time.Duration // between attempts to fetch a study's binary files
+	heads           map[protocol.Party]int          // record heads that each hospital has submitted
+	stored          map[protocol.Hash]bool          // results known to be on disk
+	history         []*epoch                        // earlier epochs, the earliest first
+	journal         journal
+	headUnconfirmed bool // a study has ended since confirmRecord was last called
 }
 
 // Options configure a service.
 type Options struct {
-	// Asked is called once for each study that another hospital has proposed. It must not wait. It may be nil.
+	// Asked is called once for each study that another hospital proposes, and for each draft. It must not block. It may be nil.
 	Asked func(study *proposal.Study, by string)
-	// Ready is called when other hospitals and people can connect. It may be nil.
+	// Ready is called once the node accepts peers and commands. It may be nil.
 	Ready func()
-	// Routes adds commands to those of the home's socket. It may be nil.
+	// Routes adds handlers to the API on the home's socket. It may be nil.
 	Routes func(*http.ServeMux)
 	// Together is passed on as [job.Place.Together].
 	Together bool
-	// Rounds is called with each study before it begins here, and may change it. It may be nil.
+	// Rounds is called before each study of secure aggregation starts here, and may change its configuration. It may be nil.
 	Rounds func(ctx context.Context, study string, cfg *rounds.Config) context.Context
 
 	// Write, if set, writes the results of a finished study in place of [job.Place.Write].
@@ -85,28 +86,30 @@ type Options struct {
 	Write func(folder string, s *study.Study, state []byte) error
 }
 
-// New makes the service of an open hospital that does not listen yet. Close the hospital after Run has ended.
+// New returns the service of an open hospital that does not listen yet. Close the hospital after Run has returned.
 func New(h *node.Hospital, o Options) (*Service, error) {
 	s := &Service{
-		hospital: h,
-		options:  o,
-		calls:    make(chan func(), 64),
-		news:     make(chan struct{}, 1),
-		computes: study.Computations,
-		presence: presence{hellos: make([]hello, h.Parties()+1)},
-		complete: map[protocol.Hash]time.Time{},
-		trouble:  map[protocol.Hash]trouble{},
-		proposed: map[protocol.Party][]time.Time{},
-		fetching: map[protocol.Hash]bool{},
-		pauses:   map[protocol.Hash]time.Duration{},
-		kept:     map[protocol.Hash]bool{},
-		heads:    map[protocol.Party]int{},
+		hospital:     h,
+		options:      o,
+		calls:        make(chan func(), 64),
+		wakeups:      make(chan struct{}, 1),
+		computes:     study.Computations,
+		presence:     presence{hellos: make([]hello, h.Parties()+1)},
+		approvedAt:   map[protocol.Hash]time.Time{},
+		failures:     map[protocol.Hash]localFailure{},
+		replacements: map[protocol.Party][]time.Time{},
+		fetching:     map[protocol.Hash]bool{},
+		pauses:       map[protocol.Hash]time.Duration{},
+		stored:       map[protocol.Hash]bool{},
+		heads:        map[protocol.Party]int{},
 	}
+
 	s.writeResults = o.resultWriter()
 	s.trainings.stopped = map[protocol.Hash]bool{}
 	s.documents = documents.Open(h.Home)
 	r := h.Roster.Settled()
 	s.book = proposal.NewBook(r.Thresholds(), r.Hash(), r.Keys())
+
 	var err error
 	if s.shown, err = readShown(h.Home); err != nil {
 		return nil, err
@@ -126,6 +129,7 @@ func New(h *node.Hospital, o Options) (*Service, error) {
 // Run takes part in the studies of the federation until ctx ends.
 func (s *Service) Run(ctx context.Context) (err error) {
 	defer func() { err = errors.Join(err, s.record.Close(), s.notices.Close(), s.closeHistory()) }()
+
 	roster := s.hospital.Roster.Settled().Hash()
 	if err := s.record.Append(record.Event{
 		Kind:    record.Started,
@@ -134,6 +138,7 @@ func (s *Service) Run(ctx context.Context) (err error) {
 	}); err != nil {
 		return err
 	}
+
 	if err := s.chargeInterrupted(); err != nil {
 		return err
 	}
@@ -146,19 +151,21 @@ func (s *Service) Run(ctx context.Context) (err error) {
 		return err
 	}
 	defer close()
+
 	if err := s.serveSocket(ctx); err != nil {
 		return err
 	}
-	s.hospital.Watch(ctx, "studies", func(ctx context.Context) error { return s.ask(ctx, func() error { return nil }) })
+
+	s.hospital.Watch(ctx, "studies", func(ctx context.Context) error { return s.call(ctx, func() error { return nil }) })
 	if s.options.Ready != nil {
 		s.options.Ready()
 	}
 	return errors.Join(s.loop(ctx), s.leave(), s.record.Append(record.Event{Kind: record.Stopped}))
 }
 
-// loop decides what to do, and again after every call, piece of news and second.
+// loop is the main loop. It calls decide after every call and wake-up, and at least once a second.
 func (s *Service) loop(ctx context.Context) error {
-	tick := time.NewTicker(decideEvery)
+	tick := time.NewTicker(idleInterval)
 	defer tick.Stop()
 	for {
 		if err := s.decide(ctx); err != nil {
@@ -169,14 +176,14 @@ func (s *Service) loop(ctx context.Context) error {
 			return nil
 		case call := <-s.calls:
 			call()
-		case <-s.news:
+		case <-s.wakeups:
 		case <-tick.C:
 		}
 	}
 }
 
-// ask has the main loop call f, and waits for it.
-func (s *Service) ask(ctx context.Context, f func() error) error {
+// call runs f in the main loop and returns its error. It must not be used from the main loop itself.
+func (s *Service) call(ctx context.Context, f func() error) error {
 	done := make(chan error, 1)
 	select {
 	case s.calls <- func() { done <- panics.Catch(f) }:
@@ -191,7 +198,7 @@ func (s *Service) ask(ctx context.Context, f func() error) error {
 	}
 }
 
-// post has the main loop call f, without waiting.
+// post queues f for the main loop, without waiting for it to run.
 func (s *Service) post(ctx context.Context, f func()) {
 	select {
 	case s.calls <- f:
@@ -199,65 +206,71 @@ func (s *Service) post(ctx context.Context, f func()) {
 	}
 }
 
-// decide carries out the next move of the book. This hospital leaves a study before it says so, declares its decisions, and
-// then begins the next study.
+// decide carries out what the book says to do next. The order matters: the hospital leaves a study before it announces that, and
+// publishes its statements before it begins the next study. The rest is housekeeping, which is idempotent.
 func (s *Service) decide(ctx context.Context) error {
-	if err := s.help(); err != nil {
+	if err := s.approveAsHelper(); err != nil {
 		return err
 	}
+
 	move := s.book.Next(s.hospital.Self, s.view())
 	if s.running != nil && (move.Run == nil || move.Run.ID != s.running.study.ID) {
 		if err := s.leave(); err != nil {
 			return err
 		}
 	}
+
 	for _, statement := range move.Say {
 		if err := s.declare(statement, ""); err != nil {
 			return err
 		}
 	}
+
 	if s.running != nil {
-		s.running.others.Store(new(move.Run.TakePart()))
+		s.running.participants.Store(new(move.Run.TakePart()))
 	}
-	if move.Run != nil && s.running == nil && time.Since(s.trouble[move.Run.ID].since) > retryAfter {
+	if move.Run != nil && s.running == nil && time.Since(s.failures[move.Run.ID].since) > retryAfter {
 		s.begin(ctx, move.Run)
 	}
+
 	s.logStudies(time.Now())
 	s.publishOverview()
 	s.fetchResults(ctx)
 	s.fetchDocuments(ctx)
 	s.fetchBlobs(ctx)
-	s.keepStopped(ctx)
-	if s.ended {
-		s.ended = false
+	s.finishStopped(ctx)
+	if s.headUnconfirmed {
+		s.headUnconfirmed = false
 		s.confirmRecord(ctx)
 	}
 	return nil
 }
 
-// view returns which hospitals can be reached, and which studies have waited for long enough.
+// view returns the local observations that the book needs to decide: which hospitals are reachable or incompatible, and whether a
+// study has waited long enough for missing ones.
 func (s *Service) view() proposal.Sight {
 	return proposal.Sight{
-		Here:  s.here(),
-		Apart: s.apart,
+		Here:  s.reachable(),
+		Apart: s.incompatible,
 		Name:  func(p protocol.Party) string { return words.Name(s.hospital.Name(p)) },
 		Waited: func(study *proposal.Study) bool {
-			since, known := s.complete[study.ID]
-			if !known || study.Whole && s.apart(study).Len() > 0 { // an upgrade takes what it takes
+			since, known := s.approvedAt[study.ID]
+			if !known || study.Whole && s.incompatible(study).Len() > 0 { // the wait does not run while a required hospital has to upgrade
 				since = time.Now()
-				s.complete[study.ID] = since
+				s.approvedAt[study.ID] = since
 			}
 			return time.Since(since) >= study.Wait
 		},
 	}
 }
 
-// declare makes a statement of this hospital durable, and then sends it. The person's note stays in this hospital's record.
+// declare writes a statement of this hospital to the audit record, and then publishes it. The approver's note stays in the record.
 func (s *Service) declare(statement proposal.Statement, note string) error {
 	study := s.book.Study(statement.Study)
-	if mine := study.Said(s.hospital.Self); mine != nil && mine.Stage == statement.Stage { // after a restart
+	if mine := study.Said(s.hospital.Self); mine != nil && mine.Stage == statement.Stage { // already declared, as before a restart
 		return nil
 	}
+
 	event := record.Event{
 		Kind:     record.Answered,
 		Study:    study.Name,
@@ -274,12 +287,13 @@ func (s *Service) declare(statement proposal.Statement, note string) error {
 	case proposal.No:
 		event.Answer = "no"
 	case proposal.Ended:
-		event.Kind, event.Result, event.Person, s.ended = record.Ended, statement.Result.String(), "", true
+		event.Kind, event.Result, event.Person, s.headUnconfirmed = record.Ended, statement.Result.String(), "", true
 		if mine := study.Said(s.hospital.Self); mine != nil {
 			statement.Person = mine.Person
 		}
 	}
-	if statement.Stage != proposal.Began { // that is written down with the rows that are used
+
+	if statement.Stage != proposal.Began { // the job records the start, together with the rows that it uses
 		if err := s.record.Append(event); err != nil {
 			return err
 		}
@@ -287,19 +301,20 @@ func (s *Service) declare(statement proposal.Statement, note string) error {
 	return s.publish(proposal.Notice{Statement: &statement})
 }
 
-// Note writes an event into the record that is about no study.
+// Note appends an event that concerns no study to the audit record. An error is only logged.
 func (s *Service) Note(e record.Event) {
 	if err := s.record.Append(e); err != nil {
 		s.hospital.Logger.Error("write the record", "error", err)
 	}
 }
 
-// publish signs a notice of this hospital, keeps it, and sends it.
+// publish signs a notice of this hospital and sends it.
 func (s *Service) publish(n proposal.Notice) error {
 	n.By = s.hospital.Self
 	return s.send(s.book.Sign(n, s.hospital.Sign))
 }
 
+// send adds a signed notice to the book, makes it durable, and only then starts the exchanges that spread it.
 func (s *Service) send(signed *proposal.Notice) error {
 	news, errs := s.book.Add(signed)
 	if len(errs) > 0 {
@@ -312,8 +327,8 @@ func (s *Service) send(signed *proposal.Notice) error {
 	return nil
 }
 
-// receive keeps the notices that another hospital has brought, and passes on those that are new. It takes each study with all
-// notices about it, so that the next one replaces none that is over.
+// receive verifies and stores the notices from an exchange, and spreads the new ones. It adds each proposal together with the
+// statements that follow it, so that a study which has ended is known to be closed before the next proposal takes its slot.
 func (s *Service) receive(from protocol.Party, notices []*proposal.Notice) error {
 	var news []*proposal.Notice
 	for len(notices) > 0 {
@@ -321,20 +336,23 @@ func (s *Service) receive(from protocol.Party, notices []*proposal.Notice) error
 		for end < len(notices) && notices[end].Proposal == nil {
 			end++
 		}
-		about := notices[:end]
-		if notices = notices[end:]; !s.admits(from, about[0]) {
+		group := notices[:end]
+		if notices = notices[end:]; !s.admitProposal(from, group[0]) {
 			continue
 		}
-		more, errs := s.book.Add(about...)
+
+		more, errs := s.book.Add(group...)
 		for _, err := range errs {
 			s.hospital.Refused(from, err.Error())
 		}
 		news = append(news, more...)
 	}
-	news = slices.DeleteFunc(news, func(n *proposal.Notice) bool { return !s.book.Holds(n) }) // replaced since
+
+	news = slices.DeleteFunc(news, func(n *proposal.Notice) bool { return !s.book.Holds(n) }) // replaced later in this batch
 	if len(news) == 0 {
 		return nil
 	}
+
 	if err := s.chargeForgotten(s.book, s.hospital.Self, news); err != nil {
 		return err
 	}
@@ -346,6 +364,7 @@ func (s *Service) receive(from protocol.Party, notices []*proposal.Notice) error
 			return err
 		}
 	}
+
 	s.notify(from)
 	s.wake()
 	return nil
@@ -356,6 +375,7 @@ func (s *Service) propose(p *proposal.Proposal) (*proposal.Study, error) {
 	return s.announce(s.book.Sign(proposal.Notice{By: s.hospital.Self, Proposal: p}, s.hospital.Sign))
 }
 
+// announce sends a signed proposal of this hospital, and records it.
 func (s *Service) announce(signed *proposal.Notice) (*proposal.Study, error) {
 	if err := s.send(signed); err != nil {
 		return nil, err
@@ -375,33 +395,35 @@ func (s *Service) announce(signed *proposal.Notice) (*proposal.Study, error) {
 // wake makes the main loop decide again.
 func (s *Service) wake() {
 	select {
-	case s.news <- struct{}{}:
+	case s.wakeups <- struct{}{}:
 	default:
 	}
 }
 
-// mostProposals is how many open studies one hospital may replace within an hour. One that replaces more has a fault or wants
-// to disturb, and the rest has to wait.
-const mostProposals = 3 * proposal.Places
+// maxReplacements limits how many open studies one hospital may replace within an hour. A hospital that exceeds it is faulty or
+// malicious, and its further proposals have to wait.
+const maxReplacements = 3 * proposal.Places
 
-func (s *Service) admits(from protocol.Party, n *proposal.Notice) bool {
+// admitProposal applies maxReplacements to a notice that the hospital from has delivered. All else is left for the book to check.
+func (s *Service) admitProposal(from protocol.Party, n *proposal.Notice) bool {
 	if n.Proposal == nil || n.By < 1 || int(n.By) > s.hospital.Parties() {
 		return true
 	}
 	if s.book.Proposed(n) != nil || !s.book.Replaces(n) {
 		return true
 	}
-	recent := slices.DeleteFunc(s.proposed[n.By], func(at time.Time) bool { return time.Since(at) > time.Hour })
-	if len(recent) >= mostProposals {
-		s.proposed[n.By] = recent
-		s.hospital.Refused(from, fmt.Sprintf("%s replaces more than %d open studies in an hour", s.hospital.Name(n.By), mostProposals))
+
+	recent := slices.DeleteFunc(s.replacements[n.By], func(at time.Time) bool { return time.Since(at) > time.Hour })
+	if len(recent) >= maxReplacements {
+		s.replacements[n.By] = recent
+		s.hospital.Refused(from, fmt.Sprintf("%s replaces more than %d open studies in an hour", s.hospital.Name(n.By), maxReplacements))
 		return false
 	}
-	s.proposed[n.By] = append(recent, time.Now())
+	s.replacements[n.By] = append(recent, time.Now())
 	return true
 }
 
-// recordNews writes proposals and decisions of other hospitals into the record.
+// recordNews writes another hospital's proposal or decision to the audit record.
 func (s *Service) recordNews(n *proposal.Notice) error {
 	event := record.Event{Kind: record.Asked, Hospital: s.hospital.Name(n.By)}
 	if p := n.Proposal; p != nil {
@@ -416,9 +438,10 @@ func (s *Service) recordNews(n *proposal.Notice) error {
 		}
 		return s.record.Append(event)
 	}
+
 	said, study := n.Statement, s.book.Study(n.Statement.Study)
 	event.Kind, event.Study, event.Hash, event.Answer = record.Answered, study.Name, study.ID.String(), "yes"
-	if said.Stage == proposal.Yes || n.First() && said.Approved() { // the last hospital to approve begins at once, and declares only that
+	if said.Stage == proposal.Yes || n.First() && said.Approved() { // the last approver begins at once, and publishes only that
 		approved := event
 		if said.Stage != proposal.No {
 			approved.Person = said.Person
@@ -430,6 +453,7 @@ func (s *Service) recordNews(n *proposal.Notice) error {
 			return err
 		}
 	}
+
 	if said.Stage != proposal.No {
 		return nil
 	}

@@ -178,9 +178,9 @@ func TestAStudyIsProposedApprovedAndRun(t *testing.T) {
 	f.sameResults("pilot", 0, 1, 2, 3)
 	await.Until(t, "hospital 1 has its results", func() bool { return f.wait(0, name, proposal.Finished).Results != "" })
 	s := f.services[0] // trouble on the way is no news when the result is there
-	require.NoError(t, s.ask(t.Context(), func() error {
+	require.NoError(t, s.call(t.Context(), func() error {
 		for _, study := range s.book.Studies() {
-			s.trouble[study.ID] = trouble{why: "the disk was full"}
+			s.failures[study.ID] = localFailure{why: "the disk was full"}
 		}
 		return nil
 	}))

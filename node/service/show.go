@@ -23,36 +23,36 @@ import (
 	"consilium/protocol"
 )
 
-// Listed is a study in a list.
+// Listed is the summary of a study, as `study list` prints it.
 type Listed struct {
 	Name        string             `json:"name"`
 	Title       string             `json:"title"` // or empty
 	Hash        string             `json:"hash"`
 	State       proposal.State     `json:"state"`
 	AskedBy     string             `json:"asked_by"`
-	Asked       string             `json:"asked"` // day
+	Asked       string             `json:"asked"` // the date of the proposal
 	Purpose     string             `json:"purpose"`
 	Answers     map[string]*string `json:"answers"` // "yes", "no" or null, by hospital
 	Mine        string             `json:"mine"`    // this hospital's answer, or empty
 	RowsUsed    int                `json:"rows_used"`
 	Rows        int                `json:"rows"`
 	AllPatients int                `json:"all_patients,omitempty"` // of those rows, where some have several; else 0
-	Now         string             `json:"now"`                    // one sentence
-	Round       uint64             `json:"round"`                  // that it is in, while it runs here
-	Rounds      uint64             `json:"rounds"`                 // that it has at most, where that is known
-	Included    []string           `json:"included"`               // in its last sum
-	Curve       *Curve             `json:"curve,omitempty"`        // of a network, while it learns here
+	Now         string             `json:"now"`                    // the state, in one sentence
+	Round       uint64             `json:"round"`                  // the current round, while the study runs here
+	Rounds      uint64             `json:"rounds"`                 // the maximum number of rounds, if known
+	Included    []string           `json:"included"`               // the hospitals in the last aggregate
+	Curve       *Curve             `json:"curve,omitempty"`        // while a network trains here
 	Results     string             `json:"results"`                // folder in the home, empty before there are any
-	Ended       *Ended             `json:"ended,omitempty"`        // why there are none, and never will be
+	Ended       *Ended             `json:"ended,omitempty"`        // why there will be no results
 
-	Consents  []Consent  `json:"consents"`    // what a yes has to accept by name
+	Consents  []Consent  `json:"consents"`    // what an approval must accept explicitly
 	Decisions []Decision `json:"decisions"`   // of all hospitals, in the order of the roster
 	Person    string     `json:"person"`      // who proposed it
-	Proposed  time.Time  `json:"proposed_at"` // by the clock of that hospital
-	Whole     bool       `json:"whole"`       // every sum needs all hospitals
+	Proposed  time.Time  `json:"proposed_at"` // by the proposer's clock
+	Whole     bool       `json:"whole"`       // every aggregate needs all hospitals
 	Needs     int        `json:"needs"`       // how many hospitals have to approve
 
-	Started time.Time `json:"started,omitzero"` // here, or when it resumed after a restart; while it runs
+	Started time.Time `json:"started,omitzero"` // when it started or resumed here; zero unless it runs
 
 	Trains       bool `json:"trains,omitempty"`        // it has a learning curve: see [Service.Training]
 	StoppedAfter int  `json:"stopped_after,omitempty"` // the last round of a stopped training, whose model is in Results
@@ -62,10 +62,10 @@ type Listed struct {
 	Unwritten bool `json:"unwritten,omitempty"` // it has finished, but its results could not be written here; Now says why
 }
 
-// Ended says why a study is over without results.
+// Ended explains why a study has ended without results.
 type Ended struct {
 	By     string `json:"by"`     // the hospital that rejected it, or withdrew; empty: none did
-	Person string `json:"person"` // there
+	Person string `json:"person"` // who decided that
 	Reason string `json:"reason"`
 	Begun  bool   `json:"begun"` // it withdrew after the start
 }
@@ -86,26 +86,26 @@ func (e *Ended) String() string {
 	return text + "."
 }
 
-// Decision is where a hospital stands in a study.
+// Decision is a hospital's latest statement about a study.
 type Decision struct {
 	Hospital  string         `json:"hospital"`
 	Stage     proposal.Stage `json:"stage"` // empty: it has not decided
 	Person    string         `json:"person"`
 	Reason    string         `json:"reason"`
-	Begun     bool           `json:"begun"`   // of a no: it withdrew after the start
-	Follows   bool           `json:"follows"` // of a no: nobody there said so; the reason is why its part ended
+	Begun     bool           `json:"begun"`   // for a rejection: it withdrew after the start
+	Follows   bool           `json:"follows"` // for a rejection: the node made it, not a person
 	Connected bool           `json:"connected"`
 }
 
-// Called is the study's title, or its name.
+// Called returns the study's title, or else its name.
 func (l Listed) Called() string { return cmp.Or(l.Title, l.Name) }
 
-// Arriving reports whether others have finished a study whose results this hospital will have, too, and does not have yet.
+// Arriving reports whether a study that this hospital approved has finished, and its results have yet to be fetched.
 func (l Listed) Arriving() bool {
 	return l.State == proposal.Finished && l.Mine == "yes" && l.Results == "" && !l.Unwritten
 }
 
-// list is a study as it stands.
+// list returns the current listing of a study of this epoch. It runs in the main loop.
 func (s *Service) list(study *proposal.Study) Listed {
 	l := Listed{
 		Name:     study.Name,
@@ -122,7 +122,8 @@ func (s *Service) list(study *proposal.Study) Listed {
 		Whole:    study.Whole,
 		Needs:    study.Needs,
 	}
-	here := s.here()
+
+	here := s.reachable()
 	for p := range s.hospital.Parties() {
 		party := protocol.Party(p + 1)
 		l.Answers[s.hospital.Name(party)] = answerOf(study.Said(party))
@@ -132,24 +133,27 @@ func (s *Service) list(study *proposal.Study) Listed {
 		}
 		l.Decisions = append(l.Decisions, d)
 	}
+
 	if mine := l.Answers[s.hospital.Name(s.hospital.Self)]; mine != nil {
 		l.Mine = *mine
 	}
 	if mine := study.Said(s.hospital.Self); mine != nil && mine.Stage == proposal.Ended {
 		l.Results = resultsOf(s.hospital.Home, study)
 	}
-	if r := s.running; r != nil && r.study.ID == study.ID && r.at.Load() != nil {
-		at := r.at.Load()
-		l.Round, l.Rounds, l.Started, l.Curve = at.Round, at.Last, r.since, r.trial.now()
-		if set := r.summed.Load(); set != nil {
+
+	if r := s.running; r != nil && r.study.ID == study.ID && r.progress.Load() != nil {
+		at := r.progress.Load()
+		l.Round, l.Rounds, l.Started, l.Curve = at.Round, at.Last, r.since, r.accuracy.snapshot()
+		if set := r.lastIncluded.Load(); set != nil {
 			l.Included = s.hospital.Roster.Names(set.Parties())
 		}
 	}
+
 	if l.State == proposal.Over {
-		l.Ended = s.over(study)
+		l.Ended = s.whyOver(study)
 	}
-	l.Now, l.Troubled = s.now(study, l), s.troubles(study, l)
-	l.Unwritten = l.Troubled && s.trouble[study.ID].unwritten
+	l.Now, l.Troubled = s.describeState(study, l), s.hasFailure(study, l)
+	l.Unwritten = l.Troubled && s.failures[study.ID].unwritten
 	s.listTraining(study, &l)
 	if d := s.draftOf(study.ID); d != nil {
 		s.describeDraft(d, &l)
@@ -157,6 +161,8 @@ func (s *Service) list(study *proposal.Study) Listed {
 	return l
 }
 
+// answerOf returns "yes" or "no" for a hospital's statement. It returns nil if there is none, or if the node declined by itself
+// before the start.
 func answerOf(said *proposal.Statement) *string {
 	answer := "yes"
 	switch {
@@ -168,21 +174,22 @@ func answerOf(said *proposal.Statement) *string {
 	return &answer
 }
 
-// troubles reports whether something here keeps this hospital from a study that it approved.
-func (s *Service) troubles(study *proposal.Study, l Listed) bool {
-	_, ok := s.trouble[study.ID]
+// hasFailure reports whether a local failure keeps this hospital from a study that it approved, or from its results.
+func (s *Service) hasFailure(study *proposal.Study, l Listed) bool {
+	_, ok := s.failures[study.ID]
 	return ok && l.State != proposal.Over && l.Mine != "no" && l.Results == ""
 }
 
-// now says in one sentence where a study stands.
-func (s *Service) now(study *proposal.Study, l Listed) string {
+// describeState returns Listed.Now, the state of a study in plain words.
+func (s *Service) describeState(study *proposal.Study, l Listed) string {
 	self := words.Name(s.hospital.Name(s.hospital.Self))
-	if t := s.trouble[study.ID]; s.troubles(study, l) {
+	if t := s.failures[study.ID]; s.hasFailure(study, l) {
 		if t.unwritten {
 			return "Finished, but " + self + " could not write the results: " + t.why
 		}
 		return self + " cannot take part yet: " + t.why
 	}
+
 	end, _ := study.End()
 	switch {
 	case l.State == proposal.Finished:
@@ -198,13 +205,13 @@ func (s *Service) now(study *proposal.Study, l Listed) string {
 	case l.Mine == "no":
 		return self + " has rejected it."
 	case l.State == proposal.Asked:
-		open := s.capitals(protocol.AllOf(s.hospital.Parties()), func(p protocol.Party) bool { return study.Said(p) == nil })
-		return strings.TrimSpace(words.And(open) + words.Plural(len(open), " has", " have") + " not decided yet. " +
-			s.awaitsVersions(study))
-	case s.running == nil && s.awaitsVersions(study) != "":
-		return s.awaitsVersions(study)
+		undecided := s.displayNames(protocol.AllOf(s.hospital.Parties()), func(p protocol.Party) bool { return study.Said(p) == nil })
+		return strings.TrimSpace(words.And(undecided) + words.Plural(len(undecided), " has", " have") + " not decided yet. " +
+			s.describeUpgrades(study))
+	case s.running == nil && s.describeUpgrades(study) != "":
+		return s.describeUpgrades(study)
 	case l.State == proposal.Waiting:
-		if away := s.away(study); len(away) > 0 {
+		if away := s.absentApprovers(study); len(away) > 0 {
 			return fmt.Sprintf("Approved. The study starts when %s connected.", words.And(away)+words.Plural(len(away), " is", " are"))
 		}
 		for _, other := range s.book.Studies() { // one runs at a time
@@ -214,36 +221,38 @@ func (s *Service) now(study *proposal.Study, l Listed) string {
 		}
 		return "Approved. The study starts now."
 	}
-	return s.progress(study)
+	return s.describeProgress(study)
 }
 
-// away are hospitals that have approved a study, and are not connected.
-func (s *Service) away(study *proposal.Study) []string {
-	return s.capitals(study.Approved().Minus(s.here()), func(protocol.Party) bool { return true })
+// absentApprovers names the hospitals that have approved a study and are not reachable.
+func (s *Service) absentApprovers(study *proposal.Study) []string {
+	return s.displayNames(study.Approved().Minus(s.reachable()), func(protocol.Party) bool { return true })
 }
 
-// capitals are the names of those in a set for whom which holds, as people write them.
-func (s *Service) capitals(set protocol.Set, which func(protocol.Party) bool) (names []string) {
+// displayNames returns the capitalised names of the members of a set for which keep is true.
+func (s *Service) displayNames(set protocol.Set, keep func(protocol.Party) bool) (names []string) {
 	for _, party := range set.Parties() {
-		if which(party) {
+		if keep(party) {
 			names = append(names, words.Name(s.hospital.Name(party)))
 		}
 	}
 	return names
 }
 
-// progress is how far the study is that runs here.
-func (s *Service) progress(study *proposal.Study) string {
+// describeProgress reports how far a running study has come here.
+func (s *Service) describeProgress(study *proposal.Study) string {
 	r := s.running
 	if r == nil || r.study.ID != study.ID {
 		return "Running."
 	}
-	at := r.at.Load()
-	if at == nil || at.OnShares { // then all have to be there
-		if away := s.away(study); len(away) > 0 {
+
+	at := r.progress.Load()
+	if at == nil || at.OnShares { // these phases need every hospital
+		if away := s.absentApprovers(study); len(away) > 0 {
 			return fmt.Sprintf("Paused until %s connected.", words.And(away)+words.Plural(len(away), " is", " are"))
 		}
 	}
+
 	switch {
 	case at == nil && len(s.missingBlobs(study.Spec)) > 0:
 		return "Fetching the program's files from the other hospitals."
@@ -252,20 +261,23 @@ func (s *Service) progress(study *proposal.Study) string {
 	case at.OnShares && !at.Early && at.Round > 0:
 		return fmt.Sprintf("Step %d of %d is done.", at.Round, at.Last)
 	}
-	text := fmt.Sprintf("Round %d", at.Round) // programs wait for these words
+
+	text := fmt.Sprintf("Round %d", at.Round) // clients match these words
 	another := func(p protocol.Party) bool { return p != s.hospital.Self }
-	if waiting := s.capitals(protocol.NewSet(at.Status.Waiting...), another); len(waiting) > 0 {
+	if waiting := s.displayNames(protocol.NewSet(at.Status.Waiting...), another); len(waiting) > 0 {
 		text += ", waiting for " + words.And(waiting)
 	}
 	return text + "."
 }
 
-// over names the hospital whose person has rejected a study first, or withdrawn from it, and the reason.
-func (s *Service) over(study *proposal.Study) *Ended {
+// whyOver returns why a study has ended without results. It prefers the reason for an abort, then a person's rejection, the first
+// in roster order, and then a node's own withdrawal.
+func (s *Service) whyOver(study *proposal.Study) *Ended {
 	if end, _ := study.End(); end.Reason != "" {
 		return &Ended{Reason: end.Reason}
 	}
-	others := &Ended{} // such as one that waited in vain
+
+	others := &Ended{} // from a node, such as one that has waited in vain
 	for party := range protocol.Party(s.hospital.Parties()) {
 		said := study.Said(party + 1)
 		switch {
@@ -279,8 +291,8 @@ func (s *Service) over(study *proposal.Study) *Ended {
 	return others
 }
 
-// find is the study that a person means: by its hash, or by its name the one that is open, or
-// else the latest.
+// find resolves a study's name, or a prefix of its ID of at least 12 digits. Among studies of the same name it returns the open
+// one, or else the latest. Several open ones are an error.
 func (s *Service) find(name string) (*proposal.Study, error) {
 	var found []*proposal.Study
 	var names []string
@@ -293,6 +305,7 @@ func (s *Service) find(name string) (*proposal.Study, error) {
 	if len(found) == 0 {
 		return nil, &NotFoundError{fmt.Sprintf("no study %q%s", name, strict.DidYouMean(name, names))}
 	}
+
 	open := slices.DeleteFunc(slices.Clone(found), func(s *proposal.Study) bool { return s.State().Closed() })
 	if len(open) > 1 {
 		var all []string
@@ -308,42 +321,43 @@ func (s *Service) find(name string) (*proposal.Study, error) {
 	return found[len(found)-1], nil
 }
 
-// NotFoundError says that there is no such study, and which is meant perhaps.
+// NotFoundError reports that a name matches no study, or several. Its text suggests what was meant.
 type NotFoundError struct{ Why string }
 
 func (e *NotFoundError) Error() string { return e.Why }
 
-// shown is what a person here has read last about a study of a name.
-type shown struct {
+// shownText identifies the study and the approval text that were last shown under a name.
+type shownText struct {
 	Study string `json:"study"` // its ID
 	Text  string `json:"text"`  // SHA-256
 }
 
 const shownFile = "shown.json"
 
-func readShown(home string) (map[string]shown, error) {
-	all := map[string]shown{}
+func readShown(home string) (map[string]shownText, error) {
+	all := map[string]shownText{}
 	data, err := os.ReadFile(filepath.Join(home, shownFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return all, nil
 	}
 	if err == nil {
-		if wrong := json.Unmarshal(data, &all); wrong != nil { // then people read their studies again
-			return map[string]shown{}, nil
+		if err := json.Unmarshal(data, &all); err != nil { // harmless: the studies have to be shown again
+			return map[string]shownText{}, nil
 		}
 	}
 	return all, err
 }
 
-// TextHash names the text in the record: SHA-256, in hex.
+// TextHash returns the hexadecimal SHA-256 of Text, by which the audit record says what was approved.
 func (s *Shown) TextHash() string { return fmt.Sprintf("%x", sha256.Sum256([]byte(s.Text))) }
 
-// show notes what the person who answers next has read: a study by its ID, a text by its hash.
-func (s *Service) show(name, id, text string) error {
+// rememberShown durably stores which study, by ID, and which text, by hash, were shown under a name.
+func (s *Service) rememberShown(name, id, text string) error {
 	if _, err := hex.DecodeString(text); err != nil || len(text) != 2*sha256.Size {
 		return errors.New("the text that was read is named by no SHA-256")
 	}
-	s.shown[name] = shown{id, text}
+
+	s.shown[name] = shownText{id, text}
 	data, err := json.Marshal(s.shown)
 	if err != nil {
 		return err
@@ -351,8 +365,8 @@ func (s *Service) show(name, id, text string) error {
 	return durable.WriteFile(filepath.Join(s.hospital.Home, shownFile), data, 0o600)
 }
 
-// describe is what a hospital must know before it says yes, from the study and its own table; why is all that keeps the
-// study from running here. It runs outside the main loop, so it reads only those parts of p that never change.
+// describe fills in the approval text from the study and this hospital's table. why joins all errors that keep the study from
+// running here. It runs outside the main loop, so it reads only the immutable parts of p.
 func (s *Service) describe(p *proposal.Study, j *job.Job, why error, shown *Shown) {
 	person := ""
 	if p.Proposal.Person != "" {
@@ -363,12 +377,14 @@ func (s *Service) describe(p *proposal.Study, j *job.Job, why error, shown *Show
 	if p.Purpose != "" {
 		shown.Head += fmt.Sprintf(": “%s”", p.Purpose)
 	}
+
 	shown.Documents = s.documentsOf(p)
 	shown.Spec, shown.Used, shown.All, shown.Missing, shown.Reasons = p.Spec, j.Used, j.Rows, j.Missing, []string{}
 	shown.UsedPatients, shown.AllPatients = countRepeated(j)
 	for _, reason := range job.Reasons(why) {
 		shown.Reasons = append(shown.Reasons, reason.Error())
 	}
+
 	if j.Sums != nil {
 		shown.Near = j.Sums.Near()
 		shown.Earlier, shown.Unknown = j.Sums.Earlier()
@@ -376,11 +392,12 @@ func (s *Service) describe(p *proposal.Study, j *job.Job, why error, shown *Show
 		shown.Unknown = "One person holds all tables here. So this study is not compared with earlier ones."
 	}
 	shown.Implausible = describeImplausible(j)
+
 	brief := p.Spec.Brief(s.Members())
 	lines := []Line{
 		{"Cannot run", strings.Join(shown.Reasons, "\n")},
 		{"Warning", s.describeTestKey(p.Spec)},
-		{"No table", s.withoutTables(p, shown.State)},
+		{"No table", s.describeMissingTables(p, shown.State)},
 		{"Contact", contactOf(p.Spec)},
 		{"Legal basis", p.Spec.LegalBasis},
 		{"Documents", documentsText(shown.Documents)},
@@ -396,9 +413,11 @@ func (s *Service) describe(p *proposal.Study, j *job.Job, why error, shown *Show
 		{"Takes", j.Takes()},
 		{"Definitions", describeDefinitions(j)},
 	}
+
 	for _, fact := range brief.Exact {
 		lines = append(lines, Line{fact.Name, strings.Join(fact.Lines, "\n")})
 	}
+
 	for _, line := range append(lines,
 		Line{"Noise", describeNoise(j)},
 		Line{"Asked before", strings.Join(shown.Repeats, "\n")},
@@ -426,7 +445,7 @@ func describeConsents(all []Consent) string {
 	return strings.Join(texts, "\n")
 }
 
-// answersText is "aachen yes, bern -".
+// answersText formats decisions as "aachen yes, bern -".
 func answersText(decisions []Decision) string {
 	var all []string
 	for _, d := range decisions {
@@ -442,7 +461,7 @@ func answersText(decisions []Decision) string {
 	return strings.Join(all, ", ")
 }
 
-// Members are the hospitals as this one sees them.
+// Members returns the federation from this hospital's point of view, for the description of a study.
 func (s *Service) Members() study.Members {
 	m := study.Members{Self: words.Name(s.hospital.Name(s.hospital.Self)), Thresholds: s.hospital.Roster.Thresholds()}
 	for _, party := range s.hospital.Others() {

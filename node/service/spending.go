@@ -17,7 +17,7 @@ import (
 )
 
 // A home that was restored from a backup does not know how much of its privacy budget it spent after the backup. It therefore
-// charges the full cost of every study with noise that was running at the backup, or that it began later.
+// charges the full cost of every study with differential privacy that was running at the backup, or that it began later.
 
 // chargeInterrupted charges a restored home for the studies that its backup shows as running.
 func (s *Service) chargeInterrupted() error {
@@ -52,7 +52,8 @@ func (s *Service) chargeForgotten(book *proposal.Book, self protocol.Party, news
 	return nil
 }
 
-// chargeInFull also marks the study as paid, so that it may continue when the budget has nothing left.
+// chargeInFull charges the whole privacy cost of a study. It also marks the study as paid, so that it may continue when the budget
+// is exhausted.
 func (s *Service) chargeInFull(study *proposal.Study) error {
 	if study.Spec.Privacy == nil || s.options.Together {
 		return nil
@@ -72,10 +73,10 @@ func (s *Service) chargeInFull(study *proposal.Study) error {
 	return durable.WriteFile(filepath.Join(dir, budget.PaidFile), []byte(bill.Hash), 0o600)
 }
 
-// readAnswered returns the latest finished study with the same files whose results this hospital gets, or nil.
-func (s *Service) readAnswered(ctx context.Context, files map[string][]byte) (*Shown, error) {
+// findFinishedDuplicate returns the latest finished study with the same files whose results this hospital may read, or nil.
+func (s *Service) findFinishedDuplicate(ctx context.Context, files map[string][]byte) (*Shown, error) {
 	var found *proposal.Study
-	err := s.ask(ctx, func() error {
+	err := s.call(ctx, func() error {
 		for _, p := range s.book.Studies() {
 			if p.State() == proposal.Finished && p.MayRead(s.hospital.Self) && maps.EqualFunc(p.Proposal.Files, files, bytes.Equal) {
 				found = p
@@ -94,8 +95,8 @@ func (s *Service) readAnswered(ctx context.Context, files map[string][]byte) (*S
 	return shown, err
 }
 
-// describeRepeats points to the results of earlier studies that asked what an open study with noise asks, since asking again
-// spends the budget again.
+// describeRepeats points to the results of earlier studies that asked the same as an open study with differential privacy, since
+// asking again spends the budget again.
 func (s *Service) describeRepeats(p *proposal.Study) (lines []string) {
 	if p.Spec.Privacy == nil || p.State().Closed() {
 		return nil

@@ -12,12 +12,12 @@ import (
 	"consilium/protocol"
 )
 
-// settleStart prepares a study that is about to be proposed, if it starts from a model. Where start names an earlier study, it adds
-// that study's model to the files, by its hash. It refuses a model that does not fit the program.
-func (s *Service) settleStart(ctx context.Context, files map[string][]byte) error {
+// resolveStartModel prepares a proposal that starts from a trained model. If `start` names an earlier study, it adds a reference to
+// that study's model to the files. It refuses a model that does not fit the program.
+func (s *Service) resolveStartModel(ctx context.Context, files map[string][]byte) error {
 	spec, err := (&proposal.Proposal{Files: files}).Parse(protocol.Hash{})
 	if err != nil || spec.Start == "" {
-		return nil // the caller parses it again, and says what is wrong
+		return nil // the caller parses again and reports the error
 	}
 
 	ref := spec.StartModel()
@@ -28,7 +28,7 @@ func (s *Service) settleStart(ctx context.Context, files map[string][]byte) erro
 		study.NameStart(files, *ref)
 	}
 	if !ref.IsIn(s.hospital.Home) {
-		return nil // hasBlobs says so
+		return nil // checkBlobs reports that
 	}
 
 	plan, err := spec.ExternalPlan(s.hospital.Roster.Thresholds())

@@ -24,13 +24,13 @@ import (
 	"consilium/protocol"
 )
 
-// A training has results from its first round on. Their study.json says partial until the study has finished, and for good if it
-// was stopped.
+// A training has results from its first round on. Their AboutFile is marked partial until the study finishes, and permanently if
+// the study is stopped.
 
 // stoppedSuffix is added to the folder of a stopped training when a later study takes its name.
 const stoppedSuffix = "-stopped"
 
-// trainings is what the service knows about writing the results of trainings. Only the goroutine of Run touches stopped.
+// trainings is the state of writing the results of trainings. Only the main loop touches stopped.
 type trainings struct {
 	writing sync.Mutex             // held while a folder of results is written
 	stopped map[protocol.Hash]bool // by study: false while its results are written, and then true
@@ -41,7 +41,7 @@ type trainings struct {
 func (s *Service) Training(ctx context.Context, name string, since int) ([]curve.Report, error) {
 	var p *proposal.Study
 	var tracker *training.Tracker
-	err := s.ask(ctx, func() (err error) {
+	err := s.call(ctx, func() (err error) {
 		if p, err = s.find(name); err != nil {
 			if _, p = s.findEarlier(name); p == nil {
 				return err
@@ -91,16 +91,16 @@ func (s *Service) source(p *proposal.Study, of *roster.Roster) training.Source {
 	return training.Source{Home: s.hospital.Home, Roster: of, Self: s.hospital.Self, Study: p.Spec}
 }
 
-// track has the results of a running study written after each round, if it trains.
+// track attaches a tracker to a running training, which writes its partial results after each round.
 func (s *Service) track(r *running, cfg *rounds.Config) {
 	if r.study.Spec.HasCurve() {
-		write := func(at training.Snapshot) error { return s.keepPartial(r.study, s.hospital.Roster, at) }
+		write := func(at training.Snapshot) error { return s.savePartial(r.study, s.hospital.Roster, at) }
 		r.tracker.Store(training.Track(s.hospital, cfg, write))
 	}
 }
 
-// keepPartial writes the results of a training that has not finished. It leaves complete results as they are.
-func (s *Service) keepPartial(p *proposal.Study, of *roster.Roster, at training.Snapshot) error {
+// savePartial writes the results of a training that has not finished. It never overwrites complete results.
+func (s *Service) savePartial(p *proposal.Study, of *roster.Roster, at training.Snapshot) error {
 	source := s.source(p, of)
 	reports, err := source.Reports(at)
 	if len(reports) == 0 || err != nil {
@@ -130,28 +130,28 @@ func (s *Service) writeFolder(p *proposal.Study, about *About, write func(folder
 		}
 		return durable.WriteJSON(filepath.Join(folder, AboutFile), about)
 	}
-	if folder, there := partialResultsOf(s.hospital.Home, p); folder != "" && there.Partial {
+	if folder, existing := partialResultsOf(s.hospital.Home, p); folder != "" && existing.Partial {
 		return fill(folder)
 	} else if folder != "" {
 		return nil
 	}
 
-	half := filepath.Join(s.hospital.Home, "results", "."+about.Study)
-	if err := errors.Join(os.RemoveAll(half), os.MkdirAll(half, 0o700)); err != nil {
+	staging := filepath.Join(s.hospital.Home, "results", "."+about.Study)
+	if err := errors.Join(os.RemoveAll(staging), os.MkdirAll(staging, 0o700)); err != nil {
 		return err
 	}
-	if err := fill(half); err != nil {
+	if err := fill(staging); err != nil {
 		return err
 	}
 	folder, err := freeFolder(s.hospital.Home, p.Name)
 	if err == nil {
-		err = os.Rename(half, folder)
+		err = os.Rename(staging, folder)
 	}
-	return cmp.Or(err, durable.SyncDir(filepath.Dir(half)))
+	return cmp.Or(err, durable.SyncDir(filepath.Dir(staging)))
 }
 
-// freeFolder returns where the results of a new study go. If the latest study of that name was stopped, its folder moves aside:
-// whoever stops a training and proposes it again means the new model by that name.
+// freeFolder returns the folder for the results of a new study. If the latest study of that name was stopped, its folder is moved
+// aside, because a user who stops a training and proposes it again expects the new model under that name.
 func freeFolder(home, name string) (string, error) {
 	number := 1
 	for ; ; number++ {
@@ -178,11 +178,11 @@ func (s *Service) isStoppedTraining(p *proposal.Study) bool {
 	return mine.Begun || mine.Stage == proposal.Began && p.State() == proposal.Over
 }
 
-// keepStopped writes the results of each stopped training, once. It also deletes the log of sums of a training that has ended while
-// this hospital was behind.
-func (s *Service) keepStopped(ctx context.Context) {
+// finishStopped writes the results of each stopped training, once. It also deletes the log of sums of a training that has ended
+// while this hospital was behind.
+func (s *Service) finishStopped(ctx context.Context) {
 	for _, p := range s.book.Studies() {
-		if _, begun := s.trainings.stopped[p.ID]; begun || s.running != nil && s.running.study.ID == p.ID {
+		if _, handled := s.trainings.stopped[p.ID]; handled || s.running != nil && s.running.study.ID == p.ID {
 			continue
 		}
 		if _, ended := p.End(); ended && p.Spec.HasCurve() {
@@ -206,7 +206,7 @@ func (s *Service) keepStopped(ctx context.Context) {
 				if !found {
 					return err
 				}
-				return s.keepPartial(p, s.hospital.Roster, at)
+				return s.savePartial(p, s.hospital.Roster, at)
 			})
 			if err != nil {
 				s.hospital.Logger.Error("write the results of a stopped training; a restart tries again", "study", p.Name, "error", err)
@@ -241,7 +241,7 @@ func (s *Service) writeAborted(folder string, p *proposal.Study, of *roster.Rost
 	return reports[0].Round(), source.Write(folder, at)
 }
 
-// listTraining completes the entry of a study that trains.
+// listTraining adds the fields of a training to its listing.
 func (s *Service) listTraining(p *proposal.Study, l *Listed) {
 	if l.Trains = p.Spec.HasCurve(); !l.Trains || l.State != proposal.Over && l.Mine != "no" {
 		return

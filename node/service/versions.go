@@ -11,7 +11,7 @@ import (
 	"consilium/protocol"
 )
 
-// computes returns the number of what a hospital computes in studies of a kind. Version 0.1.0 sends none.
+// computes returns the version number of the sender's computation for a kind of study. Release 0.1.0 sends none.
 func (h *hello) computes(kind study.Kind) int {
 	if number := h.Computes[kind]; number != 0 {
 		return number
@@ -19,39 +19,41 @@ func (h *hello) computes(kind study.Kind) int {
 	return study.FirstComputation
 }
 
-// apart returns the hospitals whose version of the program computes a study differently, by their last hello.
-func (s *Service) apart(p *proposal.Study) (set protocol.Set) {
+// incompatible returns the hospitals whose release, according to their last hello, computes a study differently.
+func (s *Service) incompatible(p *proposal.Study) (set protocol.Set) {
 	s.presence.Lock()
 	defer s.presence.Unlock()
 	for party := range s.presence.hellos {
-		if s.isApart(protocol.Party(party), p.Spec.Kind()) {
+		if s.isIncompatible(protocol.Party(party), p.Spec.Kind()) {
 			set.Add(protocol.Party(party))
 		}
 	}
 	return set
 }
 
-// isApart reports the same of one hospital. Its caller has locked s.presence.
-func (s *Service) isApart(party protocol.Party, kind study.Kind) bool {
-	heard := &s.presence.hellos[party]
-	return s.computes != nil && !heard.at.IsZero() && heard.computes(kind) != s.computes[kind]
+// isIncompatible reports whether one hospital computes a kind of study differently. The caller holds s.presence.
+func (s *Service) isIncompatible(party protocol.Party, kind study.Kind) bool {
+	peer := &s.presence.hellos[party]
+	return s.computes != nil && !peer.at.IsZero() && peer.computes(kind) != s.computes[kind]
 }
 
-// awaitsVersions says which hospitals have to install another version before a study can begin, or nothing.
-func (s *Service) awaitsVersions(p *proposal.Study) string {
+// describeUpgrades says which hospitals must upgrade before a study can begin, or returns "".
+func (s *Service) describeUpgrades(p *proposal.Study) string {
 	var older, newer []string
-	version := "" // of one of the newer, or else of one of the older
-	apart := s.apart(p)
+	version := "" // of a newer hospital if there is one, and else of an older one
+
+	incompatible := s.incompatible(p)
 	s.presence.Lock()
 	defer s.presence.Unlock()
-	for _, party := range apart.Parties() {
-		heard := &s.presence.hellos[party]
-		if heard.computes(p.Spec.Kind()) > s.computes[p.Spec.Kind()] {
-			newer, version = append(newer, words.Name(s.hospital.Name(party))), node.ReadableVersion(heard.Version)
+	for _, party := range incompatible.Parties() {
+		peer := &s.presence.hellos[party]
+		if peer.computes(p.Spec.Kind()) > s.computes[p.Spec.Kind()] {
+			newer, version = append(newer, words.Name(s.hospital.Name(party))), node.ReadableVersion(peer.Version)
 		} else if older = append(older, words.Name(s.hospital.Name(party))); len(newer) == 0 {
-			version = node.ReadableVersion(heard.Version)
+			version = node.ReadableVersion(peer.Version)
 		}
 	}
+
 	switch {
 	case len(newer) > 0:
 		return fmt.Sprintf("It waits until this hospital installs version %s of the program, which %s %s. "+
@@ -63,8 +65,8 @@ func (s *Service) awaitsVersions(p *proposal.Study) string {
 	return ""
 }
 
-// mayRead reports whether a hospital may read a notice. One whose version computes a study differently would begin it: it gets
-// approvals when it has upgraded.
+// mayRead reports whether a notice may be sent to a hospital. Approvals are withheld from an incompatible hospital until it has
+// upgraded, because it would otherwise begin the study.
 func (s *Service) mayRead(party protocol.Party, n *proposal.Notice) bool {
 	if n.Statement == nil || n.Statement.Stage == proposal.No || n.Statement.Stage == proposal.Ended {
 		return true
@@ -72,7 +74,7 @@ func (s *Service) mayRead(party protocol.Party, n *proposal.Notice) bool {
 	p := s.book.Study(n.Statement.Study)
 	s.presence.Lock()
 	defer s.presence.Unlock()
-	return p == nil || !s.isApart(party, p.Spec.Kind())
+	return p == nil || !s.isIncompatible(party, p.Spec.Kind())
 }
 
 // readable drops the notices that a hospital may not read yet.

@@ -25,7 +25,7 @@ func TestAStudyWaitsForVersions(t *testing.T) {
 	await.Until(t, "the others have heard of the older version", func() bool {
 		for _, s := range f.services[1:] {
 			s.presence.Lock()
-			older := s.isApart(1, study.Task)
+			older := s.isIncompatible(1, study.Task)
 			s.presence.Unlock()
 			if !older {
 				return false
