@@ -16,7 +16,6 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 
 	"consilium/internal/base/words"
-	"consilium/node"
 	"consilium/node/documents"
 	"consilium/node/proposal"
 	"consilium/node/study"
@@ -28,8 +27,6 @@ import (
 const (
 	documentProtocol = "/consilium/document/1"
 	documentTimeout  = 5 * time.Minute
-
-	lastWithoutForeword = "0.1.0" // version of this program that does not know study.Foreword
 )
 
 // Document is an attachment of a study, and whether this hospital has fetched it.
@@ -160,27 +157,4 @@ func (c *Client) SendDocuments(ctx context.Context, file string) (lacks []string
 		err = errors.Join(err, sendErr)
 	}
 	return s.Lacks(), errors.Join(err, c.sendBlobs(ctx, s.Folder(), blobsToSend(s)))
-}
-
-// checkKeysKnown refuses a study with keys that release 0.1.0 does not know, if a member runs that release: it would ignore the
-// study.
-func (s *Service) checkKeysKnown(spec *study.Study) error {
-	if spec.Foreword.Keys() == nil {
-		return nil
-	}
-
-	var old []string
-	s.presence.Lock()
-	defer s.presence.Unlock()
-	for _, party := range s.hospital.Others() {
-		if version := s.presence.hellos[party].Version; version == lastWithoutForeword && node.Version != version {
-			old = append(old, words.Name(s.hospital.Name(party)))
-		}
-	}
-
-	if old == nil {
-		return nil
-	}
-	return fmt.Errorf("%s %s version %s, which does not know %s. Ask for an update there, or leave these keys out",
-		words.And(old), words.Plural(len(old), "runs", "run"), lastWithoutForeword, words.And(spec.Foreword.Keys()))
 }

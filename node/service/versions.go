@@ -11,14 +11,6 @@ import (
 	"consilium/protocol"
 )
 
-// computes returns the version number of the sender's computation for a kind of study. Release 0.1.0 sends none.
-func (h *hello) computes(kind study.Kind) int {
-	if number := h.Computes[kind]; number != 0 {
-		return number
-	}
-	return study.FirstComputation
-}
-
 // incompatible returns the hospitals whose release, according to their last hello, computes a study differently.
 func (s *Service) incompatible(p *proposal.Study) (set protocol.Set) {
 	s.presence.Lock()

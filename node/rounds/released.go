@@ -1,0 +1,34 @@
+package rounds
+
+import (
+	"bytes"
+	"encoding/json"
+
+	"consilium/protocol"
+)
+
+// witnessedAbsences reconstructs the absences of a task from the history of the rounds that this hospital finished. They cannot be
+// part of the position, whose encoding is shared with release 0.2.0. This hospital was itself missing from the rounds that it
+// skipped, except perhaps from the first, in which it may have posted its update before it went offline.
+func witnessedAbsences(history []byte, self protocol.Party, parties int) []Absence {
+	var p position
+	for line := range bytes.Lines(history) {
+		var r RoundReport
+		if json.Unmarshal(line, &r) != nil || r.Round < p.round { // torn by a crash, or repeated after one
+			continue
+		}
+
+		if r.Round > p.round+1 {
+			p.absences = append(p.absences, Absence{Party: self, From: p.round + 1, To: r.Round - 1})
+		}
+		if r.Round > p.round {
+			p.round, p.tries = r.Round, 0
+		}
+		if r.Unopened != "" {
+			p = p.again()
+		} else {
+			p = p.after(nil, protocol.AllOf(parties).Minus(protocol.NewSet(r.Included...)), 0)
+		}
+	}
+	return p.absences
+}
