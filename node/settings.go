@@ -87,7 +87,7 @@ var explanations = []Explanation{
 		Example: `"University Hospital Dresden"`},
 	{Key: "country", Meaning: "country of this hospital, shown to all members", Default: "none", Example: `"Germany"`},
 	{Key: "data_protection_officer", Meaning: "person named in entries for the register of processing", Default: "nobody",
-		Example: `"Anna Weber"`},
+		Example: `"Data Protection Office"`},
 	{Key: "technical_contact", Meaning: "whom the other hospitals call when this one is not connected", Default: "nobody",
 		Example: `"IT on duty, +49 351 555 0100"`},
 }

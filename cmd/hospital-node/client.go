@@ -36,7 +36,7 @@ func newClient(a *app) *cobra.Command {
 			"study propose -, study watch, study results and predict -. A study proposed this way is a draft,\n" +
 			"which the other hospitals do not see until somebody else here approves it. docs/clients.md explains\n" +
 			"the line for authorized_keys.",
-		Example:     "  restrict,command=\"hospital-node client --home /var/lib/hospital-node --as 'Anna Weber'\" ssh-ed25519 AAAA…",
+		Example:     "  restrict,command=\"hospital-node client --home /var/lib/hospital-node --as 'Statistics Unit'\" ssh-ed25519 AAAA…",
 		Args:        noArgs,
 		Annotations: map[string]string{dropsRoot: "yes"},
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -38,10 +38,10 @@ func newPage(a *app) *cobra.Command {
 		Args:  noArgs,
 		Long: "Prints a single-use link that is valid for a week. The person who opens it chooses a passphrase for\n" +
 			"later visits. Without page_url in config.toml the page is reachable only from this machine.",
-		Example: "  hospital-node page --for \"Anna Weber\" --home dresden",
+		Example: "  hospital-node page --for \"Ethics Office\" --home dresden",
 		RunE: a.reports(func(cmd *cobra.Command, _ []string) (any, error) {
 			if link.Person == "" {
-				return nil, &usageError{errors.New("for whom? As in --for \"Anna Weber\"")}
+				return nil, &usageError{errors.New("for whom? As in --for \"Ethics Office\"")}
 			}
 			if err := service.NewClient(home).Do(cmd.Context(), "/page", link, &link); err != nil {
 				return nil, err

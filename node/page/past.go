@@ -147,7 +147,7 @@ func sent(own string, steps, numbers int, among []string) string {
 	return text
 }
 
-// doer writes "Anna Weber (Dresden)", or the hospital.
+// doer writes "PERSON (HOSPITAL)", or the hospital alone.
 func doer(e record.Event) string {
 	if e.Person == "" {
 		return words.Name(e.Hospital)

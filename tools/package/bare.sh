@@ -56,10 +56,10 @@ for n in bern $others; do
   "${hn[@]}" confirm "$code" --home "$n" <<<y
 done
 until_says 'No studies' study list --home bern
-"${hn[@]}" study propose examples/studies/pilot.toml --home bern --as "L. Keller"
+"${hn[@]}" study propose examples/studies/pilot.toml --home bern --as "Research Office"
 for n in $others; do
   until_says pilot study list --home "$n"
-  "${hn[@]}" study approve pilot --home "$n" --as "A. Weber"
+  "${hn[@]}" study approve pilot --home "$n" --as "Ethics Office"
 done
 for n in bern $others; do
   "${hn[@]}" study watch pilot --home "$n" --quiet

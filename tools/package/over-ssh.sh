@@ -34,14 +34,14 @@ for n in aachen chur; do cp "${home[bern]}/roster.toml" "${home[$n]}/"; done
 for n in bern aachen chur; do hospital-node run --home "${home[$n]}" 2>$n.log & done
 
 # The line of docs/clients.md, and Debian's own settings for sshd.
-ssh-keygen -q -t ed25519 -N '' -f anna
+ssh-keygen -q -t ed25519 -N '' -f statistics
 ssh-keygen -q -t ed25519 -N '' -f host
 install -d -o hospital-node -g hospital-node -m 700 "${home[bern]}/.ssh"
-echo "restrict,command=\"hospital-node client --home ${home[bern]} --as 'Anna Weber'\" $(cat anna.pub)" >"${home[bern]}/.ssh/authorized_keys"
+echo "restrict,command=\"hospital-node client --home ${home[bern]} --as 'Statistics Unit'\" $(cat statistics.pub)" >"${home[bern]}/.ssh/authorized_keys"
 echo "127.0.0.1 $(cat host.pub)" >known_hosts
 mkdir -p /run/sshd
 /usr/sbin/sshd -D -e -h "$PWD/host" -o ListenAddress=127.0.0.1 2>sshd.log &
-ssh=(ssh -F none -i anna -o UserKnownHostsFile=known_hosts -o BatchMode=yes hospital-node@127.0.0.1)
+ssh=(ssh -F none -i statistics -o UserKnownHostsFile=known_hosts -o BatchMode=yes hospital-node@127.0.0.1)
 eventually "${ssh[@]}" study list
 ! "${ssh[@]}" status >/dev/null 2>&1 || fail "the key may do more than ask"
 

@@ -12,13 +12,13 @@ import (
 
 var testName = regexp.MustCompile(`\bTest[A-Z]\w+`)
 
-// Claims and their tests stand in one table, at the end of SECURITY.md, and each test is there.
+// Claims and their tests stand on one page, docs/claims.md, and each test exists.
 func TestClaimsHaveTests(t *testing.T) {
 	code := testsOfProject(t)
 	for file, text := range written(t) {
 		names := testName.FindAllString(text, -1)
-		if filepath.Base(file) != "SECURITY.md" && len(names) > 0 {
-			t.Errorf("%s names %s: tests stand in the table of SECURITY.md", file, names[0])
+		if filepath.Base(file) != "claims.md" && len(names) > 0 {
+			t.Errorf("%s names %s: tests stand in docs/claims.md", file, names[0])
 		}
 		for _, name := range names {
 			if !code[name] {
