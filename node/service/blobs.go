@@ -58,23 +58,37 @@ func (s *Service) fetchBlobs(ctx context.Context) {
 			from[0], from[at] = from[at], from[0]
 		}
 
-		// The first attempts fail if the others have not heard of this hospital's approval yet, so the pause starts short.
-		pause := min(max(2*s.pauses[p.ID], blobPoll), retryAfter)
-		s.fetching[p.ID], s.pauses[p.ID] = true, pause
-		s.tasks.Go(func() {
+		s.download(ctx, p.ID, func() bool {
 			for _, ref := range missing {
 				s.fetchBlob(ctx, p, ref, from)
 			}
-
-			if len(s.missingBlobs(p.Spec)) > 0 {
-				select {
-				case <-ctx.Done():
-				case <-time.After(pause):
-				}
-			}
-			s.post(ctx, func() { delete(s.fetching, p.ID) })
+			return len(s.missingBlobs(p.Spec)) == 0
 		})
 	}
+}
+
+// download runs one attempt to fetch something of a study in the background. After a failure it holds the study's next attempt back,
+// for twice as long each time. The pause starts short, because the first attempts fail if the others have not heard of this
+// hospital's approval yet.
+func (s *Service) download(ctx context.Context, study protocol.Hash, attempt func() (complete bool)) {
+	pause := min(max(2*s.pauses[study], blobPoll), retryAfter)
+	s.fetching[study], s.pauses[study] = true, pause
+
+	s.tasks.Go(func() {
+		complete := attempt()
+		if !complete {
+			select {
+			case <-ctx.Done():
+			case <-time.After(pause):
+			}
+		}
+
+		s.post(ctx, func() {
+			if delete(s.fetching, study); complete {
+				delete(s.pauses, study)
+			}
+		})
+	})
 }
 
 // fetchBlob tries the hospitals in order until one has delivered the file. An error of the local disk ends the attempt.

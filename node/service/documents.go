@@ -61,12 +61,11 @@ func (s *Service) fetchDocuments(ctx context.Context) {
 			from[0], from[at] = from[at], from[0]
 		}
 
-		s.fetching[study.ID] = true
-		s.tasks.Go(func() {
+		s.download(ctx, study.ID, func() bool {
 			for _, d := range missing {
 				s.fetchDocument(ctx, study.ID, d, from)
 			}
-			s.post(ctx, func() { delete(s.fetching, study.ID) })
+			return len(s.documents.Missing(missing)) == 0
 		})
 	}
 }

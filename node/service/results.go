@@ -156,16 +156,15 @@ func (s *Service) fetchResults(ctx context.Context) {
 			continue
 		}
 
-		s.fetching[study.ID] = true
-		s.tasks.Go(func() {
+		s.download(ctx, study.ID, func() bool {
 			for _, party := range from {
 				err := s.fetchResult(ctx, party, study, end.Result)
 				if err == nil {
-					break
+					return true
 				}
 				s.hospital.Logger.Warn("get a result", "study", study.Name, "from", s.hospital.Name(party), "error", err)
 			}
-			s.post(ctx, func() { delete(s.fetching, study.ID) })
+			return false
 		})
 	}
 }

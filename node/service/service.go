@@ -59,7 +59,7 @@ type Service struct {
 	shown           map[string]shownText            // by name: what was last shown here
 	replacements    map[protocol.Party][]time.Time  // when each hospital recently replaced an open study
 	fetching        map[protocol.Hash]bool          // studies with a download in progress
-	pauses          map[protocol.Hash]time.Duration // between attempts to fetch a study's binary files
+	pauses          map[protocol.Hash]time.Duration // between attempts to download something of a study
 	heads           map[protocol.Party]int          // record heads that each hospital has submitted
 	stored          map[protocol.Hash]bool          // results known to be on disk
 	history         []*epoch                        // earlier epochs, the earliest first
