@@ -241,8 +241,8 @@ func TestSurvivalGrid(t *testing.T) {
 	for _, key := range slices.Sorted(maps.Keys(asked)) {
 		t.Logf("%-45s %3d of %3d answered", key, answered[key], asked[key])
 	}
-	for _, key := range []string{"coxph", "~ 1 at the end", "~ 1 all four, 150 events or more"} {
-		if float64(answered[key]) < 0.9*float64(asked[key]) {
+	for _, key := range []string{"coxph", "~ 1 at the end", "~ 1 at half, 150 events or more"} {
+		if float64(answered[key]) < 0.95*float64(asked[key])-1 {
 			t.Errorf("%s: %d of %d are answered", key, answered[key], asked[key])
 		}
 	}

@@ -92,7 +92,8 @@ func TestIncidenceInAStudy(t *testing.T) {
 			all.Dictionary.Variables[1] = levels("died", "no", "of cancer", "otherwise")
 
 			name := fmt.Sprintf("seed %d, %+v", seed, c)
-			if answered := compareCurves(t, name, "arm", all, c.days/10, c.days/2, c.days); !c.open && !answered[2] {
+			end := c.days * (1 - num.Indicator(c.open)/10) // with open follow-up hardly anybody is left on the last day
+			if answered := compareCurves(t, name, "arm", all, end/10, end/2, end); !c.open && !answered[2] {
 				t.Errorf("%s: answered %v", name, answered)
 			}
 
@@ -184,10 +185,15 @@ func TestSearchRevealsFewCounts(t *testing.T) {
 		if pieces := len(state["pieces"]) / 3; pieces == 0 || pieces > 51 || len(state["positions"]) != 2*large || rounds > 50 {
 			t.Errorf("%+v: %d pieces, %d sums of positions in %d of them, %d rounds", c, pieces, len(state["positions"]), large, rounds)
 		}
+		mixed := 0
 		for interval := range slices.Chunk(state["counts"], 4) {
+			mixed += int(num.Indicator(min(interval[0]+interval[2], interval[1]+interval[3]) >= FewestPatients))
 			if num.Sum(interval) < FewestPatients {
 				t.Errorf("%+v: an interval has the counts %v", c, interval)
 			}
+		}
+		if sums := len(state["event positions"]); sums > mixed {
+			t.Errorf("%+v: %d sums of the events' positions, and %d intervals with enough events and censorings", c, sums, mixed)
 		}
 	}
 }

@@ -9,8 +9,8 @@ import (
 // small counts away if it were exact. So each of its figures is rounded to a multiple of MinCount patients.
 
 // joinedTable joins a group's intervals until each has no event or enough of them, and until no few patients are left after it.
-// Censorings that are too few are counted in a later interval. The last few events join the interval before them; if even that
-// leaves a small count, the table ends earlier.
+// Censorings that are too few are counted in a later interval. The last few events join the latest interval with events of their cause;
+// if even that leaves a small count, the table ends earlier.
 func joinedTable(all []Period) (table []Period) {
 	var starts []int // of the joined intervals
 	next := 0
@@ -21,10 +21,11 @@ func joinedTable(all []Period) (table []Period) {
 	}
 
 	for keep := len(table) - 1; keep >= 0 && next < len(all); keep-- {
-		if t, ok := joined(all, table[:keep], starts[keep], len(all)-1); ok {
+		t, ok := joined(all, table[:keep], starts[keep], len(all)-1)
+		if ok {
 			return append(table[:keep], t)
 		}
-		if table[keep].Events() > 0 {
+		if table[keep].Events() > 0 && !slices.ContainsFunc(t.Ended[1:], isSmall) {
 			break
 		}
 	}
@@ -53,7 +54,6 @@ func joined(all, before []Period, first, last int) (Period, bool) {
 	if t.Ended[0] < MinCount {
 		t.Ended[0] = 0
 	}
-	isSmall := func(n float64) bool { return Count(n).protected() < 0 }
 	if slices.ContainsFunc(t.Ended[1:], isSmall) || isSmall(t.AtRisk-t.Ended[0]-t.Events()) {
 		return t, false
 	}
@@ -66,6 +66,8 @@ func joined(all, before []Period, first, last int) (Period, bool) {
 	}
 	return t, true
 }
+
+func isSmall(n float64) bool { return Count(n).protected() < 0 }
 
 // surviving returns the share of patients without any event at the end of a table.
 func surviving(table []Period) float64 {

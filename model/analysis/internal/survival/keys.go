@@ -2,12 +2,13 @@ package survival
 
 // Keys of the state. Their texts are stored with every study, so they never change.
 const (
-	keyLogRank   = "logrank"    // the tests within hospitals
-	KeyTimes     = "times"      // exits on the calendar grid, in studies of releases up to 0.3.0
-	keyPieces    = "pieces"     // the first time, the last time and the exits of each piece
-	keyPositions = "positions"  // the moments of the exits' positions in each large piece
-	keyCounts    = "counts"     // the life table
-	keyBlocks    = "blocks"     // of an exact table, the blocks of the grid that have patients
-	keyBlockSize = "block size" // and how many times of the grid each covers
-	keyCells     = "cells"      // the patients in each combination of groups and strata
+	keyLogRank        = "logrank"         // the tests within hospitals
+	KeyTimes          = "times"           // exits on the calendar grid, in studies of releases up to 0.3.0
+	keyPieces         = "pieces"          // the first time, the last time and the exits of each piece
+	keyPositions      = "positions"       // the moments of the exits' positions in each large piece
+	keyEventPositions = "event positions" // the sum of the events' positions in each interval that has many
+	keyCounts         = "counts"          // the life table
+	keyBlocks         = "blocks"          // of an exact table, the blocks of the grid that have patients
+	keyBlockSize      = "block size"      // and how many times of the grid each covers
+	keyCells          = "cells"           // the patients in each combination of groups and strata
 )

@@ -190,6 +190,8 @@ type TimePoint struct {
 	exits   float64
 	late    float64 // see [interval]
 	located float64 // the share of exits whose positions are summed
+
+	eventOffset float64 // the mean position of the events, as [Part.Offset]; NaN if it is not summed
 }
 
 func (m TimePoint) events(group int) float64 { return num.Sum(m.Ended[group][1:]) }

@@ -163,13 +163,15 @@ func (s Curves) within(sums []float64) (list []logRankSums) {
 	return list
 }
 
-// Step sums the tests within hospitals, and then the life table.
+// Step sums the tests within hospitals, then the life table, and last the positions of its events.
 func (s Curves) Step(state engine.State) engine.Step {
 	switch s = s.withoutEmptyCells(state); {
 	case s.hasManyCells() && state[keyCells] == nil:
 		return s.cellStep()
 	case s.kept != nil && s.Groups() > maxKeptCells:
 		return engine.Step{}
+	case state[keyCounts] != nil:
+		return s.eventPositionStep(state)
 	case state[keyLogRank] != nil:
 		return s.LifeTable.Step(state)
 	}
@@ -191,7 +193,8 @@ func (s Curves) Reveals() string {
 }
 
 // RevealsExits describes the search for the intervals of a study's life table.
-const RevealsExits = "How many patients were last seen in each of up to 51 periods, without group or event. These numbers can be small."
+const RevealsExits = "How many patients were last seen in each of up to 51 periods, without group or event. These numbers can be small. " +
+	"Average times of at least 10 patients in a period."
 
 // maxTimes limits the times that survfit(…, times = c(…)) may ask for.
 const maxTimes = 50

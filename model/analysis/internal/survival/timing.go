@@ -8,6 +8,7 @@ import (
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/analysis/result"
+	"consilium/model/table"
 )
 
 // Part is a stretch of time within an interval of a life table, with what is known of the exits of all groups in it.
@@ -34,7 +35,7 @@ func uniformSquare(times float64) float64 { return (1 - 1/(times*times)) / 12 }
 
 // describeIntervals adds to each time point of a study what the search has found out about its interval.
 func (l LifeTable) describeIntervals(state engine.State, moments []TimePoint) {
-	step, positions := l.step(), state[keyPositions]
+	step, positions, eventPositions := l.step(), state[keyPositions], state[keyEventPositions]
 	for i, v := range joinPieces(piecesOf(state)) {
 		m := &moments[i]
 		m.exits, m.late, m.times = exitsIn(v.pieces), v.late, float64(v.times())
@@ -46,7 +47,49 @@ func (l LifeTable) describeIntervals(state engine.State, moments []TimePoint) {
 			}
 			m.parts = append(m.parts, part)
 		}
+
+		if m.eventOffset = math.NaN(); eventPositions != nil && m.hasEventPositions() {
+			m.eventOffset, eventPositions = eventPositions[0]/m.allEvents(), eventPositions[1:]
+		}
 	}
+}
+
+func (m TimePoint) allEvents() (events float64) {
+	for g := range m.Ended {
+		events += m.events(g)
+	}
+	return events
+}
+
+// hasEventPositions reports whether the positions of the events are summed apart from those of the censorings. Both have to be many.
+// An interval that joins pieces is left out, since the sum could show whether the exits of a small piece are events.
+func (m TimePoint) hasEventPositions() bool {
+	return len(m.parts) == 1 && m.located > 0 && m.late == 0 && min(m.allEvents(), m.exits-m.allEvents()) >= minExits
+}
+
+// eventPositionStep follows the table, and sums the positions of the events in the intervals that allow it.
+func (l LifeTable) eventPositionStep(state engine.State) engine.Step {
+	if state[keyPieces] == nil || state[keyEventPositions] != nil {
+		return engine.Step{}
+	}
+
+	var large []piece
+	moments := l.Pooled(state)
+	for i, v := range joinPieces(piecesOf(state)) {
+		if moments[i].hasEventPositions() {
+			large = append(large, v.lastPiece())
+		}
+	}
+
+	return engine.Store(keyEventPositions, len(large), func(rows *table.Table) []float64 {
+		sums := make([]float64, len(large))
+		for row, cell := range l.exitCells(rows) {
+			if at, found := findPiece(large, cell); found && l.ended(rows, row) > 0 {
+				sums[at] += large[at].offset(cell)
+			}
+		}
+		return sums
+	})
 }
 
 // untied returns the probability that two exits of the interval are at different times.
@@ -84,18 +127,19 @@ func (m TimePoint) timing(group int, step float64) result.Timing {
 		t.Early, t.Last = min(t.Early, earlier), max(0, num.Sum(m.Ended[group])-earlier)
 	}
 
-	events, allEvents := m.events(group), 0.
-	for g := range m.Ended {
-		allEvents += m.events(g)
-	}
-	if events == 0 {
+	events := m.events(group)
+	switch {
+	case events == 0:
+		return t
+	case !math.IsNaN(m.eventOffset):
+		t.Mean, t.MeanError = 0.5+m.eventOffset, math.Sqrt((1-events/m.allEvents())/(12*events))
 		return t
 	}
 
-	// The positions are those of all exits, so they say the less about events the more patients are censored. Even with all others
-	// at one end, though, the events have to make up the mean.
+	// Otherwise the positions are those of all exits, so they say the less about events the more patients are censored. Even with all
+	// others at one end, though, the events have to make up the mean.
 	offset, _ := m.positions()
-	share := min(1, allEvents/m.exits)
+	share := min(1, m.allEvents()/m.exits)
 	slack := (1 - share) / 2
 	t.Mean += max((offset-slack)/share, min((offset+slack)/share, share*offset))
 	t.MeanError = math.Sqrt((1 - m.located*min(1, events/m.exits)*share) / (12 * events))
