@@ -18,31 +18,31 @@ import (
 // Status is a snapshot of a node's activity, as printed by `status --json`. It contains no secrets.
 type Status struct {
 	Running     bool                 `json:"running"`
-	Finished    bool                 `json:"finished"` // the study
+	Finished    bool                 `json:"finished"` // whether the study is complete
 	Ended       string               `json:"ended"`    // why it ended without results, or empty
 	Name        string               `json:"name"`
 	Federation  string               `json:"federation"`
 	Epoch       uint64               `json:"epoch"` // of the roster
 	Study       string               `json:"study"`
 	Round       uint64               `json:"round"`
-	Step        string               `json:"step"`
-	Phase       string               `json:"phase"`
+	Step        string               `json:"step"`    // what the round computes, such as "train"
+	Phase       string               `json:"phase"`   // of the protocol within the round
 	Waiting     []string             `json:"waiting"` // hospitals whose messages are missing
 	Connected   []string             `json:"connected"`
 	Links       map[string]Link      `json:"links"`       // to connected hospitals, by name
-	Refused     map[string]int       `json:"refused"`     // messages, by hospital
+	Refused     map[string]int       `json:"refused"`     // how many messages this node has refused, by hospital
 	Unreachable map[string]string    `json:"unreachable"` // why, by hospital
 	Clocks      map[string]float64   `json:"clocks"`      // of connected hospitals: seconds ahead of this one's
 	Traffic     Traffic              `json:"traffic"`
 	Version     string               `json:"version"`          // of the program
 	Versions    map[string]string    `json:"versions"`         // of connected hospitals, by name; see OtherVersions
 	Away        map[string]time.Time `json:"away"`             // since when a hospital is not connected
-	Stuck       string               `json:"stuck"`            // what is stuck in this node, or empty
+	Stuck       string               `json:"stuck"`            // the loops of this node that a watchdog finds stuck, or empty
 	Warnings    []string             `json:"warnings"`         // about this home, with the next command
 	Proxy       string               `json:"proxy"`            // HOST:PORT of the web proxy and where it is configured, or empty
 	Studies     map[string]int       `json:"studies"`          // how many there are in each state of `study list`; nil for a single study
 	Undecided   []string             `json:"undecided"`        // studies that wait for this hospital's decision
-	Failing     int                  `json:"program_failures"` // rounds, up to the latest, in which the study's program gave no answer here
+	Failing     int                  `json:"program_failures"` // latest consecutive rounds without an update from the training program
 	Updated     time.Time            `json:"updated"`
 }
 
@@ -55,8 +55,8 @@ const (
 type studySlot struct {
 	sync.Mutex
 	busy     bool
-	describe func(*Status) // describes the last study
-	overview func(*Status, bool)
+	describe func(*Status)       // adds the state of the running or last study; see Study
+	overview func(*Status, bool) // adds the state of all studies; see Overview
 }
 
 // ErrStudying reports that the hospital is claimed by another study or by a key ceremony.
@@ -134,8 +134,8 @@ func (h *Hospital) Status() Status {
 	return s
 }
 
-// statusLoop does the node's periodic work until it closes: it tracks absences and moves, and writes the status file for
-// `hospital-node status`. Only the last write is synced to disk.
+// statusLoop does the node's periodic work until it closes: it tracks which hospitals are disconnected, applies changes of its own
+// address, and writes the status file for `hospital-node status`. Only the last write is synced to disk.
 func (h *Hospital) statusLoop() {
 	tick := time.NewTicker(h.Every(statusInterval))
 	defer tick.Stop()
@@ -192,7 +192,7 @@ func ReadStatus(home string) (Status, error) {
 		return s, err
 	}
 
-	if len(bytes.Trim(data, "\x00")) == 0 {
+	if len(bytes.Trim(data, "\x00")) == 0 { // an unsynced file can be empty or all zeros after a power cut
 		return s, fmt.Errorf("the node on %s has left no status, as after a power cut: start it again", home)
 	}
 	if err := json.Unmarshal(data, &s); err != nil {

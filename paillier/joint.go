@@ -7,13 +7,15 @@ import (
 	"math/bits"
 )
 
-// This file holds the arithmetic of a key generated without a dealer, by the ceremony of protocol/keygen. θ' = βφ(N) + N·R is
-// public, and f_R is a shared polynomial over the integers with f_R(0) = n!·R. Then
+// This file holds the arithmetic of a key generated without a dealer, by the ceremony of protocol/keygen. The n holders need a
+// Shamir sharing over the integers of a multiple of φ(N), which none of them may know. They draw two secret random numbers, each
+// the sum of one summand from every holder: β blinds φ(N) modulo N, and R hides the quotient of βφ(N) by N. They open
+// θ' = βφ(N) + N·R, and share R with a polynomial f_R of degree k−1 over the integers, with f_R(0) = n!·R. Then
 //
 //	f(x) = N·(f_R(x) + A·x) − n!·θ'
 //
-// has f(0) = −n!·βφ(N), and holder i can compute f(i) from f_R(i). The public constant A keeps f(i) positive (Nishide, Sakurai,
-// WISA 2010, over the integers).
+// has f(0) = −n!·βφ(N), and holder i can compute f(i) from f_R(i). The public constant A = 2^JointSizes.Coefficient keeps f(i)
+// positive (Nishide, Sakurai, WISA 2010, over the integers).
 
 // JointSizes holds the bit lengths of the values in a distributed key generation. Mask, Coefficient and Masked are the lengths of
 // one holder's summand; Opened and Share bound values computed from the summands of all n.
@@ -41,7 +43,8 @@ func NewJointSizes(length, n, k int) (JointSizes, error) {
 	return s, nil
 }
 
-// JointShare returns holder i's key share f(i), given the modulus n, masked = f_R(i) and opened = θ'.
+// JointShare returns holder i's key share f(i), given masked = f_R(i) and opened = θ'. The argument n is the modulus N; the n of
+// the formulas is holders.
 func JointShare(n *big.Int, sizes JointSizes, holders, i int, masked, opened *big.Int) ([]byte, error) {
 	offset := new(big.Int).Lsh(big.NewInt(int64(i)), uint(sizes.Coefficient)) // A·i
 	share := new(big.Int).Mul(offset.Add(offset, masked), n)
@@ -52,7 +55,8 @@ func JointShare(n *big.Int, sizes JointSizes, holders, i int, masked, opened *bi
 	return share.FillBytes(make([]byte, sizes.Share/8)), nil
 }
 
-// JointVerification returns the encoded verification value V^(n!·f(i)) of a share.
+// JointVerification returns the encoded verification value v_i = V^(n!·f(i)) mod N² of a share, against which the holder's partial
+// decryptions are proved. V is a public square derived from a hash of N.
 func JointVerification(key *PublicKey, holders int, share []byte) []byte {
 	m := key.modulus
 	v := m.declassify(m.exp(m.asSecret(verificationBase(key)), [][]byte{mulSmall(share, factorial(holders))}))
@@ -95,7 +99,10 @@ func JoinKey(key *PublicKey, k int, sizes JointSizes, opened *big.Int, verificat
 }
 
 // checkPolynomial checks by Lagrange interpolation in the exponent that v_(k+1), …, v_n follow from v_1, …, v_k, and that
-// V^(n!·f(0)) = 1 mod N.
+// V^(n!·f(0)) = 1 mod N, as it must be if φ(N) divides f(0).
+//
+// Nobody knows the order of V, so exponents cannot be divided. Both sides of each equation are therefore raised to the power n!,
+// which makes the Lagrange coefficients integers. A factor with a negative coefficient moves to the left side, to avoid an inversion.
 func (k *ThresholdKey) checkPolynomial() error {
 	values := k.modulus.ints(k.verification)
 	delta := new(big.Int).SetUint64(factorial(k.holders))

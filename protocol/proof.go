@@ -7,6 +7,10 @@ import (
 	"fmt"
 )
 
+// This file verifies and encodes Evidence. Its "proofs" are proofs of misbehaviour, made of signed messages; zero-knowledge proofs
+// belong to the schemes. The verify functions return nil if the accusation holds, so an error here may say that a message is valid.
+// Throughout, hash is the hash of the round's Description.
+
 // Verify returns nil if the evidence proves that e.Liar was Byzantine, and otherwise an error that says what is not proved. It
 // needs only public data: verify checks signatures against the roster, sealer validates public keys for boxes, and scheme is that
 // of the described round, instantiated for any hospital with the roster's key.
@@ -83,12 +87,15 @@ func (e Evidence) verifyKind(hash Hash, sealer Sealer, scheme Scheme) error {
 		return e.verifySum()
 	}
 
+	// Only WrongOpening is left. A scheme exposes a wrong opening either by comparing it with others or by verifying it alone.
 	if convicting, ok := scheme.(OpeningsChecker); ok {
 		return e.verifyAgainstOthers(convicting)
 	}
 	return e.verifyOpening(hash, scheme)
 }
 
+// verifyProposal checks that a leader proposed a choice that fails the agreement's external validity predicate. signed verifies the
+// attestations that the proposal carries.
 func (e Evidence) verifyProposal(hash Hash, signed func(Message) bool) error {
 	p, err := contentOf[proposalPayload](e.Messages[0])
 	if err == nil && p.justified(e.Description, hash, e.Messages[0].Slot.Phase, signed) {
@@ -97,7 +104,8 @@ func (e Evidence) verifyProposal(hash Hash, signed func(Message) bool) error {
 	return err
 }
 
-// verifyAnswer checks that a published part does not belong to its deal, or fails the scheme's check.
+// verifyAnswer checks that the private part which a dealer published in answer to a complaint does not belong to its deal, or fails
+// the scheme's check. The messages are the deal and the answer, and the subject of the answer's slot is the complainant.
 func (e Evidence) verifyAnswer(hash Hash, scheme Scheme) error {
 	deal, err := contentOf[dealPayload](e.Messages[0])
 	if err != nil {
@@ -122,7 +130,7 @@ func (e Evidence) verifyAnswer(hash Hash, scheme Scheme) error {
 		Parts:  map[Party]Source{subject: published.Parts[0]},
 		Name:   deal.Body.dealName(hash, e.Liar),
 	}
-	if ref := deal.Body.Part; ref != (Ref{}) {
+	if ref := deal.Body.Part; ref != (Ref{}) { // the check also needs the deal's public part, such as its Feldman commitments
 		verified, err := e.body(header{Part: ref, Inline: deal.Body.Inline})
 		if err != nil {
 			return err
@@ -132,7 +140,8 @@ func (e Evidence) verifyAnswer(hash Hash, scheme Scheme) error {
 	return mustBeInvalid(scheme.Check(e.Liar, part), "answer")
 }
 
-// verifyResult checks that a result contradicts those of enough witnesses, which agree with each other.
+// verifyResult checks that a result contradicts those of max(2, f+1) witnesses, which agree with each other. One of them is
+// honest, so their sum is the right one. A vote to abort is never evidence.
 func (e Evidence) verifyResult() error {
 	wrong, err := contentOf[resultPayload](e.Messages[0])
 	if err != nil {
@@ -182,6 +191,7 @@ func (e Evidence) verifyAgainstOthers(scheme OpeningsChecker) error {
 	return mustBeInvalid(scheme.Convicts(set, posts[0], posts[1:]), "opening")
 }
 
+// verifyBrokenCommitment checks that a deal, the second message, does not open the dealer's commitment, the first.
 func (e Evidence) verifyBrokenCommitment(hash Hash) error {
 	committed, err := contentOf[commitPayload](e.Messages[0])
 	if err != nil {
@@ -199,8 +209,9 @@ func (e Evidence) verifyBrokenCommitment(hash Hash) error {
 }
 
 // verifyOpening checks that an opening fails to verify against its set. The opening is followed by a message that spells out the
-// set, and by the deals. In scheme masked, a masked update of the set and a message that spells out the maskers come before the
-// deals.
+// set, and by the deals. Scheme masked has two sets: the maskers, whose deals of masks were agreed on first (Certified.Joined), and
+// those of them whose masked updates are in the sum. There, a masked update of the set and a message that spells out the maskers come
+// before the deals.
 func (e Evidence) verifyOpening(hash Hash, scheme Scheme) error {
 	checker, ok := scheme.(OpeningChecker)
 	if !ok {
@@ -301,6 +312,7 @@ func contentOf[T any](m Message) (T, error) {
 	return typed, err
 }
 
+// deal returns the public content of the deal in m, in the form that Scheme.Check takes.
 func (e Evidence) deal(m Message) (Post, error) {
 	deal, err := contentOf[dealPayload](m)
 	if err != nil {
@@ -311,7 +323,8 @@ func (e Evidence) deal(m Message) (Post, error) {
 	return Post{m.From, body}, err
 }
 
-// body returns the public content that a header announces, taken from the header itself or from e.Parts.
+// body returns the public content that a header announces, taken from the header itself or from e.Parts. Part 0 of a body is its
+// public part; part j is private to hospital j.
 func (e Evidence) body(h header) (Body, error) {
 	body := Body{Public: h.Public, Parts: map[Party]Source{}}
 	if h.Private != (Hash{}) && e.Description.Scheme != SchemeMasked { // masked updates are verified separately

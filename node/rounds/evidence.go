@@ -14,7 +14,7 @@ import (
 	"consilium/protocol/scheme"
 )
 
-// EvidenceDir is the folder in a home that holds proofs of misbehaviour. Anybody with the roster can verify them.
+// EvidenceDir is the folder in a node's home directory that holds proofs of misbehaviour. Anybody with the roster can verify them.
 const EvidenceDir = "evidence"
 
 // maxEvidence limits the files about one hospital in a study, so that a malicious one cannot fill the disk. One proof is enough to
@@ -81,9 +81,9 @@ func EvidenceFiles(home string) (files [][]byte, err error) {
 	return files, nil
 }
 
-// VerifyEvidence verifies a file of evidence, given the roster of its epoch or of a later one. It returns the roster under which
-// the round ran. The error is a *NotEvidenceError if the file is not about a round of these rosters, and any other error means that
-// the proof is invalid.
+// VerifyEvidence verifies a file of evidence, given the roster of its epoch or of a later one, which links to its predecessors.
+// It returns the roster under which the round ran. The error is a *NotEvidenceError if the file is not about a round of these
+// rosters, and any other error means that the proof is invalid.
 func VerifyEvidence(r *roster.Roster, file []byte) (protocol.Evidence, *roster.Roster, error) {
 	e, err := protocol.DecodeEvidence(file)
 	if err != nil {
@@ -111,7 +111,8 @@ type NotEvidenceError struct{ Cause error }
 func (e *NotEvidenceError) Error() string { return e.Cause.Error() }
 func (e *NotEvidenceError) Unwrap() error { return e.Cause }
 
-// schemeOf returns the scheme of a round, with the public part of the roster's key.
+// schemeOf returns the scheme of a round, with the public part of the roster's Paillier key if it needs one. A scheme is always
+// instantiated for some hospital; verification uses only public data, so hospital 1 serves as well as any.
 func schemeOf(r *roster.Roster, d protocol.Description) (protocol.Scheme, error) {
 	if d.Scheme != protocol.SchemePaillier {
 		return scheme.New(1, d, nil)

@@ -9,7 +9,7 @@ import (
 	"consilium/node/store"
 )
 
-// Reasons for a SetError.
+// Reasons for a SetError. Each comment describes a hospital that the error names.
 const (
 	setMissing = iota // it was in the earlier sum, and is late or offline
 	setGone           // it was in the earlier sum, and is not in the roster
@@ -17,8 +17,9 @@ const (
 	setHelps          // it was in the earlier sum, and has no patients in this study
 )
 
-// SetError reports a differencing risk: anybody with the coming sum and an earlier one could compute the own totals of the named
-// hospitals.
+// SetError reports a differencing risk: the coming sum would cover another set of hospitals than an earlier sum over the same data.
+// Anybody with both could subtract one from the other and learn what the named hospitals contributed, their "own totals". A study
+// accepts that disclosure by listing the hospitals under its key reveals.
 type SetError struct {
 	Hospitals []string
 	Study     string    // of the earlier sum
@@ -26,6 +27,7 @@ type SetError struct {
 	reason    int
 }
 
+// setError returns the error for hospitals whose presence or absence conflicts with the earlier sum p.
 func setError(p *store.Sum, reason int, hospitals ...string) *SetError {
 	return &SetError{hospitals, p.Study, p.Time, reason}
 }
@@ -67,6 +69,7 @@ func (e *SetError) Error() string {
 
 func (e *SetError) names() string { return words.And(e.Hospitals) }
 
+// verb returns the wording that agrees in number with the hospitals.
 func (e *SetError) verb(one, several string) string {
 	return words.Plural(len(e.Hospitals), one, several)
 }

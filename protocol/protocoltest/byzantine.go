@@ -16,7 +16,7 @@ type byzantineScheme struct {
 	protocol.Scheme
 	self        protocol.Party
 	description protocol.Description
-	kinds       map[string]protocol.Phase // active faults, with the phase at which each starts
+	kinds       map[string]protocol.Phase // active faults, with each one's phase, which also selects its variant
 }
 
 // Lies returns the kinds of a hospital's Byzantine faults in a round, each with the phase at which it starts.
@@ -31,7 +31,12 @@ func Lies(faults []Fault, p protocol.Party, round uint64) map[string]protocol.Ph
 }
 
 // Lying wraps a scheme, and possibly cfg.Sealer, so that it commits the given Byzantine faults. It does not cover equivocation, for
-// which there is protocol.Forge.
+// which there is protocol.Forge. The phase of a fault selects what is corrupted:
+//
+//   - WrongShare: in phase deal, the parts of the deal; in phase check, the keys of some boxes. A deal without private parts has no
+//     boxes, so its parts are corrupted in either phase.
+//   - WrongOpen: in phase open, the opening; in phase combine, the sums of slices.
+//   - BadProof: in any phase, the proof of the opening; before phase open, also the deal's proof or Feldman commitments.
 func Lying(cfg *protocol.Config, scheme protocol.Scheme, kinds map[string]protocol.Phase, seed uint64) protocol.Scheme {
 	if len(kinds) == 0 {
 		return scheme
@@ -67,7 +72,7 @@ func (s byzantineSlicer) Unmask(set protocol.Certified, openings []protocol.Post
 	return addUp, err
 }
 
-// addingScheme is a scheme that can add before it opens.
+// addingScheme is a scheme whose masked updates can be added up before the opening removes the masks (protocol.Config.AddFirst).
 type addingScheme interface {
 	protocol.Scheme
 	protocol.OpeningChecker
@@ -134,7 +139,8 @@ func (s byzantineScheme) Deal(update protocol.Vector, seed protocol.Seed) (proto
 	return body, nil
 }
 
-// Check rejects every box of the victim's deal. This false complaint forces the dealer to publish the part.
+// Check, under the fault LeaveOut, rejects this hospital's part of the deal of its [Victim].
+// This false complaint forces the dealer to publish the part.
 func (s byzantineScheme) Check(from protocol.Party, deal protocol.Body) error {
 	if phase, ok := s.kinds[LeaveOut]; ok && phase <= protocol.Check && from == Victim(s.self, s.description.Thresholds.Parties) &&
 		deal.Parts[s.self] != nil {
@@ -227,10 +233,11 @@ func (s *sim) falsifiers(round uint64) (set protocol.Set) {
 type adversary struct {
 	deceived    protocol.Set                        // the random half of the honest hospitals that gets the forged messages
 	votesForAll bool                                // equivocators vote for every proposal
-	proposed    map[[2]uint64][]protocol.Hash       // by round and view: the sets that were proposed
+	proposed    map[[2]uint64][]protocol.Hash       // by viewKey: the sets that were proposed
 	forged      map[protocol.Hash]*protocol.Message // by the signature of the original; nil to withhold it
 }
 
+// newAdversary draws the adversary's strategy from the run's seed. The constants passed to newRandom only name independent streams.
 func (s *sim) newAdversary() {
 	s.adversary = adversary{proposed: map[[2]uint64][]protocol.Hash{}, forged: map[protocol.Hash]*protocol.Message{}}
 	byzantine := s.byzantine()

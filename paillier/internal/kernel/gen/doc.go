@@ -3,6 +3,9 @@
 //
 // # Structure of the ifma kernel
 //
+// A digit has 52 bits, and a half is one of the two parts of the length of N in which package kernel stores a residue modulo N².
+// Column k of a product is the sum of all terms of weight 2^(52k), before carries are propagated.
+//
 // Digit j of eight numbers is a row: one 512-bit register, or 64 bytes. The number of digits of a half is a multiple of ten. A
 // tile is the product of five rows by ten rows. It adds to the fifteen columns that begin at the sum of both factors' first
 // digits. VPMADD52LUQ adds the low 52 bits of eight products to a column, and VPMADD52HUQ the high 52 bits to the next column. So

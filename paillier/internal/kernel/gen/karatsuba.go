@@ -1,10 +1,10 @@
 package main
 
 // karatsuba emits the additions and subtractions that assemble a product of 2h-digit factors from three products of h-digit
-// factors.
+// factors. The formula and the bounds on the columns are in ../karatsuba_amd64.go.
 //
-// With x = x₀ + x₁·B and B = 2^(52h), a difference x₀ − x₁ = d + s·B is stored as the h normalised digits of d, followed by a row
-// with the sign s, which is 0 or −1 in each lane.
+// With x = x₀ + x₁·B and B = 2^(52h), a difference x₀ − x₁ = d + s·B is stored as the h digits of d, each below 2^52, followed by
+// a row with the sign s, which is 0 or −1 in each lane. As −1 has all bits set, s AND y is −s·y, so signs need no branch.
 func (a *assembler) karatsuba() {
 	a.difference()
 	a.recombination("recombineIFMA", "t, m *uint64, h int, x, y *uint64", []string{"x", "y"}, false)
@@ -12,6 +12,8 @@ func (a *assembler) karatsuba() {
 	a.recombination("recombineSumIFMA", "t, m *uint64, h int, x, y, z, w *uint64", []string{"x", "y", "z", "w"}, false)
 }
 
+// difference emits differenceIFMA, which sets d = x₀ − x₁ for the 2h digits at x. The last borrow becomes the row of signs. The loop
+// handles two digits at a time, so h must be even.
 func (a *assembler) difference() {
 	a.function("differenceIFMA", "d, x *uint64, h int", 3)
 	a.op("MOVQ d+0(FP), DI")
@@ -43,6 +45,9 @@ func (a *assembler) difference() {
 // recombination emits t += (l + u − v)·B. l and u are the lower and the upper half of the columns of t, each of 2h columns. v is
 // the product of two differences, or the sum of two such products. m is v without signs: v = m + (s·y + s′·x)·B + s·s′·B² for
 // differences x + s·B and y + s′·B. twice doubles all of t.
+//
+// On entry, t holds the products l = x₀y₀ and u = x₁y₁. factors names the arguments that point to the differences, in the pairs that
+// were multiplied.
 func (a *assembler) recombination(name, arguments string, factors []string, twice bool) {
 	registers := []string{"R8", "R9", "R10", "R11"}
 	a.function(name, arguments, 3+len(factors))
@@ -57,7 +62,7 @@ func (a *assembler) recombination(name, arguments string, factors []string, twic
 		a.op("VMOVDQU64 (%s)(BX*1), Z%d", registers[i], 20+i)
 	}
 
-	// Z24 accumulates the product of the signs, which belongs to column 3h.
+	// Z24 accumulates −s·s′ for each pair, which belongs to column 3h.
 	a.zero("Z24")
 	for i := 0; i < len(factors); i += 2 {
 		a.op("VPANDQ Z%d, Z%d, Z19", 20+i, 20+i+1)
@@ -74,7 +79,7 @@ func (a *assembler) recombination(name, arguments string, factors []string, twic
 	a.op("VPADDQ Z3, Z2, Z5")
 	a.op("VPSUBQ (SI)(BX*1), Z5, Z5")
 	for i := range factors {
-		a.op("VPANDQ (%s), Z%d, Z6", registers[i], 20+(i^1)) // by the other's sign
+		a.op("VPANDQ (%s), Z%d, Z6", registers[i], 20+(i^1)) // times minus the sign of the other factor of the pair
 		a.op("VPADDQ Z6, Z5, Z5")
 		a.op("ADDQ $%d, %s", row, registers[i])
 	}
