@@ -14,7 +14,7 @@ func TestEightBitsUnderEveryScheme(t *testing.T) {
 	for scheme, values := range map[string]int{"shamir": 5000, "paillier": 4096, "masked": 750_000} { // the last is sliced
 		t.Run(scheme, func(t *testing.T) {
 			o := programAt("", map[string]any{"values": values})
-			o.Scheme, o.Program.Bits, o.Faults = scheme, 8, []string{"kill:hospital-2@2:open+1"}
+			o.Scheme, o.Program.Bits, o.Faults = scheme, 8, []string{"kill:hospital-2@3:open+1"}
 
 			r, err := Train(t.Context(), o, unheard())
 			require.NoError(t, err)

@@ -129,7 +129,7 @@ func TestKilledWhileAProgramTrains(t *testing.T) {
 				if both {
 					o = programAt("dies", map[string]any{"from": 2, "once": filepath.Join(t.TempDir(), "died")})
 				}
-				o.Faults = []string{"kill:hospital-4@2:" + phase + "+1"}
+				o.Faults = []string{"kill:hospital-4@3:" + phase + "+1"}
 				r, err := Train(t.Context(), o, unheard())
 				require.NoError(t, err)
 				if r.Result.Round != 3 || *r.FedAvg > 1e-5 || len(r.Rounds[len(r.Rounds)-1].Included) < 3 {
