@@ -19,7 +19,7 @@ var Computations = map[Kind]int{
 	Questions:         4, // since 0.4.0
 	Program:           3, // since 0.4.0
 	TaskOnShares:      2, // since 0.2.0
-	QuestionsOnShares: 3, // since 0.3.0
+	QuestionsOnShares: 4, // since 0.4.0
 }
 
 // FirstComputation is the number for versions that name none.

@@ -65,7 +65,7 @@ STUDIES = {  # a study of each kind: its text, and whether both versions compute
     "task": ('task = "visits.toml"\nscheme = "shamir"\n', VERSION != "0.1.0"),
     "questions": ('dictionary = "dictionary.toml"\n[analysis]\n"Odds" = "glm(readmitted ~ age + sex, binomial)"\n', False),
     "task-on-shares": ('task = "visits.toml"\nscheme = "spdz"\nrounds = 2\n', VERSION != "0.1.0"),
-    "questions-on-shares": ('dictionary = "dictionary.toml"\nreveal = "coefficients"\n[analysis]\n"Age" = "lm(age ~ sex)"\n', VERSION == "0.3.0"),
+    "questions-on-shares": ('dictionary = "dictionary.toml"\nreveal = "coefficients"\n[analysis]\n"Age" = "lm(age ~ sex)"\n', False),
 }
 TRAINER = '''"""The mean age, found in steps."""
 import array, csv, io, json, sys
