@@ -14,5 +14,15 @@
 //   - check.go: openings and the MAC check;
 //   - rehearse.go: the preprocessing of a whole program in one batch.
 //
+// A factor is processed four bits at a time, as in Roy's vector products. It costs 5 kB and serves a whole column, at 512 bytes a
+// product. [spdz.Engine.Rehearse] runs a program on zeros and prepares all its triples and masks in 15 rounds.
+//
+// A selective-failure attack learns b bits of a factor with probability 2⁻ᵇ; mixing in an extra column at random leaves the result
+// within 2⁻⁶⁰ of uniform. Only uniform values are opened before earlier openings have been checked, and a triple's challenges are
+// tossed after all its values have MACs.
+//
+// A training checks the range of eight pre-activations at once, whose fourth powers must sum to at most 1. Sums of 64 squares first
+// rule out values beyond 12 times the interval, which could wrap around the field.
+//
 // Operations are constant-time in all secrets on processors with AES instructions.
 package dishonest
