@@ -17,7 +17,8 @@ import (
 // which all others abstain, so that the protocol's minimum counts contributors only.
 //
 // Scores take further rounds, which count groups that are large enough among the hospitals of the first one. These rounds need
-// exactly those hospitals. No round of an evaluation is repeated: without a sum, its figures stay empty.
+// exactly those hospitals, as do all rounds of further outcomes. No round of an evaluation is repeated: without a sum, its figures stay
+// empty.
 
 // Sections of the state that exist during an evaluation.
 const (
@@ -167,11 +168,11 @@ func (p *Plan) evaluationLayout(s state, e *evaluation) (step string, blocks []b
 	if e.Phase > 0 {
 		return StepRank, []block{p.scoresBlock(s, e), advance}
 	}
-	return StepMeasure, []block{p.contributorsBlock(e.set()), p.meansBlock(e.set().Metrics), p.scoresBlock(s, e), advance}
+	return StepMeasure, []block{p.contributorsBlock(e), p.meansBlock(e.set().Metrics), p.scoresBlock(s, e), advance}
 }
 
-// contributorsBlock narrows a set to the hospitals that are in the sum.
-func (p *Plan) contributorsBlock(set *metricSet) block {
+// contributorsBlock narrows the present set, and those of further outcomes, to the hospitals that are in the sum.
+func (p *Plan) contributorsBlock(e *evaluation) block {
 	return block{
 		length: p.Parties,
 		encode: func(t *trained, v protocol.Vector) error {
@@ -179,7 +180,10 @@ func (p *Plan) contributorsBlock(set *metricSet) block {
 			return nil
 		},
 		apply: func(_ state, sum protocol.Vector) (err error) {
-			set.Hospitals, err = p.readFlags(sum)
+			e.set().Hospitals, err = p.readFlags(sum)
+			for i := e.Done + 1; i < len(e.Sets) && e.Sets[i].Scores; i++ {
+				e.Sets[i].Hospitals = e.set().Hospitals
+			}
 			return err
 		},
 	}
@@ -232,7 +236,7 @@ func (p *Plan) proceed(next state, e *evaluation) {
 func (p *Plan) Contributors(encoded []byte) (hospitals []protocol.Party, exact bool) {
 	if s, err := p.open(encoded); err == nil {
 		if e := s.pending(); e != nil {
-			return e.set().Hospitals, e.Phase > 0
+			return e.set().Hospitals, e.Phase > 0 || e.set().Outcome > 0
 		}
 	}
 	return nil, false

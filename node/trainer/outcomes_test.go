@@ -1,9 +1,12 @@
 package trainer
 
 import (
+	"fmt"
 	"math"
 	"math/rand/v2"
 	"testing"
+
+	"consilium/protocol"
 )
 
 func TestEachBinaryOutcomeHasAJointAUC(t *testing.T) {
@@ -44,5 +47,41 @@ func TestEachBinaryOutcomeHasAJointAUC(t *testing.T) {
 	}
 	if r.Tested != 800 || r.Calibration != nil {
 		t.Errorf("%d test examples, and the calibration %v of no one outcome", r.Tested, r.Calibration)
+	}
+}
+
+// Outcomes can be nested, and the other metrics are summed with the first. Over another set, a later outcome would reveal the events of
+// the hospital that is in only one of them.
+func TestAllOutcomesHaveOneSet(t *testing.T) {
+	var scores, labels []float64
+	for i := range 400 {
+		scores, labels = append(scores, float64(i%20)), append(labels, float64(i/20%2))
+	}
+
+	for missed, want := range []struct {
+		sets    string
+		metrics int
+	}{
+		{"map[0:[1 2 3] 1:[1 2 3]]", 2},
+		{"map[0:[1 2 3 4] 1:[1 2 3 4]]", 1},
+	} {
+		b := oneWeight("auc_1", "auc_2")
+		b.Scores = true
+		f := newFederation(t, Settings{}, b)
+
+		sets := map[int][]protocol.Party{} // that the last round of each outcome admits
+		f.step(func(_ string, number int, model []byte) *trained {
+			s, _ := f.plan.open(f.state)
+			if e := s.pending(); e != nil {
+				if sets[e.Done], _ = f.plan.Contributors(f.state); e.Done == missed && number == 4 {
+					return nil
+				}
+			}
+			return &trained{examples: 100, values: model, scores: scores, labels: labels}
+		})
+
+		if metrics := observe(t, f.plan, f.state).Metrics; fmt.Sprint(sets) != want.sets || len(metrics) != want.metrics {
+			t.Errorf("a hospital misses outcome %d: the sets %v, and the metrics %v", missed+1, sets, metrics)
+		}
 	}
 }
