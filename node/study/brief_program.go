@@ -62,6 +62,9 @@ func (s *Study) briefPlan(plan *trainer.Plan, smallest int, b *Brief) {
 		b.Seen = append(b.Seen, fmt.Sprintf("Which hospitals can measure how well it predicts. A figure appears only if %d or more can.",
 			smallest))
 	}
+	if plan.Fit() {
+		b.Seen = append(b.Seen, "If the program weights or ignores some outcomes: how many examples have them, even if these are very few.")
+	}
 	if plan.Scores {
 		b.Seen = append(b.Seen, "How many test patients have the outcome, in up to ten groups of similar predictions.")
 	}

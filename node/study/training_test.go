@@ -85,7 +85,7 @@ func TestApproversReadThatPatientsMayBeReconstructed(t *testing.T) {
 		read(withProgram+"local_steps = 8\n", "fit"):             {reconstruct, "200 rounds", "8 batches", "local_steps = 8"},
 		read(withProgram, ""):                                    {reconstruct, "10 rounds", "as the program chooses"},
 		read("rounds = 0\n"+withProgram, "fit"):                  {"trains for 200 rounds", "validate = true"},
-		read(withProgram+"validate = true\n", "fit"):             {"It is not trained", "describe one patient"},
+		read(withProgram+"validate = true\n", "fit"):             {"It is not trained", "describe one patient", "weights or ignores"},
 		read(withNetwork, ""):                                    {reconstruct, "all training patients"},
 		read("task = \"synthetic\"\n", ""):                       {reconstruct, "all training patients"},
 	} {
