@@ -155,7 +155,7 @@ func TestPrivatePlansThatAreRefused(t *testing.T) {
 	}
 }
 
-// This is attack 7 of docs/noise.md. The attacker knows every row, but not whether one patient is there. He also knows all noise
+// This is a membership inference attack. The attacker knows every row, but not whether one patient is there. He also knows all noise
 // but that of the hospitals that surely add theirs. The best possible test, by the ratio of the likelihoods of all that a study
 // opens, is right no more often than the budget allows.
 func TestMembershipIsHidden(t *testing.T) {

@@ -6,6 +6,11 @@ import "slices"
 // by themselves, and a hospital that holds them opens without the three steps of a vote. This is one-step consensus (Brasileiro,
 // Greve, Mostefaoui and Raynal, "Consensus in one communication step", 2001), except that it needs all n hospitals instead of n−f.
 // "The fast path" in docs/protocol.md explains why no other set can then be certified.
+//
+// If one hospital attests twice, as a cloned home does, only some see the certificate. The second attestation then counts if a majority
+// attests the same, and is passed on. The others vote meanwhile and reach the same set, because they ask a dealer before excluding it on
+// a complaint. Progress is not guaranteed if messages also take longer than a view. For even n two sums still cannot be opened, which
+// would take n+2 openings where there are n+1.
 
 // firstAttestation is an attestation with sequence number 0. An equivocating hospital has more than one.
 type firstAttestation struct {

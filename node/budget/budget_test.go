@@ -20,7 +20,7 @@ func study(i int) Cost {
 	return Cost{Study: "readmission", Hash: fmt.Sprint(i), Rho: privacy.Rho(1, Delta)}
 }
 
-// Attack 9 of docs/noise.md: the same study 41 times, then a line cut from the record.
+// An attacker runs the same study 41 times, and then cuts a line from the record.
 func TestTheFortyFirstStudyIsRefused(t *testing.T) {
 	home := t.TempDir()
 	for i := range 40 {

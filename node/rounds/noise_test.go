@@ -25,7 +25,7 @@ type crash struct {
 	phase protocol.Phase
 }
 
-// Attack 8 of docs/noise.md: a hospital is killed at any point of a private round, and starts again. Its
+// A hospital is killed at any point of a private round, and starts again. Its
 // noise is the same as before: every sum is that of the parts that follow from keys, rows and state.
 func TestARestartRepeatsTheNoise(t *testing.T) {
 	long.SkipIfShort(t)

@@ -13,7 +13,7 @@ import (
 	"consilium/protocol"
 )
 
-// TestNoiseIsEnoughWithoutSome simulates attack 10 of docs/noise.md. Liars add no noise, colluders subtract their own, and as
+// TestNoiseIsEnoughWithoutSome simulates the worst case for the noise. Liars add no noise, colluders subtract their own, and as
 // many hospitals are missing as the thresholds allow. The remaining noise hides as much as the study promises.
 func TestNoiseIsEnoughWithoutSome(t *testing.T) {
 	const rounds = 2000
