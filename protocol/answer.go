@@ -9,7 +9,14 @@ package protocol
 // one of the two deviates.
 //
 // A recipient cannot prove that a box was invalid without disclosing its private key, which decrypts the boxes of all dealers. A
-// complaint therefore convicts nobody, whereas an invalid answer is evidence against the dealer.
+// complaint therefore convicts nobody, whereas an invalid answer is evidence against the dealer. An invalid private message
+// convicts its sender at the recipient, but the deal stays in the set, because the others cannot see the proof.
+//
+// With f > 0, voting begins when all have attested, or after the deadlines for both deals and attestations. Nobody prevotes a fresh set
+// with an unanswered complaint, unless it came after voting began, and a leader waits half a view for answers.
+//
+// Before a dealer votes, and when it sees a decision, it broadcasts the boxes of those who have attested nothing, who can thus finish
+// after a restart without it. A returning hospital counts as missing until the dealers have its description.
 
 // answerPayload publishes the sender's part for the complainant, who is the subject of the slot. It carries the part's Merkle
 // proof, and its content as part 0.
