@@ -70,8 +70,8 @@ def untrained(problem: Problem, seed: int) -> Any:
     return scope["model"]
 
 
-def train_centrally(problem: Problem, seed: int, multiplier: float) -> Any:
-    """DP-SGD with Adam and the clipping norm 1. With a multiplier of 0 it neither clips nor adds noise."""
+def train_centrally(problem: Problem, seed: int, multiplier: float, clip: float = 1) -> Any:
+    """DP-SGD with Adam. With a multiplier of 0 it neither clips nor adds noise."""
     model, (inputs, labels), func = untrained(problem, seed), problem.train, getattr(torch, "func")
     adam = torch.optim.Adam(model.parameters(), problem.rate, eps=1e-6)
 
@@ -82,9 +82,9 @@ def train_centrally(problem: Problem, seed: int, multiplier: float) -> Any:
         batch = torch.rand(len(labels)) < BATCH / len(labels)
         weights = {name: value.detach() for name, value in model.named_parameters()}
         each = list(func.vmap(func.grad(loss), (None, 0, 0))(weights, inputs[batch], labels[batch]).values())
-        factors = 1 / torch.cat([g.flatten(1) for g in each], 1).norm(dim=1).clamp(1, None if multiplier else 1)
+        factors = clip / torch.cat([g.flatten(1) for g in each], 1).norm(dim=1).clamp(clip, None if multiplier else clip)
         for parameter, gradients in zip(model.parameters(), each):
-            parameter.grad = (torch.tensordot(factors, gradients, 1) + multiplier * torch.randn_like(parameter)) / BATCH
+            parameter.grad = (torch.tensordot(factors, gradients, 1) + clip * multiplier * torch.randn_like(parameter)) / BATCH
         adam.step()
     return model
 
@@ -147,7 +147,9 @@ def compare(problem: Problem, tables: list[str], python: str) -> None:
             model, multiplier = train_at_nodes(problem, seed, epsilon, smallest_set)
             print(f"seed {seed}, epsilon {epsilon}, smallest_set {smallest_set}:", score(problem, model), flush=True)
             if smallest_set == 5:
-                print(f"seed {seed}, epsilon {epsilon}, server:", score(problem, train_centrally(problem, seed, multiplier)), flush=True)
+                for clip in (1, 3):
+                    model = train_centrally(problem, seed, multiplier, clip)
+                    print(f"seed {seed}, epsilon {epsilon}, server, clip {clip}:", score(problem, model), flush=True)
 
 
 def main(kind: str, *source: str) -> None:

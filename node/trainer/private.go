@@ -177,7 +177,7 @@ func (p *Plan) privacyNotes() []string {
 		fmt.Sprintf("Noise protects each patient (epsilon = %v). The model, the joint metrics and the numbers of patients contain noise.",
 			m.Epsilon),
 		"Each patient's influence was clipped, which biases predicted risks. Those of a rare outcome can be far too low.",
-		"Calibrate the model on other patients before you read its output as a risk.",
+		"A larger clip lessens that. Calibrate the model on other patients before you read its output as a risk.",
 	}
 	for i, name := range m.measured {
 		if r := m.metrics.Ranges[i]; name != "accuracy" {
