@@ -381,6 +381,9 @@ func (s *Service) describe(p *proposal.Study, j *job.Job, why error, shown *Show
 	shown.Documents = s.documentsOf(p)
 	shown.Spec, shown.Used, shown.All, shown.Missing, shown.Reasons = p.Spec, j.Used, j.Rows, j.Missing, []string{}
 	shown.UsedPatients, shown.AllPatients = countRepeated(j)
+	if shown.State == proposal.Finished { // its snapshot may have been removed since
+		why = nil
+	}
 	for _, reason := range job.Reasons(why) {
 		shown.Reasons = append(shown.Reasons, reason.Error())
 	}
