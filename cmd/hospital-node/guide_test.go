@@ -47,6 +47,9 @@ func TestGuide(t *testing.T) {
 	typed := map[string]int{} // until the network is trained, by hospital
 	for _, block := range codeBlock.FindAllStringSubmatch(string(guide), -1) {
 		if block[1] == "toml" {
+			if !long.Run() { // model/analysis tests what the whole training reaches
+				block[2] = strings.Replace(block[2], "rounds = 80", "rounds = 16", 1)
+			}
 			require.NoError(t, os.WriteFile(r.path("readmission.toml"), []byte(block[2]), 0o600))
 			continue
 		}

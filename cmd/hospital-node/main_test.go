@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -11,6 +12,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"strconv"
 	"strings"
 	"syscall"
@@ -26,11 +28,16 @@ import (
 
 // The scripts in testdata/script read like a manual: what people type, and what they see.
 func TestMain(m *testing.M) {
+	// Most tests here wait for nodes, so more of them run at a time than there are processors. A flag still overrides this.
+	if err := flag.Set("test.parallel", strconv.Itoa(max(4, runtime.GOMAXPROCS(0)))); err != nil {
+		panic(err)
+	}
 	testscript.Main(m, map[string]func(){"hospital-node": main})
 }
 
 func TestScripts(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	testscript.Run(t, testscript.Params{
 		Dir:           filepath.Join("testdata", "script"),
@@ -81,8 +88,8 @@ func exits(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// patient is how often awaits and until look, 20 times a second. It only ends tests that hang.
-const patient = 6000
+// patient is how often awaits and until look. It only ends tests that hang.
+const patient = 3000
 
 // awaits FILE waits until a command in the background has written a file.
 func awaits(ts *testscript.TestScript, neg bool, args []string) {
@@ -106,12 +113,12 @@ func until(ts *testscript.TestScript, neg bool, args []string) {
 	pattern, err := regexp.Compile(args[0])
 	ts.Check(err)
 	var out string
-	for range patient {
+	for try := range patient {
 		err = ts.Exec(args[1], args[2:]...)
 		if out = ts.ReadFile("stdout"); err == nil && pattern.MatchString(out) {
 			return
 		}
-		time.Sleep(50 * time.Millisecond)
+		time.Sleep(time.Duration(min(try+1, 4)) * 50 * time.Millisecond) // each look costs a process
 	}
 	ts.Fatalf("%s does not come; the last output, with %v, is\n%s%s", args[0], err, out, ts.ReadFile("stderr"))
 }

@@ -278,7 +278,8 @@ func (program) read(ctx context.Context, j *Job, file string) error {
 	if _, err := j.startModel(); err != nil {
 		runs = errors.Join(runs, err)
 	}
-	if _, err := j.Study.ExternalPlan(j.Roster.Thresholds()); err != nil { // the noise depends on the federation
+	if j.Study.Privacy != nil { // the noise depends on the federation
+		_, err := j.Study.ExternalPlan(j.Roster.Thresholds())
 		runs = errors.Join(runs, err)
 	}
 	if j.Study.Variables() == nil {

@@ -60,7 +60,7 @@ model.json
 		left: `
 began 80 of 80, 2
 round 0: 31 counts and sums that the questions need, of 4
-round 1: 13 counts and sums that the questions need, of 4
+round 1: 14 counts and sums that the questions need, of 4
 round 2: 13 counts and sums that the questions need, of 4
 round 3: 8 counts and sums that the questions need, of 4
 ended
@@ -78,9 +78,9 @@ results.json
 began 80 of 80, 3
 round 0: 1 number of examples, of 4
 round 1: 15 a step of the model, of 4
-round 2: 10 how good the model is, of 4
+round 2: 13 how good the model is, of 4
 round 3: 9 how good the model is, of 4
-round 4: 10 how good the model is, of 4
+round 4: 13 how good the model is, of 4
 ended
 curve.csv
 here.csv
@@ -119,7 +119,7 @@ predictions.json
 began 80 of 80, 2
 round 0: 9 how many patients each group has, in shares that are not opened, of 4
 round 1: 1 counts and sums that the questions need, of 4
-round 2: 7 counts and sums that the questions need, of 4
+round 2: 8 counts and sums that the questions need, of 4
 round 3: 2 counts and sums that the questions need, of 4
 round 4: 7 derivatives, in shares of which only the coefficients are opened, of 4
 round 5: 10 derivatives, in shares of which only the coefficients are opened, of 4
