@@ -20,8 +20,12 @@ import (
 func TestNodesAnswerAsR(t *testing.T) {
 	long.SkipIfShort(t)
 
-	takes := long.Some(t, 11) // other schemes add up the same parts
+	takes := long.Some(t, 7) // other schemes add up the same parts
+	asked := long.Some(t, 5) // model/analysis compares every case with R, without nodes
 	for _, c := range cases.All(t, "") {
+		if !asked() {
+			continue
+		}
 		t.Run(c.Name, func(t *testing.T) {
 			committee := cohortOf(t, c.Data)
 			for _, scheme := range []string{protocol.SchemeShamir, protocol.SchemeMasked, protocol.SchemePaillier} {

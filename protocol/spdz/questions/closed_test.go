@@ -73,7 +73,7 @@ func TestAnswerAlone(t *testing.T) {
 			})
 		}
 		near(t, name, got.Terms, want)
-		if result.Steps > 0 || result.Sums != 3 {
+		if result.Steps > 0 || result.Sums != 4 {
 			t.Errorf("%s: %+v", name, result)
 		}
 	}

@@ -112,7 +112,7 @@ func TestOpenedOfAnAnswer(t *testing.T) {
 		}
 	}
 	const columns = 13
-	want := "n0n0n0" + // hospitals with enough patients, patients, hospitals with any
+	want := "n0n0n0n0" + // hospitals with enough patients, rows, hospitals with any, patients
 		strings.Repeat("r", 9) + strings.Repeat("0", 51) + // the largest hospital has more rows than each of nine sizes
 		"rr" + // a coin for the proof that rows are small
 		"0" + // they are
@@ -124,12 +124,12 @@ func TestOpenedOfAnAnswer(t *testing.T) {
 	}
 	known := results[0].Known
 	estimates, variances := known["0/model/estimates"], known["0/model/variances"]
-	if len(numbers) != 3+len(estimates)+len(variances) || numbers[0] != 4 || numbers[1] != 740 || numbers[2] != 4 {
+	if len(numbers) != 4+len(estimates)+len(variances) || !slices.Equal(numbers[:4], []float64{4, 740, 4, 740}) {
 		t.Fatalf("%v", numbers)
 	}
 	for i, v := range slices.Concat(estimates, variances) {
-		if ratio := numbers[3+i] / v; math.Abs(ratio-math.Ldexp(1, math.Ilogb(ratio*1.01))) > 1e-9*ratio {
-			t.Errorf("number %d is %v, and no coefficient or error", i, numbers[3+i])
+		if ratio := numbers[4+i] / v; math.Abs(ratio-math.Ldexp(1, math.Ilogb(ratio*1.01))) > 1e-9*ratio {
+			t.Errorf("number %d is %v, and no coefficient or error", i, numbers[4+i])
 		}
 	}
 }

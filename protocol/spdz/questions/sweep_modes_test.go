@@ -55,7 +55,12 @@ func (m mode) read(text string, d *table.Dictionary) (analysis.Together, error) 
 	}
 
 	q, err := analysis.Ask(text, c)
-	if err == nil && m.stated == "noise" {
+	if err == nil && m.stated == "noise" && (analysis.Together{q}).Weights() > 0 { // DP-SGD
+		c.Private = true
+		if q, err = analysis.Ask(text, c); err == nil {
+			_, err = analysis.Together{q}.WithSampling(privacy.Settings{Epsilon: 8, Delta: 1e-5, Noises: 3}, 4)
+		}
+	} else if err == nil && m.stated == "noise" {
 		_, err = analysis.Together{q}.WithNoise(sweptNoise)
 	}
 

@@ -114,7 +114,8 @@ func TestSweep(t *testing.T) {
 // cellsOf returns those of the modes that take a question.
 func cellsOf(text string, ward cohort) (cells []cell) {
 	for _, m := range sweptModes {
-		if _, err := m.read(text, ward.dictionary); err != nil {
+		asked, err := m.read(text, ward.dictionary)
+		if err != nil || asked.TrainsPrivately() { // model/analysis tests private networks, which have no exact counterpart
 			continue
 		}
 		for _, a := range awkwardTables {
@@ -127,20 +128,20 @@ func cellsOf(text string, ward cohort) (cells []cell) {
 
 // share is the probability with which a cell is run. A fit on shares costs ten times as much as one by sums.
 func (c cell) share() float64 {
-	share := 0.04
+	share := 0.015
 	switch ordinary := c.table.name == "ordinary"; {
 	case long.Run():
 		return 1
 	case ordinary && !c.mode.context.Exact && !c.mode.context.Coefficients:
-		share = 1
+		share = 0.4
 	case ordinary && c.mode.members == 0:
-		share = 0.3
+		share = 0.1
 	case c.mode.context.Coefficients || c.mode.context.Exact:
-		share = 0.015
+		share = 0.005
 	}
 
 	if testing.Short() {
-		return share / 25
+		return share / 10
 	}
 	return share
 }
