@@ -13,7 +13,7 @@ func (b *Bundle) ReadStart(path string) ([]byte, error) { return b.readStart(pat
 
 // ReadStart is that of the bundle. For a validation it also refuses a model that was trained with another coding of the variables,
 // to which a training would adapt.
-func (p *Plan) ReadStart(path string) ([]byte, error) { return p.readStart(path, p.Validate) }
+func (p Plan) ReadStart(path string) ([]byte, error) { return p.readStart(path, p.Validate) }
 
 func (b *Bundle) readStart(path string, sameCoding bool) ([]byte, error) {
 	file, err := os.ReadFile(path)
