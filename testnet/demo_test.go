@@ -190,6 +190,7 @@ func TestOtherFaults(t *testing.T) {
 // With one more dropout the exit code is 6, and the error names the missing hospitals.
 func TestQuorumLost(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	_, err := run(t, DemoOptions{Seed: 1, Rounds: 3, Faults: []string{"kill:north@2:open", "kill:south@2:deal"}})
 	var quorum *QuorumError

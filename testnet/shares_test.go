@@ -65,6 +65,7 @@ func TestSharesWithDropouts(t *testing.T) {
 // nothing.
 func TestSharesPauseWhenTooFewAreLeft(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	r, err := run(t, DemoOptions{Scheme: "spdz", Hospitals: 3, Rounds: 7, Faults: []string{"kill:east@2:open"}})
 	quorum := (*QuorumError)(nil)

@@ -202,6 +202,7 @@ func member(t *testing.T, h *hospital) *running {
 // leaves.
 func TestHospitalsJoinAndLeave(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	all := begin(t, "bern", "aachen", "chur", "dresden")
 	for _, h := range all {

@@ -42,6 +42,7 @@ func (h *hospital) awaitKeyLine(want string) {
 // everywhere and changes nothing. The next one succeeds, also with a member that runs the ceremony in place of its node.
 func TestRunningNodesMakeAKey(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	all := begin(t, "bern", "aachen", "chur")
 	bern, aachen, chur := all[0], all[1], all[2]

@@ -144,6 +144,7 @@ func TestFalseUpdateEndsTheStudy(t *testing.T) {
 // as they did.
 func TestLateHospitalLearnsOfTheEnd(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	f := newFederation(t, 4, study.Study{Rounds: 4, Trainer: "fedsgd", Scheme: protocol.SchemeShamir})
 	over := make(chan struct{})

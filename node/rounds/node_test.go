@@ -43,6 +43,7 @@ func TestHospitalsTrain(t *testing.T) {
 // for, and goes on from there.
 func TestLateHospitalFollows(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	f := newFederation(t, 4, study.Study{Rounds: 6})
 	reached, there := make(chan struct{}), make(chan struct{})

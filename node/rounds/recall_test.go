@@ -22,6 +22,7 @@ import (
 // round goes on without anybody.
 func TestARestoredHomeContradictsNobody(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	for _, phase := range []protocol.Phase{protocol.Deal, protocol.Attest, protocol.Open} {
 		t.Run(phase.String(), func(t *testing.T) { restoreWithin(t, 1, phase) })

@@ -52,6 +52,7 @@ func TestCrashInEveryPhase(t *testing.T) {
 // ever missing for good, and the round goes on with the same set.
 func TestEverybodyCrashesInTheOpening(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	f := newFederation(t, 3, study.Study{Rounds: 1})
 	f.runAll(func(ctx context.Context, i int) ([]byte, error) {
@@ -283,6 +284,7 @@ func successor(t *testing.T, f *federation, dropouts int) *roster.Roster {
 // A home was copied, and both copies run: they hear it, and stop. The others go on.
 func TestCopiedHomeIsTold(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	f := newFederation(t, 4, study.Study{Rounds: 8})
 	copied := t.TempDir()
