@@ -1,6 +1,7 @@
 package job
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -86,10 +87,7 @@ func (p *Follower) showRound(s Progress) {
 	r, left := s.Finished, ""
 	if done := r.Round + 1; done <= s.Last {
 		each := time.Since(p.begun) / time.Duration(done)
-		left = fmt.Sprintf("%.1f s left", (each * time.Duration(s.Last+1-done)).Seconds())
-		if s.Early {
-			left = "at most " + left
-		}
+		left = ", " + words.TimeLeft(each*time.Duration(s.Last+1-done), s.Early)
 	}
 	all := protocol.AllOf(p.Hospital.Parties()).Parties()
 	text := "sum of " + words.Listed(p.Hospital.Roster.Names(r.Included), p.Hospital.Roster.Names(all))
@@ -101,12 +99,23 @@ func (p *Follower) showRound(s Progress) {
 	case brief && trainer.SumsMetrics(r.Step):
 		return
 	}
-	if p.Brief && s.Last > many && r.Step == model.StepTrain && text == p.told && (r.Round+1)%everyRound != 0 {
+	if p.Brief && s.Last > many && r.Step == model.StepTrain && text == p.told && r.Trains%everyRound != 0 {
 		return
 	}
 	p.told = text
-	of := fmt.Sprintf("/%d", s.Last)
-	p.Say("round %*d%s  %-11s  %s  %.0f ms  %s", len(of)-1, r.Round, of, r.Step, text, 1000*r.Seconds, left)
+	p.Say("%-15s %5.0f ms  %s%s", label(s), 1000*r.Seconds, text, left)
+}
+
+// label names a finished round. Only training rounds are numbered; those of a task have the protocol's numbers.
+func label(s Progress) string {
+	number := cmp.Or(s.Finished.Trains, int(s.Finished.Round))
+	switch {
+	case s.Finished.Step != model.StepTrain:
+		return s.Finished.Step
+	case s.trainingRounds == 0:
+		return fmt.Sprintf("round %d", number)
+	}
+	return fmt.Sprintf("round %d/%d", number, max(number, s.trainingRounds))
 }
 
 // errTooLong ends a study on shares that has reached the Timeout.

@@ -313,3 +313,16 @@ func (program) write(p Place, folder string, s *study.Study, state []byte) error
 func (p Place) trainingSource(s *study.Study) training.Source {
 	return training.Source{Home: p.Home, Roster: p.Roster, Self: p.Self, Study: s}
 }
+
+// trainingRounds returns the planned number of training rounds of a task or a program, and 0 for questions.
+func (j *Job) trainingRounds() int {
+	if t, is := j.Work.(rounds.Training); is {
+		return t.Program.Plan().Rounds
+	}
+	if j.Study.Kind() == study.Program {
+		if plan, err := j.Study.ExternalPlan(j.Roster.Thresholds()); err == nil {
+			return plan.Rounds
+		}
+	}
+	return 0
+}

@@ -46,6 +46,8 @@ type Progress struct {
 	Sent            int64 // bytes, on shares
 
 	Attendance *report.Attendance // once the study is complete, if a hospital was missing from a round
+
+	trainingRounds int // that are planned, without those that count or evaluate; 0: unknown
 }
 
 // Outcome holds the results of a job.

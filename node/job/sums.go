@@ -37,6 +37,7 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 	}
 	o := &Outcome{}
 	last, early := r.kind.last(r.Job)
+	planned := r.trainingRounds()
 	var ended *node.AbortedError
 	var tracker *training.Tracker // of a training that a person runs by hand
 	cfg.Progress = func(p rounds.Progress) {
@@ -48,7 +49,7 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 		if err := attendance.Save(r.Home, r.Study, missing); err != nil {
 			r.hospital.Logger.Error("save who was missing from which rounds", "error", err)
 		}
-		r.tell(Progress{Progress: p, Last: last, Early: early, Attendance: missing})
+		r.tell(Progress{Progress: p, Last: last, Early: early, Attendance: missing, trainingRounds: planned})
 		if p.Ended != nil || p.Complete {
 			o.Finished, ended = p.Complete, p.Ended
 			r.stopTracking(tracker, p.Complete, p.Ended)

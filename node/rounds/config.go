@@ -78,4 +78,5 @@ type RoundReport struct {
 	Started  time.Time        `json:"started"`
 	Seconds  float64          `json:"seconds"`
 	Unopened string           `json:"unopened,omitempty"` // why the round has no sum, or empty
+	Trains   int              `json:"-"`                  // as in Step
 }

@@ -42,6 +42,7 @@ func (n *Node) conclude(o protocol.Outcome) error {
 		Started:  n.started.UTC(),
 		Seconds:  time.Since(n.started).Seconds(),
 		Unopened: o.Unopened,
+		Trains:   n.step.Trains,
 	}
 	if err := n.appendHistory(report); err != nil {
 		return err
