@@ -98,7 +98,7 @@ func TestOnlyANetworkGoesOnWithoutAHospital(t *testing.T) {
 					t.Errorf("rounds without hospital 4: %v", without)
 				}
 				answers := f.answered(states[0])
-				if len(answers) != 2 || answers[0].Terms == nil || answers[1].Network == nil || !(answers[1].Glance["auc"] > 0.6) {
+				if len(answers) != 2 || answers[0].Terms == nil || answers[1].Network == nil || !(answers[1].Glance["accuracy"] > 0.7) {
 					t.Errorf("%+v", answers)
 				}
 			})

@@ -113,7 +113,7 @@ func TestLife(t *testing.T) {
 	dresden := f.enter(anna, "dresden", "Anna Weber")
 	look(t, anna, "now", dresden+"/")
 	do(t, anna, "reads", tabTo("Read and decide"), chromedp.KeyEvent(kb.Enter), says("does Dresden take part?"),
-		says("All 390 patients. Length of stay is missing for 1."), says("+49 241 555 0100"), says("may reconstruct the data"))
+		says("All 390 patients. Length of stay is missing for 1."), says("+49 241 555 0100"))
 	f.until("Documents +Ethics vote, 212 kB\n", "study", "show", "readmission", "--home", f.home("dresden"))
 	look(t, anna, "decide", "")
 	do(t, anna, "wants to reject", tabTo("Reject …"), chromedp.KeyEvent(kb.Enter), says("Reject this study for all four hospitals?"))
@@ -152,7 +152,8 @@ func (f *federation) cutOff(propose func(string) (string, error), anna context.C
 		f.until("network +asked", "study", "list", "--home", f.home(name))
 		f.until(".", "study", "approve", "network", "--home", f.home(name))
 	}
-	do(f.t, anna, "sees it run", chromedp.Navigate(dresden+"/"), says("is running."), click("h2 a"), says("Who takes part"))
+	do(f.t, anna, "sees it run", chromedp.Navigate(dresden+"/"), says("is running."), click("h2 a"), says("Who takes part"),
+		says("may reconstruct the data"))
 	f.until("(Step|Round) [1-9][0-9]", "study", "list", "--home", f.home("dresden"))
 	f.must("testnet", "strike", "disconnect:chur", "--dir", f.dir)
 	do(f.t, anna, "sees who is away", says("Chur is not connected. The others go on."), says("Dresden's own test examples"))
