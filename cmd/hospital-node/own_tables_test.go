@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -43,6 +44,9 @@ func (in *institution) answer(program string, c cases.Case, more string) {
 	in.t.Helper()
 	study := fmt.Sprintf("name = %q\n%sdictionary = \"dictionary.toml\"\ntick = \"20ms\"\n[analysis]\n", c.Name, more)
 	for i, question := range c.Ask {
+		if times := timesOfCurve(c); i == 0 && times != "" { // results.json has a study's curve only at the times that were asked for
+			question = fmt.Sprintf("summary(%s, times = c(%s))", question, times)
+		}
 		study += fmt.Sprintf("%d = %q\n", i+1, question)
 	}
 	require.NoError(in.t, os.WriteFile(in.path("study.toml"), []byte(study), 0o644))
@@ -65,6 +69,18 @@ func (in *institution) answer(program string, c cases.Case, more string) {
 		require.NoError(in.t, json.Unmarshal(text, &results))
 		c.Check(in.t, results.Answers, true)
 	}
+}
+
+// timesOfCurve lists the times at which a case has R's survival curve.
+func timesOfCurve(c cases.Case) string {
+	points, _ := c.Expected["curve"].([]any)
+	var times []string
+	for _, p := range points {
+		if time := fmt.Sprint(p.(map[string]any)["time"]); !slices.Contains(times, time) {
+			times = append(times, time)
+		}
+	}
+	return strings.Join(times, ", ")
 }
 
 const firstUser = 61001
