@@ -154,7 +154,7 @@ func (a *attempt) describe() (line string, searching bool) {
 		stage, searching = fmt.Sprintf("%d candidates so far; one in %.0f is a modulus on average", p.Products, p.ExpectedProducts), true
 		if tried := p.Products - a.stageStartCount; tried > 0 {
 			left := keyrequest.TimeLeft(tried, a.reported.Sub(a.since), p.ExpectedProducts)
-			stage = fmt.Sprintf("%d candidates so far; %s", p.Products, left)
+			stage = fmt.Sprintf("%s (%d candidates so far)", left, p.Products)
 		}
 	case keygen.StageShare:
 		stage = "a modulus is found; sharing the key"

@@ -11,7 +11,7 @@ import (
 // time already spent. The text says so, and gives the mean and the 95th percentile.
 func TimeLeft(tried int, elapsed time.Duration, expected float64) string {
 	mean := elapsed.Seconds() / float64(tried) * expected
-	return fmt.Sprintf("the search is random: at this pace %s more on average, rarely over %s", roughly(mean), roughly(mean*math.Log(20)))
+	return fmt.Sprintf("about %s left, rarely over %s", roughly(mean), roughly(mean*math.Log(20)))
 }
 
 func roughly(seconds float64) string {

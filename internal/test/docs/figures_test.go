@@ -23,8 +23,6 @@ var drawings = []struct {
 	hospitals int
 	values    int // 0 for what varies
 }{
-	{"work-values", "work", "What a hospital computes in a round, 10 hospitals", "processor seconds", "cpu-s", 10, 0},
-	{"work-hospitals", "work", "What a hospital computes in a round, 100,000 values", "processor seconds", "cpu-s", 0, 100_000},
 	{"sent-values", "work", "What a hospital sends in a round, 10 hospitals", "megabytes", "MB-sent", 10, 0},
 	{"sent-hospitals", "work", "What a hospital sends in a round, 100,000 values", "megabytes", "MB-sent", 0, 100_000},
 	{"rounds-values", "rounds", "A round over 100 Mbit/s and 20 ms one way, 10 hospitals", "seconds", "virtual-s", 10, 0},
