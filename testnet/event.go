@@ -28,6 +28,7 @@ type Event struct {
 	loss    *float64
 	hasLoss bool // of its training rounds
 
+	shownStep      string   // if set, people see it in place of Step
 	hospitals      []string // all of them
 	trainingRounds int      // that are planned; 0 if that is unknown
 }

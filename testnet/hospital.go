@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"consilium/model"
 	"consilium/node"
 	"consilium/node/job"
 	"consilium/node/rounds"
@@ -257,6 +258,15 @@ func (n *network) firstToFinish(number uint64, r *roundView, report *rounds.Roun
 	if report.Unopened == "" {
 		loss = n.scenario.curve.Apply(report.Step, report.Sum, n.names(report.Included))
 	}
+
+	// The steps of nnet are named by whether they tolerate a dropout, which its first training round does not and its tests do.
+	shownStep := ""
+	if asks := n.scenario.workload.traits().asks; asks && report.Trains > 0 {
+		shownStep = model.StepTrain
+	} else if asks && report.Step == model.StepTrain {
+		shownStep = model.StepEvaluate
+	}
+
 	n.emit(Event{
 		Round:    number,
 		Step:     report.Step,
@@ -266,6 +276,8 @@ func (n *network) firstToFinish(number uint64, r *roundView, report *rounds.Roun
 		Detail:   report.Unopened,
 		Seconds:  r.seconds,
 		Bytes:    r.traffic.GossipBytes + r.traffic.StreamBytes - before.GossipBytes - before.StreamBytes,
+
+		shownStep: shownStep,
 	})
 }
 

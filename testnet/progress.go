@@ -1,6 +1,7 @@
 package testnet
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -100,6 +101,7 @@ func (p *Progress) stepOnShares(e Event) {
 
 // round prints a finished round, or holds it back if it is like the one before.
 func (p *Progress) round(e Event) {
+	e.Step = cmp.Or(e.shownStep, e.Step)
 	trains, aborted := e.Step == model.StepTrain, e.Detail != ""
 	if trains && !aborted {
 		if p.trained++; p.trained == 1 {

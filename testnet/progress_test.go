@@ -2,13 +2,17 @@ package testnet
 
 import (
 	"fmt"
+	"log/slog"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/model"
+	"consilium/model/analysis"
 )
 
 // playTraining tells the events of thirty training rounds between a standardisation and an evaluation. d misses rounds 4 to 6.
@@ -69,5 +73,24 @@ func TestProgressOnATerminalKeepsOneLine(t *testing.T) {
 	}
 	if updates[5] != "round  5/30     0 ms  0 bytes  sum without d, 25 s left" || updates[len(updates)-1] != "" {
 		t.Errorf("updates %q", updates)
+	}
+}
+
+// The sums with which nnet tests its network are not numbered as rounds of its training.
+func TestProgressCountsTheRoundsOfANetwork(t *testing.T) {
+	long.SkipIfShort(t)
+
+	ward := cohortOf(t, "ward")
+	q, err := analysis.Ask("nnet(died ~ age + sex, rounds = 3)", analysis.Context{Dictionary: ward.Dictionary, Exact: true})
+	require.NoError(t, err)
+
+	var lines strings.Builder
+	p := &Progress{Tell: func(format string, args ...any) { fmt.Fprintf(&lines, format+"\n", args...) }}
+	_, err = Ask(t.Context(), AskOptions{Cohort: ward, Questions: analysis.Together{q}},
+		Options{Logger: slog.New(slog.DiscardHandler), Tell: p.Event})
+	require.NoError(t, err)
+
+	if !regexp.MustCompile(`(?m)^round 1/3 (.|\n)*^round 3/3 .*\n(evaluate .*\n)+\z`).MatchString(lines.String()) {
+		t.Error(&lines)
 	}
 }

@@ -51,6 +51,7 @@ type workload interface {
 // traits are the ways in which a workload departs from plain rounds of secure aggregation.
 type traits struct {
 	trainingRounds int           // that are planned, without those that count or evaluate
+	asks           bool          // the study has questions
 	mayEndEarly    bool          // before lastRound
 	waitsForAll    bool          // no round passes while a hospital is away
 	solvesOnShares bool          // the nodes solve regressions on secret shares, without rounds

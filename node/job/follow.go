@@ -110,8 +110,10 @@ func (p *Follower) showRound(s Progress) {
 func label(s Progress) string {
 	number := cmp.Or(s.Finished.Trains, int(s.Finished.Round))
 	switch {
-	case s.Finished.Step != model.StepTrain:
+	case s.Finished.Step != model.StepTrain && s.Finished.Trains == 0:
 		return s.Finished.Step
+	case s.trainingRounds == 0 && s.Finished.Trains == 0: // a round of nnet after its training
+		return model.StepEvaluate
 	case s.trainingRounds == 0:
 		return fmt.Sprintf("round %d", number)
 	}
