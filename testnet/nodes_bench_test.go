@@ -1,23 +1,16 @@
 package testnet
 
 import (
-	"bytes"
-	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
-	"strings"
 	"sync"
 	"testing"
 	"time"
 
-	"consilium/internal/app/ports"
 	"consilium/internal/test/require"
-	"consilium/node"
 	"consilium/node/trainer/trainertest"
-	"consilium/protocol"
 )
 
 // BenchmarkNodeProcesses measures what a round of training costs a whole node: processor time, peak memory and bytes
@@ -92,70 +85,19 @@ func (c nodeCost) measure(b *testing.B, build string, bits int) {
 
 // prepare writes the homes, the roster, the program and the study.
 func (c nodeCost) prepare(b *testing.B, dir, build string, bits, rounds int) []Member {
-	free, err := ports.Free(c.hospitals)
-	require.NoError(b, err)
-	program := trainertest.Command()
-	var settings []node.Settings
-	for i, port := range free {
-		format := map[string]string{"tcp": "/ip4/127.0.0.1/tcp/%d", "quic": "/ip4/127.0.0.1/udp/%d/quic-v1"}[c.transport]
-		addresses := []string{fmt.Sprintf(format, port)}
-		settings = append(settings, node.Settings{Name: fmt.Sprint("h", i), Listen: addresses, Addresses: addresses, Program: program[0]})
-	}
-	members, err := MakeHomes(dir, settings)
-	require.NoError(b, err)
-
-	t := protocol.Thresholds{Parties: c.hospitals, Dropouts: protocol.MostDropouts(c.hospitals, 0)}
-	roster, err := SignedRoster("bench", members, t, nil)
-	require.NoError(b, err)
-	text, err := roster.Encode()
-	require.NoError(b, err)
-	require.NoError(b, os.WriteFile(filepath.Join(dir, "roster.toml"), text, 0o600))
-
-	key := map[int]string{8: "bits = 8"}[bits]
-	study := fmt.Sprintf("name = \"bench\"\nrounds = %d\nscheme = \"masked\"\n"+
-		"[deadlines]\ncommit = 3000\ndeal = 3000\nattest = 3000\nview = 500\n"+
+	study := fmt.Sprintf("name = \"bench\"\nrounds = %d\nscheme = \"masked\"\n%s"+
 		"[program]\nfile = \"program.toml\"\noptimiser = %q\n%s\n[program.settings]\nValues = %d\nWithoutMetrics = true\n",
-		rounds, c.optimiser, key, c.values)
+		rounds, patientDeadlines, c.optimiser, map[int]string{8: "bits = 8"}[bits], c.values)
 	require.NoError(b, os.WriteFile(filepath.Join(dir, "study.toml"), []byte(study), 0o600))
 
-	arguments := []string{"program", "check", "--setting", fmt.Sprint("Values=", c.values), "--setting", "WithoutMetrics=true", "--"}
-	check := exec.Command(build, append(arguments, program...)...)
-	check.Dir = dir
-	if out, err := check.CombinedOutput(); err != nil {
-		b.Fatalf("program check: %v\n%s", err, out)
-	}
-	return members
-}
-
-// usage is what a process has used so far.
-type usage struct {
-	processor     time.Duration
-	peak, written int // bytes resident, and sent to the disk
+	program := trainertest.Command()
+	settings := []string{"--setting", fmt.Sprint("Values=", c.values), "--setting", "WithoutMetrics=true", "--"}
+	checkProgram(b, dir, build, append(settings, program...)...)
+	return benchmarkFederation(b, dir, c.hospitals, c.transport, program[0])
 }
 
 // usageAfter waits until a node has finished some rounds. It returns zeros if its process has ended.
 func usageAfter(pid int, home string, rounds int) usage {
-	const tick = 10 * time.Millisecond // USER_HZ
-	for poll := time.Tick(tick); ; <-poll {
-		status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
-		_, peak, runs := strings.Cut(string(status), "VmHWM:")
-		if !runs {
-			return usage{}
-		}
-		files, _ := filepath.Glob(filepath.Join(home, "studies", "*", "history.jsonl"))
-		if history, _ := os.ReadFile(cmp.Or(files...)); bytes.Count(history, []byte("\n")) < rounds {
-			continue
-		}
-
-		stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-		fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
-		user, _ := strconv.Atoi(fields[11])
-		system, _ := strconv.Atoi(fields[12])
-		kilobytes, _ := strconv.Atoi(strings.Fields(peak)[0])
-		counters, _ := os.ReadFile(fmt.Sprintf("/proc/%d/io", pid))
-		_, rest, _ := strings.Cut(string(counters), "\nwrite_bytes: ")
-		number, _, _ := strings.Cut(rest, "\n")
-		written, _ := strconv.Atoi(number)
-		return usage{time.Duration(user+system) * tick, 1024 * kilobytes, written}
-	}
+	awaitLines(pid, filepath.Join(home, "studies", "*", "history.jsonl"), "\n", rounds)
+	return usageOf(pid)
 }

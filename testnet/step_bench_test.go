@@ -1,0 +1,219 @@
+package testnet
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"image"
+	"image/png"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"sync"
+	"testing"
+
+	"consilium/internal/app/ports"
+	"consilium/internal/test/require"
+	"consilium/node"
+	"consilium/protocol"
+)
+
+// BenchmarkFitStep measures a whole step of consilium.fit for each hospital, evaluations and checkpoints included, beside a step of
+// PyTorch's DistributedDataParallel. Every node and every program is a process, and they talk over the loopback interface, whose
+// counter gives the bytes sent. So it needs Linux and an otherwise idle machine.
+//
+// HOSPITAL_NODE lists the builds of hospital-node to compare, separated by colons. CONSILIUM_PYTHON names a Python with torch and PIL.
+func BenchmarkFitStep(b *testing.B) {
+	builds := filepath.SplitList(os.Getenv("HOSPITAL_NODE"))
+	if len(builds) == 0 {
+		b.Skip("HOSPITAL_NODE names no build")
+	}
+
+	// Sixteen steps of ResNet-18 are whole cycles of the log of sums, with 8 bits and with 32.
+	cnn := fitCase{program: "../examples/programs/fashion/train.py", hospitals: 5, side: 14, batch: 256, steps: 150}
+	resnet := fitCase{program: "testdata/step/resnet18.py", hospitals: 4, side: 32, batch: 64, steps: 16}
+	for _, c := range []struct {
+		name string
+		fitCase
+		keys string
+	}{{"cnn/bits=32", cnn, ""}, {"resnet18/bits=32", resnet, ""}, {"resnet18/bits=8", resnet, "bits = 8"}} {
+		for _, build := range builds {
+			b.Run(c.name+"/"+filepath.Base(build), func(b *testing.B) { c.measureNodes(b, build, c.keys) })
+		}
+	}
+	b.Run("resnet18/ddp", resnet.measureDDP)
+}
+
+// fitCase is a training on 3,000 random pictures.
+type fitCase struct {
+	program         string
+	hospitals, side int
+	batch, steps    int
+}
+
+const (
+	warmUpSteps = 3   // start the programs, and evaluate the untrained model
+	lineSpeed   = 1e8 // bit/s
+)
+
+func benchmarkPython() string { return cmp.Or(os.Getenv("CONSILIUM_PYTHON"), "python3") }
+
+// startIn starts a process with one thread for PyTorch, and kills it at the end of the benchmark.
+func startIn(b *testing.B, dir string, cmd *exec.Cmd) int {
+	cmd.Dir, cmd.Stderr = dir, os.Stderr
+	cmd.Env = append(os.Environ(), "OMP_NUM_THREADS=1", "OPENBLAS_NUM_THREADS=1", "PYTHONDONTWRITEBYTECODE=1", "GLOO_SOCKET_IFNAME=lo")
+	require.NoError(b, cmd.Start())
+	b.Cleanup(func() { _, _ = cmd.Process.Kill(), cmd.Wait() })
+	return cmd.Process.Pid
+}
+
+func (c fitCase) measureNodes(b *testing.B, build, keys string) {
+	dir := b.TempDir()
+	members := c.prepare(b, dir, build, keys)
+
+	var watched []stepper
+	for i, m := range members {
+		pid := startIn(b, dir, exec.Command(build, "run", "--quiet", "--serve", "--home", m.Home, "--roster", "roster.toml",
+			"--study", "study.toml", "--data", fmt.Sprint("pictures", i)))
+		watched = append(watched, stepper{node: pid, log: filepath.Join(m.Home, "studies", "*", "history.jsonl"), mark: `"train"`})
+	}
+	c.report(b, watched)
+}
+
+func (c fitCase) measureDDP(b *testing.B) {
+	dir := b.TempDir()
+
+	var watched []stepper
+	for rank := range c.hospitals {
+		log, err := os.Create(filepath.Join(dir, fmt.Sprint("steps", rank)))
+		require.NoError(b, err)
+		defer log.Close()
+
+		cmd := exec.Command(benchmarkPython(), "ddp.py", filepath.Join(dir, "rendezvous"))
+		for _, argument := range []int{rank, c.hospitals, c.batch, c.side, c.rounds()} {
+			cmd.Args = append(cmd.Args, fmt.Sprint(argument))
+		}
+		cmd.Stdout = log
+		watched = append(watched, stepper{python: startIn(b, filepath.Dir(c.program), cmd), log: log.Name(), mark: "step"})
+	}
+	c.report(b, watched)
+}
+
+// rounds leaves some steps after the measured ones, so that no process has ended when its usage is read.
+func (c fitCase) rounds() int { return warmUpSteps + c.steps + 4 }
+
+// stepper is a hospital's processes, and the file that gets a mark after each of its steps.
+type stepper struct {
+	node, python int // a node's Python is its child
+	log, mark    string
+}
+
+// snapshot is what a hospital has used after some steps.
+type snapshot struct {
+	node, python usage
+	loopback     int
+}
+
+func (s stepper) after(steps int) (_ snapshot, reached bool) {
+	reached = awaitLines(cmp.Or(s.node, s.python), s.log, s.mark, steps)
+	return snapshot{usageOf(s.node), usageOf(cmp.Or(s.python, childOf(s.node))), loopbackBytes()}, reached
+}
+
+// report gives means over the hospitals and the steps, and the largest peaks of memory.
+func (c fitCase) report(b *testing.B, hospitals []stepper) {
+	var all sync.WaitGroup
+	before, after := make([]snapshot, len(hospitals)), make([]snapshot, len(hospitals))
+	for i, s := range hospitals {
+		all.Go(func() {
+			var reached bool
+			before[i], _ = s.after(warmUpSteps)
+			if after[i], reached = s.after(warmUpSteps + c.steps); !reached {
+				b.Errorf("hospital %d has ended early", i+1)
+			}
+		})
+	}
+	all.Wait()
+
+	metrics := map[string]float64{"ns/op": 0}
+	for i, from := range before {
+		to, share := after[i], 1/float64(c.steps*len(hospitals))
+		sent := float64(to.loopback-from.loopback) / float64(len(hospitals)) * share
+		metrics["MB-sent"] += sent / 1e6
+		metrics["s-to-transmit"] += 8 * sent / lineSpeed
+		metrics["node-ms"] += (to.node.processor - from.node.processor).Seconds() * 1000 * share
+		metrics["python-ms"] += (to.python.processor - from.python.processor).Seconds() * 1000 * share
+		metrics["MB-written"] += float64(to.node.written-from.node.written) / 1e6 * share
+		metrics["node-MB-peak"] = max(metrics["node-MB-peak"], float64(to.node.peak)/1e6)
+		metrics["python-MB-peak"] = max(metrics["python-MB-peak"], float64(to.python.peak)/1e6)
+	}
+	for unit, value := range metrics {
+		b.ReportMetric(value, unit)
+	}
+}
+
+// prepare writes the pictures, the homes, the roster, the program and the study.
+func (c fitCase) prepare(b *testing.B, dir, build, keys string) []Member {
+	for name, from := range map[string]string{"train.py": c.program, "dictionary.toml": "../examples/programs/fashion/dictionary.toml"} {
+		content, err := os.ReadFile(from)
+		require.NoError(b, err)
+		require.NoError(b, os.WriteFile(filepath.Join(dir, name), content, 0o600))
+	}
+	c.writePictures(b, dir)
+
+	study := fmt.Sprintf("name = \"bench\"\ndictionary = \"dictionary.toml\"\nrounds = %d\n%s[program]\nfile = \"program.toml\"\n"+
+		"batch = %d\n%s\n", c.rounds(), patientDeadlines, c.batch, keys)
+	require.NoError(b, os.WriteFile(filepath.Join(dir, "study.toml"), []byte(study), 0o600))
+
+	checkProgram(b, dir, build, "--table", "pictures0", "--dictionary", "dictionary.toml", "--", benchmarkPython(), "train.py")
+	return benchmarkFederation(b, dir, c.hospitals, "quic", benchmarkPython())
+}
+
+func (c fitCase) writePictures(b *testing.B, dir string) {
+	classes := []string{"bag", "boot", "coat", "dress", "pullover", "sandal", "shirt", "sneaker", "t-shirt", "trouser"}
+	random := rand.NewChaCha8([32]byte{})
+
+	for i := range 3000 {
+		picture, file := image.NewGray(image.Rect(0, 0, c.side, c.side)), &bytes.Buffer{}
+		_, _ = random.Read(picture.Pix) // it never fails
+		require.NoError(b, png.Encode(file, picture))
+
+		folder := filepath.Join(dir, fmt.Sprint("pictures", i%c.hospitals), classes[i/c.hospitals%len(classes)])
+		require.NoError(b, os.MkdirAll(folder, 0o700))
+		require.NoError(b, os.WriteFile(filepath.Join(folder, fmt.Sprint(i, ".png")), file.Bytes(), 0o600))
+	}
+}
+
+// patientDeadlines leave nobody out of a sum, however busy the machine is.
+const patientDeadlines = "[deadlines]\ncommit = 3000\ndeal = 3000\nattest = 3000\nview = 500\n"
+
+// benchmarkFederation writes the homes and the roster of hospitals that tolerate the most dropouts.
+func benchmarkFederation(b *testing.B, dir string, hospitals int, transport, interpreter string) []Member {
+	free, err := ports.Free(hospitals)
+	require.NoError(b, err)
+
+	var settings []node.Settings
+	for i, port := range free {
+		format := map[string]string{"tcp": "/ip4/127.0.0.1/tcp/%d", "quic": "/ip4/127.0.0.1/udp/%d/quic-v1"}[transport]
+		addresses := []string{fmt.Sprintf(format, port)}
+		settings = append(settings, node.Settings{Name: fmt.Sprint("h", i), Listen: addresses, Addresses: addresses, Program: interpreter})
+	}
+	members, err := MakeHomes(dir, settings)
+	require.NoError(b, err)
+
+	roster, err := SignedRoster("bench", members, protocol.Thresholds{Parties: hospitals, Dropouts: protocol.MostDropouts(hospitals, 0)}, nil)
+	require.NoError(b, err)
+	text, err := roster.Encode()
+	require.NoError(b, err)
+	require.NoError(b, os.WriteFile(filepath.Join(dir, "roster.toml"), text, 0o600))
+	return members
+}
+
+// checkProgram packs a program with the build that will run it.
+func checkProgram(b *testing.B, dir, build string, arguments ...string) {
+	check := exec.Command(build, append([]string{"program", "check"}, arguments...)...)
+	check.Dir = dir
+	if out, err := check.CombinedOutput(); err != nil {
+		b.Fatalf("program check: %v\n%s", err, out)
+	}
+}
