@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 )
 
 // Orders of a date's parts. yearFirst is always accepted, whatever order is expected.
@@ -32,8 +33,9 @@ type dateForm struct {
 	begin            byte
 }
 
-// dateForms are tried in turn. A time may follow each date, and is the last match.
-var dateForms = func() (forms []dateForm) {
+// dateForms are tried in turn. A time may follow each date, and is the last match. Compiling them takes milliseconds, which
+// a command that reads no date should not wait for.
+var dateForms = sync.OnceValue(func() (forms []dateForm) {
 	const month, moment = `(\d{1,2}|\pL{3,9})`, `(?:[ T,:]+(\d{1,2}:\d\d[\d:.,+ ZAPMUTCapm-]*))?$`
 	for separator, begin := range map[string]byte{"-": 0, "/": 0, `\.`: dayFirst} {
 		forms = append(forms,
@@ -46,7 +48,7 @@ var dateForms = func() (forms []dateForm) {
 		dateForm{regexp.MustCompile(`^(\d{4})(\d\d)(\d\d)` + moment), 1, 2, 3, yearFirst},
 		dateForm{regexp.MustCompile(`^(\d{1,2})\.? ?(\pL{3,9})[., ]{0,2}(\d{4}|\d\d)` + moment), 3, 2, 1, dayFirst}, // as SAS and Stata
 		dateForm{regexp.MustCompile(`^(\pL{3,9})\.? (\d{1,2}),? (\d{4})` + moment), 3, 1, 2, dayFirst})
-}()
+})
 
 // parts splits a date: 2026-05-31, 31.05.2026, 5/31/2026, 31-MAY-2026, 31MAY2026, May 31, 2026, 20260531 or 20260531143005. A
 // time may follow each. It marks years of two digits.
@@ -54,7 +56,7 @@ func parts(cell []byte) (d dateParts, ok bool) {
 	if len(cell) < 6 || len(cell) > 40 || !bytes.ContainsAny(cell, "0123456789") {
 		return d, false
 	}
-	for _, f := range dateForms {
+	for _, f := range dateForms() {
 		found := f.form.FindSubmatch(cell)
 		if found == nil {
 			continue
