@@ -3,9 +3,11 @@ package result
 import (
 	"math"
 	"slices"
+
+	"consilium/model/analysis/internal/period"
 )
 
-// A study's curve for readers is computed from joined intervals, too. Their [Timing] comes from the finer table, and would give its
+// A study's curve for readers is computed from joined intervals, too. Their timing comes from the finer table, and would give its
 // small counts away if it were exact. So each of its figures is rounded to a multiple of MinCount patients.
 
 // joinedTable joins a group's intervals until each has no event or enough of them, and until no few patients are left after it.
@@ -93,9 +95,9 @@ func roundedCensored(n, all float64) float64 {
 func roundUp(n float64) float64 { return MinCount * math.Ceil(n/MinCount) }
 
 // joinedTiming returns the rounded timing of consecutive intervals with so many events.
-func joinedTiming(parts []Period, events float64) Timing {
+func joinedTiming(parts []Period, events float64) period.Timing {
 	first, last := parts[0], parts[len(parts)-1]
-	t := Timing{Step: first.Timing.Step, From: first.Timing.From, Mean: 0.5, Late: roundUp(last.Timing.Late)}
+	t := period.Timing{Step: first.Timing.Step, From: first.Timing.From, Mean: 0.5, Late: roundUp(last.Timing.Late)}
 	if t.Last = last.Timing.Last; len(parts) > 1 || t.Last < last.Ended[0]+last.Events() {
 		t.Last = MinCount * math.Floor(t.Last/MinCount)
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"consilium/model/analysis/internal/num"
+	"consilium/model/analysis/internal/period"
 )
 
 // A study knows how many patients had the event or were censored in an interval, but not their order or times. So its curves differ
@@ -16,48 +17,13 @@ const (
 	likelyError = 4   // in standard deviations under a random order
 )
 
-// Timing is what a study knows of the times of one group's exits within an interval. It is zero in exact and in noisy tables.
-type Timing struct {
-	Step      float64 // times are its multiples
-	From      float64 // the exits are after this time
-	Mean      float64 // the estimated mean position of the events, from 0 at From to 1 at the end
-	MeanError float64 // its standard error
-	Uneven    bool    // exits are heaped, so that their order is not random
-	Early     float64 // at most so many patients are censored before an event
-	Last      float64 // at least so many are at risk at the end
-	Late      float64 // at most so many are counted at the end, but exit later
-}
-
 // Bounds are the least and the greatest value that the exact times can give. They are zero where the estimate is accurate to half a
 // standard error. The upper bound of a median is undefined if the curve may never reach one half.
 type Bounds [2]Number
 
-// rate returns the rate of the truncated exponential distribution that has the events' mean position, by Cohen's approximation of
-// the inverse Langevin function (1991, Rheologica Acta 30, 270).
-func (t Timing) rate() float64 {
-	x := max(-0.95, min(0.95, 2*t.Mean-1))
-	return 2 * x * (3 - x*x) / (1 - x*x)
-}
-
-// share returns the share of the events up to a position.
-func (t Timing) share(position float64) float64 {
-	if rate := t.rate(); rate != 0 {
-		return math.Expm1(rate*position) / math.Expm1(rate)
-	}
-	return position
-}
-
-// position is the inverse of share.
-func (t Timing) position(share float64) float64 {
-	if rate := t.rate(); rate != 0 && share < 1 {
-		return math.Log1p(share*math.Expm1(rate)) / rate
-	}
-	return share
-}
-
 // accuracy is what a point of a study's curve keeps of its interval, and how far it can be from the exact curve.
 type accuracy struct {
-	Timing
+	period.Timing
 	times     float64 // of the grid in the interval
 	exposed   float64
 	low, high float64
@@ -123,7 +89,7 @@ type value struct {
 // is known up to the error of the mean position.
 func between(before, next Point, position float64) value {
 	from, to := before.accuracy, next.accuracy
-	share, change := to.share(position), float64(next.Estimate-before.Estimate)
+	share, change := to.Share(position), float64(next.Estimate-before.Estimate)
 	mix := func(a, b float64) float64 { return a + share*(b-a) }
 
 	v := value{estimate: float64(before.Estimate) + share*change, low: min(from.low, to.low), high: max(from.high, to.high)}
@@ -216,7 +182,7 @@ func crossing(curve []Point, level float64, height func(Point) Number) (Number, 
 			continue
 		}
 
-		time := p.accuracy.timeAt(p.accuracy.position(max(0, min(1, (before-level)/(before-h)))))
+		time := p.accuracy.timeAt(p.accuracy.Position(max(0, min(1, (before-level)/(before-h)))))
 		if h < level-rounding {
 			return time, i
 		}

@@ -7,7 +7,7 @@ import (
 
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/num"
-	"consilium/model/analysis/result"
+	"consilium/model/analysis/internal/period"
 	"consilium/model/table"
 )
 
@@ -120,8 +120,8 @@ func (m TimePoint) isUneven() bool {
 }
 
 // timing returns what is known of the times of one group's events in the interval.
-func (m TimePoint) timing(group int, step float64) result.Timing {
-	t := result.Timing{Step: step, From: m.parts[0].From, Mean: 0.5, Uneven: m.isUneven(), Early: m.Ended[group][0], Late: m.late}
+func (m TimePoint) timing(group int, step float64) period.Timing {
+	t := period.Timing{Step: step, From: m.parts[0].From, Mean: 0.5, Uneven: m.isUneven(), Early: m.Ended[group][0], Late: m.late}
 	if last := m.parts[len(m.parts)-1]; last.Times == 1 {
 		earlier := math.Round((1 - last.Share) * m.exits)
 		t.Early, t.Last = min(t.Early, earlier), max(0, num.Sum(m.Ended[group])-earlier)

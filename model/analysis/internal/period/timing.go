@@ -1,0 +1,40 @@
+// Package period describes when patients exit within an interval of a life table, for the methods that estimate it and the curves
+// that are interpolated from it.
+package period
+
+import "math"
+
+// Timing is what a study knows of the times of one group's exits within an interval. It is zero in exact and in noisy tables.
+type Timing struct {
+	Step      float64 // times are its multiples
+	From      float64 // the exits are after this time
+	Mean      float64 // the estimated mean position of the events, from 0 at From to 1 at the end
+	MeanError float64 // its standard error
+	Uneven    bool    // exits are heaped, so that their order is not random
+	Early     float64 // at most so many patients are censored before an event
+	Last      float64 // at least so many are at risk at the end
+	Late      float64 // at most so many are counted at the end, but exit later
+}
+
+// rate returns the rate of the truncated exponential distribution that has the events' mean position, by Cohen's approximation of
+// the inverse Langevin function (1991, Rheologica Acta 30, 270).
+func (t Timing) rate() float64 {
+	x := max(-0.95, min(0.95, 2*t.Mean-1))
+	return 2 * x * (3 - x*x) / (1 - x*x)
+}
+
+// Share returns the share of the events up to a position.
+func (t Timing) Share(position float64) float64 {
+	if rate := t.rate(); rate != 0 {
+		return math.Expm1(rate*position) / math.Expm1(rate)
+	}
+	return position
+}
+
+// Position is the inverse of Share.
+func (t Timing) Position(share float64) float64 {
+	if rate := t.rate(); rate != 0 && share < 1 {
+		return math.Log1p(share*math.Expm1(rate)) / rate
+	}
+	return share
+}
