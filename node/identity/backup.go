@@ -10,6 +10,7 @@ import (
 	"filippo.io/age"
 	"filippo.io/age/armor"
 
+	"consilium/internal/base/stretch"
 	"consilium/paillier"
 )
 
@@ -66,6 +67,7 @@ func Passphrase(text string) (age.Recipient, age.Identity, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+	recipient.SetWorkFactor(stretch.Backup)
 	own, err := age.NewScryptIdentity(text)
 	return recipient, own, err
 }

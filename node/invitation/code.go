@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/crypto/scrypt"
 
+	"consilium/internal/base/stretch"
 	"consilium/protocol"
 )
 
@@ -14,13 +15,11 @@ const (
 	codeBytes  = 10 // 80 bits
 )
 
-var codeWork = 1 << 17 // less in tests
-
 // Code returns a short name of a roster, for a telephone call: 16 letters and digits in four groups. It takes 0.4 s and 128 MiB
 // on purpose. An attacker who changes invitations on their way needs two rosters with one code. To find them he has to try about
 // 2⁴⁰ rosters.
 func Code(roster protocol.Hash) (string, error) {
-	key, err := scrypt.Key(roster[:], []byte(codeDomain), codeWork, 8, 1, codeBytes)
+	key, err := scrypt.Key(roster[:], []byte(codeDomain), 1<<stretch.Code, 8, 1, codeBytes)
 	if err != nil {
 		return "", err
 	}

@@ -7,18 +7,19 @@ import (
 	"testing"
 	"time"
 
+	"consilium/internal/base/stretch"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/protocol"
 )
 
 // littleWork makes codes cheap: most tests do not depend on their cost.
-const littleWork = 2
+const littleWork = 1
 
-var fullWork = codeWork
+var fullWork = stretch.Code
 
 func TestMain(m *testing.M) {
-	codeWork = littleWork
+	stretch.Code = littleWork
 	m.Run()
 }
 
@@ -87,8 +88,8 @@ func TestAnAlteredInvitationSaysSo(t *testing.T) {
 func TestTheCode(t *testing.T) {
 	long.SkipIfShort(t)
 
-	codeWork = fullWork
-	defer func() { codeWork = littleWork }()
+	stretch.Code = fullWork
+	defer func() { stretch.Code = littleWork }()
 	code, err := Code(protocol.Hash{1, 2, 3})
 	require.NoError(t, err)
 	if code != "2b4h 363u gdhj 6gxw" {
