@@ -85,6 +85,7 @@ func TestAGuestSpeaksOneProtocol(t *testing.T) {
 // TestALobbyIsForTheInvited: the founder's port refuses strangers also while there is no roster.
 func TestALobbyIsForTheInvited(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	_, own, err := ed25519.GenerateKey(nil)
 	require.NoError(t, err)

@@ -15,6 +15,7 @@ import (
 // the mount point, which people would take for a damaged home.
 func TestAHomeIsTakenAway(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	f := nodetest.Honest(t, 3)
 	h, err := f.Open(0, f.Options(0))

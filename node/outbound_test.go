@@ -114,6 +114,7 @@ func TestHospitalsThatLetNobodyIn(t *testing.T) {
 // one.
 func TestASilentRelayIsGoneAround(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	silent, fall := context.WithCancel(t.Context())
 	defer fall()

@@ -19,9 +19,10 @@ import (
 // compute these again.
 func TestNodesAnswerAsR(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
-	takes := long.Some(t, 7) // other schemes add up the same parts
-	asked := long.Some(t, 5) // model/analysis compares every case with R, without nodes
+	takes := long.Some(t, 5)  // other schemes add up the same parts
+	asked := long.Some(t, 11) // model/analysis compares every case with R, without nodes
 	for _, c := range cases.All(t, "") {
 		if !asked() {
 			continue

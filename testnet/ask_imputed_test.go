@@ -12,6 +12,7 @@ import (
 // to the same patients, and the answer is the same.
 func TestImputationWaitsForWhoIsAway(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	c := cohortOf(t, "ward")
 	const question = "pool(with(mice(m = 2, seed = 1), lm(age ~ hba1c)))"

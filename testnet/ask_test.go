@@ -99,6 +99,7 @@ func TestEachSumIsComputedOnce(t *testing.T) {
 // TestAskWithFaults checks that a question waits for a hospital that is away, in any phase, and that the answer is the same.
 func TestAskWithFaults(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	c, err := TaskTables(t.Context(), "synthetic", "", 4, 1)
 	if err != nil {

@@ -33,6 +33,7 @@ func twoOf(four *Cohort) *Cohort {
 // oblivious transfer. With the help of a third one without patients they do so for a hundredth of the bytes.
 func TestTwoNodesAnswerAsR(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	c := cases.Read(t, "heart-odds-ratios")
 	four := cohortOf(t, c.Data)
@@ -45,8 +46,13 @@ func TestTwoNodesAnswerAsR(t *testing.T) {
 		Options{Logger: slog.New(slog.DiscardHandler), Tell: func(Event) {}})
 	require.NoError(t, err)
 	c.Check(t, exact.Answers, false)
+
+	ways := [][]string{{"university"}}
+	if long.Run() { // TestSharesOfTwo has two real nodes on oblivious transfer
+		ways = [][]string{nil, {"university"}}
+	}
 	var alone *AskReport
-	for _, helpers := range [][]string{nil, {"university"}} {
+	for _, helpers := range ways {
 		r, err := Ask(t.Context(), AskOptions{
 			Cohort:       two,
 			Questions:    analysis.Together{q},
@@ -65,9 +71,12 @@ func TestTwoNodesAnswerAsR(t *testing.T) {
 		if s := r.Shares; s.Bytes/int64(s.Steps) > 60e6 || s.Rounds > 1000 { // 10 s at 20 ms there and back
 			t.Errorf("%+v", *r.Shares)
 		}
-		if alone == nil {
+		switch {
+		case helpers == nil:
 			alone = r
-		} else if r.Shares.Bytes > alone.Shares.Bytes/100 || r.Shares.Steps > 5 {
+		case r.Shares.Steps > 5:
+			t.Errorf("with a helper it is %+v", *r.Shares)
+		case alone != nil && r.Shares.Bytes > alone.Shares.Bytes/100:
 			t.Errorf("with a helper it is %+v, and without %+v", *r.Shares, *alone.Shares)
 		}
 	}

@@ -24,7 +24,10 @@ import (
 	"consilium/protocol/scheme"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	long.PrepareNodes()
+	goleak.VerifyTestMain(m)
+}
 
 func quiet(Event) {}
 
@@ -96,6 +99,7 @@ func TestDefaultDemo(t *testing.T) {
 // A neural network learns under every scheme. Secure aggregation is exact, so the three schemes that open sums give one model.
 func TestNeuralNetworkInEveryScheme(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	var first []float64
 	for _, scheme := range []string{"shamir", "masked", "paillier", "spdz"} {
@@ -123,6 +127,7 @@ func TestNeuralNetworkInEveryScheme(t *testing.T) {
 // With scheme paillier the sums and the dropouts are the same.
 func TestPaillier(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	r, err := run(t, DemoOptions{
 		Scheme: "paillier",

@@ -17,7 +17,7 @@ import (
 // The programs of examples/programs, and a client for each foreign interface, train at four nodes. `.ci/run programs` installs
 // what they need.
 func TestExamplePrograms(t *testing.T) {
-	long.SkipIfShort(t)
+	long.SkipUnlessInterpreters(t)
 
 	library, err := filepath.Abs("../clients/python")
 	require.NoError(t, err)

@@ -26,6 +26,7 @@ func privateProgram(t *testing.T, values int) TrainOptions {
 // The weights without a gradient end as the sum of all noise, divided by the expected size of a batch.
 func TestAPrivateProgramSurvivesADropoutUnderEveryScheme(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	for scheme, values := range map[string]int{"shamir": 4000, "masked": 4000, "paillier": 60} {
 		if scheme == "paillier" && !long.Run() {

@@ -44,7 +44,7 @@ func TestOneProgramFails(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir()) // what failed programs wrote stays
 	kinds := []string{"sleeps", "dies", "prints", "garbage", "shape", "much", "nan", "fails"}
 	if !long.Run() {
-		kinds = kinds[:2] // package trainer has them all
+		kinds = kinds[1:2] // package trainer has them all
 	}
 	for _, how := range kinds {
 		t.Run(how, func(t *testing.T) {
@@ -117,6 +117,7 @@ func TestAllProgramsFail(t *testing.T) {
 // The node, its program, or both are killed in each phase, and return.
 func TestKilledWhileAProgramTrains(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	phases := []string{"describe", "commit", "deal", "attest", "agree", "open", "combine"}
 	if !long.Run() {

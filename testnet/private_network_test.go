@@ -16,6 +16,7 @@ import (
 // also after a crash within a round.
 func TestAPrivateNetworkTrainsUnderEveryScheme(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	takes := long.Some(t, 3)
 	for _, scheme := range []string{protocol.SchemeShamir, protocol.SchemeMasked, protocol.SchemePaillier} {

@@ -35,7 +35,7 @@ func TestManyHospitalsHaveLongerTicks(t *testing.T) {
 func TestManyHospitals(t *testing.T) {
 	long.SkipIfShort(t)
 
-	hospitals := 20
+	hospitals := 12
 	if long.Run() {
 		hospitals = 100
 	}

@@ -117,6 +117,7 @@ func TestSharesManifests(t *testing.T) {
 // Two hospitals train on oblivious transfer. If one was away, both begin anew.
 func TestSharesOfTwo(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	few := 0.9
 	r, err := run(t, DemoOptions{

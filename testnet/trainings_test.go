@@ -51,6 +51,7 @@ func TestADemoKeepsEachHospitalsOwnTensors(t *testing.T) {
 
 func TestANetworkTrainsOnWithoutAHospital(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	c, err := TaskTables(t.Context(), "synthetic", "", 4, 1)
 	require.NoError(t, err)

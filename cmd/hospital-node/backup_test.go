@@ -15,6 +15,7 @@ import (
 // The account that runs the service has to be able to read what root restores.
 func TestRootRestoresForTheService(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	if os.Geteuid() != 0 {
 		t.Skip("only root gives files away")

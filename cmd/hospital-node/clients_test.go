@@ -19,7 +19,7 @@ import (
 
 // People who work with Python or R ask three hospitals questions of each kind. Every value is that of results.json.
 func TestClientsAskEachKind(t *testing.T) {
-	long.SkipIfShort(t)
+	long.SkipUnlessInterpreters(t)
 
 	program, err := exec.LookPath("hospital-node") // this test, as testscript calls it
 	require.NoError(t, err)

@@ -17,6 +17,7 @@ import (
 // Before there is a roster, doctor still tests the port and the hospital that has invited this one.
 func TestDoctorWhileJoining(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	taken, err := net.Listen("tcp", loopback()+":0")
 	require.NoError(t, err)

@@ -21,6 +21,8 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"consilium/internal/base/durable"
+	"consilium/internal/base/stretch"
 	"consilium/internal/test/golden"
 	"consilium/internal/test/long"
 	"consilium/internal/test/realdata"
@@ -32,15 +34,22 @@ func TestMain(m *testing.M) {
 	if err := flag.Set("test.parallel", strconv.Itoa(max(4, runtime.GOMAXPROCS(0)))); err != nil {
 		panic(err)
 	}
+
+	// The commands of these tests run in this binary. Package standing runs the real program, which pays these costs in full.
+	stretch.Code, stretch.Backup, durable.SkipFlush = 4, 4, true
+
 	testscript.Main(m, map[string]func(){"hospital-node": main})
 }
 
-func TestScripts(t *testing.T) {
+func TestScripts(t *testing.T) { runScripts(t, "script") }
+
+// runScripts runs the scripts in a folder of testdata.
+func runScripts(t *testing.T, folder string) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
 	testscript.Run(t, testscript.Params{
-		Dir:           filepath.Join("testdata", "script"),
+		Dir:           filepath.Join("testdata", folder),
 		UpdateScripts: golden.Update(),
 		Condition: func(name string) (bool, error) {
 			switch name {

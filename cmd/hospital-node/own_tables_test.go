@@ -29,7 +29,7 @@ func TestOwnTablesOnly(t *testing.T) {
 	}
 	in := newInstitution(t, "")
 	program := in.owned()
-	takes := long.Some(t, 3)
+	takes := long.Some(t, 11)
 	for _, c := range cases.All(t, "ward") {
 		if !takes() {
 			continue

@@ -36,6 +36,7 @@ single_file = { file = "my export.csv", hospitals = 3 }
 // print, and every command that those print.
 func TestPrintedCommandsRun(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	export := "age,died\n"
 	for i := range 60 {

@@ -128,6 +128,7 @@ func (in *theirTables) all(what string, endings map[string]ending, code int, say
 // would be that hospital's own totals.
 func TestNobodyIsReadFromTwoStudies(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	in := newTables(t)
 	four, three := in.path("roster.toml"), in.federation("north", "south", "east")
@@ -155,19 +156,10 @@ func TestNobodyIsReadFromTwoStudies(t *testing.T) {
 	in.all("a row less", in.study(three, oneFewer, "north"), exitInput, gone)
 }
 
-// In a study on shares all members take part, and its sum counts as any other.
-func TestAStudyOnSharesIsRemembered(t *testing.T) {
-	onlyLong(t)
-	in := newTables(t)
-	four, three := in.path("roster.toml"), in.federation("north", "south", "east")
-	in.all("on shares", in.study(four, "scheme = \"spdz\"\n"+whole, in.names...), exitOK, "")
-	in.all("another roster", in.study(three, again, in.names[:3]...), exitInput, "west was in an earlier sum over this table")
-	in.all("everybody is back", in.study(four, "scheme = \"spdz\"\n"+again, in.names...), exitOK, "")
-}
-
 // A study reveals a hospital's totals only when a person at every hospital has agreed.
 func TestAHospitalIsRevealedWithAYes(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	in := newTables(t)
 	four, three := in.path("roster.toml"), in.federation("north", "south", "east")

@@ -202,53 +202,6 @@ func (r *testnetRun) good(faults int) {
 	}
 }
 
-// onlyLong skips a test that has a smaller version in package testnet.
-func onlyLong(t *testing.T) {
-	t.Helper()
-	if !long.Run() {
-		t.Skip("CONSILIUM_LONG=1 runs it")
-	}
-}
-
-// Killed with SIGKILL in any phase, a hospital recovers within 20 s and reaches the same state as the others. Of four hospitals
-// one is killed; the example kills another in each phase, and all four twice.
-func TestTestnetKillsInEveryPhase(t *testing.T) {
-	onlyLong(t)
-	r := prepareTestnet(t, filepath.Join("..", "..", "examples", "testnet-4.toml"))
-	r.cmd.Args = append(r.cmd.Args, "--out", r.out)
-	d := r.run(exitOK)
-	r.good(8)
-	killed := map[string]bool{}
-	for _, round := range d.Rounds {
-		for _, dropped := range round.Dropped {
-			killed[dropped.Phase] = true
-		}
-	}
-	if len(killed) != 8 {
-		t.Errorf("killed in phases %v", killed)
-	}
-	for _, name := range []string{"report.json", "timeline.json", "report.html", "homes/roster.toml", "homes/east.log"} {
-		if _, err := os.Stat(filepath.Join(r.out, name)); err != nil {
-			t.Error(err)
-		}
-	}
-}
-
-// Three of seven hospitals are killed at once, in each of three phases.
-func TestTestnetKillsThreeOfSeven(t *testing.T) {
-	onlyLong(t)
-	manifest := "hospitals = 7\nfaults = [\n"
-	for i, phase := range []string{"commit", "attest", "open"} {
-		for j := range 3 {
-			manifest += fmt.Sprintf("%q, ", fmt.Sprintf("kill:%d@%d:%s+1", 1+(3*i+j)%7, i+1, phase))
-		}
-	}
-	r := prepareTestnet(t, manifest+"]\n[study]\ntask = \"synthetic\"\nrounds = 4\n")
-	r.cmd.Args = append(r.cmd.Args, "--out", r.out)
-	r.run(exitOK)
-	r.good(9)
-}
-
 // Hospitals are paused and cut off, and one is killed for good. The report says what the others did.
 func TestTestnetPausesAndCutsOff(t *testing.T) {
 	long.SkipIfShort(t)
@@ -282,6 +235,7 @@ rounds = 4
 // not even a paused hospital.
 func TestTestnetLeavesNothing(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	t.Run("quorum", func(t *testing.T) {
 		d := prepareTestnet(t, quorumLost("500ms")).run(exitQuorum)

@@ -1,3 +1,5 @@
+//go:build long
+
 package analysis
 
 import (
@@ -5,16 +7,11 @@ import (
 	"testing"
 
 	"consilium/internal/app/processor"
-	"consilium/internal/test/long"
 )
 
 // TestTimeIsLinearInQuestions compares processor times, with room for their scatter: 16 times the questions would take 256 times as long
 // if each searched the whole state.
 func TestTimeIsLinearInQuestions(t *testing.T) {
-	if !long.Run() {
-		t.Skip("measures time")
-	}
-
 	tables, q := invented(), question(t, "lm(bmi ~ age)", Context{Dictionary: ward})
 	seconds := func(questions int) float64 {
 		start := processor.Time()

@@ -1,3 +1,5 @@
+//go:build onnxruntime
+
 package onnx
 
 import (
@@ -28,11 +30,11 @@ type output struct {
 	Predictions []*float64
 }
 
-// run hands an exported model and patients to onnxruntime. Without it the test is skipped.
+// run hands an exported model and patients to onnxruntime.
 func run(t *testing.T, m *fitted.Model, rows *table.Table) output {
 	t.Helper()
 	if _, err := os.Stat(filepath.Join(runtime, "node_modules", "onnxruntime-node")); err != nil {
-		t.Skip("no onnxruntime here: `npm ci --ignore-scripts --prefix tools/onnx` installs it")
+		t.Fatal("no onnxruntime here: `npm ci --ignore-scripts --prefix tools/onnx` installs it")
 	}
 	inputs := map[string][]any{}
 	for _, name := range m.Variables() {

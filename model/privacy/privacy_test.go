@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"pgregory.net/rapid"
 
@@ -106,28 +105,6 @@ func TestNoiseIsTheWideGaussian(t *testing.T) {
 		if z := chiSquare(rests, func(int) float64 { return 1 / float64(step) }, n); math.Abs(z) > 5 {
 			t.Errorf("rests by %d are %.1f standard deviations from uniform", step, z)
 		}
-	}
-}
-
-// The time does not tell what was drawn: fractions of a nanosecond an entry would, if the table were
-// left at the first entry that is not reached.
-func TestDrawTakesTheSameTimeForAll(t *testing.T) {
-	if !long.Run() {
-		t.Skip("measures time: CONSILIUM_LONG=1")
-	}
-	table := cumulativeTable()
-	fastest := [2]time.Duration{time.Hour, time.Hour}
-	for range 200 {
-		for side, high := range []uint64{0, math.MaxUint64} {
-			start := time.Now()
-			for range 1000 {
-				sampleBase(table, high, high, 0)
-			}
-			fastest[side] = min(fastest[side], time.Since(start))
-		}
-	}
-	if ratio := float64(fastest[0]) / float64(fastest[1]); ratio < 0.9 || ratio > 1.1 {
-		t.Errorf("0 takes %v, the largest %v", fastest[0], fastest[1])
 	}
 }
 

@@ -1,4 +1,4 @@
-//go:build unix
+//go:build unix && postgres
 
 package table
 
@@ -11,12 +11,10 @@ import (
 	"strconv"
 	"syscall"
 	"testing"
-
-	"consilium/internal/test/long"
 )
 
-// postgres starts a server that listens on a socket in its own folder, and returns the folder. It skips the test if PostgreSQL is
-// not installed. A server refuses to run as root, so root starts it as the user postgres.
+// postgres starts a server that listens on a socket in its own folder, and returns the folder. A server refuses to run as root, so
+// root starts it as the user postgres.
 func postgres(t *testing.T) string {
 	t.Helper()
 	binaries := os.Getenv("PATH")
@@ -26,7 +24,7 @@ func postgres(t *testing.T) string {
 	t.Setenv("PATH", binaries)
 	for _, program := range []string{"initdb", "pg_ctl", "psql"} {
 		if _, err := exec.LookPath(program); err != nil {
-			t.Skip("no PostgreSQL")
+			t.Fatalf("no PostgreSQL: %v", err)
 		}
 	}
 	dir, err := os.MkdirTemp("", "pg") // t.TempDir is for this user only, and its path too long for a socket
@@ -38,7 +36,7 @@ func postgres(t *testing.T) string {
 	if os.Getuid() == 0 {
 		owner, err := user.Lookup("postgres")
 		if err != nil {
-			t.Skip("PostgreSQL does not run as root, and there is no user postgres")
+			t.Fatal("PostgreSQL does not run as root, and there is no user postgres")
 		}
 		uid, _ := strconv.Atoi(owner.Uid)
 		gid, _ := strconv.Atoi(owner.Gid)
@@ -63,8 +61,6 @@ func postgres(t *testing.T) string {
 
 // TestPostgres reads a database through psql, with its own dates, truth values and missing values.
 func TestPostgres(t *testing.T) {
-	long.SkipIfShort(t)
-
 	dir := postgres(t)
 	psql := func(args ...string) []string {
 		return append([]string{"psql", "-X", "-h", dir, "-U", "ward", "-d", "postgres", "-v", "ON_ERROR_STOP=1"}, args...)

@@ -277,6 +277,7 @@ func (h *hospital) receive() (stop func()) {
 // that once.
 func TestWithdrawnAfterJoining(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	bern := newHospital(t, "bern", true)
 	bern.settings.Listen = node.BothKinds(bern.settings.Listen) // it refuses at once on both

@@ -37,6 +37,7 @@ func asked(t *testing.T) (analysis.Together, []*table.Table) {
 // have the answers. It restarts when the others are gone, and reads them from its own disk.
 func TestAnswersSurviveARestart(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	all, tables := asked(t)
 	p := newParties(t, 3)

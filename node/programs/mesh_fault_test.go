@@ -127,6 +127,7 @@ func nothing(*interactive.Channel) error { return nil }
 // waits.
 func TestMessagesAreHeldUntilItBegins(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	p := all(t, 3)
 	const messages, size = 100, 1 << 20

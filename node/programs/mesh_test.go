@@ -131,6 +131,7 @@ func counting(rounds, size int, each func(round int)) interactive.Program {
 
 func TestComputations(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	p := all(t, 4)
 	for _, size := range []int{4, 1 << 10, 300 << 10} {

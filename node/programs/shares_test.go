@@ -113,6 +113,7 @@ func checkShared(t *testing.T, results []*learning.Result, dirs []string) {
 // the result from its own disk. One that dies earlier gets it together with the others.
 func TestSharesSurviveARestartInTheEnd(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	plan := sharesPlan(t, 5, learning.Settings{})
 	for _, phase := range []string{learning.PhaseOpen, learning.PhaseCombine} {

@@ -17,6 +17,7 @@ import (
 // break off to see what other rows give, so the third break ends the study.
 func TestTwoBeginAnew(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	const most = learning.MostBegunBetweenTwo
 	for _, breaks := range []int{1, most} {

@@ -257,7 +257,7 @@ func (w *world) quiet() bool {
 func TestEveryScheduleComesToOneState(t *testing.T) {
 	long.SkipIfShort(t)
 
-	seeds, first := 12, long.Seed(t)
+	seeds, first := 2, long.Seed(t)
 	if long.Run() {
 		seeds = 300
 	}

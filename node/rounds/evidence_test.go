@@ -70,6 +70,7 @@ func TestEvidenceIsKept(t *testing.T) {
 // of three are there until the third comes, and then all have the same model.
 func TestRoundThatComesToNothingIsTakenAgain(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	f := newFederation(t, 3, study.Study{
 		Rounds: 2,

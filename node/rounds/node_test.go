@@ -171,6 +171,7 @@ func TestNoRowsAndOneClass(t *testing.T) {
 // differs; the others go on without it.
 func TestAnotherStudyIsFoundOut(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	f := newFederation(t, 4, study.Study{Rounds: 1})
 	odd, err := study.New(study.Study{Task: "synthetic", Rounds: 7, Tick: "20ms"})

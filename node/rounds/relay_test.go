@@ -35,6 +35,7 @@ func TestLargeBodiesThroughARelay(t *testing.T) {
 // Nobody is left out of a sum: there is the other one.
 func TestARelayKeepsNobodyOut(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	f := newFederation(t, 4, study.Study{Deadlines: study.Deadlines{Commit: 500, Deal: 500, Attest: 500, View: 100}})
 	const length, cut = 20_000, 2

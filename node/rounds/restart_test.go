@@ -28,6 +28,7 @@ import (
 // whoever comes back ends with the same model.
 func TestCrashInEveryPhase(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	for _, phase := range nodetest.Sample(t,
 		protocol.Deal, protocol.Describe, protocol.Commit, protocol.Attest, protocol.Agree, protocol.Open, protocol.Combine,
@@ -52,16 +53,16 @@ func TestCrashInEveryPhase(t *testing.T) {
 // ever missing for good, and the round goes on with the same set.
 func TestEverybodyCrashesInTheOpening(t *testing.T) {
 	long.SkipIfShort(t)
-	t.Parallel()
 
-	f := newFederation(t, 3, study.Study{Rounds: 1})
-	f.runAll(func(ctx context.Context, i int) ([]byte, error) {
-		cfg := f.config(i)
-		cfg.Hooks.BeforePhase = crashAt(1, protocol.Open)
-		if _, err := f.run(ctx, cfg, i); !errors.Is(err, errCrash) {
-			return nil, fmt.Errorf("it did not crash: %v", err)
-		}
-		return f.once(ctx, i)
+	virtually(t, 3, study.Study{Rounds: 1, Tick: "100ms"}, func(t *testing.T, f *federation) {
+		f.runAll(func(ctx context.Context, i int) ([]byte, error) {
+			cfg := f.config(i)
+			cfg.Hooks.BeforePhase = crashAt(1, protocol.Open)
+			if _, err := f.run(ctx, cfg, i); !errors.Is(err, errCrash) {
+				return nil, fmt.Errorf("it did not crash: %v", err)
+			}
+			return f.once(ctx, i)
+		})
 	})
 }
 
@@ -143,6 +144,7 @@ func TestStoppedInTheOpening(t *testing.T) {
 // with the next.
 func TestTruncatedLog(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	f := newFederation(t, 4, study.Study{Rounds: 2})
 	f.runAll(func(ctx context.Context, i int) ([]byte, error) {
@@ -239,6 +241,7 @@ func TestMessagesOfAnEarlierStudyStopNobody(t *testing.T) {
 // and under no other.
 func TestStudyGoesOnAfterAMove(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	f := newFederation(t, 3, study.Study{Rounds: 1})
 	stopped := make([]error, len(f.Homes))

@@ -74,9 +74,8 @@ func everybody(n int) (list []int) {
 }
 
 func TestSlicedRounds(t *testing.T) {
-	if !long.Run() {
-		t.Skip("TestSlicedTraffic runs such a round")
-	}
+	long.SkipIfShort(t)
+
 	f, check := slicedFederation(t, 5, 0, 1, 2, 30_000)
 	f.runAll(f.once)
 	check(everybody(5)...)
@@ -86,6 +85,7 @@ func TestSlicedRounds(t *testing.T) {
 // holds: its slices of the others' updates among it.
 func TestSlicedRoundAfterACrash(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	for _, phase := range nodetest.Sample(t, protocol.Mask, protocol.Agree, protocol.Open, protocol.Combine) {
 		t.Run(phase.String(), func(t *testing.T) {
@@ -109,6 +109,7 @@ func TestSlicedRoundAfterACrash(t *testing.T) {
 // it, and it comes to the same sum by what they still hold.
 func TestSlicedRoundWithoutOne(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	for _, phase := range nodetest.Sample(t, protocol.Agree, protocol.Mask, protocol.Combine) {
 		t.Run(phase.String(), func(t *testing.T) {
@@ -168,6 +169,7 @@ func TestAddFirstTraffic(t *testing.T) {
 // A hospital crashes before it masks, after it has attested the masked sum, and before it opens.
 func TestAddFirstAfterACrash(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	for _, phase := range nodetest.Sample(t, protocol.Agree, protocol.Mask, protocol.Open) {
 		t.Run(phase.String(), func(t *testing.T) {

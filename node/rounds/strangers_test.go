@@ -60,6 +60,7 @@ func hold(ctx context.Context, c net.Conn, say string) {
 // that the hospitals have themselves.
 func TestStrangersDoNotStopAStudy(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	const unfinished = "\x13/multistream/1.0.0\n\x0b/tls/1.0.0\n\x16\x03\x01"
 	for _, say := range nodetest.Sample(t, "", unfinished) {

@@ -127,9 +127,6 @@ func TestARoundIsNotRepeatedOverAnotherSet(t *testing.T) {
 		})
 	})
 	t.Run("back", func(t *testing.T) { // it is there, and left out again
-		if !long.Run() {
-			t.Skip("CONSILIUM_LONG is not 1")
-		}
 		rememberingSums(t, func(t *testing.T, k *keepers) {
 			require.NoError(t, errors.Join(k.train("first", "fedsgd", 2, true)...))
 			first := k.included

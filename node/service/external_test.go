@@ -20,6 +20,7 @@ func init() { trainertest.Serve() }
 // runs programs at all.
 func TestAProgramIsProposed(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	f := newFederation(t, 4)
 	command := strings.Join(trainertest.Command(), " ")

@@ -58,6 +58,7 @@ func (f *federation) approved(name, more string) string {
 
 func TestAPanicEndsTheStudyAndTheNextOneRuns(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	f := newFederation(t, 4)
 	for i := range 4 {
@@ -167,6 +168,7 @@ func TestAStudyThatKeepsFailingGivesWay(t *testing.T) {
 // The hospital that was offline gets the same account as those that saw it leave.
 func TestResultsSayWhoWasMissing(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	f := newFederation(t, 4)
 	f.end(3)

@@ -137,6 +137,7 @@ results.json
 // one result, and are refused for the same reasons.
 func TestEveryHostSaysTheSame(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	program := &trainer.Bundle{Files: []trainer.File{{Name: "train.py", Text: "pass\n"}}}
 	cfg := trainer.Config{Place: trainer.Place{Command: trainertest.Command(), Folder: t.TempDir()}}

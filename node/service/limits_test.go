@@ -26,6 +26,7 @@ const (
 // hear nothing else. In a study of many he is one of them, however few his hospital has.
 func TestNobodyLearnsWhoIsHere(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	const dictionary = askedDictionary + "[population]\nadults = \"age >= 18\"\nhim = \"age == 95\"\n"
 	answer := func(age int, population string) string {

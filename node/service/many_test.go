@@ -98,6 +98,7 @@ func TestManyStudies(t *testing.T) {
 // over, comes to know them all at once.
 func TestManyStudiesAreNoFlood(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	f := newFederation(t, 4)
 	f.end(3)

@@ -25,6 +25,7 @@ import (
 // A study with noise is proposed like any other. Where it costs more than is left it cannot be approved.
 func TestAStudyWithNoiseIsProposed(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	f := newFederation(t, 4)
 	name := f.propose(1, "name = \"noise\"\n"+small+"[privacy]\nepsilon = 1\n")
@@ -61,6 +62,7 @@ func TestAStudyWithNoiseIsProposed(t *testing.T) {
 // remain the same study. A restored home charges what it has forgotten.
 func TestQuestionsWithNoise(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	f := newFederation(t, 4)
 	for _, home := range f.Homes {

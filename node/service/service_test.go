@@ -259,6 +259,7 @@ func (f *federation) sameResults(name string, hospitals ...int) {
 // A hospital that crashes in any phase, and comes back, has the result that all have.
 func TestACrashInAnyPhaseChangesNothing(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	f := newFederation(t, 4)
 	phases := []protocol.Phase{protocol.Describe, protocol.Commit, protocol.Deal, protocol.Attest, protocol.Agree, protocol.Open,
@@ -297,6 +298,7 @@ func TestACrashInAnyPhaseChangesNothing(t *testing.T) {
 // been started again since, and so has one that had only approved.
 func TestWhoWasAwayGetsTheResult(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	f := newFederation(t, 4)
 	stalled := f.stall(3, 5)
@@ -328,6 +330,7 @@ func (f *federation) answerAll(name string, hospitals ...int) {
 // One that has crashed between keeping the result and saying so says it when it comes back, and may be the only one that is there.
 func TestAResultThatNobodyHeardOf(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	f := newFederation(t, 4)
 	f.end(1)

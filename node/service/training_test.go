@@ -120,6 +120,7 @@ func TestADamagedBinaryFileIsFetchedLessAndLessOften(t *testing.T) {
 // A training loses a hospital and is stopped. A second one of the same name starts from its model, and ends early.
 func TestATrainingIsStoppedAndContinued(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	f := newFederation(t, 4)
 	folder, stalled := f.packProgram(), f.stall(3, 3)

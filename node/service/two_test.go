@@ -64,6 +64,7 @@ func (f *federation) answersOf(i int, s *study.Study) []analysis.Answer {
 // a few patients of one hospital apart, that hospital reads it, and the other does not.
 func TestTwoHospitals(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	f := newFederation(t, 2)
 	dictionary, files := wardOfTwo(t)

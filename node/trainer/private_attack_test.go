@@ -170,88 +170,77 @@ func TestNeighbouringTablesRevealTheSameUpToTheSensitivity(t *testing.T) {
 	compare("the empty table", nil) // whether a hospital takes part does not depend on its patients
 }
 
-const firstLayerProgram = `
-import consilium
-from torch import nn
-model = nn.Sequential(nn.Linear(19, 128), nn.ReLU(), nn.Linear(128, 64), nn.ReLU(), nn.Linear(64, 1))
-consilium.fit(model, inputs=[f"x{j}" for j in range(19)], outcome="y")
-`
-
 // If one example of a batch alone switches on unit j of the first layer, dW[j] / db[j] is that example. A member knows every sum.
-func TestTheFirstLayerShowsRowsOnlyWithoutPrivacy(t *testing.T) {
-	if !long.Run() {
-		t.Skip("it trains at four hospitals, twice")
-	}
-	const columns, units, patients, rounds = 19, 128, 1500, 60
+// Sampling and clipping do not prevent that, and the noise for epsilon = 8 does.
+func TestTheFirstLayerShowsRowsOnlyWithoutNoise(t *testing.T) {
+	const columns, units, patients, rounds = 19, 128, 1500, 20
+	const width = columns + 1 // a unit's weights, and then its bias
 
-	var tables [][]patientRow
-	for hospital := range uint64(4) {
-		tables = append(tables, inventRows(hospital, patients, columns))
-	}
-	all := slices.Concat(tables...)
-	s, err := packPython(t, "torch", firstLayerProgram, configOfRows(tables[0], columns))
+	p := privatePlan(t, func(p *Plan) {
+		layer := Tensor{Name: "layer", DType: "F32", Shape: []int{units, width}, Kind: kindWeight}
+		p.Bundle = &Bundle{Method: methodFit, PerPatient: canClip, Tensors: []Tensor{layer}}
+		p.Rounds, p.Sampling = rounds, 256./(4*patients)
+	})
+	counted, err := p.open(privateRound(t, p, p.begin(make([]byte, 4*p.Size())), 0, 1, 2, 3, 4))
 	require.NoError(t, err)
+	_, blocks := p.layout(counted)
 
-	rowsRead := func(settings Plan) int {
-		settings.Bundle, settings.Parties, settings.Rounds = s.plan.Bundle, len(tables), rounds
-		p, err := NewPlan(settings)
-		require.NoError(t, err)
-		var hospitals []*Trainer
-		for i, rows := range tables {
-			hospitals = append(hospitals, s.hospital(p, i+1, rows, columns))
+	all, random := inventRows(1, p.Parties*patients, columns), rand.New(rand.NewPCG(1, 1))
+	read := map[string]map[int]bool{"exact": {}, "noisy": {}}
+	for round := range rounds {
+		layer := make([]float64, units*width)
+		for i := range layer {
+			layer[i] = random.NormFloat64()
 		}
-		state, err := hospitals[0].Start()
-		require.NoError(t, err)
 
-		read := map[int]bool{}
-		for round := 0; round <= rounds; round++ {
-			// The first layer's gradient is at some offset of the sum, and the attack tries them all.
-			sum, next := playRound(t, state, hospitals, round)
-			for offset := 0; offset < 8 && round > 0; offset++ {
-				weights, biases := sum[offset:], sum[offset+units*columns:]
-				for j := range units {
-					matches := func(row patientRow) bool { return isQuotient(row.x, weights[j*columns:], biases[j]) }
-					read[slices.IndexFunc(all, matches)] = true
+		exact := make(protocol.Vector, totalLength(blocks))
+		var noisy protocol.Vector
+		for h := range p.Parties {
+			sums := &clippedSums{gradient: make([]float64, len(layer))}
+			for _, patient := range p.private.Sample([32]byte{byte(round), byte(h)}, patients) {
+				p.private.gradient.Add(sums.gradient, reluGradient(layer, all[h*patients+patient]))
+			}
+
+			update, err := encodeBlocks(blocks, &trained{number: h + 1, clippedSums: sums})
+			require.NoError(t, err)
+			for i, word := range update {
+				exact[i] += word
+			}
+			noisy = addWithNoise(t, p, noisy, update, [32]byte{byte(round), byte(h), 1})
+		}
+
+		for kind, sum := range map[string]protocol.Vector{"exact": exact, "noisy": noisy} {
+			for unit := range slices.Chunk(sum[p.Parties:][:len(layer)], width) {
+				if row := slices.IndexFunc(all, func(row patientRow) bool { return isQuotient(row.x, unit, unit[columns]) }); row >= 0 {
+					read[kind][row] = true
 				}
 			}
-			state = next
 		}
-
-		delete(read, -1)
-		return len(read)
 	}
 
-	plain := rowsRead(Plan{})
-	private := rowsRead(Plan{Settings: Settings{Sampling: 256. / (4 * patients)},
-		Privacy: &privacy.Settings{Epsilon: 8, Delta: 1e-5, Noises: 2}})
-	if t.Logf("%d rows are read without privacy, and %d at epsilon = 8", plain, private); plain < 10 || private > 0 {
+	exact, noisy := len(read["exact"]), len(read["noisy"])
+	if t.Logf("%d rows are read without noise, and %d at epsilon = 8", exact, noisy); exact < 10 || noisy > 0 {
 		t.Fail()
 	}
 }
 
-// playRound returns the sum of a round and the state after it.
-func playRound(t *testing.T, state []byte, hospitals []*Trainer, round int) (total protocol.Vector, next []byte) {
-	t.Helper()
-	p := hospitals[0].Plan
-	for i, h := range hospitals {
-		if p.private != nil {
-			v, err := h.UpdateSampled(state, [32]byte{byte(round), byte(i)})
-			require.NoError(t, err)
-			total = addWithNoise(t, p, total, v, [32]byte{byte(round), byte(i), 1})
+// reluGradient returns a row's gradient of a layer of rectified units, for a loss that is the sum of their outputs with the sign of
+// the outcome.
+func reluGradient(layer []float64, row patientRow) []float64 {
+	input, gradient := append(slices.Clone(row.x), 1), make([]float64, len(layer))
+	for at := 0; at < len(layer); at += len(input) {
+		activation := 0.0
+		for k, x := range input {
+			activation += layer[at+k] * x
+		}
+		if activation <= 0 {
 			continue
 		}
-
-		v, err := h.Update(state)
-		require.NoError(t, err)
-		for j := range total {
-			v[j] += total[j]
+		for k, x := range input {
+			gradient[at+k] = float64(1-2*row.y) * x
 		}
-		total = v
 	}
-
-	next, err := p.Apply(state, total)
-	require.NoError(t, err)
-	return total, next
+	return gradient
 }
 
 // isQuotient reports whether the weights divided by the bias equal a row to within a fifth of the variables' standard deviation.

@@ -27,6 +27,9 @@ type pythonStudy struct {
 func packPython(t *testing.T, needs, text string, cfg Config, run ...string) (*pythonStudy, error) {
 	t.Helper()
 	long.SkipIfShort(t)
+	if needs == "torch" {
+		long.SkipUnlessInterpreters(t)
+	}
 
 	t.Setenv("PYTHONPATH", "")
 	t.Setenv("OMP_NUM_THREADS", "1")

@@ -1,3 +1,5 @@
+//go:build long
+
 package trainer
 
 import (
@@ -7,16 +9,11 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 )
 
 // A referral centre has a tenth of the patients and ten times the prevalence. Only the number of rounds is set.
 func TestFitPredictsThePooledEventsWithAReferralCentre(t *testing.T) {
-	if !long.Run() {
-		t.Skip("four programs with PyTorch take 1,000 steps: CONSILIUM_LONG=1")
-	}
-
 	const header = "marker,ill\n"
 	random := rand.New(rand.NewPCG(1, 2))
 	var tables []Config

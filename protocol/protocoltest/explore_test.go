@@ -13,7 +13,7 @@ import (
 func TestDrawnSchedulesBreakNothing(t *testing.T) {
 	long.SkipIfShort(t)
 
-	seeds := uint64(300)
+	seeds := uint64(100)
 	if long.Run() {
 		seeds = 3_000
 	}

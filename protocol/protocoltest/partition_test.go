@@ -15,11 +15,15 @@ import (
 func TestAPartitionInHalvesHeals(t *testing.T) {
 	long.SkipIfShort(t)
 
+	takes := long.Some(t, 3)
 	names := []string{"north", "south", "east", "west"}
 	for _, name := range []string{protocol.SchemeShamir, protocol.SchemeMasked, protocol.SchemePaillier} {
 		phases, err := scheme.Phases(name)
 		require.NoError(t, err)
 		for i, phase := range phases {
+			if !takes() {
+				continue
+			}
 			f, err := protocoltest.ParseFault("partition:north,east@1:"+phase.String()+"+90s", names)
 			require.NoError(t, err)
 			r, err := protocoltest.Run(protocoltest.Options{

@@ -111,7 +111,7 @@ func dropOut(t *testing.T, opt Options, phase protocol.Phase) {
 func TestDropoutsInEveryPhase(t *testing.T) {
 	long.SkipIfShort(t)
 
-	forSome(t, 10, 2, func(t *testing.T, v variant, seed uint64) {
+	forSome(t, 10, 7, func(t *testing.T, v variant, seed uint64) {
 		takes := long.Some(t, 5)
 		for _, n := range v.sizes {
 			for _, phase := range v.most(n, seed).phases() {
@@ -161,7 +161,7 @@ func TestCrashAtEverySavePoint(t *testing.T) {
 	long.SkipIfShort(t)
 
 	for _, v := range variants {
-		takes := long.Some(t, 23)
+		takes := long.Some(t, 47)
 		for p := 1; p <= v.sizes[1]; p++ {
 			crashed := true
 			for at := 1; crashed; at++ {
@@ -187,7 +187,7 @@ func TestCrashAtEverySavePoint(t *testing.T) {
 func TestARestartBesideADropout(t *testing.T) {
 	long.SkipIfShort(t)
 
-	forSome(t, 10, 1, func(t *testing.T, v variant, seed uint64) {
+	forSome(t, 10, 3, func(t *testing.T, v variant, seed uint64) {
 		takes := long.Some(t, 41)
 		for _, phase := range v.most(4, seed).phases() {
 			for at := 3; at < 40; at++ {

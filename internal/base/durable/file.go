@@ -80,9 +80,16 @@ func SyncDir(dir string) error {
 // is set before anything is written.
 var Synced func()
 
+// SkipFlush makes Sync return without waiting for the disk. It is for tests, which stop processes but never the machine, and is set
+// before anything is written.
+var SkipFlush bool
+
 // Sync returns when what was written to a file is on the disk.
 func Sync(f *os.File) error {
-	err := f.Sync()
+	var err error
+	if !SkipFlush {
+		err = f.Sync()
+	}
 	if Synced != nil {
 		Synced()
 	}

@@ -13,7 +13,8 @@ const (
 	maxWait = 5 * time.Minute  // for one condition
 	maxRun  = 15 * time.Minute // for everything that a test runs under one Context
 	spare   = 10 * time.Second // to report what hangs before go test ends the process
-	poll    = 5 * time.Millisecond
+
+	firstPoll, slowestPoll = 5 * time.Millisecond, 50 * time.Millisecond // looking takes processor time from what is awaited
 )
 
 // Context ends with the test, or after a time that only a hang takes. In virtual time it ends with the test.
@@ -63,7 +64,7 @@ func State[T any](t testing.TB, what string, look func() (state T, ok bool)) T {
 	ctx, cancel := limited(t, maxWait)
 	defer cancel()
 
-	for {
+	for poll := firstPoll; ; poll = min(poll+poll/8, slowestPoll) {
 		state, ok := look()
 		if ok {
 			return state

@@ -1,11 +1,15 @@
 package long
 
 import (
+	"flag"
 	"iter"
 	"math/rand/v2"
 	"os"
+	"runtime"
 	"strconv"
 	"testing"
+
+	"consilium/internal/base/durable"
 )
 
 // Run reports whether the environment variable CONSILIUM_LONG is 1.
@@ -63,4 +67,23 @@ func SkipIfShort(t testing.TB) {
 	if testing.Short() {
 		t.Skip("too slow for -short")
 	}
+}
+
+// SkipUnlessInterpreters skips a test that spends seconds in PyTorch or R, unless CONSILIUM_INTERPRETERS is 1. The gate sets that in
+// the steps that install them.
+func SkipUnlessInterpreters(t testing.TB) {
+	t.Helper()
+	if os.Getenv("CONSILIUM_INTERPRETERS") != "1" {
+		t.Skip("needs Python or R: CONSILIUM_INTERPRETERS=1 runs it")
+	}
+}
+
+// PrepareNodes is called by the TestMain of a package that runs nodes in its own process. Such tests mostly wait, so at least four
+// run at a time unless -parallel says otherwise. Only long runs and benchmarks wait for the disk.
+func PrepareNodes() {
+	if err := flag.Set("test.parallel", strconv.Itoa(max(4, runtime.GOMAXPROCS(0)))); err != nil {
+		panic(err)
+	}
+	flag.Parse()
+	durable.SkipFlush = !Run() && flag.Lookup("test.bench").Value.String() == ""
 }

@@ -15,17 +15,16 @@ import (
 func TestLazyHalves(t *testing.T) {
 	long.SkipIfShort(t)
 
-	onEveryKernel(t, func(t *testing.T, kernel string) {
+	for _, kernel := range Kernels() {
 		for _, bits := range []int{64, 512, 514, 515, 1024, 1554, 2048, 2074, 3072, 8192} {
 			for shape, n := range moduli(bits) {
 				c := mustModulus(t, kernel, n).core
-				if c.radix() != digitBits {
-					t.Skip("this kernel has no lazy halves")
+				if c.radix() == digitBits { // other kernels have no lazy halves
+					t.Run(fmt.Sprintf("%s/bits=%d/shape=%d", kernel, bits, shape), func(t *testing.T) { multiplyLazyHalves(t, c, n) })
 				}
-				t.Run(fmt.Sprintf("bits=%d/shape=%d", bits, shape), func(t *testing.T) { multiplyLazyHalves(t, c, n) })
 			}
 		}
-	})
+	}
 }
 
 func multiplyLazyHalves(t *testing.T, c core, n *big.Int) {

@@ -115,7 +115,7 @@ func TestNetworks(t *testing.T) {
 			},
 		}, code)
 		t.Logf("%s: %d messages, %d rounds, %d bytes", name, len(lengths), report.Rounds, report.Sent[1])
-		some, names := long.Some(t, 17), slices.Sorted(maps.Keys(ways))
+		some, names := long.Some(t, 41), slices.Sorted(maps.Keys(ways))
 		for number, length := range lengths {
 			if length == 0 || !some() {
 				continue

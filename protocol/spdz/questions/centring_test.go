@@ -21,7 +21,11 @@ func TestYearAmongSevenHospitals(t *testing.T) {
 		c.hospitals[h] = all.Select(func(row int) bool { return row%7 == h })
 	}
 
-	for _, text := range []string{"lm(bmi ~ age*arm)", "glm(died ~ age*arm, binomial)"} {
+	texts := []string{"lm(bmi ~ age*arm)"}
+	if long.Run() {
+		texts = append(texts, "glm(died ~ age*arm, binomial)")
+	}
+	for _, text := range texts {
 		want, err := answerBySums(ask(t, analysis.Context{Dictionary: c.dictionary}, text), c)
 		require.NoError(t, err)
 		got, _ := answered(t, analysis.Context{Dictionary: c.dictionary}, c.hospitals, text)

@@ -60,22 +60,24 @@ func TestAnswerAlone(t *testing.T) {
 	long.SkipIfShort(t)
 
 	for _, name := range []string{"heart-odds-ratios", "diabetes442-linear", "transplant-rare", "ward-logistic-by-hospital"} {
-		c := cases.Read(t, name)
-		dictionary, hospitals := tables(t, c.Data)
-		got, result := answered(t, analysis.Context{Dictionary: dictionary, Exact: true}, hospitals, c.Ask[0])
-		var want []analysis.Term
-		for _, w := range c.Expected["terms"].([]any) {
-			w := w.(map[string]any)
-			want = append(want, analysis.Term{
-				Term:     w["term"].(string),
-				Estimate: analysis.Number(w["estimate"].(float64)),
-				StdError: analysis.Number(w["std.error"].(float64)),
-			})
-		}
-		near(t, name, got.Terms, want)
-		if result.Steps > 0 || result.Sums != 4 {
-			t.Errorf("%s: %+v", name, result)
-		}
+		t.Run(name, func(t *testing.T) {
+			c := cases.Read(t, name)
+			dictionary, hospitals := tables(t, c.Data)
+			got, result := answered(t, analysis.Context{Dictionary: dictionary, Exact: true}, hospitals, c.Ask[0])
+			var want []analysis.Term
+			for _, w := range c.Expected["terms"].([]any) {
+				w := w.(map[string]any)
+				want = append(want, analysis.Term{
+					Term:     w["term"].(string),
+					Estimate: analysis.Number(w["estimate"].(float64)),
+					StdError: analysis.Number(w["std.error"].(float64)),
+				})
+			}
+			near(t, name, got.Terms, want)
+			if result.Steps > 0 || result.Sums != 4 {
+				t.Errorf("%s: %+v", name, result)
+			}
+		})
 	}
 }
 
@@ -83,6 +85,7 @@ func TestAnswerAlone(t *testing.T) {
 func TestAnswerAloneAsBySums(t *testing.T) {
 	long.SkipIfShort(t)
 
+	takes := long.Some(t, 3)
 	for _, c := range []struct {
 		name   string
 		text   string
@@ -105,6 +108,9 @@ func TestAnswerAloneAsBySums(t *testing.T) {
 			h.Columns["sex"][i] = 1
 		}},
 	} {
+		if !takes() {
+			continue
+		}
 		dictionary, hospitals := tables(t, "ward")
 		random := rand.New(rand.NewPCG(1, 1))
 		for _, h := range hospitals {

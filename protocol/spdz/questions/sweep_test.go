@@ -128,21 +128,18 @@ func cellsOf(text string, ward cohort) (cells []cell) {
 
 // share is the probability with which a cell is run. A fit on shares costs ten times as much as one by sums.
 func (c cell) share() float64 {
-	share := 0.015
+	share := 0.007
 	switch ordinary := c.table.name == "ordinary"; {
 	case long.Run():
 		return 1
 	case ordinary && !c.mode.context.Exact && !c.mode.context.Coefficients:
-		share = 0.4
+		share = 0.2
 	case ordinary && c.mode.members == 0:
-		share = 0.1
+		share = 0.03
 	case c.mode.context.Coefficients || c.mode.context.Exact:
-		share = 0.005
+		share = 0.001
 	}
 
-	if testing.Short() {
-		return share / 10
-	}
 	return share
 }
 

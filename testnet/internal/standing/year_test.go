@@ -410,7 +410,7 @@ func TestYear(t *testing.T) {
 	long.SkipIfShort(t)
 
 	program := filepath.Join(t.TempDir(), "hospital-node")
-	execute(t, "go", "build", "-o", program, "../../../cmd/hospital-node")
+	execute(t, "go", "build", "-ldflags=-s -w", "-o", program, "../../../cmd/hospital-node")
 	y := yearPlan{Studies: 4, Members: 1, Kills: 2, Seed: 1, Tell: func(text string) { t.Log(text) }}
 	if long.Run() {
 		y = yearPlan{
