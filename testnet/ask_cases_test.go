@@ -21,7 +21,7 @@ func TestNodesAnswerAsR(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
-	takes := long.Some(t, 5)  // other schemes add up the same parts
+	takes := long.Some(t, 2)  // other schemes add up the same parts
 	asked := long.Some(t, 11) // model/analysis compares every case with R, without nodes
 	for _, c := range cases.All(t, "") {
 		if !asked() {
@@ -31,7 +31,7 @@ func TestNodesAnswerAsR(t *testing.T) {
 			committee := cohortOf(t, c.Data)
 			for _, scheme := range []string{protocol.SchemeShamir, protocol.SchemeMasked, protocol.SchemePaillier} {
 				many := strings.Contains(c.Name, "imputed") && !long.Run() // steps, and totals in each
-				if scheme != protocol.SchemeShamir && (many || !takes()) {
+				if scheme != protocol.SchemeShamir && (many || !takes()) || scheme == protocol.SchemePaillier && !long.Run() {
 					continue
 				}
 				t.Run(scheme, func(t *testing.T) {

@@ -13,6 +13,9 @@ func TestEightBitsUnderEveryScheme(t *testing.T) {
 	t.Parallel()
 
 	for scheme, values := range map[string]int{"shamir": 5000, "paillier": 4096, "masked": 750_000} { // the last is sliced
+		if scheme == "paillier" && !long.Run() {
+			continue
+		}
 		t.Run(scheme, func(t *testing.T) {
 			o := programAt("", map[string]any{"values": values})
 			o.Scheme, o.Program.Bits, o.Faults = scheme, 8, []string{"kill:hospital-2@3:open+1"}

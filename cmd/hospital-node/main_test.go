@@ -35,7 +35,7 @@ func TestMain(m *testing.M) {
 		panic(err)
 	}
 
-	// The commands of these tests run in this binary. Package standing runs the real program, which pays these costs in full.
+	// The commands of these tests run in this binary. The gate's step demo runs the real program, which pays these costs in full.
 	stretch.Code, stretch.Backup, durable.SkipFlush = 4, 4, true
 
 	testscript.Main(m, map[string]func(){"hospital-node": main})

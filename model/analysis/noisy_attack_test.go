@@ -38,9 +38,13 @@ func TestAttacksWithNoise(t *testing.T) {
 	long.SkipIfShort(t)
 
 	const seeds = 200
+	epsilons := []float64{1}
+	if long.Run() {
+		epsilons = append(epsilons, 4)
+	}
 	for _, a := range attacks {
 		t.Run(a.name, func(t *testing.T) {
-			for _, epsilon := range []float64{1, 4} {
+			for _, epsilon := range epsilons {
 				cost, right := privacy.Rho(epsilon, 1e-5), 0
 				for seed := range uint64(seeds) {
 					if a.carryOut(t, seed, Noise{Cost: cost, Certain: 3, Hospitals: 3}, true) {

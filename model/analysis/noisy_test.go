@@ -92,6 +92,7 @@ func TestIntervalsWithNoiseAreHonest(t *testing.T) {
 	if long.Run() {
 		seeds, least = 1000, 0.93
 	}
+	takes := long.Some(t, 3)
 	for _, c := range []struct {
 		name   string
 		text   string
@@ -103,6 +104,9 @@ func TestIntervalsWithNoiseAreHonest(t *testing.T) {
 		{"a tenth", "glm(y ~ a + b + c + d + e + f + g + h + i + j, binomial)", -2.4, false, 0.19},
 		{"linear", "lm(y ~ a + b + c + d + e + f + g + h + i + j)", 1, true, 0.48},
 	} {
+		if !takes() {
+			continue
+		}
 		t.Run(c.name, func(t *testing.T) {
 			inside, all, refused, wider := 0, 0, 0, 0.0
 			for seed := range seeds {

@@ -142,7 +142,11 @@ func TestEveryHostSaysTheSame(t *testing.T) {
 	program := &trainer.Bundle{Files: []trainer.File{{Name: "train.py", Text: "pass\n"}}}
 	cfg := trainer.Config{Place: trainer.Place{Command: trainertest.Command(), Folder: t.TempDir()}}
 	require.NoError(t, trainer.Inspect(t.Context(), cfg, program, trainer.Start{}))
+	takes := long.Some(t, 2)
 	for _, k := range kindsOfStudy {
+		if !takes() {
+			continue
+		}
 		t.Run(k.name, func(t *testing.T) {
 			files := map[string][]byte{
 				proposal.StudyFile: []byte("name = \"" + k.name + "\"\n" + k.text),

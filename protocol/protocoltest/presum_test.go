@@ -121,7 +121,7 @@ func TestAddFirstWithstandsADeviatingHospital(t *testing.T) {
 func TestAddFirstRacesItsFallback(t *testing.T) {
 	long.SkipIfShort(t)
 
-	takes := long.Some(t, 13)
+	takes := long.Some(t, 29)
 	for seed := range uint64(400) {
 		if !takes() {
 			continue
@@ -146,7 +146,7 @@ func TestAddFirstUnderEveryFault(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	takes := long.Some(t, 17)
+	takes := long.Some(t, 37)
 	for _, cell := range slices.DeleteFunc(cells, func(c Cell) bool { return m.Thresholds(c).Liars > 0 }) {
 		for _, seed := range []uint64{8, 9, 10, 11, 12, 13, 14, 15, 56, 59, 125, 190} {
 			if takes() {

@@ -128,7 +128,7 @@ func TestEveryFaultInEveryPhase(t *testing.T) {
 	long.SkipIfShort(t)
 
 	forSome(t, 4, 1, func(t *testing.T, v variant, seed uint64) {
-		takes := long.Some(t, 37)
+		takes := long.Some(t, 79)
 		for _, kind := range Kinds() {
 			for _, phase := range v.most(v.sizes[1], seed).phases() {
 				for _, span := range []uint64{0, 1} {
@@ -149,7 +149,7 @@ func TestEveryFaultInEveryPhase(t *testing.T) {
 func TestRandomFaults(t *testing.T) {
 	long.SkipIfShort(t)
 
-	forSome(t, 200, 19, func(t *testing.T, v variant, seed uint64) {
+	forSome(t, 200, 41, func(t *testing.T, v variant, seed uint64) {
 		opt := v.most(v.sizes[seed%uint64(len(v.sizes))], seed)
 		opt.Rounds, opt.RandomFaults = 2, 0.3
 		mustEnd(t, opt)

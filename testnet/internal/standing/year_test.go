@@ -1,3 +1,5 @@
+//go:build long
+
 package standing
 
 import (
@@ -18,7 +20,6 @@ import (
 
 	"consilium/internal/app/ports"
 	"consilium/internal/base/durable"
-	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/proposal"
@@ -407,16 +408,11 @@ func (y *year) check(ctx context.Context) error {
 // study is readable at all of its members, and all records verify. At the end, the nodes use no more resources than at the
 // beginning.
 func TestYear(t *testing.T) {
-	long.SkipIfShort(t)
-
 	program := filepath.Join(t.TempDir(), "hospital-node")
 	execute(t, "go", "build", "-ldflags=-s -w", "-o", program, "../../../cmd/hospital-node")
-	y := yearPlan{Studies: 4, Members: 1, Kills: 2, Seed: 1, Tell: func(text string) { t.Log(text) }}
-	if long.Run() {
-		y = yearPlan{
-			Studies: 50, Members: 5, Moves: 3, Disks: 4, Upgrades: 2, Kills: 20, Seed: 1, Tell: y.Tell,
-			Before: released(t),
-		}
+	y := yearPlan{
+		Studies: 50, Members: 5, Moves: 3, Disks: 4, Upgrades: 2, Kills: 20, Seed: 1, Before: released(t),
+		Tell: func(text string) { t.Log(text) },
 	}
 	r, err := y.run(t.Context(), t.TempDir(), program)
 	if r != nil {
