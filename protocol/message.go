@@ -78,8 +78,10 @@ func (m Message) Size() int {
 const outlineFlag = 1 << 31
 
 // Encode returns the canonical encoding of m.
-func (m Message) Encode() []byte {
-	b := make([]byte, 0, m.Size())
+func (m Message) Encode() []byte { return m.Append(make([]byte, 0, m.Size())) }
+
+// Append appends the canonical encoding of m to b.
+func (m Message) Append(b []byte) []byte {
 	b = binary.BigEndian.AppendUint64(b, m.Round)
 	b = append(b, m.Description[:]...)
 	b = appendSlot(b, m.Slot)

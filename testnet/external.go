@@ -50,7 +50,7 @@ type TrainReport struct {
 	Metrics   []map[string]float64 `json:"metrics"` // of the joint model: untrained, then after each round of training
 	Tested    int                  `json:"tested"`  // examples that the last metrics are of
 	// FedAvg is the largest difference between a round's joint model and plain FedAvg of the same answers. It is null with
-	// another optimiser, a schedule or weight decay.
+	// another optimiser, a schedule, weight decay or a rank.
 	FedAvg  *float64 `json:"fedavg_max_diff"`
 	Model   string   `json:"model,omitempty"` // file
 	Replay  string   `json:"replay"`          // the command that repeats it
@@ -257,7 +257,8 @@ func (x *programTraining) report(n *network) *TrainReport {
 		Tested:    x.plain.Tested,
 	}
 	r.Privacy = describePrivacy(x.plan)
-	if p := x.plan; p.Privacy == nil && p.Optimiser == trainer.Average && p.Warmup == 0 && p.Schedule == "" && p.Decay == 0 {
+	if p := x.plan; p.Privacy == nil && p.Rank == 0 && p.Optimiser == trainer.Average &&
+		p.Warmup == 0 && p.Schedule == "" && p.Decay == 0 {
 		r.FedAvg = &x.plain.MaxDiff
 	}
 	for number := range n.furthest + 1 {

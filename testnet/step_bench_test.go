@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 
@@ -30,14 +31,21 @@ func BenchmarkFitStep(b *testing.B) {
 		b.Skip("HOSPITAL_NODE names no build")
 	}
 
-	// Sixteen steps of ResNet-18 are whole cycles of the log of sums, with 8 bits and with 32.
+	// The steps of ResNet-18 are whole cycles of the log of sums.
 	cnn := fitCase{program: "../examples/programs/fashion/train.py", hospitals: 5, side: 14, batch: 256, steps: 150}
 	resnet := fitCase{program: "testdata/step/resnet18.py", hospitals: 4, side: 32, batch: 64, steps: 16}
+	lowRank := resnet
+	lowRank.steps = 65
 	for _, c := range []struct {
 		name string
 		fitCase
 		keys string
-	}{{"cnn/bits=32", cnn, ""}, {"resnet18/bits=32", resnet, ""}, {"resnet18/bits=8", resnet, "bits = 8"}} {
+	}{
+		{"cnn/bits=32", cnn, ""},
+		{"resnet18/bits=32", resnet, ""},
+		{"resnet18/bits=8", resnet, "bits = 8"},
+		{"resnet18/rank=16", lowRank, "rank = 16"},
+	} {
 		for _, build := range builds {
 			b.Run(c.name+"/"+filepath.Base(build), func(b *testing.B) { c.measureNodes(b, build, c.keys) })
 		}
@@ -71,6 +79,10 @@ func startIn(b *testing.B, dir string, cmd *exec.Cmd) int {
 func (c fitCase) measureNodes(b *testing.B, build, keys string) {
 	dir := b.TempDir()
 	members := c.prepare(b, dir, build, keys)
+	packed, _ := os.ReadFile(filepath.Join(dir, "program.toml"))
+	if strings.Contains(keys, "rank") && !bytes.Contains(packed, []byte("matrices")) {
+		b.Skip("this build has no low-rank gradients")
+	}
 
 	var watched []stepper
 	for i, m := range members {

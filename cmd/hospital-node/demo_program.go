@@ -32,6 +32,7 @@ type programFlags struct {
 	schedule   string
 	decay      float64
 	bits       int
+	rank       int
 	norm       string
 	batch      int
 	localSteps int
@@ -47,6 +48,7 @@ func (f *programFlags) define(flags *pflag.FlagSet) {
 	flags.StringVar(&f.optimiser, "optimizer", "", "the same as --optimiser")
 	flags.IntVar(&f.bits, "update-bits", 0,
 		"8 quantises the updates of large tensors, to a quarter of the bytes (default 32)")
+	flags.IntVar(&f.rank, "rank", 0, "with consilium.fit: sum low-rank gradients of this rank, such as 16 (default: exact ones)")
 	flags.Float64Var(&f.rate, "rate", 0,
 		"learning rate of the joint step (default: the task's; of a program 1, for adam 0.01, of fit 0.001)")
 	flags.IntVar(&f.warmup, "warmup", 0, "rounds over which the learning rate rises to --rate")
@@ -107,7 +109,7 @@ func (f *demoFlags) training(ctx context.Context, a *app) (o testnet.TrainOption
 	if f.acts("bits") {
 		o.Bits, o.FreshKey = f.Bits, f.FreshKey
 	}
-	o.Program = trainer.Settings{Optimiser: f.program.optimiser, Rate: f.program.rate, Bits: f.program.bits}
+	o.Program = trainer.Settings{Optimiser: f.program.optimiser, Rate: f.program.rate, Bits: f.program.bits, Rank: f.program.rank}
 	o.Program.Batch, o.Program.LocalSteps = f.program.batch, f.program.localSteps
 	o.Epsilon, o.Program.Sampling, o.Program.Clip = f.Privacy, f.program.sampling, f.program.clip
 	o.Program.Warmup, o.Program.Schedule, o.Program.Decay = f.program.warmup, f.program.schedule, f.program.decay

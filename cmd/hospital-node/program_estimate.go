@@ -64,6 +64,9 @@ const (
 	writtenPerRound = 100e3 // bytes of small messages and of the status
 )
 
+// estimatedRank is listed for a model whose traffic it at least halves.
+const estimatedRank = 16
+
 // estimate returns the cost of a training with the stated settings, and with those that would make it cheaper. seconds is the time of a
 // round that was measured with the default batch, out of so many examples.
 func (f *estimateFlags) estimate(b *trainer.Bundle, seconds float64, examples int) (costs []trainingCost, err error) {
@@ -77,6 +80,11 @@ func (f *estimateFlags) estimate(b *trainer.Bundle, seconds float64, examples in
 	eight := *stated
 	eight.Bits = 8
 	if plan, err := trainer.NewPlan(eight); err == nil && plan.Quantises() {
+		plans = append(plans, plan)
+	}
+	low := *stated
+	low.Rank = estimatedRank
+	if plan, err := trainer.NewPlan(low); err == nil && 2*plan.Longest() < stated.Longest() {
 		plans = append(plans, plan)
 	}
 	if b.Fit() { // at twice the rate, four times the batch needs about half the rounds
@@ -117,6 +125,9 @@ func (f *estimateFlags) costOf(plan *trainer.Plan, computing float64) trainingCo
 	}
 	if plan.Quantises() {
 		settings += ", bits = 8"
+	}
+	if plan.Rank > 0 {
+		settings += fmt.Sprint(", rank = ", plan.Rank)
 	}
 	rounds, written := float64(plan.Rounds), writtenPerSent*sent+writtenPerWord*float64(length)+writtenPerRound
 	return trainingCost{settings, rounds * seconds, int64(rounds * sent), int64(rounds * written)}

@@ -156,6 +156,9 @@ func spareMemoryOf(w rounds.Work) {
 
 		// Two states, the program's answer, and the update in memory, in the log and on the line.
 		limit = 32<<20 + 4*int64(work.Size())*int64(2*models+1) + 16*int64(work.Longest())
+		if work.Rank > 0 {
+			limit += 4 * int64(work.Size()) // the error memory
+		}
 	}
 	if os.Getenv("GOMEMLIMIT") == "" {
 		debug.SetMemoryLimit(limit)

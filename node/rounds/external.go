@@ -22,6 +22,8 @@ func (e External) Next(state []byte) (Step, bool, error) {
 	if name == trainer.StepTrain && e.Quantises() {
 		step.Limit, step.wraps = math.MaxInt32, true
 	}
+	step.once = e.Rank > 0 && step.Trains > 1 // all memories are empty in the first step
+
 	contributors, exact := e.Contributors(state)
 	if step.contributors, step.exact = protocol.NewSet(contributors...), exact; exact {
 		step.Smallest = len(contributors)

@@ -336,6 +336,9 @@ func (n *Node) restore(d protocol.Description) (*protocol.Round, error) {
 		return nil, err
 	}
 	cfg, scheme := n.roundConfig(d, scheme)
+	if err := n.refuseSecondSum(); err != nil {
+		return nil, err
+	}
 
 	log, saved, err := store.OpenLog(n.dir, d.Round, d.Hash())
 	if errors.Is(err, store.ErrOtherRound) {

@@ -11,10 +11,11 @@ import (
 
 // Reasons for a SetError. Each comment describes a hospital that the error names.
 const (
-	setMissing = iota // it was in the earlier sum, and is late or offline
-	setGone           // it was in the earlier sum, and is not in the roster
-	setAdded          // it was not in the earlier sum, and is in the roster
-	setHelps          // it was in the earlier sum, and has no patients in this study
+	setMissing  = iota // it was in the earlier sum, and is late or offline
+	setGone            // it was in the earlier sum, and is not in the roster
+	setAdded           // it was not in the earlier sum, and is in the roster
+	setHelps           // it was in the earlier sum, and has no patients in this study
+	setRepeated        // none is named: the sum has low-rank gradients, and the earlier one was at the same model
 )
 
 // SetError reports a differencing risk: the coming sum would cover another set of hospitals than an earlier sum over the same data.
@@ -49,6 +50,12 @@ func (e *SetError) Earlier() string {
 }
 
 func (e *SetError) Error() string {
+	if e.reason == setRepeated {
+		return fmt.Sprintf("gradients at this model were summed before (study %s, %s). With rank, a second sum could differ from that one "+
+			"by a single hospital's error memory. If the model has stopped changing, raise the rate; if the study repeats an earlier one, "+
+			"give it another seed", e.Study, e.Time.Format("2 January 2006"))
+	}
+
 	is, with := e.verb("is", "are"), e.verb("Without it", "Without them")
 	named := strings.Join(e.Hospitals, " ")
 	now, remedy := is+" not here", fmt.Sprintf("Start again when %s %s back", e.names(), is)

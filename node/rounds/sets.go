@@ -40,6 +40,21 @@ func (n *Node) restrictSets(cfg *protocol.Config) {
 	}
 }
 
+// refuseSecondSum returns a *SetError if the coming sum must be the only one at its model, and is not. It follows restrictSets.
+func (n *Node) refuseSecondSum() error {
+	s := n.cfg.Sums
+	if s == nil || !n.step.once {
+		return nil
+	}
+
+	for i, p := range s.past {
+		if resumed := p.Study == s.study.Name && p.Round == n.round; !resumed && sameModel(p.At, s.rule.at) {
+			return setError(&s.past[i], setRepeated)
+		}
+	}
+	return nil
+}
+
 // abstains reports whether this hospital has nothing to add to an optional sum, or knows that earlier sums leave it no admissible set.
 // If enough hospitals abstain, the round ends at once.
 func (n *Node) abstains() bool {

@@ -14,6 +14,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 
 	"consilium/internal/base/durable"
 	"consilium/protocol"
@@ -62,7 +63,6 @@ type Log struct {
 	name   string
 	aead   cipher.AEAD
 	size   int64
-	room   []byte // where records are encoded
 	broken error
 }
 
@@ -294,7 +294,7 @@ func (l *Log) frame(dst []byte, kind byte, fill func([]byte) ([]byte, error)) ([
 
 func (l *Log) encode(dst []byte, rec protocol.Record) ([]byte, error) {
 	if rec.Message != nil {
-		return l.frame(dst, kindMessage, func(b []byte) ([]byte, error) { return append(b, rec.Message.Encode()...), nil })
+		return l.frame(dst, kindMessage, func(b []byte) ([]byte, error) { return rec.Message.Append(b), nil })
 	}
 	return l.frame(dst, kindSecret, func(b []byte) ([]byte, error) {
 		nonce := make([]byte, l.aead.NonceSize())
@@ -335,14 +335,22 @@ func partRecord(part protocol.Chunks) [][]byte {
 	return pieces
 }
 
+// rooms holds the buffers in which records are encoded, so that the log of each round need not grow its own.
+var rooms = sync.Pool{New: func() any { return new([]byte) }}
+
 // Append adds records. With sync they are durable on return. Otherwise they become durable with a later call. After an error the
 // log accepts no more records, and the caller must not send anything that depends on these.
 func (l *Log) Append(records []protocol.Record, sync bool) error {
 	if l.broken != nil {
 		return l.broken
 	}
-	data := l.room[:0]
-	defer func() { l.room = data[:0] }()
+	room := rooms.Get().(*[]byte)
+	data := (*room)[:0]
+	defer func() {
+		*room = data
+		rooms.Put(room)
+	}()
+
 	for _, rec := range records {
 		var err error
 		if data, err = l.encode(data, rec); err != nil {

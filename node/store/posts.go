@@ -28,8 +28,13 @@ type Posts struct {
 
 // File returns the file that keeps the posts of a round. It does not copy their parts.
 func (p Posts) File(dir string, round uint64) (durable.File, error) {
+	size := len(postsMagic)
+	for _, m := range p.Messages {
+		size += frameSize + 1 + m.Size()
+	}
+
 	l := Log{}
-	data := []byte(postsMagic)
+	data := append(make([]byte, 0, size), postsMagic...)
 	for i := range p.Messages {
 		var err error
 		if data, err = l.encode(data, protocol.Record{Message: &p.Messages[i]}); err != nil {

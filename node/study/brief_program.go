@@ -77,6 +77,11 @@ func (s *Study) briefPlan(plan *trainer.Plan, smallest int, b *Brief) {
 	if plan.Bits == 8 {
 		b.Seen = append(b.Seen, "How far the hospitals change each large part of the model, on average. This shows how much they disagree.")
 	}
+	if plan.Rank > 0 {
+		b.Possible = append(b.Possible, "Each hospital carries part of its changes over to later steps.",
+			"After a hospital drops out or restarts, a total therefore also depends on the others' earlier changes.",
+			"That can hint at which hospital a change came from.")
+	}
 }
 
 // batchOf says which examples are behind one round of a program.

@@ -57,6 +57,10 @@ type Bundle struct {
 	PerPatient string            `toml:"per_patient"`
 	Tied       map[string]string `toml:"tied"`
 
+	// Matrices names the weights whose gradients a study with a rank may compress. It leaves out embeddings, whose unused rows would
+	// drift.
+	Matrices []string `toml:"matrices"`
+
 	// Blobs name the program's binary files, such as pretrained weights. They lie beside the bundle.
 	Blobs []blob.Ref `toml:"binary"`
 	// CheckedWith is the interpreter that `program check` ran. A testnet uses it, and a hospital never does.
@@ -255,6 +259,9 @@ func (b *Bundle) Encode() []byte {
 	}
 	if b.Outcome != "" {
 		fmt.Fprintf(&out, "outcome = %s\n", quote(b.Outcome))
+	}
+	if len(b.Matrices) > 0 {
+		list("matrices", b.Matrices)
 	}
 	b.encodeClipping(&out)
 

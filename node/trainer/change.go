@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 
+	"consilium/node/internal/lowrank"
 	"consilium/node/internal/quantise"
 	"consilium/protocol"
 )
@@ -20,7 +21,9 @@ func (t Tensor) isWide() bool { return !t.IsWeight() && t.DType == "F32" && t.Ra
 
 // words returns how many words the change of a tensor takes in the sum.
 func (p *Plan) words(t Tensor) int {
-	switch {
+	switch shape, compressed := p.compressed[t.Name]; {
+	case compressed:
+		return shape.Length()
 	case p.isQuantised(t):
 		return quantise.Words(t.Size())
 	case t.isWide():
@@ -70,38 +73,61 @@ func (p *Plan) changeBlock(s state) block {
 			return nil
 		},
 		apply: func(next state, sum protocol.Vector) error {
-			if p.mayOverflow(s, next) {
-				return nil
-			}
-
-			at, o := 0, p.jointStep(s)
-			for i, tensor := range p.Tensors {
-				o.update(s, next, tensor, at, overDenominator(next, tensor, p.meanChange(s, next, i, at, sum[:p.words(tensor)])))
-				at, sum = at+tensor.Size(), sum[p.words(tensor):]
-			}
-			o.countIdle(next)
+			p.applyChange(s, next, sum)
 			return nil
 		},
 	}
 }
 
-// factor returns what a hospital's change of a tensor is multiplied by: its share of the examples of the last round, and less if
-// the change of the weights is longer than the bound.
-func (p *Plan) factor(s state, t *trained, tensor Tensor) (factor float64, shortened bool) {
-	factor = float64(t.examples) / float64(s.examples())
-	if tensor.IsWeight() && t.length > p.bound(s) {
-		return factor * p.shrink(s, t), true
+// applyChange writes the model and the moments of the next state.
+func (p *Plan) applyChange(s, next state, sum protocol.Vector) {
+	if p.mayOverflow(s, next) {
+		next.copyTensors(s)
+		return
 	}
-	return factor, false
+
+	at, step := 0, p.jointStep(s)
+	bases, means := p.bases(s), map[string]lowrank.Pair{}
+	for i, tensor := range p.Tensors {
+		var mean changes
+		words := sum[:p.words(tensor)]
+		switch shape, compressed := p.compressed[tensor.Name]; {
+		case compressed:
+			means[tensor.Name], mean = expand(shape, bases[tensor.Name], words, p.unit(s, next, tensor))
+		case p.isQuantised(tensor):
+			mean = p.quantisedMean(s, next, i, at, words)
+		default:
+			mean = exactMean(tensor, words, p.unit(s, next, tensor))
+		}
+
+		step.update(s, next, tensor, at, overDenominator(next, tensor, mean))
+		at, sum = at+tensor.Size(), sum[len(words):]
+	}
+
+	step.countIdle(next)
+	p.setBases(s, next, means)
+}
+
+// summand returns what a hospital contributes for the tensor that begins at value at, and what that is multiplied by: its share of
+// the examples of the last round, and less if the change of the weights is longer than the bound.
+func (p *Plan) summand(s state, t *trained, tensor Tensor, at int) (change span, factor float64, shortened bool) {
+	factor, shortened = float64(t.examples)/float64(s.examples()), tensor.IsWeight() && t.length > p.bound(s)
+	if projections, compressed := t.projections[tensor.Name]; compressed { // of a gradient that is already shortened
+		return span{after: projections}, factor, shortened
+	}
+
+	if shortened {
+		factor *= p.shrink(s, t)
+	}
+	return t.span(s, tensor, at), factor, shortened
 }
 
 // encodeTensor writes the weighted change of the tensor with that index, which begins at value at.
 func (p *Plan) encodeTensor(s state, t *trained, index, at int, out protocol.Vector) error {
 	tensor := p.Tensors[index]
-	factor, shortened := p.factor(s, t, tensor)
+	change, factor, shortened := p.summand(s, t, tensor, at)
 	scale, shrink := factor*p.limitOf(tensor)/p.rangeOf(tensor), p.shrink(s, t)
-	before, after := t.span(s, tensor, at)
-	if most := largest(before, after); most*factor > p.rangeOf(tensor) {
+	if most := change.largest(); most*factor > p.rangeOf(tensor) {
 		if p.Overflow == "refuse" {
 			return fmt.Errorf("tensor %q changes by more than the study's range of %v", tensor.Name, p.rangeOf(tensor))
 		}
@@ -115,47 +141,45 @@ func (p *Plan) encodeTensor(s state, t *trained, index, at int, out protocol.Vec
 	}
 
 	wide := tensor.isWide()
-	for i := range tensor.Size() {
-		change := int64(math.RoundToEven((float(after, i) - float(before, i)) * scale))
+	for i := range change.length() {
+		rounded := int64(math.RoundToEven(change.at(i) * scale))
 		if wide {
-			out[2*i], out[2*i+1] = change%(1<<lowBits), change/(1<<lowBits)
+			out[2*i], out[2*i+1] = rounded%(1<<lowBits), rounded/(1<<lowBits)
 		} else {
-			out[i] = change
+			out[i] = rounded
 		}
 	}
 	return nil
 }
 
-// meanChange decodes the sum of a tensor. The function returns the hospitals' weighted mean change of value i.
-func (p *Plan) meanChange(s, next state, index, at int, sum protocol.Vector) func(i int) float64 {
-	tensor := p.Tensors[index]
-	if p.isQuantised(tensor) {
-		return p.quantisedMean(s, next, index, at, sum)
-	}
-
-	unit := p.rangeOf(tensor) / p.limitOf(tensor) * (float64(s.examples()) / float64(next.examples()))
-	if tensor.isWide() {
-		return func(i int) float64 { return float64(float64(sum[2*i]+sum[2*i+1]<<lowBits) * unit) }
-	}
-	return func(i int) float64 { return float64(float64(sum[i]) * unit) }
+// unit returns the weighted mean change that 1 in the sum of a tensor stands for.
+func (p *Plan) unit(s, next state, tensor Tensor) float64 {
+	return p.rangeOf(tensor) / p.limitOf(tensor) * (float64(s.examples()) / float64(next.examples()))
 }
 
-// largest returns the largest change of a value.
-func largest(before, after []byte) (most float64) {
-	for ; len(before) >= 4 && len(after) >= 4; before, after = before[4:], after[4:] {
-		if d := math.Abs(float(after, 0) - float(before, 0)); d > most { // faster than max, which looks for NaN
-			most = d
+// exactMean decodes the sum of a tensor that is neither quantised nor compressed.
+func exactMean(tensor Tensor, sum protocol.Vector, unit float64) changes {
+	if tensor.isWide() {
+		return func(batch []float64, at int) {
+			for i := range batch {
+				batch[i] = float64(float64(sum[2*(at+i)]+sum[2*(at+i)+1]<<lowBits) * unit)
+			}
 		}
 	}
-	return most
+
+	return func(batch []float64, at int) {
+		for i, word := range sum[at:][:len(batch)] {
+			batch[i] = float64(float64(word) * unit)
+		}
+	}
 }
 
 // beyondRange names the tensors whose changes exceed their range, each with the range that it needs.
 func (p *Plan) beyondRange(s state, t *trained) (list []string) {
 	at := 0
 	for _, tensor := range p.Tensors {
-		factor, _ := p.factor(s, t, tensor)
-		if most := factor * largest(t.span(s, tensor, at)); most > p.rangeOf(tensor) {
+		change, factor, _ := p.summand(s, t, tensor, at)
+		if most := factor * change.largest(); most > p.rangeOf(tensor) {
 			list = append(list, fmt.Sprintf("%s changes by %.3g, and its range is %g", tensor.Name, most, p.rangeOf(tensor)))
 		}
 		at += tensor.Size()
@@ -170,7 +194,8 @@ func (b *Bundle) WeightChange(before, after []byte) (most, length float64) {
 	for _, t := range b.Tensors {
 		end := at + 4*t.Size()
 		if t.IsWeight() {
-			most, squares = max(most, largest(before[at:end], after[at:end])), squares+squaredDistance(before[at:end], after[at:end])
+			change := span{before[at:end], after[at:end]}
+			most, squares = max(most, change.largest()), squares+change.squaredLength()
 		}
 		at = end
 	}
@@ -182,17 +207,9 @@ func (p *Plan) changeLength(s state, t *trained) float64 {
 	at, squares := 0, 0.0
 	for _, tensor := range p.Tensors {
 		if tensor.IsWeight() {
-			squares += squaredDistance(t.span(s, tensor, at))
+			squares += t.span(s, tensor, at).squaredLength()
 		}
 		at += tensor.Size()
 	}
 	return math.Sqrt(squares)
-}
-
-func squaredDistance(before, after []byte) (sum float64) {
-	for i := range len(after) / 4 {
-		d := float(after, i) - float(before, i)
-		sum += d * d
-	}
-	return sum
 }

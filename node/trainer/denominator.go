@@ -103,12 +103,18 @@ func (p *Plan) denominatorBlock(s state) block {
 }
 
 // overDenominator divides the mean change of a weight tensor by the hospitals' mean ratio.
-func overDenominator(next state, tensor Tensor, meanChange func(i int) float64) func(i int) float64 {
+func overDenominator(next state, tensor Tensor, mean changes) changes {
 	ratio := next.numbers(sectionDenominatorRatio)
 	if ratio == nil || !tensor.IsWeight() {
-		return meanChange
+		return mean
 	}
-	return func(i int) float64 { return meanChange(i) / ratio[0] }
+
+	return func(batch []float64, at int) {
+		mean(batch, at)
+		for i := range batch {
+			batch[i] /= ratio[0]
+		}
+	}
 }
 
 // metricWeight returns the weight of a hospital's metric i in the joint mean. It is capped so that the weighted metric fits the sum.

@@ -88,6 +88,7 @@ type answer struct {
 	Outcome    string            `json:"outcome"`
 	PerPatient string            `json:"per_patient"` // see Bundle
 	Tied       map[string]string `json:"tied"`
+	Matrices   []string          `json:"matrices"`
 	// Metrics are names in a model, and values in an update.
 	Metrics json.RawMessage `json:"metrics"`
 
@@ -104,6 +105,8 @@ type answer struct {
 
 	denominators
 	remarks
+
+	room []byte // takes the body, if it is large enough
 }
 
 // say writes a frame: the header, which has the length of the body, and the parts of the body.
@@ -183,7 +186,11 @@ func body(r io.Reader, a answer, want int) ([]byte, error) {
 	if a.Bytes != want {
 		return nil, fmt.Errorf("%d bytes of values, and the model has %d", a.Bytes, want)
 	}
-	values := make([]byte, want)
+
+	values := a.room[:min(want, cap(a.room))]
+	if len(values) < want {
+		values = make([]byte, want)
+	}
 	if _, err := io.ReadFull(r, values); err != nil {
 		return nil, errGone
 	}

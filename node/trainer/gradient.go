@@ -1,21 +1,72 @@
 package trainer
 
-import "bytes"
+import (
+	"bytes"
+	"encoding/binary"
+	"math"
+)
 
 // A program may answer with the gradient in place of the new weights. That keeps the digits which float32 would lose in subtracting a
 // small gradient from a large weight.
 
-// span returns the values whose difference is a hospital's change of the tensor that begins at value at.
-func (t *trained) span(s state, tensor Tensor, at int) (before, after []byte) {
+// span holds the float32 values whose difference is a change. Where after is the change itself, before is nil.
+type span struct{ before, after []byte }
+
+// span returns a hospital's change of the tensor that begins at value at.
+func (t *trained) span(s state, tensor Tensor, at int) span {
 	from, to := 4*at, 4*(at+tensor.Size())
-	if !t.gradient || !tensor.IsWeight() {
-		return s.model[from:to], t.values[from:to]
+	if t.gradient && tensor.IsWeight() {
+		return span{after: t.values[from:to]}
+	}
+	return span{s.model[from:to], t.values[from:to]}
+}
+
+func (c span) length() int { return len(c.after) / 4 }
+
+func (c span) at(i int) float64 {
+	if c.before == nil {
+		return float(c.after, i)
+	}
+	return float(c.after, i) - float(c.before, i)
+}
+
+// largest returns the largest absolute change of a value.
+func (c span) largest() (most float64) {
+	if c.before == nil {
+		return float64(math.Float32frombits(largestBits(c.after)))
 	}
 
-	if len(t.zeros) < to-from {
-		t.zeros = make([]byte, to-from)
+	for i := range c.length() {
+		if d := math.Abs(c.at(i)); d > most { // faster than max, which looks for NaN
+			most = d
+		}
 	}
-	return t.zeros[:to-from], t.values[from:to]
+	return most
+}
+
+// largestBits returns the encoding of the largest absolute value. Without their signs, floats are ordered as their bits are, and
+// infinity and NaN come last.
+func largestBits(values []byte) uint32 {
+	var even, odd uint32
+	for ; len(values) >= 8; values = values[8:] {
+		pair := binary.LittleEndian.Uint64(values) &^ signBits
+		even, odd = max(even, uint32(pair)), max(odd, uint32(pair>>32))
+	}
+	if len(values) >= 4 {
+		even = max(even, binary.LittleEndian.Uint32(values)&math.MaxInt32)
+	}
+	return max(even, odd)
+}
+
+// signBits are those of two float32.
+const signBits = 1<<63 | 1<<31
+
+func (c span) squaredLength() (sum float64) {
+	for i := range c.length() {
+		d := c.at(i)
+		sum += d * d
+	}
+	return sum
 }
 
 // eachWeight calls f with the index of each value that is a weight.
@@ -37,8 +88,11 @@ func (b *Bundle) negateWeights(values []byte) {
 	for _, t := range b.Tensors {
 		tensor := values[:4*t.Size()]
 		if values = values[len(tensor):]; t.IsWeight() {
-			for sign := 3; sign < len(tensor); sign += 4 {
-				tensor[sign] ^= 0x80
+			for ; len(tensor) >= 8; tensor = tensor[8:] {
+				binary.LittleEndian.PutUint64(tensor, binary.LittleEndian.Uint64(tensor)^signBits)
+			}
+			if len(tensor) > 0 {
+				tensor[3] ^= 0x80
 			}
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -121,12 +122,10 @@ func (b *Bundle) matches(u *untrained) error {
 
 // checkValues refuses NaN and infinity.
 func checkValues(tensors []Tensor, values []byte) error {
-	at := 0
 	for _, t := range tensors {
-		for end := at + t.Size(); at < end && len(values) > 0; at++ {
-			if x := float(values, at); x-x != 0 {
-				return fmt.Errorf("tensor %q has a value that is NaN or infinite", t.Name)
-			}
+		tensor := values[:min(4*t.Size(), len(values))]
+		if values = values[len(tensor):]; largestBits(tensor) > math.Float32bits(math.MaxFloat32) {
+			return fmt.Errorf("tensor %q has a value that is NaN or infinite", t.Name)
 		}
 	}
 	return nil

@@ -94,57 +94,47 @@ func (p *Plan) jointStep(s state) *jointStep {
 	return &jointStep{Step: c.Step(s.step()), moments: c.Moments, size: p.Size(), retain: retain}
 }
 
-// batchSize is how many values a joint step converts and updates together.
-const batchSize = 256
+// changes fills a batch with the hospitals' mean changes of a tensor's values, from value at on.
+type changes func(batch []float64, at int)
 
-// update changes the tensor that begins at value first. Weights take the joint step, and statistics become the hospitals' mean.
-func (o *jointStep) update(s, next state, t Tensor, first int, meanChange func(i int) float64) {
-	weight, integer, size := t.IsWeight(), t.DType == "I64", t.Size()
+// batchSize is how many changes are decoded together: few enough to stay in the first-level cache.
+const batchSize = 1024
+
+// update writes the tensor that begins at value first, and its moments, into the next state. Weights take the joint step, and
+// statistics become the hospitals' mean.
+func (o *jointStep) update(s, next state, t Tensor, first int, mean changes) {
+	weight, size := t.IsWeight(), t.Size()
 	o.weights = o.weights || weight
 
-	// Each loop over a batch is short and free of calls, so that the processor overlaps the roots and divisions of many weights.
-	var batch [batchSize]float64
-	for at := 0; at < size; at += len(batch) {
-		changes := batch[:min(len(batch), size-at)]
-		for i := range changes {
-			changes[i] = meanChange(at + i)
-		}
+	room := make([]float64, min(batchSize, size))
+	for at := 0; at < size; at += len(room) {
+		batch := room[:min(len(room), size-at)]
+		mean(batch, at)
 
-		retain := 1.0
+		from, to := o.window(s, first+at, len(batch)), o.window(next, first+at, len(batch))
 		if weight {
-			o.moved = o.moved || slices.ContainsFunc(changes, func(change float64) bool { return change != 0 })
-			o.move(next.more, first+at, changes)
-			retain = o.retain
+			o.moved = o.moved || slices.ContainsFunc(batch, func(change float64) bool { return change != 0 })
+			o.MoveAll(to, from, batch, o.retain)
+			continue
 		}
 
-		before, after := s.model[4*(first+at):], next.model[4*(first+at):]
-		for i, change := range changes {
-			value := float64(float(before, i)*retain) + change
-			if integer {
+		for i, change := range batch {
+			value := float(from.Weights, i) + change
+			if t.DType == "I64" {
 				value = math.RoundToEven(value)
 			}
-			putFloat(after, i, value)
+			putFloat(to.Weights, i, value)
 		}
 	}
 }
 
-// move updates the moments of the weights from first on, and replaces their changes by what is added to them.
-func (o *jointStep) move(moments []byte, first int, changes []float64) {
-	var batch [2][batchSize]float64
+// window returns n values of a state's model from value first on, with their moments.
+func (o *jointStep) window(s state, first, n int) optimiser.Stored {
+	stored := optimiser.Stored{Weights: s.model[4*first:][:4*n]}
 	for k := range o.moments {
-		stored := moments[4*(k*o.size+first):]
-		for i := range changes {
-			batch[k][i] = float(stored, i)
-		}
+		stored.Moments[k] = s.more[4*(k*o.size+first):][:4*n]
 	}
-
-	o.MoveAll(changes, batch[0][:], batch[1][:])
-	for k := range o.moments {
-		stored := moments[4*(k*o.size+first):]
-		for i := range changes {
-			putFloat(stored, i, batch[k][i])
-		}
-	}
+	return stored
 }
 
 // countIdle maintains sectionIdle, after all tensors were updated.

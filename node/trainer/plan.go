@@ -11,6 +11,7 @@ import (
 
 	"consilium/internal/base/curve"
 	"consilium/model/privacy"
+	"consilium/node/internal/lowrank"
 )
 
 // Settings holds the keys below [program] in a study.
@@ -28,6 +29,8 @@ type Settings struct {
 
 	// Bits is 8 to quantise the changes of large weight tensors, or 32, the default.
 	Bits int `toml:"bits,omitzero" json:",omitempty"`
+	// Rank, unless it is 0, compresses the gradients of consilium.fit: of a large weight matrix only projections of that rank are summed.
+	Rank int `toml:"rank,omitzero" json:",omitempty"`
 
 	Optimiser   string  `toml:"optimiser"`                               // the joint step: "average", "momentum" or "adam"
 	Rate        float64 `toml:"rate"`                                    // of the joint step; with LocalSteps, of these steps
@@ -72,9 +75,10 @@ type Plan struct {
 	// Privacy, unless it is nil, asks for differential privacy. Its Rounds, Sampling and Clip are taken from the plan.
 	Privacy *privacy.Settings
 
-	private    *private // nil without differential privacy
-	classNames []string // nil: classes have only numbers
-	trainedBy  string   // see ReadTrained
+	private    *private                 // nil without differential privacy
+	compressed map[string]lowrank.Shape // by the name of a tensor; nil without a rank
+	classNames []string                 // nil: classes have only numbers
+	trainedBy  string                   // see ReadTrained
 }
 
 const (
@@ -107,7 +111,7 @@ func NewPlan(p Plan) (*Plan, error) {
 	p.Rate = cmp.Or(p.Rate, p.defaultRate())
 	p.Settings.Momentum, p.AdamEpsilon = cmp.Or(p.Settings.Momentum, defaultMomentum), cmp.Or(p.AdamEpsilon, 1e-3)
 
-	if err := cmp.Or(p.checkKeys(), p.checkSchedule(), p.checkBits(), p.settleNorm()); err != nil {
+	if err := cmp.Or(p.checkKeys(), p.checkSchedule(), p.checkBits(), p.settleRank(), p.settleNorm()); err != nil {
 		return nil, err
 	}
 	return &p, cmp.Or(p.calibrate(), checkSettings(p.Settings.Settings))

@@ -73,6 +73,8 @@ func (p *Plan) checkPrivateKeys() error {
 		return errors.New("[privacy] does not go with local_steps: after a step without noise, one patient changes the gradients of all")
 	case p.Bits == 8:
 		return errors.New("[privacy] does not go with bits = 8: its scales are exact statistics of the hospitals' updates")
+	case p.Rank != 0:
+		return errors.New("[privacy] does not go with rank: a hospital's error memory carries one patient into many sums")
 	case p.NormKey != nil || p.Norm != 0:
 		return errors.New("[privacy] does not go with norm, by which one patient would change the weight of all: clip bounds each " +
 			"patient's gradient")

@@ -95,7 +95,11 @@ func (p *Plan) noisyGradientBlock(s state) block {
 					sums[tensor.Name] = words
 				}
 				if tensor.IsWeight() {
-					step.update(s, next, tensor, at, func(i int) float64 { return -scale.Decode(words[i]) / batch })
+					step.update(s, next, tensor, at, func(changes []float64, first int) {
+						for i := range changes {
+							changes[i] = -scale.Decode(words[first+i]) / batch
+						}
+					})
 				}
 				at += tensor.Size()
 			}

@@ -59,10 +59,10 @@ func (p *Plan) codec(s state, i int) *quantise.Codec {
 
 // encodeQuantised writes the change of tensor i, which begins at value at, multiplied by shrink.
 func (p *Plan) encodeQuantised(s state, t *trained, i, at int, shrink float64, out protocol.Vector) {
-	before, after := t.span(s, p.Tensors[i], at)
+	change := t.span(s, p.Tensors[i], at)
 	rms, clipped := p.codec(s, i).Encode(out, quantise.Change{
-		Before:   before,
-		After:    after,
+		Before:   change.before,
+		After:    change.after,
 		Factor:   shrink,
 		Examples: t.examples,
 		Secret:   [32]byte(derive(t.secret, "rounding %d %d", s.step(), i)),
@@ -76,12 +76,17 @@ func (p *Plan) encodeQuantised(s state, t *trained, i, at int, shrink float64, o
 
 // quantisedMean decodes the sum of tensor i, which begins at value at. To spare memory it overwrites that tensor of the next model,
 // so the returned function must be called for a value before the value is set.
-func (p *Plan) quantisedMean(s, next state, i, at int, sum protocol.Vector) func(i int) float64 {
+func (p *Plan) quantisedMean(s, next state, i, at int, sum protocol.Vector) changes {
 	codec, values := p.codec(s, i), next.model[4*at:]
 	codec.Decode(values, sum)
 
 	unit := codec.Unit(int64(next.examples()))
-	return func(i int) float64 { return float64(float64(int32(binary.LittleEndian.Uint32(values[4*i:]))) * unit) }
+	return func(batch []float64, at int) {
+		decoded := values[4*at:][:4*len(batch)]
+		for i := range batch {
+			batch[i] = float64(float64(int32(binary.LittleEndian.Uint32(decoded[4*i:4*i+4]))) * unit)
+		}
+	}
 }
 
 // mayOverflow reports whether the round from s to next had more examples than its quantised sums have room for. That happens once
@@ -146,7 +151,7 @@ func (p *Plan) measureRMS(s state, t *trained) (all []float64) {
 	for _, tensor := range p.Tensors {
 		end := at + tensor.Size()
 		if p.isQuantised(tensor) {
-			squares := squaredDistance(t.span(s, tensor, at))
+			squares := t.span(s, tensor, at).squaredLength()
 			all = append(all, p.shrink(s, t)*math.Sqrt(squares/float64(tensor.Size())))
 		}
 		at = end

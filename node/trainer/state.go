@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"runtime"
 	"slices"
 )
 
@@ -72,13 +73,15 @@ func (p *Plan) begin(values []byte) []byte {
 	return encoded
 }
 
-// successor returns a copy of a state to change, and a function that encodes the copy.
+// successor returns a state to change, and a function that encodes it. It has the head and the sections of s, and its model and
+// moments are zero: see copyTensors.
 func (p *Plan) successor(encoded []byte, s state) (next state, encode func() []byte) {
 	growth := 4 << 10 // of the sections, so that appending them rarely copies a large model
 	if p.Rule.Metric != "" && s.pending() == nil && p.evaluates(s) {
 		growth += len(s.model)
 	}
-	out := append(make([]byte, 0, len(encoded)+growth), encoded[:p.fixedLength()]...)
+	out := allocateState(len(encoded) + growth)[:p.fixedLength()]
+	copy(out, s.head)
 	next, _ = p.open(out)
 	maps.Copy(next.sections, s.sections)
 
@@ -90,6 +93,28 @@ func (p *Plan) successor(encoded []byte, s state) (next state, encode func() []b
 		}
 		return out
 	}
+}
+
+// largeState is the size in bytes from which the page faults of fresh memory cost more than a garbage collection.
+const largeState = 32 << 20
+
+// allocateState returns room for a state. A state is never changed, since the program, the writer of results and a state transfer read
+// it concurrently. The one before the last is garbage by now, but the collector would start only after this allocation. Collecting
+// first makes two buffers take turns, as long as they have the same size.
+func allocateState(size int) []byte {
+	if size < largeState {
+		return make([]byte, size)
+	}
+
+	runtime.GC()
+	const granule = 1 << 20
+	return make([]byte, (size+granule-1)/granule*granule)
+}
+
+// copyTensors takes the model and the moments of another state.
+func (s state) copyTensors(from state) {
+	copy(s.model, from.model)
+	copy(s.more, from.more)
 }
 
 // section returns the content of a section, which must not be changed, or nil.

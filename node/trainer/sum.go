@@ -55,7 +55,9 @@ type trained struct {
 	secret    []byte    // seeds the rounding of quantised tensors
 	rms       []float64 // of the change of each quantised tensor; set by encode
 	clipped   []string  // names of those whose change outgrew their scale; set by encode
-	zeros     []byte    // see span
+
+	memory      *errorMemory      // the hospital's, if the study has a rank
+	projections map[string][]byte // of the compressed tensors, as float32; set by encode
 }
 
 // party returns the hospital's number. One without a number counts as the first.
@@ -72,7 +74,7 @@ func (p *Plan) layout(s state) (step string, blocks []block) {
 
 	switch n := s.step(); {
 	case n == 0:
-		return StepCount, []block{p.examplesBlock(s), p.denominatorBlock(s), p.normBlock(s), p.rmsBlock(s)}
+		return StepCount, []block{p.examplesBlock(s), p.denominatorBlock(s), p.normBlock(s), p.rmsBlock(s), p.firstBasesBlock(s)}
 	case n > p.Rounds+1, s.count(sectionStopped) == 1, !p.trains(s) && len(p.Metrics) == 0:
 		return "", nil
 	case !p.trains(s):
@@ -81,7 +83,7 @@ func (p *Plan) layout(s state) (step string, blocks []block) {
 
 	shortened := p.flagBlock(sectionShortened, func(t *trained) bool { return t.shortened }) // encoding the change finds that out
 	blocks = []block{p.examplesBlock(s), p.hospitalsBlock(), p.denominatorBlock(s), p.changeBlock(s), shortened}
-	return StepTrain, append(blocks, p.normBlock(s), p.rmsBlock(s), p.pointBlock(s), p.flagsBlock(s))
+	return StepTrain, append(blocks, p.normBlock(s), p.rmsBlock(s), p.summedBlock(), p.pointBlock(s), p.flagsBlock(s))
 }
 
 // trains reports whether the program trains in the step after a state. It does when it is asked for its examples, too.
@@ -134,6 +136,11 @@ func (p *Plan) encode(s state, t *trained) (protocol.Vector, error) {
 		if p.isBounded() {
 			t.length = p.changeLength(s, t)
 		}
+		if p.compressed != nil && s.step() > 0 {
+			if err := p.compress(s, t); err != nil {
+				return nil, err
+			}
+		}
 	}
 
 	t.rms, t.clipped = nil, nil
@@ -170,6 +177,9 @@ func (p *Plan) Apply(encoded []byte, sum protocol.Vector) ([]byte, error) {
 	}
 
 	next, encode := p.successor(encoded, s)
+	if step != StepTrain || p.private != nil { // otherwise applyChange writes them
+		next.copyTensors(s)
+	}
 	for _, name := range transientSections {
 		next.set(name, nil)
 	}

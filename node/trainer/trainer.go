@@ -62,6 +62,11 @@ type Trainer struct {
 	early   *trained // an answer whose examples have been counted, and whose change the next round sums
 	earlyIn int      // the round of training that it belongs to
 
+	room []byte // the body of the last update, which the next one overwrites
+
+	memory         errorMemory
+	warnedOfMemory bool
+
 	clipping *clipping // what a round with differential privacy asks of the program
 
 	unreadable int // examples, as last logged
@@ -291,6 +296,7 @@ func (t *Trainer) Update(encoded []byte) (protocol.Vector, error) {
 	if err == nil && answer.shortened {
 		t.noteClipping(s, answer)
 	}
+	t.warnOfMemory(s)
 	return v, err
 }
 
@@ -407,12 +413,17 @@ func (t *Trainer) exchange(p *process, model []byte, round task) (*trained, erro
 		return t.readClipped(p.out, heard, round)
 	}
 
+	heard.room = t.room
 	a, err := t.readUpdate(p.out, heard, round.Train)
 	if err != nil {
 		return nil, err
 	}
+	if t.cfg.Trained == nil { // which may keep the values
+		t.room = a.values
+	}
+
 	t.logUnreadable(heard.remarks)
-	a.number, a.secret = t.cfg.Number, t.secrets.seed
+	a.number, a.secret, a.memory = t.cfg.Number, t.secrets.seed, &t.memory
 	a.steps = a.steps || slices.Contains(slices.Concat(t.cfg.Command, t.Run), "consilium.nvflare") // release 0.2.0's does not say so
 	return a, nil
 }
@@ -480,7 +491,7 @@ func Inspect(ctx context.Context, cfg Config, b *Bundle, s Start) error {
 
 	b.Metrics, b.Method, b.Scores = model.metrics, model.Method, model.Scored
 	b.Classes, b.Outcome = model.Confusion, model.Outcome
-	b.PerPatient, b.Tied = model.PerPatient, model.Tied
+	b.PerPatient, b.Tied, b.Matrices = model.PerPatient, model.Tied, model.Matrices
 	b.OwnLoss, b.Faults = model.OwnLoss, model.printableFaults()
 	b.Tensors, b.Local, b.FixedSeed = model.sharedTensors(), model.localTensors(), s.Seed
 	b.takeInitial(model)

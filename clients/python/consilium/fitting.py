@@ -101,7 +101,7 @@ def _rounds(learner: Learner, clipper: private.Clipper, outcome: str, faults: li
             metrics, scores, classes = inspection.choose_metrics(learner)
             faults.extend(inspection.find_faults(learner))
             fields.update(clipper.describe(inspect=True))
-        fields["faults"] = faults
+        fields.update(faults=faults, matrices=pytorch.matrices(learner.model, learner.kinds))
     else:
         metrics, scores, classes = study.get("metrics", []), study.get("scores", False), study.get("confusion", 0)
         fields.update(clipper.describe(inspect=False))

@@ -45,6 +45,14 @@ def kinds(model: Any, own: Sequence[str] = (), averaged: Sequence[str] = ()) -> 
     return found
 
 
+def matrices(model: Any, kinds: dict[str, str]) -> list[str]:
+    """The weights whose gradients may be compressed to a low rank. Embeddings are left out under all their names, since the
+    compression would move rows that have no gradient."""
+    import torch
+    embeddings = {id(layer.weight) for layer in model.modules() if isinstance(layer, (torch.nn.Embedding, torch.nn.EmbeddingBag))}
+    return [name for name, value in tensors(model).items() if kinds[name] == "weight" and value.ndim > 1 and id(value) not in embeddings]
+
+
 def _matching(state: dict[str, Any], patterns: Sequence[str]) -> list[str]:
     """The names that patterns select, and other names of the same tensors. A pattern that selects nothing is an error: a layer that
     was meant to stay at the hospital would be sent."""

@@ -6,6 +6,7 @@
 package optimiser
 
 import (
+	"encoding/binary"
 	"math"
 	"slices"
 )
@@ -102,18 +103,63 @@ func (s *Step) Move(direction, m, v float64) (delta, nextM, nextV float64) {
 		m = float64(s.beta1*m) + direction
 		return float64(s.rate * m), m, 0
 	}
+	return s.adam(direction, m, v)
+}
 
+func (s *Step) adam(direction, m, v float64) (delta, nextM, nextV float64) {
 	m = float64(s.beta1*m) + float64(s.gain1*direction)
 	v = float64(s.beta2*v) + float64(s.gain2*float64(direction*direction))
 	return float64(s.rate*m) / (math.Sqrt(v) + s.epsilon), m, v
 }
 
-// MoveAll is Move for many weights, in place: each direction becomes what is added to its weight. m and v are at least as long.
-func (s Step) MoveAll(directions, m, v []float64) {
-	m, v = m[:len(directions)], v[:len(directions)]
-	for i, direction := range directions {
-		directions[i], m[i], v[i] = s.Move(direction, m[i], v[i])
+// Stored holds weights and their moments, each as little-endian float32. Moments that the method does not keep are nil.
+type Stored struct {
+	Weights []byte
+	Moments [2][]byte
+}
+
+// MoveAll is Move for many weights, each of which is first multiplied by retain. It reads and writes every value once, and to may be
+// the same as from.
+func (s Step) MoveAll(to, from Stored, directions []float64, retain float64) {
+	if s.moments == 2 {
+		s.moveAllAdam(to, from, directions, retain)
+		return
 	}
+
+	for i, direction := range directions {
+		var m float64
+		if s.moments == 1 {
+			m = load(from.Moments[0], i)
+		}
+
+		delta, m, _ := s.Move(direction, m, 0)
+		store(to.Weights, i, float64(load(from.Weights, i)*retain)+delta)
+		if s.moments == 1 {
+			store(to.Moments[0], i, m)
+		}
+	}
+}
+
+// moveAllAdam has no branch in its loop, so that the processor overlaps the roots and divisions of many weights.
+func (s Step) moveAllAdam(to, from Stored, directions []float64, retain float64) {
+	n := 4 * len(directions)
+	w, m, v := from.Weights[:n:n], from.Moments[0][:n:n], from.Moments[1][:n:n]
+	nextW, nextM, nextV := to.Weights[:n:n], to.Moments[0][:n:n], to.Moments[1][:n:n]
+
+	for i, direction := range directions {
+		delta, first, second := s.adam(direction, load(m, i), load(v, i))
+		store(nextM, i, first)
+		store(nextV, i, second)
+		store(nextW, i, float64(load(w, i)*retain)+delta)
+	}
+}
+
+func load(b []byte, i int) float64 {
+	return float64(math.Float32frombits(binary.LittleEndian.Uint32(b[4*i : 4*i+4])))
+}
+
+func store(b []byte, i int, x float64) {
+	binary.LittleEndian.PutUint32(b[4*i:4*i+4], math.Float32bits(float32(x)))
 }
 
 // Power returns xⁿ for n ≥ 0. Unlike math.Pow, it gives the same bits on every processor.

@@ -59,7 +59,7 @@ func Fits(parties int, expected, total int64) bool {
 
 // Change is one party's change of a tensor.
 type Change struct {
-	Before, After []byte   // little-endian float32
+	Before, After []byte   // little-endian float32; Before is nil if After is the change itself
 	Factor        float64  // scales the change, for a bound on its norm
 	Examples      int64    // the party's weight in the mean
 	Secret        [32]byte // seeds the rounding; parties that knew it could correlate the sum with this party's rounding errors
@@ -100,11 +100,13 @@ func (c *Codec) gather(t *tile[float32], rotation *rotation, first, width int, c
 	for start := 0; start < BlockSize; start += batch {
 		for i := range batch {
 			var at, end int
-			if at, end, signs[i] = rotation.row(start+i, first); at+tileWidth <= min(end, c.Length) {
-				before[i], after[i] = [4 * tileWidth]byte(change.Before[4*at:]), [4 * tileWidth]byte(change.After[4*at:])
-			} else {
+			at, end, signs[i] = rotation.row(start+i, first)
+			if at+tileWidth <= min(end, c.Length) {
+				if after[i] = [4 * tileWidth]byte(change.After[4*at:]); change.Before != nil {
+					before[i] = [4 * tileWidth]byte(change.Before[4*at:])
+				}
+			} else if c.copyRow(&after[i], change.After, at, end, width); change.Before != nil {
 				c.copyRow(&before[i], change.Before, at, end, width)
-				c.copyRow(&after[i], change.After, at, end, width)
 			}
 		}
 

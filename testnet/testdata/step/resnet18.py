@@ -1,6 +1,7 @@
 """ResNet-18 (He et al., 2016) for ten classes, with GroupNorm in place of BatchNorm: 11,181,642 weights."""
 from typing import Any
 
+import torch
 from torch import nn
 
 
@@ -19,6 +20,7 @@ class Residual(nn.Module):
         return (self.branch(x) + self.shortcut(x)).relu()
 
 
+torch.manual_seed(0)
 WIDTHS = [64, 64, 64, 128, 128, 256, 256, 512, 512]
 model = nn.Sequential(convolution(3, 64, 7, 2), nn.ReLU(), nn.MaxPool2d(3, 2, 1), *map(Residual, WIDTHS, WIDTHS[1:]),
                       nn.AdaptiveAvgPool2d(1), nn.Flatten(), nn.Linear(512, 10))

@@ -1,0 +1,89 @@
+//go:build !purego
+
+#include "textflag.h"
+
+// TERM adds the coefficient in Y8 times eight values of the row at R10 to an accumulator. It rounds the product, as the portable
+// loop does.
+#define TERM(offset, sum) \
+	VMULPS offset(R10), Y8, Y9 \
+	VADDPS Y9, sum, sum
+
+// func addCombinationAVX(dst, coefficients, rows []float32, stride int)
+TEXT ·addCombinationAVX(SB), NOSPLIT, $0-80
+	MOVQ dst_base+0(FP), DI
+	MOVQ dst_len+8(FP), CX
+	MOVQ coefficients_base+24(FP), R8
+	MOVQ coefficients_len+32(FP), R9
+	MOVQ rows_base+48(FP), SI
+	MOVQ stride+72(FP), DX
+	SHLQ $2, DX
+
+wide: // 64 elements at a time
+	CMPQ    CX, $64
+	JLT     narrow
+	VMOVUPS 0(DI), Y0
+	VMOVUPS 32(DI), Y1
+	VMOVUPS 64(DI), Y2
+	VMOVUPS 96(DI), Y3
+	VMOVUPS 128(DI), Y4
+	VMOVUPS 160(DI), Y5
+	VMOVUPS 192(DI), Y6
+	VMOVUPS 224(DI), Y7
+	MOVQ    SI, R10
+	XORQ    AX, AX
+
+wideTerm:
+	VBROADCASTSS (R8)(AX*4), Y8
+	TERM(0, Y0)
+	TERM(32, Y1)
+	TERM(64, Y2)
+	TERM(96, Y3)
+	TERM(128, Y4)
+	TERM(160, Y5)
+	TERM(192, Y6)
+	TERM(224, Y7)
+	ADDQ         DX, R10
+	INCQ         AX
+	CMPQ         AX, R9
+	JLT          wideTerm
+
+	VMOVUPS Y0, 0(DI)
+	VMOVUPS Y1, 32(DI)
+	VMOVUPS Y2, 64(DI)
+	VMOVUPS Y3, 96(DI)
+	VMOVUPS Y4, 128(DI)
+	VMOVUPS Y5, 160(DI)
+	VMOVUPS Y6, 192(DI)
+	VMOVUPS Y7, 224(DI)
+	ADDQ    $256, DI
+	ADDQ    $256, SI
+	SUBQ    $64, CX
+	JMP     wide
+
+narrow: // 16 elements at a time
+	CMPQ    CX, $16
+	JLT     done
+	VMOVUPS 0(DI), Y0
+	VMOVUPS 32(DI), Y1
+	MOVQ    SI, R10
+	XORQ    AX, AX
+
+narrowTerm:
+	VBROADCASTSS (R8)(AX*4), Y8
+	TERM(0, Y0)
+	TERM(32, Y1)
+	ADDQ         DX, R10
+	INCQ         AX
+	CMPQ         AX, R9
+	JLT          narrowTerm
+
+	VMOVUPS Y0, 0(DI)
+	VMOVUPS Y1, 32(DI)
+	ADDQ    $64, DI
+	ADDQ    $64, SI
+	SUBQ    $16, CX
+	JMP     narrow
+
+done:
+	VZEROUPPER
+	RET

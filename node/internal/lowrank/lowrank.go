@@ -1,0 +1,108 @@
+package lowrank
+
+// minSize is the fewest entries of a matrix that is worth compressing.
+const minSize = 2000
+
+// Shape describes a row-major matrix and the rank of its compression.
+type Shape struct{ Rows, Columns, Rank int }
+
+// Saves reports whether the projections are shorter than the matrix. The other methods require that.
+func (s Shape) Saves() bool { return s.Rows*s.Columns >= minSize && s.Length() < s.Rows*s.Columns }
+
+// Length returns the number of values in a [Pair].
+func (s Shape) Length() int { return s.Rank * (s.Rows + s.Columns) }
+
+// Pair holds the bases P and Q, or the projections A and B, column by column. The columns of the first have Rows values, and those of
+// the second have Columns.
+type Pair []float32
+
+func (s Shape) split(p Pair) (left, right []float32) {
+	return p[:s.Rank*s.Rows], p[s.Rank*s.Rows : s.Length()]
+}
+
+// Compress returns the projections of a matrix, and leaves in the matrix what their expansion misses.
+func (s Shape) Compress(matrix []float32, bases Pair) Pair {
+	projections := s.project(matrix, bases)
+
+	e := s.Expand(projections, bases)
+	for i := range e.left {
+		e.left[i] = -e.left[i]
+	}
+	e.AddTo(matrix, 0)
+	return projections
+}
+
+// band is how many rows of a matrix stay in the cache while all columns of B are accumulated from them.
+const band = 16
+
+func (s Shape) project(matrix []float32, bases Pair) Pair {
+	projections := make(Pair, s.Length())
+	p, q := s.split(bases)
+	a, b := s.split(projections)
+
+	rowsOfQ, rowsOfA := transpose(q, s.Rank), make([]float32, len(a))
+	for first := 0; first < s.Rows; first += band {
+		end := min(first+band, s.Rows)
+		for i := first; i < end; i++ {
+			addCombination(rowsOfA[i*s.Rank:][:s.Rank], matrix[i*s.Columns:][:s.Columns], rowsOfQ, s.Rank)
+		}
+		for k := range s.Rank {
+			addCombination(b[k*s.Columns:][:s.Columns], p[k*s.Rows:][first:end], matrix[first*s.Columns:], s.Columns)
+		}
+	}
+
+	copy(a, transpose(rowsOfA, s.Rows))
+	return projections
+}
+
+// Expansion is X(A, B) in factored form, [P, A − PPᵀA]·[B, Q]ᵀ.
+type Expansion struct {
+	columns, inner int
+	left, right    []float32 // row-major
+}
+
+// Expand returns the expansion of projections that were made with these bases, or of a weighted sum of such projections.
+func (s Shape) Expand(projections, bases Pair) Expansion {
+	p, q := s.split(bases)
+	a, b := s.split(projections)
+
+	left := append(append(make([]float32, 0, 2*len(p)), p...), a...)
+	overlaps := make([]float32, s.Rank)
+	for k := range s.Rank {
+		column := left[len(p)+k*s.Rows:][:s.Rows]
+		for l := range overlaps {
+			overlaps[l] = float32(-dot(column, p[l*s.Rows:][:s.Rows]))
+		}
+		addCombination(column, overlaps, p, s.Rows)
+	}
+
+	right := append(append(make([]float32, 0, 2*len(q)), b...), q...)
+	return Expansion{columns: s.Columns, inner: 2 * s.Rank, left: transpose(left, 2*s.Rank), right: right}
+}
+
+// AddTo adds consecutive entries of the expansion to dst, beginning with the one at that row-major index.
+func (e Expansion) AddTo(dst []float32, index int) {
+	for row, column := index/e.columns, index%e.columns; len(dst) > 0; row, column = row+1, 0 {
+		n := min(len(dst), e.columns-column)
+		addCombination(dst[:n], e.left[row*e.inner:][:e.inner], e.right[column:], e.columns)
+		dst = dst[n:]
+	}
+}
+
+// transpose returns the transpose of a row-major matrix with so many rows.
+func transpose(matrix []float32, rows int) []float32 {
+	columns, transposed := len(matrix)/rows, make([]float32, len(matrix))
+	for i := range rows {
+		for j, x := range matrix[i*columns:][:columns] {
+			transposed[j*rows+i] = x
+		}
+	}
+	return transposed
+}
+
+func dot[T float32 | float64](x, y []T) (sum float64) {
+	for i, a := range x {
+		sum += float64(float64(a) * float64(y[i]))
+	}
+	return sum
+}
