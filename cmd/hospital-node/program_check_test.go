@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -29,6 +30,20 @@ func TestTheEstimateAgreesWithMeasuredRounds(t *testing.T) {
 			if c := costs[i]; math.Abs(float64(c.Sent)/100e6/want.megabytes-1) > 0.05 || math.Abs(c.Seconds/100/want.seconds-1) > 0.2 {
 				t.Errorf("%d hospitals: %+v, and a round was measured as %+v", hospitals, c, want)
 			}
+		}
+	}
+}
+
+func TestTheEstimateListsARankWhereItHalvesTheTraffic(t *testing.T) {
+	for side, listed := range map[int]bool{50: false, 1000: true} {
+		b := &trainer.Bundle{Method: "fit", Matrices: []string{"w"}}
+		b.Tensors = []trainer.Tensor{{Name: "w", DType: "F32", Shape: []int{side, side}}}
+		costs, err := (&estimateFlags{hospitals: 4, line: 100}).estimate(b, 0, 0)
+		require.NoError(t, err)
+
+		i := slices.IndexFunc(costs, func(c trainingCost) bool { return strings.HasSuffix(c.Settings, "rank = 16") })
+		if i >= 0 != listed || listed && costs[i].Sent > costs[0].Sent/10 {
+			t.Errorf("a matrix of %d × %[1]d: %+v", side, costs)
 		}
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math/bits"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -285,4 +287,35 @@ func FuzzEntry(f *testing.F) {
 			t.Error("another manifest comes back")
 		}
 	})
+}
+
+// Real nodes run on the simulated network, and each crashes in a few phases and stays away for some virtual time, as the seed decides.
+// So they replay their logs, fetch entries and checkpoints, and meet checkpoints that were made while they were away.
+func TestRandomCrashesWithALogOfSums(t *testing.T) {
+	long.SkipIfShort(t)
+
+	const steps = 10
+	for seed := range long.Seeds(t, 1, 20) {
+		heavily(t, steps, func(t *testing.T, f *federation) {
+			f.wait = time.Hour
+			states := f.runAll(func(ctx context.Context, i int) ([]byte, error) {
+				random := rand.New(rand.NewPCG(seed, uint64(i)))
+				for round := 1 + random.Uint64N(4); ; round += 1 + random.Uint64N(4) {
+					cfg := f.config(i)
+					cfg.Linger = time.Minute
+					cfg.Hooks.BeforePhase = crashAt(round, protocol.Phase(random.IntN(int(protocol.Done))))
+					if state, err := f.run(ctx, cfg, i); !errors.Is(err, errCrash) {
+						return state, err
+					}
+					time.Sleep(time.Duration(random.IntN(3)) * 2 * time.Second) // of virtual time
+				}
+			})
+
+			for step, set := range states[0][1 : steps+1] {
+				if bits.OnesCount8(set) < 3 || set > 0b1111 {
+					t.Errorf("seed %d: step %d has the set %04b", seed, step+1, set)
+				}
+			}
+		})
+	}
 }

@@ -47,13 +47,28 @@ func BenchmarkModelRound(b *testing.B) {
 					if name == "bits=8" {
 						m.length = quantise.Words(values)
 					}
-					m.runVirtual(b, n)
-					b.ReportMetric(m.elapsed.Seconds()/float64(m.rounds), "virtual-s")
-					b.ReportMetric(float64(m.sent)/float64(n*m.rounds)/1e6, "MB-sent/hospital")
+					m.reportLine(b, n)
 				})
 			}
 		}
 	}
+}
+
+// BenchmarkFitStepOnTheLine gives the seconds on that line for the sums of testnet's BenchmarkFitStep.
+func BenchmarkFitStepOnTheLine(b *testing.B) {
+	masked := func(words int) *measuring {
+		return &measuring{way: ways[0], length: words, addFirst: true, wraps: true}
+	}
+	b.Run("cnn/bits=32", func(b *testing.B) { (&measuring{way: ways[2], length: 6_186}).reportLine(b, 5) })
+	b.Run("resnet18/bits=32", func(b *testing.B) { masked(11_181_642).reportLine(b, 4) })
+	b.Run("resnet18/bits=8", func(b *testing.B) { masked(quantise.Words(11_181_642)).reportLine(b, 4) })
+	b.Run("resnet18/rank=16", func(b *testing.B) { masked(589_498).reportLine(b, 4) })
+}
+
+func (m *measuring) reportLine(b *testing.B, n int) {
+	m.runVirtual(b, n)
+	b.ReportMetric(m.elapsed.Seconds()/float64(m.rounds), "virtual-s")
+	b.ReportMetric(float64(m.sent)/float64(n*m.rounds)/1e6, "MB-sent/hospital")
 }
 
 // BenchmarkPaillierModelRound compares 32 and 8 bits a value under a Paillier key of 2048 bits, among four hospitals.

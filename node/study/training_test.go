@@ -100,6 +100,19 @@ func TestApproversReadThatPatientsMayBeReconstructed(t *testing.T) {
 	}
 }
 
+func TestApproversReadWhatAnErrorMemoryReveals(t *testing.T) {
+	m := Members{Self: "Bern", Others: []string{"Aachen", "Chur", "Dresden"}, Thresholds: protocol.Thresholds{Parties: 4, Dropouts: 1}}
+	program := "method = \"fit\"\nmatrices = [\"w\"]\n[[tensor]]\nname = \"w\"\ndtype = \"F32\"\nshape = [50, 50]\n"
+
+	for keys, want := range map[string]bool{"": false, "rank = 16\n": true} {
+		s, err := Parse([]byte("name = \"a\"\n"+withProgram+keys), func(string) ([]byte, error) { return []byte(program), nil })
+		require.NoError(t, err)
+		if brief := fmt.Sprint(s.Brief(m)); strings.Contains(brief, "the others' earlier changes") != want {
+			t.Errorf("with %q: %s", keys, brief)
+		}
+	}
+}
+
 func TestAMetricWithControlCharactersIsRefusedUnlessStored(t *testing.T) {
 	text := []byte("name = \"a\"\n" + withProgram)
 	program := func(string) ([]byte, error) {

@@ -48,6 +48,7 @@ func TestGradientsAndLossesAreWeightedByTheirDenominators(t *testing.T) {
 			s, err := f.plan.open(f.state)
 			require.NoError(t, err)
 			next, encode := f.plan.successor(f.state, s)
+			next.copyTensors(s)
 			next.set(sectionDenominatorScale, nil)
 			f.state = encode()
 		}

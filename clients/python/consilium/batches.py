@@ -8,6 +8,7 @@ import torch
 from torch.utils.data import DataLoader, default_collate
 
 from . import ranks
+from .examples import Rows
 
 
 class Batch(NamedTuple):
@@ -87,8 +88,10 @@ class _Source(torch.utils.data.Dataset):
     def __getitem__(self, request: tuple[list[int], int]) -> Batch:
         indices, seed = request
         items, failures = {}, {}
+        is_random = not isinstance(self.data, Rows) or self.data.reader.augments
         for index in indices:
-            self._seed(seed, index)
+            if is_random or index == indices[-1]:  # the last seed is also that of the forward pass
+                self._seed(seed, index)
             try:
                 items[index] = self.data[index]
             except (ImportError, MemoryError):  # faults of the machine, and not of the example

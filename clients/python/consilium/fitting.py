@@ -80,7 +80,7 @@ def fit(model: Any, data: Any = None, loss: Any = None, *, inputs: Any = None, o
     clipper = private.Clipper(learner)
     with torch.autocast(device.type, torch.bfloat16, enabled=False):  # the learner enters it for forward passes only
         for task in _rounds(learner, clipper, outcome or "", faults, device=_describe(device), own_loss=own_loss):
-            joint = task.received()
+            joint = task.received(copy=False)
             pytorch.assign(model, joint)
             if task.private:
                 clipper.answer(task)

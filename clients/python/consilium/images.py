@@ -29,6 +29,7 @@ class Reader:
         first = next((layer for layer in model.modules() if isinstance(layer, torch.nn.Conv2d)), None)
         self.mode = {1: "L", 3: "RGB"}.get(first.in_channels) if first else None
         self._transform, self._room = transform, cache_bytes
+        self.augments = bool(transform)  # it may draw random numbers
         self._cache: dict[str, Any] = {}
 
     def __call__(self, path: str) -> torch.Tensor:

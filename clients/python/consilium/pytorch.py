@@ -1,5 +1,5 @@
 """Moves tensors in and out of PyTorch modules. torch is imported only by the functions that need it."""
-import contextlib, fnmatch
+import contextlib, fnmatch, warnings
 from collections.abc import Iterator, Sequence
 from typing import Any
 
@@ -69,7 +69,9 @@ def assign(model: Any, arrays: dict[str, np.ndarray]) -> None:
     """Copies arrays into the module's tensors of the same names, which keep their types and devices."""
     import torch
     state = model.state_dict()
-    state.update((name, torch.from_numpy(np.array(values))) for name, values in arrays.items())
+    with warnings.catch_warnings():
+        warnings.filterwarnings("ignore", "The given NumPy array is not writ")  # it is only read
+        state.update((name, torch.from_numpy(np.asarray(values))) for name, values in arrays.items())
     model.load_state_dict(state)
 
 

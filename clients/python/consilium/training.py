@@ -152,13 +152,13 @@ def _floats(values: Any) -> np.ndarray:
     return np.ascontiguousarray(array(values), "<f4").reshape(-1)
 
 
-def _unpack(tensors: list[_Tensor], body: Any) -> dict[str, np.ndarray]:
+def _unpack(tensors: list[_Tensor], body: Any, copy: bool = True) -> dict[str, np.ndarray]:
     """The tensors with which a frame's body begins."""
     flat, found, at = np.frombuffer(body, "<f4"), {}, 0
     for t in tensors:
         size = math.prod(t.shape)
         values = flat[at:at + size].reshape(t.shape)
-        found[t.name] = values.copy() if t.dtype == "F32" else np.rint(values).astype("i8")
+        found[t.name] = np.rint(values).astype("i8") if t.dtype != "F32" else values.copy() if copy else values
         at += size
     return found
 
@@ -189,9 +189,10 @@ class Task:
         return [received[t.name] if not t.fixed else array(t.fixed.value) if t.fixed.hashed else t.fixed.value.copy()
                 for t in self._tensors]
 
-    def received(self) -> dict[str, np.ndarray]:
-        """The joint model by name. It has fixed tensors only in the first task, and only those that the study has other values for."""
-        return {**_unpack([self._tensors[i] for i in _in_frame_order(self._tensors)], self._body), **self._replaced}
+    def received(self, copy: bool = True) -> dict[str, np.ndarray]:
+        """The joint model by name. It has fixed tensors only in the first task, and only those that the study has other values for.
+        Without copy, the arrays are read-only views of the frame."""
+        return {**_unpack([self._tensors[i] for i in _in_frame_order(self._tensors)], self._body, copy), **self._replaced}
 
     def answer(self, arrays: Any = None, examples: float = 0, tested: float = 0, metrics: Any = None, steps: bool = False,
                **fields: Any) -> None:
@@ -329,7 +330,7 @@ def run(model: Any, train: Callable[..., Any], evaluate: Any = None, metrics: An
         scores, classes = "scores" in found and width <= 2, width if 2 < width <= MAX_CLASSES else 0
 
     for task in rounds(pytorch.tensors(model).items(), metrics if evaluate else (), kinds, scores, classes=classes):
-        joint = task.received()
+        joint = task.received(copy=False)
         pytorch.assign(model, joint)
         if task.predict:
             task.predictions(predict(model)) if predict else task.fail("consilium.run was given no function predict")

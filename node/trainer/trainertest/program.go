@@ -23,6 +23,7 @@ type start struct {
 	Hospital string
 	Settings struct {
 		Values         int
+		Rows           int     // unless 0, it stands for consilium.fit, and its model is a matrix
 		First          float32 // value of the untrained model; the others are 0
 		At, How, Once  string
 		From           int
@@ -67,7 +68,11 @@ func Serve() {
 	if s.Settings.Clips {
 		metrics += `,"method":"fit","per_patient":"yes"`
 	}
-	fmt.Printf(`{"type":"model","metrics":%s,"tensors":[{"name":"w","dtype":"F32","shape":[%d]}],"bytes":%d}`+"\n", metrics, shape, 4*shape)
+	sides := fmt.Sprint(shape)
+	if rows := s.Settings.Rows; rows > 0 {
+		metrics, sides = metrics+`,"method":"fit","matrices":["w"]`, fmt.Sprint(rows, ",", shape/rows)
+	}
+	fmt.Printf(`{"type":"model","metrics":%s,"tensors":[{"name":"w","dtype":"F32","shape":[%s]}],"bytes":%d}`+"\n", metrics, sides, 4*shape)
 	untrained := make([]byte, 4*shape)
 	binary.LittleEndian.PutUint32(untrained, math.Float32bits(s.Settings.First))
 	os.Stdout.Write(untrained)

@@ -1,0 +1,87 @@
+package testnet
+
+import (
+	"bytes"
+	"encoding/binary"
+	"math"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
+	"consilium/node/trainer"
+)
+
+// distanceBetween returns the Euclidean distance of two models.
+func distanceBetween(t *testing.T, a, b []byte) (distance float64) {
+	t.Helper()
+	x, y := make([]float32, len(a)/4), make([]float32, len(a)/4)
+	require.NoError(t, binary.Read(bytes.NewReader(a), binary.LittleEndian, x))
+	require.NoError(t, binary.Read(bytes.NewReader(b), binary.LittleEndian, y))
+	for i := range x {
+		distance = math.Hypot(distance, float64(x[i]-y[i]))
+	}
+	return distance
+}
+
+// The program's changes have rank 2, so after the first step the bases miss nothing. A hospital is killed, misses a step and returns.
+// Each scheme has to reach the same model, which is near that of exact sums.
+func TestLowRankGradientsUnderEveryScheme(t *testing.T) {
+	long.SkipIfShort(t)
+
+	train := func(scheme string, rank int) []byte {
+		o := programAt("", map[string]any{"values": 2400, "rows": 40, "withoutMetrics": true})
+		o.Scheme, o.Rounds, o.Faults = scheme, 6, []string{"kill:hospital-2@3:describe+1"}
+		o.Program.Rank, o.Program.Optimiser, o.Program.Rate = rank, trainer.Average, 1
+
+		r, err := Train(t.Context(), o, unheard())
+		require.NoError(t, err)
+		if slices.Contains(r.Rounds[3].Included, "hospital-2") || len(r.Rounds[6].Included) != 4 {
+			t.Errorf("%s: round 3 sums %v, and round 6 %v", scheme, r.Rounds[3].Included, r.Rounds[6].Included)
+		}
+		return r.Result.Model
+	}
+
+	exact, low := train("shamir", 0), train("shamir", 4)
+	if d := distanceBetween(t, low, exact) / distanceBetween(t, exact, make([]byte, len(exact))); d == 0 || d > 0.05 {
+		t.Errorf("the model is %.2g from that of exact sums", d)
+	}
+	for _, scheme := range []string{"masked", "paillier"} {
+		if !bytes.Equal(train(scheme, 4), low) {
+			t.Errorf("%s gives another model than shamir", scheme)
+		}
+	}
+}
+
+// The accuracy of low-rank gradients is measured by testdata/lowrank.py, which has to compute what real nodes do. The test runs where
+// CONSILIUM_PYTHON names an interpreter with torch, as in the gate's step programs.
+func TestLowRankSimulationAgreesWithRealNodes(t *testing.T) {
+	python := os.Getenv("CONSILIUM_PYTHON")
+	if python == "" {
+		t.Skip("it needs PyTorch: CONSILIUM_PYTHON is not set")
+	}
+	const script = "testdata/lowrank.py"
+
+	simulate := func(rank string) []byte {
+		file := filepath.Join(t.TempDir(), "weights")
+		if out, err := exec.Command(python, script, "trial", rank, "4", file).CombinedOutput(); err != nil {
+			t.Fatalf("%v\n%s", err, out)
+		}
+		weights, err := os.ReadFile(file)
+		require.NoError(t, err)
+		return weights
+	}
+
+	o := TrainOptions{Cohort: NoTables(4), Command: []string{python, script}, Rounds: 4, Seed: 1, Program: trainer.Settings{Rank: 16}}
+	r, err := Train(t.Context(), o, unheard())
+	require.NoError(t, err)
+
+	low := simulate("16")
+	ratio := distanceBetween(t, r.Result.Model, low) / distanceBetween(t, simulate("0"), low)
+	if t.Logf("the nodes differ from the simulation by %.2g of what the compression changes", ratio); !(ratio < 0.05) {
+		t.Fail()
+	}
+}
