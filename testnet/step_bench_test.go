@@ -32,8 +32,8 @@ func BenchmarkFitStep(b *testing.B) {
 	}
 
 	// The steps of ResNet-18 are whole cycles of the log of sums.
-	cnn := fitCase{program: "../examples/programs/fashion/train.py", hospitals: 5, side: 14, batch: 256, steps: 150}
-	resnet := fitCase{program: "testdata/step/resnet18.py", hospitals: 4, side: 32, batch: 64, steps: 16}
+	cnn := fitCase{program: "../examples/programs/fashion/train.py", hospitals: 5, side: 14, batch: 256, warmUp: 3, steps: 150}
+	resnet := fitCase{program: "testdata/step/resnet18.py", hospitals: 4, side: 32, batch: 64, warmUp: 3, steps: 16}
 	lowRank := resnet
 	lowRank.steps = 65
 	for _, c := range []struct {
@@ -53,17 +53,23 @@ func BenchmarkFitStep(b *testing.B) {
 	b.Run("resnet18/ddp", resnet.measureDDP)
 }
 
+// BenchmarkFitMemory shows whether the peaks of memory grow between steps 200 and 2,000, with low-rank gradients and a log of sums.
+func BenchmarkFitMemory(b *testing.B) {
+	c := fitCase{program: "testdata/step/perceptron.py", hospitals: 4, side: 14, batch: 64, warmUp: 200, steps: 1800}
+	for _, build := range filepath.SplitList(os.Getenv("HOSPITAL_NODE")) {
+		b.Run(filepath.Base(build), func(b *testing.B) { c.measureNodes(b, build, "rank = 16") })
+	}
+}
+
 // fitCase is a training on 3,000 random pictures.
 type fitCase struct {
 	program         string
 	hospitals, side int
-	batch, steps    int
+	batch           int
+	warmUp, steps   int // the first ones start the programs and evaluate the untrained model, and are not measured
 }
 
-const (
-	warmUpSteps = 3   // start the programs, and evaluate the untrained model
-	lineSpeed   = 1e8 // bit/s
-)
+const lineSpeed = 1e8 // bit/s
 
 func benchmarkPython() string { return cmp.Or(os.Getenv("CONSILIUM_PYTHON"), "python3") }
 
@@ -113,7 +119,7 @@ func (c fitCase) measureDDP(b *testing.B) {
 }
 
 // rounds leaves some steps after the measured ones, so that no process has ended when its usage is read.
-func (c fitCase) rounds() int { return warmUpSteps + c.steps + 4 }
+func (c fitCase) rounds() int { return c.warmUp + c.steps + 4 }
 
 // stepper is a hospital's processes, and the file that gets a mark after each of its steps.
 type stepper struct {
@@ -139,8 +145,8 @@ func (c fitCase) report(b *testing.B, hospitals []stepper) {
 	for i, s := range hospitals {
 		all.Go(func() {
 			var reached bool
-			before[i], _ = s.after(warmUpSteps)
-			if after[i], reached = s.after(warmUpSteps + c.steps); !reached {
+			before[i], _ = s.after(c.warmUp)
+			if after[i], reached = s.after(c.warmUp + c.steps); !reached {
 				b.Errorf("hospital %d has ended early", i+1)
 			}
 		})
@@ -158,6 +164,7 @@ func (c fitCase) report(b *testing.B, hospitals []stepper) {
 		metrics["MB-written"] += float64(to.node.written-from.node.written) / 1e6 * share
 		metrics["node-MB-peak"] = max(metrics["node-MB-peak"], float64(to.node.peak)/1e6)
 		metrics["python-MB-peak"] = max(metrics["python-MB-peak"], float64(to.python.peak)/1e6)
+		metrics["MB-growth"] = max(metrics["MB-growth"], float64(to.node.peak-from.node.peak+to.python.peak-from.python.peak)/1e6)
 	}
 	for unit, value := range metrics {
 		b.ReportMetric(value, unit)

@@ -27,6 +27,7 @@ class Table:
 
         self.rows = len(cells[outcome])
         self.classes: list[str] = self._levels.get(outcome, [])  # none for a number
+        self._labels = {level: torch.tensor(i) for i, level in enumerate(["", *self.classes], -1)}  # a new patient has no outcome yet
 
     def has_inputs(self, row: int) -> bool:
         return all(self._cells[name][row] for name in self._inputs)
@@ -62,7 +63,7 @@ class Table:
         """A class is its index among the dictionary's levels, so it is the same at a hospital that lacks other classes."""
         cell = self._cells[self._outcome][row]
         if self.classes:
-            return torch.tensor(self.classes.index(cell) if cell else -1)  # a new patient has no outcome yet
+            return self._labels[cell]
         return torch.tensor(self._encode(self._outcome, row)[0] if cell else math.nan)
 
 

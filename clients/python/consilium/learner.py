@@ -55,6 +55,7 @@ class Learner:
         self.step, self._measure = step, measure
         self._device_type = next(model.parameters()).device.type
         self._own_optimiser: Any = None
+        self._weights, self._own = self._parameters("weight", "own"), self._parameters("own")
 
     @contextlib.contextmanager
     def precision(self) -> Iterator[None]:
@@ -133,7 +134,7 @@ class Learner:
 
     def _combine_ranks(self, factor: float) -> None:
         """Sums the ranks' gradients, each times its factor, and averages their running statistics."""
-        for parameter in self._parameters("weight", "own"):
+        for parameter in self._weights:
             gradient = torch.zeros_like(parameter) if parameter.grad is None else parameter.grad
             parameter.grad = gradient.to_dense() if gradient.is_sparse else gradient
             if factor != 1:
@@ -147,13 +148,13 @@ class Learner:
 
     def step_own(self, rate: float) -> None:
         """The hospital's own parameters take no joint step, so Adam's moments for them are kept here from round to round."""
-        if own := self._parameters("own"):
-            self._own_optimiser = self._own_optimiser or torch.optim.Adam(own, rate)
+        if self._own:
+            self._own_optimiser = self._own_optimiser or torch.optim.Adam(self._own, rate)
             self._own_optimiser.param_groups[0]["lr"] = rate
             self._own_optimiser.step()
 
     def take_local_steps(self, steps: int, share: int, rate: float, seed: int) -> None:
-        optimiser = torch.optim.Adam(self._parameters("weight", "own"), rate)
+        optimiser = torch.optim.Adam(self._weights, rate)
         for step in range(steps):
             self.backward(share, seed + step)
             optimiser.step()

@@ -80,7 +80,7 @@ def trained(model: Any, joint: dict[str, np.ndarray]) -> dict[str, np.ndarray]:
     its change is added to these: the rounding must not count as training. Frozen parameters are not copied."""
     import torch
     found = tensors(model)
-    for name, value in _changeable(model).items():
+    for name, value in _changeable(found).items():
         found[name] = array(value)
         if name in joint and stored_type(value) in ("F16", "BF16"):
             rounded = torch.from_numpy(np.array(joint[name])).to(value.dtype).float().numpy()
@@ -88,10 +88,9 @@ def trained(model: Any, joint: dict[str, np.ndarray]) -> dict[str, np.ndarray]:
     return found
 
 
-def _changeable(model: Any) -> dict[str, Any]:
+def _changeable(state: dict[str, Any]) -> dict[str, Any]:
     """A module's tensors without its frozen parameters, which may be too large to copy."""
     import torch
-    state = tensors(model)
     learns = any(value.requires_grad for value in state.values())
     return {name: value for name, value in state.items() if value.requires_grad or not (learns and isinstance(value, torch.nn.Parameter))}
 
@@ -99,6 +98,6 @@ def _changeable(model: Any) -> dict[str, Any]:
 @contextlib.contextmanager
 def unchanged(model: Any) -> Iterator[None]:
     """Restores a module's tensors afterwards."""
-    before = {name: array(value).copy() for name, value in _changeable(model).items()}
+    before = {name: array(value).copy() for name, value in _changeable(tensors(model)).items()}
     yield
     assign(model, before)

@@ -6,7 +6,7 @@
 
 The frames of the protocol are described in docs/programs.md.
 """
-import csv, hashlib, importlib.util, io, json, math, os, random, sys
+import csv, functools, hashlib, importlib.util, io, json, math, os, random, sys
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any, NamedTuple, Optional
 
@@ -81,8 +81,15 @@ def _seed_each(python: int, numpy: Any, torch: int) -> None:
     _torch_seed = torch
     random.seed(python)
     np.random.seed(numpy)
-    if "torch" in sys.modules:
-        sys.modules["torch"].manual_seed(torch)
+    if module := sys.modules.get("torch"):
+        (module if _has_accelerator(module) else module.default_generator).manual_seed(torch)
+
+
+@functools.cache
+def _has_accelerator(torch: Any) -> bool:
+    """Without one, torch.manual_seed formats a stack trace for each kind of device, which takes longer than a small model's step."""
+    kinds = (getattr(torch, "cuda", None), getattr(torch, "xpu", None), getattr(torch, "mtia", None), getattr(torch.backends, "mps", None))
+    return any(kind.is_available() for kind in kinds if hasattr(kind, "is_available"))
 
 
 class _SeedTorch:
