@@ -220,7 +220,8 @@ func benchmarkFederation(b *testing.B, dir string, hospitals int, transport, int
 	members, err := MakeHomes(dir, settings)
 	require.NoError(b, err)
 
-	roster, err := SignedRoster("bench", members, protocol.Thresholds{Parties: hospitals, Dropouts: protocol.MostDropouts(hospitals, 0)}, nil)
+	t := protocol.Thresholds{Parties: hospitals, Dropouts: protocol.MostDropouts(hospitals, 0)}
+	roster, err := SignedRoster("bench", members, t, nil)
 	require.NoError(b, err)
 	text, err := roster.Encode()
 	require.NoError(b, err)

@@ -51,7 +51,8 @@ func TestLowRankGradientsAreSummedOnceAtAModel(t *testing.T) {
 
 		require.NoError(t, errors.Join(train("first")...))
 		for _, err := range train("second") {
-			if set := (*SetError)(nil); !errors.As(err, &set) || set.Waits() || !strings.Contains(err.Error(), "summed before (study first") {
+			var set *SetError
+			if !errors.As(err, &set) || set.Waits() || !strings.Contains(err.Error(), "summed before (study first") {
 				t.Errorf("the second study: %v", err)
 			}
 		}
@@ -71,7 +72,8 @@ func (k *keepers) runWithACrash(ctx context.Context, i int) error {
 
 func TestOnlyLowRankStepsWithAMemoryAreSummedOnce(t *testing.T) {
 	for _, rank := range []int{0, 4} {
-		b := &trainer.Bundle{Method: "fit", Matrices: []string{"w"}, Tensors: []trainer.Tensor{{Name: "w", DType: "F32", Shape: []int{50, 50}}}}
+		b := &trainer.Bundle{Method: "fit", Matrices: []string{"w"}}
+		b.Tensors = []trainer.Tensor{{Name: "w", DType: "F32", Shape: []int{50, 50}}}
 		b.Values = strings.Repeat("A", 13334) + "==" // 2,500 zeros
 		plan, err := trainer.NewPlan(trainer.Plan{Bundle: b, Parties: 4, Settings: trainer.Settings{Rank: rank}})
 		require.NoError(t, err)

@@ -72,7 +72,10 @@ func TestLowRankGradientsKeepTheMeanRiskWithAReferralCentre(t *testing.T) {
 	meanRisk := func(seed uint64, rank int) (mean float64) {
 		c := newCompressing(t, Settings{Rank: rank, Optimiser: Adam, Rate: 0.003, Schedule: scheduleCosine}, &Bundle{
 			Method: methodFit, Matrices: []string{"hidden"},
-			Tensors: []Tensor{{Name: "hidden", DType: "F32", Shape: []int{hidden, inputs}}, {Name: "output", DType: "F32", Shape: []int{hidden + 1}}},
+			Tensors: []Tensor{
+				{Name: "hidden", DType: "F32", Shape: []int{hidden, inputs}},
+				{Name: "output", DType: "F32", Shape: []int{hidden + 1}},
+			},
 		})
 		c.plan.Rounds = steps
 

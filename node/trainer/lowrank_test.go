@@ -51,7 +51,8 @@ func (c *compressing) answer(number int, direction []float64) *trained {
 	if direction == nil {
 		return nil
 	}
-	return &trained{number: number, examples: int64(100 * number), gradient: true, values: floats(direction...), memory: &c.memories[number]}
+	memory := &c.memories[number]
+	return &trained{number: number, examples: int64(100 * number), gradient: true, values: floats(direction...), memory: memory}
 }
 
 // gradientOf returns a gradient for withMatrices that depends only on the seeds. Its values are multiples of 2⁻²⁰.
@@ -89,7 +90,7 @@ func TestLowRankGradientsCatchUpWithExactOnes(t *testing.T) {
 
 			lag := relativeDistance(got.Model, want.Model, 0, matrixSize)
 			if step == 0 && lag < 0.5 || step == 29 && lag > 0.02 || got.Shortened != want.Shortened {
-				t.Errorf("%s, step %d: %.3f of the gradients is missing; %d shortened, want %d", name, step+1, lag, got.Shortened, want.Shortened)
+				t.Errorf("%s, step %d: %.3f is missing; %d shortened, want %d", name, step+1, lag, got.Shortened, want.Shortened)
 			}
 			if !bytes.Equal(got.Model[:4*matrixSize], got.Model[4*matrixSize:8*matrixSize]) {
 				t.Fatalf("%s: tied weights differ", name)

@@ -88,7 +88,7 @@ def _seed_each(python: int, numpy: Any, torch: int) -> None:
 @functools.cache
 def _has_accelerator(torch: Any) -> bool:
     """Without one, torch.manual_seed formats a stack trace for each kind of device, which takes longer than a small model's step."""
-    kinds = (getattr(torch, "cuda", None), getattr(torch, "xpu", None), getattr(torch, "mtia", None), getattr(torch.backends, "mps", None))
+    kinds: list[Any] = [getattr(torch, name, None) for name in ("cuda", "xpu", "mtia")] + [getattr(torch.backends, "mps", None)]
     return any(kind.is_available() for kind in kinds if hasattr(kind, "is_available"))
 
 
