@@ -116,6 +116,10 @@ func (c fitCase) measureDDP(b *testing.B) {
 		watched = append(watched, stepper{python: startIn(b, filepath.Dir(c.program), cmd), log: log.Name(), mark: "step"})
 	}
 	c.report(b, watched)
+
+	for _, rank := range watched { // a rank that is killed within a step makes the others complain
+		rank.after(c.rounds())
+	}
 }
 
 // rounds leaves some steps after the measured ones, so that no process has ended when its usage is read.
