@@ -108,7 +108,7 @@ func (c *Control) Mangle(ctx context.Context, study string, cfg *rounds.Config) 
 
 	cfg.Hooks.Outgoing = func(data []byte) [][]byte { return c.faults.Load().Apply(data) }
 	if study == SlowMotion {
-		cfg.Hooks.BeforeRound = inSlowMotion()
+		slowDown(cfg)
 	}
 	return ctx
 }
