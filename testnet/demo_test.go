@@ -202,8 +202,14 @@ func TestQuorumLost(t *testing.T) {
 	if !errors.As(err, &quorum) || quorum.Round != 2 || !slices.Equal(quorum.Missing, []string{"north", "south"}) {
 		t.Fatalf("%v", err)
 	}
-	// One of three hospitals may drop out only after it has dealt.
-	_, err = run(t, DemoOptions{Seed: 1, Hospitals: 3, Rounds: 2, Faults: []string{"kill:north@1:deal"}})
+}
+
+func TestOneOfThreeMayDropOutOnlyAfterItHasDealt(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	_, err := run(t, DemoOptions{Seed: 1, Hospitals: 3, Rounds: 2, Faults: []string{"kill:north@1:deal"}})
+	var quorum *QuorumError
 	if !errors.As(err, &quorum) || !slices.Equal(quorum.Missing, []string{"north"}) {
 		t.Fatalf("%v", err)
 	}

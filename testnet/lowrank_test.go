@@ -31,6 +31,7 @@ func distanceBetween(t *testing.T, a, b []byte) (distance float64) {
 // Each scheme has to reach the same model, which is near that of exact sums.
 func TestLowRankGradientsUnderEveryScheme(t *testing.T) {
 	long.SkipIfShort(t)
+	t.Parallel()
 
 	train := func(scheme string, rank int) []byte {
 		o := programAt("", map[string]any{"values": 2400, "rows": 40, "withoutMetrics": true})
@@ -49,7 +50,11 @@ func TestLowRankGradientsUnderEveryScheme(t *testing.T) {
 	if d := distanceBetween(t, low, exact) / distanceBetween(t, exact, make([]byte, len(exact))); d == 0 || d > 0.05 {
 		t.Errorf("the model is %.2g from that of exact sums", d)
 	}
-	for _, scheme := range []string{"masked", "paillier"} {
+	others := []string{"masked"}
+	if long.Run() {
+		others = append(others, "paillier")
+	}
+	for _, scheme := range others {
 		if !bytes.Equal(train(scheme, 4), low) {
 			t.Errorf("%s gives another model than shamir", scheme)
 		}
