@@ -184,12 +184,18 @@ func (c fitCase) prepare(b *testing.B, dir, build, keys string) []Member {
 	}
 	c.writePictures(b, dir)
 
+	const patientDeadlines = "[deadlines]\ncommit = 3000\ndeal = 3000\nattest = 3000\nview = 500\n" // leave nobody out of a sum
 	study := fmt.Sprintf("name = \"bench\"\ndictionary = \"dictionary.toml\"\nrounds = %d\n%s[program]\nfile = \"program.toml\"\n"+
 		"batch = %d\n%s\n", c.rounds(), patientDeadlines, c.batch, keys)
 	require.NoError(b, os.WriteFile(filepath.Join(dir, "study.toml"), []byte(study), 0o600))
 
-	checkProgram(b, dir, build, "--table", "pictures0", "--dictionary", "dictionary.toml", "--", benchmarkPython(), "train.py")
-	return benchmarkFederation(b, dir, c.hospitals, "quic", benchmarkPython())
+	check := exec.Command(build, "program", "check", "--table", "pictures0", "--dictionary", "dictionary.toml", "--",
+		benchmarkPython(), "train.py")
+	check.Dir = dir
+	if out, err := check.CombinedOutput(); err != nil {
+		b.Fatalf("program check: %v\n%s", err, out)
+	}
+	return benchmarkFederation(b, dir, c.hospitals)
 }
 
 func (c fitCase) writePictures(b *testing.B, dir string) {
@@ -207,19 +213,15 @@ func (c fitCase) writePictures(b *testing.B, dir string) {
 	}
 }
 
-// patientDeadlines leave nobody out of a sum, however busy the machine is.
-const patientDeadlines = "[deadlines]\ncommit = 3000\ndeal = 3000\nattest = 3000\nview = 500\n"
-
 // benchmarkFederation writes the homes and the roster of hospitals that tolerate the most dropouts.
-func benchmarkFederation(b *testing.B, dir string, hospitals int, transport, interpreter string) []Member {
+func benchmarkFederation(b *testing.B, dir string, hospitals int) []Member {
 	free, err := ports.Free(hospitals)
 	require.NoError(b, err)
 
 	var settings []node.Settings
 	for i, port := range free {
-		format := map[string]string{"tcp": "/ip4/127.0.0.1/tcp/%d", "quic": "/ip4/127.0.0.1/udp/%d/quic-v1"}[transport]
-		addresses := []string{fmt.Sprintf(format, port)}
-		settings = append(settings, node.Settings{Name: fmt.Sprint("h", i), Listen: addresses, Addresses: addresses, Program: interpreter})
+		quic := []string{fmt.Sprintf("/ip4/127.0.0.1/udp/%d/quic-v1", port)}
+		settings = append(settings, node.Settings{Name: fmt.Sprint("h", i), Listen: quic, Addresses: quic, Program: benchmarkPython()})
 	}
 	members, err := MakeHomes(dir, settings)
 	require.NoError(b, err)
@@ -231,13 +233,4 @@ func benchmarkFederation(b *testing.B, dir string, hospitals int, transport, int
 	require.NoError(b, err)
 	require.NoError(b, os.WriteFile(filepath.Join(dir, "roster.toml"), text, 0o600))
 	return members
-}
-
-// checkProgram packs a program with the build that will run it.
-func checkProgram(b *testing.B, dir, build string, arguments ...string) {
-	check := exec.Command(build, append([]string{"program", "check"}, arguments...)...)
-	check.Dir = dir
-	if out, err := check.CombinedOutput(); err != nil {
-		b.Fatalf("program check: %v\n%s", err, out)
-	}
 }
