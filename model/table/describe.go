@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"consilium/internal/base/words"
 )
@@ -127,7 +128,7 @@ func (d *Dictionary) text(source string, questions map[string]string) string {
 	fmt.Fprintf(&b, "missing = %s\n\n[variable]\n", tomlList(d.Missing))
 	width := 0
 	for _, v := range d.Variables {
-		width = max(width, len(v.Name))
+		width = max(width, utf8.RuneCountInString(tomlKey(v.Name)))
 	}
 	for _, v := range d.Variables {
 		fields := []string{"label = " + tomlText(v.Label)}
@@ -152,7 +153,7 @@ func (d *Dictionary) text(source string, questions map[string]string) string {
 		if v.Missing != nil {
 			fields = append(fields, "missing = "+tomlValues(v.Missing))
 		}
-		fmt.Fprintf(&b, "%-*s = { %s }", width, v.Name, strings.Join(fields, ", "))
+		fmt.Fprintf(&b, "%-*s = { %s }", width, tomlKey(v.Name), strings.Join(fields, ", "))
 		if question := questions[v.Name]; question != "" {
 			b.WriteString("  # " + question)
 		}

@@ -126,6 +126,7 @@ func FuzzRead(f *testing.F) {
 func FuzzDescribe(f *testing.F) {
 	f.Add("a;b;z\n1,5;2;3\n2,5;2;3\n")
 	f.Add("Größe (cm),\"x \"\"y\"\"\"\n180,ja\n170,nein\n")
+	f.Add("Ηλικία,Пол\n61,м\n47,ж\n")
 	f.Add("b\n70010\n7.11\n1e90\n-1e90\n")
 	f.Add("a\n5\n5.0\n5.00\n0.1\n1e9\n")
 	f.Fuzz(func(t *testing.T, text string) {
