@@ -1,9 +1,0 @@
-//go:build !linux
-
-package trainer
-
-import "syscall"
-
-// apart gives a program a process group of its own, which is killed as one. When the node ends, the program's standard input
-// closes.
-func apart() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }
