@@ -45,7 +45,7 @@ func (f Fact) Code() bool { return f.Name == "Questions" }
 func (s *Study) Brief(m Members) Brief {
 	b := kinds[s.Kind()].brief(s, m)
 	if s.Samples() {
-		s.briefSampling(&b)
+		s.briefDPSGD(&b)
 	}
 	if s.Scheme == protocol.SchemePaillier && m.DealtKey {
 		b.Possible = append(b.Possible, "One party made the encryption key. If it kept a copy, it can read "+m.Self+"'s totals.")
@@ -54,7 +54,7 @@ func (s *Study) Brief(m Members) Brief {
 	for _, hospital := range s.Reveals {
 		b.Seen = append(b.Seen, fmt.Sprintf("%s's own totals, which follow from this study and an earlier one.", words.Name(hospital)))
 	}
-	b.Exact = append(b.Exact, Fact{"Protection", []string{s.protection()}})
+	b.Exact = append(b.Exact, Fact{"Protection", []string{s.describeScheme()}})
 	return b
 }
 
@@ -63,17 +63,17 @@ const noiseSeen = "All of these numbers contain noise (differential privacy). It
 func (questions) brief(s *Study, m Members) Brief {
 	asked := s.Questions()
 	b := Brief{
-		Leaves:   fmt.Sprintf("Only numbers that go into totals over %s. No patient's record leaves %s.", s.covered(m), m.Self),
+		Leaves:   fmt.Sprintf("Only numbers that go into totals over %s. No patient's record leaves %s.", s.describeCoverage(m), m.Self),
 		Seen:     []string{"The totals that lead to these results."},
-		Possible: s.coalition(m),
+		Possible: s.describeCoalition(m),
 	}
 	numbers := asked.Next(nil)
 	if network, err := s.WithSampling(asked, m.Thresholds); err == nil {
 		numbers = network.Next(nil)
 	}
 	if asked.Weights() > 0 && s.Privacy == nil {
-		b.Leaves = fmt.Sprintf("Only numbers that go into totals over %s.", s.covered(m))
-		b.Possible = append(b.Possible, reconstruction(asked.Rounds(), "all training patients")...)
+		b.Leaves = fmt.Sprintf("Only numbers that go into totals over %s.", s.describeCoverage(m))
+		b.Possible = append(b.Possible, describeReconstruction(asked.Rounds(), "all training patients")...)
 	}
 	s.briefHelpers(m, "totals", &b)
 	return s.briefQuestions(m, b, fmt.Sprintf("%s in the first of about %d steps.", words.Count(numbers, "number"), asked.Rounds()))
@@ -83,16 +83,16 @@ func (sharedQuestions) brief(s *Study, m Members) Brief {
 	what := "totals"
 	b := Brief{Leaves: fmt.Sprintf("Only totals over %s's patients, split into secret shares. No patient's record leaves %[1]s.", m.Self)}
 	if s.SharesRecords() {
-		what, b.Leaves = "records", recordsLeave(m)
+		what, b.Leaves = "records", describeSharedRecords(m)
 	}
 	e := s.exposure(m)
-	b.Possible = []string{sharesRead(m, e.Threshold, m.Self+"'s "+what)}
+	b.Possible = []string{describeShareCoalition(m, e.Threshold, m.Self+"'s "+what)}
 	if e.Coalition < e.Threshold {
-		b.Possible = append(b.Possible, s.coalition(m)...)
+		b.Possible = append(b.Possible, s.describeCoalition(m)...)
 	}
 	steps := []string{"One computation on secret shares, in which every hospital has to be connected."}
 	if s.briefHelpers(m, what, &b); len(m.Others) == 1 {
-		steps = append(steps, s.fitOfTwo()...)
+		steps = append(steps, s.describeTwoPartyCost()...)
 	}
 	return s.briefQuestions(m, b, steps...)
 }
@@ -109,9 +109,9 @@ func (s *Study) briefQuestions(m Members, b Brief, steps ...string) Brief {
 	}
 	b.Items = plain.Labels(s.VariablesRead(), d)
 	b.Seen = append([]string{"The results: " + words.And(results) + "."}, b.Seen...)
-	b.Seen = append(b.Seen, s.over(m))
+	b.Seen = append(b.Seen, s.describePopulation(m))
 	if s.Privacy != nil {
-		b.Seen = append(append(b.Seen, noiseSeen), s.patientsNeeded(m)...)
+		b.Seen = append(append(b.Seen, noiseSeen), s.describeMinPatients(m)...)
 	} else {
 		b.Possible = append(b.Possible, "A partner who compares the exact results of several studies could learn something about "+
 			"single patients.")
@@ -123,8 +123,8 @@ func (s *Study) briefQuestions(m Members, b Brief, steps ...string) Brief {
 	return b
 }
 
-// patientsNeeded says which questions with noise are refused unless the hospitals have enough patients.
-func (s *Study) patientsNeeded(m Members) (sentences []string) {
+// describeMinPatients says which questions with noise are refused unless the hospitals have enough patients.
+func (s *Study) describeMinPatients(m Members) (sentences []string) {
 	noisy, err := s.Noisy(m.Thresholds)
 	if err != nil {
 		return nil
@@ -141,8 +141,8 @@ func (s *Study) patientsNeeded(m Members) (sentences []string) {
 
 func (s *Study) exposure(m Members) Exposure { return s.Exposure(m.Thresholds, m.KeyHolders) }
 
-// covered says how many hospitals each total of a study with questions covers.
-func (s *Study) covered(m Members) string {
+// describeCoverage says how many hospitals each total of a study with questions covers.
+func (s *Study) describeCoverage(m Members) string {
 	smallest := s.exposure(m).Aggregate
 	if smallest < s.WithPatients(m.Thresholds.Parties) {
 		return fmt.Sprintf("%d or more hospitals", smallest)
@@ -150,43 +150,43 @@ func (s *Study) covered(m Members) string {
 	return fmt.Sprintf("all %s hospitals", words.Number(smallest))
 }
 
-// over says which hospitals' patients the results are about.
-func (s *Study) over(m Members) string {
-	helpers, others := s.helpersOf(append(slices.Clone(m.Others), m.Self))
+// describePopulation says which hospitals' patients the results are about.
+func (s *Study) describePopulation(m Members) string {
+	helpers, others := s.splitHelpers(append(slices.Clone(m.Others), m.Self))
 	if len(helpers) > 0 && s.exposure(m).Aggregate == len(others) {
 		slices.Sort(others)
 		return fmt.Sprintf("All of this over the patients of %s together.", words.And(others))
 	}
-	return fmt.Sprintf("All of this over the patients of %s together, never over %s alone.", s.covered(m), m.Self)
+	return fmt.Sprintf("All of this over the patients of %s together, never over %s alone.", s.describeCoverage(m), m.Self)
 }
 
-// coalition says how many hospitals together could work out this one's totals.
-func (s *Study) coalition(m Members) []string {
+// describeCoalition says how many hospitals together could work out this one's totals.
+func (s *Study) describeCoalition(m Members) []string {
 	n := s.exposure(m).Coalition
-	sentences := []string{together(m, n, "combine their own numbers", m.Self+"'s totals")}
+	sentences := []string{describeCollusion(m, n, "combine their own numbers", m.Self+"'s totals")}
 	if n >= analysis.FewestHospitals && s.Asks() {
 		sentences = append(sentences, "Fewer can be enough for a group of patients that some hospitals do not have.")
 	}
 	return sentences
 }
 
-func sharesRead(m Members, n int, what string) string {
-	return together(m, n, "combine their secret shares", what)
+func describeShareCoalition(m Members, n int, what string) string {
+	return describeCollusion(m, n, "combine their secret shares", what)
 }
 
-// together says what n of the other hospitals could do if they combined their numbers.
-func together(m Members, n int, how, what string) string {
+// describeCollusion says what n of the other hospitals could do if they combined their numbers.
+func describeCollusion(m Members, n int, how, what string) string {
 	if n >= len(m.Others) {
 		if len(m.Others) == 1 {
-			return cheats(m, m.Others[0])
+			return describeCheating(m, m.Others[0])
 		}
 		return fmt.Sprintf("If %s %s, they can work out %s.", words.And(m.Others), how, what)
 	}
 	return fmt.Sprintf("If any %s other hospitals %s, they can work out %s.", words.Number(n), how, what)
 }
 
-// cheats says what the only other hospital with patients could learn by cheating.
-func cheats(m Members, other string) string {
+// describeCheating says what the only other hospital with patients could learn by cheating.
+func describeCheating(m Members, other string) string {
 	return fmt.Sprintf("If %s cheats in its own numbers, it can learn something about single patients of %s.", other, m.Self)
 }
 
@@ -197,30 +197,30 @@ func (task) brief(s *Study, m Members) Brief {
 		Seen: []string{"The number of patients, and the average and spread of each item.",
 			"The model after each step, and how well it predicts.",
 			fmt.Sprintf("All of this over the patients of %d or more hospitals together, never over %s alone.", smallest, m.Self)},
-		Possible: s.coalition(m),
+		Possible: s.describeCoalition(m),
 	}
 	if s.Privacy != nil {
 		b.Seen = append(b.Seen, noiseSeen)
 	} else if program, err := s.Program(m.Thresholds); err == nil {
-		b.Possible = append(b.Possible, reconstruction(program.Plan().Rounds, "all training patients")...)
+		b.Possible = append(b.Possible, describeReconstruction(program.Plan().Rounds, "all training patients")...)
 	}
 	return s.briefTraining(m, b)
 }
 
-func recordsLeave(m Members) string {
+func describeSharedRecords(m Members) string {
 	return fmt.Sprintf("The records of %s's patients, split into secret shares. One hospital alone cannot read them.", m.Self)
 }
 
 func (sharedTask) brief(s *Study, m Members) Brief {
 	return s.briefTraining(m, Brief{
-		Leaves:   recordsLeave(m),
+		Leaves:   describeSharedRecords(m),
 		Seen:     []string{"The model, in the end.", "How many patients each hospital has."},
-		Possible: []string{sharesRead(m, s.exposure(m).Threshold, "the records of "+m.Self+"'s patients")},
+		Possible: []string{describeShareCoalition(m, s.exposure(m).Threshold, "the records of "+m.Self+"'s patients")},
 	})
 }
 
-// reconstruction says what members can do with the exact steps of a training, each of which is computed from a batch.
-func reconstruction(rounds int, batch string) []string {
+// describeReconstruction says what members can do with the exact steps of a training, each of which is computed from a batch.
+func describeReconstruction(rounds int, batch string) []string {
 	return []string{
 		"This training has no differential privacy. So other members may reconstruct the data of individual patients from it.",
 		fmt.Sprintf("They see up to %s, each computed from %s.", words.Count(rounds, "round"), batch),
@@ -312,8 +312,8 @@ func definition(v *table.Variable) string {
 	return name
 }
 
-// protection names the method that hides a hospital's numbers from the others.
-func (s *Study) protection() string {
+// describeScheme names the method that hides a hospital's numbers from the others.
+func (s *Study) describeScheme() string {
 	switch s.Scheme {
 	case protocol.SchemeMasked:
 		return "Random masks that cancel out in the total. A quantum computer could undo them."

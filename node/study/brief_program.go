@@ -22,7 +22,7 @@ func (program) brief(s *Study, m Members) Brief {
 	}
 	b.Possible = append(b.Possible, "A malicious program could hide patients' data in the model. Have somebody read the program, or know "+
 		"its author.")
-	b.Possible = append(b.Possible, s.coalition(m)...)
+	b.Possible = append(b.Possible, s.describeCoalition(m)...)
 
 	if d := s.Variables(); d != nil {
 		b.Items = plain.Labels(s.VariablesRead(), d)
@@ -52,7 +52,7 @@ func (s *Study) briefPlan(plan *trainer.Plan, smallest int, b *Brief) {
 		b.Seen = []string{"How well the model predicts, and on how many examples."}
 		b.Possible = append(b.Possible, "Whoever chose the model's weights can make a result describe one patient.")
 	} else if s.Privacy == nil {
-		b.Possible = append(b.Possible, reconstruction(plan.Rounds, batchOf(plan))...)
+		b.Possible = append(b.Possible, describeReconstruction(plan.Rounds, describeBatch(plan))...)
 		b.Possible = append(b.Possible, "Whoever chose the model's first weights can make a result describe one patient.")
 	} else {
 		return // the noisy rounds reveal none of the following
@@ -84,8 +84,8 @@ func (s *Study) briefPlan(plan *trainer.Plan, smallest int, b *Brief) {
 	}
 }
 
-// batchOf says which examples are behind one round of a program.
-func batchOf(plan *trainer.Plan) string {
+// describeBatch says which examples are behind one round of a program.
+func describeBatch(plan *trainer.Plan) string {
 	switch {
 	case plan.SumsGradients():
 		return fmt.Sprintf("a batch of about %s examples", words.Thousands(plan.Batch))

@@ -18,9 +18,9 @@ func (s *Study) Text() []byte { return s.file.text }
 
 // Differences says for people how the text of another hospital's study differs, such as "rounds: 31 here, 30 at the others".
 func (s *Study) Differences(text []byte) string {
-	mine, theirs := settings(s.file.text), settings(text)
+	mine, theirs := flattenTOML(s.file.text), flattenTOML(text)
 	var found []string
-	for _, key := range differing(mine, theirs) {
+	for _, key := range differingKeys(mine, theirs) {
 		found = append(found, fmt.Sprintf("%s: %s here, %s at the others", key, orUnset(mine, key), orUnset(theirs, key)))
 	}
 	const most = 4 // the first ones are enough to find the right file
@@ -35,8 +35,8 @@ func (s *Study) Differences(text []byte) string {
 	return strings.Join(found, "; ")
 }
 
-// differing returns the keys with different values. Keys inside tables come last.
-func differing(a, b map[string]string) []string {
+// differingKeys returns the keys with different values. Keys inside tables come last.
+func differingKeys(a, b map[string]string) []string {
 	all := maps.Clone(a)
 	maps.Copy(all, b)
 	maps.DeleteFunc(all, func(key, _ string) bool { return orUnset(a, key) == orUnset(b, key) })
@@ -52,12 +52,12 @@ func Since(before, now map[string][]byte) string {
 	maps.Copy(names, before)
 	var found []string
 	for _, name := range slices.Sorted(maps.Keys(names)) {
-		was, is := settings(before[name]), settings(now[name])
-		for _, key := range differing(was, is) {
+		was, is := flattenTOML(before[name]), flattenTOML(now[name])
+		for _, key := range differingKeys(was, is) {
 			change := fmt.Sprintf("%s: %s instead of %s", key, orUnset(is, key), orUnset(was, key))
-			if parent := parentOf(key); !has(was, parent) {
+			if parent := parentOf(key); !hasSettingsUnder(was, parent) {
 				change = parent + " is new"
-			} else if !has(is, parent) {
+			} else if !hasSettingsUnder(is, parent) {
 				change = parent + " is gone"
 			}
 			if !slices.Contains(found, change) {
@@ -79,7 +79,7 @@ func parentOf(key string) string {
 	return key
 }
 
-func has(settings map[string]string, parent string) bool {
+func hasSettingsUnder(settings map[string]string, parent string) bool {
 	for key := range settings {
 		if key == parent || strings.HasPrefix(key, parent+".") {
 			return true
@@ -95,9 +95,9 @@ func orUnset(settings map[string]string, key string) string {
 	return "not set"
 }
 
-// settings returns the values of a TOML text, by their dotted keys. The text may be another hospital's and is shown on a
+// flattenTOML returns the values of a TOML text, by their dotted keys. The text may be another hospital's and is shown on a
 // terminal, so values are quoted and cut.
-func settings(text []byte) map[string]string {
+func flattenTOML(text []byte) map[string]string {
 	var tree map[string]any
 	found := map[string]string{}
 	if _, err := toml.Decode(string(text), &tree); err != nil {

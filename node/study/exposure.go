@@ -100,7 +100,7 @@ func (s *Study) Repeats(earlier *Study) (same []string) {
 
 	for _, q := range s.Questions() {
 		if slices.ContainsFunc(earlier.Questions(), func(other *analysis.Question) bool {
-			return other.Text == q.Text && slices.Equal(s.meaning(q), earlier.meaning(other))
+			return other.Text == q.Text && slices.Equal(s.definitionsOf(q), earlier.definitionsOf(other))
 		}) {
 			same = append(same, q.Text)
 		}
@@ -108,8 +108,8 @@ func (s *Study) Repeats(earlier *Study) (same []string) {
 	return same
 }
 
-// meaning lists the population's condition and the definitions on which a question depends.
-func (s *Study) meaning(q *analysis.Question) (lines []string) {
+// definitionsOf lists the population's condition and the definitions on which a question depends.
+func (s *Study) definitionsOf(q *analysis.Question) (lines []string) {
 	d := s.Variables()
 	for _, p := range d.Populations {
 		if p.Name == s.Population {

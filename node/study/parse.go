@@ -155,7 +155,7 @@ func (s *Study) validate() error {
 	if f := *s.TestFraction; !(f >= 0 && f < 1) {
 		return fmt.Errorf("test_fraction %v: it is in [0, 1)", f)
 	}
-	if err := errors.Join(s.checkPrivacy(), s.checkProposal(), s.checkAbout(), s.checkHelpers(), s.checkTraining()); err != nil {
+	if err := errors.Join(s.checkPrivacy(), s.checkProposal(), s.checkMetadata(), s.checkHelpers(), s.checkTraining()); err != nil {
 		return err
 	}
 	tick, err := time.ParseDuration(s.Tick)

@@ -27,18 +27,18 @@ func (s *Study) checkPrivacy() error {
 	return kinds[s.Kind()].noise()
 }
 
-// private returns how the study hides patients, or nil if it opens exact sums.
-func (s *Study) private(t protocol.Thresholds) *model.Private {
+// taskPrivacy returns how the study hides patients, or nil if it opens exact sums.
+func (s *Study) taskPrivacy(t protocol.Thresholds) *model.Private {
 	if s.Privacy == nil {
 		return nil
 	}
-	return &model.Private{Epsilon: s.Privacy.Epsilon, Delta: cmp.Or(s.Privacy.Delta, DefaultDelta), Noises: s.noises(t)}
+	return &model.Private{Epsilon: s.Privacy.Epsilon, Delta: cmp.Or(s.Privacy.Delta, DefaultDelta), Noises: s.minHonestNoises(t)}
 }
 
-// sampledPrivacy returns the settings of DP-SGD that come from [privacy] and the federation, or nil if the study opens exact sums.
+// dpsgdSettings returns the settings of DP-SGD that come from [privacy] and the federation, or nil if the study opens exact sums.
 // Thresholds of one party stand for a federation that is not known yet, which no setting is refused for.
-func (s *Study) sampledPrivacy(t protocol.Thresholds) (*privacy.Settings, error) {
-	p := s.private(t)
+func (s *Study) dpsgdSettings(t protocol.Thresholds) (*privacy.Settings, error) {
+	p := s.taskPrivacy(t)
 	if p == nil {
 		return nil, nil
 	}
@@ -50,7 +50,7 @@ func (s *Study) sampledPrivacy(t protocol.Thresholds) (*privacy.Settings, error)
 
 // WithSampling calibrates a network for the study's [privacy], smallest set and colluders.
 func (s *Study) WithSampling(asked analysis.Together, t protocol.Thresholds) (*analysis.PrivateNetwork, error) {
-	settings, err := s.sampledPrivacy(t)
+	settings, err := s.dpsgdSettings(t)
 	switch {
 	case err != nil:
 		return nil, err
@@ -81,9 +81,9 @@ func WithNoise(asked analysis.Together, p *Privacy, colluders int, t protocol.Th
 	return asked.WithNoise(analysis.Noise{Cost: private.Cost(), Certain: private.Noises, Hospitals: t.Parties})
 }
 
-// noises returns how many hospitals' noise every sum has at least. That is the smallest set without the malicious hospitals, who
+// minHonestNoises returns how many hospitals' noise every sum has at least. That is the smallest set without the malicious hospitals, who
 // may add none, and the colluders, who can subtract their own. The study assumes one colluder unless it sets a number.
-func (s *Study) noises(t protocol.Thresholds) int {
+func (s *Study) minHonestNoises(t protocol.Thresholds) int {
 	return max(t.SmallestSet(), s.SmallestSet) - t.Liars - max(1, s.Colluders)
 }
 

@@ -13,9 +13,9 @@ import (
 	"consilium/protocol"
 )
 
-// TestNoiseIsEnoughWithoutSome simulates the worst case for the noise. Liars add no noise, colluders subtract their own, and as
+// TestNoiseSufficesWithoutColluders simulates the worst case for the noise. Liars add no noise, colluders subtract their own, and as
 // many hospitals are missing as the thresholds allow. The remaining noise hides as much as the study promises.
-func TestNoiseIsEnoughWithoutSome(t *testing.T) {
+func TestNoiseSufficesWithoutColluders(t *testing.T) {
 	const rounds = 2000
 	var identities []*identity.Identity
 	for i := range 10 {
@@ -33,7 +33,7 @@ func TestNoiseIsEnoughWithoutSome(t *testing.T) {
 		{protocol.Thresholds{Parties: 10, Liars: 1, Dropouts: 2}, 2, 3},
 	} {
 		s := &Study{Privacy: &Privacy{Epsilon: 1}, Colluders: c.colluders}
-		if got := s.noises(c.thresholds); got != c.noises {
+		if got := s.minHonestNoises(c.thresholds); got != c.noises {
 			t.Errorf("%+v: %d noises are sure, not %d", c.thresholds, got, c.noises)
 		}
 		set := identities[:c.thresholds.SmallestSet()]

@@ -25,7 +25,7 @@ const (
 // everything else uses the field's terms, in sentences as long as the thought.
 var layTexts = []string{
 	"internal/base/page", "model/plain", "node/page", "node/service/describe.go", "node/service/show.go", "node/study/brief.go",
-	"node/study/words.go",
+	"node/study/brief_costs.go",
 }
 
 // texts returns the templates and messages of [layTexts] by their position.

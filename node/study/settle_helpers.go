@@ -51,8 +51,8 @@ func (s *Study) settleHelpers(t protocol.Thresholds) error {
 // Helps reports whether a member takes part without patients.
 func (s *Study) Helps(name string) bool { return slices.Contains(s.Helpers, name) }
 
-// helpersOf splits names, as people write them, into helpers and other hospitals.
-func (s *Study) helpersOf(names []string) (helpers, others []string) {
+// splitHelpers splits names, as people write them, into helpers and other hospitals.
+func (s *Study) splitHelpers(names []string) (helpers, others []string) {
 	for _, name := range names {
 		if slices.ContainsFunc(s.Helpers, func(helper string) bool { return words.Name(helper) == name }) {
 			helpers = append(helpers, name)
@@ -65,7 +65,7 @@ func (s *Study) helpersOf(names []string) (helpers, others []string) {
 
 // briefHelpers changes the brief of a study that some members help with.
 func (s *Study) briefHelpers(m Members, what string, b *Brief) {
-	helpers, others := s.helpersOf(m.Others)
+	helpers, others := s.splitHelpers(m.Others)
 	if len(helpers) < len(s.Helpers) { // m.Self is a helper
 		b.Leaves = fmt.Sprintf("Nothing about patients. %s only helps to compute, and cannot read alone what the others send.", m.Self)
 		b.Possible = []string{fmt.Sprintf("If %s combines what it receives with other members, they can work out a hospital's %s. "+
@@ -76,7 +76,7 @@ func (s *Study) briefHelpers(m Members, what string, b *Brief) {
 		b.Seen = append(b.Seen, fmt.Sprintf("%s %s to compute without patients, and %s the results, too.", words.And(helpers),
 			words.Plural(len(helpers), "helps", "help"), words.Plural(len(helpers), "sees", "see")))
 		if len(others) == 1 {
-			b.Possible = append(b.Possible, cheats(m, others[0]))
+			b.Possible = append(b.Possible, describeCheating(m, others[0]))
 		}
 	}
 }

@@ -52,9 +52,9 @@ func Dropouts(t protocol.Thresholds) string {
 
 // Costs of a training between two hospitals, apart from bytes. BenchmarkNetwork of protocol/spdz/dishonest measures them.
 const (
-	secondsOfByte = 0.035e-6  // of each hospital's processor
-	bytesASecond  = 100e6 / 8 // a common line
-	roundTrip     = 0.02 / 2  // seconds, one way
+	secondsPerByte = 0.035e-6  // of each hospital's processor
+	bytesPerSecond = 100e6 / 8 // a common line
+	oneWayLatency  = 0.02 / 2  // seconds, one way
 )
 
 // Takes estimates how long a training on so many rows of two hospitals takes, before it begins.
@@ -63,15 +63,15 @@ func Takes(p *learning.Plan, rows int) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	size, takes := effort(cost)
+	size, takes := formatCost(cost)
 	return fmt.Sprintf("Training on %d rows between two hospitals: each will send about %s, and messages wait for each other %d times. "+
 		"With 100 Mbit/s and 20 ms there and back that takes about %s.", rows, size, cost.Rounds, takes), nil
 }
 
-// effort returns how many bytes a computation between two hospitals sends, and how long it takes on a common line.
-func effort(cost spdz.Cost) (size, takes string) {
+// formatCost returns how many bytes a computation between two hospitals sends, and how long it takes on a common line.
+func formatCost(cost spdz.Cost) (size, takes string) {
 	bytes := float64(cost.Bytes)
-	seconds := bytes*(secondsOfByte+1/bytesASecond) + roundTrip*float64(cost.Rounds)
+	seconds := bytes*(secondsPerByte+1/bytesPerSecond) + oneWayLatency*float64(cost.Rounds)
 	if size = fmt.Sprintf("%.1f GB", bytes/1e9); bytes < 1e9 {
 		size = fmt.Sprintf("%.0f MB", bytes/1e6)
 	}
@@ -81,13 +81,13 @@ func effort(cost spdz.Cost) (size, takes string) {
 	return size, takes
 }
 
-// fitOfTwo says what regressions cost two hospitals that compute alone, and how to reduce that.
-func (s *Study) fitOfTwo() []string {
+// describeTwoPartyCost says what regressions cost two hospitals that compute alone, and how to reduce that.
+func (s *Study) describeTwoPartyCost() []string {
 	cost, err := shares.Forecast(s.Questions(), s.Variables())
 	if err != nil { // then the study cannot run, and says why
 		return nil
 	}
-	size, takes := effort(cost)
+	size, takes := formatCost(cost)
 	return []string{fmt.Sprintf("Between two hospitals alone, each sends about %s, in about %s.", size, takes),
 		"With the help of a third member without patients, such as a university, it is a hundred times less."}
 }

@@ -62,8 +62,8 @@ func keyOf(field reflect.StructField) string {
 	return key
 }
 
-// checkAbout checks the texts for people beside the purpose. Errors begin with the line.
-func (s *Study) checkAbout() error {
+// checkMetadata checks the texts for people beside the purpose. Errors begin with the line.
+func (s *Study) checkMetadata() error {
 	at := func(err error, key ...string) error {
 		if err == nil {
 			return nil

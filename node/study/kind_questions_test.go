@@ -51,7 +51,7 @@ func TestQuestions(t *testing.T) {
 	}
 }
 
-func TestQuestionsThatCannotBeAsked(t *testing.T) {
+func TestInvalidQuestionsAreRefused(t *testing.T) {
 	for _, c := range []struct{ old, new, want string }{
 		{"name = \"s 1\"\n", "", `line 1: name "": answers are kept under it`},
 		{"s 1", "../s", `line 1: name "../s"`},

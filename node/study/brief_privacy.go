@@ -7,8 +7,8 @@ import (
 	"consilium/internal/base/words"
 )
 
-// briefSampling adds what differential privacy covers in a training by DP-SGD, and what it does not.
-func (s *Study) briefSampling(b *Brief) {
+// briefDPSGD adds what differential privacy covers in a training by DP-SGD, and what it does not.
+func (s *Study) briefDPSGD(b *Brief) {
 	if s.Kind() == Program {
 		b.Seen = append(b.Seen, noiseSeen)
 		b.Possible = append(b.Possible,

@@ -41,7 +41,7 @@ func (s *Study) findExternal(text []byte, read func(name string) ([]byte, error)
 	} else if s.TestFraction != nil {
 		return at(errors.New("test_fraction divides a table: name its dictionary, too"), "test_fraction")
 	}
-	if key := others.forTraining(); key == "rate" || key == "local_steps" || key == "decay" {
+	if key := others.trainingOnlyKey(); key == "rate" || key == "local_steps" || key == "decay" {
 		return at(fmt.Errorf("%s of a program stands below [program]", key), key)
 	} else if key != "" {
 		return at(fmt.Errorf("%s is about training the model of a task, and here a program trains: its own settings stand below "+
@@ -127,11 +127,11 @@ func checkNames(b *trainer.Bundle) error {
 
 // ExternalPlan returns what the programs of all hospitals train together.
 func (s *Study) ExternalPlan(t protocol.Thresholds) (*trainer.Plan, error) {
-	rule, err := s.rule()
+	rule, err := s.selectionRule()
 	if err != nil {
 		return nil, err
 	}
-	private, err := s.sampledPrivacy(t)
+	private, err := s.dpsgdSettings(t)
 	if err != nil {
 		return nil, err
 	}

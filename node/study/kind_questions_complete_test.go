@@ -10,7 +10,7 @@ import (
 
 // TestComplete: with complete all questions are about the same patients. They lack no variable of the study, or none of those
 // named.
-func TestComplete(t *testing.T) {
+func TestCompleteRestrictsAllQuestionsToCompleteCases(t *testing.T) {
 	const dictionary = "missing = [\"\"]\n[variable]\nage = { range = [0, 120] }\nnyha = { levels = [\"I\", \"II\"] }\nef = { range " +
 		"= [5, 90] }\n"
 	parse := func(line string) (*Study, error) {

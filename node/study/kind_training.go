@@ -87,8 +87,8 @@ func (s *Study) StartModel() *blob.Ref {
 // NameStart adds to the files of a proposal which model its start means.
 func NameStart(files map[string][]byte, ref blob.Ref) { files[startOfStudy] = encodeRef(ref) }
 
-// rule returns how the training of the study's program chooses its model.
-func (s *Study) rule() (curve.Rule, error) {
+// selectionRule returns how the training of the study's program chooses its model.
+func (s *Study) selectionRule() (curve.Rule, error) {
 	best, metrics := s.Best, s.external.bundle.Metrics
 	switch {
 	case best == "" && s.Privacy != nil && s.Patience == 0: // a noisy loss would choose by chance

@@ -9,7 +9,7 @@ import (
 )
 
 // TestHelpers: members without patients help only where nothing but coefficients opens, and two hospitals with patients remain.
-func TestHelpers(t *testing.T) {
+func TestHelpersAreAllowedOnlyForQuestions(t *testing.T) {
 	three := protocol.Thresholds{Parties: 3}
 	for _, c := range []struct{ head, question, want string }{
 		{"reveal = \"coefficients\"\nhelpers = [\"uni\"]\n", "lm(age ~ sex)", ""},

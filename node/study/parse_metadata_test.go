@@ -24,7 +24,7 @@ phone = "+49 241 555 0100"
 "Table 1" = "table1(age ~ sex)"
 `
 
-func TestAbout(t *testing.T) {
+func TestMetadataIsValidated(t *testing.T) {
 	s, err := Parse([]byte(about), beside(dictionary))
 	require.NoError(t, err)
 	if s.Called() != "Readmission within 30 days" || !slices.Equal(s.DocumentTitles(), []string{"Study protocol", "Ethics vote"}) {

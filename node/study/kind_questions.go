@@ -88,7 +88,7 @@ func (s *Study) findQuestions(text []byte, read func(name string) ([]byte, error
 		return at(fmt.Errorf("scheme %s trains the model of a task on shared rows; questions are answered from sums, and nnet(…), too: "+
 			"leave scheme out, or train a task; reveal = %q is for regressions", SchemeShares, RevealCoefficients), "scheme")
 	}
-	if key := s.forTraining(); key != "" {
+	if key := s.trainingOnlyKey(); key != "" {
 		return at(fmt.Errorf("%s is about training the model of a task, and this study asks questions: leave it out, or make two "+
 			"studies; a network has its settings in the question, as in nnet(…, rounds = 300)", key), key)
 	}
@@ -128,20 +128,20 @@ func (s *Study) readQuestions(text []byte, d *table.Dictionary, at func(error, .
 	}
 
 	var questions analysis.Together
-	context := s.context(d)
+	context := s.analysisContext(d)
 	for _, key := range order.Keys() {
 		if len(key) != 2 || key[0] != "analysis" {
 			continue
 		}
 		q, err := analysis.Ask(s.Analysis[key[1]], context)
 		if err != nil {
-			return nil, at(wrongQuestion(key[1], err), key...)
+			return nil, at(newQuestionError(key[1], err), key...)
 		}
 		q.Title = strings.Map(printable, key[1]) // Read refuses such a title, but a study that is stored must still open
 		questions = append(questions, q)
 	}
 
-	if questions, err = s.complete(questions, d); err != nil {
+	if questions, err = s.restrictToCompleteCases(questions, d); err != nil {
 		return nil, at(err, "complete")
 	}
 	if err := s.checkNoise(questions); err != nil {
@@ -157,7 +157,7 @@ type QuestionError struct {
 	Why    string `json:"why"`
 }
 
-func wrongQuestion(title string, err error) error {
+func newQuestionError(title string, err error) error {
 	if place, ok := err.(*formula.Error); ok { //nolint:errorlint // errors.As would lose the text around it
 		return &QuestionError{title, place.At, place.Err.Error()}
 	}
@@ -171,8 +171,8 @@ func (e *QuestionError) Error() string {
 	return fmt.Sprintf("%q: column %d: %s", e.Title, e.Column, e.Why)
 }
 
-// context returns what questions need beside their text.
-func (s *Study) context(d *table.Dictionary) analysis.Context {
+// analysisContext returns what questions need beside their text.
+func (s *Study) analysisContext(d *table.Dictionary) analysis.Context {
 	c := analysis.Context{Dictionary: d, Coefficients: s.Reveal != "", Closed: s.Reveal == RevealAnswer}
 	c.Best, c.Patience, c.Private = s.Best, s.Patience, s.Privacy != nil
 	if i := slices.IndexFunc(d.Populations, func(p table.Population) bool { return p.Name == s.Population }); i >= 0 {
@@ -203,8 +203,8 @@ func (s *Study) checkNoise(asked analysis.Together) error {
 	return err
 }
 
-// complete restricts all questions to the same patients, if the study says so.
-func (s *Study) complete(all analysis.Together, d *table.Dictionary) (analysis.Together, error) {
+// restrictToCompleteCases restricts all questions to the same patients, if the study says so.
+func (s *Study) restrictToCompleteCases(all analysis.Together, d *table.Dictionary) (analysis.Together, error) {
 	var names []string
 	switch c := s.Complete.(type) {
 	case nil:
@@ -256,8 +256,8 @@ func (s *Study) readDictionary(text []byte, read func(name string) ([]byte, erro
 	return d, sha256.Sum256(data), nil
 }
 
-// forTraining returns a key of the study that has no meaning for questions, or "" if there is none.
-func (s *Study) forTraining() string {
+// trainingOnlyKey returns a key of the study that has no meaning for questions, or "" if there is none.
+func (s *Study) trainingOnlyKey() string {
 	for _, c := range []struct {
 		key string
 		set bool
@@ -284,8 +284,8 @@ func (s *Study) checkPopulation(d *table.Dictionary) error {
 	return fmt.Errorf("%s has no population %q%s", s.Dictionary, s.Population, strict.DidYouMean(s.Population, names))
 }
 
-// fits returns an error if the federation's thresholds differ from those in the study.
-func (s *Study) fits(t protocol.Thresholds) error {
+// checkThresholds returns an error if the federation's thresholds differ from those in the study.
+func (s *Study) checkThresholds(t protocol.Thresholds) error {
 	if want := s.Thresholds; want != nil && (want.Liars != t.Liars || want.Dropouts != t.Dropouts) {
 		return fmt.Errorf("study %s counts on %d liars and %d dropouts, the roster on %d and %d", s.Name, want.Liars, want.Dropouts,
 			t.Liars, t.Dropouts)
