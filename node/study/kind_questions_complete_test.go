@@ -8,7 +8,7 @@ import (
 	"consilium/model/table"
 )
 
-// TestComplete: with complete all questions are about the same patients. They lack no variable of the study, or none of those
+// With complete all questions are about the same patients. They lack no variable of the study, or none of those
 // named.
 func TestCompleteRestrictsAllQuestionsToCompleteCases(t *testing.T) {
 	const dictionary = "missing = [\"\"]\n[variable]\nage = { range = [0, 120] }\nnyha = { levels = [\"I\", \"II\"] }\nef = { range " +

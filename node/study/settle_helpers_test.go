@@ -8,7 +8,7 @@ import (
 	"consilium/protocol"
 )
 
-// TestHelpers: members without patients help only where nothing but coefficients opens, and two hospitals with patients remain.
+// Members without patients help only where nothing but coefficients opens, and two hospitals with patients remain.
 func TestHelpersAreAllowedOnlyForQuestions(t *testing.T) {
 	three := protocol.Thresholds{Parties: 3}
 	for _, c := range []struct{ head, question, want string }{
