@@ -84,9 +84,9 @@ func TestBadMessagesAreRefused(t *testing.T) {
 	}
 }
 
-// TestSignatureBindsPlace: a message signed for another description, epoch or federation does not belong to this round. So
+// TestSignatureBindsDescriptionEpochAndFederation: a message signed for another description, epoch or federation does not belong to this round. So
 // hospitals with different views cannot combine anything.
-func TestSignatureBindsPlace(t *testing.T) {
+func TestSignatureBindsDescriptionEpochAndFederation(t *testing.T) {
 	w := newWorld(t, 4)
 	for _, change := range []func(*Description){
 		func(d *Description) { d.Federation = "other" },
@@ -149,9 +149,9 @@ func TestDifferentDescriptionIsExplained(t *testing.T) {
 	}
 }
 
-// TestForgetfulHospitalSitsOut: a hospital's store was restored from a backup. The others show it that it has already signed, and
+// TestHospitalWithLostLogSitsOut: a hospital's store was restored from a backup. The others show it that it has already signed, and
 // it posts nothing more in the round.
-func TestForgetfulHospitalSitsOut(t *testing.T) {
+func TestHospitalWithLostLogSitsOut(t *testing.T) {
 	w := newWorld(t, 4)
 	w.run(Agree)
 	old := w.rounds[1].peers[1].posts[Slot{Phase: Deal}.key()].message

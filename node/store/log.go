@@ -27,14 +27,14 @@ import (
 // but perhaps not the machine, and can only be too small. A log that is shorter has lost records, and other hospitals may have
 // received messages that depend on them.
 const (
-	logMagic    = "consilium round log 1\n"
-	headerSize  = len(logMagic) + 32
-	frameSize   = 8         // length and checksum
-	maxRecord   = 1 << 30   // an update of 10⁸ values
-	writeAtOnce = 256 << 10 // bytes
-	kindMessage = 1
-	kindSecret  = 2
-	kindPart    = 3
+	logMagic       = "consilium round log 1\n"
+	headerSize     = len(logMagic) + 32
+	frameSize      = 8         // length and checksum
+	maxRecord      = 1 << 30   // an update of 10⁸ values
+	flushThreshold = 256 << 10 // bytes
+	kindMessage    = 1
+	kindSecret     = 2
+	kindPart       = 3
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -118,7 +118,7 @@ func (l *Log) load(binding protocol.Hash, fresh bool) (kept Kept, err error) {
 		return kept, err
 	}
 	header := append([]byte(logMagic), binding[:]...)
-	if acknowledged == 0 && l.torn(header) {
+	if acknowledged == 0 && l.hasTornHeader(header) {
 		if err := l.file.Truncate(0); err != nil {
 			return kept, err
 		}
@@ -137,8 +137,8 @@ func (l *Log) load(binding protocol.Hash, fresh bool) (kept Kept, err error) {
 	return kept, err
 }
 
-// torn reports whether the header ends early, or in zeros. Then the header was never durable, and neither was a record.
-func (l *Log) torn(header []byte) bool {
+// hasTornHeader reports whether the header ends early, or in zeros. Then the header was never durable, and neither was a record.
+func (l *Log) hasTornHeader(header []byte) bool {
 	found := make([]byte, len(header))
 	n, _ := l.file.ReadAt(found, 0) // a disk that cannot read fails again below
 	written := bytes.TrimRight(found[:n], "\x00")
@@ -155,7 +155,7 @@ func (l *Log) read(binding protocol.Hash, acknowledged int64, kept *Kept) error 
 	case !same:
 		return &DamagedError{l.name, 0, "it does not begin as a log does"}
 	case of != string(binding[:]):
-		return l.otherRound(from, protocol.Hash([]byte(of)))
+		return l.diagnoseOtherBinding(from, protocol.Hash([]byte(of)))
 	}
 	l.size = int64(headerSize)
 	for {
@@ -177,9 +177,9 @@ func (l *Log) read(binding protocol.Hash, acknowledged int64, kept *Kept) error 
 	}
 }
 
-// otherRound distinguishes an intact log of another description from one with a damaged header. Its records say for which
+// diagnoseOtherBinding distinguishes an intact log of another description from one with a damaged header. Its records say for which
 // description they were signed.
-func (l *Log) otherRound(from io.Reader, binding protocol.Hash) error {
+func (l *Log) diagnoseOtherBinding(from io.Reader, binding protocol.Hash) error {
 	var kept Kept
 	for {
 		body, err := readRecord(from)
@@ -335,8 +335,8 @@ func partRecord(part protocol.Chunks) [][]byte {
 	return pieces
 }
 
-// rooms holds the buffers in which records are encoded, so that the log of each round need not grow its own.
-var rooms = sync.Pool{New: func() any { return new([]byte) }}
+// recordBuffers holds the buffers in which records are encoded, so that the log of each round need not grow its own.
+var recordBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
 // Append adds records. With sync they are durable on return. Otherwise they become durable with a later call. After an error the
 // log accepts no more records, and the caller must not send anything that depends on these.
@@ -344,11 +344,11 @@ func (l *Log) Append(records []protocol.Record, sync bool) error {
 	if l.broken != nil {
 		return l.broken
 	}
-	room := rooms.Get().(*[]byte)
+	room := recordBuffers.Get().(*[]byte)
 	data := (*room)[:0]
 	defer func() {
 		*room = data
-		rooms.Put(room)
+		recordBuffers.Put(room)
 	}()
 
 	for _, rec := range records {
@@ -356,7 +356,7 @@ func (l *Log) Append(records []protocol.Record, sync bool) error {
 		if data, err = l.encode(data, rec); err != nil {
 			return err
 		}
-		if len(data) >= writeAtOnce { // an update of ten million values is many records
+		if len(data) >= flushThreshold { // an update of ten million values is many records
 			if err := l.write(data, false); err != nil {
 				return err
 			}

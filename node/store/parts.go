@@ -20,17 +20,17 @@ import (
 // in memory, because a hundred of them cost less there than as files. A caller that needs them after a crash puts them into the
 // round's log.
 type Parts struct {
-	dir   string
-	mu    sync.Mutex
-	small map[protocol.Hash]*Part
-	begun map[protocol.Hash]*Writer // large parts that are not complete yet
+	dir       string
+	mu        sync.Mutex
+	small     map[protocol.Hash]*Part
+	receiving map[protocol.Hash]*Writer // large parts that are not complete yet
 
-	sparse map[protocol.Hash]Sparse // parts of which only some chunks are wanted
-	known  map[protocol.Hash]Part   // large parts that were open before, without their files
+	sparse  map[protocol.Hash]Sparse // parts of which only some chunks are wanted
+	indexes map[protocol.Hash]Part   // large parts that were open before, without their files
 }
 
-// smallPart is the largest part that stays in memory.
-const smallPart = 256 << 10
+// maxInMemory is the largest part that stays in memory.
+const maxInMemory = 256 << 10
 
 // OpenParts opens the folder, and makes it if it is missing.
 func OpenParts(dir string) (*Parts, error) {
@@ -38,11 +38,11 @@ func OpenParts(dir string) (*Parts, error) {
 		return nil, err
 	}
 	return &Parts{
-		dir:    dir,
-		small:  map[protocol.Hash]*Part{},
-		begun:  map[protocol.Hash]*Writer{},
-		sparse: map[protocol.Hash]Sparse{},
-		known:  map[protocol.Hash]Part{},
+		dir:       dir,
+		small:     map[protocol.Hash]*Part{},
+		receiving: map[protocol.Hash]*Writer{},
+		sparse:    map[protocol.Hash]Sparse{},
+		indexes:   map[protocol.Hash]Part{},
 	}, nil
 }
 
@@ -92,12 +92,12 @@ func DecodeIndex(ref protocol.Ref, data []byte) (Index, error) {
 
 // Part is a stored part. It implements protocol.Source.
 type Part struct {
-	index   Index
-	content protocol.Chunks // of a small part
-	file    *os.File        // of a large one
-	suffix  string          // of the file's name, after the root
-	offsets []int64         // in the file
-	sums    []atomic.Uint64 // by chunk, see intact
+	index     Index
+	content   protocol.Chunks // of a small part
+	file      *os.File        // of a large one
+	suffix    string          // of the file's name, after the root
+	offsets   []int64         // in the file
+	checksums []atomic.Uint64 // by chunk, see intact
 }
 
 var _ protocol.Source = (*Part)(nil)
@@ -132,23 +132,23 @@ func (p *Part) ChunkInto(i int, room []byte) ([]byte, error) {
 	if _, err := p.file.ReadAt(chunk, p.offsets[i]); err != nil {
 		return nil, fmt.Errorf("read %s: %w", p.file.Name(), err)
 	}
-	if !p.intact(i, chunk) {
+	if !p.verifyChunk(i, chunk) {
 		return nil, fmt.Errorf("%s is damaged in chunk %d", p.file.Name(), i)
 	}
 	return chunk, nil
 }
 
-// intact reports whether the disk returned chunk i unchanged. It compares the first reading with the leaf, and later ones with a
+// verifyChunk reports whether the disk returned chunk i unchanged. It compares the first reading with the leaf, and later ones with a
 // checksum. Only this hospital writes there, and a hospital that receives the chunk compares it with the leaf anyway. Hashing it
 // for each request and each sum would take longer than both.
-func (p *Part) intact(i int, chunk []byte) bool {
-	if sum := p.sums[i].Load(); sum != 0 {
+func (p *Part) verifyChunk(i int, chunk []byte) bool {
+	if sum := p.checksums[i].Load(); sum != 0 {
 		return sum == checksum(chunk)
 	}
 	if protocol.Leaf(chunk) != p.index.Leaves[i] {
 		return false
 	}
-	p.sums[i].Store(checksum(chunk))
+	p.checksums[i].Store(checksum(chunk))
 	return true
 }
 
@@ -178,13 +178,13 @@ func (p *Part) Close() error {
 }
 
 func newPart(f *os.File, x Index) *Part {
-	p := &Part{file: f, index: x, sums: make([]atomic.Uint64, len(x.Leaves))}
-	p.locate()
+	p := &Part{file: f, index: x, checksums: make([]atomic.Uint64, len(x.Leaves))}
+	p.computeOffsets()
 	return p
 }
 
-// locate finds where the chunks lie in the file.
-func (p *Part) locate() {
+// computeOffsets finds where the chunks lie in the file.
+func (p *Part) computeOffsets() {
 	p.offsets = make([]int64, len(p.index.Lengths))
 	at := p.start()
 	for i, n := range p.index.Lengths {
@@ -209,10 +209,10 @@ type Held interface {
 // Held opens the chunks of a part that are here, or returns fs.ErrNotExist.
 func (s *Parts) Held(root protocol.Hash) (Held, error) {
 	s.mu.Lock()
-	w, ok := s.begun[root]
+	w, ok := s.receiving[root]
 	s.mu.Unlock()
 	if ok {
-		return begun{w}, nil
+		return partial{w}, nil
 	}
 	if w, err := s.Resume(root); !errors.Is(err, fs.ErrNotExist) {
 		return w, err
@@ -224,7 +224,7 @@ func (s *Parts) Held(root protocol.Hash) (Held, error) {
 func (s *Parts) Open(root protocol.Hash) (*Part, error) {
 	s.mu.Lock()
 	p, ok := s.small[root]
-	known, opened := s.known[root]
+	known, opened := s.indexes[root]
 	s.mu.Unlock()
 	if ok {
 		return p, nil
@@ -242,15 +242,15 @@ func (s *Parts) Open(root protocol.Hash) (*Part, error) {
 		f.Close()
 		return nil, fmt.Errorf("read %s: %w", s.name(root), err)
 	}
-	s.remember(root, p)
+	s.cacheIndex(root, p)
 	return p, nil
 }
 
-// remember keeps the index of a large part, and which chunks matched their leaves, for the next Open.
-func (s *Parts) remember(root protocol.Hash, p *Part) {
+// cacheIndex keeps the index of a large part, and which chunks matched their leaves, for the next Open.
+func (s *Parts) cacheIndex(root protocol.Hash, p *Part) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.known[root] = Part{index: p.index, suffix: p.suffix, offsets: p.offsets, sums: p.sums}
+	s.indexes[root] = Part{index: p.index, suffix: p.suffix, offsets: p.offsets, checksums: p.checksums}
 }
 
 func readPart(f *os.File, root protocol.Hash) (*Part, error) {
@@ -300,15 +300,15 @@ func (s *Parts) Clear(keep map[protocol.Hash]bool) error {
 	}
 	s.mu.Lock()
 	maps.DeleteFunc(s.small, func(root protocol.Hash, _ *Part) bool { return !keep[root] })
-	maps.DeleteFunc(s.known, func(root protocol.Hash, _ Part) bool { return !keep[root] })
+	maps.DeleteFunc(s.indexes, func(root protocol.Hash, _ Part) bool { return !keep[root] })
 	maps.DeleteFunc(s.sparse, func(root protocol.Hash, w Sparse) bool {
 		if !keep[root] {
 			w.part.file.Close()
 		}
 		return !keep[root]
 	})
-	for root := range s.begun {
-		kept[root.String()+unfinished] = true
+	for root := range s.receiving {
+		kept[root.String()+partialSuffix] = true
 	}
 	s.mu.Unlock()
 	entries, err := os.ReadDir(s.dir)

@@ -40,7 +40,7 @@ func TestParts(t *testing.T) {
 func TestLargeParts(t *testing.T) {
 	s, err := OpenParts(filepath.Join(t.TempDir(), "parts"))
 	require.NoError(t, err)
-	content := protocol.Chunks{bytes.Repeat([]byte{1}, smallPart), bytes.Repeat([]byte{2}, 10)}
+	content := protocol.Chunks{bytes.Repeat([]byte{1}, maxInMemory), bytes.Repeat([]byte{2}, 10)}
 	ref, err := protocol.RefOf(content)
 	require.NoError(t, err)
 	require.NoError(t, s.Put(ref, content))
@@ -163,7 +163,7 @@ func TestSpoolReadsOnce(t *testing.T) {
 		if again, err := protocol.RefOf(part.Source); err != nil || again != want {
 			t.Fatalf("part %d is read back as %v, %v", i, again, err)
 		}
-		if large := part.Source.(*Part).file != nil; large != (want.Size > smallPart) {
+		if large := part.Source.(*Part).file != nil; large != (want.Size > maxInMemory) {
 			t.Errorf("part %d of %d bytes: on disk %v", i, want.Size, large)
 		}
 		held, err := s.Held(want.Root)
@@ -193,8 +193,8 @@ func (failingSource) Chunk(i int) ([]byte, error) {
 	return nil, errFailing
 }
 
-// TestPiecesOfAPartAreHeld: chunks of a part are served before the rest has come.
-func TestPiecesOfAPartAreHeld(t *testing.T) {
+// TestPartialDownloadIsServed: chunks of a part are served before the rest has come.
+func TestPartialDownloadIsServed(t *testing.T) {
 	s, err := OpenParts(t.TempDir())
 	require.NoError(t, err)
 	var content protocol.Chunks
@@ -227,9 +227,9 @@ func TestPiecesOfAPartAreHeld(t *testing.T) {
 	}
 }
 
-// TestPiecesOfAPartOutliveACrash: intact chunks of a part survive a crash. They are removed when the part is no longer wanted,
+// TestPartialDownloadSurvivesACrash: intact chunks of a part survive a crash. They are removed when the part is no longer wanted,
 // but not while it is being received.
-func TestPiecesOfAPartOutliveACrash(t *testing.T) {
+func TestPartialDownloadSurvivesACrash(t *testing.T) {
 	dir := t.TempDir()
 	s := openParts(t, dir)
 	content, ref, x := tenChunks(t, protocol.ChunkSize)
@@ -239,7 +239,7 @@ func TestPiecesOfAPartOutliveACrash(t *testing.T) {
 		require.NoError(t, w.Write(i, content[i]))
 	}
 	require.NoError(t, s.Clear(nil))
-	name := filepath.Join(dir, ref.Root.String()+unfinished)
+	name := filepath.Join(dir, ref.Root.String()+partialSuffix)
 	f, err := os.OpenFile(name, os.O_RDWR, 0)
 	if err != nil {
 		t.Fatalf("a part was removed while it was being received: %v", err)

@@ -55,7 +55,7 @@ func (s *Parts) putLinked(file, suffix string, state State) (protocol.Ref, error
 	ref := protocol.Ref{Root: protocol.Root(x.Leaves), Chunks: uint32(len(chunks)), Size: uint64(len(state.Head) + len(state.Body))}
 
 	link := s.name(ref.Root) + suffix
-	if ref.Size <= smallPart {
+	if ref.Size <= maxInMemory {
 		return ref, s.Put(ref, chunks)
 	}
 	if err := os.Link(file, link); err != nil && !errors.Is(err, fs.ErrExist) { // before the first round, or no hard links
@@ -67,7 +67,7 @@ func (s *Parts) putLinked(file, suffix string, state State) (protocol.Ref, error
 		p.offsets[i] = int64(len(stateMagic) + 8 + i*protocol.ChunkSize)
 	}
 	p.suffix = suffix
-	s.remember(ref.Root, p)
+	s.cacheIndex(ref.Root, p)
 	return ref, nil
 }
 

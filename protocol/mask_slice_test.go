@@ -47,10 +47,10 @@ func TestSlicesCoverTheVector(t *testing.T) {
 	}
 }
 
-// TestNumbersOfSlices counts with f liars and c more hospitals offline. One of the holders is honest and connected. Of those that
+// TestReplicaAndAdderCounts counts with f liars and c more hospitals offline. One of the holders is honest and connected. Of those that
 // may take over, there are enough to hold a slice. One of those that agree on a sum is honest. The roster has enough hospitals
 // for all that.
-func TestNumbersOfSlices(t *testing.T) {
+func TestReplicaAndAdderCounts(t *testing.T) {
 	for n := 3; n <= 60; n++ {
 		for f := 0; MostDropouts(n, f) >= 0; f++ {
 			for c := range MostDropouts(n, f) + 1 {

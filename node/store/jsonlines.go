@@ -53,7 +53,7 @@ func appendLine(file string, one any, sync bool) error {
 	if err != nil {
 		return err
 	}
-	if err = dropTorn(f); err == nil {
+	if err = truncateTornLine(f); err == nil {
 		_, err = f.Write(append(line, '\n'))
 	}
 	if err == nil && sync {
@@ -65,8 +65,8 @@ func appendLine(file string, one any, sync bool) error {
 	return nil
 }
 
-// dropTorn cuts off a last line that has no end, after a power cut or a failed write.
-func dropTorn(f *os.File) error {
+// truncateTornLine cuts off a last line that has no end, after a power cut or a failed write.
+func truncateTornLine(f *os.File) error {
 	info, err := f.Stat()
 	if err != nil || info.Size() == 0 {
 		return err

@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// TestAPartIsOfItsDeal: a part belongs to a deal for one hospital and for no other, for any number of hospitals. Other parts do
+// TestMerklePathBindsPartToRecipient: a part belongs to a deal for one hospital and for no other, for any number of hospitals. Other parts do
 // not belong to it.
-func TestAPartIsOfItsDeal(t *testing.T) {
+func TestMerklePathBindsPartToRecipient(t *testing.T) {
 	for n := 2; n <= 20; n++ {
 		ref := Ref{Root: Hash{9}, Chunks: 1, Size: 3}
 		shape := []PartShape{{For: 0, Chunks: 1, Size: 5}}

@@ -8,8 +8,8 @@ import (
 	"consilium/internal/test/require"
 )
 
-// TestNothingFollowsTheLastField: signed data has only one encoding, so no bytes may follow the last field.
-func TestNothingFollowsTheLastField(t *testing.T) {
+// TestTrailingBytesAreRejected: signed data has only one encoding, so no bytes may follow the last field.
+func TestTrailingBytesAreRejected(t *testing.T) {
 	w := newWorld(t, 4)
 	w.run(Done)
 	kinds := 0
@@ -31,9 +31,9 @@ func TestNothingFollowsTheLastField(t *testing.T) {
 	}
 }
 
-// TestUnacceptableMessagesCountForNothing: a message that no honest hospital signs is kept as evidence, and has no other effect.
+// TestMalformedMessagesAreOnlyEvidence: a message that no honest hospital signs is kept as evidence, and has no other effect.
 // It may be decodable, and belong to a phase that the round lacks, or have fewer slices than the round. A restart finds it again.
-func TestUnacceptableMessagesCountForNothing(t *testing.T) {
+func TestMalformedMessagesAreOnlyEvidence(t *testing.T) {
 	whole := newWorld(t, 4)
 	whole.run(Agree)
 	answered := liarWorld(t)

@@ -65,8 +65,8 @@ func badProposals(w *world, good proposalPayload) map[string]proposalPayload {
 	}
 }
 
-// TestBadProposalsAreNotAcceptable: only the proposal itself decides whether it is acceptable.
-func TestBadProposalsAreNotAcceptable(t *testing.T) {
+// TestUnjustifiedProposalsAreInvalid: only the proposal itself decides whether it is acceptable.
+func TestUnjustifiedProposalsAreInvalid(t *testing.T) {
 	w, r, good := atAgreement(t)
 	if !r.agreement.justified(good) || !r.agreement.justified(withRow(w, good, good.Choice.Included)) {
 		t.Fatal("a good proposal is not acceptable: the test shows nothing")
@@ -126,9 +126,9 @@ func TestBadProposalsGetNoVote(t *testing.T) {
 	}
 }
 
-// TestDealMustFitItsCommitment: a deal that differs from its commitment is not held. Neither is one whose commitment is on no
+// TestDealMustMatchItsCommitment: a deal that differs from its commitment is not held. Neither is one whose commitment is on no
 // list.
-func TestDealMustFitItsCommitment(t *testing.T) {
+func TestDealMustMatchItsCommitment(t *testing.T) {
 	w := paillierWorld(t)
 	w.run(Deal)
 	var deals []Message
@@ -259,8 +259,8 @@ func TestSessionFollowsAQuorumOnly(t *testing.T) {
 	}
 }
 
-// TestContentFitsItsSlot: the content of a message must match its slot.
-func TestContentFitsItsSlot(t *testing.T) {
+// TestPayloadMustMatchItsSlot: the content of a message must match its slot.
+func TestPayloadMustMatchItsSlot(t *testing.T) {
 	w := newWorld(t, 4)
 	other := testDescription(4)
 	other.Study = Hash{9}
@@ -363,9 +363,9 @@ func TestSlotIsFilledOnce(t *testing.T) {
 	}
 }
 
-// TestALeaderLeavesNobodyOut: a leader does not choose whose updates are summed. A hospital may be in one of two sums of nearly
+// TestLeaderCannotCensor: a leader does not choose whose updates are summed. A hospital may be in one of two sums of nearly
 // the same step, and not in the other. Then their difference reveals its update.
-func TestALeaderLeavesNobodyOut(t *testing.T) {
+func TestLeaderCannotCensor(t *testing.T) {
 	for _, liars := range []int{0, 1} {
 		d := testDescription(6)
 		d.Thresholds.Liars, d.Thresholds.Dropouts = liars, 0

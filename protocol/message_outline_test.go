@@ -6,9 +6,9 @@ import (
 	"consilium/internal/test/require"
 )
 
-// TestAttestationsAreSentWithoutTheirLists: the short form of an attestation is signed. It gives the same list at all hospitals
+// TestAttestationsTravelAsOutlines: the short form of an attestation is signed. It gives the same list at all hospitals
 // that hold the same deals.
-func TestAttestationsAreSentWithoutTheirLists(t *testing.T) {
+func TestAttestationsTravelAsOutlines(t *testing.T) {
 	w := newWorld(t, 4)
 	w.run(Agree)
 	for p := Party(1); p <= 4; p++ {
@@ -33,9 +33,9 @@ func TestAttestationsAreSentWithoutTheirLists(t *testing.T) {
 	}
 }
 
-// TestOutlinesWaitForWhatTheyAreAbout: an outline may arrive before its deals. It is kept only once, even if it is sent again,
+// TestOutlineWaitsForItsDeals: an outline may arrive before its deals. It is kept only once, even if it is sent again,
 // and counts when the deals are here. The full message counts at once.
-func TestOutlinesWaitForWhatTheyAreAbout(t *testing.T) {
+func TestOutlineWaitsForItsDeals(t *testing.T) {
 	w := newWorld(t, 4)
 	w.train()
 	var deals, attests []Message
@@ -75,8 +75,8 @@ func TestOutlinesWaitForWhatTheyAreAbout(t *testing.T) {
 	}
 }
 
-// TestOutlinesOfNothing: a liar's outline of invented deals is no attestation, and crashes no hospital. Only a few are kept.
-func TestOutlinesOfNothing(t *testing.T) {
+// TestOutlinesOfInventedDealsAreBounded: a liar's outline of invented deals is no attestation, and crashes no hospital. Only a few are kept.
+func TestOutlinesOfInventedDealsAreBounded(t *testing.T) {
 	w := newWorld(t, 4)
 	w.run(Agree)
 	full := w.rounds[1].attests.latest[2].message

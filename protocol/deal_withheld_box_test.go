@@ -38,10 +38,10 @@ func largeWorld(t *testing.T, round uint64) *world {
 	return w
 }
 
-// TestAWithheldBoxHangsNobody: a dealer twice sends no box to one hospital, and then does not open. That does not stop a round,
+// TestWithheldBoxBlocksNobody: a dealer twice sends no box to one hospital, and then does not open. That does not stop a round,
 // even if the dealer leads or does not attest the victim's deal. Hospitals do not vote for a set with such a dealer. An empty box
 // counts as none, and so does a large one that no hospital serves.
-func TestAWithheldBoxHangsNobody(t *testing.T) {
+func TestWithheldBoxBlocksNobody(t *testing.T) {
 	long.SkipIfShort(t)
 
 	const liar, victim = 2, 1 // the victim's shares are not sent as a seed
@@ -83,9 +83,9 @@ func TestAWithheldBoxHangsNobody(t *testing.T) {
 	}
 }
 
-// TestALargePartMayTakeItsTime: one hospital calls an honest dealer's box useless. The dealer publishes the part, which takes all
+// TestSlowPublishedPartExcludesNobody: one hospital calls an honest dealer's box useless. The dealer publishes the part, which takes all
 // hospitals longer than a view. The dealer is still in the sum.
-func TestALargePartMayTakeItsTime(t *testing.T) {
+func TestSlowPublishedPartExcludesNobody(t *testing.T) {
 	const caller, dealer = 2, 3
 	for round := range uint64(4) {
 		w := largeWorld(t, round)
@@ -98,9 +98,9 @@ func TestALargePartMayTakeItsTime(t *testing.T) {
 	}
 }
 
-// TestALieToOneHospitalDelaysNobody: a hospital sends only one other a message that no honest hospital signs. The others do not
+// TestPrivateMalformedMessageDelaysNobody: a hospital sends only one other a message that no honest hospital signs. The others do not
 // know that it lies. Their votes must not differ for that, which would take thirty times the deadline of a view.
-func TestALieToOneHospitalDelaysNobody(t *testing.T) {
+func TestPrivateMalformedMessageDelaysNobody(t *testing.T) {
 	const liar, victim = 2, 4
 	for _, d := range []Description{testDescription(4), maskedDescription(4, 0, 2, 64)} {
 		for d.Round = range uint64(4) {

@@ -6,9 +6,9 @@ import (
 	"consilium/internal/test/require"
 )
 
-// TestWhoTrainsForLongIsWaitedFor: one hospital trains for longer than the others wait for missing ones. It says that it still
+// TestTrainingHospitalIsAwaited: one hospital trains for longer than the others wait for missing ones. It says that it still
 // trains, so none is left out.
-func TestWhoTrainsForLongIsWaitedFor(t *testing.T) {
+func TestTrainingHospitalIsAwaited(t *testing.T) {
 	d := testDescription(4)
 	d.Deadlines.Training = 200
 	w := newWorldOf(t, d)
@@ -28,8 +28,8 @@ func TestWhoTrainsForLongIsWaitedFor(t *testing.T) {
 	}
 }
 
-// TestNobodyIsWaitedForWithoutEnd: a training hospital is waited for until its own deadline, and a silent one for a shorter time.
-func TestNobodyIsWaitedForWithoutEnd(t *testing.T) {
+// TestWaitForTrainingIsBounded: a training hospital is waited for until its own deadline, and a silent one for a shorter time.
+func TestWaitForTrainingIsBounded(t *testing.T) {
 	for _, silent := range []bool{true, false} {
 		d := testDescription(4)
 		d.Deadlines.Training = 100

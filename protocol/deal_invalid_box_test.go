@@ -5,10 +5,10 @@ import (
 	"testing"
 )
 
-// TestAUselessBoxHangsNobody: where no liars are tolerated, a dealer's box for one hospital is useless twice, and the dealer does
+// TestInvalidBoxBlocksNobody: where no liars are tolerated, a dealer's box for one hospital is useless twice, and the dealer does
 // not open. Too few of the others could open its deal. So the dealer publishes that hospital's part, or is left out, and the
 // round does not hang.
-func TestAUselessBoxHangsNobody(t *testing.T) {
+func TestInvalidBoxBlocksNobody(t *testing.T) {
 	const liar, victim = 2, 4
 	for _, d := range []Description{testDescription(4), maskedDescription(4, 0, 2, 64)} {
 		for _, answers := range []bool{true, false} {
@@ -31,10 +31,10 @@ func TestAUselessBoxHangsNobody(t *testing.T) {
 	}
 }
 
-// TestACallForAPartShowsOnlyTheCallers: a hospital may call an honest dealer's box useless. It then reveals only its own part,
+// TestRejectionRevealsOnlyTheComplainantsPart: a hospital may call an honest dealer's box useless. It then reveals only its own part,
 // and keeps no hospital out of the sum. A hospital whose box has only not arrived costs its dealer no share, however long that
 // takes.
-func TestACallForAPartShowsOnlyTheCallers(t *testing.T) {
+func TestRejectionRevealsOnlyTheComplainantsPart(t *testing.T) {
 	const caller, dealer = 1, 3
 	for _, d := range []Description{testDescription(4), maskedDescription(4, 0, 2, 64)} {
 		for _, calls := range []bool{true, false} {
@@ -59,9 +59,9 @@ func TestACallForAPartShowsOnlyTheCallers(t *testing.T) {
 	}
 }
 
-// TestNothingSmallIsWithheld: small content travels in the message that names it. Otherwise a liar could name content that no
+// TestSmallContentMustBeInline: small content travels in the message that names it. Otherwise a liar could name content that no
 // hospital has, and the others would wait for it.
-func TestNothingSmallIsWithheld(t *testing.T) {
+func TestSmallContentMustBeInline(t *testing.T) {
 	w := newWorldOf(t, maskedDescription(4, 0, 2, 64))
 	w.run(Combine)
 	kinds := 0

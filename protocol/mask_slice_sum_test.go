@@ -37,9 +37,9 @@ func (r *Round) says(from Party, i int, root Hash) error {
 	return err
 }
 
-// TestRootsOfSumsTakeOneHonest: f hospitals that post the same wrong root do not make it right. f+1 do, and then hospitals with
+// TestSliceSumNeedsAnHonestWitness: f hospitals that post the same wrong root do not make it right. f+1 do, and then hospitals with
 // another root are named.
-func TestRootsOfSumsTakeOneHonest(t *testing.T) {
+func TestSliceSumNeedsAnHonestWitness(t *testing.T) {
 	d := slicedDescription(8, 2, 0, 16*8, 32)
 	r := slicedRound(t, d, d.slicing().partyAt(0, 7))
 	s := r.sums.slicing
@@ -120,9 +120,9 @@ func verifySums(t *testing.T, d Description, e Evidence) {
 // posts records a root of slice 0.
 func posts(r *Round, p Party, root byte) { r.sums.recordRoot(0, p, Hash{root}) }
 
-// TestWhoseTurnItIsToAddUp: the first f+1 hospitals add up a slice. For each of them that is offline, a liar, silent for long, or
+// TestAddersTakeOverByRank: the first f+1 hospitals add up a slice. For each of them that is offline, a liar, silent for long, or
 // contradicted, the next one follows.
-func TestWhoseTurnItIsToAddUp(t *testing.T) {
+func TestAddersTakeOverByRank(t *testing.T) {
 	d := slicedDescription(10, 1, 2, 16*10, 32)
 	patience := uint64(d.Deadlines.Attest)
 	for what, c := range map[string]struct {
@@ -164,10 +164,10 @@ func TestWhoseTurnItIsToAddUp(t *testing.T) {
 	}
 }
 
-// TestSecondRootsCountWhereOthersAgree: a liar posts different roots to different hospitals. Hospitals that settled on the first
+// TestConflictingRootCountsWithWitnesses: a liar posts different roots to different hospitals. Hospitals that settled on the first
 // root, with the liar's help, add nothing more up. So those that got the second root must also count the first, if others post
 // it.
-func TestSecondRootsCountWhereOthersAgree(t *testing.T) {
+func TestConflictingRootCountsWithWitnesses(t *testing.T) {
 	d := slicedDescription(8, 1, 0, 16*8, 32)
 	r := slicedRound(t, d, d.slicing().partyAt(0, 7))
 	liar, honest := r.sums.slicing.partyAt(0, 0), r.sums.slicing.partyAt(0, 1)

@@ -39,9 +39,9 @@ func TestLockHolds(t *testing.T) {
 	}
 }
 
-// TestLeaningProposalNeedsItsPrevotes checks L28: a proposal that refers to an earlier view needs the quorum of prevotes there.
+// TestValidViewNeedsItsPrevotes checks L28: a proposal that refers to an earlier view needs the quorum of prevotes there.
 // With that quorum it releases a lock of that view or an earlier one.
-func TestLeaningProposalNeedsItsPrevotes(t *testing.T) {
+func TestValidViewNeedsItsPrevotes(t *testing.T) {
 	w, r, other := lockedOn(t)
 	id := other.Choice.id(r.hash)
 	other.ValidView = 2
@@ -59,7 +59,7 @@ func TestLeaningProposalNeedsItsPrevotes(t *testing.T) {
 	}
 }
 
-func TestProposalLeansBackwards(t *testing.T) {
+func TestValidViewMustPrecedeTheView(t *testing.T) {
 	w, _, good := atAgreement(t)
 	good.ValidView = 1
 	refused(t, w.step(1, Received{w.message(2, Slot{Phase: Agree}, good.encode())}), 2, true, "leans on view 0")

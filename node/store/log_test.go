@@ -51,7 +51,7 @@ func filled(t *testing.T) (dir string) {
 	return dir
 }
 
-func TestLogGivesBackWhatWasAppended(t *testing.T) {
+func TestLogRoundTrip(t *testing.T) {
 	dir := filled(t)
 	_, records := open(t, dir)
 	if len(records) != 3 || string(records[0].Secret) != "the update" || string(records[2].Message.Payload) != "two" {
@@ -59,8 +59,8 @@ func TestLogGivesBackWhatWasAppended(t *testing.T) {
 	}
 }
 
-// TestSecretsAreNotInTheLogAndGoWithTheKey: round secrets are encrypted, and erased at the end.
-func TestSecretsAreNotInTheLogAndGoWithTheKey(t *testing.T) {
+// TestSecretsAreEncryptedAndErasedWithTheKey: round secrets are encrypted, and erased at the end.
+func TestSecretsAreEncryptedAndErasedWithTheKey(t *testing.T) {
 	dir := filled(t)
 	data, err := os.ReadFile(logName(dir, 1))
 	require.NoError(t, err)
@@ -82,9 +82,9 @@ func TestEndRoundsKeepsTheCurrentOne(t *testing.T) {
 	}
 }
 
-// TestLogThatNeverBegan: the machine may stop before the first record and the header are durable. Then the file may have its
+// TestLogWithTornHeader: the machine may stop before the first record and the header are durable. Then the file may have its
 // length, and zeros. No other hospital has received anything of this round.
-func TestLogThatNeverBegan(t *testing.T) {
+func TestLogWithTornHeader(t *testing.T) {
 	for _, left := range [][]byte{nil, []byte(logMagic[:5]), make([]byte, 5000), append([]byte(logMagic[:5]), make([]byte, 5000)...)} {
 		dir := t.TempDir()
 		files, err := RoundFiles(dir, 1)

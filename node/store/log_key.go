@@ -74,11 +74,11 @@ func roundKey(name, log string) (key []byte, fresh bool, err error) {
 	if _, err := rand.Read(key); err != nil {
 		return nil, false, err
 	}
-	return key, true, durable.WriteFiles(0o600, beginning(log, name, key)...)
+	return key, true, durable.WriteFiles(0o600, firstRoundFiles(log, name, key)...)
 }
 
-// beginning returns the first files of a round. The empty log comes first: a key without a log means that the log was lost.
-func beginning(log, name string, key []byte) []durable.File {
+// firstRoundFiles returns the first files of a round. The empty log comes first: a key without a log means that the log was lost.
+func firstRoundFiles(log, name string, key []byte) []durable.File {
 	return []durable.File{{Name: log}, {Name: name, Data: key}}
 }
 
@@ -90,5 +90,5 @@ func RoundFiles(dir string, round uint64) ([]durable.File, error) {
 	}
 	key := make([]byte, 32)
 	_, err := rand.Read(key)
-	return beginning(logName(dir, round), keyName(dir, round), key), err
+	return firstRoundFiles(logName(dir, round), keyName(dir, round), key), err
 }

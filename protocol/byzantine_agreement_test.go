@@ -28,9 +28,9 @@ func TestLockedValueIsProposedAfterARestart(t *testing.T) {
 	}
 }
 
-// TestOneLiarDoesNotStartTheBallot: a liar's vote must not start the agreement early. Otherwise the set would have only the deals
+// TestOneByzantineVoteDoesNotStartTheAgreement: a liar's vote must not start the agreement early. Otherwise the set would have only the deals
 // that have arrived by then.
-func TestOneLiarDoesNotStartTheBallot(t *testing.T) {
+func TestOneByzantineVoteDoesNotStartTheAgreement(t *testing.T) {
 	b, _ := modelBallot(t, Thresholds{Parties: 4, Liars: 1}, 0, 0)
 	b.started = false
 	b.highest[2] = 7
@@ -49,9 +49,9 @@ func TestOneLiarDoesNotStartTheBallot(t *testing.T) {
 	}
 }
 
-// TestSecondVotesCountWhereOthersFollow: a liar's second vote counts for the value for which others received it. The value must
+// TestConflictingVoteCountsForAKnownProposal: a liar's second vote counts for the value for which others received it. The value must
 // be proposed, because a liar could otherwise invent any number of them.
-func TestSecondVotesCountWhereOthersFollow(t *testing.T) {
+func TestConflictingVoteCountsForAKnownProposal(t *testing.T) {
 	b, values := modelBallot(t, Thresholds{Parties: 4, Liars: 1}, 0, 0)
 	slot := Slot{Phase: Agree, Step: stepPrevote}
 	send := func(value Hash) {
@@ -95,9 +95,9 @@ func TestSecondVotesCountWhereOthersFollow(t *testing.T) {
 	}
 }
 
-// TestSecondProposalCountsWhenVotedFor: a proposal counts if an honest hospital votes for it, even if its leader sent another one
+// TestConflictingProposalCountsWhenVotedFor: a proposal counts if an honest hospital votes for it, even if its leader sent another one
 // here. Otherwise L49 would never find it.
-func TestSecondProposalCountsWhenVotedFor(t *testing.T) {
+func TestConflictingProposalCountsWhenVotedFor(t *testing.T) {
 	b, values := modelBallot(t, Thresholds{Parties: 4, Liars: 1}, 0, 0)
 	p := values[1].payload
 	if cast(b, 0, stepPrecommit, values[1].id, 1); b.needsProposal(0, p) {
@@ -113,9 +113,9 @@ func TestSecondProposalCountsWhenVotedFor(t *testing.T) {
 	}
 }
 
-// TestLiarsAreOutOfWhatIsNotCertified: a new proposal with a liar's deal gets no vote if the round does not need that deal.
+// TestFreshProposalWithConvictedDealerGetsNoVote: a new proposal with a liar's deal gets no vote if the round does not need that deal.
 // Evidence never invalidates a certificate, so a proposal with a quorum of prevotes does get votes.
-func TestLiarsAreOutOfWhatIsNotCertified(t *testing.T) {
+func TestFreshProposalWithConvictedDealerGetsNoVote(t *testing.T) {
 	vote := func(lean uint32, held int) Hash {
 		b, values := modelBallot(t, Thresholds{Parties: 5, Liars: 1}, 1, 0)
 		p := values[0]
@@ -150,8 +150,8 @@ func TestOversizedPartsAreNotFetched(t *testing.T) {
 	refused(t, w.step(1, Received{m}), 3, true, "an opening of 1073741824 bytes")
 }
 
-// TestWhatALiarPostsIsBounded: the others keep only a limited amount of what a hospital signs.
-func TestWhatALiarPostsIsBounded(t *testing.T) {
+// TestStorageForOnePeerIsBounded: the others keep only a limited amount of what a hospital signs.
+func TestStorageForOnePeerIsBounded(t *testing.T) {
 	b, _ := modelBallot(t, Thresholds{Parties: 4, Liars: 1}, 0, 0)
 	for view := range uint32(2 * b.r.t.maxPosts()) {
 		b.enterView(view) // what is further ahead is not kept
@@ -228,9 +228,9 @@ func FuzzEvidence(f *testing.F) {
 	})
 }
 
-// TestEvidenceIsPassedOn: two different signed messages for one slot are evidence of equivocation. Hospitals pass it on, so both
+// TestEquivocationIsRelayed: two different signed messages for one slot are evidence of equivocation. Hospitals pass it on, so both
 // sides learn of the other message and hold the same.
-func TestEvidenceIsPassedOn(t *testing.T) {
+func TestEquivocationIsRelayed(t *testing.T) {
 	w := paillierWorld(t)
 	w.run(Agree)
 	other := w.message(3, Slot{Phase: Commit}, commitPayload{Hash{1}}.encode())
@@ -256,8 +256,8 @@ func TestEvidenceIsPassedOn(t *testing.T) {
 	}
 }
 
-// TestGarbageIsPassedOn: signed garbage is evidence, too, and survives a restart.
-func TestGarbageIsPassedOn(t *testing.T) {
+// TestMalformedMessageIsRelayed: signed garbage is evidence, too, and survives a restart.
+func TestMalformedMessageIsRelayed(t *testing.T) {
 	w := paillierWorld(t)
 	w.run(Agree)
 	m := w.message(3, Slot{Phase: Open}, []byte("garbage"))
@@ -272,9 +272,9 @@ func TestGarbageIsPassedOn(t *testing.T) {
 	}
 }
 
-// TestLeaderLeavesLiarsOut: liars are left out of what is not certified yet, as long as enough hospitals remain. Lying must not
+// TestLeaderExcludesConvictedDealers: liars are left out of what is not certified yet, as long as enough hospitals remain. Lying must not
 // stop a round.
-func TestLeaderLeavesLiarsOut(t *testing.T) {
+func TestLeaderExcludesConvictedDealers(t *testing.T) {
 	d := testDescription(5)
 	d.Scheme = SchemePaillier // it always votes
 	w := newWorldOf(t, d)

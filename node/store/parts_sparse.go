@@ -34,7 +34,7 @@ func (s *Parts) Sparse(ref protocol.Ref, x Index) (Sparse, error) {
 	}
 	f, err := os.OpenFile(s.name(ref.Root)+sparseSuffix, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err == nil {
-		err = writeHead(f, x)
+		err = writeIndex(f, x)
 	}
 	if err != nil {
 		return Sparse{}, fmt.Errorf("store a part: %w", err)

@@ -21,9 +21,9 @@ func (x blind) Check(from Party, deal Body) error {
 	return x.Scheme.Check(from, deal)
 }
 
-// TestNobodyIsLeftOutByOneHospital: one hospital's attestations do not decide who is in the sum. This holds for any leader and
+// TestOneAttesterCannotCensor: one hospital's attestations do not decide who is in the sum. This holds for any leader and
 // every scheme, with and without a tolerated liar. All other hospitals are connected.
-func TestNobodyIsLeftOutByOneHospital(t *testing.T) {
+func TestOneAttesterCannotCensor(t *testing.T) {
 	long.SkipIfShort(t)
 
 	const deviates, victim = 1, 3
@@ -49,9 +49,9 @@ func TestNobodyIsLeftOutByOneHospital(t *testing.T) {
 	}
 }
 
-// TestOneHospitalAndADropout: a dealer that falls silent after it has dealt is in the sum. A connected hospital cannot be kept
+// TestOneAttesterCannotCensorDuringADropout: a dealer that falls silent after it has dealt is in the sum. A connected hospital cannot be kept
 // out while others than the deviating one hold its deal.
-func TestOneHospitalAndADropout(t *testing.T) {
+func TestOneAttesterCannotCensorDuringADropout(t *testing.T) {
 	d := testDescription(5)
 	w := newWorldOf(t, d)
 	w.rounds[1].scheme = blind{w.rounds[1].scheme, 3}
@@ -62,8 +62,8 @@ func TestOneHospitalAndADropout(t *testing.T) {
 	}
 }
 
-// TestALeaderAloneLeavesNobodyOut: a leader that leaves a hospital out gets no vote, even where no liars are tolerated.
-func TestALeaderAloneLeavesNobodyOut(t *testing.T) {
+// TestCensoringLeaderGetsNoVote: a leader that leaves a hospital out gets no vote, even where no liars are tolerated.
+func TestCensoringLeaderGetsNoVote(t *testing.T) {
 	for _, d := range []Description{testDescription(4), maskedDescription(4, 0, 2, 64)} {
 		leader := d.leader(0)
 		w := newWorldOf(t, d)
@@ -120,8 +120,8 @@ func (x excluder) Deal(update Vector, seed Seed) (Body, error) {
 	return body, err
 }
 
-// TestAPartThatThereIsNot: an additional part convicts its dealer, and keeps no other hospital out.
-func TestAPartThatThereIsNot(t *testing.T) {
+// TestExtraPartConvictsItsDealer: an additional part convicts its dealer, and keeps no other hospital out.
+func TestExtraPartConvictsItsDealer(t *testing.T) {
 	long.SkipIfShort(t)
 
 	for round := uint64(4); round < 8; round++ {
@@ -164,9 +164,9 @@ func (b noPart) Prove(deal Body, seed Seed) ([]byte, error) {
 	return b.Scheme.Prove(deal, seed)
 }
 
-// TestAPartThatIsMissing: a missing part does not stop the round either. Only the hospital that lacks it can tell, and complains.
+// TestMissingPartCausesAComplaint: a missing part does not stop the round either. Only the hospital that lacks it can tell, and complains.
 // The dealer has no answer that the others would accept.
-func TestAPartThatIsMissing(t *testing.T) {
+func TestMissingPartCausesAComplaint(t *testing.T) {
 	for _, world := range []func(*testing.T) *world{maskedLiarWorld, liarWorld} {
 		for _, victims := range [][]Party{{1}, {1, 2, 4, 5, 6}} {
 			w := world(t)
@@ -182,10 +182,10 @@ func TestAPartThatIsMissing(t *testing.T) {
 	}
 }
 
-// TestNobodyIsLeftOutByJumpingAhead: a hospital skips views when others are further. One such hospital is enough where no liars
+// TestSkippingViewsCannotCensor: a hospital skips views when others are further. One such hospital is enough where no liars
 // are tolerated. So a hospital could lead as if all others had led before. It holds its attestation back until it has all others.
 // Then it proposes a set without its victim, in a view far ahead.
-func TestNobodyIsLeftOutByJumpingAhead(t *testing.T) {
+func TestSkippingViewsCannotCensor(t *testing.T) {
 	const victim = 4
 	for _, d := range []Description{testDescription(4), maskedDescription(4, 0, 2, 64)} {
 		for _, agreement := range []Phase{Mask, Agree} {

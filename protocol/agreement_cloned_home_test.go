@@ -19,8 +19,8 @@ func (w *world) describeTwice() {
 	}
 }
 
-// TestACopiedHomeAndALateHospital: only one hospital has received that all attest the same, and opens. Its messages come late.
-func TestACopiedHomeAndALateHospital(t *testing.T) {
+// TestFastPathWithClonedHomeAndDelays: only one hospital has received that all attest the same, and opens. Its messages come late.
+func TestFastPathWithClonedHomeAndDelays(t *testing.T) {
 	long.SkipIfShort(t)
 
 	for _, d := range []Description{testDescription(4), testDescription(5), maskedDescription(4, 0, 2, 64)} {
@@ -38,9 +38,9 @@ func TestACopiedHomeAndALateHospital(t *testing.T) {
 	}
 }
 
-// TestACertificateThatComesBehindAVote: a hospital has opened the set of a vote. It then learns that all had attested another set
+// TestFastPathCertificateAfterAVote: a hospital has opened the set of a vote. It then learns that all had attested another set
 // first, and restarts. It keeps the set that it has opened.
-func TestACertificateThatComesBehindAVote(t *testing.T) {
+func TestFastPathCertificateAfterAVote(t *testing.T) {
 	for _, d := range []Description{testDescription(5), maskedDescription(5, 0, 2, 64)} {
 		w := newWorldOf(t, d)
 		w.train()
@@ -79,8 +79,8 @@ func TestACertificateThatComesBehindAVote(t *testing.T) {
 	}
 }
 
-// TestABackupHearsItsOwnOutline: a home restored from a backup receives what it has attested since, and signs nothing more.
-func TestABackupHearsItsOwnOutline(t *testing.T) {
+// TestRestoredHomeStopsSigningOnItsOwnOutline: a home restored from a backup receives what it has attested since, and signs nothing more.
+func TestRestoredHomeStopsSigningOnItsOwnOutline(t *testing.T) {
 	w := newWorld(t, 4)
 	w.train()
 	var backup []Record

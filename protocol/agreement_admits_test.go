@@ -2,9 +2,9 @@ package protocol
 
 import "testing"
 
-// TestWhoMustBeInTheSum: the round waits for a hospital that must be in the sum, however long that takes. It leaves out one that
+// TestRequiredAndBarredHospitals: the round waits for a hospital that must be in the sum, however long that takes. It leaves out one that
 // must not be, even if that is connected. Hospital 4 has neither rule.
-func TestWhoMustBeInTheSum(t *testing.T) {
+func TestRequiredAndBarredHospitals(t *testing.T) {
 	for _, scheme := range []string{SchemeShamir, SchemeMasked} {
 		for name, c := range map[string]struct {
 			must     Set

@@ -25,9 +25,9 @@ func (w *world) compare() {
 	}
 }
 
-// TestTwoFirstAttestationsSplitNobody: a hospital attests different deals to different hospitals. All open the same set, although
+// TestEquivocatedAttestationOpensOneSet: a hospital attests different deals to different hospitals. All open the same set, although
 // some do so without a vote and others have voted.
-func TestTwoFirstAttestationsSplitNobody(t *testing.T) {
+func TestEquivocatedAttestationOpensOneSet(t *testing.T) {
 	long.SkipIfShort(t)
 
 	const liar = 2
@@ -98,9 +98,9 @@ func (w *world) openedOnce(what string, liar Party) {
 	}
 }
 
-// TestWhatWasOpenedWithoutAVoteIsFoundAgain: a hospital has opened a set without a vote, and crashes. It finds the same set
+// TestFastPathDecisionSurvivesARestart: a hospital has opened a set without a vote, and crashes. It finds the same set
 // again, although it first receives a different attestation.
-func TestWhatWasOpenedWithoutAVoteIsFoundAgain(t *testing.T) {
+func TestFastPathDecisionSurvivesARestart(t *testing.T) {
 	const liar = 2
 	w := newWorld(t, 4)
 	w.train()
@@ -124,8 +124,8 @@ func TestWhatWasOpenedWithoutAVoteIsFoundAgain(t *testing.T) {
 	w.finished(AllOf(4))
 }
 
-// TestAWrongOpeningIsProvedWithoutAVote: without a vote there is no proposal that names the set of an opening.
-func TestAWrongOpeningIsProvedWithoutAVote(t *testing.T) {
+// TestWrongOpeningIsProvedOnTheFastPath: without a vote there is no proposal that names the set of an opening.
+func TestWrongOpeningIsProvedOnTheFastPath(t *testing.T) {
 	const liar = 2
 	w := newWorldOf(t, maskedDescription(4, 0, 2, 64))
 	w.train()
@@ -151,9 +151,9 @@ func TestAWrongOpeningIsProvedWithoutAVote(t *testing.T) {
 	require.NoError(t, r.Evidence()[0].Verify(testSigner{1, 4}.Verify, testSealer{}, scheme))
 }
 
-// TestNobodyEndsARoundThatSomebodyOpened: only one hospital has received that all have attested the same, and opens it. The
+// TestNoEmptyChoiceAfterAFastPathOpening: only one hospital has received that all have attested the same, and opens it. The
 // others have received no attestations. They do not end the round, however late it is, and open the same set in the end.
-func TestNobodyEndsARoundThatSomebodyOpened(t *testing.T) {
+func TestNoEmptyChoiceAfterAFastPathOpening(t *testing.T) {
 	d := testDescription(4)
 	d.Deadlines.Stall = 30
 	w := newWorldOf(t, d)
@@ -172,9 +172,9 @@ func TestNobodyEndsARoundThatSomebodyOpened(t *testing.T) {
 	w.finished(AllOf(4))
 }
 
-// TestWithoutTheConsentOfAllThereIsAVote: a hospital does not agree to a sum over all, so its first attestation has another slot.
+// TestFastPathNeedsEverybodyToAdmitTheSet: a hospital does not agree to a sum over all, so its first attestation has another slot.
 // The others then vote, and it opens the set that a quorum has certified.
-func TestWithoutTheConsentOfAllThereIsAVote(t *testing.T) {
+func TestFastPathNeedsEverybodyToAdmitTheSet(t *testing.T) {
 	for _, d := range []Description{testDescription(4), maskedDescription(4, 0, 2, 64)} {
 		for refuses := Party(1); refuses <= 4; refuses++ {
 			w := newWorldOf(t, d)

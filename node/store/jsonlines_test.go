@@ -8,9 +8,9 @@ import (
 	"consilium/internal/test/require"
 )
 
-// TestATornLineGoesWithTheNextOne: another process may still be writing a line without an end. A reader leaves it there, and the
+// TestAppendDropsATornLine: another process may still be writing a line without an end. A reader leaves it there, and the
 // next append removes it.
-func TestATornLineGoesWithTheNextOne(t *testing.T) {
+func TestAppendDropsATornLine(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "lines")
 	decode := func(line []byte) (string, error) { return string(line), nil }
 	require.NoError(t, appendLine(file, 1, true))

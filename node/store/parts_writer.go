@@ -34,33 +34,33 @@ func (s *Parts) Create(ref protocol.Ref, x Index) (*Writer, error) {
 		has:   make([]bool, len(x.Leaves)),
 		left:  len(x.Leaves),
 	}
-	if ref.Size <= smallPart {
+	if ref.Size <= maxInMemory {
 		w.part.content = make(protocol.Chunks, len(x.Leaves))
 		return w, nil
 	}
-	f, err := os.OpenFile(s.name(ref.Root)+unfinished, os.O_RDWR|os.O_CREATE, 0o600)
+	f, err := os.OpenFile(s.name(ref.Root)+partialSuffix, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("store a part: %w", err)
 	}
 	w.part = newPart(f, x)
-	if err := w.recall(); err != nil {
+	if err := w.recoverChunks(); err != nil {
 		w.Abort()
 		return nil, err
 	}
 	s.mu.Lock()
-	s.begun[ref.Root] = w
+	s.receiving[ref.Root] = w
 	s.mu.Unlock()
 	return w, nil
 }
 
 const (
-	temporary  = ".part-*"
-	unfinished = ".unfinished" // behind the root
+	spoolPattern  = ".part-*"
+	partialSuffix = ".unfinished" // behind the root
 )
 
-// recall finds what an earlier start left in the file. Only chunks that match their leaves count, so the file need not be
+// recoverChunks finds what an earlier start left in the file. Only chunks that match their leaves count, so the file need not be
 // durable.
-func (w *Writer) recall() error {
+func (w *Writer) recoverChunks() error {
 	info, err := w.part.file.Stat()
 	if err != nil {
 		return fmt.Errorf("store a part: %w", err)
@@ -75,10 +75,10 @@ func (w *Writer) recall() error {
 			w.left--
 		}
 	}
-	return writeHead(w.part.file, w.part.index)
+	return writeIndex(w.part.file, w.part.index)
 }
 
-func writeHead(f *os.File, x Index) error {
+func writeIndex(f *os.File, x Index) error {
 	head := append(binary.BigEndian.AppendUint32(nil, uint32(len(x.Leaves))), x.Encode()...)
 	if _, err := f.WriteAt(head, 0); err != nil {
 		return fmt.Errorf("store a part: %w", err)
@@ -131,7 +131,7 @@ func (w *Writer) Write(i int, chunk []byte) error {
 		if _, err := w.part.file.WriteAt(chunk, w.part.offsets[i]); err != nil {
 			return fmt.Errorf("store a part: %w", err)
 		}
-		w.part.sums[i].Store(checksum(chunk))
+		w.part.checksums[i].Store(checksum(chunk))
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -145,11 +145,11 @@ func (w *Writer) Write(i int, chunk []byte) error {
 	return nil
 }
 
-// begun is a part that is still being received.
-type begun struct{ *Writer }
+// partial is a part that is still being received.
+type partial struct{ *Writer }
 
 // ChunkInto reads chunk i.
-func (b begun) ChunkInto(i int, room []byte) ([]byte, error) {
+func (b partial) ChunkInto(i int, room []byte) ([]byte, error) {
 	if !b.Has(i) {
 		return nil, fmt.Errorf("chunk %d is not here yet", i)
 	}
@@ -157,7 +157,7 @@ func (b begun) ChunkInto(i int, room []byte) ([]byte, error) {
 }
 
 // Close does nothing: the writer closes the part.
-func (b begun) Close() error { return nil }
+func (b partial) Close() error { return nil }
 
 // Finish stores the part under its name. A large part is durable then.
 func (w *Writer) Finish() (*Part, error) {
@@ -165,7 +165,7 @@ func (w *Writer) Finish() (*Part, error) {
 		return nil, errors.New("store a part: chunks are missing")
 	}
 	if w.part.file == nil {
-		w.parts.keepSmall(w.ref.Root, w.part)
+		w.parts.cacheSmall(w.ref.Root, w.part)
 		return w.part, nil
 	}
 	err := durable.Sync(w.part.file)
@@ -179,23 +179,23 @@ func (w *Writer) Finish() (*Part, error) {
 		w.Abort()
 		return nil, fmt.Errorf("store a part: %w", err)
 	}
-	w.parts.remember(w.ref.Root, w.part)
-	w.end()
+	w.parts.cacheIndex(w.ref.Root, w.part)
+	w.unregister()
 	return w.part, nil
 }
 
-// end stops all reading from the writer.
-func (w *Writer) end() {
+// unregister stops all reading from the writer.
+func (w *Writer) unregister() {
 	w.parts.mu.Lock()
 	defer w.parts.mu.Unlock()
-	if w.parts.begun[w.ref.Root] == w {
-		delete(w.parts.begun, w.ref.Root)
+	if w.parts.receiving[w.ref.Root] == w {
+		delete(w.parts.receiving, w.ref.Root)
 	}
 }
 
 // Suspend leaves the received chunks of a large part on disk.
 func (w *Writer) Suspend() {
-	w.end()
+	w.unregister()
 	if w.part.file != nil {
 		w.part.file.Close()
 	}
@@ -209,7 +209,7 @@ func (w *Writer) Abort() {
 	}
 }
 
-func (s *Parts) keepSmall(root protocol.Hash, p *Part) {
+func (s *Parts) cacheSmall(root protocol.Hash, p *Part) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.small[root] = p
@@ -286,12 +286,12 @@ func (w *spooler) add(chunk []byte) error {
 	w.sums = append(w.sums, checksum(chunk))
 	w.content = append(w.content, chunk)
 	w.size += uint64(len(chunk))
-	if w.size <= smallPart {
+	if w.size <= maxInMemory {
 		return nil
 	}
 	if w.file == nil {
 		var err error
-		if w.file, err = os.CreateTemp(w.dir, temporary); err != nil {
+		if w.file, err = os.CreateTemp(w.dir, spoolPattern); err != nil {
 			return fmt.Errorf("store a part: %w", err)
 		}
 	}
@@ -311,10 +311,10 @@ func (w *spooler) finish(s *Parts) (protocol.Part, error) {
 	ref := protocol.Ref{Root: protocol.Root(w.index.Leaves), Chunks: uint32(w.chunks), Size: w.size}
 	if w.file == nil {
 		p := &Part{index: w.index, content: w.content}
-		s.keepSmall(ref.Root, p)
+		s.cacheSmall(ref.Root, p)
 		return protocol.Part{Ref: ref, Source: p}, nil
 	}
-	if err := writeHead(w.file, w.index); err != nil {
+	if err := writeIndex(w.file, w.index); err != nil {
 		return protocol.Part{}, err
 	}
 	if err := os.Rename(w.file.Name(), s.name(ref.Root)); err != nil {
@@ -322,9 +322,9 @@ func (w *spooler) finish(s *Parts) (protocol.Part, error) {
 	}
 	p := newPart(w.file, w.index)
 	for i, sum := range w.sums {
-		p.sums[i].Store(sum)
+		p.checksums[i].Store(sum)
 	}
-	s.remember(ref.Root, p)
+	s.cacheIndex(ref.Root, p)
 	return protocol.Part{Ref: ref, Source: p}, nil
 }
 

@@ -6,9 +6,9 @@ import (
 	"consilium/internal/test/require"
 )
 
-// TestStalledRoundEndsByName: too few deals arrive, and the deadline passes. A quorum then agrees that there is no set, and no
+// TestStalledRoundEndsUnopened: too few deals arrive, and the deadline passes. A quorum then agrees that there is no set, and no
 // hospital can open one later.
-func TestStalledRoundEndsByName(t *testing.T) {
+func TestStalledRoundEndsUnopened(t *testing.T) {
 	d := testDescription(4)
 	d.Deadlines.Stall = 30
 	w := newWorldOf(t, d)
@@ -26,9 +26,9 @@ func TestStalledRoundEndsByName(t *testing.T) {
 	}
 }
 
-// TestNobodyEndsARoundThatGoesOn: if a set is possible, no hospital votes to end the round. Neither a leader's proposal nor the
+// TestNoEmptyChoiceWhileASetIsPossible: if a set is possible, no hospital votes to end the round. Neither a leader's proposal nor the
 // time changes that.
-func TestNobodyEndsARoundThatGoesOn(t *testing.T) {
+func TestNoEmptyChoiceWhileASetIsPossible(t *testing.T) {
 	d := testDescription(4)
 	d.Deadlines.Stall, d.Scheme = 1, SchemePaillier // it always votes
 	w := newWorldOf(t, d)
@@ -50,9 +50,9 @@ func TestNobodyEndsARoundThatGoesOn(t *testing.T) {
 	}
 }
 
-// TestGivingUpIsForOpeningsThatDisagree: a hospital posts an abort only if all available openings are here and do not give the
+// TestAbortNeedsInconsistentOpenings: a hospital posts an abort only if all available openings are here and do not give the
 // sum. A result and an abort share one slot, and offline hospitals are waited for.
-func TestGivingUpIsForOpeningsThatDisagree(t *testing.T) {
+func TestAbortNeedsInconsistentOpenings(t *testing.T) {
 	w := liarWorld(t)
 	w.d.Deadlines.Stall = 0
 	for _, c := range []struct {
@@ -95,8 +95,8 @@ func TestRoundWithoutUpdatesEnds(t *testing.T) {
 	}
 }
 
-// TestWhoMayHaveAnUpdateIsWaitedFor: a missing hospital may have an update. So the round waits for it, and the status names it.
-func TestWhoMayHaveAnUpdateIsWaitedFor(t *testing.T) {
+// TestMissingHospitalIsNotAnAbstainer: a missing hospital may have an update. So the round waits for it, and the status names it.
+func TestMissingHospitalIsNotAnAbstainer(t *testing.T) {
 	w := newWorld(t, 4)
 	for p, update := range []Vector{{1, 1}, {2, 2}, nil} {
 		require.NoError(t, w.step(Party(p+1), Trained{update}))
@@ -107,8 +107,8 @@ func TestWhoMayHaveAnUpdateIsWaitedFor(t *testing.T) {
 	}
 }
 
-// TestNobodyTakesALeadersWordForIdleHospitals: a leader's claim that others have no update does not end a round.
-func TestNobodyTakesALeadersWordForIdleHospitals(t *testing.T) {
+// TestClaimedAbstentionsEndNoRound: a leader's claim that others have no update does not end a round.
+func TestClaimedAbstentionsEndNoRound(t *testing.T) {
 	w := newWorld(t, 4)
 	w.run(Agree)
 	r := w.rounds[1]
@@ -123,9 +123,9 @@ func TestNobodyTakesALeadersWordForIdleHospitals(t *testing.T) {
 	}
 }
 
-// TestNobodyIsPulledBehindTheLastView: where no liars are tolerated, one hospital can pull all others into its view, even the
+// TestViewsStopAtTheLimit: where no liars are tolerated, one hospital can pull all others into its view, even the
 // last possible one. That may stop the round, but must not stop a node.
-func TestNobodyIsPulledBehindTheLastView(t *testing.T) {
+func TestViewsStopAtTheLimit(t *testing.T) {
 	d := testDescription(4)
 	liar := d.leader(maxView)
 	w := newWorldOf(t, d)

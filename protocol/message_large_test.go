@@ -71,9 +71,9 @@ func testDealIsRestored(t *testing.T, limit uint64) {
 	}
 }
 
-// TestNoMoreOpeningsAreFetchedThanItTakes: openings as large as updates are fetched only as needed. Further ones follow if a
+// TestOnlyNeededOpeningsAreFetched: openings as large as updates are fetched only as needed. Further ones follow if a
 // hospital is offline, or if openings do not come.
-func TestNoMoreOpeningsAreFetchedThanItTakes(t *testing.T) {
+func TestOnlyNeededOpeningsAreFetched(t *testing.T) {
 	const n, length = 7, 20_000
 	cfg, scheme := largeRound(t, n, length)
 	r, err := NewRound(cfg, scheme)
@@ -107,9 +107,9 @@ func TestNoMoreOpeningsAreFetchedThanItTakes(t *testing.T) {
 	wants(n-1, "they do not come")
 }
 
-// TestTheRootOfAnotherWithAnotherSize: a liar announces another hospital's content with a wrong size, which no hospital can
+// TestCopiedRootWithWrongSize: a liar announces another hospital's content with a wrong size, which no hospital can
 // serve. The right content is still fetched.
-func TestTheRootOfAnotherWithAnotherSize(t *testing.T) {
+func TestCopiedRootWithWrongSize(t *testing.T) {
 	const n, length = 7, 20_000
 	cfg, scheme := largeRound(t, n, length)
 	r, err := NewRound(cfg, scheme)
@@ -129,8 +129,8 @@ func TestTheRootOfAnotherWithAnotherSize(t *testing.T) {
 	}
 }
 
-// TestDealsAreNamedByTheirPlace: proofs of a deal are bound to its name, and so to the round, the dealer and all parts.
-func TestDealsAreNamedByTheirPlace(t *testing.T) {
+// TestDealNameBindsRoundDealerAndParts: proofs of a deal are bound to its name, and so to the round, the dealer and all parts.
+func TestDealNameBindsRoundDealerAndParts(t *testing.T) {
 	h := header{Private: Hash{1}}
 	names := map[Hash]bool{h.dealName(Hash{1}, 1): true, h.dealName(Hash{2}, 1): true, h.dealName(Hash{1}, 2): true,
 		header{}.dealName(Hash{1}, 1): true}

@@ -7,9 +7,9 @@ import (
 	"consilium/internal/test/require"
 )
 
-// TestContentTravelsInsideMessages: updates of ten thousand values travel inside messages, without a request. Release 0.1.0 had
+// TestSmallContentIsInlined: updates of ten thousand values travel inside messages, without a request. Release 0.1.0 had
 // shorter messages, and hospitals that use these get the same sum.
-func TestContentTravelsInsideMessages(t *testing.T) {
+func TestSmallContentIsInlined(t *testing.T) {
 	const length = 10_000
 	masked := maskedDescription(4, 0, length, 32)
 	shamir := testDescription(4)

@@ -34,7 +34,7 @@ const maxChecksum = 256
 //  3. That choice can be proposed with LeastHolders attestations. They are more than c, so the masked sum survives any dropouts,
 //     including those of its adders.
 //
-// A hospital falls back to holding copies of the updates (slice.go) when one that joined drops out or is convicted, a checksum is wrong
+// A hospital falls back to holding copies of the updates (mask_slice.go) when one that joined drops out or is convicted, a checksum is wrong
 // or absent, the deadline for deals passes, or another hospital claims copies. The two ways use separate attestations and only
 // meet in the agreement, which certifies one choice, so at most one set is opened.
 type presum struct {

@@ -120,9 +120,9 @@ func TestLostBoxesAreSentAgain(t *testing.T) {
 	}
 }
 
-// TestALostBoxOfADealerThatIsGone: a dealer has gone, and one of its boxes is lost. It is in no set, because too few hospitals
+// TestOfflineDealerWithLostBoxIsExcluded: a dealer has gone, and one of its boxes is lost. It is in no set, because too few hospitals
 // could open its deal. After it has sent the box again all have it, and the dealer may go.
-func TestALostBoxOfADealerThatIsGone(t *testing.T) {
+func TestOfflineDealerWithLostBoxIsExcluded(t *testing.T) {
 	for again, included := range map[bool]Set{false: NewSet(1, 2, 4), true: AllOf(4)} {
 		w := newWorld(t, 4)
 		w.train()

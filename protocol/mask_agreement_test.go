@@ -32,9 +32,9 @@ func (b crookedMasks) Deal(update Vector, seed Seed) (Body, error) {
 	return body, nil
 }
 
-// TestInvalidAnswersLeaveTheDealerOutOfWhoMasks: a dealer publishes something that it did not deal, or that does not match its
+// TestInvalidAnswerExcludesAMasker: a dealer publishes something that it did not deal, or that does not match its
 // commitments. The complaint stays open, and no hospital masks over such a deal.
-func TestInvalidAnswersLeaveTheDealerOutOfWhoMasks(t *testing.T) {
+func TestInvalidAnswerExcludesAMasker(t *testing.T) {
 	for what, falsify := range map[string]func(*answerPayload){
 		"not valid":    nil,
 		"another part": func(p *answerPayload) { p.Membership.Salt[0] ^= 1 },
@@ -107,9 +107,9 @@ func whoMasks(t *testing.T, d Description) (*Round, func(included []partyHash, v
 	}
 }
 
-// TestALeaderDoesNotChooseWhoMasks: a hospital does not vote for only a part of its own best choice, until every hospital has led
+// TestLeaderCannotCensorMaskers: a hospital does not vote for only a part of its own best choice, until every hospital has led
 // once.
-func TestALeaderDoesNotChooseWhoMasks(t *testing.T) {
+func TestLeaderCannotCensorMaskers(t *testing.T) {
 	r, excludes := whoMasks(t, maskedDescription(5, 0, 2, 64))
 	c, ok := r.attests.candidate()
 	if !ok || len(c.Included) != 5 {
@@ -125,9 +125,9 @@ func TestALeaderDoesNotChooseWhoMasks(t *testing.T) {
 	}
 }
 
-// TestNobodyIsLeftOutOfWhoMasks: where liars are tolerated, a choice must not leave out a deal that fits in by the present
+// TestEligibleMaskerIsNeverOmitted: where liars are tolerated, a choice must not leave out a deal that fits in by the present
 // attestations. That holds after all have led, too.
-func TestNobodyIsLeftOutOfWhoMasks(t *testing.T) {
+func TestEligibleMaskerIsNeverOmitted(t *testing.T) {
 	r, excludes := whoMasks(t, maskedDescription(4, 1, 2, 64))
 	c, ok := r.attests.candidate()
 	if !ok || len(c.Included) != 4 {

@@ -26,9 +26,9 @@ func (s pickySealer) Seal(public, info []byte) (encapsulation, key []byte, err e
 	return s.testSealer.Seal(public, info)
 }
 
-// TestGarbageKeyStopsNobody: a hospital describes the round with an invalid key. Sealing a box to it would stop every other
+// TestInvalidBoxKeyBlocksNobody: a hospital describes the round with an invalid key. Sealing a box to it would stop every other
 // hospital. So the key is refused, the hospital is named, and the others continue without it.
-func TestGarbageKeyStopsNobody(t *testing.T) {
+func TestInvalidBoxKeyBlocksNobody(t *testing.T) {
 	w := newWorld(t, 4)
 	for p := 1; p <= 4; p++ {
 		w.rounds[p].cfg.Sealer = pickySealer{}
@@ -60,9 +60,9 @@ func TestGarbageKeyStopsNobody(t *testing.T) {
 	}
 }
 
-// TestJunkAttestationsStopNoLeader: liars attest invented deals, each with its own roots. A proposal with all attestations would
+// TestForgedAttestationsCannotOverflowAProposal: liars attest invented deals, each with its own roots. A proposal with all attestations would
 // not fit into a message, and would stop one leader after another.
-func TestJunkAttestationsStopNoLeader(t *testing.T) {
+func TestForgedAttestationsCannotOverflowAProposal(t *testing.T) {
 	long.SkipIfShort(t)
 
 	for _, parties := range []struct{ n, f, absent int }{{10, 3, 0}, {100, 33, 0}, {100, 20, 19}, {256, 85, 0}} {
@@ -109,8 +109,8 @@ func TestJunkAttestationsStopNoLeader(t *testing.T) {
 	}
 }
 
-// TestListsNameTheRosterOnly: no honest hospital signs a list with more hospitals than the roster has.
-func TestListsNameTheRosterOnly(t *testing.T) {
+// TestListsOutsideTheRosterAreMalformed: no honest hospital signs a list with more hospitals than the roster has.
+func TestListsOutsideTheRosterAreMalformed(t *testing.T) {
 	w := paillierWorld(t)
 	w.run(Attest)
 	for slot, payload := range map[Slot][]byte{
@@ -121,8 +121,8 @@ func TestListsNameTheRosterOnly(t *testing.T) {
 	}
 }
 
-// TestDigestsOfWhatLiarsPostFitAQuery: whatever liars post, a digest of all messages fits into a query.
-func TestDigestsOfWhatLiarsPostFitAQuery(t *testing.T) {
+// TestDigestOfByzantinePostsFitsAQuery: whatever liars post, a digest of all messages fits into a query.
+func TestDigestOfByzantinePostsFitsAQuery(t *testing.T) {
 	d := testDescription(13)
 	d.Scheme, d.Thresholds = "model", Thresholds{Parties: 13, Liars: 4}
 	r, err := NewRound(testConfig(1, d), modelScheme{})
@@ -193,10 +193,10 @@ func TestFarBehindCatchesUp(t *testing.T) {
 	}
 }
 
-// TestResultReachesThoseWhoWouldAbort: a liar signs a result for some hospitals and an abort for others. Slow honest hospitals
+// TestEquivocatedResultReachesAbortingHospitals: a liar signs a result for some hospitals and an abort for others. Slow honest hospitals
 // have signed an abort, too. Where a quorum's results have arrived, the round has ended. The hospitals that signed the abort must
 // also learn the result. Otherwise the others would wait for them in the next round for ever.
-func TestResultReachesThoseWhoWouldAbort(t *testing.T) {
+func TestEquivocatedResultReachesAbortingHospitals(t *testing.T) {
 	w := liarWorld(t)
 	w.run(Open)
 	w.carryUntil(Combine, func(m Message, to Party) bool { return to != 1 && to != 2 }) // hospitals 1 and 2 have no openings
@@ -225,9 +225,9 @@ func TestResultReachesThoseWhoWouldAbort(t *testing.T) {
 	}
 }
 
-// TestResultOfOthersIsTakenOver: a hospital without enough openings adopts the result that f+1 others have signed, from any
+// TestResultWithEnoughSignersIsAdopted: a hospital without enough openings adopts the result that f+1 others have signed, from any
 // hospital that serves it. f signatures are not enough, and other content is refused.
-func TestResultOfOthersIsTakenOver(t *testing.T) {
+func TestResultWithEnoughSignersIsAdopted(t *testing.T) {
 	w := liarWorld(t)
 	w.run(Open)
 	w.carryUntil(Combine, func(_ Message, to Party) bool { return to != 1 })
@@ -268,8 +268,8 @@ func TestResultOfOthersIsTakenOver(t *testing.T) {
 	}
 }
 
-// TestSecondOpeningCountsWhereTheFirstIsWrong: a second opening counts if the first is for another set, or proved wrong.
-func TestSecondOpeningCountsWhereTheFirstIsWrong(t *testing.T) {
+// TestConflictingOpeningReplacesAWrongOne: a second opening counts if the first is for another set, or proved wrong.
+func TestConflictingOpeningReplacesAWrongOne(t *testing.T) {
 	w := liarWorld(t)
 	w.run(Open)
 	w.carryUntil(Open, func(Message, Party) bool { return true })
@@ -292,9 +292,9 @@ func TestSecondOpeningCountsWhereTheFirstIsWrong(t *testing.T) {
 	}
 }
 
-// TestSecondMessagesSurviveARestart: a second message that counts is kept in a restart, even if its sender has lied before. The
+// TestConflictingMessagesSurviveARestart: a second message that counts is kept in a restart, even if its sender has lied before. The
 // liar does not send it again, and hospitals that did not need it do not have it.
-func TestSecondMessagesSurviveARestart(t *testing.T) {
+func TestConflictingMessagesSurviveARestart(t *testing.T) {
 	w := liarWorld(t)
 	w.run(Open)
 	w.carryUntil(Open, func(Message, Party) bool { return true })
@@ -319,9 +319,9 @@ func TestSecondMessagesSurviveARestart(t *testing.T) {
 	}
 }
 
-// TestNothingIsRevealedEarly: no deal is revealed before there are q lists with its commitment. Otherwise a hospital whose list
+// TestNoDealBeforeAQuorumOfLists: no deal is revealed before there are q lists with its commitment. Otherwise a hospital whose list
 // is still open could accept a commitment that was made after the deal was seen.
-func TestNothingIsRevealedEarly(t *testing.T) {
+func TestNoDealBeforeAQuorumOfLists(t *testing.T) {
 	w := paillierWorld(t)
 	w.train()
 	w.carryUntil(Commit, func(Message, Party) bool { return true })
