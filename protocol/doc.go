@@ -27,11 +27,29 @@
 //   - masked sum: the sum of all masked updates, which the self masks still hide until the opening.
 //   - convicted: proved Byzantine by [Evidence] that any third party can verify.
 //
-// # Reading the code
+// # Files
 //
-// Round.advance in round.go lists the rules of a round in order. receive.go and accept.go validate messages; commit.go, deal.go,
-// answer.go and attest.go distribute the deals; mask.go, slice.go and presum.go add the masking phase; agreement.go is Tendermint;
-// open.go and result.go reconstruct the sum; evidence.go collects evidence and proof.go verifies it.
+// Round.advance in round.go lists the rules of a round in order, and is the place to begin reading.
+//
+//   - round*: the state machine, its events and effects, its description and deadlines, the thresholds, and the [Scheme] interface.
+//   - session*: the sequence of rounds, catching up, and anti-entropy.
+//   - message*: slots, payloads and their encoding, large bodies, and the validation of what arrives.
+//   - deal*: commitments, deals, their boxes, and complaints.
+//   - mask*: the phase that scheme masked adds, with its sliced sums and the adding before the opening.
+//   - agreement*: attestations, proposals, Tendermint, and the fast path.
+//   - open*: the opening, the reconstruction of the sum, and its certificate.
+//   - evidence*: equivocation, the rule against censorship, and collecting and verifying [Evidence].
+//   - byzantine*: the messages of Byzantine parties, for simulators.
+//
+// # The path of an update
+//
+//  1. [Trained] delivers it. Round.commit (deal_commit.go) logs it as a secret and has the scheme deal it.
+//  2. Round.reveal and Round.seal (deal.go) broadcast the deal's Merkle root, and send each hospital its box.
+//  3. Recipients verify their parts, and Round.attest (agreement_attest.go) signs the list of deals that they hold. In scheme
+//     masked the deal shares only the secrets of the masks; masking.post (mask.go) then posts the masked update.
+//  4. The hospitals agree on one choice (agreement.go).
+//  5. Round.open (open.go) posts this hospital's opening of that choice, and Round.combine reconstructs the sum from k openings.
+//  6. Round.finish (open_result.go) returns the [Outcome].
 //
 // # Duties of the caller
 //
