@@ -13,7 +13,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, Optional, Union
 
 Questions = Union[str, Mapping[str, str]]
-_PIECE = 10.0  # seconds that one command waits: whoever interrupts it leaves nothing behind
+_POLL_SECONDS = 10.0  # seconds that one command waits: whoever interrupts it leaves nothing behind
 
 
 class ConsiliumError(Exception):
@@ -79,18 +79,18 @@ class Federation:
     @property
     def variables(self) -> Any:
         """What can be asked about: a row for each variable."""
-        return _frame(self._program.here("study", "variables")["variables"])
+        return _data_frame(self._program.here("study", "variables")["variables"])
 
     @property
     def studies(self) -> Any:
         """All studies, also those of other hospitals."""
         shown = ("name", "state", "asked_by", "asked", "now", "hash")
-        return _frame([{key: s[key] for key in shown} for s in self._program.here("study", "list")["studies"]])
+        return _data_frame([{key: s[key] for key in shown} for s in self._program.here("study", "list")["studies"]])
 
     def ask(self, questions: Questions, *, purpose: str, name: Optional[str] = None, population: Optional[str] = None,
             reveal: Optional[str] = None, helpers: Union[str, Iterable[str]] = (), again: bool = False) -> Study:
         """Proposes a study and does not wait. The same questions once more are the same study, unless `again`."""
-        files = {"study.toml": _study_file(_titled(questions), name, purpose, population, reveal, helpers)}
+        files = {"study.toml": _study_file(_with_titles(questions), name, purpose, population, reveal, helpers)}
         if self.dictionary:
             files["dictionary.toml"] = _read(self.dictionary)
         more = ["--again"] if again else []
@@ -108,27 +108,27 @@ class Study(Mapping[str, "Answer"]):
     """The answers by their titles. There are none before the study has finished."""
 
     def __init__(self, program: _Program, now: dict[str, Any], answers: Optional[dict[str, Answer]] = None) -> None:
-        self._program, self._now, self._found = program, now, answers
+        self._program, self._status, self._cached_answers = program, now, answers
         self.name: str = now["name"]
 
     @property
     def state(self) -> str:
         """draft, asked, waiting, running, finished or over."""
-        if self._now["state"] not in ("finished", "over"):
-            self._now = self._program.here("study", "list", self._now["hash"])["studies"][0]
-        return self._now["state"]
+        if self._status["state"] not in ("finished", "over"):
+            self._status = self._program.here("study", "list", self._status["hash"])["studies"][0]
+        return self._status["state"]
 
     def wait(self, timeout: Optional[float] = None) -> Study:
         """Waits until the study has finished, at most so many seconds. The study continues, whatever happens here. Raises Refused
         when a hospital has rejected it, and TimeoutError."""
         end = float("inf") if timeout is None else time.monotonic() + timeout
-        while self._now["state"] != "finished":
-            left = max(0.0, min(_PIECE, end - time.monotonic()))
+        while self._status["state"] != "finished":
+            left = max(0.0, min(_POLL_SECONDS, end - time.monotonic()))
             try:
-                self._now = self._program.here("study", "watch", self._now["hash"], "--timeout", f"{left:.1f}s")
+                self._status = self._program.here("study", "watch", self._status["hash"], "--timeout", f"{left:.1f}s")
             except StillOpen as open_still:
-                self._now = open_still.answer
-                _show_progress(f"{self.name}: {self._now['now']}")
+                self._status = open_still.answer
+                _show_progress(f"{self.name}: {self._status['now']}")
                 if time.monotonic() >= end:
                     raise
         _show_progress("")
@@ -137,10 +137,10 @@ class Study(Mapping[str, "Answer"]):
     @property
     def trainings(self) -> list[Training]:
         """The learning curves: one for a program, and one for each nnet. A study that runs or was stopped has them, too."""
-        if "hash" not in self._now:  # a rehearsal
-            return [Training(raw) for raw in self._now.get("training") or ()]
+        if "hash" not in self._status:  # a rehearsal
+            return [Training(raw) for raw in self._status.get("training") or ()]
         try:
-            found = self._program.here("study", "results", self._now["hash"])
+            found = self._program.here("study", "results", self._status["hash"])
         except ConsiliumError as error:
             if error.kind not in ("unfinished", "over", "refused"):
                 raise
@@ -155,11 +155,11 @@ class Study(Mapping[str, "Answer"]):
         raise NoAnswer(f"{self.name} has no learning curve: it trains no model, or has not finished a round of training")
 
     def _answers(self) -> dict[str, Answer]:
-        if self._found is None:
-            found = self._program.here("study", "results", self._now["hash"])
+        if self._cached_answers is None:
+            found = self._program.here("study", "results", self._status["hash"])
             where = ["--study", found["hash"], *self._program.home]
-            self._found = {a["title"]: Answer(a, self._program, [*where, "--title", a["title"]]) for a in found["answers"]}
-        return self._found
+            self._cached_answers = {a["title"]: Answer(a, self._program, [*where, "--title", a["title"]]) for a in found["answers"]}
+        return self._cached_answers
 
     def __getitem__(self, title: str) -> Answer:
         return self._answers()[title]
@@ -174,15 +174,15 @@ class Study(Mapping[str, "Answer"]):
         return True
 
     def __repr__(self) -> str:
-        return "\n\n".join([f"{self.name}: {self._now.get('now') or self.state}", *map(repr, self.values()), *map(repr, self._shown())])
+        return "\n\n".join([f"{self.name}: {self._status.get('now') or self.state}", *map(repr, self.values()), *map(repr, self._shown_trainings())])
 
     def _repr_html_(self) -> str:
-        head = f"<p><b>{html.escape(self.name)}</b>: {html.escape(self._now.get('now') or self.state)}</p>"
+        head = f"<p><b>{html.escape(self.name)}</b>: {html.escape(self._status.get('now') or self.state)}</p>"
         return head + "".join(a._repr_html_() for a in self.values()) + "".join(
-            f"<pre>{html.escape(repr(training))}</pre>" for training in self._shown())
+            f"<pre>{html.escape(repr(training))}</pre>" for training in self._shown_trainings())
 
-    def _shown(self) -> list[Training]:
-        return self.trainings if self._now.get("trains") or self._now.get("training") else []
+    def _shown_trainings(self) -> list[Training]:
+        return self.trainings if self._status.get("trains") or self._status.get("training") else []
 
 
 class Answer:
@@ -191,7 +191,7 @@ class Answer:
     def __init__(self, raw: dict[str, Any], program: _Program, model: list[str]) -> None:
         self.raw, self._program, self._model = raw, program, model
 
-    def _need(self, *names: str) -> Any:
+    def _field(self, *names: str) -> Any:
         if "refused" in self.raw:
             raise NoAnswer(self.raw["refused"])
         for name in names:
@@ -202,27 +202,27 @@ class Answer:
     @property
     def coefficients(self) -> Any:
         """A row for each term, under R's names: estimate, std.error, p.value, odds.ratio and so on."""
-        rows = [{"term": t["term"], **{k: x for k, x in t.items() if k not in ("term", "factors")}} for t in self._need("terms")]
-        return _frame(rows, index="term")
+        rows = [{"term": t["term"], **{k: x for k, x in t.items() if k not in ("term", "factors")}} for t in self._field("terms")]
+        return _data_frame(rows, index="term")
 
     @property
     def covariance(self) -> Any:
         """Of the estimates: rows and columns are the terms."""
-        rows, terms = self._need("covariance"), [t["term"] for t in self.raw["terms"]]
-        return _frame([{"term": term, **dict(zip(terms, row))} for term, row in zip(terms, rows)], index="term")
+        rows, terms = self._field("covariance"), [t["term"] for t in self.raw["terms"]]
+        return _data_frame([{"term": term, **dict(zip(terms, row))} for term, row in zip(terms, rows)], index="term")
 
     @property
     def table(self) -> Any:
         """The rows of a table1 or a survival curve, or a crosstab. Counts that readers do not see are texts: <5."""
         if "counts" not in self.raw:
-            return _frame(self._need("table", "curve"))
+            return _data_frame(self._field("table", "curve"))
         (row, _), (rows, columns) = self.raw["names"], self.raw["levels"]
-        return _frame([{row: level, **dict(zip(columns, counts))} for level, counts in zip(rows, self.raw["counts"])], index=row)
+        return _data_frame([{row: level, **dict(zip(columns, counts))} for level, counts in zip(rows, self.raw["counts"])], index=row)
 
     @property
     def fit(self) -> dict[str, Any]:
         """nobs, AIC, logLik and so on, as in glance() of R's broom. A table has none."""
-        return self._need("glance") if "glance" in self.raw or "refused" in self.raw else {}
+        return self._field("glance") if "glance" in self.raw or "refused" in self.raw else {}
 
     def predict(self, patients: Any, time: Optional[float] = None) -> Any:
         """For new patients, in a DataFrame or a list of dicts: a probability, an expected number, or the hazard as a multiple of the
@@ -275,12 +275,12 @@ class Training:
     @property
     def curve(self) -> Any:
         """A row for each round, as in curve.csv: the joint model on the test examples of all hospitals."""
-        return _frame(self._rows(self.raw["points"]))
+        return _data_frame(self._rows(self.raw["points"]))
 
     @property
     def here(self) -> Any:
         """The same on this hospital's own test examples, and in a rehearsal on each hospital's. Over ssh it is empty."""
-        return _frame([row for own in self.raw["here"] for row in self._rows(own["points"] or [], hospital=own["hospital"])])
+        return _data_frame([row for own in self.raw["here"] for row in self._rows(own["points"] or [], hospital=own["hospital"])])
 
     @property
     def figures(self) -> dict[str, float]:
@@ -291,7 +291,7 @@ class Training:
     @property
     def missing(self) -> Any:
         """A row for each run of rounds without a hospital: hospital, from, to."""
-        return _frame(self.raw["absences"])
+        return _data_frame(self.raw["absences"])
 
     def __repr__(self) -> str:
         return self.raw["text"].rstrip()
@@ -301,7 +301,7 @@ def rehearse(tables: Mapping[str, Any], questions: Questions, *, dictionary: Opt
              program: str = "hospital-node") -> Study:
     """Asks tables of one's own, a DataFrame or a file for each hospital. With a dictionary the limits are those of hospitals; without
     one it is guessed, and there are none."""
-    asked, run = _titled(questions), _Program(program)
+    asked, run = _with_titles(questions), _Program(program)
     with tempfile.TemporaryDirectory() as folder:
         files = []
         for name, table in tables.items():
@@ -324,27 +324,27 @@ def _level_flags(tables: Mapping[str, Any]) -> Iterable[str]:
         for name, dtype in getattr(table, "dtypes", {}).items():
             found.setdefault(name, {}).update(dict.fromkeys(map(str, getattr(dtype, "categories", ()))))
 
-    return [word for name, levels in found.items() if len(levels) > 1 for word in ("--levels", f"{name}={_text(list(levels))}")]
+    return [word for name, levels in found.items() if len(levels) > 1 for word in ("--levels", f"{name}={_toml_value(list(levels))}")]
 
 
-def _titled(questions: Questions) -> Mapping[str, str]:
+def _with_titles(questions: Questions) -> Mapping[str, str]:
     return {"Question 1": questions} if isinstance(questions, str) else questions
 
 
 def _study_file(questions: Mapping[str, str], name: Optional[str], purpose: str, population: Optional[str], reveal: Optional[str],
                 helpers: Union[str, Iterable[str]] = ()) -> str:
     """The study as TOML, in which a text or a list is written as in JSON."""
-    head = {"name": name or _name(purpose), "purpose": purpose, "dictionary": "dictionary.toml", "population": population, "reveal": reveal,
+    head = {"name": name or _study_name(purpose), "purpose": purpose, "dictionary": "dictionary.toml", "population": population, "reveal": reveal,
             "helpers": [helpers] if isinstance(helpers, str) else list(helpers)}
-    lines = [f"{key} = {_text(value)}" for key, value in head.items() if value]
-    return "\n".join([*lines, "[analysis]", *(f"{_text(title)} = {_text(q)}" for title, q in questions.items()), ""])
+    lines = [f"{key} = {_toml_value(value)}" for key, value in head.items() if value]
+    return "\n".join([*lines, "[analysis]", *(f"{_toml_value(title)} = {_toml_value(q)}" for title, q in questions.items()), ""])
 
 
-def _text(text: Any) -> str:
+def _toml_value(text: Any) -> str:
     return json.dumps(text, ensure_ascii=False)
 
 
-def _name(purpose: str) -> str:
+def _study_name(purpose: str) -> str:
     plain = unicodedata.normalize("NFKD", purpose.lower()).encode("ascii", "ignore").decode()
     return re.sub("[^a-z0-9]+", "-", plain)[:40].strip("-") or "study"
 
@@ -362,7 +362,7 @@ def _csv(rows: Iterable[Mapping[str, Any]]) -> str:
     return out.getvalue()
 
 
-def _frame(rows: list[dict[str, Any]], index: Optional[str] = None) -> Any:
+def _data_frame(rows: list[dict[str, Any]], index: Optional[str] = None) -> Any:
     """A DataFrame, or the rows where there is no pandas."""
     try:
         import pandas

@@ -10,18 +10,18 @@ from typing import Any, Optional
 import numpy as np
 import torch
 
-from . import cohort, deprecated, images, inspection, norms, private, pytorch, ranks, training
-from .batches import Examples
-from .examples import Rows, Table
-from .learner import Evaluation, Learner
-from .supervised import Supervised
+from . import data_images, data_patients, deprecated, fit_checks, fit_dpsgd, fit_groupnorm, model_tensors, torchrun, training
+from .data_batches import Examples
+from .data_table import Rows, Table
+from .fit_learner import Evaluation, Learner
+from .fit_short_form import Supervised
 
 MIN_SHARE = 10  # examples of one hospital in a batch
 TEST_FRACTION = 0.2  # of a Dataset that comes without a test set
 OLD_NODE = "this consilium.fit needs hospital-node 0.4.0 or later"
 
 
-def fit(model: Any, data: Any = None, loss: Any = None, *, inputs: Any = None, outcome: Optional[str] = None, transform: Any = None,
+def fit(model: torch.nn.Module, data: Any = None, loss: Any = None, *, inputs: Any = None, outcome: Optional[str] = None, transform: Any = None,
         test_transform: Any = None, test: Any = None, norm: Optional[str] = None, own: Sequence[str] = (),
         step: Optional[Callable[..., Any]] = None, measure: Optional[Callable[..., Any]] = None, collate: Any = None,
         micro_batch: Optional[int] = None, workers: int = 0, autocast: Any = None) -> None:
@@ -47,7 +47,7 @@ def fit(model: Any, data: Any = None, loss: Any = None, *, inputs: Any = None, o
         raise SystemExit(OLD_NODE)
 
     is_old_model = study.get("trained_by") == "0.3.0"  # it predicts with the layers and the inputs that it was trained with
-    norms.replace(model, norm, keep_layers=not is_old_model)
+    fit_groupnorm.replace(model, norm, keep_layers=not is_old_model)
     device = _choose_device()
     for module in (model, *(module for function in (loss, step, measure) for module in _modules_of(function))):
         module.to(device)
@@ -55,33 +55,33 @@ def fit(model: Any, data: Any = None, loss: Any = None, *, inputs: Any = None, o
     table, faults = None, []
     if outcome is not None:
         table = Table(study, training.cells(), [inputs] if isinstance(inputs, str) else list(inputs), outcome)
-        reader = functools.partial(deprecated.Reader if is_old_model else images.Reader, model,
-                                   cache_bytes=images.CACHE_BYTES // 2 // max(workers, 1))
-        data, test = _divide_table(table, reader(transform), reader(test_transform or transform))
-        patients: Any = [[cohort.patient_of(row) for row in part.rows] for part in (data, test)]
+        reader = functools.partial(deprecated.Reader if is_old_model else data_images.Reader, model,
+                                   cache_bytes=data_images.CACHE_BYTES // 2 // max(workers, 1))
+        data, test = _split_table(table, reader(transform), reader(test_transform or transform))
+        patients: Any = [[data_patients.patient_of(row) for row in part.rows] for part in (data, test)]
     elif test is None and study.get("validate"):
         data, test, patients = [], data, (None, None)
     elif test is None:
-        (data, test), patients = _divide_dataset(data), (None, None)
+        (data, test), patients = _split_dataset(data), (None, None)
         faults.append("The Dataset comes without test=, so a fifth of its items is held out regardless of patient, and a patient on both "
                       "sides flatters the metrics. consilium.patients() divides the table by patient.")
     else:
-        patients = cohort.patients_of_rows()
+        patients = data_patients.patients_of_rows()
 
     examples = functools.partial(Examples, device=device, dtype=next(model.parameters()).dtype, collate=collate, workers=workers)
     learn, tested = examples(data, patients=patients[0]), examples(test, patients=patients[1])
     supervised = Supervised(loss, table, assume_logits=is_old_model and loss is None)
-    own_loss = not (step or loss or table) and _knows_its_loss(model, learn if len(learn) else tested, study)
+    own_loss = not (step or loss or table) and _computes_own_loss(model, learn if len(learn) else tested, study)
     if not step and not own_loss:
         step, measure = supervised.step, measure or supervised.measure
 
-    learner = Learner(model, pytorch.kinds(model, own), learn, tested, step or _own_loss, measure, _choose_micro_batch(micro_batch),
+    learner = Learner(model, model_tensors.kinds(model, own), learn, tested, step or _own_loss, measure, _choose_micro_batch(micro_batch),
                       _choose_autocast(autocast, device))
-    clipper = private.Clipper(learner)
+    clipper = fit_dpsgd.Clipper(learner)
     with torch.autocast(device.type, torch.bfloat16, enabled=False):  # the learner enters it for forward passes only
         for task in _rounds(learner, clipper, outcome or "", faults, device=_describe(device), own_loss=own_loss):
             joint = task.received(copy=False)
-            pytorch.assign(model, joint)
+            model_tensors.assign(model, joint)
             if task.private:
                 clipper.answer(task)
             elif not task.predict:
@@ -93,20 +93,20 @@ def fit(model: Any, data: Any = None, loss: Any = None, *, inputs: Any = None, o
                 task.fail("a model that learnt from a Dataset does not predict for a table: use consilium.load")
 
 
-def _rounds(learner: Learner, clipper: private.Clipper, outcome: str, faults: list[str], **fields: Any) -> Any:
+def _rounds(learner: Learner, clipper: fit_dpsgd.Clipper, outcome: str, faults: list[str], **fields: Any) -> Any:
     """Describes the model to the node, and returns the iterator of tasks."""
     study = training.start()
     if study.get("inspect"):
-        with pytorch.unchanged(learner.model), inspection.noting_reduced_depth(faults):
-            metrics, scores, classes = inspection.choose_metrics(learner)
-            faults.extend(inspection.find_faults(learner))
+        with model_tensors.unchanged(learner.model), fit_checks.noting_reduced_depth(faults):
+            metrics, scores, classes = fit_checks.choose_metrics(learner)
+            faults.extend(fit_checks.find_faults(learner))
             fields.update(clipper.describe(inspect=True))
-        fields.update(faults=faults, matrices=pytorch.matrices(learner.model, learner.kinds))
+        fields.update(faults=faults, matrices=model_tensors.matrices(learner.model, learner.kinds))
     else:
         metrics, scores, classes = study.get("metrics", []), study.get("scores", False), study.get("confusion", 0)
         fields.update(clipper.describe(inspect=False))
 
-    return training.rounds(pytorch.tensors(learner.model).items(), metrics, learner.kinds, scores, "fit", classes, outcome, **fields)
+    return training.rounds(model_tensors.tensors(learner.model).items(), metrics, learner.kinds, scores, "fit", classes, outcome, **fields)
 
 
 def _answer(learner: Learner, task: training.Task, joint: dict[str, np.ndarray]) -> None:
@@ -138,39 +138,39 @@ def _train(learner: Learner, task: training.Task, joint: dict[str, np.ndarray]) 
     describe them to the node."""
     settings, examples = task.fit, len(learner.learn)
     if examples < MIN_SHARE:  # the node leaves this hospital out
-        return pytorch.trained(learner.model, joint), {}
+        return model_tensors.trained(learner.model, joint), {}
 
     everybody = settings["examples"] or examples * training.start()["parties"]
     share = min(max(round(settings["batch"] * examples / everybody), MIN_SHARE), examples)
     if settings["local_steps"] > 1:
         learner.take_local_steps(settings["local_steps"], share, settings["rate"], task.entropy)
-        return pytorch.trained(learner.model, joint), {}
+        return model_tensors.trained(learner.model, joint), {}
 
     if not settings.get("gradient"):
         raise SystemExit(OLD_NODE)
 
     denominator = learner.backward(share, task.entropy)
     learner.step_own(settings["rate"])
-    arrays = pytorch.trained(learner.model, joint)
-    for name, value in pytorch.tensors(learner.model).items():
+    arrays = model_tensors.trained(learner.model, joint)
+    for name, value in model_tensors.tensors(learner.model).items():
         if learner.kinds[name] == "weight":
-            arrays[name] = pytorch.array(torch.zeros_like(value) if value.grad is None else value.grad)
+            arrays[name] = model_tensors.array(torch.zeros_like(value) if value.grad is None else value.grad)
     return arrays, {"gradient": True, "denominator": denominator}
 
 
-def _divide_table(table: Table, reader: images.Reader, test_reader: images.Reader) -> tuple[Rows, Rows]:
+def _split_table(table: Table, reader: data_images.Reader, test_reader: data_images.Reader) -> tuple[Rows, Rows]:
     """The complete rows, as the node has marked them for training and for testing."""
-    learn, test = (list(filter(table.is_complete, rows)) for rows in cohort.divide(table.rows))
+    learn, test = (list(filter(table.is_complete, rows)) for rows in data_patients.divide(table.rows))
     return Rows(table, learn, reader), Rows(table, test, test_reader)
 
 
-def _divide_dataset(data: Any) -> tuple[Any, Any]:
+def _split_dataset(data: Any) -> tuple[Any, Any]:
     """The same division after every restart."""
     order, tested = np.random.RandomState(0).permutation(len(data)).tolist(), round(TEST_FRACTION * len(data))
     return torch.utils.data.Subset(data, order[tested:]), torch.utils.data.Subset(data, order[:tested])
 
 
-def _knows_its_loss(model: Any, examples: Examples, study: dict[str, Any]) -> bool:
+def _computes_own_loss(model: torch.nn.Module, examples: Examples, study: dict[str, Any]) -> bool:
     """Whether the model is a LightningModule, or takes its batch as keywords."""
     if not study.get("inspect"):  # it was decided when the program was packed
         return study.get("own_loss", False)
@@ -180,7 +180,7 @@ def _knows_its_loss(model: Any, examples: Examples, study: dict[str, Any]) -> bo
     return isinstance(next((batch for batch in batches if batch is not None), None), Mapping)
 
 
-def _own_loss(model: Any, batch: Any) -> Any:
+def _own_loss(model: torch.nn.Module, batch: Any) -> Any:
     if not hasattr(model, "training_step"):
         result = model(**batch)
     elif getattr(model, "automatic_optimization", True):
@@ -213,13 +213,13 @@ def _modules_of(function: Any, depth: int = 3) -> list[Any]:
 def _choose_device() -> Any:
     if not torch.cuda.is_available():
         return torch.device("cpu")
-    torch.cuda.set_device(ranks.LOCAL_RANK % torch.cuda.device_count())
+    torch.cuda.set_device(torchrun.LOCAL_RANK % torch.cuda.device_count())
     return torch.device("cuda", torch.cuda.current_device())
 
 
-def _describe(device: Any) -> str:
+def _describe(device: torch.device) -> str:
     name = f"{device} ({torch.cuda.get_device_name(device)})" if device.type == "cuda" else str(device)
-    return name + (f", {ranks.COUNT} ranks" if ranks.COUNT > 1 else "")
+    return name + (f", {torchrun.COUNT} ranks" if torchrun.COUNT > 1 else "")
 
 
 def _choose_micro_batch(of_program: Optional[int]) -> Optional[int]:
@@ -231,7 +231,7 @@ def _choose_micro_batch(of_program: Optional[int]) -> Optional[int]:
     return min(map(int, bounds), default=None)
 
 
-def _choose_autocast(dtype: Any, device: Any) -> Any:
+def _choose_autocast(dtype: Any, device: torch.device) -> Any:
     """The type that was asked for, by the argument or by a torch.autocast around the call."""
     if dtype is None:
         dtype = (torch.ones(1, 1, device=device) @ torch.ones(1, 1, device=device)).dtype

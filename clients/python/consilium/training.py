@@ -12,8 +12,8 @@ from typing import Any, NamedTuple, Optional
 
 import numpy as np
 
-from . import frozen, pytorch, ranks
-from .pytorch import array
+from . import model_frozen, model_tensors, torchrun
+from .model_tensors import array
 
 # What the program prints goes to its log; the channel to the node is kept apart.
 _in = os.fdopen(os.dup(0), "rb", 1 << 20)
@@ -25,8 +25,8 @@ _study: Any = None
 _torch_seed = 0
 
 
-def _hear() -> tuple[dict[str, Any], bytes]:
-    return ranks.from_first(_read_frame)
+def _receive_frame() -> tuple[dict[str, Any], bytes]:
+    return torchrun.from_first(_read_frame)
 
 
 def _read_frame() -> tuple[dict[str, Any], bytes]:
@@ -40,8 +40,8 @@ def _read_frame() -> tuple[dict[str, Any], bytes]:
     return head, body
 
 
-def _say(head: dict[str, Any], arrays: Any = ()) -> None:
-    if ranks.RANK:
+def _write_frame(head: dict[str, Any], arrays: Any = ()) -> None:
+    if torchrun.RANK:
         return
     if arrays:
         head["bytes"] = sum(a.nbytes for a in arrays)
@@ -59,24 +59,24 @@ def start() -> dict[str, Any]:
     if _study is None:
         if _in.isatty():
             raise SystemExit("a node starts this program: try `hospital-node demo --program 'python3 FILE'`")
-        _study, rows = _hear()
+        _study, rows = _receive_frame()
         _study["rows"] = rows.decode()
         _seed(_study["seed"])
     return _study
 
 
 def _seed(seed: int) -> None:
-    _seed_each(seed, seed % 2**32, seed)
+    _seed_generators(seed, seed % 2**32, seed)
 
 
-def _seed_secretly(entropy: int) -> None:
+def _seed_from_entropy(entropy: int) -> None:
     """Gives each generator as many bits as it takes. Their seeds are independent, so that finding torch's short one reveals no
     other."""
     python, numpy, torch = (hashlib.sha256(f"{name} {entropy}".encode()).digest() for name in ("python", "numpy", "torch"))
-    _seed_each(int.from_bytes(python, "little"), np.frombuffer(numpy, "<u4"), int.from_bytes(torch[:8], "little") >> 1)
+    _seed_generators(int.from_bytes(python, "little"), np.frombuffer(numpy, "<u4"), int.from_bytes(torch[:8], "little") >> 1)
 
 
-def _seed_each(python: int, numpy: Any, torch: int) -> None:
+def _seed_generators(python: int, numpy: Any, torch: int) -> None:
     global _torch_seed
     _torch_seed = torch
     random.seed(python)
@@ -92,7 +92,7 @@ def _has_accelerator(torch: Any) -> bool:
     return any(kind.is_available() for kind in kinds if hasattr(kind, "is_available"))
 
 
-class _SeedTorch:
+class _SeedTorchOnImport:
     """Seeds torch when the program imports it: that takes seconds, and not every program does. It stays installed, because a
     library may look for torch without importing it."""
     _searching = False
@@ -113,7 +113,7 @@ class _SeedTorch:
         return spec
 
 
-sys.meta_path.insert(0, _SeedTorch())
+sys.meta_path.insert(0, _SeedTorchOnImport())
 
 
 def cells() -> dict[str, list[str]]:
@@ -143,10 +143,10 @@ class _Tensor(NamedTuple):
     dtype: str  # F32 or I64; "" for a fixed one that the node knows only by a hash
     shape: list[int]
     kind: str  # weight, statistic, fixed or own; "" leaves it to the node
-    fixed: Optional[frozen.Frozen]  # if its values never change
+    fixed: Optional[model_frozen.Frozen]  # if its values never change
 
 
-def _in_frame_order(tensors: list[_Tensor]) -> list[int]:
+def _frame_order(tensors: list[_Tensor]) -> list[int]:
     """The indices of the tensors that travel in a round: the shared ones, then the hospital's own."""
     return sorted((i for i, t in enumerate(tensors) if t.kind != "fixed"), key=lambda i: tensors[i].kind == "own")
 
@@ -199,7 +199,7 @@ class Task:
     def received(self, copy: bool = True) -> dict[str, np.ndarray]:
         """The joint model by name. It has fixed tensors only in the first task, and only those that the study has other values for.
         Without copy, the arrays are read-only views of the frame."""
-        return {**_unpack([self._tensors[i] for i in _in_frame_order(self._tensors)], self._body, copy), **self._replaced}
+        return {**_unpack([self._tensors[i] for i in _frame_order(self._tensors)], self._body, copy), **self._replaced}
 
     def answer(self, arrays: Any = None, examples: float = 0, tested: float = 0, metrics: Any = None, steps: bool = False,
                **fields: Any) -> None:
@@ -207,11 +207,11 @@ class Task:
         came, on so many examples as tested says; NaN or None where a metric is undefined. With rounds(scores=True), metrics has
         "scores", the probabilities of label 1, and "labels"; with rounds(classes=…), a row of scores for each label. steps says that
         the two counts are of the optimiser's steps. fields are further ones of the frame."""
-        values = self._changed(arrays) if self.train else []
+        values = self._checked_update(arrays) if self.train else []
 
         metrics = dict(metrics or {})
         scores, labels = metrics.pop("scores", ()), metrics.pop("labels", ())
-        scores, labels = (_one_each(scores, self._classes), _floats(labels)) if self._scored or self._classes else ((), ())
+        scores, labels = (_one_score_per_example(scores, self._classes), _floats(labels)) if self._scored or self._classes else ((), ())
         if len(scores) != len(labels):
             raise ValueError(f"{len(scores)} scores and {len(labels)} labels: an example has the probability of label 1, or a row "
                              "with a score for each class")
@@ -223,18 +223,18 @@ class Task:
                 metrics["auc"] = _auc(scores, labels)  # of this hospital; the node computes the joint one from the scores
 
         numbers = {name: float(value) for name, value in metrics.items() if value is not None}
-        _say({"type": "update", "round": self.number, "examples": int(examples) if self.train else 0, "tested": int(tested),
+        _write_frame({"type": "update", "round": self.number, "examples": int(examples) if self.train else 0, "tested": int(tested),
               "steps": steps, "scores": len(scores), "metrics": {name: x for name, x in numbers.items() if math.isfinite(x)},
               **fields}, values)
 
     def answer_clipped(self, gradient: np.ndarray, rows: np.ndarray, metrics: dict[str, float], skipped: int) -> None:
         """The answer with differential privacy: the sum of the sample's clipped gradients, a row of joint metrics for each test patient,
         this hospital's exact metrics, and the number of patients who count as zero."""
-        _say({"type": "update", "round": self.number, "tested": len(rows), "skipped": skipped,
+        _write_frame({"type": "update", "round": self.number, "tested": len(rows), "skipped": skipped,
               "metrics": {name: x for name, x in metrics.items() if math.isfinite(x)}},
              [np.ascontiguousarray(values, "<f8").reshape(-1) for values in (gradient, rows)])
 
-    def _changed(self, arrays: Any) -> list[np.ndarray]:
+    def _checked_update(self, arrays: Any) -> list[np.ndarray]:
         """Checks a trained model, and returns the values that go to the node."""
         if arrays is None or len(arrays) != len(self._tensors):
             raise ValueError(f"{0 if arrays is None else len(arrays)} arrays for a model of {len(self._tensors)}")
@@ -245,18 +245,18 @@ class Task:
             if t.fixed and not t.fixed.equals(values):
                 raise ValueError(f"{t.name} was frozen when the program began, and has changed: let it require a gradient from the "
                                  "beginning, or name it in run(averaged=[…])")
-        return [_floats(arrays[i]) for i in _in_frame_order(self._tensors)]
+        return [_floats(arrays[i]) for i in _frame_order(self._tensors)]
 
     def predictions(self, values: Any, classes: Sequence[str] = ()) -> None:
         """A number for each row of the table; with classes, a row of their probabilities."""
-        _say({"type": "prediction", "classes": list(classes)}, [_floats(values)])
+        _write_frame({"type": "prediction", "classes": list(classes)}, [_floats(values)])
 
     def fail(self, why: object) -> None:
         """This hospital has no update in this round; why goes to the program's log."""
-        _say({"type": "error", "why": str(why)})
+        _write_frame({"type": "error", "why": str(why)})
 
 
-def _one_each(scores: Any, classes: int) -> np.ndarray:
+def _one_score_per_example(scores: Any, classes: int) -> np.ndarray:
     """What the node gets of each example: the class with the highest score or, of two classes, the probability of the second."""
     scores = array(scores)
     if not classes or not scores.size:
@@ -275,7 +275,7 @@ def _auc(scores: np.ndarray, labels: np.ndarray) -> float:
     return float(below.mean() / 2 / len(negative))
 
 
-def _announce(named: list[tuple[str, Any]], kinds: dict[str, str], head: dict[str, Any]) -> list[_Tensor]:
+def _describe_model(named: list[tuple[str, Any]], kinds: dict[str, str], head: dict[str, Any]) -> list[_Tensor]:
     """Sends the frame that describes the untrained model, and returns its tensors."""
     study = start()
     kinds = kinds if study.get("kinds") else {}  # a study that was packed without kinds shares all tensors
@@ -286,20 +286,20 @@ def _announce(named: list[tuple[str, Any]], kinds: dict[str, str], head: dict[st
     for name, value in named:
         kind = kinds.get(name, "")
         if kind == "fixed" and hashes:
-            tensors.append(_Tensor(name, "", _shape(value), kind, frozen.Frozen(value, hashed=True)))
+            tensors.append(_Tensor(name, "", _shape(value), kind, model_frozen.Frozen(value, hashed=True)))
             continue
 
-        values, stored = array(value), pytorch.stored_type(value)
+        values, stored = array(value), model_tensors.stored_type(value)
         t = _Tensor(name, "F32" if values.dtype.kind == "f" else "I64", list(values.shape), kind,
-                    frozen.Frozen(values, hashed=False) if kind == "fixed" else None)
+                    model_frozen.Frozen(values, hashed=False) if kind == "fixed" else None)
         tensors.append(t)
         described.append(dict(name=name, dtype=t.dtype, shape=t.shape, kind=kind, stored="" if stored == t.dtype else stored))
         untrained.append(_floats(values))
 
     hashed = [(t.name, t.fixed.value) for t in tensors if t.fixed and t.fixed.hashed]
     if hashed:
-        head.update(fixed_hash=frozen.digest(hashed), hashed_values=sum(sizes[name] for name, _ in hashed))
-    _say({**head, "tensors": described, "loads_fixed": True}, untrained)
+        head.update(fixed_hash=model_frozen.digest(hashed), hashed_values=sum(sizes[name] for name, _ in hashed))
+    _write_frame({**head, "tensors": described, "loads_fixed": True}, untrained)
     return tensors
 
 
@@ -312,15 +312,15 @@ def rounds(named: Any, metrics: Any = (), kinds: Optional[dict[str, str]] = None
     scores, metrics = scores and not classes, list(metrics)
     metrics += [name for name, follows in (("auc", scores and method != "fit"), ("accuracy", classes)) if follows and name not in metrics]
 
-    tensors = _announce(list(named), kinds or {}, {"type": "model", "metrics": metrics, "scored": scores, "method": method,
+    tensors = _describe_model(list(named), kinds or {}, {"type": "model", "metrics": metrics, "scored": scores, "method": method,
                                                    "confusion": classes, "outcome": outcome, **fields})
     while True:
-        task = Task(*_hear(), tensors, scores, classes)
-        _seed_secretly(task.entropy + ranks.RANK)
+        task = Task(*_receive_frame(), tensors, scores, classes)
+        _seed_from_entropy(task.entropy + torchrun.RANK)
         yield task
 
 
-def run(model: Any, train: Callable[..., Any], evaluate: Any = None, metrics: Any = ("loss",), predict: Any = None,
+def run(model: "torch.nn.Module", train: Callable[..., Any], evaluate: Any = None, metrics: Any = ("loss",), predict: Any = None,
         own: Sequence[str] = (), averaged: Sequence[str] = ()) -> None:
     """Trains a PyTorch model by a loop of your own. train(model, task) learns, and returns from how many examples. evaluate(model)
     returns (examples, {metric: value}); with "scores" and "labels" among these, the study has the AUC of all hospitals' patients
@@ -328,24 +328,24 @@ def run(model: Any, train: Callable[..., Any], evaluate: Any = None, metrics: An
 
     Frozen parameters are never sent. own has patterns, such as "head.*", of tensors that each hospital trains for itself; averaged
     has those of tensors that change without a gradient, such as a moving average of the weights."""
-    study, kinds = start(), pytorch.kinds(model, own, averaged)
+    study, kinds = start(), model_tensors.kinds(model, own, averaged)
     scores, classes = study.get("scores", False), study.get("confusion", 0)
     if evaluate and study.get("inspect"):  # only an evaluation shows whether there are scores
-        with pytorch.unchanged(model):
+        with model_tensors.unchanged(model):
             found = evaluate(model)[1]
         width = math.prod(array(found.get("scores", ())).shape[1:])
         scores, classes = "scores" in found and width <= 2, width if 2 < width <= MAX_CLASSES else 0
 
-    for task in rounds(pytorch.tensors(model).items(), metrics if evaluate else (), kinds, scores, classes=classes):
+    for task in rounds(model_tensors.tensors(model).items(), metrics if evaluate else (), kinds, scores, classes=classes):
         joint = task.received(copy=False)
-        pytorch.assign(model, joint)
+        model_tensors.assign(model, joint)
         if task.predict:
             task.predictions(predict(model)) if predict else task.fail("consilium.run was given no function predict")
             continue
 
         tested, values = evaluate(model) if evaluate and task.evaluate else (0, {})
         examples = train(model, task) if task.train else 0
-        task.answer(list(pytorch.trained(model, joint).values()), examples, tested, values)
+        task.answer(list(model_tensors.trained(model, joint).values()), examples, tested, values)
 
 
 # What the adapters for other people's clients share.
@@ -385,7 +385,7 @@ def untrained_with_kinds(text: str) -> tuple[Any, dict[str, str]]:
     model = named(text)()
     if not hasattr(model, "state_dict"):
         return model, {}
-    return model.state_dict(), pytorch.kinds(model) if hasattr(model, "named_parameters") else {}
+    return model.state_dict(), model_tensors.kinds(model) if hasattr(model, "named_parameters") else {}
 
 
 def modules(found: dict[str, dict[str, Any]]) -> None:

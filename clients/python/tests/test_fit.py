@@ -13,7 +13,7 @@ from torch.nn import functional
 from torch.utils.data import TensorDataset
 
 import consilium
-from consilium import cohort, fitting, flower, norms, training
+from consilium import data_patients, fit_groupnorm, fitting, flower, training
 
 RANDOM = np.random.RandomState(0)
 MARKER = RANDOM.uniform(-1, 1, 60).round(3)
@@ -26,7 +26,7 @@ X, Y = torch.tensor(MARKER, dtype=torch.float32)[:, None], torch.tensor(ILL).lon
 def run(program, rounds=({},), rows="", **start):
     """Runs a program as it is packed, and then for some rounds. The model's values are the first ones, plus a round's "shift". It
     returns the program's frames, each with its values, and its log."""
-    said, rounds = [], list(rounds)
+    frames, rounds = [], list(rounds)
 
     def read():
         if training._study is None:
@@ -35,20 +35,20 @@ def run(program, rounds=({},), rows="", **start):
             raise SystemExit(0)
         head = dict(round=1, train=True, evaluate=True, joint={}, seed=1)
         head.update(rounds.pop(0), fit=dict(batch=999, examples=0, local_steps=1, rate=0.1, gradient=True))
-        return head, (said[0]["values"] + np.float32(head.get("shift", 0))).tobytes()
+        return head, (frames[0]["values"] + np.float32(head.get("shift", 0))).tobytes()
 
-    def say(head, arrays=()):
-        said.append({**head, "values": np.concatenate([np.zeros(0, "f4"), *arrays])})
+    def write(head, arrays=()):
+        frames.append({**head, "values": np.concatenate([np.zeros(0, "f4"), *arrays])})
 
-    cohort.patients_of_rows.cache_clear()
+    data_patients.patients_of_rows.cache_clear()
     torch.manual_seed(0)
-    with mock.patch.multiple(training, _study=None, _read_frame=read, _say=say), contextlib.redirect_stderr(io.StringIO()) as log:
+    with mock.patch.multiple(training, _study=None, _read_frame=read, _write_frame=write), contextlib.redirect_stderr(io.StringIO()) as log:
         try:
             program()
         except SystemExit as end:
             if end.code:
                 raise
-    return said, log.getvalue()
+    return frames, log.getvalue()
 
 
 def line(*after):
@@ -146,7 +146,7 @@ class Norms(unittest.TestCase):
         for keep in (True, False):
             model = nn.Sequential(NormAndGate())
             with contextlib.nullcontext() if keep else self.assertWarnsRegex(UserWarning, "0.3.0.*NormAndGate"):
-                norms.replace(model, "group", keep)
+                fit_groupnorm.replace(model, "group", keep)
             want = functional.group_norm(x, 2)
             torch.testing.assert_close(model(x), want.relu() if keep else want)
             self.assertEqual(list(model.state_dict()), ["0.weight", "0.bias"])
@@ -156,7 +156,7 @@ class Norms(unittest.TestCase):
             def forward(self, x):
                 return functional.silu(super().forward(x))
 
-        self.assertRaisesRegex(SystemExit, "Swish", norms.replace, nn.Sequential(Swish(4)), "group")
+        self.assertRaisesRegex(SystemExit, "Swish", fit_groupnorm.replace, nn.Sequential(Swish(4)), "group")
 
 
 class Noisy(TensorDataset):
@@ -172,7 +172,7 @@ def cross_entropy(model, batch):
 class GeneralForm(unittest.TestCase):
     def test_patients(self):
         found = []
-        run(lambda: found.extend([consilium.patients(), cohort.patients_of_rows()]), test="010", patients=[0, 1, 0], files=["scan"],
+        run(lambda: found.extend([consilium.patients(), data_patients.patients_of_rows()]), test="010", patients=[0, 1, 0], files=["scan"],
             rows='age,stage,scan,note\n61,III,/a.nii,"two\nlines"\n,I,/b.nii,12\n7.5,,,\n',
             levels={"stage": ["I", "II", "III"]}, ranges={"age": [0, 99]})
         learn = [dict(age=61, stage=2, scan="/a.nii", note="two\nlines"), dict(age=7.5, stage=None, scan=None, note=None)]

@@ -5,7 +5,7 @@ import numpy as np
 from PIL import Image
 from torch import nn
 
-from consilium import deprecated, images
+from consilium import data_images, deprecated
 
 SHOWN = np.arange(0, 240, 20, dtype="u1").reshape(3, 4)
 
@@ -20,14 +20,14 @@ class Reading(unittest.TestCase):
         self.addCleanup(folder.cleanup)
         self.path = lambda name: os.path.join(folder.name, name)
 
-    def expect(self, name, want, channels=1, transform=None, reader=images.Reader):
+    def expect(self, name, want, channels=1, transform=None, reader=data_images.Reader):
         got = reader(nn.Conv2d(channels, 1, 1), transform)(self.path(name))
         self.assertEqual(got.shape, np.shape(want))
         np.testing.assert_allclose(got, want, atol=1e-5)
 
     def expect_refusal(self, name, cause):
         with self.assertRaises(OSError) as caught:
-            images.Reader(nn.Identity(), None)(self.path(name))
+            data_images.Reader(nn.Identity(), None)(self.path(name))
         self.assertRegex(str(caught.exception.__cause__), cause + r".*patients\(\)")
 
     def test_exif_orientation(self):
@@ -58,7 +58,7 @@ class Reading(unittest.TestCase):
     def test_the_cache_is_bounded_and_unchanged_by_transforms(self):
         for name in "ab":
             np.save(self.path(name), np.zeros(1000, "f4"))
-        reader = images.Reader(nn.Identity(), lambda x: x.add_(1), cache_bytes=6000)
+        reader = data_images.Reader(nn.Identity(), lambda x: x.add_(1), cache_bytes=6000)
         for name in ("a.npy", "b.npy"):
             reader(self.path(name))
             os.remove(self.path(name))

@@ -5,7 +5,7 @@ from typing import Any
 
 import numpy as np
 
-from .pytorch import array, stored_type
+from .model_tensors import array, stored_type
 
 SAMPLE = 1024  # values of a hashed tensor that are compared in each round
 

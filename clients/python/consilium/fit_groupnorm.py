@@ -11,17 +11,17 @@ BatchNorm = nn.modules.batchnorm._BatchNorm
 class GroupNormWithLayers(nn.GroupNorm):
     """A GroupNorm that is followed by its child modules, such as the dropout and the activation of timm's BatchNormAct2d."""
 
-    def forward(self, x: Any) -> Any:
+    def forward(self, x: torch.Tensor) -> Any:
         return _apply_children(self, super().forward(x))
 
 
-def _apply_children(layer: Any, x: Any) -> Any:
+def _apply_children(layer: nn.Module, x: torch.Tensor) -> Any:
     for child in layer.children():
         x = child(x)
     return x
 
 
-def replace(model: Any, norm: Any, keep_layers: bool = True) -> None:
+def replace(model: nn.Module, norm: Any, keep_layers: bool = True) -> None:
     """With norm="group", replaces each BatchNorm in a module by a GroupNorm with the same scale and shift. Without keep_layers, the
     layers inside a subclass of BatchNorm are dropped, as they were from the models that release 0.3.0 trained."""
     if norm not in (None, "group"):
@@ -34,7 +34,7 @@ def replace(model: Any, norm: Any, keep_layers: bool = True) -> None:
             replace(layer, norm, keep_layers)
 
 
-def _group_norm(layer: Any, keep_layers: bool) -> Any:
+def _group_norm(layer: nn.Module, keep_layers: bool) -> Any:
     is_extended = not type(layer).forward.__module__.startswith("torch.nn.")
     if is_extended and not keep_layers:
         is_extended = False
@@ -54,7 +54,7 @@ def _group_norm(layer: Any, keep_layers: bool) -> Any:
     return group
 
 
-def _normalises_then_applies_children(layer: Any) -> bool:
+def _normalises_then_applies_children(layer: nn.Module) -> bool:
     """Compares a subclass of BatchNorm with that description on random values."""
     layer, random = copy.deepcopy(layer).float().cpu().eval(), torch.Generator().manual_seed(0)
     axes = 0 if isinstance(layer, nn.BatchNorm1d) else 3 if isinstance(layer, nn.BatchNorm3d) else 2

@@ -7,10 +7,10 @@ import numpy as np
 import torch
 from torch.nn import functional
 
-from . import pytorch, ranks, training
-from .batches import Examples
-from .examples import Table
-from .learner import EVALUATION_BATCH, Learner, Mean, last_operation
+from . import model_tensors, torchrun, training
+from .data_batches import Examples
+from .data_table import Table
+from .fit_learner import EVALUATION_BATCH, Learner, Mean, last_operation
 
 
 class Supervised:
@@ -26,10 +26,10 @@ class Supervised:
         if assume_logits or isinstance(loss, torch.nn.BCELoss):
             self._is_probability = dict.fromkeys((False, True), not assume_logits)
 
-    def step(self, model: Any, batch: Any) -> Any:
+    def step(self, model: torch.nn.Module, batch: Any) -> Any:
         return self._loss_of(model, *self._forward(model, batch))
 
-    def measure(self, model: Any, batch: Any) -> dict[str, Any]:
+    def measure(self, model: torch.nn.Module, batch: Any) -> dict[str, Any]:
         """The metrics that suit the outcome. It refuses a model whose output does not fit the outcome."""
         output, target = self._forward(model, batch)
         if not isinstance(output, torch.Tensor):
@@ -62,10 +62,10 @@ class Supervised:
             else:
                 middle, half = table.scale()
                 values = middle + half * output.float().reshape(-1, 1)
-            mine.append(([rows[i] for i in batch.indices], pytorch.array(values)))
+            mine.append(([rows[i] for i in batch.indices], model_tensors.array(values)))
 
         predictions = np.full((table.rows, max(len(table.classes), 1)), math.nan)
-        for found in ranks.gather(mine):
+        for found in torchrun.gather(mine):
             for predicted_rows, values in found:
                 predictions[predicted_rows] = values
 
@@ -74,7 +74,7 @@ class Supervised:
         else:
             task.predictions(predictions[:, -1])
 
-    def _forward(self, model: Any, batch: Any) -> tuple[Any, Any]:
+    def _forward(self, model: torch.nn.Module, batch: Any) -> tuple[Any, Any]:
         """The model's output, and the targets. The first pass in each mode records a graph, to see how the model ends."""
         *arguments, target = batch
         dtype = next(model.parameters()).dtype
@@ -86,19 +86,19 @@ class Supervised:
             self._is_probability[model.training] = last.startswith(("Sigmoid", "Softmax"))
         return output, target.to(torch.float32 if target.is_floating_point() else torch.int64)
 
-    def _logits(self, model: Any, output: Any) -> Any:
+    def _logits(self, model: torch.nn.Module, output: torch.Tensor) -> Any:
         """The output as logits, whether or not the model ends in a sigmoid or a softmax."""
         output = output.float()
         if not self._is_probability[model.training]:
             return output
         return output.logit(1e-7) if output.ndim == 1 or output.shape[1] == 1 else output.clamp(min=1e-30).log()
 
-    def _probabilities(self, model: Any, output: Any, examples: int) -> Any:
+    def _probabilities(self, model: torch.nn.Module, output: torch.Tensor, examples: int) -> Any:
         """A row of probabilities for each example. A single output is that of the second class."""
         logits = self._logits(model, output.detach().reshape(examples, -1))
         return (torch.cat([torch.zeros_like(logits), logits], 1) if logits.shape[1] == 1 else logits).softmax(1)
 
-    def _loss_of(self, model: Any, output: Any, target: Any) -> Any:
+    def _loss_of(self, model: torch.nn.Module, output: torch.Tensor, target: torch.Tensor) -> Any:
         loss = self._loss
         if loss is None:
             if target.is_floating_point():
@@ -127,10 +127,10 @@ _TARGET_FORMS: list[Callable[[Any, Any], Any]] = [
 ]
 
 
-def _choose_target_form(loss: Any, output: Any, target: Any) -> Callable[[Any, Any], Any]:
+def _choose_target_form(loss: Any, output: torch.Tensor, target: torch.Tensor) -> Callable[[Any, Any], Any]:
     """The first shape and type of the target with which a loss pairs each output with its own target. A loss that broadcasts N × 1
     against N compares all with all, and is recognised because swapping two targets does not change it."""
-    def pair(first: float, second: float, like: Any) -> Any:
+    def pair(first: float, second: float, like: torch.Tensor) -> Any:
         return torch.stack([like.new_full(like.shape[1:], value) for value in (first, second)])
 
     outputs = pair(0.25, 0.75, output.detach())
@@ -146,7 +146,7 @@ def _choose_target_form(loss: Any, output: Any, target: Any) -> Callable[[Any, A
     return _TARGET_FORMS[0]
 
 
-def _classification_metrics(probabilities: Any, target: Any) -> dict[str, Any]:
+def _classification_metrics(probabilities: torch.Tensor, target: torch.Tensor) -> dict[str, Any]:
     """The accuracy, scores and labels of the examples whose target is a class, and not one to ignore."""
     known = (target >= 0) & (target < probabilities.shape[1])
     probabilities, target = probabilities[known], target[known]

@@ -5,9 +5,9 @@ from typing import Any, Optional
 
 import torch
 
-from . import images, norms, ranks, training
-from .batches import Examples
-from .learner import Learner, sample_order
+from . import data_images, fit_groupnorm, torchrun, training
+from .data_batches import Examples
+from .fit_learner import Learner, sample_order
 
 MAX_EXAMPLES = 32  # of the batch that is compared with its parts
 DIFFERS = "the training will differ from the pooled one"
@@ -19,7 +19,7 @@ def noting_reduced_depth(faults: list[str]) -> Iterator[None]:
     show = warnings.showwarning
 
     def note(message: Any, category: Any, *where: Any, **options: Any) -> None:
-        if category is not images.ReducedDepth:
+        if category is not data_images.ReducedDepth:
             show(message, category, *where, **options)
         elif str(message) not in faults:
             faults.append(str(message))
@@ -32,7 +32,7 @@ def noting_reduced_depth(faults: list[str]) -> Iterator[None]:
 def choose_metrics(learner: Learner) -> tuple[list[str], bool, int]:
     """The names of the metrics, whether there are scores for an AUC, and the classes of a confusion matrix, or 0."""
     examples = learner.test if len(learner.test) else learner.learn
-    indices = _readable(examples, min(learner.micro_batch or 2, 2))
+    indices = _sample_readable(examples, min(learner.micro_batch or 2, 2))
     learner.model.eval()
     found = learner.measure(examples.load(indices, 0), len(indices))
 
@@ -51,12 +51,12 @@ def choose_metrics(learner: Learner) -> tuple[list[str], bool, int]:
     return [name for name in names if name not in ("auc", *joint)] + joint, True, 0
 
 
-def _readable(examples: Examples, count: int) -> list[int]:
+def _sample_readable(examples: Examples, count: int) -> list[int]:
     """So many examples that can be read, or all of them."""
     order, found = sample_order(len(examples), 0).tolist(), list[int]()
     while order and len(found) < count:
         chosen, order = order[:count - len(found)], order[count - len(found):]
-        for indices in ranks.gather([i for batch in examples.batches(chosen, 0, 1) for i in batch.indices]):
+        for indices in torchrun.gather([i for batch in examples.batches(chosen, 0, 1) for i in batch.indices]):
             found += indices
 
     if not found:
@@ -68,10 +68,10 @@ def find_faults(learner: Learner) -> list[str]:
     """Sentences for the program's author. It runs the model in training mode, which may change the model's buffers."""
     if not len(learner.learn):
         return []
-    indices = _readable(learner.learn, min(max(learner.micro_batch or MAX_EXAMPLES, 2), MAX_EXAMPLES))
+    indices = _sample_readable(learner.learn, min(max(learner.micro_batch or MAX_EXAMPLES, 2), MAX_EXAMPLES))
     model, faults = learner.model.train(), []
 
-    has_batch_norm = any(isinstance(layer, norms.BatchNorm) and layer.training for layer in model.modules())
+    has_batch_norm = any(isinstance(layer, fit_groupnorm.BatchNorm) and layer.training for layer in model.modules())
     if has_batch_norm:
         faults.append(f'The model has BatchNorm, which sees only one hospital\'s part of a batch, so {DIFFERS}. consilium.fit(…, '
                       'norm="group") replaces it.')

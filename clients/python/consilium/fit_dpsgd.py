@@ -10,11 +10,11 @@ from typing import Any, Optional
 import numpy as np
 import torch
 
-from . import pytorch, ranks, training
-from .batches import Examples
-from .learner import Learner, Mean, last_operation
+from . import model_tensors, torchrun, training
+from .data_batches import Examples
+from .fit_learner import Learner, Mean, last_operation
 
-MAX_TOGETHER = 64  # examples whose gradients torch.func computes at once, without a micro_batch
+MAX_VMAP_EXAMPLES = 64  # examples whose gradients torch.func computes at once, without a micro_batch
 MAX_VALUES = 1 << 22  # of those gradients
 TRIAL_PATIENTS = 8  # whom a program is tried on while it is packed
 LOGGED_FAILURES = 10
@@ -30,7 +30,7 @@ class Clipper:
         self._learn, self._test = _indices_by_patient(learner.learn), _indices_by_patient(learner.test)
 
         first: dict[int, str] = {}
-        weights = {name: value for name, value in pytorch.tensors(learner.model).items() if learner.kinds[name] == "weight"}
+        weights = {name: value for name, value in model_tensors.tensors(learner.model).items() if learner.kinds[name] == "weight"}
         self._tied = {name: first[id(value)] for name, value in weights.items() if first.setdefault(id(value), name) != name}
         self._weights = {name: value for name, value in weights.items() if name not in self._tied}
         self._size = sum(value.numel() for value in self._weights.values())
@@ -53,7 +53,7 @@ class Clipper:
         if any(isinstance(layer, torch.nn.modules.batchnorm._BatchNorm) and layer.training for layer in model.modules()):
             return "statistics"
 
-        before = {name: value.detach().clone() for name, value in pytorch.tensors(model).items() if self._learner.kinds[name] != "fixed"}
+        before = {name: value.detach().clone() for name, value in model_tensors.tensors(model).items() if self._learner.kinds[name] != "fixed"}
         computed = 0
         for indices in list(self._learn.values())[:TRIAL_PATIENTS]:
             try:
@@ -61,7 +61,7 @@ class Clipper:
             except (Exception, SystemExit):
                 continue
 
-        after = pytorch.tensors(model)
+        after = model_tensors.tensors(model)
         if not all(torch.equal(value, after[name]) for name, value in before.items()):
             return "statistics"
         return "yes" if computed else "no gradient"
@@ -71,43 +71,43 @@ class Clipper:
         request, failures = task.private, self._failures
         rows, own = self.measure(request["metrics"]) if task.evaluate else (np.zeros((0, 0)), {})
         total = self.clipped_sum(request["sample"], request["clip"], task.entropy) if task.train else np.zeros(0)
-        task.answer_clipped(total, rows, own, sum(ranks.gather(self._failures - failures)))
+        task.answer_clipped(total, rows, own, sum(torchrun.gather(self._failures - failures)))
 
     def clipped_sum(self, sample: Sequence[int], clip: float, seed: int) -> np.ndarray:
         """The sum of these patients' gradients, each shortened to the norm clip if it is longer, at every rank."""
         self._learner.model.train()
         total = torch.zeros(self._size, dtype=torch.float64, device=next(iter(self._weights.values())).device)
 
-        for gradients in self._gradients([self._learn[p] for p in sample[ranks.RANK::ranks.COUNT] if p in self._learn], seed):
+        for gradients in self._gradients([self._learn[p] for p in sample[torchrun.RANK::torchrun.COUNT] if p in self._learn], seed):
             gradients = gradients.double()
             norms = gradients.norm(dim=1)
             if not (finite := norms.isfinite()).all():
-                self._note("the gradient is not finite", int((~finite).sum()))
+                self._log_failure("the gradient is not finite", int((~finite).sum()))
                 gradients, norms = gradients[finite], norms[finite]
             total += (clip / norms.clamp(min=clip)) @ gradients
-        return np.sum(ranks.gather(pytorch.array(total)), axis=0)
+        return np.sum(torchrun.gather(model_tensors.array(total)), axis=0)
 
     def _gradients(self, patients: list[list[int]], seed: int) -> Iterator[Any]:
         """Matrices with a row for each patient. Patients wait until enough of them with batches of one form can go together."""
         waiting: dict[Any, list[Part]] = {}
-        room = min(self._learner.micro_batch or MAX_TOGETHER, MAX_VALUES // self._size)
+        room = min(self._learner.micro_batch or MAX_VMAP_EXAMPLES, MAX_VALUES // self._size)
 
         for indices in patients:
             parts = self._parts(self._learner.learn, indices, seed)
             if self._vectorises is False or 2 * len(indices) > room:
-                yield from self._alone(parts)
+                yield from self._by_backward(parts)
                 continue
 
             try:
                 for part in parts:  # at most one
-                    waiting.setdefault(_form(part[0]), []).append(part)
+                    waiting.setdefault(_batch_structure(part[0]), []).append(part)
             except (Exception, SystemExit) as error:
-                self._note(repr(error))
+                self._log_failure(repr(error))
             if sum(examples for group in waiting.values() for _, examples in group) > room - len(indices):
-                yield from self._together(waiting.pop(max(waiting, key=lambda form: len(waiting[form]))))
+                yield from self._by_vmap(waiting.pop(max(waiting, key=lambda form: len(waiting[form]))))
 
         for group in waiting.values():
-            yield from self._together(group)
+            yield from self._by_vmap(group)
 
     def _parts(self, examples: Examples, indices: list[int], seed: int) -> Iterator[Part]:
         """One patient's readable examples, in batches of at most micro_batch."""
@@ -117,11 +117,11 @@ class Clipper:
             if (batch := examples.load(chosen, seed)) is not None:
                 yield batch, max(len(set(chosen) - examples.unreadable), 1)
 
-    def _alone(self, parts: Any) -> Iterator[Any]:
+    def _by_backward(self, parts: Any) -> Iterator[Any]:
         try:
             gradient = self._gradient(parts)
         except (Exception, SystemExit) as error:
-            self._note(repr(error))
+            self._log_failure(repr(error))
         else:
             yield gradient[None]
 
@@ -138,12 +138,12 @@ class Clipper:
                 total = flat if total is None else total + flat
         return weights[0].new_zeros(self._size) if total is None else total / terms
 
-    def _together(self, group: list[Part]) -> Iterator[Any]:
+    def _by_vmap(self, group: list[Part]) -> Iterator[Any]:
         """The gradients of patients with batches of one form: by torch.func, which maps the step over them, or else one by one."""
         try:
             if self._vectorises is None:
                 self._vectorises = self._equals_backward(group[0])
-            gradients = self._mapped(group) if self._vectorises and len(group) > 1 else None
+            gradients = self._vmap_gradients(group) if self._vectorises and len(group) > 1 else None
         except (Exception, SystemExit):  # one patient's fault, or a step that torch.func cannot map
             self._vectorises, gradients = bool(self._vectorises), None
 
@@ -151,7 +151,7 @@ class Clipper:
             yield gradients
             return
         for part in group:
-            yield from self._alone([part])
+            yield from self._by_backward([part])
 
     def _equals_backward(self, part: Part) -> bool:
         """Whether torch.func finds the gradient of a backward pass, with dropout switched off."""
@@ -159,11 +159,11 @@ class Clipper:
         self._learner.model.eval()
         try:
             expected = self._gradient([part])
-            return bool((self._mapped([part, part]) - expected).norm() <= 1e-4 * expected.norm())
+            return bool((self._vmap_gradients([part, part]) - expected).norm() <= 1e-4 * expected.norm())
         finally:
             self._learner.model.train()
 
-    def _mapped(self, group: list[Part]) -> Any:
+    def _vmap_gradients(self, group: list[Part]) -> Any:
         functional, step = getattr(torch, "func"), _Step(self._learner)
 
         def loss(weights: dict[str, Any], tensors: list[Any]) -> Any:
@@ -178,17 +178,17 @@ class Clipper:
         """A row with these metrics for each test patient, and all metrics of this hospital, exact, for its own curve."""
         self._learner.model.eval()
         mine = []
-        for indices in list(self._test.values())[ranks.RANK::ranks.COUNT]:
+        for indices in list(self._test.values())[torchrun.RANK::torchrun.COUNT]:
             try:
                 mine.append(_combine([self._learner.measure(*part) for part in self._parts(self._learner.test, indices, 0)]))
             except (Exception, SystemExit) as error:
-                self._note(repr(error))
+                self._log_failure(repr(error))
 
-        patients = [patient for found in ranks.gather(mine) for patient in found if patient]
+        patients = [patient for found in torchrun.gather(mine) for patient in found if patient]
         rows = np.array([[patient.get(name, math.nan) for name in names] for patient in patients], float)
         return rows, _own_metrics(patients)
 
-    def _note(self, cause: str, patients: int = 1) -> None:
+    def _log_failure(self, cause: str, patients: int = 1) -> None:
         """Logs the first few causes. They may quote a patient's values, so the node learns only the count."""
         if self._failures < LOGGED_FAILURES:
             print(f"consilium: a patient counts as zero: {cause}", file=sys.stderr)
@@ -220,14 +220,14 @@ def _indices_by_patient(examples: Examples) -> dict[int, list[int]]:
     return found
 
 
-def _form(batch: Any) -> Any:
+def _batch_structure(batch: Any) -> Any:
     """A key that two batches share only if they differ in nothing but the values of their tensors."""
     if isinstance(batch, torch.Tensor):
         return type(batch), batch.dtype, batch.shape
     if type(batch) is dict:
-        return dict, *((key, _form(value)) for key, value in batch.items())
+        return dict, *((key, _batch_structure(value)) for key, value in batch.items())
     if type(batch) in (list, tuple):
-        return type(batch), *map(_form, batch)
+        return type(batch), *map(_batch_structure, batch)
     return None if batch is None else object()
 
 

@@ -6,8 +6,8 @@ from typing import Any, NamedTuple, Optional
 import numpy as np
 import torch
 
-from . import pytorch, ranks
-from .batches import Examples
+from . import model_tensors, torchrun
+from .data_batches import Examples
 
 EVALUATION_BATCH = 64  # without a micro_batch
 _RESHAPING = ("Alias", "Clone", "Reshape", "Select", "Slice", "Squeeze", "ToCopy", "UnsafeView", "Unsqueeze", "View")
@@ -48,7 +48,7 @@ class Evaluation(NamedTuple):
 class Learner:
     """A model on its device, with its examples. step and measure take the model and a batch; without measure, the loss is the metric."""
 
-    def __init__(self, model: Any, kinds: dict[str, str], learn: Examples, test: Examples, step: Callable[..., Any],
+    def __init__(self, model: torch.nn.Module, kinds: dict[str, str], learn: Examples, test: Examples, step: Callable[..., Any],
                  measure: Optional[Callable[..., Any]] = None, micro_batch: Optional[int] = None, autocast: Any = None) -> None:
         self.model, self.kinds, self.learn, self.test = model, kinds, learn, test
         self.micro_batch, self.autocast = micro_batch, autocast
@@ -85,10 +85,10 @@ class Learner:
         values: dict[str, Any] = {}
         for name, value in found.items():
             if name in ("scores", "labels"):
-                values[name] = np.atleast_1d(pytorch.array(value))
+                values[name] = np.atleast_1d(model_tensors.array(value))
             else:
                 mean = Mean.of(value, examples)
-                values[name] = mean._replace(mean=float(np.mean(pytorch.array(mean.mean), dtype=float)))
+                values[name] = mean._replace(mean=float(np.mean(model_tensors.array(mean.mean), dtype=float)))
         return values
 
     def evaluate(self) -> Evaluation:
@@ -96,7 +96,7 @@ class Learner:
         self.model.eval()
         batches = self.test.batches(range(len(self.test)), 0, self.micro_batch or EVALUATION_BATCH)
         mine = [(len(batch.indices), self.measure(batch.data, len(batch.indices))) for batch in batches]
-        parts = [part for found in ranks.gather(mine) for part in found]
+        parts = [part for found in torchrun.gather(mine) for part in found]
 
         result = Evaluation(sum(examples for examples, _ in parts), {}, {})
         for name in dict.fromkeys(name for _, values in parts for name in values):
@@ -126,7 +126,7 @@ class Learner:
                     unit = unit or loss.denominator  # keeps the gradients within the range of 16-bit floats
                     (loss.mean * (loss.denominator / unit)).backward()
 
-            for rank_examples, rank_denominator in ranks.gather((examples, denominator)):
+            for rank_examples, rank_denominator in torchrun.gather((examples, denominator)):
                 used, total = used + rank_examples, total + rank_denominator
 
         self._combine_ranks(unit / total if total else 0)
@@ -139,12 +139,12 @@ class Learner:
             parameter.grad = gradient.to_dense() if gradient.is_sparse else gradient
             if factor != 1:
                 parameter.grad *= factor
-            ranks.add(parameter.grad)
+            torchrun.add(parameter.grad)
 
-        for value in self._tensors("statistic", "own") if ranks.COUNT > 1 else ():
+        for value in self._tensors("statistic", "own") if torchrun.COUNT > 1 else ():
             if value.is_floating_point() and not value.requires_grad:
-                ranks.add(value)
-                value /= ranks.COUNT
+                torchrun.add(value)
+                value /= torchrun.COUNT
 
     def step_own(self, rate: float) -> None:
         """The hospital's own parameters take no joint step, so Adam's moments for them are kept here from round to round."""
@@ -161,7 +161,7 @@ class Learner:
 
     def _tensors(self, *kinds: str) -> list[Any]:
         """The tensors of some kinds. Tied ones occur once."""
-        return list({id(value): value for name, value in pytorch.tensors(self.model).items() if self.kinds[name] in kinds}.values())
+        return list({id(value): value for name, value in model_tensors.tensors(self.model).items() if self.kinds[name] in kinds}.values())
 
     def _parameters(self, *kinds: str) -> list[Any]:
         return [value for value in self._tensors(*kinds) if value.requires_grad]

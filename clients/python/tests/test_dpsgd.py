@@ -9,7 +9,7 @@ from torch.nn import functional
 from torch.utils.data import TensorDataset
 
 import consilium
-from consilium import private
+from consilium import fit_dpsgd
 from test_fit import run
 
 RANDOM = np.random.RandomState(1)
@@ -70,7 +70,7 @@ class ClippedSums(unittest.TestCase):
     @unittest.skipUnless(hasattr(torch, "func"), "torch.func needs torch 2")
     def test_patients_go_through_torch_func_together(self):
         for arguments in ({}, dict(loss=nn.CrossEntropyLoss(WEIGHTS))):
-            with mock.patch.object(private.Clipper, "_alone", autospec=True, side_effect=private.Clipper._alone) as alone:
+            with mock.patch.object(fit_dpsgd.Clipper, "_by_backward", autospec=True, side_effect=fit_dpsgd.Clipper._by_backward) as alone:
                 clipped(network(), list(range(6, 26)), **arguments)
             self.assertEqual(alone.call_count, 0)
 
@@ -87,7 +87,7 @@ class ClippedSums(unittest.TestCase):
     def test_a_table_without_complete_rows_sums_to_zero(self):
         private_round = {"private": dict(sample=[0], clip=CLIP, metrics=["loss"])}
         for rows, marks in [("x,y\n", ""), ("x,y\n,no\n0.5,\n", "01")]:
-            with mock.patch("consilium.inspection.choose_metrics", return_value=(["loss"], False, 0)):
+            with mock.patch("consilium.fit_checks.choose_metrics", return_value=(["loss"], False, 0)):
                 (_, update), _ = run(lambda: consilium.fit(nn.Linear(1, 1), inputs="x", outcome="y"), [private_round], rows, test=marks,
                                      levels={"y": ["no", "yes"]}, ranges={"x": [0, 1]})
             self.assertEqual((list(update["values"]), update["tested"]), ([0, 0], 0))
@@ -103,7 +103,7 @@ class ClippedSums(unittest.TestCase):
                                           (77, dict(step=step), SystemExit(1))]:
             x = X.clone()
             x[PATIENTS.index(18)] = value
-            with mock.patch("consilium.inspection.find_faults", return_value=[]):
+            with mock.patch("consilium.fit_checks.find_faults", return_value=[]):
                 _, update = clipped(network(), x=x, **arguments)
             np.testing.assert_allclose(update["values"][:-10], want, atol=1e-5)
             self.assertEqual(update["skipped"], 1)

@@ -7,8 +7,8 @@ import numpy as np
 import torch
 from torch.utils.data import DataLoader, default_collate
 
-from . import ranks
-from .examples import Rows
+from . import torchrun
+from .data_table import Rows
 
 
 class Batch(NamedTuple):
@@ -20,7 +20,7 @@ class Batch(NamedTuple):
 class Examples:
     """A Dataset, of which each rank loads its part. patients has a number for each example, if it is known whose they are."""
 
-    def __init__(self, data: Any, device: Any, dtype: Any, collate: Any = None, workers: int = 0,
+    def __init__(self, data: Any, device: torch.device, dtype: Any, collate: Any = None, workers: int = 0,
                  patients: Optional[list[int]] = None) -> None:
         self.patients = patients if patients is not None and len(patients) == len(data) else None
         self.unreadable: set[int] = set()  # as far as they have been tried
@@ -38,12 +38,12 @@ class Examples:
     def load(self, indices: Sequence[int], seed: int) -> Any:
         """One batch on the device, loaded by this rank alone, or None if none of its examples can be read."""
         batch = self._source[list(indices), seed]
-        self._note(batch.failures)
-        return self._moved(batch.data)
+        self._log_unreadable(batch.failures)
+        return self._to_device(batch.data)
 
     def batches(self, indices: Sequence[int], seed: int, size: Optional[int]) -> Iterator[Batch]:
         """This rank's part of the examples, in batches of at most size. All ranks have to exhaust the iterator."""
-        mine = list(indices[ranks.RANK::ranks.COUNT])
+        mine = list(indices[torchrun.RANK::torchrun.COUNT])
         count = -(-len(mine) // (size or len(mine) or 1))
         self._requests[:] = [(mine[i * len(mine) // count:(i + 1) * len(mine) // count], seed) for i in range(count)]
 
@@ -51,30 +51,30 @@ class Examples:
         for batch in self._loader if self._loader is not None else (self._source[request] for request in self._requests):
             failures.update(batch.failures)
             if batch.indices:
-                yield batch._replace(data=self._moved(batch.data))
+                yield batch._replace(data=self._to_device(batch.data))
 
-        for found in ranks.gather(failures):
-            self._note(found)
+        for found in torchrun.gather(failures):
+            self._log_unreadable(found)
         if failures and len(self.unreadable) > max(len(self) // 2, 1):
             raise SystemExit(f"most of the {len(self)} examples cannot be read, such as this one: {next(iter(failures.values()))}")
 
-    def _note(self, failures: dict[int, str]) -> None:
+    def _log_unreadable(self, failures: dict[int, str]) -> None:
         """Logs the first few causes. They may name a patient's file, so the node learns only the count."""
         for index, cause in failures.items():
-            if index not in self.unreadable and len(self.unreadable) < 10 and ranks.RANK == 0:
+            if index not in self.unreadable and len(self.unreadable) < 10 and torchrun.RANK == 0:
                 print(f"consilium: an example is left out, because it cannot be read: {cause}", file=sys.stderr)
             self.unreadable.add(index)
 
-    def _moved(self, value: Any) -> Any:
+    def _to_device(self, value: Any) -> Any:
         """Moves a batch to the device. Python's floats are collated as float64, and get the model's type."""
         if isinstance(value, torch.Tensor):
             return value.to(self._device, self._dtype if value.dtype == torch.float64 else value.dtype)
         if isinstance(value, Mapping):
-            moved = {key: self._moved(item) for key, item in value.items()}
+            moved = {key: self._to_device(item) for key, item in value.items()}
             kind: Any = type(value) if hasattr(value, "to") else dict  # such as a tokeniser's BatchEncoding
             return kind(moved)
         if isinstance(value, (list, tuple)):
-            items = [self._moved(item) for item in value]
+            items = [self._to_device(item) for item in value]
             return type(value)(*items) if hasattr(value, "_fields") else type(value)(items)
         return value.to(self._device) if hasattr(value, "to") else value
 

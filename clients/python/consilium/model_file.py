@@ -4,7 +4,7 @@ from typing import Any, Optional
 
 import numpy as np
 
-from . import pytorch
+from . import model_tensors
 
 
 def load(model: Any, results: Any, norm: Optional[str] = None, hospital: str = "") -> Any:
@@ -18,9 +18,9 @@ def load(model: Any, results: Any, norm: Optional[str] = None, hospital: str = "
     if model is None:
         return arrays
 
-    from . import norms
-    norms.replace(model, norm, keep_layers=not _is_of_old_study(file))
-    kinds = pytorch.kinds(model)
+    from . import fit_groupnorm
+    fit_groupnorm.replace(model, norm, keep_layers=not _is_of_old_study(file))
+    kinds = model_tensors.kinds(model)
     missing = [name for name, kind in kinds.items() if name not in arrays and kind != "fixed"]
     unknown = [name for name in arrays if name not in kinds]
     if missing:
@@ -29,7 +29,7 @@ def load(model: Any, results: Any, norm: Optional[str] = None, hospital: str = "
     if unknown:
         raise ValueError(f"{file} has a tensor {unknown[0]}, and the model has none")
 
-    pytorch.assign(model, arrays)
+    model_tensors.assign(model, arrays)
     return model.eval()
 
 
@@ -43,7 +43,7 @@ def read(file: pathlib.Path) -> dict[str, np.ndarray]:
     """The tensors of a file. bfloat16 becomes float32."""
     data = file.read_bytes()
     end = 8 + int.from_bytes(data[:8], "little")
-    numpy_types = {stored: name for name, stored in pytorch.TYPES.items()}
+    numpy_types = {stored: name for name, stored in model_tensors.TYPES.items()}
 
     arrays = {}
     try:

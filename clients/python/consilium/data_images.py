@@ -25,10 +25,10 @@ class Reader:
 
     Decoded files are kept until they fill cache_bytes. Batches are sampled uniformly, so evicting some for others would gain nothing."""
 
-    def __init__(self, model: Any, transform: Any, cache_bytes: int = CACHE_BYTES) -> None:
+    def __init__(self, model: torch.nn.Module, transform: Any, cache_bytes: int = CACHE_BYTES) -> None:
         first = next((layer for layer in model.modules() if isinstance(layer, torch.nn.Conv2d)), None)
         self.mode = {1: "L", 3: "RGB"}.get(first.in_channels) if first else None
-        self._transform, self._room = transform, cache_bytes
+        self._transform, self._free_bytes = transform, cache_bytes
         self.augments = bool(transform)  # it may draw random numbers
         self._cache: dict[str, Any] = {}
 
@@ -36,8 +36,8 @@ class Reader:
         decoded = self._cache.get(path)
         if decoded is None:
             decoded = self._decode(path)
-            if (size := _bytes(decoded)) <= self._room:
-                self._cache[path], self._room = decoded, self._room - size
+            if (size := _bytes(decoded)) <= self._free_bytes:
+                self._cache[path], self._free_bytes = decoded, self._free_bytes - size
 
         if not self._transform:
             return decoded

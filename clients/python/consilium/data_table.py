@@ -5,7 +5,7 @@ from typing import Any, Optional
 
 import torch
 
-from .images import Reader
+from .data_images import Reader
 
 
 class Table:

@@ -23,12 +23,12 @@ def array(value: Any) -> np.ndarray:
     return (value.float() if stored_type(value) == "BF16" else value).numpy()
 
 
-def tensors(model: Any) -> dict[str, Any]:
+def tensors(model: "torch.nn.Module") -> dict[str, Any]:
     """A module's parameters and buffers themselves, by their names in its state_dict."""
     return {name: value for name, value in model.state_dict(keep_vars=True).items() if hasattr(value, "detach")}
 
 
-def kinds(model: Any, own: Sequence[str] = (), averaged: Sequence[str] = ()) -> dict[str, str]:
+def kinds(model: "torch.nn.Module", own: Sequence[str] = (), averaged: Sequence[str] = ()) -> dict[str, str]:
     """The kind of each tensor of a module. own and averaged are patterns of names, as in a shell."""
     import torch
     state = tensors(model)
@@ -45,7 +45,7 @@ def kinds(model: Any, own: Sequence[str] = (), averaged: Sequence[str] = ()) -> 
     return found
 
 
-def matrices(model: Any, kinds: dict[str, str]) -> list[str]:
+def matrices(model: "torch.nn.Module", kinds: dict[str, str]) -> list[str]:
     """The weights whose gradients may be compressed to a low rank. Embeddings are left out under all their names, since the
     compression would move rows that have no gradient."""
     import torch
@@ -65,7 +65,7 @@ def _matching(state: dict[str, Any], patterns: Sequence[str]) -> list[str]:
     return [name for name, value in state.items() if id(value) in selected]
 
 
-def assign(model: Any, arrays: dict[str, np.ndarray]) -> None:
+def assign(model: "torch.nn.Module", arrays: dict[str, np.ndarray]) -> None:
     """Copies arrays into the module's tensors of the same names, which keep their types and devices."""
     import torch
     state = model.state_dict()
@@ -75,12 +75,12 @@ def assign(model: Any, arrays: dict[str, np.ndarray]) -> None:
     model.load_state_dict(state)
 
 
-def trained(model: Any, joint: dict[str, np.ndarray]) -> dict[str, np.ndarray]:
+def trained(model: "torch.nn.Module", joint: dict[str, np.ndarray]) -> dict[str, np.ndarray]:
     """A module's tensors after it has trained from the joint model. One of 16 bits holds only a rounded copy of the joint values, so
     its change is added to these: the rounding must not count as training. Frozen parameters are not copied."""
     import torch
     found = tensors(model)
-    for name, value in _changeable(found).items():
+    for name, value in _trainable_and_buffers(found).items():
         found[name] = array(value)
         if name in joint and stored_type(value) in ("F16", "BF16"):
             rounded = torch.from_numpy(np.array(joint[name])).to(value.dtype).float().numpy()
@@ -88,7 +88,7 @@ def trained(model: Any, joint: dict[str, np.ndarray]) -> dict[str, np.ndarray]:
     return found
 
 
-def _changeable(state: dict[str, Any]) -> dict[str, Any]:
+def _trainable_and_buffers(state: dict[str, Any]) -> dict[str, Any]:
     """A module's tensors without its frozen parameters, which may be too large to copy."""
     import torch
     learns = any(value.requires_grad for value in state.values())
@@ -96,8 +96,8 @@ def _changeable(state: dict[str, Any]) -> dict[str, Any]:
 
 
 @contextlib.contextmanager
-def unchanged(model: Any) -> Iterator[None]:
+def unchanged(model: "torch.nn.Module") -> Iterator[None]:
     """Restores a module's tensors afterwards."""
-    before = {name: array(value).copy() for name, value in _changeable(tensors(model)).items()}
+    before = {name: array(value).copy() for name, value in _trainable_and_buffers(tensors(model)).items()}
     yield
     assign(model, before)
