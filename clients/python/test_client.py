@@ -118,6 +118,22 @@ class Client(unittest.TestCase):
             done = subprocess.run([sys.executable, *how, "-c", code], capture_output=True, text=True, env={**environment, **more})
             self.assertEqual((done.stdout, done.stderr), ("", "printed\n"))
 
+    @unittest.skipUnless(importlib.util.find_spec("numpy"), "training needs numpy")
+    def test_help_lists_the_names_for_training(self) -> None:
+        code = """if True:
+            import consilium, sys
+            from consilium import *
+            assert {"fit", "run", "patients", "load"} <= set(dir(consilium)) and "numpy" not in sys.modules
+            sys.modules["torch"] = None  # as at a machine without it
+            help(consilium)
+            import consilium.ranks, consilium.torchrun
+            from consilium.cohort import patients
+            assert consilium.ranks is consilium.torchrun and patients is consilium.patients"""
+        environment = {**os.environ, "PYTHONPATH": os.path.dirname(__file__) or ".", "CONSILIUM_PROGRAM": ""}
+        done = subprocess.run([sys.executable, "-c", code], input="", capture_output=True, text=True, env=environment)
+        self.assertEqual(done.stderr, "")
+        self.assertRegex(done.stdout, r"(?s)FUNCTIONS.* load\(model.* patients\(\).* run\(model")
+
 
 if __name__ == "__main__":
     unittest.main()

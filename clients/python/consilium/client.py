@@ -13,11 +13,11 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, Optional, Union
 
 Questions = Union[str, Mapping[str, str]]
-_POLL_SECONDS = 10.0  # seconds that one command waits: whoever interrupts it leaves nothing behind
+_POLL_SECONDS = 10.0  # that one command waits, so that an interrupted wait() leaves no process behind for long
 
 
 class ConsiliumError(Exception):
-    """What the program says. `kind` distinguishes errors (docs/results.md), and `answer` is its whole document."""
+    """An error that hospital-node has reported. `kind` distinguishes errors (docs/results.md), and `answer` is its whole document."""
 
     def __init__(self, message: str, answer: Optional[dict[str, Any]] = None) -> None:
         super().__init__(message)
@@ -38,7 +38,7 @@ class StillOpen(ConsiliumError, TimeoutError):
 
 
 class _Program:
-    """The command that reaches a hospital, and which one."""
+    """The command that runs hospital-node, locally or over ssh, and the home directory of the hospital."""
 
     def __init__(self, command: Union[str, Sequence[str]], home: Optional[str] = None) -> None:
         self.command = [command] if isinstance(command, str) else list(command)
@@ -69,12 +69,13 @@ class _Program:
 
 
 class Federation:
-    """The hospitals that one of them works with. Without `home` it is that of HOSPITAL_NODE_HOME, or the one behind ssh."""
+    """A federation, as one member reaches it. `home` is that member's home directory; the default is HOSPITAL_NODE_HOME, or the one
+    behind ssh."""
 
     def __init__(self, home: Optional[str] = None, program: Union[str, Sequence[str]] = "hospital-node",
                  dictionary: Optional[str] = None) -> None:
         self.home, self.dictionary, self._program = home, dictionary, _Program(program, home)
-        self._program.here("study", "list")  # says at once what is wrong
+        self._program.here("study", "list")  # fails early if the node cannot be reached
 
     @property
     def variables(self) -> Any:
@@ -174,7 +175,8 @@ class Study(Mapping[str, "Answer"]):
         return True
 
     def __repr__(self) -> str:
-        return "\n\n".join([f"{self.name}: {self._status.get('now') or self.state}", *map(repr, self.values()), *map(repr, self._shown_trainings())])
+        head = f"{self.name}: {self._status.get('now') or self.state}"
+        return "\n\n".join([head, *map(repr, self.values()), *map(repr, self._shown_trainings())])
 
     def _repr_html_(self) -> str:
         head = f"<p><b>{html.escape(self.name)}</b>: {html.escape(self._status.get('now') or self.state)}</p>"
@@ -186,7 +188,7 @@ class Study(Mapping[str, "Answer"]):
 
 
 class Answer:
-    """What the hospitals say to one question. `raw` has all of it, under the names of results.json."""
+    """The result of one question. `raw` has all of it, under the names of results.json."""
 
     def __init__(self, raw: dict[str, Any], program: _Program, model: list[str]) -> None:
         self.raw, self._program, self._model = raw, program, model
@@ -229,7 +231,7 @@ class Answer:
         average patient's, or the most probable of several levels. None or NaN where the study had no such patients. With time, a
         Cox model without strata gives the risk of the event up to then."""
         if "refused" in self.raw or "model" not in self.raw:
-            raise NoAnswer(self.raw.get("refused", f"the answer to {self.raw['question']} is no formula for new patients"))
+            raise NoAnswer(self.raw.get("refused", f"the answer to {self.raw['question']} has no model that predicts for new patients"))
         is_frame = hasattr(patients, "to_csv")
         patients = patients if is_frame else list(patients)
         text = patients.to_csv(index=False) if is_frame else _csv(patients)
@@ -261,7 +263,7 @@ class Answer:
 
 
 class Training:
-    """How a model learned. `raw` has all of it, under the names of training.json."""
+    """The learning curve of a model. `raw` has all of it, under the names of training.json."""
 
     def __init__(self, raw: dict[str, Any]) -> None:
         self.raw = raw
@@ -334,8 +336,8 @@ def _with_titles(questions: Questions) -> Mapping[str, str]:
 def _study_file(questions: Mapping[str, str], name: Optional[str], purpose: str, population: Optional[str], reveal: Optional[str],
                 helpers: Union[str, Iterable[str]] = ()) -> str:
     """The study as TOML, in which a text or a list is written as in JSON."""
-    head = {"name": name or _study_name(purpose), "purpose": purpose, "dictionary": "dictionary.toml", "population": population, "reveal": reveal,
-            "helpers": [helpers] if isinstance(helpers, str) else list(helpers)}
+    head = {"name": name or _study_name(purpose), "purpose": purpose, "dictionary": "dictionary.toml", "population": population,
+            "reveal": reveal, "helpers": [helpers] if isinstance(helpers, str) else list(helpers)}
     lines = [f"{key} = {_toml_value(value)}" for key, value in head.items() if value]
     return "\n".join([*lines, "[analysis]", *(f"{_toml_value(title)} = {_toml_value(q)}" for title, q in questions.items()), ""])
 

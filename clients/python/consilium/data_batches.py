@@ -1,6 +1,6 @@
 """Loads the examples of a Dataset in batches, and leaves out those that cannot be read."""
 import hashlib, random, sys
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple, Optional
 
 import numpy as np
@@ -20,8 +20,8 @@ class Batch(NamedTuple):
 class Examples:
     """A Dataset, of which each rank loads its part. patients has a number for each example, if it is known whose they are."""
 
-    def __init__(self, data: Any, device: torch.device, dtype: Any, collate: Any = None, workers: int = 0,
-                 patients: Optional[list[int]] = None) -> None:
+    def __init__(self, data: Any, device: torch.device, dtype: torch.dtype, collate: Optional[Callable[[list[Any]], Any]] = None,
+                 workers: int = 0, patients: Optional[list[int]] = None) -> None:
         self.patients = patients if patients is not None and len(patients) == len(data) else None
         self.unreadable: set[int] = set()  # as far as they have been tried
         self._source, self._device, self._dtype = _Source(data, collate or default_collate), device, dtype

@@ -13,7 +13,7 @@ class Unsupported(Exception):
     """A file that the built-in reader would misrepresent."""
 
     def __init__(self, cause: str) -> None:
-        super().__init__(f"{cause}: {_OWN_READER}")
+        super().__init__(f"the built-in reader does not support {cause}: {_OWN_READER}")
 
 
 class ReducedDepth(UserWarning):
@@ -74,7 +74,7 @@ def _read_picture(path: str, mode: Optional[str], for_transform: bool) -> Any:
     try:
         file = pil.open(path)
     except pil.UnidentifiedImageError:
-        raise Unsupported("the file is damaged, or is not a picture, DICOM, NIfTI or .npy") from None
+        raise Unsupported("a file that is damaged, or is not a picture, DICOM, NIfTI or .npy") from None
 
     with file:
         if getattr(file, "n_frames", 1) > 1 and file.format != "MPO":  # a camera's JPEG, whose other frames are previews

@@ -53,7 +53,8 @@ class Clipper:
         if any(isinstance(layer, torch.nn.modules.batchnorm._BatchNorm) and layer.training for layer in model.modules()):
             return "statistics"
 
-        before = {name: value.detach().clone() for name, value in model_tensors.tensors(model).items() if self._learner.kinds[name] != "fixed"}
+        before = {name: value.detach().clone() for name, value in model_tensors.tensors(model).items()
+                  if self._learner.kinds[name] != "fixed"}
         computed = 0
         for indices in list(self._learn.values())[:TRIAL_PATIENTS]:
             try:

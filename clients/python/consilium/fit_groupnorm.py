@@ -1,6 +1,6 @@
 """Replaces BatchNorm, whose output depends on the other examples of a hospital's batch, by GroupNorm (Wu and He, 2018)."""
 import copy, math, warnings
-from typing import Any
+from typing import Optional
 
 import torch
 from torch import nn
@@ -11,21 +11,21 @@ BatchNorm = nn.modules.batchnorm._BatchNorm
 class GroupNormWithLayers(nn.GroupNorm):
     """A GroupNorm that is followed by its child modules, such as the dropout and the activation of timm's BatchNormAct2d."""
 
-    def forward(self, x: torch.Tensor) -> Any:
+    def forward(self, x: torch.Tensor) -> torch.Tensor:
         return _apply_children(self, super().forward(x))
 
 
-def _apply_children(layer: nn.Module, x: torch.Tensor) -> Any:
+def _apply_children(layer: nn.Module, x: torch.Tensor) -> torch.Tensor:
     for child in layer.children():
         x = child(x)
     return x
 
 
-def replace(model: nn.Module, norm: Any, keep_layers: bool = True) -> None:
+def replace(model: nn.Module, norm: Optional[str], keep_layers: bool = True) -> None:
     """With norm="group", replaces each BatchNorm in a module by a GroupNorm with the same scale and shift. Without keep_layers, the
     layers inside a subclass of BatchNorm are dropped, as they were from the models that release 0.3.0 trained."""
     if norm not in (None, "group"):
-        raise ValueError(f'norm={norm!r}: "group" replaces BatchNorm, and None keeps it')
+        raise ValueError(f'norm={norm!r} is not supported: "group" replaces BatchNorm, and None keeps it')
 
     for name, layer in list(model._modules.items()) if norm else ():
         if isinstance(layer, BatchNorm):
@@ -34,7 +34,7 @@ def replace(model: nn.Module, norm: Any, keep_layers: bool = True) -> None:
             replace(layer, norm, keep_layers)
 
 
-def _group_norm(layer: nn.Module, keep_layers: bool) -> Any:
+def _group_norm(layer: nn.Module, keep_layers: bool) -> nn.Module:
     is_extended = not type(layer).forward.__module__.startswith("torch.nn.")
     if is_extended and not keep_layers:
         is_extended = False

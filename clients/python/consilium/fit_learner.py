@@ -49,7 +49,8 @@ class Learner:
     """A model on its device, with its examples. step and measure take the model and a batch; without measure, the loss is the metric."""
 
     def __init__(self, model: torch.nn.Module, kinds: dict[str, str], learn: Examples, test: Examples, step: Callable[..., Any],
-                 measure: Optional[Callable[..., Any]] = None, micro_batch: Optional[int] = None, autocast: Any = None) -> None:
+                 measure: Optional[Callable[..., Any]] = None, micro_batch: Optional[int] = None,
+                 autocast: Optional[torch.dtype] = None) -> None:
         self.model, self.kinds, self.learn, self.test = model, kinds, learn, test
         self.micro_batch, self.autocast = micro_batch, autocast
         self.step, self._measure = step, measure

@@ -4,8 +4,8 @@ In each round every hospital computes the gradient on its share of one batch. Th
 examples, is an unbiased gradient of the pooled loss, however differently the patients are distributed. The nodes take a step of Adam.
 """
 import functools, inspect, os, types
-from collections.abc import Callable, Mapping, Sequence
-from typing import Any, Optional
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import Any, Literal, Optional, Union
 
 import numpy as np
 import torch
@@ -18,13 +18,18 @@ from .fit_short_form import Supervised
 
 MIN_SHARE = 10  # examples of one hospital in a batch
 TEST_FRACTION = 0.2  # of a Dataset that comes without a test set
-OLD_NODE = "this consilium.fit needs hospital-node 0.4.0 or later"
+OLD_NODE = "this consilium.fit needs hospital-node 0.4.0 or later: upgrade the node"
+
+Data = Union[torch.utils.data.Dataset, Sequence[Any]]
+Transform = Callable[[Any], Any]  # of a PIL image, or of a tensor with channels first
 
 
-def fit(model: torch.nn.Module, data: Any = None, loss: Any = None, *, inputs: Any = None, outcome: Optional[str] = None, transform: Any = None,
-        test_transform: Any = None, test: Any = None, norm: Optional[str] = None, own: Sequence[str] = (),
-        step: Optional[Callable[..., Any]] = None, measure: Optional[Callable[..., Any]] = None, collate: Any = None,
-        micro_batch: Optional[int] = None, workers: int = 0, autocast: Any = None) -> None:
+def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Callable[[Any, Any], torch.Tensor]] = None, *,
+        inputs: Union[str, Sequence[str], None] = None, outcome: Optional[str] = None, transform: Optional[Transform] = None,
+        test_transform: Optional[Transform] = None, test: Optional[Data] = None, norm: Optional[Literal["group"]] = None,
+        own: Sequence[str] = (), step: Optional[Callable[[Any, Any], Any]] = None,
+        measure: Optional[Callable[[Any, Any], Mapping[str, Any]]] = None, collate: Optional[Callable[[list[Any]], Any]] = None,
+        micro_batch: Optional[int] = None, workers: int = 0, autocast: Optional[torch.dtype] = None) -> None:
     """Trains a model on a Dataset, or on variables of the hospital's table.
 
     In the general form, data and test are Datasets, usually of the rows from consilium.patients(), and collate makes a batch of their
@@ -53,11 +58,12 @@ def fit(model: torch.nn.Module, data: Any = None, loss: Any = None, *, inputs: A
         module.to(device)
 
     table, faults = None, []
-    if outcome is not None:
+    if inputs is not None and outcome is not None:
         table = Table(study, training.cells(), [inputs] if isinstance(inputs, str) else list(inputs), outcome)
         reader = functools.partial(deprecated.Reader if is_old_model else data_images.Reader, model,
                                    cache_bytes=data_images.CACHE_BYTES // 2 // max(workers, 1))
-        data, test = _split_table(table, reader(transform), reader(test_transform or transform))
+        test_reader = reader(test_transform or transform)
+        data, test = _split_table(table, reader(transform), test_reader)
         patients: Any = [[data_patients.patient_of(row) for row in part.rows] for part in (data, test)]
     elif test is None and study.get("validate"):
         data, test, patients = [], data, (None, None)
@@ -87,13 +93,13 @@ def fit(model: torch.nn.Module, data: Any = None, loss: Any = None, *, inputs: A
             elif not task.predict:
                 _answer(learner, task, joint)
             elif table:
-                rows = Rows(table, list(filter(table.has_inputs, range(table.rows))), test.reader)
+                rows = Rows(table, list(filter(table.has_inputs, range(table.rows))), test_reader)
                 supervised.predict(learner, examples(rows), rows.rows, task)
             else:
                 task.fail("a model that learnt from a Dataset does not predict for a table: use consilium.load")
 
 
-def _rounds(learner: Learner, clipper: fit_dpsgd.Clipper, outcome: str, faults: list[str], **fields: Any) -> Any:
+def _rounds(learner: Learner, clipper: fit_dpsgd.Clipper, outcome: str, faults: list[str], **fields: Any) -> Iterator[training.Task]:
     """Describes the model to the node, and returns the iterator of tasks."""
     study = training.start()
     if study.get("inspect"):
@@ -165,7 +171,7 @@ def _split_table(table: Table, reader: data_images.Reader, test_reader: data_ima
 
 
 def _split_dataset(data: Any) -> tuple[Any, Any]:
-    """The same division after every restart."""
+    """Holds out TEST_FRACTION of the items, the same ones after every restart."""
     order, tested = np.random.RandomState(0).permutation(len(data)).tolist(), round(TEST_FRACTION * len(data))
     return torch.utils.data.Subset(data, order[tested:]), torch.utils.data.Subset(data, order[:tested])
 
@@ -210,7 +216,7 @@ def _modules_of(function: Any, depth: int = 3) -> list[Any]:
     return [module for value in used if depth for module in _modules_of(value, depth - 1)]
 
 
-def _choose_device() -> Any:
+def _choose_device() -> torch.device:
     if not torch.cuda.is_available():
         return torch.device("cpu")
     torch.cuda.set_device(torchrun.LOCAL_RANK % torch.cuda.device_count())
@@ -231,12 +237,12 @@ def _choose_micro_batch(of_program: Optional[int]) -> Optional[int]:
     return min(map(int, bounds), default=None)
 
 
-def _choose_autocast(dtype: Any, device: torch.device) -> Any:
+def _choose_autocast(dtype: Optional[torch.dtype], device: torch.device) -> Optional[torch.dtype]:
     """The type that was asked for, by the argument or by a torch.autocast around the call."""
     if dtype is None:
         dtype = (torch.ones(1, 1, device=device) @ torch.ones(1, 1, device=device)).dtype
     if dtype == torch.float16:
         raise SystemExit("autocast to float16 loses small gradients, because consilium.fit does not scale the loss: use torch.bfloat16")
     if dtype not in (torch.bfloat16, torch.float32, torch.float64):
-        raise TypeError(f"autocast={dtype!r}: torch.bfloat16, or None")
+        raise TypeError(f"autocast={dtype!r} is not supported: pass torch.bfloat16, or None")
     return dtype if dtype == torch.bfloat16 else None

@@ -1,13 +1,17 @@
 """Reads the model that a study has trained, in the format safetensors. It needs numpy, and no node."""
-import json, pathlib
-from typing import Any, Optional
+import json, os, pathlib
+from typing import TYPE_CHECKING, Any, Optional, Union
 
 import numpy as np
 
 from . import model_tensors
 
+if TYPE_CHECKING:
+    import torch
 
-def load(model: Any, results: Any, norm: Optional[str] = None, hospital: str = "") -> Any:
+
+def load(model: Optional["torch.nn.Module"], results: Union[str, os.PathLike], norm: Optional[str] = None,
+         hospital: str = "") -> Any:
     """Puts the result of a study into a PyTorch module, and returns the module in evaluation mode. results is the study's folder of
     results, or a safetensors file in it; the hospital's own tensors are taken from the same folder. norm is as it was for fit.
     hospital says whose own tensors to take from the results of a demo. With None for the module, it returns {name: array}."""
@@ -27,7 +31,7 @@ def load(model: Any, results: Any, norm: Optional[str] = None, hospital: str = "
         hint = 'pass norm="group" as to fit' if "running_" in missing[0] else f"{own.name} is missing; after a demo, pass hospital="
         raise ValueError(f"{file} has no tensor {missing[0]}: it is of another model, or {hint}")
     if unknown:
-        raise ValueError(f"{file} has a tensor {unknown[0]}, and the model has none")
+        raise ValueError(f"{file} has a tensor {unknown[0]}, which the model lacks: build the model as the training program did")
 
     model_tensors.assign(model, arrays)
     return model.eval()

@@ -1,9 +1,15 @@
-"""Moves tensors in and out of PyTorch modules. torch is imported only by the functions that need it."""
+"""Moves tensors in and out of PyTorch modules, and classifies them as weights, statistics, frozen or the hospital's own.
+
+torch is imported only by the functions that need it.
+"""
 import contextlib, fnmatch, warnings
 from collections.abc import Iterator, Sequence
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
+
+if TYPE_CHECKING:
+    import torch
 
 # The names of types in safetensors, by those in numpy and torch.
 TYPES = {"float64": "F64", "float32": "F32", "float16": "F16", "bfloat16": "BF16", "int64": "I64", "int32": "I32", "int16": "I16",

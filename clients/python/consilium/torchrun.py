@@ -1,11 +1,14 @@
-"""The processes of one hospital under torchrun. Rank 0 speaks with the node, and repeats each frame to the other ranks.
+"""The processes of one hospital under torchrun. Rank 0 exchanges frames with the node, and broadcasts each frame to the other ranks.
 
 They communicate through gloo even on GPUs, since whatever they exchange passes through the host's memory on its way to the node.
 Without torchrun there is one rank, and torch is not imported.
 """
 import datetime, functools, os, threading, time
 from collections.abc import Callable
-from typing import Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar
+
+if TYPE_CHECKING:
+    import torch
 
 COUNT = int(os.environ.get("WORLD_SIZE", 1)) if "LOCAL_RANK" in os.environ else 1
 RANK = int(os.environ["RANK"]) if COUNT > 1 else 0
@@ -64,7 +67,7 @@ def gather(value: T) -> list[T]:
     return values
 
 
-def add(tensor: Any) -> None:
+def add(tensor: "torch.Tensor") -> None:
     """Replaces a tensor by its sum over the ranks."""
     if COUNT > 1:
         distributed, group = _group()

@@ -6,23 +6,43 @@
 
 The frames of the protocol are described in docs/programs.md.
 """
-import csv, functools, hashlib, importlib.util, io, json, math, os, random, sys
-from collections.abc import Callable, Iterator, Sequence
-from typing import Any, NamedTuple, Optional
+import csv, functools, hashlib, importlib.util, io, json, math, os, random, stat, sys, traceback
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING, Any, BinaryIO, NamedTuple, Optional
 
 import numpy as np
 
 from . import model_frozen, model_tensors, torchrun
 from .model_tensors import array
 
-# What the program prints goes to its log; the channel to the node is kept apart.
-_in = os.fdopen(os.dup(0), "rb", 1 << 20)
-_out = os.fdopen(os.dup(1), "wb", 0)
-os.dup2(2, 1)
-os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
+if TYPE_CHECKING:
+    import torch
+
 MAX_CLASSES = 32  # of a confusion matrix
 _study: Any = None
 _torch_seed = 0
+
+
+@functools.cache
+def connect() -> tuple[BinaryIO, BinaryIO]:
+    """Reserves standard input and output for the node's frames, and returns them. From now on, what the program prints goes to its log,
+    and its random numbers are seeded, so that a model that is made before start() is the same at every hospital."""
+    channel = os.fdopen(os.dup(0), "rb", 1 << 20), os.fdopen(os.dup(1), "wb", 0)
+    os.dup2(2, 1)
+    os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
+
+    sys.meta_path.insert(0, _SeedTorchOnImport())
+    _seed(0)
+    return channel
+
+
+def _may_have_node() -> bool:
+    """Whether this module was imported by a program whose launcher, such as docker or ssh, has dropped the node's environment variable.
+    A terminal, a notebook and help() keep their standard output."""
+    callers = {frame.f_globals.get("__name__") for frame, _ in traceback.walk_stack(None)}
+    if "ipykernel" in sys.modules or callers & {"pydoc", "inspect"}:
+        return False
+    return stat.S_IFMT(os.fstat(0).st_mode) in (stat.S_IFIFO, stat.S_IFSOCK)
 
 
 def _receive_frame() -> tuple[dict[str, Any], bytes]:
@@ -30,13 +50,14 @@ def _receive_frame() -> tuple[dict[str, Any], bytes]:
 
 
 def _read_frame() -> tuple[dict[str, Any], bytes]:
-    line = _in.readline()
+    stream = connect()[0]
+    line = stream.readline()
     if not line:
         raise SystemExit(0)  # the study is over, or the node is gone
     head = json.loads(line)
-    body = _in.read(head.get("bytes", 0))
+    body = stream.read(head.get("bytes", 0))
     if len(body) < head.get("bytes", 0):
-        raise SystemExit("the node is gone")
+        raise SystemExit("the node closed the channel in the middle of a frame: its log says why")
     return head, body
 
 
@@ -48,17 +69,17 @@ def _write_frame(head: dict[str, Any], arrays: Any = ()) -> None:
     for data in (json.dumps(head, allow_nan=False).encode() + b"\n", *arrays):
         data = memoryview(data).cast("B") if len(data) else b""
         while len(data):
-            data = data[_out.write(data):]
+            data = data[connect()[1].write(data):]
 
 
 def start() -> dict[str, Any]:
-    """What the study says: a dict with study, hospital, parties, rounds, seed, settings, and rows: the
+    """Returns the study's description: a dict with study, hospital, parties, rounds, seed, settings, and rows: the
     hospital's table as CSV text, or "". validate is true in a study that only evaluates. The random numbers of Python, numpy and torch
     begin at the seed. Each round reseeds them with a secret."""
     global _study
     if _study is None:
-        if _in.isatty():
-            raise SystemExit("a node starts this program: try `hospital-node demo --program 'python3 FILE'`")
+        if os.isatty(0) or connect()[0].isatty():
+            raise SystemExit("a training program is started by a node, and not by hand: try `hospital-node demo --program 'python3 FILE'`")
         _study, rows = _receive_frame()
         _study["rows"] = rows.decode()
         _seed(_study["seed"])
@@ -72,23 +93,23 @@ def _seed(seed: int) -> None:
 def _seed_from_entropy(entropy: int) -> None:
     """Gives each generator as many bits as it takes. Their seeds are independent, so that finding torch's short one reveals no
     other."""
-    python, numpy, torch = (hashlib.sha256(f"{name} {entropy}".encode()).digest() for name in ("python", "numpy", "torch"))
-    _seed_generators(int.from_bytes(python, "little"), np.frombuffer(numpy, "<u4"), int.from_bytes(torch[:8], "little") >> 1)
+    python, numpy, pytorch = (hashlib.sha256(f"{name} {entropy}".encode()).digest() for name in ("python", "numpy", "torch"))
+    _seed_generators(int.from_bytes(python, "little"), np.frombuffer(numpy, "<u4"), int.from_bytes(pytorch[:8], "little") >> 1)
 
 
-def _seed_generators(python: int, numpy: Any, torch: int) -> None:
+def _seed_generators(python: int, numpy: Any, pytorch: int) -> None:
     global _torch_seed
-    _torch_seed = torch
+    _torch_seed = pytorch
     random.seed(python)
     np.random.seed(numpy)
     if module := sys.modules.get("torch"):
-        (module if _has_accelerator(module) else module.default_generator).manual_seed(torch)
+        (module if _has_accelerator(module) else module.default_generator).manual_seed(pytorch)
 
 
 @functools.cache
-def _has_accelerator(torch: Any) -> bool:
+def _has_accelerator(module: Any) -> bool:
     """Without one, torch.manual_seed formats a stack trace for each kind of device, which takes longer than a small model's step."""
-    kinds: list[Any] = [getattr(torch, name, None) for name in ("cuda", "xpu", "mtia")] + [getattr(torch.backends, "mps", None)]
+    kinds: list[Any] = [getattr(module, name, None) for name in ("cuda", "xpu", "mtia")] + [getattr(module.backends, "mps", None)]
     return any(kind.is_available() for kind in kinds if hasattr(kind, "is_available"))
 
 
@@ -113,9 +134,6 @@ class _SeedTorchOnImport:
         return spec
 
 
-sys.meta_path.insert(0, _SeedTorchOnImport())
-
-
 def cells() -> dict[str, list[str]]:
     """The hospital's table as text: {variable: cells}. A missing value is ""."""
     csv.field_size_limit(max(len(start()["rows"]), csv.field_size_limit()))  # free text may be long
@@ -133,9 +151,6 @@ def table() -> dict[str, np.ndarray]:
         except ValueError:
             columns[name] = np.array(column)
     return columns
-
-
-_seed(0)  # for a model that is made before start is called
 
 
 class _Tensor(NamedTuple):
@@ -201,8 +216,8 @@ class Task:
         Without copy, the arrays are read-only views of the frame."""
         return {**_unpack([self._tensors[i] for i in _frame_order(self._tensors)], self._body, copy), **self._replaced}
 
-    def answer(self, arrays: Any = None, examples: float = 0, tested: float = 0, metrics: Any = None, steps: bool = False,
-               **fields: Any) -> None:
+    def answer(self, arrays: Optional[Sequence[Any]] = None, examples: float = 0, tested: float = 0,
+               metrics: Optional[Mapping[str, Any]] = None, steps: bool = False, **fields: Any) -> None:
         """arrays: the new model, if it trained; examples: how many it learnt from. metrics: {name: value} of the joint model as it
         came, on so many examples as tested says; NaN or None where a metric is undefined. With rounds(scores=True), metrics has
         "scores", the probabilities of label 1, and "labels"; with rounds(classes=…), a row of scores for each label. steps says that
@@ -213,8 +228,8 @@ class Task:
         scores, labels = metrics.pop("scores", ()), metrics.pop("labels", ())
         scores, labels = (_one_score_per_example(scores, self._classes), _floats(labels)) if self._scored or self._classes else ((), ())
         if len(scores) != len(labels):
-            raise ValueError(f"{len(scores)} scores and {len(labels)} labels: an example has the probability of label 1, or a row "
-                             "with a score for each class")
+            raise ValueError(f"the metrics have {len(scores)} scores and {len(labels)} labels: give each example the probability of "
+                             "label 1, or a row with a score for each class")
         if len(scores):
             values += [scores, labels]
             if self._classes:
@@ -237,11 +252,12 @@ class Task:
     def _checked_update(self, arrays: Any) -> list[np.ndarray]:
         """Checks a trained model, and returns the values that go to the node."""
         if arrays is None or len(arrays) != len(self._tensors):
-            raise ValueError(f"{0 if arrays is None else len(arrays)} arrays for a model of {len(self._tensors)}")
+            raise ValueError(f"the answer has {0 if arrays is None else len(arrays)} arrays, and the model has {len(self._tensors)}: "
+                             "return them all, in the order that rounds was given")
 
         for values, t in zip(arrays, self._tensors):
             if _shape(values) != t.shape:
-                raise ValueError(f"{t.name} has shape {_shape(values)}, and the model {t.shape}")
+                raise ValueError(f"the answer's {t.name} has the shape {_shape(values)}, and the model's has {t.shape}: keep the shapes")
             if t.fixed and not t.fixed.equals(values):
                 raise ValueError(f"{t.name} was frozen when the program began, and has changed: let it require a gradient from the "
                                  "beginning, or name it in run(averaged=[…])")
@@ -262,7 +278,7 @@ def _one_score_per_example(scores: Any, classes: int) -> np.ndarray:
     if not classes or not scores.size:
         return _floats(scores[:, 1] if scores.shape[1:] == (2,) else scores)
     if scores.shape[1:] != (classes,):
-        raise ValueError(f"scores of shape {list(scores.shape)}: each example has a row of {classes}")
+        raise ValueError(f"the scores have the shape {list(scores.shape)}: give each example a row of {classes}, one for each class")
     return _floats(np.where(np.isnan(scores).any(1), math.nan, scores.argmax(1)))
 
 
@@ -303,8 +319,8 @@ def _describe_model(named: list[tuple[str, Any]], kinds: dict[str, str], head: d
     return tensors
 
 
-def rounds(named: Any, metrics: Any = (), kinds: Optional[dict[str, str]] = None, scores: bool = False,
-           method: str = "", classes: int = 0, outcome: str = "", **fields: Any) -> Iterator[Task]:
+def rounds(named: Iterable[tuple[str, Any]], metrics: Iterable[str] = (), kinds: Optional[dict[str, str]] = None,
+           scores: bool = False, method: str = "", classes: int = 0, outcome: str = "", **fields: Any) -> Iterator[Task]:
     """Yields a Task for each round. named: [(name, array)], the untrained model; metrics: names. kinds says of a tensor that it is
     a "weight", a "statistic", "fixed" or the hospital's "own". With scores, the metric auc is that of all hospitals' scores.
     With the number of classes, from 3 to 32, the study has their confusion matrix; outcome is the variable that is predicted.
@@ -320,8 +336,9 @@ def rounds(named: Any, metrics: Any = (), kinds: Optional[dict[str, str]] = None
         yield task
 
 
-def run(model: "torch.nn.Module", train: Callable[..., Any], evaluate: Any = None, metrics: Any = ("loss",), predict: Any = None,
-        own: Sequence[str] = (), averaged: Sequence[str] = ()) -> None:
+def run(model: "torch.nn.Module", train: Callable[[Any, Task], float],
+        evaluate: Optional[Callable[[Any], tuple[float, Mapping[str, Any]]]] = None, metrics: Iterable[str] = ("loss",),
+        predict: Optional[Callable[[Any], Any]] = None, own: Sequence[str] = (), averaged: Sequence[str] = ()) -> None:
     """Trains a PyTorch model by a loop of your own. train(model, task) learns, and returns from how many examples. evaluate(model)
     returns (examples, {metric: value}); with "scores" and "labels" among these, the study has the AUC of all hospitals' patients
     or, for more than two classes, their confusion matrix. predict(model) returns a number for each row of the table.
@@ -351,11 +368,11 @@ def run(model: "torch.nn.Module", train: Callable[..., Any], evaluate: Any = Non
 # What the adapters for other people's clients share.
 
 def options(name: str) -> Any:
-    """The options before the client's own arguments, and these."""
+    """Parses an adapter's command line. It returns the adapter's options, and the client with its arguments."""
     import argparse
     parser = argparse.ArgumentParser(name)
     parser.add_argument("--model", required=True, metavar="MODULE:NAME", help="makes the untrained model")
-    parser.add_argument("--metrics", default="", help="names, parted by commas")
+    parser.add_argument("--metrics", default="", help="names, separated by commas")
     parser.add_argument("client", nargs=argparse.REMAINDER)
     words = sys.argv[1:]
     if words and not words[0].startswith("-"):  # the client first, its options behind
@@ -368,7 +385,7 @@ def options(name: str) -> Any:
 
 
 def named(text: str) -> Any:
-    """What MODULE:NAME is. It comes from the program's own command, never from a setting."""
+    """Imports the object that MODULE:NAME names. The text comes from the program's own command, never from a setting."""
     import importlib
     module, _, name = text.partition(":")
     sys.path.insert(0, os.getcwd())
@@ -381,7 +398,7 @@ def untrained(text: str) -> Any:
 
 
 def untrained_with_kinds(text: str) -> tuple[Any, dict[str, str]]:
-    """The same, and the kinds of its tensors if it is a PyTorch module."""
+    """The model that MODULE:NAME makes, and the kinds of its tensors if it is a PyTorch module."""
     model = named(text)()
     if not hasattr(model, "state_dict"):
         return model, {}
@@ -389,7 +406,7 @@ def untrained_with_kinds(text: str) -> tuple[Any, dict[str, str]]:
 
 
 def modules(found: dict[str, dict[str, Any]]) -> None:
-    """Puts modules in the place of others: {name: members}, each behind the one that it is in."""
+    """Installs stand-ins for modules, given as {name: members}. A package has to precede its submodules."""
     import types
     for name, members in found.items():
         module = types.ModuleType(name)
@@ -398,3 +415,7 @@ def modules(found: dict[str, dict[str, Any]]) -> None:
         parent, _, last = name.rpartition(".")
         if parent:
             setattr(sys.modules[parent], last, module)
+
+
+if _may_have_node():
+    connect()
