@@ -36,24 +36,24 @@ type Hospital struct {
 	Traffic Counters // of all studies
 	Tasks            // goroutines that Close waits for
 
-	identity  *identity.Identity
-	options   Options
-	members   *members
-	gate      *gate
-	lock      *store.Lock
-	peers     *peers
-	relay     *relay.Relay // nil if it does not relay
-	outbound  *outbound    // nil if it accepts connections
-	refusals  refusals
-	life      context.Context // ends with Close
-	stop      context.CancelFunc
-	listen    sync.Once
-	listenErr error
-	study     studySlot
-	monitor   monitor
-	moves     moves
-	watchdogs watchdogs
-	warnings  warnings
+	identity    *identity.Identity
+	options     Options
+	members     *members
+	gater       *rosterGater
+	lock        *store.Lock
+	peers       *peerManager
+	relay       *relay.Relay // nil if it does not relay
+	relayClient *relayClient // nil if it accepts connections
+	refusals    refusals
+	ctx         context.Context // ends with Close
+	cancel      context.CancelFunc
+	listen      sync.Once
+	listenErr   error
+	study       studySlot
+	monitor     monitor
+	moves       moves
+	watchdogs   watchdogs
+	warnings    warnings
 }
 
 // Options overrides the settings of a home. All fields are optional.
@@ -99,7 +99,7 @@ func Open(home string, o Options) (_ *Hospital, err error) {
 		Logger:  o.Logger,
 		options: o,
 	}
-	h.life, h.stop = context.WithCancel(context.Background())
+	h.ctx, h.cancel = context.WithCancel(context.Background())
 	defer func() {
 		if err != nil {
 			_ = h.Close()
@@ -166,8 +166,8 @@ func (h *Hospital) initHost(proxy *webProxy) error {
 		return err
 	}
 
-	h.gate, h.refusals.count = &gate{members: h.members, proxy: proxy}, make([]int, h.Parties()+1)
-	h.peers = newPeers(h)
+	h.gater, h.refusals.count = &rosterGater{members: h.members, proxy: proxy}, make([]int, h.Parties()+1)
+	h.peers = newPeerManager(h)
 
 	key, err := crypto.UnmarshalEd25519PrivateKey(h.identity.Private())
 	if err != nil {
@@ -180,11 +180,11 @@ func (h *Hospital) initHost(proxy *webProxy) error {
 	if h.options.NewHost != nil {
 		makeHost = h.options.NewHost
 	}
-	if h.Host, err = makeHost(key, h.gate); err != nil {
+	if h.Host, err = makeHost(key, h.gater); err != nil {
 		return fmt.Errorf("make a libp2p host: %w", err)
 	}
 
-	h.Gossip, err = newGossip(h)
+	h.Gossip, err = newPubSub(h)
 	return err
 }
 
@@ -216,13 +216,13 @@ func (h *Hospital) Listen() error {
 // configured.
 func (h *Hospital) startListening() (err error) {
 	if h.options.Relay {
-		if h.relay, err = newRelay(h.Host, h.gate); err != nil {
+		if h.relay, err = newRelay(h.Host, h.gater); err != nil {
 			return fmt.Errorf("relay: %w", err)
 		}
 	}
 
 	if h.isOutboundOnly() {
-		if h.outbound, err = newOutbound(h); err != nil {
+		if h.relayClient, err = newRelayClient(h); err != nil {
 			return fmt.Errorf("reach others through relays: %w", err)
 		}
 	}
@@ -245,7 +245,7 @@ func StudyDir(home string, study protocol.Hash) string {
 }
 
 // Life returns a context that ends when the hospital is closed.
-func (h *Hospital) Life() context.Context { return h.life }
+func (h *Hospital) Life() context.Context { return h.ctx }
 
 // Parties returns how many hospitals the federation has.
 func (h *Hospital) Parties() int { return len(h.Roster.Members) }
@@ -272,7 +272,7 @@ func (h *Hospital) Close() error {
 		return nil
 	}
 
-	h.stop()
+	h.cancel()
 	var errs []error
 	if h.relay != nil {
 		errs = append(errs, h.relay.Close())
@@ -322,10 +322,10 @@ func (h *Hospital) Isolate(cut bool) {
 
 // CutOff simulates a network partition: it blocks and disconnects the given hospitals, and unblocks all others.
 func (h *Hospital) CutOff(others protocol.Set) {
-	h.gate.blocked.Store(&others)
+	h.gater.blocked.Store(&others)
 	h.peers.wake()
 	for _, c := range h.Host.Network().Conns() {
-		if h.gate.isIsolated() || h.gate.isBlocked(h.gate.members.parties[c.RemotePeer()]) {
+		if h.gater.isIsolated() || h.gater.isBlocked(h.gater.members.parties[c.RemotePeer()]) {
 			_ = c.Close()
 		}
 	}

@@ -38,9 +38,9 @@ func open(t *testing.T, f *nodetest.Federation) *node.Hospital {
 	return h
 }
 
-// TestStrangerIsTurnedAway: a stranger's Connect may return nil, so the test looks from the inside. No connection stays, and no
+// TestGaterRefusesNonMember: a stranger's Connect may return nil, so the test looks from the inside. No connection stays, and no
 // stream opens, whatever the protocol.
-func TestStrangerIsTurnedAway(t *testing.T) {
+func TestGaterRefusesNonMember(t *testing.T) {
 	h := open(t, nodetest.Honest(t, 3))
 	parts, err := store.OpenParts(filepath.Join(h.Home, "parts"))
 	require.NoError(t, err)
@@ -117,7 +117,7 @@ func TestAdmission(t *testing.T) {
 	}
 }
 
-func TestStatusTellsWhereTheHospitalStands(t *testing.T) {
+func TestStatusDescribesTheNode(t *testing.T) {
 	f := nodetest.Honest(t, 3)
 	if _, err := node.ReadStatus(f.Homes[0]); err == nil || !strings.Contains(err.Error(), "no node has run") {
 		t.Fatal(err)

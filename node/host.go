@@ -56,57 +56,59 @@ func peerID(key ed25519.PublicKey) (peer.ID, error) {
 	return peer.IDFromPublicKey(public)
 }
 
-// gate is the connection gater. It admits the members of the roster and the current guests, and nobody else. libp2p consults it
+// rosterGater is the connection gater. It admits the members of the roster and the current guests, and nobody else. libp2p consults it
 // before each dial and after each handshake.
-type gate struct {
+type rosterGater struct {
 	members *members
 	proxy   *webProxy // nil: none
 	guests  atomic.Pointer[map[peer.ID]bool]
 	blocked atomic.Pointer[protocol.Set] // hospitals cut off by a simulated partition
 }
 
-var _ coreconnmgr.ConnectionGater = (*gate)(nil)
+var _ coreconnmgr.ConnectionGater = (*rosterGater)(nil)
 
 // Everybody is the set of all possible hospitals. Passed to CutOff, it blocks guests, too.
 var Everybody = protocol.AllOf(protocol.MaxParties)
 
-func (g *gate) isBlocked(p protocol.Party) bool {
+func (g *rosterGater) isBlocked(p protocol.Party) bool {
 	apart := g.blocked.Load()
 	return apart != nil && apart.Has(p)
 }
 
-func (g *gate) isIsolated() bool {
+func (g *rosterGater) isIsolated() bool {
 	apart := g.blocked.Load()
 	return apart != nil && *apart == Everybody
 }
 
-func (g *gate) admitsMember(p peer.ID) bool {
+func (g *rosterGater) admitsMember(p peer.ID) bool {
 	party := g.members.parties[p]
 	return party != 0 && !g.isBlocked(party)
 }
 
-func (g *gate) admitsPeer(p peer.ID) bool {
+func (g *rosterGater) admitsPeer(p peer.ID) bool {
 	return g.admitsMember(p) || g.isGuest(p) && !g.isIsolated()
 }
 
 // InterceptPeerDial allows dials to members and guests.
-func (g *gate) InterceptPeerDial(p peer.ID) bool { return g.admitsPeer(p) }
+func (g *rosterGater) InterceptPeerDial(p peer.ID) bool { return g.admitsPeer(p) }
 
 // InterceptAddrDial also refuses addresses that would bypass a mandatory proxy.
-func (g *gate) InterceptAddrDial(p peer.ID, a multiaddr.Multiaddr) bool {
+func (g *rosterGater) InterceptAddrDial(p peer.ID, a multiaddr.Multiaddr) bool {
 	return g.admitsPeer(p) && !g.proxy.bypassedBy(a)
 }
 
 // InterceptAccept runs before the handshake, when the caller is unknown, so it refuses only while the hospital is isolated.
-func (g *gate) InterceptAccept(network.ConnMultiaddrs) bool { return !g.isIsolated() }
+func (g *rosterGater) InterceptAccept(network.ConnMultiaddrs) bool { return !g.isIsolated() }
 
 // InterceptSecured refuses an authenticated peer that is neither a member nor a guest.
-func (g *gate) InterceptSecured(_ network.Direction, p peer.ID, _ network.ConnMultiaddrs) bool {
+func (g *rosterGater) InterceptSecured(_ network.Direction, p peer.ID, _ network.ConnMultiaddrs) bool {
 	return g.admitsPeer(p)
 }
 
 // InterceptUpgraded allows every connection that has passed the other checks.
-func (g *gate) InterceptUpgraded(network.Conn) (bool, control.DisconnectReason) { return true, 0 }
+func (g *rosterGater) InterceptUpgraded(network.Conn) (bool, control.DisconnectReason) {
+	return true, 0
+}
 
 // newHost creates a libp2p host that does not listen yet. Its transports are TCP with TLS 1.3 (X25519MLKEM768) and QUIC, and g
 // decides who may connect. If relays is set, the resource limits have room for other hospitals' circuits. sent counts the bytes
@@ -116,21 +118,21 @@ func newHost(key crypto.PrivKey, g coreconnmgr.ConnectionGater, relays bool, sen
 	if err != nil {
 		return nil, err
 	}
-	guard, err := newGuard(g, relays)
+	guard, err := newResourceGuard(g, relays)
 	if err != nil {
 		return nil, err
 	}
 
 	var proxy *webProxy
 	resolver := libp2p.ChainOptions()
-	if gate, ok := g.(*gate); ok && gate.proxy != nil {
+	if gate, ok := g.(*rosterGater); ok && gate.proxy != nil {
 		proxy = gate.proxy
 		resolver = libp2p.MultiaddrResolver(timeoutResolver{swarm.ResolverFromMaDNS{Resolver: madns.DefaultResolver}})
 	}
 
 	return libp2p.New(
 		libp2p.Identity(key), libp2p.NoListenAddrs, resolver,
-		libp2p.Security(libp2ptls.ID, newSecurity),
+		libp2p.Security(libp2ptls.ID, newTLSTransport),
 		libp2p.Transport(func(u transport.Upgrader, r network.ResourceManager) (transport.Transport, error) {
 			guard.upgrader = guardedUpgrader{u, guard}
 			direct, err := tcp.NewTCPTransport(guard.upgrader, r, nil, tcp.DisableReuseport(), tcp.WithConnectionTimeout(dialTimeout))

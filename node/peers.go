@@ -25,13 +25,13 @@ const (
 	maxBackoff    = 10 * time.Second
 	dialDelay     = 500 * time.Millisecond // of the lower party number, so that two hospitals do not dial each other at once
 	maxDials      = 8                      // at a time: a handshake costs both ends milliseconds of processor time
-	dialTurn      = 2 * time.Second        // after which a slow dial no longer counts towards maxDials
+	dialLease     = 2 * time.Second        // after which a slow dial no longer counts towards maxDials
 	clockInterval = 10 * time.Minute       // between two measurements of a hospital's clock
 	offlineAfter  = 500 * time.Millisecond // a lost connection may be back sooner
 )
 
-// peers keeps this hospital connected to the others, and knows which are offline.
-type peers struct {
+// peerManager keeps this hospital connected to the others, and knows which are offline.
+type peerManager struct {
 	hospital      *Hospital
 	mu            sync.Mutex
 	lost          []time.Time             // by party: when the last connection was lost; zero while connected or never seen
@@ -50,11 +50,11 @@ type peers struct {
 }
 
 // NewDials returns a limit on concurrent dials, to be shared through Options.Dials.
-func NewDials() *Turns { return NewTurns(maxDials, dialTurn) }
+func NewDials() *Turns { return NewTurns(maxDials, dialLease) }
 
-func newPeers(h *Hospital) *peers {
+func newPeerManager(h *Hospital) *peerManager {
 	size := h.Parties() + 1
-	p := &peers{
+	p := &peerManager{
 		hospital:      h,
 		lost:          make([]time.Time, size),
 		away:          make([]absence, size),
@@ -75,7 +75,7 @@ func newPeers(h *Hospital) *peers {
 }
 
 // start subscribes to connection events, and starts a dialling loop for every other member.
-func (p *peers) start() {
+func (p *peerManager) start() {
 	h := p.hospital
 	h.Host.SetStreamHandler(clockProtocol, serveClock)
 
@@ -92,12 +92,12 @@ func (p *peers) start() {
 	for _, party := range h.Others() {
 		h.Go(func() { p.keepDialling(party) })
 	}
-	if h.outbound != nil {
-		h.outbound.start()
+	if h.relayClient != nil {
+		h.relayClient.start()
 	}
 }
 
-func (p *peers) connected(party protocol.Party) {
+func (p *peerManager) connected(party protocol.Party) {
 	if party == 0 {
 		return
 	}
@@ -111,7 +111,7 @@ func (p *peers) connected(party protocol.Party) {
 	p.notifyWatchers(party)
 }
 
-func (p *peers) notifyWatchers(party protocol.Party) {
+func (p *peerManager) notifyWatchers(party protocol.Party) {
 	p.mu.Lock()
 	watchers := p.watchers
 	p.mu.Unlock()
@@ -120,7 +120,7 @@ func (p *peers) notifyWatchers(party protocol.Party) {
 	}
 }
 
-func (p *peers) disconnected(party protocol.Party) {
+func (p *peerManager) disconnected(party protocol.Party) {
 	if party == 0 {
 		return
 	}
@@ -140,7 +140,7 @@ func (p *peers) disconnected(party protocol.Party) {
 }
 
 // notifyConnected passes the connected hospitals to Options.Connected, if that is set.
-func (p *peers) notifyConnected() {
+func (p *peerManager) notifyConnected() {
 	if notify := p.hospital.options.Connected; notify != nil {
 		p.notifyMu.Lock()
 		defer p.notifyMu.Unlock()
@@ -149,7 +149,7 @@ func (p *peers) notifyConnected() {
 }
 
 // signal wakes the dialling loop of one hospital.
-func (p *peers) signal(party protocol.Party) {
+func (p *peerManager) signal(party protocol.Party) {
 	select {
 	case p.redial[party] <- struct{}{}:
 	default:
@@ -157,7 +157,7 @@ func (p *peers) signal(party protocol.Party) {
 }
 
 // wake dials all missing hospitals now.
-func (p *peers) wake() {
+func (p *peerManager) wake() {
 	for party := range p.redial {
 		p.signal(protocol.Party(party))
 	}
@@ -165,7 +165,7 @@ func (p *peers) wake() {
 
 // keepDialling redials one hospital whenever it is disconnected, with jittered exponential backoff. Only one side of a pair needs
 // to be reachable, so failures are normal.
-func (p *peers) keepDialling(party protocol.Party) {
+func (p *peerManager) keepDialling(party protocol.Party) {
 	h, retry := p.hospital, minBackoff
 	delay := time.Duration(0)
 	if h.Self < party {
@@ -176,7 +176,7 @@ func (p *peers) keepDialling(party protocol.Party) {
 	redial := p.redial[party]
 	for {
 		select {
-		case <-h.life.Done():
+		case <-h.ctx.Done():
 			return
 		case <-redial:
 			retry = minBackoff
@@ -199,14 +199,14 @@ func (p *peers) keepDialling(party protocol.Party) {
 
 // dial makes one attempt to connect, within the limit on concurrent dials. It records the diagnosis of a failure, or else refreshes
 // what is known of the hospital's clock and version.
-func (p *peers) dial(party protocol.Party) error {
+func (p *peerManager) dial(party protocol.Party) error {
 	h := p.hospital
-	release, ok := p.dials.Take(h.life)
+	release, ok := p.dials.Take(h.ctx)
 	if !ok {
-		return h.life.Err()
+		return h.ctx.Err()
 	}
 
-	err := h.dial(h.life, party)
+	err := h.dial(h.ctx, party)
 	release()
 	if err != nil {
 		h.Logger.Debug("dial", "hospital", h.Name(party), "error", err)
@@ -223,7 +223,7 @@ func (p *peers) dial(party protocol.Party) error {
 }
 
 // refreshClockOffset measures a hospital's clock, unless that was done within clockInterval.
-func (p *peers) refreshClockOffset(party protocol.Party) {
+func (p *peerManager) refreshClockOffset(party protocol.Party) {
 	p.mu.Lock()
 	due := time.Since(p.clockMeasured[party]) >= clockInterval
 	p.mu.Unlock()
@@ -300,8 +300,8 @@ func (h *Hospital) dial(ctx context.Context, p protocol.Party) error {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout+lookupTimeout)
 	defer cancel()
 
-	if h.outbound != nil && !h.hasAddress(p) {
-		return h.outbound.connect(ctx, p)
+	if h.relayClient != nil && !h.hasAddress(p) {
+		return h.relayClient.connect(ctx, p)
 	}
 	if h.IsConnected(p) {
 		return nil
@@ -319,8 +319,8 @@ func (h *Hospital) dial(ctx context.Context, p protocol.Party) error {
 
 // NewStream opens a stream to a hospital, spreading streams over the circuits if there is no direct connection.
 func (h *Hospital) NewStream(ctx context.Context, p protocol.Party, id libp2p.ID) (network.Stream, error) {
-	if h.outbound != nil {
-		if s, err := h.outbound.newStream(ctx, p, id); s != nil || err != nil {
+	if h.relayClient != nil {
+		if s, err := h.relayClient.newStream(ctx, p, id); s != nil || err != nil {
 			return s, err
 		}
 	}

@@ -163,7 +163,7 @@ func TestTheProxysAnswerIsNamed(t *testing.T) {
 	}
 }
 
-func TestWhatAvoidsTheProxy(t *testing.T) {
+func TestProxyExemptions(t *testing.T) {
 	long.SkipIfShort(t)
 
 	proxy := newConnectProxy(t)

@@ -121,8 +121,8 @@ func (s Settings) explain() ([]Explanation, error) {
 // ErrNoHome reports that a folder has no SettingsFile, and so is not a hospital's home.
 var ErrNoHome = errors.New("is missing")
 
-// whyNoHome diagnoses a folder without settings, and suggests the next step.
-func whyNoHome(home string) string {
+// diagnoseMissingHome diagnoses a folder without settings, and suggests the next step.
+func diagnoseMissingHome(home string) string {
 	const help = "A new hospital's home is made by `hospital-node join`, `found` or `init`"
 	entries, err := os.ReadDir(home)
 	entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return e.Name() == "lost+found" })
@@ -145,7 +145,7 @@ func ReadSettings(home string) (s Settings, err error) {
 	file := filepath.Join(home, SettingsFile)
 	data, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
-		return s, fmt.Errorf("%s %w: %s", file, ErrNoHome, whyNoHome(home))
+		return s, fmt.Errorf("%s %w: %s", file, ErrNoHome, diagnoseMissingHome(home))
 	}
 	if errors.Is(err, syscall.ENOTDIR) {
 		return s, fmt.Errorf("%s is a file, and no hospital's folder. Look at --home", home)

@@ -112,10 +112,10 @@ func (h *Hospital) Status() Status {
 		Unreachable: h.unreachable(),
 		Clocks:      h.clockOffsets(),
 		Away:        h.awaySince(),
-		Stuck:       h.stuck(time.Now(), processorTime()),
+		Stuck:       h.stuckLoops(time.Now(), processorTime()),
 		Warnings:    h.Warnings(),
 		Version:     Version,
-		Proxy:       h.gate.proxy.describe(),
+		Proxy:       h.gater.proxy.describe(),
 		Undecided:   []string{},
 		Versions:    h.versionsOf(),
 	}
@@ -141,13 +141,13 @@ func (h *Hospital) statusLoop() {
 	defer tick.Stop()
 	for {
 		h.trackAbsences(time.Now())
-		h.followOwnMove()
+		h.reloadOwnMove()
 		s := h.Status()
 		h.monitor.observe(s)
 
 		h.writeStatus(s, replaceUnsynced)
 		select {
-		case <-h.life.Done():
+		case <-h.ctx.Done():
 			h.writeStatus(h.Status(), durable.WriteFile)
 			return
 		case <-tick.C:

@@ -6,9 +6,9 @@ import (
 	libp2p "github.com/libp2p/go-libp2p/core/protocol"
 )
 
-// TestAnotherVersionIsToldFromAnotherStudy: another number of one of our protocols means another version of the program. A
+// TestVersionConflictDiffersFromStudyConflict: another number of one of our protocols means another version of the program. A
 // missing protocol may belong to another kind of study, or to none.
-func TestAnotherVersionIsToldFromAnotherStudy(t *testing.T) {
+func TestVersionConflictDiffersFromStudyConflict(t *testing.T) {
 	ours := []libp2p.ID{"/consilium/exchange/1", "/consilium/part/2", "/ipfs/id/1.0.0"}
 	for _, c := range []struct {
 		theirs  []libp2p.ID

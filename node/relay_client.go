@@ -23,12 +23,12 @@ const (
 	circuitTimeout = time.Second // to open a stream on one circuit before the next is tried
 )
 
-// outbound manages the relays of a hospital that accepts no inbound connections. Such a hospital dials the members that have an
+// relayClient manages the relays of a hospital that accepts no inbound connections. Such a hospital dials the members that have an
 // address, and reaches other outbound-only members through relays. It discovers the relays by asking every member for a
 // reservation, and keeps circuits through several at once, so that one slow or broken relay does not delay it.
-type outbound struct {
+type relayClient struct {
 	hospital    *Hospital
-	circuits    *circuits
+	circuits    *circuitTransport
 	reconnected []chan struct{} // by party: signalled at a new connection, since the old reservation may be gone
 
 	mu       sync.Mutex
@@ -48,17 +48,17 @@ func (h *Hospital) isOutboundOnly() bool {
 
 func (h *Hospital) hasAddress(p protocol.Party) bool { return len(h.dialAddresses(p)) > 0 }
 
-func newOutbound(h *Hospital) (*outbound, error) {
-	guard, ok := h.Host.Network().ResourceManager().(*guard)
+func newRelayClient(h *Hospital) (*relayClient, error) {
+	guard, ok := h.Host.Network().ResourceManager().(*resourceGuard)
 	if !ok {
 		return nil, errors.New("not on a simulated network")
 	}
-	circuits, err := newCircuits(h.Host, guard.upgrader)
+	circuits, err := newCircuitTransport(h.Host, guard.upgrader)
 	if err != nil {
 		return nil, err
 	}
 
-	o := &outbound{
+	o := &relayClient{
 		hospital:    h,
 		circuits:    circuits,
 		reconnected: make([]chan struct{}, h.Parties()+1),
@@ -72,7 +72,7 @@ func newOutbound(h *Hospital) (*outbound, error) {
 }
 
 // start asks every member for a reservation, and schedules the warning about too few relays.
-func (o *outbound) start() {
+func (o *relayClient) start() {
 	h := o.hospital
 	h.OnConnect(func(p protocol.Party) {
 		select {
@@ -87,7 +87,7 @@ func (o *outbound) start() {
 
 	h.Go(func() {
 		select {
-		case <-h.life.Done():
+		case <-h.ctx.Done():
 		case <-time.After(reserveRetry): // an offline member is never asked, so do not wait for all answers
 			o.warned.Do(o.warn)
 		}
@@ -95,11 +95,11 @@ func (o *outbound) start() {
 }
 
 // keepReservation requests and renews a reservation with one member, whenever there is a direct connection to it.
-func (o *outbound) keepReservation(relay protocol.Party) {
+func (o *relayClient) keepReservation(relay protocol.Party) {
 	h, wait := o.hospital, time.Duration(0)
 	for {
 		select {
-		case <-h.life.Done():
+		case <-h.ctx.Done():
 			return
 		case <-o.reconnected[relay]:
 		case <-time.After(wait):
@@ -110,7 +110,7 @@ func (o *outbound) keepReservation(relay protocol.Party) {
 			continue
 		}
 
-		ctx := network.WithNoDial(h.life, "ask who is connected")
+		ctx := network.WithNoDial(h.ctx, "ask who is connected")
 		err := reserve(ctx, h.Host, h.members.ids[relay])
 		if err == nil {
 			wait = renewAfter
@@ -121,7 +121,7 @@ func (o *outbound) keepReservation(relay protocol.Party) {
 
 // recordRelay records whether a member has granted a reservation. Once all members with an address have been asked, it warns if too
 // few did.
-func (o *outbound) recordRelay(party protocol.Party, relays bool) {
+func (o *relayClient) recordRelay(party protocol.Party, relays bool) {
 	o.mu.Lock()
 	o.asked.Add(party)
 	o.relays = o.relays.Minus(protocol.NewSet(party))
@@ -145,7 +145,7 @@ func (o *outbound) recordRelay(party protocol.Party, relays bool) {
 }
 
 // warn logs a warning if too few hospitals relay.
-func (o *outbound) warn() {
+func (o *relayClient) warn() {
 	o.mu.Lock()
 	relays := o.relays.Parties()
 	o.mu.Unlock()
@@ -177,7 +177,7 @@ func (h *Hospital) relayWarning(relays []protocol.Party) string {
 
 // explainOutboundOnly explains why a member without an address is not connected. lost says that it was connected before.
 func (h *Hospital) explainOutboundOnly(lost bool) string {
-	if o := h.outbound; o != nil {
+	if o := h.relayClient; o != nil {
 		o.mu.Lock()
 		defer o.mu.Unlock()
 		if o.relays.Len() == 0 {
@@ -191,12 +191,12 @@ func (h *Hospital) explainOutboundOnly(lost bool) string {
 }
 
 // connect dials the missing circuits to another outbound-only hospital in parallel, and returns as soon as there is a connection.
-func (o *outbound) connect(ctx context.Context, p protocol.Party) error {
+func (o *relayClient) connect(ctx context.Context, p protocol.Party) error {
 	h, free := o.hospital, o.claimRelays(p)
 	results := make(chan error, len(free))
 	for _, relay := range free {
 		h.Go(func() {
-			err := o.circuits.dial(h.life, h.members.ids[relay], h.members.ids[p])
+			err := o.circuits.dial(h.ctx, h.members.ids[relay], h.members.ids[p])
 			o.mu.Lock()
 			delete(o.dialling, circuit{relay, p})
 			o.mu.Unlock()
@@ -228,7 +228,7 @@ func (o *outbound) connect(ctx context.Context, p protocol.Party) error {
 
 // claimRelays picks random unused relays to a hospital, up to maxCircuits with those in use, and marks them as being dialled. The
 // caller must dial them and clear the marks.
-func (o *outbound) claimRelays(to protocol.Party) []protocol.Party {
+func (o *relayClient) claimRelays(to protocol.Party) []protocol.Party {
 	h, used := o.hospital, map[peer.ID]bool{}
 	for _, c := range h.Host.Network().ConnsToPeer(h.members.ids[to]) {
 		relay := relayOf(c)
@@ -262,7 +262,7 @@ func (h *Hospital) isDirect(p protocol.Party) bool {
 
 // newStream opens a stream on a random circuit to a hospital. It moves on to the next circuit after circuitTimeout, and tries a
 // circuit that has failed last from then on. It returns nil and no error if the hospital is connected directly, or not at all.
-func (o *outbound) newStream(ctx context.Context, p protocol.Party, id libp2p.ID) (network.Stream, error) {
+func (o *relayClient) newStream(ctx context.Context, p protocol.Party, id libp2p.ID) (network.Stream, error) {
 	conns := o.hospital.Host.Network().ConnsToPeer(o.hospital.members.ids[p])
 	if len(conns) == 0 || o.hospital.isDirect(p) {
 		return nil, nil

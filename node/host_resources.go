@@ -20,29 +20,29 @@ const (
 	maxMemberAddresses = 8    // allow-listed addresses of one member, which could announce any number
 )
 
-// guard is the host's connection gater and resource manager, and keeps a flood of connections from locking members out. A caller's
-// identity is unknown until its handshake completes, so guard limits pending handshakes and keeps a separate pool for those from
+// resourceGuard is the host's connection gater and resource manager, and keeps a flood of connections from locking members out. A caller's
+// identity is unknown until its handshake completes, so the guard limits pending handshakes and keeps a separate pool for those from
 // members' addresses.
 //
 // A new TCP handshake is always accepted, and evicts an old one if its pool is full. A QUIC handshake cannot be evicted from here,
 // so libp2p refuses new ones above its limits. TCP and QUIC are accounted separately, so a flood of one leaves the other usable.
-type guard struct {
+type resourceGuard struct {
 	coreconnmgr.ConnectionGater // decides who may connect
 	network.ResourceManager     // limits QUIC connections and all streams
 	tcp                         network.ResourceManager
 
 	upgrader transport.Upgrader // for connections over TCP and through relays
 
-	members *handshakes // over TCP, from members' addresses
-	others  *handshakes
+	members *handshakePool // over TCP, from members' addresses
+	others  *handshakePool
 
 	allowlist *rcmgr.Allowlist // members' addresses, which have their own limits for QUIC
 	mu        sync.Mutex
 	listed    map[peer.ID][]multiaddr.Multiaddr
 }
 
-// newGuard wraps a gater. If relays is set, the limits have room for the circuits of other members.
-func newGuard(roster coreconnmgr.ConnectionGater, relays bool) (*guard, error) {
+// newResourceGuard wraps a gater. If relays is set, the limits have room for the circuits of other members.
+func newResourceGuard(roster coreconnmgr.ConnectionGater, relays bool) (*resourceGuard, error) {
 	scaling := rcmgr.DefaultLimits
 	allowCircuits(&scaling, relays)
 	scaling.SystemBaseLimit.FD = 32 // libp2p assumes 256, and scales to half of the available descriptors
@@ -65,12 +65,12 @@ func newGuard(roster coreconnmgr.ConnectionGater, relays bool) (*guard, error) {
 	}
 
 	limit := min(maxHandshakes, rcmgr.NewFixedLimiter(limits).GetSystemLimits().GetFDLimit()/2)
-	return &guard{
+	return &resourceGuard{
 		ConnectionGater: roster,
 		ResourceManager: quic,
 		tcp:             tcp,
-		members:         newHandshakes(limit),
-		others:          newHandshakes(limit),
+		members:         newHandshakePool(limit),
+		others:          newHandshakePool(limit),
 		allowlist:       rcmgr.GetAllowlist(quic),
 		listed:          map[peer.ID][]multiaddr.Multiaddr{},
 	}, nil
@@ -85,7 +85,7 @@ func newResources(limits rcmgr.ConcreteLimitConfig) (network.ResourceManager, er
 
 // OpenConnection charges QUIC connections to one resource manager, and TCP connections and circuits to the other. Only TCP
 // connections use a file descriptor.
-func (g *guard) OpenConnection(d network.Direction, descriptor bool, a multiaddr.Multiaddr) (network.ConnManagementScope, error) {
+func (g *resourceGuard) OpenConnection(d network.Direction, descriptor bool, a multiaddr.Multiaddr) (network.ConnManagementScope, error) {
 	if isCircuit(a) {
 		return g.tcp.OpenConnection(d, false, a)
 	}
@@ -97,13 +97,13 @@ func (g *guard) OpenConnection(d network.Direction, descriptor bool, a multiaddr
 
 // VerifySourceAddress demands address validation from every QUIC caller, so that nobody can spoof a member's address to fill its
 // pool.
-func (g *guard) VerifySourceAddress(net.Addr) bool { return true }
+func (g *resourceGuard) VerifySourceAddress(net.Addr) bool { return true }
 
 // Close closes both resource managers.
-func (g *guard) Close() error { return errors.Join(g.ResourceManager.Close(), g.tcp.Close()) }
+func (g *resourceGuard) Close() error { return errors.Join(g.ResourceManager.Close(), g.tcp.Close()) }
 
 // InterceptAddrDial learns the addresses of members. libp2p resolves names before each dial, and calls it with every result.
-func (g *guard) InterceptAddrDial(p peer.ID, a multiaddr.Multiaddr) bool {
+func (g *resourceGuard) InterceptAddrDial(p peer.ID, a multiaddr.Multiaddr) bool {
 	if !g.ConnectionGater.InterceptAddrDial(p, a) {
 		return false
 	}
@@ -112,7 +112,7 @@ func (g *guard) InterceptAddrDial(p peer.ID, a multiaddr.Multiaddr) bool {
 }
 
 // InterceptSecured learns the address from which a member has completed a handshake, which need not be in the roster.
-func (g *guard) InterceptSecured(d network.Direction, p peer.ID, c network.ConnMultiaddrs) bool {
+func (g *resourceGuard) InterceptSecured(d network.Direction, p peer.ID, c network.ConnMultiaddrs) bool {
 	if !g.ConnectionGater.InterceptSecured(d, p, c) {
 		return false
 	}
@@ -122,7 +122,7 @@ func (g *guard) InterceptSecured(d network.Direction, p peer.ID, c network.ConnM
 
 // allowAddress adds a member's address to the allow-list, and evicts that member's oldest one beyond maxMemberAddresses. It ignores
 // guests, and circuits, whose address is the relay's.
-func (g *guard) allowAddress(p peer.ID, a multiaddr.Multiaddr) {
+func (g *resourceGuard) allowAddress(p peer.ID, a multiaddr.Multiaddr) {
 	if isCircuit(a) || g.isGuest(p) {
 		return
 	}
@@ -147,7 +147,7 @@ func (g *guard) allowAddress(p peer.ID, a multiaddr.Multiaddr) {
 }
 
 // trackHandshake puts an inbound TCP connection into its pool, and returns a scope that removes it when the handshake ends.
-func (g *guard) trackHandshake(c manet.Conn, scope network.ConnManagementScope) network.ConnManagementScope {
+func (g *resourceGuard) trackHandshake(c manet.Conn, scope network.ConnManagementScope) network.ConnManagementScope {
 	if g.allowlist.Allowed(c.RemoteMultiaddr()) {
 		return g.members.add(c, scope)
 	}

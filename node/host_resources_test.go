@@ -19,13 +19,13 @@ import (
 )
 
 // guardOf returns a guard for a roster of one member.
-func guardOf(t *testing.T) (*guard, peer.ID) {
+func guardOf(t *testing.T) (*resourceGuard, peer.ID) {
 	t.Helper()
 	_, key, err := crypto.GenerateEd25519Key(rand.Reader)
 	require.NoError(t, err)
 	id, err := peer.IDFromPublicKey(key)
 	require.NoError(t, err)
-	g, err := newGuard(&gate{members: &members{parties: map[peer.ID]protocol.Party{id: 1}}}, false)
+	g, err := newResourceGuard(&rosterGater{members: &members{parties: map[peer.ID]protocol.Party{id: 1}}}, false)
 	require.NoError(t, err)
 	t.Cleanup(func() { g.Close() })
 	return g, id
@@ -42,9 +42,9 @@ func (n *names) ResolveDNSComponent(context.Context, multiaddr.Multiaddr, int) (
 	return []multiaddr.Multiaddr{multiaddr.StringCast(n.address)}, nil
 }
 
-// TestPlacesFollowAName: a hospital's name is looked up again at each dial. After a move its connections have their own places at
+// TestAllowListFollowsDNS: a hospital's name is looked up again at each dial. After a move its connections have their own places at
 // the new address.
-func TestPlacesFollowAName(t *testing.T) {
+func TestAllowListFollowsDNS(t *testing.T) {
 	g, member := guardOf(t)
 	dns := &names{}
 	h, err := libp2p.New(libp2p.NoListenAddrs, libp2p.DisableMetrics(),
@@ -63,8 +63,8 @@ func TestPlacesFollowAName(t *testing.T) {
 	}
 }
 
-// TestMembersHaveFewAddresses: a member may announce any number of addresses, and only the last ones count.
-func TestMembersHaveFewAddresses(t *testing.T) {
+// TestAllowListIsBoundedPerMember: a member may announce any number of addresses, and only the last ones count.
+func TestAllowListIsBoundedPerMember(t *testing.T) {
 	g, member := guardOf(t)
 	address := func(i int) multiaddr.Multiaddr { return multiaddr.StringCast(fmt.Sprintf("/ip4/10.0.0.%d/tcp/1", i)) }
 	for i := range 3 * maxMemberAddresses {
@@ -78,9 +78,9 @@ func TestMembersHaveFewAddresses(t *testing.T) {
 	}
 }
 
-// TestMembersAreKnownWhereTheyCallFrom: a member may call from an address that the roster does not have. The guard remembers that
+// TestAllowListLearnsSourceAddresses: a member may call from an address that the roster does not have. The guard remembers that
 // address, but not a stranger's.
-func TestMembersAreKnownWhereTheyCallFrom(t *testing.T) {
+func TestAllowListLearnsSourceAddresses(t *testing.T) {
 	g, member := guardOf(t)
 	for id, welcome := range map[peer.ID]bool{member: true, "a stranger": false} {
 		c := &caller{from: fmt.Sprintf("/ip4/10.0.0.%d/tcp/5000", len(id))}
@@ -100,7 +100,7 @@ type caller struct {
 func (c *caller) RemoteMultiaddr() multiaddr.Multiaddr { return multiaddr.StringCast(c.from) }
 func (c *caller) Close() error                         { c.closed = true; return nil }
 
-func TestAFloodCrowdsOutItself(t *testing.T) {
+func TestHandshakeFloodEvictsItself(t *testing.T) {
 	g, member := guardOf(t)
 	call := func(from string) (*caller, network.ConnManagementScope) {
 		c := &caller{from: from}
@@ -149,8 +149,8 @@ func TestAFloodCrowdsOutItself(t *testing.T) {
 	}
 }
 
-// TestFailedHandshakesLeaveNothing: a failed handshake returns its place.
-func TestFailedHandshakesLeaveNothing(t *testing.T) {
+// TestFailedHandshakesLeaveThePool: a failed handshake returns its place.
+func TestFailedHandshakesLeaveThePool(t *testing.T) {
 	g, _ := guardOf(t)
 	c := &caller{from: "/ip4/10.0.0.1/tcp/1"}
 	for range 2 * g.others.limit {

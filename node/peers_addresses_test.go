@@ -16,9 +16,9 @@ import (
 	"consilium/node/roster"
 )
 
-// TestAddressesArePassedOn: hospital 1 learns the address of each other hospital, and passes it on. The others can then connect
+// TestAddressAnnouncementsAreForwarded: hospital 1 learns the address of each other hospital, and passes it on. The others can then connect
 // without hospital 1, and still know the addresses after a restart.
-func TestAddressesArePassedOn(t *testing.T) {
+func TestAddressAnnouncementsAreForwarded(t *testing.T) {
 	long.SkipIfShort(t)
 
 	f := nodetest.Honest(t, 3)
@@ -51,9 +51,9 @@ func TestAddressesArePassedOn(t *testing.T) {
 	})
 }
 
-// TestAddressesBesideThatOfAFormerMember: while members change, a list may have the address of a hospital that one side has
+// TestAnnouncementOfFormerMemberIsSkipped: while members change, a list may have the address of a hospital that one side has
 // already removed. The other addresses in it count.
-func TestAddressesBesideThatOfAFormerMember(t *testing.T) {
+func TestAnnouncementOfFormerMemberIsSkipped(t *testing.T) {
 	f := nodetest.Honest(t, 3)
 	var running []*node.Hospital
 	for i := range 2 {

@@ -35,15 +35,15 @@ var relayResources = relay.Resources{
 }
 
 // newRelay starts a circuit relay v2 service that only members may use.
-func newRelay(h host.Host, members *gate) (*relay.Relay, error) {
+func newRelay(h host.Host, members *rosterGater) (*relay.Relay, error) {
 	return relay.New(h, relay.WithResources(relayResources), relay.WithACL(members))
 }
 
 // AllowReserve implements relay.ACLFilter: only members get a reservation.
-func (g *gate) AllowReserve(p peer.ID, _ multiaddr.Multiaddr) bool { return g.admitsMember(p) }
+func (g *rosterGater) AllowReserve(p peer.ID, _ multiaddr.Multiaddr) bool { return g.admitsMember(p) }
 
 // AllowConnect implements relay.ACLFilter: both ends of a circuit must be members.
-func (g *gate) AllowConnect(from peer.ID, _ multiaddr.Multiaddr, to peer.ID) bool {
+func (g *rosterGater) AllowConnect(from peer.ID, _ multiaddr.Multiaddr, to peer.ID) bool {
 	return g.admitsMember(from) && g.admitsMember(to)
 }
 

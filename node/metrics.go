@@ -243,7 +243,7 @@ func (h *Hospital) Monitor() http.Handler {
 				http.StatusServiceUnavailable)
 			return
 		}
-		if stuck := h.stuck(time.Now(), processorTime()); stuck != "" {
+		if stuck := h.stuckLoops(time.Now(), processorTime()); stuck != "" {
 			http.Error(w, "the node is stuck: "+stuck, http.StatusServiceUnavailable)
 			return
 		}
@@ -257,14 +257,14 @@ func (h *Hospital) Monitor() http.Handler {
 // and serveMonitor retries.
 func (h *Hospital) serveMonitor(address string) {
 	server := newMonitorServer(h.Monitor())
-	h.Go(func() { <-h.life.Done(); _ = server.Close() })
+	h.Go(func() { <-h.ctx.Done(); _ = server.Close() })
 
 	l, err := net.Listen("tcp", address)
 	h.warnings.setMetricsError(address, err)
 	h.Go(func() {
 		for err != nil {
 			select {
-			case <-h.life.Done():
+			case <-h.ctx.Done():
 				return
 			case <-time.After(metricsRetry):
 			}

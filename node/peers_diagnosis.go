@@ -62,13 +62,13 @@ func (h *Hospital) unreachable() map[string]string {
 
 // explain turns the error of a dial to a member into a diagnosis for the operator.
 func (h *Hospital) explain(p protocol.Party, err error) string {
-	return explain(h.addressesOf(p), err, h.whoAnswers)
+	return explain(h.addressesOf(p), err, h.describePeer)
 }
 
 // explain diagnoses a failed dial to any addresses. Of several failures it reports the most specific. who names an unexpected peer.
 func explain(addresses []multiaddr.Multiaddr, err error, who func(peer.ID) string) string {
 	if errors.Is(err, errRejected) {
-		return refusesUs
+		return rosterMismatch
 	}
 
 	best, text, proxied := -1, "", false
@@ -111,8 +111,8 @@ func explainDirect(addresses []multiaddr.Multiaddr, text string) string {
 	return "no answer at " + strings.Join(endpoints, ", ") + maybeFirewall
 }
 
-// lookUp resolves a host name. It is a variable so that tests can replace it.
-var lookUp = func(name string) error {
+// lookupHost resolves a host name. It is a variable so that tests can replace it.
+var lookupHost = func(name string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
 	defer cancel()
 	_, err := net.DefaultResolver.LookupHost(ctx, name)
@@ -122,7 +122,7 @@ var lookUp = func(name string) error {
 // explainName diagnoses a host name that does not resolve. It returns "" if the name resolves.
 func explainName(name string) string {
 	unknown := (*net.DNSError)(nil)
-	switch err := lookUp(name); {
+	switch err := lookupHost(name); {
 	case err == nil:
 		return ""
 	case errors.As(err, &unknown) && unknown.IsNotFound:
@@ -132,10 +132,10 @@ func explainName(name string) string {
 }
 
 const (
-	noAnswerYet   = "no answer yet"
-	maybeFirewall = "; a firewall, or the machine is off"
-	anotherNode   = "another hospital's node"
-	refusesUs     = "it answers, and refuses this hospital; its roster is another one"
+	noAnswerYet    = "no answer yet"
+	maybeFirewall  = "; a firewall, or the machine is off"
+	anotherNode    = "another hospital's node"
+	rosterMismatch = "it answers, and refuses this hospital; its roster is another one"
 )
 
 // explainAddress diagnoses the failure at one multiaddress. A higher rank means a more specific diagnosis.
@@ -158,7 +158,7 @@ func explainAt(where string, err error, who func(peer.ID) string) (rank int, why
 	case errors.Is(err, swarm.ErrDialToSelf):
 		return 6, "this hospital's own node answers at " + where + "; the address is wrong"
 	case strings.Contains(text, "negotiate stream multiplexer") && !timedOut:
-		return 5, refusesUs
+		return 5, rosterMismatch
 	case strings.Contains(text, "certificate has expired or is not yet valid"): // from a node without timeless certificates
 		return 4, "the clock there and this one differ by more than an hour, at " + where
 	case errors.Is(err, syscall.ECONNREFUSED):
@@ -175,8 +175,8 @@ func explainAt(where string, err error, who func(peer.ID) string) (rank int, why
 	return 0, "cannot be dialled at " + where + ": " + text
 }
 
-// whoAnswers describes the node that answers instead of the expected one.
-func (h *Hospital) whoAnswers(id peer.ID) string {
+// describePeer describes the node that answers instead of the expected one.
+func (h *Hospital) describePeer(id peer.ID) string {
 	if party := h.PartyOf(id); party != 0 {
 		return "the node of " + h.Name(party)
 	}

@@ -17,13 +17,13 @@ import (
 func Look(ctx context.Context, home string, o Options) (Status, error) {
 	h, err := Open(home, o)
 	if errors.Is(err, store.ErrInUse) {
-		return lookAtRunning(ctx, home)
+		return awaitRunningStatus(ctx, home)
 	}
 	if err != nil {
 		return Status{}, err
 	}
 
-	defer context.AfterFunc(ctx, h.stop)()
+	defer context.AfterFunc(ctx, h.cancel)()
 	var all sync.WaitGroup
 	for _, party := range h.Others() {
 		all.Go(func() { h.peers.dial(party) })
@@ -35,8 +35,8 @@ func Look(ctx context.Context, home string, o Options) (Status, error) {
 	return s, errors.Join(ctx.Err(), h.Close())
 }
 
-// lookAtRunning returns the status of a running node, after waiting for the first dials of one that has just started.
-func lookAtRunning(ctx context.Context, home string) (Status, error) {
+// awaitRunningStatus returns the status of a running node, after waiting for the first dials of one that has just started.
+func awaitRunningStatus(ctx context.Context, home string) (Status, error) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout+lookupTimeout)
 	defer cancel()
 	tick := time.NewTicker(statusInterval / 4)

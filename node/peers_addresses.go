@@ -159,7 +159,7 @@ func (h *Hospital) sendMoves(to protocol.Party) {
 		return
 	}
 
-	ctx, cancel := context.WithTimeout(h.life, moveTimeout)
+	ctx, cancel := context.WithTimeout(h.ctx, moveTimeout)
 	defer cancel()
 	s, err := h.NewStream(ctx, to, moveProtocol)
 	if err != nil { // an earlier version, or the connection has ended
@@ -244,9 +244,9 @@ func (h *Hospital) broadcastMoves(from protocol.Party) {
 	}
 }
 
-// followOwnMove picks up a move that `hospital-node address` has written while the node runs: it listens on the new addresses and
+// reloadOwnMove picks up a move that `hospital-node address` has written while the node runs: it listens on the new addresses and
 // announces them. Existing connections stay open.
-func (h *Hospital) followOwnMove() {
+func (h *Hospital) reloadOwnMove() {
 	info, err := os.Stat(moveFile(h.Home, h.Name(h.Self)))
 	if err != nil {
 		return

@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	maxGossip   = 256 << 10 // bytes of a pubsub message; a post has at most protocol.MaxMessage
-	gossipQueue = 1024
-	seenTTL     = time.Minute // long enough to drop the copies that several hospitals forward
+	maxPubSubMessage = 256 << 10 // bytes of a pubsub message; a post has at most protocol.MaxMessage
+	pubSubQueueSize  = 1024
+	seenTTL          = time.Minute // long enough to drop the copies that several hospitals forward
 )
 
 // messageID identifies a pubsub message by its topic and content. A post's own signature authenticates its author, and TLS its
@@ -61,14 +61,14 @@ func (h *Hospital) Greet(p protocol.Party) {
 	_ = emitter.Emit(event.EvtPeerProtocolsUpdated{Peer: h.PeerID(p), Added: []libp2p.ID{GossipProtocol}})
 }
 
-// newGossip creates the pubsub instance that all studies share, each with topics of its own.
+// newPubSub creates the pubsub instance that all studies share, each with topics of its own.
 //
 // pubsub.WithNoAuthor must stay out: it also rejects every message that names an author, as those of releases 0.1.0 and 0.2.0 do.
-func newGossip(h *Hospital) (*pubsub.PubSub, error) {
-	router, err := pubsub.NewPubSub(h.life, h.Host, &directRouter{self: h.Host.ID()}, pubsub.WithMaxMessageSize(maxGossip),
-		pubsub.WithPeerOutboundQueueSize(gossipQueue), pubsub.WithValidateQueueSize(gossipQueue),
+func newPubSub(h *Hospital) (*pubsub.PubSub, error) {
+	router, err := pubsub.NewPubSub(h.ctx, h.Host, &directRouter{self: h.Host.ID()}, pubsub.WithMaxMessageSize(maxPubSubMessage),
+		pubsub.WithPeerOutboundQueueSize(pubSubQueueSize), pubsub.WithValidateQueueSize(pubSubQueueSize),
 		pubsub.WithMessageSignaturePolicy(pubsub.StrictNoSign), pubsub.WithMessageIdFn(messageID), pubsub.WithSeenMessagesTTL(seenTTL),
-		pubsub.WithRawTracer(&tracer{&h.Traffic}),
+		pubsub.WithRawTracer(&pubsubTracer{&h.Traffic}),
 	)
 	if err != nil {
 		return nil, fmt.Errorf("start gossip: %w", err)

@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	probeInterval = time.Second
-	// busyShare is the share of one processor above which a silent node counts as computing rather than stuck.
-	busyShare = 0.05
+	watchdogInterval = time.Second
+	// minBusyCPUShare is the share of one processor above which a silent node counts as computing rather than stuck.
+	minBusyCPUShare = 0.05
 	// maxBusySilence is how long a busy node may stay silent before it counts as stuck.
 	maxBusySilence = 15 * time.Minute
 )
@@ -48,7 +48,7 @@ func (h *Hospital) Watch(ctx context.Context, what string, alive func(context.Co
 
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
-		defer context.AfterFunc(h.life, cancel)()
+		defer context.AfterFunc(h.ctx, cancel)()
 
 		for alive(ctx) == nil {
 			h.watchdogs.Lock()
@@ -57,21 +57,21 @@ func (h *Hospital) Watch(ctx context.Context, what string, alive func(context.Co
 			select {
 			case <-ctx.Done():
 				return
-			case <-time.After(probeInterval):
+			case <-time.After(watchdogInterval):
 			}
 		}
 	})
 }
 
-// stuck describes the loops that are stuck, or returns "".
-func (h *Hospital) stuck(now time.Time, cpuTime time.Duration) string {
+// stuckLoops describes the loops that are stuck, or returns "".
+func (h *Hospital) stuckLoops(now time.Time, cpuTime time.Duration) string {
 	h.watchdogs.Lock()
 	defer h.watchdogs.Unlock()
 
 	var all []string
 	for _, p := range h.watchdogs.all {
 		silent := now.Sub(p.answered)
-		busy := float64(cpuTime-p.cpuTime) >= busyShare*float64(silent) && silent < maxBusySilence
+		busy := float64(cpuTime-p.cpuTime) >= minBusyCPUShare*float64(silent) && silent < maxBusySilence
 		if silent >= stuckAfter && !busy {
 			all = append(all, fmt.Sprintf("%s: no step for %.0f s", p.what, silent.Seconds()))
 		}

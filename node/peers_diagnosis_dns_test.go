@@ -11,10 +11,10 @@ import (
 	"github.com/multiformats/go-multiaddr"
 )
 
-// TestWhyANameLeadsNowhere: a name without an address has three possible causes, and a different person can help with each.
-func TestWhyANameLeadsNowhere(t *testing.T) {
-	real := lookUp
-	defer func() { lookUp = real }()
+// TestDiagnosisOfDNSFailure: a name without an address has three possible causes, and a different person can help with each.
+func TestDiagnosisOfDNSFailure(t *testing.T) {
+	real := lookupHost
+	defer func() { lookupHost = real }()
 	address := []multiaddr.Multiaddr{multiaddr.StringCast("/dns4/node.bern.example/tcp/4001")}
 	for _, c := range []struct {
 		answer error
@@ -25,7 +25,7 @@ func TestWhyANameLeadsNowhere(t *testing.T) {
 		{&net.DNSError{Err: "server misbehaving", IsTemporary: true}, "this machine's name server does not answer"},
 		{nil, "no answer at node.bern.example:4001; a firewall"},
 	} {
-		lookUp = func(name string) error {
+		lookupHost = func(name string) error {
 			if name != "node.bern.example" {
 				t.Errorf("it looks up %q", name)
 			}
@@ -37,9 +37,9 @@ func TestWhyANameLeadsNowhere(t *testing.T) {
 	}
 }
 
-// TestWhereANameLeads: some name servers answer for every name, or differently inside a network. So people read which name has
+// TestDiagnosisNamesResolvedAddress: some name servers answer for every name, or differently inside a network. So people read which name has
 // the address.
-func TestWhereANameLeads(t *testing.T) {
+func TestDiagnosisNamesResolvedAddress(t *testing.T) {
 	failed := swarm.TransportError{Address: multiaddr.StringCast("/ip4/127.9.9.9/tcp/4001"), Cause: syscall.ECONNREFUSED}
 	address := []multiaddr.Multiaddr{multiaddr.StringCast("/dns4/node.bern.example/tcp/4001")}
 	got := explain(address, &swarm.DialError{DialErrors: []swarm.TransportError{failed}}, nil)

@@ -12,9 +12,9 @@ import (
 	manet "github.com/multiformats/go-multiaddr/net"
 )
 
-// handshakes is a bounded pool of inbound TCP connections that are not authenticated yet. When it overflows, the source with the
+// handshakePool is a bounded pool of inbound TCP connections that are not authenticated yet. When it overflows, the source with the
 // most pending handshakes loses its oldest. A flood thus evicts itself, while a member's brief handshake gets through.
-type handshakes struct {
+type handshakePool struct {
 	limit int
 
 	mu    sync.Mutex
@@ -22,8 +22,8 @@ type handshakes struct {
 	from  map[netip.Prefix][]*handshake // oldest first
 }
 
-func newHandshakes(limit int) *handshakes {
-	return &handshakes{limit: limit, from: map[netip.Prefix][]*handshake{}}
+func newHandshakePool(limit int) *handshakePool {
+	return &handshakePool{limit: limit, from: map[netip.Prefix][]*handshake{}}
 }
 
 // handshake wraps the resource scope of a connection, through which libp2p reports the end of the handshake.
@@ -31,10 +31,10 @@ type handshake struct {
 	network.ConnManagementScope
 	conn manet.Conn
 	from netip.Prefix
-	all  *handshakes
+	pool *handshakePool
 }
 
-func (h *handshakes) add(c manet.Conn, scope network.ConnManagementScope) *handshake {
+func (h *handshakePool) add(c manet.Conn, scope network.ConnManagementScope) *handshake {
 	n := &handshake{scope, c, sourcePrefix(c.RemoteMultiaddr()), h}
 
 	h.mu.Lock()
@@ -56,7 +56,7 @@ func (h *handshakes) add(c manet.Conn, scope network.ConnManagementScope) *hands
 }
 
 // remove takes a handshake out of the pool, if it is still there. The caller holds h.mu.
-func (h *handshakes) remove(n *handshake) {
+func (h *handshakePool) remove(n *handshake) {
 	list := h.from[n.from]
 	i := slices.Index(list, n)
 	if i < 0 {
@@ -72,9 +72,9 @@ func (h *handshakes) remove(n *handshake) {
 }
 
 func (n *handshake) finish() {
-	n.all.mu.Lock()
-	defer n.all.mu.Unlock()
-	n.all.remove(n)
+	n.pool.mu.Lock()
+	defer n.pool.mu.Unlock()
+	n.pool.remove(n)
 }
 
 // SetPeer is called when the handshake has authenticated the caller.
@@ -101,7 +101,7 @@ func sourcePrefix(a multiaddr.Multiaddr) netip.Prefix {
 // guardedUpgrader passes each incoming TCP connection to a guard before its handshake.
 type guardedUpgrader struct {
 	transport.Upgrader
-	guard *guard
+	guard *resourceGuard
 }
 
 func (u guardedUpgrader) UpgradeGatedMaListener(t transport.Transport, l transport.GatedMaListener) transport.Listener {
@@ -110,7 +110,7 @@ func (u guardedUpgrader) UpgradeGatedMaListener(t transport.Transport, l transpo
 
 type guardedListener struct {
 	transport.GatedMaListener
-	guard *guard
+	guard *resourceGuard
 }
 
 func (l guardedListener) Accept() (manet.Conn, network.ConnManagementScope, error) {

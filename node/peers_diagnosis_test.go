@@ -87,8 +87,8 @@ func rosterOf(t *testing.T, ids []*identity.Identity) *roster.Roster {
 	return r
 }
 
-// TestWhoHasAnotherRosterRefuses: a hospital with another roster refuses this one, which pauses before it dials again.
-func TestWhoHasAnotherRosterRefuses(t *testing.T) {
+// TestDiagnosisOfRosterMismatch: a hospital with another roster refuses this one, which pauses before it dials again.
+func TestDiagnosisOfRosterMismatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := nodetest.Honest(t, 4)
 		defer f.Simulate().Close()
@@ -110,9 +110,9 @@ func TestWhoHasAnotherRosterRefuses(t *testing.T) {
 	})
 }
 
-// TestWhoLooksInIsNotOffline: a person's `doctor` that connects briefly does not count as a node that failed. The others still
+// TestDoctorVisitIsNoDropout: a person's `doctor` that connects briefly does not count as a node that failed. The others still
 // wait for the node.
-func TestWhoLooksInIsNotOffline(t *testing.T) {
+func TestDoctorVisitIsNoDropout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := nodetest.Honest(t, 3)
 		defer f.Simulate().Close()

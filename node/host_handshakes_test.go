@@ -25,7 +25,7 @@ func TestEarlyClosesLeakNoSlot(t *testing.T) {
 	member := func() (transport.Transport, peer.ID) {
 		key, _, err := crypto.GenerateEd25519Key(rand.Reader)
 		require.NoError(t, err)
-		h, err := newHost(key, &gate{members: roster}, false, metrics.NewBandwidthCounter())
+		h, err := newHost(key, &rosterGater{members: roster}, false, metrics.NewBandwidthCounter())
 		require.NoError(t, err)
 		t.Cleanup(func() { h.Close() })
 

@@ -20,11 +20,11 @@ import (
 // TestClocksDoNotMatterForAHandshake: two hospitals whose clocks are decades apart can connect. The clock of a synctest bubble
 // shows the year 2000, when a certificate made now is not valid yet.
 func TestClocksDoNotMatterForAHandshake(t *testing.T) {
-	var ends []*security
+	var ends []*tlsTransport
 	for range 2 {
 		key, _, err := crypto.GenerateEd25519Key(rand.Reader)
 		require.NoError(t, err)
-		end, err := newSecurity("/tls/1.0.0", key)
+		end, err := newTLSTransport("/tls/1.0.0", key)
 		require.NoError(t, err)
 		ends = append(ends, end)
 	}

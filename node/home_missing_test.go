@@ -11,9 +11,9 @@ import (
 	"consilium/node/nodetest"
 )
 
-// TestAHomeIsTakenAway: a disk is removed from a running node, or its folder is emptied. The node notices. It writes nothing into
+// TestNodeStopsWhenHomeDisappears: a disk is removed from a running node, or its folder is emptied. The node notices. It writes nothing into
 // the mount point, which people would take for a damaged home.
-func TestAHomeIsTakenAway(t *testing.T) {
+func TestNodeStopsWhenHomeDisappears(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 

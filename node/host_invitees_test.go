@@ -31,8 +31,8 @@ func guest(t *testing.T, key ed25519.PrivateKey) host.Host {
 	return h
 }
 
-// TestAGuestSpeaksOneProtocol: a hospital with an invitation can join, and can use no other protocol.
-func TestAGuestSpeaksOneProtocol(t *testing.T) {
+// TestGuestIsLimitedToJoinProtocol: a hospital with an invitation can join, and can use no other protocol.
+func TestGuestIsLimitedToJoinProtocol(t *testing.T) {
 	h := open(t, nodetest.Honest(t, 3))
 	for _, id := range []string{"/test/echo", string(node.JoinProtocol)} {
 		h.Host.SetStreamHandler(protocol.ID(id), func(s network.Stream) { _, _ = io.Copy(s, s); s.Close() })
@@ -82,8 +82,8 @@ func TestAGuestSpeaksOneProtocol(t *testing.T) {
 	}
 }
 
-// TestALobbyIsForTheInvited: the founder's port refuses strangers also while there is no roster.
-func TestALobbyIsForTheInvited(t *testing.T) {
+// TestLobbyAdmitsOnlyInvitees: the founder's port refuses strangers also while there is no roster.
+func TestLobbyAdmitsOnlyInvitees(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 

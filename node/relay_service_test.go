@@ -16,9 +16,9 @@ import (
 	"consilium/protocol"
 )
 
-// TestCircuitsTakeNoPlaceOnTheAllowList: the address in a circuit is the relay's. It must not replace one of the member's own
+// TestCircuitsAreNotAllowListed: the address in a circuit is the relay's. It must not replace one of the member's own
 // addresses.
-func TestCircuitsTakeNoPlaceOnTheAllowList(t *testing.T) {
+func TestCircuitsAreNotAllowListed(t *testing.T) {
 	g, member := guardOf(t)
 	circuit := multiaddr.StringCast("/ip4/10.0.0.9/tcp/1/p2p/" + member.String() + "/p2p-circuit")
 	g.InterceptAddrDial(member, circuit)
@@ -31,7 +31,7 @@ func TestCircuitsTakeNoPlaceOnTheAllowList(t *testing.T) {
 // TestARelayKnowsTheRoster: the relay decides by the roster, and not only by who is connected.
 func TestARelayKnowsTheRoster(t *testing.T) {
 	known := &members{parties: map[peer.ID]protocol.Party{"a": 1, "b": 2}}
-	g := &gate{members: known}
+	g := &rosterGater{members: known}
 	if !g.AllowReserve("a", nil) || !g.AllowConnect("a", nil, "b") {
 		t.Error("members are refused")
 	}
@@ -43,7 +43,7 @@ func TestARelayKnowsTheRoster(t *testing.T) {
 // TestARelayHasRoomForHundredHospitals: one relay carries all circuits of 100 hospitals that accept no connections.
 func TestARelayHasRoomForHundredHospitals(t *testing.T) {
 	const hospitals = 100
-	g, err := newGuard(&gate{members: &members{}}, true)
+	g, err := newResourceGuard(&rosterGater{members: &members{}}, true)
 	require.NoError(t, err)
 	defer g.Close()
 	ids := make([]peer.ID, hospitals)

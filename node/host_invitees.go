@@ -27,13 +27,13 @@ var ErrNotInvited = errors.New("it answers, and does not know this invitation; i
 var errGuest = errors.New("a guest speaks " + string(JoinProtocol) + " alone")
 
 // Admit replaces the set of guests by the holders of these keys, and disconnects former guests. Guests may use only JoinProtocol.
-func (h *Hospital) Admit(guests []ed25519.PublicKey) error { return h.gate.setGuests(h.Host, guests) }
+func (h *Hospital) Admit(guests []ed25519.PublicKey) error { return h.gater.setGuests(h.Host, guests) }
 
 // Lobby is the libp2p host of a home that has no roster yet, to which every peer is a guest.
 type Lobby struct {
-	Host host.Host
-	gate *gate
-	sent sentBytes
+	Host  host.Host
+	gater *rosterGater
+	sent  sentBytes
 }
 
 // NewLobby returns a lobby whose identity is key. It does not listen yet.
@@ -46,19 +46,19 @@ func (s Settings) NewLobby(key ed25519.PrivateKey) (*Lobby, error) {
 		return nil, err
 	}
 
-	l := &Lobby{gate: &gate{members: &members{}, proxy: proxy}}
+	l := &Lobby{gater: &rosterGater{members: &members{}, proxy: proxy}}
 	private, err := crypto.UnmarshalEd25519PrivateKey(key)
 	if err != nil {
 		return nil, err
 	}
-	if l.Host, err = newHost(private, l.gate, false, &l.sent); err != nil {
+	if l.Host, err = newHost(private, l.gater, false, &l.sent); err != nil {
 		return nil, fmt.Errorf("make a libp2p host: %w", err)
 	}
 	return l, nil
 }
 
 // Admit is like Hospital.Admit. The lobby can dial only peers that it has admitted.
-func (l *Lobby) Admit(guests []ed25519.PublicKey) error { return l.gate.setGuests(l.Host, guests) }
+func (l *Lobby) Admit(guests []ed25519.PublicKey) error { return l.gater.setGuests(l.Host, guests) }
 
 // Listen listens on multiaddresses. Failure to bind one is a *ListenError.
 func (l *Lobby) Listen(addresses []string) error { return listen(l.Host, addresses) }
@@ -96,19 +96,19 @@ func (l *Lobby) Call(ctx context.Context, key ed25519.PublicKey, address string)
 	}
 
 	why := explain(at.Addrs, err, func(peer.ID) string { return anotherNode })
-	if why == refusesUs {
+	if why == rosterMismatch {
 		return nil, ErrNotInvited
 	}
 	return nil, errors.New(why)
 }
 
-func (g *gate) isGuest(p peer.ID) bool {
+func (g *rosterGater) isGuest(p peer.ID) bool {
 	guests := g.guests.Load()
 	return guests != nil && (*guests)[p] && g.members.parties[p] == 0
 }
 
-// setGuests replaces the guests, and closes the connections that the gate no longer admits.
-func (g *gate) setGuests(h host.Host, keys []ed25519.PublicKey) error {
+// setGuests replaces the guests, and closes the connections that the gater no longer admits.
+func (g *rosterGater) setGuests(h host.Host, keys []ed25519.PublicKey) error {
 	guests := map[peer.ID]bool{}
 	for _, key := range keys {
 		id, err := peerID(key)
@@ -128,7 +128,7 @@ func (g *gate) setGuests(h host.Host, keys []ed25519.PublicKey) error {
 }
 
 // OpenStream restricts the streams of guests, in both directions, by wrapping their scope.
-func (g *guard) OpenStream(p peer.ID, d network.Direction) (network.StreamManagementScope, error) {
+func (g *resourceGuard) OpenStream(p peer.ID, d network.Direction) (network.StreamManagementScope, error) {
 	scope, err := g.ResourceManager.OpenStream(p, d)
 	if err == nil && g.isGuest(p) {
 		scope = guestStream{scope}
@@ -137,8 +137,8 @@ func (g *guard) OpenStream(p peer.ID, d network.Direction) (network.StreamManage
 }
 
 // isGuest reports whether a caller is admitted only for JoinProtocol.
-func (g *guard) isGuest(p peer.ID) bool {
-	gate, ok := g.ConnectionGater.(*gate)
+func (g *resourceGuard) isGuest(p peer.ID) bool {
+	gate, ok := g.ConnectionGater.(*rosterGater)
 	return ok && gate.isGuest(p)
 }
 

@@ -30,39 +30,39 @@ func timelessCertificate() libp2ptls.IdentityOption {
 	})
 }
 
-// security is libp2p's TLS 1.3 security transport for TCP with timelessCertificate, an option that libp2ptls.New does not accept.
+// tlsTransport is libp2p's TLS 1.3 security transport for TCP with timelessCertificate, an option that libp2ptls.New does not accept.
 // The stream multiplexer is negotiated after the handshake.
-type security struct {
+type tlsTransport struct {
 	id       libp2p.ID
 	self     peer.ID
 	identity *libp2ptls.Identity
 }
 
-var _ sec.SecureTransport = (*security)(nil)
+var _ sec.SecureTransport = (*tlsTransport)(nil)
 
-func newSecurity(id libp2p.ID, key crypto.PrivKey) (*security, error) {
+func newTLSTransport(id libp2p.ID, key crypto.PrivKey) (*tlsTransport, error) {
 	self, err := peer.IDFromPrivateKey(key)
 	if err != nil {
 		return nil, err
 	}
 	identity, err := libp2ptls.NewIdentity(key, timelessCertificate())
-	return &security{id, self, identity}, err
+	return &tlsTransport{id, self, identity}, err
 }
 
 // ID returns the name of the protocol.
-func (s *security) ID() libp2p.ID { return s.id }
+func (s *tlsTransport) ID() libp2p.ID { return s.id }
 
 // SecureInbound runs the server side of the handshake. It accepts any peer if p is empty.
-func (s *security) SecureInbound(ctx context.Context, c net.Conn, p peer.ID) (sec.SecureConn, error) {
+func (s *tlsTransport) SecureInbound(ctx context.Context, c net.Conn, p peer.ID) (sec.SecureConn, error) {
 	return s.handshake(ctx, c, p, tls.Server)
 }
 
 // SecureOutbound runs the client side of the handshake, and verifies that the server is p.
-func (s *security) SecureOutbound(ctx context.Context, c net.Conn, p peer.ID) (sec.SecureConn, error) {
+func (s *tlsTransport) SecureOutbound(ctx context.Context, c net.Conn, p peer.ID) (sec.SecureConn, error) {
 	return s.handshake(ctx, c, p, tls.Client)
 }
 
-func (s *security) handshake(ctx context.Context, c net.Conn, p peer.ID, side func(net.Conn, *tls.Config) *tls.Conn) (sec.SecureConn,
+func (s *tlsTransport) handshake(ctx context.Context, c net.Conn, p peer.ID, side func(net.Conn, *tls.Config) *tls.Conn) (sec.SecureConn,
 	error) {
 	config, verified := s.identity.ConfigForPeer(p)
 	secured := side(c, config)

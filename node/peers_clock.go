@@ -31,7 +31,7 @@ func serveClock(s network.Stream) {
 
 // measureClockOffset estimates how far a connected hospital's clock is ahead of this one, assuming a symmetric delay.
 func (h *Hospital) measureClockOffset(p protocol.Party) (time.Duration, error) {
-	ctx, cancel := context.WithTimeout(h.life, clockTimeout)
+	ctx, cancel := context.WithTimeout(h.ctx, clockTimeout)
 	defer cancel()
 	s, err := h.NewStream(ctx, p, clockProtocol)
 	if err != nil {

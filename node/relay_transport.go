@@ -13,23 +13,23 @@ import (
 	"github.com/multiformats/go-multiaddr"
 )
 
-// circuits is a circuit relay v2 transport that can hold several connections to one hospital, each through a different relay.
-// libp2p never dials a peer that is already connected, so circuits dials by itself and hands the connection to libp2p's listener as
+// circuitTransport is a circuit relay v2 transport that can hold several connections to one hospital, each through a different relay.
+// libp2p never dials a peer that is already connected, so the transport dials by itself and hands the connection to libp2p's listener as
 // if it had been accepted.
-type circuits struct {
+type circuitTransport struct {
 	*client.Client
 	host     host.Host
 	upgrader transport.Upgrader
 	ready    chan transport.CapableConn
 }
 
-// newCircuits registers the transport with a host and starts to accept circuits.
-func newCircuits(h host.Host, u transport.Upgrader) (*circuits, error) {
+// newCircuitTransport registers the transport with a host and starts to accept circuits.
+func newCircuitTransport(h host.Host, u transport.Upgrader) (*circuitTransport, error) {
 	c, err := client.New(h, u)
 	if err != nil {
 		return nil, err
 	}
-	t := &circuits{c, h, u, make(chan transport.CapableConn)}
+	t := &circuitTransport{c, h, u, make(chan transport.CapableConn)}
 
 	n, ok := h.Network().(transport.TransportNetwork)
 	if !ok {
@@ -47,7 +47,7 @@ func newCircuits(h host.Host, u transport.Upgrader) (*circuits, error) {
 }
 
 // dial connects to a hospital through a connected relay with which that hospital has a reservation.
-func (t *circuits) dial(ctx context.Context, relay, to peer.ID) error {
+func (t *circuitTransport) dial(ctx context.Context, relay, to peer.ID) error {
 	// A relay client dials a peer through one relay at a time, so a silent relay would block the others. Each dial therefore has a
 	// client of its own.
 	dialer, err := client.New(t.host, t.upgrader)
@@ -74,7 +74,7 @@ func (t *circuits) dial(ctx context.Context, relay, to peer.ID) error {
 }
 
 // Listen implements transport.Transport. Its listener also yields the connections that dial has made.
-func (t *circuits) Listen(a multiaddr.Multiaddr) (transport.Listener, error) {
+func (t *circuitTransport) Listen(a multiaddr.Multiaddr) (transport.Listener, error) {
 	l, err := t.Client.Listen(a)
 	if err != nil {
 		return nil, err
