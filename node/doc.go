@@ -26,6 +26,29 @@
 // home on a local disk and never run a copy of it: its logs are what stops a restarted node from signing two different messages.
 // Close the Hospital when its studies have returned.
 //
+// # The path of a connection
+//
+//  1. [Open] verifies the roster and creates the libp2p host (hospital.go, host.go). [Hospital.Listen] starts one dialling loop
+//     for each member (keepDialling, peers.go).
+//  2. The loop dials the member's latest signed address (peers_addresses.go), through a web proxy if there is one (proxy*.go). Two
+//     members without an address meet in a circuit through a third (relay_client.go).
+//  3. The other end bounds pending handshakes (host_handshakes.go). TLS authenticates both keys, and rosterGater (host.go) closes
+//     the connection unless the roster has them.
+//  4. Pubsub (pubsub.go) and the streams of [Hospital.NewStream] share the connection, and [Hospital.Status] lists it
+//     (status_links.go). If a dial fails, the status has a diagnosis instead (peers_diagnosis.go).
+//
+// # Files
+//
+//   - hospital*: the Hospital, its goroutines, and the error of an aborted study.
+//   - home*, settings*: checks of the home directory, and config.toml.
+//   - host*: the libp2p host: transports, TLS, the connection gater, resource limits, and the peers that hold an invitation.
+//   - peers*: dialling and redialling the members, their addresses, clocks and absences, and why one is unreachable.
+//   - relay*: circuit relay v2, as a service and as a client.
+//   - proxy*: dialling through an HTTP proxy.
+//   - pubsub*: the flooding router that all studies share.
+//   - status*, version.go: what `status` and `doctor` report.
+//   - metrics*: Prometheus metrics, /healthz and /readyz.
+//
 // # Packages below node
 //
 // Federations: who the members are.
