@@ -62,8 +62,8 @@ func until(t *testing.T, what string, holds func() bool) {
 	}
 }
 
-// circuitTransport returns the relays through which one hospital is connected with another.
-func circuitTransport(h *node.Hospital, to protocol.Party) map[string]bool {
+// circuitsTo returns the relays through which one hospital is connected with another.
+func circuitsTo(h *node.Hospital, to protocol.Party) map[string]bool {
 	relays := map[string]bool{}
 	for _, c := range h.Host.Network().ConnsToPeer(h.PeerID(to)) {
 		if id, err := c.RemoteMultiaddr().ValueForProtocol(multiaddr.P_P2P); err == nil && !c.Stat().Limited {
@@ -89,20 +89,20 @@ func TestOutboundOnlyMembersConnectThroughRelays(t *testing.T) {
 	})
 	third, fourth := all[2], all[3]
 	fourth.Host.SetStreamHandler("/test/echo", func(s network.Stream) { _, _ = io.Copy(s, s); s.Close() })
-	until(t, "circuits through both relays", func() bool { return len(circuitTransport(third, 4)) == 2 && len(circuitTransport(fourth, 3)) == 2 })
+	until(t, "circuits through both relays", func() bool { return len(circuitsTo(third, 4)) == 2 && len(circuitsTo(fourth, 3)) == 2 })
 	if len(third.Addresses()) > 0 {
 		t.Errorf("it listens on %v", third.Addresses())
 	}
 	for _, relay := range all[:2] {
-		if len(circuitTransport(third, relay.Self)) > 0 {
+		if len(circuitsTo(third, relay.Self)) > 0 {
 			t.Errorf("a circuit leads to %s, which has an address", relay.Name(relay.Self))
 		}
 	}
 	all[0].Isolate(true)
-	until(t, "the circuit is cut", func() bool { return len(circuitTransport(third, 4)) == 1 })
+	until(t, "the circuit is cut", func() bool { return len(circuitsTo(third, 4)) == 1 })
 	echo(t, third, 4)
 	all[0].Isolate(false)
-	until(t, "the relay is used again", func() bool { return len(circuitTransport(third, 4)) == 2 })
+	until(t, "the relay is used again", func() bool { return len(circuitsTo(third, 4)) == 2 })
 	mu.Lock()
 	defer mu.Unlock()
 	if lost {
@@ -122,7 +122,7 @@ func TestSilentRelayIsBypassed(t *testing.T) {
 	defer nodetest.Relay(t, all[0].Host, silent)()
 	third, fourth := all[2], all[3]
 	fourth.Host.SetStreamHandler("/test/echo", func(s network.Stream) { _, _ = io.Copy(s, s); s.Close() })
-	until(t, "circuits through both relays", func() bool { return len(circuitTransport(third, 4)) == 2 })
+	until(t, "circuits through both relays", func() bool { return len(circuitsTo(third, 4)) == 2 })
 	for _, c := range third.Host.Network().ConnsToPeer(fourth.Host.ID()) {
 		for range 10 { // libp2p prefers the connection with the most streams
 			if strings.Contains(c.RemoteMultiaddr().String(), all[0].Host.ID().String()) {
@@ -157,7 +157,7 @@ func echo(t *testing.T, from *node.Hospital, to protocol.Party) {
 // TestARelayIsForMembersOnly: a stranger gets no reservation with a relay, and no circuit to a member.
 func TestARelayIsForMembersOnly(t *testing.T) {
 	all := behindFirewalls(t, nodetest.Honest(t, 3), 1, nil)
-	until(t, "the members are connected", func() bool { return len(circuitTransport(all[1], 3)) == 1 })
+	until(t, "the members are connected", func() bool { return len(circuitsTo(all[1], 3)) == 1 })
 	stranger, err := libp2p.New(libp2p.NoListenAddrs, libp2p.DisableMetrics(), libp2p.EnableRelay())
 	require.NoError(t, err)
 	defer stranger.Close()

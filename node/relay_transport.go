@@ -13,9 +13,9 @@ import (
 	"github.com/multiformats/go-multiaddr"
 )
 
-// circuitTransport is a circuit relay v2 transport that can hold several connections to one hospital, each through a different relay.
-// libp2p never dials a peer that is already connected, so the transport dials by itself and hands the connection to libp2p's listener as
-// if it had been accepted.
+// circuitTransport is a circuit relay v2 transport that can hold several connections to one hospital, each through a different
+// relay. libp2p never dials a peer that is already connected, so the transport dials by itself and hands the connection to libp2p's
+// listener as if it had been accepted.
 type circuitTransport struct {
 	*client.Client
 	host     host.Host
