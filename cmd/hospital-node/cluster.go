@@ -110,7 +110,7 @@ func makeRoster(a *app, f *clusterNewFlags) (*clusterReport, error) {
 	a.printf("%s: federation %s of %d hospitals\n", f.out, r.Federation, len(r.Members))
 	printTolerance(a, r)
 	a.printf("Every member signs it now: hospital-node cluster sign --home DIR %s\n", words.Shell(f.out))
-	return reportOf(r, f.out), nil
+	return newClusterReport(r, f.out), nil
 }
 
 func newRoster(f *clusterNewFlags, cards []roster.Card) (*roster.Roster, error) {
@@ -141,9 +141,9 @@ func signers(r *roster.Roster) string {
 		len(r.Before.Members), r.Before.Epoch)
 }
 
-// openers returns how many hospitals open a sum, with the roster's key or without it. curious is how many may collude before the
+// openingThreshold returns how many hospitals open a sum, with the roster's key or without it. curious is how many may collude before the
 // key is known to them.
-func openers(r *roster.Roster, withKey bool) (k, curious int) {
+func openingThreshold(r *roster.Roster, withKey bool) (k, curious int) {
 	k = r.Thresholds().Openings()
 	key, err := r.PaillierKey()
 	if err != nil || key == nil || !withKey {
@@ -156,9 +156,9 @@ func openers(r *roster.Roster, withKey bool) (k, curious int) {
 	return k, k - 1
 }
 
-// colluders returns how many hospitals may collude, whatever the scheme.
-func colluders(r *roster.Roster) int {
-	k, curious := openers(r, true)
+// maxColluders returns how many hospitals may collude, whatever the scheme.
+func maxColluders(r *roster.Roster) int {
+	k, curious := openingThreshold(r, true)
 	return min(curious, scheme.Colluders(k, 1, r.Thresholds().SmallestSet()))
 }
 
@@ -184,10 +184,10 @@ func printTolerance(a *app, r *roster.Roster) {
 	t := r.Thresholds()
 	if t.Parties == 2 {
 		a.printf("%s", study.BetweenTwo)
-		outbound(a, r)
+		printOutboundOnly(a, r)
 		return
 	}
-	a.printf("%s\n%s", study.Readers(t.SmallestSet(), colluders(r)), study.Dropouts(t))
+	a.printf("%s\n%s", study.Readers(t.SmallestSet(), maxColluders(r)), study.Dropouts(t))
 	if t.Liars == 0 {
 		a.printf(" This federation tolerates crashes and lost connections, but no dishonest hospital.\n")
 	} else {
@@ -205,8 +205,8 @@ func printTolerance(a *app, r *roster.Roster) {
 			a.printf("A program pays that only in a round in which a hospital drops out.\n")
 		}
 	}
-	keyOrigin(a, r)
-	outbound(a, r)
+	printKeyOrigin(a, r)
+	printOutboundOnly(a, r)
 	if t.Liars > 0 {
 		printByzantineTolerance(a, t)
 	}
@@ -215,8 +215,8 @@ func printTolerance(a *app, r *roster.Roster) {
 	}
 }
 
-// outbound prints what members need whom no other hospital can dial.
-func outbound(a *app, r *roster.Roster) {
+// printOutboundOnly prints what members need whom no other hospital can dial.
+func printOutboundOnly(a *app, r *roster.Roster) {
 	var names []string
 	for _, m := range r.Members {
 		if len(m.Addresses) == 0 {
@@ -229,8 +229,8 @@ func outbound(a *app, r *roster.Roster) {
 	}
 }
 
-// keyOrigin prints where a roster's Paillier key comes from, and so who knows it.
-func keyOrigin(a *app, r *roster.Roster) {
+// printKeyOrigin prints where a roster's Paillier key comes from, and so who knows it.
+func printKeyOrigin(a *app, r *roster.Roster) {
 	if key, err := r.PaillierKey(); err == nil && key != nil {
 		origin := "whoever dealt it could decrypt alone"
 		if r.JointKey {
@@ -258,11 +258,11 @@ func printByzantineTolerance(a *app, t protocol.Thresholds) {
 		"still contribute a false update. Where that shows, the study ends, and says whose updates were in the sum.\n")
 }
 
-func reportOf(r *roster.Roster, file string) *clusterReport {
+func newClusterReport(r *roster.Roster, file string) *clusterReport {
 	unsigned, _ := r.Unsigned()
 	report := &clusterReport{
 		Smallest:   r.Thresholds().SmallestSet(),
-		Learn:      colluders(r),
+		Learn:      maxColluders(r),
 		Schemes:    schemesOf(r.Thresholds()),
 		Federation: r.Federation,
 		Epoch:      r.Epoch,
@@ -303,7 +303,7 @@ func verifyRoster(a *app, file string) (*clusterReport, error) {
 	if err != nil {
 		return nil, &usageError{err}
 	}
-	report := reportOf(r, file)
+	report := newClusterReport(r, file)
 	missing, err := r.Unsigned()
 	switch {
 	case err != nil:
@@ -312,7 +312,7 @@ func verifyRoster(a *app, file string) (*clusterReport, error) {
 		err = &node.NotAdmittedError{Why: fmt.Sprintf("%s is not signed by %s", file, strings.Join(missing, ", "))}
 	default:
 		a.printf("%s: signed by %s, hash %s\n", file, signers(r), r.Hash())
-		keyOrigin(a, r)
+		printKeyOrigin(a, r)
 	}
 	return report, err
 }
@@ -331,7 +331,7 @@ func showRoster(a *app, file string) (*clusterReport, error) {
 	if err != nil {
 		return nil, &usageError{err}
 	}
-	report := reportOf(r, file)
+	report := newClusterReport(r, file)
 	a.printf("federation %s, epoch %d, hash %s\n", r.Federation, r.Epoch, r.Hash())
 	for _, m := range report.Members {
 		a.printf("%3d  %-16s %s  %s\n", m.Number, m.Name, m.Fingerprint, strings.Join(m.Addresses, " "))

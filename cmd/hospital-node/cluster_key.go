@@ -23,9 +23,9 @@ func exists(file string) bool {
 	return err == nil
 }
 
-// keepShare makes sure that the home holds its share of a key that it helped to make. The share may be missing if the ceremony
+// ensureKeyShare makes sure that the home holds its share of a key that it helped to make. The share may be missing if the ceremony
 // stopped before it had every endorsement.
-func keepShare(home string, r *roster.Roster, id *identity.Identity) error {
+func ensureKeyShare(home string, r *roster.Roster, id *identity.Identity) error {
 	key, err := r.PaillierKey()
 	if err != nil || !r.JointKey {
 		return err

@@ -147,7 +147,7 @@ func makeKey(ctx context.Context, a *app, f *keygenFlags) (*keygenReport, error)
 		return nil, &usageError{err}
 	}
 	f.out = cmp.Or(f.out, filepath.Join(f.home, fmt.Sprintf("roster-%d.toml", r.Epoch+1)))
-	if err := account.Do(f.out, func() error { return checkOut(f.out, r) }); err != nil {
+	if err := account.Do(f.out, func() error { return checkOutputFile(f.out, r) }); err != nil {
 		return nil, &usageError{err}
 	}
 	home, err := node.Open(f.home, node.Options{
@@ -167,7 +167,7 @@ func makeKey(ctx context.Context, a *app, f *keygenFlags) (*keygenReport, error)
 	if err := home.Listen(); err != nil {
 		return nil, err
 	}
-	report, err := takePart(ctx, a, f, mesh, c)
+	report, err := runCeremony(ctx, a, f, mesh, c)
 	return report, errors.Join(err, mesh.Close())
 }
 
@@ -175,7 +175,7 @@ func makeKey(ctx context.Context, a *app, f *keygenFlags) (*keygenReport, error)
 func awaitFounding(ctx context.Context, a *app, f *keygenFlags) error {
 	shown := ""
 	for begun := time.Now(); f.roster == "" && invitation.Begun(f.home) && !exists(rosterFile(f.home, "")); {
-		stand, err := standOf(f.home)
+		stand, err := describeMembership(f.home)
 		if err != nil {
 			return err
 		}
@@ -189,7 +189,7 @@ func awaitFounding(ctx context.Context, a *app, f *keygenFlags) error {
 			return err
 		}
 		late := f.timeout > 0 && time.Since(begun) >= f.timeout
-		if (!running || late || !pause(ctx)) && !exists(rosterFile(f.home, "")) {
+		if (!running || late || !awaitNextPoll(ctx)) && !exists(rosterFile(f.home, "")) {
 			return &node.NotAdmittedError{Why: "no roster is in force yet: let the node run until all hospitals have confirmed the members"}
 		}
 	}
@@ -200,9 +200,9 @@ func awaitFounding(ctx context.Context, a *app, f *keygenFlags) error {
 	return nil
 }
 
-// checkOut refuses a file that cannot be written, or that holds anything but the next roster. It runs before the ceremony, which
+// checkOutputFile refuses a file that cannot be written, or that holds anything but the next roster. It runs before the ceremony, which
 // would otherwise fail at its end.
-func checkOut(file string, r *roster.Roster) error {
+func checkOutputFile(file string, r *roster.Roster) error {
 	target, err := durable.Target(file)
 	if errors.Is(err, fs.ErrPermission) {
 		return err
@@ -221,8 +221,8 @@ func checkOut(file string, r *roster.Roster) error {
 	return nil
 }
 
-// takePart takes part in the ceremony, shows it, and writes the next roster.
-func takePart(ctx context.Context, a *app, f *keygenFlags, mesh *programs.Mesh, c *ceremony.Ceremony) (*keygenReport, error) {
+// runCeremony takes part in the ceremony, shows it, and writes the next roster.
+func runCeremony(ctx context.Context, a *app, f *keygenFlags, mesh *programs.Mesh, c *ceremony.Ceremony) (*keygenReport, error) {
 	if done := c.Resumed(); done.Products > 0 {
 		a.progressf("resuming after %d candidates", done.Products)
 	}
@@ -236,8 +236,8 @@ func takePart(ctx context.Context, a *app, f *keygenFlags, mesh *programs.Mesh, 
 	}
 	watched := make(chan struct{})
 	go func() { defer close(watched); show.watch(ctx, giveUp) }()
-	next, made, err := mesh.MakeKey(ctx, c, show.step, show.again)
-	if away := (*awayError)(nil); errors.As(context.Cause(ctx), &away) {
+	next, made, err := mesh.MakeKey(ctx, c, show.step, show.restart)
+	if away := (*absentError)(nil); errors.As(context.Cause(ctx), &away) {
 		err = away
 	}
 	giveUp(nil)
@@ -266,13 +266,13 @@ func takePart(ctx context.Context, a *app, f *keygenFlags, mesh *programs.Mesh, 
 	})
 }
 
-// awayError says that a hospital stayed away for too long.
-type awayError struct {
+// absentError says that a hospital stayed away for too long.
+type absentError struct {
 	hospitals []string
 	timeout   time.Duration
 }
 
-func (e *awayError) Error() string {
+func (e *absentError) Error() string {
 	return fmt.Sprintf("waited for %s longer than %v; start again when nobody is missing: the ceremony resumes",
 		strings.Join(e.hospitals, ", "), e.timeout)
 }
@@ -311,10 +311,12 @@ func (p *keygenProgress) step(s keygen.Progress) {
 	p.last = s
 }
 
-func (p *keygenProgress) again(err error) { p.app.progressf("%v: beginning again where we were", err) }
+func (p *keygenProgress) restart(err error) {
+	p.app.progressf("%v: beginning again where we were", err)
+}
 
-// tellSearch prints how far the search is, if it has advanced.
-func (p *keygenProgress) tellSearch() {
+// printSearch prints how far the search is, if it has advanced.
+func (p *keygenProgress) printSearch() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	done := p.last.Products - p.first.Products
@@ -338,11 +340,11 @@ func (p *keygenProgress) watch(ctx context.Context, giveUp context.CancelCauseFu
 		case <-tick.C:
 		}
 		if seconds%5 == 0 {
-			p.tellSearch()
+			p.printSearch()
 		}
-		waiting, late := p.waiting()
+		waiting, late := p.describeWaiting()
 		if len(late) > 0 {
-			giveUp(&awayError{late, p.timeout})
+			giveUp(&absentError{late, p.timeout})
 			return
 		}
 		if waiting != toldWaiting && waiting != "" {
@@ -352,8 +354,8 @@ func (p *keygenProgress) watch(ctx context.Context, giveUp context.CancelCauseFu
 	}
 }
 
-// waiting names the hospitals for which the ceremony waits, and those that are late.
-func (p *keygenProgress) waiting() (text string, late []string) {
+// describeWaiting names the hospitals for which the ceremony waits, and those that are late.
+func (p *keygenProgress) describeWaiting() (text string, late []string) {
 	for _, w := range p.mesh.Waiting() {
 		long := time.Since(w.Since)
 		if p.timeout > 0 && long >= p.timeout {

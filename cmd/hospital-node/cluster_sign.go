@@ -41,13 +41,13 @@ func runSign(a *app, f *clusterSignFlags) (*clusterReport, error) {
 	if err != nil {
 		return nil, err
 	}
-	report := reportOf(r, f.files[0])
+	report := newClusterReport(r, f.files[0])
 	if len(report.Unsigned) == 0 {
 		a.printf("%s is signed by %s.\n", f.files[0], signers(r))
 	} else {
 		a.printf("%s is signed; still to sign: %s\n", f.files[0], strings.Join(report.Unsigned, ", "))
 	}
-	keyOrigin(a, r)
+	printKeyOrigin(a, r)
 	return report, nil
 }
 
@@ -78,7 +78,7 @@ func signRoster(a *app, f *clusterSignFlags) (*roster.Roster, error) {
 	if _, err := r.Unsigned(); err != nil {
 		return nil, &usageError{fmt.Errorf("%s: %w", f.files[0], err)}
 	}
-	if err := keepShare(f.home, r, id); err != nil {
+	if err := ensureKeyShare(f.home, r, id); err != nil {
 		return nil, &usageError{err}
 	}
 	return r, writeRoster(f.files[0], r)

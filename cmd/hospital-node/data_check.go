@@ -40,7 +40,7 @@ func newDataCheck(a *app) *cobra.Command {
 		RunE:    a.reports(func(cmd *cobra.Command, _ []string) (any, error) { return runDataCheck(cmd.Context(), a, f) }),
 	}
 	flags := cmd.Flags()
-	homeIfAny(cmd, &f.home)
+	optionalHomeFlag(cmd, &f.home)
 	flags.StringVar(&f.table, "table", "", "the table.toml to use (default: the one in the home or the current directory)")
 	flags.StringVar(&f.dictionary, "dictionary", "", "the study's dictionary (default: dictionary.toml beside table.toml, or here)")
 	flags.StringVar(&f.study, "study", "",
@@ -60,7 +60,7 @@ func runDataCheck(ctx context.Context, a *app, f *dataCheckFlags) (*table.Report
 				words.Count(undecided, "thing is to be decided", "things are to be decided"))
 		}
 		if undecided > 0 {
-			err = &hinted{err, "put what is proposed into table.toml, then: " + f.again()}
+			err = &hintedError{err, "put what is proposed into table.toml, then: " + f.repeatCommand()}
 		}
 	}
 	if err == nil {

@@ -63,7 +63,7 @@ func newDataDescribe(a *app) *cobra.Command {
 	flags := cmd.Flags()
 	flags.StringVar(&f.dictionary, "dictionary", "", "an existing dictionary to map the table to")
 	flags.StringVar(&f.study, "study", "", "a proposed study or a study file to map the table to")
-	homeIfAny(cmd, &f.home)
+	optionalHomeFlag(cmd, &f.home)
 	flags.StringVar(&f.out, "out", ".", "folder for the drafts (default: the home, or here)")
 	return cmd
 }
@@ -90,7 +90,7 @@ func runDataDescribe(ctx context.Context, a *app, f *dataDescribeFlags) (*dataDe
 			a.printf("Only a person can know what is meant in %s: write it into %s.\n", words.Count(n, "place", "places"),
 				words.Or(r.Files))
 		}
-		a.printf("Then: %s\n", check.again())
+		a.printf("Then: %s\n", check.repeatCommand())
 	}
 	return r, err
 }

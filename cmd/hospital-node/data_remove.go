@@ -95,7 +95,7 @@ func removeData(ctx context.Context, a *app, f *dataRemoveFlags, names []string)
 
 	for _, s := range chosen {
 		if len(s.NeededBy) > 0 {
-			return r, &hinted{
+			return r, &hintedError{
 				fmt.Errorf("snapshot %s is needed by %s, so nothing was removed", s.name(), words.And(s.NeededBy)),
 				"let the study end or withdraw from it, and repeat this while the node runs; for a study that was started by hand " +
 					"and will not be resumed, add --abandon STUDY",

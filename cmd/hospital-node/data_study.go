@@ -101,7 +101,7 @@ func (f *dataCheckFlags) nextAfterCheck() string {
 		return ""
 	}
 	if f.study != "" {
-		return f.rehearsal(m)
+		return f.rehearsalCommand(m)
 	}
 
 	file := dictionaryFile(f.dictionary, m.Folder)
@@ -117,9 +117,9 @@ func (f *dataCheckFlags) nextAfterCheck() string {
 		words.Shell("table1("+d.Variables[at].Name+")"))
 }
 
-// rehearsal returns the command that tries a study's file on this machine, or "". A task names its own tables, which have to lie beside
+// rehearsalCommand returns the command that tries a study's file on this machine, or "". A task names its own tables, which have to lie beside
 // the one that was checked.
-func (f *dataCheckFlags) rehearsal(m *table.Mapping) string {
+func (f *dataCheckFlags) rehearsalCommand(m *table.Mapping) string {
 	s, err := study.Read(f.study)
 	switch {
 	case err != nil:
@@ -148,8 +148,8 @@ func (f *dataCheckFlags) source() string {
 	return cmp.Or(f.table, table.MappingFile)
 }
 
-// again returns the command that repeats the check.
-func (f *dataCheckFlags) again() string {
+// repeatCommand returns the command that repeats the check.
+func (f *dataCheckFlags) repeatCommand() string {
 	text := "hospital-node data check"
 	for _, flag := range [][2]string{{"home", f.home}, {"table", f.table}, {"dictionary", f.dictionary}, {"study", f.study},
 		{"data", f.data}} {

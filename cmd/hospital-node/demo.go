@@ -98,16 +98,16 @@ func (f *demoFlags) command(a *app) *cobra.Command {
 
 // read checks the arguments and completes them. It returns a warning for each flag that has no effect.
 func (f *demoFlags) read(cmd *cobra.Command, tables []string) (warnings []string, err error) {
-	f.chosen = typed(cmd, "json", "quiet", "verbose", "out") // before they are turned into faults
+	f.chosen = typedFlags(cmd, "json", "quiet", "verbose", "out") // before they are turned into faults
 	for _, drop := range f.drops {
 		f.Faults = append(f.Faults, "kill:"+drop)
 	}
 	f.ask.Tables = tables
-	if f.twoAlone(cmd) {
+	if f.isTwoParty(cmd) {
 		f.ask.Reveal = study.RevealCoefficients
 	}
 	if f.ask.onlyReveal() && !cmd.Flags().Changed("task") && !cmd.Flags().Changed("program") {
-		f.ask.Questions = []string{questionOfInvented}
+		f.ask.Questions = []string{defaultQuestion}
 	}
 
 	check := f.checkTask
@@ -128,10 +128,10 @@ func (f *demoFlags) read(cmd *cobra.Command, tables []string) (warnings []string
 
 // checkTask checks and completes the arguments for training the model of a task.
 func (f *demoFlags) checkTask(cmd *cobra.Command) error {
-	if f.acts("rate") {
+	if f.hasEffect("rate") {
 		f.Rate = f.program.rate
 	}
-	if f.acts("local-steps") {
+	if f.hasEffect("local-steps") {
 		f.LocalSteps = f.program.localSteps
 	}
 
@@ -164,18 +164,18 @@ func (f *demoFlags) defaultFaults(cmd *cobra.Command) []string {
 	return testnet.DefaultFaults()
 }
 
-// questionOfInvented is asked of invented hospitals if the command names no question and reveals only coefficients.
-const questionOfInvented = "glm(disease ~ age + sex + chol + thalach, binomial)"
+// defaultQuestion is asked of invented hospitals if the command names no question and reveals only coefficients.
+const defaultQuestion = "glm(disease ~ age + sex + chol + thalach, binomial)"
 
-// twoAlone reports whether the command wants two hospitals and nothing that needs three. Without --scheme spdz two hospitals
+// isTwoParty reports whether the command wants two hospitals and nothing that needs three. Without --scheme spdz two hospitals
 // train no model, since they open no sum.
-func (f *demoFlags) twoAlone(cmd *cobra.Command) bool {
+func (f *demoFlags) isTwoParty(cmd *cobra.Command) bool {
 	return f.Hospitals == 2 && len(f.ask.Tables) == 0 && !f.ask.given() && !cmd.Flags().Changed("program") &&
 		!cmd.Flags().Changed("task") && !cmd.Flags().Changed("scheme") && f.Model == "" && len(f.Faults) == 0
 }
 
-// typed repeats the flags that were set, without some.
-func typed(cmd *cobra.Command, except ...string) []string {
+// typedFlags repeats the flags that were set, without some.
+func typedFlags(cmd *cobra.Command, except ...string) []string {
 	var list []string
 	cmd.Flags().Visit(visitor(&list, except))
 	return list

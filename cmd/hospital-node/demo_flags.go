@@ -133,8 +133,8 @@ func ruleOf(name string) (flagRule, bool) {
 	return flagRule{}, false
 }
 
-// acts reports whether a flag would have an effect on this command line.
-func (f *demoFlags) acts(name string) bool {
+// hasEffect reports whether a flag would have an effect on this command line.
+func (f *demoFlags) hasEffect(name string) bool {
 	rule, _ := ruleOf(name)
 	return rule.acts&f.mode != 0 && (rule.idle == nil || rule.idle(f) == "")
 }
@@ -143,7 +143,7 @@ func (f *demoFlags) acts(name string) bool {
 func (f *demoFlags) checkFlags(flags *pflag.FlagSet) (warnings []string, err error) {
 	flags.Visit(func(flag *pflag.Flag) {
 		rule, own := ruleOf(flag.Name)
-		if !own || f.acts(flag.Name) || err != nil {
+		if !own || f.hasEffect(flag.Name) || err != nil {
 			return
 		}
 

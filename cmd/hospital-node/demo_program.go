@@ -106,7 +106,7 @@ func (f *demoFlags) training(ctx context.Context, a *app) (o testnet.TrainOption
 		Seed:    f.Seed,
 		OwnDir:  f.out,
 	}
-	if f.acts("bits") {
+	if f.hasEffect("bits") {
 		o.Bits, o.FreshKey = f.Bits, f.FreshKey
 	}
 	o.Program = trainer.Settings{Optimiser: f.program.optimiser, Rate: f.program.rate, Bits: f.program.bits, Rank: f.program.rank}
@@ -122,7 +122,7 @@ func (f *demoFlags) training(ctx context.Context, a *app) (o testnet.TrainOption
 		return o, &usageError{err}
 	}
 	switch {
-	case f.ask.Levels != nil && f.acts("levels"):
+	case f.ask.Levels != nil && f.hasEffect("levels"):
 		var read testnet.AskOptions
 		read, _, err = testnet.Asking{Tables: f.ask.Tables, Levels: f.ask.Levels}.Read(ctx, f.DemoOptions, func(string, ...any) {})
 		o.Cohort = read.Cohort
@@ -151,7 +151,7 @@ func runProgramDemo(ctx context.Context, a *app, f *demoFlags) (*testnet.TrainRe
 		err = errors.New("interrupted; all hospitals were stopped")
 	}
 	if r != nil {
-		r.Replay = strings.Join(append(append([]string{"hospital-node demo"}, quotedAll(f.ask.Tables)...), f.chosen...), " ")
+		r.Replay = strings.Join(append(append([]string{"hospital-node demo"}, quoteAll(f.ask.Tables)...), f.chosen...), " ")
 	}
 	if r != nil && r.Course != nil && f.out != "" { // also if it failed or was interrupted
 		r.Model = filepath.Join(f.out, results.TensorsFile)

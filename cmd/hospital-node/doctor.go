@@ -62,10 +62,10 @@ type setting struct {
 	Origin string `json:"origin"` // a flag, a variable of the environment, a file or the default
 }
 
-// unreachedError says which hospitals cannot be reached.
-type unreachedError struct{ names []string }
+// unreachableError says which hospitals cannot be reached.
+type unreachableError struct{ names []string }
 
-func (e *unreachedError) Error() string { return "cannot reach " + strings.Join(e.names, ", ") }
+func (e *unreachableError) Error() string { return "cannot reach " + strings.Join(e.names, ", ") }
 
 func newDoctor(a *app) *cobra.Command {
 	f := &doctorFlags{}
@@ -145,7 +145,7 @@ func examine(ctx context.Context, f *doctorFlags) (*doctorReport, error) {
 	r.examineNode(s, home)
 	switch unreached := r.examineOthers(s); {
 	case len(unreached) > 0:
-		return r, &unreachedError{unreached}
+		return r, &unreachableError{unreached}
 	case len(r.Problems) > 0:
 		return r, fmt.Errorf("%s", strings.Join(r.Problems, "; "))
 	}
@@ -228,7 +228,7 @@ func (r *doctorReport) examineOthers(s node.Status) (unreached []string) {
 		r.Hospitals = append(r.Hospitals, h)
 	}
 	r.ClockAhead = node.ClockAhead(s.Clocks)
-	if wrong := offBy(r.ClockAhead); wrong != "" {
+	if wrong := describeClockSkew(r.ClockAhead); wrong != "" {
 		whom := fmt.Sprintf("those of the %d others", len(s.Clocks))
 		if len(s.Clocks) == 1 {
 			whom = "that of " + sortedKeys(s.Clocks)[0]
@@ -240,8 +240,8 @@ func (r *doctorReport) examineOthers(s node.Status) (unreached []string) {
 	return unreached
 }
 
-// offBy says how far a clock is ahead or behind. It is empty below a minute.
-func offBy(seconds float64) string {
+// describeClockSkew says how far a clock is ahead or behind. It is empty below a minute.
+func describeClockSkew(seconds float64) string {
 	size, side := math.Abs(seconds), "ahead of"
 	if seconds < 0 {
 		side = "behind"
@@ -291,7 +291,7 @@ func settingsOf(f *doctorFlags, home node.Settings) ([]setting, error) {
 		if several, is := flag.Value.(pflag.SliceValue); is {
 			s.Value = strings.Join(several.GetSlice(), " ")
 		}
-		switch variable := flag.Annotations[environment]; {
+		switch variable := flag.Annotations[envAnnotation]; {
 		case len(variable) > 0:
 			s.Origin = "environment " + variable[0]
 		case flag.Changed:

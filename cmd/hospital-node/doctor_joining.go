@@ -14,7 +14,7 @@ import (
 // examineJoining checks a home whose federation is still being founded: the machine, the ports, and the hospital that has invited
 // it. If all that is well, the error says what the home waits for.
 func examineJoining(ctx context.Context, f *doctorFlags, home node.Settings) (*doctorReport, error) {
-	_, state, err := stateOf(f.home)
+	_, state, err := readMembershipState(f.home)
 	if err != nil {
 		return nil, err
 	}
@@ -53,7 +53,7 @@ func examineJoining(ctx context.Context, f *doctorFlags, home node.Settings) (*d
 		}
 		r.Hospitals = append(r.Hospitals, inviter)
 		if !inviter.Connected {
-			return r, &unreachedError{[]string{invited.By}}
+			return r, &unreachableError{[]string{invited.By}}
 		}
 	}
 	return r, &usageError{errors.New(stand)}

@@ -12,7 +12,7 @@ import (
 	"consilium/node"
 )
 
-const fewOpenFiles = 256
+const minOpenFiles = 256
 
 // examineMachine checks the disk and the limits, and adds what is wrong with the home. The limit on open files is that of this
 // command: a service manager may give the node another one.
@@ -25,7 +25,7 @@ func (r *doctorReport) examineMachine(home string, wrong []string) {
 	var files syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &files); err == nil {
 		r.OpenFiles = uint64(files.Cur)
-		if r.OpenFiles < fewOpenFiles {
+		if r.OpenFiles < minOpenFiles {
 			r.Problems = append(r.Problems, fmt.Sprintf("a process may open only %d files: raise that to 1024 (ulimit -n)", r.OpenFiles))
 		}
 	}
@@ -67,8 +67,8 @@ func (r *doctorReport) print(a *app) {
 		case !r.Running:
 			state = "answers"
 		}
-		if h.ClockAhead != nil && offBy(*h.ClockAhead) != "" {
-			state += fmt.Sprintf("; its clock is %s this one", offBy(*h.ClockAhead))
+		if h.ClockAhead != nil && describeClockSkew(*h.ClockAhead) != "" {
+			state += fmt.Sprintf("; its clock is %s this one", describeClockSkew(*h.ClockAhead))
 		}
 		a.printf("%-12s %s\n", h.Name, state)
 	}

@@ -79,7 +79,7 @@ func makeKeyByNode(ctx context.Context, a *app, f *keygenFlags, r *roster.Roster
 		if err != nil {
 			return nil, err
 		}
-		a.instructf("Proposed %s%s. Every other hospital agrees with:\nhospital-node confirm %s\n", terms, replacing(r),
+		a.instructf("Proposed %s%s. Every other hospital agrees with:\nhospital-node confirm %s\n", terms, replacementNote(r),
 			strings.ReplaceAll(code, " ", "-"))
 	}
 
@@ -116,7 +116,7 @@ func keyCode(r *roster.Roster, terms keyrequest.Terms) (string, error) {
 	return invitation.Code(terms.Digest(r.Hash().String()))
 }
 
-func replacing(r *roster.Roster) string {
+func replacementNote(r *roster.Roster) string {
 	if r.Paillier == "" {
 		return ""
 	}
@@ -154,15 +154,15 @@ func requestKey(home string, r *roster.Roster, terms keyrequest.Terms) (request 
 	if !first && !slices.Contains(slices.Collect(maps.Values(progress.Proposals)), terms) {
 		theirs := progress.Proposals[sortedKeys(progress.Proposals)[0]]
 		return nil, false, &usageError{fmt.Errorf("%s, not %s: agree with `%s`, or reject it with `hospital-node keys make --cancel`",
-			whoProposes(progress, theirs), terms, theirs.Command())}
+			describeProposers(progress, theirs), terms, theirs.Command())}
 	}
 
 	request = keyrequest.New(r.Hash().String(), terms)
 	return request, first, request.Write(home)
 }
 
-// whoProposes names all members that ask for these terms, since a node cannot know which of them was the first.
-func whoProposes(p keyrequest.Progress, terms keyrequest.Terms) string {
+// describeProposers names all members that ask for these terms, since a node cannot know which of them was the first.
+func describeProposers(p keyrequest.Progress, terms keyrequest.Terms) string {
 	names := slices.DeleteFunc(sortedKeys(p.Proposals), func(name string) bool { return p.Proposals[name] != terms })
 	return fmt.Sprintf("%s %s %s", words.And(names), words.Plural(len(names), "proposes", "propose"), terms)
 }
@@ -198,7 +198,7 @@ func (w *keyWatch) follow(ctx context.Context) (*roster.Roster, error) {
 		if err := w.check(); err != nil {
 			return nil, err
 		}
-		if !pause(ctx) {
+		if !awaitNextPoll(ctx) {
 			return nil, errors.New("interrupted; the nodes continue to generate the key: `hospital-node status` shows the progress, and " +
 				"`hospital-node keys make --cancel` ends it")
 		}
@@ -222,7 +222,7 @@ func (w *keyWatch) check() error {
 
 	switch {
 	case p.Request == w.request.ID && p.Failure != nil:
-		return fmt.Errorf("no key was made: %s. %s", p.Failure.Why, afterFailure(w.home, w.roster))
+		return fmt.Errorf("no key was made: %s. %s", p.Failure.Why, describeFailedRequest(w.home, w.roster))
 	case !running:
 		w.show("This hospital's node is not running. The ceremony resumes when it is started.")
 		p.Waiting = map[string]time.Time{"this hospital's node": w.shownAt}
@@ -242,7 +242,7 @@ func (w *keyWatch) check() error {
 		}
 	}
 	if len(late) > 0 {
-		away := &awayError{late, w.timeout}
+		away := &absentError{late, w.timeout}
 		return errors.Join(away, w.withdraw(fmt.Sprintf("waited for %s longer than %v", strings.Join(late, ", "), w.timeout)))
 	}
 	return nil
@@ -270,8 +270,8 @@ func (w *keyWatch) withdraw(why string) error {
 	return w.request.Write(w.home)
 }
 
-// afterFailure says what a request that has ended leaves behind.
-func afterFailure(home string, r *roster.Roster) string {
+// describeFailedRequest says what a request that has ended leaves behind.
+func describeFailedRequest(home string, r *roster.Roster) string {
 	if consented, _ := roster.Consented(home, r); consented != "" {
 		return "This hospital has already signed a successor of the roster: `hospital-node status` says what that waits for"
 	}
@@ -302,7 +302,7 @@ func cancelKey(ctx context.Context, a *app, home string) error {
 		p, err := keyrequest.ReadProgress(home, request.Roster)
 		return err != nil || p.Request == request.ID && p.Failure != nil
 	})
-	a.printf("Cancelled. %s.\n", afterFailure(home, r))
+	a.printf("Cancelled. %s.\n", describeFailedRequest(home, r))
 	return nil
 }
 
@@ -327,7 +327,7 @@ func proposedKey(ctx context.Context, home string, r *roster.Roster, code string
 		}
 		tried = append(tried, terms)
 		if own, err := keyCode(r, terms); err != nil || own == code {
-			return whoProposes(p, terms), &terms, err
+			return describeProposers(p, terms), &terms, err
 		}
 	}
 
@@ -340,7 +340,7 @@ func proposedKey(ctx context.Context, home string, r *roster.Roster, code string
 
 // confirmKey asks the person, and consents to a key that another member proposes.
 func confirmKey(a *app, home string, r *roster.Roster, proposal string, terms keyrequest.Terms) (*confirmReport, error) {
-	if !a.askYes(proposal + replacing(r) + ". Make it together?") {
+	if !a.askYes(proposal + replacementNote(r) + ". Make it together?") {
 		return nil, errors.New("nothing was confirmed")
 	}
 	if _, _, err := requestKey(home, r, terms); err != nil {
@@ -373,7 +373,7 @@ func showKeyCode(a *app, home string, r *roster.Roster) (*codeReport, error) {
 	}
 
 	a.printf("%s\n\n%s: %s%s. Every other hospital agrees with:\nhospital-node confirm %s\n", code, r.Federation, request.Terms,
-		replacing(r), strings.ReplaceAll(code, " ", "-"))
+		replacementNote(r), strings.ReplaceAll(code, " ", "-"))
 	return &codeReport{Code: code, Federation: r.Federation, Members: invitation.Names(r)}, nil
 }
 
@@ -409,7 +409,7 @@ func awaitService(ctx context.Context, home string) {
 				return
 			}
 		}
-		if !pause(ctx) {
+		if !awaitNextPoll(ctx) {
 			return
 		}
 	}
@@ -418,14 +418,14 @@ func awaitService(ctx context.Context, home string) {
 // awaitNode polls done until it is true, the limit has passed, or no node runs on the home.
 func awaitNode(ctx context.Context, home string, limit time.Duration, done func() bool) {
 	for end := time.Now().Add(limit); !done() && time.Now().Before(end); {
-		if running, _ := node.IsRunning(home); !running || !pause(ctx) {
+		if running, _ := node.IsRunning(home); !running || !awaitNextPoll(ctx) {
 			return
 		}
 	}
 }
 
-// pause waits for the next poll, and reports whether the context is still valid.
-func pause(ctx context.Context) bool {
+// awaitNextPoll waits for the next poll, and reports whether the context is still valid.
+func awaitNextPoll(ctx context.Context) bool {
 	select {
 	case <-ctx.Done():
 		return false

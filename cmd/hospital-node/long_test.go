@@ -49,7 +49,7 @@ func TestTestnetKillsThreeOfSeven(t *testing.T) {
 }
 
 // In a study on shares all members take part, and its sum counts as any other.
-func TestAStudyOnSharesIsRemembered(t *testing.T) {
+func TestStudyOnSharesRecordsItsSet(t *testing.T) {
 	in := newTables(t)
 	four, three := in.path("roster.toml"), in.federation("north", "south", "east")
 	in.all("on shares", in.study(four, "scheme = \"spdz\"\n"+whole, in.names...), exitOK, "")

@@ -166,7 +166,7 @@ func TestRevealAlone(t *testing.T) {
 
 	var out bytes.Buffer
 	if code := execute(t.Context(), []string{"demo", "--hospitals", "3", "--reveal", "coefficients"}, &out, &out); code != exitOK ||
-		!strings.Contains(out.String(), questionOfInvented) {
+		!strings.Contains(out.String(), defaultQuestion) {
 		t.Errorf("exit code %d: %s", code, out.String())
 	}
 }

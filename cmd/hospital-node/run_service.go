@@ -68,7 +68,7 @@ func runService(ctx context.Context, a *app, f *runFlags) (*serviceReport, error
 	}
 	ctx = control.Follow(ctx)
 	defer control.Close(nil)
-	spareMemory()
+	tuneGC()
 	d.control = control
 	for {
 		r, err := d.roster(ctx)
@@ -97,7 +97,7 @@ func awaitHome(ctx context.Context, a *app, home string) bool {
 	defer node.MonitorStart(settings.Metrics)()
 	a.progressf("%s belongs to no federation yet. Waiting for `hospital-node found`, `join` or `restore` there.", home)
 
-	for pause(ctx) {
+	for awaitNextPoll(ctx) {
 		if !begun() {
 			continue
 		}
@@ -167,7 +167,7 @@ func (d *daemon) serve(ctx context.Context, r *roster.Roster) (_ *serviceReport,
 	if d.flags.roster != "" { // it stays that
 		err = home.MayStudy()
 	} else {
-		err = d.keepMembers(ctx, home, end)
+		err = d.serveMembership(ctx, home, end)
 	}
 	if err != nil {
 		return nil, false, err
@@ -201,7 +201,7 @@ func (d *daemon) serve(ctx context.Context, r *roster.Roster) (_ *serviceReport,
 	}
 	d.stopMonitor()
 	err = s.Run(ctx)
-	over := (*rosterOver)(nil)
+	over := (*rosterEndedError)(nil)
 	if errors.As(context.Cause(ctx), &over) {
 		changed, err = over.why == nil, errors.Join(err, over.why)
 	}
@@ -210,7 +210,7 @@ func (d *daemon) serve(ctx context.Context, r *roster.Roster) (_ *serviceReport,
 
 func (d *daemon) ready(home *node.Hospital) {
 	d.control.Up(home)
-	sayWhere(d.app, home)
+	printAddresses(d.app, home)
 	if file := filepath.Join(home.Home, "study.toml"); exists(file) {
 		d.app.progressf("%s begins by itself no more: propose it, or start it at all hospitals with --study.", file)
 	}
@@ -218,26 +218,26 @@ func (d *daemon) ready(home *node.Hospital) {
 		words.Shell(home.Home))
 }
 
-// rosterOver ends all work under a roster. why is nil if the home has the next roster, and an error otherwise.
-type rosterOver struct{ why error }
+// rosterEndedError ends all work under a roster. why is nil if the home has the next roster, and an error otherwise.
+type rosterEndedError struct{ why error }
 
-func (e *rosterOver) Error() string { return "the roster is over" }
+func (e *rosterEndedError) Error() string { return "the roster is over" }
 
-// keepMembers lets hospitals join, and members agree on the next roster, while studies run. It ends the studies if the home is
+// serveMembership lets hospitals join, and members agree on the next roster, while studies run. It ends the studies if the home is
 // lost.
-func (d *daemon) keepMembers(ctx context.Context, home *node.Hospital, end context.CancelCauseFunc) error {
+func (d *daemon) serveMembership(ctx context.Context, home *node.Hospital, end context.CancelCauseFunc) error {
 	members, err := joining.Open(home, d.joining())
 	if err != nil {
 		return err
 	}
 	home.Go(func() {
 		if changed, err := members.Run(ctx); changed || err != nil {
-			end(&rosterOver{err})
+			end(&rosterEndedError{err})
 		}
 	})
 	home.Go(func() {
 		if lost := home.AwaitLoss(ctx); lost != nil {
-			end(&rosterOver{lost})
+			end(&rosterEndedError{lost})
 		}
 	})
 	return nil

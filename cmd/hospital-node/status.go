@@ -25,21 +25,21 @@ type statusReport struct {
 	Key     string `json:"key"`     // how far the making of a Paillier key is, or empty
 }
 
-// standOf says what a home waits for that has founded or joined a federation, or has to confirm a change of its members. It is
+// describeMembership says what a home waits for that has founded or joined a federation, or has to confirm a change of its members. It is
 // empty for other homes.
-func standOf(home string) (string, error) {
+func describeMembership(home string) (string, error) {
 	if !invitation.Begun(home) {
 		return "", nil
 	}
-	_, s, err := stateOf(home)
+	_, s, err := readMembershipState(home)
 	if err != nil {
 		return "", err
 	}
 	return s.Stand()
 }
 
-// nodeStartsIn is how long status waits for a node that holds the home and has not written its first status, as after the founding.
-const nodeStartsIn = 10 * time.Second
+// nodeStartTimeout is how long status waits for a node that holds the home and has not written its first status, as after the founding.
+const nodeStartTimeout = 10 * time.Second
 
 func newStatus(a *app) *cobra.Command {
 	var home string
@@ -54,7 +54,7 @@ func newStatus(a *app) *cobra.Command {
 }
 
 func showStatus(ctx context.Context, a *app, home string) (*statusReport, error) {
-	stand, err := standOf(home)
+	stand, err := describeMembership(home)
 	if err != nil {
 		return nil, &usageError{err}
 	}
@@ -66,7 +66,7 @@ func showStatus(ctx context.Context, a *app, home string) (*statusReport, error)
 	}
 
 	var s node.Status
-	awaitNode(ctx, home, nodeStartsIn, func() bool {
+	awaitNode(ctx, home, nodeStartTimeout, func() bool {
 		s, err = node.ReadStatus(home)
 		return err == nil
 	})

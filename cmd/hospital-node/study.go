@@ -142,8 +142,8 @@ func newStudyPropose(a *app) *cobra.Command {
 }
 
 func proposeStudy(ctx context.Context, a *app, f *studyFlags, file string) (*studyReport, error) {
-	if file == fromInput {
-		return proposeFromInput(ctx, a, f)
+	if file == stdinName {
+		return proposeFromStdin(ctx, a, f)
 	}
 	files, err := account.Access(file, service.ReadStudy)
 	if err != nil {

@@ -75,7 +75,7 @@ func watchStudy(ctx context.Context, a *app, f *studyFlags, name string) (*study
 			return nil, errors.New("stopped watching; the study goes on")
 		case <-enough:
 			if !shown.State.Closed() {
-				return &studyReport{Listed: *shown}, &stillOpenError{shown.Now}
+				return &studyReport{Listed: *shown}, &watchTimeoutError{shown.Now}
 			}
 			waits = 0
 		case <-time.After(watchEvery):
@@ -144,7 +144,7 @@ func printEnd(ctx context.Context, a *app, client *service.Client, l *service.Li
 		}
 	}
 
-	err := unfinished(l)
+	err := unfinishedError(l)
 	if l.Results != "" && (err == nil || l.StoppedAfter > 0) {
 		a.printf("The results are in %s.\n", l.Results)
 	}
@@ -165,11 +165,11 @@ type watcher struct {
 
 	following bool // a training, from its round next on
 	next      int
-	pace      []mark // the latest rounds of the training that were seen to end
+	pace      []roundMark // the latest rounds of the training that were seen to end
 }
 
-// mark is a number of finished rounds, and when it was first seen.
-type mark struct {
+// roundMark is a number of finished rounds, and when it was first seen.
+type roundMark struct {
 	rounds int
 	at     time.Time
 }
@@ -216,7 +216,7 @@ func (w *watcher) showRounds(r curve.Report, closed bool, now time.Time) {
 	last := r.Round()
 	if n := len(w.pace); n == 0 || w.pace[n-1].rounds < last {
 		const remembered = 20
-		w.pace = append(w.pace[max(0, n-remembered):], mark{last, now})
+		w.pace = append(w.pace[max(0, n-remembered):], roundMark{last, now})
 	}
 	if len(r.Metrics) > 0 && !closed {
 		last--

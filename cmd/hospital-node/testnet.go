@@ -62,7 +62,7 @@ func runTestnet(ctx context.Context, a *app, f *testnetFlags) (any, error) {
 	}
 	lives, err := testnet.ReadLives(f.manifest)
 	if lives != nil || err != nil {
-		return runLives(ctx, a, f, lives, err)
+		return runStudySeries(ctx, a, f, lives, err)
 	}
 	show := a.testnetProgress()
 	opt, err := a.testnetOptions(f.out, show.Event)
@@ -83,7 +83,7 @@ func runTestnet(ctx context.Context, a *app, f *testnetFlags) (any, error) {
 	}
 	report.Replay = "hospital-node testnet run " + words.Shell(f.manifest) + " --mode " + f.mode
 	if f.out != "" {
-		err = errors.Join(err, keepTestnet(f.out, report, err))
+		err = errors.Join(err, saveTestnet(f.out, report, err))
 	}
 	printTestnet(a, report)
 	if f.out != "" {
@@ -92,8 +92,8 @@ func runTestnet(ctx context.Context, a *app, f *testnetFlags) (any, error) {
 	return report, err
 }
 
-// keepTestnet writes the files that a testnet leaves, also a failed one.
-func keepTestnet(dir string, report *testnet.Report, failed error) error {
+// saveTestnet writes the files that a testnet leaves, also a failed one.
+func saveTestnet(dir string, report *testnet.Report, failed error) error {
 	page, err := report.Page(failed)
 	return errors.Join(err,
 		durable.WriteJSON(filepath.Join(dir, "report.json"), report),

@@ -203,7 +203,7 @@ func (r *testnetRun) good(faults int) {
 }
 
 // Hospitals are paused and cut off, and one is killed for good. The report says what the others did.
-func TestTestnetPausesAndCutsOff(t *testing.T) {
+func TestTestnetPausesAndPartitions(t *testing.T) {
 	long.SkipIfShort(t)
 
 	r := prepareTestnet(t, `

@@ -108,7 +108,7 @@ func printUp(a *app, f *testnet.Playground, r *upReport, links []string) {
 		names = append(names, h.Name)
 	}
 	a.printf("%s run on this machine, until Ctrl-C here or `hospital-node testnet down`.\n\n", words.And(names))
-	printStanding(a, r.Hospitals)
+	printHospitalStates(a, r.Hospitals)
 
 	var pages [][]string
 	for i, link := range links {
@@ -137,7 +137,7 @@ func printUp(a *app, f *testnet.Playground, r *upReport, links []string) {
 	a.printf("  hospital-node testnet strike %s:%s%s\n  hospital-node testnet heal %[2]s%[3]s\n", fault, last[1].Name, dir)
 }
 
-func printStanding(a *app, all []testnet.Standing) {
+func printHospitalStates(a *app, all []testnet.Standing) {
 	lines := [][]string{{"hospital", "is", "home", "log"}}
 	for _, h := range all {
 		lines = append(lines, []string{h.Name, h.State, h.Home, h.Log})
@@ -187,7 +187,7 @@ func newTestnetActions(a *app) (all []*cobra.Command) {
 						return nil, &usageError{errors.New("missing fault: write KIND:HOSPITAL, such as `testnet strike pause:east`")}
 					}
 				}
-				return tellUp(cmd.Context(), a, dir, verb, name, kind)
+				return controlTestnet(cmd.Context(), a, dir, verb, name, kind)
 			}),
 		}
 		dirFlag(cmd, &dir)
@@ -196,8 +196,8 @@ func newTestnetActions(a *app) (all []*cobra.Command) {
 	return all
 }
 
-// tellUp tells a testnet to do something, and shows its hospitals afterwards.
-func tellUp(ctx context.Context, a *app, dir, action, name, kind string) (*upReport, error) {
+// controlTestnet tells a testnet to do something, and shows its hospitals afterwards.
+func controlTestnet(ctx context.Context, a *app, dir, action, name, kind string) (*upReport, error) {
 	all, err := testnet.AskUp(ctx, dir, action, name, kind)
 	if errors.Is(err, testnet.ErrNotUp) {
 		err = &usageError{err}
@@ -205,7 +205,7 @@ func tellUp(ctx context.Context, a *app, dir, action, name, kind string) (*upRep
 	if err != nil {
 		return nil, err
 	}
-	printStanding(a, all)
+	printHospitalStates(a, all)
 	return &upReport{Folder: dir, Hospitals: all}, nil
 }
 
@@ -215,7 +215,9 @@ func newTestnetStatus(a *app) *cobra.Command {
 		Use:   "status",
 		Short: "Show the state of a testnet's hospitals",
 		Args:  noArgs,
-		RunE:  a.reports(func(cmd *cobra.Command, _ []string) (any, error) { return tellUp(cmd.Context(), a, dir, "", "", "") }),
+		RunE: a.reports(func(cmd *cobra.Command, _ []string) (any, error) {
+			return controlTestnet(cmd.Context(), a, dir, "", "", "")
+		}),
 	}
 	dirFlag(cmd, &dir)
 	return cmd

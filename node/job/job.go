@@ -121,9 +121,9 @@ func (j *Job) prepare(ctx context.Context, file string) error {
 		if err := j.kind.read(ctx, j, file); err != nil {
 			return err
 		}
-		return j.limit()
+		return j.applyDisclosureRules()
 	})
-	return errors.Join(err, j.findKey(), j.afford())
+	return errors.Join(err, j.findKey(), j.checkBudget())
 }
 
 // Refuse joins all reasons why a study cannot run here into one error. It returns nil if there is none.
@@ -174,8 +174,8 @@ func (j *Job) dir() string { return node.StudyDir(j.Home, j.Study.Hash()) }
 // invented reports whether the study uses generated rows, which belong to no patient.
 func (j *Job) invented() bool { return j.Table.Hash == "" && j.Work != nil && !j.Helps() }
 
-// limit applies this hospital's disclosure rules, and what it remembers of earlier sums.
-func (j *Job) limit() (err error) {
+// applyDisclosureRules applies this hospital's disclosure rules, and what it remembers of earlier sums.
+func (j *Job) applyDisclosureRules() (err error) {
 	if j.Helps() { // it has nothing to protect here
 		return nil
 	}
@@ -233,9 +233,9 @@ func (j *Job) testRows() ([]bool, error) {
 var errRepeatedPatients = errors.New(`noise hides one row, and some patients of this table have several: ` +
 	`choose one row for each patient with row = "first" or "last" in table.toml`)
 
-// afford refuses noise that would cost this hospital's patients more than their budget allows. A study that has been charged
+// checkBudget refuses noise that would cost this hospital's patients more than their budget allows. A study that has been charged
 // already passes.
-func (j *Job) afford() error {
+func (j *Job) checkBudget() error {
 	if j.Study.Privacy == nil || j.Together {
 		return nil
 	}

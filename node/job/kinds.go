@@ -20,7 +20,7 @@ import (
 	"consilium/node/tables"
 )
 
-// The kinds of study. sums.go and shares.go have what hospitals compute together.
+// The kinds of study. run_sums.go and run_shares.go have what hospitals compute together.
 type (
 	task      struct{ sums } // a model of a task, from sums
 	questions struct{ sums } // answers to questions, from sums
@@ -48,7 +48,7 @@ func (task) read(ctx context.Context, j *Job, file string) error {
 		}
 		return j.train(h.Data)
 	}
-	m, err := j.open(ctx, file)
+	m, err := j.openTable(ctx, file)
 	if err != nil {
 		return err
 	}
@@ -166,7 +166,7 @@ func (questions) read(ctx context.Context, j *Job, file string) error {
 
 // readPatients reads the patients of a study with a dictionary.
 func (j *Job) readPatients(ctx context.Context, file string) error {
-	m, err := j.open(ctx, file)
+	m, err := j.openTable(ctx, file)
 	if err != nil {
 		return err
 	}
@@ -187,8 +187,8 @@ func (j *Job) readPatients(ctx context.Context, file string) error {
 	return nil
 }
 
-// open finds the table, and returns how it is read. A study that has begun keeps its table, with all rows.
-func (j *Job) open(ctx context.Context, file string) (m *table.Mapping, err error) {
+// openTable finds the table, and returns how it is read. A study that has begun keeps its table, with all rows.
+func (j *Job) openTable(ctx context.Context, file string) (m *table.Mapping, err error) {
 	if j.seen != nil {
 		j.Table, j.began, err = tables.Look(ctx, j.Home, j.dir(), j.seen)
 	} else {

@@ -106,7 +106,7 @@ func (r *run) ready() {
 	}
 }
 
-func (r *run) tell(p Progress) {
+func (r *run) reportProgress(p Progress) {
 	if r.Progress != nil {
 		r.Progress(p)
 	}
@@ -123,7 +123,7 @@ func (r *run) end(state []byte, end *node.AbortedError) {
 		if end != nil {
 			why = end
 		}
-		r.note(r.recording.End(state, why))
+		r.logRecordError(r.recording.End(state, why))
 	}
 	if r.Person != "" && end == nil { // at once: a node that stays for others may be killed before it ends
 		if err := r.Write(r.Folder(), r.Study, state); err != nil {
@@ -135,8 +135,8 @@ func (r *run) end(state []byte, end *node.AbortedError) {
 	}
 }
 
-// note logs a failure to write the record.
-func (r *run) note(err error) {
+// logRecordError logs a failure to write the record.
+func (r *run) logRecordError(err error) {
 	if err != nil {
 		r.hospital.Logger.Error("write the record", "error", err)
 	}

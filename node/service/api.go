@@ -330,7 +330,7 @@ func (s *Service) lookUp(ctx context.Context, name string) (p *proposal.Study, e
 // Propose validates a study, proposes it to the other hospitals, and approves it here, since the proposer has read it. The approval
 // is left open if the study is a draft or needs consents that w does not give.
 func (s *Service) Propose(ctx context.Context, w Wanted) (*Shown, error) {
-	s.settleInitial(w.Files)
+	s.dropUnservableInitial(w.Files)
 	if err := s.resolveStartModel(ctx, w.Files); err != nil {
 		return nil, invalid(err)
 	}
@@ -411,7 +411,7 @@ func (s *Service) proposeNew(ctx context.Context, p *proposal.Proposal, spec *st
 			return nil
 		}
 
-		if p.Place, p.Number, err = s.book.FreePlaceBut(s.hospital.Self, s.draftPlaces()); err != nil {
+		if p.Place, p.Number, err = s.book.FreePlaceBut(s.hospital.Self, s.reservedSlots()); err != nil {
 			return err
 		}
 		if err := s.checkKeysKnown(spec); err != nil {
@@ -533,7 +533,7 @@ func (s *Service) recordDecision(study *proposal.Study, reply Reply) error {
 		statement.Stage, statement.Begun = proposal.No, mine != nil && mine.Stage != proposal.Yes
 		statement.Reason = cmp.Or(reply.Reason, "no reason given")
 		if s.running != nil && s.running.study == study { // stop first, so that nothing leaves the hospital after its rejection
-			if err := s.leave(); err != nil {
+			if err := s.stopStudy(); err != nil {
 				return err
 			}
 		}

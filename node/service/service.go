@@ -53,7 +53,7 @@ type Service struct {
 	// Only the goroutine of Run touches these.
 	book            *proposal.Book
 	drafts          []*draft
-	running         *running
+	running         *runningStudy
 	approvedAt      map[protocol.Hash]time.Time // since when a study has had enough approvals
 	failures        map[protocol.Hash]localFailure
 	shown           map[string]shownText            // by name: what was last shown here
@@ -63,7 +63,7 @@ type Service struct {
 	heads           map[protocol.Party]int          // record heads that each hospital has submitted
 	stored          map[protocol.Hash]bool          // results known to be on disk
 	history         []*epoch                        // earlier epochs, the earliest first
-	journal         journal
+	journal         studyLog
 	headUnconfirmed bool // a study has ended since confirmRecord was last called
 }
 
@@ -160,15 +160,15 @@ func (s *Service) Run(ctx context.Context) (err error) {
 	if s.options.Ready != nil {
 		s.options.Ready()
 	}
-	return errors.Join(s.loop(ctx), s.leave(), s.record.Append(record.Event{Kind: record.Stopped}))
+	return errors.Join(s.loop(ctx), s.stopStudy(), s.record.Append(record.Event{Kind: record.Stopped}))
 }
 
-// loop is the main loop. It calls decide after every call and wake-up, and at least once a second.
+// loop is the main loop. It calls reconcile after every call and wake-up, and at least once a second.
 func (s *Service) loop(ctx context.Context) error {
 	tick := time.NewTicker(idleInterval)
 	defer tick.Stop()
 	for {
-		if err := s.decide(ctx); err != nil {
+		if err := s.reconcile(ctx); err != nil {
 			return err
 		}
 		select {
@@ -206,16 +206,16 @@ func (s *Service) post(ctx context.Context, f func()) {
 	}
 }
 
-// decide carries out what the book says to do next. The order matters: the hospital leaves a study before it announces that, and
+// reconcile carries out what the book says to do next. The order matters: the hospital leaves a study before it announces that, and
 // publishes its statements before it begins the next study. The rest is housekeeping, which is idempotent.
-func (s *Service) decide(ctx context.Context) error {
+func (s *Service) reconcile(ctx context.Context) error {
 	if err := s.approveAsHelper(); err != nil {
 		return err
 	}
 
 	move := s.book.Next(s.hospital.Self, s.view())
 	if s.running != nil && (move.Run == nil || move.Run.ID != s.running.study.ID) {
-		if err := s.leave(); err != nil {
+		if err := s.stopStudy(); err != nil {
 			return err
 		}
 	}
@@ -230,7 +230,7 @@ func (s *Service) decide(ctx context.Context) error {
 		s.running.participants.Store(new(move.Run.TakePart()))
 	}
 	if move.Run != nil && s.running == nil && time.Since(s.failures[move.Run.ID].since) > retryAfter {
-		s.begin(ctx, move.Run)
+		s.startStudy(ctx, move.Run)
 	}
 
 	s.logStudies(time.Now())
@@ -353,7 +353,7 @@ func (s *Service) receive(from protocol.Party, notices []*proposal.Notice) error
 		return nil
 	}
 
-	if err := s.chargeForgotten(s.book, s.hospital.Self, news); err != nil {
+	if err := s.chargeFromNotices(s.book, s.hospital.Self, news); err != nil {
 		return err
 	}
 	if err := s.notices.append(news); err != nil {

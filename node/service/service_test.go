@@ -225,7 +225,7 @@ func TestAStudyOnSharesIsProposed(t *testing.T) {
 }
 
 // On shares nothing goes on without all: people read for whom it waits.
-func TestAStudyOnSharesWaitsForWhoIsAway(t *testing.T) {
+func TestStudyOnSharesWaitsForOfflineHospital(t *testing.T) {
 	f := newFederation(t, 2)
 	name := f.propose(0, "name = \"shares\"\nscheme = \"spdz\"\ntask = \"synthetic\"\nrounds = 30\n")
 	f.answer(1, name, true)
@@ -296,7 +296,7 @@ func TestACrashInAnyPhaseChangesNothing(t *testing.T) {
 
 // One that was away for the last half of a study has its result, also when the others have
 // been started again since, and so has one that had only approved.
-func TestWhoWasAwayGetsTheResult(t *testing.T) {
+func TestOfflineHospitalFetchesTheResult(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
@@ -328,7 +328,7 @@ func (f *federation) answerAll(name string, hospitals ...int) {
 }
 
 // One that has crashed between keeping the result and saying so says it when it comes back, and may be the only one that is there.
-func TestAResultThatNobodyHeardOf(t *testing.T) {
+func TestUnannouncedResultIsPublished(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 

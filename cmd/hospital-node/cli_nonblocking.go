@@ -1,0 +1,88 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+)
+
+const (
+	keptLines = 4096 // unread lines, at most
+	lastWords = time.Second
+)
+
+// nonBlockingWriter takes lines without waiting for their reader. A log driver that hangs, or a stopped terminal, must not stop a
+// node. It drops and counts lines that do not fit.
+type nonBlockingWriter struct {
+	to    io.Writer
+	lines chan []byte
+	lost  atomic.Int64
+	done  chan struct{}
+}
+
+func newNonBlockingWriter(to io.Writer) *nonBlockingWriter {
+	w := &nonBlockingWriter{to: to, lines: make(chan []byte, keptLines), done: make(chan struct{})}
+	go w.pass()
+	return w
+}
+
+func (w *nonBlockingWriter) pass() {
+	defer close(w.done)
+	for line := range w.lines {
+		if line == nil { // the last one
+			return
+		}
+		_, _ = w.to.Write(line) // the reader may have ended
+		if lost := w.lost.Swap(0); lost > 0 {
+			fmt.Fprintf(w.to, "%d lines are missing here: nobody read them in time\n", lost)
+		}
+	}
+}
+
+// Write never waits.
+func (w *nonBlockingWriter) Write(line []byte) (int, error) {
+	select {
+	case w.lines <- append([]byte{}, line...):
+	default:
+		w.lost.Add(1)
+	}
+	return len(line), nil
+}
+
+// end gives the reader a moment to take the remaining lines.
+func (w *nonBlockingWriter) end() {
+	limit := time.After(lastWords)
+	select {
+	case w.lines <- nil:
+	case <-limit:
+		return
+	}
+	select {
+	case <-w.done:
+	case <-limit:
+	}
+}
+
+// surviveHangup keeps a node running when its terminal closes, when logrotate sends SIGHUP, and when its output has no reader.
+func (a *app) surviveHangup() {
+	if _, steady := a.stderr.(*nonBlockingWriter); steady {
+		return
+	}
+	if a.stderr == os.Stderr { // tests read what is written at once
+		a.stderr, a.screenOnce = newNonBlockingWriter(a.stderr), sync.Once{}
+	}
+	signals := make(chan os.Signal, 8)
+	signal.Notify(signals, syscall.SIGHUP, syscall.SIGPIPE)
+	go func() {
+		for s := range signals {
+			if s == syscall.SIGHUP {
+				a.logger().Info("SIGHUP: this node goes on. It reads its settings when it starts")
+			}
+		}
+	}()
+}

@@ -1,0 +1,114 @@
+package main
+
+import (
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"consilium/internal/test/require"
+)
+
+const serviceID, strangerID = 61001, 61002
+
+// machine has a home that belongs to a service's account, and a folder that only root may enter.
+type machine struct {
+	*testing.T
+	program, home, private string
+}
+
+func newMachine(t *testing.T) *machine {
+	dir, err := os.MkdirTemp("", "machine") // other accounts cannot enter t.TempDir
+	require.NoError(t, err)
+	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	m := &machine{t, filepath.Join(dir, "hospital-node"), filepath.Join(dir, "the home"), filepath.Join(dir, "root")}
+	for _, folder := range []string{m.home, m.private} {
+		require.NoError(t, os.Mkdir(folder, 0o700))
+	}
+	if os.Geteuid() != 0 || os.Chown(m.home, serviceID, serviceID) != nil {
+		t.Skip("only root can act as other accounts")
+	}
+
+	require.NoError(t, os.Chmod(dir, 0o755))
+	program, err := exec.LookPath("hospital-node")
+	require.NoError(t, err)
+	if os.Link(program, m.program) != nil {
+		require.NoError(t, exec.Command("cp", program, m.program).Run())
+	}
+	require.NoError(t, os.CopyFS(m.private, os.DirFS(filepath.Join("..", "..", "examples", "ward"))))
+	return m
+}
+
+// run types a command as an account, which root does in its own folder, and returns the output.
+func (m *machine) run(uid uint32, succeeds bool, command string) string {
+	m.Helper()
+	cmd := exec.Command(m.program, append(strings.Fields(command), "--home", m.home)...)
+	if cmd.Dir = m.private; uid != 0 {
+		cmd.Dir, cmd.SysProcAttr = filepath.Dir(m.private), &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uid, Gid: uid}}
+	}
+	said, err := cmd.CombinedOutput()
+	if (err == nil) != succeeds {
+		m.Fatalf("%s: %v\n%s", command, err, said)
+	}
+	return string(said)
+}
+
+func TestRootUsesItsOwnFolder(t *testing.T) {
+	m := newMachine(t)
+	m.run(0, true, "found heart --name bern --data bern.csv --address 127.0.0.1:443 --invite aachen,chur")
+	m.run(0, true, "data check --data chur.csv --dictionary dictionary.toml")
+	m.run(0, true, "data add chur.csv")
+	m.run(0, true, "data describe aachen.csv --out drafts")
+	m.run(0, true, "data add drafts/table.toml")
+
+	require.NoError(t, os.WriteFile(filepath.Join(m.private, "model.json"), modelOfAge(t), 0o600))
+	m.run(0, true, "predict chur.csv --model model.json --out scored.csv")
+	if _, owner := nearestOwner(filepath.Join(m.private, "scored.csv")); owner != 0 || !exists(filepath.Join(m.private, "scored.csv")) {
+		t.Errorf("the predictions are missing, or belong to %d", owner)
+	}
+
+	require.NoError(t, filepath.WalkDir(m.home, func(name string, _ fs.DirEntry, err error) error {
+		if _, owner := nearestOwner(name); owner != serviceID {
+			t.Errorf("%s belongs to %d", name, owner)
+		}
+		return err
+	}))
+}
+
+// Whoever controls the service's account must not get root to copy a file into the home, or to run a command with its rights.
+func TestHomeCannotEscalatePrivileges(t *testing.T) {
+	m := newMachine(t)
+	m.run(0, true, "init --name bern --outbound")
+	secret, mapping := filepath.Join(m.private, "bern.csv"), filepath.Join(m.home, "table.toml")
+
+	require.NoError(t, os.Symlink(secret, filepath.Join(m.home, "link.csv")))
+	require.NoError(t, os.Symlink(m.home, filepath.Join(m.private, "..", "home")))
+	m.run(0, false, "data add "+filepath.Join(m.private, "..", "home", "link.csv"))
+
+	for _, text := range []string{`file = "` + secret + `"`, `command = ["cat", "` + secret + `"]`} {
+		require.NoError(t, os.WriteFile(mapping, []byte(text), 0o644))
+		said := m.run(0, false, "data add")
+		if !strings.Contains(strings.ToLower(said), "permission denied") || strings.Contains(said, "chown") {
+			t.Errorf("%s: %s", text, said)
+		}
+	}
+}
+
+func TestChownIsAdvisedOnlyForTheHome(t *testing.T) {
+	m := newMachine(t)
+	m.run(0, true, "init --name bern --outbound")
+	if said := m.run(strangerID, false, "id"); strings.Contains(said, "chown") || !strings.Contains(said, "with sudo") {
+		t.Errorf("without sudo: %s", said)
+	}
+	if said := m.run(serviceID, false, "data add root/bern.csv"); strings.Contains(said, "sudo") {
+		t.Errorf("a file outside the home: %s", said)
+	}
+
+	require.NoError(t, os.Chown(filepath.Join(m.home, "config.toml"), 0, 0))
+	if said := m.run(serviceID, false, "id"); !strings.Contains(said, "sudo chown -R 61001: '"+m.home+"'\n") {
+		t.Errorf("a file of root in the home: %s", said)
+	}
+}

@@ -1,0 +1,128 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/mattn/go-shellwords"
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// remoteCommands lists what a person may do who asks from another machine: commands with their flags. None of these flags names a file.
+var remoteCommands = map[string][]string{
+	"study list":      nil,
+	"study variables": nil,
+	"study results":   nil,
+	"study propose":   {"again"},
+	"study watch":     {"timeout"},
+	"predict":         {"study", "title", "time"},
+}
+
+// sshCommand is the variable in which sshd puts the command that a person typed after `ssh HOST`.
+const sshCommand = "SSH_ORIGINAL_COMMAND"
+
+func newClient(a *app) *cobra.Command {
+	var home, person string
+	cmd := &cobra.Command{
+		Use:   "client",
+		Short: "Serve a restricted set of commands over ssh",
+		Long: "Runs as the forced command of one person's ssh key, and accepts only study list, study variables,\n" +
+			"study propose -, study watch, study results and predict -. A study proposed this way is a draft,\n" +
+			"which the other hospitals do not see until somebody else here approves it. docs/clients.md explains\n" +
+			"the line for authorized_keys.",
+		Example:     "  restrict,command=\"hospital-node client --home /var/lib/hospital-node --as 'Statistics Unit'\" ssh-ed25519 AAAA…",
+		Args:        noArgs,
+		Annotations: map[string]string{dropsRoot: "yes"},
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if person == "" {
+				return &usageError{errors.New("--as NAME is needed: whose key this is, for those who approve her studies")}
+			}
+			return a.runRemoteCommand(cmd.Context(), home, person, os.Getenv(sshCommand))
+		},
+	}
+	homeFlag(cmd, &home)
+	cmd.Flags().StringVar(&person, "as", "", "name of the person who owns the key")
+	return cmd
+}
+
+// runRemoteCommand runs one command of a person who may ask.
+func (a *app) runRemoteCommand(ctx context.Context, home, person, typed string) error {
+	for _, v := range os.Environ() { // sshd may let people set some, and they would act as flags
+		if name, _, _ := strings.Cut(v, "="); strings.HasPrefix(name, "HOSPITAL_NODE_") {
+			if err := os.Unsetenv(name); err != nil {
+				return err
+			}
+		}
+	}
+	command, rest, err := a.parseRemoteCommand(typed)
+	if err != nil {
+		a.json = wantsJSON(strings.Fields(typed))
+		return &notAllowedError{person, typed, err}
+	}
+	args := append(strings.Fields(command), "--home="+home)
+	if command == "study propose" {
+		args = append(args, "--draft", "--as="+person)
+	}
+	a.remote = true
+	root := newRoot(a)
+	root.SetArgs(append(args, rest...))
+	return root.ExecuteContext(ctx)
+}
+
+// parseRemoteCommand splits a typed command into one that this person may give, and its arguments.
+func (a *app) parseRemoteCommand(typed string) (command string, rest []string, err error) {
+	parser := shellwords.NewParser()
+	words, err := parser.Parse(typed)
+	if err == nil && parser.Position >= 0 {
+		err = errors.New("it has several commands")
+	}
+	if err != nil {
+		return "", nil, err
+	}
+	if len(words) == 0 {
+		return "", nil, errors.New("write a command behind ssh and the machine, such as study list")
+	}
+	if filepath.Base(words[0]) == "hospital-node" {
+		words = words[1:]
+	}
+	found, rest, err := newRoot(&app{stdout: a.stdout, stderr: a.stderr}).Find(words)
+	if err != nil {
+		return "", nil, err
+	}
+	command = strings.TrimPrefix(found.CommandPath(), "hospital-node ")
+	flags, ok := remoteCommands[command]
+	if !ok {
+		return "", nil, errors.New("this is for people of the hospital")
+	}
+	if err := found.ParseFlags(rest); err != nil {
+		return "", nil, err
+	}
+	found.Flags().Visit(func(f *pflag.Flag) {
+		if !slices.Contains(append(flags, "json", "quiet"), f.Name) {
+			err = fmt.Errorf("--%s is for people of the hospital", f.Name)
+		}
+	})
+	if args := found.Flags().Args(); (command == "study propose" || command == "predict") && !slices.Equal(args, []string{stdinName}) {
+		err = fmt.Errorf("%s takes -, and no file", command)
+	}
+	return command, rest, err
+}
+
+// notAllowedError refuses a command that people who ask may not give.
+type notAllowedError struct {
+	person, typed string
+	why           error
+}
+
+func (e *notAllowedError) Error() string {
+	if e.typed == "" {
+		return fmt.Sprintf("%s may ask questions here: %v", e.person, e.why)
+	}
+	return fmt.Sprintf("%s may ask questions here, and not %q: %v", e.person, e.typed, e.why)
+}

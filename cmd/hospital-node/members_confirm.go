@@ -1,0 +1,340 @@
+package main
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"consilium/internal/base/words"
+	"consilium/node"
+	"consilium/node/invitation"
+	"consilium/node/roster"
+	"consilium/node/store"
+	"consilium/node/study"
+	"consilium/protocol"
+)
+
+type codeReport struct {
+	Code       string   `json:"code"`
+	Federation string   `json:"federation"`
+	Members    []string `json:"members"`
+}
+
+// notJoinedError names the hospitals that have to join before there is a code.
+type notJoinedError struct{ names []string }
+
+func (e *notJoinedError) Error() string {
+	return fmt.Sprintf("%s joined yet: there is a code when all have. `hospital-node invite NAME` makes a new invitation, `remove NAME` "+
+		"continues without one",
+		haveNot(e.names))
+}
+
+func haveNot(names []string) string {
+	return words.And(names) + " " + words.Plural(len(names), "has", "have") + " not"
+}
+
+// wrongCodeError says that a code does not belong to the change that this home would confirm.
+type wrongCodeError struct{ others []*roster.Roster }
+
+func (e *wrongCodeError) Error() string {
+	var shown []string
+	for _, r := range e.others {
+		shown = append(shown, r.Federation+" of "+words.And(invitation.Names(r)))
+	}
+	return fmt.Sprintf("this is not the code of what was proposed to this home: %s. Nothing was confirmed. Have the code read out "+
+		"again, letter by letter. If it is wrong again, somebody has changed an invitation on its way: confirm nothing, at no "+
+		"hospital, and start again with invitations that are sent in another way",
+		strings.Join(shown, "; "))
+}
+
+func newCode(a *app) *cobra.Command {
+	var home string
+	cmd := &cobra.Command{
+		Use:   "code",
+		Short: "Show the code with which all members confirm the roster",
+		Args:  noArgs,
+		Long: "Shows a short code derived from the proposed members' keys, at the hospital that invited them. Read\n" +
+			"it out in ONE call with all members, in which people recognise each other by voice. That detects an\n" +
+			"intercepted invitation.",
+		RunE: a.reports(func(*cobra.Command, []string) (any, error) { return showCode(a, home) }),
+	}
+	homeFlag(cmd, &home)
+	return cmd
+}
+
+// readMembershipState reads the settings of a home, and how far a change of its members is.
+func readMembershipState(home string) (node.Settings, *invitation.State, error) {
+	settings, err := node.ReadSettings(home)
+	if err != nil {
+		return settings, nil, &usageError{err}
+	}
+	s, err := invitation.Read(home, settings.Name, settings.Addresses)
+	if err != nil {
+		err = &usageError{err}
+	}
+	return settings, s, err
+}
+
+func showCode(a *app, home string) (*codeReport, error) {
+	_, s, err := readMembershipState(home)
+	if err != nil {
+		return nil, err
+	}
+	if missing := s.Missing(); len(missing) > 0 {
+		return nil, &notJoinedError{missing}
+	}
+	own, err := s.Own()
+	if err != nil {
+		return nil, err
+	}
+	if own == nil && s.Current != nil {
+		if r, err := showKeyCode(a, home, s.Current); r != nil || err != nil {
+			return r, err
+		}
+	}
+	if own == nil && s.Current != nil && s.Current.Before != nil { // in force, and a member that missed the call has still to confirm it
+		own = s.Current
+	}
+	if own == nil {
+		return nil, &usageError{errors.New("this hospital proposes nothing that has to be confirmed: the code is shown at the one that " +
+			"has invited, and read out there")}
+	}
+	r := &codeReport{Federation: own.Federation, Members: invitation.Names(own)}
+	if r.Code, err = invitation.Code(own.Hash()); err != nil {
+		return nil, err
+	}
+	a.printf("%s\n\n%s.%s Call all of them, in ONE call. Each says its name; then read the code out. Everybody types it, here too:\n"+
+		"hospital-node confirm %s --home %s\n",
+		r.Code, describeMembers(own), chosenTolerance(own), strings.ReplaceAll(r.Code, " ", "-"), words.Shell(home))
+	if len(own.Members) == 2 {
+		a.printf("\n%s", study.BetweenTwo)
+	}
+	return r, nil
+}
+
+// describeMembers lists the members that a federation will have, and what is new.
+func describeMembers(r *roster.Roster) string {
+	text := r.Federation + ": " + strings.Join(invitation.Names(r), ", ")
+	if r.Before == nil {
+		return text
+	}
+	changes := []string{}
+	for _, m := range r.Members {
+		if _, was := r.Before.Find(m.PublicKey()); !was {
+			changes = append(changes, m.Name+" is new")
+		}
+	}
+	for _, m := range r.Before.Members {
+		if _, is := r.Find(m.PublicKey()); !is {
+			changes = append(changes, m.Name+" leaves")
+		}
+	}
+	if len(changes) == 0 {
+		return text
+	}
+	return text + " (" + strings.Join(changes, ", ") + ")"
+}
+
+type confirmReport struct {
+	Federation string   `json:"federation"`
+	Members    []string `json:"members"`
+	Confirmed  int      `json:"confirmed"` // hospitals that this one knows of
+	Of         int      `json:"of"`
+}
+
+func newConfirm(a *app) *cobra.Command {
+	var home string
+	cmd := &cobra.Command{
+		Use:   "confirm CODE",
+		Short: "Confirm the members, or a new key, with the code that is read out",
+		Long: "Checks the code against the roster that was proposed to this home, asks for confirmation, and signs\n" +
+			"it. A new federation needs all members' confirmations; a later change needs a quorum of the old\n" +
+			"members and a quorum of the new. With the code of `keys make`, it consents to generating a Paillier\n" +
+			"key.",
+		Example: "  hospital-node confirm k7mq-2f4d-x3za-9w5t --home dresden",
+		RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
+			return confirm(cmd.Context(), a, home, strings.Join(args, ""))
+		}),
+	}
+	homeFlag(cmd, &home)
+	return cmd
+}
+
+func confirm(ctx context.Context, a *app, home, typed string) (*confirmReport, error) {
+	settings, s, err := readMembershipState(home)
+	if err != nil {
+		return nil, err
+	}
+	code, err := invitation.ReadCode(typed)
+	if err != nil {
+		return nil, &usageError{err}
+	}
+	r, others, err := s.Find(code)
+	if err != nil {
+		return nil, err
+	}
+
+	if r == nil && s.Current != nil {
+		proposal, terms, err := proposedKey(ctx, home, s.Current, code, len(others) == 0)
+		if err != nil {
+			return nil, err
+		}
+		if terms != nil {
+			return confirmKey(a, home, s.Current, proposal, *terms)
+		}
+	}
+
+	switch {
+	case r == nil && len(others) == 0:
+		return nil, &usageError{errors.New("nothing was proposed to this home yet: let its node run until everybody has joined")}
+	case r == nil:
+		return nil, &wrongCodeError{others}
+	}
+	if !a.askYes(fmt.Sprintf("%s.%s If you did not hear all %d in ONE call, answer n.", describeMembers(r), chosenTolerance(r), len(r.Members))) {
+		return nil, errors.New("nothing was confirmed")
+	}
+	hash := r.Hash().String()
+	if err := changeMembership(home, settings, func(s *invitation.State) error { return s.Confirm(r) }); err != nil {
+		return nil, err
+	}
+	report := &confirmReport{Federation: r.Federation, Members: invitation.Names(r)}
+	if report.Confirmed, report.Of, err = signConfirmed(ctx, home, settings, hash); err != nil {
+		return nil, err
+	}
+	switch {
+	case report.Confirmed == 0:
+		a.printf("Confirmed. This hospital signs when the study that runs has ended.\n")
+	case report.Confirmed == report.Of:
+		a.printf("Signed. All %d have confirmed.\n", report.Of)
+	default:
+		a.printf("Signed. %d of %d have confirmed.\n", report.Confirmed, report.Of)
+	}
+	return report, nil
+}
+
+// askYes asks a question on the terminal. The end of the input is a no.
+func (a *app) askYes(question string) bool {
+	fmt.Fprintf(a.stderr, "%s [y/N] ", question)
+	answer, _ := bufio.NewReader(os.Stdin).ReadString('\n')
+	answer = strings.ToLower(strings.TrimSpace(answer))
+	return answer == "y" || answer == "yes"
+}
+
+// chosenTolerance returns a sentence about the faults that a roster tolerates, unless those are the default.
+func chosenTolerance(r *roster.Roster) string {
+	if r.Liars == 0 && r.Dropouts == max(0, protocol.MostDropouts(len(r.Members), 0)) {
+		return ""
+	}
+	return fmt.Sprintf(" It tolerates %s and %s.", words.Count(r.Liars, "dishonest hospital"), words.Count(r.Dropouts, "dropout"))
+}
+
+const signTimeout = 10 * time.Second
+
+// signConfirmed lets the running node sign, or signs itself if none runs. It returns how many hospitals have signed, or 0 if this
+// one has to wait.
+func signConfirmed(ctx context.Context, home string, settings node.Settings, hash string) (have, of int, err error) {
+	lock, err := store.LockHome(home)
+	if err == nil {
+		err = changeMembership(home, settings, func(s *invitation.State) error { _, err := s.Settle(false); return err })
+		err = errors.Join(err, lock.Unlock())
+	} else if errors.Is(err, store.ErrInUse) {
+		err = nil
+	}
+	for end := time.Now().Add(signTimeout); err == nil && have == 0 && time.Now().Before(end); {
+		var s *invitation.State
+		if s, err = invitation.Read(home, settings.Name, settings.Addresses); err != nil {
+			break
+		}
+		if have, of, err = s.Signed(hash); have > 0 || err != nil {
+			break
+		}
+		select {
+		case <-ctx.Done():
+			return 0, 0, ctx.Err()
+		case <-time.After(100 * time.Millisecond):
+		}
+	}
+	return have, of, err
+}
+
+func newInvite(a *app) *cobra.Command {
+	var home string
+	cmd := &cobra.Command{
+		Use:   "invite NAME...",
+		Short: "Invite further hospitals, or replace a lost invitation",
+		Long: "Prints an invitation for each hospital. When they have joined, everybody confirms the new roster\n" +
+			"with the code that this hospital reads out (`code`). Running studies finish under the old roster.",
+		Example: "  hospital-node invite erfurt --home bern",
+		RunE:    a.reports(func(_ *cobra.Command, args []string) (any, error) { return invite(a, home, args) }),
+	}
+	homeFlag(cmd, &home)
+	return cmd
+}
+
+func invite(a *app, home string, names []string) (*foundReport, error) {
+	settings, s, err := readMembershipState(home)
+	if err != nil {
+		return nil, err
+	}
+	if len(names) == 0 {
+		return nil, &usageError{errors.New("name the hospital that is invited")}
+	}
+	r := &foundReport{Federation: s.Federation}
+	if s.Current != nil {
+		r.Federation = s.Current.Federation
+	}
+	err = changeMembership(home, settings, func(s *invitation.State) error {
+		list, err := s.Invite(names)
+		r.Invitations = reportInvitations(list)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	printInvitations(a, r.Invitations)
+	return r, nil
+}
+
+type removeReport struct {
+	Name   string `json:"name"`
+	Member bool   `json:"member"` // false: only an invitation was withdrawn
+}
+
+func newRemove(a *app) *cobra.Command {
+	var home string
+	cmd := &cobra.Command{
+		Use:   "remove NAME",
+		Short: "Remove a member, or withdraw an invitation",
+		Long: "Proposes a roster without that member. The others confirm it with the code that this hospital reads\n" +
+			"out (`code`). Running studies finish under the old roster.",
+		Example: "  hospital-node remove chur --home bern",
+		Args:    oneArg("the hospital that leaves"),
+		RunE:    a.reports(func(_ *cobra.Command, args []string) (any, error) { return remove(a, home, args[0]) }),
+	}
+	homeFlag(cmd, &home)
+	return cmd
+}
+
+func remove(a *app, home, name string) (*removeReport, error) {
+	settings, _, err := readMembershipState(home)
+	if err != nil {
+		return nil, err
+	}
+	r := &removeReport{Name: name}
+	if err := changeMembership(home, settings, func(s *invitation.State) (err error) { r.Member, err = s.Remove(name); return err }); err != nil {
+		return nil, err
+	}
+	if r.Member {
+		a.printf("%s leaves when the others have confirmed it. Call them, and read them the code: hospital-node code --home %s\n", name,
+			words.Shell(home))
+	} else {
+		a.printf("The invitation of %s is withdrawn.\n", name)
+	}
+	return r, nil
+}

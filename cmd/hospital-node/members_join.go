@@ -1,0 +1,334 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"consilium/internal/base/durable"
+	"consilium/internal/base/words"
+	"consilium/node"
+	"consilium/node/identity"
+	"consilium/node/invitation"
+	"consilium/node/joining"
+	"consilium/node/store"
+	"consilium/node/study"
+	"consilium/node/tables"
+	"consilium/protocol"
+)
+
+type foundFlags struct {
+	initFlags
+	federation string
+	invite     []string
+	liars      int
+	dropouts   int
+}
+
+type invitedReport struct {
+	Name       string    `json:"name"`
+	Invitation string    `json:"invitation"`
+	Until      time.Time `json:"until"`
+}
+
+type foundReport struct {
+	Federation  string          `json:"federation"`
+	Invitations []invitedReport `json:"invitations"`
+}
+
+func newFound(a *app) *cobra.Command {
+	f := &foundFlags{}
+	cmd := &cobra.Command{
+		Use:   "found FEDERATION",
+		Short: "Found a federation and invite the other hospitals",
+		Long: "Creates the home, imports the table, and prints a one-line invitation for each other hospital. Start\n" +
+			"the node with `run` so that they can join. When all have joined, `code` shows a code that everybody\n" +
+			"confirms in one call. docs/guide.md walks through these steps.",
+		Example: "  hospital-node found heart --home bern --data bern.csv --address node.bern.example:443 --invite " +
+			"aachen,chur,dresden",
+		Args: oneArg("the federation, such as heart"),
+		RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
+			f.federation = args[0]
+			if f.dropouts < 0 {
+				return nil, &usageError{fmt.Errorf("--tolerate-dropouts %d: it must not be negative", f.dropouts)}
+			}
+			if !cmd.Flags().Changed("tolerate-dropouts") {
+				f.dropouts = -1 // as many as the final number of members allows
+			}
+			return found(cmd.Context(), a, f)
+		}),
+	}
+	homeFlag(cmd, &f.home)
+	memberFlags(cmd, &f.initFlags)
+	cmd.Flags().StringVar(&f.name, "name", "", "this hospital's name (default: the folder's name)")
+	cmd.Flags().StringSliceVar(
+		&f.invite,
+		"invite",
+		nil,
+		"names of the other hospitals; docs/two-hospitals.md says what only two can do",
+	)
+	cmd.Flags().IntVar(&f.liars, "tolerate-liars", 0, "how many hospitals may deviate from the protocol in any way (Byzantine)")
+	cmd.Flags().IntVar(&f.dropouts, "tolerate-dropouts", 0, "how many further hospitals may be offline (default: as many as possible)")
+	return cmd
+}
+
+// memberFlags defines the flags of found and join. They are fewer than those of init.
+func memberFlags(cmd *cobra.Command, f *initFlags) {
+	flags := cmd.Flags()
+	flags.StringVar(&f.data, "data", "", "this hospital's table: a CSV file, a workbook or a table.toml")
+	flags.StringArrayVar(&f.addresses, "address", nil,
+		"HOST:PORT or multiaddress at which others reach this hospital; repeatable (default: outbound connections only)")
+	flags.StringArrayVar(&f.listen, "listen", nil, "multiaddress to listen on; repeatable (default: the port of --address)")
+	proxyFlag(cmd, &f.proxy)
+}
+
+func found(ctx context.Context, a *app, f *foundFlags) (_ *foundReport, err error) {
+	prepared, err := existingSettings(f.home)
+	if err != nil {
+		return nil, err
+	}
+	if f.name = cmp.Or(f.name, prepared.Name, nameOf(f.home)); f.name == packageHome {
+		return nil, &usageError{fmt.Errorf("--name is needed: the other hospitals would read %q, as the package calls this "+
+			"folder", packageHome)}
+	}
+	if err := invitation.Founders(f.federation, f.name, f.invite); err != nil {
+		return nil, &usageError{err}
+	}
+	tolerated := protocol.Thresholds{Parties: 1 + len(f.invite), Liars: f.liars, Dropouts: max(0, f.dropouts)}
+	if err := tolerated.ValidateFederation(); err != nil {
+		return nil, &usageError{err}
+	}
+	if len(f.addresses) == 0 && len(prepared.Addresses) == 0 {
+		return nil, &usageError{errors.New("please add --address. The other hospitals need it to reach you. " +
+			"Example: /dns4/node.example.org/tcp/443")}
+	}
+	settings, end, err := prepareHome(ctx, a, &f.initFlags)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = end(err) }()
+	r := &foundReport{Federation: f.federation}
+	replaced := false
+	err = changeMembership(f.home, settings, func(s *invitation.State) error {
+		replaced = len(s.Invited) > 0
+		list, err := s.Found(f.federation, f.invite)
+		if err != nil {
+			return err
+		}
+		r.Invitations = reportInvitations(list)
+		return s.Tolerate(f.liars, f.dropouts)
+	})
+	if err != nil {
+		return nil, err
+	}
+	if replaced {
+		a.printf("These take the place of the invitations that this home made before: those are void.\n")
+	}
+	printInvitations(a, r.Invitations)
+	if len(r.Invitations) == 1 {
+		a.printf("\n%s", study.BetweenTwo)
+	}
+	a.printf("\nThey join this hospital's node. Let it run: %s\n", installed.startCommand(f.home))
+	return r, nil
+}
+
+// prepareHome makes a home, or takes one that belongs to no federation yet. It keeps nodes from running there until the caller
+// calls end with the command's error. After an error, end restores the home.
+func prepareHome(ctx context.Context, a *app, f *initFlags) (s node.Settings, end func(error) error, err error) {
+	if err := f.parseAddresses(); err != nil {
+		return s, nil, err
+	}
+
+	table := f.data
+	if strings.EqualFold(filepath.Ext(table), ".toml") {
+		f.data = "" // config.toml names rows
+	}
+	f.member, f.outbound, f.relay = true, len(f.addresses) == 0, len(f.addresses) > 0
+	if f.defaultListen = len(f.listen) == 0; f.defaultListen {
+		f.listen = portsOf(f.addresses)
+	}
+	isNew := !exists(filepath.Join(f.home, identity.KeyFile))
+	if isNew {
+		if _, err = initHome(a, f); err != nil {
+			return s, nil, err
+		}
+	}
+	lock, err := store.LockHome(f.home)
+	if err != nil {
+		return s, nil, err
+	}
+	restore, err := snapshotFiles(f.home, node.SettingsFile, invitation.File)
+	if err != nil {
+		return s, nil, errors.Join(err, lock.Unlock())
+	}
+	end = func(err error) error {
+		if err != nil && !isNew {
+			err = errors.Join(err, restore())
+		}
+		return errors.Join(err, lock.Unlock())
+	}
+	if !isNew {
+		err = f.changeHome(a)
+	}
+	if err == nil && table != "" {
+		if _, err = tables.Add(ctx, f.home, table); err != nil {
+			err = &usageError{err}
+		}
+	}
+	if err == nil {
+		s, err = node.ReadSettings(f.home)
+	}
+	if err != nil {
+		return s, nil, end(err)
+	}
+	return s, end, nil
+}
+
+// snapshotFiles remembers files of a home, and returns a function that restores them.
+func snapshotFiles(home string, names ...string) (restore func() error, err error) {
+	before := map[string][]byte{}
+	for _, name := range names {
+		data, err := os.ReadFile(filepath.Join(home, name))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil, err
+		}
+		before[name] = data
+	}
+	return func() (err error) {
+		for name, data := range before {
+			path := filepath.Join(home, name)
+			if now, _ := os.ReadFile(path); bytes.Equal(now, data) {
+				continue // it may be read-only
+			}
+			if data != nil {
+				err = errors.Join(err, durable.WriteThrough(path, data, 0o600))
+			} else if removed := os.Remove(path); !errors.Is(removed, fs.ErrNotExist) {
+				err = errors.Join(err, removed)
+			}
+		}
+		return err
+	}, nil
+}
+
+// changeHome writes the settings of the flags to a home that belongs to no federation yet.
+func (f *initFlags) changeHome(a *app) error {
+	if exists(filepath.Join(f.home, node.RosterFile)) {
+		return &usageError{fmt.Errorf("%s belongs to a federation already: name another home", f.home)}
+	}
+	if _, err := node.ReadSettings(f.home); err != nil {
+		return &usageError{err}
+	}
+	before, after, err := f.merged()
+	if err != nil {
+		return err
+	}
+	return f.writeSettings(a, before, after)
+}
+
+func reportInvitations(list []*invitation.Invitation) []invitedReport {
+	all := []invitedReport{}
+	for _, i := range list {
+		all = append(all, invitedReport{i.Name, i.String(), i.Until})
+	}
+	return all
+}
+
+func printInvitations(a *app, list []invitedReport) {
+	a.printf("%s. Send each to its hospital; each works once, until %s.\n", words.Count(len(list), "invitation"),
+		list[0].Until.Local().Format("2 January"))
+	for _, i := range list {
+		a.printf("\n%s:\nhospital-node join %s\n", i.Name, i.Invitation)
+	}
+}
+
+type joinReport struct {
+	Name    string   `json:"name"`
+	By      string   `json:"by"`      // who has invited
+	Joined  bool     `json:"joined"`  // false: the inviting hospital could not be reached yet
+	Waiting []string `json:"waiting"` // the hospitals that it waits for
+}
+
+func newJoin(a *app) *cobra.Command {
+	f := &initFlags{}
+	cmd := &cobra.Command{
+		Use:   "join INVITATION",
+		Short: "Join a federation with an invitation",
+		Long: "Creates the home, imports the table, and contacts the hospital that sent the invitation. Then start\n" +
+			"the node with `run`. It takes part in studies once all members have confirmed the roster\n" +
+			"(`confirm`).",
+		Example: "  hospital-node join hn1-… --home dresden --data dresden.csv",
+		PreRunE: func(cmd *cobra.Command, args []string) error {
+			if f.home != "" {
+				return nil
+			}
+			i, err := invitation.Decode(strings.Join(args, ""))
+			if err != nil {
+				return &usageError{err}
+			}
+			f.home = installed.homeFor(i.Name)
+			a.progressf("The home is %s; --home names another.", f.home)
+			a.actAsOwner(cmd, args)
+			return nil
+		},
+		RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
+			return join(cmd.Context(), a, f, strings.Join(args, ""))
+		}),
+	}
+	cmd.Flags().StringVar(&f.home, "home", "",
+		"the node's home directory (default: that of the installed service, or else a folder here with the hospital's name)")
+	memberFlags(cmd, f)
+	return cmd
+}
+
+func join(ctx context.Context, a *app, f *initFlags, text string) (_ *joinReport, err error) {
+	i, err := invitation.Decode(text)
+	if err != nil {
+		return nil, &usageError{err}
+	}
+	f.name = i.Name
+	settings, end, err := prepareHome(ctx, a, f)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = end(err) }()
+	if err := changeMembership(f.home, settings, func(s *invitation.State) error { return s.Join(i) }); err != nil {
+		return nil, err
+	}
+	r := &joinReport{Name: i.Name, By: i.By, Waiting: []string{}}
+	err = joining.Join(ctx, f.home)
+	if unreached := (*joining.UnreachedError)(nil); errors.As(err, &unreached) {
+		a.progressf("%v.\nThe invitation is kept, until %s: the node keeps trying.", err, i.Until.Local().Format("2 January"))
+	} else if err != nil {
+		return nil, err
+	} else {
+		r.Joined = true
+		a.printf("%s has joined; %s has invited it.\n", i.Name, i.By)
+	}
+	if tables.None(f.home) {
+		a.printf("Import the table, unless this member only helps to compute: hospital-node data add FILE --home %s\n", words.Shell(f.home))
+	}
+	a.printf("Let the node run: %s\n", installed.startCommand(f.home))
+	s, err := invitation.Read(f.home, settings.Name, settings.Addresses)
+	if err == nil {
+		r.Waiting = append(r.Waiting, s.Waiting...)
+	}
+	return r, err
+}
+
+// changeMembership changes what a home says about members. It reports what people cannot do as a mistake of theirs.
+func changeMembership(home string, s node.Settings, f func(*invitation.State) error) error {
+	err := invitation.Update(home, s.Name, s.Addresses, f)
+	if err != nil {
+		err = &usageError{err}
+	}
+	return err
+}

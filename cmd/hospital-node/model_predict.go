@@ -1,0 +1,232 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"consilium/model/analysis"
+	"consilium/model/fitted"
+	"consilium/model/table"
+	"consilium/node/trainer"
+)
+
+type predictFlags struct {
+	modelChoice
+	patients string
+	out      string
+	time     *float64 // nil: the hazard ratio, and not a risk
+}
+
+// predictReport is the result of predict.
+type predictReport struct {
+	Predicts    string            `json:"predicts"`
+	Formula     string            `json:"formula"`
+	Patients    int               `json:"patients"`
+	Predicted   int               `json:"predicted"`   // patients who have a prediction
+	Missing     []table.Missing   `json:"missing"`     // patients with a variable missing or out of range
+	Outside     int               `json:"outside"`     // patients who do not belong to the study's population
+	Predictions []analysis.Number `json:"predictions"` // one for each row of the file, in order; null: none
+	// With more than two classes, a prediction is the index of the most probable of the Levels, from 0.
+	Levels        []string            `json:"levels,omitempty"`
+	Probabilities [][]analysis.Number `json:"probabilities,omitempty"` // for each level, of each row
+	File          string              `json:"file,omitempty"`
+}
+
+func newPredict(a *app) *cobra.Command {
+	f, time := &predictFlags{}, 0.
+	cmd := &cobra.Command{
+		Use:   "predict FILE",
+		Short: "Apply a fitted model to new patients",
+		Long: "Writes the rows of FILE with a further column, prediction: a probability, an expected value, a\n" +
+			"hazard ratio against the average patient, or a class with the probability of each. The file is read\n" +
+			"as the home's table.toml describes, and needs only the model's variables. Rows with a missing or\n" +
+			"out-of-range value get no prediction, and are counted. Nothing leaves this machine. With - as FILE,\n" +
+			"the rows come from standard input under the dictionary's names.",
+		Example: "  hospital-node predict --home north --study readmission-30d new.csv --out scored.csv\n" +
+			"  hospital-node predict --model readmission.json new.csv\n" +
+			"  hospital-node predict --model survival.json --time 365 new.csv",
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) != 1 {
+				return &usageError{errors.New("name one file with new patients: a CSV file, or a table.toml that says how to read one")}
+			}
+			return nil
+		},
+		RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
+			if f.patients = args[0]; cmd.Flags().Changed("time") {
+				f.time = &time
+			}
+			return runPredict(cmd.Context(), a, f)
+		}),
+	}
+	f.define(cmd)
+	cmd.Flags().StringVar(&f.out, "out", "", "file for the rows with their predictions (default: standard output)")
+	cmd.Flags().Float64Var(&time, "time", 0, "for a Cox model without strata: predict the risk of the event up to this time")
+	return cmd
+}
+
+func runPredict(ctx context.Context, a *app, f *predictFlags) (*predictReport, error) {
+	r, rows, err := predict(ctx, a, f)
+	if err == nil && f.out != "" {
+		r.File = f.out
+		err = writeOutput(f.out, rows, 0o600)
+	} else if err == nil {
+		a.printf("%s", rows)
+	}
+	return r, err
+}
+
+// predict returns the report, and the rows with their predictions.
+func predict(ctx context.Context, a *app, f *predictFlags) (*predictReport, []byte, error) {
+	f.warnIfUnfinished(a)
+	if folder, trained := f.trainedFolder(); trained && a.remote {
+		return nil, nil, &notAllowedError{"Whoever asks", "predict", errors.New("a program of the hospitals' own trained this model")}
+	} else if trained && f.time != nil {
+		return nil, nil, &usageError{errors.New("--time is for a Cox model, and a program trained this one: leave it out")}
+	} else if trained {
+		return predictByProgram(ctx, a, f, folder)
+	}
+	m, err := f.read()
+	if err != nil {
+		return nil, nil, &usageError{err}
+	}
+	mapping, data, err := f.load(ctx, a.stdin)
+	if err != nil {
+		return nil, nil, &usageError{err}
+	}
+	patients, read, layout, err := table.ReadWithLayout(data, mapping, m.Dictionary)
+	if err == nil {
+		err = read.Err()
+	}
+	if err != nil {
+		return nil, nil, &usageError{err}
+	}
+	values := m.Predict(patients)
+	r := &predictReport{
+		Predicts: m.Predicts,
+		Formula:  m.Formula,
+		Patients: patients.Rows,
+		Missing:  read.Missing,
+	}
+	if f.time != nil {
+		if values, err = m.Risk(patients, *f.time); err != nil {
+			return nil, nil, &usageError{fmt.Errorf("--time %v: %w", *f.time, err)}
+		}
+		r.Predicts = fmt.Sprintf("probability of %s up to %s = %v", m.Outcome, m.Baseline.Variable, *f.time)
+	}
+
+	predictions := trainer.Predictions{Values: values}
+	if m.Scale == fitted.Class {
+		predictions.Classes, predictions.Probabilities = m.Network.Levels, make([][]float64, len(m.Network.Levels))
+		for _, ofPatient := range m.Probabilities(patients) {
+			for class, p := range ofPatient {
+				predictions.Probabilities[class] = append(predictions.Probabilities[class], p)
+			}
+		}
+	}
+	rows, err := r.fill(layout, predictions)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	outside := m.Outside(patients)
+	for _, is := range outside {
+		if is {
+			r.Outside++
+		}
+	}
+	r.printSummary(a, m, read, outside != nil)
+	return r, rows, nil
+}
+
+// fill takes the predictions for the patients. It lists them for each row of the file, and returns the rows with them.
+func (r *predictReport) fill(layout *table.Layout, p trainer.Predictions) ([]byte, error) {
+	for _, x := range p.Values {
+		if !math.IsNaN(x) {
+			r.Predicted++
+		}
+	}
+
+	columns := []table.NewColumn{{Name: "prediction", Values: p.Values, Levels: p.Classes}}
+	for i, class := range p.Classes {
+		columns = append(columns, table.NewColumn{Name: "probability_" + class, Values: p.Probabilities[i]})
+	}
+
+	listed := make([][]analysis.Number, len(columns))
+	for i, column := range columns {
+		byRow, err := layout.Spread(column.Values)
+		if err != nil {
+			return nil, err
+		}
+		listed[i] = make([]analysis.Number, len(byRow))
+		for row, x := range byRow {
+			listed[i][row] = analysis.Number(x)
+		}
+	}
+
+	r.Predictions, r.Levels, r.Probabilities = listed[0], p.Classes, listed[1:]
+	return layout.Extend(columns...)
+}
+
+// load reads the file of the new patients. On standard input the columns have the dictionary's names, whatever the home's own
+// table calls them.
+func (f *predictFlags) load(ctx context.Context, in io.Reader) (*table.Mapping, []byte, error) {
+	if f.patients == stdinName {
+		data, err := table.LoadFrom(in)
+		if err != nil {
+			return nil, nil, fmt.Errorf("standard input: %w", err)
+		}
+		// A client often asks about a patient with average values, who must not be taken for a row of means.
+		return &table.Mapping{File: "standard input", Lenient: true, Totals: "keep"}, data, nil
+	}
+	m, err := f.mapping()
+	if err != nil {
+		return nil, nil, err
+	}
+	data, err := m.Load(ctx)
+	return m, data, err
+}
+
+// mapping returns how to read the new patients: as the home's table is read.
+func (f *predictFlags) mapping() (m *table.Mapping, err error) {
+	if strings.EqualFold(filepath.Ext(f.patients), ".toml") {
+		m, err = table.ReadMapping(f.patients)
+	} else {
+		m, err = findMapping(&dataCheckFlags{home: f.home, data: f.patients})
+	}
+	if err == nil {
+		m.Lenient = true
+	}
+	return m, err
+}
+
+// printSummary prints how the patients were read, and how many have no prediction. It shows no patient's value.
+func (r *predictReport) printSummary(a *app, m *fitted.Model, read *table.Report, whoBelongs bool) {
+	read.Findings = slices.DeleteFunc(read.Findings, func(f table.Finding) bool { // table.toml is about other variables, too
+		return f.Variable != "" && m.Dictionary.Find(f.Variable) == nil
+	})
+	a.progressf("%s", strings.TrimSuffix(read.Text(false), "\n"))
+	switch {
+	case whoBelongs:
+		a.progressf("The model is for patients with %s; %d of these are others.", m.Population, r.Outside)
+	case m.Population != "":
+		a.progressf("The model is for patients with %s. Make sure that these are: its variables cannot show that.", m.Population)
+	}
+	for _, c := range m.Coefficients {
+		switch {
+		case c.Estimate != nil:
+		case len(c.Factors) == 0:
+			a.progressf("The model has no intercept, and so no prediction for anybody.")
+		default:
+			a.progressf("The study says nothing about patients with %s: they have no prediction.", c)
+		}
+	}
+	a.progressf("%d of %d patients have a prediction: %s.", r.Predicted, r.Patients, r.Predicts)
+}

@@ -1,0 +1,277 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"consilium/internal/base/words"
+	"consilium/node"
+	"consilium/node/budget"
+	"consilium/node/job"
+	"consilium/node/record"
+	"consilium/node/roster"
+	"consilium/node/rounds"
+	"consilium/node/study"
+	"consilium/node/tables"
+	"consilium/protocol"
+	"consilium/protocol/spdz/learning"
+	"consilium/testnet"
+)
+
+type runFlags struct {
+	home    string
+	roster  string
+	study   string
+	data    string
+	listen  []string
+	timeout time.Duration
+	serve   bool
+	sitOut  bool
+	wait    bool
+	approve []string
+	control int
+}
+
+func newRun(a *app) *cobra.Command {
+	f := &runFlags{}
+	cmd := &cobra.Command{
+		Use:         "run",
+		Short:       "Run a hospital's node",
+		Args:        noArgs,
+		Annotations: map[string]string{dropsRoot: "yes"},
+		Long: "Runs until it is stopped, and takes part in the studies that this hospital approves (`hospital-node\n" +
+			"study list`).\n\n" +
+			"With --study it runs only that study, which the other hospitals also start by hand, and then exits.\n" +
+			"Hospitals may join late, leave and return: the node waits for a quorum, and resumes after a restart.",
+		Example: "  hospital-node run --home north\n  hospital-node run --home north --study study.toml --data processed.cleveland.data",
+		RunE:    a.reports(func(cmd *cobra.Command, _ []string) (any, error) { return runNode(cmd.Context(), a, f) }),
+	}
+	flags := cmd.Flags()
+	homeFlag(cmd, &f.home)
+	flags.StringVar(&f.roster, "roster", "", "the signed roster (default: roster.toml in the home)")
+	flags.StringVar(&f.study, "study", "", "run only this study file, and exit when it ends")
+	flags.StringVar(&f.data, "data", "",
+		"this hospital's table (default: data in config.toml, for questions file in table.toml; invented for task synthetic)")
+	flags.StringArrayVar(&f.listen, "listen", nil, "multiaddress to listen on; repeatable (default: listen in config.toml)")
+	flags.DurationVar(&f.timeout, "timeout", 0, "give up when a round takes longer, such as 10m (default: no limit)")
+	flags.BoolVar(&f.serve, "serve", false, "keep running after the study, to serve hospitals that come late")
+	flags.BoolVar(&f.wait, "wait", false, "on an empty home, wait for found, join or restore instead of exiting, as in a container")
+	flags.BoolVar(&f.sitOut, "sit-out", false, "skip a round whose log is damaged, instead of stopping")
+	flags.StringArrayVar(&f.approve, "approve", nil,
+		"consent to the study's revealing the named hospital's own totals; repeatable")
+	flags.IntVar(&f.control, "control", 0, "inherited socket of the testnet that starts this node and injects its faults")
+	_ = flags.MarkHidden("control")
+	return cmd
+}
+
+func runNode(ctx context.Context, a *app, f *runFlags) (any, error) {
+	if f.timeout < 0 {
+		return nil, &usageError{fmt.Errorf("--timeout %v: it must not be negative", f.timeout)}
+	}
+	var err error
+	if f.listen, err = parseListen(f.listen); err != nil {
+		return nil, err
+	}
+
+	a.surviveHangup()
+	if f.wait && !awaitHome(ctx, a, f.home) {
+		return nil, nil
+	}
+	if f.study == "" {
+		a.stays = true
+		return runService(ctx, a, f)
+	}
+	return runStudy(ctx, a, f)
+}
+
+// runStudy takes part in one study, which people start by hand at every hospital.
+func runStudy(ctx context.Context, a *app, f *runFlags) (any, error) {
+	if f.roster == "" {
+		if err := adoptSuccessor(a, f.home); err != nil {
+			return nil, err
+		}
+	}
+
+	j, options, err := f.prepare(ctx, a)
+	if err != nil {
+		return nil, err
+	}
+	control, err := testnet.JoinControl(f.control)
+	if err != nil {
+		return nil, &usageError{err}
+	}
+	control.Watch(&options)
+	tuneGC()
+	home, err := node.Open(f.home, options)
+	if err != nil {
+		return nil, err
+	}
+	defer home.Close()
+	show := &job.Follower{Hospital: home, Timeout: f.timeout, Say: a.progressf, Brief: j.Study.Kind() == study.Program}
+	o := job.Options{
+		Person:   personName(),
+		Serve:    f.serve,
+		SitOut:   f.sitOut,
+		Ready:    func() { control.Up(home); printAddresses(a, home) },
+		Progress: show.Step,
+		Rounds:   func(ctx context.Context, cfg *rounds.Config) context.Context { return control.Direct(ctx, nil, cfg) },
+		Shares: func(ctx context.Context, part *learning.Study, _ func()) context.Context {
+			return control.DirectShares(ctx, part)
+		},
+	}
+	if f.control == 0 { // testnets write no record, since one person holds all tables
+		if o.Record, err = record.Open(f.home); err != nil {
+			return nil, err
+		}
+		defer o.Record.Close()
+	}
+	came, err := show.Run(ctx, func(ctx context.Context) (*job.Outcome, error) {
+		came, err := j.Run(ctx, home, o)
+		return came, errors.Join(err, control.End(came))
+	})
+	if err != nil {
+		return nil, err
+	}
+	if !came.Finished {
+		a.printf("Stopped in round %d. Start again to resume.\n", came.Rounds)
+	}
+	report, err := j.Report(home, came)
+	if report != nil {
+		a.printf("%s", report.Text())
+	}
+	return report, err
+}
+
+// prepare reads the home, the roster and the study, and makes this hospital's job. First its person has to agree to what the
+// study reveals.
+func (f *runFlags) prepare(ctx context.Context, a *app) (*job.Job, node.Options, error) {
+	fail := func(err error) (*job.Job, node.Options, error) {
+		if !as[*budget.SpentError](err) {
+			err = &usageError{err}
+		}
+		return nil, node.Options{}, err
+	}
+	home, r, s, err := readFiles(f)
+	if err != nil {
+		return fail(err)
+	}
+	why, err := s.Settle(r.Thresholds())
+	if err != nil {
+		return fail(err)
+	}
+	if why != "" {
+		a.logger().Info(why)
+	}
+	if !s.Kind().OnShares() { // its plan says it
+		k, curious := openingThreshold(r, s.Scheme == protocol.SchemePaillier)
+		a.progressf("%s", s.Secrecy(r.Thresholds(), k, curious))
+	}
+	place, err := job.PlaceOf(f.home, r)
+	if err != nil {
+		return fail(err)
+	}
+	place.Together, place.Logger = f.control > 0, a.logger()
+	j, err := f.job(ctx, place, s)
+	if err != nil {
+		return fail(withExpectedEpoch(r, err))
+	}
+	if err := f.checkConsent(a, j); err != nil {
+		return fail(err)
+	}
+	for _, line := range j.About() {
+		a.progressf("%s", line)
+	}
+	listen := f.listen
+	if len(listen) == 0 {
+		listen = home.Listen
+	}
+	if err := node.CheckListen(listen); err != nil {
+		return fail(err)
+	}
+	return j, node.Options{
+		Roster:  r,
+		Listen:  listen,
+		Relay:   home.Relay,
+		Metrics: home.Metrics,
+		Logger:  a.logger(),
+	}, nil
+}
+
+// job returns what this hospital contributes.
+func (f *runFlags) job(ctx context.Context, place job.Place, s *study.Study) (*job.Job, error) {
+	for _, name := range f.approve {
+		if !slices.Contains(s.Reveals, name) {
+			return nil, fmt.Errorf("--approve %s: study %s does not say reveals = [%q]", name, s.Name, name)
+		}
+	}
+	file, err := tables.Source(f.home, f.data)
+	if err != nil {
+		return nil, err
+	}
+	j, err := job.New(ctx, place, s, file)
+	if as[*job.MisfitError](err) {
+		beside := filepath.Join(filepath.Dir(f.study), s.Dictionary)
+		err = &hintedError{err, fmt.Sprintf("`hospital-node data check --home %s --dictionary %s` proposes what to write into table.toml",
+			words.Shell(f.home), words.Shell(beside))}
+	}
+	return j, err
+}
+
+// checkConsent refuses a study that shows hospitals' own totals, unless the person who starts it has agreed. Invented rows need no
+// consent, nor do testnets, which remember no sums.
+func (f *runFlags) checkConsent(a *app, j *job.Job) error {
+	if j.Sums == nil {
+		return nil
+	}
+	reveals := j.Study.Reveals
+	j.Sums.Wait = f.timeout
+	if len(reveals) == 0 {
+		return nil
+	}
+	sentence := fmt.Sprintf("With this study, everybody reads %s", rounds.OwnTotals(reveals))
+	flags := "--approve " + strings.Join(reveals, " --approve ")
+	if slices.ContainsFunc(reveals, func(name string) bool { return !slices.Contains(f.approve, name) }) {
+		return fmt.Errorf("%s. If you agree, start it with %s", sentence, flags)
+	}
+	a.progressf("%s. You agreed with %s", sentence, flags)
+	return nil
+}
+
+// readFiles reads the home's settings, the roster and the study.
+func readFiles(f *runFlags) (home node.Settings, r *roster.Roster, s *study.Study, err error) {
+	if home, err = node.ReadSettings(f.home); err != nil {
+		return home, nil, nil, err
+	}
+	if r, err = roster.Read(cmp.Or(f.roster, filepath.Join(f.home, "roster.toml"))); err != nil {
+		return home, nil, nil, err
+	}
+	s, err = study.Read(f.study)
+	return home, r, s, err
+}
+
+// tuneGC makes the garbage collector run earlier than by default. A round of large vectors has a few large objects in
+// memory, which are cheap to scan and expensive to keep twice. GOGC overrides it.
+func tuneGC() {
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(50)
+	}
+}
+
+// printAddresses prints how other hospitals reach this one.
+func printAddresses(a *app, h *node.Hospital) {
+	if len(h.Addresses()) == 0 {
+		a.progressf("%s lets nobody in, and connects to the others", h.Name(h.Self))
+		return
+	}
+	a.progressf("%s listens on %s", h.Name(h.Self), strings.Join(h.Addresses(), " "))
+}

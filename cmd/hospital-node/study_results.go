@@ -1,0 +1,237 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"consilium/internal/base/curve"
+	"consilium/model/analysis"
+	"consilium/model/table"
+	"consilium/node/proposal"
+	"consilium/node/service"
+)
+
+// stdinName stands for standard input in place of a file's name.
+const stdinName = "-"
+
+// resultsReport has the answers in the form that readers see.
+type resultsReport struct {
+	service.Results
+	Text string `json:"text,omitempty"` // people read it without --json
+
+	Training []curve.Report `json:"training,omitempty"` // also of a study that runs or was stopped
+}
+
+func newStudyResults(a *app) *cobra.Command {
+	f, exact := &studyFlags{}, false
+	cmd := &cobra.Command{
+		Use:   "results NAME",
+		Short: "Print the answers of a finished study",
+		Long: "Prints the answers with counts below 5 suppressed; --json adds each answer's model. The same results\n" +
+			"are files in the home's results folder.\n\n" +
+			"For a training it prints the chosen round, the joint and local metrics, and who was absent. It does\n" +
+			"so for a running or stopped training, too, but then exits with an error.",
+		Example: "  hospital-node study results readmission-30d --home bern",
+		Args:    oneArg("the study: its name, or the beginning of its hash"),
+		RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
+			return studyResults(cmd.Context(), a, f, args[0], exact)
+		}),
+	}
+	homeFlag(cmd, &f.home)
+	cmd.Flags().BoolVar(&exact, "exact", false,
+		"include counts below 5, as in results.json; only for the hospitals that took part")
+	return cmd
+}
+
+func studyResults(ctx context.Context, a *app, f *studyFlags, name string, exact bool) (*resultsReport, error) {
+	client := service.NewClient(f.home)
+	study, err := findListed(ctx, f, name)
+	if err == nil {
+		study, err = awaitResults(ctx, client, study)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if a.remote {
+		*study = study.Outside()
+	}
+
+	r := &resultsReport{Results: service.Results{Study: study.Name, Hash: study.Hash, Answers: json.RawMessage("[]")}}
+	if study.Trains {
+		if r.Training, err = readTraining(ctx, a, client, study.Hash, 0); err != nil {
+			return nil, err
+		}
+	}
+	if err := unfinishedError(study); err != nil && len(r.Training) == 0 {
+		return nil, err
+	} else if err != nil {
+		a.printf("%s", curve.Texts(r.Training))
+		return r, err
+	}
+
+	found, err := client.Results(ctx, study.Hash, exact)
+	if err != nil {
+		return nil, err
+	}
+	r.Results = *found
+	a.printf("%s%s", found.Text, curve.Texts(r.Training))
+	if folder := filepath.Base(cmp.Or(study.Results, study.Name)); r.Training != nil {
+		a.printf("\nThe model and the curves are in results/%s of the home.\n", folder)
+	} else if found.Text == "" {
+		a.printf("%s asks no questions: its results are files, in results/%s of the home.\n", study.Name, folder)
+	}
+	return r, nil
+}
+
+// unfinishedError says why a study has no results, or not yet.
+func unfinishedError(study *service.Listed) error {
+	switch {
+	case study.Unwritten:
+		return errors.New(study.Now)
+	case study.State == proposal.Finished:
+		return nil
+	case study.State != proposal.Over:
+		return &kindError{fmt.Errorf("%s has no results yet. %s", study.Name, study.Now), kindUnfinished}
+	case study.Ended != nil && study.Ended.By != "":
+		return &kindError{errors.New(study.Now), kindRefused}
+	}
+	return &kindError{errors.New(study.Now), kindOver}
+}
+
+// findListed returns the study that a program names. Unfinished studies come first, and the latest among equals. It does not note
+// that a person has read the study.
+func findListed(ctx context.Context, f *studyFlags, name string) (*service.Listed, error) {
+	client := service.NewClient(f.home)
+	all, err := client.List(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var found *service.Listed
+	for i, l := range all {
+		if l.Name != name && !(len(name) >= 12 && strings.HasPrefix(l.Hash, name)) {
+			continue
+		}
+		if found == nil || l.State != proposal.Over || found.State == proposal.Over {
+			found = &all[i]
+		}
+	}
+	if found == nil { // the node suggests another name
+		found, err = client.Look(ctx, name)
+	}
+	return found, err
+}
+
+// variablesReport lists the variables that questions can use, and the kinds of questions.
+type variablesReport struct {
+	Variables   []table.Entry `json:"variables"`
+	Populations []string      `json:"populations"`
+	Questions   []string      `json:"questions"` // that this version knows, by R's names
+}
+
+func newStudyVariables(a *app) *cobra.Command {
+	f := &studyFlags{}
+	cmd := &cobra.Command{
+		Use:   "variables",
+		Short: "List the variables that studies can use",
+		Long:  "Lists the variables of the home's dictionary.toml, or of the latest study.",
+		Args:  noArgs,
+		RunE:  a.reports(func(cmd *cobra.Command, _ []string) (any, error) { return studyVariables(cmd.Context(), a, f) }),
+	}
+	homeFlag(cmd, &f.home)
+	return cmd
+}
+
+func studyVariables(ctx context.Context, a *app, f *studyFlags) (*variablesReport, error) {
+	text, err := service.NewClient(f.home).Dictionary(ctx)
+	if err != nil {
+		return nil, err
+	}
+	r := &variablesReport{Variables: []table.Entry{}, Populations: []string{}, Questions: questionNames()}
+	if len(text) == 0 {
+		a.progressf("No study has named a dictionary yet, and %s has no %s.", f.home, table.DictionaryFile)
+		return r, nil
+	}
+	d, err := table.ParseDictionary(text)
+	if err != nil {
+		return nil, &usageError{fmt.Errorf("%s: %w", table.DictionaryFile, err)}
+	}
+	r.Variables = d.Entries(nil)
+	for _, p := range d.Populations {
+		r.Populations = append(r.Populations, p.Name)
+	}
+	lines := [][]string{{"variable", "values", "label"}}
+	for _, v := range r.Variables {
+		lines = append(lines, []string{v.Name, v.Values(), v.Label})
+	}
+	a.printf("%s", aligned(lines))
+	return r, nil
+}
+
+// questionNames returns the kinds of questions that this version knows.
+func questionNames() (names []string) {
+	for _, kind := range analysis.Kinds() {
+		names = append(names, kind.Name)
+	}
+	return names
+}
+
+// proposeFromStdin proposes the files that a program writes to standard input, as JSON by their names.
+func proposeFromStdin(ctx context.Context, a *app, f *studyFlags) (*studyReport, error) {
+	files, err := sentFiles(a.stdin)
+	if err != nil {
+		return nil, err
+	}
+	shown, err := service.NewClient(f.home).Propose(ctx, service.Wanted{
+		Person: cmp.Or(f.as, personName()),
+		Files:  files,
+		Accept: f.accepts(),
+		Ask:    true,
+		Again:  f.again,
+		Draft:  f.draft,
+	})
+	if err != nil {
+		return nil, err
+	}
+	if a.remote {
+		a.printf("%s: %s\n", shown.Name, shown.Outside().Now)
+		return &studyReport{Listed: shown.Outside(), Proposed: new(!shown.Known)}, nil
+	}
+	a.printf("%s%s", shown.Text, howToApprove(&shown.Listed))
+	return &studyReport{Listed: shown.Listed, Text: shown.Text, Proposed: new(!shown.Known)}, nil
+}
+
+// sentFiles reads {"study.toml": "…", "dictionary.toml": "…"}.
+func sentFiles(from io.Reader) (map[string][]byte, error) {
+	var texts map[string]string
+	if err := json.NewDecoder(io.LimitReader(from, 2*proposal.MaxNotice)).Decode(&texts); err != nil || texts[proposal.StudyFile] == "" {
+		return nil, &usageError{errors.New(`standard input has to be JSON with the study's files: {"study.toml": "…", "dictionary.toml": "…"}`)}
+	}
+	files := map[string][]byte{}
+	for name, text := range texts {
+		files[name] = []byte(text)
+	}
+	return files, nil
+}
+
+// watchTimeoutError says how far a study is when the time for watching is over.
+type watchTimeoutError struct{ now string }
+
+func (e *watchTimeoutError) Error() string { return e.now }
+func (e *watchTimeoutError) Unwrap() error { return context.DeadlineExceeded }
+
+// deadline returns a channel that fires after --timeout, and without it never.
+func (f *studyFlags) deadline() <-chan time.Time {
+	if !f.timed {
+		return nil
+	}
+	return time.After(f.timeout)
+}

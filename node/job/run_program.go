@@ -1,0 +1,166 @@
+package job
+
+import (
+	"context"
+	"crypto/ed25519"
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"time"
+
+	"consilium/internal/base/optimiser"
+	"consilium/internal/base/words"
+	"consilium/node"
+	"consilium/node/identity"
+	"consilium/node/results"
+	"consilium/node/rounds"
+	"consilium/node/trainer"
+	"consilium/protocol"
+)
+
+// programFolder and programLog lie in the folder of a study.
+const (
+	programFolder = "program"
+	programLog    = "program.log"
+)
+
+// ErrNoPrograms says that a hospital has not chosen to run programs that others wrote.
+var ErrNoPrograms = errors.New(`this hospital runs no programs of other people. To let it, set program in its config.toml: "unix:/run/consilium/program.sock" ` +
+	`for one that runs apart from this home (docs/programs.md), or a command such as "python3"`)
+
+// startProgram starts the study's program, which trains on this hospital's rows if it gets any.
+func (r *run) startProgram(ctx context.Context) (rounds.Work, error) {
+	plan, err := r.Study.ExternalPlan(r.Roster.Thresholds())
+	if err != nil {
+		return nil, err
+	}
+	secrets, err := r.programSecrets()
+	if err != nil {
+		return nil, err
+	}
+	settings, err := node.ReadSettings(r.Home)
+	if err != nil {
+		return nil, err
+	}
+	if err := os.MkdirAll(r.dir(), 0o700); err != nil {
+		return nil, err
+	}
+	log, err := trainer.OpenLog(filepath.Join(r.dir(), programLog))
+	if err != nil {
+		return nil, err
+	}
+	context.AfterFunc(ctx, func() { log.Close() })
+
+	if err := r.importBlobs(plan); err != nil {
+		return nil, err
+	}
+	cfg := trainer.Config{
+		Place: trainer.Place{
+			Command: words.SplitCommand(settings.Program),
+			Folder:  filepath.Join(r.dir(), programFolder),
+			Blobs:   r.Home,
+			Log:     log,
+		},
+		Hospital: r.Roster.Name(r.Self),
+		Number:   int(r.Self),
+		Logger:   r.Logger,
+		Secrets:  secrets,
+		Keep:     r.dir(),
+		Limit:    r.Study.TickLength() * time.Duration(r.Study.Deadlines.Training),
+	}
+
+	if cfg.Start, err = r.startModel(); err != nil {
+		return nil, err
+	}
+	if r.Patients != nil {
+		test, err := r.testRows()
+		if err != nil {
+			return nil, err
+		}
+		cfg.SetTable(r.Patients, r.Study.ExternalVariables(), test)
+	}
+	return rounds.External{Trainer: trainer.New(ctx, plan, cfg)}, nil
+}
+
+// ProgramFolder returns the folder in which the program of a study ran, or nothing if the home has none. studyFolder is the name
+// of the study's folder.
+func ProgramFolder(home, studyFolder string) string {
+	studies := filepath.Dir(node.StudyDir(home, protocol.Hash{}))
+	folder := filepath.Join(studies, filepath.Base(studyFolder), programFolder)
+	if _, err := os.Stat(folder); studyFolder == "" || err != nil {
+		return ""
+	}
+	return folder
+}
+
+// programSecrets derives this hospital's secrets for the study from its identity.
+func (r *run) programSecrets() (*trainer.Secrets, error) {
+	id, err := identity.Load(r.Home)
+	if err != nil {
+		return nil, err
+	}
+
+	var members []ed25519.PublicKey
+	for _, m := range r.Roster.Members {
+		members = append(members, m.PublicKey())
+	}
+	hash := r.Study.Hash()
+	return trainer.NewSecrets(id.Private(), members, hash[:])
+}
+
+// startModel returns the file from which the training starts, or "". A proposal has to name the model of an earlier study by its
+// hash. Otherwise it could make this hospital load, and share, a model that the proposer has never had.
+func (j *Job) startModel() (string, error) {
+	switch ref := j.Study.StartModel(); {
+	case j.Study.Start == "":
+		return "", nil
+	case ref != nil:
+		return ref.In(j.Home), nil
+	case j.Study.Folder() == "":
+		return "", fmt.Errorf("start %q: the proposal does not say which model that is; propose the study again", j.Study.Start)
+	}
+	return filepath.Join(results.Folder(j.Home, j.Study.Start), results.TensorsFile), nil
+}
+
+// importBlobs copies the binary files of a study that a person runs by hand into the home, from beside the study's file. The
+// service has fetched those of a proposed study.
+func (r *run) importBlobs(plan *trainer.Plan) error {
+	for _, ref := range r.Study.Blobs() {
+		if ref.IsIn(r.Home) {
+			continue
+		}
+		err := ref.Import(r.Home, filepath.Join(r.Study.Folder(), filepath.FromSlash(ref.Name)))
+		if errors.Is(err, os.ErrNotExist) && plan.Initial != nil && ref == *plan.Initial {
+			continue // the program may well make the same model
+		}
+		if err != nil {
+			return fmt.Errorf("a file of the study has to lie beside it: %w", err)
+		}
+	}
+	return nil
+}
+
+// setMemoryLimit sets a soft limit on the memory of a study with a large model. The limit is tight, because the collector starts only
+// after the allocation that crosses it, which may be a whole model. GOMEMLIMIT overrides it.
+func setMemoryLimit(w rounds.Work) {
+	limit := int64(math.MaxInt64)
+	if work, trained := w.(rounds.External); trained && work.Size() > 5_000_000 {
+		method, _ := optimiser.Find(work.Optimiser)
+		models := 1 + method.Moments // in a state
+		if work.Rule.Metric != "" {
+			models += 2 // the best one, and the one that is being evaluated
+		}
+
+		// Two states, the program's answer, and the update in memory, in the log and on the line.
+		limit = 32<<20 + 4*int64(work.Size())*int64(2*models+1) + 16*int64(work.Longest())
+		if work.Rank > 0 {
+			limit += 4 * int64(work.Size()) // the error memory
+		}
+	}
+	if os.Getenv("GOMEMLIMIT") == "" {
+		debug.SetMemoryLimit(limit)
+	}
+}

@@ -1,0 +1,139 @@
+package job
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+
+	"consilium/node"
+	"consilium/node/internal/attendance"
+	"consilium/node/internal/training"
+	"consilium/node/rounds"
+	"consilium/node/study"
+	"consilium/node/tables"
+)
+
+// sums is a study in rounds, each of which is one secure aggregation.
+type sums struct{}
+
+func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
+	cfg := &rounds.Config{
+		Study:     r.Study,
+		Paillier:  r.key,
+		Work:      r.Work,
+		Serve:     r.Serve,
+		SitOut:    r.SitOut,
+		Sums:      r.Sums,
+		Recorded:  r.Hash,
+		TakesPart: r.TakesPart,
+	}
+	if cfg.Work == nil {
+		work, err := r.startProgram(ctx)
+		if err != nil {
+			return nil, err
+		}
+		cfg.Work = work
+	}
+	o := &Outcome{}
+	last, early := r.kind.last(r.Job)
+	planned := r.trainingRounds()
+	var ended *node.AbortedError
+	var tracker *training.Tracker // of a training that a person runs by hand
+	cfg.Progress = func(p rounds.Progress) {
+		o.Rounds = int(p.Round)
+		if p.Finished != nil {
+			r.logRecordError(r.recording.Round(p.Finished))
+		}
+		missing := attendance.Of(r.Roster, p.Round, p.Absences)
+		if err := attendance.Save(r.Home, r.Study, missing); err != nil {
+			r.hospital.Logger.Error("save who was missing from which rounds", "error", err)
+		}
+		r.reportProgress(Progress{Progress: p, Last: last, Early: early, Attendance: missing, trainingRounds: planned})
+		if p.Ended != nil || p.Complete {
+			o.Finished, ended = p.Complete, p.Ended
+			r.stopTracking(tracker, p.Complete, p.Ended)
+			r.end(p.State, p.Ended)
+		}
+	}
+	if r.Person != "" && r.Study.HasCurve() {
+		tracker = training.Track(r.hospital, cfg, r.writePartial)
+		defer func() { r.stopTracking(tracker, o.Finished, ended) }()
+	}
+	if r.Rounds != nil {
+		ctx = r.Rounds(ctx, cfg)
+	}
+	setMemoryLimit(cfg.Work)
+	n, err := rounds.New(r.hospital, *cfg)
+	if err != nil {
+		return nil, err
+	}
+	r.ready()
+	o.State, err = n.Run(ctx)
+	if ended != nil { // also when the node was stopped while it stayed for other hospitals
+		return o, ended
+	}
+	if err != nil && !errors.Is(err, context.Canceled) {
+		return o, err
+	}
+	o.Finished = o.Finished || err == nil
+	return o, nil
+}
+
+// writePartial writes the results of a training that has not finished into the job's folder.
+func (r *run) writePartial(at training.Snapshot) error {
+	source := r.trainingSource(r.Study)
+	if reports, err := source.Reports(at); len(reports) == 0 || err != nil {
+		return err
+	}
+	if err := os.MkdirAll(r.Folder(), 0o700); err != nil {
+		return err
+	}
+	return source.Write(r.Folder(), at)
+}
+
+// stopTracking closes a tracker, if there is one. Unless the study has finished, it writes the last round that was reached.
+func (r *run) stopTracking(t *training.Tracker, finished bool, aborted *node.AbortedError) {
+	if t == nil {
+		return
+	}
+	if t.Close(); finished {
+		return
+	}
+
+	why := "the node was stopped, and the same command resumes the study"
+	if aborted != nil {
+		why = aborted.Error()
+	}
+	at, found, err := t.Stopped(why)
+	if found {
+		err = r.writePartial(at)
+	}
+	if err != nil {
+		r.hospital.Logger.Error("write the results of a stopped training", "error", err)
+	}
+}
+
+// EarlierSets returns the sets of hospitals in the first sums of earlier studies of the home's table. own selects the studies
+// whose programs find their data by themselves.
+func EarlierSets(ctx context.Context, home string, own bool) ([]rounds.EarlierSet, error) {
+	if own {
+		return rounds.EarlierSets(home, filepath.Join(home, programFolder), "")
+	}
+	t, err := tables.Current(ctx, home)
+	if err != nil {
+		return nil, err
+	}
+	return rounds.EarlierSets(home, t.Cut.Name, t.Rows())
+}
+
+// AllowedBy refuses a study that a hospital would refuse because of these sets. Sums of generated rows are not remembered.
+func (j *Job) AllowedBy(sets []rounds.EarlierSet) error {
+	if j.Together || j.invented() {
+		return nil
+	}
+	return rounds.AllowedBy(j.Roster, j.Study, sets)
+}
+
+// FindsData reports whether the study's program finds its data by itself.
+func (j *Job) FindsData() bool { return j.Study.Kind() == study.Program && j.Study.Variables() == nil }

@@ -1,0 +1,79 @@
+package service
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"consilium/internal/base/words"
+	"consilium/model/table"
+	"consilium/node/job"
+	"consilium/node/record"
+)
+
+// describeDefinitions counts this hospital's patients under each definition of a study: its population, and the levels that it
+// derives from other variables. None of these counts leaves the hospital.
+func describeDefinitions(j *job.Job) string {
+	if j.Patients == nil {
+		return ""
+	}
+	var all []string
+	for _, p := range j.Study.Variables().Populations {
+		if p.Name == j.Study.Population {
+			all = append(all, fmt.Sprintf("population %s, %s: %s of your "+
+				"patients", p.Name, trimParens(p.Condition.String()), words.Thousands(j.Patients.Rows)))
+		}
+	}
+
+	read := j.Study.VariablesRead()
+	for _, v := range j.Study.Variables().Variables {
+		if v.Value != nil && v.Levels != nil && slices.Contains(read, v.Name) && j.Patients.Columns[v.Name] != nil {
+			all = append(all, fmt.Sprintf("%s, %s: %s", v.Name, trimParens(v.Value.String()), countLevels(j.Patients, &v)))
+		}
+	}
+	return strings.Join(all, "\n")
+}
+
+func trimParens(condition string) string {
+	return strings.TrimSuffix(strings.TrimPrefix(condition, "("), ")")
+}
+
+// countLevels lists how many patients have each level of a variable.
+func countLevels(rows *table.Table, v *table.Variable) string {
+	var all []string
+	for i, level := range v.Levels {
+		n := 0
+		for _, x := range rows.Columns[v.Name] {
+			if x == float64(i) {
+				n++
+			}
+		}
+		all = append(all, fmt.Sprintf("%s %s", words.Thousands(n), level))
+	}
+	return strings.Join(all, ", ")
+}
+
+// describeEarlierAggregates reports how many aggregates over this hospital's patients earlier studies have revealed. One exact aggregate
+// discloses little about a patient, but the disclosure accumulates.
+func (s *Service) describeEarlierAggregates() string {
+	events, err := record.Read(s.hospital.Home)
+	if err != nil {
+		return ""
+	}
+
+	numbers, studies, self := 0, map[string]bool{}, s.hospital.Name(s.hospital.Self)
+	for _, e := range events {
+		if e.Kind == record.Round && slices.Contains(e.Included, self) {
+			numbers += e.Values
+			studies[e.Hash] = true
+		}
+	}
+
+	if numbers == 0 {
+		return "This record lists no earlier study of your patients."
+	}
+	return fmt.Sprintf("%s used your patients. %s showed %s over several hospitals.",
+		words.Count(len(studies), "earlier study", "earlier studies"),
+		words.Plural(len(studies), "It", "They"),
+		words.Count(numbers, "total"))
+}

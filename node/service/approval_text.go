@@ -1,0 +1,192 @@
+package service
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"consilium/internal/base/durable"
+	"consilium/internal/base/words"
+	"consilium/node/job"
+	"consilium/node/proposal"
+	"consilium/node/study"
+	"consilium/protocol"
+)
+
+// shownText identifies the study and the approval text that were last shown under a name.
+type shownText struct {
+	Study string `json:"study"` // its ID
+	Text  string `json:"text"`  // SHA-256
+}
+
+const shownFile = "shown.json"
+
+func readShown(home string) (map[string]shownText, error) {
+	all := map[string]shownText{}
+	data, err := os.ReadFile(filepath.Join(home, shownFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return all, nil
+	}
+	if err == nil {
+		if err := json.Unmarshal(data, &all); err != nil { // harmless: the studies have to be shown again
+			return map[string]shownText{}, nil
+		}
+	}
+	return all, err
+}
+
+// TextHash returns the hexadecimal SHA-256 of Text, by which the audit record says what was approved.
+func (s *Shown) TextHash() string { return fmt.Sprintf("%x", sha256.Sum256([]byte(s.Text))) }
+
+// rememberShown durably stores which study, by ID, and which text, by hash, were shown under a name.
+func (s *Service) rememberShown(name, id, text string) error {
+	if _, err := hex.DecodeString(text); err != nil || len(text) != 2*sha256.Size {
+		return errors.New("the text that was read is named by no SHA-256")
+	}
+
+	s.shown[name] = shownText{id, text}
+	data, err := json.Marshal(s.shown)
+	if err != nil {
+		return err
+	}
+	return durable.WriteFile(filepath.Join(s.hospital.Home, shownFile), data, 0o600)
+}
+
+// describe fills in the approval text from the study and this hospital's table. why joins all errors that keep the study from
+// running here. It runs outside the main loop, so it reads only the immutable parts of p.
+func (s *Service) describe(p *proposal.Study, j *job.Job, why error, shown *Shown) {
+	person := ""
+	if p.Proposal.Person != "" {
+		person = " (" + p.Proposal.Person + ")"
+	}
+	shown.Head = fmt.Sprintf("%s, proposed by %s%s on "+
+		"%s", p.Name, words.Name(s.hospital.Name(p.By)), person, p.Proposal.Time.Format("2 January 2006"))
+	if p.Purpose != "" {
+		shown.Head += fmt.Sprintf(": “%s”", p.Purpose)
+	}
+
+	shown.Documents = s.documentsOf(p)
+	shown.Spec, shown.Used, shown.All, shown.Missing, shown.Reasons = p.Spec, j.Used, j.Rows, j.Missing, []string{}
+	shown.UsedPatients, shown.AllPatients = countRepeated(j)
+	if shown.State == proposal.Finished { // its snapshot may have been removed since
+		why = nil
+	}
+	for _, reason := range job.Reasons(why) {
+		shown.Reasons = append(shown.Reasons, reason.Error())
+	}
+
+	if j.Sums != nil {
+		shown.Near = j.Sums.Near()
+		shown.Earlier, shown.Unknown = j.Sums.Earlier()
+	} else if j.Together {
+		shown.Unknown = "One person holds all tables here. So this study is not compared with earlier ones."
+	}
+	shown.Implausible = describeImplausible(j)
+
+	brief := p.Spec.Brief(s.Members())
+	lines := []Line{
+		{"Cannot run", strings.Join(shown.Reasons, "\n")},
+		{"Warning", s.describeTestKey(p.Spec)},
+		{"No table", s.describeMissingTables(p, shown.State)},
+		{"Contact", contactOf(p.Spec)},
+		{"Legal basis", p.Spec.LegalBasis},
+		{"Documents", documentsText(shown.Documents)},
+		{"Patients", describePatients(j)},
+		{"Your table", strings.Join(shown.Implausible, "\n")},
+		{"Limits", strings.Join(j.Limits(), "\n")},
+		{"Earlier", strings.Join(j.Earlier(), "\n")},
+		{"Wants to know", strings.Join(brief.Questions, "\n")},
+		{"Uses", words.And(brief.Items)},
+		{"Leaves", brief.Leaves},
+		{"Others see", strings.Join(brief.Seen, "\n")},
+		{"Possible", strings.Join(brief.Possible, "\n")},
+		{"Takes", j.Takes()},
+		{"Definitions", describeDefinitions(j)},
+	}
+
+	for _, fact := range brief.Exact {
+		lines = append(lines, Line{fact.Name, strings.Join(fact.Lines, "\n")})
+	}
+
+	for _, line := range append(lines,
+		Line{"Noise", describeNoise(j)},
+		Line{"Asked before", strings.Join(shown.Repeats, "\n")},
+		Line{"So far", s.describeEarlierAggregates()},
+		Line{"Reveals", describeConsents(shown.Consents)},
+		Line{"Answers", answersText(shown.Decisions)}) {
+		if line.Text != "" {
+			shown.Lines = append(shown.Lines, line)
+		}
+	}
+}
+
+func (s *Service) describeTestKey(spec *study.Study) string {
+	if spec.Scheme != protocol.SchemePaillier || !s.hospital.Roster.HasTestKey() {
+		return ""
+	}
+	return "The encryption key is a test key and protects nothing. Every member could read " + s.Members().Self + "'s own numbers."
+}
+
+func describeConsents(all []Consent) string {
+	var texts []string
+	for _, c := range all {
+		texts = append(texts, c.Text)
+	}
+	return strings.Join(texts, "\n")
+}
+
+// answersText formats decisions as "aachen yes, bern -".
+func answersText(decisions []Decision) string {
+	var all []string
+	for _, d := range decisions {
+		answer := "yes"
+		switch {
+		case d.Stage == "" || d.Follows && !d.Begun:
+			answer = "-"
+		case d.Stage == proposal.No:
+			answer = "no"
+		}
+		all = append(all, d.Hospital+" "+answer)
+	}
+	return strings.Join(all, ", ")
+}
+
+// Members returns the federation from this hospital's point of view, for the description of a study.
+func (s *Service) Members() study.Members {
+	m := study.Members{Self: words.Name(s.hospital.Name(s.hospital.Self)), Thresholds: s.hospital.Roster.Thresholds()}
+	for _, party := range s.hospital.Others() {
+		m.Others = append(m.Others, words.Name(s.hospital.Name(party)))
+	}
+	if key, err := s.hospital.Roster.PaillierKey(); err == nil && key != nil {
+		m.KeyHolders, m.DealtKey = key.Holders(), !s.hospital.Roster.JointKey
+	}
+	return m
+}
+
+func contactOf(spec *study.Study) string {
+	if spec.Contact == nil {
+		return ""
+	}
+	known := slices.DeleteFunc([]string{spec.Contact.Name, spec.Contact.Phone, spec.Contact.Email},
+		func(text string) bool { return text == "" })
+	return strings.Join(known, ", ")
+}
+
+func documentsText(all []Document) string {
+	var lines []string
+	for _, d := range all {
+		line := d.Title + ", " + words.Bytes(d.Size)
+		if !d.Here {
+			line += " (not here yet)"
+		}
+		lines = append(lines, line)
+	}
+	return strings.Join(lines, "\n")
+}

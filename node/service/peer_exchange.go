@@ -1,0 +1,393 @@
+package service
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"sync"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/network"
+	libp2p "github.com/libp2p/go-libp2p/core/protocol"
+
+	"consilium/node"
+	"consilium/node/frame"
+	"consilium/node/proposal"
+	"consilium/node/study"
+	"consilium/protocol"
+)
+
+// Notices spread by anti-entropy: two hospitals compare digests of their books and, if these differ, send each other what is
+// missing. They do so when they connect, when one has a new notice, and periodically.
+const (
+	noticesProtocol     = "/consilium/notices/1"
+	exchangeTimeout     = 30 * time.Second
+	minExchangeInterval = 10 * time.Second
+	maxHello            = 4 << 10
+	maxIDs              = 32 << 20
+	maxSent             = 256 << 20 // bytes of notices in one direction
+)
+
+// hello opens an exchange in both directions.
+type hello struct {
+	Version   string             `json:"version"`
+	Computes  map[study.Kind]int `json:"computes,omitempty"` // the computation's version number, by kind of study
+	Connected []protocol.Party   `json:"connected"`          // the sender's connected peers
+	Digest    protocol.Hash      `json:"digest"`             // of the sender's notices
+	Roster    protocol.Hash      `json:"roster"`             // the sender's roster; members adopt a new one at different times
+	About     Hospital           `json:"about,omitzero"`     // the sender's description of itself
+
+	at time.Time // when it was received
+}
+
+// presence holds what the exchanges have shown about each other hospital, by party.
+type presence struct {
+	sync.Mutex
+	hellos           []hello                            // the latest
+	busy             [protocol.MaxParties + 1]bool      // an exchange is running
+	again            [protocol.MaxParties + 1]bool      // another must follow it
+	otherRosterSince [protocol.MaxParties + 1]time.Time // zero while the rosters agree
+}
+
+// reachable returns this hospital, its connected peers that have said hello, and the peers that those have recently reported.
+func (s *Service) reachable() protocol.Set {
+	set := protocol.NewSet(s.hospital.Self)
+	s.presence.Lock()
+	defer s.presence.Unlock()
+	for _, party := range s.hospital.Connected() {
+		h := s.presence.hellos[party]
+		if h.at.IsZero() {
+			continue // its version is not known yet
+		}
+		set.Add(party)
+		if time.Since(h.at) < 3*s.exchangeInterval() {
+			set = set.Or(protocol.NewSet(h.Connected...))
+		}
+	}
+	return set.And(protocol.AllOf(s.hospital.Parties()))
+}
+
+// exchangeInterval returns the period of the anti-entropy. It grows with the federation, which keeps the load on each hospital
+// constant.
+func (s *Service) exchangeInterval() time.Duration {
+	return max(minExchangeInterval, time.Duration(s.hospital.Parties())*minExchangeInterval/20)
+}
+
+// open registers the stream handlers, lets the hospital listen, and starts the exchanges, which run until ctx ends. The returned
+// function removes the handlers.
+func (s *Service) open(ctx context.Context) (close func(), err error) {
+	h := s.hospital
+	s.startExchange = func(party protocol.Party) { s.tasks.Go(func() { s.exchange(ctx, party) }) }
+
+	serve := func(serve func(context.Context, network.Stream, protocol.Party) error) network.StreamHandler {
+		return func(stream network.Stream) {
+			s.tasks.Go(func() {
+				if err := withDeadline(ctx, stream, resultTimeout,
+					func() error { return serve(ctx, stream, h.PartyOf(stream.Conn().RemotePeer())) }); err != nil {
+					h.Logger.Debug("serve", "protocol", stream.Protocol(), "error", err)
+				}
+			})
+		}
+	}
+
+	h.Host.SetStreamHandler(noticesProtocol, serve(s.serveExchange))
+	h.Host.SetStreamHandler(resultProtocol, serve(s.serveResult))
+	h.Host.SetStreamHandlerMatch(headOffer, func(id libp2p.ID) bool { return id == headProtocol || id == headOffer }, serve(s.serveHead))
+	h.Host.SetStreamHandler(historyProtocol, serve(s.serveHistory))
+	h.Host.SetStreamHandler(documentProtocol, serve(s.serveDocument))
+	h.Host.SetStreamHandler(blobProtocol, serve(s.serveBlob))
+	h.Host.SetStreamHandler(setsProtocol, serve(s.serveSets))
+
+	unwatch := h.OnConnect(func(party protocol.Party) {
+		s.startExchange(party)
+		if len(s.history) > 0 {
+			s.tasks.Go(func() { s.syncHistory(ctx, party) })
+		}
+	})
+
+	close = func() {
+		for _, each := range []libp2p.ID{noticesProtocol, resultProtocol, headOffer, historyProtocol, documentProtocol, setsProtocol,
+			blobProtocol} {
+			h.Host.RemoveStreamHandler(each)
+		}
+		unwatch()
+	}
+
+	if err := h.Listen(); err != nil {
+		close()
+		return nil, err
+	}
+	s.tasks.Go(func() { s.exchangeLoop(ctx) })
+	return close, nil
+}
+
+func (s *Service) exchangeLoop(ctx context.Context) {
+	tick := time.NewTicker(s.exchangeInterval())
+	defer tick.Stop()
+	for {
+		for _, party := range s.hospital.Connected() {
+			s.startExchange(party)
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+	}
+}
+
+// notify starts an exchange with every connected hospital that may lack a new notice. It skips the hospital that brought the
+// notice, if any, and that hospital's peers, which get it from there.
+func (s *Service) notify(from protocol.Party) {
+	var reached protocol.Set
+	if from != 0 {
+		s.presence.Lock()
+		reached = protocol.NewSet(append([]protocol.Party{from}, s.presence.hellos[from].Connected...)...)
+		s.presence.Unlock()
+	}
+	for _, party := range s.hospital.Connected() {
+		if !reached.Has(party) {
+			s.startExchange(party)
+		}
+	}
+}
+
+// exchange runs an exchange with a hospital. If one is already running, it only makes that one repeat, so concurrent calls
+// coalesce. Failures are normal, and the next exchange repairs them.
+func (s *Service) exchange(ctx context.Context, party protocol.Party) {
+	p := &s.presence
+	p.Lock()
+	p.again[party] = p.busy[party]
+	run := !p.busy[party]
+	p.busy[party] = true
+	p.Unlock()
+
+	for run {
+		if err := s.exchangeOnce(ctx, party); err != nil && ctx.Err() == nil {
+			s.hospital.Logger.Debug("compare notices", "hospital", s.hospital.Name(party), "error", err)
+		}
+		p.Lock()
+		run = p.again[party] && ctx.Err() == nil
+		p.again[party], p.busy[party] = false, run
+		p.Unlock()
+	}
+}
+
+// exchangeOnce is the initiator's side of an exchange: it pulls first, and then pushes.
+func (s *Service) exchangeOnce(ctx context.Context, party protocol.Party) error {
+	return s.withStream(ctx, party, noticesProtocol, exchangeTimeout, func(stream network.Stream) error {
+		same, err := s.exchangeHellos(ctx, stream, party)
+		if err != nil || same {
+			return err
+		}
+
+		if err := s.sendIDs(ctx, stream); err != nil {
+			return err
+		}
+		if err := s.receiveNotices(ctx, stream, party); err != nil {
+			return err
+		}
+		return s.sendMissing(ctx, stream, party)
+	})
+}
+
+// serveExchange is the responder's side: it pushes first, and then pulls.
+func (s *Service) serveExchange(ctx context.Context, stream network.Stream, party protocol.Party) error {
+	same, err := s.exchangeHellos(ctx, stream, party)
+	if err != nil || same {
+		return err
+	}
+
+	if err := s.sendMissing(ctx, stream, party); err != nil {
+		return err
+	}
+	if err := s.sendIDs(ctx, stream); err != nil {
+		return err
+	}
+	return s.receiveNotices(ctx, stream, party)
+}
+
+// withStream opens a stream to a hospital and runs f on it. The time limit applies to the opening and to f separately.
+func (s *Service) withStream(ctx context.Context, party protocol.Party, id libp2p.ID, limit time.Duration,
+	f func(network.Stream) error) error {
+	opening, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	stream, err := s.hospital.NewStream(opening, party, id)
+	if err != nil {
+		return err
+	}
+	return withDeadline(ctx, stream, limit, func() error { return f(stream) })
+}
+
+// fetch sends a request to a hospital, and lets consume read the response.
+func (s *Service) fetch(ctx context.Context, party protocol.Party, id libp2p.ID, limit time.Duration, request []byte,
+	consume func(io.Reader) error) error {
+	return s.withStream(ctx, party, id, limit, func(stream network.Stream) error {
+		if _, err := stream.Write(request); err != nil {
+			return err
+		}
+		if err := stream.CloseWrite(); err != nil {
+			return err
+		}
+		return consume(stream)
+	})
+}
+
+// withDeadline runs f under a deadline for the stream, which it resets on failure or cancellation and closes otherwise.
+func withDeadline(ctx context.Context, stream network.Stream, limit time.Duration, f func() error) error {
+	_ = stream.SetDeadline(time.Now().Add(limit))
+	defer context.AfterFunc(ctx, func() { _ = stream.Reset() })()
+	if err := f(); err != nil {
+		_ = stream.Reset()
+		return err
+	}
+	_ = stream.Close() // may fail if the peer has closed first, which is harmless
+	return nil
+}
+
+func (s *Service) writeFrame(w io.Writer, data []byte) error {
+	s.hospital.Traffic.StreamOut.Add(int64(4 + len(data)))
+	return frame.Write(w, data)
+}
+
+// exchangeHellos sends this hospital's hello and stores the peer's. same reports that there is nothing to exchange, because the
+// digests are equal or the rosters differ.
+func (s *Service) exchangeHellos(ctx context.Context, stream io.ReadWriter, party protocol.Party) (same bool, err error) {
+	if party == 0 {
+		return false, errors.New("not in the roster")
+	}
+
+	mine := hello{
+		Version:   node.Version,
+		Computes:  s.computes,
+		Connected: s.hospital.Connected(),
+		Roster:    s.hospital.Roster.Settled().Hash(),
+		About:     hospitalOf(s.hospital.Home),
+	}
+	if err := s.call(ctx, func() error { mine.Digest = s.book.Digest(); return nil }); err != nil {
+		return false, err
+	}
+
+	data, err := json.Marshal(mine)
+	if len(data) > maxHello { // the peer would refuse the whole hello, and the description is optional
+		mine.About = Hospital{}
+		data, err = json.Marshal(mine)
+	}
+	if err != nil {
+		return false, err
+	}
+	if err := s.writeFrame(stream, data); err != nil {
+		return false, err
+	}
+
+	var theirs hello
+	if data, err = frame.Read(stream, maxHello); err == nil {
+		err = json.Unmarshal(data, &theirs)
+	}
+	if err != nil {
+		return false, err
+	}
+
+	if theirs.Roster != mine.Roster {
+		s.warnOtherRoster(party)
+		return true, nil
+	}
+	s.presence.Lock()
+	s.presence.otherRosterSince[party] = time.Time{}
+	s.presence.Unlock()
+
+	for _, p := range theirs.Connected {
+		if p < 1 || p > protocol.MaxParties {
+			return false, fmt.Errorf("it is connected with hospital %d", p)
+		}
+	}
+
+	theirs.at = time.Now()
+	s.presence.Lock()
+	s.presence.hellos[party] = theirs
+	s.presence.Unlock()
+	s.wake()
+	return theirs.Digest == mine.Digest, nil
+}
+
+// warnOtherRoster warns the operator once a hospital's roster has differed for longer than a change of members normally takes.
+func (s *Service) warnOtherRoster(party protocol.Party) {
+	s.presence.Lock()
+	since := s.presence.otherRosterSince[party]
+	if since.IsZero() {
+		s.presence.otherRosterSince[party] = time.Now()
+	}
+	s.presence.Unlock()
+	if !since.IsZero() && time.Since(since) > 2*s.exchangeInterval() {
+		s.hospital.Trouble(party, "has another roster: there, or here, people have still to confirm a change of the members")
+	}
+}
+
+func (s *Service) sendIDs(ctx context.Context, stream io.Writer) error {
+	var ids []byte
+	if err := s.call(ctx, func() error { ids = s.book.IDs(); return nil }); err != nil {
+		return err
+	}
+	return s.writeFrame(stream, ids)
+}
+
+// sendMissing reads the IDs of the peer's notices, and sends those that it lacks and may read.
+func (s *Service) sendMissing(ctx context.Context, stream io.ReadWriter, party protocol.Party) error {
+	ids, err := frame.Read(stream, maxIDs)
+	if err != nil {
+		return err
+	}
+
+	var missing []*proposal.Notice
+	if err := s.call(ctx, func() (err error) {
+		missing, err = s.book.Lacked(ids)
+		missing = s.readable(party, missing)
+		return err
+	}); err != nil {
+		return err
+	}
+	return s.sendNotices(stream, missing)
+}
+
+// sendNotices sends each notice in a frame, and an empty frame to end the list.
+func (s *Service) sendNotices(stream io.Writer, notices []*proposal.Notice) error {
+	for _, n := range notices {
+		if err := s.writeFrame(stream, n.Encode()); err != nil {
+			return err
+		}
+	}
+	return s.writeFrame(stream, nil)
+}
+
+func (s *Service) receiveNotices(ctx context.Context, stream io.Reader, party protocol.Party) error {
+	notices, err := s.readNotices(stream, party)
+	if err != nil || len(notices) == 0 {
+		return err
+	}
+	return s.call(ctx, func() error { return s.receive(party, notices) })
+}
+
+// readNotices reads notices up to an empty frame.
+func (s *Service) readNotices(stream io.Reader, party protocol.Party) (notices []*proposal.Notice, err error) {
+	for total := 0; ; {
+		data, err := frame.Read(stream, proposal.MaxNotice)
+		if err != nil {
+			return nil, err
+		}
+		if len(data) == 0 {
+			return notices, nil
+		}
+		if total += len(data); total > maxSent {
+			return nil, fmt.Errorf("more than %d bytes of notices", maxSent)
+		}
+
+		n, err := proposal.Decode(data)
+		if err != nil {
+			s.hospital.Refused(party, err.Error())
+			return nil, err
+		}
+		notices = append(notices, &n)
+	}
+}

@@ -1,0 +1,298 @@
+package service
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/libp2p/go-libp2p/core/network"
+
+	"consilium/internal/base/words"
+	"consilium/node/frame"
+	"consilium/node/proposal"
+	"consilium/node/roster"
+	"consilium/node/study"
+	"consilium/protocol"
+)
+
+// historyProtocol serves the notices of an earlier epoch to its members. Studies belong to the roster under which they were made.
+// Their notices stay in the home when the roster changes, and a hospital that has lost some fetches them from another member of
+// that epoch.
+const historyProtocol = "/consilium/history/1"
+
+// epoch holds the notices made under an earlier roster.
+type epoch struct {
+	roster  *roster.Roster
+	self    protocol.Party // this hospital's number in that roster
+	book    *proposal.Book
+	notices *noticeFile
+}
+
+func noticesOf(home string, r *roster.Roster) string {
+	return filepath.Join(home, "notices-"+r.Hash().Short()+".jsonl")
+}
+
+// openHistory opens the epochs in which this hospital was a member, the earliest first.
+func (s *Service) openHistory() error {
+	for r := s.hospital.Roster.Settled().Before; r != nil; r = r.Before {
+		r = r.Settled()
+		self, was := r.Find(s.hospital.Public())
+		if !was {
+			continue
+		}
+
+		e := &epoch{roster: r, self: self, book: proposal.NewBook(r.Thresholds(), r.Hash(), r.Keys())}
+		var err error
+		if e.notices, err = openNotices(noticesOf(s.hospital.Home, r), e.book); err != nil {
+			return err
+		}
+		s.history = slices.Insert(s.history, 0, e)
+	}
+	return nil
+}
+
+func (s *Service) closeHistory() (err error) {
+	for _, e := range s.history {
+		err = errors.Join(err, e.notices.Close())
+	}
+	return err
+}
+
+// partyOf returns the number that a current member had in this epoch, or 0 if it was no member.
+func (e *epoch) partyOf(s *Service, party protocol.Party) protocol.Party {
+	then, _ := e.roster.Find(s.hospital.Roster.Members[party-1].PublicKey())
+	return then
+}
+
+// listHistory lists the studies of all earlier epochs, the oldest first.
+func (s *Service) listHistory() (all []Listed) {
+	for _, e := range s.history {
+		for _, study := range e.book.Studies() {
+			all = append(all, e.list(s.hospital.Home, study))
+		}
+	}
+	return all
+}
+
+// list returns the listing of a study of this epoch. One that had not ended counts as stopped by the change of roster.
+func (e *epoch) list(home string, study *proposal.Study) Listed {
+	l := Listed{
+		Name:    study.Name,
+		Hash:    study.ID.String(),
+		State:   study.State(),
+		AskedBy: e.roster.Name(study.By),
+		Asked:   study.Proposal.Time.Format("2006-01-02"),
+		Purpose: study.Purpose,
+		Answers: map[string]*string{},
+		Results: resultsOf(home, study),
+		Trains:  study.Spec.HasCurve(),
+	}
+
+	for p := range e.roster.Members {
+		l.Answers[e.roster.Name(protocol.Party(p+1))] = answerOf(study.Said(protocol.Party(p + 1)))
+	}
+	if mine := l.Answers[e.roster.Name(e.self)]; mine != nil {
+		l.Mine = *mine
+	}
+
+	end, _ := study.End()
+	switch {
+	case l.State == proposal.Finished:
+		l.Now = "Finished."
+	case end.Reason != "":
+		l.Now = "Stopped without results: " + end.Reason
+	case l.State == proposal.Over:
+		l.Now = "Stopped without results."
+	default:
+		l.State, l.Now = proposal.Over, "The members or their key changed before it ended. Propose it again."
+	}
+	if l.State == proposal.Over {
+		l.Ended = &Ended{Reason: cmp.Or(end.Reason, l.Now)}
+	}
+	return l
+}
+
+// findEarlier finds the latest study of a name, or the one of a hash, in the epochs before this one.
+func (s *Service) findEarlier(name string) (*epoch, *proposal.Study) {
+	for _, e := range slices.Backward(s.history) {
+		for _, study := range slices.Backward(e.book.Studies()) {
+			if study.Name == name || len(name) >= 12 && strings.HasPrefix(study.ID.String(), name) {
+				return e, study
+			}
+		}
+	}
+	return nil, nil
+}
+
+// showEarlier returns a short description of a study of this epoch, in place of the approval text.
+func (e *epoch) showEarlier(home string, p *proposal.Study) (*Shown, error) {
+	shown := &Shown{Listed: e.list(home, p)}
+	shown.Head = fmt.Sprintf("%s, proposed by %s on %s", p.Name, e.roster.Name(p.By), p.Proposal.Time.Format("2 January 2006"))
+	if p.Purpose != "" {
+		shown.Head += fmt.Sprintf(": %q", p.Purpose)
+	}
+
+	names := e.roster.Names(protocol.AllOf(len(e.roster.Members)).Parties())
+	shown.Lines = []Line{{"Members", strings.Join(names, ", ") + ", until the members changed"}}
+	brief := p.Spec.Brief(study.Members{Self: words.Name(e.roster.Name(e.self)), Thresholds: e.roster.Thresholds()})
+	shown.Lines = append(shown.Lines, Line{"Wants to know", strings.Join(brief.Questions, "\n")})
+	shown.render()
+	return shown, nil
+}
+
+// syncHistory fetches the missing notices of the earlier epochs that a newly connected hospital shared, and then any missing results.
+func (s *Service) syncHistory(ctx context.Context, party protocol.Party) {
+	s.historyMu.Lock() // two calls could write the same result
+	defer s.historyMu.Unlock()
+
+	for _, e := range s.history {
+		if e.partyOf(s, party) == 0 {
+			continue
+		}
+		if err := s.fetchHistory(ctx, party, e); err != nil && ctx.Err() == nil {
+			s.hospital.Logger.Debug("ask for earlier studies", "hospital", s.hospital.Name(party), "error", err)
+		}
+	}
+	s.fetchEarlier(ctx)
+}
+
+// fetchHistory fetches the missing notices of an epoch from one hospital, and stores them.
+func (s *Service) fetchHistory(ctx context.Context, party protocol.Party, e *epoch) error {
+	var ids []byte
+	if err := s.call(ctx, func() error { ids = e.book.IDs(); return nil }); err != nil {
+		return err
+	}
+
+	return s.withStream(ctx, party, historyProtocol, exchangeTimeout, func(stream network.Stream) error {
+		hash := e.roster.Hash()
+		if err := s.writeFrame(stream, append(hash[:], ids...)); err != nil {
+			return err
+		}
+
+		notices, err := s.readNotices(stream, party)
+		if err != nil || len(notices) == 0 {
+			return err
+		}
+		return s.call(ctx, func() error {
+			news, errs := e.book.Add(notices...)
+			for _, err := range errs {
+				s.hospital.Refused(party, err.Error())
+			}
+			if err := s.chargeFromNotices(e.book, e.self, news); err != nil {
+				return err
+			}
+			return e.notices.append(news)
+		})
+	})
+}
+
+// serveHistory reads a roster's hash and a list of IDs, and sends the other notices of that epoch if the peer was a member of it.
+func (s *Service) serveHistory(ctx context.Context, stream network.Stream, party protocol.Party) error {
+	if party == 0 {
+		return errors.New("not in the roster")
+	}
+	asked, err := frame.Read(stream, maxIDs)
+	if err != nil {
+		return err
+	}
+
+	hash := protocol.Hash{}
+	ids := asked[min(len(asked), copy(hash[:], asked)):]
+	var missing []*proposal.Notice
+	if err := s.call(ctx, func() (err error) {
+		for _, e := range s.history {
+			if e.roster.Hash() == hash && e.partyOf(s, party) != 0 {
+				missing, err = e.book.Lacked(ids)
+			}
+		}
+		return err
+	}); err != nil {
+		return err
+	}
+
+	return s.sendNotices(stream, missing)
+}
+
+// fetchEarlier fetches results of earlier epochs that this hospital may read and does not have.
+func (s *Service) fetchEarlier(ctx context.Context) {
+	type lost struct {
+		epoch *epoch
+		study *proposal.Study
+		end   proposal.Statement
+		from  []protocol.Party
+	}
+
+	var all []lost
+	if err := s.call(ctx, func() error {
+		for _, e := range s.history {
+			for _, study := range e.book.Studies() {
+				end, ended := study.End()
+				if !ended || !study.MayRead(e.self) || s.isStored(study) {
+					continue
+				}
+				have, missing := study.Have(end.Result), lost{e, study, end, nil}
+				for _, party := range s.hospital.Connected() {
+					if then := e.partyOf(s, party); then != 0 && have.Has(then) {
+						missing.from = append(missing.from, party)
+					}
+				}
+				all = append(all, missing)
+			}
+		}
+		return nil
+	}); err != nil {
+		return
+	}
+
+	for _, each := range all {
+		for _, party := range each.from {
+			err := s.fetchEarlierResult(ctx, party, each.epoch, each.study, each.end.Result)
+			if err == nil {
+				break
+			}
+			s.hospital.Logger.Warn("get a result", "study", each.study.Name, "from", s.hospital.Name(party), "error", err)
+		}
+	}
+}
+
+// fetchEarlierResult fetches and saves a result. Unlike fetchResult it publishes no notice, because earlier epochs are closed.
+func (s *Service) fetchEarlierResult(ctx context.Context, party protocol.Party, e *epoch, p *proposal.Study, want protocol.Hash) error {
+	r, data, err := s.getResult(ctx, party, p, want)
+	if err != nil {
+		return err
+	}
+	return s.saveResult(p, e.roster, r, data)
+}
+
+// isStored reports whether the result of a study is in the home. A positive answer is cached, so results that the operator deletes
+// while the node runs are not fetched again.
+func (s *Service) isStored(study *proposal.Study) bool {
+	if !s.stored[study.ID] {
+		_, err := os.Stat(s.resultPath(study))
+		s.stored[study.ID] = err == nil && resultsOf(s.hospital.Home, study) != ""
+	}
+	return s.stored[study.ID]
+}
+
+// findReadable returns the study with an ID, of any epoch, if the given member may read its result, and otherwise nil.
+func (s *Service) findReadable(id protocol.Hash, party protocol.Party) *proposal.Study {
+	if study := s.book.Study(id); study != nil {
+		if study.MayRead(party) {
+			return study
+		}
+		return nil
+	}
+	for _, e := range s.history {
+		if study := e.book.Study(id); study != nil {
+			if then := e.partyOf(s, party); then != 0 && study.MayRead(then) {
+				return study
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,122 @@
+package service
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/network"
+
+	"consilium/node/frame"
+	"consilium/node/proposal"
+	"consilium/node/record"
+	"consilium/protocol"
+)
+
+// When a study has ended, each hospital has the others countersign the head of its hash-chained audit record. It can then no longer
+// truncate or rewrite the record unnoticed.
+const (
+	headProtocol = "/consilium/record/1"
+	// headOffer is the ID that a node announces, while its handler also accepts headProtocol. Release 0.1.0 reports a peer's
+	// version only if that peer announces another number of some protocol, and its operators should learn that they have to
+	// upgrade.
+	headOffer   = "/consilium/record/2"
+	headTimeout = 30 * time.Second
+	maxHead     = 4 << 10
+)
+
+// confirmRecord asks all connected hospitals, in the background, to countersign the head of this hospital's record.
+func (s *Service) confirmRecord(ctx context.Context) {
+	lines, hash := s.record.Head()
+	head := record.SignHead(s.hospital, lines, hash)
+	for _, party := range s.hospital.Connected() {
+		s.tasks.Go(func() {
+			if err := s.askToConfirm(ctx, party, head); err != nil && ctx.Err() == nil {
+				s.hospital.Logger.Warn("have the record confirmed", "by", s.hospital.Name(party), "error", err)
+			}
+		})
+	}
+}
+
+// askToConfirm sends the signed head to one hospital, verifies its countersignature, and stores it.
+func (s *Service) askToConfirm(ctx context.Context, party protocol.Party, head record.Head) error {
+	return s.withStream(ctx, party, headProtocol, headTimeout, func(stream network.Stream) error {
+		data, err := json.Marshal(head)
+		if err != nil {
+			return err
+		}
+		if err := s.writeFrame(stream, data); err != nil {
+			return err
+		}
+
+		answer, err := readHead(stream)
+		if err != nil {
+			return err
+		}
+		if err := answer.Check(s.hospital.Public(), s.hospital.Roster.Members[party-1].PublicKey()); err != nil {
+			return err
+		}
+		if answer.Lines != head.Lines || answer.Hash != head.Hash {
+			return errors.New("it confirms another head than it was shown")
+		}
+
+		answer.Hospital = s.hospital.Name(party)
+		return record.Confirm(s.hospital.Home, answer)
+	})
+}
+
+// serveHead verifies the head of another hospital's record, stores it as evidence, and returns it countersigned.
+func (s *Service) serveHead(ctx context.Context, stream network.Stream, party protocol.Party) error {
+	if party == 0 {
+		return errors.New("not in the roster")
+	}
+	if err := s.call(ctx, func() error { return s.admitHead(party) }); err != nil {
+		s.hospital.Refused(party, err.Error())
+		return err
+	}
+
+	head, err := readHead(stream)
+	if err != nil {
+		return err
+	}
+	if err := head.Check(s.hospital.Roster.Members[party-1].PublicKey(), nil); err != nil {
+		s.hospital.Refused(party, err.Error())
+		return err
+	}
+
+	head.Hospital = s.hospital.Name(party)
+	if err := record.Confirm(s.hospital.Home, head); err != nil {
+		return err
+	}
+
+	data, err := json.Marshal(head.Countersign(s.hospital))
+	if err != nil {
+		return err
+	}
+	return s.writeFrame(stream, data)
+}
+
+// maxExtraHeads is how many heads a hospital may submit beyond one for each study that it has ended. Each takes disk space here.
+const maxExtraHeads = 100
+
+func (s *Service) admitHead(party protocol.Party) error {
+	ended := 0
+	for _, study := range s.book.Studies() {
+		if said := study.Said(party); said != nil && said.Stage == proposal.Ended {
+			ended++
+		}
+	}
+	if s.heads[party]++; s.heads[party] > ended+maxExtraHeads {
+		return errors.New("more heads of its record than it has ended studies")
+	}
+	return nil
+}
+
+func readHead(stream network.Stream) (head record.Head, err error) {
+	data, err := frame.Read(stream, maxHead)
+	if err == nil {
+		err = json.Unmarshal(data, &head)
+	}
+	return head, err
+}

@@ -1,0 +1,255 @@
+package service
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"consilium/internal/base/curve"
+	"consilium/internal/base/durable"
+	"consilium/internal/base/panics"
+	"consilium/node/internal/training"
+	"consilium/node/proposal"
+	"consilium/node/roster"
+	"consilium/node/rounds"
+	"consilium/protocol"
+)
+
+// A training has results from its first round on. Their AboutFile is marked partial until the study finishes, and permanently if
+// the study is stopped.
+
+// stoppedSuffix is added to the folder of a stopped training when a later study takes its name.
+const stoppedSuffix = "-stopped"
+
+// trainings is the state of writing the results of trainings. Only the main loop touches stopped.
+type trainings struct {
+	writing sync.Mutex             // held while a folder of results is written
+	stopped map[protocol.Hash]bool // by study: false while its results are written, and then true
+}
+
+// Training returns the learning curves of a study from a round on, whether it runs, has finished or was stopped. It returns none
+// for a study that does not train, and before its first round of training.
+func (s *Service) Training(ctx context.Context, name string, since int) ([]curve.Report, error) {
+	var p *proposal.Study
+	var tracker *training.Tracker
+	err := s.call(ctx, func() (err error) {
+		if p, err = s.find(name); err != nil {
+			if _, p = s.findEarlier(name); p == nil {
+				return err
+			}
+		}
+		if r := s.running; r != nil && r.study.ID == p.ID {
+			tracker = r.tracker.Load()
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	var reports []curve.Report
+	if folder, about := partialResultsOf(s.hospital.Home, p); tracker != nil && (folder == "" || about.Partial) {
+		err = panics.Catch(func() (err error) { reports, err = tracker.Live(); return err })
+	} else if folder != "" {
+		reports, err = curve.Read(folder)
+	}
+	for i := range reports {
+		reports[i] = reports[i].Since(since)
+	}
+	return reports, err
+}
+
+func (s *Service) serveTraining(r *http.Request) (any, error) {
+	since, _ := strconv.Atoi(r.URL.Query().Get("since")) // without it, all rounds
+	return s.Training(r.Context(), r.PathValue("name"), since)
+}
+
+// Training calls Service.Training.
+func (c *Client) Training(ctx context.Context, name string, since int) (reports []curve.Report, err error) {
+	err = c.do(ctx, http.MethodGet, "/studies/"+url.PathEscape(name)+"/training?since="+strconv.Itoa(since), nil, &reports)
+	return reports, err
+}
+
+// partialResultsOf returns the folder of a study's results, complete or not, or "".
+func partialResultsOf(home string, p *proposal.Study) (folder string, about About) {
+	if folder, _ = findResults(home, p.Name, p.ID.String()); folder == "" {
+		folder, _ = findResults(home, p.Name+stoppedSuffix, p.ID.String())
+	}
+	return folder, readAbout(folder)
+}
+
+func (s *Service) source(p *proposal.Study, of *roster.Roster) training.Source {
+	return training.Source{Home: s.hospital.Home, Roster: of, Self: s.hospital.Self, Study: p.Spec}
+}
+
+// track attaches a tracker to a running training, which writes its partial results after each round.
+func (s *Service) track(r *runningStudy, cfg *rounds.Config) {
+	if r.study.Spec.HasCurve() {
+		write := func(at training.Snapshot) error { return s.savePartial(r.study, s.hospital.Roster, at) }
+		r.tracker.Store(training.Track(s.hospital, cfg, write))
+	}
+}
+
+// savePartial writes the results of a training that has not finished. It never overwrites complete results.
+func (s *Service) savePartial(p *proposal.Study, of *roster.Roster, at training.Snapshot) error {
+	source := s.source(p, of)
+	reports, err := source.Reports(at)
+	if len(reports) == 0 || err != nil {
+		return err
+	}
+
+	about := aboutOf(p, of)
+	about.Partial, about.Why = true, at.Why
+	for _, r := range reports {
+		about.Round = max(about.Round, r.Round())
+	}
+	if at.Why == "" {
+		about.Ended = time.Time{}
+	}
+	return s.writeFolder(p, &about, func(folder string) error { return source.Write(folder, at) })
+}
+
+// writeFolder lets write fill the folder of a study's results, unless they are complete already. A new folder appears at once with
+// all its files, also after a crash. In an existing one, study.json is replaced last.
+func (s *Service) writeFolder(p *proposal.Study, about *About, write func(folder string) error) error {
+	s.trainings.writing.Lock()
+	defer s.trainings.writing.Unlock()
+
+	fill := func(folder string) error {
+		if err := panics.Catch(func() error { return write(folder) }); err != nil {
+			return err
+		}
+		return durable.WriteJSON(filepath.Join(folder, AboutFile), about)
+	}
+	if folder, existing := partialResultsOf(s.hospital.Home, p); folder != "" && existing.Partial {
+		return fill(folder)
+	} else if folder != "" {
+		return nil
+	}
+
+	staging := filepath.Join(s.hospital.Home, "results", "."+about.Study)
+	if err := errors.Join(os.RemoveAll(staging), os.MkdirAll(staging, 0o700)); err != nil {
+		return err
+	}
+	if err := fill(staging); err != nil {
+		return err
+	}
+	folder, err := freeFolder(s.hospital.Home, p.Name)
+	if err == nil {
+		err = os.Rename(staging, folder)
+	}
+	return cmp.Or(err, durable.SyncDir(filepath.Dir(staging)))
+}
+
+// freeFolder returns the folder for the results of a new study. If the latest study of that name was stopped, its folder is moved
+// aside, because a user who stops a training and proposes it again expects the new model under that name.
+func freeFolder(home, name string) (string, error) {
+	number := 1
+	for ; ; number++ {
+		if _, err := os.Stat(resultsFolder(home, name, number)); err != nil {
+			break
+		}
+	}
+
+	latest := resultsFolder(home, name, number-1)
+	if about := readAbout(latest); number == 1 || !about.Partial || about.Name != name {
+		return resultsFolder(home, name, number), nil
+	}
+	_, aside := findResults(home, name+stoppedSuffix, "")
+	return latest, os.Rename(latest, aside)
+}
+
+// isStoppedTraining reports whether a training that this hospital has begun has ended here without a result: somebody stopped it,
+// too few hospitals were left, or this one withdrew.
+func (s *Service) isStoppedTraining(p *proposal.Study) bool {
+	mine := p.Said(s.hospital.Self)
+	if _, ended := p.End(); ended || mine == nil || !p.Spec.HasCurve() {
+		return false
+	}
+	return mine.Begun || mine.Stage == proposal.Began && p.State() == proposal.Over
+}
+
+// finishStopped writes the results of each stopped training, once. It also deletes the log of sums of a training that has ended
+// while this hospital was behind.
+func (s *Service) finishStopped(ctx context.Context) {
+	for _, p := range s.book.Studies() {
+		if _, handled := s.trainings.stopped[p.ID]; handled || s.running != nil && s.running.study.ID == p.ID {
+			continue
+		}
+		if _, ended := p.End(); ended && p.Spec.HasCurve() {
+			s.trainings.stopped[p.ID] = true
+			s.tasks.Go(func() { s.deleteSumLog(p) })
+		}
+		if !s.isStoppedTraining(p) {
+			continue
+		}
+
+		_, about := partialResultsOf(s.hospital.Home, p)
+		if s.trainings.stopped[p.ID] = about.Why != ""; about.Why != "" {
+			continue
+		}
+
+		why := s.list(p).Now
+		s.tasks.Go(func() {
+			s.deleteSumLog(p)
+			err := panics.Catch(func() error {
+				at, found, err := s.source(p, s.hospital.Roster).Stopped(why)
+				if !found {
+					return err
+				}
+				return s.savePartial(p, s.hospital.Roster, at)
+			})
+			if err != nil {
+				s.hospital.Logger.Error("write the results of a stopped training; a restart tries again", "study", p.Name, "error", err)
+			}
+			s.post(ctx, func() { s.trainings.stopped[p.ID] = true })
+		})
+	}
+}
+
+// deleteSumLog deletes the logged sums of a study, from which patients can be reconstructed.
+func (s *Service) deleteSumLog(p *proposal.Study) {
+	s.trainings.writing.Lock() // the results of an aborted study are written from the log
+	defer s.trainings.writing.Unlock()
+
+	if err := panics.Catch(s.source(p, s.hospital.Roster).EndLog); err != nil {
+		s.hospital.Logger.Error("delete the log of sums of a training that has ended", "study", p.Name, "error", err)
+	}
+}
+
+// writeAborted writes what a training had reached when a round failed at all hospitals, and returns its last round.
+func (s *Service) writeAborted(folder string, p *proposal.Study, of *roster.Roster, why string) (round int, err error) {
+	source := s.source(p, of)
+	at, found, err := source.Stopped(why)
+	if !found {
+		return 0, err
+	}
+
+	reports, err := source.Reports(at)
+	if len(reports) == 0 || err != nil {
+		return 0, err
+	}
+	return reports[0].Round(), source.Write(folder, at)
+}
+
+// listTraining adds the fields of a training to its listing.
+func (s *Service) listTraining(p *proposal.Study, l *Listed) {
+	if l.Trains = p.Spec.HasCurve(); !l.Trains || l.State != proposal.Over && l.Mine != "no" {
+		return
+	}
+
+	l.Saving = s.isStoppedTraining(p) && !s.trainings.stopped[p.ID]
+	if folder, about := partialResultsOf(s.hospital.Home, p); about.Why != "" && about.Round > 0 {
+		l.Results, l.StoppedAfter = folder, about.Round
+		l.Now = strings.Replace(l.Now, "Stopped without results", fmt.Sprintf("Stopped after round %d", about.Round), 1)
+	}
+}

@@ -1,0 +1,202 @@
+package service
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"consilium/internal/base/panics"
+	"consilium/model/report"
+	"consilium/node"
+	"consilium/node/internal/training"
+	"consilium/node/job"
+	"consilium/node/proposal"
+	"consilium/node/rounds"
+	"consilium/node/study"
+	"consilium/node/trainer"
+	"consilium/protocol"
+)
+
+// runningStudy is the state of the study that this hospital is computing. The atomic fields are shared with the study's goroutine.
+type runningStudy struct {
+	study        *proposal.Study
+	since        time.Time
+	stop         context.CancelFunc
+	done         chan struct{}
+	participants atomic.Pointer[protocol.Set] // according to the notices
+	progress     atomic.Pointer[job.Progress] // nil before the first step
+	lastIncluded atomic.Pointer[protocol.Set] // the hospitals in the last aggregate
+	accuracy     accuracyLog
+
+	tracker atomic.Pointer[training.Tracker] // nil unless the study trains
+
+	failures int // failed attempts before this one
+}
+
+// startStudy starts or resumes this hospital's part in a study, in a goroutine of its own.
+func (s *Service) startStudy(ctx context.Context, study *proposal.Study) {
+	ctx, cancel := context.WithCancel(ctx)
+	r := &runningStudy{
+		study: study,
+		since: time.Now(),
+		stop:  cancel,
+		done:  make(chan struct{}),
+
+		failures: s.failures[study.ID].attempts,
+	}
+
+	r.participants.Store(new(study.TakePart()))
+	s.running = r
+	delete(s.failures, study.ID)
+
+	go func() {
+		defer close(r.done)
+		defer cancel() // releases what depends on ctx, also after an error
+		err := panics.Catch(func() error { return s.compute(ctx, r) })
+		if ctx.Err() != nil {
+			return
+		}
+		s.post(ctx, func() {
+			if s.running == r {
+				s.running = nil
+			}
+			s.fail(r, err)
+		})
+	}()
+}
+
+// stopStudy cancels the running study and waits for its goroutine. When it returns, nothing more of that study is sent.
+func (s *Service) stopStudy() error {
+	r := s.running
+	if r == nil {
+		return nil
+	}
+	r.stop()
+	s.running = nil
+
+	for { // keep serving calls, or the study could block on the main loop
+		select {
+		case <-r.done:
+			return nil
+		case call := <-s.calls:
+			call()
+		}
+	}
+}
+
+// place returns this hospital's environment for package job.
+func (s *Service) place() job.Place {
+	return job.Place{
+		Home:     s.hospital.Home,
+		Roster:   s.hospital.Roster,
+		Self:     s.hospital.Self,
+		Logger:   s.hospital.Logger,
+		Together: s.options.Together,
+	}
+}
+
+// compute runs the study until ctx is done. An earlier return is always a local error.
+func (s *Service) compute(ctx context.Context, r *runningStudy) error {
+	defer func() {
+		if tracker := r.tracker.Load(); tracker != nil {
+			tracker.Close()
+		}
+	}()
+
+	if err := s.awaitBlobs(ctx, r.study.Spec); err != nil {
+		return err
+	}
+
+	j, err := job.New(ctx, s.place(), r.study.Spec, "")
+	if err != nil {
+		return err
+	}
+	if j.Sums != nil && j.Sums.Beyond() != nil { // the error itself stays out of the log, since it contains counts of patients
+		s.hospital.Logger.Warn("this hospital has too few patients for some questions: `hospital-node study show` says why",
+			"study", r.study.Name)
+	}
+
+	_, err = j.Run(ctx, s.hospital, job.Options{
+		Record:    s.record,
+		Hash:      r.study.ID,
+		Serve:     true,
+		TakesPart: func(p protocol.Party) bool { return r.participants.Load().Has(p) },
+		Progress:  r.setProgress,
+		Over: func(state []byte, end *node.AbortedError) {
+			outcome := result{State: state, Ended: end}
+			if at := r.progress.Load(); at != nil && r.study.Spec.Kind() != study.Task { // a task's attendance differs between hospitals
+				outcome.Attendance = at.Attendance
+			}
+			s.conclude(ctx, r.study, outcome)
+		},
+		Rounds: func(ctx context.Context, cfg *rounds.Config) context.Context {
+			s.track(r, cfg)
+			cfg.Work = r.accuracy.watch(ctx, cfg.Work, r.tracker.Load())
+			if s.options.Rounds != nil {
+				ctx = s.options.Rounds(ctx, r.study.Name, cfg)
+			}
+			return ctx
+		},
+	})
+
+	if end := (*node.AbortedError)(nil); err == nil || errors.As(err, &end) {
+		<-ctx.Done() // the main loop ends the study once the notices say so
+	}
+	return err
+}
+
+// setProgress stores the latest step. It is called from the study's goroutine.
+func (r *runningStudy) setProgress(p job.Progress) {
+	if p.Finished != nil && !trainer.SumsMetrics(p.Finished.Step) {
+		r.lastIncluded.Store(new(protocol.NewSet(p.Finished.Included...)))
+	}
+	r.progress.Store(&p)
+}
+
+// result is the outcome of a study. Its JSON is identical at every hospital, and its hash is signed.
+type result struct {
+	State []byte             `json:"state,omitempty"` // the final state
+	Ended *node.AbortedError `json:"ended,omitempty"` // why there is no answer
+
+	Attendance *report.Attendance `json:"attendance,omitempty"`
+}
+
+// conclude saves the result of a study, and then announces that the study has ended here. It does so even if the results cannot be
+// written, so that the next study can begin; fetchResults writes them later.
+func (s *Service) conclude(ctx context.Context, study *proposal.Study, r result) {
+	data, writeErr := json.Marshal(r)
+	if writeErr == nil {
+		writeErr = s.saveResult(study, s.hospital.Roster, r, data)
+	}
+
+	statement := proposal.Statement{Study: study.ID, Stage: proposal.Ended, Result: sha256.Sum256(data)}
+	if r.Ended != nil {
+		statement.Broken, statement.Reason = true, oneLine(r.Ended.Error())
+	}
+
+	s.post(ctx, func() {
+		s.recordWriteOutcome(study, writeErr)
+		if err := s.declare(statement, ""); err != nil {
+			s.hospital.Logger.Error("say that a study has ended", "study", study.Name, "error", err)
+		}
+		s.wake()
+	})
+}
+
+// oneLine replaces control characters and truncates a text, so that other hospitals accept it in a notice.
+func oneLine(text string) string {
+	var short []rune
+	for _, r := range text {
+		if len(short) == study.MaxLine-1 {
+			return string(append(short, '…'))
+		}
+		if r < ' ' {
+			r = ' '
+		}
+		short = append(short, r)
+	}
+	return string(short)
+}

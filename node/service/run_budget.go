@@ -1,0 +1,127 @@
+package service
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+
+	"consilium/internal/base/durable"
+	"consilium/internal/base/words"
+	"consilium/node/budget"
+	"consilium/node/proposal"
+	"consilium/node/store"
+	"consilium/protocol"
+)
+
+// A home that was restored from a backup does not know how much of its privacy budget it spent after the backup. It therefore
+// charges the full cost of every study with differential privacy that was running at the backup, or that it began later.
+
+// chargeInterrupted charges a restored home for the studies that its backup shows as running.
+func (s *Service) chargeInterrupted() error {
+	if restored, err := store.IsRestored(s.hospital.Home); err != nil || !restored {
+		return err
+	}
+
+	for _, study := range s.book.Studies() {
+		if mine := study.Said(s.hospital.Self); mine != nil && mine.Stage == proposal.Began {
+			if err := s.chargeInFull(study); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// chargeFromNotices charges for the studies in which this hospital took part according to notices that have just arrived. A notice
+// that this hospital signed and did not have proves that the home is an older copy, however it was put back.
+func (s *Service) chargeFromNotices(book *proposal.Book, self protocol.Party, news []*proposal.Notice) error {
+	for _, n := range news {
+		said := n.Statement
+		if n.By != self || said == nil || said.Stage != proposal.Began && said.Stage != proposal.Ended && !said.Begun {
+			continue
+		}
+		if study := book.Study(said.Study); study != nil {
+			if err := s.chargeInFull(study); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// chargeInFull charges the whole privacy cost of a study. It also marks the study as paid, so that it may continue when the budget
+// is exhausted.
+func (s *Service) chargeInFull(study *proposal.Study) error {
+	if study.Spec.Privacy == nil || s.options.Together {
+		return nil
+	}
+	bill := budget.Bill{Study: study.Name, Hash: study.ID.String(), Charge: study.Spec.Charge()}
+	if err := bill.Recall(s.hospital.Home); err != nil {
+		return fmt.Errorf("charge the privacy budget for %s: %w", study.Name, err)
+	}
+
+	dir := s.hospital.StudyDir(study.Hash)
+	if _, err := os.Stat(filepath.Join(dir, budget.PaidFile)); err == nil {
+		return nil
+	}
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	return durable.WriteFile(filepath.Join(dir, budget.PaidFile), []byte(bill.Hash), 0o600)
+}
+
+// findFinishedDuplicate returns the latest finished study with the same files whose results this hospital may read, or nil.
+func (s *Service) findFinishedDuplicate(ctx context.Context, files map[string][]byte) (*Shown, error) {
+	var found *proposal.Study
+	err := s.call(ctx, func() error {
+		for _, p := range s.book.Studies() {
+			if p.State() == proposal.Finished && p.MayRead(s.hospital.Self) && maps.EqualFunc(p.Proposal.Files, files, bytes.Equal) {
+				found = p
+			}
+		}
+		return nil
+	})
+	if err != nil || found == nil {
+		return nil, err
+	}
+
+	shown, err := s.Read(ctx, found.ID.String(), "")
+	if err == nil {
+		shown.Known = true
+	}
+	return shown, err
+}
+
+// describeRepeats points to the results of earlier studies that asked the same as an open study with differential privacy, since
+// asking again spends the budget again.
+func (s *Service) describeRepeats(p *proposal.Study) (lines []string) {
+	if p.Spec.Privacy == nil || p.State().Closed() {
+		return nil
+	}
+
+	all := s.book.Studies()
+	for _, e := range s.history {
+		all = append(all, e.book.Studies()...)
+	}
+	for _, earlier := range all {
+		if earlier.State() != proposal.Finished {
+			continue
+		}
+		same := p.Spec.Repeats(earlier.Spec)
+		if len(same) == 0 {
+			continue
+		}
+		if folder := resultsOf(s.hospital.Home, earlier); folder != "" {
+			lines = append(lines, fmt.Sprintf("The study %s asked the same: %s. Its results are in results/%s.", earlier.Name,
+				words.And(same), filepath.Base(folder)))
+		}
+	}
+
+	if lines != nil {
+		lines = append(lines, "Asking again draws new noise, and uses the budget again.")
+	}
+	return lines
+}

@@ -1,0 +1,317 @@
+package service
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"consilium/internal/base/strict"
+	"consilium/internal/base/words"
+	"consilium/node/proposal"
+	"consilium/protocol"
+)
+
+// Listed is the summary of a study, as `study list` prints it.
+type Listed struct {
+	Name        string             `json:"name"`
+	Title       string             `json:"title"` // or empty
+	Hash        string             `json:"hash"`
+	State       proposal.State     `json:"state"`
+	AskedBy     string             `json:"asked_by"`
+	Asked       string             `json:"asked"` // the date of the proposal
+	Purpose     string             `json:"purpose"`
+	Answers     map[string]*string `json:"answers"` // "yes", "no" or null, by hospital
+	Mine        string             `json:"mine"`    // this hospital's answer, or empty
+	RowsUsed    int                `json:"rows_used"`
+	Rows        int                `json:"rows"`
+	AllPatients int                `json:"all_patients,omitempty"` // of those rows, where some have several; else 0
+	Now         string             `json:"now"`                    // the state, in one sentence
+	Round       uint64             `json:"round"`                  // the current round, while the study runs here
+	Rounds      uint64             `json:"rounds"`                 // the maximum number of rounds, if known
+	Included    []string           `json:"included"`               // the hospitals in the last aggregate
+	Curve       *Curve             `json:"curve,omitempty"`        // while a network trains here
+	Results     string             `json:"results"`                // folder in the home, empty before there are any
+	Ended       *Ended             `json:"ended,omitempty"`        // why there will be no results
+
+	Consents  []Consent  `json:"consents"`    // what an approval must accept explicitly
+	Decisions []Decision `json:"decisions"`   // of all hospitals, in the order of the roster
+	Person    string     `json:"person"`      // who proposed it
+	Proposed  time.Time  `json:"proposed_at"` // by the proposer's clock
+	Whole     bool       `json:"whole"`       // every aggregate needs all hospitals
+	Needs     int        `json:"needs"`       // how many hospitals have to approve
+
+	Started time.Time `json:"started,omitzero"` // when it started or resumed here; zero unless it runs
+
+	Trains       bool `json:"trains,omitempty"`        // it has a learning curve: see [Service.Training]
+	StoppedAfter int  `json:"stopped_after,omitempty"` // the last round of a stopped training, whose model is in Results
+	Saving       bool `json:"saving,omitempty"`        // the results of a stopped training are being written
+
+	Troubled  bool `json:"troubled,omitempty"`  // this hospital cannot take part yet, and Now says why
+	Unwritten bool `json:"unwritten,omitempty"` // it has finished, but its results could not be written here; Now says why
+}
+
+// Ended explains why a study has ended without results.
+type Ended struct {
+	By     string `json:"by"`     // the hospital that rejected it, or withdrew; empty: none did
+	Person string `json:"person"` // who decided that
+	Reason string `json:"reason"`
+	Begun  bool   `json:"begun"` // it withdrew after the start
+}
+
+func (e *Ended) String() string {
+	text := "Rejected by " + words.Name(e.By)
+	switch {
+	case e.By == "" && e.Reason == "":
+		return "Over: too few hospitals take part."
+	case e.By == "":
+		return "Over: " + e.Reason + "."
+	case e.Begun:
+		text = words.Name(e.By) + " withdrew"
+	}
+	if e.Reason != "" {
+		return fmt.Sprintf("%s: “%s”", text, e.Reason)
+	}
+	return text + "."
+}
+
+// Decision is a hospital's latest statement about a study.
+type Decision struct {
+	Hospital  string         `json:"hospital"`
+	Stage     proposal.Stage `json:"stage"` // empty: it has not decided
+	Person    string         `json:"person"`
+	Reason    string         `json:"reason"`
+	Begun     bool           `json:"begun"`   // for a rejection: it withdrew after the start
+	Follows   bool           `json:"follows"` // for a rejection: the node made it, not a person
+	Connected bool           `json:"connected"`
+}
+
+// Called returns the study's title, or else its name.
+func (l Listed) Called() string { return cmp.Or(l.Title, l.Name) }
+
+// Arriving reports whether a study that this hospital approved has finished, and its results have yet to be fetched.
+func (l Listed) Arriving() bool {
+	return l.State == proposal.Finished && l.Mine == "yes" && l.Results == "" && !l.Unwritten
+}
+
+// list returns the current listing of a study of this epoch. It runs in the main loop.
+func (s *Service) list(study *proposal.Study) Listed {
+	l := Listed{
+		Name:     study.Name,
+		Title:    study.Spec.Title,
+		Hash:     study.ID.String(),
+		State:    study.State(),
+		AskedBy:  s.hospital.Name(study.By),
+		Asked:    study.Proposal.Time.Format("2006-01-02"),
+		Purpose:  study.Purpose,
+		Answers:  map[string]*string{},
+		Consents: s.consents(study.Spec),
+		Person:   study.Proposal.Person,
+		Proposed: study.Proposal.Time,
+		Whole:    study.Whole,
+		Needs:    study.Needs,
+	}
+
+	here := s.reachable()
+	for p := range s.hospital.Parties() {
+		party := protocol.Party(p + 1)
+		l.Answers[s.hospital.Name(party)] = answerOf(study.Said(party))
+		d := Decision{Hospital: s.hospital.Name(party), Connected: here.Has(party)}
+		if said := study.Said(party); said != nil {
+			d.Stage, d.Person, d.Reason, d.Begun, d.Follows = said.Stage, said.Person, said.Reason, said.Begun, said.Follows
+		}
+		l.Decisions = append(l.Decisions, d)
+	}
+
+	if mine := l.Answers[s.hospital.Name(s.hospital.Self)]; mine != nil {
+		l.Mine = *mine
+	}
+	if mine := study.Said(s.hospital.Self); mine != nil && mine.Stage == proposal.Ended {
+		l.Results = resultsOf(s.hospital.Home, study)
+	}
+
+	if r := s.running; r != nil && r.study.ID == study.ID && r.progress.Load() != nil {
+		at := r.progress.Load()
+		l.Round, l.Rounds, l.Started, l.Curve = at.Round, at.Last, r.since, r.accuracy.snapshot()
+		if set := r.lastIncluded.Load(); set != nil {
+			l.Included = s.hospital.Roster.Names(set.Parties())
+		}
+	}
+
+	if l.State == proposal.Over {
+		l.Ended = s.describeEnding(study)
+	}
+	l.Now, l.Troubled = s.describeState(study, l), s.hasFailure(study, l)
+	l.Unwritten = l.Troubled && s.failures[study.ID].unwritten
+	s.listTraining(study, &l)
+	if d := s.draftOf(study.ID); d != nil {
+		s.describeDraft(d, &l)
+	}
+	return l
+}
+
+// answerOf returns "yes" or "no" for a hospital's statement. It returns nil if there is none, or if the node declined by itself
+// before the start.
+func answerOf(said *proposal.Statement) *string {
+	answer := "yes"
+	switch {
+	case said == nil || said.Follows && !said.Begun:
+		return nil
+	case said.Stage == proposal.No:
+		answer = "no"
+	}
+	return &answer
+}
+
+// hasFailure reports whether a local failure keeps this hospital from a study that it approved, or from its results.
+func (s *Service) hasFailure(study *proposal.Study, l Listed) bool {
+	_, ok := s.failures[study.ID]
+	return ok && l.State != proposal.Over && l.Mine != "no" && l.Results == ""
+}
+
+// describeState returns Listed.Now, the state of a study in plain words.
+func (s *Service) describeState(study *proposal.Study, l Listed) string {
+	self := words.Name(s.hospital.Name(s.hospital.Self))
+	if t := s.failures[study.ID]; s.hasFailure(study, l) {
+		if t.unwritten {
+			return "Finished, but " + self + " could not write the results: " + t.why
+		}
+		return self + " cannot take part yet: " + t.why
+	}
+
+	end, _ := study.End()
+	switch {
+	case l.State == proposal.Finished:
+		return "Finished."
+	case l.State == proposal.Over && end.Reason != "":
+		return "Stopped without results: " + end.Reason
+	case l.State == proposal.Over:
+		return l.Ended.String()
+	case l.Mine == "":
+		return "Waits for your decision."
+	case l.Mine == "no" && study.Said(s.hospital.Self).Begun:
+		return self + " has withdrawn."
+	case l.Mine == "no":
+		return self + " has rejected it."
+	case l.State == proposal.Asked:
+		undecided := s.displayNames(protocol.AllOf(s.hospital.Parties()), func(p protocol.Party) bool { return study.Said(p) == nil })
+		return strings.TrimSpace(words.And(undecided) + words.Plural(len(undecided), " has", " have") + " not decided yet. " +
+			s.describeUpgrades(study))
+	case s.running == nil && s.describeUpgrades(study) != "":
+		return s.describeUpgrades(study)
+	case l.State == proposal.Waiting:
+		if away := s.absentApprovers(study); len(away) > 0 {
+			return fmt.Sprintf("Approved. The study starts when %s connected.", words.And(away)+words.Plural(len(away), " is", " are"))
+		}
+		for _, other := range s.book.Studies() { // one runs at a time
+			if other.State() == proposal.Running {
+				return fmt.Sprintf("Approved. The study starts when %s has finished.", other.Name)
+			}
+		}
+		return "Approved. The study starts now."
+	}
+	return s.describeProgress(study)
+}
+
+// absentApprovers names the hospitals that have approved a study and are not reachable.
+func (s *Service) absentApprovers(study *proposal.Study) []string {
+	return s.displayNames(study.Approved().Minus(s.reachable()), func(protocol.Party) bool { return true })
+}
+
+// displayNames returns the capitalised names of the members of a set for which keep is true.
+func (s *Service) displayNames(set protocol.Set, keep func(protocol.Party) bool) (names []string) {
+	for _, party := range set.Parties() {
+		if keep(party) {
+			names = append(names, words.Name(s.hospital.Name(party)))
+		}
+	}
+	return names
+}
+
+// describeProgress reports how far a running study has come here.
+func (s *Service) describeProgress(study *proposal.Study) string {
+	r := s.running
+	if r == nil || r.study.ID != study.ID {
+		return "Running."
+	}
+
+	at := r.progress.Load()
+	if at == nil || at.OnShares { // these phases need every hospital
+		if away := s.absentApprovers(study); len(away) > 0 {
+			return fmt.Sprintf("Paused until %s connected.", words.And(away)+words.Plural(len(away), " is", " are"))
+		}
+	}
+
+	switch {
+	case at == nil && len(s.missingBlobs(study.Spec)) > 0:
+		return "Fetching the program's files from the other hospitals."
+	case at == nil:
+		return "Running."
+	case at.OnShares && !at.Early && at.Round > 0:
+		return fmt.Sprintf("Step %d of %d is done.", at.Round, at.Last)
+	}
+
+	text := fmt.Sprintf("Round %d", at.Round) // clients match these words
+	another := func(p protocol.Party) bool { return p != s.hospital.Self }
+	if waiting := s.displayNames(protocol.NewSet(at.Status.Waiting...), another); len(waiting) > 0 {
+		text += ", waiting for " + words.And(waiting)
+	}
+	return text + "."
+}
+
+// describeEnding returns why a study has ended without results. It prefers the reason for an abort, then a person's rejection, the first
+// in roster order, and then a node's own withdrawal.
+func (s *Service) describeEnding(study *proposal.Study) *Ended {
+	if end, _ := study.End(); end.Reason != "" {
+		return &Ended{Reason: end.Reason}
+	}
+
+	others := &Ended{} // from a node, such as one that has waited in vain
+	for party := range protocol.Party(s.hospital.Parties()) {
+		said := study.Said(party + 1)
+		switch {
+		case said == nil || said.Stage != proposal.No:
+		case !said.Follows:
+			return &Ended{s.hospital.Name(party + 1), said.Person, said.Reason, said.Begun}
+		case others.Reason == "" || strings.Contains(said.Reason, couldNotCompute):
+			others.Reason = said.Reason
+		}
+	}
+	return others
+}
+
+// find resolves a study's name, or a prefix of its ID of at least 12 digits. Among studies of the same name it returns the open
+// one, or else the latest. Several open ones are an error.
+func (s *Service) find(name string) (*proposal.Study, error) {
+	var found []*proposal.Study
+	var names []string
+	for _, study := range s.studies() {
+		names = append(names, study.Name)
+		if study.Name == name || len(name) >= 12 && strings.HasPrefix(study.ID.String(), name) {
+			found = append(found, study)
+		}
+	}
+	if len(found) == 0 {
+		return nil, &NotFoundError{fmt.Sprintf("no study %q%s", name, strict.DidYouMean(name, names))}
+	}
+
+	open := slices.DeleteFunc(slices.Clone(found), func(s *proposal.Study) bool { return s.State().Closed() })
+	if len(open) > 1 {
+		var all []string
+		for _, study := range open {
+			all = append(all, fmt.Sprintf("%s of %s", study.ID.Short(), s.hospital.Name(study.By)))
+		}
+		return nil, &NotFoundError{fmt.Sprintf("several studies are called %s. Add the code of the one you mean: %s", name,
+			strings.Join(all, ", "))}
+	}
+	if len(open) == 1 {
+		return open[0], nil
+	}
+	return found[len(found)-1], nil
+}
+
+// NotFoundError reports that a name matches no study, or several. Its text suggests what was meant.
+type NotFoundError struct{ Why string }
+
+func (e *NotFoundError) Error() string { return e.Why }

@@ -1,0 +1,66 @@
+package service
+
+import (
+	"consilium/node"
+	"consilium/node/proposal"
+)
+
+// overview is an immutable summary of all studies, which other goroutines may read. The status and the metrics are taken from it,
+// so they agree with `study list` and the page, even about studies that ended while this hospital was offline.
+type overview struct {
+	counts    map[string]int // by state
+	undecided []string       // names of the studies that wait for this hospital's decision
+	finished  map[string]bool
+	ended     map[string]string // why there are no results here, by name
+}
+
+// publishOverview summarises the book, and installs the summary in the hospital's status.
+func (s *Service) publishOverview() {
+	o := &overview{counts: map[string]int{}, undecided: []string{}, finished: map[string]bool{}, ended: map[string]string{}}
+	for _, e := range s.history {
+		for _, study := range e.book.Studies() {
+			if study.State() == proposal.Finished {
+				o.counts[string(proposal.Finished)]++
+			} else {
+				o.counts[string(proposal.Over)]++ // the others ended with their roster
+			}
+		}
+	}
+
+	for _, study := range s.studies() {
+		state, mine := study.State(), study.Said(s.hospital.Self)
+		if d := s.draftOf(study.ID); d != nil && d.Refused != nil {
+			state = proposal.Over
+		}
+		o.counts[string(state)]++
+
+		o.finished[study.Name], o.ended[study.Name] = state == proposal.Finished, ""
+		switch {
+		case state == proposal.Over:
+			o.ended[study.Name] = s.describeEnding(study).String()
+		case state == proposal.Finished:
+		case mine == nil:
+			o.undecided = append(o.undecided, study.Name)
+		case mine.Stage == proposal.No:
+			o.ended[study.Name] = "this hospital has withdrawn from the study"
+		}
+	}
+
+	s.hospital.Overview(o.apply)
+}
+
+// apply completes a status. A study that no longer runs here has left its last round there, which is corrected by how it ended.
+func (o *overview) apply(status *node.Status, studying bool) {
+	status.Studies, status.Undecided = o.counts, o.undecided
+	if studying || status.Study == "" {
+		return
+	}
+
+	status.Waiting = []string{}
+	switch why := o.ended[status.Study]; {
+	case o.finished[status.Study]:
+		status.Finished, status.Ended = true, ""
+	case why != "" && status.Ended == "":
+		status.Finished, status.Ended = false, why
+	}
+}
