@@ -2,5 +2,25 @@
 // studies one at a time, and serves the local API that the command line and the page use. There is no coordinator. Each node
 // derives its next action from the signed notices (package proposal), and logs what leaves the hospital in its audit record.
 //
-// [Service.Run] is an event loop that owns all state of the studies. A [Client] calls it from another process.
+// Start with [Service.Run] (service.go), an event loop that owns all state of the studies. Other goroutines reach that state only by
+// queueing a function for the loop. A [Client] calls the service from another process.
+//
+// # Files
+//
+//   - api*: the routes on the Unix socket, and their client.
+//   - proposal_*: drafts, and the initial model of a study that is about to be proposed.
+//   - approval_*: the text that an approver reads, and the consents and checks that an approval needs.
+//   - peer_*: the streams between nodes, for notices, documents, binary files, earlier epochs and heads of the audit record.
+//   - run*: starting and stopping a study here, local failures, and privacy charges after a restore.
+//   - results*: writing results, and fetching them from others.
+//   - status_*: the state of a study in `study list`, `status`, the metrics and the log.
+//
+// # The path of an approval
+//
+//  1. [Service.Answer] (api.go) checks that the person has read this very study, and has given the consents that it needs.
+//  2. declare (service.go) writes the decision to the audit record, signs it as a notice, and makes it durable.
+//  3. exchange (peer_exchange.go) pushes the notice to the connected members. Periodic anti-entropy reaches the others.
+//  4. At every member, reconcile (service.go) asks the book of notices what to do. Once enough have approved, startStudy (run.go)
+//     runs this hospital's job.Job.
+//  5. conclude (run.go) saves the result and announces its hash, against which members that were offline verify their copy.
 package service
