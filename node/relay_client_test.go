@@ -73,8 +73,8 @@ func circuitsTo(h *node.Hospital, to protocol.Party) map[string]bool {
 	return relays
 }
 
-// TestOutboundOnlyMembersConnectThroughRelays: two hospitals that accept no connections talk through both relays. They do not notice when one
-// relay cuts them off.
+// TestOutboundOnlyMembersConnectThroughRelays: two hospitals that accept no connections talk through both relays. They do not
+// notice when one relay cuts them off.
 func TestOutboundOnlyMembersConnectThroughRelays(t *testing.T) {
 	var mu sync.Mutex
 	lost := false

@@ -119,9 +119,11 @@ func isCircuit(a multiaddr.Multiaddr) bool {
 	return err == nil
 }
 
+func isRelayed(c network.Conn) bool { return isCircuit(c.RemoteMultiaddr()) }
+
 // relayOf returns the relay that a connection goes through, or "" for a direct one.
 func relayOf(c network.Conn) peer.ID {
-	if !isCircuit(c.RemoteMultiaddr()) {
+	if !isRelayed(c) {
 		return ""
 	}
 	text, err := c.RemoteMultiaddr().ValueForProtocol(multiaddr.P_P2P)

@@ -30,6 +30,7 @@ type Status struct {
 	Waiting     []string             `json:"waiting"` // hospitals whose messages are missing
 	Connected   []string             `json:"connected"`
 	Links       map[string]Link      `json:"links"`       // to connected hospitals, by name
+	PeerIDs     map[string]string    `json:"peer_ids"`    // libp2p's names of all members, this one included
 	Refused     map[string]int       `json:"refused"`     // how many messages this node has refused, by hospital
 	Unreachable map[string]string    `json:"unreachable"` // why, by hospital
 	Clocks      map[string]float64   `json:"clocks"`      // of connected hospitals: seconds ahead of this one's
@@ -106,6 +107,7 @@ func (h *Hospital) Status() Status {
 		Waiting:     []string{},
 		Connected:   h.Roster.Names(h.Connected()),
 		Links:       h.links(),
+		PeerIDs:     h.peerIDs(),
 		Refused:     h.Refusals(),
 		Traffic:     h.Traffic.Read(),
 		Updated:     time.Now().UTC(),

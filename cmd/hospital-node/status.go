@@ -110,7 +110,7 @@ func showStatus(ctx context.Context, a *app, home string) (*statusReport, error)
 	}
 	key := ""
 	if r, err := homeRoster(home); err == nil && s.Running && r.Epoch == s.Epoch {
-		a.printf("\n%s\n", memberTable(r, s))
+		a.printf("\n%s\n%s\n", memberTable(r, s), peerTable(r, s))
 		if progress, err := keyrequest.ReadProgress(home, r.Hash().String()); err == nil && progress.Line != "" {
 			key = progress.Line
 			a.printf("%s\n", key)
@@ -152,6 +152,24 @@ func memberTable(r *roster.Roster, s node.Status) string {
 			since = local(away)
 		}
 		fmt.Fprintf(table, "  %s\t%s\t%s\t%s\t%s\n", m.Name, connection, since, version, sent)
+	}
+
+	_ = table.Flush() // into memory
+	return text.String()
+}
+
+// peerTable lists what libp2p knows of each member. It is apart from memberTable because a peer ID fills most of a line.
+func peerTable(r *roster.Roster, s node.Status) string {
+	var text strings.Builder
+	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
+
+	fmt.Fprintln(table, "  MEMBER\tOVER\tRTT\tPEER ID")
+	for _, m := range r.Members {
+		link, rtt := s.Links[m.Name], "-"
+		if link.RTT > 0 {
+			rtt = fmt.Sprintf("%.1f ms", link.RTT)
+		}
+		fmt.Fprintf(table, "  %s\t%s\t%s\t%s\n", m.Name, cmp.Or(strings.ToUpper(link.Transport), "-"), rtt, cmp.Or(s.PeerIDs[m.Name], "-"))
 	}
 
 	_ = table.Flush() // into memory
