@@ -31,7 +31,7 @@ func (q sharedQuestions) traits() traits {
 	return t
 }
 
-func (q sharedQuestions) threshold() int { return q.curious() + 1 }
+func (q sharedQuestions) threshold() int { return q.privacyThreshold() + 1 }
 
 // hookNode takes the progress from the job, since these questions have no rounds.
 func (sharedQuestions) hookNode(h *hospital, _ *inProcessNode, o *job.Options) {
@@ -43,8 +43,8 @@ func (sharedQuestions) hookNode(h *hospital, _ *inProcessNode, o *job.Options) {
 	}
 }
 
-// judge checks that all hospitals end in the same state. There are no rounds of sums to recompute.
-func (sharedQuestions) judge(n *network) (*verdict, error) {
+// verify checks that all hospitals end in the same state. There are no rounds of sums to recompute.
+func (sharedQuestions) verify(n *network) (*verdict, error) {
 	first := n.hospitals[1]
 	for _, h := range n.hospitals[2:] {
 		if !bytes.Equal(h.state, first.state) {
@@ -69,11 +69,11 @@ func (q sharedQuestions) summary() string {
 	return fmt.Sprintf("%d hospitals: %s.\n"+
 		"They compute on shares of their %s: any %s nothing. Regressions reveal only %s.\n"+
 		"Nobody may be away.",
-		len(ask.Names), strings.Join(ask.Names, ", "), shared, LearnTogether(ask.curious()), revealed)
+		len(ask.Names), strings.Join(ask.Names, ", "), shared, LearnTogether(ask.privacyThreshold()), revealed)
 }
 
-// curious returns how many hospitals together learn nothing. Of two hospitals, each learns nothing.
-func (ask AskOptions) curious() int { return max(1, (len(ask.Names)-1)/2) }
+// privacyThreshold returns how many hospitals together learn nothing. Of two hospitals, each learns nothing.
+func (ask AskOptions) privacyThreshold() int { return max(1, (len(ask.Names)-1)/2) }
 
 // askOnShares asks questions of real nodes. Of regressions only the coefficients are revealed.
 func askOnShares(ctx context.Context, ask AskOptions, opt Options, where inProcessRunner) (*AskReport, error) {
@@ -97,7 +97,7 @@ func askOnShares(ctx context.Context, ask AskOptions, opt Options, where inProce
 	if err != nil {
 		return nil, err
 	}
-	if _, err := q.workload.judge(n); err != nil {
+	if _, err := q.workload.verify(n); err != nil {
 		return nil, err
 	}
 

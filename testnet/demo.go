@@ -12,7 +12,7 @@ func Demo(ctx context.Context, demo DemoOptions, opt Options) (*DemoReport, erro
 	if err != nil {
 		return nil, err
 	}
-	report, err := runAndJudge(ctx, s, opt)
+	report, err := runAndVerify(ctx, s, opt)
 	if report == nil {
 		return nil, err
 	}

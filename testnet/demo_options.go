@@ -140,7 +140,7 @@ func (s *scenario) load(opt DemoOptions) error {
 	if err != nil {
 		return err
 	}
-	liars, err := s.countLiars(opt.Faults)
+	liars, err := s.countByzantine(opt.Faults)
 	if err != nil {
 		return err
 	}
@@ -164,8 +164,8 @@ func checkThresholds(t protocol.Thresholds, scheme string) error {
 	return t.Validate()
 }
 
-// countLiars returns how many hospitals lie. A demonstration tolerates that many.
-func (s *scenario) countLiars(faults []string) (int, error) {
+// countByzantine returns how many hospitals lie. A demonstration tolerates that many.
+func (s *scenario) countByzantine(faults []string) (int, error) {
 	var liars protocol.Set
 	for _, text := range faults {
 		f, err := protocoltest.ParseFault(text, s.names())

@@ -47,7 +47,7 @@ func Run(ctx context.Context, manifest, mode string, opt Options) (*Report, erro
 	if err != nil {
 		return nil, &InputError{Cause: err}
 	}
-	return runAndJudge(ctx, s, opt)
+	return runAndVerify(ctx, s, opt)
 }
 
 // manifestReader is the state while a manifest is read.

@@ -46,17 +46,17 @@ type network struct {
 	changed       chan struct{} // closed and replaced whenever something below changes
 	hospitals     []*hospital   // by party; 0 is nil
 	committee     *committee
-	rounds        map[uint64]*roundView
-	furthest      uint64 // the latest round that any hospital has begun
+	rounds        map[uint64]*roundRecord
+	latestRound   uint64 // the latest round that any hospital has begun
 	timeline      []Event
 	recoveries    []Recovery
 	lastChange    time.Time // when something last changed
 	noQuorumSince time.Time // since when a quorum is missing, zero when not
 	fatal         error
-	steps         map[int]*roundView // by the program's number of a round
-	named         map[string]int     // by hospital: evidence that honest hospitals keep
-	falseEvidence []string           // what is wrong with evidence
-	phases        [protocol.Done + 1]spent
+	steps         map[int]*roundRecord // by the program's number of a round
+	accused       map[string]int       // by hospital: evidence that honest hospitals keep
+	falseEvidence []string             // what is wrong with evidence
+	phases        [protocol.Done + 1]phaseCost
 }
 
 // newNetwork makes hospitals that do not run yet.
@@ -68,16 +68,16 @@ func newNetwork(s *scenario, opt Options) *network {
 		now:        time.Now,
 		lastChange: time.Now(),
 		changed:    make(chan struct{}),
-		rounds:     map[uint64]*roundView{},
+		rounds:     map[uint64]*roundRecord{},
 		hospitals:  []*hospital{nil},
-		named:      map[string]int{},
-		steps:      map[int]*roundView{},
+		accused:    map[string]int{},
+		steps:      map[int]*roundRecord{},
 	}
 	for i, name := range s.names() {
 		n.hospitals = append(n.hospitals, newHospital(n, protocol.Party(i+1), name))
 	}
 	n.committee = &committee{members: n.hospitals}
-	n.committee.over, n.committee.end = context.WithCancel(context.Background())
+	n.committee.replaced, n.committee.end = context.WithCancel(context.Background())
 
 	if s.why != "" && n.logger != nil {
 		n.logger.Info(s.why)
@@ -94,8 +94,8 @@ func (n *network) names(parties []protocol.Party) []string {
 	return names
 }
 
-// roundView has what was seen of a round.
-type roundView struct {
+// roundRecord has what was seen of a round.
+type roundRecord struct {
 	step     string
 	begun    time.Time
 	ended    time.Time // when the first hospital finished it
@@ -141,10 +141,10 @@ func (n *network) wait(ctx context.Context, limit time.Duration, ready func() bo
 	}
 }
 
-func (n *network) round(number uint64) *roundView {
+func (n *network) round(number uint64) *roundRecord {
 	r := n.rounds[number]
 	if r == nil {
-		r = &roundView{begun: n.now(), dropped: map[protocol.Party]protocol.Phase{}}
+		r = &roundRecord{begun: n.now(), dropped: map[protocol.Party]protocol.Phase{}}
 		n.rounds[number] = r
 	}
 	return r
@@ -173,7 +173,7 @@ func (n *network) supervise(ctx context.Context) error {
 		done := false
 		err := n.wait(ctx, look, func() bool {
 			over = n.fatal
-			done = !slices.ContainsFunc(n.hospitals[1:], func(h *hospital) bool { return !h.finished && !h.goneForGood() && !h.lies() })
+			done = !slices.ContainsFunc(n.hospitals[1:], func(h *hospital) bool { return !h.finished && !h.isPermanentlyAbsent() && !h.isByzantine() })
 			return done || over != nil
 		})
 		switch {
@@ -223,7 +223,7 @@ func (n *network) checkProgress() error {
 		})
 		return nil // it is acted on if it lasts until the next check
 	case n.scenario.workload.traits().waitsForAll: // a fault is over when the others have noticed it
-		n.endExpiredFaults(n.furthest, true)
+		n.endExpiredFaults(n.latestRound, true)
 		n.signal()
 	case n.now().Sub(n.noQuorumSince) >= n.scenario.quorumTimeout:
 		return n.quorumError(phase)
@@ -234,7 +234,7 @@ func (n *network) checkProgress() error {
 
 	limit := overallWait*loadFactor(len(n.scenario.hospitals)) + n.scenario.workload.traits().computeTime
 	if n.now().Sub(n.lastChange) >= limit {
-		return fmt.Errorf("%w: round %d, %v", ErrTimeout, n.furthest, limit)
+		return fmt.Errorf("%w: round %d, %v", ErrTimeout, n.latestRound, limit)
 	}
 	return nil
 }
@@ -244,20 +244,20 @@ func (n *network) noUpdates() error {
 	var names []string
 	why := ""
 	for _, h := range n.hospitals[1:] {
-		if h.why != "" && h.untrained == n.furthest {
-			names, why = append(names, h.name), h.why
+		if h.noUpdateReason != "" && h.noUpdateRound == n.latestRound {
+			names, why = append(names, h.name), h.noUpdateReason
 		}
 	}
 	if names == nil {
 		return nil
 	}
-	return fmt.Errorf("round %d: %s came without an update: %s", n.furthest, strings.Join(names, ", "), why)
+	return fmt.Errorf("round %d: %s came without an update: %s", n.latestRound, strings.Join(names, ", "), why)
 }
 
 func (n *network) quorumError(phase protocol.Phase) *QuorumError {
-	e := &QuorumError{Round: n.furthest, Phase: phase}
+	e := &QuorumError{Round: n.latestRound, Phase: phase}
 	for _, h := range n.hospitals[1:] {
-		if h.away() && n.committee.partyOf(h) > 0 {
+		if h.isAbsent() && n.committee.partyOf(h) > 0 {
 			e.Missing = append(e.Missing, h.name)
 		}
 	}
@@ -267,12 +267,12 @@ func (n *network) quorumError(phase protocol.Phase) *QuorumError {
 // quorumLacking reports whether some hospital needs messages of more hospitals than there are.
 func (n *network) quorumLacking() (protocol.Phase, bool) {
 	for _, h := range n.hospitals[1:] {
-		if h.away() || h.finished || h.lies() {
+		if h.isAbsent() || h.finished || h.isByzantine() {
 			continue
 		}
 		present := 0
 		for _, p := range h.status.Waiting {
-			if !n.hospitals[p].away() {
+			if !n.hospitals[p].isAbsent() {
 				present++
 			}
 		}

@@ -23,8 +23,8 @@ func (h *hospital) wrapScheme(cfg *protocol.Config, scheme protocol.Scheme) prot
 	return protocoltest.Lying(cfg, scheme, protocoltest.Lies(s.faults, h.party, cfg.Description.Round), s.study.Seed)
 }
 
-// applyLies returns what the hospital publishes in place of data.
-func (h *hospital) applyLies(data []byte) [][]byte {
+// applyByzantineFaults returns what the hospital publishes in place of data.
+func (h *hospital) applyByzantineFaults(data []byte) [][]byte {
 	h.network.mu.Lock()
 	cfg := h.config
 	h.network.mu.Unlock()
@@ -35,20 +35,20 @@ func (h *hospital) applyLies(data []byte) [][]byte {
 	return rig.Lie(data, h.party, cfg, protocoltest.Lies(h.network.scenario.faults, h.party, cfg.Description.Round))
 }
 
-// hasLied reports whether a hospital has told all its lies before this round, or has begun to lie for good.
-func (h *hospital) hasLied(round uint64) bool {
-	return h.lies() && !slices.ContainsFunc(h.network.scenario.faults, func(f protocoltest.Fault) bool {
+// hasMisbehaved reports whether a hospital has told all its lies before this round, or has begun to lie for good.
+func (h *hospital) hasMisbehaved(round uint64) bool {
+	return h.isByzantine() && !slices.ContainsFunc(h.network.scenario.faults, func(f protocoltest.Fault) bool {
 		return f.Lie() && f.Party == h.party && f.Round >= round
 	})
 }
 
-// lies reports whether a hospital ever lies. The checks ignore what happens to such a hospital.
-func (h *hospital) lies() bool { return h.network.scenario.liars().Has(h.party) }
+// isByzantine reports whether a hospital ever lies. The checks ignore what happens to such a hospital.
+func (h *hospital) isByzantine() bool { return h.network.scenario.byzantineSet().Has(h.party) }
 
 // collectEvidence verifies the evidence that honest hospitals keep against others. This needs only the roster.
 func (n *network) collectEvidence(f *folder) error {
 	for i, home := range f.homes {
-		if n.hospitals[i+1].lies() {
+		if n.hospitals[i+1].isByzantine() {
 			continue
 		}
 		files, err := rounds.EvidenceFiles(home)
@@ -57,31 +57,31 @@ func (n *network) collectEvidence(f *folder) error {
 		}
 		for _, file := range files {
 			e, _, err := rounds.VerifyEvidence(f.roster, file)
-			n.convict(e.Liar, err)
+			n.recordEvidence(e.Liar, err)
 		}
 	}
 	return nil
 }
 
-// convict notes that a hospital is proved to have lied. An error says that the evidence proves nothing.
-func (n *network) convict(liar protocol.Party, err error) {
+// recordEvidence notes that a hospital is proved to have lied. An error says that the evidence proves nothing.
+func (n *network) recordEvidence(liar protocol.Party, err error) {
 	switch {
 	case err != nil:
 		n.falseEvidence = append(n.falseEvidence, "evidence that proves nothing: "+err.Error())
-	case !n.hospitals[liar].lies():
+	case !n.hospitals[liar].isByzantine():
 		n.falseEvidence = append(n.falseEvidence, n.hospitals[liar].name+" is named a liar")
 	default:
-		n.named[n.hospitals[liar].name]++
+		n.accused[n.hospitals[liar].name]++
 	}
 }
 
-// checkNames checks that all named hospitals have lied.
-func (n *network) checkNames(v *verdict) {
+// checkAccusations checks that all named hospitals have lied.
+func (n *network) checkAccusations(v *verdict) {
 	if n.scenario.t.Liars == 0 && n.falseEvidence == nil {
 		return
 	}
 	fine := "nobody"
-	if len(n.named) > 0 {
+	if len(n.accused) > 0 {
 		fine = "the hospitals that lied, and nobody else"
 	}
 	v.check("whoever is named has lied", n.falseEvidence, fine)
@@ -91,7 +91,7 @@ func (n *network) checkNames(v *verdict) {
 // report counts them.
 func (n *network) loggerOf(h *hospital) *slog.Logger {
 	l := n.logger.With("at", h.name)
-	if n.scenario.liars().Len() > 0 && !l.Enabled(context.Background(), slog.LevelDebug) {
+	if n.scenario.byzantineSet().Len() > 0 && !l.Enabled(context.Background(), slog.LevelDebug) {
 		l = slog.New(errorsOnly{l.Handler()})
 	}
 	return l

@@ -14,7 +14,7 @@ import (
 
 // A hospital lies, as a real node and in the pure machine. The study runs to its end, and every sum is right. The evidence in the
 // homes names only that hospital. It is verified from its files, as by a third party.
-func TestLiars(t *testing.T) {
+func TestByzantineHospitals(t *testing.T) {
 	long.SkipIfShort(t)
 
 	some := long.Some(t, 5)
@@ -94,7 +94,7 @@ func TestFalseUpdateEndsTheStudy(t *testing.T) {
 }
 
 // A demonstration tolerates as many liars as it has, or says what that would need.
-func TestDemoWithLiars(t *testing.T) {
+func TestDemoWithByzantineHospitals(t *testing.T) {
 	long.SkipIfShort(t)
 
 	r, err := Demo(t.Context(), DemoOptions{Hospitals: 4, Rounds: 2, Faults: []string{"equivocate:2@1:commit"}}, silent())
@@ -114,7 +114,7 @@ func TestDemoWithLiars(t *testing.T) {
 }
 
 // One of three hospitals is gone before it deals. The round has no result, and its step is retried when the hospital is back.
-func TestRoundsThatComeToNothing(t *testing.T) {
+func TestAbortedRoundsAreReported(t *testing.T) {
 	long.SkipIfShort(t)
 
 	for _, mode := range []string{Virtual, Sim} {

@@ -20,7 +20,7 @@ func (h *hospital) beforeRound(ctx context.Context, round uint64) error {
 	n := h.network
 	n.mu.Lock()
 	h.round = round
-	n.furthest = max(n.furthest, round)
+	n.latestRound = max(n.latestRound, round)
 	n.round(round)
 	n.endExpiredFaults(round, false)
 	n.signal()
@@ -37,15 +37,15 @@ func (h *hospital) beforeRound(ctx context.Context, round uint64) error {
 	if r := n.round(round); !r.opened {
 		n.openGate(round, r)
 	}
-	h.recovered(round)
+	h.recordRecovery(round)
 	return nil
 }
 
 // openGate opens the gate. All hospitals that have returned have now caught up with the others.
-func (n *network) openGate(round uint64, r *roundView) {
+func (n *network) openGate(round uint64, r *roundRecord) {
 	for _, h := range n.hospitals[1:] {
-		if !h.away() && h.round == round {
-			h.recovered(round)
+		if !h.isAbsent() && h.round == round {
+			h.recordRecovery(round)
 		}
 	}
 	r.opened, r.begun = true, n.now()
@@ -57,7 +57,7 @@ func (n *network) openGate(round uint64, r *roundView) {
 func (n *network) allAtGate(round uint64) bool {
 	var present protocol.Set
 	for _, h := range n.hospitals[1:] {
-		if !h.away() && !h.finished && !h.hasLied(round) {
+		if !h.isAbsent() && !h.finished && !h.hasMisbehaved(round) {
 			present.Add(h.party)
 		}
 	}
@@ -78,7 +78,7 @@ func (n *network) endExpiredFaults(round uint64, complete bool) {
 				}
 			}
 		}
-		if f := h.current; f != nil && f.For > 0 && (complete || round >= f.End()) {
+		if f := h.absence; f != nil && f.For > 0 && (complete || round >= f.End()) {
 			h.endFault(f)
 		}
 	}
@@ -88,15 +88,15 @@ func (n *network) endExpiredFaults(round uint64, complete bool) {
 func (h *hospital) endFault(f *protocoltest.Fault) {
 	for _, p := range f.Parties() {
 		other := h.network.hospitals[p]
-		if other.current == nil || *other.current != *f {
+		if other.absence == nil || *other.absence != *f {
 			continue
 		}
 		other.enterPhase(other.phase)
-		other.down, other.paused, other.cut = false, false, false
-		other.current, other.returned, other.since = nil, f, h.network.now()
+		other.killed, other.paused, other.disconnected = false, false, false
+		other.absence, other.lastAbsence, other.returnedAt = nil, f, h.network.now()
 		round := f.End()
 		if round == 0 { // after a time
-			round = h.network.furthest
+			round = h.network.latestRound
 		}
 		h.network.emit(Event{
 			Hospital: other.name,
@@ -129,7 +129,7 @@ func (h *hospital) beforePhase(ctx context.Context, round uint64, phase protocol
 	f := h.faults[i]
 	h.faults = slices.Delete(h.faults, i, i+1)
 	h.injectFault(f, round)
-	n.endExpiredFaults(n.furthest, false) // the others may wait at the gate of the round in which this hospital is due back
+	n.endExpiredFaults(n.latestRound, false) // the others may wait at the gate of the round in which this hospital is due back
 	n.signal()
 	n.mu.Unlock()
 	return h.executeFault(ctx, f)
@@ -151,11 +151,11 @@ func (h *hospital) injectFault(f *protocoltest.Fault, round uint64) {
 	h.enterPhase(h.phase)
 	switch f.Kind {
 	case protocoltest.Kill, protocoltest.DiskFull:
-		h.phase, h.down = protocol.Done, true
+		h.phase, h.killed = protocol.Done, true
 	case protocoltest.Pause:
 		h.paused = true
 	case protocoltest.Disconnect:
-		h.cut = true
+		h.disconnected = true
 	case protocoltest.Partition:
 		h.network.beginPartition(f, round)
 		return
@@ -166,7 +166,7 @@ func (h *hospital) injectFault(f *protocoltest.Fault, round uint64) {
 		}
 		return
 	}
-	h.current = f
+	h.absence = f
 	h.network.round(round).dropped[h.party] = f.Phase
 }
 
@@ -198,7 +198,7 @@ func (h *hospital) executeFault(ctx context.Context, f *protocoltest.Fault) erro
 func (n *network) beginPartition(f *protocoltest.Fault, round uint64) {
 	for _, p := range f.Parties() {
 		other := n.hospitals[p]
-		other.cut, other.current = true, f
+		other.disconnected, other.absence = true, f
 		n.round(round).dropped[p] = f.Phase
 	}
 	if f.Lasts > 0 && n.scenario.mode != Sim {
@@ -221,12 +221,12 @@ func (n *network) applyPartitions() {
 		}
 		var off protocol.Set
 		for i, other := range members[1:] {
-			if other != h && (h.cut || other.cut) && !h.sameSide(other) {
+			if other != h && (h.disconnected || other.disconnected) && !h.sameSide(other) {
 				off.Add(protocol.Party(i + 1))
 			}
 		}
-		if off != h.off {
-			h.off = off
+		if off != h.unreachable {
+			h.unreachable = off
 			h.node.CutOff(off)
 		}
 	}
@@ -234,7 +234,7 @@ func (n *network) applyPartitions() {
 
 // sameSide reports whether two hospitals that are cut off are on the same side of a partition.
 func (h *hospital) sameSide(other *hospital) bool {
-	return h.cut && other.cut && h.current == other.current && h.current != nil && h.current.Apart.Has(other.party)
+	return h.disconnected && other.disconnected && h.absence == other.absence && h.absence != nil && h.absence.Apart.Has(other.party)
 }
 
 // pause holds the hospital until its fault is over.
@@ -256,7 +256,7 @@ func (h *hospital) outgoing(data []byte) [][]byte {
 	n.mu.Unlock()
 	var all [][]byte
 	for _, one := range m.Apply(data) {
-		all = append(all, h.applyLies(one)...)
+		all = append(all, h.applyByzantineFaults(one)...)
 	}
 	return all
 }

@@ -17,11 +17,11 @@ func TestLateFaultEndsInTime(t *testing.T) {
 	}
 	n := newNetwork(s, Options{Tell: quiet})
 	east := n.hospitals[3]
-	n.furthest = 2
+	n.latestRound = 2
 	if err := east.beforePhase(t.Context(), 1, protocol.Open); !errors.Is(err, rig.ErrCrash) {
 		t.Fatalf("the hospital goes on: %v", err)
 	}
-	if east.away() || n.allAtGate(2) {
+	if east.isAbsent() || n.allAtGate(2) {
 		t.Error("the others begin round 2 without a hospital that is due back")
 	}
 }

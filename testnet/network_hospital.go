@@ -18,44 +18,44 @@ import (
 
 // hospital is one node with its faults, across restarts. The network's lock guards its fields.
 type hospital struct {
-	network   *network
-	party     protocol.Party
-	name      string
-	node      runningNode  // nil while it is down
-	reaches   protocol.Set // the hospitals that it is connected to
-	before    node.Traffic
-	counted   int64          // bytes, of which a phase was the cause
-	phase     protocol.Phase // for what it spends now, since enteredAt
-	enteredAt time.Time
-	status    protocol.Status
-	at        place  // that it was last seen to enter
-	missing   string // hospitals that it waits for and that are away
-	untrained uint64 // the last round in which it had no update, and why
-	why       string
-	round     uint64 // that it is in
+	network         *network
+	party           protocol.Party
+	name            string
+	node            runningNode  // nil while it is down
+	reaches         protocol.Set // the hospitals that it is connected to
+	pastTraffic     node.Traffic
+	attributedBytes int64          // bytes, of which a phase was the cause
+	phase           protocol.Phase // for what it spends now, since enteredAt
+	enteredAt       time.Time
+	status          protocol.Status
+	at              position // that it was last seen to enter
+	missing         string   // hospitals that it waits for and that are away
+	noUpdateRound   uint64   // the last round in which it had no update, and why
+	noUpdateReason  string
+	round           uint64 // that it is in
 
 	state        []byte
 	outcome      *job.Outcome // in this process
 	finished     bool
 	ended        *node.AbortedError // the study, before its end
-	down         bool               // killed
+	killed       bool               // killed
 	paused       bool
-	cut          bool
-	off          protocol.Set        // the hospitals from which it is cut off
-	current      *protocoltest.Fault // why it is away
+	disconnected bool
+	unreachable  protocol.Set        // the hospitals from which it is cut off
+	absence      *protocoltest.Fault // why it is away
 	activeFaults map[string]bool     // slow, lossy, corrupt, duplicate, and lies
 	config       *protocol.Config    // of the round that it is in
 	faults       []*protocoltest.Fault
-	returned     *protocoltest.Fault // what it recovers from
-	since        time.Time           // when that was over
+	lastAbsence  *protocoltest.Fault // what it recovers from
+	returnedAt   time.Time           // when that was over
 }
 
-type place struct {
+type position struct {
 	round uint64
 	phase protocol.Phase
 }
 
-var nowhere = place{phase: protocol.Done}
+var nowhere = position{phase: protocol.Done}
 
 func newHospital(n *network, p protocol.Party, name string) *hospital {
 	h := &hospital{
@@ -74,9 +74,11 @@ func newHospital(n *network, p protocol.Party, name string) *hospital {
 	return h
 }
 
-func (h *hospital) away() bool { return h.down || h.paused || h.cut }
+func (h *hospital) isAbsent() bool { return h.killed || h.paused || h.disconnected }
 
-func (h *hospital) goneForGood() bool { return h.away() && h.current != nil && h.current.ForGood() }
+func (h *hospital) isPermanentlyAbsent() bool {
+	return h.isAbsent() && h.absence != nil && h.absence.ForGood()
+}
 
 // runWithRestarts runs the hospital's node, and restarts it after each crash that is not for good.
 func (h *hospital) runWithRestarts(ctx context.Context) {
@@ -85,13 +87,13 @@ func (h *hospital) runWithRestarts(ctx context.Context) {
 		state, err := n.runInCommittees(ctx, h)
 
 		n.mu.Lock()
-		h.before = h.traffic()
+		h.pastTraffic = h.traffic()
 		h.node, h.state, h.reaches = nil, state, protocol.Set{}
 		switch {
 		case err == nil && state != nil:
 			n.scenario.workload.nodeFinished(h)
 		case err == nil || h.finished:
-		case ctx.Err() == nil && !errors.Is(err, rig.ErrCrash) && !h.lies():
+		case ctx.Err() == nil && !errors.Is(err, rig.ErrCrash) && !h.isByzantine():
 			n.fatal = fmt.Errorf("hospital %s: %w", h.name, err)
 		}
 		n.signal()
@@ -99,18 +101,18 @@ func (h *hospital) runWithRestarts(ctx context.Context) {
 		if !errors.Is(err, rig.ErrCrash) {
 			return
 		}
-		if err := n.wait(ctx, forever, func() bool { return !h.down }); err != nil {
+		if err := n.wait(ctx, forever, func() bool { return !h.killed }); err != nil {
 			return
 		}
 	}
 }
 
-// up notes that the hospital's node has started.
-func (h *hospital) up(l runningNode) {
+// markStarted notes that the hospital's node has started.
+func (h *hospital) markStarted(l runningNode) {
 	n := h.network
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	h.node, h.status, h.at, h.off = l, protocol.Status{}, nowhere, protocol.Set{}
+	h.node, h.status, h.at, h.unreachable = l, protocol.Status{}, nowhere, protocol.Set{}
 	n.applyPartitions()
 	l.SetMessageFaults(h.messageFaults())
 	h.enterPhase(protocol.Done)
@@ -123,8 +125,8 @@ func (h *hospital) up(l runningNode) {
 	n.signal()
 }
 
-// connected notes which hospitals the node reaches.
-func (h *hospital) connected(others []protocol.Party) {
+// recordPeers notes which hospitals the node reaches.
+func (h *hospital) recordPeers(others []protocol.Party) {
 	n := h.network
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -142,19 +144,19 @@ func (n *network) addresses(p protocol.Party) []string {
 	return nil
 }
 
-// progress notes what a node reports.
-func (h *hospital) progress(p rounds.Progress) {
+// recordProgress notes what a node reports.
+func (h *hospital) recordProgress(p rounds.Progress) {
 	n := h.network
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	defer n.signal()
 	if p.NoUpdate != "" {
-		h.untrained, h.why = p.Round, p.NoUpdate
+		h.noUpdateRound, h.noUpdateReason = p.Round, p.NoUpdate
 	}
 	if p.Complete || p.Ended != nil { // hospitals due back after the last round return for the model
 		h.finished, h.ended, h.status = true, p.Ended, p.Status
 		h.enterPhase(protocol.Done)
-		h.recovered(p.Round)
+		h.recordRecovery(p.Round)
 		if p.Complete {
 			n.emit(Event{Hospital: h.name, Round: p.Round, What: Complete})
 		} else {
@@ -169,7 +171,7 @@ func (h *hospital) progress(p rounds.Progress) {
 		return
 	}
 	if p.Finished == nil {
-		h.note(p)
+		h.recordPhase(p)
 		return
 	}
 	h.status = p.Status
@@ -181,24 +183,24 @@ func (h *hospital) progress(p rounds.Progress) {
 		What:     Finish,
 		Included: n.names(p.Finished.Included),
 	})
-	if h.lies() {
+	if h.isByzantine() {
 		return
 	}
 	r := n.round(p.Round)
 	r.sums, r.sets = append(r.sums, p.Finished.Sum), append(r.sets, p.Finished.Set)
 	if r.ended.IsZero() {
-		n.firstToFinish(p.Round, r, p.Finished)
+		n.completeRound(p.Round, r, p.Finished)
 		if !r.aborted() {
 			n.scenario.workload.observe(h.party, p.Finished)
 		}
 	}
 }
 
-// note reports a new phase, and which hospitals are away or waited for.
-func (h *hospital) note(p rounds.Progress) {
+// recordPhase reports a new phase, and which hospitals are away or waited for.
+func (h *hospital) recordPhase(p rounds.Progress) {
 	n := h.network
 	r := n.round(p.Round)
-	if at := (place{p.Round, p.Phase}); at != h.at {
+	if at := (position{p.Round, p.Phase}); at != h.at {
 		h.at = at
 		h.enterPhase(p.Phase)
 		n.emit(Event{
@@ -221,7 +223,7 @@ func (h *hospital) note(p rounds.Progress) {
 	h.status = p.Status
 	var missing []string
 	for _, party := range p.Status.Waiting {
-		if other := n.hospitals[party]; other != h && other.away() {
+		if other := n.hospitals[party]; other != h && other.isAbsent() {
 			missing = append(missing, other.name)
 		}
 	}
@@ -238,8 +240,8 @@ func (h *hospital) note(p rounds.Progress) {
 	h.missing = names
 }
 
-// firstToFinish completes the report of a round. It lists hospitals that did not finish the round as dropped.
-func (n *network) firstToFinish(number uint64, r *roundView, report *rounds.RoundReport) {
+// completeRound completes the report of a round. It lists hospitals that did not finish the round as dropped.
+func (n *network) completeRound(number uint64, r *roundRecord, report *rounds.RoundReport) {
 	r.ended = n.now()
 	r.included, r.step, r.seconds = report.Included, report.Step, r.ended.Sub(r.begun).Seconds()
 	r.unopened = report.Unopened
@@ -249,7 +251,7 @@ func (n *network) firstToFinish(number uint64, r *roundView, report *rounds.Roun
 	}
 	r.traffic = n.traffic()
 	for _, h := range n.hospitals[1:] {
-		if _, faulted := r.dropped[h.party]; h.away() && !faulted {
+		if _, faulted := r.dropped[h.party]; h.isAbsent() && !faulted {
 			r.dropped[h.party] = protocol.Describe // it was away from the start
 		}
 	}
@@ -281,21 +283,21 @@ func (n *network) firstToFinish(number uint64, r *roundView, report *rounds.Roun
 	})
 }
 
-// recovered notes that a hospital that was away has caught up with the others.
-func (h *hospital) recovered(round uint64) {
+// recordRecovery notes that a hospital that was away has caught up with the others.
+func (h *hospital) recordRecovery(round uint64) {
 	n := h.network
-	if h.returned == nil || round < n.furthest {
+	if h.lastAbsence == nil || round < n.latestRound {
 		return
 	}
-	seconds := n.now().Sub(h.since).Seconds()
+	seconds := n.now().Sub(h.returnedAt).Seconds()
 	n.recoveries = append(n.recoveries, Recovery{
 		Hospital: h.name,
-		Fault:    h.returned.String(),
-		Round:    h.returned.Round,
-		Phase:    h.returned.Phase.String(),
+		Fault:    h.lastAbsence.String(),
+		Round:    h.lastAbsence.Round,
+		Phase:    h.lastAbsence.Phase.String(),
 		Seconds:  seconds,
 	})
-	h.returned = nil
+	h.lastAbsence = nil
 	n.emit(Event{
 		Hospital: h.name,
 		Round:    round,
@@ -316,9 +318,9 @@ func (n *network) traffic() node.Traffic {
 // traffic returns what the hospital has sent, across restarts.
 func (h *hospital) traffic() node.Traffic {
 	if h.node == nil {
-		return h.before
+		return h.pastTraffic
 	}
-	return addTraffic(h.before, h.node.Traffic())
+	return addTraffic(h.pastTraffic, h.node.Traffic())
 }
 
 func addTraffic(a, b node.Traffic) node.Traffic {

@@ -60,9 +60,9 @@ func (r inProcessRunner) run(ctx context.Context, h *hospital, c *committee) ([]
 
 	running := &inProcessNode{Hospital: home}
 	options := job.Options{
-		Ready: func() { h.up(running) },
+		Ready: func() { h.markStarted(running) },
 		Rounds: func(ctx context.Context, cfg *rounds.Config) context.Context {
-			cfg.Paillier, cfg.Linger, cfg.Progress = s.key.Of(h.party), linger, h.progress
+			cfg.Paillier, cfg.Linger, cfg.Progress = s.key.Of(h.party), linger, h.recordProgress
 			n.trainings.Watch(h.party, cfg)
 			cfg.Hooks = rounds.Hooks{BeforeRound: h.beforeRound, BeforePhase: h.beforePhase, Outgoing: h.outgoing, Round: h.wrapScheme}
 			return ctx
@@ -94,7 +94,7 @@ func (r inProcessRunner) open(h *hospital, c *committee) (*node.Hospital, error)
 		Listen:    []string{r.listen(h.party)},
 		Dial:      func(p protocol.Party) []string { return h.network.addresses(c.members[p].party) },
 		Logger:    h.network.loggerOf(h),
-		Connected: h.connected,
+		Connected: h.recordPeers,
 		Dials:     r.dials,
 		NewHost:   r.newHost,
 	})
@@ -130,15 +130,15 @@ type processRunner struct {
 func (p *processRunner) run(ctx context.Context, h *hospital, c *committee) ([]byte, error) {
 	n := h.network
 	hooks := rig.Hooks{
-		Up:          func(child *rig.Child) { h.up(child) },
-		Connected:   h.connected,
-		Progress:    h.progress,
+		Up:          func(child *rig.Child) { h.markStarted(child) },
+		Connected:   h.recordPeers,
+		Progress:    h.recordProgress,
 		BeforeRound: h.beforeRound,
 		BeforePhase: h.beforePhase,
 		Finished: func() bool {
 			n.mu.Lock()
 			defer n.mu.Unlock()
-			return h.finished && !h.away()
+			return h.finished && !h.isAbsent()
 		},
 	}
 	n.scenario.workload.hookChild(h, &hooks)

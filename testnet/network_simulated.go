@@ -43,11 +43,11 @@ func (n *network) simulate(ctx context.Context) error {
 	start, at := n.timeline[0].Time, int64(0) // setting up took real time: equal seeds have equal timelines
 	n.now = func() time.Time { return start.Add(time.Duration(at) * time.Millisecond) }
 	var failed error
-	opt.Evidence = func(e protocol.Evidence) { n.convict(e.Liar, nil) }
+	opt.Evidence = func(e protocol.Evidence) { n.recordEvidence(e.Liar, nil) }
 	opt.Watch = func(note protocoltest.Note) {
 		at = note.At
 		if failed == nil {
-			failed = n.watch(work, note)
+			failed = n.handleSimNote(work, note)
 		}
 	}
 	opt.Stop = func() error {
@@ -86,19 +86,19 @@ func (s *scenario) simulatedLinks() *protocoltest.Links {
 	}
 }
 
-// watch handles the notes of the simulator.
-func (n *network) watch(work *sim.Training, note protocoltest.Note) error {
+// handleSimNote handles the notes of the simulator.
+func (n *network) handleSimNote(work *sim.Training, note protocoltest.Note) error {
 	h := n.hospitals[note.Hospital]
 	switch note.What {
 	case protocoltest.Arrived:
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		h.round, n.furthest = note.Round, max(n.furthest, note.Round)
-		h.recovered(note.Round)
+		h.round, n.latestRound = note.Round, max(n.latestRound, note.Round)
+		h.recordRecovery(note.Round)
 	case protocoltest.Began:
 		n.simBegan(h, note.Round)
 	case protocoltest.Stepped:
-		h.progress(rounds.Progress{
+		h.recordProgress(rounds.Progress{
 			Round:  note.Round,
 			Step:   work.StepName(note.Round),
 			Phase:  note.Status.Phase,
@@ -113,7 +113,7 @@ func (n *network) watch(work *sim.Training, note protocoltest.Note) error {
 		if h.state, err = next.MarshalBinary(); err != nil {
 			return err
 		}
-		h.progress(rounds.Progress{
+		h.recordProgress(rounds.Progress{
 			Round: note.Round,
 			Step:  work.StepName(note.Round),
 			Phase: protocol.Done,
@@ -134,9 +134,9 @@ func (n *network) watch(work *sim.Training, note protocoltest.Note) error {
 			Included:    n.names(o.Included),
 			FalseUpdate: o.Spoiled != "",
 		}
-		h.progress(rounds.Progress{Round: note.Round, Phase: protocol.Done, Ended: end})
+		h.recordProgress(rounds.Progress{Round: note.Round, Phase: protocol.Done, Ended: end})
 	case protocoltest.Completed:
-		h.progress(rounds.Progress{Round: note.Round, Phase: protocol.Done, Complete: true})
+		h.recordProgress(rounds.Progress{Round: note.Round, Phase: protocol.Done, Complete: true})
 	case protocoltest.Struck:
 		n.mu.Lock()
 		defer n.mu.Unlock()

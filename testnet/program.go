@@ -108,7 +108,7 @@ func train(ctx context.Context, o TrainOptions, opt Options) (*TrainReport, erro
 	r := x.report(n)
 	r.Seconds = time.Since(started).Seconds()
 	if err == nil {
-		_, err = x.judge(n)
+		_, err = x.verify(n)
 	}
 	if err != nil {
 		err = fmt.Errorf("%w%s", err, x.lastOutput())
@@ -261,7 +261,7 @@ func (x *programTraining) report(n *network) *TrainReport {
 		p.Warmup == 0 && p.Schedule == "" && p.Decay == 0 {
 		r.FedAvg = &x.plain.MaxDiff
 	}
-	for number := range n.furthest + 1 {
+	for number := range n.latestRound + 1 {
 		if n.rounds[number] != nil { // no round has begun if no hospital could start
 			r.Rounds = append(r.Rounds, n.roundResult(number))
 		}
@@ -306,8 +306,8 @@ func (x *programTraining) observe(p protocol.Party, report *rounds.RoundReport) 
 	x.plain.Compare(p, report.Included)
 }
 
-// judge only reports an aborted study, since observe has compared each round with federated averaging in the clear.
-func (x *programTraining) judge(n *network) (*verdict, error) {
+// verify only reports an aborted study, since observe has compared each round with federated averaging in the clear.
+func (x *programTraining) verify(n *network) (*verdict, error) {
 	if end := n.ended(); end != nil {
 		return &verdict{ended: end}, end
 	}

@@ -18,7 +18,7 @@ func TestADemoOfAProgramHasAllCurves(t *testing.T) {
 	long.SkipIfShort(t)
 
 	o := TrainOptions{Cohort: NoTables(4), Command: trainertest.Command(), Rounds: 3, Faults: []string{"kill:hospital-4@2:commit"}}
-	report, err := Train(t.Context(), o, unheard())
+	report, err := Train(t.Context(), o, quietOptions())
 	require.NoError(t, err)
 
 	r := report.Training[0]

@@ -57,7 +57,7 @@ func TestExamplePrograms(t *testing.T) {
 				o.Cohort, err = FileTables(t.Context(), "", []string{table}, 4)
 				require.NoError(t, err)
 			}
-			r, err := Train(t.Context(), o, unheard())
+			r, err := Train(t.Context(), o, quietOptions())
 			require.NoError(t, err)
 			if _, err := os.Stat(called); err == nil {
 				t.Error("a setting was called")

@@ -38,7 +38,7 @@ func TestLowRankGradientsUnderEveryScheme(t *testing.T) {
 		o.Scheme, o.Rounds, o.Faults = scheme, 6, []string{"kill:hospital-2@3:describe+1"}
 		o.Program.Rank, o.Program.Optimiser, o.Program.Rate = rank, trainer.Average, 1
 
-		r, err := Train(t.Context(), o, unheard())
+		r, err := Train(t.Context(), o, quietOptions())
 		require.NoError(t, err)
 		if slices.Contains(r.Rounds[3].Included, "hospital-2") || len(r.Rounds[6].Included) != 4 {
 			t.Errorf("%s: round 3 sums %v, and round 6 %v", scheme, r.Rounds[3].Included, r.Rounds[6].Included)
@@ -81,7 +81,7 @@ func TestLowRankSimulationAgreesWithRealNodes(t *testing.T) {
 	}
 
 	o := TrainOptions{Cohort: NoTables(4), Command: []string{python, script}, Rounds: 4, Seed: 1, Program: trainer.Settings{Rank: 16}}
-	r, err := Train(t.Context(), o, unheard())
+	r, err := Train(t.Context(), o, quietOptions())
 	require.NoError(t, err)
 
 	low := simulate("16")

@@ -36,7 +36,7 @@ func TestAPrivateProgramSurvivesADropoutUnderEveryScheme(t *testing.T) {
 			t.Parallel()
 			o := privateProgram(t, values)
 			o.Scheme, o.Faults = scheme, []string{"kill:3@2:open+2"}
-			r, err := train(t.Context(), o, unheard())
+			r, err := train(t.Context(), o, quietOptions())
 			require.NoError(t, err)
 
 			updates := 0
@@ -72,7 +72,7 @@ func TestAPrivateDemonstrationSaysWhatItCost(t *testing.T) {
 
 	o := privateProgram(t, 4)
 	o.Rounds = 1
-	r, err := Train(t.Context(), o, unheard())
+	r, err := Train(t.Context(), o, quietOptions())
 	require.NoError(t, err)
 	if r.Privacy.Without["loss"] != 0.5 || !strings.Contains(r.Training[0].Text(), "rare outcome") {
 		t.Errorf("%+v, with the warnings %q", r.Privacy, r.Training[0].Warnings)

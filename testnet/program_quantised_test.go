@@ -20,7 +20,7 @@ func TestEightBitsUnderEveryScheme(t *testing.T) {
 			o := programAt("", map[string]any{"values": values})
 			o.Scheme, o.Program.Bits, o.Faults = scheme, 8, []string{"kill:hospital-2@3:open+1"}
 
-			r, err := Train(t.Context(), o, unheard())
+			r, err := Train(t.Context(), o, quietOptions())
 			require.NoError(t, err)
 			if r.Result.Round != 3 || *r.FedAvg < 1e-4 || *r.FedAvg > 0.025 {
 				t.Errorf("%d rounds, %v from FedAvg", r.Result.Round, *r.FedAvg)

@@ -20,7 +20,7 @@ import (
 
 func init() { trainertest.Serve() }
 
-func unheard() Options {
+func quietOptions() Options {
 	return Options{Logger: slog.New(slog.DiscardHandler), Tell: func(Event) {}}
 }
 
@@ -50,7 +50,7 @@ func TestOneProgramFails(t *testing.T) {
 		t.Run(how, func(t *testing.T) {
 			o := programAt(how, map[string]any{"from": 2})
 			o.Wait = 3 * time.Second
-			r, err := Train(t.Context(), o, unheard())
+			r, err := Train(t.Context(), o, quietOptions())
 			require.NoError(t, err)
 			for _, round := range r.Rounds { // the count, and then two rounds for each step: its update and its metrics
 				if with := slices.Contains(round.Included, "hospital-4"); with != (round.Round < 3) && round.Round < 7 ||
@@ -67,13 +67,13 @@ func TestOneProgramFails(t *testing.T) {
 
 // The program's output is where people are told to look, also when the others have ended the study. If a study fails, people read
 // the output of the hospital that failed.
-func TestWordsOfWhoFailed(t *testing.T) {
+func TestErrorNamesTheFailedHospitals(t *testing.T) {
 	long.SkipIfShort(t)
 
 	for how, left := range map[string]int{"": 0, "nan": 1} {
 		dir := t.TempDir()
 		t.Setenv("TMPDIR", dir)
-		_, err := Train(t.Context(), programAt(how, nil), unheard())
+		_, err := Train(t.Context(), programAt(how, nil), quietOptions())
 		require.NoError(t, err)
 		if logs, _ := filepath.Glob(filepath.Join(dir, "consilium-programs-*", "hospital-4.log")); len(logs) != left {
 			t.Errorf("%q: %d logs are left, want %d", how, len(logs), left)
@@ -94,7 +94,7 @@ func TestOnlyOneHospitalHasExamples(t *testing.T) {
 
 	t.Setenv("TMPDIR", t.TempDir())
 
-	r, err := Train(t.Context(), programAt("", map[string]any{"alone": true}), unheard())
+	r, err := Train(t.Context(), programAt("", map[string]any{"alone": true}), quietOptions())
 	if err == nil || !strings.Contains(err.Error(), "have no update") || r.Result != nil && r.Result.Examples > 0 {
 		t.Fatalf("%v, %+v", err, r.Result)
 	}
@@ -108,7 +108,7 @@ func TestAllProgramsFail(t *testing.T) {
 	o := programAt("dies", nil)
 	o.Names = []string{"a4", "b4", "c4", "d4"}
 	o.Program.Settings["everywhere"] = true
-	_, err := Train(t.Context(), o, unheard())
+	_, err := Train(t.Context(), o, quietOptions())
 	if err == nil || !strings.Contains(err.Error(), "three rounds in a row have no sum") {
 		t.Fatal(err)
 	}
@@ -131,7 +131,7 @@ func TestKilledWhileAProgramTrains(t *testing.T) {
 					o = programAt("dies", map[string]any{"from": 2, "once": filepath.Join(t.TempDir(), "died")})
 				}
 				o.Faults = []string{"kill:hospital-4@3:" + phase + "+1"}
-				r, err := Train(t.Context(), o, unheard())
+				r, err := Train(t.Context(), o, quietOptions())
 				require.NoError(t, err)
 				if r.Result.Round != 3 || *r.FedAvg > 1e-5 || len(r.Rounds[len(r.Rounds)-1].Included) < 3 {
 					t.Fatalf("%+v, %v from FedAvg", r.Rounds, *r.FedAvg)

@@ -137,7 +137,7 @@ type Check = page.Check
 // Recovery says how long a hospital took, after its fault had ended, to catch up with the others.
 type Recovery = page.Recovery
 
-// report writes down what was seen, and the judge's findings unless v is nil.
+// report writes down what was seen, and the verifier's findings unless v is nil.
 func (n *network) report(v *verdict) *Report {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -147,7 +147,7 @@ func (n *network) report(v *verdict) *Report {
 		Mode:       s.mode,
 		Checks:     []Check{},
 		Recoveries: append([]Recovery{}, n.recoveries...),
-		Timeline:   n.happenings(),
+		Timeline:   n.timelineEntries(),
 		Phases:     n.phaseCosts(),
 		Dropouts:   s.t.Dropouts,
 		Version:    node.Version,
@@ -160,7 +160,7 @@ func (n *network) report(v *verdict) *Report {
 			Threshold: s.workload.threshold(),
 			exposure:  s.study.Exposure(s.t, 0),
 			Liars:     s.t.Liars,
-			Named:     n.named,
+			Named:     n.accused,
 			Rounds:    []RoundResult{},
 			Seed:      s.study.Seed,
 		},
@@ -171,7 +171,7 @@ func (n *network) report(v *verdict) *Report {
 	if s.key != nil {
 		r.Bits, r.Key = s.key.Public.Bits(), s.key.Describe()
 	}
-	for number := range n.furthest + 1 {
+	for number := range n.latestRound + 1 {
 		view := n.rounds[number]
 		if view == nil {
 			continue

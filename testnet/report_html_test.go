@@ -105,7 +105,7 @@ func TestPage(t *testing.T) {
 }
 
 // A run that ended before its first round has a page too.
-func TestPageOfNothing(t *testing.T) {
+func TestPageOfAnEmptyReport(t *testing.T) {
 	for _, length := range []int{0, 1, 3, 5} {
 		r := threeHospitals()
 		r.Timeline, r.Standardise, r.Rounds, r.Recoveries, r.Checks = r.Timeline[:length], nil, nil, nil, nil
@@ -179,7 +179,7 @@ func TestVerdicts(t *testing.T) {
 }
 
 // The page of studies says which hospitals were struck in which part of a study.
-func TestPageOfLives(t *testing.T) {
+func TestPageOfSeveralStudies(t *testing.T) {
 	series := page.Series{
 		Header: page.Header{Name: "lives", Hospitals: []string{"north", "south"}},
 		Studies: []page.Study{{Name: "pilot", State: string(proposal.Finished), OK: true, Faults: []protocoltest.Fault{

@@ -8,8 +8,8 @@ import (
 // PhaseCost is the cost of a phase, over all rounds together.
 type PhaseCost = page.PhaseCost
 
-// spent is the cost of a phase for all hospitals. The network's lock guards it.
-type spent struct {
+// phaseCost is the cost of a phase for all hospitals. The network's lock guards it.
+type phaseCost struct {
 	seconds float64
 	bytes   int64
 }
@@ -19,18 +19,18 @@ func (h *hospital) enterPhase(next protocol.Phase) {
 	n, sent := h.network, h.traffic()
 	total, now := sent.GossipBytes+sent.StreamBytes, n.now()
 	cost := &n.phases[h.phase]
-	cost.bytes += max(total-h.counted, 0)
-	if h.phase != protocol.Done && !h.away() {
+	cost.bytes += max(total-h.attributedBytes, 0)
+	if h.phase != protocol.Done && !h.isAbsent() {
 		cost.seconds += now.Sub(h.enteredAt).Seconds()
 	}
-	h.phase, h.enteredAt, h.counted = next, now, max(total, h.counted)
+	h.phase, h.enteredAt, h.attributedBytes = next, now, max(total, h.attributedBytes)
 }
 
 // phaseCosts returns means over the hospitals, for the phases that occurred.
 func (n *network) phaseCosts() []PhaseCost {
 	costs, hospitals := []PhaseCost{}, len(n.hospitals)-1
 	for phase, cost := range n.phases {
-		if cost != (spent{}) {
+		if cost != (phaseCost{}) {
 			costs = append(costs,
 				PhaseCost{Phase: protocol.Phase(phase).String(), Seconds: cost.seconds / float64(hospitals), Bytes: cost.bytes / int64(hospitals)})
 		}

@@ -19,8 +19,8 @@ type Happening struct {
 	Lasts    float64 `json:"lasts,omitempty"` // seconds, of a partition, instead
 }
 
-// happenings returns the events in the form of the report.
-func (n *network) happenings() []Happening {
+// timelineEntries returns the events in the form of the report.
+func (n *network) timelineEntries() []Happening {
 	list := []Happening{}
 	var start time.Time
 	for _, e := range n.timeline {

@@ -181,7 +181,7 @@ func (s *scenario) addFault(text string) error {
 		return err
 	}
 	if f.Lie() {
-		if err := s.checkLie(f); err != nil {
+		if err := s.checkByzantineFault(f); err != nil {
 			return err
 		}
 	}
@@ -189,8 +189,8 @@ func (s *scenario) addFault(text string) error {
 	return nil
 }
 
-// checkLie refuses a lie without a meaning, and more liars than the federation tolerates.
-func (s *scenario) checkLie(f protocoltest.Fault) error {
+// checkByzantineFault refuses a lie without a meaning, and more liars than the federation tolerates.
+func (s *scenario) checkByzantineFault(f protocoltest.Fault) error {
 	if err := protocoltest.CheckLie(f, s.study.Scheme); err != nil {
 		return err
 	}
@@ -207,8 +207,8 @@ func (s *scenario) checkLie(f protocoltest.Fault) error {
 	return nil
 }
 
-// liars returns the hospitals that ever lie.
-func (s *scenario) liars() (set protocol.Set) {
+// byzantineSet returns the hospitals that ever lie.
+func (s *scenario) byzantineSet() (set protocol.Set) {
 	for _, f := range s.faults {
 		if f.Lie() {
 			set.Add(f.Party)

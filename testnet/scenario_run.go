@@ -17,9 +17,9 @@ type Options struct {
 	Tell    func(Event) // receives events while it runs
 }
 
-// runAndJudge runs a scenario to its end and judges it. Once the hospitals have started it also returns a report with an error, as far
+// runAndVerify runs a scenario to its end and verifies it. Once the hospitals have started it also returns a report with an error, as far
 // as the run went. However it ends, it leaves nothing but the files in opt.Dir.
-func runAndJudge(ctx context.Context, s *scenario, opt Options) (*Report, error) {
+func runAndVerify(ctx context.Context, s *scenario, opt Options) (*Report, error) {
 	started := time.Now()
 	n, err := s.run(ctx, opt)
 	if n == nil {
@@ -27,7 +27,7 @@ func runAndJudge(ctx context.Context, s *scenario, opt Options) (*Report, error)
 	}
 	var v *verdict
 	if err == nil {
-		v, err = s.workload.judge(n)
+		v, err = s.workload.verify(n)
 	}
 	report := n.report(v)
 	s.workload.amendReport(n, report)

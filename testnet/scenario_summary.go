@@ -8,8 +8,8 @@ import (
 	"consilium/protocol"
 )
 
-// hiding says how each scheme hides a hospital's update.
-var hiding = map[string]string{
+// schemeSummaries says how each scheme hides a hospital's update.
+var schemeSummaries = map[string]string{
 	protocol.SchemeShamir:   "each update is posted as Shamir secret shares",
 	protocol.SchemeMasked:   "each update is posted under masks whose seeds are secret-shared",
 	protocol.SchemePaillier: "each update is posted encrypted under a threshold Paillier key",
@@ -28,7 +28,7 @@ func (s *scenario) headline(subject string) string {
 func (s *scenario) describeRounds(subject, dropouts string) string {
 	lines := []string{
 		s.headline(subject),
-		fmt.Sprintf("Scheme %s: %s. %s", s.study.Scheme, hiding[s.study.Scheme], dropouts),
+		fmt.Sprintf("Scheme %s: %s. %s", s.study.Scheme, schemeSummaries[s.study.Scheme], dropouts),
 	}
 	if s.caveatAtEnd {
 		return strings.Join(lines, "\n")

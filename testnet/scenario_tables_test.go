@@ -9,9 +9,9 @@ import (
 	"consilium/internal/test/require"
 )
 
-// TestOneOddCell checks that a mistake in one patient's row does not stop a first look, but does stop the rehearsal of a study.
+// TestOneInvalidCell checks that a mistake in one patient's row does not stop a first look, but does stop the rehearsal of a study.
 // In a column without a question it stops neither.
-func TestOneOddCell(t *testing.T) {
+func TestOneInvalidCell(t *testing.T) {
 	dir := t.TempDir()
 	write := func(name, text string) string {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))

@@ -17,7 +17,7 @@ import (
 // workload is one kind of study: what the hospitals compute, which faults that admits, and how the result is verified. A new kind
 // embeds [aggregation], supplies work and lastRound, and overrides whatever else differs.
 type workload interface {
-	// work returns a hospital's part in each round. logger is nil when the judge recomputes that part.
+	// work returns a hospital's part in each round. logger is nil when the verifier recomputes that part.
 	work(p protocol.Party, logger *slog.Logger) rounds.Work
 	// lastRound returns the highest number that the last round can have.
 	lastRound() uint64
@@ -42,8 +42,8 @@ type workload interface {
 	// nodeFinished is called under the network's lock when a hospital's node has returned its final state.
 	nodeFinished(h *hospital)
 
-	// judge compares a finished run with the same computation in the clear.
-	judge(n *network) (*verdict, error)
+	// verify compares a finished run with the same computation in the clear.
+	verify(n *network) (*verdict, error)
 	// amendReport adds what only this kind of study reports.
 	amendReport(n *network, r *Report)
 }
@@ -97,15 +97,15 @@ func (aggregation) resolveAbsences(*network, bool) error             { return ni
 func (aggregation) nodeFinished(*hospital)                           {}
 func (aggregation) amendReport(*network, *Report)                    {}
 
-// judge recomputes every sum in the clear, and checks that all hospitals end in the state that follows from them.
-func (a aggregation) judge(n *network) (*verdict, error) {
+// verify recomputes every sum in the clear, and checks that all hospitals end in the state that follows from them.
+func (a aggregation) verify(n *network) (*verdict, error) {
 	v := &verdict{}
 	var err error
 	if v.state, err = a.workload.work(1, nil).Start(); err != nil {
 		return v, err
 	}
 
-	for number := range n.furthest + 1 {
+	for number := range n.latestRound + 1 {
 		view := n.rounds[number]
 		if view.aborted() || len(view.sums) == 0 {
 			continue
@@ -121,7 +121,7 @@ func (a aggregation) judge(n *network) (*verdict, error) {
 	}
 
 	for _, h := range n.hospitals[1:] {
-		if v.aggregateError == 0 && !h.goneForGood() && !bytes.Equal(h.state, v.state) {
+		if v.aggregateError == 0 && !h.isPermanentlyAbsent() && !bytes.Equal(h.state, v.state) {
 			return v, fmt.Errorf("the final state of %s does not follow from the sums", h.name)
 		}
 	}
@@ -148,4 +148,4 @@ func (t taskTraining) summary() string {
 	return t.describeRounds(t.describeModel(), study.Dropouts(t.t))
 }
 
-func (taskTraining) judge(n *network) (*verdict, error) { return n.judge() }
+func (taskTraining) verify(n *network) (*verdict, error) { return n.verify() }

@@ -37,7 +37,7 @@ func (countingWork) Apply(state []byte, sum protocol.Vector) ([]byte, error) {
 	return append(slices.Clone(state), byte(sum[0])), nil
 }
 
-// One implementation of workload is enough to run a new kind of study on real nodes, with a fault, and to have it judged.
+// One implementation of workload is enough to run a new kind of study on real nodes, with a fault, and to have it verified.
 func TestNewKindOfWorkload(t *testing.T) {
 	long.SkipIfShort(t)
 
@@ -54,7 +54,7 @@ func TestNewKindOfWorkload(t *testing.T) {
 
 	n, err := s.run(t.Context(), silent())
 	require.NoError(t, err)
-	v, err := c.judge(n)
+	v, err := c.verify(n)
 	require.NoError(t, err)
 	if want := []byte{0, 10, 6, 10}; !bytes.Equal(v.state, want) || v.aggregateError != 0 || c.observed != 3 {
 		t.Errorf("state %v, want %v; error %d; %d rounds observed", v.state, want, v.aggregateError, c.observed)

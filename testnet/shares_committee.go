@@ -11,13 +11,13 @@ import (
 // committee has the hospitals that compute together. The first has all hospitals, and only a training on shares replaces it. The
 // network's lock guards it.
 type committee struct {
-	members []*hospital // by their number in its roster; 0 is nil
-	roster  *roster.Roster
-	file    string          // of the roster
-	over    context.Context // ends when it is replaced
-	end     context.CancelFunc
-	running int        // nodes
-	before  *committee // that it replaced
+	members  []*hospital // by their number in its roster; 0 is nil
+	roster   *roster.Roster
+	file     string          // of the roster
+	replaced context.Context // ends when it is replaced
+	end      context.CancelFunc
+	running  int        // nodes
+	previous *committee // that it replaced
 }
 
 // partyOf returns a hospital's number in the committee, or 0.
@@ -55,7 +55,7 @@ func (n *network) runInCommittees(ctx context.Context, h *hospital) ([]byte, err
 		}
 
 		state, err := n.runIn(ctx, h, c)
-		if c.over.Err() == nil || ctx.Err() != nil || errors.Is(err, rig.ErrCrash) {
+		if c.replaced.Err() == nil || ctx.Err() != nil || errors.Is(err, rig.ErrCrash) {
 			return state, err
 		}
 	}
@@ -64,7 +64,7 @@ func (n *network) runInCommittees(ctx context.Context, h *hospital) ([]byte, err
 // runIn waits until all nodes of the earlier committee have ended, and runs a hospital's node until c is replaced at the latest.
 func (n *network) runIn(ctx context.Context, h *hospital, c *committee) ([]byte, error) {
 	err := n.wait(ctx, forever, func() bool {
-		if c.before != nil && c.before.running > 0 {
+		if c.previous != nil && c.previous.running > 0 {
 			return false
 		}
 		c.running++
@@ -82,6 +82,6 @@ func (n *network) runIn(ctx context.Context, h *hospital, c *committee) ([]byte,
 
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(c.over, cancel)()
+	defer context.AfterFunc(c.replaced, cancel)()
 	return n.runner.run(ctx, h, c)
 }

@@ -79,14 +79,14 @@ func (r *sharesRun) moment(ctx context.Context, h *hospital, m learning.Moment) 
 func (r *sharesRun) note(h *hospital, m learning.Moment) {
 	n, round := r.network, uint64(m.Round)
 	h.round = round
-	n.furthest = max(n.furthest, round)
+	n.latestRound = max(n.latestRound, round)
 	h.status = protocol.Status{Phase: protocol.Open, Needed: len(n.committee.members) - 2}
 	for _, other := range n.committee.members[1:] {
 		if other != h {
 			h.status.Waiting = append(h.status.Waiting, other.party)
 		}
 	}
-	h.recovered(round)
+	h.recordRecovery(round)
 
 	if r.attempts.Note(m, r.plan, n.committee.parties(), int(h.party), r.drawn[h]) {
 		n.emit(Event{Round: round, What: Resumed, Detail: strings.Join(n.committee.names(), ", ")})
@@ -220,8 +220,8 @@ func (r *sharesRun) drawSeed(h *hospital) [wide.SeedSize]byte {
 
 // onlyAbsentRemain reports whether all present hospitals have finished while others are away.
 func (c *committee) onlyAbsentRemain() bool {
-	busy := func(h *hospital) bool { return !h.away() && !h.finished }
-	return !slices.ContainsFunc(c.members[1:], busy) && slices.ContainsFunc(c.members[1:], (*hospital).away)
+	busy := func(h *hospital) bool { return !h.isAbsent() && !h.finished }
+	return !slices.ContainsFunc(c.members[1:], busy) && slices.ContainsFunc(c.members[1:], (*hospital).isAbsent)
 }
 
 // resolveAbsences acts when all others wait for hospitals that are away. It ends every temporary fault. If there is none, the remaining
@@ -233,7 +233,7 @@ func (t *sharedTraining) resolveAbsences(n *network, quorumLacking bool) error {
 
 	temporary := false
 	for _, h := range n.hospitals[1:] {
-		if f := h.current; h.away() && f != nil && f.For > 0 {
+		if f := h.absence; h.isAbsent() && f != nil && f.For > 0 {
 			temporary = true
 			h.endFault(f)
 		}
@@ -250,7 +250,7 @@ func (r *sharesRun) reshare() error {
 	n, s := r.network, r.network.scenario
 	left := []*hospital{nil}
 	for _, h := range n.committee.members[1:] {
-		if !h.goneForGood() {
+		if !h.isPermanentlyAbsent() {
 			left = append(left, h)
 		}
 	}
@@ -262,9 +262,9 @@ func (r *sharesRun) reshare() error {
 		return nil // until enough are back, or the quorum timeout expires
 	}
 	c := &committee{
-		members: left,
-		before:  n.committee,
-		file:    filepath.Join(r.folder.dir, fmt.Sprintf("roster-%d.toml", len(left)-1)),
+		members:  left,
+		previous: n.committee,
+		file:     filepath.Join(r.folder.dir, fmt.Sprintf("roster-%d.toml", len(left)-1)),
 	}
 	if r.plan, err = s.study.SharesPlan(s.program, len(left)-1); err != nil {
 		return err
@@ -274,13 +274,13 @@ func (r *sharesRun) reshare() error {
 	}
 
 	n.committee.end()
-	c.over, c.end = context.WithCancel(context.Background())
+	c.replaced, c.end = context.WithCancel(context.Background())
 	n.committee, n.noQuorumSince = c, time.Time{}
 	for _, h := range n.hospitals[1:] {
 		h.status = protocol.Status{} // it is not yet known for which hospitals it waits
 	}
 	n.emit(Event{
-		Round:  n.furthest,
+		Round:  n.latestRound,
 		What:   Regrouped,
 		Detail: fmt.Sprintf("%s: any %s nothing", strings.Join(c.names(), ", "), LearnTogether(threshold)),
 	})

@@ -78,7 +78,7 @@ func SecurityOf(c spdz.Config) string {
 	return "malicious, with abort"
 }
 
-func (t *sharedTraining) judge(n *network) (*verdict, error) {
+func (t *sharedTraining) verify(n *network) (*verdict, error) {
 	v := &verdict{}
 	var first *hospital
 	for _, h := range n.hospitals[1:] {

@@ -37,7 +37,7 @@ func (s Sums) Run(ctx context.Context, opt Options) (state []byte, largest int64
 		return nil, 0, err
 	}
 
-	v, err := sc.workload.judge(n)
+	v, err := sc.workload.verify(n)
 	return v.state, v.aggregateError, err
 }
 

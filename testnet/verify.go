@@ -14,7 +14,7 @@ import (
 	"consilium/testnet/internal/reference"
 )
 
-// verdict has the findings of the judge. The judge knows all hospitals' rows, which no hospital does.
+// verdict has the findings of the verifier. The verifier knows all hospitals' rows, which no hospital does.
 type verdict struct {
 	checks         []Check
 	sums           []protocol.Vector // that were opened, unless a task was trained
@@ -22,9 +22,9 @@ type verdict struct {
 	aggregateError int64             // largest difference between an opened sum and the plain one
 	weightsMaxDiff float64           // joint weights against a replay in the clear
 	bound          *float64          // bound of that difference by fixed point, if known
-	replayMaxDiff  *float64          // and to a replay with the same roundings, where the judge knows them
+	replayMaxDiff  *float64          // and to a replay with the same roundings, where the verifier knows them
 	joint          model.State
-	metrics        *reference.Baselines // nil when the judge did not get that far
+	metrics        *reference.Baselines // nil when the verifier did not get that far
 	ended          *node.AbortedError   // how the study ended before its end; nil when it did not
 	noModel        error                // why the hospitals have no model, unless a fault was meant to cause that
 }
@@ -39,9 +39,9 @@ func (v *verdict) check(name string, wrong []string, fine string) bool {
 	return c.OK
 }
 
-// judge compares the run with the same computation in the clear. Mistakes of the hospitals are failed checks. An error is the
-// judge's own.
-func (n *network) judge() (*verdict, error) {
+// verify compares the run with the same computation in the clear. Mistakes of the hospitals are failed checks. An error is the
+// verifier's own.
+func (n *network) verify() (*verdict, error) {
 	v := &verdict{ended: n.ended()}
 	n.checkSets(v)
 	path, err := n.checkSums(v)
@@ -50,13 +50,13 @@ func (n *network) judge() (*verdict, error) {
 	}
 	if v.ended != nil {
 		n.checkEnd(v)
-		n.checkNames(v)
+		n.checkAccusations(v)
 		return v, nil
 	}
 	v.joint = path[len(path)-1]
 	v.noModel = n.scenario.program.FitError(v.joint)
 	n.checkModels(v)
-	n.checkNames(v)
+	n.checkAccusations(v)
 	if err := n.replay(v, path); err != nil {
 		return v, err
 	}
@@ -85,7 +85,7 @@ func (n *network) studyRounds() uint64 {
 		return end.Round
 	}
 	if n.scenario.program.EndsByItself() || n.scenario.program.Evaluations() > 1 {
-		return n.furthest + 1
+		return n.latestRound + 1
 	}
 	rounds := n.scenario.workload.lastRound() + 1
 	for _, r := range n.rounds {
@@ -97,7 +97,7 @@ func (n *network) studyRounds() uint64 {
 }
 
 // aborted reports whether a round ended before any sum of it opened.
-func (r *roundView) aborted() bool { return r.unopened != "" }
+func (r *roundRecord) aborted() bool { return r.unopened != "" }
 
 // checkSums follows the study from sum to sum. Each hospital's sum must equal the plain sum of the included fixed-point updates.
 // It returns the state after each round, or nil if a round has no sum.
@@ -143,7 +143,7 @@ func (n *network) checkSums(v *verdict) ([]model.State, error) {
 const sumsName = "every sum is the plain sum of its set"
 
 // difference returns the largest difference between the sums and the plain one.
-func (r *roundView) difference(plain protocol.Vector) (largest int64) {
+func (r *roundRecord) difference(plain protocol.Vector) (largest int64) {
 	for _, sum := range r.sums {
 		if len(sum) != len(plain) {
 			return math.MaxInt64
@@ -168,7 +168,7 @@ func (n *network) checkModels(v *verdict) {
 	var wrong []string
 	finished := 0
 	for _, h := range n.hospitals[1:] {
-		if !h.finished || h.lies() {
+		if !h.finished || h.isByzantine() {
 			continue
 		}
 		finished++
@@ -180,7 +180,7 @@ func (n *network) checkModels(v *verdict) {
 		}
 	}
 	fine := fmt.Sprintf("%d hospitals hold it", finished)
-	if gone := len(n.hospitals) - 1 - finished - n.scenario.liars().Len(); gone > 0 {
+	if gone := len(n.hospitals) - 1 - finished - n.scenario.byzantineSet().Len(); gone > 0 {
 		fine += fmt.Sprintf("; %d gone for good", gone)
 	}
 	v.check("one model everywhere", wrong, fine)
@@ -189,7 +189,7 @@ func (n *network) checkModels(v *verdict) {
 // ended returns why the study ended early, as the first honest hospital reports it.
 func (n *network) ended() *node.AbortedError {
 	for _, h := range n.hospitals[1:] {
-		if h.ended != nil && !h.lies() {
+		if h.ended != nil && !h.isByzantine() {
 			return h.ended
 		}
 	}
@@ -202,15 +202,15 @@ func (n *network) checkEnd(v *verdict) {
 	var wrong []string
 	for _, h := range n.hospitals[1:] {
 		switch end := h.ended; {
-		case h.lies() || h.goneForGood():
+		case h.isByzantine() || h.isPermanentlyAbsent():
 		case end == nil:
 			wrong = append(wrong, h.name+" has not ended the study, and others have")
 		case end.Round != v.ended.Round || end.FalseUpdate != v.ended.FalseUpdate || !slices.Equal(end.Included, v.ended.Included):
 			wrong = append(wrong, fmt.Sprintf("%s says: %v", h.name, end))
 		}
 	}
-	if n.furthest > v.ended.Round {
-		wrong = append(wrong, fmt.Sprintf("somebody went on, to round %d", n.furthest))
+	if n.latestRound > v.ended.Round {
+		wrong = append(wrong, fmt.Sprintf("somebody went on, to round %d", n.latestRound))
 	}
 	v.check("one end everywhere", wrong, v.ended.Error())
 	asked := slices.ContainsFunc(n.scenario.faults, func(f protocoltest.Fault) bool {

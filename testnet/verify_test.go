@@ -12,7 +12,7 @@ import (
 	"consilium/protocol"
 )
 
-// damage is a change that the judge must find, with the expected message.
+// damage is a change that the verifier must find, with the expected message.
 type damage struct {
 	name string
 	want string
@@ -67,7 +67,7 @@ func damages(n *network) []damage {
 }
 
 // If one hospital's data differ from the others' in any way, some check fails and says where.
-func TestJudgeFindsDifferences(t *testing.T) {
+func TestVerifierFindsDifferences(t *testing.T) {
 	long.SkipIfShort(t)
 
 	s, err := prepare(DemoOptions{Seed: 1, Rounds: 2})
@@ -78,7 +78,7 @@ func TestJudgeFindsDifferences(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			repair := c.do()
 			defer repair()
-			v, err := n.judge()
+			v, err := n.verify()
 			require.NoError(t, err)
 			var failed []string
 			for _, check := range v.checks {
@@ -94,7 +94,7 @@ func TestJudgeFindsDifferences(t *testing.T) {
 }
 
 // A study that ends early must do so everywhere, in one round, over one set, and for the expected reason.
-func TestJudgeFindsOtherEnds(t *testing.T) {
+func TestVerifierChecksEarlyEnds(t *testing.T) {
 	long.SkipIfShort(t)
 
 	s, err := prepare(DemoOptions{Seed: 1, Rounds: 2, Faults: []string{"false-update:north@1:deal"}})
@@ -115,8 +115,8 @@ func TestJudgeFindsOtherEnds(t *testing.T) {
 		{"another set", "east says: the study has ended in round 1", &damaged, 1},
 		{"somebody goes on", "somebody went on, to round 2", &end, 2},
 	} {
-		other.ended, n.furthest = c.end, c.furthest
-		v, err := n.judge()
+		other.ended, n.latestRound = c.end, c.furthest
+		v, err := n.verify()
 		if err != nil || v.noModel != nil {
 			t.Fatal(err, v.noModel)
 		}
@@ -125,8 +125,8 @@ func TestJudgeFindsOtherEnds(t *testing.T) {
 			t.Errorf("%s: %+v", c.name, v.checks)
 		}
 	}
-	other.ended, n.furthest, s.faults = &end, 1, nil
-	if v, err := n.judge(); err != nil || v.noModel == nil {
+	other.ended, n.latestRound, s.faults = &end, 1, nil
+	if v, err := n.verify(); err != nil || v.noModel == nil {
 		t.Errorf("a false update that nobody asked for is no failure: %v, %+v", err, v)
 	}
 }
