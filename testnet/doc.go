@@ -4,8 +4,32 @@
 // Start with [Demo] to train a task, [Ask] for statistical questions, [Train] for a user's training program, or [Run] for a
 // manifest. [Found] makes a federation that keeps running, and [Simulation] runs the protocol's state machine without nodes.
 //
-// Inside, a scenario holds the hospitals, their faults and a workload, which is the kind of study. A network runs the scenario: it
-// holds the hospitals at a gate before each round, injects the faults and records events. A runner decides where the nodes run: in
-// this process, in real or virtual time, or each in a child process. Mode sim replaces the nodes by the simulator of package
-// protocoltest. Whatever needs no scenario is in the packages under internal.
+// # Files
+//
+// Each kind of study has its entry point, options and workload in one group:
+//
+//	demo*        the model of a task, as `hospital-node demo` trains it
+//	ask*         statistical questions, from sums or on secret shares
+//	program*     a user's training program, with or without differential privacy
+//	shares_*     a task trained on secret shares, and resharing after a dropout
+//	manifest*    a testnet that a file describes, with one study or several in turn
+//	sums.go      any work that the caller supplies
+//
+// All of them share the rest:
+//
+//	scenario*    what is to run: tables, homes, the Paillier key, faults, and the workload interface
+//	network*     the run itself: each hospital's state, crash and Byzantine faults, events, and where the nodes run
+//	verify.go    the checks of a finished run against the computation in the clear
+//	report*      the results as JSON, text and HTML, and the lines of progress
+//
+// federation*.go (`testnet up`) and simulation.go (`sim`) need no scenario. They export the packages under internal.
+//
+// # The path of a fault
+//
+// `demo --drop west@3:open+2` becomes a protocoltest.Fault in scenario.addFault. A runner (network_runner.go) starts west's node in
+// this process or a child, with hooks that call back before each round and phase. When west is about to send its first message of
+// phase open in round 3, hospital.beforePhase (network_faults.go) emits an [Event] and crashes the node. The others finish the round,
+// and network.completeRound records its set and sum. All hospitals wait at a gate before each round, so before round 5
+// hospital.beforeRound can restart west and hold the others until it has caught up: the outcome does not depend on the machine's
+// speed. At the end network.verify recomputes every sum over its recorded set, and network.report lists west among the [Dropped].
 package testnet
