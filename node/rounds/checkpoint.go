@@ -11,6 +11,7 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/node/store"
+	"consilium/node/study"
 	"consilium/protocol"
 )
 
@@ -141,9 +142,13 @@ func saveCheckpoint(dir string, p position) error {
 	return store.SumLog(dir).Trim(p.round)
 }
 
-// An entry has the checksum of the state after its round, the size of a word, the length of the sum, the sum, and the position after
-// the round without its state. A position with tries follows a round that is repeated, and has the state of the one before.
-const entryHead = 4 + 1 + 8
+// An entry begins with entryMagic and a byte for the number of its computation, which decides how the sum is decoded and applied. Then
+// come the checksum of the state after its round, the size of a word, the length of the sum, the sum, and the position after the round
+// without its state. A position with tries follows a round that is repeated, and has the state of the one before.
+const (
+	entryMagic = "entry"
+	entryHead  = 4 + 1 + 8 // from the checksum to the length
+)
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
@@ -157,7 +162,8 @@ func wordSize(sum protocol.Vector) int {
 
 func encodeEntry(next position, sum protocol.Vector) []byte {
 	size, head := wordSize(sum), next.encode().Head
-	b := make([]byte, 0, entryHead+size*len(sum)+len(head))
+	b := make([]byte, 0, len(entryMagic)+1+entryHead+size*len(sum)+len(head))
+	b = append(append(b, entryMagic...), byte(study.Computations[study.Program]))
 	b = append(binary.BigEndian.AppendUint32(b, crc32.Checksum(next.state, castagnoli)), byte(size))
 	b = binary.BigEndian.AppendUint64(b, uint64(len(sum)))
 
@@ -171,10 +177,31 @@ func encodeEntry(next position, sum protocol.Vector) []byte {
 	return append(b, head...)
 }
 
-var errEntry = errors.New("an entry of the log of sums that cannot be decoded")
+// logAdvice ends the errors of a replay. Going back to the checkpoint is no way out: the hospital would sign again in finished rounds.
+const logAdvice = "run the release that wrote the log, or restore this home from a backup, after which it fetches the model from the others"
+
+var errEntry = errors.New("an entry of the log of sums cannot be decoded: " + logAdvice)
+
+// cutComputation returns an entry without the name of its computation, and the function that applies a sum of that computation.
+func cutComputation(entry []byte, apply applyFunc) ([]byte, applyFunc, error) {
+	rest, named := bytes.CutPrefix(entry, []byte(entryMagic))
+	switch known := study.Computations[study.Program]; {
+	case !named:
+		return entry, asRelease040(apply), nil
+	case len(rest) == 0:
+		return nil, nil, errEntry
+	case int(rest[0]) != known:
+		return nil, nil, fmt.Errorf("the log of sums is of computation %d, and this release has %d: %s", rest[0], known, logAdvice)
+	}
+	return rest[1:], apply, nil
+}
 
 // replay returns the position after the entry of this position's round.
 func (p position) replay(entry []byte, apply applyFunc) (position, error) {
+	entry, apply, err := cutComputation(entry, apply)
+	if err != nil {
+		return position{}, err
+	}
 	if len(entry) < entryHead {
 		return position{}, errEntry
 	}
@@ -203,7 +230,7 @@ func (p position) replay(entry []byte, apply applyFunc) (position, error) {
 		next.state, err = apply(p.state, sum)
 	}
 	if err == nil && crc32.Checksum(next.state, castagnoli) != binary.BigEndian.Uint32(entry) {
-		err = errors.New("it leads to another state than when it was logged")
+		err = errors.New("it leads to another state than when it was logged: " + logAdvice)
 	}
 	if err != nil {
 		return position{}, fmt.Errorf("replay the sum of round %d: %w", p.round, err)

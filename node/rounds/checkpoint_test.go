@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -20,6 +21,7 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node"
+	"consilium/node/internal/released"
 	"consilium/node/store"
 	"consilium/node/study"
 	"consilium/protocol"
@@ -270,6 +272,34 @@ func TestADamagedLogIsRefused(t *testing.T) {
 	dir, _ := loggedFolder(t)
 	if _, _, err := Replay(dir, heavy{applied: &atomic.Int32{}, faultyIn: 1}.Apply); err == nil {
 		t.Error("a replay that leads to another state passes")
+	}
+}
+
+// A log may have entries of release 0.4.0 and then today's, whether it is read from the disk or fetched.
+func TestEachEntryIsAppliedByItsComputation(t *testing.T) {
+	apply := func(state []byte, _ protocol.Vector) ([]byte, error) {
+		if old, found := released.CutTag(state); found {
+			return append(old, '3'), nil
+		}
+		return append(slices.Clone(state), '4'), nil
+	}
+
+	p := position{round: 1}
+	for _, want := range []string{"3", "33", "334"} {
+		entry := encodeEntry(p.after([]byte(want), protocol.Set{}, 1), protocol.Vector{1})
+		if want != "334" {
+			entry = entry[len(entryMagic)+1:]
+		}
+		var err error
+		if p, err = p.replay(entry, apply); err != nil || string(p.state) != want {
+			t.Fatalf("the state is %q, want %q: %v", p.state, want, err)
+		}
+	}
+
+	later := encodeEntry(p.again(), nil)
+	later[len(entryMagic)]++
+	if _, err := p.replay(later, apply); err == nil || !strings.Contains(err.Error(), "run the release that wrote the log") {
+		t.Errorf("an entry of a later release: %v", err)
 	}
 }
 

@@ -4,8 +4,15 @@ import (
 	"bytes"
 	"encoding/json"
 
+	"consilium/node/internal/released"
 	"consilium/protocol"
 )
+
+// asRelease040 makes the Apply of a training take a sum of release 0.4.0. The entries of that release name no computation. They cannot be
+// mistaken for later ones: their fifth byte is the size of a word, 4 or 8.
+func asRelease040(apply applyFunc) applyFunc {
+	return func(state []byte, sum protocol.Vector) ([]byte, error) { return apply(released.Tag(state), sum) }
+}
 
 // witnessedAbsences reconstructs the absences of a task from the history of the rounds that this hospital finished. They cannot be
 // part of the position, whose encoding is shared with release 0.2.0. This hospital was itself missing from the rounds that it

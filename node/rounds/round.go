@@ -275,6 +275,9 @@ func (n *Node) describe() (protocol.Description, error) {
 		Wraps:        n.step.wraps,
 	}
 
+	if s.Kind() == study.Program { // so that no deal of an earlier release is summed with ours, even if it has the same length
+		d.Step = fmt.Sprint(d.Step, "/", s.Computation())
+	}
 	d.Packing, d.Smallest = s.Packing, uint32(n.smallestSet())
 	d.Modulus = scheme.Modulus(d.Scheme, d.Thresholds, d.Limit)
 	d.Sliced, _ = s.Slices(d.Thresholds, d.Length, d.Limit)

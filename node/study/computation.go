@@ -17,7 +17,7 @@ const (
 var Computations = map[Kind]int{
 	Task:              2, // since 0.2.0
 	Questions:         4, // since 0.4.0
-	Program:           3, // since 0.4.0
+	Program:           4, // since 0.5.0
 	TaskOnShares:      2, // since 0.2.0
 	QuestionsOnShares: 4, // since 0.4.0
 }

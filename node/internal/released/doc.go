@@ -1,0 +1,13 @@
+// Package released applies the sums of a training as release 0.4.0 did, bit for bit.
+//
+// A hospital that upgrades during a training has a checkpoint and a log of sums, and each entry of the log has the checksum of the state
+// that it led to. Only the old layout and the old arithmetic reach that state again. This package is a frozen copy of both, so that package
+// trainer is free to change. It decodes sums and never encodes one: every new round is summed by package trainer.
+//
+// Nothing here may change its results. It shares the codecs (quantise, lowrank), the groups of scores (ranking, disclosure), the schedule
+// of the rate and the calibration of the noise with today's code. TestSumsOfRelease040LeadToTheSameStates in package trainer pins all of
+// them: whoever has to change one copies its old form into this package first.
+//
+// Start at [Plan.Apply], in apply.go. train.go has a round of training, evaluate.go the short rounds that sum metrics, curve.go the
+// learning curve and the best model, and dpsgd.go the rounds under differential privacy.
+package released

@@ -1,0 +1,82 @@
+package released
+
+import (
+	"math"
+	"slices"
+
+	"consilium/model/privacy"
+)
+
+// maxNoise is the largest absolute value that the sampler of release 0.4.0 could draw.
+const maxNoise = 427 * 16 * 201
+
+// privateStep applies a round under differential privacy: who is present, and then the count, or the gradient and the metrics.
+func (r *round) privateStep() error {
+	sgd, err := privacy.Calibrate(*r.Privacy)
+	if err != nil {
+		return err
+	}
+	present := r.takeHospitals(maxNoise*int64(r.Parties) + 1)
+	r.next.setFloats("hospitals", float64(len(present)))
+
+	if r.s.step() == 0 {
+		scale, err := sgd.SetupScale(1, 1)
+		r.next.setWord(headExamples, uint64(scale.Count(r.take(1)[0], len(present))))
+		return err
+	}
+	if r.trains() {
+		if err := r.noisyGradient(sgd); err != nil {
+			return err
+		}
+		r.addPoint()
+	}
+	if r.evaluates() {
+		return r.noisyMetrics(sgd, present)
+	}
+	return nil
+}
+
+func (r *round) noisyGradient(sgd *privacy.SGD) error {
+	sums, length := map[string][]int64{}, 0
+	for _, t := range r.Tensors {
+		if t.TiedTo != "" {
+			sums[t.Name] = sums[t.TiedTo]
+		} else if t.Weight {
+			sums[t.Name], length = r.take(t.Size), length+t.Size
+		}
+	}
+	scale, err := sgd.GradientScale(length)
+	if err != nil {
+		return err
+	}
+
+	at, step, batch := 0, r.jointStep(), float64(sgd.Sampling*float64(r.s.examples()))
+	for _, t := range r.Tensors {
+		for i, word := range sums[t.Name] {
+			step(at+i, -scale.Decode(word)/batch)
+		}
+		at += t.Size
+	}
+	return nil
+}
+
+func (r *round) noisyMetrics(sgd *privacy.SGD, present []int) (err error) {
+	var bounded privacy.Metrics
+	if r.MetricRanges != nil {
+		if bounded, err = sgd.Metrics(r.MetricRanges, (r.Rounds+r.EvaluateEvery-1)/r.EvaluateEvery); err != nil {
+			return err
+		}
+	}
+	means, patients := bounded.Means(r.take(bounded.Length), len(present))
+
+	metrics := slices.Repeat([]float64{math.NaN()}, len(r.Metrics))
+	for i, name := range r.Metrics {
+		if k := slices.Index(r.Bounded, name); k >= 0 {
+			metrics[i] = means[k]
+		}
+	}
+	if exhausted := r.record(r.s.modelRound(), r.s.model, patients, metrics, present); exhausted && r.trains() {
+		r.stopAt(r.s.modelRound(), r.s.model)
+	}
+	return nil
+}

@@ -1,0 +1,193 @@
+package trainer
+
+import (
+	"compress/gzip"
+	"encoding/json"
+	"hash/crc32"
+	"math"
+	"math/rand/v2"
+	"os"
+	"testing"
+
+	"consilium/internal/base/curve"
+	"consilium/internal/test/require"
+	"consilium/node/internal/released"
+	"consilium/protocol"
+)
+
+// loggedTraining is a training as release 0.4.0 has summed it. Its first state has Length zeros.
+type loggedTraining struct {
+	Length int
+	Rounds []loggedRound
+}
+
+type loggedRound struct {
+	Sum      protocol.Vector
+	Checksum uint32 // of the next state
+}
+
+// loggedPlans returns the plans of testdata/sums-0.4.0.json.gz. That file was written with release 0.4.0, and is never written again.
+func loggedPlans(t *testing.T) map[string]*Plan {
+	weight := func(name string, shape ...int) Tensor {
+		return Tensor{Name: name, DType: "F32", Shape: shape, Kind: kindWeight}
+	}
+	mixed := []Tensor{
+		weight("w", 3), {Name: "ranged", DType: "F32", Shape: []int{1}, Kind: kindWeight, Range: 0.01},
+		{Name: "variance", DType: "F32", Shape: []int{2}, Kind: kindStatistic}, {Name: "batches", DType: "I64", Kind: kindStatistic},
+	}
+	loss, leastLoss := []string{"loss"}, curve.Rule{Metric: "loss", Least: true}
+
+	plans := map[string]*Plan{
+		"private": privatePlan(t, func(p *Plan) { p.Optimiser, p.Rate, p.Rule, p.Clip = Adam, 0.01, leastLoss, 0 }),
+	}
+	for name, p := range map[string]Plan{
+		"averaged": {Bundle: &Bundle{Tensors: mixed, Metrics: loss}, Settings: Settings{NormKey: autoNorm}, Rule: leastLoss},
+		"FedAdam":  {Bundle: &Bundle{Tensors: mixed}, Settings: Settings{Optimiser: Adam}},
+		"gradients": {
+			Bundle:   &Bundle{Method: methodFit, Tensors: mixed, Metrics: loss},
+			Settings: Settings{Warmup: 2, Schedule: scheduleCosine, Decay: 0.1},
+		},
+		"local steps": {Bundle: &Bundle{Method: methodFit, Tensors: mixed}, Settings: Settings{LocalSteps: 3, Decay: 0.1}},
+		"8 bits":      {Bundle: &Bundle{Method: methodFit, Tensors: []Tensor{weight("b", 2), weight("w", 4096)}}, Settings: Settings{Bits: 8}},
+		"low rank": {
+			Bundle:   &Bundle{Method: methodFit, Tensors: []Tensor{weight("w", 50, 40), weight("b", 2)}, Matrices: []string{"w"}},
+			Settings: Settings{Rank: 4},
+		},
+		"two outcomes": {
+			Bundle: &Bundle{Tensors: mixed[:1], Metrics: []string{"loss", "auc_1", "auc_2"}, Scores: true},
+			Rule:   curve.Rule{Metric: "auc_2"},
+		},
+		"classes, with patience": {
+			Bundle: &Bundle{Tensors: mixed[:1], Metrics: []string{"loss", "accuracy"}, Classes: 3},
+			Rule:   curve.Rule{Metric: "loss", Patience: 2},
+		},
+	} {
+		p.Study, p.Seed, p.Parties, p.Rounds, p.Smallest, p.SmallestSet = "logged", 7, 4, 5, 10, 3
+		plan, err := NewPlan(p)
+		require.NoError(t, err)
+		plans[name] = plan
+	}
+	return plans
+}
+
+// inventedSum returns the sum of a round. The fourth hospital misses the count, step 1, step 4 and one later round of evaluation 3.
+func inventedSum(t *testing.T, p *Plan, encoded []byte) (sum protocol.Vector) {
+	s, err := p.decodeState(encoded)
+	require.NoError(t, err)
+
+	hospitals, e := 4, s.pendingEvaluation()
+	if e == nil && (s.step() <= 1 || s.step() == 4) || e != nil && e.Round == 2 && e.Phase == 1 {
+		hospitals = 3
+	}
+	if contributors, exact := p.Contributors(encoded); exact && len(contributors) > hospitals {
+		return nil
+	}
+
+	for number := 1; number <= hospitals; number++ {
+		v, err := p.encode(s, inventedUpdate(p, s, number))
+		require.NoError(t, err)
+		if sum == nil && v != nil {
+			sum = make(protocol.Vector, len(v))
+		}
+		for i, word := range v {
+			sum[i] = int64(int32(sum[i] + word))
+		}
+	}
+	return sum
+}
+
+func inventedUpdate(p *Plan, s state, number int) *update {
+	round := s.modelRound()
+	if e := s.pendingEvaluation(); e != nil {
+		round = e.Round
+	}
+	random := rand.New(rand.NewPCG(uint64(round), uint64(number)))
+
+	u := &update{
+		hospital: number, examples: int64(100 * number), testExamples: 90, isGradient: p.SumsGradients(), denominator: new(1 + random.Float64()),
+		values: make([]byte, len(s.model)), roundingSeed: []byte{byte(number)}, memory: &errorMemory{},
+	}
+	for i := range p.Size() {
+		putFloat(u.values, i, random.NormFloat64()/8)
+	}
+	for range p.Metrics {
+		u.metrics = append(u.metrics, 1/float64(round+1)+random.Float64()/100)
+	}
+	for range 90 * p.outcomes() {
+		if score := random.NormFloat64(); p.Scores {
+			u.scores, u.labels = append(u.scores, score), append(u.labels, float64(int(random.Float64()+1/(1+math.Exp(-score)))))
+		} else if p.Classes > 0 {
+			u.scores, u.labels = append(u.scores, float64(random.IntN(2))), append(u.labels, float64(random.IntN(3)))
+		}
+	}
+	return u
+}
+
+func readLoggedTrainings(t *testing.T) (all map[string]loggedTraining) {
+	f, err := os.Open("testdata/sums-0.4.0.json.gz")
+	require.NoError(t, err)
+	defer f.Close()
+
+	r, err := gzip.NewReader(f)
+	require.NoError(t, err)
+	require.NoError(t, json.NewDecoder(r).Decode(&all))
+	return all
+}
+
+// replayLogged returns every state of a logged training.
+func replayLogged(t *testing.T, p *Plan, logged loggedTraining) [][]byte {
+	if len(logged.Rounds) == 0 {
+		t.Fatal("the training is not in the file")
+	}
+
+	states := [][]byte{make([]byte, logged.Length)}
+	for i, round := range logged.Rounds {
+		next, err := p.Apply(released.Tag(states[i]), round.Sum)
+		if err != nil || crc32.ChecksumIEEE(next) != round.Checksum {
+			t.Fatalf("round %d leads to another state than under release 0.4.0 (%v): see package released", i, err)
+		}
+		states = append(states, next)
+	}
+	return states
+}
+
+func TestSumsOfRelease040LeadToTheSameStates(t *testing.T) {
+	logged := readLoggedTrainings(t)
+	for name, p := range loggedPlans(t) {
+		t.Run(name, func(t *testing.T) {
+			states := replayLogged(t, p, logged[name])
+			if _, err := p.Apply(released.Tag(states[0]), append(logged[name].Rounds[0].Sum, 0)); err == nil {
+				t.Error("a sum of another length is applied")
+			}
+		})
+	}
+}
+
+// An upgrade may come after any round, also between those of an evaluation.
+func TestATrainingContinuesFromEveryStateOfRelease040(t *testing.T) {
+	logged := readLoggedTrainings(t)
+	for name, p := range loggedPlans(t) {
+		t.Run(name, func(t *testing.T) {
+			for i, state := range replayLogged(t, p, logged[name]) {
+				for {
+					step, _, err := p.Next(state)
+					if require.NoError(t, err); step == "" {
+						break
+					}
+					if p.Privacy != nil {
+						state = privateRound(t, p, state, 1.5, 1, 2, 3, 4)
+					} else {
+						state, err = p.Apply(state, inventedSum(t, p, state))
+						require.NoError(t, err)
+					}
+				}
+
+				c, err := p.Course(state)
+				require.NoError(t, err)
+				if c.End != curve.Early && c.Round() != p.Rounds || len(c.Points) != c.Round()+1 || checkValues(p.Tensors, c.Best) != nil {
+					t.Errorf("upgraded after %d rounds, it ends %q after %d of training, with %d points", i, c.End, c.Round(), len(c.Points))
+				}
+			}
+		})
+	}
+}
