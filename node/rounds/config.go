@@ -49,6 +49,8 @@ type Hooks struct {
 	BeforePhase func(ctx context.Context, round uint64, phase protocol.Phase) error
 	// Outgoing returns what is published in place of a message.
 	Outgoing func(data []byte) [][]byte
+	// Published is called with each post, as it is handed to pubsub. It must neither block nor keep data.
+	Published func(topic string, data []byte)
 	// Round may change a round's configuration and replace its scheme, to make this hospital Byzantine.
 	Round func(cfg *protocol.Config, scheme protocol.Scheme) protocol.Scheme
 }
@@ -66,6 +68,8 @@ type Progress struct {
 	Absences []Absence          // of the whole study, with Complete
 	Ended    *node.AbortedError // set when the study was aborted
 	NoUpdate string             // why this hospital has no update in this round
+
+	Certified protocol.Set // the hospitals whose updates are in the round's sum, from phase Open on
 }
 
 // RoundReport describes a finished round. It holds nothing that the protocol has not revealed to all hospitals.

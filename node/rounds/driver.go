@@ -274,6 +274,8 @@ func (n *Node) reportPhase() {
 		Phase:  status.Phase,
 		Status: status,
 		Missed: n.cfg.Sums.missed(status),
+
+		Certified: r.Certified(),
 	})
 }
 

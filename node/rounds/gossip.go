@@ -244,6 +244,9 @@ func (g *gossip) publish(ctx context.Context, m protocol.Message) {
 	}
 
 	for _, data := range all {
+		if published := g.node.cfg.Hooks.Published; published != nil {
+			published(topic.String(), data)
+		}
 		if err := topic.Publish(ctx, data); err != nil && ctx.Err() == nil {
 			g.node.hospital.Logger.Debug("publish", "slot", m.Slot, "error", err)
 		}
