@@ -2,7 +2,6 @@ package testnet
 
 import (
 	"maps"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -51,16 +50,6 @@ type DemoReport struct {
 	exposure study.Exposure
 	training []curve.Report // of a demonstration that ended with a model
 	page     string         // the file that WritePage has written
-}
-
-// WritePage writes report.html into a folder, with the learning curves and who was in which round, and the curves as CSV files.
-// It writes nothing for a run that ended without a model.
-func (r *DemoReport) WritePage(folder string) error {
-	err := curve.Write(folder, "demo", r.training)
-	if err == nil && r.training != nil {
-		r.page = filepath.Join(folder, curve.PageFile)
-	}
-	return err
 }
 
 // Privacy has the parameters of differential privacy.

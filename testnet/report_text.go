@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"text/tabwriter"
 
@@ -81,12 +82,23 @@ func (b *demoText) noise() {
 }
 
 func (b *demoText) metrics() {
-	type column struct {
-		name string
-		of   *Comparison
+	caption, rows := b.comparisonTable()
+	if rows == nil {
+		b.line("\nThere are no test patients, so nothing is measured.")
+		return
 	}
-	columns := slices.DeleteFunc([]column{{"accuracy", b.Accuracy}, {"AUC", b.AUC}, {"MSE", b.MSE}},
-		func(c column) bool { return c.of == nil })
+
+	b.line("\n%s:", caption)
+	w := tabwriter.NewWriter(b, 0, 0, 3, ' ', tabwriter.AlignRight)
+	for _, row := range rows {
+		fmt.Fprintln(w, strings.Join(row, "\t")+"\t")
+	}
+	w.Flush()
+}
+
+// comparisonTable compares each hospital's own model with the joint and the pooled one. The first row is the head. There are no
+// rows without test patients.
+func (b *demoText) comparisonTable() (caption string, rows [][]string) {
 	all, joint, test := 0, 0, 0
 	for _, h := range b.Rows {
 		if all, test = all+h.Train, test+h.Test; b.trained(h.Name) {
@@ -94,29 +106,30 @@ func (b *demoText) metrics() {
 		}
 	}
 	if test == 0 {
-		b.line("\nThere are no test patients, so nothing is measured.")
-		return
+		return "", nil
 	}
-	b.line("\nOn the %d test patients of all hospitals:", test)
-	w := tabwriter.NewWriter(b, 0, 0, 3, ' ', tabwriter.AlignRight)
-	head := []string{"", "patients"}
-	for _, c := range columns {
-		head = append(head, c.name)
-	}
-	fmt.Fprintln(w, strings.Join(head, "\t")+"\t")
-	row := func(name string, patients int, value func(*Comparison) *float64) {
-		fmt.Fprintf(w, "%s\t%d\t", name, patients)
-		for _, c := range columns {
-			fmt.Fprintf(w, "%s\t", results.Number(value(c.of)))
+
+	head, columns := []string{"", "patients"}, []*Comparison{}
+	for i, c := range []*Comparison{b.Accuracy, b.AUC, b.MSE} {
+		if c != nil {
+			head, columns = append(head, []string{"accuracy", "AUC", "MSE"}[i]), append(columns, c)
 		}
-		fmt.Fprintln(w)
+	}
+
+	rows = [][]string{head}
+	add := func(name string, patients int, value func(*Comparison) *float64) {
+		row := []string{name, strconv.Itoa(patients)}
+		for _, c := range columns {
+			row = append(row, results.Number(value(c)))
+		}
+		rows = append(rows, row)
 	}
 	for _, h := range b.Rows {
-		row(h.Name+" alone", h.Train, func(c *Comparison) *float64 { return c.Local[h.Name] })
+		add(h.Name+" alone", h.Train, func(c *Comparison) *float64 { return c.Local[h.Name] })
 	}
-	row("all together", joint, func(c *Comparison) *float64 { return c.Joint })
-	row("in one table", all, func(c *Comparison) *float64 { return c.Pooled })
-	w.Flush()
+	add("all together", joint, func(c *Comparison) *float64 { return c.Joint })
+	add("in one table", all, func(c *Comparison) *float64 { return c.Pooled })
+	return fmt.Sprintf("On the %d test patients of all hospitals", test), rows
 }
 
 // trained reports whether a hospital's patients are in any round of the training. On secret shares all rows are dealt at the start.
@@ -149,6 +162,8 @@ func (b *demoText) dropouts() {
 			switch {
 			case last > i:
 				b.line("Rounds %d to %d: %s was away. Its numbers are in none of these totals.", round.Round, b.Rounds[last].Round, d.Name)
+			case away(i, d) && b.droppedIn(round.Round-1, d.Name): // the same dropout lasts
+				b.line("Round %d: %s was still away. Its numbers are not in the total.", round.Round, d.Name)
 			case slices.Contains(round.Included, d.Name):
 				b.line("Round %d: %s dropped out in phase %s. Its numbers are in the total all the same.", round.Round, d.Name, d.Phase)
 			default:
@@ -173,6 +188,17 @@ func (b *demoText) dropouts() {
 			b.line("Round %d was aborted, and its step was repeated: %s.", round.Round, round.Unopened)
 		}
 	}
+}
+
+// droppedIn reports whether a hospital did not finish a round of training, or the standardisation before the first.
+func (b *demoText) droppedIn(round uint64, hospital string) bool {
+	rounds := b.Rounds
+	if b.Standardise != nil {
+		rounds = append([]RoundResult{*b.Standardise}, rounds...)
+	}
+	return slices.ContainsFunc(rounds, func(r RoundResult) bool {
+		return r.Round == round && slices.ContainsFunc(r.Dropped, func(d Dropped) bool { return d.Name == hospital })
+	})
 }
 
 // caveat says in one sentence what a hospital could learn, and who could learn more.

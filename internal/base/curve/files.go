@@ -5,6 +5,7 @@ import (
 	"encoding/csv"
 	"encoding/json"
 	"fmt"
+	"html/template"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -34,6 +35,11 @@ func FileOf(name string, reports []Report, i int) string {
 
 // Write writes the curves of a study's trainings into a folder: as CSV, as JSON and as a page.
 func Write(folder, study string, reports []Report) error {
+	return WriteWithPreface(folder, study, "", reports)
+}
+
+// WriteWithPreface is Write with a section of the caller's at the top of the page.
+func WriteWithPreface(folder, study string, preface template.HTML, reports []Report) error {
 	if len(reports) == 0 {
 		return nil
 	}
@@ -42,7 +48,7 @@ func Write(folder, study string, reports []Report) error {
 	if err != nil {
 		return err
 	}
-	page, err := render(standalone, study, reports)
+	page, err := render(standalone, study, preface, reports)
 	if err != nil {
 		return err
 	}

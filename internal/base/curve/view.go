@@ -18,7 +18,8 @@ var viewText string
 var (
 	within     = template.Must(template.New("within").Parse(viewText + `{{range .Views}}{{template "training" .}}{{end}}`))
 	standalone = page.Standalone(viewText + `{{define "title"}}{{.Study}}: training{{end}}
-{{define "main"}}<div class="report"><h1>{{.Study}}: training</h1>{{range .Views}}{{template "training" .}}{{end}}</div>{{end}}`)
+{{define "main"}}<div class="report"><h1>{{.Study}}: training</h1>
+{{- .Preface}}{{range .Views}}{{template "training" .}}{{end}}</div>{{end}}`)
 )
 
 // view is a Report as the template needs it.
@@ -39,15 +40,40 @@ type view struct {
 
 // HTML shows the trainings of a study within a page that has the style sheet of internal/base/page.
 func HTML(reports []Report) (template.HTML, error) {
-	text, err := render(within, "", reports)
+	text, err := render(within, "", "", reports)
 	return template.HTML(text), err // the template has escaped it
 }
 
-func render(t *template.Template, study string, reports []Report) ([]byte, error) {
+// Chart draws the first of the report's charts, for a page with a legend of its own. It is empty before two evaluations.
+func Chart(r Report) (template.HTML, error) {
+	charts := r.charts()
+	if len(charts) == 0 {
+		return "", nil
+	}
+	return renderPart("chart", charts[0])
+}
+
+// Grid draws who was in which round. It is empty before the first round has ended.
+func Grid(r Report) (template.HTML, error) {
+	g := r.grid()
+	if g == nil {
+		return "", nil
+	}
+	return renderPart("grid", g)
+}
+
+func renderPart(name string, data any) (template.HTML, error) {
+	var b strings.Builder
+	err := within.ExecuteTemplate(&b, name, data)
+	return template.HTML(b.String()), err // the template has escaped it
+}
+
+func render(t *template.Template, study string, preface template.HTML, reports []Report) ([]byte, error) {
 	data := struct {
-		Study string
-		Views []view
-	}{Study: study}
+		Study   string
+		Preface template.HTML
+		Views   []view
+	}{Study: study, Preface: preface}
 	for _, r := range reports {
 		data.Views = append(data.Views, r.view(len(reports) > 1))
 	}

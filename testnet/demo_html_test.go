@@ -1,0 +1,57 @@
+package testnet
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"consilium/internal/base/curve"
+	"consilium/internal/test/require"
+)
+
+// reportWithOneDropout is what `demo --scheme paillier --drop west@3:open+2` reports, in outline.
+func reportWithOneDropout() *DemoReport {
+	all, others := []string{"north", "south", "east", "west"}, []string{"north", "south", "east"}
+	return &DemoReport{
+		Scheme: "paillier", Key: "The Paillier key is the built-in test key of 1024 bits", Hospitals: all,
+		Rounds: []RoundResult{
+			{Round: 3, Included: all, Dropped: []Dropped{{"west", "open"}}},
+			{Round: 4, Included: others, Dropped: []Dropped{{"west", "describe"}}},
+			{Round: 5, Included: all},
+			{Round: 6, Included: others, Dropped: []Dropped{{"west", "describe"}}},
+		},
+		Rows:     []Rows{{Name: "north", Train: 200, Test: 103}, {Name: "west", Train: 86, Test: 44}},
+		Accuracy: &Comparison{Joint: new(0.85), Pooled: new(0.86), Local: map[string]*float64{"north": new(0.8), "west": new(0.74)}},
+		training: []curve.Report{{Scheme: "paillier", End: curve.Finished}},
+	}
+}
+
+func TestADropoutThatLastsIsReportedOnce(t *testing.T) {
+	const want = `Round 3: west dropped out in phase open. Its numbers are in the total all the same.
+Round 4: west was still away. Its numbers are not in the total.
+Round 6: west dropped out in phase describe. Its numbers are not in the total.
+`
+	if text := reportWithOneDropout().Text(); !strings.Contains(text, want) {
+		t.Errorf("the text is:%s", text)
+	}
+}
+
+func TestDemoPageNamesTheTestKeyAndComparesTheModels(t *testing.T) {
+	dir := t.TempDir()
+	require.NoError(t, reportWithOneDropout().WritePage(dir))
+	page, err := os.ReadFile(filepath.Join(dir, curve.PageFile))
+	require.NoError(t, err)
+
+	for _, want := range []string{
+		"the test key protects nothing", "On the 147 test patients of all hospitals",
+		"west alone</th><td>86</td><td>0.7400</td>", "all together</th><td>286</td><td>0.8500</td>",
+	} {
+		if !strings.Contains(string(page), want) {
+			t.Errorf("the page lacks %q", want)
+		}
+	}
+	if strings.Contains(string(page), "protected") {
+		t.Error("the page calls the numbers protected")
+	}
+}
