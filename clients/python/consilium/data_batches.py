@@ -1,5 +1,5 @@
 """Loads the examples of a Dataset in batches, and leaves out those that cannot be read."""
-import hashlib, random, sys
+import errno, hashlib, random, re, sys
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple, Optional
 
@@ -94,9 +94,8 @@ class _Source(torch.utils.data.Dataset):
                 self._seed(seed, index)
             try:
                 items[index] = self.data[index]
-            except (ImportError, MemoryError):  # faults of the machine, and not of the example
-                raise
             except Exception as error:
+                _raise_machine_fault(error)
                 failures[index] = _describe(error)
         return Batch(list(items), self._collate(list(items.values())) if items else None, failures)
 
@@ -110,6 +109,23 @@ class _Source(torch.utils.data.Dataset):
         data = self.data.dataset if isinstance(self.data, torch.utils.data.Subset) else self.data
         if hasattr(getattr(data, "transform", None), "set_random_state"):  # MONAI's transforms have generators of their own
             data.transform.set_random_state(seed=int.from_bytes(digest[72:], "little"))
+
+
+# What pydicom 2 and 3 and Pillow say of a sound file for whose compression no decoder is installed.
+_NO_DECODER = re.compile(r"missing (required )?dependencies|only supported by Pillow if|Pillow does not support|decoder \w+ not available")
+_EXHAUSTED = (errno.EMFILE, errno.ENFILE, errno.ENOMEM, errno.ENOSPC, errno.ESTALE)
+
+
+def _raise_machine_fault(error: Optional[BaseException]) -> None:
+    """Ends the program if the machine, and not the example, has caused an error. Leaving such examples out would bias the model: a
+    scanner that compresses its files may be the one that sees the sick patients."""
+    while error:
+        if isinstance(error, (ImportError, MemoryError)) or isinstance(error, OSError) and error.errno in _EXHAUSTED:
+            raise error
+        if _NO_DECODER.search(str(error)):
+            raise SystemExit("a compressed image needs a decoder that is not installed: for DICOM, install GDCM (python-gdcm) or "
+                             f"pylibjpeg with its plugins at this hospital. The reader says: {error}")
+        error = error.__cause__
 
 
 def _describe(error: BaseException) -> str:

@@ -1,16 +1,17 @@
 """What consilium.fit finds out about a program while it is packed: its metrics, and whether its training equals the pooled one."""
 import contextlib, math, warnings
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from typing import Any, Optional
 
 import torch
 
-from . import data_images, fit_groupnorm, torchrun, training
+from . import data_images, fit_groupnorm, model_tensors, torchrun, training
 from .data_batches import Examples
 from .fit_learner import Learner, sample_order
 
 MAX_EXAMPLES = 32  # of the batch that is compared with its parts
 DIFFERS = "the training will differ from the pooled one"
+KEEP_STATISTICS = "To keep the pretrained statistics, call model.train() and then eval() on the BatchNorm layers, before consilium.fit."
 
 
 @contextlib.contextmanager
@@ -69,12 +70,16 @@ def find_faults(learner: Learner) -> list[str]:
     if not len(learner.learn):
         return []
     indices = _sample_readable(learner.learn, min(max(learner.micro_batch or MAX_EXAMPLES, 2), MAX_EXAMPLES))
-    model, faults = learner.model.train(), []
+    model, faults = learner.train_mode(), []
 
-    has_batch_norm = any(isinstance(layer, fit_groupnorm.BatchNorm) and layer.training for layer in model.modules())
+    # Without running statistics, a BatchNorm takes those of the batch even in evaluation mode.
+    batch_norms = [layer for layer in model.modules()
+                   if isinstance(layer, fit_groupnorm.BatchNorm) and (layer.training or layer.running_mean is None)]
+    has_batch_norm = bool(batch_norms)
     if has_batch_norm:
-        faults.append(f'The model has BatchNorm, which sees only one hospital\'s part of a batch, so {DIFFERS}. consilium.fit(…, '
-                      'norm="group") replaces it.')
+        is_pretrained = any(map(fit_groupnorm.has_trained_statistics, batch_norms))
+        faults.append(f"The model has BatchNorm, which sees only one hospital's part of a batch, so {DIFFERS}. " +
+                      (KEEP_STATISTICS if is_pretrained else 'consilium.fit(…, norm="group") replaces it.'))
     if not _gradient(learner, [indices[:learner.micro_batch]], 0).any():
         return [*faults, "The gradient is zero, so the model will learn nothing. Look for a detach, an argmax or a rounding in the loss, "
                 "and for frozen layers."]
@@ -87,6 +92,38 @@ def find_faults(learner: Learner) -> list[str]:
     return [*faults, fault] if fault else faults
 
 
+def find_norm_faults(learner: Learner, replaced: dict[torch.nn.Module, torch.nn.Module]) -> list[str]:
+    """Sentences on what norm="group" has destroyed. replaced maps each GroupNorm to the BatchNorm that it stands for."""
+    faults = []
+    if any(map(fit_groupnorm.has_trained_statistics, replaced.values())):
+        faults.append('norm="group" discards the running statistics of a pretrained BatchNorm, so its layers compute something else. '
+                      f"Leave out norm. {KEEP_STATISTICS}")
+    if replaced and len(learner.learn) and _normalises_inputs(learner, replaced):
+        faults.append('norm="group" replaces a BatchNorm of the raw inputs, and so removes each patient\'s own level and scale from them. '
+                      "Remove that layer, and standardise the inputs by constants.")
+    return faults
+
+
+def _normalises_inputs(learner: Learner, layers: Collection[torch.nn.Module]) -> bool:
+    """Whether one of the layers gets values that no parameter has touched."""
+    found, follows_frozen = False, False
+
+    def observe(module: torch.nn.Module, inputs: tuple[Any, ...]) -> None:
+        nonlocal found, follows_frozen
+        if module in layers and inputs and not inputs[0].requires_grad and not follows_frozen and torch.is_grad_enabled():
+            found = True
+        follows_frozen |= any(not parameter.requires_grad for parameter in module.parameters(recurse=False))  # it leaves no graph
+
+    indices = _sample_readable(learner.learn, min(learner.micro_batch or 2, 2))
+    with contextlib.ExitStack() as stack:
+        stack.enter_context(model_tensors.unchanged(learner.model))
+        for module in learner.model.eval().modules():
+            if not isinstance(module, torch.jit.ScriptModule):  # which takes no hooks
+                stack.callback(module.register_forward_pre_hook(observe).remove)
+        learner.loss(learner.learn.load(indices, 0), len(indices))
+    return found
+
+
 def _compare_with_parts(learner: Learner, indices: list[int], modes: list[bool]) -> Optional[str]:
     """Compares the gradient of a batch with the weighted mean of the gradients of two unequal parts, in the first of the model's modes
     that draws no random numbers."""
@@ -97,7 +134,7 @@ def _compare_with_parts(learner: Learner, indices: list[int], modes: list[bool])
     cut = max(len(indices) // 3, min(len(indices) // 2, 2))
     is_coarse = any(parameter.element_size() < 4 for parameter in learner.model.parameters())
     for mode in modes:
-        learner.model.train(mode)
+        learner.train_mode() if mode else learner.model.eval()
         try:
             whole, again = _gradient(learner, [indices], 0), _gradient(learner, [indices], 1)
             tolerance = (0.05 if is_coarse else 0.002) * whole.norm()

@@ -49,7 +49,7 @@ class Clipper:
 
     def _try_patients(self) -> str:
         """It may change the model. A tensor that a forward pass changes would carry one patient into the gradients of others."""
-        model = self._learner.model.train()
+        model = self._learner.train_mode()
         if any(isinstance(layer, torch.nn.modules.batchnorm._BatchNorm) and layer.training for layer in model.modules()):
             return "statistics"
 
@@ -76,7 +76,7 @@ class Clipper:
 
     def clipped_sum(self, sample: Sequence[int], clip: float, seed: int) -> np.ndarray:
         """The sum of these patients' gradients, each shortened to the norm clip if it is longer, at every rank."""
-        self._learner.model.train()
+        self._learner.train_mode()
         total = torch.zeros(self._size, dtype=torch.float64, device=next(iter(self._weights.values())).device)
 
         for gradients in self._gradients([self._learn[p] for p in sample[torchrun.RANK::torchrun.COUNT] if p in self._learn], seed):
@@ -162,7 +162,7 @@ class Clipper:
             expected = self._gradient([part])
             return bool((self._vmap_gradients([part, part]) - expected).norm() <= 1e-4 * expected.norm())
         finally:
-            self._learner.model.train()
+            self._learner.train_mode()
 
     def _vmap_gradients(self, group: list[Part]) -> Any:
         functional, step = getattr(torch, "func"), _Step(self._learner)

@@ -21,17 +21,25 @@ def _apply_children(layer: nn.Module, x: torch.Tensor) -> torch.Tensor:
     return x
 
 
-def replace(model: nn.Module, norm: Optional[str], keep_layers: bool = True) -> None:
-    """With norm="group", replaces each BatchNorm in a module by a GroupNorm with the same scale and shift. Without keep_layers, the
-    layers inside a subclass of BatchNorm are dropped, as they were from the models that release 0.3.0 trained."""
+def replace(model: nn.Module, norm: Optional[str], keep_layers: bool = True) -> dict[nn.Module, nn.Module]:
+    """With norm="group", replaces each BatchNorm in a module by a GroupNorm with the same scale and shift, and returns {new layer: old
+    layer}. Without keep_layers, the layers inside a subclass of BatchNorm are dropped, as in the models that release 0.3.0 trained."""
     if norm not in (None, "group"):
         raise ValueError(f'norm={norm!r} is not supported: "group" replaces BatchNorm, and None keeps it')
 
+    replaced = {}
     for name, layer in list(model._modules.items()) if norm else ():
         if isinstance(layer, BatchNorm):
             setattr(model, name, _group_norm(layer, keep_layers))
+            replaced[getattr(model, name)] = layer
         elif layer is not None:
-            replace(layer, norm, keep_layers)
+            replaced.update(replace(layer, norm, keep_layers))
+    return replaced
+
+
+def has_trained_statistics(layer: nn.Module) -> bool:
+    """Whether a BatchNorm's running mean or variance has left its initial value."""
+    return layer.running_mean is not None and bool(layer.running_mean.any() or (layer.running_var != 1).any())
 
 
 def _group_norm(layer: nn.Module, keep_layers: bool) -> nn.Module:

@@ -1,12 +1,12 @@
 """A hospital's part of consilium.fit: the gradient and the metrics of a model, accumulated over micro-batches and ranks."""
 import contextlib, math
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple, Optional
 
 import numpy as np
 import torch
 
-from . import model_tensors, torchrun
+from . import fit_device, model_tensors, torchrun
 from .data_batches import Examples
 
 EVALUATION_BATCH = 64  # without a micro_batch
@@ -58,11 +58,21 @@ class Learner:
         self._own_optimiser: Any = None
         self._weights, self._own = self._parameters("weight", "own"), self._parameters("own")
 
-    @contextlib.contextmanager
-    def precision(self) -> Iterator[None]:
-        """autocast without its cache, whose copies of the weights would outlive a round inside another autocast."""
-        with torch.autocast(self._device_type, torch.bfloat16, enabled=self.autocast is not None, cache_enabled=False):
-            yield
+        # from_pretrained returns a model wholly in evaluation mode, which says nothing about its parts.
+        self._always_evaluating = [module for module in model.modules() if model.training and not module.training]
+
+        if (device := next(model.parameters()).device).type != "cpu":
+            self.step, self._measure = fit_device.MovingOperands(step, device), measure and fit_device.MovingOperands(measure, device)
+
+    def train_mode(self) -> torch.nn.Module:
+        """Puts the model into training mode, except the modules that the program had put into evaluation mode, and returns it."""
+        self.model.train()
+        for module in self._always_evaluating:
+            module.training = False
+        return self.model
+
+    def precision(self) -> contextlib.AbstractContextManager[Any]:
+        return fit_device.autocast(self._device_type, self.autocast)
 
     def loss(self, batch: Any, examples: int = 1) -> Mean:
         """The loss of a batch of so many examples, in the model's present mode."""
@@ -112,7 +122,7 @@ class Learner:
     def backward(self, share: int, seed: int) -> float:
         """Samples so many readable examples, and leaves the gradient of their loss in the parameters' grad at every rank. It returns
         the loss's denominator for each example, by which the node weights the gradient."""
-        self.model.train()
+        self.train_mode()
         self.model.zero_grad(set_to_none=True)
         order = sample_order(len(self.learn), seed)
 

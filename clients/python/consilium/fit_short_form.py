@@ -7,7 +7,7 @@ import numpy as np
 import torch
 from torch.nn import functional
 
-from . import model_tensors, torchrun, training
+from . import fit_device, model_tensors, torchrun, training
 from .data_batches import Examples
 from .data_table import Table
 from .fit_learner import EVALUATION_BATCH, Learner, Mean, last_operation
@@ -139,7 +139,9 @@ def _choose_target_form(loss: Any, output: torch.Tensor, target: torch.Tensor) -
             with torch.no_grad(), warnings.catch_warnings():
                 warnings.simplefilter("ignore")
                 right, swapped = (float(loss(outputs, form(outputs, pair(first, 1 - first, target)))) for first in (0, 1))
-        except (RuntimeError, ValueError, IndexError, TypeError, AssertionError):
+        except (RuntimeError, ValueError, IndexError, TypeError, AssertionError) as error:
+            if fit_device.mixes_devices(error):  # no fault of the form: the step is repeated with its operands moved
+                raise
             continue
         if abs(right - swapped) > 1e-4 * abs(right):
             return form

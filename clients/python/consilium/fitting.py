@@ -10,7 +10,7 @@ from typing import Any, Literal, Optional, Union
 import numpy as np
 import torch
 
-from . import data_images, data_patients, deprecated, fit_checks, fit_dpsgd, fit_groupnorm, model_tensors, torchrun, training
+from . import data_images, data_patients, deprecated, fit_checks, fit_device, fit_dpsgd, fit_groupnorm, model_tensors, training
 from .data_batches import Examples
 from .data_table import Rows, Table
 from .fit_learner import Evaluation, Learner
@@ -42,7 +42,9 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
 
     At most micro_batch examples are in memory at once, and a hospital may lower that by the variable CONSILIUM_MICRO_BATCH. workers
     processes load them. autocast=torch.bfloat16 trains in mixed precision. norm="group" replaces BatchNorm. own has patterns, such as
-    "head.*", of tensors that each hospital trains for itself."""
+    "head.*", of tensors that each hospital trains for itself.
+
+    If the model is in training mode, modules that are in evaluation mode stay so, as the BatchNorm of a pretrained body should."""
     if (data is None) == (inputs is None) or (inputs is None) != (outcome is None):
         raise TypeError("consilium.fit takes inputs and outcome, which name variables of the table, or a Dataset")
     if step and loss:
@@ -52,8 +54,8 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
         raise SystemExit(OLD_NODE)
 
     is_old_model = study.get("trained_by") == "0.3.0"  # it predicts with the layers and the inputs that it was trained with
-    fit_groupnorm.replace(model, norm, keep_layers=not is_old_model)
-    device = _choose_device()
+    replaced = fit_groupnorm.replace(model, norm, keep_layers=not is_old_model)
+    device = fit_device.choose()
     for module in (model, *(module for function in (loss, step, measure) for module in _modules_of(function))):
         module.to(device)
 
@@ -82,10 +84,12 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
         step, measure = supervised.step, measure or supervised.measure
 
     learner = Learner(model, model_tensors.kinds(model, own), learn, tested, step or _own_loss, measure, _choose_micro_batch(micro_batch),
-                      _choose_autocast(autocast, device))
+                      fit_device.choose_autocast(autocast, device))
+    if study.get("inspect"):
+        faults += fit_checks.find_norm_faults(learner, replaced)
     clipper = fit_dpsgd.Clipper(learner)
-    with torch.autocast(device.type, torch.bfloat16, enabled=False):  # the learner enters it for forward passes only
-        for task in _rounds(learner, clipper, outcome or "", faults, device=_describe(device), own_loss=own_loss):
+    with fit_device.autocast(device.type, None):  # the learner enters it for forward passes only
+        for task in _rounds(learner, clipper, outcome or "", faults, device=fit_device.describe(device), own_loss=own_loss):
             joint = task.received(copy=False)
             model_tensors.assign(model, joint)
             if task.private:
@@ -216,18 +220,6 @@ def _modules_of(function: Any, depth: int = 3) -> list[Any]:
     return [module for value in used if depth for module in _modules_of(value, depth - 1)]
 
 
-def _choose_device() -> torch.device:
-    if not torch.cuda.is_available():
-        return torch.device("cpu")
-    torch.cuda.set_device(torchrun.LOCAL_RANK % torch.cuda.device_count())
-    return torch.device("cuda", torch.cuda.current_device())
-
-
-def _describe(device: torch.device) -> str:
-    name = f"{device} ({torch.cuda.get_device_name(device)})" if device.type == "cuda" else str(device)
-    return name + (f", {torchrun.COUNT} ranks" if torchrun.COUNT > 1 else "")
-
-
 def _choose_micro_batch(of_program: Optional[int]) -> Optional[int]:
     """The smaller of the program's bound and the hospital's."""
     bounds = [str(bound) for bound in (of_program, os.environ.get("CONSILIUM_MICRO_BATCH")) if bound is not None]
@@ -235,14 +227,3 @@ def _choose_micro_batch(of_program: Optional[int]) -> Optional[int]:
         if not bound.isdecimal() or int(bound) < 1:
             raise SystemExit(f"micro_batch and CONSILIUM_MICRO_BATCH are numbers of examples, from 1, and one is {bound!r}")
     return min(map(int, bounds), default=None)
-
-
-def _choose_autocast(dtype: Optional[torch.dtype], device: torch.device) -> Optional[torch.dtype]:
-    """The type that was asked for, by the argument or by a torch.autocast around the call."""
-    if dtype is None:
-        dtype = (torch.ones(1, 1, device=device) @ torch.ones(1, 1, device=device)).dtype
-    if dtype == torch.float16:
-        raise SystemExit("autocast to float16 loses small gradients, because consilium.fit does not scale the loss: use torch.bfloat16")
-    if dtype not in (torch.bfloat16, torch.float32, torch.float64):
-        raise TypeError(f"autocast={dtype!r} is not supported: pass torch.bfloat16, or None")
-    return dtype if dtype == torch.bfloat16 else None

@@ -2,7 +2,7 @@
 
     cd clients/python && python3 -m unittest discover -s tests
 """
-import contextlib, functools, io, os, pathlib, random, tempfile, unittest
+import contextlib, errno, functools, io, math, os, pathlib, random, tempfile, unittest
 from unittest import mock
 
 import numpy as np
@@ -12,7 +12,7 @@ from torch import nn
 from torch.nn import functional
 from torch.utils.data import TensorDataset
 
-import consilium
+import consilium, mock_gpu
 from consilium import data_patients, fit_groupnorm, fitting, flower, training
 
 RANDOM = np.random.RandomState(0)
@@ -35,7 +35,8 @@ def run(program, rounds=({},), rows="", **start):
             raise SystemExit(0)
         head = dict(round=1, train=True, evaluate=True, joint={}, seed=1)
         head.update(rounds.pop(0), fit=dict(batch=999, examples=0, local_steps=1, rate=0.1, gradient=True))
-        return head, (frames[0]["values"] + np.float32(head.get("shift", 0))).tobytes()
+        travels = np.concatenate([np.full(math.prod(t["shape"]), t["kind"] != "fixed") for t in frames[0]["tensors"]])
+        return head, (frames[0]["values"][travels] + np.float32(head.get("shift", 0))).tobytes()
 
     def write(head, arrays=()):
         frames.append({**head, "values": np.concatenate([np.zeros(0, "f4"), *arrays])})
@@ -159,6 +160,74 @@ class Norms(unittest.TestCase):
         self.assertRaisesRegex(SystemExit, "Swish", fit_groupnorm.replace, nn.Sequential(Swish(4)), "group")
 
 
+def transfer_model():
+    """A frozen body with trained statistics, in evaluation mode, below a head with dropout."""
+    torch.manual_seed(0)
+    body = nn.Sequential(nn.Linear(1, 4), nn.BatchNorm1d(4))
+    body[1].running_var.fill_(9)
+    return nn.Sequential(body.requires_grad_(False).eval(), nn.Dropout(0), nn.Linear(4, 2))
+
+
+class Modes(unittest.TestCase):
+    def train(self, model, rounds=({}, {}), **options):
+        """The model's frame, and the modes of body and head in the last forward pass."""
+        modes = []
+        model.register_forward_hook(lambda *_: modes.append((model[0][1].training, model[1].training)))
+        (packed, *_), _ = run(lambda: consilium.fit(model, inputs="marker", outcome="ill", **options), rounds, **TABLE)
+        return packed, modes[-1]
+
+    def test_a_frozen_body_stays_in_evaluation_mode(self):
+        for rounds in [{}, {}], [{"private": dict(sample=[0, 1], clip=1, metrics=["loss"])}]:
+            model = transfer_model()
+            packed, modes = self.train(model, rounds)
+            self.assertEqual((modes, packed["faults"], packed["per_patient"]), ((False, True), [], "yes"))
+            self.assertEqual(model[0][1].running_var.tolist(), [9] * 4)
+
+    def test_a_model_wholly_in_evaluation_mode_trains(self):
+        packed, modes = self.train(transfer_model().eval())
+        self.assertEqual(modes, (True, True))
+        self.assertRegex("".join(packed["faults"]), r"BatchNorm.*keep the pretrained statistics")
+        self.assertNotIn("group", "".join(packed["faults"]))
+
+    def test_group_norm_says_what_it_destroys(self):
+        for model, want in [(transfer_model(), "^[^|]*discards the running statistics[^|]*$"),
+                            (nn.Sequential(nn.BatchNorm1d(2), nn.Linear(2, 1)), "^[^|]*raw inputs[^|]*$"),
+                            (nn.Sequential(nn.Linear(2, 4), nn.BatchNorm1d(4), nn.Linear(4, 1)), "^$")]:
+            inputs = ["marker", "size"][:1 if isinstance(model[0], nn.Sequential) else 2]
+            (packed,), _ = run(lambda: consilium.fit(model, inputs=inputs, outcome="ill", norm="group"), [], **TABLE)
+            self.assertRegex("|".join(packed["faults"]), want)
+
+
+class Gpu(unittest.TestCase):
+    def test_tensors_of_the_loss_follow_the_model(self):
+        weights, data = torch.tensor([1.0, 9.0]), TensorDataset(X, Y)
+        losses = {"ill": nn.CrossEntropyLoss(weights.clone())}
+        for outputs, options in [
+                (2, dict(step=cross_entropy)), (2, dict(step=lambda m, b: losses["ill"](m(b[0]), b[1]))),
+                (2, dict(step=lambda m, b: (weights[b[1]] * functional.cross_entropy(m(b[0]), b[1], reduction="none")).mean())),
+                (1, dict(loss=lambda o, t: functional.binary_cross_entropy_with_logits(o, t, pos_weight=weights[1:])))]:
+            (_, want), _ = run(lambda: consilium.fit(nn.Linear(1, outputs), data, test=data, **options))
+            with mock_gpu.present():
+                (packed, got), _ = run(lambda: consilium.fit(nn.Linear(1, outputs), data, test=data, **options))
+            self.assertEqual((packed["device"], packed["faults"]), ("cuda:0 (mock)", []))
+            np.testing.assert_allclose(got["values"], want["values"], rtol=1e-6)
+
+    def test_a_write_to_the_host_is_not_lost(self):
+        def step(model, batch):
+            torch.zeros(1).add_(batch[0][0])
+            return cross_entropy(model, batch)
+
+        data = TensorDataset(X, Y)
+        with mock_gpu.present():
+            self.assertRaisesRegex(RuntimeError, "same device", run, lambda: consilium.fit(nn.Linear(1, 2), data, test=data, step=step))
+
+    def test_without_bfloat16_it_trains_in_full_precision(self):
+        with mock_gpu.present():
+            (_, update), log = run(lambda: consilium.fit(line(), inputs="marker", outcome="ill", autocast=torch.bfloat16), **TABLE)
+        self.assertEqual(update["examples"], 40)
+        self.assertIn("no bfloat16", log)
+
+
 class Noisy(TensorDataset):
     def __getitem__(self, i):
         x, y = super().__getitem__(i)
@@ -177,6 +246,24 @@ class GeneralForm(unittest.TestCase):
             levels={"stage": ["I", "II", "III"]}, ranges={"age": [0, 99]})
         learn = [dict(age=61, stage=2, scan="/a.nii", note="two\nlines"), dict(age=7.5, stage=None, scan=None, note=None)]
         self.assertEqual(found, [(learn, [dict(age=None, stage=0, scan="/b.nii", note="12")]), ([0, 0], [1])])
+
+    def test_a_fault_of_the_machine_is_fatal(self):
+        class Wraps(TensorDataset):
+            def __getitem__(self, i):
+                if i == 7:
+                    raise RuntimeError("applying a transform") from cause
+                return super().__getitem__(i)
+
+        def program():
+            consilium.fit(nn.Linear(1, 2), Wraps(X, Y), test=TensorDataset(X, Y))
+
+        pydicom = RuntimeError("The following handlers are available to decode the pixel data however they are missing required "
+                               "dependencies: GDCM (req. GDCM)")
+        for cause, fatal, text in [(pydicom, SystemExit, "needs a decoder"), (ImportError("no itk"), ImportError, "itk"),
+                                   (OSError(errno.EMFILE, "Too many open files"), OSError, "open files")]:
+            self.assertRaisesRegex(fatal, text, run, program)
+        cause = FileNotFoundError(errno.ENOENT, "No such file")
+        self.assertEqual(run(program)[0][1]["unreadable"], 1)
 
     def test_a_model_knows_its_loss(self):
         class Keywords(nn.Linear):

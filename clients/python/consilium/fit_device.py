@@ -1,0 +1,91 @@
+"""Chooses the device and the precision of consilium.fit, and lets a program that was written for the CPU run on a GPU."""
+import contextlib, re, sys
+from collections.abc import Callable
+from typing import Any, Optional
+
+import torch
+from torch.utils._pytree import tree_flatten, tree_map
+
+from . import torchrun
+
+# What torch says of tensors on two devices: in general, of an index, and of a convolution's weight.
+_MIXED_DEVICES = re.compile(r"same device|^Input type \(.*\) and weight type \(.*\) should be the same")
+_IN_PLACE = re.compile(r"[^_]_$|^__(setitem|i(add|sub|mul|div|truediv|floordiv|mod|pow|and|or|xor))__$")
+
+
+def choose() -> torch.device:
+    if not torch.cuda.is_available():
+        return torch.device("cpu")
+    torch.cuda.set_device(torchrun.LOCAL_RANK % torch.cuda.device_count())
+    return torch.device("cuda", torch.cuda.current_device())
+
+
+def describe(device: torch.device) -> str:
+    name = f"{device} ({torch.cuda.get_device_name(device)})" if device.type == "cuda" else str(device)
+    return name + (f", {torchrun.COUNT} ranks" if torchrun.COUNT > 1 else "")
+
+
+def choose_autocast(dtype: Optional[torch.dtype], device: torch.device) -> Optional[torch.dtype]:
+    """The type that was asked for, by the argument or by a torch.autocast around the call, or None for full precision."""
+    if dtype is None:
+        dtype = (torch.ones(1, 1, device=device) @ torch.ones(1, 1, device=device)).dtype
+    if dtype == torch.float16:
+        raise SystemExit("autocast to float16 loses small gradients, because consilium.fit does not scale the loss: use torch.bfloat16")
+    if dtype not in (torch.bfloat16, torch.float32, torch.float64):
+        raise TypeError(f"autocast={dtype!r} is not supported: pass torch.bfloat16, or None")
+
+    if dtype == torch.bfloat16 and device.type == "cuda" and not torch.cuda.is_bf16_supported():
+        print("consilium: this GPU has no bfloat16, so it trains in full precision", file=sys.stderr)
+        return None
+    return dtype if dtype == torch.bfloat16 else None
+
+
+def autocast(device_type: str, dtype: Optional[torch.dtype]) -> contextlib.AbstractContextManager[Any]:
+    """Mixed precision in a type, or none. It has no cache, whose copies of the weights would outlive a round inside another autocast."""
+    if dtype is None:  # torch 1.13 checks that the GPU has the type even of a disabled autocast
+        return torch.autocast(device_type, enabled=False)
+    return torch.autocast(device_type, dtype, cache_enabled=False)
+
+
+def mixes_devices(error: BaseException) -> bool:
+    return isinstance(error, RuntimeError) and bool(_MIXED_DEVICES.search(str(error)))
+
+
+class MovingOperands:
+    """Wraps a step or a measure whose tensors may not all be on the GPU: class weights in a dict, in a variable, or made on the spot.
+
+    Such tensors cannot all be found beforehand, and a Dataset may share them. So from the first call that fails for that reason, the
+    operations that fail get copies on the device. A program without such tensors runs as it is."""
+
+    def __init__(self, function: Callable[..., Any], device: torch.device) -> None:
+        self._function, self._device, self._moves = function, device, False
+
+    def __call__(self, model: torch.nn.Module, batch: Any) -> Any:
+        if not self._moves:
+            try:
+                return self._function(model, batch)
+            except RuntimeError as error:
+                if not mixes_devices(error):
+                    raise
+            self._moves = True
+
+        with _RetryOnDevice(self._device):
+            return self._function(model, batch)
+
+
+class _RetryOnDevice(torch.overrides.TorchFunctionMode):
+    def __init__(self, device: torch.device) -> None:
+        super().__init__()
+        self._device = device
+
+    def __torch_function__(self, function: Any, types: Any, args: Any = (), kwargs: Any = None) -> Any:
+        kwargs = kwargs or {}
+        try:
+            return function(*args, **kwargs)
+        except RuntimeError as error:
+            written = tree_flatten([args[:1] if _IN_PLACE.search(getattr(function, "__name__", "")) else (), kwargs.get("out")])[0]
+            if not mixes_devices(error) or any(isinstance(t, torch.Tensor) and t.device.type == "cpu" for t in written):
+                raise  # a write to a copy would be lost
+
+        args, kwargs = tree_map(lambda x: x.to(self._device) if isinstance(x, torch.Tensor) else x, (args, kwargs))
+        return function(*args, **kwargs)
