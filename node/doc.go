@@ -42,7 +42,7 @@
 //   - hospital*: the Hospital, its goroutines, and the error of an aborted study.
 //   - home*, settings*: checks of the home directory, and config.toml.
 //   - host*: the libp2p host: transports, TLS, the connection gater, resource limits, and the peers that hold an invitation.
-//   - peers*: dialling and redialling the members, their addresses, clocks and absences, and why one is unreachable.
+//   - peers*: dialling and redialling the members, their addresses and clocks, the failure detector, and why one is unreachable.
 //   - relay*: circuit relay v2, as a service and as a client.
 //   - proxy*: dialling through an HTTP proxy.
 //   - pubsub*: the flooding router that all studies share.

@@ -174,13 +174,12 @@ func (h *Hospital) initHost(proxy *webProxy) error {
 		return err
 	}
 
-	makeHost := func(key crypto.PrivKey, g coreconnmgr.ConnectionGater) (host.Host, error) {
-		return newHost(key, g, h.options.Relay, &h.monitor.sent)
-	}
 	if h.options.NewHost != nil {
-		makeHost = h.options.NewHost
+		h.Host, err = h.options.NewHost(key, h.gater)
+	} else {
+		h.Host, err = newHost(key, h.gater, h.options.Relay, &h.monitor.sent)
 	}
-	if h.Host, err = makeHost(key, h.gater); err != nil {
+	if err != nil {
 		return fmt.Errorf("make a libp2p host: %w", err)
 	}
 

@@ -31,19 +31,20 @@ import (
 
 // members maps between party numbers and libp2p peer IDs.
 type members struct {
-	ids     []peer.ID // by party; 0 is empty
-	parties map[peer.ID]protocol.Party
+	ids      []peer.ID // by party; 0 is empty
+	parties  map[peer.ID]protocol.Party
+	tlsBytes map[peer.ID]*byteCount // of each member's TCP connections and circuits
 }
 
 func newMembers(r *roster.Roster) (*members, error) {
-	m := &members{ids: make([]peer.ID, 1), parties: map[peer.ID]protocol.Party{}}
+	m := &members{ids: make([]peer.ID, 1), parties: map[peer.ID]protocol.Party{}, tlsBytes: map[peer.ID]*byteCount{}}
 	for i, key := range r.Keys() {
 		id, err := peerID(key)
 		if err != nil {
 			return nil, fmt.Errorf("hospital %s: %w", r.Members[i].Name, err)
 		}
 		m.ids = append(m.ids, id)
-		m.parties[id] = protocol.Party(i + 1)
+		m.parties[id], m.tlsBytes[id] = protocol.Party(i+1), &byteCount{}
 	}
 	return m, nil
 }
@@ -56,8 +57,8 @@ func peerID(key ed25519.PublicKey) (peer.ID, error) {
 	return peer.IDFromPublicKey(public)
 }
 
-// rosterGater is the connection gater. It admits the members of the roster and the current guests, and nobody else. libp2p consults it
-// before each dial and after each handshake.
+// rosterGater is the connection gater. It admits the members of the roster and the current guests, and nobody else. libp2p
+// consults it before each dial and after each handshake.
 type rosterGater struct {
 	members *members
 	proxy   *webProxy // nil: none
@@ -113,7 +114,7 @@ func (g *rosterGater) InterceptUpgraded(network.Conn) (bool, control.DisconnectR
 // newHost creates a libp2p host that does not listen yet. Its transports are TCP with TLS 1.3 (X25519MLKEM768) and QUIC, and g
 // decides who may connect. If relays is set, the resource limits have room for other hospitals' circuits. sent counts the bytes
 // sent to each hospital.
-func newHost(key crypto.PrivKey, g coreconnmgr.ConnectionGater, relays bool, sent metrics.Reporter) (host.Host, error) {
+func newHost(key crypto.PrivKey, g *rosterGater, relays bool, sent metrics.Reporter) (host.Host, error) {
 	connections, err := connmgr.NewConnManager(2*protocol.MaxParties, 3*protocol.MaxParties)
 	if err != nil {
 		return nil, err
@@ -123,16 +124,19 @@ func newHost(key crypto.PrivKey, g coreconnmgr.ConnectionGater, relays bool, sen
 		return nil, err
 	}
 
-	var proxy *webProxy
-	resolver := libp2p.ChainOptions()
-	if gate, ok := g.(*rosterGater); ok && gate.proxy != nil {
-		proxy = gate.proxy
+	security, err := newTLSTransport(key, g.members.tlsBytes)
+	if err != nil {
+		return nil, err
+	}
+
+	proxy, resolver := g.proxy, libp2p.ChainOptions()
+	if proxy != nil {
 		resolver = libp2p.MultiaddrResolver(timeoutResolver{swarm.ResolverFromMaDNS{Resolver: madns.DefaultResolver}})
 	}
 
 	return libp2p.New(
 		libp2p.Identity(key), libp2p.NoListenAddrs, resolver,
-		libp2p.Security(libp2ptls.ID, newTLSTransport),
+		libp2p.Security(libp2ptls.ID, func() *tlsTransport { return security }),
 		libp2p.Transport(func(u transport.Upgrader, r network.ResourceManager) (transport.Transport, error) {
 			guard.upgrader = guardedUpgrader{u, guard}
 			direct, err := tcp.NewTCPTransport(guard.upgrader, r, nil, tcp.DisableReuseport(), tcp.WithConnectionTimeout(dialTimeout))

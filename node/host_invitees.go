@@ -138,8 +138,8 @@ func (g *resourceGuard) OpenStream(p peer.ID, d network.Direction) (network.Stre
 
 // isGuest reports whether a caller is admitted only for JoinProtocol.
 func (g *resourceGuard) isGuest(p peer.ID) bool {
-	gate, ok := g.ConnectionGater.(*rosterGater)
-	return ok && gate.isGuest(p)
+	gater, ok := g.ConnectionGater.(*rosterGater)
+	return ok && gater.isGuest(p)
 }
 
 // guestStream is the resource scope of a guest's stream. libp2p calls its SetProtocol before any handler reads data.

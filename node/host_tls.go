@@ -8,6 +8,7 @@ import (
 	"errors"
 	"math/big"
 	"net"
+	"sync/atomic"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/crypto"
@@ -33,24 +34,24 @@ func timelessCertificate() libp2ptls.IdentityOption {
 // tlsTransport is libp2p's TLS 1.3 security transport for TCP with timelessCertificate, an option that libp2ptls.New does not accept.
 // The stream multiplexer is negotiated after the handshake.
 type tlsTransport struct {
-	id       libp2p.ID
 	self     peer.ID
 	identity *libp2ptls.Identity
+	counts   map[peer.ID]*byteCount // of the members; never modified
 }
 
 var _ sec.SecureTransport = (*tlsTransport)(nil)
 
-func newTLSTransport(id libp2p.ID, key crypto.PrivKey) (*tlsTransport, error) {
+func newTLSTransport(key crypto.PrivKey, counts map[peer.ID]*byteCount) (*tlsTransport, error) {
 	self, err := peer.IDFromPrivateKey(key)
 	if err != nil {
 		return nil, err
 	}
 	identity, err := libp2ptls.NewIdentity(key, timelessCertificate())
-	return &tlsTransport{id, self, identity}, err
+	return &tlsTransport{self, identity, counts}, err
 }
 
 // ID returns the name of the protocol.
-func (s *tlsTransport) ID() libp2p.ID { return s.id }
+func (s *tlsTransport) ID() libp2p.ID { return libp2ptls.ID }
 
 // SecureInbound runs the server side of the handshake. It accepts any peer if p is empty.
 func (s *tlsTransport) SecureInbound(ctx context.Context, c net.Conn, p peer.ID) (sec.SecureConn, error) {
@@ -65,21 +66,46 @@ func (s *tlsTransport) SecureOutbound(ctx context.Context, c net.Conn, p peer.ID
 func (s *tlsTransport) handshake(ctx context.Context, c net.Conn, p peer.ID, side func(net.Conn, *tls.Config) *tls.Conn) (sec.SecureConn,
 	error) {
 	config, verified := s.identity.ConfigForPeer(p)
-	secured := side(c, config)
+	counted := &countedConn{c, &byteCount{}}
+	secured := side(counted, config)
 	if err := secured.HandshakeContext(ctx); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
 
 	key := <-verified // the handshake has put it there, and closed the channel
 	if key == nil {
-		return nil, errors.Join(errors.New("a handshake without a key"), c.Close())
+		return nil, errors.Join(errors.New("the TLS handshake ended without the peer's key"), c.Close())
 	}
 
 	remote, err := peer.IDFromPublicKey(key)
 	if err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
+	if count, member := s.counts[remote]; member {
+		counted.count = count
+	}
 	return &secureConn{secured, s.self, remote, key}, nil
+}
+
+// byteCount is the traffic of some connections.
+type byteCount struct{ received, sent atomic.Uint64 }
+
+// countedConn counts bytes for the failureDetector. It lies below TLS, because a slow line takes seconds to deliver a whole record.
+type countedConn struct {
+	net.Conn
+	count *byteCount
+}
+
+func (c *countedConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	c.count.received.Add(uint64(n))
+	return n, err
+}
+
+func (c *countedConn) Write(p []byte) (int, error) {
+	n, err := c.Conn.Write(p)
+	c.count.sent.Add(uint64(n))
+	return n, err
 }
 
 // secureConn is a TLS connection to an authenticated peer.

@@ -24,7 +24,7 @@ func TestClocksDoNotMatterForAHandshake(t *testing.T) {
 	for range 2 {
 		key, _, err := crypto.GenerateEd25519Key(rand.Reader)
 		require.NoError(t, err)
-		end, err := newTLSTransport("/tls/1.0.0", key)
+		end, err := newTLSTransport(key, nil)
 		require.NoError(t, err)
 		ends = append(ends, end)
 	}

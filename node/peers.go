@@ -45,6 +45,7 @@ type peerManager struct {
 	watchers      []*func(protocol.Party) // called at each new connection
 	redial        []chan struct{}         // by party: signalled when a connection is lost, to dial again
 	dials         *Turns
+	detector      *failureDetector
 
 	notifyMu sync.Mutex // keeps the calls of Options.Connected in order
 }
@@ -66,6 +67,7 @@ func newPeerManager(h *Hospital) *peerManager {
 		clockMeasured: make([]time.Time, size),
 		redial:        make([]chan struct{}, size),
 		dials:         cmp.Or(h.options.Dials, NewDials()),
+		detector:      &failureDetector{hospital: h},
 	}
 
 	for i := range p.redial {
@@ -78,6 +80,7 @@ func newPeerManager(h *Hospital) *peerManager {
 func (p *peerManager) start() {
 	h := p.hospital
 	h.Host.SetStreamHandler(clockProtocol, serveClock)
+	p.detector.start()
 
 	h.Host.Network().Notify(&network.NotifyBundle{
 		ConnectedF:    func(_ network.Network, c network.Conn) { p.connected(h.PartyOf(c.RemotePeer())) },

@@ -7,7 +7,8 @@ import (
 )
 
 const (
-	// logAbsenceAfter is how long a hospital must be disconnected before that is logged. Short interruptions are normal.
+	// logAbsenceAfter is how long a hospital that closed its connection must stay away before that is logged. Short
+	// interruptions are normal.
 	logAbsenceAfter = 10 * time.Second
 	// logUnexplainedAfter applies instead while no dial has failed yet, so that the log line can give a reason.
 	logUnexplainedAfter = dialTimeout + lookupTimeout + time.Second
@@ -34,6 +35,9 @@ func (h *Hospital) trackAbsences(now time.Time) {
 			a = absence{}
 		case a.since.IsZero():
 			a.since = now
+			if h.peers.detector.fellSilent(party) { // no short interruption: it has been gone for seconds
+				a.logged, line = true, h.Name(party)+" is not connected: "+h.Unreachable(party)
+			}
 		case !a.logged && now.Sub(a.since) >= logAbsenceAfter:
 			if why := h.Unreachable(party); why != noAnswerYet || now.Sub(a.since) >= logUnexplainedAfter {
 				a.logged, line = true, h.Name(party)+" is not connected: "+why

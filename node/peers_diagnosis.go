@@ -46,6 +46,9 @@ func (h *Hospital) Unreachable(p protocol.Party) string {
 	if why := h.peers.dialFailure[p]; why != "" {
 		return why
 	}
+	if h.peers.detector.fellSilent(p) {
+		return stoppedAnswering
+	}
 	return noAnswerYet
 }
 
@@ -132,10 +135,11 @@ func explainName(name string) string {
 }
 
 const (
-	noAnswerYet    = "no answer yet"
-	maybeFirewall  = "; a firewall, or the machine is off"
-	anotherNode    = "another hospital's node"
-	rosterMismatch = "it answers, and refuses this hospital; its roster is another one"
+	stoppedAnswering = "it has stopped answering; its node was killed or hangs, or the network is down"
+	noAnswerYet      = "no answer yet"
+	maybeFirewall    = "; a firewall, or the machine is off"
+	anotherNode      = "another hospital's node"
+	rosterMismatch   = "it answers, and refuses this hospital; its roster is another one"
 )
 
 // explainAddress diagnoses the failure at one multiaddress. A higher rank means a more specific diagnosis.

@@ -1,0 +1,270 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"io"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/network"
+	libp2p "github.com/libp2p/go-libp2p/core/protocol"
+	"github.com/multiformats/go-multistream"
+	"github.com/quic-go/quic-go"
+
+	"consilium/protocol"
+)
+
+// livenessProtocol serves the members from which this node has heard lately, as a bitmap in which party p is bit p−1.
+const livenessProtocol = libp2p.ID("/consilium/alive/1")
+
+// Silence is counted in ticks and not by the clock. A node that was itself suspended or starved misses ticks, and so does not
+// blame the others for that time.
+const (
+	livenessTick = 500 * time.Millisecond
+	probeTicks   = 5  // between the probes of an idle connection
+	audibleTicks = 9  // longer than an idle and healthy connection stays silent
+	suspectTicks = 14 // of silence, after which a connection is closed unless a witness objects
+
+	probeTimeout   = suspectTicks * livenessTick
+	witnessTimeout = time.Second
+	maxWitnesses   = 8
+)
+
+// failureDetector closes the connections of members that have died without closing them. QUIC would keep such a connection for 30
+// to 45 seconds, and so would yamux after a power cut.
+//
+// Any byte that the transport receives is a sign of life, even an acknowledgement, so a member is not suspected because its
+// application is busy or its answer is queued behind a large transfer. Idle connections are probed. A full line can still starve one
+// connection for the sake of another, so a suspicion is put to other members first, much like the indirect probes of SWIM (Das,
+// Gupta and Motivala 2002). A witness that lies can only keep a dead connection open until its transport gives up, or withhold its
+// own objection.
+type failureDetector struct {
+	hospital *Hospital
+	polling  atomic.Bool // witnesses are being asked
+
+	mu     sync.Mutex
+	conns  map[network.Conn]*activity
+	silent protocol.Set // members whose connections were all silent when they were last seen
+}
+
+// activity is the recent history of one connection.
+type activity struct {
+	party                    protocol.Party
+	received, sent           uint64 // bytes, at the last tick
+	silentTicks, unsentTicks int    // since each has changed
+}
+
+// start registers the handler for probes, and watches the connections until the hospital is closed.
+func (d *failureDetector) start() {
+	h := d.hospital
+	h.Host.SetStreamHandler(livenessProtocol, d.serve)
+	h.Go(func() {
+		tick := time.NewTicker(livenessTick)
+		defer tick.Stop()
+		for {
+			select {
+			case <-h.ctx.Done():
+				return
+			case <-tick.C:
+				d.tick()
+			}
+		}
+	})
+}
+
+// tick probes the idle connections, and starts a poll about those that have been silent for too long.
+func (d *failureDetector) tick() {
+	idle, suspects := d.observe()
+	for _, c := range idle {
+		d.hospital.Go(func() { _, _ = d.probe(c, probeTimeout) }) // only the traffic matters
+	}
+
+	if len(suspects) > 0 && d.polling.CompareAndSwap(false, true) {
+		d.hospital.Go(func() {
+			defer d.polling.Store(false)
+			d.closeIfConfirmed(suspects)
+		})
+	}
+}
+
+// observe updates the activity of all connections to members.
+func (d *failureDetector) observe() (idle, suspects []network.Conn) {
+	h := d.hospital
+	open := h.Host.Network().Conns()
+
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	before, seen := d.conns, protocol.Set{}
+	d.conns = make(map[network.Conn]*activity, len(open))
+	for _, c := range open {
+		a := before[c]
+		if a == nil {
+			a = &activity{party: h.PartyOf(c.RemotePeer())}
+		}
+		if a.party == 0 {
+			continue // a guest
+		}
+		a.update(h.transportBytes(c))
+		d.conns[c] = a
+		seen.Add(a.party)
+
+		// The receiver of a long transfer over TCP probes too: the sender sees no acknowledgements, and its own probes are queued
+		// behind its data.
+		if ticks := max(a.silentTicks, a.unsentTicks); ticks > 0 && ticks%probeTicks == 0 {
+			idle = append(idle, c)
+		}
+		if a.silentTicks >= suspectTicks {
+			suspects = append(suspects, c)
+		}
+	}
+
+	d.silent = d.silent.Or(seen).Minus(d.audibleLocked())
+	return idle, suspects
+}
+
+func (a *activity) update(received, sent uint64) {
+	if a.silentTicks++; received != a.received {
+		a.received, a.silentTicks = received, 0
+	}
+	if a.unsentTicks++; sent != a.sent {
+		a.sent, a.unsentTicks = sent, 0
+	}
+}
+
+// transportBytes returns how many bytes a connection to a member has received and sent below its streams. A member's TCP
+// connections and circuits share one count.
+func (h *Hospital) transportBytes(c network.Conn) (received, sent uint64) {
+	if conn := (*quic.Conn)(nil); c.As(&conn) {
+		stats := conn.ConnectionStats()
+		return stats.BytesReceived, stats.BytesSent
+	}
+	count := h.members.tlsBytes[c.RemotePeer()]
+	return count.received.Load(), count.sent.Load()
+}
+
+// audibleLocked returns the members from which something has arrived lately. The caller holds d.mu.
+func (d *failureDetector) audibleLocked() (set protocol.Set) {
+	for _, a := range d.conns {
+		if a.silentTicks < audibleTicks {
+			set.Add(a.party)
+		}
+	}
+	return set
+}
+
+// fellSilent reports whether a member had stopped answering before its last connection ended, whoever closed that.
+func (d *failureDetector) fellSilent(p protocol.Party) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.silent.Has(p)
+}
+
+// closeIfConfirmed polls the witnesses, and closes the suspect connections whose silence a full line does not explain.
+func (d *failureDetector) closeIfConfirmed(suspects []network.Conn) {
+	witnesses := d.chooseWitnesses(suspects)
+	answered, heard := d.poll(witnesses)
+	if len(witnesses) > 0 && answered.Len() == 0 {
+		return // others are audible and yet slow to answer, so it is this hospital's own line that is full
+	}
+
+	for _, c := range suspects {
+		d.mu.Lock()
+		a, audible := d.conns[c], d.audibleLocked()
+		stillSilent := a != nil && a.silentTicks >= suspectTicks
+		d.mu.Unlock()
+
+		// A member that answers promptly on another connection has no full line, so this connection is dead. Of a member that is
+		// silent on all, the witnesses must have heard nothing either.
+		if stillSilent && (answered.Has(a.party) || !audible.Has(a.party) && !heard.Has(a.party)) {
+			d.hospital.Logger.Debug("close a silent connection", "hospital", d.hospital.Name(a.party))
+			_ = c.Close()
+		}
+	}
+}
+
+// chooseWitnesses returns audible connections: those to the suspects' own members, and up to maxWitnesses random others.
+func (d *failureDetector) chooseWitnesses(suspects []network.Conn) []network.Conn {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	var own, others []network.Conn
+	for c, a := range d.conns {
+		switch {
+		case a.silentTicks >= audibleTicks:
+		case slices.ContainsFunc(suspects, func(s network.Conn) bool { return s.RemotePeer() == c.RemotePeer() }):
+			own = append(own, c)
+		default:
+			others = append(others, c)
+		}
+	}
+
+	rand.Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
+	return append(own, others[:min(len(others), maxWitnesses)]...)
+}
+
+// poll probes the witnesses in parallel. It returns those that answered within witnessTimeout, and the members that any of them
+// has heard lately.
+func (d *failureDetector) poll(witnesses []network.Conn) (answered, heard protocol.Set) {
+	var mu sync.Mutex
+	var all sync.WaitGroup
+	for _, c := range witnesses {
+		all.Go(func() {
+			if audible, err := d.probe(c, witnessTimeout); err == nil {
+				mu.Lock()
+				defer mu.Unlock()
+				answered.Add(d.hospital.PartyOf(c.RemotePeer()))
+				heard = heard.Or(audible)
+			}
+		})
+	}
+	all.Wait()
+	return answered, heard
+}
+
+// probe asks the member at the other end of a connection whom it has heard lately.
+func (d *failureDetector) probe(c network.Conn, timeout time.Duration) (audible protocol.Set, err error) {
+	ctx, cancel := context.WithTimeout(d.hospital.ctx, timeout)
+	defer cancel()
+
+	s, err := streamOn(ctx, c, livenessProtocol)
+	if errors.Is(err, multistream.ErrNotSupported[libp2p.ID]{}) {
+		return audible, nil // a release before 0.5.0, whose refusal is an answer too
+	}
+	if err != nil {
+		return audible, err
+	}
+	defer s.Close()
+	defer context.AfterFunc(ctx, func() { _ = s.Reset() })()
+
+	var bitmap [protocol.MaxParties / 8]byte
+	if _, err := io.ReadFull(s, bitmap[:]); err != nil {
+		return audible, err
+	}
+	for i := range d.hospital.Parties() {
+		if bitmap[i/8]>>(i%8)&1 == 1 {
+			audible.Add(protocol.Party(i + 1))
+		}
+	}
+	return audible, nil
+}
+
+// serve handles a stream of livenessProtocol.
+func (d *failureDetector) serve(s network.Stream) {
+	d.mu.Lock()
+	audible := d.audibleLocked()
+	d.mu.Unlock()
+
+	var bitmap [protocol.MaxParties / 8]byte
+	for _, p := range audible.Parties() {
+		bitmap[(p-1)/8] |= 1 << ((p - 1) % 8)
+	}
+	_ = s.SetDeadline(time.Now().Add(probeTimeout))
+	if _, err := s.Write(bitmap[:]); err != nil {
+		_ = s.Reset()
+		return
+	}
+	_ = s.Close()
+}
