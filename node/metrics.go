@@ -98,7 +98,7 @@ var (
 	upMetric      = prometheus.NewDesc("consilium_up", "1 while the hospital is connected.", []string{"hospital"}, nil)
 	studiesMetric = prometheus.NewDesc("consilium_studies",
 		"Studies by state: asked, waiting to start, running, finished, or over before their end.", []string{"state"}, nil)
-	roundMetric   = prometheus.NewDesc("consilium_round", "Round of the study.", nil, nil)
+	roundMetric   = prometheus.NewDesc("consilium_round", "Round of the protocol.", nil, nil)
 	secondsMetric = prometheus.NewDesc("consilium_round_seconds", "How long this round has taken so far; 0 when no study runs.", nil, nil)
 	waitingMetric = prometheus.NewDesc("consilium_waiting_seconds", "How long the hospital has been waited for; 0 when it is not.",
 		[]string{"hospital"}, nil)
@@ -106,6 +106,10 @@ var (
 		[]string{"to"}, nil)
 	refusedMetric = prometheus.NewDesc("consilium_refused_total", "Messages of the hospital that were of no use and refused.",
 		[]string{"from"}, nil)
+	pausedMetric = prometheus.NewDesc("consilium_paused", "1 while too few hospitals are online for the running study or key ceremony.",
+		nil, nil)
+	trainingRoundMetric = prometheus.NewDesc("consilium_training_round", "Round of the training, as the page counts it; 0 without one.",
+		nil, nil)
 	undecidedMetric = prometheus.NewDesc("consilium_studies_undecided", "Studies that wait for this hospital's decision.", nil, nil)
 	failingMetric   = prometheus.NewDesc("consilium_program_failures",
 		"Successive rounds in which the running study's program gave no answer at this hospital; 0 while it answers.", nil, nil)
@@ -151,7 +155,7 @@ type collector struct{ hospital *Hospital }
 // Describe implements prometheus.Collector.
 func (collector) Describe(all chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{upMetric, studiesMetric, roundMetric, secondsMetric, waitingMetric, sentMetric, refusedMetric,
-		undecidedMetric, failingMetric, versionMetric, backupMetric} {
+		pausedMetric, trainingRoundMetric, undecidedMetric, failingMetric, versionMetric, backupMetric} {
 		all <- d
 	}
 }
@@ -172,6 +176,8 @@ func (c collector) Collect(all chan<- prometheus.Metric) {
 		gauge(studiesMetric, float64(counts[each]), each)
 	}
 
+	gauge(pausedMetric, indicator(s.Paused != nil))
+	gauge(trainingRoundMetric, float64(s.TrainingRound))
 	gauge(undecidedMetric, float64(len(s.Undecided)))
 	gauge(failingMetric, float64(s.Failing))
 	gauge(backupMetric, float64(max(0, backup.Latest(h.Home).Unix())))

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
+	"consilium/internal/base/pause"
 	"consilium/node/store"
 )
 
@@ -45,6 +46,9 @@ type Status struct {
 	Undecided   []string             `json:"undecided"`        // studies that wait for this hospital's decision
 	Failing     int                  `json:"program_failures"` // latest consecutive rounds without an update from the training program
 	Updated     time.Time            `json:"updated"`
+
+	TrainingRound int          `json:"training_round,omitempty"` // as people count the rounds of a training; Round is the protocol's
+	Paused        *pause.Pause `json:"paused,omitempty"`         // set while too few hospitals are online for the study or key ceremony
 }
 
 const (

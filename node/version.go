@@ -65,8 +65,8 @@ func (s Status) OtherVersions() string {
 		all = append(all, fmt.Sprintf("%s %s version %s", words.And(words.Names(names)), words.Plural(len(names), "runs", "run"), version))
 	}
 	slices.Sort(all)
-	return fmt.Sprintf("%s, this hospital %s. Install the newest version at all hospitals: "+
-		"studies that the versions compute differently wait for that", words.And(all), s.Version)
+	return fmt.Sprintf("%s, this hospital %s. Install the newest version at all hospitals. Until then, a training "+
+		"that the versions compute differently goes on among those of one version if they are enough, and other such studies wait", words.And(all), s.Version)
 }
 
 // checkVersion logs once that a hospital runs a different version, and reports it to Trouble while it is incompatible with the

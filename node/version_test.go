@@ -26,8 +26,9 @@ func TestVersionConflictDiffersFromStudyConflict(t *testing.T) {
 
 func TestOtherVersions(t *testing.T) {
 	s := Status{Version: "0.2.0", Versions: map[string]string{"uni-bern": "0.1.0", "chur": "0.2.0", "aachen": "0.1.0"}}
-	want := "Aachen and Uni-Bern run version 0.1.0, this hospital 0.2.0. Install the newest version at all hospitals: " +
-		"studies that the versions compute differently wait for that"
+	want := "Aachen and Uni-Bern run version 0.1.0, this hospital 0.2.0. Install the newest version at all hospitals. " +
+		"Until then, a training that the versions compute differently goes on among those of one version if they are enough, " +
+		"and other such studies wait"
 	if got := s.OtherVersions(); got != want {
 		t.Errorf("%s", got)
 	}

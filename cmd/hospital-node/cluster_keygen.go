@@ -325,7 +325,7 @@ func (p *keygenProgress) printSearch() {
 	}
 	p.told = p.last.Products
 	p.app.statusf("%d candidates sieved and multiplied, %d tested; %s", p.last.Products, p.last.Tested,
-		keyrequest.TimeLeft(done, time.Since(p.since), p.last.ExpectedProducts))
+		keyrequest.NewSearch(p.last.Products, done, time.Since(p.since), p.last.ExpectedProducts))
 }
 
 // watch prints how far the ceremony is, and for which hospitals it waits.

@@ -86,7 +86,10 @@ func showStatus(ctx context.Context, a *app, home string) (*statusReport, error)
 	if without := withoutTable(home); without != "" {
 		a.printf("%s\n", without)
 	}
-	where := fmt.Sprintf("round %d (%s)", s.Round, s.Step)
+	where := fmt.Sprintf("round %d (%s)", cmp.Or(uint64(s.TrainingRound), s.Round), s.Step)
+	if s.Step == "" {
+		where = "not computing here"
+	}
 	if s.Phase != "" { // training on shares has none
 		where += ", phase " + s.Phase
 	}
@@ -100,6 +103,9 @@ func showStatus(ctx context.Context, a *app, home string) (*statusReport, error)
 		a.printf("%s, as of %s\n", where, s.Updated.Format(time.RFC3339))
 	}
 	if s.Running {
+		if s.Paused != nil && len(s.Waiting) > 0 { // a ceremony says it in its own line
+			a.printf("%s\n", s.Paused)
+		}
 		if len(s.Waiting) > 0 {
 			a.printf("waiting for %s\n", strings.Join(s.Waiting, ", "))
 		}

@@ -19,8 +19,9 @@ const (
 	// restartWait is how long watch waits for a node that has stopped while it was watched.
 	restartWait = 5 * time.Minute
 
-	// slowRound is how long a round lasts before watch names the hospitals that it waits for. Every healthy round waits for some.
-	slowRound = 5 * time.Second
+	// slowRound is how long a round lasts before watch names the hospitals that it waits for. Every healthy round waits for some,
+	// and until a dead node has been noticed, it also waits for the healthy ones that the dead one holds up.
+	slowRound = 10 * time.Second
 
 	maxWatchedMetrics = 4
 )
@@ -159,9 +160,10 @@ type watcher struct {
 	missing []string // from the latest round that was shown
 	metrics []string // of the latest evaluation that was shown
 
-	said  string    // the last sentence
-	round uint64    // of the protocol
-	since time.Time // when that round was first seen
+	paused bool      // at the last look
+	said   string    // the last sentence
+	round  uint64    // of the protocol
+	since  time.Time // when that round was first seen
 
 	following bool // a training, from its round next on
 	next      int
@@ -176,6 +178,12 @@ type roundMark struct {
 
 // show prints what is new. Of several networks it follows the one that has come furthest.
 func (w *watcher) show(l *service.Listed, trainings []curve.Report, now time.Time) {
+	if l.Paused == nil && w.paused && !l.State.Closed() {
+		w.tell("%s: It goes on.", l.Name)
+		w.pace = nil // the pause says nothing about the time left
+	}
+	w.paused = l.Paused != nil
+
 	if len(trainings) > 0 {
 		w.showRounds(slices.MaxFunc(trainings, func(a, b curve.Report) int { return a.Round() - b.Round() }), l.State.Closed(), now)
 	}
@@ -187,8 +195,9 @@ func (w *watcher) show(l *service.Listed, trainings []curve.Report, now time.Tim
 		w.round, w.since = l.Round, now
 	}
 	sentence := l.Now
-	round, awaited, _ := strings.Cut(strings.TrimSuffix(sentence, "."), ", waiting for ")
-	switch slow := awaited != "" && now.Sub(w.since) >= slowRound; {
+	first, _, _ := strings.Cut(strings.TrimSuffix(sentence, "."), ". ")
+	round, awaited, _ := strings.Cut(first, ", waiting for ")
+	switch slow := awaited != "" && (now.Sub(w.since) >= slowRound || awaitsOffline(l, awaited) && now.Sub(w.since) >= time.Second); {
 	case !strings.HasPrefix(sentence, "Round "):
 	case l.Trains && slow:
 		sentence = "Waiting for " + awaited + "."
@@ -207,8 +216,19 @@ func (w *watcher) show(l *service.Listed, trainings []curve.Report, now time.Tim
 		w.status("%s: %s", l.Name, sentence)
 	default:
 		w.tell("%s: %s", l.Name, sentence)
+		if w.paused && w.status != nil { // replaces the line of the last round, with its time left
+			w.status("paused")
+		}
 	}
 	w.said = sentence
+}
+
+// awaitsOffline reports whether a list of names in a sentence has a hospital that is not connected.
+func awaitsOffline(l *service.Listed, awaited string) bool {
+	names := strings.Split(strings.Replace(awaited, " and ", ", ", 1), ", ")
+	return slices.ContainsFunc(l.Decisions, func(d service.Decision) bool {
+		return !d.Connected && slices.Contains(names, words.Name(d.Hospital))
+	})
 }
 
 // showRounds prints a line for each new round. A round's model is evaluated in the next round, and its line waits for that.
@@ -275,14 +295,15 @@ func watchedMetrics(r curve.Report, p curve.Point) (texts []string) {
 	return texts
 }
 
-// roundLine writes "round  4 of 24    2.1 s     42 s left   loss 0.412 (here 0.398)   all four". The hospitals come last, so that
-// the columns stay aligned however many are missing.
+// roundLine writes "round  4 of 24    2.1 s     42 s left   loss 0.412 (here 0.398)   all four". Where lines stay, the
+// hospitals come last, so that the columns are aligned however many are missing.
 func (w *watcher) roundLine(r curve.Report, p curve.Point, metrics []string) string {
 	took, left := "", ""
 	if own, known := w.durationOf(p.Round); known {
 		took = fmt.Sprintf("%.1f s", own.Seconds())
 	}
-	if first, latest := w.pace[0], w.pace[len(w.pace)-1]; latest.rounds > first.rounds && p.Round > 0 && r.End == curve.Running {
+	if first, latest := w.pace[0], w.pace[len(w.pace)-1]; latest.rounds > first.rounds && p.Round > 0 && r.End == curve.Running &&
+		!w.paused {
 		each := latest.at.Sub(first.at) / time.Duration(latest.rounds-first.rounds)
 		if rest := each * time.Duration(r.Rounds-r.Round()); rest >= time.Second {
 			left = words.TimeLeft(rest, r.Rule.Patience > 0)
@@ -294,6 +315,11 @@ func (w *watcher) roundLine(r curve.Report, p curve.Point, metrics []string) str
 		who = "at the start"
 	} else if missing != nil {
 		who = "without " + words.And(words.Names(missing))
+	}
+
+	if w.status != nil { // a narrow terminal cuts the end of this line, so the hospitals come first
+		columns := slices.Concat([]string{fmt.Sprintf("round %d of %d", p.Round, r.Rounds), who, left}, metrics, []string{took})
+		return strings.Join(slices.DeleteFunc(columns, func(text string) bool { return text == "" }), "   ")
 	}
 
 	width := len("99 min left")

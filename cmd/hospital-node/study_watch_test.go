@@ -2,11 +2,13 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"consilium/internal/base/curve"
+	"consilium/internal/base/pause"
 	"consilium/node/proposal"
 	"consilium/node/service"
 )
@@ -34,8 +36,8 @@ func TestWatchPrintsALineForEachRound(t *testing.T) {
 		look(round*round, "Round 1, waiting for Aachen, Chur and Dresden.", r.Since(w.next))
 		look(round*round, "Round 1, waiting for Chur.", r.Since(w.next))
 	}
-	look(10, "Round 4, waiting for Chur.", r.Since(w.next))
-	look(11, "Round 4, waiting for Chur.", r.Since(w.next))
+	look(15, "Round 4, waiting for Chur.", r.Since(w.next))
+	look(16, "Round 4, waiting for Chur.", r.Since(w.next))
 
 	want := `net: The training begins.
 round  0 of 24                         loss 1.000 (here 0.250)   at the start
@@ -51,7 +53,7 @@ net: Waiting for Chur.
 func TestWatchNamesHospitalsOnlyInASlowRound(t *testing.T) {
 	var lines []string
 	w := &watcher{tell: func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }}
-	bySecond := []string{"Round 1, waiting for Bern and Chur.", "Round 1, waiting for Chur.", 7: "Round 1, waiting for Chur."}
+	bySecond := []string{"Round 1, waiting for Bern and Chur.", "Round 1, waiting for Chur.", 12: "Round 1, waiting for Chur."}
 	for second, now := range bySecond {
 		if now != "" {
 			w.show(&service.Listed{Name: "glm", State: proposal.Running, Round: 1, Now: now}, nil, time.Unix(int64(second), 0))
@@ -60,5 +62,53 @@ func TestWatchNamesHospitalsOnlyInASlowRound(t *testing.T) {
 
 	if got := strings.Join(lines, "|"); got != "glm: Round 1.|glm: Round 1, waiting for Chur." {
 		t.Error(got)
+	}
+}
+
+func TestWatchShowsAPauseWithoutTimeLeft(t *testing.T) {
+	var lines []string
+	status := ""
+	w := &watcher{
+		tell:   func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) },
+		status: func(format string, args ...any) { status = fmt.Sprintf(format, args...) },
+	}
+	r := curve.Report{
+		Curve:     curve.Curve{Rounds: 500, Points: []curve.Point{{}}},
+		Hospitals: []string{"aachen", "bern", "chur", "dresden"},
+		Absences:  []curve.Absence{{Hospital: "chur", From: 2, To: 9}},
+	}
+	l := &service.Listed{Name: "net", State: proposal.Running, Trains: true, Decisions: []service.Decision{{Hospital: "chur"}}}
+	look := func(second int, now string, ends bool) {
+		if l.Now = now; ends {
+			l.Round++
+			r.Points = append(r.Points, curve.Point{Round: len(r.Points)})
+		}
+		w.show(l, []curve.Report{r}, time.Unix(int64(second), 0))
+	}
+
+	look(0, "Round 2.", true)
+	look(1, "Round 2, waiting for Chur.", false) // it is offline, so it is named at once
+	look(2, "Round 3.", true)
+	if !strings.HasPrefix(status, "round 2 of 500   without Chur   17 min left") {
+		t.Errorf("a narrow terminal would cut the hospitals from %q", status)
+	}
+
+	l.Paused = &pause.Pause{Online: 2, Hospitals: 4, Needed: 3, Missing: []string{"chur", "dresden"}}
+	look(5, l.Paused.Sentences("Round 3"), false)
+	if strings.Contains(status, "left") {
+		t.Errorf("in a pause: %q", status)
+	}
+
+	l.Paused = nil
+	look(3600, "Round 4.", true)
+	look(3601, "Round 5.", true)
+	if !strings.Contains(status, "8 min left") {
+		t.Errorf("the pause counts towards the time left: %q", status)
+	}
+
+	want := []string{"net: Waiting for Chur.", "  ! Chur is missing from round 2",
+		"net: Paused: 2 of 4 hospitals are online, and 3 are needed. Round 3 is waiting for Chur and Dresden.", "net: It goes on."}
+	if !slices.Equal(lines, want) {
+		t.Errorf("got %q", lines)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"consilium/internal/base/keyrequest"
 	"consilium/internal/base/panics"
 	"consilium/internal/base/words"
 	"consilium/model/table"
@@ -259,6 +260,13 @@ func (j *Job) findKey() error {
 		return err
 	}
 	if public == nil {
+		if progress, _ := keyrequest.ReadProgress(j.Home, j.Roster.Hash().String()); progress.UnderWay() {
+			return errors.New("the study's scheme is paillier, and the members are still making the key: propose the study when it is " +
+				"made. `hospital-node status` shows the progress")
+		} else if len(progress.Proposals) > 0 {
+			return errors.New("the study's scheme is paillier, and the key that another member has proposed waits for this hospital's " +
+				"consent: `hospital-node status` says how to give it")
+		}
 		return errors.New("the study's scheme is paillier and the roster has no Paillier key: make one with `hospital-node keys make`, " +
 			"or with `hospital-node cluster keygen` at every hospital")
 	}

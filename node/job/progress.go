@@ -13,6 +13,7 @@ import (
 	"consilium/internal/base/words"
 	"consilium/model"
 	"consilium/node"
+	"consilium/node/internal/condition"
 	"consilium/node/rounds"
 	"consilium/node/trainer"
 	"consilium/protocol"
@@ -31,6 +32,8 @@ type Follower struct {
 	begun time.Time
 	first uint64 // Round at the start of a training on shares
 	told  string // hospitals in the last sum that was shown
+
+	condition condition.Tracker
 }
 
 // Run follows a job, and gives up after the Timeout with a *QuorumError or, on shares, context.DeadlineExceeded.
@@ -50,6 +53,8 @@ func (p *Follower) Run(ctx context.Context, f func(context.Context) (*Outcome, e
 
 // Step records a step, and shows finished rounds.
 func (p *Follower) Step(s Progress) {
+	p.condition.Observe(s.Progress, time.Now())
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.begun.IsZero() {
@@ -176,23 +181,39 @@ func (p *Follower) watch(ctx context.Context, giveUp context.CancelCauseFunc) {
 			giveUp(&QuorumError{last.Phase.String(), last.Round, names, last.Missed})
 			return
 		}
-		if last.Missed != nil && len(names) == 0 {
-			names = last.Missed.Hospitals
-		}
-		line := fmt.Sprintf("Round %d: waiting for %s", last.Round, p.describeMissing(names, last.Status))
-		if last.OnShares {
-			line = "paused: waiting for " + p.describeMissing(names, last.Status)
-		} else if last.Round == 0 && last.Phase == protocol.Describe {
-			line = "Not started yet: waiting for " + p.describeMissing(names, last.Status)
-		}
-		if last.Missed != nil {
-			line += "; " + last.Missed.Earlier()
-		}
-		if line != told && len(names) > 0 {
+		if line := p.describeWait(last); line != told && line != "" {
 			p.Say("%s", line)
 			told = line
 		}
 	}
+}
+
+// describeWait says whom a slow round waits for, or returns "".
+func (p *Follower) describeWait(last Progress) string {
+	c := p.condition.Condition(condition.Direct(p.Hospital), time.Now())
+	names := p.Hospital.Roster.Names(c.Waiting)
+	if last.Missed != nil && len(names) == 0 {
+		names = last.Missed.Hospitals
+	}
+	if len(names) == 0 {
+		return ""
+	}
+
+	line := "waiting for " + p.describeMissing(names, last.Status)
+	if last.Missed != nil {
+		line += "; " + last.Missed.Earlier()
+	}
+
+	round := cmp.Or(uint64(c.TrainingRound), last.Round)
+	switch {
+	case !last.OnShares && last.Round == 0 && last.Phase == protocol.Describe:
+		return "Not started yet: " + line
+	case c.Paused != nil:
+		return fmt.Sprintf("%s Round %d is %s", c.Paused, round, line)
+	case last.OnShares:
+		return "paused: " + line
+	}
+	return fmt.Sprintf("Round %d: %s", round, line)
 }
 
 // describeMissing names the hospitals that a phase waits for, and says why as far as this node knows.

@@ -2,9 +2,11 @@ package job
 
 import (
 	"context"
+	"time"
 
 	"consilium/model/report"
 	"consilium/node"
+	"consilium/node/internal/condition"
 	"consilium/node/internal/recorder"
 	"consilium/node/programs"
 	"consilium/node/record"
@@ -68,6 +70,7 @@ type run struct {
 	hospital  *node.Hospital
 	recording *recorder.Recorder
 	over      bool
+	condition condition.Tracker
 }
 
 // Run takes part in the study until it has ended, or ctx ends. In the second case the outcome is not finished, and another Run
@@ -88,6 +91,12 @@ func (j *Job) Run(ctx context.Context, h *node.Hospital, o Options) (*Outcome, e
 			return nil, err
 		}
 	}
+	if j.Study.HasCurve() {
+		r.condition.Resume(1)
+	}
+	if o.TakesPart == nil { // no service describes this study
+		h.Overview(r.completeStatus)
+	}
 	return j.kind.run(ctx, r)
 }
 
@@ -106,7 +115,15 @@ func (r *run) ready() {
 	}
 }
 
+// completeStatus adds the condition of a study that runs by hand to the status of the node.
+func (r *run) completeStatus(s *node.Status, studying bool) {
+	if studying && s.Study == r.Study.Name {
+		r.condition.Condition(condition.Direct(r.hospital), time.Now()).Apply(s, r.Roster)
+	}
+}
+
 func (r *run) reportProgress(p Progress) {
+	r.condition.Observe(p.Progress, time.Now())
 	if r.Progress != nil {
 		r.Progress(p)
 	}

@@ -30,6 +30,7 @@ type onShares struct {
 func (r *run) onShares(ctx context.Context, f func(ctx context.Context, s *onShares) ([]byte, error)) (*Outcome, error) {
 	s := &onShares{run: r, mesh: programs.ForStudy(r.hospital, r.Study.Computation()), at: Progress{OnShares: true}}
 	defer s.mesh.Close()
+	s.at.Smallest = r.hospital.Parties()
 	s.at.Last, s.at.Early = r.kind.last(r.Job)
 	if err := r.hospital.MayStudy(); err != nil {
 		return nil, err

@@ -143,18 +143,18 @@ func (a *attempt) finishing() bool {
 	return last && time.Since(a.since) < finishGrace && !a.ended()
 }
 
-// describe returns a line of progress for the operator, and whether it is one of the many lines of the search for a modulus.
-func (a *attempt) describe() (line string, searching bool) {
+// describe returns a line of progress for the operator, and the state of the search for a modulus while that runs.
+func (a *attempt) describe() (line string, search *keyrequest.Search) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 
 	stage := "meeting the other hospitals"
 	switch p := a.progress; p.Stage {
 	case keygen.StageSearch:
-		stage, searching = fmt.Sprintf("%d candidates so far; one in %.0f is a modulus on average", p.Products, p.ExpectedProducts), true
+		stage = fmt.Sprintf("one candidate in %.0f is a modulus on average", p.ExpectedProducts)
 		if tried := p.Products - a.stageStartCount; tried > 0 {
-			left := keyrequest.TimeLeft(tried, a.reported.Sub(a.since), p.ExpectedProducts)
-			stage = fmt.Sprintf("%s (%d candidates so far)", left, p.Products)
+			search = keyrequest.NewSearch(p.Products, tried, a.reported.Sub(a.since), p.ExpectedProducts)
+			stage = fmt.Sprintf("%s (%d candidates so far)", search, p.Products)
 		}
 	case keygen.StageShare:
 		stage = "a modulus is found; sharing the key"
@@ -163,7 +163,7 @@ func (a *attempt) describe() (line string, searching bool) {
 	case keygen.StageEndorse, keygen.StageDone:
 		stage = "signing the roster with the key"
 	}
-	return fmt.Sprintf("Making %s: %s.", a.terms, stage), searching
+	return fmt.Sprintf("Making %s: %s.", a.terms, stage), search
 }
 
 // waiting returns the members whose messages are overdue.

@@ -19,6 +19,7 @@ import (
 	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/frame"
+	"consilium/node/internal/condition"
 	"consilium/node/record"
 	"consilium/paillier"
 	"consilium/protocol"
@@ -211,13 +212,19 @@ func (k *keyMaker) report(request *keyrequest.Request, notices map[protocol.Part
 		}
 	}
 
-	searching := false
+	p.Paused, p.Search = nil, nil
 	switch {
 	case k.attempt != nil:
-		p.Line, searching = k.attempt.describe()
+		p.Line, p.Search = k.attempt.describe()
 		p.Waiting = k.attempt.waiting()
 	case request != nil:
 		p.Line, p.Waiting = k.describeWait(request.Terms, blockers), waitingSince(p.Waiting, blockers)
+		if !k.complete.Load() {
+			p.Paused = condition.PauseOfAll(k.hospital)
+		}
+		if p.Paused != nil {
+			p.Line = p.Paused.String() + " " + p.Line
+		}
 	default:
 		p.Line, p.Waiting = describeIdle(p), nil
 	}
@@ -226,6 +233,7 @@ func (k *keyMaker) report(request *keyrequest.Request, notices map[protocol.Part
 	if unused || reflect.DeepEqual(*p, k.saved) {
 		return nil
 	}
+	searching := p.Search != nil
 	if p.Line != "" && p.Line != k.saved.Line && (!searching || time.Since(k.logged) >= logSearchEvery) {
 		k.Tell(p.Line)
 		if searching {

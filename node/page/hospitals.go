@@ -8,6 +8,7 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/node/proposal"
+	"consilium/node/service"
 )
 
 type hospitalsView struct {
@@ -75,18 +76,24 @@ func (p *Server) withoutThem(r *http.Request, away []string) (lines []string, er
 	if err != nil {
 		return nil, err
 	}
+	return consequences(all, away), nil
+}
+
+func consequences(all []service.Listed, away []string) (lines []string) {
+	advice := "You do not have to do anything."
 	for _, l := range all {
-		if l.State != proposal.Running && l.State != proposal.Waiting {
-			continue
+		switch {
+		case l.Paused != nil:
+			lines = append(lines, fmt.Sprintf("“%s”. %s", l.Called(), l.Now))
+			advice = "It goes on by itself when they are back. If they stay away, write to their technical contacts."
+		case l.State == proposal.Waiting:
+			lines = append(lines, fmt.Sprintf("“%s” waits until its hospitals are connected.", l.Called()))
+		case l.State == proposal.Running:
+			lines = append(lines, fmt.Sprintf("“%s” goes on without %s.", l.Called(), words.And(away)))
 		}
-		does := "goes on without " + words.And(away)
-		if l.State == proposal.Waiting || l.Whole && len(l.Included) == 0 { // a network continues once it has begun
-			does = "waits until all its hospitals are connected"
-		}
-		lines = append(lines, fmt.Sprintf("“%s” %s.", l.Called(), does))
 	}
 	if lines == nil {
 		lines = []string{"No study needs them now."}
 	}
-	return append(lines, "You do not have to do anything."), nil
+	return append(lines, advice)
 }

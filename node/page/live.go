@@ -12,7 +12,7 @@ import (
 
 // version names what a page shows of studies and connections.
 func (p *Server) version(all []service.Listed) string {
-	text, _ := json.Marshal([]any{all, p.hospital.Connected()}) // of types that have a text
+	text, _ := json.Marshal([]any{all, p.hospital.Connected(), p.ceremony()}) // of types that have a text
 	return fmt.Sprintf("%x", sha256.Sum256(text))[:16]
 }
 

@@ -22,6 +22,7 @@ type nowView struct {
 	Next     []studyLine
 	Finished []studyLine
 	Team     []studyLine // whose table does not fit yet
+	Ceremony []string    // how far the making of a joint key is
 	Any      bool
 }
 
@@ -42,7 +43,7 @@ func (p *Server) now(w http.ResponseWriter, r *http.Request, who visitor) error 
 	if err != nil {
 		return err
 	}
-	v := nowView{Hospital: p.own(), ReadOnly: who.ReadOnly, Any: len(all) > 0}
+	v := nowView{Hospital: p.own(), ReadOnly: who.ReadOnly, Any: len(all) > 0, Ceremony: p.ceremony()}
 	for _, l := range all {
 		switch line := p.line(l); {
 		case waits(l):
@@ -107,6 +108,9 @@ func (v nowView) sentence() string {
 	}
 	var running []string
 	for _, l := range v.Running {
+		if l.Progress.Paused != "" {
+			return l.Title + " is paused."
+		}
 		running = append(running, l.Title)
 	}
 	if running == nil {
@@ -120,6 +124,7 @@ type progress struct {
 	Step, Steps uint64
 	Text        string // "Round 216 of 304."
 	Left        string // "About 1 minute left."
+	Paused      string // why no round can end, or empty
 }
 
 // training returns the learning curves of a study, or none. A page without them still says where the study stands.
@@ -135,23 +140,35 @@ func (p *Server) training(ctx context.Context, l service.Listed) []curve.Report 
 	return reports
 }
 
-// progress counts the rounds of a training as its curve does, without those that prepare or test it.
+// progress counts the rounds as `study list` does: those of a training without the sums that prepare or test it.
 func (p *Server) progress(l service.Listed, trainings []curve.Report) progress {
-	v := progress{Step: l.Round + 1, Steps: l.Rounds, Text: sentence(l.Now)}
-	switch {
-	case l.Rounds == 0 || l.Round == 0 && l.Included == nil && trainings == nil:
-		return v
-	case l.Trains && len(trainings) == 0:
-		return progress{Text: "The training begins."}
-	case l.Trains:
-		v.Step, v.Steps = 0, 0
+	v := progress{Step: l.Round, Steps: l.Rounds, Text: sentence(l.Now)}
+	if l.Trains {
+		v.Step, v.Steps = uint64(l.TrainingRound), 0
 		for _, t := range trainings {
-			v.Step, v.Steps = max(v.Step, uint64(min(t.Round()+1, t.Rounds))), max(v.Steps, uint64(t.Rounds))
+			v.Steps = max(v.Steps, uint64(t.Rounds))
 		}
 	}
 
-	v.Steps = max(v.Step, v.Steps)
-	v.Text, v.Left = fmt.Sprintf("Round %d of %d.", v.Step, v.Steps), p.pace.left(l.Hash, v.Step, v.Steps, time.Now())
+	counts := l.Rounds > 0 && v.Step > 0 && v.Steps > 0
+	if counts {
+		v.Steps = max(v.Step, v.Steps)
+		v.Text = fmt.Sprintf("Round %d of %d.", v.Step, v.Steps)
+	} else {
+		v.Step, v.Steps = 0, 0
+	}
+
+	switch {
+	case l.Paused != nil:
+		p.pace.forget() // a pause says nothing about the pace after it
+		if v.Paused = l.Now; !counts {
+			v.Text = "No round can end."
+		}
+	case counts:
+		v.Left = p.pace.left(l.Hash, v.Step, v.Steps, time.Now())
+	case l.Trains && l.Rounds > 0:
+		v.Text = "The training begins."
+	}
 	return v
 }
 
@@ -161,6 +178,12 @@ type pace struct {
 	study string
 	step  uint64
 	at    time.Time
+}
+
+func (p *pace) forget() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.study = ""
 }
 
 // left estimates how long a study still takes, at the pace since then.

@@ -73,7 +73,11 @@ func (p *Server) study(w http.ResponseWriter, r *http.Request, who visitor) erro
 		fr.Title += fmt.Sprintf(": does %s take part?", v.Hospital)
 		v.MayDecide, v.State = !who.ReadOnly, ""
 	case f.State == proposal.Running && r.URL.Query().Get("all") == "":
-		fr.Title += " is running."
+		if f.Paused != nil {
+			fr.Title += " is paused."
+		} else {
+			fr.Title += " is running."
+		}
 		v.State = ""
 		if v.Running, err = p.running(r.Context(), f); err != nil {
 			return err
@@ -198,9 +202,11 @@ func (p *Server) running(ctx context.Context, f *service.Shown) (v *runningView,
 		switch {
 		case d.Stage == "" || d.Stage == proposal.No:
 			line = saidView{Text: name + " does not take part", Class: "no"}
-		case !d.Connected && f.Whole && f.Included == nil:
-			line = saidView{Text: name + " is not connected. The study waits for it.", Class: "away"}
-		case d.Connected && f.Included != nil && !slices.Contains(f.Included, d.Hospital):
+		case f.Paused != nil && slices.Contains(f.Paused.Incompatible, d.Hospital):
+			line = saidView{Text: name + " runs another version of the program.", Class: "away"}
+		case f.Paused != nil && !d.Connected:
+			line = saidView{Text: name + " is not connected.", Class: "away"}
+		case f.Paused == nil && d.Connected && f.Included != nil && !slices.Contains(f.Included, d.Hospital):
 			line = saidView{Text: name + " is connected, but was not in the last round. The others go on.", Class: "away"}
 		case !d.Connected:
 			line = saidView{Text: fmt.Sprintf("%s is not connected. The others go on. %[1]s joins again when it is back.", name),

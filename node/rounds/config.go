@@ -70,6 +70,9 @@ type Progress struct {
 	NoUpdate string             // why this hospital has no update in this round
 
 	Certified protocol.Set // the hospitals whose updates are in the round's sum, from phase Open on
+
+	TrainingRound int // as Step.Trains
+	Smallest      int // minimum number of hospitals that the study and this step demand of a sum; the roster may demand more
 }
 
 // RoundReport describes a finished round. It holds nothing that the protocol has not revealed to all hospitals.

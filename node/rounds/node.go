@@ -211,6 +211,10 @@ func (n *Node) Progress() Progress { return *n.progress.Load() }
 
 // report publishes a step to Progress and Config.Progress.
 func (n *Node) report(p Progress) {
+	p.TrainingRound, p.Smallest = n.step.Trains, n.smallestSet()
+	if n.step.isOptional() { // the study continues without this sum
+		p.Smallest = n.cfg.Study.SmallestSet
+	}
 	n.progress.Store(&p)
 	n.cfg.Progress(p)
 }

@@ -25,6 +25,7 @@ const (
 	noticesProtocol     = "/consilium/notices/1"
 	exchangeTimeout     = 30 * time.Second
 	minExchangeInterval = 10 * time.Second
+	lossNoticedWithin   = 10 * time.Second // by every member, after a node has died
 	maxHello            = 4 << 10
 	maxIDs              = 32 << 20
 	maxSent             = 256 << 20 // bytes of notices in one direction
@@ -49,24 +50,45 @@ type presence struct {
 	busy             [protocol.MaxParties + 1]bool      // an exchange is running
 	again            [protocol.MaxParties + 1]bool      // another must follow it
 	otherRosterSince [protocol.MaxParties + 1]time.Time // zero while the rosters agree
+	connected        protocol.Set                       // at the last call of reachable
+	lostAt           [protocol.MaxParties + 1]time.Time // when this hospital last lost its connection
 }
 
 // reachable returns this hospital, its connected peers that have said hello, and the peers that those have recently reported.
 func (s *Service) reachable() protocol.Set {
-	set := protocol.NewSet(s.hospital.Self)
 	s.presence.Lock()
 	defer s.presence.Unlock()
-	for _, party := range s.hospital.Connected() {
-		h := s.presence.hellos[party]
+	return s.presence.reachable(s.hospital.Self, protocol.NewSet(s.hospital.Connected()...), 3*s.exchangeInterval(), time.Now()).
+		And(protocol.AllOf(s.hospital.Parties()))
+}
+
+// reachable implements Service.reachable. Hellos older than maxAge report nobody. The caller holds the lock.
+func (p *presence) reachable(self protocol.Party, connected protocol.Set, maxAge time.Duration, now time.Time) protocol.Set {
+	for _, party := range p.connected.Minus(connected).Parties() {
+		p.lostAt[party] = now
+	}
+	p.connected = connected
+
+	set := protocol.NewSet(self)
+	for _, party := range connected.Parties() {
+		h := &p.hellos[party]
 		if h.at.IsZero() {
 			continue // its version is not known yet
 		}
 		set.Add(party)
-		if time.Since(h.at) < 3*s.exchangeInterval() {
-			set = set.Or(protocol.NewSet(h.Connected...))
+		if now.Sub(h.at) >= maxAge {
+			continue
+		}
+
+		// A hospital that has just died is still in the others' hellos. Only a report from after they must have noticed shows that
+		// merely the link to it is down.
+		for _, reported := range h.Connected {
+			if h.at.After(p.lostAt[reported].Add(lossNoticedWithin)) {
+				set.Add(reported)
+			}
 		}
 	}
-	return set.And(protocol.AllOf(s.hospital.Parties()))
+	return set
 }
 
 // exchangeInterval returns the period of the anti-entropy. It grows with the federation, which keeps the load on each hospital

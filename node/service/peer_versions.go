@@ -3,6 +3,7 @@ package service
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"consilium/internal/base/words"
 	"consilium/node"
@@ -55,6 +56,37 @@ func (s *Service) describeUpgrades(p *proposal.Study) string {
 			words.And(older), words.Plural(len(older), "installs", "install"), node.Version, version)
 	}
 	return ""
+}
+
+// describeExclusion explains to a hospital that those of another release continue a training without it.
+func (s *Service) describeExclusion(p *proposal.Study) string {
+	names, version := s.describeIncompatible(p)
+	return fmt.Sprintf("It goes on without this hospital. %s %s version %s of the program, which computes it differently from version %s. "+
+		"This hospital joins again when enough hospitals run its version.", words.And(names), words.Plural(len(names), "runs", "run"),
+		version, node.Version)
+}
+
+// describeLeftOut names the hospitals that a running training leaves out because of their release, or returns "".
+func (s *Service) describeLeftOut(p *proposal.Study) string {
+	names, version := s.describeIncompatible(p)
+	if len(names) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("It goes on without %s, whose version %s of the program computes it differently.", words.And(names), version)
+}
+
+// describeIncompatible returns the names of a study's incompatible participants that are online, and their releases.
+func (s *Service) describeIncompatible(p *proposal.Study) (names []string, version string) {
+	parties := s.incompatible(p).And(p.Approved()).And(s.reachable()).Parties()
+
+	s.presence.Lock()
+	defer s.presence.Unlock()
+	var versions []string
+	for _, party := range parties {
+		versions = append(versions, node.ReadableVersion(s.presence.hellos[party].Version))
+	}
+	slices.Sort(versions)
+	return words.Names(s.hospital.Roster.Names(parties)), strings.Join(slices.Compact(versions), " or ")
 }
 
 // mayRead reports whether a notice may be sent to a hospital. Approvals are withheld from an incompatible hospital until it has

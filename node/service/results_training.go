@@ -94,6 +94,9 @@ func (s *Service) source(p *proposal.Study, of *roster.Roster) training.Source {
 // track attaches a tracker to a running training, which writes its partial results after each round.
 func (s *Service) track(r *runningStudy, cfg *rounds.Config) {
 	if r.study.Spec.HasCurve() {
+		_, earlier := partialResultsOf(s.hospital.Home, r.study)
+		r.condition.Resume(max(earlier.Round, 1))
+
 		write := func(at training.Snapshot) error { return s.savePartial(r.study, s.hospital.Roster, at) }
 		r.tracker.Store(training.Track(s.hospital, cfg, write))
 	}

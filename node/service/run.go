@@ -11,6 +11,7 @@ import (
 	"consilium/internal/base/panics"
 	"consilium/model/report"
 	"consilium/node"
+	"consilium/node/internal/condition"
 	"consilium/node/internal/training"
 	"consilium/node/job"
 	"consilium/node/proposal"
@@ -30,6 +31,7 @@ type runningStudy struct {
 	progress     atomic.Pointer[job.Progress] // nil before the first step
 	lastIncluded atomic.Pointer[protocol.Set] // the hospitals in the last aggregate
 	accuracy     accuracyLog
+	condition    condition.Tracker
 
 	tracker atomic.Pointer[training.Tracker] // nil unless the study trains
 
@@ -153,6 +155,7 @@ func (r *runningStudy) setProgress(p job.Progress) {
 	if p.Finished != nil && !trainer.SumsMetrics(p.Finished.Step) {
 		r.lastIncluded.Store(new(protocol.NewSet(p.Finished.Included...)))
 	}
+	r.condition.Observe(p.Progress, time.Now())
 	r.progress.Store(&p)
 }
 

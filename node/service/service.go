@@ -41,6 +41,8 @@ type Service struct {
 	presence presence
 	counts   countCache
 
+	rosterHash string
+
 	trainings trainings
 	// writeResults writes the results of a finished study into a folder.
 	writeResults func(place job.Place, folder string, s *study.Study, state []byte) error
@@ -91,6 +93,7 @@ func New(h *node.Hospital, o Options) (*Service, error) {
 	s := &Service{
 		hospital:     h,
 		options:      o,
+		rosterHash:   h.Roster.Hash().String(),
 		calls:        make(chan func(), 64),
 		wakeups:      make(chan struct{}, 1),
 		computes:     study.Computations,

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -35,6 +36,7 @@ type federation struct {
 	hook     func(context.Context, uint64, protocol.Phase) error // of the next that is started
 	written  func(i int, crash func())                           // by it, when it writes a result
 	older    bool                                                // the next that is started is version 0.1.0, as far as others see
+	newer    bool                                                // it computes tasks as a later release would
 }
 
 func newFederation(t testing.TB, n int) *federation {
@@ -74,6 +76,10 @@ func (f *federation) start(i int) {
 	s.writeResults = write
 	if f.older {
 		s.computes = nil
+	}
+	if f.newer {
+		s.computes = maps.Clone(s.computes)
+		s.computes[study.Task]++
 	}
 	done := make(chan error, 1)
 	go func() { done <- errors.Join(s.Run(ctx), h.Close()) }()
@@ -232,8 +238,12 @@ func TestStudyOnSharesWaitsForOfflineHospital(t *testing.T) {
 	f.wait(0, name, proposal.Running)
 	f.end(1)
 	await.Until(t, "people read for whom it waits", func() bool {
-		return strings.Contains(f.wait(0, name, proposal.Running).Now, "Paused until H2")
+		return f.wait(0, name, proposal.Running).Paused != nil
 	})
+	if now := f.wait(0, name, proposal.Running).Now; !strings.HasPrefix(now, "Paused: 1 of 2 hospitals is online, and 2 are needed.") ||
+		!strings.HasSuffix(now, "waiting for H2.") {
+		t.Error(now)
+	}
 }
 
 func (f *federation) sameResults(name string, hospitals ...int) {

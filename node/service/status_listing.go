@@ -7,8 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"consilium/internal/base/pause"
 	"consilium/internal/base/strict"
 	"consilium/internal/base/words"
+	"consilium/node/internal/condition"
 	"consilium/node/proposal"
 	"consilium/protocol"
 )
@@ -28,7 +30,7 @@ type Listed struct {
 	Rows        int                `json:"rows"`
 	AllPatients int                `json:"all_patients,omitempty"` // of those rows, where some have several; else 0
 	Now         string             `json:"now"`                    // the state, in one sentence
-	Round       uint64             `json:"round"`                  // the current round, while the study runs here
+	Round       uint64             `json:"round"`                  // the protocol's round, while the study runs here
 	Rounds      uint64             `json:"rounds"`                 // the maximum number of rounds, if known
 	Included    []string           `json:"included"`               // the hospitals in the last aggregate
 	Curve       *Curve             `json:"curve,omitempty"`        // while a network trains here
@@ -43,6 +45,9 @@ type Listed struct {
 	Needs     int        `json:"needs"`       // how many hospitals have to approve
 
 	Started time.Time `json:"started,omitzero"` // when it started or resumed here; zero unless it runs
+
+	Paused        *pause.Pause `json:"paused,omitempty"`         // set while too few hospitals are online; State stays "running"
+	TrainingRound int          `json:"training_round,omitempty"` // as people count the rounds of a training, from 1
 
 	Trains       bool `json:"trains,omitempty"`        // it has a learning curve: see [Service.Training]
 	StoppedAfter int  `json:"stopped_after,omitempty"` // the last round of a stopped training, whose model is in Results
@@ -142,7 +147,9 @@ func (s *Service) list(study *proposal.Study) Listed {
 	if l.State == proposal.Over {
 		l.Ended = s.describeEnding(study)
 	}
-	l.Now, l.Troubled = s.describeState(study, l), s.hasFailure(study, l)
+	c := s.conditionOf(study)
+	l.Paused, l.TrainingRound = c.Paused, c.TrainingRound
+	l.Now, l.Troubled = s.describeState(study, l, c), s.hasFailure(study, l)
 	l.Unwritten = l.Troubled && s.failures[study.ID].unwritten
 	s.listTraining(study, &l)
 	if d := s.draftOf(study.ID); d != nil {
@@ -171,7 +178,7 @@ func (s *Service) hasFailure(study *proposal.Study, l Listed) bool {
 }
 
 // describeState returns Listed.Now, the state of a study in plain words.
-func (s *Service) describeState(study *proposal.Study, l Listed) string {
+func (s *Service) describeState(study *proposal.Study, l Listed, c condition.Condition) string {
 	self := words.Name(s.hospital.Name(s.hospital.Self))
 	if t := s.failures[study.ID]; s.hasFailure(study, l) {
 		if t.unwritten {
@@ -198,10 +205,10 @@ func (s *Service) describeState(study *proposal.Study, l Listed) string {
 		undecided := s.displayNames(protocol.AllOf(s.hospital.Parties()), func(p protocol.Party) bool { return study.Said(p) == nil })
 		return strings.TrimSpace(words.And(undecided) + words.Plural(len(undecided), " has", " have") + " not decided yet. " +
 			s.describeUpgrades(study))
-	case s.running == nil && s.describeUpgrades(study) != "":
+	case l.State == proposal.Waiting && s.running == nil && s.describeUpgrades(study) != "":
 		return s.describeUpgrades(study)
 	case l.State == proposal.Waiting:
-		if away := s.absentApprovers(study); len(away) > 0 {
+		if away := words.Names(s.hospital.Roster.Names(s.absentApprovers(study))); len(away) > 0 {
 			return fmt.Sprintf("Approved. The study starts when %s connected.", words.And(away)+words.Plural(len(away), " is", " are"))
 		}
 		for _, other := range s.book.Studies() { // one runs at a time
@@ -211,12 +218,7 @@ func (s *Service) describeState(study *proposal.Study, l Listed) string {
 		}
 		return "Approved. The study starts now."
 	}
-	return s.describeProgress(study)
-}
-
-// absentApprovers names the hospitals that have approved a study and are not reachable.
-func (s *Service) absentApprovers(study *proposal.Study) []string {
-	return s.displayNames(study.Approved().Minus(s.reachable()), func(protocol.Party) bool { return true })
+	return s.describeProgress(study, c)
 }
 
 // displayNames returns the capitalised names of the members of a set for which keep is true.
@@ -227,37 +229,6 @@ func (s *Service) displayNames(set protocol.Set, keep func(protocol.Party) bool)
 		}
 	}
 	return names
-}
-
-// describeProgress reports how far a running study has come here.
-func (s *Service) describeProgress(study *proposal.Study) string {
-	r := s.running
-	if r == nil || r.study.ID != study.ID {
-		return "Running."
-	}
-
-	at := r.progress.Load()
-	if at == nil || at.OnShares { // these phases need every hospital
-		if away := s.absentApprovers(study); len(away) > 0 {
-			return fmt.Sprintf("Paused until %s connected.", words.And(away)+words.Plural(len(away), " is", " are"))
-		}
-	}
-
-	switch {
-	case at == nil && len(s.missingBlobs(study.Spec)) > 0:
-		return "Fetching the program's files from the other hospitals."
-	case at == nil:
-		return "Running."
-	case at.OnShares && !at.Early && at.Round > 0:
-		return fmt.Sprintf("Step %d of %d is done.", at.Round, at.Last)
-	}
-
-	text := fmt.Sprintf("Round %d", at.Round) // clients match these words
-	another := func(p protocol.Party) bool { return p != s.hospital.Self }
-	if waiting := s.displayNames(protocol.NewSet(at.Status.Waiting...), another); len(waiting) > 0 {
-		text += ", waiting for " + words.And(waiting)
-	}
-	return text + "."
 }
 
 // describeEnding returns why a study has ended without results. It prefers the reason for an abort, then a person's rejection, the first

@@ -2,10 +2,10 @@ package service
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
+	"consilium/node/internal/condition"
 	"consilium/node/proposal"
 	"consilium/protocol"
 )
@@ -14,6 +14,7 @@ import (
 
 const (
 	logWaitAfter      = 10 * time.Second // a study may stall this long before the log names the hospitals that it waits for
+	logPauseAfter     = 3 * time.Second  // a node that has just started needs a moment to connect
 	logWaitAgainAfter = 5 * time.Minute  // before it names different ones in the same round
 )
 
@@ -27,7 +28,8 @@ type loggedStudy struct {
 	answers map[protocol.Party]string
 	round   uint64
 	since   time.Time // when the round, or the state, began
-	waits   string    // the logged names of the hospitals that it waits for
+	waits   string    // the last line about its standing still, or empty
+	paused  bool      // that line was about a pause
 }
 
 // logStudies logs what has happened to each study since the last call.
@@ -122,62 +124,57 @@ func (s *Service) logState(study *proposal.Study) {
 	}
 }
 
-// logWaiting logs which hospitals a stalled study waits for and why, and logs again when it resumes.
+// logWaiting logs why a study stands still, and logs again when it resumes.
 func (s *Service) logWaiting(study *proposal.Study, logged *loggedStudy, now time.Time) {
-	missing, round := s.waitingFor(study)
-	if round != logged.round {
-		logged.round, logged.since = round, now
-		if logged.waits != "" {
-			logged.waits = ""
-			s.log(study, "goes on")
-		}
+	round := uint64(0)
+	if r := s.running; r != nil && r.study.ID == study.ID && r.progress.Load() != nil {
+		round = r.progress.Load().Round
+	}
+	c := s.conditionOf(study)
+	if study.State() == proposal.Waiting {
+		c.Waiting = s.absentApprovers(study)
 	}
 
-	if len(missing) == 0 {
+	// Rounds without a sum advance the number, too, so a new one does not end a pause.
+	wait := s.describeWait(study, c)
+	if wait == "" || round != logged.round && c.Paused == nil {
 		if logged.waits != "" && study.State() == proposal.Running {
 			s.log(study, "goes on")
 		}
-		logged.waits, logged.since = "", now
+		logged.waits, logged.paused, logged.round, logged.since = "", false, round, now
 		return
 	}
 
-	waits := strings.Join(s.hospital.Roster.Names(missing), ", ")
 	delay := logWaitAfter
-	if logged.waits != "" {
+	switch {
+	case c.Paused != nil || logged.paused:
+		delay = logPauseAfter
+	case logged.waits != "":
 		delay = logWaitAgainAfter
 	}
-	if waits == logged.waits || now.Sub(logged.since) < delay {
+	if wait == logged.waits || now.Sub(logged.since) < delay {
 		return
 	}
 
-	logged.waits, logged.since = waits, now
-	whom := make([]string, len(missing))
-	for i, party := range missing {
-		whom[i] = s.hospital.Name(party)
+	logged.waits, logged.paused, logged.since = wait, c.Paused != nil, now
+	for _, party := range c.Waiting { // the reasons change with every dial, and would repeat the line
 		if why := s.hospital.Unreachable(party); why != "" {
-			whom[i] += " (" + why + ")"
+			wait += fmt.Sprintf("; %s: %s", s.hospital.Name(party), why)
 		}
 	}
-	s.log(study, "waits for "+strings.Join(whom, ", "))
+	s.log(study, wait)
 }
 
-// waitingFor returns the hospitals without which an approved study cannot continue, and its current round.
-func (s *Service) waitingFor(study *proposal.Study) (missing []protocol.Party, round uint64) {
-	r := s.running
-	switch state := study.State(); {
-	case state == proposal.Running && r != nil && r.study.ID == study.ID && r.progress.Load() != nil:
-		p := r.progress.Load()
-		missing = slices.DeleteFunc(slices.Clone(p.Status.Waiting), func(p protocol.Party) bool { return p == s.hospital.Self })
-		if p.Missed != nil && len(missing) == 0 {
-			for _, party := range s.hospital.Others() {
-				if slices.Contains(p.Missed.Hospitals, s.hospital.Name(party)) {
-					missing = append(missing, party)
-				}
-			}
-		}
-		return missing, p.Round
-	case state == proposal.Running || state == proposal.Waiting:
-		return study.Approved().Minus(s.reachable()).Parties(), 0
+// describeWait returns the log line about a study that does not advance here, or "".
+func (s *Service) describeWait(study *proposal.Study, c condition.Condition) string {
+	names := strings.Join(s.hospital.Roster.Names(c.Waiting), ", ")
+	switch {
+	case c.Paused != nil:
+		return c.Paused.String() + " It waits for " + names
+	case len(c.Waiting) > 0:
+		return "waits for " + names
+	case study.Approved().Has(s.hospital.Self) && s.continuesWithoutUs(study):
+		return s.describeExclusion(study)
 	}
-	return nil, 0
+	return ""
 }

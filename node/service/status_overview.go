@@ -1,8 +1,12 @@
 package service
 
 import (
+	"consilium/internal/base/keyrequest"
+	"consilium/internal/base/pause"
 	"consilium/node"
+	"consilium/node/internal/condition"
 	"consilium/node/proposal"
+	"consilium/node/roster"
 )
 
 // overview is an immutable summary of all studies, which other goroutines may read. The status and the metrics are taken from it,
@@ -12,11 +16,18 @@ type overview struct {
 	undecided []string       // names of the studies that wait for this hospital's decision
 	finished  map[string]bool
 	ended     map[string]string // why there are no results here, by name
+
+	roster    *roster.Roster
+	running   string // name of the study that runs in the federation with this hospital's approval, or empty
+	condition condition.Condition
+	versions  string       // how differing releases affect that study, or empty
+	ceremony  *pause.Pause // of the making of a key
 }
 
 // publishOverview summarises the book, and installs the summary in the hospital's status.
 func (s *Service) publishOverview() {
 	o := &overview{counts: map[string]int{}, undecided: []string{}, finished: map[string]bool{}, ended: map[string]string{}}
+	o.roster, o.ceremony = s.hospital.Roster, s.keyProgress().Paused
 	for _, e := range s.history {
 		for _, study := range e.book.Studies() {
 			if study.State() == proposal.Finished {
@@ -43,6 +54,13 @@ func (s *Service) publishOverview() {
 			o.undecided = append(o.undecided, study.Name)
 		case mine.Stage == proposal.No:
 			o.ended[study.Name] = "this hospital has withdrawn from the study"
+		case state == proposal.Running && (s.running == nil || s.running.study.ID == study.ID):
+			o.running, o.condition, o.versions = study.Name, s.conditionOf(study), s.describeLeftOut(study)
+			if s.continuesWithoutUs(study) {
+				o.versions = s.describeExclusion(study)
+			} else if o.condition.Paused != nil || s.running == nil {
+				o.versions = s.describeUpgrades(study)
+			}
 		}
 	}
 
@@ -52,6 +70,17 @@ func (s *Service) publishOverview() {
 // apply completes a status. A study that no longer runs here has left its last round there, which is corrected by how it ended.
 func (o *overview) apply(status *node.Status, studying bool) {
 	status.Studies, status.Undecided = o.counts, o.undecided
+	status.Paused = o.ceremony
+	if o.running != "" && o.versions != "" {
+		status.Warnings = append(status.Warnings, "study "+o.running+": "+o.versions)
+	}
+	if o.running != "" && (o.running == status.Study && !status.Finished || o.condition.Paused != nil) {
+		if o.running != status.Study { // it cannot even start here
+			status.Study, status.Finished, status.Ended, status.Round, status.Step, status.Phase = o.running, false, "", 0, "", ""
+		}
+		o.condition.Apply(status, o.roster)
+		return
+	}
 	if studying || status.Study == "" {
 		return
 	}
@@ -63,4 +92,10 @@ func (o *overview) apply(status *node.Status, studying bool) {
 	case why != "" && status.Ended == "":
 		status.Finished, status.Ended = false, why
 	}
+}
+
+// keyProgress returns how far the making of a Paillier key is. Package joining writes the report, and logs a damaged one.
+func (s *Service) keyProgress() keyrequest.Progress {
+	progress, _ := keyrequest.ReadProgress(s.hospital.Home, s.rosterHash)
+	return progress
 }

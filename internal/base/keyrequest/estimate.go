@@ -6,12 +6,30 @@ import (
 	"time"
 )
 
-// TimeLeft estimates the rest of the search for a modulus, in which tried candidates have taken elapsed and one in expected
-// succeeds. Candidates are independent, so the remaining time is exponentially distributed, and its mean does not shrink with the
-// time already spent. The text says so, and gives the mean and the 95th percentile.
-func TimeLeft(tried int, elapsed time.Duration, expected float64) string {
-	mean := elapsed.Seconds() / float64(tried) * expected
-	return fmt.Sprintf("about %s left, rarely over %s", roughly(mean), roughly(mean*math.Log(20)))
+// Search describes the search for a modulus. Candidates are independent, so the search is memoryless: the time left never shrinks,
+// and an estimate of it would stand still. What does advance is the probability that a search has ended by now.
+type Search struct {
+	Seconds     float64 `json:"seconds"`      // since the search began or resumed here
+	Chance      float64 `json:"chance"`       // that a search needs no more than the candidates so far
+	MeanSeconds float64 `json:"mean_seconds"` // of a whole search at this pace
+}
+
+// NewSearch describes a search that has tried total candidates, of which the latest recent have taken elapsed. One in expected
+// succeeds on average.
+func NewSearch(total, recent int, elapsed time.Duration, expected float64) *Search {
+	return &Search{
+		Seconds:     elapsed.Seconds(),
+		Chance:      -math.Expm1(float64(total) * math.Log1p(-1/max(expected, 1))),
+		MeanSeconds: elapsed.Seconds() / float64(max(recent, 1)) * expected,
+	}
+}
+
+// Percent returns the chance rounded down, and at most 99: a search that still runs is never certain to have ended.
+func (s *Search) Percent() int { return min(int(100*s.Chance), 99) }
+
+func (s *Search) String() string {
+	return fmt.Sprintf("searching for %s; %d %% of searches have ended by now, and the mean is %s", roughly(s.Seconds), s.Percent(),
+		roughly(s.MeanSeconds))
 }
 
 func roughly(seconds float64) string {

@@ -1,24 +1,24 @@
 package keyrequest
 
 import (
-	"strings"
 	"testing"
 	"time"
 )
 
-func TestTimeLeftFollowsThePace(t *testing.T) {
+// The chances are R's pgeom(total − 1, 1/2000).
+func TestSearchReportsTheGeometricDistribution(t *testing.T) {
 	for _, c := range []struct {
-		tried   int
-		elapsed time.Duration
-		want    string
+		total, recent int
+		elapsed       time.Duration
+		want          string
 	}{
-		{100, time.Second, "about 20 s left, rarely over 60 s"},
-		{100, 12 * time.Second, "about 4 min left, rarely over 12 min"},
-		{10_000, 20 * time.Minute, "about 4 min left, rarely over 12 min"}, // bad luck so far changes nothing
-		{100, 6 * time.Minute, "about 2.0 h left, rarely over 6.0 h"},
+		{100, 100, 12 * time.Second, "searching for 12 s; 4 % of searches have ended by now, and the mean is 4 min"},
+		{2000, 2000, 4 * time.Minute, "searching for 4 min; 63 % of searches have ended by now, and the mean is 4 min"},
+		{6000, 100, 6 * time.Minute, "searching for 6 min; 95 % of searches have ended by now, and the mean is 2.0 h"}, // after a restart
+		{200_000, 200_000, 400 * time.Minute, "searching for 6.7 h; 99 % of searches have ended by now, and the mean is 4 min"},
 	} {
-		if got := TimeLeft(c.tried, c.elapsed, 2000); !strings.HasSuffix(got, c.want) {
-			t.Errorf("%d in %v: %q, want %q", c.tried, c.elapsed, got, c.want)
+		if got := NewSearch(c.total, c.recent, c.elapsed, 2000).String(); got != c.want {
+			t.Errorf("%d candidates: %q, want %q", c.total, got, c.want)
 		}
 	}
 }

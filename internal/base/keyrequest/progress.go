@@ -1,10 +1,13 @@
 package keyrequest
 
 import (
+	"maps"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"consilium/internal/base/durable"
+	"consilium/internal/base/pause"
 )
 
 const progressFile = "keygen-progress.json"
@@ -16,9 +19,17 @@ type Progress struct {
 	Proposals map[string]Terms     `json:"proposals,omitempty"` // of the other members, by name
 	Line      string               `json:"line,omitempty"`      // for people; empty if there is nothing to report
 	Waiting   map[string]time.Time `json:"waiting,omitempty"`   // the members that hold up the ceremony, and since when
+	Paused    *pause.Pause         `json:"paused,omitempty"`    // set while members are offline
+	Search    *Search              `json:"search,omitempty"`    // set during the search for a modulus
 	Failure   *Failure             `json:"failure,omitempty"`
 	Cost      Cost                 `json:"cost,omitzero"`
 }
+
+// UnderWay reports whether this hospital has agreed to a key, and the ceremony runs or waits to run.
+func (p Progress) UnderWay() bool { return p.Request != "" && p.Failure == nil && p.Line != "" }
+
+// Awaited returns the names in Waiting, sorted.
+func (p Progress) Awaited() []string { return slices.Sorted(maps.Keys(p.Waiting)) }
 
 // Failure says why a ceremony has ended without a key.
 type Failure struct {

@@ -1,0 +1,37 @@
+// Package pause describes a study or key ceremony that stands still because too few hospitals are online. All views of a node show
+// this one value: the page, the command line, the log and the metrics.
+package pause
+
+import (
+	"fmt"
+
+	"consilium/internal/base/words"
+)
+
+// Pause is the field "paused" of `status --json` and `study list --json`, as one node sees the federation.
+type Pause struct {
+	Online    int      `json:"online"`    // hospitals that can compute now, this one included
+	Hospitals int      `json:"hospitals"` // that take part
+	Needed    int      `json:"needed"`
+	Missing   []string `json:"missing"` // names of the hospitals whose return would help
+	// Incompatible lists those in Missing that are connected, but whose release computes the study differently.
+	Incompatible []string `json:"incompatible,omitempty"`
+}
+
+// String returns "Paused: 2 of 4 hospitals are online, and 3 are needed."
+func (p *Pause) String() string {
+	online := "online"
+	if len(p.Incompatible) > 0 {
+		online = "online with this version"
+	}
+	return fmt.Sprintf("Paused: %d of %d hospitals %s %s, and %d are needed.", p.Online, p.Hospitals, words.Plural(p.Online, "is", "are"),
+		online, p.Needed)
+}
+
+// Sentences adds to String who is missing. subject is what waits for them, such as "Round 12".
+func (p *Pause) Sentences(subject string) string {
+	if len(p.Missing) == 0 {
+		return p.String()
+	}
+	return fmt.Sprintf("%s %s is waiting for %s.", p, subject, words.And(words.Names(p.Missing)))
+}

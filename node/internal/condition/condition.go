@@ -1,0 +1,180 @@
+// Package condition decides what a running study is doing, as one hospital sees it: which round it is in, whether it is paused, and
+// whom it waits for. Every view takes its answer from [Tracker.Condition], so that no two contradict each other.
+package condition
+
+import (
+	"sync"
+	"time"
+
+	"consilium/internal/base/pause"
+	"consilium/node"
+	"consilium/node/roster"
+	"consilium/node/rounds"
+	"consilium/protocol"
+)
+
+// minStandstill is how long no round must have ended before a study counts as paused. Hospitals that cannot dial each other still
+// compute together through their peers, and the end of a round proves that better than any list of connections.
+const minStandstill = 2 * time.Second
+
+// Condition is the state of a running study.
+type Condition struct {
+	// TrainingRound is the round of training that is being summed or evaluated, from 1. It is 0 in studies without a learning
+	// curve. The protocol's rounds run ahead of it, since they also prepare, evaluate and retry.
+	TrainingRound int
+	Paused        *pause.Pause     // nil while enough hospitals are online
+	Waiting       []protocol.Party // the other hospitals that hold up the round
+}
+
+// View is what a hospital knows about the members, apart from the messages of the round.
+type View struct {
+	Roster       *roster.Roster
+	Self         protocol.Party
+	Participants protocol.Set // have approved the study, and not withdrawn
+	Online       protocol.Set // including this hospital
+	Incompatible protocol.Set // their release computes the study differently
+	Smallest     int          // hospitals in a sum, by the study's files; it applies until a round has reported its own
+}
+
+// Direct returns the view of a study that people run by hand. All members take part, and only own connections are known.
+func Direct(h *node.Hospital) View {
+	return View{
+		Roster:       h.Roster,
+		Self:         h.Self,
+		Participants: protocol.AllOf(h.Parties()),
+		Online:       protocol.NewSet(append(h.Connected(), h.Self)...),
+	}
+}
+
+// PauseOfAll returns the pause of a key ceremony, which needs a connection to every member, or nil.
+func PauseOfAll(h *node.Hospital) *pause.Pause {
+	paused, _ := Direct(h).pause(h.Parties(), protocol.Set{})
+	return paused
+}
+
+// Needed returns how many hospitals must be online to complete a sum over at least smallest of them.
+func Needed(t protocol.Thresholds, smallest int) int {
+	return min(max(t.SmallestSet(), t.LeastHolders(), smallest), t.Parties)
+}
+
+// Tracker follows the reports of a running study. Its zero value is ready, and it is safe for concurrent use.
+type Tracker struct {
+	mu            sync.Mutex
+	latest        *rounds.Progress // without the state and the sum
+	trainingRound int
+	lastSum       protocol.Set // the hospitals in it; empty before the first
+	lastEnd       time.Time    // of a round
+}
+
+// Resume sets the round of training at which this run begins, which is 1 for a new training. The sums that prepare or evaluate do
+// not report which round they belong to.
+func (t *Tracker) Resume(trainingRound int) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.trainingRound = max(t.trainingRound, trainingRound)
+}
+
+// Observe records a report.
+func (t *Tracker) Observe(p rounds.Progress, now time.Time) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	if p.TrainingRound > 0 {
+		t.trainingRound = p.TrainingRound
+	}
+	if r := p.Finished; r != nil && r.Unopened == "" {
+		t.lastSum, t.lastEnd = protocol.NewSet(r.Included...), now
+	}
+	p.State, p.Finished = nil, nil
+	t.latest = &p
+}
+
+// Condition combines the latest report with a view of the members.
+func (t *Tracker) Condition(v View, now time.Time) Condition {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	c := Condition{TrainingRound: t.trainingRound}
+	p := rounds.Progress{Smallest: v.Smallest}
+	if t.latest != nil {
+		p = *t.latest
+	}
+	if p.Complete || p.Ended != nil {
+		return c
+	}
+
+	required := requiredByEarlierSums(v.Roster, p.Missed)
+	if paused, missing := v.pause(p.Smallest, required); paused != nil && now.Sub(t.lastEnd) >= minStandstill {
+		c.Paused, c.Waiting = paused, missing.Parties()
+		return c
+	}
+	c.Waiting = t.blame(v, p.Status, required).Minus(protocol.NewSet(v.Self)).Parties()
+	return c
+}
+
+// Available returns the participants with which this hospital can compute now, itself included.
+func (v View) Available() protocol.Set { return v.Participants.And(v.Online).Minus(v.Incompatible) }
+
+// pause returns nil if the available hospitals can complete a sum.
+func (v View) pause(smallest int, required protocol.Set) (_ *pause.Pause, missing protocol.Set) {
+	available, needed, candidates := v.Available(), Needed(v.Roster.Thresholds(), smallest), v.Participants
+	if candidates.Len() < needed { // only a further approval can help
+		candidates = protocol.AllOf(len(v.Roster.Members))
+	}
+
+	missing = candidates.Minus(available)
+	if available.Len() >= needed {
+		// There are enough, but the guard against differencing may insist on particular ones.
+		if missing = missing.And(required); missing.Len() == 0 {
+			return nil, missing
+		}
+		needed = available.Len() + missing.Len()
+	}
+
+	p := &pause.Pause{Online: available.Len(), Hospitals: candidates.Len(), Needed: needed, Missing: v.Roster.Names(missing.Parties())}
+	if incompatible := missing.And(v.Online).And(v.Incompatible); incompatible.Len() > 0 {
+		p.Incompatible = v.Roster.Names(incompatible.Parties())
+	}
+	return p, missing
+}
+
+// blame returns the hospitals that hold up a round which can still end. The protocol's own list is the wrong one to show: it has
+// healthy hospitals that are themselves waiting for a lost one, and hospitals that left long ago and delay nobody.
+func (t *Tracker) blame(v View, status protocol.Status, required protocol.Set) protocol.Set {
+	awaited := protocol.NewSet(status.Waiting...)
+	if awaited.Minus(protocol.NewSet(v.Self)).Len() == 0 {
+		return required
+	}
+
+	lost := v.Participants.Minus(v.Available())
+	if t.lastSum.Len() > 0 {
+		lost = lost.And(t.lastSum)
+	}
+	if lost.Len() > 0 {
+		return lost.Or(status.Training.And(v.Available()))
+	}
+	if slow := awaited.And(v.Available()).Minus(protocol.NewSet(v.Self)); slow.Len() > 0 {
+		return slow
+	}
+	return awaited
+}
+
+// requiredByEarlierSums returns the hospitals without which the coming sum may not be revealed.
+func requiredByEarlierSums(r *roster.Roster, missed *rounds.SetError) (required protocol.Set) {
+	if missed == nil || !missed.Waits() {
+		return required
+	}
+	for i, member := range r.Members {
+		for _, name := range missed.Hospitals {
+			if name == member.Name {
+				required.Add(protocol.Party(i + 1))
+			}
+		}
+	}
+	return required
+}
+
+// Apply writes the condition into the status of the node.
+func (c Condition) Apply(s *node.Status, r *roster.Roster) {
+	s.TrainingRound, s.Paused, s.Waiting = c.TrainingRound, c.Paused, append([]string{}, r.Names(c.Waiting)...)
+}

@@ -1,0 +1,82 @@
+package condition
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"consilium/node/nodetest"
+	"consilium/node/rounds"
+	"consilium/protocol"
+)
+
+func TestPauseAndBlame(t *testing.T) {
+	set, members := protocol.NewSet, nodetest.Honest(t, 4).Roster
+	all := protocol.AllOf(4)
+	for name, c := range map[string]struct {
+		participants, online, incompatible, lastSum, awaited, training protocol.Set
+		smallest                                                       int
+		paused                                                         string
+		blamed                                                         []protocol.Party
+	}{
+		"healthy": {participants: all, online: all, lastSum: all, awaited: set(1, 3), blamed: []protocol.Party{3}},
+		"a healthy hospital waits for the lost one": {participants: all, online: set(1, 2, 3), lastSum: all, awaited: set(2),
+			blamed: []protocol.Party{4}},
+		"one is lost and one still trains": {participants: all, online: set(1, 2, 3), lastSum: all, awaited: set(2, 3, 4), training: set(3),
+			blamed: []protocol.Party{3, 4}},
+		"one left long ago and one is slow": {participants: all, online: set(1, 2, 3), lastSum: set(1, 2, 3), awaited: set(2, 4),
+			blamed: []protocol.Party{2}},
+		"no quorum": {participants: all, online: set(1, 2), lastSum: all, awaited: set(2, 3), blamed: []protocol.Party{3, 4},
+			paused: "Paused: 2 of 4 hospitals are online, and 3 are needed."},
+		"a question needs all": {participants: all, online: set(1, 2, 3), smallest: 4, blamed: []protocol.Party{4},
+			paused: "Paused: 3 of 4 hospitals are online, and 4 are needed."},
+		"a connected member does not take part": {participants: set(1, 2, 3), online: set(1, 2, 4), blamed: []protocol.Party{3},
+			paused: "Paused: 2 of 3 hospitals are online, and 3 are needed."},
+		"half have upgraded": {participants: all, online: all, incompatible: set(3, 4), blamed: []protocol.Party{3, 4},
+			paused: "Paused: 2 of 4 hospitals are online with this version, and 3 are needed."},
+	} {
+		var tracker Tracker
+		ended := time.Unix(1000, 0)
+		tracker.Observe(rounds.Progress{Finished: &rounds.RoundReport{Included: c.lastSum.Parties()}}, ended)
+		tracker.Observe(rounds.Progress{Smallest: c.smallest, Status: protocol.Status{Waiting: c.awaited.Parties(), Training: c.training}}, ended)
+		view := View{Roster: members, Self: 1, Participants: c.participants, Online: c.online, Incompatible: c.incompatible}
+
+		got, paused := tracker.Condition(view, ended.Add(time.Minute)), ""
+		if got.Paused != nil {
+			paused = got.Paused.String()
+		}
+		if paused != c.paused || !slices.Equal(got.Waiting, c.blamed) {
+			t.Errorf("%s: %q, waiting for %v", name, paused, got.Waiting)
+		}
+		if c.lastSum.Len() > 0 && tracker.Condition(view, ended.Add(time.Second)).Paused != nil {
+			t.Errorf("%s: paused a second after a round has ended", name)
+		}
+	}
+}
+
+// A roster that tolerates fewer dropouts than it could needs more hospitals than a quorum.
+func TestNeeded(t *testing.T) {
+	for thresholds, want := range map[protocol.Thresholds]int{
+		{Parties: 2}: 2, {Parties: 3, Dropouts: 1}: 3, {Parties: 10, Dropouts: 4}: 6, {Parties: 10, Dropouts: 1}: 8, {Parties: 7, Liars: 2}: 5,
+	} {
+		if got := Needed(thresholds, 0); got != want {
+			t.Errorf("%+v: %d, want %d", thresholds, got, want)
+		}
+	}
+}
+
+func TestEvaluationsKeepTheTrainingRound(t *testing.T) {
+	var tracker Tracker
+	tracker.Resume(1)
+	view := View{Roster: nodetest.Honest(t, 3).Roster, Self: 1}
+
+	var got []int
+	for round, trains := range []int{0, 0, 1, 0, 2, 0, 0, 9} {
+		tracker.Observe(rounds.Progress{Round: uint64(round), TrainingRound: trains}, time.Time{})
+		got = append(got, tracker.Condition(view, time.Time{}).TrainingRound)
+	}
+	if fmt.Sprint(got) != "[1 1 1 1 2 2 2 9]" {
+		t.Error(got)
+	}
+}

@@ -1,0 +1,43 @@
+package page
+
+import (
+	"fmt"
+	"time"
+
+	"consilium/internal/base/keyrequest"
+	"consilium/internal/base/words"
+)
+
+// ceremony returns sentences about the making of a joint key, or none unless this hospital has agreed to one that is not made yet.
+func (p *Server) ceremony() []string {
+	progress, err := keyrequest.ReadProgress(p.hospital.Home, p.hospital.Roster.Hash().String())
+	if err != nil { // package joining logs a damaged report
+		return nil
+	}
+	return describeCeremony(progress)
+}
+
+func describeCeremony(progress keyrequest.Progress) []string {
+	switch search := progress.Search; {
+	case !progress.UnderWay():
+		return nil
+	case progress.Paused != nil:
+		return []string{progress.Paused.Sentences("It")}
+	case search != nil:
+		return []string{
+			fmt.Sprintf("The search for the key has taken %s so far.", lapse(search.Seconds)),
+			fmt.Sprintf("It ends by chance. Of 100 such searches, %d would have ended by now.", search.Percent()),
+		}
+	case len(progress.Waiting) > 0:
+		return []string{"It is waiting for " + words.And(words.Names(progress.Awaited())) + "."}
+	}
+	return []string{"Studies wait until the key is made."}
+}
+
+// lapse writes a time that has passed as people say it.
+func lapse(seconds float64) string {
+	if minutes := int(seconds / time.Minute.Seconds()); minutes > 0 {
+		return words.Count(minutes, "minute")
+	}
+	return "less than a minute"
+}

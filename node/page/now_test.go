@@ -1,0 +1,55 @@
+package page
+
+import (
+	"strings"
+	"testing"
+
+	"consilium/internal/base/curve"
+	"consilium/internal/base/keyrequest"
+	"consilium/internal/base/pause"
+	"consilium/node/proposal"
+	"consilium/node/service"
+)
+
+func TestPausedStudyPromisesNothing(t *testing.T) {
+	p := &Server{}
+	l := service.Listed{Name: "net", Hash: "1", State: proposal.Running, Trains: true, Round: 12, Rounds: 504, TrainingRound: 10}
+	trainings := []curve.Report{{Curve: curve.Curve{Rounds: 500}}}
+	p.progress(l, trainings)
+	l.TrainingRound = 127
+	if v := p.progress(l, trainings); v.Text != "Round 127 of 500." || v.Left == "" {
+		t.Errorf("while it runs: %+v", v)
+	}
+
+	l.Paused = &pause.Pause{Online: 2, Hospitals: 4, Needed: 3, Missing: []string{"chur", "dresden"}}
+	l.Now = l.Paused.Sentences("Round 127")
+	v := p.progress(l, trainings)
+	if v.Left != "" || v.Paused != l.Now {
+		t.Errorf("in a pause: %+v", v)
+	}
+	if title := (nowView{Running: []runningLine{{Title: "Net", Progress: v}}}).sentence(); title != "Net is paused." {
+		t.Error(title)
+	}
+
+	text := strings.Join(consequences([]service.Listed{l}, []string{"Chur", "Dresden"}), " ")
+	if !strings.Contains(text, l.Now) || strings.Contains(text, "goes on without") || strings.Contains(text, "not have to do") {
+		t.Error(text)
+	}
+}
+
+func TestCeremonyShowsElapsedTimeAndChance(t *testing.T) {
+	progress := keyrequest.Progress{Request: "1", Line: "Making a key.", Search: &keyrequest.Search{Seconds: 250, Chance: 0.632}}
+	if text := strings.Join(describeCeremony(progress), " "); !strings.Contains(text, "4 minutes so far") || !strings.Contains(text, " 63 ") {
+		t.Error(text)
+	}
+
+	progress.Paused = &pause.Pause{Online: 3, Hospitals: 4, Needed: 4, Missing: []string{"chur"}}
+	if text := describeCeremony(progress); text[0] != "Paused: 3 of 4 hospitals are online, and 4 are needed. It is waiting for Chur." {
+		t.Error(text)
+	}
+
+	progress.Failure = &keyrequest.Failure{}
+	if text := describeCeremony(progress); text != nil {
+		t.Errorf("after its end: %q", text)
+	}
+}

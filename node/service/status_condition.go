@@ -1,0 +1,116 @@
+package service
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"consilium/internal/base/words"
+	"consilium/node/internal/condition"
+	"consilium/node/proposal"
+	"consilium/protocol"
+)
+
+// conditionOf returns the condition of a study that is running in the federation, and the zero value for any other. It runs in the
+// main loop.
+func (s *Service) conditionOf(study *proposal.Study) condition.Condition {
+	if study.State() != proposal.Running || !study.Approved().Has(s.hospital.Self) {
+		return condition.Condition{}
+	}
+
+	view, tracker := s.membersOf(study), &condition.Tracker{}
+	if r := s.running; r != nil && r.study.ID == study.ID {
+		tracker = &r.condition
+	}
+	c := tracker.Condition(view, time.Now())
+	if s.continuesWithoutUs(study) {
+		c.Paused, c.Waiting = nil, nil
+	}
+	return c
+}
+
+// membersOf returns which hospitals could compute a study now.
+func (s *Service) membersOf(study *proposal.Study) condition.View {
+	view := condition.View{
+		Roster:       s.hospital.Roster,
+		Self:         s.hospital.Self,
+		Participants: study.Approved(),
+		Online:       s.reachable(),
+		Incompatible: s.incompatible(study),
+		Smallest:     study.Spec.SmallestSet,
+	}
+	if study.Whole {
+		view.Smallest = s.hospital.Parties()
+	}
+	return view
+}
+
+// continuesWithoutUs reports whether enough hospitals of another release are online to run a study among themselves. That happens to
+// the first hospital that upgrades during a training, and to the last one that has not.
+func (s *Service) continuesWithoutUs(study *proposal.Study) bool {
+	view := s.membersOf(study)
+	needed := condition.Needed(s.hospital.Roster.Thresholds(), view.Smallest)
+
+	s.presence.Lock()
+	defer s.presence.Unlock()
+	byComputation := map[int]int{}
+	for _, party := range view.Participants.And(view.Online).And(view.Incompatible).Parties() {
+		number := s.presence.hellos[party].computes(study.Spec.Kind())
+		if byComputation[number]++; byComputation[number] >= needed {
+			return study.State() == proposal.Running
+		}
+	}
+	return false
+}
+
+// describeProgress reports how far a running study has come here.
+func (s *Service) describeProgress(study *proposal.Study, c condition.Condition) string {
+	if s.continuesWithoutUs(study) {
+		return s.describeExclusion(study)
+	}
+
+	if upgrades := s.describeUpgrades(study); upgrades != "" && s.running == nil && c.Paused == nil {
+		return upgrades
+	}
+
+	round, known := s.describeRound(study, c)
+	if c.Paused != nil {
+		if !known {
+			round = "It"
+		}
+		if len(c.Paused.Incompatible) > 0 {
+			return c.Paused.String() + " " + s.describeUpgrades(study)
+		}
+		return c.Paused.Sentences(round)
+	}
+
+	if known && len(c.Waiting) > 0 { // clients match "Round 12" and ", waiting for "
+		round += ", waiting for " + words.And(words.Names(s.hospital.Roster.Names(c.Waiting)))
+	}
+	return strings.TrimSpace(round + ". " + s.describeLeftOut(study))
+}
+
+// describeRound names the round of a study as people count it. If there is none, known is false and the text says what happens.
+func (s *Service) describeRound(study *proposal.Study, c condition.Condition) (text string, known bool) {
+	r := s.running
+	if r == nil || r.study.ID != study.ID {
+		return "Running", false
+	}
+
+	switch at := r.progress.Load(); {
+	case at == nil && len(s.missingBlobs(study.Spec)) > 0:
+		return "Fetching the program's files from the other hospitals", false
+	case at == nil:
+		return "Running", false
+	case at.OnShares && !at.Early && at.Round > 0:
+		return fmt.Sprintf("Step %d of %d is done", at.Round, at.Last), false
+	default:
+		return fmt.Sprintf("Round %d", cmp.Or(uint64(c.TrainingRound), at.Round)), true
+	}
+}
+
+// absentApprovers returns the hospitals that have approved a study and are not reachable.
+func (s *Service) absentApprovers(study *proposal.Study) []protocol.Party {
+	return study.Approved().Minus(s.reachable()).Parties()
+}
