@@ -108,6 +108,9 @@ func (a aggregation) verify(n *network) (*verdict, error) {
 	for number := range n.latestRound + 1 {
 		view := n.rounds[number]
 		if view.aborted() || len(view.sums) == 0 {
+			if v.state, err = a.plain().Unopened(v.state); err != nil {
+				return v, err
+			}
 			continue
 		}
 

@@ -221,12 +221,13 @@ func TestARehearsalUnderTheRulesHoldsBackWhatANodeDoes(t *testing.T) {
 	}
 }
 
-// TestAfterALongAbsenceTheLastNetworkIsKept: the best model over all test patients is that of an early round, and was hardly trained.
-func TestAfterALongAbsenceTheLastNetworkIsKept(t *testing.T) {
+// Release 0.4.0 stopped comparing models when a hospital left, so its best model may be that of an early round, and hardly trained.
+func TestAStoredSearchThatWentStaleKeepsTheLastNetwork(t *testing.T) {
 	tables := similarHospitals(1, 1000, 2, 0.3)
 	q := question(t, "nnet(died ~ age + marker, hidden = 2, rounds = 30)", Context{Dictionary: riskFactors})
 	known := learnUntil(t, q, tables, func(known Known) bool { return known["round"] != nil && known["round"][0] == 4 })
 	known = continueUntil(t, q, known, tables[:3], func(Known) bool { return false })
+	known["search"], known["best round"] = []float64{2, 0, 340, 0.7, 31, 28}, []float64{2}
 
 	a, training := q.Answer(known)[0], Together{q}.Trainings(Together{}.With(Known{}, 0, known))[0]
 	if training.BestRound != 30 || training.Last != nil || !strings.Contains(a.Note, "last network and not the best") {

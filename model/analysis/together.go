@@ -2,6 +2,7 @@ package analysis
 
 import (
 	"fmt"
+	"iter"
 	"math"
 	"slices"
 	"strconv"
@@ -22,33 +23,43 @@ var _ Analysis = Together{}
 
 // Next returns the length of all sums that are still needed.
 func (t Together) Next(known Known) (length int) {
-	for i, own := range t.resumed(known) {
+	for i, own := range t.inNextSum(t.resumed(known)) {
 		length += t[i].step(own).Len
 	}
 	return length
 }
 
-// Add joins this hospital's parts of all questions.
+// Add joins this hospital's parts of all questions. It returns nil if the hospital abstains from a vote.
 func (t Together) Add(known Known, rows *table.Table) (parts []float64) {
-	for i, own := range t.resumed(known) {
+	for i, own := range t.inNextSum(t.resumed(known)) {
 		parts = append(parts, t[i].Add(Known(own), rows)...)
 	}
 	return parts
 }
 
-// Take gives each question its part of the sum.
-func (t Together) Take(known Known, sum []float64) (Known, error) {
+// Take gives each question its part of a sum over all hospitals.
+func (t Together) Take(known Known, sum []float64) (Known, error) { return t.TakeOver(known, sum, nil) }
+
+// TakeOver is Take for a sum over some hospitals, given by their ascending numbers. If a network's best model was evaluated over
+// another set, the next sum is a vote: see [Together.Voters].
+func (t Together) TakeOver(known Known, sum []float64, hospitals []int) (Known, error) {
 	parts := t.resumed(known)
-	for i, a := range t {
-		s := a.step(parts[i])
+	for i, own := range t.inNextSum(parts) {
+		s := t[i].step(own)
 		n := s.Len
 		if n == 0 {
 			continue
 		}
+		if network := t[i].network(); network != nil {
+			if len(sum) == 0 && network.Voters(own) != nil {
+				n = 0
+			}
+			own = network.WithHospitals(own, hospitals)
+		}
 		if n > len(sum) {
 			return nil, engine.ErrBadSum
 		}
-		next, err := s.Apply(parts[i], sum[:n])
+		next, err := s.Apply(own, sum[:n])
 		if err != nil {
 			return nil, fmt.Errorf("question %d: %w", i+1, err)
 		}
@@ -58,12 +69,38 @@ func (t Together) Take(known Known, sum []float64) (Known, error) {
 	return t.joined(known, parts), nil
 }
 
+// Voters returns the hospitals that may vote, if the next sum is a vote between two models of a network, and otherwise nil. Hospitals
+// may abstain from a vote. If too few remain, it is not repeated, and TakeOver gets an empty sum.
+func (t Together) Voters(known Known) []int {
+	_, voters := t.nextVote(t.resumed(known))
+	return voters
+}
+
+// nextVote returns the first question that awaits a vote, and its voters. They are nil if there is none.
+func (t Together) nextVote(parts []engine.State) (question int, voters []int) {
+	for i, own := range parts {
+		if n := t[i].network(); n != nil && n.Voters(own) != nil {
+			return i, n.Voters(own)
+		}
+	}
+	return 0, nil
+}
+
+// inNextSum yields the questions that may have a part in the next sum. A vote has a sum to itself, since a hospital abstains from a
+// whole sum or not at all.
+func (t Together) inNextSum(parts []engine.State) iter.Seq2[int, engine.State] {
+	if i, voters := t.nextVote(parts); voters != nil {
+		return func(yield func(int, engine.State) bool) { yield(i, parts[i]) }
+	}
+	return slices.All(parts)
+}
+
 // Networks reports whether only networks in training remain. Each of their sums is taken at new weights, so it may cover other
 // hospitals than the last. models identifies the weights of the coming sum, and spare is how many hospitals may be missing from it.
 // Otherwise models is nil, and none may be missing.
 func (t Together) Networks(known Known) (models []string, spare int) {
 	spare = math.MaxInt
-	for i, own := range t.resumed(known) {
+	for i, own := range t.inNextSum(t.resumed(known)) {
 		q := t[i]
 		if q.step(own).Len == 0 {
 			continue

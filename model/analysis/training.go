@@ -39,6 +39,7 @@ type Training struct {
 	StoppedEarly bool
 
 	refused, done, lastKept bool
+	votes, unequal          int    // see curve.Report
 	auc                     Number // of Model, once the network is done; else 0
 
 	Model *fitted.Model // nil if a model file cannot hold a term, such as a spline
@@ -65,7 +66,7 @@ func (t Together) Trainings(known Known) (all []Training) {
 		training := Training{
 			Question: i, Title: q.Title, Metrics: p.Metrics, Rounds: n.Rounds,
 			Best: n.Rule.Metric, Least: n.Rule.Least, Patience: n.Rule.Patience, BestRound: p.BestRound, StoppedEarly: p.StoppedEarly,
-			refused: p.Refused, done: p.Done, lastKept: p.LastKept, auc: p.AUC,
+			refused: p.Refused, done: p.Done, lastKept: p.LastKept, votes: p.Votes, unequal: p.Unequal, auc: p.AUC,
 			Model: finish(p.Best), Last: finish(p.Last),
 		}
 		for _, point := range p.Points {
@@ -85,6 +86,7 @@ func evaluationOf(p curve.Point) Evaluation {
 // network that is refused, whose models must not be used.
 func (t Training) Report() (curve.Report, bool) {
 	r := curve.Report{Title: t.Title, Question: t.Question + 1, Chosen: t.BestRound, LastKept: t.lastKept}
+	r.Votes, r.Unequal = t.votes, t.unequal
 	r.Metrics, r.Rounds = append([]string{}, t.Metrics...), t.Rounds
 	r.Rule = curve.Rule{Metric: t.Best, Least: t.Least, Patience: t.Patience}
 	for _, e := range t.Curve {
@@ -110,7 +112,7 @@ func (e Evaluation) Point() curve.Point {
 
 // TrainingRound returns the number of the round of training that the next sum completes, or 0 if no network takes a step in it.
 func (t Together) TrainingRound(known Known) (round int) {
-	for i, own := range t.parts(known) {
+	for i, own := range t.inNextSum(t.parts(known)) {
 		if n := t[i].network(); n != nil {
 			round = max(round, n.NextRound(own))
 		}

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"consilium/internal/base/curve"
 	"consilium/internal/base/durable"
 	"consilium/node/study"
 	"consilium/protocol"
@@ -57,6 +58,9 @@ func (p position) stillAbsent() (set protocol.Set) {
 func (s Step) missingFrom(o protocol.Outcome, p position) protocol.Set {
 	if o.Unopened != "" {
 		return p.stillAbsent()
+	}
+	if s.Name == curve.StepVote { // nobody knows beforehand who can vote
+		return p.stillAbsent().Minus(protocol.NewSet(o.Included...))
 	}
 	return p.stillAbsent().Or(s.contributors).Minus(protocol.NewSet(o.Included...))
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"consilium/internal/base/curve"
 	"consilium/node/study"
 	"consilium/protocol"
 )
@@ -71,5 +72,10 @@ func TestToAbstainIsNotToBeAbsent(t *testing.T) {
 	}
 	if got := step.missingFrom(protocol.Outcome{Unopened: "too few"}, p); got != protocol.NewSet(4) {
 		t.Errorf("missing without a sum: %v", got)
+	}
+
+	step.Name = curve.StepVote
+	if got := step.missingFrom(protocol.Outcome{Included: []protocol.Party{1, 2}}, p); got != protocol.NewSet(4) {
+		t.Errorf("missing from a vote: %v", got)
 	}
 }

@@ -82,7 +82,7 @@ func (n *Node) apply(o protocol.Outcome) (position, error) {
 		}
 	case o.Unopened != "" && n.step.isOptional():
 		n.hospital.Logger.Warn("the round has no sum, and its metrics stay empty", "round", n.round, "why", o.Unopened)
-		n.applied = n.applySum(nil)
+		n.applied = n.applySum(nil, nil)
 	case len(o.Idle) > 0 && n.tries+1 >= maxIdleRounds:
 		why := "three rounds in a row have no sum: too many hospitals have no update (%s). Each has the reason in its own log"
 		return position{}, &node.AbortedError{Round: n.round, Why: fmt.Sprintf(why, strings.Join(n.hospital.Roster.Names(o.Idle), ", "))}
@@ -92,7 +92,7 @@ func (n *Node) apply(o protocol.Outcome) (position, error) {
 	}
 
 	if n.applied == nil {
-		n.applied = n.applySum(o.Sum)
+		n.applied = n.applySum(o.Sum, o.Included)
 	}
 	if n.applied.err != nil {
 		return position{}, node.Unusable(n.round, included, n.applied.err)
@@ -120,8 +120,13 @@ type applied struct {
 }
 
 // applySum computes the state after this round's sum, without changing the node.
-func (n *Node) applySum(sum protocol.Vector) *applied {
-	state, err := n.cfg.Work.Apply(n.state, sum)
+func (n *Node) applySum(sum protocol.Vector, included []protocol.Party) *applied {
+	apply := n.cfg.Work.Apply
+	if q, asks := n.cfg.Work.(Questions); asks {
+		apply = func(state []byte, sum protocol.Vector) ([]byte, error) { return q.ApplyOver(state, sum, included) }
+	}
+
+	state, err := apply(n.state, sum)
 	if err != nil {
 		return &applied{err: err}
 	}

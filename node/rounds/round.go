@@ -385,7 +385,7 @@ func (n *Node) roundConfig(d protocol.Description, scheme protocol.Scheme) (prot
 		AddFirst:    d.Wraps || n.cfg.Study.Kind() != study.Task, // a task is still computed together with release 0.2.0
 	}
 	cfg.GoesOn = func(sum protocol.Vector) bool {
-		n.applied = n.applySum(sum)
+		n.applied = n.applySum(sum, n.session.Round().Certified().Parties())
 		return n.applied.more
 	}
 	n.restrictSets(&cfg)

@@ -65,6 +65,9 @@ func (s *Study) briefPlan(plan *trainer.Plan, smallest int, b *Brief) {
 	if plan.Fit() {
 		b.Seen = append(b.Seen, "If the program weights or ignores some outcomes: how many examples have them, even if these are very few.")
 	}
+	if plan.Rule.Metric != "" && !plan.Validate {
+		b.Seen = append(b.Seen, "After a dropout, how many hospitals prefer one step's model to another's.")
+	}
 	if plan.Scores {
 		b.Seen = append(b.Seen, "How many test patients have the outcome, in up to ten groups of similar predictions.")
 	}

@@ -16,7 +16,7 @@ const (
 // Hospitals with different numbers do not compute a study of that kind together.
 var Computations = map[Kind]int{
 	Task:              2, // since 0.2.0
-	Questions:         4, // since 0.4.0
+	Questions:         5, // since 0.5.0
 	Program:           4, // since 0.5.0
 	TaskOnShares:      2, // since 0.2.0
 	QuestionsOnShares: 4, // since 0.4.0

@@ -144,7 +144,7 @@ func (r Report) chart(metric string, joint []Point) chart {
 			c.Alone = coordinate(y.at(alone))
 		}
 	}
-	if value, has := At(joint, r.Chosen).Metrics[metric]; has && r.Rule.Metric != "" {
+	if value, has := At(joint, r.Chosen).Metrics[metric]; has && r.isChosen() {
 		c.Best = &dot{coordinate(x.at(float64(r.Chosen))), coordinate(y.at(value))}
 	}
 	return c

@@ -42,55 +42,6 @@ func TestParseRule(t *testing.T) {
 	}
 }
 
-func TestADropoutDoesNotChooseTheModel(t *testing.T) {
-	// The true loss is least in round 20. The test examples of the hospital that is away shift the measured one.
-	loss := func(round int) float64 { return 0.5 + float64((round-20)*(round-20))/4000 }
-	for name, c := range map[string]struct {
-		away        func(round int) bool
-		best, after int // the chosen round, or -1 for the last model; the evaluations until patience runs out
-	}{
-		"never":            {func(int) bool { return false }, 20, 29},
-		"early":            {func(round int) bool { return round >= 5 && round < 12 }, 20, 29},
-		"late":             {func(round int) bool { return round >= 23 && round < 26 }, 20, 32},
-		"from the start":   {func(round int) bool { return round < 12 }, 20, 29},
-		"around the best":  {func(round int) bool { return round >= 18 && round < 24 }, 17, 32},
-		"every second one": {func(round int) bool { return round%2 == 1 }, 20, 37},
-		"for good":         {func(round int) bool { return round >= 5 }, -1, 48},
-		"for one half":     {func(round int) bool { return round >= 24 }, 20, 48},
-		"for more":         {func(round int) bool { return round >= 23 }, -1, 48},
-	} {
-		for _, shift := range []float64{-0.25, 0.25} {
-			rule, search, round := Rule{Metric: "loss", Least: true, Patience: 8}, Search{}, 0
-			for ; round < 48 && !rule.Exhausted(search); round++ {
-				value, hospitals := loss(round), 4
-				if c.away(round) {
-					value, hospitals = value+shift, 3
-				}
-				rule.Judge(&search, round, value, hospitals)
-				search = SearchOf(search.Numbers())
-			}
-
-			if search.IsStale() != (c.best < 0) || c.best >= 0 && search.Round != c.best || round != c.after {
-				t.Errorf("%s, shifted by %v: %+v after %d evaluations", name, shift, search, round)
-			}
-		}
-	}
-}
-
-// Release 0.3.0 stored adjusted values: here the loss of 50, measured during a dropout, as one of 1.
-func TestAnEarlierSearchIsResumedWithMeasuredValues(t *testing.T) {
-	rule := Rule{Metric: "loss", Least: true}
-	points := losses(4, 1, 50, 2)
-	points[2].Tested = 150
-
-	for kept, replaced := range map[int]bool{1: false, 2: true, 3: false} {
-		search := rule.Resume([]float64{float64(kept), 0, 1, 1, 0, 200, 200}, func() []Point { return points })
-		if search.Round != kept || rule.Judge(&search, 4, 0.5, 150) || rule.Judge(&search, 5, 3, 200) != replaced {
-			t.Errorf("with the model of round %d: %+v", kept, search)
-		}
-	}
-}
-
 func stoppedReport() Report {
 	r := Report{
 		Curve:     Curve{Metrics: []string{"loss", "tested"}, Points: losses(0.9, 0.5, 0.25, 0.5, 0.75, -1), Rounds: 30},
@@ -115,7 +66,7 @@ The joint model of round 2, on test examples
   test examples   200             200
 
 The round was chosen on the same test examples, so its loss is a little too good.
-Rounds without a hospital lack its test examples. Only rounds with the most hospitals were compared.
+Rounds without a hospital lack its test examples.
 An update was too long, and was shortened, in round 4.
 Updates were clipped in 20 % of the rounds, so the model may differ from pooled training.
 North was in 2 of 5 rounds, and missing in rounds 2 to 3 and 5.

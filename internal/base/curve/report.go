@@ -16,8 +16,11 @@ type Report struct {
 	Chosen int    `json:"chosen"` // the round whose model is the result
 	End    End    `json:"end"`
 	Why    string `json:"why,omitempty"` // it was stopped
-	// LastKept is set if the result is the last model in spite of the rule, because the fullest set of hospitals missed most evaluations.
+	// LastKept is set if the result is the last model in spite of the rule, because too few hospitals were left to evaluate it.
 	LastKept bool `json:"last_kept,omitempty"`
+	// Votes and Unequal count the comparisons of two models with different test sets: see [Search].
+	Votes   int `json:"votes,omitempty"`
+	Unequal int `json:"unequal_comparisons,omitempty"`
 
 	Hospitals []string  `json:"hospitals"`
 	Absences  []Absence `json:"absences"`

@@ -69,7 +69,7 @@ func (r Report) summary() []string {
 	}
 
 	if r.LastKept {
-		return append(sentences, "A hospital has been missing from more than half of the tests, and from all recent ones.",
+		return append(sentences, "Hospitals were missing from more than half of the tests, and from all recent ones.",
 			"So the rounds cannot be compared, and the last model is kept.")
 	}
 	if !r.isChosen() {
@@ -81,6 +81,10 @@ func (r Report) summary() []string {
 
 	if r.End == Running {
 		return append(sentences, fmt.Sprintf("So far round %d is the best, judged by the %s.", r.Chosen, r.Rule.Metric))
+	}
+	if r.Votes > 0 { // the curve may have a lower point, over other test examples
+		return append(sentences, fmt.Sprintf("The result is the model of round %d, chosen by its %s and by the hospitals' votes.",
+			r.Chosen, r.Rule.Metric))
 	}
 	return append(sentences, fmt.Sprintf("The result is the model of round %d, the best by its %s.", r.Chosen, r.Rule.Metric))
 }
@@ -145,7 +149,15 @@ func (r Report) cautions() (sentences []string) {
 			r.Rule.Metric))
 	}
 	if r.isChosen() && len(r.absences()) > 0 {
-		sentences = append(sentences, "Rounds without a hospital lack its test examples. Only rounds with the most hospitals were compared.")
+		sentences = append(sentences, "Rounds without a hospital lack its test examples.")
+	}
+	if r.isChosen() && r.Votes > 0 {
+		sentences = append(sentences, fmt.Sprintf("Where two models had different test examples, the hospitals chose between them, in %s.",
+			words.Count(r.Votes, "vote")))
+	}
+	if r.isChosen() && r.Unequal > 0 {
+		sentences = append(sentences, fmt.Sprintf("In %s, the models had different test examples and no vote was possible.",
+			words.Count(r.Unequal, "comparison")), "So another round's model may be better.")
 	}
 
 	return slices.Concat(sentences, r.clippingCautions(), r.Warnings)

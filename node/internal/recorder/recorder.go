@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"consilium/internal/base/curve"
 	"consilium/model"
 	"consilium/node"
 	"consilium/node/policy"
@@ -128,6 +129,7 @@ var whatIsSummed = map[string]string{
 	model.StepStandardise: "row count, means and spreads",
 	trainer.StepRank:      "how the test patients' predictions are spread",
 	trainer.StepMeasure:   "how good the model is",
+	curve.StepVote:        "how many hospitals prefer a model to the best one so far",
 	trainer.StepCount:     "number of examples",
 	model.StepTrain:       "a step of the model",
 	model.StepEvaluate:    "how good the model is",

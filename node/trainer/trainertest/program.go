@@ -130,7 +130,24 @@ func Change(hospital string, i int) float64 {
 	return math.Sin(float64(i)+float64(Examples(hospital))) / 8
 }
 
+// overfit adds 1 to the first value of the model, whose loss is least where that value is 3. The patients of hospital At are so much
+// easier that its loss is smaller by 8.
+func (s start) overfit(r round, model []byte) {
+	x := float64(math.Float32frombits(binary.LittleEndian.Uint32(model)))
+	loss := 10 + math.Abs(x-3)/4
+	if s.Hospital == s.Settings.At {
+		loss -= 8
+	}
+
+	binary.LittleEndian.PutUint32(model, math.Float32bits(float32(x+1)))
+	s.answer(r, fmt.Sprintf(`{"loss":%v}`, loss), model)
+}
+
 func (s start) train(r round, model []byte) {
+	if s.Settings.How == "overfits" {
+		s.overfit(r, model)
+		return
+	}
 	if s.Settings.How != "" && (s.Settings.Everywhere || s.Hospital == s.Settings.At) && r.Round >= s.Settings.From && s.first() {
 		s.misbehave(r, model)
 	}

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 
+	"consilium/internal/base/curve"
 	"consilium/model"
 	"consilium/node/identity"
 	"consilium/node/rounds"
@@ -26,8 +27,26 @@ func (c Plain) Round(state []byte, included []protocol.Party) (sum protocol.Vect
 	if sum, err = c.sum(state, included); err != nil {
 		return nil, nil, err
 	}
-	next, err = c.Work(1).Apply(state, sum)
+	next, err = applyOver(c.Work(1), state, sum, included)
 	return sum, next, err
+}
+
+// Unopened returns the state after a round without a sum. Its step is repeated, unless it is a vote.
+func (c Plain) Unopened(state []byte) ([]byte, error) { return afterUnopened(c.Work(1), state) }
+
+func afterUnopened(w rounds.Work, state []byte) ([]byte, error) {
+	if step, _, err := w.Next(state); err != nil || step.Name != curve.StepVote {
+		return state, err
+	}
+	return w.Apply(state, nil)
+}
+
+// applyOver applies a sum as a node does.
+func applyOver(w rounds.Work, state []byte, sum protocol.Vector, included []protocol.Party) ([]byte, error) {
+	if q, asks := w.(rounds.Questions); asks {
+		return q.ApplyOver(state, sum, included)
+	}
+	return w.Apply(state, sum)
 }
 
 // SumAt returns the sum of these hospitals' updates in the round that follows a state of a task's training.

@@ -62,6 +62,7 @@ func (t *Trainings) FindAbsences(w rounds.Work, parties int, last uint64, opened
 	for round := uint64(0); err == nil && round <= last; round++ {
 		included, sums := opened(round)
 		if len(sums) == 0 || len(sums[0]) == 0 {
+			state, err = afterUnopened(w, state)
 			continue
 		}
 
@@ -72,13 +73,16 @@ func (t *Trainings) FindAbsences(w rounds.Work, parties int, last uint64, opened
 				continue
 			}
 			if _, continued := running[p]; !continued {
+				if step.Name == curve.StepVote { // it may have abstained
+					continue
+				}
 				running[p], all = len(all), append(all, rounds.Absence{Party: p, From: round})
 			}
 
 			run := &all[running[p]]
 			run.To, run.FirstTrained, run.LastTrained = round, cmp.Or(run.FirstTrained, step.Trains), max(run.LastTrained, step.Trains)
 		}
-		state, err = w.Apply(state, sums[0])
+		state, err = applyOver(w, state, sums[0], included)
 	}
 
 	t.Reached.Absences = all

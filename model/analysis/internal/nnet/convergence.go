@@ -49,8 +49,26 @@ func (n Network) convergenceWarning(state engine.State) string {
 		totals[1] <= maxLateChange*totals[0]+rounding {
 		return ""
 	}
+	if n.testLossRises(state) {
+		return fmt.Sprintf("The training has not converged after %d rounds, but its test loss is rising, so it overfits. Choose the "+
+			`model by best = "loss", or penalise the weights by decay.`, n.Rounds)
+	}
 	return fmt.Sprintf("The training has not converged: after %d rounds its loss was still falling, or swinging. Take more rounds, "+
 		"or another rate than %v.", n.Rounds, n.optimiser.Rate)
+}
+
+// testLossRises reports whether the test loss has risen in the last tenth of the training. It adds only the changes between
+// neighbouring rounds with equally many test patients, since the loss jumps when a hospital leaves or returns.
+func (n Network) testLossRises(state engine.State) bool {
+	var change float64
+	records := roundRecords(state)
+	for i := 1; i < len(records); i++ {
+		before, after := records[i-1].evaluation, records[i].evaluation
+		if n.isLate(records[i].round) && after[evalPatients] > 0 && after[evalPatients] == before[evalPatients] {
+			change += (after[evalLoss] - before[evalLoss]) / after[evalPatients]
+		}
+	}
+	return change > 0
 }
 
 // countsEvents reports whether the outcome is binary, and its events among the training patients are known.

@@ -18,6 +18,7 @@ type Progress struct {
 	BestRound                   int
 	StoppedEarly, Refused, Done bool
 	LastKept                    bool          // see curve.Report
+	Votes, Unequal              int           // likewise
 	AUC                         result.Number // of the best model, once the training is done; else 0
 	Best                        *fitted.Model
 	Last                        *fitted.Model // nil if it is the best
@@ -29,7 +30,10 @@ func (n Network) Progress(state engine.State) (Progress, bool) {
 		return Progress{}, false
 	}
 
+	search := curve.SearchOf(state[keySearch])
 	p := Progress{
+		Votes:        search.Votes,
+		Unequal:      search.Unequal,
 		BestRound:    int(n.chosenRecord(state).round),
 		StoppedEarly: state[keyStopped] != nil,
 		LastKept:     state[keyBestRound] != nil && !keepsBest(state),
@@ -104,7 +108,7 @@ func withNextRound(state engine.State, round, examples, hospitals float64) engin
 	return state.With(keyCurve, records...).With(keyRound, round+1).With(keyTrained, examples)
 }
 
-// keepsBest reports whether a metric chooses the model. It does not if most evaluations came after the last one over all test patients.
+// keepsBest reports whether a metric chooses the model. It does not in a study of release 0.4.0 that lost a hospital early.
 func keepsBest(state engine.State) bool {
 	return state[keyBestRound] != nil && !curve.SearchOf(state[keySearch]).IsStale()
 }
@@ -146,22 +150,41 @@ func (n Network) takeEvaluation(state engine.State, sums []float64) (engine.Stat
 	if err := engine.CheckCounts([]float64{sums[evalPatients], sums[evalDenominator]}); err != nil {
 		return nil, err
 	}
-	return n.recordEvaluation(state, sums, int(sums[evalPatients])), nil
+	return n.recordEvaluation(state, sums, curve.SetOf(state[keyTestSet])), nil
 }
 
-// recordEvaluation does that for sums that are valid. size tells test sets apart, and is largest for the fullest.
-func (n Network) recordEvaluation(state engine.State, sums []float64, size int) engine.State {
-	search := n.Rule.Resume(state[keySearch], func() []curve.Point { return n.points(state) })
+// recordEvaluation does that for sums that are valid, over a set of hospitals.
+func (n Network) recordEvaluation(state engine.State, sums []float64, set []int) engine.State {
+	search := n.search(state) // before the curve has this evaluation
 	records := slices.Clone(storedCurve(state))
 	copy(records[len(records)-evalLength:], sums)
 	state = state.With(keyCurve, records...).With(keyEvaluated, state.Scalar(keyRound))
 
-	value, measured := n.metrics(state, sums)[n.Rule.Metric]
-	if !measured {
+	candidate, measured := n.candidate(state, set)
+	switch {
+	case !measured:
 		return state
+	case search.NeedsVote(candidate) && !n.IsPrivate: // a ballot has no noise
+		return state.With(keySearch, search.Numbers()...).With(keyVote, 1)
 	}
-	if n.Rule.Judge(&search, int(state.Scalar(keyRound))-1, value, size) {
-		state = state.With(keyBestRound, float64(search.Round)).With(keyBestWeights, state[fit.KeyWeights]...)
+	return n.judge(state, search, candidate, curve.Tally{})
+}
+
+func (n Network) search(state engine.State) curve.Search {
+	return n.Rule.Resume(state[keySearch], func() []curve.Point { return n.points(state) })
+}
+
+// candidate returns the evaluation of the current weights by the rule's metric, and reports whether it has that metric.
+func (n Network) candidate(state engine.State, set []int) (curve.Evaluation, bool) {
+	records := storedCurve(state)
+	value, measured := n.metrics(state, records[len(records)-evalLength:])[n.Rule.Metric]
+	return curve.Evaluation{Round: int(state.Scalar(keyRound)) - 1, Value: value, Set: set}, measured
+}
+
+// judge keeps the current weights if they beat the best ones.
+func (n Network) judge(state engine.State, search curve.Search, candidate curve.Evaluation, tally curve.Tally) engine.State {
+	if n.Rule.Judge(&search, candidate, tally) {
+		state = state.With(keyBestRound, float64(candidate.Round)).With(keyBestWeights, state[fit.KeyWeights]...)
 	}
 	return state.With(keySearch, search.Numbers()...)
 }

@@ -11,6 +11,9 @@ const (
 	keySearch       = "search"            // the state of early stopping
 	keyBestRound    = "best round"        // by the chosen metric
 	keyBestWeights  = "best weights"      // the weights of that round
+	keyTestSet      = "test set"          // the numbers of the hospitals in the latest evaluation; absent if they are unknown
+	keyVote         = "vote"              // present while the latest weights await a vote
+	keyHeldStep     = "held step"         // the hospitals, their rows and the gradient, until the vote says whether the training stops
 	keyStopped      = "stopped"           // present after early stopping
 	keyDiverged     = "diverged"          // the round in which the weights left their bound
 	keyTested       = "tested"            // sums over the test patients of the chosen model

@@ -60,6 +60,10 @@ func (n Network) isBinary() bool { return n.hasPlainOutcome() && !n.Linear }
 // final test of an earlier round's model repeats no figure of that round, so it has a name of its own.
 func (n Network) ModelName(state engine.State) string {
 	current, suffix := model.State{Weights: state[fit.KeyWeights], Standardiser: standardiser(state)}, ""
+	if n.phase(state) == phaseVote {
+		best := model.State{Weights: state[keyBestWeights], Standardiser: current.Standardiser}
+		return curve.VoteName(fmt.Sprintf("%x", current.Hash()), fmt.Sprintf("%x", best.Hash()))
+	}
 	if n.phase(state) >= phaseMoments && !slices.Equal(n.chosen(state), current.Weights) {
 		current.Weights, suffix = n.chosen(state), "-test"
 	}
@@ -84,8 +88,12 @@ func (n Network) Reveals() string {
 		return "Each hospital's number of patients, the sizes of groups, and the mean and standard deviation of each item. No step of " +
 			"the training. In the end the network, and how it does on test patients."
 	}
+	votes := ""
+	if n.Rule.Metric != "" {
+		votes = "After a dropout, how many hospitals prefer one step's network to another's. "
+	}
 	return "The mean and standard deviation of each item. In each step the joint change of the network, and how it does on test " +
-		"patients. In the end the network."
+		"patients. " + votes + "In the end the network."
 }
 
 // Result returns the chosen network, and how it did on the test patients.
@@ -113,6 +121,7 @@ func (n Network) Result(state engine.State) result.Answer {
 		engine.AddNote(&a, fmt.Sprintf("This is the network after round %v of %v, which had the best %s. The same test patients "+
 			"chose it, so its figures are slightly optimistic.", state.Scalar(keyBestRound), state.Scalar(keyRound)-1,
 			cmp.Or(n.Rule.Metric, metricLoss)))
+		engine.AddNote(&a, describeVotes(curve.SearchOf(state[keySearch])))
 	} else if state[keyBestRound] != nil {
 		engine.AddNote(&a, "This is the last network and not the best, because a hospital was missing from most of the evaluations.")
 	}

@@ -223,7 +223,7 @@ func (p *Private) metricsBlock(state engine.State) block {
 			sums[evalPatients], sums[evalDenominator] = patients, patients
 			sums[evalLoss], sums[evalNumerator] = means[0]*patients, means[1]*patients
 		}
-		return p.recordEvaluation(state, sums, hospitals)
+		return p.recordEvaluation(state, sums, make([]int, hospitals)) // only the size of the set is known
 	}
 
 	return block{p.metrics.Scale, add, apply}

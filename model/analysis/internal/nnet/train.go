@@ -18,6 +18,7 @@ const (
 	phaseScales      trainingPhase = iota // rough means and standard deviations
 	phaseStandardise                      // means and standard deviations of the scaled columns
 	phaseShares                           // no sum: the training runs on secret shares
+	phaseVote                             // the ballots on the latest weights against the best ones
 	phaseStep                             // a gradient, and the evaluation of the weights at which it is taken
 	phaseEvaluate                         // the evaluation of the last weights
 	phaseMoments                          // moments of the chosen model's test scores, or of the test outcomes
@@ -35,6 +36,8 @@ func (n Network) phase(state engine.State) trainingPhase {
 		return phaseDone
 	case state[fit.KeyWeights] == nil:
 		return phaseStandardise
+	case state[keyVote] != nil:
+		return phaseVote
 	case state[keyStopped] == nil && int(state.Scalar(keyRound)) <= n.Rounds:
 		if n.OnShares {
 			return phaseShares
@@ -62,6 +65,8 @@ func (n Network) Step(state engine.State) engine.Step {
 		return n.scalesStep().Over(n.trainingSet)
 	case phaseStandardise:
 		return n.standardiseStep(state).Over(n.trainingSet)
+	case phaseVote:
+		return n.voteStep(state).Over(n.testSet)
 	case phaseStep:
 		return engine.Step{Len: n.StepLength(), Apply: n.takeStep, Local: func(rows *table.Table) []float64 {
 			train, test := n.Split(rows)
@@ -118,10 +123,10 @@ func (n Network) isExhausted(state engine.State) bool {
 	return n.Rule.Exhausted(curve.SearchOf(state[keySearch]))
 }
 
-// takeStep records the evaluation of the current weights, and moves them unless the training stops early.
+// takeStep records the evaluation of the current weights, and moves them. If they await a vote, the move waits for it.
 func (n Network) takeStep(state engine.State, sum []float64) (engine.State, error) {
-	hospitals, rows, gradient, evaluation := sum[0], sum[1], sum[2:2+n.shape.Size()], sum[2+n.shape.Size():]
-	if engine.CheckCounts(sum[:2]) != nil || rows == 0 {
+	step, evaluation := sum[:2+n.shape.Size()], sum[2+n.shape.Size():]
+	if engine.CheckCounts(sum[:2]) != nil || sum[1] == 0 {
 		return nil, engine.ErrBadSum
 	}
 
@@ -129,19 +134,28 @@ func (n Network) takeStep(state engine.State, sum []float64) (engine.State, erro
 	if err != nil {
 		return nil, err
 	}
+	if state[keyVote] != nil {
+		return state.With(keyHeldStep, step...), nil
+	}
+	return n.move(state, step), nil
+}
+
+// move descends along a summed gradient, which follows the counts of hospitals and rows, unless the training stops early.
+func (n Network) move(state engine.State, step []float64) engine.State {
+	hospitals, rows, gradient := step[0], step[1], step[2:]
 	if n.localSteps == 1 {
 		state = withExpectedEvents(state, rows, gradient[n.outputBias(0)])
 	}
 	if n.isExhausted(state) {
-		return state.With(keyStopped, 1), nil
+		return state.With(keyStopped, 1)
 	}
 
 	gradient = n.meanGradient(state[fit.KeyWeights], gradient, rows)
 	next := n.descend(state, gradient)
 	if hasDiverged(next) {
-		return state.With(keyDiverged, state.Scalar(keyRound)), nil
+		return state.With(keyDiverged, state.Scalar(keyRound))
 	}
-	return withNextRound(n.withLossChange(state, next, gradient), state.Scalar(keyRound), rows, hospitals), nil
+	return withNextRound(n.withLossChange(state, next, gradient), state.Scalar(keyRound), rows, hospitals)
 }
 
 // resumed adapts the state of a training that an earlier release began. The optimiser starts afresh, since its moments are inflated by

@@ -1,0 +1,87 @@
+package nnet
+
+import (
+	"fmt"
+	"maps"
+	"math"
+
+	"consilium/internal/base/curve"
+	"consilium/internal/base/words"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/table"
+)
+
+// WithHospitals returns the state to which the sum of these hospitals is applied, so that its evaluation is known by its set. With nil
+// the set is unknown, and no vote is held. A vote itself keeps the set of the evaluation that it follows.
+func (n Network) WithHospitals(state engine.State, hospitals []int) engine.State {
+	if n.Rule.Metric == "" || n.phase(state) != phaseStep && n.phase(state) != phaseEvaluate {
+		return state
+	}
+	if hospitals == nil {
+		return without(state, keyTestSet)
+	}
+	return state.With(keyTestSet, curve.AppendSet(nil, hospitals)...)
+}
+
+// Voters returns the hospitals that may vote if the next sum is a vote, and otherwise nil.
+func (n Network) Voters(state engine.State) []int {
+	if n.phase(state) != phaseVote {
+		return nil
+	}
+	return curve.SetOf(state[keyTestSet])
+}
+
+// voteStep compares the current weights with the best ones. Its Local returns nil to abstain, and its Apply takes nil for no sum.
+func (n Network) voteStep(state engine.State) engine.Step {
+	return engine.Step{Len: curve.BallotLength, Apply: n.takeVote, Local: func(test *table.Table) []float64 {
+		if test.Rows < engine.MinRows || !n.exact && test.CountPatients(nil) < engine.MinRows {
+			return nil
+		}
+
+		x, outcomes := n.inputs(state, test)
+		candidate, measured := n.metrics(state, n.evaluateRows(state[fit.KeyWeights], x, outcomes, test))[n.Rule.Metric]
+		best := n.metrics(state, n.evaluateRows(state[keyBestWeights], x, outcomes, test))[n.Rule.Metric]
+		if !measured || math.IsNaN(candidate) || math.IsNaN(best) {
+			return nil
+		}
+		return n.Rule.Ballot(candidate, best)
+	}}
+}
+
+// takeVote decides between the two models, and then takes the step that has waited for that.
+func (n Network) takeVote(state engine.State, sum []float64) (engine.State, error) {
+	voters, step := n.Voters(state), state[keyHeldStep]
+	tally, err := curve.TallyOf(sum, len(voters))
+	if err != nil {
+		return nil, engine.ErrBadSum
+	}
+
+	candidate, _ := n.candidate(state, voters)
+	state = n.judge(without(state, keyVote, keyHeldStep), n.search(state), candidate, tally)
+	if step == nil { // the last weights have been evaluated
+		return state, nil
+	}
+	return n.move(state, step), nil
+}
+
+func without(state engine.State, keys ...string) engine.State {
+	state = maps.Clone(state)
+	for _, key := range keys {
+		delete(state, key)
+	}
+	return state
+}
+
+// describeVotes says how models with different test patients were compared, or returns "" if there were none.
+func describeVotes(s curve.Search) string {
+	switch {
+	case s.Unequal > 0:
+		return fmt.Sprintf("In %s the test patients differed and no vote was possible, so another round may be better.",
+			words.Count(s.Unequal, "comparison"))
+	case s.Votes > 0:
+		return fmt.Sprintf("Where the test patients of two rounds differed, the hospitals chose between them, in %s.",
+			words.Count(s.Votes, "vote"))
+	}
+	return ""
+}

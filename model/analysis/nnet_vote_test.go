@@ -1,0 +1,105 @@
+package analysis
+
+import (
+	"math/rand/v2"
+	"reflect"
+	"strings"
+	"testing"
+
+	"consilium/internal/test/require"
+	"consilium/model/table"
+)
+
+// sumOver takes the next sum over some hospitals, which are numbered from 1. It returns those that did not abstain.
+func sumOver(t *testing.T, all Together, known Known, tables []*table.Table, hospitals ...int) (Known, []int) {
+	t.Helper()
+	sum, included := make([]float64, all.Next(known)), []int(nil)
+	for _, h := range hospitals {
+		part := all.Add(known, tables[h-1])
+		if part != nil {
+			included = append(included, h)
+		}
+		for i, x := range part {
+			sum[i] += x
+		}
+	}
+
+	known, err := all.TakeOver(known, sum, included)
+	require.NoError(t, err)
+	return known, included
+}
+
+// untilVote trains at five hospitals, the last with too few test patients, and takes one more round without the fourth.
+func untilVote(t *testing.T, calls ...string) (all Together, known Known, tables []*table.Table) {
+	for _, call := range calls {
+		all = append(all, question(t, call, Context{Dictionary: ward}))
+	}
+	tables = append(invented(), invented()[0], someRows(invented()[1], func(row int) bool { return row < 8 }))
+
+	for known = (Known{}); all.TrainingRound(known) < 4; {
+		if all.Voters(known) != nil || all.Next(known) == 0 {
+			t.Fatalf("without a dropout there is a vote, or no training: %s", all.Answer(known)[0].Refused)
+		}
+		known, _ = sumOver(t, all, known, tables, 1, 2, 3, 4, 5)
+	}
+	known, _ = sumOver(t, all, known, tables, 1, 2, 3, 5)
+	return all, known, tables
+}
+
+func TestAVoteIsARoundOfItsOwn(t *testing.T) {
+	all, known, tables := untilVote(t, "nnet(died ~ age, hidden = 2, rounds = 6)", "nnet(bmi ~ age, hidden = 2, rounds = 6)")
+
+	names := map[string]bool{}
+	for range all {
+		models, _ := all.Networks(known)
+		if !reflect.DeepEqual(all.Voters(known), []int{1, 2, 3, 5}) || all.Next(known) != 2 || all.TrainingRound(known) != 0 ||
+			len(models) != 1 || names[models[0]] {
+			t.Fatalf("%v vote on %q in %d values", all.Voters(known), models, all.Next(known))
+		}
+		names[models[0]] = true
+
+		var voters []int
+		if known, voters = sumOver(t, all, known, tables, 1, 2, 3, 5); !reflect.DeepEqual(voters, []int{1, 2, 3}) {
+			t.Errorf("%v have voted", voters)
+		}
+	}
+	if all.TrainingRound(known) != 5 {
+		t.Errorf("round %d follows the votes", all.TrainingRound(known))
+	}
+}
+
+func TestAVoteDoesNotChangeTheTraining(t *testing.T) {
+	all, known, tables := untilVote(t, "nnet(died ~ age, hidden = 2, rounds = 6)")
+	_, unchosen, _ := untilVote(t, `nnet(died ~ age, hidden = 2, rounds = 6, best = "last")`)
+
+	if _, err := all.TakeOver(known, []float64{3, 2}, []int{1, 2, 3}); err == nil {
+		t.Error("three ballots add up to 2")
+	}
+	voted, _ := sumOver(t, all, known, tables, 1, 2, 3)
+	abandoned, err := all.TakeOver(known, nil, nil)
+	require.NoError(t, err)
+
+	for i, known := range []Known{voted, abandoned} {
+		report, _ := all.Trainings(known)[0].Report()
+		if !reflect.DeepEqual(known["0/weights"], unchosen["0/weights"]) || report.Votes != 1-i || report.Unequal != i {
+			t.Errorf("%d votes and %d comparisons without one lead to other weights", report.Votes, report.Unequal)
+		}
+	}
+}
+
+func TestNoAdviceToTrainLongerWhileTheTestLossRises(t *testing.T) {
+	tables, random := invented(), rand.New(rand.NewPCG(1, 1))
+	for _, rows := range tables { // so that there is nothing to learn
+		for i := range rows.Rows {
+			rows.Columns["died"][i], rows.Columns["age"][i] = float64(random.IntN(2)), float64(18+random.IntN(80))
+		}
+	}
+
+	for best, want := range map[string]string{"loss": "the best loss", "last": "it overfits"} {
+		call := `nnet(died ~ age + bmi + hba1c + visits, hidden = 9, optimizer = "adam", rate = 0.05, rounds = 60, best = "` + best + `")`
+		if note := ask(t, question(t, call, Context{Dictionary: ward, Exact: true}), tables)[0].Note; !strings.Contains(note, want) ||
+			strings.Contains(note, "more rounds") {
+			t.Errorf("best = %s: %s", best, note)
+		}
+	}
+}
