@@ -2,258 +2,224 @@ package table
 
 import (
 	"cmp"
+	"context"
 	"fmt"
-	"math"
+	"maps"
+	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"consilium/internal/base/words"
 )
 
-// LeftOut is a column that is no variable, and the reason.
-type LeftOut struct {
-	Column string `json:"column"`
-	Why    string `json:"why"`
+// Draft has the two files that Describe proposes. People read and correct them.
+type Draft struct {
+	Dictionary string    `json:"dictionary,omitempty"` // the text of a dictionary.toml; "" when there is one
+	Table      string    `json:"table"`                // the text of a table.toml
+	Report     *Report   `json:"report"`               // of the table as the two describe it
+	LeftOut    []LeftOut `json:"left_out"`             // columns
 }
 
-// drafting works out the variables of some tables from their cells.
-type drafting struct {
-	sheets   []*sheet
-	mappings []*Mapping // of which the columns are set
-	// keeps says that no person is asked. A number that may mean missing then counts as a value.
-	keeps bool
-
-	dictionary *Dictionary
-	questions  map[string]string    // about variables, for readers of the draft
-	kept       map[string][]string  // values of variables that may mean missing
-	notes      map[string]string    // about variables, for the reports
-	limits     map[string][]float64 // of measurement, which the ranges of variables include
-	left       []LeftOut
-	isLeft     map[LeftOut]bool
-	locators   []*locator // of each table; nil until needed
-}
-
-// candidate is a column that may become a variable. It has the column of that name in each table, or nil if a table has none.
-type candidate struct {
-	name string
-	in   []*profile
-}
-
-// columns finds the columns of several tables by their names.
-func (d *drafting) columns() (all []*candidate, err error) {
-	byName := map[string]*candidate{}
-	for i, s := range d.sheets {
-		profiles, err := s.profiles(d.mappings[i])
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", d.mappings[i].Source(), err)
-		}
-		named := map[string]string{} // by table.toml
-		for name, text := range d.mappings[i].Column {
-			named[text] = name
-		}
-		for at, p := range profiles {
-			if _, count := s.find(p.name); p.name == "" || count > 1 {
-				if p.name != "" {
-					d.leave(p.name, "another column has the same name")
-				} else if p.rows > 0 && (at > 0 || !s.rowNames) {
-					d.leave(p.name, "it has no name")
-				}
-				continue
-			}
-			base := cmp.Or(named[p.name], variableName(p.name))
-			name := base
-			for n := 2; byName[name] != nil && byName[name].in[i] != nil; n++ {
-				name = base + "_" + strconv.Itoa(n)
-			}
-			if byName[name] == nil {
-				byName[name] = &candidate{name: name, in: make([]*profile, len(d.sheets))}
-				all = append(all, byName[name])
-			}
-			byName[name].in[i] = p
-		}
-	}
-	return all, nil
-}
-
-// column returns the column's name in the first table that has one.
-func (c *candidate) column() string {
-	at := slices.IndexFunc(c.in, func(p *profile) bool { return p != nil })
-	return c.in[at].name
-}
-
-// assign makes the mappings read the tables' columns as a variable.
-func (d *drafting) assign(c *candidate) {
-	for i, p := range c.in {
-		if p != nil && p.name != c.name {
-			d.mappings[i].Column[c.name] = p.name
-		}
-	}
-}
-
-func (d *drafting) leave(column, why string) {
-	if l := (LeftOut{Column: column, Why: why}); !d.isLeft[l] {
-		d.left, d.isLeft[l] = append(d.left, l), true
-	}
-}
-
-// draft drafts the variables and their ranges, and reads the tables with them.
-func (d *drafting) draft() (tables []*Table, reports []*Report, err error) {
-	d.isLeft, d.notes, d.limits = map[LeftOut]bool{}, map[string]string{}, map[string][]float64{}
-	all, err := d.columns()
+// Describe drafts a dictionary and a table.toml for the table that a mapping names. If there is a dictionary already, it drafts
+// only a table.toml. Of the cells it prints only levels that at least 5 patients share.
+func Describe(ctx context.Context, m *Mapping, d *Dictionary) (*Draft, error) {
+	s, err := m.sheet(ctx, d)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	d.dictionary, d.questions = &Dictionary{Missing: []string{""}}, map[string]string{}
-	d.kept = map[string][]string{}
-	for _, c := range all {
-		if !d.draftFiles(c) {
-			d.variable(c)
-		}
-	}
-	var opened []*opening
-	for i, s := range d.sheets {
-		o, err := s.open(d.mappings[i], d.dictionary, true)
+	draft, own := &Draft{LeftOut: []LeftOut{}}, m.clone()
+	if d == nil {
+		drafting := &drafting{}
+		drafting.add(s, m)
+		_, reports, err := drafting.draft()
 		if err != nil {
-			return nil, nil, fmt.Errorf("%s: %w", d.mappings[i].Source(), err)
+			return nil, fmt.Errorf("%s: %w", m.Source(), err)
 		}
-		opened = append(opened, o)
+		d, own = drafting.dictionary, drafting.mappings[0]
+		draft.Report, draft.LeftOut = reports[0], append(draft.LeftOut, drafting.left...)
+		source := m.Source()
+		if m.IsListing() { // the folder's name could be a patient's
+			source = "a folder of images"
+		}
+		draft.Dictionary = d.text(source, drafting.questions)
+		own.only(d)
 	}
-	var empty []string
-	for i := range d.dictionary.Variables {
-		if v := &d.dictionary.Variables[i]; v.Levels == nil && v.File == nil && !v.Identifier && !d.setRange(v, opened) {
-			empty = append(empty, v.Name)
+	// Each reading can propose more: first the columns, then their units and words.
+	for range 3 {
+		if draft.Report != nil && !own.adopt(draft.Report, d) {
+			break
+		}
+		if _, draft.Report, err = s.read(own, d); err != nil {
+			return nil, fmt.Errorf("%s: %w", m.Source(), err)
 		}
 	}
-	for _, o := range opened {
-		for _, name := range sortedKeys(d.kept) {
-			if d.keeps { // a draft asks instead
-				o.report.note(name, fmt.Sprintf("%s counts as a value; if it means missing, a dictionary says so: missing = %s",
-					words.And(d.kept[name]), tomlValues(d.kept[name])))
+
+	draft.Table = own.text(d, draft.Report)
+	draft.Report.askOrder(d)
+	return draft, nil
+}
+
+// askOrder asks a person to check the levels that a draft could only sort by the alphabet. Once they stand in a file, their order counts
+// as known.
+func (r *Report) askOrder(d *Dictionary) {
+	var names []string
+	for _, v := range d.Variables {
+		if v.Guessed {
+			names = append(names, v.Name)
+		}
+	}
+
+	if names != nil {
+		r.add(Finding{
+			Decide:  true,
+			Message: "the levels of " + words.And(names) + " are in the order of the alphabet",
+			Hint:    "in dictionary.toml, put the reference first and the event last",
+		})
+	}
+}
+
+// only drops the columns that are not variables.
+func (m *Mapping) only(d *Dictionary) {
+	variables := asSet(d.names())
+	maps.DeleteFunc(m.Column, func(name, _ string) bool { return !variables[name] })
+}
+
+func (d *Dictionary) names() []string {
+	names := make([]string, len(d.Variables))
+	for i, v := range d.Variables {
+		names[i] = v.Name
+	}
+	return names
+}
+
+// adopt writes the proposals of a report into the mapping, and reports whether any was new.
+func (m *Mapping) adopt(r *Report, d *Dictionary) bool {
+	changed := false
+	for _, f := range r.Findings {
+		m.Sheet, m.Encoding = cmp.Or(m.Sheet, f.proposed.sheet), cmp.Or(m.Encoding, f.proposed.encoding) // the sheet is read so already
+		if f.proposed.column != "" && m.Column[f.Variable] != f.proposed.column {
+			m.Column[f.Variable], changed = f.proposed.column, true
+		}
+		for from, to := range f.proposed.recode {
+			if v := d.Find(f.Variable); to == "…" && (v == nil || v.Levels == nil) {
+				continue // the report asks for the number
+			}
+			if m.Recode[f.Variable] == nil {
+				m.Recode[f.Variable] = map[string]any{}
+			}
+			if _, ok := m.Recode[f.Variable][from]; !ok {
+				m.Recode[f.Variable][from], changed = to, true
 			}
 		}
-		for _, name := range sortedKeys(d.notes) {
-			o.report.note(name, d.notes[name])
-		}
-		tables, reports = append(tables, o.finish()), append(reports, o.report)
-		if o.interrupted != nil {
-			return nil, nil, o.interrupted
+		for _, text := range f.proposed.missing {
+			if !slices.Contains(m.Missing, text) {
+				m.Missing, changed = append(slices.Clone(m.Missing), text), true
+			}
 		}
 	}
-	d.drop(empty, tables, reports)
-	if len(d.dictionary.Variables) == 0 {
-		var all []string
-		for _, c := range d.left {
-			all = append(all, fmt.Sprintf("%q: %s", c.Column, c.Why))
-		}
-		return nil, nil, fmt.Errorf("no column can be a variable: %s", strings.Join(all, "; "))
-	}
-	return tables, reports, nil
+	return changed
 }
 
-// drop removes variables without any readable value.
-func (d *drafting) drop(names []string, tables []*Table, reports []*Report) {
-	if names == nil {
-		return
+// text writes a dictionary.toml.
+func (d *Dictionary) text(source string, questions map[string]string) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "# Drafted from %s. Read each line, mend it, and give the file to all hospitals.\n", source)
+	fmt.Fprintf(&b, "missing = %s\n\n[variable]\n", tomlList(d.Missing))
+	width := 0
+	for _, v := range d.Variables {
+		width = max(width, utf8.RuneCountInString(tomlKey(v.Name)))
 	}
-
-	dropped := asSet(names)
-	d.dictionary.Variables = slices.DeleteFunc(d.dictionary.Variables, func(v Variable) bool { return dropped[v.Name] })
-	for i, t := range tables {
-		for _, name := range names {
-			d.leave(cmp.Or(d.mappings[i].Column[name], name), "no value in it can be read")
-			delete(t.Columns, name)
-			delete(d.mappings[i].Column, name)
+	for _, v := range d.Variables {
+		fields := []string{"label = " + tomlText(v.Label)}
+		if v.Unit != "" {
+			fields = append(fields, "unit = "+tomlText(v.Unit))
 		}
-		r := reports[i]
-		r.Findings = slices.DeleteFunc(r.Findings, func(f Finding) bool { return dropped[f.Variable] })
-		r.Missing = slices.DeleteFunc(r.Missing, func(m Missing) bool { return dropped[m.Variable] })
-	}
-}
-
-// variable drafts the variable of a column, or notes why the column is left out.
-func (d *drafting) variable(c *candidate) {
-	var all *profile
-	for i, p := range c.in {
-		if p == nil {
-			d.leave(c.column(), "there is no such column in "+d.mappings[i].Source())
-			return
-		}
-		if p.uncomputed {
-			d.leave(p.name, "its formulas were never computed: "+computeFormulas)
-			return
-		}
-		if p.isEmpty() {
-			continue
-		}
-		if all == nil {
-			all = p.clone()
-		} else if why := all.unlike(p); why != "" {
-			d.leave(p.name, why+" in "+d.mappings[i].Source()+": a dictionary and a table.toml say what is meant")
-			return
-		} else {
-			all.merge(p, uint64(i)<<40)
-		}
-	}
-	if all == nil {
-		d.assign(c) // another table may have values
-		d.leave(c.column(), isEmpty)
-		return
-	}
-
-	v, why := all.variable()
-	if why == "" && v.Levels == nil && !d.keeps {
-		why = all.privateNumbers()
-	}
-	if why != "" {
-		d.leave(all.name, why)
-		return
-	}
-	if v.Name = c.name; d.keeps && isName(c.column()) {
-		v.Name = c.column() // as it stands in the file
-	}
-	c.name = v.Name
-	sure, _, _ := all.missingTexts()
-	for _, text := range sure {
-		if !slices.Contains(d.dictionary.Missing, text) {
-			d.dictionary.Missing = append(d.dictionary.Missing, text)
-		}
-	}
-
-	switch {
-	case v.Identifier:
-	case v.Levels == nil:
-		v.Range, d.limits[v.Name] = [2]float64{-math.MaxFloat64 / 4, math.MaxFloat64 / 4}, all.limits()
-	default:
-		d.askLevels(&v)
-	}
-	d.assign(c)
-	d.dictionary.Variables = append(d.dictionary.Variables, v)
-}
-
-// askLevels asks whether some levels mean missing. It removes numbers that hardly mean anything else.
-func (d *drafting) askLevels(v *Variable) {
-	var levels, perhaps []string
-	for _, level := range v.Levels {
 		switch {
-		case !d.keeps && isMissingCode(level) && len(v.Levels) > 2:
-			v.Missing = append(v.Missing, level)
-			continue
-		case meansMissing(level):
-			perhaps = append(perhaps, level)
+		case v.Text:
+			fields = append(fields, "text = true")
+		case v.File != nil:
+			fields = append(fields, "file = "+tomlList(v.File))
+		case v.Levels != nil:
+			fields = append(fields, "levels = "+tomlList(v.Levels))
+		case v.Date:
+			fields = append(fields, fmt.Sprintf("range = [%s, %s]", dayText(v.Range[0]), dayText(v.Range[1])))
+		default:
+			fields = append(fields, fmt.Sprintf("range = [%s, %s]", plainNumber(v.Range[0]), plainNumber(v.Range[1])))
 		}
-		levels = append(levels, level)
+		if v.Step > 0 {
+			fields = append(fields, "step = "+plainNumber(v.Step))
+		}
+		if v.Missing != nil {
+			fields = append(fields, "missing = "+tomlValues(v.Missing))
+		}
+		fmt.Fprintf(&b, "%-*s = { %s }", width, tomlKey(v.Name), strings.Join(fields, ", "))
+		if question := questions[v.Name]; question != "" {
+			b.WriteString("  # " + question)
+		}
+		b.WriteString("\n")
 	}
+	return b.String()
+}
 
-	if v.Levels, v.Guessed = levels, !isKnownOrder(levels); v.Guessed {
-		d.questions[v.Name] = "is this the order? The first level is the reference, and of two the second is the event"
+// tomlValues writes numbers plainly, and other texts in quotes.
+func tomlValues(texts []string) string {
+	values := make([]string, len(texts))
+	for i, text := range texts {
+		if values[i] = tomlText(text); !isCode(text) {
+			if x, ok := number([]byte(text), '.'); ok && plainNumber(x) == text {
+				values[i] = text
+			}
+		}
 	}
-	if perhaps != nil {
-		d.kept[v.Name] = perhaps
-		d.questions[v.Name] = fmt.Sprintf("does %s mean missing? Then it is no level, but missing = %s", words.And(tomlTexts(perhaps)),
-			tomlList(perhaps))
+	return "[" + strings.Join(values, ", ") + "]"
+}
+
+// text writes a table.toml, with its lines in the order of the dictionary. It writes keys in full, so a line from `data check`
+// can go anywhere.
+func (m *Mapping) text(d *Dictionary, r *Report) string {
+	var b strings.Builder
+	b.WriteString("# How this hospital's table is read. It stays here. Read each line: they are proposals.\n")
+	if len(m.Command) > 0 {
+		fmt.Fprintf(&b, "command = %s\n", tomlList(m.Command))
+	} else if !m.listsFolder() {
+		fmt.Fprintf(&b, "file = %s\n", tomlText(filepath.ToSlash(m.File)))
 	}
-	if v.Missing != nil {
-		d.questions[v.Name] = "does " + strings.Join(v.Missing, ", ") + " mean missing?"
+	if m.Files != "" || m.listsFolder() {
+		fmt.Fprintf(&b, "folder = %s\n", tomlText(filepath.ToSlash(m.FileRoot())))
 	}
+	if m.Columns != nil {
+		fmt.Fprintf(&b, "columns = %s\n", tomlList(m.Columns))
+	}
+	for _, set := range [][2]string{{"separator", m.Separator}, {"decimal", m.Decimal}, {"encoding", m.Encoding}, {"dates", m.Dates},
+		{"sheet", m.Sheet}, {"patient", m.Patient}, {"row", m.Row}, {"totals", m.Totals}, {"hidden", m.Hidden}, {"merged", m.Merged},
+		{"layout", m.Layout}, {"runs_in", filepath.ToSlash(m.RunsIn)}} {
+		if set[1] != "" {
+			fmt.Fprintf(&b, "%s = %s\n", set[0], tomlText(set[1]))
+		}
+	}
+	if m.Missing != nil {
+		fmt.Fprintf(&b, "missing = %s\n", tomlList(m.Missing))
+	}
+	fmt.Fprintf(&b, "# guessed: %s\n\n", strings.Join(r.Reading, ", "))
+
+	names := d.names()
+	variables := asSet(names)
+	others := slices.DeleteFunc(sortedKeys(m.Column), func(name string) bool { return variables[name] })
+	for _, name := range slices.Concat(names, others) {
+		if column, ok := m.Column[name]; ok {
+			fmt.Fprintf(&b, "column.%s = %s\n", tomlKey(name), tomlText(column))
+		}
+	}
+	for _, name := range names {
+		var pairs []string
+		for _, from := range sortedKeys(m.Recode[name]) {
+			to, _ := plainText(m.Recode[name][from])
+			pairs = append(pairs, tomlKey(from)+" = "+tomlText(to))
+		}
+		if pairs != nil {
+			fmt.Fprintf(&b, "recode.%s = { %s }\n", tomlKey(name), strings.Join(pairs, ", "))
+		}
+	}
+	return b.String()
 }

@@ -1,0 +1,259 @@
+package table
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"consilium/internal/base/words"
+)
+
+// LeftOut is a column that is no variable, and the reason.
+type LeftOut struct {
+	Column string `json:"column"`
+	Why    string `json:"why"`
+}
+
+// drafting works out the variables of some tables from their cells.
+type drafting struct {
+	sheets   []*sheet
+	mappings []*Mapping // of which the columns are set
+	// keeps says that no person is asked. A number that may mean missing then counts as a value.
+	keeps bool
+
+	dictionary *Dictionary
+	questions  map[string]string    // about variables, for readers of the draft
+	kept       map[string][]string  // values of variables that may mean missing
+	notes      map[string]string    // about variables, for the reports
+	limits     map[string][]float64 // of measurement, which the ranges of variables include
+	left       []LeftOut
+	isLeft     map[LeftOut]bool
+	locators   []*locator // of each table; nil until needed
+}
+
+// candidate is a column that may become a variable. It has the column of that name in each table, or nil if a table has none.
+type candidate struct {
+	name string
+	in   []*profile
+}
+
+// columns finds the columns of several tables by their names.
+func (d *drafting) columns() (all []*candidate, err error) {
+	byName := map[string]*candidate{}
+	for i, s := range d.sheets {
+		profiles, err := s.profiles(d.mappings[i])
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", d.mappings[i].Source(), err)
+		}
+		named := map[string]string{} // by table.toml
+		for name, text := range d.mappings[i].Column {
+			named[text] = name
+		}
+		for at, p := range profiles {
+			if _, count := s.find(p.name); p.name == "" || count > 1 {
+				if p.name != "" {
+					d.leave(p.name, "another column has the same name")
+				} else if p.rows > 0 && (at > 0 || !s.rowNames) {
+					d.leave(p.name, "it has no name")
+				}
+				continue
+			}
+			base := cmp.Or(named[p.name], variableName(p.name))
+			name := base
+			for n := 2; byName[name] != nil && byName[name].in[i] != nil; n++ {
+				name = base + "_" + strconv.Itoa(n)
+			}
+			if byName[name] == nil {
+				byName[name] = &candidate{name: name, in: make([]*profile, len(d.sheets))}
+				all = append(all, byName[name])
+			}
+			byName[name].in[i] = p
+		}
+	}
+	return all, nil
+}
+
+// column returns the column's name in the first table that has one.
+func (c *candidate) column() string {
+	at := slices.IndexFunc(c.in, func(p *profile) bool { return p != nil })
+	return c.in[at].name
+}
+
+// assign makes the mappings read the tables' columns as a variable.
+func (d *drafting) assign(c *candidate) {
+	for i, p := range c.in {
+		if p != nil && p.name != c.name {
+			d.mappings[i].Column[c.name] = p.name
+		}
+	}
+}
+
+func (d *drafting) leave(column, why string) {
+	if l := (LeftOut{Column: column, Why: why}); !d.isLeft[l] {
+		d.left, d.isLeft[l] = append(d.left, l), true
+	}
+}
+
+// draft drafts the variables and their ranges, and reads the tables with them.
+func (d *drafting) draft() (tables []*Table, reports []*Report, err error) {
+	d.isLeft, d.notes, d.limits = map[LeftOut]bool{}, map[string]string{}, map[string][]float64{}
+	all, err := d.columns()
+	if err != nil {
+		return nil, nil, err
+	}
+	d.dictionary, d.questions = &Dictionary{Missing: []string{""}}, map[string]string{}
+	d.kept = map[string][]string{}
+	for _, c := range all {
+		if !d.draftFiles(c) {
+			d.variable(c)
+		}
+	}
+	var opened []*opening
+	for i, s := range d.sheets {
+		o, err := s.open(d.mappings[i], d.dictionary, true)
+		if err != nil {
+			return nil, nil, fmt.Errorf("%s: %w", d.mappings[i].Source(), err)
+		}
+		opened = append(opened, o)
+	}
+	var empty []string
+	for i := range d.dictionary.Variables {
+		if v := &d.dictionary.Variables[i]; v.Levels == nil && v.File == nil && !v.Identifier && !d.setRange(v, opened) {
+			empty = append(empty, v.Name)
+		}
+	}
+	for _, o := range opened {
+		for _, name := range sortedKeys(d.kept) {
+			if d.keeps { // a draft asks instead
+				o.report.note(name, fmt.Sprintf("%s counts as a value; if it means missing, a dictionary says so: missing = %s",
+					words.And(d.kept[name]), tomlValues(d.kept[name])))
+			}
+		}
+		for _, name := range sortedKeys(d.notes) {
+			o.report.note(name, d.notes[name])
+		}
+		tables, reports = append(tables, o.finish()), append(reports, o.report)
+		if o.interrupted != nil {
+			return nil, nil, o.interrupted
+		}
+	}
+	d.drop(empty, tables, reports)
+	if len(d.dictionary.Variables) == 0 {
+		var all []string
+		for _, c := range d.left {
+			all = append(all, fmt.Sprintf("%q: %s", c.Column, c.Why))
+		}
+		return nil, nil, fmt.Errorf("no column can be a variable: %s", strings.Join(all, "; "))
+	}
+	return tables, reports, nil
+}
+
+// drop removes variables without any readable value.
+func (d *drafting) drop(names []string, tables []*Table, reports []*Report) {
+	if names == nil {
+		return
+	}
+
+	dropped := asSet(names)
+	d.dictionary.Variables = slices.DeleteFunc(d.dictionary.Variables, func(v Variable) bool { return dropped[v.Name] })
+	for i, t := range tables {
+		for _, name := range names {
+			d.leave(cmp.Or(d.mappings[i].Column[name], name), "no value in it can be read")
+			delete(t.Columns, name)
+			delete(d.mappings[i].Column, name)
+		}
+		r := reports[i]
+		r.Findings = slices.DeleteFunc(r.Findings, func(f Finding) bool { return dropped[f.Variable] })
+		r.Missing = slices.DeleteFunc(r.Missing, func(m Missing) bool { return dropped[m.Variable] })
+	}
+}
+
+// variable drafts the variable of a column, or notes why the column is left out.
+func (d *drafting) variable(c *candidate) {
+	var all *profile
+	for i, p := range c.in {
+		if p == nil {
+			d.leave(c.column(), "there is no such column in "+d.mappings[i].Source())
+			return
+		}
+		if p.uncomputed {
+			d.leave(p.name, "its formulas were never computed: "+computeFormulas)
+			return
+		}
+		if p.isEmpty() {
+			continue
+		}
+		if all == nil {
+			all = p.clone()
+		} else if why := all.unlike(p); why != "" {
+			d.leave(p.name, why+" in "+d.mappings[i].Source()+": a dictionary and a table.toml say what is meant")
+			return
+		} else {
+			all.merge(p, uint64(i)<<40)
+		}
+	}
+	if all == nil {
+		d.assign(c) // another table may have values
+		d.leave(c.column(), isEmpty)
+		return
+	}
+
+	v, why := all.variable()
+	if why == "" && v.Levels == nil && !d.keeps {
+		why = all.privateNumbers()
+	}
+	if why != "" {
+		d.leave(all.name, why)
+		return
+	}
+	if v.Name = c.name; d.keeps && isName(c.column()) {
+		v.Name = c.column() // as it stands in the file
+	}
+	c.name = v.Name
+	sure, _, _ := all.missingTexts()
+	for _, text := range sure {
+		if !slices.Contains(d.dictionary.Missing, text) {
+			d.dictionary.Missing = append(d.dictionary.Missing, text)
+		}
+	}
+
+	switch {
+	case v.Identifier:
+	case v.Levels == nil:
+		v.Range, d.limits[v.Name] = [2]float64{-math.MaxFloat64 / 4, math.MaxFloat64 / 4}, all.limits()
+	default:
+		d.askLevels(&v)
+	}
+	d.assign(c)
+	d.dictionary.Variables = append(d.dictionary.Variables, v)
+}
+
+// askLevels asks whether some levels mean missing. It removes numbers that hardly mean anything else.
+func (d *drafting) askLevels(v *Variable) {
+	var levels, perhaps []string
+	for _, level := range v.Levels {
+		switch {
+		case !d.keeps && isMissingCode(level) && len(v.Levels) > 2:
+			v.Missing = append(v.Missing, level)
+			continue
+		case meansMissing(level):
+			perhaps = append(perhaps, level)
+		}
+		levels = append(levels, level)
+	}
+
+	if v.Levels, v.Guessed = levels, !isKnownOrder(levels); v.Guessed {
+		d.questions[v.Name] = "is this the order? The first level is the reference, and of two the second is the event"
+	}
+	if perhaps != nil {
+		d.kept[v.Name] = perhaps
+		d.questions[v.Name] = fmt.Sprintf("does %s mean missing? Then it is no level, but missing = %s", words.And(tomlTexts(perhaps)),
+			tomlList(perhaps))
+	}
+	if v.Missing != nil {
+		d.questions[v.Name] = "does " + strings.Join(v.Missing, ", ") + " mean missing?"
+	}
+}
