@@ -64,7 +64,8 @@ func (b Bill) Sentence(home string) (string, error) {
 		"like it.", privacy.Sentence(rho, l.limit), 100*spent/l.limit, 100*rho/l.limit, int((l.limit-spent)/rho+1e-9)-1), nil
 }
 
-// PaidFile, in a study's folder in the home, begins with the hash of a study that was paid for.
+// PaidFile, in a study's folder in the home, begins with the hash of a study that was paid for. The ledger refuses a
+// record without that study's charge.
 const PaidFile = "paid"
 
 // Cost names a study that pays for each of its sums. See [PayFor].
@@ -123,17 +124,11 @@ const afterRestore = "charged in full after a restore"
 
 // charged returns the ρ that the record has charged for a study, and whether Recall has charged it in full.
 func charged(home, hash string) (rho float64, recalled bool, err error) {
-	all, err := record.Read(home)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return 0, false, err
+	lines, err := costLines(home, hash)
+	for _, e := range lines {
+		rho, recalled = rho+e.Rho, recalled || e.Reason == afterRestore
 	}
-
-	for _, e := range all {
-		if e.Kind == record.Cost && e.Hash == hash {
-			rho, recalled = rho+e.Rho, recalled || e.Reason == afterRestore
-		}
-	}
-	return rho, recalled, nil
+	return rho, recalled, err
 }
 
 // Recall charges a restored home for the part of a study's full cost that its record lacks, even beyond the budget. Sampled steps

@@ -16,7 +16,7 @@ func training(t *testing.T, hash int, epsilon float64) Bill {
 	t.Helper()
 	m, err := privacy.Calibrate(privacy.Settings{Epsilon: epsilon, Delta: Delta, Rounds: 200, Noises: 2})
 	require.NoError(t, err)
-	return Bill{Study: "network", Hash: fmt.Sprint("network ", hash), Charge: m.Charge}
+	return Bill{Study: "network", Hash: fmt.Sprint("network-", hash), Charge: m.Charge}
 }
 
 func TestATrainingMayTakeTheWholeBudget(t *testing.T) {

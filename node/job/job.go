@@ -244,8 +244,8 @@ func (j *Job) checkBudget() error {
 	if j.repeats && !j.began && !j.Study.Samples() { // DP-SGD clips all rows of a patient together
 		return errRepeatedPatients
 	}
-	if _, err := os.Stat(filepath.Join(j.dir(), budget.PaidFile)); err == nil {
-		return nil
+	if paid, err := budget.Paid(j.Home, j.dir()); err != nil || paid {
+		return err
 	}
 	return budget.Bill{Study: j.Study.Name, Charge: j.Study.Charge()}.Afford(j.Home)
 }

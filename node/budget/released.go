@@ -1,0 +1,25 @@
+package budget
+
+import (
+	"path/filepath"
+	"slices"
+
+	"consilium/internal/base/durable"
+	"consilium/node/record"
+)
+
+// paidWithoutRun reports whether a release up to 0.4.0 has charged this training. Its line in the record names neither a run nor a
+// table, so the folder has to show that the line is about them.
+func (b Bill) paidWithoutRun(home, dir string) (bool, error) {
+	run, err := durable.ReadFile(filepath.Join(dir, runFile))
+	if err != nil || run != nil {
+		return false, err
+	}
+	mark, err := durable.ReadFile(filepath.Join(dir, PaidFile))
+	if err != nil || string(mark) != b.Hash+" "+b.Table {
+		return false, err
+	}
+
+	lines, err := costLines(home, b.Hash)
+	return slices.ContainsFunc(lines, func(e record.Event) bool { return e.Sums == nil }), err
+}

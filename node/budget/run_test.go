@@ -1,0 +1,68 @@
+package budget
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"consilium/internal/test/require"
+)
+
+func TestATrainingIsChargedOnceForEachRunAndTable(t *testing.T) {
+	home, bill := t.TempDir(), training(t, 0, 1)
+	dir := filepath.Join(home, "studies", "a")
+	expect := func(after string, charges int, paid bool) {
+		t.Helper()
+		lines, err := costLines(home, bill.Hash)
+		require.NoError(t, err)
+		found, err := Paid(home, dir)
+		require.NoError(t, err)
+		if len(lines) != charges || found != paid {
+			t.Fatalf("after %s the record has %d charges, want %d; Paid is %v", after, len(lines), charges, found)
+		}
+	}
+
+	require.NoError(t, os.MkdirAll(dir, 0o700))
+	if bill.InRun(dir, func(string) error { return os.ErrClosed }) == nil {
+		t.Fatal("the failure of a charge is not returned")
+	}
+	expect("a crash before the charge", 0, false)
+
+	require.NoError(t, bill.PayOnce(home, dir))
+	require.NoError(t, os.Remove(filepath.Join(dir, PaidFile)))
+	expect("a crash after the charge", 1, true)
+	require.NoError(t, bill.PayOnce(home, dir))
+	expect("the restart", 1, true)
+
+	other := bill
+	other.Table = "another"
+	require.NoError(t, other.PayOnce(home, dir))
+	require.NoError(t, bill.PayOnce(home, dir))
+	expect("a run on another table, and one on the first", 2, true)
+
+	require.NoError(t, os.RemoveAll(dir))
+	require.NoError(t, os.MkdirAll(dir, 0o700))
+	expect("deleting the study's folder", 2, false)
+	require.NoError(t, bill.PayOnce(home, dir))
+	expect("beginning again", 3, true)
+}
+
+func TestATrainingThatAnEarlierReleaseChargedIsNotChargedAgain(t *testing.T) {
+	home, bill := t.TempDir(), training(t, 0, 1)
+	dir := filepath.Join(home, "studies", "a")
+	require.NoError(t, os.MkdirAll(dir, 0o700))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, PaidFile), []byte(bill.Hash+" "+bill.Table), 0o600))
+	if bill.PayOnce(home, dir) == nil {
+		t.Fatal("the mark counts without its line in the record")
+	}
+
+	home = t.TempDir()
+	dir = filepath.Join(home, "studies", "a")
+	require.NoError(t, bill.Pay(home))
+	require.NoError(t, os.MkdirAll(dir, 0o700))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, PaidFile), []byte(bill.Hash+" "+bill.Table), 0o600))
+	require.NoError(t, bill.PayOnce(home, dir))
+	if lines, err := costLines(home, bill.Hash); err != nil || len(lines) != 1 {
+		t.Errorf("the record has %d charges (%v)", len(lines), err)
+	}
+}
