@@ -273,7 +273,8 @@ func (b *byzantineAgreement) stalled() bool {
 	}
 
 	deadline := b.r.cfg.Description.Deadlines.Stall
-	if deadline == 0 || !b.r.hasDealt() || b.r.tick-b.r.began[Commit] < uint64(deadline) {
+	overdue := deadline != 0 && b.r.hasDealt() && b.r.tick-b.r.began[Commit] >= uint64(deadline)
+	if !overdue && !(b.r.cfg.Impatient && b.stillPossible().Len() < b.r.minSet) {
 		return false
 	}
 	if deals := b.r.dealAgreement(); b != deals && deals.decided == nil {
@@ -286,6 +287,16 @@ func (b *byzantineAgreement) stalled() bool {
 	_, ok := b.attests.candidate()
 	_, presummed := b.presumProposal()
 	return !ok && !presummed
+}
+
+// stillPossible returns the hospitals that can be in the agreement's set if no absent one returns.
+func (b *byzantineAgreement) stillPossible() Set {
+	r, eligible := b.r, b.r.all
+	if deals := r.dealAgreement(); b != deals && deals.decided != nil {
+		eligible = deals.decided.set()
+	}
+	lost := r.absent.Minus(r.heldFor(b)).Minus(b.attests.attested())
+	return eligible.Minus(lost).Minus(r.cfg.Barred).Minus(r.abstained)
 }
 
 // forget erases the round's secrets and drops its large content. Only the messages remain, for hospitals that lag. Erasure is best

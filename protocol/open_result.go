@@ -132,7 +132,7 @@ func (r *Round) finish() error {
 // of them.
 func (r *Round) abortIfStalled(openings int) error {
 	deadline := r.cfg.Description.Deadlines.Stall
-	if r.cfg.Description.Deadlines.Patient { // set only with f = 0, where all deals are valid
+	if r.cfg.Description.Deadlines.Patient || r.cfg.Impatient && r.t.Liars == 0 { // with f = 0 all deals are valid
 		return nil
 	}
 

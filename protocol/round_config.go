@@ -38,6 +38,9 @@ type Config struct {
 	// drops out. It takes effect only if f = 0 and all hospitals set it. Releases up to 0.2.0 reject its messages as malformed, so
 	// it must not be set where they can take part.
 	AddFirst bool
+	// Impatient ends the round without a set as soon as the absent, barred and abstaining hospitals leave fewer than
+	// Description.Smallest. It is for a round whose retry needs fewer hospitals, and takes effect if a quorum sets it.
+	Impatient bool
 }
 
 // maxLimit is the largest Description.Limit that a round accepts.

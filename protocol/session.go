@@ -30,9 +30,11 @@ type SessionConfig struct {
 	// Patience is the timeout, in ticks, for finishing a round that a quorum has already left. When it expires, this hospital
 	// abandons the round and catches up with the others.
 	Patience uint64
-	// Stranded is the timeout, in ticks, for a round that no quorum has begun. When it expires, this hospital also catches up with
-	// fewer hospitals than a quorum, which may be waiting for it. 0 means never.
+	// Stranded is the timeout, in ticks, for a round that no quorum has begun. When it expires, this hospital also follows fewer
+	// hospitals than a quorum into the next round, where they may be waiting for it. 0 means never.
 	Stranded uint64
+	// Restarted limits Stranded to the rounds for which it reports that an upgrade has discarded their log. Nil means all rounds.
+	Restarted func(round uint64) bool
 	// Past reports whether a description belongs to a finished round of another study. Peers may retransmit messages that were
 	// signed then, and these are ignored. Nil means that there was no other study.
 	Past func(Description) bool
@@ -183,10 +185,11 @@ func (s *Session) catchUpTarget() *Description {
 	return nil
 }
 
-// minorityTarget returns, to a hospital that is stranded, the latest round of its study that max(2, f+1) others describe alike, so that
+// minorityTarget returns, to a hospital that is stranded, the next round of its study if max(2, f+1) others describe it alike, so that
 // neither a liar nor one faulty machine can have made it up. Without that rule, hospitals that were stopped in different rounds might
-// never form a quorum again: an upgrade that changes a round's sum keeps them from finishing it with the posts of those ahead.
-func (s *Session) minorityTarget() (latest *Description) {
+// never form a quorum again: an upgrade that changes a round's sum keeps them from finishing it with the posts of those ahead. The rule
+// goes no further than that purpose, because two colluding members can describe any state.
+func (s *Session) minorityTarget() *Description {
 	r, t := s.current, s.cfg.Thresholds
 	if s.cfg.Stranded == 0 || r == nil || r.outcome != nil || r.described.Len() >= t.Quorum() {
 		return nil
@@ -195,9 +198,9 @@ func (s *Session) minorityTarget() (latest *Description) {
 		return nil
 	}
 
-	votes := map[Hash]int{}
+	own, votes := r.cfg.Description, map[Hash]int{}
 	for _, a := range s.future {
-		if a.description == nil || a.description.Round < s.next {
+		if a.description == nil || a.description.Round != s.next {
 			continue
 		}
 		if votes[a.description.Description]++; votes[a.description.Description] < max(2, t.Liars+1) {
@@ -205,11 +208,12 @@ func (s *Session) minorityTarget() (latest *Description) {
 		}
 
 		d, err := DecodeDescription(a.payload.Description)
-		if own := r.cfg.Description; err == nil && d.Study == own.Study && d.Roster == own.Roster && (latest == nil || d.Round > latest.Round) {
-			latest = &d
+		if err == nil && d.Round == s.next && d.Study == own.Study && d.Roster == own.Roster &&
+			(s.cfg.Restarted == nil || s.cfg.Restarted(own.Round)) {
+			return &d
 		}
 	}
-	return latest
+	return nil
 }
 
 // Query is an anti-entropy request. Digest lists the IDs of the messages that the sender holds of that round.

@@ -105,6 +105,7 @@ func (a aggregation) verify(n *network) (*verdict, error) {
 		return v, err
 	}
 
+	var afterSum uint64 // the round that follows the latest sum
 	for number := range n.latestRound + 1 {
 		view := n.rounds[number]
 		if view.aborted() || len(view.sums) == 0 {
@@ -116,7 +117,7 @@ func (a aggregation) verify(n *network) (*verdict, error) {
 
 		v.sums = append(v.sums, view.sums[0])
 		plain, recomputed := protocol.Vector(nil), a.plain()
-		recomputed.Number = number
+		recomputed.Number, recomputed.Repeats, afterSum = number, number > afterSum, number+1
 		if plain, v.state, err = recomputed.Round(v.state, view.included); err != nil {
 			return v, err
 		}

@@ -158,7 +158,8 @@ func (r *roundRecord) difference(plain protocol.Vector) (largest int64) {
 // plain returns the study's computation in the clear.
 func (s *scenario) plain() reference.Plain {
 	work := func(p protocol.Party) rounds.Work { return s.workload.work(p, nil) }
-	return reference.Plain{Study: s.study, Names: s.names(), Identities: s.identities, Work: work}
+	return reference.Plain{Study: s.study, Names: s.names(), Identities: s.identities, Work: work,
+		Floor: max(s.t.SmallestSet(), s.study.SmallestSet)}
 }
 
 func abs(x int64) int64 { return max(x, -x) }

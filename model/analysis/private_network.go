@@ -61,7 +61,19 @@ func (n *PrivateNetwork) Next(known Known) int { return n.training.Length(n.stat
 // Add returns this hospital's part of the coming sum, without noise. The seed draws the batch: it must be secret, and must not be used
 // for another sum that is revealed. Test patients are those of rows.HeldBack, or else are drawn by rows.Secrets.
 func (n *PrivateNetwork) Add(known Known, rows *table.Table, seed [32]byte) []int64 {
-	return n.training.Add(n.state(known), n.questions[0].usable(rows), seed)
+	return n.AddWithSurplus(known, rows, seed, 0)
+}
+
+// AddWithSurplus is Add for a sum that is revealed only if its set has surplus ≥ 0 more hospitals than the smallest for which the
+// network was calibrated. The guarantee rests on the caller enforcing that minimum.
+func (n *PrivateNetwork) AddWithSurplus(known Known, rows *table.Table, seed [32]byte, surplus int) []int64 {
+	return n.training.Add(n.state(known), n.questions[0].usable(rows), seed, surplus)
+}
+
+// PrivateStep returns the number, from 1, of the coming sum among those that the training is charged for, and the number of hospitals
+// in the sum before it, or 0 if that is unknown.
+func (n *PrivateNetwork) PrivateStep(known Known) (number, lastSet int, err error) {
+	return n.training.Position(n.state(known))
 }
 
 // Take returns what is known after a noisy sum.

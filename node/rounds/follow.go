@@ -47,6 +47,11 @@ func (n *Node) adoptPosition(f fetched) error {
 	if n.finished || n.round > f.round || n.round == f.round && !f.replaces {
 		return nil
 	}
+	if !n.wasRestarted(n.round) { // otherwise the position may come from fewer hospitals than a quorum
+		if err := n.freeStep(f.position); err != nil {
+			return err
+		}
+	}
 	return n.turnTo(f.position, f.unsaved)
 }
 

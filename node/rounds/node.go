@@ -80,7 +80,8 @@ func New(h *node.Hospital, cfg Config) (_ *Node, err error) {
 	}
 
 	// The roster is checked after everything that may refuse the study, because that check also marks the study as begun.
-	for _, prepare := range []func() error{n.loadState, n.checkEarlierSums, n.checkRestored, n.chargeBudget, n.checkRoster, n.open} {
+	for _, prepare := range []func() error{n.loadState, n.checkEarlierSums, n.checkRestored, n.chargeBudget, n.loadStepMark,
+		n.checkRoster, n.open} {
 		if err := prepare(); err != nil {
 			return nil, err
 		}
@@ -120,6 +121,7 @@ func (n *Node) open() (err error) {
 		Signer:     h.Signer,
 		Patience:   catchUpTicks,
 		Stranded:   2 * catchUpTicks,
+		Restarted:  n.wasRestarted,
 		Past:       n.isStale,
 	}, next)
 

@@ -1,12 +1,9 @@
 package rounds
 
 import (
-	"cmp"
 	"encoding/binary"
-	"os"
-	"path/filepath"
+	"errors"
 
-	"consilium/internal/base/durable"
 	"consilium/model/analysis"
 	"consilium/model/table"
 	"consilium/node/budget"
@@ -68,10 +65,15 @@ type sampler interface {
 	UpdateSampled(state []byte, seed [32]byte) (protocol.Vector, error)
 }
 
+// surplusSampler is a sampler that can size its noise for a larger set than the study's smallest.
+type surplusSampler interface {
+	sampler
+	UpdateWithSurplus(state []byte, seed [32]byte, surplus int) (protocol.Vector, error)
+}
+
 // noisyUpdate returns this hospital's update in a round, with its noise.
-func (n *Node) noisyUpdate(round uint64, state []byte) (protocol.Vector, error) {
-	work, samples := n.cfg.Work.(sampler)
-	if !samples {
+func (n *Node) noisyUpdate(round uint64, state []byte, surplus int) (protocol.Vector, error) {
+	if _, samples := n.cfg.Work.(sampler); !samples {
 		update, err := n.cfg.Work.Update(state)
 		if err != nil {
 			return nil, err
@@ -87,17 +89,37 @@ func (n *Node) noisyUpdate(round uint64, state []byte) (protocol.Vector, error) 
 			return nil, err
 		}
 	}
-	purpose := SamplePurpose(n.cfg.Study.Hash(), round, table)
+	return SampledUpdate(n.cfg.Work, n.hospital, SamplePurpose(n.cfg.Study.Hash(), round, table), state, surplus)
+}
 
-	seed, err := n.hospital.SampleSeed(purpose, state)
+// noiseKey derives a hospital's secret samples and noise. A node.Hospital and an identity.Identity are both one.
+type noiseKey interface {
+	SampleSeed(purpose protocol.Hash, state []byte) ([32]byte, error)
+	AddNoise(purpose protocol.Hash, state []byte, update protocol.Vector) error
+}
+
+// SampledUpdate returns a hospital's update, with its noise, in a round of a training by DP-SGD. surplus is 0 or, in the first attempt
+// at a step, its [Step.Surplus]. Nodes call it themselves; it is exported for checking their sums.
+func SampledUpdate(w Work, key noiseKey, purpose protocol.Hash, state []byte, surplus int) (update protocol.Vector, err error) {
+	if surplus > 0 {
+		purpose = protocol.Digest("consilium/surplus/1", purpose[:], binary.BigEndian.AppendUint64(nil, uint64(surplus)))
+	}
+	seed, err := key.SampleSeed(purpose, state)
 	if err != nil {
 		return nil, err
 	}
-	update, err := work.UpdateSampled(state, seed)
+
+	if work, sizes := w.(surplusSampler); sizes && surplus > 0 {
+		update, err = work.UpdateWithSurplus(state, seed, surplus)
+	} else if work, samples := w.(sampler); samples {
+		update, err = work.UpdateSampled(state, seed)
+	} else {
+		err = errors.New("the study's work draws no samples of patients")
+	}
 	if err != nil {
 		return nil, err
 	}
-	return update, n.hospital.AddNoise(purpose, state, update)
+	return update, key.AddNoise(purpose, state, update)
 }
 
 // SamplePurpose names the round for which a hospital draws a sample and its noise. table is the checksum of the hospital's table, and
@@ -135,53 +157,5 @@ func (n *Node) addNoise(state []byte, update protocol.Vector) error {
 	for _, p := range parts {
 		sum.Rho += p.Cost
 	}
-
-	fresh, err := budget.Fresh(n.hospital.Home, []budget.Sum{sum})
-	if err != nil || len(fresh) == 0 {
-		return err
-	}
-	return n.paying(func(b budget.Bill) error {
-		return budget.PayFor(n.hospital.Home, budget.Cost{Study: b.Study, Hash: b.Hash, Table: b.Table}, fresh)
-	})
-}
-
-// chargeBudget charges a training with differential privacy to the home's budget, before anything is computed. It does so once,
-// unless the study is resumed on another table. Synthetic rows and testnets cost nothing. Questions are charged for each sum (see
-// addNoise), but a restored home that resumes them cannot know which were paid, and is charged for all.
-func (n *Node) chargeBudget() error {
-	if n.cfg.Study.Privacy == nil || n.cfg.Sums == nil || !n.more || n.aborted != nil {
-		return nil
-	}
-
-	if _, asks := n.cfg.Work.(NoisyQuestions); asks {
-		if _, err := os.Stat(n.paidFile()); err != nil || n.recovery == nil {
-			return nil
-		}
-		return n.paying(func(b budget.Bill) error { return b.Recall(n.hospital.Home) })
-	}
-
-	return n.paying(func(b budget.Bill) error {
-		if paid, err := os.ReadFile(n.paidFile()); err == nil && string(paid) == b.Hash+" "+b.Table {
-			return nil
-		}
-		return b.Pay(n.hospital.Home)
-	})
-}
-
-func (n *Node) paidFile() string { return filepath.Join(n.dir, budget.PaidFile) }
-
-// paying calls pay with the study's bill, and then leaves a mark in the study's folder, by which a charge that was cut from the
-// audit record can be detected.
-func (n *Node) paying(pay func(budget.Bill) error) error {
-	content, err := n.cfg.Sums.content()
-	if err != nil {
-		return err
-	}
-
-	s := n.cfg.Study
-	b := budget.Bill{Study: s.Name, Hash: cmp.Or(n.cfg.Recorded, s.Hash()).String(), Table: content, Charge: s.Charge()}
-	if err := pay(b); err != nil {
-		return err
-	}
-	return durable.WriteFile(n.paidFile(), []byte(b.Hash+" "+b.Table), 0o600)
+	return n.chargeSum(sum)
 }

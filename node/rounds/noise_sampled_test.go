@@ -54,7 +54,7 @@ func TestEverySampledRoundHasItsOwnSampleAndNoise(t *testing.T) {
 		Sums: &Sums{content: func() (string, error) { return "another table", nil }}}}
 
 	draw := func(n *Node, round uint64, state string) protocol.Vector {
-		v, err := n.noisyUpdate(round, []byte(state))
+		v, err := n.noisyUpdate(round, []byte(state), 0)
 		require.NoError(t, err)
 		return v
 	}

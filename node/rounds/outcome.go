@@ -61,6 +61,9 @@ func (n *Node) conclude(o protocol.Outcome) error {
 	if err != nil {
 		return err
 	}
+	if err := n.freeStep(next); err != nil {
+		return err
+	}
 	next, changes := n.logOrCheckpoint(next, o.Sum)
 	return n.turnTo(next, changes, posts)
 }
@@ -83,7 +86,7 @@ func (n *Node) apply(o protocol.Outcome) (position, error) {
 	case o.Unopened != "" && n.step.isOptional():
 		n.hospital.Logger.Warn("the round has no sum, and its metrics stay empty", "round", n.round, "why", o.Unopened)
 		n.applied = n.applySum(nil, nil)
-	case len(o.Idle) > 0 && n.tries+1 >= maxIdleRounds:
+	case len(o.Idle) > 0 && n.triesAtFloor() >= maxIdleRounds:
 		why := "three rounds in a row have no sum: too many hospitals have no update (%s). Each has the reason in its own log"
 		return position{}, &node.AbortedError{Round: n.round, Why: fmt.Sprintf(why, strings.Join(n.hospital.Roster.Names(o.Idle), ", "))}
 	case o.Unopened != "":

@@ -20,14 +20,14 @@ type PrivateNetwork struct {
 }
 
 var (
-	_ Work    = PrivateNetwork{}
-	_ sampler = PrivateNetwork{}
+	_ Work           = PrivateNetwork{}
+	_ surplusSampler = PrivateNetwork{}
 )
 
 // Start returns a state in which nothing is known.
 func (w PrivateNetwork) Start() ([]byte, error) { return analysis.Known{}.MarshalBinary() }
 
-// Next returns the sum that the training needs. The noise is sized for the study's smallest set, so any hospital may be missing.
+// Next returns the sum that the training needs. Any hospital may be missing from it.
 func (w PrivateNetwork) Next(state []byte) (Step, bool, error) {
 	var known analysis.Known
 	if err := known.UnmarshalBinary(state); err != nil {
@@ -39,7 +39,10 @@ func (w PrivateNetwork) Next(state []byte) (Step, bool, error) {
 	if step.Trains > 0 {
 		step.Name = model.StepTrain
 	}
-	return step, step.Length > 0, nil
+
+	var err error
+	step.charged, step.lastSet, err = w.Network.PrivateStep(known)
+	return step, step.Length > 0, err
 }
 
 // Update fails, because every sum needs a secret seed and noise.
@@ -49,6 +52,11 @@ func (w PrivateNetwork) Update([]byte) (protocol.Vector, error) {
 
 // UpdateSampled returns this hospital's contribution over the batch that seed selects, before noise.
 func (w PrivateNetwork) UpdateSampled(state []byte, seed [32]byte) (protocol.Vector, error) {
+	return w.UpdateWithSurplus(state, seed, 0)
+}
+
+// UpdateWithSurplus is UpdateSampled for a round whose minimum set exceeds the study's by surplus hospitals.
+func (w PrivateNetwork) UpdateWithSurplus(state []byte, seed [32]byte, surplus int) (protocol.Vector, error) {
 	var known analysis.Known
 	if err := known.UnmarshalBinary(state); err != nil {
 		return nil, err
@@ -56,7 +64,7 @@ func (w PrivateNetwork) UpdateSampled(state []byte, seed [32]byte) (protocol.Vec
 	if w.seen != nil {
 		w.seen(known)
 	}
-	return w.Network.Add(known, w.Rows, seed), nil
+	return w.Network.AddWithSurplus(known, w.Rows, seed, surplus), nil
 }
 
 // Apply returns what is known after the sum.

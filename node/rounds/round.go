@@ -37,6 +37,8 @@ type driverState struct {
 	replaced      uint64                   // one more than the last round that was restarted from the quorum's state
 	replacing     bool                     // that state is being fetched
 
+	stepMark stepMark // of a private training
+
 	memoryLoss
 	ending
 	others
@@ -45,16 +47,17 @@ type driverState struct {
 // current is the state of the running round. Its channels are replaced with it, so nothing that one round has requested reaches the
 // next.
 type current struct {
-	ctx      context.Context
-	end      context.CancelFunc
-	held     chan error   // the result of Hooks.BeforeRound
-	updates  chan update  // this hospital's update, once computed
-	contents chan content // finished downloads
-	log      *store.Log
-	opened   []*store.Part // parts to close with the round
-	started  time.Time
-	trained  bool     // the round has its update, or none will come
-	applied  *applied // set once the sum is known
+	ctx         context.Context
+	end         context.CancelFunc
+	held        chan error   // the result of Hooks.BeforeRound
+	updates     chan update  // this hospital's update, once computed
+	contents    chan content // finished downloads
+	log         *store.Log
+	describedAs protocol.Hash // the hash of the round's description
+	opened      []*store.Part // parts to close with the round
+	started     time.Time
+	trained     bool     // the round has its update, or none will come
+	applied     *applied // set once the sum is known
 }
 
 // ending is the state of a study that has ended here.
@@ -109,6 +112,7 @@ func (n *Node) enterRound(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	n.describedAs = description.Hash()
 	round, err := n.restore(description)
 	if err != nil {
 		return err
@@ -157,10 +161,14 @@ type update struct {
 
 // train computes this hospital's update in the background. The noise is added here, so that no Work can forget it.
 func (n *Node) train() {
-	updates, round, state, noisy := make(chan update, 1), n.round, n.state, n.step.Noisy
+	updates, round, state, noisy, surplus := make(chan update, 1), n.round, n.state, n.step.Noisy, n.surplus()
 	n.updates = updates
 	if n.abstains() {
 		updates <- update{}
+		return
+	}
+	if err := n.checkStepUnspent(n.describedAs); err != nil {
+		updates <- update{err: err}
 		return
 	}
 
@@ -168,7 +176,7 @@ func (n *Node) train() {
 		var values protocol.Vector
 		err := panics.Catch(func() (err error) {
 			if noisy {
-				values, err = n.noisyUpdate(round, state)
+				values, err = n.noisyUpdate(round, state, surplus)
 			} else {
 				values, err = n.cfg.Work.Update(state)
 			}
@@ -198,6 +206,11 @@ func (n *Node) deal(ctx context.Context, u update) error {
 		})
 	}
 
+	if u.values != nil {
+		if err := n.spendStep(); err != nil {
+			return err
+		}
+	}
 	n.trained = true
 	return n.handle(ctx, 0, protocol.Trained{Update: u.values})
 }
@@ -279,6 +292,9 @@ func (n *Node) describe() (protocol.Description, error) {
 		d.Step = fmt.Sprint(d.Step, "/", s.Computation())
 	}
 	d.Packing, d.Smallest = s.Packing, uint32(n.smallestSet())
+	if surplus := n.surplus(); surplus > 0 { // a retry at the floor needs fewer hospitals, so there is no point in waiting
+		d.Smallest, d.Deadlines.Patient = uint32(n.floor()+surplus), false
+	}
 	d.Modulus = scheme.Modulus(d.Scheme, d.Thresholds, d.Limit)
 	d.Sliced, _ = s.Slices(d.Thresholds, d.Length, d.Limit)
 	if d.Scheme == protocol.SchemeMasked && (d.Wraps || s.Kind() == study.Program && d.Modulus == 32) {
@@ -346,6 +362,9 @@ func (n *Node) restore(d protocol.Description) (*protocol.Round, error) {
 	log, saved, err := store.OpenLog(n.dir, d.Round, d.Hash())
 	if errors.Is(err, store.ErrOtherRound) {
 		n.hospital.Logger.Info("this version sums other numbers: the round restarts", "round", d.Round)
+		if err := n.markRestarted(); err != nil {
+			return nil, err
+		}
 		if err := store.ForgetRound(n.dir, d.Round); err != nil {
 			return nil, err
 		}
@@ -382,6 +401,7 @@ func (n *Node) roundConfig(d protocol.Description, scheme protocol.Scheme) (prot
 		Sealer:      identity.NewSealer(),
 		Random:      rand.Reader,
 		Spool:       n.spool,
+		Impatient:   n.surplus() > 0,
 		AddFirst:    d.Wraps || n.cfg.Study.Kind() != study.Task, // a task is still computed together with release 0.2.0
 	}
 	cfg.GoesOn = func(sum protocol.Vector) bool {

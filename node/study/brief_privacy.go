@@ -11,11 +11,17 @@ import (
 func (s *Study) briefDPSGD(b *Brief) {
 	if s.Kind() == Program {
 		b.Seen = append(b.Seen, noiseSeen)
+		if s.Start != "" {
+			b.Possible = append(b.Possible, "The noise does not hide what the first model already knows about your patients.")
+		}
 		b.Possible = append(b.Possible,
 			"The noise protects a patient only if the program treats each patient separately.",
 			"It fails if the program mixes patients' data before the training, or reads their data into the model.")
 	}
+	colluders := max(1, s.Colluders)
 	b.Possible = append(b.Possible,
+		fmt.Sprintf("The noise gives its full protection against %s.", againstColluders(colluders)),
+		fmt.Sprintf("If %s or more combine what they know, they can subtract their own noise. Then it protects less.", words.Number(colluders+1)),
 		"A crash, a missed deadline or the duration of a step can depend on patients. The noise does not hide that.",
 		"If no column of your table identifies patients, the noise protects each row, and not each person.")
 
@@ -24,6 +30,13 @@ func (s *Study) briefDPSGD(b *Brief) {
 		fmt.Sprintf("Epsilon = %v and delta = %v for each patient, by DP-SGD.", s.Privacy.Epsilon, delta),
 		fmt.Sprintf("At most %d steps, each with a secret random %.3g %% of the training patients.", c.Steps, 100*c.Sampling),
 		fmt.Sprintf("The noise is at least %v times the most that one patient adds to a step.", c.Multiplier),
-		fmt.Sprintf("That allows for %s whose own noise is left out or subtracted.", words.Count(max(1, s.Colluders), "hospital")),
+		fmt.Sprintf("That allows for %s whose own noise is left out or subtracted.", words.Count(colluders, "hospital")),
 	}})
+}
+
+func againstColluders(n int) string {
+	if n == 1 {
+		return "any single hospital"
+	}
+	return fmt.Sprintf("up to %s hospitals that combine what they know", words.Number(n))
 }

@@ -73,6 +73,11 @@ func (w recordedWork) UpdateSampled(state []byte, seed [32]byte) (protocol.Vecto
 	return w.noteFailure(w.External.UpdateSampled(state, seed))
 }
 
+// UpdateWithSurplus is UpdateSampled in a round above the study's smallest set.
+func (w recordedWork) UpdateWithSurplus(state []byte, seed [32]byte, surplus int) (protocol.Vector, error) {
+	return w.noteFailure(w.External.UpdateWithSurplus(state, seed, surplus))
+}
+
 func (w recordedWork) noteFailure(v protocol.Vector, err error) (protocol.Vector, error) {
 	if err != nil && !errors.Is(err, context.Canceled) { // as from a killed hospital
 		w.plain.mu.Lock()

@@ -20,6 +20,8 @@ type Plain struct {
 	Identities []*identity.Identity // from which their noise is drawn; nil: derived from the study's seed
 	Work       func(protocol.Party) rounds.Work
 	Number     uint64 // of the round, on which samples of patients depend
+	Repeats    bool   // the round before it had no sum
+	Floor      int    // the smallest set that roster and study allow
 }
 
 // Round returns the sum of these hospitals' updates in the round that follows a state, and the state after that sum.
@@ -100,8 +102,12 @@ func (c Plain) update(p protocol.Party, state []byte) (protocol.Vector, error) {
 		return nil, err
 	}
 
-	if private, samples := work.(rounds.PrivateNetwork); samples {
-		return c.sampledUpdate(p, private, state)
+	if _, samples := work.(rounds.PrivateNetwork); samples {
+		surplus := 0
+		if !c.Repeats {
+			surplus = step.Surplus(c.Floor)
+		}
+		return rounds.SampledUpdate(work, c.identity(p), rounds.SamplePurpose(c.Study.Hash(), c.Number, ""), state, surplus)
 	}
 
 	update, err := work.Update(state)
@@ -109,20 +115,6 @@ func (c Plain) update(p protocol.Party, state []byte) (protocol.Vector, error) {
 		err = c.identity(p).AddNoise(c.Study.Hash(), state, update)
 	}
 	return update, err
-}
-
-func (c Plain) sampledUpdate(p protocol.Party, work rounds.PrivateNetwork, state []byte) (protocol.Vector, error) {
-	purpose := rounds.SamplePurpose(c.Study.Hash(), c.Number, "")
-	seed, err := c.identity(p).SampleSeed(purpose, state)
-	if err != nil {
-		return nil, err
-	}
-
-	update, err := work.UpdateSampled(state, seed)
-	if err != nil {
-		return nil, err
-	}
-	return update, c.identity(p).AddNoise(purpose, state, update)
 }
 
 func (c Plain) identity(p protocol.Party) *identity.Identity {

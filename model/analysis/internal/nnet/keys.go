@@ -26,6 +26,7 @@ const (
 	keyExpected     = "expected"          // a round, and the events that its weights expect in the training set
 	keyHidden       = "hidden"            // present if the noise hides the training patients
 	keyUnresolved   = "unresolved"        // the columns whose variance the noise hides
+	keyLastSet      = "last set"          // hospitals in the latest sum of a private training
 	keyRisks        = "risks"             // the test set's mean risk, its share of events, and their noise; a single 0 if hidden
 	keyBestExpected = "best expected"     // the same for the best round
 )

@@ -40,22 +40,27 @@ func (n Network) Calibrate(s privacy.Settings, hospitals int) (_ *Private, err e
 		return nil, err
 	}
 
-	if p.setup, err = p.Mechanism.SetupScale(n.setupSize()); err != nil {
-		return nil, err
+	return p, p.setScales()
+}
+
+// setScales derives the scales of all sums from the mechanism.
+func (p *Private) setScales() (err error) {
+	if p.setup, err = p.Mechanism.SetupScale(p.setupSize()); err != nil {
+		return err
 	}
-	if p.gradient, err = p.Mechanism.GradientScale(n.shape.Size()); err != nil {
-		return nil, err
+	if p.gradient, err = p.Mechanism.GradientScale(p.shape.Size()); err != nil {
+		return err
 	}
 
 	second := [2]float64{0, 1}
-	if n.Linear {
+	if p.Linear {
 		second[1] = 2 * maxLoss
 	}
 	if p.metrics, err = p.Mechanism.Metrics([][2]float64{{0, maxLoss}, second}, maxEvaluations+1); err != nil {
-		return nil, err
+		return err
 	}
 	p.risks, err = p.Mechanism.Metrics([][2]float64{{0, 1}, {0, 1}}, maxEvaluations+1)
-	return p, err
+	return err
 }
 
 // privatePhase is phase with differential privacy. phaseMoments stands for the sum of the test patients' risks and events.
@@ -103,9 +108,56 @@ func (p *Private) blocks(state engine.State) []block {
 	return nil
 }
 
-// presence is the first word of every hospital's vector. The noise of all hospitals is less than half of it, so the sum says how many
-// they are, which the protocol makes public anyway.
-func (p *Private) presence() int64 { return 2*privacy.Most*int64(p.Hospitals) + 2 }
+// The first word of a hospital's vector is presenceUnit·(1 + (Hospitals+1)·(1+surplus)). From their sum follow the number of hospitals
+// and the round's surplus, both of which the protocol makes public. Release 0.4.0, which knew no surplus, wrote presenceUnit.
+func (p *Private) presenceWord(surplus int) int64 {
+	return p.presenceUnit() * int64(1+(p.Hospitals+1)*(1+surplus))
+}
+
+// presenceUnit is more than twice the noise of all hospitals.
+func (p *Private) presenceUnit() int64 { return 2*privacy.Most*int64(p.Hospitals) + 2 }
+
+// attendance decodes the first word of a sum. The surplus is −1 if the sum has an update of release 0.4.0.
+func (p *Private) attendance(word int64) (hospitals, surplus int, err error) {
+	units := (word + p.presenceUnit()/2) / p.presenceUnit()
+	count, levels := units%int64(p.Hospitals+1), units/int64(p.Hospitals+1)
+	if count < 1 || levels > count*count || levels > count && levels%count != 0 {
+		return 0, 0, engine.ErrBadSum
+	}
+	return int(count), int(levels/count) - 1, nil
+}
+
+// withSurplus returns the training as in a round that has the noise of surplus more hospitals than the study is sure of. Its words are
+// finer, so that the same noise weighs less.
+func (p *Private) withSurplus(surplus int) *Private {
+	raised, mechanism := *p, *p.Mechanism
+	mechanism.Noises += surplus
+	raised.Mechanism = &mechanism
+	if raised.setScales() != nil { // a scale fails only if it is too coarse, and these are finer than those of p
+		panic("nnet: a negative surplus")
+	}
+	return &raised
+}
+
+// Position returns the number, from 1, of the next sum among those that the training is charged for, and the number of hospitals in
+// the sum before it, or 0 if that is unknown.
+func (p *Private) Position(state engine.State) (number, lastSet int, err error) {
+	switch p.phase(state) {
+	case phaseScales:
+		number = 1
+	case phaseStep:
+		round := state.Scalar(keyRound)
+		if !(round >= 1 && round <= float64(p.Rounds)) {
+			return 0, 0, fmt.Errorf("the state is at round %v of a training that has %d rounds", round, p.Rounds)
+		}
+		number = 1 + int(round)
+	case phaseEvaluate:
+		number = p.Rounds + 2
+	default:
+		number = p.Rounds + 3
+	}
+	return number, max(0, min(int(state.Scalar(keyLastSet)), p.Hospitals)), nil
+}
 
 // Length returns the number of words in the next sum, or 0 at the end.
 func (p *Private) Length(state engine.State) (length int) {
@@ -118,20 +170,21 @@ func (p *Private) Length(state engine.State) (length int) {
 // Longest returns the largest length of any sum.
 func (p *Private) Longest() int { return 1 + max(p.setup.Length, p.metrics.Length+p.gradient.Length) }
 
-// Limit returns the largest magnitude of a hospital's word, with its noise.
+// Limit returns the largest magnitude of a hospital's word, with its noise, at any surplus.
 func (p *Private) Limit() int64 {
-	return max(p.setup.Limit(), p.gradient.Limit(), p.metrics.Limit(), p.risks.Limit(), p.presence()+privacy.Most)
+	return max(p.setup.Limit(), p.gradient.Limit(), p.metrics.Limit(), p.risks.Limit(), p.presenceWord(p.Hospitals)+privacy.Most)
 }
 
-// Add returns a hospital's words without their noise. The seed draws the batch.
-func (p *Private) Add(state engine.State, usable *table.Table, seed [32]byte) []int64 {
+// Add returns a hospital's words without their noise, for a round with a surplus. The seed draws the batch.
+func (p *Private) Add(state engine.State, usable *table.Table, seed [32]byte, surplus int) []int64 {
 	train, test := p.Split(usable)
-
-	words := []int64{p.presence()}
-	for _, b := range p.blocks(state) {
+	words, most := []int64{p.presenceWord(surplus)}, p.Limit()-privacy.Most
+	for _, b := range p.withSurplus(surplus).blocks(state) {
 		sum := make([]float64, b.scale.Length)
 		b.add(sum, train, test, seed)
-		words = append(words, b.scale.Encode(sum)...)
+		for _, word := range b.scale.Encode(sum) { // a finer scale has a higher limit; saturating brings two sums no further apart
+			words = append(words, max(-most, min(most, word)))
+		}
 	}
 	return words
 }
@@ -141,13 +194,17 @@ func (p *Private) Take(state engine.State, sum []int64) (engine.State, error) {
 	if len(sum) == 0 || len(sum) != p.Length(state) {
 		return nil, engine.ErrBadSum
 	}
-	hospitals, sum := int((sum[0]+p.presence()/2)/p.presence()), sum[1:]
-	if hospitals < 1 || hospitals > p.Hospitals {
-		return nil, engine.ErrBadSum
+	hospitals, surplus, err := p.attendance(sum[0])
+	if err != nil {
+		return nil, err
 	}
 
-	for _, b := range p.blocks(state) {
+	sum = sum[1:]
+	for _, b := range p.withSurplus(max(0, surplus)).blocks(state) {
 		state, sum = b.apply(state, sum[:b.scale.Length], hospitals), sum[b.scale.Length:]
+	}
+	if surplus >= 0 { // otherwise the state has to equal that of a hospital which has finished the round under release 0.4.0
+		state = state.With(keyLastSet, float64(hospitals))
 	}
 	return state, nil
 }
