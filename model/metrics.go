@@ -21,8 +21,8 @@ type Metrics struct {
 	LogLoss  *float64 `json:"log_loss"` // mean, in nats
 	Brier    *float64 `json:"brier"`    // mean squared error of the probability, 0 to 1
 
-	// AUCError bounds the difference from the AUC of all rows; 0 is exact. Joint metrics have only the two digits that are
-	// certain.
+	// AUCError bounds the difference from the AUC of all rows; 0 is exact. For joint metrics it follows from the counts of
+	// the groups of scores, and is usually far above the actual difference.
 	AUCError *float64 `json:"auc_error"`
 
 	// These are for a label that is a number, in its own unit.

@@ -39,8 +39,8 @@ type Training struct {
 	StoppedEarly bool
 
 	refused, done, lastKept bool
-	votes, unequal          int    // see curve.Report
-	auc                     Number // of Model, once the network is done; else 0
+	votes, unequal          int       // see curve.Report
+	auc                     curve.AUC // of Model, once the network is done; else zero
 
 	Model *fitted.Model // nil if a model file cannot hold a term, such as a spline
 	Last  *fitted.Model // nil if that is Model
@@ -99,8 +99,8 @@ func (t Training) Report() (curve.Report, bool) {
 	case t.done:
 		r.End = curve.Finished
 	}
-	if t.auc > 0 {
-		r.Final = map[string]float64{"auc": float64(t.auc)}
+	if t.auc.Estimate > 0 {
+		r.Final, r.AUC = map[string]float64{"auc": t.auc.Estimate}, []curve.AUC{t.auc}
 	}
 	return r, r.Round() > 0 && !t.refused
 }

@@ -1,7 +1,6 @@
 package ranking
 
 import (
-	"cmp"
 	"math"
 	"slices"
 
@@ -53,19 +52,17 @@ const tenths = 10
 // SizesLength is how many numbers Sizes has.
 const SizesLength = 2 * disclosure.Steps * (tenths + 1)
 
-// What opens of a group, in this order.
+// The sums of a group, in this order.
 const (
 	lotPatients  = iota
 	lotEvents    // patients with the event
 	lotPredicted // the sum of their probabilities
-	// of one with the event and one without in the same hospital, divided by its patients (as Mantel and Haenszel weigh strata)
-	lotPairs
-	lotWon     // pairs in which the first has the higher score; half counts if both have the same
-	lotLikely  // how many would be won by the moments of each hospital
-	lotWith    // so many moments of the scores with the event, and then of those without
+	lotReleased  // three sums that are 0 since release 0.5.0: see releasedCorrection
+
+	lotWith    = lotReleased + 3 // the moments of the scores with the event, and then of those without
 	lotWithout = lotWith + moments
 
-	LotLength = lotWithout + moments // is how many numbers that are
+	LotLength = lotWithout + moments // the number of sums
 )
 
 // moments are Legendre's polynomials of a score's place in its group, from 0 to 1, but for the first, which is 1.
@@ -128,29 +125,17 @@ func Counts(patients []Patient, s Scale, lots [][]int) (part []float64) {
 	return part
 }
 
-// counts are those of patients whose places begin at from.
+// counts returns the sums of a group whose places begin at from.
 func counts(patients []Patient, s Scale, from, width float64) []float64 {
 	lot := make([]float64, LotLength)
-	slices.SortFunc(patients, func(a, b Patient) int { return cmp.Compare(a.Score, b.Score) })
-	without := 0.
-	for first := 0; first < len(patients); {
-		next, events := first, 0.
-		for ; next < len(patients) && patients[next].Score == patients[first].Score; next++ {
-			events += patients[next].Outcome
-			lot[lotPredicted] += patients[next].Probability
+	for _, p := range patients {
+		lot[lotPatients]++
+		lot[lotEvents] += p.Outcome
+		lot[lotPredicted] += p.Probability
+		for k, x := range legendre((s.place(p.Score) - from) / width) {
+			lot[lotWith+k] += p.Outcome * x
+			lot[lotWithout+k] += (1 - p.Outcome) * x
 		}
-		same := float64(next-first) - events
-		for k, p := range legendre((s.place(patients[first].Score) - from) / width) {
-			lot[lotWith+k] += events * p
-			lot[lotWithout+k] += same * p
-		}
-		lot[lotWon] += events * (without + same/2)
-		without, lot[lotEvents], first = without+same, lot[lotEvents]+events, next
-	}
-	if n := float64(len(patients)); n > 0 {
-		lot[lotPatients], lot[lotPairs] = n, lot[lotEvents]*without/n
-		lot[lotWon] /= n
-		lot[lotLikely] = lot[lotPairs] * likely(lot)
 	}
 	return lot
 }
@@ -173,36 +158,6 @@ func legendre(x float64) (p [moments]float64) {
 		before, last = last, ((2*n+1)*first*last-n*before)/(n+1)
 	}
 	return p
-}
-
-// likely is the probability that a patient with the event has the higher score, of two densities with these moments.
-func likely(lot []float64) float64 {
-	with, without := lot[lotEvents], lot[lotPatients]-lot[lotEvents]
-	if with*without == 0 {
-		return 0.5
-	}
-	a, b := lot[lotWith:lotWithout], lot[lotWithout:LotLength]
-	twice := 1 + a[0]/with - b[0]/without
-	for k := range moments - 1 {
-		twice += float64(a[k+1]/with*(b[k]/without)) - float64(a[k]/with*(b[k+1]/without))
-	}
-	return twice / 2
-}
-
-// Area is that under the ROC curve: the probability that a patient with the event has a higher score than one without. Within a group
-// it is estimated from the pairs within hospitals, and from moments for the differences between hospitals. It is rounded to its two
-// significant digits, and is NaN without any pair.
-func Area(lots []float64) float64 {
-	var below, events, won float64
-	for lot := range slices.Chunk(lots, LotLength) {
-		with, without, within := lot[lotEvents], lot[lotPatients]-lot[lotEvents], likely(lot)
-		if pairs := lot[lotPairs]; pairs > 0 {
-			within += (lot[lotWon] - lot[lotLikely]) / pairs
-		}
-		won += float64(with*below) + float64(float64(with*without)*min(1, max(0, within)))
-		below, events = below+without, events+with
-	}
-	return math.Round(100*won/float64(events*below)) / 100
 }
 
 // Group is patients whom a model gives similar probabilities.

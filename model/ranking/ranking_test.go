@@ -1,6 +1,7 @@
 package ranking
 
 import (
+	"cmp"
 	"math"
 	"math/rand/v2"
 	"testing"
@@ -72,34 +73,87 @@ func joint(hospitals [][]Patient, s Scale) []float64 {
 	return sum
 }
 
-// The area has two digits that are true: its second is one off where the third decides.
-func TestArea(t *testing.T) {
+// deLong returns the standard error of the AUC from all pairs.
+func deLong(all []Patient, auc float64) float64 {
+	var n, squares [2]float64
+	for _, a := range all {
+		won, pairs := 0., 0.
+		for _, b := range all {
+			if b.Outcome != a.Outcome {
+				won, pairs = won+0.5+float64(cmp.Compare(a.Score, b.Score))*(a.Outcome-0.5), pairs+1
+			}
+		}
+		n[int(a.Outcome)]++
+		squares[int(a.Outcome)] += math.Pow(won/pairs-auc, 2)
+	}
+	return math.Sqrt(squares[0]/(n[0]*(n[0]-1)) + squares[1]/(n[1]*(n[1]-1)))
+}
+
+// withReferralCentre returns screening sites and one hospital of far higher risks, with scores that are the true log-odds.
+func withReferralCentre(random *rand.Rand) (hospitals [][]Patient, all []Patient, s Scale) {
+	centre := -2.5 + 3*random.Float64()
+	for _, mean := range []float64{-3.5, -3.5, -3.5, centre} {
+		var own []Patient
+		for range 400 {
+			p := Patient{Score: mean + 0.5*random.NormFloat64()}
+			if p.Probability = 1 / (1 + math.Exp(-p.Score)); random.Float64() < p.Probability {
+				p.Outcome = 1
+			}
+			own = append(own, p)
+		}
+		hospitals, all = append(hospitals, own), append(all, own...)
+	}
+	return hospitals, all, Scale{Middle: (centre - 3*3.5) / 4, Spread: math.Hypot(0.5, (centre+3.5)*math.Sqrt(3)/4)}
+}
+
+func TestAUCIsWithinItsBounds(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
-	models, off, squares := 0., 0., 0.
+	var models, bias, worst float64
 	for i := range 80 {
 		hospitals, all, s := invented(random, i%3 == 0)
+		if i%4 == 1 {
+			hospitals, all, s = withReferralCentre(random)
+		}
 		lots := joint(hospitals, s)
-		if len(lots) == 0 {
+		got, ok := AUCOf(lots)
+		if !ok {
 			continue
 		}
-		told, right := Area(lots), exact(all)
-		if math.Abs(told-right) > 0.015 {
-			t.Errorf("model %d: %v, and %v of all pairs", i, told, right)
+
+		want := exact(all)
+		off := got.Estimate - want
+		if want < got.Low || want > got.High || math.Abs(off) > 0.015 || got.IsAccurate() && math.Abs(off) > 0.01 {
+			t.Errorf("model %d: %+v, and %v of all pairs", i, got, want)
 		}
-		if models++; told != math.Round(right*100)/100 {
-			off++
+		if se := deLong(all, want); math.Abs(got.ConfHigh-got.ConfLow-3.92*se) > 0.01+0.15*3.92*se {
+			t.Errorf("model %d: %+v, and DeLong's interval is %.3f wide", i, got, 3.92*se)
 		}
-		squares += (told - right) * (told - right)
+		models, bias, worst = models+1, bias+off, max(worst, math.Abs(off))
+
 		for _, g := range Groups(lots) {
 			if g.Events < 10 || g.Patients-g.Events < 10 {
 				t.Errorf("model %d: a group of %v patients, %v with the event", i, g.Patients, g.Events)
 			}
 		}
 	}
-	if models < 50 || off > models/10 {
-		t.Errorf("the second digit is off in %v of %v models; they are off by %.4f", off, models, math.Sqrt(squares/models))
+
+	if t.Logf("%v models are off by %.4f on average, and by at most %.4f", models, bias/models, worst); models < 50 || math.Abs(bias/models) > 0.002 {
+		t.Fail()
 	}
-	t.Logf("the second digit is off in %v of %v models", off, models)
+}
+
+// With one binary predictor every pair within a group is tied, so the counts give the AUC itself.
+func TestAUCOfTiedScoresNeedsNoBounds(t *testing.T) {
+	var own []Patient
+	for i := range 200 {
+		score := float64(i % 2)
+		own = append(own, Patient{Score: score, Outcome: float64(max(0, cmp.Compare(40+70*score, float64(i))))})
+	}
+
+	got, _ := AUCOf(joint([][]Patient{own, own, own}, Scale{Middle: 0.5, Spread: 0.5}))
+	if want := exact(own); !got.IsAccurate() || math.Abs(got.Estimate-want) > 0.005 {
+		t.Errorf("%+v, and %v of all pairs", got, want)
+	}
 }
 
 // Whatever hospital subtracts its own patients, enough of both kinds are left in each group.

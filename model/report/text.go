@@ -328,6 +328,19 @@ var glances = []struct{ name, label string }{
 	{"parameter", "degrees of freedom"}, {"df.residual", "residual degrees of freedom"}, {"p.value", "p"},
 }
 
+// aucLimits returns what follows the AUC: its bounds, if it needs them, and its confidence interval.
+func aucLimits(glance map[string]analysis.Number) string {
+	if _, ok := glance["auc.conf.low"]; !ok {
+		return ""
+	}
+
+	text := "95 % interval " + fixed(glance["auc.conf.low"], 2) + " to " + fixed(glance["auc.conf.high"], 2)
+	if low, ok := glance["auc.bound.low"]; ok {
+		text = "approximate, between " + fixed(low, 2) + " and " + fixed(glance["auc.bound.high"], 2) + "; " + text
+	}
+	return " (" + text + ")"
+}
+
 func glance(a analysis.Answer) string {
 	var list []string
 	if a.Counts != nil {
@@ -338,6 +351,9 @@ func glance(a analysis.Answer) string {
 			value := short(x, 5)
 			if a.Network != nil && g.name == "accuracy" { // like the AUC beside it
 				value = short(x, 2)
+			}
+			if g.name == "auc" {
+				value += aucLimits(a.Glance)
 			}
 			if g.name == "p.value" {
 				value = probability(x)

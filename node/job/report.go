@@ -165,6 +165,9 @@ func (r *taskReport) Text() string {
 			if metric.value != nil {
 				fmt.Fprintf(&b, " %s %s", metric.name, results.Number(metric.value))
 			}
+			if metric.name == "AUC" && m.AUCError != nil && *m.AUCError > 0.01 {
+				fmt.Fprintf(&b, " (approximate, off by at most %.2f)", *m.AUCError)
+			}
 		}
 		b.WriteString("\n")
 	}

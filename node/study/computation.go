@@ -15,11 +15,11 @@ const (
 // Computations numbers the messages that hospitals exchange in each kind of study. Raise the number when a release changes them.
 // Hospitals with different numbers do not compute a study of that kind together.
 var Computations = map[Kind]int{
-	Task:              2, // since 0.2.0
+	Task:              3, // since 0.5.0
 	Questions:         5, // since 0.5.0
 	Program:           4, // since 0.5.0
 	TaskOnShares:      2, // since 0.2.0
-	QuestionsOnShares: 4, // since 0.4.0
+	QuestionsOnShares: 5, // since 0.5.0
 }
 
 // FirstComputation is the number for versions that name none.

@@ -31,6 +31,8 @@ type Report struct {
 	// Calibration and Confusion describe the chosen model of a program that reports scores, of two classes or of more.
 	Calibration []Group    `json:"calibration,omitempty"`
 	Confusion   *Confusion `json:"confusion,omitempty"`
+	// AUC has the limits of each joint AUC.
+	AUC []AUC `json:"auc,omitempty"`
 
 	// Warnings are sentences on why the model may be worse than it should be.
 	Warnings []string `json:"warnings,omitempty"`

@@ -1,6 +1,8 @@
 package fit
 
 import (
+	"math"
+
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/analysis/result"
@@ -10,6 +12,9 @@ import (
 
 // HasRanking reports whether the two sums of package ranking are known, or the single one of release 0.1.0.
 func HasRanking(state engine.State) bool { return state[KeyLots] != nil || state[keyBins] != nil }
+
+// HasBegunRanking reports whether the groups of scores are fixed. Their scale must not change afterwards.
+func HasBegunRanking(state engine.State) bool { return state[keyTenths] != nil }
 
 // RankingStep returns the next of the two sums from which the AUC and the calibration follow.
 func RankingStep(s ranking.Scale, state engine.State, predict func(rows *table.Table) (scores, outcomes []float64)) engine.Step {
@@ -51,10 +56,22 @@ func oncePerPatient(rows *table.Table, scores, outcomes []float64) (keptScores, 
 // NoLots, stored under KeyLots, means that no AUC is computed.
 const NoLots = 0
 
-// AddAUCAndCalibration adds the area under the ROC curve, and how probabilities compare with what happened.
+// AddAUCAndCalibration adds the area under the ROC curve, and how probabilities compare with what happened. As for survival curves,
+// bounds are given only where the figure cannot stand alone.
 func AddAUCAndCalibration(a *result.Answer, state engine.State) {
-	if len(state[KeyLots]) >= ranking.LotLength {
-		a.Glance["auc"], a.Calibration = result.Number(ranking.Area(state[KeyLots])), bins(state)
+	if len(state[KeyLots]) < ranking.LotLength {
+		return
+	}
+
+	auc, ok := ranking.AUCOf(state[KeyLots])
+	if a.Glance["auc"], a.Calibration = result.Number(math.NaN()), bins(state); !ok {
+		return
+	}
+
+	a.Glance["auc"] = result.Number(auc.Estimate)
+	a.Glance["auc.conf.low"], a.Glance["auc.conf.high"] = result.Number(auc.ConfLow), result.Number(auc.ConfHigh)
+	if !auc.IsAccurate() {
+		a.Glance["auc.bound.low"], a.Glance["auc.bound.high"] = result.Number(auc.Low), result.Number(auc.High)
 	}
 }
 

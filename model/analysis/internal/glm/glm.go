@@ -21,7 +21,7 @@ var GLMKind = rcall.Kind{
 	Answers: "odds, risk or rate ratios; for binomial also the AUC and calibration",
 	InR:     "`glm`, `confint.default`, `car::Anova`, `sandwich`",
 	Exact:   "coefficients, standard errors, tests",
-	Near:    "the AUC, to 0.01",
+	Near:    "the AUC, to 0.01 or with bounds",
 	Refused: "the fit is not unique; the variables are named",
 	Read:    glm,
 	Modes: rcall.Modes{

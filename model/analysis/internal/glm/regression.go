@@ -5,6 +5,7 @@ import (
 	"iter"
 	"math"
 
+	"gonum.org/v1/gonum/floats"
 	"gonum.org/v1/gonum/stat/combin"
 
 	"consilium/model/analysis/internal/design"
@@ -49,9 +50,7 @@ func (r Regression) Step(state engine.State) engine.Step {
 			return rows, s.Influences(own[fit.KeyWeights], rows)
 		})
 	case r.hasAUC() && !fit.HasRanking(state) && own.Scalar(fit.KeyStatus) == fit.Found:
-		return fit.RankingStep(r.rankingScale(state), state, func(rows *table.Table) (scores, outcomes []float64) {
-			return s.Scores(own[fit.KeyWeights], rows)
-		})
+		return r.rankingStep(state, func(rows *table.Table) (scores, outcomes []float64) { return s.Scores(own[fit.KeyWeights], rows) })
 	}
 
 	return engine.Step{}
@@ -175,14 +174,23 @@ func (r Regression) Result(state engine.State) result.Answer {
 	return a
 }
 
-// rankingScale: the columns are centred, so that the middle of the scores is at the intercept.
-func (r Regression) rankingScale(state engine.State) ranking.Scale {
-	own := state.Part(fit.KeyModel)
-	return ranking.Scale{
-		Middle: own[fit.KeyWeights][0],
-		Spread: math.Sqrt(own[fit.KeyExtra][1] / state.Scalar(engine.KeyRows)),
-		Open:   r.Exact,
+// rankingStep returns the next sum for the AUC. Centred columns put the mean score at the intercept, and the search has summed the
+// squares around it. With an offset or without an intercept the moments of the scores take a sum of their own.
+func (r Regression) rankingStep(state engine.State, predict func(rows *table.Table) (scores, outcomes []float64)) engine.Step {
+	own, n := state.Part(fit.KeyModel), state.Scalar(engine.KeyRows)
+	mean, variance := own[fit.KeyWeights][0], own[fit.KeyExtra][1]/n
+
+	if sums := state[keyScoreMoments]; sums != nil {
+		mean = sums[0] / n
+		variance = max(0, sums[1]/n-float64(mean*mean))
+	} else if (r.Design.Offset != nil || r.Design.ThroughOrigin) && !fit.HasBegunRanking(state) {
+		return engine.Store(keyScoreMoments, 2, func(rows *table.Table) []float64 {
+			scores, _ := predict(rows)
+			return []float64{num.Sum(scores), floats.Dot(scores, scores)}
+		})
 	}
+
+	return fit.RankingStep(ranking.Scale{Middle: mean, Spread: math.Sqrt(variance), Open: r.Exact}, state, predict)
 }
 
 // HasLikelihood reports whether nested models of an analysis can be compared by their likelihoods. Those with weights, robust

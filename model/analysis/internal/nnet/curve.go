@@ -6,7 +6,6 @@ import (
 	"consilium/internal/base/curve"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/fit"
-	"consilium/model/analysis/result"
 	"consilium/model/fitted"
 	"consilium/model/table"
 )
@@ -17,9 +16,9 @@ type Progress struct {
 	Points                      []curve.Point
 	BestRound                   int
 	StoppedEarly, Refused, Done bool
-	LastKept                    bool          // see curve.Report
-	Votes, Unequal              int           // likewise
-	AUC                         result.Number // of the best model, once the training is done; else 0
+	LastKept                    bool      // see curve.Report
+	Votes, Unequal              int       // likewise
+	AUC                         curve.AUC // of the best model, once the training is done; else zero
 	Best                        *fitted.Model
 	Last                        *fitted.Model // nil if it is the best
 }
@@ -43,7 +42,7 @@ func (n Network) Progress(state engine.State) (Progress, bool) {
 		Best:         n.fittedModel(n.fitted(state, n.chosen(state))),
 	}
 	if p.Done && !p.Refused {
-		p.AUC = n.Result(state).Glance["auc"]
+		p.AUC = aucOf(n.Result(state).Glance)
 	}
 	if n.Test > 0 {
 		p.Metrics = n.metricNames()

@@ -7,6 +7,7 @@ import (
 
 	"gonum.org/v1/gonum/blas/blas64"
 
+	"consilium/internal/base/curve"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/fit"
 	"consilium/model/analysis/internal/num"
@@ -185,6 +186,14 @@ func (n Network) addTestMetrics(a *result.Answer, state engine.State) {
 	}
 	a.Glance[metricAccuracy] = result.Number(tested[1] / patients)
 	fit.AddAUCAndCalibration(a, state)
+}
+
+// aucOf returns the AUC of an answer as a training's report has it.
+func aucOf(glance map[string]result.Number) curve.AUC {
+	limits := func(name string) [2]float64 {
+		return [2]float64{float64(glance[name+".low"]), float64(glance[name+".high"])}
+	}
+	return curve.AUC{Metric: "auc", Estimate: float64(glance["auc"]), Bounds: limits("auc.bound"), Interval: limits("auc.conf")}
 }
 
 // AccuracyAlone trains on one hospital's patients, and returns the accuracy of the chosen network on its test patients.

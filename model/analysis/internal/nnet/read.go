@@ -23,7 +23,7 @@ var Kind = rcall.Kind{
 	Answers:  "a neural network for a number, classes or survival, with its accuracy in test patients",
 	InR:      "`nnet`, by gradient descent or Adam",
 	Exact:    "each step, so without `local_steps` the network of the pooled table",
-	Near:     "the AUC, to 0.01",
+	Near:     "the AUC, to 0.01 or with bounds",
 	Refused:  "there are fewer than 3 patients for each weight",
 	Asks:     "How well can a neural network predict {outcome} from {of}?",
 	Title:    "A network that predicts {outcome}",

@@ -1,0 +1,30 @@
+package curve
+
+import "fmt"
+
+// AUC says how well a joint AUC of the chosen model is known. It is computed from groups of similar scores.
+type AUC struct {
+	Metric   string  `json:"metric"`
+	Estimate float64 `json:"estimate"`
+	// Bounds contain the AUC of the pooled test examples. They are zero where the estimate is within 0.01 of it.
+	Bounds   [2]float64 `json:"bounds,omitzero"`
+	Interval [2]float64 `json:"conf.int"` // the 95 % confidence interval
+}
+
+// aucCautions returns the bounds and the confidence interval of each joint AUC.
+func (r Report) aucCautions() (sentences []string) {
+	for _, a := range r.AUC {
+		name := "The AUC"
+		if a.Metric != "auc" {
+			name += " " + a.Metric
+		}
+
+		if a.Bounds != [2]float64{} {
+			sentences = append(sentences, fmt.Sprintf("%s is approximate: that of all test examples is between %.2f and %.2f.", name,
+				a.Bounds[0], a.Bounds[1]))
+		}
+		sentences = append(sentences, fmt.Sprintf("%s of %.2f has the 95 %% interval %.2f to %.2f.", name, a.Estimate, a.Interval[0],
+			a.Interval[1]))
+	}
+	return sentences
+}

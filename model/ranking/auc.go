@@ -1,0 +1,122 @@
+package ranking
+
+import (
+	"math"
+	"slices"
+)
+
+// A pair of a patient with the event and one without is concordant if the first has the higher score, and the AUC is the share of
+// such pairs. The counts decide every pair of two different groups. Within a group the share is estimated from moments, and could be
+// anything from 0 to 1, which gives bounds that hold for all data.
+//
+// The AUC and its bounds enter replicated states, so products are rounded explicitly where a processor could fuse them with a sum.
+
+// AUC is the area under the ROC curve of all hospitals' patients. All figures have two decimals.
+type AUC struct {
+	Estimate float64
+	// Low and High contain the AUC of the pooled patients.
+	Low, High float64
+	// ConfLow and ConfHigh are a 95 % confidence interval around Estimate. It allows for sampling, and not for the grouping.
+	ConfLow, ConfHigh float64
+}
+
+// IsAccurate reports whether the estimate is certainly within 0.01 of the pooled AUC, so that it can stand without its bounds.
+func (a AUC) IsAccurate() bool { return max(a.Estimate-a.Low, a.High-a.Estimate) < 0.015 }
+
+// AUCOf computes the AUC from the sum of [Counts]. It reports false if there is no pair.
+func AUCOf(lots []float64) (AUC, bool) {
+	least, estimate, most := concordance(lots)
+	if math.IsNaN(estimate) {
+		return AUC{}, false
+	}
+
+	const slack, z95 = 1e-9, 1.959963984540054
+	a := AUC{Estimate: twoDecimals(estimate), Low: math.Floor(float64(100*least)+slack) / 100, High: math.Ceil(float64(100*most)-slack) / 100}
+
+	// The interval is symmetric on the logit scale, which keeps it between 0 and 1 (Qin, Hotilovac 2008).
+	if a.ConfLow, a.ConfHigh = a.Estimate, a.Estimate; estimate > 0 && estimate < 1 {
+		odds, factor := estimate/(1-estimate), math.Exp(z95*stdError(lots, estimate)/(estimate*(1-estimate)))
+		a.ConfLow, a.ConfHigh = twoDecimals(odds/(odds+factor)), twoDecimals(odds/(odds+1/factor))
+	}
+	return a, true
+}
+
+// Area returns the estimate of [AUCOf], or NaN if there is no pair.
+func Area(lots []float64) float64 {
+	_, estimate, _ := concordance(lots)
+	return twoDecimals(estimate)
+}
+
+func twoDecimals(x float64) float64 { return math.Round(100*x) / 100 }
+
+func outcomesOf(lot []float64) (with, without float64) {
+	return lot[lotEvents], lot[lotPatients] - lot[lotEvents]
+}
+
+// concordance returns the share of concordant pairs, between the least and the greatest that the counts allow. Ties count half.
+func concordance(lots []float64) (least, estimate, most float64) {
+	var below, events float64
+	for lot := range slices.Chunk(lots, LotLength) {
+		with, without := outcomesOf(lot)
+		decided, open := float64(with*below), float64(with*without)
+		estimate += decided + float64(open*concordanceWithin(lot))
+		if isTied(lot) {
+			decided, open = decided+float64(open/2), 0
+		}
+
+		least, most = least+decided, most+decided+open
+		below, events = below+without, events+with
+	}
+
+	pairs := float64(events * below)
+	return least / pairs, estimate / pairs, most / pairs
+}
+
+// concordanceWithin estimates the share of concordant pairs in one group, as that of two polynomial densities with the group's moments.
+func concordanceWithin(lot []float64) float64 {
+	with, without := outcomesOf(lot)
+	if with*without == 0 {
+		return 0.5
+	}
+
+	a, b := lot[lotWith:lotWithout], lot[lotWithout:LotLength]
+	twice := 1 + a[0]/with - b[0]/without
+	for k := range moments - 1 {
+		twice += float64(a[k+1]/with*(b[k]/without)) - float64(a[k]/with*(b[k+1]/without))
+	}
+	return min(1, max(0, float64(twice/2)+releasedCorrection(lot)))
+}
+
+// isTied reports whether all patients of a group have one score, as with a few categorical predictors. Far out in a tail, different
+// scores have the same place, so there nothing follows from a variance of 0.
+func isTied(lot []float64) bool {
+	mean := (lot[lotWith] + lot[lotWithout]) / lot[lotPatients]
+	square := (1 + 2*(lot[lotWith+1]+lot[lotWithout+1])/lot[lotPatients]) / 3
+	return math.Abs(square-float64(mean*mean)) < 1e-9 && math.Abs(mean) < 0.999
+}
+
+// stdError is that of DeLong, DeLong and Clarke-Pearson (1988, Biometrics 44, 837), from the variance of each patient's share of
+// concordant pairs. The part of that variance within a group is Hanley and McNeil's (1982), averaged over both outcomes.
+func stdError(lots []float64, auc float64) float64 {
+	var events, others float64
+	for lot := range slices.Chunk(lots, LotLength) {
+		with, without := outcomesOf(lot)
+		events, others = events+with, others+without
+	}
+
+	var ofEvents, ofOthers, below float64
+	above := events
+	for lot := range slices.Chunk(lots, LotLength) {
+		with, without := outcomesOf(lot)
+		share, variance := concordanceWithin(lot), 0.
+		if !isTied(lot) {
+			variance = (share/(2-share)+2*share*share/(1+share))/2 - share*share
+		}
+
+		above -= with
+		ofEvents += with * (math.Pow((below+without*share)/others-auc, 2) + variance*math.Pow(without/others, 2))
+		ofOthers += without * (math.Pow((above+with*share)/events-auc, 2) + variance*math.Pow(with/events, 2))
+		below += without
+	}
+	return math.Sqrt(ofEvents/(events*max(1, events-1)) + ofOthers/(others*max(1, others-1)))
+}

@@ -1,0 +1,12 @@
+package ranking
+
+// releasedCorrection is what releases up to 0.4.0 added to the concordance within a group: by how much the pairs within hospitals
+// differed from their estimate. That is wrong for pairs across unequal hospitals. Its three sums are 0 in new studies, and stored
+// studies keep their figures.
+func releasedCorrection(lot []float64) float64 {
+	pairs, concordant, estimated := lot[lotReleased], lot[lotReleased+1], lot[lotReleased+2]
+	if !(pairs > 0) {
+		return 0
+	}
+	return (concordant - estimated) / pairs
+}
