@@ -45,7 +45,7 @@
 //   - peers*: dialling and redialling the members, their addresses and clocks, the failure detector, and why one is unreachable.
 //   - relay*: circuit relay v2, as a service and as a client.
 //   - proxy*: dialling through an HTTP proxy.
-//   - pubsub*: the flooding router that all studies share.
+//   - pubsub*: the flooding router that all studies share, and the audience of each topic.
 //   - status*, version.go: what `status` and `doctor` report.
 //   - metrics*: Prometheus metrics, /healthz and /readyz.
 //

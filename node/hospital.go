@@ -54,6 +54,7 @@ type Hospital struct {
 	moves       moves
 	watchdogs   watchdogs
 	warnings    warnings
+	audiences   sync.Map // pubsub topic to func(protocol.Party) bool; see RestrictTopic
 }
 
 // Options overrides the settings of a home. All fields are optional.

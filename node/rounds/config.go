@@ -32,6 +32,9 @@ type Config struct {
 	// TakesPart reports whether a hospital takes part in a proposed study; the node requests nothing from those that do not. If it
 	// is nil, all members take part, and one that runs a different study is reported with the differences.
 	TakesPart func(protocol.Party) bool
+	// Approved reports whether a hospital has approved the study, though it may not have begun yet. Only such hospitals are sent
+	// messages and parts, and are waited for. The default is TakesPart. Both may be called from any goroutine.
+	Approved func(protocol.Party) bool
 	// Progress is called at every step, in the driver's goroutine. It may be nil.
 	Progress func(Progress)
 	// Reached is called when the node starts and whenever it comes to another round, in the driver's goroutine. It may be nil.

@@ -67,8 +67,8 @@ func (n *Node) serveExchange(s network.Stream) {
 
 // exchange runs either side of the protocol. Both send their queries; then the responder sends its answer, and then the caller.
 func (n *Node) exchange(ctx context.Context, s network.Stream, party protocol.Party, caller bool) error {
-	if party == 0 {
-		return fmt.Errorf("not in the roster")
+	if party == 0 || !n.admits(party) {
+		return errors.New("the peer has not approved the study")
 	}
 	_ = s.SetDeadline(time.Now().Add(exchangeTimeout))
 	defer context.AfterFunc(ctx, func() { _ = s.Reset() })() // the end of the study must not wait for the deadline
@@ -226,9 +226,10 @@ func (n *Node) currentQuery(ctx context.Context) (protocol.Query, error) {
 	return <-reply, nil
 }
 
-// startExchange starts an exchange with a hospital in the background, unless one is running or queued.
+// startExchange starts an exchange with a hospital in the background, unless one is running or queued, or the hospital is outside
+// the audience.
 func (n *Node) startExchange(ctx context.Context, party protocol.Party) {
-	if n.exchanging[party].CompareAndSwap(false, true) {
+	if n.admits(party) && n.exchanging[party].CompareAndSwap(false, true) {
 		n.tasks.Go(func() {
 			defer n.exchanging[party].Store(false)
 			if release, ok := n.exchanges.Take(ctx); ok {

@@ -65,6 +65,7 @@ func joinGossip(n *Node) (g *gossip, err error) {
 	parties, name := n.hospital.Parties(), topicName(n)
 	g = &gossip{node: n, private: make([]*pubsub.Topic, parties+1), detours: make([]detour, parties+1)}
 	g.topology.Store(&topology{cutOffFrom: make([]protocol.Set, parties+1)})
+	n.hospital.RestrictTopic(name, n.admits)
 
 	join := func(below string, detour protocol.Party) (topic *pubsub.Topic) {
 		if err == nil {
@@ -96,6 +97,9 @@ func joinGossip(n *Node) (g *gossip, err error) {
 
 // leave cancels the subscriptions and closes the topics. The subscriptions to detours must have ended already.
 func (g *gossip) leave() error {
+	// Posts may still wait in pubsub's queues, so the restriction stays. As a plain set it does not keep the node in memory.
+	g.node.hospital.RestrictTopic(topicName(g.node), g.node.audience().Has)
+
 	topics := append([]*pubsub.Topic{g.topic}, g.private...)
 	for _, d := range g.detours {
 		topics = append(topics, d.topic)
@@ -116,11 +120,15 @@ func (g *gossip) leave() error {
 	return errors.Join(errs...)
 }
 
-// validator returns a cheap check for a topic: a message must come from a member, and its author must be that member or, on a
-// detour, the detour's hospital. Signatures are verified later, by the round.
+// validator returns a cheap check for a topic: a message must come from a member in the study's audience, and its author must be
+// that member or, on a detour, the detour's hospital. Signatures are verified later, by the round.
 func (g *gossip) validator(detour protocol.Party) pubsub.ValidatorEx {
 	return func(_ context.Context, from peer.ID, m *pubsub.Message) pubsub.ValidationResult {
 		by := g.node.hospital.PartyOf(from)
+		if by != 0 && !g.node.admits(by) { // no fault: its approval may still be on its way
+			return pubsub.ValidationIgnore
+		}
+
 		author := by
 		if detour > 0 {
 			author = detour
@@ -268,11 +276,13 @@ func (g *gossip) unsubscribed() []protocol.Party {
 
 func (g *gossip) subscribed() protocol.Set { return g.parties(g.topic) }
 
-// parties returns the connected hospitals that subscribe to a topic.
+// parties returns the connected hospitals of the audience that subscribe to a topic.
 func (g *gossip) parties(topic *pubsub.Topic) protocol.Set {
 	var set protocol.Set
 	for _, id := range topic.ListPeers() {
-		set.Add(g.node.hospital.PartyOf(id))
+		if party := g.node.hospital.PartyOf(id); g.node.admits(party) {
+			set.Add(party)
+		}
 	}
 	return set
 }

@@ -14,7 +14,6 @@ import (
 	"consilium/node"
 	"consilium/node/bulk"
 	"consilium/node/store"
-	"consilium/node/study"
 	"consilium/protocol"
 )
 
@@ -97,11 +96,7 @@ func (n *Node) open() (err error) {
 		return err
 	}
 
-	admits := func(protocol.Party) bool { return true }
-	if n.cfg.Study.Kind() == study.Program { // logged sums of gradients can reveal patients
-		admits = n.takesPart
-	}
-	n.bulk = bulk.NewFor(h, n.parts, admits)
+	n.bulk = bulk.NewFor(h, n.parts, n.admits)
 
 	size := h.Parties() + 1
 	n.present, n.reached, n.differing = make([]presence, size), make([]uint64, size), make([]protocol.Hash, size)

@@ -37,12 +37,12 @@ func (n *Node) neverConnected(p protocol.Party) bool {
 	return !n.hospital.IsConnected(p) && !n.hospital.Offline().Has(p)
 }
 
-// absent returns the hospitals that a round need not wait for: those whose connection was lost, and those not present for two
-// rounds.
+// absent returns the hospitals that a round need not wait for: those whose connection was lost, those outside the audience, and
+// those not present for two rounds.
 func (n *Node) absent() protocol.Set {
 	set := n.hospital.Offline()
 	for _, p := range n.hospital.Others() {
-		if n.roundsEntered >= 2 && n.present[p].last+1 < n.round {
+		if !n.admits(p) || n.roundsEntered >= 2 && n.present[p].last+1 < n.round {
 			set.Add(p)
 		}
 	}

@@ -28,6 +28,7 @@ type runningStudy struct {
 	stop         context.CancelFunc
 	done         chan struct{}
 	participants atomic.Pointer[protocol.Set] // according to the notices
+	approvers    atomic.Pointer[protocol.Set] // likewise
 	progress     atomic.Pointer[job.Progress] // nil before the first step
 	lastIncluded atomic.Pointer[protocol.Set] // the hospitals in the last aggregate
 	accuracy     accuracyLog
@@ -50,7 +51,7 @@ func (s *Service) startStudy(ctx context.Context, study *proposal.Study) {
 		failures: s.failures[study.ID].attempts,
 	}
 
-	r.participants.Store(new(study.TakePart()))
+	r.setMembers(study)
 	s.running = r
 	delete(s.failures, study.ID)
 
@@ -68,6 +69,12 @@ func (s *Service) startStudy(ctx context.Context, study *proposal.Study) {
 			s.fail(r, err)
 		})
 	}()
+}
+
+// setMembers passes on to the study's goroutine who has approved it, and who has begun it.
+func (r *runningStudy) setMembers(study *proposal.Study) {
+	r.approvers.Store(new(study.Approved()))
+	r.participants.Store(new(study.TakePart()))
 }
 
 // stopStudy cancels the running study and waits for its goroutine. When it returns, nothing more of that study is sent.
@@ -135,6 +142,7 @@ func (s *Service) compute(ctx context.Context, r *runningStudy) error {
 			s.conclude(ctx, r.study, outcome)
 		},
 		Rounds: func(ctx context.Context, cfg *rounds.Config) context.Context {
+			cfg.Approved = func(p protocol.Party) bool { return r.approvers.Load().Has(p) }
 			s.track(r, cfg)
 			cfg.Work = r.accuracy.watch(ctx, cfg.Work, r.tracker.Load())
 			if s.options.Rounds != nil {

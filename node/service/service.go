@@ -230,7 +230,7 @@ func (s *Service) reconcile(ctx context.Context) error {
 	}
 
 	if s.running != nil {
-		s.running.participants.Store(new(move.Run.TakePart()))
+		s.running.setMembers(move.Run)
 	}
 	if move.Run != nil && s.running == nil && time.Since(s.failures[move.Run.ID].since) > retryAfter {
 		s.startStudy(ctx, move.Run)
