@@ -277,8 +277,8 @@ func (x *programTraining) report(n *network) *TrainReport {
 		report.Scheme = r.Scheme
 		for i, name := range x.Names {
 			_ = report.AddClipping(x.privateDir(protocol.Party(i+1)), name) // the joint remark on clipping stands without it
+			_ = report.AddLeftOut(x.privateDir(protocol.Party(i+1)), name)
 		}
-		report.Warnings = append(report.Warnings, x.plan.Faults...)
 		r.Training = []curve.Report{report}
 		r.Course, _ = x.plan.Course(n.trainings.Reached.State) // Report has read the same state
 	}

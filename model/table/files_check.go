@@ -28,7 +28,7 @@ type fileCell struct {
 	verdict filekind.Verdict
 }
 
-func (c *fileCell) isUsable() bool { return c.state.isFound() && c.verdict <= filekind.Renamed }
+func (c *fileCell) isUsable() bool { return c.state.isFound() && c.verdict <= filekind.Compressed }
 
 // findFiles fills the column of a file variable. A row whose file cannot be used is missing, and counted.
 func (o *opening) findFiles(t *target, rows int) {
@@ -149,7 +149,7 @@ func (t *fileTally) add(c *fileCell) {
 // has to decide. Files of another kind are often meant to be left out, and need a decision only if no other file remains.
 func (t *fileTally) write(inspected bool) {
 	extensions, foreign := words.Or(t.variable.File), &t.byState[pathForeign]
-	decide := t.unusable-foreign.rows > t.usable
+	decide := t.unusable-foreign.rows-t.byVerdict[filekind.NoPixels].rows > t.usable
 	files := func(g *fileGroup) string { return words.Count(g.rows, "file is", "files are") }
 	paths := func(g *fileGroup) string { return words.Count(g.rows, "path") }
 
@@ -187,6 +187,10 @@ func (t *fileTally) write(inspected bool) {
 		}
 	}
 
+	g = &t.byVerdict[filekind.NoPixels]
+	t.note(g, t.usable == 0, words.Count(g.rows, "DICOM file has", "DICOM files have")+" no pixels, like a report: not counted",
+		"leave them out of the export, since a study hands its program every file that exists")
+
 	t.writeRemarks(inspected)
 }
 
@@ -199,6 +203,9 @@ func (t *fileTally) writeRemarks(inspected bool) {
 	t.note(g, false, words.Count(g.rows, "file was", "files were")+" found by adding an extension", "")
 	g = &t.byVerdict[filekind.Renamed]
 	t.note(g, false, words.Count(g.rows, "picture has", "pictures have")+" the extension of another picture format", "")
+	g = &t.byVerdict[filekind.Compressed]
+	t.note(g, false, words.Count(g.rows, "DICOM file has", "DICOM files have")+" a compressed transfer syntax (JPEG, JPEG-LS or JPEG 2000)",
+		"a training needs a decoder beside pydicom: install GDCM, or pylibjpeg with its plugins")
 
 	most := 0
 	for _, rows := range t.rowsOf {

@@ -2,6 +2,7 @@ package trainer
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -15,11 +16,12 @@ import (
 	"consilium/node/internal/blob"
 )
 
-// maxText is the size of the largest file that a bundle holds as text. A proposal has no room for more.
-const maxText = 1 << 20
+// maxText is the most bytes of text that a bundle holds. A proposal has 1 MiB, also for the dictionary, the list of tensors and a small
+// model's values.
+const maxText = 640 << 10
 
 // AddFiles adds the named files below a folder, and all files of the named folders. Text goes into the bundle, where people read
-// it. Any other file is named by its hash, and travels separately.
+// it, as far as there is room. Any other file is named by its hash, and travels separately.
 func (b *Bundle) AddFiles(folder string, names []string) error {
 	for _, name := range names {
 		err := filepath.WalkDir(filepath.Join(folder, name), func(path string, d os.DirEntry, err error) error {
@@ -47,7 +49,34 @@ func (b *Bundle) AddFiles(folder string, names []string) error {
 			return err
 		}
 	}
-	return b.checkBlobs()
+	return cmp.Or(b.shedLargeTexts(folder), b.checkBlobs())
+}
+
+// shedLargeTexts turns text files into binary ones until the rest fits a proposal. Data, such as a tokeniser's vocabulary, goes before
+// source code, which approvers have to read.
+func (b *Bundle) shedLargeTexts(folder string) error {
+	excess := -maxText
+	for _, f := range b.Files {
+		excess += len(f.literal())
+	}
+
+	isCode := func(f File) bool {
+		return slices.Contains([]string{".py", ".r", ".sh", ".jl"}, strings.ToLower(filepath.Ext(f.Name)))
+	}
+	largest := slices.SortedStableFunc(slices.Values(b.Files), func(f, g File) int { return len(g.Text) - len(f.Text) })
+	for _, code := range []bool{false, true} {
+		for _, f := range largest {
+			if excess <= 0 || isCode(f) != code {
+				continue
+			}
+			excess -= len(f.literal())
+			b.Files = slices.DeleteFunc(b.Files, func(other File) bool { return other.Name == f.Name })
+			if err := b.addBlob(f.Name, filepath.Join(folder, filepath.FromSlash(f.Name))); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 func (b *Bundle) addFile(name, path string) error {
@@ -65,7 +94,10 @@ func (b *Bundle) addFile(name, path string) error {
 		b.Files = append(b.Files, File{name, strings.ReplaceAll(string(text), "\r\n", "\n")})
 		return nil
 	}
+	return b.addBlob(name, path)
+}
 
+func (b *Bundle) addBlob(name, path string) error {
 	ref, err := blob.Describe(name, path)
 	if !slices.Contains(b.Blobs, ref) {
 		b.Blobs = append(b.Blobs, ref)
@@ -76,7 +108,7 @@ func (b *Bundle) addFile(name, path string) error {
 // checkBlobs refuses binary files that are too many or too large, or that would replace a file which people have read.
 func (b *Bundle) checkBlobs() error {
 	if len(b.Blobs) > maxFiles {
-		return fmt.Errorf("%d binary files: a program has at most %d", len(b.Blobs), maxFiles)
+		return fmt.Errorf("the program has %d binary files, and may have %d: name fewer with --file", len(b.Blobs), maxFiles)
 	}
 
 	taken, total := map[string]bool{}, int64(0)

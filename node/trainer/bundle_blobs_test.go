@@ -72,3 +72,15 @@ func TestLinksInTheProgramFolderAreNotFollowed(t *testing.T) {
 		}
 	}
 }
+
+func TestLargeTextsTravelAsBinaryFiles(t *testing.T) {
+	folder, b := t.TempDir(), &Bundle{}
+	for name, size := range map[string]int{"vocab.json": 500 << 10, "merges.txt": 450 << 10, "model.py": 550 << 10, "config.json": 100} {
+		require.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte(strings.Repeat("a", size)), 0o600))
+	}
+	require.NoError(t, b.AddFiles(folder, []string{"."}))
+
+	if len(b.Files) != 2 || b.Files[0].Name != "config.json" || b.Files[1].Name != "model.py" || len(b.Blobs) != 2 {
+		t.Errorf("%d texts, and the binary files %v", len(b.Files), b.Blobs)
+	}
+}

@@ -12,7 +12,7 @@ import (
 // A model is of no use without the coding of its variables, so its file records that in the metadata of safetensors. Values are text
 // there, and those that are no names are JSON.
 const (
-	keyFormat  = "format"        // "pt", which libraries for PyTorch expect; its absence marks a model that release 0.3.0 trained by fit
+	keyFormat  = "format"        // "pt", without which transformers 4 refuses a file
 	keyLevels  = "levels"        // of each category, in the order of their numbers
 	keyRanges  = "ranges"        // of each number
 	keyOutcome = "outcome"       // the variable that the model predicts, if the program names it
@@ -22,16 +22,19 @@ const (
 
 // coding holds how a study's dictionary codes the variables of its program.
 type coding struct {
-	levels map[string][]string
-	ranges map[string][2]float64
+	levels   map[string][]string
+	ranges   map[string][2]float64
+	pictures []string // file variables that allow pictures
 }
 
 // codingOf returns the coding of the named variables, or of all without names.
 func codingOf(d *table.Dictionary, names []string) *coding {
-	c := &coding{map[string][]string{}, map[string][2]float64{}}
+	c := &coding{levels: map[string][]string{}, ranges: map[string][2]float64{}}
 	for _, v := range d.Variables {
 		switch {
 		case len(names) > 0 && !slices.Contains(names, v.Name):
+		case allowsPictures(v):
+			c.pictures = append(c.pictures, v.Name)
 		case v.Levels != nil:
 			c.levels[v.Name] = v.Levels
 		case v.File == nil && !v.Date && v.Range != [2]float64{}:
@@ -44,8 +47,11 @@ func codingOf(d *table.Dictionary, names []string) *coding {
 // metadata returns what the model's file says beside its tensors.
 func (b *Bundle) metadata() map[string]string {
 	all := map[string]string{}
-	if b.Fit() {
+	if b.Fit() || len(b.Run) > 0 || b.coding != nil { // anything else is the network of a question
 		all[keyFormat] = "pt"
+	}
+	if b.preprocessing != nil {
+		all[keyPreprocessing] = string(b.preprocessing)
 	}
 	if b.coding == nil {
 		return all

@@ -9,26 +9,34 @@ import (
 
 // ReadStart reads the model from which a training starts, from a safetensors file. The file has to have every shared tensor in its
 // shape. Frozen tensors are the program's, so a file that has other values for them is refused: the result would mix two models.
-func (b *Bundle) ReadStart(path string) ([]byte, error) { return b.readStart(path, false) }
+func (b *Bundle) ReadStart(path string) ([]byte, error) {
+	values, _, err := b.readStart(path, false)
+	return values, err
+}
 
 // ReadStart is that of the bundle. For a validation it also refuses a model that was trained with another coding of the variables,
 // to which a training would adapt.
-func (p Plan) ReadStart(path string) ([]byte, error) { return p.readStart(path, p.Validate) }
+func (p Plan) ReadStart(path string) ([]byte, error) {
+	values, _, err := p.readStart(path, p.Validate)
+	return values, err
+}
 
-func (b *Bundle) readStart(path string, sameCoding bool) ([]byte, error) {
+func (b *Bundle) readStart(path string, sameCoding bool) (values []byte, metadata map[string]string, err error) {
 	file, err := os.ReadFile(path)
-	if err != nil {
-		return nil, fmt.Errorf("start: %w", err)
+	if err == nil {
+		values, err = b.ReadModel(file)
+		err = cmp.Or(err, b.checkFixed(file))
 	}
-	values, err := b.ReadModel(file)
-	if err = cmp.Or(err, b.checkFixed(file)); err == nil && sameCoding {
+	if err == nil {
 		parsed, _ := parseTensorFile(file) // ReadModel has parsed it
-		err = b.checkCoding(parsed.metadata)
+		if metadata = parsed.metadata; sameCoding {
+			err = b.checkCoding(metadata)
+		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("start: %w", err)
+		return nil, nil, fmt.Errorf("start: %w", err)
 	}
-	return values, nil
+	return values, metadata, nil
 }
 
 // checkValidation refuses what a study that only evaluates a model cannot do.

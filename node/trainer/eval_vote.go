@@ -103,7 +103,7 @@ func (t *Trainer) evaluateBest(s state) (*ownFigure, error) {
 	best := s.sectionInt(sectionBest)
 	round := roundHeader{Type: "round", Round: best + 1, Evaluate: true, Joint: s.metrics(t.Metrics)}
 	round.Seed, round.Entropy = t.secrets.roundSeeds(round.Round)
-	answer, err := t.request(ctx, s.section(sectionBestModel), round)
+	answer, err := t.request(ctx, s, s.section(sectionBestModel), round)
 	if err != nil {
 		return nil, err
 	}

@@ -19,6 +19,7 @@ type tableLayout struct {
 
 // SetTable hands variables of a table to the program. test marks the test rows, and is nil for a prediction.
 func (cfg *Config) SetTable(t *table.Table, variables []string, test []bool) {
+	cfg.table, cfg.variables = t, variables
 	cfg.Rows, cfg.layout = t.CSV(variables), tableLayout{Levels: map[string][]string{}, Ranges: map[string][2]float64{}}
 	for _, name := range variables {
 		switch v := t.Dictionary.Find(name); {

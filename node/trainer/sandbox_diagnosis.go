@@ -6,6 +6,7 @@ import (
 	"net"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,9 +14,9 @@ import (
 )
 
 // A program's standard error may contain patients' values, so a sandbox does not pass it on. When the program fails, Serve sends
-// the node a diagnosis instead: the type of the exception and the name of a missing module. It travels through a pipe that the
-// node attaches to its first byte, because on the socket it could be mistaken for the rest of a frame that the program left
-// unfinished. A node or a sandbox that knows no such pipe still works with the other.
+// the node a diagnosis instead: the type of the exception, the name of a missing module, or the constant part of a message of the
+// Python library. It travels through a pipe that the node attaches to its first byte, because on the socket it could be mistaken for
+// the rest of a frame that the program left unfinished. A node or a sandbox that knows no such pipe still works with the other.
 
 const (
 	maxTail       = 64 << 10 // bytes of standard error that are searched
@@ -36,12 +37,43 @@ var (
 	// pythonException matches the first line that is not indented below the header of a traceback.
 	pythonException = regexp.MustCompile(`(?m)^Traceback \(most recent call last\):\n(?: .*\n)+([\w.]{1,100})(?:: (.*))?$`)
 	pythonModule    = regexp.MustCompile(`^(?:No module named|cannot import name '\w+' from) '([\w.]{1,100})'`)
+	readerModule    = regexp.MustCompile(`(?m)^reading the table's files needs the Python module ([\w.]{1,100}):`)
 	rPackage        = regexp.MustCompile(`there is no package called ['‘]([\w.]{1,100})['’]`)
 )
+
+// libraryMessages are constant parts of the messages with which the Python library ends a program. docs/training.md explains each.
+var libraryMessages = []string{
+	"a compressed image needs a decoder that is not installed",
+	"examples cannot be read",
+	"the variable mixes pictures with arrays or volumes on another scale",
+	"the program gets no table",
+	"the table has no variable",
+	"is neither a number nor a category",
+	"outputs, and the outcome has",
+	"it has to be a tensor with one value",
+	"the model returns no loss",
+	"this LightningModule steps its optimisers itself",
+	`norm="group" cannot replace`,
+	"autocast to float16 loses small gradients",
+	"micro_batch and CONSILIUM_MICRO_BATCH are numbers of examples",
+}
 
 // diagnose describes a failure without the program's own messages.
 func diagnose(failure error, stderr string) string {
 	text := fmt.Sprintf("the program failed in the sandbox (%v)", failure)
+
+	// The library's message comes first: if it has ended a DataLoader's worker, a traceback follows that says nothing of the cause.
+	if module := readerModule.FindStringSubmatch(stderr); module != nil {
+		return text + " for lack of the module " + module[1] + ", which reads the table's files: install it for the sandbox's interpreter"
+	}
+	for line := range strings.Lines(stderr) {
+		if strings.HasPrefix(line, "consilium: ") || strings.HasPrefix(line, " ") { // a remark after which it went on, or source code
+			continue
+		}
+		if i := slices.IndexFunc(libraryMessages, func(part string) bool { return strings.Contains(line, part) }); i >= 0 {
+			return fmt.Sprintf("%s, and consilium said “%s”: see “When fit fails” in docs/training.md", text, libraryMessages[i])
+		}
+	}
 
 	if all := pythonException.FindAllStringSubmatch(stderr, -1); all != nil {
 		exception, message := all[len(all)-1][1], all[len(all)-1][2]

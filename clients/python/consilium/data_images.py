@@ -30,22 +30,23 @@ class Reader:
         self.mode = {1: "L", 3: "RGB"}.get(first.in_channels) if first else None
         self._transform, self._free_bytes = transform, cache_bytes
         self.augments = bool(transform)  # it may draw random numbers
-        self._cache: dict[str, Any] = {}
+        self._cache: dict[tuple[str, bool], Any] = {}
 
-    def __call__(self, path: str) -> torch.Tensor:
-        decoded = self._cache.get(path)
+    def __call__(self, path: str, unit_scale: bool = False) -> torch.Tensor:
+        """With unit_scale the file stands among pictures, and has to arrive as they do."""
+        decoded = self._cache.get((path, unit_scale))
         if decoded is None:
-            decoded = self._decode(path)
+            decoded = self._decode(path, unit_scale)
             if (size := _bytes(decoded)) <= self._free_bytes:
-                self._cache[path], self._free_bytes = decoded, self._free_bytes - size
+                self._cache[path, unit_scale], self._free_bytes = decoded, self._free_bytes - size
 
         if not self._transform:
             return decoded
         return as_tensor(self._transform(decoded.clone() if isinstance(decoded, torch.Tensor) else decoded.copy()))
 
-    def _decode(self, path: str) -> Any:
+    def _decode(self, path: str, unit_scale: bool) -> Any:
         try:
-            decoded = self.open(path)
+            decoded = self._open_like_picture(path) if unit_scale else self.open(path)
         except Exception as error:
             raise OSError(path) from error
         return decoded if self._transform else as_tensor(decoded)
@@ -56,9 +57,30 @@ class Reader:
             return as_tensor(np.load(path, allow_pickle=False))
         if name.endswith((".nii", ".nii.gz")):
             return as_tensor(_read_nifti(path))
-        if name.endswith((".dcm", ".dicom")) or not name.endswith((".tif", ".tiff")) and _has_dicom_prefix(path):
-            return as_tensor(_read_dicom(path))
+        if _is_dicom(path):
+            return as_tensor(_read_dicom(needed("pydicom").dcmread(path)))
         return _read_picture(path, self.mode, for_transform=bool(self._transform))
+
+    def _open_like_picture(self, path: str) -> Any:
+        if path.lower().endswith((".npy", ".nii", ".nii.gz")):  # they record no window, so nothing says what white is
+            values = self.open(path)
+            if values.min() < 0 or values.max() > 1:
+                raise SystemExit("the variable mixes pictures with arrays or volumes on another scale than [0, 1]: list only one kind "
+                                 f"of file in the dictionary, or {_OWN_READER}")
+            return values
+        if not _is_dicom(path):
+            return self.open(path)
+
+        file = needed("pydicom").dcmread(path)
+        values = _read_dicom(file)
+        if values.ndim != 3:
+            raise Unsupported("a DICOM file of several frames among pictures")
+        if len(values) == 1:
+            return _grey_picture(_windowed(values[0], file), self.mode, bool(self._transform), is_deep=file.BitsStored > 8)
+
+        white = 255 if file.PhotometricInterpretation == "PALETTE COLOR" else 2**file.BitsStored - 1
+        colours = np.rint(np.moveaxis(values, 0, -1) * (255 / white)).astype("u1")
+        return needed("PIL.Image").fromarray(colours).convert(self.mode or "RGB")
 
 
 def _bytes(decoded: Any) -> int:
@@ -95,13 +117,17 @@ def _read_picture(path: str, mode: Optional[str], for_transform: bool) -> Any:
             raise Unsupported("a picture with negative values, or with more than 16 bits")
         values = (65535 - values if white_is_zero else values) / 65535
 
+    return image if for_transform and image.mode == "F" else _grey_picture(values, mode, for_transform, is_deep=True)
+
+
+def _grey_picture(values: np.ndarray, mode: Optional[str], for_transform: bool, is_deep: bool) -> Any:
+    """Values in [0, 1] as a tensor or, for a transform, as a PIL image. is_deep says that they have more than 8 bits."""
     if not for_transform:
         return torch.from_numpy(values).expand(3 if mode == "RGB" else 1, -1, -1)
-    if image.mode == "F":
-        return image
-    warnings.warn("The transform gets 16-bit pictures reduced to 8 bits, since PIL and torchvision wrap or clip larger values. To keep "
-                  f"a picture's full depth, {_OWN_READER}.", ReducedDepth)
-    return pil.fromarray(np.rint(255 * values).astype("u1")).convert(mode or "L")
+    if is_deep:
+        warnings.warn("The transform gets 16-bit pictures reduced to 8 bits, since PIL and torchvision wrap or clip larger values. To "
+                      f"keep a picture's full depth, {_OWN_READER}.", ReducedDepth)
+    return needed("PIL.Image").fromarray(np.rint(255 * values).astype("u1")).convert(mode or "L")
 
 
 def _read_nifti(path: str) -> np.ndarray:
@@ -119,17 +145,19 @@ def _read_nifti(path: str) -> np.ndarray:
     return volume[None] if volume.ndim < 4 else np.moveaxis(volume, -1, 0)
 
 
-def _has_dicom_prefix(path: str) -> bool:
+def _is_dicom(path: str) -> bool:
+    """A TIFF may have DICOM's prefix too, as slides do that are valid in both formats."""
+    if path.lower().endswith((".dcm", ".dicom", ".tif", ".tiff")):
+        return path.lower().endswith((".dcm", ".dicom"))
     with open(path, "rb") as file:
         return file.read(132)[128:] == b"DICM"
 
 
-def _read_dicom(path: str) -> np.ndarray:
+def _read_dicom(file: Any) -> np.ndarray:
     """Colours as RGB, or grey in the modality's units with the largest value white. No window is applied."""
     pydicom = needed("pydicom")
     is_old = int(pydicom.__version__.split(".")[0]) < 3
     pixels = needed("pydicom.pixel_data_handlers.util" if is_old else "pydicom.pixels")
-    file = pydicom.dcmread(path)
     values, kind = file.pixel_array, file.get("PhotometricInterpretation", "MONOCHROME2")
 
     if kind == "PALETTE COLOR":
@@ -142,7 +170,7 @@ def _read_dicom(path: str) -> np.ndarray:
     if kind not in ("MONOCHROME1", "MONOCHROME2"):
         raise Unsupported(f"a DICOM file whose photometric interpretation is {kind}")
 
-    is_inverted = kind == "MONOCHROME1" or file.get("PresentationLUTShape") == "INVERSE"
+    is_inverted = _is_inverted(file)
     if file.get("ModalityLUTSequence"):
         if is_inverted:
             raise Unsupported("a DICOM file with MONOCHROME1 and a modality lookup table")
@@ -157,6 +185,28 @@ def _read_dicom(path: str) -> np.ndarray:
         frame *= float(rescale.get("RescaleSlope") or 1)
         frame += float(rescale.get("RescaleIntercept") or 0)
     return frames.reshape(1, *values.shape)
+
+
+def _is_inverted(file: Any) -> bool:
+    return file.get("PhotometricInterpretation") == "MONOCHROME1" or file.get("PresentationLUTShape") == "INVERSE"
+
+
+def _windowed(values: np.ndarray, file: Any) -> np.ndarray:
+    """Maps what _read_dicom has given to [0, 1], as an export to a picture does: through the file's first window (DICOM PS3.3,
+    C.11.2.1.2) or, without one, from the whole range of the stored bits."""
+    rescale, steps = _rescale_of(file, 0), 2**file.BitsStored - 1
+    lowest = -(steps + 1) // 2 if file.PixelRepresentation else 0
+    black, white = sorted(float(rescale.get("RescaleSlope") or 1) * stored + float(rescale.get("RescaleIntercept") or 0)
+                          for stored in (lowest, lowest + steps))
+    if file.get("ModalityLUTSequence"):
+        black, white = 0, 2**file.ModalityLUTSequence[0].LUTDescriptor[2] - 1
+
+    if file.get("WindowCenter") is not None and file.get("WindowWidth") is not None:
+        centre, width = (float(np.ravel(value)[0]) for value in (file.WindowCenter, file.WindowWidth))
+        if width > 1:
+            centre = black + white - (centre - 0.5) if _is_inverted(file) else centre - 0.5  # the values are mirrored already
+            black, white = centre - (width - 1) / 2, centre + (width - 1) / 2
+    return ((values - black) / (white - black)).clip(0, 1).astype("f4")
 
 
 def _rescale_of(file: Any, frame: int) -> Any:

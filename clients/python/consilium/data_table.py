@@ -19,7 +19,8 @@ class Table:
                                  "the program gets no table: name a table or a folder of images, and in a study its dictionary")
 
         self._cells, self._levels, self._ranges = cells, study.get("levels", {}), study.get("ranges", {})
-        self._inputs, self._outcome = inputs, outcome
+        self.inputs, self._outcome = inputs, outcome
+        self._unit_scale = study.get("unit_scale", ())
         self._files = [name for name in inputs if name in study.get("files", ())]
         for name in {*inputs, outcome} - {*self._files, *self._levels, *self._ranges}:
             raise SystemExit(f"variable {name!r} is neither a number nor a category, and cannot be learnt from or predicted: "
@@ -30,7 +31,7 @@ class Table:
         self._labels = {level: torch.tensor(i) for i, level in enumerate(["", *self.classes], -1)}  # a new patient has no outcome yet
 
     def has_inputs(self, row: int) -> bool:
-        return all(self._cells[name][row] for name in self._inputs)
+        return all(self._cells[name][row] for name in self.inputs)
 
     def is_complete(self, row: int) -> bool:
         return self.has_inputs(row) and self._cells[self._outcome][row] != ""
@@ -56,8 +57,9 @@ class Table:
         return [(float(cell) - middle) / half]
 
     def arguments(self, row: int, reader: Reader) -> list[torch.Tensor]:
-        numbers = [x for name in self._inputs if name not in self._files for x in self._encode(name, row)]
-        return [reader(self._cells[name][row]) for name in self._files] + ([torch.tensor(numbers)] if numbers else [])
+        numbers = [x for name in self.inputs if name not in self._files for x in self._encode(name, row)]
+        files = [reader(self._cells[name][row], name in self._unit_scale) for name in self._files]
+        return files + ([torch.tensor(numbers)] if numbers else [])
 
     def target(self, row: int) -> torch.Tensor:
         """A class is its index among the dictionary's levels, so it is the same at a hospital that lacks other classes."""

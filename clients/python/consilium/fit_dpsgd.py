@@ -72,7 +72,8 @@ class Clipper:
         request, failures = task.private, self._failures
         rows, own = self.measure(request["metrics"]) if task.evaluate else (np.zeros((0, 0)), {})
         total = self.clipped_sum(request["sample"], request["clip"], task.entropy) if task.train else np.zeros(0)
-        task.answer_clipped(total, rows, own, sum(torchrun.gather(self._failures - failures)))
+        unreadable = sum(len(set().union(*torchrun.gather(part.unreadable))) for part in (self._learner.learn, self._learner.test))
+        task.answer_clipped(total, rows, own, sum(torchrun.gather(self._failures - failures)), unreadable=unreadable)
 
     def clipped_sum(self, sample: Sequence[int], clip: float, seed: int) -> np.ndarray:
         """The sum of these patients' gradients, each shortened to the norm clip if it is longer, at every rank."""

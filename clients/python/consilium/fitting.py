@@ -89,7 +89,8 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
         faults += fit_checks.find_norm_faults(learner, replaced)
     clipper = fit_dpsgd.Clipper(learner)
     with fit_device.autocast(device.type, None):  # the learner enters it for forward passes only
-        for task in _rounds(learner, clipper, outcome or "", faults, device=fit_device.describe(device), own_loss=own_loss):
+        for task in _rounds(learner, clipper, outcome or "", faults, device=fit_device.describe(device), own_loss=own_loss,
+                            inputs=table.inputs if table else []):
             joint = task.received(copy=False)
             model_tensors.assign(model, joint)
             if task.private:

@@ -242,10 +242,10 @@ class Task:
               "steps": steps, "scores": len(scores), "metrics": {name: x for name, x in numbers.items() if math.isfinite(x)},
               **fields}, values)
 
-    def answer_clipped(self, gradient: np.ndarray, rows: np.ndarray, metrics: dict[str, float], skipped: int) -> None:
+    def answer_clipped(self, gradient: np.ndarray, rows: np.ndarray, metrics: dict[str, float], skipped: int, **fields: Any) -> None:
         """The answer with differential privacy: the sum of the sample's clipped gradients, a row of joint metrics for each test patient,
         this hospital's exact metrics, and the number of patients who count as zero."""
-        _write_frame({"type": "update", "round": self.number, "tested": len(rows), "skipped": skipped,
+        _write_frame({"type": "update", "round": self.number, "tested": len(rows), "skipped": skipped, **fields,
               "metrics": {name: x for name, x in metrics.items() if math.isfinite(x)}},
              [np.ascontiguousarray(values, "<f8").reshape(-1) for values in (gradient, rows)])
 

@@ -99,6 +99,30 @@ class Reading(unittest.TestCase):
         self.expect("a.dcm", [SHOWN - 1024.0])
 
     @needs("pydicom")
+    def test_dicom_among_pictures_has_their_scale(self):
+        def expect(want, channels=1, transform=None):
+            got = data_images.Reader(nn.Conv2d(channels, 1, 1), transform)(self.path("a.dcm"), unit_scale=True)
+            np.testing.assert_allclose(got, [want] * channels, atol=0.003)
+
+        deep = dict(BitsAllocated=16, BitsStored=12, HighBit=11)
+        self.write_dicom("a.dcm", np.rint(SHOWN / 255 * 4095).astype("<u2"), "MONOCHROME2", **deep)
+        expect(SHOWN / 255, channels=3)
+        with self.assertWarns(data_images.ReducedDepth):
+            expect(SHOWN / 255, transform=lambda image: image.convert("L"))
+
+        window = dict(RescaleSlope=1, RescaleIntercept=-1024, WindowCenter=[104, 0], WindowWidth=[256, 9])
+        self.write_dicom("a.dcm", SHOWN.astype("<u2") + 1000, "MONOCHROME2", **deep, **window)
+        expect(SHOWN / 255)
+        self.write_dicom("a.dcm", SHOWN.astype("<u2") + 1000, "MONOCHROME1", **deep, **window)
+        expect(1 - SHOWN / 255)
+        self.write_dicom("a.dcm", np.stack([SHOWN] * 3, -1), "RGB", SamplesPerPixel=3, PlanarConfiguration=0)
+        expect(SHOWN / 255)
+
+    def test_an_array_among_pictures_needs_their_scale(self):
+        np.save(self.path("a.npy"), SHOWN)
+        self.assertRaisesRegex(SystemExit, "mixes pictures", data_images.Reader(nn.Identity(), None), self.path("a.npy"), unit_scale=True)
+
+    @needs("pydicom")
     def test_dicom_in_colour(self):
         tables = {}
         for colour, values in (("Red", np.arange(256)), ("Green", 255 - np.arange(256)), ("Blue", np.zeros(256))):

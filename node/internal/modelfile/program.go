@@ -71,6 +71,7 @@ func WriteProgram(folder string, s *study.Study, state []byte, studyDir string, 
 
 // WriteShared writes the chosen model of a training and, if that is not the last one, the last.
 func WriteShared(folder string, b *trainer.Bundle, c *trainer.Course) error {
+	b = b.WithPreprocessing(c)
 	if err := Write(filepath.Join(folder, Chosen), b, c.Best); err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"consilium/node/rounds"
 	"consilium/node/study"
 	"consilium/protocol"
+	"errors"
 )
 
 // Source is a study that trains, in a home.
@@ -73,7 +74,8 @@ func (s Source) Reports(at Snapshot) (reports []curve.Report, err error) {
 		at.setAttendance(r)
 		journal.complete(r)
 		if s.Roster != nil && s.Self != 0 {
-			if err := r.AddClipping(s.dir(), s.Roster.Name(s.Self)); err != nil {
+			name := s.Roster.Name(s.Self)
+			if err := errors.Join(r.AddClipping(s.dir(), name), r.AddLeftOut(s.dir(), name)); err != nil {
 				return nil, err
 			}
 		}

@@ -16,6 +16,10 @@ const (
 	Sound Verdict = iota
 	// Renamed is a sound picture with the extension of another picture format. Picture libraries go by the content, and read it.
 	Renamed
+	// Compressed is a sound DICOM file whose pixels pydicom reads only with a decoder beside it.
+	Compressed
+	// NoPixels is a sound DICOM object that is no image, such as a report or a presentation state.
+	NoPixels
 	Empty
 	CutOff
 	OtherKind
@@ -26,7 +30,7 @@ const (
 type format struct {
 	extensions []string
 	matches    func(head []byte) bool
-	isCutOff   func(f *file) bool
+	isCutOff   func(f *file) bool // nil for DICOM, of which inspectDICOM finds out more
 }
 
 var formats = []format{
@@ -37,7 +41,7 @@ var formats = []format{
 	{[]string{"gif"}, hasPrefix("GIF87a", "GIF89a"), cutGIF},
 	{[]string{"webp"}, isWebP, cutWebP},
 	{[]string{"pgm", "ppm"}, hasPrefix("P1", "P2", "P3", "P4", "P5", "P6"), cutNetpbm},
-	{[]string{DICOM, "dicom"}, isDICOM, cutDICOM},
+	{[]string{DICOM, "dicom"}, isDICOM, nil},
 	{[]string{"nii"}, isNIfTI, cutNIfTI},
 	{[]string{"nii.gz"}, isCompressedNIfTI, cutCompressedNIfTI},
 	{[]string{"npy"}, hasPrefix("\x93NUMPY"), cutNumPy},
@@ -93,6 +97,9 @@ func (f *file) inspect(extension string) Verdict {
 		verdict = Renamed
 	}
 
+	if formats[at].isCutOff == nil {
+		return inspectDICOM(f)
+	}
 	if formats[at].isCutOff(f) {
 		return CutOff
 	}

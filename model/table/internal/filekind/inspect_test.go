@@ -111,6 +111,18 @@ func TestContentOfAnotherFormat(t *testing.T) {
 	}
 }
 
+func TestDICOMThatNeedsADecoderOrHasNoPixels(t *testing.T) {
+	path, all := filepath.Join(t.TempDir(), "file"), samples(t)
+	jpeg := bytes.Replace(all["fragments.dcm"], pack(uint16(20), "1.2.840.10008.1.2.5\x00"), pack(uint16(22), "1.2.840.10008.1.2.4.70"), 1)
+	report := bytes.Replace(all["explicit.dcm"], pack([]uint16{0x7fe0, 0x10}), pack([]uint16{0x42, 0x11}), 1)
+
+	for want, data := range map[Verdict][]byte{Compressed: jpeg, NoPixels: report, CutOff: jpeg[:1000]} {
+		if got := inspected(t, path, data, DICOM); got != want {
+			t.Errorf("verdict %d, want %d", got, want)
+		}
+	}
+}
+
 func FuzzInspect(f *testing.F) {
 	for name, data := range samples(f) {
 		f.Add(data[:400], Of(name))

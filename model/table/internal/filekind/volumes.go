@@ -23,23 +23,34 @@ func isDICOM(head []byte) bool { return hasPreamble(head) || hasPrefix("\x02\x00
 // longVRs are the value representations whose length takes four bytes (DICOM PS3.5, 7.1.2).
 var longVRs = strings.Fields("OB OD OF OL OV OW SQ SV UC UN UR UT UV")
 
-// cutDICOM follows the lengths of the data elements to the end of the file. It reports false where it cannot follow them: without a
+// jpegSyntaxes begins the transfer syntaxes of JPEG, JPEG-LS, JPEG 2000 and video. pydicom decodes the only other compression, RLE, itself.
+const jpegSyntaxes = "1.2.840.10008.1.2.4."
+
+// The pixels of an image are in one of three elements: as float32, as float64 or as integers.
+const pixelGroup = 0x7fe0
+
+var pixelElements = []uint16{0x0008, 0x0009, 0x0010}
+
+// inspectDICOM follows the lengths of the data elements to the pixels. A file is sound where it cannot follow them: without a
 // preamble, in a big-endian or deflated data set, and in a sequence of unknown representation.
-func cutDICOM(f *file) bool {
+func inspectDICOM(f *file) Verdict {
 	const metaGroup, transferSyntax, itemGroup, item, undefined = 0x0002, 0x0010, 0xfffe, 0xe000, math.MaxUint32
 	if !hasPreamble(f.head()) {
-		return false
+		return Sound
 	}
 
-	offset, nesting, syntax := int64(preambleSize), 0, ""
+	offset, nesting, syntax, hasPixels := int64(preambleSize), 0, "", false
 	for offset < f.size {
 		header := f.at(offset, 12)
 		if len(header) < 8 {
-			return syntax != ""
+			if syntax == "" {
+				return Sound
+			}
+			return CutOff
 		}
 		group, element, vr := binary.LittleEndian.Uint16(header), binary.LittleEndian.Uint16(header[2:]), string(header[4:6])
 		if group != metaGroup && (syntax == "" || syntax == "1.2.840.10008.1.2.2" || syntax == "1.2.840.10008.1.2.1.99") {
-			return false
+			return Sound
 		}
 
 		var length uint32
@@ -47,18 +58,20 @@ func cutDICOM(f *file) bool {
 		case implicit:
 			length, offset, vr = binary.LittleEndian.Uint32(header[4:]), offset+8, ""
 		case min(vr[0], vr[1]) < 'A' || max(vr[0], vr[1]) > 'Z':
-			return false
+			return Sound
 		case !slices.Contains(longVRs, vr):
 			length, offset = uint32(binary.LittleEndian.Uint16(header[6:])), offset+8
 		case len(header) < 12:
-			return true
+			return CutOff
 		default:
 			length, offset = binary.LittleEndian.Uint32(header[8:]), offset+12
 		}
 
+		hasPixels = hasPixels || nesting == 0 && group == pixelGroup && slices.Contains(pixelElements, element)
+
 		switch {
 		case length == undefined && vr == "UN":
-			return false
+			return Sound
 		case length == undefined:
 			nesting++
 			continue
@@ -67,11 +80,20 @@ func cutDICOM(f *file) bool {
 		case group == metaGroup && element == transferSyntax:
 			syntax = string(bytes.TrimRight(f.at(offset, int(min(length, 64))), "\x00 "))
 		}
-		if offset += int64(length); group == 0x7fe0 && nesting == 0 && element == 0x0010 { // what follows the pixels does not matter
+		if offset += int64(length); hasPixels && nesting == 0 { // what follows the pixels does not matter
 			break
 		}
 	}
-	return offset > f.size || nesting > 0
+
+	switch {
+	case offset > f.size || nesting > 0:
+		return CutOff
+	case !hasPixels:
+		return NoPixels
+	case strings.HasPrefix(syntax, jpegSyntaxes):
+		return Compressed
+	}
+	return Sound
 }
 
 // Sizes of the headers of NIfTI-1 and NIfTI-2, which are also their first field.

@@ -38,7 +38,7 @@ type Listing struct {
 
 // List lists the images below root, which is an absolute path.
 func List(ctx context.Context, root string, o Options) (*Listing, error) {
-	w := &walker{root: root, maxImages: o.MaxImages, leftOut: map[string]int{}}
+	w := &walker{root: root, maxImages: o.MaxImages, leftOut: map[string]int{}, linked: map[string]bool{}}
 	if err := w.walk(ctx, "", &directory{}); err != nil {
 		return nil, err
 	}

@@ -163,3 +163,20 @@ func TestUnreadableFolderIsNotNamed(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestLinksDoNotRepeatImages(t *testing.T) {
+	root, outside := tree(t, "normal/1.png|normal/2.png|sick/3.png|.store/4.png"), tree(t, "5.png")
+	for link, target := range map[string]string{"healthy": "normal", "stored": ".store", "other": outside, "other again": outside} {
+		require.NoError(t, os.Symlink(target, filepath.Join(root, link)))
+	}
+
+	l, err := List(t.Context(), root, Options{MaxImages: 100})
+	require.NoError(t, err)
+	var images []string
+	for _, r := range l.Rows {
+		images = append(images, r.Image)
+	}
+	if got := strings.Join(images, " "); got != "normal/1.png normal/2.png other/5.png sick/3.png stored/4.png" {
+		t.Error(got)
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -17,7 +18,7 @@ import (
 	"consilium/model/table/internal/filekind"
 )
 
-// maxDepth limits how deep a walk descends, so that a cycle of links is an error.
+// maxDepth limits how deep a walk descends, whatever links it follows.
 const maxDepth = 16
 
 // litter has the names of the previews, recycle bins and indexes of file servers, operating systems and DICOM media, by lower case.
@@ -48,6 +49,7 @@ type walker struct {
 	directories []*directory
 	order       []placed // all images in the order of their paths
 	leftOut     map[string]int
+	linked      map[string]bool // the real paths of the folders outside root that links have led to
 }
 
 // placed is an image and its directory.
@@ -60,6 +62,10 @@ type placed struct {
 func (w *walker) walk(ctx context.Context, dir string, here *directory) error {
 	if strings.Count(dir, "/") >= maxDepth {
 		return fmt.Errorf("%s has folders more than %d deep: a link may point back to its own folder", w.root, maxDepth)
+	}
+	if isRepeated, err := w.isRepeated(dir); isRepeated || err != nil {
+		w.leftOut["linked to a folder that is listed already"]++
+		return err
 	}
 	entries, err := os.ReadDir(filepath.Join(w.root, dir))
 	if err != nil {
@@ -95,6 +101,29 @@ func (w *walker) walk(ctx context.Context, dir string, here *directory) error {
 		}
 	}
 	return nil
+}
+
+// isRepeated reports whether links lead to a folder whose images are listed under another path. They would count twice, and could be
+// both trained and tested on. A folder's own place below the root comes before any link to it.
+func (w *walker) isRepeated(dir string) (bool, error) {
+	root, rootErr := filepath.EvalSymlinks(w.root)
+	target, err := filepath.EvalSymlinks(filepath.Join(w.root, dir))
+	if rootErr != nil || err != nil || target == filepath.Join(root, dir) {
+		return false, nil
+	}
+
+	if parent, _ := filepath.EvalSymlinks(filepath.Join(w.root, path.Dir(dir))); strings.HasPrefix(parent+"/", target+"/") {
+		return false, fmt.Errorf("%s has a link that points back to a folder above itself: remove it", w.root)
+	}
+
+	isLitter := func(name string) bool { return name != "." && whyLitter(name) != "" } // also "..", which leaves the root
+	if own, err := filepath.Rel(root, target); err == nil && !slices.ContainsFunc(strings.Split(filepath.ToSlash(own), "/"), isLitter) {
+		return true, nil
+	}
+
+	isRepeated := w.linked[target]
+	w.linked[target] = true
+	return isRepeated, nil
 }
 
 // modeOf returns the type of an entry or, for a link that is not broken, of its target.

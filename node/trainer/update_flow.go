@@ -1,0 +1,121 @@
+package trainer
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"consilium/internal/base/curve"
+	"consilium/internal/base/words"
+	"consilium/model"
+	"consilium/model/analysis/result"
+	"consilium/protocol"
+)
+
+// The short form of consilium.fit leaves out incomplete rows, which biases the model unless values are missing at random. So the
+// results give the flow of patients, under the rules of the questions' flow. It joins the first sum of a study without differential
+// privacy. With it, each hospital sees only its own.
+
+// sectionFlow has the sum of the hospitals' flows, as float64.
+const sectionFlow = "flow"
+
+// flow counts the rows of a hospital's table.
+type flow [flowLength]int64
+
+const (
+	flowComplete   = iota
+	flowIncomplete // in the population, but without an input or the outcome
+	flowOutside    // of the population
+	flowWithheld   // 1 if flowOutside is 0 because so few patients would be recognisable
+	flowLength
+)
+
+// flow counts this hospital's rows, for the variables that the short form reads.
+func (t *Trainer) flow() (f flow) {
+	rows := t.cfg.table
+	if rows == nil || len(t.Inputs) == 0 {
+		return f
+	}
+
+	var columns [][]float64
+	for _, name := range t.cfg.variables {
+		if name == t.Outcome || slices.Contains(t.Inputs, name) {
+			columns = append(columns, rows.Columns[name])
+		}
+	}
+	for row := range rows.Rows {
+		if slices.ContainsFunc(columns, func(column []float64) bool { return math.IsNaN(column[row]) }) {
+			f[flowIncomplete]++
+		} else {
+			f[flowComplete]++
+		}
+	}
+
+	if f[flowOutside] = int64(rows.Excluded); rows.ExcludedPatients < result.MinCount {
+		f[flowOutside], f[flowWithheld] = 0, 1
+	}
+	return f
+}
+
+// flowBlock sums the flows in the first round: the one that counts the examples, or that of a validation.
+func (p *Plan) flowBlock(s state) block {
+	if len(p.Inputs) == 0 || s.step() > 0 && !p.Validate {
+		return block{}
+	}
+
+	return block{
+		length: flowLength,
+		encode: func(t *update, v protocol.Vector) error {
+			copy(v, t.flow[:])
+			return nil
+		},
+		apply: func(next state, sum protocol.Vector) error {
+			counts := make([]float64, len(sum))
+			for i, count := range sum {
+				if counts[i] = float64(count); count < 0 {
+					return model.ErrFalseUpdate
+				}
+			}
+			next.setSectionFloats(sectionFlow, counts...)
+			return nil
+		},
+	}
+}
+
+// describeFlow says which rows the training leaves out. A count below result.MinCount is hidden, and so is a total that implies it.
+func (s state) describeFlow() (sentences []string) {
+	f := s.sectionFloats(sectionFlow)
+	if len(f) != flowLength {
+		return nil
+	}
+
+	if outside := int(f[flowOutside]); outside > 0 {
+		count := words.Thousands(outside)
+		if f[flowWithheld] > 0 {
+			count = "At least " + count
+		}
+		sentences = append(sentences, count+" rows of the hospitals' tables are outside the study's population.")
+	}
+
+	switch incomplete, all := int(f[flowIncomplete]), int(f[flowIncomplete]+f[flowComplete]); {
+	case incomplete >= result.MinCount:
+		sentences = append(sentences,
+			fmt.Sprintf("%s of %s rows are left out, because they have missing values.", words.Thousands(incomplete), words.Thousands(all)),
+			"The model describes the complete rows, whose patients may differ from the others.")
+	case incomplete > 0:
+		sentences = append(sentences, fmt.Sprintf("Fewer than %d rows are left out, because they have missing values.", result.MinCount))
+	}
+	return sentences
+}
+
+// noteLeftOut records, for this hospital's own results, the rows that its program does not use.
+func (t *Trainer) noteLeftOut() {
+	if t.cfg.Keep == "" {
+		return
+	}
+
+	own := curve.LeftOut{Incomplete: int(t.flow()[flowIncomplete]), Unreadable: t.unreadable}
+	if err := curve.NoteLeftOut(t.cfg.Keep, own); err != nil {
+		t.cfg.Logger.Error("save how many rows this hospital leaves out", "error", err)
+	}
+}
