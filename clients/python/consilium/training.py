@@ -233,7 +233,10 @@ class Task:
         if len(scores):
             values += [scores, labels]
             if self._classes:
-                metrics.setdefault("accuracy", np.mean(scores == labels))
+                known = labels >= 0
+                if "accuracy" not in metrics and known.any():
+                    metrics["accuracy"] = np.mean(scores[known] == labels[known])
+                    fields["denominators"] = {**fields.get("denominators", {}), "accuracy": float(known.mean())}
             else:
                 metrics["auc"] = _auc(scores, labels)  # of this hospital; the node computes the joint one from the scores
 
