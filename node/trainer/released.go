@@ -8,8 +8,8 @@ func (p *Plan) applyReleased(encoded []byte, sum []int64) (next []byte, err erro
 	old := released.Plan{
 		Study: p.Study, Seed: p.Seed, Parties: p.Parties, Rounds: p.Rounds, SmallestSet: p.SmallestSet,
 
-		Optimiser: p.Optimiser, Rate: p.Rate, Momentum: p.Settings.Momentum, Epsilon: p.AdamEpsilon, Decay: p.Decay, Range: p.Range,
-		Warmup: p.Warmup, Cosine: p.Schedule == scheduleCosine, AutoNorm: p.AutoNorm(),
+		Optimiser: p.Optimiser, Rate: p.Rate, Momentum: p.Settings.Momentum, Epsilon: p.AdamEpsilon, Decay: p.Decay,
+		Range: p.statedRange, Warmup: p.Warmup, Cosine: p.Schedule == scheduleCosine, AutoNorm: p.AutoNorm(),
 
 		Fit: p.Fit(), Batch: p.Batch, LocalSteps: p.LocalSteps, EvaluateEvery: p.EvaluateEvery,
 		Metrics: p.Metrics, AUCs: p.aucMetrics(), Classes: p.Classes,

@@ -7,10 +7,11 @@ import torch
 
 from . import data_images, fit_groupnorm, model_tensors, torchrun, training
 from .data_batches import Examples
-from .fit_learner import Learner, sample_order
+from .fit_learner import NAN_LOSS, Learner, sample_order
 
 MAX_EXAMPLES = 32  # of the batch that is compared with its parts
 DIFFERS = "the training will differ from the pooled one"
+UNVERIFIED = f"It could not be verified that the loss is a mean over the examples, because %s. If it is not, {DIFFERS}."
 KEEP_STATISTICS = "To keep the pretrained statistics, call model.train() and then eval() on the BatchNorm layers, before consilium.fit."
 
 
@@ -80,6 +81,11 @@ def find_faults(learner: Learner) -> list[str]:
         is_pretrained = any(map(fit_groupnorm.has_trained_statistics, batch_norms))
         faults.append(f"The model has BatchNorm, which sees only one hospital's part of a batch, so {DIFFERS}. " +
                       (KEEP_STATISTICS if is_pretrained else 'consilium.fit(…, norm="group") replaces it.'))
+    first = learner.loss(learner.learn.load(indices[:learner.micro_batch], 0))
+    if not first.denominator:  # as in a batch without events, whose gradient is rightly zero
+        return [*faults, UNVERIFIED % "its count is zero in the batch that was tried"]
+    if first.mean.isnan():
+        return [*faults, NAN_LOSS]
     if not _gradient(learner, [indices[:learner.micro_batch]], 0).any():
         return [*faults, "The gradient is zero, so the model will learn nothing. Look for a detach, an argmax or a rounding in the loss, "
                 "and for frozen layers."]
@@ -127,9 +133,8 @@ def _normalises_inputs(learner: Learner, layers: Collection[torch.nn.Module]) ->
 def _compare_with_parts(learner: Learner, indices: list[int], modes: list[bool]) -> Optional[str]:
     """Compares the gradient of a batch with the weighted mean of the gradients of two unequal parts, in the first of the model's modes
     that draws no random numbers."""
-    unverified = f"It could not be verified that the loss is a mean over the examples, because %s. If it is not, {DIFFERS}."
     if len(indices) < 2:
-        return unverified % "there is only one"
+        return UNVERIFIED % "there is only one"
 
     cut = max(len(indices) // 3, min(len(indices) // 2, 2))
     is_coarse = any(parameter.element_size() < 4 for parameter in learner.model.parameters())
@@ -142,15 +147,16 @@ def _compare_with_parts(learner: Learner, indices: list[int], modes: list[bool])
                 continue
             parts = _gradient(learner, [indices[:cut], indices[cut:]], 0)
         except Exception as error:  # such as a batch of two where micro_batch=1 avoids unequal shapes
-            return unverified % f"a batch of up to {len(indices)} raised {type(error).__name__}"
+            return UNVERIFIED % f"a batch of up to {len(indices)} raised {type(error).__name__}"
 
         if not whole.isfinite().all():
             return "The gradient is not finite. Look for missing or extreme inputs."
         if (whole - parts).norm() <= tolerance:
             return None
         return (f"The loss of a batch is not the weighted mean of the losses of its parts, so {DIFFERS}, and will depend on micro_batch. "
-                "That is so for a Dice over the whole batch, a contrastive or Cox loss, a sum, and weights normalised in the batch.")
-    return unverified % "it draws random numbers"
+                "That is so for a Dice over the whole batch, a contrastive or Cox loss, a sum, and weights normalised in the batch. "
+                "For a mean over a mask, as with padding, let step return (mean, count).")
+    return UNVERIFIED % "it draws random numbers"
 
 
 def _gradient(learner: Learner, parts: list[list[int]], seed: int) -> Any:

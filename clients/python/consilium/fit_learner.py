@@ -10,6 +10,8 @@ from . import fit_device, model_tensors, torchrun
 from .data_batches import Examples
 
 EVALUATION_BATCH = 64  # without a micro_batch
+NAN_LOSS = ("The loss is NaN. If it divides by a count that can be zero, as in a batch without events, let step return (mean, count): such "
+            "a batch then counts as 0. Otherwise look for missing or extreme inputs, or lower the rate.")
 _RESHAPING = ("Alias", "Clone", "Reshape", "Select", "Slice", "Squeeze", "ToCopy", "UnsafeView", "Unsqueeze", "View")
 
 
@@ -22,13 +24,23 @@ class Mean(NamedTuple):
     @classmethod
     def of(cls, value: Any, examples: int) -> "Mean":
         """A value is taken as a mean over the examples, unless cross-entropy made it. That divides by the sum of the targets' class
-        weights, in which an ignored target counts as zero, and autograd has saved the sum."""
+        weights, in which an ignored target counts as zero, and autograd has saved the sum. A pair (mean, count) names its own
+        denominator."""
         if isinstance(value, Mean):
             return value
+        if isinstance(value, tuple) and len(value) == 2:
+            return cls(value[0], _checked_count(value[1]), examples)
         node = last_operation(value, skipping=("Mean",))
         if type(node).__name__.startswith("NllLoss") and node._saved_reduction == 1:  # 1 is reduction="mean"
             return cls(value, float(node._saved_total_weight), node._saved_target.numel())
         return cls(value, examples, examples)
+
+
+def _checked_count(count: Any) -> float:
+    values = model_tensors.array(count).reshape(-1)
+    if len(values) != 1 or not 0 <= values[0] < math.inf:
+        raise SystemExit("in a pair (mean, count), the count has to be one finite number of at least 0: what the mean was divided by")
+    return float(values[0])
 
 
 def last_operation(value: Any, skipping: Sequence[str] = ()) -> Any:
@@ -37,6 +49,13 @@ def last_operation(value: Any, skipping: Sequence[str] = ()) -> Any:
     while node is not None and type(node).__name__.startswith((*_RESHAPING, *skipping)):
         node = node.next_functions[0][0]
     return node
+
+
+class BatchTotals(NamedTuple):
+    """What is behind the gradient of a hospital's batch."""
+    examples: int
+    denominator: float  # of the loss, for each example
+    has_nan_loss: bool  # at this rank
 
 
 class Evaluation(NamedTuple):
@@ -80,7 +99,7 @@ class Learner:
             loss = Mean.of(self.step(self.model, batch), examples)
         if not isinstance(loss.mean, torch.Tensor) or loss.mean.numel() != 1:
             found = f"has the shape {list(loss.mean.shape)}" if hasattr(loss.mean, "shape") else f"is a {type(loss.mean).__name__}"
-            raise SystemExit(f"the loss {found}: it has to be a tensor with one value, the mean over the batch")
+            raise SystemExit(f"the loss {found}: it has to be a tensor with one value, the mean over the batch, or a pair (mean, count)")
         return loss
 
     def measure(self, batch: Any, examples: int = 1) -> dict[str, Any]:
@@ -119,14 +138,13 @@ class Learner:
                 result.denominators[name] = total / result.tested
         return result
 
-    def backward(self, share: int, seed: int) -> float:
-        """Samples so many readable examples, and leaves the gradient of their loss in the parameters' grad at every rank. It returns
-        the loss's denominator for each example, by which the node weights the gradient."""
+    def backward(self, share: int, seed: int) -> BatchTotals:
+        """Samples so many readable examples, and leaves the gradient of their loss in the parameters' grad at every rank."""
         self.train_mode()
         self.model.zero_grad(set_to_none=True)
         order = sample_order(len(self.learn), seed)
 
-        used, total, unit = 0, 0.0, 0.0
+        used, total, unit, has_nan_loss = 0, 0.0, 0.0, False
         while used < share and len(order):
             chosen, order = order[:share - used].tolist(), order[share - used:]
             examples, denominator = 0, 0.0
@@ -136,12 +154,13 @@ class Learner:
                 if loss.denominator:  # otherwise all targets are ignored, and the mean is NaN
                     unit = unit or loss.denominator  # keeps the gradients within the range of 16-bit floats
                     (loss.mean * (loss.denominator / unit)).backward()
+                    has_nan_loss |= bool(loss.mean.isnan())
 
             for rank_examples, rank_denominator in torchrun.gather((examples, denominator)):
                 used, total = used + rank_examples, total + rank_denominator
 
         self._combine_ranks(unit / total if total else 0)
-        return total / max(used, 1)
+        return BatchTotals(used, total / max(used, 1), has_nan_loss)
 
     def _combine_ranks(self, factor: float) -> None:
         """Sums the ranks' gradients, each times its factor, and averages their running statistics."""
@@ -164,11 +183,13 @@ class Learner:
             self._own_optimiser.param_groups[0]["lr"] = rate
             self._own_optimiser.step()
 
-    def take_local_steps(self, steps: int, share: int, rate: float, seed: int) -> None:
-        optimiser = torch.optim.Adam(self._weights, rate)
+    def take_local_steps(self, steps: int, share: int, rate: float, seed: int) -> bool:
+        """Returns whether a loss was NaN."""
+        optimiser, has_nan_loss = torch.optim.Adam(self._weights, rate), False
         for step in range(steps):
-            self.backward(share, seed + step)
+            has_nan_loss |= self.backward(share, seed + step).has_nan_loss
             optimiser.step()
+        return has_nan_loss
 
     def _tensors(self, *kinds: str) -> list[Any]:
         """The tensors of some kinds. Tied ones occur once."""

@@ -13,7 +13,7 @@ import torch
 from . import data_images, data_patients, deprecated, fit_checks, fit_device, fit_dpsgd, fit_groupnorm, model_tensors, training
 from .data_batches import Examples
 from .data_table import Rows, Table
-from .fit_learner import Evaluation, Learner
+from .fit_learner import NAN_LOSS, Evaluation, Learner
 from .fit_short_form import Supervised
 
 MIN_SHARE = 10  # examples of one hospital in a batch
@@ -34,6 +34,7 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
 
     In the general form, data and test are Datasets, usually of the rows from consilium.patients(), and collate makes a batch of their
     items. step(model, batch) returns the mean loss; it defaults to a LightningModule's training_step, or to model(**batch).loss.
+    A mean over something else than the examples, such as unpadded positions or events, is returned as (mean, count), also by measure.
     measure(model, batch) returns {metric: mean}, perhaps with "scores" and "labels"; without it the loss is the metric.
 
     In the short form, inputs and outcome name variables of the table. transform prepares an image; if it augments, give a
@@ -124,8 +125,9 @@ def _answer(learner: Learner, task: training.Task, joint: dict[str, np.ndarray])
     """Evaluates the joint model and trains it, as far as the task asks for either."""
     evaluation = learner.evaluate() if task.evaluate else Evaluation(0, {}, {})
     arrays, fields = _train(learner, task, joint) if task.train else ({}, {})
+    has_nan_loss = fields.pop("has_nan_loss", False)
     if not all(np.isfinite(arrays[name]).all() for name in arrays if learner.kinds[name] != "fixed"):
-        task.fail("the gradient is not finite: look for missing or extreme inputs, or lower the rate")
+        task.fail(NAN_LOSS if has_nan_loss else "the gradient is not finite: look for missing or extreme inputs, or lower the rate")
         return
 
     examples = len(learner.learn) - len(learner.learn.unreadable)
@@ -154,19 +156,19 @@ def _train(learner: Learner, task: training.Task, joint: dict[str, np.ndarray]) 
     everybody = settings["examples"] or examples * training.start()["parties"]
     share = min(max(round(settings["batch"] * examples / everybody), MIN_SHARE), examples)
     if settings["local_steps"] > 1:
-        learner.take_local_steps(settings["local_steps"], share, settings["rate"], task.entropy)
-        return model_tensors.trained(learner.model, joint), {}
+        has_nan_loss = learner.take_local_steps(settings["local_steps"], share, settings["rate"], task.entropy)
+        return model_tensors.trained(learner.model, joint), {"has_nan_loss": has_nan_loss}
 
     if not settings.get("gradient"):
         raise SystemExit(OLD_NODE)
 
-    denominator = learner.backward(share, task.entropy)
+    totals = learner.backward(share, task.entropy)
     learner.step_own(settings["rate"])
     arrays = model_tensors.trained(learner.model, joint)
     for name, value in model_tensors.tensors(learner.model).items():
         if learner.kinds[name] == "weight":
             arrays[name] = model_tensors.array(torch.zeros_like(value) if value.grad is None else value.grad)
-    return arrays, {"gradient": True, "denominator": denominator}
+    return arrays, {"gradient": True, "denominator": totals.denominator, "batch": totals.examples, "has_nan_loss": totals.has_nan_loss}
 
 
 def _split_table(table: Table, reader: data_images.Reader, test_reader: data_images.Reader) -> tuple[Rows, Rows]:

@@ -305,6 +305,42 @@ class GeneralForm(unittest.TestCase):
         self.assertEqual((packed["metrics"], packed["scored"], update["scores"], update["metrics"]["auc"]), (["mean", "auc"], True, 60, 1))
         self.assertAlmostEqual(update["metrics"]["mean"], MARKER.mean(), 6)
 
+    def test_step_may_return_a_mean_with_its_count(self):
+        def masked(model, batch):
+            kept = batch[1] == 1
+            return model(batch[0])[kept].square().mean(), kept.sum()
+
+        data, model = TensorDataset(X, Y), line()
+        want = masked(model, (X, Y))[0]
+        for micro_batch in None, 2:  # many pairs have no ill patient
+            (packed, update), _ = run(lambda: consilium.fit(line(), data, test=data, step=masked, micro_batch=micro_batch))
+            np.testing.assert_allclose(update["values"], gradient(model, masked(model, (X, Y))[0]), rtol=1e-5)
+            np.testing.assert_allclose([update["metrics"]["loss"], update["denominator"], update["denominators"]["loss"], update["batch"]],
+                                       [want.item(), ILL.mean(), ILL.mean(), 60], rtol=1e-5)
+            self.assertFalse(packed["faults"] and not micro_batch, packed["faults"])
+        self.assertRaisesRegex(SystemExit, "count has to be", run, lambda: consilium.fit(line(), data, step=lambda m, b: (m(b[0]).mean(), -1)))
+
+    def test_a_batch_without_events_counts_as_zero_or_is_named(self):
+        def per_event(model, batch):
+            return (model(batch[0])[:, 0] * batch[1]).sum() / batch[1].sum()
+
+        data = TensorDataset(X, 0 * Y)
+        (packed, update), _ = run(lambda: consilium.fit(line(), data, test=data, step=lambda m, b: (per_event(m, b), b[1].sum())))
+        self.assertEqual((update["values"].tolist(), update["denominator"], update["metrics"]), ([0, 0], 0, {}))
+        self.assertNotIn("learn nothing", str(packed["faults"]))
+
+        (packed, error), _ = run(lambda: consilium.fit(line(), data, test=data, step=per_event))
+        for text in error["why"], packed["faults"][0]:
+            self.assertRegex(text, r"without events.*\(mean, count\)")
+
+    def test_the_accuracy_skips_unknown_labels(self):
+        def measure(model, batch):
+            return {"scores": torch.eye(3)[batch[1]], "labels": torch.where(batch[1] == 1, 1, -1)}
+
+        data = TensorDataset(X, Y)
+        (_, update), _ = run(lambda: consilium.fit(line(), data, test=data, step=lambda m, b: m(b[0]).mean(), measure=measure))
+        self.assertEqual((update["metrics"]["accuracy"], update["denominators"]["accuracy"]), (1, ILL.mean()))
+
     def test_each_binary_outcome_has_an_auc(self):
         def measure(model, batch):
             return {"scores": model(batch[0]).sigmoid().expand(-1, 2), "labels": torch.stack([batch[1], 1 - batch[1]], 1)}

@@ -22,7 +22,8 @@ type Plan struct {
 
 	Optimiser               string
 	Rate, Momentum, Epsilon float64
-	Decay, Range            float64
+	Decay                   float64
+	Range                   float64 // 0: the default of release 0.4.0
 	Warmup                  int
 	Cosine, AutoNorm        bool
 

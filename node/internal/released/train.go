@@ -158,7 +158,7 @@ func (r *round) change() {
 // unit returns the mean change that 1 in the sum of a tensor stands for.
 func (r *round) unit(t Tensor) float64 {
 	words := (1<<31 - 1) / int64(r.Parties)
-	limit, bound := float64(words), cmp.Or(t.Range, r.Range)
+	limit, bound := float64(words), cmp.Or(t.Range, r.Range, 16)
 	switch {
 	case t.isWide():
 		limit = float64(words << 22)

@@ -60,7 +60,7 @@ def make_examples(case: dict[str, Any], hospital: int) -> tuple[Any, Any]:
 
     if case["model"] == "embedding":
         x = (8 * x + 20).clamp(0, 49).long().reshape(count, 16)
-    if case["loss"] == "ignore_index":
+    if case["loss"] in ("ignore_index", "masked mean"):
         y[torch.rand(y.shape, generator=random) < 0.3 * hospital] = IGNORED
     return x, y + torch.randn(y.shape, generator=random) if case["loss"] == "L1" else y
 
@@ -70,8 +70,14 @@ def focal(output: Any, target: Any) -> Any:
     return (1 - (-entropy).exp())**2 * entropy
 
 
+def masked_mean(model: Any, batch: Any) -> tuple[Any, Any]:
+    kept = batch[1] != IGNORED
+    return (focal(model(batch[0]), batch[1]) * kept).sum() / kept.sum(), kept.sum()
+
+
 def plain_loss(name: str, output: Any, target: Any, weights: Any) -> Any:
-    """The pooled loss, in which each example counts so many times."""
+    """The pooled loss, in which each example counts so many times. Its mean denominator is that of the examples as they are, as the
+    nodes sum it. That changes only the length of the gradient, and nothing if all weights are equal."""
     denominators = torch.ones(target.shape)
     if name == "L1":
         terms = (output[:, 0] - target).abs()
@@ -79,12 +85,14 @@ def plain_loss(name: str, output: Any, target: Any, weights: Any) -> Any:
         terms = functional.binary_cross_entropy_with_logits(output[:, 0], target.float(), pos_weight=torch.tensor(7.0), reduction="none")
     elif name == "own step":
         terms = focal(output, target)
+    elif name == "masked mean":
+        terms, denominators = focal(output, target), (target != IGNORED).float()
     else:
         terms = functional.cross_entropy(output, target, CLASS_WEIGHTS if name == "weighted" else None, reduction="none")
         denominators = CLASS_WEIGHTS[target] if name == "weighted" else (target != IGNORED).float()
 
-    weights = weights.reshape(-1, *[1] * (target.ndim - 1))
-    return (weights * terms).sum() / (weights * denominators).sum()
+    weights = (weights / weights.mean()).reshape(-1, *[1] * (target.ndim - 1))
+    return (weights * terms).sum() / denominators.sum()
 
 
 def reference(case: dict[str, Any]) -> dict[str, Any]:
@@ -127,7 +135,7 @@ def train(case: dict[str, Any]) -> None:
 
     losses = {"L1": nn.L1Loss(), "weighted": nn.CrossEntropyLoss(CLASS_WEIGHTS), "ignore_index": nn.CrossEntropyLoss(),
               "pos_weight": nn.BCEWithLogitsLoss(pos_weight=torch.tensor(7.0))}
-    step = (lambda model, batch: focal(model(batch[0]), batch[1]).mean()) if case["loss"] == "own step" else None
+    step = {"own step": lambda model, batch: focal(model(batch[0]), batch[1]).mean(), "masked mean": masked_mean}.get(case["loss"])
     consilium.fit(make_model(case), learn, losses.get(case["loss"]), test=Logged(*examples), step=step, micro_batch=case["micro_batch"])
 
 

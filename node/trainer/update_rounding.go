@@ -1,0 +1,60 @@
+package trainer
+
+import (
+	"math"
+	"math/rand/v2"
+
+	"consilium/protocol"
+)
+
+// The words of n hospitals share 32 bits, so the step of the fixed point grows with n, while each hospital's weighted change shrinks
+// with it. Two things keep the joint change exact to 10⁻⁶ among any number of hospitals.
+//
+// Rounding is stochastic, and so without bias: changes far below a step add up to the right sum, with an error whose standard deviation
+// is at most √n/2 steps. And beyond ten hospitals the default ranges shrink so that this error stays what it is among ten.
+const fullRangeParties = 10
+
+// narrowing returns the factor by which the step of a default range shrinks, from its size among fullRangeParties.
+func (p *Plan) narrowing() float64 { return math.Sqrt(min(1, fullRangeParties/float64(p.Parties))) }
+
+// narrowed returns the default for a range that takes one word, from its value in a small federation.
+func (p *Plan) narrowed(full float64) float64 {
+	factor := p.narrowing()
+	return full * factor * factor * factor // twice for the hospitals' share of a word, and once for the step
+}
+
+// ditherBits is the resolution of the uniform number that is added before rounding down. The bias is below one part of 2¹⁶ of a step.
+const ditherBits = 16
+
+// dither returns the random numbers with which a hospital rounds a tensor in the step after a state. They are secret, or other
+// hospitals could correlate the sum with them, and a restart repeats them. All tensors get the same ones, so tied weights stay equal.
+func (t *update) dither(s state) *rand.ChaCha8 {
+	return rand.NewChaCha8([32]byte(derive(t.roundingSeed, "dither %d", s.step())))
+}
+
+// roundWords writes a multiple of a change, a word for each value. Whole numbers, and zero above all, stay as they are.
+func roundWords(out protocol.Vector, change delta, scale float64, dither *rand.ChaCha8) {
+	scale *= 1 << ditherBits
+
+	var dice uint64
+	for i := range out {
+		if i%(64/ditherBits) == 0 {
+			dice = dither.Uint64()
+		}
+		out[i] = (int64(change.at(i)*scale) + int64(uint16(dice))) >> ditherBits
+		dice >>= ditherBits
+	}
+}
+
+// roundWordPairs is roundWords for a tensor that takes two words for each value, the low one first.
+func roundWordPairs(out protocol.Vector, change delta, scale float64, dither *rand.ChaCha8) {
+	uniform := rand.New(dither)
+	for i := range change.length() {
+		x := change.at(i) * scale
+		rounded := int64(math.Floor(x))
+		if uniform.Float64() < x-math.Floor(x) {
+			rounded++
+		}
+		out[2*i], out[2*i+1] = rounded%(1<<lowBits), rounded/(1<<lowBits)
+	}
+}
