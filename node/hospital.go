@@ -118,6 +118,10 @@ func Open(home string, o Options) (_ *Hospital, err error) {
 		return nil, err
 	}
 
+	if err := removeLeftovers(home); err != nil {
+		h.Logger.Warn("temporary files of an earlier run could not be removed", "error", err)
+	}
+
 	if h.identity, err = identity.Load(home); err != nil {
 		return nil, err
 	}
