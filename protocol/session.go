@@ -35,6 +35,10 @@ type SessionConfig struct {
 	Stranded uint64
 	// Restarted limits Stranded to the rounds for which it reports that an upgrade has discarded their log. Nil means all rounds.
 	Restarted func(round uint64) bool
+	// Opened returns the set whose sum this hospital had helped to open in a round before an upgrade discarded its log. The round's
+	// deadlines do not run until all of that set have described it again, and this hospital follows those that have finished it. Nil
+	// means that there is no such round.
+	Opened func(round uint64) Set
 	// Past reports whether a description belongs to a finished round of another study. Peers may retransmit messages that were
 	// signed then, and these are ignored. Nil means that there was no other study.
 	Past func(Description) bool
@@ -107,6 +111,12 @@ func (s *Session) Round() *Round { return s.current }
 func (s *Session) Step(e Event) (Effects, error) {
 	if m, ok := e.(Received); ok && (s.current == nil || m.Message.Round != s.current.cfg.Description.Round) {
 		return Effects{}, s.receiveOtherRound(m.Message)
+	}
+
+	if _, ticks := e.(Ticked); ticks {
+		if awaited := s.awaitedAfterUpgrade(); awaited != (Set{}) {
+			return Effects{Behind: s.targetAfterUpgrade(awaited)}, nil
+		}
 	}
 
 	var out Effects

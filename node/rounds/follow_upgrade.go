@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"consilium/internal/base/durable"
+	"consilium/protocol"
 )
 
 // restartedFile, in the folder of a study, has the number of the latest round whose log an upgrade has discarded. Only out of that
@@ -20,4 +21,23 @@ func (n *Node) markRestarted() error {
 func (n *Node) wasRestarted(round uint64) bool {
 	stored, err := durable.ReadFile(filepath.Join(n.dir, restartedFile))
 	return err == nil && string(stored) == strconv.FormatUint(round, 10)
+}
+
+// openedBeforeUpgrade returns the set whose sum this hospital had helped to reveal in a round that an upgrade has restarted, or the
+// empty set. An optional sum awaits nobody: it is given up, and never repeated.
+func (n *Node) openedBeforeUpgrade(round uint64) (set protocol.Set) {
+	s := n.cfg.Sums
+	if s == nil || n.step.isOptional() {
+		return set
+	}
+
+	for party, earlier := range s.rule.required {
+		if earlier.Study == s.study.Name && earlier.Round == round {
+			set.Add(party)
+		}
+	}
+	if set == (protocol.Set{}) || !n.wasRestarted(round) {
+		return protocol.Set{}
+	}
+	return set
 }

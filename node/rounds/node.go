@@ -117,6 +117,7 @@ func (n *Node) open() (err error) {
 		Patience:   catchUpTicks,
 		Stranded:   2 * catchUpTicks,
 		Restarted:  n.wasRestarted,
+		Opened:     n.openedBeforeUpgrade,
 		Past:       n.isStale,
 	}, next)
 

@@ -360,8 +360,8 @@ func TestRoundOfAnEarlierVersionBeginsAnew(t *testing.T) {
 	}
 }
 
-// One hospital has ended the first sum when all upgrade to a version that computes it otherwise. The others take it again, and
-// that one goes back to what they come to, also where nobody may sum without it.
+// One hospital has ended the first sum when all upgrade to a version that computes it otherwise. The others follow it. If
+// an earlier study has revealed the same sum, they take it again, and that hospital goes back to their state.
 func TestOneHospitalWasAheadOfAnUpgrade(t *testing.T) {
 	long.SkipIfShort(t)
 
