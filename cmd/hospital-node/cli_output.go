@@ -259,8 +259,38 @@ func as[T error](err error) bool {
 	return errors.As(err, &target)
 }
 
-// flagHint adds the nearest flag to the complaint about an unknown one.
-func flagHint(cmd *cobra.Command, err error) error {
+// mistypedCommand returns the word that was meant as one of a group's commands, or "". It skips flags and their values.
+func mistypedCommand(group *cobra.Command, args []string) string {
+	if !group.HasSubCommands() {
+		return ""
+	}
+
+	above := len(strings.Fields(group.CommandPath())) - 1 // words that lead to the group
+	for i := 0; i < len(args); i++ {
+		switch name, isFlag := strings.CutPrefix(args[i], "--"); {
+		case isFlag:
+			if known := group.Flags().Lookup(name); !strings.Contains(name, "=") && (known == nil || known.NoOptDefVal == "") {
+				i++
+			}
+		case strings.HasPrefix(args[i], "-"):
+		case above > 0:
+			above--
+		case !slices.Contains(commandNames(group), args[i]):
+			return args[i]
+		default:
+			return ""
+		}
+	}
+	return ""
+}
+
+// flagHint explains an error in the flags. After a mistyped command all its flags are unknown, so that is the fault to name.
+// Otherwise it adds the nearest flag to the complaint about an unknown one.
+func flagHint(cmd *cobra.Command, args []string, err error) error {
+	if word := mistypedCommand(cmd, args); word != "" {
+		return unknownCommand(cmd, word)
+	}
+
 	_, wrong, found := strings.Cut(err.Error(), "unknown flag: --")
 	if !found {
 		return err

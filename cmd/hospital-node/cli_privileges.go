@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -18,17 +17,15 @@ import (
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
 	"consilium/model/table"
+	"consilium/node"
 	"consilium/node/identity"
 )
 
 // Annotations of commands that treat root differently from the others.
 const (
-	keepsRoot = "keeps-root" // it stays root, since it copies a whole home
+	keepsRoot = "keeps-root" // it starts as root, since the backup and its keys are root's
 	dropsRoot = "drops-root" // it serves other people, so it gives up root's rights for good
 )
-
-// nobody is the owner that the kernel shows for files of accounts unknown here.
-const nobody = 65534
 
 // pathFlags are the flags that name a file or folder, in commands that have a home.
 var pathFlags = []string{"data", "dictionary", "files", "identity", "model", "out", "passphrase-file", "roster", "study",
@@ -37,18 +34,21 @@ var pathFlags = []string{"data", "dictionary", "files", "identity", "model", "ou
 // actAsOwner switches from root to the account that owns the hospital's folder. Files of root would otherwise keep the service
 // from working. The paths on the command line remain accessible with root's rights, through package account. Where root may not
 // switch, as in some containers, it stays root.
-func (a *app) actAsOwner(cmd *cobra.Command, args []string) {
+func (a *app) actAsOwner(cmd *cobra.Command, args []string) error {
 	if flag := cmd.Flags().Lookup("home"); flag != nil {
 		a.home = flag.Value.String()
 	}
-	if a.home == "" || os.Geteuid() != 0 || cmd.Annotations[keepsRoot] != "" {
-		return
+	if a.home == "" || os.Geteuid() != 0 {
+		return nil
 	}
-	uid, gid, ok := ownerOf(a.home)
-	if !ok || uid == 0 || uid == nobody {
-		return
+
+	owner, err := homeOwner(a.home)
+	if link := (*account.ForeignLinkError)(nil); errors.As(err, &link) {
+		return &usageError{err}
 	}
-	a.switched = account.Switch(uid, gid, groupsOf(uid, gid), a.home, cmd.Annotations[dropsRoot] == "") == nil
+	if err != nil || cmd.Annotations[keepsRoot] != "" || !a.switchTo(owner, cmd.Annotations[dropsRoot] == "") {
+		return nil // a missing home is made, or reported, by the command
+	}
 
 	paths := slices.Clone(args)
 	for _, name := range pathFlags {
@@ -58,8 +58,22 @@ func (a *app) actAsOwner(cmd *cobra.Command, args []string) {
 	}
 	account.Allow(paths...)
 	for _, path := range paths {
-		account.Allow(tableNamedByRoot(path))
+		account.Allow(tableNamedByRoot(path, owner))
 	}
+	return nil
+}
+
+// homeOwner returns the account that controls a home.
+func homeOwner(home string) (account.Owner, error) {
+	return account.HomeOwner(home, identity.KeyFile, node.SettingsFile, table.MappingFile)
+}
+
+// switchTo makes a process of root run as the owner of the home, and reports whether it does.
+func (a *app) switchTo(owner account.Owner, keepRoot bool) bool {
+	if os.Geteuid() == 0 && owner.UID != 0 && account.IsKnown(owner.UID) {
+		a.switched = account.Switch(owner.UID, owner.GID, groupsOf(owner.UID, owner.GID), a.home, keepRoot) == nil
+	}
+	return a.switched
 }
 
 func groupsOf(uid, gid int) []int {
@@ -76,22 +90,31 @@ func groupsOf(uid, gid int) []int {
 }
 
 // tableNamedByRoot returns the file that a table.toml names, provided that only root can have written it. Otherwise it returns "".
-func tableNamedByRoot(path string) string {
+func tableNamedByRoot(path string, service account.Owner) string {
 	if !strings.EqualFold(filepath.Ext(path), ".toml") {
 		return ""
 	}
-	info, err := account.Access(path, os.Lstat)
-	if err != nil || !info.Mode().IsRegular() || info.Mode().Perm()&0o002 != 0 || uidOf(info) != 0 {
+
+	// In a folder of its own the account could replace the file after this check.
+	trusted, _ := account.Access(path, func(path string) (bool, error) {
+		info, err := os.Lstat(path)
+		if err != nil {
+			return false, err
+		}
+		owner, mode := account.OwnerOf(info), info.Mode()
+		onlyRootWrites := owner.UID == 0 && mode&0o002 == 0 && (mode&0o020 == 0 || owner.GID == 0)
+		return mode.IsRegular() && onlyRootWrites && !account.Controls(service.UID, path), nil
+	})
+	if !trusted {
 		return ""
 	}
+
 	m, err := table.ReadMapping(path)
 	if err != nil || m.File == "" {
 		return ""
 	}
 	return m.Path()
 }
-
-func uidOf(info fs.FileInfo) int { return int(info.Sys().(*syscall.Stat_t).Uid) }
 
 // writeOutput writes a file that the person has named.
 func writeOutput(file string, data []byte, mode fs.FileMode) error {
@@ -106,45 +129,16 @@ func checkUnused(file string) error {
 	return nil
 }
 
-// ownerOf returns the owner of a home: that of its key, or of the folder if it has no key yet.
-func ownerOf(home string) (uid, gid int, ok bool) {
-	for _, name := range []string{filepath.Join(home, identity.KeyFile), home} {
-		if info, err := os.Stat(name); err == nil {
-			if s, is := info.Sys().(*syscall.Stat_t); is {
-				return int(s.Uid), int(s.Gid), true
-			}
+// serviceAccount returns the account that has to read what root restores into a home. It owns the folder, which the package or an
+// administrator has made for the service, or else the nearest existing folder above.
+func serviceAccount(home string) (account.Owner, error) {
+	folder, err := filepath.Abs(home)
+	for ; err == nil; folder = filepath.Dir(folder) {
+		if owner, err := homeOwner(folder); !errors.Is(err, fs.ErrNotExist) {
+			return owner, err
 		}
 	}
-	return 0, 0, false
-}
-
-// serviceAccount returns the account that has to read what root puts into a home. It owns the folder, which the package or an
-// administrator has made for the service, or else the nearest existing folder above. made is the uppermost new folder.
-func serviceAccount(home string) (made string, uid, gid int) {
-	made, err := filepath.Abs(home)
-	if err != nil {
-		return home, 0, 0
-	}
-	uid, gid, ok := ownerOf(made)
-	for up := filepath.Dir(made); !ok; up = filepath.Dir(up) {
-		if uid, gid, ok = ownerOf(up); !ok {
-			made = up
-		}
-	}
-	return made, uid, gid
-}
-
-// chownTree gives an account the files that root has made in a folder.
-func chownTree(folder string, uid, gid int) error {
-	if os.Geteuid() != 0 || uid == 0 || uid == nobody {
-		return nil
-	}
-	return filepath.WalkDir(folder, func(name string, _ fs.DirEntry, err error) error {
-		if err != nil {
-			return err
-		}
-		return os.Lchown(name, uid, gid)
-	})
+	return account.Owner{}, err
 }
 
 // explainPermission explains why a file may not be opened. It is empty for other errors. It advises a change of owner only for the home
@@ -161,16 +155,16 @@ func (a *app) explainPermission(err error) string {
 	}
 	fact := fmt.Sprintf("%s belongs to the account %s, and this runs as %s", name, accountName(owner), accountName(me))
 
-	home, homeOwner := nearestOwner(a.home)
+	home, folderOwner := nearestOwner(a.home)
 	key, keyOwner := nearestOwner(filepath.Join(a.home, identity.KeyFile))
 	inHome := a.home != "" && account.Within(a.home, name)
 	switch {
 	case !inHome && a.switched:
 		return fact + ", the owner of the home. Root's rights apply only to tables, studies and outputs that the command line " +
-			"names, and never to `run`"
+			"names outside the account's folders, and never to `run`"
 	case !inHome:
 		return fact
-	case homeOwner != me && keyOwner != me:
+	case folderOwner != me && keyOwner != me:
 		return fact + ". Repeat the command with sudo"
 	case filepath.Base(key) == identity.KeyFile:
 		return fmt.Sprintf("%s. Give the home back to its account: sudo chown -R %s: %s", fact, words.Shell(accountName(me)),
@@ -184,10 +178,10 @@ func nearestOwner(path string) (name string, uid int) {
 	name, _ = filepath.Abs(path) // empty without a working directory, which leads to "."
 	for {
 		if info, err := os.Stat(name); err == nil {
-			return name, uidOf(info)
+			return name, account.OwnerOf(info).UID
 		}
 		if name == filepath.Dir(name) {
-			return name, nobody
+			return name, account.Nobody
 		}
 		name = filepath.Dir(name)
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -110,5 +111,81 @@ func TestChownIsAdvisedOnlyForTheHome(t *testing.T) {
 	require.NoError(t, os.Chown(filepath.Join(m.home, "config.toml"), 0, 0))
 	if said := m.run(serviceID, false, "id"); !strings.Contains(said, "sudo chown -R 61001: '"+m.home+"'\n") {
 		t.Errorf("a file of root in the home: %s", said)
+	}
+}
+
+// The account can put anything into its folder, and links into others. None of that may keep root's command running as root.
+func TestNoFileOfTheAccountDecidesRights(t *testing.T) {
+	link := func(m *machine, target, name string, uid int) {
+		_ = os.Remove(name) // if it exists
+		require.NoError(m, os.Symlink(target, name))
+		require.NoError(m, os.Lchown(name, uid, uid))
+	}
+	key := func(m *machine) string { return filepath.Join(m.home, "identity.key") }
+	through := func(m *machine) {
+		link(m, m.home, m.home+" link", serviceID)
+		m.home += " link"
+	}
+
+	for name, c := range map[string]struct {
+		prepare func(*machine)
+		runsAs  string // empty: the command is refused
+	}{
+		"the key is a link to a file of root": {func(m *machine) { link(m, m.program, key(m), serviceID) }, "61001"},
+		"the key is a file of root":           {func(m *machine) { require.NoError(m, os.Chown(key(m), 0, 0)) }, "61001"},
+		"the key is another account's":        {func(m *machine) { require.NoError(m, os.Chown(key(m), strangerID, strangerID)) }, "61001"},
+		"the home is the account's own link":  {through, "61001"},
+		"a volume of root that all may write": {func(m *machine) {
+			require.NoError(m, errors.Join(os.Chown(m.home, 0, 0), os.Chown(key(m), 0, 0), os.Chmod(m.home, 0o777)))
+		}, "61001"},
+		"the account's link leads to a folder of root": {func(m *machine) {
+			require.NoError(m, errors.Join(os.Chown(m.home, 0, 0), os.Chown(key(m), 0, 0)))
+			through(m)
+		}, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			m := newMachine(t)
+			m.run(0, true, "init --name bern --outbound")
+			who, mapping := filepath.Join(m.home, "who"), filepath.Join(m.home, "table.toml")
+			require.NoError(t, os.WriteFile(mapping, []byte(`command = ["sh", "-c", "id -u > who"]`), 0o644))
+			require.NoError(t, os.Chown(mapping, serviceID, serviceID))
+			c.prepare(m)
+
+			said := m.run(0, false, "data check --dictionary dictionary.toml") // the command writes no table
+			if uid, _ := os.ReadFile(who); strings.TrimSpace(string(uid)) != c.runsAs {
+				t.Errorf("the account's command has run as %q: %s", uid, said)
+			}
+			if c.runsAs == "" && !strings.Contains(said, "name the folder itself") {
+				t.Error(said)
+			}
+		})
+	}
+}
+
+// Root names a file outside the home, but in another folder that belongs to the account.
+func TestAccountCannotRedirectAPathOfRoot(t *testing.T) {
+	m := newMachine(t)
+	m.run(0, true, "init --name bern --outbound")
+	exports, secret := filepath.Join(m.private, "..", "exports"), filepath.Join(m.private, "bern.csv")
+	require.NoError(t, os.Mkdir(exports, 0o755))
+	require.NoError(t, os.Chown(exports, serviceID, serviceID))
+	require.NoError(t, os.Symlink(secret, filepath.Join(exports, "export.csv")))
+	require.NoError(t, os.WriteFile(filepath.Join(exports, "table.toml"), []byte(`file = "`+secret+`"`), 0o644))
+
+	for _, file := range []string{"export.csv", "table.toml"} {
+		m.run(0, false, "data add "+filepath.Join(exports, file))
+	}
+	m.run(0, true, "data add "+secret)
+}
+
+func TestBackupFollowsNoLinkIntoAClosedFolder(t *testing.T) {
+	m := newMachine(t)
+	m.run(0, true, "init --name bern --outbound")
+	require.NoError(t, os.WriteFile(filepath.Join(m.private, "phrase"), []byte("correct horse battery staple"), 0o644))
+	require.NoError(t, os.Symlink(filepath.Join(m.private, "phrase"), filepath.Join(m.home, "notes")))
+
+	if said := m.run(0, false, "backup file.age --passphrase-file phrase"); !strings.Contains(said, "may not read") {
+		t.Error(said)
 	}
 }

@@ -28,8 +28,9 @@ type app struct {
 	stays   bool // a node's service, whose log has a line for each turn
 	remote  bool // for a person who may ask, and not decide
 
-	home     string // of the command, or empty
-	switched bool   // root has typed the command, which runs as the owner of the home
+	args     []string // as typed
+	home     string   // of the command, or empty
+	switched bool     // root has typed the command, which runs as the owner of the home
 
 	screenOnce sync.Once
 	terminal   *terminal.Screen // see screen
@@ -38,6 +39,7 @@ type app struct {
 // execute runs the command line and returns the exit code.
 func execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	a := &app{stdin: os.Stdin, stdout: stdout, stderr: stderr}
+	a.args = args
 	root := newRoot(a)
 	root.SetArgs(args)
 	command, err := root.ExecuteContextC(ctx)
@@ -69,8 +71,7 @@ func newRoot(a *app) *cobra.Command {
 			if err := checkHome(cmd); err != nil {
 				return err
 			}
-			a.actAsOwner(cmd, args)
-			return nil
+			return a.actAsOwner(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if version && len(args) == 0 {
@@ -87,7 +88,7 @@ func newRoot(a *app) *cobra.Command {
 	root.PersistentFlags().BoolVar(&a.json, "json", false, "one JSON document on standard output, diagnostics on standard error")
 	root.PersistentFlags().BoolVar(&a.quiet, "quiet", false, "results only, no progress")
 	root.PersistentFlags().BoolVar(&a.verbose, "verbose", false, "log more on standard error")
-	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return &usageError{flagHint(cmd, err)} })
+	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return &usageError{flagHint(cmd, a.args, err)} })
 	root.AddCommand(
 		newDemo(a), newSim(a), newReproduce(a), newTestnet(a), newData(a), newModel(a), newBackup(a), newRestore(a), newAddress(a),
 		newFound(a), newJoin(a), newCode(a), newConfirm(a), newInvite(a), newRemove(a),

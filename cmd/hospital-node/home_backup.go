@@ -162,14 +162,15 @@ func runRestore(a *app, f *backupFlags) (*backupReport, error) {
 	if info, err := from.Stat(); err == nil {
 		r.Bytes = info.Size()
 	}
-	made, uid, gid := serviceAccount(f.home)
-	if target, err := resolvePath(made); err == nil { // the home may be a link to another disk
-		made = target
+
+	// Root has opened the backup and read its keys. The files are written as the account, which could redirect root's writes by links.
+	owner, err := serviceAccount(f.home)
+	if err != nil {
+		return nil, &usageError{err}
 	}
+	a.switchTo(owner, false)
+
 	r.Of, r.Files, err = backup.Restore(from, f.home, openers...)
-	if !errors.Is(err, backup.ErrNotEmpty) { // after a wrong passphrase, too, the folder stays
-		err = errors.Join(err, chownTree(made, uid, gid))
-	}
 	if errors.Is(err, backup.ErrNotEmpty) {
 		return nil, &usageError{fmt.Errorf("%w. A home is never restored over another one: move that away, or name another folder", err)}
 	}

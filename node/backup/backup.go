@@ -116,7 +116,7 @@ const recordFile = "record.jsonl"
 
 // addFile adds what is in a file now, or nothing if the file has gone.
 func addFile(archive *tar.Writer, home string, m member) error {
-	f, err := os.Open(filepath.Join(home, filepath.FromSlash(m.name)))
+	f, err := m.open(home)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -134,7 +134,7 @@ func addFile(archive *tar.Writer, home string, m member) error {
 		if err != nil {
 			return err
 		}
-		if !readableByOwner(folder, info) {
+		if !readableByOwner(folder, f.Name(), info) {
 			return fmt.Errorf("a symbolic link leads to %s, which the owner of the home may not read: remove the link", f.Name())
 		}
 	}

@@ -9,7 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
+
+	"consilium/internal/base/account"
 )
 
 // authorizedKeys lists the people who may ask over ssh. It is the only hidden file that a backup includes.
@@ -116,14 +117,40 @@ func inProgramFolder(inside string) bool {
 	return len(parts) > 3 && parts[0] == "studies" && parts[2] == "program"
 }
 
-// readableByOwner reports whether the account that owns a home could read a file by its mode. Root runs nightly backups, and a
-// link in the home must not make it copy a file that the service account may not see.
-func readableByOwner(home, file fs.FileInfo) bool {
-	owner, known := home.Sys().(*syscall.Stat_t)
-	target, alsoKnown := file.Sys().(*syscall.Stat_t)
-	if !known || !alsoKnown || owner.Uid == 0 || os.Geteuid() != 0 {
+// open opens the file. One that was no link when the home was listed may not lead out of the home now.
+func (m member) open(home string) (*os.File, error) {
+	if m.linked {
+		return os.Open(filepath.Join(home, filepath.FromSlash(m.name)))
+	}
+	return os.OpenInRoot(home, filepath.FromSlash(m.name))
+}
+
+// readableByOwner reports whether the account that owns a home could read an open file, by its mode and those of the folders above
+// it. Root runs nightly backups, and a link in the home must not make it copy a file that the service account may not see.
+func readableByOwner(home fs.FileInfo, name string, file fs.FileInfo) bool {
+	owner := account.OwnerOf(home)
+	if owner.UID == 0 || os.Geteuid() != 0 || account.OwnerOf(file).UID == owner.UID {
 		return true
 	}
-	mode := file.Mode().Perm()
-	return target.Uid == owner.Uid || target.Gid == owner.Gid && mode&0o040 != 0 || mode&0o004 != 0
+	permits := func(info fs.FileInfo, bit fs.FileMode) bool {
+		of, mode := account.OwnerOf(info), info.Mode()
+		return of.UID == owner.UID || of.GID == owner.GID && mode&(bit<<3) != 0 || mode&bit != 0
+	}
+
+	target, err := filepath.EvalSymlinks(name)
+	if err == nil {
+		target, err = filepath.Abs(target)
+	}
+	if now, statErr := os.Lstat(target); err != nil || statErr != nil || !os.SameFile(now, file) { // the link has been changed
+		return false
+	}
+
+	const read, search = 4, 1
+	for folder := target; folder != filepath.Dir(folder); {
+		folder = filepath.Dir(folder)
+		if info, err := os.Lstat(folder); err != nil || !permits(info, search) {
+			return false
+		}
+	}
+	return permits(file, read)
 }

@@ -2,8 +2,8 @@
 //
 // The account controls everything in its home, including symbolic links and the paths in its settings, so none of that may be
 // followed with root's rights. After [Switch] the process therefore runs as the account, and [Access] repeats an operation as root
-// only if it was denied for a path outside the home that [Allow] has named. In a process that has not switched, the functions of
-// this package do what those of package os do.
+// only if it was denied for a path outside the home that [Allow] has named and that the account cannot redirect. In a process that
+// has not switched, the functions of this package do what those of package os do.
 package account
 
 import (
@@ -105,12 +105,26 @@ func raise(path string) bool {
 	if absolute, err := filepath.Abs(path); err != nil || !switched.allowed[absolute] || os.Geteuid() == 0 {
 		return false
 	}
-	return setEffective(0, 0) == nil
+	if setEffective(0, 0) != nil {
+		return false
+	}
+
+	// Only root can examine the whole path. If the account can redirect it, root would open a file of the account's choice.
+	if Controls(switched.uid, path) {
+		dropRights()
+		return false
+	}
+	return true
 }
 
 func lower() {
 	switched.Lock()
 	defer switched.Unlock()
+	dropRights()
+}
+
+// dropRights returns to the account. The caller holds the lock.
+func dropRights() {
 	if err := setEffective(switched.uid, switched.gid); err != nil {
 		panic(fmt.Sprintf("give up root's rights: %v", err)) // continuing would work in the home as root
 	}
