@@ -35,7 +35,9 @@ said=$(systemd-analyze verify --man=no /tmp/hospital-node@dresden.service 2>&1) 
 [ -e /usr/lib/systemd/system/hospital-node@.service ] || fail "there is no service for another home"
 systemd-analyze security --offline=true --threshold=20 --no-pager $unit | tail -n 1
 ln ${unit%/*}/consilium-program@.service /tmp/consilium-program@1.service
-said=$(systemd-analyze verify --man=no /tmp/consilium-program@1.service 2>&1) && [ -z "$said" ] || fail "systemd: $said"
+said=$(systemd-analyze verify --man=no /tmp/consilium-program@1.service 2>&1) || fail "systemd: $said"
+said=$(echo "$said" | grep -v "Unknown key.*'BindLogSockets'" || true) # before systemd 257, which binds no such sockets
+[ -z "$said" ] || fail "systemd: $said"
 
 /tmp/checkout/tools/package/over-ssh.sh /tmp/checkout </dev/null
 find $home -mindepth 1 -delete
