@@ -31,11 +31,21 @@ func TOML(data []byte, v any) error {
 	return nil
 }
 
-// matches reports whether a key is the known one, in which "*" stands for a name that the
-// file's author chose.
+// Wildcards in known keys stand for names that the file's author chose.
+const (
+	anyName = "*"  // one name
+	anyTree = "**" // one name and all below it; always the last part
+)
+
+// matches reports whether a key is the known one.
 func matches(key toml.Key, known []string) bool {
-	return slices.EqualFunc(key, known, func(k, known string) bool { return k == known || known == "*" })
+	if len(key) > len(known) && known[len(known)-1] == anyTree {
+		key = key[:len(known)]
+	}
+	return slices.EqualFunc(key, known, func(k, known string) bool { return k == known || isWildcard(known) })
 }
+
+func isWildcard(part string) bool { return part == anyName || part == anyTree }
 
 func unknown(path string, key toml.Key, known [][]string, text string) error {
 	message := fmt.Sprintf("unknown key %q", path)
@@ -43,7 +53,7 @@ func unknown(path string, key toml.Key, known [][]string, text string) error {
 	for _, k := range known {
 		named := slices.Clone(k)
 		for i := range min(len(k), len(key)) {
-			if k[i] == "*" {
+			if isWildcard(k[i]) {
 				named[i] = key[i]
 			}
 		}
@@ -58,13 +68,16 @@ func unknown(path string, key toml.Key, known [][]string, text string) error {
 	return errors.New(message)
 }
 
-// keys lists the keys of a struct with toml tags, in field order. Those of a map are "*".
+// keys lists the keys of a struct with toml tags, in field order. Those of a map are wildcards.
 func keys(t reflect.Type, prefix []string) [][]string {
 	for t.Kind() == reflect.Pointer || t.Kind() == reflect.Slice {
 		t = t.Elem()
 	}
+	if t.Kind() == reflect.Map && t.Elem().Kind() == reflect.Interface { // checkSize has limited the depth
+		return [][]string{append(slices.Clone(prefix), anyTree)}
+	}
 	if t.Kind() == reflect.Map {
-		path := append(slices.Clone(prefix), "*")
+		path := append(slices.Clone(prefix), anyName)
 		return append([][]string{path}, keys(t.Elem(), path)...)
 	}
 	if t.Kind() != reflect.Struct {

@@ -59,3 +59,24 @@ func TestEditDistance(t *testing.T) {
 		}
 	}
 }
+
+func TestFreeSettingsMayNest(t *testing.T) {
+	var f struct {
+		Program struct {
+			Settings map[string]any    `toml:"settings"`
+			Names    map[string]string `toml:"names"`
+		} `toml:"program"`
+	}
+	for text, want := range map[string]string{
+		"[program.settings.config]\nsign = -1":                   "",
+		"[program.settings]\nadam = { betas = { first = 0.9 } }": "",
+		"[[program.settings.layers]]\nwidth = 3":                 "",
+		"[program.setings.config]\nsign = -1":                    `unknown key "program.setings.config"`,
+		"[program.names.config]\nsign = 'a'":                     "incompatible types",
+		"[program.settings" + strings.Repeat(".a", 30) + "]":     "nested more than 20 deep",
+	} {
+		if err := TOML([]byte(text), &f); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v, want %q", text, err, want)
+		}
+	}
+}
