@@ -24,7 +24,7 @@ import (
 const (
 	minFreeBytes     = 100 << 20 // bytes
 	minFreeInodes    = 100
-	warningsInterval = 10 * time.Second
+	warningsInterval = 4 * time.Second
 )
 
 // warnings caches the warnings about this home for the log, `status` and the page.
@@ -33,6 +33,18 @@ type warnings struct {
 	at      time.Time
 	all     []string
 	metrics string // why there are no metrics
+	lowDisk bool   // that has been logged
+}
+
+// isNew reports whether a warning has to be logged. The one about the disk has a figure that keeps changing, so it is logged once,
+// until the disk has recovered.
+func (w *warnings) isNew(warning string) bool {
+	if !strings.HasPrefix(warning, diskWarningPrefix) {
+		return !slices.Contains(w.all, warning)
+	}
+	logged := w.lowDisk
+	w.lowDisk = true
+	return !logged
 }
 
 // NoMetrics returns the warning that the address of the metrics cannot be bound.
@@ -49,7 +61,7 @@ func (w *warnings) setMetricsError(address string, err error) {
 	}
 }
 
-// Warnings lists the problems of this home that do not stop its node, each with a remedy. It checks at most every ten seconds, and
+// Warnings lists the problems of this home that do not stop its node, each with a remedy. It checks at most every four seconds, and
 // logs new problems.
 func (h *Hospital) Warnings() []string {
 	h.warnings.Lock()
@@ -60,9 +72,13 @@ func (h *Hospital) Warnings() []string {
 			found = append(found, h.warnings.metrics)
 		}
 		for _, w := range found {
-			if !slices.Contains(h.warnings.all, w) {
+			if h.warnings.isNew(w) {
 				h.Logger.Warn(w)
 			}
+		}
+		if h.warnings.lowDisk && diskHasRecovered(h.Home) {
+			h.warnings.lowDisk = false
+			h.Logger.Info(diskWarningPrefix + h.Home + " has room again")
 		}
 
 		h.warnings.at, h.warnings.all = now, found
@@ -175,6 +191,15 @@ func Disk(home string) (free, inodes uint64, counted bool, err error) {
 		return 0, 0, false, err
 	}
 	return uint64(disk.Bavail) * uint64(disk.Bsize), uint64(disk.Ffree), disk.Files > 0, nil
+}
+
+// diskWarningPrefix begins every text of diskWarning.
+const diskWarningPrefix = "the disk of "
+
+// diskHasRecovered asks for twice the minimum, so that a disk which hovers at the limit is not logged at every crossing.
+func diskHasRecovered(home string) bool {
+	free, inodes, counted, err := Disk(home)
+	return err == nil && free >= 2*minFreeBytes && (!counted || inodes >= 2*minFreeInodes)
 }
 
 func diskWarning(home string) string {

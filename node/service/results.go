@@ -144,7 +144,7 @@ func (s *Service) fetchResults(ctx context.Context) {
 		if !ended || !study.MayRead(s.hospital.Self) || mine.Stage == proposal.Ended && s.isStored(study) || s.fetching[study.ID] {
 			continue
 		}
-		if t := s.failures[study.ID]; t.unwritten && time.Since(t.since) < retryAfter {
+		if t := s.failures[study.ID]; t.unwritten && !t.mayRetry(time.Now()) {
 			continue
 		}
 

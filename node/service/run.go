@@ -36,7 +36,8 @@ type runningStudy struct {
 
 	tracker atomic.Pointer[training.Tracker] // nil unless the study trains
 
-	failures int // failed attempts before this one
+	failures      int  // failed attempts before this one
+	afterFullDisk bool // the last of them had no room
 }
 
 // startStudy starts or resumes this hospital's part in a study, in a goroutine of its own.
@@ -48,7 +49,8 @@ func (s *Service) startStudy(ctx context.Context, study *proposal.Study) {
 		stop:  cancel,
 		done:  make(chan struct{}),
 
-		failures: s.failures[study.ID].attempts,
+		failures:      s.failures[study.ID].attempts,
+		afterFullDisk: s.failures[study.ID].disk != nil,
 	}
 
 	r.setMembers(study)

@@ -23,15 +23,21 @@ const couldNotCompute = " could not compute it: "
 type localFailure struct {
 	why       string
 	since     time.Time
-	attempts  int  // consecutive failures without a finished round between them
-	unwritten bool // the study has ended, and only the files with its results are missing
+	attempts  int       // consecutive failures without a finished round between them
+	unwritten bool      // the study has ended, and only the files with its results are missing
+	disk      *diskWait // nil unless the disk was full or read-only
+}
+
+// mayRetry reports whether it is time for the next attempt. It is true for the zero value.
+func (f localFailure) mayRetry(now time.Time) bool {
+	return now.Sub(f.since) >= retryAfter || f.disk.hasRoom(now)
 }
 
 // fail handles the error with which this hospital's part in a study has ended. A permanent error makes the hospital withdraw at
 // once. One that the operator can repair, such as a full disk or a missing file, is retried for as long as the study blocks no
 // other. The other hospitals learn only the kind of error, because its text may depend on this hospital's patients.
 func (s *Service) fail(r *runningStudy, err error) {
-	t := localFailure{why: err.Error(), since: time.Now(), attempts: r.failures + 1}
+	t := localFailure{why: err.Error(), since: time.Now(), attempts: r.failures + 1, disk: newDiskWait(s.hospital.Home, err)}
 	if r.lastIncluded.Load() != nil {
 		t.attempts = 1
 	}
@@ -53,6 +59,7 @@ func (s *Service) fail(r *runningStudy, err error) {
 		s.withdraw(r.study, err, "together with an earlier study it would reveal a hospital's own totals")
 	case t.attempts >= maxAttempts && s.blocksAnother(r.study):
 		s.withdraw(r.study, err, "it failed repeatedly while another study waited; the node's log there has the error")
+	case t.disk != nil && t.attempts > 1 && r.afterFullDisk: // logged at the first attempt
 	default:
 		s.hospital.Logger.Error("this hospital cannot take part yet", "study", r.study.Name, "error", err)
 	}
@@ -103,8 +110,9 @@ func (s *Service) recordWriteOutcome(study *proposal.Study, err error) {
 		return
 	}
 
-	if s.failures[study.ID].why != err.Error() {
+	before, disk := s.failures[study.ID], newDiskWait(s.hospital.Home, err)
+	if before.why != err.Error() && (disk == nil || before.disk == nil) { // the error of a full disk names a new temporary file each time
 		s.hospital.Logger.Error("write the results", "study", study.Name, "error", err)
 	}
-	s.failures[study.ID] = localFailure{why: err.Error(), since: time.Now(), unwritten: true}
+	s.failures[study.ID] = localFailure{why: err.Error(), since: time.Now(), unwritten: true, disk: disk}
 }

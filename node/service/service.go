@@ -232,7 +232,7 @@ func (s *Service) reconcile(ctx context.Context) error {
 	if s.running != nil {
 		s.running.setMembers(move.Run)
 	}
-	if move.Run != nil && s.running == nil && time.Since(s.failures[move.Run.ID].since) > retryAfter {
+	if move.Run != nil && s.running == nil && s.failures[move.Run.ID].mayRetry(time.Now()) {
 		s.startStudy(ctx, move.Run)
 	}
 

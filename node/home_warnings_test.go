@@ -1,0 +1,13 @@
+package node
+
+import "testing"
+
+func TestLowDiskIsLoggedOnce(t *testing.T) {
+	var w warnings
+	if !w.isNew("the disk of /home has 90 MB left") || w.isNew("the disk of /home has 89 MB left") || w.isNew(diskFullText("/home")) {
+		t.Error("a low disk is not logged exactly once")
+	}
+	if !w.isNew("identity.key can be read by everybody") {
+		t.Error("it hides another warning")
+	}
+}

@@ -1,0 +1,38 @@
+package service
+
+import (
+	"errors"
+	"fmt"
+	"syscall"
+	"testing"
+	"time"
+)
+
+func TestStudyIsRetriedSoonAfterTheDiskHasRoom(t *testing.T) {
+	if newDiskWait(t.TempDir(), errors.New("the table is missing")) != nil {
+		t.Error("another error waits for the disk")
+	}
+
+	for name, c := range map[string]struct {
+		writableThen bool
+		free         uint64
+		writable     bool
+		want         bool
+	}{
+		"still full":                  {false, 0, false, false},
+		"inodes or quota are back":    {false, 0, true, true},
+		"still too small for a model": {true, 300 << 10, true, false},
+		"room was made":               {true, 500 << 20, true, true},
+	} {
+		w := newDiskWait(t.TempDir(), fmt.Errorf("save the state: %w", syscall.ENOSPC))
+		w.free, w.writable, w.probe = 0, c.writableThen, func() (uint64, bool) { return c.free, c.writable }
+		failure := localFailure{since: w.probed, disk: w}
+
+		if failure.mayRetry(failure.since) || failure.mayRetry(failure.since.Add(2*time.Second)) != c.want {
+			t.Errorf("%s: a retry after 2 s should be %v", name, c.want)
+		}
+		if !failure.mayRetry(failure.since.Add(retryAfter)) {
+			t.Errorf("%s: no retry at all", name)
+		}
+	}
+}
