@@ -37,6 +37,13 @@ func (a *app) printf(format string, args ...any) {
 	}
 }
 
+// printVerbatim is printf for a result that people copy or programs read, which a terminal must not wrap.
+func (a *app) printVerbatim(text string) {
+	if !a.json {
+		a.screen().PrintVerbatim(text)
+	}
+}
+
 // progressf writes an event that stays on the screen. A running node logs it instead, so that its log has one format.
 func (a *app) progressf(format string, args ...any) {
 	switch text := fmt.Sprintf(format, args...); {

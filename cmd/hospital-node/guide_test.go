@@ -105,8 +105,6 @@ func (r *reader) follow(line string) (home string) {
 		require.NoError(r.t, r.jobs["keys make bern"].Wait())
 	case "study approve":
 		await.Until(r.t, home+" has the study", func() bool { return r.study(home).Name != "" })
-	case "study results":
-		await.Until(r.t, home+" has the results", func() bool { return r.study(home).Results != "" })
 	}
 
 	r.run(kind, home, line)

@@ -263,7 +263,7 @@ func makeID(a *app, home string) (*idReport, error) {
 	}
 	text, err := card.Encode()
 	if err == nil {
-		a.printf("%s", text)
+		a.printVerbatim(string(text))
 	}
 	return &idReport{c.Name, card.Fingerprint(), card}, err
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -77,12 +78,14 @@ func (c *modelChoice) resolve() {
 	}
 }
 
-// warnIfUnfinished says so if the model is that of a training which still runs, or was stopped.
-func (c *modelChoice) warnIfUnfinished(a *app) {
+// warnIfUnfinished says so if the model is that of a training which still runs, or was stopped. It first gives a node
+// that has just started the time to fetch a newer one.
+func (c *modelChoice) warnIfUnfinished(ctx context.Context, a *app) {
 	if c.resolve(); c.home == "" || c.study == "" {
 		return
 	}
 
+	awaitCatchUp(ctx, a, c.home, c.study)
 	reports, _ := curve.Read(filepath.Join(c.home, "results", c.study)) // whoever reads the model reports a damaged folder
 	for _, r := range reports {
 		if r.End == curve.Running || r.End == curve.Stopped {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -34,7 +35,7 @@ func newModelExport(a *app) *cobra.Command {
 			"or a string for each patient. Its output, prediction, is NaN where a value is out of range.",
 		Example: "  hospital-node model export --home north --study readmission-30d\n" +
 			"  hospital-node model export --home north --study readmission-30d --title Readmission --format onnx --out readmission.onnx",
-		RunE: a.reports(func(*cobra.Command, []string) (any, error) { return exportModel(a, f) }),
+		RunE: a.reports(func(cmd *cobra.Command, _ []string) (any, error) { return exportModel(cmd.Context(), a, f) }),
 	}
 	f.define(cmd)
 	cmd.Flags().StringVar(&f.format, "format", "json", "json or onnx")
@@ -42,13 +43,14 @@ func newModelExport(a *app) *cobra.Command {
 	return cmd
 }
 
-func exportModel(a *app, f *modelExportFlags) (*modelExportReport, error) {
+func exportModel(ctx context.Context, a *app, f *modelExportFlags) (*modelExportReport, error) {
 	if f.format != "json" && f.format != "onnx" {
 		return nil, &usageError{fmt.Errorf("--format %s: there are json and onnx", words.Shell(f.format))}
 	}
 	if f.format == "onnx" && f.out == "" {
 		return nil, &usageError{fmt.Errorf("name the file to write with --out, such as model.onnx")}
 	}
+	f.warnIfUnfinished(ctx, a)
 	m, err := f.read()
 	if err != nil {
 		return nil, &usageError{err}
@@ -62,7 +64,7 @@ func exportModel(a *app, f *modelExportFlags) (*modelExportReport, error) {
 	}
 	r := &modelExportReport{Format: f.format, File: f.out, Model: m}
 	if f.out == "" {
-		a.printf("%s", data)
+		a.printVerbatim(string(data))
 		return r, nil
 	}
 	if err := writeOutput(f.out, data, 0o644); err != nil {

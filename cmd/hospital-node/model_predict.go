@@ -78,14 +78,14 @@ func runPredict(ctx context.Context, a *app, f *predictFlags) (*predictReport, e
 		r.File = f.out
 		err = writeOutput(f.out, rows, 0o600)
 	} else if err == nil {
-		a.printf("%s", rows)
+		a.printVerbatim(string(rows))
 	}
 	return r, err
 }
 
 // predict returns the report, and the rows with their predictions.
 func predict(ctx context.Context, a *app, f *predictFlags) (*predictReport, []byte, error) {
-	f.warnIfUnfinished(a)
+	f.warnIfUnfinished(ctx, a)
 	if folder, trained := f.trainedFolder(); trained && a.remote {
 		return nil, nil, &notAllowedError{"Whoever asks", "predict", errors.New("a program of the hospitals' own trained this model")}
 	} else if trained && f.time != nil {

@@ -53,6 +53,8 @@ func newStudyResults(a *app) *cobra.Command {
 }
 
 func studyResults(ctx context.Context, a *app, f *studyFlags, name string, exact bool) (*resultsReport, error) {
+	awaitCatchUp(ctx, a, f.home, name)
+
 	client := service.NewClient(f.home)
 	study, err := findListed(ctx, f, name)
 	if err == nil {

@@ -291,7 +291,7 @@ func (s *Service) Read(ctx context.Context, name, since string) (*Shown, error) 
 		return earlier, err
 	}
 
-	j, why := job.New(ctx, s.place(), p.Spec, "")
+	j, why := s.newJob(ctx, p.Spec)
 	s.counts.put(p, j)
 	return s.readJob(ctx, p, since, j, why)
 }
@@ -369,7 +369,7 @@ func (s *Service) Propose(ctx context.Context, w Wanted) (*Shown, error) {
 		return s.showListing(ctx, study, err)
 	}
 
-	j, err := job.New(ctx, s.place(), spec, "")
+	j, err := s.newJob(ctx, spec)
 	if err := errors.Join(s.place().Refuse(spec.Name, err), s.checkOthersSets(ctx, j)); err != nil {
 		return nil, err
 	}
@@ -463,7 +463,7 @@ func (s *Service) Answer(ctx context.Context, name string, reply Reply) (*Listed
 		if err := errors.Join(s.checkConsents(study.Spec, reply.Accept), s.checkDocuments(study.Documents)); err != nil {
 			return nil, err
 		}
-		if _, err := job.New(ctx, s.place(), study.Spec, ""); err != nil {
+		if _, err := s.newJob(ctx, study.Spec); err != nil {
 			return nil, s.place().Refuse(study.Name, err)
 		}
 	}

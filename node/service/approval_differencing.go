@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"consilium/node/frame"
 	"consilium/node/job"
 	"consilium/node/rounds"
+	"consilium/node/study"
 	"consilium/protocol"
 )
 
@@ -92,7 +94,7 @@ func (s *Service) checkOthersSets(ctx context.Context, j *job.Job) error {
 
 	by, reasons := map[string][]string{}, []string{}
 	for i, party := range connected {
-		err := j.AllowedBy(answers[i])
+		err := s.explainTableless(j, j.AllowedBy(answers[i]))
 		if err == nil {
 			continue
 		}
@@ -108,4 +110,39 @@ func (s *Service) checkOthersSets(ctx context.Context, j *job.Job) error {
 		errs = append(errs, fmt.Errorf("%s would reject it: %s", words.And(by[reason]), reason))
 	}
 	return errors.Join(errs...)
+}
+
+// newJob is job.New for a study that somebody here reads, proposes or approves.
+func (s *Service) newJob(ctx context.Context, spec *study.Study) (*job.Job, error) {
+	j, err := job.New(ctx, s.place(), spec, "")
+	reasons := job.Reasons(err)
+	for i, reason := range reasons {
+		reasons[i] = s.explainTableless(j, reason)
+	}
+	return j, errors.Join(reasons...)
+}
+
+// explainTableless rewords the refusal of a study that would add members without a table to an earlier set. They have no totals to
+// reveal, and removing one could cost the federation its only relay. The refusal stands, because a member's word that it has no
+// table binds nobody, whereas a helper's rows are never summed.
+func (s *Service) explainTableless(j *job.Job, err error) error {
+	var set *rounds.SetError
+	if !errors.As(err, &set) || set.Waits() || len(set.Hospitals) == 0 || j.FindsData() {
+		return err
+	}
+	members := s.memberNames()
+	for _, name := range set.Hospitals {
+		if at := slices.Index(members, name); at < 0 || j.Study.Helps(name) || !s.Hospital(protocol.Party(at+1)).NoTable {
+			return err
+		}
+	}
+
+	count := len(set.Hospitals)
+	fact := fmt.Sprintf("%s, and %s no table", set.Earlier(), words.Plural(count, "has", "have"))
+	if j.Study.Asks() && j.Study.Privacy == nil {
+		return fmt.Errorf("%s. To let %s take part without patients, write helpers = [\"%s\"]", fact, words.Plural(count, "it", "them"),
+			strings.Join(slices.Concat(j.Study.Helpers, set.Hospitals), `", "`))
+	}
+	return fmt.Errorf("%s. The other hospitals cannot verify that, and this kind of study has no helpers, so write reveals = [\"%s\"]. "+
+		"Without a table that reveals nothing", fact, strings.Join(slices.Concat(j.Study.Reveals, set.Hospitals), `", "`))
 }

@@ -57,3 +57,34 @@ func TestNewMemberLearnsOfEarlierSets(t *testing.T) {
 	}
 	require.NoError(t, propose("reveals = [\""+name+"\"]\n"))
 }
+
+// A member that has joined without a table, perhaps as the only relay, is made a helper and not removed.
+func TestNewMemberWithoutATableIsAdvisedAsHelper(t *testing.T) {
+	f := newFederation(t, 4)
+	dictionary, files := cases.Ward(t, t.TempDir())
+	text, err := os.ReadFile(dictionary)
+	require.NoError(t, err)
+	earlier := store.Sum{Time: time.Now(), Study: "first", At: "first"}
+	for _, m := range f.Roster.Members[:3] {
+		earlier.Members = append(earlier.Members, store.Member{Key: identity.Fingerprint(m.PublicKey()), Name: m.Name})
+	}
+	for i, file := range files[:3] {
+		added, err := tables.Add(t.Context(), f.Homes[i], file)
+		require.NoError(t, err)
+		earlier.Table = added.Table.Cut.Name
+		require.NoError(t, store.AppendSum(f.Homes[i], earlier, true))
+	}
+	await.Until(t, "all four are connected", func() bool { return f.services[0].reachable().Len() == 4 && f.services[0].Hospital(4).NoTable })
+
+	propose := func(more string) error {
+		own := []byte("name = \"ages\"\ndictionary = \"dictionary.toml\"\n" + more + "[analysis]\nBMI = \"lm(bmi ~ age + sex)\"\n")
+		_, err := f.services[0].Propose(t.Context(), Wanted{Files: map[string][]byte{"dictionary.toml": text, proposal.StudyFile: own}})
+		return err
+	}
+	const advice = `helpers = ["h4"]`
+	if err := propose(""); err == nil || !strings.Contains(err.Error(), advice) || strings.Contains(err.Error(), "own totals") ||
+		strings.Contains(err.Error(), "remove") {
+		t.Errorf("got %v", err)
+	}
+	require.NoError(t, propose(advice+"\n"))
+}

@@ -55,6 +55,17 @@ func (s *Screen) Print(text string) {
 	s.above(func() { s.out.render(text) })
 }
 
+// PrintVerbatim is Print for text that people copy or programs read, such as CSV rows. It is never wrapped or highlighted.
+func (s *Screen) PrintVerbatim(text string) {
+	s.Clear()
+	s.above(func() {
+		_, _ = io.WriteString(s.out, text)
+		if text != "" {
+			s.out.midLine = !strings.HasSuffix(text, "\n")
+		}
+	})
+}
+
 // Note writes a message to standard error, above the progress line.
 func (s *Screen) Note(text string) {
 	s.above(func() { s.err.render(text + "\n") })

@@ -31,11 +31,13 @@ func TestOnlyProseIsWrapped(t *testing.T) {
 		"The sum of these three hospitals is exact.":     "The sum of these three\nhospitals is exact.",
 		"  - Raise --test-fraction for a better figure.": "  - Raise --test-fraction for\n    a better figure.",
 		"  Uses   age, sex, smoking and blood pressure":  "  Uses   age, sex, smoking\n         and blood pressure",
+		`Propose it with helpers = ["a", "b"].`:          "Propose it with\nhelpers = [\"a\", \"b\"].",
 		"Type now and here `study show pilot` there.":    "Type now and here\n`study show pilot` there.",
 		"病院 病院 病院 病院 病院 病院 病院 病院.":                       "病院 病院 病院 病院 病院 病院\n病院 病院.",
 
 		"east alone    31   0.6096   0.7008   exploded.":      "",
 		"Again: hospital-node demo --model mlp --out .":       "",
+		"Others can read it: chmod 600 /the/key":              "",
 		"# A comment of a file must stay a comment.":          "",
 		`age = { label = "Age at admission", unit = "year" }`: "",
 	} {
@@ -47,6 +49,14 @@ func TestOnlyProseIsWrapped(t *testing.T) {
 		if s.Print(text + "\n"); written.String() != want+"\n" {
 			t.Errorf("got\n%swant\n%s", written, want)
 		}
+	}
+}
+
+func TestVerbatimTextIsNeitherWrappedNorHighlighted(t *testing.T) {
+	const rows = "! remark,prediction\nseen on the ward round and sent home,0.25\n"
+	s, written := fake(20, true)
+	if s.PrintVerbatim(rows); written.String() != rows {
+		t.Errorf("got %q", written)
 	}
 }
 

@@ -16,9 +16,10 @@ var (
 	// fileLine matches a line of a printed TOML or JSON file.
 	fileLine = regexp.MustCompile(`^ *(?:[#\[{]|(?:[\w.-]+|"[^"]*") += )`)
 	// pasted matches a line that ends with a command. A newline in it would break the command when it is pasted.
-	pasted = regexp.MustCompile("(?:^ *|: |  )(?:sudo )?(?:hospital-node|systemctl) [a-z]")
-	// word matches what is never split: a run without spaces, in which a `quoted command` counts as one character.
-	word = regexp.MustCompile("(?:`[^`]*`|\\S)+")
+	pasted = regexp.MustCompile("(?:^ *|: |  )(?:sudo )?(?:(?:hospital-node|systemctl) [a-z]|chown -|chmod [0-7])")
+	// word matches what is never split: a run without spaces, in which a `quoted command` or a setting = ["to", "copy"] counts as
+	// one character.
+	word = regexp.MustCompile("(?:`[^`]*`|\\w+ = (?:\\[[^]]*]|\"[^\"]*\"|\\S+)|\\S)+")
 )
 
 // isProse reports whether a line is running text, perhaps behind a label, and no row of a table, line of a file or command.

@@ -1,0 +1,49 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"consilium/internal/base/curve"
+	"consilium/node/proposal"
+	"consilium/node/service"
+)
+
+const (
+	launchTimeout  = 3 * time.Second  // for a node that was put into the background by the line before
+	catchUpTimeout = 20 * time.Second // for a node to hear from the others what it has missed
+)
+
+// awaitCatchUp waits while a home has the model of a running training that is probably out of date, because its node has only just
+// started. It returns at once for any other study, and gives up silently: the caller says which round the model is from.
+func awaitCatchUp(ctx context.Context, a *app, home, study string) {
+	reports, _ := curve.Read(filepath.Join(home, "results", study)) // whoever reads the model reports a damaged folder
+	if !slices.ContainsFunc(reports, func(r curve.Report) bool { return r.End == curve.Running }) {
+		return
+	}
+
+	client, begun, announced := service.NewClient(home), time.Now(), false
+	for time.Since(begun) < catchUpTimeout {
+		l, err := client.Look(ctx, study)
+		switch {
+		case errors.Is(err, service.ErrNotRunning) && time.Since(begun) < launchTimeout:
+		case err != nil || !isCatchingUp(l, time.Now()):
+			return
+		case !announced:
+			a.progressf("The node has just started. Waiting until it has caught up with the others.")
+			announced = true
+		}
+		if !awaitNextPoll(ctx) {
+			return
+		}
+	}
+}
+
+// isCatchingUp reports whether a node is fetching the result of a training, or has recently resumed it and seen no round end yet.
+func isCatchingUp(l *service.Listed, now time.Time) bool {
+	resumed := l.State == proposal.Running && l.Mine == "yes" && !l.Troubled && l.Included == nil
+	return l.Arriving() || l.Saving || resumed && (l.Started.IsZero() || now.Sub(l.Started) < catchUpTimeout)
+}
