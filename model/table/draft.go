@@ -57,6 +57,9 @@ func Describe(ctx context.Context, m *Mapping, d *Dictionary) (*Draft, error) {
 
 	draft.Table = own.text(d, draft.Report)
 	draft.Report.askOrder(d)
+	if isOMOP(s.names) {
+		draft.Report.add(Finding{Message: "this is one table of an OMOP database, and a study reads one flat table", Hint: flattenAdvice})
+	}
 	return draft, nil
 }
 

@@ -241,9 +241,27 @@ func TestOtherPrograms(t *testing.T) {
 	for begins, want := range map[string]string{
 		"$FL3": "SPSS", "<stata_dta>": "Stata", "HEADER RECORD*******LIBRARY": "SAS", "BZh9": "bunzip2", "PAR1": "duckdb",
 		"<html><table>": "web page", "{\"age\": 1}": "JSON", "[\n{\"age\": 1}]": "JSON",
+		`{"resourceType":"Patient","id":"1"}`: "OMOP and FHIR", `<?xml version="1.0"?><Bundle xmlns="http://hl7.org/fhir">`: "FHIR resources",
 	} {
 		if _, err := newSheet([]byte(begins+"...."), &Mapping{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %s", begins, err, want)
+		}
+	}
+}
+
+func TestDescribePointsFromOMOPToAFlatTable(t *testing.T) {
+	for header, points := range map[string]bool{"PERSON_ID,GENDER_CONCEPT_ID,YEAR_OF_BIRTH": true, "person_id,gender,born": false} {
+		text := header + "\n"
+		for i := range 40 {
+			text += fmt.Sprintf("%d,%d,%d\n", i+1, 8507+25*(i%2), 1940+i*7%40)
+		}
+		file := filepath.Join(t.TempDir(), "person.csv")
+		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
+
+		draft, err := Describe(t.Context(), &Mapping{File: file}, nil)
+		require.NoError(t, err)
+		if slices.ContainsFunc(draft.Report.Findings, func(f Finding) bool { return f.Hint == flattenAdvice }) != points {
+			t.Errorf("%s: %+v", header, draft.Report.Findings)
 		}
 	}
 }

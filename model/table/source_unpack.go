@@ -96,6 +96,16 @@ func withFileName(advice string, m *Mapping) string {
 		tomlText(query)).Replace(advice)
 }
 
+const flattenAdvice = `export the result of a query with one row for each patient (docs/tables.md, "OMOP and FHIR")`
+
+// isOMOP reports whether the columns are those of a table of the OMOP Common Data Model, whose values are numbers of concepts.
+func isOMOP(columns []string) bool {
+	has := func(suffix string) bool {
+		return slices.ContainsFunc(columns, func(name string) bool { return strings.HasSuffix(strings.ToLower(name), suffix) })
+	}
+	return has("person_id") && has("_concept_id")
+}
+
 // notRows does the same for texts that are not tables.
 func notRows(text []byte, m *Mapping) error {
 	start := bytes.ToLower(bytes.TrimLeft(text[:min(len(text), 1000)], " \t\r\n"))
@@ -106,6 +116,8 @@ func notRows(text []byte, m *Mapping) error {
 		}
 	}
 	switch {
+	case isJSON(start) && bytes.Contains(start, []byte(`"resourcetype"`)), bytes.Contains(start, []byte(`xmlns="http://hl7.org/fhir"`)):
+		return errors.New("it holds FHIR resources, and a study reads one flat table: " + flattenAdvice)
 	case bytes.HasPrefix(start, []byte("<?xml")):
 		return errors.New("it is an XML file. Open it in Excel or LibreOffice, and save it as an Excel workbook (.xlsx) or as CSV. " +
 			"Or export the table as CSV")
