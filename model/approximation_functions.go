@@ -6,11 +6,11 @@ import (
 	"strings"
 )
 
-// Curve is a function of one number. On secret shares a polynomial may stand for it.
+// Curve is an activation function, which a polynomial approximates on secret shares.
 type Curve struct {
 	Name string
 	At   func(x float64) float64
-	// taylor returns the coefficients about 0, from the constant up. It is nil where the curve has a corner there.
+	// taylor returns the coefficients about 0, from the constant up. It is nil if the function is not differentiable at 0.
 	taylor func(degree int) []float64
 }
 

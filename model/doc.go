@@ -27,6 +27,19 @@
 //
 // The remaining packages (cholesky, cut, disclosure, formula, newton, onnx, plain, privacy, ranking) are parts of these.
 //
+// # Files
+//
+// The files of this package serve tasks alone:
+//
+//   - task*: the task file and its checks.
+//   - dataset*: a task's rows: read, generated, split, dealt to hospitals and standardised.
+//   - model*: the linear and logistic regressions and the multilayer perceptron.
+//   - trainer*: FedSGD, FedAvg and Newton's method.
+//   - program*, state*: the rounds of a study, with the disclosure rules and differential privacy, and the state between them.
+//   - evaluation, metrics: the sums over the test patients.
+//   - fixedpoint*: the encoding of a vector as integers, and the error that it causes.
+//   - approximation*: polynomials in place of activation functions, for training on secret shares.
+//
 // # Training a task
 //
 // A [Task] is a TOML file that all hospitals agree on by its hash. It says how a table is laid out, which columns are features,

@@ -9,8 +9,7 @@ import (
 	"consilium/model/privacy"
 )
 
-// Private says that a study hides each single patient by noise, within (ε, δ) of differential privacy. Every hospital adds noise
-// from [privacy.AddNoise] to each sum.
+// Private makes a study (ε, δ)-differentially private for each patient. Every hospital adds noise from [privacy.AddNoise] to each sum.
 type Private struct {
 	Epsilon float64
 	Delta   float64
@@ -20,7 +19,7 @@ type Private struct {
 	Noises int
 }
 
-// Defaults of private studies are few steps, since more would share the noise among more sums.
+// A private study takes few, large steps by default, since more would divide the budget among more sums.
 const (
 	privateRounds = 10
 	privateRate   = 1.5
@@ -33,7 +32,7 @@ const scaleShare = 0.2
 // Cost returns ρ of the study for each patient, in the training or the test part.
 func (p Private) Cost() float64 { return privacy.Rho(p.Epsilon, p.Delta) }
 
-// Check refuses settings under which noise hides nothing.
+// Check refuses settings that give no useful guarantee.
 func (p Private) Check() error {
 	switch {
 	case !(p.Epsilon >= 0.01 && p.Epsilon <= 100):
@@ -63,16 +62,16 @@ func (p Private) validate(settings Training, kind string) error {
 	return nil
 }
 
-// noisy computes the sums of a private program. A hospital's vector consists of whole numbers, to which it adds noise. The bounds
-// limit each patient's part.
+// noisy holds the Gaussian mechanisms of a private program. The noise has a fixed width in integers, so a mechanism's cost is set by
+// its sensitivity: the integer norm to which one patient's contribution is scaled.
 type noisy struct {
-	scale       int64
-	gradient    int64
-	test        int64
+	scale       int64 // sensitivity of round 0
+	gradient    int64 // of a step of training
+	test        int64 // of the evaluation
 	codec       Codec
-	scaleLength int
-	longest     float64 // largest part of a patient in round 0
-	noise       float64 // standard deviation of the sums of round 0, in the same unit
+	scaleLength int     // values in the sum of round 0
+	longest     float64 // clipping norm of a patient's moments in round 0
+	noise       float64 // standard deviation of the noise on their sum, in the same unit
 }
 
 func newNoisy(plan Plan) *noisy {
@@ -101,8 +100,8 @@ func (n *noisy) step(s Step, weights int) Step {
 	return s
 }
 
-// noisyUpdate returns this hospital's vector before its noise. It treats each row alone, so a patient's part depends on no other
-// patient.
+// noisyUpdate returns this hospital's vector before its noise. It clips each row's contribution alone, so that it depends on no
+// other patient.
 func (p *Program) noisyUpdate(step Step, s State, rows *Dataset) []float64 {
 	sum := make([]int64, step.Length)
 	switch step.Name {
@@ -121,7 +120,7 @@ func (p *Program) noisyUpdate(step Step, s State, rows *Dataset) []float64 {
 	default:
 		scores, labels := p.Predict(s, rows)
 		for i, y := range labels {
-			privacy.Add(sum, p.judged(scores[i], y), 1, p.noisy.test)
+			privacy.Add(sum, p.testContribution(scores[i], y), 1, p.noisy.test)
 		}
 	}
 	vector := make([]float64, len(sum))
@@ -131,9 +130,9 @@ func (p *Program) noisyUpdate(step Step, s State, rows *Dataset) []float64 {
 	return vector
 }
 
-// judged counts a prediction as right or wrong. For a number it counts the patient, and the squared error in units of the label's
+// testContribution counts a prediction as right or wrong. For a number it counts the patient, and the squared error in units of the label's
 // range.
-func (p *Program) judged(score, y float64) []float64 {
+func (p *Program) testContribution(score, y float64) []float64 {
 	switch {
 	case !p.plan.Task.Label.Binary():
 		e := min(1, math.Abs(score-y)/p.label.span)
@@ -193,8 +192,8 @@ func (p *Program) moments(row []float64) []float64 {
 	return append(m, squares...)
 }
 
-// noisyScale makes a standardiser from their noisy sum. Where noise hides the values of a number, it takes the middle of the
-// declared range as mean, and a twelfth of the range as standard deviation. The two values of a level count as −1 and 1.
+// noisyScale makes a standardiser from the noisy sum of moments. The more noise there is, the nearer a mean comes to the middle of the
+// declared range, and a standard deviation to a twelfth of that range. The two values of a level count as −1 and 1.
 func (p *Program) noisyScale(sum []float64) *Standardiser {
 	rows := max(sum[0], 3*p.noisy.noise)
 	z := &Standardiser{Rows: int64(rows)}
@@ -207,8 +206,8 @@ func (p *Program) noisyScale(sum []float64) *Standardiser {
 			continue
 		}
 		half := (f.Max - f.Min) / 2
-		mean := likely(numbers[0]/rows, p.noisy.noise/rows, 0, 1./4)
-		variance := likely(squares[0]/rows-float64(mean*mean), p.noisy.noise/rows, 1./36, 1./16)
+		mean := posteriorMean(numbers[0]/rows, p.noisy.noise/rows, 0, 1./4)
+		variance := posteriorMean(squares[0]/rows-float64(mean*mean), p.noisy.noise/rows, 1./36, 1./16)
 		z.Mean = append(z.Mean, f.Min+half+float64(mean*half))
 		z.SD = append(z.SD, half*math.Sqrt(max(1./256, variance)))
 		numbers, squares = numbers[1:], squares[1:]
@@ -216,8 +215,8 @@ func (p *Program) noisyScale(sum []float64) *Standardiser {
 	return z
 }
 
-// likely weighs a measured value, with the standard deviation noise, against a usual one, with the standard deviation spread.
-func likely(measured, noise, usual, spread float64) float64 {
-	a, b := float64(spread*spread), float64(noise*noise)
-	return (float64(measured*a) + float64(usual*b)) / (a + b)
+// posteriorMean shrinks a noisy measurement towards the mean of a normal prior.
+func posteriorMean(measured, noiseSD, priorMean, priorSD float64) float64 {
+	a, b := float64(priorSD*priorSD), float64(noiseSD*noiseSD)
+	return (float64(measured*a) + float64(priorMean*b)) / (a + b)
 }

@@ -1,0 +1,138 @@
+package table
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Limits on the levels of a drafted category. Names that many patients share are not levels.
+const (
+	mostLevels    = 30
+	maxCodes      = 500
+	maxRareLevels = 12
+)
+
+// valueCounts has the figures of a column from which its type is inferred. Words that surely mean missing count nowhere.
+type valueCounts struct {
+	rows           int // with a value
+	numbers, texts int // cells; a censored value such as ">90" is a number
+	distinct       int // values, without the words and numbers that may mean missing
+
+	levels  []string // the values that a draft may print
+	inLevel int      // rows that have one of them
+
+	perhapsMissing []string // words that may mean missing, or may be values
+	unit           string   // that follows nearly all numbers
+}
+
+// levelsCover reports whether there are several levels, and nine in ten rows have one.
+func (c valueCounts) levelsCover() bool { return len(c.levels) > 1 && 10*c.inLevel >= 9*c.rows }
+
+func (c valueCounts) isConstant() bool { return len(c.levels) == 1 && c.inLevel == c.rows }
+
+func (p *profile) countValues() valueCounts {
+	sure, perhaps, missing := p.missingTexts()
+	c := valueCounts{rows: p.rows, numbers: p.numbers, texts: p.look.texts, distinct: len(p.count) - len(sure) - len(perhaps)}
+	c.perhapsMissing, c.unit = perhaps, p.unit(p.rows-missing)
+	for _, text := range sure {
+		c.rows -= p.of(text)
+	}
+
+	for text, at := range p.texts {
+		if isMissingCode(text) {
+			c.distinct--
+		} else if p.numbers > 0 && isCensored(text) {
+			c.numbers, c.texts = c.numbers+p.count[at], max(0, c.texts-p.count[at])
+		}
+	}
+
+	// Rare texts are left out, since each could describe a patient. Whoever asks a question about the column holds the table, and
+	// needs them as levels if they are codes, or if the table is so small that a rare text is no typing mistake.
+	c.levels, c.inLevel = p.shared(p.declared || p.wanted && p.holdsCodes())
+	if p.wanted && !c.levelsCover() && 3*c.distinct <= c.rows && c.distinct <= maxRareLevels {
+		c.levels, c.inLevel = p.shared(true)
+	}
+	return c
+}
+
+// variable drafts a variable, or says why the column is left out. The range of numbers and dates is set later. Texts that may mean
+// missing become levels, and a person is asked about them.
+func (p *profile) variable() (v Variable, why string) {
+	v.Label = oneLine(p.name)
+	if found := bracketed.FindStringSubmatch(v.Label); found != nil {
+		v.Label, v.Unit = strings.TrimSpace(found[1]), found[2]
+	}
+	if p.cluster {
+		v.makeIdentifier()
+		return v, ""
+	}
+
+	switch c := p.countValues(); {
+	case c.rows == 0:
+		why = isEmpty
+	case p.classes:
+		why = setClasses(&v, c)
+	default:
+		why = p.setType(&v, c)
+	}
+
+	if v.Levels != nil && !p.wanted && p.holdsIdentifiers() {
+		return Variable{}, isIdentifier
+	}
+	return v, why
+}
+
+// setClasses makes the class folders of a listing the levels of a variable, or says why it cannot.
+func setClasses(v *Variable, c valueCounts) (why string) {
+	switch {
+	case c.levelsCover() && len(c.levels) <= maxCodes:
+		v.Levels = inOrder(c.levels)
+		return ""
+	case c.isConstant():
+		return fmt.Sprintf("all rows have %q", c.levels[0])
+	}
+	return "too many of its folders have fewer than 5 patients, or names that could be patients'"
+}
+
+// setType makes a variable a date, a category or a number, or says why the column is none of them. Dates and codes are tried before
+// numbers, because 20260531 and 042 would pass as numbers, too.
+func (p *profile) setType(v *Variable, c valueCounts) (why string) {
+	isCategory := c.levelsCover() && (len(c.levels) <= mostLevels || p.declared && len(c.levels) <= maxCodes)
+	hasShortYears := 2*p.short > p.dates && p.dates > max(p.numbers, c.texts)
+	hasLeadingZeros := p.codes > 0 && p.fractions() == 0
+
+	// Two whole numbers are the codes of a binary variable, and numbers beside a grade such as 3+ are grades, too.
+	varies := c.distinct > 2 || c.distinct > 1 && p.fractions() > 0
+	isGraded := isCategory && slices.ContainsFunc(c.levels, isGrade)
+	isMeasurement := c.numbers > 3*c.texts && varies && !isGraded
+
+	switch codes := p.holdsCodes(); {
+	case hasShortYears:
+		return `its years have two digits, and 24 may be 1924: write them with four, or dates = "dd/mm/yy" in table.toml`
+	case p.isDate():
+		v.Date, v.Missing = true, c.perhapsMissing
+	case codes && c.levelsCover() && len(c.levels) <= maxCodes, hasLeadingZeros && isCategory:
+		v.Levels = inOrder(c.levels)
+	case codes && len(c.levels) != 1:
+		return "it holds codes, too many of which fewer than 5 patients share: list those that matter as levels in a dictionary"
+	case c.unit != "":
+		v.Unit, v.Missing = c.unit, c.perhapsMissing
+	case isMeasurement && p.counts:
+		return "it numbers the rows, as an identifier does"
+	case isMeasurement:
+		v.Missing = c.perhapsMissing
+	case p.offset && c.numbers == c.rows: // a number, even if it is the same for all, as a fixed follow-up is
+	case c.isConstant() && !p.holdsIdentifiers():
+		return fmt.Sprintf("all rows have %q", c.levels[0])
+	case isCategory:
+		v.Levels = inOrder(c.levels)
+	case p.namesFiles():
+		return `it names files that were not found: folder = "…" in table.toml says where their paths begin`
+	case p.identifies && p.repeats:
+		return isIdentifier
+	default:
+		return "it is free text, or an identifier: few patients share a value"
+	}
+	return ""
+}
