@@ -87,9 +87,9 @@ func Approximate(s ApproximationSettings) (*Approximation, error) {
 	case "chebyshev":
 		series = interpolate(on, seriesPlaces)[:s.Degree+1]
 	case "least-squares":
-		series = interpolate(project(on, s.Degree), s.Degree)
+		series = interpolate(leastSquaresFit(on, s.Degree), s.Degree)
 	case "minimax":
-		if series, err = exchange(on, s.Degree); err != nil {
+		if series, err = remez(on, s.Degree); err != nil {
 			return nil, err
 		}
 	default:
@@ -186,7 +186,7 @@ func (a *Approximation) fixedPoint(coefficients []float64, scale float64) (Fixed
 		units, value := hornerError(coefficients, x*scale)
 		worst, largest = max(worst, units), max(largest, value, math.Abs(x*scale))
 	}
-	f := int(math.Ceil(math.Log2(worst / (max(a.MaxError, exactEnough) / 10))))
+	f := int(math.Ceil(math.Log2(worst / (max(a.MaxError, roundingError) / 10))))
 	if f = max(f, 1); f > 60 {
 		return FixedPointNeed{}, ErrNoFixedPoint
 	}

@@ -26,9 +26,9 @@ func interpolate(f func(float64) float64, degree int) []float64 {
 	return c
 }
 
-// project returns the least-squares fit Σ P_k·(2k+1)/2·∫ f·P_k. It integrates by Gauss's rule on each side of 0, where relu has
+// leastSquaresFit returns the least-squares fit Σ P_k·(2k+1)/2·∫ f·P_k. It integrates by Gauss's rule on each side of 0, where relu has
 // its corner if the interval is even.
-func project(f func(float64) float64, degree int) func(float64) float64 {
+func leastSquaresFit(f func(float64) float64, degree int) func(float64) float64 {
 	const places = 200
 	c := make([]float64, degree+1)
 	for k := range c {
@@ -52,18 +52,18 @@ func legendre(k int, u float64) float64 {
 	return p
 }
 
-// errNoExchange says that Remez's algorithm did not converge.
-var errNoExchange = errors.New("the minimax polynomial was not found; take least-squares, another degree or another interval")
+// errNoMinimax says that Remez's algorithm did not converge.
+var errNoMinimax = errors.New("the minimax polynomial was not found; take least-squares, another degree or another interval")
 
-// exactEnough is the largest error that rounding alone makes, for curves of order one.
-const exactEnough = 1e-13
+// roundingError is the largest error that rounding alone makes, for curves of order one.
+const roundingError = 1e-13
 
-// exchange returns the Chebyshev coefficients of the polynomial whose largest error is least (Remez 1934). That error has the
+// remez returns the Chebyshev coefficients of the polynomial whose largest error is least (Remez 1934). That error has the
 // same size, with alternating sign, at degree+2 places at least.
 //
 // The places move to the extremes of the error until the highest is within 10⁻⁶ of the common size. They begin at those of
 // T_(degree+1), moved to one side: at symmetric places, the error of an odd curve can be 0.
-func exchange(f func(float64) float64, degree int) ([]float64, error) {
+func remez(f func(float64) float64, degree int) ([]float64, error) {
 	count := degree + 2
 	places := make([]float64, count)
 	for i := range places {
@@ -71,17 +71,17 @@ func exchange(f func(float64) float64, degree int) ([]float64, error) {
 		places[i] = u + 0.1*(1-u*u)
 	}
 	for range 100 {
-		c, level, err := levelled(f, degree, places)
+		c, level, err := solveEquioscillation(f, degree, places)
 		if err != nil {
 			return nil, err
 		}
 		e := func(u float64) float64 { return f(u) - chebyshevSum(c, u) }
 		peaks := alternatingPeaks(e, 400*count)
-		if !slices.ContainsFunc(peaks, func(u float64) bool { return math.Abs(e(u)) > exactEnough }) {
+		if !slices.ContainsFunc(peaks, func(u float64) bool { return math.Abs(e(u)) > roundingError }) {
 			return c, nil // the curve is a polynomial, or as good as one
 		}
 		if len(peaks) < count {
-			return nil, errNoExchange
+			return nil, errNoMinimax
 		}
 		for len(peaks) > count { // too many: drop the lower end
 			if math.Abs(e(peaks[0])) < math.Abs(e(peaks[len(peaks)-1])) {
@@ -99,11 +99,11 @@ func exchange(f func(float64) float64, degree int) ([]float64, error) {
 		}
 		places = peaks
 	}
-	return nil, errNoExchange
+	return nil, errNoMinimax
 }
 
-// levelled solves f(u_i) − p(u_i) = (−1)^i·level for p and level.
-func levelled(f func(float64) float64, degree int, places []float64) ([]float64, float64, error) {
+// solveEquioscillation solves f(u_i) − p(u_i) = (−1)^i·level for p and level.
+func solveEquioscillation(f func(float64) float64, degree int, places []float64) ([]float64, float64, error) {
 	n := degree + 2
 	a, b := mat.NewDense(n, n, nil), mat.NewVecDense(n, nil)
 	for i, u := range places {
@@ -115,7 +115,7 @@ func levelled(f func(float64) float64, degree int, places []float64) ([]float64,
 	}
 	var x mat.VecDense
 	if err := x.SolveVec(a, b); err != nil {
-		return nil, 0, errNoExchange
+		return nil, 0, errNoMinimax
 	}
 	c := x.RawVector().Data
 	return c[:n-1], c[n-1], nil

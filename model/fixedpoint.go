@@ -128,7 +128,7 @@ func (c Codec) Decode(dst []float64, sum []int64) error {
 // rest times wideRange.
 const wideRange = 1 << 49
 
-func widened(values []float64) (pairs []float64) {
+func splitIntoWords(values []float64) (pairs []float64) {
 	for _, x := range values {
 		whole := math.RoundToEven(x)
 		pairs = append(pairs, whole, math.RoundToEven((x-whole)*wideRange))
@@ -136,7 +136,7 @@ func widened(values []float64) (pairs []float64) {
 	return pairs
 }
 
-func narrowed(pairs []float64) []float64 {
+func joinWords(pairs []float64) []float64 {
 	values := make([]float64, len(pairs)/2)
 	for i := range values {
 		values[i] = pairs[2*i] + float64(pairs[2*i+1]/wideRange)

@@ -20,13 +20,13 @@ type Split struct {
 // Replay over one hospital is that hospital learning alone. Over [Pool] it is pooled training, where the task's max_rows does not
 // apply.
 func Replay(p *Program, hospitals []Split, included func(round int) []int) (State, error) {
-	return p.play(hospitals, included, func(Step, int, []float64) error { return nil })
+	return p.runInClear(hospitals, included, func(Step, int, []float64) error { return nil })
 }
 
 // Rehearse runs a private program over the data of all hospitals as they would together, with fixed point and noise. Equal seeds
 // give equal noise, which hides nothing. It only shows how noise changes a model.
 func Rehearse(p *Program, hospitals []Split, seed uint64) (State, error) {
-	return p.play(hospitals, nil, func(step Step, hospital int, vector []float64) error {
+	return p.runInClear(hospitals, nil, func(step Step, hospital int, vector []float64) error {
 		update := make([]int64, step.Length)
 		if err := step.Codec.Encode(update, vector); err != nil {
 			return err
@@ -36,8 +36,8 @@ func Rehearse(p *Program, hospitals []Split, seed uint64) (State, error) {
 	})
 }
 
-// play runs a program over the data of all hospitals. send may change what a hospital adds to a sum.
-func (p *Program) play(hospitals []Split, included func(round int) []int, send func(Step, int, []float64) error) (State, error) {
+// runInClear runs a program over the data of all hospitals. send may change what a hospital adds to a sum.
+func (p *Program) runInClear(hospitals []Split, included func(round int) []int, send func(Step, int, []float64) error) (State, error) {
 	s := p.Start()
 	for {
 		step, more := p.Next(s)

@@ -101,12 +101,12 @@ func (t Newton) Update(weights []float64, rows Design) []float64 {
 	}
 	newton.Part(sum[1:])
 	sum[0] = float64(len(scores))
-	return widened(sum)
+	return splitIntoWords(sum)
 }
 
 // Apply takes a step, or ends the search.
 func (t Newton) Apply(s State, sum []float64) (State, error) {
-	sum = narrowed(sum)
+	sum = joinWords(sum)
 	rows, err := trainedRows(sum)
 	if err != nil {
 		return State{}, err
@@ -161,7 +161,7 @@ func (t Newton) outcome(s State, at, next newton.Search, sum []float64) (Outcome
 		slices.Sort(columns)
 		return Singular, slices.Compact(columns)
 	case next.One("outcome") == newton.Endless:
-		return Separated, marked(next["moving"])
+		return Separated, markedColumns(next["moving"])
 	case next.One("outcome") == newton.Found || t.Model.Quadratic():
 		return Converged, nil
 	case sum[1] < math.Ln2: // which a single row on the wrong side would have
@@ -169,14 +169,14 @@ func (t Newton) outcome(s State, at, next newton.Search, sum []float64) (Outcome
 		for i, w := range s.Weights {
 			move[i] -= w
 		}
-		return Separated, marked(newton.Moving(move))
+		return Separated, markedColumns(newton.Moving(move))
 	}
 	return Searching, nil
 }
 
-// marked lists the columns with a mark, without the intercept. The list is empty if only the intercept has one, because all
+// markedColumns lists the columns with a mark, without the intercept. The list is empty if only the intercept has one, because all
 // labels are the same.
-func marked(marks []float64) (columns []int) {
+func markedColumns(marks []float64) (columns []int) {
 	for i, mark := range marks {
 		if i > 0 && mark == 1 {
 			columns = append(columns, i)

@@ -207,7 +207,7 @@ func TestVanishingHessian(t *testing.T) {
 		sum[6+cholesky.Triangle(4, i, i)] = 5
 	}
 	s := State{Round: 1, Standardiser: z, Weights: make([]float64, 4)}
-	first := must[State](t)(p.Apply(s, widened(sum)))
+	first := must[State](t)(p.Apply(s, splitIntoWords(sum)))
 	if first.Fit.Outcome != Singular || len(first.Fit.Columns) != 1 || first.Fit.Columns[0] != 3 {
 		t.Errorf("in the first round %+v", first.Fit)
 	}
@@ -218,7 +218,7 @@ func TestVanishingHessian(t *testing.T) {
 		Weights:      []float64{1, 2, 3, 40},
 		Fit:          &Fit{Outcome: Searching, Rounds: 1, Loss: 21, Point: []float64{0, 1, 2, 30}},
 	}
-	later := must[State](t)(p.Apply(s, widened(sum)))
+	later := must[State](t)(p.Apply(s, splitIntoWords(sum)))
 	checkError(t, p.FitError(later),
 		"the data are separated by pain=3: these columns predict the label of some patients with certainty, and the maximum-likelihood "+
 			"fit does not exist; leave columns out or merge rare levels, or use fedsgd with a penalty (l2)")

@@ -161,11 +161,11 @@ func TestNewtonRefusesImpossibleCounts(t *testing.T) {
 		Weights:      make([]float64, 4),
 	}
 	sum := make([]float64, 16)
-	_, err := p.Apply(s, widened(sum))
+	_, err := p.Apply(s, splitIntoWords(sum))
 	if !errors.Is(err, ErrNoRows) {
 		t.Errorf("without rows: %v", err)
 	}
 	sum[0] = 1.5
-	_, err = p.Apply(s, widened(sum))
+	_, err = p.Apply(s, splitIntoWords(sum))
 	checkError(t, err, "apply sum: round 1, train: number of rows: 1.5 is not a count; a hospital has not followed the program")
 }

@@ -50,9 +50,9 @@ var dateForms = sync.OnceValue(func() (forms []dateForm) {
 		dateForm{regexp.MustCompile(`^(\pL{3,9})\.? (\d{1,2}),? (\d{4})` + moment), 3, 1, 2, dayFirst})
 })
 
-// parts splits a date: 2026-05-31, 31.05.2026, 5/31/2026, 31-MAY-2026, 31MAY2026, May 31, 2026, 20260531 or 20260531143005. A
+// splitDate splits a date: 2026-05-31, 31.05.2026, 5/31/2026, 31-MAY-2026, 31MAY2026, May 31, 2026, 20260531 or 20260531143005. A
 // time may follow each. It marks years of two digits.
-func parts(cell []byte) (d dateParts, ok bool) {
+func splitDate(cell []byte) (d dateParts, ok bool) {
 	if len(cell) < 6 || len(cell) > 40 || !bytes.ContainsAny(cell, "0123456789") {
 		return d, false
 	}
@@ -141,22 +141,22 @@ func daysIn(year, month int) int {
 	return 31
 }
 
-// shortDate reads 2026-05-31 and 31.05.2026, the two commonest forms.
-func shortDate(cell []byte) (days float64, ok bool) {
+// parseCommonDate reads 2026-05-31 and 31.05.2026, the two commonest forms.
+func parseCommonDate(cell []byte) (days float64, ok bool) {
 	if len(cell) != 10 {
 		return 0, false
 	}
 	switch {
 	case cell[4] == '-' && cell[7] == '-':
-		return dayNumber(digits(cell[0:4]), digits(cell[5:7]), digits(cell[8:10]))
+		return dayNumber(parseDigits(cell[0:4]), parseDigits(cell[5:7]), parseDigits(cell[8:10]))
 	case cell[2] == '.' && cell[5] == '.':
-		return dayNumber(digits(cell[6:10]), digits(cell[3:5]), digits(cell[0:2]))
+		return dayNumber(parseDigits(cell[6:10]), parseDigits(cell[3:5]), parseDigits(cell[0:2]))
 	}
 	return 0, false
 }
 
-// digits returns the number that the digits make, or -1 if there is any other character.
-func digits(cell []byte) int {
+// parseDigits returns the number that the digits make, or -1 if there is any other character.
+func parseDigits(cell []byte) int {
 	x := 0
 	for _, c := range cell {
 		if c < '0' || c > '9' {

@@ -11,20 +11,20 @@ const secondsOfDay = 86400
 
 // trim drops blanks on both sides, including non-breaking ones.
 func trim(cell []byte) []byte {
-	if n := len(cell); n == 0 || plain(cell[0]) && plain(cell[n-1]) {
+	if n := len(cell); n == 0 || isVisibleASCII(cell[0]) && isVisibleASCII(cell[n-1]) {
 		return cell
 	}
 	return bytes.TrimSpace(cell)
 }
 
-func plain(c byte) bool { return c > ' ' && c < 0x80 }
+func isVisibleASCII(c byte) bool { return c > ' ' && c < 0x80 }
 
-// exact has the powers of ten that a float64 holds exactly.
-var exact = [...]float64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15}
+// powersOfTen has the powers of ten that a float64 holds exactly.
+var powersOfTen = [...]float64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15}
 
-// number reads a number with the decimal mark '.' or ','. The other mark, blanks and apostrophes may separate groups of three
+// parseNumber reads a number with the decimal mark '.' or ','. The other mark, blanks and apostrophes may separate groups of three
 // digits.
-func number(cell []byte, mark byte) (float64, bool) {
+func parseNumber(cell []byte, mark byte) (float64, bool) {
 	rest := cell
 	negative := len(rest) > 0 && rest[0] == '-'
 	if negative {
@@ -43,13 +43,13 @@ func number(cell []byte, mark byte) (float64, bool) {
 		case c == mark && !marked:
 			marked = true
 		default:
-			return longNumber(cell, mark)
+			return parseLongNumber(cell, mark)
 		}
 	}
 	if digits == 0 || digits > 15 {
-		return longNumber(cell, mark)
+		return parseLongNumber(cell, mark)
 	}
-	x := float64(whole) / exact[decimals] // both exact, so that the quotient is the nearest
+	x := float64(whole) / powersOfTen[decimals] // both exact, so that the quotient is the nearest
 	if negative {
 		x = -x
 	}
@@ -59,8 +59,8 @@ func number(cell []byte, mark byte) (float64, bool) {
 // hyphen replaces other characters that programs write as a minus.
 var hyphen = strings.NewReplacer("\u2212", "-", "\u2013", "-", "\uff0d", "-")
 
-// longNumber reads numbers that number cannot: with groups, exponents or many digits.
-func longNumber(cell []byte, mark byte) (float64, bool) {
+// parseLongNumber reads numbers that parseNumber cannot: with groups, exponents or many digits.
+func parseLongNumber(cell []byte, mark byte) (float64, bool) {
 	text := hyphen.Replace(string(cell))
 	mantissa, exponent := text, ""
 	if at := strings.IndexAny(text, "eE"); at >= 0 {

@@ -29,19 +29,19 @@ type input struct {
 	short bool   // years may have two digits
 	rules rules
 
-	empty    float64            // what an empty cell means
-	known    map[string]float64 // what texts mean that have been found among the rules
-	common   []rule             // the first of them, which a category finds sooner than by a hash
-	levels   []string           // of texts
-	values   []float64
-	clock    bool     // there are dates with a time
-	folded   []string // texts that differ from a level only in capitals
-	noDates  []string // 0000-00-00 and the like
-	misfits  misfits
-	censored misfits // numbers beyond a limit of measurement: ">90"
-	serials  misfits // numbers in a column of dates, as Excel counts days
-	doubtful misfits // numbers that mean missing at the variable, but are in another unit here
-	doubts   []float64
+	empty              float64            // what an empty cell means
+	known              map[string]float64 // what texts mean that have been found among the rules
+	common             []rule             // the first of them, which a category finds sooner than by a hash
+	levels             []string           // of texts
+	values             []float64
+	clock              bool     // there are dates with a time
+	folded             []string // texts that differ from a level only in capitals
+	noDates            []string // 0000-00-00 and the like
+	invalid            invalidCells
+	censored           invalidCells // numbers beyond a limit of measurement: ">90"
+	serials            invalidCells // numbers in a column of dates, as Excel counts days
+	missingInOtherUnit invalidCells // numbers that mean missing at the variable, but are in another unit here
+	missingCodes       []float64
 }
 
 // rule gives the meaning of a text, or of any plain decimal of the same value.
@@ -69,16 +69,16 @@ func (r *rules) add(text, decimal string, means float64) {
 	}
 	if plain, ok := plainDecimal(decimal, '.'); ok {
 		one := rule{text: text, means: means}
-		one.number, _ = number([]byte(plain), '.')
+		one.number, _ = parseNumber([]byte(plain), '.')
 		r.decimals[plain], r.numbers = append(r.decimals[plain], one), append(r.numbers, one)
 	}
-	if _, ok := parts([]byte(text)); ok {
+	if _, ok := splitDate([]byte(text)); ok {
 		r.dates = true
 	}
 }
 
-// local adds a rule for a text of table.toml, where a number may be written as in the file: "99,9".
-func (in *input) local(text string, means float64) {
+// addLocalRule adds a rule for a text of table.toml, where a number may be written as in the file: "99,9".
+func (in *input) addLocalRule(text string, means float64) {
 	decimal := text
 	if in.mark == ',' && !strings.Contains(text, ".") {
 		decimal = strings.Replace(text, ",", ".", 1)
@@ -86,8 +86,8 @@ func (in *input) local(text string, means float64) {
 	in.rules.add(text, decimal, means)
 }
 
-// level adds a rule for a level or its code. People also write these with other capitals.
-func (r *rules) level(text string, means float64) {
+// addLevel adds a rule for a level or its code. People also write these with other capitals.
+func (r *rules) addLevel(text string, means float64) {
 	r.add(text, text, means)
 	if r.folded == nil {
 		r.folded = map[string]float64{}
@@ -99,9 +99,9 @@ func (r *rules) level(text string, means float64) {
 	r.folded[small] = means
 }
 
-// of returns the meaning of a text. The same text comes first, then the same number. Codes with leading zeros, such as 042 and
+// lookUp returns the meaning of a text. The same text comes first, then the same number. Codes with leading zeros, such as 042 and
 // 0042, are not compared as numbers.
-func (r *rules) of(text string, mark byte) (float64, bool) {
+func (r *rules) lookUp(text string, mark byte) (float64, bool) {
 	if x, ok := r.texts[text]; ok {
 		return x, true
 	}
@@ -116,8 +116,8 @@ func (r *rules) of(text string, mark byte) (float64, bool) {
 	return 0, false
 }
 
-// mostKnown limits how many texts are remembered with their meanings.
-const mostKnown = 100_000
+// maxCachedTexts limits how many texts are remembered with their meanings.
+const maxCachedTexts = 100_000
 
 func (in *input) read(line int, cell []byte) float64 {
 	if len(cell) == 0 {
@@ -125,11 +125,11 @@ func (in *input) read(line int, cell []byte) float64 {
 	}
 	switch in.kind {
 	case numbers:
-		if x, ok := number(cell, in.mark); ok {
-			return in.number(line, x)
+		if x, ok := parseNumber(cell, in.mark); ok {
+			return in.applyNumberRules(line, x)
 		}
 	case dates:
-		if x, ok := shortDate(cell); ok && !in.rules.dates {
+		if x, ok := parseCommonDate(cell); ok && !in.rules.dates {
 			return x
 		}
 	}
@@ -143,12 +143,12 @@ func (in *input) read(line int, cell []byte) float64 {
 		return x
 	}
 
-	x, ok := in.meaning(cell)
+	x, ok := in.interpret(cell)
 	if !ok {
-		in.misfitsFor(cell).add(string(cell), line)
+		in.invalidCellsFor(cell).add(string(cell), line)
 		return math.NaN()
 	}
-	if in.kind == texts || len(in.known) < mostKnown {
+	if in.kind == texts || len(in.known) < maxCachedTexts {
 		in.known[string(cell)] = x
 	}
 	if len(in.common) < 4 {
@@ -159,50 +159,50 @@ func (in *input) read(line int, cell []byte) float64 {
 
 // readStored reads a cell that a workbook stores as a number.
 func (in *input) readStored(line int, cell []byte) float64 {
-	if x, ok := number(cell, '.'); ok && in.kind == numbers {
-		return in.number(line, x)
+	if x, ok := parseNumber(cell, '.'); ok && in.kind == numbers {
+		return in.applyNumberRules(line, x)
 	}
 	return in.read(line, cell)
 }
 
-// misfitsFor returns where a cell without a meaning is counted.
-func (in *input) misfitsFor(cell []byte) *misfits {
+// invalidCellsFor returns where a cell without a meaning is counted.
+func (in *input) invalidCellsFor(cell []byte) *invalidCells {
 	if in.kind == numbers && isCensored(string(cell)) {
 		return &in.censored
 	}
 	if in.kind == dates {
-		if x, ok := anyNumber(cell, '.'); ok && isExcelDay(x) {
+		if x, ok := parseAnyNumber(cell, '.'); ok && isExcelDay(x) {
 			return &in.serials
 		}
 	}
-	return &in.misfits
+	return &in.invalid
 }
 
-func (in *input) number(line int, x float64) float64 {
+func (in *input) applyNumberRules(line int, x float64) float64 {
 	for i := range in.rules.numbers {
 		if in.rules.numbers[i].number == x {
 			return in.rules.numbers[i].means
 		}
 	}
-	if in.doubts != nil && slices.Contains(in.doubts, x) {
-		in.doubtful.add("", line)
+	if in.missingCodes != nil && slices.Contains(in.missingCodes, x) {
+		in.missingInOtherUnit.add("", line)
 	}
 	return x
 }
 
-// meaning returns the meaning of a text that is not a number.
-func (in *input) meaning(cell []byte) (float64, bool) {
+// interpret returns the meaning of a text that is not a number.
+func (in *input) interpret(cell []byte) (float64, bool) {
 	text := norm.NFC.String(string(cell))
-	if x, ok := in.rules.of(text, in.mark); ok {
+	if x, ok := in.rules.lookUp(text, in.mark); ok {
 		return x, true
 	}
 	switch in.kind {
 	case numbers:
 		if value, ok := strings.CutSuffix(text, in.unit); ok && in.unit != "" {
-			return number(trim([]byte(value)), in.mark)
+			return parseNumber(trim([]byte(value)), in.mark)
 		}
 	case dates:
-		return in.date(cell)
+		return in.readDate(cell)
 	case categories:
 		if x, ok := in.rules.folded[strings.ToLower(text)]; ok && x == x {
 			in.folded = append(in.folded, text)
@@ -219,8 +219,8 @@ func (in *input) meaning(cell []byte) (float64, bool) {
 	return 0, false
 }
 
-func (in *input) date(cell []byte) (float64, bool) {
-	d, ok := parts(cell)
+func (in *input) readDate(cell []byte) (float64, bool) {
+	d, ok := splitDate(cell)
 	if !ok || d.short && !in.short {
 		return 0, false
 	}
@@ -232,17 +232,17 @@ func (in *input) date(cell []byte) (float64, bool) {
 	return d.days(in.order)
 }
 
-// misfits are the texts without a meaning, and their places.
-type misfits struct {
+// invalidCells are the texts without a meaning, and their places.
+type invalidCells struct {
 	rows  int
 	lines []int // the first ones
-	texts []*misfit
-	index map[string]*misfit
+	texts []*invalidText
+	index map[string]*invalidText
 
 	patients *patientIndex // nil if each line is a patient
 }
 
-type misfit struct {
+type invalidText struct {
 	text  string
 	rows  int
 	lines []int
@@ -250,33 +250,33 @@ type misfit struct {
 }
 
 const (
-	mostLines = 5    // that are named
-	mostTexts = 1000 // that are counted separately
+	maxNamedLines   = 5    // that are named
+	maxInvalidTexts = 1000 // that are counted separately
 )
 
 // addLine counts a row, without its text.
-func (m *misfits) addLine(line int) {
-	if m.rows++; len(m.lines) < mostLines {
+func (m *invalidCells) addLine(line int) {
+	if m.rows++; len(m.lines) < maxNamedLines {
 		m.lines = append(m.lines, line)
 	}
 }
 
-func (m *misfits) add(text string, line int) {
+func (m *invalidCells) add(text string, line int) {
 	m.addLine(line)
 
 	one := m.index[text]
 	if one == nil {
-		if len(m.texts) == mostTexts {
+		if len(m.texts) == maxInvalidTexts {
 			return
 		}
 		if m.index == nil {
-			m.index = map[string]*misfit{}
+			m.index = map[string]*invalidText{}
 		}
-		one = &misfit{text: text}
+		one = &invalidText{text: text}
 		m.texts, m.index[text] = append(m.texts, one), one
 	}
 	one.sharers.add(m.patients.patientAt(line))
-	if one.rows++; len(one.lines) < mostLines {
+	if one.rows++; len(one.lines) < maxNamedLines {
 		one.lines = append(one.lines, line)
 	}
 }

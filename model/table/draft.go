@@ -30,7 +30,7 @@ func Describe(ctx context.Context, m *Mapping, d *Dictionary) (*Draft, error) {
 	}
 	draft, own := &Draft{LeftOut: []LeftOut{}}, m.clone()
 	if d == nil {
-		drafting := &drafting{}
+		drafting := &drafter{}
 		drafting.add(s, m)
 		_, reports, err := drafting.draft()
 		if err != nil {
@@ -170,7 +170,7 @@ func tomlValues(texts []string) string {
 	values := make([]string, len(texts))
 	for i, text := range texts {
 		if values[i] = tomlText(text); !isCode(text) {
-			if x, ok := number([]byte(text), '.'); ok && plainNumber(x) == text {
+			if x, ok := parseNumber([]byte(text), '.'); ok && plainNumber(x) == text {
 				values[i] = text
 			}
 		}

@@ -15,21 +15,21 @@ import (
 
 // profile describes the cells of a column, at one hospital or at several. A draft is made from it.
 type profile struct {
-	look
-	name   string // of the column
-	rows   int    // with a value
-	texts  map[string]int
-	count  []int     // rows that have each text, up to mostDistinct texts
-	who    []sharers // of each text
-	more   bool      // there are further ones
-	coded  bool      // a text is a code such as 3a or V45.81
-	owners sharers   // of any value
+	cellFormats
+	name       string // of the column
+	rows       int    // with a value
+	texts      map[string]int
+	count      []int     // rows that have each text, up to maxDistinct texts
+	patientsOf []sharers // of each text
+	truncated  bool      // there are further ones
+	coded      bool      // a text is a code such as 3a or V45.81
+	owners     sharers   // of any value
 
-	last, step int // the last whole number, and by how much it exceeded the one before
-	first      int
-	falling    bool // not each is greater than the one before
-	uneven     bool // they grow by different steps
-	counts     bool // it numbers the rows
+	last, step  int // the last whole number, and by how much it exceeded the one before
+	first       int
+	falling     bool // not each is greater than the one before
+	uneven      bool // they grow by different steps
+	isRowNumber bool // it numbers the rows
 
 	patients   int  // of the table
 	identifies bool // it is the column that identifies patients
@@ -42,8 +42,8 @@ type profile struct {
 	offset     bool // such questions use it only in an offset
 }
 
-// mostDistinct limits the texts of a column that are counted. A column with more is no category.
-const mostDistinct = 10_000
+// maxDistinct limits the texts of a column that are counted. A column with more is no category.
+const maxDistinct = 10_000
 
 func (p *profile) add(cell []byte, stored bool, patient uint64) {
 	if cell = trim(cell); len(cell) == 0 {
@@ -57,31 +57,31 @@ func (p *profile) add(cell []byte, stored bool, patient uint64) {
 
 	last := cell[len(cell)-1]
 	isNumeric := last >= '0' && max(cell[0], last) <= '9'
-	if (p.fractions() >= enough && !p.coded || p.sure >= enough || p.more) && isNumeric {
+	if (p.fractions() >= formatSampleSize && !p.coded || p.unambiguousDates >= formatSampleSize || p.truncated) && isNumeric {
 		return // a number or date among many: they are no levels
 	}
 	if slices.ContainsFunc(cell, func(c byte) bool { return c >= utf8.RuneSelf }) {
 		cell = norm.NFC.Bytes(cell)
 	}
 	if !p.falling {
-		p.follow(digits(cell[:min(len(cell), 18)]))
+		p.trackSequence(parseDigits(cell[:min(len(cell), 18)]))
 	}
 
 	at, known := p.texts[string(cell)]
 	if !known {
-		if p.more = len(p.count) == mostDistinct; p.more {
+		if p.truncated = len(p.count) == maxDistinct; p.truncated {
 			return
 		}
 		at, p.texts[string(cell)] = len(p.count), len(p.count)
-		p.count, p.who = append(p.count, 0), append(p.who, sharers{})
+		p.count, p.patientsOf = append(p.count, 0), append(p.patientsOf, sharers{})
 		p.coded = p.coded || isAlphanumericCode(string(cell))
 	}
 	p.count[at]++
-	p.who[at].add(patient)
+	p.patientsOf[at].add(patient)
 }
 
-// follow notes the next whole number of a column that has been rising so far.
-func (p *profile) follow(x int) {
+// trackSequence notes the next whole number of a column that has been rising so far.
+func (p *profile) trackSequence(x int) {
 	if p.rows == 1 {
 		p.first = x
 	}
@@ -113,7 +113,7 @@ func (s *sheet) profiles(m *Mapping) ([]*profile, error) {
 		all[i], columns[i] = p, i
 	}
 
-	err := s.look(columns, func(i int, lines []int, cells [][]byte) {
+	err := s.scanFormats(columns, func(i int, lines []int, cells [][]byte) {
 		patients := s.sharers
 		if all[i].wanted { // by the person who holds the table, so a level needs no protection from being printed
 			patients = nil
@@ -124,41 +124,41 @@ func (s *sheet) profiles(m *Mapping) ([]*profile, error) {
 	})
 
 	for i, p := range all {
-		s.looked[i], p.counts = &p.look, p.numbersRows()
+		s.formats[i], p.isRowNumber = &p.cellFormats, p.numbersRows()
 	}
 	return all, err
 }
 
 // merge adds the cells of another hospital's column. offset distinguishes that hospital's patients.
 func (p *profile) merge(other *profile, offset uint64) {
-	p.rows, p.more, p.counts = p.rows+other.rows, p.more || other.more, p.counts && other.counts
+	p.rows, p.truncated, p.isRowNumber = p.rows+other.rows, p.truncated || other.truncated, p.isRowNumber && other.isRowNumber
 	p.coded, p.identifies, p.patients = p.coded || other.coded, p.identifies || other.identifies, p.patients+other.patients
 	p.classes = p.classes || other.classes
-	p.look.merge(&other.look)
+	p.cellFormats.merge(&other.cellFormats)
 	p.owners.merge(other.owners, offset)
 
 	for text, theirs := range other.texts {
 		mine, ok := p.texts[text]
 		if !ok {
 			mine, p.texts[text] = len(p.count), len(p.count)
-			p.count, p.who = append(p.count, 0), append(p.who, sharers{})
+			p.count, p.patientsOf = append(p.count, 0), append(p.patientsOf, sharers{})
 		}
 		p.count[mine] += other.count[theirs]
-		p.who[mine].merge(other.who[theirs], offset)
+		p.patientsOf[mine].merge(other.patientsOf[theirs], offset)
 	}
 }
 
 func (p *profile) clone() *profile {
 	own := *p
-	own.texts, own.count, own.who = maps.Clone(p.texts), slices.Clone(p.count), slices.Clone(p.who)
+	own.texts, own.count, own.patientsOf = maps.Clone(p.texts), slices.Clone(p.count), slices.Clone(p.patientsOf)
 	return &own
 }
 
-func (p *profile) of(text string) int { return p.count[p.texts[text]] }
+func (p *profile) rowsWith(text string) int { return p.count[p.texts[text]] }
 
-// shared returns the texts that at least 5 patients share, without those that mean missing, and the rows that have them. Of texts
+// sharedLevels returns the texts that at least 5 patients share, without those that mean missing, and the rows that have them. Of texts
 // that are read as one level, such as Yes and yes or 1 and 1.0, the most frequent stands for all. keepsRare returns the rarer texts, too.
-func (p *profile) shared(keepsRare bool) (levels []string, rows int) {
+func (p *profile) sharedLevels(keepsRare bool) (levels []string, rows int) {
 	type level struct {
 		text string
 		rows int
@@ -179,11 +179,11 @@ func (p *profile) shared(keepsRare bool) (levels []string, rows int) {
 			l = &level{text: text}
 			byKey[key] = l
 		}
-		if cmp.Or(p.count[at]-p.of(l.text), strings.Compare(l.text, text)) > 0 {
+		if cmp.Or(p.count[at]-p.rowsWith(l.text), strings.Compare(l.text, text)) > 0 {
 			l.text = text
 		}
 		l.rows += p.count[at]
-		l.merge(p.who[at], 0)
+		l.merge(p.patientsOf[at], 0)
 	}
 
 	for _, l := range byKey {
@@ -206,7 +206,7 @@ func (p *profile) missingTexts() (sure, perhaps []string, rows int) {
 		default:
 			perhaps = append(perhaps, text)
 		}
-		rows += p.of(text)
+		rows += p.rowsWith(text)
 	}
 
 	slices.Sort(sure)
@@ -220,7 +220,7 @@ func (p *profile) isEmpty() bool {
 	sure, _, _ := p.missingTexts()
 	rows := p.rows
 	for _, text := range sure {
-		rows -= p.of(text)
+		rows -= p.rowsWith(text)
 	}
 	return rows == 0
 }
@@ -260,7 +260,7 @@ func (p *profile) holdsCodes() bool {
 // near the limit in their place.
 func (p *profile) limits() (limits []float64) {
 	for text, at := range p.texts {
-		if limit, ok := censoringLimit(text); ok && p.who[at].enough() {
+		if limit, ok := censoringLimit(text); ok && p.patientsOf[at].enough() {
 			limits = append(limits, limit)
 		}
 	}
@@ -270,23 +270,23 @@ func (p *profile) limits() (limits []float64) {
 
 var leadingNumber = regexp.MustCompile(`^-?\d+([.,]\d+)?`)
 
-// inOrder sorts levels, the reference first. Those that begin with a number come first, in the order of the numbers.
-func inOrder(levels []string) []string {
+// sortLevels sorts levels, the reference first. Those that begin with a number come first, in the order of the numbers.
+func sortLevels(levels []string) []string {
 	numberOf := func(level string) float64 {
-		if x, ok := number([]byte(strings.Replace(leadingNumber.FindString(level), ",", ".", 1)), '.'); ok {
+		if x, ok := parseNumber([]byte(strings.Replace(leadingNumber.FindString(level), ",", ".", 1)), '.'); ok {
 			return x
 		}
 		return math.Inf(1)
 	}
 	slices.SortFunc(levels, func(a, b string) int { return cmp.Or(cmp.Compare(numberOf(a), numberOf(b)), strings.Compare(a, b)) })
 
-	if means(levels[1], "no", sameWords) || means(levels[1], "alive", sameWords) && means(levels[0], "dead", sameWords) {
+	if areSynonyms(levels[1], "no", valueSynonyms) || areSynonyms(levels[1], "alive", valueSynonyms) && areSynonyms(levels[0], "dead", valueSynonyms) {
 		levels[0], levels[1] = levels[1], levels[0]
 	}
 	return levels
 }
 
-// isKnownOrder reports whether the order that inOrder gives levels follows from their meaning: they begin with numbers, or they are a
+// isKnownOrder reports whether the order that sortLevels gives levels follows from their meaning: they begin with numbers, or they are a
 // pair such as no and yes. The order of the sexes is arbitrary, but nobody mistakes one for the other.
 func isKnownOrder(levels []string) bool {
 	if !slices.ContainsFunc(levels, func(level string) bool { return !leadingNumber.MatchString(level) }) {
@@ -295,7 +295,7 @@ func isKnownOrder(levels []string) bool {
 
 	pairs := [][2]string{{"no", "yes"}, {"alive", "dead"}, {"female", "male"}, {"male", "female"}}
 	return len(levels) == 2 && slices.ContainsFunc(pairs, func(pair [2]string) bool {
-		return means(levels[0], pair[0], sameWords) && means(levels[1], pair[1], sameWords)
+		return areSynonyms(levels[0], pair[0], valueSynonyms) && areSynonyms(levels[1], pair[1], valueSynonyms)
 	})
 }
 
@@ -304,7 +304,7 @@ func (p *profile) unit(rows int) string {
 	behind := map[string]int{}
 	for text, at := range p.texts {
 		if end := strings.IndexFunc(text, func(r rune) bool { return !strings.ContainsRune("0123456789.,-", r) }); end > 0 {
-			if _, ok := number([]byte(text[:end]), '.'); ok || strings.Contains(text[:end], ",") {
+			if _, ok := parseNumber([]byte(text[:end]), '.'); ok || strings.Contains(text[:end], ",") {
 				behind[strings.TrimSpace(text[end:])] += p.count[at]
 			}
 		}
@@ -320,8 +320,8 @@ func (p *profile) unit(rows int) string {
 // numbersRows reports whether whole numbers are all different and either have the name of an identifier or count upwards. A measurement
 // by which the table is sorted grows too, but in uneven steps and over a wide range.
 func (p *profile) numbersRows() bool {
-	others := p.fractions() + p.either + p.look.texts + p.absent + p.dates
-	if others > 0 || p.rows < 20 || slices.Max(p.count) > 1 || !p.more && len(p.count) < p.rows {
+	others := p.fractions() + p.ambiguous + p.cellFormats.texts + p.missingWords + p.dates
+	if others > 0 || p.rows < 20 || slices.Max(p.count) > 1 || !p.truncated && len(p.count) < p.rows {
 		return false
 	}
 	if identifying.MatchString(p.name) || p.identifies {
@@ -348,14 +348,14 @@ func (p *profile) kind() string {
 		return ""
 	case p.isDate():
 		return "dates"
-	case p.numbers+censored > p.look.texts-censored || p.unit(p.rows-missing) != "":
+	case p.numbers+censored > p.cellFormats.texts-censored || p.unit(p.rows-missing) != "":
 		return "numbers"
 	}
 	return "texts"
 }
 
-// unlike says why another hospital's column of the same name is a different variable. It returns "" if it may be the same.
-func (p *profile) unlike(other *profile) string {
+// conflictWith says why another hospital's column of the same name is a different variable. It returns "" if it may be the same.
+func (p *profile) conflictWith(other *profile) string {
 	mine, theirs := p.kind(), other.kind()
 	if p.cluster || mine == "" || theirs == "" || p.coded && other.coded {
 		return ""
@@ -364,8 +364,8 @@ func (p *profile) unlike(other *profile) string {
 		return fmt.Sprintf("it holds %s, and %s", mine, theirs)
 	}
 
-	v, _ := p.variable()
-	o, _ := other.variable()
+	v, _ := p.draftVariable()
+	o, _ := other.draftVariable()
 	if v.Unit != "" && o.Unit != "" && v.Unit != o.Unit {
 		return fmt.Sprintf("it is in %s, and in %s", v.Unit, o.Unit)
 	}

@@ -8,9 +8,9 @@ import (
 
 // Limits on the levels of a drafted category. Names that many patients share are not levels.
 const (
-	mostLevels    = 30
-	maxCodes      = 500
-	maxRareLevels = 12
+	maxDraftedLevels = 30
+	maxCodes         = 500
+	maxRareLevels    = 12
 )
 
 // valueCounts has the figures of a column from which its type is inferred. Words that surely mean missing count nowhere.
@@ -33,10 +33,10 @@ func (c valueCounts) isConstant() bool { return len(c.levels) == 1 && c.inLevel 
 
 func (p *profile) countValues() valueCounts {
 	sure, perhaps, missing := p.missingTexts()
-	c := valueCounts{rows: p.rows, numbers: p.numbers, texts: p.look.texts, distinct: len(p.count) - len(sure) - len(perhaps)}
+	c := valueCounts{rows: p.rows, numbers: p.numbers, texts: p.cellFormats.texts, distinct: len(p.count) - len(sure) - len(perhaps)}
 	c.perhapsMissing, c.unit = perhaps, p.unit(p.rows-missing)
 	for _, text := range sure {
-		c.rows -= p.of(text)
+		c.rows -= p.rowsWith(text)
 	}
 
 	for text, at := range p.texts {
@@ -49,16 +49,16 @@ func (p *profile) countValues() valueCounts {
 
 	// Rare texts are left out, since each could describe a patient. Whoever asks a question about the column holds the table, and
 	// needs them as levels if they are codes, or if the table is so small that a rare text is no typing mistake.
-	c.levels, c.inLevel = p.shared(p.declared || p.wanted && p.holdsCodes())
+	c.levels, c.inLevel = p.sharedLevels(p.declared || p.wanted && p.holdsCodes())
 	if p.wanted && !c.levelsCover() && 3*c.distinct <= c.rows && c.distinct <= maxRareLevels {
-		c.levels, c.inLevel = p.shared(true)
+		c.levels, c.inLevel = p.sharedLevels(true)
 	}
 	return c
 }
 
-// variable drafts a variable, or says why the column is left out. The range of numbers and dates is set later. Texts that may mean
+// draftVariable drafts a variable, or says why the column is left out. The range of numbers and dates is set later. Texts that may mean
 // missing become levels, and a person is asked about them.
-func (p *profile) variable() (v Variable, why string) {
+func (p *profile) draftVariable() (v Variable, why string) {
 	v.Label = oneLine(p.name)
 	if found := bracketed.FindStringSubmatch(v.Label); found != nil {
 		v.Label, v.Unit = strings.TrimSpace(found[1]), found[2]
@@ -87,7 +87,7 @@ func (p *profile) variable() (v Variable, why string) {
 func setClasses(v *Variable, c valueCounts) (why string) {
 	switch {
 	case c.levelsCover() && len(c.levels) <= maxCodes:
-		v.Levels = inOrder(c.levels)
+		v.Levels = sortLevels(c.levels)
 		return ""
 	case c.isConstant():
 		return fmt.Sprintf("all rows have %q", c.levels[0])
@@ -98,8 +98,8 @@ func setClasses(v *Variable, c valueCounts) (why string) {
 // setType makes a variable a date, a category or a number, or says why the column is none of them. Dates and codes are tried before
 // numbers, because 20260531 and 042 would pass as numbers, too.
 func (p *profile) setType(v *Variable, c valueCounts) (why string) {
-	isCategory := c.levelsCover() && (len(c.levels) <= mostLevels || p.declared && len(c.levels) <= maxCodes)
-	hasShortYears := 2*p.short > p.dates && p.dates > max(p.numbers, c.texts)
+	isCategory := c.levelsCover() && (len(c.levels) <= maxDraftedLevels || p.declared && len(c.levels) <= maxCodes)
+	hasShortYears := 2*p.shortYears > p.dates && p.dates > max(p.numbers, c.texts)
 	hasLeadingZeros := p.codes > 0 && p.fractions() == 0
 
 	// Two whole numbers are the codes of a binary variable, and numbers beside a grade such as 3+ are grades, too.
@@ -113,12 +113,12 @@ func (p *profile) setType(v *Variable, c valueCounts) (why string) {
 	case p.isDate():
 		v.Date, v.Missing = true, c.perhapsMissing
 	case codes && c.levelsCover() && len(c.levels) <= maxCodes, hasLeadingZeros && isCategory:
-		v.Levels = inOrder(c.levels)
+		v.Levels = sortLevels(c.levels)
 	case codes && len(c.levels) != 1:
 		return "it holds codes, too many of which fewer than 5 patients share: list those that matter as levels in a dictionary"
 	case c.unit != "":
 		v.Unit, v.Missing = c.unit, c.perhapsMissing
-	case isMeasurement && p.counts:
+	case isMeasurement && p.isRowNumber:
 		return "it numbers the rows, as an identifier does"
 	case isMeasurement:
 		v.Missing = c.perhapsMissing
@@ -126,7 +126,7 @@ func (p *profile) setType(v *Variable, c valueCounts) (why string) {
 	case c.isConstant() && !p.holdsIdentifiers():
 		return fmt.Sprintf("all rows have %q", c.levels[0])
 	case isCategory:
-		v.Levels = inOrder(c.levels)
+		v.Levels = sortLevels(c.levels)
 	case p.namesFiles():
 		return `it names files that were not found: folder = "…" in table.toml says where their paths begin`
 	case p.identifies && p.repeats:

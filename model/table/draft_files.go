@@ -14,7 +14,7 @@ const (
 )
 
 // draftFiles drafts a column that names existing files, and reports whether the column needs no further draft.
-func (d *drafting) draftFiles(c *candidate) bool {
+func (d *drafter) draftFiles(c *candidate) bool {
 	if slices.Contains(c.in, nil) {
 		return false
 	}
@@ -38,7 +38,7 @@ func (d *drafting) draftFiles(c *candidate) bool {
 }
 
 // extensionsIn returns the extensions of the files that a column of a table names, and whether such files exist.
-func (d *drafting) extensionsIn(p *profile, table int) (extensions []string, exist bool) {
+func (d *drafter) extensionsIn(p *profile, table int) (extensions []string, exist bool) {
 	if d.locators == nil {
 		d.locators = make([]*locator, len(d.mappings))
 	}
@@ -63,7 +63,7 @@ func (d *drafting) extensionsIn(p *profile, table int) (extensions []string, exi
 	}
 
 	// A category or a measurement may equal a file's name by chance.
-	if mayName := (p.more || 2*len(p.count) > p.rows) && !p.wanted && !p.cluster; mayName {
+	if mayName := (p.truncated || 2*len(p.count) > p.rows) && !p.wanted && !p.cluster; mayName {
 		kinds := l.kindsOfBare(bare)
 		return words.Add(extensions, kinds...), exist || kinds != nil
 	}

@@ -8,7 +8,7 @@ import (
 )
 
 // setRange sets the range over all tables. It returns false if there is no value.
-func (d *drafting) setRange(v *Variable, opened []*opening) bool {
+func (d *drafter) setRange(v *Variable, opened []*loader) bool {
 	if v.Date {
 		return d.setDateRange(v, opened)
 	}
@@ -27,7 +27,7 @@ func (d *drafting) setRange(v *Variable, opened []*opening) bool {
 		return false
 	}
 
-	gone, asked := v.setRangeOf(append(values, d.limits[v.Name]...), d.keeps)
+	gone, asked := v.setRangeOf(append(values, d.limits[v.Name]...), d.unattended)
 	for _, o := range opened {
 		for i, in := 0, o.byName[v.Name].plain; len(gone) > 0 && in != nil && i < len(in.values); i++ {
 			if slices.Contains(gone, in.values[i]) {
@@ -66,7 +66,7 @@ const (
 
 // setDateRange is setRange for dates. A late date is left outside the range if a century separates it from the others. It means missing
 // if it is no patient's own: 5 share it, or it is in the year 9999.
-func (d *drafting) setDateRange(v *Variable, opened []*opening) bool {
+func (d *drafter) setDateRange(v *Variable, opened []*loader) bool {
 	least, most, late := math.Inf(1), math.Inf(-1), map[float64]*sharers{}
 	each := func(visit func(day *float64, patient uint64)) {
 		for i, o := range opened {
@@ -123,7 +123,7 @@ type spread struct {
 
 func (s *spread) add(x float64) {
 	s.least, s.most = min(s.least, x), max(s.most, x)
-	for s.decimals < 7 && math.Abs(x*exact[s.decimals]-math.Round(x*exact[s.decimals])) > 1e-6 {
+	for s.decimals < 7 && math.Abs(x*powersOfTen[s.decimals]-math.Round(x*powersOfTen[s.decimals])) > 1e-6 {
 		s.decimals++
 	}
 }
@@ -170,7 +170,7 @@ func (v *Variable) setRangeOf(values []float64, keeps bool) (gone []float64, ask
 		case code < 0:
 			apart = s.least >= 0
 		case code == 0: // a body-mass index, but not a number of children
-			apart = s.least > median/4 && s.least*exact[decimals] >= 20
+			apart = s.least > median/4 && s.least*powersOfTen[decimals] >= 20
 		}
 		apart = apart && (codes[code] >= minSharers || math.Abs(code) >= 888 || code < 0)
 		if apart && !keeps && code != 0 && code != -1 {
@@ -181,12 +181,12 @@ func (v *Variable) setRangeOf(values []float64, keeps bool) (gone []float64, ask
 			asked = append(asked, plainNumber(code))
 		}
 	}
-	v.Range = widen(least, most, 1/exact[decimals])
+	v.Range = widen(least, most, 1/powersOfTen[decimals])
 	if least > 0 && v.Range[0] == 0 && (decimals > 0 || keeps) {
-		v.Range[0] = min(least, 1/exact[decimals]) // log(x) is defined
+		v.Range[0] = min(least, 1/powersOfTen[decimals]) // log(x) is defined
 	}
 	if decimals < 7 {
-		v.Step = 1 / exact[decimals]
+		v.Step = 1 / powersOfTen[decimals]
 	}
 	return gone, asked
 }
@@ -214,7 +214,7 @@ func widen(least, most, step float64) [2]float64 {
 
 func startOfYear(day float64, later int) float64 {
 	year := dayText(day)[:4]
-	d, _ := parts([]byte(year + "-01-01"))
+	d, _ := splitDate([]byte(year + "-01-01"))
 	d.part[0] += later
 	start, _ := d.days(yearFirst)
 	return start

@@ -17,12 +17,12 @@ type LeftOut struct {
 	Why    string `json:"why"`
 }
 
-// drafting works out the variables of some tables from their cells.
-type drafting struct {
+// drafter works out the variables of some tables from their cells.
+type drafter struct {
 	sheets   []*sheet
 	mappings []*Mapping // of which the columns are set
-	// keeps says that no person is asked. A number that may mean missing then counts as a value.
-	keeps bool
+	// unattended says that no person is asked. A number that may mean missing then counts as a value.
+	unattended bool
 
 	dictionary *Dictionary
 	questions  map[string]string    // about variables, for readers of the draft
@@ -41,7 +41,7 @@ type candidate struct {
 }
 
 // columns finds the columns of several tables by their names.
-func (d *drafting) columns() (all []*candidate, err error) {
+func (d *drafter) columns() (all []*candidate, err error) {
 	byName := map[string]*candidate{}
 	for i, s := range d.sheets {
 		profiles, err := s.profiles(d.mappings[i])
@@ -55,9 +55,9 @@ func (d *drafting) columns() (all []*candidate, err error) {
 		for at, p := range profiles {
 			if _, count := s.find(p.name); p.name == "" || count > 1 {
 				if p.name != "" {
-					d.leave(p.name, "another column has the same name")
+					d.leaveOut(p.name, "another column has the same name")
 				} else if p.rows > 0 && (at > 0 || !s.rowNames) {
-					d.leave(p.name, "it has no name")
+					d.leaveOut(p.name, "it has no name")
 				}
 				continue
 			}
@@ -83,7 +83,7 @@ func (c *candidate) column() string {
 }
 
 // assign makes the mappings read the tables' columns as a variable.
-func (d *drafting) assign(c *candidate) {
+func (d *drafter) assign(c *candidate) {
 	for i, p := range c.in {
 		if p != nil && p.name != c.name {
 			d.mappings[i].Column[c.name] = p.name
@@ -91,14 +91,14 @@ func (d *drafting) assign(c *candidate) {
 	}
 }
 
-func (d *drafting) leave(column, why string) {
+func (d *drafter) leaveOut(column, why string) {
 	if l := (LeftOut{Column: column, Why: why}); !d.isLeft[l] {
 		d.left, d.isLeft[l] = append(d.left, l), true
 	}
 }
 
 // draft drafts the variables and their ranges, and reads the tables with them.
-func (d *drafting) draft() (tables []*Table, reports []*Report, err error) {
+func (d *drafter) draft() (tables []*Table, reports []*Report, err error) {
 	d.isLeft, d.notes, d.limits = map[LeftOut]bool{}, map[string]string{}, map[string][]float64{}
 	all, err := d.columns()
 	if err != nil {
@@ -108,12 +108,12 @@ func (d *drafting) draft() (tables []*Table, reports []*Report, err error) {
 	d.kept = map[string][]string{}
 	for _, c := range all {
 		if !d.draftFiles(c) {
-			d.variable(c)
+			d.addVariable(c)
 		}
 	}
-	var opened []*opening
+	var opened []*loader
 	for i, s := range d.sheets {
-		o, err := s.open(d.mappings[i], d.dictionary, true)
+		o, err := s.load(d.mappings[i], d.dictionary, true)
 		if err != nil {
 			return nil, nil, fmt.Errorf("%s: %w", d.mappings[i].Source(), err)
 		}
@@ -127,7 +127,7 @@ func (d *drafting) draft() (tables []*Table, reports []*Report, err error) {
 	}
 	for _, o := range opened {
 		for _, name := range sortedKeys(d.kept) {
-			if d.keeps { // a draft asks instead
+			if d.unattended { // a draft asks instead
 				o.report.note(name, fmt.Sprintf("%s counts as a value; if it means missing, a dictionary says so: missing = %s",
 					words.And(d.kept[name]), tomlValues(d.kept[name])))
 			}
@@ -152,7 +152,7 @@ func (d *drafting) draft() (tables []*Table, reports []*Report, err error) {
 }
 
 // drop removes variables without any readable value.
-func (d *drafting) drop(names []string, tables []*Table, reports []*Report) {
+func (d *drafter) drop(names []string, tables []*Table, reports []*Report) {
 	if names == nil {
 		return
 	}
@@ -161,7 +161,7 @@ func (d *drafting) drop(names []string, tables []*Table, reports []*Report) {
 	d.dictionary.Variables = slices.DeleteFunc(d.dictionary.Variables, func(v Variable) bool { return dropped[v.Name] })
 	for i, t := range tables {
 		for _, name := range names {
-			d.leave(cmp.Or(d.mappings[i].Column[name], name), "no value in it can be read")
+			d.leaveOut(cmp.Or(d.mappings[i].Column[name], name), "no value in it can be read")
 			delete(t.Columns, name)
 			delete(d.mappings[i].Column, name)
 		}
@@ -171,16 +171,16 @@ func (d *drafting) drop(names []string, tables []*Table, reports []*Report) {
 	}
 }
 
-// variable drafts the variable of a column, or notes why the column is left out.
-func (d *drafting) variable(c *candidate) {
+// addVariable drafts the variable of a column, or notes why the column is left out.
+func (d *drafter) addVariable(c *candidate) {
 	var all *profile
 	for i, p := range c.in {
 		if p == nil {
-			d.leave(c.column(), "there is no such column in "+d.mappings[i].Source())
+			d.leaveOut(c.column(), "there is no such column in "+d.mappings[i].Source())
 			return
 		}
 		if p.uncomputed {
-			d.leave(p.name, "its formulas were never computed: "+computeFormulas)
+			d.leaveOut(p.name, "its formulas were never computed: "+computeFormulas)
 			return
 		}
 		if p.isEmpty() {
@@ -188,8 +188,8 @@ func (d *drafting) variable(c *candidate) {
 		}
 		if all == nil {
 			all = p.clone()
-		} else if why := all.unlike(p); why != "" {
-			d.leave(p.name, why+" in "+d.mappings[i].Source()+": a dictionary and a table.toml say what is meant")
+		} else if why := all.conflictWith(p); why != "" {
+			d.leaveOut(p.name, why+" in "+d.mappings[i].Source()+": a dictionary and a table.toml say what is meant")
 			return
 		} else {
 			all.merge(p, uint64(i)<<40)
@@ -197,19 +197,19 @@ func (d *drafting) variable(c *candidate) {
 	}
 	if all == nil {
 		d.assign(c) // another table may have values
-		d.leave(c.column(), isEmpty)
+		d.leaveOut(c.column(), isEmpty)
 		return
 	}
 
-	v, why := all.variable()
-	if why == "" && v.Levels == nil && !d.keeps {
+	v, why := all.draftVariable()
+	if why == "" && v.Levels == nil && !d.unattended {
 		why = all.privateNumbers()
 	}
 	if why != "" {
-		d.leave(all.name, why)
+		d.leaveOut(all.name, why)
 		return
 	}
-	if v.Name = c.name; d.keeps && isName(c.column()) {
+	if v.Name = c.name; d.unattended && isName(c.column()) {
 		v.Name = c.column() // as it stands in the file
 	}
 	c.name = v.Name
@@ -232,11 +232,11 @@ func (d *drafting) variable(c *candidate) {
 }
 
 // askLevels asks whether some levels mean missing. It removes numbers that hardly mean anything else.
-func (d *drafting) askLevels(v *Variable) {
+func (d *drafter) askLevels(v *Variable) {
 	var levels, perhaps []string
 	for _, level := range v.Levels {
 		switch {
-		case !d.keeps && isMissingCode(level) && len(v.Levels) > 2:
+		case !d.unattended && isMissingCode(level) && len(v.Levels) > 2:
 			v.Missing = append(v.Missing, level)
 			continue
 		case meansMissing(level):

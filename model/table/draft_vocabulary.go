@@ -63,7 +63,7 @@ func censoringLimit(text string) (limit float64, ok bool) {
 	if rest == text {
 		return 0, false
 	}
-	return anyNumber([]byte(strings.TrimLeft(rest, "= ")), '.')
+	return parseAnyNumber([]byte(strings.TrimLeft(rest, "= ")), '.')
 }
 
 func isCensored(text string) bool {
@@ -80,8 +80,8 @@ func isMissingCode(text string) bool {
 	return isNumber && meansMissing(text)
 }
 
-// sameWords lists words with the same meaning in a table, in the languages of some hospitals.
-var sameWords = [][]string{
+// valueSynonyms lists words with the same meaning in a table, in the languages of some hospitals.
+var valueSynonyms = [][]string{
 	strings.Fields("yes y ja j oui o si sì sí s true t wahr vrai 1 pos positiv positive"),
 	strings.Fields("no n nein non nee false f falsch faux 0 neg negativ negative"),
 	strings.Fields("female f w weiblich frau feminin féminin femme donna vrouw v woman"),
@@ -91,8 +91,8 @@ var sameWords = [][]string{
 	strings.Fields("alive lebt lebend vivant living"),
 }
 
-// sameNames lists names of columns with the same meaning.
-var sameNames = [][]string{
+// columnSynonyms lists names of columns with the same meaning.
+var columnSynonyms = [][]string{
 	strings.Fields("age alter âge eta età edad leeftijd lebensalter"),
 	strings.Fields("sex gender geschlecht sexe sesso sexo geslacht"),
 	strings.Fields("height größe groesse körpergröße taille altezza lengte"),
@@ -105,7 +105,7 @@ var sameNames = [][]string{
 	strings.Fields("glucose glukose blutzucker glycémie"),
 }
 
-func means(a, b string, same [][]string) bool {
+func areSynonyms(a, b string, same [][]string) bool {
 	return strings.EqualFold(a, b) || slices.ContainsFunc(same, func(words []string) bool {
 		return slices.Contains(words, strings.ToLower(a)) && slices.Contains(words, strings.ToLower(b))
 	})
@@ -114,19 +114,19 @@ func means(a, b string, same [][]string) bool {
 // likelyLevel returns the level that a text probably means, or "…".
 func likelyLevel(text string, levels []string) string {
 	for _, level := range levels {
-		if means(text, level, sameWords) {
+		if areSynonyms(text, level, valueSynonyms) {
 			return level
 		}
 	}
-	for _, word := range aWord.FindAllString(text, -1) {
-		if len(levels) > 2 && len(word) > 3 && slices.Contains(levels, "other") && means(word, "other", sameWords) {
+	for _, word := range wordPattern.FindAllString(text, -1) {
+		if len(levels) > 2 && len(word) > 3 && slices.Contains(levels, "other") && areSynonyms(word, "other", valueSynonyms) {
 			return "other"
 		}
 	}
 	return "…"
 }
 
-var aWord = regexp.MustCompile(`[\pL\pM\pN]+`)
+var wordPattern = regexp.MustCompile(`[\pL\pM\pN]+`)
 
 // likelyColumn returns the column that probably belongs to a variable, or -1.
 func likelyColumn(name string, v *Variable, columns []string) int {
@@ -136,8 +136,8 @@ func likelyColumn(name string, v *Variable, columns []string) int {
 	}
 	for _, call := range called {
 		for at, column := range columns {
-			first := aWord.FindString(column)
-			if first != "" && (strings.EqualFold(call, column) || means(first, call, sameNames)) {
+			first := wordPattern.FindString(column)
+			if first != "" && (strings.EqualFold(call, column) || areSynonyms(first, call, columnSynonyms)) {
 				return at
 			}
 		}

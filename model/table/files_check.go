@@ -31,7 +31,7 @@ type fileCell struct {
 func (c *fileCell) isUsable() bool { return c.state.isFound() && c.verdict <= filekind.Compressed }
 
 // findFiles fills the column of a file variable. A row whose file cannot be used is missing, and counted.
-func (o *opening) findFiles(t *target, rows int) {
+func (o *loader) findFiles(t *target, rows int) {
 	values := slices.Repeat([]float64{math.NaN()}, rows)
 	t.column = formula.Column{Values: values}
 	if t.expr != nil {
@@ -67,12 +67,12 @@ func (o *opening) findFiles(t *target, rows int) {
 }
 
 // fileCells reads a column again, because paths must keep their bytes and inputs normalise Unicode.
-func (o *opening) fileCells(in *input) []fileCell {
+func (o *loader) fileCells(in *input) []fileCell {
 	all, visited := make([]fileCell, 0, o.sheet.rows), -1
-	_, _ = o.sheet.each(func(line int, cells [][]byte) { // has been read without an error before
+	_, _ = o.sheet.eachPatientRow(func(line int, cells [][]byte) { // has been read without an error before
 		visited++
 		text := string(trim(cells[in.at]))
-		if means, known := in.rules.of(text, '.'); text != "" && !(known && math.IsNaN(means)) {
+		if means, known := in.rules.lookUp(text, '.'); text != "" && !(known && math.IsNaN(means)) {
 			all = append(all, fileCell{text: text, row: o.tableRow(visited), line: line})
 		}
 	}, nil)
@@ -116,12 +116,12 @@ type fileTally struct {
 }
 
 type fileGroup struct {
-	misfits
+	invalidCells
 	paths []string
 }
 
 func (g *fileGroup) addCell(c *fileCell) {
-	if g.addLine(c.line); len(g.paths) < mostTexts {
+	if g.addLine(c.line); len(g.paths) < maxInvalidTexts {
 		g.paths = append(g.paths, c.text)
 	}
 }

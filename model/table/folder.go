@@ -114,7 +114,7 @@ func (m *Mapping) withoutImages(l *folder.Listing) error {
 
 // listedColumn returns the column of a listing that a variable of another name stands for, or -1. The dictionary's only file
 // variable is the image, and its only category is the finding.
-func (o *opening) listedColumn(v *Variable) int {
+func (o *loader) listedColumn(v *Variable) int {
 	if v == nil || v.Text || v.File == nil && v.Levels == nil || !o.mapping.IsListing() {
 		return -1
 	}

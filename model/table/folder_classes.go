@@ -51,7 +51,7 @@ func (s *sheet) findClasses(m *Mapping) error {
 
 	var names []string
 	byName, classAt := map[string]*class{}, make([]*class, s.lines[len(s.lines)-1]+1)
-	_, err := s.each(func(line int, cells [][]byte) {
+	_, err := s.eachPatientRow(func(line int, cells [][]byte) {
 		name := string(trim(cells[at]))
 		if name == "" {
 			return
@@ -170,7 +170,7 @@ func (f *FolderSummary) classesText() string {
 }
 
 // reportFolder adds the summary of a listing to the report, and asks about classes that are absent or in doubt.
-func (o *opening) reportFolder() {
+func (o *loader) reportFolder() {
 	s, r, m := o.sheet, o.report, o.mapping
 
 	var label Variable

@@ -53,7 +53,7 @@ func FuzzNumber(f *testing.F) {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		x, ok := number([]byte(text), '.')
+		x, ok := parseNumber([]byte(text), '.')
 		want, err := strconv.ParseFloat(text, 64)
 		digits := text != "" && !bytes.ContainsFunc([]byte(text), func(r rune) bool { return (r < '0' || r > '9') && r != '.' && r != '-' })
 		if digits && err == nil && (!ok || math.Float64bits(x) != math.Float64bits(want)) {
@@ -62,8 +62,8 @@ func FuzzNumber(f *testing.F) {
 		if ok && (math.IsNaN(x) || math.IsInf(x, 0)) {
 			t.Errorf("%q: %v", text, x)
 		}
-		number([]byte(text), ',')
-		if d, ok := parts([]byte(text)); ok {
+		parseNumber([]byte(text), ',')
+		if d, ok := splitDate([]byte(text)); ok {
 			d.days(dayFirst)
 		}
 		if short, ok := plainDecimal(text, '.'); ok && !sameText(short, text) {

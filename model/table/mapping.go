@@ -193,7 +193,7 @@ func ParseMapping(text []byte) (*Mapping, error) {
 		{"totals", check(m.Totals == "" || m.Totals == keepRows, `write "keep", or leave the line out`)},
 		{"hidden", check(m.Hidden == "" || m.Hidden == keepRows || m.Hidden == skipRows, `write "keep" or "skip"`)},
 		{"merged", check(m.Merged == "" || m.Merged == fillCells || m.Merged == keepCells, `write "fill" or "keep"`)},
-		{"columns", check(twiceSame(m.Columns) == "", "two have the name "+twiceSame(m.Columns))},
+		{"columns", check(duplicateName(m.Columns) == "", "two have the name "+duplicateName(m.Columns))},
 		{"command", check(m.Command == nil || len(m.Command) > 0 && m.File == "",
 			"write file = \"…\" or command = [\"program\", \"argument\"], not both")},
 	} {
@@ -218,7 +218,7 @@ func check(right bool, advice string) error {
 	return errors.New(advice)
 }
 
-func twiceSame(names []string) string {
+func duplicateName(names []string) string {
 	seen := map[string]bool{}
 	for _, name := range names {
 		if name != "" && seen[name] {

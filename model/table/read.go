@@ -22,8 +22,8 @@ type target struct {
 	column   formula.Column
 }
 
-// opening is the state while a table is read.
-type opening struct {
+// loader is the state while a table is read.
+type loader struct {
 	mapping     *Mapping
 	dictionary  *Dictionary
 	sheet       *sheet
@@ -31,8 +31,8 @@ type opening struct {
 	targets     []*target
 	byName      map[string]*target
 	inputs      []*input
-	looks       map[int]*look // by column
-	lines       []int         // by row
+	formats     map[int]*cellFormats // by column
+	lines       []int                // by row
 	patients    []uint64
 	rowOf       []int               // by visited row, if the rows of a patient are merged
 	byFolded    map[string][]int    // columns by name in lower case; nil until needed
@@ -76,7 +76,7 @@ func read(data []byte, m *Mapping, d *Dictionary) (*Table, *Report, error) {
 }
 
 func (s *sheet) read(m *Mapping, d *Dictionary) (*Table, *Report, error) {
-	o, err := s.open(m, d, false)
+	o, err := s.load(m, d, false)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -84,16 +84,16 @@ func (s *sheet) read(m *Mapping, d *Dictionary) (*Table, *Report, error) {
 	return t, o.report, o.interrupted
 }
 
-// open reads the cells of all columns that are used.
-func (s *sheet) open(m *Mapping, d *Dictionary, drafting bool) (*opening, error) {
-	o := &opening{mapping: m, dictionary: d, sheet: s, report: newReport(m), byName: map[string]*target{}, looks: map[int]*look{},
+// load reads the cells of all columns that are used.
+func (s *sheet) load(m *Mapping, d *Dictionary, drafting bool) (*loader, error) {
+	o := &loader{mapping: m, dictionary: d, sheet: s, report: newReport(m), byName: map[string]*target{}, formats: map[int]*cellFormats{},
 		drafting: drafting}
 	o.bind()
-	rows, err := o.lookAll()
+	rows, err := o.detectFormats()
 	if err != nil {
 		return nil, err
 	}
-	o.prepare(rows)
+	o.prepareInputs(rows)
 	columns := make([]int, len(o.inputs))
 	for i, in := range o.inputs {
 		columns[i] = in.at
@@ -120,10 +120,10 @@ func (s *sheet) open(m *Mapping, d *Dictionary, drafting bool) (*opening, error)
 }
 
 // finish computes the variables from the cells.
-func (o *opening) finish() *Table {
+func (o *loader) finish() *Table {
 	t := &Table{Dictionary: o.dictionary, Rows: len(o.lines), Columns: map[string][]float64{}, Patients: o.patients,
 		within: map[string][]float64{}}
-	o.tellReading()
+	o.reportReading()
 	for _, target := range o.targets {
 		o.compute(target, t.Rows)
 		if target.variable != nil {
@@ -132,19 +132,19 @@ func (o *opening) finish() *Table {
 	}
 	t.Files = o.files
 	o.identifyPatients(t)
-	o.choose(t)
-	o.sort()
+	o.selectPopulations(t)
+	o.sortFindings()
 	return t
 }
 
 // bind finds the source of every variable's values.
-func (o *opening) bind() {
+func (o *loader) bind() {
 	for i := range o.dictionary.Variables {
 		v := &o.dictionary.Variables[i]
 		o.add(v.Name, v)
 	}
 	for _, p := range o.dictionary.Populations {
-		o.need(p.Condition)
+		o.bindNames(p.Condition)
 	}
 	var known []string
 	for _, t := range o.targets {
@@ -170,8 +170,8 @@ func didYouMean(name string, known []string) string {
 	return ""
 }
 
-// need adds the names in an expression that are not variables.
-func (o *opening) need(e formula.Expr) {
+// bindNames adds the names in an expression that are not variables.
+func (o *loader) bindNames(e formula.Expr) {
 	for _, name := range e.Names() {
 		if o.byName[name] == nil && o.dictionary.Find(name) == nil {
 			o.add(name, nil)
@@ -180,7 +180,7 @@ func (o *opening) need(e formula.Expr) {
 }
 
 // add finds the source of a name's values: table.toml, the dictionary's value, or the column of that name.
-func (o *opening) add(name string, v *Variable) {
+func (o *loader) add(name string, v *Variable) {
 	t := &target{name: name, variable: v}
 	text, mapped := o.mapping.Column[name]
 	switch {
@@ -189,7 +189,7 @@ func (o *opening) add(name string, v *Variable) {
 	case mapped:
 		o.bindText(t, text)
 	case v != nil && v.Value != nil:
-		o.need(*v.Value)
+		o.bindNames(*v.Value)
 		t.expr = v.Value
 	default:
 		o.bindColumn(t)
@@ -198,9 +198,9 @@ func (o *opening) add(name string, v *Variable) {
 }
 
 // bindText binds a column's name or an expression from table.toml.
-func (o *opening) bindText(t *target, text string) {
+func (o *loader) bindText(t *target, text string) {
 	if at, count := o.sheet.find(strings.TrimSpace(text)); count > 0 {
-		o.plain(t, at, count)
+		o.bindPlain(t, at, count)
 		return
 	}
 	e, err := formula.Parse(text)
@@ -224,12 +224,12 @@ func (o *opening) bindText(t *target, text string) {
 			t.expr = nil
 			return
 		}
-		t.inputs[name] = o.input(name, at)
+		t.inputs[name] = o.newInput(name, at)
 	}
 }
 
 // bindColumn looks for the column with a variable's name. Capitals may differ.
-func (o *opening) bindColumn(t *target) {
+func (o *loader) bindColumn(t *target) {
 	at, count := o.sheet.find(t.name)
 	if count == 0 {
 		if o.byFolded == nil {
@@ -246,11 +246,11 @@ func (o *opening) bindColumn(t *target) {
 		}
 	}
 	if count > 0 {
-		o.plain(t, at, count)
+		o.bindPlain(t, at, count)
 		return
 	}
 	if at := o.listedColumn(t.variable); at >= 0 {
-		o.plain(t, at, 1)
+		o.bindPlain(t, at, 1)
 		return
 	}
 	o.report.missingColumn(t, o.sheet.names)
@@ -259,57 +259,57 @@ func (o *opening) bindColumn(t *target) {
 // foldCase returns the same text for names that differ only in letter case. Upper case comes first because σ and ς share it.
 func foldCase(name string) string { return strings.ToLower(strings.ToUpper(name)) }
 
-func (o *opening) plain(t *target, at, count int) {
+func (o *loader) bindPlain(t *target, at, count int) {
 	if count > 1 {
 		o.report.decide(t.name, fmt.Sprintf("%d columns are called %q: give them different names", count, o.sheet.names[at]))
 		return
 	}
-	t.plain = o.input(o.sheet.names[at], at)
+	t.plain = o.newInput(o.sheet.names[at], at)
 }
 
-func (o *opening) input(name string, at int) *input {
+func (o *loader) newInput(name string, at int) *input {
 	in := &input{
 		name:  name,
 		at:    at,
 		empty: math.NaN(),
 		known: map[string]float64{},
 	}
-	in.misfits.patients, in.censored.patients = o.sheet.sharers, o.sheet.sharers
+	in.invalid.patients, in.censored.patients = o.sheet.sharers, o.sheet.sharers
 
 	o.inputs = append(o.inputs, in)
-	if o.looks[at] == nil {
-		o.looks[at] = &look{}
+	if o.formats[at] == nil {
+		o.formats[at] = &cellFormats{}
 	}
 	return in
 }
 
-// lookAll counts the rows, and finds out how cells are written. The sheet remembers the result.
-func (o *opening) lookAll() (rows int, err error) {
+// detectFormats counts the rows, and finds out how cells are written. The sheet remembers the result.
+func (o *loader) detectFormats() (rows int, err error) {
 	var columns []int
-	for _, at := range sortedKeys(o.looks) {
-		if known := o.sheet.looked[at]; known != nil {
-			o.looks[at] = known
+	for _, at := range sortedKeys(o.formats) {
+		if known := o.sheet.formats[at]; known != nil {
+			o.formats[at] = known
 		} else {
 			columns = append(columns, at)
 		}
 	}
-	if len(columns) > 0 || o.sheet.lengths == nil {
-		err = o.sheet.look(columns, func(i int, lines []int, cells [][]byte) {
-			o.looks[columns[i]].addCells(o.sheet, columns[i], lines, cells)
+	if len(columns) > 0 || o.sheet.ragged == nil {
+		err = o.sheet.scanFormats(columns, func(i int, lines []int, cells [][]byte) {
+			o.formats[columns[i]].addCells(o.sheet, columns[i], lines, cells)
 		})
 		if err != nil {
 			return 0, err
 		}
 		for _, at := range columns {
-			o.sheet.looked[at] = o.looks[at]
+			o.sheet.formats[at] = o.formats[at]
 		}
 	}
-	o.sheet.lengths.tell(o.report, o.sheet)
+	o.sheet.ragged.report(o.report, o.sheet)
 	return o.sheet.rows, nil
 }
 
-// choose decides for each population which patients belong to it.
-func (o *opening) choose(t *Table) {
+// selectPopulations decides for each population which patients belong to it.
+func (o *loader) selectPopulations(t *Table) {
 	for _, p := range o.dictionary.Populations {
 		columns := map[string]formula.Column{}
 		for _, name := range p.Condition.Names() {

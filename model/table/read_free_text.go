@@ -23,7 +23,7 @@ func (v *Variable) setText(f variableFile) error {
 }
 
 // readTexts fills the column of a variable of free text. Of a patient's merged rows it takes the first that has a text.
-func (o *opening) readTexts(t *target, rows int) {
+func (o *loader) readTexts(t *target, rows int) {
 	values := slices.Repeat([]float64{math.NaN()}, rows)
 	t.column = formula.Column{Values: values}
 	if t.expr != nil {

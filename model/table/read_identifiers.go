@@ -23,7 +23,7 @@ func (v *Variable) makeIdentifier() { v.Identifier, v.Range = true, [2]float64{0
 
 // numberIdentifiers fills the column of an identifier with serial numbers, in the order in which its texts first appear. The texts
 // themselves are not part of the table.
-func (o *opening) numberIdentifiers(t *target, rows int) {
+func (o *loader) numberIdentifiers(t *target, rows int) {
 	t.column = formula.Column{Values: slices.Repeat([]float64{math.NaN()}, rows)}
 	if t.expr != nil {
 		o.report.decide(t.name, fmt.Sprintf("is an identifier, so column.%s in table.toml has to be the name of a column", t.name))
@@ -74,7 +74,7 @@ func (p *profile) holdsIdentifiers() bool {
 
 // privateNumbers says why the range of a column's numbers or dates must not be in a dictionary that goes to other hospitals, or "".
 func (p *profile) privateNumbers() string {
-	whole := p.fractions()+p.either == 0 && !p.isDate()
+	whole := p.fractions()+p.ambiguous == 0 && !p.isDate()
 	onePerPatient := p.repeats && 10*len(p.count) >= 9*p.patients && len(p.count) <= p.patients && p.belowThousand == 0
 	switch {
 	case whole && (p.isNamedIdentifier() || onePerPatient && identifying.MatchString(p.name)):

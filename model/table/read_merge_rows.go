@@ -8,7 +8,7 @@ var emptyCell = math.Inf(-1)
 
 // beginMerge prepares the inputs for row = "merge". The function that it returns is called when they have been read, and leaves one row
 // for each patient with the first value of each input that is not missing.
-func (o *opening) beginMerge() (finish func()) {
+func (o *loader) beginMerge() (finish func()) {
 	p := o.sheet.patients
 	if !p.repeats() || p.which != rowMerge {
 		return func() {}
@@ -28,7 +28,7 @@ func (o *opening) beginMerge() (finish func()) {
 }
 
 // mergeLines fills rowOf, and keeps the line and the identity of each patient's first row.
-func (o *opening) mergeLines() {
+func (o *loader) mergeLines() {
 	rowOfPatient := map[uint64]int{}
 	o.rowOf = make([]int, len(o.lines))
 	for visited, line := range o.lines {
@@ -49,7 +49,7 @@ func (o *opening) mergeLines() {
 }
 
 // firstValues returns each patient's first value. A patient with nothing but empty cells gets empty.
-func (o *opening) firstValues(values []float64, empty float64) []float64 {
+func (o *loader) firstValues(values []float64, empty float64) []float64 {
 	merged := make([]float64, len(o.lines))
 	for row := range merged {
 		merged[row] = emptyCell
@@ -70,7 +70,7 @@ func (o *opening) firstValues(values []float64, empty float64) []float64 {
 }
 
 // tableRow returns the row of the table to which a row that the sheet visits belongs.
-func (o *opening) tableRow(visited int) int {
+func (o *loader) tableRow(visited int) int {
 	if o.rowOf == nil {
 		return visited
 	}
@@ -78,7 +78,7 @@ func (o *opening) tableRow(visited int) int {
 }
 
 // identifyPatients sets Subjects and Repeats.
-func (o *opening) identifyPatients(t *Table) {
+func (o *loader) identifyPatients(t *Table) {
 	p := o.sheet.patients
 	if p == nil {
 		return

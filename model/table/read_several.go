@@ -10,7 +10,7 @@ import (
 func Together(ctx context.Context, mappings []*Mapping, d *Dictionary) (*Dictionary, []*Table, []*Report, []LeftOut, error) {
 	var tables []*Table
 	var reports []*Report
-	draft := &drafting{keeps: true}
+	draft := &drafter{unattended: true}
 	for _, m := range mappings {
 		s, err := m.sheet(ctx, d)
 		if err != nil {
@@ -46,9 +46,9 @@ func (m *Mapping) sheet(ctx context.Context, d *Dictionary) (*sheet, error) {
 	return s, nil
 }
 
-func (d *drafting) add(s *sheet, m *Mapping) {
+func (d *drafter) add(s *sheet, m *Mapping) {
 	own := m.clone()
-	own.Lenient = d.keeps
+	own.Lenient = d.unattended
 	d.sheets, d.mappings = append(d.sheets, s), append(d.mappings, own)
 }
 
@@ -56,7 +56,7 @@ func (d *drafting) add(s *sheet, m *Mapping) {
 //
 // Deprecated: [Together] reads them, too.
 func DescribeAll(ctx context.Context, tables []*Mapping) (*Dictionary, []*Mapping, []LeftOut, error) {
-	draft := &drafting{keeps: true}
+	draft := &drafter{unattended: true}
 	for _, m := range tables {
 		s, err := m.sheet(ctx, nil)
 		if err != nil {

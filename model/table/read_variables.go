@@ -15,13 +15,13 @@ import (
 
 func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }
 
-// prepare decides how to read each input, after its cells have been examined.
-func (o *opening) prepare(rows int) {
-	all := &look{}
-	for _, l := range o.looks {
-		all.sum(l)
+// prepareInputs decides how to read each input, after its cells have been examined.
+func (o *loader) prepareInputs(rows int) {
+	all := &cellFormats{}
+	for _, l := range o.formats {
+		all.addEvidence(l)
 	}
-	mark := all.mark()
+	mark := all.decimalMark()
 	if mark == 0 && o.sheet.separator == ';' {
 		mark = ','
 	}
@@ -38,7 +38,7 @@ func (o *opening) prepare(rows int) {
 			in := t.plain
 			switch v := t.variable; {
 			case v == nil:
-				in.kind = kindOf(o.looks[in.at], o.dictionary.usedAs(t.name))
+				in.kind = kindOf(o.formats[in.at], o.dictionary.usedAs(t.name))
 			case v.Identifier:
 				in.kind = texts
 			case v.Levels != nil:
@@ -46,13 +46,13 @@ func (o *opening) prepare(rows int) {
 			case v.Date:
 				in.kind = dates
 			}
-			o.write(in, t.variable, mark, all.order())
-			o.rules(t, in)
+			o.chooseFormat(in, t.variable, mark, all.dateOrder())
+			o.collectRules(t, in)
 		}
 		for name, in := range t.inputs {
-			in.kind = kindOf(o.looks[in.at], usedAs(*t.expr, name))
-			o.write(in, nil, mark, all.order())
-			o.rules(t, in)
+			in.kind = kindOf(o.formats[in.at], usedAs(*t.expr, name))
+			o.chooseFormat(in, nil, mark, all.dateOrder())
+			o.collectRules(t, in)
 		}
 	}
 	for _, in := range o.inputs {
@@ -61,7 +61,7 @@ func (o *opening) prepare(rows int) {
 }
 
 // kindOf decides how to read a column that an expression uses. days() turns 20260531 into a date.
-func kindOf(l *look, used kind) kind {
+func kindOf(l *cellFormats, used kind) kind {
 	switch {
 	case l.dates > max(l.numbers, l.texts) || used == dates && l.compact > 0 && l.compact == l.numbers:
 		return dates
@@ -105,37 +105,37 @@ func (d *Dictionary) usedAs(name string) kind {
 	return used
 }
 
-// write decides how numbers and dates are written in a column. table.toml decides first, then the column's own cells, then the
+// chooseFormat decides how numbers and dates are written in a column. table.toml decides first, then the column's own cells, then the
 // other columns. It also uses the range of the variable.
-func (o *opening) write(in *input, v *Variable, mark, order byte) {
-	l := o.looks[in.at]
-	in.mark, in.order, in.short = cmp.Or(l.mark(), mark, '.'), cmp.Or(l.order(), order), orderHasShortYear(o.mapping.Dates)
-	unsure := in.kind == numbers && l.either > 0 && l.mark() == 0
+func (o *loader) chooseFormat(in *input, v *Variable, mark, order byte) {
+	l := o.formats[in.at]
+	in.mark, in.order, in.short = cmp.Or(l.decimalMark(), mark, '.'), cmp.Or(l.dateOrder(), order), orderHasShortYear(o.mapping.Dates)
+	unsure := in.kind == numbers && l.ambiguous > 0 && l.decimalMark() == 0
 	switch {
 	case o.mapping.Decimal != "":
 		in.mark = o.mapping.Decimal[0]
 	case unsure && o.sheet.grid != nil && o.sheet.grid.exactTexts:
 		in.mark = '.'
 	case unsure:
-		if o.drafting && mark != '.' && l.closeTogether() {
-			in.mark = l.eitherMark
+		if o.drafting && mark != '.' && l.hasThreeDecimals() {
+			in.mark = l.ambiguousMark
 		}
 		if v != nil {
-			in.mark = l.markFor(v.Range[0], v.Range[1], in.mark)
+			in.mark = l.decimalMarkFor(v.Range[0], v.Range[1], in.mark)
 		}
-		o.report.unsureMark(in, l.either)
+		o.report.ambiguousMark(in, l.ambiguous)
 	}
 	if o.mapping.Dates != "" {
 		in.order = orderOf(o.mapping.Dates)
-	} else if in.kind == dates && l.unsure > 0 && in.order == 0 {
-		o.report.unsureOrder(in, l.unsure)
+	} else if in.kind == dates && l.ambiguousDates > 0 && in.order == 0 {
+		o.report.ambiguousOrder(in, l.ambiguousDates)
 		in.order = dayFirst
 	}
 }
 
-// rules collects what texts mean in a column. First come the recoded texts of table.toml, then those that mean missing, then
+// collectRules collects what texts mean in a column. First come the recoded texts of table.toml, then those that mean missing, then
 // codes and levels.
-func (o *opening) rules(t *target, in *input) {
+func (o *loader) collectRules(t *target, in *input) {
 	v := t.variable
 	for _, from := range sortedKeys(o.mapping.Recode[t.name]) {
 		to, _ := plainText(o.mapping.Recode[t.name][from]) // was checked when it was read
@@ -147,10 +147,10 @@ func (o *opening) rules(t *target, in *input) {
 		if from == "" {
 			in.empty = means
 		}
-		in.local(from, means)
+		in.addLocalRule(from, means)
 	}
 	for _, text := range o.mapping.Missing {
-		in.local(text, math.NaN())
+		in.addLocalRule(text, math.NaN())
 	}
 	for _, text := range o.dictionary.Missing {
 		in.rules.add(text, text, math.NaN())
@@ -159,10 +159,10 @@ func (o *opening) rules(t *target, in *input) {
 		return
 	}
 	for _, text := range v.Missing {
-		if x, isNumber := number([]byte(text), '.'); t.plain != nil || !isNumber {
+		if x, isNumber := parseNumber([]byte(text), '.'); t.plain != nil || !isNumber {
 			in.rules.add(text, text, math.NaN())
 		} else {
-			in.doubts = append(in.doubts, x) // 99 % is none, but 99 mmol/mol is one
+			in.missingCodes = append(in.missingCodes, x) // 99 % is none, but 99 mmol/mol is one
 		}
 	}
 	if t.plain != nil {
@@ -173,10 +173,10 @@ func (o *opening) rules(t *target, in *input) {
 
 func (v *Variable) levelRules(r *rules) {
 	for i, code := range v.Codes {
-		r.level(code, float64(i))
+		r.addLevel(code, float64(i))
 	}
 	for i, level := range v.Levels {
-		r.level(level, float64(i))
+		r.addLevel(level, float64(i))
 	}
 }
 
@@ -187,7 +187,7 @@ func (in *input) recoded(v *Variable, to string) (float64, bool) {
 	}
 	switch in.kind {
 	case numbers:
-		return number([]byte(to), '.')
+		return parseNumber([]byte(to), '.')
 	case dates:
 		day, err := time.Parse(time.DateOnly, to)
 		return float64(day.Unix() / secondsOfDay), err == nil
@@ -198,11 +198,11 @@ func (in *input) recoded(v *Variable, to string) (float64, bool) {
 	}
 	levels := rules{}
 	v.levelRules(&levels)
-	return levels.of(to, '.')
+	return levels.lookUp(to, '.')
 }
 
 // compute computes a target's values, and reports those that do not fit.
-func (o *opening) compute(t *target, rows int) {
+func (o *loader) compute(t *target, rows int) {
 	switch {
 	case t.variable != nil && t.variable.Text:
 		o.readTexts(t, rows)
@@ -214,7 +214,7 @@ func (o *opening) compute(t *target, rows int) {
 		o.numberIdentifiers(t, rows)
 		return
 	case t.plain != nil:
-		o.report.inputTold(t, t.plain)
+		o.report.reportInput(t, t.plain)
 		t.column = formula.Column{Values: t.plain.values, Date: t.plain.kind == dates}
 		if t.plain.kind == texts {
 			t.column.Levels, t.column.Other = t.plain.levels, true
@@ -223,7 +223,7 @@ func (o *opening) compute(t *target, rows int) {
 		columns := map[string]formula.Column{}
 		for _, name := range t.expr.Names() {
 			if in := t.inputs[name]; in != nil {
-				o.report.inputTold(t, in)
+				o.report.reportInput(t, in)
 				columns[name] = formula.Column{Values: in.values, Levels: in.levels, Other: in.kind == texts, Date: in.kind == dates}
 			} else if earlier := o.byName[name]; earlier != nil && earlier.column.Values != nil {
 				columns[name] = earlier.column
@@ -235,7 +235,7 @@ func (o *opening) compute(t *target, rows int) {
 			t.column = formula.Column{}
 			break
 		}
-		o.undefined(t, columns)
+		o.reportUndefined(t, columns)
 	}
 	v := t.variable
 	if t.column.Values == nil {
@@ -250,23 +250,23 @@ func (o *opening) compute(t *target, rows int) {
 		return
 	case v.Levels != nil:
 		if t.plain == nil {
-			o.intoLevels(t)
+			o.convertToLevels(t)
 		}
 		t.column.Levels = v.Levels
 	default:
 		t.column.Levels = nil
-		o.intoRange(t)
+		o.roundIntoRange(t)
 	}
 	o.report.missing(v.Name, t.column.Values)
 }
 
-// block is the number of rows for which an expression is computed at once. Each of its steps takes memory.
-const block = 1 << 14
+// rowsPerEvaluation is the number of rows for which an expression is computed at once. Each of its steps takes memory.
+const rowsPerEvaluation = 1 << 14
 
 func evaluate(e formula.Expr, rows int, columns map[string]formula.Column) (formula.Column, error) {
 	whole := formula.Column{Values: make([]float64, rows)}
-	for start := 0; start == 0 || start < rows; start += block {
-		end := min(start+block, rows)
+	for start := 0; start == 0 || start < rows; start += rowsPerEvaluation {
+		end := min(start+rowsPerEvaluation, rows)
 		part := make(map[string]formula.Column, len(columns))
 		for name, c := range columns {
 			c.Values = c.Values[start:end]
@@ -282,9 +282,9 @@ func evaluate(e formula.Expr, rows int, columns map[string]formula.Column) (form
 	return whole, nil
 }
 
-// undefined counts the rows in which all inputs have values, but the result is undefined.
-func (o *opening) undefined(t *target, columns map[string]formula.Column) {
-	var m misfits
+// reportUndefined counts the rows in which all inputs have values, but the result is undefined.
+func (o *loader) reportUndefined(t *target, columns map[string]formula.Column) {
+	var m invalidCells
 	for i, x := range t.column.Values {
 		complete := x != x
 		for _, c := range columns {
@@ -300,11 +300,11 @@ func (o *opening) undefined(t *target, columns map[string]formula.Column) {
 	}
 }
 
-// intoLevels turns the result of an expression into the levels of a category.
-func (o *opening) intoLevels(t *target) {
+// convertToLevels turns the result of an expression into the levels of a category.
+func (o *loader) convertToLevels(t *target) {
 	v, c := t.variable, t.column
 	in := &input{kind: categories, mark: '.', known: map[string]float64{}}
-	in.misfits.patients = o.sheet.sharers
+	in.invalid.patients = o.sheet.sharers
 	v.levelRules(&in.rules)
 	isTruth := slices.Equal(c.Levels, formula.Truth)
 	for i, x := range c.Values {
@@ -318,11 +318,11 @@ func (o *opening) intoLevels(t *target) {
 			c.Values[i] = in.read(o.lines[i], strconv.AppendFloat(nil, x, 'f', -1, 64))
 		}
 	}
-	o.report.misfits(t, in)
+	o.report.reportInvalid(t, in)
 }
 
-// intoRange rounds numbers to the variable's step, and makes those out of range missing.
-func (o *opening) intoRange(t *target) {
+// roundIntoRange rounds numbers to the variable's step, and makes those out of range missing.
+func (o *loader) roundIntoRange(t *target) {
 	v, values := t.variable, t.column.Values
 	perUnit := math.Round(1 / v.Step)
 	whole := v.Step > 0 && math.Abs(perUnit*v.Step-1) < 1e-9 // 0.1: then 82/10 is the nearest to 8.2

@@ -90,7 +90,7 @@ func (r *Report) note(variable, message string) {
 	r.add(Finding{Variable: variable, Message: message})
 }
 
-func (r *Report) noteRows(variable string, m *misfits, message string) {
+func (r *Report) noteRows(variable string, m *invalidCells, message string) {
 	r.add(Finding{
 		Variable: variable,
 		Message:  message,
@@ -317,8 +317,8 @@ func (r *Report) population(name string, within []float64) {
 	r.Populations = append(r.Populations, Members{Population: name, Rows: rows})
 }
 
-// tellReading reports how the file was read, as far as the result depends on it.
-func (o *opening) tellReading() {
+// reportReading reports how the file was read, as far as the result depends on it.
+func (o *loader) reportReading() {
 	r, s := o.report, o.sheet
 	r.Rows = len(o.lines)
 	r.Reading = []string{s.encoding}
@@ -327,9 +327,9 @@ func (o *opening) tellReading() {
 	}
 	var comma, point []string
 	for _, in := range o.inputs {
-		l := o.looks[in.at]
+		l := o.formats[in.at]
 		switch {
-		case in.kind != numbers || l.comma+l.point+l.either == 0:
+		case in.kind != numbers || l.comma+l.point+l.ambiguous == 0:
 		case in.mark == ',':
 			comma = append(comma, in.name)
 		default:
@@ -344,7 +344,7 @@ func (o *opening) tellReading() {
 		r.Reading = append(r.Reading, "decimal comma")
 	}
 	for _, in := range o.inputs {
-		if l := o.looks[in.at]; in.kind == dates && l.day+l.month+l.unsure > 0 {
+		if l := o.formats[in.at]; in.kind == dates && l.day+l.month+l.ambiguousDates > 0 {
 			said := map[byte]string{dayFirst: "dates dd/mm/yyyy", monthFirst: "dates mm/dd/yyyy"}[in.order]
 			if said != "" && !slices.Contains(r.Reading, said) {
 				r.Reading = append(r.Reading, said)
@@ -352,7 +352,7 @@ func (o *opening) tellReading() {
 		}
 	}
 	for i, name := range s.names {
-		if name != "" && o.looks[i] == nil {
+		if name != "" && o.formats[i] == nil {
 			r.Unused = append(r.Unused, name)
 		}
 	}
@@ -361,20 +361,20 @@ func (o *opening) tellReading() {
 	if warning := o.mapping.psqlWarning(); warning != "" {
 		r.note("", warning)
 	}
-	o.tellWorkbook()
+	o.reportWorkbook()
 	if o.mapping.IsListing() {
 		o.reportFolder()
 	} else {
-		o.tellPatients()
+		o.reportPatients()
 	}
-	o.tellRows()
+	o.reportRows()
 	if s.damaged > 0 {
 		r.note("", fmt.Sprintf("%s characters could not be read and are �", words.Thousands(s.damaged)))
 	}
 }
 
-// sort puts the findings into the order of the dictionary, after those about the table.
-func (o *opening) sort() {
+// sortFindings puts the findings into the order of the dictionary, after those about the table.
+func (o *loader) sortFindings() {
 	order := map[string]int{"": -1}
 	for i, t := range o.targets {
 		order[t.name] = i

@@ -31,13 +31,13 @@ func (r *Report) missingColumn(t *target, names []string) {
 	r.add(f)
 }
 
-func (r *Report) unsureMark(in *input, rows int) {
+func (r *Report) ambiguousMark(in *input, rows int) {
 	read := map[byte]string{'.': "decimal = \".\": 1,234 is more than a thousand, and 1.234 is not",
 		',': "decimal = \",\": 1.234 is more than a thousand, and 1,234 is not"}[in.mark]
 	r.note(in.name, fmt.Sprintf("has a comma or point before three digits in %s, and is read as with %s", words.Count(rows, "row"), read))
 }
 
-func (r *Report) unsureOrder(in *input, rows int) {
+func (r *Report) ambiguousOrder(in *input, rows int) {
 	r.add(Finding{
 		Decide:   true,
 		Variable: in.name,
@@ -54,9 +54,9 @@ func (r *Report) wrongRecode(t *target, from, to string) {
 	r.decide(t.name, fmt.Sprintf("recode.%s in table.toml: %q becomes %q, which is %s", t.name, from, to, wanted))
 }
 
-// inputTold reports the cells of a column that did not fit.
-func (r *Report) inputTold(t *target, in *input) {
-	r.misfits(t, in)
+// reportInput reports the cells of a column that did not fit.
+func (r *Report) reportInput(t *target, in *input) {
+	r.reportInvalid(t, in)
 	r.censored(t, in)
 	if in.serials.rows > 0 {
 		r.add(Finding{
@@ -71,20 +71,20 @@ func (r *Report) inputTold(t *target, in *input) {
 	if in.clock {
 		r.note(t.name, "has times of the day, which are not used")
 	}
-	if in.doubtful.rows > 0 {
-		r.noteRows(t.name, &in.doubtful,
+	if in.missingInOtherUnit.rows > 0 {
+		r.noteRows(t.name, &in.missingInOtherUnit,
 			fmt.Sprintf("%s of column %q hold a number that means missing in the dictionary, but are taken as values here, since it is "+
-				"computed; recode.%s says otherwise", words.Count(in.doubtful.rows, "row"), in.name, tomlKey(t.name)))
+				"computed; recode.%s says otherwise", words.Count(in.missingInOtherUnit.rows, "row"), in.name, tomlKey(t.name)))
 	}
 }
 
-// misfits reports the texts of a column that mean nothing.
-func (r *Report) misfits(t *target, in *input) {
-	if in.misfits.rows == 0 {
+// reportInvalid reports the texts of a column that mean nothing.
+func (r *Report) reportInvalid(t *target, in *input) {
+	if in.invalid.rows == 0 {
 		return
 	}
 
-	f, texts := r.listMisfits(t, &in.misfits, map[kind]string{numbers: "number", dates: "date", categories: "level"}[in.kind])
+	f, texts := r.listInvalid(t, &in.invalid, map[kind]string{numbers: "number", dates: "date", categories: "level"}[in.kind])
 	f.proposed = propose(t.variable, texts)
 	hidden := f.unnamed
 	if r.lenient { // no decision is needed, and --show belongs to data check
@@ -100,7 +100,7 @@ func (r *Report) censored(t *target, in *input) {
 		return
 	}
 
-	f, texts := r.listMisfits(t, &in.censored, "number")
+	f, texts := r.listInvalid(t, &in.censored, "number")
 	if f.Message += ", but beyond a limit of measurement"; r.lenient {
 		f.Message += ", and missing"
 	}
@@ -117,14 +117,14 @@ func (r *Report) censored(t *target, in *input) {
 	r.add(f)
 }
 
-// listMisfits returns a finding that lists texts, and the texts that it shows. It hides those that fewer than 5 patients share, unless
+// listInvalid returns a finding that lists texts, and the texts that it shows. It hides those that fewer than 5 patients share, unless
 // they are common words for missing.
-func (r *Report) listMisfits(t *target, m *misfits, what string) (Finding, []*misfit) {
-	slices.SortStableFunc(m.texts, func(a, b *misfit) int { return b.rows - a.rows })
+func (r *Report) listInvalid(t *target, m *invalidCells, what string) (Finding, []*invalidText) {
+	slices.SortStableFunc(m.texts, func(a, b *invalidText) int { return b.rows - a.rows })
 	f := Finding{Decide: !r.lenient, Variable: t.name, Rows: m.rows}
 	var shown []string
-	var texts []*misfit
-	hidden := misfits{rows: m.rows}
+	var texts []*invalidText
+	hidden := invalidCells{rows: m.rows}
 	for _, one := range m.texts {
 		if (one.enough() || meansMissing(one.text)) && len(texts) < 12 {
 			rows := "in " + words.Thousands(one.rows)
@@ -146,7 +146,7 @@ func (r *Report) listMisfits(t *target, m *misfits, what string) (Finding, []*mi
 			f.Lines = append(f.Lines, one.lines...)
 		}
 		slices.Sort(f.Lines)
-		f.Lines = f.Lines[:min(len(f.Lines), mostLines)]
+		f.Lines = f.Lines[:min(len(f.Lines), maxNamedLines)]
 		text := fmt.Sprintf("%s others in %s", words.Thousands(len(hidden.texts)), words.Count(hidden.rows, "row"))
 		if len(hidden.texts) == 1 {
 			text = "a text in " + words.Count(hidden.rows, "row")
@@ -172,7 +172,7 @@ type proposal struct {
 }
 
 // propose suggests the meaning of texts that may be shown.
-func propose(v *Variable, texts []*misfit) proposal {
+func propose(v *Variable, texts []*invalidText) proposal {
 	p := proposal{recode: map[string]string{}}
 	for _, one := range texts {
 		_, isNumber := plainDecimal(one.text, '.')
@@ -190,7 +190,7 @@ func propose(v *Variable, texts []*misfit) proposal {
 	return p
 }
 
-func (p proposal) hint(variable string, texts []*misfit, hidden int) string {
+func (p proposal) hint(variable string, texts []*invalidText, hidden int) string {
 	var pairs, hints []string
 	for _, one := range texts {
 		if to, ok := p.recode[one.text]; ok {
@@ -251,7 +251,7 @@ func tomlKey(text string) string {
 
 // outliers are the numbers outside a variable's range.
 type outliers struct {
-	misfits
+	invalidCells
 	present int
 	above   int
 	some    []float64

@@ -56,7 +56,7 @@ func (a *Account) String() string {
 }
 
 // rowsByRole groups the rows of the file. Empty lines at its end are not rows.
-func (s *sheet) rowsByRole() (all [len(reasons)]misfits) {
+func (s *sheet) rowsByRole() (all [len(reasons)]invalidCells) {
 	if s.header > 0 {
 		all[roleNames].addLine(s.header)
 	}
@@ -74,8 +74,8 @@ func (s *sheet) rowsByRole() (all [len(reasons)]misfits) {
 	return all
 }
 
-// tellRows accounts for the rows of the file, and notes those that were left out by a guess.
-func (o *opening) tellRows() {
+// reportRows accounts for the rows of the file, and notes those that were left out by a guess.
+func (o *loader) reportRows() {
 	s, r := o.sheet, o.report
 	byRole := s.rowsByRole()
 	a := &Account{Rows: byRole[roleCounted].rows, Used: r.Rows, Patients: r.Rows, Others: []OtherRows{}}
@@ -83,11 +83,11 @@ func (o *opening) tellRows() {
 		a.Patients, a.Column = p.patients, p.column
 	}
 
-	var above misfits
+	var above invalidCells
 	for line := 1; line < s.header || s.header == 0 && line < s.body.line; line++ {
 		above.addLine(line)
 	}
-	add := func(why string, rows *misfits) {
+	add := func(why string, rows *invalidCells) {
 		if why != "" && rows.rows > 0 {
 			a.Rows, a.Others = a.Rows+rows.rows, append(a.Others, OtherRows{Why: why, Rows: rows.rows, Lines: rows.lines})
 		}
@@ -102,7 +102,7 @@ func (o *opening) tellRows() {
 	s.noteOmissions(r, &byRole)
 }
 
-func (s *sheet) noteOmissions(r *Report, byRole *[len(reasons)]misfits) {
+func (s *sheet) noteOmissions(r *Report, byRole *[len(reasons)]invalidCells) {
 	last := len(s.roles) - 1 // of the patients
 	for last >= 0 && !s.roles[last].isPatient() {
 		last--

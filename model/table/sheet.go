@@ -44,7 +44,7 @@ type sheet struct {
 
 	roles    []role  // of the rows from body on
 	lines    []int32 // of the same rows
-	rows     int     // that each visits
+	rows     int     // that eachPatientRow visits
 	patients *patientIndex
 	sharers  *patientIndex // counts the patients who share a text; it differs from patients only in a listing
 	findings []Finding     // about the file as a whole
@@ -54,9 +54,9 @@ type sheet struct {
 	listing  *folder.Listing // nil unless a folder has just been listed
 	ctx      context.Context // of the call that loaded the file, which ends the search for its images; nil for [Read]
 
-	visited func(cells [][]byte) // called with every row that each visits, unless nil
-	looked  map[int]*look        // results of the first reading, by column
-	lengths *lengths             // found in the first reading
+	visited func(cells [][]byte) // called with every row that eachPatientRow visits, unless nil
+	formats map[int]*cellFormats // results of the first reading, by column
+	ragged  *raggedRows          // found in the first reading
 }
 
 // newSheet finds out how a file is written and which of its rows are patients, as far as the mapping does not say so.
@@ -80,7 +80,7 @@ func newSheetFor(data []byte, m *Mapping, d *Dictionary) (*sheet, error) {
 		return nil, err
 	}
 
-	err = s.survey(m)
+	err = s.classifyRows(m)
 	if s.sharers = s.patients; err == nil && given.IsListing() {
 		err = s.findClasses(given)
 	}
@@ -118,9 +118,9 @@ func (s *sheet) walk(visit func(index, line int, cells [][]byte)) error {
 	}
 }
 
-// each visits the rows that count, with a cell for every name, and returns their number. It calls ragged, unless that is nil, for
+// eachPatientRow visits the rows that count, with a cell for every name, and returns their number. It calls ragged, unless that is nil, for
 // a patient's row with fewer cells than names, or with values beyond them.
-func (s *sheet) each(visit func(line int, cells [][]byte), ragged func(row, line, cells int)) (rows int, err error) {
+func (s *sheet) eachPatientRow(visit func(line int, cells [][]byte), ragged func(row, line, cells int)) (rows int, err error) {
 	var padded [][]byte
 	err = s.walk(func(index, line int, cells [][]byte) {
 		role := s.roles[index]
@@ -156,15 +156,15 @@ func pad(cells [][]byte, n int) [][]byte {
 	return cells
 }
 
-// stretch is the number of rows that byColumn holds in memory.
-const stretch = 512
+// rowsPerBatch is the number of rows that byColumn holds in memory.
+const rowsPerBatch = 512
 
-// byColumn visits the cells of some columns, a stretch of rows at a time and column by column, which is quicker than row by row and
+// byColumn visits the cells of some columns, a batch of rows at a time and column by column, which is quicker than row by row and
 // gives each processor its own columns. lines has the line of each cell; the first cell belongs to row.
 func (s *sheet) byColumn(columns []int, visit func(i, row int, lines []int, cells [][]byte), ragged func(row, line, cells int)) error {
-	lines, held := make([]int, 0, stretch), make([][][]byte, len(columns))
+	lines, held := make([]int, 0, rowsPerBatch), make([][][]byte, len(columns))
 	for i := range held {
-		held[i] = make([][]byte, min(stretch, s.rows))
+		held[i] = make([][]byte, min(rowsPerBatch, s.rows))
 	}
 
 	first, workers := 0, min(runtime.GOMAXPROCS(0), len(columns))
@@ -181,11 +181,11 @@ func (s *sheet) byColumn(columns []int, visit func(i, row int, lines []int, cell
 		first, lines = first+len(lines), lines[:0]
 	}
 
-	_, err := s.each(func(line int, cells [][]byte) {
+	_, err := s.eachPatientRow(func(line int, cells [][]byte) {
 		for i, at := range columns {
 			held[i][len(lines)] = cells[at]
 		}
-		if lines = append(lines, line); len(lines) == stretch {
+		if lines = append(lines, line); len(lines) == rowsPerBatch {
 			flush()
 		}
 	}, ragged)
@@ -193,16 +193,16 @@ func (s *sheet) byColumn(columns []int, visit func(i, row int, lines []int, cell
 	return err
 }
 
-// look is the first reading of some columns. It also finds the rows of a text that have the wrong number of cells.
-func (s *sheet) look(columns []int, visit func(i int, lines []int, cells [][]byte)) error {
-	s.lengths = &lengths{columns: len(s.names)}
-	if s.looked == nil {
-		s.looked = map[int]*look{}
+// scanFormats is the first reading of some columns. It also finds the rows of a text that have the wrong number of cells.
+func (s *sheet) scanFormats(columns []int, visit func(i int, lines []int, cells [][]byte)) error {
+	s.ragged = &raggedRows{columns: len(s.names)}
+	if s.formats == nil {
+		s.formats = map[int]*cellFormats{}
 	}
 
-	ragged := s.lengths.add
+	ragged := s.ragged.add
 	if s.grid != nil {
-		ragged = s.lengths.addOfWorkbook
+		ragged = s.ragged.addOfWorkbook
 	}
 	return s.byColumn(columns, func(i, _ int, lines []int, cells [][]byte) { visit(i, lines, cells) }, ragged)
 }

@@ -256,8 +256,8 @@ func (s *sheet) compareWithRows(texts []string, below position) (recurs, aboveVa
 func (s *sheet) holdsValues(names []string, below position) bool {
 	values := make([]bool, len(names))
 	for i, name := range names {
-		_, isNumber := number([]byte(name), '.')
-		_, isDate := parts([]byte(name))
+		_, isNumber := parseNumber([]byte(name), '.')
+		_, isDate := splitDate([]byte(name))
 		values[i] = isNumber || isDate || name == "?"
 	}
 
@@ -343,17 +343,17 @@ func (s *sheet) holdsUnits(cells [][]byte, below position) bool {
 
 // isValue reports whether a text is a number or a date.
 func isValue(text string) bool {
-	if _, ok := anyNumber([]byte(text), '.'); ok {
+	if _, ok := parseAnyNumber([]byte(text), '.'); ok {
 		return true
 	}
-	_, ok := parts([]byte(text))
+	_, ok := splitDate([]byte(text))
 	return ok
 }
 
-// anyNumber reads a number with the expected decimal mark or, failing that, with the other one.
-func anyNumber(cell []byte, mark byte) (float64, bool) {
-	if x, ok := number(cell, mark); ok {
+// parseAnyNumber reads a number with the expected decimal mark or, failing that, with the other one.
+func parseAnyNumber(cell []byte, mark byte) (float64, bool) {
+	if x, ok := parseNumber(cell, mark); ok {
 		return x, true
 	}
-	return number(cell, '.'+','-mark)
+	return parseNumber(cell, '.'+','-mark)
 }

@@ -217,8 +217,8 @@ func (p *patientIndex) patientAt(line int) uint64 {
 	return p.keyAt[line]
 }
 
-// tellPatients reports that patients have several rows, and asks which of them count unless that is known.
-func (o *opening) tellPatients() {
+// reportPatients reports that patients have several rows, and asks which of them count unless that is known.
+func (o *loader) reportPatients() {
 	p, r, m := o.sheet.patients, o.report, o.mapping
 	if p == nil && (m.Row == rowFirst || m.Row == rowLast || m.Row == rowMerge) {
 		r.add(Finding{
@@ -231,7 +231,7 @@ func (o *opening) tellPatients() {
 	}
 
 	text := fmt.Sprintf("%s are of %s, by column %s", words.Count(p.rows, "row"), words.Count(p.patients, "patient"), p.column)
-	isVariable := !o.drafting && !p.named && o.looks[p.at] != nil // the study expects several rows, as for a mixed model
+	isVariable := !o.drafting && !p.named && o.formats[p.at] != nil // the study expects several rows, as for a mixed model
 	askedBefore := p.released && (p.named || p.patients >= fewPatients)
 	switch {
 	case p.which == rowFirst || p.which == rowLast:

@@ -7,20 +7,20 @@ import (
 	"consilium/internal/base/words"
 )
 
-// lengths collects the rows with more or fewer cells than there are columns. Some programs leave out the empty cells at the end
+// raggedRows collects the rows with more or fewer cells than there are columns. Some programs leave out the empty cells at the end
 // of a line, but two short lines can also be one row that a line end within a cell has broken.
-type lengths struct {
+type raggedRows struct {
 	columns int
-	odd     misfits
-	short   misfits
-	beside  misfits // rows of a workbook with values to the right of the names
+	odd     invalidCells
+	short   invalidCells
+	beside  invalidCells // rows of a workbook with values to the right of the names
 
 	last  int
 	cells int // the last short row, and how many it has
 }
 
 // add notes a row of unusual length.
-func (l *lengths) add(row, line, cells int) {
+func (l *raggedRows) add(row, line, cells int) {
 	broken := l.cells > 0 && l.last == row-1 && l.cells+cells == l.columns+1
 	if cells > l.columns || broken || cells == 1 && l.columns > 2 {
 		l.odd.add(fmt.Sprint(cells), line)
@@ -33,14 +33,14 @@ func (l *lengths) add(row, line, cells int) {
 }
 
 // addOfWorkbook notes a row of a workbook, which cannot be broken: it ends with its last value.
-func (l *lengths) addOfWorkbook(_, line, cells int) {
+func (l *raggedRows) addOfWorkbook(_, line, cells int) {
 	if cells > l.columns {
 		l.beside.addLine(line)
 	}
 }
 
-// tell reports the rows of unusual length.
-func (l *lengths) tell(r *Report, s *sheet) {
+// report reports the rows of unusual length.
+func (l *raggedRows) report(r *Report, s *sheet) {
 	if l.beside.rows > 0 {
 		r.noteRows("", &l.beside, "cells to the right of the named columns are left out in "+words.Count(l.beside.rows, "row"))
 	}

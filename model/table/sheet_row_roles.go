@@ -39,8 +39,8 @@ const (
 	maxSuspects = 100_000 // rows within a table that are examined as subtotals or headings
 )
 
-// survey reads all rows once and gives each its role.
-func (s *sheet) survey(m *Mapping) error {
+// classifyRows reads all rows once and gives each its role.
+func (s *sheet) classifyRows(m *Mapping) error {
 	candidates, err := s.patientCandidates(m)
 	if err != nil {
 		return err

@@ -168,7 +168,7 @@ func (s *sheet) sampleColumns(suspects []surveyedRow, lastIndex int) *summaries 
 		}
 	})
 
-	all := &look{}
+	all := &cellFormats{}
 	for _, cells := range rows {
 		for _, cell := range cells {
 			if len(cell) < 16 && bytes.ContainsAny(cell, ".,") && bytes.Count(cell, []byte(".")) < 2 {
@@ -176,7 +176,7 @@ func (s *sheet) sampleColumns(suspects []surveyedRow, lastIndex int) *summaries 
 			}
 		}
 	}
-	if e.mark, e.sampled = '.', len(rows); all.mark() == ',' || all.mark() == 0 && s.separator == ';' {
+	if e.mark, e.sampled = '.', len(rows); all.decimalMark() == ',' || all.decimalMark() == 0 && s.separator == ';' {
 		e.mark = ','
 	}
 
@@ -196,7 +196,7 @@ func (c *columnSample) add(cell []byte, mark byte) {
 	c.filled++
 	if hasDigit(cell) {
 		c.withDigit++
-		if x, ok := anyNumber(cell, mark); ok {
+		if x, ok := parseAnyNumber(cell, mark); ok {
 			c.numbers.add(x)
 			return
 		}
@@ -217,7 +217,7 @@ func (e *summaries) resemblesPatient(cells [][]byte, from int) bool {
 		if len(cell) == 0 || c.isNumeric() {
 			continue
 		}
-		if _, isNumber := anyNumber(cell, e.mark); isNumber {
+		if _, isNumber := parseAnyNumber(cell, e.mark); isNumber {
 			continue // a count of the column's values
 		}
 		if c.texts[strings.ToLower(string(cell))] || c.needsDigits() && hasDigit(cell) && isProse(cell) == (2*c.prose > c.filled) {
@@ -299,7 +299,7 @@ func (e *summaries) numbersOf(cells [][]byte, visit func(column int, x float64))
 		if !e.samples[i].isNumeric() {
 			continue
 		}
-		if x, ok := anyNumber(trim(cell), e.mark); ok {
+		if x, ok := parseAnyNumber(trim(cell), e.mark); ok {
 			visit(i, x)
 		}
 	}

@@ -18,7 +18,7 @@ func TestRowsThatAreNoPatients(t *testing.T) {
 	}
 	sum := 0.0
 	for i := range 40 {
-		x, _ := number([]byte(strings.Split(numbers(i), ",")[1]), '.')
+		x, _ := parseNumber([]byte(strings.Split(numbers(i), ",")[1]), '.')
 		sum += x
 	}
 	total, mean := fmt.Sprintf("2380,%.1f", sum), fmt.Sprintf("59.5,%.2f", sum/40)

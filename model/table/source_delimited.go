@@ -19,10 +19,10 @@ func openDelimited(data []byte, m *Mapping, d *Dictionary) (*sheet, error) {
 	if err := s.decode(data, m, d); err != nil {
 		return nil, err
 	}
-	if err := notRows(s.text, m); err != nil {
+	if err := refuseMarkup(s.text, m); err != nil {
 		return nil, err
 	}
-	s.text, s.damaged = withoutEnd(s.text), bytes.Count(s.text, []byte("\ufffd"))
+	s.text, s.damaged = trimEOFMark(s.text), bytes.Count(s.text, []byte("\ufffd"))
 
 	s.readSeparatorLine()
 	switch {
@@ -60,8 +60,8 @@ func (s *sheet) decode(data []byte, m *Mapping, d *Dictionary) (err error) {
 	return err
 }
 
-// withoutEnd drops the mark that ends a text in DOS.
-func withoutEnd(text []byte) []byte {
+// trimEOFMark drops the mark that ends a text in DOS.
+func trimEOFMark(text []byte) []byte {
 	rest := text[len(bytes.TrimRight(text, "\r\n\x00\x1a")):]
 	if at := bytes.IndexAny(rest, "\x00\x1a"); at >= 0 {
 		return text[:len(text)-len(rest)+at]
@@ -83,7 +83,7 @@ func (s *sheet) readSeparatorLine() {
 func guessSeparator(data []byte, columns int) byte {
 	best, most := separators[0], 0
 	for _, separator := range []byte(separators) {
-		c := cutRows(data, separator)
+		c := trySeparator(data, separator)
 		if columns > 1 && c.cells == columns {
 			return separator
 		}
@@ -92,25 +92,25 @@ func guessSeparator(data []byte, columns int) byte {
 		}
 	}
 	for _, separator := range []byte(otherSeparators) {
-		if c := cutRows(data, separator); most == 0 && c.rows > 0 && c.first && 10*c.rows >= 9*c.all {
+		if c := trySeparator(data, separator); most == 0 && c.rows > 0 && c.first && 10*c.rows >= 9*c.all {
 			return separator
 		}
 	}
 	return best
 }
 
-// cut says how a separator splits the first rows of a file.
-type cut struct {
+// separatorFit says how a separator splits the first rows of a file.
+type separatorFit struct {
 	cells, rows int  // the most common number of cells, at least 2, and how many rows have it
 	all         int  // rows that were looked at
 	first       bool // the first row has that many, apart from a separator at its end, or the rows' names
 	named       bool // the first of them are names: not the halves of 6,5
 }
 
-func cutRows(data []byte, separator byte) cut {
+func trySeparator(data []byte, separator byte) separatorFit {
 	scan := &scanner{data: data, separator: separator}
 	rows, named, open := map[int]int{}, map[int]bool{}, map[int]bool{}
-	c, first := cut{}, 0
+	c, first := separatorFit{}, 0
 	for range 200 {
 		if _, err := scan.next(); err != nil {
 			break
@@ -121,7 +121,7 @@ func cutRows(data []byte, separator byte) cut {
 		}
 		if rows[cells]++; rows[cells] == 1 {
 			open[cells] = len(scan.cells[cells-1]) == 0
-			named[cells] = !slices.ContainsFunc(scan.cells, func(cell []byte) bool { _, ok := number(trim(cell), '.'); return ok })
+			named[cells] = !slices.ContainsFunc(scan.cells, func(cell []byte) bool { _, ok := parseNumber(trim(cell), '.'); return ok })
 		}
 		if cells > 1 && rows[cells] > c.rows {
 			c.cells, c.rows = cells, rows[cells]

@@ -109,8 +109,8 @@ func TestOneTableInManyFiles(t *testing.T) {
 	for i, line := range strings.Split(strings.TrimSpace(plain), "\n") {
 		for j, cell := range strings.Split(line, ",") {
 			at, _ := excelize.CoordinatesToCellName(j+1, i+1)
-			day, isDate := parts([]byte(cell))
-			switch x, isNumber := number([]byte(cell), '.'); {
+			day, isDate := splitDate([]byte(cell))
+			switch x, isNumber := parseNumber([]byte(cell), '.'); {
 			case isDate:
 				days, _ := day.days(yearFirst)
 				require.NoError(t, book.SetCellValue("Patients", at, days+25569))

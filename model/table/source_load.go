@@ -47,7 +47,7 @@ func (m *Mapping) Load(ctx context.Context) ([]byte, error) {
 	case err != nil:
 		return nil, err
 	case info.Size() > MostBytes:
-		return nil, fmt.Errorf("%s: %w", m.Source(), tooLong(info.Size()))
+		return nil, fmt.Errorf("%s: %w", m.Source(), errTooLarge(info.Size()))
 	}
 	data, err := readAll(file, int(info.Size()))
 	if err != nil {
@@ -80,7 +80,7 @@ func (m *Mapping) run(ctx context.Context) ([]byte, error) {
 	return data, nil
 }
 
-func tooLong(bytes int64) error {
+func errTooLarge(bytes int64) error {
 	if bytes > 0 {
 		return fmt.Errorf("it has %.1f GB, and %d GB are the limit: export only the rows and columns of the study", float64(bytes)/1e9,
 			MostBytes>>30)
@@ -102,7 +102,7 @@ func readAll(r io.Reader, size int) ([]byte, error) {
 		n, err := r.Read(data[len(data):min(cap(data), len(data)+1<<20)])
 		data = data[:len(data)+n]
 		if len(data) > MostBytes {
-			return nil, tooLong(0)
+			return nil, errTooLarge(0)
 		}
 		if wrong := lines.check(data); wrong != nil {
 			return nil, wrong
@@ -141,7 +141,7 @@ func (l *lineLimits) check(data []byte) error {
 			break
 		}
 		if l.seen += length + 1; l.seen-1-l.start > MostLine {
-			return longLine(l.lines+1, data[l.start:l.seen])
+			return errLongLine(l.lines+1, data[l.start:l.seen])
 		}
 		l.start = l.seen
 		if l.lines++; l.lines > MostRows+1 {
@@ -150,13 +150,13 @@ func (l *lineLimits) check(data []byte) error {
 	}
 
 	if l.seen = len(data); l.seen-l.start > MostLine {
-		return longLine(l.lines+1, data[l.start:])
+		return errLongLine(l.lines+1, data[l.start:])
 	}
 	return nil
 }
 
-// longLine says what is too long: a line with very many columns, or a text in which a quote is not closed.
-func longLine(line int, text []byte) error {
+// errLongLine says what is too long: a line with very many columns, or a text in which a quote is not closed.
+func errLongLine(line int, text []byte) error {
 	for _, separator := range []byte(separators) {
 		if bytes.Count(text, []byte{separator}) > MostColumns {
 			return tooManyColumns(line)

@@ -61,11 +61,11 @@ func isPacked(data []byte) bool {
 	if bytes.HasPrefix(data, []byte(gzipMark)) || bytes.HasPrefix(data, []byte(zipMark)) {
 		return true
 	}
-	return notTable(data, &Mapping{}) != nil
+	return refuseOtherFormat(data, &Mapping{}) != nil
 }
 
-// notTable names the program to which a file belongs, and how to export a table from it. It returns nil for text.
-func notTable(data []byte, m *Mapping) error {
+// refuseOtherFormat names the program to which a file belongs, and how to export a table from it. It returns nil for text.
+func refuseOtherFormat(data []byte, m *Mapping) error {
 	isOfR := slices.Contains([]string{".rds", ".rda", ".rdata"}, strings.ToLower(path.Ext(m.File)))
 	for _, other := range otherFiles {
 		if !bytes.HasPrefix(data, []byte(other.begins)) {
@@ -106,8 +106,8 @@ func isOMOP(columns []string) bool {
 	return has("person_id") && has("_concept_id")
 }
 
-// notRows does the same for texts that are not tables.
-func notRows(text []byte, m *Mapping) error {
+// refuseMarkup does the same for texts that are not tables.
+func refuseMarkup(text []byte, m *Mapping) error {
 	start := bytes.ToLower(bytes.TrimLeft(text[:min(len(text), 1000)], " \t\r\n"))
 	for _, tag := range []string{"<!doctype", "<html", "<head", "<table", "<meta", "<style", "<body", "<div"} {
 		if bytes.HasPrefix(start, []byte(tag)) {
@@ -149,7 +149,7 @@ func unpack(data []byte, m *Mapping) ([]byte, error) {
 		case bytes.HasPrefix(data, []byte(zipMark)) && !isWorkbook(data):
 			data, err = unzip(data)
 		default:
-			return data, notTable(data, m)
+			return data, refuseOtherFormat(data, m)
 		}
 		if err != nil {
 			return nil, err

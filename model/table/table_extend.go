@@ -38,9 +38,9 @@ func ReadWithLayout(data []byte, m *Mapping, d *Dictionary) (*Table, *Report, *L
 	}
 
 	s, err := newSheetFor(data, &own, d)
-	var o *opening
+	var o *loader
 	if err == nil {
-		o, err = s.open(&own, d, false)
+		o, err = s.load(&own, d, false)
 	}
 	if err != nil {
 		return nil, nil, nil, fmt.Errorf("%s: %w", m.Source(), err)
@@ -165,13 +165,13 @@ func (s *sheet) decimalMark(m *Mapping) (string, error) {
 	if m.Decimal != "" {
 		return m.Decimal, nil
 	}
-	all := &look{}
-	_, err := s.each(func(_ int, cells [][]byte) {
+	all := &cellFormats{}
+	_, err := s.eachPatientRow(func(_ int, cells [][]byte) {
 		for _, cell := range cells {
 			all.add(cell)
 		}
 	}, nil)
-	if mark := all.mark(); mark == ',' || mark == 0 && s.separator == ';' {
+	if mark := all.decimalMark(); mark == ',' || mark == 0 && s.separator == ';' {
 		return ",", err
 	}
 	return ".", err

@@ -46,7 +46,7 @@ func FuzzExtend(f *testing.F) {
 		}
 		plain := func(cell []byte) string { return strings.ReplaceAll(string(cell), "\r", "") }
 		want := [][]string{s.names}
-		rows, err := s.each(func(_ int, cells [][]byte) {
+		rows, err := s.eachPatientRow(func(_ int, cells [][]byte) {
 			row := make([]string, len(s.names))
 			for i := range row {
 				row[i] = plain(cells[i])

@@ -140,7 +140,7 @@ func (b *workbook) read(sheet string, limit int) (*grid, error) {
 			size += len(cell)
 		}
 		if size > MostBytes {
-			return nil, tooLong(0)
+			return nil, errTooLarge(0)
 		}
 		if g.rows[i].set(cells); len(cells) > 0 {
 			g.width, end = max(g.width, len(cells)), i+1

@@ -52,9 +52,9 @@ func (s *sheet) fillMerged() error {
 	return nil
 }
 
-// tellWorkbook reports what a person who looks at the sheet in Excel sees differently: formulas without results, hidden rows and
+// reportWorkbook reports what a person who looks at the sheet in Excel sees differently: formulas without results, hidden rows and
 // merged cells.
-func (o *opening) tellWorkbook() {
+func (o *loader) reportWorkbook() {
 	if o.sheet.grid == nil {
 		return
 	}
@@ -73,14 +73,14 @@ func (o *opening) tellWorkbook() {
 		variables[p.at] = []string{""}
 	}
 
-	o.tellFormulas(variables)
-	o.tellHidden()
-	o.tellMerged(variables)
+	o.reportFormulas(variables)
+	o.reportHidden()
+	o.reportMerged(variables)
 }
 
 // uncomputedFormulas returns the rows in which formulas have no result, by column. A row that has nothing else seems empty.
-func (s *sheet) uncomputedFormulas() map[int]*misfits {
-	columns := map[int]*misfits{}
+func (s *sheet) uncomputedFormulas() map[int]*invalidCells {
+	columns := map[int]*invalidCells{}
 	if s.grid == nil {
 		return columns
 	}
@@ -90,14 +90,14 @@ func (s *sheet) uncomputedFormulas() map[int]*misfits {
 			continue
 		}
 		if columns[place.column] == nil {
-			columns[place.column] = &misfits{}
+			columns[place.column] = &invalidCells{}
 		}
 		columns[place.column].addLine(place.line)
 	}
 	return columns
 }
 
-func (o *opening) tellFormulas(variables map[int][]string) {
+func (o *loader) reportFormulas(variables map[int][]string) {
 	columns := o.sheet.uncomputedFormulas()
 	for _, at := range sortedKeys(columns) {
 		rows := columns[at]
@@ -113,9 +113,9 @@ func (o *opening) tellFormulas(variables map[int][]string) {
 	}
 }
 
-func (o *opening) tellHidden() {
+func (o *loader) reportHidden() {
 	s := o.sheet
-	var hidden misfits
+	var hidden invalidCells
 	for index, role := range s.roles {
 		if line := int(s.lines[index]); role.isPatient() && s.grid.rows[line-1].hidden {
 			hidden.addLine(line)
@@ -136,7 +136,7 @@ func (o *opening) tellHidden() {
 	o.report.add(f)
 }
 
-func (o *opening) tellMerged(variables map[int][]string) {
+func (o *loader) reportMerged(variables map[int][]string) {
 	if o.mapping.Merged != "" {
 		return
 	}
@@ -157,8 +157,8 @@ func (o *opening) tellMerged(variables map[int][]string) {
 
 	for _, variable := range sortedKeys(ranges) {
 		names := ranges[variable]
-		if len(names) > mostLines {
-			names = append(names[:mostLines:mostLines], words.Thousands(len(names)-mostLines)+" more")
+		if len(names) > maxNamedLines {
+			names = append(names[:maxNamedLines:maxNamedLines], words.Thousands(len(names)-maxNamedLines)+" more")
 		}
 		o.report.add(Finding{
 			Decide:   o.mapping.asksAboutWorkbook(),

@@ -61,7 +61,7 @@ func (p *workbookPackage) inspect(sheet string, sharedStrings, limit int) (*grid
 		}
 
 		if m.size > MostBytes/8 {
-			return nil, fmt.Errorf("sheet %s: %w", tomlText(sheet), tooLong(0))
+			return nil, fmt.Errorf("sheet %s: %w", tomlText(sheet), errTooLarge(0))
 		}
 		if err != nil { // whose text may quote a cell
 			return nil, damagedWorkbook("sheet %s cannot be read from row %d on", tomlText(sheet), max(m.at.line, 1))

@@ -124,7 +124,7 @@ func verifyParts(data []byte, archive *zip.Reader) error {
 	var size uint64
 	for _, f := range archive.File {
 		if size += min(f.UncompressedSize64, MostBytes+1); size > MostBytes {
-			return fmt.Errorf("unpacked, %w", tooLong(0))
+			return fmt.Errorf("unpacked, %w", errTooLarge(0))
 		}
 
 		r, err := f.Open()
