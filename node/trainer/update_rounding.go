@@ -12,6 +12,8 @@ import (
 //
 // Rounding is stochastic, and so without bias: changes far below a step add up to the right sum, with an error whose standard deviation
 // is at most √n/2 steps. And beyond ten hospitals the default ranges shrink so that this error stays what it is among ten.
+
+// fullRangeParties is the size of the largest federation whose default ranges are not narrowed.
 const fullRangeParties = 10
 
 // narrowing returns the factor by which the step of a default range shrinks, from its size among fullRangeParties.
