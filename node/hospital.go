@@ -51,7 +51,7 @@ type Hospital struct {
 	listenErr   error
 	study       studySlot
 	monitor     monitor
-	moves       moves
+	moves       knownMoves
 	watchdogs   watchdogs
 	warnings    warnings
 	audiences   sync.Map // pubsub topic to func(protocol.Party) bool; see RestrictTopic

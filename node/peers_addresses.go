@@ -16,32 +16,28 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 	libp2p "github.com/libp2p/go-libp2p/core/protocol"
 
-	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
 	"consilium/node/frame"
 	"consilium/node/identity"
+	"consilium/node/internal/moves"
 	"consilium/node/roster"
 	"consilium/protocol"
 )
 
 // A move is a hospital's signed, numbered announcement of new addresses, which the members gossip to each other. It overrides the
-// roster's addresses without changing the roster, so studies are not affected. Each home keeps the latest move of each hospital in
-// addresses/NAME.json.
+// roster's addresses without changing the roster, so studies are not affected. Package moves stores them.
 const (
-	movesDir     = "addresses"
 	moveProtocol = libp2p.ID("/consilium/addresses/1")
 	moveTimeout  = 20 * time.Second
 	maxMoves     = 1 << 20 // bytes
 )
 
-// moves holds the addresses that replace those of the roster.
-type moves struct {
+// knownMoves holds the addresses that replace those of the roster.
+type knownMoves struct {
 	sync.Mutex
-	latest []*roster.Move // by party; nil if the roster's addresses are right
-	seen   time.Time      // modification time of this hospital's own file when it was last read
+	latest   []*roster.Move // by party; nil if the roster's addresses are right
+	modified []time.Time    // by party: of its file when that was last read; only reloadMoves uses it
 }
-
-func moveFile(home, name string) string { return filepath.Join(home, movesDir, name+".json") }
 
 // KeepMove signs and saves new addresses for the home's own hospital. Its running node notices the file and announces them.
 func KeepMove(home string, r *roster.Roster, addresses []string) error {
@@ -55,7 +51,7 @@ func KeepMove(home string, r *roster.Roster, addresses []string) error {
 	}
 
 	number := uint64(time.Now().UnixMilli())
-	if last, err := readMove(home, r, p); err != nil {
+	if last, err := moves.Read(home, r, p); err != nil {
 		return err
 	} else if last != nil { // the clock may have gone back
 		number = max(number, last.Number+1)
@@ -65,53 +61,19 @@ func KeepMove(home string, r *roster.Roster, addresses []string) error {
 	if err != nil {
 		return err
 	}
-	return writeMove(home, r.Name(p), m)
-}
-
-func writeMove(home, name string, m *roster.Move) error {
-	text, err := json.MarshalIndent(m, "", "  ")
-	if err != nil {
-		return err
-	}
-
-	if err := os.MkdirAll(filepath.Join(home, movesDir), 0o700); err != nil {
-		return err
-	}
-	return durable.WriteFile(moveFile(home, name), append(text, '\n'), 0o600)
-}
-
-// readMove returns the latest move of a member, or nil. It ignores moves of a former hospital with that name, and those that a
-// newer roster replaces.
-func readMove(home string, r *roster.Roster, p protocol.Party) (*roster.Move, error) {
-	data, err := durable.ReadFile(moveFile(home, r.Name(p)))
-	if data == nil || err != nil {
-		return nil, err
-	}
-
-	m := &roster.Move{}
-	if json.Unmarshal(data, m) != nil { // the others will send the move again
-		return nil, nil
-	}
-	if of, err := r.CheckMove(m); err != nil || of != p || !r.Holds(p, m) {
-		return nil, nil
-	}
-	return m, nil
+	return moves.Write(home, r.Name(p), m)
 }
 
 // AddressesIn returns a member's current addresses as a home knows them: those of its latest move, or else those of the roster.
 func AddressesIn(home string, r *roster.Roster, p protocol.Party) ([]string, error) {
-	m, err := readMove(home, r, p)
-	if err != nil || m == nil {
-		return r.Members[p-1].Addresses, err
-	}
-	return m.Addresses, nil
+	return moves.Addresses(home, r, p)
 }
 
 // loadMoves reads the moves in the home.
 func (h *Hospital) loadMoves() error {
-	h.moves.latest = make([]*roster.Move, h.Parties()+1)
+	h.moves.latest, h.moves.modified = make([]*roster.Move, h.Parties()+1), make([]time.Time, h.Parties()+1)
 	for p := range h.Parties() {
-		m, err := readMove(h.Home, h.Roster, protocol.Party(p+1))
+		m, err := moves.Read(h.Home, h.Roster, protocol.Party(p+1))
 		if err != nil {
 			return err
 		}
@@ -179,7 +141,7 @@ func (h *Hospital) sendMoves(to protocol.Party) {
 func (h *Hospital) receiveMoves(s network.Stream) error {
 	from := h.PartyOf(s.Conn().RemotePeer())
 	if from == 0 {
-		return errors.New("not in the roster")
+		return errors.New("the sender is not in the roster")
 	}
 	_ = s.SetDeadline(time.Now().Add(moveTimeout))
 	data, err := frame.Read(s, maxMoves)
@@ -189,8 +151,8 @@ func (h *Hospital) receiveMoves(s network.Stream) error {
 
 	var received []*roster.Move
 	if err := json.Unmarshal(data, &received); err != nil || len(received) > h.Parties() || slices.Contains(received, nil) {
-		h.Refused(from, "addresses that cannot be read")
-		return errors.New("addresses that cannot be read")
+		h.Refused(from, "its list of announced addresses cannot be decoded")
+		return errors.New("its list of announced addresses cannot be decoded")
 	}
 
 	changed := false
@@ -216,23 +178,26 @@ func (h *Hospital) receiveMoves(s network.Stream) error {
 	return nil
 }
 
-// applyMove saves a verified move if it is newer than the known one, and triggers a dial to the new address.
+// applyMove saves a verified move and follows it, if it is newer than the known one.
 func (h *Hospital) applyMove(p protocol.Party, m *roster.Move) (isNew bool, err error) {
 	h.moves.Lock()
 	defer h.moves.Unlock()
-	old := h.moves.latest[p]
-	if !h.Roster.Holds(p, m) || old != nil && old.Number >= m.Number {
+	if !moves.Supersedes(h.Roster, p, m, h.moves.latest[p]) {
 		return false, nil
 	}
 
-	if err := writeMove(h.Home, h.Name(p), m); err != nil {
+	if err := moves.Write(h.Home, h.Name(p), m); err != nil {
 		return false, err
 	}
 	h.moves.latest[p] = m
+	h.followMove(p, m)
+	return true, nil
+}
 
+// followMove logs a member's new addresses, and has them dialled without waiting for the backoff.
+func (h *Hospital) followMove(p protocol.Party, m *roster.Move) {
 	h.Logger.Info(fmt.Sprintf("%s has another address: %s", h.Name(p), strings.Join(m.Addresses, ", ")))
 	h.peers.signal(p)
-	return true, nil
 }
 
 // broadcastMoves sends the known moves to all connected hospitals except from.
@@ -244,41 +209,45 @@ func (h *Hospital) broadcastMoves(from protocol.Party) {
 	}
 }
 
-// reloadOwnMove picks up a move that `hospital-node address` has written while the node runs: it listens on the new addresses and
-// announces them. Existing connections stay open.
-func (h *Hospital) reloadOwnMove() {
-	info, err := os.Stat(moveFile(h.Home, h.Name(h.Self)))
-	if err != nil {
-		return
-	}
+// reloadMoves picks up the moves that `hospital-node address` has written while the node runs, this hospital's own or a pasted one,
+// and passes them on. Existing connections stay open.
+func (h *Hospital) reloadMoves() {
+	for _, p := range protocol.AllOf(h.Parties()).Parties() {
+		m := h.reloadMove(p)
+		if m == nil {
+			continue
+		}
 
-	h.moves.Lock()
-	changed := !info.ModTime().Equal(h.moves.seen)
-	h.moves.seen = info.ModTime()
-	h.moves.Unlock()
-	if !changed {
-		return
+		if p == h.Self {
+			h.listenOnNewAddresses()
+			h.Logger.Info("this hospital has another address, and tells the others: " + strings.Join(m.Addresses, ", "))
+		} else {
+			h.followMove(p, m)
+		}
+		h.broadcastMoves(0)
 	}
+}
 
-	m, err := readMove(h.Home, h.Roster, h.Self)
+// reloadMove adopts and returns the move in a member's file if it is newer than the known one, and otherwise returns nil.
+func (h *Hospital) reloadMove(p protocol.Party) *roster.Move {
+	info, err := os.Stat(moves.File(h.Home, h.Name(p)))
+	if err != nil || info.ModTime().Equal(h.moves.modified[p]) {
+		return nil
+	}
+	h.moves.modified[p] = info.ModTime()
+
+	m, err := moves.Read(h.Home, h.Roster, p)
 	if err != nil || m == nil {
-		return
+		return nil
 	}
 
 	h.moves.Lock()
-	old := h.moves.latest[h.Self]
-	isNew := old == nil || old.Number < m.Number
-	if isNew {
-		h.moves.latest[h.Self] = m
+	defer h.moves.Unlock()
+	if !moves.Supersedes(h.Roster, p, m, h.moves.latest[p]) {
+		return nil
 	}
-	h.moves.Unlock()
-	if !isNew {
-		return
-	}
-
-	h.listenOnNewAddresses()
-	h.Logger.Info("this hospital has another address, and tells the others: " + strings.Join(m.Addresses, ", "))
-	h.broadcastMoves(0)
+	h.moves.latest[p] = m
+	return m
 }
 
 // listenOnNewAddresses listens on the addresses that were added to config.toml since the node started. Removed ones stay open until

@@ -140,14 +140,14 @@ func (h *Hospital) Status() Status {
 	return s
 }
 
-// statusLoop does the node's periodic work until it closes: it tracks which hospitals are disconnected, applies changes of its own
-// address, and writes the status file for `hospital-node status`. Only the last write is synced to disk.
+// statusLoop does the node's periodic work until it closes: it tracks which hospitals are disconnected, applies addresses that
+// commands have saved, and writes the status file for `hospital-node status`. Only the last write is synced to disk.
 func (h *Hospital) statusLoop() {
 	tick := time.NewTicker(h.Every(statusInterval))
 	defer tick.Stop()
 	for {
 		h.trackAbsences(time.Now())
-		h.reloadOwnMove()
+		h.reloadMoves()
 		s := h.Status()
 		h.monitor.observe(s)
 

@@ -131,6 +131,9 @@ func examine(ctx context.Context, f *doctorFlags) (*doctorReport, error) {
 		r.Notes = append(r.Notes, "The federation's Paillier key is a test key and protects nothing. Before any study with scheme paillier "+
 			"on real patients, replace it: hospital-node keys make")
 	}
+	if err := r.examineAddresses(f.home, members); err != nil {
+		return nil, err
+	}
 	self, _ := members.Find(id.Public())
 	r.examineMachine(f.home, node.CheckHome(f.home, members, self))
 	s, err := node.Look(ctx, f.home, node.Options{Roster: members})
@@ -172,6 +175,17 @@ func (r *doctorReport) examinePolicy(home string) error {
 			filepath.Join(home, policy.File), words.And(idle), words.Plural(len(idle), "rule")))
 	}
 	return nil
+}
+
+// examineAddresses warns if only one member can be dialled. That is no fault, so it does not change the exit code.
+func (r *doctorReport) examineAddresses(home string, members *roster.Roster) error {
+	reachable, err := reachableMembers(home, members)
+	if err == nil && reachable.Len() == 1 && len(members.Members) > 2 {
+		r.Notes = append(r.Notes, fmt.Sprintf("Everything depends on %s, the only member with an address: while it is off, no two "+
+			"hospitals can make a new connection. Give a second member an address (`hospital-node address`, and relay = true in its %s).",
+			members.Name(reachable.Parties()[0]), node.SettingsFile))
+	}
+	return err
 }
 
 // problemsOf returns the problems that a running node reports, in the words of `status` and `doctor`.

@@ -20,12 +20,16 @@ type addressFlags struct {
 	home      string
 	addresses []string
 	listen    []string
+	accept    bool
 }
 
 type addressReport struct {
 	Addresses []string `json:"addresses"` // addresses at which the others reach this hospital
 	Listen    []string `json:"listen"`
 	Running   bool     `json:"running"` // the node, which tells the others now
+
+	Announcement string   `json:"announcement,omitempty"` // the signed line for `address --accept`
+	MustAccept   []string `json:"must_accept,omitempty"`  // the members that can learn the address only from that line
 }
 
 func newAddress(a *app) *cobra.Command {
@@ -35,9 +39,14 @@ func newAddress(a *app) *cobra.Command {
 		Short: "Change this hospital's address and announce it to the others",
 		Long: "Writes the address to config.toml, signs it, and has the node announce it. The other hospitals adopt\n" +
 			"it automatically, even during a study. With `none` they stop dialling this hospital, and it connects\n" +
-			"to them.",
-		Example: "  hospital-node address node.example.org:443 --home dresden",
+			"to them.\n\n" +
+			"If no other member has an address, those that are not connected cannot hear the announcement. It is\n" +
+			"therefore also printed as a line, which they paste into `address --accept`.",
+		Example: "  hospital-node address node.example.org:443 --home dresden\n  hospital-node address --accept hna1-… --home chur",
 		RunE: a.reports(func(_ *cobra.Command, args []string) (any, error) {
+			if f.accept {
+				return acceptAddress(a, f.home, strings.Join(args, ""))
+			}
 			f.addresses = args
 			return changeAddress(a, f)
 		}),
@@ -45,6 +54,8 @@ func newAddress(a *app) *cobra.Command {
 	homeFlag(cmd, &f.home)
 	cmd.Flags().StringArrayVar(&f.listen, "listen", nil,
 		"multiaddress to listen on; repeatable (default: the current ones, at the new address's port)")
+	cmd.Flags().BoolVar(&f.accept, "accept", false, "take another member's new address from the line that `address` has printed there")
+	cmd.MarkFlagsMutuallyExclusive("accept", "listen")
 	return cmd
 }
 
@@ -94,7 +105,7 @@ func changeAddress(a *app, f *addressFlags) (*addressReport, error) {
 	} else {
 		a.printf("Its node announces it when it runs: %s\n", installed.startCommand(f.home))
 	}
-	return r, nil
+	return r, printAnnouncement(a, f.home, members, r)
 }
 
 // checkMove refuses addresses that the other members would refuse. It returns the home's roster, or nil if it has none.

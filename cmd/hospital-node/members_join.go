@@ -45,6 +45,8 @@ type foundReport struct {
 	Invitations []invitedReport `json:"invitations"`
 }
 
+const oneReachable = "One member must be reachable from all others; a rented machine without patients will do."
+
 func newFound(a *app) *cobra.Command {
 	f := &foundFlags{}
 	cmd := &cobra.Command{
@@ -52,7 +54,7 @@ func newFound(a *app) *cobra.Command {
 		Short: "Found a federation and invite the other hospitals",
 		Long: "Creates the home, imports the table, and prints a one-line invitation for each other hospital. Start\n" +
 			"the node with `run` so that they can join. When all have joined, `code` shows a code that everybody\n" +
-			"confirms in one call. docs/guide.md walks through these steps.",
+			"confirms in one call. docs/guide.md walks through these steps.\n\n" + oneReachable,
 		Example: "  hospital-node found heart --home bern --data bern.csv --address node.bern.example:443 --invite " +
 			"aachen,chur,dresden",
 		Args: oneArg("the federation, such as heart"),
@@ -109,7 +111,7 @@ func found(ctx context.Context, a *app, f *foundFlags) (_ *foundReport, err erro
 	}
 	if len(f.addresses) == 0 && len(prepared.Addresses) == 0 {
 		return nil, &usageError{errors.New("please add --address. The other hospitals need it to reach you. " +
-			"Example: /dns4/node.example.org/tcp/443")}
+			"Example: node.example.org:443. " + oneReachable)}
 	}
 	settings, end, err := prepareHome(ctx, a, &f.initFlags)
 	if err != nil {
@@ -137,7 +139,8 @@ func found(ctx context.Context, a *app, f *foundFlags) (_ *foundReport, err erro
 	if len(r.Invitations) == 1 {
 		a.printf("\n%s", study.BetweenTwo)
 	}
-	a.printf("\nThey join this hospital's node. Let it run: %s\n", installed.startCommand(f.home))
+	a.printf("\n%s\n", oneReachable)
+	a.printf("They join this hospital's node. Let it run: %s\n", installed.startCommand(f.home))
 	return r, nil
 }
 

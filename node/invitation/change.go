@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
+	"consilium/node/internal/moves"
 	"consilium/node/roster"
 	"consilium/protocol"
 )
@@ -24,7 +25,8 @@ func (s *State) Found(federation string, names []string) ([]*Invitation, error) 
 	if err := Founders(federation, s.Name, names); err != nil {
 		return nil, err
 	}
-	s.saved = saved{Federation: federation, Offers: map[string]string{}}
+	s.void(func(*Invited) bool { return true }, asWithdrawn)
+	s.saved = saved{Federation: federation, Voided: s.Voided, Offers: map[string]string{}}
 	return s.Invite(names)
 }
 
@@ -80,7 +82,7 @@ func (s *State) Invite(names []string) ([]*Invitation, error) {
 		if err := roster.CheckName(name); err != nil {
 			return nil, err
 		}
-		if name == s.Name || s.Current != nil && s.isMember(name) ||
+		if name == s.Name || s.isMember(name) ||
 			slices.ContainsFunc(list, func(i *Invitation) bool { return i.Name == name }) {
 			return nil, fmt.Errorf("%s is there already: each hospital has a name of its own", name)
 		}
@@ -100,7 +102,7 @@ func (s *State) Remove(name string) (member bool, err error) {
 	if err := s.mayChange(); err != nil {
 		return false, err
 	}
-	member = s.Current != nil && s.isMember(name)
+	member = s.isMember(name)
 	switch {
 	case name == s.Name:
 		return false, errors.New("a hospital does not remove itself: ask another member to do so, or stop its node")
@@ -120,13 +122,27 @@ func (s *State) Remove(name string) (member bool, err error) {
 }
 
 func (s *State) withdraw(name string) bool {
-	before := len(s.Invited)
-	s.Invited = slices.DeleteFunc(s.Invited, func(i *Invited) bool { return i.Name == name })
-	return len(s.Invited) < before
+	return s.void(func(i *Invited) bool { return i.Name == name }, asWithdrawn)
 }
 
+// void ends the invitations that match, keeps the refusal with which each is answered from now on, and reports whether any matched.
+func (s *State) void(matches func(*Invited) bool, refusal func(*Invited) Refused) bool {
+	before := len(s.Voided)
+	for _, i := range s.Invited {
+		if matches(i) {
+			s.Voided = append(s.Voided, voided{i.Key, i.Until, refusal(i)})
+		}
+	}
+	s.Invited = slices.DeleteFunc(s.Invited, matches)
+	return len(s.Voided) > before
+}
+
+func asWithdrawn(*Invited) Refused { return Refused{Why: withdrawn} }
+
+func asUsed(i *Invited) Refused { return Refused{Why: Used, Since: i.Used, Key: i.Card.Fingerprint()} }
+
 func (s *State) isMember(name string) bool {
-	return slices.ContainsFunc(s.Current.Members, func(m roster.Member) bool { return m.Name == name })
+	return s.Current != nil && slices.ContainsFunc(s.Current.Members, func(m roster.Member) bool { return m.Name == name })
 }
 
 // mayChange refuses to change a roster that a member has confirmed: a member consents to only one successor of a roster.
@@ -157,7 +173,7 @@ func (s *State) propose() error {
 	delete(s.Offers, s.Name)
 	var joined []roster.Card
 	for _, i := range s.Invited {
-		if i.Card != nil && (s.Current == nil || !s.isMember(i.Name)) {
+		if i.Card != nil && !s.isMember(i.Name) {
 			joined = append(joined, *i.Card)
 		}
 	}
@@ -199,7 +215,7 @@ func (s *State) hearGuest(i *Invited, m *Message) (*Refused, error) {
 	case !m.proves(i.Key):
 		return &Refused{Why: Foreign}, nil
 	case i.Card != nil && i.Card.Key != m.Card.Key:
-		return &Refused{Why: Used, Since: i.Used, Key: i.Card.Fingerprint()}, nil
+		return new(asUsed(i)), nil
 	case i.Card != nil:
 		return nil, nil
 	case now.After(i.Until):
@@ -209,8 +225,42 @@ func (s *State) hearGuest(i *Invited, m *Message) (*Refused, error) {
 	case s.knows(keyOf(*m.Card)):
 		return &Refused{Why: IsMember}, nil
 	}
+
+	holder, err := s.holderOf(m.Card.Addresses)
+	if err != nil {
+		return nil, err
+	}
+	if holder != "" {
+		return &Refused{Why: addressTaken, Holder: holder}, nil
+	}
 	i.Card, i.Used = m.Card, now
 	return nil, s.propose()
+}
+
+// holderOf returns the hospital of the next roster that is reached at one of these addresses, or "".
+func (s *State) holderOf(addresses []string) (string, error) {
+	if moves.Overlap(addresses, s.card.Addresses) {
+		return s.Name, nil
+	}
+	for _, i := range s.Invited {
+		if i.Card != nil && !s.isMember(i.Name) && moves.Overlap(addresses, i.Card.Addresses) {
+			return i.Name, nil
+		}
+	}
+	if s.Current == nil {
+		return "", nil
+	}
+
+	for i, member := range s.Current.Members {
+		current, err := moves.Addresses(s.home, s.Current, protocol.Party(i+1)) // the roster's may be vacant by now
+		if err != nil {
+			return "", err
+		}
+		if !slices.Contains(s.Removed, member.Name) && moves.Overlap(addresses, current) {
+			return member.Name, nil
+		}
+	}
+	return "", nil
 }
 
 func (s *State) knows(key []byte) bool {

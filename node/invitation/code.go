@@ -7,6 +7,7 @@ import (
 	"golang.org/x/crypto/scrypt"
 
 	"consilium/internal/base/stretch"
+	"consilium/node/internal/pasted"
 	"consilium/protocol"
 )
 
@@ -23,14 +24,14 @@ func Code(roster protocol.Hash) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	text := letters.EncodeToString(key)
+	text := pasted.Letters.EncodeToString(key)
 	return strings.Join([]string{text[:4], text[4:8], text[8:12], text[12:]}, " "), nil
 }
 
 // ReadCode reads a code as people type it, and returns it as Code does.
 func ReadCode(typed string) (string, error) {
 	text := strings.ToLower(strings.NewReplacer(" ", "", "-", "", "\t", "").Replace(typed))
-	if data, err := letters.DecodeString(text); err != nil || len(data) != codeBytes || letters.EncodeToString(data) != text {
+	if data, err := pasted.Letters.DecodeString(text); err != nil || len(data) != codeBytes || pasted.Letters.EncodeToString(data) != text {
 		return "", errors.New("a code has four groups of four letters or digits, and no 0, 1, l or o: such as k7mq-2f4d-x3za-9w5t")
 	}
 	return strings.Join([]string{text[:4], text[4:8], text[8:12], text[12:]}, " "), nil

@@ -4,17 +4,15 @@ import (
 	"bytes"
 	"crypto/ed25519"
 	"crypto/rand"
-	"crypto/sha256"
-	"encoding/base32"
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"strings"
+	"regexp"
 	"time"
-	"unicode"
 
 	"github.com/multiformats/go-multiaddr"
 
+	"consilium/node/internal/pasted"
 	"consilium/node/roster"
 )
 
@@ -29,13 +27,12 @@ type Invitation struct {
 }
 
 const (
-	prefix    = "hn1-"
-	checkSize = 4
-	maxText   = 2048 // characters
+	prefix  = "hn1-"
+	maxText = 8192 // bytes, with all that a mail program may have added
 )
 
-// letters leaves out 0, 1, l and o, which people confuse when they read or copy them.
-var letters = base32.NewEncoding("abcdefghijkmnpqrstuvwxyz23456789").WithPadding(base32.NoPadding)
+// anyVersion matches the prefix of invitations of all versions.
+var anyVersion = regexp.MustCompile(`hn\d+-`)
 
 // New makes an invitation with a fresh key.
 func New(by string, byKey ed25519.PublicKey, address, name string, until time.Time) (*Invitation, error) {
@@ -62,41 +59,30 @@ func (i *Invitation) String() string {
 	for _, part := range [][]byte{[]byte(i.By), []byte(i.Name), where} {
 		b = append(append(b, byte(len(part))), part...)
 	}
-	sum := sha256.Sum256(b)
-	return prefix + letters.EncodeToString(append(b, sum[:checkSize]...))
+	return pasted.Encode(prefix, b)
 }
 
 var errAltered = errors.New("this invitation was cut off or altered on its way: copy the whole line again, from hn1- to its end, or ask " +
 	"for another one")
 
-// Decode reads an invitation as people paste it. Spaces, line breaks and capitals do not matter.
+// Decode reads an invitation as people paste it. Capitals, line breaks, punctuation and invisible characters do not matter.
 func Decode(text string) (*Invitation, error) {
-	text = strings.Map(func(r rune) rune {
-		if unicode.IsSpace(r) {
-			return -1
-		}
-		return unicode.ToLower(r)
-	}, text)
-	body, ok := strings.CutPrefix(text, prefix)
+	if len(text) > maxText {
+		return nil, errAltered
+	}
+	b, err := pasted.Decode(prefix, text)
 	switch {
-	case !ok && strings.HasPrefix(text, "hn") && strings.Contains(text, "-"):
+	case errors.Is(err, pasted.ErrNoPrefix) && anyVersion.MatchString(pasted.Normalise(text)):
 		return nil, errors.New("this invitation is of another version of the program: install the one that the hospital has that " +
 			"invites you")
-	case !ok:
+	case errors.Is(err, pasted.ErrNoPrefix):
 		return nil, errors.New("this is not an invitation: it is one line that begins with hn1-")
-	case len(text) > maxText:
+	case err != nil:
 		return nil, errAltered
 	}
-	b, err := letters.DecodeString(body)
-	if err != nil || len(b) < checkSize || letters.EncodeToString(b) != body { // the last letter has unused bits
-		return nil, errAltered
-	}
-	b, check := b[:len(b)-checkSize], b[len(b)-checkSize:]
-	if sum := sha256.Sum256(b); !bytes.Equal(check, sum[:checkSize]) {
-		return nil, errAltered
-	}
+
 	i, err := parse(b)
-	if err == nil && i.String() != text {
+	if err == nil && i.String() != pasted.Encode(prefix, b) {
 		err = errors.New("it is not written as this program does")
 	}
 	if err != nil {
@@ -109,7 +95,7 @@ func Decode(text string) (*Invitation, error) {
 func parse(b []byte) (*Invitation, error) {
 	const fixed = ed25519.SeedSize + ed25519.PublicKeySize + 4
 	if len(b) < fixed {
-		return nil, fmt.Errorf("%d bytes", len(b))
+		return nil, fmt.Errorf("it has %d bytes, and needs more than %d", len(b), fixed)
 	}
 	i := &Invitation{Secret: ed25519.NewKeyFromSeed(b[:ed25519.SeedSize]), ByKey: bytes.Clone(b[ed25519.SeedSize : fixed-4])}
 	i.Until = time.Unix(int64(binary.BigEndian.Uint32(b[fixed-4:])), 0).UTC()

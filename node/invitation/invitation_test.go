@@ -10,6 +10,7 @@ import (
 	"consilium/internal/base/stretch"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/node/internal/pasted"
 	"consilium/protocol"
 )
 
@@ -38,8 +39,11 @@ func TestAnInvitationIsOneLine(t *testing.T) {
 	if len(text) > 220 || strings.ContainsAny(text, " \n") {
 		t.Errorf("%d characters: %s", len(text), text)
 	}
-	for _, pasted := range []string{text, "  " + text + "\n", strings.ToUpper(text), text[:80] + "\r\n> "[:2] + text[80:]} {
-		again, err := Decode(pasted)
+	for _, received := range []string{text, "  " + text + "\n", strings.ToUpper(text), text[:80] + "\r\n" + text[80:],
+		text + ".", "“" + text + "”", "<" + text + ">", "`hospital-node join " + text + "`", "> " + text[:70] + "\n> " + text[70:],
+		text[:70] + "\u200b" + text[70:], text[:70] + "\u00ad" + text[70:], text[:70] + "-\n" + text[70:], text[:70] + "=\r\n" + text[70:],
+		"\ufeffhn1\u2011" + text[4:], "hn1\u2013" + text[4:]} {
+		again, err := Decode(received)
 		require.NoError(t, err)
 		if again.String() != text || again.By != "bern" || again.Name != "dresden" || again.Address != i.Address ||
 			!again.Until.Equal(i.Until) || !again.ByKey.Equal(i.ByKey) || !again.Public().Equal(i.Public()) {
@@ -107,11 +111,13 @@ func TestTheCode(t *testing.T) {
 	}
 }
 
+func lettersOf(text string) string { return strings.ReplaceAll(pasted.Normalise(text), "-", "") }
+
 func FuzzInvitation(f *testing.F) {
 	f.Add(example(f).String())
 	f.Add("hn1-")
 	f.Fuzz(func(t *testing.T, text string) {
-		if i, err := Decode(text); err == nil && i.String() != strings.ToLower(strings.Join(strings.Fields(text), "")) {
+		if i, err := Decode(text); err == nil && !strings.HasSuffix(lettersOf(text), lettersOf(i.String())) {
 			t.Fatalf("%q is read, and written as %q", text, i)
 		}
 	})
@@ -120,9 +126,9 @@ func FuzzInvitation(f *testing.F) {
 // FuzzParse fuzzes the content behind the checksum, which random bytes would not pass.
 func FuzzParse(f *testing.F) {
 	text := example(f).String()
-	b, err := letters.DecodeString(text[len(prefix):])
+	b, err := pasted.Decode(prefix, text)
 	require.NoError(f, err)
-	f.Add(b[:len(b)-checkSize])
+	f.Add(b)
 	f.Add(append(append(make([]byte, 68), 255), make([]byte, 300)...)) // the longest part: anybody can compute the checksum after it
 	f.Fuzz(func(t *testing.T, data []byte) {
 		i, err := parse(data)

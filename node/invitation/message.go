@@ -36,6 +36,8 @@ type Refused struct {
 	Why   string    `json:"why"`
 	Since time.Time `json:"since,omitzero"`
 	Key   string    `json:"key,omitempty"` // fingerprint of the hospital that has used it
+	// Holder is the hospital that has the guest's address already.
+	Holder string `json:"holder,omitempty"`
 }
 
 // Reasons why an invitation is not accepted.
@@ -44,9 +46,12 @@ const (
 	Expired  = "expired" // before any hospital used it
 	IsMember = "member"  // this hospital is in the roster, or invited twice
 	Foreign  = "foreign" // the card names another hospital, or does not belong to the guest
+
+	withdrawn    = "withdrawn" // or replaced by a later one
+	addressTaken = "address"   // the card has another hospital's address; the invitation stays valid
 )
 
-var reasons = []string{Used, Expired, IsMember, Foreign}
+var reasons = []string{Used, Expired, IsMember, Foreign, withdrawn, addressTaken}
 
 // Encode writes a message.
 func (m *Message) Encode() ([]byte, error) { return json.Marshal(m) }
@@ -79,7 +84,8 @@ func (r *Refused) check() error {
 	if r == nil {
 		return nil
 	}
-	if !slices.Contains(reasons, r.Why) || r.Key != "" && !fingerprint.MatchString(r.Key) {
+	if !slices.Contains(reasons, r.Why) || r.Key != "" && !fingerprint.MatchString(r.Key) ||
+		r.Holder != "" && roster.CheckName(r.Holder) != nil {
 		return errors.New("an invitation is refused for a reason that this version does not know")
 	}
 	return nil
@@ -119,6 +125,9 @@ func (e *RefusedError) Error() string {
 		return fmt.Sprintf("this invitation of %s was valid until %s: %s", e.By, day, again)
 	case IsMember:
 		return fmt.Sprintf("%s knows this home's key already, as a member or from another invitation: join with a new home", e.By)
+	case addressTaken:
+		return fmt.Sprintf("%s already has the address that %s has given, and each member needs a host and port of its own: run `join` "+
+			"again with another --address. The invitation is still valid", e.Holder, e.Name)
 	case Foreign:
 		return fmt.Sprintf("%s has invited %s, and this home is another hospital's: %s", e.By, e.Name, again)
 	}

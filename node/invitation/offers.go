@@ -68,6 +68,9 @@ func (s *State) Hear(from ed25519.PublicKey, m *Message) (refused *Refused, err 
 		}
 		return nil, s.hearRosters("", m.Rosters)
 	}
+	if at := slices.IndexFunc(s.Voided, func(v voided) bool { return v.Key.Equal(from) }); at >= 0 {
+		return new(s.Voided[at].Refused), nil
+	}
 	by, err := s.nameOf(from)
 	if err != nil {
 		return nil, err
@@ -89,7 +92,7 @@ func (s *State) nameOf(key ed25519.PublicKey) (string, error) {
 	} else if i != nil && i.ByKey.Equal(key) {
 		return i.By, nil
 	}
-	return "", fmt.Errorf("a message about members from a stranger")
+	return "", errors.New("the sender is neither a member nor invited")
 }
 
 // hearRosters adds signatures to known rosters, and keeps new ones that a member proposes.
@@ -361,7 +364,7 @@ func (s *State) forget() {
 
 // Arrived removes the invitation of a hospital that has connected as a member.
 func (s *State) Arrived(key ed25519.PublicKey) {
-	s.Invited = slices.DeleteFunc(s.Invited, func(i *Invited) bool { return i.Card != nil && bytes.Equal(keyOf(*i.Card), key) })
+	s.void(func(i *Invited) bool { return i.Card != nil && bytes.Equal(keyOf(*i.Card), key) }, asUsed)
 }
 
 // NotIn returns a *RefusedError if the hospital that has invited this home refuses it.

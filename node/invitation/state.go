@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"syscall"
 	"time"
 
@@ -42,6 +43,7 @@ type saved struct {
 	Federation string     `json:"federation,omitempty"` // federation that this home founds
 	Faults     *faults    `json:"faults,omitempty"`     // that it is to tolerate; nil: nobody malicious, and as many dropouts as possible
 	Invited    []*Invited `json:"invited,omitempty"`    // by this hospital
+	Voided     []voided   `json:"voided,omitempty"`     // earlier invitations by this hospital
 	Removed    []string   `json:"removed,omitempty"`    // members that are to leave
 	// Offers are rosters that are not in force here, by the hospital that proposes them.
 	Offers    map[string]string `json:"offers,omitempty"`
@@ -76,6 +78,14 @@ type Invited struct {
 	Used  time.Time         `json:"used,omitzero"`
 }
 
+// voided is an invitation that can no longer be used. Its key may connect until the invitation would have expired, and is told
+// why: a connection that is merely closed looks the same as a fault of the network.
+type voided struct {
+	Key     ed25519.PublicKey `json:"key"`
+	Until   time.Time         `json:"until"`
+	Refused Refused           `json:"refused"`
+}
+
 // Read reads the state of a home. name and addresses come from its settings.
 func Read(home, name string, addresses []string) (*State, error) {
 	s := &State{home: home, Name: name}
@@ -92,6 +102,7 @@ func Read(home, name string, addresses []string) (*State, error) {
 	if s.card, err = roster.NewCard(s.id, name, addresses); err != nil {
 		return nil, fmt.Errorf("%s: %w; a file that was cut off comes from your backup", filepath.Join(home, "config.toml"), err)
 	}
+	s.Voided = slices.DeleteFunc(s.Voided, func(v voided) bool { return time.Now().After(v.Until) })
 	if s.Offers == nil {
 		s.Offers = map[string]string{}
 	}
@@ -169,12 +180,15 @@ func (s *State) Missing() []string {
 	return names
 }
 
-// Guests returns the keys of this hospital's invitations. Used and expired ones are among them, so that their hospitals can
-// connect and read why they are refused.
+// Guests returns the keys of this hospital's invitations. Used, expired and withdrawn ones are among them, so that their hospitals
+// can connect and read why they are refused.
 func (s *State) Guests() []ed25519.PublicKey {
 	var keys []ed25519.PublicKey
 	for _, i := range s.Invited {
 		keys = append(keys, i.Key)
+	}
+	for _, v := range s.Voided {
+		keys = append(keys, v.Key)
 	}
 	return keys
 }

@@ -1,6 +1,7 @@
 package invitation
 
 import (
+	"cmp"
 	"crypto/ed25519"
 	"errors"
 	"io/fs"
@@ -18,10 +19,11 @@ import (
 
 // hospital is a home, without a network.
 type hospital struct {
-	t    *testing.T
-	home string
-	name string
-	id   *identity.Identity
+	address string // by default one after its name
+	t       *testing.T
+	home    string
+	name    string
+	id      *identity.Identity
 }
 
 func newHospital(t *testing.T, name string) *hospital {
@@ -29,10 +31,12 @@ func newHospital(t *testing.T, name string) *hospital {
 	home := t.TempDir()
 	id, err := identity.Generate(home)
 	require.NoError(t, err)
-	return &hospital{t, home, name, id}
+	return &hospital{t: t, home: home, name: name, id: id}
 }
 
-func (h *hospital) addresses() []string { return []string{"/dns4/" + h.name + ".example/tcp/443"} }
+func (h *hospital) addresses() []string {
+	return []string{cmp.Or(h.address, "/dns4/"+h.name+".example/tcp/443")}
+}
 
 func (h *hospital) update(f func(*State) error) error {
 	return Update(h.home, h.name, h.addresses(), f)
@@ -455,4 +459,53 @@ func (s *State) invited(name string) *Invited {
 		return nil
 	}
 	return s.Invited[at]
+}
+
+// invite founds a federation at bern, which nobody has joined yet.
+func invite(t *testing.T, names ...string) (bern *hospital, invitations []*Invitation) {
+	bern = newHospital(t, "bern")
+	bern.must(func(s *State) (err error) {
+		invitations, err = s.Found("heart", names)
+		return err
+	})
+	return bern, invitations
+}
+
+// TestOneAddressForTwoIsRefused: the inviter refuses an address of its own or of an earlier guest, and the invitation stays valid.
+func TestOneAddressForTwoIsRefused(t *testing.T) {
+	bern, invitations := invite(t, "aachen", "chur")
+	aachen, chur := newHospital(t, "aachen"), newHospital(t, "chur")
+	require.NoError(t, aachen.join(invitations[0], bern))
+
+	for _, holder := range []*hospital{bern, aachen} {
+		chur.address = "/dns/" + holder.name + ".example/udp/443/quic-v1"
+		if err := chur.join(invitations[1], bern); err == nil || !strings.Contains(err.Error(), holder.name+" already has the address") {
+			t.Errorf("with the address of %s: %v", holder.name, err)
+		}
+	}
+	chur.address = "/dns4/aachen.example/tcp/444"
+	require.NoError(t, chur.join(invitations[1], bern))
+}
+
+// TestVoidInvitationsAreAnswered: whoever holds a withdrawn or replaced invitation may connect, is told so, and does not join.
+func TestVoidInvitationsAreAnswered(t *testing.T) {
+	for name, void := range map[string]func(*State) error{
+		"remove": func(s *State) error { _, err := s.Remove("aachen"); return err },
+		"invite": func(s *State) error { _, err := s.Invite([]string{"aachen"}); return err },
+		"found":  func(s *State) error { _, err := s.Found("heart", []string{"aachen", "chur"}); return err },
+	} {
+		bern, invitations := invite(t, "aachen", "chur", "dresden")
+		aachen := newHospital(t, "aachen")
+		bern.must(void)
+
+		if !slices.ContainsFunc(bern.state().Guests(), func(key ed25519.PublicKey) bool { return key.Equal(invitations[0].Public()) }) {
+			t.Errorf("after %s, the invitation cannot connect", name)
+		}
+		if err := aachen.join(invitations[0], bern); err == nil || !strings.Contains(err.Error(), "bern has withdrawn this invitation") {
+			t.Errorf("after %s: %v", name, err)
+		}
+		if slices.ContainsFunc(bern.state().Invited, func(i *Invited) bool { return i.Card != nil }) {
+			t.Errorf("after %s, it has joined", name)
+		}
+	}
 }

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"consilium/internal/app/ports"
 	"consilium/internal/test/await"
@@ -273,8 +272,8 @@ func (h *hospital) receive() (stop func()) {
 	return func() { cancel(); require.NoError(h.t, <-ended) }
 }
 
-// TestWithdrawnAfterJoining: a hospital has joined, and waits for days. Meanwhile its invitation was withdrawn. Its people read
-// that once.
+// TestWithdrawnAfterJoining: a hospital has joined, and waits for days. Meanwhile its invitation was withdrawn. Its node stops,
+// and says why.
 func TestWithdrawnAfterJoining(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
@@ -295,16 +294,9 @@ func TestWithdrawnAfterJoining(t *testing.T) {
 		err = Join(t.Context(), aachen.home)
 	}
 
-	waits, end := context.WithCancel(t.Context())
-	defer end()
-	var lines []string
-	require.NoError(t, Wait(waits, aachen.home, Options{Tell: func(line string) {
-		if lines = append(lines, line); strings.Contains(line, "it was withdrawn") {
-			time.AfterFunc(5*tick, end) // time for a second line, which must not come
-		}
-	}}))
-	if withdrawn := strings.Count(strings.Join(lines, "\n"), "it was withdrawn"); withdrawn != 1 || len(lines) > 3 {
-		t.Errorf("people read %q", lines)
+	err := Wait(t.Context(), aachen.home, Options{})
+	if refused := (*node.NotAdmittedError)(nil); !errors.As(err, &refused) || !strings.Contains(err.Error(), "bern has withdrawn") {
+		t.Errorf("its node ends with %v", err)
 	}
 	stop()
 }

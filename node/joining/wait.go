@@ -169,12 +169,17 @@ func Join(ctx context.Context, home string) error {
 	}
 	defer inviter.Close()
 
-	for end := time.Now().Add(invitationGrace); ; {
+	err = inviter.ask(ctx)
+	for end := time.Now().Add(invitationGrace); errors.Is(err, node.ErrNotInvited) && time.Now().Before(end) && sleep(ctx, tick); {
 		err = inviter.ask(ctx)
-		if !errors.Is(err, node.ErrNotInvited) || time.Now().After(end) || !sleep(ctx, tick) {
-			return err
-		}
 	}
+
+	// A closed connection is no definite refusal, since a node that restarts closes it too. But the inviter forgets a void
+	// invitation when it expires, and one that has expired unused is of no use in any case.
+	if errors.Is(err, node.ErrNotInvited) && time.Now().After(i.Until) {
+		return &invitation.RefusedError{Refused: invitation.Refused{Why: invitation.Expired, Since: i.Until}, By: i.By, Name: i.Name}
+	}
+	return err
 }
 
 // inviter is a connection to the inviting hospital, authenticated by the invitation's secret key rather than by the home's

@@ -54,21 +54,21 @@ func (m *Move) signed() []byte {
 // CheckMove returns the member that has moved. It refuses a move that no honest member of this roster makes.
 func (r *Roster) CheckMove(m *Move) (protocol.Party, error) {
 	if m.Federation != r.Federation {
-		return 0, fmt.Errorf("an address of another federation, %.64q", m.Federation)
+		return 0, fmt.Errorf("the address was announced in the federation %.64q, and this is %s", m.Federation, r.Federation)
 	}
 	at := slices.IndexFunc(r.Members, func(member Member) bool { return member.Key == m.Key })
 	if at < 0 {
-		return 0, fmt.Errorf("an address of a hospital that is no member")
+		return 0, fmt.Errorf("the address was announced by a hospital that is not a member of %s", r.Federation)
 	}
 	member := r.Members[at]
 	for _, a := range slices.Concat(m.Instead, m.Addresses) {
 		if len(a) > maxText {
-			return 0, fmt.Errorf("an address of %s with %d bytes", member.Name, len(a))
+			return 0, fmt.Errorf("an address of %s has %d bytes, and at most %d are allowed", member.Name, len(a), maxText)
 		}
 	}
 	signature, err := base64.StdEncoding.DecodeString(m.Signature)
 	if err != nil || !identity.Verify(member.PublicKey(), moveDomain, m.signed(), signature) {
-		return 0, fmt.Errorf("an address of %s that it has not signed", member.Name)
+		return 0, fmt.Errorf("the address is said to be that of %s, which has not signed it", member.Name)
 	}
 	moved := member
 	moved.Addresses = m.Addresses

@@ -20,11 +20,11 @@ func TestMove(t *testing.T) {
 		t.Errorf("the move of hospital 2 is that of %d: %v", p, err)
 	}
 	for what, change := range map[string]func(*Move){
-		"that it has not signed": func(m *Move) { m.Addresses = []string{"/ip4/10.0.0.9/tcp/1"} },
-		"of another federation":  func(m *Move) { m.Federation = "lung" },
-		"that is no member":      func(m *Move) { m.Key = "x" },
-		"it has not signed":      func(m *Move) { m.Number++ },
-		"bytes":                  func(m *Move) { m.Addresses = []string{strings.Repeat("x", maxText+1)} },
+		"which has not signed it":  func(m *Move) { m.Addresses = []string{"/ip4/10.0.0.9/tcp/1"} },
+		`in the federation "lung"`: func(m *Move) { m.Federation = "lung" },
+		"is not a member":          func(m *Move) { m.Key = "x" },
+		"has not signed":           func(m *Move) { m.Number++ },
+		"bytes":                    func(m *Move) { m.Addresses = []string{strings.Repeat("x", maxText+1)} },
 	} {
 		forged := *m
 		change(&forged)

@@ -1,0 +1,49 @@
+package node
+
+import (
+	"fmt"
+
+	"consilium/node/internal/moves"
+	"consilium/node/roster"
+	"consilium/protocol"
+)
+
+// Announcement returns a member's latest signed addresses, as a home knows them, in a line for AcceptAnnouncement. The line is not
+// secret. It is the only way to tell members that can neither be dialled nor reach anybody who knows.
+func Announcement(home string, r *roster.Roster, p protocol.Party) (string, error) {
+	m, err := moves.Read(home, r, p)
+	if err != nil {
+		return "", err
+	}
+	if m == nil {
+		return "", fmt.Errorf("%s has announced no address other than the roster's", r.Name(p))
+	}
+	return moves.Line(m)
+}
+
+// AcceptAnnouncement verifies a pasted Announcement as it would one from the network, saves it in the home, and returns the member
+// that has moved. A running node notices the file, dials the new address and tells the others. Accepting a line twice is no error,
+// but one that a later announcement or roster has replaced is.
+func AcceptAnnouncement(home string, r *roster.Roster, line string) (protocol.Party, error) {
+	m, err := moves.ParseLine(line)
+	if err != nil {
+		return 0, err
+	}
+	p, err := r.CheckMove(m)
+	if err != nil {
+		return 0, fmt.Errorf("this announcement is refused: %w", err)
+	}
+	known, err := moves.Read(home, r, p)
+	if err != nil {
+		return 0, err
+	}
+
+	switch {
+	case moves.Supersedes(r, p, m, known):
+		return p, moves.Write(home, r.Name(p), m)
+	case known != nil && known.Signature == m.Signature:
+		return p, nil
+	}
+	return 0, fmt.Errorf("this announcement of %s is out of date, or belongs to another roster than this home's. If %[1]s cannot be "+
+		"reached, ask it to run `hospital-node address` again, and to send the new line", r.Name(p))
+}
