@@ -171,7 +171,7 @@ func (b *byzantineAgreement) mayStart() bool {
 		return true
 	}
 
-	if _, presummed := b.presumProposal(); presummed || b.stalled() {
+	if b.proposableSum() != nil || b.stalled() {
 		return true
 	}
 
@@ -260,8 +260,8 @@ func (b *byzantineAgreement) propose(v *viewState) error {
 		p.ValidView = uint32(b.validView) + 1
 		return b.r.broadcast(slot, p.encode())
 	}
-	if p, ok := b.presumProposal(); ok {
-		return b.r.broadcast(slot, p.encode())
+	if a := b.proposableSum(); a != nil && !b.censors(a.choice) {
+		return b.r.broadcast(slot, a.proposal().encode())
 	}
 
 	if b.awaitsAnswer() && b.r.tick-b.viewStart < uint64(b.r.cfg.Description.Deadlines.View)/2 {
@@ -304,8 +304,8 @@ func (b *byzantineAgreement) prevoteFor(p *proposalState) error {
 			return nil // L28 waits for the quorum of prevotes in the valid view
 		}
 		support = support || b.lockedView <= validView
-	} else if c := p.payload.Choice; c.presummed() { // it includes all maskers, so only a conviction is an objection
-		support = support && (b.locked == p.id || c.set().And(b.r.convicted) == (Set{}))
+	} else if c := p.payload.Choice; c.presummed() { // its holders have waited for the omitted, so it is never premature
+		support = support && (b.locked == p.id || c.set().And(b.r.convicted) == (Set{}) && !b.censors(c))
 	} else if b.premature(p.payload.Choice) {
 		return nil // objections may still arrive
 	} else if b.locked != p.id && b.objectsTo(p.payload.Choice) {

@@ -83,7 +83,8 @@ func (r *Round) attest() error {
 	for _, d := range held.Parties() {
 		list = append(list, partyHash{d, r.peers[d].deal.root()})
 	}
-	return r.attests.attest(attestPayload{Held: list}, missing, r.doneWaiting(missing, r.began[Deal], r.dealTimeout(missing)))
+	overdue := r.doneFetching(missing, r.began[Deal], r.dealTimeout(missing), r.dealBytes)
+	return r.attests.attest(attestPayload{Held: list}, missing, overdue)
 }
 
 // dealTimeout returns how many ticks to wait for the missing deals before attesting without them. With f = 0 a complaint alone

@@ -187,7 +187,8 @@ func TestEveryFieldOfEveryMessage(t *testing.T) {
 		}
 	}
 	for i, of := range messageTypes {
-		if of.phase == Commit && of.step == stepTraining || of.phase == Check && of.step == stepReject {
+		if of.phase == Commit && of.step == stepTraining || of.phase == Check && of.step == stepReject ||
+			of.phase == Mask && of.step == stepRollCall {
 			continue // it has no field
 		}
 		if long.Run() && corrupted[i] < 2 {

@@ -56,9 +56,7 @@ func Forge(m Message, d Description, signer Signer, pick uint64, vote Hash) (Mes
 		p.Roots[int(pick/2)%len(p.Roots)][0] ^= 1
 		content = p
 	case presumPayload:
-		p.Roots = slices.Clone(p.Roots)
-		p.Roots[int(pick/2)%len(p.Roots)][0] ^= 1
-		content = p
+		content = p.forged(pick)
 	case holdsSumPayload:
 		content = holdsSumPayload{flip(p.Choice)}
 	case resultPayload:
@@ -132,6 +130,17 @@ func (p maskedPayload) forged(pick uint64) maskedPayload {
 	}
 	p.Body.Part.Root[0] ^= 1
 	p.Body.Inline = nil
+	return p
+}
+
+// forged alters the root of one slice, or omits a hospital from the set of a later attempt.
+func (p presumPayload) forged(pick uint64) presumPayload {
+	if members := p.Set.Parties(); len(members) > 0 && pick%2 == 1 {
+		p.Set = p.Set.Minus(NewSet(members[int(pick/2)%len(members)]))
+		return p
+	}
+	p.Roots = slices.Clone(p.Roots)
+	p.Roots[int(pick/2)%len(p.Roots)][0] ^= 1
 	return p
 }
 

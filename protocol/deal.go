@@ -324,7 +324,7 @@ func (r *Round) fetch(from Party, ref Ref, inline Chunks) Source {
 	source := r.localContent(ref, inline)
 	if source == nil && !r.wanted[ref] {
 		r.wanted[ref] = true
-		r.out.Want = append(r.out.Want, Want{From: from, Ref: ref})
+		r.request(Want{From: from, Ref: ref})
 	}
 	return source
 }

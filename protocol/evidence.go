@@ -115,6 +115,13 @@ func (b *byzantineAgreement) lacksBoxes(c choice) bool {
 // Attestations reach hospitals at different times, so for liveness the rule lapses once every hospital has led a view. With f > 0
 // it never lapses for a masker whose deal could be added to the choice without losing too many holders.
 func (b *byzantineAgreement) censors(c choice) bool {
+	if b.passesOver(c) && !b.allHaveLed() {
+		return true
+	}
+	if c.presummed() {
+		return false
+	}
+
 	r, a := b.r, b.attests
 	enough := func(included ...partyHash) bool { return a.holdersOf(included).Len() >= r.t.LeastHolders() }
 
@@ -147,6 +154,12 @@ func (b *byzantineAgreement) premature(c choice) bool {
 	if own, _ := b.attests.possiblyDecided(); own != nil && (!slices.Equal(own, c.Included) ||
 		c.set().And(r.convicted) != (Set{}) && b.attests.holdersOf(own).Minus(r.convicted).Len() < r.t.LeastHolders()) {
 		return true
+	}
+
+	if c.aborts() && !b.stalled() { // the leader may have heard of a hospital that sits out a little earlier
+		if needs, due := r.needsSitter(); needs && !due {
+			return true
+		}
 	}
 
 	if b == r.dealAgreement() && !c.aborts() {

@@ -89,7 +89,7 @@ func (m *masking) advance() error {
 // attest attests the masked updates that this hospital holds.
 func (m *masking) attest(p attestPayload, missing Set) error {
 	deadline := m.r.cfg.Description.Deadlines.Deal
-	overdue := m.r.doneWaiting(missing, m.began, deadline)
+	overdue := m.r.doneFetching(missing, m.began, deadline, m.copyBytes())
 	if s := m.presum; s != nil { // replicas were first requested at the fallback, so their timeout starts there
 		var posted Set
 		for _, from := range missing.Parties() {
@@ -97,7 +97,7 @@ func (m *masking) attest(p attestPayload, missing Set) error {
 				posted.Add(from)
 			}
 		}
-		overdue = overdue && m.r.doneWaiting(posted, s.fellBackAt, deadline)
+		overdue = overdue && m.r.doneFetching(posted, s.fellBackAt, deadline, m.copyBytes())
 	}
 	return m.attests.attest(p, missing, overdue)
 }

@@ -1,11 +1,6 @@
 package protocol
 
-import (
-	"bytes"
-	"encoding/binary"
-	"fmt"
-	"slices"
-)
+import "slices"
 
 // Adder is a Slicer whose masked updates can be added up before the opening. See Config.AddFirst.
 type Adder interface {
@@ -34,22 +29,24 @@ const maxChecksum = 256
 //  3. That choice can be proposed with LeastHolders attestations. They are more than c, so the masked sum survives any dropouts,
 //     including those of its adders.
 //
-// A hospital falls back to holding copies of the updates (mask_slice.go) when one that joined drops out or is convicted, a checksum is wrong
-// or absent, the deadline for deals passes, or another hospital claims copies. The two ways use separate attestations and only
-// meet in the agreement, which certifies one choice, so at most one set is opened.
+// Steps 1 and 2 are one attempt. If a dropout breaks it, nothing has been opened yet, so the next attempt adds again over the
+// survivors. They are found by a roll call: a hospital that sees an attempt fail calls the roll, everybody answers with the same
+// message, and the members that answer form the next set. A hospital is thus left out for its own silence, and never on another's
+// word. The masked sums of two attempts differ by masked updates, which an unsliced round publishes anyway.
+//
+// A hospital falls back to holding copies of the updates (mask_slice.go) when adding again cannot help. Attempts and copies use
+// separate attestations and only meet in the agreement, which certifies one choice, so at most one set is opened.
 type presum struct {
-	m       *masking
-	adder   Adder      // nil if this hospital only follows the others
-	adders  []Party    // by slice; nil until it is known who joined
-	roots   [][]Hash   // by party: the sums of its slices, as posted
-	own     []*Part    // by slice: this hospital's sums
-	holding []*Message // by party: its attestation of a masked sum
+	m        *masking
+	adder    Adder      // nil if this hospital only follows the others
+	attempts []*attempt // by number
+	current  *attempt   // the latest that this hospital has begun; nil until it is known who joined
+	closed   *attempt   // the latest whose set it knows
 
-	choice  choice // without holders; empty until all updates and roots are posted
-	id      Hash   // of choice
-	checked bool   // the masked sum has arrived and was compared with the checksums
-	faulty  bool   // an adder or a checksum is wrong, or a hospital does not take part
+	holders    map[Hash]Set          // by the ID of a choice: the hospitals that attest its masked sum
+	signatures map[partyHash]Message // those attestations, by holder and ID
 
+	faulty     bool // an adder or a checksum is wrong, or a hospital does not take part
 	fellBack   bool
 	fellBackAt uint64 // tick
 }
@@ -57,13 +54,15 @@ type presum struct {
 // mayPresum reports whether a round may add before it opens. With f > 0 a slice would need f+1 adders, which saves little.
 func (d Description) mayPresum() bool { return d.Thresholds.Liars == 0 && d.slicing() != nil }
 
+// maxAttempts bounds the attempts of a round. An attempt costs about one vector and the copies cost c+1, so there is one for each
+// tolerated dropout and one to spare, up to a limit that keeps a round short.
+func (t Thresholds) maxAttempts() int { return min(t.Dropouts+2, 8) }
+
 func newPresum(m *masking) *presum {
 	r := m.r
-	s := &presum{
-		m:       m,
-		roots:   make([][]Hash, r.t.Parties+1),
-		own:     make([]*Part, m.slicing.count),
-		holding: make([]*Message, r.t.Parties+1),
+	s := &presum{m: m, holders: map[Hash]Set{}, signatures: map[partyHash]Message{}}
+	for number := range r.t.maxAttempts() {
+		s.attempts = append(s.attempts, &attempt{s: s, number: uint32(number), posted: map[Party]presumPayload{}})
 	}
 	if r.cfg.AddFirst {
 		s.adder, _ = r.scheme.(Adder)
@@ -71,17 +70,17 @@ func newPresum(m *masking) *presum {
 	return s
 }
 
-// assignAdders returns the adder of each slice: the first hospital in its order, if that has joined. The other slices are spread
-// evenly over the hospitals that joined.
-func (s *slicing) assignAdders(joined Set) []Party {
-	members, adders := joined.Parties(), make([]Party, s.count)
-	next := int(s.round % uint64(len(members)))
-	for i := range adders {
-		if adders[i] = s.partyAt(i, 0); !joined.Has(adders[i]) {
-			adders[i], next = members[next], (next+1)%len(members)
-		}
+// record stores a message of an attempt, whose number the validator has checked.
+func (s *presum) record(m Message, content any) {
+	switch a := s.attempts[m.Slot.View]; p := content.(type) {
+	case rollCallPayload:
+		a.answered.Add(m.From)
+	case presumPayload:
+		a.posted[m.From] = p
+	case holdsSumPayload:
+		s.holders[p.Choice] = s.holders[p.Choice].Or(NewSet(m.From))
+		s.signatures[partyHash{m.From, p.Choice}] = m
 	}
-	return adders
 }
 
 // checksum returns the checksum to post with this hospital's masked update. Without one the others fall back at once.
@@ -92,47 +91,123 @@ func (s *presum) checksum(update Source) ([]byte, error) {
 	return s.adder.Checksum(update)
 }
 
-// advance takes the next steps once it is known who joined. They continue after a fallback, because the masked sum may still be
-// complete first, and after the agreement on it, because an adder that restarts has to serve its slices again.
+// advance takes the next steps once it is known who joined. The current attempt continues after a fallback, because its masked sum
+// may still be complete first.
 func (s *presum) advance(joined Set) error {
 	if s == nil {
 		return nil
 	}
-	r := s.m.r
-	if s.adders == nil {
-		s.adders = s.m.slicing.assignAdders(joined)
+	if s.current == nil {
+		s.begin(joined)
 	}
 
-	decided := r.agreement.decided
-	if s.adder != nil && (decided == nil || decided.presummed()) {
-		if err := s.add(joined); err != nil {
-			return err
-		}
-	}
-	if s.adder != nil && decided == nil {
-		if err := s.attest(joined); err != nil {
+	decided := s.m.r.agreement.decided
+	if s.adder != nil {
+		if err := s.add(decided); err != nil {
 			return err
 		}
 	}
 
-	if !s.fellBack && s.mustFallBack(joined) {
-		s.fellBack, s.fellBackAt, r.changed = true, r.tick, true
+	switch {
+	case s.fellBack:
+	case decided != nil:
+		if !decided.presummed() {
+			s.fallBack()
+		}
+	case s.needsCopies(joined):
+		s.fallBack()
+	default:
+		return s.retry()
 	}
 	return nil
 }
 
-// mustFallBack reports whether to stop relying on the masked sum alone. A hospital that attests copies needs the others to do the
-// same, so it takes them along.
-func (s *presum) mustFallBack(joined Set) bool {
+// begin starts the first attempt. After a restart it also recovers the later ones from this hospital's own messages, so that it
+// adds over the sets that it has named.
+func (s *presum) begin(joined Set) {
 	r := s.m.r
-	if c := r.agreement.decided; c != nil {
-		return !c.presummed()
+	s.current = s.attempts[0]
+	s.current.close(joined)
+
+	for _, a := range s.attempts[1:] {
+		if a.answered.Has(r.cfg.Self) {
+			s.current, a.calledAt = a, r.tick
+		}
+		if mine, posted := a.posted[r.cfg.Self]; posted {
+			a.close(mine.Set)
+		}
 	}
-	if s.adder == nil || s.faulty || s.m.attests.senders != (Set{}) || joined.And(r.convicted) != (Set{}) {
-		return true
+}
+
+// add does this hospital's work in the current attempt. It also restores the slices that it has posted in any attempt that is or
+// may be decided: a restart loses them, and its attestation has promised them.
+func (s *presum) add(decided *choice) error {
+	for _, a := range s.attempts {
+		_, posted := a.posted[s.m.r.cfg.Self]
+		if decided == nil && (posted || a == s.current) || decided != nil && posted && decided.presummed() && decided.set() == a.set {
+			if err := a.add(); err != nil {
+				return err
+			}
+		}
 	}
-	dropout := joined.And(r.absent) != (Set{}) && s.holders().Len() < r.t.LeastHolders()
-	return dropout || r.tick-s.m.began >= uint64(r.cfg.Description.Deadlines.Deal)
+
+	if decided != nil || s.faulty || s.current != s.closed {
+		return nil
+	}
+	return s.current.attest()
+}
+
+// needsCopies reports whether something has gone wrong that another attempt would not mend. A hospital that attests copies needs
+// the others to do the same, so it takes them along.
+func (s *presum) needsCopies(joined Set) bool {
+	return s.adder == nil || s.faulty || s.m.attests.senders != (Set{}) || joined.And(s.m.r.convicted) != (Set{})
+}
+
+func (s *presum) fallBack() {
+	r := s.m.r
+	s.fellBack, s.fellBackAt, r.changed = true, r.tick, true
+}
+
+// retry answers a roll call, closes it, or calls one if the current attempt has failed.
+func (s *presum) retry() error {
+	r, a := s.m.r, s.current
+
+	// A hospital that was left out for being late sees every later attempt fail, so its calls do not count.
+	dropped := s.attempts[0].set.Minus(s.closed.set)
+	for _, later := range slices.Backward(s.attempts[a.number+1:]) {
+		if later.answered.Minus(dropped) != (Set{}) {
+			return s.callRoll(later)
+		}
+	}
+
+	if a != s.closed {
+		switch survivors, complete := a.survivors(); {
+		case !complete:
+		case survivors.Len() < r.minSet || !r.cfg.admits(survivors): // with copies the round can wait for a hospital to return
+			s.fallBack()
+		default:
+			a.close(survivors)
+		}
+		return nil
+	}
+
+	if s.proposable() != nil {
+		return nil
+	}
+	switch failed, last := a.failed(), int(a.number) == len(s.attempts)-1; {
+	case failed && !last:
+		return s.callRoll(s.attempts[a.number+1])
+	case failed || a.hopeless():
+		s.fallBack()
+	}
+	return nil
+}
+
+// callRoll begins a later attempt. The same message calls the roll and answers it.
+func (s *presum) callRoll(a *attempt) error {
+	r := s.m.r
+	s.current, a.calledAt, r.changed = a, r.tick, true
+	return r.broadcast(a.slot(stepRollCall), rollCallPayload{}.encode())
 }
 
 // sparesCopies reports whether this hospital need not hold copies of the masked updates.
@@ -154,120 +229,12 @@ func (s *presum) update(p Party) *maskedState {
 	return nil
 }
 
-// slicesOf lists the slices that a hospital adds up.
-func (s *presum) slicesOf(p Party) (list []int) {
-	for i, adder := range s.adders {
-		if adder == p {
-			list = append(list, i)
-		}
-	}
-	return list
-}
-
-// add fetches this hospital's slices of all updates, adds them up, and posts the roots.
-func (s *presum) add(joined Set) error {
-	r, m := s.m.r, s.m
-	mine := s.slicesOf(r.cfg.Self)
-	if len(mine) == 0 || s.own[mine[0]] != nil {
-		return nil
-	}
-
-	var states []*maskedState
-	wanted := m.slicing.newClaim(mine...)
-	for _, p := range joined.Parties() {
-		state := s.update(p)
-		if state == nil {
-			continue
-		}
-		if p != r.cfg.Self {
-			m.requestSlices(p, state, wanted.has)
-		}
-		if state.has(wanted) {
-			states = append(states, state)
-		}
-	}
-	if len(states) < joined.Len() {
-		return nil
-	}
-
-	var roots []Hash
-	for _, i := range mine {
-		updates := make([]Source, len(states))
-		for j, state := range states {
-			updates[j] = state.slice(i)
-		}
-		first, count := m.slicing.span(i)
-		parts, err := r.spool(s.adder.AddMasked(updates, first, count))
-		if err != nil {
-			return fmt.Errorf("add up slice %d: %w", i, err)
-		}
-		s.own[i], roots = &parts[0], append(roots, parts[0].Ref.Root)
-		r.out.Serve = append(r.out.Serve, parts[0])
-	}
-	r.changed = true
-	return r.broadcast(Slot{Phase: Mask, Step: stepPresum}, presumPayload{roots}.encode())
-}
-
-// attest fetches the slices of the masked sum as their roots are posted. When all have arrived and match the checksums, it attests
-// the choice. Fetched parts are durable before that message is sent.
-func (s *presum) attest(joined Set) error {
-	r := s.m.r
-	if s.checked || s.faulty {
-		return nil
-	}
-
-	var included []partyHash
-	var checksums [][]byte
-	for _, p := range joined.Parties() {
-		state, roots := s.update(p), s.roots[p]
-		if state != nil && state.payload.Checksum == nil || roots != nil && len(roots) != len(s.slicesOf(p)) {
-			s.faulty = true
-			return nil
-		}
-		if state != nil {
-			included, checksums = append(included, partyHash{p, state.id}), append(checksums, state.payload.Checksum)
-		}
-	}
-
-	roots, contents := make([]Hash, len(s.adders)), make([]Source, len(s.adders))
-	for _, p := range joined.Parties() {
-		for at, i := range s.slicesOf(p)[:len(s.roots[p])] {
-			roots[i] = s.roots[p][at]
-			if p != r.cfg.Self || s.own[i] != nil { // after a restart, add computes it again
-				contents[i] = s.content(i, roots[i], p)
-			}
-		}
-	}
-	if len(included) < joined.Len() || slices.Contains(roots, Hash{}) {
-		return nil
-	}
-	if s.choice.aborts() {
-		s.choice = choice{Included: included, Sums: roots}
-		s.id, r.changed = s.choice.id(r.hash), true
-	}
-	if anyMissing(contents) {
-		return nil
-	}
-
-	got, err := s.adder.Checksum(slicedVector{s.m.slicing, contents})
-	if err != nil && !isInvalid(err) {
-		return fmt.Errorf("check the masked sum: %w", err)
-	}
-	s.checked, s.faulty = true, err != nil || !bytes.Equal(got, s.adder.AddChecksums(checksums))
-	if s.faulty {
-		return nil
-	}
-	return r.broadcast(Slot{Phase: Mask, Step: stepHoldsSum}, holdsSumPayload{s.id}.encode())
-}
-
-func anyMissing(contents []Source) bool {
-	return slices.ContainsFunc(contents, func(s Source) bool { return s == nil })
-}
-
-// content returns a slice of the masked sum, or nil while it is being fetched.
+// content returns a slice of a masked sum, or nil while it is being fetched.
 func (s *presum) content(slice int, root Hash, from Party) Source {
-	if own := s.own[slice]; own != nil && own.Ref.Root == root {
-		return own.Source
+	for _, a := range s.attempts {
+		if own, ok := a.own[slice]; ok && own.Ref.Root == root {
+			return own.Source
+		}
 	}
 	return s.m.r.fetch(from, s.m.slicing.sumRef(slice, root), nil)
 }
@@ -285,46 +252,78 @@ func (s *presum) certifiedSum(c choice) Source {
 	return slicedVector{s.m.slicing, contents}
 }
 
-// holders returns the hospitals that attest the same masked sum as this one knows of.
-func (s *presum) holders() (set Set) {
-	for p, held := range s.holding {
-		if held != nil && !s.choice.aborts() && Hash(held.Payload) == s.id {
-			set.Add(Party(p))
-		}
-	}
-	return set
+func anyMissing(contents []Source) bool {
+	return slices.ContainsFunc(contents, func(s Source) bool { return s == nil })
 }
 
-// delivered returns the hospitals from which this one has all that the masked sum needs.
-func (s *presum) delivered(joined Set) (set Set) {
-	for _, p := range joined.Parties() {
-		if s.update(p) != nil && (s.roots[p] != nil || len(s.slicesOf(p)) == 0) {
+// delivered returns, for Status, the hospitals whose messages of the current attempt have arrived.
+func (s *presum) delivered() (set Set) {
+	a := s.current
+	if a == nil {
+		return set
+	}
+	if a != s.closed {
+		return a.answered
+	}
+
+	for _, p := range a.set.Parties() {
+		if _, posted := a.posted[p]; s.update(p) != nil && (posted || len(a.slices[p]) == 0) {
 			set.Add(p)
 		}
 	}
 	return set
 }
 
-// presumProposal returns the proposal of the masked sum, if enough hospitals hold it and this is the agreement on the set.
-func (b *byzantineAgreement) presumProposal() (p proposalPayload, ok bool) {
-	r := b.r
-	if b != r.agreement || r.masking == nil || r.masking.presum == nil {
-		return p, false
+// proposable returns the attempt with the largest set among those whose masked sum enough hospitals hold, or nil. That is the
+// earliest, since a hospital's sets only shrink.
+func (s *presum) proposable() *attempt {
+	r := s.m.r
+	for _, a := range s.attempts {
+		if !a.choice.aborts() && s.holders[a.id].Len() >= r.t.LeastHolders() && a.set.And(r.convicted) == (Set{}) && r.cfg.admits(a.set) {
+			return a
+		}
 	}
-	s := r.masking.presum
-	p.Choice = s.choice
-	p.Choice.Holders = s.holders()
-	if set := p.Choice.set(); p.Choice.Holders.Len() < r.t.LeastHolders() || set.And(r.convicted) != (Set{}) || !r.cfg.admits(set) {
-		return p, false
-	}
-
-	for _, h := range p.Choice.Holders.Parties() {
-		p.Attests = append(p.Attests, attestRow{From: h, Signature: s.holding[h].Signature})
-	}
-	return p, true
+	return nil
 }
 
-// justifiesPresum reports whether all holders of a proposed masked sum have signed that they hold it.
+// proposableSum returns the attempt whose masked sum can be proposed in this agreement, or nil.
+func (b *byzantineAgreement) proposableSum() *attempt {
+	if m := b.r.masking; b == b.r.agreement && m != nil && m.presum != nil {
+		return m.presum.proposable()
+	}
+	return nil
+}
+
+// passesOver reports whether a choice omits hospitals although another one, with all its members and more, can be proposed. This
+// is the rule against censorship among attempts, and between them and the copies. It compares only nested sets, so that some choice
+// always escapes it.
+func (b *byzantineAgreement) passesOver(c choice) bool {
+	set := c.set()
+	exceeds := func(other Set) bool { return set != other && set.Within(other) && other.And(b.r.convicted) == (Set{}) }
+
+	if a := b.proposableSum(); a != nil && exceeds(a.set) {
+		return true
+	}
+	if !c.presummed() {
+		return false
+	}
+	copies, ok := b.attests.candidate()
+	return ok && exceeds(copies.set())
+}
+
+// proposal returns the attempt's choice, justified by the attestations of its holders.
+func (a *attempt) proposal() proposalPayload {
+	p := proposalPayload{Choice: a.choice}
+	p.Choice.Holders = a.s.holders[a.id]
+	for _, h := range p.Choice.Holders.Parties() {
+		m := a.s.signatures[partyHash{h, a.id}]
+		p.Attests = append(p.Attests, attestRow{From: h, View: m.Slot.View, Signature: m.Signature})
+	}
+	return p
+}
+
+// justifiesPresum reports whether all holders of a proposed masked sum have signed that they hold it. They may have done so in
+// different attempts, since two attempts over one set give the same choice.
 func (p proposalPayload) justifiesPresum(d Description, hash Hash, phase Phase, signed func(Message) bool) bool {
 	if phase != Agree || !d.mayPresum() || len(p.Choice.Sums) != d.slicing().count || len(p.Roots) > 0 {
 		return false
@@ -338,54 +337,11 @@ func (p proposalPayload) justifiesPresum(d Description, hash Hash, phase Phase, 
 		Payload:     holdsSumPayload{p.Choice.id(hash)}.encode(),
 	}
 	for _, row := range p.Attests {
-		m.From, m.Signature = row.From, row.Signature
-		if !p.Choice.Holders.Has(row.From) || row.View != 0 || len(row.Claim) > 0 || !signed(m) {
+		m.From, m.Slot.View, m.Signature = row.From, row.View, row.Signature
+		if !p.Choice.Holders.Has(row.From) || len(row.Claim) > 0 || !signed(m) {
 			return false
 		}
 		attesting.Add(row.From)
 	}
 	return attesting == p.Choice.Holders
-}
-
-// presumPayload has the roots of the sender's slices of the masked sum, in ascending order of the slices.
-type presumPayload struct{ Roots []Hash }
-
-func (p presumPayload) encode() []byte { return appendHashes(nil, p.Roots) }
-
-func decodePresum(data []byte) (p presumPayload, err error) {
-	r := reader{data: data}
-	p.Roots = r.roots()
-	return p, r.end()
-}
-
-// holdsSumPayload attests that the sender has the whole masked sum of a choice on its disk.
-type holdsSumPayload struct{ Choice Hash }
-
-func (p holdsSumPayload) encode() []byte { return p.Choice[:] }
-
-func decodeHoldsSum(data []byte) (p holdsSumPayload, err error) {
-	r := reader{data: data}
-	p.Choice = r.hash()
-	return p, r.end()
-}
-
-func appendHashes(dst []byte, list []Hash) []byte {
-	dst = binary.BigEndian.AppendUint16(dst, uint16(len(list)))
-	for _, h := range list {
-		dst = append(dst, h[:]...)
-	}
-	return dst
-}
-
-// roots reads the roots of one slice or more.
-func (r *reader) roots() (list []Hash) {
-	for range r.count(MaxParties) {
-		if list = append(list, r.hash()); r.err != nil {
-			return nil
-		}
-	}
-	if len(list) == 0 {
-		r.fail("an empty list of roots")
-	}
-	return list
 }

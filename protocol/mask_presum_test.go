@@ -12,6 +12,7 @@ import (
 func addFirstWorld(t *testing.T, old Set) *world {
 	t.Helper()
 	w := newWorldOf(t, slicedDescription(5, 0, 2, 40, 32))
+	w.quick = true
 	for _, p := range AllOf(5).Parties() {
 		w.restart(p, !old.Has(p))
 		require.NoError(t, w.step(p, Trained{slices.Repeat(Vector{1 << p}, 40)}))
@@ -22,7 +23,7 @@ func addFirstWorld(t *testing.T, old Set) *world {
 func (w *world) restart(p Party, addFirst bool) {
 	w.t.Helper()
 	cfg := testConfig(p, w.d)
-	cfg.AddFirst = addFirst
+	cfg.AddFirst, cfg.Signer = addFirst, quickSigner{p}
 	scheme, err := Schemes(&w.d)(p)
 	require.NoError(w.t, err)
 	w.rounds[p], err = Restore(cfg, scheme, w.saved[p])
@@ -65,7 +66,7 @@ func TestMaskedSumIsHiddenUntilTheAgreement(t *testing.T) {
 	w.carryUpTo(isProposal)
 
 	s := w.rounds[1].masking.presum
-	masked, err := ReadAll(s.certifiedSum(choice{Holders: AllOf(5), Sums: s.choice.Sums}))
+	masked, err := ReadAll(s.certifiedSum(choice{Holders: AllOf(5), Sums: s.current.choice.Sums}))
 	require.NoError(t, err)
 	values := make(Vector, 40)
 	w.rounds[1].sums.slicer.Values(values, bytes.Join(masked, nil))
@@ -121,7 +122,7 @@ func TestTwoRootsFromOneAdder(t *testing.T) {
 		w := addFirstWorld(t, Set{})
 		w.carryUpTo(func(m Message) bool { return m.From == 3 && m.Slot == Slot{Phase: Mask, Step: stepPresum} })
 
-		second, _ := Forge(w.sent[0], w.d, testSigner{self: 3}, 0, Hash{})
+		second, _ := Forge(w.sent[0], w.d, quickSigner{3}, 0, Hash{})
 		for _, p := range AllOf(5).Minus(NewSet(3)).Parties() {
 			m := w.sent[0]
 			if deceived.Has(p) {

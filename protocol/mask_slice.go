@@ -379,7 +379,7 @@ func (m *masking) requestSlices(from Party, state *maskedState, wanted func(slic
 		} else if begin >= 0 {
 			first, _ := m.slicing.span(begin)
 			last, count := m.slicing.span(i - 1)
-			m.r.out.Want = append(m.r.out.Want, Want{
+			m.r.request(Want{
 				From:  from,
 				Ref:   ref,
 				First: uint32(first),
@@ -441,7 +441,7 @@ func (m *masking) attestSlices(c choice) error {
 			continue
 		}
 		withSlice := slices.DeleteFunc(slices.Clone(p.Held), func(e partyHash) bool { return m.stateOf(e).slice(i) == nil })
-		overdue := r.tick-d.since[i] >= uint64(r.cfg.Description.Deadlines.Attest) && slices.Contains(lacking, i)
+		overdue := r.transferOverdue(d.since[i], r.cfg.Description.Deadlines.Attest, m.copyBytes()) && slices.Contains(lacking, i)
 		if claimed || len(withSlice) == len(p.Held) || overdue && len(withSlice) >= r.minSet {
 			p.Claim.add(i)
 			p.Held = withSlice // omit updates of which nobody serves this slice

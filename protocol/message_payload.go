@@ -32,6 +32,7 @@ const (
 	stepAttestMasked uint8 = 4 // Mask: the masked updates that the sender holds
 	stepPresum       uint8 = 5 // Mask: the sender's slices of the masked sum
 	stepHoldsSum     uint8 = 6 // Mask: the masked sum that the sender holds
+	stepRollCall     uint8 = 7 // Mask: the sender takes part in a later attempt at the masked sum
 )
 
 // payload is the content of a message.
@@ -71,8 +72,9 @@ var messageTypes = []messageType{
 	{Mask, stepPrecommit, true, noSubject, decoder(decodeVote)},
 	{Mask, stepMasked, false, noSubject, decoder(decodeMasked)},
 	{Mask, stepAttestMasked, true, noSubject, decoder(decodeAttest)},
-	{Mask, stepPresum, false, noSubject, decoder(decodePresum)},
-	{Mask, stepHoldsSum, false, noSubject, decoder(decodeHoldsSum)},
+	{Mask, stepPresum, true, noSubject, decoder(decodePresum)},
+	{Mask, stepHoldsSum, true, noSubject, decoder(decodeHoldsSum)},
+	{Mask, stepRollCall, true, noSubject, decoder(decodeRollCall)},
 	{Agree, stepPropose, true, noSubject, decoder(decodeProposal)},
 	{Agree, stepPrevote, true, noSubject, decoder(decodeVote)},
 	{Agree, stepPrecommit, true, noSubject, decoder(decodeVote)},

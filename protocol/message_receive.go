@@ -188,10 +188,8 @@ func (r *Round) dispatch(m Message, content any) {
 		r.agreementOf(m.Slot.Phase).record(m, content)
 	case maskedPayload:
 		r.masking.record(from, p)
-	case presumPayload:
-		r.masking.presum.roots[from] = p.Roots
-	case holdsSumPayload:
-		r.masking.presum.holding[from] = &m
+	case rollCallPayload, presumPayload, holdsSumPayload:
+		r.masking.presum.record(m, content)
 	case openPayload:
 		peer.opening = &openingState{payload: p}
 	case sumPayload:

@@ -41,7 +41,7 @@ func ParsePhase(name string) (Phase, error) {
 // Slot identifies a message's position in a round. Two different signed messages of one hospital for one slot prove equivocation.
 type Slot struct {
 	Phase   Phase
-	View    uint32 // of an agreement; the sequence number of an attestation or a box; 0 elsewhere
+	View    uint32 // of an agreement; the sequence number of an attestation, a box or an attempt; 0 elsewhere
 	Step    uint8  // within the phase, see the constants beside the payloads
 	Subject Party  // the hospital that the message is about, or 0
 }

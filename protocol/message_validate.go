@@ -57,10 +57,8 @@ func (r validator) check(m Message, content any) error {
 		return r.checkAttestation(m.Slot, p)
 	case maskedPayload:
 		return p.check(d)
-	case presumPayload, holdsSumPayload:
-		if !d.mayPresum() {
-			return fmt.Errorf("a masked sum in a round that does not add before it opens")
-		}
+	case rollCallPayload, presumPayload, holdsSumPayload:
+		return r.checkAttempt(m, content)
 	case sumPayload:
 		return p.check(d.slicing(), m)
 	case openPayload:

@@ -225,7 +225,7 @@ func (r *Round) wantOpenings(openers Set, missing int) {
 	if r.began[Open] == 0 {
 		r.began[Open] = r.tick
 	}
-	if r.tick-r.began[Open] >= uint64(r.cfg.Description.Deadlines.Deal) {
+	if r.transferOverdue(r.began[Open], r.cfg.Description.Deadlines.Deal, r.openingBytes()) {
 		missing = r.t.Parties
 	}
 
@@ -265,28 +265,27 @@ func (r *Round) end(o *Outcome) {
 func (r *Round) tooFewUpdates() bool { return r.t.Parties-r.abstained.Len() < r.minSet }
 
 // stalled reports whether this hospital supports the empty choice. It does if too few hospitals have an update, or if it has
-// nothing to propose when Deadlines.Stall has passed since its own deal. In scheme masked the second agreement cannot stall before
-// the first has decided.
+// nothing to propose when the stall timeout has passed since its own deal, or when the round needs a hospital that sits it out. In
+// scheme masked the second agreement cannot stall before the first has decided.
 func (b *byzantineAgreement) stalled() bool {
 	if b.r.tooFewUpdates() {
 		return b == b.r.dealAgreement()
 	}
 
-	deadline := b.r.cfg.Description.Deadlines.Stall
-	overdue := deadline != 0 && b.r.hasDealt() && b.r.tick-b.r.began[Commit] >= uint64(deadline)
+	_, due := b.r.needsSitter()
+	overdue := b.r.cfg.Description.Deadlines.Stall != 0 && b.r.hasDealt() && (due || b.r.tick-b.r.began[Commit] >= b.r.stallTimeout())
 	if !overdue && !(b.r.cfg.Impatient && b.stillPossible().Len() < b.r.minSet) {
 		return false
 	}
 	if deals := b.r.dealAgreement(); b != deals && deals.decided == nil {
 		return false
 	}
-	if b.r.cfg.Description.Deadlines.Patient && b.r.all.Minus(b.r.absent).Len() < b.r.minSet {
+	if b.r.cfg.Description.Deadlines.Patient && b.r.all.Minus(b.r.offline).Len() < b.r.minSet {
 		return false
 	}
 
 	_, ok := b.attests.candidate()
-	_, presummed := b.presumProposal()
-	return !ok && !presummed
+	return !ok && b.proposableSum() == nil
 }
 
 // stillPossible returns the hospitals that can be in the agreement's set if no absent one returns.

@@ -139,7 +139,7 @@ func (r *Round) abortIfStalled(openings int) error {
 	if r.began[Open] == 0 {
 		r.began[Open] = r.tick + 1
 	}
-	if deadline == 0 || openings < r.t.Parties-r.t.Missing() || r.tick+1-r.began[Open] < uint64(deadline) {
+	if deadline == 0 || openings < r.t.Parties-r.t.Missing() || r.tick+1-r.began[Open] < r.stallTimeout() {
 		return nil
 	}
 	return r.broadcast(Slot{Phase: Combine}, resultPayload{Reason: "too few of the openings agree"}.encode())

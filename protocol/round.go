@@ -16,7 +16,8 @@ type Round struct {
 	hash      Hash // of the description
 	t         Thresholds
 	all       Set
-	minSet    int // minimum number of hospitals in a set
+	minSet    int    // minimum number of hospitals in a set
+	dealBytes uint64 // that a hospital sends, and receives, as deals
 
 	peers     []peer // by party; this hospital is one of them
 	described Set    // hospitals whose description has arrived
@@ -32,13 +33,18 @@ type Round struct {
 	sums      *sliceSums          // sliced rounds only
 	agreement *byzantineAgreement // on the set whose sum is opened
 
+	tick         uint64
+	began        [Done + 1]uint64 // by phase: the tick at which its timeout started
+	progressAt   uint64           // tick at which a download last began or advanced
+	offline      Set              // according to the failure detector
+	sittingOut   Set              // hospitals that have said that they sign nothing in this round
+	sittingOutAt uint64           // tick at which that set last changed
+	absent       Set              // offline or sitting out: no phase waits for them
+
 	own     ownState
 	fetched map[Ref]Source
 	wanted  map[Ref]bool
-	tick    uint64
-	began   [Done + 1]uint64 // by phase: the tick at which its timeout started
-	absent  Set              // according to the failure detector
-	changed bool             // a rule has acted in this pass
+	changed bool // a rule has acted in this pass
 	result  result
 	outcome *Outcome
 	out     Effects
@@ -116,6 +122,7 @@ func NewRound(cfg Config, s Scheme) (*Round, error) {
 		t:         cfg.Description.Thresholds,
 		all:       AllOf(n),
 		minSet:    cfg.Description.SmallestSet(),
+		dealBytes: dealBytes(s.Shape(cfg.Self), n),
 		peers:     make([]peer, n+1),
 		fetched:   map[Ref]Source{},
 		wanted:    map[Ref]bool{},
@@ -246,7 +253,13 @@ func (r *Round) applyEvent(e Event) error {
 		r.own.trained, r.own.update, r.changed = true, e.Update, true
 	case Ticked:
 		r.tick++
-		r.absent, r.changed = e.Absent, true
+		if e.Progress {
+			r.progressAt = r.tick
+		}
+		if e.SittingOut != r.sittingOut {
+			r.sittingOut, r.sittingOutAt = e.SittingOut, r.tick
+		}
+		r.offline, r.absent, r.changed = e.Absent, e.Absent.Or(e.SittingOut), true
 	default:
 		return fmt.Errorf("unknown event %T", e)
 	}
@@ -324,18 +337,6 @@ func (r *Round) resend() error {
 func (r *Round) hasPosted(slot Slot) bool {
 	_, ok := r.peers[r.cfg.Self].posts[slot.key()]
 	return ok
-}
-
-// phaseComplete reports whether a phase can proceed with the hospitals in have: at most f+c may be missing, and the expected ones
-// among them must be absent or past the deadline.
-func (r *Round) phaseComplete(have, expected Set, began uint64, deadline uint32) bool {
-	return r.all.Minus(have).Len() <= r.t.Missing() && r.doneWaiting(expected.Minus(have), began, deadline)
-}
-
-// doneWaiting reports whether all missing hospitals are believed to be unreachable, or the timeout that started at began has
-// expired.
-func (r *Round) doneWaiting(missing Set, began uint64, deadline uint32) bool {
-	return missing.Within(r.absent) || r.tick-began >= uint64(deadline)
 }
 
 // Follow returns a round in which this hospital is a passive learner: it signs nothing, but still obtains the sum. It is for a

@@ -34,13 +34,16 @@ type Config struct {
 	Longest int
 	// Spool stores the large parts of this hospital's own posts; nil keeps them in memory.
 	Spool Spool
-	// AddFirst adds up the masked updates of a sliced round before the opening, so that they need no replicas unless a hospital
-	// drops out. It takes effect only if f = 0 and all hospitals set it. Releases up to 0.2.0 reject its messages as malformed, so
-	// it must not be set where they can take part.
+	// AddFirst adds up the masked updates of a sliced round before the opening, so that they need no replicas, and adds again over
+	// the survivors after a dropout. It takes effect only if f = 0 and all hospitals set it. Releases up to 0.4.0 reject some of
+	// its messages as malformed, so it must not be set where they can take part.
 	AddFirst bool
 	// Impatient ends the round without a set as soon as the absent, barred and abstaining hospitals leave fewer than
 	// Description.Smallest. It is for a round whose retry needs fewer hospitals, and takes effect if a quorum sets it.
 	Impatient bool
+	// MinRate is the slowest line that the round waits for, in bytes a tick. While downloads advance (Ticked.Progress), a deadline
+	// for content is extended by up to the time that the content takes at this rate. With 0 all deadlines are fixed.
+	MinRate uint64
 }
 
 // maxLimit is the largest Description.Limit that a round accepts.
@@ -95,9 +98,17 @@ type Trained struct {
 	Update Vector // nil: there is none
 }
 
-// Ticked advances the round's local clock by one tick. Absent is the output of a failure detector: the hospitals that are believed
-// to be unreachable. It only shortens timeouts, and safety does not depend on it.
-type Ticked struct{ Absent Set }
+// Ticked advances the round's local clock by one tick. Its fields only shorten or extend timeouts, and safety does not depend on
+// them.
+type Ticked struct {
+	// Absent is the output of a failure detector: the hospitals that are believed to be unreachable.
+	Absent Set
+	// SittingOut lists the hospitals that have said that they sign nothing in this round, as after a restore from a backup.
+	// Unlike absent hospitals they can take part in a retry.
+	SittingOut Set
+	// Progress reports that new chunks of a wanted part have arrived since the last tick.
+	Progress bool
+}
 
 func (Received) event() {}
 func (Fetched) event()  {}

@@ -84,7 +84,7 @@ func (r *Round) Status() Status {
 		} else {
 			_, held := r.masking.held()
 			if r.masking.presum.sparesCopies() {
-				held = r.masking.presum.delivered(c.set())
+				held = r.masking.presum.delivered()
 			}
 			waiting(c.set(), held, max(r.minSet, c.set().Len()-r.t.Missing()))
 		}

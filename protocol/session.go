@@ -27,8 +27,8 @@ type SessionConfig struct {
 	Epoch      uint64
 	Thresholds Thresholds
 	Signer     Signer
-	// Patience is the timeout, in ticks, for finishing a round that a quorum has already left. When it expires, this hospital
-	// abandons the round and catches up with the others.
+	// Patience is the timeout, in ticks, for finishing a round that a quorum has just left. It counts from the last
+	// Ticked.Progress. When it expires, this hospital abandons the round and catches up with the others.
 	Patience uint64
 	// Stranded is the timeout, in ticks, for a round that no quorum has begun. When it expires, this hospital also follows fewer
 	// hospitals than a quorum into the next round, where they may be waiting for it. 0 means never.
@@ -125,7 +125,10 @@ func (s *Session) Step(e Event) (Effects, error) {
 		out, err = s.current.Step(e)
 	}
 
-	if _, ok := e.(Ticked); ok && err == nil {
+	if tick, ok := e.(Ticked); ok && err == nil {
+		if tick.Progress { // finishing the round over a slow line is cheaper than fetching the next state over it
+			s.lagTicks = 0
+		}
 		out.Behind = cmp.Or(s.catchUpTarget(), s.minorityTarget())
 	}
 	return out, err
@@ -182,7 +185,8 @@ func (s *Session) catchUpTarget() *Description {
 		if a.description.Round == s.next && (s.current == nil || s.current.outcome != nil) {
 			return nil // this hospital is about to begin it
 		}
-		if s.lagTicks++; s.lagTicks <= s.cfg.Patience && a.description.Round == s.next {
+		// A hospital that has lost its log may lack its own attestation, and with it the certificate, however long it waits.
+		if s.lagTicks++; s.lagTicks <= s.cfg.Patience && a.description.Round == s.next && !s.current.own.lostLog {
 			return nil // the missing messages of the current round may still arrive
 		}
 

@@ -41,6 +41,68 @@ func TestAddFirstAmongThoseWhoJoined(t *testing.T) {
 	}
 }
 
+// Three hospitals of twelve die in the middle of a round, together or one after another. The survivors add again, and fetch
+// no slice of an update twice except those of the dead adders.
+func TestAddFirstAddsAgainAfterDropouts(t *testing.T) {
+	long.SkipIfShort(t)
+
+	takes := long.Some(t, 23)
+	for seed := range uint64(90) {
+		if !takes() {
+			continue
+		}
+		const n = 12
+		opt := addFirstOptions(n, seed)
+		opt.CrashAt, opt.RestartAfter = map[protocol.Party]int{}, -1
+		for i := range 3 { // a hospital has saved about 5n records when it masks, and n more with each step of an attempt
+			opt.CrashAt[protocol.Party(1+(int(seed)+5*i)%n)] = 5*n + int(seed/3) + i*n*int(seed%3)
+		}
+		if res := mustComplete(t, opt); res.LeftOut || res.Unopened > 0 || res.Fetched > onceFetched(opt)*5/4 {
+			t.Errorf("seed %d, crashes %v: fetched %d bytes, and %d without dropouts: %+v", seed, opt.CrashAt, res.Fetched, onceFetched(opt), res)
+		}
+	}
+}
+
+// One hospital dies for good before it masks, and another restarts at every save point of the attempt that follows.
+func TestAddFirstSurvivesRestartsInALaterAttempt(t *testing.T) {
+	long.SkipIfShort(t)
+
+	takes := long.Some(t, 11)
+	for at := 20; at <= savePoints(5); at++ {
+		for seed := range uint64(4) {
+			if !takes() {
+				continue
+			}
+			opt := addFirstOptions(5, seed+uint64(4*at))
+			opt.Faults = []Fault{{Kind: Kill, Party: 5, Round: 1, Phase: protocol.Mask}}
+			opt.CrashAt, opt.RestartAfter = map[protocol.Party]int{protocol.Party(1 + seed): at}, []int64{50, 900}[at%2]
+			if seed == 3 {
+				opt.Blackout = protocol.AllOf(4)
+			}
+			if res := mustComplete(t, opt); t.Failed() {
+				t.Fatalf("crash %v: %+v", opt.CrashAt, res)
+			}
+		}
+	}
+}
+
+// A hospital deviates from the phase mask on, while a dropout makes the others add again.
+func TestLaterAttemptWithstandsADeviatingHospital(t *testing.T) {
+	long.SkipIfShort(t)
+
+	takes := long.Some(t, 17)
+	for seed := range uint64(150) {
+		if takes() {
+			opt := addFirstOptions(5+int(seed%3), seed)
+			opt.Faults = []Fault{
+				lieOf([]string{Malformed, Malformed, LeaveOut}[seed/3%3], 1+int(seed%4), protocol.Mask),
+				{Kind: Kill, Party: 5, Round: 1, Phase: protocol.Mask},
+			}
+			mustStand(t, opt)
+		}
+	}
+}
+
 // savePoints exceeds the records that a hospital saves in an undisturbed round.
 func savePoints(n int) int { return 14*n + 8 }
 
