@@ -229,7 +229,7 @@ func TestFetchRefusesOddChunks(t *testing.T) {
 	fetching, cancel := context.WithCancel(ctx)
 	defer cancel()
 	ended := make(chan error, 1)
-	go func() { _, err := all[1].FetchChunks(fetching, some(ref, 1, 0, 1)); ended <- err }()
+	go func() { _, err := all[1].ReceiveChunks(fetching, some(ref, 1, 0, 1)); ended <- err }()
 	await.Until(t, "the sender is named", func() bool { return all[1].hospital.Refusals()["h1"] > 0 })
 	if cancel(); <-ended == nil {
 		t.Error("a part in odd chunks was fetched")
@@ -238,9 +238,9 @@ func TestFetchRefusesOddChunks(t *testing.T) {
 	// Other downloads continue meanwhile.
 	_, good := has(t, 3, all[0])
 	for range fetchAtOnce*sources + 1 {
-		go all[1].FetchChunks(ctx, some(ref, 1, 0, 1))
+		go all[1].ReceiveChunks(ctx, some(ref, 1, 0, 1))
 	}
-	if _, err := all[1].FetchChunks(ctx, some(good, 1, 0, 3)); err != nil {
+	if _, err := all[1].ReceiveChunks(ctx, some(good, 1, 0, 3)); err != nil {
 		t.Error(err)
 	}
 }

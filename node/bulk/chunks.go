@@ -26,12 +26,12 @@ func (d *download) readIndex(s network.Stream, party protocol.Party) error {
 	return d.takeIndex(s, party)
 }
 
-// readAll requests the index and all chunks at once.
+// readAll requests the index and all wanted chunks at once.
 func (d *download) readAll(s network.Stream, party protocol.Party) error {
 	if err := d.ask(s, frame.PartRequest{What: frame.PartIndex}); err != nil {
 		return err
 	}
-	if err := d.ask(s, frame.PartRequest{What: frame.PartChunks, Count: d.ref.Chunks}); err != nil {
+	if err := d.ask(s, frame.PartRequest{What: frame.PartChunks, First: uint32(d.some.first), Count: uint32(d.some.count)}); err != nil {
 		return err
 	}
 	if err := d.takeIndex(s, party); err != nil {
@@ -39,13 +39,13 @@ func (d *download) readAll(s network.Stream, party protocol.Party) error {
 	}
 	all := d.claim(nil)
 	defer d.giveBack(all)
-	if all.count < int(d.ref.Chunks) { // another hospital was faster
+	if all.count < d.some.count { // another hospital was faster
 		return nil
 	}
 	room, release := borrowRoom()
 	defer release()
 	for i := range all.count {
-		if err := d.receive(s, party, i, room); err != nil {
+		if err := d.receive(s, party, all.first+i, room); err != nil {
 			return err
 		}
 	}
@@ -182,13 +182,17 @@ func (d *download) receive(s network.Stream, party protocol.Party, i int, room [
 	if len(chunk) == 0 {
 		return errNotHere
 	}
-	err = d.w.Write(i, chunk)
-	if errors.Is(err, store.ErrMismatch) {
+
+	known := d.w.Has(i)
+	switch err = d.w.Write(i, chunk); {
+	case errors.Is(err, store.ErrMismatch):
 		d.blame(party, "a chunk of another part than asked for")
-	} else if err != nil {
+	case err != nil:
 		d.mu.Lock()
 		d.failed = err
 		d.mu.Unlock()
+	case !known:
+		d.received.Add(1)
 	}
 	return err
 }

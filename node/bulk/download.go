@@ -20,7 +20,8 @@ const (
 	sources      = 4               // hospitals that a part of sourcesFrom bytes and more is fetched from at once
 	askElsewhere = 5 * time.Second // after this time a missing chunk is requested from another hospital
 	askAgain     = 300 * time.Millisecond
-	idleAsks     = 5 // requests to a hospital that has no new chunks
+	maxUnqueued  = protocol.ChunkSize // bytes of a download that needs no place, such as a slice among many hospitals
+	idleAsks     = 5                  // requests to a hospital that has no new chunks
 )
 
 // download fetches one part, or some chunks of it. Each of several goroutines requests chunks from one hospital, and no two
@@ -91,12 +92,15 @@ func (d *download) run(ctx context.Context, candidates []protocol.Party) {
 	all.Wait()
 }
 
-func (d *download) isLarge() bool {
+// size returns about how many bytes are wanted.
+func (d *download) size() uint64 {
 	if d.sparse() {
-		return d.some.count*d.each >= sourcesFrom
+		return uint64(d.some.count * d.each)
 	}
-	return d.ref.Size >= sourcesFrom
+	return d.ref.Size
 }
+
+func (d *download) isLarge() bool { return d.size() >= sourcesFrom }
 
 // sources returns how many hospitals are asked at a time.
 func (d *download) sources(candidates int) int {
@@ -203,11 +207,12 @@ func (d *download) blame(party protocol.Party, why string) {
 }
 
 // fetchFrom asks for the index first, and takes its turn when the index has come. So a hospital without the part takes no place.
-// If enough places are free, a small part is requested together with its index, which saves a round trip.
+// A few chunks are requested together with their index, which saves a stream and a round trip, if they need no place or enough are
+// free.
 func (d *download) fetchFrom(ctx context.Context, party protocol.Party) error {
 	if !d.hasIndex() {
 		f := d.readIndex
-		if party == d.from && !d.sparse() && 0 < d.ref.Chunks && d.ref.Chunks <= spanLength && d.turn.takeFree(d.missing) {
+		if party == d.from && 0 < d.some.count && d.some.count <= spanLength && (d.size() <= maxUnqueued || d.turn.takeFree(d.missing)) {
 			f = d.readAll
 		}
 		if err := d.talk(ctx, party, f); err != nil || d.isOver() {

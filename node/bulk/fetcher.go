@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math/rand/v2"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"consilium/node"
@@ -26,6 +27,7 @@ type Exchange struct {
 	admits   func(protocol.Party) bool
 	large    *places
 	small    *places
+	received atomic.Uint64
 
 	mu       sync.Mutex
 	underWay map[fetchKey]chan struct{} // closed when that download ends
@@ -72,8 +74,9 @@ func (x *Exchange) Fetch(ctx context.Context, from protocol.Party, ref protocol.
 	return part, err
 }
 
-// FetchChunks gets some chunks of a part, which are durable on return. No hospital needs to have the rest.
-func (x *Exchange) FetchChunks(ctx context.Context, want protocol.Want) (protocol.Source, error) {
+// ReceiveChunks gets some chunks of a part. No hospital needs to have the rest. The chunks are durable after the next call of
+// [store.Parts.Sync].
+func (x *Exchange) ReceiveChunks(ctx context.Context, want protocol.Want) (protocol.Source, error) {
 	if part, err := x.parts.Open(want.Ref.Root); err == nil {
 		return part, nil // this hospital has the whole part
 	}
@@ -85,8 +88,11 @@ func (x *Exchange) FetchChunks(ctx context.Context, want protocol.Want) (protoco
 	if err != nil {
 		return nil, err
 	}
-	return w, w.Sync()
+	return w, nil
 }
+
+// Received returns how many new, verified chunks have arrived so far. While it rises, the downloads are making progress.
+func (x *Exchange) Received() uint64 { return x.received.Load() }
 
 // download retries until it has succeeded or the context ends.
 func (x *Exchange) download(ctx context.Context, d *download, done func() (bool, error)) error {

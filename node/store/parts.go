@@ -25,8 +25,12 @@ type Parts struct {
 	small     map[protocol.Hash]*Part
 	receiving map[protocol.Hash]*Writer // large parts that are not complete yet
 
-	sparse  map[protocol.Hash]Sparse // parts of which only some chunks are wanted
 	indexes map[protocol.Hash]Part   // large parts that were open before, without their files
+	sparse  map[protocol.Hash]Sparse // parts of which only some chunks are wanted; nil until loadSparse
+	pack    *pack                    // that takes new sparse parts; nil until one is needed
+
+	syncing sync.Mutex // held by Sync, and taken before mu
+	syncErr error
 }
 
 // maxInMemory is the largest part that stays in memory.
@@ -41,7 +45,6 @@ func OpenParts(dir string) (*Parts, error) {
 		dir:       dir,
 		small:     map[protocol.Hash]*Part{},
 		receiving: map[protocol.Hash]*Writer{},
-		sparse:    map[protocol.Hash]Sparse{},
 		indexes:   map[protocol.Hash]Part{},
 	}, nil
 }
@@ -96,6 +99,7 @@ type Part struct {
 	content   protocol.Chunks // of a small part
 	file      *os.File        // of a large one
 	suffix    string          // of the file's name, after the root
+	base      int64           // where its index begins in the file
 	offsets   []int64         // in the file
 	checksums []atomic.Uint64 // by chunk, see intact
 }
@@ -177,8 +181,8 @@ func (p *Part) Close() error {
 	return p.file.Close()
 }
 
-func newPart(f *os.File, x Index) *Part {
-	p := &Part{file: f, index: x, checksums: make([]atomic.Uint64, len(x.Leaves))}
+func newPart(f *os.File, base int64, x Index) *Part {
+	p := &Part{file: f, base: base, index: x, checksums: make([]atomic.Uint64, len(x.Leaves))}
 	p.computeOffsets()
 	return p
 }
@@ -194,7 +198,7 @@ func (p *Part) computeOffsets() {
 }
 
 // start returns where the chunks begin in the file.
-func (p *Part) start() int64 { return int64(4 + leafSize*len(p.index.Lengths)) }
+func (p *Part) start() int64 { return p.base + int64(4+leafSize*len(p.index.Lengths)) }
 
 func (s *Parts) name(root protocol.Hash) string { return filepath.Join(s.dir, root.String()) }
 
@@ -258,24 +262,29 @@ func readPart(f *os.File, root protocol.Hash) (*Part, error) {
 	if err != nil {
 		return nil, err
 	}
-	return readIndex(f, root, info.Size())
+	x, err := readIndex(f, 0, root, info.Size())
+	if err != nil {
+		return nil, err
+	}
+	return newPart(f, 0, x), nil
 }
 
-// readIndex reads a part's index from a file of size bytes. It does not check a negative size.
-func readIndex(f *os.File, root protocol.Hash, size int64) (*Part, error) {
+// readIndex reads the index at base of a part that takes size bytes with it. It does not check a negative size.
+func readIndex(f *os.File, base int64, root protocol.Hash, size int64) (Index, error) {
 	var count [4]byte
-	if _, err := f.ReadAt(count[:], 0); err != nil {
-		return nil, err
+	if _, err := f.ReadAt(count[:], base); err != nil {
+		return Index{}, err
 	}
 	chunks := binary.BigEndian.Uint32(count[:])
 	index := int64(chunks) * leafSize
-	if info, err := f.Stat(); err != nil || info.Size() < 4+index {
-		return nil, errors.Join(errShort, err)
+	if info, err := f.Stat(); err != nil || info.Size() < base+4+index { // a damaged count must not cause a huge allocation
+		return Index{}, errors.Join(errShort, err)
 	}
 	data := make([]byte, index)
-	if _, err := f.ReadAt(data, 4); err != nil {
-		return nil, err
+	if _, err := f.ReadAt(data, base+4); err != nil {
+		return Index{}, err
 	}
+
 	ref := protocol.Ref{Root: root, Chunks: chunks, Size: uint64(size - 4 - index)}
 	if size < 0 {
 		ref.Size = 0
@@ -283,34 +292,35 @@ func readIndex(f *os.File, root protocol.Hash, size int64) (*Part, error) {
 			ref.Size += uint64(binary.BigEndian.Uint32(data[i*leafSize:]))
 		}
 	}
-	x, err := DecodeIndex(ref, data)
-	if err != nil {
-		return nil, err
-	}
-	return newPart(f, x), nil
+	return DecodeIndex(ref, data)
 }
 
 // Clear removes all parts except those in keep and those that are being received.
 func (s *Parts) Clear(keep map[protocol.Hash]bool) error {
 	kept := map[string]bool{}
 	for root := range keep {
-		for _, suffix := range []string{"", sparseSuffix, linkSuffix, entrySuffix} {
+		for _, suffix := range []string{"", linkSuffix, entrySuffix} {
 			kept[root.String()+suffix] = true
 		}
 	}
+
+	s.syncing.Lock() // a pack must not be closed while it is synced
+	defer s.syncing.Unlock()
 	s.mu.Lock()
+	defer s.mu.Unlock() // nor a new one be removed
 	maps.DeleteFunc(s.small, func(root protocol.Hash, _ *Part) bool { return !keep[root] })
 	maps.DeleteFunc(s.indexes, func(root protocol.Hash, _ Part) bool { return !keep[root] })
-	maps.DeleteFunc(s.sparse, func(root protocol.Hash, w Sparse) bool {
-		if !keep[root] {
-			w.part.file.Close()
-		}
-		return !keep[root]
-	})
+	packs, err := s.clearSparse(keep)
+	if err != nil {
+		return err
+	}
+	for _, name := range packs {
+		kept[name] = true
+	}
 	for root := range s.receiving {
 		kept[root.String()+partialSuffix] = true
 	}
-	s.mu.Unlock()
+
 	entries, err := os.ReadDir(s.dir)
 	if err != nil {
 		return err

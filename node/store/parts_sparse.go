@@ -1,18 +1,21 @@
 package store
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
+	"path/filepath"
+	"slices"
 
 	"consilium/internal/base/durable"
 	"consilium/protocol"
 )
 
 // Sparse is a part of which this hospital wants only some chunks, such as its slices of a masked update. Its chunks can be read
-// and served. It has a file like any large part, with holes. The end of the file says which chunks are there. Sparse implements
-// protocol.Source. Several goroutines may use it, and it stays open until it is cleared away.
+// and served. Sparse implements protocol.Source. Several goroutines may use it, and it stays open until it is cleared away.
 type Sparse struct{ *Writer }
 
 var (
@@ -20,77 +23,151 @@ var (
 	_ Held            = Sparse{}
 )
 
-const sparseSuffix = ".sparse"
+// pack is the file that the sparse parts of one round share, so that a single sync makes the slices of all hospitals durable. Each
+// part has a region: its root, the length of the rest, its index, its chunks with holes for the missing ones, and a bitmap of those
+// that are there.
+type pack struct {
+	file   *os.File
+	end    int64 // where the next region begins
+	listed bool  // the file's entry in its folder is durable
+}
+
+const (
+	packPattern = "*.slices"
+	regionHead  = 32 + 8 // root and length
+)
 
 // Sparse begins to receive chunks of the part that ref names, or resumes it. x is its index, checked against ref.
 func (s *Parts) Sparse(ref protocol.Ref, x Index) (Sparse, error) {
-	if w, err := s.Resume(ref.Root); !errors.Is(err, fs.ErrNotExist) {
-		return w, err
-	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if w, ok := s.sparse[ref.Root]; ok {
-		return w, nil
+	if w, err := s.resume(ref.Root); !errors.Is(err, fs.ErrNotExist) {
+		return w, err
 	}
-	f, err := os.OpenFile(s.name(ref.Root)+sparseSuffix, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err == nil {
-		err = writeIndex(f, x)
+
+	if s.pack == nil {
+		f, err := os.CreateTemp(s.dir, packPattern)
+		if err != nil {
+			return Sparse{}, fmt.Errorf("store a part: %w", err)
+		}
+		s.pack = &pack{file: f}
 	}
-	if err != nil {
+
+	// The head is written under the lock. A sync of any later region therefore covers it, and readPack can reach that region.
+	w := s.newSparse(s.pack, s.pack.end+regionHead, ref.Root, x)
+	end := w.end() + int64(bitmapSize(len(x.Leaves)))
+	head := binary.BigEndian.AppendUint64(ref.Root[:], uint64(end-w.part.base))
+	if _, err := s.pack.file.WriteAt(appendIndex(head, x), s.pack.end); err != nil {
 		return Sparse{}, fmt.Errorf("store a part: %w", err)
 	}
+	s.pack.end, s.sparse[ref.Root] = end, w
+	return w, nil
+}
+
+func bitmapSize(chunks int) int { return (chunks + 7) / 8 }
+
+// newSparse returns a part without chunks, whose index begins at base.
+func (s *Parts) newSparse(in *pack, base int64, root protocol.Hash, x Index) Sparse {
 	w := Sparse{&Writer{
 		parts: s,
-		ref:   ref,
-		part:  newPart(f, x),
+		pack:  in,
+		part:  newPart(in.file, base, x),
 		has:   make([]bool, len(x.Leaves)),
 		left:  len(x.Leaves),
 	}}
-	s.sparse[ref.Root] = w
-	return w, nil
+	w.ref = protocol.Ref{Root: root, Chunks: uint32(len(x.Leaves)), Size: uint64(w.end() - w.part.start())}
+	return w
 }
 
 // Resume finds the chunks of a part that are here, also from before a restart, or returns fs.ErrNotExist.
 func (s *Parts) Resume(root protocol.Hash) (Sparse, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if w, ok := s.sparse[root]; ok {
-		return w, nil
-	}
-	f, err := os.OpenFile(s.name(root)+sparseSuffix, os.O_RDWR, 0o600)
-	if err != nil {
+	return s.resume(root)
+}
+
+func (s *Parts) resume(root protocol.Hash) (Sparse, error) {
+	if err := s.loadSparse(); err != nil {
 		return Sparse{}, err
 	}
-	w, err := s.readSparse(f, root)
-	if err != nil { // it was incomplete when this hospital crashed, and no message depended on it
-		return Sparse{}, errors.Join(fs.ErrNotExist, f.Close(), os.Remove(f.Name()))
+	w, ok := s.sparse[root]
+	if !ok {
+		return w, fs.ErrNotExist
 	}
-	s.sparse[root] = w
 	return w, nil
 }
 
-// readSparse reads the index, and verifies the chunks that the file lists.
-func (s *Parts) readSparse(f *os.File, root protocol.Hash) (Sparse, error) {
-	p, err := readIndex(f, root, -1)
+// loadSparse reads, once, the sparse parts that an earlier start has left. New parts never go into its packs, whose ends may be
+// torn. The caller holds the lock.
+func (s *Parts) loadSparse() error {
+	if s.sparse != nil {
+		return nil
+	}
+	entries, err := os.ReadDir(s.dir)
+	if err != nil {
+		return err
+	}
+
+	found := map[protocol.Hash]Sparse{}
+	for _, e := range entries {
+		read := s.readPack
+		if filepath.Ext(e.Name()) == sparseSuffix {
+			read = s.readSparseFile
+		} else if filepath.Ext(e.Name()) != filepath.Ext(packPattern) {
+			continue
+		}
+
+		f, err := os.OpenFile(filepath.Join(s.dir, e.Name()), os.O_RDWR, 0o600)
+		if err != nil {
+			return fmt.Errorf("read the slices of a round: %w", err)
+		}
+		parts := read(&pack{file: f})
+		for _, w := range parts {
+			found[w.ref.Root] = w
+		}
+		if len(parts) == 0 {
+			f.Close()
+		}
+	}
+	s.sparse = found
+	return nil
+}
+
+// readPack returns the parts of a pack. It skips what a crash has torn: that was never synced, so no message depends on it.
+func (s *Parts) readPack(in *pack) (parts []Sparse) {
+	for at := int64(0); ; {
+		var head [regionHead]byte
+		if _, err := in.file.ReadAt(head[:], at); err != nil {
+			return parts
+		}
+		length := binary.BigEndian.Uint64(head[32:])
+		if length == 0 || length > 2*protocol.MaxPart {
+			return parts
+		}
+
+		if w, err := s.readSparse(in, at+regionHead, protocol.Hash(head[:32])); err == nil {
+			parts = append(parts, w)
+		}
+		at += regionHead + int64(length)
+	}
+}
+
+// readSparse reads the index at base, and verifies the chunks that the bitmap lists.
+func (s *Parts) readSparse(in *pack, base int64, root protocol.Hash) (Sparse, error) {
+	x, err := readIndex(in.file, base, root, -1)
 	if err != nil {
 		return Sparse{}, err
 	}
-	w := Sparse{&Writer{
-		parts: s,
-		part:  p,
-		has:   make([]bool, p.Chunks()),
-		left:  p.Chunks(),
-	}}
-	w.ref = protocol.Ref{Root: root, Chunks: uint32(p.Chunks()), Size: uint64(w.end() - p.start())}
-	bits := make([]byte, (p.Chunks()+7)/8)
-	if _, err := f.ReadAt(bits, w.end()); err != nil {
-		return w, fs.ErrNotExist
-	}
+	w := s.newSparse(in, base, root, x)
+	w.dirty = true // a process that was killed may have left the chunks in the kernel's cache only
+
+	bits := make([]byte, bitmapSize(len(w.has)))
+	_, _ = in.file.ReadAt(bits, w.end()) // the file ends before a bitmap that was never written
 	for i := range w.has {
 		if bits[i/8]>>(i%8)&1 == 0 {
 			continue
 		}
-		if _, err := p.Chunk(i); err == nil {
+		if _, err := w.part.Chunk(i); err == nil {
 			w.has[i] = true
 			w.left--
 		}
@@ -106,27 +183,90 @@ func (w Sparse) end() int64 {
 	return w.part.start()
 }
 
-// Sync makes the received chunks durable.
-func (w Sparse) Sync() error {
+// Sync makes the received chunks durable, together with those of all other sparse parts.
+func (w Sparse) Sync() error { return w.parts.Sync() }
+
+// Sync makes the chunks of all sparse parts durable. It does not touch the disk if none has arrived since the last call.
+func (s *Parts) Sync() error {
+	s.syncing.Lock()
+	defer s.syncing.Unlock()
+	if s.syncErr == nil { // after a failed fsync the kernel may have dropped the pages, so a second one would prove nothing
+		if err := s.syncPacks(); err != nil {
+			s.syncErr = fmt.Errorf("store the slices of a round: %w", err)
+		}
+	}
+	return s.syncErr
+}
+
+func (s *Parts) syncPacks() error {
+	s.mu.Lock()
+	parts := slices.Collect(maps.Values(s.sparse))
+	s.mu.Unlock()
+
+	changed := map[*pack]bool{}
+	for _, w := range parts {
+		if bits := w.takeBitmap(); bits != nil {
+			if _, err := w.pack.file.WriteAt(bits, w.end()); err != nil {
+				return err
+			}
+			changed[w.pack] = true
+		}
+	}
+
+	for in := range changed {
+		if err := durable.Sync(in.file); err != nil {
+			return err
+		}
+		if !in.listed {
+			if err := durable.SyncDir(s.dir); err != nil {
+				return err
+			}
+			in.listed = true
+		}
+	}
+	return nil
+}
+
+// takeBitmap returns the bitmap of the chunks that are here, or nil if it has not changed since the last call.
+func (w Sparse) takeBitmap() []byte {
 	w.mu.Lock()
-	bits := make([]byte, (len(w.has)+7)/8)
+	defer w.mu.Unlock()
+	if !w.dirty {
+		return nil
+	}
+	w.dirty = false
+
+	bits := make([]byte, bitmapSize(len(w.has)))
 	for i, here := range w.has {
 		if here {
 			bits[i/8] |= 1 << (i % 8)
 		}
 	}
-	w.mu.Unlock()
-	_, err := w.part.file.WriteAt(bits, w.end())
-	if err == nil {
-		err = durable.Sync(w.part.file)
+	return bits
+}
+
+// clearSparse forgets the sparse parts that are not in keep, and returns the names of the files that the others need. Later parts go
+// into a new pack, so that each pack can be removed with its round. The caller holds both locks.
+func (s *Parts) clearSparse(keep map[protocol.Hash]bool) (files []string, err error) {
+	if err := s.loadSparse(); err != nil {
+		return nil, err
 	}
-	if err == nil {
-		err = durable.SyncDir(w.parts.dir)
+
+	needed := map[*pack]bool{}
+	for root, w := range s.sparse {
+		if needed[w.pack] = needed[w.pack] || keep[root]; !keep[root] {
+			delete(s.sparse, root)
+		}
 	}
-	if err != nil {
-		return fmt.Errorf("store a part: %w", err)
+	for in, kept := range needed {
+		if kept {
+			files = append(files, filepath.Base(in.file.Name()))
+		} else {
+			in.file.Close()
+		}
 	}
-	return nil
+	s.pack = nil
+	return files, nil
 }
 
 // Chunks returns how many chunks the whole part has.
@@ -138,7 +278,7 @@ func (w Sparse) Chunk(i int) ([]byte, error) { return w.ChunkInto(i, nil) }
 // ChunkInto reads chunk i into room, if that is large enough.
 func (w Sparse) ChunkInto(i int, room []byte) ([]byte, error) {
 	if !w.Has(i) {
-		return nil, fmt.Errorf("read chunk %d of %s: it is not here", i, w.part.file.Name())
+		return nil, fmt.Errorf("read chunk %d of part %s: it has not been received", i, w.ref.Root.Short())
 	}
 	return w.part.ChunkInto(i, room)
 }

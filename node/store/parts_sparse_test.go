@@ -5,8 +5,10 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"testing"
 
+	"consilium/internal/base/durable"
 	"consilium/internal/test/require"
 
 	"consilium/protocol"
@@ -80,7 +82,7 @@ func TestSparsePartsSurviveARestart(t *testing.T) {
 	w.mustHold(t, content, 3, 4, 9)
 	require.NoError(t, w.Write(7, content[7]))
 	require.NoError(t, w.Sync())
-	damage(t, s.name(ref.Root)+sparseSuffix, w.part.offsets[4])
+	damage(t, w.pack.file.Name(), w.part.offsets[4])
 	if held, err := openParts(t, dir).Held(ref.Root); err != nil {
 		t.Fatal(err)
 	} else {
@@ -127,7 +129,7 @@ func TestTornSparseParts(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, w.Write(2, content[2]))
 	require.NoError(t, w.Sync())
-	name := s.name(ref.Root) + sparseSuffix
+	name := w.pack.file.Name()
 	whole, err := os.ReadFile(name)
 	require.NoError(t, err)
 	for length := range len(whole) {
@@ -146,4 +148,57 @@ func TestTornSparseParts(t *testing.T) {
 		}
 		require.NoError(t, fresh.Clear(nil))
 	}
+}
+
+// The slices of a round cost one sync of their file and one of its folder, however many hospitals they come from. They survive a
+// restart and the next round, and their file goes with the last of them.
+func TestSlicesOfARoundAreSyncedTogether(t *testing.T) {
+	dir, syncs := t.TempDir(), 0
+	durable.Synced = func() { syncs++ }
+	defer func() { durable.Synced = nil }()
+
+	s, contents := openParts(t, dir), map[protocol.Hash]protocol.Chunks{}
+	keep := map[protocol.Hash]bool{}
+	for size := 1; size <= 100; size++ {
+		content, ref, x := tenChunks(t, size)
+		w, err := s.Sparse(ref, x)
+		require.NoError(t, err)
+		require.NoError(t, w.Write(size%10, content[size%10]))
+		contents[ref.Root], keep[ref.Root] = content, true
+	}
+	require.NoError(t, errors.Join(s.Sync(), s.Sync()))
+	if syncs != 2 {
+		t.Errorf("%d syncs", syncs)
+	}
+
+	s = openParts(t, dir)
+	require.NoError(t, s.Clear(keep))
+	for root, content := range contents {
+		w, err := s.Resume(root)
+		require.NoError(t, err)
+		w.mustHold(t, content, len(content[0])%10)
+	}
+
+	content, ref, x := tenChunks(t, 101)
+	w, err := s.Sparse(ref, x)
+	require.NoError(t, err)
+	require.NoError(t, errors.Join(w.Write(1, content[1]), s.Clear(map[protocol.Hash]bool{ref.Root: true})))
+	if files, _ := filepath.Glob(filepath.Join(dir, "*")); len(files) != 1 || files[0] != w.pack.file.Name() {
+		t.Errorf("the folder has %v", files)
+	}
+}
+
+// Release 0.4.0 kept each sparse part in a file of its own.
+func TestSparseFileOfAnEarlierRelease(t *testing.T) {
+	dir := t.TempDir()
+	content, ref, x := tenChunks(t, 100)
+	data := append(appendIndex(nil, x), make([]byte, 900)...)
+	data = append(append(data, content[9]...), 0, 1<<1)
+	require.NoError(t, os.WriteFile(filepath.Join(dir, ref.Root.String()+".sparse"), data, 0o600))
+
+	s := openParts(t, dir)
+	w, err := s.Resume(ref.Root)
+	require.NoError(t, err)
+	w.mustHold(t, content, 9)
+	mustClear(t, s, ref.Root)
 }

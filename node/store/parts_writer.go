@@ -18,10 +18,12 @@ type Writer struct {
 	parts *Parts
 	ref   protocol.Ref
 	part  *Part
+	pack  *pack // of a sparse part
 
-	mu   sync.Mutex
-	has  []bool
-	left int
+	mu    sync.Mutex
+	has   []bool
+	left  int
+	dirty bool // chunks have arrived since Parts.Sync
 }
 
 // Create begins to receive the part that ref names, or resumes with what is on disk. x is its index, checked against ref. A part
@@ -42,7 +44,7 @@ func (s *Parts) Create(ref protocol.Ref, x Index) (*Writer, error) {
 	if err != nil {
 		return nil, fmt.Errorf("store a part: %w", err)
 	}
-	w.part = newPart(f, x)
+	w.part = newPart(f, 0, x)
 	if err := w.recoverChunks(); err != nil {
 		w.Abort()
 		return nil, err
@@ -78,9 +80,13 @@ func (w *Writer) recoverChunks() error {
 	return writeIndex(w.part.file, w.part.index)
 }
 
+// appendIndex appends an index as files have it, after the number of its chunks.
+func appendIndex(dst []byte, x Index) []byte {
+	return append(binary.BigEndian.AppendUint32(dst, uint32(len(x.Leaves))), x.Encode()...)
+}
+
 func writeIndex(f *os.File, x Index) error {
-	head := append(binary.BigEndian.AppendUint32(nil, uint32(len(x.Leaves))), x.Encode()...)
-	if _, err := f.WriteAt(head, 0); err != nil {
+	if _, err := f.WriteAt(appendIndex(nil, x), 0); err != nil {
 		return fmt.Errorf("store a part: %w", err)
 	}
 	return nil
@@ -139,7 +145,7 @@ func (w *Writer) Write(i int, chunk []byte) error {
 		w.part.content[i] = bytes.Clone(chunk)
 	}
 	if !w.has[i] {
-		w.has[i] = true
+		w.has[i], w.dirty = true, true
 		w.left--
 	}
 	return nil
@@ -320,7 +326,7 @@ func (w *spooler) finish(s *Parts) (protocol.Part, error) {
 	if err := os.Rename(w.file.Name(), s.name(ref.Root)); err != nil {
 		return protocol.Part{}, fmt.Errorf("store a part: %w", err)
 	}
-	p := newPart(w.file, w.index)
+	p := newPart(w.file, 0, w.index)
 	for i, sum := range w.sums {
 		p.checksums[i].Store(sum)
 	}

@@ -62,7 +62,7 @@ func (s *Parts) putLinked(file, suffix string, state State) (protocol.Ref, error
 		return ref, s.Put(ref, chunks)
 	}
 
-	p := newPart(nil, x)
+	p := newPart(nil, 0, x)
 	for i := range p.offsets {
 		p.offsets[i] = int64(len(stateMagic) + 8 + i*protocol.ChunkSize)
 	}
