@@ -156,7 +156,8 @@ func benchmarkStudy(b *testing.B, t protocol.Thresholds, length int, s study.Stu
 	m.report(b)
 }
 
-// patient deadlines leave nobody out.
+// patient deadlines are for rounds in real time, where all hospitals compute on one machine and each is that much slower than on
+// its own. Rounds in virtual time use the defaults.
 var patient = study.Deadlines{Commit: 3000, Deal: 3000, Attest: 3000, View: 500}
 
 // measuring runs rounds of real nodes and looks at what they cost. Round 0

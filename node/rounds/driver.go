@@ -70,6 +70,7 @@ func (n *Node) drive(ctx context.Context) error {
 		case reply := <-n.queries: // an exchange begins, or the watchdog probes
 			reply <- n.query()
 		case r := <-n.requests: // another hospital lacks messages
+			n.noteSitOut(r)
 			r.reply <- n.missingAt(r)
 		case u := <-n.updates: // this hospital's update for the current round
 			err = n.deal(ctx, u)
@@ -131,6 +132,9 @@ func (n *Node) handleRefusal(ctx context.Context, by protocol.Party, err error) 
 	forwarded := by != 0 && by != refusal.From
 	switch {
 	case refusal.Own:
+		if !refusal.Lie { // the round has stopped signing
+			n.announceSitOut(ctx)
+		}
 		return n.detectClonedHome()
 	case refusal.Unsigned && forwarded:
 		n.unsigned[by].Add(1)
@@ -184,9 +188,15 @@ func (n *Node) nextHook(e protocol.Effects) protocol.Phase {
 	return next
 }
 
-// persist is the write-ahead step. It saves the log records, the parts that the messages announce, and the set of the sum. The log
-// is synced only if something is about to be sent or the round ends.
+// persist is the write-ahead step. It saves the fetched slices, the log records, the parts that the messages announce, and the set
+// of the sum. The disk is synced only if something is about to be sent or the round ends.
 func (n *Node) persist(e protocol.Effects) error {
+	if len(e.Send) > 0 { // before the log, from which a restart would send an attestation of these slices
+		if err := n.parts.Sync(); err != nil {
+			return err
+		}
+	}
+
 	if len(e.Save) > 0 && n.log != nil {
 		if err := n.log.Append(e.Save, len(e.Send) > 0 || e.Outcome != nil); err != nil {
 			return err
@@ -243,6 +253,7 @@ func (n *Node) tick(ctx context.Context) error {
 	if n.finished {
 		return n.linger(ctx)
 	}
+	n.repeatSitOut(ctx)
 	if n.isRecovering() {
 		if err := n.tickRecovery(ctx); err != nil {
 			return err
@@ -252,7 +263,7 @@ func (n *Node) tick(ctx context.Context) error {
 	if err := n.awaitSum(); err != nil {
 		return err
 	}
-	return n.handle(ctx, 0, protocol.Ticked{Absent: n.absent()})
+	return n.handle(ctx, 0, n.ticked())
 }
 
 // reportPhase reports progress if the phase, or the number of awaited hospitals, has changed.

@@ -14,6 +14,8 @@ type presence struct {
 	idle int    // rounds in which it has sent something since it last committed or dealt
 	next uint64 // the round after the latest of these
 	done uint64 // the round after the latest for which it has sent a result
+
+	sitsOut uint64 // the round after the one that it has said it sits out
 }
 
 // observe updates the record with a valid message from the hospital.

@@ -112,7 +112,7 @@ func (n *Node) query() protocol.Query {
 	if n.isRecovering() {
 		return protocol.Query{Round: n.round}
 	}
-	return n.session.Query()
+	return n.markSitOut(n.session.Query())
 }
 
 // collectOwn keeps a message of this round that claims to be this hospital's. The round verifies the signature later.

@@ -110,3 +110,42 @@ func TestASumThatNeedsARestoredHome(t *testing.T) {
 		})
 	})
 }
+
+// A restored home that sits a round out says so, and the others wait for no deadline. That holds also where the sum needs it: among
+// three the round ends without a sum, and its retry has all.
+func TestNobodyWaitsForARestoredHome(t *testing.T) {
+	long.SkipIfShort(t)
+
+	for _, n := range []int{4, 3} {
+		virtually(t, n, study.Study{Rounds: 3, Tick: "100ms", Deadlines: defaultDeadlines(t)}, func(t *testing.T, f *federation) {
+			f.wait = 10 * time.Minute
+			restored := make(chan struct{})
+			f.runAll(func(ctx context.Context, i int) ([]byte, error) {
+				cfg := f.config(i)
+				if i == 1 {
+					err := loseDisk(ctx, f, cfg, i, 1, protocol.Deal)
+					if close(restored); err != nil {
+						return nil, err
+					}
+					return f.once(ctx, i)
+				}
+
+				cfg.Hooks.BeforePhase = func(_ context.Context, round uint64, phase protocol.Phase) error {
+					if round == 1 && phase == protocol.Deal { // so that the others do not just go on while it is offline
+						<-restored
+						for !f.Hospital(i).IsConnected(2) {
+							time.Sleep(10 * time.Millisecond)
+						}
+					}
+					return nil
+				}
+				cfg.Progress = func(p Progress) {
+					if p.Finished != nil && p.Round > 0 && p.Finished.Seconds > 6 {
+						t.Errorf("among %d, round %d took %.1f s at hospital %d", n, p.Round, p.Finished.Seconds, i+1)
+					}
+				}
+				return f.run(ctx, cfg, i)
+			})
+		})
+	}
+}

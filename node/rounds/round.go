@@ -27,15 +27,16 @@ type driverState struct {
 	current            // the running round
 	roundsEntered int  // since this node started
 
-	partRounds    map[protocol.Hash]uint64 // the round to which each stored part belongs, by root
-	savedEvidence map[string]bool          // by file name
-	hooked        [protocol.Done + 1]bool  // phases of this round whose Hooks.BeforePhase has run
-	quietTicks    int                      // since the last new message
-	late          bool                     // this hospital's last update came too late for its sum
-	lastReported  protocol.Status          // by reportPhase
-	fetchingRound uint64                   // the latest round whose position was requested
-	replaced      uint64                   // one more than the last round that was restarted from the quorum's state
-	replacing     bool                     // that state is being fetched
+	partRounds     map[protocol.Hash]uint64 // the round to which each stored part belongs, by root
+	savedEvidence  map[string]bool          // by file name
+	hooked         [protocol.Done + 1]bool  // phases of this round whose Hooks.BeforePhase has run
+	chunksReceived uint64                   // at the last tick
+	quietTicks     int                      // since the last new message
+	late           bool                     // this hospital's last update came too late for its sum
+	lastReported   protocol.Status          // by reportPhase
+	fetchingRound  uint64                   // the latest round whose position was requested
+	replaced       uint64                   // one more than the last round that was restarted from the quorum's state
+	replacing      bool                     // that state is being fetched
 
 	stepMark stepMark // of a private training
 
@@ -58,6 +59,9 @@ type current struct {
 	started     time.Time
 	trained     bool     // the round has its update, or none will come
 	applied     *applied // set once the sum is known
+
+	sittingOut bool         // this hospital signs nothing in the round, having lost its log
+	uninformed protocol.Set // hospitals that have yet to be told so
 }
 
 // ending is the state of a study that has ended here.
@@ -134,7 +138,7 @@ func (n *Node) enterRound(ctx context.Context) error {
 	if n.trained = round.Answered(); !n.trained { // true if the log has its answer from before a restart
 		n.train()
 	}
-	return n.handle(ctx, 0, protocol.Ticked{Absent: n.absent()})
+	return n.handle(ctx, 0, n.ticked())
 }
 
 // closeRound stops what runs for the round, and closes its files.
@@ -223,14 +227,14 @@ type content struct {
 	err    error
 }
 
-// fetch downloads content in the background, and hands it to the driver once it is durable.
+// fetch downloads content in the background, and hands it to the driver. Node.persist makes it durable before anything depends on it.
 func (n *Node) fetch(want protocol.Want) {
 	ctx, contents := n.current.ctx, n.contents
 	n.partRounds[want.Ref.Root] = n.round
 	n.tasks.Go(func() {
 		c := content{want: want}
 		if want.Count > 0 {
-			c.source, c.err = n.bulk.FetchChunks(ctx, want)
+			c.source, c.err = n.bulk.ReceiveChunks(ctx, want)
 		} else {
 			c.part, c.err = n.bulk.Fetch(ctx, want.From, want.Ref)
 			c.source = c.part
@@ -374,6 +378,7 @@ func (n *Node) restore(d protocol.Description) (*protocol.Round, error) {
 	damaged := (*store.DamagedError)(nil)
 	if errors.As(err, &damaged) && n.cfg.SitOut {
 		n.hospital.Logger.Warn("sitting out a round", "round", d.Round, "why", damaged.Why)
+		n.announceSitOut(n.current.ctx)
 		return protocol.Follow(cfg, scheme)
 	}
 	if err != nil {
@@ -402,6 +407,7 @@ func (n *Node) roundConfig(d protocol.Description, scheme protocol.Scheme) (prot
 		Random:      rand.Reader,
 		Spool:       n.spool,
 		Impatient:   n.surplus() > 0,
+		MinRate:     minRate(n.cfg.Study.TickLength()),
 		AddFirst:    d.Wraps || n.cfg.Study.Kind() != study.Task, // a task is still computed together with release 0.2.0
 	}
 	cfg.GoesOn = func(sum protocol.Vector) bool {

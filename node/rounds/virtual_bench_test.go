@@ -37,7 +37,7 @@ func BenchmarkVirtualRound(b *testing.B) {
 }
 
 // BenchmarkModelRound is such a round for the update of a model, as a program sums it: with masks, and with the most dropouts
-// tolerated. With 8 bits a word holds four values. "copies" adds after the opening, as a round does after a dropout.
+// tolerated. With 8 bits a word holds four values. "copies" adds after the opening, as a round does with f > 0.
 func BenchmarkModelRound(b *testing.B) {
 	for _, values := range []int{1_000_000, 10_000_000} {
 		for _, n := range []int{4, 10} {
@@ -125,7 +125,7 @@ func (m *measuring) runVirtual(b *testing.B, n int) {
 	// synctest.Test needs nothing of its *testing.T but that it is there; see
 	// testnet/internal/rig/virtual.go.
 	synctest.Test(new(testing.T), func(*testing.T) {
-		m.f = newFederation(b, n, study.Study{Scheme: w.scheme, Colluders: w.colluders, Tick: "100ms", Deadlines: patient})
+		m.f = newFederation(b, n, study.Study{Scheme: w.scheme, Colluders: w.colluders, Tick: "100ms", Deadlines: defaultDeadlines(b)})
 		if _, err = m.f.study.Settle(m.f.Roster.Thresholds()); err != nil {
 			return
 		}
