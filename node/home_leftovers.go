@@ -28,7 +28,7 @@ var owned = []ownedFiles{
 	{folders: "tables", targets: []string{"cuts.json"}, shared: true},
 	{folders: "tables/*", targets: []string{"*"}, shared: true},
 	{folders: "documents", targets: []string{"*.pdf"}},
-	{folders: movesDir, targets: []string{"*.json"}, shared: true},
+	{folders: "addresses", targets: []string{"*.json"}, shared: true},
 	{folders: "results/*", targets: resultFiles},
 	{folders: ".", targets: []string{
 		"identity.key", "paillier.share", "patients.key", "patients.used", "keygen.checkpoint", "keygen.json", "keygen-progress.json",
