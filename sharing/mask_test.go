@@ -93,6 +93,23 @@ func TestPairwiseMasksCancel(t *testing.T) {
 	}
 }
 
+func TestLanesHoldSignedValuesAtEveryLength(t *testing.T) {
+	for n := range 40 {
+		values, lanes, back := make([]int64, n), make([]byte, 4*n), make([]int64, n)
+		for i := range values {
+			values[i] = int64(uint64(i+1) * 0x9e3779b97f4a7c15)
+		}
+
+		Ring32.Put(lanes, values)
+		Ring32.Values(back, lanes)
+		for i, x := range values {
+			if laneOf(Ring32, lanes, i) != uint64(uint32(x)) || back[i] != int64(int32(x)) {
+				t.Fatalf("value %d of %d is %#x, and comes back as %#x", i, n, x, back[i])
+			}
+		}
+	}
+}
+
 func TestRingFits(t *testing.T) {
 	for _, c := range []struct {
 		r     Ring

@@ -154,7 +154,11 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // wordSize returns how many bytes an entry takes for each value of a sum.
 func wordSize(sum protocol.Vector) int {
-	if slices.ContainsFunc(sum, func(x int64) bool { return x < math.MinInt32 || x > math.MaxInt32 }) {
+	var bits int64
+	for _, x := range sum {
+		bits |= x - math.MinInt32 // from 0 to 2³²−1 if x fits
+	}
+	if bits>>32 != 0 {
 		return 8
 	}
 	return 4
@@ -167,14 +171,17 @@ func encodeEntry(next position, sum protocol.Vector) []byte {
 	b = append(binary.BigEndian.AppendUint32(b, crc32.Checksum(next.state, castagnoli)), byte(size))
 	b = binary.BigEndian.AppendUint64(b, uint64(len(sum)))
 
-	for _, x := range sum {
-		if size == 4 {
-			b = binary.BigEndian.AppendUint32(b, uint32(x))
-		} else {
-			b = binary.BigEndian.AppendUint64(b, uint64(x))
+	words := b[len(b):][:size*len(sum)]
+	if size == 4 {
+		for i, x := range sum {
+			binary.BigEndian.PutUint32(words[4*i:4*i+4], uint32(x))
+		}
+	} else {
+		for i, x := range sum {
+			binary.BigEndian.PutUint64(words[8*i:8*i+8], uint64(x))
 		}
 	}
-	return append(b, head...)
+	return append(b[:len(b)+len(words)], head...)
 }
 
 // logAdvice ends the errors of a replay. Going back to the checkpoint is no way out: the hospital would sign again in finished rounds.

@@ -4,6 +4,7 @@ import (
 	"math"
 	"math/rand/v2"
 
+	"consilium/node/internal/elementwise"
 	"consilium/protocol"
 )
 
@@ -25,9 +26,6 @@ func (p *Plan) narrowed(full float64) float64 {
 	return full * factor * factor * factor // twice for the hospitals' share of a word, and once for the step
 }
 
-// ditherBits is the resolution of the uniform number that is added before rounding down. The bias is below one part of 2¹⁶ of a step.
-const ditherBits = 16
-
 // dither returns the random numbers with which a hospital rounds a tensor in the step after a state. They are secret, or other
 // hospitals could correlate the sum with them, and a restart repeats them. All tensors get the same ones, so tied weights stay equal.
 func (t *update) dither(s state) *rand.ChaCha8 {
@@ -36,15 +34,18 @@ func (t *update) dither(s state) *rand.ChaCha8 {
 
 // roundWords writes a multiple of a change, a word for each value. Whole numbers, and zero above all, stay as they are.
 func roundWords(out protocol.Vector, change delta, scale float64, dither *rand.ChaCha8) {
-	scale *= 1 << ditherBits
+	var dice [elementwise.DiceSize * batchSize]byte
+	for at := 0; at < len(out); at += batchSize {
+		words := out[at:min(at+batchSize, len(out))]
+		_, _ = dither.Read(dice[:elementwise.DiceSize*len(words)]) // it never fails
 
-	var dice uint64
-	for i := range out {
-		if i%(64/ditherBits) == 0 {
-			dice = dither.Uint64()
+		if change.before == nil {
+			elementwise.Round(words, change.after[4*at:], scale, dice[:])
+			continue
 		}
-		out[i] = (int64(change.at(i)*scale) + int64(uint16(dice))) >> ditherBits
-		dice >>= ditherBits
+		for i := range words {
+			words[i] = int64(math.Floor(float64(change.at(at+i)*scale) + elementwise.Dither(dice[:], i)))
+		}
 	}
 }
 
@@ -52,7 +53,7 @@ func roundWords(out protocol.Vector, change delta, scale float64, dither *rand.C
 func roundWordPairs(out protocol.Vector, change delta, scale float64, dither *rand.ChaCha8) {
 	uniform := rand.New(dither)
 	for i := range change.length() {
-		x := change.at(i) * scale
+		x := float64(change.at(i) * scale)
 		rounded := int64(math.Floor(x))
 		if uniform.Float64() < x-math.Floor(x) {
 			rounded++

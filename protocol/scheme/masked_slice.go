@@ -56,6 +56,7 @@ const checksumSize = 256
 // checksum detects a faulty machine, and not an adversary.
 func (s *Masked) Checksum(vector protocol.Source) ([]byte, error) {
 	var sums [checksumSize / 4]uint64 // by lane; the wide ring uses half of them
+	var unrotated [2 * 64]uint32      // whole blocks of the narrow ring, which run on beyond the last lane instead of wrapping around
 	size, buf := s.ring.Size(), make([]byte, 0, s.chunk)
 
 	for i := range vector.Chunks() {
@@ -69,6 +70,10 @@ func (s *Masked) Checksum(vector protocol.Source) ([]byte, error) {
 			position++
 			random := splitMix(position)
 			weight, lane := random|1, random>>58
+			if size == 4 && len(block) == checksumSize {
+				addWeighted((*[64]uint32)(unrotated[lane:]), (*[checksumSize]byte)(block), uint32(weight))
+				continue
+			}
 			for ; size == 4 && len(block) >= 4; block, lane = block[4:], lane+1 {
 				sums[lane%64] += weight * uint64(binary.LittleEndian.Uint32(block))
 			}
@@ -78,12 +83,26 @@ func (s *Masked) Checksum(vector protocol.Source) ([]byte, error) {
 		}
 	}
 
+	for lane, x := range unrotated {
+		sums[lane%64] += uint64(x)
+	}
 	values, sum := make([]int64, checksumSize/size), make([]byte, checksumSize)
 	for i := range values {
 		values[i] = int64(sums[i])
 	}
 	s.ring.Put(sum, values)
 	return sum, nil
+}
+
+// addWeighted adds a multiple of a block of 32-bit lanes to sums. It takes four lanes at a time, to spare the loop's overhead.
+func addWeighted(sums *[64]uint32, block *[checksumSize]byte, weight uint32) {
+	for i := 0; i < len(sums); i += 4 {
+		to, from := (*[4]uint32)(sums[i:]), (*[16]byte)(block[4*i:])
+		to[0] += weight * binary.LittleEndian.Uint32(from[0:])
+		to[1] += weight * binary.LittleEndian.Uint32(from[4:])
+		to[2] += weight * binary.LittleEndian.Uint32(from[8:])
+		to[3] += weight * binary.LittleEndian.Uint32(from[12:])
+	}
 }
 
 // splitMix returns output n of the generator SplitMix64 (Steele, Lea and Flood, 2014).

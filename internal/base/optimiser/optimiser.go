@@ -140,14 +140,15 @@ func (s Step) MoveAll(to, from Stored, directions []float64, retain float64) {
 	}
 }
 
-// moveAllAdam has no branch in its loop, so that the processor overlaps the roots and divisions of many weights.
+// moveAllAdam leaves to vector instructions what they can take. Its own loop has no branch, so that the processor overlaps the roots and
+// divisions of many weights.
 func (s Step) moveAllAdam(to, from Stored, directions []float64, retain float64) {
 	n := 4 * len(directions)
 	w, m, v := from.Weights[:n:n], from.Moments[0][:n:n], from.Moments[1][:n:n]
 	nextW, nextM, nextV := to.Weights[:n:n], to.Moments[0][:n:n], to.Moments[1][:n:n]
 
-	for i, direction := range directions {
-		delta, first, second := s.adam(direction, load(m, i), load(v, i))
+	for i := s.moveAdamVector(to, from, directions, retain); i < len(directions); i++ {
+		delta, first, second := s.adam(directions[i], load(m, i), load(v, i))
 		store(nextM, i, first)
 		store(nextV, i, second)
 		store(nextW, i, float64(load(w, i)*retain)+delta)

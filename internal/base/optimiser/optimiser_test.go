@@ -2,6 +2,8 @@ package optimiser
 
 import (
 	"math"
+	"math/rand/v2"
+	"reflect"
 	"testing"
 )
 
@@ -30,6 +32,32 @@ func TestStepsFollowThePublishedRules(t *testing.T) {
 			if got, m, v = step.Move(-g, m, v); math.Abs(got-want) > 1e-14 {
 				t.Errorf("%s, step %d: moves by %v, want %v", name, i+1, got, want)
 			}
+		}
+	}
+}
+
+func TestMovingAllWeightsHasTheBitsOfMovingEach(t *testing.T) {
+	const retain = 0.999
+	random := rand.New(rand.NewPCG(1, 2))
+	method, _ := Find(Adam)
+	step := Config{Method: method, Rate: 0.01, Beta1: 0.9, Beta2: 0.999, Epsilon: 1e-6, Unbiased: true}.Step(3)
+
+	for n := range 40 {
+		room := func() Stored { return Stored{make([]byte, 4*n+4), [2][]byte{make([]byte, 4*n+4), make([]byte, 4*n+4)}} }
+		got, want, directions := room(), room(), make([]float64, n)
+		for i := range n {
+			directions[i] = math.Ldexp(random.NormFloat64(), -random.IntN(80))
+			store(got.Weights, i, random.NormFloat64())
+			store(got.Moments[0], i, random.NormFloat64())
+			store(got.Moments[1], i, math.Ldexp(random.Float64(), -random.IntN(160)))
+
+			delta, m, v := step.Move(directions[i], load(got.Moments[0], i), load(got.Moments[1], i))
+			store(want.Weights, i, float64(load(got.Weights, i)*retain)+delta)
+			store(want.Moments[0], i, m)
+			store(want.Moments[1], i, v)
+		}
+		if step.MoveAll(got, got, directions, retain); !reflect.DeepEqual(got, want) {
+			t.Fatalf("%d weights differ", n)
 		}
 	}
 }

@@ -31,3 +31,26 @@ func addCombinationPortable(dst, coefficients, rows []float32, stride int) {
 		}
 	}
 }
+
+// factor is a row-major matrix whose rows begin stride values apart.
+type factor struct {
+	values                []float32
+	rows, columns, stride int
+}
+
+// addProduct adds left·right to dst. Both dst and right are row-major with so many columns, and no matrix is empty. The result is that of
+// addCombination for each row, but several rows share each value that is loaded from right.
+func addProduct(dst []float32, left factor, right []float32, columns int) {
+	// The assembly checks no bounds.
+	dst, right = dst[:left.rows*columns], right[:left.columns*columns]
+	left.values = left.values[:(left.rows-1)*left.stride+left.columns]
+
+	doneRows, doneColumns := addProductVector(dst, left, right, columns)
+	for i := range left.rows {
+		first := 0
+		if i < doneRows {
+			first = doneColumns
+		}
+		addCombination(dst[i*columns:][first:columns], left.values[i*left.stride:][:left.columns], right[first:], columns)
+	}
+}

@@ -19,3 +19,26 @@ func addCombinationVector(dst, coefficients, rows []float32, stride int) int {
 //
 //go:noescape
 func addCombinationAVX(dst, coefficients, rows []float32, stride int)
+
+// addProductVector processes the upper left corner of a product whose bounds are checked, and returns the corner's size.
+func addProductVector(dst []float32, left factor, right []float32, columns int) (doneRows, doneColumns int) {
+	if !cpu.X86.HasAVX {
+		return 0, 0
+	}
+
+	const panel = 128 // columns of right, which stay in the first-level cache while all rows use them
+	doneRows, doneColumns = left.rows&^3, columns&^15
+	for first := 0; first < doneColumns; first += panel {
+		for i := 0; i < doneRows; i += 4 {
+			addBlockAVX(&dst[i*columns+first], &left.values[i*left.stride], &right[first], min(panel, doneColumns-first), left.columns,
+				columns, left.stride)
+		}
+	}
+	return doneRows, doneColumns
+}
+
+// addBlockAVX adds four rows of a product, for a positive multiple of 16 columns and at least one term. The rows of dst and of right
+// are stride values apart.
+//
+//go:noescape
+func addBlockAVX(dst, left, right *float32, columns, terms, stride, leftStride int)

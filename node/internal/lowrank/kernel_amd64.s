@@ -87,3 +87,63 @@ narrowTerm:
 done:
 	VZEROUPPER
 	RET
+
+// ROW adds a coefficient times the sixteen values in Y8 and Y9 to the two accumulators of a row.
+#define ROW(coefficient, low, high) \
+	VBROADCASTSS coefficient, Y10 \
+	VMULPS       Y8, Y10, Y11     \
+	VADDPS       Y11, low, low    \
+	VMULPS       Y9, Y10, Y11     \
+	VADDPS       Y11, high, high
+
+// func addBlockAVX(dst, left, right *float32, columns, terms, stride, leftStride int)
+TEXT ·addBlockAVX(SB), NOSPLIT, $0-56
+	MOVQ dst+0(FP), DI
+	MOVQ right+16(FP), SI
+	MOVQ columns+24(FP), CX
+	MOVQ stride+40(FP), DX
+	MOVQ leftStride+48(FP), BX
+	SHLQ $2, DX
+	SHLQ $2, BX
+	LEAQ (DX)(DX*2), R8 // three rows of dst
+	LEAQ (BX)(BX*2), R9 // three rows of left
+
+tile: // four rows of sixteen elements stay in Y0 to Y7 for all terms
+	VMOVUPS (DI), Y0
+	VMOVUPS 32(DI), Y1
+	VMOVUPS (DI)(DX*1), Y2
+	VMOVUPS 32(DI)(DX*1), Y3
+	VMOVUPS (DI)(DX*2), Y4
+	VMOVUPS 32(DI)(DX*2), Y5
+	VMOVUPS (DI)(R8*1), Y6
+	VMOVUPS 32(DI)(R8*1), Y7
+	MOVQ    SI, R10
+	MOVQ    left+8(FP), R11
+	MOVQ    terms+32(FP), AX
+
+tileTerm:
+	VMOVUPS (R10), Y8
+	VMOVUPS 32(R10), Y9
+	ROW((R11), Y0, Y1)
+	ROW((R11)(BX*1), Y2, Y3)
+	ROW((R11)(BX*2), Y4, Y5)
+	ROW((R11)(R9*1), Y6, Y7)
+	ADDQ    DX, R10
+	ADDQ    $4, R11
+	DECQ    AX
+	JNZ     tileTerm
+
+	VMOVUPS Y0, (DI)
+	VMOVUPS Y1, 32(DI)
+	VMOVUPS Y2, (DI)(DX*1)
+	VMOVUPS Y3, 32(DI)(DX*1)
+	VMOVUPS Y4, (DI)(DX*2)
+	VMOVUPS Y5, 32(DI)(DX*2)
+	VMOVUPS Y6, (DI)(R8*1)
+	VMOVUPS Y7, 32(DI)(R8*1)
+	ADDQ    $64, DI
+	ADDQ    $64, SI
+	SUBQ    $16, CX
+	JGT     tile
+	VZEROUPPER
+	RET

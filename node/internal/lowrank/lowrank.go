@@ -42,13 +42,9 @@ func (s Shape) project(matrix []float32, bases Pair) Pair {
 
 	rowsOfQ, rowsOfA := transpose(q, s.Rank), make([]float32, len(a))
 	for first := 0; first < s.Rows; first += band {
-		end := min(first+band, s.Rows)
-		for i := first; i < end; i++ {
-			addCombination(rowsOfA[i*s.Rank:][:s.Rank], matrix[i*s.Columns:][:s.Columns], rowsOfQ, s.Rank)
-		}
-		for k := range s.Rank {
-			addCombination(b[k*s.Columns:][:s.Columns], p[k*s.Rows:][first:end], matrix[first*s.Columns:], s.Columns)
-		}
+		height, rows := min(band, s.Rows-first), matrix[first*s.Columns:]
+		addProduct(rowsOfA[first*s.Rank:], factor{rows, height, s.Columns, s.Columns}, rowsOfQ, s.Rank)
+		addProduct(b, factor{p[first:], s.Rank, height, s.Rows}, rows, s.Columns)
 	}
 
 	copy(a, transpose(rowsOfA, s.Rows))
@@ -82,12 +78,21 @@ func (s Shape) Expand(projections, bases Pair) Expansion {
 
 // AddTo adds consecutive entries of the expansion to dst, beginning with the one at that row-major index.
 func (e Expansion) AddTo(dst []float32, index int) {
-	for row, column := index/e.columns, index%e.columns; len(dst) > 0; row, column = row+1, 0 {
+	for len(dst) > 0 {
+		row, column := index/e.columns, index%e.columns
 		n := min(len(dst), e.columns-column)
-		addCombination(dst[:n], e.left[row*e.inner:][:e.inner], e.right[column:], e.columns)
-		dst = dst[n:]
+		if rows := min(len(dst)/e.columns, band); column == 0 && rows > 0 {
+			n = rows * e.columns
+			addProduct(dst, factor{e.left[row*e.inner:], rows, e.inner, e.inner}, e.right, e.columns)
+		} else {
+			addCombination(dst[:n], e.left[row*e.inner:][:e.inner], e.right[column:], e.columns)
+		}
+		dst, index = dst[n:], index+n
 	}
 }
+
+// Band returns how many entries AddTo expands most quickly together: some whole rows.
+func (e Expansion) Band() int { return band * e.columns }
 
 // transpose returns the transpose of a row-major matrix with so many rows.
 func transpose(matrix []float32, rows int) []float32 {

@@ -57,6 +57,24 @@ func TestKernelsGiveTheSameBits(t *testing.T) {
 	}
 }
 
+func TestProductsHaveTheBitsOfThePlainLoop(t *testing.T) {
+	random := rand.New(rand.NewPCG(long.Seed(t), 0))
+	for columns := 1; columns < 300; columns += 5 {
+		left := factor{rows: 1 + random.IntN(10), columns: 1 + random.IntN(33)}
+		left.stride = left.columns + random.IntN(3)
+		left.values = normal(random, left.rows*left.stride)
+		right, padded := normal(random, left.columns*columns), normal(random, left.rows*columns+64)
+
+		want := slices.Clone(padded)
+		for i := range left.rows {
+			addCombinationPortable(want[i*columns:][:columns], left.values[i*left.stride:][:left.columns], right, columns)
+		}
+		if addProduct(padded, left, right, columns); !slices.Equal(padded, want) {
+			t.Fatalf("%d × %d times %d columns", left.rows, left.columns, columns)
+		}
+	}
+}
+
 func TestCompressionLeavesWhatIsOrthogonalToBothBases(t *testing.T) {
 	random := rand.New(rand.NewPCG(long.Seed(t), 0))
 	for _, s := range []Shape{{64, 147, 16}, {130, 37, 5}, {20, 1000, 16}} {

@@ -1,0 +1,10 @@
+//go:build !amd64 || purego
+
+package sharing
+
+func (Ring) vectorLanes(int) int { return 0 }
+
+// Without vector lanes these are never called.
+func addLanes(_, _ *byte, _ int, _ uint64) {}
+func narrowLanes(*byte, *int64, int)       {}
+func widenLanes(*int64, *byte, int)        {}
