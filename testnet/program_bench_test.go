@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"consilium/internal/app/ports"
 	"consilium/internal/test/require"
@@ -50,7 +51,7 @@ func BenchmarkFitStep(b *testing.B) {
 			b.Run(c.name+"/"+filepath.Base(build), func(b *testing.B) { c.measureNodes(b, build, c.keys) })
 		}
 	}
-	b.Run("resnet18/ddp", resnet.measureDDP)
+	b.Run("resnet18/ddp", func(b *testing.B) { resnet.measureDDP(b, 0) })
 }
 
 // BenchmarkFitMemory shows whether the peaks of memory grow between steps 200 and 2,000, with low-rank gradients and a log of sums.
@@ -67,6 +68,7 @@ type fitCase struct {
 	hospitals, side int
 	batch           int
 	warmUp, steps   int // the first ones start the programs and evaluate the untrained model, and are not measured
+	lines           shapedLines
 }
 
 const lineSpeed = 1e8 // bit/s
@@ -76,7 +78,7 @@ func benchmarkPython() string { return cmp.Or(os.Getenv("CONSILIUM_PYTHON"), "py
 // startIn starts a process with one thread for PyTorch, and kills it at the end of the benchmark.
 func startIn(b *testing.B, dir string, cmd *exec.Cmd) int {
 	cmd.Dir, cmd.Stderr = dir, os.Stderr
-	cmd.Env = append(os.Environ(), "OMP_NUM_THREADS=1", "OPENBLAS_NUM_THREADS=1", "PYTHONDONTWRITEBYTECODE=1", "GLOO_SOCKET_IFNAME=lo")
+	cmd.Env = append(cmd.Environ(), "OMP_NUM_THREADS=1", "OPENBLAS_NUM_THREADS=1", "PYTHONDONTWRITEBYTECODE=1")
 	require.NoError(b, cmd.Start())
 	b.Cleanup(func() { _, _ = cmd.Process.Kill(), cmd.Wait() })
 	return cmd.Process.Pid
@@ -92,14 +94,15 @@ func (c fitCase) measureNodes(b *testing.B, build, keys string) {
 
 	var watched []stepper
 	for i, m := range members {
-		pid := startIn(b, dir, exec.Command(build, "run", "--quiet", "--serve", "--home", m.Home, "--roster", "roster.toml",
+		pid := startIn(b, dir, c.lines.command(i, build, "run", "--quiet", "--serve", "--home", m.Home, "--roster", "roster.toml",
 			"--study", "study.toml", "--data", fmt.Sprint("pictures", i)))
 		watched = append(watched, stepper{node: pid, log: filepath.Join(m.Home, "studies", "*", "history.jsonl"), mark: `"train"`})
 	}
 	c.report(b, watched)
 }
 
-func (c fitCase) measureDDP(b *testing.B) {
+// measureDDP runs PyTorch's PowerSGD hook at a rank of compression, or plain all-reduce for 0.
+func (c fitCase) measureDDP(b *testing.B, compression int) {
 	dir := b.TempDir()
 
 	var watched []stepper
@@ -108,8 +111,8 @@ func (c fitCase) measureDDP(b *testing.B) {
 		require.NoError(b, err)
 		defer log.Close()
 
-		cmd := exec.Command(benchmarkPython(), "ddp.py", filepath.Join(dir, "rendezvous"))
-		for _, argument := range []int{rank, c.hospitals, c.batch, c.side, c.rounds()} {
+		cmd := c.lines.command(rank, benchmarkPython(), "ddp.py", filepath.Base(c.program), filepath.Join(dir, "rendezvous"))
+		for _, argument := range []int{rank, c.hospitals, c.batch, c.side, c.rounds(), compression} {
 			cmd.Args = append(cmd.Args, fmt.Sprint(argument))
 		}
 		cmd.Stdout = log
@@ -135,11 +138,12 @@ type stepper struct {
 type snapshot struct {
 	node, python usage
 	loopback     int
+	at           time.Time
 }
 
 func (s stepper) after(steps int) (_ snapshot, reached bool) {
 	reached = awaitLines(cmp.Or(s.node, s.python), s.log, s.mark, steps)
-	return snapshot{usageOf(s.node), usageOf(cmp.Or(s.python, childOf(s.node))), loopbackBytes()}, reached
+	return snapshot{usageOf(s.node), usageOf(cmp.Or(s.python, childOf(s.node))), loopbackBytes(), time.Now()}, reached
 }
 
 // report gives means over the hospitals and the steps, and the largest peaks of memory.
@@ -160,9 +164,13 @@ func (c fitCase) report(b *testing.B, hospitals []stepper) {
 	metrics := map[string]float64{"ns/op": 0}
 	for i, from := range before {
 		to, share := after[i], 1/float64(c.steps*len(hospitals))
-		sent := float64(to.loopback-from.loopback) / float64(len(hospitals)) * share
-		metrics["MB-sent"] += sent / 1e6
-		metrics["s-to-transmit"] += 8 * sent / lineSpeed
+		if c.lines == "" {
+			sent := float64(to.loopback-from.loopback) / float64(len(hospitals)) * share
+			metrics["MB-sent"] += sent / 1e6
+			metrics["s-to-transmit"] += 8 * sent / lineSpeed
+		} else {
+			metrics["s-by-the-clock"] += to.at.Sub(from.at).Seconds() * share
+		}
 		metrics["node-ms"] += (to.node.processor - from.node.processor).Seconds() * 1000 * share
 		metrics["python-ms"] += (to.python.processor - from.python.processor).Seconds() * 1000 * share
 		metrics["MB-written"] += float64(to.node.written-from.node.written) / 1e6 * share
@@ -195,7 +203,7 @@ func (c fitCase) prepare(b *testing.B, dir, build, keys string) []Member {
 	if out, err := check.CombinedOutput(); err != nil {
 		b.Fatalf("program check: %v\n%s", err, out)
 	}
-	return benchmarkFederation(b, dir, c.hospitals)
+	return benchmarkFederation(b, dir, c.hospitals, c.lines)
 }
 
 func (c fitCase) writePictures(b *testing.B, dir string) {
@@ -214,13 +222,13 @@ func (c fitCase) writePictures(b *testing.B, dir string) {
 }
 
 // benchmarkFederation writes the homes and the roster of hospitals that tolerate the most dropouts.
-func benchmarkFederation(b *testing.B, dir string, hospitals int) []Member {
+func benchmarkFederation(b *testing.B, dir string, hospitals int, lines shapedLines) []Member {
 	free, err := ports.Free(hospitals)
 	require.NoError(b, err)
 
 	var settings []node.Settings
 	for i, port := range free {
-		quic := []string{fmt.Sprintf("/ip4/127.0.0.1/udp/%d/quic-v1", port)}
+		quic := []string{fmt.Sprintf("/ip4/%s/udp/%d/quic-v1", lines.address(i), port)}
 		settings = append(settings, node.Settings{Name: fmt.Sprint("h", i), Listen: quic, Addresses: quic, Program: benchmarkPython()})
 	}
 	members, err := MakeHomes(dir, settings)

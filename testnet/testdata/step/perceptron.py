@@ -1,5 +1,8 @@
 """A model whose steps are quick, and whose state is large enough for the log of sums."""
-import consilium
 from torch import nn
 
-consilium.fit(nn.Sequential(nn.Flatten(), nn.Linear(196, 128), nn.ReLU(), nn.Linear(128, 10)), inputs="image", outcome="finding")
+model = nn.Sequential(nn.Flatten(), nn.Linear(196, 128), nn.ReLU(), nn.Linear(128, 10))
+
+if __name__ == "__main__":
+    import consilium
+    consilium.fit(model, inputs="image", outcome="finding")

@@ -1,0 +1,95 @@
+package testnet
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// BenchmarkFitStepByTheClock times whole steps at four hospitals, each in a network namespace behind a line of 100 Mbit/s in each
+// direction, beside DistributedDataParallel on the same lines. The lines add no delay, and all four share this machine's processors.
+// It needs root, iproute2 and an otherwise idle machine, and takes the variables of BenchmarkFitStep.
+func BenchmarkFitStepByTheClock(b *testing.B) {
+	builds := filepath.SplitList(os.Getenv("HOSPITAL_NODE"))
+	if len(builds) == 0 || os.Geteuid() != 0 {
+		b.Skip("it needs root, and a build in HOSPITAL_NODE")
+	}
+
+	for _, c := range []fitCase{
+		{program: "testdata/step/perceptron.py", hospitals: 4, side: 14, batch: 64, warmUp: 3, steps: 16},
+		{program: "testdata/step/resnet18.py", hospitals: 4, side: 32, batch: 64, warmUp: 3, steps: 16},
+	} {
+		b.Run(strings.TrimSuffix(filepath.Base(c.program), ".py"), func(b *testing.B) {
+			c.lines = shapeLines(b, c.hospitals)
+			for _, rank := range []int{0, 16} {
+				b.Run(fmt.Sprintf("rank=%d/ddp", rank), func(b *testing.B) { c.measureDDP(b, rank) })
+				for _, build := range builds {
+					b.Run(fmt.Sprintf("rank=%d/%s", rank, filepath.Base(build)), func(b *testing.B) {
+						c.measureNodes(b, build, fmt.Sprint("rank = ", rank))
+					})
+				}
+			}
+		})
+	}
+}
+
+// shapedLines is the prefix of the hospitals' network namespaces. The empty value stands for the loopback interface.
+type shapedLines string
+
+func (l shapedLines) namespace(hospital int) string { return string(l) + strconv.Itoa(hospital) }
+
+func (l shapedLines) address(hospital int) string {
+	if l == "" {
+		return "127.0.0.1"
+	}
+	return fmt.Sprint("10.77.0.", hospital+1)
+}
+
+// command returns a command that runs at a hospital. ip replaces itself with it, so the process ID is the command's.
+func (l shapedLines) command(hospital int, args ...string) *exec.Cmd {
+	device := "lo"
+	if l != "" {
+		args, device = append([]string{"ip", "netns", "exec", l.namespace(hospital)}, args...), "line"
+	}
+	cmd := exec.Command(args[0], args[1:]...)
+	cmd.Env = append(os.Environ(), "GLOO_SOCKET_IFNAME="+device)
+	return cmd
+}
+
+// shapeLines connects the hospitals through a bridge in a namespace of its own, so that the machine's network stays as it is.
+func shapeLines(b *testing.B, hospitals int) shapedLines {
+	run := func(format string, args ...any) {
+		words := strings.Fields(fmt.Sprintf(format, args...))
+		if out, err := exec.Command(words[0], words[1:]...).CombinedOutput(); err != nil {
+			b.Fatalf("%s: %v\n%s", words, err, out)
+		}
+	}
+	addNamespace := func(name string) {
+		run("ip netns add %s", name)
+		b.Cleanup(func() { run("ip netns delete %s", name) })
+		run("ip -n %s link set lo up", name)
+	}
+
+	lines := shapedLines(fmt.Sprintf("consilium-%d-", os.Getpid()))
+	hub := string(lines) + "hub"
+	addNamespace(hub)
+	run("ip -n %s link add name switch up type bridge", hub)
+
+	for i := range hospitals {
+		name, port := lines.namespace(i), fmt.Sprint("port", i)
+		addNamespace(name)
+		run("ip -n %s link add name %s type veth peer name line netns %s", hub, port, name)
+		run("ip -n %s link set %s master switch up", hub, port)
+		run("ip -n %s address add %s/24 dev line", name, lines.address(i))
+		run("ip -n %s link set line up", name)
+
+		for _, end := range [][2]string{{name, "line"}, {hub, port}} { // a queue shapes only what leaves
+			run("tc -n %s qdisc add dev %s root tbf rate %dbit burst 128kb latency 50ms", end[0], end[1], int(lineSpeed))
+		}
+	}
+	return lines
+}
