@@ -15,7 +15,7 @@ type Settings struct {
 	Epsilon, Delta float64 // of the whole training
 	Rounds         int     // gradient sums that are revealed at most
 	Sampling       float64 // probability that a training patient is in the batch of a round; default 0.1
-	Clip           float64 // bound on the Euclidean norm of a patient's gradient; default 1
+	Clip           float64 // bound on the Euclidean norm of a patient's gradient; default 1, which stored studies rely on
 
 	// Setup is the share of the study's cost, as ρ, for one sum over all patients before the training. The default of 0.01 suits a
 	// count.
@@ -33,6 +33,9 @@ const (
 	// in the last digit.
 	multiplierGrid = 1000
 	maxMultiplier  = 1000
+
+	// The sampler's error counts e^ε times. Beyond this ε, at which the guarantee says next to nothing, δ does not cover all of it.
+	maxAccountedEpsilon = 20
 )
 
 // SGD is a calibrated training. It reveals three kinds of sums, each with its own [Scale]: one before the training, a gradient in
@@ -50,9 +53,14 @@ func Calibrate(s Settings) (*SGD, error) {
 	}
 
 	charge := Charge{Rho: float64(s.Setup * Rho(s.Epsilon, s.Delta)), Steps: s.Rounds, Sampling: s.Sampling}
+	delta := s.Delta - samplerDelta(min(s.Epsilon, maxAccountedEpsilon))
+	if delta <= 0 {
+		return nil, fmt.Errorf("privacy: delta = %v is below the error of the noise's sampler at epsilon = %v: raise it above %.1g",
+			s.Delta, s.Epsilon, s.Delta-delta)
+	}
 	suffices := func(multiples int) bool {
 		charge.Multiplier = float64(multiples) / multiplierGrid
-		return Compose(s.Delta, charge) <= s.Epsilon
+		return Compose(delta, charge) <= s.Epsilon
 	}
 
 	enough := multiplierGrid // the search goes upwards, because Compose needs more orders for more noise

@@ -6,13 +6,14 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
+	"slices"
 
 	"consilium/model/privacy"
 	"consilium/protocol"
 )
 
 const (
-	noiseDomain  = "consilium/noise/1"
+	noiseDomain  = "consilium/noise/2" // changes with the sampler, so that other noise has another name, and is charged
 	sampleDomain = "consilium/sample/1"
 )
 
@@ -41,9 +42,15 @@ func (id *Identity) DrawNoise(study protocol.Hash, state []byte, part protocol.V
 		return "", err
 	}
 	at, exact := sha256.Sum256(state), sha256.New()
-	for _, x := range part {
-		exact.Write(binary.BigEndian.AppendUint64(nil, uint64(x)))
+	var encoded []byte
+	for words := range slices.Chunk(part, 1024) {
+		encoded = encoded[:0]
+		for _, x := range words {
+			encoded = binary.BigEndian.AppendUint64(encoded, uint64(x))
+		}
+		exact.Write(encoded)
 	}
+
 	seed := hmac.New(sha256.New, key)
 	seed.Write(study[:])
 	seed.Write(at[:])
