@@ -91,6 +91,9 @@ func (s *scenario) makeStudy(hospitals int, settings study.Study, readTask func(
 		return errors.New("a testnet trains models: `hospital-node demo TABLE... --ask` puts questions to hospitals on one machine")
 	}
 	settings.Tick = cmp.Or(settings.Tick, tickFor(hospitals).String())
+	if settings.External != nil && settings.Privacy != nil { // as in a proposal
+		settings.External.Clip = cmp.Or(settings.External.Clip, study.DefaultClip)
+	}
 	var text bytes.Buffer
 	if err := toml.NewEncoder(&text).Encode(settings); err != nil {
 		return err

@@ -57,7 +57,7 @@ func (f *programFlags) define(flags *pflag.FlagSet) {
 	flags.StringVar(&f.norm, "norm", "", "bound on the L2 norm of an update, or auto (default none)")
 	flags.IntVar(&f.batch, "batch", 0, "with consilium.fit: batch size, over all hospitals (default 256)")
 	flags.Float64Var(&f.sampling, "sampling", 0, "with consilium.fit and --privacy: a patient's chance to be in a batch (default 0.1)")
-	flags.Float64Var(&f.clip, "clip", 0, "with consilium.fit and --privacy: bound on the L2 norm of a patient's gradient (default 1)")
+	flags.Float64Var(&f.clip, "clip", 0, "with consilium.fit and --privacy: bound on the L2 norm of a patient's gradient (default 3)")
 	flags.IntVar(&f.localSteps, "local-steps", 0,
 		"local steps in each round, of fedavg or consilium.fit; more can ruin the model (default 1)")
 }

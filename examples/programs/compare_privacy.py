@@ -3,10 +3,11 @@
     python3 compare_privacy.py table             # 4,000 invented patients, of whom 4 % have the event
     python3 compare_privacy.py images [FOLDER]   # the README's network on 3,000 images of Fashion-MNIST
 
-It runs in an empty folder, and needs torch 2 and hospital-node on the PATH. The nodes use the interpreter that PYTHON names, or
-this one. Every model is scored on patients whom no hospital has.
+The studies leave clip, smallest_set and colluders at their defaults. With --kill, one hospital is killed halfway through each training
+and stays away. It runs in an empty folder, and needs torch and hospital-node on the PATH. The nodes use the interpreter that PYTHON
+names, or this one. Every model is scored on patients whom no hospital has.
 """
-import itertools, json, os, pathlib, re, subprocess, sys, time
+import argparse, importlib, json, os, pathlib, re, subprocess, sys, time
 from typing import Any, NamedTuple
 
 import consilium, numpy as np, torch
@@ -14,7 +15,7 @@ from torch.nn.functional import cross_entropy
 
 from fashion import prepare
 
-EPSILONS, SEEDS, ROUNDS, BATCH = (1, 3, 8), (0, 1, 2), 80, 256
+ROUNDS, BATCH, CLIP = 80, 256, 3
 INPUTS = [f"x{i}" for i in range(10)]
 PROGRAM = """import consilium, torch
 from torch import nn
@@ -70,13 +71,15 @@ def untrained(problem: Problem, seed: int) -> Any:
     return scope["model"]
 
 
-def train_centrally(problem: Problem, seed: int, multiplier: float, clip: float = 1) -> Any:
+def train_centrally(problem: Problem, seed: int, multiplier: float, clip: float = CLIP) -> Any:
     """DP-SGD with Adam. With a multiplier of 0 it neither clips nor adds noise."""
-    model, (inputs, labels), func = untrained(problem, seed), problem.train, getattr(torch, "func")
+    model, (inputs, labels) = untrained(problem, seed), problem.train
+    func = getattr(torch, "func", None) or importlib.import_module("functorch")  # of torch 1.13
+    call = getattr(func, "functional_call", None) or importlib.import_module("torch.nn.utils.stateless").functional_call
     adam = torch.optim.Adam(model.parameters(), problem.rate, eps=1e-6)
 
     def loss(weights: dict[str, Any], x: Any, y: Any) -> Any:
-        return cross_entropy(func.functional_call(model, weights, x[None]), y[None])
+        return cross_entropy(call(model, weights, (x[None],)), y[None])
 
     for _ in range(ROUNDS):
         batch = torch.rand(len(labels)) < BATCH / len(labels)
@@ -110,50 +113,66 @@ def node(*words: str, wait: bool = False) -> str:
     return done.stdout
 
 
-def train_at_nodes(problem: Problem, seed: int, epsilon: int, smallest_set: int) -> tuple[Any, float]:
-    """The model, and the noise multiplier that its approvers read."""
-    name, homes = f"e{epsilon}-m{smallest_set}-s{seed}", [f"testnet/{hospital}" for hospital in prepare.HOSPITALS]
+def train_at_nodes(problem: Problem, seed: int, epsilon: float, kill: bool) -> tuple[Any, float, int]:
+    """The model, the noise multiplier that its approvers read, and the number of rounds that were repeated."""
+    name, homes = f"e{epsilon:g}-s{seed}".replace(".", "-"), [f"testnet/{hospital}" for hospital in prepare.HOSPITALS]
     pathlib.Path("study.toml").write_text(
-        f'name = "{name}"\ndictionary = "dictionary.toml"\nrounds = {ROUNDS}\ntest_fraction = 0\nsmallest_set = {smallest_set}\n'
-        f'tick = "1s"\n[program]\nfile = "program.toml"\nrate = {problem.rate}\nsampling = {BATCH / len(problem.train[1])}\n'
+        f'name = "{name}"\ndictionary = "dictionary.toml"\nrounds = {ROUNDS}\ntest_fraction = 0\ntick = "1s"\n'
+        f'[program]\nfile = "program.toml"\nrate = {problem.rate}\nsampling = {BATCH / len(problem.train[1])}\n'
         f'[privacy]\nepsilon = {epsilon}\n')
     node("study", "propose", "study.toml", "--home", homes[0])
     shown = node("study", "show", name, "--home", homes[1], "--json", wait=True)
     multiplier = float(re.findall(r"noise is at least ([\d.]+) times", shown)[0])
     for home in homes[1:]:
         node("study", "approve", name, "--home", home, wait=True)
-    while not any(event.get("study") == name and event["event"] == "ended" for event in read_record(homes[0])):
-        time.sleep(3)
+
+    if kill:
+        await_events(homes[0], name, "round", ROUNDS // 2)
+        node("testnet", "strike", f"kill:{prepare.HOSPITALS[-1]}")
+    await_events(homes[0], name, "ended", 1)
     node("study", "watch", name, "--home", homes[0])  # it fails if the study has
+    if kill:
+        node("testnet", "start", prepare.HOSPITALS[-1])
 
     model = untrained(problem, seed)
     consilium.load(model, f"{homes[0]}/results/{name}")
-    return model, multiplier
+    return model, multiplier, sum(not event.get("included") for event in await_events(homes[0], name, "round", 0))
 
 
-def read_record(home: str) -> list[dict[str, Any]]:
-    """The lines that are complete, without those of rounds."""
-    return [json.loads(line) for line in pathlib.Path(home, "record.jsonl").read_text().split("\n")[:-1] if '"event":"round"' not in line]
+def await_events(home: str, study: str, kind: str, count: int) -> list[dict[str, Any]]:
+    """Waits until the record has so many events of a kind about a study, or its end."""
+    while True:
+        lines = pathlib.Path(home, "record.jsonl").read_text().split("\n")[:-1]  # the last may be incomplete
+        events = [json.loads(line) for line in lines if f'"study":"{study}"' in line]
+        found = [event for event in events if event["event"] == kind]
+        if len(found) >= count or any(event["event"] == "ended" for event in events):
+            return found
+        time.sleep(1)
 
 
-def compare(problem: Problem, tables: list[str], python: str) -> None:
-    for smallest_set, seed in itertools.product((5, 3), SEEDS):
-        untrained(problem, seed)
+def compare(problem: Problem, tables: list[str], python: str, options: argparse.Namespace) -> None:
+    for seed in options.seeds:
+        print(f"seed {seed}, without privacy:", score(problem, train_centrally(problem, seed, 0)), flush=True)
         node("program", "check", "--table", tables[0], "--dictionary", "dictionary.toml", "--", python, "train.py")
-        if smallest_set == 5:
-            print(f"seed {seed}, without privacy:", score(problem, train_centrally(problem, seed, 0)), flush=True)
 
-        for epsilon in EPSILONS:
-            model, multiplier = train_at_nodes(problem, seed, epsilon, smallest_set)
-            print(f"seed {seed}, epsilon {epsilon}, smallest_set {smallest_set}:", score(problem, model), flush=True)
-            if smallest_set == 5:
-                for clip in (1, 3):
-                    model = train_centrally(problem, seed, multiplier, clip)
-                    print(f"seed {seed}, epsilon {epsilon}, server, clip {clip}:", score(problem, model), flush=True)
+        for epsilon in options.epsilons:
+            model, multiplier, repeated = train_at_nodes(problem, seed, epsilon, options.kill)
+            print(f"seed {seed}, epsilon {epsilon:g}, nodes: {score(problem, model)}; repeated rounds: {repeated}", flush=True)
+            for clip in (CLIP, 1):
+                model = train_centrally(problem, seed, multiplier, clip)
+                print(f"seed {seed}, epsilon {epsilon:g}, server, clip {clip}:", score(problem, model), flush=True)
 
 
-def main(kind: str, *source: str) -> None:
-    problem, python = table() if kind == "table" else images(*source), os.environ.get("PYTHON", sys.executable)
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("kind", choices=["table", "images"])
+    parser.add_argument("folder", nargs="?", default=prepare.DEBIAN)
+    parser.add_argument("--seeds", type=int, nargs="+", default=[0, 1, 2])
+    parser.add_argument("--epsilons", type=float, nargs="+", default=[1, 3, 8])
+    parser.add_argument("--kill", action="store_true")
+    options = parser.parse_args()
+
+    problem, python = table() if options.kind == "table" else images(options.folder), os.environ.get("PYTHON", sys.executable)
     tables = sorted(map(str, pathlib.Path("data").iterdir()))
 
     untrained(problem, 0)  # a testnet lets its nodes run programs if its first study has one; nobody approves it
@@ -164,10 +183,10 @@ def main(kind: str, *source: str) -> None:
         try:
             for hospital in prepare.HOSPITALS:
                 node("study", "show", "first", "--home", f"testnet/{hospital}", wait=True)
-            compare(problem, tables, python)
+            compare(problem, tables, python, options)
         finally:
             testnet.terminate()
 
 
 if __name__ == "__main__":
-    main(*sys.argv[1:])
+    main()

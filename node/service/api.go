@@ -350,6 +350,11 @@ func (s *Service) Propose(ctx context.Context, w Wanted) (*Shown, error) {
 			return shown, err
 		}
 	}
+	if text := spec.TextWithDefaults(); text != nil { // only now, so that an error names the author's line
+		w.Files = maps.Clone(w.Files)
+		w.Files[proposal.StudyFile] = text
+		return s.Propose(ctx, w)
+	}
 
 	if _, err := spec.Settle(s.hospital.Roster.Thresholds()); err != nil {
 		return nil, fmt.Errorf("no hospital of this federation could run %s: %w", spec.Name, err)

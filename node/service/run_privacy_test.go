@@ -20,6 +20,8 @@ import (
 	"consilium/node/policy"
 	"consilium/node/proposal"
 	"consilium/node/tables"
+	"consilium/node/trainer"
+	"consilium/node/trainer/trainertest"
 )
 
 // A study with noise is proposed like any other. Where it costs more than is left it cannot be approved.
@@ -155,5 +157,32 @@ func TestNoiseIsRefusedForRepeatedRows(t *testing.T) {
 	_, err = NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Files: files})
 	if err == nil || !strings.Contains(err.Error(), "have several") {
 		t.Error(err)
+	}
+}
+
+func TestAProposalOfAPrivateProgramRecordsItsClip(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	f := newFederation(t, 3)
+	bundle := &trainer.Bundle{Files: []trainer.File{{Name: "train.py", Text: "pass\n"}}}
+	cfg := trainer.Config{Place: trainer.Place{Command: trainertest.Command(), Folder: t.TempDir()}}
+	require.NoError(t, trainer.Inspect(t.Context(), cfg, bundle, trainer.Start{}))
+	bundle.Method, bundle.PerPatient = "fit", "yes"
+
+	const text = "name = \"net\"\n[program]\nfile = \"program.toml\"\n[privacy]\nepsilon = 1\n"
+	client := NewClient(f.Homes[0])
+	for _, again := range []bool{false, true} {
+		files := map[string][]byte{proposal.StudyFile: []byte(text), "program.toml": bundle.Encode()}
+		shown, err := client.Propose(t.Context(), Wanted{Files: files, Draft: true, Ask: true})
+		require.NoError(t, err)
+		if shown.Known != again {
+			t.Errorf("sent again: %v; known: %v", again, shown.Known)
+		}
+	}
+
+	files, err := client.Files(t.Context(), "net")
+	if want := strings.Replace(text, "[program]\n", "[program]\nclip = 3\n", 1); err != nil || string(files[proposal.StudyFile]) != want {
+		t.Errorf("the proposal is %q (%v)", files[proposal.StudyFile], err)
 	}
 }

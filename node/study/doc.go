@@ -19,7 +19,7 @@
 // # Files
 //
 //   - study.go: every key, with its meaning and default.
-//   - parse*, proposal.go: decoding and validation; titles, contacts and documents; the approvals that a study needs.
+//   - parse*, proposal*: decoding and validation; titles, contacts and documents; the approvals that a study needs.
 //   - kind*, computation.go: what differs between questions, tasks and programs, and the version of each kind's messages.
 //   - settle*: what depends on the federation, such as the scheme, and members that only help to compute.
 //   - privacy.go: the noise of [privacy], and what it is charged.
