@@ -149,6 +149,9 @@ func (x *programTraining) prepare(ctx context.Context) (*scenario, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w%s", err, x.lastOutput())
 	}
+	if refusal := bundle.LossRefusal(); refusal != nil && x.privacy() != nil {
+		return nil, refusal
+	}
 	x.Program.File = "program.toml"
 	if x.Program.Norm != 0 {
 		x.Program.NormKey = x.Program.Norm

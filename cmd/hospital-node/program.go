@@ -192,6 +192,9 @@ func (r *programCheckReport) advise(a *app, b *trainer.Bundle) {
 		a.printf("Another %s are frozen or each hospital's own, and are never sent.\n", study.Thousands(r.Local))
 	}
 
+	if refusal := b.LossRefusal(); refusal != nil {
+		a.printf("For a study with differential privacy only: %v.\n", refusal)
+	}
 	for _, name := range b.Metrics {
 		if _, has := r.measured[name]; !has {
 			a.printf("The metric %s had no value here. Check its name, and that there are test examples.\n", name)

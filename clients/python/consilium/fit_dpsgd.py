@@ -5,7 +5,7 @@ patient, and no patient may cause an error that the other hospitals see: whateve
 """
 import contextlib, functools, math, sys
 from collections.abc import Iterator, Sequence
-from typing import Any, Optional
+from typing import Any, NamedTuple, Optional, Union
 
 import numpy as np
 import torch
@@ -16,18 +16,24 @@ from .fit_learner import Learner, Mean, last_operation
 
 MAX_VMAP_EXAMPLES = 64  # examples whose gradients torch.func computes at once, without a micro_batch
 MAX_VALUES = 1 << 22  # of those gradients
-TRIAL_PATIENTS = 8  # whom a program is tried on while it is packed
+CPU_PIECE = 1 << 16  # values of a gradient that are widened to float64 at once, and so stay in the processor's cache
 LOGGED_FAILURES = 10
 
 Part = tuple[Any, int]  # a batch with some of one patient's examples, and their number
 
 
+class Gradient(NamedTuple):
+    """One patient's gradient, which is factor times the tensors. There is one for each weight, or None if the loss does not use it."""
+    tensors: Sequence[Any]
+    factor: float
+
+
 class Clipper:
-    """Computes gradients and metrics patient by patient. A gradient is one vector, in which tied weights occur once."""
+    """Computes gradients and metrics patient by patient. Tied weights occur once in a gradient."""
 
     def __init__(self, learner: Learner) -> None:
         self._learner, self._failures = learner, 0
-        self._learn, self._test = _indices_by_patient(learner.learn), _indices_by_patient(learner.test)
+        self._learn, self._test = indices_by_patient(learner.learn), indices_by_patient(learner.test)
 
         first: dict[int, str] = {}
         weights = {name: value for name, value in model_tensors.tensors(learner.model).items() if learner.kinds[name] == "weight"}
@@ -39,38 +45,14 @@ class Clipper:
         is_exact = learner.autocast is None and all(value.element_size() >= 4 for value in learner.model.parameters())
         self._vectorises: Optional[bool] = None if hasattr(torch, "func") and is_exact else False
 
-    def describe(self, inspect: bool) -> dict[str, Any]:
-        """The fields of the model's frame which say whether the program can train with differential privacy."""
-        if self._learner.learn.patients is None or self._learner.test.patients is None:
-            verdict = "unknown patients"
-        else:
-            verdict = self._try_patients() if inspect else "yes"
-        return {"per_patient": verdict, "tied": self._tied}
-
-    def _try_patients(self) -> str:
-        """It may change the model. A tensor that a forward pass changes would carry one patient into the gradients of others."""
-        model = self._learner.train_mode()
-        if any(isinstance(layer, torch.nn.modules.batchnorm._BatchNorm) and layer.training for layer in model.modules()):
-            return "statistics"
-
-        before = {name: value.detach().clone() for name, value in model_tensors.tensors(model).items()
-                  if self._learner.kinds[name] != "fixed"}
-        computed = 0
-        for indices in list(self._learn.values())[:TRIAL_PATIENTS]:
-            try:
-                computed += bool(self._gradient(self._parts(self._learner.learn, indices, 0)).isfinite().all())
-            except (Exception, SystemExit):
-                continue
-
-        after = model_tensors.tensors(model)
-        if not all(torch.equal(value, after[name]) for name, value in before.items()):
-            return "statistics"
-        return "yes" if computed else "no gradient"
+        # The fields of the model's frame which say whether the program can train with differential privacy. See fit_dpsgd_trial, too.
+        knows_patients = learner.learn.patients is not None and learner.test.patients is not None
+        self.description: dict[str, Any] = {"per_patient": "yes" if knows_patients else "unknown patients", "tied": self._tied}
 
     def answer(self, task: training.Task) -> None:
         """Sends the sum over the node's sample, and each test patient's metrics, as far as the task asks for either."""
         request, failures = task.private, self._failures
-        rows, own = self.measure(request["metrics"]) if task.evaluate else (np.zeros((0, 0)), {})
+        rows, own = self.measure(request["metrics"], task.entropy) if task.evaluate else (np.zeros((0, 0)), {})
         total = self.clipped_sum(request["sample"], request["clip"], task.entropy) if task.train else np.zeros(0)
         unreadable = sum(len(set().union(*torchrun.gather(part.unreadable))) for part in (self._learner.learn, self._learner.test))
         task.answer_clipped(total, rows, own, sum(torchrun.gather(self._failures - failures)), unreadable=unreadable)
@@ -78,24 +60,21 @@ class Clipper:
     def clipped_sum(self, sample: Sequence[int], clip: float, seed: int) -> np.ndarray:
         """The sum of these patients' gradients, each shortened to the norm clip if it is longer, at every rank."""
         self._learner.train_mode()
-        total = torch.zeros(self._size, dtype=torch.float64, device=next(iter(self._weights.values())).device)
+        total = _ClippedSum(list(self._weights.values()), clip)
 
-        for gradients in self._gradients([self._learn[p] for p in sample[torchrun.RANK::torchrun.COUNT] if p in self._learn], seed):
-            gradients = gradients.double()
-            norms = gradients.norm(dim=1)
-            if not (finite := norms.isfinite()).all():
-                self._log_failure("the gradient is not finite", int((~finite).sum()))
-                gradients, norms = gradients[finite], norms[finite]
-            total += (clip / norms.clamp(min=clip)) @ gradients
-        return np.sum(torchrun.gather(model_tensors.array(total)), axis=0)
+        for found in self._gradients([self._learn[p] for p in sample[torchrun.RANK::torchrun.COUNT] if p in self._learn], seed):
+            if skipped := total.add(found) if isinstance(found, Gradient) else total.add_rows(found):
+                self._log_failure("the gradient is not finite", skipped)
+        return functools.reduce(np.add, torchrun.gather(model_tensors.array(total.values)))
 
-    def _gradients(self, patients: list[list[int]], seed: int) -> Iterator[Any]:
-        """Matrices with a row for each patient. Patients wait until enough of them with batches of one form can go together."""
+    def _gradients(self, patients: list[list[int]], seed: int) -> Iterator[Union[Gradient, torch.Tensor]]:
+        """The patients' gradients, singly or as the rows of a matrix. Patients wait until enough of them with batches of one form can go
+        together."""
         waiting: dict[Any, list[Part]] = {}
         room = min(self._learner.micro_batch or MAX_VMAP_EXAMPLES, MAX_VALUES // self._size)
 
         for indices in patients:
-            parts = self._parts(self._learner.learn, indices, seed)
+            parts = self.parts(self._learner.learn, indices, seed)
             if self._vectorises is False or 2 * len(indices) > room:
                 yield from self._by_backward(parts)
                 continue
@@ -111,7 +90,7 @@ class Clipper:
         for group in waiting.values():
             yield from self._by_vmap(group)
 
-    def _parts(self, examples: Examples, indices: list[int], seed: int) -> Iterator[Part]:
+    def parts(self, examples: Examples, indices: list[int], seed: int) -> Iterator[Part]:
         """One patient's readable examples, in batches of at most micro_batch."""
         size = self._learner.micro_batch or len(indices)
         for first in range(0, len(indices), size):
@@ -121,24 +100,34 @@ class Clipper:
 
     def _by_backward(self, parts: Any) -> Iterator[Any]:
         try:
-            gradient = self._gradient(parts)
+            gradient = self.gradient(parts)
         except (Exception, SystemExit) as error:
             self._log_failure(repr(error))
         else:
-            yield gradient[None]
+            yield gradient
 
-    def _gradient(self, parts: Any) -> Any:
+    def gradient(self, parts: Any) -> Gradient:
         """The gradient of one patient's mean loss. Class weights multiply its terms, since a weighted mean would cancel them."""
-        weights, total, terms = list(self._weights.values()), None, 0
+        weights = list(self._weights.values())
+        total: list[Any] = [None] * len(weights)
+        terms, unit = 0, 0.0
         for batch, examples in parts:
             loss = self._learner.loss(batch, examples)
             terms += loss.terms
-            if loss.denominator:  # otherwise all targets are ignored, and the mean is NaN
-                found = torch.autograd.grad(loss.mean, weights, allow_unused=True)
-                flat = torch.cat([(torch.zeros_like(w) if g is None else g.to_dense()).reshape(-1) for g, w in zip(found, weights)])
-                flat = flat.double() * loss.denominator
-                total = flat if total is None else total + flat
-        return weights[0].new_zeros(self._size) if total is None else total / terms
+            if not loss.denominator:  # all targets are ignored, and the mean is NaN
+                continue
+
+            unit = unit or loss.denominator  # so that the tensors of a patient with one part need no arithmetic
+            for i, found in enumerate(torch.autograd.grad(loss.mean, weights, allow_unused=True)):
+                if found is not None:
+                    found = found.to_dense() if loss.denominator == unit else found.to_dense().double() * (loss.denominator / unit)
+                    total[i] = found if total[i] is None else total[i].double() + found
+        return Gradient(total, unit / terms if unit else 0.0)
+
+    def flatten(self, gradient: Gradient) -> torch.Tensor:
+        """A copy as one vector."""
+        tensors = (torch.zeros_like(weight) if found is None else found for found, weight in zip(gradient.tensors, self._weights.values()))
+        return torch.cat([found.reshape(-1) for found in tensors]).double() * gradient.factor
 
     def _by_vmap(self, group: list[Part]) -> Iterator[Any]:
         """The gradients of patients with batches of one form: by torch.func, which maps the step over them, or else one by one."""
@@ -157,10 +146,10 @@ class Clipper:
 
     def _equals_backward(self, part: Part) -> bool:
         """Whether torch.func finds the gradient of a backward pass, with dropout switched off."""
-        self._gradient([part])  # a step may learn from its first call in each mode how the model ends
+        self.gradient([part])  # a step may learn from its first call in each mode how the model ends
         self._learner.model.eval()
         try:
-            expected = self._gradient([part])
+            expected = self.flatten(self.gradient([part]))
             return bool((self._vmap_gradients([part, part]) - expected).norm() <= 1e-4 * expected.norm())
         finally:
             self._learner.train_mode()
@@ -176,13 +165,16 @@ class Clipper:
         found = functional.vmap(functional.grad(loss), (None, 0), randomness="different")(weights, stacked)
         return torch.cat([found[name].reshape(len(group), -1) for name in weights], 1)
 
-    def measure(self, names: list[str]) -> tuple[np.ndarray, dict[str, float]]:
-        """A row with these metrics for each test patient, and all metrics of this hospital, exact, for its own curve."""
+    def measure(self, names: list[str], seed: int) -> tuple[np.ndarray, dict[str, float]]:
+        """A row with these metrics for each test patient, and all metrics of this hospital, exact, for its own curve.
+
+        The seed has to be secret. Random numbers that follow from a patient's position alone would all change if one patient were
+        added before them."""
         self._learner.model.eval()
         mine = []
         for indices in list(self._test.values())[torchrun.RANK::torchrun.COUNT]:
             try:
-                mine.append(_combine([self._learner.measure(*part) for part in self._parts(self._learner.test, indices, 0)]))
+                mine.append(_combine([self._learner.measure(*part) for part in self.parts(self._learner.test, indices, seed + 1)]))
             except (Exception, SystemExit) as error:
                 self._log_failure(repr(error))
 
@@ -195,6 +187,46 @@ class Clipper:
         if self._failures < LOGGED_FAILURES:
             print(f"consilium: a patient counts as zero: {cause}", file=sys.stderr)
         self._failures += patients
+
+
+class _ClippedSum:
+    """A sum of gradients, each shortened to the norm clip if it is longer. One that is not finite adds nothing.
+
+    Norms and sums are in float64, whose errors are far within what the node sets aside for them. In float32 the norm of millions of
+    values can be too small by a thousandth, and the error of a sum depends on the other patients."""
+
+    def __init__(self, weights: list[Any], clip: float) -> None:
+        sizes, device = [weight.numel() for weight in weights], weights[0].device
+        self.values, self._clip = torch.zeros(sum(sizes), dtype=torch.float64, device=device), clip
+        self._by_weight = self.values.split(sizes)
+        self._buffer = self.values.new_empty(min(max(*sizes, 1), CPU_PIECE if device.type == "cpu" else MAX_VALUES))
+
+    def add_rows(self, gradients: torch.Tensor) -> int:
+        """Adds each row of a small matrix, and returns how many are not finite."""
+        gradients = gradients.double()
+        norms = gradients.norm(dim=1)
+        if not (finite := norms.isfinite()).all():
+            gradients, norms = gradients[finite], norms[finite]
+        self.values += (self._clip / norms.clamp(min=self._clip)) @ gradients
+        return int((~finite).sum())
+
+    def add(self, gradient: Gradient) -> int:
+        """Adds one gradient without a copy of it, and returns 1 if it is not finite."""
+        square = sum(torch.dot(piece, piece) for piece, _ in self._pieces(gradient))
+        norm = abs(gradient.factor) * math.sqrt(square)
+        if not math.isfinite(norm):
+            return 1
+
+        for piece, target in self._pieces(gradient):
+            target.add_(piece, alpha=gradient.factor * self._clip / max(norm, self._clip))
+        return 0
+
+    def _pieces(self, gradient: Gradient) -> Iterator[tuple[torch.Tensor, torch.Tensor]]:
+        """The gradient's tensors in pieces of float64, each valid until the next, with their places in the sum."""
+        for found, target in zip(gradient.tensors, self._by_weight):
+            if found is not None:
+                for piece, place in zip(found.reshape(-1).split(len(self._buffer)), target.split(len(self._buffer))):
+                    yield self._buffer[:len(piece)].copy_(piece), place
 
 
 class _Step(torch.nn.Module):
@@ -215,7 +247,7 @@ class _Step(torch.nn.Module):
         return loss.reshape(())
 
 
-def _indices_by_patient(examples: Examples) -> dict[int, list[int]]:
+def indices_by_patient(examples: Examples) -> dict[int, list[int]]:
     found: dict[int, list[int]] = {}
     for index, patient in enumerate(examples.patients or ()):
         found.setdefault(patient, []).append(index)

@@ -10,7 +10,8 @@ from typing import Any, Literal, Optional, Union
 import numpy as np
 import torch
 
-from . import data_images, data_patients, deprecated, fit_checks, fit_device, fit_dpsgd, fit_groupnorm, model_tensors, training
+from . import data_images, data_patients, deprecated, fit_checks, fit_device, fit_dpsgd, fit_dpsgd_trial, fit_groupnorm, model_tensors
+from . import training
 from .data_batches import Examples
 from .data_table import Rows, Table
 from .fit_learner import NAN_LOSS, Evaluation, Learner
@@ -57,7 +58,8 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
     is_old_model = study.get("trained_by") == "0.3.0"  # it predicts with the layers and the inputs that it was trained with
     replaced = fit_groupnorm.replace(model, norm, keep_layers=not is_old_model)
     device = fit_device.choose()
-    for module in (model, *(module for function in (loss, step, measure) for module in _modules_of(function))):
+    modules = [model, *(module for function in (loss, step, measure) for module in _modules_of(function))]
+    for module in modules:
         module.to(device)
 
     table, faults = None, []
@@ -86,9 +88,11 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
 
     learner = Learner(model, model_tensors.kinds(model, own), learn, tested, step or _own_loss, measure, _choose_micro_batch(micro_batch),
                       fit_device.choose_autocast(autocast, device))
-    if study.get("inspect"):
-        faults += fit_checks.find_norm_faults(learner, replaced)
     clipper = fit_dpsgd.Clipper(learner)
+    if study.get("inspect"):
+        with model_tensors.unchanged(model), fit_checks.noting_reduced_depth(faults):  # before any other forward pass
+            fit_dpsgd_trial.try_patients(learner, clipper, modules)
+        faults += fit_checks.find_norm_faults(learner, replaced)
     with fit_device.autocast(device.type, None):  # the learner enters it for forward passes only
         for task in _rounds(learner, clipper, outcome or "", faults, device=fit_device.describe(device), own_loss=own_loss,
                             inputs=table.inputs if table else []):
@@ -112,12 +116,11 @@ def _rounds(learner: Learner, clipper: fit_dpsgd.Clipper, outcome: str, faults: 
         with model_tensors.unchanged(learner.model), fit_checks.noting_reduced_depth(faults):
             metrics, scores, classes = fit_checks.choose_metrics(learner)
             faults.extend(fit_checks.find_faults(learner))
-            fields.update(clipper.describe(inspect=True))
         fields.update(faults=faults, matrices=model_tensors.matrices(learner.model, learner.kinds))
     else:
         metrics, scores, classes = study.get("metrics", []), study.get("scores", False), study.get("confusion", 0)
-        fields.update(clipper.describe(inspect=False))
 
+    fields.update(clipper.description)
     return training.rounds(model_tensors.tensors(learner.model).items(), metrics, learner.kinds, scores, "fit", classes, outcome, **fields)
 
 

@@ -126,3 +126,88 @@ class ClippedSums(unittest.TestCase):
             test = None if test is None else TensorDataset(test, Y[30:])
             (packed,), _ = run(lambda: consilium.fit(model, learn, test=test), [], **TABLE)
             self.assertEqual(packed["per_patient"], want)
+
+    def test_state_that_passes_from_one_patient_to_the_next_is_found(self):
+        class ActNorm(nn.Module):
+            def __init__(self):
+                super().__init__()
+                self.factor, self.ready = nn.Parameter(torch.ones(1)), False
+
+            def forward(self, x):
+                if not self.ready:
+                    self.factor.data.copy_(1 / x.std())
+                    self.ready = True
+                return self.factor * x
+
+        class RunningLoss(nn.Module):
+            def __init__(self):
+                super().__init__()
+                self.register_buffer("mean", torch.ones(()), persistent=False)
+
+            def forward(self, output, target):
+                loss = functional.cross_entropy(output, target)
+                self.mean = 0.99 * self.mean + 0.01 * loss.detach()
+                return loss / self.mean
+
+        def running_in_a_list(model, batch):
+            loss = functional.cross_entropy(model(batch[0]), batch[1])
+            means[0] = 0.99 * means[0] + 0.01 * loss.item()
+            return loss / means[0]
+
+        def augments_in_place(model, batch):
+            return functional.cross_entropy(model(batch[0].mul_(2).add_(torch.randn_like(batch[0]))), batch[1])
+
+        means, running = [1.0], RunningLoss()
+        for model, arguments, want in [(nn.Sequential(ActNorm(), nn.Linear(4, 3)), {}, "statistics"),
+                                       (network(), dict(step=lambda model, batch: running(model(batch[0]), batch[1])), "statistics"),
+                                       (network(), dict(step=running_in_a_list), "carries state"),
+                                       (nn.Sequential(nn.Dropout(0.3), network()), dict(step=augments_in_place), "yes")]:
+            self.assertEqual(described(model, **arguments)["per_patient"], want)
+
+    def test_a_loss_without_a_gradient_for_one_patient_is_found(self):
+        def cox(model, batch):
+            risk = model(batch[0])[:, 0]
+            return (risk.logcumsumexp(0) - risk).mean()
+
+        def pairwise(model, batch):
+            risk = model(batch[0])[:, 0]
+            return functional.softplus(risk[1:] - risk[:-1]).sum()
+
+        def only_the_last_patient(model, batch):
+            return (model(batch[0])[:, 0] * (batch[0] == X[29]).all(1)).mean()
+
+        def squeezes(model, batch):
+            return functional.binary_cross_entropy_with_logits(model(batch[0])[:, :1].squeeze(), (batch[1] > 0).float())
+
+        for step, want in [(cox, "zero gradient"), (pairwise, "zero gradient"), (only_the_last_patient, "yes"), (squeezes, "error")]:
+            found = described(network(), list(range(40)), step=step)
+            self.assertEqual(found["per_patient"], want)
+        self.assertIn("ValueError: Target size", found["per_patient_error"])
+
+    def test_random_numbers_of_test_patients_follow_from_the_secret_entropy(self):
+        def program():
+            consilium.fit(network(), TensorDataset(X[:30], Y[:30]), test=TensorDataset(X[30:], Y[30:]),
+                          measure=lambda model, batch: {"loss": torch.rand(())})
+
+        rounds = [{"private": dict(sample=[], clip=CLIP, metrics=["loss"]), "entropy": entropy} for entropy in ("a1", "a1", "b2")]
+        (_, *updates), _ = run(program, rounds, **TABLE)
+        first, restarted, other = (set(update["values"][-10:]) for update in updates)
+        self.assertEqual((len(first), first, first & other), (10, restarted, set()))
+
+    def test_rounding_lets_no_patient_exceed_the_bound(self):
+        weights = [torch.empty(3_000_000), torch.empty(0), torch.empty(2, 3)]
+        tensors = [torch.full((3_000_000,), 0.1), torch.empty(0), torch.ones(3, 2).T]
+        total = fit_dpsgd._ClippedSum(weights, CLIP)
+        for _ in range(3):
+            before = total.values.clone()
+            self.assertEqual(total.add(fit_dpsgd.Gradient(tensors, 0.5)), 0)
+            self.assertAlmostEqual(float((total.values - before).norm()), CLIP, 9)
+
+
+def described(model, patients=PATIENTS, **arguments):
+    """The model's frame."""
+    def program():
+        consilium.fit(model, TensorDataset(X[:30].clone(), Y[:30]), test=TensorDataset(X[30:].clone(), Y[30:]), **arguments)
+
+    (packed,), _ = run(program, [], **{**TABLE, "patients": patients})
+    return packed
