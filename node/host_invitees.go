@@ -24,7 +24,7 @@ const JoinProtocol = libp2p.ID("/consilium/join/1")
 var ErrNotInvited = errors.New("it answers, and does not know this invitation; it was withdrawn, or replaced by a later one")
 
 // errGuest refuses a guest's stream of any other protocol.
-var errGuest = errors.New("a guest speaks " + string(JoinProtocol) + " alone")
+var errGuest = errors.New("a hospital that is not yet a member may only use " + string(JoinProtocol))
 
 // Admit replaces the set of guests by the holders of these keys, and disconnects former guests. Guests may use only JoinProtocol.
 func (h *Hospital) Admit(guests []ed25519.PublicKey) error { return h.gater.setGuests(h.Host, guests) }

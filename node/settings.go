@@ -158,7 +158,8 @@ func ReadSettings(home string) (s Settings, err error) {
 		return s, fmt.Errorf("%s: %w", file, err)
 	}
 	if _, port, err := net.SplitHostPort(s.Metrics); s.Metrics != "" && (err != nil || !isPort(port)) {
-		return s, fmt.Errorf("%s: line %d: metrics = %q: a form is 127.0.0.1:7412", file, strict.Line(string(data), "metrics"), s.Metrics)
+		return s, fmt.Errorf("%s: line %d: metrics = %q is not an address with a port: write one such as 127.0.0.1:7412", file,
+			strict.Line(string(data), "metrics"), s.Metrics)
 	}
 	if err := s.CheckProxy(); err != nil {
 		return s, fmt.Errorf("%s: line %d: %w", file, strict.Line(string(data), "proxy"), err)
@@ -190,7 +191,7 @@ func CheckListen(addresses []string) error {
 			return fmt.Errorf("listen: %w", err)
 		}
 		if !listenable.MatchString(address) {
-			return fmt.Errorf("listen: address %q: a node listens with TCP or QUIC, at an IP address and a port; a form is "+
+			return fmt.Errorf("listen: address %q: a node listens with TCP or QUIC, at an IP address and a port; write one such as "+
 				"/ip4/0.0.0.0/tcp/443 or /ip4/0.0.0.0/udp/443/quic-v1", address)
 		}
 	}

@@ -59,7 +59,7 @@ func (c *Ciphertexts) AddTo(other *Ciphertexts) error {
 	case !c.key.Equal(other.key):
 		return errors.New("add ciphertexts: they are under different keys")
 	case c.Len() != other.Len():
-		return fmt.Errorf("add ciphertexts: %d and %d of them", c.Len(), other.Len())
+		return fmt.Errorf("add ciphertexts: the lengths %d and %d differ", c.Len(), other.Len())
 	}
 	c.values = c.key.modulus.mulVarTime(c.values, other.values)
 	return nil

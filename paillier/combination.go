@@ -139,7 +139,7 @@ func (c *Ciphertexts) Join(other *Ciphertexts) (*Ciphertexts, error) {
 // Slice returns a copy of the ciphertexts [from, to).
 func (c *Ciphertexts) Slice(from, to int) (*Ciphertexts, error) {
 	if from < 0 || to < from || to > c.Len() {
-		return nil, fmt.Errorf("slice ciphertexts: %d to %d of %d", from, to, c.Len())
+		return nil, fmt.Errorf("slice ciphertexts: %d to %d is out of range for a length of %d", from, to, c.Len())
 	}
 	out := c.key.modulus.newBatch(to - from)
 	for i := range out.count {

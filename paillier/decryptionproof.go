@@ -98,7 +98,7 @@ func (k *ThresholdKey) checkCompatible(c *Ciphertexts, p *Partials) error {
 	case !k.PublicKey.Equal(c.key) || p.key.digest != k.digest:
 		return errors.New("verify partial decryptions: they are under another key")
 	case c.Len() != p.Len() || c.Len() == 0:
-		return fmt.Errorf("verify partial decryptions: %d of %d ciphertexts", p.Len(), c.Len())
+		return fmt.Errorf("verify partial decryptions: there are %d for %d ciphertexts", p.Len(), c.Len())
 	}
 	return nil
 }

@@ -102,7 +102,8 @@ func decodePublicKey(data []byte, minBits int) (*PublicKey, []byte, error) {
 	}
 	size := int(binary.BigEndian.Uint16(data))
 	if size > MaxBits/8 || len(data) < 2+size {
-		return nil, nil, fmt.Errorf("open public key: N of %d bytes in %d", size, len(data))
+		return nil, nil, fmt.Errorf("open public key: N claims %d bytes, which exceeds the limit or the %d bytes of the encoding", size,
+			len(data))
 	}
 
 	n := new(big.Int).SetBytes(data[2 : 2+size])

@@ -114,9 +114,9 @@ func DecodeThresholdKey(data []byte, minBits int) (*ThresholdKey, error) {
 	}
 	switch {
 	case shareBits%8 != 0 || shareBits < key.Bits() || shareBits > maxShareBits(key, n, k):
-		return nil, fmt.Errorf("open threshold key: shares of %d bits", shareBits)
+		return nil, fmt.Errorf("open threshold key: shares of %d bits do not fit the modulus", shareBits)
 	case len(rest) != key.size*(1+2*n):
-		return nil, fmt.Errorf("open threshold key: %d bytes for %d holders", len(rest), n)
+		return nil, fmt.Errorf("open threshold key: %d bytes are the wrong length for %d holders", len(rest), n)
 	}
 
 	theta := new(big.Int).SetBytes(rest[:key.size])

@@ -59,7 +59,7 @@ const (
 
 func newAEAD(key []byte) (cipher.AEAD, error) {
 	if len(key) != KeySize {
-		return nil, fmt.Errorf("sealing key of %d bytes", len(key))
+		return nil, fmt.Errorf("the sealing key has %d bytes instead of %d", len(key), KeySize)
 	}
 	block, err := aes.NewCipher(key)
 	if err != nil {

@@ -274,7 +274,7 @@ func (r *Round) restoreSecret(data []byte) error {
 			return err
 		}
 		if r.own.deal == nil || int(p) >= len(r.own.deal.keys) {
-			return fmt.Errorf("the key of a box for hospital %d without a deal", p)
+			return fmt.Errorf("there is no key of a box for hospital %d, since nothing was dealt to it", p)
 		}
 		r.own.deal.keys[p] = key
 	default:

@@ -37,11 +37,11 @@ func (e Evidence) Verify(verify func(from Party, message, signature []byte) bool
 	}[e.Kind]
 	hasWitnesses := e.Kind == WrongOpening || e.Kind == WrongResult || e.Kind == WrongSum
 	if byAccused == 0 || len(e.Messages) < byAccused || !hasWitnesses && len(e.Messages) > byAccused {
-		return fmt.Errorf("%v with %d messages", e.Kind, len(e.Messages))
+		return fmt.Errorf("evidence of kind %v cannot have %d messages", e.Kind, len(e.Messages))
 	}
 	for _, m := range e.Messages[:byAccused] {
 		if m.From != e.Liar {
-			return fmt.Errorf("a message of hospital %d in evidence against hospital %d", m.From, e.Liar)
+			return fmt.Errorf("the evidence has a message of hospital %d, but accuses hospital %d", m.From, e.Liar)
 		}
 	}
 

@@ -53,7 +53,7 @@ func (c Chunks) Chunks() int { return len(c) }
 // Chunk returns chunk i.
 func (c Chunks) Chunk(i int) ([]byte, error) {
 	if i < 0 || i >= len(c) {
-		return nil, fmt.Errorf("read chunk %d of %d", i, len(c))
+		return nil, fmt.Errorf("read chunk %d: there are only %d", i, len(c))
 	}
 	return c[i], nil
 }

@@ -52,7 +52,7 @@ func (r *Round) allPosts() []post {
 func missingFrom(posts []post, digest []byte) ([]Message, error) {
 	size := len(messageID{})
 	if len(digest)%size != 0 {
-		return nil, fmt.Errorf("a digest of %d bytes", len(digest))
+		return nil, fmt.Errorf("the digest has %d bytes, which is no multiple of %d", len(digest), size)
 	}
 
 	theirs := make(map[messageID]bool, len(digest)/size)

@@ -11,7 +11,7 @@ import "fmt"
 func Correct(xs []int, ys []Element, k int) (agrees []bool, count int, err error) {
 	m := len(xs)
 	if k < 1 || m < k || len(ys) != m {
-		return nil, 0, fmt.Errorf("correct points: %d of them for threshold %d", m, k)
+		return nil, 0, fmt.Errorf("correct points: %d points do not fit the threshold %d, or their values", m, k)
 	}
 	if _, err := Lagrange(xs, 0); err != nil {
 		return nil, 0, err // abscissae out of range or repeated

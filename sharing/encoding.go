@@ -20,7 +20,7 @@ func Append(dst []byte, v []Element) []byte {
 // with two encodings would let one share be posted under two hashes.
 func Decode(dst []Element, data []byte) error {
 	if len(data) != Size*len(dst) {
-		return fmt.Errorf("decode shares: %d bytes for %d elements of %d", len(data), len(dst), Size)
+		return fmt.Errorf("decode shares: %d bytes are not %d elements of %d bytes", len(data), len(dst), Size)
 	}
 	for i := range dst {
 		v := binary.LittleEndian.Uint64(data[Size*i:])

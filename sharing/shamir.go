@@ -20,7 +20,7 @@ type Dealer struct {
 // k−l that follow party behind, cyclically. If every party passes its own number as behind, all receive equally many full shares.
 func NewDealer(n, k, l, behind int) (*Dealer, error) {
 	if k < 1 || k > n || n > MaxParties {
-		return nil, fmt.Errorf("deal shares: threshold %d of %d parties", k, n)
+		return nil, fmt.Errorf("deal shares: threshold %d of %d parties violates 1 ≤ k ≤ n ≤ %d", k, n, MaxParties)
 	}
 	if l < 1 || l > 1 && l >= k {
 		return nil, fmt.Errorf("deal shares: %d secrets in a polynomial of %d coefficients leave nothing to chance", l, k)

@@ -105,13 +105,13 @@ func (opt DemoOptions) check() error {
 		return input.Choice("mode", opt.Mode, modes)
 	}
 	if opt.Rounds < 0 {
-		return fmt.Errorf("--rounds %d: at least 1", opt.Rounds)
+		return fmt.Errorf("--rounds %d: there must be at least 1 round", opt.Rounds)
 	}
 	if f := opt.TestFraction; f != nil && !(*f >= 0 && *f < 1) {
 		return fmt.Errorf("--test-fraction %v: it is in [0, 1)", *f)
 	}
 	if opt.Seed > math.MaxInt64 { // TOML has no larger number, and the seed is in the study
-		return fmt.Errorf("--seed %d: at most %d", opt.Seed, int64(math.MaxInt64))
+		return fmt.Errorf("--seed %d: it must be at most %d", opt.Seed, int64(math.MaxInt64))
 	}
 	if opt.Passive && opt.Scheme != study.SchemeShares {
 		return fmt.Errorf("--passive is about scheme %s", study.SchemeShares)

@@ -92,7 +92,7 @@ func (r *manifestReader) wait(s *scenario) error {
 	}
 	var err error
 	if s.quorumTimeout, err = time.ParseDuration(r.QuorumWait); err != nil || s.quorumTimeout <= 0 {
-		return r.file.At(fmt.Errorf("quorum_wait %q: a duration, such as \"10s\"", r.QuorumWait), "quorum_wait")
+		return r.file.At(fmt.Errorf("quorum_wait %q: it must be a positive duration, such as \"10s\"", r.QuorumWait), "quorum_wait")
 	}
 	return nil
 }

@@ -70,7 +70,8 @@ func ReadLives(file string) (*Lives, error) {
 func (l *Lives) check() error {
 	switch {
 	case l.Study.Name+l.Study.Task+l.Study.Dictionary != "":
-		return l.file.At(errors.New("[study] is run by itself, and [[studies]] are proposed: one of them"), "study")
+		return l.file.At(errors.New("the manifest has both [study], which runs at once, and [[studies]], which are proposed in turn: "+
+			"remove one of the two"), "study")
 	case len(l.Faults) > 0:
 		return l.file.At(errors.New("these faults belong to a round: those of [[studies]] stand there, as in kill:east@runs+3"), "faults")
 	case l.Links.settings().IsSet():

@@ -139,10 +139,10 @@ func (f *demoFlags) checkTask(cmd *cobra.Command) error {
 		f.TestFraction = &f.testFraction
 	}
 	if cmd.Flags().Changed("rounds") && f.Rounds < 1 {
-		return &usageError{fmt.Errorf("--rounds %d: at least 1", f.Rounds)}
+		return &usageError{fmt.Errorf("--rounds %d: there must be at least 1 round", f.Rounds)}
 	}
 	if cmd.Flags().Changed("hospitals") && f.Hospitals < 1 {
-		return &usageError{fmt.Errorf("--hospitals %d: at least 2", f.Hospitals)}
+		return &usageError{fmt.Errorf("--hospitals %d: a federation has at least 2 hospitals", f.Hospitals)}
 	}
 	if len(f.Faults) == 0 {
 		f.Faults = f.defaultFaults(cmd)

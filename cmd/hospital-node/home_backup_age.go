@@ -74,7 +74,7 @@ func (f *ageFlags) parseRecipients() (recipients []age.Recipient, err error) {
 func (f *ageFlags) parseIdentities() ([]age.Identity, error) {
 	switch {
 	case f.passphraseFile != "" && f.identities != "":
-		return nil, errors.New("--identity and --passphrase-file: a backup is opened with one of them")
+		return nil, errors.New("--identity and --passphrase-file are both given, and a backup needs only one: leave the other out")
 	case f.passphraseFile != "":
 		_, own, err := f.passphrase()
 		return []age.Identity{own}, err

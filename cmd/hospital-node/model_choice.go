@@ -44,7 +44,7 @@ func (c *modelChoice) read() (*fitted.Model, error) {
 	case c.file != "":
 		return readModel(c.file)
 	case c.home == "" || c.study == "":
-		return nil, errors.New("which model? Name it with --home DIR --study NAME, or with --model FILE")
+		return nil, errors.New("no model is named: name one with --home DIR --study NAME, or with --model FILE")
 	}
 	c.resolve()
 	results := filepath.Join(c.home, "results")

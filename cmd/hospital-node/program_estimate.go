@@ -30,9 +30,9 @@ func (f *estimateFlags) define(flags *pflag.FlagSet) {
 func (f *estimateFlags) check() error {
 	switch {
 	case f.hospitals < 3 || f.hospitals > protocol.MaxParties:
-		return fmt.Errorf("--hospitals %d: from 3 to %d", f.hospitals, protocol.MaxParties)
+		return fmt.Errorf("--hospitals %d: the number must be from 3 to %d", f.hospitals, protocol.MaxParties)
 	case !(f.line >= 0.01):
-		return fmt.Errorf("--line %v: a number of Mbit/s, such as 100", f.line)
+		return fmt.Errorf("--line %v: the bandwidth must be at least 0.01 Mbit/s; write a number such as 100", f.line)
 	case f.rounds < 0 || f.batch < 0:
 		return fmt.Errorf("--rounds %d and --batch %d: neither can be negative", f.rounds, f.batch)
 	}

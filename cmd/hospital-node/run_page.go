@@ -41,7 +41,7 @@ func newPage(a *app) *cobra.Command {
 		Example: "  hospital-node page --for \"Ethics Office\" --home dresden",
 		RunE: a.reports(func(cmd *cobra.Command, _ []string) (any, error) {
 			if link.Person == "" {
-				return nil, &usageError{errors.New("for whom? As in --for \"Ethics Office\"")}
+				return nil, &usageError{errors.New("the link needs the name of a person or office: add --for \"Ethics Office\"")}
 			}
 			if err := service.NewClient(home).Do(cmd.Context(), "/page", link, &link); err != nil {
 				return nil, err

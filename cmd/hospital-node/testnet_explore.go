@@ -34,7 +34,7 @@ func newTestnetExplore(a *app) *cobra.Command {
 		Args:    noArgs,
 		RunE: a.reports(func(cmd *cobra.Command, _ []string) (any, error) {
 			if !(minutes > 0) {
-				return nil, &usageError{fmt.Errorf("--minutes %v: more than 0", minutes)}
+				return nil, &usageError{fmt.Errorf("--minutes %v: the time must be more than 0", minutes)}
 			}
 			e.Time = time.Duration(minutes * float64(time.Minute))
 			return runExplore(cmd.Context(), a, e)
@@ -110,7 +110,7 @@ func newTestnetMatrix(a *app) *cobra.Command {
 			}
 			cells, err := protocoltest.Matrix{}.Cells(names, protocoltest.Kinds())
 			if err == nil && seeds < 1 {
-				err = fmt.Errorf("--seeds %d: at least 1", seeds)
+				err = fmt.Errorf("--seeds %d: there must be at least 1 seed", seeds)
 			}
 			if err != nil {
 				return nil, &usageError{err}

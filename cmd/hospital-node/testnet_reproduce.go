@@ -82,7 +82,7 @@ func (f *reproduceFlags) check(a *app, given func(string) bool) error {
 	case table && given("eta") != given("iterations"):
 		return errors.New("--eta and --iterations are given together: they name one column of a table")
 	case given("iterations") && f.Iterations < 1:
-		return fmt.Errorf("--iterations %d: at least 1", f.Iterations)
+		return fmt.Errorf("--iterations %d: there must be at least 1 iteration", f.Iterations)
 	case given("bits") && f.Bits < 1:
 		return fmt.Errorf("--bits %d: a key has 512 bits at least", f.Bits)
 	case !given("bits"):

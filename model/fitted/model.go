@@ -90,7 +90,7 @@ func Read(data []byte) (*Model, error) {
 	err := decoder.Decode(m)
 	if err == nil {
 		if _, more := decoder.Token(); !errors.Is(more, io.EOF) {
-			err = errors.New("something follows behind its end")
+			err = errors.New("there is more text after the end of its JSON document")
 		}
 	}
 	if err == nil {
@@ -122,9 +122,9 @@ func (m *Model) check() error {
 	case m.Dictionary == nil:
 		return errors.New("its dictionary is missing")
 	case (len(m.Coefficients) > 0) == (m.Network != nil):
-		return errors.New("it has coefficients or a network, one of them")
+		return errors.New("it must have either coefficients or a network, and has both or neither")
 	case (m.Scale == Class) != (m.Network != nil && len(m.Network.Levels) > 0):
-		return fmt.Errorf("the scale %q and a network with levels belong together", Class)
+		return fmt.Errorf("the scale %q needs a network with levels, and no other scale may have one", Class)
 	}
 	if m.Network != nil {
 		if err := m.Network.check(); err != nil {
@@ -161,7 +161,7 @@ func (m *Model) checkFactor(f Factor) error {
 	case v.Levels == nil && f.Level != "" || v.Levels != nil && f.Function != "":
 		return fmt.Errorf("%s is no category and has a level, or is one and has a function", v.Name)
 	case (f.Function == "ns") != (f.Spline != nil):
-		return fmt.Errorf("%s: the function ns and a spline belong together", v.Name)
+		return fmt.Errorf("%s: the function ns needs a spline, and no other function may have one", v.Name)
 	case f.Spline != nil:
 		return f.Spline.check()
 	case f.Function != "" && functions[f.Function] == nil:

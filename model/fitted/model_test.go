@@ -86,7 +86,7 @@ func TestBadModels(t *testing.T) {
 		{`"name": "crp", "range"`, `"name": "age", "range"`, `variable "age": it is there twice`},
 		{`(age >= 20)`, `(age >= 20`, `population: column`},
 		{`"coefficients"`, `"network": {"activation": "tanh"}, "coefficients"`, "coefficients or a network"},
-		{`[0.1, 500]}]}}`, `[0.1, 500]}]}} {}`, "something follows"},
+		{`[0.1, 500]}]}}`, `[0.1, 500]}]}} {}`, "more text after the end"},
 		{`"activation": "relu"`, `"activation": "rely"`, `unknown activation "rely"; did you mean "relu"?`},
 		{`"hidden": [2]`, `"hidden": [3]`, "it has 7 weights, and its layers need 10"},
 		{`"hidden": [2]`, `"hidden": [-1]`, "sizes do not fit"},

@@ -53,7 +53,8 @@ func Open(home string, id *identity.Identity, r *roster.Roster, bits int, insecu
 		least = paillier.InsecureTestBits
 	}
 	if bits < least || bits > paillier.MaxBits || bits%128 != 0 {
-		return nil, fmt.Errorf("a key of %d bits: a multiple of 128 from %d to %d", bits, least, paillier.MaxBits)
+		return nil, fmt.Errorf("a key of %d bits is not possible: the length must be a multiple of 128 from %d to %d", bits, least,
+			paillier.MaxBits)
 	}
 	t := r.Thresholds()
 	if t.Parties == 2 {
@@ -212,7 +213,7 @@ func (c *Ceremony) verify(party int, key *paillier.ThresholdKey, transcript, end
 func cut(endorsement []byte) (roster, record []byte, err error) {
 	at := len(endorsement) - ed25519.SignatureSize
 	if at < 0 {
-		return nil, nil, fmt.Errorf("an endorsement of %d bytes", len(endorsement))
+		return nil, nil, fmt.Errorf("an endorsement of %d bytes is malformed", len(endorsement))
 	}
 	return endorsement[:at], endorsement[at:], nil
 }

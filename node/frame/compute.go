@@ -36,11 +36,11 @@ func (h Hello) Encode() []byte {
 // DecodeHello is the inverse of Encode, and accepts nothing else.
 func DecodeHello(data []byte) (h Hello, err error) {
 	if len(data) != len(h.Roster)+8 {
-		return h, fmt.Errorf("decode hello: %d bytes", len(data))
+		return h, fmt.Errorf("decode hello: it has %d bytes instead of %d", len(data), len(h.Roster)+8)
 	}
 	copy(h.Roster[:], data)
 	if h.Incarnation = binary.BigEndian.Uint64(data[len(h.Roster):]); h.Incarnation == 0 {
-		return h, fmt.Errorf("decode hello: incarnation 0")
+		return h, fmt.Errorf("decode hello: the incarnation must not be 0")
 	}
 	return h, nil
 }
@@ -60,11 +60,11 @@ func (w Welcome) Encode() []byte {
 // DecodeWelcome is the inverse of Encode, and accepts nothing else.
 func DecodeWelcome(data []byte) (w Welcome, err error) {
 	if len(data) != 16 {
-		return w, fmt.Errorf("decode welcome: %d bytes", len(data))
+		return w, fmt.Errorf("decode welcome: it has %d bytes instead of 16", len(data))
 	}
 	w.Incarnation, w.Next = binary.BigEndian.Uint64(data), binary.BigEndian.Uint64(data[8:])
 	if w.Incarnation == 0 {
-		return w, fmt.Errorf("decode welcome: incarnation 0")
+		return w, fmt.Errorf("decode welcome: the incarnation must not be 0")
 	}
 	return w, nil
 }

@@ -32,7 +32,7 @@ func ReadInto(r io.Reader, limit int, room []byte) ([]byte, error) {
 	}
 	size := binary.BigEndian.Uint32(head[:])
 	if uint64(size) > uint64(limit) {
-		return nil, fmt.Errorf("a frame of %d bytes, at most %d", size, limit)
+		return nil, fmt.Errorf("the frame has %d bytes, and at most %d are allowed", size, limit)
 	}
 	if int(size) > cap(room) {
 		room = make([]byte, size)
@@ -70,12 +70,13 @@ func (q PartRequest) Encode() []byte {
 // DecodePartRequest is the inverse of Encode, and accepts nothing else.
 func DecodePartRequest(data []byte) (q PartRequest, err error) {
 	if len(data) != partRequestSize {
-		return q, fmt.Errorf("decode request for a part: %d bytes", len(data))
+		return q, fmt.Errorf("decode request for a part: it has %d bytes instead of %d", len(data), partRequestSize)
 	}
 	at := copy(q.Root[:], data)
 	q.What, q.First, q.Count = data[at], binary.BigEndian.Uint32(data[at+1:]), binary.BigEndian.Uint32(data[at+5:])
 	if q.What > PartChunks || (q.What == PartChunks) != (q.Count > 0) || q.Count == 0 && q.First > 0 {
-		return q, fmt.Errorf("decode request for a part: %d chunks from %d in request %d", q.Count, q.First, q.What)
+		return q, fmt.Errorf("decode request for a part: %d chunks from chunk %d are invalid in a request of type %d", q.Count, q.First,
+			q.What)
 	}
 	return q, nil
 }

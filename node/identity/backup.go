@@ -37,7 +37,8 @@ func SealShare(s *paillier.KeyShare, recipients ...age.Recipient) ([]byte, error
 // UnsealShare decrypts what SealShare made, and compares the share with its key.
 func UnsealShare(data []byte, key *paillier.ThresholdKey, identities ...age.Identity) (*paillier.KeyShare, error) {
 	if len(data) > maxBackup {
-		return nil, fmt.Errorf("a backup of %d bytes", len(data))
+		return nil, fmt.Errorf("the file has %d bytes, and the backup of a key share has at most %d: name the file that `keys backup` "+
+			"wrote", len(data), maxBackup)
 	}
 	if !bytes.HasPrefix(bytes.TrimSpace(data), []byte(armor.Header)) {
 		return nil, errors.New("it is no backup of a share: those begin with " + armor.Header)

@@ -168,7 +168,7 @@ func readMessage(s network.Stream) (*invitation.Message, error) {
 func remoteKey(s network.Stream) (ed25519.PublicKey, error) {
 	key := s.Conn().RemotePublicKey()
 	if key == nil {
-		return nil, errors.New("a connection without a key")
+		return nil, errors.New("the peer has presented no key")
 	}
 	return key.Raw()
 }

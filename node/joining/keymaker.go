@@ -338,7 +338,7 @@ func (k *keyMaker) exchange(stream network.Stream) error {
 	defer stream.Close()
 	party := k.hospital.PartyOf(stream.Conn().RemotePeer())
 	if party == 0 {
-		return errors.New("not in the roster")
+		return errors.New("the peer is not in the roster")
 	}
 	_ = stream.SetDeadline(time.Now().Add(exchangeTimeout))
 
@@ -374,11 +374,11 @@ func (k *keyMaker) exchange(stream network.Stream) error {
 func decodeKeyNotice(data []byte) (n keyNotice, err error) {
 	const maxID = 64
 	if err := json.Unmarshal(data, &n); err != nil {
-		return keyNotice{}, errors.New("a malformed notice about a key")
+		return keyNotice{}, errors.New("the notice about a key is malformed")
 	}
 
 	if r := n.Request; r != nil && (len(r.ID) > maxID || r.Bits < paillier.InsecureTestBits || r.Bits > paillier.MaxBits) {
-		return keyNotice{}, errors.New("an invalid request for a key")
+		return keyNotice{}, errors.New("the request for a key has an invalid ID or length")
 	}
 	if n.Failure != nil {
 		n.Failure.Why = record.Line(n.Failure.Why)

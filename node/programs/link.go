@@ -277,7 +277,7 @@ func (l *link) resume(s network.Stream, w frame.Welcome) error {
 func (l *link) dropAcknowledged(next uint64) error {
 	if next < l.first || next > l.first+uint64(l.sent) {
 		l.mesh.refuse(l.party, "an acknowledgement of what was not sent")
-		return fmt.Errorf("acknowledged %d of %d to %d", next, l.first, l.first+uint64(l.sent))
+		return fmt.Errorf("the peer has acknowledged message %d, and only %d to %d are outstanding", next, l.first, l.first+uint64(l.sent))
 	}
 
 	n := int(next - l.first)

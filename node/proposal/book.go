@@ -104,14 +104,14 @@ func (b *Book) add(n *Notice) (isNew bool, err error) {
 		return false, err
 	}
 	if int(n.By) > len(b.keys) {
-		return false, fmt.Errorf("a notice of hospital %d, which is not in the roster", n.By)
+		return false, fmt.Errorf("the notice is from hospital %d, which is not in the roster", n.By)
 	}
 	id := b.nameOf(n)
 	if n.Proposal != nil && b.studies[id] != nil {
 		return false, nil
 	}
 	if !identity.Verify(b.keys[n.By-1], domain, n.signed(b.roster), n.Signature) {
-		return false, fmt.Errorf("a notice that hospital %d has not signed", n.By)
+		return false, fmt.Errorf("the notice is not signed by hospital %d", n.By)
 	}
 	if n.Proposal != nil {
 		return true, b.propose(id, n)
@@ -287,7 +287,7 @@ func (b *Book) Digest() protocol.Hash {
 // Lacked returns the notices that another hospital lacks, given its IDs.
 func (b *Book) Lacked(ids []byte) ([]*Notice, error) {
 	if len(ids)%idSize != 0 {
-		return nil, errors.New("a list of notices that ends early")
+		return nil, errors.New("the list of notices ends in the middle of an ID")
 	}
 	held := map[string]bool{}
 	for part := range slices.Chunk(ids, idSize) {

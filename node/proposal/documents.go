@@ -48,7 +48,7 @@ func (p *Proposal) Documents() ([]Document, error) {
 		return nil, fmt.Errorf("%s: %w", DocumentsFile, err)
 	}
 	if len(list.Document) > study.MostDocuments {
-		return nil, fmt.Errorf("%d documents: a study has at most %d", len(list.Document), study.MostDocuments)
+		return nil, fmt.Errorf("there are %d documents, and a study has at most %d", len(list.Document), study.MostDocuments)
 	}
 	for _, d := range list.Document {
 		hash, err := hex.DecodeString(d.SHA256)

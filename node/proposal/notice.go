@@ -97,7 +97,7 @@ func (n Notice) Encode() []byte {
 // Decode is the inverse of Encode, and accepts nothing else. It does not verify the signature.
 func Decode(data []byte) (n Notice, err error) {
 	if len(data) > MaxNotice {
-		return n, fmt.Errorf("a notice of %d bytes, at most %d", len(data), MaxNotice)
+		return n, fmt.Errorf("the notice has %d bytes, and at most %d are allowed", len(data), MaxNotice)
 	}
 	if err := json.Unmarshal(data, &n); err != nil {
 		return n, fmt.Errorf("no notice: %w", err)
@@ -106,7 +106,7 @@ func Decode(data []byte) (n Notice, err error) {
 		return n, err
 	}
 	if !bytes.Equal(n.Encode(), data) {
-		return n, errors.New("a notice that is written otherwise than notices are")
+		return n, errors.New("the notice is not in canonical form")
 	}
 	return n, nil
 }
@@ -127,9 +127,9 @@ func (n Notice) named() *Notice {
 func (n Notice) check() error {
 	switch {
 	case n.By < 1 || n.By > protocol.MaxParties:
-		return fmt.Errorf("a notice of hospital %d", n.By)
+		return fmt.Errorf("the notice is from hospital %d, and hospitals are numbered from 1 to %d", n.By, protocol.MaxParties)
 	case (n.Proposal == nil) == (n.Statement == nil):
-		return errors.New("a notice is a proposal or a statement")
+		return errors.New("a notice must have either a proposal or a statement")
 	case n.Proposal != nil:
 		return n.Proposal.check()
 	}
@@ -138,25 +138,25 @@ func (n Notice) check() error {
 
 func (p *Proposal) check() error {
 	if p.Place < 1 || p.Place > Places {
-		return fmt.Errorf("place %d: from 1 to %d", p.Place, Places)
+		return fmt.Errorf("the proposal has place %d, and places are from 1 to %d", p.Place, Places)
 	}
 	if year := p.Time.Year(); year < 2000 || year > 9999 || p.Time.Location() != time.UTC {
-		return fmt.Errorf("proposed in the year %d: set the clock of that machine", year)
+		return fmt.Errorf("the proposal is dated in the year %d: set the clock of that machine", year)
 	}
 	if err := study.CheckLine("the name of who proposes", p.Person); err != nil {
 		return err
 	}
 	if len(p.Files) > maxFiles {
-		return fmt.Errorf("%d files: a study has at most %d", len(p.Files), maxFiles)
+		return fmt.Errorf("the proposal has %d files, and a study has at most %d", len(p.Files), maxFiles)
 	}
 	size := 0
 	for name, data := range p.Files {
 		if size += len(data); !fileName.MatchString(name) || filepath.Base(name) != name {
-			return fmt.Errorf("a file named %q: a study has files such as dictionary.toml", name)
+			return fmt.Errorf("the file name %q is not allowed: a study's files have plain names, such as dictionary.toml", name)
 		}
 	}
 	if size > study.MaxFile {
-		return fmt.Errorf("a study of %d bytes, at most %d", size, study.MaxFile)
+		return fmt.Errorf("the study's files have %d bytes in all, and at most %d are allowed", size, study.MaxFile)
 	}
 	return nil
 }
@@ -169,7 +169,7 @@ func (s *Statement) Check() error {
 		return fmt.Errorf("unknown stage %q", s.Stage)
 	}
 	if (s.Begun || s.Follows) && s.Stage != No || s.After && !s.Follows || (s.Broken || s.Result != protocol.Hash{}) && s.Stage != Ended {
-		return fmt.Errorf("a statement %q that says more than it can", s.Stage)
+		return fmt.Errorf("the statement has fields that its stage %q does not allow", s.Stage)
 	}
 	return errors.Join(study.CheckLine("the name of who answers", s.Person), study.CheckLine("reason", s.Reason))
 }
@@ -194,7 +194,7 @@ func (p *Proposal) Parse(id protocol.Hash) (*study.Study, error) {
 func (p *Proposal) parse() (*study.Study, error) {
 	text, ok := p.Files[StudyFile]
 	if !ok {
-		return nil, fmt.Errorf("a proposal without %s", StudyFile)
+		return nil, fmt.Errorf("the proposal lacks %s", StudyFile)
 	}
 
 	parse := study.Parse

@@ -87,7 +87,8 @@ func ReadCard(file string) (Card, error) {
 // ParseCard decodes and verifies a card.
 func ParseCard(data []byte) (c Card, err error) {
 	if len(data) > maxFile {
-		return Card{}, fmt.Errorf("a card of %d bytes", len(data))
+		return Card{}, fmt.Errorf("the file has %d bytes, and a card has at most %d: name the file that `hospital-node id` wrote",
+			len(data), maxFile)
 	}
 	if err := strict.TOML(data, &c); err != nil {
 		return Card{}, err
@@ -123,7 +124,7 @@ func CheckName(name string) error {
 // CheckAddress says what is wrong with a multiaddress.
 func CheckAddress(address string) error {
 	if _, err := multiaddr.NewMultiaddr(address); err != nil {
-		return fmt.Errorf("address %q: %w; a form is /dns4/node.example.org/tcp/443", address, err)
+		return fmt.Errorf("address %q: %w; write one such as /dns4/node.example.org/tcp/443", address, err)
 	}
 	return nil
 }
@@ -137,7 +138,8 @@ func (m Member) validate() (ed25519.PublicKey, error) {
 		return nil, fmt.Errorf("hospital %s: its key is not the base64 form of %d bytes", m.Name, ed25519.PublicKeySize)
 	}
 	if len(m.Addresses) > maxAddresses {
-		return nil, fmt.Errorf("hospital %s: %d addresses, at most %d", m.Name, len(m.Addresses), maxAddresses)
+		return nil, fmt.Errorf("hospital %s has %d addresses, and at most %d are allowed: leave some out", m.Name, len(m.Addresses),
+			maxAddresses)
 	}
 	for _, a := range m.Addresses {
 		if err := CheckAddress(a); err != nil {

@@ -97,7 +97,7 @@ func (r *Roster) validateEpoch() error {
 // consents to no other.
 func (r *Roster) Consent(home string, id *identity.Identity) error {
 	if r.Before == nil {
-		return errors.New("the first epoch follows no other")
+		return errors.New("the roster of the first epoch has no predecessor")
 	}
 	p, ok := r.Before.Find(id.Public())
 	if !ok {
@@ -145,10 +145,10 @@ func signatures(list []Signature, members *Roster, domain string, hash protocol.
 	for _, s := range list {
 		p := members.number(s.Member)
 		if p == 0 {
-			return nil, fmt.Errorf("a signature of %s, who is not in the roster", s.Member)
+			return nil, fmt.Errorf("the roster has a signature of %s, who is not in the roster", s.Member)
 		}
 		if signed[s.Member] {
-			return nil, fmt.Errorf("two signatures of %s", s.Member)
+			return nil, fmt.Errorf("the roster has two signatures of %s", s.Member)
 		}
 		signature, err := base64.StdEncoding.DecodeString(s.Signature)
 		if err != nil || !identity.Verify(members.Members[p-1].PublicKey(), domain, hash[:], signature) {

@@ -50,10 +50,10 @@ func (r *Roster) Endorsement(home string, id *identity.Identity) ([]byte, error)
 // AddEndorsement adds a member's signature and consent, if they are valid.
 func (r *Roster) AddEndorsement(p protocol.Party, endorsement []byte) error {
 	if p < 1 || int(p) > len(r.Members) {
-		return fmt.Errorf("an endorsement of hospital %d of %d", p, len(r.Members))
+		return fmt.Errorf("the key is endorsed by hospital %d, and the roster has %d", p, len(r.Members))
 	}
 	if len(endorsement) != endorsementSize {
-		return fmt.Errorf("an endorsement of %d bytes", len(endorsement))
+		return fmt.Errorf("the endorsement has %d bytes instead of %d", len(endorsement), endorsementSize)
 	}
 	hash, key := r.Hash(), r.Members[p-1].PublicKey()
 	signature, consent := endorsement[:ed25519.SignatureSize], endorsement[ed25519.SignatureSize:]

@@ -261,7 +261,8 @@ func Read(file string) (*Roster, error) {
 // Parse decodes and validates a roster.
 func Parse(data []byte) (*Roster, error) {
 	if len(data) > maxFile {
-		return nil, fmt.Errorf("a roster of %d bytes", len(data))
+		return nil, fmt.Errorf("the file has %d bytes, and a roster has at most %d: name a roster, such as roster.toml in a home",
+			len(data), maxFile)
 	}
 	r := &Roster{}
 	if err := strict.TOML(data, r); err != nil {

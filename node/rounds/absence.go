@@ -92,7 +92,7 @@ func appendAbsences(b []byte, all []Absence) []byte {
 
 // cutAbsences decodes a non-empty list that appendAbsences wrote, and returns the remaining bytes.
 func cutAbsences(data []byte) (all []Absence, rest []byte, err error) {
-	invalid := errors.New("a state with an invalid list of absences")
+	invalid := errors.New("the saved state has an invalid list of absences")
 	if len(data) < 4 {
 		return nil, nil, invalid
 	}

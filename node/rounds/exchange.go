@@ -153,10 +153,10 @@ func (n *Node) receiveMissing(ctx context.Context, r io.Reader, party protocol.P
 		}
 		if total += len(data); total > maxExchange {
 			n.hospital.Refused(party, "an endless answer")
-			return fmt.Errorf("more than %d bytes", maxExchange)
+			return fmt.Errorf("the peer's answer has more than %d bytes", maxExchange)
 		}
 		if n.unsigned[party].Load()-before > maxUnsigned {
-			return errors.New("an answer of messages that nobody signed")
+			return errors.New("the peer's answer has too many messages without a valid signature")
 		}
 
 		m, err := protocol.DecodeMessage(data)

@@ -36,7 +36,7 @@ func (p position) encode() store.State {
 
 func decodePosition(data []byte) (position, error) {
 	if len(data) < positionHead {
-		return position{}, errors.New("a state that ends early")
+		return position{}, errors.New("the saved state ends early")
 	}
 
 	tries := binary.BigEndian.Uint32(data[8:])

@@ -37,7 +37,7 @@ type setsRequest struct {
 // serveSets sends a member the sets of hospitals in earlier first aggregates over this hospital's table.
 func (s *Service) serveSets(ctx context.Context, stream network.Stream, party protocol.Party) error {
 	if party == 0 {
-		return errors.New("not in the roster")
+		return errors.New("the peer is not in the roster")
 	}
 	data, err := frame.Read(stream, maxHello)
 	if err != nil {

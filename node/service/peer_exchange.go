@@ -278,7 +278,7 @@ func (s *Service) writeFrame(w io.Writer, data []byte) error {
 // digests are equal or the rosters differ.
 func (s *Service) exchangeHellos(ctx context.Context, stream io.ReadWriter, party protocol.Party) (same bool, err error) {
 	if party == 0 {
-		return false, errors.New("not in the roster")
+		return false, errors.New("the peer is not in the roster")
 	}
 
 	mine := hello{
@@ -402,7 +402,7 @@ func (s *Service) readNotices(stream io.Reader, party protocol.Party) (notices [
 			return notices, nil
 		}
 		if total += len(data); total > maxSent {
-			return nil, fmt.Errorf("more than %d bytes of notices", maxSent)
+			return nil, fmt.Errorf("the peer has sent more than %d bytes of notices", maxSent)
 		}
 
 		n, err := proposal.Decode(data)

@@ -194,7 +194,7 @@ func (s *Service) fetchHistory(ctx context.Context, party protocol.Party, e *epo
 // serveHistory reads a roster's hash and a list of IDs, and sends the other notices of that epoch if the peer was a member of it.
 func (s *Service) serveHistory(ctx context.Context, stream network.Stream, party protocol.Party) error {
 	if party == 0 {
-		return errors.New("not in the roster")
+		return errors.New("the peer is not in the roster")
 	}
 	asked, err := frame.Read(stream, maxIDs)
 	if err != nil {

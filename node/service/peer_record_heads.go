@@ -69,7 +69,7 @@ func (s *Service) askToConfirm(ctx context.Context, party protocol.Party, head r
 // serveHead verifies the head of another hospital's record, stores it as evidence, and returns it countersigned.
 func (s *Service) serveHead(ctx context.Context, stream network.Stream, party protocol.Party) error {
 	if party == 0 {
-		return errors.New("not in the roster")
+		return errors.New("the peer is not in the roster")
 	}
 	if err := s.call(ctx, func() error { return s.admitHead(party) }); err != nil {
 		s.hospital.Refused(party, err.Error())

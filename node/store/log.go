@@ -214,7 +214,7 @@ func readRecord(from io.Reader) ([]byte, error) {
 	}
 	size := binary.BigEndian.Uint32(frame[:])
 	if size == 0 || size > maxRecord {
-		return nil, fmt.Errorf("a record of %d bytes", size)
+		return nil, fmt.Errorf("a record claims %d bytes, and must have 1 to %d", size, maxRecord)
 	}
 	body, err := readGrowing(from, int(size))
 	if err != nil {
@@ -273,7 +273,7 @@ func (l *Log) decode(body []byte, kept *Kept) error {
 		kept.Parts = append(kept.Parts, chunks)
 		return nil
 	}
-	return fmt.Errorf("a record of unknown kind %d", body[0])
+	return fmt.Errorf("a record has the unknown kind %d", body[0])
 }
 
 // frame appends a record of a kind. fill appends its data.
@@ -285,7 +285,7 @@ func (l *Log) frame(dst []byte, kind byte, fill func([]byte) ([]byte, error)) ([
 	}
 	body := dst[at+frameSize:]
 	if len(body) > maxRecord {
-		return nil, fmt.Errorf("a record of %d bytes, at most %d", len(body), maxRecord)
+		return nil, fmt.Errorf("the record has %d bytes, and at most %d are allowed", len(body), maxRecord)
 	}
 	binary.BigEndian.PutUint32(dst[at:], uint32(len(body)))
 	binary.BigEndian.PutUint32(dst[at+4:], crc32.Checksum(body, castagnoli))

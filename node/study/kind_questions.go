@@ -287,7 +287,8 @@ func (s *Study) checkPopulation(d *table.Dictionary) error {
 // checkThresholds returns an error if the federation's thresholds differ from those in the study.
 func (s *Study) checkThresholds(t protocol.Thresholds) error {
 	if want := s.Thresholds; want != nil && (want.Liars != t.Liars || want.Dropouts != t.Dropouts) {
-		return fmt.Errorf("study %s counts on %d liars and %d dropouts, the roster on %d and %d", s.Name, want.Liars, want.Dropouts,
+		return fmt.Errorf("study %s counts on %d liars and %d dropouts, the roster on %d and %d: correct its [thresholds], or leave them "+
+			"out", s.Name, want.Liars, want.Dropouts,
 			t.Liars, t.Dropouts)
 	}
 	return nil

@@ -57,7 +57,7 @@ func ParseStored(data []byte, readFile func(name string) ([]byte, error)) (*Stud
 
 func parse(data []byte, readFile func(name string) ([]byte, error), stored bool) (*Study, error) {
 	if len(data) > MaxFile {
-		return nil, fmt.Errorf("a study of %d bytes, at most %d", len(data), MaxFile)
+		return nil, fmt.Errorf("the file has %d bytes, and a study has at most %d", len(data), MaxFile)
 	}
 	data = bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n"))
 	s := &Study{}
@@ -90,7 +90,8 @@ func New(s Study) (*Study, error) {
 
 func (s *Study) findTask(read func(string) ([]byte, error)) error {
 	if s.Task == "" {
-		return fmt.Errorf("no task: name one of %s, or a task file beside the study", strings.Join(model.EmbeddedNames(), ", "))
+		return fmt.Errorf("the study has no task: name one of %s, or a task file beside the study", strings.Join(model.EmbeddedNames(),
+			", "))
 	}
 	task, ok := model.Embedded(s.Task)
 	if ok {
@@ -137,7 +138,7 @@ func (s *Study) setDefaults() {
 
 func (s *Study) validate() error {
 	if !slices.Contains(Schemes, s.Scheme) {
-		return fmt.Errorf("scheme %q: this version knows %s", s.Scheme, strings.Join(Schemes, ", "))
+		return fmt.Errorf("scheme %q is unknown: this version knows %s", s.Scheme, strings.Join(Schemes, ", "))
 	}
 	if s.Reveal != "" && !s.Asks() {
 		return fmt.Errorf("reveal = %q is about the regressions of [analysis]; what a model trained on shares reveals stands below "+
@@ -153,14 +154,14 @@ func (s *Study) validate() error {
 		return fmt.Errorf("sliced is about scheme %s; the scheme is %s", protocol.SchemeMasked, s.Scheme)
 	}
 	if f := *s.TestFraction; !(f >= 0 && f < 1) {
-		return fmt.Errorf("test_fraction %v: it is in [0, 1)", f)
+		return fmt.Errorf("test_fraction %v: it must be at least 0 and below 1", f)
 	}
 	if err := errors.Join(s.checkPrivacy(), s.checkProposal(), s.checkMetadata(), s.checkHelpers(), s.checkTraining()); err != nil {
 		return err
 	}
 	tick, err := time.ParseDuration(s.Tick)
 	if err != nil || tick < minTick || tick > time.Hour {
-		return fmt.Errorf("tick %q: a duration from %v to 1h, such as \"100ms\"", s.Tick, minTick)
+		return fmt.Errorf("tick %q: it must be a duration from %v to 1h, such as \"100ms\"", s.Tick, minTick)
 	}
 	return nil
 }

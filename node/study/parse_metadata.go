@@ -83,7 +83,8 @@ func (s *Study) checkMetadata() error {
 		err = errors.Join(err, texts(*s.Contact, "contact"))
 	}
 	if len(s.Documents) > MostDocuments {
-		err = errors.Join(err, at(fmt.Errorf("%d documents: a study has at most %d", len(s.Documents), MostDocuments), "documents"))
+		err = errors.Join(err, at(fmt.Errorf("there are %d documents, and a study has at most %d", len(s.Documents), MostDocuments),
+			"documents"))
 	}
 	for title, file := range s.Documents {
 		if strings.TrimSpace(title) == "" {

@@ -27,11 +27,11 @@ const MaxLine = 200
 // that word processors insert, and the joiners that Persian and Indic scripts need.
 func CheckLine(what, text string) error {
 	if !utf8.ValidString(text) || utf8.RuneCountInString(text) > MaxLine {
-		return fmt.Errorf("%s: one line of at most %d characters", what, MaxLine)
+		return fmt.Errorf("%s must be one line of at most %d characters", what, MaxLine)
 	}
 	for _, r := range text {
 		if printable(r) != r {
-			return fmt.Errorf("%s: one printable line, without %q", what, r)
+			return fmt.Errorf("%s must be one printable line: remove %q", what, r)
 		}
 	}
 	return nil
@@ -86,7 +86,7 @@ func (s *Study) checkProposal() error {
 			return nil
 		}
 	}
-	return errors.New(`needs: how many hospitals have to approve, a number or "all"`)
+	return errors.New(`needs says how many hospitals have to approve: write a number or "all"`)
 }
 
 // Approvals returns how many hospitals have to approve the study before it begins, in a federation with these thresholds. Fewer
@@ -105,7 +105,7 @@ func (s *Study) WaitFor() (time.Duration, error) {
 	}
 	wait, err := time.ParseDuration(s.Wait)
 	if err != nil || wait < time.Second || wait > 365*24*time.Hour {
-		return 0, fmt.Errorf("wait %q: a duration from 1s to 8760h, such as \"24h\"", s.Wait)
+		return 0, fmt.Errorf("wait %q: it must be a duration from 1s to 8760h, such as \"24h\"", s.Wait)
 	}
 	return wait, nil
 }

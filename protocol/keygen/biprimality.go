@@ -141,7 +141,7 @@ func (b *batch) decodePowers(t test, data []byte) ([]*big.Int, error) {
 	}
 
 	if at != len(data) {
-		return nil, fmt.Errorf("%d bytes instead of %d", len(data), at)
+		return nil, fmt.Errorf("the message has %d bytes instead of %d", len(data), at)
 	}
 	return out, nil
 }

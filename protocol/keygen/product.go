@@ -104,7 +104,7 @@ func (l *layout) sums(shares [][]byte, candidate int) (sums [3]*big.Int) {
 // readNumbers decodes count big-endian numbers of size bytes each, which must be below bound.
 func readNumbers(data []byte, count, size int, bound *big.Int) ([]*big.Int, error) {
 	if len(data) != count*size {
-		return nil, fmt.Errorf("%d bytes instead of %d numbers of %d", len(data), count, size)
+		return nil, fmt.Errorf("the message has %d bytes instead of %d numbers of %d bytes", len(data), count, size)
 	}
 	out := make([]*big.Int, count)
 	for i := range out {

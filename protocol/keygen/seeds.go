@@ -141,7 +141,7 @@ func decodeSeeds(data, session []byte, party, batch, count int, kept map[int]boo
 			}
 		}
 	default:
-		return nil, fmt.Errorf("%d bytes open %d seeds", len(data), count)
+		return nil, fmt.Errorf("%d bytes are the wrong length for opening %d seeds", len(data), count)
 	}
 
 	if c := s.commitment(); string(c[:]) != string(commitment) {

@@ -75,7 +75,7 @@ func (s *sharing) deal(d dealing) [][]byte {
 // decodeShares decodes one recipient's message from deal.
 func (s *sharing) decodeShares(data []byte) (product [3]*big.Int, mask *big.Int, err error) {
 	if len(data) != 3*s.thetaRing.bytes+s.maskBytes() {
-		return product, nil, fmt.Errorf("%d bytes", len(data))
+		return product, nil, fmt.Errorf("the message has the wrong length, %d bytes", len(data))
 	}
 
 	numbers, err := readNumbers(data[:3*s.thetaRing.bytes], 3, s.thetaRing.bytes, s.thetaRing.m)
@@ -262,7 +262,7 @@ func (c *ceremony) trial(key *paillier.ThresholdKey, own *paillier.KeyShare) (ok
 
 func decodeTrial(key *paillier.ThresholdKey, party int, data []byte) (*paillier.Partials, *paillier.DecryptionProof, error) {
 	if len(data) != key.CiphertextSize()+key.DecryptionProofSize() {
-		return nil, nil, fmt.Errorf("%d bytes", len(data))
+		return nil, nil, fmt.Errorf("the message has the wrong length, %d bytes", len(data))
 	}
 	partials, err := key.DecodePartials(party, data[:key.CiphertextSize()])
 	if err != nil {
@@ -332,7 +332,7 @@ func (s *sharing) checkBroadcasts(theta *big.Int, dealt [][][]byte) error {
 func (s *sharing) decodeSeeds(party int, data []byte) (summands, error) {
 	hashes := s.found.Hashes[party-1]
 	if len(data) != (1+len(hashes))*seedSize {
-		return summands{}, fmt.Errorf("%d bytes", len(data))
+		return summands{}, fmt.Errorf("the message has the wrong length, %d bytes", len(data))
 	}
 
 	if root := sha256.Sum256(data[:seedSize]); !bytes.Equal(root[:], s.commitments[party]) {

@@ -109,7 +109,7 @@ func (l *layout) checkWords(data []byte, perTry int) error {
 	}
 
 	if at != len(data) {
-		return fmt.Errorf("%d bytes instead of %d", len(data), at)
+		return fmt.Errorf("the message has %d bytes instead of %d", len(data), at)
 	}
 	return nil
 }

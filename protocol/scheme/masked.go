@@ -100,7 +100,7 @@ func (s *Masked) secrets(seed protocol.Seed) (pair, self sharing.SharedSecret) {
 // Deal shares s and b. Part 0 holds the Feldman commitments to both polynomials, and part j the two shares of hospital j.
 func (s *Masked) Deal(update protocol.Vector, seed protocol.Seed) (protocol.Body, error) {
 	if len(update) != s.length {
-		return protocol.Body{}, fmt.Errorf("deal an update of %d values in a round of %d", len(update), s.length)
+		return protocol.Body{}, fmt.Errorf("deal: the update has %d values, and the round sums %d", len(update), s.length)
 	}
 
 	pair, self := s.secrets(seed)
@@ -266,7 +266,7 @@ func (u maskedUpdate) Chunks() int { return (len(u.update) + u.perChunk() - 1) /
 
 func (u maskedUpdate) Chunk(i int) ([]byte, error) {
 	if i < 0 || i >= u.Chunks() {
-		return nil, fmt.Errorf("mask chunk %d of %d", i, u.Chunks())
+		return nil, fmt.Errorf("mask chunk %d: there are only %d", i, u.Chunks())
 	}
 
 	values := u.update[i*u.perChunk() : min((i+1)*u.perChunk(), len(u.update))]

@@ -145,7 +145,7 @@ func (a *sliceSum) Chunk(i int) ([]byte, error) { return a.ChunkInto(i, nil) }
 
 func (a *sliceSum) ChunkInto(i int, buf []byte) ([]byte, error) {
 	if i < 0 || i >= a.count {
-		return nil, fmt.Errorf("add up chunk %d of %d", i, a.count)
+		return nil, fmt.Errorf("add up chunk %d: there are only %d", i, a.count)
 	}
 
 	at := a.first + i

@@ -225,7 +225,7 @@ func (p paillierPart) Chunks() int { return (p.total + p.perChunk - 1) / p.perCh
 
 func (p paillierPart) Chunk(i int) ([]byte, error) {
 	if i < 0 || i >= p.Chunks() {
-		return nil, fmt.Errorf("read chunk %d of %d", i, p.Chunks())
+		return nil, fmt.Errorf("read chunk %d: there are only %d", i, p.Chunks())
 	}
 	return p.append(nil, i*p.perChunk, min((i+1)*p.perChunk, p.total)), nil
 }

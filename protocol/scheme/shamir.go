@@ -146,7 +146,7 @@ const streamBlinds = 1 << 62
 // b of them. The shares are computed on demand.
 func (s *Shamir) Deal(update protocol.Vector, seed protocol.Seed) (protocol.Body, error) {
 	if len(update) != s.length {
-		return protocol.Body{}, fmt.Errorf("deal an update of %d values in a round of %d", len(update), s.length)
+		return protocol.Body{}, fmt.Errorf("deal: the update has %d values, and the round sums %d", len(update), s.length)
 	}
 	for i, v := range update {
 		if _, err := sharing.FromInt(v); err != nil {
@@ -275,7 +275,7 @@ func (s *Shamir) openingLength() int { return (s.length + s.packed - 1) / s.pack
 
 func (o shamirOpening) Chunk(i int) ([]byte, error) {
 	if i < 0 || i >= o.Chunks() {
-		return nil, fmt.Errorf("open block %d of %d", i, o.Chunks())
+		return nil, fmt.Errorf("open block %d: there are only %d", i, o.Chunks())
 	}
 
 	s := o.scheme

@@ -62,7 +62,7 @@ func (p shamirPart) Chunk(i int) ([]byte, error) {
 func (d *shamirDeal) block(i int) ([][]sharing.Element, error) {
 	s := d.scheme
 	if i < 0 || i >= blocks(s.polynomials()) {
-		return nil, fmt.Errorf("deal block %d of %d", i, blocks(s.polynomials()))
+		return nil, fmt.Errorf("deal block %d: there are only %d", i, blocks(s.polynomials()))
 	}
 
 	if known, ok := d.shares[i]; ok {

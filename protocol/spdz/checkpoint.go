@@ -65,7 +65,7 @@ func (c *Checkpoint) UnmarshalBinary(data []byte) error {
 	r.Rate = math.Float64frombits(d.word())
 	if d.failed || count > maxMatrices || checkSizes(r.Parties, r.Threshold) != nil || r.Party < 1 || r.Party > r.Parties ||
 		!(r.Rate > 0) || math.IsInf(r.Rate, 0) {
-		return fmt.Errorf("decode checkpoint: numbers out of range")
+		return fmt.Errorf("decode checkpoint: its numbers are out of range")
 	}
 
 	for range count {
@@ -73,7 +73,7 @@ func (c *Checkpoint) UnmarshalBinary(data []byte) error {
 		h.Reach = math.Float64frombits(d.word())
 		if d.failed || h.Rows > maxEntries || h.Cols > maxEntries || h.Rows*h.Cols > len(d.rest)/wide.Size || h.Bits >= wide.Bits ||
 			!(h.Reach >= 0) || math.IsInf(h.Reach, 0) {
-			return fmt.Errorf("decode checkpoint: a matrix out of range")
+			return fmt.Errorf("decode checkpoint: a matrix is out of range")
 		}
 
 		h.Share = make([]wide.Element, h.Rows*h.Cols)

@@ -192,7 +192,7 @@ func describeEpochs(all [][]checkpointID) string {
 // restore imports the shares of a checkpoint, resharing them if the parties or the threshold have changed.
 func (e *Engine) restore(c *Checkpoint, before []int) (*Continued, error) {
 	if len(c.Shares) < 3 {
-		return nil, errors.New("resume: a checkpoint without rows, labels and weights")
+		return nil, errors.New("resume: the checkpoint lacks rows, labels or weights")
 	}
 
 	same := c.Parties == e.n && c.Threshold == e.Threshold

@@ -73,7 +73,7 @@ type Weights []*Secret
 // first.
 func (n Network) Constant(e *Engine, flat []float64) (Weights, error) {
 	if len(flat) != n.Size() {
-		return nil, fmt.Errorf("%d weights for a network of %d", len(flat), n.Size())
+		return nil, fmt.Errorf("there are %d weights, and the network has %d", len(flat), n.Size())
 	}
 
 	var w Weights

@@ -27,7 +27,7 @@ func (e *Engine) Input(shapes []Shape, values []float64, reach float64) ([]*Secr
 	}
 	own := shapes[e.self]
 	if len(values) != own.Rows*own.Cols {
-		return nil, fmt.Errorf("share inputs: %d values for %d×%d", len(values), own.Rows, own.Cols)
+		return nil, fmt.Errorf("share inputs: %d values do not fill a matrix of %d×%d", len(values), own.Rows, own.Cols)
 	}
 
 	secrets := make([]wide.Element, len(values))

@@ -27,7 +27,7 @@ const coefficientBits = 16
 func (e *Engine) Polynomials(t *Secret, how Evaluation, list ...[]float64) ([]*Secret, error) {
 	for i, c := range list {
 		if list[i] = trimmed(c); len(list[i]) == 0 {
-			return nil, fmt.Errorf("evaluate a polynomial: no coefficient but zeros")
+			return nil, fmt.Errorf("evaluate a polynomial: all its coefficients are zero")
 		}
 	}
 

@@ -93,7 +93,7 @@ func (e *Engine) checkReshare(before []int, threshold int) error {
 	}
 	switch {
 	case len(before) != e.n+1 || !distinct(before[1:]):
-		return fmt.Errorf("share again: parties %v of before for %d of now", before, e.n)
+		return fmt.Errorf("reshare: the earlier numbers %v must be distinct, with one for each of the %d parties", before, e.n)
 	case e.n < need:
 		return fmt.Errorf("share again: %d parties hold shares of threshold %d; %d are needed", e.n, threshold, need)
 	}

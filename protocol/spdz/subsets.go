@@ -58,7 +58,7 @@ func checkSizes(n, t int) error {
 	case n < 2*t+1:
 		return fmt.Errorf("%d parties with threshold %d: multiplication needs %d", n, t, 2*t+1)
 	case n > MaxParties:
-		return fmt.Errorf("%d parties: at most %d", n, MaxParties)
+		return fmt.Errorf("there are %d parties, and at most %d are supported", n, MaxParties)
 	}
 	return nil
 }

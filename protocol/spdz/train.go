@@ -106,11 +106,13 @@ func (c *Training) validate(x, y *Secret, start Weights) error {
 	layers := c.mlp().Layers()
 	switch {
 	case x.Cols != c.Inputs || y.Cols != 1 || x.Rows != y.Rows || x.Rows == 0:
-		return fmt.Errorf("train: %d×%d features and %d×%d labels for %d inputs", x.Rows, x.Cols, y.Rows, y.Cols, c.Inputs)
+		return fmt.Errorf("train: %d×%d features and %d×%d labels do not fit a network of %d inputs", x.Rows, x.Cols, y.Rows, y.Cols,
+			c.Inputs)
 	case !(c.Rate > 0) || !(c.L2 >= 0) || c.Rate*c.L2 >= 1 || !(c.Limit > 0) || c.Batch < 0:
-		return fmt.Errorf("train: rate %v, weight decay %v, limit of weights %v, batches of %d", c.Rate, c.L2, c.Limit, c.Batch)
+		return fmt.Errorf("train: rate %v, weight decay %v, limit of weights %v or batch size %d is out of range", c.Rate, c.L2, c.Limit,
+			c.Batch)
 	case len(start) != len(layers):
-		return fmt.Errorf("train: weights of %d layers for %d", len(start), len(layers))
+		return fmt.Errorf("train: the initial weights have %d layers, and the network has %d", len(start), len(layers))
 	}
 
 	for l, w := range start {

@@ -32,7 +32,7 @@ func AppendKeys(dst []byte, keys ...Key) []byte {
 // DecodeKeys decodes exactly count keys.
 func DecodeKeys(count int, data []byte) ([]Key, error) {
 	if len(data) != count*KeySize {
-		return nil, fmt.Errorf("decode keys: %d bytes for %d keys", len(data), count)
+		return nil, fmt.Errorf("decode keys: %d bytes are the wrong length for %d keys", len(data), count)
 	}
 
 	keys := make([]Key, count)

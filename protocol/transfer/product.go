@@ -35,7 +35,7 @@ const (
 	ProductSize = digits * wide.Size
 )
 
-var errLength = errors.New("decode products: a wrong length")
+var errLength = errors.New("decode products: the message has the wrong length")
 
 // FactorChoices returns the choice bits for the OTs of factor b. They are the complement of b, so that its holder learns the
 // siblings of the path to each digit's leaf.

@@ -69,7 +69,7 @@ func Activation(opt ActivationOptions) (*ActivationReport, error) {
 
 func (f ActivationOptions) find() (*ActivationReport, error) {
 	if f.Values < 1 {
-		return nil, fmt.Errorf("--values %d: at least 1", f.Values)
+		return nil, fmt.Errorf("--values %d: there must be at least 1 value", f.Values)
 	}
 	m, err := model.Approximate(f.ApproximationSettings)
 	if err != nil {

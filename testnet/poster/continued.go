@@ -26,7 +26,7 @@ func (c continued) validate() error {
 	case !(c.rate > 0) || math.IsInf(c.rate, 0):
 		return fmt.Errorf("the rate is %v; it must be above 0", c.rate)
 	case c.steps < 1 || c.steps > 100_000:
-		return fmt.Errorf("%d iterations; from 1 to 100000", c.steps)
+		return fmt.Errorf("there are %d iterations, and there must be from 1 to 100000", c.steps)
 	}
 	return nil
 }
@@ -96,7 +96,7 @@ func (c continued) inTheClear(hospitals []model.Design, twice bool) (alone [][]f
 // apply adds an opened sum.
 func (c continued) apply(s model.State, sum []float64) (model.State, error) {
 	if len(sum) != len(s.Weights) || len(sum) != c.features+1 {
-		return model.State{}, fmt.Errorf("a sum of %d values for %d weights", len(sum), c.features+1)
+		return model.State{}, fmt.Errorf("the sum has %d values, and the model has %d weights", len(sum), c.features+1)
 	}
 	total := make([]float64, len(sum))
 	for i, x := range sum {

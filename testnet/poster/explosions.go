@@ -173,7 +173,7 @@ func loadExplosions(opt ExplosionsOptions) (*explosions, error) {
 		return nil, err
 	}
 	if opt.Iterations < 1 {
-		return nil, fmt.Errorf("%d iterations: at least 1", opt.Iterations)
+		return nil, fmt.Errorf("there are %d iterations, and there must be at least 1", opt.Iterations)
 	}
 	train, test, err := d.Split(0.2, opt.Seed)
 	if err != nil {

@@ -60,9 +60,10 @@ type course struct {
 func (e network) train(ctx context.Context, train, test model.Design) (*course, error) {
 	switch {
 	case train.Rows() == 0 || test.Rows() == 0:
-		return nil, errors.New("no rows to train on, or none to test on")
+		return nil, errors.New("there are no rows to train on, or none to test on")
 	case len(e.hidden) == 0 || e.iterations < 1 || !(e.rate > 0) || e.fractionBits < 0 || e.fractionBits > 30:
-		return nil, fmt.Errorf("%d hidden layers, %d iterations, rate %v, %d fractional bits", len(e.hidden), e.iterations, e.rate,
+		return nil, fmt.Errorf("the settings are out of range: %d hidden layers, %d iterations, rate %v, %d fractional bits", len(e.hidden),
+			e.iterations, e.rate,
 			e.fractionBits)
 	case e.clip && !(e.interval > 0):
 		return nil, errors.New("clipping needs an interval")

@@ -182,7 +182,7 @@ func breakVectors(random *rand.Rand, columns int, lists ...[]int64) (found [][]i
 		}
 	}
 	if !slices.EqualFunc(found, key, slices.Equal) {
-		err = errors.New("another key than that of the ciphertexts")
+		err = errors.New("the key is not the one of the ciphertexts")
 	}
 	return found, ciphertexts[0], took, err
 }

@@ -25,7 +25,7 @@ func Free(count int) ([]int, error) {
 	var free []int
 	for tried := 0; len(free) < count; tried++ {
 		if tried == last-first {
-			return nil, fmt.Errorf("fewer than %d free ports on 127.0.0.1 between %d and %d", count, first, last)
+			return nil, fmt.Errorf("fewer than %d ports are free on 127.0.0.1 between %d and %d", count, first, last)
 		}
 
 		cursor.offset = (cursor.offset + 1) % (last - first)

@@ -145,7 +145,7 @@ func (p *party) demandOf(sums []spdz.Sum) ([]*piece, demand, error) {
 
 	for _, s := range sums {
 		if s.Shift < 0 || s.Shift > 63 || s.Shift > 0 && s.Bits+p.Hiding > p.maskBits() {
-			return nil, n, fmt.Errorf("a number of %d bits, of which %d are to go: at most %d and 63", s.Bits, s.Shift,
+			return nil, n, fmt.Errorf("cannot truncate a number of %d bits by %d: the limits are %d and 63", s.Bits, s.Shift,
 				p.maskBits()-p.Hiding)
 		}
 		if s.Shift > 0 {

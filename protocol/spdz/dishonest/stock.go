@@ -69,7 +69,7 @@ func newStock() stock {
 // errReused reports a bug in this party's own program, not a malicious peer.
 var errReused = errors.New("a triple or a mask was to be used a second time; both uses together would show what it hides")
 
-var errLength = errors.New("a wrong length")
+var errLength = errors.New("the message has the wrong length")
 
 // markUsed marks a triple as used, and fails if it already was.
 func (t *triple) markUsed() error {

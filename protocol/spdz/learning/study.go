@@ -68,7 +68,7 @@ type Result struct {
 // Run runs this hospital's side of the study on c.
 func (s *Study) Run(c *interactive.Channel) (*Result, error) {
 	if c.Parties() != s.Parties {
-		return nil, fmt.Errorf("%d hospitals for a plan of %d", c.Parties(), s.Parties)
+		return nil, fmt.Errorf("there are %d hospitals, and the plan is for %d", c.Parties(), s.Parties)
 	}
 
 	cfg := s.Config()

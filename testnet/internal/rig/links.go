@@ -62,7 +62,7 @@ func (l Links) Parse() (Links, error) {
 	if l.Latency != "" {
 		var err error
 		if l.latency, err = time.ParseDuration(l.Latency); err != nil || l.latency < 0 || l.latency > maxLatency {
-			return l, fmt.Errorf("latency %q: a duration from 0s to %v, such as \"20ms\"", l.Latency, maxLatency)
+			return l, fmt.Errorf("latency %q: it must be a duration from 0s to %v, such as \"20ms\"", l.Latency, maxLatency)
 		}
 	}
 
@@ -74,7 +74,7 @@ func (l Links) Parse() (Links, error) {
 		number, _ := strconv.ParseInt(form[1], 10, 64) // six digits
 		l.Bits = number * map[string]int64{"k": 1e3, "m": 1e6, "g": 1e9}[form[2]]
 		if l.Bits < minBits {
-			return l, fmt.Errorf("bandwidth %q: at least %dkbit", l.Bandwidth, minBits/1000)
+			return l, fmt.Errorf("bandwidth %q: it must be at least %dkbit", l.Bandwidth, minBits/1000)
 		}
 	}
 
@@ -82,7 +82,7 @@ func (l Links) Parse() (Links, error) {
 		l.loss = *l.Loss
 	}
 	if !(l.loss >= 0 && l.loss <= maxLoss) {
-		return l, fmt.Errorf("loss %v: a share from 0 to %v", l.loss, maxLoss)
+		return l, fmt.Errorf("loss %v: it must be a fraction from 0 to %v", l.loss, maxLoss)
 	}
 	return l, nil
 }
@@ -92,7 +92,7 @@ func (l *Links) ParsePairs(names []string) error {
 	l.between = map[[2]protocol.Party]Links{}
 	for _, pair := range l.Pairs {
 		if len(pair.Between) != 2 || pair.Between[0] == pair.Between[1] {
-			return fmt.Errorf("between = %q: two hospitals", pair.Between)
+			return fmt.Errorf("between = %q: it must name two different hospitals", pair.Between)
 		}
 
 		var ends [2]protocol.Party

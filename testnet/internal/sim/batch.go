@@ -153,13 +153,13 @@ func (f *batch) check() error {
 	case f.Scheme != "auto" && !slices.Contains(study.Schemes, f.Scheme):
 		return fmt.Errorf("--scheme %s: this version knows auto, %s", f.Scheme, strings.Join(study.Schemes, ", "))
 	case f.Modulus != 32 && f.Modulus != 64:
-		return fmt.Errorf("--modulus %d: 32 or 64", f.Modulus)
+		return fmt.Errorf("--modulus %d: it must be 32 or 64", f.Modulus)
 	case f.Values < 1 || f.Values > 1<<24:
-		return fmt.Errorf("--values %d: from 1 to %d", f.Values, 1<<24)
+		return fmt.Errorf("--values %d: it must be from 1 to %d", f.Values, 1<<24)
 	case f.Runs < 1:
-		return fmt.Errorf("--runs %d: at least 1", f.Runs)
+		return fmt.Errorf("--runs %d: there must be at least 1 run", f.Runs)
 	case !(f.RandomFaults >= 0 && f.RandomFaults <= 1):
-		return fmt.Errorf("--random-faults %v: a probability in [0, 1]", f.RandomFaults)
+		return fmt.Errorf("--random-faults %v: it must be a probability from 0 to 1", f.RandomFaults)
 	}
 	return nil
 }
@@ -212,7 +212,7 @@ func (f *batch) options() (protocoltest.Options, error) {
 			return opt, err
 		}
 	default:
-		return opt, fmt.Errorf("--crypto %s: fast or real", f.Crypto)
+		return opt, fmt.Errorf("--crypto %s: it must be fast or real", f.Crypto)
 	}
 
 	if err := f.testKeys(&opt); err != nil {
@@ -236,7 +236,7 @@ func (f *batch) chooseSlicing(opt *protocoltest.Options) error {
 	case "true", "false":
 		sliced = f.Sliced == "true"
 	default:
-		return fmt.Errorf("--sliced %s: true, false or auto", f.Sliced)
+		return fmt.Errorf("--sliced %s: it must be true, false or auto", f.Sliced)
 	}
 
 	if sliced && f.Scheme != protocol.SchemeMasked {
