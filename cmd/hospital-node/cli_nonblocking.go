@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	keptLines = 4096 // unread lines, at most
-	lastWords = time.Second
+	maxPendingLines = 4096
+	flushTimeout    = time.Second
 )
 
 // nonBlockingWriter takes lines without waiting for their reader. A log driver that hangs, or a stopped terminal, must not stop a
@@ -26,15 +26,15 @@ type nonBlockingWriter struct {
 }
 
 func newNonBlockingWriter(to io.Writer) *nonBlockingWriter {
-	w := &nonBlockingWriter{to: to, lines: make(chan []byte, keptLines), done: make(chan struct{})}
-	go w.pass()
+	w := &nonBlockingWriter{to: to, lines: make(chan []byte, maxPendingLines), done: make(chan struct{})}
+	go w.forward()
 	return w
 }
 
-func (w *nonBlockingWriter) pass() {
+func (w *nonBlockingWriter) forward() {
 	defer close(w.done)
 	for line := range w.lines {
-		if line == nil { // the last one
+		if line == nil { // sent by end
 			return
 		}
 		_, _ = w.to.Write(line) // the reader may have ended
@@ -56,7 +56,7 @@ func (w *nonBlockingWriter) Write(line []byte) (int, error) {
 
 // end gives the reader a moment to take the remaining lines.
 func (w *nonBlockingWriter) end() {
-	limit := time.After(lastWords)
+	limit := time.After(flushTimeout)
 	select {
 	case w.lines <- nil:
 	case <-limit:

@@ -55,7 +55,7 @@ type hintedError struct {
 
 func (e *hintedError) Unwrap() error { return e.error }
 
-// document is the frame of every JSON output.
+// document is the envelope of every --json output. A command's own fields follow in the same object.
 type document struct {
 	Schema  string     `json:"schema"`
 	Command string     `json:"command"`
@@ -86,7 +86,7 @@ const (
 var kindOfCode = map[int]string{exitFailed: "failed", exitRefused: "connection", exitTimeout: "timeout", exitInput: "input",
 	exitInternal: "internal", exitQuorum: "quorum"}
 
-// kindError is an error of a kind.
+// kindError gives an error a more specific kind than its exit code implies.
 type kindError struct {
 	error
 	kind string
@@ -109,7 +109,7 @@ func kindOf(err error, code int) string {
 	return kindOfCode[code]
 }
 
-// reports runs a command by do, which returns the fields of its document and its error, as finish takes them.
+// reports adapts a function that returns a report and an error to cobra's RunE. See finish.
 func (a *app) reports(do func(cmd *cobra.Command, args []string) (any, error)) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
 		cmd.SetContext(progress.With(cmd.Context(), a.slowSteps(time.Now)))
@@ -141,8 +141,8 @@ func documentName(cmd *cobra.Command) string {
 	return strings.ReplaceAll(strings.TrimPrefix(cmd.CommandPath(), "hospital-node "), " ", "-")
 }
 
-// finish writes the result of a command: fields is a pointer to a struct, or
-// nil. With --json it is one document, also on failure.
+// finish ends a command. With --json it writes one document, also on failure, in which fields (a pointer to a struct, or nil) follow
+// the envelope.
 func (a *app) finish(command string, fields any, err error) error {
 	if a.json {
 		if writeErr := a.writeDocument(command, fields, err); writeErr != nil {
@@ -169,6 +169,9 @@ func (a *app) writeDocument(command string, fields any, err error) error {
 	if encodeErr != nil {
 		return encodeErr
 	}
+
+	// The two objects are spliced as text, because a report of unknown type cannot be embedded in a struct. A failed command returns a
+	// typed nil pointer.
 	if fields != nil && !reflect.ValueOf(fields).IsNil() {
 		more, encodeErr := json.Marshal(fields)
 		if encodeErr != nil {
@@ -178,11 +181,13 @@ func (a *app) writeDocument(command string, fields any, err error) error {
 			out = slices.Concat(out[:len(out)-1], []byte(","), more[1:])
 		}
 	}
+
 	a.screen().Clear()
 	_, writeErr := fmt.Fprintf(a.stdout, "%s\n", out)
 	return writeErr
 }
 
+// describe classifies an error, and finds a hint for it.
 func (a *app) describe(err error) *errorInfo {
 	info := &errorInfo{Code: exitCode(err), Message: err.Error()}
 	info.Kind = kindOf(err, info.Code)
@@ -204,12 +209,15 @@ func (a *app) describe(err error) *errorInfo {
 // fail prints an error and returns its exit code.
 func (a *app) fail(cmd *cobra.Command, args []string, err error) int {
 	info := a.describe(err)
+
+	// An error in the flags arises before finish runs, and perhaps before --json is parsed. A script still gets its document.
 	if done := (*reportedError)(nil); !errors.As(err, &done) && (a.json || wantsJSON(args)) {
 		a.json = true
 		if writeErr := a.writeDocument(documentName(cmd), nil, err); writeErr != nil {
 			return exitInternal
 		}
 	}
+
 	a.screen().Note("hospital-node: " + info.Message)
 	if info.Hint != "" && !strings.Contains(info.Message, info.Hint) {
 		a.screen().Note("hint: " + info.Hint)
@@ -229,7 +237,7 @@ func wantsJSON(args []string) bool {
 	return wants
 }
 
-// exitCode returns the exit code of an error.
+// exitCode maps an error to its exit code. The order of the cases matters, since one error may wrap several.
 func exitCode(err error) int {
 	is := func(target error) bool { return errors.Is(err, target) }
 	if set := (*rounds.SetError)(nil); errors.As(err, &set) && set.Waits() {

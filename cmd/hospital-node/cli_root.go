@@ -25,8 +25,8 @@ type app struct {
 	json    bool
 	quiet   bool
 	verbose bool
-	stays   bool // a node's service, whose log has a line for each turn
-	remote  bool // for a person who may ask, and not decide
+	stays   bool // the command is a daemon, so progress goes to its log
+	remote  bool // the command came over ssh, from a user who may ask but not approve
 
 	args     []string // as typed
 	home     string   // of the command, or empty

@@ -14,7 +14,8 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// remoteCommands lists what a person may do who asks from another machine: commands with their flags. None of these flags names a file.
+// remoteCommands lists the commands and flags that are allowed over ssh. None of the flags names a file, so that a remote user can
+// neither read nor write one.
 var remoteCommands = map[string][]string{
 	"study list":      nil,
 	"study variables": nil,
@@ -51,7 +52,7 @@ func newClient(a *app) *cobra.Command {
 	return cmd
 }
 
-// runRemoteCommand runs one command of a person who may ask.
+// runRemoteCommand runs the command line of a remote user, who may ask questions but not approve them.
 func (a *app) runRemoteCommand(ctx context.Context, home, person, typed string) error {
 	for _, v := range os.Environ() { // sshd may let people set some, and they would act as flags
 		if name, _, _ := strings.Cut(v, "="); strings.HasPrefix(name, "HOSPITAL_NODE_") {
@@ -60,11 +61,14 @@ func (a *app) runRemoteCommand(ctx context.Context, home, person, typed string) 
 			}
 		}
 	}
+
 	command, rest, err := a.parseRemoteCommand(typed)
 	if err != nil {
 		a.json = wantsJSON(strings.Fields(typed))
 		return &notAllowedError{person, typed, err}
 	}
+
+	// The home and the person come from authorized_keys. parseRemoteCommand has refused the flags that would override them.
 	args := append(strings.Fields(command), "--home="+home)
 	if command == "study propose" {
 		args = append(args, "--draft", "--as="+person)
@@ -75,7 +79,7 @@ func (a *app) runRemoteCommand(ctx context.Context, home, person, typed string) 
 	return root.ExecuteContext(ctx)
 }
 
-// parseRemoteCommand splits a typed command into one that this person may give, and its arguments.
+// parseRemoteCommand splits a command line into a command and its arguments, and refuses any that remoteCommands does not allow.
 func (a *app) parseRemoteCommand(typed string) (command string, rest []string, err error) {
 	parser := shellwords.NewParser()
 	words, err := parser.Parse(typed)
@@ -85,12 +89,15 @@ func (a *app) parseRemoteCommand(typed string) (command string, rest []string, e
 	if err != nil {
 		return "", nil, err
 	}
+
 	if len(words) == 0 {
 		return "", nil, errors.New("write a command behind ssh and the machine, such as study list")
 	}
 	if filepath.Base(words[0]) == "hospital-node" {
 		words = words[1:]
 	}
+
+	// A scratch copy of the command tree parses the line, so that the check reads it exactly as the real run will.
 	found, rest, err := newRoot(&app{stdout: a.stdout, stderr: a.stderr}).Find(words)
 	if err != nil {
 		return "", nil, err
@@ -100,6 +107,7 @@ func (a *app) parseRemoteCommand(typed string) (command string, rest []string, e
 	if !ok {
 		return "", nil, errors.New("this is for people of the hospital")
 	}
+
 	if err := found.ParseFlags(rest); err != nil {
 		return "", nil, err
 	}
@@ -114,7 +122,7 @@ func (a *app) parseRemoteCommand(typed string) (command string, rest []string, e
 	return command, rest, err
 }
 
-// notAllowedError refuses a command that people who ask may not give.
+// notAllowedError refuses a remote user's command.
 type notAllowedError struct {
 	person, typed string
 	why           error

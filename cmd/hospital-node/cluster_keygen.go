@@ -117,6 +117,7 @@ func runKeygen(ctx context.Context, a *app, f *keygenFlags) (*keygenReport, erro
 	return report, err
 }
 
+// makeKey runs a key ceremony in this process, or through the home's node if one is running.
 func makeKey(ctx context.Context, a *app, f *keygenFlags) (*keygenReport, error) {
 	if f.timeout < 0 {
 		return nil, &usageError{fmt.Errorf("--timeout %v: it must not be negative", f.timeout)}
@@ -128,6 +129,7 @@ func makeKey(ctx context.Context, a *app, f *keygenFlags) (*keygenReport, error)
 	if err := awaitFounding(ctx, a, f); err != nil {
 		return nil, err
 	}
+
 	r, err := account.Access(rosterFile(f.home, f.roster), roster.Read)
 	if err != nil {
 		return nil, &usageError{err}
@@ -136,6 +138,7 @@ func makeKey(ctx context.Context, a *app, f *keygenFlags) (*keygenReport, error)
 	if err != nil {
 		return nil, &usageError{err}
 	}
+
 	listen, err := parseListen(f.listen)
 	if err != nil {
 		return nil, err
@@ -146,10 +149,13 @@ func makeKey(ctx context.Context, a *app, f *keygenFlags) (*keygenReport, error)
 	if err := node.CheckListen(listen); err != nil {
 		return nil, &usageError{err}
 	}
+
 	f.out = cmp.Or(f.out, filepath.Join(f.home, fmt.Sprintf("roster-%d.toml", r.Epoch+1)))
 	if err := account.Do(f.out, func() error { return checkOutputFile(f.out, r) }); err != nil {
 		return nil, &usageError{err}
 	}
+
+	// The home's lock shows whether a node runs. If so, that node takes part, and this command only consents and follows it.
 	home, err := node.Open(f.home, node.Options{
 		Roster: r,
 		Listen: listen,
@@ -163,6 +169,7 @@ func makeKey(ctx context.Context, a *app, f *keygenFlags) (*keygenReport, error)
 		return nil, err
 	}
 	defer home.Close()
+
 	mesh := programs.New(home)
 	if err := home.Listen(); err != nil {
 		return nil, err
@@ -226,6 +233,8 @@ func runCeremony(ctx context.Context, a *app, f *keygenFlags, mesh *programs.Mes
 	if done := c.Resumed(); done.Products > 0 {
 		a.progressf("resuming after %d candidates", done.Products)
 	}
+
+	// The watcher enforces --timeout by cancelling the ceremony, with the missing hospitals as the cause.
 	ctx, giveUp := context.WithCancelCause(ctx)
 	defer giveUp(nil)
 	show := &keygenProgress{
@@ -242,6 +251,7 @@ func runCeremony(ctx context.Context, a *app, f *keygenFlags, mesh *programs.Mes
 	}
 	giveUp(nil)
 	<-watched
+
 	if mismatch := (*keygen.MismatchError)(nil); errors.As(err, &mismatch) {
 		err = &usageError{err}
 	}
@@ -251,6 +261,7 @@ func runCeremony(ctx context.Context, a *app, f *keygenFlags, mesh *programs.Mes
 	if err != nil {
 		return nil, err
 	}
+
 	if err := writeRoster(f.out, next); err != nil {
 		return nil, err
 	}
@@ -266,7 +277,7 @@ func runCeremony(ctx context.Context, a *app, f *keygenFlags, mesh *programs.Mes
 	})
 }
 
-// absentError says that a hospital stayed away for too long.
+// absentError reports that hospitals were missing from a ceremony for longer than --timeout.
 type absentError struct {
 	hospitals []string
 	timeout   time.Duration
@@ -312,7 +323,7 @@ func (p *keygenProgress) step(s keygen.Progress) {
 }
 
 func (p *keygenProgress) restart(err error) {
-	p.app.progressf("%v: beginning again where we were", err)
+	p.app.progressf("%v: resuming from the last checkpoint", err)
 }
 
 // printSearch prints how far the search is, if it has advanced.

@@ -63,6 +63,7 @@ func signRoster(a *app, f *clusterSignFlags) (*roster.Roster, error) {
 	if err != nil {
 		return nil, &usageError{err}
 	}
+
 	for _, file := range f.files[1:] {
 		other, err := account.Access(file, roster.Read)
 		if err == nil {
@@ -72,6 +73,7 @@ func signRoster(a *app, f *clusterSignFlags) (*roster.Roster, error) {
 			return nil, &usageError{fmt.Errorf("%s: %w", file, err)}
 		}
 	}
+
 	if err := signAs(a, r, f.home, id); err != nil {
 		return nil, err
 	}
@@ -91,7 +93,7 @@ func signAs(a *app, r *roster.Roster, home string, id *identity.Identity) error 
 	}
 	if r.Before != nil {
 		if _, was := r.Before.Find(id.Public()); was {
-			lock, err := store.LockHome(home) // what runs there runs in the epoch before
+			lock, err := store.LockHome(home) // a running node would go on computing under the epoch that this signature ends
 			if err != nil {
 				return &usageError{err}
 			}
@@ -102,6 +104,8 @@ func signAs(a *app, r *roster.Roster, home string, id *identity.Identity) error 
 			if err := r.Consent(home, id); err != nil {
 				return &node.NotAdmittedError{Why: err.Error()}
 			}
+
+			// A member that leaves consents to its successor, but does not sign as a member of it.
 			if _, is := r.Find(id.Public()); !is {
 				return nil
 			}

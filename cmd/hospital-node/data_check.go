@@ -106,10 +106,12 @@ func checkForStudy(ctx context.Context, f *dataCheckFlags) (*table.Report, error
 	if missing == nil {
 		m.Inspect = true
 	}
+
 	s, err := findStudy(ctx, f.home, f.study)
 	if err != nil {
 		return nil, err
 	}
+
 	federation := filepath.Join(f.home, node.RosterFile)
 	if f.home == "" || !exists(federation) {
 		if missing != nil {
@@ -118,6 +120,7 @@ func checkForStudy(ctx context.Context, f *dataCheckFlags) (*table.Report, error
 		_, fit, err := job.Read(ctx, m, s)
 		return fit, err
 	}
+
 	r, err := roster.Read(federation)
 	if err != nil {
 		return nil, err
@@ -129,13 +132,14 @@ func checkForStudy(ctx context.Context, f *dataCheckFlags) (*table.Report, error
 	if _, err := s.Settle(r.Thresholds()); err != nil {
 		return nil, err
 	}
+
 	var j *job.Job
-	if missing != nil { // it may have taken one in
+	if missing != nil { // no source is configured, but `data add` may have left a snapshot
 		j, err = job.New(ctx, place, s, "")
 	} else {
 		j, err = job.Check(ctx, place, s, m)
 	}
-	if err == nil && j.Fit == nil { // the study would invent rows
+	if err == nil && j.Fit == nil { // the task generates its rows, so no table was checked
 		return nil, missing
 	}
 	return j.Fit, place.Refuse(s.Name, err)

@@ -49,6 +49,8 @@ func describeForStudy(ctx context.Context, a *app, f *dataDescribeFlags) (*dataD
 	if err != nil {
 		return nil, &usageError{err}
 	}
+
+	// Only the variables that this study reads are drafted, including those in the condition of its population.
 	all, used := s.Reads()
 	population := slices.DeleteFunc(slices.Clone(all.Populations), func(p table.Population) bool { return p.Name != s.Population })
 	for _, p := range population {
@@ -56,6 +58,7 @@ func describeForStudy(ctx context.Context, a *app, f *dataDescribeFlags) (*dataD
 	}
 	d := all.Only(used)
 	d.Populations = population
+
 	m, err := findMapping(&dataCheckFlags{home: f.home, data: f.file})
 	if err != nil {
 		return nil, &usageError{err}
@@ -70,6 +73,7 @@ func describeForStudy(ctx context.Context, a *app, f *dataDescribeFlags) (*dataD
 	if err != nil {
 		return nil, &usageError{err}
 	}
+
 	file := filepath.Join(f.out, table.MappingFile)
 	if before, err := os.ReadFile(file); err == nil && string(before) != draft.Table {
 		if err := durable.WriteFile(file+".old", before, 0o600); err != nil {

@@ -139,10 +139,13 @@ func initHome(a *app, f *initFlags) (*initReport, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	// A home with a roster has lost its key, and Load says how to get it back.
 	if exists(filepath.Join(f.home, node.RosterFile)) && !exists(filepath.Join(f.home, identity.KeyFile)) {
 		_, err := identity.Load(f.home) // a new key would be another identity
 		return nil, &usageError{err}
 	}
+
 	if err := os.MkdirAll(f.home, 0o700); err != nil {
 		return nil, &usageError{err}
 	}
@@ -150,6 +153,8 @@ func initHome(a *app, f *initFlags) (*initReport, error) {
 	if err != nil {
 		return nil, &usageError{err}
 	}
+
+	// Making a card validates the name and the addresses as the other members will.
 	if _, err := roster.NewCard(id, c.Name, c.Addresses); err != nil {
 		return nil, errors.Join(&usageError{err}, os.Remove(filepath.Join(f.home, identity.KeyFile)))
 	}

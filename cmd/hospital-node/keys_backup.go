@@ -98,7 +98,7 @@ func printShareReport(a *app, r *keysReport, err error, done string) (*keysRepor
 	return r, nil
 }
 
-// sharesKey returns the roster and its key, to which the share belongs.
+// sharesKey reads the roster that the flags name, and returns it with its Paillier key.
 func sharesKey(f *keysFlags) (*roster.Roster, *paillier.ThresholdKey, error) {
 	file := rosterFile(f.home, f.roster)
 	r, err := account.Access(file, roster.Read)
@@ -136,7 +136,7 @@ func backupShare(f *keysFlags) (*keysReport, error) {
 	}
 	share, err := identity.LoadShare(f.home, key)
 	if err == nil && share == nil {
-		err = fmt.Errorf("%s holds no share", f.home)
+		err = fmt.Errorf("%s holds no share of the key: there is nothing to back up", f.home)
 	}
 	if err == nil {
 		err = f.checkHolder(r, share)

@@ -166,6 +166,7 @@ func exportRecord(a *app, f *recordFlags) (*exportReport, error) {
 	if err := checkUnused(file); err != nil {
 		return nil, err
 	}
+
 	var zip bytes.Buffer
 	receipt, err := record.Export(f.home, settings.Name, f.study, &zip)
 	if as[*record.ChangedError](err) {
@@ -174,6 +175,8 @@ func exportRecord(a *app, f *recordFlags) (*exportReport, error) {
 	if err != nil {
 		return nil, &usageError{err}
 	}
+
+	// The export is recorded before the file exists, so that none goes unrecorded.
 	r, err := record.Open(f.home)
 	if err != nil {
 		return nil, err

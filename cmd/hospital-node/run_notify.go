@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	notifyEvery = time.Minute // however many studies are proposed
-	notifyTakes = time.Minute
+	minNotifyInterval = time.Minute // however many studies are proposed
+	notifyTimeout     = time.Minute
 )
 
 // notify runs the hospital's own command when a study waits for a person. The message is its input, so no text of another
@@ -24,7 +24,7 @@ func notify(ctx context.Context, log *slog.Logger, command string, waiting <-cha
 			if page != "" {
 				message += "\n" + page
 			}
-			limited, done := context.WithTimeout(ctx, notifyTakes)
+			limited, done := context.WithTimeout(ctx, notifyTimeout)
 			run := exec.CommandContext(limited, "sh", "-c", command)
 			run.Stdin, run.WaitDelay = strings.NewReader(message+"\n"), time.Second
 			if out, err := run.CombinedOutput(); err != nil && ctx.Err() == nil {
@@ -35,7 +35,7 @@ func notify(ctx context.Context, log *slog.Logger, command string, waiting <-cha
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(notifyEvery):
+		case <-time.After(minNotifyInterval):
 		}
 	}
 }

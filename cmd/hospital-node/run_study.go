@@ -94,7 +94,8 @@ func runNode(ctx context.Context, a *app, f *runFlags) (any, error) {
 	return runStudy(ctx, a, f)
 }
 
-// runStudy takes part in one study, which people start by hand at every hospital.
+// runStudy runs a single study from a file. There is no proposal: an operator at every hospital starts the same file, which counts as
+// approval.
 func runStudy(ctx context.Context, a *app, f *runFlags) (any, error) {
 	if f.roster == "" {
 		if err := adoptSuccessor(a, f.home); err != nil {
@@ -111,12 +112,14 @@ func runStudy(ctx context.Context, a *app, f *runFlags) (any, error) {
 		return nil, &usageError{err}
 	}
 	control.Watch(&options)
+
 	tuneGC()
 	home, err := node.Open(f.home, options)
 	if err != nil {
 		return nil, err
 	}
 	defer home.Close()
+
 	show := &job.Follower{Hospital: home, Timeout: f.timeout, Say: a.progressf, Brief: j.Study.Kind() == study.Program}
 	o := job.Options{
 		Person:   personName(),
@@ -135,6 +138,7 @@ func runStudy(ctx context.Context, a *app, f *runFlags) (any, error) {
 		}
 		defer o.Record.Close()
 	}
+
 	came, err := show.Run(ctx, func(ctx context.Context) (*job.Outcome, error) {
 		came, err := j.Run(ctx, home, o)
 		return came, errors.Join(err, control.End(came))
@@ -142,7 +146,10 @@ func runStudy(ctx context.Context, a *app, f *runFlags) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !came.Finished {
+
+	if !came.Finished && j.Study.HasCurve() { // came counts the protocol's rounds, which run ahead of the training's
+		a.printf("Stopped during the training. Start again to resume.\n")
+	} else if !came.Finished {
 		a.printf("Stopped in round %d. Start again to resume.\n", came.Rounds)
 	}
 	report, err := j.Report(home, came)
@@ -155,12 +162,14 @@ func runStudy(ctx context.Context, a *app, f *runFlags) (any, error) {
 // prepare reads the home, the roster and the study, and makes this hospital's job. First its person has to agree to what the
 // study reveals.
 func (f *runFlags) prepare(ctx context.Context, a *app) (*job.Job, node.Options, error) {
+	// A spent privacy budget is no mistake in the arguments, and keeps its own exit code.
 	fail := func(err error) (*job.Job, node.Options, error) {
 		if !as[*budget.SpentError](err) {
 			err = &usageError{err}
 		}
 		return nil, node.Options{}, err
 	}
+
 	home, r, s, err := readFiles(f)
 	if err != nil {
 		return fail(err)
@@ -172,10 +181,11 @@ func (f *runFlags) prepare(ctx context.Context, a *app) (*job.Job, node.Options,
 	if why != "" {
 		a.logger().Info(why)
 	}
-	if !s.Kind().OnShares() { // its plan says it
+	if !s.Kind().OnShares() { // a study on shares describes its secrecy in its own plan
 		k, curious := openingThreshold(r, s.Scheme == protocol.SchemePaillier)
 		a.progressf("%s", s.Secrecy(r.Thresholds(), k, curious))
 	}
+
 	place, err := job.PlaceOf(f.home, r)
 	if err != nil {
 		return fail(err)
@@ -191,6 +201,7 @@ func (f *runFlags) prepare(ctx context.Context, a *app) (*job.Job, node.Options,
 	for _, line := range j.About() {
 		a.progressf("%s", line)
 	}
+
 	listen := f.listen
 	if len(listen) == 0 {
 		listen = home.Listen
@@ -207,7 +218,7 @@ func (f *runFlags) prepare(ctx context.Context, a *app) (*job.Job, node.Options,
 	}, nil
 }
 
-// job returns what this hospital contributes.
+// job makes this hospital's job, and adds a hint if its table does not fit the study.
 func (f *runFlags) job(ctx context.Context, place job.Place, s *study.Study) (*job.Job, error) {
 	for _, name := range f.approve {
 		if !slices.Contains(s.Reveals, name) {

@@ -36,7 +36,7 @@ func (f *studyFlags) defineReveals(c *cobra.Command) {
 	c.Flags().StringArrayVar(&f.reveals, "reveals", nil, "consent to the study's revealing the named hospital's own totals; repeatable")
 }
 
-// accepts returns the codes of what an approval accepts.
+// accepts returns the codes of the consents that the flags give.
 func (f *studyFlags) accepts() (codes []string) {
 	for _, hospital := range f.reveals {
 		codes = append(codes, service.Reveals(hospital))
@@ -149,6 +149,8 @@ func proposeStudy(ctx context.Context, a *app, f *studyFlags, file string) (*stu
 	if err != nil {
 		return nil, &usageError{err}
 	}
+
+	// Documents and binary files are too large for the proposal, which names them by hash. The node must have them first.
 	client := service.NewClient(f.home)
 	lacks, err := account.Access(file, func(file string) ([]string, error) { return client.SendDocuments(ctx, file) })
 	if err != nil {
@@ -158,6 +160,7 @@ func proposeStudy(ctx context.Context, a *app, f *studyFlags, file string) (*stu
 		a.progressf("The people who decide will miss something in %s. You can stop this study, add it, and propose again:\n  %s", file,
 			strings.Join(lacks, "\n  "))
 	}
+
 	shown, err := client.Propose(ctx, service.Wanted{
 		Person: cmp.Or(f.as, personName()),
 		Files:  files,
@@ -175,7 +178,7 @@ func proposeStudy(ctx context.Context, a *app, f *studyFlags, file string) (*stu
 	return &studyReport{Listed: shown.Listed, Text: shown.Text, Proposed: new(!shown.Known)}, nil
 }
 
-// howToApprove returns the command that accepts what a plain approval does not, while the study waits for it.
+// howToApprove returns the command that approves a study together with the consents it needs, or "" if it needs none or is decided.
 func howToApprove(l *service.Listed) string {
 	if l.Mine != "" || l.State.Closed() || len(l.Consents) == 0 {
 		return ""
@@ -219,12 +222,14 @@ func listStudies(ctx context.Context, a *app, f *studyFlags, name []string) (*st
 	if len(all) == 0 {
 		a.printf("%s `hospital-node study propose FILE` proposes one.\n", noStudies(f.home))
 	}
+
 	open := map[string]int{} // by name
 	for _, l := range all {
 		if !l.State.Closed() {
 			open[l.Name]++
 		}
 	}
+
 	for i, l := range all {
 		if a.remote {
 			l = l.Outside()
@@ -244,8 +249,8 @@ func listStudies(ctx context.Context, a *app, f *studyFlags, name []string) (*st
 	return &studiesReport{all}, nil
 }
 
-// noStudies says that there are no studies. The list leaves out those from before the members changed, and those that people ran
-// by hand.
+// noStudies returns the sentence for an empty list. It points to the results folder if that has studies which the list omits, such as
+// those that were run by hand.
 func noStudies(home string) string {
 	results := filepath.Join(home, "results")
 	if list, err := os.ReadDir(results); err != nil || len(list) == 0 {

@@ -94,7 +94,7 @@ func studyResults(ctx context.Context, a *app, f *studyFlags, name string, exact
 	return r, nil
 }
 
-// unfinishedError says why a study has no results, or not yet.
+// unfinishedError returns why a study has no results, with the kind of error that clients tell apart, or nil if it has finished.
 func unfinishedError(study *service.Listed) error {
 	switch {
 	case study.Unwritten:
@@ -109,8 +109,8 @@ func unfinishedError(study *service.Listed) error {
 	return &kindError{errors.New(study.Now), kindOver}
 }
 
-// findListed returns the study that a program names. Unfinished studies come first, and the latest among equals. It does not note
-// that a person has read the study.
+// findListed resolves a name or hash prefix to a study. It prefers the latest one that is open or finished to any that ended without
+// results. Unlike `study show`, it does not record that a person has read the study.
 func findListed(ctx context.Context, f *studyFlags, name string) (*service.Listed, error) {
 	client := service.NewClient(f.home)
 	all, err := client.List(ctx)

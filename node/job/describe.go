@@ -12,7 +12,7 @@ import (
 	"consilium/node/study"
 )
 
-// Limits says what this hospital's disclosure rules mean for the study. Only this hospital's people read it.
+// Limits describes how this hospital's disclosure rules affect the study. The text depends on its patients, and must not leave it.
 func (j *Job) Limits() (all []string) {
 	if j.Sums == nil || j.Policy == nil {
 		return nil
@@ -29,7 +29,7 @@ func (j *Job) Limits() (all []string) {
 	return all
 }
 
-// Earlier says what earlier studies of nearly the same patients mean for this one.
+// Earlier warns of earlier studies over nearly the same patients, whose results could be subtracted from this one's.
 func (j *Job) Earlier() (all []string) {
 	if j.Sums == nil || j.Policy == nil {
 		return nil
@@ -107,7 +107,7 @@ func (j *Job) Takes() string {
 
 func (sums) takes(*Job) string { return "" }
 
-// takes forecasts a training between two hospitals: that takes minutes.
+// takes estimates the duration of a two-party training, the only kind that is slow enough to need a warning.
 func (sharedTask) takes(j *Job) string {
 	work := j.Work.(rounds.Training)
 	plan, err := j.Study.SharesPlan(work.Program, j.Roster.Thresholds().Parties)

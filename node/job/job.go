@@ -175,7 +175,8 @@ func (j *Job) dir() string { return node.StudyDir(j.Home, j.Study.Hash()) }
 // invented reports whether the study uses generated rows, which belong to no patient.
 func (j *Job) invented() bool { return j.Table.Hash == "" && j.Work != nil && !j.Helps() }
 
-// applyDisclosureRules applies this hospital's disclosure rules, and what it remembers of earlier sums.
+// applyDisclosureRules wraps the job's Work so that it enforces this hospital's disclosure rules, and refuses a study that earlier
+// sums would turn into a differencing attack.
 func (j *Job) applyDisclosureRules() (err error) {
 	if j.Helps() { // it has nothing to protect here
 		return nil
@@ -184,6 +185,7 @@ func (j *Job) applyDisclosureRules() (err error) {
 		j.Work = rounds.Unlimited(j.Work)
 		return nil
 	}
+
 	name, rows := j.Table.Cut.Name, j.Table.Rows()
 	if j.Table.Hash == "" { // a program may find any data, so all such studies count as being about the same patients
 		name, rows = filepath.Join(j.Home, programFolder), ""
@@ -191,6 +193,7 @@ func (j *Job) applyDisclosureRules() (err error) {
 	if j.Sums, err = rounds.OpenSums(j.Home, name, rows, j.Roster, j.Study); err != nil {
 		return err
 	}
+
 	if j.Policy, err = policy.Of(j.Home); err != nil {
 		return err
 	}
@@ -199,6 +202,8 @@ func (j *Job) applyDisclosureRules() (err error) {
 			return err
 		}
 	}
+
+	// A program's training and test patients are two groups, and each is compared with those of earlier studies.
 	if j.Study.Kind() == study.Program && j.Patients != nil {
 		test, err := j.testRows()
 		if err != nil {
@@ -206,12 +211,16 @@ func (j *Job) applyDisclosureRules() (err error) {
 		}
 		j.Sums.NoteSplit(j.Patients, j.Study.ExternalVariables(), test)
 	}
+
+	// Where a rule forbids every question, the hospital takes part with no patients, which the others cannot tell.
 	if j.Work, err = j.Sums.Limited(j.Work); err != nil {
 		return err
 	}
 	if q, asks := j.Work.(rounds.Questions); asks && q.Ask.Absent() {
 		j.Used = 0
 	}
+
+	// A study that has begun is past its first sum. The rounds check each later one.
 	if j.began {
 		return nil
 	}
@@ -255,6 +264,7 @@ func (j *Job) findKey() error {
 	if j.Study.Scheme != protocol.SchemePaillier {
 		return nil
 	}
+
 	public, err := j.Roster.PaillierKey()
 	if err != nil {
 		return err
@@ -270,6 +280,8 @@ func (j *Job) findKey() error {
 		return errors.New("the study's scheme is paillier and the roster has no Paillier key: make one with `hospital-node keys make`, " +
 			"or with `hospital-node cluster keygen` at every hospital")
 	}
+
+	// In a large federation only the first members hold a share. The others encrypt, and need none.
 	share, err := identity.LoadShare(j.Home, public)
 	if err == nil && share == nil && int(j.Self) <= public.Holders() {
 		err = fmt.Errorf("%s is missing: restore it with `hospital-node keys restore`", filepath.Join(j.Home, identity.ShareFile))

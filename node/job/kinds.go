@@ -24,7 +24,7 @@ import (
 type (
 	task      struct{ sums } // a model of a task, from sums
 	questions struct{ sums } // answers to questions, from sums
-	program   struct{ sums } // a model that a program of the hospitals' own trains
+	program   struct{ sums } // a model that a user's training program trains
 
 	sharedTask      struct{ task }      // a model of a task, on secret shares of the rows
 	sharedQuestions struct{ questions } // regressions that show the hospitals only the coefficients
@@ -48,6 +48,7 @@ func (task) read(ctx context.Context, j *Job, file string) error {
 		}
 		return j.train(h.Data)
 	}
+
 	m, err := j.openTable(ctx, file)
 	if err != nil {
 		return err
@@ -62,6 +63,7 @@ func (task) read(ctx context.Context, j *Job, file string) error {
 			j.Fit = fit
 		}
 	}
+
 	if err != nil {
 		return err
 	}
@@ -103,6 +105,7 @@ func Read(ctx context.Context, m *table.Mapping, s *study.Study) (*table.Table, 
 	return rows, r, err
 }
 
+// train splits the examples into a training and a test set, and makes them the job's Work.
 func (j *Job) train(data *model.Dataset) error {
 	p, err := j.Study.Program(j.Roster.Thresholds())
 	if err != nil {
@@ -146,12 +149,15 @@ func (questions) read(ctx context.Context, j *Job, file string) error {
 		j.Work = rounds.Questions{Ask: asked, Rows: none, Hospitals: t.Parties, Helpers: j.helpers}
 		return nil
 	}
+
 	j.Columns = len(asked.Variables())
 	if err := j.readPatients(ctx, file); err != nil {
 		return err
 	}
 	j.Missing = slices.DeleteFunc(j.Missing, func(m table.Missing) bool { return !slices.Contains(asked.Variables(), m.Variable) })
 	j.Work = rounds.Questions{Ask: asked, Rows: j.Patients, Hospitals: t.Parties, Helpers: j.helpers}
+
+	// Under differential privacy another Work replaces the exact one: DP-SGD for a network, and noisy sums for all else.
 	if j.Study.Samples() {
 		network, err := j.Study.WithSampling(asked, t)
 		j.Work = rounds.PrivateNetwork{Network: network, Rows: j.Patients}
@@ -177,6 +183,8 @@ func (j *Job) readPatients(ctx context.Context, file string) error {
 	if j.Fit, j.Rows, j.Missing = r, r.Rows, slices.Clone(r.Missing); r.Err() != nil {
 		return &MisfitError{r.Err()}
 	}
+
+	// Patients keep their numbers across snapshots, so that studies of different snapshots can be compared.
 	j.Table.Cut.Renumber(all.Patients)
 	if j.Study.Population != "" {
 		if all, err = all.Restrict(j.Study.Population); err != nil {
@@ -198,6 +206,8 @@ func (j *Job) openTable(ctx context.Context, file string) (m *table.Mapping, err
 	if err != nil {
 		return nil, err
 	}
+
+	// A mapping without a choice of rows refuses repeated patients, which must not stop a study that has already used them.
 	if m, err = j.Table.Mapping(); err == nil && j.began && m.Row == "" {
 		m.Row = "all"
 	}
@@ -225,6 +235,7 @@ func (questions) write(p Place, folder string, s *study.Study, state []byte) err
 	if err != nil {
 		return err
 	}
+
 	page := report.Page{
 		Name:       s.Name,
 		Population: s.Population,
@@ -238,6 +249,7 @@ func (questions) write(p Place, folder string, s *study.Study, state []byte) err
 	if page.Attendance, err = attendance.Read(p.Home, s); err != nil {
 		return err
 	}
+
 	if !s.HasCurve() {
 		return results.Answers(folder, page)
 	}
@@ -258,7 +270,7 @@ func Answers(s *study.Study, state []byte) ([]analysis.Answer, error) {
 		return nil, err
 	}
 	if s.Privacy != nil && !s.Samples() {
-		noisy, err := s.Questions().WithNoise(analysis.Noise{}) // its strength is part of what is known
+		noisy, err := s.Questions().WithNoise(analysis.Noise{}) // the scale of the noise is stored in the state
 		if err != nil {
 			return nil, err
 		}
@@ -271,6 +283,7 @@ var errNoPatients = errors.New("[privacy] protects the patients of a table, and 
 
 // read finds the rows that the program gets, if any. It checks that this hospital runs programs.
 func (program) read(ctx context.Context, j *Job, file string) error {
+	// All obstacles are collected, so that the operator can remove them in one go.
 	settings, runs := node.ReadSettings(j.Home)
 	if runs == nil && settings.Program == "" {
 		runs = ErrNoPrograms
@@ -282,6 +295,7 @@ func (program) read(ctx context.Context, j *Job, file string) error {
 		_, err := j.Study.ExternalPlan(j.Roster.Thresholds())
 		runs = errors.Join(runs, err)
 	}
+
 	if j.Study.Variables() == nil {
 		if j.Study.Privacy != nil {
 			return errors.Join(runs, errNoPatients)

@@ -84,7 +84,7 @@ func (p *Follower) showShares(s Progress) {
 	p.Say("%-12s %-16s %9s sent%s", s.Step, at, words.Bytes(s.Sent), left)
 }
 
-// Of a study with more than maxRoundsShown rounds, people see each 25th training round. They also see each with another set of hospitals.
+// Of a study with more than maxRoundsShown rounds, a brief Follower prints every 25th, and each in which the set of hospitals changes.
 const maxRoundsShown, everyRound = 100, 25
 
 // showRound shows a finished round.

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"unicode"
 
+	"consilium/internal/base/words"
 	"consilium/model"
 	"consilium/model/analysis"
 	"consilium/model/report"
@@ -245,19 +245,9 @@ func (r *answersReport) Text() string {
 	b.WriteString("Counts below 5 are not shown to readers; the hospitals that take part know the totals.\n")
 	fmt.Fprintf(&b, "The answers are in %s: open index.html there. results.json contains counts below 5: do not pass it on.\n", r.Folder)
 	if slices.ContainsFunc(r.Answers, func(answer analysis.Answer) bool { return answer.Model != nil }) {
-		fmt.Fprintf(&b, "For new patients: hospital-node predict --home %s --study %s new.csv\n", shellQuote(r.home), shellQuote(r.Study))
+		fmt.Fprintf(&b, "For new patients: hospital-node predict --home %s --study %s new.csv\n", words.Shell(r.home), words.Shell(r.Study))
 	}
 	return b.String()
-}
-
-// shellQuote quotes a word for a shell, if it needs quotes.
-func shellQuote(word string) string {
-	if word != "" && !strings.ContainsFunc(word, func(r rune) bool {
-		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("-_./:@+,=", r)
-	}) {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
 // programReport describes a model that a program trained.

@@ -81,6 +81,8 @@ func (j *Job) Run(ctx context.Context, h *node.Hospital, o Options) (*Outcome, e
 	if o.Hash == (protocol.Hash{}) {
 		r.Hash = j.Study.Hash()
 	}
+
+	// The snapshot is pinned and the start is recorded before anything can leave the hospital.
 	if err := j.Begin(); err != nil {
 		return nil, err
 	}
@@ -91,6 +93,7 @@ func (j *Job) Run(ctx context.Context, h *node.Hospital, o Options) (*Outcome, e
 			return nil, err
 		}
 	}
+
 	if j.Study.HasCurve() {
 		r.condition.Resume(1)
 	}
@@ -135,7 +138,7 @@ func (r *run) end(state []byte, end *node.AbortedError) {
 		return
 	}
 	r.over = true
-	if r.Person != "" { // else the hospital states it, and that is recorded
+	if r.Person != "" { // the service records the end of a proposed study when it announces it
 		var why error
 		if end != nil {
 			why = end

@@ -27,7 +27,7 @@ const (
 	programLog    = "program.log"
 )
 
-// ErrNoPrograms says that a hospital has not chosen to run programs that others wrote.
+// ErrNoPrograms reports that a hospital has not enabled training programs, which are code that other members wrote.
 var ErrNoPrograms = errors.New(`this hospital runs no programs of other people. To let it, set program in its config.toml: "unix:/run/consilium/program.sock" ` +
 	`for one that runs apart from this home (docs/programs.md), or a command such as "python3"`)
 
@@ -85,8 +85,8 @@ func (r *run) startProgram(ctx context.Context) (rounds.Work, error) {
 	return rounds.External{Trainer: trainer.New(ctx, plan, cfg)}, nil
 }
 
-// ProgramFolder returns the folder in which the program of a study ran, or nothing if the home has none. studyFolder is the name
-// of the study's folder.
+// ProgramFolder returns the working folder of a study's program, or "" if the home has none. studyFolder is the name of the study's
+// folder.
 func ProgramFolder(home, studyFolder string) string {
 	studies := filepath.Dir(node.StudyDir(home, protocol.Hash{}))
 	folder := filepath.Join(studies, filepath.Base(studyFolder), programFolder)

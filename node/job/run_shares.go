@@ -32,6 +32,7 @@ func (r *run) onShares(ctx context.Context, f func(ctx context.Context, s *onSha
 	defer s.mesh.Close()
 	s.at.Smallest = r.hospital.Parties()
 	s.at.Last, s.at.Early = r.kind.last(r.Job)
+
 	if err := r.hospital.MayStudy(); err != nil {
 		return nil, err
 	}
@@ -43,12 +44,15 @@ func (r *run) onShares(ctx context.Context, f func(ctx context.Context, s *onSha
 		return nil, err
 	}
 	r.ready()
+
+	// The computation blocks while it waits for a message, so another goroutine has to report whom it waits for.
 	watching, stop := context.WithCancel(ctx)
 	watched := make(chan struct{})
 	go func() { defer close(watched); s.watch(watching) }()
 	state, err := f(ctx, s)
 	stop()
 	<-watched
+
 	o := &Outcome{State: state, Rounds: int(s.at.Round)}
 	if ended := (*node.AbortedError)(nil); errors.As(err, &ended) {
 		r.end(nil, ended)
@@ -60,6 +64,7 @@ func (r *run) onShares(ctx context.Context, f func(ctx context.Context, s *onSha
 		}
 		return o, err
 	}
+
 	o.Finished = true
 	s.step(func(p *Progress) { p.Complete = true })
 	r.end(state, nil)
@@ -120,10 +125,12 @@ func (sharedTask) run(ctx context.Context, r *run) (*Outcome, error) {
 	if err := r.Sums.Guard(&part); err != nil {
 		return nil, err
 	}
+
 	var mesh *programs.Mesh
 	if r.Shares != nil {
 		ctx = r.Shares(ctx, &part, func() { mesh.Abandon() })
 	}
+
 	var learned *learning.Result
 	var cost programs.Report
 	o, err := r.onShares(ctx, func(ctx context.Context, s *onShares) (_ []byte, err error) {

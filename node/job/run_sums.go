@@ -35,11 +35,13 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 		}
 		cfg.Work = work
 	}
+
 	o := &Outcome{}
 	last, early := r.kind.last(r.Job)
 	planned := r.trainingRounds()
 	var ended *node.AbortedError
 	var tracker *training.Tracker // of a training that a person runs by hand
+
 	cfg.Progress = func(p rounds.Progress) {
 		o.Rounds = int(p.Round)
 		if p.Finished != nil {
@@ -56,6 +58,7 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 			r.end(p.State, p.Ended)
 		}
 	}
+
 	if r.Person != "" && r.Study.HasCurve() {
 		tracker = training.Track(r.hospital, cfg, r.writePartial)
 		defer func() { r.stopTracking(tracker, o.Finished, ended) }()
@@ -63,12 +66,15 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 	if r.Rounds != nil {
 		ctx = r.Rounds(ctx, cfg)
 	}
+
+	// The limit must be in force before rounds.New loads a saved state.
 	setMemoryLimit(cfg.Work)
 	n, err := rounds.New(r.hospital, *cfg)
 	if err != nil {
 		return nil, err
 	}
 	r.ready()
+
 	o.State, err = n.Run(ctx)
 	if ended != nil { // also when the node was stopped while it stayed for other hospitals
 		return o, ended

@@ -8,7 +8,8 @@ import (
 	"consilium/node/study"
 )
 
-// contact is a person to call. It links numbers and addresses, and leaves other text as it is.
+// contact is a person to call. Tel and Mail are set only for text that matches a strict pattern, because another hospital wrote it and
+// templates do not escape a template.URL.
 type contact struct {
 	Name, Phone, Email string
 	Tel, Mail          template.URL

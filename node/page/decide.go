@@ -18,6 +18,7 @@ func (p *Server) decide(w http.ResponseWriter, r *http.Request, who visitor) err
 		return refusedError{http.StatusForbidden, who.Name + ", who may only read, wanted to decide something",
 			"You may read here, and not decide. Your IT department can change that."}
 	}
+
 	hash, answer := r.PathValue("hash"), r.PostFormValue("answer")
 	reason := strings.Join(strings.Fields(r.PostFormValue("reason")), " ")
 	switch {
@@ -26,6 +27,8 @@ func (p *Server) decide(w http.ResponseWriter, r *http.Request, who visitor) err
 	case answer == "no" && reason == "":
 		return p.askForReason(w, r, who, "Please give a reason. The other hospitals cannot mend the study without one.")
 	}
+
+	// Text is the hash of the approval text that the form was shown with, which the audit record keeps as what the person has read.
 	reply := service.Reply{
 		Approve: answer == "yes", Person: who.Name, Reason: reason, Hash: hash, Text: r.PostFormValue("text"),
 		Accept: r.PostForm["accept"], Note: strings.Join(strings.Fields(r.PostFormValue("note")), " "),
@@ -39,8 +42,8 @@ func (p *Server) decide(w http.ResponseWriter, r *http.Request, who visitor) err
 
 type rejectView struct {
 	ID, Hospital, By string
-	Withdraw         bool // it has started
-	Patient          bool // nobody waits in vain
+	Withdraw         bool // this hospital has approved it before
+	Patient          bool // the study still awaits decisions, so there is time to ask its contact first
 	Happens          []string
 	Button           string
 	Contact          contact
@@ -62,6 +65,7 @@ func (p *Server) askForReason(w http.ResponseWriter, r *http.Request, who visito
 		http.Redirect(w, r, "/studies/"+f.Hash, http.StatusSeeOther)
 		return nil
 	}
+
 	v := rejectView{
 		ID: f.Hash, Hospital: p.own(), By: words.Name(f.AskedBy), Withdraw: f.Mine == "yes", Patient: f.State == proposal.Asked,
 		Contact: contactOf(f.Spec, f.Person, words.Name(f.AskedBy)), Wrong: wrong, Readers: "All hospitals read",
@@ -70,7 +74,8 @@ func (p *Server) askForReason(w http.ResponseWriter, r *http.Request, who visito
 	if f.State == service.Draft {
 		v.Readers = fmt.Sprintf("%s reads", words.Capital(drafter(f.Listed)))
 	}
-	v.Happens, v.Button = p.happens(f, v, ends)
+	v.Happens, v.Button = p.describeRejection(f, v, ends)
+
 	title := "Reject this study?"
 	if v.Withdraw {
 		title = fmt.Sprintf("Withdraw %s from this study?", v.Hospital)
@@ -80,7 +85,8 @@ func (p *Server) askForReason(w http.ResponseWriter, r *http.Request, who visito
 	return p.write(w, "reject", frame{Title: title, Tab: "studies", Who: who, Kicker: &place{f.Spec.Called(), "/studies/" + f.Hash}}, v)
 }
 
-// endsWithoutUs reports whether the others cannot continue without this hospital.
+// endsWithoutUs reports whether this hospital's rejection ends the study for all: if every sum needs all hospitals, if this one
+// proposed it, or if too few would remain.
 func (p *Server) endsWithoutUs(f *service.Shown) bool {
 	left := 0
 	for _, s := range f.Decisions {
@@ -91,7 +97,8 @@ func (p *Server) endsWithoutUs(f *service.Shown) bool {
 	return f.Whole || f.AskedBy == p.hospital.Name(p.hospital.Self) || left < max(f.Needs, p.hospital.Roster.Thresholds().Quorum())
 }
 
-func (p *Server) happens(f *service.Shown, v rejectView, ends bool) (lines []string, button string) {
+// describeRejection returns the consequences of a rejection or withdrawal, and the label of the button that confirms it.
+func (p *Server) describeRejection(f *service.Shown, v rejectView, ends bool) (lines []string, button string) {
 	var all []string
 	if f.State == service.Draft {
 		return []string{"The other hospitals never hear of it.", "You cannot take this back. Somebody can propose it again."}, "Reject"

@@ -20,7 +20,7 @@ var viewFiles embed.FS
 
 var views = template.Must(template.ParseFS(viewFiles, "views/*.html.tmpl"))
 
-// frame is what stands around every view.
+// frame is the data of the layout that surrounds every view.
 type frame struct {
 	Status     int    // of the response; 0: 200
 	Title      string // the first sentence of the page
@@ -69,8 +69,7 @@ func (p *Server) write(w http.ResponseWriter, view string, f frame, body any) er
 	return err
 }
 
-// visible shows characters that change how others are read, such as the one that reverses the direction of writing. They may
-// stand in any text of another hospital.
+// visible replaces control and bidirectional characters, with which another hospital's text could disguise what an approver reads.
 func visible(page []byte) []byte {
 	return bytes.Map(func(r rune) rune {
 		if r != '\n' && r != '\t' && (unicode.Is(unicode.Cc, r) || unicode.Is(unicode.Bidi_Control, r)) {

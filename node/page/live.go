@@ -10,9 +10,9 @@ import (
 	"consilium/node/service"
 )
 
-// version names what a page shows of studies and connections.
+// version returns a digest of everything that a live page shows, by which a browser learns that it has to reload.
 func (p *Server) version(all []service.Listed) string {
-	text, _ := json.Marshal([]any{all, p.hospital.Connected(), p.ceremony()}) // of types that have a text
+	text, _ := json.Marshal([]any{all, p.hospital.Connected(), p.ceremony()}) // plain data, which always encodes
 	return fmt.Sprintf("%x", sha256.Sum256(text))[:16]
 }
 
@@ -20,7 +20,7 @@ func (p *Server) version(all []service.Listed) string {
 func (p *Server) live(w http.ResponseWriter, r *http.Request, _ visitor) error {
 	w.Header().Set("Content-Type", "text/event-stream")
 	flusher := http.NewResponseController(w)
-	last := r.URL.Query().Get("since") // what the page shows that asks
+	last := r.URL.Query().Get("since") // the version that the browser has
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	for {
@@ -31,10 +31,10 @@ func (p *Server) live(w http.ResponseWriter, r *http.Request, _ visitor) error {
 		if now := p.version(all); now != last {
 			last = now
 			if _, err := fmt.Fprint(w, "data: changed\n\n"); err != nil {
-				return nil //nolint:nilerr // so it has
+				return nil //nolint:nilerr // the browser has gone
 			}
 			if err := flusher.Flush(); err != nil {
-				return nil //nolint:nilerr // and here
+				return nil //nolint:nilerr // the browser has gone
 			}
 		}
 		select {

@@ -220,7 +220,7 @@ func TestGuessesAndForeignText(t *testing.T) {
 	text, err := io.ReadAll(h.ask("/studies/"+h.study, nil, func(r *http.Request) { r.AddCookie(anna) }).Body)
 	require.NoError(t, err)
 	same(t, strings.Contains(string(text), "&lt;script&gt;alert(1)") && !strings.Contains(string(text), "<script>alert"), true)
-	for range mostFailures {
+	for range maxFailures {
 		_, err := h.pages.people.signIn("Anna Weber", "four other words here")
 		same(t, err, errWrong)
 	}

@@ -9,8 +9,9 @@ import (
 	"consilium/node/record"
 )
 
-// course is what the record says about one study.
-type course struct {
+// recordedStudy is a study as the audit record has it. Unlike the service's list, the record also knows studies of earlier rosters and
+// those that were run by hand.
+type recordedStudy struct {
 	ID, Name, Title string
 	By              string // the hospital that proposed it
 	First, Last     time.Time
@@ -20,20 +21,21 @@ type course struct {
 }
 
 // past returns the studies in this hospital's record, the latest first.
-func (p *Server) past() ([]*course, error) {
+func (p *Server) past() ([]*recordedStudy, error) {
 	events, err := record.Read(p.hospital.Home)
 	if err != nil {
 		return nil, err
 	}
-	var all []*course
-	byID := map[string]*course{}
+
+	var all []*recordedStudy
+	byID := map[string]*recordedStudy{}
 	for _, e := range events {
 		if e.Study == "" || e.Hash == "" || e.Kind == record.Exported {
 			continue
 		}
 		c := byID[e.Hash]
 		if c == nil {
-			c = &course{ID: e.Hash, Name: e.Study, Title: e.Study, First: e.Time}
+			c = &recordedStudy{ID: e.Hash, Name: e.Study, Title: e.Study, First: e.Time}
 			byID[e.Hash], all = c, append(all, c)
 		}
 		c.Last, c.Events = e.Time, append(c.Events, e)
@@ -41,6 +43,8 @@ func (p *Server) past() ([]*course, error) {
 			c.By = e.Hospital
 		}
 	}
+
+	// The record has only a study's name. Its title comes from the list while it is there, and from its results afterwards.
 	open, err := p.service.List(p.hospital.Life())
 	if err != nil {
 		return nil, err
@@ -59,12 +63,13 @@ func (p *Server) past() ([]*course, error) {
 			}
 		}
 	}
-	slices.SortStableFunc(all, func(a, b *course) int { return b.Last.Compare(a.Last) })
+
+	slices.SortStableFunc(all, func(a, b *recordedStudy) int { return b.Last.Compare(a.Last) })
 	return all, nil
 }
 
 // state says how a study ended, or how far it came.
-func (c *course) state(own string) string {
+func (c *recordedStudy) state(own string) string {
 	state := "Not decided"
 	for _, e := range c.Events {
 		switch {
@@ -87,16 +92,16 @@ func (c *course) state(own string) string {
 	return state
 }
 
-func (c *course) has(kind record.Kind) bool {
+func (c *recordedStudy) has(kind record.Kind) bool {
 	return slices.ContainsFunc(c.Events, func(e record.Event) bool { return e.Kind == kind })
 }
 
-// acts says in a sentence each what people and hospitals did.
-func (c *course) acts(own string) (lines []entry) {
+// acts returns a sentence for each decision and milestone of the study. Its rounds are summarised in the sentence about its end.
+func (c *recordedStudy) acts(own string) (lines []entry) {
 	steps, numbers := 0, 0
 	var among []string
 	for _, e := range c.Events {
-		who, reason := doer(e), ""
+		who, reason := actorOf(e), ""
 		if e.Reason != "" {
 			reason = fmt.Sprintf(" Reason: “%s”", e.Reason)
 		}
@@ -119,6 +124,8 @@ func (c *course) acts(own string) (lines []entry) {
 				words.Count(e.Rows, "patient"), words.Count(e.Columns, "item"))
 		case record.Round:
 			steps, numbers = steps+1, numbers+e.Values
+
+			// The smallest set is the one that the sentence can promise for all sums.
 			if among == nil || len(e.Included) < len(among) {
 				among = e.Included
 			}
@@ -147,8 +154,8 @@ func sent(own string, steps, numbers int, among []string) string {
 	return text
 }
 
-// doer writes "PERSON (HOSPITAL)", or the hospital alone.
-func doer(e record.Event) string {
+// actorOf returns "PERSON (HOSPITAL)", or whichever of the two the event names.
+func actorOf(e record.Event) string {
 	if e.Person == "" {
 		return words.Name(e.Hospital)
 	}

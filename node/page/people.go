@@ -25,24 +25,25 @@ import (
 const (
 	peopleFile = "page.json"
 
-	linkLasts    = 7 * 24 * time.Hour
-	sessionLasts = 30 * 24 * time.Hour
-	shortest     = 10 // characters of a passphrase
-	longest      = 1000
+	linkLifetime    = 7 * 24 * time.Hour
+	sessionLifetime = 30 * 24 * time.Hour
+	minPassphrase   = 10 // characters of a passphrase
+	maxPassphrase   = 1000
 )
 
-// people are those who may open the page. The file holds no link, passphrase or cookie, only what these are compared with.
+// people is the content of page.json: who may open the page. It holds only hashes of links, passphrases and cookies, so a copy of the
+// file lets nobody in.
 type people struct {
 	file string
 
-	guessing sync.Mutex // one passphrase at a time: who guesses takes one processor, and 32 MiB
+	hashing sync.Mutex // serialises scrypt, so that guessing costs at most one processor and 32 MiB
 
-	mu       sync.Mutex
-	Links    map[string]link    `json:"links"`    // by the SHA-256 of their token
-	People   map[string]person  `json:"people"`   // by name
-	Sessions map[string]session `json:"sessions"` // by the SHA-256 of their cookie
-	failed   map[string]int     // sign-ins, by name, since lately
-	lately   time.Time
+	mu          sync.Mutex
+	Links       map[string]link    `json:"links"`    // by the SHA-256 of their token
+	People      map[string]person  `json:"people"`   // by name
+	Sessions    map[string]session `json:"sessions"` // by the SHA-256 of their cookie
+	failed      map[string]int     // sign-ins since failedSince, by name
+	failedSince time.Time
 }
 
 type link struct {
@@ -80,8 +81,8 @@ func openPeople(home string) (*people, error) {
 	return p, nil
 }
 
-// keep writes the file, without expired entries. Its caller holds the lock.
-func (p *people) keep() error {
+// save writes the file without the expired entries. The caller holds the lock.
+func (p *people) save() error {
 	now := time.Now()
 	maps.DeleteFunc(p.Links, func(_ string, l link) bool { return now.After(l.Until) })
 	maps.DeleteFunc(p.Sessions, func(_ string, s session) bool { return now.After(s.Until) })
@@ -92,14 +93,15 @@ func (p *people) keep() error {
 	return durable.WriteFile(p.file, append(data, '\n'), 0o600)
 }
 
-// token returns 128 random bits, as they stand in links and cookies.
+// token returns 128 random bits, encoded for use in a URL or cookie.
 func token() string {
 	var raw [16]byte
 	_, _ = rand.Read(raw[:]) // never fails
 	return base64.RawURLEncoding.EncodeToString(raw[:])
 }
 
-func nameOf(token string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(token))) }
+// hashToken returns the key under which a token is stored. Tokens are random, so a fast hash is enough.
+func hashToken(token string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(token))) }
 
 // invite makes a link with which a person chooses a passphrase, once.
 func (p *people) invite(name string, readOnly bool) (string, error) {
@@ -112,13 +114,13 @@ func (p *people) invite(name string, readOnly bool) (string, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	t := token()
-	maps.DeleteFunc(p.Links, func(_ string, l link) bool { return l.Person == name }) // it may have gone astray
-	p.Links[nameOf(t)] = link{name, readOnly, time.Now().Add(linkLasts)}
+	maps.DeleteFunc(p.Links, func(_ string, l link) bool { return l.Person == name }) // an earlier link may have reached somebody else
+	p.Links[hashToken(t)] = link{name, readOnly, time.Now().Add(linkLifetime)}
 	if known, ok := p.People[name]; ok {
 		known.ReadOnly = readOnly
 		p.People[name] = known
 	}
-	return t, p.keep()
+	return t, p.save()
 }
 
 // remove ends a person's access.
@@ -133,10 +135,10 @@ func (p *people) remove(name string) error {
 	if !known && len(p.Links) == links {
 		return fmt.Errorf("nobody here is called %q. %s", name, p.names())
 	}
-	return p.keep()
+	return p.save()
 }
 
-// names returns those of all people. Its caller holds the lock.
+// names returns a sentence that lists who can sign in. The caller holds the lock.
 func (p *people) names() string {
 	if len(p.People) == 0 {
 		return "Nobody has signed in yet"
@@ -146,80 +148,87 @@ func (p *people) names() string {
 
 var errUsedLink = errors.New("this link no longer works. Each link works once and for one week")
 
-// invited returns the person that a link is for. It does not use the link up: programs that read mail open links, too.
+// invited returns the link of a token without consuming it, because mail scanners open links before their recipients do.
 func (p *people) invited(token string) (link, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	l, ok := p.Links[nameOf(token)]
+	l, ok := p.Links[hashToken(token)]
 	if !ok || time.Now().After(l.Until) {
 		return link{}, errUsedLink
 	}
 	return l, nil
 }
 
-// accept uses a link up. Its person has this passphrase from then on, and is signed in.
+// accept consumes a link, sets the passphrase of its person, and begins a session.
 func (p *people) accept(token, passphrase string) (name, cookie string, err error) {
-	if n := utf8.RuneCountInString(passphrase); n < shortest || n > longest {
+	if n := utf8.RuneCountInString(passphrase); n < minPassphrase || n > maxPassphrase {
 		return "", "", errLength
 	}
-	if _, err := p.invited(token); err != nil { // strangers cost nothing
+	if _, err := p.invited(token); err != nil { // before scrypt, so that an invalid link costs nothing
 		return "", "", err
 	}
+
 	salt := make([]byte, 16)
 	_, _ = rand.Read(salt)
-	p.guessing.Lock()
-	key, err := stretch(passphrase, salt)
-	p.guessing.Unlock()
+	p.hashing.Lock()
+	key, err := deriveKey(passphrase, salt)
+	p.hashing.Unlock()
 	if err != nil {
 		return "", "", err
 	}
+
+	// The link is checked again, because another request may have consumed it while scrypt ran.
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	l, ok := p.Links[nameOf(token)]
+	l, ok := p.Links[hashToken(token)]
 	if !ok || time.Now().After(l.Until) {
 		return "", "", errUsedLink
 	}
-	delete(p.Links, nameOf(token))
-	maps.DeleteFunc(p.Sessions, func(_ string, s session) bool { return s.Person == l.Person }) // whoever had the old passphrase
+	delete(p.Links, hashToken(token))
+	maps.DeleteFunc(p.Sessions, func(_ string, s session) bool { return s.Person == l.Person }) // signs out whoever knew the old passphrase
 	p.People[l.Person] = person{l.ReadOnly, salt, key}
 	cookie, err = p.begin(l.Person)
 	return l.Person, cookie, err
 }
 
-// stretch makes each guess of a passphrase cost a tenth of a second and 32 MiB.
-func stretch(passphrase string, salt []byte) ([]byte, error) {
+// deriveKey hashes a passphrase with scrypt, at a cost of about a tenth of a second and 32 MiB for each guess.
+func deriveKey(passphrase string, salt []byte) ([]byte, error) {
 	return scrypt.Key([]byte(passphrase), salt, 1<<15, 8, 1, 32)
 }
 
 var (
 	errWrong   = errors.New("the name or the passphrase is wrong")
-	errLength  = fmt.Errorf("please choose a passphrase of %d to %d characters, such as four words", shortest, longest)
+	errLength  = fmt.Errorf("please choose a passphrase of %d to %d characters, such as four words", minPassphrase, maxPassphrase)
 	errTooMany = errors.New("too many wrong passphrases for this name. Please wait a quarter of an hour")
 )
 
-const mostFailures, forgetFailures = 10, 15 * time.Minute
+const maxFailures, failureWindow = 10, 15 * time.Minute
 
-// signIn begins a session for a name and its passphrase.
+// signIn checks a passphrase and begins a session. A name is locked after maxFailures wrong ones within failureWindow.
 func (p *people) signIn(name, passphrase string) (cookie string, err error) {
-	if len(passphrase) > 4*longest {
+	if len(passphrase) > 4*maxPassphrase {
 		return "", errWrong
 	}
-	p.guessing.Lock()
-	defer p.guessing.Unlock()
+
+	p.hashing.Lock()
+	defer p.hashing.Unlock()
 	p.mu.Lock()
-	if time.Since(p.lately) > forgetFailures {
-		p.failed, p.lately = map[string]int{}, time.Now()
+	if time.Since(p.failedSince) > failureWindow {
+		p.failed, p.failedSince = map[string]int{}, time.Now()
 	}
 	known, ok := p.People[name]
-	tooMany := p.failed[name] >= mostFailures
+	tooMany := p.failed[name] >= maxFailures
 	p.mu.Unlock()
 	if tooMany {
 		return "", errTooMany
 	}
-	key, err := stretch(passphrase, known.Salt)
+
+	// An unknown name is hashed too, so that the time of the answer does not show who has an account.
+	key, err := deriveKey(passphrase, known.Salt)
 	if err != nil {
 		return "", err
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if subtle.ConstantTimeCompare(key, known.Key) != 1 || !ok {
@@ -231,24 +240,25 @@ func (p *people) signIn(name, passphrase string) (cookie string, err error) {
 	return p.begin(name)
 }
 
+// begin starts a session and returns its cookie. The caller holds the lock.
 func (p *people) begin(name string) (cookie string, err error) {
 	cookie = token()
-	p.Sessions[nameOf(cookie)] = session{name, time.Now().Add(sessionLasts)}
-	return cookie, p.keep()
+	p.Sessions[hashToken(cookie)] = session{name, time.Now().Add(sessionLifetime)}
+	return cookie, p.save()
 }
 
-// who returns the person with a cookie, or nobody if the cookie is not valid.
+// who returns the person whose session a cookie belongs to. ok is false if it has expired or is unknown.
 func (p *people) who(cookie string) (name string, readOnly, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	s, ok := p.Sessions[nameOf(cookie)]
+	s, ok := p.Sessions[hashToken(cookie)]
 	if !ok || time.Now().After(s.Until) {
 		return "", false, false
 	}
 	return p.named(s.Person)
 }
 
-// byName returns the person that the hospital's own sign-in names.
+// byName looks up a person whom the hospital's own single sign-on has authenticated.
 func (p *people) byName(name string) (_ string, readOnly, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -263,6 +273,6 @@ func (p *people) named(name string) (_ string, readOnly, ok bool) {
 func (p *people) signOut(cookie string) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	delete(p.Sessions, nameOf(cookie))
-	return p.keep()
+	delete(p.Sessions, hashToken(cookie))
+	return p.save()
 }

@@ -31,7 +31,7 @@ func TestLinksAndSessionsLast(t *testing.T) {
 		name, _, ok := p.who(cookie)
 		same(t, name, "Anna Weber")
 		same(t, ok, true)
-		time.Sleep(sessionLasts)
+		time.Sleep(sessionLifetime)
 		_, _, ok = p.who(cookie)
 		same(t, ok, false)
 		cookie, err = p.signIn("Anna Weber", passphrase)

@@ -23,7 +23,7 @@ type yearView struct {
 	Studies []pastView
 }
 
-// pastView is a line that unfolds.
+// pastView is a study or a group of events in the record, shown as a line that can be expanded.
 type pastView struct {
 	ID, Title, State, Day, Results string
 	Acts                           []entry
@@ -33,7 +33,7 @@ type pastView struct {
 
 type entry struct{ When, Text string }
 
-const mostEntries = 300
+const maxEntries = 300
 
 // record shows a line for each study, which unfolds to what people did.
 func (p *Server) record(w http.ResponseWriter, _ *http.Request, who visitor) error {
@@ -72,13 +72,13 @@ func (p *Server) record(w http.ResponseWriter, _ *http.Request, who visitor) err
 
 // entries returns the latest events, as the record says them.
 func entries(events []record.Event) (all []entry) {
-	for _, e := range events[max(0, len(events)-mostEntries):] {
+	for _, e := range events[max(0, len(events)-maxEntries):] {
 		all = append(all, entry{stamp(e.Time), e.Sentence()})
 	}
 	return all
 }
 
-// otherEvents returns those that belong to no study.
+// otherEvents groups the events that belong to no study, the latest first.
 func (p *Server) otherEvents() (all []pastView, err error) {
 	events, err := record.Read(p.hospital.Home)
 	if err != nil {
@@ -110,7 +110,7 @@ func (p *Server) otherEvents() (all []pastView, err error) {
 			slices.Reverse(events)
 			all = append(all, pastView{Title: groups[i].title, State: words.Count(len(events), "time"),
 				Day:     "last " + last.Time.Format("2 January"),
-				Entries: entries(events[:min(len(events), mostEntries)])})
+				Entries: entries(events[:min(len(events), maxEntries)])})
 		}
 	}
 	return all, nil

@@ -31,7 +31,7 @@ type registerFact struct {
 
 // register shows the facts of an entry, to print.
 func (p *Server) register(w http.ResponseWriter, r *http.Request, who visitor) error {
-	c, err := p.courseOf(r.PathValue("study"))
+	c, err := p.recordedStudyOf(r.PathValue("study"))
 	if err != nil {
 		return err
 	}
@@ -47,23 +47,24 @@ func (p *Server) register(w http.ResponseWriter, r *http.Request, who visitor) e
 		"/record"}}, v)
 }
 
-func (p *Server) courseOf(id string) (*course, error) {
+func (p *Server) recordedStudyOf(id string) (*recordedStudy, error) {
 	past, err := p.past()
 	if err != nil {
 		return nil, err
 	}
-	i := slices.IndexFunc(past, func(c *course) bool { return c.ID == id || c.Name == id })
+	i := slices.IndexFunc(past, func(c *recordedStudy) bool { return c.ID == id || c.Name == id })
 	if i < 0 {
 		return nil, errNotFound
 	}
 	return past[i], nil
 }
 
-func (p *Server) registerFacts(c *course, f *service.Shown) ([]registerFact, error) {
+func (p *Server) registerFacts(c *recordedStudy, f *service.Shown) ([]registerFact, error) {
 	settings, err := node.ReadSettings(p.hospital.Home)
 	if err != nil {
 		return nil, err
 	}
+
 	own := p.hospital.Name(p.hospital.Self)
 	began := c.event(record.Began)
 	all := []registerFact{{Name: "Controller", Lines: []string{cmp.Or(settings.Title, p.own())}}}
@@ -72,11 +73,14 @@ func (p *Server) registerFacts(c *course, f *service.Shown) ([]registerFact, err
 	} else {
 		all[0].Yours = "For you to add: the data-protection officer."
 	}
+
 	others := c.others(own)
 	if f != nil {
 		others = slices.DeleteFunc(hospitalsOf(f), func(name string) bool { return name == own })
 	}
 	all = append(all, registerFact{Name: "Joint controllers", Lines: []string{cmp.Or(words.And(words.Names(others)), "None")}})
+
+	// f is nil for a study of an earlier roster. What only its files would say is then left for the reader to add.
 	purpose := registerFact{Name: "Purpose", Lines: []string{c.purpose()}}
 	if purpose.Lines[0] == "" {
 		purpose = registerFact{Name: "Purpose", Yours: "For you to add."}
@@ -96,6 +100,7 @@ func (p *Server) registerFacts(c *course, f *service.Shown) ([]registerFact, err
 		}
 		papers.Documents = p.view(f).Documents
 	}
+
 	all = append(all, purpose, basis)
 	if began.Rows > 0 {
 		all = append(all, registerFact{Name: "Whose data", Lines: []string{fmt.Sprintf("%s of %s", words.Count(began.RowsUsed, "patient"),
@@ -113,7 +118,7 @@ func (p *Server) registerFacts(c *course, f *service.Shown) ([]registerFact, err
 	return append(all, c.decision(own)), nil
 }
 
-// countries returns those of the members, as they say themselves. The program does not know where the GDPR holds.
+// countries lists the countries that the members state for themselves. Whether the GDPR applies there is left to the reader.
 func (p *Server) countries() registerFact {
 	var all []string
 	for _, party := range p.hospital.Others() {
@@ -135,7 +140,7 @@ func hospitalsOf(f *service.Shown) (names []string) {
 	return names
 }
 
-func (c *course) event(kind record.Kind) (found record.Event) {
+func (c *recordedStudy) event(kind record.Kind) (found record.Event) {
 	for _, e := range c.Events {
 		if e.Kind == kind {
 			return e
@@ -144,10 +149,10 @@ func (c *course) event(kind record.Kind) (found record.Event) {
 	return found
 }
 
-func (c *course) purpose() string { return c.event(record.Asked).Purpose }
+func (c *recordedStudy) purpose() string { return c.event(record.Asked).Purpose }
 
 // others returns the hospitals that took part, or decided.
-func (c *course) others(own string) (all []string) {
+func (c *recordedStudy) others(own string) (all []string) {
 	for _, e := range c.Events {
 		all = words.Add(all, slices.Concat(e.Included, e.Helpers, []string{e.Hospital})...)
 	}
@@ -155,7 +160,7 @@ func (c *course) others(own string) (all []string) {
 	return slices.DeleteFunc(all, func(name string) bool { return name == "" || name == own })
 }
 
-func (c *course) recipients(own string) registerFact {
+func (c *recordedStudy) recipients(own string) registerFact {
 	f := registerFact{Name: "Recipients", Lines: []string{fmt.Sprintf("Nobody. No number left %s.", own)}}
 	var among, helpers []string
 	for _, e := range c.Events {
@@ -176,7 +181,7 @@ func (c *course) recipients(own string) registerFact {
 	return f
 }
 
-func (c *course) decision(own string) registerFact {
+func (c *recordedStudy) decision(own string) registerFact {
 	f := registerFact{Name: "Decision", Lines: []string{"None yet"}}
 	for _, e := range c.Events {
 		if e.Kind != record.Answered || e.Hospital != own {
@@ -200,10 +205,11 @@ func (c *course) decision(own string) registerFact {
 
 // receipt sends the zip file for the data-protection officer, with the study's documents.
 func (p *Server) receipt(w http.ResponseWriter, r *http.Request, who visitor) error {
-	c, err := p.courseOf(r.PathValue("study"))
+	c, err := p.recordedStudyOf(r.PathValue("study"))
 	if err != nil {
 		return err
 	}
+
 	var proof bytes.Buffer
 	if _, err := record.Export(p.hospital.Home, p.hospital.Name(p.hospital.Self), c.Name, &proof); err != nil {
 		return err
@@ -212,6 +218,9 @@ func (p *Server) receipt(w http.ResponseWriter, r *http.Request, who visitor) er
 	if err != nil {
 		return err
 	}
+
+	// The proof is built in memory first, so that a changed record becomes an error page and not a truncated download. Its files are
+	// then copied into a second archive, which also gets the documents.
 	p.service.Note(record.Event{Kind: record.Exported, Study: c.Name, Person: who.Name})
 	w.Header().Set("Content-Type", "application/zip")
 	w.Header().Set("Content-Disposition", attachment(c.Name+".zip"))
@@ -221,6 +230,7 @@ func (p *Server) receipt(w http.ResponseWriter, r *http.Request, who visitor) er
 			return nil //nolint:nilerr // the browser has gone
 		}
 	}
+
 	f, err := p.service.Read(r.Context(), c.ID, "")
 	if err != nil { // a study with other members
 		return z.Close()

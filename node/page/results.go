@@ -35,7 +35,7 @@ type fileView struct {
 	Secret            bool // with small counts
 }
 
-// found holds the results of a study of this hospital, also of one with other members.
+// found is a folder of results with its description. It may belong to a study of an earlier roster.
 type found struct {
 	service.About
 	folder string
@@ -53,7 +53,7 @@ func (p *Server) found(id string) (found, error) {
 	return found{}, errNotFound
 }
 
-// results shows them within the page, with a way back.
+// results renders the answers and learning curves of a study, and lists its files.
 func (p *Server) results(w http.ResponseWriter, r *http.Request, who visitor) error {
 	id := r.PathValue("hash")
 	f, err := p.found(id)
@@ -132,7 +132,7 @@ func trainingFile(name string) int {
 	return slices.IndexFunc(trainingFiles, func(v fileView) bool { return v.Href == name })
 }
 
-// files lists those that people may want.
+// files lists the files of the results that can be downloaded, with a title for each.
 func (f found) files() (all []fileView) {
 	entries, err := os.ReadDir(f.folder)
 	if err != nil {
@@ -180,7 +180,7 @@ func (p *Server) resultFile(w http.ResponseWriter, r *http.Request, _ visitor) e
 	return nil
 }
 
-// attachment has a browser save a file under a name.
+// attachment returns the Content-Disposition that makes a browser save a file under a name.
 func attachment(name string) string {
 	return mime.FormatMediaType("attachment", map[string]string{"filename": name})
 }

@@ -16,7 +16,7 @@ import (
 //go:embed page.js
 var script string
 
-// visitor is a person who has signed in. The zero value is nobody.
+// visitor is a person who has signed in. The zero value is an anonymous visitor.
 type visitor struct {
 	Name     string
 	ReadOnly bool
@@ -57,7 +57,7 @@ func (p *Server) routes() http.Handler {
 // errNotFound is the error for an unknown address.
 var errNotFound = errors.New("there is nothing at this address")
 
-// refusedError is what a person reads. The record says why.
+// refusedError is a refused request. The person is shown line, and the audit record gets why.
 type refusedError struct {
 	status int
 	why    string
@@ -97,8 +97,9 @@ func (p *Server) signedIn(v view) http.HandlerFunc {
 	}
 }
 
-// within returns an address on this page, or the first page. A link could name any other.
-func within(next string) string {
+// localPath returns next if it is a path on this site, and "/" otherwise, so that a crafted link cannot redirect to another site after
+// signing in.
+func localPath(next string) string {
 	if u, err := url.Parse(next); err != nil || u.Scheme != "" || u.Host != "" || !strings.HasPrefix(next, "/") || strings.HasPrefix(next,
 		"//") || strings.Contains(next, `\`) {
 		return "/"
@@ -106,8 +107,8 @@ func within(next string) string {
 	return next
 }
 
-// visitor identifies the person by the cookie, or by the header of the hospital's own sign-in. That header counts only from
-// this machine.
+// visitor identifies the person by the session cookie, or by the header that the hospital's single sign-on proxy sets. The header is
+// trusted only on connections from this machine, since anybody else could forge it.
 func (p *Server) visitor(r *http.Request) (who visitor, ok bool) {
 	if c, err := r.Cookie(p.cookie); err == nil {
 		if who.Name, who.ReadOnly, ok = p.people.who(c.Value); ok {
@@ -122,7 +123,8 @@ func (p *Server) visitor(r *http.Request) (who visitor, ok bool) {
 	return who, ok
 }
 
-// setCookie has the browser send the cookie with links from other pages, such as web mail, too. No link decides anything.
+// setCookie sets the session cookie. It is SameSite=Lax, so that a link in web mail arrives signed in. That is safe because no GET
+// request changes anything.
 func (p *Server) setCookie(w http.ResponseWriter, value string, seconds int) {
 	http.SetCookie(w, &http.Cookie{
 		Name: p.cookie, Value: value, Path: "/", MaxAge: seconds, HttpOnly: true, SameSite: http.SameSiteLaxMode,
@@ -136,7 +138,7 @@ func (p *Server) showLink(w http.ResponseWriter, r *http.Request, _ visitor) err
 	if err != nil {
 		return err
 	}
-	body := map[string]any{"Hospital": p.own(), "Person": l.Person, "ReadOnly": l.ReadOnly, "Wrong": told(r), "Shortest": shortest}
+	body := map[string]any{"Hospital": p.own(), "Person": l.Person, "ReadOnly": l.ReadOnly, "Wrong": formError(r), "Shortest": minPassphrase}
 	return p.write(w, "enter", frame{Title: "Welcome, " + l.Person}, body)
 }
 
@@ -144,10 +146,10 @@ func (p *Server) useLink(w http.ResponseWriter, r *http.Request, _ visitor) erro
 	token := r.PathValue("token")
 	name, cookie, err := p.people.accept(token, r.PostFormValue("passphrase"))
 	switch {
-	case err != nil && wrong(err) == "":
+	case err != nil && formErrorKey(err) == "":
 		return err
 	case err != nil:
-		http.Redirect(w, r, "/enter/"+token+"?wrong="+wrong(err), http.StatusSeeOther)
+		http.Redirect(w, r, "/enter/"+token+"?wrong="+formErrorKey(err), http.StatusSeeOther)
 		return nil
 	}
 	return p.welcome(w, r, name, cookie)
@@ -156,16 +158,17 @@ func (p *Server) useLink(w http.ResponseWriter, r *http.Request, _ visitor) erro
 // welcome leads to the page that the person wanted to see.
 func (p *Server) welcome(w http.ResponseWriter, r *http.Request, name, cookie string) error {
 	p.service.Note(record.Event{Kind: record.Page, Person: name, Reason: "signed in"})
-	p.setCookie(w, cookie, int(sessionLasts.Seconds()))
-	http.Redirect(w, r, within(r.PostFormValue("next")), http.StatusSeeOther)
+	p.setCookie(w, cookie, int(sessionLifetime.Seconds()))
+	http.Redirect(w, r, localPath(r.PostFormValue("next")), http.StatusSeeOther)
 	return nil
 }
 
-// wrongs are the messages about the last try that a form can show, by a word in its address. A link could contain any text.
-var wrongs = map[string]error{"passphrase": errWrong, "length": errLength, "often": errTooMany}
+// formErrors are the errors that a form can show after a redirect. The URL carries only their key, since a crafted link could
+// otherwise put any text on the page.
+var formErrors = map[string]error{"passphrase": errWrong, "length": errLength, "often": errTooMany}
 
-func wrong(err error) string {
-	for word, known := range wrongs {
+func formErrorKey(err error) string {
+	for word, known := range formErrors {
 		if errors.Is(err, known) {
 			return word
 		}
@@ -173,15 +176,15 @@ func wrong(err error) string {
 	return ""
 }
 
-func told(r *http.Request) string {
-	if err := wrongs[r.URL.Query().Get("wrong")]; err != nil {
+func formError(r *http.Request) string {
+	if err := formErrors[r.URL.Query().Get("wrong")]; err != nil {
 		return err.Error()
 	}
 	return ""
 }
 
 func (p *Server) showSignIn(w http.ResponseWriter, r *http.Request, _ visitor) error {
-	return p.write(w, "sign-in", frame{Title: "Sign in"}, map[string]any{"Wrong": told(r), "Next": r.URL.Query().Get("next")})
+	return p.write(w, "sign-in", frame{Title: "Sign in"}, map[string]any{"Wrong": formError(r), "Next": r.URL.Query().Get("next")})
 }
 
 func (p *Server) signIn(w http.ResponseWriter, r *http.Request, _ visitor) error {
@@ -189,7 +192,7 @@ func (p *Server) signIn(w http.ResponseWriter, r *http.Request, _ visitor) error
 	cookie, err := p.people.signIn(name, r.PostFormValue("passphrase"))
 	if err != nil {
 		p.refusals.note(p.service, "a wrong passphrase")
-		again := url.Values{"wrong": {wrong(err)}}
+		again := url.Values{"wrong": {formErrorKey(err)}}
 		if next := r.PostFormValue("next"); next != "" {
 			again.Set("next", next)
 		}
@@ -215,7 +218,7 @@ type messageView struct {
 	Href, Link string
 }
 
-// fail says what went wrong, on a page like the others.
+// fail renders an error as a page, and logs refusals in the audit record.
 func (p *Server) fail(w http.ResponseWriter, who visitor, err error) {
 	unknown, refused := (*service.NotFoundError)(nil), refusedError{}
 	switch {
@@ -226,15 +229,15 @@ func (p *Server) fail(w http.ResponseWriter, who visitor, err error) {
 		p.show(w, "link-used", frame{Status: http.StatusGone, Title: "This link no longer works.", Alone: true}, nil)
 	case errors.As(err, &refused):
 		p.refusals.note(p.service, refused.why)
-		p.say(w, frame{Status: refused.status, Title: "The program refused this.", Who: who}, messageView{Lines: []string{refused.line},
+		p.showMessage(w, frame{Status: refused.status, Title: "The program refused this.", Who: who}, messageView{Lines: []string{refused.line},
 			Href: "/", Link: "Back"})
 	default:
-		p.say(w, frame{Status: http.StatusUnprocessableEntity, Title: "This did not work.", Who: who},
+		p.showMessage(w, frame{Status: http.StatusUnprocessableEntity, Title: "This did not work.", Who: who},
 			messageView{Lines: []string{sentence(err.Error())}, Href: "/", Link: "Back"})
 	}
 }
 
-func (p *Server) say(w http.ResponseWriter, f frame, m messageView) {
+func (p *Server) showMessage(w http.ResponseWriter, f frame, m messageView) {
 	f.Alone = true
 	p.show(w, "message", f, m)
 }

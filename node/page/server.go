@@ -22,26 +22,26 @@ import (
 // Settings are those of a home that are about the page.
 type Settings struct {
 	Listen string // HOST:PORT; empty: 127.0.0.1:7411, or another port when that is taken
-	URL    string // at which people reach it, behind the house's proxy; empty: on this machine
+	URL    string // at which people reach it, behind the hospital's reverse proxy; empty: on this machine
 	Login  string // header in which that proxy names who has signed in; empty: people have passphrases
 }
 
 const defaultPort = 7411
 
-// Server answers people's browsers.
+// Server serves the page over HTTP.
 type Server struct {
 	service  *service.Service
 	hospital *node.Hospital
 	settings Settings
 	people   *people
 	listener net.Listener
-	hosts    []string // under which it may be asked for
+	hosts    []string // the accepted Host headers; refusing others defeats DNS rebinding
 	cookie   string
 	refusals refusals
 	pace     pace
 }
 
-// New listens, and answers only when Serve runs.
+// New binds the page's address. Requests are answered once Serve runs.
 func New(s *service.Service, h *node.Hospital, settings Settings) (*Server, error) {
 	p := &Server{
 		service:  s,
@@ -65,7 +65,7 @@ func New(s *service.Service, h *node.Hospital, settings Settings) (*Server, erro
 	if settings.URL != "" {
 		u, err := url.Parse(settings.URL)
 		if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" {
-			return nil, errors.Join(fmt.Errorf("page_url = %q: a form is https://consilium.hospital.example", settings.URL),
+			return nil, errors.Join(fmt.Errorf("page_url = %q is not an http or https URL: write one such as https://consilium.hospital.example", settings.URL),
 				p.listener.Close())
 		}
 		if strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "" {
@@ -83,7 +83,7 @@ func listen(address string) (net.Listener, error) {
 		return net.Listen("tcp", address)
 	}
 	l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", defaultPort))
-	if err != nil { // of another home on this machine
+	if err != nil { // another home on this machine may have the port
 		return net.Listen("tcp", "127.0.0.1:0")
 	}
 	return l, nil
@@ -182,10 +182,10 @@ func (p *Server) handler() http.Handler {
 	})
 }
 
-// refuse rejects a request, and has the record say so. The person reads the lines.
+// refuse rejects a request. The person is shown the lines, and the audit record gets why.
 func (p *Server) refuse(w http.ResponseWriter, status int, why string, lines ...string) {
 	p.refusals.note(p.service, why)
-	p.say(w, frame{Status: status, Title: "The program refused this."}, messageView{Lines: lines})
+	p.showMessage(w, frame{Status: status, Title: "The program refused this."}, messageView{Lines: lines})
 }
 
 // refusals go to the record once an hour each, so that repeated requests do not fill the disk.

@@ -19,7 +19,7 @@ import (
 	"consilium/node/study"
 )
 
-// studyView is all that a person reads before she decides, and later.
+// studyView is the page of a study: what an approver reads before deciding, and its state afterwards.
 type studyView struct {
 	ID, Hospital, By    string
 	Purpose, LegalBasis string
@@ -54,7 +54,7 @@ type (
 	}
 )
 
-// study shows all that a person must know before she decides.
+// study renders a study. It asks for a decision while one is due, and shows the progress while the study runs.
 func (p *Server) study(w http.ResponseWriter, r *http.Request, who visitor) error {
 	f, err := p.service.Read(r.Context(), r.PathValue("hash"), "")
 	if err != nil {
@@ -87,7 +87,7 @@ func (p *Server) study(w http.ResponseWriter, r *http.Request, who visitor) erro
 	return p.write(w, "study", fr, v)
 }
 
-// drafter is the person who may ask, and not propose.
+// drafter names the author of a draft, who may ask questions but not propose them to the other hospitals.
 func drafter(l service.Listed) string { return cmp.Or(l.Person, "somebody who may ask") }
 
 // view returns what all states of a study have in common.
@@ -154,7 +154,7 @@ func (p *Server) patients(f *service.Shown) string {
 	return text
 }
 
-// decisions returns that of each hospital.
+// decisions returns a line for each hospital's decision. A rejection that a node made by itself counts as undecided.
 func (p *Server) decisions(f *service.Shown) (all []saidView) {
 	for _, d := range f.Decisions {
 		name := words.Name(d.Hospital)
@@ -193,7 +193,7 @@ type runningView struct {
 func (p *Server) running(ctx context.Context, f *service.Shown) (v *runningView, err error) {
 	trainings := p.training(ctx, f.Listed)
 	v = &runningView{Hospital: p.own(), Progress: p.progress(f.Listed, trainings)}
-	if c, err := p.courseOf(f.Hash); err == nil && c.has(record.Began) {
+	if c, err := p.recordedStudyOf(f.Hash); err == nil && c.has(record.Began) {
 		v.Started = fmt.Sprintf("Started at %s UTC.", c.event(record.Began).Time.Format("15:04"))
 	}
 	for _, d := range f.Decisions {

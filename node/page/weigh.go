@@ -14,30 +14,33 @@ import (
 	"consilium/protocol"
 )
 
-// mostNear is how many patients two studies differ by at most to be worth a warning. Ordinary ones differ by a few who lack a
-// value, and people do not read a warning that is always there.
-const mostNear = 2
+// maxNearDifference is the largest number of patients by which two studies may differ to earn a warning about differencing. Ordinary
+// studies differ by a few patients with missing values, and people stop reading a warning that is always there.
+const maxNearDifference = 2
 
-// weigh returns points that need a person's judgement, each with what she can do.
+// weigh returns the risks that need an approver's judgement, each with what can be done about it.
 func (p *Server) weigh(f *service.Shown) (points []string) {
 	by := words.Name(f.AskedBy)
 	if f.Spec.Scheme == protocol.SchemePaillier && p.hospital.Roster.HasTestKey() {
 		points = append(points, fmt.Sprintf("The encryption key is a test key and protects nothing. Every member could read %s's own "+
 			"numbers. For real patients, ask your IT team for a new key first.", p.own()))
 	}
+
+	// Two results can only be subtracted if they have a variable in common.
 	for _, n := range f.Near {
 		apart := func(e memory.Earlier) bool {
 			return e.Study == n.Study && e.Items != nil && sameItems(f, e.Items) == nil
 		}
-		if n.Fewer+n.More > mostNear || slices.ContainsFunc(f.Earlier, apart) {
+		if n.Fewer+n.More > maxNearDifference || slices.ContainsFunc(f.Earlier, apart) {
 			continue
 		}
 		title := n.Study
-		if c, err := p.courseOf(n.Study); err == nil {
+		if c, err := p.recordedStudyOf(n.Study); err == nil {
 			title = c.Title
 		}
 		points = append(points, near(n, title, by))
 	}
+
 	if f.Implausible != nil {
 		points = append(points, strings.Join(f.Implausible, " "))
 	}
@@ -55,7 +58,7 @@ func (p *Server) weigh(f *service.Shown) (points []string) {
 	return points
 }
 
-// near says what follows from a study that differs by a patient or two.
+// near warns of an earlier study whose patients differ by one or two, so that the difference of the results would reveal their values.
 func near(n memory.Near, title, by string) string {
 	how := fmt.Sprintf("used %d more of your patients", n.Fewer)
 	if n.More > 0 {
@@ -95,7 +98,7 @@ func (p *Server) revealed(c service.Consent) revealed {
 // earlier returns studies of the same patients. Where some are not known, the page does not claim that there are none.
 func (p *Server) earlier(f *service.Shown) (all []earlier, none string) {
 	for _, e := range f.Earlier {
-		line := earlier{Title: e.Study, Near: 0 < e.Fewer+e.More && e.Fewer+e.More <= mostNear,
+		line := earlier{Title: e.Study, Near: 0 < e.Fewer+e.More && e.Fewer+e.More <= maxNearDifference,
 			Patients: "the same " + words.Thousands(e.Both)}
 		line.Items = cmp.Or(words.And(plain.Labels(sameItems(f, e.Items), f.Spec.Variables())), "none")
 		if e.Items == nil {
@@ -109,7 +112,7 @@ func (p *Server) earlier(f *service.Shown) (all []earlier, none string) {
 		case e.More > 0:
 			line.Patients = fmt.Sprintf("%s fewer than this study", words.Thousands(e.More))
 		}
-		if c, err := p.courseOf(e.Study); err == nil {
+		if c, err := p.recordedStudyOf(e.Study); err == nil {
 			line.Title, line.Href = c.Title, c.Results
 		}
 		all = append(all, line)
@@ -117,7 +120,7 @@ func (p *Server) earlier(f *service.Shown) (all []earlier, none string) {
 	return all, cmp.Or(f.Unknown, "This record lists no earlier study of the same patients.")
 }
 
-// sameItems returns those that a study has in common with an earlier one.
+// sameItems returns the variables among items that the study's questions use, too.
 func sameItems(f *service.Shown, items []string) (same []string) {
 	if f.Spec.Asks() {
 		for _, name := range f.Spec.Questions().Variables() {
