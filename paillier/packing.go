@@ -37,7 +37,7 @@ const maxSumBits = 60
 // weights. It fails if a sum does not fit.
 func NewPacking(modulusBits int, maxAbs int64, contributions, length int) (*Packing, error) {
 	if maxAbs < 1 || contributions < 1 || length < 1 {
-		return nil, fmt.Errorf("lay out plaintexts: the length %d, the bound %d and the number of contributions %d must all be positive",
+		return nil, fmt.Errorf("lay out plaintexts: %d values up to ±%d from %d contributions: all three must be positive",
 			length, maxAbs, contributions)
 	}
 	if high, low := bits.Mul64(uint64(maxAbs), uint64(contributions)); high > 0 || bits.Len64(low) > maxSumBits {

@@ -62,7 +62,7 @@ func TestValidViewNeedsItsPrevotes(t *testing.T) {
 func TestValidViewMustPrecedeTheView(t *testing.T) {
 	w, _, good := atAgreement(t)
 	good.ValidView = 1
-	refused(t, w.step(1, Received{w.message(2, Slot{Phase: Agree}, good.encode())}), 2, true, "leans on view 0")
+	refused(t, w.step(1, Received{w.message(2, Slot{Phase: Agree}, good.encode())}), 2, true, "cites valid view 0")
 }
 
 // TestOpeningsOfAnotherSetDoNotCount: an opening counts only for its own set.

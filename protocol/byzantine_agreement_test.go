@@ -147,7 +147,7 @@ func TestOversizedPartsAreNotFetched(t *testing.T) {
 	w.run(Attest)
 	huge := header{Part: Ref{Chunks: 1 << 14, Size: 1 << 30}}
 	m := w.message(3, Slot{Phase: Open}, openPayload{Hash{1}, huge}.encode())
-	refused(t, w.step(1, Received{m}), 3, true, "an opening of 1073741824 bytes")
+	refused(t, w.step(1, Received{m}), 3, true, "the opening has 1073741824 bytes")
 }
 
 // TestStorageForOnePeerIsBounded: the others keep only a limited amount of what a hospital signs.

@@ -267,9 +267,9 @@ func TestPayloadMustMatchItsSlot(t *testing.T) {
 	describe := w.message(2, Slot{Phase: Describe}, describePayload{other.Encode(), []byte{1}}.encode())
 	refused(t, w.step(1, Received{describe}), 2, true, "not the one that the message is signed for")
 	box := w.message(2, Slot{Phase: Deal, Step: stepBox, Subject: 2}, boxPayload{}.encode())
-	refused(t, w.step(1, Received{box}), 2, true, "a box of hospital 2 for hospital 2, to whom it deals nothing")
+	refused(t, w.step(1, Received{box}), 2, true, "hospital 2 has sent a box for hospital 2, to whom it deals nothing")
 	box = w.message(2, Slot{Phase: Deal, View: 2, Step: stepBox, Subject: 1}, boxPayload{}.encode())
-	refused(t, w.step(1, Received{box}), 2, true, "a box that is sent 3 times, at most 2")
+	refused(t, w.step(1, Received{box}), 2, true, "the box is sent 3 times")
 }
 
 // badDealer deals hospital 1 bytes that are not shares, and commits to them.

@@ -315,7 +315,7 @@ func (p maskedPayload) check(d Description) error {
 	size, chunk := d.maskedSize(), uint64(d.MaskedChunk())
 	switch {
 	case chunk == 0:
-		return fmt.Errorf("a masked update of %d bytes in slices", size)
+		return fmt.Errorf("a masked update of %d bytes cannot be sent in slices", size)
 	case p.Checksum != nil && !d.mayPresum():
 		return fmt.Errorf("a checksum in a round that does not add before it opens")
 	case d.Sliced && p.Body.Inline != nil:
@@ -328,7 +328,7 @@ func (p maskedPayload) check(d Description) error {
 	}
 	want.Root = p.Body.Part.Root
 	if got := p.Body.Part; got != want {
-		return fmt.Errorf("a masked update of %d bytes in %d chunks instead of %d in %d", got.Size, got.Chunks, want.Size, want.Chunks)
+		return fmt.Errorf("the masked update has %d bytes in %d chunks instead of %d in %d", got.Size, got.Chunks, want.Size, want.Chunks)
 	}
 
 	if !d.Sliced {

@@ -217,7 +217,7 @@ func (s *slicing) slicesIn(from, subject Party) ([]int, error) {
 	case subject == 0:
 		return s.slicesRanked(from, s.adders()), nil
 	case slice >= s.count || s.rank(slice, from) < s.adders():
-		return nil, fmt.Errorf("a sum of slice %d, which hospital %d does not step in for", slice, from)
+		return nil, fmt.Errorf("the sum is of slice %d, for which hospital %d does not step in", slice, from)
 	default:
 		return []int{slice}, nil
 	}
@@ -226,7 +226,7 @@ func (s *slicing) slicesIn(from, subject Party) ([]int, error) {
 func (p sumPayload) check(s *slicing, m Message) error {
 	covered, err := s.slicesIn(m.From, m.Slot.Subject)
 	if err == nil && len(covered) != len(p.Roots) {
-		err = fmt.Errorf("%d sums of %d slices", len(p.Roots), len(covered))
+		err = fmt.Errorf("there are %d sums for %d slices", len(p.Roots), len(covered))
 	}
 	return err
 }

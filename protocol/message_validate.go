@@ -42,7 +42,7 @@ func (r validator) check(m Message, content any) error {
 		}
 	case listPayload:
 		if !d.commitsFirst() {
-			return fmt.Errorf("a list of commitments, and scheme %s has none", d.Scheme)
+			return fmt.Errorf("the message lists commitments, and scheme %s has none", d.Scheme)
 		}
 		return checkRoster(p.Commitments, d.Thresholds.Parties)
 	case dealPayload:
@@ -65,7 +65,7 @@ func (r validator) check(m Message, content any) error {
 		return r.checkOpening(p)
 	case resultPayload:
 		if size := 8 * d.Length; p.At != (Ref{}) && p.At.Size != size {
-			return fmt.Errorf("a sum of %d bytes instead of %d", p.At.Size, size)
+			return fmt.Errorf("the sum has %d bytes instead of %d", p.At.Size, size)
 		}
 	case proposalPayload:
 		return r.checkProposal(m, p)
@@ -89,7 +89,7 @@ func (r validator) checkDeal(from Party, p dealPayload) error {
 	shape := r.scheme.Shape(from)
 	public := len(shape) > 0 && shape[0].For == 0
 	if part := p.Body.Part; public != (part != Ref{}) || public && !shape[0].matches(part) {
-		return fmt.Errorf("a deal with %d bytes in %d chunks for everybody, which is not what scheme %s deals", part.Size, part.Chunks,
+		return fmt.Errorf("the deal has %d bytes in %d chunks for everybody, which is not what scheme %s deals", part.Size, part.Chunks,
 			r.scheme.Name())
 	}
 
@@ -127,13 +127,13 @@ func partFor(to Party, shape []PartShape) (PartShape, bool) {
 func (r validator) checkBox(m Message, p boxPayload) error {
 	shape, ok := partFor(m.Slot.Subject, r.scheme.Shape(m.From))
 	if !ok || m.Slot.Subject == m.From {
-		return fmt.Errorf("a box of hospital %d for hospital %d, to whom it deals nothing", m.From, m.Slot.Subject)
+		return fmt.Errorf("hospital %d has sent a box for hospital %d, to whom it deals nothing", m.From, m.Slot.Subject)
 	}
 	if m.Slot.View > 1 {
-		return fmt.Errorf("a box that is sent %d times, at most 2", m.Slot.View+1)
+		return fmt.Errorf("the box is sent %d times, and at most 2 are allowed", m.Slot.View+1)
 	}
 	if limit := 2*shape.Size + maxKey + 1024; p.Ref.Size > limit {
-		return fmt.Errorf("a box of %d bytes, at most %d", p.Ref.Size, limit)
+		return fmt.Errorf("the box has %d bytes, and at most %d are allowed", p.Ref.Size, limit)
 	}
 	return checkInlined(p.Ref, p.Inline, InlineBox)
 }
@@ -142,7 +142,7 @@ func (r validator) checkBox(m Message, p boxPayload) error {
 func (r validator) checkAnswer(m Message, p answerPayload) error {
 	shape, ok := partFor(m.Slot.Subject, r.scheme.Shape(m.From))
 	if !ok || m.Slot.Subject == m.From || !shape.matches(p.Body.Part) {
-		return fmt.Errorf("a published part that is none of the deal for hospital %d", m.Slot.Subject)
+		return fmt.Errorf("the published part does not belong to the deal for hospital %d", m.Slot.Subject)
 	}
 	return checkInlined(p.Body.Part, p.Body.Inline, InlinePublic)
 }
@@ -162,10 +162,10 @@ func (r validator) checkRejection(m Message) error {
 func (r validator) checkAttestation(slot Slot, p attestPayload) error {
 	n, slicing := r.description.Thresholds.Parties, r.description.slicingAt(slot)
 	if limit := uint32(n + 64 + 8*slicing.claimSize()); slot.View > limit { // each needs a further deal or slice
-		return fmt.Errorf("attestation %d, at most %d", slot.View, limit)
+		return fmt.Errorf("the attestation has number %d, and at most %d is allowed", slot.View, limit)
 	}
 	if !slicing.fits(p.Claim) {
-		return fmt.Errorf("a claim of %d bytes on slices; %d belong there", len(p.Claim), slicing.claimSize())
+		return fmt.Errorf("the claim on slices has %d bytes instead of %d", len(p.Claim), slicing.claimSize())
 	}
 	return checkRoster(p.Held, n)
 }
@@ -176,7 +176,7 @@ func (r validator) checkOpening(p openPayload) error {
 		return fmt.Errorf("an opening has one part, for everybody")
 	}
 	if size, limit := p.Body.Part.Size, r.scheme.PartSize(); size > limit {
-		return fmt.Errorf("an opening of %d bytes, at most %d", size, limit)
+		return fmt.Errorf("the opening has %d bytes, and at most %d are allowed", size, limit)
 	}
 	return checkInlined(p.Body.Part, p.Body.Inline, InlinePublic)
 }
@@ -184,10 +184,10 @@ func (r validator) checkOpening(p openPayload) error {
 // checkProposal rejects a proposal that is not from the view's leader, or whose valid view does not precede its own view.
 func (r validator) checkProposal(m Message, p proposalPayload) error {
 	if leader := r.description.leader(m.Slot.View); m.From != leader {
-		return fmt.Errorf("a proposal in view %d, which hospital %d leads", m.Slot.View, leader)
+		return fmt.Errorf("invalid proposal: view %d is led by hospital %d", m.Slot.View, leader)
 	}
 	if p.ValidView > m.Slot.View {
-		return fmt.Errorf("a proposal in view %d that leans on view %d", m.Slot.View, p.ValidView-1)
+		return fmt.Errorf("invalid proposal: view %d cites valid view %d", m.Slot.View, p.ValidView-1)
 	}
 	return nil
 }

@@ -154,7 +154,7 @@ func (v vectorSource) Chunks() int { return (len(v) + vectorChunk - 1) / vectorC
 
 func (v vectorSource) Chunk(i int) ([]byte, error) {
 	if i < 0 || i >= v.Chunks() {
-		return nil, fmt.Errorf("read chunk %d of %d", i, v.Chunks())
+		return nil, fmt.Errorf("read chunk %d: there are only %d", i, v.Chunks())
 	}
 
 	values := v[i*vectorChunk : min((i+1)*vectorChunk, len(v))]

@@ -110,7 +110,7 @@ func NewRound(cfg Config, s Scheme) (*Round, error) {
 		return nil, err
 	}
 	if s.Name() != cfg.Description.Scheme {
-		return nil, fmt.Errorf("scheme %s in a round described as %s", s.Name(), cfg.Description.Scheme)
+		return nil, fmt.Errorf("the scheme is %s, and the round's description says %s", s.Name(), cfg.Description.Scheme)
 	}
 
 	n := cfg.Description.Thresholds.Parties
@@ -172,7 +172,7 @@ func (r *Round) restore(rec Record) error {
 	}
 	m := *rec.Message
 	if m.Description != r.hash || m.From < 1 || int(m.From) >= len(r.peers) {
-		return fmt.Errorf("a message of hospital %d for another round", m.From)
+		return fmt.Errorf("the message of hospital %d belongs to another round", m.From)
 	}
 
 	content, err := decodePayload(m.Slot, m.Payload)
@@ -248,7 +248,7 @@ func (r *Round) applyEvent(e Event) error {
 			return nil // the first update stays after a restart
 		}
 		if e.Update != nil && uint64(len(e.Update)) != r.cfg.Description.Length {
-			return fmt.Errorf("an update of %d values in a round of %d", len(e.Update), r.cfg.Description.Length)
+			return fmt.Errorf("the update has %d values, and the round sums %d", len(e.Update), r.cfg.Description.Length)
 		}
 		r.own.trained, r.own.update, r.changed = true, e.Update, true
 	case Ticked:
@@ -308,7 +308,7 @@ func (r *Round) broadcast(slot Slot, payload []byte) error {
 	}
 	m.Signature = r.cfg.Signer.Sign(m.signedBytes(r.cfg.Description.Federation, r.cfg.Description.Epoch))
 	if m.Size() > MaxMessage {
-		return fmt.Errorf("a message of %d bytes for slot %v, at most %d", m.Size(), slot, MaxMessage)
+		return fmt.Errorf("the message has %d bytes, and slot %v allows at most %d", m.Size(), slot, MaxMessage)
 	}
 	content, err := decodePayload(slot, payload)
 	if err != nil {

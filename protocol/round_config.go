@@ -62,11 +62,11 @@ func (c Config) Validate() error {
 	case c.Signer == nil || c.Sealer == nil || c.Random == nil:
 		return fmt.Errorf("a round needs a signer, a sealer and randomness")
 	case int(c.Description.Smallest) > t.Parties:
-		return fmt.Errorf("a sum over at least %d hospitals in a federation of %d", c.Description.Smallest, t.Parties)
+		return fmt.Errorf("a sum over at least %d hospitals is impossible in a federation of %d", c.Description.Smallest, t.Parties)
 	case c.Description.Length < 1:
-		return fmt.Errorf("an update of %d values", c.Description.Length)
+		return fmt.Errorf("the length of an update, %d values, is out of range", c.Description.Length)
 	case c.Description.Limit < 1 || c.Description.Limit > maxLimit:
-		return fmt.Errorf("values of up to %d; at least 1 and at most 2⁶⁰", c.Description.Limit)
+		return fmt.Errorf("the limit of the values is %d, and must be from 1 to 2⁶⁰", c.Description.Limit)
 	case c.Description.Wraps && (c.Description.Limit > math.MaxInt32 || c.Description.Modulus > 32):
 		return fmt.Errorf("words that wrap have 32 bits, not a limit of %d and a modulus of %d", c.Description.Limit, c.Description.Modulus)
 	case c.Description.Sliced && c.Description.Scheme != SchemeMasked:

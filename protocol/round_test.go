@@ -66,7 +66,7 @@ func TestBadMessagesAreRefused(t *testing.T) {
 		{"a slot that nobody fills", w.message(2, Slot{Phase: Check}, nil), 2, true, "no message fills slot check"},
 		{"a subject where none belongs", w.message(2, Slot{Phase: Commit, Subject: 1}, make([]byte, 32)), 2, true, "no message fills"},
 		{"a view where none belongs", w.message(2, Slot{Phase: Open, View: 1}, nil), 2, true, "no message fills"},
-		{"a proposal by no leader", w.message(3, Slot{Phase: Agree}, proposalPayload{}.encode()), 3, true, "which hospital 2 leads"},
+		{"a proposal by no leader", w.message(3, Slot{Phase: Agree}, proposalPayload{}.encode()), 3, true, "is led by hospital 2"},
 		{"neither result nor abort", w.message(2, Slot{Phase: Combine}, resultPayload{}.encode()), 2, true,
 			"neither a result nor an abort"},
 		{"a reason for a terminal", w.message(2, Slot{Phase: Combine}, resultPayload{Reason: "\x1b[2J"}.encode()), 2, true,

@@ -65,7 +65,7 @@ func DecodeMessage(data []byte) (*Message, error) {
 		return nil, fmt.Errorf("a message that cannot be read: %w", err)
 	}
 	if d.More() || len(m.Rosters) > maxRosters || len(m.Waiting) > protocol.MaxParties {
-		return nil, errors.New("a message that is too long")
+		return nil, errors.New("the message about members is too long")
 	}
 	for _, name := range m.Waiting {
 		if err := roster.CheckName(name); err != nil {

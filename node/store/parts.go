@@ -69,13 +69,13 @@ func (x Index) Encode() []byte {
 }
 
 // ErrOtherSize says that a part has the announced root and another size. The hospital that announced it is to blame.
-var ErrOtherSize = errors.New("an index of another size than the part is said to have")
+var ErrOtherSize = errors.New("the index describes a part of another size than was announced")
 
 // DecodeIndex decodes the index of the part that ref names and checks it against that name.
 func DecodeIndex(ref protocol.Ref, data []byte) (Index, error) {
 	count := len(data) / leafSize
 	if len(data)%leafSize != 0 {
-		return Index{}, fmt.Errorf("an index of %d bytes", len(data))
+		return Index{}, fmt.Errorf("the index is malformed, with %d bytes", len(data))
 	}
 	x := Index{make([]uint32, count), make([]protocol.Hash, count)}
 	size := uint64(0)
@@ -85,7 +85,7 @@ func DecodeIndex(ref protocol.Ref, data []byte) (Index, error) {
 		size += uint64(x.Lengths[i])
 	}
 	if protocol.Root(x.Leaves) != ref.Root {
-		return Index{}, errors.New("an index that does not match the name of the part")
+		return Index{}, errors.New("the index does not match the name of the part")
 	}
 	if size != ref.Size || count != int(ref.Chunks) {
 		return Index{}, ErrOtherSize
@@ -124,7 +124,7 @@ func (p *Part) Chunk(i int) ([]byte, error) { return p.ChunkInto(i, nil) }
 // ChunkInto reads chunk i into room, if that is large enough.
 func (p *Part) ChunkInto(i int, room []byte) ([]byte, error) {
 	if i < 0 || i >= p.Chunks() {
-		return nil, fmt.Errorf("read chunk %d of %d", i, p.Chunks())
+		return nil, fmt.Errorf("read chunk %d: there are only %d", i, p.Chunks())
 	}
 	if p.file == nil {
 		return p.content[i], nil

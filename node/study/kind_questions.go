@@ -97,7 +97,7 @@ func (s *Study) findQuestions(text []byte, read func(name string) ([]byte, error
 		return at(fmt.Errorf("name %q: answers are kept under it, so it takes letters, digits, blanks, - and _, such as "+
 			"\"readmission-30d\"", s.Name), "name")
 	case len(s.Analysis) == 0:
-		return at(errors.New(`what is to be asked? Below [analysis] stand questions, such as "Table 1" = "table1(age + sex ~ arm)"`),
+		return at(errors.New(`the study has no questions: write them below [analysis], such as "Table 1" = "table1(age + sex ~ arm)"`),
 			"analysis")
 	case s.Dictionary == "":
 		return at(errors.New(`questions need dictionary = "dictionary.toml", which says what the variables are`), "analysis")

@@ -64,7 +64,7 @@ func TestInvalidQuestionsAreRefused(t *testing.T) {
 		{"[analysis]", "scheme = \"spdz\"\n[analysis]", "line 3: scheme spdz trains the model of a task on shared rows"},
 		{"[analysis]", "population = \"adlts\"\n[analysis]", `line 3: d.toml has no population "adlts"; did you mean "adults"?`},
 		{"table1(age", "table1(aeg", `line 4: "Table 1": column 8: unknown variable "aeg"; did you mean "age"?`},
-		{ask[strings.Index(ask, "[analysis]"):], "", "what is to be asked?"},
+		{ask[strings.Index(ask, "[analysis]"):], "", "the study has no questions"},
 	} {
 		text := strings.Replace(ask, c.old, c.new, 1)
 		if _, err := Parse([]byte(text), beside(dictionary)); err == nil || !strings.Contains(err.Error(), c.want) {
