@@ -34,8 +34,8 @@ func TestMetadataIsValidated(t *testing.T) {
 		t.Errorf("it has %v and lacks %v", keys, s.Lacks())
 	}
 	for old, wrong := range map[string][2]string{
-		`title = "Readmission`: {"title = \"Read\\u202Emission", "line 2: title: one printable line"},
-		`name = "Dr. Erika`:    {"name = \"Dr.\\u001b[31m Erika", "line 7: name: one printable line"},
+		`title = "Readmission`: {"title = \"Read\\u202Emission", "line 2: title must be one printable line"},
+		`name = "Dr. Erika`:    {"name = \"Dr.\\u001b[31m Erika", "line 7: name must be one printable line"},
 		`"ethics-vote.pdf"`: {`"../ethics-vote.pdf"`,
 			`line 11: "../ethics-vote.pdf": a document is a PDF file beside the study`},
 		`"Ethics vote" = "ethics-vote.pdf`: {`"Ethics vote" = "page.html`, `"page.html": a document is a PDF file`},

@@ -89,8 +89,8 @@ func TestBadStudies(t *testing.T) {
 		"task = \"heart\"\ntick = \"soon\"\n":                                     "a duration from",
 		"task = \"heart\"\ntick = \"1ms\"\n":                                      "a duration from",
 		"task = \"heart\"\nscheme = \"magic\"\n":                                  "this version knows shamir",
-		"task = \"heart\"\ntest_fraction = 1.0\n":                                 "in [0, 1)",
-		"task = \"heart\"\ntest_fraction = -0.1\n":                                "in [0, 1)",
+		"task = \"heart\"\ntest_fraction = 1.0\n":                                 "at least 0 and below 1",
+		"task = \"heart\"\ntest_fraction = -0.1\n":                                "at least 0 and below 1",
 	} {
 		if _, err := Parse([]byte(text), none); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", text, err, want)
