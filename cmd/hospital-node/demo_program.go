@@ -67,7 +67,7 @@ func (f *demoFlags) checkProgram(*cobra.Command) error {
 	var err error
 	switch {
 	case len(words.SplitCommand(f.program.command)) == 0:
-		err = errors.New("--program: a command, such as 'python3 train.py'")
+		err = errors.New("--program is empty: give the command that trains, such as 'python3 train.py'")
 	case len(f.ask.Tables) == 0 && f.ask.Dictionary != "":
 		err = errors.New("--dictionary is about one's own tables: name them, too")
 	case len(f.ask.Tables) > 0 && (f.Task != "" || f.Data != ""):
@@ -85,7 +85,7 @@ func parseSettings(list []string) (map[string]any, error) {
 	for _, text := range list {
 		name, value, ok := strings.Cut(text, "=")
 		if !ok {
-			return nil, fmt.Errorf("--setting %s: a form is lr=0.01", words.Shell(text))
+			return nil, fmt.Errorf("--setting %s has no value: write NAME=VALUE, such as lr=0.01", words.Shell(text))
 		}
 		var one struct{ Value any }
 		if _, err := toml.Decode("value = "+value, &one); err != nil {

@@ -83,7 +83,7 @@ func (s Settings) check() error {
 	case !(s.Sampling >= 1e-6 && s.Sampling <= 1):
 		return fmt.Errorf("sampling %v: the probability that a patient is in a batch, from 1e-6 to 1", s.Sampling)
 	case !(s.Clip >= 1e-6 && s.Clip <= 1e6):
-		return fmt.Errorf("clip %v: the bound on the norm of a patient's gradient, from 1e-6 to 1e6", s.Clip)
+		return fmt.Errorf("clip %v: the bound on the norm of a patient's gradient must be from 1e-6 to 1e6", s.Clip)
 	case s.Rounds < 1:
 		return fmt.Errorf("privacy: %d rounds: a training has at least one", s.Rounds)
 	case !(s.Setup > 0 && s.Setup < 1):
