@@ -2,6 +2,7 @@ package rounds
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -14,6 +15,7 @@ const (
 	setMissing  = iota // it was in the earlier sum, and is late or offline
 	setGone            // it was in the earlier sum, and is not in the roster
 	setAdded           // it was not in the earlier sum, and is in the roster
+	setBarred          // it was in the roster of the earlier sum but not in the sum, and this study cannot do without it
 	setHelps           // it was in the earlier sum, and has no patients in this study
 	setRepeated        // none is named: the sum has low-rank gradients, and the earlier one was at the same model
 )
@@ -26,11 +28,12 @@ type SetError struct {
 	Study     string    // of the earlier sum
 	Time      time.Time // likewise
 	reason    int
+	reveals   []string // under which the study could run, if that takes more than Hospitals
 }
 
 // setError returns the error for hospitals whose presence or absence conflicts with the earlier sum p.
 func setError(p *store.Sum, reason int, hospitals ...string) *SetError {
-	return &SetError{hospitals, p.Study, p.Time, reason}
+	return &SetError{Hospitals: hospitals, Study: p.Study, Time: p.Time, reason: reason}
 }
 
 // Waits reports whether the study can continue once these hospitals are connected. Otherwise it cannot run under this roster.
@@ -39,7 +42,7 @@ func (e *SetError) Waits() bool { return e.reason == setMissing }
 // Earlier describes the earlier sum that these hospitals were in, or were missing from.
 func (e *SetError) Earlier() string {
 	was := e.verb("was", "were")
-	if e.reason == setAdded {
+	if e.reason == setAdded || e.reason == setBarred {
 		was += " not"
 	}
 	when := e.Time.Format("2 January 2006")
@@ -64,14 +67,19 @@ func (e *SetError) Error() string {
 		now, remedy = is+" not in this roster", fmt.Sprintf("Invite %s again: `hospital-node invite %s`", e.names(), named)
 	case setHelps:
 		now, remedy = e.verb("helps", "help")+" without patients in this study", fmt.Sprintf("Take %s off the list of helpers", e.names())
+	case setBarred:
+		now, with = is+" needed in this study", e.verb("With it", "With them")
+		remedy = "A study that leaves out other hospitals than an earlier one, as each fold of a validation does, needs their consent"
 	case setAdded:
 		now, with = is+" in this roster", e.verb("With it", "With them")
 		remedy = fmt.Sprintf("The study can run among the members of then: `hospital-node remove %s`, and invite %s again after it", named,
 			e.names())
 	}
+
+	reveals := words.Add(slices.Clone(e.reveals), e.Hospitals...)
 	return fmt.Sprintf("%s and %s. %s, everybody who has both results reads %s. %s. "+
 		"To show these totals to everybody, write reveals = [\"%s\"]", e.Earlier(), now, with, OwnTotals(e.Hospitals), remedy,
-		strings.Join(e.Hospitals, `", "`))
+		strings.Join(reveals, `", "`))
 }
 
 func (e *SetError) names() string { return words.And(e.Hospitals) }

@@ -27,9 +27,9 @@ print.consilium_federation <- function(x, ...) {
 }
 
 ask <- function(federation, ..., purpose, name = NULL, population = NULL, reveal = NULL, helpers = NULL,
-                wait = TRUE, again = FALSE, privacy = NULL, complete = NULL) {
+                wait = TRUE, again = FALSE, privacy = NULL, complete = NULL, reveals = NULL) {
   asked <- questions(substitute(list(...)), parent.frame(), at(federation, "study", "variables")$questions)
-  files <- list(study.toml = study_file(asked, name, purpose, population, reveal, helpers, privacy, complete))
+  files <- list(study.toml = study_file(asked, name, purpose, population, reveal, helpers, privacy, complete, reveals))
   files$dictionary.toml <- if (!is.null(federation$dictionary)) file_text(federation$dictionary)
   s <- at(federation, "study", "propose", "-", if (again) "--again", text = jsonlite::toJSON(files, auto_unbox = TRUE))
   if (s$proposed) message("Proposed ", s$name, if (s$state == "draft") " as a draft", ". study(federation, \"", s$name, "\") comes back to it, whatever happens here.")
@@ -150,7 +150,7 @@ questions <- function(call, where, known) {
 }
 
 # The study as TOML, in which a text is written as in JSON.
-study_file <- function(asked, name, purpose, population, reveal, helpers = NULL, privacy = NULL, complete = NULL) {
+study_file <- function(asked, name, purpose, population, reveal, helpers = NULL, privacy = NULL, complete = NULL, reveals = NULL) {
   json <- function(x, ...) gsub("<\\/", "</", jsonlite::toJSON(x, ...), fixed = TRUE) # TOML has no such escape
   text <- function(x) vapply(x, function(one) as.character(json(one, auto_unbox = TRUE)), "", USE.NAMES = FALSE)
   if (is.null(name)) {
@@ -160,11 +160,12 @@ study_file <- function(asked, name, purpose, population, reveal, helpers = NULL,
   if (!nzchar(name)) name <- "study"
   head <- c(name = name, purpose = purpose, dictionary = "dictionary.toml", population = population, reveal = reveal)
   helpers <- if (length(helpers)) paste("helpers =", jsonlite::toJSON(helpers))
+  reveals <- if (length(reveals)) paste("reveals =", json(reveals))
   complete <- if (length(complete) && !isFALSE(complete)) paste("complete =", json(complete, auto_unbox = is.logical(complete)))
   if (!is.null(privacy) && !(is.numeric(privacy) && length(privacy) == 1)) fail("input", "privacy is one number, the study's epsilon")
   privacy <- if (!is.null(privacy)) c("[privacy]", paste("epsilon =", format(privacy, digits = 15, decimal.mark = ".")))
   analysis <- c("[analysis]", paste(text(names(asked)), "=", text(asked)))
-  paste(c(paste(names(head), "=", text(head)), helpers, complete, privacy, analysis, ""), collapse = "\n")
+  paste(c(paste(names(head), "=", text(head)), helpers, reveals, complete, privacy, analysis, ""), collapse = "\n")
 }
 
 file_text <- function(file) paste(c(readLines(file, encoding = "UTF-8", warn = FALSE), ""), collapse = "\n")

@@ -16,7 +16,7 @@ federation(home = NULL, program = "hospital-node", dictionary = NULL)
 variables(federation)
 studies(federation)
 ask(federation, ..., purpose, name = NULL, population = NULL, reveal = NULL, helpers = NULL,
-    wait = TRUE, again = FALSE, privacy = NULL, complete = NULL)
+    wait = TRUE, again = FALSE, privacy = NULL, complete = NULL, reveals = NULL)
 study(federation, name, wait = FALSE)
 training(federation, name, which = 1)
 rehearse(tables, ..., program = "hospital-node", dictionary = NULL, population = NULL)
@@ -33,6 +33,8 @@ rehearse(tables, ..., program = "hospital-node", dictionary = NULL, population =
   \item{name}{of the study: lower-case letters, digits and hyphens. Without one it is made from the purpose.}
   \item{population}{which patients, by a name in the dictionary.}
   \item{helpers}{names of members without patients, who only help to compute.}
+  \item{reveals}{names of hospitals whose own totals may follow from this study and an earlier one, as when one is left out for
+    validation. Every approval has to name them.}
   \item{reveal}{\code{"coefficients"}: of regressions the hospitals open nothing else.}
   \item{wait}{for the answer: \code{TRUE}, \code{FALSE}, or at most so many seconds.}
   \item{which}{of the study's networks, by number or title.}

@@ -78,3 +78,5 @@ stopifnot(near(got$estimate, c(1, 0.8, 0.8, 0.77, 0.7)), near(got$std.error, c(0
           near(got$bound.low, c(NA, NA, NA, NA, 0.6)), near(got$bound.high[5], 0.8), NROW(summary(visits, times = 999)) == 0)
 plot(visits)
 stopifnot(near(predict(hazards, new, time = 365), exp(0.5)), class_of(predict(hazards, new, type = "lp", time = 365)) == "consilium_input")
+file <- consilium:::study_file(c(Q = "lm(a ~ b)"), "n", "fold", NULL, NULL, helpers = "chur", reveals = c("bern", "chur"))
+stopifnot(grepl('helpers = ["chur"]\nreveals = ["bern","chur"]\n[analysis]', file, fixed = TRUE))
