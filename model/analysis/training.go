@@ -63,9 +63,10 @@ func (t Together) Trainings(known Known) (all []Training) {
 			rows := &Rows{Used: int(own.Scalar(engine.KeyRows)), Patients: int(own.Scalar(keyPatients))}
 			return q.finish(Answer{Model: m, Rows: rows}, int(own.Scalar(engine.KeyStrata))).Model
 		}
+		rule := n.Resumed(own).Rule
 		training := Training{
 			Question: i, Title: q.Title, Metrics: p.Metrics, Rounds: n.Rounds,
-			Best: n.Rule.Metric, Least: n.Rule.Least, Patience: n.Rule.Patience, BestRound: p.BestRound, StoppedEarly: p.StoppedEarly,
+			Best: rule.Metric, Least: rule.Least, Patience: rule.Patience, BestRound: p.BestRound, StoppedEarly: p.StoppedEarly,
 			refused: p.Refused, done: p.Done, lastKept: p.LastKept, votes: p.Votes, unequal: p.Unequal, auc: p.AUC,
 			Model: finish(p.Best), Last: finish(p.Last),
 		}

@@ -98,6 +98,7 @@ func (n Network) Reveals() string {
 
 // Result returns the chosen network, and how it did on the test patients.
 func (n Network) Result(state engine.State) result.Answer {
+	n = n.Resumed(state)
 	if why := n.refusal(state); why != "" {
 		return result.Answer{Refused: why}
 	}

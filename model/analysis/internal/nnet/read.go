@@ -196,10 +196,10 @@ func spelling(o *rcall.Options, name, other string) string {
 
 func (n Network) usesAdam() bool { return n.optimiser.Name == optimiser.Adam }
 
-// stopsEarlyByDefault reports whether the test loss chooses the model unless the call says otherwise. A linear or logistic regression
-// is trained to its one optimum instead, where it expects as many events as were observed. With differential privacy the loss is too noisy.
+// stopsEarlyByDefault reports whether the test loss chooses the model unless the call says otherwise. A linear, logistic or Cox
+// regression is trained to its one optimum instead, as lm, glm and coxph are. With differential privacy the loss is too noisy.
 func (n Network) stopsEarlyByDefault() bool {
-	return n.usesAdam() && n.Test > 0 && !n.IsPrivate && (n.shape.Hidden != nil || !n.hasPlainOutcome())
+	return n.usesAdam() && n.Test > 0 && !n.IsPrivate && (n.shape.Hidden != nil || n.classes() != nil)
 }
 
 // readRule reads which round's model is kept, and when the training stops early.

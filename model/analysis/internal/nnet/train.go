@@ -60,7 +60,7 @@ func (n Network) StepLength() int { return 2 + n.shape.Size() + n.evaluationLeng
 
 // Step returns the sum of the current phase.
 func (n Network) Step(state engine.State) engine.Step {
-	switch n.phase(state) {
+	switch n = n.Resumed(state); n.phase(state) {
 	case phaseScales:
 		return n.scalesStep().Over(n.trainingSet)
 	case phaseStandardise:

@@ -1,0 +1,18 @@
+package nnet
+
+import (
+	"consilium/internal/base/curve"
+	"consilium/model/analysis/internal/engine"
+)
+
+// Resumed returns the network with the rule under which its study began. Up to release 0.4.0 a Cox regression kept the round of the
+// least test loss by default, and only then does a state without a rule have a best round.
+func (n Network) Resumed(state engine.State) Network {
+	if n.time != nil && n.Rule.Metric == "" && state[keyBestRound] != nil {
+		n.Rule = curve.Rule{Metric: metricLoss, Least: true}
+		if n.Rounds == defaultRounds {
+			n.Rule.Patience = defaultPatience
+		}
+	}
+	return n
+}
