@@ -94,6 +94,8 @@ class Client(unittest.TestCase):
             study.wait(timeout=0)
 
     def test_study_file(self) -> None:
+        self.assertIn('helpers = ["chur"]\nreveals = ["bern", "chur"]\n',
+                      consilium.client._study_file({"a": "lm(bmi ~ age)"}, None, "Fold", None, None, "chur", ("bern", "chur")))
         self.assertIn('helpers = ["university"]\n[analysis]',
                       consilium.client._study_file({"a": "lm(bmi ~ age)"}, None, "Who?", None, "coefficients", "university"))
         text = consilium.client._study_file({'Ä "b"': "lm(bmi ~ age)"}, None, "Who comes\nback?", "adults", None)

@@ -134,10 +134,14 @@ type askedReport struct {
 	Answers []results.ForProgram `json:"answers"`
 }
 
-// titledAnswers returns the answers, each with a title. One person has all tables here, so small counts are not hidden.
+// titledAnswers returns the answers, each with a title. One person has all tables here, so small counts are not hidden. But the curves
+// of a rehearsed study are those of its readers, since the hospitals' finer table would promise more than the study gives.
 func titledAnswers(page reports.Page) []results.ForProgram {
 	all := results.ForPrograms(page, true)
 	for i := range all {
+		if all[i].Step > 0 {
+			all[i].Answer = all[i].Protected()
+		}
 		all[i].Title = cmp.Or(all[i].Title, all[i].Question)
 	}
 	return all

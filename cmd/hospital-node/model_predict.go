@@ -34,6 +34,10 @@ type predictReport struct {
 	Missing     []table.Missing   `json:"missing"`     // patients with a variable missing or out of range
 	Outside     int               `json:"outside"`     // patients who do not belong to the study's population
 	Predictions []analysis.Number `json:"predictions"` // one for each row of the file, in order; null: none
+	// Low and High bound each prediction where a risk is interpolated.
+	Low      []analysis.Number `json:"bound.low,omitempty"`
+	High     []analysis.Number `json:"bound.high,omitempty"`
+	Warnings []string          `json:"warnings,omitempty"`
 	// With more than two classes, a prediction is the index of the most probable of the Levels, from 0.
 	Levels        []string            `json:"levels,omitempty"`
 	Probabilities [][]analysis.Number `json:"probabilities,omitempty"` // for each level, of each row
@@ -115,11 +119,19 @@ func predict(ctx context.Context, a *app, f *predictFlags) (*predictReport, []by
 		Patients: patients.Rows,
 		Missing:  read.Missing,
 	}
+	var bounds []table.NewColumn
 	if f.time != nil {
 		if values, err = m.Risk(patients, *f.time); err != nil {
 			return nil, nil, &usageError{fmt.Errorf("--time %v: %w", *f.time, err)}
 		}
-		r.Predicts = fmt.Sprintf("probability of %s up to %s = %v", m.Outcome, m.Baseline.Variable, *f.time)
+		if low, high := m.RiskBounds(patients, *f.time); low != nil {
+			bounds = []table.NewColumn{{Name: "bound_low", Values: low}, {Name: "bound_high", Values: high}}
+		}
+
+		r.Predicts, r.Warnings = fmt.Sprintf("probability of %s up to %s = %v", m.Outcome, m.Baseline.Variable, *f.time), m.RiskWarnings(*f.time)
+		if m.Baseline.Competing {
+			r.Predicts = fmt.Sprintf("net risk of %s up to %s = %v, as if no other event could come first", m.Outcome, m.Baseline.Variable, *f.time)
+		}
 	}
 
 	predictions := trainer.Predictions{Values: values}
@@ -131,7 +143,7 @@ func predict(ctx context.Context, a *app, f *predictFlags) (*predictReport, []by
 			}
 		}
 	}
-	rows, err := r.fill(layout, predictions)
+	rows, err := r.fill(layout, predictions, bounds...)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -146,8 +158,9 @@ func predict(ctx context.Context, a *app, f *predictFlags) (*predictReport, []by
 	return r, rows, nil
 }
 
-// fill takes the predictions for the patients. It lists them for each row of the file, and returns the rows with them.
-func (r *predictReport) fill(layout *table.Layout, p trainer.Predictions) ([]byte, error) {
+// fill takes the predictions for the patients. It lists them for each row of the file, and returns the rows with them. bounds
+// are none, or a lower and an upper one.
+func (r *predictReport) fill(layout *table.Layout, p trainer.Predictions, bounds ...table.NewColumn) ([]byte, error) {
 	for _, x := range p.Values {
 		if !math.IsNaN(x) {
 			r.Predicted++
@@ -159,6 +172,7 @@ func (r *predictReport) fill(layout *table.Layout, p trainer.Predictions) ([]byt
 		columns = append(columns, table.NewColumn{Name: "probability_" + class, Values: p.Probabilities[i]})
 	}
 
+	columns = append(columns, bounds...)
 	listed := make([][]analysis.Number, len(columns))
 	for i, column := range columns {
 		byRow, err := layout.Spread(column.Values)
@@ -171,7 +185,10 @@ func (r *predictReport) fill(layout *table.Layout, p trainer.Predictions) ([]byt
 		}
 	}
 
-	r.Predictions, r.Levels, r.Probabilities = listed[0], p.Classes, listed[1:]
+	r.Predictions, r.Levels, r.Probabilities = listed[0], p.Classes, listed[1:1+len(p.Classes)]
+	if bounds != nil {
+		r.Low, r.High = listed[len(listed)-2], listed[len(listed)-1]
+	}
 	return layout.Extend(columns...)
 }
 
@@ -229,4 +246,10 @@ func (r *predictReport) printSummary(a *app, m *fitted.Model, read *table.Report
 		}
 	}
 	a.progressf("%d of %d patients have a prediction: %s.", r.Predicted, r.Patients, r.Predicts)
+	if r.Low != nil {
+		a.progressf("The risks are interpolated between two times of the baseline hazard: bound_low and bound_high say how far they can be off.")
+	}
+	for _, warning := range r.Warnings {
+		a.progressf("%s", warning)
+	}
 }

@@ -12,6 +12,7 @@ import (
 	"consilium/internal/test/long"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/num"
+	"consilium/model/analysis/result"
 	"consilium/model/table"
 )
 
@@ -165,9 +166,11 @@ func TestSearchRevealsFewCounts(t *testing.T) {
 			}
 
 			before, after := slices.Collect(slices.Chunk(state["pieces"], 3)), slices.Collect(slices.Chunk(next["pieces"], 3))
-			for i, p := range before {
+			later := float64(c.patients) // exits after a piece
+			for _, p := range before {
+				later -= p[2]
 				kept := slices.ContainsFunc(after, func(other []float64) bool { return slices.Equal(p, other) })
-				if !kept && (p[2] < 10 || p[2] < 40 && i < len(before)-1) {
+				if !kept && (p[2] < 10 || p[2] < 20 && later >= 10) {
 					t.Errorf("%+v: a piece of %v exits is halved", c, p[2])
 				}
 			}
@@ -247,6 +250,14 @@ func TestStudyCurveShowsNoSmallCount(t *testing.T) {
 				before = Point{Estimate: 1}
 			}
 
+			if p.Censor == result.Withheld { // a tail shows its numbers at risk only
+				if before.Censor == result.Withheld && before.Risk-p.Risk < 5 || p.Risk < 5 || p.Event > 0 {
+					t.Errorf("%+v: the tail has %+v after %+v", c, p, before)
+				}
+				before = p
+				continue
+			}
+
 			counts := []Count{p.Event, p.Censor, p.Risk - p.Event - p.Censor}
 			if p.Event > 0 { // the fall of the curve gives the censorings before the events
 				exposed := float64(p.Event) / float64(1-p.Estimate/before.Estimate)
@@ -277,6 +288,7 @@ func TestCalendarGridOfEarlierReleases(t *testing.T) {
 
 	stored := learn(t, Together{curves}, tables)
 	delete(stored, "0/pieces")
+	delete(stored, "0/late")
 	delete(stored, "0/positions")
 	stored["0/times"], stored["0/counts"] = append([]float64{0, 800}, make([]float64, 44)...), []float64{648, 152}
 

@@ -113,9 +113,18 @@ var functions = map[string]func(float64) float64{
 	"years":  func(x float64) float64 { return x / 365.25 },
 }
 
+// extremes are the functions of two numbers.
+var extremes = map[string]func(x, y float64) float64{"pmin": math.Min, "pmax": math.Max}
+
 func (e Expr) call(rows int, columns map[string]Column) (Column, error) {
 	if e.Text == "is.na" && len(e.Args) == 1 {
 		return e.isMissing(rows, columns)
+	}
+
+	if f, ok := extremes[e.Text]; ok && len(e.Args) == 2 {
+		return e.compute(f, rows, columns)
+	} else if ok {
+		return Column{}, e.Errorf("%s takes two numbers, as in %[1]s(days, 365)", e.Text)
 	}
 
 	f, ok := functions[e.Text]

@@ -23,3 +23,14 @@ func TestGroupsShareTheirTimes(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
+
+func TestTimeOf(t *testing.T) {
+	for question, want := range map[string]string{
+		"survfit(Surv(days, died) ~ arm)": "days", "survfit(Surv(days) ~ 1, times = c(1, 2))": "days",
+		"survfit(Surv(pmin(days, 365), died) ~ 1)": "pmin(days, 365)",
+	} {
+		if got := timeOf(question); got != want {
+			t.Errorf("%s has the time %q", question, got)
+		}
+	}
+}

@@ -16,17 +16,16 @@ func survivalFigure(a analysis.Answer, d *table.Dictionary) (*drawn, error) {
 	if len(a.Curve) == 0 {
 		return nil, nil
 	}
-	_, rest, _ := strings.Cut(a.Question, "Surv(")
-	time, _, _ := strings.Cut(rest, ",")
 	f := figure.Figure{
 		Y:      curveKind(a).share,
-		X:      label(strings.TrimSpace(time), d),
+		X:      label(timeOf(a.Question), d),
 		YMin:   0,
 		YMax:   1,
 		OnPage: true,
 		XTicks: axisTimes(a),
 		Below:  &figure.Below{Title: "At risk"},
 	}
+	var outlines []figure.Curve
 	for i, group := range groups(a.Curve) {
 		c := figure.Curve{Name: curveName(group[0], d), Style: figure.Style(i % 4)}
 		add := func(time float64, p analysis.Point) {
@@ -57,12 +56,55 @@ func survivalFigure(a analysis.Answer, d *table.Dictionary) (*drawn, error) {
 			}
 		}
 		f.Curves, f.Below.Rows = append(f.Curves, c), append(f.Below.Rows, row)
+		if outline := boundsOutline(a, group); outline.X != nil {
+			outline.Name, outline.Colour = "bounds of "+c.Name, i+1
+			outlines = append(outlines, outline)
+		}
 	}
+	f.Curves = append(f.Curves, outlines...)
+
 	how := "The shaded bands are 95 % intervals: so far a curve may be off by chance."
 	if a.Intervals {
 		how += " Times between which fewer than 5 patients had the event are joined."
 	}
+	if outlines != nil {
+		how += " Within a dotted box the course of a curve is not known."
+	}
 	return draw(f, curveKind(a).title+" over time; the numbers are in the table.", how)
+}
+
+// timeOf returns the first argument of Surv in a question.
+func timeOf(question string) string {
+	_, rest, _ := strings.Cut(question, "Surv(")
+	depth := 0
+	for i, r := range rest {
+		switch {
+		case r == '(':
+			depth++
+		case depth > 0 && r == ')':
+			depth--
+		case depth == 0 && (r == ',' || r == ')'):
+			return strings.TrimSpace(rest[:i])
+		}
+	}
+	return rest
+}
+
+// boundsOutline returns a box around each interval in whose middle a curve has bounds.
+func boundsOutline(a analysis.Answer, curve []analysis.Point) figure.Curve {
+	c := figure.Curve{Style: figure.Dotted}
+	if a.Step == 0 {
+		return c
+	}
+
+	for _, p := range curve {
+		middle := valuesOf(a, curve, []analysis.Number{(p.Start + p.Time) / 2})[0]
+		if from, to := float64(max(0, p.Start-a.Step)), float64(p.Time); hasBounds(middle.Bounds) {
+			low, high := float64(middle.Bounds[0]), float64(middle.Bounds[1])
+			c.X, c.Y = append(c.X, from, to, to, from, from, from), append(c.Y, high, high, low, low, high, math.NaN())
+		}
+	}
+	return c
 }
 
 // axisTimes returns the times below which the patients at risk are shown, from 0 on.

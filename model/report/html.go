@@ -138,6 +138,9 @@ func newSection(a analysis.Answer, d *table.Dictionary, sds map[string]float64) 
 		return s
 	}
 	s.Explained = slices.Clone(kind.explained)
+	if a.Ends != nil {
+		s.Explained = slices.Insert(s.Explained, 0, "These figures are approximate, because the hospitals count events in periods of time.")
+	}
 	for _, text := range remarks(a, d) {
 		s.Remarks = append(s.Remarks, strings.FieldsFunc(text, func(r rune) bool { return r == '\n' })...)
 	}

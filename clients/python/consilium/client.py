@@ -8,7 +8,7 @@ All numbers are the program's. docs/clients.md explains the rest.
 """
 from __future__ import annotations
 
-import csv, html, io, json, os, re, shlex, subprocess, sys, tempfile, time, unicodedata
+import csv, html, io, json, os, re, shlex, subprocess, sys, tempfile, time, unicodedata, warnings
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, Optional, Union
 
@@ -89,9 +89,11 @@ class Federation:
         return _data_frame([{key: s[key] for key in shown} for s in self._program.here("study", "list")["studies"]])
 
     def ask(self, questions: Questions, *, purpose: str, name: Optional[str] = None, population: Optional[str] = None,
-            reveal: Optional[str] = None, helpers: Union[str, Iterable[str]] = (), again: bool = False) -> Study:
-        """Proposes a study and does not wait. The same questions once more are the same study, unless `again`."""
-        files = {"study.toml": _study_file(_with_titles(questions), name, purpose, population, reveal, helpers)}
+            reveal: Optional[str] = None, helpers: Union[str, Iterable[str]] = (), again: bool = False,
+            reveals: Union[str, Iterable[str]] = ()) -> Study:
+        """Proposes a study and does not wait. The same questions once more are the same study, unless `again`. `reveals` names the
+        hospitals whose own totals may follow from this study and an earlier one, as when one is left out for validation."""
+        files = {"study.toml": _study_file(_with_titles(questions), name, purpose, population, reveal, helpers, reveals)}
         if self.dictionary:
             files["dictionary.toml"] = _read(self.dictionary)
         more = ["--again"] if again else []
@@ -229,7 +231,8 @@ class Answer:
     def predict(self, patients: Any, time: Optional[float] = None) -> Any:
         """For new patients, in a DataFrame or a list of dicts: a probability, an expected number, or the hazard as a multiple of the
         average patient's, or the most probable of several levels. None or NaN where the study had no such patients. With time, a
-        Cox model without strata gives the risk of the event up to then."""
+        Cox model without strata gives the risk of the event up to then. Where that is interpolated, a warning says how far it can be
+        off, and a Series has the bounds in its `attrs`."""
         if "refused" in self.raw or "model" not in self.raw:
             raise NoAnswer(self.raw.get("refused", f"the answer to {self.raw['question']} has no model that predicts for new patients"))
         is_frame = hasattr(patients, "to_csv")
@@ -248,10 +251,15 @@ class Answer:
             found = [None if index is None else levels[int(index)] for index in found]
         if len(found) != len(patients):  # an older node skips rows without values
             raise ConsiliumError(f"the node returned {len(found)} predictions for {len(patients)} rows: remove the rows without any value")
+        bounds = {name: report[name] for name in ("bound.low", "bound.high") if name in report}
+        for text in report.get("warnings", []) + _interpolation(found, bounds):
+            warnings.warn(text, stacklevel=2)
         if not is_frame:
             return found
         import pandas
-        return pandas.Series(found, index=patients.index, name="prediction", dtype=object if levels else float)
+        series = pandas.Series(found, index=patients.index, name="prediction", dtype=object if levels else float)
+        series.attrs.update(bounds)
+        return series
 
     def __repr__(self) -> str:
         return self.raw["text"].rstrip()
@@ -334,16 +342,26 @@ def _with_titles(questions: Questions) -> Mapping[str, str]:
 
 
 def _study_file(questions: Mapping[str, str], name: Optional[str], purpose: str, population: Optional[str], reveal: Optional[str],
-                helpers: Union[str, Iterable[str]] = ()) -> str:
+                helpers: Union[str, Iterable[str]] = (), reveals: Union[str, Iterable[str]] = ()) -> str:
     """The study as TOML, in which a text or a list is written as in JSON."""
     head = {"name": name or _study_name(purpose), "purpose": purpose, "dictionary": "dictionary.toml", "population": population,
-            "reveal": reveal, "helpers": [helpers] if isinstance(helpers, str) else list(helpers)}
+            "reveal": reveal, "helpers": _names(helpers), "reveals": _names(reveals)}
     lines = [f"{key} = {_toml_value(value)}" for key, value in head.items() if value]
     return "\n".join([*lines, "[analysis]", *(f"{_toml_value(title)} = {_toml_value(q)}" for title, q in questions.items()), ""])
 
 
+def _names(hospitals: Union[str, Iterable[str]]) -> list[str]:
+    return [hospitals] if isinstance(hospitals, str) else list(hospitals)
+
+
 def _toml_value(text: Any) -> str:
     return json.dumps(text, ensure_ascii=False)
+
+
+def _interpolation(risks: list[Any], bounds: Mapping[str, list[Any]]) -> list[str]:
+    """The warning about interpolated risks, if they have bounds."""
+    distances = [abs(bound - risk) for side in bounds.values() for bound, risk in zip(side, risks) if risk is not None]
+    return [f"The risks are interpolated, and can be off by up to {max(distances):.3f}."] if distances else []
 
 
 def _study_name(purpose: str) -> str:

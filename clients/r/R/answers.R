@@ -162,7 +162,8 @@ confint.consilium_fit <- function(object, parm, level = 0.95, ...) {
 }
 
 # Types and their defaults are R's: the linear predictor of a regression, the response of a network. The reference of a hazard
-# is as in predict.coxph. With a time, a Cox model without strata gives the probability of the event up to then.
+# is as in predict.coxph. With a time, a Cox model without strata gives the probability of the event up to then,
+# with the attributes bound.low and bound.high where that is interpolated.
 predict.consilium_answer <- function(object, newdata, type = c("link", "response", "lp", "risk"), reference = "strata", ...,
                                      time = NULL) {
   no_other_arguments(...)
@@ -184,6 +185,8 @@ predict.consilium_answer <- function(object, newdata, type = c("link", "response
     fail("failed", sprintf("the node returned %d predictions for %d rows: remove the rows without any value", length(p), NROW(newdata)))
   }
   if (anyNA(p)) warning(sum(is.na(p)), " of ", length(p), " patients have no prediction: the study had nobody like them", call. = FALSE)
+  for (text in found$warnings) warning(text, call. = FALSE)
+  for (name in intersect(c("bound.low", "bound.high"), names(found))) attr(p, name) <- vapply(found[[name]], or_na, 0)
   if (!is.null(time)) return(p)
 
   if (object$model$scale == "class") { # a matrix of probabilities, as nnet gives

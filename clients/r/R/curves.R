@@ -75,6 +75,9 @@ summary.consilium_curve <- function(object, times = unlist(unique(lapply(object$
   figures <- c("estimate", "std.error", "conf.low", "conf.high")
   leaving <- d$n.censor + stats::ave(d$n.event, d$strata, d$time, FUN = sum)
   found <- lapply(each_curve(cbind(d, leaving)), function(curve) {
+    # In the tail of a curve events and censorings are hidden, and only the numbers at risk are known.
+    hidden <- is.na(curve$leaving)
+    curve$leaving[hidden] <- (curve$n.risk - c(curve$n.risk[-1], NA))[hidden]
     at <- sort(times[times <= max(curve$time)])
     following <- findInterval(at, curve$time, left.open = TRUE) + 1
     after <- curve[following, ]

@@ -113,6 +113,10 @@ func (a Answer) stepOrLine(before, next Point, time Number) Estimate {
 
 // leaving counts the patients of a group who were censored, or had an event of any cause, in the interval that ends at a point.
 func (a Answer) leaving(end Point) Count {
+	if exits := end.accuracy.tailExits; exits > 0 {
+		return Count(exits)
+	}
+
 	n := end.Censor
 	for _, p := range a.Curve {
 		if p.Strata == end.Strata && p.Time == end.Time {

@@ -15,42 +15,41 @@ import (
 
 // withoutSmallSteps returns an answer with such curves, and medians from them.
 func (a Answer) withoutSmallSteps() Answer {
-	all, events, few := a.Curve, 0., []string(nil)
+	if len(a.Curve) > 0 && a.Curve[0].accuracy.isProtected {
+		return a
+	}
+
+	all, events, few, hidesTail := a.Curve, 0., []string(nil), false
 	a.Curve, a.Median = nil, nil
 	shown := map[string]float64{} // events by group
-	for from := 0; from < len(all); {
-		to := from
+	for from, to := 0, 0; from < len(all); from = to {
 		for to < len(all) && all[to].Strata == all[from].Strata {
 			to++
 		}
 
+		strata := all[from].Strata
 		causes, table := tableOf(all[from:to])
-		strata, happened := all[from].Strata, 0.
-		for _, t := range table {
-			happened += t.Events()
-		}
-
-		join := coarser
-		if hasTiming(table) {
-			join = joinedTable
-		}
-
-		if table = join(table); happened < MinCount || len(table) == 0 {
+		curve, stated := protectedCurves(strata, causes, table, a.ConfType)
+		if curve == nil {
 			few = append(few, strata)
-		} else {
-			curve := Curves(strata, causes, table, a.ConfType)
-			if a.Curve = append(a.Curve, curve...); causes == nil {
-				a.Median = append(a.Median, MedianOf(strata, curve, true))
-			}
-			for _, t := range table {
-				events, shown[strata] = events+t.Events(), shown[strata]+t.Events()
-			}
+			continue
 		}
-		from = to
+
+		a.Curve, events, shown[strata] = append(a.Curve, curve...), events+stated, stated
+		hidesTail = hidesTail || slices.ContainsFunc(curve, func(p Point) bool { return p.Event == Small })
+		if causes == nil {
+			m := MedianOf(strata, curve, true)
+			if end := curve[len(curve)-1]; end.accuracy.isProtected && stated < eventsIn(table) && m.Estimate != m.Estimate && m.Bounds == (Bounds{}) {
+				m.Bounds = Bounds{end.Time, undefined} // later events may have taken the curve to one half
+			}
+			a.Median = append(a.Median, m)
+		}
 	}
 
+	// Two tails and a total of eight further events would have four each.
 	a.Groups = protectedGroups(a.Groups, shown)
-	if rest := Count(float64(a.Glance["nevent"]) - events); rest.protected() < 0 {
+	hidesGroups := slices.ContainsFunc(a.Groups, func(g GroupSize) bool { return g.AtLeast })
+	if isSmall(float64(a.Glance["nevent"])-events) || hidesTail && hidesGroups {
 		a.Glance = maps.Clone(a.Glance)
 		delete(a.Glance, "nevent")
 	}
@@ -60,6 +59,25 @@ func (a Answer) withoutSmallSteps() Answer {
 			strings.Join(few, ", ")))
 	}
 	return a
+}
+
+// protectedCurves returns the curves of one group for readers, or nil, and the number of events that they state. A stored study keeps
+// the intervals that its readers have seen, since the difference between two ways of joining them would be a small count.
+func protectedCurves(strata string, causes []string, table []Period, confType string) (points []Point, events float64) {
+	join := coarser
+	switch {
+	case eventsIn(table) < MinCount:
+		return nil, 0
+	case table[0].Timing.Reach != 0:
+		return readersCurves(strata, causes, table, confType)
+	case hasTiming(table):
+		join = joinedTable
+	}
+
+	if table = join(table); len(table) == 0 {
+		return nil, 0
+	}
+	return Curves(strata, causes, table, confType), eventsIn(table)
 }
 
 // tableOf returns the life table of a group's curves: one curve, or one for each cause.

@@ -13,16 +13,9 @@ import (
 // joinedTable joins a group's intervals until each has no event or enough of them, and until no few patients are left after it.
 // Censorings that are too few are counted in a later interval. The last few events join the latest interval with events of their cause;
 // if even that leaves a small count, the table ends earlier.
-func joinedTable(all []Period) (table []Period) {
-	var starts []int // of the joined intervals
-	next := 0
-	for end := range all {
-		if t, ok := joined(all, table, next, end); ok {
-			table, starts, next = append(table, t), append(starts, next), end+1
-		}
-	}
-
-	for keep := len(table) - 1; keep >= 0 && next < len(all); keep-- {
+func joinedTable(all []Period) []Period {
+	table, starts := joinedForwards(all)
+	for keep := len(table) - 1; keep >= 0 && starts[len(table)] < len(all); keep-- {
 		t, ok := joined(all, table[:keep], starts[keep], len(all)-1)
 		if ok {
 			return append(table[:keep], t)
@@ -33,6 +26,18 @@ func joinedTable(all []Period) (table []Period) {
 	}
 
 	return table
+}
+
+// joinedForwards ends each joined interval as early as it may. starts has the first fine interval of each, and then the first that is
+// left over.
+func joinedForwards(all []Period) (table []Period, starts []int) {
+	starts = []int{0}
+	for end := range all {
+		if t, ok := joined(all, table, starts[len(table)], end); ok {
+			table, starts = append(table, t), append(starts, end+1)
+		}
+	}
+	return table, starts
 }
 
 // joined returns the intervals from first to last as the one that follows a table for readers, and whether it may be shown.

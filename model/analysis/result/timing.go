@@ -29,6 +29,11 @@ type accuracy struct {
 	low, high float64
 	variance  float64 // of the estimate around the exact curve
 	bias      float64 // the largest effect of censorings that readers do not see, and of events that may be later
+
+	causeVariance float64 // of the mean position of one cause's events around that of all events
+
+	isProtected bool    // the point is one for readers
+	tailExits   float64 // the exits in an interval of a [tail], whose events are hidden; else 0
 }
 
 // timeAt returns the first time of the grid at or after a position in the interval.
@@ -62,7 +67,8 @@ func addAccuracy(curve []Point, table []Period) {
 			c.variance, c.bias = c.variance*math.Pow(1-events/t.Exposed, 2), c.bias*(1-events/t.Exposed)
 		}
 
-		if events > 0 {
+		if c.causeVariance = 0; events > 0 {
+			c.causeVariance = (1 - events/t.Events()) / (12 * events)
 			censored := early * (early + events + 1) / (12 * events)
 			if t.Timing.Uneven {
 				censored = max(censored, early*early/16)
@@ -106,9 +112,12 @@ func between(before, next Point, position float64) value {
 	case to.Uneven:
 		v.likely = math.Abs(change) * max(share, 1-share)
 	case next.Event > 0:
-		variance += change * change * ((q-3*q*q)/float64(next.Event) + math.Pow(6*q*to.MeanError, 2))
+		variance += change * change * ((q-3*q*q)/float64(next.Event) + math.Pow(6*q*to.MeanError, 2) + 36*q*q*to.causeVariance)
 	}
 
+	if to.tailExits > 0 && (position > 0 || from.tailExits > 0) {
+		v.likely = math.Inf(1)
+	}
 	v.likely = min(v.likely+mix(from.bias, to.bias)+likelyError*math.Sqrt(variance), max(v.estimate-v.low, v.high-v.estimate))
 	return v
 }
@@ -186,9 +195,9 @@ func crossing(curve []Point, level float64, height func(Point) Number) (Number, 
 		if h < level-rounding {
 			return time, i
 		}
-		if next := slices.IndexFunc(curve[i+1:], func(p Point) bool { return p.Event > 0 }); next >= 0 {
+		if next := slices.IndexFunc(curve[i+1:], func(p Point) bool { return p.Event != 0 }); next >= 0 {
 			later := curve[i+1+next]
-			return (time + later.accuracy.timeAt(1/float64(later.Event+1))) / 2, i
+			return (time + later.accuracy.timeAt(1/float64(max(1, later.Event)+1))) / 2, i
 		}
 		return (time + curve[len(curve)-1].Time) / 2, i
 	}

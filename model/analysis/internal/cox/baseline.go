@@ -2,10 +2,12 @@ package cox
 
 import (
 	"math"
+	"slices"
 
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/fit"
 	"consilium/model/analysis/internal/num"
+	"consilium/model/analysis/internal/period"
 	"consilium/model/analysis/internal/survival"
 	"consilium/model/analysis/result"
 	"consilium/model/fitted"
@@ -146,6 +148,38 @@ func (p Piecewise) fittedBaseline(state engine.State, terms []result.Term) *fitt
 	}
 
 	all := p.pooledTable().Periods(p.timePoints(state), 0)
-	add(all[len(all)-1].Time)
+	last := all[len(all)-1]
+	add(last.Time)
+	if b.Followed = p.exact || last.Timing.Reach != 0; b.Followed {
+		b.Competing = p.competing
+	}
+
+	if last.Timing.Reach == period.BeyondFollowUp {
+		end := 0.
+		if len(all) > 1 {
+			end = all[len(all)-2].Time
+		}
+		endWithFollowUp(b, num.Tidy(end), func(time float64) float64 { return shape.along(shape.hazard, time) })
+	}
 	return b
+}
+
+// endWithFollowUp cuts a baseline hazard at the last time to which enough patients were followed. If that is within a rise, its share
+// of the rise follows the life table's hazard, rounded to quarters so that it shows no small count of events.
+func endWithFollowUp(b *fitted.Baseline, end float64, lifeTable func(time float64) float64) {
+	next, found := slices.BinarySearch(b.Times, end)
+	times, hazards := b.Times, b.Hazards
+	b.Times, b.Hazards = times[:next+1], hazards[:next+1]
+
+	switch {
+	case found:
+		return
+	case next == 0:
+		hazards[0] = 0
+	case hazards[next] > hazards[next-1]:
+		from := lifeTable(times[next-1])
+		share := math.Round(4*(lifeTable(end)-from)/(lifeTable(times[next])-from)) / 4
+		b.Ceiling, hazards[next] = hazards[next], min(hazards[next], hazards[next-1]+share*(hazards[next]-hazards[next-1]))
+	}
+	times[next] = end
 }

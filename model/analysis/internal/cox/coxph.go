@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"consilium/internal/base/words"
 	"consilium/model/analysis/internal/design"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/fit"
@@ -27,6 +28,8 @@ type Model struct {
 	outcome        *table.Variable // of Fine and Gray's model, which has other events beside this one; else nil
 	cause          int             // of its levels the one that the event is
 	sandwich       *fit.Sandwich   // nil: model-based standard errors
+	competing      bool            // the event is one of several causes, and the others count as censoring
+	onBothSides    []string        // variables of the outcome that the terms use, too
 	weighted       bool
 	exact          bool
 	LikelihoodOnly bool // its likelihood is enough
@@ -40,7 +43,7 @@ var CoxphKind = rcall.Kind{
 	InR:   "`coxph`, `concordance`, `cox.zph`",
 	Exact: "with `strata(hospital)`",
 	Near: "`cox.zph` with the `km` transform. Without `strata(hospital)` the baseline hazard is piecewise, in intervals of " +
-		"at least 10 events, and estimates are mostly within 0.1 standard errors",
+		"at least 10 events, and estimates are within half a standard error",
 	Refused: "the model diverges; in a study without `strata(hospital)`: delayed entry, or intervals so coarse " +
 		"that an estimate could be off by half a standard error",
 	Asks:  "How strongly {are} {of} related to the time until {outcome}?",
@@ -62,7 +65,19 @@ func coxph(c rcall.Call) (*engine.Spec, error) {
 	if p.Outcome, err = survival.ReadSurv(c, left); err != nil {
 		return nil, err
 	}
+	p.competing = isOneOfSeveralCauses(c.Dictionary, p.Event)
 	return p.newSpec(rcall.Options{Call: c, Example: example}, right)
+}
+
+// isOneOfSeveralCauses reports whether an event is one value of a variable that has at least two more, as outcome == "relapse" is.
+func isOneOfSeveralCauses(d *table.Dictionary, event *table.Variable) bool {
+	return event.Value != nil && event.Value.Find(func(e formula.Expr) bool {
+		if e.Kind != formula.Operator || e.Text != "==" || len(e.Names()) != 1 {
+			return false
+		}
+		v := d.Find(e.Names()[0])
+		return v != nil && (len(v.Levels) > 2 || v.Levels == nil && v.Range[1]-v.Range[0] > max(1, v.Step))
+	}) != nil
 }
 
 func (p Model) newSpec(o rcall.Options, right formula.Expr) (*engine.Spec, error) {
@@ -70,6 +85,11 @@ func (p Model) newSpec(o rcall.Options, right formula.Expr) (*engine.Spec, error
 	if p.Design, err = design.Read(o.Call, right); err != nil {
 		return nil, err
 	}
+
+	outcome := o.Args[0].Args[0].Names()
+	p.onBothSides = slices.DeleteFunc(right.Names(), func(name string) bool {
+		return !slices.Contains(outcome, name) || o.Dictionary.Find(name) == nil
+	})
 
 	sandwich := fit.ReadSandwich(&o)
 	p.breslow = o.Choice("ties", "efron", "efron", "breslow") == "breslow"
@@ -304,6 +324,7 @@ func (p Model) Result(state engine.State) result.Answer {
 	g["parameter"] = result.Number(parameters)
 	g["p.value"] = fit.ChiSquaredTail(statistic, parameters)
 	a := result.Answer{Note: e.Note(p.Design), Glance: g}
+	p.warnOfOutcomeAmongTerms(&a)
 	e.AddTerms(&a, 0, fit.Slopes(len(e.Weights), 0, p.scales(state), 1))
 	fit.AddTermTests(&a, p.Design, 0)
 	a.Model, a.Means = p.model(state, a.Terms), p.means(state)
@@ -318,6 +339,15 @@ func (p Model) Result(state engine.State) result.Answer {
 		}
 	}
 	return a
+}
+
+// warnOfOutcomeAmongTerms adds R's warning about a term such as age:log(time), which is often meant as an effect that changes with time.
+func (p Model) warnOfOutcomeAmongTerms(a *result.Answer) {
+	if len(p.onBothSides) > 0 {
+		engine.AddNote(a, "Warning: a variable appears on both the left and right sides of the formula: "+words.And(p.onBothSides)+
+			". Such a term uses the patient's own outcome, so the estimates are biased; it is no time-dependent covariate. With "+
+			"strata(hospital) the answer tests whether hazard ratios change with time.")
+	}
 }
 
 // means returns the values by which R centres the columns. With weights R's are weighted, and these are not known.

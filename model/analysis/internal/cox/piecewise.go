@@ -181,32 +181,6 @@ func (p Piecewise) allEnds(state engine.State) (all []float64) {
 	return all
 }
 
-// maxCoarseness is the likely error, in standard errors, up to which the intervals are accepted.
-const maxCoarseness = 0.5
-
-// coarseness estimates by how many standard errors the terms can be from the partial likelihood's. Within an interval the baseline
-// hazard has the shape of the hazard of all patients, which falls as those at high risk leave, and the order of exits is not known.
-// With a cumulative hazard h in the interval, about h²/12 of the information of its events is lost. In simulations the mean of that
-// loss is the variance of the error, and half of it the share by which a coefficient shrinks.
-func (p Piecewise) coarseness(state engine.State, terms []result.Term) float64 {
-	if p.exact || p.pooledTable().OnCalendar(state) {
-		return 0
-	}
-
-	loss := 0.
-	for s := range p.pooledTable().Groups() {
-		for _, periods := range p.in(s).intervals(state) {
-			hazard, events := 0., 0.
-			for _, t := range periods {
-				hazard, events = hazard+p.hazard(state, t), events+p.events(t)
-			}
-			loss += events / state.Scalar(fit.KeyEvents) * hazard * min(1, hazard) / 12
-		}
-	}
-
-	return 2.5*math.Sqrt(loss) + largestStatistic(terms)*loss/2
-}
-
 // largestStatistic returns the size of the largest estimate, in standard errors.
 func largestStatistic(terms []result.Term) (largest float64) {
 	for _, t := range terms {
@@ -406,7 +380,8 @@ func (p Piecewise) influences(state engine.State, rows *table.Table) iter.Seq2[i
 	}
 }
 
-// Step sums the moments of the columns and the life table, takes Newton steps, and last sums the meat of the sandwich.
+// Step sums the moments of the columns and the life table, takes Newton steps, and last sums the likely error and the meat
+// of the sandwich.
 func (p Piecewise) Step(state engine.State) engine.Step {
 	if state[fit.KeyMoments] == nil {
 		return engine.Concat(p.firstStep(), p.tiesStep())
@@ -419,13 +394,17 @@ func (p Piecewise) Step(state engine.State) engine.Step {
 	if p.allEnds(state) == nil || state[keyCoarse] != nil {
 		return engine.Step{}
 	}
-	if s := p.search(state).Step(state); s.Len > 0 || !p.needsSandwich(state) {
+	if s := p.search(state).Step(state); s.Len > 0 {
 		return s
 	}
 
-	return p.sandwich.Step(len(state[fit.KeyWeights]), func(rows *table.Table) (*table.Table, iter.Seq2[int, []float64]) {
-		return rows, p.influences(state, rows)
-	})
+	var meat engine.Step
+	if p.needsSandwich(state) {
+		meat = p.sandwich.Step(len(state[fit.KeyWeights]), func(rows *table.Table) (*table.Table, iter.Seq2[int, []float64]) {
+			return rows, p.influences(state, rows)
+		})
+	}
+	return engine.Concat(p.lossStep(state), meat)
 }
 
 // begin starts the search from the life table's hazard, once that table is complete.
@@ -435,7 +414,7 @@ func (p Piecewise) begin(state engine.State) engine.State {
 	}
 
 	p.pooled = p.timePoints(state)
-	return state.With(fit.KeyWeights, make([]float64, len(p.allEnds(state))+len(p.Design.Columns))...)
+	return state.With(fit.KeyWeights, make([]float64, len(p.allEnds(state))+len(p.Design.Columns))...).With(keyChecksError, 1)
 }
 
 const tooCoarse = ", which is too coarse for one baseline hazard of all hospitals: add + strata(hospital), which is exact"
@@ -474,9 +453,14 @@ func (p Piecewise) Result(state engine.State) result.Answer {
 	engine.AddNote(&a, fmt.Sprintf("These figures are approximate, though near R's: one baseline hazard for all hospitals is fitted "+
 		"in %s of time, the first until %v and the last until %v. With + strata(hospital) they are exact.",
 		words.Count(len(ends), "interval"), slices.Min(a.Ends), slices.Max(a.Ends)))
+	p.warnOfOutcomeAmongTerms(&a)
 	e.AddTerms(&a, len(ends), fit.Slopes(len(names), len(ends), p.scales(state), 1))
-	if p.coarseness(state, a.Terms) > maxCoarseness {
+	if p.averageError(state, a.Terms) > maxError {
 		return result.Answer{Refused: "a large share of the patients at risk have the event within one interval of time" + tooCoarse}
+	}
+	if patientsError(state, a.Terms) > maxError {
+		return result.Answer{Refused: "some patients have so high a hazard that their order within an interval of time could move an " +
+			"estimate by half a standard error: add + strata(hospital), which is exact, or take the logarithm of a skewed variable"}
 	}
 	if p.tieBias(state, a.Terms) > maxTieBias {
 		return result.Answer{Refused: "so many times are tied that one baseline hazard of all hospitals would bias the estimates: " +

@@ -21,6 +21,7 @@ type Group struct {
 	Number   *table.Variable // nil: all at these levels count
 	Clusters bool            // not patients are counted, but how many values the number has
 	Interval *KnotInterval   // if not nil, only patients whose number is in this interval of a spline
+	Inner    bool            // the level is that of a condition inside a derived number
 }
 
 // Level is one level of a category.
@@ -170,8 +171,8 @@ func unusual(v *table.Variable, known []float64) (n int) {
 	return n
 }
 
-// reportedSize returns the size of group i in the first sum. Release 0.2.0 did not count the intervals of splines, which come
-// last; in its studies they count as large.
+// reportedSize returns the size of group i in the first sum. Earlier releases did not count the intervals of splines and the inner
+// conditions, which come last; in their studies these count as large.
 func reportedSize(state State, i int) disclosure.Size {
 	if state[KeyGroups] != nil && disclosure.Steps*i >= len(state[KeyGroups]) {
 		return slices.Repeat([]float64{max(disclosure.FewestHospitals, state.Scalar(KeyHospitals))}, disclosure.Steps)
@@ -359,8 +360,16 @@ func (spec *Spec) Ungrouped(state State) string {
 
 // GroupsCounted reports whether the state holds the sizes of the groups. Exact questions and studies that release 0.1.0 began lack them.
 func (spec *Spec) GroupsCounted(state State) bool {
-	released, _ := SplitIntervals(spec.Groups) // that release 0.2.0 counted
-	return len(state[KeyGroups]) == disclosure.Steps*len(spec.Groups) || len(state[KeyGroups]) == disclosure.Steps*len(released)
+	upTo040 := slices.DeleteFunc(slices.Clone(spec.Groups), func(g Group) bool { return g.Inner })
+	upTo020, _ := SplitIntervals(upTo040)
+	return slices.ContainsFunc([][]Group{spec.Groups, upTo040, upTo020}, func(counted []Group) bool {
+		return len(state[KeyGroups]) == disclosure.Steps*len(counted)
+	})
+}
+
+// innerCounted reports whether a study has counted its inner conditions, as those since release 0.5.0 do.
+func (spec *Spec) innerCounted(state State) bool {
+	return len(state[KeyGroups]) == disclosure.Steps*len(spec.Groups)
 }
 
 // Members returns a hash of the patients at the group's levels, and their number.

@@ -41,6 +41,7 @@ func (spec *Spec) WeightedGroups(state State, exact bool) []WeightedGroup {
 	var ofNumbers []WeightedGroup
 	for _, g := range spec.Groups {
 		switch {
+		case g.Inner && !spec.innerCounted(state):
 		case g.Number == nil:
 			all = append(all, WeightedGroup{Group: g})
 		case g.Interval != nil && g.Interval.isInner():

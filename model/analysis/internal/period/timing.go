@@ -14,7 +14,17 @@ type Timing struct {
 	Early     float64 // at most so many patients are censored before an event
 	Last      float64 // at least so many are at risk at the end
 	Late      float64 // at most so many are counted at the end, but exit later
+	Reach     Reach
 }
+
+// Reach says whether readers may learn the end of an interval. It is 0 in the studies of releases up to 0.4.0, which showed every end.
+type Reach int
+
+// The values of Reach.
+const (
+	Followed       Reach = iota + 1 // at least ten patients of all groups were followed to the end
+	BeyondFollowUp                  // the end is that of the last few patients, or of nobody
+)
 
 // rate returns the rate of the truncated exponential distribution that has the events' mean position, by Cohen's approximation of
 // the inverse Langevin function (1991, Rheologica Acta 30, 270).

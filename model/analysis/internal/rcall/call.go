@@ -21,7 +21,8 @@ type Call struct {
 
 // Scope is what the calls of one question have in common.
 type Scope struct {
-	derived   []*Derivation     // variables that the question defines itself, such as outcome == 'relapse'
+	derived   []*Derivation // variables that the question defines itself, such as outcome == 'relapse'
+	subset    *formula.Expr
 	Coded     []*table.Variable // categories that have columns in a design
 	GroupedBy *table.Variable   // of a Table 1
 	Empty     map[string][]int  // their levels without patients, by their names
@@ -208,13 +209,9 @@ func (c *Call) TakeSubset() (*Derivation, error) {
 		return nil, err
 	}
 
+	c.subset = &condition
 	return c.FindDerived(v.Name), nil
 }
 
 // Summands splits a + b + c into its terms.
-func Summands(e formula.Expr) []formula.Expr {
-	if e.Kind == formula.Operator && e.Text == "+" {
-		return append(Summands(e.Args[0]), Summands(e.Args[1])...)
-	}
-	return []formula.Expr{e}
-}
+func Summands(e formula.Expr) []formula.Expr { return split(e, "+") }

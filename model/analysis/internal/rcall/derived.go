@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"consilium/model/analysis/internal/engine"
 	"consilium/model/formula"
 	"consilium/model/table"
 )
@@ -69,11 +70,57 @@ func (c Call) computed(e formula.Expr) (*table.Variable, error) {
 		}
 	}
 
+	if v.Levels == nil {
+		if d.Conditions, err = c.innerConditions(e); err != nil {
+			return nil, err
+		}
+	}
 	return c.define(d), nil
 }
 
+// innerConditions returns the conditions within a derived number, and for each product of several the condition that it is not 0.
+// A number such as days + 4000*(age == 28) sets their patients apart as a category would.
+func (c Call) innerConditions(e formula.Expr) (conditions []*table.Variable, err error) {
+	if isCondition(e) {
+		if e.Names() == nil {
+			return nil, nil
+		}
+		v, err := c.computed(e)
+		return []*table.Variable{v}, err
+	}
+
+	parts := e.Args
+	if e.Kind == formula.Operator && e.Text == "*" {
+		parts = split(e, "*")
+		if switches := slices.DeleteFunc(slices.Clone(parts), func(p formula.Expr) bool { return p.Find(isCondition) == nil }); len(switches) > 1 {
+			parts = append(parts, Operator("!=", e, NumberExpr(0, e.At)))
+		}
+	}
+
+	for _, part := range parts {
+		inner, err := c.innerConditions(part)
+		if err != nil {
+			return nil, err
+		}
+		conditions = append(conditions, inner...)
+	}
+	return conditions, nil
+}
+
+func isCondition(e formula.Expr) bool {
+	return IsCall(e, "is.na") || e.Kind == formula.Operator && slices.Contains(engine.Conditions, e.Text)
+}
+
+// split returns the operands of a chain of one binary operator.
+func split(e formula.Expr, operator string) []formula.Expr {
+	if e.Kind == formula.Operator && e.Text == operator {
+		return append(split(e.Args[0], operator), split(e.Args[1], operator)...)
+	}
+	return []formula.Expr{e}
+}
+
 func isUnknownFunction(e formula.Expr) bool {
-	if e.Kind != formula.Call || IsCall(e, "I", "as.numeric", "as.integer", "unclass", "log1p") {
+	if e.Kind != formula.Call || IsCall(e, "I", "as.numeric", "as.integer", "unclass", "log1p", "pmin", "pmax") {
 		return false
 	}
 
@@ -85,7 +132,7 @@ func isUnknownFunction(e formula.Expr) bool {
 // arithmetic returns a term as package formula evaluates it, and checks its names.
 func (c Call) arithmetic(e formula.Expr) (value formula.Expr, err error) {
 	if unknown := e.Find(isUnknownFunction); unknown != nil {
-		advice := cmp.Or(Nearest[unknown.Text], "a term can use arithmetic, comparisons, log, sqrt, exp, factor, relevel and cut")
+		advice := cmp.Or(Nearest[unknown.Text], "a term can use arithmetic, comparisons, log, sqrt, exp, pmin, pmax, factor, relevel and cut")
 		return e, unknown.Errorf("%s(…) is not offered: %s", unknown.Text, advice)
 	}
 	if e.Names() == nil {

@@ -4,7 +4,6 @@ import (
 	"math"
 	"slices"
 
-	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/formula"
 	"consilium/model/table"
@@ -78,8 +77,10 @@ func (c Call) extent(e formula.Expr) extent {
 			return extentOf(num.Indicator(!slices.ContainsFunc(codes, func(x float64) bool { return x != math.Trunc(x) })), codes...)
 		}
 		return extent{0, 1, 1}
-	case IsCall(e, "is.na") || e.Kind == formula.Operator && slices.Contains(engine.Conditions, e.Text):
+	case isCondition(e):
 		return extent{0, 1, 1}
+	case IsCall(e, "pmin", "pmax"):
+		return c.extent(e.Args[0]).combine(e.Text, c.extent(e.Args[1]))
 	case e.Kind == formula.Call:
 		return c.extent(e.Args[0]).apply(e)
 	case len(e.Args) == 1:
@@ -120,6 +121,10 @@ func (x extent) combine(operator string, y extent) extent {
 		return extentOf(x.step*y.step, x.low*y.low, x.low*y.high, x.high*y.low, x.high*y.high)
 	case "/":
 		return x.over(y)
+	case "pmin":
+		return extent{min(x.low, y.low), min(x.high, y.high), commonStep(x, y)}
+	case "pmax":
+		return extent{max(x.low, y.low), max(x.high, y.high), commonStep(x, y)}
 	}
 
 	return x.power(y)

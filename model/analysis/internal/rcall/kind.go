@@ -87,5 +87,7 @@ var Nearest = map[string]string{
 	"tt":      "coxph with strata(hospital) tests whether hazards are proportional",
 	"ridge":   "glmnet has ridge regression",
 	"ifelse":  "a condition is a term by itself, as in I(age > 60)",
+	"min":     "write pmin, as in Surv(pmin(days, 365), died == 1 & days <= 365) to censor at one year",
+	"max":     "write pmax",
 	"ns":      "a spline is a term of a regression, and stands in no other function",
 }

@@ -15,6 +15,8 @@ type Derivation struct {
 	Reads    []string // variables of the dictionary
 	Evaluate func(rows *table.Table) []float64
 	Constant bool // by its definition, so that it distinguishes no patients
+	// Conditions are those inside a number. Each has to pass the rule on small groups.
+	Conditions []*table.Variable
 
 	// Definitions say the same in terms of the dictionary, for model files: the value of a number, or a condition for each level.
 	// They are nil where that is not possible.

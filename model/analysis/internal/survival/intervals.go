@@ -18,7 +18,8 @@ import (
 
 const (
 	minExits   = disclosure.FewestPatients // in an interval, and in a piece whose positions are summed
-	minToHalve = 4 * minExits
+	minToHalve = 2 * minExits
+	minCrowd   = 4 * minExits
 	maxCuts    = 50
 	// The moments of the positions in a piece of fewer than minTimes times could be solved for the exits at each time.
 	minTimes = 16
@@ -33,7 +34,10 @@ type piece struct {
 func (p piece) times() int { return p.last - p.first + 1 }
 
 // isCrowded reports whether the piece is a single time with many exits, such as the day of a yearly visit.
-func (p piece) isCrowded() bool { return p.times() == 1 && p.exits >= minToHalve }
+func (p piece) isCrowded() bool { return p.times() == 1 && p.exits >= minCrowd }
+
+// isLastDay reports whether the piece could be a common last day of follow-up, if few exits follow it.
+func (p piece) isLastDay() bool { return p.times() == 1 && p.exits >= minExits }
 
 func (p piece) hasPositions() bool { return p.exits >= minExits && p.times() >= minTimes }
 
@@ -60,8 +64,20 @@ func findPiece(pieces []piece, cell int) (int, bool) {
 	return at, at < len(pieces) && pieces[at].first <= cell
 }
 
+func withPieces(state engine.State, pieces []piece) engine.State {
+	var values []float64
+	for _, p := range pieces {
+		values = append(values, float64(p.first), float64(p.last), p.exits)
+	}
+	return state.With(keyPieces, values...)
+}
+
 // halvingStep halves the pieces that need it most. It is the zero Step when the search has ended.
 func (l LifeTable) halvingStep(state engine.State) engine.Step {
+	if state[keyLate] != nil {
+		return engine.Step{}
+	}
+
 	pieces := piecesOf(state)
 	if pieces == nil {
 		pieces = []piece{{0, l.cells() - 1, minExits}}
@@ -76,43 +92,76 @@ func (l LifeTable) halvingStep(state engine.State) engine.Step {
 		}
 	}
 
+	width, encode, decode := 1, func(n float64) []float64 { return []float64{n} }, func(sum []float64) float64 { return sum[0] }
+	if l.derived {
+		width, encode, decode = coarseLength, coarseExits, leastExits
+	}
+
 	return engine.Step{
-		Len: len(halves),
-		Local: func(rows *table.Table) []float64 {
+		Len: width * len(halves),
+		Local: func(rows *table.Table) (part []float64) {
 			exits := make([]float64, len(halves))
 			for _, cell := range l.exitCells(rows) {
 				if at, found := findPiece(halves, cell); found {
 					exits[at]++
 				}
 			}
-			return exits
+			for _, n := range exits {
+				part = append(part, encode(n)...)
+			}
+			return part
 		},
 		Apply: func(state engine.State, sum []float64) (engine.State, error) {
 			next := slices.Clone(whole)
 			for i, half := range halves {
-				if half.exits = sum[i]; half.exits > 0 {
+				if half.exits = decode(sum[width*i:][:width]); half.exits > 0 {
 					next = append(next, half)
 				}
 			}
-			if len(next) < len(pieces) { // a piece has lost its exits
+			if len(next) < len(pieces) && !l.derived { // a piece has lost its exits
 				return nil, engine.ErrBadSum
 			}
 			slices.SortFunc(next, func(a, b piece) int { return cmp.Compare(a.first, b.first) })
 
-			var values []float64
-			for _, p := range next {
-				values = append(values, float64(p.first), float64(p.last), p.exits)
+			switch {
+			case slices.Contains(toHalve(next), true):
+				state = withPieces(state, next)
+			case l.derived:
+				state = l.withDerivedIntervals(state, next, pieces)
+			default:
+				state = withoutStragglers(state, next)
 			}
-			return state.With(keyPieces, values...), engine.CheckCounts(sum)
+			return state, engine.CheckCounts(sum)
 		},
 	}
 }
 
-// toHalve chooses the pieces of the next round. The last piece is halved for as long as it could be a last day of follow-up with
-// minExits patients, and cuts are reserved for that. The other cuts go to the pieces with the greatest need.
+// tailStart returns the last piece from which on minExits patients exit, or 0 if there are fewer.
+func tailStart(pieces []piece) int {
+	at := max(0, len(pieces)-1)
+	for at > 0 && exitsIn(pieces[at:]) < minExits {
+		at--
+	}
+	return at
+}
+
+// withoutStragglers stores the final pieces. The last few exits after a last day of follow-up are counted on that day.
+func withoutStragglers(state engine.State, pieces []piece) engine.State {
+	if at := tailStart(pieces); pieces[at].isLastDay() {
+		return withPieces(state, pieces[:at+1]).With(keyLate, exitsIn(pieces[at+1:]))
+	}
+	return withPieces(state, pieces).With(keyLate, 0)
+}
+
+// toHalve chooses the pieces of the next round. The piece in which the last minExits exits begin is halved for as long as it
+// has that many, to find the end of follow-up, and cuts are reserved for that. The other cuts go to the pieces with the greatest need.
 func toHalve(pieces []piece) []bool {
-	chosen, last := make([]bool, len(pieces)), len(pieces)-1
-	cuts := maxCuts - last
+	if len(pieces) == 0 {
+		return nil
+	}
+
+	chosen, last := make([]bool, len(pieces)), tailStart(pieces)
+	cuts := maxCuts + 1 - len(pieces)
 	if p := pieces[last]; p.exits >= minExits && p.times() > 1 {
 		chosen[last], cuts = true, cuts-bits.Len(uint(p.times()-1))
 	}
@@ -152,6 +201,10 @@ func needs(pieces []piece) []float64 {
 
 // positionStep sums the first two moments of the exits' positions within each large piece.
 func (l LifeTable) positionStep(state engine.State) engine.Step {
+	if state[keyDerived] != nil {
+		return engine.Step{}
+	}
+
 	large := slices.DeleteFunc(piecesOf(state), func(p piece) bool { return !p.hasPositions() })
 	return engine.Store(keyPositions, 2*len(large), func(rows *table.Table) []float64 {
 		sums := make([]float64, 2*len(large))
@@ -170,7 +223,7 @@ func (l LifeTable) positionStep(state engine.State) engine.Step {
 // interval, such as one followed for 28 years, would disclose group and event.
 type interval struct {
 	pieces []piece
-	// late counts the last few exits, if they follow a crowded time. They are counted at that time, where the table then ends.
+	// late counts the last few exits, if they follow a crowded time, in a study of release 0.4.0. Later ones have keyLate.
 	late float64
 }
 
@@ -178,9 +231,19 @@ func (v interval) first() int       { return v.pieces[0].first }
 func (v interval) lastPiece() piece { return v.pieces[len(v.pieces)-1] }
 func (v interval) times() int       { return v.lastPiece().last - v.first() + 1 }
 
-// joinPieces returns the intervals. Pieces with few exits join the next piece, unless that is a crowded time or the last day of
-// follow-up, whose ties are only handled exactly in an interval of their own.
-func joinPieces(pieces []piece) (intervals []interval) {
+// intervalsOf returns the intervals of a search that has ended. Readers do not get the last one, so it is as short as it may be, except
+// in a study of release 0.4.0.
+func intervalsOf(state engine.State) []interval {
+	pieces := piecesOf(state)
+	if state[keyLate] == nil {
+		return joinPieces(pieces, len(pieces))
+	}
+	return joinPieces(pieces, tailStart(pieces))
+}
+
+// joinPieces returns the intervals. Pieces with few exits join the next piece, unless that is the piece tail, a crowded time or the
+// last day of follow-up, whose ties are only handled exactly in an interval of their own.
+func joinPieces(pieces []piece, tail int) (intervals []interval) {
 	var held []piece
 	flush := func() {
 		previous := &intervals[len(intervals)-1]
@@ -189,8 +252,8 @@ func joinPieces(pieces []piece) (intervals []interval) {
 	afterCrowded := func() bool { return intervals[len(intervals)-1].lastPiece().isCrowded() }
 
 	for i, p := range pieces {
-		isLastDay := i == len(pieces)-1 && p.times() == 1 && p.exits >= minExits
-		if (isLastDay || p.isCrowded()) && intervals != nil && !afterCrowded() {
+		isLastDay := i == len(pieces)-1 && p.isLastDay()
+		if (isLastDay || i == tail || p.isCrowded()) && intervals != nil && !afterCrowded() {
 			flush()
 		}
 		if held = append(held, p); exitsIn(held) >= minExits {

@@ -7,6 +7,8 @@ const (
 	keyPieces         = "pieces"          // the first time, the last time and the exits of each piece
 	keyPositions      = "positions"       // the moments of the exits' positions in each large piece
 	keyEventPositions = "event positions" // the sum of the events' positions in each interval that has many
+	keyLate           = "late"            // exits that are counted at the end of the table, but are later; present once the search has ended, since 0.5.0
+	keyDerived        = "derived"         // present if the pieces are those of a derived time
 	keyCounts         = "counts"          // the life table
 	keyBlocks         = "blocks"          // of an exact table, the blocks of the grid that have patients
 	keyBlockSize      = "block size"      // and how many times of the grid each covers

@@ -6,6 +6,7 @@ import (
 
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/num"
+	"consilium/model/analysis/internal/period"
 	"consilium/model/analysis/result"
 	"consilium/model/table"
 )
@@ -97,7 +98,7 @@ func (l LifeTable) ends(state engine.State) (ends []int) {
 	case l.OnCalendar(state):
 		return calendarEnds(state[KeyTimes])
 	case !l.Exact:
-		for _, v := range joinPieces(piecesOf(state)) {
+		for _, v := range intervalsOf(state) {
 			ends = append(ends, v.lastPiece().last)
 		}
 	case state[keyBlockSize] != nil:
@@ -190,6 +191,8 @@ type TimePoint struct {
 	exits   float64
 	late    float64 // see [interval]
 	located float64 // the share of exits whose positions are summed
+	derived bool    // see derived.go
+	reach   period.Reach
 
 	eventOffset float64 // the mean position of the events, as [Part.Offset]; NaN if it is not summed
 }
@@ -284,13 +287,21 @@ func (l LifeTable) Periods(moments []TimePoint, group int) (list []result.Period
 		switch {
 		case m.parts != nil:
 			t.Timing = m.timing(group, l.step())
-			t.Exposed += float64(m.Entered[group]/2) - min(t.Timing.Early, m.Ended[group][0]*m.untied()/2)
+			t.Exposed += m.actuarialCorrection(group, t.Timing.Early)
 		case !l.Exact && m.Time > 0:
 			t.Exposed += (m.Entered[group] - m.Ended[group][0]) / 2
 		}
 		list = append(list, t)
 	}
 	return list
+}
+
+// actuarialCorrection returns what entries and censorings in a study's interval add to the number at risk of its average event. A
+// censoring precedes that event half of the time unless the two are tied, and at most early patients are censored before any event.
+func (m TimePoint) actuarialCorrection(group int, early float64) float64 {
+	entered, censored := m.Entered[group], m.Ended[group][0]
+	censoredBefore := min(early, censored*m.untied()/2)
+	return float64(entered/2) - censoredBefore
 }
 
 // FailureCurve returns the share of all patients who had an event before a time, the strata taken together.

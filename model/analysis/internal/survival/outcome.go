@@ -18,6 +18,7 @@ type Outcome struct {
 	Event *table.Variable
 
 	Uncensored bool // Surv(time): every exit is an event
+	derived    bool // the question could single out a patient by the time: see derived.go
 }
 
 // ReadSurv reads Surv(…) of one event.
@@ -52,6 +53,7 @@ func ReadCauses(c rcall.Call, e formula.Expr) (l Outcome, err error) {
 			return l, a.Errorf("%s can be negative in the dictionary; a time begins at 0", times[i].Name)
 		}
 	}
+	l.derived = !c.IsPlainTime(ends[len(ends)-1])
 	if l.Exit = times[len(times)-1]; len(times) == 2 {
 		l.Entry = times[0]
 	}

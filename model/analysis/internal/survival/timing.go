@@ -36,22 +36,42 @@ func uniformSquare(times float64) float64 { return (1 - 1/(times*times)) / 12 }
 // describeIntervals adds to each time point of a study what the search has found out about its interval.
 func (l LifeTable) describeIntervals(state engine.State, moments []TimePoint) {
 	step, positions, eventPositions := l.step(), state[keyPositions], state[keyEventPositions]
-	for i, v := range joinPieces(piecesOf(state)) {
+	intervals := intervalsOf(state)
+	for i, v := range intervals {
 		m := &moments[i]
-		m.exits, m.late, m.times = exitsIn(v.pieces), v.late, float64(v.times())
+		m.exits, m.late, m.times, m.derived = exitsIn(v.pieces), v.late, float64(v.times()), state[keyDerived] != nil
 		for _, p := range v.pieces {
 			part := Part{From: float64(p.first-1) * step, To: float64(p.last) * step, Times: float64(p.times()), Share: p.exits / m.exits}
-			if part.square = uniformSquare(part.Times); p.hasPositions() {
+			if part.square = uniformSquare(part.Times); p.hasPositions() && !m.derived {
 				part.Offset, part.square, positions = positions[0]/p.exits, positions[1]/p.exits, positions[2:]
 				m.located += part.Share
 			}
 			m.parts = append(m.parts, part)
 		}
+		if m.derived {
+			m.exits = m.allExits()
+		}
 
 		if m.eventOffset = math.NaN(); eventPositions != nil && m.hasEventPositions() {
 			m.eventOffset, eventPositions = eventPositions[0]/m.allEvents(), eventPositions[1:]
 		}
+
+		// The last interval ends where the search stopped or where the last patient exits, unless many exit on its last day.
+		if state[keyLate] != nil {
+			if m.reach = period.Followed; i == len(intervals)-1 {
+				if m.late = min(state.Scalar(keyLate), m.allExits()); !v.lastPiece().isLastDay() {
+					m.reach = period.BeyondFollowUp
+				}
+			}
+		}
 	}
+}
+
+func (m TimePoint) allExits() (exits float64) {
+	for _, ended := range m.Ended {
+		exits += num.Sum(ended)
+	}
+	return exits
 }
 
 func (m TimePoint) allEvents() (events float64) {
@@ -75,7 +95,7 @@ func (l LifeTable) eventPositionStep(state engine.State) engine.Step {
 
 	var large []piece
 	moments := l.Pooled(state)
-	for i, v := range joinPieces(piecesOf(state)) {
+	for i, v := range intervalsOf(state) {
 		if moments[i].hasEventPositions() {
 			large = append(large, v.lastPiece())
 		}
@@ -115,6 +135,10 @@ func (m TimePoint) positions() (offset, square float64) {
 // isUneven reports whether the exits contradict a density that is linear in time, as they do around the dates of visits. Such a
 // density has a mean offset of at most 1/6, and the mean square of a uniform one, whose variance is 1/180 for each exit.
 func (m TimePoint) isUneven() bool {
+	if m.derived { // nothing is known of the positions
+		return m.times > 1
+	}
+
 	offset, square := m.positions()
 	return math.Abs(offset) > 1./6 || math.Abs(square-uniformSquare(m.times)) > 2.5*math.Sqrt(1/(180*m.exits))
 }
@@ -122,6 +146,7 @@ func (m TimePoint) isUneven() bool {
 // timing returns what is known of the times of one group's events in the interval.
 func (m TimePoint) timing(group int, step float64) period.Timing {
 	t := period.Timing{Step: step, From: m.parts[0].From, Mean: 0.5, Uneven: m.isUneven(), Early: m.Ended[group][0], Late: m.late}
+	t.Reach = m.reach
 	if last := m.parts[len(m.parts)-1]; last.Times == 1 {
 		earlier := math.Round((1 - last.Share) * m.exits)
 		t.Early, t.Last = min(t.Early, earlier), max(0, num.Sum(m.Ended[group])-earlier)

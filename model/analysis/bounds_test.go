@@ -1,0 +1,308 @@
+package analysis
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"gonum.org/v1/gonum/floats"
+
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
+	"consilium/model/analysis/internal/num"
+	"consilium/model/table"
+)
+
+// Every tolerance that the manual states for an approximate answer is tested here, on one family of federations, through the sums of a
+// study and on what its readers see.
+
+// hardFederation has unequal hospitals or unfriendly data. Its patients have a time with two causes, and a binary outcome with a score.
+type hardFederation struct {
+	name   string
+	sizes  []int
+	risks  []float64 // the log hazard ratio, and log odds ratio, of each hospital's case mix
+	rate   float64   // of events in five years
+	skew   float64   // the standard deviation of the marker's logarithm
+	cured  float64   // the share of patients who never have the event
+	visits float64   // days between the times at which an event is found
+}
+
+var hardFederations = []hardFederation{
+	{"a referral centre", []int{300, 300, 300, 300}, []float64{-1, -1, -1, 2}, 0.4, 0.3, 0, 1},
+	{"a hospital of 20 patients", []int{400, 150, 20}, []float64{0, 0, 1}, 0.7, 0.3, 0, 1},
+	{"a rare outcome", []int{900, 700, 500}, []float64{0, 0, 0}, 0.05, 0.3, 0, 1},
+	{"a skewed marker with an outlier", []int{500, 400, 300}, []float64{0, 0, 0}, 0.4, 0.8, 0, 1},
+	{"a plateau", []int{150, 100, 90}, []float64{0, 0, 0}, 8, 0.3, 0.5, 1},
+	{"heavy ties", []int{400, 300, 200}, []float64{0, 0.5, 0}, 0.7, 0.3, 0, 182},
+}
+
+var hardDictionary = &table.Dictionary{Variables: []table.Variable{
+	numeric("time", 0, 3500, 1), levels("died", "no", "yes"), levels("cause", "none", "cancer", "other"), levels("arm", "a", "b"),
+	numeric("marker", 0, 60, 0.1), numeric("score", -15, 15, 0.01), levels("ill", "no", "yes"),
+}}
+
+func (f hardFederation) simulate(seed uint64) (tables []*table.Table, all *table.Table) {
+	random := rand.New(rand.NewPCG(seed, 78))
+	all = &table.Table{Dictionary: hardDictionary, Columns: map[string][]float64{}}
+	var hospitals []int
+	for h, size := range f.sizes {
+		for i := range size {
+			arm, marker := float64(random.IntN(2)), math.Round(10*min(12, math.Exp(f.skew*random.NormFloat64())))/10+0.1
+			if f.skew > 0.5 && h+i == 0 {
+				marker = 30
+			}
+
+			score := math.Round(100*(f.risks[h]+0.4*arm+0.4*(marker-1)+0.5*random.NormFloat64())) / 100
+			event, seen := 1826*random.ExpFloat64()/f.rate/math.Exp(score), 300+2300*random.Float64()
+			if random.Float64() < f.cured {
+				event = math.Inf(1)
+			}
+
+			died := num.Indicator(event <= seen)
+			for name, x := range map[string]float64{
+				"time": f.visits * math.Ceil(min(event, seen)/f.visits), "died": died, "cause": died * float64(1+i%3/2), "arm": arm,
+				"marker": marker, "score": score, "ill": num.Indicator(random.Float64() < 1/(1+math.Exp(-score)/min(1, f.rate))),
+			} {
+				all.Columns[name] = append(all.Columns[name], x)
+			}
+			hospitals = append(hospitals, h)
+		}
+	}
+
+	all.Rows = len(hospitals)
+	for h := range f.sizes {
+		tables = append(tables, all.Select(func(row int) bool { return hospitals[row] == h }))
+	}
+	return tables, all
+}
+
+// hardStudy asks questions of one simulated federation.
+type hardStudy struct {
+	*testing.T
+	tables []*table.Table
+	all    *table.Table
+}
+
+func (s hardStudy) shown(text string) Answer {
+	return ask(s, question(s, text, Context{Dictionary: hardDictionary}), s.tables)[0].Protected()
+}
+
+func (s hardStudy) exact(text string) Answer {
+	return ask(s, question(s, text, Context{Dictionary: hardDictionary, Exact: true}), s.tables)[0]
+}
+
+// pooled fits a model that is exact within a hospital to all patients. Three copies of them give its estimates, with a third of the
+// variance.
+func (s hardStudy) pooled(text string) []Term {
+	q := question(s, strings.Replace(text, " ~ ", " ~ strata(hospital) + ", 1), Context{Dictionary: hardDictionary})
+	terms := ask(s, Together{q}.Unlimited(), []*table.Table{s.all, s.all, s.all})[0].Terms
+	for i := range terms {
+		terms[i].StdError *= Number(math.Sqrt(3))
+	}
+	return terms
+}
+
+func inHardFederations(t *testing.T, test func(s hardStudy)) {
+	for seed := range long.Seeds(t, 1, 10) {
+		for _, f := range hardFederations {
+			tables, all := f.simulate(seed)
+			t.Run(fmt.Sprint(f.name, " ", seed), func(t *testing.T) { test(hardStudy{t, tables, all}) })
+		}
+	}
+}
+
+func TestBoundsOfTheAUC(t *testing.T) {
+	inHardFederations(t, func(s hardStudy) {
+		for _, terms := range []string{"score", "offset(score)", "arm"} {
+			a := s.shown("glm(ill ~ " + terms + ", binomial)")
+			if a.Refused != "" {
+				s.Fatal(a.Refused)
+			}
+
+			got, want := a.Glance["auc"], Number(exactArea(a.Model, "ill", s.tables))
+			low, bounded := a.Glance["auc.bound.low"]
+			if bounded && (want < low || want > a.Glance["auc.bound.high"] || !(math.Abs(float64(got-want)) <= 0.02)) ||
+				!bounded && !(math.Abs(float64(got-want)) <= 0.01) || !(a.Glance["auc.conf.low"] <= got && got <= a.Glance["auc.conf.high"]) {
+				s.Errorf("%s: %v, and %v of all pairs", terms, a.Glance, want)
+			}
+		}
+	})
+}
+
+func TestBoundsOfCurvesAndMedians(t *testing.T) {
+	inHardFederations(t, func(s hardStudy) {
+		for _, surv := range []string{"Surv(time, died) ~ arm", "Surv(time, cause) ~ 1", "Surv(abs(time), died) ~ 1"} {
+			shown, exact := s.shown("survfit("+surv+")"), s.exact("survfit("+surv+")")
+			if len(shown.Curve) == 0 {
+				s.Fatalf("%s has no curve: %s", surv, shown.Refused)
+			}
+			for _, p := range shown.Curve {
+				if float64(p.Time) > slices.Max(s.all.Columns["time"]) {
+					s.Errorf("%s: a point after the follow-up, at %v", surv, p.Time)
+				}
+			}
+
+			times := []Number{30, 182, 365, 730, 1096, 1461, 1826, 2191, 2400}
+			for _, want := range exact.CurveAt(times) {
+				values := shown.CurveAt([]Number{want.Time})
+				at := slices.IndexFunc(values, func(e Estimate) bool { return e.Strata == want.Strata && e.Cause == want.Cause })
+				if at < 0 {
+					if want.Risk > 20 && !strings.Contains(surv, "abs") {
+						s.Errorf("%s: no value for %+v", surv, want)
+					}
+					continue
+				}
+
+				got := values[at]
+				_, err := agreement(got.Estimate, got.Bounds, want.Estimate, want.StdError, want.ConfLow, want.ConfHigh)
+				if err != nil || got.Cause == "" && got.Bounds[0] == 0 && got.Bounds[1] > 0 && want.Risk > 20 {
+					s.Errorf("%s: %+v, by day %+v: %v", surv, got, want, err)
+				}
+			}
+
+			for i, got := range shown.Median {
+				want := exact.Median[i]
+				stdError := (want.ConfHigh - want.ConfLow) / Number(2*num.Z95)
+				if _, err := agreement(got.Estimate, got.Bounds, want.Estimate, stdError, want.ConfLow, want.ConfHigh); err != nil {
+					s.Errorf("%s: median of %s: %v", surv, got.Strata, err)
+				}
+			}
+		}
+	})
+}
+
+func TestBoundsOfHazardRatios(t *testing.T) {
+	answered := map[string]int{}
+	inHardFederations(t, func(s hardStudy) {
+		for _, text := range []string{"coxph(Surv(time, died) ~ arm + marker)", "coxph(Surv(time, died) ~ arm + log(marker))",
+			"coxph(Surv(abs(time), died) ~ arm + log(marker))", `crr(Surv(time, cause) ~ arm + marker, failcode = "cancer")`} {
+			a := s.shown(text)
+			if a.Refused != "" {
+				if !strings.Contains(a.Refused, "strata(hospital)") {
+					s.Errorf("%s: %s", text, a.Refused)
+				}
+				continue
+			}
+
+			answered[text]++
+			for i, want := range s.pooled(text) {
+				if off := math.Abs(float64((a.Terms[i].Estimate - want.Estimate) / want.StdError)); !(off <= 0.5) {
+					s.Errorf("%s: %s is %.2f standard errors off", text, want.Term, off)
+				}
+			}
+		}
+	})
+
+	if t.Log(answered); len(answered) < 4 || slices.Min(slices.Collect(maps.Values(answered))) < 3 {
+		t.Error("most models are refused")
+	}
+}
+
+// breslow returns the cumulative hazard up to a time of a patient whose hazard ratio is 1, and the number of events so far.
+func breslow(all *table.Table, ratios []float64, until float64) (hazard, events float64) {
+	times := all.Columns["time"]
+	for _, time := range slices.Compact(slices.Sorted(slices.Values(times))) {
+		var atRisk, tied, n float64
+		for i, own := range times {
+			event := num.Indicator(own == time && time <= until) * all.Columns["died"][i]
+			atRisk, tied, n = atRisk+num.Indicator(own >= time)*ratios[i], tied+event*ratios[i], n+event
+		}
+		for k := range int(n) { // with Efron's ties, as in R
+			hazard += 1 / (atRisk - float64(k)/n*tied)
+		}
+		events += n
+	}
+	return hazard, events
+}
+
+func TestBoundsOfPredictedRisks(t *testing.T) {
+	inHardFederations(t, func(s hardStudy) {
+		m := s.shown("coxph(Surv(time, died) ~ arm)").Model
+		if m == nil {
+			s.Fatal("the model is refused")
+		}
+		_, err := m.Risk(s.all, slices.Max(s.all.Columns["time"])+1)
+		if err == nil {
+			s.Error("a risk after the follow-up")
+		}
+
+		ratios := m.Predict(s.all)
+		for _, time := range []float64{90, 365, 730, 1826} {
+			risks, err := m.Risk(s.all, time)
+			require.NoError(s, err)
+
+			hazard, events := breslow(s.all, ratios, time)
+			want := -math.Expm1(-hazard * ratios[0])
+			low, high := m.RiskBounds(s.all, time)
+			if half := (1 - want) * hazard * ratios[0] / math.Sqrt(max(1, events)) / 2; low == nil {
+				low, high = []float64{risks[0] - half}, []float64{risks[0] + half}
+			}
+			if want < low[0] || want > high[0] {
+				s.Errorf("up to day %v: %.4f, from %.4f to %.4f; by day %.4f", time, risks[0], low[0], high[0], want)
+			}
+		}
+	})
+}
+
+// A p value below 1e-15 is not compared.
+func TestBoundsOfRankTests(t *testing.T) {
+	inHardFederations(t, func(s hardStudy) {
+		for _, text := range []string{"wilcox.test(marker ~ died)", "wilcox.test(time ~ arm)", "wilcox.test(score ~ ill)"} {
+			z := func(a Answer) float64 { return math.Sqrt2 * math.Erfcinv(max(1e-15, float64(a.TwoSample.PValue))) }
+			if got, want := z(s.shown(text)), z(s.exact(text)); !(math.Abs(got-want) <= 0.2) {
+				s.Errorf("%s: z is %.3f, and %.3f by exact ranks", text, got, want)
+			}
+		}
+	})
+}
+
+func TestCauseSpecificRisksNameCRR(t *testing.T) {
+	tables, all := hardFederations[1].simulate(1)
+	for text, warns := range map[string]bool{
+		`coxph(Surv(time, cause == "cancer") ~ arm)`: true, `crr(Surv(time, cause) ~ arm, failcode = "cancer")`: false,
+		`coxph(Surv(time, died == "yes") ~ arm)`: false, `coxph(Surv(time, cause != "none") ~ arm)`: false,
+	} {
+		warnings := hardStudy{t, tables, all}.shown(text).Model.RiskWarnings(365)
+		if strings.Contains(strings.Join(warnings, " "), "crr") != warns {
+			t.Errorf("%s: %q", text, warnings)
+		}
+	}
+}
+
+func TestFollowUpIsCutByPmin(t *testing.T) {
+	tables, all := hardFederations[1].simulate(1)
+	s := hardStudy{t, tables, all}
+	got := s.shown(`survfit(Surv(pmin(time, 280), died == "yes" & time <= 280) ~ 1, times = 280)`)
+	if len(got.Summary) != 1 {
+		t.Fatalf("no value on the last day: %q, %+v", got.Refused, got.Curve)
+	}
+	if want := s.exact("survfit(Surv(time, died) ~ 1, times = 280)").Summary[0]; math.Abs(float64(got.Summary[0].Estimate-want.Estimate)) > 1e-9 {
+		t.Errorf("%+v, and by day %+v", got.Summary[0], want)
+	}
+}
+
+func TestTimeAmongTheTermsHasTheWarningOfR(t *testing.T) {
+	tables, all := hardFederations[1].simulate(1)
+	for terms, warns := range map[string]bool{"marker + marker:log(time)": true, "marker": false} {
+		a := hardStudy{t, tables, all}.shown("coxph(Surv(time, died) ~ " + terms + " + strata(hospital))")
+		if strings.Contains(a.Note, "on both the left and right sides of the formula: time") != warns {
+			t.Errorf("%s: %q, %q", terms, a.Note, a.Refused)
+		}
+	}
+}
+
+func TestNetworkWithoutHiddenLayersIsCoxRegression(t *testing.T) {
+	tables, all := hardFederations[1].simulate(1)
+	s := hardStudy{t, tables, all}
+	got, optimum := s.shown("nnet(Surv(time, died) ~ arm + marker)"), s.shown(`nnet(Surv(time, died) ~ arm + marker, best = "last", rounds = 600)`)
+	if got.Refused != "" {
+		t.Fatal(got.Refused)
+	}
+	if a, b := got.Model.Predict(all), optimum.Model.Predict(all); !floats.EqualApprox(a, b, 0.01) {
+		t.Errorf("the hazard ratios begin with %v, and at the optimum with %v", a[:3], b[:3])
+	}
+}

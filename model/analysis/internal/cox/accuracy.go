@@ -1,0 +1,137 @@
+package cox
+
+import (
+	"math"
+
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/analysis/result"
+	"consilium/model/cholesky"
+	"consilium/model/table"
+)
+
+// A [Piecewise] model does not know the order of exits within an interval, and gives its baseline hazard the shape of the hazard of all
+// patients, which falls as those at high risk leave. For a patient with a cumulative hazard h in the interval, about h²/12 of the
+// information of the event is lost. In simulations that loss is the variance of an estimate's error, and the estimate shrinks in
+// proportion to it. The factors below are calibrated on such simulations: they give a likely error, and no proof.
+
+// maxError is the likely error, in standard errors, up to which a model is answered.
+const maxError = 0.5
+
+func lostShare(hazard float64) float64 { return hazard * min(1, hazard) / 12 }
+
+// averageError returns the likely error if all patients had the average hazard. It refuses few patients of whom most have the event.
+func (p Piecewise) averageError(state engine.State, terms []result.Term) float64 {
+	if p.exact || p.pooledTable().OnCalendar(state) {
+		return 0
+	}
+
+	loss := 0.
+	for s := range p.pooledTable().Groups() {
+		for _, periods := range p.in(s).intervals(state) {
+			hazard, events := 0., 0.
+			for _, t := range periods {
+				hazard, events = hazard+p.hazard(state, t), events+p.events(t)
+			}
+			loss += events / state.Scalar(fit.KeyEvents) * lostShare(hazard)
+		}
+	}
+
+	return 2.5*math.Sqrt(loss) + largestStatistic(terms)*loss/2
+}
+
+// patientsError returns the likely error by the patients' own hazards. With a skewed marker, a few patients have both a high hazard and
+// much influence. It is 0 in a study of release 0.4.0, which did not sum the losses.
+func patientsError(state engine.State, terms []result.Term) (largest float64) {
+	if state[keyLosses] == nil {
+		return 0
+	}
+
+	for j, t := range terms {
+		order, pull := state[keyLosses][2*j], state[keyLosses][2*j+1]
+		if likely := 2*math.Sqrt(order) + math.Abs(float64(t.Statistic))*(order+pull)/6; likely > largest { // NaN without an estimate
+			largest = likely
+		}
+	}
+	return largest
+}
+
+// maxPatientLoss limits what one patient adds to a loss, and so what the sum reveals of an outlier. It suffices for a refusal.
+const maxPatientLoss = 0.5
+
+// lossStep sums two losses for each coefficient over the patients with an event, weighted by their shares of its information. The first
+// is that of the unknown order. The second is the square of the events that a patient is expected to have before the actual one, in its
+// interval: a patient who should have had it far earlier pulls the estimate down, whereas the partial likelihood sees only the order.
+func (p Piecewise) lossStep(state engine.State) engine.Step {
+	if state[keyChecksError] == nil || state[keyLosses] != nil || !fit.HasEstimates(state) || p.diverges(state) != "" {
+		return engine.Step{}
+	}
+
+	columns := len(p.Design.Columns)
+	return engine.Store(keyLosses, 2*columns, func(rows *table.Table) []float64 {
+		weights, hazards, influences := state[fit.KeyWeights], p.intervalHazards(state), influenceRows(state, columns)
+		sums := make([]float64, 2*columns)
+		for _, own := range p.Patients(state, weights, rows) {
+			if own.Event < 0 || hazards[own.Event] == 0 || own.weight == 0 {
+				continue
+			}
+
+			hazard, expected := hazards[own.Event]*math.Exp(weights[own.Event]+own.score), 0.
+			for _, s := range own.Expected {
+				if s.Interval == own.Event {
+					expected = s.Expected / own.weight
+				}
+			}
+
+			for j, row := range influences {
+				influence := row[own.Event] + cholesky.Dot(row[len(hazards):], own.x)
+				share := own.weight * influence * influence
+				sums[2*j] += min(maxPatientLoss, share*lostShare(hazard))
+				sums[2*j+1] += min(maxPatientLoss, share*expected*expected/4)
+			}
+		}
+		return sums
+	})
+}
+
+// intervalHazards returns the cumulative hazard of the life table in each interval of each stratum. It is 0 for an interval of an
+// exact table that has one time of events, where nothing is lost.
+func (p Piecewise) intervalHazards(state engine.State) (hazards []float64) {
+	for s := range p.pooledTable().Groups() {
+		shape, before := p.in(s).baseline(state), 0.
+		for _, periods := range p.in(s).intervals(state) {
+			times := 0
+			for _, t := range periods {
+				if p.events(t) > 0 {
+					times++
+				}
+			}
+
+			total := shape.along(shape.hazard, periods[len(periods)-1].Time)
+			if p.exact && times == 1 {
+				before = total
+			}
+			hazards, before = append(hazards, total-before), total
+		}
+	}
+	return hazards
+}
+
+// influenceRows returns the rows of the inverse Hessian that belong to the columns, each divided by its standard error.
+func influenceRows(state engine.State, columns int) (rows [][]float64) {
+	order := len(state[fit.KeyWeights])
+	factors := fit.Factorise(state[fit.KeyHessian], order)
+	for j := order - columns; j < order; j++ {
+		unit := make([]float64, order)
+		unit[j] = 1
+
+		row := factors.Solve(factors.Forward(unit))
+		if stdError := math.Sqrt(row[j]); stdError > 0 { // a collinear column has none
+			for i := range row {
+				row[i] /= stdError
+			}
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}

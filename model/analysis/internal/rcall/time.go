@@ -1,0 +1,82 @@
+package rcall
+
+import (
+	"slices"
+
+	"consilium/model/formula"
+)
+
+// IsPlainTime reports whether a question has no way to move a patient whom it describes away from all others on an axis of time. That
+// needs a recorded time, and patients who are chosen by that time alone or regardless of it: with subset = days < 1000 | age == 28,
+// an exit after day 1000 is that of a patient of 28.
+func (c Call) IsPlainTime(time formula.Expr) bool {
+	recorded, ok := c.recordedTime(time)
+	if !ok {
+		return false
+	}
+
+	isRecorded := func(name string) bool { return slices.Contains(recorded, name) }
+	mixes := func(e formula.Expr) bool {
+		names := c.expanded(e).Names()
+		return slices.ContainsFunc(names, isRecorded) && slices.ContainsFunc(names, func(name string) bool { return !isRecorded(name) })
+	}
+	for _, condition := range []*formula.Expr{c.Population, c.subset} {
+		if condition != nil && slices.ContainsFunc(split(c.expanded(*condition), "and"), mixes) {
+			return false
+		}
+	}
+
+	// A term chooses patients, too, where its value is undefined. Comparisons alone, as in died & days <= 365, never are.
+	if c.expanded(c.Expr).Find(func(e formula.Expr) bool { return canBeUndefined(e) && mixes(e) }) != nil {
+		return false
+	}
+
+	// A number that the dictionary computes is undefined outside its range.
+	return !slices.ContainsFunc(c.Expr.Names(), func(name string) bool {
+		v := c.Dictionary.Find(name)
+		return v != nil && v.Value != nil && v.Levels == nil && mixes(*v.Value)
+	})
+}
+
+// canBeUndefined reports whether the outermost operation of an expression has arguments for which it has no value.
+func canBeUndefined(e formula.Expr) bool {
+	return IsCall(e, "log", "log2", "log10", "log1p", "sqrt", "exp", "cut", "factor", "ordered") ||
+		e.Kind == formula.Operator && (e.Text == "/" || e.Text == "^")
+}
+
+// expanded replaces the variables that the dictionary computes by their definitions.
+func (c Call) expanded(e formula.Expr) formula.Expr {
+	for range len(c.Dictionary.Variables) { // no chain of definitions is longer
+		changed := false
+		e = e.Replace(func(part formula.Expr) formula.Expr {
+			if v := c.Dictionary.Find(part.Text); part.Kind == formula.Name && v != nil && v.Value != nil && v.Value.Kind != formula.Name {
+				changed = true
+				return *v.Value
+			}
+			return part
+		})
+		if !changed {
+			break
+		}
+	}
+	return e
+}
+
+// recordedTime returns the columns of a time that is one column or the difference of two, in any unit and with any last day.
+func (c Call) recordedTime(time formula.Expr) (columns []string, ok bool) {
+	isColumn := func(e formula.Expr) bool { return e.Kind == formula.Name }
+	for e := c.expanded(time); ; {
+		varying := slices.DeleteFunc(slices.Clone(e.Args), func(a formula.Expr) bool { return a.Names() == nil })
+		switch {
+		case isColumn(e), e.Text == "-" && len(e.Args) == 2 && isColumn(e.Args[0]) && isColumn(e.Args[1]):
+			return e.Names(), true
+		case len(varying) != 1:
+			return nil, false
+		case IsCall(e, "I", "as.numeric", "pmin", "pmax", "days", "weeks", "months", "years"),
+			e.Kind == formula.Operator && slices.Contains([]string{"+", "-", "*", "/"}, e.Text):
+			e = varying[0]
+		default:
+			return nil, false
+		}
+	}
+}

@@ -1,0 +1,167 @@
+package result
+
+import (
+	"math"
+	"slices"
+
+	"consilium/model/analysis/internal/num"
+	"consilium/model/analysis/internal/period"
+)
+
+// The last events of a curve are often few and far apart. Joined to the interval before them, they would make it span most of the
+// censorings, and nothing would be known of the curve within it. So they stay apart, as a tail. Readers get its numbers at risk, and
+// a limit of its events, but not which of its exits are events. If d events are followed by n patients at risk, the curve has fallen
+// by at most the factor n/(n+d), whenever they were.
+
+// tail is the end of a group's curve for readers.
+type tail struct {
+	periods []Period  // with events that are imputed from the limits alone
+	most    []float64 // for each cause, the number of events, or MinCount−1 if that is small
+	hidden  []Count   // and what readers see in its place
+}
+
+// readersCurves returns the curves of one group for readers, and the number of events that these state. The curves end with the
+// follow-up, and before fewer than MinCount patients are left.
+func readersCurves(strata string, causes []string, all []Period, confType string) (points []Point, events float64) {
+	for len(all) > 0 && (all[len(all)-1].Timing.Reach == period.BeyondFollowUp || isSmall(all[len(all)-1].remaining())) {
+		all = all[:len(all)-1]
+	}
+
+	head, rest := splitTail(all)
+	if events = eventsIn(head); events == 0 {
+		return nil, 0
+	}
+
+	t := tailOf(head, rest)
+	points = Curves(strata, causes, slices.Concat(head, t.periods), confType)
+	t.addBounds(slices.Collect(slices.Chunk(points, len(head)+len(t.periods))))
+	for c, most := range t.most {
+		if t.hidden[c] == Withheld {
+			events += most
+		}
+	}
+
+	for i := range points {
+		points[i].accuracy.isProtected = true
+	}
+	return points, events
+}
+
+// remaining returns the number at risk after the period.
+func (t Period) remaining() float64 { return t.AtRisk - num.Sum(t.Ended) }
+
+func hasEvents(t Period) bool { return t.Events() > 0 }
+
+func eventsIn(table []Period) (events float64) {
+	for _, t := range table {
+		events += t.Events()
+	}
+	return events
+}
+
+// splitTail returns the joined intervals of a curve, and the fine intervals that are left for its tail. A fixed follow-up from which few
+// are lost needs no tail, and has an exact value on its last day without one.
+func splitTail(all []Period) (head, rest []Period) {
+	if whole := joinedTable(all); len(whole) > 0 && all[len(all)-1].Timing.Last > 0 && eventsIn(whole) == eventsIn(all) {
+		if last := lastWithEvents(whole); last < 0 || whole[last].Timing.Early <= whole[last].AtRisk/4 {
+			return whole, nil
+		}
+	}
+
+	head, starts := joinedForwards(all)
+	if last := lastWithEvents(head); last >= 0 && starts[last+1]-starts[last] > 1 && eventsIn(head[:last]) > 0 {
+		if t := head[last]; t.AtRisk-t.Timing.Early-t.Events() < t.Events() { // its lower bound could lose half of the curve
+			head = head[:last]
+		}
+	}
+	return head, all[starts[len(head)]:]
+}
+
+func lastWithEvents(table []Period) int {
+	for i, t := range slices.Backward(table) {
+		if hasEvents(t) {
+			return i
+		}
+	}
+	return -1
+}
+
+// tailOf joins the fine intervals after the head of a curve until each has MinCount exits. It is empty if all have fewer.
+func tailOf(head, rest []Period) (t tail) {
+	ends, since := []int{}, 0.
+	for i, p := range rest {
+		if since += num.Sum(p.Ended); since >= MinCount {
+			ends, since = append(ends, i+1), 0
+		}
+	}
+	if len(ends) == 0 {
+		return t
+	}
+	ends[len(ends)-1] = len(rest)
+
+	atRisk := head[len(head)-1].remaining()
+	exits, imputed := atRisk-rest[len(rest)-1].remaining(), []float64{}
+	for c := range rest[0].Ended[1:] {
+		events := 0.
+		for _, p := range rest {
+			events += p.Ended[1+c]
+		}
+
+		switch {
+		case events == 0:
+			t.most, t.hidden, imputed = append(t.most, 0), append(t.hidden, 0), append(imputed, 0)
+		case isSmall(events):
+			t.most, t.hidden, imputed = append(t.most, MinCount-1), append(t.hidden, Small), append(imputed, (MinCount-1)/2)
+		default:
+			t.most, t.hidden, imputed = append(t.most, events), append(t.hidden, Withheld), append(imputed, events)
+		}
+	}
+
+	from := 0
+	for _, end := range ends {
+		last := rest[end-1]
+		leaving := atRisk - last.remaining()
+		p := Period{Time: last.Time, AtRisk: atRisk, Ended: []float64{0}, Timing: joinedTiming(rest[from:end], 0)}
+		for _, events := range imputed {
+			p.Ended = append(p.Ended, events*leaving/max(exits, num.Sum(imputed)))
+		}
+
+		p.Ended[0] = max(0, leaving-p.Events())
+		p.Timing.Last = MinCount * math.Floor(p.Timing.Last/MinCount) // an exact one would show the censorings that the head has deferred
+		p.Exposed = atRisk - max(0, p.Ended[0]-p.Timing.Last)/2
+		t.periods, atRisk, from = append(t.periods, p), last.remaining(), end
+	}
+	return t
+}
+
+// addBounds replaces the counts and the bounds of the tail's points, in the curve of each cause.
+func (t tail) addBounds(curves [][]Point) {
+	first := len(curves[0]) - len(t.periods)
+	free := 1. // the greatest share without any event when the tail begins
+	for _, curve := range curves {
+		free -= curve[first-1].accuracy.low
+	}
+
+	for c, curve := range curves {
+		start := curve[first-1].accuracy
+		for i, row := range t.periods {
+			p, exits := &curve[first+i], math.Round(num.Sum(row.Ended))
+			left, atEnd := row.AtRisk-exits, row.AtRisk-exits+row.Timing.Last
+			kept := 1.
+			if most := t.most[c]; most > 0 {
+				kept = max(left/(left+most), 1-most/atEnd)
+			}
+
+			low, high := start.low*kept, start.high
+			if p.Cause != "" {
+				low, high = start.low, min(1, start.high+free*(1-kept))
+			}
+
+			p.Event, p.Censor, p.Estimate = t.hidden[c], Withheld, max(Number(low), min(Number(high), p.Estimate))
+			p.accuracy.low, p.accuracy.high, p.accuracy.tailExits = low, high, exits
+			if p.Bounds = between(curve[first+i-1], *p, 1).bounds(); p.Bounds != (Bounds{}) {
+				p.ConfLow, p.ConfHigh = min(p.ConfLow, p.Bounds[0]), max(p.ConfHigh, p.Bounds[1])
+			}
+		}
+	}
+}
