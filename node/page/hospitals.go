@@ -1,17 +1,22 @@
 package page
 
 import (
+	"cmp"
 	"fmt"
+	"html/template"
 	"net/http"
 	"strings"
 	"time"
 
+	"consilium/internal/base/page"
 	"consilium/internal/base/words"
 	"consilium/node/proposal"
 	"consilium/node/service"
 )
 
 type hospitalsView struct {
+	Graph   template.HTML
+	PeerID  string // of this hospital
 	All     []memberView
 	Studies []string // what it means for them that somebody is away
 }
@@ -19,17 +24,18 @@ type hospitalsView struct {
 type memberView struct {
 	Name, Full, Connection, Clock string
 	Since, Route, Version         string
-	Away                          bool
+	PeerID, Transport, RoundTrip  string
+	Away, Relayed                 bool
 	Contact                       *contact
 }
 
 func (p *Server) hospitals(w http.ResponseWriter, r *http.Request, who visitor) error {
 	status := p.hospital.Status()
-	var v hospitalsView
+	v := hospitalsView{PeerID: status.PeerIDs[status.Name]}
 	var away []string
 	for _, party := range p.hospital.Others() {
 		name := p.hospital.Name(party)
-		m := memberView{Name: words.Name(name), Connection: "Connected"}
+		m := memberView{Name: words.Name(name), Connection: "Connected", PeerID: status.PeerIDs[name]}
 		about := p.service.Hospital(party)
 		m.Full = strings.Trim(about.Title+", "+about.Country, ", ")
 		if about.Contact != "" {
@@ -41,7 +47,8 @@ func (p *Server) hospitals(w http.ResponseWriter, r *http.Request, who visitor) 
 		}
 		if link, connected := status.Links[name]; connected {
 			m.Since, m.Route, m.Version = sinceText(link.Since), "Direct", status.Versions[name]
-			if len(link.Via) > 0 {
+			m.Transport, m.RoundTrip = strings.ToUpper(link.Transport), roundTripText(link.RTT)
+			if m.Relayed = len(link.Via) > 0; m.Relayed {
 				m.Route = "Through " + words.And(words.Names(link.Via))
 			} else if link.Proxy {
 				m.Route = "Through the web proxy"
@@ -57,15 +64,50 @@ func (p *Server) hospitals(w http.ResponseWriter, r *http.Request, who visitor) 
 		}
 		v.All = append(v.All, m)
 	}
+
+	var err error
+	if v.Graph, err = ownView(p.own(), v.All).HTML(); err != nil {
+		return err
+	}
 	title := "All other hospitals are connected."
 	if away != nil {
 		title = words.And(away) + " cannot be reached."
-		var err error
 		if v.Studies, err = p.withoutThem(r, away); err != nil {
 			return err
 		}
 	}
 	return p.write(w, "hospitals", frame{Title: title, Tab: "hospitals", Who: who}, v)
+}
+
+// ownView draws this hospital's connections. A node does not know those between the others.
+func ownView(own string, others []memberView) page.Graph {
+	g := page.Graph{
+		Says:  "The connections of " + own + ". The table has the details.",
+		Peers: []page.Peer{{Name: own, Note: "this hospital", Condition: page.Online, Selected: true}},
+	}
+	for i, m := range others {
+		peer := page.Peer{Name: m.Name, Note: "not connected", Condition: page.Offline}
+		if !m.Away {
+			peer.Note, peer.Condition = cmp.Or(m.RoundTrip, "connected"), page.Online
+			if m.Relayed {
+				peer.Note += ", relayed"
+			}
+			g.Links = append(g.Links, page.Link{A: 0, B: i + 1, Relayed: m.Relayed})
+		}
+		g.Peers = append(g.Peers, peer)
+	}
+	return g
+}
+
+// roundTripText writes milliseconds, or "" for a time that has not been measured.
+func roundTripText(ms float64) string {
+	switch {
+	case ms == 0:
+		return ""
+	case ms < 10:
+		return fmt.Sprintf("%.1f ms", max(ms, 0.1))
+	}
+	return fmt.Sprintf("%.0f ms", ms)
 }
 
 func sinceText(t time.Time) string { return t.Local().Format("2 January, 15:04") }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/base/words"
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/nodetest"
@@ -17,9 +18,31 @@ func TestHospitalsShowSinceWhenRouteAndVersion(t *testing.T) {
 
 	text, err := io.ReadAll(h.ask("/hospitals", nil, func(r *http.Request) { r.AddCookie(cookie) }).Body)
 	require.NoError(t, err)
-	for _, want := range []string{">since ", "<td>Direct<td>" + node.Version} {
+	wanted := []string{">since ", "<td>Direct<td>" + node.Version, `<svg class="graph"`}
+	for name, id := range h.pages.hospital.Status().PeerIDs {
+		wanted = append(wanted, "<code>"+id+"</code>", "<title>"+words.Name(name)+": ")
+	}
+	for _, want := range wanted {
 		if !strings.Contains(string(text), want) {
 			t.Errorf("%q is not in %s", want, text)
+		}
+	}
+}
+
+func TestOwnViewDrawsOnlyThisHospitalsConnections(t *testing.T) {
+	svg, err := ownView("Bern", []memberView{
+		{Name: "Aachen", RoundTrip: roundTripText(12.4)},
+		{Name: "<b>Chur", RoundTrip: roundTripText(0.42), Relayed: true},
+		{Name: "Dresden", Away: true},
+	}).HTML()
+	require.NoError(t, err)
+
+	for text, want := range map[string]int{
+		"<line": 2, `<line class="relayed"`: 1, "<title>Aachen: 12 ms<": 1, "<title>&lt;b&gt;Chur: 0.4 ms, relayed<": 1,
+		`class="peer offline"`: 1, "href": 0, "<b>": 0,
+	} {
+		if got := strings.Count(string(svg), text); got != want {
+			t.Errorf("%q occurs %d times, want %d", text, got, want)
 		}
 	}
 }

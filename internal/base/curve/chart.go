@@ -15,8 +15,9 @@ const (
 	chartLeft, chartRight = 46.0, 328.0 // of a chart that is 340 wide
 	chartTop, chartBottom = 8.0, 178.0
 
-	gridLeft, gridRight = 110.0, 688.0 // of the attendance grid, which is 700 wide
-	gridRow             = 24.0
+	gridWidth            = 700 // of the attendance grid in a report
+	gridLeft, gridMargin = 110.0, 12.0
+	gridRow              = 24.0
 
 	maxCharts   = 4
 	maxVertices = 600 // of a line
@@ -205,6 +206,7 @@ func newSpan(x scale, first, last int, gap float64, class string) span {
 type grid struct {
 	Rows         []gridLine
 	X            []tick
+	Width        int
 	Height, Foot string
 }
 
@@ -214,13 +216,13 @@ type gridLine struct {
 }
 
 // grid returns nil before the first round has ended.
-func (r Report) grid() *grid {
+func (r Report) grid(width int) *grid {
 	if r.Round() == 0 {
 		return nil
 	}
 
-	x := scale{0, float64(r.Round()), gridLeft, min(gridRight, gridLeft+40*float64(r.Round()))}
-	g, always := &grid{X: roundTicks(x, 1, -0.5)}, 0
+	x := scale{0, float64(r.Round()), gridLeft, min(float64(width)-gridMargin, gridLeft+40*float64(r.Round()))}
+	g, always := &grid{X: roundTicks(x, 1, -0.5), Width: width}, 0
 	add := func(name string, absences []Absence) {
 		if letters := []rune(name); len(letters) > 14 {
 			name = string(letters[:13]) + "…"

@@ -53,9 +53,9 @@ func Chart(r Report) (template.HTML, error) {
 	return renderPart("chart", charts[0])
 }
 
-// Grid draws who was in which round. It is empty before the first round has ended.
-func Grid(r Report) (template.HTML, error) {
-	g := r.grid()
+// Grid draws who was in which round, for a place of about that many pixels. It is empty before the first round has ended.
+func Grid(r Report, width int) (template.HTML, error) {
+	g := r.grid(width)
 	if g == nil {
 		return "", nil
 	}
@@ -94,7 +94,7 @@ func (r Report) view(titled bool) view {
 		Bands:      len(r.absences()) > 0,
 		Cautions:   r.cautions(),
 		Groups:     r.groupTable(),
-		Grid:       r.grid(),
+		Grid:       r.grid(gridWidth),
 		Attendance: r.attendance(),
 	}
 	if titled {

@@ -1,2 +1,2 @@
-// Package page holds the layout and the style sheet that all HTML pages share.
+// Package page holds the layout, the style sheet and the drawing of the network that all HTML pages share.
 package page
