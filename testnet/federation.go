@@ -3,6 +3,7 @@ package testnet
 import (
 	"context"
 
+	"consilium/testnet/internal/live"
 	"consilium/testnet/internal/standing"
 )
 
@@ -50,4 +51,11 @@ var ErrNotUp = standing.ErrNotUp
 // hospitals afterwards.
 func AskUp(ctx context.Context, dir, action, name, kind string) ([]Standing, error) {
 	return standing.Send(ctx, dir, action, name, kind)
+}
+
+// ServeLivePage serves the page that shows a whole federation and injects its faults, until stop is called. Call it before Start.
+// The page listens on the loopback interface, and url holds the secret that admits a browser. tell gets a sentence for each fault,
+// return and pause, as it happens.
+func ServeLivePage(f *Federation, tell func(sentence string)) (url string, stop func(), err error) {
+	return live.Serve(f, tell)
 }

@@ -157,6 +157,7 @@ func (d *daemon) serve(ctx context.Context, r *roster.Roster) (_ *serviceReport,
 		Metrics: d.settings.Metrics,
 		Logger:  d.app.logger(),
 	}
+	d.control.Watch(&options)
 	var home *node.Hospital
 	if err := retryWhileInUse(ctx, func() (err error) { home, err = node.Open(d.flags.home, options); return err }); err != nil {
 		return nil, false, err

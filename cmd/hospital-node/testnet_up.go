@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"strings"
 	"text/tabwriter"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -15,7 +16,10 @@ import (
 	"consilium/testnet"
 )
 
-const defaultTestnet = "testnet"
+const (
+	defaultTestnet  = "testnet"
+	maxQueuedEvents = 256
+)
 
 func dirFlag(cmd *cobra.Command, dir *string) {
 	cmd.Flags().StringVar(dir, "dir", defaultTestnet, "the testnet's directory")
@@ -27,11 +31,11 @@ func newTestnetUp(a *app) *cobra.Command {
 		Use:   "up [TABLE...]",
 		Short: "Start an interactive federation on this machine",
 		Long: "Starts a node for each hospital, with your tables or synthetic patients, and proposes a study that\n" +
-			"waits for approval. It runs until Ctrl-C or `testnet down`, while the other testnet commands inject\n" +
-			"faults and inspect it. The homes remain in the directory, and a later `up` resumes from them.\n\n" +
-			"With --model mlp the study is approved at once, and trains a neural network for about five minutes.\n" +
-			"Each hospital's page draws the curve while it grows.",
-		Example: "  hospital-node testnet up\n  hospital-node testnet up --model mlp\n" +
+			"waits for approval. It prints the address of a page that shows the network and each round as it\n" +
+			"happens, and injects faults. It runs until Ctrl-C or `testnet down`, while the other testnet commands\n" +
+			"work from another terminal. The homes remain in the directory, and a later `up` resumes from them.\n\n" +
+			"With --model mlp the study is approved at once, and trains a neural network for about ten minutes.",
+		Example: "  hospital-node testnet up\n  hospital-node testnet up --model mlp --scheme paillier\n" +
 			"  hospital-node testnet up aachen.csv bern.csv chur.csv --study study.toml",
 		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -42,6 +46,7 @@ func newTestnetUp(a *app) *cobra.Command {
 	dirFlag(cmd, &f.Dir)
 	cmd.Flags().IntVar(&f.Hospitals, "hospitals", 0, "number of hospitals with synthetic patients (default: 4)")
 	cmd.Flags().StringVar(&f.Model, "model", "", "mlp trains a neural network on the synthetic patients, slowly enough to watch")
+	cmd.Flags().StringVar(&f.Scheme, "scheme", "", "shamir (default), masked, or paillier under a published test key")
 	cmd.Flags().StringVar(&f.Study, "study", "", "a study to propose, which the last two hospitals still have to approve")
 	cmd.Flags().StringVar(&f.Interpreter, "interpreter", "",
 		"interpreter for the study's program, such as python3 (default: the one that program check used)")
@@ -52,10 +57,13 @@ type upReport struct {
 	Folder    string             `json:"folder"`
 	Hospitals []testnet.Standing `json:"hospitals"`
 	Study     string             `json:"study,omitempty"` // that was proposed
+
+	// Only `up` reports these.
+	Page    string `json:"page,omitempty"`     // the address of the testnet's page, with its secret
+	TestKey bool   `json:"test_key,omitempty"` // the Paillier key protects nothing
 }
 
 func runTestnetUp(ctx context.Context, a *app, f *testnet.Playground) error {
-	a.printNoRulesNotice()
 	program, err := os.Executable()
 	if err != nil {
 		return err
@@ -65,40 +73,75 @@ func runTestnetUp(ctx context.Context, a *app, f *testnet.Playground) error {
 		return err
 	}
 	defer federation.Close()
-	err = federation.Start(ctx)
-	if err == nil {
-		err = federation.Listen()
-	}
+
+	// Events queue until the introduction is printed. A terminal that does not read must not hold up the nodes.
+	events := make(chan string, maxQueuedEvents)
+	page, stopPage, err := testnet.ServeLivePage(federation, func(sentence string) {
+		select {
+		case events <- time.Now().Format(time.TimeOnly) + "  " + sentence:
+		default:
+		}
+	})
 	if err != nil {
 		return err
 	}
-	r := &upReport{Folder: f.Dir, Hospitals: federation.Standing()}
-	if study != "" {
-		if r.Study, err = federation.ProposeHalf(ctx, study); err != nil {
-			return err
-		}
-	}
-	if f.Model != "" {
-		for _, m := range federation.Members() {
-			if err := m.Approve(ctx, r.Study); err != nil {
-				return err
-			}
-		}
-	}
+	defer stopPage()
 
-	var links []string
-	for _, m := range federation.Members() { // each lets the person who started the testnet sign in, once
-		link, err := m.Invite(ctx, "you")
-		if err != nil {
-			return err
-		}
-		links = append(links, link)
+	r := &upReport{Folder: f.Dir, Page: page}
+	links, err := startTestnet(ctx, federation, study, f.Model != "", r)
+	if err != nil {
+		return err
 	}
 	printUp(a, f, r, links)
 	if err := a.finish("testnet-up", r, nil); err != nil {
 		return err
 	}
-	return federation.Serve(ctx)
+
+	served := make(chan error, 1)
+	go func() { served <- federation.Serve(ctx) }()
+	for {
+		select {
+		case event := <-events:
+			a.progressf("%s", event)
+		case err := <-served:
+			return err
+		}
+	}
+}
+
+// startTestnet starts the nodes, proposes a study unless its file is "", and completes the report. It returns a link for each
+// hospital, with which the person who started the testnet signs in there.
+func startTestnet(ctx context.Context, federation *testnet.Federation, study string, approve bool, r *upReport) (links []string, err error) {
+	if err := federation.Start(ctx); err != nil {
+		return nil, err
+	}
+	if err := federation.Listen(); err != nil {
+		return nil, err
+	}
+	members, err := federation.Roster()
+	if err != nil {
+		return nil, err
+	}
+	r.Hospitals, r.TestKey = federation.Standing(), members.HasTestKey()
+
+	if study != "" {
+		if r.Study, err = federation.ProposeHalf(ctx, study); err != nil {
+			return nil, err
+		}
+	}
+	for _, m := range federation.Members() {
+		if approve {
+			if err := m.Approve(ctx, r.Study); err != nil {
+				return nil, err
+			}
+		}
+		link, err := m.Invite(ctx, "you")
+		if err != nil {
+			return nil, err
+		}
+		links = append(links, link)
+	}
+	return links, nil
 }
 
 // printUp says how to look at a testnet, and what to try. Each command stands on a line of its own, ready to be pasted.
@@ -107,14 +150,20 @@ func printUp(a *app, f *testnet.Playground, r *upReport, links []string) {
 	for _, h := range r.Hospitals {
 		names = append(names, h.Name)
 	}
-	a.printf("%s run on this machine, until Ctrl-C here or `hospital-node testnet down`.\n\n", words.And(names))
+	a.printf("Watch the network, and inject faults, in a browser:\n\n  %s\n\n", r.Page)
+	a.printf("%s run on this machine, until Ctrl-C here or `hospital-node testnet down`.\n", words.And(names))
+	a.printNoRulesNotice()
+	if r.TestKey {
+		a.printf("The Paillier key is the built-in test key, whose factors everybody knows: it protects nothing.\n")
+	}
+	a.printf("\n")
 	printHospitalStates(a, r.Hospitals)
 
 	var pages [][]string
 	for i, link := range links {
 		pages = append(pages, []string{names[i], link})
 	}
-	a.printf("\nEach hospital's page, for a browser. A link works once, and you choose a passphrase there:\n\n%s", aligned(pages))
+	a.printf("\nEach hospital's own page. A link works once, and you choose a passphrase there:\n\n%s", aligned(pages))
 
 	dir := ""
 	if f.Dir != defaultTestnet {
@@ -128,13 +177,13 @@ func printUp(a *app, f *testnet.Playground, r *upReport, links []string) {
 	switch {
 	case f.Model != "":
 		fault = "kill"
-		a.printf("\nThe network is training. Follow it on a page, or in another terminal:\n\n%s", study("watch", first))
+		a.printf("\nThe network is training. Follow it on the page, or in another terminal:\n\n%s", study("watch", first))
 	case r.Study != "":
 		a.printf("\nIn another terminal, read the study, approve it at the two hospitals that have not, and follow it:\n\n%s",
 			study("show", last[0])+study("approve", last[0])+study("approve", last[1])+study("watch", first))
 	}
 	a.printf("\nInject a fault (kill, pause or disconnect), and end it:\n\n")
-	a.printf("  hospital-node testnet strike %s:%s%s\n  hospital-node testnet heal %[2]s%[3]s\n", fault, last[1].Name, dir)
+	a.printf("  hospital-node testnet strike %s:%s%s\n  hospital-node testnet heal %[2]s%[3]s\n\n", fault, last[1].Name, dir)
 }
 
 func printHospitalStates(a *app, all []testnet.Standing) {

@@ -1,14 +1,15 @@
 package browser
 
 import (
-	"bytes"
 	"context"
+	"log"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"runtime"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -19,7 +20,26 @@ type federation struct {
 	t       *testing.T
 	program string
 	dir     string
+	output  string // the file with what `testnet up` has printed
 }
+
+// program is the hospital-node that all tests share.
+var program string
+
+func TestMain(m *testing.M) {
+	dir, err := os.MkdirTemp("", "consilium-program-*")
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer os.RemoveAll(dir)
+	program = filepath.Join(dir, "hospital-node")
+	m.Run()
+}
+
+// build makes the program when the first test needs it.
+var build = sync.OnceValues(func() ([]byte, error) {
+	return exec.Command("go", "-C", "../..", "build", "-o", program, "./cmd/hospital-node").CombinedOutput()
+})
 
 func up(t *testing.T, more ...string) *federation {
 	t.Helper()
@@ -31,15 +51,18 @@ func up(t *testing.T, more ...string) *federation {
 // start is up without a study, where more are tables of one's own.
 func start(t *testing.T, more ...string) *federation {
 	t.Helper()
-	f := &federation{t, filepath.Join(t.TempDir(), "hospital-node"), filepath.Join(t.TempDir(), "testnet")}
-	build := exec.Command("go", "build", "-o", f.program, "./cmd/hospital-node")
-	build.Dir = "../.."
-	if out, err := build.CombinedOutput(); err != nil {
+	if out, err := build(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
+	f := &federation{t, program, filepath.Join(t.TempDir(), "testnet"), filepath.Join(t.TempDir(), "output")}
+	output, err := os.Create(f.output)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer output.Close()
+
 	run := exec.Command(f.program, append([]string{"testnet", "up", "--dir", f.dir}, more...)...)
-	var said bytes.Buffer
-	run.Stdout, run.Stderr = &said, &said
+	run.Stdout, run.Stderr = output, output
 	run.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM} // also when this test is killed
 	started, ended := make(chan error), make(chan error, 1)
 	go func() {
@@ -54,7 +77,8 @@ func start(t *testing.T, more ...string) *federation {
 		_ = run.Process.Signal(os.Interrupt)
 		<-ended
 		if t.Failed() {
-			t.Logf("the testnet said:\n%s", said.String())
+			said, _ := os.ReadFile(f.output)
+			t.Logf("the testnet said:\n%s", said)
 		}
 	})
 	return f
@@ -88,4 +112,17 @@ func (f *federation) until(text string, args ...string) {
 		}
 	}
 	f.t.Fatalf("%s never says %q, but:\n%s", strings.Join(args, " "), text, out)
+}
+
+// printed waits until the output of `testnet up` matches a pattern, and returns the first match.
+func (f *federation) printed(pattern string) string {
+	f.t.Helper()
+	for end := time.Now().Add(hangs); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
+		said, _ := os.ReadFile(f.output)
+		if match := regexp.MustCompile(pattern).Find(said); match != nil {
+			return string(match)
+		}
+	}
+	f.t.Fatalf("the testnet never prints %q", pattern)
+	return ""
 }

@@ -1,6 +1,7 @@
 package browser
 
 import (
+	"cmp"
 	"context"
 	_ "embed"
 	"fmt"
@@ -143,26 +144,30 @@ func look(t *testing.T, browser context.Context, name, address string) {
 		do(t, browser, name, chromedp.Navigate(address), chromedp.WaitVisible("main", chromedp.ByQuery))
 	}
 	for _, width := range []int64{1600, 1280, 390} {
-		for _, scheme := range []string{"light", "dark"} {
-			var low []string
-			var wide int64
-			var picture []byte
-			do(t, browser, name, emulation.SetEmulatedMedia().WithFeatures([]*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}),
-				chromedp.EmulateViewport(width, 900), chromedp.Evaluate(contrast, &low), chromedp.Evaluate("document.documentElement.scrollWidth", &wide),
-				chromedp.FullScreenshot(&picture, 100))
-			if len(low) > 0 {
-				t.Errorf("%s, %s, %d px: contrast below 4.5: %s", name, scheme, width, strings.Join(low, "; "))
-			}
-			if wide > width {
-				t.Errorf("%s is %d px wide on a screen of %d", name, wide, width)
-			}
-			if folder := os.Getenv("CONSILIUM_PICTURES"); folder != "" {
-				if name == "" {
-					name = "now"
-				}
-				if err := os.WriteFile(filepath.Join(folder, fmt.Sprintf("%s-%d-%s.png", name, width, scheme)), picture, 0o600); err != nil {
-					t.Fatal(err)
-				}
+		lookAt(t, browser, cmp.Or(name, "now"), width, 900)
+	}
+}
+
+// lookAt is look for the open page on one screen.
+func lookAt(t *testing.T, browser context.Context, name string, width, height int64) {
+	t.Helper()
+	for _, scheme := range []string{"light", "dark"} {
+		var low []string
+		var wide int64
+		do(t, browser, name, emulation.SetEmulatedMedia().WithFeatures([]*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}),
+			chromedp.EmulateViewport(width, height), chromedp.Evaluate(contrast, &low), chromedp.Evaluate("document.documentElement.scrollWidth", &wide))
+		if len(low) > 0 {
+			t.Errorf("%s, %s, %d px: contrast below 4.5: %s", name, scheme, width, strings.Join(low, "; "))
+		}
+		if wide > width {
+			t.Errorf("%s is %d px wide on a screen of %d", name, wide, width)
+		}
+
+		if folder := os.Getenv("CONSILIUM_PICTURES"); folder != "" {
+			var png []byte
+			do(t, browser, name, chromedp.FullScreenshot(&png, 100))
+			if err := os.WriteFile(filepath.Join(folder, fmt.Sprintf("%s-%d-%s.png", name, width, scheme)), png, 0o600); err != nil {
+				t.Fatal(err)
 			}
 		}
 	}

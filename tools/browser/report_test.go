@@ -9,8 +9,10 @@ import (
 // TestReport: the reports of testnets can be read on a phone and in the dark.
 func TestReport(t *testing.T) {
 	dir := t.TempDir()
-	program := filepath.Join(dir, "hospital-node")
-	commands := [][]string{{"go", "build", "-o", program, "./cmd/hospital-node"}}
+	if out, err := build(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	var commands [][]string
 	names := []string{"testnet-4", "testnet-7", "testnet-10"}
 	for _, name := range names {
 		commands = append(commands, []string{program, "testnet", "run", "examples/" + name + ".toml", "--mode", "sim", "--out", filepath.Join(dir, name)})

@@ -100,19 +100,6 @@ func (c *Control) Follow(ctx context.Context) context.Context {
 	return c.followOrders(ctx)
 }
 
-// Mangle applies the testnet's message faults to a study of a long-running node, and slows the study [SlowMotion] down.
-func (c *Control) Mangle(ctx context.Context, study string, cfg *rounds.Config) context.Context {
-	if c == nil {
-		return ctx
-	}
-
-	cfg.Hooks.Outgoing = func(data []byte) [][]byte { return c.faults.Load().Apply(data) }
-	if study == SlowMotion {
-		slowDown(cfg)
-	}
-	return ctx
-}
-
 // followOrders executes orders in the background, and returns a context that ends when the socket closes.
 func (c *Control) followOrders(ctx context.Context) context.Context {
 	ctx, cancel := context.WithCancel(ctx)

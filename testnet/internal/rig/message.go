@@ -19,6 +19,8 @@ type Message struct {
 	Moment    *learning.Moment `json:"moment,omitempty"`    // of a study on shares, instead of At
 	Shares    *SharesOutcome   `json:"shares,omitempty"`    // with State, of a study on shares
 	Traffic   *node.Traffic    `json:"traffic,omitempty"`
+	Study     *Study           `json:"study,omitempty"` // with At and Observed, of a long-running node
+	Observed  *Observation     `json:"observed,omitempty"`
 }
 
 // Position is a round, or a phase of it.

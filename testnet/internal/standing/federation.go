@@ -1,10 +1,12 @@
 package standing
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net"
 	"path/filepath"
 	"slices"
@@ -14,9 +16,13 @@ import (
 	"consilium/internal/base/durable"
 	"consilium/model"
 	"consilium/node"
+	"consilium/node/identity"
 	"consilium/node/roster"
 	snapshots "consilium/node/tables"
+	"consilium/paillier"
+	"consilium/protocol"
 	"consilium/protocol/protocoltest"
+	"consilium/protocol/scheme"
 	"consilium/testnet/internal/cohort"
 	"consilium/testnet/internal/input"
 	"consilium/testnet/internal/rig"
@@ -28,6 +34,7 @@ type Federation struct {
 	Dir     string
 	members []*Resident
 	program string
+	console *Console
 
 	commands net.Listener // where other commands ask for something
 }
@@ -45,11 +52,27 @@ func Tables(files []string) (tables []Table) {
 
 // InventTables writes synthetic patients for each hospital, and the dictionary that describes them.
 func InventTables(dir string, hospitals int, seed uint64) (tables []Table, err error) {
+	return inventAtMost(math.MaxInt, dir, hospitals, seed)
+}
+
+// InventSmallTables is InventTables for [WatchedNetwork]: each hospital has too few patients to train it well alone. All together
+// have the three for each weight that a study demands, also if there are only three hospitals.
+func InventSmallTables(dir string, hospitals int, seed uint64) (tables []Table, err error) {
+	if hospitals == 3 {
+		return inventAtMost(100, dir, hospitals, seed)
+	}
+	return inventAtMost(80, dir, hospitals, seed)
+}
+
+func inventAtMost(patients int, dir string, hospitals int, seed uint64) (tables []Table, err error) {
 	hospitals = cmp.Or(hospitals, cohort.DefaultHospitals)
 	for i := range hospitals {
 		text, err := model.SyntheticTable(seed, i, hospitals)
 		if err != nil {
 			return nil, &input.Error{Cause: err}
+		}
+		if lines := slices.Collect(bytes.Lines(text)); len(lines)-1 > patients {
+			text = slices.Concat(lines[:1+patients]...)
 		}
 		name := model.HospitalName(i)
 		t := Table{name, filepath.Join(dir, name+".csv")}
@@ -69,6 +92,11 @@ func InventTables(dir string, hospitals int, seed uint64) (tables []Table, err e
 // Found creates the homes of a federation: keys, a signed roster and a snapshot of each table. The federation tolerates that many
 // Byzantine members (liars) and dropouts; dropouts < 0 stands for the maximum.
 func Found(ctx context.Context, dir, program string, tables []Table, liars, dropouts int) (*Federation, error) {
+	return foundFor(ctx, dir, program, tables, liars, dropouts, "")
+}
+
+// foundFor is Found for studies under a scheme. For paillier it deals the published test key.
+func foundFor(ctx context.Context, dir, program string, tables []Table, liars, dropouts int, schemeName string) (*Federation, error) {
 	free, err := ports.Free(2 * len(tables))
 	if err != nil {
 		return nil, err
@@ -93,7 +121,7 @@ func Found(ctx context.Context, dir, program string, tables []Table, liars, drop
 		return nil, err
 	}
 
-	f := &Federation{Dir: dir, program: program}
+	f := newFederation(dir, program)
 	for i, m := range members {
 		if file := tables[i].File; file != "" {
 			if _, err := snapshots.Add(ctx, m.Home, file); err != nil {
@@ -108,16 +136,32 @@ func Found(ctx context.Context, dir, program string, tables []Table, liars, drop
 			Page:       fmt.Sprintf("http://%s.localhost:%d", m.Name, free[len(tables)+i]),
 		})
 	}
-	return f, f.sign(members, liars, dropouts)
-}
 
-func (f *Federation) sign(members []rig.Member, liars, dropouts int) error {
-	t := rig.MaxDropouts(len(members), "")
+	t := rig.MaxDropouts(len(members), schemeName)
 	if t.Liars = liars; dropouts >= 0 {
 		t.Dropouts = dropouts
 	}
+	var key *paillier.ThresholdKey
+	if schemeName == protocol.SchemePaillier {
+		if key, err = f.dealTestKey(t); err != nil {
+			return nil, err
+		}
+	}
+	return f, f.sign(members, t, key)
+}
 
-	r, err := rig.SignedRoster("testnet", members, t, nil)
+// dealTestKey puts a share of the published test key into each holder's home.
+func (f *Federation) dealTestKey(t protocol.Thresholds) (*paillier.ThresholdKey, error) {
+	public, shares, err := rig.DealKey(rig.TestKeyBits, false, paillier.InsecureTestBits, scheme.Holders(t), scheme.HolderThreshold(t))
+	for i, share := range shares {
+		err = errors.Join(err, identity.KeepShare(f.members[i].Home, share))
+	}
+	return public, err
+}
+
+// sign writes the signed roster into every home. key may be nil.
+func (f *Federation) sign(members []rig.Member, t protocol.Thresholds, key *paillier.ThresholdKey) error {
+	r, err := rig.SignedRoster("testnet", members, t, key)
 	if err != nil {
 		return &input.Error{Cause: err}
 	}
@@ -165,6 +209,9 @@ func (f *Federation) Start(ctx context.Context) error {
 
 // Close stops all nodes, and waits until they have exited.
 func (f *Federation) Close() {
+	if f.console != nil {
+		f.console.Observe(nil) // these exits are no news
+	}
 	var all sync.WaitGroup
 	for _, m := range f.members {
 		all.Go(m.Stop)

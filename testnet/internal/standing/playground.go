@@ -7,13 +7,15 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
+	"time"
 
 	"consilium/internal/base/durable"
 	"consilium/node/invitation"
 	"consilium/node/service"
 	"consilium/node/study"
+	"consilium/protocol"
 	"consilium/testnet/internal/input"
-	"consilium/testnet/internal/rig"
 )
 
 // Playground has the flags of `hospital-node testnet up`.
@@ -23,6 +25,7 @@ type Playground struct {
 	Hospitals int    // with invented patients; 0: four
 	Tables    []string
 	Model     string // "mlp": the study of invented hospitals trains a neural network, slowly enough to watch
+	Scheme    string // of that study; empty: shamir. With paillier, here or in Study, the federation gets the published test key
 
 	Interpreter string // that runs the study's program; empty: the one with which it was checked
 }
@@ -34,9 +37,9 @@ func (f Playground) Found(ctx context.Context, program string) (federation *Fede
 			"names another folder", f.Dir)}
 	}
 	if federation, err = Reopen(f.Dir, program); federation != nil || err != nil {
-		if err == nil && (len(f.Tables) > 0 || f.Hospitals > 0 || f.Model != "") {
+		if err == nil && (len(f.Tables) > 0 || f.Hospitals > 0 || f.Model != "" || f.Scheme != "") {
 			err = &input.Error{Cause: fmt.Errorf("%s has a testnet from before, which goes on as it was: leave out tables, "+
-				"--hospitals and --model, or name another folder with --dir", f.Dir)}
+				"--hospitals, --scheme and --model, or name another folder with --dir", f.Dir)}
 		}
 		if err == nil {
 			err = f.allowPrograms(federation)
@@ -44,7 +47,10 @@ func (f Playground) Found(ctx context.Context, program string) (federation *Fede
 		return federation, f.Study, err
 	}
 
-	if err := f.check(); err != nil {
+	if f.Scheme, err = f.scheme(); err == nil {
+		err = f.check()
+	}
+	if err != nil {
 		return nil, "", &input.Error{Cause: err}
 	}
 	defer func() {
@@ -58,21 +64,22 @@ func (f Playground) Found(ctx context.Context, program string) (federation *Fede
 		return nil, "", &input.Error{Cause: err}
 	}
 	if len(tables) == 0 {
-		if tables, err = InventTables(f.Dir, f.Hospitals, 1); err != nil {
+		invent := InventTables
+		if f.Model != "" {
+			invent = InventSmallTables
+		}
+		if tables, err = invent(f.Dir, f.Hospitals, 1); err != nil {
 			return nil, "", err
 		}
 		if f.Study == "" {
-			name, text := "pilot", pilot
-			if f.Model != "" {
-				name, text = rig.SlowMotion, network
-			}
+			name, text := f.defaultStudy(len(tables))
 			f.Study = filepath.Join(f.Dir, name+".toml")
 			err = durable.WriteFile(f.Study, []byte(text), 0o600)
 		}
 	}
 
 	if err == nil {
-		federation, err = Found(ctx, f.Dir, program, tables, 0, -1)
+		federation, err = foundFor(ctx, f.Dir, program, tables, 0, -1, f.Scheme)
 	}
 	if err == nil {
 		err = errors.Join(f.allowPrograms(federation), federation.Keep())
@@ -96,6 +103,29 @@ func (f Playground) members() ([]Table, error) {
 		all = append(all, Table{Name: name})
 	}
 	return all, nil
+}
+
+// scheme returns the scheme that the flag or the study names.
+func (f Playground) scheme() (string, error) {
+	known := []string{protocol.SchemeShamir, protocol.SchemeMasked, protocol.SchemePaillier}
+	if f.Scheme != "" && !slices.Contains(known, f.Scheme) {
+		return "", input.Choice("scheme", f.Scheme, known)
+	}
+	if f.Study == "" {
+		return f.Scheme, nil
+	}
+
+	s, err := study.Read(f.Study)
+	switch {
+	case err != nil:
+		return "", err
+	case f.Scheme != "" && f.Scheme != s.Scheme:
+		return "", fmt.Errorf("--scheme %s: the scheme of %s is %s; write scheme = %[1]q into that file, or leave out --scheme",
+			f.Scheme, f.Study, s.Scheme)
+	case !slices.Contains(known, s.Scheme): // it needs nothing of the roster
+		return "", nil
+	}
+	return s.Scheme, nil
 }
 
 // check reports what is wrong with the settings of a new testnet, before any file is written.
@@ -128,26 +158,32 @@ func emptyDir(dir string) error {
 	return err
 }
 
-// pilot is the default study for synthetic hospitals.
-const pilot = `name = "pilot"
-purpose = "Who has heart disease?"
-dictionary = "dictionary.toml"
-tick = "20ms"
+// Questions for synthetic hospitals. The network's weight decay keeps it from overfitting, so its last model is kept and every
+// sum is a round of training.
+const (
+	pilotQuestions = `"Patients"   = "table1(age + sex + chol ~ disease)"
+"Odds ratios" = "glm(disease ~ age + sex + cp, binomial)"`
+	networkQuestion = `"Heart disease" = "` + WatchedNetwork + `"`
 
-[analysis]
-"Patients"   = "table1(age + sex + chol ~ disease)"
-"Odds ratios" = "glm(disease ~ age + sex + cp, binomial)"
-`
+	// WatchedNetwork is what --model mlp trains.
+	WatchedNetwork = "nnet(disease ~ ., hidden = c(3), optimizer = 'adam', rate = 0.03, decay = 2, rounds = 400, best = 'last')"
+)
 
-// network is the study for synthetic hospitals with --model mlp. Its low learning rate lets the curve fall for most of the rounds.
-const network = `name = "` + rig.SlowMotion + `"
-purpose = "Watch a neural network learn while hospitals come and go."
-dictionary = "dictionary.toml"
-tick = "20ms"
+// defaultStudy returns the name and the text of the study for so many synthetic hospitals.
+func (f Playground) defaultStudy(hospitals int) (name, text string) {
+	name, purpose, questions := "pilot", "Who has heart disease?", pilotQuestions
+	if f.Model != "" {
+		name, purpose, questions = slowMotion, "Watch a neural network learn while hospitals come and go.", networkQuestion
+	}
 
-[analysis]
-"Heart disease" = "nnet(disease ~ ., hidden = c(4), optimizer = 'adam', rate = 0.001, rounds = 400)"
-`
+	// All nodes share this machine's processors, so more of them need longer deadlines.
+	tick := 20 * time.Millisecond * time.Duration(max(1, hospitals/4))
+	text = fmt.Sprintf("name = %q\npurpose = %q\ndictionary = \"dictionary.toml\"\ntick = %q\n", name, purpose, tick)
+	if f.Scheme != "" {
+		text += fmt.Sprintf("scheme = %q\n", f.Scheme)
+	}
+	return name, text + "\n[analysis]\n" + questions + "\n"
+}
 
 // ProposeHalf proposes a study at the first hospital, and lets all but the last two approve it.
 func (f *Federation) ProposeHalf(ctx context.Context, file string) (name string, err error) {

@@ -4,12 +4,14 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"go.uber.org/goleak"
 
 	"consilium/internal/test/require"
 	"consilium/node"
+	"consilium/node/study"
 	"consilium/node/trainer"
 )
 
@@ -59,6 +61,44 @@ func TestAPlaygroundRunsTheProgramOfItsStudy(t *testing.T) {
 	}
 	if got := findInterpreter("/on/another/machine/python", bundle.Run); got != "python3" {
 		t.Errorf("without that interpreter it is %q", got)
+	}
+}
+
+func TestOnlyPaillierGetsTheTestKey(t *testing.T) {
+	folder := t.TempDir()
+	_, pilot, err := Playground{Dir: filepath.Join(folder, "flag"), Scheme: "paillier"}.Found(t.Context(), "hospital-node")
+	require.NoError(t, err)
+
+	for name, c := range map[string]struct {
+		Playground
+		hasKey bool
+		err    string
+	}{
+		"default":    {},
+		"masked":     {Playground: Playground{Scheme: "masked", Model: "mlp"}},
+		"paillier":   {Playground: Playground{Scheme: "paillier", Hospitals: 5}, hasKey: true},
+		"study file": {Playground: Playground{Study: pilot}, hasKey: true},
+		"both":       {Playground: Playground{Study: pilot, Scheme: "masked"}, err: `write scheme = "masked" into that file`},
+		"unknown":    {Playground: Playground{Scheme: "spdz"}, err: "--scheme spdz"},
+		"flag":       {Playground: Playground{Scheme: "shamir"}, err: "has a testnet from before"},
+	} {
+		c.Dir = filepath.Join(folder, name)
+		f, file, err := c.Found(t.Context(), "hospital-node")
+		if c.err != "" {
+			if err == nil || !strings.Contains(err.Error(), c.err) {
+				t.Errorf("%s: %v, want %q", name, err, c.err)
+			}
+			continue
+		}
+		require.NoError(t, err)
+
+		members, err := f.Roster()
+		require.NoError(t, err)
+		s, err := study.Read(file)
+		require.NoError(t, err)
+		if members.HasTestKey() != c.hasKey || c.Scheme != "" && s.Scheme != c.Scheme {
+			t.Errorf("%s: test key %v, scheme %s", name, members.HasTestKey(), s.Scheme)
+		}
 	}
 }
 

@@ -31,7 +31,11 @@ type Resident struct {
 	fault   string       // the injected fault, until it is healed
 }
 
-const running = "running"
+// States of a hospital without a fault.
+const (
+	Running = "running"
+	Stopped = "stopped"
+)
 
 // Log returns the file with the node's output.
 func (r *Resident) Log() string { return r.Home + ".log" }
@@ -57,9 +61,9 @@ func (r *Resident) State() string {
 	case r.fault != "":
 		return r.fault
 	case r.process == nil || !r.process.Running():
-		return "stopped"
+		return Stopped
 	}
-	return running
+	return Running
 }
 
 // Start starts the node, unless it runs, and returns when it can be reached.
@@ -71,15 +75,26 @@ func (r *Resident) Start(ctx context.Context) error {
 	}
 
 	p, listening := &rig.Process{}, make(chan struct{})
-	markListening := sync.OnceFunc(func() { close(listening) })
+	console := r.federation.console
+	markListening := sync.OnceFunc(func() {
+		console.setState(r.Name, Running)
+		close(listening)
+	})
 	err := p.Start(cmp.Or(r.program, r.federation.program), r.Log(), func(w rig.Message) {
 		if w.Listening != nil {
 			markListening()
 		}
+		console.handle(r, p, w)
 	}, "--home", r.Home)
 	if err != nil {
 		return err
 	}
+
+	go func() {
+		<-p.Done
+		console.pacer.forget(r)
+		console.setState(r.Name, Stopped)
+	}()
 
 	r.process, r.fault = p, ""
 	select {
@@ -122,10 +137,11 @@ func (r *Resident) Strike(kind string) error {
 	if kinds := protocoltest.ProcessKinds(); !slices.Contains(kinds, kind) {
 		return input.Unknown("fault", kind, kinds)
 	}
-	if state := r.State(); state != running {
+	if state := r.State(); state != Running {
 		return fmt.Errorf("%s is not running: %s", r.Name, state)
 	}
 
+	r.federation.console.setState(r.Name, kind) // first, so that observers learn of the fault before its effects
 	switch kind {
 	case protocoltest.Kill:
 		r.terminate(syscall.SIGKILL)
@@ -157,7 +173,7 @@ func (f *Federation) Part(names []string) error {
 			rest.Add(protocol.Party(i + 1))
 			continue
 		}
-		if state := r.State(); state != running {
+		if state := r.State(); state != Running {
 			return fmt.Errorf("%s is not running: %s", r.Name, state)
 		}
 		side.Add(protocol.Party(i + 1))
@@ -170,6 +186,7 @@ func (f *Federation) Part(names []string) error {
 	}
 
 	for _, r := range members {
+		f.console.setState(r.Name, protocoltest.Partition)
 		r.send(rig.Order{CutOff: &rest})
 		r.setFault(protocoltest.Partition)
 	}
@@ -179,9 +196,9 @@ func (f *Federation) Part(names []string) error {
 // Heal ends the hospital's fault. For a partition it does so for all on its side.
 func (r *Resident) Heal(ctx context.Context) error {
 	switch r.State() {
-	case running:
+	case Running:
 		return errors.New(r.Name + " is running")
-	case protocoltest.Kill, "stopped":
+	case protocoltest.Kill, Stopped:
 		return r.Start(ctx)
 	case protocoltest.Pause:
 		r.withProcess(func(p *rig.Process) { p.Freeze(false) })
@@ -201,6 +218,7 @@ func (r *Resident) Heal(ctx context.Context) error {
 func (r *Resident) clearFault() {
 	r.send(rig.Order{CutOff: &protocol.Set{}, Faults: &rig.MessageFaults{}})
 	r.setFault("")
+	r.federation.console.setState(r.Name, r.State())
 }
 
 func (r *Resident) send(o rig.Order) { r.withProcess(func(p *rig.Process) { p.Send(o) }) }

@@ -70,7 +70,7 @@ func Reopen(dir, program string) (*Federation, error) {
 		return nil, fmt.Errorf("%s: %w", filepath.Join(dir, membersFile), err)
 	}
 
-	f := &Federation{Dir: dir, program: program}
+	f := newFederation(dir, program)
 	for _, s := range all {
 		f.members = append(f.members, &Resident{
 			Name:       s.Name,

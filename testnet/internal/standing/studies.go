@@ -225,7 +225,7 @@ func (l *studyRun) waitUntil(ctx context.Context, holds func([]service.Listed) b
 	for {
 		var all []service.Listed
 		for _, r := range l.federation.members {
-			if s := r.State(); s != running && s != "disconnect" {
+			if s := r.State(); s != Running && s != "disconnect" {
 				continue
 			}
 			within, cancel := context.WithTimeout(ctx, 5*time.Second)
@@ -250,7 +250,7 @@ func (l *studyRun) compare(ctx context.Context) error {
 	var first []byte
 	l.report.Same = true
 	for _, r := range l.federation.members {
-		if r.State() != running {
+		if r.State() != Running {
 			delete(l.report.States, r.Name)
 			continue
 		}

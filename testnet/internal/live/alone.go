@@ -1,0 +1,180 @@
+package live
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"consilium/internal/base/curve"
+	"consilium/model/analysis"
+	"consilium/model/table"
+	"consilium/node/job"
+	"consilium/node/roster"
+	"consilium/node/rounds"
+	"consilium/node/study"
+	"consilium/node/tables"
+	"consilium/protocol"
+)
+
+const (
+	lossMetric  = "loss"
+	aloneCopies = 1000 // see standardise
+)
+
+// errNoComparison says that a study's training cannot be repeated at one hospital.
+var errNoComparison = errors.New("only nnet without privacy is compared with each hospital alone")
+
+// comparison trains a study's network at each hospital alone, with the same settings, and tests it on the test patients of all.
+// After each round a hospital keeps its best model so far, chosen on those very patients, which favours it over the joint model.
+type comparison struct {
+	question analysis.Together // the network
+	names    []string
+	tables   []*table.Table
+	states   []analysis.Known // nil once a hospital's training has ended
+	best     [][]losses       // by hospital and round
+}
+
+// losses are the evaluations of one model, by the hospital whose test patients they cover.
+type losses []analysis.Evaluation
+
+// over returns the mean loss on the test patients of the hospitals that a function admits, and their number.
+func (l losses) over(admits func(hospital int) bool) (loss float64, tested int) {
+	for i, e := range l {
+		if admits(i) && e.Tested > 0 {
+			loss, tested = loss+e.Metrics[lossMetric]*float64(e.Tested), tested+e.Tested
+		}
+	}
+	if tested == 0 {
+		return math.Inf(1), 0
+	}
+	return loss / float64(tested), tested
+}
+
+func (l losses) overall() float64 {
+	loss, _ := l.over(func(int) bool { return true })
+	return loss
+}
+
+// newComparison reads each home's table as its node does. question is the network's number in the study, from 1.
+func newComparison(ctx context.Context, members *roster.Roster, homes []string, s *study.Study, question int) (*comparison, error) {
+	c := &comparison{best: make([][]losses, len(homes))}
+	for i, home := range homes {
+		party := protocol.Party(i + 1)
+		work, err := readWork(ctx, job.Place{Home: home, Roster: members, Self: party, Together: true}, s)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", members.Name(party), err)
+		}
+		if question < 1 || question > len(work.Ask) {
+			return nil, errNoComparison
+		}
+		c.question = work.Ask[question-1 : question]
+		c.names, c.tables = append(c.names, members.Name(party)), append(c.tables, work.Rows)
+		c.states = append(c.states, c.standardise(work.Rows))
+	}
+	return c, nil
+}
+
+func readWork(ctx context.Context, place job.Place, s *study.Study) (rounds.Questions, error) {
+	if s.Kind() != study.Questions || s.Privacy != nil {
+		return rounds.Questions{}, errNoComparison
+	}
+	snapshot, err := tables.Current(ctx, place.Home)
+	if err != nil {
+		return rounds.Questions{}, err
+	}
+	mapping, err := snapshot.Mapping()
+	if err != nil {
+		return rounds.Questions{}, err
+	}
+	j, err := job.Check(ctx, place, s, mapping)
+	if err != nil {
+		return rounds.Questions{}, err
+	}
+	work, _ := j.Work.(rounds.Questions)
+	return work, nil
+}
+
+// standardise takes the sums that precede the training. It returns nil if no training follows.
+//
+// These sums count hospitals and patients, and a study refuses to train on as few as one hospital has, because its gradients would
+// give them away. Nothing is revealed here, so each row counts many times, which leaves the columns' means and variances as they are.
+func (c *comparison) standardise(rows *table.Table) analysis.Known {
+	known := analysis.Known{}
+	for c.question.TrainingRound(known) == 0 {
+		if c.question.Next(known) == 0 {
+			return nil
+		}
+		sum := c.question.Add(known, rows)
+		for i := range sum {
+			sum[i] *= aloneCopies
+		}
+		var err error
+		if known, err = c.question.Take(known, sum); err != nil {
+			return nil
+		}
+	}
+	return known
+}
+
+// rounds returns how many rounds have been evaluated, counting round 0.
+func (c *comparison) rounds() int { return len(c.best[0]) }
+
+// advance evaluates each hospital's present model, and trains it for one more round.
+func (c *comparison) advance() {
+	for i, known := range c.states {
+		var best losses
+		if done := c.best[i]; done != nil {
+			best = done[len(done)-1]
+		}
+		if known != nil {
+			if present := c.evaluate(known); present.overall() < best.overall() {
+				best = present
+			}
+			c.states[i] = c.train(known, c.tables[i])
+		}
+		c.best[i] = append(c.best[i], best)
+	}
+}
+
+func (c *comparison) evaluate(known analysis.Known) (all losses) {
+	for _, rows := range c.tables {
+		all = append(all, c.question.EvaluateHere(known, rows)[0])
+	}
+	return all
+}
+
+// train returns the state after one more round, or nil if the training has ended or diverged.
+func (c *comparison) train(known analysis.Known, rows *table.Table) analysis.Known {
+	if c.question.TrainingRound(known) == 0 {
+		return nil
+	}
+	next, err := c.question.Take(known, c.question.Add(known, rows))
+	if err != nil {
+		return nil
+	}
+	return next
+}
+
+// curves returns each hospital's own curve, on the same patients as each point of the joint one. The nodes test a round's model in
+// the next round's sum, so the test patients of a hospital that is missing there are left out here, too.
+func (c *comparison) curves(joint curve.Report) (all []curve.Own) {
+	for i, name := range c.names {
+		own := curve.Own{Hospital: name}
+		for _, p := range joint.Points {
+			if p.Round >= c.rounds() {
+				break
+			}
+			missing := joint.Missing(p.Round + 1)
+			loss, tested := c.best[i][p.Round].over(func(h int) bool { return !slices.Contains(missing, c.names[h]) })
+			if tested > 0 && tested == p.Tested { // else the nodes have tested on other patients, or not yet
+				own.Points = append(own.Points, curve.Point{Round: p.Round, Tested: tested, Metrics: map[string]float64{lossMetric: loss}})
+			}
+		}
+		if own.Points != nil {
+			all = append(all, own)
+		}
+	}
+	return all
+}

@@ -1,0 +1,134 @@
+package live
+
+import (
+	"math"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"consilium/internal/base/curve"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
+	"consilium/model/analysis"
+	"consilium/node/study"
+	"consilium/testnet/internal/standing"
+)
+
+// watchedStudy founds synthetic hospitals without starting them, and prepares the comparison for the study of --model mlp.
+func watchedStudy(t *testing.T, hospitals int, seed uint64) *comparison {
+	t.Helper()
+	dir := t.TempDir()
+	tables, err := standing.InventSmallTables(dir, hospitals, seed)
+	require.NoError(t, err)
+	f, err := standing.Found(t.Context(), dir, "hospital-node", tables, 0, -1)
+	require.NoError(t, err)
+	members, err := f.Roster()
+	require.NoError(t, err)
+
+	file := filepath.Join(dir, "study.toml")
+	text := "name = \"watched\"\ndictionary = \"dictionary.toml\"\n[analysis]\nnetwork = \"" + standing.WatchedNetwork + "\"\n"
+	require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
+	s, err := study.Read(file)
+	require.NoError(t, err)
+
+	var homes []string
+	for _, m := range f.Members() {
+		homes = append(homes, m.Home)
+	}
+	c, err := newComparison(t.Context(), members, homes, s, 1)
+	require.NoError(t, err)
+	return c
+}
+
+// trainTogether adds up the hospitals' parts in the clear for so many rounds. isAway says who misses a round of training.
+func trainTogether(t *testing.T, c *comparison, rounds int, isAway func(hospital, round int) bool) curve.Report {
+	t.Helper()
+	known := analysis.Known{}
+	var absences []curve.Absence
+	for c.question.Next(known) > 0 && c.question.TrainingRound(known) <= rounds {
+		sum, round := make([]float64, c.question.Next(known)), c.question.TrainingRound(known)
+		for i, rows := range c.tables {
+			if isAway(i, round) {
+				absences = append(absences, curve.Absence{Hospital: c.names[i], From: round, To: round})
+				continue
+			}
+			for j, value := range c.question.Add(known, rows) {
+				sum[j] += value
+			}
+		}
+		var err error
+		known, err = c.question.Take(known, sum)
+		require.NoError(t, err)
+	}
+
+	report, _ := c.question.Trainings(known)[0].Report()
+	report.Absences = absences
+	return report
+}
+
+func nobody(int, int) bool { return false }
+
+// The joint model of round 30 is compared with the best that each hospital ever reaches alone. That is within the first 50 rounds,
+// which a long run confirms.
+func TestJointModelOvertakesEachHospitalsOwn(t *testing.T) {
+	rounds := 50
+	if long.Run() {
+		rounds = 400
+	}
+
+	for seed := uint64(1); seed <= 5; seed++ {
+		c := watchedStudy(t, 4, seed)
+		joint := curve.At(trainTogether(t, c, 31, nobody).Points, 30).Metrics[lossMetric]
+		for c.rounds() <= rounds {
+			c.advance()
+		}
+		for i, name := range c.names {
+			if alone := c.best[i][rounds].overall(); !(joint > 0 && joint < alone) || math.IsInf(alone, 0) {
+				t.Errorf("seed %d: the joint loss is %.3f, and that of %s alone %.3f", seed, joint, name, alone)
+			}
+		}
+	}
+}
+
+// standardise counts each row many times. On all tables together, where a study needs no such help, that must not change the model.
+func TestCopiesInTheStandardisationLeaveTheModelAlone(t *testing.T) {
+	c := watchedStudy(t, 3, 1)
+	pooled := trainTogether(t, c, 11, nobody) // three hospitals have enough patients
+
+	known := analysis.Known{}
+	for c.question.TrainingRound(known) <= 10 {
+		copies, sum := 1.0, make([]float64, c.question.Next(known))
+		if c.question.TrainingRound(known) == 0 {
+			copies = aloneCopies
+		}
+		for _, rows := range c.tables {
+			for j, value := range c.question.Add(known, rows) {
+				sum[j] += copies * value
+			}
+		}
+		var err error
+		known, err = c.question.Take(known, sum)
+		require.NoError(t, err)
+	}
+	if got, want := c.evaluate(known).overall(), curve.At(pooled.Points, 10).Metrics[lossMetric]; !(math.Abs(got-want) < 1e-3) {
+		t.Errorf("the loss after 10 rounds is %v, and %v without copies", got, want)
+	}
+}
+
+func TestOwnCurvesUseTheTestPatientsOfTheJointOne(t *testing.T) {
+	c := watchedStudy(t, 4, 1)
+	joint := trainTogether(t, c, 8, func(hospital, round int) bool { return hospital == 3 && round >= 4 && round <= 5 })
+	for c.rounds() <= joint.Round() {
+		c.advance()
+	}
+
+	own := c.curves(joint)
+	if len(own) != 4 || joint.Points[3].Tested >= joint.Points[2].Tested {
+		t.Fatalf("%d own curves beside %+v", len(own), joint.Points)
+	}
+	for _, p := range joint.Points[:8] {
+		if at := curve.At(own[0].Points, p.Round); at.Tested != p.Tested {
+			t.Errorf("round %d: north alone is tested on %d patients, and the joint model on %d", p.Round, at.Tested, p.Tested)
+		}
+	}
+}

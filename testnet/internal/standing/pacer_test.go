@@ -1,0 +1,86 @@
+package standing
+
+import (
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"consilium/protocol"
+	"consilium/testnet/internal/rig"
+)
+
+// pacedNodes records which requests a pacer has released.
+type pacedNodes struct {
+	pacer
+	released sync.Map
+}
+
+func newPacedNodes() *pacedNodes { return &pacedNodes{pacer: pacer{changed: func() {}}} }
+
+func (p *pacedNodes) ask(study, name string, round uint64, phase protocol.Phase) {
+	p.request(rig.Study{Name: study}, request{gate: Gate{round, phase}, release: func() { p.released.Store(name, true) }})
+}
+
+// expect checks which requests have been released since the last call.
+func (p *pacedNodes) expect(t *testing.T, want ...string) {
+	t.Helper()
+	var got []string
+	for name := range p.released.Range {
+		got = append(got, name.(string))
+	}
+	p.released.Clear()
+	if slices.Sort(got); !slices.Equal(got, want) {
+		t.Errorf("released %v, want %v", got, want)
+	}
+}
+
+func TestAStepOpensOneGateForAll(t *testing.T) {
+	p := newPacedNodes()
+	p.setPace(Stepwise)
+	p.step() // nobody waits, so this is not saved up
+	p.ask("s", "a", 3, protocol.Deal)
+	p.ask("s", "b", 3, protocol.Deal)
+	p.ask("s", "ahead", 3, protocol.Open)
+	p.expect(t)
+
+	p.step()
+	p.expect(t, "a", "b")
+	p.ask("s", "late", 3, protocol.Deal)
+	p.expect(t, "late")
+
+	p.setPace(Full)
+	p.expect(t, "ahead")
+}
+
+// Were a node that returns held like the others, it would stay behind them for ever.
+func TestANodeThatIsBehindIsNeverHeld(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPacedNodes()
+		p.ask(slowMotion, "leader", 9, protocol.Deal)
+		time.Sleep(gateDelays[Normal] - time.Millisecond)
+		synctest.Wait()
+		p.expect(t)
+		time.Sleep(time.Millisecond)
+		synctest.Wait()
+		p.expect(t, "leader")
+
+		p.ask(slowMotion, "behind", 8, protocol.Open)
+		p.ask(slowMotion, "caught up", 9, protocol.Attest)
+		p.expect(t, "behind")
+		p.setPace(Stepwise)
+		time.Sleep(time.Hour)
+		p.expect(t)
+	})
+}
+
+func TestEachStudyBeginsWithClosedGates(t *testing.T) {
+	p := newPacedNodes()
+	p.ask("first", "unpaced", 40, protocol.Open)
+	p.expect(t, "unpaced")
+
+	p.setPace(Stepwise)
+	p.ask("second", "held", 0, protocol.Describe)
+	p.expect(t)
+}
