@@ -47,8 +47,8 @@ func (f Playground) Found(ctx context.Context, program string) (federation *Fede
 		return federation, f.Study, err
 	}
 
-	if f.Scheme, err = f.scheme(); err == nil {
-		err = f.check()
+	if err = f.check(); err == nil {
+		f.Scheme, err = f.scheme()
 	}
 	if err != nil {
 		return nil, "", &input.Error{Cause: err}
