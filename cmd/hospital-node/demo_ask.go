@@ -158,7 +158,7 @@ func unpackStudy(from io.Reader) (folder string, err error) {
 	}
 	for name, text := range files {
 		if filepath.Base(name) != name {
-			err = &usageError{fmt.Errorf("a file of a study lies beside it, and not at %q", name)}
+			err = &usageError{fmt.Errorf("the file name %q has a folder in it: the files of a study must lie beside it", name)}
 		} else {
 			err = os.WriteFile(filepath.Join(folder, name), text, 0o600)
 		}

@@ -284,7 +284,7 @@ func newTestnetLogs(a *app) *cobra.Command {
 				return nil, err
 			}
 			text, err := os.ReadFile(r.Log())
-			a.printf("%s", text)
+			a.printVerbatim(string(text))
 			return map[string]string{"log": string(text)}, err
 		}),
 	}
@@ -300,7 +300,7 @@ func newTestnetExec(a *app) *cobra.Command {
 		Example: "  hospital-node testnet exec east -- hospital-node study list",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) < 2 {
-				return &usageError{errors.New("who, and what? As in `testnet exec east -- hospital-node study list`")}
+				return &usageError{errors.New("a hospital and a command are needed, as in `testnet exec east -- hospital-node study list`")}
 			}
 			r, err := residentOf(dir, args[0])
 			if err != nil {
