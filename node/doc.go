@@ -31,7 +31,8 @@
 //  1. [Open] verifies the roster and creates the libp2p host (hospital.go, host.go). [Hospital.Listen] starts one dialling loop
 //     for each member (keepDialling, peers.go).
 //  2. The loop dials the member's latest signed address (peers_addresses.go), through a web proxy if there is one (proxy*.go). Two
-//     members without an address meet in a circuit through a third (relay_client.go).
+//     members without an address meet in a circuit through a third (relay_client.go), and then try to connect
+//     directly (relay_holepunch.go).
 //  3. The other end bounds pending handshakes (host_handshakes.go). TLS authenticates both keys, and rosterGater (host.go) closes
 //     the connection unless the roster has them.
 //  4. Pubsub (pubsub.go) and the streams of [Hospital.NewStream] share the connection, and [Hospital.Status] lists it
@@ -43,7 +44,7 @@
 //   - home*, settings*: checks of the home directory, and config.toml.
 //   - host*: the libp2p host: transports, TLS, the connection gater, resource limits, and the peers that hold an invitation.
 //   - peers*: dialling and redialling the members, their addresses and clocks, the failure detector, and why one is unreachable.
-//   - relay*: circuit relay v2, as a service and as a client.
+//   - relay*: circuit relay v2, as a service and as a client, and hole punching (DCUtR).
 //   - proxy*: dialling through an HTTP proxy.
 //   - pubsub*: the flooding router that all studies share, and the audience of each topic.
 //   - status*, version.go: what `status` and `doctor` report.

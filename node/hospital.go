@@ -44,6 +44,7 @@ type Hospital struct {
 	peers       *peerManager
 	relay       *relay.Relay // nil if it does not relay
 	relayClient *relayClient // nil if it accepts connections
+	holePuncher *holePuncher // nil if the settings forbid it; it runs only beside relayClient
 	refusals    refusals
 	ctx         context.Context // ends with Close
 	cancel      context.CancelFunc
@@ -143,6 +144,7 @@ func Open(home string, o Options) (_ *Hospital, err error) {
 	if err != nil {
 		return nil, err
 	}
+	h.holePuncher = newHolePuncher(h, settings, proxy)
 	return h, h.initHost(proxy)
 }
 
@@ -171,7 +173,7 @@ func (h *Hospital) initHost(proxy *webProxy) error {
 		return err
 	}
 
-	h.gater, h.refusals.count = &rosterGater{members: h.members, proxy: proxy}, make([]int, h.Parties()+1)
+	h.gater, h.refusals.count = &rosterGater{members: h.members, proxy: proxy, dialable: h.hasAddress}, make([]int, h.Parties()+1)
 	h.peers = newPeerManager(h)
 
 	key, err := crypto.UnmarshalEd25519PrivateKey(h.identity.Private())
@@ -216,8 +218,8 @@ func (h *Hospital) Listen() error {
 	return h.listenErr
 }
 
-// startListening starts the relay service, the transport through relays, the listeners and the metrics, as far as each is
-// configured.
+// startListening starts the relay service, the transport through relays, hole punching, the listeners and the metrics, as far
+// as each is configured.
 func (h *Hospital) startListening() (err error) {
 	if h.options.Relay {
 		if h.relay, err = newRelay(h.Host, h.gater); err != nil {
@@ -228,6 +230,11 @@ func (h *Hospital) startListening() (err error) {
 	if h.isOutboundOnly() {
 		if h.relayClient, err = newRelayClient(h); err != nil {
 			return fmt.Errorf("reach others through relays: %w", err)
+		}
+		if h.holePuncher != nil {
+			if err := h.holePuncher.start(); err != nil {
+				return fmt.Errorf("start hole punching: %w", err)
+			}
 		}
 	}
 

@@ -60,10 +60,11 @@ func peerID(key ed25519.PublicKey) (peer.ID, error) {
 // rosterGater is the connection gater. It admits the members of the roster and the current guests, and nobody else. libp2p
 // consults it before each dial and after each handshake.
 type rosterGater struct {
-	members *members
-	proxy   *webProxy // nil: none
-	guests  atomic.Pointer[map[peer.ID]bool]
-	blocked atomic.Pointer[protocol.Set] // hospitals cut off by a simulated partition
+	members  *members
+	proxy    *webProxy                 // nil: none
+	dialable func(protocol.Party) bool // whether a member has an address; nil: all have
+	guests   atomic.Pointer[map[peer.ID]bool]
+	blocked  atomic.Pointer[protocol.Set] // hospitals cut off by a simulated partition
 }
 
 var _ coreconnmgr.ConnectionGater = (*rosterGater)(nil)
@@ -93,8 +94,12 @@ func (g *rosterGater) admitsPeer(p peer.ID) bool {
 // InterceptPeerDial allows dials to members and guests.
 func (g *rosterGater) InterceptPeerDial(p peer.ID) bool { return g.admitsPeer(p) }
 
-// InterceptAddrDial also refuses addresses that would bypass a mandatory proxy.
+// InterceptAddrDial also refuses addresses that would bypass a mandatory proxy, and all addresses of a member that has signed none:
+// libp2p would dial those that the member has claimed in the identify protocol. Circuits and punched holes do not pass here.
 func (g *rosterGater) InterceptAddrDial(p peer.ID, a multiaddr.Multiaddr) bool {
+	if party := g.members.parties[p]; party != 0 && g.dialable != nil && !g.dialable(party) {
+		return false
+	}
 	return g.admitsPeer(p) && !g.proxy.bypassedBy(a)
 }
 

@@ -83,7 +83,10 @@ func (p *peerManager) start() {
 	p.detector.start()
 
 	h.Host.Network().Notify(&network.NotifyBundle{
-		ConnectedF:    func(_ network.Network, c network.Conn) { p.connected(h.PartyOf(c.RemotePeer())) },
+		ConnectedF: func(_ network.Network, c network.Conn) {
+			h.leaveCircuits(c)
+			p.connected(h.PartyOf(c.RemotePeer()))
+		},
 		DisconnectedF: func(_ network.Network, c network.Conn) { p.disconnected(h.PartyOf(c.RemotePeer())) },
 	})
 

@@ -51,7 +51,7 @@ func (h *Hospital) hasAddress(p protocol.Party) bool { return len(h.dialAddresse
 func newRelayClient(h *Hospital) (*relayClient, error) {
 	guard, ok := h.Host.Network().ResourceManager().(*resourceGuard)
 	if !ok {
-		return nil, errors.New("not on a simulated network")
+		return nil, errors.New("relays need a real libp2p host, and Options.NewHost has replaced it")
 	}
 	circuits, err := newCircuitTransport(h.Host, guard.upgrader)
 	if err != nil {

@@ -33,7 +33,7 @@ func newCircuitTransport(h host.Host, u transport.Upgrader) (*circuitTransport, 
 
 	n, ok := h.Network().(transport.TransportNetwork)
 	if !ok {
-		return nil, errors.New("this network takes no further transport")
+		return nil, errors.New("the host's network does not accept further transports")
 	}
 	if err := n.AddTransport(t); err != nil {
 		return nil, err
@@ -64,7 +64,11 @@ func (t *circuitTransport) dial(ctx context.Context, relay, to peer.ID) error {
 	if err != nil {
 		return err
 	}
+	return t.adopt(ctx, conn)
+}
 
+// adopt hands libp2p an authenticated connection that it has not dialled itself: a circuit, or one through a punched hole.
+func (t *circuitTransport) adopt(ctx context.Context, conn transport.CapableConn) error {
 	select {
 	case t.ready <- conn:
 		return nil

@@ -29,13 +29,14 @@ const RosterFile = "roster.toml"
 
 // Settings is the content of SettingsFile. Explain documents each field.
 type Settings struct {
-	Name      string   `toml:"name"`
-	Listen    []string `toml:"listen"`
-	Addresses []string `toml:"addresses"`
-	Relay     bool     `toml:"relay,omitempty"`
-	Proxy     string   `toml:"proxy,omitempty"`
-	Data      string   `toml:"data,omitempty"`
-	Metrics   string   `toml:"metrics,omitempty"`
+	Name         string   `toml:"name"`
+	Listen       []string `toml:"listen"`
+	Addresses    []string `toml:"addresses"`
+	Relay        bool     `toml:"relay,omitempty"`
+	HolePunching *bool    `toml:"hole_punching,omitempty"`
+	Proxy        string   `toml:"proxy,omitempty"`
+	Data         string   `toml:"data,omitempty"`
+	Metrics      string   `toml:"metrics,omitempty"`
 
 	Program string `toml:"program,omitempty"`
 
@@ -67,6 +68,8 @@ var explanations = []Explanation{
 	{Key: "addresses", Meaning: "multiaddresses at which the others reach this hospital, as on its card", Default: "none",
 		Example: `["/dns4/node.dresden.example/tcp/443"]`},
 	{Key: "relay", Meaning: "relay connections between members that accept no inbound connections", Default: "no", Example: "true"},
+	{Key: "hole_punching", Meaning: "without an address, try to replace relayed connections by direct ones",
+		Default: "yes, unless proxy is set", Example: "false"},
 	{Key: "proxy", Meaning: "web proxy through which this hospital dials the others, with USER:PASSWORD@ if it needs that; \"off\": none",
 		Default: "HTTPS_PROXY, beside direct connections", Example: `"http://proxy.dresden.example:3128"`},
 	{Key: "data", Meaning: "this hospital's table, for `data add` and for studies that are started by hand; a relative path begins " +

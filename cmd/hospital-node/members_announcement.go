@@ -46,7 +46,7 @@ func printAnnouncement(a *app, home string, members *roster.Roster, r *addressRe
 			a.printf("All members are connected. If `status` shows one as offline afterwards, send it this line to run:\n")
 		}
 	}
-	a.printf("\nhospital-node address --accept %s\n", r.Announcement)
+	a.printVerbatim("\nhospital-node address --accept " + r.Announcement + "\n")
 	return nil
 }
 

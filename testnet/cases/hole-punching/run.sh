@@ -1,0 +1,58 @@
+#!/usr/bin/env bash
+# Only hub has an address. a, b and c stand behind routers of their own that masquerade: they connect directly, and finish a training
+# after hub was killed. Then c's router picks a random port for each destination, which cannot be punched: c trains through hub.
+. "$(dirname "$0")/../lib.sh"
+isolate
+unset HTTPS_PROXY https_proxy
+
+# Nodes punch holes only to public addresses, so this build takes the private range between the routers for the internet.
+change punching "$ROOT/node/relay_holepunch_dial.go" 's|isPublic: isPublicUnicast|isPublic: netip.MustParsePrefix("10.9.0.0/24").Contains|'
+HN=$W/punching
+network hub router-a router-b router-c
+
+masquerade() { # NAME [FLAG]: like most routers, it drops what nobody has asked for
+  ip netns exec "router-$1" nft "flush ruleset; add table ip t
+    add chain ip t out { type nat hook postrouting priority 100; }; add rule ip t out oifname eth0 masquerade ${2:-}
+    add chain ip t in { type filter hook input priority 0; }; add rule ip t in iifname eth0 drop" || leave_out "it needs NAT in nft"
+}
+for n in a b c; do
+  ip netns add $n && ip -n router-$n link add lan type veth peer name eth0 netns $n &&
+    ip -n router-$n addr add 192.168.0.1/24 dev lan && ip -n router-$n link set lan up &&
+    ip -n $n addr add 192.168.0.2/24 dev eth0 && ip -n $n link set eth0 up && ip -n $n link set lo up &&
+    ip -n $n route add default via 192.168.0.1 && ip netns exec router-$n sysctl -qw net.ipv4.ip_forward=1 || exit 1
+  masquerade $n
+done
+
+hospitals() {
+  rm -rf hub a b c ./*.log
+  : >study.toml # roster copies it
+  "$HN" init --home hub --relay --listen "${ADDRESS[hub]}" --quiet >/dev/null 2>&1 || exit 1
+  for n in a b c; do "$HN" init --home $n --outbound --quiet >/dev/null 2>&1 || exit 1; done
+  roster hub a b c && rm ./*/study.toml
+  for n in hub a b c; do ip netns exec $n "$HN" run --home $n >>$n.log 2>&1 & PID[$n]=$!; done
+}
+route() { "$HN" status --home "$1" 2>/dev/null | grep -q "^  $2  *$3"; } # FROM TO CONNECTION
+all_direct() { route a b direct && route a c direct && route b a direct && route b c direct && route c a direct && route c b direct; }
+past() { [ "$("$HN" status --home a --json | grep -o '"round":[0-9]*' | cut -d: -f2)" -ge "$1" ]; }
+
+hospitals
+expect "a, b and c connect directly" yes "$(yes_no within 30 all_direct)"
+[ -z "$FAILED" ] || exit 1
+study one 80 a b c hub 2>/dev/null
+within 30 past 3
+stop hub
+expect "the training has not ended yet" no "$(yes_no holds a one)"
+results one a b c
+expect "they are still connected directly" yes "$(yes_no all_direct)"
+expect "only hub is reported lost" 0 "$(cat a.log b.log c.log | grep -c '"[abc] is not connected')"
+stop a b c
+
+masquerade c fully-random
+hospitals
+expect "a and b connect directly" yes "$(yes_no within 30 route a b direct)"
+expect "c is relayed" yes "$(yes_no within 30 route c a 'relayed by hub')"
+printf 'name = "two"\ntask = "synthetic"\nrounds = 20\ntick = "50ms"\nsmallest_set = 4\n' >two.toml # no sum without c
+"$HN" study propose two.toml --home a >/dev/null 2>&1 || exit 1
+for n in b c hub; do within 30 approves $n two || exit 1; done
+results two a b c hub
+expect "c is still relayed" yes "$(yes_no route c b 'relayed by hub')"
