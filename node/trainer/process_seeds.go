@@ -12,9 +12,12 @@ import (
 	"slices"
 )
 
-// Secrets holds what a hospital derives from its identity for one study: the seed of its program's random numbers.
+// Secrets holds what a hospital derives from its identity for one study: the seeds of its program's random numbers and of its rounding.
 type Secrets struct {
 	seed []byte
+	// rounding seeds the stochastic rounding. It is the same in all studies, so that a study which repeats another reaches exactly its
+	// models. The rule of one set for each aggregate recognises only those.
+	rounding []byte
 }
 
 // NewSecrets derives a hospital's secrets. members has the roster's keys, and study identifies the study.
@@ -22,16 +25,16 @@ func NewSecrets(identity ed25519.PrivateKey, members []ed25519.PublicKey, study 
 	if !slices.ContainsFunc(members, func(m ed25519.PublicKey) bool { return m.Equal(identity.Public()) }) {
 		return nil, errors.New("this hospital's key is not in the roster")
 	}
-	return &Secrets{derive(identity.Seed(), "consilium/program seed/1 %x", study)}, nil
+	return &Secrets{derive(identity.Seed(), "consilium/program seed/1 %x", study), derive(identity.Seed(), "consilium/rounding/1")}, nil
 }
 
 // secrets returns the hospital's secrets, or fresh ones if it has no identity. The seed also depends on the rows: a study that is
 // run again on another table must not add the same noise, which would cancel in the difference.
 func (cfg Config) secrets() Secrets {
 	if cfg.Secrets == nil {
-		return Secrets{[]byte(rand.Text())}
+		return Secrets{[]byte(rand.Text()), []byte(rand.Text())}
 	}
-	return Secrets{derive(cfg.Secrets.seed, "rows %s", digest(cfg.Rows))}
+	return Secrets{derive(cfg.Secrets.seed, "rows %s", digest(cfg.Rows)), cfg.Secrets.rounding}
 }
 
 // roundSeeds returns the seeds of a round, which a restart repeats. The short one is below 2³¹, as most generators require, and

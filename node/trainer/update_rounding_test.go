@@ -2,6 +2,7 @@ package trainer
 
 import (
 	"bytes"
+	"fmt"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -105,6 +106,24 @@ func TestTheJointGradientOfAHundredIsThePooledOne(t *testing.T) {
 		if distance > 1e-4*length {
 			t.Errorf("seed %d: the joint gradient is off by %.2g of its length", seed, distance/length)
 		}
+	}
+}
+
+// Otherwise a second study could sum nearly the same gradient without one hospital, and no node would notice.
+func TestAStudyThatRepeatsAnotherReachesItsModels(t *testing.T) {
+	plan := planOf(t, Plan{Rounds: 1, Settings: Settings{Settings: map[string]any{"values": 100}}})
+	train := func(study string) []byte {
+		var hospitals []*Trainer
+		for i, secrets := range secretsOf(t, study)[:2] {
+			hospitals = append(hospitals, start(t, plan, fmt.Sprint("a", i), func(c *Config) { c.Secrets = secrets }))
+		}
+		state, err := hospitals[0].Start()
+		require.NoError(t, err)
+		return observe(t, plan, sum(t, sum(t, state, hospitals), hospitals)).Model
+	}
+
+	if !bytes.Equal(train("first"), train("second")) {
+		t.Error("the rounding depends on the study")
 	}
 }
 
