@@ -240,6 +240,8 @@ class _Step(torch.nn.Module):
         loss = self._step(batch)
         if isinstance(loss, Mean):
             return loss.mean.reshape(()) * loss.denominator / loss.terms
+        if isinstance(loss, tuple):  # the caller then takes the patients one by one, and skips the NaN of a count of zero
+            raise TypeError("a pair (mean, count) is not mapped")
 
         node = last_operation(loss, skipping=("Mean",))  # as Mean.of, whose denominator cannot be mapped as a float
         if type(node).__name__.startswith("NllLoss") and node._saved_reduction == 1:
@@ -290,7 +292,9 @@ def _combine(parts: list[dict[str, Any]]) -> dict[str, Any]:
             patient[name] = sum(part.mean * part.denominator for part in found if part.denominator) / total
 
     if "scores" in patient and training.start().get("confusion") and len(patient["labels"]):
-        patient.setdefault("accuracy", float(np.mean(patient["scores"].argmax(1) == patient["labels"].reshape(-1))))
+        labels = patient["labels"].reshape(-1)
+        if (known := labels >= 0).any():
+            patient.setdefault("accuracy", float(np.mean(patient["scores"].argmax(1)[known] == labels[known])))
     return patient
 
 

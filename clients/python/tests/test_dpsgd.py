@@ -53,6 +53,17 @@ def expected(model, sample=SAMPLE, weight=None):
 
 
 class ClippedSums(unittest.TestCase):
+    def test_a_mean_with_its_count_is_a_weighted_loss(self):
+        def step(model, batch):
+            kept = batch[1] > 0
+            return (functional.cross_entropy(model(batch[0]), batch[1], reduction="none") * kept).sum() / kept.sum(), kept.sum()
+
+        packed, got = clipped(network(), step=step)
+        _, want = clipped(network(), loss=nn.CrossEntropyLoss(torch.tensor([0.0, 1, 1])))
+        self.assertEqual((packed["per_patient"], got["skipped"]), ("yes", 0))
+        weights = sum(parameter.numel() for parameter in network().parameters())  # the metrics follow
+        np.testing.assert_allclose(got["values"][:weights], want["values"][:weights], atol=1e-5)
+
     def test_each_patient_is_clipped_over_all_rows(self):
         def weighted_step(model, batch):
             return functional.cross_entropy(model(batch[0]), batch[1], WEIGHTS)
