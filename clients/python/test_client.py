@@ -78,6 +78,12 @@ class Client(unittest.TestCase):
         self.assertEqual(predict(0.25, None, 0.5), [0.25, None, 0.5])
         self.assertRaisesRegex(consilium.ConsiliumError, "2 predictions for 3 rows", predict, 0.25, 0.5)
 
+    def test_an_interpolated_risk_warns(self) -> None:
+        report: dict[str, Any] = {"predictions": [0.25, None], "bound.low": [0.2, None], "bound.high": [0.375, None]}
+        answer = consilium.Answer({**ANSWERS[0], "model": {}}, consilium.client._Program(says(**report)), [])
+        with self.assertWarnsRegex(UserWarning, "off by up to 0.125"):
+            self.assertEqual(answer.predict([{"age": 40}, {"age": None}], time=365), [0.25, None])
+
     def test_errors(self) -> None:
         for kind, error in {"refused": consilium.Refused, "input": consilium.ConsiliumError, "not-running": consilium.ConsiliumError}.items():
             with self.assertRaisesRegex(error, "the program's own sentence") as raised:

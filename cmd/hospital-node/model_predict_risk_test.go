@@ -20,7 +20,7 @@ func TestPredictGivesTheRiskAtATime(t *testing.T) {
 	require.NoError(t, os.WriteFile(patients, []byte("id,age\na,60\nb,70\n"), 0o600))
 
 	out := typeCommand(t, 0, "predict", "--model", model, "--time", "365", patients)
-	for _, want := range []string{"a,60,0.181269", "b,70,0.419379"} { // 1 − exp(−0.2) and 1 − exp(−0.2e)
+	for _, want := range []string{"prediction,bound_low,bound_high", "a,60,0.181269", "b,70,0.419379"} { // 1 − exp(−0.2) and 1 − exp(−0.2e)
 		if !strings.Contains(out, want) {
 			t.Errorf("%s is missing in:\n%s", want, out)
 		}

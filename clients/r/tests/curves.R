@@ -77,6 +77,16 @@ got <- summary(visits, times = c(364, 365, 400, 410, 450))
 stopifnot(near(got$estimate, c(1, 0.8, 0.8, 0.77, 0.7)), near(got$std.error, c(0, 0.04, 0.04, 0.05, 0.05)), near(got$n.risk[1:4], c(100, 100, 80, 75)),
           near(got$bound.low, c(NA, NA, NA, NA, 0.6)), near(got$bound.high[5], 0.8), NROW(summary(visits, times = 999)) == 0)
 plot(visits)
+
+# A tail hides its events and censorings, and has bounds and numbers at risk.
+tail_point <- function(time, n.risk, low) list(strata = "all", time = time, start = time - 99, n.risk = n.risk, n.event = "<5",
+  n.censor = "\u2026", estimate = 0.58, std.error = 0.05, conf.low = 0.4, conf.high = 0.7, bound.low = low, bound.high = 0.6)
+plateau <- structure(list(interpolated = TRUE, step = 1, curve = list(tail_point(100, 60, 0.55), tail_point(200, 40, 0.5))),
+                     class = c("consilium_curve", "consilium_answer"))
+got <- summary(plateau, times = c(51, 150))
+stopifnot(near(got$n.risk[1], 50), near(got$bound.low[2], 0.5), near(got$bound.high[2], 0.6))
+
 stopifnot(near(predict(hazards, new, time = 365), exp(0.5)), class_of(predict(hazards, new, type = "lp", time = 365)) == "consilium_input")
+
 file <- consilium:::study_file(c(Q = "lm(a ~ b)"), "n", "fold", NULL, NULL, helpers = "chur", reveals = c("bern", "chur"))
 stopifnot(grepl('helpers = ["chur"]\nreveals = ["bern","chur"]\n[analysis]', file, fixed = TRUE))
