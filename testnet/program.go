@@ -139,18 +139,25 @@ func (x *programTraining) prepare(ctx context.Context) (*scenario, error) {
 	bundle := &trainer.Bundle{}
 	ctx, cancel := context.WithTimeout(ctx, x.Wait)
 	defer cancel()
-	err := trainer.Inspect(ctx, x.config(1, nil), bundle, trainer.Start{
+	start := trainer.Start{
 		Study:    "demo",
 		Parties:  s.t.Parties,
 		Rounds:   x.Rounds,
 		Seed:     x.Seed,
 		Settings: x.Program.Settings,
-	})
-	if err != nil {
+	}
+	var hospitals []trainer.Config
+	for i := range x.Names {
+		hospitals = append(hospitals, x.config(protocol.Party(i+1), nil))
+	}
+	if err := trainer.Inspect(ctx, hospitals[0], bundle, start); err != nil {
 		return nil, fmt.Errorf("%w%s", err, x.lastOutput())
 	}
 	if refusal := bundle.LossRefusal(); refusal != nil && x.privacy() != nil {
 		return nil, refusal
+	}
+	if err := trainer.Audit(ctx, bundle, start, hospitals...); err != nil {
+		return nil, err
 	}
 	x.Program.File = "program.toml"
 	if x.Program.Norm != 0 {
@@ -159,6 +166,7 @@ func (x *programTraining) prepare(ctx context.Context) (*scenario, error) {
 	if err := s.makeStudy(len(x.Names), x.settings(), func(string) ([]byte, error) { return bundle.Encode(), nil }); err != nil {
 		return nil, err
 	}
+	var err error
 	if s.why, err = s.study.Settle(s.t); err != nil {
 		return nil, err
 	}

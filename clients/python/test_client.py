@@ -2,7 +2,7 @@
 import importlib.util, json, os, subprocess, sys, tempfile, types, unittest
 from typing import Any
 
-import consilium
+import consilium, reference
 
 AGE: dict[str, Any] = {"term": "age", "estimate": 0.1 + 0.2, "std.error": 0.25, "p.value": None, "odds.ratio": 1.35}
 ANSWERS: list[dict[str, Any]] = [
@@ -141,6 +141,9 @@ class Client(unittest.TestCase):
         done = subprocess.run([sys.executable, "-c", code], input="", capture_output=True, text=True, env=environment)
         self.assertEqual(done.stderr, "")
         self.assertRegex(done.stdout, r"(?s)FUNCTIONS.* load\(model.* patients\(\).* run\(model")
+
+    def test_the_reference_is_current(self) -> None:
+        self.assertEqual(reference.PAGE.read_text("utf-8"), reference.page(), "run python3 reference.py")
 
 
 if __name__ == "__main__":

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"consilium/internal/base/curve"
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
 	"consilium/node/study"
@@ -142,6 +143,10 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 	if err := checkInitial(ctx, a, cfg, b, start); err != nil {
 		return nil, err
 	}
+	if err := trainer.Audit(ctx, b, start, cfg); err != nil {
+		return nil, err
+	}
+	cfg.Keep = filepath.Join(folder, ".kept") // no file of a program has such a name
 	if err := r.train(ctx, cfg, b, settings); err != nil {
 		return nil, err
 	}
@@ -149,7 +154,7 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 		return nil, &usageError{err}
 	}
 
-	r.File, r.Warnings = f.out, programWarnings(b)
+	r.File, r.Warnings = f.out, append(programWarnings(b), leftOutWarnings(cfg.Keep)...)
 	if info, err := os.Stat(f.out); err == nil && !info.Mode().IsRegular() && len(b.Blobs) > 0 {
 		return nil, &usageError{fmt.Errorf("--out %s: name a regular file, since the program's binary files are put beside it", f.out)}
 	}
@@ -195,6 +200,10 @@ func (r *programCheckReport) advise(a *app, b *trainer.Bundle) {
 	if refusal := b.LossRefusal(); refusal != nil {
 		a.printf("For a study with differential privacy only: %v.\n", refusal)
 	}
+	if len(b.Pooled) > 0 {
+		a.printf("The hospitals will sum the statistics of %s for consilium.pooled. This trial had stand-ins.\n", words.And(b.Pooled))
+	}
+
 	for _, name := range b.Metrics {
 		if _, has := r.measured[name]; !has {
 			a.printf("The metric %s had no value here. Check its name, and that there are test examples.\n", name)
@@ -218,6 +227,13 @@ func programWarnings(b *trainer.Bundle) []string {
 			"Check it with python3, and let each hospital name torchrun in its config.toml.")
 	}
 	return warnings
+}
+
+// leftOutWarnings says which examples of the table the trial has not used, as a hospital's own results would.
+func leftOutWarnings(keep string) []string {
+	var report curve.Report
+	_ = report.AddLeftOut(keep, "the trial") // the program is sound without this remark
+	return report.LeftOutCautions()
 }
 
 // train lets the program train for two rounds, and measures it.

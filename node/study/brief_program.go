@@ -47,6 +47,11 @@ func (s *Study) briefPlan(plan *trainer.Plan, smallest int, b *Brief) {
 		b.Exact = append(b.Exact, Fact{"Warning", warnings})
 	}
 
+	if d := s.Variables(); d != nil && len(plan.Pooled) > 0 && !plan.Validate {
+		b.Seen = append(b.Seen, "For some items: the average and spread, or how many patients have each answer.")
+		b.Exact = append(b.Exact, Fact{"Averages of", plain.Labels(plan.Pooled, d)})
+	}
+
 	if plan.Validate {
 		b.Questions = []string{"How well does a given model predict for all patients of these hospitals? It is not trained."}
 		b.Seen = []string{"How well the model predicts, and on how many examples."}

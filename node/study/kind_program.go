@@ -108,6 +108,13 @@ func (s *Study) findExternal(text []byte, read func(name string) ([]byte, error)
 	if err != nil {
 		return err
 	}
+	if err := plan.CheckPooled(); err != nil {
+		return at(err, "program", "file")
+	}
+	if f := s.TestFraction; len(plan.Pooled) > 0 && s.Privacy == nil && f != nil && *f != 0 && *f != DefaultTestFraction {
+		return at(fmt.Errorf("the program calls consilium.pooled, whose exact figures need the standard test share of %v, or 0: with "+
+			"another, two studies' means could differ by one patient; leave out test_fraction", DefaultTestFraction), "test_fraction")
+	}
 	s.External.Norm = plan.Norm
 	if m := plan.Mechanism(); m != nil {
 		s.sampled = &m.Charge

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 
+	"consilium/model/analysis"
 	"consilium/model/table"
 )
 
@@ -15,6 +16,8 @@ import (
 type preprocessing struct {
 	// UnitScale names the file variables whose DICOM files are scaled to [0, 1], like the pictures among which they may stand.
 	UnitScale []string `json:"unit_scale,omitempty"`
+	// Pooled has the statistics that the program asks for, by variable. It is nil until they are summed.
+	Pooled map[string]analysis.Statistics `json:"pooled,omitempty"`
 }
 
 const (
@@ -53,6 +56,7 @@ func (cfg Config) tableCoding() *coding {
 // initialPreprocessing returns the preprocessing with which a study begins, given the metadata of the model from which it starts.
 func (t *Trainer) initialPreprocessing(metadata map[string]string) preprocessing {
 	p := decodePreprocessing([]byte(metadata[keyPreprocessing]))
+	p.Pooled = t.recordedPooled(p.Pooled) // the weights were trained with them, so nothing is summed again
 	if _, isOfStudy := metadata[keyLevels]; t.Validate && isOfStudy {
 		return p
 	}

@@ -48,6 +48,7 @@ var libraryMessages = []string{
 	"the variable mixes pictures with arrays or volumes on another scale",
 	"the program gets no table",
 	"the table has no variable",
+	"there are no pooled statistics",
 	"is neither a number nor a category",
 	"outputs, and the outcome has",
 	"it has to be a tensor with one value",

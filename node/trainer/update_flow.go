@@ -9,6 +9,7 @@ import (
 	"consilium/internal/base/words"
 	"consilium/model"
 	"consilium/model/analysis/result"
+	"consilium/model/table"
 	"consilium/protocol"
 )
 
@@ -37,24 +38,29 @@ func (t *Trainer) flow() (f flow) {
 		return f
 	}
 
-	var columns [][]float64
-	for _, name := range t.cfg.variables {
-		if name == t.Outcome || slices.Contains(t.Inputs, name) {
-			columns = append(columns, rows.Columns[name])
-		}
-	}
-	for row := range rows.Rows {
-		if slices.ContainsFunc(columns, func(column []float64) bool { return math.IsNaN(column[row]) }) {
-			f[flowIncomplete]++
-		} else {
-			f[flowComplete]++
-		}
-	}
-
+	f[flowComplete] = int64(t.completeRows(rows))
+	f[flowIncomplete] = int64(rows.Rows) - f[flowComplete]
 	if f[flowOutside] = int64(rows.Excluded); rows.ExcludedPatients < result.MinCount {
 		f[flowOutside], f[flowWithheld] = 0, 1
 	}
 	return f
+}
+
+// completeRows counts the rows that the short form can use. For any other program those are all.
+func (t *Trainer) completeRows(rows *table.Table) (complete int) {
+	var columns [][]float64
+	for _, name := range t.cfg.variables {
+		if len(t.Inputs) > 0 && name == t.Outcome || slices.Contains(t.Inputs, name) {
+			columns = append(columns, rows.Columns[name])
+		}
+	}
+
+	for row := range rows.Rows {
+		if !slices.ContainsFunc(columns, func(column []float64) bool { return math.IsNaN(column[row]) }) {
+			complete++
+		}
+	}
+	return complete
 }
 
 // flowBlock sums the flows in the first round: the one that counts the examples, or that of a validation.

@@ -41,6 +41,10 @@ class Examples:
         self._log_unreadable(batch.failures)
         return self._to_device(batch.data)
 
+    def seed_all_alike(self) -> None:
+        """From now on, load gives each example the same random numbers, whatever its index."""
+        self._source.seeds_by_index = False
+
     def batches(self, indices: Sequence[int], seed: int, size: Optional[int]) -> Iterator[Batch]:
         """This rank's part of the examples, in batches of at most size. All ranks have to exhaust the iterator."""
         mine = list(indices[torchrun.RANK::torchrun.COUNT])
@@ -83,7 +87,7 @@ class _Source(torch.utils.data.Dataset):
     """Maps a request, which is some indices and a seed, to a Batch. It runs in the worker processes, if there are any."""
 
     def __init__(self, data: Any, collate: Any) -> None:
-        self.data, self._collate = data, collate
+        self.data, self._collate, self.seeds_by_index = data, collate, True
 
     def __getitem__(self, request: tuple[list[int], int]) -> Batch:
         indices, seed = request
@@ -91,7 +95,7 @@ class _Source(torch.utils.data.Dataset):
         is_random = not isinstance(self.data, Rows) or self.data.reader.augments
         for index in indices:
             if is_random or index == indices[-1]:  # the last seed is also that of the forward pass
-                self._seed(seed, index)
+                self._seed(seed, index if self.seeds_by_index else 0)
             try:
                 items[index] = self.data[index]
             except Exception as error:

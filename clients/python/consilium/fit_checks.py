@@ -98,6 +98,25 @@ def find_faults(learner: Learner) -> list[str]:
     return [*faults, fault] if fault else faults
 
 
+def fingerprints(learner: Learner, most: int) -> list[list[float]]:
+    """Four numbers of each training example's gradient, by which the node sees whether it depends on the table's other rows: the norm,
+    and three sums. All examples get the same random numbers, since their indices differ from table to table."""
+    learner.model.eval()
+    learner.learn.seed_all_alike()
+    learner.autocast = None
+
+    found = []
+    for index in range(len(learner.learn) if len(learner.learn) <= most else 0):
+        if (batch := learner.learn.load([index], 0)) is None:
+            continue
+        loss, parameters = learner.loss(batch), [parameter for parameter in learner.model.parameters() if parameter.requires_grad]
+        if loss.denominator and loss.mean.requires_grad:  # times the denominator, or a class weight would cancel out
+            gradients = torch.autograd.grad(loss.mean * loss.denominator, parameters, allow_unused=True)
+            flat = torch.cat([torch.zeros(0), *(g.to_dense().reshape(-1).float().cpu() for g in gradients if g is not None)])
+            found.append([float(flat.norm()), *(float(flat[first::3].sum()) / math.sqrt(len(flat) or 1) for first in range(3))])
+    return found
+
+
 def find_norm_faults(learner: Learner, replaced: dict[torch.nn.Module, torch.nn.Module]) -> list[str]:
     """Sentences on what norm="group" has destroyed. replaced maps each GroupNorm to the BatchNorm that it stands for."""
     faults = []
@@ -106,7 +125,7 @@ def find_norm_faults(learner: Learner, replaced: dict[torch.nn.Module, torch.nn.
                       f"Leave out norm. {KEEP_STATISTICS}")
     if replaced and len(learner.learn) and _normalises_inputs(learner, replaced):
         faults.append('norm="group" replaces a BatchNorm of the raw inputs, and so removes each patient\'s own level and scale from them. '
-                      "Remove that layer, and standardise the inputs by constants.")
+                      "Remove that layer, and standardise the inputs by consilium.pooled.")
     return faults
 
 

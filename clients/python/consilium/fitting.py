@@ -62,6 +62,7 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
     for module in modules:
         module.to(device)
 
+    is_custom = training.has_read_table or any(given is not None for given in (data, loss, step))
     table, faults = None, []
     if inputs is not None and outcome is not None:
         table = Table(study, training.cells(), [inputs] if isinstance(inputs, str) else list(inputs), outcome)
@@ -95,10 +96,12 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
         faults += fit_checks.find_norm_faults(learner, replaced)
     with fit_device.autocast(device.type, None):  # the learner enters it for forward passes only
         for task in _rounds(learner, clipper, outcome or "", faults, device=fit_device.describe(device), own_loss=own_loss,
-                            inputs=table.inputs if table else []):
+                            inputs=table.inputs if table else [], custom=is_custom):
             joint = task.received(copy=False)
             model_tensors.assign(model, joint)
-            if task.private:
+            if task.fingerprints:
+                task.predictions(fit_checks.fingerprints(learner, task.fingerprints))
+            elif task.private:
                 clipper.answer(task)
             elif not task.predict:
                 _answer(learner, task, joint)

@@ -15,15 +15,14 @@ def load(model: Optional["torch.nn.Module"], results: Union[str, os.PathLike], n
     """Puts the result of a study into a PyTorch module, and returns the module in evaluation mode. results is the study's folder of
     results, or a safetensors file in it; the hospital's own tensors are taken from the same folder. norm is as it was for fit.
     hospital says whose own tensors to take from the results of a demo. With None for the module, it returns {name: array}."""
-    file = pathlib.Path(results)
-    file = file / "model.safetensors" if file.is_dir() else file
+    file = _model_in(results)
     own = file.parent / hospital / ("last-own.safetensors" if file.name == "last.safetensors" else "own.safetensors")
     arrays = {**read(file), **(read(own) if hospital or own.exists() else {})}
     if model is None:
         return arrays
 
     from . import fit_groupnorm
-    fit_groupnorm.replace(model, norm, keep_layers=not _is_of_old_study(file))
+    fit_groupnorm.replace(model, norm, keep_layers=_metadata(file) is not None)
     kinds = model_tensors.kinds(model)
     missing = [name for name, kind in kinds.items() if name not in arrays and kind != "fixed"]
     unknown = [name for name in arrays if name not in kinds]
@@ -37,10 +36,24 @@ def load(model: Optional["torch.nn.Module"], results: Union[str, os.PathLike], n
     return model.eval()
 
 
-def _is_of_old_study(file: pathlib.Path) -> bool:
-    """Whether release 0.3.0 wrote the file. It wrote no metadata."""
+def _model_in(results: Union[str, os.PathLike]) -> pathlib.Path:
+    path = pathlib.Path(results)
+    return path / "model.safetensors" if path.is_dir() else path
+
+
+def _metadata(file: pathlib.Path) -> Optional[dict[str, str]]:
+    """None for a file of release 0.3.0, which wrote none."""
     with file.open("rb") as stream:
-        return "__metadata__" not in json.loads(stream.read(int.from_bytes(stream.read(8), "little")))
+        length = int.from_bytes(stream.read(8), "little")
+        try:
+            return json.loads(stream.read(min(length, file.stat().st_size))).get("__metadata__")
+        except (ValueError, AttributeError) as error:
+            raise ValueError(f"{file} is damaged, or not in the format safetensors") from error
+
+
+def preprocessing(results: Union[str, os.PathLike]) -> dict[str, Any]:
+    """What a model's file records of how its inputs were prepared."""
+    return json.loads((_metadata(_model_in(results)) or {}).get("preprocessing", "{}"))
 
 
 def read(file: pathlib.Path) -> dict[str, np.ndarray]:

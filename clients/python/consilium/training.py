@@ -12,13 +12,14 @@ from typing import TYPE_CHECKING, Any, BinaryIO, NamedTuple, Optional
 
 import numpy as np
 
-from . import model_frozen, model_tensors, torchrun
+from . import data_pooled, model_frozen, model_tensors, torchrun
 from .model_tensors import array
 
 if TYPE_CHECKING:
     import torch
 
 MAX_CLASSES = 32  # of a confusion matrix
+has_read_table = False  # the program has called table or patients
 _study: Any = None
 _torch_seed = 0
 
@@ -136,6 +137,8 @@ class _SeedTorchOnImport:
 
 def cells() -> dict[str, list[str]]:
     """The hospital's table as text: {variable: cells}. A missing value is ""."""
+    global has_read_table
+    has_read_table = True
     csv.field_size_limit(max(len(start()["rows"]), csv.field_size_limit()))  # free text may be long
     lines = [line or [""] for line in csv.reader(io.StringIO(start()["rows"]))]  # a table of one column has empty lines
     return {name: list(column) for name, *column in zip(*lines)}
@@ -191,6 +194,7 @@ class Task:
     def __init__(self, head: dict[str, Any], body: bytes, tensors: list[_Tensor], scored: bool = False, classes: int = 0) -> None:
         self.number, self.train, self.evaluate = head["round"], head["train"], head["evaluate"]
         self.predict = head.get("predict", False)  # for each row of the table: answer with predictions
+        self.fingerprints = head.get("fingerprints", 0)  # of at most so many examples, for the checks of consilium.fit
         self.joint = head["joint"]  # the latest joint metrics
         self.seed = head["seed"]  # this hospital's own for the round, below 2**31
         self.entropy = int(head["entropy"], 16) if "entropy" in head else self.seed  # the same with 256 bits
@@ -318,7 +322,7 @@ def _describe_model(named: list[tuple[str, Any]], kinds: dict[str, str], head: d
     hashed = [(t.name, t.fixed.value) for t in tensors if t.fixed and t.fixed.hashed]
     if hashed:
         head.update(fixed_hash=model_frozen.digest(hashed), hashed_values=sum(sizes[name] for name, _ in hashed))
-    _write_frame({**head, "tensors": described, "loads_fixed": True}, untrained)
+    _write_frame({**head, "tensors": described, "loads_fixed": True, "pooled": data_pooled.asked}, untrained)
     return tensors
 
 

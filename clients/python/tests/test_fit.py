@@ -2,7 +2,7 @@
 
     cd clients/python && python3 -m unittest discover -s tests
 """
-import contextlib, errno, functools, io, math, os, pathlib, random, tempfile, unittest
+import contextlib, errno, functools, io, json, math, os, pathlib, random, tempfile, unittest
 from unittest import mock
 
 import numpy as np
@@ -13,7 +13,7 @@ from torch.nn import functional
 from torch.utils.data import TensorDataset
 
 import consilium, mock_gpu
-from consilium import data_patients, fit_groupnorm, fitting, flower, training
+from consilium import data_patients, data_pooled, fit_groupnorm, fitting, flower, training
 
 RANDOM = np.random.RandomState(0)
 MARKER = RANDOM.uniform(-1, 1, 60).round(3)
@@ -246,6 +246,25 @@ class GeneralForm(unittest.TestCase):
             levels={"stage": ["I", "II", "III"]}, ranges={"age": [0, 99]})
         learn = [dict(age=61, stage=2, scan="/a.nii", note="two\nlines"), dict(age=7.5, stage=None, scan=None, note=None)]
         self.assertEqual(found, [(learn, [dict(age=None, stage=0, scan="/b.nii", note="12")]), ([0, 0], [1])])
+
+    def test_pooled_statistics_come_from_the_node_or_the_model(self):
+        stored = {"marker": dict(count=40, mean=0.1, sd=0.5), "ill": dict(count=40, mean=0, sd=0, counts=[30, 10])}
+        found = {}
+
+        def program():
+            found.update(consilium.pooled("marker", "ill"))
+            consilium.fit(line(), inputs="marker", outcome="ill")
+
+        with mock.patch.object(data_pooled, "asked", []):
+            (packed,), _ = run(program, [], pooled=stored, **TABLE)
+            for name, cause in ("size", "not asked for when the program was packed"), ("weight", "neither a number nor a category"):
+                self.assertRaisesRegex(SystemExit, cause, run, lambda: consilium.pooled(name), pooled=stored, **TABLE)
+        self.assertEqual((packed["pooled"][:2], found["marker"].sd, found["ill"].counts), (["marker", "ill"], 0.5, (30, 10)))
+
+        with tempfile.TemporaryDirectory() as folder:
+            header = json.dumps({"__metadata__": {"preprocessing": json.dumps({"pooled": stored})}}).encode()
+            pathlib.Path(folder, "model.safetensors").write_bytes(len(header).to_bytes(8, "little") + header)
+            self.assertEqual(consilium.pooled("marker", results=folder)["marker"], found["marker"])
 
     def test_a_fault_of_the_machine_is_fatal(self):
         class Wraps(TensorDataset):

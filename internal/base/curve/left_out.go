@@ -53,14 +53,15 @@ func (r *Report) AddLeftOut(dir, hospital string) error {
 	return err
 }
 
-func (r Report) leftOutCautions() (sentences []string) {
+// LeftOutCautions describes the report's LeftOut in sentences.
+func (r Report) LeftOutCautions() (sentences []string) {
 	for _, l := range r.LeftOut {
 		name := words.Name(l.Hospital)
 		if l.Incomplete > 0 {
 			sentences = append(sentences, fmt.Sprintf("%s left out %s with missing values.", name, words.Count(l.Incomplete, "row")))
 		}
 		if l.Unreadable > 0 {
-			sentences = append(sentences, fmt.Sprintf("%s left out %s that it could not read. Its program.log has the causes.", name,
+			sentences = append(sentences, fmt.Sprintf("%s left out %s that it could not read. The program's log has the causes.", name,
 				words.Count(l.Unreadable, "example")))
 		}
 	}

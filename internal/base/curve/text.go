@@ -160,7 +160,7 @@ func (r Report) cautions() (sentences []string) {
 			words.Count(r.Unequal, "comparison")), "So another round's model may be better.")
 	}
 
-	return slices.Concat(sentences, r.aucCautions(), r.clippingCautions(), r.Warnings, r.leftOutCautions())
+	return slices.Concat(sentences, r.aucCautions(), r.clippingCautions(), r.Warnings, r.LeftOutCautions())
 }
 
 // attendance says for each hospital that was missing in how many rounds it took part, and why not in all.

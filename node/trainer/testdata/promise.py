@@ -13,6 +13,8 @@ import torch
 from torch import nn
 from torch.nn import functional
 
+import habits
+
 DIVISIONS = {  # examples, and the share of positive labels
     "even": [(40, 0.3)] * 4,
     "skewed labels": [(50, 0), (30, 1), (40, 0.1), (45, 0.8)],
@@ -47,17 +49,29 @@ def make_model(case: dict[str, Any]) -> Any:
     model = nn.Sequential(nn.Flatten(), nn.Linear(16, 16), nn.ReLU(), nn.Linear(16, 16), nn.Tanh(), nn.Linear(16, outputs))
     if case["model"] == "tied weights":
         model[3].weight = model[1].weight
-    model[1].requires_grad_(case["model"] != "frozen body")
+    model[1].requires_grad_(not case["model"].startswith("frozen"))
+    if case["model"] == "frozen BatchNorm":
+        norm = nn.BatchNorm1d(16).requires_grad_(False).eval()
+        norm.running_mean.normal_(), norm.running_var.uniform_(0.5, 2)
+        model[2] = nn.Sequential(norm, model[2])
     return model
 
 
-def make_examples(case: dict[str, Any], hospital: int) -> tuple[Any, Any]:
-    """The inputs and the targets of a hospital, numbered from 0."""
+def markers(hospital: int) -> list[float]:
+    """The one variable of a hospital's table, as the test makes it."""
+    return [10.0 * hospital + row % 7 for row in range(20 + 30 * hospital)]
+
+
+def make_examples(case: dict[str, Any], hospital: int, mean: float, sd: float) -> tuple[Any, Any]:
+    """The inputs and the targets of a hospital, numbered from 0. A model with pooled standardisation gets its markers too, scaled by
+    that mean and standard deviation."""
     count, positive = DIVISIONS[case["division"]][hospital]
     random = torch.Generator().manual_seed(4 * case["seed"] + hospital)
     y = (torch.rand(count, *[4, 4] * (case["model"] == "UNet"), generator=random) < positive).long()
     x = torch.randn(count, 1, 4, 4, generator=random) + y.reshape(count, 1, *(y.shape[1:] or (1, 1)))
 
+    if case["model"] == "pooled standardisation":
+        x[:, 0, 0, 0] = (torch.tensor(np.resize(markers(hospital), count)) - mean) / sd
     if case["model"] == "embedding":
         x = (8 * x + 20).clamp(0, 49).long().reshape(count, 16)
     if case["loss"] in ("ignore_index", "masked mean"):
@@ -98,8 +112,9 @@ def plain_loss(name: str, output: Any, target: Any, weights: Any) -> Any:
 def reference(case: dict[str, Any]) -> dict[str, Any]:
     """A sampled example stands for its hospital's examples divided by the size of its sample."""
     inputs, targets, weights, all_inputs, all_targets = [], [], [], [], []
+    pooled = np.concatenate([markers(hospital) for hospital in range(4)])
     for hospital in range(4):
-        x, y = make_examples(case, hospital)
+        x, y = make_examples(case, hospital, pooled.mean(), pooled.std(ddof=1))
         with open(f"{case['folder']}/{hospital}") as log:
             chosen = [int(line) for line in log]
         assert len(set(chosen)) == len(chosen) >= 10, chosen
@@ -111,7 +126,8 @@ def reference(case: dict[str, Any]) -> dict[str, Any]:
 
     model = make_model(case)
     plain_loss(case["loss"], model(torch.cat(inputs)), torch.cat(targets), torch.tensor(weights)).backward()
-    gradients = [value.grad for value in model.state_dict(keep_vars=True).values() if value.requires_grad]
+    shared = [value for value in model.state_dict(keep_vars=True).values() if value.requires_grad or not isinstance(value, nn.Parameter)]
+    gradients = [value.grad if value.requires_grad else torch.zeros(value.shape) for value in shared]  # frozen statistics do not move
     loss = plain_loss(case["loss"], model(torch.cat(all_inputs)), torch.cat(all_targets), torch.ones(1))
     return {"gradient": np.concatenate([(g.to_dense() if g.is_sparse else g).reshape(-1) for g in gradients]).tolist(), "loss": loss.item()}
 
@@ -128,7 +144,8 @@ class Logged(torch.utils.data.TensorDataset):
 def train(case: dict[str, Any]) -> None:
     import consilium
     study = consilium.start()
-    examples = make_examples(case, study["number"] - 1)
+    marker = consilium.pooled("marker")["marker"] if case["model"] == "pooled standardisation" else consilium.Statistics(0)
+    examples = make_examples(case, study["number"] - 1, marker.mean, marker.sd)
     learn = Logged(*examples)
     if not study.get("inspect"):
         learn.log = open(f"{case['folder']}/{study['number'] - 1}", "a")
@@ -156,7 +173,7 @@ def serve(connection: socket.socket) -> None:
         rank = int(os.fork() == 0)
         os.environ.update(RANK=str(rank), LOCAL_RANK=str(rank), WORLD_SIZE="2")
         torch.distributed.init_process_group("gloo", store, rank=rank, world_size=2)
-    train(case)
+    habits.train(case["habit"]) if case["habit"] else train(case)
 
 
 def main(path: str) -> None:

@@ -93,11 +93,8 @@ func (p *Private) takeSetup(state engine.State, words []int64, hospitals int) en
 	for j := range p.Spans() {
 		mean, variance := min(1, max(-1, next())), 1.0 // of an indicator with two equal halves
 		if !p.isIndicator(j) {
-			mean = shrink(mean, blur, 0, priorMeanSD)
-			varianceBlur := float64(blur * (0.5 + float64(2*math.Abs(mean))))
-			measured := float64((next()+1)/2) - float64(mean*mean)
-			variance = max(smallestVariance, varianceBlur, shrink(measured, varianceBlur, priorVariance, priorVarianceSD))
-			if measured < max(smallestVariance, varianceBlur) {
+			var isResolved bool
+			if mean, variance, isResolved = shrinkMoments(mean, next(), blur); !isResolved {
 				unresolved = append(unresolved, float64(j))
 			}
 		}
@@ -115,6 +112,16 @@ func (p *Private) takeSetup(state engine.State, words []int64, hospitals int) en
 	state = state.With(fit.KeyMoments, moments...).With(keyRound, 1).With(keyTrained, 0)
 	state = state.With(keyMean, make([]float64, p.shape.Inputs)...).With(keySD, slices.Repeat([]float64{1}, p.shape.Inputs)...)
 	return state.With(fit.KeyWeights, p.initialWeights(standardiser(state), classes)...)
+}
+
+// shrinkMoments estimates the mean and the variance of u from the means of u and 2u² − 1, whose noise has the standard deviation blur.
+// isResolved reports whether the variance stands out from the noise.
+func shrinkMoments(first, second, blur float64) (mean, variance float64, isResolved bool) {
+	mean = shrink(min(1, max(-1, first)), blur, 0, priorMeanSD)
+	varianceBlur := float64(blur * (0.5 + float64(2*math.Abs(mean))))
+	measured := float64((second+1)/2) - float64(mean*mean)
+	variance = max(smallestVariance, varianceBlur, shrink(measured, varianceBlur, priorVariance, priorVarianceSD))
+	return mean, variance, measured >= max(smallestVariance, varianceBlur)
 }
 
 // shrink returns the posterior mean of a quantity with a normal prior, given a measurement with normal noise.

@@ -81,6 +81,15 @@ func (n Network) standardiseStep(state engine.State) engine.Step {
 // minVariance is the variance of a scaled column below which it is constant but for rounding.
 const minVariance = 1e-12
 
+// meanAndSD returns the mean of a scaled column, and its standard deviation with the divisor rows.
+func meanAndSD(sum, squares, rows float64) (mean, sd float64) {
+	mean = sum / rows
+	if variance := squares/rows - float64(mean*mean); variance > minVariance {
+		sd = math.Sqrt(variance)
+	}
+	return mean, sd
+}
+
 // takeStandardiser stores the means and standard deviations, and the initial weights.
 func (n Network) takeStandardiser(state engine.State, sum []float64) (engine.State, error) {
 	columns := n.shape.Inputs
@@ -91,10 +100,7 @@ func (n Network) takeStandardiser(state engine.State, sum []float64) (engine.Sta
 
 	mean, sd := make([]float64, columns), make([]float64, columns)
 	for j := range columns {
-		mean[j] = sum[1+j] / rows
-		if variance := sum[1+columns+j]/rows - float64(mean[j]*mean[j]); variance > minVariance {
-			sd[j] = math.Sqrt(variance)
-		}
+		mean[j], sd[j] = meanAndSD(sum[1+j], sum[1+columns+j], rows)
 	}
 
 	if len(classes) > 0 {

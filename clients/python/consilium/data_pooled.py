@@ -1,0 +1,51 @@
+"""consilium.pooled: statistics over the training patients of all hospitals, in place of those of one hospital's rows."""
+import dataclasses, math, os
+from typing import Union
+
+from . import model_file
+
+asked: list[str] = []  # the variables that the program has named, which its node records while it is packed
+
+
+@dataclasses.dataclass(frozen=True)
+class Statistics:
+    """A variable, over the training rows that have a value.
+
+    count is the number of these rows. A number has its mean, and its standard deviation sd with the divisor n − 1. A category has
+    counts instead, one for each level, in the order in which consilium.patients numbers them."""
+    count: float
+    mean: float = math.nan
+    sd: float = math.nan
+    counts: tuple[float, ...] = ()
+
+
+def pooled(*names: str, results: Union[str, os.PathLike, None] = None) -> dict[str, Statistics]:
+    """The Statistics of some variables over the training patients of all hospitals, by name.
+
+        found = consilium.pooled("age", "died")
+        age = (row["age"] - found["age"].mean) / found["age"].sd
+        pos_weight = found["died"].counts[0] / found["died"].counts[1]
+
+    Call it before fit or run. The nodes sum the figures once, before the program starts, and store them with the model. With
+    differential privacy they are noisy, and count patients. While a program is packed they are stand-ins that follow from the
+    dictionary, so they must not enter the model's state_dict.
+
+    Outside a node, results names a study's folder of results or its model's file, whose stored figures are returned."""
+    if results is not None:
+        known, lack = model_file.preprocessing(results).get("pooled", {}), f"the model in {results} was trained without them"
+    else:
+        from . import training  # which would take over standard output
+        study = training.start()
+        known, lack = study.get("pooled", {}), "they were not asked for when the program was packed: call consilium.pooled before fit"
+        if not study["rows"]:
+            raise SystemExit("the program gets no table: name a table or a folder of images, and in a study its dictionary")
+        for name in names:
+            if name not in study.get("levels", {}) and name not in study.get("ranges", {}):
+                raise SystemExit(f"variable {name!r} is neither a number nor a category of the table, so consilium.pooled cannot sum it")
+        asked.extend(name for name in dict.fromkeys(names) if name not in asked)
+
+    for name in names:
+        if name not in known:
+            raise SystemExit(f"there are no pooled statistics of {name!r}, because {lack}")
+    return {name: Statistics(known[name]["count"], counts=tuple(known[name]["counts"])) if "counts" in known[name]
+            else Statistics(**known[name]) for name in names}

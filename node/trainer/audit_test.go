@@ -1,0 +1,50 @@
+package trainer
+
+import (
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"consilium/internal/test/require"
+)
+
+// TestAuditFindsStatisticsOfOwnRows needs torch, like TestFitEqualsPooledTraining. testdata/habits.py has the programs.
+func TestAuditFindsStatisticsOfOwnRows(t *testing.T) {
+	python := os.Getenv("CONSILIUM_PYTHON")
+	if python == "" {
+		t.Skip("CONSILIUM_PYTHON is not set")
+	}
+	place := servePromise(t, python)
+
+	const silent, own = "^$", "^One patient's gradient depends[^|]*$"
+	for habit, want := range map[string]string{
+		"constants": silent, "augmented": silent, "filtered and shuffled": silent, "random split": silent, "noise for the table": silent,
+		"pooled": silent, "pooled in a buffer": "contains figures from consilium.pooled",
+		"own mean": own, "own mean, augmented": own, "own mean, random split": own, "own imputation": own, "own class weight": own,
+		"mean at one hospital": "^The loss of a batch is not the weighted mean[^|]*$",
+	} {
+		t.Run(habit, func(t *testing.T) {
+			var hospitals []Config
+			for i, rows := range pooledTables(t, 1, 0.1, 300, 60, 60) {
+				test := make([]bool, rows.Rows)
+				for row := range test {
+					test[row] = isTestRow(row)
+				}
+				hospitals = append(hospitals, Config{Place: place, Number: i + 1})
+				hospitals[i].SetTable(rows, pooledVariables, test)
+			}
+
+			b, s := promiseCase{Habit: habit}.bundle(), Start{Parties: 3}
+			require.NoError(t, Inspect(t.Context(), hospitals[0], b, s))
+			err := Audit(t.Context(), b, s, hospitals...)
+			got := strings.Join(b.Faults, "|")
+			if err != nil {
+				got = err.Error()
+			}
+			if !regexp.MustCompile(want).MatchString(got) {
+				t.Errorf("the audit says %q, want %s", got, want)
+			}
+		})
+	}
+}

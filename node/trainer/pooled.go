@@ -1,0 +1,240 @@
+package trainer
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"consilium/model"
+	"consilium/model/analysis"
+	"consilium/model/privacy"
+	"consilium/model/table"
+	"consilium/protocol"
+)
+
+// A program that standardises by its own hospital's rows trains another model than the pooled one. consilium.pooled gives it the
+// statistics of all hospitals' training patients instead. The nodes sum them before the program is launched, and they become part of
+// the preprocessing.
+//
+// Exact figures take three or four short rounds before the count, whose first checks the disclosure rules. All are first sums over the
+// table, so package rounds gives them one set of hospitals, and waits for a member of that set. With differential privacy they share the
+// noisy sum of the count, and cost no further budget.
+
+// Sections of the state that exist while exact figures are summed.
+const (
+	sectionPooling    = "pooling"     // what is known so far, as an analysis.Known
+	sectionPoolingSet = "pooling set" // the hospitals of the first sum
+)
+
+// poolingRounds is the usual number of rounds for exact figures.
+const poolingRounds = 3
+
+// pooling is how a plan sums the statistics that its program asks for.
+type pooling struct {
+	*analysis.Pooling
+	noisy privacy.Scale // with differential privacy
+	err   error         // why they cannot be summed
+}
+
+// newPooling returns nil for a program that asks for nothing.
+func (p *Plan) newPooling(d *table.Dictionary) *pooling {
+	if len(p.Pooled) == 0 {
+		return nil
+	}
+	for _, name := range p.Pooled {
+		if len(p.Variables) > 0 && !slices.Contains(p.Variables, name) {
+			return &pooling{err: fmt.Errorf("the program does not get %q: add it to variables", name)}
+		}
+	}
+
+	found := &pooling{}
+	if found.Pooling, found.err = analysis.NewPooling(d, p.Pooled); found.err == nil && p.dp != nil {
+		found.noisy, found.err = found.NoisyScale(p.dp.SGD)
+	}
+	return found
+}
+
+// CheckPooled refuses a program whose statistics cannot be summed with the dictionary that NameClasses has set.
+func (p *Plan) CheckPooled() error {
+	if p.pooling != nil && p.pooling.err != nil {
+		return fmt.Errorf("consilium.pooled: %w", p.pooling.err)
+	}
+	return nil
+}
+
+// checkPooledAtStart refuses a training that would never get its statistics. A trial at one hospital keeps the stand-ins.
+func (p *Plan) checkPooledAtStart(recorded preprocessing) error {
+	switch {
+	case len(p.Pooled) == 0 || recorded.Pooled != nil:
+		return nil
+	case p.Validate:
+		return errNoPooled
+	case p.pooling == nil && p.Parties > 1:
+		return errors.New("the program calls consilium.pooled, and gets no table: name a dictionary in the study")
+	}
+	return p.CheckPooled()
+}
+
+var errNoPooled = errors.New("the program calls consilium.pooled, and the model's file does not record these statistics: use the " +
+	"model of a study with this program, or write the figures with which it was trained into the program")
+
+// recordedPooled returns the statistics that the program asks for from those of a trained model, or nil unless all are there.
+func (b *Bundle) recordedPooled(recorded map[string]analysis.Statistics) (found map[string]analysis.Statistics) {
+	for _, name := range b.Pooled {
+		s, has := recorded[name]
+		if !has || b.coding != nil && len(s.Counts) != len(b.coding.levels[name]) {
+			return nil
+		}
+		if found == nil {
+			found = map[string]analysis.Statistics{}
+		}
+		found[name] = s
+	}
+	return found
+}
+
+// standIns returns statistics for a program that runs before the real ones are known, as while it is packed. They depend on no patient.
+// With shift 0 they are those of values that are spread evenly, and any other shift changes every figure.
+func (c *coding) standIns(shift float64) map[string]analysis.Statistics {
+	rows, all := 1000*(1+shift), map[string]analysis.Statistics{}
+	for name, r := range c.ranges {
+		if width := r[1] - r[0]; !math.IsInf(width, 0) {
+			all[name] = analysis.Statistics{Count: rows, Mean: r[0] + width*(1+shift)/2, SD: width * (1 + shift) / math.Sqrt(12)}
+		}
+	}
+	for name, levels := range c.levels {
+		s := analysis.Statistics{}
+		for i := range levels {
+			s.Counts = append(s.Counts, math.Round(rows/float64(len(levels))*(1+shift*float64(i)))+1)
+			s.Count += s.Counts[i]
+		}
+		all[name] = s
+	}
+	return all
+}
+
+// pools reports whether the statistics are still to be summed.
+func (p *Plan) pools(s state) bool {
+	return p.pooling != nil && p.pooling.err == nil && s.step() == 0 && decodePreprocessing(s.section(sectionPreprocessing)).Pooled == nil
+}
+
+func (s state) poolingKnown() (known analysis.Known) {
+	if known.UnmarshalBinary(s.section(sectionPooling)) != nil { // Apply writes only what can be read
+		return analysis.Known{}
+	}
+	return known
+}
+
+// setPooled completes the preprocessing.
+func (s state) setPooled(all map[string]analysis.Statistics) error {
+	prepared := decodePreprocessing(s.section(sectionPreprocessing))
+	prepared.Pooled = all
+	encoded := prepared.encode()
+	if encoded == nil { // JSON has no NaN
+		return model.ErrFalseUpdate
+	}
+
+	s.setSection(sectionPreprocessing, encoded)
+	s.setSection(sectionPooling, nil)
+	s.setSection(sectionPoolingSet, nil)
+	return nil
+}
+
+// poolingBlock is a whole round of exact figures: a flag for each hospital, and the sums that the questions need next.
+func (p *Plan) poolingBlock(s state) block {
+	questions, known, set := p.pooling.Questions(), s.poolingKnown(), s.sectionFloats(sectionPoolingSet)
+	return block{
+		length: p.Parties + 2*questions.Next(known),
+		encode: func(t *update, v protocol.Vector) error {
+			if set != nil && !slices.Contains(set, float64(t.party())) { // its patients have not passed the disclosure rules
+				return nil
+			}
+			words, err := analysis.Encode(questions.Add(known, t.trainingRows))
+			v[t.party()-1] = 1
+			copy(v[p.Parties:], words)
+			return err
+		},
+		apply: func(next state, sum protocol.Vector) error {
+			hospitals, err := p.readFlags(sum[:p.Parties])
+			if err != nil {
+				return err
+			}
+			var present []float64
+			for _, party := range hospitals {
+				present = append(present, float64(party))
+			}
+			if set != nil && !slices.Equal(present, set) {
+				return errors.New("the sums for consilium.pooled cover different hospitals, so they do not fit together")
+			}
+			next.setSectionFloats(sectionPoolingSet, present...)
+			return p.takePooling(next, known, sum[p.Parties:])
+		},
+	}
+}
+
+func (p *Plan) takePooling(next state, known analysis.Known, sum protocol.Vector) error {
+	known, err := p.pooling.Questions().Take(known, analysis.Decode(sum))
+	if err != nil {
+		return err
+	}
+
+	all, err := p.pooling.Statistics(known)
+	if err != nil {
+		return fmt.Errorf("the disclosure rules refuse consilium.pooled for %w", err)
+	}
+	if all != nil {
+		return next.setPooled(all)
+	}
+
+	encoded, err := known.MarshalBinary()
+	next.setSection(sectionPooling, encoded)
+	return err
+}
+
+// PoolingHospitals returns how many hospitals the coming sum needs because an earlier sum for consilium.pooled had them, or 0.
+func (p *Plan) PoolingHospitals(encoded []byte) int {
+	s, err := p.decodeState(encoded)
+	if err != nil {
+		return 0
+	}
+	return len(s.sectionFloats(sectionPoolingSet))
+}
+
+// trainingRows returns this hospital's training patients.
+func (cfg Config) trainingRows() *table.Table {
+	if cfg.table == nil {
+		return &table.Table{}
+	}
+	return cfg.table.Select(func(row int) bool { return row >= len(cfg.layout.Test) || cfg.layout.Test[row] == '0' })
+}
+
+// poolingUpdate returns this hospital's part of exact figures. One that is too small to train stays out, as it does of the count that
+// follows, which needs the same set.
+func (t *Trainer) poolingUpdate(s state) (protocol.Vector, error) {
+	answer := &update{hospital: t.cfg.Number, trainingRows: t.cfg.trainingRows()}
+	if answer.hospital > t.Parties {
+		return nil, fmt.Errorf("this is hospital %d, and the study has %d", answer.hospital, t.Parties)
+	}
+	if fewest := max(t.Smallest, 1); t.completeRows(answer.trainingRows) < fewest {
+		return nil, t.fail(fmt.Errorf("it has fewer than %d examples to learn from at this hospital", fewest))
+	}
+	return encodeBlocks([]block{t.poolingBlock(s)}, answer)
+}
+
+// noisyPoolingBlock takes the place of noisyCountBlock.
+func (p *Plan) noisyPoolingBlock() block {
+	scale := p.pooling.noisy
+	return block{
+		length: scale.Length,
+		encode: func(t *update, v protocol.Vector) error {
+			p.encodeSaturating(v, scale, p.pooling.NoisyPart(scale, t.trainingRows))
+			return nil
+		},
+		apply: func(next state, sum protocol.Vector) error {
+			hospitals := next.sectionInt(sectionHospitals)
+			next.setHead(headExamples, uint64(scale.Count(sum[0], hospitals)))
+			return next.setPooled(p.pooling.NoisyStatistics(scale, sum, hospitals))
+		},
+	}
+}
