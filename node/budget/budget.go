@@ -188,6 +188,7 @@ type SpentError struct {
 func (e *SpentError) Error() string {
 	epsilon := func(rho float64) string { return fmt.Sprintf("%.2f", privacy.Epsilon(rho, Delta)) }
 	return fmt.Sprintf("%s would cost this hospital's patients more than it allows: studies with noise have used epsilon = %s of %s, "+
-		"with this one it would be %s. Ask for a smaller epsilon, or let the home's owner raise epsilon below [budget] in %s",
+		"with this one it would be %s. Ask for a smaller epsilon, or let the home's owner raise epsilon below [budget] in %s. "+
+		"Even weak noise protects patients more than an exact study does",
 		e.Study, epsilon(e.Spent), epsilon(e.Limit), epsilon(e.Spent+e.Rho), policy.File)
 }

@@ -140,7 +140,8 @@ func TestTheBudgetEnds(t *testing.T) {
 		Privacy:      &study.Privacy{Epsilon: 1},
 	})
 	require.NoError(t, err)
-	if !errors.As(begin(), &spent) || !strings.Contains(spent.Error(), "epsilon = 7.97 of 8.00, with this one it would be 8.09") {
+	if !errors.As(begin(), &spent) || !strings.Contains(spent.Error(), "epsilon = 7.97 of 8.00, with this one it would be 8.09") ||
+		!strings.Contains(spent.Error(), "below [budget] in policy.toml. Even weak noise protects") {
 		t.Errorf("the 41st study: %v", spent)
 	}
 }
