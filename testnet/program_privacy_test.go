@@ -8,6 +8,7 @@ import (
 
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/node/study"
 	"consilium/node/trainer"
 )
 
@@ -35,13 +36,20 @@ func TestAPrivateProgramSurvivesADropoutUnderEveryScheme(t *testing.T) {
 		t.Run(scheme, func(t *testing.T) {
 			t.Parallel()
 			o := privateProgram(t, values)
-			o.Scheme, o.Faults = scheme, []string{"kill:3@2:open+2"}
+			o.Scheme, o.Faults = scheme, []string{"kill:3@2:open+3"} // round 3 ends unopened, and round 4 repeats it without that hospital
 			r, err := train(t.Context(), o, quietOptions())
 			require.NoError(t, err)
 
-			updates := 0
-			for _, round := range r.Rounds[1 : 1+o.Rounds] {
-				updates += len(round.Included)
+			// A round after one with a sum sizes its noise for that sum's set, and any other for the floor of three.
+			sums, updates, wantVariance, minimum := 0, 0, 0.0, 3
+			for _, round := range r.Rounds {
+				n := len(round.Included)
+				if n > 0 {
+					if sums++; sums > 1 && sums <= 1+o.Rounds { // the first counts, and the last evaluates
+						updates, wantVariance = updates+n, wantVariance+float64(n)/float64(r.Privacy.Noises+minimum-3)
+					}
+				}
+				minimum = max(n, 3)
 			}
 			if updates == 4*o.Rounds || len(r.Rounds[len(r.Rounds)-1].Included) != 4 {
 				t.Errorf("no hospital has left and come back: %+v", r.Rounds)
@@ -50,17 +58,16 @@ func TestAPrivateProgramSurvivesADropoutUnderEveryScheme(t *testing.T) {
 			weights := make([]float32, values)
 			_, err = binary.Decode(r.Result.Model, binary.LittleEndian, weights)
 			require.NoError(t, err)
-			if want := -float64(updates) / 4; math.Abs(float64(weights[0])/want-1) > 0.4 {
+			if want := -study.DefaultClip * float64(updates) / 4; math.Abs(float64(weights[0])/want-1) > 0.4 {
 				t.Errorf("the first weight is %v, want about %v", weights[0], want)
 			}
 
 			squares := 0.0
 			for _, w := range weights[1:] {
-				squares += math.Pow(float64(w)*r.Privacy.Sampling*float64(r.Result.Examples)/r.Privacy.Multiplier, 2)
+				squares += math.Pow(float64(w)*r.Privacy.Sampling*float64(r.Result.Examples)/r.Privacy.Multiplier/study.DefaultClip, 2)
 			}
-			want := float64(updates) / float64(r.Privacy.Noises)
-			if variance := squares / float64(values-1); math.Abs(variance/want-1) > 6*math.Sqrt(2/float64(values)) {
-				t.Errorf("the noise has %v times the variance that one round is charged for, want %v", variance, want)
+			if variance := squares / float64(values-1); math.Abs(variance/wantVariance-1) > 6*math.Sqrt(2/float64(values)) {
+				t.Errorf("the noise has %v times the variance that one round is charged for, want %v", variance, wantVariance)
 			}
 		})
 	}
