@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 
@@ -10,7 +11,6 @@ import (
 	"consilium/node"
 	"consilium/node/roster"
 	"consilium/node/study"
-	"consilium/paillier"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
 )
@@ -68,12 +68,15 @@ func newClusterNew(a *app) *cobra.Command {
 			"many hospitals may be offline or Byzantine. Every member then signs it with `cluster sign`.\n\n" +
 			"With --previous it drafts the next epoch, which a quorum of the old members and a quorum of the new\n" +
 			"must sign. An epoch has only one successor. Finish running studies first, unless only addresses\n" +
-			"change.",
+			"change. Without cards the members stay, and only the thresholds change.",
 		Example: "  hospital-node cluster new --federation heart --out roster.toml north.card south.card east.card west.card\n" +
 			"  hospital-node cluster new --previous roster.toml --out next.toml north.card south.card east.card centre.card",
 		RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
 			f.cards = args
 			if !cmd.Flags().Changed("tolerate-dropouts") {
+				if len(args) == 0 && f.previous != "" {
+					return nil, &usageError{errors.New("name the members' cards, or --tolerate-dropouts to change only the thresholds")}
+				}
 				f.dropouts = max(0, protocol.MostDropouts(len(args), f.liars))
 			}
 			return makeRoster(a, f)
@@ -120,6 +123,9 @@ func newRoster(f *clusterNewFlags, cards []roster.Card) (*roster.Roster, error) 
 	before, err := roster.Read(f.previous)
 	if err != nil {
 		return nil, err
+	}
+	if len(cards) == 0 {
+		return before.SuccessorOf(before.Members, f.liars, f.dropouts)
 	}
 	return before.Successor(cards, f.liars, f.dropouts)
 }
@@ -202,8 +208,11 @@ func printTolerance(a *app, r *roster.Roster) {
 			"%.0f MB.\n",
 			scheme.Sent(t, values)/1e6, scheme.Sent(few, values)/1e6)
 		if t.Liars == 0 {
-			a.printf("A program pays that only in a round in which a hospital drops out.\n")
+			a.printf("Programs and questions do not pay that: they send 8 MB, and up to 4 MB more after a dropout.\n")
 		}
+	}
+	if why, flags := describeHolderLimit(t); why != "" {
+		a.printf("%s To use it, make the roster with %s.\n", why, flags)
 	}
 	printKeyOrigin(a, r)
 	printOutboundOnly(a, r)
@@ -248,9 +257,6 @@ func printByzantineTolerance(a *app, t protocol.Thresholds) {
 		a.printf("With liars the scheme is masked, or paillier with a key (`hospital-node keys make`).\n(%v.)\n", err)
 	} else {
 		a.printf("Schemes shamir and masked tolerate them, and paillier with a key (`hospital-node keys make`).\n")
-	}
-	if scheme.MostDropouts(protocol.SchemePaillier, t.Parties, t.Liars) < t.Dropouts {
-		a.printf("But not paillier: at most %d hospitals hold a share of its key.\n", paillier.MaxHolders)
 	}
 	a.printf("With shamir and masked, each liar can make every other hospital publish one of its shares, which the liar holds already;\n" +
 		"a share that is published because a hospital was too slow counts as one more that compares notes.\n")

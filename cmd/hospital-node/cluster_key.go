@@ -4,9 +4,14 @@ import (
 	"fmt"
 	"os"
 
+	"consilium/internal/base/words"
 	"consilium/node/ceremony"
 	"consilium/node/identity"
+	"consilium/node/invitation"
 	"consilium/node/roster"
+	"consilium/paillier"
+	"consilium/protocol"
+	"consilium/protocol/scheme"
 )
 
 // keyReport describes a roster's Paillier key.
@@ -27,7 +32,7 @@ func exists(file string) bool {
 // stopped before it had every endorsement.
 func ensureKeyShare(home string, r *roster.Roster, id *identity.Identity) error {
 	key, err := r.PaillierKey()
-	if err != nil || !r.JointKey {
+	if self, _ := r.Find(id.Public()); err != nil || !r.JointKey || int(self) > key.Holders() {
 		return err
 	}
 	if share, err := identity.LoadShare(home, key); err == nil && share != nil {
@@ -38,4 +43,34 @@ func ensureKeyShare(home string, r *roster.Roster, id *identity.Identity) error 
 		err = fmt.Errorf("%s holds no share of this key: restore it with `hospital-node keys restore`", home)
 	}
 	return err
+}
+
+// describeHolderLimit says why a federation tolerates more faults than the holders of a Paillier key can, or returns "". flags are
+// those of the largest thresholds that would do.
+func describeHolderLimit(t protocol.Thresholds) (why, flags string) {
+	if t.Parties <= paillier.MaxHolders || scheme.CheckHolders(t, scheme.Holders(t), scheme.HolderThreshold(t)) == nil {
+		return "", ""
+	}
+
+	why = fmt.Sprintf("Scheme paillier cannot tolerate %d of %d hospitals being dishonest or offline: only %d hold its key, and %d of "+
+		"them must decrypt.", t.Missing(), t.Parties, scheme.Holders(t), scheme.HolderThreshold(t))
+	liars := t.Liars
+	for scheme.MostDropouts(protocol.SchemePaillier, t.Parties, liars) < 0 {
+		liars--
+	}
+	flags = fmt.Sprintf("--tolerate-dropouts %d", scheme.MostDropouts(protocol.SchemePaillier, t.Parties, liars))
+	if liars > 0 {
+		flags = fmt.Sprintf("--tolerate-liars %d %s", liars, flags)
+	}
+	return why, flags
+}
+
+// describeHolders names the members that make a key for all, or returns "" if every member takes part. The code of a key covers the
+// roster, and so who they are.
+func describeHolders(r *roster.Roster) string {
+	if len(r.Members) <= paillier.MaxHolders {
+		return ""
+	}
+	return fmt.Sprintf("The first %d members make and hold it for all: %s. Any %s of them together can factor it.\n", paillier.MaxHolders,
+		words.And(invitation.Names(r)[:paillier.MaxHolders]), words.Number(paillier.MaxHolders/2))
 }

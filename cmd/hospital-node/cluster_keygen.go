@@ -43,9 +43,11 @@ type keygenReport struct {
 	Epoch  uint64    `json:"epoch"`
 	Hash   string    `json:"hash"`
 	Key    keyReport `json:"key"`
-	Share  string    `json:"share"`  // file, secret
-	Record string    `json:"record"` // file: what was signed
+	Share  string    `json:"share"`  // file, secret; empty at a member that holds none
+	Record string    `json:"record"` // file: what was signed; likewise
 	keyrequest.Cost
+
+	members int
 }
 
 func newClusterKeygen(a *app) *cobra.Command {
@@ -103,18 +105,30 @@ func (f *keygenFlags) define(cmd *cobra.Command) {
 
 func runKeygen(ctx context.Context, a *app, f *keygenFlags) (*keygenReport, error) {
 	report, err := makeKey(ctx, a, f)
-	if err == nil {
-		a.printf("%s: epoch %d with a Paillier key of %d bits that nobody holds, signed by all members.\n", report.File, report.Epoch,
-			report.Key.Bits)
-		a.printf("Any %d of the %d hospitals decrypt. This hospital's share is in %s: back it up with\n"+
+	if err != nil {
+		return report, err
+	}
+
+	signers, holders := "members", "hospitals"
+	if report.members > report.Key.Holders {
+		signers, holders = "holders", "holders"
+	}
+	a.printf("%s: epoch %d with a Paillier key of %d bits that nobody holds, signed by all %s.\n", report.File, report.Epoch,
+		report.Key.Bits, signers)
+	if report.Share == "" {
+		a.printf("Any %d of the %d holders decrypt. This hospital holds no share.\n", report.Key.Threshold, report.Key.Holders)
+	} else {
+		a.printf("Any %d of the %d %s decrypt. This hospital's share is in %s: back it up with\n"+
 			"`hospital-node keys backup --home %s --roster %s`. The share of the epoch before is erased, if there was one.\n",
-			report.Key.Threshold, report.Key.Holders, report.Share, words.Shell(f.home), words.Shell(report.File))
-		if report.Key.InsecureTest {
-			a.printf("THE KEY IS A TEST KEY AND PROTECTS NOTHING.\n")
-		}
+			report.Key.Threshold, report.Key.Holders, holders, report.Share, words.Shell(f.home), words.Shell(report.File))
+	}
+	if report.Key.InsecureTest {
+		a.printf("THE KEY IS A TEST KEY AND PROTECTS NOTHING.\n")
+	}
+	if report.Share != "" {
 		a.printf("%d candidates, %.1f s, %.1f MB sent.\n", report.Candidates, report.Seconds, float64(report.BytesSent)/1e6)
 	}
-	return report, err
+	return report, nil
 }
 
 // makeKey runs a key ceremony in this process, or through the home's node if one is running.
@@ -133,6 +147,11 @@ func makeKey(ctx context.Context, a *app, f *keygenFlags) (*keygenReport, error)
 	r, err := account.Access(rosterFile(f.home, f.roster), roster.Read)
 	if err != nil {
 		return nil, &usageError{err}
+	}
+	if why, flags := describeHolderLimit(r.Thresholds()); why != "" {
+		return nil, &usageError{fmt.Errorf("no key can be made. %s Draft a roster that tolerates fewer with `hospital-node cluster new "+
+			"--previous %s --out next.toml %s`, and let the members sign it with `hospital-node cluster sign`", why,
+			words.Shell(rosterFile(f.home, f.roster)), flags)}
 	}
 	c, err := ceremony.Open(f.home, id, r, f.bits, f.insecure)
 	if err != nil {
@@ -169,6 +188,10 @@ func makeKey(ctx context.Context, a *app, f *keygenFlags) (*keygenReport, error)
 		return nil, err
 	}
 	defer home.Close()
+	if home.Parties() > paillier.MaxHolders {
+		return nil, &usageError{fmt.Errorf("among more than %d members only the running nodes make a key, because every member has to "+
+			"agree to its holders: start the node, and repeat this command", paillier.MaxHolders)}
+	}
 
 	mesh := programs.New(home)
 	if err := home.Listen(); err != nil {

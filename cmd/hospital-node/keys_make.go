@@ -41,6 +41,7 @@ func newKeysMake(a *app) *cobra.Command {
 			"or by typing this command. The running nodes then generate the key together, without a dealer, adopt\n" +
 			"the roster that contains it, and continue. The command shows the progress and ends when the key is in\n" +
 			"force; the nodes continue if it is interrupted, and resume after a restart.\n\n" +
+			"Among more than 16 members, the first 16 of the roster make and hold the key for all.\n" +
 			"A running study ends first. Studies that have not started have to be proposed again afterwards.\n" +
 			"Where no node runs, the command takes part in the ceremony itself, like `cluster keygen`.",
 		Example: "  hospital-node keys make --home bern\n  hospital-node keys make --home bern --cancel",
@@ -81,6 +82,9 @@ func makeKeyByNode(ctx context.Context, a *app, f *keygenFlags, r *roster.Roster
 		}
 		a.instructf("Proposed %s%s. Every other hospital agrees with:\nhospital-node confirm %s\n", terms, replacementNote(r),
 			strings.ReplaceAll(code, " ", "-"))
+	}
+	if holders := describeHolders(r); holders != "" {
+		a.instructf("%s", holders)
 	}
 
 	watch := &keyWatch{app: a, home: f.home, roster: r, request: request, timeout: f.timeout, begun: time.Now()}
@@ -340,6 +344,9 @@ func proposedKey(ctx context.Context, home string, r *roster.Roster, code string
 
 // confirmKey asks the person, and consents to a key that another member proposes.
 func confirmKey(a *app, home string, r *roster.Roster, proposal string, terms keyrequest.Terms) (*confirmReport, error) {
+	if holders := describeHolders(r); holders != "" {
+		a.instructf("A Paillier key is proposed. %s", holders)
+	}
 	if !a.askYes(proposal + replacementNote(r) + ". Make it together?") {
 		return nil, errors.New("nothing was confirmed")
 	}
@@ -384,15 +391,23 @@ func reportKey(f *keygenFlags, next *roster.Roster, cost keyrequest.Cost) (*keyg
 		return nil, err
 	}
 
-	return &keygenReport{
-		File:   f.out,
-		Epoch:  next.Epoch,
-		Hash:   next.Hash().String(),
-		Key:    keyReport{key.Bits(), key.Holders(), key.Threshold(), next.InsecureTestKey, true},
-		Share:  filepath.Join(f.home, identity.ShareFile),
-		Record: filepath.Join(f.home, ceremony.RecordFile),
-		Cost:   cost,
-	}, nil
+	id, err := identity.Load(f.home)
+	if err != nil {
+		return nil, err
+	}
+
+	report := &keygenReport{
+		members: len(next.Members),
+		File:    f.out,
+		Epoch:   next.Epoch,
+		Hash:    next.Hash().String(),
+		Key:     keyReport{key.Bits(), key.Holders(), key.Threshold(), next.InsecureTestKey, true},
+		Cost:    cost,
+	}
+	if self, _ := next.Find(id.Public()); int(self) <= key.Holders() {
+		report.Share, report.Record = filepath.Join(f.home, identity.ShareFile), filepath.Join(f.home, ceremony.RecordFile)
+	}
+	return report, nil
 }
 
 // awaitService waits until the node answers commands again after it has adopted a roster.

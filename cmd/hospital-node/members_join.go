@@ -139,6 +139,12 @@ func found(ctx context.Context, a *app, f *foundFlags) (_ *foundReport, err erro
 	if len(r.Invitations) == 1 {
 		a.printf("\n%s", study.BetweenTwo)
 	}
+	if f.dropouts < 0 {
+		tolerated.Dropouts = protocol.MostDropouts(tolerated.Parties, f.liars)
+	}
+	if why, flags := describeHolderLimit(tolerated); why != "" {
+		a.printf("\n%s To use it, repeat this command with %s before you send the invitations.\n", why, flags)
+	}
 	a.printf("\n%s\n", oneReachable)
 	a.printf("They join this hospital's node. Let it run: %s\n", installed.startCommand(f.home))
 	return r, nil

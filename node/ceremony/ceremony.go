@@ -28,7 +28,8 @@ const (
 
 const transcriptDomain = "consilium/keygen/1"
 
-// Ceremony is one hospital's part in making the key for the epoch after a roster.
+// Ceremony is one hospital's part in making the key for the epoch after a roster. The parties are the key's holders, that is, the
+// first paillier.MaxHolders members.
 type Ceremony struct {
 	home     string
 	identity *identity.Identity
@@ -60,10 +61,7 @@ func Open(home string, id *identity.Identity, r *roster.Roster, bits int, insecu
 	if t.Parties == 2 {
 		return nil, errors.New("two hospitals open no sums, and have no use for a key that decrypts them")
 	}
-	if t.Parties > paillier.MaxHolders {
-		return nil, fmt.Errorf("%d hospitals: at most %d make a key together in this version", t.Parties, paillier.MaxHolders)
-	}
-	if err := scheme.CheckHolders(t, t.Parties, scheme.HolderThreshold(t)); err != nil {
+	if err := scheme.CheckHolders(t, scheme.Holders(t), scheme.HolderThreshold(t)); err != nil {
 		return nil, err
 	}
 	if err := c.Reload(); err != nil {
@@ -277,7 +275,7 @@ type record struct {
 	Signatures map[string][]byte `json:"signatures"` // by hospital, over both hashes
 }
 
-// Finish keeps the share, which replaces that of the epoch before. It returns the next epoch's roster, signed by all members. The
+// Finish keeps the share, which replaces that of the epoch before. It returns the next epoch's roster, signed by all holders. The
 // checkpoint keeps the key and not the share: hospitals that were killed just before the end may ask for the endorsements again.
 func (c *Ceremony) Finish(result *keygen.Result) (*roster.Roster, error) {
 	next, err := c.roster.Rekeyed(result.Key)
@@ -301,6 +299,10 @@ func (c *Ceremony) Finish(result *keygen.Result) (*roster.Roster, error) {
 		r.Signatures[next.Name(protocol.Party(party))] = signature
 	}
 	if err := c.keepShare(result); err != nil {
+		return nil, err
+	}
+	// Where only some members hold the key, this is the first moment at which a consent is safe: see roster.Endorsement.
+	if err := next.Consent(c.home, c.identity); err != nil {
 		return nil, err
 	}
 	text, err := json.MarshalIndent(r, "", "  ")

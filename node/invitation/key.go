@@ -1,14 +1,18 @@
 package invitation
 
 import (
+	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 
+	"consilium/internal/base/keyrequest"
+	"consilium/internal/base/words"
 	"consilium/node/ceremony"
 	"consilium/node/identity"
 	"consilium/node/roster"
+	"consilium/paillier"
 )
 
 // bringsKey reports whether a roster is the result of a key ceremony. People never confirm such a roster: their node endorses it.
@@ -17,6 +21,9 @@ func bringsKey(r *roster.Roster) bool { return r.JointKey && !r.OnlyMoves() }
 // offerKey completes a key ceremony that was interrupted in its last step. An endorsement binds a hospital to the new roster, so
 // from then on that roster travels like any other offer and needs only a quorum. A hospital that holds its share and has not
 // endorsed does so once more members have endorsed than may be dishonest: an honest member endorses only when all hold their shares.
+//
+// In a federation with more members than holders, this is also how the others accept the key. Nobody consents there until all
+// holders have endorsed it.
 func (s *State) offerKey(consented string, studying bool) error {
 	var offered []*roster.Roster
 	for _, by := range slices.Sorted(maps.Keys(s.Offers)) {
@@ -32,9 +39,9 @@ func (s *State) offerKey(consented string, studying bool) error {
 		return nil
 	}
 
-	next := ceremony.Successor(s.home, s.id, s.Current)
-	if next == nil || consented != "" && consented != next.Hash().String() {
-		return nil
+	next, err := s.expectedKey(offered)
+	if next == nil || err != nil || consented != "" && consented != next.Hash().String() {
+		return err
 	}
 	for _, r := range offered {
 		if r.Hash() != next.Hash() {
@@ -44,7 +51,11 @@ func (s *State) offerKey(consented string, studying bool) error {
 			return err
 		}
 	}
-	if consented == "" && len(next.Consents) <= s.Current.Liars {
+	endorsed := len(next.Consents) > s.Current.Liars
+	if len(next.Members) > paillier.MaxHolders {
+		endorsed = next.TookPart(s.home) == nil
+	}
+	if consented == "" && !endorsed {
 		return nil
 	}
 
@@ -55,6 +66,56 @@ func (s *State) offerKey(consented string, studying bool) error {
 		return err
 	}
 	return s.keep(s.Name, next)
+}
+
+// expectedKey returns the roster with a key that this hospital may sign, or nil. For a holder that is the key of its own ceremony.
+// For another member it is an offered one that all holders have endorsed, on the terms that its people have agreed to. Having
+// withdrawn that agreement since does not count: the holders have consented by then, and can go on under no other roster.
+func (s *State) expectedKey(offered []*roster.Roster) (*roster.Roster, error) {
+	if s.holdsKey() {
+		return ceremony.Successor(s.home, s.id, s.Current), nil
+	}
+
+	request, err := keyrequest.Read(s.home, s.Current.Hash().String())
+	if request == nil || err != nil {
+		return nil, nil // the key maker reports a damaged request
+	}
+	for _, r := range offered {
+		key, err := r.PaillierKey()
+		if err != nil {
+			return nil, err
+		}
+		if r.Previous == s.Current.Hash().String() && key.Bits() == request.Bits && r.TookPart(s.home) == nil {
+			return r, nil
+		}
+	}
+	return nil, nil
+}
+
+// holdsKey reports whether this hospital is among the members that make and hold a key.
+func (s *State) holdsKey() bool {
+	self, _ := s.Current.Find(s.id.Public())
+	return self <= paillier.MaxHolders
+}
+
+// describeKeyOffer says what a roster with a new key waits for, or returns "" if it is about to come into force.
+func (s *State) describeKeyOffer(r *roster.Roster) (string, error) {
+	key, err := r.PaillierKey()
+	if err != nil {
+		return "", err
+	}
+	if s.Current != nil && !s.holdsKey() && r.TookPart(s.home) == nil {
+		if expected, err := s.expectedKey([]*roster.Roster{r}); expected == nil {
+			terms := keyrequest.Terms{Bits: key.Bits(), Insecure: r.InsecureTestKey}
+			return fmt.Sprintf("The holders have made %s, to which this hospital has not agreed. To accept it: `%s`", terms, terms.Command()), err
+		}
+	}
+
+	missing, err := r.Unsigned()
+	if err != nil || len(missing) == 0 {
+		return "", err
+	}
+	return fmt.Sprintf("A Paillier key is made. Its roster waits for the nodes of %s.", words.And(missing)), nil
 }
 
 // keepShare moves the share of a roster's key from the ceremony's checkpoint into the home, unless the home has it already.

@@ -19,11 +19,50 @@ func (s *State) offer(by string) (*roster.Roster, error) {
 	if !ok {
 		return nil, nil
 	}
-	r, err := roster.Parse([]byte(text))
+	r, err := s.parse(text)
 	if err != nil {
 		return nil, fmt.Errorf("%s: what %s proposes: %w", filepath.Join(s.home, File), by, err)
 	}
 	return r, nil
+}
+
+// parse returns a roster whose signatures the caller may change. It decodes each text once: a poll looks at the offers for every
+// member, and checking the modulus of a Paillier key takes milliseconds.
+func (s *State) parse(text string) (*roster.Roster, error) {
+	if s.parsed[text] == nil {
+		r, err := roster.Parse([]byte(text))
+		if err != nil {
+			return nil, err
+		}
+		s.parsed[text] = r
+	}
+
+	r := *s.parsed[text]
+	r.Signatures, r.Consents = slices.Clone(r.Signatures), slices.Clone(r.Consents)
+	return &r, nil
+}
+
+// holds reports whether this home has a copy of a roster with all its signatures, so that there is nothing to verify or to keep.
+// When every member passes a roster on, most copies are of that kind.
+func (s *State) holds(r *roster.Roster) bool {
+	covers := func(held *roster.Roster) bool {
+		return held != nil && held.Hash() == r.Hash() &&
+			!slices.ContainsFunc(r.Signatures, func(g roster.Signature) bool { return !slices.Contains(held.Signatures, g) }) &&
+			!slices.ContainsFunc(r.Consents, func(g roster.Signature) bool { return !slices.Contains(held.Consents, g) })
+	}
+	if covers(s.Current) {
+		return true
+	}
+
+	found := false
+	for by := range s.Offers {
+		held, err := s.offer(by)
+		if err != nil || held.Hash() == r.Hash() && !covers(held) {
+			return false
+		}
+		found = found || covers(held)
+	}
+	return found
 }
 
 func (s *State) keep(by string, r *roster.Roster) error {
@@ -98,7 +137,10 @@ func (s *State) nameOf(key ed25519.PublicKey) (string, error) {
 // hearRosters adds signatures to known rosters, and keeps new ones that a member proposes.
 func (s *State) hearRosters(by string, texts []string) error {
 	for _, text := range texts {
-		r, err := roster.Parse([]byte(text))
+		r, err := s.parse(text)
+		if err == nil && s.holds(r) {
+			continue
+		}
 		if err == nil {
 			_, err = r.Unsigned() // it checks all signatures
 		}

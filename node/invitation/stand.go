@@ -33,11 +33,7 @@ func (s *State) Stand() (string, error) {
 		case err != nil:
 			return "", err
 		case bringsKey(r):
-			missing, err := r.Unsigned()
-			if err != nil || len(missing) == 0 {
-				return "", err
-			}
-			return fmt.Sprintf("A Paillier key is made. Its roster waits for the nodes of %s.", words.And(missing)), nil
+			return s.describeKeyOffer(r)
 		case r.Hash().String() != s.Confirmed:
 			return fmt.Sprintf("%s proposes %s: %s. It reads out a code in a call with everybody: hospital-node confirm CODE", by,
 				r.Federation, words.And(Names(r))), nil

@@ -31,9 +31,10 @@ type State struct {
 	Name    string         // of this hospital
 	Current *roster.Roster // in force, or nil
 
-	home string
-	id   *identity.Identity
-	card roster.Card
+	home   string
+	id     *identity.Identity
+	card   roster.Card
+	parsed map[string]*roster.Roster // by text
 }
 
 type saved struct {
@@ -88,7 +89,7 @@ type voided struct {
 
 // Read reads the state of a home. name and addresses come from its settings.
 func Read(home, name string, addresses []string) (*State, error) {
-	s := &State{home: home, Name: name}
+	s := &State{home: home, Name: name, parsed: map[string]*roster.Roster{}}
 	data, err := os.ReadFile(filepath.Join(home, File))
 	if err == nil {
 		err = json.Unmarshal(data, &s.saved)

@@ -16,14 +16,15 @@ import (
 	"consilium/node/invitation"
 	"consilium/node/programs"
 	"consilium/node/roster"
+	"consilium/paillier"
 	"consilium/protocol/keygen"
 )
 
 // attempt is one run of the key ceremony. It occupies the hospital as a study does, because a hospital that has endorsed the key
-// can neither start nor resume a study under the old roster.
+// can neither start nor resume a study under the old roster. At a member that will not hold the key it does nothing else.
 type attempt struct {
 	terms  keyrequest.Terms
-	mesh   *programs.Mesh
+	mesh   *programs.Mesh // nil at a member that will not hold the key
 	cancel context.CancelFunc
 	done   chan struct{}
 	report *programs.KeyReport // valid once done is closed
@@ -43,7 +44,13 @@ func (k *keyMaker) startAttempt(ctx context.Context, terms keyrequest.Terms) *at
 	}
 
 	ctx, cancel := context.WithCancel(ctx)
-	a := &attempt{terms: terms, mesh: programs.New(k.hospital), cancel: cancel, done: make(chan struct{})}
+	a := &attempt{terms: terms, mesh: programs.ForKeyHolders(k.hospital), cancel: cancel, done: make(chan struct{})}
+	if a.mesh == nil {
+		k.awaitsHolders.Store(true)
+		context.AfterFunc(ctx, func() { close(a.done) })
+		return a
+	}
+
 	go func() {
 		defer close(a.done)
 		defer a.mesh.Close() // delivers this hospital's last messages
@@ -80,6 +87,7 @@ func (k *keyMaker) runCeremony(ctx context.Context, a *attempt) error {
 	if err := durable.WriteFile(filepath.Join(k.home, fmt.Sprintf("roster-%d.toml", next.Epoch)), text, 0o644); err != nil {
 		return err
 	}
+	k.made.Store(true)
 	k.complete.Store(true)
 	return k.update(func(s *invitation.State) error {
 		_, err := s.Hear(id.Public(), &invitation.Message{Rosters: []string{string(text)}})
@@ -97,6 +105,7 @@ func (k *keyMaker) stopAttempt() error {
 	a.cancel()
 	<-a.done
 	k.attempt = nil
+	k.awaitsHolders.Store(false)
 	defer k.hospital.EndStudy()
 
 	if r, cost := a.report, &k.progress.Cost; r != nil {
@@ -148,6 +157,10 @@ func (a *attempt) describe() (line string, search *keyrequest.Search) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 
+	if a.mesh == nil {
+		return fmt.Sprintf("The first %d members are making %s for all. Their nodes show the progress.", paillier.MaxHolders, a.terms), nil
+	}
+
 	stage := "meeting the other hospitals"
 	switch p := a.progress; p.Stage {
 	case keygen.StageSearch:
@@ -169,6 +182,9 @@ func (a *attempt) describe() (line string, search *keyrequest.Search) {
 // waiting returns the members whose messages are overdue.
 func (a *attempt) waiting() map[string]time.Time {
 	all := map[string]time.Time{}
+	if a.mesh == nil {
+		return all
+	}
 	for _, w := range a.mesh.Waiting() {
 		if time.Since(w.Since) >= pollInterval {
 			all[w.Hospital] = w.Since

@@ -17,6 +17,7 @@ import (
 	"consilium/node/identity"
 	"consilium/node/invitation"
 	"consilium/node/roster"
+	"consilium/paillier"
 	"consilium/protocol"
 )
 
@@ -141,7 +142,7 @@ func (m *Members) poll(ctx context.Context) (changed bool, err error) {
 	var next *roster.Roster
 	pending := false
 	err = m.update(func(s *invitation.State) (err error) {
-		if next, err = s.Settle(m.hospital.Studying()); err != nil {
+		if next, err = s.Settle(m.hospital.Studying() && !m.keys.awaitsHolders.Load()); err != nil {
 			return err
 		}
 		for _, p := range connected {
@@ -204,7 +205,11 @@ func (m *Members) adopt(next *roster.Roster) (changed bool, err error) {
 	}
 
 	if next.JointKey && next.Paillier != m.hospital.Roster.Paillier {
-		m.printOnce(fmt.Sprintf("%s has a new Paillier key. Back up this hospital's share: hospital-node keys backup", next.Federation))
+		advice := "Back up this hospital's share: hospital-node keys backup"
+		if m.hospital.Self > paillier.MaxHolders {
+			advice = "This hospital holds no share of it."
+		}
+		m.printOnce(fmt.Sprintf("%s has a new Paillier key. %s", next.Federation, advice))
 	} else {
 		m.printOnce(fmt.Sprintf("%s is %s now.", next.Federation, words.And(invitation.Names(next))))
 	}

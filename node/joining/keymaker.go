@@ -32,12 +32,13 @@ const (
 	logSearchEvery  = 30 * time.Second
 )
 
-// keyNotice is a member's position on making a key. While either of two members has an open request, they exchange notices at
-// every tick, so a lost message or a restart needs no special care.
+// keyNotice is a member's position on making a key. While either of two members has an open request, they exchange notices after
+// every change and at intervals, so a lost message or a restart needs no special care.
 type keyNotice struct {
 	Roster  string              `json:"roster"`
 	Request *keyrequest.Request `json:"request,omitempty"` // nil without consent
 	Ready   bool                `json:"ready,omitempty"`   // no study runs there, and no successor of the roster is complete
+	Made    bool                `json:"made,omitempty"`    // the ceremony has succeeded there
 	Failure *keyrequest.Failure `json:"failure,omitempty"`
 }
 
@@ -45,14 +46,17 @@ type keyNotice struct {
 // connected and has no study running. Otherwise studies continue, and the next attempt resumes from the checkpoint.
 type keyMaker struct {
 	*joiner
-	hospital *node.Hospital
-	roster   string      // hash
-	complete atomic.Bool // a successor of the roster has enough signatures
+	hospital      *node.Hospital
+	roster        string      // hash
+	complete      atomic.Bool // a successor of the roster has enough signatures
+	made          atomic.Bool // the ceremony has succeeded here
+	awaitsHolders atomic.Bool // the hospital is claimed only while others make the key
 
 	mu      sync.Mutex
 	own     keyNotice
 	notices map[protocol.Party]keyNotice
 	calling protocol.Set // members with which an exchange is under way
+	told    map[protocol.Party]sentNotice
 
 	// Only the goroutine of run touches these.
 	progress keyrequest.Progress
@@ -61,9 +65,15 @@ type keyMaker struct {
 	logged   time.Time
 }
 
+// sentNotice is what this hospital said in its last complete exchange with a member.
+type sentNotice struct {
+	notice keyNotice
+	at     time.Time
+}
+
 func newKeyMaker(j *joiner, h *node.Hospital) *keyMaker {
 	k := &keyMaker{joiner: j, hospital: h, roster: h.Roster.Hash().String(), notices: map[protocol.Party]keyNotice{}}
-	k.own.Roster = k.roster
+	k.own.Roster, k.told = k.roster, map[protocol.Party]sentNotice{}
 
 	var err error
 	if k.progress, err = keyrequest.ReadProgress(h.Home, k.roster); err != nil {
@@ -127,7 +137,7 @@ func (k *keyMaker) step(ctx context.Context) error {
 	}
 
 	k.mu.Lock()
-	k.own = keyNotice{Roster: k.roster, Request: request, Ready: ready, Failure: k.progress.Failure}
+	k.own = keyNotice{Roster: k.roster, Request: request, Ready: ready, Made: k.made.Load(), Failure: k.progress.Failure}
 	k.mu.Unlock()
 
 	return k.report(request, notices, blockers)
@@ -180,6 +190,7 @@ func (k *keyMaker) blockers(request *keyrequest.Request, notices map[protocol.Pa
 			all[name] = "has not agreed"
 		case n.Request.Terms != request.Terms:
 			all[name] = fmt.Sprintf("asks for %s instead", n.Request.Terms)
+		case n.Made && k.awaitsHolders.Load(): // its roster is on the way, and no study must start before this hospital has signed it
 		case !n.Ready:
 			all[name] = "finishes a study first"
 		}
@@ -188,9 +199,10 @@ func (k *keyMaker) blockers(request *keyrequest.Request, notices map[protocol.Pa
 }
 
 // runsCeremonyAlone reports whether a member runs `cluster keygen` in place of its node. Such a process sends no notices: typing the
-// command is the consent, and the first message of the ceremony compares the terms.
+// command is the consent, and the first message of the ceremony compares the terms. That is possible only where all members hold
+// the key, since nothing else would ask the others.
 func (k *keyMaker) runsCeremonyAlone(party protocol.Party) bool {
-	return k.supports(party, computeProtocol) && !k.supports(party, node.JoinProtocol)
+	return k.hospital.Parties() <= paillier.MaxHolders && k.supports(party, computeProtocol) && !k.supports(party, node.JoinProtocol)
 }
 
 // supports reports whether a member has announced a libp2p protocol.
@@ -289,17 +301,21 @@ func describeIdle(p *keyrequest.Progress) string {
 	return ""
 }
 
-// partiesToCall returns the connected members with which a request is open on either side, and marks them as being called.
+// partiesToCall returns the connected members with which a request is open on either side, and marks them as being called. An
+// unchanged notice is repeated at an interval that grows with the federation, so that a node makes about four calls a second.
 func (k *keyMaker) partiesToCall() (parties []protocol.Party) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 
+	repeatAfter := tick * time.Duration(k.hospital.Parties()/2)
 	for _, party := range k.hospital.Others() {
-		switch {
+		switch told := k.told[party]; {
 		case !k.hospital.IsConnected(party):
 			delete(k.notices, party)
+			delete(k.told, party)
+		case time.Since(told.at) < repeatAfter && reflect.DeepEqual(told.notice, k.own):
 		case k.calling.Has(party) || !k.supports(party, keyProtocol):
-		case k.own.Request != nil || k.notices[party].Request != nil:
+		case k.own.Request != nil || told.notice.Request != nil || k.notices[party].Request != nil:
 			k.calling.Add(party)
 			parties = append(parties, party)
 		}
@@ -343,8 +359,9 @@ func (k *keyMaker) exchange(stream network.Stream) error {
 	_ = stream.SetDeadline(time.Now().Add(exchangeTimeout))
 
 	k.mu.Lock()
-	data, err := json.Marshal(k.own)
+	own := k.own
 	k.mu.Unlock()
+	data, err := json.Marshal(own)
 	if err != nil {
 		return err
 	}
@@ -366,7 +383,7 @@ func (k *keyMaker) exchange(stream network.Stream) error {
 
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.notices[party] = n
+	k.notices[party], k.told[party] = n, sentNotice{own, time.Now()}
 	return nil
 }
 

@@ -66,7 +66,7 @@ func (m *Mesh) Compute(ctx context.Context, name string, program interactive.Pro
 	}
 
 	guarded := func(c *interactive.Channel) error { return panics.Catch(func() error { return program(c) }) }
-	machine, err := interactive.New(int(m.hospital.Self), m.hospital.Parties(), guarded)
+	machine, err := interactive.New(int(m.hospital.Self), m.Parties(), guarded)
 	if err != nil {
 		return Report{}, err
 	}

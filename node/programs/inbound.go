@@ -63,6 +63,10 @@ func (m *Mesh) serve(s network.Stream) {
 		m.refuse(0, "not in the roster")
 		return
 	}
+	if !m.has(party) {
+		m.refuse(party, "it takes no part in this computation")
+		return
+	}
 
 	_ = s.SetDeadline(time.Now().Add(helloTimeout))
 	data, err := frame.Read(s, helloLength)

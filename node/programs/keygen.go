@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"strings"
 
+	"consilium/node"
 	"consilium/node/ceremony"
 	"consilium/node/roster"
 	"consilium/protocol"
 	"consilium/protocol/interactive"
 	"consilium/protocol/keygen"
+	"consilium/protocol/scheme"
 )
 
 // keygenName is the name of every key generation. It omits the key's parameters, which the hospitals compare in the first message
@@ -24,9 +26,19 @@ type KeyReport struct {
 	Attempts int    // 1 plus the number of retries
 }
 
-// MakeKey runs the distributed generation of a threshold Paillier key with all members, and returns the roster of the next epoch,
-// which contains the key and is signed by all. If a hospital restarts or stops, MakeKey passes the reason to the last callback and
-// resumes the ceremony from its checkpoint. Any error is the ceremony's or the context's.
+// ForKeyHolders returns the mesh for [Mesh.MakeKey] in a federation of any size. It links the members that will hold the key, and
+// is nil at any other.
+func ForKeyHolders(h *node.Hospital) *Mesh {
+	holders := scheme.Holders(h.Roster.Thresholds())
+	if int(h.Self) > holders {
+		return nil
+	}
+	return newMesh(h, 1, holders)
+}
+
+// MakeKey runs the distributed generation of a threshold Paillier key among the hospitals of the mesh, and returns the roster of the
+// next epoch, which contains the key and is signed by all of them. If a hospital restarts or stops, MakeKey passes the reason to the
+// last callback and resumes the ceremony from its checkpoint. Any error is the ceremony's or the context's.
 func (m *Mesh) MakeKey(ctx context.Context, c *ceremony.Ceremony, report func(keygen.Progress), onRetry func(error)) (*roster.Roster,
 	*KeyReport, error) {
 	r := &KeyReport{}

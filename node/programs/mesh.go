@@ -66,8 +66,11 @@ func New(h *node.Hospital) *Mesh { return ForStudy(h, 1) }
 
 // ForStudy is New for a study whose computation has the given version number. The number is part of the protocol ID, so hospitals
 // whose releases compute the study differently cannot open links to each other.
-func ForStudy(h *node.Hospital, number int) *Mesh {
-	size := h.Parties() + 1
+func ForStudy(h *node.Hospital, number int) *Mesh { return newMesh(h, number, h.Parties()) }
+
+// newMesh returns a mesh among the first members of the roster, of which this hospital must be one.
+func newMesh(h *node.Hospital, number, parties int) *Mesh {
+	size := parties + 1
 	m := &Mesh{
 		hospital:         h,
 		protocol:         libp2p.ID(fmt.Sprint(computeProtocol, number)),
@@ -82,10 +85,16 @@ func ForStudy(h *node.Hospital, number int) *Mesh {
 
 	m.ctx, m.stop = context.WithCancel(h.Life())
 	for _, p := range h.Others() {
-		m.links[p] = newLink(m, p)
+		if m.has(p) {
+			m.links[p] = newLink(m, p)
+		}
 	}
 
-	m.unwatch = h.OnConnect(func(p protocol.Party) { m.links[p].connected() })
+	m.unwatch = h.OnConnect(func(p protocol.Party) {
+		if m.has(p) {
+			m.links[p].connected()
+		}
+	})
 	h.Host.SetStreamHandler(m.protocol, m.serve)
 	h.Go(func() { <-m.ctx.Done(); _ = m.Close() })
 	return m
@@ -110,7 +119,9 @@ func newIncarnation() uint64 {
 }
 
 // Parties returns the number of hospitals in the mesh.
-func (m *Mesh) Parties() int { return m.hospital.Parties() }
+func (m *Mesh) Parties() int { return len(m.links) - 1 }
+
+func (m *Mesh) has(p protocol.Party) bool { return int(p) < len(m.links) }
 
 func (m *Mesh) name(party protocol.Party) string { return m.hospital.Name(party) }
 

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"consilium/protocol"
+	"consilium/protocol/scheme"
 )
 
 // State says where a study stands in the federation.
@@ -51,7 +52,7 @@ func (s *Study) State() State {
 		return Over
 	case s.Begun():
 		return Running
-	case s.count((*Statement).approves) >= s.Needs:
+	case s.complete():
 		return Waiting
 	}
 	return Asked
@@ -171,7 +172,8 @@ func (s *Study) ends(mine *Statement, sight Sight) string {
 		return "stopped by " + sight.Name(s.By) + ", which proposed it"
 	}
 	begun := mine != nil && mine.hasBegun()
-	tooFew := s.t.Parties-len(refused) < max(s.t.SmallestSet(), s.Spec.SmallestSet) // no further aggregate can be opened
+	tooFew := s.t.Parties-len(refused) < max(s.t.SmallestSet(), s.Spec.SmallestSet) || // no further aggregate can be opened
+		!s.decrypts(protocol.AllOf(s.t.Parties).Minus(protocol.NewSet(refused...)))
 	if s.State() == Over || s.Whole || tooFew || !begun && !s.Begun() && s.t.Parties-len(refused) < s.Needs {
 		return s.refusal(sight)
 	}
@@ -190,7 +192,16 @@ func (s *Study) refusal(sight Sight) string {
 	return "rejected by " + sight.Name(own[0])
 }
 
-func (s *Study) complete() bool { return s.count((*Statement).approves) >= s.Needs }
+// complete reports whether the study has the approvals that it needs.
+func (s *Study) complete() bool {
+	return s.count((*Statement).approves) >= s.Needs && s.decrypts(s.Approved())
+}
+
+// decrypts reports whether enough holders of the Paillier key are among these hospitals, or the study needs no key. A quorum
+// implies that only where every member is a holder.
+func (s *Study) decrypts(hospitals protocol.Set) bool {
+	return s.Spec.Scheme != protocol.SchemePaillier || hospitals.And(protocol.AllOf(scheme.Holders(s.t))).Len() >= scheme.HolderThreshold(s.t)
+}
 
 func (s *Study) allHere(sight Sight) bool { return s.Approved().Within(sight.Here) }
 
@@ -206,7 +217,8 @@ func (s *Study) begins(mine *Statement, sight Sight) bool {
 	if !s.complete() {
 		return false
 	}
-	return s.allHere(sight) || !s.Whole && sight.Waited(s) && s.Approved().And(sight.Here).Len() >= s.t.Quorum()
+	here := s.Approved().And(sight.Here)
+	return s.allHere(sight) || !s.Whole && sight.Waited(s) && here.Len() >= s.t.Quorum() && s.decrypts(here)
 }
 
 // awaitsVersions reports whether hospitals that approved have to upgrade first. A study that can run without some hospitals waits

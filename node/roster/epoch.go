@@ -173,7 +173,8 @@ func (r *Roster) unsigned(signed map[string]bool) []string {
 
 // Unsigned lists the members whose signatures are still needed. In the first epoch all members have to sign. In a later one a
 // quorum of its members has to sign, and a quorum of the epoch before. Until then, Unsigned lists all of them that have not
-// signed. An invalid signature is an error, also one of an earlier epoch.
+// signed. A key that some members have made for all also needs each of them. An invalid signature is an error, also one of an
+// earlier epoch.
 func (r *Roster) Unsigned() ([]string, error) {
 	signed, err := signatures(r.Signatures, r, rosterDomain, r.Hash())
 	if err != nil {
@@ -196,5 +197,5 @@ func (r *Roster) Unsigned() ([]string, error) {
 	if len(consents) < r.Before.Thresholds().Quorum() {
 		missing = words.Add(missing, r.Before.unsigned(consents)...)
 	}
-	return missing, nil
+	return words.Add(missing, r.missingHolders(signed)...), nil
 }

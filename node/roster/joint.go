@@ -7,9 +7,11 @@ import (
 	"fmt"
 	"slices"
 
+	"consilium/internal/base/words"
 	"consilium/node/identity"
 	"consilium/paillier"
 	"consilium/protocol"
+	"consilium/protocol/scheme"
 )
 
 // Rekeyed returns the roster of the next epoch, with the same members and a key that they made together.
@@ -34,47 +36,106 @@ func (r *Roster) validateJoint() error {
 	return nil
 }
 
-// endorsementSize is the size of a member's signature, and of its consent as a member of the epoch before.
-const endorsementSize = 2 * ed25519.SignatureSize
+// delegatesKey reports whether the roster brings a key that its first paillier.MaxHolders members have made for all. Such a roster
+// needs the signature of every holder, besides the quorums.
+func (r *Roster) delegatesKey() bool {
+	return r.JointKey && len(r.Members) > paillier.MaxHolders && !r.OnlyMoves()
+}
+
+// missingHolders lists the holders of a delegated key that have not signed.
+func (r *Roster) missingHolders(signed map[string]bool) (missing []string) {
+	if !r.delegatesKey() {
+		return nil
+	}
+	for _, m := range r.Members[:paillier.MaxHolders] {
+		if !signed[m.Name] {
+			missing = append(missing, m.Name)
+		}
+	}
+	return missing
+}
 
 // Endorsement signs a rekeyed roster as a member, and consents to it as a member of the epoch before. The home remembers the
 // consent, and consents to no other.
+//
+// Where only some members hold the key, an endorsement is the signature alone. The roster needs all of them, so a consent at this
+// point would let one holder bind the others for good to a successor that never comes into force.
 func (r *Roster) Endorsement(home string, id *identity.Identity) ([]byte, error) {
+	hash := r.Hash()
+	if r.delegatesKey() {
+		return id.Sign(rosterDomain, hash[:]), nil
+	}
+
 	if err := r.Consent(home, id); err != nil {
 		return nil, err
 	}
-	hash := r.Hash()
 	return append(id.Sign(rosterDomain, hash[:]), id.Sign(consentDomain, hash[:])...), nil
 }
 
-// AddEndorsement adds a member's signature and consent, if they are valid.
+// AddEndorsement adds a member's signature, and its consent if endorsements include one, provided that they are valid.
 func (r *Roster) AddEndorsement(p protocol.Party, endorsement []byte) error {
 	if p < 1 || int(p) > len(r.Members) {
 		return fmt.Errorf("the key is endorsed by hospital %d, and the roster has %d", p, len(r.Members))
 	}
-	if len(endorsement) != endorsementSize {
-		return fmt.Errorf("the endorsement has %d bytes instead of %d", len(endorsement), endorsementSize)
+	size := 2 * ed25519.SignatureSize
+	if r.delegatesKey() {
+		size = ed25519.SignatureSize
 	}
+	if len(endorsement) != size {
+		return fmt.Errorf("the endorsement of %s has %d bytes instead of %d", r.Name(p), len(endorsement), size)
+	}
+
 	hash, key := r.Hash(), r.Members[p-1].PublicKey()
 	signature, consent := endorsement[:ed25519.SignatureSize], endorsement[ed25519.SignatureSize:]
-	if !identity.Verify(key, rosterDomain, hash[:], signature) || !identity.Verify(key, consentDomain, hash[:], consent) {
+	if !identity.Verify(key, rosterDomain, hash[:], signature) || len(consent) > 0 && !identity.Verify(key, consentDomain, hash[:], consent) {
 		return fmt.Errorf("the endorsement of %s does not verify", r.Name(p))
 	}
+
 	r.add(Signature{r.Name(p), base64.StdEncoding.EncodeToString(signature)})
-	r.consent(Signature{r.Name(p), base64.StdEncoding.EncodeToString(consent)})
+	if len(consent) > 0 {
+		r.consent(Signature{r.Name(p), base64.StdEncoding.EncodeToString(consent)})
+	}
 	return nil
 }
 
 // TookPart refuses to sign for a key that this hospital did not help to make: its author could know the factors. The ceremony
-// itself lets a home consent to the roster with its key.
+// itself lets a home consent to the roster with its key. Where only some members hold the key, TookPart demands the endorsements
+// of all these holders instead.
 func (r *Roster) TookPart(home string) error {
 	if !r.JointKey || r.OnlyMoves() { // the hospital may have signed for the key in an earlier epoch
 		return nil
 	}
+	if r.delegatesKey() {
+		return r.checkDelegatedKey()
+	}
+
 	consented, err := Consented(home, r.Before)
 	if err == nil && consented != r.Hash().String() {
 		err = errors.New("the roster says that its members made its Paillier key together, and this hospital took no part in that: " +
 			"run `hospital-node cluster keygen` with the others, which signs")
 	}
 	return err
+}
+
+// checkDelegatedKey returns an error unless all holders have endorsed the roster, and it changes nothing but the key.
+func (r *Roster) checkDelegatedKey() error {
+	signed, err := signatures(r.Signatures, r, rosterDomain, r.Hash())
+	if err != nil {
+		return err
+	}
+	if missing := r.missingHolders(signed); len(missing) > 0 {
+		return fmt.Errorf("the roster's Paillier key lacks the endorsement of %s: all %d holders sign it at the end of "+
+			"`hospital-node keys make`", words.And(missing), paillier.MaxHolders)
+	}
+
+	key, err := r.PaillierKey()
+	if err != nil {
+		return err
+	}
+	t := r.Before.Thresholds()
+	if r.Thresholds() != t || key.Holders() != scheme.Holders(t) || key.Threshold() != scheme.HolderThreshold(t) ||
+		!slices.EqualFunc(r.Members, r.Before.Members, func(a, b Member) bool { return slices.Equal(a.Addresses, b.Addresses) }) {
+		return errors.New("the roster with the new Paillier key also changes thresholds or addresses, which no key ceremony does")
+	}
+	return nil
 }

@@ -1,6 +1,7 @@
 package study
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"consilium/model/plain"
 	"consilium/model/table"
 	"consilium/protocol"
+	"consilium/protocol/scheme"
 )
 
 // Members names the hospitals of a federation from the view of the reader's hospital. All names are as people write them.
@@ -49,6 +51,10 @@ func (s *Study) Brief(m Members) Brief {
 	}
 	if s.Scheme == protocol.SchemePaillier && m.DealtKey {
 		b.Possible = append(b.Possible, "One party made the encryption key. If it kept a copy, it can read "+m.Self+"'s totals.")
+	}
+	if holders := cmp.Or(m.KeyHolders, scheme.Holders(m.Thresholds)); s.Scheme == protocol.SchemePaillier && holders < m.Thresholds.Parties {
+		b.Possible = append(b.Possible, fmt.Sprintf("Only %d of the %d hospitals hold shares of the encryption key. Any %s of them "+
+			"together can factor the key, and then read %s's totals.", holders, m.Thresholds.Parties, words.Number(s.exposure(m).Threshold), m.Self))
 	}
 	b.Possible = append(b.Possible, "The results may be published. The printed results show counts below 5 as “<5”.")
 	for _, hospital := range s.Reveals {
