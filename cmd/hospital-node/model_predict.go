@@ -247,7 +247,7 @@ func (r *predictReport) printSummary(a *app, m *fitted.Model, read *table.Report
 	}
 	a.progressf("%d of %d patients have a prediction: %s.", r.Predicted, r.Patients, r.Predicts)
 	if r.Low != nil {
-		a.progressf("The risks are interpolated between two times of the baseline hazard: bound_low and bound_high say how far they can be off.")
+		a.progressf("The risks are approximate, since the baseline hazard is known in intervals: bound_low and bound_high say how far they can be off.")
 	}
 	for _, warning := range r.Warnings {
 		a.progressf("%s", warning)

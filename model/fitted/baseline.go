@@ -97,20 +97,35 @@ func (m *Model) risks(t *table.Table, hazard float64) []float64 {
 	return risks
 }
 
-// RiskBounds returns bounds of the risks where [Model.Risk] interpolates, and else nil. The events between two times of the baseline
-// hazard may have been anywhere, so the bounds span that whole rise, and a margin for the error at these times: a quarter of the rise
-// and a hundredth of the hazard. They take the coefficients as given, and are no confidence interval.
+// RiskBounds returns bounds of the risks where [Model.Risk] interpolates or follows a steep rise, and else nil. The events between two
+// times of the baseline hazard may have been anywhere, so the bounds span that whole rise. For the error at these times they have a
+// margin of a quarter of the rise and a hundredth of the hazard. They take the coefficients as given, and are no confidence interval.
 func (m *Model) RiskBounds(t *table.Table, time float64) (low, high []float64) {
 	if !m.Baseline.covers(time) {
 		return nil, nil
 	}
 
 	least, _, most := m.Baseline.at(time)
-	if least == most {
-		return nil, nil
+	rise := most - least
+	if rise == 0 {
+		if rise = m.Baseline.riseTo(most); rise < minSteepRise {
+			return nil, nil
+		}
 	}
-	margin := (most-least)/4 + most/100
+
+	margin := rise/4 + most/100
 	return m.risks(t, max(0, least-margin)), m.risks(t, most+margin)
+}
+
+// minSteepRise is the rise of the hazard from which the order of its events matters even at its end.
+const minSteepRise = 0.25
+
+// riseTo returns the rise by which the cumulative hazard reached one of its values.
+func (b *Baseline) riseTo(hazard float64) float64 {
+	if at := slices.Index(b.Hazards, hazard); at > 0 {
+		return hazard - b.Hazards[at-1]
+	}
+	return 0
 }
 
 // RiskWarnings returns sentences on why [Model.Risk] may not be the probability of the event up to a time.

@@ -160,12 +160,12 @@ func TestDamagedSplinesAndBaselinesAreRefused(t *testing.T) {
 
 func TestRiskBoundsAndWarnings(t *testing.T) {
 	m := &Model{Scale: Hazard, Coefficients: []Coefficient{{Estimate: new(float64)}}, Dictionary: &table.Dictionary{},
-		Baseline: &Baseline{Variable: "days", Times: []float64{0, 100, 200, 900}, Hazards: []float64{0, 0.4, 0.4, 0.8}}}
+		Baseline: &Baseline{Variable: "days", Times: []float64{0, 100, 200, 900}, Hazards: []float64{0, 0.2, 0.2, 0.8}}}
 	patient := &table.Table{Dictionary: m.Dictionary, Rows: 1}
 
-	for time, interpolated := range map[float64]bool{50: true, 100: false, 150: false, 500: true, 900: false, 901: false} {
+	for time, interpolated := range map[float64]bool{50: true, 100: false, 150: false, 500: true, 900: true, 901: false} {
 		low, high := m.RiskBounds(patient, time)
-		if (low != nil) != interpolated || time == 500 && !(low[0] < -math.Expm1(-0.4) && high[0] > -math.Expm1(-0.8)) {
+		if (low != nil) != interpolated || time == 500 && !(low[0] < -math.Expm1(-0.2) && high[0] > -math.Expm1(-0.8)) {
 			t.Errorf("at %v the bounds are %v and %v", time, low, high)
 		}
 		if warnings := m.RiskWarnings(time); (warnings != nil) != (time > 200 && time <= 900) { // as release 0.4.0 stored it

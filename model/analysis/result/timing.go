@@ -113,6 +113,9 @@ func between(before, next Point, position float64) value {
 		v.likely = math.Abs(change) * max(share, 1-share)
 	case next.Event > 0:
 		variance += change * change * ((q-3*q*q)/float64(next.Event) + math.Pow(6*q*to.MeanError, 2) + 36*q*q*to.causeVariance)
+		if to.isProtected { // one event more, since a few events are further from their mean than a normal variable is
+			v.likely = math.Abs(change) / float64(next.Event)
+		}
 	}
 
 	if to.tailExits > 0 && (position > 0 || from.tailExits > 0) {
