@@ -174,7 +174,7 @@ func (r *manifestReader) checkMembers() error {
 			return r.file.AtHospital(i, fmt.Errorf("two hospitals are named %s", m.Name))
 		}
 		if (m.Data == "") != (r.Members[0].Data == "") {
-			err := fmt.Errorf("hospital %s differs from the first in whether it has a table of its own: all or none", m.Name)
+			err := fmt.Errorf("hospital %s differs from the first in whether it has a table of its own: give data to all hospitals or to none", m.Name)
 			return r.file.AtHospital(i, err)
 		}
 		seen[m.Name] = true

@@ -73,7 +73,8 @@ func (l *Lives) check() error {
 		return l.file.At(errors.New("the manifest has both [study], which runs at once, and [[studies]], which are proposed in turn: "+
 			"remove one of the two"), "study")
 	case len(l.Faults) > 0:
-		return l.file.At(errors.New("these faults belong to a round: those of [[studies]] stand there, as in kill:east@runs+3"), "faults")
+		return l.file.At(errors.New("faults at the top of a manifest are for the rounds of [study]: move them into their [[studies]], "+
+			"in the form kill:east@runs+3"), "faults")
 	case l.Links.settings().IsSet():
 		return l.file.At(fmt.Errorf("links: %w", errNoLinks), "links")
 	}

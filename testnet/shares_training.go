@@ -47,7 +47,7 @@ func newSharedTraining(s *scenario) (*sharedTraining, error) {
 		return nil, err
 	}
 	if plan.Reveal != learning.RevealWeights {
-		return nil, fmt.Errorf("reveal = %q: here models are compared, so weights open", plan.Reveal)
+		return nil, fmt.Errorf("reveal = %q: a testnet compares models, and so needs their weights; leave reveal out", plan.Reveal)
 	}
 	return &sharedTraining{taskTraining: taskTraining{aggregation{s}}, plan: plan}, nil
 }

@@ -62,7 +62,7 @@ func runExplore(ctx context.Context, a *app, e *testnet.Exploration) (*exploreRe
 		err = errors.New("interrupted")
 	}
 	if err == nil && len(found) > 0 {
-		err = errors.New("something breaks that should not")
+		err = errors.New("a run has violated a check, although the federation tolerates its faults")
 	}
 	a.printf("%d runs: ", runs)
 	if len(found) == 0 {
@@ -86,7 +86,7 @@ func runExplore(ctx context.Context, a *app, e *testnet.Exploration) (*exploreRe
 func runSchedule(ctx context.Context, a *app, s *protocoltest.Schedule) (any, error) {
 	what, err := s.Broke(ctx.Err)
 	if err == nil && what != protocoltest.BrokeNothing {
-		err = fmt.Errorf("it breaks: %s", protocoltest.Explain(what))
+		err = fmt.Errorf("the run violates a check: %s", protocoltest.Explain(what))
 	}
 	if err == nil {
 		a.printf("Nothing breaks.\n")

@@ -15,7 +15,7 @@ import (
 // runStudySeries runs a manifest with [[studies]]. Its hospitals keep running, and faults strike them during each study.
 func runStudySeries(ctx context.Context, a *app, f *testnetFlags, lives *testnet.Lives, err error) (*testnet.LivesReport, error) {
 	if err == nil && f.mode != testnet.Process {
-		err = &usageError{fmt.Errorf("--mode %s: hospitals with [[studies]] are processes that stay", f.mode)}
+		err = &usageError{fmt.Errorf("--mode %s: a manifest with [[studies]] runs only as processes; leave --mode out", f.mode)}
 	}
 	if err != nil {
 		return nil, err

@@ -107,7 +107,7 @@ func (c *Console) Strike(ctx context.Context, kind string, names []string, phase
 		return err
 	}
 	if state := r.State(); state != Running {
-		return fmt.Errorf("%s is not running: %s", r.Name, state)
+		return r.notRunning(state)
 	}
 
 	c.mu.Lock()

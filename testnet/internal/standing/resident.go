@@ -138,7 +138,7 @@ func (r *Resident) Strike(kind string) error {
 		return input.Unknown("fault", kind, kinds)
 	}
 	if state := r.State(); state != Running {
-		return fmt.Errorf("%s is not running: %s", r.Name, state)
+		return r.notRunning(state)
 	}
 
 	r.federation.console.setState(r.Name, kind) // first, so that observers learn of the fault before its effects
@@ -155,6 +155,11 @@ func (r *Resident) Strike(kind string) error {
 
 	r.setFault(kind)
 	return nil
+}
+
+// notRunning refuses a fault at a hospital in another state than Running.
+func (r *Resident) notRunning(state string) error {
+	return fmt.Errorf("%s is not running: %s; a hospital has one fault at a time, so heal it first", r.Name, state)
 }
 
 // setFault records the present fault; "" stands for none.
@@ -174,7 +179,7 @@ func (f *Federation) Part(names []string) error {
 			continue
 		}
 		if state := r.State(); state != Running {
-			return fmt.Errorf("%s is not running: %s", r.Name, state)
+			return r.notRunning(state)
 		}
 		side.Add(protocol.Party(i + 1))
 		members = append(members, r)
@@ -197,7 +202,7 @@ func (f *Federation) Part(names []string) error {
 func (r *Resident) Heal(ctx context.Context) error {
 	switch r.State() {
 	case Running:
-		return errors.New(r.Name + " is running")
+		return errors.New(r.Name + " is running, and has no fault to heal")
 	case protocoltest.Kill, Stopped:
 		return r.Start(ctx)
 	case protocoltest.Pause:
