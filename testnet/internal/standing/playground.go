@@ -147,6 +147,9 @@ func (f Playground) check() error {
 			return err
 		}
 	}
+	if entries, _ := os.ReadDir(f.Dir); len(entries) > 0 { // in the repository's root, the default holds Go code
+		return fmt.Errorf("%s is not empty: name another folder with --dir", f.Dir)
+	}
 	return FreshDir(f.Dir)
 }
 
