@@ -26,7 +26,7 @@ const livenessProtocol = libp2p.ID("/consilium/alive/1")
 const (
 	livenessTick = 500 * time.Millisecond
 	probeTicks   = 5  // between the probes of an idle connection
-	audibleTicks = 9  // longer than an idle and healthy connection stays silent
+	overdueTicks = 9  // longer than an idle and healthy connection stays silent
 	suspectTicks = 14 // of silence, after which a connection is closed unless a witness objects
 
 	probeTimeout   = suspectTicks * livenessTick
@@ -48,7 +48,7 @@ type failureDetector struct {
 
 	mu     sync.Mutex
 	conns  map[network.Conn]*activity
-	silent protocol.Set // members whose connections were all silent when they were last seen
+	silent protocol.Set // members whose connections were all overdue when they were last seen
 }
 
 // activity is the recent history of one connection.
@@ -122,7 +122,7 @@ func (d *failureDetector) observe() (idle, suspects []network.Conn) {
 		}
 	}
 
-	d.silent = d.silent.Or(seen).Minus(d.audibleLocked())
+	d.silent = d.silent.Or(seen).Minus(d.heardWithin(overdueTicks))
 	return idle, suspects
 }
 
@@ -146,10 +146,10 @@ func (h *Hospital) transportBytes(c network.Conn) (received, sent uint64) {
 	return count.received.Load(), count.sent.Load()
 }
 
-// audibleLocked returns the members from which something has arrived lately. The caller holds d.mu.
-func (d *failureDetector) audibleLocked() (set protocol.Set) {
+// heardWithin returns the members from which something has arrived in the last ticks. The caller holds d.mu.
+func (d *failureDetector) heardWithin(ticks int) (set protocol.Set) {
 	for _, a := range d.conns {
-		if a.silentTicks < audibleTicks {
+		if a.silentTicks < ticks {
 			set.Add(a.party)
 		}
 	}
@@ -173,7 +173,7 @@ func (d *failureDetector) closeIfConfirmed(suspects []network.Conn) {
 
 	for _, c := range suspects {
 		d.mu.Lock()
-		a, audible := d.conns[c], d.audibleLocked()
+		a, audible := d.conns[c], d.heardWithin(suspectTicks)
 		stillSilent := a != nil && a.silentTicks >= suspectTicks
 		d.mu.Unlock()
 
@@ -186,14 +186,14 @@ func (d *failureDetector) closeIfConfirmed(suspects []network.Conn) {
 	}
 }
 
-// chooseWitnesses returns audible connections: those to the suspects' own members, and up to maxWitnesses random others.
+// chooseWitnesses returns connections that are not suspect: those to the suspects' own members, and up to maxWitnesses random others.
 func (d *failureDetector) chooseWitnesses(suspects []network.Conn) []network.Conn {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	var own, others []network.Conn
 	for c, a := range d.conns {
 		switch {
-		case a.silentTicks >= audibleTicks:
+		case a.silentTicks >= suspectTicks:
 		case slices.ContainsFunc(suspects, func(s network.Conn) bool { return s.RemotePeer() == c.RemotePeer() }):
 			own = append(own, c)
 		default:
@@ -254,7 +254,7 @@ func (d *failureDetector) probe(c network.Conn, timeout time.Duration) (audible 
 // serve handles a stream of livenessProtocol.
 func (d *failureDetector) serve(s network.Stream) {
 	d.mu.Lock()
-	audible := d.audibleLocked()
+	audible := d.heardWithin(suspectTicks)
 	d.mu.Unlock()
 
 	var bitmap [protocol.MaxParties / 8]byte

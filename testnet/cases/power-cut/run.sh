@@ -1,0 +1,33 @@
+#!/usr/bin/env bash
+# a speaks only TCP, and the others QUIC. c trains a network behind a full line with a deep queue, and stays connected. Then d's
+# machine vanishes without closing anything: all others name it, and nobody else, long before their transports would give up.
+. "$(dirname "$0")/../lib.sh"
+isolate
+network a b c d
+federation a b c d
+rule a 'meta l4proto udp drop'
+sed '/^\[model\]/,/^$/c [model]\nkind = "mlp"\nhidden = [200, 20]\nactivation = "polynomial"\nseed = 3\n' "$ROOT/model/tasks/synthetic.toml" >large.toml
+for n in a b c d; do
+  cp large.toml $n/ && printf 'task = "large.toml"\nrate = 0.001\nrounds = 100000\n' >$n/study.toml
+done
+for n in a b c d; do start $n --verbose; done
+within 30 has_sums a 1 "a, b, c, d" || exit 1
+
+connected() { "$HN" status --home "$1" | grep -q "^connected to $2$"; }
+since() { for n in a b c d; do "$HN" status --home $n --json | grep -o '"since":"[^"]*"'; done; }
+twelve_links() { [ "$(since | wc -l)" = 12 ]; }
+within 10 twelve_links || exit 1
+before=$(since)
+tc qdisc add dev to-c root tbf rate 100kbit burst 4kb latency 10s && tc -n c qdisc add dev eth0 root tbf rate 100kbit burst 4kb latency 10s ||
+  leave_out "it needs tc with tbf"
+sleep 25 # three times the silence that closes a connection
+expect "c's line was full" "*backlog [1-9]*" "$(tc -s qdisc show dev to-c; tc -n c -s qdisc show dev eth0)"
+expect "nobody was taken for dead" "" "$(grep 'close a silent connection' ./?.log)"
+expect "no connection was closed" "$before" "$(since)"
+tc qdisc del dev to-c root && tc -n c qdisc del dev eth0 root
+
+ip -n d link set eth0 down
+noticed() { connected a "b, c" && connected b "a, c" && connected c "a, b"; }
+expect "d is no longer connected" yes "$(yes_no by $((SECONDS + 20)) noticed)"
+for n in a b c; do expect "the log of $n names d" yes "$(yes_no within 2 says $n 'd is not connected')"; done
+expect "no log names another" "" "$(grep '\b[abc] is not connected' a.log b.log c.log)"
