@@ -72,16 +72,7 @@ func TestDerivedTimeSinglesOutNobody(t *testing.T) {
 			d, tables := withYoungPatient(seed, c.days, 1)
 			q, known := question(t, c.text, Context{Dictionary: d}), Known{}
 			for q.Next(known) > 0 {
-				sum := make([]float64, q.Next(known))
-				for _, rows := range tables {
-					for i, x := range q.Add(known, rows) {
-						sum[i] += x
-					}
-				}
-
-				var err error
-				known, err = q.Take(known, sum)
-				require.NoError(t, err)
+				known = afterSum(t, q, known, tables)
 				for p := range slices.Chunk(known["pieces"], 3) {
 					if p[0]*c.step > 1800 {
 						t.Fatalf("%s: the piece %v begins after all other exits", c.text, p)
@@ -98,6 +89,49 @@ func TestDerivedTimeSinglesOutNobody(t *testing.T) {
 			}
 		}
 	}
+}
+
+// TestSearchCountsNoDescribedPatient asks whether the patient of 28 has HIV, with age as the time. One part of each question leaves that
+// patient alone in a stretch of the axis, and another part chooses by the diagnosis. Either part alone leaves the search exact.
+func TestSearchCountsNoDescribedPatient(t *testing.T) {
+	for text, isExact := range map[string]bool{
+		"survfit(Surv(pmin(age, 45), died) ~ 1, subset = hiv == 1)":               false,
+		"survfit(Surv(100 - pmax(100 - age, 55), died) ~ 1, subset = hiv == 1)":   false,
+		"survfit(Surv(age, died) ~ 1, subset = hiv == 1 & (age < 29 | age > 70))": false,
+		"coxph(Surv(age, died) ~ sqrt((age - 35)^2 - 40), subset = hiv == 1)":     false,
+		"coxph(Surv(pmin(age, 45), died) ~ I(days + sqrt(hiv - 0.5)))":            false,
+		"survfit(Surv(pmin(days, 365), died) ~ 1)":                                true,
+		"survfit(Surv(days/365.25, died) ~ 1, subset = hiv == 1)":                 true,
+		"survfit(Surv(days, died) ~ 1, subset = days > 30)":                       true,
+	} {
+		d, tables := withYoungPatient(1, 700, 1)
+		q, known := question(t, text, Context{Dictionary: d}), Known{}
+		for q.Next(known) > 0 {
+			known = afterSum(t, q, known, tables)
+			for p := range slices.Chunk(known["pieces"], 3) {
+				if !isExact && p[2] == 1 {
+					t.Errorf("%s: the piece %v has one exit", text, p)
+				}
+			}
+		}
+		if known["pieces"] == nil || (known["derived"] == nil) != isExact {
+			t.Errorf("%s: the pieces are %v, and derived is %v", text, known["pieces"], known["derived"])
+		}
+	}
+}
+
+func afterSum(t *testing.T, q *Question, known Known, tables []*table.Table) Known {
+	t.Helper()
+	sum := make([]float64, q.Next(known))
+	for _, rows := range tables {
+		for i, x := range q.Add(known, rows) {
+			sum[i] += x
+		}
+	}
+
+	known, err := q.Take(known, sum)
+	require.NoError(t, err)
+	return known
 }
 
 // TestNoCurveEndsWithOnePatient follows one patient for 20 years. Neither the curve nor the model's file may show readers that.

@@ -7,8 +7,8 @@ import (
 )
 
 // IsPlainTime reports whether a question has no way to move a patient whom it describes away from all others on an axis of time. That
-// needs a recorded time, and patients who are chosen by that time alone or regardless of it: with subset = days < 1000 | age == 28,
-// an exit after day 1000 is that of a patient of 28.
+// needs a recorded time, and patients who are chosen by that time alone or regardless of it. With subset = hiv & (age < 29 | age > 70),
+// a count of exits before the age of 70 says whether the one patient of 28 has HIV, and so does one below the limit of pmin(age, 29).
 func (c Call) IsPlainTime(time formula.Expr) bool {
 	recorded, ok := c.recordedTime(time)
 	if !ok {
@@ -16,32 +16,39 @@ func (c Call) IsPlainTime(time formula.Expr) bool {
 	}
 
 	isRecorded := func(name string) bool { return slices.Contains(recorded, name) }
-	mixes := func(e formula.Expr) bool {
-		names := c.expanded(e).Names()
-		return slices.ContainsFunc(names, isRecorded) && slices.ContainsFunc(names, func(name string) bool { return !isRecorded(name) })
-	}
-	for _, condition := range []*formula.Expr{c.Population, c.subset} {
-		if condition != nil && slices.ContainsFunc(split(c.expanded(*condition), "and"), mixes) {
-			return false
-		}
-	}
-
-	// A term chooses patients, too, where its value is undefined. Comparisons alone, as in died & days <= 365, never are.
-	if c.expanded(c.Expr).Find(func(e formula.Expr) bool { return canBeUndefined(e) && mixes(e) }) != nil {
+	isOther := func(name string) bool { return !isRecorded(name) }
+	hasLimit := c.expanded(time).Find(func(e formula.Expr) bool { return IsCall(e, "pmin", "pmax") }) != nil
+	if (hasLimit || c.choosesBy(isRecorded)) && c.choosesBy(isOther) {
 		return false
 	}
 
 	// A number that the dictionary computes is undefined outside its range.
 	return !slices.ContainsFunc(c.Expr.Names(), func(name string) bool {
 		v := c.Dictionary.Find(name)
-		return v != nil && v.Value != nil && v.Levels == nil && mixes(*v.Value)
+		return v != nil && v.Value != nil && v.Levels == nil && c.reads(*v.Value, isRecorded) && c.reads(*v.Value, isOther)
 	})
+}
+
+// choosesBy reports whether such a column decides which patients the question uses.
+func (c Call) choosesBy(isColumn func(name string) bool) bool {
+	for _, condition := range []*formula.Expr{c.Population, c.subset} {
+		if condition != nil && c.reads(*condition, isColumn) {
+			return true
+		}
+	}
+
+	// A term chooses patients, too, where its value is undefined. Comparisons alone, as in died & days <= 365, never are.
+	return c.expanded(c.Expr).Find(func(e formula.Expr) bool { return canBeUndefined(e) && c.reads(e, isColumn) }) != nil
+}
+
+func (c Call) reads(e formula.Expr, isColumn func(name string) bool) bool {
+	return slices.ContainsFunc(c.expanded(e).Names(), isColumn)
 }
 
 // canBeUndefined reports whether the outermost operation of an expression has arguments for which it has no value.
 func canBeUndefined(e formula.Expr) bool {
 	return IsCall(e, "log", "log2", "log10", "log1p", "sqrt", "exp", "cut", "factor", "ordered") ||
-		e.Kind == formula.Operator && (e.Text == "/" || e.Text == "^")
+		e.Kind == formula.Operator && (e.Text == "/" && e.Args[1].Names() != nil || e.Text == "^")
 }
 
 // expanded replaces the variables that the dictionary computes by their definitions.
