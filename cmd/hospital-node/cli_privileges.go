@@ -46,6 +46,10 @@ func (a *app) actAsOwner(cmd *cobra.Command, args []string) error {
 	if link := (*account.ForeignLinkError)(nil); errors.As(err, &link) {
 		return &usageError{err}
 	}
+	if err != nil && exists(a.home) { // the kernel follows links that cannot be examined, as through a name that is too long
+		return &usageError{fmt.Errorf("the owner of %s cannot be determined, so the command would keep root's rights: name the folder "+
+			"itself with --home", a.home)}
+	}
 	if err != nil || cmd.Annotations[keepsRoot] != "" || !a.switchTo(owner, cmd.Annotations[dropsRoot] == "") {
 		return nil // a missing home is made, or reported, by the command
 	}

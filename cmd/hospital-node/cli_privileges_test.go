@@ -142,6 +142,15 @@ func TestNoFileOfTheAccountDecidesRights(t *testing.T) {
 			require.NoError(m, errors.Join(os.Chown(m.home, 0, 0), os.Chown(key(m), 0, 0)))
 			through(m)
 		}, ""},
+		"the account's link leads to a folder whose name is too long to examine": {func(m *machine) {
+			half := strings.Repeat(strings.Repeat("x", 200)+"/", 11) // the kernel limits each link, and not their sum
+			root, err := os.OpenRoot(filepath.Dir(m.home))
+			require.NoError(m, err)
+			defer root.Close()
+			require.NoError(m, errors.Join(root.MkdirAll(half+half, 0o755), root.Rename("the home", half+half+"home")))
+			link(m, half+"home", filepath.Join(root.Name(), half, "further"), serviceID)
+			link(m, half+"further", m.home, serviceID)
+		}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
