@@ -147,6 +147,9 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 		return nil, err
 	}
 	cfg.Keep = filepath.Join(folder, ".kept") // no file of a program has such a name
+	if err := os.MkdirAll(cfg.Keep, 0o700); err != nil {
+		return nil, err
+	}
 	if err := r.train(ctx, cfg, b, settings); err != nil {
 		return nil, err
 	}

@@ -108,7 +108,12 @@ func (t *Tracker) Condition(v View, now time.Time) Condition {
 		c.Paused, c.Waiting = paused, missing.Parties()
 		return c
 	}
-	c.Waiting = t.blame(v, p.Status, required).Minus(protocol.NewSet(v.Self)).Parties()
+
+	blamed := t.blame(v, p.Status, required)
+	if now.Sub(t.lastEnd) < minStandstill { // every round waits for somebody for a moment, and that is no fault
+		blamed = blamed.Minus(v.Available())
+	}
+	c.Waiting = blamed.Minus(protocol.NewSet(v.Self)).Parties()
 	return c
 }
 

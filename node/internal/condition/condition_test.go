@@ -52,6 +52,9 @@ func TestPauseAndBlame(t *testing.T) {
 		if c.lastSum.Len() > 0 && tracker.Condition(view, ended.Add(time.Second)).Paused != nil {
 			t.Errorf("%s: paused a second after a round has ended", name)
 		}
+		if soon := tracker.Condition(view, ended.Add(time.Second)); protocol.NewSet(soon.Waiting...).And(view.Available()).Len() > 0 {
+			t.Errorf("%s: a second after a round has ended, it blames %v", name, soon.Waiting)
+		}
 	}
 }
 
