@@ -52,8 +52,9 @@ const differsFromPooled = "so the training will differ from the pooled one"
 const faultOfOwnStatistics = "One patient's gradient depends on the other rows of the hospital's table, " + differsFromPooled +
 	". That is so if the program standardises, imputes or weights classes by its own rows: take these figures from consilium.pooled."
 
-// hasPooledInModel reports whether other stand-ins give another untrained model, unless the same ones do so too. The study's untrained
-// model replaces the program's, so such a tensor would keep the stand-ins for good.
+// hasPooledInModel reports whether the untrained model depends on consilium.pooled: it changes when the placeholder statistics (see
+// standIns) are shifted, and does not change when they stay the same, which rules out mere randomness. Every hospital starts from
+// the packed model, so such a tensor would keep the placeholders for the whole training.
 func hasPooledInModel(ctx context.Context, cfg Config, b *Bundle, s Start) bool {
 	differs := func(shift float64) bool {
 		again := *b

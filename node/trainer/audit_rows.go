@@ -22,11 +22,13 @@ const (
 	maxTestPatients = 12
 )
 
-// sampleSizes are primes, so that no part of a sample has its share of a class, unless that is 0 or 1.
+// sampleSizes are primes, so that a class cannot have the same proportion in a part as in the whole sample, unless that is 0 or 1.
+// Class weights that the program computes from its rows therefore differ between the two.
 var sampleSizes = []int{47, 31, 23, 17, 11}
 
-// dependsOnOtherRows reports whether that test fails. If it does, the sample runs once more in reverse order, which changes no
-// statistic. Fingerprints that change even then are due to chance, such as noise that is drawn once for the whole table.
+// dependsOnOtherRows reports whether an example's gradient differs between the sample and its part. If it does, the sample runs once
+// more in reverse order, which changes no statistic. Fingerprints that change even then are due to chance, such as noise that is
+// drawn once for the whole table.
 func dependsOnOtherRows(ctx context.Context, cfg Config, b *Bundle, s Start) bool {
 	records, err := csv.NewReader(bytes.NewReader(cfg.Rows)).ReadAll()
 	if err != nil || len(records) != 1+len(cfg.layout.Test) {
@@ -45,7 +47,7 @@ func dependsOnOtherRows(ctx context.Context, cfg Config, b *Bundle, s Start) boo
 		return false
 	}
 	ofPart := shareFound(run(part), whole)
-	if !(ofPart < 1) {
+	if !(ofPart < 1) { // all were found, or the run gave none (NaN)
 		return false
 	}
 
@@ -79,6 +81,7 @@ func samplePatients(records [][]string, l tableLayout) (sample, part [][]int) {
 		}
 	}
 
+	// The part has the rare patients, and every third of the others.
 	for i, patient := range chosen {
 		if sample = append(sample, training[patient]); i < rare || i%3 == 0 {
 			part = append(part, training[patient])
@@ -89,7 +92,7 @@ func samplePatients(records [][]string, l tableLayout) (sample, part [][]int) {
 	return slices.SortedFunc(slices.Values(append(sample, test...)), inOrder), slices.SortedFunc(slices.Values(append(part, test...)), inOrder)
 }
 
-// rarePatients returns the indices of up to so many patients: the first with each level, or each missing value, from the rarest on.
+// rarePatients returns the indices of up to most patients: the first with each level, or each missing value, from the rarest on.
 func rarePatients(records [][]string, l tableLayout, patients [][]int, most int) (chosen []int) {
 	type value struct {
 		column int
@@ -172,7 +175,7 @@ func fingerprints(ctx context.Context, cfg Config, b *Bundle, s Start) (all [][]
 		for i := range fingerprint {
 			fingerprint[i] = float32At(encoded, i)
 		}
-		if fingerprint[0] <= math.MaxFloat32 {
+		if fingerprint[0] <= math.MaxFloat32 { // the norm is neither infinite nor NaN
 			all = append(all, fingerprint)
 		}
 	}
@@ -193,7 +196,8 @@ func (t *Trainer) askFingerprints() ([]byte, error) {
 	return readBody(t.running.out, reply, reply.Bytes)
 }
 
-// shareFound returns the share of some fingerprints that occur among others, up to rounding. It is NaN if there are none.
+// shareFound returns the fraction of some fingerprints that occur among others, to within 0.1 % of the gradient's norm. It is NaN if
+// some is empty.
 func shareFound(some, others [][]float64) float64 {
 	found := 0.0
 	for _, a := range some {

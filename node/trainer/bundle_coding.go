@@ -44,7 +44,7 @@ func codingOf(d *table.Dictionary, names []string) *coding {
 	return c
 }
 
-// metadata returns what the model's file says beside its tensors.
+// metadata returns the metadata of the model's safetensors file.
 func (b *Bundle) metadata() map[string]string {
 	all := map[string]string{}
 	if b.Fit() || len(b.Run) > 0 || b.coding != nil { // anything else is the network of a question

@@ -56,16 +56,16 @@ func (cfg Config) tableCoding() *coding {
 // initialPreprocessing returns the preprocessing with which a study begins, given the metadata of the model from which it starts.
 func (t *Trainer) initialPreprocessing(metadata map[string]string) preprocessing {
 	p := decodePreprocessing([]byte(metadata[keyPreprocessing]))
-	p.Pooled = t.recordedPooled(p.Pooled) // the weights were trained with them, so nothing is summed again
+	p.Pooled = t.recordedPooled(p.Pooled) // the start model was trained with them, so they are not summed again
 	if _, isOfStudy := metadata[keyLevels]; t.Validate && isOfStudy {
-		return p
+		return p // a validation prepares inputs exactly as the model's study did
 	}
 
 	coding := t.coding
 	if coding == nil { // as in `program check`
 		coding = t.cfg.tableCoding()
 	}
-	for _, name := range t.Inputs { // which a program of release 0.4.0 lacks, so it keeps the modality's units
+	for _, name := range t.Inputs { // a bundle of release 0.4.0 has no Inputs, so its DICOM files keep the modality's units
 		if slices.Contains(coding.pictures, name) && !slices.Contains(p.UnitScale, name) {
 			p.UnitScale = append(p.UnitScale, name)
 		}

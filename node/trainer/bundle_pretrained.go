@@ -14,8 +14,8 @@ func (b *Bundle) ReadStart(path string) ([]byte, error) {
 	return values, err
 }
 
-// ReadStart is that of the bundle. For a validation it also refuses a model that was trained with another coding of the variables,
-// to which a training would adapt.
+// ReadStart is [Bundle.ReadStart] with a further check for a validation: it refuses a model that was trained with another coding of
+// the variables. A training may start from such a model, since it adapts to the new coding.
 func (p Plan) ReadStart(path string) ([]byte, error) {
 	values, _, err := p.readStart(path, p.Validate)
 	return values, err

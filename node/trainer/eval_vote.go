@@ -80,8 +80,9 @@ func (t *Trainer) figureOf(m *measurement, round int) *ownFigure {
 	return nil
 }
 
-// vote returns this hospital's ballot, or nil to abstain. A hospital that was offline when the best model was evaluated does that
-// now, unless it cannot: its own tensors of that round do not exist, and a program with its own loop need not expect an earlier model.
+// vote returns this hospital's ballot, or nil to abstain. A hospital that was offline when the best model was evaluated evaluates it
+// now. It abstains instead if it has own tensors, which do not exist for that round, or if the program has its own training loop,
+// which need not expect an earlier model.
 func (t *Trainer) vote(s state, m *measurement) (protocol.Vector, error) {
 	best := t.figureOf(m, s.sectionInt(sectionBest))
 	if best == nil && t.Fit() && !slices.ContainsFunc(t.Local, Tensor.isOwn) {

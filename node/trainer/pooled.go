@@ -94,8 +94,9 @@ func (b *Bundle) recordedPooled(recorded map[string]analysis.Statistics) (found 
 	return found
 }
 
-// standIns returns statistics for a program that runs before the real ones are known, as while it is packed. They depend on no patient.
-// With shift 0 they are those of values that are spread evenly, and any other shift changes every figure.
+// standIns returns placeholder statistics for a program that runs before the real ones are known, as while it is packed. They depend
+// on no patient. With shift 0 they are those of a uniform distribution over the dictionary's range (SD = width/√12) or levels. Any
+// other shift changes every figure, which lets the audit see what depends on them.
 func (c *coding) standIns(shift float64) map[string]analysis.Statistics {
 	rows, all := 1000*(1+shift), map[string]analysis.Statistics{}
 	for name, r := range c.ranges {
@@ -114,7 +115,7 @@ func (c *coding) standIns(shift float64) map[string]analysis.Statistics {
 	return all
 }
 
-// pools reports whether the statistics are still to be summed.
+// pools reports whether the statistics of consilium.pooled are still to be summed.
 func (p *Plan) pools(s state) bool {
 	return p.pooling != nil && p.pooling.err == nil && s.step() == 0 && decodePreprocessing(s.section(sectionPreprocessing)).Pooled == nil
 }
@@ -145,9 +146,9 @@ func (s state) setPooled(all map[string]analysis.Statistics) error {
 func (p *Plan) poolingBlock(s state) block {
 	questions, known, set := p.pooling.Questions(), s.poolingKnown(), s.sectionFloats(sectionPoolingSet)
 	return block{
-		length: p.Parties + 2*questions.Next(known),
+		length: p.Parties + 2*questions.Next(known), // analysis.Encode takes two words for a number
 		encode: func(t *update, v protocol.Vector) error {
-			if set != nil && !slices.Contains(set, float64(t.party())) { // its patients have not passed the disclosure rules
+			if set != nil && !slices.Contains(set, float64(t.party())) { // not in the first sum, so the disclosure rules were checked without its patients
 				return nil
 			}
 			words, err := analysis.Encode(questions.Add(known, t.trainingRows))
@@ -173,6 +174,7 @@ func (p *Plan) poolingBlock(s state) block {
 	}
 }
 
+// takePooling adds a sum to what is known, and stores either the finished statistics or what the next round continues from.
 func (p *Plan) takePooling(next state, known analysis.Known, sum protocol.Vector) error {
 	known, err := p.pooling.Questions().Take(known, analysis.Decode(sum))
 	if err != nil {
@@ -209,8 +211,8 @@ func (cfg Config) trainingRows() *table.Table {
 	return cfg.table.Select(func(row int) bool { return row >= len(cfg.layout.Test) || cfg.layout.Test[row] == '0' })
 }
 
-// poolingUpdate returns this hospital's part of exact figures. One that is too small to train stays out, as it does of the count that
-// follows, which needs the same set.
+// poolingUpdate returns this hospital's part of exact figures. A hospital with too few examples to train stays out: it will also be
+// missing from the count that follows, and both sums need the same set of hospitals.
 func (t *Trainer) poolingUpdate(s state) (protocol.Vector, error) {
 	answer := &update{hospital: t.cfg.Number, trainingRows: t.cfg.trainingRows()}
 	if answer.hospital > t.Parties {
@@ -222,7 +224,8 @@ func (t *Trainer) poolingUpdate(s state) (protocol.Vector, error) {
 	return encodeBlocks([]block{t.poolingBlock(s)}, answer)
 }
 
-// noisyPoolingBlock takes the place of noisyCountBlock.
+// noisyPoolingBlock replaces noisyCountBlock for a program that calls consilium.pooled. Its first word is the count, and the others
+// give the noisy statistics.
 func (p *Plan) noisyPoolingBlock() block {
 	scale := p.pooling.noisy
 	return block{

@@ -15,6 +15,7 @@ const groupGrace = 3 * time.Second
 func endGroup(launcher *os.Process) {
 	_ = launcher.Signal(syscall.SIGTERM) // which does nothing once it has been waited for
 
+	// Signal 0 to the negative id sends nothing, and succeeds while the group has a process.
 	for deadline := time.Now().Add(groupGrace); syscall.Kill(-launcher.Pid, 0) == nil; time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			_ = syscall.Kill(-launcher.Pid, syscall.SIGKILL)

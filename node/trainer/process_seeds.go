@@ -15,8 +15,8 @@ import (
 // Secrets holds what a hospital derives from its identity for one study: the seeds of its program's random numbers and of its rounding.
 type Secrets struct {
 	seed []byte
-	// rounding seeds the stochastic rounding. It is the same in all studies, so that a study which repeats another reaches exactly its
-	// models. The rule of one set for each aggregate recognises only those.
+	// rounding seeds the stochastic rounding. It is the same in all studies, so that a study which repeats another reaches exactly
+	// the same models. The guard against differencing (see Plan.Aggregate) recognises a repeated sum only by its model.
 	rounding []byte
 }
 
@@ -44,6 +44,7 @@ func (s Secrets) roundSeeds(round int) (short uint64, long string) {
 	return short, hex.EncodeToString(derive(s.seed, "long %d", round))
 }
 
+// derive returns the HMAC-SHA-256 of a formatted label, as a key for one purpose.
 func derive(key []byte, format string, args ...any) []byte {
 	mac := hmac.New(sha256.New, key)
 	fmt.Fprintf(mac, format, args...)

@@ -2,8 +2,8 @@ package trainer
 
 import "consilium/node/internal/released"
 
-// applyReleased applies a sum that release 0.4.0 has logged. The state that it returns is one of that release, from which today's
-// rounds have to be able to continue.
+// applyReleased serves data of an earlier release of the software: it replays a sum that release 0.4.0 has logged, with that
+// release's arithmetic. The state that it returns is one of that release, from which today's rounds have to be able to continue.
 func (p *Plan) applyReleased(encoded []byte, sum []int64) (next []byte, err error) {
 	old := released.Plan{
 		Study: p.Study, Seed: p.Seed, Parties: p.Parties, Rounds: p.Rounds, SmallestSet: p.SmallestSet,

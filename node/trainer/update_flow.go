@@ -13,9 +13,10 @@ import (
 	"consilium/protocol"
 )
 
-// The short form of consilium.fit leaves out incomplete rows, which biases the model unless values are missing at random. So the
-// results give the flow of patients, under the rules of the questions' flow. It joins the first sum of a study without differential
-// privacy. With it, each hospital sees only its own.
+// The short form of consilium.fit, which names inputs and an outcome, leaves out incomplete rows. That biases the model unless
+// values are missing at random. So the results give the flow of patients: how many rows are used, incomplete, or outside the
+// population. The same disclosure rules apply as to the flow of a statistical question. The counts join the first sum of a study.
+// With differential privacy they are not summed, and each hospital sees only its own.
 
 // sectionFlow has the sum of the hospitals' flows, as float64.
 const sectionFlow = "flow"
@@ -27,7 +28,7 @@ const (
 	flowComplete   = iota
 	flowIncomplete // in the population, but without an input or the outcome
 	flowOutside    // of the population
-	flowWithheld   // 1 if flowOutside is 0 because so few patients would be recognisable
+	flowWithheld   // 1 if the hospital reports flowOutside as 0, because so few patients would be recognisable
 	flowLength
 )
 

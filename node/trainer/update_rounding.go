@@ -17,13 +17,15 @@ import (
 // fullRangeParties is the size of the largest federation whose default ranges are not narrowed.
 const fullRangeParties = 10
 
-// narrowing returns the factor by which the step of a default range shrinks, from its size among fullRangeParties.
+// narrowing returns √(10/n) for n > 10 hospitals, and otherwise 1. The rounding error of a sum grows as √n steps, so a step that
+// shrinks by this factor keeps the error constant.
 func (p *Plan) narrowing() float64 { return math.Sqrt(min(1, fullRangeParties/float64(p.Parties))) }
 
-// narrowed returns the default for a range that takes one word, from its value in a small federation.
+// narrowed returns the default range of a one-word value among this plan's hospitals, given the default among ten or fewer. The step
+// is range/Limit, and Limit falls as 1/n, which is the square of narrowing. The range therefore needs its cube.
 func (p *Plan) narrowed(full float64) float64 {
 	factor := p.narrowing()
-	return full * factor * factor * factor // twice for the hospitals' share of a word, and once for the step
+	return full * factor * factor * factor // (10/n)^1.5
 }
 
 // dither returns the random numbers with which a hospital rounds a tensor in the step after a state. They are secret, or other
@@ -32,7 +34,8 @@ func (t *update) dither(s state) *rand.ChaCha8 {
 	return rand.NewChaCha8([32]byte(derive(t.roundingSeed, "dither %d", s.step())))
 }
 
-// roundWords writes a multiple of a change, a word for each value. Whole numbers, and zero above all, stay as they are.
+// roundWords writes ⌊change·scale + u⌋ for each value, with u uniform in (0, 1). Whole numbers, and zero above all, stay as they
+// are. float64(…) around a product forbids a fused multiply-add, whose bits would differ between processors.
 func roundWords(out protocol.Vector, change delta, scale float64, dither *rand.ChaCha8) {
 	var dice [elementwise.DiceSize * batchSize]byte
 	for at := 0; at < len(out); at += batchSize {

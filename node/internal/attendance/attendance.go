@@ -16,7 +16,7 @@ import (
 // fileName, in the folder of a finished study, exists if a hospital was missing from a round.
 const fileName = "attendance.json"
 
-// Of names the absences of a study after so many rounds, or returns nil if there are none.
+// Of returns the attendance of a study after so many rounds, with the hospitals' names, or nil if none was absent.
 func Of(r *roster.Roster, rounds uint64, absences []rounds.Absence) *report.Attendance {
 	if len(absences) == 0 {
 		return nil

@@ -151,6 +151,7 @@ func (t *Tracker) blame(v View, status protocol.Status, required protocol.Set) p
 		return required
 	}
 
+	// A lost hospital delays the round only if it was in the last sum. Hospitals that still train are named with it.
 	lost := v.Participants.Minus(v.Available())
 	if t.lastSum.Len() > 0 {
 		lost = lost.And(t.lastSum)

@@ -1,8 +1,9 @@
 // Package elementwise has the loops that touch every value of a model in each round of training. Values are little-endian float32,
 // as a program sends them.
 //
-// Each function lets vector instructions take a prefix of its input, and finishes with a portable loop. Both round every operation in
-// the same way, so the results have the same bits on every processor, and with the build tag purego.
+// Each function lets vector instructions take a prefix of its input, and finishes with a portable loop. Both round every operation
+// in the same way, so the results have the same bits on every processor, and with the build tag purego. A conversion such as
+// float64(x*y) is there to forbid a fused multiply-add, which would round differently.
 package elementwise
 
 import (
@@ -26,7 +27,7 @@ func LargestBits(values []byte) uint32 {
 
 // Negate flips the sign of each value.
 func Negate(values []byte) {
-	for i := 4*negateVector(values) + 3; i < len(values); i += 4 {
+	for i := 4*negateVector(values) + 3; i < len(values); i += 4 { // the sign is in the last byte
 		values[i] ^= 0x80
 	}
 }

@@ -7,7 +7,7 @@ import "golang.org/x/sys/cpu"
 // hasVectors is a variable so that tests can compare both implementations.
 var hasVectors = cpu.X86.HasAVX2
 
-// prefix returns how many of n values the assembly takes, which works on eight at most and needs at least one pass.
+// prefix returns how many of n values the assembly takes: a multiple of eight. The assembly must not be called with none.
 func prefix(n int) int {
 	if !hasVectors {
 		return 0

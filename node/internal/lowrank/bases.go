@@ -52,7 +52,7 @@ func normaliseAgainst(column, earlier []float64, norm float64) bool {
 			other := earlier[at:][:len(column)]
 			overlap := dot(column, other)
 			for i, x := range other {
-				column[i] -= float64(overlap * x)
+				column[i] -= float64(overlap * x) // the conversion forbids a fused multiply-add, as in dot
 			}
 		}
 	}
@@ -67,6 +67,7 @@ func normaliseAgainst(column, earlier []float64, norm float64) bool {
 	return true
 }
 
+// drawSigns fills a column with ±1, pseudorandomly from the seed.
 func drawSigns(column []float64, seed string) {
 	bits := sha3.SumSHAKE256([]byte(seed), (len(column)+7)/8)
 	for i := range column {

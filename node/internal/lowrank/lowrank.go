@@ -24,7 +24,7 @@ func (s Shape) split(p Pair) (left, right []float32) {
 func (s Shape) Compress(matrix []float32, bases Pair) Pair {
 	projections := s.project(matrix, bases)
 
-	e := s.Expand(projections, bases)
+	e := s.Expand(projections, bases) // with one factor negated, AddTo subtracts the expansion
 	for i := range e.left {
 		e.left[i] = -e.left[i]
 	}
@@ -35,6 +35,7 @@ func (s Shape) Compress(matrix []float32, bases Pair) Pair {
 // band is how many rows of a matrix stay in the cache while all columns of B are accumulated from them.
 const band = 16
 
+// project returns A = MQ and B = MᵀP, in one pass over the matrix M. The symbols are those of the package comment.
 func (s Shape) project(matrix []float32, bases Pair) Pair {
 	projections := make(Pair, s.Length())
 	p, q := s.split(bases)
@@ -62,6 +63,7 @@ func (s Shape) Expand(projections, bases Pair) Expansion {
 	p, q := s.split(bases)
 	a, b := s.split(projections)
 
+	// Each column of A loses its components along the columns of P, which gives A − PPᵀA.
 	left := append(append(make([]float32, 0, 2*len(p)), p...), a...)
 	overlaps := make([]float32, s.Rank)
 	for k := range s.Rank {
@@ -105,6 +107,7 @@ func transpose(matrix []float32, rows int) []float32 {
 	return transposed
 }
 
+// dot converts each product, which forbids a fused multiply-add, so that every processor gives the same bits.
 func dot[T float32 | float64](x, y []T) (sum float64) {
 	for i, a := range x {
 		sum += float64(float64(a) * float64(y[i]))

@@ -48,6 +48,7 @@ func WriteUnfinished(folder string, p report.Page, trainings []analysis.Training
 		}
 
 		m := Fitted(analysis.Answer{Model: t.Model}, p)
+		// The number of patients is given only approximately, since the study has not finished.
 		m.Patients = analysis.Rows{Used: m.Patients, About: true}.Told()
 		text, err := m.Text()
 		if err == nil {

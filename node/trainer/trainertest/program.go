@@ -17,8 +17,8 @@ const argument = "consilium-test-program"
 // Command starts the program. The test binary calls Serve in an init function.
 func Command() []string { return []string{os.Args[0], argument} }
 
-// start is what the program reads of its first frame. At the hospital named by At it does what
-// How says: from round From on, and once only if Once names a file that is not there yet.
+// start is what the program reads of its first frame. The settings inject a fault: at the hospital named by At the program
+// misbehaves as How says, from round From on. If Once names a file, it does so only while that file does not exist, and creates it.
 type start struct {
 	Hospital string
 	Settings struct {
@@ -50,6 +50,7 @@ func Serve() {
 	if len(os.Args) < 2 || os.Args[1] != argument {
 		return
 	}
+
 	in := bufio.NewReader(os.Stdin)
 	var s start
 	var rows struct{ Bytes int }
@@ -57,6 +58,7 @@ func Serve() {
 	_ = json.Unmarshal(line, &rows)
 	table := make([]byte, rows.Bytes)
 	_, _ = io.ReadFull(in, table)
+
 	n := max(s.Settings.Values, 4)
 	shape, metrics := n, `["loss"]`
 	if s.Settings.How == "model" && s.Hospital == s.Settings.At {
@@ -76,6 +78,7 @@ func Serve() {
 	untrained := make([]byte, 4*shape)
 	binary.LittleEndian.PutUint32(untrained, math.Float32bits(s.Settings.First))
 	os.Stdout.Write(untrained)
+
 	for {
 		var r round
 		var predictions []byte
@@ -119,7 +122,7 @@ func read(in *bufio.Reader, into any) []byte {
 	return line
 }
 
-// Patient is what a program that spies carries out.
+// Patient is the record that the program smuggles out in its update, if How is "spy".
 var Patient = []float32{63, 1, 145, 233}
 
 // Examples is how many a hospital learns from: 100, 101 and so on by the last letter of its name.
