@@ -18,6 +18,8 @@ import (
 // maxError is the likely error, in standard errors, up to which a model is answered.
 const maxError = 0.5
 
+// lostShare returns the share of an event's information that is lost at a cumulative hazard h in its interval: h²/12, which grows only
+// linearly beyond h = 1.
 func lostShare(hazard float64) float64 { return hazard * min(1, hazard) / 12 }
 
 // averageError returns the likely error if all patients had the average hazard. It refuses few patients of whom most have the event.
@@ -37,6 +39,7 @@ func (p Piecewise) averageError(state engine.State, terms []result.Term) float64
 		}
 	}
 
+	// The first term is the random error, and the second the shrinkage of the largest estimate.
 	return 2.5*math.Sqrt(loss) + largestStatistic(terms)*loss/2
 }
 
@@ -84,6 +87,7 @@ func (p Piecewise) lossStep(state engine.State) engine.Step {
 			}
 
 			for j, row := range influences {
+				// The event moves coefficient j by so many standard errors: the row times the interval's indicator and the columns.
 				influence := row[own.Event] + cholesky.Dot(row[len(hazards):], own.x)
 				share := own.weight * influence * influence
 				sums[2*j] += min(maxPatientLoss, share*lostShare(hazard))

@@ -13,6 +13,8 @@ import (
 	"consilium/model/fitted"
 )
 
+// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+
 // baselineHazard is the cumulative hazard of all patients, which is linear between its times. It gives the baseline hazard of
 // [Piecewise] its shape within each interval.
 type baselineHazard struct {
@@ -30,7 +32,7 @@ func (b *baselineHazard) add(time, hazard, staying, stayed, tied float64) {
 	b.stayed, b.tied = append(b.stayed, stayed), append(b.tied, tied)
 }
 
-// along returns a sum up to a time.
+// along interpolates one of b's cumulative curves, hazard or staying, linearly at a time.
 func (b baselineHazard) along(sums []float64, time float64) float64 {
 	return survival.CurveBefore(b.time, sums, time, false)
 }
@@ -61,15 +63,19 @@ func tiedWith(events float64, part survival.Part) float64 {
 	return max(0, events-1) * part.Share / part.Times
 }
 
+// baseline builds the cumulative hazard of the chosen stratum from the life table. Each period's hazard is spread over its parts in
+// proportion to their exits.
 func (p Piecewise) baseline(state engine.State) baselineHazard {
 	before := -p.pooledTable().Width(state) // there can be events at time 0
 	b := baselineHazard{[]float64{before}, []float64{0}, []float64{0}, []float64{1}, []float64{0}}
+
+	// Before each period: survival free of any event, the cumulative incidence of the modelled cause, and the censoring curve.
 	surviving, incidence, stayed := 1., 0., 1.
 
 	for _, t := range p.periods(state) {
 		events, hazard, instant := p.events(t), p.hazard(state, t), p.isInstant(state, t)
 		if p.outcome != nil {
-			hazard *= surviving / (1 - incidence) // those with another event are still at risk
+			hazard *= surviving / (1 - incidence) // the subdistribution hazard: patients with a competing event stay at risk
 		}
 		incidence += surviving * events / t.Exposed
 		surviving *= 1 - t.Events()/t.Exposed
@@ -83,10 +89,13 @@ func (p Piecewise) baseline(state engine.State) baselineHazard {
 		}
 
 		for _, part := range p.parts(state, t) {
+			// The curves are flat over a gap without exits.
 			if t.Timing.Step > 0 && part.From > b.time[len(b.time)-1] {
 				b.add(part.From, 0, 0, stayed, 0)
 			}
 
+			// meanStayed is the mean of the censoring curve over the part. By Efron's method a patient with an event escapes the
+			// hazard of half of the events that are tied with it.
 			tied, meanStayed := 0., stayed-lost*part.Share*(1-1/part.Times)/2
 			if events > 0 && !p.breslow {
 				tied = hazard / events * tiedWith(events, part) / 2
@@ -123,6 +132,8 @@ func (p Piecewise) fittedBaseline(state engine.State, terms []result.Term) *fitt
 	}
 
 	for i, periods := range intervals {
+		// left counts the interval's events that are still to come, and held those since the last point. A point needs minEvents on
+		// both sides.
 		left, held := 0., 0.
 		for _, t := range periods {
 			left += p.events(t)

@@ -16,7 +16,8 @@ const pairSums = 5 + 3
 // ownPairs counts the pairs of one patient, each weighted by the other patient's weight.
 type ownPairs struct{ concordant, discordant, tied float64 }
 
-// concordance returns the five sums of a cohort, and for each patient the two figures whose squares and products are added up.
+// concordance returns a cohort's weighted counts of pairs: concordant, discordant, tied in risk, tied in time, and tied in both. It
+// also returns each patient's two influences: see pairSums. A Fenwick tree over the ranks of the scores counts them in O(n log n).
 func (c cohort) concordance(scores []float64) (sums []float64, influences [][]float64) {
 	distinct := slices.Compact(slices.Sorted(slices.Values(scores)))
 	ranks := make([]int, len(scores))
@@ -54,6 +55,7 @@ func (c cohort) withLater(ranks []int, there num.FenwickTree, own []ownPairs) (d
 			}
 		}
 
+		// Time runs backwards, so a patient leaves the risk set when the entry is passed.
 		for ; len(entries) > 0 && c.from[entries[0]] >= c.time[day.from]; entries = entries[1:] {
 			there.Add(ranks[entries[0]], -c.weight[entries[0]])
 		}
@@ -86,6 +88,8 @@ func (c cohort) withEarlier(ranks []int, died num.FenwickTree, own []ownPairs) {
 		own[i].tied += times * same
 	}
 
+	// Time runs forwards. A patient's pairs are the events up to the exit, minus those up to the entry. Events of the same day count
+	// for a censored patient, and not for one who has the event too.
 	entries := c.latestFirst()
 	for _, day := range slices.Backward(c.days()) {
 		for ; len(entries) > 0 && c.from[entries[len(entries)-1]] < c.time[day.from]; entries = entries[:len(entries)-1] {
@@ -115,7 +119,7 @@ func (c cohort) withEarlier(ranks []int, died num.FenwickTree, own []ownPairs) {
 // day holds the patients who were last seen at one time.
 type day struct{ from, to int }
 
-// days begin with the last one.
+// days groups the patients by exit time, the latest first.
 func (c cohort) days() (list []day) {
 	for from := 0; from < len(c.time); {
 		to := from + 1
@@ -129,6 +133,8 @@ func (c cohort) days() (list []day) {
 
 // pairsOf returns Harrell's concordance with its standard error by the infinitesimal jackknife, and the counts of pairs.
 func pairsOf(sums []float64) (share, stdError result.Number, pairs *result.Pairs) {
+	// ahead is Somers' D, and the concordance is (1 + D)/2. A patient with the influences a and n moves D by (a − D·n)/all, and square
+	// is Σ(a − D·n)², expanded into the summed a², a·n and n².
 	all := sums[0] + sums[1] + sums[2]
 	ahead := (sums[0] - sums[1]) / all
 	square := sums[5] - 2*ahead*sums[6] + ahead*ahead*sums[7]

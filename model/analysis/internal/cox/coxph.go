@@ -26,13 +26,13 @@ type Model struct {
 	Design         *design.Design
 	breslow        bool
 	outcome        *table.Variable // of Fine and Gray's model, which has other events beside this one; else nil
-	cause          int             // of its levels the one that the event is
+	cause          int             // the level of outcome that is the modelled event
 	sandwich       *fit.Sandwich   // nil: model-based standard errors
 	competing      bool            // the event is one of several causes, and the others count as censoring
 	onBothSides    []string        // variables of the outcome that the terms use, too
 	weighted       bool
 	exact          bool
-	LikelihoodOnly bool // its likelihood is enough
+	LikelihoodOnly bool // the fit serves a likelihood ratio test, and needs no diagnostics
 }
 
 var CoxphKind = rcall.Kind{
@@ -123,6 +123,8 @@ func (p Model) newSpec(o rcall.Options, right formula.Expr) (*engine.Spec, error
 		spec.Needs = append(spec.Needs, p.outcome.Name)
 		spec.Advice = survival.Outcome{Event: p.outcome}.Advice()
 	}
+
+	// Risk sets across hospitals cannot be summed without disclosing patients, so a piecewise baseline hazard replaces them.
 	if !p.Design.ByHospital {
 		model := Piecewise{Model: p}
 		if p.Design.Strata != nil {
@@ -154,7 +156,7 @@ func (p Model) scales(state engine.State) []design.Scale {
 	return design.Scales(p.Design.Spans(), state[fit.KeyMoments], state.Scalar(engine.KeyRows))
 }
 
-// lifeTable returns the life table by which hazard ratios are tested for changing.
+// lifeTable returns the life table behind the km transform of the tests of proportional hazards.
 func (p Model) lifeTable() survival.LifeTable {
 	return survival.LifeTable{Outcome: p.Outcome, Exact: p.exact && p.IsDiscrete()}
 }
@@ -236,6 +238,7 @@ func (p Model) diverges(state engine.State) string {
 
 	moving := state[fit.KeyMoving]
 	for j, c := range p.Design.Columns {
+		// A number with only two values is an indicator, and diverges as a level does.
 		isNumber := func(f int) bool {
 			v := p.Design.Factors[f].Variable
 			return v.Levels == nil && (v.Step == 0 || v.Range[1]-v.Range[0] > v.Step)
@@ -268,6 +271,9 @@ func eachOf(cohorts []cohort, of func(c cohort) [][]float64) iter.Seq2[int, []fl
 func (p Model) diagnostics(state engine.State, rows *table.Table) []float64 {
 	rows, cohorts := p.cohorts(state, rows)
 	pairs, zph := make([]float64, 5), make([]float64, len(p.transforms())*zphLength(len(p.Design.Columns)))
+
+	// Meat sums the squares and the product of each patient's two influences, by cluster if there are clusters. Its first value, the
+	// number of clusters, is dropped below.
 	squares := cmp.Or(p.sandwich, &fit.Sandwich{}).Meat(2, rows, eachOf(cohorts, func(c cohort) [][]float64 {
 		sums, influences := c.concordance(c.scores(state[fit.KeyWeights]))
 		for i, x := range sums {
@@ -284,7 +290,8 @@ func (p Model) diagnostics(state engine.State, rows *table.Table) []float64 {
 	return slices.Concat(pairs, squares[1:], zph)
 }
 
-// partialLikelihood returns minus its logarithm, with the derivatives.
+// partialLikelihood returns the negative log partial likelihood with its derivatives. Each event adds log Σ exp(score) over its risk
+// set minus its own score. The gradient is the risk set's mean of the columns minus the patient's, and the Hessian their covariance.
 func (c cohort) partialLikelihood(weights []float64) fit.Derivatives {
 	total, mean, scores := fit.NewDerivatives(len(weights)), make([]float64, len(weights)), c.scores(weights)
 	for i, died := range c.died {

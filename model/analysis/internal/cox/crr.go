@@ -58,9 +58,12 @@ func crr(c rcall.Call) (*engine.Spec, error) {
 // the hospital's censoring curve. The coefficients then describe the cumulative incidence (Fine, Gray 1999, Journal of the American
 // Statistical Association 94, 496; stratified: Zhou and others 2011, Biometrics 67, 661).
 
-// subdistribution keeps patients with another event at risk.
+// subdistribution marks the patients with a competing event, and estimates G by Kaplan–Meier with censoring as the event. c.censoring
+// returns G just before a time.
 func (c *cohort) subdistribution(other []bool) {
 	var times, factors []float64 // of the censoring curve, the last first; events of a day come before
+
+	// left counts the patients at risk of censoring: those who exit later, and those censored on this day.
 	left := 0.
 	for _, day := range c.days() {
 		censored := 0.
@@ -86,8 +89,8 @@ func (c *cohort) subdistribution(other []bool) {
 	}
 }
 
-// staying returns all patients who had another event, with the weights that they have when the curve is 1. It is nil without
-// such patients.
+// staying returns the risk sums of all patients with a competing event, each divided by G(s). Multiplied by G(t), they join the risk
+// set at time t. It is nil outside Fine and Gray's model.
 func (c cohort) staying(scores []float64) *fit.Derivatives {
 	if c.other == nil {
 		return nil

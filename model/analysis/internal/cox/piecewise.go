@@ -18,6 +18,8 @@ import (
 	"consilium/model/table"
 )
 
+// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+
 // Piecewise is Cox's model with one baseline hazard for all hospitals: a Poisson regression of events on the time that patients
 // are at risk (Holford 1980, Biometrics 36, 299; Laird, Olivier 1981, Journal of the American Statistical Association 76, 231).
 // Within an interval the hazard follows the life table of all patients, and the model finds its height. Sums over those at risk
@@ -26,7 +28,7 @@ import (
 type Piecewise struct {
 	Model
 	by      *table.Variable      // strata, each with a baseline hazard and intervals of its own; nil: there is one
-	stratum int                  // that periods, ends and baseline are about
+	stratum int                  // the stratum that periods, Ends and baseline describe: see [Piecewise.in]
 	pooled  []survival.TimePoint // the life table, once a step has read it from the state
 }
 
@@ -42,7 +44,7 @@ const (
 	intervalsPerStratum = 6
 )
 
-// pooledTable returns when patients were last seen.
+// pooledTable returns the definition of the life table of all hospitals, by stratum and by cause.
 func (p Piecewise) pooledTable() survival.LifeTable {
 	l := survival.LifeTable{Outcome: p.Outcome, By: p.by, Exact: p.exact}
 	if p.outcome != nil {
@@ -133,6 +135,7 @@ func (p Piecewise) intervals(state engine.State) (list [][]result.Period) {
 func (p Piecewise) isDominated(state engine.State, periods []result.Period) bool {
 	one, all := 0., 0.
 	for _, t := range periods {
+		// Only the periods of a study's intervals have a Timing. Exact tables need no check, and calendarPeriods makes its own.
 		if t.Timing.Step == 0 {
 			return false
 		}
@@ -145,6 +148,7 @@ func (p Piecewise) isDominated(state engine.State, periods []result.Period) bool
 			passed += part.Share
 		}
 
+		// Exposure is measured in cumulative hazard: one is that of a patient at risk throughout, and all that of everybody.
 		hazard := p.hazard(state, t)
 		one, all = one+hazard, all+float64(hazard*(t.AtRisk-float64(num.Sum(t.Ended)*(1-stay))))
 	}
@@ -254,9 +258,14 @@ func (p Piecewise) spells(ends []float64, b baselineHazard, rows *table.Table, r
 
 	for i, end := range ends {
 		expected := b.along(b.hazard, min(to, end)) - b.along(b.hazard, min(to, max(begin, entry)))
+
+		// Efron's correction for the events that are tied with the patient's own.
 		if died && to > begin && to <= end {
 			expected -= b.tied[day]
 		}
+
+		// After a competing event at s the patient stays at risk with Fine and Gray's weight G(t)/G(s), where G is the censoring
+		// curve.
 		if after := max(to, begin); other && after < end && b.stayed[max(day, 1)-1] > 0 {
 			expected += (b.along(b.staying, end) - b.along(b.staying, after)) / b.stayed[max(day, 1)-1]
 		}
@@ -327,6 +336,8 @@ func (p Piecewise) search(state engine.State) fit.Objective {
 	intervals := len(names)
 	names = append(names, p.Design.Names()...)
 	return fit.Objective{Columns: names, Evaluate: func(weights []float64, rows *table.Table) fit.Derivatives {
+		// The Poisson loss is the expected events minus, for an event, its log hazard. Among the intervals the Hessian is diagonal.
+		// The block of the columns is the end of the upper triangle, so it is summed apart in slopes and copied there.
 		d, slopes := fit.NewDerivatives(len(weights)), fit.NewDerivatives(len(weights)-intervals)
 		at := func(i, j int) *float64 { return &d.Hessian[cholesky.Triangle(len(weights), i, j)] }
 		for _, own := range p.Patients(state, weights, rows) {

@@ -8,6 +8,8 @@ import (
 	"consilium/model/disclosure"
 )
 
+// This file serves studies that earlier releases of the software finished and stored. New studies do not use it.
+
 // calendarPeriods returns the periods of a study that a release up to 0.3.0 has finished. It merged the last ones until no patient had
 // more than a tenth of their person-time.
 func (p Piecewise) calendarPeriods(state engine.State, list []result.Period) []result.Period {
@@ -36,7 +38,8 @@ func joinPeriods(t result.Period, next result.Period) result.Period {
 	return both
 }
 
-// observed returns for how long all patients together were observed, at least, between two times.
+// observed returns a lower bound of the person-time between two times: each patient counts as leaving at the start of the step in
+// which the exit was counted.
 func (p Piecewise) observed(state engine.State, from, to float64) (time float64) {
 	if p.by != nil {
 		begins := 0.

@@ -38,6 +38,7 @@ func (c *cumulativeHazard) pass(score []float64, risk float64, x []float64, from
 	}
 }
 
+// upTo returns the number of event times up to and including a time, which is its index in hazard and drift.
 func (c *cumulativeHazard) upTo(time float64) int {
 	at, found := slices.BinarySearch(c.time, time)
 	if found {
@@ -61,6 +62,8 @@ func (c cohort) scoreResiduals(weights []float64) [][]float64 {
 
 	scores, next := make([][]float64, len(c.x)), 0
 	for i, x := range c.x {
+		// The residual is δ·(x − x̄) − risk·∫(x − x̄(t)) dΛ(t) over the time at risk, with the event indicator δ, the risk set's mean
+		// x̄ and the cumulative hazard Λ. Without delayed entry that time begins at −1, before any event at time 0.
 		score, risk, from := make([]float64, k), math.Exp(relative[i]), -1.
 		if c.from != nil {
 			from = c.from[i]
@@ -91,7 +94,8 @@ type eventTime struct {
 	hazard float64
 	drift  []float64 // hazard times the mean of the columns
 	mean   []float64 // of the columns, the same for each who dies
-	// Patients who have the event on a day are at risk less than others on that day (Efron).
+	// By Efron's method, patients with an event on this day are exposed to only a part of its hazard and drift. These are the parts
+	// that they escape.
 	less      float64
 	lessDrift []float64
 }

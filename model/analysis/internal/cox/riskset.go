@@ -19,11 +19,11 @@ type cohort struct {
 	from    []float64 // from when on they are observed; nil: from the beginning
 	time    []float64
 	died    []bool
-	weight  []float64 // for how many each counts
+	weight  []float64 // case weights
 	x       [][]float64
-	breslow bool // deaths on one day are counted as Breslow does, and not as Efron
+	breslow bool // ties are handled by Breslow's method instead of Efron's
 
-	// In Fine and Gray's model, patients with another event stay at risk with a weight: see [subdistribution].
+	// In Fine and Gray's model, patients with another event stay at risk with a weight: see [cohort.subdistribution].
 	other     []bool
 	censoring func(time float64) float64
 }
@@ -34,7 +34,8 @@ type death struct {
 	weight float64         // the mean weight of the tied events
 	atRisk fit.Derivatives // sums of risk, risk·x and risk·x·xᵀ, the risk being exp(score)
 	dying  fit.Derivatives // the same sums over the tied events
-	// of the tied events that has left the risk set (Efron 1977, Journal of the American Statistical Association 72, 557)
+	// share is the fraction of the tied events that has left the risk set (Efron 1977, Journal of the American Statistical Association
+	// 72, 557).
 	share float64
 }
 
@@ -42,6 +43,9 @@ type death struct {
 func (c cohort) deaths(scores []float64) iter.Seq[death] {
 	return func(yield func(death) bool) {
 		k := len(c.x[0])
+
+		// there sums the patients at risk, and stay those whose competing event is earlier than the current time. A Derivatives serves
+		// as the container: Loss is Σ risk, Gradient Σ risk·x, and Hessian Σ risk·x·xᵀ.
 		there, stay, entries := fit.NewDerivatives(k), c.staying(scores), c.latestFirst()
 		d := death{atRisk: there, dying: fit.NewDerivatives(k)}
 		for _, day := range c.days() {
@@ -60,6 +64,7 @@ func (c cohort) deaths(scores []float64) iter.Seq[death] {
 				}
 			}
 
+			// Going backwards in time, patients leave the risk set when their entry is passed.
 			for ; len(entries) > 0 && c.from[entries[0]] >= d.time; entries = entries[1:] {
 				i := entries[0]
 				there.AddRisk(-c.weight[i]*math.Exp(scores[i]), c.x[i])
@@ -84,8 +89,7 @@ func (c cohort) deaths(scores []float64) iter.Seq[death] {
 	}
 }
 
-// latestFirst returns the patients in the order in which they came, the last one first. It is nil where all are at risk from
-// the beginning on.
+// latestFirst returns the patients by descending entry time. It is nil without delayed entry.
 func (c cohort) latestFirst() []int {
 	if c.from == nil {
 		return nil
@@ -180,7 +184,7 @@ func (c cohort) center(scales []design.Scale) {
 	}
 }
 
-// inOrder returns the patients by further strata, in each the last one first, and how many each has.
+// inOrder sorts the patients by stratum and then by descending exit time, and returns the size of each stratum that has any.
 func (p Model) inOrder(rows *table.Table) (sorted *table.Table, sizes []int) {
 	type place struct {
 		stratum int

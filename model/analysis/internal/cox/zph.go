@@ -17,16 +17,17 @@ import (
 // needed. This is the score test of these interactions, in the model without them (Grambsch, Therneau 1994, Biometrika 81, 515;
 // R's cox.zph).
 
-// transforms returns the functions g that R has: one minus the survival of all, the time itself, and its logarithm. The first
-// takes a range of times that can be counted through.
+// transforms returns the names of the functions g, as in R: km is one minus the Kaplan–Meier curve of all patients.
 func (p Model) transforms() []string {
+	// km needs a life table. It is left out if the declared range of times has more cells than the calendar grid of earlier releases
+	// could hold. The list fixes the layout of the stored sums, so it applies to their studies as well.
 	if c := p.lifeTable(); !c.Exact && !c.FitsCalendar() {
 		return []string{"identity", "log"}
 	}
 	return []string{"km", "identity", "log"}
 }
 
-// timeScale returns how long patients are usually observed.
+// timeScale returns the mean and standard deviation of the follow-up times.
 func (p Model) timeScale(state engine.State) design.Scale {
 	return design.Scales([]design.Span{design.SpanOf(0, p.Exit.Range[1])}, state[keyObserved], state.Scalar(engine.KeyRows))[0]
 }
@@ -37,14 +38,17 @@ func (p Model) transformed(state engine.State) (functions []func(time float64) f
 	if slices.Contains(p.transforms(), "km") {
 		functions = append(functions, p.lifeTable().FailureCurve(state))
 	}
+
+	// Shifting or scaling g leaves the test unchanged, so the time and its logarithm are brought near 0.
 	first := max(p.Exit.Step, 1e-6*usual.Center) // R has no logarithm of 0
 	return append(functions, usual.Standardise, func(time float64) float64 { return math.Log(max(time, first) / usual.Center) })
 }
 
-// zphLength returns how many numbers a transform takes, with so many columns.
+// zphLength returns the length of one transform's sums for k columns: a score vector and two upper triangles.
 func zphLength(k int) int { return k + 2*cholesky.TriangleLength(k) }
 
-// zph returns a cohort's part: the score of x·g(t), and the information beside x and of itself, for each g.
+// zph returns a cohort's sums for each g: the score of the interactions x·g(t), their cross-information with x (beside), and their own
+// information (own).
 func (c cohort) zph(scores []float64, functions []func(time float64) float64) (sums []float64) {
 	k := len(c.x[0])
 	mean := make([]float64, k)
@@ -109,6 +113,7 @@ func scoreTest(k int, columns []int, information, score, beside, own []float64) 
 	}
 	joint, scores := make([]float64, 0, cholesky.TriangleLength(order)), make([]float64, order)
 
+	// The joint information is the block matrix [information beside; besideᵀ own], and the statistic is scoresᵀ·joint⁻¹·scores.
 	for i := range order {
 		for j := i; j < order; j++ {
 			switch {

@@ -51,10 +51,13 @@ func (t noisyTable) Sum(engine.State) *BoundedSum {
 func (t noisyTable) Result(state engine.State) result.Answer {
 	cells, sd, width := state[keyCounts], state.Scalar(keyNoise), len(t.Columns.Levels)
 	n := num.Sum(cells)
+
+	// The total has noise of sd·√cells, which may be a tenth of it at most.
 	if n < 10*sd*math.Sqrt(float64(len(cells))) {
 		return result.Answer{Refused: tooNoisy}
 	}
 
+	// A cell's variance is its expected count plus the variance of the noise.
 	expected, _, _, df := describe.PearsonTest(positiveOnly(cells), width)
 	statistic := 0.0
 	for i, x := range cells {
@@ -96,6 +99,8 @@ func oddsWithNoise(cells []float64, sd float64) []result.Number {
 		if x < 4*sd {
 			return []result.Number{engine.Undefined, engine.Undefined, engine.Undefined}
 		}
+
+		// Woolf's variance of the log odds ratio, plus that of the noise by the delta method.
 		variance += 1/x + sd*sd/x/x
 	}
 	ratio, factor := cells[0]*cells[3]/cells[1]/cells[2], math.Exp(num.Z95*math.Sqrt(variance))
@@ -124,6 +129,7 @@ func newNoisySurvival(s survival.Curves) (Mechanism, error) {
 }
 
 func (s noisySurvival) Sum(engine.State) *BoundedSum {
+	// Each group has two cells for each interval: censorings, then events.
 	length := 2 * noisySteps * s.Groups()
 	return &BoundedSum{Length: length, Share: 1, Sensitivity: 1, Each: func(rows *table.Table, add func([]float64)) {
 		vector := make([]float64, length)
@@ -169,6 +175,8 @@ func (s noisySurvival) Result(state engine.State) result.Answer {
 
 // noisyCurve returns the curve of one group, from the censorings and the events of each interval.
 func (s noisySurvival) noisyCurve(strata string, cells []float64, sd float64) (curve []result.Point) {
+	// logs returns the actuarial log survival after each interval, in which a censored patient is at risk for half of the time. Noise
+	// can put a hazard outside [0, 1), so it is clamped.
 	logs := func(cells []float64) []float64 { // of the share that has survived each interval
 		all, log, risk := make([]float64, noisySteps), 0.0, num.Sum(cells)
 		for j := range all {
@@ -178,6 +186,8 @@ func (s noisySurvival) noisyCurve(strata string, cells []float64, sd float64) (c
 		return all
 	}
 
+	// The variance of log survival is Greenwood's plus that of the noise. The curve ends when the number at risk, a sum of the
+	// 2·(noisySteps − j) remaining cells, is within four standard deviations of its noise.
 	shares, noise := logs(cells), propagated(cells, sd, logs)
 	risk, variance := num.Sum(cells), 0.0
 	for j := range shares {
@@ -224,6 +234,8 @@ func (b noisyBaseline) places() (places []int, length int) {
 
 func (b noisyBaseline) Sum(engine.State) *BoundedSum {
 	places, length := b.places()
+
+	// A patient adds 1 to the size of a group, 1 to a level of each category, and (1, u, u²) with |u| ≤ 1 for each number.
 	squaredNorm := 1.0
 	for _, v := range b.Variables {
 		if squaredNorm++; v.Levels == nil {
@@ -244,7 +256,7 @@ func (b noisyBaseline) Sum(engine.State) *BoundedSum {
 			for j, v := range b.Variables {
 				x, at := rows.Columns[v.Name][i], places[j]+g*describe.SumsPerCell(v)
 				switch {
-				case x != x:
+				case x != x: // missing
 				case v.Levels != nil:
 					vector[at+int(x)] = 1
 				default:
@@ -304,7 +316,8 @@ func (b noisyBaseline) Result(state engine.State) result.Answer {
 	return a
 }
 
-// line adds the figures of a variable in a group.
+// line adds the figures of a variable in a group, and returns the moments of a number. own holds a count for each level, or Σ1, Σu and
+// Σu² of the positions u in the variable's range; sd is the noise in each.
 func (b noisyBaseline) line(a *result.Answer, v *table.Variable, group string, own []float64, size, sd float64) (s describe.SampleMoments) {
 	if v.Levels != nil {
 		there := max(1, num.Sum(own))

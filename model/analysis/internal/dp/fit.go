@@ -15,6 +15,8 @@ import (
 	"consilium/model/table"
 )
 
+// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+
 // Regression estimates the coefficients of lm(…) or glm(…, binomial) under differential privacy, from these noisy sums:
 //
 //  1. The number of patients and events. If they are too few for the columns and the budget, the question is refused here.
@@ -154,6 +156,8 @@ func (f Regression) learnCount(state engine.State, counts []float64, sd float64)
 		return state.With(keyRefused, tooFewEvents)
 	}
 
+	// With the bound B, each entry of the gradient has the noise variance B·unitNoise², beside a sampling variance of about
+	// information. A linear model's residuals, of up to usualClip, multiply the noise. A whitened row has the mean squared length k.
 	affordable := information / 20 / max(1, unitNoise*unitNoise)
 	if f.Linear {
 		affordable /= usualClip * usualClip
@@ -195,6 +199,8 @@ func (f Regression) eachRow(state engine.State, rows *table.Table, do func(x []f
 		if whitening != nil {
 			x = whitening.Forward(row)
 		}
+
+		// The weight keeps weight·‖x‖² within the bound, from which the sensitivity of each sum follows.
 		do(x, min(1, bound/cholesky.Dot(x, x)), outcomes[i])
 	}
 }

@@ -10,6 +10,8 @@ import (
 	"consilium/model/table"
 )
 
+// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+
 // A linear regression with noise has to clip residuals, and clipping a skewed outcome biases the fit. So the bound is chosen from
 // a noisy histogram of the residuals, far enough in their tail that the bias is small beside the noise.
 
@@ -54,6 +56,8 @@ func (f Regression) learnClip(state engine.State, counts []float64, sd float64) 
 		return state.With(keyRefused, tooFewPatients)
 	}
 
+	// tail counts the residuals above the top bin's lower edge, and wider those above the edge before. Their ratio gives the scale of
+	// an exponential tail, and the bound is where that tail has only remaining patients left.
 	clip := binEdge(top + 1)
 	if top > 0 {
 		tail := counts[top] + max(0, num.Sum(counts[top+1:min(top+3, histogramBins)]))
@@ -71,6 +75,7 @@ func (f Regression) learnClip(state engine.State, counts []float64, sd float64) 
 // linearSum adds up the gradient, the Hessian, the variance of the gradient, and the number of clipped residuals. Residuals are
 // in units of their bound.
 func (f Regression) linearSum(state engine.State) *BoundedSum {
+	// With weight·‖x‖² ≤ length², each of the four parts is at most length times its constant, which gives the sensitivity.
 	k, length := f.size(), math.Sqrt(state.Scalar(keyRowBound))
 	s := &BoundedSum{
 		Length:      k + 2*cholesky.TriangleLength(k) + 1,
@@ -94,6 +99,7 @@ func (f Regression) linearSum(state engine.State) *BoundedSum {
 
 // learnLinear takes the one Newton step that a linear model needs, and stores the variance of each coefficient, or refuses.
 func (f Regression) learnLinear(state engine.State, values []float64, sd float64) engine.State {
+	// Undo the factors of linearSum, in the sums and in their noise.
 	k, length, clip := f.size(), math.Sqrt(state.Scalar(keyRowBound)), state.Scalar(keyClip)
 	hessian, hessianNoise := symmetric(values[k:], k, linearHessianPart/length), sd*length/linearHessianPart
 	meat := symmetric(values[k+len(hessian):], k, linearVariancePart/length/(clip*clip))
@@ -103,6 +109,8 @@ func (f Regression) learnLinear(state engine.State, values []float64, sd float64
 	if _, frobenius := inverseNorms(factors); factors.Dependent != nil || hessianNoise*frobenius > maxHessianError {
 		return state.With(keyRefused, hessianHidden)
 	}
+
+	// Refuse if more than unitNoise residuals were clipped, beyond what the noise of that count explains.
 	if values[len(values)-1] > significant*sd+float64(linearClippedPart*length*state.Scalar(keyUnitNoise)) {
 		return state.With(keyRefused, outliersClipped)
 	}
@@ -117,6 +125,8 @@ func (f Regression) learnLinear(state engine.State, values []float64, sd float64
 		hessianTrace += hessian[cholesky.Triangle(k, i, i)]
 	}
 	residualVariance := max(meatTrace, math.Sqrt(float64(k))*meatNoise) / hessianTrace
+
+	// The gradient at the end of the step is off by its own noise, and by the Hessian's noise times the step.
 	noise := norm(sd*clip, hessianNoise*norm(step...))
 	return f.withVariances(state, factors, hessianNoise, noise*noise, func(x []float64) float64 {
 		return max(quadratic(meat, x), residualVariance*quadratic(hessian, x))

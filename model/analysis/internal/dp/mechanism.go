@@ -13,7 +13,7 @@ import (
 
 // Mechanism is a question whose sums add up one vector for each patient, of a bounded length.
 type Mechanism interface {
-	// Sum returns the next one, or nil when the answer needs no more.
+	// Sum returns the next sum, or nil when the answer needs no more.
 	Sum(state engine.State) *BoundedSum
 	// Learn returns the state after a sum whose values have noise with the standard deviation sd.
 	Learn(state engine.State, values []float64, sd float64) engine.State
@@ -24,8 +24,8 @@ type Mechanism interface {
 // BoundedSum is one sum of a mechanism.
 type BoundedSum struct {
 	Length      int
-	Share       float64 // of what the question may cost
-	Sensitivity float64 // how long a patient's vector can be
+	Share       float64 // of the question's privacy budget
+	Sensitivity float64 // the bound on the Euclidean norm of a patient's vector
 	// Each calls its argument with the vector of one patient after the other.
 	Each func(rows *table.Table, add func(vector []float64))
 }
@@ -48,8 +48,8 @@ func MechanismOf(m engine.Method) (Mechanism, error) {
 // tooNoisy is the reason to refuse an answer when the noise is larger than what hides in it.
 const tooNoisy = "too few patients for noise of this strength: ask fewer questions in the study, or allow a larger epsilon"
 
-// propagated returns the standard deviations of figures that are computed from numbers with independent errors of one standard
-// deviation. It takes the first derivatives, by differences.
+// propagated returns the standard deviations of figures that are computed from values with independent errors of standard deviation
+// sd. It is the delta method, with central differences of width sd.
 func propagated(values []float64, sd float64, figures func([]float64) []float64) []float64 {
 	squares := make([]float64, len(figures(values)))
 	for i, x := range values {

@@ -11,6 +11,8 @@ import (
 	"consilium/model/table"
 )
 
+// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+
 // A logistic regression with noise takes Newton steps with small shares of the budget until it is near the optimum, and then one
 // with all that is left. Earlier sums that were taken near the optimum are averaged with the last, so their budget is not lost.
 
@@ -126,6 +128,7 @@ func (f Regression) stepFrom(state engine.State, sums []noisyDerivatives, cautio
 	mean, shares := averaged(sums)
 	s := newtonStep{noisyDerivatives: mean, hessianNoise: mean.noise / math.Sqrt(hessianFactor/state.Scalar(keyRowBound))}
 
+	// Double the ridge until the matrix is positive definite. A cautious step requires that of half its ridge, too.
 	hessian := mean.hessian
 	s.factors = f.factor(hessian)
 	for ridge := s.hessianNoise; cautious || s.factors.Dependent != nil; ridge *= 2 {
@@ -175,7 +178,9 @@ func (f Regression) learnLogistic(state engine.State, values []float64, sd float
 	s := f.bestStep(state, true)
 	state = state.With(fit.KeyWeights, num.Subtract(s.weights, damped(s.step))...)
 
-	// The standard errors of this step determine the length of the next one, and so its remainder.
+	// This step's error e in the gradient makes the next step δ = H⁻¹e, whose expected remainder ½·δᵀHδ is variance·tr(H⁻¹)/2. It is
+	// compared with the variance that the gradient would have in a last sum: that of sampling, for which 1/‖H⁻¹‖ is a lower bound,
+	// plus that of the noise, which falls in proportion to the share of the budget.
 	trace, frobenius := inverseNorms(s.factors)
 	remainder := s.variance * trace / 2
 	lastVariance := 1/frobenius + float64(sd*sd*share/(1-spentShare(state)-share))
@@ -195,6 +200,8 @@ func (f Regression) finishLogistic(state engine.State) engine.State {
 	case s.ridge > 0 || hessianError > maxHessianError:
 		return state.With(keyRefused, hessianHidden)
 	case trace+float64(s.variance*frobenius*frobenius) > maxScoreSpread*maxScoreSpread:
+		// tr(H⁻¹) from sampling plus variance·‖H⁻¹‖² from noise is the expected squared error of the whitened weights, and so the mean
+		// squared error of the patients' log-odds.
 		return state.With(keyRefused, hessianHidden)
 	case s.remainder > maxRemainder*math.Sqrt(1/frobenius+s.variance):
 		return state.With(keyRefused, notConverged)
@@ -220,6 +227,8 @@ func (f Regression) withVariances(state engine.State, hessian *cholesky.Factors,
 
 		// The variance is itself uncertain by the Hessian's noise, which widens the interval as Student's t does.
 		uncertain := hessianNoise * square / cholesky.Dot(c, x)
+
+		// cᵀx is the coefficient's model-based variance, so uncertain is the relative error of that variance.
 		own := sampling(x)
 		variance := (own + float64(noise*square)) * (1 + float64(4*uncertain*uncertain))
 		if !(variance <= maxWidening*maxWidening*own) {

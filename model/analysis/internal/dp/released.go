@@ -11,6 +11,8 @@ import (
 	"consilium/model/cholesky"
 )
 
+// This file serves noisy regressions that an earlier release of the software, 0.2.0, began or finished. New studies do not use it.
+
 // releasedShare is the most that release 0.2.0 spent on a noisy regression before its last sum. A fit that it began starts again
 // with the rest of the budget.
 const releasedShare = 0.12
@@ -21,12 +23,16 @@ func (f Regression) releasedResult(state engine.State) result.Answer {
 	s, n := f.scaledBy(state), math.Round(state.Scalar(engine.KeyRows))
 	hessian := state[keyReleasedHessian]
 	if !f.Linear {
+		// The Hessian was summed before the last step. It is about proportional to p(1−p) of the average patient, whose log-odds are
+		// the intercept, so the ratio of these curvatures carries it to the final weights.
 		_, _, before := f.Row(state.Scalar(fit.KeyFrom), 0, 0)
 		_, _, after := f.Row(state[fit.KeyWeights][0], 0, 0)
 		hessian = num.Multiple(after/before, hessian)
 	}
 	factors := cholesky.Factor(hessian, f.size(), 0, func(float64) float64 { return 0 })
 	trace, _ := inverseNorms(factors)
+
+	// blur is the standard deviation of the noise in the Hessian's entries, and noise that in the gradient's.
 	blur, noise := state.Scalar(keyReleasedBlur), state.Scalar(keyNoise)
 
 	a := result.Answer{
@@ -35,6 +41,9 @@ func (f Regression) releasedResult(state engine.State) result.Answer {
 		Note:   "Release 0.2.0 computed this fit without checking that it converged, so its intervals may be too narrow: ask again.",
 	}
 	for i, c := range s.Combinations(f.size()) {
+		// With x = H⁻¹c, the coefficient's variance is dispersion·cᵀH⁻¹c + noise²·‖x‖², where cᵀH⁻¹c = ‖u‖². Inverting a noisy H
+		// overstates both terms: to second order it adds blur²·(tr(H⁻¹)·‖x‖² + xᵀH⁻¹x) to cᵀH⁻¹c, which is the factor inflated, and
+		// about three times that share to ‖x‖².
 		u := factors.Forward(c)
 		x := factors.Solve(u)
 		along, square := factors.Forward(x), cholesky.Dot(x, x)

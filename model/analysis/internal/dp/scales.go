@@ -12,6 +12,8 @@ import (
 	"consilium/model/table"
 )
 
+// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+
 // Noise is the same in every direction, so a noisy regression first standardises and whitens its columns. Errors in these scales
 // cost precision and cause no bias.
 
@@ -40,7 +42,8 @@ func (f Regression) isLevel(column int) bool {
 	return column < len(f.Design.Columns) && f.Design.Columns[column].IsLevel()
 }
 
-// scalesSum adds up 1, each column's position in its window, and the squared position of those that are no indicators.
+// scalesSum adds up 1, each column's position u in its window, and 2u² − 1 for the columns that are no indicators. All entries lie
+// within ±1, so the sensitivity is the root of their number.
 func (f Regression) scalesSum(state engine.State) *BoundedSum {
 	windows, length := f.windows(state), 1
 	for j := range windows {
@@ -78,6 +81,8 @@ func (f Regression) learnScales(state engine.State, values []float64, sd float64
 	var scales []float64
 	for j, w := range f.windows(state) {
 		mean := min(1, max(-1, rest[0]/n))
+
+		// An indicator's position is ±1, so its variance follows from its mean. blur is the noise in a mean.
 		variance := max(1-float64(mean*mean), 2*blur, 0.01)
 		if rest = rest[1:]; !f.isLevel(j) {
 			variance = float64((rest[0]/n+1)/2) - float64(mean*mean)
@@ -120,6 +125,7 @@ func (f Regression) momentsSum(state engine.State) *BoundedSum {
 	k, bound := f.size(), state.Scalar(keyRowBound)
 	length := k + cholesky.TriangleLength(k)
 
+	// weight·‖x‖² ≤ bound and |y| ≤ 1, so each of the two parts has a norm of at most bound.
 	each := func(rows *table.Table, add func([]float64)) {
 		vector := make([]float64, 0, length)
 		f.eachRow(state, rows, func(x []float64, weight, outcome float64) {
@@ -151,6 +157,7 @@ func (f Regression) learnMoments(state engine.State, values []float64, sd float6
 		}
 	}
 
+	// In whitened columns the least squares solution is the mean of y·x. The factors of momentsSum are undone.
 	_, unit := f.centred(state, 0)
 	weights := num.Multiple(unit/math.Sqrt(state.Scalar(keyRowBound))/n, f.factor(whitening).Forward(values[:k]))
 	if rate := state.Scalar(keyRate); !f.Linear {

@@ -18,8 +18,8 @@ import (
 // combination of levels, or with an unusual value of a numeric variable.
 type Group struct {
 	Levels   []Level
-	Number   *table.Variable // nil: all at these levels count
-	Clusters bool            // not patients are counted, but how many values the number has
+	Number   *table.Variable // if not nil, only patients with an unusual value of this variable count
+	Clusters bool            // Number identifies clusters, and these are counted instead of patients
 	Interval *KnotInterval   // if not nil, only patients whose number is in this interval of a spline
 	Inner    bool            // the level is that of a condition inside a derived number
 }
@@ -57,7 +57,7 @@ func CrossedGroups(variables ...*table.Variable) (groups []Group) {
 	return groups
 }
 
-// Variable is the one that a group belongs to: it is left out of a table in which the group is too small.
+// Variable returns the variable that a group belongs to, which is left out of a table in which the group is too small.
 func (g Group) Variable() *table.Variable {
 	if g.Number != nil {
 		return g.Number
@@ -107,6 +107,8 @@ func (g Group) countPatients(usable *table.Table) int {
 // usualValue returns the value from which [unusual] counts differences, and the largest difference that it ignores.
 func usualValue(v *table.Variable, known []float64) (usual, tolerance float64) {
 	slices.Sort(known)
+
+	// A variable with a Value is derived: the question computes it from an expression.
 	if v.Value != nil {
 		return known[len(known)/2], farFromUsual * (v.Range[1] - v.Range[0])
 	}
@@ -123,7 +125,7 @@ func usualValue(v *table.Variable, known []float64) (usual, tolerance float64) {
 	return usual, 0
 }
 
-// countRows is count for a table with one row for each patient.
+// countRows is [Group.Count] for a table with one row for each patient.
 func (g Group) countRows(usable *table.Table) int {
 	var known []float64
 	for row := range usable.Rows {
@@ -156,7 +158,8 @@ func (g Group) IsDerived() bool {
 // Arithmetic could make one patient's value so large that all others' are nothing beside it.
 const farFromUsual = 0.01
 
-// unusual is how many values differ from the commonest one, of a derived number from the median.
+// unusual counts the values that differ from the mode, or for a derived number those far from the median. A sum over a variable that
+// is constant in all but a few patients would disclose those few.
 func unusual(v *table.Variable, known []float64) (n int) {
 	if v.Value == nil || len(known) == 0 {
 		return disclosure.Uncommon(known)
@@ -190,7 +193,10 @@ func (spec *Spec) Size(state State, i int) disclosure.Size {
 
 	for at, x := range spec.Scattered(state) {
 		if x.Group == i && at < len(state[KeyScattered]) {
-			s = slices.Clone(s) // one at each of as many hospitals as there can be, and two at the others
+			s = slices.Clone(s)
+
+			// Only the total of these patients is known. Assume the worst case, two at each hospital: s[0] counts the hospitals with
+			// at least one patient, and s[1] those with at least two.
 			s[0] += math.Ceil(state[KeyScattered][at] / disclosure.Places)
 			s[1] += math.Floor(state[KeyScattered][at] / disclosure.Places)
 		}
@@ -217,6 +223,8 @@ func (spec *Spec) TooSmall(state State, i int) string {
 	if spec.Tabulates && !g.IsDerived() { // counts are no secret; but they are not to be one hospital's
 		shows = s.Hospitals() < disclosure.FewestHospitals && num.Sum(s) >= disclosure.FewestPatients
 	}
+
+	// A combination that includes an empty level of the dictionary is known to be empty, so it discloses nothing.
 	if !shows || len(g.Levels) > 1 && slices.ContainsFunc(g.Levels, func(l Level) bool { return spec.isEmptyLevel(state, l) }) {
 		return ""
 	}
@@ -275,7 +283,7 @@ func (spec *Spec) advice(state State, i int) string {
 			continue
 		}
 
-		of := func(index int) float64 { // that level instead
+		of := func(index int) float64 { // the size of the group with the level of this index in place of l
 			other := slices.Clone(g.Levels)
 			other[slices.Index(g.Levels, l)].Index = index
 			at := spec.GroupIndex(other...)
@@ -295,7 +303,7 @@ func (spec *Spec) advice(state State, i int) string {
 	return "; leave the variable out, or ask about more patients"
 }
 
-// String is the condition, as people write it.
+// String returns the condition that defines the group, as it appears in a refusal.
 func (g Group) String() string {
 	var all []string
 	for _, l := range g.Levels {
@@ -326,7 +334,7 @@ func (g Group) String() string {
 // Conditions are the operators with a logical value.
 var Conditions = []string{"==", "!=", "<", "<=", ">", ">=", "and", "or", "not"}
 
-// String is the level; of a variable that is a condition, it is that condition.
+// String returns "variable = level", or for a logical variable the condition itself or its negation.
 func (l Level) String() string {
 	v := l.Variable
 	if v.Value != nil && v.Value.Kind == formula.Name {
@@ -360,6 +368,7 @@ func (spec *Spec) Ungrouped(state State) string {
 
 // GroupsCounted reports whether the state holds the sizes of the groups. Exact questions and studies that release 0.1.0 began lack them.
 func (spec *Spec) GroupsCounted(state State) bool {
+	// Release 0.4.0 counted no inner conditions, and release 0.2.0 no intervals of splines either.
 	upTo040 := slices.DeleteFunc(slices.Clone(spec.Groups), func(g Group) bool { return g.Inner })
 	upTo020, _ := SplitIntervals(upTo040)
 	return slices.ContainsFunc([][]Group{spec.Groups, upTo040, upTo020}, func(counted []Group) bool {
@@ -372,7 +381,7 @@ func (spec *Spec) innerCounted(state State) bool {
 	return len(state[KeyGroups]) == disclosure.Steps*len(spec.Groups)
 }
 
-// Members returns a hash of the patients at the group's levels, and their number.
+// Members returns a hash that identifies the patients at the group's levels, together with their values of g.Number.
 func (g Group) Members(rows *table.Table) []byte {
 	all := sha256.New()
 	for row := range rows.Rows {

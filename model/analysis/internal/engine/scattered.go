@@ -20,6 +20,9 @@ func (spec *Spec) Scattered(state State) (list []Scattered) {
 		if !g.IsDerived() || s.Left() >= disclosure.FewestPatients {
 			continue
 		}
+
+		// Each hospital that reported no patient may hide up to disclosure.Places. The group is large enough if at least needed of
+		// these slots are filled, which is when the summed matrix, whose rank is the number of empty slots, is singular.
 		places := disclosure.Places * int(state.Scalar(KeyHospitals)-s.Hospitals())
 		needed := disclosure.FewestPatients - int(s.Left())
 		if s.Hospitals() == 0 {

@@ -8,7 +8,7 @@ type namedMethod struct {
 	Method
 }
 
-// OwnState returns what is known of one analysis. All share what is known of the question's patients.
+// OwnState returns the state of one method: its own part, plus the counts of patients and hospitals, which all methods share.
 func (b namedMethod) OwnState(state State) State {
 	if b.Name == "" {
 		return state

@@ -54,7 +54,7 @@ const MinRows = 5
 // hospital checks its own patients: if a question distinguishes 1 to 9 of them, it takes part with none. The other cannot tell this
 // from a hospital without such patients.
 
-// BetweenTwo is how many hospitals have to have patients there.
+// BetweenTwo is the number of hospitals that must have patients in a study of two hospitals.
 const BetweenTwo = 2
 
 // MinHospitals is how many hospitals have to have enough patients.

@@ -21,7 +21,8 @@ func (k State) With(name string, values ...float64) State {
 	return next
 }
 
-// Part returns what is known of one of several searches or questions.
+// Part returns a copy of the entries under the prefix name + "/", without that prefix: the state of one of several searches or
+// questions.
 func (k State) Part(name string) State {
 	own := State{}
 	for key, values := range k {
@@ -32,7 +33,7 @@ func (k State) Part(name string) State {
 	return own
 }
 
-// Join replaces what is known of one of them.
+// Join returns k with the entries under the prefix name + "/" replaced by own. It is the inverse of [State.Part].
 func (k State) Join(name string, own State) State {
 	next := State{}
 	for key, values := range k {

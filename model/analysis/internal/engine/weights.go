@@ -10,7 +10,7 @@ import (
 	"consilium/model/table"
 )
 
-// WeightName stands beside the variables in the rows that an analysis is given, where patients have weights.
+// WeightName is the name of the column that holds the patients' weights, in the rows of a weighted analysis.
 const WeightName = "(weight)"
 
 // WeightsOf returns how many patients each row counts for: one, where there are no weights.
@@ -61,6 +61,7 @@ func (spec *Spec) WeightedGroups(state State, exact bool) []WeightedGroup {
 func (spec *Spec) DominatedGroups(state State, exact bool) (groups []Group) {
 	own := state.Part(KeyWeighting)
 	for i, g := range spec.WeightedGroups(state, exact) {
+		// Sizes are in units of the group's largest weight, so a size below ten means that this weight is more than a tenth.
 		if own[KeySizes] != nil && own[KeyLargest][i] > 0 && num.Sum(disclosure.SizeAt(own[KeySizes], i)) < disclosure.FewestPatients {
 			groups = append(groups, g.Group)
 		}

@@ -14,6 +14,8 @@ import (
 func (s ScaledModel) Answer(state engine.State, e Estimates) result.Answer {
 	own, n := state.Part(KeyModel), state.Scalar(engine.KeyRows)
 	parameters := float64(len(e.Names) - len(e.Cholesky.Dependent))
+
+	// Each hospital's intercept is a parameter, although it is not among the weights.
 	if s.Design.ByHospital {
 		parameters += state.Scalar(engine.KeyStrata)
 	}
@@ -44,6 +46,7 @@ func (s ScaledModel) Answer(state engine.State, e Estimates) result.Answer {
 		return a
 	}
 
+	// The search ran on a centred outcome and a centred offset. The intercept takes both centres back.
 	a.Terms[0] = e.Shifted(a.Terms[0], s.Unit.Center-s.Design.MiddleOffset())
 	AddTermTests(&a, s.Design, e.DF)
 	a.Model = s.Design.FittedModel(design.ScaleOf[s.Ratio], s.Outcome, a.Terms)
@@ -57,9 +60,10 @@ func (s ScaledModel) Answer(state engine.State, e Estimates) result.Answer {
 	return a
 }
 
-// Combinations returns the weights of each term.
+// Combinations returns, for each coefficient on its original scale, the linear combination of the standardised weights that gives it.
 func (s ScaledModel) Combinations(weights int) [][]float64 {
 	if s.Design.ByHospital {
+		// Uncentre expects the intercept first, so a row of zeros stands in for it.
 		all := append([][]float64{make([]float64, weights)}, Slopes(weights, 0, s.Columns, s.Unit.Spread)...)
 		s.Design.Uncentre(all)
 		return all[1:]
@@ -71,6 +75,8 @@ func (s ScaledModel) Combinations(weights int) [][]float64 {
 	return all
 }
 
+// glance returns the goodness of fit of a model that is not linear. The loss omits the constant of the log-likelihood, rest; best is
+// the loss of the saturated model.
 func (s ScaledModel) glance(state engine.State, n, parameters float64) map[string]result.Number {
 	loss, rest, best := state.Part(KeyModel).Scalar(KeyLoss), state[KeyRest][0], state[KeyRest][1]
 	logLik := -loss - rest
@@ -89,6 +95,7 @@ func (s ScaledModel) glance(state engine.State, n, parameters float64) map[strin
 
 // glanceLinear returns the residual standard deviation, and the F test against an intercept alone, or through the origin against 0.
 func (s ScaledModel) glanceLinear(state engine.State, n, parameters float64) map[string]result.Number {
+	// The loss is half the residual sum of squares of the standardised outcome.
 	squares := 2 * state.Part(KeyModel).Scalar(KeyLoss) * s.Unit.Spread * s.Unit.Spread
 	df := n - parameters
 	g := GlanceOf(-n/2*(math.Log(2*math.Pi*squares/n)+1), n, parameters+1) // the variance is a parameter, too

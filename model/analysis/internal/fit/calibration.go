@@ -18,6 +18,8 @@ func HasBegunRanking(state engine.State) bool { return state[keyTenths] != nil }
 
 // RankingStep returns the next of the two sums from which the AUC and the calibration follow.
 func RankingStep(s ranking.Scale, state engine.State, predict func(rows *table.Table) (scores, outcomes []float64)) engine.Step {
+	// The first sum (keyTenths) counts patients by score, which fixes groups that are large enough to reveal. The second (KeyLots)
+	// sums within these groups.
 	length := s.Length(state[keyTenths])
 	local := func(rows *table.Table) []float64 {
 		scores, outcomes := predict(rows)
@@ -75,6 +77,7 @@ func AddAUCAndCalibration(a *result.Answer, state engine.State) {
 	}
 }
 
+// bins returns the calibration table: the predicted and the observed risk in each group of scores.
 func bins(state engine.State) (list []result.Bin) {
 	for _, g := range ranking.Groups(state[KeyLots]) {
 		list = append(list, result.Bin{

@@ -15,6 +15,8 @@ func ToCellMeans(a *result.Answer, d *design.Design, df float64) {
 	first := d.Factors[f].UsedLevels()[0]
 	own := func(c design.Column) bool { return slices.Equal(c.Factors, []int{f}) }
 
+	// Each new coefficient is a sum of old ones, which rows records: the reference level takes the intercept, and every other level
+	// the intercept plus its contrast.
 	var terms []result.Term
 	var rows [][]float64
 	add := func(t result.Term, places ...int) {
@@ -58,6 +60,7 @@ func ToCellMeans(a *result.Answer, d *design.Design, df float64) {
 		a.Model.Coefficients = slices.Insert(all, 1, reference)
 	}
 
+	// With R the matrix of rows and V the old covariance, the new one is R·V·Rᵀ.
 	a.Terms, a.Covariance = terms, nil
 	for _, left := range rows {
 		var row []result.Number

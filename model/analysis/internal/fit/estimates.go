@@ -48,6 +48,7 @@ func EstimatesOf(own engine.State, names, terms, columns []string) Estimates {
 		Missing:  make([]string, len(names)),
 	}
 
+	// The first value is the number of clusters.
 	if varied := own[KeyMeat]; varied != nil {
 		e.Meat = varied[1:]
 	}
@@ -61,7 +62,7 @@ func EstimatesOf(own engine.State, names, terms, columns []string) Estimates {
 		switch {
 		case own[KeyDependent][i] == 1 && e.Cholesky.Scale[i] == 0:
 			e.Missing[i] = "it is the same in all patients"
-		case own[KeyDependent][i] == 1 && strings.Count(columns[i], `"variable"`) > 1: // R leaves out such a column, too
+		case own[KeyDependent][i] == 1 && strings.Count(columns[i], `"variable"`) > 1: // an interaction: R drops it, too
 			e.Missing[i] = "it is aliased with earlier columns, as where no patient has a combination of levels"
 		case own[KeyDependent][i] == 1 && e.Refusal == "":
 			e.Refusal = fmt.Sprintf("there is no unique fit: of %s one follows from the others; leave it out", e.collinear(i))
@@ -76,8 +77,9 @@ func EstimatesOf(own engine.State, names, terms, columns []string) Estimates {
 	return e
 }
 
-// MarkSeparated finds the estimates that grow without end, by the last step of the search. A rare level moves far on its own
-// scale, and then the intercept may, too. Slopes begin at first.
+// MarkSeparated marks the estimates that diverge under separation, judged by the last Newton step. The search has judged them on the
+// standardised scale; here the step is converted to the original scale of indicators and of the intercept, on which a rare level moves
+// far. first is the index of the first slope among the weights.
 func (e Estimates) MarkSeparated(own engine.State, d *design.Design, columns []design.Scale, first int) {
 	if own[KeyMoving] == nil || e.Refusal != "" {
 		return
@@ -139,6 +141,7 @@ func (e Estimates) Term(i int, combination []float64) result.Term {
 	t := NewTerm(e.Names[i], e.Ratio, estimate, math.Sqrt(square), e.DF)
 	t.Factors = e.Columns[i]
 	if e.Meat != nil {
+		// The model-based standard error is reported beside the robust one. For u = Forward(c), ‖u‖² is cᵀA⁻¹c.
 		u := e.Cholesky.Forward(combination)
 		t.ModelError = result.Number(math.Sqrt(e.Variance * cholesky.Dot(u, u)))
 	}
@@ -165,8 +168,8 @@ func NewTerm(name, ratio string, estimate, stdError, df float64) result.Term {
 	}
 }
 
-// covarianceFactors returns two vectors for a combination. The left one of a combination times the right one of another is their
-// covariance: aᵀA⁻¹b times the variance, or aᵀA⁻¹BA⁻¹b.
+// covarianceFactors returns two vectors such that the left one of a combination a times the right one of a combination b is their
+// covariance: aᵀA⁻¹b times the dispersion, or the sandwich aᵀA⁻¹BA⁻¹b, with the Hessian A and the meat B.
 func (e Estimates) covarianceFactors(combination []float64) (left, right []float64) {
 	u := e.Cholesky.Forward(combination)
 	if e.Meat == nil {

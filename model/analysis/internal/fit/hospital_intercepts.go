@@ -17,6 +17,8 @@ func (s ScaledModel) withinHospital(weights []float64, rows *table.Table) Deriva
 	return s.profiledIntercept(weights, x, outcomes, offsets, engine.WeightsOf(rows))
 }
 
+// profiledIntercept returns one hospital's derivatives with respect to the slopes, at the best intercept for these slopes. counts are
+// the patients' weights.
 func (f Model) profiledIntercept(weights []float64, x [][]float64, outcomes, offsets, counts []float64) Derivatives {
 	if len(x) == 0 {
 		return NewDerivatives(len(weights))
@@ -51,6 +53,7 @@ func (f Model) profiledIntercept(weights []float64, x [][]float64, outcomes, off
 		return d
 	}
 
+	// XᵀWX − ccᵀ/ΣW is the weighted sum of squares of the columns around their weighted means c/ΣW, which a second pass adds up.
 	d.Hessian = num.InBlocks(len(x), func(from, to int) []float64 {
 		part, own := NewDerivatives(len(weights)), make([]float64, len(weights))
 		for i := from; i < to; i++ {
@@ -65,8 +68,8 @@ func (f Model) profiledIntercept(weights []float64, x [][]float64, outcomes, off
 	return d
 }
 
-// bestIntercept finds the one that makes the loss of these patients least. If all have the same outcome, it goes so far that the
-// loss and its derivatives vanish: such a hospital does not influence the other weights.
+// bestIntercept minimises the loss of these patients over the intercept, by Newton's method with a bounded step. If all have the same
+// outcome, the intercept diverges until the loss and its derivatives vanish: such a hospital does not influence the other weights.
 func (f Model) bestIntercept(scores, outcomes, offsets, counts []float64) float64 {
 	intercept := 0.0
 	for range 500 {

@@ -7,28 +7,27 @@ import (
 	"consilium/model/analysis/internal/num"
 )
 
-// Likelihood is how an outcome is distributed, given a patient's score: the sum of weights times
-// columns. The loss is the negative logarithm, as far as it depends on the score.
+// Likelihood is the distribution of an outcome given a patient's score, which is the linear predictor. The loss is the negative
+// log-likelihood, without the terms that do not depend on the score.
 type Likelihood struct {
 	// Row is a patient's loss, and its first and second derivative by the score.
 	Row func(score, y, offset float64) (loss, first, second float64)
-	// Rest is what the loss leaves out, and Best the least loss that any score could have.
+	// Rest is the constant that the loss leaves out, and Best the loss of the saturated model.
 	Rest func(y float64) float64
 	Best func(y float64) float64
-	// Start is a score from which a search begins, for the mean outcome and the mean of what the
-	// offsets alone would give. It is computed at every hospital with the same bits.
+	// Start returns the starting intercept from the mean outcome and the mean of exp(offset), with the same bits at every hospital.
 	Start func(mean, exposure float64) float64
 	Ratio string // what exp(coefficient) is
 }
 
-// WeightedRow is Row of a patient who counts for so many.
+// WeightedRow is Row multiplied by the patient's weight, count.
 func (l Likelihood) WeightedRow(score, y, offset, count float64) (loss, first, second float64) {
 	loss, first, second = l.Row(score, y, offset)
 	return count * loss, count * first, count * second
 }
 
-// pearson is the square of a patient's residual in standard deviations. For these likelihoods the
-// second derivative is the variance.
+// pearson returns a patient's squared Pearson residual. With a canonical link the first derivative is the residual, and the second its
+// variance.
 func pearson(first, second float64) float64 {
 	if second == 0 {
 		return 0

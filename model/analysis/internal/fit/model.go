@@ -44,7 +44,7 @@ func (f Model) Names() (names []string) {
 	return append(names, f.Design.Names()...)
 }
 
-// WithScales takes the scales of the spans.
+// WithScales returns the model with a centre and a standard deviation for each of [Model.Spans].
 func (f Model) WithScales(scales []design.Scale) ScaledModel {
 	if f.Design.ThroughOrigin { // centring would put an intercept back
 		scales = slices.Clone(scales)
@@ -60,7 +60,7 @@ func (f Model) WithScales(scales []design.Scale) ScaledModel {
 	return ScaledModel{f, scales[:last], scales[last]}
 }
 
-// ScaledModel is a fit of columns that are centred and of one size. In a linear model the outcome is, too.
+// ScaledModel is a Model whose columns are standardised. In a linear model the outcome is, too.
 type ScaledModel struct {
 	Model
 	Columns []design.Scale
@@ -99,8 +99,8 @@ func (s ScaledModel) Scores(weights []float64, rows *table.Table) (scores, outco
 	return scores, outcomes
 }
 
-// Influences returns what each patient adds to the gradient. Where each hospital has an intercept of its own, columns
-// are taken around their weighted means there: the intercept follows the patients, too.
+// Influences yields each patient's contribution to the gradient, for the sandwich. The vector is reused. With an intercept for each
+// hospital, columns are centred at their curvature-weighted means, which accounts for the estimation of that intercept.
 func (s ScaledModel) Influences(weights []float64, rows *table.Table) iter.Seq2[int, []float64] {
 	return func(yield func(int, []float64) bool) {
 		scores, outcomes := s.Scores(weights, rows)
@@ -141,7 +141,8 @@ func (s ScaledModel) Derivatives(weights []float64, rows *table.Table) Derivativ
 	return s.Pooled(weights, rows)
 }
 
-// Pooled returns the loss with one intercept for all hospitals, beside the weights of the first columns.
+// Pooled returns the derivatives with one intercept for all hospitals. The other weights belong to the first columns, so a single
+// weight gives the null model. Extra holds Pearson's χ² and the sum of squares of the linear predictor around the intercept.
 func (s ScaledModel) Pooled(weights []float64, rows *table.Table) Derivatives {
 	return DerivativesOf(num.InBlocks(rows.Rows, func(from, to int) []float64 {
 		d := NewDerivatives(len(weights))

@@ -19,7 +19,7 @@ type Objective struct {
 // Derivatives are a loss with its gradient and its Hessian, which is stored as the upper triangle, row by row.
 type Derivatives struct {
 	Loss     float64
-	Extra    [2]float64 // figures that are of interest at the optimum
+	Extra    [2]float64 // further sums that the answer needs at the optimum, such as Pearson's χ²
 	Gradient []float64
 	Hessian  []float64
 }
@@ -116,7 +116,8 @@ func (d *Derivatives) AddRisk(risk float64, x []float64) {
 	d.AddOuter(risk, x)
 }
 
-// Eliminate returns the derivatives that remain when one weight is always at its best (Schur's complement).
+// Eliminate profiles out one weight, in place: the others' gradient and Hessian become the Schur complement, and the weight is
+// decoupled from them, with a gradient of 0.
 func (d Derivatives) Eliminate(at int) {
 	k := len(d.Gradient)
 	entry := func(i, j int) *float64 { return &d.Hessian[cholesky.Triangle(k, min(i, j), max(i, j))] }

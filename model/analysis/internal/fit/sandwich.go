@@ -54,7 +54,7 @@ func HasEstimates(search engine.State) bool {
 	return search.Scalar(KeyStatus) == Found || search.Scalar(KeyStatus) == Diverged
 }
 
-// Variables returns what a patient needs for it.
+// Variables returns the cluster variable, if there is one: a patient who lacks it is left out.
 func (r *Sandwich) Variables() []string {
 	if r == nil || r.Cluster == nil {
 		return nil

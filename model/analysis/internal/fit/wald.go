@@ -38,6 +38,7 @@ type coefficientSet struct {
 // Analysis and Generalized Linear Models, 8.2). Its statistic is that of the term together with the terms that contain it, minus
 // that of the latter alone.
 func (b coefficientSet) tests(d *design.Design) (list []result.TermTest) {
+	// A column's parts are the variables of its term, with all basis functions of a spline under one name.
 	parts := make([][]string, len(d.Columns))
 	for i, c := range d.Columns {
 		for _, f := range c.Factors {
@@ -53,7 +54,7 @@ func (b coefficientSet) tests(d *design.Design) (list []result.TermTest) {
 		var containing, all []int
 		for j, other := range parts {
 			switch {
-			case b.terms[j].Estimate != b.terms[j].Estimate:
+			case b.terms[j].Estimate != b.terms[j].Estimate: // NaN: no estimate
 			case slices.Equal(own, other):
 				all = append(all, j)
 			case !slices.ContainsFunc(own, func(part string) bool { return !slices.Contains(other, part) }):
@@ -116,6 +117,7 @@ func (b coefficientSet) effects(d *design.Design) (list []result.SubgroupEffect)
 			continue
 		}
 
+		// A number has one slope, marked by −1. A category has a contrast for each level but the reference.
 		levels := []int{-1}
 		if own.Variable.Levels != nil {
 			levels = own.UsedLevels()[1:]

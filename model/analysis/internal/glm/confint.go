@@ -11,8 +11,8 @@ import (
 	"consilium/model/formula"
 )
 
-// profiled is a generalised linear model with intervals by profile likelihood. At an end of an interval, the best model with
-// that coefficient is just so much less likely than the best of all. With few events these intervals are better than Wald's.
+// profiled is a generalised linear model with profile likelihood intervals: at a confidence limit, the deviance minimised over the
+// other coefficients exceeds its minimum by the 95 % point of χ²(1). With few events these intervals are better than Wald's.
 type profiled struct{ Regression }
 
 const confintExample = "confint(glm(died ~ age + sex, binomial))"
@@ -49,6 +49,8 @@ func confint(c rcall.Call) (*engine.Spec, error) {
 	if o := (rcall.Options{Call: c.Inside(c.Args[0])}); kind.Name == "glm" && o.Has("weights") && !hasSandwich(o) {
 		return nil, c.Errorf("there are no profile likelihood intervals with frequency weights or cbind(…): ask without confint for Wald's")
 	}
+
+	// A linear model keeps its t intervals, and a model with robust standard errors its Wald intervals.
 	if r, ok := spec.Method.(Regression); ok && !r.Linear && r.Sandwich == nil && !c.LikelihoodOnly {
 		spec.Method = profiled{r}
 	}
@@ -98,6 +100,8 @@ func (p profiled) Result(state engine.State) result.Answer {
 		if t.Estimate != t.Estimate {
 			continue
 		}
+
+		// The search ran on a centred offset, whose centre the intercept takes back.
 		shift := result.Number(0)
 		if t.Term == design.Intercept {
 			shift = result.Number(-p.Design.MiddleOffset())

@@ -74,6 +74,7 @@ func glm(c rcall.Call) (*engine.Spec, error) {
 		case notBinary == nil && right.Find(func(e formula.Expr) bool { return rcall.IsCall(e, "offset") }) != nil: // events by person-time
 			r.Outcome, err = c.Event(left)
 		case notBinary == nil && fit.ReadSandwich(&o) != nil:
+			// Poisson regression of a binary outcome with robust standard errors estimates risk ratios.
 			r.Ratio = "risk"
 			r.Outcome, err = c.Event(left)
 		default:
@@ -167,6 +168,8 @@ func newSpec(f fit.Model, o rcall.Options, right formula.Expr) (*engine.Spec, er
 	if o.Err != nil {
 		return nil, o.Err
 	}
+
+	// A range above 40 would be a factor of e⁴⁰ between patients' rates, so the logarithm was probably forgotten.
 	if x := d.Offset; x != nil && !f.Linear && x.High-x.Low > 40 {
 		return nil, right.Errorf("an offset is on the scale of logarithms, and %s goes from %v to %v: is offset(log(%[1]s)) meant?",
 			x.Name, x.Low, x.High)
@@ -183,6 +186,7 @@ func newSpec(f fit.Model, o rcall.Options, right formula.Expr) (*engine.Spec, er
 		Parameters: 1 + len(f.Design.Columns),
 	}
 
+	// A hospital whose outcome is constant is fitted by its own intercept and contributes nothing.
 	if f.Design.ByHospital {
 		spec.MustVary = f.Outcome.Name
 	}

@@ -55,7 +55,8 @@ func glmer(c rcall.Call) (*engine.Spec, error) {
 	})
 }
 
-// readMixed takes (1 | group) out of a formula, and begins with another question about the rest.
+// readMixed reads a mixed model. It replaces (1 | group) by 1, reads the rest as a call of the function named instead, and passes that
+// regression and the groups to of, which returns the method.
 func readMixed(c rcall.Call, instead string, read rcall.Reader, example string,
 	of func(Regression, clusters) engine.Method) (*engine.Spec, error) {
 	asked, by, found, err := c.Expr, clusters{}, 0, error(nil)
@@ -76,6 +77,7 @@ func readMixed(c rcall.Call, instead string, read rcall.Reader, example string,
 		return e.Args[0]
 	})
 
+	// A bar that was not parsed as (1 | group), as in (age | group), has become a logical or.
 	if slope := c.Find(func(e formula.Expr) bool { return e.Kind == formula.Operator && e.Text == "or" }); found == 0 && slope != nil {
 		err = slope.Errorf("random slopes are not offered: (1 | %s) comes nearest", rcall.Deparse(slope.Args[1]))
 	}
@@ -203,10 +205,12 @@ func (m randomIntercept) integrated(s fit.ScaledModel, weights []float64, rows *
 	}
 
 	row := func(i int, intercept float64) (loss, first, second float64) {
+		// The fixed part of the linear predictor has been added to the offset above.
 		return m.WeightedRow(intercept, outcomes[i], offsets[i], counts[i])
 	}
 
 	for _, group := range m.rows(rows) {
+		// The negative logarithm of the integrand, up to a constant, with its derivatives by z.
 		at := func(z float64) (loss, first, second float64) {
 			loss, first, second = z*z/2, z, 1
 			for _, i := range group {
@@ -222,7 +226,8 @@ func (m randomIntercept) integrated(s fit.ScaledModel, weights []float64, rows *
 	return d
 }
 
-// peak finds where a function of a convex loss is highest, and how wide it is there.
+// peak returns the mode of exp(−loss) for a convex loss, found by Newton's method, and the standard deviation of the Laplace
+// approximation there.
 func peak(at func(float64) (loss, first, second float64)) (top, width float64) {
 	for range 100 {
 		_, first, second := at(top)
@@ -237,7 +242,8 @@ func peak(at func(float64) (loss, first, second float64)) (top, width float64) {
 // rowLoss returns a row's loss at a random intercept, with its first and second derivative.
 type rowLoss func(row int, intercept float64) (loss, first, second float64)
 
-// addIntegral adds the integral of one group, around its highest point.
+// addIntegral adds one group's marginal loss and derivatives to d, by adaptive quadrature on a grid that is centred at top and scaled
+// by width. The weights are (sd, intercept, slopes), so a patient's linear predictor has the gradient (z, 1, x).
 func addIntegral(d *fit.Derivatives, weights []float64, columns [][]float64, row rowLoss, group []int, top, width float64) {
 	k, sd, points := len(weights), weights[0], int(2*quadratureReach/quadratureStep)+1
 	losses, scores := make([]float64, points), make([][]float64, points)
@@ -257,12 +263,15 @@ func addIntegral(d *fit.Derivatives, weights []float64, columns [][]float64, row
 		}
 	}
 
+	// Subtracting the least loss keeps the exponentials from underflowing.
 	least, sum := slices.Min(losses), 0.0
 	for _, loss := range losses {
 		sum += math.Exp(least - loss)
 	}
 
 	d.Loss += least - math.Log(sum*quadratureStep*width/math.Sqrt(2*math.Pi))
+
+	// p is the posterior weight of a point. The covariance of the gradient g enters the Hessian as −Σ p·ggᵀ + mean·meanᵀ.
 	mean, moments := make([]float64, k), make([][3]float64, len(group)) // of each patient's curvature times 1, z and z²
 	for q := range points {
 		p, z := math.Exp(least-losses[q])/sum, top+width*(float64(q)*quadratureStep-quadratureReach)
@@ -284,6 +293,7 @@ func addIntegral(d *fit.Derivatives, weights []float64, columns [][]float64, row
 		d.Gradient[j] += mean[j]
 	}
 
+	// Add the posterior mean of curvature·(z, 1, x)(z, 1, x)ᵀ. x[0] stays 0, and the first row, which has z in it, is added apart.
 	for g, i := range group {
 		copy(x[2:], columns[i])
 		d.AddOuter(moments[g][0], x)
@@ -317,6 +327,8 @@ func (m randomIntercept) Result(state engine.State) result.Answer {
 	logLik, parameters := -own.Scalar(fit.KeyLoss)-state[fit.KeyRest][0], float64(len(e.Names)-len(e.Cholesky.Dependent))
 	a := result.Answer{Note: e.Note(m.Design), Glance: fit.GlanceOf(logLik, state.Scalar(engine.KeyRows), parameters)}
 	e.AddTerms(&a, 1, fit.Combinations(len(e.Names), 1, s.Columns, 1))
+
+	// The variance of sd is the first diagonal entry of the inverse Hessian. The likelihood is even in sd, so its sign is dropped.
 	sd := make([]float64, len(e.Names))
 	sd[0] = 1
 	u := e.Cholesky.Forward(sd)

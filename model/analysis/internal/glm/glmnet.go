@@ -14,6 +14,8 @@ import (
 	"consilium/model/table"
 )
 
+// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+
 // ridge is a regression whose coefficients are drawn towards 0. Half of λ times their squares, for columns with standard
 // deviation 1, is added to the mean loss of a patient (Hoerl, Kennard 1970, Technometrics 12, 55; Friedman, Hastie, Tibshirani
 // 2010, Journal of Statistical Software 33(1), whose glmnet has this for alpha = 0). The model without that penalty is fitted
@@ -69,8 +71,9 @@ func glmnet(c rcall.Call) (*engine.Spec, error) {
 	return spec, nil
 }
 
-// penalties returns twice the cost of each weight's square. The intercept has none. For a number glmnet divides λ by the
-// outcome's standard deviation.
+// penalties returns the diagonal P of the penalty ½·wᵀPw on the summed loss. λ times a column's sum of squares is n·λ times its
+// variance, which gives glmnet's scale. The intercept is not penalised. For a numeric outcome glmnet divides λ by the outcome's
+// standard deviation.
 func (g ridge) penalties(state engine.State) []float64 {
 	lambda, squares := g.lambda, state[keySquares]
 	if g.Linear {
@@ -102,6 +105,7 @@ func (g ridge) Step(state engine.State) engine.Step {
 		})
 	}
 
+	// The penalty is no sum over patients, so it is added once, after the aggregation.
 	penalised := g.search(state).Step(state.Part(keyRidge))
 	penalised.Apply = func(own engine.State, sum []float64) (engine.State, error) {
 		k := len(g.Names())
@@ -144,6 +148,8 @@ func (g ridge) Result(state engine.State) result.Answer {
 
 	a := result.Answer{Note: e.Note(g.Design)}
 	engine.AddNote(&a, "Estimates are drawn towards 0. Nobody knows by how much, so there is no p and no interval.")
+
+	// With the penalised Hessian A = H + P, the effective degrees of freedom are tr(A⁻¹H) = k − tr(A⁻¹P).
 	plain, penalties, df := g.Regression.Result(state), g.penalties(state), float64(k)
 	for j, p := range penalties {
 		unit := make([]float64, k)
@@ -160,6 +166,7 @@ func (g ridge) Result(state engine.State) result.Answer {
 		e.Variance = squares / (state.Scalar(engine.KeyRows) - df)
 	}
 
+	// The sampling variance of a combination c is cᵀA⁻¹HA⁻¹c = cᵀA⁻¹c − zᵀPz with z = A⁻¹c. Term gives the first part.
 	for i, c := range s.Combinations(k) {
 		t, z, square := e.Term(i, c), e.Cholesky.Solve(e.Cholesky.Forward(c)), 0.0
 		for j, p := range penalties {

@@ -14,6 +14,8 @@ import (
 	"consilium/model/table"
 )
 
+// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+
 // linearMixed is linear regression with random intercepts, which the patients of a physician, or of a hospital, share. It is
 // fitted by restricted maximum likelihood (Patterson, Thompson 1971, Biometrika 58, 545). Let τ be the ratio of the intercepts'
 // variance to the residual one. Then a group of n patients has the inverse covariance I − c·11ᵀ with c = τ/(1+nτ). So the least
@@ -91,6 +93,8 @@ func (m linearMixed) products(state engine.State, rows *table.Table) []float64 {
 				all[j] += v
 			}
 		}
+
+		// With the group's totals t, its products under the inverse covariance are Σxxᵀ − c·ttᵀ, and dc/dτ is 1/(1+nτ)².
 		products.AddOuter(-ratio/(1+n*ratio), all)
 		slopes.AddOuter(-1/((1+n*ratio)*(1+n*ratio)), all)
 		sums[0]++
@@ -106,11 +110,12 @@ type solved struct {
 	factors *cholesky.Factors // of XᵀV⁻¹X
 	second  []float64
 	weights []float64
-	squares float64 // that remain
-	slope   float64 // of −2·log of the likelihood
+	squares float64 // the residual sum of squares
+	slope   float64 // the derivative of −2·log-likelihood by τ
 }
 
-// solve takes the sums of n patients.
+// solve computes generalised least squares from the summed products of n patients. V is the covariance in units of the residual
+// variance, and M the matrix of products, whose last row belongs to the outcome.
 func (m linearMixed) solve(sum []float64, n float64) solved {
 	size := m.size()
 	last, length := size-1, cholesky.TriangleLength(size)
@@ -150,6 +155,8 @@ func (m linearMixed) solve(sum []float64, n float64) solved {
 		}
 	}
 
+	// With the residual variance profiled out, −2·log-likelihood is Σ log(1+nτ) + log|A| + left·log(squares) plus a constant. Maximum
+	// likelihood lacks log|A|, and loses no degrees of freedom.
 	left := n - float64(last-len(s.factors.Dependent))
 	if !m.restricted {
 		left, trace = n, 0
@@ -158,8 +165,8 @@ func (m linearMixed) solve(sum []float64, n float64) solved {
 	return s
 }
 
-// advance goes to where the derivative is 0, by the line through the last two points, or to the middle of where that has to be. If
-// the derivative rises from 0 on, the groups do not differ.
+// advance chooses the next τ by the secant method on the derivative. It bisects if the secant leaves the bracket, and grows τ at most
+// tenfold while there is no upper bound. The search starts at τ = 0: if the derivative is not negative there, the estimate is 0.
 func (m linearMixed) advance(state engine.State, sum []float64) (engine.State, error) {
 	const first, close, steps = 0.1, 1e-8, 50
 	ratio, slope := state.Scalar(keyRatio), m.solve(sum, state.Scalar(engine.KeyRows)).slope

@@ -52,8 +52,7 @@ func logistf(c rcall.Call) (*engine.Spec, error) {
 	return spec, nil
 }
 
-// optimum returns the search for the estimates. tests returns three searches for each coefficient: with the coefficient fixed at 0,
-// and for both confidence limits.
+// optimum returns the search for the estimates.
 func (f firth) optimum(state engine.State) profile {
 	s := f.WithScales(design.Scales(f.Spans(), state[fit.KeyMoments], state.Scalar(engine.KeyRows)))
 	return profile{
@@ -64,6 +63,7 @@ func (f firth) optimum(state engine.State) profile {
 	}
 }
 
+// tests returns three searches for each coefficient: with the coefficient fixed at 0, and for both confidence limits.
 func (f firth) tests(state engine.State) profile {
 	p, own := f.optimum(state), state.Part(keyOptimum).Part(searchAt(0))
 	p.start, p.least, p.aims = own[fit.KeyWeights], own.Scalar(fit.KeyLoss), nil
@@ -74,7 +74,8 @@ func (f firth) tests(state engine.State) profile {
 	return p
 }
 
-// penalty returns this hospital's share of −½ log|I|, and its gradient −Σ h(½ − π)x with the leverages h = w·xᵀI⁻¹x.
+// penalty returns this hospital's share of −½ log|I|, and of its gradient −Σ h(½ − π)x. I is the summed information, π a patient's
+// fitted probability, and h = w·xᵀI⁻¹x the leverage, with w = π(1 − π).
 func (f firth) penalty(s fit.ScaledModel, weights []float64, second *cholesky.Factors, rows *table.Table, patients float64) []float64 {
 	logarithm := 0.0
 	for j, d := range second.Scale {
@@ -83,6 +84,7 @@ func (f firth) penalty(s fit.ScaledModel, weights []float64, second *cholesky.Fa
 		}
 	}
 
+	// Every hospital knows the whole determinant, so each adds a share in proportion to its patients.
 	sums := make([]float64, 1+len(weights))
 	sums[0] = -logarithm / 2 * float64(rows.Rows) / patients
 	columns, outcomes, offsets := s.Matrix(rows, len(weights)-1)
@@ -92,6 +94,8 @@ func (f firth) penalty(s fit.ScaledModel, weights []float64, second *cholesky.Fa
 	for i := range columns {
 		copy(x[1:], columns[i])
 		_, first, w := f.Row(cholesky.Dot(weights, x), outcomes[i], offsets[i])
+
+		// ‖u‖² is xᵀI⁻¹x, and first is π − y.
 		u := second.Forward(x)
 		for j, v := range x {
 			sums[1+j] -= w * cholesky.Dot(u, u) * (0.5 - first - outcomes[i]) * v
@@ -159,6 +163,7 @@ func (f firth) Result(state engine.State) result.Answer {
 			*t = e.Shifted(*t, float64(shift))
 		}
 
+		// The penalised likelihood ratio test uses the search in which this coefficient is fixed at 0.
 		zero := state.Part(keyTests).Part(searchAt(3 * i))
 		more := result.Figures{"wald.low": t.ConfLow, "wald.high": t.ConfHigh, "p.profile": engine.Undefined}
 		if t.More = &more; zero.Scalar(fit.KeyStatus) == fit.Found {

@@ -12,7 +12,7 @@ import (
 	"consilium/model/table"
 )
 
-// family is a model with a likelihood of its own, in the file of its question.
+// family is a model with a likelihood of its own: [ordinal], [nominal] or [negativeBinomial].
 type family interface {
 	// sums returns what is summed beside the columns' moments, for the starting values.
 	sums(rows *table.Table) []float64
@@ -30,7 +30,8 @@ type maximumLikelihood struct {
 	design *design.Design
 }
 
-// readCategorical asks about an outcome with several levels. of returns the family, and how many weights it has for each column.
+// readCategorical reads a regression of an outcome with several levels. of returns the family, and how many weights it has for each
+// column.
 func readCategorical(c rcall.Call, example string, of func(*design.Design, *table.Variable) (family, int)) (*engine.Spec, error) {
 	left, right, err := c.Formula(example, rcall.OptionWeights)
 	if err != nil {
@@ -86,6 +87,7 @@ func (m maximumLikelihood) Step(state engine.State) engine.Step {
 		return m.search(state).Step(state.Part(fit.KeyModel)).Under(fit.KeyModel)
 	}
 
+	// An empty table gives the length of the family's sums.
 	first := len(m.sums(&table.Table{}))
 	return engine.Step{
 		Len: first + 2*len(m.design.Columns),
@@ -105,7 +107,7 @@ func (m maximumLikelihood) Reveals() string {
 
 func (m maximumLikelihood) Result(state engine.State) result.Answer { return m.answer(state) }
 
-// standardised returns the columns of patients, centred and of one size, behind a 1 for the intercept.
+// standardised returns the patients' standardised columns, without an intercept.
 func standardised(d *design.Design, state engine.State, rows *table.Table) [][]float64 {
 	x := d.Matrix(rows, len(d.Columns))
 	columns := columnScales(d, state)

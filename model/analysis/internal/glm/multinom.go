@@ -64,8 +64,8 @@ func (n nominal) start(state engine.State) []float64 {
 	return weights
 }
 
-// loss returns −log P of each patient's level. Its Hessian is the covariance of the scores' derivatives, by the
-// probabilities of the levels.
+// loss sums −log P of each patient's level. Level k has the gradient (pₖ − [y = k])·x, and the Hessian is (diag(p) − ppᵀ) ⊗ xxᵀ. The
+// first observed level is the reference, whose score is 0.
 func (n nominal) loss(state engine.State, weights []float64, rows *table.Table) fit.Derivatives {
 	d, there, size := fit.NewDerivatives(len(weights)), num.NonEmpty(state[keySums]), 1+len(n.design.Columns)
 	scores, own, mean := make([]float64, len(there)), make([]float64, len(weights)), make([]float64, len(weights))
@@ -80,6 +80,7 @@ func (n nominal) loss(state engine.State, weights []float64, rows *table.Table) 
 			largest = max(largest, scores[1+k])
 		}
 
+		// Subtracting the largest score keeps the exponentials from overflowing.
 		for _, s := range scores {
 			sum += math.Exp(s - largest)
 		}

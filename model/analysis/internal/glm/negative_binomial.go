@@ -13,6 +13,8 @@ import (
 	"consilium/model/table"
 )
 
+// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+
 // negativeBinomial is a regression of counts that vary more than Poisson's: with the mean μ their variance is μ + μ²/θ
 // (Venables, Ripley 2002, Modern Applied Statistics with S, 7.4). The search finds log θ, an intercept and the columns' weights
 // at once. θ is not correlated with the others, so each has information of its own.
@@ -64,6 +66,7 @@ func readNegativeBinomial(c rcall.Call) (*engine.Spec, error) {
 
 const nbExample = "glm.nb(visits ~ age + offset(log(months)))"
 
+// sums returns the totals of y, y², exp(offset) and log y!, which is the constant that the loss omits.
 func (n negativeBinomial) sums(rows *table.Table) []float64 {
 	sums := make([]float64, 4)
 	offsets := n.design.Offsets(rows)
@@ -91,6 +94,11 @@ func (n negativeBinomial) start(state engine.State) []float64 {
 	return weights
 }
 
+// loss sums the negative log-likelihood. With μ = exp(score), a patient's log-likelihood is, without −log y!,
+//
+//	log Γ(y+θ)/Γ(θ) + θ·log θ + y·log μ − (y+θ)·log(μ+θ).
+//
+// Extra[0] is the deviance.
 func (n negativeBinomial) loss(state engine.State, weights []float64, rows *table.Table) fit.Derivatives {
 	d, theta := fit.NewDerivatives(len(weights)), math.Exp(weights[0])
 	offsets, x := n.design.Offsets(rows), make([]float64, len(weights))
@@ -113,9 +121,12 @@ func (n negativeBinomial) loss(state engine.State, weights []float64, rows *tabl
 		d.Loss -= gamma + theta*math.Log(theta) + y*score - (y+theta)*math.Log(all)
 		first += math.Log(theta) + 1 - math.Log(all) - (y+theta)/all
 		second += 1/theta - 2/all + (y+theta)/(all*all)
+
+		// first and second are derivatives by θ. The chain rule turns them into derivatives by the weight, log θ.
 		d.Gradient[0] -= theta * first
 		d.Hessian[0] -= theta*theta*second + theta*first
 
+		// The coefficients take the expected information θμ/(μ+θ)·xxᵀ, in which their cross terms with θ are 0.
 		for j := range x[1:] {
 			d.Gradient[1+j] += theta * (mean - y) / all * x[1+j]
 		}
@@ -142,6 +153,7 @@ func (n negativeBinomial) answer(state engine.State) result.Answer {
 		Glance: fit.GlanceOf(logLik, state.Scalar(engine.KeyRows), float64(len(names)-len(e.Cholesky.Dependent))),
 	}
 
+	// The standard error of θ follows from that of log θ by the delta method.
 	theta := math.Exp(own[fit.KeyWeights][0])
 	a.Glance["theta"], a.Glance["SE.theta"] = result.Number(theta), result.Number(theta/math.Sqrt(own[fit.KeyHessian][0]))
 	a.Glance["deviance"] = result.Number(own[fit.KeyExtra][0])
@@ -152,6 +164,7 @@ func (n negativeBinomial) answer(state engine.State) result.Answer {
 	return a
 }
 
+// noTheta is the refusal by which [overdispersed.Result] recognises that θ has diverged. Users never see it.
 const noTheta = "no theta"
 
 // overdispersed is the negative binomial regression beside Poisson's.

@@ -70,6 +70,8 @@ func (o ordinal) start(state engine.State) []float64 {
 func (o ordinal) loss(state engine.State, weights []float64, rows *table.Table) fit.Derivatives {
 	d, there := fit.NewDerivatives(len(weights)), num.NonEmpty(state[keySums])
 	thresholds, frequencies := len(there)-1, engine.WeightsOf(rows)
+
+	// above and below are the gradients of a and b with respect to the weights.
 	above, below, both := make([]float64, len(weights)), make([]float64, len(weights)), make([]float64, len(weights))
 	for i, x := range standardised(o.design, state, rows) {
 		k, score := slices.Index(there, int(rows.Columns[o.outcome.Name][i])), 0.0
@@ -98,6 +100,8 @@ func (o ordinal) loss(state engine.State, weights []float64, rows *table.Table) 
 			both[j] = above[j] + below[j]
 		}
 
+		// cross is the mixed second derivative by a and b. Its term above·belowᵀ + below·aboveᵀ is written as both·bothᵀ minus the two
+		// squares, since AddOuter adds only squares.
 		d.AddOuter(w*(fa*fa/(p*p)+fa*math.Tanh(a/2)/p-cross), above)
 		d.AddOuter(w*(fb*fb/(p*p)-fb*math.Tanh(b/2)/p-cross), below)
 		d.AddOuter(w*cross, both)
@@ -114,7 +118,7 @@ func logisticBetween(b, a float64) float64 {
 	return 1/(1+math.Exp(-a)) - 1/(1+math.Exp(-b))
 }
 
-// logisticDensity returns F′ = F(1−F), and F″ = −F′·tanh(x/2).
+// logisticDensity returns F′ = F(1−F). Its derivative, which the Hessian uses, is −F′·tanh(x/2).
 func logisticDensity(x float64) float64 {
 	e := math.Exp(-math.Abs(x))
 	return e / ((1 + e) * (1 + e))
@@ -137,6 +141,8 @@ func (o ordinal) answer(state engine.State) result.Answer {
 	}
 
 	a.Glance["deviance"] = result.Number(2 * own.Scalar(fit.KeyLoss))
+
+	// The columns were centred, so on the original scale a threshold is θₖ + Σ βⱼ·centreⱼ.
 	var all [][]float64
 	for k := range thresholds {
 		raw := make([]float64, len(names))

@@ -12,6 +12,8 @@ import (
 	"consilium/model/table"
 )
 
+// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+
 // profile runs constrained Newton searches on one likelihood side by side: for the optimum, for the optimum with a linear
 // combination of the weights fixed at 0, and for the 95 % profile likelihood limits of such a combination (Venzon, Moolgavkar 1988,
 // Applied Statistics 37, 87).
@@ -32,8 +34,8 @@ type profileTarget struct {
 
 const (
 	halfCritical    = 3.841458820694124 / 2 // half of the 95 % point of χ² with one degree of freedom
-	maxProfileSteps = 40                    // steps
-	smallStep       = 1e-12                 // squared, in standard errors
+	maxProfileSteps = 40
+	smallStep       = 1e-12 // a search has converged when its step, in standard errors and squared, is this small
 )
 
 func searchAt(i int) string { return keySearch + strconv.Itoa(i) }
@@ -100,12 +102,14 @@ func (p profile) penaltyStep(a profileTarget, own engine.State) engine.Step {
 	}
 }
 
-// step goes to where the condition would hold if the loss were a parabola, or halfway back if the last step made it worse.
+// step takes the Newton step that meets the search's constraint in the quadratic approximation of the loss. If the last step made the
+// loss worse, it is halved instead.
 func (p profile) step(a profileTarget, own engine.State, d fit.Derivatives) engine.State {
 	next := own.With(fit.KeySteps, own.Scalar(fit.KeySteps)+1)
 	worse := own[fit.KeyLoss] != nil && d.Loss > own.Scalar(fit.KeyLoss)+1e-9
 	switch {
 	case a.side != 0:
+		// The loss has to rise towards a limit. Four times the intended rise is about twice the distance, and counts as overshooting.
 		worse = d.Loss > p.least+4*halfCritical
 	case a.along != nil && own.Scalar(fit.KeySteps) < 2:
 		worse = false // the first step goes to where the combination is 0, which costs something
@@ -123,6 +127,9 @@ func (p profile) step(a profileTarget, own engine.State, d fit.Derivatives) engi
 		return next
 	}
 
+	// Forward changes to coordinates in which the Hessian is the identity. There the gradient is u, and the step is times·along − u
+	// with a Lagrange multiplier, times. It changes the combination by times·‖along‖² − u·along, and the loss by (times²·‖along‖² −
+	// ‖u‖²)/2. The first is solved for a combination of 0, the second for a loss of least + halfCritical.
 	f := fit.Factorise(d.Hessian, len(d.Gradient))
 	u, times, along := f.Forward(d.Gradient), 0.0, make([]float64, len(d.Gradient))
 	if a.along != nil {

@@ -17,6 +17,8 @@ import (
 	"consilium/model/table"
 )
 
+// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+
 // Regression finds the coefficients of a generalised linear model by maximum likelihood from sums over the patients of all
 // hospitals. Each hospital adds its loss and derivatives at the shared weights, and all take Newton's step, which is
 // iteratively reweighted least squares (McCullagh, Nelder 1989, 2.5).
@@ -24,8 +26,8 @@ type Regression struct {
 	fit.Model
 	Sandwich       *fit.Sandwich // nil: model-based standard errors
 	Weighted       bool          // patients have weights
-	Exact          bool          // one person asks who has all tables
-	LikelihoodOnly bool          // its likelihood is enough
+	Exact          bool          // a demonstration, in which one person has all tables and no disclosure rule applies
+	LikelihoodOnly bool          // the fit is part of another method, which needs neither the null model nor the AUC
 }
 
 // Step sums the moments of the columns first, so that the Newton steps are those of standardised columns. The meat of the sandwich
@@ -77,7 +79,7 @@ func (r Regression) begin(state engine.State, sum []float64) (engine.State, erro
 	return state, nil
 }
 
-// Scaled takes the scales from the moments.
+// Scaled returns the model with its columns standardised by the summed moments.
 func (r Regression) Scaled(state engine.State) fit.ScaledModel {
 	return r.Model.WithScales(design.Scales(r.Spans(), state[fit.KeyMoments], state.Scalar(engine.KeyRows)))
 }
@@ -107,6 +109,8 @@ func (r Regression) sums(rows *table.Table) []float64 {
 		exposure += math.Exp(offsets[i])
 		rest += count * r.Rest(y)
 		best += count * r.Best(y)
+
+		// A proportion of count trials has a binomial coefficient in its likelihood.
 		if r.Ratio == fit.Binomial.Ratio && y > 0 && y < 1 {
 			rest -= combin.LogGeneralizedBinomial(count, count*y)
 		}

@@ -14,6 +14,8 @@ import (
 	"consilium/model/table"
 )
 
+// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+
 // ClosedFit is a regression of which only the final result is revealed. Hospitals secret-share their rows, or for a linear model
 // their cross-products, and all iterations run on the shares. Before that, only hospitals and patients are counted.
 type ClosedFit struct {
@@ -21,7 +23,8 @@ type ClosedFit struct {
 	inputs *design.Design // the centred columns, which are put on shares
 }
 
-// WithFit returns the state after the fit; nil: there is none.
+// WithFit returns the state after the fit on shares. f is nil if no unique fit exists. The status Unfinished marks residuals that are
+// too small for the fixed-point precision.
 func (r ClosedFit) WithFit(state engine.State, f *Fitted) engine.State {
 	own := engine.State{fit.KeyStatus: {fit.Diverged}}
 	if f != nil && r.Linear && f.Residuals < minResidual*minResidual*state.Scalar(engine.KeyRows) {
@@ -77,6 +80,7 @@ func (r ClosedFit) outcomeScale() design.Scale {
 // combine returns the matrix that turns the coefficients of the inputs into those of the formula's columns, both divided by their
 // largest values. It is nil if no input is centred.
 func (r ClosedFit) combine() [][]float64 {
+	// Undo the scaling of the inputs, then their centring, and apply the scaling of the formula's columns.
 	rows := make([][]float64, 1+len(r.Design.Columns))
 	for j, s := range append([]design.Span{{Half: 1}}, r.inputs.Spans()...) {
 		rows[j] = make([]float64, len(rows))
@@ -190,6 +194,8 @@ func (r ClosedFit) eachPatient(rows *table.Table, do func(x []float64)) {
 func (r ClosedFit) Moments(rows *table.Table, scale float64) Moments {
 	k := 1 + len(r.Design.Columns)
 	size := k + 1
+
+	// An intercept for each hospital is the same as centring the columns and the outcome within it.
 	means := make([]float64, size)
 	if r.Design.ByHospital && rows.Rows > 0 {
 		means = num.InBlocks(rows.Rows, func(from, to int) []float64 {
@@ -203,6 +209,8 @@ func (r ClosedFit) Moments(rows *table.Table, scale float64) Moments {
 		})
 	}
 
+	// Beside the cross-products, each column's sum and sum of squares are taken in whole numbers, in units of 2^(−2·MomentBits), so
+	// that they are exact.
 	sums := num.InBlocks(rows.Rows, func(from, to int) []float64 {
 		part := make([]float64, size*size+2*k)
 		products, whole := part[:size*size], part[size*size:]
@@ -285,6 +293,8 @@ func (r ClosedFit) Result(state engine.State) result.Answer {
 
 	spans, factors := r.Design.Spans(), r.Design.FactorsOf(1+len(r.Design.Columns))
 	for i, name := range r.Names() {
+		// j counts the intercept as column 0, also where strata leave it out. size undoes the scaling of the outcome and of the
+		// column.
 		j := first + i
 		at, size := slices.Index(own[keyVarying], float64(j)), unit
 		if at < 0 {

@@ -16,6 +16,8 @@ import (
 	"consilium/model/table"
 )
 
+// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+
 // StepwiseFit is a regression whose gradient and Hessian stay secret. Hospitals secret-share them, the Newton step is solved on the
 // shares, and only the step is revealed. Before that, sums of rounded means and variances standardise the columns.
 type StepwiseFit struct {
@@ -26,11 +28,11 @@ type StepwiseFit struct {
 
 // Limits of the search. Step lengths are on the scale of the standardised columns.
 const (
-	maxSharedSteps = 20   // steps
+	maxSharedSteps = 20
 	maxStepsOfTwo  = 5    // between two hospitals, where each step reveals numbers that one can compare with its own
-	roughStepTol   = 0.1  // a step behind one so long may be rough
-	lastStepTol    = 1e-3 // the step behind one so short is the last
-	convergenceTol = 1e-5 // a last step so short gives the variances at the optimum
+	roughStepTol   = 0.1  // after a longer step, the next may be solved with less precision
+	lastStepTol    = 1e-3 // after a step this short, the next is the last
+	convergenceTol = 1e-5 // a last step this short gives the variances at the optimum
 )
 
 // Step sums the means of the columns, and then their variances. Each hospital rounds its part first: a mean to a quarter of its
@@ -147,6 +149,7 @@ func (r StepwiseFit) storeMeans(state engine.State, sum []float64) (engine.State
 		state = state.With(keyCentred, 1)
 	}
 
+	// The sum is of the hospitals' own means, so the centre is their unweighted average.
 	centers := slices.Clone(sum[1:])
 	for j := range centers {
 		centers[j] /= max(state.Scalar(engine.KeyStrata), 1)
@@ -179,7 +182,7 @@ func (r StepwiseFit) isOutcomeConstant(state engine.State) bool {
 	return !r.Design.ByHospital && !r.Linear && (events == 0 || events == state.Scalar(engine.KeyRows))
 }
 
-// scaled has the scales that these sums say.
+// scaled returns the model standardised by the summed means and variances, which are on the scale −1…1 of each range.
 func (r StepwiseFit) scaled(state engine.State) fit.ScaledModel {
 	found := make([]design.Scale, len(r.spans()))
 	for j, s := range r.spans() {
@@ -232,7 +235,8 @@ func hasConverged(state engine.State, moved float64) bool {
 	return moved <= convergenceTol || engine.MinHospitals(state) == engine.BetweenTwo && moved <= lastStepTol
 }
 
-// Equations returns this hospital's input to the coming Newton step.
+// Equations returns this hospital's input to the coming Newton step: its part of the mean gradient, and the Cholesky factor of its
+// part of the mean Hessian, scaled so that the trace of the sum stays within room, the range of the fixed-point solver.
 func (r StepwiseFit) Equations(state engine.State, rows *table.Table, room float64) Equations {
 	own, places, n := state.Part(fit.KeyModel), r.varying(state), state.Scalar(engine.KeyRows)
 	d := r.scaled(state).Derivatives(own[fit.KeyWeights], rows)
@@ -317,8 +321,9 @@ func (r StepwiseFit) combinations(state engine.State, places []int) [][]float64 
 	return list
 }
 
-// WithSolution takes the step.
+// WithSolution takes the Newton step that was solved on shares, and decides whether the search has ended.
 func (r StepwiseFit) WithSolution(state engine.State, s Solution, room float64) engine.State {
+	// The Hessian was multiplied by traceScale, so the solved step and variances are too large by its inverse.
 	own, places := state.Part(fit.KeyModel), r.varying(state)
 	shrink, weights, moved, moves := r.traceScale(len(places), room), slices.Clone(own[fit.KeyWeights]), 0.0, make([]float64, len(places))
 	for i, v := range s.Step {
@@ -395,6 +400,7 @@ func (r StepwiseFit) estimates(state engine.State) fit.Estimates {
 		case own[keyCoefficientVariances] != nil:
 			e.Variances[i] = own[keyCoefficientVariances][at]
 		case own[keySingular] != nil && own[keySingular][at] > 0 && name != design.Intercept:
+			// Collect the singular terms behind the others, for the refusal below.
 			e.Terms = append(e.Terms, e.Terms[i])
 		}
 	}
@@ -424,6 +430,9 @@ func (r StepwiseFit) withLosses(state engine.State) engine.State {
 	}
 
 	state = state.With(fit.KeyRest, 0, 0).With(keyModelLoss, 2*figures[0]*n)
+
+	// The null loss is half the outcome's sum of squares around its mean, or the binomial loss at the overall rate. With strata, or
+	// with an offset in a logistic model, it does not follow from what was revealed.
 	switch events := state.Scalar(fit.KeyEvents); {
 	case r.Design.ByHospital:
 	case r.Linear:

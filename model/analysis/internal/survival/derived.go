@@ -59,6 +59,7 @@ func (l LifeTable) withDerivedIntervals(state engine.State, pieces, before []pie
 		whole = append(whole, p)
 	}
 
+	// The number of later exits is unknown. describeIntervals caps this value at all exits of the last interval.
 	late := 0.
 	if whole[len(whole)-1].last < l.cells()-1 {
 		late = math.MaxInt32

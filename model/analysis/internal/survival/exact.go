@@ -13,6 +13,7 @@ import (
 
 const minSubBlock = 16 // parts into which a round divides a block
 
+// isSparse reports whether an exact table would be too large with a row for every time, so that it needs this search.
 func (l LifeTable) isSparse() bool {
 	return l.Exact && l.Exit.Range[1]/l.step()*float64(l.Groups()) >= maxCells
 }
@@ -27,6 +28,7 @@ func (l LifeTable) blockStep(state engine.State) engine.Step {
 		return engine.Step{}
 	}
 
+	// A power of two, so that it divides size, and as large as keeps the sum within maxCells.
 	parts := min(size, max(minSubBlock, 1<<bits.Len(uint(maxCells/len(blocks)))/2))
 	return engine.Step{
 		Len: parts * len(blocks),

@@ -16,6 +16,8 @@ func gray(moments []TimePoint, groups, cause int) logRankSums {
 	}
 
 	for _, m := range moments {
+		// atRisk/surviving estimates how many of a group would be uncensored if no event removed anybody; weight is its total. Times 1
+		// − own it is the group's subdistribution risk set, in proportion to which the events that happened are expected.
 		var happened, weight, subdistribution float64
 		for g := range groups {
 			if m.atRisk[g] > 0 {
@@ -49,14 +51,15 @@ func gray(moments []TimePoint, groups, cause int) logRankSums {
 	return sums
 }
 
-// grayVariance accumulates the covariance of Gray's score. An event's contribution depends on the later incidence of the cause, so
-// some sums are only combined at the end.
+// grayVariance accumulates the covariance of Gray's score. An event in group k moves score i at once, and again through the estimated
+// incidence at all later times. Its whole influence is a + stays·L, where L is the final value of later[i][k] and a is known at the
+// time of the event. So the products of two influences are summed in three parts, which covariance combines.
 type grayVariance struct {
 	groups int
 	later  [][]float64 // how a change of the incidence moves each score, by the group that changes
-	sum    [][]float64
-	beside [][]float64
-	own    []float64
+	sum    [][]float64 // Σ aᵢ·aⱼ·variance
+	beside [][]float64 // Σ aᵢ·stays·variance, by the group of the event
+	own    []float64   // Σ stays²·variance, by the group of the event
 }
 
 func newGrayVariance(groups int) *grayVariance {
@@ -69,7 +72,7 @@ func newGrayVariance(groups int) *grayVariance {
 	return &grayVariance{groups, square(), square(), square(), make([]float64, groups)}
 }
 
-// pass adds one time. survival is each group's just before it, and before and after are the pooled incidence.
+// pass adds one time. surviving is each group's survival just before it, and before and after are the pooled incidence.
 func (v *grayVariance) pass(m TimePoint, cause int, surviving []float64, happened, weight, before, after float64) {
 	moves := make([][]float64, v.groups) // of each score, by one event in a group
 	for i := range moves {
@@ -89,6 +92,8 @@ func (v *grayVariance) pass(m TimePoint, cause int, surviving []float64, happene
 		}
 
 		left := surviving[k] * (1 - m.events(k)/m.atRisk[k])
+
+		// Events of the cause, with the hypergeometric correction for ties.
 		if happened > 0 {
 			stays, variance := 1., surviving[k]*happened/(weight*m.atRisk[k])
 			if left > 0 {
@@ -100,6 +105,7 @@ func (v *grayVariance) pass(m TimePoint, cause int, surviving []float64, happene
 			v.add(k, stays, variance, func(i int) float64 { return moves[i][k] })
 		}
 
+		// Competing events move no score at once, only through the later incidence.
 		if others := m.events(k) - m.Ended[k][cause]; others > 0 && left > 0 {
 			variance := surviving[k] * surviving[k] * others / (m.atRisk[k] * m.atRisk[k])
 			if others > 1 {

@@ -79,6 +79,8 @@ func (l LifeTable) halvingStep(state engine.State) engine.Step {
 	}
 
 	pieces := piecesOf(state)
+
+	// The search begins with the whole axis, which is given enough exits to be halved.
 	if pieces == nil {
 		pieces = []piece{{0, l.cells() - 1, minExits}}
 	}
@@ -92,6 +94,7 @@ func (l LifeTable) halvingStep(state engine.State) engine.Step {
 		}
 	}
 
+	// Exits are reported exactly, or coarsely if the question computes the time: see derived.go.
 	width, encode, decode := 1, func(n float64) []float64 { return []float64{n} }, func(sum []float64) float64 { return sum[0] }
 	if l.derived {
 		width, encode, decode = coarseLength, coarseExits, leastExits
@@ -162,6 +165,8 @@ func toHalve(pieces []piece) []bool {
 
 	chosen, last := make([]bool, len(pieces)), tailStart(pieces)
 	cuts := maxCuts + 1 - len(pieces)
+
+	// Narrowing that piece to a single time can take log₂ of its times in cuts.
 	if p := pieces[last]; p.exits >= minExits && p.times() > 1 {
 		chosen[last], cuts = true, cuts-bits.Len(uint(p.times()-1))
 	}

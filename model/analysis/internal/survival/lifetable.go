@@ -11,12 +11,14 @@ import (
 	"consilium/model/table"
 )
 
+// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+
 // LifeTable counts the patients of all hospitals by when and how their observation ended. In studies its times are the ends of
 // intervals in which at least disclosure.FewestPatients ended.
 type LifeTable struct {
 	Outcome
 	By    *table.Variable // nil: all patients are one group
-	Exact bool            // by day
+	Exact bool            // a row for every time, as in a demonstration
 	kept  []int           // the levels of By that are groups; nil: all
 }
 
@@ -59,6 +61,7 @@ func (l LifeTable) step() float64 {
 	return math.Pow10(int(math.Ceil(math.Log10(l.Exit.Range[1]))) - 10)
 }
 
+// cells returns the number of times on the grid, from 0 on. The 1e-9 keeps a rounding error from adding one.
 func (l LifeTable) cells() int { return 1 + int(math.Ceil(l.Exit.Range[1]/l.step()-1e-9)) }
 
 // exitCells returns the place of each patient's last time on the grid.
@@ -114,8 +117,7 @@ func (l LifeTable) ends(state engine.State) (ends []int) {
 	return ends
 }
 
-// cellWidth returns how many numbers there are of an interval and group: patients who were last seen, by how that ended, and
-// patients who came.
+// cellWidth returns the number of counts for one interval and group: the exits by how they ended, and with delayed entry the entries.
 func (l LifeTable) cellWidth() int {
 	if l.Entry == nil {
 		return l.endings()
@@ -178,12 +180,12 @@ func (l LifeTable) GroupOf(rows *table.Table, i int) int {
 	return level
 }
 
-// TimePoint is a time at which a patient was last seen, with numbers by group.
+// TimePoint is a row of a life table, with counts by group.
 type TimePoint struct {
 	Time    float64
-	atRisk  []float64   // are observed just before
-	Entered []float64   // come at this time
-	Ended   [][]float64 // were last seen: without an event, and with each cause
+	atRisk  []float64   // just before Time
+	Entered []float64   // delayed entries
+	Ended   [][]float64 // exits: censored, and with each cause
 
 	// In a study, the interval that ends at Time, with figures of all groups.
 	parts   []Part
@@ -251,6 +253,7 @@ func (l LifeTable) Pooled(state engine.State) []TimePoint {
 	return moments
 }
 
+// timePoints unpacks counts that are laid out by time, then by group, then as cellWidth describes.
 func (l LifeTable) timePoints(times, sum []float64) []TimePoint {
 	moments := make([]TimePoint, len(times))
 	for i, time := range times {
@@ -326,7 +329,8 @@ func (l LifeTable) FailureCurve(state engine.State) func(time float64) float64 {
 	return func(time float64) float64 { return CurveBefore(times, shares, time-l.step(), false) }
 }
 
-// CurveBefore returns a curve just before a time, given its values after some times. It falls on these days, or evenly in between.
+// CurveBefore returns a curve just before a time, given its values after some times. It is a step function if steps is set, and linear
+// between those times otherwise.
 func CurveBefore(times, values []float64, time float64, steps bool) float64 {
 	next, _ := slices.BinarySearch(times, time) // the first that is not before
 	switch {

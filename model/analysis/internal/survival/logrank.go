@@ -23,7 +23,7 @@ func logRankOf(values []float64, groups int) logRankSums {
 
 func (l logRankSums) length() int { return len(l.values()) }
 
-// values begin with a 0, because a sum has at least one number.
+// values returns the sums as one vector. It begins with a 0, so that it is not empty when there is only one group.
 func (l logRankSums) values() []float64 {
 	return append(append([]float64{0}, l.difference...), l.covariance...)
 }
@@ -41,6 +41,7 @@ func logRank(moments []TimePoint, groups int) logRankSums {
 			continue
 		}
 
+		// Given the number of events, their division among the groups is hypergeometric.
 		variance := 0.0
 		if risk > 1 {
 			variance = events * (risk - events) / (risk - 1)
@@ -59,7 +60,7 @@ func logRank(moments []TimePoint, groups int) logRankSums {
 	return l
 }
 
-// test leaves out groups without patients at risk.
+// test returns the χ² test of differenceᵀ·covariance⁻¹·difference. A group without patients at risk adds no degree of freedom.
 func (l logRankSums) test() *result.Test {
 	c := fit.Factorise(l.covariance, len(l.difference))
 	u := c.Forward(l.difference)

@@ -10,10 +10,9 @@ import (
 	"consilium/model/table"
 )
 
-// Outcome is how long patients were observed, and how that ended: Surv(time, event), or Surv(from, to, event) of patients who
-// came later.
+// Outcome is a right-censored survival time: Surv(time, event), or Surv(from, to, event) with delayed entry.
 type Outcome struct {
-	Entry *table.Variable // nil: all were
+	Entry *table.Variable // nil: all patients are at risk from time 0
 	Exit  *table.Variable
 	Event *table.Variable
 
@@ -103,7 +102,7 @@ func (l Outcome) CauseNames() []string {
 	return l.Event.Levels[1:]
 }
 
-// Variables names all that it is made of.
+// Variables returns the names of the variables in Surv(…).
 func (l Outcome) Variables() []string {
 	names := []string{l.Exit.Name, l.Event.Name}
 	if l.Entry != nil {
@@ -112,7 +111,7 @@ func (l Outcome) Variables() []string {
 	return names
 }
 
-// Invalid returns ends that do not come after the beginning. R leaves out such patients, too.
+// Invalid returns the rule by which an exit that is not after the entry counts as missing. R leaves out such patients, too.
 func (l Outcome) Invalid() map[string]func(rows *table.Table, row int) bool {
 	if l.Entry == nil {
 		return nil
@@ -145,7 +144,7 @@ func (l Outcome) ended(rows *table.Table, row int) int {
 	return int(rows.Columns[l.Event.Name][row])
 }
 
-// begins returns when it began.
+// begins returns a patient's entry time.
 func (l Outcome) begins(rows *table.Table, row int) float64 {
 	if l.Entry == nil {
 		return 0
@@ -153,7 +152,7 @@ func (l Outcome) begins(rows *table.Table, row int) float64 {
 	return rows.Columns[l.Entry.Name][row]
 }
 
-// NelsonAalen returns the cumulative hazard of this hospital at the end of each patient's observation (Nelson, Aalen).
+// NelsonAalen returns each patient's cumulative hazard from entry to exit, by the Nelson–Aalen estimate within this hospital.
 func (l Outcome) NelsonAalen(rows *table.Table) []float64 {
 	ends, begins := rows.Columns[l.Exit.Name], make([]float64, rows.Rows)
 	for i := range begins {
@@ -174,6 +173,7 @@ func (l Outcome) NelsonAalen(rows *table.Table) []float64 {
 	slices.Sort(events)
 	hazard := 0.
 	for _, time := range events {
+		// At risk are the patients who entered before this time, minus those who left before it.
 		ended, _ := slices.BinarySearch(to, time)
 		begun, _ := slices.BinarySearch(from, time)
 		hazard += 1 / float64(begun-ended)

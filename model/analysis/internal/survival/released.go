@@ -9,7 +9,7 @@ import (
 	"consilium/model/disclosure"
 )
 
-// Releases up to 0.3.0 counted exits on a calendar grid of 30 or 90 days. Their finished studies are read as they were stored.
+// This file reads studies that earlier releases of the software stored. Up to 0.3.0, exits were counted on a grid of 30 or 90 days.
 
 // HasCalendar reports whether a question's state has exits that were counted on the calendar grid.
 func HasCalendar(state engine.State) bool {
@@ -26,7 +26,7 @@ func (l LifeTable) OnCalendar(state engine.State) bool {
 	return !l.Exact && state[keyCounts] != nil && state[keyPieces] == nil
 }
 
-// FitsCalendar reports whether the calendar grid covers the range of times.
+// FitsCalendar reports whether maxCells steps of the 90-day grid cover the declared range of times.
 func (l LifeTable) FitsCalendar() bool {
 	return l.calendarStep(engine.State{}) >= l.Exit.Range[1]/maxCells
 }

@@ -93,6 +93,8 @@ func survfit(c rcall.Call) (*engine.Spec, error) {
 	for _, v := range layers {
 		s.layers, needs = max(1, s.layers)*len(v.Levels), engine.Union(needs, []string{v.Name})
 	}
+
+	// The strata come first in the crossing, so that the compared groups of one stratum are neighbours in the table.
 	groups = append(layers, groups...)
 
 	var cells []engine.Group
@@ -155,7 +157,7 @@ func (s Curves) tests(moments []TimePoint) (list []logRankSums) {
 	return list
 }
 
-// within reads the tests again from their sums over hospitals.
+// within unpacks the tests stratified by hospital from their sums, one for each cause.
 func (s Curves) within(sums []float64) (list []logRankSums) {
 	for length := newLogRank(s.compared()).length(); len(sums) > 0; sums = sums[length:] {
 		list = append(list, logRankOf(sums[:length], s.compared()))
@@ -256,6 +258,7 @@ func (s Curves) compare(a *result.Answer, state engine.State, moments []TimePoin
 		a.Note = "The test compares patients within hospitals. The curves are of all hospitals together."
 	}
 	if s.CauseNames() == nil {
+		// The unstratified log-rank test needs the exact times of all hospitals, which a study does not have.
 		if a.LogRankStrata = within[0].test(); s.Exact && !s.Strata {
 			a.LogRank = together[0].test()
 		}

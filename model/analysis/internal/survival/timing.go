@@ -124,6 +124,8 @@ func (m TimePoint) untied() float64 {
 // positions returns the mean offset of the exits from the middle of the interval, and the mean of its square.
 func (m TimePoint) positions() (offset, square float64) {
 	from := m.parts[0].From
+
+	// Each part's moments are shifted to its middle and scaled to its width within the interval.
 	for _, p := range m.parts {
 		middle, width := ((p.From+p.To)/2-from)/(m.Time-from)-0.5, p.Times/m.times
 		offset += p.Share * (middle + width*p.Offset)
@@ -147,6 +149,9 @@ func (m TimePoint) isUneven() bool {
 func (m TimePoint) timing(group int, step float64) period.Timing {
 	t := period.Timing{Step: step, From: m.parts[0].From, Mean: 0.5, Uneven: m.isUneven(), Early: m.Ended[group][0], Late: m.late}
 	t.Reach = m.reach
+
+	// If the last part is a single time, the exits before it, of all groups, bound how many of this group can be censored earlier, and
+	// how many must exit at that time.
 	if last := m.parts[len(m.parts)-1]; last.Times == 1 {
 		earlier := math.Round((1 - last.Share) * m.exits)
 		t.Early, t.Last = min(t.Early, earlier), max(0, num.Sum(m.Ended[group])-earlier)
@@ -157,6 +162,7 @@ func (m TimePoint) timing(group int, step float64) period.Timing {
 	case events == 0:
 		return t
 	case !math.IsNaN(m.eventOffset):
+		// The group's events are a sample without replacement from all events, whose positions have the uniform variance 1/12.
 		t.Mean, t.MeanError = 0.5+m.eventOffset, math.Sqrt((1-events/m.allEvents())/(12*events))
 		return t
 	}
