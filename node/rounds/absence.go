@@ -40,7 +40,7 @@ func (p position) absencesAfter(missing protocol.Set, trained int) []Absence {
 	return all
 }
 
-// continues reports whether an absence includes the latest sum.
+// continues reports whether an absence includes the latest sum, which was tries + 1 rounds before this position.
 func (p position) continues(a Absence) bool { return a.To+uint64(p.tries)+1 == p.round }
 
 // stillAbsent returns the hospitals that were missing from the latest sum.

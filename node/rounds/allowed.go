@@ -12,8 +12,8 @@ import (
 	"consilium/node/study"
 )
 
-// Allowed returns a *SetError if earlier sums leave no admissible set for the study's first sum. Such a study is refused early,
-// since the others would wait for this hospital in vain. w is nil for a study with a training program.
+// Allowed returns a *SetError if earlier sums leave no admissible set for the study's first sum (see [Sums]). Such a study is
+// refused early, since the others would wait for this hospital in vain. w is nil for a study with a training program.
 func (s *Sums) Allowed(w Work) error {
 	if s.study.Kind().OnShares() {
 		return s.checkFullSet()

@@ -49,10 +49,12 @@ func asCheckpoint(p position) unsaved { return unsaved{checkpoint: &p} }
 func (n *Node) logOrCheckpoint(next position, sum protocol.Vector) (position, unsaved) {
 	_, logs := n.cfg.Work.(sumLogger)
 	ends := n.applied != nil && !n.applied.more
+	// A checkpoint is due if the work keeps no log, at the first and the last round, for a small state, and after maxEntries.
 	if !logs || n.round == 0 || ends || len(next.state) <= minLoggedState || len(n.pieces) > maxEntries {
 		return next, asCheckpoint(next)
 	}
 
+	// It is also due once the log would be as large as the state.
 	size := uint64(wordSize(sum) * len(sum))
 	for _, entry := range n.pieces[1:] {
 		size += entry.Size
@@ -234,7 +236,7 @@ func (p position) replay(entry []byte, apply applyFunc) (position, error) {
 	}
 
 	if next.state = p.state; next.tries == 0 {
-		next.state, err = apply(p.state, sum)
+		next.state, err = apply(p.state, sum) // tries > 0 means that the round had no sum, and left the state as it was
 	}
 	if err == nil && crc32.Checksum(next.state, castagnoli) != binary.BigEndian.Uint32(entry) {
 		err = errors.New("it leads to another state than when it was logged: " + logAdvice)

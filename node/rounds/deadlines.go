@@ -23,7 +23,7 @@ func (n *Node) ticked() protocol.Ticked {
 	n.chunksReceived = received
 
 	for _, party := range n.hospital.Others() {
-		if n.present[party].sitsOut == n.round+1 {
+		if n.present[party].sitsOut == n.round+1 { // sitsOut is one more than the round, so that 0 means none
 			e.SittingOut.Add(party)
 		}
 	}

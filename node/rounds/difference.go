@@ -34,6 +34,7 @@ func (n *Node) handleDifference(ctx context.Context, r *protocol.Refusal) error 
 	if n.replacing { // the quorum's state is being fetched
 		return nil
 	}
+	// replaced is one more than the last round in which the state was replaced, so that this happens once in a round.
 	if differs := (*DiffersError)(nil); errors.As(err, &differs) && n.replaced != theirs.Round+1 {
 		mine, describeErr := n.describe()
 		if describeErr == nil && mine.State != theirs.State && theirs.Study == mine.Study {

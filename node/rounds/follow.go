@@ -25,6 +25,7 @@ func (n *Node) follow(ctx context.Context, d protocol.Description) error {
 	}
 
 	r := n.hospital.Roster.Settled()
+	// A different state can be fetched, but a different roster or study cannot.
 	if d.Federation != r.Federation || d.Epoch != r.Epoch || d.Roster != r.Hash() || d.Study != n.cfg.Study.Hash() {
 		mine := d
 		mine.Federation, mine.Epoch, mine.Roster, mine.Study = r.Federation, r.Epoch, r.Hash(), n.cfg.Study.Hash()
@@ -47,6 +48,8 @@ func (n *Node) adoptPosition(f fetched) error {
 	if n.finished || n.round > f.round || n.round == f.round && !f.replaces {
 		return nil
 	}
+	// A quorum's position can prove that a private step had no sum, and may be repeated. After an upgrade has restarted the round,
+	// the position may come from fewer hospitals, and proves nothing.
 	if !n.wasRestarted(n.round) { // otherwise the position may come from fewer hospitals than a quorum
 		if err := n.freeStep(f.position); err != nil {
 			return err
@@ -103,6 +106,7 @@ func (n *Node) fetchPieces(ctx context.Context, name protocol.Ref, held []protoc
 		return nil, nil, err
 	}
 
+	// The name stands either for a manifest, which lists a checkpoint and entries, or for a checkpoint itself.
 	var pieces []protocol.Ref
 	parts := fetchedParts{name: part}
 	if small := part.InMemory(); len(small) == 1 {

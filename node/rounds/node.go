@@ -104,6 +104,7 @@ func (n *Node) open() (err error) {
 	n.exchanges, n.answered = node.NewTurns(maxExchanges, exchangeTurn), make([]atomic.Int32, size)
 	n.otherStudies.differences, n.partRounds, n.savedEvidence = map[protocol.Hash]string{}, map[protocol.Hash]uint64{}, map[string]bool{}
 
+	// An aborted study stays at the position of its last round, although that round is over.
 	next := n.round
 	if n.aborted != nil {
 		next++

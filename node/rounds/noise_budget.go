@@ -20,12 +20,12 @@ func (n *Node) chargeBudget() error {
 
 	home := n.hospital.Home
 	if _, asks := n.cfg.Work.(NoisyQuestions); !asks {
-		return bill.PayOnce(home, n.dir)
+		return bill.PayOnce(home, n.dir) // a training is paid for as a whole
 	}
-	if n.recovery == nil {
+	if n.recovery == nil { // not a restored home
 		return nil
 	}
-	if begun, err := budget.Paid(home, n.dir); err != nil || !begun {
+	if begun, err := budget.Paid(home, n.dir); err != nil || !begun { // questions that had not begun are charged sum by sum
 		return err
 	}
 	return bill.InRun(n.dir, func(string) error { return bill.Recall(home) })

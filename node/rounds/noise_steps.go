@@ -79,6 +79,7 @@ func (n *Node) spendStep() error {
 // from the round's certificate, or have been described by a quorum. A round that this hospital has already left stays spent, whatever
 // others say about it.
 func (n *Node) freeStep(next position) error {
+	// The last next.tries rounds before next had no sum, so the marked round has to be among them.
 	m := n.stepMark
 	if !m.Spent || m.Round < n.round || m.Round >= next.round || next.round-m.Round > uint64(next.tries) {
 		return nil

@@ -86,7 +86,7 @@ func (n *Node) apply(o protocol.Outcome) (position, error) {
 	case o.Unopened != "" && n.step.isOptional():
 		n.hospital.Logger.Warn("the round has no sum, and its metrics stay empty", "round", n.round, "why", o.Unopened)
 		n.applied = n.applySum(nil, nil)
-	case len(o.Idle) > 0 && n.triesAtFloor() >= maxIdleRounds:
+	case len(o.Idle) > 0 && n.triesAtFloor() >= maxIdleRounds: // a failure at a raised minimum does not count: see noise_surplus.go
 		why := "three rounds in a row have no sum: too many hospitals have no update (%s). Each has the reason in its own log"
 		return position{}, &node.AbortedError{Round: n.round, Why: fmt.Sprintf(why, strings.Join(n.hospital.Roster.Names(o.Idle), ", "))}
 	case o.Unopened != "":
@@ -94,7 +94,7 @@ func (n *Node) apply(o protocol.Outcome) (position, error) {
 		return n.position.again(), nil
 	}
 
-	if n.applied == nil {
+	if n.applied == nil { // usually Config.GoesOn has computed it during the round
 		n.applied = n.applySum(o.Sum, o.Included)
 	}
 	if n.applied.err != nil {
@@ -264,6 +264,8 @@ func (n *Node) linger(ctx context.Context) error {
 
 	slower := 0
 	for _, p := range n.hospital.Others() {
+		// A hospital that this one has never been connected to cannot report its round, so its message of phase Combine counts
+		// instead.
 		if n.takesPart(p) && n.reached[p] < target && !(n.present[p].done >= target && n.neverConnected(p)) {
 			slower++
 			if n.hospital.IsConnected(p) {

@@ -301,6 +301,7 @@ func (n *Node) describe() (protocol.Description, error) {
 	}
 	d.Modulus = scheme.Modulus(d.Scheme, d.Thresholds, d.Limit)
 	d.Sliced, _ = s.Slices(d.Thresholds, d.Length, d.Limit)
+	// A masked sum of a program's 32-bit words has its own rule for slicing.
 	if d.Scheme == protocol.SchemeMasked && (d.Wraps || s.Kind() == study.Program && d.Modulus == 32) {
 		d.Modulus, d.Sliced = 32, slicesWords(s, d.Thresholds, d.Length)
 	}
@@ -334,6 +335,8 @@ func slicesWords(s *study.Study, t protocol.Thresholds, length uint64) bool {
 		return *s.Sliced
 	}
 
+	// Compare how many vectors of 4·length bytes a hospital transfers without slices and with them. With no malicious hospital to
+	// tolerate, slices cost 2(n−1)/n vectors, as a reduce-scatter and an all-gather do.
 	vectors := scheme.Vectors(t, true)
 	if t.Liars == 0 {
 		vectors = 2 * float64(t.Parties-1) / float64(t.Parties)
@@ -410,6 +413,7 @@ func (n *Node) roundConfig(d protocol.Description, scheme protocol.Scheme) (prot
 		MinRate:     minRate(n.cfg.Study.TickLength()),
 		AddFirst:    d.Wraps || n.cfg.Study.Kind() != study.Task, // a task is still computed together with release 0.2.0
 	}
+	// The round asks whether another follows as soon as it has the sum. The result is kept for Node.apply.
 	cfg.GoesOn = func(sum protocol.Vector) bool {
 		n.applied = n.applySum(sum, n.session.Round().Certified().Parties())
 		return n.applied.more

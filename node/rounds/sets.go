@@ -105,6 +105,8 @@ func (n *Node) awaitSum() error {
 		return nil
 	}
 
+	// Count the ticks for which the round is stuck: in phase Commit, or later, before the opening, after this hospital has refused a
+	// set.
 	rule, phase := &s.rule, r.Phase()
 	if phase != protocol.Commit && (rule.refused == nil || phase >= protocol.Open) {
 		rule.waited = 0
@@ -119,6 +121,7 @@ func (n *Node) awaitSum() error {
 		return rule.impossible
 	}
 
+	// SKIP
 	wait := max(s.Wait, time.Duration(deadlines.Commit)*tick)
 	if rule.refused == nil || time.Duration(rule.waited)*tick < wait || n.allConnected(rule.refused.Hospitals) {
 		return nil

@@ -80,6 +80,7 @@ func OpenLog(dir string, round uint64, binding protocol.Hash) (*Log, Kept, error
 	if err != nil {
 		return nil, Kept{}, err
 	}
+
 	block, err := aes.NewCipher(key)
 	if err != nil {
 		return nil, Kept{}, err
@@ -87,6 +88,7 @@ func OpenLog(dir string, round uint64, binding protocol.Hash) (*Log, Kept, error
 	if l.aead, err = cipher.NewGCM(block); err != nil {
 		return nil, Kept{}, err
 	}
+
 	if l.file, err = os.OpenFile(l.name, os.O_RDWR|os.O_CREATE, 0o600); err != nil {
 		return nil, Kept{}, err
 	}
@@ -94,6 +96,7 @@ func OpenLog(dir string, round uint64, binding protocol.Hash) (*Log, Kept, error
 		l.file.Close()
 		return nil, Kept{}, err
 	}
+
 	kept, err := l.load(binding, fresh)
 	if err != nil {
 		l.Close()
@@ -113,23 +116,27 @@ func (l *Log) load(binding protocol.Hash, fresh bool) (kept Kept, err error) {
 	if n == len(head) {
 		acknowledged = int64(binary.BigEndian.Uint64(head[:]))
 	}
+
 	info, err := l.file.Stat()
 	if err != nil {
 		return kept, err
 	}
+
 	header := append([]byte(logMagic), binding[:]...)
-	if acknowledged == 0 && l.hasTornHeader(header) {
+	if acknowledged == 0 && l.hasTornHeader(header) { // the log is new, or its creation was interrupted
 		if err := l.file.Truncate(0); err != nil {
 			return kept, err
 		}
 		return kept, l.write(header, false)
 	}
-	if fresh || info.Size() < acknowledged {
+
+	if fresh || info.Size() < acknowledged { // with a fresh key, existing records cannot be decrypted
 		return kept, &DamagedError{l.name, info.Size(), fmt.Sprintf("%d bytes were acknowledged", acknowledged)}
 	}
 	if err := l.read(binding, acknowledged, &kept); err != nil {
 		return kept, err
 	}
+
 	if err := l.file.Truncate(l.size); err != nil {
 		return kept, err
 	}
@@ -142,9 +149,10 @@ func (l *Log) hasTornHeader(header []byte) bool {
 	found := make([]byte, len(header))
 	n, _ := l.file.ReadAt(found, 0) // a disk that cannot read fails again below
 	written := bytes.TrimRight(found[:n], "\x00")
-	return n < len(header) || len(written) < len(logMagic) && bytes.HasPrefix(header, written)
+	return n < len(header) || len(written) < len(logMagic) && bytes.HasPrefix(header, written) // a crash can leave a file extended with zeros
 }
 
+// read decodes the records into kept, and leaves l.size after the last intact one. Damage is an error only in the acknowledged part.
 func (l *Log) read(binding protocol.Hash, acknowledged int64, kept *Kept) error {
 	from := bufio.NewReaderSize(l.file, 1<<16)
 	header := make([]byte, headerSize)
@@ -157,6 +165,7 @@ func (l *Log) read(binding protocol.Hash, acknowledged int64, kept *Kept) error 
 	case of != string(binding[:]):
 		return l.diagnoseOtherBinding(from, protocol.Hash([]byte(of)))
 	}
+
 	l.size = int64(headerSize)
 	for {
 		body, err := readRecord(from)

@@ -11,7 +11,7 @@ import (
 	"consilium/internal/base/durable"
 )
 
-// EndRounds erases the keys of all rounds before the given one, and then their logs. The posts of the last of them stay.
+// EndRounds erases the logs and the keys of all rounds before the given one. The posts of the last of them stay.
 func EndRounds(dir string, before uint64) error {
 	keys, err := filepath.Glob(filepath.Join(dir, "round-*.key"))
 	if err != nil {
@@ -64,12 +64,14 @@ func roundKey(name, log string) (key []byte, fresh bool, err error) {
 		}
 		return key, false, nil
 	}
+
 	if !errors.Is(err, fs.ErrNotExist) {
 		return nil, false, err
 	}
 	if info, err := os.Stat(log); err == nil && info.Size() > int64(headerSize) {
 		return nil, false, &DamagedError{name, 0, "the key of the round is missing"}
 	}
+
 	key = make([]byte, 32)
 	if _, err := rand.Read(key); err != nil {
 		return nil, false, err

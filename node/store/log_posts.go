@@ -33,7 +33,7 @@ func (p Posts) File(dir string, round uint64) (durable.File, error) {
 		size += frameSize + 1 + m.Size()
 	}
 
-	l := Log{}
+	l := Log{} // only for its encoding: messages need no file and no key
 	data := append(make([]byte, 0, size), postsMagic...)
 	for i := range p.Messages {
 		var err error
@@ -56,10 +56,12 @@ func ReadPosts(dir string, round uint64) (Posts, error) {
 	if data == nil || err != nil {
 		return Posts{}, err
 	}
+
 	rest, ok := bytes.CutPrefix(data, []byte(postsMagic))
 	if !ok {
 		return Posts{}, &DamagedError{name, 0, "it has no header"}
 	}
+
 	l, kept := Log{}, Kept{}
 	for from := bytes.NewReader(rest); ; {
 		at := int64(len(data) - from.Len())
@@ -74,6 +76,7 @@ func ReadPosts(dir string, round uint64) (Posts, error) {
 			return Posts{}, &DamagedError{name, at, err.Error()}
 		}
 	}
+
 	p := Posts{Parts: kept.Parts}
 	for _, r := range kept.Records {
 		p.Messages = append(p.Messages, *r.Message)

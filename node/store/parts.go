@@ -101,7 +101,7 @@ type Part struct {
 	suffix    string          // of the file's name, after the root
 	base      int64           // where its index begins in the file
 	offsets   []int64         // in the file
-	checksums []atomic.Uint64 // by chunk, see intact
+	checksums []atomic.Uint64 // by chunk; see verifyChunk
 }
 
 var _ protocol.Source = (*Part)(nil)
@@ -233,6 +233,7 @@ func (s *Parts) Open(root protocol.Hash) (*Part, error) {
 	if ok {
 		return p, nil
 	}
+
 	f, err := os.Open(s.name(root) + known.suffix)
 	if err != nil {
 		return nil, err
@@ -241,6 +242,7 @@ func (s *Parts) Open(root protocol.Hash) (*Part, error) {
 		known.file = f
 		return &known, nil
 	}
+
 	p, err = readPart(f, root)
 	if err != nil {
 		f.Close()
@@ -269,7 +271,8 @@ func readPart(f *os.File, root protocol.Hash) (*Part, error) {
 	return newPart(f, 0, x), nil
 }
 
-// readIndex reads the index at base of a part that takes size bytes with it. It does not check a negative size.
+// readIndex reads the index at base, and checks it against the root. size is the bytes of the index and the chunks together, or
+// negative if that is unknown.
 func readIndex(f *os.File, base int64, root protocol.Hash, size int64) (Index, error) {
 	var count [4]byte
 	if _, err := f.ReadAt(count[:], base); err != nil {

@@ -36,10 +36,12 @@ func (s *Parts) Create(ref protocol.Ref, x Index) (*Writer, error) {
 		has:   make([]bool, len(x.Leaves)),
 		left:  len(x.Leaves),
 	}
+
 	if ref.Size <= maxInMemory {
 		w.part.content = make(protocol.Chunks, len(x.Leaves))
 		return w, nil
 	}
+
 	f, err := os.OpenFile(s.name(ref.Root)+partialSuffix, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("store a part: %w", err)
@@ -49,6 +51,7 @@ func (s *Parts) Create(ref protocol.Ref, x Index) (*Writer, error) {
 		w.Abort()
 		return nil, err
 	}
+
 	s.mu.Lock()
 	s.receiving[ref.Root] = w
 	s.mu.Unlock()
@@ -133,12 +136,14 @@ func (w *Writer) Write(i int, chunk []byte) error {
 	if w.Has(i) {
 		return nil
 	}
+
 	if w.part.file != nil {
 		if _, err := w.part.file.WriteAt(chunk, w.part.offsets[i]); err != nil {
 			return fmt.Errorf("store a part: %w", err)
 		}
 		w.part.checksums[i].Store(checksum(chunk))
 	}
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.part.file == nil {
@@ -246,11 +251,13 @@ func (s *Parts) Spool(sources []protocol.Source) (parts []protocol.Part, err err
 			}
 		}
 	}()
+
 	longest := 0
 	for i, source := range sources {
 		writers[i] = &spooler{dir: s.dir, chunks: source.Chunks()}
 		longest = max(longest, source.Chunks())
 	}
+	// The sources are read side by side: chunk c of each, before chunk c+1 of any.
 	for c := range longest {
 		for i, w := range writers {
 			if c >= w.chunks {
@@ -265,6 +272,7 @@ func (s *Parts) Spool(sources []protocol.Source) (parts []protocol.Part, err err
 			}
 		}
 	}
+
 	for _, w := range writers {
 		part, err := w.finish(s)
 		if err != nil {
@@ -295,12 +303,15 @@ func (w *spooler) add(chunk []byte) error {
 	if w.size <= maxInMemory {
 		return nil
 	}
+
 	if w.file == nil {
 		var err error
 		if w.file, err = os.CreateTemp(w.dir, spoolPattern); err != nil {
 			return fmt.Errorf("store a part: %w", err)
 		}
 	}
+
+	// The file begins with the index, whose size is known in advance, and which finish writes.
 	at := int64(4+leafSize*w.chunks) + int64(w.size)
 	for i := len(w.content) - 1; i >= 0; i-- { // chunks that are still in memory, from the end
 		at -= int64(len(w.content[i]))
@@ -326,6 +337,7 @@ func (w *spooler) finish(s *Parts) (protocol.Part, error) {
 	if err := os.Rename(w.file.Name(), s.name(ref.Root)); err != nil {
 		return protocol.Part{}, fmt.Errorf("store a part: %w", err)
 	}
+
 	p := newPart(w.file, 0, w.index)
 	for i, sum := range w.sums {
 		p.checksums[i].Store(sum)

@@ -62,6 +62,7 @@ func (s *Parts) putLinked(file, suffix string, state State) (protocol.Ref, error
 		return ref, s.Put(ref, chunks)
 	}
 
+	// The file has no index, and its content begins after the magic and the round.
 	p := newPart(nil, 0, x)
 	for i := range p.offsets {
 		p.offsets[i] = int64(len(stateMagic) + 8 + i*protocol.ChunkSize)

@@ -148,7 +148,8 @@ func (p *Plan) poolingBlock(s state) block {
 	return block{
 		length: p.Parties + 2*questions.Next(known), // analysis.Encode takes two words for a number
 		encode: func(t *update, v protocol.Vector) error {
-			if set != nil && !slices.Contains(set, float64(t.party())) { // not in the first sum, so the disclosure rules were checked without its patients
+			// A hospital that was not in the first sum adds nothing, since the disclosure rules were checked without its patients.
+			if set != nil && !slices.Contains(set, float64(t.party())) {
 				return nil
 			}
 			words, err := analysis.Encode(questions.Add(known, t.trainingRows))

@@ -120,7 +120,7 @@ func (t *Tracker) Condition(v View, now time.Time) Condition {
 // Available returns the participants with which this hospital can compute now, itself included.
 func (v View) Available() protocol.Set { return v.Participants.And(v.Online).Minus(v.Incompatible) }
 
-// pause returns nil if the available hospitals can complete a sum.
+// pause returns why the study cannot continue and which hospitals it lacks, or nil if the available ones can complete a sum.
 func (v View) pause(smallest int, required protocol.Set) (_ *pause.Pause, missing protocol.Set) {
 	available, needed, candidates := v.Available(), Needed(v.Roster.Thresholds(), smallest), v.Participants
 	if candidates.Len() < needed { // only a further approval can help

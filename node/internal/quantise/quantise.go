@@ -36,6 +36,8 @@ type Codec struct {
 // New returns the codec for p.
 func New(p Params) *Codec {
 	c := &Codec{Params: p, blocks: blocks(p.Length)}
+	// The rotation spreads the change over the zeros of the padding too, which lowers its RMS. The step is such that headroom times
+	// that RMS takes all levels.
 	padded := max(p.RMS, minRMS) * math.Sqrt(float64(p.Length)/float64(c.blocks*BlockSize))
 	c.step = headroom * padded / float64(levels(p.Parties))
 	return c
@@ -50,10 +52,11 @@ func Words(length int) int { return blocks(length) * BlockSize / 4 }
 // its share up.
 func levels(parties int) int64 { return int64(maxDigit - parties) }
 
-// Fits reports whether a sum is certain not to overflow its digits, if its parties have a total of examples and the codecs were
-// made for an expected total. A sum that does not fit must not be used.
+// Fits reports whether no digit of a sum can overflow, if the codecs were made for expected examples and the parties in the sum have
+// total. A sum that does not fit must not be used.
 func Fits(parties int, expected, total int64) bool {
-	// The limits are rounded up, so together they are below levels·total/expected + parties.
+	// A party's limit is ⌈levels·examples/expected⌉, so the limits add up to less than levels·total/expected + parties. That is at
+	// most maxDigit + 1 if total/expected ≤ (levels+1)/levels.
 	return total*levels(parties) <= expected*(levels(parties)+1)
 }
 
@@ -73,8 +76,8 @@ func (c *Codec) Encode(words []int64, change Change) (rms float64, clipped bool)
 	weight := float64(examples) / float64(c.Examples)
 	scale := change.Factor * weight / c.step
 	r := rounder{
-		scale:  float32(scale / sqrtBlock),
-		limit:  float32((examples*levels(c.Parties) + c.Examples - 1) / c.Examples),
+		scale:  float32(scale / sqrtBlock),                                          // hadamard is not normalised
+		limit:  float32((examples*levels(c.Parties) + c.Examples - 1) / c.Examples), // the party's share of the levels, rounded up
 		random: rand.NewChaCha8(change.Secret),
 	}
 
@@ -86,12 +89,13 @@ func (c *Codec) Encode(words []int64, change Change) (rms float64, clipped bool)
 		r.pack(words[first*BlockSize/4:], t, width)
 	}
 
+	// squares·scale² is the squared length in digits, which the rotation preserves.
 	clipped = 100*r.clipped > c.blocks*BlockSize || r.lost > 0.05*0.05*squares*scale*scale
 	return change.Factor * math.Sqrt(squares/float64(c.Length)), clipped
 }
 
-// gather fills a tile with the signed change, and returns its sum of squares. Rows lie far apart in the tensor, so it first copies
-// a batch of them, in a loop short enough for the processor to overlap their cache misses.
+// gather fills a tile with the change, with the rotation's random signs, and returns its sum of squares. Rows lie far apart in the
+// tensor, so it first copies a batch of them, in a loop short enough for the processor to overlap their cache misses.
 func (c *Codec) gather(t *tile[float32], rotation *rotation, first, width int, change Change) (squares float64) {
 	const batch = 64
 	var before, after [batch][4 * tileWidth]byte
@@ -115,7 +119,7 @@ func (c *Codec) gather(t *tile[float32], rotation *rotation, first, width int, c
 			for j := range min(width, tileWidth) {
 				x := float32At(&after[i], j) - float32At(&before[i], j)
 				squares += float64(x) * float64(x)
-				row[j], sign = math.Float32frombits(math.Float32bits(x)^sign<<31), sign>>1
+				row[j], sign = math.Float32frombits(math.Float32bits(x)^sign<<31), sign>>1 // flips the sign bit without a branch
 			}
 		}
 	}
@@ -150,7 +154,7 @@ func (r *rounder) pack(words []int64, t *tile[float32], width int) {
 		for j := range out {
 			word, dice := int32(0), r.random.Uint64()
 			for k := range rows {
-				x := rows[k][j%tileWidth] * r.scale
+				x := rows[k][j%tileWidth] * r.scale   // the modulus only spares a bounds check
 				if !(x <= r.limit && x >= -r.limit) { // also a NaN, where float32 overflowed
 					x = r.clip(x)
 				}
@@ -203,7 +207,7 @@ func (c *Codec) scatter(values []byte, t *tile[int32], rotation *rotation, first
 	for i := range t {
 		at, end, signs := rotation.row(i, first)
 		for _, x := range t[i][:width] {
-			if negate := -(signs & 1); at < c.Length {
+			if negate := -(signs & 1); at < c.Length { // all ones if the value is to be negated: (x^−1) + 1 = −x
 				binary.LittleEndian.PutUint32(values[4*at:4*at+4], uint32(x)^negate-negate)
 			}
 

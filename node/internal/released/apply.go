@@ -53,7 +53,7 @@ type Tensor struct {
 	LowRank         lowrank.Shape // zero: it is not compressed
 }
 
-// tag cannot begin a state, whose first eight bytes are the number of a step.
+// tag cannot be mistaken for the start of a state, whose first eight bytes are the number of a step.
 const tag = "release 0.4.0\n"
 
 // Tag marks a state as one whose next sum was logged by release 0.4.0. A log is replayed through a function of a state and a sum,

@@ -81,6 +81,8 @@ func (r *round) record(round int, model []byte, tested int, metrics []float64, h
 // search is the state of the search for the best round, in which only evaluations over the fullest set of hospitals count.
 type search struct{ round, since, size, value, evaluations, missed float64 }
 
+// judge counts an evaluation, and reports whether its model is the best so far. size ranks its set of hospitals (see rankSet): a
+// lower rank than the best model's is skipped, and a higher one wins whatever its value. since counts towards patience.
 func (p *Plan) judge(s *search, round, value, size float64) (best bool) {
 	if s.evaluations++; size < s.size {
 		s.missed++
@@ -96,6 +98,7 @@ func (p *Plan) judge(s *search, round, value, size float64) (best bool) {
 	return false
 }
 
+// trackBest applies the rule to an evaluated model, and reports whether patience has run out.
 func (r *round) trackBest(point []float64, model []byte, hospitals []int) (exhausted bool) {
 	s := r.resumeSearch()
 	switch value := r.selectionValue(point); {
@@ -104,7 +107,7 @@ func (r *round) trackBest(point []float64, model []byte, hospitals []int) (exhau
 			r.next.set("best model", model)
 			r.next.set("best groups", r.next.sections["groups"])
 		}
-	case s.size > 0 && r.next.integer("hospitals") < r.Parties:
+	case s.size > 0 && r.next.integer("hospitals") < r.Parties: // hospitals are offline, and the others are too few for the metric
 		r.judge(&s, point[columnRound], value, 0)
 	default:
 		return false
@@ -122,7 +125,8 @@ func (p *Plan) selectionValue(point []float64) float64 {
 	return math.NaN()
 }
 
-// rankSet returns the size by which the search knows a set of hospitals, and stores the set if it is the fullest so far.
+// rankSet returns the rank of a set of hospitals in the search, and stores the set if it is the fullest so far. The first set ranks
+// by its test examples. Later, the fullest set keeps its rank, a larger one gets a higher rank, and any other gets 0.
 func (r *round) rankSet(s search, tested float64, set []float64) (size float64) {
 	switch fullest := r.next.floats("fullest set"); {
 	case fullest == nil:
@@ -160,6 +164,8 @@ func (r *round) resumeSearch() (s search) {
 		}
 	}
 
+	// The state holds the model of keptRound only, so that round stays the best even if the rebuilt search prefers another. Unless
+	// its value is comparable, it gets the worst possible one, and the next evaluation replaces it.
 	if keptRound != s.round {
 		s.round, s.since, s.value = keptRound, 0, -math.MaxFloat64
 		if r.Least {

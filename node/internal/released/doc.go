@@ -1,4 +1,5 @@
-// Package released applies the sums of a training as release 0.4.0 did, bit for bit.
+// Package released serves data of an earlier release of the software: it applies the sums of a training as release 0.4.0 did, bit
+// for bit. Package trainer explains the steps, under similar names.
 //
 // A hospital that upgrades during a training has a checkpoint and a log of sums, and each entry of the log has the checksum of the state
 // that it led to. Only the old layout and the old arithmetic reach that state again. This package is a frozen copy of both, so that package

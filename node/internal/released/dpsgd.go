@@ -16,7 +16,7 @@ func (r *round) privateStep() error {
 	if err != nil {
 		return err
 	}
-	present := r.takeHospitals(maxNoise*int64(r.Parties) + 1)
+	present := r.takeHospitals(maxNoise*int64(r.Parties) + 1) // a present hospital's word exceeds any sum of noise
 	r.next.setFloats("hospitals", float64(len(present)))
 
 	if r.s.step() == 0 {

@@ -72,6 +72,8 @@ func (r *round) flags() {
 	r.advance(e)
 }
 
+// metricSets groups the metrics by the hospitals that have them. Where scores are summed, any metric but a loss is summed over the
+// same hospitals or not at all, since it may be a function of the scores.
 func (p *Plan) metricSets(metrics [][]int, scoring []int) (sets []metricSet) {
 	smallest := max(p.SmallestSet, 1)
 	scored := len(scoring) >= smallest

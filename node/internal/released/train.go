@@ -13,6 +13,7 @@ import (
 	"consilium/node/internal/quantise"
 )
 
+// This file mirrors update*.go and optimiser.go of package trainer, which name and explain the constants that are literals here.
 func (r *round) trains() bool       { return r.s.step() <= r.Rounds }
 func (p *Plan) sumsGradients() bool { return p.Fit && p.LocalSteps == 1 }
 
@@ -249,10 +250,11 @@ func (r *round) jointStep() func(i int, direction float64) {
 	}
 
 	beta1, beta2, gain2, epsilon := r.Momentum, 0.99, 0.01, r.Epsilon
+	// The usual values of 1 − β₁ are literals, which differ from the computed ones in their last bits.
 	gain1 := cmp.Or(map[float64]float64{0.9: 0.1, 0.99: 0.01, 0.999: 0.001}[beta1], 1-beta1)
 	if r.Optimiser == "adam" && r.sumsGradients() {
 		beta2, gain2 = 0.999, 0.001
-		root := math.Sqrt(1 - optimiser.Power(beta2, n))
+		root := math.Sqrt(1 - optimiser.Power(beta2, n)) // Adam's bias correction, folded into the rate and ε
 		rate, epsilon = float64(rate*root)/(1-optimiser.Power(beta1, n)), float64(epsilon*root)
 	}
 

@@ -63,7 +63,8 @@ func (j *journal) add(e entry) bool {
 	return true
 }
 
-// addCause extends the hospital's latest run of rounds if the reason is the same, and otherwise begins one.
+// addCause extends the hospital's latest run of missed rounds if the entry continues it with the same reason, and otherwise begins a
+// run. It reports whether the entry is new.
 func (j *journal) addCause(e entry) bool {
 	for i, c := range slices.Backward(j.causes) {
 		switch {
@@ -104,7 +105,7 @@ func (j *journal) complete(r *curve.Report) {
 	r.Explain(j.causes)
 }
 
-// appendEntry begins its line with a line end, which closes a line that a crash has torn.
+// appendEntry adds an entry to the journal. It writes a newline first, which closes any line that a crash has torn.
 func appendEntry(dir string, e entry) error {
 	line, err := json.Marshal(e)
 	if err != nil {

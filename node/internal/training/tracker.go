@@ -19,13 +19,13 @@ import (
 // training has run, the less a few seconds matter to its reader.
 const (
 	minPause       = 250 * time.Millisecond
-	pauseFactor    = 9
+	pauseFactor    = 9       // times the duration of the write
 	bytesPerSecond = 4 << 20 // of the state
-	ageFactor      = 20
+	ageFactor      = 20      // the pause is a twentieth of the training's age, up to maxAgePause
 	maxAgePause    = 10 * time.Second
 )
 
-// pause returns how long to wait after writing the results of a state, which took some time, in a training of some age.
+// pause returns how long to wait after writing results. took is how long the write took, and age how long the training has run.
 func pause(stateSize int, took, age time.Duration) time.Duration {
 	return max(minPause, pauseFactor*took, time.Duration(stateSize)*time.Second/bytesPerSecond, min(age/ageFactor, maxAgePause))
 }
