@@ -63,6 +63,7 @@ func (a Asking) Read(ctx context.Context, from DemoOptions, progress func(format
 	if err != nil {
 		return o, page, err
 	}
+
 	if a.Levels != nil {
 		if err := (*cohort.Cohort)(o.Cohort).SetLevels(a.Levels); err != nil {
 			return o, page, &InputError{Cause: err}
@@ -80,6 +81,8 @@ func (a Asking) Read(ctx context.Context, from DemoOptions, progress func(format
 			o.Drafted,
 		)
 	}
+
+	// Two hospitals cannot reveal totals. If the questions are regressions, they are solved on secret shares instead.
 	if len(o.Names) == 2 && !o.Coefficients {
 		if o.Questions, err = a.read(o.Dictionary, false, o.Epsilon != 0); err == nil && !o.Questions.Regressions() {
 			err = &InputError{Cause: analysis.ErrSumOfTwo}
@@ -93,12 +96,15 @@ func (a Asking) Read(ctx context.Context, from DemoOptions, progress func(format
 		)
 		o.Coefficients = true
 	}
+
 	if o.Questions, err = a.read(o.Dictionary, o.Coefficients, o.Epsilon != 0); err == nil {
 		o.Questions, err = a.complete(o.Questions, o.Dictionary)
 	}
 	return o, page, err
 }
 
+// read parses the questions against a dictionary. They are exact, without the approximations by which a study protects patients,
+// because one person holds all tables.
 func (a Asking) read(d *table.Dictionary, coefficients, private bool) (all analysis.Together, err error) {
 	for _, text := range a.Questions {
 		q, err := analysis.Ask(text, analysis.Context{
@@ -145,6 +151,7 @@ func (a Asking) rehearse(ctx context.Context, o AskOptions, hospitals int) (AskO
 	if err != nil {
 		return o, report.Page{}, &InputError{Cause: err}
 	}
+
 	page := report.Page{Name: s.Name, Population: s.Population}
 	o.Scheme = cmp.Or(o.Scheme, s.Scheme)
 	o.Questions, o.Coefficients, o.Helpers = s.Questions(), s.Reveal != "", nil
@@ -157,6 +164,7 @@ func (a Asking) rehearse(ctx context.Context, o AskOptions, hospitals int) (AskO
 	if s.Samples() {
 		o.smallestSet, o.colluders = s.SmallestSet, s.Colluders
 	}
+
 	o.Cohort, err = FileTables(ctx, filepath.Join(filepath.Dir(a.Study), s.Dictionary), a.Tables, hospitals,
 		Asked{Variables: s.Questions().Variables(), questions: slices.Sorted(maps.Values(s.Analysis)), Population: s.Population,
 			Strict: true})
@@ -168,6 +176,7 @@ func (a Asking) rehearse(ctx context.Context, o AskOptions, hospitals int) (AskO
 			return o, page, err
 		}
 	}
+
 	for i, rows := range o.Tables {
 		if s.Population == "" {
 			break

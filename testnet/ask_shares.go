@@ -72,7 +72,8 @@ func (q sharedQuestions) summary() string {
 		len(ask.Names), strings.Join(ask.Names, ", "), shared, LearnTogether(ask.privacyThreshold()), revealed)
 }
 
-// privacyThreshold returns how many hospitals together learn nothing. Of two hospitals, each learns nothing.
+// privacyThreshold returns how many colluding hospitals learn nothing from their shares: the largest minority, since multiplication on
+// Shamir shares needs an honest majority, and one if there are only two.
 func (ask AskOptions) privacyThreshold() int { return max(1, (len(ask.Names)-1)/2) }
 
 // askOnShares asks questions of real nodes. Of regressions only the coefficients are revealed.

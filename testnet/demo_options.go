@@ -140,6 +140,7 @@ func (s *scenario) load(opt DemoOptions) error {
 	if err != nil {
 		return err
 	}
+
 	liars, err := s.countByzantine(opt.Faults)
 	if err != nil {
 		return err
@@ -164,7 +165,7 @@ func checkThresholds(t protocol.Thresholds, scheme string) error {
 	return t.Validate()
 }
 
-// countByzantine returns how many hospitals lie. A demonstration tolerates that many.
+// countByzantine returns how many hospitals the faults make Byzantine. A demonstration sets its thresholds to tolerate that many.
 func (s *scenario) countByzantine(faults []string) (int, error) {
 	var liars protocol.Set
 	for _, text := range faults {

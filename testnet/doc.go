@@ -32,4 +32,13 @@
 // and network.completeRound records its set and sum. All hospitals wait at a gate before each round, so before round 5
 // hospital.beforeRound can restart west and hold the others until it has caught up: the outcome does not depend on the machine's
 // speed. At the end network.verify recomputes every sum over its recorded set, and network.report lists west among the [Dropped].
+//
+// # Faults in a running testnet
+//
+// `hospital-node testnet strike pause:east` takes another path, which has no scenario. [AskUp] (federation.go) sends the order over a
+// socket to the process of `testnet up`, where Federation.execute (internal/standing/server.go) receives it. Resident.Strike
+// (internal/standing/resident.go) injects the fault: by a signal to the node's process for kill and pause, and otherwise by an order
+// on its control socket, which Control.executeOrders (internal/rig/control.go) carries out inside the node. Federation.Part makes a
+// partition, and Resident.Heal ends a fault. The buttons of the testnet's page go through Console.Strike
+// (internal/standing/console.go), which can also hold a fault back until the hospital is about to enter a phase.
 package testnet

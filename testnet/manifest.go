@@ -116,7 +116,7 @@ func (r *manifestReader) pairs(s *scenario) error {
 	return nil
 }
 
-// makeStudy makes the study. Hospitals on one machine need shorter deadlines than between towns.
+// makeStudy makes the study. Deadlines that the manifest leaves out are set, in ticks, to suit hospitals on one machine.
 func (r *manifestReader) makeStudy(s *scenario) error {
 	settings := r.Study
 	settings.Name = cmp.Or(settings.Name, r.Name)
@@ -143,6 +143,8 @@ func (r *manifestReader) load(s *scenario) (err error) {
 		}
 		return nil
 	}
+
+	// The hospitals are listed. Either each names its own table, or they only give their names to the task's tables.
 	if r.Hospitals != 0 {
 		return r.file.At(errors.New("hospitals is a number, and the hospitals are listed too: leave one of them out"), "hospitals")
 	}
@@ -209,6 +211,7 @@ func (r *manifestReader) thresholds(s *scenario) error {
 		s.t.Dropouts = *r.Dropouts
 	}
 	if err := checkThresholds(s.t, s.study.Scheme); err != nil {
+		// Report the error at the line of the setting that is most likely to be at fault.
 		for _, key := range []string{"tolerate_dropouts", "tolerate_liars", "hospitals"} {
 			if r.file.Has(key) {
 				return r.file.At(err, key)

@@ -43,7 +43,7 @@ func (r *LivesReport) Err() error {
 	return errors.New(strings.Join(all, "; "))
 }
 
-// Lives is a manifest with [[studies]].
+// Lives is a manifest with [[studies]]: a series of studies that long-running nodes propose, approve and run in turn.
 type Lives struct {
 	manifestReader
 	tables []Table
@@ -85,6 +85,7 @@ func (l *Lives) check() error {
 		}
 		l.tables = append(l.tables, Table{Name: m.Name, File: l.file.Path(m.Data)})
 	}
+
 	names := l.names()
 	for _, s := range l.Studies {
 		files, err := service.ReadStudy(l.file.Path(s.File))
@@ -131,6 +132,7 @@ func (l *Lives) Play(ctx context.Context, dir, program string, progress func(str
 	if l.Dropouts != nil {
 		dropouts = *l.Dropouts
 	}
+
 	f, err := Found(ctx, dir, program, l.tables, l.Liars, dropouts)
 	if err != nil {
 		return nil, err
@@ -139,6 +141,7 @@ func (l *Lives) Play(ctx context.Context, dir, program string, progress func(str
 	if err := f.Start(ctx); err != nil {
 		return nil, err
 	}
+
 	r := &LivesReport{
 		Name:      cmp.Or(l.Name, "testnet"),
 		Hospitals: l.names(),

@@ -24,8 +24,8 @@ const (
 	forever     = 1 << 62
 )
 
-// loadFactor returns the factor by which this many hospitals take longer than 20. They share this machine's processors, and each
-// works for all others.
+// loadFactor returns the factor by which this many hospitals take longer than 20: (hospitals/20)², and at least 1. They share this
+// machine's processors, and each handles messages of all others, so the work grows with the square.
 func loadFactor(hospitals int) time.Duration { return time.Duration(max(1, hospitals*hospitals/400)) }
 
 // tickFor returns the length of a tick among this many hospitals on one machine.
@@ -114,6 +114,7 @@ type roundRecord struct {
 // ErrTimeout says that the testnet has made no progress for too long.
 var ErrTimeout = errors.New("nothing new for too long")
 
+// signal wakes every goroutine in wait, and counts as progress. The caller holds the network's lock.
 func (n *network) signal() {
 	close(n.changed)
 	n.changed = make(chan struct{})
@@ -141,6 +142,7 @@ func (n *network) wait(ctx context.Context, limit time.Duration, ready func() bo
 	}
 }
 
+// round returns the record of a round, which it creates on first use.
 func (n *network) round(number uint64) *roundRecord {
 	r := n.rounds[number]
 	if r == nil {
@@ -201,7 +203,8 @@ func (n *network) checkAnyFinished() error {
 	return n.quorumError(protocol.Describe)
 }
 
-// checkProgress returns the reason why there is no progress.
+// checkProgress is called whenever supervise has waited in vain. It returns an error if the run cannot go on: a quorum has been
+// missing for too long, or nothing has changed for too long. It also ends temporary faults that would otherwise block the study.
 func (n *network) checkProgress() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -223,6 +226,7 @@ func (n *network) checkProgress() error {
 		})
 		return nil // it is acted on if it lasts until the next check
 	case n.scenario.workload.traits().waitsForAll: // a fault is over when the others have noticed it
+		// No round passes without the absent hospital, so a fault whose length is counted in rounds would never expire.
 		n.endExpiredFaults(n.latestRound, true)
 		n.signal()
 	case n.now().Sub(n.noQuorumSince) >= n.scenario.quorumTimeout:

@@ -11,8 +11,8 @@ import (
 	"consilium/testnet/internal/rig"
 )
 
-// A hospital that lies is a real node whose scheme lies (protocoltest.Lying), and which also publishes a second version of its
-// messages. Gossip carries both versions to all.
+// A Byzantine hospital is a real node whose scheme computes false messages (protocoltest.Lying), and which may also equivocate by
+// publishing a second version of a message. Gossip carries both versions to all.
 
 // wrapScheme is the hook that replaces a round's scheme.
 func (h *hospital) wrapScheme(cfg *protocol.Config, scheme protocol.Scheme) protocol.Scheme {
@@ -75,7 +75,7 @@ func (n *network) recordEvidence(liar protocol.Party, err error) {
 	}
 }
 
-// checkAccusations checks that all named hospitals have lied.
+// checkAccusations checks that all evidence is valid, and accuses only Byzantine hospitals.
 func (n *network) checkAccusations(v *verdict) {
 	if n.scenario.t.Liars == 0 && n.falseEvidence == nil {
 		return

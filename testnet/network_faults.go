@@ -14,8 +14,9 @@ import (
 
 const gossipFlush = 100 * time.Millisecond // gossip writes in the background, and does not report when it is done
 
-// beforeRound is the gate of a round. Hospitals that are due to return by then do so first. So a fault that ends after N rounds
-// is over for the whole next round, on fast and slow machines.
+// beforeRound is the gate of a round: a barrier at which each hospital waits until all that should be present have arrived. Hospitals
+// that are due to return by then do so first. So a fault that ends after N rounds is over for the whole next round, on fast and slow
+// machines.
 func (h *hospital) beforeRound(ctx context.Context, round uint64) error {
 	n := h.network
 	n.mu.Lock()
@@ -25,10 +26,12 @@ func (h *hospital) beforeRound(ctx context.Context, round uint64) error {
 	n.endExpiredFaults(round, false)
 	n.signal()
 	n.mu.Unlock()
+
 	err := n.wait(ctx, returnWait*loadFactor(len(n.scenario.hospitals)), func() bool { return n.allAtGate(round) })
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
+
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if errors.Is(err, ErrTimeout) {
@@ -63,11 +66,13 @@ func (n *network) allAtGate(round uint64) bool {
 	}
 	return !slices.ContainsFunc(present.Parties(), func(p protocol.Party) bool {
 		h := n.hospitals[p]
+		// h.reaches lists the others, so a fully connected hospital leaves only itself of the present ones.
 		return h.node == nil || h.round < round || present.Minus(h.reaches) != protocol.NewSet(p)
 	})
 }
 
-// endExpiredFaults ends the faults that are over when a round begins. At the end of the study it ends all that are not for good.
+// endExpiredFaults ends the faults that are over when a round begins. With complete, as at the end of the study, it ends every absence
+// that is not permanent.
 func (n *network) endExpiredFaults(round uint64, complete bool) {
 	for _, h := range n.hospitals[1:] {
 		for kind, on := range h.activeFaults {
@@ -91,6 +96,7 @@ func (h *hospital) endFault(f *protocoltest.Fault) {
 		if other.absence == nil || *other.absence != *f {
 			continue
 		}
+		// Restart the clock of its phase, so that the time of its absence is not counted as a cost.
 		other.enterPhase(other.phase)
 		other.killed, other.paused, other.disconnected = false, false, false
 		other.absence, other.lastAbsence, other.returnedAt = nil, f, h.network.now()
@@ -127,6 +133,7 @@ func (h *hospital) beforePhase(ctx context.Context, round uint64, phase protocol
 		return nil
 	}
 	f := h.faults[i]
+
 	h.faults = slices.Delete(h.faults, i, i+1)
 	h.injectFault(f, round)
 	n.endExpiredFaults(n.latestRound, false) // the others may wait at the gate of the round in which this hospital is due back
@@ -148,6 +155,8 @@ func (h *hospital) injectFault(f *protocoltest.Fault, round uint64) {
 			Seconds:  float64(f.Lasts) / 1000,
 		})
 	}
+
+	// Book the time that it has spent in its phase, while it still counts as present.
 	h.enterPhase(h.phase)
 	switch f.Kind {
 	case protocoltest.Kill, protocoltest.DiskFull:
@@ -247,8 +256,8 @@ func (h *hospital) pause(ctx context.Context) error {
 	return h.network.wait(ctx, forever, func() bool { return !h.paused })
 }
 
-// outgoing corrupts what a hospital publishes while it has a fault of that kind. Hospitals recover lost or damaged messages when
-// they compare.
+// outgoing applies a hospital's message faults and Byzantine faults to what it publishes. Hospitals recover lost or damaged messages
+// when they compare which messages they hold.
 func (h *hospital) outgoing(data []byte) [][]byte {
 	n := h.network
 	n.mu.Lock()
@@ -261,7 +270,8 @@ func (h *hospital) outgoing(data []byte) [][]byte {
 	return all
 }
 
-// messageFaults returns the hospital's faults of that kind. The caller holds the network's lock.
+// messageFaults returns the active faults that delay, lose, corrupt or repeat the hospital's messages. The caller holds the network's
+// lock.
 func (h *hospital) messageFaults() rig.MessageFaults {
 	m := rig.MessageFaults{}
 	for _, kind := range protocoltest.Kinds() {

@@ -55,6 +55,7 @@ type position struct {
 	phase protocol.Phase
 }
 
+// nowhere is the position of a hospital that has entered no phase since it started.
 var nowhere = position{phase: protocol.Done}
 
 func newHospital(n *network, p protocol.Party, name string) *hospital {
@@ -89,6 +90,8 @@ func (h *hospital) runWithRestarts(ctx context.Context) {
 		n.mu.Lock()
 		h.pastTraffic = h.traffic()
 		h.node, h.state, h.reaches = nil, state, protocol.Set{}
+		// A node that returns without a state, or fails after it has finished, needs no action. Any other error is fatal, unless the
+		// run is being cancelled, the crash was injected, or the hospital is Byzantine.
 		switch {
 		case err == nil && state != nil:
 			n.scenario.workload.nodeFinished(h)
@@ -98,6 +101,7 @@ func (h *hospital) runWithRestarts(ctx context.Context) {
 		}
 		n.signal()
 		n.mu.Unlock()
+
 		if !errors.Is(err, rig.ErrCrash) {
 			return
 		}
@@ -170,6 +174,7 @@ func (h *hospital) recordProgress(p rounds.Progress) {
 		n.endExpiredFaults(p.Round, true)
 		return
 	}
+
 	if p.Finished == nil {
 		h.recordPhase(p)
 		return
@@ -183,6 +188,8 @@ func (h *hospital) recordProgress(p rounds.Progress) {
 		What:     Finish,
 		Included: n.names(p.Finished.Included),
 	})
+
+	// Keep every honest hospital's sum and set for the verifier. The first to finish completes the round's record.
 	if h.isByzantine() {
 		return
 	}
@@ -211,6 +218,7 @@ func (h *hospital) recordPhase(p rounds.Progress) {
 			What:     Enter,
 		})
 	}
+
 	if p.Phase >= protocol.Open && !r.certified {
 		r.certified = true
 		n.emit(Event{
@@ -221,6 +229,7 @@ func (h *hospital) recordPhase(p rounds.Progress) {
 		})
 	}
 	h.status = p.Status
+
 	var missing []string
 	for _, party := range p.Status.Waiting {
 		if other := n.hospitals[party]; other != h && other.isAbsent() {

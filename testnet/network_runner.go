@@ -18,7 +18,8 @@ import (
 // runner decides where hospitals run: in this process, in separate processes, or in virtual time.
 type runner interface {
 	// run runs a hospital's node until the study is finished, a fault crashes it (rig.ErrCrash), or the context ends. It calls
-	// h.up when the hospital listens, and also h's hooks and h.progress. It returns the last state that the hospital reached.
+	// h.markStarted when the hospital listens, and also h's hooks and h.recordProgress. It returns the last state that the hospital
+	// reached.
 	run(ctx context.Context, h *hospital, c *committee) (state []byte, err error)
 }
 
@@ -147,6 +148,7 @@ func (p *processRunner) run(ctx context.Context, h *hospital, c *committee) ([]b
 		"--home", p.folder.homes[h.party-1], "--roster", c.file, "--study", p.folder.studyFile())
 }
 
+// runVirtually runs real nodes in this process, on a simulated network and in virtual time.
 func (s *scenario) runVirtually(ctx context.Context, opt Options) (n *network, err error) {
 	failed := rig.InVirtualTime(ctx, func(ctx context.Context) error {
 		if s.links.Bits == 0 { // no manifest sets it
@@ -158,7 +160,8 @@ func (s *scenario) runVirtually(ctx context.Context, opt Options) (n *network, e
 		net := rig.NewVirtualNet(links)
 		net.Start()
 		defer net.Close()
-		// The simulated network has no lock for new members. A channel does the same without stopping the clock.
+		// Adding a host to the simulated network is not safe for concurrent use, so nodes start one at a time. They queue on a
+		// channel, because waiting for a mutex would stop the virtual clock.
 		n, err = s.runOn(ctx, opt, inProcessRunner{
 			listen:   rig.VirtualAddress,
 			newHost:  rig.VirtualHost(net, links),

@@ -40,6 +40,7 @@ func (n *network) simulate(ctx context.Context) error {
 		}
 	}
 	opt.Links = s.simulatedLinks()
+
 	start, at := n.timeline[0].Time, int64(0) // setting up took real time: equal seeds have equal timelines
 	n.now = func() time.Time { return start.Add(time.Duration(at) * time.Millisecond) }
 	var failed error
@@ -56,6 +57,7 @@ func (n *network) simulate(ctx context.Context) error {
 		}
 		return ctx.Err()
 	}
+
 	res, err := protocoltest.Run(opt)
 	switch {
 	case err != nil:
@@ -86,7 +88,8 @@ func (s *scenario) simulatedLinks() *protocoltest.Links {
 	}
 }
 
-// handleSimNote handles the notes of the simulator.
+// handleSimNote translates an event of the simulator into the calls that a real node's hooks would make, so that all modes share one
+// record and one verifier.
 func (n *network) handleSimNote(work *sim.Training, note protocoltest.Note) error {
 	h := n.hospitals[note.Hospital]
 	switch note.What {

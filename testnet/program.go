@@ -97,6 +97,7 @@ func train(ctx context.Context, o TrainOptions, opt Options) (*TrainReport, erro
 			os.RemoveAll(dir)
 		}
 	}()
+
 	s, err := x.prepare(ctx)
 	if err != nil {
 		return nil, &InputError{Cause: err}
@@ -105,6 +106,7 @@ func train(ctx context.Context, o TrainOptions, opt Options) (*TrainReport, erro
 	if n == nil {
 		return nil, err
 	}
+
 	r := x.report(n)
 	r.Seconds = time.Since(started).Seconds()
 	if err == nil {
@@ -136,6 +138,7 @@ func (x *programTraining) prepare(ctx context.Context) (*scenario, error) {
 	if err := s.t.Validate(); err != nil {
 		return nil, err
 	}
+
 	bundle := &trainer.Bundle{}
 	ctx, cancel := context.WithTimeout(ctx, x.Wait)
 	defer cancel()
@@ -159,6 +162,7 @@ func (x *programTraining) prepare(ctx context.Context) (*scenario, error) {
 	if err := trainer.Audit(ctx, bundle, start, hospitals...); err != nil {
 		return nil, err
 	}
+
 	x.Program.File = "program.toml"
 	if x.Program.Norm != 0 {
 		x.Program.NormKey = x.Program.Norm
@@ -178,6 +182,7 @@ func (x *programTraining) prepare(ctx context.Context) (*scenario, error) {
 		x.plan.NameClasses(x.Tables[0].Dictionary)
 	}
 	x.plain.Follow(x.plan)
+
 	if err := errors.Join(s.dealKey(), s.checkScheme()); err != nil {
 		return nil, err
 	}
@@ -268,10 +273,12 @@ func (x *programTraining) report(n *network) *TrainReport {
 		Tested:    x.plain.Tested,
 	}
 	r.Privacy = describePrivacy(x.plan)
+	// The distance from plain FedAvg means something only if the training has nothing that FedAvg lacks.
 	if p := x.plan; p.Privacy == nil && p.Rank == 0 && p.Optimiser == trainer.Average &&
 		p.Warmup == 0 && p.Schedule == "" && p.Decay == 0 {
 		r.FedAvg = &x.plain.MaxDiff
 	}
+
 	for number := range n.latestRound + 1 {
 		if n.rounds[number] != nil { // no round has begun if no hospital could start
 			r.Rounds = append(r.Rounds, n.roundResult(number))

@@ -46,12 +46,14 @@ func describePrivacy(plan *trainer.Plan) *TrainPrivacy {
 		Noises: m.Noises}
 }
 
-// compareWithoutPrivacy repeats a training quietly and without faults.
+// compareWithoutPrivacy repeats a training without clipping, noise, faults or output, and records the final metrics of both runs.
 func (r *TrainReport) compareWithoutPrivacy(ctx context.Context, o TrainOptions) error {
 	rows := 0
 	for _, t := range o.Tables {
 		rows += t.Rows
 	}
+
+	// The batch size is the expected size of the private run's samples: the sampling rate times the number of training rows.
 	o.Program.Batch = max(1, int(math.Round(r.Privacy.Sampling*(1-study.DefaultTestFraction)*float64(rows))))
 	o.Program.Sampling, o.Program.Clip, o.Program.MetricRanges, o.Program.EvaluateEvery = 0, 0, nil, r.Result.Round
 	o.Epsilon, o.Scheme, o.Faults, o.OwnDir = 0, "", nil, ""
@@ -72,6 +74,7 @@ func (r *TrainReport) exactMetrics() map[string]float64 {
 			if n := len(own.Points); n > 0 && own.Points[n-1].Round == training.Round() {
 				last := own.Points[n-1]
 				for name, value := range last.Metrics {
+					// A running weighted mean: each hospital pulls it towards its value by its share of the examples so far.
 					tested[name] += float64(last.Tested)
 					means[name] += (value - means[name]) * float64(last.Tested) / tested[name]
 				}

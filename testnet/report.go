@@ -160,6 +160,7 @@ func (n *network) report(v *verdict) *Report {
 	if s.key != nil {
 		r.Bits, r.Key = s.key.Public.Bits(), s.key.Describe()
 	}
+
 	for number := range n.latestRound + 1 {
 		view := n.rounds[number]
 		if view == nil {
@@ -229,6 +230,7 @@ func (n *network) roundResult(number uint64) RoundResult {
 		BytesGossip: view.traffic.GossipBytes,
 		BytesStream: view.traffic.StreamBytes,
 	}
+	// The recorded traffic is cumulative.
 	if number > 0 && !view.ended.IsZero() {
 		if before := n.rounds[number-1]; before != nil {
 			r.BytesGossip -= before.traffic.GossipBytes

@@ -14,7 +14,8 @@ type phaseCost struct {
 	bytes   int64
 }
 
-// enterPhase notes that a hospital begins a phase. Done is the time between rounds. The caller holds the network's lock.
+// enterPhase charges the time and bytes since the last call to the hospital's present phase, and begins the next. Done is the time
+// between rounds; neither that time nor an absence is charged. The caller holds the network's lock.
 func (h *hospital) enterPhase(next protocol.Phase) {
 	n, sent := h.network, h.traffic()
 	total, now := sent.GossipBytes+sent.StreamBytes, n.now()

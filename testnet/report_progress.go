@@ -122,6 +122,8 @@ func (p *Progress) round(e Event) {
 	}
 
 	alike := !aborted && p.shown.Detail == "" && e.Step == p.shown.Step && slices.Equal(e.Included, p.shown.Included)
+
+	// Every stride-th round is printed: rounds/maxRoundsShown, rounded to a multiple of ten.
 	stride := max(10, (e.trainingRounds/maxRoundsShown+5)/10*10)
 	switch due := e.Time.Sub(p.shown.Time) >= maxSilence || trains && p.trained%stride == 0; {
 	case alike && !due && trains:
@@ -148,6 +150,7 @@ func (p *Progress) flush() {
 func (p *Progress) line(e Event) string {
 	number := p.trained
 	if e.Detail != "" {
+		// An aborted round is not counted in trained, and has the number of its repetition.
 		number++
 	}
 

@@ -137,6 +137,7 @@ func (b *demoText) trained(hospital string) bool {
 	return b.Shares != nil || slices.ContainsFunc(b.Rounds, func(r RoundResult) bool { return slices.Contains(r.Included, hospital) })
 }
 
+// allowed formats the bound on the fixed-point error of the weights, if one is known.
 func allowed(bound *float64) string {
 	if bound == nil {
 		return ""
@@ -171,6 +172,7 @@ func (b *demoText) dropouts() {
 			}
 		}
 	}
+
 	for _, h := range b.Rows {
 		if !b.trained(h.Name) {
 			b.line("Warning: the %s of %s are in no round of training.", words.Count(h.Train, "patient"), h.Name)

@@ -91,9 +91,12 @@ func (s *scenario) makeStudy(hospitals int, settings study.Study, readTask func(
 		return errors.New("a testnet trains models: `hospital-node demo TABLE... --ask` puts questions to hospitals on one machine")
 	}
 	settings.Tick = cmp.Or(settings.Tick, tickFor(hospitals).String())
+
 	if settings.External != nil && settings.Privacy != nil { // as in a proposal
 		settings.External.Clip = cmp.Or(settings.External.Clip, study.DefaultClip)
 	}
+
+	// The settings go through TOML and the ordinary parser, which validates them and gives the text that the nodes read.
 	var text bytes.Buffer
 	if err := toml.NewEncoder(&text).Encode(settings); err != nil {
 		return err
@@ -155,6 +158,8 @@ func (s *scenario) checkScheme() error {
 	if s.study.Scheme == study.SchemeShares {
 		return nil // newSharedTraining does
 	}
+
+	// Construct the scheme for a round of one value, so that its own checks apply.
 	d := protocol.Description{
 		Scheme:     s.study.Scheme,
 		Thresholds: s.t,
@@ -188,6 +193,8 @@ func (s *scenario) addFault(text string) error {
 			return err
 		}
 	}
+
+	// A partition that heals after a time must not run into the timeout for a missing quorum.
 	s.faults, s.quorumTimeout = append(s.faults, f), max(s.quorumTimeout, time.Duration(f.Lasts)*time.Millisecond+quorumWait)
 	return nil
 }

@@ -40,6 +40,7 @@ func (s *scenario) writeHomes(dir string) (*folder, error) {
 	for _, m := range f.members {
 		s.identities, f.homes = append(s.identities, m.ID), append(f.homes, m.Home)
 	}
+
 	var key *paillier.ThresholdKey
 	if s.key != nil {
 		key, err = s.key.Public, s.key.WriteShares(f.homes)
@@ -50,6 +51,7 @@ func (s *scenario) writeHomes(dir string) (*folder, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	text, err := f.roster.Encode()
 	if err != nil {
 		return nil, err

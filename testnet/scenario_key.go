@@ -40,7 +40,8 @@ func (s *scenario) dealKey() (err error) {
 	return err
 }
 
-// DealKey deals the published key of that length, or a fresh one of at least least bits, to holders of whom k can decrypt.
+// DealKey shares a Paillier key among holders, of whom k can decrypt: the published test key of that length, or a fresh key, whose
+// length must not be below least.
 func DealKey(bits int, fresh bool, least, holders, k int) (*paillier.ThresholdKey, []*paillier.KeyShare, error) {
 	return rig.DealKey(bits, fresh, least, holders, k)
 }

@@ -67,7 +67,7 @@ func (c *Cohort) with(others []string) *Cohort {
 	return &all
 }
 
-// last returns the numbers of the last members.
+// last returns the party numbers of the last count members, which is where with puts the helpers.
 func (c *Cohort) last(count int) (parties []int) {
 	for i := range count {
 		parties = append(parties, len(c.Names)-count+1+i)

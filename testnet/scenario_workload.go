@@ -115,6 +115,7 @@ func (a aggregation) verify(n *network) (*verdict, error) {
 			continue
 		}
 
+		// Under differential privacy, the sample of patients depends on the round's number and on whether it repeats an aborted one.
 		v.sums = append(v.sums, view.sums[0])
 		plain, recomputed := protocol.Vector(nil), a.plain()
 		recomputed.Number, recomputed.Repeats, afterSum = number, number > afterSum, number+1

@@ -76,10 +76,12 @@ func (r *sharesRun) moment(ctx context.Context, h *hospital, m learning.Moment) 
 	return h.beforePhase(ctx, uint64(m.Round), phase)
 }
 
+// note records a hospital's progress as if it were in a round of secure aggregation.
 func (r *sharesRun) note(h *hospital, m learning.Moment) {
 	n, round := r.network, uint64(m.Round)
 	h.round = round
 	n.latestRound = max(n.latestRound, round)
+	// It needs a message from every other member, which lets quorumLacking notice any absence. members has an unused entry 0.
 	h.status = protocol.Status{Phase: protocol.Open, Needed: len(n.committee.members) - 2}
 	for _, other := range n.committee.members[1:] {
 		if other != h {
@@ -137,6 +139,7 @@ func (r *sharesRun) end(round uint64) {
 // showEvery is the number of steps between two lines.
 const showEvery = 5
 
+// show emits the first report of each stage that people see.
 func (r *sharesRun) show(m learning.Moment) {
 	e := Event{What: Shared, Round: uint64(m.Round)}
 	last := int(r.network.scenario.workload.lastRound())
@@ -257,10 +260,12 @@ func (r *sharesRun) reshare() error {
 	if len(left) == len(n.committee.members) {
 		return nil
 	}
+
 	threshold, err := spdz.ThresholdAfter(len(left)-1, r.plan.Threshold, r.plan.Least, r.plan.Passive)
 	if paused := (*spdz.PausedError)(nil); errors.As(err, &paused) {
 		return nil // until enough are back, or the quorum timeout expires
 	}
+
 	c := &committee{
 		members:  left,
 		previous: n.committee,

@@ -135,8 +135,9 @@ func (t *sharedTraining) checkSums(n *network, v *verdict) error {
 	return nil
 }
 
-// replay trains on the pooled rows in the clear, rounded to the nearest. If all seeds are known, it also trains with the
-// roundings of the shares.
+// replay trains on the pooled rows in the clear, in fixed point with rounding to the nearest, and checks the joint weights against the
+// bound on the truncation error. Truncation on shares rounds up or down at random. If all hospitals' seeds are known, replay also
+// repeats these roundings, and the weights must then be equal bit for bit.
 func (t *sharedTraining) replay(n *network, v *verdict) error {
 	s := n.scenario
 	var rows []*model.Dataset
@@ -156,6 +157,7 @@ func (t *sharedTraining) replay(n *network, v *verdict) error {
 		wrong = []string{fmt.Sprintf("weights differ by %.3g, truncation makes at most %.3g", v.weightsMaxDiff, bound)}
 	}
 	v.check("the model is that of the same training in the clear", wrong, fmt.Sprintf("up to %.1e", v.weightsMaxDiff))
+
 	if len(t.seen.drawn) == 0 || t.plan.BetweenTwo() {
 		return nil // the seeds are in processes of their own, or say nothing of masks from oblivious transfer
 	}

@@ -29,7 +29,7 @@ type verdict struct {
 	noModel        error                // why the hospitals have no model, unless a fault was meant to cause that
 }
 
-// check notes whether something holds.
+// check records a check, and reports whether it passed. wrong lists the violations; fine is the detail to show if there are none.
 func (v *verdict) check(name string, wrong []string, fine string) bool {
 	c := Check{Name: name, OK: len(wrong) == 0, Detail: fine}
 	if !c.OK {
@@ -214,6 +214,7 @@ func (n *network) checkEnd(v *verdict) {
 		wrong = append(wrong, fmt.Sprintf("somebody went on, to round %d", n.latestRound))
 	}
 	v.check("one end everywhere", wrong, v.ended.Error())
+
 	asked := slices.ContainsFunc(n.scenario.faults, func(f protocoltest.Fault) bool {
 		return f.Kind == protocoltest.FalseUpdate && slices.Contains(v.ended.Included, n.hospitals[f.Party].name)
 	})
@@ -247,7 +248,8 @@ func (n *network) replay(v *verdict, path []model.State) error {
 	return nil
 }
 
-// bound returns a bound for fedsgd, if no hospital joined after the standardisation.
+// bound returns how far fixed-point rounding can have moved the weights along a path of states. There is such a bound only for fedsgd,
+// and only if no hospital joined after the standardisation; otherwise it returns nil.
 func (n *network) bound(path []model.State) *float64 {
 	first := protocol.NewSet(n.steps[0].included...)
 	for _, r := range n.steps {

@@ -15,6 +15,8 @@ import (
 // The hospitals' weights always differ by what each learned alone. They share the total of the opened sums: a hospital's weights
 // are its own, less rate/hospitals times that total. So a state holds the total in Weights. The round binds that total and the
 // configuration, but no hospital's own weights.
+//
+// Products are written float64(x*y) in this file. The conversion forbids a fused multiply-add, so all processors round alike.
 type continued struct {
 	features int     // d; there are d+1 weights
 	rate     float64 // η
@@ -31,8 +33,8 @@ func (c continued) validate() error {
 	return nil
 }
 
-// codec returns one that resolves a gradient to 2⁻³². Entries reach about 10⁴·√130, and the printed error of two decimals must
-// not change.
+// codec returns the fixed-point encoding of gradients. Their entries reach about 10⁴·√130, with 130 rows at each hospital, which is
+// within 2²⁰. A resolution of 2⁻³² leaves the two printed decimals of the error unchanged.
 func (c continued) codec() model.Codec {
 	return model.Codec{FractionBits: 32, Range: 1 << 20, Parties: parties}
 }

@@ -95,6 +95,7 @@ func Explosions(ctx context.Context, opt ExplosionsOptions, shared []ExplosionRu
 		return nil, &testnet.InputError{Cause: err}
 	}
 	report := &ExplosionsReport{Rows: x.train.Rows(), TestRows: x.test.Rows()}
+
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	var both sync.WaitGroup
@@ -228,7 +229,8 @@ const (
 	checkEvery = 20
 )
 
-// run describes a training. Without a method it uses the sigmoid itself.
+// run describes a training whose activation approximates the sigmoid on ±interval, by a method of model.Approximate. Without a method
+// it uses the sigmoid itself.
 func (x *explosions) run(method string, degree int, interval float64, hidden []int) ExplosionRun {
 	r := ExplosionRun{
 		Name:       "exact sigmoid",

@@ -134,6 +134,7 @@ func (s *sharedTraining) see(party, iteration int, weights []float64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r := s.run
+	// All parties open the same sequence of weights. The first to reach an opening records it, and the others are compared with it.
 	s.looks[party]++
 	if s.looks[party] == s.looked && !slices.Equal(weights, s.weights) {
 		return fmt.Errorf("hospitals hold different weights after iteration %d", iteration)

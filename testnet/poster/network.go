@@ -184,6 +184,8 @@ func (t *pass) round(values []float64) {
 	}
 }
 
+// rounded rounds stochastically: ⌊x·2^f + u⌋/2^f, for f fractional bits and u uniform in [0, 1), has expectation x. u is made from the
+// upper 53 bits of a random word.
 func (t *pass) rounded(x float64) float64 {
 	t.chance++
 	by := float64(model.SplitMix64(t.seed, t.chance)>>11) * 0x1p-53
@@ -243,7 +245,7 @@ func (t *pass) activate(z float64) (value, slope float64) {
 	return value, t.rounded(value * (1 - value))
 }
 
-// backward takes a step.
+// backward takes one step of gradient descent on half the mean squared error, by backpropagation.
 func (t *pass) backward(rows model.Design) {
 	n := rows.Rows()
 	errors := model.NewMatrix(n, 1)
@@ -251,6 +253,9 @@ func (t *pass) backward(rows model.Design) {
 		errors.Data[i] = (t.output(i) - y) * t.slopes[len(t.slopes)-1].Data[i]
 	}
 	t.round(errors.Data)
+
+	// errors holds δ, the derivative of the loss by a layer's weighted sums, with a row for each example. The layer's step is
+	// (rate/n)·δᵀx for its inputs x, and the layer before has δ·W, without the biases, times its slopes.
 	step := make([]float64, len(t.weights))
 	for i := len(t.layers) - 1; i >= 0; i-- {
 		l, x := t.layers[i], t.inputs[i]
@@ -276,6 +281,7 @@ func (t *pass) backward(rows model.Design) {
 func (t *pass) apply(step []float64) {
 	for _, l := range t.layers {
 		for i := l.At; i < l.End(); i++ {
+			// Each unit's first weight is its bias, which does not decay.
 			if (i-l.At)%(l.Inputs+1) > 0 {
 				step[i] += t.rate * t.decay * t.weights[i]
 			}

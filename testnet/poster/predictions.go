@@ -47,13 +47,17 @@ func Predictions(ctx context.Context, data string, patients int, logger *slog.Lo
 		return nil, err
 	}
 	weights := training.weights(alone[0], state)
+
+	// Subtracting the mean outcome from the intercept turns "worse than the mean patient" into the sign of a weighted sum.
 	weights[0] -= floats.Sum(t.rows[0].Y) / float64(t.rows[0].Rows())
 	floats.Scale(1/floats.Norm(weights, math.Inf(1)), weights) // the answer is a sign: its scale is free
+
 	c, err := openComputers(logger)
 	if err != nil {
 		return nil, err
 	}
 	defer c.close()
+
 	r := &PredictionsReport{Measurements: training.features, Patients: min(patients, t.test.Rows())}
 	ask := func(hospitals int, question func(c *interactive.Channel, weights, patient []float64) (bool, error)) (p Prediction, err error) {
 		before := processor.Time()
@@ -89,6 +93,7 @@ func Predictions(ctx context.Context, data string, patients int, logger *slog.Lo
 
 // askGarbled needs no hospital 3.
 func askGarbled(c *interactive.Channel, weights, patient []float64) (bool, error) {
+	// The circuit takes integers, so [−1, 1] is scaled to ±garbled.Reach.
 	whole := func(list []float64) (out []int) {
 		for _, x := range list {
 			out = append(out, int(math.Round(min(max(x, -1), 1)*garbled.Reach)))
@@ -104,7 +109,8 @@ func askGarbled(c *interactive.Channel, weights, patient []float64) (bool, error
 	return false, nil
 }
 
-// askShares also assumes that all follow the protocol.
+// askShares computes the weighted sum on secret shares, and opens only its sign, to hospital 2. Like askGarbled it assumes that all
+// follow the protocol.
 func askShares(c *interactive.Channel, weights, patient []float64) (bool, error) {
 	cfg := spdz.Config{Threshold: 1, Passive: true}
 	rand.Read(cfg.Seed[:])

@@ -47,6 +47,7 @@ func encryptVector(random *rand.Rand, key [][]int64, x []int64) []*big.Int {
 	return c
 }
 
+// decryptVector adds T·a back to each w·x − T·a, and divides by w.
 func decryptVector(key [][]int64, c []*big.Int) (x []int64) {
 	for i, row := range key {
 		v := new(big.Int).Set(c[i])
@@ -85,6 +86,8 @@ func findVectorKey(numbers int, ciphertexts [][]*big.Int) ([][]int64, error) {
 			}
 		}
 	}
+
+	// The left part is now the identity matrix, so the right part holds −T, transposed.
 	key := make([][]int64, numbers)
 	for i := range key {
 		for j := range columns {

@@ -55,11 +55,11 @@ const mostXORIterations = 160
 // firstReach bounds a hospital's part of an initial weight.
 const firstReach = 1
 
-// xorNetwork returns six hidden units with the sigmoid's Taylor polynomial of degree 3. The inputs 0 and 1 become −1 and 1, so
-// that every weight learns from every row. The textbook network of two units often stalls in a local minimum.
+// xorNetwork returns six hidden units with the sigmoid's Taylor polynomial of degree 3. The inputs 0 and 1 become −1 and 1, so that
+// every weight learns from every row. The textbook network of two units often stalls in a local minimum.
 //
-// The bound on rounding errors grows by up to 2.6 bits in each iteration. Bits are cheap under Paillier, so there are more
-// fraction bits for each iteration.
+// The bound on rounding errors grows by up to 2.6 bits in each iteration. Bits are cheap under Paillier, so each iteration adds 11/4
+// fractional bits.
 func xorNetwork(iterations int) cdn.Network {
 	return cdn.Network{
 		Inputs:     [][]int64{{-1, -1}, {-1, 1}, {1, -1}, {1, 1}},

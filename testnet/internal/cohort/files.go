@@ -48,6 +48,7 @@ func clustersOf(questions []string) (all, only []string) {
 	var visit func(e formula.Expr)
 	visit = func(e formula.Expr) {
 		last := len(e.Args) - 1
+		// The three forms are (1 | id), cluster = id and cluster(id). In each the last argument is the grouping variable.
 		groups := last == 1 && (e.Text == "|" && e.Args[0].Kind == formula.Number || e.Text == "=" && e.Args[0].Text == "cluster") ||
 			last == 0 && e.Kind == formula.Call && e.Text == "cluster"
 		switch {
@@ -145,6 +146,7 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 		}
 		mappings, c.Names = append(mappings, m), append(c.Names, HospitalName(file))
 	}
+
 	var reports []*table.Report
 	var left []table.LeftOut
 	if c.Dictionary, c.Tables, reports, left, err = table.Together(ctx, mappings, d); err != nil {
@@ -157,6 +159,7 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 			return nil, err
 		}
 	}
+
 	for _, r := range reports {
 		if asked.Variables != nil {
 			r.About(c.Dictionary, asked.Variables, asked.Population)

@@ -32,6 +32,7 @@ func (c *Cohort) SetLevels(entries []string) error {
 	return nil
 }
 
+// relevel recodes a variable in all tables as indices into levels. Missing values, which are NaN and differ from themselves, stay.
 func (c *Cohort) relevel(v *table.Variable, levels []string) error {
 	for _, rows := range c.Tables {
 		column := slices.Clone(rows.Columns[v.Name])
@@ -60,5 +61,6 @@ func isValue(v *table.Variable, x float64, text string) bool {
 	}
 
 	number, err := strconv.ParseFloat(text, 64)
+	// Twelve significant digits are compared, so that a number which was rounded on its way through text still matches.
 	return err == nil && strconv.FormatFloat(number, 'g', 12, 64) == strconv.FormatFloat(x, 'g', 12, 64)
 }

@@ -121,7 +121,7 @@ func (c *comparison) standardise(rows *table.Table) analysis.Known {
 // rounds returns how many rounds have been evaluated, counting round 0.
 func (c *comparison) rounds() int { return len(c.best[0]) }
 
-// advance evaluates each hospital's present model, and trains it for one more round.
+// advance evaluates each hospital's present model, keeps it if it is that hospital's best so far, and trains it for one more round.
 func (c *comparison) advance() {
 	for i, known := range c.states {
 		var best losses

@@ -69,6 +69,7 @@ func (v *trainingView) describe(r curve.Report) {
 		v.Legend = append(v.Legend, legendEntry{"here", "Best alone: " + leader, curve.Format(best.Metrics, v.Metric)})
 	}
 
+	// Walk back to the last round in which some hospital alone was at least as good. since stays −1 if that is the latest round.
 	since := -1
 	for _, p := range slices.Backward(points) {
 		if _, alone, compared := bestAlone(r, p.Round); compared && alone.Metrics[lossMetric] <= p.Metrics[lossMetric] {

@@ -25,6 +25,7 @@ func Measure(prepare func(seed uint64) (*model.Program, []model.Split, error), e
 			return p, err
 		}
 
+		// Thin the training rows: SplitAlone drops each row independently with probability 1 − share.
 		var tests []*model.Dataset
 		for i := range splits {
 			if splits[i].Train, _, err = splits[i].Train.SplitAlone(1-share, seed+1000); err != nil {
@@ -38,6 +39,7 @@ func Measure(prepare func(seed uint64) (*model.Program, []model.Split, error), e
 			return p, err
 		}
 
+		// Both train in the clear. Rehearse adds the fixed point and the noise of real hospitals, and Replay does not.
 		var state model.State
 		if epsilon > 0 {
 			state, err = model.Rehearse(program, splits, seed)
@@ -56,6 +58,7 @@ func Measure(prepare func(seed uint64) (*model.Program, []model.Split, error), e
 		squares += *m.Accuracy * *m.Accuracy / float64(seeds)
 	}
 
+	// The variance is E[a²] − E[a]² over the seeds' accuracies a. Rounding can take it just below 0.
 	p.Deviation = math.Sqrt(max(0, squares-p.Accuracy*p.Accuracy))
 	return p, nil
 }

@@ -41,6 +41,7 @@ func (r *Run) grid() *grid {
 	}
 
 	for i := 0; i < len(rounds); {
+		// The column covers rounds[i:after]. Quiet rounds are merged only if there are at least three in a row.
 		after := i + 1
 		for after < len(rounds) && r.quiet(rounds[i]) && r.quiet(rounds[after]) {
 			after++
@@ -78,6 +79,8 @@ func (r *Run) quiet(round Round) bool {
 	return !slices.ContainsFunc(r.Hospitals, func(name string) bool { return r.cell(round, name) != cellIn })
 }
 
+// cell describes a hospital in a round. It depends on whether the round has a total, whether the hospital counts in it, and whether
+// the hospital dropped out or had another fault (odd).
 func (r *Run) cell(round Round, name string) cell {
 	counts, none := slices.Contains(round.Included, name), len(round.Included) == 0 || round.Unopened != ""
 	var dropped, odd bool

@@ -41,7 +41,7 @@ var phaseWords = map[string]string{
 	"done":     "keep in touch, and greet who comes back.",
 }
 
-// checkWords say what a check of the judge means: when it holds, and its purpose.
+// checkWords has, for each check of the verifier, a title and an explanation for lay readers.
 var checkWords = map[string][2]string{
 	"one set in every round": {"All agreed whose numbers count", "In each round every hospital opened a total over the same hospitals."},
 	"every sum is the plain sum of its set": {

@@ -15,7 +15,7 @@ type LearningCurve struct {
 	splits  []model.Split
 	pooled  *model.Dataset // the test patients of all hospitals
 	state   model.State
-	stopped bool // a sum could not be applied, which the judge will report
+	stopped bool // a sum could not be applied, which the verifier will report
 	report  curve.Report
 }
 

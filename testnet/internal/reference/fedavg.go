@@ -129,6 +129,7 @@ func (x *FedAvg) Compare(p protocol.Party, included []protocol.Party) {
 // distanceFromPlain returns how far the joint model is from FedAvg in the clear: the average of the answers, weighted by examples.
 func (x *FedAvg) distanceFromPlain(before, after *trainer.Result, included []protocol.Party) (distance float64) {
 	answers := x.answers[before.Step]
+	// Models are flat lists of little-endian float32 values.
 	at := func(b []byte, i int) float64 {
 		return float64(math.Float32frombits(binary.LittleEndian.Uint32(b[4*i:])))
 	}
@@ -138,6 +139,8 @@ func (x *FedAvg) distanceFromPlain(before, after *trainer.Result, included []pro
 		all += float64(answers[p].examples)
 	}
 
+	// Plain FedAvg gives w + rate·Σₖ (nₖ/n)·(wₖ − w), where hospital k has trained w to wₖ on nₖ of the n examples. The server's
+	// learning rate applies only to weights, not to buffers.
 	i := 0
 	for _, tensor := range x.plan.Tensors {
 		rate := 1.0

@@ -102,6 +102,7 @@ func (c Plain) update(p protocol.Party, state []byte) (protocol.Vector, error) {
 		return nil, err
 	}
 
+	// Under DP-SGD the hospital draws its sample and its noise from its identity and the round, which is repeated here.
 	if _, samples := work.(rounds.PrivateNetwork); samples {
 		surplus := 0
 		if !c.Repeats {

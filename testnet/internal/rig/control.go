@@ -207,7 +207,8 @@ func (c *Control) waitForPermission(ctx context.Context, m Message) error {
 	}
 }
 
-// executeOrders returns when the socket closes.
+// executeOrders applies the testnet's orders to this node: it cuts connections, replaces the message faults, and releases a hook that
+// waits for permission. It returns when the socket closes.
 func (c *Control) executeOrders() {
 	orders := json.NewDecoder(c.conn)
 	for {

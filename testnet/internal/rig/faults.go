@@ -35,6 +35,7 @@ var messageFaults = map[string]func(data []byte) [][]byte{
 		<-time.After(slowDelay)
 		return [][]byte{data}
 	},
+	// Slicing from 0 or 1 keeps or loses the message, each with probability ½.
 	protocoltest.Lossy: func(data []byte) [][]byte { return [][]byte{data}[rand.IntN(2):] },
 	protocoltest.Corrupt: func(data []byte) [][]byte {
 		data = slices.Clone(data)

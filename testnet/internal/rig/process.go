@@ -134,7 +134,7 @@ func Environment() []string {
 
 // socketPair returns a connected pair: one end for this process, and one for a child to inherit.
 func socketPair() (ours net.Conn, theirs *os.File, err error) {
-	// Nothing may start between the two calls, or it would inherit this process's end.
+	// No process may be forked before both ends are marked close-on-exec, or it would inherit them.
 	syscall.ForkLock.RLock()
 	ends, err := syscall.Socketpair(syscall.AF_UNIX, syscall.SOCK_STREAM, 0)
 	if err == nil {

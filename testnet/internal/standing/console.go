@@ -162,6 +162,7 @@ func (c *Console) handle(r *Resident, p *rig.Process, m rig.Message) {
 		return
 	}
 
+	// The node asks to pass a gate. When the pacer opens it, a fault that is aimed at this phase is injected before the answer.
 	gate, answer := gateAt(*m.At), func() { p.Send(rig.Order{Answer: m.Question}) }
 	c.pacer.request(*m.Study, request{from: r, gate: gate, release: func() {
 		aim, due := c.takeAim(r.Name, func(a Aim) bool { return a.Phase == gate.Phase })

@@ -97,6 +97,7 @@ func Found(ctx context.Context, dir, program string, tables []Table, liars, drop
 
 // foundFor is Found for studies under a scheme. For paillier it deals the published test key.
 func foundFor(ctx context.Context, dir, program string, tables []Table, liars, dropouts int, schemeName string) (*Federation, error) {
+	// Each hospital needs two ports: the first half are for libp2p, the second for the pages.
 	free, err := ports.Free(2 * len(tables))
 	if err != nil {
 		return nil, err

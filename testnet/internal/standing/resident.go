@@ -132,7 +132,8 @@ func (r *Resident) terminate(by syscall.Signal) {
 // Stop stops the node as its administrator would.
 func (r *Resident) Stop() { r.terminate(syscall.SIGTERM) }
 
-// Strike begins a fault that lasts until Heal.
+// Strike injects a fault that lasts until Heal: kill and pause by a signal to the process, the others by an order on its control
+// socket.
 func (r *Resident) Strike(kind string) error {
 	if kinds := protocoltest.ProcessKinds(); !slices.Contains(kinds, kind) {
 		return input.Unknown("fault", kind, kinds)

@@ -120,6 +120,7 @@ func (f *Federation) Serve(ctx context.Context) error {
 	return nil
 }
 
+// execute carries out an order of `testnet start`, `stop`, `strike` or `heal`. For a partition, name lists one side, with commas.
 func (f *Federation) execute(ctx context.Context, name, action, kind string) error {
 	if action == "strike" && kind == protocoltest.Partition {
 		return f.Part(strings.Split(name, ","))

@@ -103,6 +103,7 @@ type studyRun struct {
 func (l *studyRun) run(ctx context.Context) error {
 	defer l.healing.Wait()
 
+	// next has the condition that ends each moment. The first moment, "waits", has none: it ends when all have approved.
 	next := map[string]func([]service.Listed) bool{
 		"begins": func(all []service.Listed) bool {
 			return slices.ContainsFunc(all, isOver) || slices.ContainsFunc(all, isUnderWay)

@@ -194,6 +194,7 @@ func (e *Engine) Linear(v *Vector, rows [][]paillier.Term, constants []*big.Int)
 		}
 		return out, nil
 	}
+
 	c, err := v.encrypted.CombineVarTime(rows)
 	if err != nil {
 		return nil, err
@@ -201,6 +202,7 @@ func (e *Engine) Linear(v *Vector, rows [][]paillier.Term, constants []*big.Int)
 	if out.encrypted, err = e.plus(c, constants); err != nil || v.shares == nil {
 		return out, err
 	}
+	// Apply the same map to this party's additive shares. Only party 1 adds the constant, so that it enters their sum once.
 	for i, row := range rows {
 		sum := new(big.Int)
 		if e.channel.Self() == 1 {

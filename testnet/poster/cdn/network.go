@@ -190,7 +190,8 @@ func (s *step) open(t Truncated) (*Vector, error) {
 	return opened[0], nil
 }
 
-// slope returns ¼ − z²/16, with four more bits.
+// slope returns the derivative of the activation, ¼ − z²/16. It computes 4 − z², and divides by 16 by counting four more fractional
+// bits.
 func (s *step) slope() (*Vector, error) {
 	rows, constants := make([][]paillier.Term, s.s.Len()), make([]*big.Int, s.s.Len())
 	for i := range rows {
@@ -205,9 +206,10 @@ func (s *step) slope() (*Vector, error) {
 	return slope, nil
 }
 
-// taylor returns ½ + z/4 − z³/48 from the cubes, with 2f + taylorBits.
+// taylor returns ½ + z/4 − z³/48 as (24 + 12z − z³)·(1/48), with 2f + taylorBits fractional bits. The cubes have 2f.
 func (s *step) taylor(cubes *Vector) (*Vector, error) {
 	f, count := s.Fraction, s.z.Len()
+	// Join demands equal fractional bits, so z is only labelled with 2f here. Its weight below supplies the missing factor 2^f.
 	lifted, err := s.e.Linear(s.z, unitRows(count), zeros(count))
 	if err != nil {
 		return nil, err
@@ -263,6 +265,9 @@ func (s *step) predict() (*Vector, error) {
 // update takes the step, and returns the loss before it.
 func (s *step) update() (float64, error) {
 	f, rows, e := s.Fraction, len(s.Inputs), s.e
+
+	// With e the error of a row, the products are Σ e·a over the rows for each weight of the output (outer), e·pull for each row and
+	// hidden unit (deltas), and Σ e² for the loss (square).
 	outer, deltas := make([][]Pair, s.Hidden), make([][]Pair, rows*s.Hidden)
 	var square []Pair
 	for r := range rows {
@@ -278,6 +283,7 @@ func (s *step) update() (float64, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	lifted := *s.errors // for the output's bias
 	lifted.Bits = 2 * f
 	all, err := e.Join(list[0], list[1], &lifted)
@@ -288,11 +294,14 @@ func (s *step) update() (float64, error) {
 	if err != nil {
 		return 0, err
 	}
+
+	// Dropping RateShift further bits multiplies the gradient by the learning rate.
 	steps, loss, err := e.Truncate([]Truncated{{gradient, s.opening(2*f, f+s.RateShift)}}, list[2])
 	if err != nil {
 		return 0, err
 	}
 	steps[0].Bits = f // the rate is in it
+
 	both, err := e.Join(s.weights, steps[0])
 	if err != nil {
 		return 0, err

@@ -7,6 +7,7 @@ import (
 	"consilium/paillier"
 )
 
+// unitRows returns the identity matrix, as rows for Engine.Linear.
 func unitRows(count int) [][]paillier.Term {
 	rows := make([][]paillier.Term, count)
 	for i := range rows {
@@ -15,6 +16,7 @@ func unitRows(count int) [][]paillier.Term {
 	return rows
 }
 
+// diagonal returns the rows for an element-wise product in Engine.Multiply.
 func diagonal(count int) [][]Pair {
 	rows := make([][]Pair, count)
 	for i := range rows {

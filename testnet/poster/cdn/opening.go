@@ -83,6 +83,8 @@ func (e *Engine) Prepare(needs ...Need) error {
 	if err != nil {
 		return fmt.Errorf("prepare masks: %w", err)
 	}
+
+	// sum holds, for each need, the parties' summed high parts h and then their summed low parts l. The whole mask is h·2^Drop + l.
 	for from, i := 0, 0; i < len(masks); i++ {
 		m := masks[i]
 		if m.high, err = sum.Slice(from, from+m.Count); err != nil {
@@ -190,7 +192,8 @@ func (e *Engine) masked(t Truncated, m *mask) (*paillier.Ciphertexts, error) {
 	return e.plus(c, slices.Repeat([]*big.Int{constant}, t.Len()))
 }
 
-// unmasked makes the truncated vector from the opened numbers.
+// unmasked makes the truncated vector from the opened numbers c: each is ⌊c/2^Drop⌋ − lift/2^Drop − Σ h, over the parties' high masks
+// h. That is computed twice, on the ciphertexts and as additive shares, in which party 1 takes the public part.
 func (e *Engine) unmasked(t Truncated, m *mask, opened []*big.Int) (*Vector, error) {
 	out := &Vector{Bits: t.Bits - t.Drop, shareBits: t.Reach + e.Hiding - t.Drop + e.n}
 	lift, constants, rows := t.lift(), make([]*big.Int, len(opened)), make([][]paillier.Term, len(opened))
@@ -228,6 +231,7 @@ func (e *Engine) truncateClear(list []Truncated, reveal *Vector) ([]*Vector, []*
 			if t.Drop > 0 {
 				rounded.Add(rounded, new(big.Int).Lsh(big.NewInt(1), uint(t.Drop-1)))
 				rounded.Rsh(rounded, uint(t.Drop))
+				// The masks' low parts move the result by up to (n+1)/2 units, and rounding to the nearest here by another half.
 				off = math.Ldexp(off, -t.Drop) + float64(e.n+1)/2 + 0.5
 			}
 			out.clear, out.off = append(out.clear, rounded), append(out.off, off)

@@ -53,6 +53,8 @@ func (e *Engine) Multiply(list ...Bilinear) ([]*Vector, error) {
 			rows = append(rows, terms)
 		}
 	}
+
+	// Raise the ciphertexts to this party's |shares|, apply the signs, and add up what all parties post.
 	own, err := e.Encryptor.Multiply(e.Random, factors, rows)
 	if err != nil {
 		return nil, err
@@ -110,6 +112,7 @@ func multiplyClear(list []Bilinear) []*Vector {
 			for _, p := range row {
 				x, y := b.A.clear[p.A], b.B.clear[p.B]
 				sum.Add(sum, new(big.Int).Mul(x, y))
+				// With errors of at most a in x and b in y, the product is off by at most |x|·b + |y|·a + a·b.
 				off += absolute(x)*b.B.off[p.B] + absolute(y)*b.A.off[p.A] + b.A.off[p.A]*b.B.off[p.B]
 			}
 			v.clear, v.off = append(v.clear, sum), append(v.off, off)

@@ -98,6 +98,7 @@ func (c *circuit) negative(numbers [][numberBits]label) label {
 				sum[i] = bit
 				continue
 			}
+			// A full adder with one AND gate: the next carry is c ⊕ ((x ⊕ c) ∧ (y ⊕ c)). XOR gates are free.
 			a, b := sum[i].xor(carry), bit.xor(carry)
 			if sum[i] = a.xor(bit); i+1 < len(sum) {
 				carry = carry.xor(c.and(a, b))
@@ -121,9 +122,14 @@ func Garble(c *interactive.Channel, asks int, weights []int) error {
 	if len(choices) != len(numbers)*pointSize {
 		return fmt.Errorf("%w: %d bytes for %d weights", ErrMalformed, len(choices), len(weights))
 	}
+
+	// The two labels of a wire must differ in their first bit, for point-and-permute.
 	g := &circuit{}
 	rand.Read(g.difference[:])
 	g.difference[0] |= 1
+
+	// One oblivious transfer for each bit of a measurement. With A = a·G public, the other hospital has sent B = b·G for a 0, or b·G +
+	// A for a 1. So of the keys a·B and a·B − a·A it knows exactly one, as b·A.
 	squared := ristretto255.NewIdentityElement().ScalarMult(secret, public)
 	for n := range numbers {
 		choice := choices[n*pointSize:][:pointSize]
@@ -137,11 +143,13 @@ func Garble(c *interactive.Channel, asks int, weights []int) error {
 		if n%numberBits == numberBits-1 {
 			weight = -weight // a measurement's sign counts below zero
 		}
+		// The key for 0 yields the labels of the number 0. The key for 1, with this correction, yields those of the weight.
 		for i := range numberBits {
 			numbers[n][i] = forZero.hash(i)
 			g.write(forOne.hash(i).xor(numbers[n][i]).xor(g.difference.when(byte(weight >> i))))
 		}
 	}
+	// The first bit of the output's label for 0 lets the other hospital decode the answer.
 	sign := g.negative(numbers)
 	c.Send(asks, append(g.message, sign[0]&1))
 	return nil
@@ -160,6 +168,7 @@ func Evaluate(c *interactive.Channel, garbles int, patient []int) (bool, error) 
 	}
 	numbers, keys := make([][numberBits]label, len(patient)*numberBits), []label{}
 	bit := func(n int) byte { return byte(patient[n/numberBits] >> (n % numberBits) & 1) }
+
 	var choices []byte
 	for n := range numbers {
 		secret, point := randomPoint()
@@ -173,6 +182,7 @@ func Evaluate(c *interactive.Channel, garbles int, patient []int) (bool, error) 
 	if err != nil {
 		return false, err
 	}
+
 	e := &circuit{message: last, reads: true}
 	for n, key := range keys {
 		for i := range numberBits {
