@@ -11,14 +11,14 @@ import (
 	"consilium/node/record"
 )
 
-// Epsilon and Delta are what all studies together may cost a patient, where a home says nothing: 40 studies of ε = 1.
+// Epsilon and Delta are the default budget: what all studies together may cost a patient. It covers about 40 studies of ε = 1, since
+// costs add up in ρ (zero-concentrated DP) and not in ε.
 const (
 	Epsilon = 8.0
 	Delta   = 1e-5
 )
 
-// Limit returns what the studies of a home may cost a patient in all, as ρ. It follows from epsilon below [budget] in its
-// policy.toml. Other keys there are other limits.
+// Limit returns a home's budget as ρ, converted from the key epsilon below [budget] in its policy.toml.
 func Limit(home string) (float64, error) {
 	p, err := policy.Of(home)
 	if err != nil {
@@ -59,6 +59,7 @@ func (b Bill) Sentence(home string) (string, error) {
 			privacy.Compose(Delta, after...)), nil
 	}
 
+	// The last figure is how often ρ fits into what remains, less this study. 1e-9 keeps rounding from losing one.
 	rho, spent := b.Charge.Rho, asRho(l.charges)
 	return fmt.Sprintf("%s\nEarlier studies have used %.0f %% of the budget, this one uses %.0f %%. After it there is enough for %d more "+
 		"like it.", privacy.Sentence(rho, l.limit), 100*spent/l.limit, 100*rho/l.limit, int((l.limit-spent)/rho+1e-9)-1), nil
@@ -96,6 +97,7 @@ func (b Bill) Afford(home string) error {
 // Pay writes into the record what a study costs, before anything of it is computed, or refuses it with a *SpentError.
 func (b Bill) Pay(home string) error { return b.pay(home, nil) }
 
+// pay charges the bill, unless Recall has charged its study in full already. sums names the noise that the charge covers.
 func (b Bill) pay(home string, sums []string) error {
 	if _, recalled, err := charged(home, b.Hash); err != nil || recalled {
 		return err
@@ -106,6 +108,7 @@ func (b Bill) pay(home string, sums []string) error {
 	return b.note(home, sums, "")
 }
 
+// note appends the charge to the record, without checking the budget.
 func (b Bill) note(home string, sums []string, reason string) error {
 	e := record.Event{Kind: record.Cost, Study: b.Study, Hash: b.Hash, Rho: b.Charge.Rho, Sums: sums, Reason: reason}
 	if c := b.Charge; c.Steps > 0 {
@@ -136,7 +139,7 @@ func charged(home, hash string) (rho float64, recalled bool, err error) {
 // nothing more for it.
 func (b Bill) Recall(home string) error {
 	paid, recalled, err := charged(home, b.Hash)
-	if err != nil || recalled || paid >= b.Charge.Rho*(1-1e-9) {
+	if err != nil || recalled || paid >= b.Charge.Rho*(1-1e-9) { // paid in full, up to rounding
 		return err
 	}
 
@@ -150,6 +153,7 @@ func Fresh(home string, sums []Sum) (fresh []Sum, err error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
+
 	paid := map[string]bool{}
 	for _, e := range all {
 		for _, name := range e.Sums {

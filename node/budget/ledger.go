@@ -36,7 +36,7 @@ func (l ledger) refuse(study string, c privacy.Charge) error {
 
 	refusal := &SpentError{Study: study, Rho: c.Rho, Spent: before, Limit: l.limit}
 	if c.Steps > 0 || isSampled(l.charges) {
-		refusal.Rho = after - before
+		refusal.Rho = after - before // sampled charges do not add up in ρ, so the error gets the increase
 	}
 	return refusal
 }
@@ -63,6 +63,8 @@ func Spent(home string) (rho float64, err error) {
 	return asRho(charges), err
 }
 
+// readCharges returns all charges in a home's record. It fails if the record's hash chain is broken or a charge is missing, since
+// the budget would then seem larger than it is.
 func readCharges(home string) (charges []privacy.Charge, err error) {
 	verdict, err := record.Verify(home)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -94,8 +96,8 @@ func readCharges(home string) (charges []privacy.Charge, err error) {
 	return charges, nil
 }
 
-// missing finds a study that was paid for, and that the record lacks: its last lines can be cut off unseen until other
-// hospitals have confirmed them.
+// missing describes a study that has a PaidFile but no charge in the record, or returns "". The hash chain cannot show that: a
+// record's last lines can be cut off unnoticed until other hospitals have countersigned them.
 func missing(home string, all []record.Event) (why string, err error) {
 	files, err := filepath.Glob(filepath.Join(home, "studies", "*", PaidFile))
 	if err != nil {

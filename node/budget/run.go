@@ -27,6 +27,7 @@ func (b Bill) PayOnce(home, dir string) error {
 	}
 
 	return b.InRun(dir, func(run string) error {
+		// The charge is named after the run and the table, so that a restart finds it in the record.
 		digest := sha256.Sum256([]byte(run + " " + b.Table))
 		name := fmt.Sprintf("%x", digest[:16])
 		if fresh, err := Fresh(home, []Sum{{Name: name}}); err != nil || len(fresh) == 0 {

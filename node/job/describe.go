@@ -12,7 +12,8 @@ import (
 	"consilium/node/study"
 )
 
-// Limits describes how this hospital's disclosure rules affect the study. The text depends on its patients, and must not leave it.
+// Limits describes how this hospital's disclosure rules affect the study. The text depends on its patients, and must not leave the
+// hospital.
 func (j *Job) Limits() (all []string) {
 	if j.Sums == nil || j.Policy == nil {
 		return nil
@@ -21,7 +22,7 @@ func (j *Job) Limits() (all []string) {
 		all = append(all, beyond.Error(), "This hospital answers that with no patients. The other hospitals cannot see that.")
 	}
 	for _, limit := range slices.Sorted(maps.Keys(j.Policy.Lift)) {
-		if policy.Idle(limit) {
+		if policy.Idle(limit) { // a rule of earlier releases, whose lifting has no effect
 			continue
 		}
 		all = append(all, fmt.Sprintf("%s switched off the rule %s: %s", j.Policy.Lift[limit].Name, limit, j.Policy.Lift[limit].Reason))

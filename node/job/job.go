@@ -71,7 +71,7 @@ type Job struct {
 	kind    kind
 	key     *scheme.PaillierKey
 	began   bool           // the study has begun here, with this table
-	seen    *table.Mapping // a table that is checked and not taken in
+	seen    *table.Mapping // set by Check: a table that is read without being imported
 	repeats bool           // a patient has several rows
 	helpers []int          // members without patients in the study
 }
@@ -106,8 +106,8 @@ func New(ctx context.Context, p Place, s *study.Study, file string) (*Job, error
 	return j, j.prepare(ctx, file)
 }
 
-// Check does what New does for a table that the hospital has not taken in yet. It leaves that table out of the home, and the job
-// does not run.
+// Check does what New does for a table that the hospital has not imported yet. It leaves that table out of the home, and the job
+// cannot run.
 func Check(ctx context.Context, p Place, s *study.Study, m *table.Mapping) (*Job, error) {
 	j := &Job{Place: p, Study: s, kind: kindOf(s), seen: m}
 	return j, j.prepare(ctx, "")
@@ -198,7 +198,7 @@ func (j *Job) applyDisclosureRules() (err error) {
 		return err
 	}
 	if j.Study.Privacy == nil {
-		if err := j.Policy.Exact(); err != nil {
+		if err := j.Policy.Exact(); err != nil { // the policy may demand differential privacy
 			return err
 		}
 	}

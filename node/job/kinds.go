@@ -54,6 +54,8 @@ func (task) read(ctx context.Context, j *Job, file string) error {
 		return err
 	}
 	data, r, err := j.readExamples(ctx, m)
+	// The columns and recodings of table.toml may be written for a dictionary, and not for this task. So try again without them, and
+	// keep the first report if that fails too.
 	if len(m.Column)+len(m.Recode) > 0 && err != nil { // table.toml may be about the words of a dictionary, and not of this task
 		plain, fit := *m, j.Fit
 		plain.Column, plain.Recode = nil, nil
@@ -99,7 +101,7 @@ func Read(ctx context.Context, m *table.Mapping, s *study.Study) (*table.Table, 
 	}
 
 	r.Findings = append(r.Findings, rows.Implausible(s.VariablesRead())...)
-	if r.About(d, variables, s.Population); s.Asks() {
+	if r.About(d, variables, s.Population); s.Asks() { // findings about variables that the study does not use become notes
 		r.Questions, err = s.Uses(rows)
 	}
 	return rows, r, err
@@ -121,7 +123,7 @@ func (task) last(j *Job) (number uint64, early bool) {
 	if !is { // a testnet computes something else
 		return uint64(j.Study.Rounds), false
 	}
-	return uint64(t.Program.Plan().Rounds + t.Program.Evaluations()), t.Program.EndsByItself()
+	return uint64(t.Program.Plan().Rounds + t.Program.Evaluations()), t.Program.EndsByItself() // the rounds that train, and those that evaluate
 }
 
 func (task) folder(home string, _ *study.Study) string { return home }

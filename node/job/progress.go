@@ -36,7 +36,8 @@ type Follower struct {
 	condition condition.Tracker
 }
 
-// Run follows a job, and gives up after the Timeout with a *QuorumError or, on shares, context.DeadlineExceeded.
+// Run calls f, which runs a job, and reports on its progress. It gives up after the Timeout with a *QuorumError or, on shares,
+// context.DeadlineExceeded.
 func (p *Follower) Run(ctx context.Context, f func(context.Context) (*Outcome, error)) (*Outcome, error) {
 	ctx, giveUp := context.WithCancelCause(ctx)
 	watched := make(chan struct{})
@@ -45,6 +46,7 @@ func (p *Follower) Run(ctx context.Context, f func(context.Context) (*Outcome, e
 	cause := context.Cause(ctx)
 	giveUp(nil)
 	<-watched
+
 	if slow := (*QuorumError)(nil); errors.As(cause, &slow) || errors.Is(cause, errTooLong) {
 		return nil, cause
 	}
@@ -90,10 +92,11 @@ const maxRoundsShown, everyRound = 100, 25
 // showRound shows a finished round.
 func (p *Follower) showRound(s Progress) {
 	r, left := s.Finished, ""
-	if done := r.Round + 1; done <= s.Last {
+	if done := r.Round + 1; done <= s.Last { // rounds are numbered from 0; the estimate uses their mean duration so far
 		each := time.Since(p.begun) / time.Duration(done)
 		left = ", " + words.TimeLeft(each*time.Duration(s.Last+1-done), s.Early)
 	}
+
 	all := protocol.AllOf(p.Hospital.Parties()).Parties()
 	text := "sum of " + words.Listed(p.Hospital.Roster.Names(r.Included), p.Hospital.Roster.Names(all))
 	switch brief := p.Brief && s.Last > maxRoundsShown; {
@@ -104,6 +107,7 @@ func (p *Follower) showRound(s Progress) {
 	case brief && trainer.SumsMetrics(r.Step):
 		return
 	}
+
 	if p.Brief && s.Last > maxRoundsShown && r.Step == model.StepTrain && text == p.told && r.Trains%everyRound != 0 {
 		return
 	}
@@ -164,6 +168,7 @@ func (p *Follower) watch(ctx context.Context, giveUp context.CancelCauseFunc) {
 			return
 		case <-tick.C:
 		}
+
 		last, since, slow := p.slow()
 		if last.Complete && time.Since(since) >= 2*time.Second && told != staying {
 			told = staying
@@ -172,6 +177,7 @@ func (p *Follower) watch(ctx context.Context, giveUp context.CancelCauseFunc) {
 		if !slow {
 			continue
 		}
+
 		names := p.Hospital.Roster.Names(last.Status.Waiting)
 		if p.Timeout > 0 && last.OnShares && time.Since(started) >= p.Timeout {
 			giveUp(fmt.Errorf("timed out after %v: %w. Start the missing hospitals again, and this one", p.Timeout, errTooLong))

@@ -69,6 +69,7 @@ func (task) report(j *Job, h *node.Hospital, o *Outcome) (Report, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	r := newTaskReport(j, h)
 	p := j.Work.(rounds.Training).Program
 	r.Finished, r.Weights, r.Metrics, r.Coefficients = o.Finished, state.Weights, state.Metrics, p.Coefficients(state)
@@ -76,6 +77,7 @@ func (task) report(j *Job, h *node.Hospital, o *Outcome) (Report, error) {
 		return r, nil
 	}
 	r.Rounds = p.Rounds(state)
+
 	if r.Attendance, err = attendance.Read(j.Home, j.Study); err != nil {
 		return r, err
 	}
@@ -113,6 +115,7 @@ func (sharedTask) report(j *Job, h *node.Hospital, o *Outcome) (Report, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	r := newTaskReport(j, h)
 	r.Study, r.Finished, r.Refused, r.Traffic = j.Study.Hash().String(), o.Finished, map[string]int{},
 		node.Traffic{StreamBytes: o.Cost.BytesSent}
@@ -126,6 +129,7 @@ func (sharedTask) report(j *Job, h *node.Hospital, o *Outcome) (Report, error) {
 	if plan.Config().Passive {
 		r.Shares.Security = "passive"
 	}
+
 	if !o.Finished {
 		return r, nil
 	}
@@ -208,6 +212,7 @@ func (questions) report(j *Job, h *node.Hospital, o *Outcome) (Report, error) {
 	if !o.Finished {
 		return r, nil
 	}
+
 	var err error
 	if r.Answers, err = Answers(j.Study, o.State); err != nil {
 		return nil, err
@@ -273,6 +278,7 @@ func (program) report(j *Job, h *node.Hospital, o *Outcome) (Report, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	r := &programReport{
 		Name:     h.Name(h.Self),
 		Study:    j.Study.Name,

@@ -138,7 +138,7 @@ func (r *run) end(state []byte, end *node.AbortedError) {
 		return
 	}
 	r.over = true
-	if r.Person != "" { // the service records the end of a proposed study when it announces it
+	if r.Person != "" { // a study that was started by hand; the service records the end of a proposed one
 		var why error
 		if end != nil {
 			why = end

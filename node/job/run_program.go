@@ -134,7 +134,7 @@ func (r *run) importBlobs(plan *trainer.Plan) error {
 		}
 		err := ref.Import(r.Home, filepath.Join(r.Study.Folder(), filepath.FromSlash(ref.Name)))
 		if errors.Is(err, os.ErrNotExist) && plan.Initial != nil && ref == *plan.Initial {
-			continue // the program may well make the same model
+			continue // the program can make the untrained model itself, whose hash is then checked
 		}
 		if err != nil {
 			return fmt.Errorf("a file of the study has to lie beside it: %w", err)
@@ -154,7 +154,8 @@ func setMemoryLimit(w rounds.Work) {
 			models += 2 // the best one, and the one that is being evaluated
 		}
 
-		// Two states, the program's answer, and the update in memory, in the log and on the line.
+		// The limit is 32 MiB, plus 4 bytes a value for the models of two states and for the program's answer, plus 16 bytes a word
+		// for the update in memory, in the log and on the line.
 		limit = 32<<20 + 4*int64(work.Size())*int64(2*models+1) + 16*int64(work.Longest())
 		if work.Rank > 0 {
 			limit += 4 * int64(work.Size()) // the error memory

@@ -80,7 +80,7 @@ func (s *onShares) step(change func(*Progress)) {
 	s.reportProgress(at)
 }
 
-// watch looks which hospital the computation waits for, and reports it when that takes long.
+// watch polls which hospitals the computation waits for, and reports those that take three seconds or more.
 func (s *onShares) watch(ctx context.Context) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
@@ -126,6 +126,7 @@ func (sharedTask) run(ctx context.Context, r *run) (*Outcome, error) {
 		return nil, err
 	}
 
+	// The testnet's hook is installed before the mesh exists, so it reaches the mesh through this variable.
 	var mesh *programs.Mesh
 	if r.Shares != nil {
 		ctx = r.Shares(ctx, &part, func() { mesh.Abandon() })

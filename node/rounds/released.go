@@ -9,7 +9,7 @@ import (
 )
 
 // This file serves data of earlier releases of the software: the log of sums of 0.4.0, and the positions of 0.2.0.
-//
+
 // asRelease040 makes the Apply of a training take a sum of release 0.4.0. The entries of that release name no computation. They
 // cannot be mistaken for later ones: their fifth byte is the size of a word, 4 or 8.
 func asRelease040(apply applyFunc) applyFunc {

@@ -121,7 +121,6 @@ func (n *Node) awaitSum() error {
 		return rule.impossible
 	}
 
-	// SKIP
 	wait := max(s.Wait, time.Duration(deadlines.Commit)*tick)
 	if rule.refused == nil || time.Duration(rule.waited)*tick < wait || n.allConnected(rule.refused.Hospitals) {
 		return nil

@@ -505,9 +505,9 @@ func (s *Service) checkWasRead(study *proposal.Study, name string, reply Reply) 
 	switch {
 	case hash == study.ID.String():
 		return nil
-	case reply.Hash != "" || name == study.Name:
+	case reply.Hash != "" || name == study.Name: // it was named by its name, or by a hash that is not this study's
 		return &UnreadError{study.Name, hash != ""}
-	case reply.Approve:
+	case reply.Approve: // it was named by a prefix of its hash
 		return &UnreadError{name, false}
 	}
 	return nil
@@ -533,7 +533,7 @@ func (s *Service) recordDecision(study *proposal.Study, reply Reply) error {
 		return fmt.Errorf("%s has rejected %s, and that is final. Somebody can propose it again as a new "+
 			"study", words.Name(s.hospital.Name(s.hospital.Self)), study.Name)
 	case reply.Approve && mine != nil:
-		return nil // the button was pressed twice
+		return nil // it is approved already
 	case !reply.Approve:
 		statement.Stage, statement.Begun = proposal.No, mine != nil && mine.Stage != proposal.Yes
 		statement.Reason = cmp.Or(reply.Reason, "no reason given")

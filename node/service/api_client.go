@@ -133,6 +133,7 @@ func (c *Client) do(ctx context.Context, method, path string, body, result any) 
 		return &SilentError{c.home}
 	}
 
+	// Without a roster the home serves no socket, so a failure to connect then has another cause than a stopped node.
 	if _, missing := os.Stat(filepath.Join(c.home, node.RosterFile)); err != nil && errors.Is(missing, fs.ErrNotExist) {
 		if _, err := node.ReadSettings(c.home); err != nil { // probably a mistyped --home
 			return err

@@ -132,7 +132,7 @@ func (s *Service) latestDictionary() (text []byte) {
 	search := func(book *proposal.Book, self protocol.Party) {
 		for _, p := range book.Studies() {
 			mine, dictionary := p.Said(self), p.Proposal.Files[p.Spec.Dictionary]
-			if dictionary != nil && mine != nil && mine.Approved() && (mine.Stage != proposal.No || mine.Follows) {
+			if dictionary != nil && mine != nil && mine.Approved() && (mine.Stage != proposal.No || mine.Follows) { // Follows: its node has declined, and no person
 				text = dictionary
 			}
 		}
@@ -166,6 +166,8 @@ func (s *Service) findOrPrepare(ctx context.Context, w *Wanted) (*Shown, error) 
 	err := s.call(ctx, func() error {
 		for _, p := range s.studies() {
 			l := s.list(p)
+			// A study is reused unless it has ended without results or was rejected here. A finished one is reused only if this
+			// hospital took part and no new one is asked for.
 			reusable := l.State != proposal.Over && l.Mine != "no" && (l.State != proposal.Finished || l.Mine != "" && !w.Again)
 			if reusable && same(p.Proposal.Files) {
 				name = l.Hash
@@ -206,7 +208,7 @@ func (s *Service) showListing(ctx context.Context, p *proposal.Study, err error)
 func (l Listed) Outside() Listed {
 	l.Rows, l.RowsUsed, l.AllPatients, l.Curve, l.Results = 0, 0, 0, nil, ""
 	if l.Troubled {
-		l.Now, _, _ = strings.Cut(l.Now, ":")
+		l.Now, _, _ = strings.Cut(l.Now, ":") // what follows the colon is the local error
 		l.Now += "."
 	}
 	return l

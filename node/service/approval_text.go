@@ -148,7 +148,7 @@ func answersText(decisions []Decision) string {
 	for _, d := range decisions {
 		answer := "yes"
 		switch {
-		case d.Stage == "" || d.Follows && !d.Begun:
+		case d.Stage == "" || d.Follows && !d.Begun: // no decision, or its node has declined by itself before the start
 			answer = "-"
 		case d.Stage == proposal.No:
 			answer = "no"

@@ -181,7 +181,7 @@ func (s *Service) notify(from protocol.Party) {
 func (s *Service) exchange(ctx context.Context, party protocol.Party) {
 	p := &s.presence
 	p.Lock()
-	p.again[party] = p.busy[party]
+	p.again[party] = p.busy[party] // a caller that finds an exchange running asks it to repeat
 	run := !p.busy[party]
 	p.busy[party] = true
 	p.Unlock()

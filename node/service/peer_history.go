@@ -121,7 +121,7 @@ func (e *epoch) list(home string, study *proposal.Study) Listed {
 func (s *Service) findEarlier(name string) (*epoch, *proposal.Study) {
 	for _, e := range slices.Backward(s.history) {
 		for _, study := range slices.Backward(e.book.Studies()) {
-			if study.Name == name || len(name) >= 12 && strings.HasPrefix(study.ID.String(), name) {
+			if study.Name == name || len(name) >= 12 && strings.HasPrefix(study.ID.String(), name) { // as in find
 				return e, study
 			}
 		}

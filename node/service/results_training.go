@@ -178,7 +178,7 @@ func (s *Service) isStoppedTraining(p *proposal.Study) bool {
 	if _, ended := p.End(); ended || mine == nil || !p.Spec.HasCurve() {
 		return false
 	}
-	return mine.Begun || mine.Stage == proposal.Began && p.State() == proposal.Over
+	return mine.Begun || mine.Stage == proposal.Began && p.State() == proposal.Over // it has withdrawn after the start, or the study was stopped while it took part
 }
 
 // finishStopped writes the results of each stopped training, once. It also deletes the log of sums of a training that has ended
@@ -197,7 +197,7 @@ func (s *Service) finishStopped(ctx context.Context) {
 		}
 
 		_, about := partialResultsOf(s.hospital.Home, p)
-		if s.trainings.stopped[p.ID] = about.Why != ""; about.Why != "" {
+		if s.trainings.stopped[p.ID] = about.Why != ""; about.Why != "" { // a reason in the results shows that they were written before a restart
 			continue
 		}
 

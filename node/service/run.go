@@ -162,7 +162,7 @@ func (s *Service) compute(ctx context.Context, r *runningStudy) error {
 
 // setProgress stores the latest step. It is called from the study's goroutine.
 func (r *runningStudy) setProgress(p job.Progress) {
-	if p.Finished != nil && !trainer.SumsMetrics(p.Finished.Step) {
+	if p.Finished != nil && !trainer.SumsMetrics(p.Finished.Step) { // hospitals may abstain from a sum of metrics without being absent
 		r.lastIncluded.Store(new(protocol.NewSet(p.Finished.Included...)))
 	}
 	r.condition.Observe(p.Progress, time.Now())

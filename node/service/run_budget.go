@@ -40,6 +40,7 @@ func (s *Service) chargeInterrupted() error {
 func (s *Service) chargeFromNotices(book *proposal.Book, self protocol.Party, news []*proposal.Notice) error {
 	for _, n := range news {
 		said := n.Statement
+		// Only this hospital's own statements count, and only those that show that it began to compute.
 		if n.By != self || said == nil || said.Stage != proposal.Began && said.Stage != proposal.Ended && !said.Begun {
 			continue
 		}

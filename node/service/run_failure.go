@@ -38,7 +38,7 @@ func (f localFailure) mayRetry(now time.Time) bool {
 // other. The other hospitals learn only the kind of error, because its text may depend on this hospital's patients.
 func (s *Service) fail(r *runningStudy, err error) {
 	t := localFailure{why: err.Error(), since: time.Now(), attempts: r.failures + 1, disk: newDiskWait(s.hospital.Home, err)}
-	if r.lastIncluded.Load() != nil {
+	if r.lastIncluded.Load() != nil { // this attempt has finished a round, so the count begins again
 		t.attempts = 1
 	}
 	s.failures[r.study.ID] = t

@@ -66,6 +66,7 @@ func (s *Service) logStudies(now time.Time) {
 	}
 }
 
+// standing words the state of an open study for the log.
 var standing = map[proposal.State]string{proposal.Asked: "waiting for decisions", proposal.Waiting: "approved", proposal.Running: "running"}
 
 func (s *Service) log(study *proposal.Study, what string) {

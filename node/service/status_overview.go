@@ -74,6 +74,7 @@ func (o *overview) apply(status *node.Status, studying bool) {
 	if o.running != "" && o.versions != "" {
 		status.Warnings = append(status.Warnings, "study "+o.running+": "+o.versions)
 	}
+	// The running study's condition applies if the status is about that study, or if the study is paused before it could start here.
 	if o.running != "" && (o.running == status.Study && !status.Finished || o.condition.Paused != nil) {
 		if o.running != status.Study { // it cannot even start here
 			status.Study, status.Finished, status.Ended, status.Round, status.Step, status.Phase = o.running, false, "", 0, "", ""

@@ -8,7 +8,7 @@ import (
 )
 
 // This file serves data of earlier releases of the software.
-//
+
 // sparseSuffix follows the root in the name of a file with a single sparse part, as releases up to 0.4.0 wrote them.
 const sparseSuffix = ".sparse"
 

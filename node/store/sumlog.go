@@ -11,9 +11,9 @@ import (
 	"consilium/protocol"
 )
 
-// SumLog is the folder of a study, as the place of the entries that lead from its state file, the checkpoint, to a later round.
-// Each entry is a file with the layout of a state file, and is named after the round that it ends. Like all files of rounds, entries
-// stay out of backups.
+// SumLog is the log of sums in a study's folder, given by that folder's path. Its entries lead from the state file, the checkpoint,
+// to a later round. Each entry is a file with the layout of a state file, and is named after the round that it ends. Like all files
+// of rounds, entries stay out of backups.
 type SumLog string
 
 // entrySuffix ends the name of an entry, and follows the root in the name of a link to it.
@@ -30,7 +30,7 @@ func (l SumLog) File(round uint64, entry []byte) durable.File {
 	return f
 }
 
-// rounds returns those that have an entry, in ascending order.
+// rounds returns the rounds that have an entry, in ascending order.
 func (l SumLog) rounds() (rounds []uint64, err error) {
 	files, err := os.ReadDir(string(l))
 	for _, f := range files {
@@ -91,7 +91,7 @@ func (l SumLog) Trim(before uint64) error {
 // PutEntry serves the entry of a round, which is on the disk, as PutState serves a state.
 func (s *Parts) PutEntry(l SumLog, round uint64, entry []byte) (protocol.Ref, error) {
 	ref, err := s.putLinked(l.name(round), entrySuffix, State{Body: entry})
-	if _, unlinked := os.Stat(s.name(ref.Root) + entrySuffix); err == nil && unlinked == nil {
+	if _, unlinked := os.Stat(s.name(ref.Root) + entrySuffix); err == nil && unlinked == nil { // the link exists
 		_ = os.Remove(s.name(ref.Root)) // the copy of an entry that was fetched, if there is one
 	}
 	return ref, err

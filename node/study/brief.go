@@ -49,6 +49,7 @@ func (s *Study) Brief(m Members) Brief {
 	if s.Samples() {
 		s.briefDPSGD(&b)
 	}
+
 	if s.Scheme == protocol.SchemePaillier && m.DealtKey {
 		b.Possible = append(b.Possible, "One party made the encryption key. If it kept a copy, it can read "+m.Self+"'s totals.")
 	}
@@ -56,6 +57,7 @@ func (s *Study) Brief(m Members) Brief {
 		b.Possible = append(b.Possible, fmt.Sprintf("Only %d of the %d hospitals hold shares of the encryption key. Any %s of them "+
 			"together can factor the key, and then read %s's totals.", holders, m.Thresholds.Parties, words.Number(s.exposure(m).Threshold), m.Self))
 	}
+
 	b.Possible = append(b.Possible, "The results may be published. The printed results show counts below 5 as “<5”.")
 	for _, hospital := range s.Reveals {
 		b.Seen = append(b.Seen, fmt.Sprintf("%s's own totals, which follow from this study and an earlier one.", words.Name(hospital)))
@@ -73,11 +75,12 @@ func (questions) brief(s *Study, m Members) Brief {
 		Seen:     []string{"The totals that lead to these results."},
 		Possible: s.describeCoalition(m),
 	}
+	// Count the values of the first sum. WithSampling succeeds only for a network that trains by DP-SGD, whose sum differs.
 	numbers := asked.Next(nil)
 	if network, err := s.WithSampling(asked, m.Thresholds); err == nil {
 		numbers = network.Next(nil)
 	}
-	if asked.Weights() > 0 && s.Privacy == nil {
+	if asked.Weights() > 0 && s.Privacy == nil { // a neural network is trained by exact sums
 		b.Leaves = fmt.Sprintf("Only numbers that go into totals over %s.", s.describeCoverage(m))
 		b.Possible = append(b.Possible, describeReconstruction(asked.Rounds(), "all training patients")...)
 	}
@@ -91,11 +94,13 @@ func (sharedQuestions) brief(s *Study, m Members) Brief {
 	if s.SharesRecords() {
 		what, b.Leaves = "records", describeSharedRecords(m)
 	}
+
 	e := s.exposure(m)
 	b.Possible = []string{describeShareCoalition(m, e.Threshold, m.Self+"'s "+what)}
-	if e.Coalition < e.Threshold {
+	if e.Coalition < e.Threshold { // fewer members suffice to subtract totals than to reconstruct shares
 		b.Possible = append(b.Possible, s.describeCoalition(m)...)
 	}
+
 	steps := []string{"One computation on secret shares, in which every hospital has to be connected."}
 	if s.briefHelpers(m, what, &b); len(m.Others) == 1 {
 		steps = append(steps, s.describeTwoPartyCost()...)
@@ -113,6 +118,7 @@ func (s *Study) briefQuestions(m Members, b Brief, steps ...string) Brief {
 		kind, _ := analysis.KindNamed(plain.Read(q.Text, d).Kind)
 		results = words.Add(results, kind.Results...)
 	}
+
 	b.Items = plain.Labels(s.VariablesRead(), d)
 	b.Seen = append([]string{"The results: " + words.And(results) + "."}, b.Seen...)
 	b.Seen = append(b.Seen, s.describePopulation(m))
@@ -122,6 +128,7 @@ func (s *Study) briefQuestions(m Members, b Brief, steps ...string) Brief {
 		b.Possible = append(b.Possible, "A partner who compares the exact results of several studies could learn something about "+
 			"single patients.")
 	}
+
 	b.Exact = append([]Fact{{"Questions", exact}}, s.definitions()...)
 	opens := strings.Split(asked.Opens(), "\n")
 	slices.Sort(opens)
@@ -180,7 +187,8 @@ func describeShareCoalition(m Members, n int, what string) string {
 	return describeCollusion(m, n, "combine their secret shares", what)
 }
 
-// describeCollusion says what n of the other hospitals could do if they combined their numbers.
+// describeCollusion says what n of the other hospitals could do if they combined their numbers. With only one other hospital there
+// is nobody to collude with, so it describes what that one could learn by cheating.
 func describeCollusion(m Members, n int, how, what string) string {
 	if n >= len(m.Others) {
 		if len(m.Others) == 1 {
@@ -243,7 +251,7 @@ func (s *Study) briefTraining(m Members, b Brief) Brief {
 	b.Questions = []string{fmt.Sprintf("How well can a model predict %s from %s?", outcome, words.And(items))}
 	if program, err := s.Program(m.Thresholds); err == nil {
 		b.Exact = append(b.Exact, Fact{"Numbers sent", []string{fmt.Sprintf("%s in each of at most %d steps.",
-			words.Count(program.Values(), "number"), program.Plan().Rounds+2)}})
+			words.Count(program.Values(), "number"), program.Plan().Rounds+2)}}) // with the rounds that standardise and evaluate
 	}
 	return b
 }

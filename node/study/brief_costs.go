@@ -71,6 +71,7 @@ func Takes(p *learning.Plan, rows int) (string, error) {
 // formatCost returns how many bytes a computation between two hospitals sends, and how long it takes on a common line.
 func formatCost(cost spdz.Cost) (size, takes string) {
 	bytes := float64(cost.Bytes)
+	// Processor time and transfer grow with the bytes, and each round of messages adds one latency.
 	seconds := bytes*(secondsPerByte+1/bytesPerSecond) + oneWayLatency*float64(cost.Rounds)
 	if size = fmt.Sprintf("%.1f GB", bytes/1e9); bytes < 1e9 {
 		size = fmt.Sprintf("%.0f MB", bytes/1e6)

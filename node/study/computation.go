@@ -25,7 +25,8 @@ var Computations = map[Kind]int{
 // FirstComputation is the number for versions that name none.
 const FirstComputation = 1
 
-// Kind returns the kind of study, and nothing else decides it. The kinds differ in kind.go and in node/job.
+// Kind returns the kind of study, which follows from the keys that it sets. What differs between the kinds is in kind.go and in
+// node/job.
 func (s *Study) Kind() Kind {
 	asks := s.Dictionary != "" || s.Population != "" || s.Complete != nil || s.Analysis != nil
 	switch {

@@ -34,6 +34,7 @@ func (s *Study) Exposure(t protocol.Thresholds, keyHolders int) Exposure {
 	return e
 }
 
+// smallestAggregate returns Exposure.Aggregate. Only a training by sums tolerates dropouts; all else covers every hospital.
 func (s *Study) smallestAggregate(t protocol.Thresholds) int {
 	waitsForAll := s.Kind().OnShares() || s.Asks() && s.Questions().Weights() == 0
 	if waitsForAll {
@@ -44,10 +45,11 @@ func (s *Study) smallestAggregate(t protocol.Thresholds) int {
 	return max(max(t.SmallestSet(), s.SmallestSet)-len(s.Helpers), analysis.FewestHospitals)
 }
 
+// reconstructionThreshold returns Exposure.Threshold.
 func (s *Study) reconstructionThreshold(t protocol.Thresholds, keyHolders int) int {
 	switch {
 	case s.Kind().OnShares():
-		tolerated := (t.Parties - 1) / 2
+		tolerated := (t.Parties - 1) / 2 // an honest majority
 		if s.Shares != nil && s.Shares.Threshold > 0 {
 			tolerated = min(tolerated, s.Shares.Threshold)
 		}
@@ -59,6 +61,7 @@ func (s *Study) reconstructionThreshold(t protocol.Thresholds, keyHolders int) i
 		}
 		return (keyHolders-1)/2 + 1
 	}
+	// Openings shares determine a sum. Each further value that is packed into a polynomial lowers the threshold of secrecy by one.
 	return t.Openings() - max(1, int(s.Packing)) + 1
 }
 

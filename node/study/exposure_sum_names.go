@@ -19,7 +19,8 @@ func (s *Study) ComputedAt(t protocol.Thresholds) (func(state []byte) string, er
 	return kinds[s.Kind()].computedAt(s, t)
 }
 
-// computedAt counts all sums of trainer newton as first sums: after a few steps they hardly differ.
+// computedAt names a task's model by its hash. All sums of the trainer newton count as first sums: after a few steps its models
+// hardly differ.
 func (task) computedAt(s *Study, t protocol.Thresholds) (func(state []byte) string, error) {
 	trained, err := s.Program(t)
 	if err != nil {
@@ -34,7 +35,7 @@ func (task) computedAt(s *Study, t protocol.Thresholds) (func(state []byte) stri
 		if err != nil || m.TrainRows == 0 {
 			return AtFirst
 		}
-		m.Round, m.TrainRows, m.Metrics, m.Scores = 0, 0, nil, nil
+		m.Round, m.TrainRows, m.Metrics, m.Scores = 0, 0, nil, nil // the name must depend on the model alone, and not on how it was reached
 		return fmt.Sprintf("%x", m.Hash())
 	}, nil
 }
@@ -42,7 +43,7 @@ func (task) computedAt(s *Study, t protocol.Thresholds) (func(state []byte) stri
 // computedAt names the model that programs train next, or whose metrics they sum. The round that counts examples is a first sum.
 func (program) computedAt(s *Study, _ protocol.Thresholds) (func(state []byte) string, error) {
 	return func(state []byte) string {
-		plan, err := s.ExternalPlan(protocol.Thresholds{Parties: 1})
+		plan, err := s.ExternalPlan(protocol.Thresholds{Parties: 1}) // a state reads the same in any federation
 		if err != nil {
 			return AtFirst
 		}

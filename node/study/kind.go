@@ -8,7 +8,7 @@ import (
 	"consilium/protocol"
 )
 
-// kind has a method for each difference between the files of studies. What hospitals do is in node/job.
+// kind has a method for each way in which the kinds of study differ in their files and settings. What hospitals do is in node/job.
 type kind interface {
 	// find reads the files that the study names, and returns their hash.
 	find(s *Study, text []byte, read func(name string) ([]byte, error)) (protocol.Hash, error)
@@ -16,7 +16,7 @@ type kind interface {
 	reads(s *Study) (d *table.Dictionary, variables []string)
 	// size returns how many values a sum has, and the largest magnitude of one hospital's value.
 	size(s *Study, t protocol.Thresholds) (length, limit uint64, err error)
-	// noise refuses noise where it cannot hide patients.
+	// noise returns an error if this kind of study cannot have differential privacy.
 	noise() error
 	// betweenTwo refuses a study that two hospitals cannot do. See BetweenTwo.
 	betweenTwo(s *Study, t protocol.Thresholds) error
@@ -104,6 +104,7 @@ func (questions) size(s *Study, t protocol.Thresholds) (length, limit uint64, er
 		}
 		return uint64(n.Length()), analysis.Limit, nil
 	}
+	// An exact value takes two words. Next counts the values of the first round, and Weights those of a network's gradient.
 	return uint64(2 * max(s.Questions().Next(nil), s.Questions().Weights())), analysis.Limit, nil
 }
 
@@ -125,7 +126,7 @@ func (sharedQuestions) noise() error { return errNoSums }
 
 func (questions) noise() error { return nil }
 
-// noise refuses nothing, because trainer.NewPlan has checked the program and its settings.
+// noise refuses nothing, because trainer.NewPlan has checked whether the program and its settings allow differential privacy.
 func (program) noise() error { return nil }
 
 func (task) betweenTwo(*Study, protocol.Thresholds) error {
@@ -151,7 +152,7 @@ func (questions) betweenTwo(s *Study, _ protocol.Thresholds) error {
 
 func (sharedQuestions) betweenTwo(s *Study, t protocol.Thresholds) error {
 	err := s.Questions().CheckBetweenTwo()
-	if t.Parties == 2 { // no other hospital can help
+	if t.Parties == 2 { // without a helper, some regressions cannot be computed
 		err = errors.Join(err, s.Questions().CheckClosed())
 	}
 	return err

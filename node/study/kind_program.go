@@ -26,7 +26,7 @@ type external struct {
 	hash       protocol.Hash     // of the bundle, the dictionary and the first model
 }
 
-// findExternal reads the program and the dictionary. Errors begin with the line.
+// findExternal reads and checks the study's program, its dictionary and its first model. Errors begin with the line.
 func (s *Study) findExternal(text []byte, read func(name string) ([]byte, error)) error {
 	at := func(err error, key ...string) error {
 		return fmt.Errorf("line %d: %w", max(1, strict.Line(string(text), key...)), err)
@@ -34,6 +34,8 @@ func (s *Study) findExternal(text []byte, read func(name string) ([]byte, error)
 	if s.Analysis != nil {
 		return at(errors.New("a study asks questions, or has a program that trains: make two studies"), "analysis")
 	}
+
+	// Of a task's keys, a program takes rounds, seed and, with a table, test_fraction. Clear those in a copy, and refuse any other.
 	others := *s
 	others.Rounds, others.Seed = 0, 0
 	if s.Dictionary != "" {
@@ -47,6 +49,7 @@ func (s *Study) findExternal(text []byte, read func(name string) ([]byte, error)
 		return at(fmt.Errorf("%s is about training the model of a task, and here a program trains: its own settings stand below "+
 			"[program.settings]", key), key)
 	}
+
 	if s.External.Validate && (s.TestFraction != nil || s.Privacy != nil) {
 		return at(errors.New("validate gives exact figures for all patients: leave out test_fraction and [privacy]"), "program", "validate")
 	}
@@ -57,6 +60,7 @@ func (s *Study) findExternal(text []byte, read func(name string) ([]byte, error)
 	if !folderName.MatchString(s.Name) || len(s.Name) > 100 {
 		return at(fmt.Errorf("name %q: the model is kept under it, so it takes letters, digits, blanks, - and _", s.Name), "name")
 	}
+
 	file := s.External.File
 	if filepath.Ext(file) != ".toml" || file != filepath.Base(file) {
 		return at(fmt.Errorf("file %q: the program is a file beside the study, and ends in .toml; `hospital-node program check` "+
@@ -71,9 +75,10 @@ func (s *Study) findExternal(text []byte, read func(name string) ([]byte, error)
 	if found.bundle, err = trainer.ParseBundle(data); err != nil {
 		return fmt.Errorf("%s: %w", file, err)
 	}
-	if err := checkNames(found.bundle); err != nil && !s.file.stored {
+	if err := checkNames(found.bundle); err != nil && !s.file.stored { // a study that was accepted earlier must still open
 		return fmt.Errorf("%s: %w", file, err)
 	}
+
 	var dictionary protocol.Hash
 	switch {
 	case s.Dictionary != "":
@@ -94,6 +99,8 @@ func (s *Study) findExternal(text []byte, read func(name string) ([]byte, error)
 				"as in variables = [%[1]q]", d.Variables[i].Name), "program")
 		}
 	}
+
+	// The study's hash covers the program, the dictionary and the model from which it starts.
 	bundle := sha256.Sum256(data)
 	found.hash = sha256.Sum256(slices.Concat(bundle[:], dictionary[:]))
 	if found.start, err = s.findStart(read); err != nil {
@@ -104,6 +111,7 @@ func (s *Study) findExternal(text []byte, read func(name string) ([]byte, error)
 	}
 	s.external = found
 
+	// A plan for one party checks the settings before the federation is known.
 	plan, err := s.ExternalPlan(protocol.Thresholds{Parties: 1})
 	if err != nil {
 		return err
@@ -115,6 +123,7 @@ func (s *Study) findExternal(text []byte, read func(name string) ([]byte, error)
 		return at(fmt.Errorf("the program calls consilium.pooled, whose exact figures need the standard test share of %v, or 0: with "+
 			"another, two studies' means could differ by one patient; leave out test_fraction", DefaultTestFraction), "test_fraction")
 	}
+
 	s.External.Norm = plan.Norm
 	if m := plan.Mechanism(); m != nil {
 		s.sampled = &m.Charge

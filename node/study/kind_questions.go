@@ -88,6 +88,7 @@ func (s *Study) findQuestions(text []byte, read func(name string) ([]byte, error
 		return at(fmt.Errorf("scheme %s trains the model of a task on shared rows; questions are answered from sums, and nnet(…), too: "+
 			"leave scheme out, or train a task; reveal = %q is for regressions", SchemeShares, RevealCoefficients), "scheme")
 	}
+
 	if key := s.trainingOnlyKey(); key != "" {
 		return at(fmt.Errorf("%s is about training the model of a task, and this study asks questions: leave it out, or make two "+
 			"studies; a network has its settings in the question, as in nnet(…, rounds = 300)", key), key)
@@ -104,6 +105,7 @@ func (s *Study) findQuestions(text []byte, read func(name string) ([]byte, error
 	case filepath.Ext(s.Dictionary) != ".toml" || s.Dictionary != filepath.Base(s.Dictionary):
 		return at(fmt.Errorf("dictionary %q: it is a file beside the study, and ends in .toml", s.Dictionary), "dictionary")
 	}
+
 	found := &asked{}
 	var err error
 	if found.dictionary, found.hash, err = s.readDictionary(text, read); err != nil {
@@ -181,8 +183,8 @@ func (s *Study) analysisContext(d *table.Dictionary) analysis.Context {
 	return c
 }
 
-// checkNoise refuses questions that cannot be answered with noise, if the study has noise. It also finds the charge of a
-// network.
+// checkNoise refuses questions that cannot be answered with differential privacy, if the study asks for it. For a network it also
+// sets the charge, which does not depend on the federation.
 func (s *Study) checkNoise(asked analysis.Together) error {
 	if s.Privacy == nil {
 		return nil
@@ -199,7 +201,7 @@ func (s *Study) checkNoise(asked analysis.Together) error {
 		}
 		return err
 	}
-	_, err := asked.WithNoise(analysis.Noise{})
+	_, err := asked.WithNoise(analysis.Noise{}) // only to see whether the questions support noise
 	return err
 }
 

@@ -25,7 +25,8 @@ const (
 	startOfStudy     = "start-model" + refExtension // names the model of a finished study
 )
 
-// Beside returns the function with which Parse reads the files that lie in a folder beside a study.
+// Beside returns the function with which Parse reads the files in a study's folder. For NAME.safetensors.toml it reads no such file,
+// but returns a description of NAME.safetensors with its size and hash.
 func Beside(folder string) func(name string) ([]byte, error) {
 	return func(name string) ([]byte, error) {
 		if !strings.HasSuffix(name, tensorsExtension+refExtension) {
@@ -84,7 +85,7 @@ func (s *Study) StartModel() *blob.Ref {
 	return s.external.start
 }
 
-// NameStart adds to the files of a proposal which model its start means.
+// NameStart adds to the files of a proposal the reference to the model that its key start names.
 func NameStart(files map[string][]byte, ref blob.Ref) { files[startOfStudy] = encodeRef(ref) }
 
 // selectionRule returns how the training of the study's program chooses its model.
@@ -94,7 +95,7 @@ func (s *Study) selectionRule() (curve.Rule, error) {
 	case best == "" && s.Privacy != nil && s.Patience == 0: // a noisy loss would choose by chance
 	case best == "" && s.external.bundle.Fit() && !s.External.Validate && slices.Contains(metrics, "loss"):
 		best = "loss"
-	case best == "last" && !slices.Contains(metrics, best):
+	case best == "last" && !slices.Contains(metrics, best): // unless a metric has that name, it means no selection
 		best = ""
 	}
 
@@ -127,7 +128,7 @@ func (s *Study) checkTraining() error {
 	return nil
 }
 
-// HasCurve reports whether the study has a learning curve: it has a program, or a network that is trained by sums without noise.
+// HasCurve reports whether the study has a learning curve: it has a program, or a network that is trained by sums.
 func (s *Study) HasCurve() bool {
 	return s.Kind() == Program || s.Kind() == Questions && s.Questions().Weights() > 0
 }

@@ -65,10 +65,13 @@ func parse(data []byte, readFile func(name string) ([]byte, error), stored bool)
 		return nil, err
 	}
 	s.file.text, s.file.stored = data, stored
+
+	// The kind reads the files that the study names, such as its dictionary. Their hash becomes part of the study's.
 	beside, err := kinds[s.Kind()].find(s, data, readFile)
 	if err != nil {
 		return nil, err
 	}
+
 	s.setDefaults()
 	digest := sha256.New()
 	fmt.Fprintf(digest, "consilium/study/1\n%x\n%d\n", beside, len(data))
@@ -111,7 +114,7 @@ func (s *Study) findTask(read func(string) ([]byte, error)) error {
 }
 
 func (s *Study) setDefaults() {
-	if s.Name == "" { // questions have one
+	if s.Name == "" { // only a task may lack a name
 		s.Name = s.task.Name
 	}
 	if s.Reveal != "" {
@@ -140,6 +143,7 @@ func (s *Study) validate() error {
 	if !slices.Contains(Schemes, s.Scheme) {
 		return fmt.Errorf("scheme %q is unknown: this version knows %s", s.Scheme, strings.Join(Schemes, ", "))
 	}
+
 	if s.Reveal != "" && !s.Asks() {
 		return fmt.Errorf("reveal = %q is about the regressions of [analysis]; what a model trained on shares reveals stands below "+
 			"[spdz]", s.Reveal)

@@ -10,16 +10,17 @@ import (
 	"consilium/protocol"
 )
 
-// DefaultDelta is the probability that the noise does not hide a patient, unless the study sets another one.
+// DefaultDelta is the δ of (ε, δ)-differential privacy, unless the study sets another one.
 const DefaultDelta = 1e-5
 
-// Privacy asks for noise that hides each single patient.
+// Privacy is the table [privacy], which asks for (ε, δ)-differential privacy for each patient.
 type Privacy struct {
 	Epsilon float64 `toml:"epsilon"`         // largest cost of the study for each patient; below 1 is little
 	Delta   float64 `toml:"delta,omitempty"` // default 1e-5
 }
 
-// checkPrivacy refuses what cannot be computed with noise. model.NewProgram checks how the model is trained.
+// checkPrivacy refuses [privacy] in a kind of study that reveals no sums to add noise to. model.NewProgram checks how a task's model
+// is trained.
 func (s *Study) checkPrivacy() error {
 	if s.Privacy == nil {
 		return nil
@@ -27,7 +28,7 @@ func (s *Study) checkPrivacy() error {
 	return kinds[s.Kind()].noise()
 }
 
-// taskPrivacy returns how the study hides patients, or nil if it opens exact sums.
+// taskPrivacy returns the parameters of differential privacy in this federation, or nil if the study reveals exact sums.
 func (s *Study) taskPrivacy(t protocol.Thresholds) *model.Private {
 	if s.Privacy == nil {
 		return nil
@@ -35,8 +36,9 @@ func (s *Study) taskPrivacy(t protocol.Thresholds) *model.Private {
 	return &model.Private{Epsilon: s.Privacy.Epsilon, Delta: cmp.Or(s.Privacy.Delta, DefaultDelta), Noises: s.minHonestNoises(t)}
 }
 
-// dpsgdSettings returns the settings of DP-SGD that come from [privacy] and the federation, or nil if the study opens exact sums.
-// Thresholds of one party stand for a federation that is not known yet, which no setting is refused for.
+// dpsgdSettings returns the settings of DP-SGD that come from [privacy] and the federation, or nil if the study reveals exact sums.
+// Thresholds of one party stand for a federation that is not known yet. They get the most hospitals' noise, so that no setting is
+// refused for lack of it.
 func (s *Study) dpsgdSettings(t protocol.Thresholds) (*privacy.Settings, error) {
 	p := s.taskPrivacy(t)
 	if p == nil {
@@ -68,7 +70,8 @@ func (s *Study) Noisy(t protocol.Thresholds) (*analysis.Noisy, error) {
 	return WithNoise(s.Questions(), s.Privacy, s.Colluders, t)
 }
 
-// WithNoise adds noise to questions. Each sum covers all hospitals. Liars may add no noise, and colluders can subtract theirs.
+// WithNoise calibrates differential privacy for questions. Each sum covers all hospitals, but the noise has to suffice without the
+// malicious ones, who may add none, and without the colluders, who can subtract their own.
 func WithNoise(asked analysis.Together, p *Privacy, colluders int, t protocol.Thresholds) (*analysis.Noisy, error) {
 	private := model.Private{
 		Epsilon: p.Epsilon,
@@ -89,6 +92,8 @@ func (s *Study) minHonestNoises(t protocol.Thresholds) int {
 
 // Split divides a hospital's rows into training rows and test rows.
 func (s *Study) Split(rows *model.Dataset) (train, test *model.Dataset, err error) {
+	// Split is stratified, so one patient more can move others between the parts, which the noise would not cover. SplitAlone
+	// decides for each row by itself.
 	if s.Privacy != nil {
 		return rows.SplitAlone(*s.TestFraction, s.Seed)
 	}

@@ -13,7 +13,8 @@ import (
 // stored studies were approved and begun with that.
 const DefaultClip = 3
 
-// clipPlaces are where the key can go, for each way of writing the table in TOML.
+// clipPlaces are the places after which the key clip can be inserted: a [program] header, an inline table, or the start of the file
+// for a dotted key.
 var clipPlaces = []struct {
 	after *regexp.Regexp
 	key   string
@@ -32,7 +33,7 @@ func (s *Study) TextWithDefaults() []byte {
 
 	text := s.file.text
 	for _, place := range clipPlaces {
-		for _, match := range place.after.FindAllIndex(text, -1) { // a match may lie inside a string of several lines
+		for _, match := range place.after.FindAllIndex(text, -1) { // a match may lie inside a multi-line string, so the result is checked
 			changed := slices.Concat(text[:match[1]], fmt.Appendf(nil, place.key, DefaultClip), text[match[1]:])
 			var decoded struct{ Program struct{ Clip float64 } }
 			if _, err := toml.Decode(string(changed), &decoded); err == nil && decoded.Program.Clip == DefaultClip {

@@ -10,9 +10,9 @@ import (
 	"consilium/protocol"
 )
 
-// A member without patients, such as a university, can help others to compute. Two hospitals that compute alone cannot tell which
-// of them lies. Protection against that costs a hundred times as many bytes. The same values open either way, and the rules on
-// small groups are the same. Among more hospitals a helper adds nothing to the totals.
+// A member without patients, such as a university, can help others to compute. Two hospitals that compute alone have no honest
+// majority, and protection against a malicious partner costs them a hundred times as many bytes. The same values are revealed either
+// way, and the rules on small groups are the same. Among more hospitals a helper adds nothing to the totals.
 
 // checkHelpers refuses helpers in studies where they cannot help. Errors begin with the line.
 func (s *Study) checkHelpers() error {

@@ -14,6 +14,7 @@ import (
 )
 
 // This file mirrors update*.go and optimiser.go of package trainer, which name and explain the constants that are literals here.
+
 func (r *round) trains() bool       { return r.s.step() <= r.Rounds }
 func (p *Plan) sumsGradients() bool { return p.Fit && p.LocalSteps == 1 }
 
