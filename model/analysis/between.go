@@ -53,6 +53,7 @@ func (t Together) TooSmall(rows *table.Table) []string {
 	all := make([]string, len(t))
 	for i, q := range t {
 		for at, s := range q.Sparse(rows) {
+			// An empty group is acceptable unless it is derived, which Needed == 0 marks.
 			if (s.Patients > 0 || s.Needed == 0) && s.Patients < FewestPatients {
 				all[i] = fmt.Sprintf("%s tells %d of this hospital's patients apart (%s), and between two hospitals it must be %d%s: "+
 					"join levels in the dictionary, or leave the variable out",

@@ -27,6 +27,7 @@ func (q *Question) defineInModel(m *fitted.Model) bool {
 			continue
 		}
 
+		// A level of a derived category becomes a logical variable of its own.
 		v := table.Variable{Label: made.Name + f.Level, Range: made.Range, Value: &made.Definitions[0]}
 		if made.Levels != nil {
 			v.Levels, v.Value = formula.Truth, &made.Definitions[slices.Index(made.Levels, f.Level)]

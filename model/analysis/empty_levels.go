@@ -36,6 +36,8 @@ func (q *Question) findEmpty(sizes []float64) (empty []float64) {
 			}
 		}
 
+		// Empty levels are dropped only where they matter: as the reference level, in a category that has all possible values as
+		// levels, as the columns of a Table 1, and under polynomial contrasts. Two levels have to remain.
 		needed := slices.Contains(own, float64(q.spec.GroupIndex(engine.Level{Variable: v, Index: 0}))) || q.scope.IsSparse(v) ||
 			v == q.scope.GroupedBy || v.Ordered
 		if needed && len(v.Levels)-len(own) >= 2 {
@@ -102,6 +104,7 @@ func (q *Question) given(state engine.State) *Question {
 		cached, _ = q.variants.LoadOrStore(key, again)
 	}
 
+	// Only the method changes. The groups stay those of the first reading, since the state refers to them by index.
 	own, again := *q, cached.(*Question)
 	spec := *q.spec
 	spec.Method, spec.Parameters = again.spec.Method, again.spec.Parameters

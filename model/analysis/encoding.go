@@ -10,8 +10,8 @@ import (
 	"consilium/model/analysis/internal/engine"
 )
 
-// MarshalBinary writes the names in order, each with its numbers, so equal knowledge has equal bytes. It refuses numbers that
-// are not finite. Only wrong sums lead there.
+// MarshalBinary writes the keys in order, each with its numbers, so that equal states have equal bytes. It refuses numbers that are
+// not finite, which only a wrong sum can cause.
 func (k Known) MarshalBinary() ([]byte, error) {
 	var b []byte
 	for _, name := range slices.Sorted(maps.Keys(k)) {
@@ -52,6 +52,7 @@ func (k *Known) UnmarshalBinary(data []byte) error {
 		(*k)[name] = values
 	}
 
+	// Encoding again rejects unordered or repeated keys, padded varints and numbers that are not finite.
 	if again, err := k.MarshalBinary(); err != nil || !slices.Equal(again, data) {
 		return engine.ErrKnown
 	}

@@ -95,6 +95,8 @@ func (n *Noisy) Length() (length int) {
 // MinPatients returns, for each question, about how many patients all hospitals together need for an answer. It follows from the
 // columns and the budget alone, so people can read it before anything is spent. It is 0 for a question that is no regression.
 func (n *Noisy) MinPatients() []int {
+	// Under ρ-zCDP a sum with sensitivity 1 needs noise of variance 1/(2ρ). The Certain hospitals supply that, and the others add as
+	// much each.
 	unitNoise := math.Sqrt(float64(n.Hospitals) / float64(n.Certain) / (2 * n.cost()))
 
 	least := make([]int, len(n.questions))
@@ -107,7 +109,7 @@ func (n *Noisy) MinPatients() []int {
 	return least
 }
 
-// sum returns the next one of a question.
+// sum returns the next sum of a question, or nil if it needs none.
 func (n *Noisy) sum(question int, own engine.State) *dp.BoundedSum {
 	b, err := n.questions[question].bounded()
 	if err != nil || dp.IsCounted(own) { // WithNoise has refused it, or its only sum is known
@@ -119,7 +121,8 @@ func (n *Noisy) sum(question int, own engine.State) *dp.BoundedSum {
 // cost returns ρ of one question.
 func (n *Noisy) cost() float64 { return n.Cost / float64(len(n.questions)) }
 
-// bound returns how long a patient's vector can be among integers.
+// bound returns the norm, in integers, to which a patient's vector is scaled. Each hospital's noise has the fixed width privacy.Width,
+// so this scale sets the privacy cost of the sum.
 func (n *Noisy) bound(s *dp.BoundedSum) int64 {
 	return max(1, privacy.Bound(float64(n.cost()*s.Share), n.Certain))
 }
@@ -169,6 +172,7 @@ func (n *Noisy) Take(known Known, sum []int64) (Known, error) {
 			return nil, engine.ErrBadSum
 		}
 
+		// unit converts the integers, and their noise, back to the scale of the patients' vectors.
 		unit, values := s.Sensitivity/float64(n.bound(s)), make([]float64, s.Length)
 		for j := range values {
 			values[j] = float64(sum[j]) * unit

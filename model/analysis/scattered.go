@@ -9,8 +9,9 @@ import (
 	"consilium/model/table"
 )
 
-// scatteredPart returns this hospital's matrix. Its random numbers depend on the patients and nothing else, so a restart or a second
-// study reveals nothing new. A hospital without a secret to draw them from answers as if it had no such patients.
+// scatteredPart returns this hospital's random matrix, whose rank is its number of empty slots for a group: see [engine.Scattered].
+// Its random numbers depend on the patients and nothing else, so a restart or a second study reveals nothing new. A hospital without a
+// secret to draw them from answers as if it had no such patients.
 func (q *Question) scatteredPart(s engine.Scattered, usable *table.Table) []float64 {
 	g, counted := q.spec.Groups[s.Group], usable
 	if q.spec.Split != nil {
@@ -20,7 +21,7 @@ func (q *Question) scatteredPart(s engine.Scattered, usable *table.Table) []floa
 	empty := disclosure.Places
 	switch n := q.reportedCount(g, usable); {
 	case !q.enough(counted) || n > disclosure.Places:
-		empty = 0 // it has no places
+		empty = 0 // it has no slots: it does not count as a hospital, or has reported its patients in the first sum
 	case usable.Secrets.Key != nil:
 		empty -= n
 	}

@@ -117,7 +117,7 @@ func (p Patients) Within(hospital, hospitals int) Patients {
 	if len(p.Outcomes) > 0 {
 		return own
 	}
-	if hospital == 0 { // then all columns together would be the first one
+	if hospital == 0 { // it has no indicator, and without its rows the others' would add up to the intercept
 		for i := range dummies {
 			dummies[i] = 1
 		}
@@ -159,7 +159,7 @@ func (t Together) SharesRecords() bool {
 	return slices.ContainsFunc(t, func(q *Question) bool { return q.closed() != nil && !q.closed().Linear || q.trainsOnShares() })
 }
 
-// CheckClosed refuses it where there are only two to compute it.
+// CheckClosed refuses reveal = "answer". It is for a federation of two members, since that mode takes three.
 func (t Together) CheckClosed() error {
 	if !t.Closed() {
 		return nil
@@ -175,8 +175,8 @@ type Sparse struct {
 	Needed   int64
 }
 
-// Sparse is this hospital's part of the check that comes before everything else; nil if there is none. All
-// hospitals come to one result: where one has lifted its limits, its own patients are not looked at.
+// Sparse returns this hospital's input to the check of group sizes on shares, which precedes every sum, or nil if there is no such
+// check. A hospital that has lifted its disclosure rules still takes part, so that all reach one result, but reports no patients.
 func (q *Question) Sparse(rows *table.Table) []Sparse {
 	if !q.Only() || q.together {
 		return nil

@@ -30,6 +30,7 @@ func (q *Question) subject() Subject {
 	return a
 }
 
+// hasOutcome reports whether a kind of question has an outcome, which its title then names.
 func hasOutcome(name string) bool {
 	kind, _ := KindNamed(name)
 	return strings.Contains(kind.Title, "{outcome}")

@@ -18,7 +18,8 @@ func (q *Question) chosen(rows *table.Table) *table.Table {
 	return rows.Select(func(row int) bool { return holds[row] == 1 })
 }
 
-// column returns the values of a name in all rows. NaN is a missing or useless value.
+// column returns the values of a variable, which may be derived, in all rows. NaN stands for a value that is missing, outside the
+// domain of its logarithm, or invalid by [engine.Spec.Invalid].
 func (q *Question) column(rows *table.Table, name string) []float64 {
 	values, useless := rows.Columns[name], q.spec.Invalid[name]
 	if made := q.scope.FindDerived(name); made != nil {

@@ -51,6 +51,7 @@ func (t Together) TakeOver(known Known, sum []float64, hospitals []int) (Known, 
 			continue
 		}
 		if network := t[i].network(); network != nil {
+			// A vote for which too few hospitals remained has no sum.
 			if len(sum) == 0 && network.Voters(own) != nil {
 				n = 0
 			}
@@ -144,7 +145,8 @@ func (t Together) Rounds() int {
 	return rounds
 }
 
-// Weights returns how many the networks among the questions have, or 0 without any.
+// Weights returns the total length of a training round's sums for the networks among the questions, which is a little more than their
+// number of weights. It is 0 without any.
 func (t Together) Weights() (weights int) {
 	for _, q := range t {
 		if n := q.network(); n != nil {
@@ -219,7 +221,7 @@ func (t Together) Of(known Known, i int) Known {
 	return Known(engine.State(known).Part(strconv.Itoa(i)))
 }
 
-// With returns what is known when question i has come further by itself.
+// With returns the joint state with that of question i replaced by own.
 func (t Together) With(known Known, i int, own Known) Known {
 	return Known(engine.State(known).Join(strconv.Itoa(i), engine.State(own)))
 }

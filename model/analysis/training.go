@@ -178,7 +178,7 @@ func (q *Question) SharedTraining(known Known, rows *table.Table) (SharedTrainin
 	return SharedTraining(s), err
 }
 
-// Trained returns what is known after the training. Without weights, it left the range of the fixed-point numbers.
+// Trained returns the state after the training. weights is nil if the training left the fixed-point range.
 func (q *Question) Trained(known Known, weights []float64) Known {
 	return Known(q.network().WithTrained(engine.State(known), weights))
 }

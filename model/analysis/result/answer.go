@@ -60,7 +60,7 @@ type Answer struct {
 
 	Levels         [][]string `json:"levels,omitempty"` // of the rows and of the columns of Counts
 	Counts         [][]Count  `json:"counts,omitempty"`
-	Expected       [][]Number `json:"expected,omitempty"`   // if the two had nothing to do with each other
+	Expected       [][]Number `json:"expected,omitempty"`   // under independence
 	OddsRatio      []Number   `json:"odds.ratio,omitempty"` // with its 95 % confidence interval
 	Fisher         *OddsRatio `json:"fisher,omitempty"`
 	MantelHaenszel *OddsRatio `json:"mantel.haenszel,omitempty"`
@@ -219,6 +219,8 @@ func inOrder(fields map[string]any) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
+
+		// The first field follows the opening brace, and every other a comma.
 		fmt.Fprintf(&b, "%c%q:%s", "{,"[min(i, 1)], name, value)
 	}
 	return append(b.Bytes(), '}'), nil
@@ -256,7 +258,7 @@ func (t Term) Ratios() [3]Number {
 	return [3]Number{exp(t.Estimate), exp(t.ConfLow), exp(t.ConfHigh)}
 }
 
-// Test is a statistic, with the probability of one as large if nothing differs.
+// Test is a test statistic with its degrees of freedom and p value.
 type Test struct {
 	Statistic Number `json:"statistic"`
 	DF        int    `json:"df"`

@@ -121,14 +121,18 @@ func kaplanMeier(strata string, table []Period) (curve []Point) {
 // With competing risks a curve is the cumulative incidence of one cause (Aalen, Johansen 1978, Scandinavian Journal of Statistics 5,
 // 141). As in R, its standard error comes from the infinitesimal jackknife.
 
-// incidence returns a curve for each cause.
+// incidence returns a curve for each cause. Its variance is the sum over patients of their squared influence: the derivative of the
+// curve by the patient's weight. All patients still at risk have the same influence. A patient who has left changes overall survival
+// by a fixed proportion b from then on, and so the curve by a + b·share. Three sums of a and b therefore suffice for all who have
+// left.
 func incidence(table []Period, causes int) (curves [][]Point) {
 	curves = make([][]Point, causes)
-	surviving, moved := 1., 0. // without any event, and how much a patient who is still there moves that
-	share, there := make([]float64, causes), make([]float64, causes)
-	gone := make([][3]float64, causes) // who has left moves it by a + b·share from then on: sums of a², 2ab and b²
+	surviving, moved := 1., 0.                                       // event-free survival, and the influence on it of a patient at risk
+	share, there := make([]float64, causes), make([]float64, causes) // each incidence, and the influence on it of a patient at risk
+	gone := make([][3]float64, causes)                               // sums of a², 2ab and b² over the patients who have left
 
 	for _, t := range table {
+		// one is the probability mass that a single event moves from survival to its cause.
 		hazard, one := num.Sum(t.Ended[1:])/t.Exposed, surviving/t.Exposed
 		for c := range causes {
 			own := t.Ended[1+c] / t.Exposed
@@ -184,8 +188,8 @@ func MedianOf(strata string, curve []Point, intervals bool) Median {
 // rounding is the difference up to which two heights of a curve are equal.
 const rounding = 1e-8
 
-// half returns when a curve falls to one half. If it stays there exactly, that is the middle of that time. In wide intervals it
-// is taken to fall evenly.
+// half returns the time at which a curve falls to ½. If it stays at exactly ½ for a while, that is the middle of that stretch, as in
+// R. With intervals the curve is linear between its points.
 func half(curve []Point, intervals bool, height func(Point) Number) Number {
 	before, at := Number(1), Number(0)
 	for i, p := range curve {

@@ -52,8 +52,8 @@ func (a Answer) Protected() Answer {
 	return a.summarised()
 }
 
-// withoutCells returns a table with hidden cells. These would follow from a statistic or an odds ratio, but not from a
-// probability of two digits.
+// withoutCells suppresses the small cells of a contingency table. They could be computed from a statistic or an odds ratio, so these
+// go, too. A p value stays, rounded to two digits.
 func (a Answer) withoutCells() Answer {
 	a.Counts, a.Expected, a.OddsRatio = hidden(a.Counts), nil, nil
 	glance := map[string]Number{}
@@ -160,13 +160,15 @@ func protectMissing(cells []Cell) {
 	}
 }
 
+// hide reports whether a table has a cell that is small or already suppressed.
 func hide(counts [][]Count) bool {
 	return slices.ContainsFunc(counts, func(row []Count) bool {
 		return slices.ContainsFunc(row, func(n Count) bool { return n < MinCount })
 	})
 }
 
-// hidden hides each count below 5, and the next smallest of its row and column, so that it does not follow from their sums.
+// hidden returns a table in which each count below 5 is suppressed. Complementary suppression then hides further cells, until no row
+// or column has exactly one hidden cell, which would follow from its total.
 func hidden(counts [][]Count) [][]Count {
 	shown := make([][]Count, len(counts))
 	for i, row := range counts {

@@ -13,7 +13,7 @@ import (
 // intervals are joined until they hold no small count. It is computed again from the joined counts, so readers cannot compute
 // any others.
 
-// withoutSmallSteps returns an answer with such curves, and medians from them.
+// withoutSmallSteps returns the answer with its curves estimated again from joined intervals, and with the medians of these curves.
 func (a Answer) withoutSmallSteps() Answer {
 	if len(a.Curve) > 0 && a.Curve[0].accuracy.isProtected {
 		return a
@@ -46,7 +46,8 @@ func (a Answer) withoutSmallSteps() Answer {
 		}
 	}
 
-	// Two tails and a total of eight further events would have four each.
+	// The total of events is dropped if few of them are beyond the curves, or if it could resolve hidden tails: two tails of fewer
+	// than 5 events each and a total of eight further events would have four each.
 	a.Groups = protectedGroups(a.Groups, shown)
 	hidesGroups := slices.ContainsFunc(a.Groups, func(g GroupSize) bool { return g.AtLeast })
 	if isSmall(float64(a.Glance["nevent"])-events) || hidesTail && hidesGroups {
@@ -64,6 +65,7 @@ func (a Answer) withoutSmallSteps() Answer {
 // protectedCurves returns the curves of one group for readers, or nil, and the number of events that they state. A stored study keeps
 // the intervals that its readers have seen, since the difference between two ways of joining them would be a small count.
 func protectedCurves(strata string, causes []string, table []Period, confType string) (points []Point, events float64) {
+	// The table shows which release stored it: Reach is set since 0.5.0, Timing since 0.4.0, and earlier tables are on a fixed grid.
 	join := coarser
 	switch {
 	case eventsIn(table) < MinCount:
@@ -100,8 +102,8 @@ func tableOf(curves []Point) (causes []string, table []Period) {
 	return causes, table
 }
 
-// coarser joins a group's intervals on a fixed grid until each has no event, or enough of them. If only a few patients were last seen
-// at its end, they are counted later. It ends before so few are left.
+// coarser joins a group's intervals on a fixed grid until each cause has no event in an interval, or at least MinCount. Fewer than
+// MinCount censorings are carried into the next interval. The table ends before fewer than MinCount patients remain.
 func coarser(all []Period) (table []Period) {
 	left, since := all[0].AtRisk, make([]float64, len(all[0].Ended))
 	for _, t := range all {

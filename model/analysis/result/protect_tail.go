@@ -23,6 +23,7 @@ type tail struct {
 // readersCurves returns the curves of one group for readers, and the number of events that these state. The curves end with the
 // follow-up, and before fewer than MinCount patients are left.
 func readersCurves(strata string, causes []string, all []Period, confType string) (points []Point, events float64) {
+	// Drop the last intervals while their end, or the number at risk after them, would describe a few patients.
 	for len(all) > 0 && (all[len(all)-1].Timing.Reach == period.BeyondFollowUp || isSmall(all[len(all)-1].remaining())) {
 		all = all[:len(all)-1]
 	}
@@ -36,6 +37,7 @@ func readersCurves(strata string, causes []string, all []Period, confType string
 	points = Curves(strata, causes, slices.Concat(head, t.periods), confType)
 	t.addBounds(slices.Collect(slices.Chunk(points, len(head)+len(t.periods))))
 	for c, most := range t.most {
+		// The total of a tail's events is stated unless it is small.
 		if t.hidden[c] == Withheld {
 			events += most
 		}
@@ -99,6 +101,7 @@ func tailOf(head, rest []Period) (t tail) {
 	}
 	ends[len(ends)-1] = len(rest)
 
+	// A small count of events is replaced by its limit in the bounds, and by half of that in the curve, so neither depends on it.
 	atRisk := head[len(head)-1].remaining()
 	exits, imputed := atRisk-rest[len(rest)-1].remaining(), []float64{}
 	for c := range rest[0].Ended[1:] {
@@ -117,6 +120,7 @@ func tailOf(head, rest []Period) (t tail) {
 		}
 	}
 
+	// The events are spread over the tail's intervals in proportion to their exits.
 	from := 0
 	for _, end := range ends {
 		last := rest[end-1]
@@ -147,6 +151,9 @@ func (t tail) addBounds(curves [][]Point) {
 		for i, row := range t.periods {
 			p, exits := &curve[first+i], math.Round(num.Sum(row.Ended))
 			left, atEnd := row.AtRisk-exits, row.AtRisk-exits+row.Timing.Last
+
+			// kept is the least share of the curve that survives the tail's events so far: left/(left+most), or better where many are
+			// known to be at risk at the end.
 			kept := 1.
 			if most := t.most[c]; most > 0 {
 				kept = max(left/(left+most), 1-most/atEnd)

@@ -15,6 +15,8 @@ import (
 // if even that leaves a small count, the table ends earlier.
 func joinedTable(all []Period) []Period {
 	table, starts := joinedForwards(all)
+
+	// While fine intervals are left over, try to join them to ever earlier intervals.
 	for keep := len(table) - 1; keep >= 0 && starts[len(table)] < len(all); keep-- {
 		t, ok := joined(all, table[:keep], starts[keep], len(all)-1)
 		if ok {
@@ -40,14 +42,15 @@ func joinedForwards(all []Period) (table []Period, starts []int) {
 	return table, starts
 }
 
-// joined returns the intervals from first to last as the one that follows a table for readers, and whether it may be shown.
+// joined returns the fine intervals from first to last as one row, which follows the rows in before. It reports whether that row may
+// be shown: no count of events is small, nor the number still at risk.
 func joined(all, before []Period, first, last int) (Period, bool) {
 	t := Period{Time: all[last].Time, AtRisk: all[0].AtRisk, Ended: make([]float64, len(all[0].Ended))}
 	for _, shown := range before {
 		t.AtRisk -= shown.Ended[0] + shown.Events()
 	}
 
-	t.Ended[0] = t.AtRisk - all[first].AtRisk // not counted so far
+	t.Ended[0] = t.AtRisk - all[first].AtRisk // censorings that earlier rows have deferred
 	early := 0.
 	for _, part := range all[first : last+1] {
 		if part.Events() > 0 {
@@ -67,6 +70,7 @@ func joined(all, before []Period, first, last int) (Period, bool) {
 
 	t.Exposed, t.Timing = t.AtRisk, joinedTiming(all[first:last+1], t.Events())
 	if t.Events() > 0 {
+		// This denominator would make the joined curve equal the fine one at the end of the row. It is rounded, like all that follows.
 		exposed := t.Events() / (1 - surviving(all[:last+1])/surviving(before))
 		t.Exposed -= roundedCensored(t.AtRisk-exposed, t.Ended[0])
 		t.Timing.Early = max(roundUp(early), t.AtRisk-t.Exposed)
@@ -125,6 +129,8 @@ func joinedTiming(parts []Period, events float64) period.Timing {
 		unit /= 2
 	}
 	t.Mean += max(-0.5, min(0.5, unit*math.Round(offsets/unit)/events))
+
+	// A uniform position has the variance 1/12. For a single interval its own error plus that of the rounding may be smaller.
 	if t.MeanError = math.Sqrt(1 / (12 * events)); len(parts) == 1 {
 		t.MeanError = min(t.MeanError, math.Hypot(first.Timing.MeanError, unit/math.Sqrt(12)/events))
 	}

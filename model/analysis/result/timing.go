@@ -54,10 +54,13 @@ func origin(cause string) Point {
 func addAccuracy(curve []Point, table []Period) {
 	before, leastFree, mostFree := origin(curve[0].Cause), 1., 1. // of any event
 	for i, t := range table {
+		// fewest is the least number at risk of an event, if all early censorings come first. late events may lie after the interval.
 		p, early := &curve[i], t.Timing.Early
 		events, change := float64(p.Event), math.Abs(float64(p.Estimate-before.Estimate))
 		fewest, late := max(t.AtRisk-early, t.Events(), 1), min(events, t.Timing.Late)
 
+		// The bounds of an incidence curve grow by the event-free share times the hazard. Those of a survival curve are the event-free
+		// shares themselves, and its earlier errors shrink with the curve.
 		c := before.accuracy
 		c.Timing, c.exposed, c.times = t.Timing, t.Exposed, math.Round((t.Time-t.Timing.From)/t.Timing.Step)
 		c.low, c.high = c.low+leastFree*(events-late)/t.AtRisk, min(1, c.high+mostFree*events/fewest)
@@ -68,6 +71,8 @@ func addAccuracy(curve []Point, table []Period) {
 		}
 
 		if c.causeVariance = 0; events > 0 {
+			// censored is the variance of the number censored before the average event. Each such patient moves the estimate by
+			// change/Exposed.
 			c.causeVariance = (1 - events/t.Events()) / (12 * events)
 			censored := early * (early + events + 1) / (12 * events)
 			if t.Timing.Uneven {
@@ -75,6 +80,7 @@ func addAccuracy(curve []Point, table []Period) {
 			}
 			c.variance, c.bias = c.variance+censored*math.Pow(change/t.Exposed, 2), c.bias+change*late/events
 			if t.Ended[0] == 0 {
+				// The row shows no censorings although early are possible: they were deferred to a later row for readers.
 				c.bias += change * early / fewest
 			}
 		}
@@ -112,6 +118,8 @@ func between(before, next Point, position float64) value {
 	case to.Uneven:
 		v.likely = math.Abs(change) * max(share, 1-share)
 	case next.Event > 0:
+		// A Brownian bridge has the variance q, and q − 3q² once its integral is known. An error in that integral, the mean position,
+		// moves it by 6q times as much.
 		variance += change * change * ((q-3*q*q)/float64(next.Event) + math.Pow(6*q*to.MeanError, 2) + 36*q*q*to.causeVariance)
 		if to.isProtected { // one event more, since a few events are further from their mean than a normal variable is
 			v.likely = math.Abs(change) / float64(next.Event)
@@ -119,12 +127,14 @@ func between(before, next Point, position float64) value {
 	}
 
 	if to.tailExits > 0 && (position > 0 || from.tailExits > 0) {
+		// In a tail the events are hidden, so the error is as large as the bounds allow.
 		v.likely = math.Inf(1)
 	}
 	v.likely = min(v.likely+mix(from.bias, to.bias)+likelyError*math.Sqrt(variance), max(v.estimate-v.low, v.high-v.estimate))
 	return v
 }
 
+// bounds returns the bounds if the likely error exceeds the tolerance, and otherwise zero.
 func (v value) bounds() Bounds {
 	if v.likely <= tolerance*v.stdError+rounding {
 		return Bounds{}
@@ -158,6 +168,7 @@ func interpolate(before, next Point, exits Count, time Number, confType string) 
 		e.StdError = max(e.StdError, (e.Bounds[1]-e.Bounds[0])/Number(2*num.Z95))
 	}
 
+	// The exits that are not known to be at the interval's end are spread evenly over its times, of which gone have passed.
 	if earlier := max(0, float64(exits)-c.Last); gone > 0 {
 		e.Risk, e.RiskLow = e.Risk-Count(math.Round(earlier*gone/c.times)), e.Risk-Count(earlier)
 	}
@@ -172,6 +183,7 @@ func largestError(before, next Point) Number {
 		largest = next.StdError
 	}
 
+	// As the curve falls to s, the variance is s·from/exposed − s²·curvature.
 	from, exposed := float64(before.Estimate), next.accuracy.exposed
 	curvature := 1/exposed - math.Pow(float64(before.StdError)/from, 2)
 	if vertex := from / (2 * exposed * curvature); next.Cause == "" && vertex < from && vertex > float64(next.Estimate) {
@@ -216,6 +228,7 @@ func interpolatedMedian(strata string, curve []Point) Median {
 	m.ConfLow, _ = crossing(curve, 0.5, func(p Point) Number { return p.ConfLow })
 	m.ConfHigh, _ = crossing(curve, 0.5, func(p Point) Number { return p.ConfHigh })
 
+	// The exact median lies between the times at which the lower and the upper bound of the curve reach ½.
 	first := slices.IndexFunc(curve, func(p Point) bool { return p.accuracy.low <= 0.5+rounding })
 	if first < 0 {
 		return m
@@ -225,6 +238,7 @@ func interpolatedMedian(strata string, curve []Point) Median {
 		bounds[1] = curve[last].Time
 	}
 
+	// allowed is the half-width of the confidence interval, or its lower half if the upper limit is undefined (NaN).
 	allowed := (m.ConfHigh - m.ConfLow) / 2
 	if allowed != allowed {
 		allowed = m.Estimate - m.ConfLow
@@ -233,6 +247,8 @@ func interpolatedMedian(strata string, curve []Point) Median {
 		return math.Abs(float64(time-m.Estimate)) <= tolerance*float64(allowed)/num.Z95
 	}
 
+	// No bounds are needed if moving the curve by its likely error keeps the median within the tolerance, or if the curve stays above
+	// ½ despite that error.
 	if at >= 0 {
 		before, c := origin(""), curve[at].accuracy
 		if at > 0 {

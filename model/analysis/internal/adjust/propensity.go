@@ -17,7 +17,7 @@ import (
 type propensity struct {
 	model      glm.Regression
 	estimand   string  // whose effect is estimated
-	stabilized bool    // times the share of patients who got the same, so that weights are 1 on average
+	stabilized bool    // weights are multiplied by the share of patients with the same treatment, so that they average 1
 	trim       float64 // upper limit of the weights
 }
 

@@ -22,6 +22,8 @@ import (
 	"consilium/model/table"
 )
 
+// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+
 // splineModel wraps a question with splines, such as glm(died ~ ns(age, 3), binomial). It finds the knots and reads the question
 // again with them. Beside it, it fits the model without each spline and with a linear term instead, for likelihood ratio tests of
 // any effect and of non-linearity.
@@ -36,6 +38,8 @@ type splineModel struct {
 func WithSplines(c rcall.Call, read rcall.Reader, spec *engine.Spec) (engine.Method, error) {
 	a := splineModel{call: c, read: read}
 	var err error
+
+	// Replace only walks the call here, to collect its splines.
 	c.Replace(func(e formula.Expr) formula.Expr {
 		if !rcall.IsSpline(e) || err != nil {
 			return e
@@ -89,6 +93,7 @@ func (c splineModel) placed(state engine.State) []design.SplineTerm {
 		s := &all[i]
 		var places []float64
 		for _, share := range percentiles(*s) {
+			// R's quantile of type 7 interpolates between the order statistics around the position (n − 1)·share.
 			lower := q.ValueAt(q.Searches[at], describe.IntervalOf(state, at))
 			upper := q.ValueAt(q.Searches[at+1], describe.IntervalOf(state, at+1))
 			between := float64((state.Scalar(engine.KeyRows) - 1) * share)
@@ -254,7 +259,8 @@ func numbers(values []float64) []result.Number {
 	return list
 }
 
-// addEffectCurve compares round values between the ends with the round value that is next to the mean.
+// addEffectCurve adds the spline's effect, with confidence limits, at round values between the boundary knots. The reference is the
+// round value nearest to the mean.
 func addEffectCurve(n design.SplineTerm, effect *result.Spline, a *result.Answer, mean float64) {
 	s, back := spline.New(n.Places()...), inverses[n.Inner.Applied]
 	low, high := back(n.Ends[0]), back(n.Ends[1])
@@ -274,6 +280,8 @@ func addEffectCurve(n design.SplineTerm, effect *result.Spline, a *result.Answer
 	if df, ok := a.Glance["df.residual"]; ok && a.Terms[0].Ratio == "" {
 		times = result.Number(fit.T95(float64(df)))
 	}
+
+	// With the difference d between the basis at a value and at the reference, the effect is dᵀβ and its variance dᵀVd.
 	for at := math.Ceil(low / unit); at <= math.Floor(high/unit); at++ {
 		e, variance := result.Effect{At: result.Number(num.Tidy(at * unit))}, result.Number(0)
 		difference := func(j int) result.Number {
@@ -291,7 +299,7 @@ func addEffectCurve(n design.SplineTerm, effect *result.Spline, a *result.Answer
 	}
 }
 
-// roundUnit returns 1, 2 or 5 times a power of ten, so that at most 20 lie in a length.
+// roundUnit returns the smallest of 1, 2 or 5 times a power of ten that divides a length into at most 20 steps.
 func roundUnit(length float64) float64 {
 	unit := math.Pow(10, math.Floor(math.Log10(length/20)))
 	for _, times := range []float64{1, 2, 5} {
@@ -302,7 +310,7 @@ func roundUnit(length float64) float64 {
 	return 10 * unit
 }
 
-// likelihoodRatio tests a model against one that is a part of it. It tests linear models by F.
+// likelihoodRatio tests a model, all, against the nested model part. Linear models take the F test.
 func likelihoodRatio(all, part result.Answer) *result.Test {
 	df := countEstimated(all) - countEstimated(part)
 	if part.Refused != "" || df <= 0 {

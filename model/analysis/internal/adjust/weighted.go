@@ -13,6 +13,8 @@ import (
 	"consilium/model/table"
 )
 
+// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+
 // weighted is an analysis of patients who have weights.
 //
 // Weights can select patients as a condition does: if one patient has nearly all of a group's weight, the group's sums are that
@@ -25,7 +27,7 @@ type weighted struct {
 	exact bool         // one person has all tables: nothing is hidden, and the largest weight has all its digits
 }
 
-// own returns what is known of the weights, with what the propensity model needs besides.
+// own returns the state of the weights, plus the counts of patients and hospitals that the propensity model needs.
 func (w weighted) own(state engine.State) engine.State {
 	return state.Part(engine.KeyWeighting).With(engine.KeyRows, state[engine.KeyRows]...).With(engine.KeyStrata, state[engine.KeyStrata]...)
 }
@@ -61,6 +63,7 @@ func (w weighted) Step(state engine.State) engine.Step {
 	}
 
 	return s.Over(func(rows *table.Table) *table.Table {
+		// Selecting all rows copies the table, so that the caller's does not get the column of weights.
 		rows = rows.Select(func(int) bool { return true })
 		rows.Columns[engine.WeightName] = w.of(own, rows)
 		return rows
@@ -124,7 +127,7 @@ func refineStep(own engine.State) engine.Step {
 	}
 }
 
-// sizeStep counts each group in patients of its largest weight.
+// sizeStep counts each group's total weight in units of its largest weight.
 func sizeStep(groups []engine.WeightedGroup, largest []float64) engine.Step {
 	return engine.StoreCounts(engine.KeySizes, disclosure.Steps*len(groups), func(rows *table.Table) (part []float64) {
 		for i, g := range groups {
@@ -138,15 +141,16 @@ func sizeStep(groups []engine.WeightedGroup, largest []float64) engine.Step {
 	})
 }
 
-// Largest weights are first compared with bounds, and then looked for in parts of what is below.
+// The largest weight is first placed among weightBounds geometric bounds. An exact question then narrows it down in refinements rounds
+// of refinementBins bins each.
 const (
 	weightBounds   = 96
 	refinementBins = 1000
 	refinements    = 3
 )
 
-// bound returns the fourth root of 2 times the next one, with the same bits everywhere. The first one is the largest possible
-// weight.
+// bound returns the largest possible weight times 2^(−step/4). The table of fourth roots gives it the same bits everywhere. Propensity
+// weights have no declared range, and start from 2¹⁶.
 func (w weighted) bound(step int) float64 {
 	largest := math.Ldexp(1, 16)
 	if w.given != nil {
@@ -155,7 +159,7 @@ func (w weighted) bound(step int) float64 {
 	return math.Ldexp(largest*[]float64{1, 0.8408964152537145, 0.7071067811865476, 0.5946035575013605}[step%4], -step/4)
 }
 
-// largestWeightBin has a 1 where the largest weight belongs.
+// largestWeightBin returns a vector with a 1 in the bin of this hospital's largest weight, or zeros if it has no patients.
 func largestWeightBin(rows *table.Table, places int, of func(largest float64) int) []float64 {
 	part := make([]float64, places)
 	if rows.Rows > 0 {
@@ -214,6 +218,8 @@ func (w weighted) Result(state engine.State) result.Answer {
 	}
 
 	a, own := w.Method.Result(state), w.own(state)
+
+	// The effective sample size is Kish's, (Σw)²/Σw².
 	summary := &result.Weights{Largest: result.Number(own.Scalar(engine.KeyLargest))}
 	for arm := range w.arms() {
 		sum, squares := own[keyTotals][2*arm], own[keyTotals][2*arm+1]
@@ -221,6 +227,8 @@ func (w weighted) Result(state engine.State) result.Answer {
 		summary.Effective = append(summary.Effective, result.Number(sum*sum/squares))
 	}
 
+	// Only a Cox model with a piecewise baseline hazard has Ends, and Errors is nil for model-based standard errors: see
+	// maxMeanFrequency.
 	if a.Ends != nil && a.Errors == nil && float64(summary.Sum) > maxMeanFrequency*state.Scalar(engine.KeyRows) {
 		return result.Answer{Refused: "these frequency weights make the standard errors smaller than the error of one baseline hazard " +
 			"for all hospitals allows: add + strata(hospital), which is exact"}
@@ -234,6 +242,7 @@ func (w weighted) Result(state engine.State) result.Answer {
 		}
 	}
 
+	// least is the total weight of the smaller arm. A demonstration is not refused for a dominant weight, so it warns instead.
 	note, least := "", own[keyTotals][0]
 	if w.arms() > 1 {
 		least = min(least, own[keyTotals][2])

@@ -39,7 +39,8 @@ func readWeighting(o *rcall.Options) *weighting {
 	return &weighting{given: given, signed: signed, implicit: !o.Has("robust") && !o.Has("cluster")}
 }
 
-// weigh makes patients count as the weights say. Patients with the weight 0 are not in the question.
+// weigh wraps the method of a spec in [weighted], and adds the variables that the weights need. Patients with the weight 0 are left
+// out.
 func weigh(spec *engine.Spec, w *weighting, exact bool) {
 	if w.propensity != nil {
 		spec.Needs = engine.Union(spec.Needs, w.propensity.variables())

@@ -52,6 +52,8 @@ func (b balanced) Step(state engine.State) engine.Step {
 	}
 
 	shown, items := b.items(state)
+
+	// A step of length 0 is skipped, so the empty result is stored with the table's own step.
 	if len(items) == 0 {
 		return plain.Then(func(state engine.State) engine.State { return state.With(keyBalance, []float64{}...) })
 	}
@@ -106,6 +108,7 @@ func (b balanced) Result(state engine.State) result.Answer {
 			line.After.Mean = append(line.After.Mean, result.Number(s.Middle+s.Half*sums[1]/sums[0]))
 		}
 
+		// Both standardised mean differences use the unweighted variances, so that they can be compared.
 		for _, m := range []*result.Means{&line.Before, &line.After} {
 			if len(samples) == 2 {
 				smd := (m.Mean[1] - m.Mean[0]) / result.Number(math.Sqrt((samples[0].Variance+samples[1].Variance)/2))

@@ -87,7 +87,7 @@ func (t Contingency) Step(state engine.State) engine.Step {
 	return engine.StoreCounts(keyCounts, t.Cells(), func(rows *table.Table) []float64 { return crossed(rows, t.Rows, t.Columns) })
 }
 
-// crossed counts the patients at each two levels: a row of b's levels for each of a's.
+// crossed returns the contingency table of two categories, with a row of b's levels for each level of a.
 func crossed(rows *table.Table, a, b *table.Variable) []float64 {
 	cells := make([]float64, len(a.Levels)*len(b.Levels))
 	for i, x := range rows.Columns[a.Name] {

@@ -7,11 +7,11 @@ import (
 	"consilium/model/analysis/result"
 )
 
-// hypergeometric is the distribution of the first of four cells, given the sums of rows and columns. It is hypergeometric, with an
+// hypergeometric is Fisher's noncentral hypergeometric distribution: that of the first cell of a 2×2 table, given the margins and an
 // odds ratio (Fisher 1935, Journal of the Royal Statistical Society 98, 39).
 type hypergeometric struct {
 	least float64   // the first cell is least, least+1, …
-	logs  []float64 // of the probabilities for an odds ratio of 1, but for a constant
+	logs  []float64 // log probabilities for an odds ratio of 1, up to a constant
 }
 
 func newHypergeometric(n []float64) hypergeometric {
@@ -62,11 +62,13 @@ func solveOddsRatio(f func(logRatio float64) float64) float64 {
 	return 1 / num.Brent(func(t float64) float64 { return f(-math.Log(t)) }, 0x1p-52, 1)
 }
 
-// fisher is the exact test of four cells. Its odds ratio makes the first cell's expectation equal to its count, and has an
-// interval (R's fisher.test).
+// fisher returns Fisher's exact test of a 2×2 table, with the conditional maximum likelihood estimate of the odds ratio and its exact
+// confidence interval, as R's fisher.test does. The estimate makes the first cell's expectation equal to its count.
 func fisher(n []float64) *result.OddsRatio {
 	c := newHypergeometric(n)
 	at := int(n[0] - c.least)
+
+	// The two-sided p value sums the tables that are no more probable than the observed one, with R's tolerance for rounding.
 	p, sum := c.probabilities(0), 0.0
 	for _, q := range p {
 		if q <= p[at]*(1+1e-7) {

@@ -10,7 +10,7 @@ import (
 	"consilium/model/table"
 )
 
-// mantelHaenszel is the odds ratio of two yes-or-no variables with the hospitals as strata (Mantel, Haenszel 1959, Journal of
+// mantelHaenszel is the odds ratio of two binary variables with the hospitals as strata (Mantel, Haenszel 1959, Journal of
 // the National Cancer Institute 22, 719). Each hospital adds terms of its own four cells, which no other hospital sees.
 type mantelHaenszel struct{ exposure, outcome *table.Variable }
 
@@ -24,8 +24,9 @@ func (m mantelHaenszel) Step(state engine.State) engine.Step {
 	return engine.Store(keyTerms, mantelTerms, m.terms)
 }
 
-// terms returns the terms of the ratio and of the variance of its logarithm (Robins, Breslow, Greenland 1986, Biometrics 42,
-// 311). The first cell less its expectation follows, with its variance.
+// terms returns this hospital's seven terms. The first two are the numerator and the denominator of the odds ratio, and the next three
+// give the variance of its logarithm (Robins, Breslow, Greenland 1986, Biometrics 42, 311, whose P, Q, R and S are p, q, r and s). The
+// last two, for the test, are the first cell minus its expectation, and its hypergeometric variance.
 func (m mantelHaenszel) terms(rows *table.Table) []float64 {
 	n := crossed(rows, m.exposure, m.outcome)
 	all := n[0] + n[1] + n[2] + n[3]

@@ -13,6 +13,8 @@ import (
 	"consilium/model/table"
 )
 
+// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+
 // QuantileSearch finds order statistics from histograms: a variable's range is split into 16 bins, and the bin that holds the order
 // statistic is split again.
 type QuantileSearch struct {
@@ -101,8 +103,8 @@ func (q QuantileSearch) position(v *table.Variable, x float64) float64 {
 	return min(math.Floor(share*Finest), Finest-1)
 }
 
-// ValueAt estimates the value of a patient in an interval, as if its patients lay evenly in it. It is undefined where only the
-// range is known.
+// ValueAt estimates an order statistic from its final interval, as if the patients there were evenly spaced. It is NaN if the search
+// never narrowed the declared range.
 func (q QuantileSearch) ValueAt(r OrderStatistic, in Interval) float64 {
 	v, length := r.Variable, r.Variable.Range[1]-r.Variable.Range[0]
 	if q.Exact && v.Step > 0 {
@@ -119,7 +121,7 @@ func (q QuantileSearch) ValueAt(r OrderStatistic, in Interval) float64 {
 		return v.Range[0] + length*(in.First+float64(width*share))/Finest
 	}
 
-	// Of the values that lie in it, each has the same number of patients.
+	// A variable with a step has only some values in the interval. Each is taken to have the same number of patients.
 	const rounding = 1e-9
 	low := math.Ceil(length*in.First/Finest/v.Step - rounding)
 	values := math.Ceil(length*(in.First+width)/Finest/v.Step-rounding) - low
@@ -135,8 +137,8 @@ func (q QuantileSearch) narrow(v *table.Variable, width float64) bool {
 type Interval struct {
 	First  float64
 	Width  float64 // number of positions from First on
-	before float64
-	Held   float64 // patients in the interval, where Before counts the patients below it
+	before float64 // patients below the interval
+	Held   float64 // patients in the interval
 }
 
 // IntervalOf returns the current interval of a search.
@@ -151,6 +153,7 @@ func (in Interval) values() []float64 { return []float64{in.First, in.Width, in.
 func (q QuantileSearch) Start(state engine.State) engine.State {
 	var intervals []float64
 	for _, r := range q.Searches {
+		// The width is a power of 16, so that every split is exact. An empty group has a negative Place, and its search ends at once.
 		width := 1.0
 		for width < q.positions(r.Variable) && r.Place >= 0 {
 			width *= Splits
@@ -237,8 +240,8 @@ func (q QuantileSearch) refine(state engine.State, sum []float64) (engine.State,
 	return state.With(keyIntervals, intervals...), nil
 }
 
-// around returns the fewest parts, this one among them, that hold enough patients. Of several such runs it takes the fullest.
-// It returns all parts if they do not hold enough.
+// around returns the shortest run of bins that includes bin at and holds MinHeld patients. Of several such runs it takes the fullest.
+// It returns all bins if there is none.
 func around(held []float64, at int) (from, to int) {
 	for parts := 1; parts < len(held); parts++ {
 		fullest := 0.0

@@ -49,6 +49,7 @@ func (r rankTest) bins(state engine.State, number int) rankBins {
 		s.places, s.single = int(values), true
 	}
 
+	// Each number has six searches for each group, followed by the six for all patients, which are read here.
 	found := r.Quartiles(state).values(state, 6*(r.Groups()+1)*number+6*r.Groups(), patients)
 	for i, q := range found {
 		if s.quartile[i] = float64(q); q != q { // nothing but the range is known
@@ -56,7 +57,7 @@ func (r rankTest) bins(state engine.State, number int) rankBins {
 		}
 	}
 
-	least := max(v.Step, (v.Range[1]-v.Range[0])/Finest) // no two are the same
+	least := max(v.Step, (v.Range[1]-v.Range[0])/Finest) // keeps the quartiles distinct, since share divides by their distances
 	s.quartile[0], s.quartile[2] = min(s.quartile[0], s.quartile[1]-least), max(s.quartile[2], s.quartile[1]+least)
 	return s
 }
@@ -64,6 +65,8 @@ func (r rankTest) bins(state engine.State, number int) rankBins {
 // share returns the distribution function at x.
 func (s rankBins) share(x float64) float64 {
 	const third = 0.6744897501960817 // of the normal distribution, the third quartile
+
+	// z maps the three quartiles to −1, 0 and 1: linearly if they are symmetric, and otherwise by a shifted logarithm.
 	lower, upper := s.quartile[1]-s.quartile[0], s.quartile[2]-s.quartile[1]
 	z, skew := (x-s.quartile[1])/upper, upper/lower
 	if math.Abs(skew-1) > 1e-6 {
@@ -139,7 +142,8 @@ func (r rankTest) rankSums(state engine.State, rows *table.Table) []float64 {
 	return part
 }
 
-// test compares the groups by one number: how far their mean ranks are apart, in units of the ranks' variance.
+// test returns the Kruskal–Wallis test of one number: n − 1 times the ranks' sum of squares between groups, divided by their total sum
+// of squares. This form includes the correction for ties, and does not depend on the ranks' scale.
 func (r rankTest) test(state engine.State, number int) *result.Test {
 	sums := state[keyRanks][number*(r.Groups()+1):][:r.Groups()+1]
 	size, all := make([]float64, r.Groups()), num.Sum(sums[:r.Groups()])

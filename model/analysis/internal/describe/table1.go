@@ -25,10 +25,10 @@ type Table1 struct {
 	exact         bool
 	sparseRows    []string                                                         // variables whose levels without patients are left out
 	sparse        bool                                                             // groups without patients are left out
-	groupsCounted func(state engine.State) bool                                    // groups were counted
+	groupsCounted func(state engine.State) bool                                    // the state has the sizes of the groups
 	ungrouped     func(state engine.State) string                                  // why all patients are shown together
 	sizes         func(state engine.State, levels ...engine.Level) disclosure.Size // of the patients at all of them
-	mergedLevels  map[string][][]int                                               // of a category's levels: each is one row of the table
+	mergedLevels  map[string][][]int                                               // by category, the levels that make up each row
 	overall       map[string]bool                                                  // categories that are shown for all patients only
 }
 
@@ -126,10 +126,12 @@ func (b Table1) disclosable(state engine.State) Table1 {
 
 	b.Variables, b.mergedLevels, b.overall = nil, map[string][][]int{}, map[string]bool{}
 	for i, v := range all {
+		// Entry 1+i counts the hospitals that have enough values of variable i.
 		if state[engine.KeyHospitals][1+i] < disclosure.FewestHospitals {
 			continue
 		}
 		if v.Levels != nil {
+			// A lot is a row of merged levels. If the groups leave fewer than two rows, try the overall column alone.
 			lots := b.mergeLevels(state, v, b.By)
 			if len(lots) < 2 {
 				lots, b.overall[v.Name] = b.mergeLevels(state, v, nil), b.By != nil
@@ -137,6 +139,8 @@ func (b Table1) disclosable(state engine.State) Table1 {
 			if len(lots) < 2 {
 				continue
 			}
+
+			// The table gets a copy of the variable whose levels are the rows.
 			own := *v
 			if own.Levels = nil; len(lots) == len(v.Levels) {
 				own.Levels = v.Levels
@@ -208,6 +212,7 @@ func SumsPerCell(v *table.Variable) int {
 	return len(v.Levels)
 }
 
+// first returns this hospital's first sums of a variable in a group: see [SumsPerCell].
 func (b Table1) first(rows *table.Table, v *table.Variable, group int) []float64 {
 	if b.overall[v.Name] { // all patients are stored under the first group
 		if group > 0 {
@@ -390,6 +395,7 @@ func (b Table1) Result(state engine.State) result.Answer {
 		search += 6 * (b.Groups() + 1)
 	}
 
+	// Drop the empty groups and levels of sparse variables.
 	for g, size := range state[keySums][:b.Groups()] {
 		if b.sparse && b.By != nil && size == 0 {
 			a.Table = slices.DeleteFunc(a.Table, func(c result.Cell) bool { return c.Group == b.group(g) })
@@ -413,6 +419,7 @@ func (b Table1) group(g int) string {
 	return b.By.Levels[g]
 }
 
+// addNumeric adds the lines and tests of a numeric variable. search is the index of its first quantile search; each group has six.
 func (b Table1) addNumeric(a *result.Answer, state engine.State, variable, search int) {
 	v := b.Variables[variable]
 	samples, sizes := b.samples(state, variable), state[keySums][:b.Groups()]
@@ -514,6 +521,8 @@ func anova(samples []SampleMoments) (equal, welch result.Number) {
 	}
 
 	equal = fit.FTail(between/(k-1)/(within/(all.N-k)), k-1, all.N-k)
+
+	// Welch's test weights each group by n/variance. correction is his Λ/(k² − 1), with Λ = Σ (1 − w/Σw)²/(n − 1).
 	mean /= weights
 	var f, correction float64
 	for _, s := range samples {
@@ -572,7 +581,9 @@ func (b Table1) addCategorical(a *result.Answer, state engine.State, variable in
 	a.Tests = append(a.Tests, c)
 }
 
-// StandardisedDifference returns the standardised one of two groups' shares of each level (Yang, Dalton 2012, SAS Global Forum 335).
+// StandardisedDifference returns the standardised difference of a category between two groups with the counts a and b: the Mahalanobis
+// distance between their proportions, without the first level, under the mean of their multinomial covariances (Yang, Dalton 2012, SAS
+// Global Forum 335).
 func StandardisedDifference(a, b []float64, v *table.Variable) result.Number {
 	k := len(v.Levels) - 1
 	shares := make([]float64, k)
@@ -594,6 +605,7 @@ func (b Table1) Quartiles(state engine.State) QuantileSearch {
 	q := QuantileSearch{
 		Exact: b.exact,
 		ValuesOf: func(rows *table.Table) func(OrderStatistic) []float64 {
+			// In a study the histograms are of swapped values, which are computed once for each variable.
 			alike := map[string]*table.Table{}
 			return func(r OrderStatistic) []float64 {
 				if b.exact {

@@ -136,6 +136,7 @@ func (t twoSample) rankSum(sums []float64, first int, n1, n2 float64) *result.Tw
 	all, squares := n*num.Sum(sums[:last]), n*n*sums[last]
 	variance := n1 * n2 / (n * (n - 1)) * (squares - all*all/n)
 
+	// The first group's rank sum minus its expectation. Adding n1·n2/2 gives R's W, which is a multiple of ½.
 	difference := n*sums[first] - n1*all/n
 	distance, method := math.Abs(difference), "Wilcoxon's rank sum test"
 	if t.corrects {

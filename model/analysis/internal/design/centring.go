@@ -24,6 +24,7 @@ func (d *Design) Centred(inProducts bool) *Design {
 			continue
 		}
 
+		// closed says that each product with this factor also appears without it. Only then does a shift span the same model.
 		interacts, closed := false, true
 		for _, c := range d.Columns {
 			if slices.Contains(c.Factors, i) && len(c.Factors) > 1 {

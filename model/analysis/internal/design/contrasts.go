@@ -37,6 +37,7 @@ func contrastsOf(f Factor) []contrast {
 // polynomials returns R's contr.poly on the used levels: the orthonormal polynomials over equally spaced points, by the three-term
 // recurrence of the discrete Chebyshev polynomials. The values have the same bits everywhere.
 func polynomials(used []int, levels int) (all []contrast) {
+	// With x centred at the middle level, link(k+1)·pₖ₊₁ = x·pₖ − link(k)·pₖ₋₁. The casts to float64 prevent a fused multiply-add.
 	n := float64(len(used))
 	link := func(k float64) float64 { return k * math.Sqrt((n*n-k*k)/(16*k*k-4)) }
 

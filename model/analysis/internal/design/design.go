@@ -27,8 +27,8 @@ type Design struct {
 	Strata     []*table.Variable // further strata of coxph
 
 	noIntercept   bool
-	CellMeans     *int // then the factor that has a coefficient for each level
-	ThroughOrigin bool // or there is no such factor
+	CellMeans     *int // without an intercept, the category that has a coefficient for each level
+	ThroughOrigin bool // there is neither an intercept nor such a category
 
 	References []string // columns of interactions without main effects that the others are compared with
 }
@@ -39,7 +39,7 @@ type Factor struct {
 	Spline   string // ns(age), of which this is one of several columns; else ""
 	Variable *table.Variable
 	function func(float64) float64
-	Applied  string // its name
+	Applied  string // the name of that function
 	Low      float64
 	High     float64
 	Origin   float64 // is subtracted from the values, and from low and high: see [Design.Centred]
@@ -70,6 +70,7 @@ func Read(c rcall.Call, right formula.Expr) (*Design, error) {
 		return nil, err
 	}
 
+	// As in R, main effects come first, then interactions by their order.
 	slices.SortStableFunc(terms, func(a, b []int) int { return len(a) - len(b) })
 	if d.Terms = terms; d.noIntercept {
 		if err := d.replaceIntercept(right); err != nil {
@@ -220,6 +221,7 @@ func (d *Design) expand(c rcall.Call, e formula.Expr) ([][]int, error) {
 		return nil, e.Errorf("these are more than %d terms", engine.MaxColumns)
 	}
 
+	// a + b has the terms of both, a:b their products, and a*b all of these.
 	var found [][]int
 	if e.Text == "/" { // a/b is a + a:b
 		found, left = left, [][]int{product(slices.Concat(left...), nil)}
@@ -311,6 +313,7 @@ func readFactor(c rcall.Call, e formula.Expr) (Factor, error) {
 			return Factor{}, e.Errorf("%s is never positive in the dictionary, so %s is not defined", v.Name, e)
 		}
 
+		// c.Positive lists the variables whose values outside the domain of log count as missing.
 		if low := rcall.DefinedFrom(v, e.Text); v.Range[0] >= 0 || e.Text == "log" {
 			if low > v.Range[0] && !slices.Contains(c.Positive, v.Name) {
 				c.Positive = append(c.Positive, v.Name)
@@ -386,7 +389,8 @@ func (c Column) Times(d *Design, f, level int) Column {
 	return Column{Name: name, Factors: append(slices.Clone(c.Factors), f), levels: append(slices.Clone(c.levels), level)}
 }
 
-// TermsOf returns the terms of the last columns, as they are written in the formula.
+// TermsOf returns, for so many coefficients, the term of the formula to which each belongs. The design's columns are the last of them,
+// and the others get "".
 func (d *Design) TermsOf(columns int) []string {
 	terms := make([]string, columns)
 	for i, c := range d.Columns {
@@ -425,7 +429,7 @@ func (c Column) span(d *Design) Span {
 	return SpanOf(low, high)
 }
 
-// Variables names all that the design is made of.
+// Variables returns the sorted names of the variables in the terms, the offset and the strata.
 func (d *Design) Variables() (names []string) {
 	for _, f := range d.Factors {
 		names = append(names, f.Variable.Name)

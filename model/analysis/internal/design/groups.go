@@ -65,8 +65,8 @@ func (d *Design) knotGroups() (groups []engine.Group) {
 	return groups
 }
 
-// Contrast returns how often each coefficient counts in a difference between patients of a group: between a factor's level and
-// its first one, or between a number and one less.
+// Contrast returns the linear combination of the coefficients that is the simple effect of factor f among a group: level at against
+// the reference level, or with at = asNumber an increase by one unit.
 func (d *Design) Contrast(f, at int, among engine.Group) []float64 {
 	times := make([]float64, len(d.Columns))
 	for i, c := range d.Columns {

@@ -37,7 +37,8 @@ func Moments(spans []Span, x [][]float64) []float64 {
 	return sums
 }
 
-// Scales takes the sums of so many patients. A column that is constant within each hospital keeps its range.
+// Scales returns each column's mean and mean absolute deviation from the summed [Moments] of n patients. A column that is constant
+// within each hospital takes half its range as its spread.
 func Scales(spans []Span, sums []float64, n float64) []Scale {
 	found := make([]Scale, len(spans))
 	for j, s := range spans {

@@ -226,9 +226,8 @@ func (f Regression) withVariances(state engine.State, hessian *cholesky.Factors,
 		square := cholesky.Dot(x, x)
 
 		// The variance is itself uncertain by the Hessian's noise, which widens the interval as Student's t does.
-		uncertain := hessianNoise * square / cholesky.Dot(c, x)
-
 		// cᵀx is the coefficient's model-based variance, so uncertain is the relative error of that variance.
+		uncertain := hessianNoise * square / cholesky.Dot(c, x)
 		own := sampling(x)
 		variance := (own + float64(noise*square)) * (1 + float64(4*uncertain*uncertain))
 		if !(variance <= maxWidening*maxWidening*own) {

@@ -19,7 +19,7 @@ import (
 type completedData struct {
 	rows    int
 	values  [][][]float64 // by imputation and covariate, on the models' scale; complete covariates are shared
-	lacking [][]int       // rows without a value, by item
+	lacking [][]int       // rows without a value, by covariate
 	secrets disclosure.Secrets
 	last    []float64 // the coefficients of the latest step
 	steps   int
@@ -31,13 +31,13 @@ type completedCache struct {
 	patients map[string]*completedData // by their secrets: hospitals of a testnet share a question
 }
 
-// random draws for a purpose, a step and a table. No draw is used twice: otherwise the difference of two sums would show
-// patients.
+// random returns the generator for a purpose, a step and an imputation. No draw is used twice: otherwise the difference of two sums
+// would disclose patients.
 func (p *completedData) random(purpose string, step, table int) *rand.Rand {
 	return rand.New(rand.NewChaCha8(p.secrets.Draw(purpose, uint64(step)<<32|uint64(table))))
 }
 
-// secrets returns the hospital's for this question to exactly these patients.
+// secrets derives the hospital's key for this question and exactly these patients.
 func (a ChainedEquations) secrets(rows *table.Table) disclosure.Secrets {
 	text := []byte(a.text)
 	for _, patient := range rows.Patients {
@@ -47,13 +47,15 @@ func (a ChainedEquations) secrets(rows *table.Table) disclosure.Secrets {
 	return disclosure.Secrets{Key: seed[:]}
 }
 
-// impute goes through all steps so far.
+// impute returns the imputations after all models fitted so far. It continues from the cache, or replays the draws from the start.
 func (a ChainedEquations) impute(state engine.State, rows *table.Table) *completedData {
 	secrets := a.secrets(rows)
 	a.memory.Lock()
 	p := a.memory.patients[string(secrets.Key)]
 	delete(a.memory.patients, string(secrets.Key)) // no other round changes them meanwhile
 	a.memory.Unlock()
+
+	// Start again if the cached imputations are ahead of this state, or were drawn from other coefficients.
 	if p == nil || p.steps > FittedModels(state) || p.steps > 0 && !slices.Equal(p.last, state[ModelKey(p.steps-1)]) {
 		p = a.start(state, rows, secrets)
 	}
@@ -110,7 +112,8 @@ func (a ChainedEquations) start(state engine.State, rows *table.Table, secrets d
 	return p
 }
 
-// meanDeviation is the standard deviation of a normal distribution, in mean distances from the mean.
+// meanDeviation is the standard deviation of a normal distribution, in units of its mean absolute deviation, by which numbers are
+// standardised.
 var meanDeviation = math.Sqrt(math.Pi / 2)
 
 // values returns a copy of the variable's column, on the scale of the imputation models.
@@ -166,6 +169,8 @@ func replaced(hospitals float64) int {
 // imputations from being solved for single patients.
 const jitter = 0.01
 
+// mix perturbs completed table k in place: it overwrites a few patients with those that table k+1 leaves out, and adds jitter to the
+// continuous covariates.
 func (a ChainedEquations) mix(state engine.State, p *completedData, t *table.Table, k int) {
 	some := func(k int) []int {
 		order := p.random("mix", 0, k).Perm(p.rows)

@@ -15,15 +15,16 @@ import (
 // covariate is a variable of the imputation models.
 type covariate struct {
 	name     string
-	variable *table.Variable                   // nil for what is computed, and never missing
-	compute  func(rows *table.Table) []float64 // then
+	variable *table.Variable                   // nil for a computed covariate, which is never missing
+	compute  func(rows *table.Table) []float64 // the values of a computed covariate
 	levels   int                               // of a category, else 0
 	to, from func(float64) float64             // of a number: the scale on which it is drawn from a normal distribution, and back
 	whole    bool                              // a count
 	span     design.Span                       // on that scale
 }
 
-// scalesOf numbers are given by the function that a formula applies: a number in log() is drawn as a logarithm.
+// scalesOf maps the function that a formula applies to a number to the scale on which it is imputed, and the inverse: a number in
+// log() is drawn as a logarithm.
 var scalesOf = map[string][2]func(float64) float64{
 	"":     {func(x float64) float64 { return x }, func(x float64) float64 { return x }},
 	"log":  {math.Log, math.Exp},
@@ -44,6 +45,7 @@ func readCovariates(c rcall.Call, spec *engine.Spec, asked formula.Expr) (items 
 		}}, covariate{name: "hazard", to: scalesOf[""][0], span: design.SpanOf(0, 10), compute: p.NelsonAalen})
 	}
 
+	// Find the scale of each number from its use in the formula. The outcome of a Poisson regression is a count.
 	applied := map[string]string{}
 	var look func(e formula.Expr)
 	look = func(e formula.Expr) {
@@ -74,6 +76,7 @@ func readCovariates(c rcall.Call, spec *engine.Spec, asked formula.Expr) (items 
 	return items, strata
 }
 
+// itemOf returns a variable as a covariate, with a key of scalesOf if it is a number.
 func itemOf(v *table.Variable, scale string) covariate {
 	i := covariate{name: v.Name, variable: v, levels: len(v.Levels)}
 	if v.Levels == nil && v.Range == [2]float64{0, 1} && v.Step == 1 { // binary

@@ -26,7 +26,7 @@ type ChainedEquations struct {
 	covariates []covariate // the question's variables, as the imputation models use them
 	M          int
 	strata     bool // each hospital has an intercept of its own in these models, as in the question
-	perturbs   bool // among hospitals: see mixed
+	perturbs   bool // completed tables are resampled and jittered, except in a demonstration: see [ChainedEquations.mix]
 	text       string
 	memory     *completedCache
 }
@@ -93,13 +93,15 @@ func pool(c rcall.Call) (*engine.Spec, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	// A Newton step sums a triangular Hessian for each of the m tables.
 	if n := a.M * spec.Parameters * spec.Parameters / 2; n > maxImputedSums {
 		return nil, asked.Errorf("%d tables with %d coefficients take %d totals in a step, and %d are allowed: take a smaller m, or leave "+
 			"variables out", a.M, spec.Parameters, n, maxImputedSums)
 	}
 
 	if p, ok := spec.Method.(cox.Model); ok {
-		p.LikelihoodOnly = true // no reader sees how good each of the models is
+		p.LikelihoodOnly = true // diagnostics are not pooled, so their sums are skipped
 		spec.Method = p
 	}
 
@@ -197,7 +199,7 @@ func (a ChainedEquations) analysisStep(state engine.State) engine.Step {
 	return all
 }
 
-// ImputationKey is the name under which the question to table k keeps what it knows.
+// ImputationKey returns the prefix of the question's state in completed table k.
 func ImputationKey(k int) string { return keyTable + strconv.Itoa(k) }
 
 // imputations returns the number of completed tables: m, or 1 if nothing is missing.
@@ -264,4 +266,5 @@ func (a ChainedEquations) Reveals() string {
 // Rounds estimates the number of sums, since it is not known in advance how many variables are incomplete.
 func (a ChainedEquations) Rounds() int { return 10 + Sweeps*min(len(a.covariates), usualIncomplete) }
 
+// usualIncomplete is the number of incomplete variables that Rounds assumes.
 const usualIncomplete = 3

@@ -33,6 +33,7 @@ func (a ChainedEquations) countMissing(rows *table.Table) []float64 {
 	p := &completedData{rows: rows.Rows, secrets: a.secrets(rows)}
 	part, lacks := make([]float64, len(a.covariates)+1), make([]bool, rows.Rows)
 	for j, i := range a.covariates {
+		// Exponential weights are those of the Bayesian bootstrap. A missing value (NaN) gets the weight 0.
 		values, random := i.values(rows), p.random("place", j, 0)
 		weights := make([]float64, len(values))
 		for row, x := range values {
@@ -52,6 +53,7 @@ func (a ChainedEquations) countMissing(rows *table.Table) []float64 {
 			continue
 		}
 
+		// A number has the total weight, and the weighted form of design.Moments.
 		var all, sum, distances float64
 		for row, x := range values {
 			all += weights[row]
@@ -134,7 +136,7 @@ func (a ChainedEquations) modelAt(state engine.State, step int) *ImputationModel
 	return e
 }
 
-// modelOf returns the model of an item, given all others.
+// modelOf returns the model of a covariate, given all others.
 func (a ChainedEquations) modelOf(state engine.State, target int) *ImputationModel {
 	e, places := &ImputationModel{target: target, strata: a.strata, n: state.Scalar(engine.KeyRows), free: 1}, a.Locations(state)
 	if a.strata {

@@ -11,6 +11,8 @@ import (
 	"consilium/model/cholesky"
 )
 
+// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+
 // ImputationModel is the conditional model of one covariate given the main effects of all others: linear for a number, and
 // multinomial logistic for a category.
 //
@@ -23,7 +25,7 @@ type ImputationModel struct {
 	levels []int // the observed levels of a category; nil for a number
 	shares []float64
 	others []predictor // the columns after the intercept
-	before [][]float64
+	before [][]float64 // this model's coefficients in the previous sweep, for each imputation
 	step   int
 	strata bool
 	n      float64 // patients
@@ -71,8 +73,9 @@ func (e *ImputationModel) row(values [][]float64, i int, x []float64) {
 	}
 }
 
-// add returns this hospital's part. For a number that is the products of all columns and itself, for a category the derivatives
-// of its likelihood at the coefficients of the sweep before. With intercepts of its own, the hospital has taken these out.
+// add returns this hospital's part for imputation k, with Bayesian bootstrap weights. For a number it is the cross-products of the
+// columns and the target. For a category it is the gradient and Hessian of the multinomial loss at the previous sweep's coefficients.
+// With strata the hospital profiles out its own intercepts.
 func (e *ImputationModel) add(p *completedData, k int) []float64 {
 	random, values := p.random("weigh", e.step, k), p.values[k]
 	x := make([]float64, e.Width()+1)
@@ -100,6 +103,7 @@ func (e *ImputationModel) add(p *completedData, k int) []float64 {
 		intercepts = e.intercepts(at, values, weights, nil)
 	}
 
+	// The Hessian is (diag(p) − ppᵀ) ⊗ xxᵀ for the levels' probabilities p: one builds its first term, and both its second.
 	sum, x := fit.NewDerivatives(len(at)), x[:e.Width()]
 	likely, both, one := make([]float64, e.scores()), make([]float64, len(at)), make([]float64, len(at))
 	for i, w := range weights {
@@ -143,10 +147,10 @@ func (e *ImputationModel) probabilities(coefficients, intercepts, x, likely []fl
 	}
 }
 
-// What is known has the same bits everywhere: solve and center use nothing that differs between processors.
+// solve and center write the shared state, so they use no operation whose rounding differs between processors.
 
 const (
-	// ridgePenalty keeps columns apart that hardly differ, as mice does.
+	// ridgePenalty keeps nearly collinear columns solvable, as in mice.
 	ridgePenalty = 1e-5
 	// priorPrecision is the precision of a normal distribution around 0 from which a category's coefficients come. With it they stay
 	// finite where a variable determines some levels.
@@ -174,12 +178,14 @@ func (e *ImputationModel) solve(sum []float64) []float64 {
 		with[i] = sum[cholesky.Triangle(k+1, i, last)]
 	}
 
+	// ‖u‖² is the explained sum of squares and sum[0] the total weight, so around is the weighted mean squared residual.
 	c := fit.Factorise(products, k)
 	u := c.Forward(with)
 	around := max(0, sum[len(sum)-1]-cholesky.Dot(u, u)) / max(sum[0], 1)
 
-	// Least squares take as much off the variance as there are coefficients, with random weights twice. A variance that is
-	// drawn has the mean of one from two patients fewer (Gelman and others, Bayesian Data Analysis, 3.2).
+	// Two corrections turn it into the residual variance, with the residual degrees of freedom, free. Least squares shrink the
+	// residuals by free/n, and the random weights do so once more. A posterior draw of the variance has a mean that is free/(free−2)
+	// times the estimate (Gelman and others, Bayesian Data Analysis, 3.2).
 	free := max(3, e.n-e.free-float64(k-1-len(c.Dependent)))
 	return append(c.Solve(u), math.Sqrt(around*e.n/free*e.n/(free-2)))
 }
@@ -262,8 +268,9 @@ func pick(random *rand.Rand, likely []float64) int {
 	return 0
 }
 
-// intercepts computes this hospital's own, which never leave it. With them the model is right on average for its patients who
-// have a value. A hospital where hardly any patient has a value takes the average of all.
+// intercepts computes this hospital's own intercepts, which never leave it. They make the weighted predictions add up to the weighted
+// observed values. A hospital with fewer than MinRows observed values matches the average of all hospitals instead, which is 0 for a
+// standardised number.
 func (e *ImputationModel) intercepts(fitted []float64, values [][]float64, weights []float64, lacking []int) []float64 {
 	x, found := make([]float64, e.Width()), make([]float64, e.scores())
 	weights = append([]float64(nil), weights...)
@@ -299,6 +306,7 @@ func (e *ImputationModel) intercepts(fitted []float64, values [][]float64, weigh
 		return []float64{goal[0] / all}
 	}
 
+	// For a category the intercepts are found by bounded Newton steps, with the diagonal of the Hessian.
 	likely := make([]float64, len(found))
 	for range 50 {
 		slope, curvature, longest := make([]float64, len(found)), make([]float64, len(found)), 0.

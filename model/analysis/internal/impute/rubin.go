@@ -27,6 +27,8 @@ func rubin(estimates, variances []float64, complete, surplus float64) (estimate,
 		between = 0
 	}
 
+	// lambda is the share of the total variance that is due to missing values. Barnard and Rubin's degrees of freedom combine those of
+	// the observed data with Rubin's original (m − 1)/lambda², by adding their inverses.
 	between = (1 + 1/m) * max(0, between-surplus*within)
 	all := within + between
 	lambda, riv, df := between/all, between/within, math.Inf(1)
@@ -35,7 +37,7 @@ func rubin(estimates, variances []float64, complete, surplus float64) (estimate,
 	}
 
 	if lambda > 0 {
-		old := (m - 1) / math.Pow(max(lambda, 1e-4), 2) // R has that limit
+		old := (m - 1) / math.Pow(max(lambda, 1e-4), 2) // mice has the same floor
 		df = 1 / (1/old + 1/df)
 	}
 
@@ -73,7 +75,7 @@ func (a ChainedEquations) Result(state engine.State) result.Answer {
 
 	for _, name := range []string{"nobs", "nevent"} {
 		if _, ok := all[0].Glance[name]; ok {
-			sum := 0. // tables differ where patients are mixed, and their mean does not
+			sum := 0. // resampling changes the count in each table, and cancels in the mean
 			for _, one := range all {
 				sum += float64(one.Glance[name])
 			}
@@ -128,6 +130,8 @@ func (a ChainedEquations) pooled(state engine.State, all []result.Answer, i int)
 		complete = max(1, g["nevent"]-result.Number(len(all[0].Terms)))
 	}
 
+	// Resampling changes the weights of 2·replaced patients at each hospital by ±1, which adds their share of all patients to the
+	// variance of an estimate. The changes cancel over the m tables, so their sample variance is m/(m−1) times that.
 	if a.perturbs && len(all) > 1 {
 		hospitals, m := state.Scalar(engine.KeyStrata), float64(a.M)
 		surplus = 2 * float64(replaced(hospitals)) * hospitals / state.Scalar(engine.KeyRows) * m / (m - 1)

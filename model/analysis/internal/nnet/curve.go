@@ -23,7 +23,7 @@ type Progress struct {
 	Last                        *fitted.Model // nil if it is the best
 }
 
-// Progress reports false until the network has weights.
+// Progress returns the learning curve and the models so far. It reports false until the network has weights.
 func (n Network) Progress(state engine.State) (Progress, bool) {
 	if state[fit.KeyWeights] == nil || n.OnShares && state.Scalar(keyTrained) == 0 {
 		return Progress{}, false
@@ -152,7 +152,8 @@ func (n Network) takeEvaluation(state engine.State, sums []float64) (engine.Stat
 	return n.recordEvaluation(state, sums, curve.SetOf(state[keyTestSet])), nil
 }
 
-// recordEvaluation does that for sums that are valid, over a set of hospitals.
+// recordEvaluation is takeEvaluation for sums that have been checked, over a given set of hospitals. If that set differs from the best
+// round's, so that the metrics cannot be compared, a vote may decide.
 func (n Network) recordEvaluation(state engine.State, sums []float64, set []int) engine.State {
 	search := n.search(state) // before the curve has this evaluation
 	records := slices.Clone(storedCurve(state))

@@ -99,6 +99,7 @@ func concordantPairs(scores, times, events []float64) (concordant, comparable fl
 	}
 	enter := func(rank int) { atRisk.Add(rank, 1) }
 
+	// From the latest time back. Patients censored at a time are compared with its events, and tied events not with each other.
 	for _, group := range neural.ByTime(times) {
 		each(group, 0, enter)
 		each(group, 1, func(rank int) {
@@ -153,7 +154,7 @@ func (n Network) takeMoments(state engine.State, sum []float64) (engine.State, e
 	return state.With(keyTested, sum[0], e[evalNumerator]*(sum[0]/max(1, e[evalPatients])), sum[1], sum[2]), engine.CheckCounts(sum[:1])
 }
 
-// ranks returns where the test patients' scores lie.
+// ranks returns the mean and standard deviation of the test patients' scores, which scale the bins for the AUC.
 func (n Network) ranks(state engine.State) ranking.Scale {
 	tested := state[keyTested]
 	patients := max(1, tested[0])
@@ -180,6 +181,8 @@ func (n Network) addTestMetrics(a *result.Answer, state engine.State) {
 	if n.Linear {
 		scales := n.scales(state)
 		unit := scales[len(scales)-1].Spread
+
+		// tested is laid out by takeMoments: the patients, their squared errors, and the sum and sum of squares of the outcome.
 		a.Glance[metricMSE] = result.Number(tested[1] / patients * unit * unit)
 		a.Glance["r.squared"] = result.Number(1 - tested[1]/(tested[3]-tested[2]*tested[2]/patients))
 		return

@@ -28,5 +28,5 @@ const (
 	keyUnresolved   = "unresolved"        // the columns whose variance the noise hides
 	keyLastSet      = "last set"          // hospitals in the latest sum of a private training
 	keyRisks        = "risks"             // the test set's mean risk, its share of events, and their noise; a single 0 if hidden
-	keyBestExpected = "best expected"     // the same for the best round
+	keyBestExpected = "best expected"     // as keyExpected, for the best round
 )

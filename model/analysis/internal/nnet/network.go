@@ -27,7 +27,7 @@ type Network struct {
 	schedule
 	Test      float64 // share of the patients that a demonstration holds back; in a study, only whether it is 0 matters
 	seed      uint64  // of that choice, and of the initial weights
-	exact     bool    // it may have more weights than the patients hide
+	exact     bool    // a demonstration: no disclosure rule applies, such as patientsPerWeight
 	OnShares  bool    // it is trained on secret shares, and no gradient is revealed
 	IsPrivate bool    // it is trained by [Private]
 }
@@ -187,6 +187,7 @@ func (n Network) fitted(state engine.State, weights []float64) *result.Network {
 		f.SD = append(f.SD, s.Spread*z.Scale(j))
 	}
 
+	// The output layer, whose bias comes first, undoes the scaling of a numeric outcome.
 	output := f.Weights[n.shape.Layers()[len(f.Hidden)].At:]
 	switch {
 	case n.Linear:

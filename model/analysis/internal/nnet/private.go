@@ -52,6 +52,7 @@ func (p *Private) setScales() (err error) {
 		return err
 	}
 
+	// The second metric is an accuracy, or a squared error, which is twice the loss.
 	second := [2]float64{0, 1}
 	if p.Linear {
 		second[1] = 2 * maxLoss
@@ -95,6 +96,7 @@ func (p *Private) blocks(state engine.State) []block {
 	case phaseScales:
 		return []block{p.setupBlock()}
 	case phaseStep:
+		// The metrics are summed at maxEvaluations evenly spaced rounds at most, the final evaluation included.
 		every := (p.Rounds + maxEvaluations - 1) / maxEvaluations
 		if taken := int(state.Scalar(keyRound)) - 1; p.Test > 0 && taken > 0 && taken%every == 0 {
 			return []block{p.metricsBlock(state), p.gradientBlock(state)}
@@ -108,13 +110,14 @@ func (p *Private) blocks(state engine.State) []block {
 	return nil
 }
 
-// The first word of a hospital's vector is presenceUnit·(1 + (Hospitals+1)·(1+surplus)). From their sum follow the number of hospitals
-// and the round's surplus, both of which the protocol makes public. Release 0.4.0, which knew no surplus, wrote presenceUnit.
+// presenceWord returns the first word of a hospital's vector: presenceUnit·(1 + (Hospitals+1)·(1+surplus)). In units, the sum over c
+// hospitals has the two digits c and c·(1+surplus) in base Hospitals+1. The protocol makes both public anyway. The surplus is
+// explained at withSurplus; release 0.4.0 had none, and wrote presenceUnit.
 func (p *Private) presenceWord(surplus int) int64 {
 	return p.presenceUnit() * int64(1+(p.Hospitals+1)*(1+surplus))
 }
 
-// presenceUnit is more than twice the noise of all hospitals.
+// presenceUnit is more than twice the largest noise of all hospitals together, so that rounding to it removes the noise.
 func (p *Private) presenceUnit() int64 { return 2*privacy.Most*int64(p.Hospitals) + 2 }
 
 // attendance decodes the first word of a sum. The surplus is −1 if the sum has an update of release 0.4.0.
@@ -164,6 +167,8 @@ func (p *Private) Length(state engine.State) (length int) {
 	for _, b := range p.blocks(state) {
 		length += b.scale.Length
 	}
+
+	// Every sum begins with the presence word.
 	return length + min(1, length)
 }
 

@@ -10,6 +10,8 @@ import (
 	"consilium/model/table"
 )
 
+// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+
 // With differential privacy, one noisy sum standardises the columns. A row's part consists of 1, the position u of each column in its
 // declared range from −1 to 1, 2u² − 1 for each column that is no indicator, and its class. A numeric outcome is a further column.
 
@@ -118,6 +120,8 @@ func (p *Private) takeSetup(state engine.State, words []int64, hospitals int) en
 // isResolved reports whether the variance stands out from the noise.
 func shrinkMoments(first, second, blur float64) (mean, variance float64, isResolved bool) {
 	mean = shrink(min(1, max(-1, first)), blur, 0, priorMeanSD)
+
+	// The variance is (second + 1)/2 − mean², so its noise is at most blur/2 plus 2·|mean|·blur.
 	varianceBlur := float64(blur * (0.5 + float64(2*math.Abs(mean))))
 	measured := float64((second+1)/2) - float64(mean*mean)
 	variance = max(smallestVariance, varianceBlur, shrink(measured, varianceBlur, priorVariance, priorVarianceSD))

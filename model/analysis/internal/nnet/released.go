@@ -5,6 +5,8 @@ import (
 	"consilium/model/analysis/internal/engine"
 )
 
+// This file serves trainings that an earlier release of the software began.
+
 // Resumed returns the network with the rule under which its study began. Up to release 0.4.0 a Cox regression kept the round of the
 // least test loss by default, and only then does a state without a rule have a best round.
 func (n Network) Resumed(state engine.State) Network {

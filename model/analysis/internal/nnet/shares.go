@@ -61,6 +61,8 @@ func (n Network) sharedTask(state engine.State) *model.Task {
 		Training:   model.Training{Trainer: "fedsgd", LocalEpochs: 1, Rounds: n.Rounds, Rate: n.optimiser.Rate},
 		FixedPoint: model.FixedPoint{Range: 1 << 58},
 	}
+
+	// The penalty is decay·Σw² on the summed loss, and a task's is L2/2·Σw² on the mean loss.
 	task.Training.L2 = 2 * n.decay / state.Scalar(fit.KeyMoments)
 
 	scales := n.scales(state)
@@ -78,12 +80,13 @@ func (n Network) sharedTask(state engine.State) *model.Task {
 	return task
 }
 
-// WithTrained returns the state after the training. Without weights, it left the range of the fixed-point numbers.
+// WithTrained returns the state after the training on shares. weights is nil if the training left the fixed-point range.
 func (n Network) WithTrained(state engine.State, weights []float64) engine.State {
 	if weights == nil {
 		return state.With(keyDiverged, 0)
 	}
 
+	// The outcome was divided by outcomeReach, which the output layer undoes.
 	if output := n.shape.Layers()[len(n.shape.Hidden)].At; n.Linear {
 		weights = append(weights[:output:output], num.Multiple(outcomeReach, weights[output:])...)
 	}

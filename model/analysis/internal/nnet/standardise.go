@@ -12,6 +12,8 @@ import (
 	"consilium/model/table"
 )
 
+// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+
 // Columns are standardised in two sums. The first finds rough scales, because a declared range can be a million times as wide as the
 // values, and the second the means and standard deviations of the scaled columns.
 

@@ -49,7 +49,7 @@ func (n Network) phase(state engine.State) trainingPhase {
 		return phaseDone
 	case state[keyTested] == nil:
 		return phaseMoments
-	case n.Linear || len(state[keyTested]) != 4 || fit.HasRanking(state):
+	case n.Linear || len(state[keyTested]) != 4 || fit.HasRanking(state): // the AUC needs the four figures of takeMoments
 		return phaseDone
 	}
 	return phaseRanks

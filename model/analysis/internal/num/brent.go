@@ -45,7 +45,8 @@ func Brent(f func(float64) float64, from, to float64) float64 {
 	return b
 }
 
-// interpolate steps along a line or an inverse parabola, or half the way to c if that leads too far.
+// interpolate returns the step p/q of the secant method, or of inverse quadratic interpolation if there are three points. It bisects
+// instead if that step goes more than three quarters of the way to c, or is not less than half the step before.
 func interpolate(a, b, c, fa, fb, fc, before, least float64) float64 {
 	var p, q float64
 	way := c - b

@@ -1,6 +1,7 @@
 package num
 
-// FenwickTree counts patients (Fenwick 1994, Software: Practice and Experience 24, 327).
+// FenwickTree counts patients by rank, with updates and prefix sums in logarithmic time (Fenwick 1994, Software: Practice and
+// Experience 24, 327). Entry i holds the total of the i & -i ranks below i.
 type FenwickTree []float64
 
 // Add adds patients at a rank.

@@ -15,6 +15,8 @@ func RoughLog(x float64) float64 {
 		return -20
 	}
 	fraction, exponent := math.Frexp(x) // x = fraction·2^exponent, exactly
+
+	// log₂ x is interpolated linearly between powers of two.
 	return float64((2*fraction - 2 + float64(exponent)) * math.Ln2)
 }
 

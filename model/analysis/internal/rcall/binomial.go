@@ -51,6 +51,8 @@ func (c Call) Proportion(e formula.Expr) (*table.Variable, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	// Evaluating on no rows checks the types.
 	if _, err := value.Evaluate(0, c.columns(value, &table.Table{})); err != nil {
 		return nil, err
 	}

@@ -37,6 +37,7 @@ func (c Call) computed(e formula.Expr) (*table.Variable, error) {
 		return nil, err
 	}
 
+	// Evaluating on no rows checks the types, and shows whether the result is a number or a condition.
 	column, err := value.Evaluate(0, c.columns(value, &table.Table{}))
 	switch {
 	case err != nil:
@@ -63,6 +64,7 @@ func (c Call) computed(e formula.Expr) (*table.Variable, error) {
 		return values
 	}}
 
+	// A dictionary cannot use a category's codes as numbers, so such a term has no definition for a model file.
 	if !slices.ContainsFunc(d.Reads, func(name string) bool { return usedAsNumber(value, c.Dictionary.Find(name)) }) {
 		d.Definitions = []formula.Expr{value}
 		if v.Levels != nil {
@@ -119,6 +121,8 @@ func split(e formula.Expr, operator string) []formula.Expr {
 	return []formula.Expr{e}
 }
 
+// isUnknownFunction reports whether e calls a function that is neither listed here nor known to package formula, which a trial call
+// with the argument 1 shows.
 func isUnknownFunction(e formula.Expr) bool {
 	if e.Kind != formula.Call || IsCall(e, "I", "as.numeric", "as.integer", "unclass", "log1p", "pmin", "pmax") {
 		return false
@@ -249,6 +253,7 @@ func usedAsNumber(e formula.Expr, v *table.Variable) bool {
 		switch e.Text {
 		case "and", "or", "not":
 		case "==", "!=":
+			// A comparison needs the codes if its other side is a variable, or a number that is a code and no level's text.
 			x, isNumber := Constant(e.Args[1-i])
 			return e.Args[1-i].Names() != nil || isNumber && slices.Contains(codes, x) && !slices.Contains(v.Levels, e.Args[1-i].Text)
 		default:

@@ -47,6 +47,7 @@ func listOf(e formula.Expr) []formula.Expr {
 
 // NumberExpr returns a number as an expression at a column of the question.
 func NumberExpr(x float64, at int) formula.Expr {
+	// Adding 0 turns −0 into 0.
 	return formula.Expr{Kind: formula.Number, Text: strconv.FormatFloat(num.Tidy(x)+0, 'f', -1, 64), At: at}
 }
 
@@ -181,11 +182,13 @@ func (c Call) relabelled(e formula.Expr, source *table.Variable, all, levels []s
 		return nil, e.Errorf("a category has at least two levels")
 	}
 
+	// The disclosure rules treat a variable with a Value as derived.
 	v := &table.Variable{Name: Deparse(e), Levels: levels}
 	if source.Value != nil || len(levels) < len(all) {
 		v.Value = &e
 	}
 
+	// places maps the index of each of all values to its new level. A number is first converted to that index, by its step.
 	places := make([]float64, len(all))
 	for i, text := range all {
 		if places[i] = float64(slices.Index(levels, text)); places[i] < 0 {
@@ -326,6 +329,8 @@ func (b intervals) conditions(x formula.Expr, within [2]float64) (list []formula
 	last := len(b.breaks) - 2
 	for i := range last + 1 {
 		condition := between(i, i)
+
+		// If an end of the range is in no interval, divide by the condition of being in any.
 		if math.IsNaN(b.of(within[0]) + b.of(within[1])) {
 			condition = Operator("==", Operator("/", condition, between(0, last)), NumberExpr(1, 0))
 		}

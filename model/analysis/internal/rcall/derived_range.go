@@ -40,6 +40,8 @@ func (c Call) setRange(v *table.Variable, e formula.Expr) error {
 	}
 	v.Range, v.Step = [2]float64{x.low, x.high}, x.step
 
+	// Infer the days in one unit of the result from the ratio of the steps, or else of the ranges, and name the unit if that is within
+	// 5 % of a known one.
 	source := c.Dictionary.Find(e.Names()[0])
 	days := daysPer[source.Unit]
 	if days == 0 {
@@ -140,6 +142,8 @@ func commonStep(x, y extent) float64 {
 	return small
 }
 
+// over returns the range of x/y. It is NaN if y can be negative and also 0 or positive; a divisor that starts at 0 is taken from its
+// first positive value.
 func (x extent) over(y extent) extent {
 	step := 0.0
 	switch {
@@ -154,6 +158,8 @@ func (x extent) over(y extent) extent {
 	return extentOf(step, x.low/y.low, x.low/y.high, x.high/y.low, x.high/y.high)
 }
 
+// power returns the range of x^y, which is NaN across a pole at 0. A negative base counts only with a constant whole exponent, and
+// then an even power has its minimum at 0.
 func (x extent) power(y extent) extent {
 	if y.low < 0 && x.low < 0 && x.high >= 0 {
 		return extentOf(0, math.NaN())

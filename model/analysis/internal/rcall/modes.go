@@ -153,6 +153,8 @@ func (all Kinds) optionsOf(e formula.Expr) (used []usedOption) {
 		used = append(used, usedOption{name, e})
 	}
 
+	// Choose where to search further: on the right side of a formula, and in no argument's value but the family's. Inside other
+	// functions, conditions and tables, an operator such as * is arithmetic and no interaction.
 	parts := e.Args
 	_, isKind := all.LookUp(e.Text)
 	switch {

@@ -64,7 +64,7 @@ func (o *Options) Flag(name string) bool {
 	return ok && strings.HasPrefix(said, "T")
 }
 
-// VariableOf reads one of the dictionary, or returns nil.
+// VariableOf reads an option whose value is a variable, or returns nil without the option.
 func (o *Options) VariableOf(name string) *table.Variable {
 	v, ok := o.Value(name)
 	if !ok {
@@ -77,7 +77,7 @@ func (o *Options) VariableOf(name string) *table.Variable {
 	return found
 }
 
-// Number reads one in steps from low to high, or returns otherwise.
+// Number reads an option that is one number from low to high, or returns otherwise. With a positive step it must be a whole number.
 func (o *Options) Number(name string, otherwise, low, high, step float64) float64 {
 	switch list := o.Numbers(name, low, high, step); len(list) {
 	case 0:

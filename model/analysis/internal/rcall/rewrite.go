@@ -9,7 +9,8 @@ import (
 	"consilium/model/table"
 )
 
-// Parse takes no variable of the dictionary for the name of a data frame.
+// Parse reads a question, and rewrites R's variants of a call into the one form that the kinds read: see analysis.Parse. The
+// dictionary distinguishes variables from the name of a data frame.
 func (all Kinds) Parse(text string, d *table.Dictionary) (formula.Expr, error) {
 	e, err := formula.Parse(text)
 	if err != nil {
@@ -88,6 +89,8 @@ func (r *rewriter) fail(e formula.Expr, format string, args ...any) {
 	r.err = cmp.Or(r.err, e.Errorf(format, args...))
 }
 
+// call rewrites one call. It unwraps summary(…), with(data, …) and the like, descends into confint, pool and with(mice(…), …), and
+// resolves aliases.
 func (r *rewriter) call(e formula.Expr) formula.Expr {
 	e.Args = slices.Clone(e.Args)
 	if IsCall(e, "with") {
@@ -140,6 +143,7 @@ func (r *rewriter) arguments(e formula.Expr) formula.Expr {
 		}
 	}
 
+	// As in R, the first unnamed argument after the formula is the data frame, which is dropped.
 	hasFormula := len(e.Args) > 0 && isFormula(e.Args[0])
 	dataNext := (hasFormula || e.Text == "mice") && (e.Text != "glm" || hasArgument(e, "family")) // the family of glm comes first
 	var kept []formula.Expr
@@ -230,6 +234,7 @@ func (r *rewriter) data(e formula.Expr) {
 	}
 }
 
+// restrict adds a condition to the question's subset.
 func (r *rewriter) restrict(condition formula.Expr) {
 	if r.subset != nil {
 		condition = Operator("and", *r.subset, condition)

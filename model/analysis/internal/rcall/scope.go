@@ -76,7 +76,7 @@ func (r *Scope) define(d *Derivation) *table.Variable {
 	return d.Variable
 }
 
-// FindDerived finds the one with that name, or returns nil.
+// FindDerived returns the derived variable with that name, or nil.
 func (r *Scope) FindDerived(name string) *Derivation {
 	if i := slices.IndexFunc(r.derived, func(d *Derivation) bool { return d.Name == name }); i >= 0 {
 		return r.derived[i]
