@@ -56,7 +56,7 @@ func (task) read(ctx context.Context, j *Job, file string) error {
 	data, r, err := j.readExamples(ctx, m)
 	// The columns and recodings of table.toml may be written for a dictionary, and not for this task. So try again without them, and
 	// keep the first report if that fails too.
-	if len(m.Column)+len(m.Recode) > 0 && err != nil { // table.toml may be about the words of a dictionary, and not of this task
+	if len(m.Column)+len(m.Recode) > 0 && err != nil {
 		plain, fit := *m, j.Fit
 		plain.Column, plain.Recode = nil, nil
 		if rows, report, wrong := j.readExamples(ctx, &plain); wrong == nil {
@@ -123,7 +123,8 @@ func (task) last(j *Job) (number uint64, early bool) {
 	if !is { // a testnet computes something else
 		return uint64(j.Study.Rounds), false
 	}
-	return uint64(t.Program.Plan().Rounds + t.Program.Evaluations()), t.Program.EndsByItself() // the rounds that train, and those that evaluate
+	// The rounds that train are followed by those that evaluate.
+	return uint64(t.Program.Plan().Rounds + t.Program.Evaluations()), t.Program.EndsByItself()
 }
 
 func (task) folder(home string, _ *study.Study) string { return home }

@@ -241,7 +241,8 @@ func (g *gossip) subscribeDetour(ctx context.Context, d *detour) {
 // publish sends a post on its recipient's private topic, or else on the broadcast topic. A private post is also broadcast if its
 // recipient is unreachable, so that others forward it. Exchanges recover what is lost, or was posted before a peer connected.
 func (g *gossip) publish(ctx context.Context, m protocol.Message) {
-	all := [][]byte{m.Outlined(g.node.hospital.Roster.Thresholds()).Encode()} // Outlined may shorten the message for pubsub
+	// Outlined drops the list of roots from an attestation, unless the roster allows for malicious hospitals.
+	all := [][]byte{m.Outlined(g.node.hospital.Roster.Thresholds()).Encode()}
 	if g.node.cfg.Hooks.Outgoing != nil {
 		all = g.node.cfg.Hooks.Outgoing(m.Encode())
 	}

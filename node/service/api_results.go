@@ -132,7 +132,8 @@ func (s *Service) latestDictionary() (text []byte) {
 	search := func(book *proposal.Book, self protocol.Party) {
 		for _, p := range book.Studies() {
 			mine, dictionary := p.Said(self), p.Proposal.Files[p.Spec.Dictionary]
-			if dictionary != nil && mine != nil && mine.Approved() && (mine.Stage != proposal.No || mine.Follows) { // Follows: its node has declined, and no person
+			// A rejection with Follows came from the node, so the approval of the person still stands.
+			if dictionary != nil && mine != nil && mine.Approved() && (mine.Stage != proposal.No || mine.Follows) {
 				text = dictionary
 			}
 		}

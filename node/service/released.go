@@ -9,7 +9,7 @@ import (
 )
 
 // This file serves nodes that run earlier releases of the software.
-//
+
 // lastWithoutForeword is the last release that does not know the keys of study.Foreword.
 const lastWithoutForeword = "0.1.0"
 

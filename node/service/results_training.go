@@ -178,7 +178,8 @@ func (s *Service) isStoppedTraining(p *proposal.Study) bool {
 	if _, ended := p.End(); ended || mine == nil || !p.Spec.HasCurve() {
 		return false
 	}
-	return mine.Begun || mine.Stage == proposal.Began && p.State() == proposal.Over // it has withdrawn after the start, or the study was stopped while it took part
+	// This hospital has withdrawn after the start, or the study was stopped while it took part.
+	return mine.Begun || mine.Stage == proposal.Began && p.State() == proposal.Over
 }
 
 // finishStopped writes the results of each stopped training, once. It also deletes the log of sums of a training that has ended

@@ -152,7 +152,7 @@ func (questions) betweenTwo(s *Study, _ protocol.Thresholds) error {
 
 func (sharedQuestions) betweenTwo(s *Study, t protocol.Thresholds) error {
 	err := s.Questions().CheckBetweenTwo()
-	if t.Parties == 2 { // without a helper, some regressions cannot be computed
+	if t.Parties == 2 { // reveal = "answer" needs a third member
 		err = errors.Join(err, s.Questions().CheckClosed())
 	}
 	return err

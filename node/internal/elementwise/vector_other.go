@@ -3,6 +3,7 @@
 package elementwise
 
 // Without assembly the vector functions take an empty prefix, and the portable loops of elementwise.go do all the work.
+
 func largestBitsVector([]byte) (int, uint32)                             { return 0, 0 }
 func negateVector([]byte) int                                            { return 0 }
 func roundVector([]int64, []byte, float64, []byte) int                   { return 0 }
